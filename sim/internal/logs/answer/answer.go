@@ -24,15 +24,15 @@ type Leadership struct {
 	From, To time.Time
 	Before   bool // it led already when a line first shows it
 	End      End
-	// Rivals led the same term, as other lines have it. Raft does not allow that.
-	Rivals raft.ServerSet
+	// Rivals led the same term, as other lines have it, from Rivalled on. Raft does not allow that.
+	Rivals   raft.ServerSet
+	Rivalled time.Time
 
 	seen        time.Time // when a line last shows that it leads
 	given       []int     // the places where servers gave it up, which have not heard it since
 	first, last int       // the places of the first and the last event about it
 	sure        bool      // a line proves it, and not only that somebody thought so
 	closed      bool      // it has followed another since
-	over        int       // where another was in a higher term already; 0 if none was
 }
 
 // End is why a leadership ended.
@@ -60,6 +60,8 @@ type End struct {
 	Ran bool
 	// Disk is how long the leader's disk took for a write meanwhile; 0 if no line says so.
 	Disk time.Duration
+	// Late is how late it had sent heartbeats right before another came with a higher term.
+	Late time.Duration
 	// Inferred says that no line has the time in which it stood still. But it wrote nothing for
 	// longer than a leader does that runs and is not answered.
 	Inferred bool
@@ -92,16 +94,18 @@ type Attempt struct {
 	First, Last raft.Term // 0 if no line has them
 	Times       int
 	// Why it got no majority: who heard a leader, whose log was more up to date, who had voted for
-	// another, and whom it could not reach. Of the others nothing is known.
-	Heard, Ahead, Voted, Unreached raft.ServerSet
-	Behind                         raft.Index // by how many entries its log was behind at most
-	Reason                         string     // why it did not reach them, if a line says it
-	Answered                       bool       // somebody answered it at all
-	Left                           bool       // it had left the cluster, or was removed from it
-	Open                           bool       // it had not ended when the logs do
+	// another, who did not have it as a member, and whom it could not reach.
+	Heard, Ahead, Voted, Unlisted, Unreached raft.ServerSet
+
+	For      raft.ServerSet // who voted for it, if its own log is not here
+	Behind   raft.Index     // by how many entries its log was behind at most
+	Reasons  []string       // why it did not reach others, where lines say it
+	Answered bool           // somebody answered it at all
+	Left     bool           // it had left the cluster, or was removed from it
+	Open     bool           // it had not ended when the logs do
 
 	stood   bool      // and did not only ask whether it could win
-	moments int       // at which somebody refused it; several at once are one
+	moments int       // at which somebody got its request; several at once are one
 	latest  time.Time // of them
 	asked   bool      // for pre-votes: the candidacy that follows is the same attempt
 	begins  bool      // the next line says how

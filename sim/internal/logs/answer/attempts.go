@@ -2,6 +2,7 @@ package answer
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"raftkv/raft"
@@ -11,7 +12,7 @@ import (
 
 // attempts returns the times in which servers stood for election in vain.
 func (f *finder) attempts() []Attempt {
-	t := tries{open: make([]Attempt, len(f.own))}
+	t := tries{Cluster: f.Cluster, open: make([]Attempt, len(f.own))}
 	for i := range f.Events {
 		t.observe(&f.Events[i])
 	}
@@ -27,6 +28,7 @@ func (f *finder) attempts() []Attempt {
 // tries are the attempts of all servers: what its own lines say of a candidate, and those of the
 // others.
 type tries struct {
+	*cluster.Cluster
 	open   []Attempt // by server
 	past   []Attempt
 	leader raft.ServerID  // as far as is known; what is said of its election comes too late
@@ -44,6 +46,12 @@ func (t *tries) observe(e *cluster.Event) {
 			t.leader = raft.None
 		}
 		t.of(e.Server, e).stand(e)
+	case lines.Asks:
+		if t.open[e.Server].Server == raft.None && e.Server != t.leader && e.Term >= t.term {
+			a := t.of(e.Server, e) // the log begins after it had stood
+			a.stand(e)
+			a.stood, a.asked = e.Message == raft.RequestVote, e.Message == raft.PreVote
+		}
 	case lines.Leads:
 		t.elected(e.Server, e)
 	case lines.SeesLeader, lines.Follows:
@@ -69,16 +77,28 @@ func (t *tries) observe(e *cluster.Event) {
 	case lines.Unreached:
 		if a := &t.open[e.Server]; a.Server != raft.None {
 			a.Unreached = a.Unreached.With(e.Peer)
-			a.Reason = cmp.Or(a.Reason, reasonIn(e.Text))
+			if why := reasonIn(e.Text); why != "" && !slices.Contains(a.Reasons, why) {
+				a.Reasons = append(a.Reasons, why)
+			}
 		}
-	case lines.Ignores, lines.Refuses:
-		if e.Kind == lines.Ignores && t.open[e.Server].Server != raft.None {
-			break // it stands itself, and keeps an old leader in mind
-		}
-		if e.Peer != t.leader {
-			t.of(e.Peer, e).refused(e)
+	case lines.Ignores, lines.Refuses, lines.Grants, lines.Foreign, lines.Outranked:
+		if t.isAsked(e) {
+			t.of(e.Peer, e).answer(e, t.Servers[e.Peer-1].Logged)
 		}
 	}
+}
+
+// isAsked reports whether a line tells news of another server's request for a vote.
+func (t *tries) isAsked(e *cluster.Event) bool {
+	switch {
+	case e.Peer == raft.None || e.Peer == e.Server || e.Peer == t.leader:
+		return false
+	case e.Kind == lines.Ignores: // if it stands itself, it only keeps an old leader in mind
+		return t.open[e.Server].Server == raft.None
+	case e.Kind == lines.Grants || e.Kind == lines.Outranked:
+		return !t.Servers[e.Peer-1].Logged && e.Message == raft.RequestVote && e.Term > t.term
+	}
+	return e.Message != 0
 }
 
 // elected: who stood in the same term or an earlier one has lost.
@@ -127,16 +147,25 @@ func (a *Attempt) stand(e *cluster.Event) {
 	a.Last, a.To = e.Term, e.At
 }
 
-// refused notes why a voter did not vote for it.
-func (a *Attempt) refused(e *cluster.Event) {
+// answer notes what a voter did with its request. Its terms are in its own log, if that is here.
+func (a *Attempt) answer(e *cluster.Event, logged bool) {
 	const atOnce = 300 * time.Millisecond
-	if a.Answered = true; e.At.Sub(a.latest) > atOnce {
-		a.moments, a.latest = a.moments+1, e.At
+	hasTerm := e.Message == raft.RequestVote && e.Kind != lines.Ignores // the candidate's
+	newTerm := !logged && hasTerm && e.Term > a.Last
+	if a.Answered = true; newTerm || e.At.Sub(a.latest) > atOnce {
+		a.moments, a.latest = a.moments+max(1, e.Count), e.At
 	}
-	a.To = e.At
+	if a.To = e.At; newTerm {
+		a.First, a.Last, a.stood = cmp.Or(a.First, e.Term), e.Term, true
+	}
 	ahead := behind(e)
 	a.Behind = max(a.Behind, ahead)
 	switch {
+	case e.Kind == lines.Outranked: // the next line says how it votes
+	case e.Kind == lines.Grants:
+		a.For = a.For.With(e.Server)
+	case e.Kind == lines.Foreign:
+		a.Unlisted = a.Unlisted.With(e.Server)
 	case e.Kind == lines.Ignores:
 		a.Heard = a.Heard.With(e.Server)
 	case ahead > 0 || e.Own.Term > e.Theirs.Term:

@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/logs/cluster"
 	"raftkv/sim/internal/logs/lines"
 )
 
 // gap tells how long nobody led after a leadership, if lines show it.
 func (t *teller) gap(i int) (Line, bool) {
 	l, until := &t.Leaderships[i], t.Ended
-	if l.End.Cause == LogsEnd || l.End.Cause == Unsaid || t.allStopped(l.To) {
+	if l.End.Cause == LogsEnd || l.End.Cause == Unsaid || t.allStopped(l.To) ||
+		!cluster.HasTime(l.To) {
 		return Line{}, false
 	}
 	end, next := ", until the logs end", (*Leadership)(nil)

@@ -28,11 +28,13 @@ type finder struct {
 type view struct {
 	term      raft.Term      // the term that it is in
 	before    raft.Term      // the one in which it was right before; 0 if lines are missing between
+	restored  raft.Term      // the one in which it last started
 	leads     *Leadership    // nil if it does not lead, as far as is known
 	gaveUp    *Leadership    // what it led until the last event
 	outranked *cluster.Event // by which it came to its term
+	follows   *cluster.Event // by which it last became a follower
 	changed   bool           // it has come to another term since it last had or lost a leader
-	stops     bool           // it was told to: what else it says of its leadership is no news
+	stops     *cluster.Event // it was told to: what else it says of its leadership is no news
 	fresh     bool           // its log has just begun, with a term that it has come to
 }
 
@@ -114,12 +116,16 @@ func (f *finder) observe(e *cluster.Event, v *view) {
 			f.end(v.leads, e.At, End{Cause: TakenOut})
 			v.leads = nil
 		}
+	case lines.Replicated:
+		if f.last[e.Server] == nil {
+			f.onReplicated(e, v)
+		}
 	case lines.TakesOver:
 		f.seen(e.Peer, e.Term, leads)
 	case lines.Outranks:
 		f.enter(v, e.Term)
-		if e.Message == raft.AppendEntries { // it was sent before its sender knew better
-			f.seen(e.Peer, e.Was, led).outranked(f.at)
+		if e.Message == raft.AppendEntries { // it gets no answer, so its sender may lead on
+			f.seen(e.Peer, e.Was, led)
 		}
 	case lines.Started, lines.Restored, lines.Stopping:
 		f.onLife(e, v)
@@ -166,6 +172,9 @@ func (f *finder) seen(leader raft.ServerID, term raft.Term, says word) *Leadersh
 	if l := f.find(leader, term, says); l != nil {
 		if l.Leader != leader {
 			if l.sure && says != led {
+				if l.Rivals == 0 {
+					l.Rivalled = at
+				}
 				l.Rivals = l.Rivals.With(leader)
 			}
 			return l
@@ -205,18 +214,13 @@ func (f *finder) find(leader raft.ServerID, term raft.Term, says word) *Leadersh
 		return nil
 	}
 	goesOn := last == f.all[len(f.all)-1] && last.To.IsZero()
+	if e := &f.Events[f.at]; e.Kind == lines.Leads && e.At.Sub(last.From) > time.Minute {
+		goesOn = false // it is elected only now
+	}
 	if term == 0 && says == led || goesOn && (last.Term == 0 || term == 0) {
 		return last
 	}
 	return nil
-}
-
-// outranked notes that somebody heard the leader, and was in a higher term already: so the leader
-// will hear of that, and is lost.
-func (l *Leadership) outranked(at int) {
-	if l.over == 0 {
-		l.over = at
-	}
 }
 
 // end notes what a server's own log says of the end of its leadership. The first word counts.
@@ -270,6 +274,10 @@ func (f *finder) ledBy(leader raft.ServerID, term raft.Term) *Leadership {
 // onTerm: a server says which term it is in. That ends what it led before.
 func (f *finder) onTerm(e *cluster.Event, v *view) {
 	stands := e.Kind == lines.Stands || e.Kind == lines.Asks && e.Message != raft.PreVote
+	if (stands || e.Kind == lines.PreStands) && v.leads != nil {
+		f.endBetween(v.leads)
+		v.leads = nil
+	}
 	if stands && e.Term > max(v.term, 1) {
 		f.next(v, e.Term-1, e.Term)
 	}
@@ -281,7 +289,7 @@ func (f *finder) onTerm(e *cluster.Event, v *view) {
 		f.setTerm(v.gaveUp, e.Term) // the line before has said why
 	}
 	f.end(v.leads, e.At, End{Cause: NotKnown})
-	v.leads, v.gaveUp = nil, nil
+	v.leads, v.gaveUp, v.follows = nil, nil, e
 	v.fresh = v.term == 0
 	f.enter(v, e.Term)
 	if e.Leader != raft.None {
@@ -303,6 +311,10 @@ func (f *finder) onLeader(e *cluster.Event, v *view) {
 	if e.Leader != e.Server && !v.elects(e) {
 		says = leads // since when, is not in this line
 	}
+	if last := f.last[e.Leader]; e.Term == 0 && last != nil && !last.To.IsZero() &&
+		f.tells(e.Leader) {
+		return // Consul's news of a leader go by gossip: its own log says if it is elected again
+	}
 	f.enter(v, e.Term)
 	l := f.seen(e.Leader, e.Term, says)
 	if e.Leader == e.Server {
@@ -321,7 +333,8 @@ func (v *view) elects(e *cluster.Event) bool {
 		return true
 	}
 	o := v.outranked
-	return v.term == e.Term && (o == nil || o.Term != e.Term || o.Message != raft.AppendEntries)
+	return v.term == e.Term && v.restored != e.Term &&
+		(o == nil || o.Term != e.Term || o.Message != raft.AppendEntries)
 }
 
 // follows notes that a server has followed another: what it led before is over.
@@ -366,7 +379,10 @@ func (f *finder) onLost(e *cluster.Event, v *view) {
 
 // onLeading: only a leader writes such a line.
 func (f *finder) onLeading(e *cluster.Event, v *view) {
-	if v.stops {
+	if v.stops != nil {
+		if f.last[e.Server] == nil { // only this line shows that it led
+			f.end(f.seen(e.Server, e.Term, leads), v.stops.At, stopping(v.stops))
+		}
 		return
 	}
 	if v.leads == nil {
@@ -388,6 +404,16 @@ func (f *finder) onLeading(e *cluster.Event, v *view) {
 	}
 }
 
+// onReplicated: a server leads, or did until it became a follower just now, and no other line has
+// said so.
+func (f *finder) onReplicated(e *cluster.Event, v *view) {
+	f.onLeading(e, v)
+	if v.follows != nil && e.At.Sub(v.follows.At) <= time.Second {
+		f.end(v.leads, v.follows.At, End{Cause: NotKnown})
+		v.leads = nil
+	}
+}
+
 // onUnreached: only a leader sends heartbeats, and only to it goes the answer.
 func (f *finder) onUnreached(e *cluster.Event, v *view) {
 	switch e.Message {
@@ -403,15 +429,20 @@ func (f *finder) onUnreached(e *cluster.Event, v *view) {
 
 // onLife: a process ends, or begins.
 func (f *finder) onLife(e *cluster.Event, v *view) {
-	v.stops = e.Kind == lines.Stopping
-	if v.stops {
-		f.end(v.leads, e.At, End{Cause: Stopped, Reason: stopped(e).Reason})
+	if e.Kind == lines.Restored {
+		v.restored = e.Term
+	}
+	if v.stops = nil; e.Kind == lines.Stopping {
+		v.stops = e
+		f.end(v.leads, e.At, stopping(e))
 	} else if v.leads != nil {
 		at, told := f.silentSince(e.Server, f.at)
 		f.end(v.leads, at, End{Cause: Crashed, Back: e.At, Latest: !told})
 	}
 	v.leads = nil
 }
+
+func stopping(e *cluster.Event) End { return End{Cause: Stopped, Reason: stopped(e).Reason} }
 
 // silentSince returns when a process ended that wrote nothing more until the event at a place. It
 // reports whether a line tells that: the others lose their connections to it.

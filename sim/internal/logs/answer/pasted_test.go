@@ -80,7 +80,7 @@ Feb 03 04:05:06 n1 etcd[1]: raft2021/02/03 04:05:06 INFO: 1a1a1a1a1a1a1a1a becam
 n3 | 2021-02-03T04:05:06.000Z [INFO]  raft: aborting pipeline replication: peer="{Voter 1 10.0.0.1:4002}"
 n3 | [store] 2021/02/03 04:05:06 store closed with node ID 3, listening on 10.0.0.3:4002
 n1 | 2021-02-03T04:05:08.000Z [ERROR] raft: failed to heartbeat to: peer=10.0.0.3:4002 error=EOF
-`, "04:05:06 n3 was told to stop"},
+`, "04:05:06 n3 led since before the logs begin, until 04:05:06: it was told to stop"},
 	{"who has just been elected has nobody else to name", `
 2021/02/03 04:05:06 [INFO] raft: Node at 10.0.0.1:8300 [Leader] entering Leader state
 2021/02/03 04:05:06 [INFO] consul: New leader elected: one
@@ -94,11 +94,108 @@ n1 | 2021-02-03T04:05:08.000Z [ERROR] raft: failed to heartbeat to: peer=10.0.0.
 2021-02-03 04:05:06.000 I | raft: 1a1a1a1a1a1a1a1a received MsgVoteResp from 1a1a1a1a1a1a1a1a at term 3
 2021-02-03 04:05:08.000 I | raft: 1a1a1a1a1a1a1a1a is starting a new election at term 3
 2021-02-03 04:05:08.000 I | raft: 1a1a1a1a1a1a1a1a became candidate at term 4
-`, "1a1a1a1a tried 2 times to become leader, in terms 3 to 4"},
+`, "1a1a1a1a asked 2 times for votes, in terms 3 to 4"},
 	{"nobody leads", `
 2021/02/03 04:05:06 raft.go:1: INFO: 1 no leader at term 3; dropping index reading msg
 2021/02/03 04:05:09 raft.go:1: INFO: 1 no leader at term 3; dropping index reading msg
 `, "it knew no leader, 2 times from 04:05:06.000 to 04:05:09.000"},
+	{"a health check knows no leader", `
+{"level":"warn","ts":"2021-02-03T04:05:06.000Z","msg":"/health error","output":"{\"reason\":\"RAFT NO LEADER\"}"}
+`, "it knew no leader, at 04:05:06.000"},
+	{"a signal comes right before the next line", `
+2021/02/03 04:05:06 [INFO] raft: Node at 10.0.0.1:4647 [Leader] entering Leader state
+==> Caught signal: terminated
+2021/02/03 04:09:00 [INFO] agent: requesting shutdown
+`, "led, until 04:09:00: it was told to stop"},
+	{"a panic comes right after the line before", `
+2021-02-03 04:05:06.000 1a1a1a1a became follower at term 8
+2021-02-03 04:07:00.000 I | etcdserver: start to snapshot
+panic: tocommit(14) is out of range [lastIndex(2)]
+2021-02-03 04:09:00.000 I | etcdmain: Go Version: go1.12
+`, "04:07:00.000 1a1a1a1a stopped by itself"},
+	{"without times a leadership ends too", `
+[ERR] raft: peer 10.0.0.2:8300 has newer term, stopping replication
+[INFO] raft: Node at 10.0.0.1:8300 [Follower] entering Follower state
+[INFO] raft: Node at 10.0.0.1:8300 [Leader] entering Leader state
+`, "that ended: 10.0.0.2:8300 was at a higher term, which made it step down\n--:--:-- 10.0.0.1:8300 led,"},
+	{"journald speaks another language", `
+2月 03 04:05:06 n1: raft2021/02/03 04:05:06 INFO: 1a1a1a1a became follower at term 2
+2月 03 04:05:06 n1: raft2021/02/03 04:05:06 INFO: 1a1a1a1a elected leader 2b2b2b2b at term 2
+2月 03 04:05:06 n1 etcd[1]: published {Name:n1 ClientURLs:[http://10.0.0.1:2379]} to cluster 9e
+`, "04:05:06 2b2b2b2b led term 2; when"},
+	{"lines are cut at a margin", `
+2021-02-03 04:05:06.000 1a1a1a1a [term: 1] received a MsgVote message with higher term from 2b2b2b2b... [term: 2]
+2021-02-03 04:05:06.100 1a1a1a1a elected leader 2b2b2b2b2b at te
+`, "04:05:06.100 2b2b2b2b led; when that ended is in no line\nthe log of 2b2b2b2b is not here"},
+	{"a second leader of a term", `
+2021-02-03 04:05:06.000 1a1a1a1a became leader at term 8
+2021-02-03 04:05:09.000 2b2b2b2b became leader at term 8
+`, "04:05:09.000 2b2b2b2b led term 8 too, which was the term of 1a1a1a1a"},
+	{"a server comes back older", `
+2021-02-03 04:05:06.000 1a1a1a1a elected leader 2b2b2b2b at term 8
+2021-02-03 04:06:00.000 newRaft 1a1a1a1a [peers: [], term: 3, commit: 5, applied: 0, lastindex: 5, lastterm: 3]
+`, "1a1a1a1a: it started in an older term than it had been in"},
+	{"a server starts in the term of its leader", `
+2021-02-03 04:05:06.000 1a1a1a1a became follower at term 8
+2021-02-03 04:05:06.000 newRaft 1a1a1a1a [peers: [], term: 8, commit: 5, applied: 0, lastindex: 5, lastterm: 8]
+2021-02-03 04:05:06.100 1a1a1a1a elected leader 2b2b2b2b at term 8
+`, "2b2b2b2b led term 8 since before the logs begin"},
+	{"a heartbeat that is ignored deposes nobody", `
+2021-02-03 04:05:06.000 1a1a1a1a [term: 8] ignored a MsgHeartbeat message with lower term from 2b2b2b2b [term: 2]
+`, "2b2b2b2b led term 2 since before the logs begin; when that ended is in no line"},
+	{"a write is told when it ends, minutes later", `
+2021-02-03 04:05:00.000 1a1a1a1a became leader at term 8
+2021-02-03 04:05:11.000 2b2b2b2b became leader at term 9
+2021-02-03 04:05:11.100 1a1a1a1a [term: 8] received a MsgApp message with higher term from 2b2b2b2b [term: 9]
+2021-02-03 04:06:40.000 W | wal: sync duration of 1m31s, expected less than 1s
+`, "until 04:05:09.000: its followers got no more heartbeats from it, and elected 2b2b2b2b. Its disk took 91 s"},
+	{"late heartbeats before a higher term", `
+2021-02-03 04:05:06.000 W | etcdserver: failed to send out heartbeat on time (exceeded the 100ms timeout for 900ms)
+2021-02-03 04:05:07.000 1a1a1a1a [term: 8] received a MsgAppResp message with higher term from 2b2b2b2b [term: 9]
+`, "Right before, 1a1a1a1a had sent heartbeats 900 ms late"},
+	{"two of four give a leader up", `
+n1 2021/02/03 04:05:06 [WARN] raft: Heartbeat timeout from "10.0.0.3:8300" reached, starting election
+n1 2021/02/03 04:05:06 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 3
+n2 2021/02/03 04:05:09 [WARN] raft: Heartbeat timeout from "10.0.0.3:8300" reached, starting election
+n2 2021/02/03 04:05:09 [INFO] raft: Node at 10.0.0.2:8300 [Candidate] entering Candidate state in term 4
+n2 2021/02/03 04:05:14 [INFO] raft: Node at 10.0.0.2:8300 [Leader] entering Leader state
+n2 2021/02/03 04:05:15 [ERR] raft: Failed to heartbeat to 10.0.0.4:8300: i/o timeout
+`, "until 04:05:08 at the latest: n1 and n2 got no more heartbeats from it, and elected n2"},
+	{"only the voter's log is here", `
+04:05:06 1a1a1a1a [logterm: 2, index: 9, vote: 0] cast MsgVote for 2b2b2b2b [logterm: 2, index: 9] at term 5
+04:05:06 1a1a1a1a [logterm: 2, index: 9, vote: 0] cast MsgVote for 2b2b2b2b [logterm: 2, index: 9] at term 7
+`, "2b2b2b2b asked 2 times for votes, in terms 5 to 7, and no line says that it won: 1a1a1a1a voted for it"},
+	{"a server that could not have won", `
+04:05:06 1a1a1a1a [logterm: 2, index: 9, vote: 0] rejected MsgVote from 2b2b2b2b [logterm: 2, index: 4] at term 5
+04:05:08 1a1a1a1a elected leader 3c3c3c3c at term 6
+`, "2b2b2b2b asked for votes in term 5, and no line says that it won: its log was 5 entries behind"},
+	{"a candidate is no member", `
+n1 2021-02-03T04:05:06.000Z [INFO]  raft: entering candidate state: node="Node at 10.0.0.1:8300 [Candidate]" term=7
+n2 2021-02-03T04:05:06.100Z [WARN]  raft: rejecting vote request since node is not in configuration: from=10.0.0.1:8300
+`, "had not won when the logs end: it was no member of the cluster for n2"},
+	{"hashicorp/raft does not write who answers", `
+2021/02/03 04:05:06 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 7
+2021/02/03 04:05:12 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 8
+`, "had not won when the logs end: why is in no line"},
+	{"gossip of a leader comes late", `
+n1 2021/02/03 04:05:06 [INFO] raft: Node at 10.0.0.1:8300 [Leader] entering Leader state
+n1 2021/02/03 04:05:06 [INFO] consul: New leader elected: n1
+n1 2021/02/03 04:05:07 [INFO] raft: Node at 10.0.0.1:8300 [Follower] entering Follower state
+n2 2021/02/03 04:05:08 [INFO] consul: New leader elected: n1
+n1 2021/02/03 04:05:15 [INFO] raft: Node at 10.0.0.1:8300 [Leader] entering Leader state
+`, "04:05:15 n1 led, and still did"},
+	{"only a leader has a pipeline", `
+2021-02-03T04:05:06.000Z [INFO]  raft: entering follower state: follower="Node at 10.0.0.1:8201 [Follower]"
+2021-02-03T04:05:06.000Z [INFO]  raft: aborting pipeline replication: peer="{Voter n2 10.0.0.2:8201}"
+`, "10.0.0.1:8201 led since before the logs begin, until 04:05:06.000: why is in no line"},
+	{"the leader that others hear is the one that writes as a leader", `
+n2 2021/02/03 04:05:06 raft: Rejecting vote request from 10.0.0.3:8300 since we have a leader: 10.0.0.1:8300
+n1 2021/02/03 04:05:06 raft: Failed to contact 10.0.0.3:8300 in 500ms
+`, "04:05:06 n1 led since before the logs begin, and still did when the logs end\n04:05:06 10.0.0.3:8300 asked"},
+	{"a host that no line names is none of the others", `
+n1 2021/02/03 04:05:06 [ERR] raft: peer {Voter 3c3c3c3c-1 10.0.0.3:4647} has newer term, stopping replication
+n2 2021/02/03 04:05:08 Failed to make RequestVote RPC to 10.0.0.1:4647: read tcp 10.0.0.2:5503->10.0.0.1:4647: EOF
+`, "10.0.0.3:4647 was at a higher term"},
 }
 
 func TestPastedPieces(t *testing.T) {

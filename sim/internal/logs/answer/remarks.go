@@ -49,6 +49,9 @@ func remarkOf(kind lines.Kind) (text string, ofPeer bool) {
 		return "it lost its connection to %s", true
 	case lines.Leaderless:
 		return "it knew no leader", false
+	case lines.Restored:
+		return "it started in an older term than it had been in: its disk had lost writes, or " +
+			"was emptied or put back", false
 	}
 	return "", false
 }
@@ -61,10 +64,13 @@ func ownReason(kind lines.Kind) bool { return kind == lines.Foreign || kind == l
 // down, or by one that stood for election, is told with that.
 func (f *finder) remarks(a *Answer) (all []Remark) {
 	places := make(map[Remark]int)
+	terms := make(terms, len(f.own))
 	for i := range f.Events {
 		e := &f.Events[i]
 		text, ofPeer := remarkOf(e.Kind)
-		if text == "" || e.Kind == lines.Unreached && a.explains(e) {
+		forgot := terms.forgot(e)
+		if text == "" || e.Kind == lines.Restored && !forgot ||
+			e.Kind == lines.Unreached && a.explains(e) {
 			continue
 		}
 		key := Remark{Kind: e.Kind, Server: e.Server}
@@ -99,6 +105,23 @@ func (r *Remark) add(e *cluster.Event) {
 	if r.Reason == "" && !ownReason(r.Kind) {
 		r.Reason = reasonIn(e.Text)
 	}
+}
+
+// terms has the last line of each server that shows a term which must be on its disk.
+type terms []*cluster.Event
+
+// forgot takes the next event, and reports whether a server starts with it in an older term.
+func (t terms) forgot(e *cluster.Event) bool {
+	last := t[e.Server]
+	switch {
+	case e.Kind == lines.Restored && e.Self != "": // hashicorp/raft says neither name nor term
+		t[e.Server] = e
+		return last != nil && e.Term < last.Term && !e.At.Before(last.At)
+	case e.Kind == lines.Leads || e.Kind == lines.SeesLeader ||
+		e.Kind == lines.Grants && e.Message == raft.RequestVote:
+		t[e.Server] = e
+	}
+	return false
 }
 
 // explains reports whether something that is told already says why a server was not reached.
@@ -152,7 +175,10 @@ func (a *Answer) Rest(c *cluster.Cluster) (all []string) {
 // to be told, all is.
 func (t *teller) harms(r *Remark) bool {
 	switch {
-	case r.Kind == lines.Closed || r.Kind == lines.Leaderless && r.Reason == "":
+	case r.Kind == lines.Leaderless && r.Reason == "": // else the leaders' lines have it
+		n := len(t.Leaderships)
+		return n == 0 || r.To.After(t.Leaderships[n-1].To)
+	case r.Kind == lines.Closed:
 		return len(t.Leaderships)+len(t.Attempts) == 0 &&
 			!slices.ContainsFunc(t.Remarks, func(o Remark) bool {
 				return o.Kind == lines.Unreached && o.Server == r.Server && o.Peer == r.Peer
@@ -193,7 +219,7 @@ func (t *teller) remark(r *Remark) string {
 	}
 	from, to := t.clock(r.From), t.clock(r.To)
 	switch {
-	case r.From.IsZero():
+	case !cluster.HasTime(r.From):
 		return text
 	case r.Times == 1 || from == to:
 		return text + ", at " + from

@@ -13,7 +13,7 @@ import (
 // Clock returns the time of day as exactly as the logs have it, with the date if they span several.
 func Clock(c *cluster.Cluster, at time.Time) string {
 	layout := "15:04:05.000"
-	if at.IsZero() {
+	if !cluster.HasTime(at) {
 		return "--:--:--" // no line has a time
 	}
 	if c.Grain >= time.Second {

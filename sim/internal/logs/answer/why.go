@@ -76,7 +76,8 @@ func (f *finder) supersede(l, next *Leadership) {
 	}
 	l.To, l.last = next.From, next.first
 	l.End = End{By: next.Leader, Term: next.Term, Latest: true}
-	if gaveUp.IsZero() && f.onlyOne(l, next) {
+	again := l.Term == 0 && next.Leader == l.Leader && len(l.given) == 0
+	if gaveUp.IsZero() && (again || f.onlyOne(l, next)) {
 		l.To, l.End.Cause, l.End.Latest = l.seen, Unsaid, false
 		return
 	}
@@ -110,11 +111,14 @@ func (f *finder) abandoned(l *Leadership, until int) int {
 	return l.given[needed-1]
 }
 
-// findLeft notes who had waited in vain for a leader when it was lost.
+// findLeft notes who had waited in vain for a leader, if that is how it was lost.
 func (f *finder) findLeft(l *Leadership) {
+	var left raft.ServerSet
 	for _, i := range l.given {
-		if e := &f.Events[i]; l.To.Sub(e.At).Abs() <= f.Timeout()+f.Grain && f.timedOut(i) {
-			l.End.Left = l.End.Left.With(e.Server)
+		if e := &f.Events[i]; e.At.Sub(l.To) <= f.Timeout()+f.Grain && f.timedOut(i) {
+			if left = left.With(e.Server); l.To.Sub(e.At) <= f.Timeout()+f.Grain {
+				l.End.Left = left
+			}
 		}
 	}
 }
@@ -122,7 +126,7 @@ func (f *finder) findLeft(l *Leadership) {
 // onlyOne reports whether a follower stood in vain for long before another was elected, and no
 // other had given the leader up: so that led on, and until when the lines do not tell.
 func (f *finder) onlyOne(l, next *Leadership) bool {
-	if len(l.given) == 0 || 2*len(l.given) > f.size {
+	if len(l.given) == 0 || f.lacksMajority(l) {
 		return false
 	}
 	e := &f.Events[l.given[0]]
@@ -131,6 +135,12 @@ func (f *finder) onlyOne(l, next *Leadership) bool {
 		return true
 	}
 	return false
+}
+
+// lacksMajority reports whether so many servers have given a leader up that the rest is no
+// majority. One is never enough: a short log may name no third server.
+func (f *finder) lacksMajority(l *Leadership) bool {
+	return len(l.given) >= max(2, f.size-f.size/2)
 }
 
 func later(a, b time.Time) time.Time {
@@ -170,13 +180,10 @@ func (f *finder) finishUnsaid(l, next *Leadership) {
 	}
 	gone, is := f.gone(l)
 	switch {
-	case 2*len(l.given) > f.size && f.abandoned(l, len(f.Events)) >= 0:
+	case f.lacksMajority(l) && f.abandoned(l, len(f.Events)) >= 0:
 		l.last = f.abandoned(l, len(f.Events))
 		l.To = f.Events[l.last].At
 		f.explainLeft(l, l.last)
-	case l.over != 0:
-		e := &f.Events[l.over]
-		l.To, l.last, l.End = e.At, l.over, End{Cause: Outranked, By: e.Server, Term: e.Term}
 	case is:
 		l.To, l.End.Latest = gone, true
 		for _, i := range l.given {
@@ -223,6 +230,10 @@ func (f *finder) explainLeft(l *Leadership, place int) bool {
 func (f *finder) explainOutranked(l *Leadership) {
 	for i := l.first; i <= l.last; i++ {
 		e := &f.Events[i]
+		recent := l.To.Sub(e.At) < 3*f.Timeout()
+		if e.Kind == lines.LateHeartbeat && e.Server == l.Leader && recent && e.Took >= stallMin {
+			l.End.Late = max(l.End.Late, e.Took)
+		}
 		if e.Peer != l.End.By || e.Kind != lines.Ignores && e.Kind != lines.Refuses {
 			continue
 		}
@@ -350,11 +361,15 @@ func (f *finder) nextOf(id raft.ServerID, after int) int {
 // heldUp returns since when a leader had not gone on, if it says so afterwards, and how long its
 // disk took meanwhile. It must have begun before others gave the leader up.
 func (f *finder) heldUp(l *Leadership, after int) (since time.Time, disk time.Duration, is bool) {
-	const told = time.Minute // a write that takes longer is told when it ends
-	end := f.Events[after].At.Add(told)
-	for i := after; i < len(f.Events) && !f.Events[i].At.After(end); i++ {
+	const told = time.Hour // a long write is told when it ends
+	own := f.own[l.Leader]
+	first, _ := slices.BinarySearch(own, after)
+	for _, i := range own[first:] {
 		e := &f.Events[i]
-		if e.Server != l.Leader || e.Kind != lines.LateHeartbeat && e.Kind != lines.SlowDisk {
+		if e.At.Sub(f.Events[after].At) > told {
+			break
+		}
+		if e.Kind != lines.LateHeartbeat && e.Kind != lines.SlowDisk {
 			continue
 		}
 		from := e.At.Add(-e.Took)

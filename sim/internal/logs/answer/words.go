@@ -40,10 +40,10 @@ func (a *Answer) Lines(c *cluster.Cluster) (all []Line) {
 	t := a.teller(c)
 	for i := range a.Leaderships {
 		l := &a.Leaderships[i]
-		if l.Rivals != 0 {
-			all = append(all, Line{c.Began, l.To, t.split(l)})
-		}
 		all = append(all, Line{l.From, l.To, t.leadership(l)})
+		if l.Rivals != 0 {
+			all = append(all, Line{l.Rivalled, c.Ended, t.split(l)})
+		}
 		if gap, told := t.gap(i); told {
 			all = append(all, gap)
 		}
@@ -64,9 +64,9 @@ func (a *Answer) Lines(c *cluster.Cluster) (all []Line) {
 
 // split tells of a term with several leaders: the one rule of Raft that such lines can show broken.
 func (t *teller) split(l *Leadership) string {
-	return fmt.Sprintf("%s say that they led term %d. Raft allows one leader in a term: if these "+
-		"are logs of one cluster, what it had acknowledged may be lost",
-		t.names(l.Rivals.With(l.Leader)), l.Term)
+	return fmt.Sprintf("%s led term %d too, which was the term of %s. Raft allows one leader in a "+
+		"term: if these are logs of one cluster, what it had acknowledged may be lost",
+		t.names(l.Rivals), l.Term, t.name(l.Leader))
 }
 
 func (t *teller) leadership(l *Leadership) string {
@@ -88,6 +88,8 @@ func (t *teller) leadership(l *Leadership) string {
 	}
 	until := t.clock(l.To)
 	switch {
+	case !cluster.HasTime(l.To):
+		return text + ", and that ended: " + t.why(l)
 	case l.End.Cause == NoQuorum:
 		until = t.clock(l.End.Back)
 	case l.End.Latest:
@@ -100,13 +102,14 @@ func (t *teller) untilLogsEnd(l *Leadership) (text string) {
 	switch {
 	case t.Servers[l.Leader-1].Logged:
 		text = ", and still did when the logs end"
-	case l.To.After(l.From):
+	case l.To.After(l.From) && l.sure:
 		text = ", at least until " + t.clock(l.To)
-	case l.End.Left == 0:
+	default:
 		text = "; when that ended is in no line"
 	}
 	if l.End.Left != 0 {
-		text += fmt.Sprintf("; %s got no more heartbeats from it at the end", t.names(l.End.Left))
+		text += fmt.Sprintf(". At %s, %s had given up waiting for its heartbeats",
+			t.clock(t.Events[l.given[len(l.given)-1]].At), t.names(l.End.Left))
 	}
 	return text
 }
@@ -120,7 +123,7 @@ func (t *teller) why(l *Leadership) string {
 	case StoodStill:
 		return t.stoodStill(l)
 	case Crashed:
-		return "its process ended without a word; a new one began at " + t.clock(l.End.Back)
+		return "it ended without a word, and started again at " + t.clock(l.End.Back)
 	case Gone:
 		return "nobody answers at its address any more: its process has ended, or a firewall " +
 			"rejects what is sent there"
@@ -166,6 +169,10 @@ func (t *teller) outranked(l *Leadership) string {
 	if l.End.Behind > 0 {
 		text += fmt.Sprintf("; the log of %s was %s behind", by, entries(l.End.Behind))
 	}
+	if l.End.Late > 0 {
+		text += fmt.Sprintf(". Right before, %s had sent heartbeats %s late", t.name(l.Leader),
+			span(l.End.Late))
+	}
 	return text
 }
 
@@ -201,7 +208,7 @@ func (t *teller) unheard(l *Leadership) string {
 // left tells who no longer heard a leader, and whom they elected.
 func (t *teller) left(l *Leadership) string {
 	who := "its followers"
-	if l.End.Left != 0 && l.End.Left.Len() < len(t.Servers)-1 {
+	if n := l.End.Left.Len(); n == 1 || n > 1 && n < len(t.Servers)-1 {
 		who = t.names(l.End.Left)
 	}
 	text := who + " got no more heartbeats from it"

@@ -72,7 +72,7 @@ func (c *Case) Advise() *Advice {
 		return nil
 	}
 	s := c.scene
-	if !c.shows() || c.runs.failed > 0 || !s.isUsual() {
+	if !c.shows() || c.runs.failed > 0 || !s.isUsual() || s.mayBeSuccessor() {
 		return nil
 	}
 	logged := time.Duration(0)
@@ -96,6 +96,12 @@ func (c *Case) Advise() *Advice {
 		return &Advice{loss: loss, ask: ask}
 	}
 	return nil
+}
+
+// mayBeSuccessor reports whether the higher term that made the leader step down may be that of a
+// new leader: no line shows that a server stood while this one was still heard.
+func (s *scene) mayBeSuccessor() bool {
+	return s.lost.End.Cause == answer.Outranked && s.lost.End.Heard == 0 && s.stood.Equal(s.lost.To)
 }
 
 // isUsual reports whether at least half of the leaders that were lost, but for those that somebody

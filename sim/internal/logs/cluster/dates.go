@@ -10,6 +10,10 @@ import (
 // 0, and those with a time of day only are of its first day.
 func HasYear(at time.Time) bool { return at.Year() >= 1000 }
 
+// HasTime reports whether a time is from a stamp at all. Events of a log without any are of the
+// first day, but not of its first moment: the zero time means never.
+func HasTime(at time.Time) bool { return at.Sub(time.Time{}).Abs() > 24*time.Hour }
+
 // dates has what the stamps of each stream lack that have no year, and how far the lines are ahead
 // of UTC. A stream can have stamps of both kinds: journald's and those of the Raft behind them.
 type dates []struct {

@@ -95,12 +95,12 @@ func (l serverLog) inOrder() serverLog {
 }
 
 // fillTimes gives a line that has no time that of the one before it or, at the beginning, after it.
+// If none has a time, all are of one moment: see [HasTime].
 func (l serverLog) fillTimes() {
-	first := slices.IndexFunc(l, func(m moment) bool { return !m.At.IsZero() })
-	if first < 0 {
-		return
+	last := time.Time{}.Add(time.Hour)
+	if first := slices.IndexFunc(l, func(m moment) bool { return !m.At.IsZero() }); first >= 0 {
+		last = l[first].At
 	}
-	last := l[first].At
 	for i := range l {
 		if l[i].At.IsZero() {
 			l[i].At = last

@@ -131,7 +131,9 @@ func brief(files []string) []string {
 			if id := slices.IndexFunc(part, isID); id > 0 {
 				part = part[:id] // Kubernetes puts that of a pod behind its name
 			}
-			names[i] = strings.Join(part, "-")
+			if names[i] = strings.Join(part, "-"); strings.Trim(names[i], "0123456789") == "" {
+				names[i] = short(files[i])
+			}
 		}
 	}
 	return names

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/logs/lines"
@@ -12,6 +13,9 @@ import (
 // only if there is a log for each address.
 func (d *directory) joinRest(log *lines.Log) {
 	if len(d.silent) == 0 {
+		return
+	}
+	if len(d.unclaimed()) < enough && d.hasStranger(log) {
 		return
 	}
 	names := d.namesIn(log)
@@ -32,6 +36,20 @@ func (d *directory) joinRest(log *lines.Log) {
 		}
 		d.silent = slices.Delete(d.silent, at, at+1)
 	}
+}
+
+// hasStranger reports whether such a log was written at an address in numbers that no line names,
+// though they name others. A host may have several addresses; but if lines name only two servers,
+// it is rather a third.
+func (d *directory) hasStranger(log *lines.Log) bool {
+	for i := range log.Facts {
+		if from := log.Facts[i].From; from != "" && slices.Contains(d.silent, d.writers[i]) {
+			at := func(name string) bool { return strings.HasPrefix(name, from+":") }
+			inNumbers := func(name string) bool { return isSocket(name) && name[0] <= '9' }
+			return !slices.ContainsFunc(d.known, at) && slices.ContainsFunc(d.known, inNumbers)
+		}
+	}
+	return false
 }
 
 // nameSet is names, each once.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -71,11 +72,13 @@ func (d *directory) joinConnected(log *lines.Log) {
 }
 
 // joinSilent finds out who wrote a log that does not say it, but has what only a leader writes: the
-// leader that it names is its own server. That is not sure if it also followed another.
+// leader that it names, or else the one that others hear meanwhile, is its own server. That is not
+// sure if it also followed another.
 func (d *directory) joinSilent(log *lines.Log) {
 	type role struct {
-		leader       string
-		leads, other bool
+		leaders  nameSet
+		from, to time.Time // in which it leads
+		other    bool
 	}
 	roles := make(map[string]*role)
 	for _, place := range d.silent {
@@ -88,22 +91,42 @@ func (d *directory) joinSilent(log *lines.Log) {
 		}
 		switch f.Kind {
 		case lines.Unreached:
-			r.leads = r.leads || f.Took > 0
+			if f.Took > 0 {
+				r.from, r.to = cmp.Or(r.from, f.At), cmp.Or(f.Until, f.At)
+			}
 		case lines.Follows, lines.Stands, lines.Leads, lines.SeesLeader, lines.LostLeader,
 			lines.NoQuorum, lines.Outranked:
 			r.other = true
 		}
 		if f.Leader != "" {
-			r.other = r.other || r.leader != "" && r.leader != f.Leader
-			r.leader = f.Leader
+			r.leaders = r.leaders.with(f.Leader)
 		}
 	}
+	names := d.namesIn(log)
 	d.silent = slices.DeleteFunc(d.silent, func(place string) bool {
 		r := roles[place]
-		known := r.leads && !r.other && r.leader != "" && !slices.Contains(d.writers, r.leader)
+		if r.other || r.from.IsZero() {
+			return false
+		}
+		if len(r.leaders) == 0 {
+			r.leaders = heardBetween(log, r.from, r.to)
+		}
+		known := len(r.leaders) == 1 && !slices.Contains(d.writers, r.leaders[0]) &&
+			!slices.Contains(names[place], d.find(r.leaders[0]))
 		if known {
-			d.join(r.leader, place)
+			d.join(r.leaders[0], place)
 		}
 		return known
 	})
+}
+
+// heardBetween returns the leaders for whom servers refuse their votes between two moments.
+func heardBetween(log *lines.Log, from, to time.Time) (leaders nameSet) {
+	for i := range log.Facts {
+		f := &log.Facts[i]
+		if f.Kind == lines.Ignores && f.Leader != "" && !f.At.Before(from) && !f.At.After(to) {
+			leaders = leaders.with(f.Leader)
+		}
+	}
+	return leaders
 }

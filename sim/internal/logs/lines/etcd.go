@@ -61,6 +61,9 @@ var ofRaft = []wording{
 	{Overwrites, "found conflict at index {own.index} [existing term: {own.term}, " +
 		"conflicting term: {theirs.term}]", 0},
 
+	// Cut off at a margin.
+	{Leads, "{self} became leader at", 0},
+	{SeesLeader, "{self} elected leader {leader} at", 0},
 	// Until 2.1 without an id.
 	{SeesLeader, "raft: elected leader {leader} at term {term}", 0},
 	{LostLeader, "raft: lost leader {leader} at term {term}", 0},
@@ -91,6 +94,8 @@ var ofEtcd = []wording{
 	{Stopping, "member {self} has already been bootstrapped", 0},
 	{Stopping, "failed to find local ID in cluster members", 0},
 
+	{Leaderless, "serving /health false; no leader", 0},
+	{Leaderless, "RAFT NO LEADER", 0},
 	{SlowDisk, "slow fdatasync | took={took}", 0},
 	{SlowRequest, "apply request took too long | took={took}", 0},
 	{LateHeartbeat, "failed to send out heartbeat on time; took too long | to={peer} " +
@@ -146,6 +151,7 @@ var inText = []wording{
 	{Stopping, "error validating peerURLs {reason}", 0},
 	{Stopping, "etcdmain: listen tcp {reason}", 0},
 
+	{Leaderless, "/health error; no leader", 0},
 	{SlowDisk, "sync duration of {took}, expected less than", 0},
 	{SlowRequest, "took too long ({took}) to execute", 0},
 	{SlowRequest, "apply entries took too long [{took} for", 0},

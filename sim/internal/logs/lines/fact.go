@@ -43,7 +43,7 @@ type Fact struct {
 	Line   int // in its file, from 1
 
 	// At is in UTC, as the server's clock had it. Where lines have no year, years count from 0;
-	// where a line has no time, At and Grain are zero, and it was written between its neighbours.
+	// a line without a time has that of a line beside it, or else At and Grain are zero.
 	At time.Time
 	// Grain is how exact At is: its last digit. What is stamped with whole seconds happened in the
 	// second that begins at At.
@@ -160,6 +160,7 @@ const (
 	Foreign    // Peer, Text (an id): that one is in another cluster, or was taken out of this one
 	Replaced   // Self, Own: a snapshot of the leader took the place of its log
 	Overwrites // Own, Theirs: entries from there on give way to the leader's
+	Replicated // Peer: it has sent entries to that one until now, as only a leader does
 	Rebooted   // the host
 
 	// KindCount is one more than the highest kind.

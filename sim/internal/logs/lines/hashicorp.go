@@ -62,7 +62,7 @@ var ofHashicorp = []wording{
 	{Unreached, "failed to appendEntries to | peer={voter} error={reason}", raft.AppendEntries},
 	{Unreached, "failed to make requestVote RPC | target={voter} error={reason}", 0},
 	{Reached, "pipelining replication | peer={voter}", 0},
-	{0, "aborting pipeline replication | peer={voter}", 0}, // no fact, but has an address
+	{Replicated, "aborting pipeline replication | peer={voter}", 0},
 }
 
 // ofOldHashicorp has the same lines as they were until 2019.
@@ -99,7 +99,7 @@ var ofOldHashicorp = []wording{
 	{Unreached, "Failed to AppendEntries to {voter}: {reason}", raft.AppendEntries},
 	{Unreached, "Failed to make RequestVote RPC to {voter}: {reason}", 0},
 	{Reached, "pipelining replication to peer {voter}", 0},
-	{0, "aborting pipeline replication to peer {voter}", 0},
+	{Replicated, "aborting pipeline replication to peer {voter}", 0},
 }
 
 // ofPrograms has what those programs add.
@@ -109,7 +109,9 @@ var ofPrograms = []wording{
 	{Stopping, "Caught signal: {word}", 0},
 	{Stopping, "agent: Caught | signal={word}", 0},
 	{Stopping, "Gracefully shutting down agent", 0},
-	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite
+	{Stopping, "Vault shutdown triggered", 0},
+	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite, as the next
+	{Stopping, "received signal \"{word}\", shutting down", 0},
 	{Leads, "cluster leadership acquired", 0},
 	{LostLeader, "cluster leadership lost", raft.AppendEntries}, // the writer led
 	{SeesLeader, "New leader elected | payload={leader}", 0},

@@ -23,7 +23,7 @@ var kinds = []string{
 	Named: "Named", Located: "Located",
 	TimesOut: "TimesOut", Outranks: "Outranks", Leaderless: "Leaderless", Stalled: "Stalled",
 	Removed: "Removed", Voters: "Voters", Left: "Left", Foreign: "Foreign",
-	Replaced: "Replaced", Overwrites: "Overwrites", Rebooted: "Rebooted",
+	Replaced: "Replaced", Overwrites: "Overwrites", Replicated: "Replicated", Rebooted: "Rebooted",
 }
 
 // says returns what a fact says, but for its time and place: Leads Self:1a Term:7.

@@ -36,6 +36,8 @@ type Reader struct {
 	joined []byte // a record of several lines
 	plain  []byte // a record out of its envelope
 	latest *stream
+	before []byte  // the record in front of this one, while it is in the buffer
+	waits  *stream // whose last fact gets the time of the next line that has one; nil for none
 }
 
 // Read reads a file to its end. It may be packed by gzip, and in UTF-16. After an error the Reader
@@ -48,7 +50,7 @@ func (r *Reader) Read(name string, from io.Reader) error {
 		r.buffer = make([]byte, room)
 	}
 	r.file, r.first, r.line, r.end, r.widest = name, len(r.streams), 1, '\n', 0
-	r.latest, r.names.located = nil, nil
+	r.latest, r.waits, r.names.located = nil, nil, nil
 
 	in, err := plain(from)
 	for n := 0; err == nil; {
@@ -96,12 +98,14 @@ func lastRecord(line []byte) int {
 
 // read reads the records that it can see to their end, and returns how much of the text they take.
 func (r *Reader) read(text []byte, last bool) (done int) {
-	for done < len(text) {
+	for r.before = nil; done < len(text); {
 		record, size := r.next(text[done:], last)
 		if size == 0 {
 			break
 		}
+		r.date(record)
 		r.record(record)
+		r.before = record
 		r.line += bytes.Count(text[done:done+size], []byte{r.end})
 		done += size
 	}
@@ -185,7 +189,8 @@ func (r *Reader) continues(record, line, more []byte) bool {
 		return record[len(record)-1] != '}'
 	}
 	wide := len(line) == r.widest && len(line) >= narrowest
-	return len(more) > 0 && wide && begins(record, false)
+	own := bytes.HasPrefix(more, []byte("==> ")) || bytes.HasPrefix(more, []byte("panic: "))
+	return len(more) > 0 && wide && !own && begins(record, false)
 }
 
 // stream returns the stream of the file that has a name.

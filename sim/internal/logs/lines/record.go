@@ -108,6 +108,9 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	if r.latest = s; at.grain > 0 {
 		s.Ahead = at.ahead
 	}
+	if at.grain == 0 {
+		r.place(fact, s)
+	}
 	for _, found := range r.names.found {
 		s.add(&Fact{Kind: Located, Line: fact.Line, At: fact.At, Grain: fact.Grain,
 			Peer: found.Name, Text: found.Address})
@@ -115,6 +118,34 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	r.names.found = r.names.found[:0]
 	s.add(fact)
 	s.fit(capacity / len(r.streams))
+}
+
+// place finds the time of a fact whose line has none, between others that have. A program announces
+// that it starts, or is told to stop, right before the lines in which it does so. All else, such as
+// a panic, follows the line before.
+func (r *Reader) place(fact *Fact, s *stream) {
+	if fact.Kind == Started || fact.Kind == Stopping && !strings.Contains(fact.Text, " ") {
+		r.waits = s
+	} else if at, ok := firstStamp(r.before); ok {
+		fact.At, fact.Grain = at.at, at.grain
+	}
+}
+
+// date gives the time of a record to the facts that wait for it.
+func (r *Reader) date(record []byte) {
+	if r.waits == nil {
+		return
+	}
+	if at, ok := firstStamp(record); ok {
+		for i := len(r.waits.facts) - 1; i >= 0 && r.waits.facts[i].Grain == 0; i-- {
+			r.waits.facts[i].At, r.waits.facts[i].Grain = at.at, at.grain
+		}
+		r.waits = nil
+	}
+}
+
+func firstStamp(record []byte) (stamp, bool) {
+	return nextStamp(record[:min(len(record), 2*headers)], 0)
 }
 
 // raftIn returns which of its Rafts a program means whose words begin at text[begin:]; nil if there

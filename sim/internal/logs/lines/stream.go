@@ -85,9 +85,10 @@ func (s *stream) compare(f *Fact) {
 	if later.Abs() > mostOfAYear && at.Year() == 0 {
 		later = -later // from December to January
 	}
-	if later > 0 && s.last.grain > 0 {
+	alike := s.last.grain > 0 && (at.Year() == 0) == (last.Year() == 0)
+	if later > 0 && alike {
 		s.later++
-	} else if later < 0 && s.last.grain > 0 {
+	} else if later < 0 && alike {
 		s.earlier++
 	}
 	s.last = stamp{at: f.At, grain: f.Grain}
@@ -97,7 +98,7 @@ func (s *stream) compare(f *Fact) {
 func (k Kind) complains() bool {
 	switch k {
 	case SlowDisk, SlowRequest, LateHeartbeat, Unreached, Closed, ClockDiffers, Leaderless, Stalled,
-		Foreign, Outranks:
+		Foreign, Outranks, Replicated:
 		return true
 	}
 	return false
@@ -247,7 +248,7 @@ func complete(facts []Fact) {
 		f := &facts[i]
 		if f.Grain > 0 && f.At.Year() == 0 {
 			f.At = f.At.AddDate(years, 0, 0)
-			if i > 0 && f.At.Before(last.Add(-mostOfAYear)) {
+			if !last.IsZero() && f.At.Before(last.Add(-mostOfAYear)) {
 				f.At = f.At.AddDate(1, 0, 0)
 				years++
 			}

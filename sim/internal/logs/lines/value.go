@@ -20,7 +20,7 @@ func (f *Fact) put(field field, value []byte, names *names) bool {
 		f.Self = names.of(nodeIn(value))
 		return true
 	case fieldPeer:
-		f.Peer = names.of(value)
+		f.Peer = names.of(bytes.TrimSuffix(value, []byte("..."))) // as systemctl cuts it
 		return f.Peer != ""
 	case fieldVoter:
 		id, address := voterIn(value)
