@@ -60,7 +60,7 @@ type End struct {
 	Ran bool
 	// Disk is how long the leader's disk took for a write meanwhile; 0 if no line says so.
 	Disk time.Duration
-	// Late is how late it had sent heartbeats right before another came with a higher term.
+	// Late is how late it had sent heartbeats right before it stepped down.
 	Late time.Duration
 	// Inferred says that no line has the time in which it stood still. But it wrote nothing for
 	// longer than a leader does that runs and is not answered.
@@ -102,6 +102,7 @@ type Attempt struct {
 	Reasons  []string       // why it did not reach others, where lines say it
 	Answered bool           // somebody answered it at all
 	Left     bool           // it had left the cluster, or was removed from it
+	Won      bool           // at last, after several in vain
 	Open     bool           // it had not ended when the logs do
 
 	stood   bool      // and did not only ask whether it could win

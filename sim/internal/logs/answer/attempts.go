@@ -108,6 +108,10 @@ func (t *tries) elected(id raft.ServerID, e *cluster.Event) {
 		return
 	}
 	t.leader = id
+	if a := t.open[id]; a.Times > 2 {
+		a.Won = true
+		t.past = append(t.past, a)
+	}
 	t.open[id] = Attempt{}
 	for other := range t.open {
 		if t.open[other].Last <= e.Term {

@@ -37,6 +37,8 @@ func (t *teller) attempt(a *Attempt) string {
 	}
 	why, end := t.whyVain(a), ", and was not elected"
 	switch {
+	case a.Won:
+		end = ", until it won"
 	case a.Open && often == "" && why == "":
 		end = ". The logs end before the result"
 	case !t.Servers[a.Server-1].Logged:

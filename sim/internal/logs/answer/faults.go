@@ -146,3 +146,36 @@ func (f *finder) heardAgain(id raft.ServerID, after int) time.Time {
 func heardLeader(e *cluster.Event) bool {
 	return e.Kind == lines.Outranked && e.Message == raft.AppendEntries
 }
+
+// onLife: a process ends, or begins.
+func (f *finder) onLife(e *cluster.Event, v *view) {
+	if e.Kind == lines.Restored {
+		v.restored = e.Term
+	}
+	if v.stops, v.stopped = nil, nil; e.Kind == lines.Stopping {
+		v.stops, v.stopped = e, v.leads
+		f.end(v.leads, e.At, stopping(e))
+	} else if v.leads != nil {
+		at, told := f.silentSince(e.Server, f.at)
+		f.end(v.leads, at, End{Cause: Crashed, Back: e.At, Latest: !told})
+	}
+	v.leads = nil
+}
+
+func stopping(e *cluster.Event) End { return End{Cause: Stopped, Reason: stopped(e).Reason} }
+
+// silentSince returns when a process ended that wrote nothing more until the event at a place. It
+// reports whether a line tells that: the others lose their connections to it.
+func (f *finder) silentSince(id raft.ServerID, back int) (at time.Time, told bool) {
+	at = f.Events[back].At
+	for i := back - 1; i >= 0 && f.Events[i].Server != id; i-- {
+		e := &f.Events[i]
+		if e.Peer == id && e.Kind == lines.Reached {
+			break // what failed before is over
+		}
+		if e.Peer == id && (e.Kind == lines.Closed || strings.Contains(e.Text, "EOF")) {
+			at, told = e.At, true
+		}
+	}
+	return at, told
+}

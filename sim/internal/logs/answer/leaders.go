@@ -2,7 +2,6 @@ package answer
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"raftkv/raft"
@@ -35,6 +34,7 @@ type view struct {
 	follows   *cluster.Event // by which it last became a follower
 	changed   bool           // it has come to another term since it last had or lost a leader
 	stops     *cluster.Event // it was told to: what else it says of its leadership is no news
+	stopped   *Leadership    // what it led then, and until it says that it follows
 	fresh     bool           // its log has just begun, with a term that it has come to
 }
 
@@ -180,6 +180,10 @@ func (f *finder) seen(leader raft.ServerID, term raft.Term, says word) *Leadersh
 			return l
 		}
 		f.setTerm(l, term)
+		first := f.Events[l.first].At
+		if says == begins && term != 0 && at.Sub(first) < time.Second {
+			l.From, l.Before = first, false
+		}
 		l.sure = l.sure || says != led
 		if l.last = f.at; says != led {
 			l.seen = at
@@ -284,6 +288,9 @@ func (f *finder) onTerm(e *cluster.Event, v *view) {
 	if e.Kind != lines.Follows {
 		f.enter(v, e.Term)
 		return
+	}
+	if v.stopped != nil {
+		v.stopped.To, v.stopped = e.At, nil
 	}
 	if v.gaveUp != nil {
 		f.setTerm(v.gaveUp, e.Term) // the line before has said why
@@ -425,34 +432,4 @@ func (f *finder) onUnreached(e *cluster.Event, v *view) {
 	case raft.AppendEntriesResponse:
 		f.seen(e.Peer, 0, led)
 	}
-}
-
-// onLife: a process ends, or begins.
-func (f *finder) onLife(e *cluster.Event, v *view) {
-	if e.Kind == lines.Restored {
-		v.restored = e.Term
-	}
-	if v.stops = nil; e.Kind == lines.Stopping {
-		v.stops = e
-		f.end(v.leads, e.At, stopping(e))
-	} else if v.leads != nil {
-		at, told := f.silentSince(e.Server, f.at)
-		f.end(v.leads, at, End{Cause: Crashed, Back: e.At, Latest: !told})
-	}
-	v.leads = nil
-}
-
-func stopping(e *cluster.Event) End { return End{Cause: Stopped, Reason: stopped(e).Reason} }
-
-// silentSince returns when a process ended that wrote nothing more until the event at a place. It
-// reports whether a line tells that: the others lose their connections to it.
-func (f *finder) silentSince(id raft.ServerID, back int) (at time.Time, told bool) {
-	at = f.Events[back].At
-	for i := back - 1; i >= 0 && f.Events[i].Server != id; i-- {
-		e := &f.Events[i]
-		if e.Peer == id && (e.Kind == lines.Closed || strings.Contains(e.Text, "EOF")) {
-			at, told = e.At, true
-		}
-	}
-	return at, told
 }

@@ -188,3 +188,27 @@ func contradict(t *testing.T, logs string, c *cluster.Cluster, l *answer.Leaders
 		}
 	}
 }
+
+// TestPrograms: Consul, Nomad and Vault are no etcd, and their timeouts show in their logs. Those of Consul and Vault
+// were 5 s, and Nomad's 1 s.
+func TestPrograms(t *testing.T) {
+	for dir, want := range map[string][2]time.Duration{
+		"consul": {2500 * time.Millisecond, 5 * time.Second}, "nomad": {time.Second, time.Second},
+		"vault": {5 * time.Second, 5 * time.Second},
+	} {
+		c, a := read(t, logsIn(t, "../../../../testdata/logs/"+dir))
+		if c.IsEtcd() || c.Timeout() < want[0] || c.Timeout() > want[1] {
+			t.Errorf("%s: etcd: %v; timeout %v, want %v", dir, c.IsEtcd(), c.Timeout(), want)
+		}
+		killed := slices.IndexFunc(a.Faults, func(f answer.Fault) bool {
+			return f.Server == 2 && f.What == answer.Crash && !f.Told
+		})
+		if at := a.Faults[killed].From.Format("15:04:05"); dir == "nomad" && at != "18:47:49" {
+			t.Errorf("s2 ended at %s, and was killed at 18:47:49", at)
+		}
+		alone := func(one answer.Attempt) bool { return one.Won && one.Unreached.Len() == 2 }
+		if !slices.ContainsFunc(a.Attempts, alone) {
+			t.Errorf("%s: nobody stood in vain while two servers were down", dir)
+		}
+	}
+}

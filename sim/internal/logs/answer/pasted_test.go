@@ -196,6 +196,36 @@ n1 2021/02/03 04:05:06 raft: Failed to contact 10.0.0.3:8300 in 500ms
 n1 2021/02/03 04:05:06 [ERR] raft: peer {Voter 3c3c3c3c-1 10.0.0.3:4647} has newer term, stopping replication
 n2 2021/02/03 04:05:08 Failed to make RequestVote RPC to 10.0.0.1:4647: read tcp 10.0.0.2:5503->10.0.0.1:4647: EOF
 `, "10.0.0.3:4647 was at a higher term"},
+	{"headings name the servers", `
+**node-1**
+2021-02-03T04:05:09.000Z [WARN]  raft: heartbeat timeout reached, starting election: last-leader=node-3v.dc:8201
+...
+
+Server 2:
+2021-02-03T04:05:09.100Z [WARN]  raft: no known peers, aborting election
+
+==> logs/node-3.log <==
+2021-02-03T04:05:06.000Z [WARN]  raft: failed to contact quorum of nodes, stepping down
+`, "node-3 led since before the logs begin, until 04:05:06.000 at the latest: it had lost contact with the " +
+		"majority, and stepped down\n04:05:06.000 no leader is known for 3.1 s or more, until the logs end\n" +
+		"Server-2: it knew no"},
+	{"a handover is told when it is over", `
+{"ts":"2021-02-03T04:05:06.000Z","msg":"1a [term: 2] received a MsgVote message with higher term from 2b [term: 3]"}
+{"ts":"2021-02-03T04:05:06.001Z","msg":"1a lost leader 1a at term 3"}
+{"ts":"2021-02-03T04:05:06.100Z","msg":"leadership transfer finished","new-leader-member-id":"2b"}
+`, "until 04:05:06.001: it handed over to 2b, as it was asked to"},
+	{"a slow disk, and no majority answers", `
+2021-02-03 04:05:06.000 W | wal: sync duration of 1.5s, expected less than 1s
+2021-02-03 04:05:08.000 1a1a1a1a1a1a stepped down to follower since quorum is not active
+`, "stepped down at 04:05:08.000. Right before, the disk of 1a1a1a1a had taken 1.5 s for a write"},
+	{"each reason is named", `
+2021/02/03 04:05:06 [ERR] raft: Failed to heartbeat to 10.0.0.2:8300: i/o timeout
+2021/02/03 04:05:16 [ERR] raft: Failed to heartbeat to 10.0.0.2:8300: connection refused
+`, "(i/o timeout, connection refused), 2 times"},
+	{"a follower tells of the election first", `
+2021-02-03 04:05:06.000 1a1a1a1a elected leader 2b2b2b2b at term 3
+2021-02-03 04:05:06.001 2b2b2b2b elected leader 2b2b2b2b at term 3
+`, "04:05:06.000 2b2b2b2b led term 3, and still did"},
 }
 
 func TestPastedPieces(t *testing.T) {

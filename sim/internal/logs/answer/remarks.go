@@ -21,7 +21,7 @@ type Remark struct {
 	Times    int
 	From, To time.Time
 	Longest  time.Duration // that something took, or was late
-	Reason   string        // the first that a line has; of Foreign, which other cluster
+	Reason   string        // those that lines have; of Foreign, which other cluster
 }
 
 // remarkOf is what is said of each kind; %s stands for the other server, or for the longest time.
@@ -102,8 +102,8 @@ func (r *Remark) add(e *cluster.Event) {
 	if e.Until.After(r.To) {
 		r.To = e.Until
 	}
-	if r.Reason == "" && !ownReason(r.Kind) {
-		r.Reason = reasonIn(e.Text)
+	if why := reasonIn(e.Text); !ownReason(r.Kind) && !strings.Contains(r.Reason, why) {
+		r.Reason = strings.TrimPrefix(r.Reason+", "+why, ", ")
 	}
 }
 
@@ -177,7 +177,11 @@ func (t *teller) harms(r *Remark) bool {
 	switch {
 	case r.Kind == lines.Leaderless && r.Reason == "": // else the leaders' lines have it
 		n := len(t.Leaderships)
-		return n == 0 || r.To.After(t.Leaderships[n-1].To)
+		if n == 0 {
+			return true
+		}
+		_, told := t.gap(n - 1)
+		return !told && r.To.After(t.Leaderships[n-1].To)
 	case r.Kind == lines.Closed:
 		return len(t.Leaderships)+len(t.Attempts) == 0 &&
 			!slices.ContainsFunc(t.Remarks, func(o Remark) bool {
@@ -221,7 +225,7 @@ func (t *teller) remark(r *Remark) string {
 	switch {
 	case !cluster.HasTime(r.From):
 		return text
-	case r.Times == 1 || from == to:
+	case r.Times == 1 || from == to || r.Kind == lines.Left:
 		return text + ", at " + from
 	}
 	return fmt.Sprintf("%s, %d times from %s to %s", text, r.Times, from, to)

@@ -36,6 +36,9 @@ func (f *finder) finish(l, next *Leadership) {
 			l.To, l.End.Latest = lost, true
 		}
 	}
+	if l.End.Cause == Outranked || l.End.Cause == NoQuorum {
+		f.findSlow(l)
+	}
 	if next != nil && l.End.By == raft.None {
 		l.End.By, l.End.Term = next.Leader, next.Term
 	}
@@ -46,6 +49,22 @@ func (f *finder) finish(l, next *Leadership) {
 		l.End.Handed, l.End.By = true, to
 		if l.End.Cause != Stopped {
 			l.End.Cause = HandedOver
+		}
+	}
+}
+
+// findSlow notes what a leader has said was slow, right before it was lost.
+func (f *finder) findSlow(l *Leadership) {
+	const recent = 64 // lines
+	own := f.own[l.Leader]
+	last, _ := slices.BinarySearch(own, l.last+1)
+	for _, i := range own[max(0, last-recent):last] {
+		switch e := &f.Events[i]; {
+		case l.To.Sub(e.At) > 3*f.Timeout():
+		case e.Kind == lines.LateHeartbeat && e.Took >= stallMin:
+			l.End.Late = max(l.End.Late, e.Took)
+		case e.Kind == lines.SlowDisk:
+			l.End.Disk = max(l.End.Disk, e.Took)
 		}
 	}
 }
@@ -230,10 +249,6 @@ func (f *finder) explainLeft(l *Leadership, place int) bool {
 func (f *finder) explainOutranked(l *Leadership) {
 	for i := l.first; i <= l.last; i++ {
 		e := &f.Events[i]
-		recent := l.To.Sub(e.At) < 3*f.Timeout()
-		if e.Kind == lines.LateHeartbeat && e.Server == l.Leader && recent && e.Took >= stallMin {
-			l.End.Late = max(l.End.Late, e.Took)
-		}
 		if e.Peer != l.End.By || e.Kind != lines.Ignores && e.Kind != lines.Refuses {
 			continue
 		}
@@ -267,6 +282,8 @@ func (f *finder) explainUnheard(l *Leadership, gaveUp time.Time) {
 		l.End.Cause, l.End.Back = Crashed, back
 		if silent, told := f.silentSince(l.Leader, next); told && silent.Before(l.To) {
 			l.To, l.End.Latest = silent, false
+		} else {
+			f.silentForAll(l)
 		}
 		return
 	}
@@ -284,6 +301,20 @@ func (f *finder) explainUnheard(l *Leadership, gaveUp time.Time) {
 		l.End.Ran = f.ran(l.Leader, next)
 	case !gaveUp.IsZero() || stillLed(&f.Events[next], l.Term): // else lines may be missing
 		l.End.Cause, l.End.Back, l.End.Inferred = StoodStill, back, true
+		f.silentForAll(l)
+	}
+}
+
+// silentForAll: a leader that did nothing was lost for all followers when it was for the first, if
+// it wrote nothing since.
+func (f *finder) silentForAll(l *Leadership) {
+	if len(l.given) == 0 || !f.timedOut(l.given[0]) {
+		return
+	}
+	lost := f.Events[l.given[0]].At.Add(-f.Timeout())
+	silent := f.nextOf(l.Leader, l.given[0]) > l.last
+	if silent && lost.Before(l.To) && l.To.Sub(lost) < 10*f.Timeout() {
+		l.To = later(l.From, lost)
 	}
 }
 
@@ -303,7 +334,7 @@ func (f *finder) gone(l *Leadership) (at time.Time, is bool) {
 	if own := f.own[l.Leader]; len(own) > 0 {
 		from = max(from, own[len(own)-1])
 	}
-	end := f.Events[from].At.Add(time.Minute) // who starts again later is another process
+	end := f.Events[from].At.Add(15 * f.Timeout()) // who starts again later is another process
 	for i := from; i < len(f.Events) && f.Events[i].At.Before(end); i++ {
 		e := &f.Events[i]
 		if e.Peer != l.Leader {
@@ -400,6 +431,11 @@ func (f *finder) takenOut(id raft.ServerID, by time.Time) (at time.Time, is bool
 // handedOver returns to whom the leader gave its place, as it was asked to: the next one or, if
 // that is not known, whom it had chosen. It is None if it did not.
 func (f *finder) handedOver(l *Leadership) raft.ServerID {
+	for i := l.last; i < len(f.Events) && f.Events[i].At.Sub(l.To) < f.Timeout(); i++ {
+		if e := &f.Events[i]; e.Server == l.Leader && e.Kind == lines.SeesLeader && e.Text != "" {
+			return e.Leader // etcd says so afterwards
+		}
+	}
 	next := l.End.By
 	if next == raft.None && l.End.Cause != NotKnown {
 		return raft.None

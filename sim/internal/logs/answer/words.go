@@ -90,8 +90,6 @@ func (t *teller) leadership(l *Leadership) string {
 	switch {
 	case !cluster.HasTime(l.To):
 		return text + ", and that ended: " + t.why(l)
-	case l.End.Cause == NoQuorum:
-		until = t.clock(l.End.Back)
 	case l.End.Latest:
 		until += " at the latest"
 	}
@@ -138,7 +136,11 @@ func (t *teller) why(l *Leadership) string {
 	case TakenOut:
 		return "it was removed from the cluster"
 	case NoQuorum:
-		return "it had lost contact with the majority, and stepped down"
+		when := " at " + t.clock(l.End.Back)
+		if t.clock(l.End.Back) == t.clock(l.To) {
+			when = ""
+		}
+		return "it had lost contact with the majority, and stepped down" + when + t.slowBefore(l)
 	case HandedOver:
 		return fmt.Sprintf("it handed over to %s, as it was asked to", t.name(l.End.By))
 	}
@@ -169,11 +171,19 @@ func (t *teller) outranked(l *Leadership) string {
 	if l.End.Behind > 0 {
 		text += fmt.Sprintf("; the log of %s was %s behind", by, entries(l.End.Behind))
 	}
-	if l.End.Late > 0 {
-		text += fmt.Sprintf(". Right before, %s had sent heartbeats %s late", t.name(l.Leader),
-			span(l.End.Late))
+	return text + t.slowBefore(l)
+}
+
+// slowBefore tells what the leader had complained of when it stepped down.
+func (t *teller) slowBefore(l *Leadership) string {
+	switch name := t.name(l.Leader); {
+	case l.End.Disk > 0:
+		return fmt.Sprintf(". Right before, the disk of %s had taken %s for a write", name,
+			span(l.End.Disk))
+	case l.End.Late > 0:
+		return fmt.Sprintf(". Right before, %s had sent heartbeats %s late", name, span(l.End.Late))
 	}
-	return text
+	return ""
 }
 
 func entries(n raft.Index) string {

@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,6 +35,8 @@ type Cluster struct {
 	// Torn says that messages contradict each other, however the clocks are set: none was set right
 	// but for its zone.
 	Torn bool
+
+	waited time.Duration // see shortestWait
 }
 
 // Server is one of the servers.
@@ -113,27 +116,49 @@ func Of(log *lines.Log) (*Cluster, error) {
 	}
 	c.merge(logs)
 	c.name(log, who)
+	c.waited = c.shortestWait()
 	return c, nil
 }
 
-// IsEtcd reports whether the servers are of etcd: it alone prints settings, and has ids of 64 bits.
+// IsEtcd reports whether the servers are of etcd: it alone prints its version and its heartbeat,
+// and has ids of 64 bits.
 func (c *Cluster) IsEtcd() bool {
 	return slices.ContainsFunc(c.Servers, func(s Server) bool {
-		return s.Settings != nil || slices.ContainsFunc(s.IDs, func(id string) bool {
+		said := s.Settings != nil && (s.Settings.Version != "" || s.Settings.Heartbeat > 0)
+		return said || slices.ContainsFunc(s.IDs, func(id string) bool {
 			return len(id) >= 12 && len(id) <= 16 && strings.Trim(id, "0123456789abcdef") == ""
 		})
 	})
 }
 
-// Timeout returns for how long a follower waits for its leader at least, as the servers say; for
-// etcd's usual time if they do not.
+// Timeout returns for how long a follower waits for its leader at least: as the servers say, or as
+// their elections show, and else a second, which is usual.
 func (c *Cluster) Timeout() time.Duration {
 	for i := range c.Servers {
 		if s := c.Servers[i].Settings; s != nil && s.Election > 0 {
 			return s.Election
 		}
 	}
-	return time.Second
+	return max(time.Second, c.waited/2)
+}
+
+// shortestWait returns the shortest time for which a candidate with hashicorp/raft waited until it
+// stood again, which is two timeouts at most; 0 if no line shows one.
+func (c *Cluster) shortestWait() (least time.Duration) {
+	const most = 20 * time.Second // no program allows more: lines are missing
+	var stood [raft.MaxServers + 1]time.Time
+	for _, e := range c.Events {
+		waited := e.At.Sub(stood[e.Server]) - c.Grain
+		switch {
+		case e.Kind == lines.Stands || e.Kind == lines.PreStands:
+			stood[e.Server] = e.At
+		case e.Kind == lines.Follows:
+			stood[e.Server] = time.Time{}
+		case e.Kind == lines.TimesOut && e.Self == "" && waited > 0 && waited < cmp.Or(least, most):
+			least = waited
+		}
+	}
+	return least
 }
 
 // Size returns how many servers vote, as the last line has it that says so; else how many are

@@ -144,8 +144,7 @@ func (d *directory) joinHosts(log *lines.Log) {
 	for i, writer := range writers {
 		host := log.Streams[i].Name
 		for _, name := range d.known {
-			label, _, _ := strings.Cut(name, ".")
-			if host != "" && writer != several && (name == host || label == host) {
+			if host != "" && writer != several && isOfHost(name, host) {
 				d.join(writer, name)
 			}
 		}
@@ -156,6 +155,14 @@ func (d *directory) joinHosts(log *lines.Log) {
 			d.join(host, name)
 		}
 	}
+}
+
+// isOfHost reports whether a name is that of a host, alone or with more behind it: n1.dc1, or
+// n1v of a host whose name ends with a number.
+func isOfHost(name, host string) bool {
+	rest, begins := strings.CutPrefix(name, host)
+	numbered := strings.ContainsAny(host[len(host)-1:], "0123456789") && !isID(name)
+	return begins && (rest == "" || rest[0] == '.' || numbered && rest[0] >= 'a')
 }
 
 // several stands for the writer of lines that have more than one.

@@ -101,7 +101,7 @@ var ofEtcd = []wording{
 	{LateHeartbeat, "failed to send out heartbeat on time; took too long | to={peer} " +
 		"exceeded-duration={took}", 0},
 	{SeesLeader, "leadership transfer finished | local-member-id={self} " +
-		"old-leader-member-id={peer} new-leader-member-id={leader}", 0},
+		"old-leader-member-id={peer} new-leader-member-id={leader} => handed over", 0},
 	{Reached, "peer became active | peer-id={peer}", 0},
 	{Unreached, "peer became inactive (message send to peer failed) | peer-id={peer} " +
 		"error={reason}", 0},

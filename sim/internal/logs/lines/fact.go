@@ -112,11 +112,13 @@ const (
 	Stopping // Text: it was told to stop, or gives up by itself
 
 	// Its role.
-	Follows    // Self, Term, Leader
-	PreStands  // Self, Term: it asks whether it could win the next term
-	Stands     // Self, Term: it is a candidate
-	Leads      // Self, Term
-	SeesLeader // Self, Leader, Term: from now on it takes that one for the leader
+	Follows   // Self, Term, Leader
+	PreStands // Self, Term: it asks whether it could win the next term
+	Stands    // Self, Term: it is a candidate
+	Leads     // Self, Term
+	// Self, Leader, Term: from now on it takes that one for the leader. With a Text it has handed
+	// over to it.
+	SeesLeader
 	// Self, Leader, Term: it takes nobody for the leader any more. Without Leader, it led itself.
 	LostLeader
 	NoQuorum  // Self, Term: it led, and no majority answered

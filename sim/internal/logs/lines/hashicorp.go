@@ -109,7 +109,9 @@ var ofPrograms = []wording{
 	{Stopping, "Caught signal: {word}", 0},
 	{Stopping, "agent: Caught | signal={word}", 0},
 	{Stopping, "Gracefully shutting down agent", 0},
+	{Started, "LeaderLeaseTimeout:{lease},", 0}, // Vault's other timers are longer at its start
 	{Stopping, "Vault shutdown triggered", 0},
+	{Stopping, "core: root token generated => Vault was initialised, and ends its first Raft", 0},
 	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite, as the next
 	{Stopping, "received signal \"{word}\", shutting down", 0},
 	{Leads, "cluster leadership acquired", 0},
@@ -118,5 +120,6 @@ var ofPrograms = []wording{
 	{SeesLeader, "consul: New leader elected: {leader}", 0},
 	{Located, "{peer} (Addr: tcp/{text}) (DC: ", 0},
 	{Located, "{peer} (Addr: {text}) (DC: ", 0},
+	{Located, "nomad: removing server | name={peer} addr={text}", 0},
 	{Left, "EventMemberLeave: {peer} {word}", 0},
 }

@@ -121,3 +121,22 @@ func nameIn(word []byte) []byte {
 	name, _, _ := bytes.Cut(word, []byte(":"))
 	return name
 }
+
+// heading returns the name in a line that people put above the log of a server, such as **node-1**,
+// "Server 2:" or "==> n3.log <=="; nil for any other line.
+func heading(line []byte) []byte {
+	const longest = 48
+	if len(line) > longest {
+		return nil
+	}
+	name := bytes.TrimSuffix(bytes.Trim(line, " *#=<>:-[]`"), []byte(".log"))
+	word, number, _ := bytes.Cut(name, []byte(" "))
+	isPlain := !bytes.ContainsFunc(word, func(r rune) bool {
+		return r >= 0x80 || r == ':' || r != '/' && !fieldPeer.has(byte(r))
+	})
+	if !isPlain || len(word) == 0 || !isLetter(word[0]) ||
+		!digits(number) && (len(number) > 0 || !bytes.ContainsAny(word, "0123456789")) {
+		return nil
+	}
+	return bytes.ReplaceAll(name[bytes.LastIndexByte(name, '/')+1:], []byte(" "), []byte("-"))
+}

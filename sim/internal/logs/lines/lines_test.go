@@ -231,7 +231,7 @@ var otherLines = []struct {
 	{object + `"msg":"request cluster ID mismatch","remote-peer-server-name":"2b","remote-peer-cluster-id":"9e"}`,
 		[]string{"Foreign Peer:2b Text:9e"}},
 	{object + `"msg":"leadership transfer finished","local-member-id":"1a","old-leader-member-id":"1a",` +
-		`"new-leader-member-id":"2b"}`, []string{"SeesLeader Self:1a Peer:1a Leader:2b"}},
+		`"new-leader-member-id":"2b"}`, []string{"SeesLeader Self:1a Peer:1a Leader:2b Text:handed over"}},
 	{text + "E | rafthttp: failed to read 2b on stream Message (context canceled)", nil},
 	{text + "W | rafthttp: dropped MsgHeartbeatResp to 2b since pipeline's sending buffer is full",
 		[]string{"Unreached Peer:2b Message:AppendEntriesResponse"}},

@@ -79,7 +79,7 @@ func (f field) has(c byte) bool {
 	case fieldTerm, fieldPlanned, fieldWas, fieldOwnTerm, fieldOwnIndex, fieldTheirTerm,
 		fieldTheirIndex:
 		return isDigit(c)
-	case fieldTook, fieldHeartbeat, fieldElection:
+	case fieldTook, fieldHeartbeat, fieldElection, fieldLease:
 		return isDigit(c) || isLetter(c) || c == '.' || c >= 0x80 // µs
 	case fieldMembers, fieldNode:
 		return c > ' ' && c != '"'

@@ -36,6 +36,7 @@ type Reader struct {
 	joined []byte // a record of several lines
 	plain  []byte // a record out of its envelope
 	latest *stream
+	under  string  // the heading above, which names a server
 	before []byte  // the record in front of this one, while it is in the buffer
 	waits  *stream // whose last fact gets the time of the next line that has one; nil for none
 }
@@ -50,7 +51,7 @@ func (r *Reader) Read(name string, from io.Reader) error {
 		r.buffer = make([]byte, room)
 	}
 	r.file, r.first, r.line, r.end, r.widest = name, len(r.streams), 1, '\n', 0
-	r.latest, r.waits, r.names.located = nil, nil, nil
+	r.latest, r.waits, r.under, r.names.located = nil, nil, "", nil
 
 	in, err := plain(from)
 	for n := 0; err == nil; {
@@ -102,6 +103,9 @@ func (r *Reader) read(text []byte, last bool) (done int) {
 		record, size := r.next(text[done:], last)
 		if size == 0 {
 			break
+		}
+		if name := heading(record); name != nil && len(bytes.Trim(r.before, " `")) == 0 {
+			r.under, r.latest = r.names.of(name), nil
 		}
 		r.date(record)
 		r.record(record)
@@ -189,7 +193,8 @@ func (r *Reader) continues(record, line, more []byte) bool {
 		return record[len(record)-1] != '}'
 	}
 	wide := len(line) == r.widest && len(line) >= narrowest
-	own := bytes.HasPrefix(more, []byte("==> ")) || bytes.HasPrefix(more, []byte("panic: "))
+	own := bytes.HasPrefix(more, []byte("==> ")) || bytes.HasPrefix(more, []byte("panic: ")) ||
+		bytes.HasPrefix(more, []byte("..."))
 	return len(more) > 0 && wide && !own && begins(record, false)
 }
 

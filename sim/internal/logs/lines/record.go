@@ -103,7 +103,7 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	}
 	s := r.latest
 	if s == nil || at.grain > 0 {
-		s = r.stream(r.names.of(name))
+		s = r.stream(cmp.Or(r.names.of(name), r.under))
 	}
 	if r.latest = s; at.grain > 0 {
 		s.Ahead = at.ahead

@@ -99,6 +99,8 @@ func (s *Settings) put(field field, value []byte) {
 		s.Heartbeat = duration(value)
 	case fieldElection:
 		s.Election = duration(value)
+	case fieldLease:
+		s.Election = 2 * duration(value)
 	case fieldVersion:
 		s.Version = string(value)
 	case fieldPreVote:

@@ -66,6 +66,7 @@ const (
 	fieldName // this and the next are of Settings
 	fieldHeartbeat
 	fieldElection
+	fieldLease // half of the election timeout
 	fieldPreVote
 	fieldVersion
 	fieldMembers
@@ -100,6 +101,7 @@ var fieldNames = []string{
 	fieldName:       "name",
 	fieldHeartbeat:  "heartbeat",
 	fieldElection:   "election",
+	fieldLease:      "lease",
 	fieldPreVote:    "prevote",
 	fieldVersion:    "version",
 	fieldMembers:    "members",
