@@ -71,15 +71,15 @@ const onlyEmbed = "scenarios"
 // deterministic reports whether all that a room does must be the same on each run: it is so for all but the command,
 // the results, their drafts and the campaign, which meet the real world, the sweep, the study and the trial, whose
 // workers run worlds side by side and put them in order afterwards, the zoo, which starts the go tool and what it
-// builds, as play does, whose program meets a browser, the sources, which ask what is in the program, deeptest and
-// chromium, which only tests ask for, the guard, which waits for the one goroutine that runs a world, the machine, of
-// which no run knows, the door to modules, which are files that all workers share, what is inside them, the tool that
-// builds them, and the scenarios, which do nothing.
+// builds, as comparisons do, and play, whose program meets a browser, the sources, which ask what is in the program,
+// deeptest and chromium, which only tests ask for, the guard, which waits for the one goroutine that runs a world, the
+// machine, of which no run knows, the door to modules, which are files that all workers share, what is inside them, the
+// tool that builds them, and the scenarios, which do nothing.
 func deterministic(room string) bool {
 	switch room {
 	case "sim", "sim/command", "sim/trial", "sim/guest/wasm", "sim/guest/wasm/points", "sim/guest/wasm/server",
 		at("files/atomicfile"), at("many/campaign"),
-		at("files/lock"),
+		at("files/lock"), at("many/against"),
 		at("many/timelimit"), at("tell/results"), at("many/sources"), at("many/study"), at("many/sweep"),
 		at("find/zoo"), at("test/deeptest"), at("test/chromium"), at("play"), at("play/archive"),
 		at("play/program"), at("run/guard"), at("run/machine"), onlyEmbed:

@@ -13,6 +13,7 @@ var decidesNothing = map[string]string{
 	module + "sim/internal/tell/chart":    "it draws what has been decided",
 	module + "sim/internal/files/lock":    "it keeps others from a file",
 	module + "sim/internal/judge/history": "sim help formats has its comments",
+	module + "sim/internal/many/against":  "sim help formats has its comments",
 	module + "sim/internal":               "it holds text, and does nothing with it",
 }
 

@@ -14,6 +14,7 @@ import (
 	"raftkv/scenarios"
 	"raftkv/sim/internal/files/atomicfile"
 	"raftkv/sim/internal/judge/history"
+	"raftkv/sim/internal/many/against"
 	"raftkv/sim/internal/many/study"
 	"raftkv/sim/internal/many/sweep"
 	"raftkv/sim/internal/run/guard"
@@ -73,7 +74,7 @@ func commands() []command {
 		{"", "merge", "FILE...",
 			"the sweeps or studies of several machines, as one", runMerge},
 		{"Numbers", "study", "[SCENARIO...]",
-			"settings compared: which timeout, how many servers?", runStudy},
+			"which timeout, how many servers? What does a change cost?", runStudy},
 		{"", "downtime", "[SCENARIO]",
 			"how many minutes a year does nobody get an answer?", runDowntime},
 		{"", "rehearse", "SCENARIO",
@@ -82,7 +83,7 @@ func commands() []command {
 			"a run again, up to any event, and the state of everything", replay},
 		{"", "shrink", "RUN", "the smallest scenario that fails the same way", runShrink},
 		{"", "cause", "RUN", "which parts a failure needs, and when it was inevitable", runCause},
-		{"", "diff", "RUN RUN", "the first difference between two runs", diff},
+		{"", "diff", "RUN [RUN]", "the first difference between two runs", diff},
 		{"Show", "play", "[SCENARIO]", "a run that you change in the browser, and watch", runPlay},
 		{"", "export", "FORMAT RUN",
 			"a run as SVG, HTML, Mermaid, Perfetto, ShiViz or Porcupine", runExport},
@@ -155,6 +156,12 @@ func sim(sh *shell, args []string) (code int) {
 	if len(args) > 0 && args[0] == completionCommand {
 		return sh.end(complete(sh, args[1:]))
 	}
+	if len(args) > 0 && args[0] == against.Command {
+		if err := against.Answer(args[1:], sh.stdin, sh.stdout); err != nil {
+			return sh.refuseAs(args[0], err, false, nil)
+		}
+		return exitPass
+	}
 	if len(args) == 1 {
 		switch args[0] {
 		case "-h", "-help", "--help":
@@ -196,10 +203,7 @@ func (c *command) execute(sh *shell, args []string) int {
 // checkOperands returns an error if there are too few or too many.
 func (c *command) checkOperands(operands []string) error {
 	words := strings.Fields(c.takes)
-	least := len(words)
-	if strings.HasPrefix(c.takes, "[") {
-		least = 0
-	}
+	least := len(words) - strings.Count(c.takes, "[")
 	if len(operands) >= least && (len(operands) <= len(words) || strings.Contains(c.takes, "...")) {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/files/settings"
 	"raftkv/sim/internal/find/zoo"
 	"raftkv/sim/internal/many/study"
@@ -88,7 +89,7 @@ func redirection(before []string, typed string) (operator string, ok bool) {
 // operand returns the kind of the operand that a command takes after so many others; "" if it takes
 // no more.
 func (c *command) operand(after int) string {
-	all := strings.Fields(strings.Trim(c.takes, "[]"))
+	all := strings.Fields(strings.NewReplacer("[", "", "]", "").Replace(c.takes))
 	if len(all) > 0 && strings.HasSuffix(all[len(all)-1], "...") {
 		after = min(after, len(all)-1)
 	}
@@ -155,6 +156,8 @@ func wordsFor(kind, typed string) []suggestion {
 		return files(typed, ".jsonl", ".json", ".edn")
 	case "KEY=VALUE", "KEY=A,B,C":
 		return assignments(typed)
+	case "VERSION":
+		return append(words(guest.Names()...), files(typed, "")...)
 	case "SYSTEM":
 		return words(settings.Names()...)
 	case "MEASURE":

@@ -1,25 +1,57 @@
 package command
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"reflect"
 
 	"raftkv/sim/internal/tell/story"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
 )
 
 // diff is sim diff.
 func diff(sh *shell, o *options, operands []string) (int, error) {
-	first, err := openRecords(operands[0], o.set)
+	if (len(operands) == 1) != (o.against != "") {
+		return exitInvalid, errors.New("diff takes two runs, for example sim diff default@1 " +
+			"default@2, or one and -against; see sim help diff")
+	}
+	if o.against == "" {
+		return sh.diffRuns(operands, operands, o.set)
+	}
+	stop := newStopping(0)
+	defer stop.release()
+	finder, err := sh.newFinder()
+	if err != nil {
+		return exitOutput, err
+	}
+	defer os.RemoveAll(finder.Scratch)
+	c := comparing{shell: sh, options: o}
+	before, now, err := c.traces(stop, finder, operands[0])
+	if err != nil {
+		return exitInvalid, err
+	}
+	code, err := sh.diffRuns([]string{before, now}, []string{o.against, "now"}, nil)
+	if code == exitNondeterministic { // of two versions that is expected
+		code = exitViolation
+	}
+	return code, err
+}
+
+// diffRuns compares two runs, and calls them by those names.
+func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int, error) {
+	first, err := openRecords(runs[0], set)
 	if err != nil {
 		return exitInvalid, err
 	}
 	defer first.close()
-	second, err := openRecords(operands[1], o.set)
+	second, err := openRecords(runs[1], set)
 	if err != nil {
 		return exitInvalid, err
 	}
 	defer second.close()
+	first.name, second.name = names[0], names[1]
 	difference, err := story.Diff(first.play, second.play)
 	if err != nil {
 		return exitInvalid, err

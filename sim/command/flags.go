@@ -44,6 +44,8 @@ type options struct {
 	seeds, shard  string
 	jsonl, resume string // files with a line for each run
 	vary          []study.Axis
+	against       string // another version
+	worse         string // by how much this one may be
 	workers, keep int
 	budget        time.Duration // 0 for no limit
 	maxFailures   uint64
@@ -200,6 +202,17 @@ func (o *options) flagsForManyRuns() []flagDefinition {
 			first of standstill, marginless and outage in which they differ. With a second one, as
 			in outage,messages, that decides between settings that are about as good; else the
 			elections do`},
+		{"against", "VERSION", "study", &o.against, "",
+			`compare no settings, but this version with another: a revision, a folder, a program, a
+			protocol, a module, or a file of -o. See sim help against`},
+		{"against", "VERSION", "diff", &o.against, "",
+			`the other run is the same one in that version: see sim help against`},
+		{"worse", "PERCENT", "study", &o.worse, "",
+			`with -against, exit with 1 if a measure is worse by more than this, such as 10%; -by
+			says which measures count, if not all`},
+		{"o", "FILE", "study", &o.file, "",
+			`keep what the runs cost, for a later -against FILE: in the other version, or without
+			-against in this one`},
 		{"seeds", "S", "sweep", &o.seeds, "1-1000", `which seeds: 1-10000, or 7, or 1-100,500-600`},
 		{"seeds", "S", "study", &o.seeds, "",
 			`which seeds, as in sweep. If not given, there are as many as it takes for the measure

@@ -14,6 +14,7 @@ import (
 	"raftkv/sim/internal/judge/check"
 	"raftkv/sim/internal/judge/coverage"
 	"raftkv/sim/internal/judge/history"
+	"raftkv/sim/internal/many/against"
 	"raftkv/sim/internal/many/sources"
 	"raftkv/sim/internal/many/study"
 	"raftkv/sim/internal/many/sweep"
@@ -37,7 +38,8 @@ func help(sh *shell, _ *options, operands []string) (int, error) {
 
 // topics returns the names of all pages of help.
 func topics() []string {
-	return append(namesOf(commands()), "scenario", "checks", "marks", "when", "schema", "formats")
+	return append(namesOf(commands()), "against", "scenario", "checks", "marks", "when", "schema",
+		"formats")
 }
 
 func pageOn(topic string) (page string, known bool) {
@@ -97,13 +99,14 @@ func version(sh *shell, _ *options, _ []string) (int, error) {
 	}
 	_, err = fmt.Fprintf(sh.stdout,
 		"sim %s, sources %s, %s %s/%s\nfiles: %s %d, %s %d, %s %d, %s %d, %s %d, %s %d, %s %d, "+
-			"%s %d, %s %d\n",
+			"%s %d, %s %d, %s %d, %s %d\n",
 		revision(), code, runtime.Version(), runtime.GOOS, runtime.GOARCH,
 		trace.Format, trace.Version, trace.HistoryFormat, trace.HistoryVersion,
 		lab.ResultFormat, lab.ResultVersion, state.Format, state.Version,
 		sweep.Format, sweep.Version, sweep.ReportFormat, sweep.ReportVersion,
 		history.VerdictFormat, history.VerdictVersion, study.Format, study.Version,
-		study.ReportFormat, study.ReportVersion)
+		study.ReportFormat, study.ReportVersion, against.Format, against.FileVersion,
+		against.Kind.ReportFormat, against.Kind.ReportVersion)
 	return exitPass, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/files/settings"
+	"raftkv/sim/internal/many/against"
 	"raftkv/sim/internal/many/study"
 	"raftkv/sim/internal/text"
 )
@@ -33,6 +34,7 @@ interrupted sweep finishes the seeds that it has started, reports, and exits wit
     sim study wan -vary raft.election_timeout=150ms..300ms,500ms..1s -by outage
     sim study my.toml -vary num_nodes=3,5,7 -vary storage.fsync=1ms,10ms
     sim study plan-a.toml plan-b.toml
+    sim study chaos lan wan -against main
 
 runs a scenario with several settings, or several scenarios, measures them, and says which one to
 take and what the others cost. All meet the same seeds, as many as it takes. The last scenarios of
@@ -160,13 +162,52 @@ something to chance, 20 seeds are tried: "3 of 20 fail".
 
 Interrupted, it prints what it knows, and what is missing.
 `,
+	"against": `    sim study -against main
+    sim study chaos lan wan -against main -worse 10%
+    sim study -set protocol=./new.wasm -against ./old.wasm
+    sim study -o costs.json -seeds 1-40
+    sim study -against costs.json
+
+says what a change costs: it runs the same scenarios with the same seeds in this version and in
+another, and names what has changed beyond chance. The other version is the first that fits of:
+
+    a protocol  or a module, in the place of the one that the scenario has
+    a revision  of the repository that you are in. It is built, and compared with the files as they
+                are now, whichever sim you call. That takes git and go
+    a folder    with the sources of this program. It is built
+    a file      of numbers, as -o writes it. It knows its scenarios and seeds, and no processor time
+    a program   any sim
+
+Without scenarios it runs ` + costScenarios + `; what their files would compare is
+left aside. Without -seeds it runs ` + costSeeds + `, or as many as it can in ` +
+		costBudget.String() + `.
+Of the flags in sim help study it has -set, -seeds, -budget, -j, -json, -worse, -by and -o.
+
+The measures:
+
+` + against.MeasuresText("    ") + `
+What to know of the numbers:
+
+    Both versions meet the same chance, and are compared seed by seed. A change is named if its
+    interval does not hold 0; in 95 of 100 reports all intervals are right at once (Student's, with
+    Bonferroni's correction). More seeds show smaller changes, and fewer than 10 none.
+    All measures but processor are of simulated time, and the same on every machine. For processor
+    both versions run side by side, and the whole interval must be beyond 10 %: two programs that do
+    the same can differ by some percent.
+    Both read what this version's scenario says, and each has its own defaults for the rest. A
+    scenario that the other cannot read is left out, and the report says why.
+    What has changed in the simulator between the two counts as well as what has in the protocol.
+
+It exits with 1 if a run fails a check that passed before, or a measure is worse than -worse allows;
+with 3 if runs differ and there are too few seeds; else with 0.
+`,
 	"diff": `    sim diff default@1 default@2
     sim diff old/trace.jsonl new/trace.jsonl
+    sim diff chaos@17 -against main
 
 prints the first record in which two runs differ, with what came before and after. A run is a file
 of records, a folder of results, or a scenario and a seed. It exits with 0 if they are the same,
-with 1 if they differ, and with 4 if they differ although scenario and seed are the same. To compare
-two builds, write a file with each (-jsonl-trace).
+with 1 if they differ, and with 4 if they differ although scenario and seed are the same.
 
 {flags}
 `,

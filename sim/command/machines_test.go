@@ -231,3 +231,28 @@ func TestGitLab(t *testing.T) {
 	s.expectReport(jobs["merge"].Script[0])
 	s.expectFailures()
 }
+
+// TestCommentOnAPullRequest runs the steps of the recipe for costs, with a protocol in the place of the base.
+func TestCommentOnAPullRequest(t *testing.T) {
+	_, section, _ := strings.Cut(contents(t, "../../scenarios/costs/README.md"), "\n## In continuous integration\n")
+	var workflow struct {
+		Jobs struct {
+			Costs struct{ Steps []struct{ Run string } }
+		}
+	}
+	if err := json.Unmarshal(jsonOf(t, fenced(section)[0]), &workflow); err != nil {
+		t.Fatal(err)
+	}
+	s, steps := newSite(t), workflow.Jobs.Costs.Steps
+	study := strings.NewReplacer("go run ./sim", "sim", "HEAD^ -seeds 1-200", "multipaxos steady -seeds 1-10")
+	if _, code := s.run(nil, "sh", "-c", study.Replace(steps[2].Run)); code != exitViolation {
+		t.Errorf("exit code %d, though Raft sends a quarter more messages", code)
+	}
+	comment, _ := s.run([]string{"GITHUB_STEP_SUMMARY=summary", "NUMBER=7"}, "sh", "-c",
+		`gh() { echo "$@"; cat; }; `+steps[3].Run)
+	summary := contents(t, filepath.Join(s.dir, "summary"))
+	if !strings.HasPrefix(comment, "pr comment 7 ") || !strings.HasSuffix(comment, summary) ||
+		!strings.Contains(summary, "Over the limit of 10 %: ") {
+		t.Errorf("the comment is\n%s\nand the summary\n%s", comment, summary)
+	}
+}

@@ -32,6 +32,9 @@ type studyFlags struct {
 
 // runStudy is sim study.
 func runStudy(sh *shell, o *options, operands []string) (int, error) {
+	if o.against != "" || o.file != "" || o.worse != "" {
+		return runAgainst(sh, o, operands)
+	}
 	if len(operands) > 0 {
 		o.scenario, o.given["scenario"] = operands[0], true
 	}

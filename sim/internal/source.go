@@ -8,6 +8,7 @@ import "embed"
 // Source is that text, with the tests.
 //
 //go:embed judge/check/*.go
+//go:embed judge/cost/*.go
 //go:embed judge/coverage/*.go
 //go:embed judge/follow/*.go
 //go:embed run/guard/*.go
@@ -41,5 +42,6 @@ var Source embed.FS
 // finds there what the fields of the files are.
 //
 //go:embed judge/history/verdict.go
+//go:embed many/against/file.go many/against/json.go
 //go:embed tell/chart/*.go
 var Described embed.FS

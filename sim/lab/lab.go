@@ -5,6 +5,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/files/trace"
 	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/judge/cost"
 	"raftkv/sim/internal/judge/coverage"
 	"raftkv/sim/internal/judge/follow"
 	"raftkv/sim/internal/judge/numbers"
@@ -37,6 +38,7 @@ type Lab struct {
 	hash     trace.Hash
 	demand   demand
 	meter    numbers.Meter
+	costs    *cost.Meter     // nil unless the scenario limits them
 	ruined   []string        // servers that will never serve again, and why
 	faults   []record.Record // that say which are in force
 	last     record.Record   // that there was
@@ -90,7 +92,15 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.meter.Reset()
 	l.meter.Patience, l.meter.Since = s.Cluster.Patience(), l.Unread.Until
 	l.meter.StaleReads = s.Cluster.StaleReads()
-	l.sink = sink
+	if l.sink, l.costs = sink, nil; len(s.Expect.MaxCost) > 0 {
+		l.costs = new(cost.Meter)
+		l.costs.Reset()
+		l.sink = func(r *record.Record) {
+			if l.costs.Observe(r); sink != nil {
+				sink(r)
+			}
+		}
+	}
 	l.fewMarks = l.Unread.Marks && len(s.Expect.AtLeast)+len(s.Expect.AtMost) == 0
 }
 

@@ -194,6 +194,10 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		r.Faults, _ = l.faultsAt(r.Violation.Event, r.Violation.At.Add(-later))
 	}
 	r.Unmet = unmet(&s.Expect, &r)
+	if l.costs != nil {
+		counts := l.costs.Counts(int64(r.SentBytes))
+		r.Unmet = append(r.Unmet, tooCostly(s.Expect.MaxCost, counts)...)
+	}
 	r.Status = status(&s.Expect, &r)
 	if !l.Unread.Marks {
 		r.Hints = l.hints(s, &r)

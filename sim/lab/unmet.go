@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/judge/cost"
 	"raftkv/sim/internal/run/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
@@ -50,6 +51,25 @@ func unmet(e *scenario.Expect, r *Result) []string {
 		if r.Marks[m.Mark] > m.Times {
 			add("%v at most %s: it occurred %s", m.Mark, text.Count(m.Times, "time"),
 				text.Count(r.Marks[m.Mark], "time"))
+		}
+	}
+	return words
+}
+
+// tooCostly says in the same way which limits of its costs a run exceeds.
+func tooCostly(limits []scenario.CostLimit, c cost.Counts) (words []string) {
+	for _, limit := range limits {
+		m, _ := cost.Named(limit.Measure)
+		parts := int64(1000)
+		inWords := func(n int64) string { return text.Decimal(n, 1000, 3, true) }
+		if m.IsTime() {
+			parts, inWords = 1, text.Span
+		}
+		if per := c[m.Per]; per > 0 {
+			if is := (parts*c[m.Of] + per - 1) / per; is > int64(limit.Most) {
+				words = append(words, fmt.Sprintf("%s to be at most %s: it was %s", m.Words,
+					inWords(int64(limit.Most)), inWords(is)))
+			}
 		}
 	}
 	return words

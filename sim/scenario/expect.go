@@ -3,9 +3,12 @@ package scenario
 import (
 	"bytes"
 	"regexp"
+	"slices"
+	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/judge/cost"
 	"raftkv/sim/internal/judge/coverage"
 	"raftkv/sim/internal/run/random"
 	"raftkv/sim/internal/run/vtime"
@@ -43,8 +46,39 @@ var expectFields = []toml.Field[Scenario]{
 		func(s *Scenario) int { return *s.Expect.MinMargin },
 		func(s *Scenario, more int) { s.Expect.MinMargin = &more }).
 		SaidIf(func(s *Scenario) bool { return s.Expect.MinMargin != nil }),
+	toml.Key("max_cost", "", "how much a run may cost, by the measures of sim help against",
+		costLimits(), func(s *Scenario) *[]CostLimit { return &s.Expect.MaxCost }),
 	toml.Key("sometimes", "", "marks of which each must occur in some run of a sweep", marks,
 		func(s *Scenario) *[]coverage.Mark { return &s.Expect.Sometimes }),
+}
+
+// costLimits is {snapshots = 0, lag = "5ms"}.
+func costLimits() toml.Kind[[]CostLimit] {
+	var fields []toml.Field[[]CostLimit]
+	for _, m := range cost.Measures() {
+		switch {
+		case m.IsTime():
+			fields = append(fields, costLimit(m, positive))
+		case !m.IsGain():
+			fields = append(fields, costLimit(m, toml.Thousandths[uint64](0, 1000*1000*maxCount)))
+		}
+	}
+	k := toml.TableOf(fields, nil)
+	write := k.Write
+	k.Example = `{snapshots = 0, lag = "5ms"}`
+	k.Want = "measures with limits, such as " + k.Example
+	k.Write = func(limits []CostLimit) string { return strings.TrimPrefix(write(limits), "{}") }
+	return k
+}
+
+func costLimit[V vtime.Duration | uint64](m cost.Measure, k toml.Kind[V]) toml.Field[[]CostLimit] {
+	place := func(all *[]CostLimit) int {
+		return slices.IndexFunc(*all, func(l CostLimit) bool { return l.Measure == m.Name })
+	}
+	return toml.Parts(m.Name, "", m.About, k,
+		func(all *[]CostLimit) V { return V((*all)[place(all)].Most) },
+		func(all *[]CostLimit, most V) { *all = append(*all, CostLimit{m.Name, uint64(most)}) }).
+		SaidIf(func(all *[]CostLimit) bool { return place(all) >= 0 })
 }
 
 // checkExpect notes expectations that no run can meet.

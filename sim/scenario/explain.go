@@ -63,6 +63,31 @@ func (r Resolved) Explain() []byte {
 	return toml.Explained(w.Settings)
 }
 
+// Said returns what the file and what is set besides say of the world, as a file that is complete
+// without any other. It leaves the rest to the defaults of whoever reads it, and has the oldest
+// spelling of each value: so other versions of this program read it.
+func (r Resolved) Said() []byte {
+	var w toml.Writer
+	toml.WriteTable(&w, schema, r.root, r.Scenario)
+	isSaid, changed := map[string]bool{}, map[said]bool{}
+	for _, s := range r.Changed() {
+		changed[saidBy(s)] = strings.HasPrefix(s.Table, "[[") // there keys stand for one another
+	}
+	for _, s := range w.Settings {
+		isSaid[s.Table] = isSaid[s.Table] || !strings.HasPrefix(s.Comment, "default")
+	}
+	return toml.File(slices.DeleteFunc(w.Settings, func(s Setting) bool {
+		switch {
+		case s.Table == "[expect]" || s.Table == "[study]" || s.Path() == "seed":
+			return true
+		case !isSaid[s.Table] && r.Has(strings.Trim(s.Table, "[]")): // it counts though it is empty
+			isSaid[s.Table] = true
+			return false
+		}
+		return strings.HasPrefix(s.Comment, "default") && !changed[saidBy(s)] && s.Path() != "name"
+	}))
+}
+
 // Parts returns what a scenario says beside the defaults, as a file has it: a setting each, and a
 // whole table where there can be several, as in fault = {do = "crash", at = "1s", node = "n1"}.
 func (s *Scenario) Parts() (parts []string) {

@@ -69,6 +69,8 @@ type Expect struct {
 	// the others can still elect a leader and commit; nil for any number, and for no majority.
 	MinMargin *int
 
+	MaxCost []CostLimit // in the order of the measures, each once
+
 	AtLeast []MarkTimes // how often the run must show marks, in their order, each once
 	AtMost  []MarkTimes // and how often it may, likewise
 
@@ -80,6 +82,12 @@ type Expect struct {
 type MarkTimes struct {
 	Mark  coverage.Mark
 	Times uint64
+}
+
+// CostLimit is how much a run may cost by a measure: in nanoseconds, or else in thousandths.
+type CostLimit struct {
+	Measure string
+	Most    uint64
 }
 
 // Copy returns a scenario with its own faults and requests, and its own times for servers and

@@ -23,6 +23,7 @@ var packages = []struct {
 	{"state", internal.Source, "tell/state"},
 	{"history", internal.Described, "judge/history"},
 	{"chart", internal.Described, "tell/chart"},
+	{"against", internal.Described, "many/against"},
 	{"campaign", internal.Source, "many/campaign"},
 	{"sweep", internal.Source, "many/sweep"},
 	{"study", internal.Source, "many/study"},

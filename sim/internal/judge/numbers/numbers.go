@@ -147,12 +147,14 @@ func (m *Meter) Numbers(now vtime.Time, outages iter.Seq2[vtime.Time, vtime.Time
 	if n.Answered == 0 {
 		return n
 	}
-	n.Span = m.last.Sub(m.first)
-	slices.Sort(m.latencies)
-	n.Latency = Latency{
-		within(m.latencies, 500), within(m.latencies, 990), within(m.latencies, 1000),
-	}
+	n.Span, n.Latency = m.last.Sub(m.first), LatencyOf(m.latencies)
 	return n
+}
+
+// LatencyOf sorts some times, at least one, and returns how long they are.
+func LatencyOf(times []vtime.Duration) Latency {
+	slices.Sort(times)
+	return Latency{within(times, 500), within(times, 990), within(times, 1000)}
 }
 
 // within returns the shortest of some times, in their order, that so many of a thousand did not

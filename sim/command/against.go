@@ -1,0 +1,304 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftkv/sim/internal/many/against"
+	"raftkv/sim/internal/many/campaign"
+	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
+)
+
+// What a comparison runs if nobody says it, and for how long at most.
+const (
+	costScenarios = "steady little-behind lan wan chaos"
+	costSeeds     = "1-200"
+	costBudget    = 5 * time.Second
+)
+
+var kindOfCosts = results.Kind{
+	By: "sim study -o", Is: regexp.MustCompile(`^\{"format":"` + against.Format + `"`).Match,
+}
+
+// comparing is sim study -against.
+type comparing struct {
+	*shell
+	*options
+	against.Comparison
+	limit    float64
+	measures []string
+}
+
+// runAgainst is sim study with -against, or with -o.
+func runAgainst(sh *shell, o *options, operands []string) (int, error) {
+	c := comparing{shell: sh, options: o, limit: math.Inf(1)}
+	if err := c.check(); err != nil {
+		return exitInvalid, err
+	}
+	if code, err := try("-o", o.file, kindOfCosts); err != nil {
+		return code, err
+	}
+	stop := newStopping(0)
+	defer stop.release()
+	finder, err := sh.newFinder()
+	if err != nil {
+		return exitOutput, err
+	}
+	defer os.RemoveAll(finder.Scratch)
+	if err = c.find(stop, finder); err == nil {
+		err = c.plan(operands)
+	}
+	if err == nil {
+		err = c.run(stop)
+	}
+	switch {
+	case stop.caught() != 0:
+		return exitSignal, stop.caught()
+	case err != nil:
+		return exitInvalid, err
+	case o.file != "":
+		err = sh.create("-o", o.file, kindOfCosts, c.File().Write)
+	}
+	if c.Before == nil {
+		return exitPass, err
+	}
+	code, wrong := c.report()
+	return code, errors.Join(err, wrong)
+}
+
+// check reads the flags that need nothing else.
+func (c *comparing) check() (err error) {
+	for _, flag := range []string{"vary", "shard", "resume", "html", "svg", "csv"} {
+		if c.options.typed[flag] {
+			return fmt.Errorf("-%s is for settings, and -against and -o are for versions: want "+
+				"one kind", flag)
+		}
+	}
+	if c.file == "-" && c.against != "" {
+		return errReport
+	}
+	if c.worse != "" {
+		percent, hasSign := strings.CutSuffix(c.worse, "%")
+		c.limit, err = strconv.ParseFloat(strings.TrimSpace(percent), 64)
+		if c.limit /= 100; err != nil || !hasSign || !(c.limit >= 0) || c.against == "" {
+			return fmt.Errorf("-worse %s, want for example -against main -worse 10%%",
+				text.Word(c.worse))
+		}
+	}
+	known := against.MeasureNames()
+	c.measures = strings.FieldsFunc(c.by, func(r rune) bool { return r == ',' || r == ' ' })
+	for _, name := range c.measures {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("-by: %q is no measure of costs%s, want %s", name,
+				text.DidYouMean(name, known), text.Either(known))
+		}
+	}
+	return (&campaignFlags{options: c.options}).check()
+}
+
+// newFinder returns what finds other versions of this program. The caller removes its folder.
+func (sh *shell) newFinder() (f *against.Finder, err error) {
+	f = &against.Finder{Tell: sh.tell}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		f.Module, f.Package = info.Main.Path, info.Path
+	}
+	f.Scratch, err = os.MkdirTemp("", "sim-against-")
+	return f, err
+}
+
+// find finds both versions. A revision is compared with the files as they are now: a program that
+// was installed before they changed would call every change none.
+func (c *comparing) find(ctx context.Context, f *against.Finder) (err error) {
+	if c.Now, err = f.Own(); err != nil || c.against == "" {
+		return err
+	}
+	if c.Before, err = f.Find(ctx, c.against); err != nil {
+		return fmt.Errorf("-against %s: %w", text.Word(c.against), err)
+	}
+	if c.Before.IsRevision() && !strings.HasPrefix(c.name(), "go run ") {
+		c.Now, err = f.Current(ctx)
+	}
+	return err
+}
+
+// plan reads the scenarios. What the command line does not say comes from a file of numbers.
+func (c *comparing) plan(names []string) error {
+	set, err := c.assignments(c.shell)
+	if err != nil {
+		return err
+	}
+	if c.given["scenario"] {
+		names = append([]string{c.scenario}, names...)
+	}
+	usual, seeds := strings.Fields(costScenarios), costSeeds
+	if c.Before != nil && c.Before.Kept != nil {
+		kept := c.Before.Kept
+		usual, seeds = kept.Arguments(), kept.Seeds.String()
+		for _, one := range kept.Set {
+			if a, err := scenario.ParseAssignment(one, "-set"); err == nil && len(c.allSet) == 0 {
+				set = append(set, a)
+			}
+		}
+	} else if !c.given["seeds"] {
+		c.budget = cmp.Or(c.budget, costBudget)
+	}
+	if c.Seeds, err = campaign.ParseSeeds(cmp.Or(c.seeds, seeds)); err != nil {
+		return fmt.Errorf("-seeds: %w", err)
+	}
+	c.Set = assigned(set)
+	named := len(names) > 0
+	if !named {
+		names = usual
+	}
+	for _, name := range names {
+		s, wrong := c.scenarioOf(name, set)
+		if err = cmp.Or(err, wrong); wrong == nil {
+			c.Scenarios = append(c.Scenarios, s)
+		} else if !named {
+			c.tell("sim: %s is left out: %s", name, text.Beginning(wrong.Error(), 200))
+		}
+	}
+	if !named && len(c.Scenarios) > 0 {
+		return nil // another protocol may lack what some of the usual ones ask for
+	}
+	return err
+}
+
+// scenarioOf reads a scenario for both versions.
+func (c *comparing) scenarioOf(name string, set []scenario.Assignment) (*against.Scenario, error) {
+	s, now, err := saidBy(name, set, "")
+	if err != nil {
+		return nil, err
+	}
+	both := &against.Scenario{Argument: name, Before: now, Now: now}
+	both.Fails = s.Expect.Result == "fail"
+	switch {
+	case c.Before == nil:
+	case c.Before.Protocol != "":
+		_, both.Before, err = saidBy(name, set, c.Before.Protocol)
+	case c.Before.IsRevision() && s.RunsModule():
+		err = fmt.Errorf("-against %s: both would run the same module, want the file of the "+
+			"earlier one, as in -against old.wasm", text.Word(c.against))
+	}
+	return both, err
+}
+
+// saidBy returns a scenario, and its file for a program that runs in another folder. The servers
+// run that protocol, unless it is "".
+func saidBy(
+	name string, set []scenario.Assignment, protocol string,
+) (s scenario.Resolved, file []byte, err error) {
+	with := func(protocol string) []scenario.Assignment {
+		return append(slices.Clip(set), scenario.Assignment{
+			Key: "protocol", Value: strconv.Quote(protocol), Origin: "-against",
+			Said: "-against " + text.Word(protocol),
+		})
+	}
+	if protocol != "" {
+		set = with(protocol)
+	}
+	if s, err = load(name, set); err == nil && s.RunsModule() {
+		if protocol, err = filepath.Abs(s.Cluster.Server.Protocol); err == nil {
+			s, err = load(name, with(protocol))
+		}
+	}
+	if err != nil {
+		return s, nil, err
+	}
+	return s, s.Said(), nil
+}
+
+func (c *comparing) run(ctx context.Context) error {
+	p := progress{}
+	p.start(c.shell, 0, c.budget)
+	err := c.Run(ctx, against.Options{Workers: c.workers, Budget: c.budget, Tell: func(runs int) {
+		p.ran += uint64(runs)
+		p.show(p.shown)
+	}})
+	p.end(p.ran, "runs")
+	return err
+}
+
+// report prints what has changed, and returns the exit code.
+func (c *comparing) report() (code int, err error) {
+	r := c.Report(c.limit, c.measures)
+	if c.json {
+		_, err = fmt.Fprintf(c.stdout, "%s\n", r.JSON())
+	} else {
+		err = r.WriteText(c.stdout, c.commands())
+	}
+	switch r.Status() {
+	case against.Worse, against.Violated:
+		code = exitViolation
+	case against.Undecided:
+		code = exitUndecided
+	}
+	return code, err
+}
+
+func (c *comparing) commands() against.Commands {
+	again, set := c.name()+" study", ""
+	for _, s := range c.Scenarios {
+		again += " " + operandWord(s.Argument)
+	}
+	for _, one := range c.Set {
+		set += " -set " + text.Word(one)
+	}
+	other := c.against
+	if c.Before.Kept != nil {
+		other = c.Before.Revision
+	}
+	return against.Commands{
+		Again: fmt.Sprintf("%s%s -against %s -seeds %v", again, set, text.Word(c.against), c.Seeds),
+		Diff: func(s *against.Scenario, seed uint64) string {
+			if other == "" {
+				return ""
+			}
+			return fmt.Sprintf("%s diff %s%s -against %s", c.name(),
+				operandWord(fmt.Sprintf("%s@%d", s.Argument, seed)), set, text.Word(other))
+		},
+		Run: func(s *against.Scenario, seed uint64) string {
+			return c.name() + " -scenario " + wordsOf(s.Argument, seed, c.Set)
+		},
+	}
+}
+
+// traces returns the files with the records of a run in both versions, for sim diff.
+func (c *comparing) traces(
+	ctx context.Context, f *against.Finder, run string,
+) (before, now string, err error) {
+	name, said, _ := cutSeed(run)
+	seed, isSeed := scenario.ParseSeed(said)
+	if !isSeed {
+		return "", "", fmt.Errorf("%s: -against wants a scenario with its seed, such as chaos@17",
+			text.Line(run))
+	}
+	if err = c.find(ctx, f); err == nil && c.Before.Kept != nil {
+		err = fmt.Errorf("-against %s: it has numbers, and no runs", text.Word(c.against))
+	}
+	if err != nil {
+		return "", "", err
+	}
+	s, err := c.scenarioOf(name, c.set)
+	if err != nil {
+		return "", "", err
+	}
+	if before, _, err = c.Before.Trace(ctx, s.Before, seed); err != nil {
+		return "", "", fmt.Errorf("-against %s: %w", text.Word(c.against), err)
+	}
+	now, _, err = c.Now.Trace(ctx, s.Now, seed)
+	return before, now, err
+}

@@ -1,0 +1,234 @@
+package against
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/text"
+)
+
+const (
+	width    = 100
+	namedMax = 4 // how many changes of a kind a sentence names
+)
+
+// Commands are lines to paste.
+type Commands struct {
+	Again string                                // gives the same report
+	Diff  func(s *Scenario, seed uint64) string // shows where two runs part; "" if nothing can
+	Run   func(s *Scenario, seed uint64) string // runs one in the present version
+}
+
+// WriteText writes the report for people: each scenario, and then all in a few sentences.
+func (r *Report) WriteText(w io.Writer, paste Commands) error {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s against %s, %s each\n", r.Now.Name, r.Before.title(),
+		text.Count(r.Seeds.Count(), "seed"))
+	for i := range r.Parts {
+		r.Parts[i].write(&b, paste)
+	}
+	for _, s := range r.Scenarios {
+		if s.Refused != "" {
+			b.WriteString("\n" + paragraph(s.Argument+" is left out. "+s.Refused))
+		}
+	}
+	fmt.Fprintf(&b, "\n%s  again      %s\n", paragraph(r.Answer()), paste.Again)
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func paragraph(words string) string {
+	return strings.TrimPrefix(text.Hanging("", 0, width, words), "\n")
+}
+
+// title returns the name of a version, with its commit if that says more.
+func (v *Version) title() string {
+	if v.Revision == "" || strings.HasPrefix(v.Revision, v.Name) {
+		return text.Line(v.Name)
+	}
+	return text.Line(v.Name + " (" + v.Revision + ")")
+}
+
+func (p *Part) write(b *strings.Builder, paste Commands) {
+	differ := "each run costs exactly the same"
+	if p.Differ > 0 {
+		differ = fmt.Sprintf("the costs differ in %d of %d runs", p.Differ, len(p.runs(now)))
+	}
+	fmt.Fprintf(b, "\n%s: %s\n", text.Line(p.Argument), differ)
+	rows, rest := [][]string{{"", "before", "now", "change", ""}}, []string{}
+	for _, c := range p.Changes {
+		switch {
+		case c.Shown:
+			rows = append(rows, []string{"  " + c.Name, c.value(c.Before), c.value(c.Now),
+				c.change(), [...]string{"better", "worse"}[count1(c.IsWorse())]})
+		case c.Now != c.Before:
+			rest = append(rest, strings.ReplaceAll(c.Name+" "+c.change(), " ", tie))
+		}
+	}
+	if len(rows) > 1 {
+		b.WriteString(strings.Join(text.Columns("lrrrl", rows), "\n") + "\n")
+	}
+	line := func(label, words string) {
+		b.WriteString(strings.ReplaceAll(text.Hanging("  "+label, 13, width, words), tie, " "))
+	}
+	if len(rest) > 0 {
+		line("by chance", strings.Join(rest, ", "))
+	}
+	if c, differs := p.telling(); differs {
+		line("most", fmt.Sprintf("by %s, with %s", c.Name, seedsInWords(c.Seeds)))
+		if diff := paste.Diff(p.Scenario, c.Seeds[0]); diff != "" {
+			fmt.Fprintf(b, "  look       %s\n", diff)
+		}
+	}
+	if len(p.Broken) > 0 {
+		first := p.Broken[0]
+		line("fails", fmt.Sprintf("%s that passed before; the first: %s",
+			text.Count(len(p.Broken), "run"), first.Failed))
+		fmt.Fprintf(b, "  reproduce  %s\n", paste.Run(p.Scenario, first.Seed))
+	}
+}
+
+// tie stands for a blank at which no line is broken.
+const tie = "~"
+
+func count1(is bool) int {
+	if is {
+		return 1
+	}
+	return 0
+}
+
+func seedsInWords(seeds []uint64) string {
+	words := "seed"
+	if len(seeds) > 1 {
+		words += "s"
+	}
+	for _, seed := range seeds {
+		words += " " + strconv.FormatUint(seed, 10)
+	}
+	return words
+}
+
+// value returns a value of the measure with three digits.
+func (c *Change) value(v float64) string {
+	if c.IsTime() {
+		return text.Span(int64(math.Round(v)))
+	}
+	if v > 0 && v < 0.1 {
+		return strconv.FormatFloat(v, 'f', 1-int(math.Floor(math.Log10(v))), 64)
+	}
+	return text.Short(int64(math.Round(1000*v)), 1000)
+}
+
+// change returns the difference with its sign.
+func (c *Change) change() string {
+	if c.Now < c.Before {
+		return "-" + c.amount()
+	}
+	return "+" + c.amount()
+}
+
+// amount returns how large the difference is, and its interval: in percent, or as a value where it
+// was nothing before.
+func (c *Change) amount() string {
+	difference := math.Abs(c.Now - c.Before)
+	words, unit := c.value, ""
+	if c.Before != 0 {
+		unit = " %"
+		percent := 100 / c.Before
+		digits := count1(c.Half*percent < 1 || max(difference, c.Half)*percent < 10)
+		words = func(v float64) string { return strconv.FormatFloat(v*percent, 'f', digits, 64) }
+	}
+	if math.IsInf(c.Half, 0) {
+		return words(difference) + unit + " ± ?"
+	}
+	return words(difference) + " ± " + words(c.Half) + unit
+}
+
+// Answer says in a few sentences what has changed, and by how much.
+func (r *Report) Answer() string {
+	var all []string
+	worse, better := r.inWords((*Change).IsWorse), r.inWords(func(c *Change) bool {
+		return c.Shown && !c.IsWorse()
+	})
+	switch status := r.Status(); {
+	case status == Violated:
+		all = append(all, "Runs fail that passed before, so their costs say little.")
+	case status == Undecided:
+		all = append(all, fmt.Sprintf("Runs differ, and it takes %d seeds to say more.", seedsMin))
+	case status == Same && !slices.ContainsFunc(r.Parts, func(p Part) bool { return p.Differ > 0 }):
+		all = append(all, "Nothing has changed.")
+	case status == Same:
+		all = append(all, "Runs differ, but nothing has changed beyond chance.")
+	}
+	if worse != "" {
+		all = append(all, "Worse: "+worse+".")
+	}
+	if better != "" {
+		all = append(all, "Better: "+better+".")
+	}
+	if over := r.over(); len(over) > 0 {
+		all = append(all, fmt.Sprintf("Over the limit of %g %%: %s.", float32(100*r.Limit),
+			strings.Join(over, ", ")))
+	} else if !math.IsInf(r.Limit, 0) && worse != "" {
+		all = append(all, fmt.Sprintf("That is within the limit of %g %%.", float32(100*r.Limit)))
+	}
+	return strings.Join(all, " ")
+}
+
+// inWords names each measure that has such a change, with the scenario in which it is largest.
+func (r *Report) inWords(is func(*Change) bool) string {
+	type found struct {
+		Change
+		in []string
+	}
+	var all []found
+	for _, p := range r.Parts {
+		for _, c := range p.Changes {
+			i := slices.IndexFunc(all, func(f found) bool { return f.Name == c.Name })
+			switch {
+			case !is(&c):
+			case i < 0:
+				all = append(all, found{c, []string{p.Argument}})
+			case larger(c, all[i].Change) < 0:
+				all[i] = found{c, append([]string{p.Argument}, all[i].in...)}
+			default:
+				all[i].in = append(all[i].in, p.Argument)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b found) int { return larger(a.Change, b.Change) })
+	var words []string
+	for i, f := range all {
+		if i == namedMax && len(all) > namedMax+1 {
+			words = append(words, fmt.Sprintf("%d more, by less", len(all)-i))
+			break
+		}
+		one := fmt.Sprintf("%s by %s in %s", f.Words, f.amount(), f.in[0])
+		if f.Before == 0 || f.Now > 10*f.Before {
+			one = fmt.Sprintf("%s from %s to %s in %s", f.Words, f.value(f.Before), f.value(f.Now),
+				f.in[0])
+		}
+		if len(f.in) > 1 {
+			one += " (also in " + strings.Join(f.in[1:], ", ") + ")"
+		}
+		words = append(words, one)
+	}
+	return strings.Join(words, "; ")
+}
+
+// over returns the names of the measures that are over the limit in some scenario.
+func (r *Report) over() (names []string) {
+	for _, p := range r.Parts {
+		for _, c := range p.Changes {
+			if r.isOver(c) && !slices.Contains(names, c.Name) {
+				names = append(names, c.Name)
+			}
+		}
+	}
+	return names
+}
