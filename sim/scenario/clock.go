@@ -147,7 +147,7 @@ func checkServer(r *toml.Reader, n *toml.Node, o *world.Own) {
 			}
 		}
 		switch {
-		case o.Server == c.FirstLeader:
+		case o.Server == c.FirstLeader && namesFirstLeader(n.Parent.Parent):
 			r.Refuse(n.Child("learner"), "false for the first_leader")
 		case int(o.Server) > c.Servers:
 			r.Refuse(n.Child("learner"), "it in the [[fault]] that adds the server")

@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 
+	"raftkv/raft"
 	"raftkv/sim/internal/files/measured"
 	"raftkv/sim/internal/files/toml"
 	"raftkv/sim/internal/judge/coverage"
@@ -190,6 +191,9 @@ func Read(in Input) (Resolved, error) {
 	if s.Name == "" {
 		s.Name = titleOf(in.Name)
 	}
+	if !namesFirstLeader(root) {
+		s.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
+	}
 	for _, n := range root.Children {
 		if n.Begins() {
 			s.tables = append(s.tables, n.Key)
@@ -199,6 +203,11 @@ func Read(in Input) (Resolved, error) {
 		return wrong("%s", much)
 	}
 	return Resolved{s, read.study, root}, nil
+}
+
+// namesFirstLeader reports whether a document says which server stands first.
+func namesFirstLeader(root *toml.Node) bool {
+	return root.Child("raft").Child("first_leader") != nil
 }
 
 // reading is a scenario that is being read, and what its values depend on besides.

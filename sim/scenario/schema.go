@@ -106,7 +106,8 @@ var raftFields = []toml.Field[Scenario]{
 		"election timeouts that no chance decides: the first ones of each server "+
 			"by name; all others are as random, but the same in each run", waits,
 		func(s *Scenario) *[]world.Waits { return &s.Cluster.Waits }),
-	toml.Key("first_leader", `"n1"`, "the server that stands for election at time 0",
+	toml.Key("first_leader", `"n1"`,
+		"the server that stands for election at time 0; by default no witness and no learner",
 		serverName("none"), func(s *Scenario) *raft.ServerID { return &s.Cluster.FirstLeader }).
 		Called("leader"),
 	toml.Key("follow_clients", "false",

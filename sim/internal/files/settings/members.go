@@ -87,11 +87,8 @@ func (c *conversion) preferences(members []map[string]*entry) {
 	slices.Sort(order)
 	order = slices.Compact(order)
 	votes := func(m map[string]*entry) bool { return m["votes"] == nil || m["votes"].value != "0" }
-	switch first := slices.IndexFunc(members, votes); {
-	case first < 0:
+	if !slices.ContainsFunc(members, votes) {
 		c.refuse(value{entry: members[0]["votes"], origin: "votes: 0"}, "want a member with a vote")
-	case first > 0:
-		c.set("first_leader", fmt.Sprintf("n%d", first+1), "the first with a vote")
 	}
 	for i, m := range members {
 		rank := slices.Index(order, wanted[i].span())
@@ -117,7 +114,6 @@ func (c *conversion) own(server int, key, literal, origin string) {
 func (c *conversion) voteless(names string) {
 	if v := c.get(names, yesNo, "false"); v.on() {
 		c.learners = 1
-		c.set("first_leader", "n2", "the first with a vote")
 		c.own(0, "learner", "true", v.origin+", of this server")
 	}
 }

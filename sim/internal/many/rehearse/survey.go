@@ -80,8 +80,8 @@ func (r *Rehearsal) survey(seed uint64, world *timelimit.Lab) *survey {
 func (r *Rehearsal) led(seed uint64) *scenario.Scenario {
 	s := *r.plan
 	if c := &s.Cluster; !r.leads {
-		voters := c.Founders().Voters
-		c.FirstLeader = voters.Nth(int((seed - 1) % uint64(voters.Len())))
+		eligible := c.Eligible()
+		c.FirstLeader = eligible.Nth(int((seed - 1) % uint64(eligible.Len())))
 	}
 	return &s
 }

@@ -200,7 +200,7 @@ func (w *World) putInForce(i int, struck raft.ServerSet) {
 func (w *World) view() fault.View {
 	view := fault.View{
 		Members: w.members, Leader: w.leader(), Membership: w.membership(), Ruined: w.ruined,
-		Left: w.leftBehind | w.leavers,
+		Left: w.leftBehind | w.leavers, Witnesses: w.preferences.witnesses,
 	}
 	if int(w.nextID) <= w.config.Identities() {
 		view.Joiner = w.nextID

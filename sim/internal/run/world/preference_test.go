@@ -96,3 +96,14 @@ func TestAFounderCanLearn(t *testing.T) {
 		}
 	}
 }
+
+// A server that should lead is not asked while its store stands still, and soon after that it is.
+func TestAStalledStoreDoesNotTakeOver(t *testing.T) {
+	config := defaultWorld(preferring(1, 2), lasting(3*vtime.Second),
+		with(on(record.StallStore, 2, 0, vtime.Second)))
+	records, _ := run(t, config, 1)
+	asked := records.of(record.TransferAsked)
+	if len(asked) != 1 || asked[0].At < instant(vtime.Second) || asked[0].At > instant(1100*ms) {
+		t.Errorf("want one transfer within 100 ms after the stall, there are %v", asked)
+	}
+}

@@ -56,6 +56,7 @@ type View struct {
 	Left    raft.ServerSet // asked to leave, or left behind by one that became the whole cluster
 
 	Membership raft.Membership // as the leader knows it; all members if there is no leader
+	Witnesses  raft.ServerSet  // they should not lead
 	Joiner     raft.ServerID   // the identity of the next new server; None if none is left
 }
 
@@ -126,7 +127,7 @@ func (f *Fault) candidates(view *View) raft.ServerSet {
 			return 0 // there is no leader to hand over
 		}
 		if f.Node.Kind != Named {
-			return view.Membership.Voters.Without(view.Leader)
+			return view.Membership.Voters.Without(view.Leader) &^ view.Witnesses
 		}
 		return view.Members.Without(view.Leader)
 	case record.RemoveNode:

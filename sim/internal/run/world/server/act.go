@@ -131,6 +131,9 @@ func (s *Server) StallStore(stalled bool) (resumes bool) {
 	return resumes
 }
 
+// IsStoreStalled reports whether the store stands still.
+func (s *Server) IsStoreStalled() bool { return s.storeStalled }
+
 // owesStep reports whether any action that the last step requires is still to be done.
 func (s *Server) owesStep() bool {
 	a := &s.agenda

@@ -1,0 +1,60 @@
+package lab
+
+import (
+	"slices"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/record"
+)
+
+// leadersOf returns who is elected in a run that passes, in order.
+func leadersOf(t *testing.T, text string, seed uint64) (leaders []raft.ServerID) {
+	t.Helper()
+	r := new(Lab).Run(parse(t, "f", text), seed, func(r *record.Record) {
+		if r.Kind == record.BecameLeader {
+			leaders = append(leaders, r.Server)
+		}
+	})
+	if r.Status != Pass {
+		t.Errorf("seed %d: %v: %v", seed, r.Status, r.Violation)
+	}
+	return leaders
+}
+
+// Under steady load a server that is far away never has all that is committed. It takes over all the same, unless it
+// falls behind.
+func TestAFarServerGetsItsPlace(t *testing.T) {
+	const text = `num_nodes = 3
+regions = {n1 = "us", n2 = "us", n3 = "eu"}
+server = [{name = "n3", priority = 2}]
+workload = {requests_per_client = 130, arrivals = {rate = 200}, mix = {write = 1}, retry = "50ms"}
+network = {latency = "1ms", link = [{between = ["us", "eu"], latency = "40ms"}]}
+fault = [{at = "0s", do = "isolate", node = "n3", for = "1s"}]
+[raft]
+election_timeout = "500ms..1s"
+`
+	for more, want := range map[string][]raft.ServerID{"": {1, 3}, "batch_max = 1\ninflight_max = 1": {1}} {
+		if got := leadersOf(t, text+more, 1); !slices.Equal(got, want) {
+			t.Errorf("with %q the leaders are %v, want %v", more, got, want)
+		}
+	}
+}
+
+// A witness does not lead first, and is not chosen as a successor, unless the scenario names it.
+func TestAWitnessLeadsOnlyIfNamed(t *testing.T) {
+	const cluster = "num_nodes = 3\nworkload = {requests_per_client = 20, think_time = '20ms', retry = '50ms'}\n"
+	const witness, handover = "server = [{name = 'n1', priority = 0}]\n", "fault = [{at = '200ms', do = 'transfer_leader'"
+	for text, want := range map[string][]raft.ServerID{
+		witness: {2},
+		"server = [{name = 'n1', learner = true}, {name = 'n2', priority = 0}]": {3},
+		witness + handover + "}]": {2, 3},
+		witness + "raft.first_leader = 'n1'\n[[fault]]\nat = '0s'\ndo = 'isolate'\nnode = 'n2'\nfor = '100ms'": {1, 3},
+	} {
+		for seed := range uint64(8) {
+			if got := leadersOf(t, cluster+text, seed); !slices.Equal(got, want) {
+				t.Errorf("seed %d: the leaders are %v, want %v in\n%s", seed, got, want, text)
+			}
+		}
+	}
+}
