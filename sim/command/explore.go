@@ -251,7 +251,8 @@ func (e *exploreFlags) show(sh *shell, r *explore.Result) error {
 		return told
 	case r.Scenario == nil:
 		sh.tell("sim: -o: no scenario can time this history: it has no way to say when a server " +
-			"notices that its leader is silent. The events above are all there is")
+			"notices that its leader is silent, or which leader hands over. The events above " +
+			"are all there is")
 		return told
 	}
 	file, fails := e.judged(r)

@@ -324,6 +324,8 @@ func (o *options) flagsForExplore() []flagDefinition {
 		{"snapshots", "N", command, &s.Snapshots, "", `how many snapshots servers take, in all`},
 		{"reads", "N", command, &s.Reads, "",
 			`how many reads leaders accept, in all, to answer them without an entry`},
+		{"transfers", "N", command, &s.Transfers, "",
+			`how often leaders are asked to hand over to any other server, in all`},
 		{"inflight", "N", command, &s.Inflight, "1",
 			`how many requests with entries are on their way to a follower at once`},
 		{"batch", "N", command, &s.Batch, "1", `how many entries a request has at most`},

@@ -82,6 +82,8 @@ var smallScopes = []Scope{
 	{Servers: 3, Terms: 1, Heartbeats: 1},
 	{Servers: 2, Terms: 1, Commands: 1, Snapshots: 1, Crashes: 1},
 	{Servers: 3, Terms: 1, Reads: 1},
+	{Servers: 2, Terms: 2, Commands: 1, Transfers: 1},
+	{Servers: 3, Terms: 1, Transfers: 1},
 	{Servers: 2, Terms: 1, PreVote: true},
 	{Servers: 3, Terms: 1, Copies: true},
 	{Servers: 2, Terms: 2, Crashes: 1, Heartbeats: 1},
@@ -160,6 +162,26 @@ func TestTheShortestHistoryIsFound(t *testing.T) {
 	}
 }
 
+// A leader hands over to each of the others, which stands at once; and names still make no difference.
+func TestTransfersAreExplored(t *testing.T) {
+	s := newSearch(&Scope{Servers: 3, Terms: 2, Transfers: 1}, assumptions{})
+	for s.advance(oneByOne) && s.depth < 9 {
+	}
+	pairs, aborts := map[[2]raft.ServerID]bool{}, 0
+	for _, step := range s.taken {
+		if step.Act == abort && step.isMove {
+			aborts++
+		}
+		if step.Act == 0 && len(step.sent) > 0 && s.messages[step.sent[0]].Transfer {
+			m := s.messages[step.Number]
+			pairs[[2]raft.ServerID{m.From, m.To}] = true
+		}
+	}
+	if len(pairs) != 6 || aborts == 0 || s.refuted != "" || s.broken != nil {
+		t.Errorf("handovers %v, want all 6; %d are given up; %q, %v", pairs, aborts, s.refuted, s.broken)
+	}
+}
+
 // sizes are how many states some scopes have, as they were counted.
 var sizes = []struct {
 	scope  Scope
@@ -202,6 +224,7 @@ var sizes = []struct {
 	{Scope{Servers: 3, Terms: 2, Snapshots: 1}, 22_369},
 	{Scope{Servers: 3, Terms: 2, SlowDisks: true}, 40_118},
 	{Scope{Servers: 3, Terms: 2, Commands: 1}, 74_370},
+	{Scope{Servers: 3, Terms: 2, Commands: 1, Transfers: 1}, 811_084},
 	{Scope{Servers: 3, Terms: 2, Commands: 2}, 555_756},
 	{Scope{Servers: 3, Terms: 2, Commands: 1, Crashes: 1}, 463_350},
 	{Scope{Servers: 3, Terms: 3}, 982_764},

@@ -73,6 +73,10 @@ func (e *event) cause() string {
 		return "takes a snapshot"
 	case read:
 		return "is asked to read"
+	case transfer:
+		return fmt.Sprintf("is asked to hand over to %v", e.after.core.(*node).Transferee())
+	case abort:
+		return "gives up handing over"
 	case persist:
 		return "has its writes on disk"
 	case persistFirst:

@@ -15,7 +15,7 @@ func (s *Scope) String() string {
 		count int
 		what  string
 	}{{s.Commands, "command"}, {s.Crashes, "crash"}, {s.Heartbeats, "heartbeat"},
-		{s.Snapshots, "snapshot"}, {s.Reads, "read"}} {
+		{s.Snapshots, "snapshot"}, {s.Reads, "read"}, {s.Transfers, "transfer"}} {
 		if c.count > 0 {
 			parts = append(parts, text.Count(c.count, c.what))
 		}
@@ -66,6 +66,7 @@ func (s *Scope) leftOut() string {
 		{s.Snapshots > 0, "snapshots"}, {s.Reads > 0, "reads without an entry"},
 		{s.Inflight > 1, "several requests in flight to a follower"},
 		{s.Batch > 1, "several entries in a request"},
+		{s.Transfers > 0, "transfers of leadership"},
 		{s.Protocol == "", "what the protocol itself leaves to chance"},
 	}, s.extras()...) {
 		if !e.isIn {
@@ -75,9 +76,8 @@ func (s *Scope) leftOut() string {
 	if s.Requests > 0 {
 		out = append(out, fmt.Sprintf("more than %d requests to a follower", s.Requests))
 	}
-	return strings.Join(append(out, "changes of the configuration", "transfers of leadership",
-		"leases", "disks that lose what they held",
-		"whether anything happens in time"), ", ")
+	return strings.Join(append(out, "changes of the configuration", "leases",
+		"disks that lose what they held", "whether anything happens in time"), ", ")
 }
 
 // Write writes the result for people, in lines of that width.

@@ -43,10 +43,10 @@ func IsHistory(file []byte) bool {
 
 // isTimed reports whether a scenario can say when each event of a history happens. It has no way to
 // say when a server notices that its leader is silent, or a leader that it has no majority, nor how
-// much a sync writes.
+// much a sync writes, nor which of two leaders hands over.
 func isTimed(events []event) bool {
 	return !slices.ContainsFunc(events, func(e event) bool {
-		return e.act == silence || e.act == persistFirst ||
+		return e.act == silence || e.act == persistFirst || e.act == transfer ||
 			e.act == timeout && e.before.Role == raft.Leader
 	})
 }

@@ -19,6 +19,7 @@ type Scope struct {
 	Heartbeats int // how often leaders send them, in all
 	Snapshots  int // that servers take, in all
 	Reads      int // that leaders are asked for and answer without an entry, in all
+	Transfers  int // how often leaders are asked to hand over to any other server, in all
 
 	// Inflight is how many requests with entries a leader sends a follower before it has an answer.
 	// 0 is as good as 1.
@@ -55,6 +56,7 @@ func (s *Scope) Check() error {
 		{"heartbeats", s.Heartbeats, 0, countMax},
 		{"snapshots", s.Snapshots, 0, countMax},
 		{"reads", s.Reads, 0, countMax},
+		{"transfers", s.Transfers, 0, countMax},
 		{"inflight", s.Inflight, 0, countMax},
 		{"batch", s.Batch, 0, countMax},
 		{"requests", s.Requests, 0, math.MaxInt32},
@@ -69,6 +71,9 @@ func (s *Scope) Check() error {
 // checkProtocol returns what the scope asks for and its protocol does not have.
 func (s *Scope) checkProtocol() error {
 	p, isGuest := guest.Named(s.Protocol)
+	if isGuest && s.Transfers > 0 {
+		return fmt.Errorf("-transfers: only those of %s can be explored", guest.Own)
+	}
 	for _, c := range []struct {
 		flag, word string
 		isAsked    bool
@@ -107,6 +112,8 @@ func (s *Scope) limit(a act) int {
 		return s.Snapshots
 	case read:
 		return s.Reads
+	case transfer:
+		return s.Transfers
 	}
 	return unlimited
 }

@@ -48,6 +48,8 @@ const (
 	persistFirst                // its disk has written what came first, and not what came later
 	snapshot                    // it takes a snapshot of the state machine
 	read                        // a client asks the leader to read without an entry
+	transfer                    // the leader is asked to hand over (thesis §3.10)
+	abort                       // it has tried that for long enough: see [raft.TransferTimer]
 	acts                        // how many there are, and one
 )
 
@@ -151,8 +153,11 @@ func (s *server) canHappen(a act) bool {
 	switch a {
 	case silence:
 		return s.Role != raft.Leader && s.hasLiveLeader()
-	case propose, heartbeat, read:
+	case propose, heartbeat, read, transfer:
 		return s.Role == raft.Leader
+	case abort:
+		own, isOwn := s.core.(*node)
+		return isOwn && own.Transferee() != raft.None
 	case snapshot:
 		return raft.Index(len(s.applied)) > s.Snapshot.Index
 	case persist:
@@ -170,7 +175,7 @@ func (s *server) isBlocked() bool {
 }
 
 // happen lets something happen to a copy of a server. A message comes in m, otherwise it is nil.
-// The number is the number of a command, or how many entries were committed before a read.
+// The number is as in [steps.input].
 func (l *life) happen(to *server, a act, m *raft.Message, number int) {
 	l.server = &server{shown: to.shown, disk: to.disk, written: to.written, behind: to.behind,
 		earlier: to.earlier, held: to.held, applied: to.applied, reads: to.reads,
@@ -208,6 +213,10 @@ func (l *life) act(to *server, a act, m *raft.Message, number int) {
 	case read:
 		l.reads = append(slices.Clip(l.reads), raft.Index(number))
 		l.step(raft.Input{Type: raft.Read})
+	case transfer:
+		l.step(raft.Input{Type: raft.TransferLeadership, Target: raft.ServerID(number + 1)})
+	case abort:
+		l.step(raft.Input{Type: raft.Timeout, Timer: raft.TransferTimer})
 	default:
 		l.step(raft.Input{Type: raft.Receive, Message: m})
 		l.checkVerified(m)

@@ -26,6 +26,7 @@ const messagesMax = 1<<8 - 1
 type move struct {
 	Act act
 	At  uint8 // the place of the server or of the message in the state
+	To  uint8 // the place of the successor in a transfer
 }
 
 // explorer finds what follows from states. Several may do so at once, as long as none learns.
@@ -47,10 +48,10 @@ func (e *explorer) step(in input) *step {
 	return &step{}
 }
 
-// input returns the input that a move gives to a server. Its number is the number of a command or,
-// for a read, how many entries were committed before it.
+// input returns the input that a move gives to a server. Its number is the number of a command, the
+// place of a successor or, for a read, how many entries were committed before it.
 func (s *steps) input(from *state, m move) input {
-	c, number := &from.Cluster, 0
+	c, number := &from.Cluster, int(m.To)
 	switch m.Act {
 	case 0:
 		return s.arrival(c, from.Messages[m.At])
@@ -70,19 +71,23 @@ func (s *steps) arrival(c *cluster, m uint32) input {
 // moves calls visit for each move that leads from a state to another. A message that changes
 // nothing may as well arrive later, or never.
 func (e *explorer) moves(from *state, visit func(m move, s *step)) {
-	try := func(a act, at int) {
-		m := move{a, uint8(at)}
+	try := func(a act, at, to int) {
+		m := move{a, uint8(at), uint8(to)}
 		if s := e.step(e.input(from, m)); s.isMove {
 			visit(m, s)
 		}
 	}
 	for i := range from.Messages {
-		try(0, i)
+		try(0, i, 0)
 	}
 	for i, server := range from.Cluster.Servers[:e.scope.Servers] {
 		for _, a := range e.servers[server].can {
-			if int(from.Cluster.Happened[a]) < e.scope.limit(a) {
-				try(a, i)
+			if int(from.Cluster.Happened[a]) >= e.scope.limit(a) {
+				continue
+			}
+			try(a, i, 0)
+			for to := 1; a == transfer && to < e.scope.Servers; to++ {
+				try(a, i, to)
 			}
 		}
 	}

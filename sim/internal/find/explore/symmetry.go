@@ -38,8 +38,11 @@ func (r *renaming) message(m *raft.Message) raft.Message {
 // inputAs returns an input under other names.
 func (s *steps) inputAs(in input, names int) input {
 	in.Server = s.servers[in.Server].aliases[names]
-	if in.Act == 0 {
+	switch in.Act {
+	case 0:
 		in.Number = s.aliases[in.Number][names]
+	case transfer:
+		in.Number = uint32(s.names[names][in.Number])
 	}
 	return in
 }
