@@ -3,6 +3,7 @@ package settings
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,11 +23,14 @@ type conversion struct {
 	assumed string // the latest version that has made a difference
 
 	servers   toml.Setting
-	learners  int // that come to those that the files count
+	names     []string // of the members, if the files list them
+	learners  int      // that come to those that the files count
 	raft      []toml.Setting
 	asked     []string // the names of all settings that count
 	questions []question
 	notes     []string // on what scenarios do not have
+	caveat    string   // where the system differs from the scenario when its leader crashes
+	onlyOne   bool     // may lead
 	refusals  []toml.Mistake
 }
 
@@ -138,13 +142,21 @@ func (c *conversion) get(names string, k kind, preset string) value {
 	}
 	for i := range c.entries {
 		e := &c.entries[i]
-		if e.place == v.entry.place && e.value != v.entry.value && e.key == v.entry.key {
+		if e.place == v.entry.place && e.value != v.entry.value && e.key == v.entry.key &&
+			(e.server == 0 || name != c.timer) {
 			c.notes = append(c.notes, c.origin(e)+", but "+text.Line(v.entry.value)+" in "+
 				c.at(v.entry)+": the last one counts, for all servers")
 			break
 		}
 	}
 	return c.read(v.entry, k, v.means)
+}
+
+// mention says what a switch does that the scenario leaves out, if it is on.
+func (c *conversion) mention(name, does string) {
+	if v := c.get(name, yesNo, "false"); v.on() {
+		c.notes = append(c.notes, v.origin+": "+does)
+	}
 }
 
 // origin says what an entry is, and where it stands.
@@ -221,6 +233,22 @@ func (c *conversion) set(key string, value any, origin string) {
 	})
 }
 
+// with converts other settings of the same system. It returns their election timeout too.
+func (c *conversion) with(entries []entry) (other conversion, timeout toml.Setting) {
+	other = conversion{
+		system: c.system, files: c.files, text: c.text, version: c.version, entries: entries,
+	}
+	other.convert(&other)
+	return other, other.timeout()
+}
+
+// timeout returns the election timeout of [raft].
+func (c *conversion) timeout() toml.Setting {
+	return c.raft[slices.IndexFunc(c.raft, func(s toml.Setting) bool {
+		return s.Key == "election_timeout"
+	})]
+}
+
 // fix writes down what no setting of the system changes.
 func (c *conversion) fix(key string, value any) { c.set(key, value, "fixed in "+c.title) }
 
@@ -290,5 +318,6 @@ func (c *conversion) members(names []string, origin string) {
 		words = append(words, fmt.Sprintf("n%d is %s", i+1, text.Line(name)))
 	}
 	c.have(len(names), origin)
+	c.names = names
 	c.servers.Remark = strings.Join(words, ", ")
 }

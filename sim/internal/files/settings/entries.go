@@ -21,6 +21,7 @@ type entry struct {
 	key, value string
 	line       int
 	file       int  // of which of several
+	server     int  // of which, from 1, if the files tell servers apart; 0 for all
 	first      bool // of an object, or of an item in a list
 	apart      bool // an argument without =, of which a switch takes no value
 }
@@ -77,6 +78,21 @@ func unclosed(text string) int {
 	return append(open, 0)[0]
 }
 
+var tight = regexp.MustCompile(`\$\{[^}\n]*\}|[{,]\s*[a-zA-Z_]\w*:/?|[{}]`)
+
+// spaced puts blanks around the keys of objects, as in {a:1,b:2}. Outside of braces that is a list
+// of hosts with their ports.
+func spaced(text string) string {
+	depth := 0
+	return tight.ReplaceAllStringFunc(text, func(s string) string {
+		depth += strings.Count(s, "{") - strings.Count(s, "}")
+		if depth > 0 && strings.HasSuffix(s, ":") {
+			return s[:1] + " " + s[1:] + " "
+		}
+		return s
+	})
+}
+
 // within stands for the end of a line within a value.
 const within = "\x00"
 
@@ -84,7 +100,7 @@ const within = "\x00"
 // has variables and a command there.
 func entriesOf(text string) (all []entry) {
 	text = strings.ReplaceAll(text, `\"`, "'") // a string within one
-	text = broken.ReplaceAllString(text, ","+within+"$1")
+	text = broken.ReplaceAllString(spaced(text), ","+within+"$1")
 	line, name := 1, "" // Kubernetes has {name: ETCD_NAME, value: n1}
 	for {
 		m := setting.FindStringSubmatchIndex(text)

@@ -28,6 +28,10 @@ func etcd(c *conversion) {
 	} else {
 		c.keep("snapshot_every", c.orDefault("snapshot-count", "100000"))
 	}
+	c.mention("unsafe-no-fsync", "a power loss can lose writes that were acknowledged. The "+
+		"scenario syncs; storage.lie_sync = 1 is a disk that does not")
+	c.mention("force-new-cluster", "whenever this member starts, it becomes the whole cluster. "+
+		"The scenario leaves that out; lost-majority shows what it loses")
 	c.etcdLog()
 	c.etcdMembers()
 }

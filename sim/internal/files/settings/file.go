@@ -84,15 +84,10 @@ func assign(all []toml.Setting, a toml.Assignment) []toml.Setting {
 func (c *Cluster) study() []toml.Setting {
 	var values, said []string
 	for _, try := range strings.Fields(c.tries) {
-		d := conversion{system: c.system, files: c.files, text: c.text, version: c.version}
 		other := entry{place: inArguments, key: c.timer, value: try}
-		d.entries = append(slices.Clip(c.entries), other)
-		d.convert(&d)
-		i := slices.IndexFunc(d.raft, func(s toml.Setting) bool {
-			return s.Key == "election_timeout"
-		})
-		if len(d.refusals) == 0 && !slices.Contains(values, d.raft[i].Value) {
-			values, said = append(values, d.raft[i].Value), append(said, try)
+		d, timeout := c.with(append(slices.Clip(c.entries), other))
+		if len(d.refusals) == 0 && !slices.Contains(values, timeout.Value) {
+			values, said = append(values, timeout.Value), append(said, try)
 		}
 	}
 	if len(values) < 2 {
@@ -111,12 +106,16 @@ const width = 98
 // Notes says what becomes of the cluster when its leader crashes, what is assumed, and what to look
 // at in the files.
 func (c *Cluster) Notes(set []toml.Assignment) string {
-	answer := "until it is back, as no majority is left"
-	if c.Outage > 0 {
-		answer = "for " + text.Span(int64(c.Outage)) + " on average"
+	answer := "until it is back, as no majority is left."
+	switch {
+	case c.Outage == 0:
+	case c.onlyOne:
+		answer = "until it is back, as no other member may lead." + c.caveat
+	default:
+		answer = "for " + text.Span(int64(c.Outage)) + " on average." + c.caveat
 	}
 	b := strings.TrimPrefix(text.Hanging("", 0, width, "When the leader of this "+c.label()+
-		" cluster crashes, nobody is answered "+answer+"."), "\n")
+		" cluster crashes, nobody is answered "+answer), "\n")
 	if questions := c.open(set); len(questions) > 0 {
 		b += "\nAssumed, each with the flag that changes it:\n"
 		for _, q := range questions {

@@ -23,6 +23,8 @@ func consul(c *conversion) {
 	}
 	c.keep("snapshot_every", c.get("raft_snapshot_threshold", whole(1, most), "16384"))
 	c.keep("trailing_entries", c.get("raft_trailing_logs", whole(0, most), "10240"))
+	c.mention("allow_stale", "any server answers DNS queries, also without a leader. The "+
+		`scenario's clients ask the leader; with raft.reads = "stale" they read as DNS does`)
 	c.voteless("read_replica non_voting_server")
 	c.expect("bootstrap_expect")
 }

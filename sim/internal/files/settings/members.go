@@ -77,10 +77,8 @@ func (c *conversion) preferences(members []map[string]*entry) {
 		if e := m["priority"]; e != nil {
 			wanted[i] = c.read(e, priorities, wanted[i].means)
 		}
-		if e := m["arbiterOnly"]; e != nil && e.value == "true" {
-			wanted[i] = value{means: vtime.Duration(0), origin: c.origin(e)}
-			c.notes = append(c.notes, fmt.Sprintf("n%d is an arbiter: in MongoDB it has no data. "+
-				"Here it has, so writes go on that MongoDB would not acknowledge", i+1))
+		if isArbiter(m) {
+			wanted[i] = value{means: vtime.Duration(0), origin: c.origin(m["arbiterOnly"])}
 		}
 		order = append(order, wanted[i].span())
 	}
@@ -90,13 +88,46 @@ func (c *conversion) preferences(members []map[string]*entry) {
 	if !slices.ContainsFunc(members, votes) {
 		c.refuse(value{entry: members[0]["votes"], origin: "votes: 0"}, "want a member with a vote")
 	}
+	var voters, arbiters, passive int
 	for i, m := range members {
-		rank := slices.Index(order, wanted[i].span())
 		if !votes(m) {
 			c.own(i, "learner", "true", c.origin(m["votes"]))
-		} else if rank != 1 {
+			continue
+		}
+		rank := slices.Index(order, wanted[i].span())
+		if rank != 1 {
 			c.own(i, "priority", strconv.Itoa(rank), wanted[i].origin)
 		}
+		if voters++; isArbiter(m) {
+			arbiters++
+		} else if rank == 0 {
+			passive++
+		}
+	}
+	c.unlikeWitnesses(voters, arbiters, passive)
+}
+
+func isArbiter(member map[string]*entry) bool {
+	return member["arbiterOnly"] != nil && member["arbiterOnly"].value == "true"
+}
+
+// unlikeWitnesses says how arbiters and passive members, which have priority 0, differ from the
+// witnesses that they become: in the first lines if that changes what a crash of the leader does.
+func (c *conversion) unlikeWitnesses(voters, arbiters, passive int) {
+	const leads = "a member of priority 0 leads while nobody else can; in MongoDB it never does"
+	const stores = "an arbiter has data, so writes go on that MongoDB would not acknowledge"
+	switch c.onlyOne = voters-arbiters-passive == 1; {
+	case c.onlyOne:
+		c.caveat = " Runs of the scenario are answered sooner: there " + leads + "."
+		return
+	case arbiters > 0 && voters-arbiters-1 <= voters/2:
+		c.caveat = " That holds for w: 1 only: writes with w: majority wait until the leader is " +
+			"back. In the scenario " + stores + "."
+	case arbiters > 0:
+		c.notes = append(c.notes, "in the scenario "+stores)
+	}
+	if arbiters+passive > 0 {
+		c.notes = append(c.notes, "in the scenario "+leads)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 // kafka is its controllers. A follower waits a fixed time since its last fetch; those of several
 // are up to half a second apart, after which the leader answers a fetch without news.
 func kafka(c *conversion) {
-	const apart = 500 * ms
 	zoo := c.find("zookeeper.connect")
 	if zoo != nil && c.find("process.roles controller.quorum.voters") == nil {
 		v := value{entry: zoo, origin: zoo.key}
@@ -19,7 +18,13 @@ func kafka(c *conversion) {
 	fetch := c.get("controller.quorum.fetch.timeout.ms", millis, "2000")
 	votes := c.get("controller.quorum.election.timeout.ms", millis, "1000")
 	back := c.get("controller.quorum.election.backoff.max.ms", millis, "1000")
-	c.fix("heartbeat", apart)
+	apart, origin := 500*ms, "fixed in Kafka"
+	if fetch.span() <= apart {
+		apart, origin = fetch.span()/2, "assumed: half of the fetch timeout"
+		c.notes = append(c.notes, fetch.origin+": a leader without news answers a fetch after "+
+			"500ms, so an idle cluster may elect again and again. In the scenario it has news")
+	}
+	c.set("heartbeat", apart, origin)
 	c.set("election_timeout", between(fetch.span(), fetch.span()+apart), fetch.origin)
 	c.set("candidate_timeout", between(votes.span(), 2*votes.span()+back.span()),
 		c.origins(votes, back))

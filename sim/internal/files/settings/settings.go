@@ -7,6 +7,7 @@
 //	conversion.go  looks settings up, and writes down what they become
 //	etcd.go        what becomes of those of etcd; hashicorp.go and others.go have other systems
 //	members.go     the members of MongoDB, and servers without a vote
+//	servers.go     servers whose files have different election timeouts
 //	file.go        the scenario: the cluster, a load, and a crash of its leader
 package settings
 
@@ -125,7 +126,10 @@ func Read(files []File, system, version string) (*Cluster, error) {
 	if err := c.recognise(names, system); err != nil {
 		return nil, err
 	}
-	if c.convert(&c); len(c.refusals) > 0 {
+	if c.convert(&c); len(c.refusals) == 0 {
+		c.ownTimeouts()
+	}
+	if len(c.refusals) > 0 {
 		return nil, &toml.Error{Mistakes: c.refusals}
 	}
 	return &Cluster{conversion: c}, nil

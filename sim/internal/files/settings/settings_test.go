@@ -39,6 +39,7 @@ var notations = []string{
 	"BEAT=70\nARGS=\"--heartbeat-interval=$BEAT\"\netcd ${ARGS} --election-timeout=${WAIT:-900}",
 	"Environment=WAIT=900\nExecStart=etcd --heartbeat-interval=70 --election-timeout=$(WAIT)",
 	"name: \"a #1\"\ncommand: [etcd, \"--name=b # 2\", --heartbeat-interval, '70', --election-timeout=900]",
+	"Env={ETCD_HEARTBEAT_INTERVAL:70,ETCD_ELECTION_TIMEOUT:900}",
 	"ETCD_ELECTION_TIMEOUT=1 etcd --heartbeat-interval=5 --heartbeat-interval=70 --election-timeout=900",
 }
 
@@ -192,6 +193,11 @@ func TestTold(t *testing.T) {
 			"ETCD_ELECTION_TIMEOUT: 5000, line 2, but 1000 in line 4"},
 		{"etcd", "ETCD_MAX_REQUEST_BYTES=1", "nothing like ETCD_MAX_REQUEST_BYTES"},
 		{"tikv", "raftstore.hibernate-regions: false", "nothing like raftstore.hibernate-regions"},
+		{"etcd", "ETCD_UNSAFE_NO_FSYNC=true", "ETCD_UNSAFE_NO_FSYNC: true, line 1: a power loss"},
+		{"etcd", "etcd --force-new-cluster", "force-new-cluster, line 1: whenever this member starts"},
+		{"consul", `{"dns_config":{"allow_stale":true}}`, "allow_stale: true, line 1: any server answers"},
+		{"kafka", "controller.quorum.fetch.timeout.ms=500", `heartbeat = "250ms" `},
+		{"kafka", "controller.quorum.fetch.timeout.ms=501", `heartbeat = "500ms" `},
 		{"etcd", "pre-vote: no", "pre_vote = false "},
 	} {
 		c, err := Read([]File{{"f", []byte(test.file)}}, test.system, "")
@@ -214,6 +220,8 @@ func TestOwn(t *testing.T) {
 			"n1 priority 2 n2 priority 3"},
 		{"mongodb", `[{host: "a", tags: {dc: "x"}, priority: 1}, {host: "b", priority: 0.5}]`, "n1 priority 2"},
 		{"mongodb", `[{host: "a", priority: 2}, {host: "b", priority: 2}]`, ""},
+		{"mongodb", `rs.initiate({_id:"rs0",members:[{_id:0,host:"a:1"},{priority:0,votes:0,host:'b'},{_id:2,
+			arbiterOnly:true,host:"c"}]})`, "n2 learner true n3 priority 0"},
 		{"consul", "non_voting_server = true", "n1 learner true"},
 		{"nomad", "server { non_voting_server = true }", "n1 learner true"},
 		{"vault", `storage "raft" { retry_join_as_non_voter = "true" }`, "n1 learner true"},
@@ -233,6 +241,61 @@ func TestOwn(t *testing.T) {
 		}
 		if own = strings.NewReplacer("name ", "", `"`, "").Replace(own); strings.TrimSpace(own) != test.own {
 			t.Errorf("%q, want %q of\n%s", own, test.own, test.file)
+		}
+	}
+}
+
+// TestOwnTimeouts: files are separated by | here. The last timeout is that of [raft].
+func TestOwnTimeouts(t *testing.T) {
+	const members = "initial-cluster: a=http://a,b=http://b,c=http://c\n"
+	for _, test := range []struct{ system, files, own string }{
+		{"etcd", members + "name: c\nelection-timeout: 5000|name: b|election-timeout: 2000\nname: a",
+			`n2 900ms..1.9s n3 4.9s..9.9s`},
+		{"etcd", members + "etcd --name b --election-timeout 5000\netcd --election-timeout 2000 --name a",
+			"n2 4.9s..9.9s"},
+		{"etcd", "election-timeout: 1000|election-timeout: 5000|election-timeout: 1000", "n2 4.9s..9.9s"},
+		{"etcd", members + "name: a|name: b|election-timeout: 5000", ""},
+		{"consul", "node_name = \"x\"\nraft_multiplier = 1|node_name = \"y\"\nraft_multiplier = 2", "n1 1s..2.5s"},
+		{"consul", "node_name = \"x\"\nraft_multiplier = 1|raft_multiplier = 2", ""}, // one server's folder
+		{"kafka", "controller.quorum.voters=7@a:1,8@b:1,9@c:1\nnode.id=9|" +
+			"node.id=7\ncontroller.quorum.fetch.timeout.ms=900", "n3 2s..2.5s"},
+	} {
+		var files []File
+		for file := range strings.SplitSeq(test.files, "|") {
+			files = append(files, File{"f", []byte(file)})
+		}
+		c, err := Read(files, test.system, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var own []string
+		for _, s := range c.raft {
+			if s.Table == "[[server]]" {
+				own = append(own, strings.Trim(s.Value, `"`))
+			}
+		}
+		if got := strings.Join(own, " "); got != test.own || got != "" && len(c.notes) > 0 {
+			t.Errorf("%q with notes %q, want %q of\n%s", got, c.notes, test.own, test.files)
+		}
+	}
+}
+
+// TestFirstLines: they say where MongoDB does something else than the scenario when its leader crashes.
+func TestFirstLines(t *testing.T) {
+	const arbiter = `{host: "x", arbiterOnly: true}`
+	for others, want := range map[string]string{
+		`{host: "b", priority: 0}, {host: "c", priority: 0}`: "until it is back, as no other member may lead. Runs",
+		`{host: "b"}, ` + arbiter:                            "for 1 s on average. That holds for w: 1 only",
+		`{host: "b"}, {host: "c"}, {host: "d"}, ` + arbiter:  "for 1 s on average. Assumed",
+		`{host: "b"}, {host: "c", priority: 0}`:              "for 1 s on average. Assumed",
+	} {
+		c, err := Read([]File{{"f", []byte(`{host: "a"}, ` + others)}}, "mongodb", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Outage = second
+		if notes := strings.Join(strings.Fields(c.Notes(nil)), " "); !strings.Contains(notes, want) {
+			t.Errorf("want %q of %s in: %s", want, others, notes)
 		}
 	}
 }
