@@ -91,7 +91,6 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.demand.reset(&s.Cluster)
 	l.meter.Reset()
 	l.meter.Patience, l.meter.Since = s.Cluster.Patience(), l.Unread.Until
-	l.meter.StaleReads = s.Cluster.StaleReads()
 	if l.sink, l.costs = sink, nil; len(s.Expect.MaxCost) > 0 {
 		l.costs = new(cost.Meter)
 		l.costs.Reset()
@@ -110,6 +109,7 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	}
 	l.world.Reset(&s.Cluster, seed, nil)
 	l.world.ReadBy(l.observe)
+	l.meter.StaleReads = l.world.StaleReads()
 	if l.Blind {
 		l.world.InspectBy(nil)
 	} else {

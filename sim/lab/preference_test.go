@@ -44,12 +44,13 @@ election_timeout = "500ms..1s"
 // A witness does not lead first, and is not chosen as a successor, unless the scenario names it.
 func TestAWitnessLeadsOnlyIfNamed(t *testing.T) {
 	const cluster = "num_nodes = 3\nworkload = {requests_per_client = 20, think_time = '20ms', retry = '50ms'}\n"
-	const witness, handover = "server = [{name = 'n1', priority = 0}]\n", "fault = [{at = '200ms', do = 'transfer_leader'"
+	const witness = "server = [{name = 'n1', priority = 0}]\n"
 	for text, want := range map[string][]raft.ServerID{
 		witness: {2},
 		"server = [{name = 'n1', learner = true}, {name = 'n2', priority = 0}]": {3},
-		witness + handover + "}]": {2, 3},
-		witness + "raft.first_leader = 'n1'\n[[fault]]\nat = '0s'\ndo = 'isolate'\nnode = 'n2'\nfor = '100ms'": {1, 3},
+		witness + "fault = [{at = '200ms', do = 'transfer_leader'}]":            {2, 3},
+		witness + "raft.first_leader = 'n1'\n" +
+			"fault = [{at = '0s', do = 'isolate', node = 'n2', for = '100ms'}]": {1, 3},
 	} {
 		for seed := range uint64(8) {
 			if got := leadersOf(t, cluster+text, seed); !slices.Equal(got, want) {

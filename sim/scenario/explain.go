@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/raft"
 	"raftkv/sim/internal/files/toml"
 )
 
@@ -36,6 +37,7 @@ func (s *Scenario) Changed(named ...string) []Setting {
 	if err != nil {
 		panic("scenario: the defaults are no scenario: " + err.Error())
 	}
+	preset.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
 	usual := map[said]bool{}
 	for _, d := range preset.Settings() {
 		usual[saidBy(d)] = true

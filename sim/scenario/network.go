@@ -38,12 +38,16 @@ var networkFields = []toml.Field[Scenario]{
 	toml.Key("fifo", "false", "whether each link delivers in the order of sending, as TCP does",
 		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Network.FIFO }).
 		Called("in_order ordered tcp"),
-	toml.Key("give_up", "",
+	ranged("give_up", "",
 		"how long a message between servers waits for its link, or for a busy server, until it is "+
 			"dropped; else queues grow",
-		toml.Optional(toml.OrOff(positive, 0, isOff)),
-		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.GiveUp }).
-		Called("queue_timeout rpc_timeout max_wait"),
+		toml.OrOff(positive, 0, isOff),
+		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.GiveUp },
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.GiveUp }).
+		Called("queue_timeout rpc_timeout max_wait").
+		SaidIf(func(s *Scenario) bool {
+			return s.Cluster.Network.GiveUp != 0 || s.Cluster.Ranges.GiveUp != world.Range{}
+		}),
 	links(),
 }
 

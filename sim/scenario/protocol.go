@@ -180,7 +180,8 @@ func followed() (words []string) {
 // everyProtocol are the keys of [raft] that the world sees to, for any protocol: timers, and who
 // should lead.
 var everyProtocol = []string{
-	"heartbeat", "election_timeout", "candidate_timeout", "waits", "first_leader", "follow_clients",
+	"heartbeat", "election_timeout", "candidate_timeout", "waits", "first_leader", "roles",
+	"follow_clients",
 }
 
 // withoutIt returns the value of a key of [raft] for a protocol that does not follow it.
@@ -279,7 +280,7 @@ func isLeftToChance(n *toml.Node) bool { return n.Shape == toml.Table || n.Value
 func plain(value string) string { return strings.ReplaceAll(value, "_", "") }
 
 // restrictReads leaves out of the ways to read that a run draws what its guest does not follow, and
-// stale reads, which only a scenario can want. For these any protocol will do.
+// stale reads, which have a range of their own. For these any protocol will do.
 func restrictReads(r *toml.Reader, n *toml.Node, s *Scenario) {
 	most := server.ReadLease
 	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
@@ -297,6 +298,13 @@ func restrictReads(r *toml.Reader, n *toml.Node, s *Scenario) {
 	if reads := s.Cluster.Server.Reads; reads > most && reads != server.ReadStale {
 		r.Refuse(n.Child("reads"), "%s: %s can do no more", readWays[most].text(), p.Name)
 	}
+}
+
+// restrictRoles lets a run that draws roles draw learners too, unless its guest has none.
+func restrictRoles(s *Scenario) {
+	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
+	ranges := &s.Cluster.Ranges
+	ranges.Learners = ranges.Priorities && (!isGuest || p.CanFollow(record.Promote.String()))
 }
 
 // restrictKinds leaves out of the faults that a run draws what its guest does not follow.

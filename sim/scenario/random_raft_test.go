@@ -38,6 +38,7 @@ func (w *author) raft() {
 	if w.says("first_leader") {
 		w.want.Cluster.FirstLeader = w.server("first_leader")
 		w.line("first_leader = %q", w.want.Cluster.FirstLeader)
+		w.namesFirst = true
 	}
 	ranges := &w.want.Cluster.Ranges
 	w.intOrRange("batch_max", &s.Raft.BatchMax, &ranges.BatchMax)

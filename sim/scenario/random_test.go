@@ -28,7 +28,8 @@ type author struct {
 
 	taken []string // keys that are in the table already
 
-	ordered bool // links may keep the order, else they may retransmit
+	namesFirst bool // the file says who leads first
+	ordered    bool // links may keep the order, else they may retransmit
 }
 
 // says writes a key, if it is drawn to be in the file at all.
@@ -392,6 +393,9 @@ func (w *author) clocks() {
 		}
 		if i := w.oneOf("priority", "0", "1", "2"); i >= 0 {
 			own.Priority = pointer(i)
+			if i == 0 && !w.namesFirst && c.FirstLeader == own.Server {
+				c.FirstLeader = c.FirstLeader%raft.ServerID(c.Servers) + 1
+			}
 		}
 		if w.mayLease() {
 			w.taken = []string{"check_quorum"}

@@ -10,7 +10,7 @@ import (
 )
 
 // ranged is a field whose value is a number, or {min, max}: then each run draws its own.
-func ranged[V ~int | ~uint32](
+func ranged[V ~int | ~int64 | ~uint32](
 	name, preset, about string, k toml.Kind[V], place func(*Scenario) *V,
 	within func(*Scenario) *world.Range,
 ) toml.Field[Scenario] {
@@ -84,17 +84,19 @@ func (o option[V]) text() string {
 const drawn = "random"
 
 // oneOf is a field whose value is one of a few, or "random": then each run draws its own, by its
-// number among the options, from 0.
+// number among the options, from 0. If there is a second range, "any" draws from both.
 func oneOf[V comparable](
 	name, preset, about string, options []option[V], place func(*Scenario) *V,
-	within func(*Scenario) *world.Range,
+	within ...func(*Scenario) *world.Range,
 ) toml.Field[Scenario] {
 	var texts []string
 	var values []any
 	for _, o := range options {
 		texts, values = append(texts, o.text()), append(values, o.said)
 	}
-	texts, values = append(texts, toml.Quote(drawn)), append(values, drawn)
+	for _, word := range []string{drawn, "any"}[:len(within)] {
+		texts, values = append(texts, toml.Quote(word)), append(values, word)
+	}
 	k := toml.Kind[V]{}
 	k.Want, k.Example = text.Either(texts), texts[0]
 	k.Schema = toml.JSONSchema{"enum": values}
@@ -105,20 +107,22 @@ func oneOf[V comparable](
 		case i < 0:
 			word, _ := n.Value.(string)
 			r.Refuse(n, "%s%s", f.Form.Want, text.DidYouMean(word, words(values)))
-		case i == len(options):
-			*within(into) = world.Range{Max: int64(i - 1)}
+		case i >= len(options):
+			for _, from := range within[:1+i-len(options)] {
+				*from(into) = world.Range{Max: int64(len(options) - 1)}
+			}
 		default:
 			*place(into) = options[i].value
 		}
 	}
 	f.Write = func(w *toml.Writer, n *toml.Node, from *Scenario) {
-		text := toml.Quote(drawn)
-		if *within(from) == (world.Range{}) {
-			text = texts[slices.IndexFunc(options, func(o option[V]) bool {
-				return o.value == *place(from)
-			})]
+		said := slices.IndexFunc(options, func(o option[V]) bool { return o.value == *place(from) })
+		for i := range within {
+			if *within[i](from) != (world.Range{}) {
+				said = len(options) + i
+			}
 		}
-		w.Line(name, text, n)
+		w.Line(name, texts[said], n)
 	}
 	return f
 }

@@ -110,12 +110,20 @@ var raftFields = []toml.Field[Scenario]{
 		"the server that stands for election at time 0; by default no witness and no learner",
 		serverName("none"), func(s *Scenario) *raft.ServerID { return &s.Cluster.FirstLeader }).
 		Called("leader"),
-	toml.Key("follow_clients", "false",
+	toml.Parts("roles", `"fixed"`,
+		`with "random" each run draws witnesses, learners and priorities, for servers that have `+
+			"none in a [[server]] and are not the first leader", toml.Word("fixed", drawn),
+		func(*Scenario) string { return drawn },
+		func(s *Scenario, v string) { s.Cluster.Ranges.Priorities = v == drawn }).
+		Called("priorities witnesses learners").
+		SaidIf(func(s *Scenario) bool { return s.Cluster.Ranges.Priorities }),
+	oneOf("follow_clients", "false",
 		"whether the leader's place is in the region that has the most clients in "+
-			"[regions], as if the servers there had priority = 2", toml.Boolean,
-		func(s *Scenario) *bool { return &s.Cluster.FollowClients }).
+			"[regions], as if the servers there had priority = 2", yesOrNo,
+		func(s *Scenario) *bool { return &s.Cluster.FollowClients },
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.FollowClients }).
 		Called("leader_preferences preferred_zone lease_preferences").
-		SaidIf(func(s *Scenario) bool { return s.Cluster.FollowClients }),
+		SaidIf((*Scenario).mayFollowClients),
 	ranged("batch_max", "64", "how many entries one AppendEntries carries",
 		toml.Integer[int](1, 10_000),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.BatchMax },
@@ -151,9 +159,11 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Proposals }).
 		Called("max_proposals uncommitted_max"),
 	oneOf("reads", `"log"`, "how a get is answered: as an entry, by the leader alone (§6.4), or "+
-		"by any server at once, which may miss what was written last", readWays,
+		"by any server at once, which may miss what was written last and is drawn only with "+
+		`"any"`, readWays,
 		func(s *Scenario) *server.Reads { return &s.Cluster.Server.Reads },
-		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reads }),
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reads },
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Stale }),
 	ranged("snapshot_every", "10_000",
 		"after how many entries a server takes a snapshot, and shortens its log (§7)",
 		toml.OrOff(toml.Integer[int](1, math.MaxInt32), 0, func(n int) bool { return n == 0 }),
@@ -186,11 +196,17 @@ func isNever(d random.Distribution) bool { return d.Kind == random.Constant }
 // checkRaft notes timers and options that do not fit together.
 func checkRaft(r *toml.Reader, n *toml.Node, s *Scenario) {
 	restrictReads(r, n, s)
+	restrictRoles(s)
 	checkTimers(r, n, s)
 	checkQuorum(r, n, s)
-	if s.Cluster.FollowClients && n.Parent.Child("regions") == nil && !r.Apart {
+	if s.mayFollowClients() && n.Parent.Child("regions") == nil && !r.Apart {
 		r.Refuse(n.Child("follow_clients"), "[regions] too, with the servers and the clients")
 	}
+}
+
+// mayFollowClients reports whether a run may want its leader where the clients are.
+func (s *Scenario) mayFollowClients() bool {
+	return s.Cluster.FollowClients || s.Cluster.Ranges.FollowClients != world.Range{}
 }
 
 // checkQuorum notes a table that switches off what leases rely on (§6.4.1). A run that draws

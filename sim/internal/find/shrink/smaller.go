@@ -12,8 +12,8 @@ import (
 // fewerServers tries to do without each server.
 func (h *search) fewerServers() (found bool) {
 	for id := raft.ServerID(h.best.Scenario.Cluster.Servers); id > 0; id-- {
-		if h.best.Scenario.Cluster.Servers == 1 {
-			return found
+		if h.best.Scenario.Cluster.Founders().Voters == raft.SetOf(id) {
+			continue // the last that votes
 		}
 		s := *h.best.Scenario
 		removeServer(&s.Cluster, id)

@@ -114,4 +114,6 @@ const (
 	StallLength   Purpose = 75 // and for how long
 
 	Retransmission Purpose = 76 // what becomes of a message that is sent again
+
+	Deployment Purpose = 90 // what operators choose, if each run draws it: see world.Ranges
 )

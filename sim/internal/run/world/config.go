@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 
 	"raftkv/raft"
@@ -65,6 +66,13 @@ type Ranges struct {
 
 	Torn    Range // of [disk.Config], in parts per billion, as the one below
 	Reorder Range
+
+	Stale         Range // like Reads, which it replaces in the runs where it draws stale reads
+	FollowClients Range // where 0 is false
+	GiveUp        Range // of [network.Config]
+
+	// Whether founders without a role of their own draw a priority, and whether some only learn.
+	Priorities, Learners bool
 }
 
 // Damage is how often chance damages a disk without the server noticing. It does what the faults of
@@ -127,9 +135,6 @@ func (c *Config) TimeoutOf(id raft.ServerID) *random.Distribution {
 	}
 	return &c.Server.ElectionTimeout
 }
-
-// StaleReads reports whether any server answers reads, and may miss what is committed.
-func (c *Config) StaleReads() bool { return c.Server.Reads == server.ReadStale }
 
 // MostDrift returns how much clocks may drift, either way, that faults and the scenario name.
 func (c *Config) MostDrift() int64 {
@@ -198,6 +203,7 @@ func (c *Config) Of(seed uint64) Config {
 	disk := &own.Server.Disk
 	draw(c.Ranges.Torn, Range.ends, func(v int64) { disk.Torn = random.Ratio(v) })
 	draw(c.Ranges.Reorder, Range.ends, func(v int64) { disk.Reorder = random.Ratio(v) })
+	own.drawDeployment(seed)
 	own.Ranges = Ranges{}
 	own.Server.Retransmit = link.Retransmit
 	members := raft.Servers(c.Servers)
@@ -229,14 +235,54 @@ func (c *Config) drawOption(bits uint64, all *bool, of func(*Own) **bool) {
 	bits *= thirds // the remaining bits are as random as before
 	c.Own = slices.Clone(c.Own)
 	for id := raft.ServerID(1); int(id) <= c.Servers; id++ {
-		i := slices.IndexFunc(c.Own, func(o Own) bool { return o.Server == id })
-		if i < 0 {
-			i = len(c.Own)
-			c.Own = append(c.Own, Own{Server: id})
-		}
-		if option := of(&c.Own[i]); *option == nil {
+		if option := of(c.ownAdded(id)); *option == nil {
 			on := bits>>id&1 != 0
 			*option = &on
+		}
+	}
+}
+
+// ownAdded returns the differences of a server, to be changed. It adds them if there are none.
+func (c *Config) ownAdded(id raft.ServerID) *Own {
+	if !slices.ContainsFunc(c.Own, func(o Own) bool { return o.Server == id }) {
+		c.Own = append(c.Own, Own{Server: id})
+	}
+	return c.own(id)
+}
+
+// drawDeployment draws what operators choose for a cluster.
+func (c *Config) drawDeployment(seed uint64) {
+	r, stream := &c.Ranges, random.NewStream(seed, random.Nemesis())
+	if r.Stale.evenly(stream.Draw(1, random.Deployment)) == int64(server.ReadStale) {
+		c.Server.Reads = server.ReadStale
+	}
+	if r.FollowClients.evenly(stream.Draw(2, random.Deployment)) != 0 {
+		c.FollowClients = true
+	}
+	if r.GiveUp != (Range{}) {
+		c.Network.GiveUp = vtime.Duration(r.GiveUp.ends(stream.Draw(3, random.Deployment)))
+	}
+	if r.Priorities {
+		c.drawRoles(seed)
+	}
+}
+
+// drawRoles makes each founder a witness, a learner, or gives it one of two higher priorities, each
+// in a sixth of the runs. The first leader stays as it is, so that somebody votes and should lead.
+func (c *Config) drawRoles(seed uint64) {
+	const sixths = 6
+	first := cmp.Or(c.FirstLeader, c.Eligible().Next(raft.None))
+	c.Own = slices.Clone(c.Own)
+	for id := raft.ServerID(1); int(id) <= c.Servers; id++ {
+		if own := c.own(id); id == first || own.Priority != nil || own.Learns {
+			continue
+		}
+		bits := random.NewStream(seed, random.Server(uint8(id))).Draw(1, random.Deployment)
+		switch role := int(random.Below(bits, sixths)); {
+		case role == Reluctant, role == Usual+1, role == Usual+2:
+			c.ownAdded(id).Priority = &role
+		case role == sixths-1 && c.Ranges.Learners:
+			c.ownAdded(id).Learns = true
 		}
 	}
 }

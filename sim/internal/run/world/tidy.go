@@ -16,6 +16,7 @@ func (c *Config) Tidy() {
 		servers = c.Identities()
 		c.keepThose(raft.Servers(servers))
 	}
+	c.FollowClients = c.FollowClients && len(c.Network.Places) > 0
 }
 
 // keepThose removes what refers to other servers, or to clients that do not exist.

@@ -118,7 +118,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.members, w.nextID = raft.Servers(w.config.Servers), raft.ServerID(w.config.Servers+1)
 	w.queue.Reset()
 	w.queue.Expect(w.config.Network.RoundTrip() / 2)
-	w.config.Client.ReadsAnywhere = w.config.StaleReads()
+	w.config.Client.ReadsAnywhere = w.StaleReads()
 	links := w.config.Network
 	links.Sessions = w.config.Client.Retry > 0
 	w.network.Reset(links, seed, w.everybody(), w.config.Clients)
@@ -158,6 +158,9 @@ func (w *World) InspectBy(tell func(error)) {
 		w.servers[id].InspectBy(inspected)
 	}
 }
+
+// StaleReads reports whether any server answers reads in this run, and may miss what is committed.
+func (w *World) StaleReads() bool { return w.config.Server.Reads == server.ReadStale }
 
 // everybody returns all servers that can exist during the run.
 func (w *World) everybody() raft.ServerSet { return raft.Servers(w.config.Identities()) }
