@@ -42,3 +42,32 @@ func TestABackupWithSnapshots(t *testing.T) {
 		}
 	}
 }
+
+// The hint for a disk that forgets names a way that is open, and a server that never catches up.
+func TestTheWayAfterABackup(t *testing.T) {
+	const (
+		world   = "num_nodes = 3\nworkload = {requests_per_client = 40, think_time = \"20ms\", retry = \"50ms\"}\n"
+		restore = `{at = "300ms", do = "revert_disk", node = "n3", for = "500ms", as = "restored"},`
+		crash   = `{at = "700ms", do = "crash", nodes = ["n1", "n2"]},`
+		force   = `{after = "restored", do = "force_new_cluster", node = "n3"}`
+	)
+	for _, test := range []struct {
+		faults, way string
+		behind      bool
+	}{
+		{restore, "replace_node", true},
+		{`{at = "500ms", do = "reinstall", node = "n3"}`, "replace_node", true},
+		{`{at = "300ms", do = "revert_disk", nodes = ["n1", "n2", "n3"], for = "500ms"}`, "force_new_cluster", false},
+		{restore + crash, "force_new_cluster", false},
+		{restore + crash + force, "no better way", false},
+	} {
+		text := world + "fault = [" + test.faults + "]\n"
+		h := new(Lab).Run(parse(t, "backup", text), 1, nil).Hints[0]
+		if !strings.Contains(h.Says, test.way) || strings.Contains(h.Says, "n3 behind for good") != test.behind {
+			t.Errorf("%s: %s", test.faults, h.Says)
+		}
+		if h.Add != "" && new(Lab).Run(parse(t, "backup", text+h.Add), 1, nil).Status != Pass {
+			t.Errorf("%s: no pass with %s", test.faults, h.Add)
+		}
+	}
+}

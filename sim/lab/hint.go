@@ -2,9 +2,12 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"raftkv/sim/internal/judge/check"
 	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/judge/follow"
 	"raftkv/sim/internal/run/vtime"
 	"raftkv/sim/internal/text/vocabulary"
 	"raftkv/sim/record"
@@ -40,7 +43,7 @@ func (h *Hint) text() (says, lines string) {
 // do what no Raft allows.
 func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	if r.Violation != nil {
-		return l.rightWay()
+		return l.rightWay(s)
 	}
 	if r.answersNothing(&s.Expect) {
 		hints = append(hints, Hint{
@@ -85,18 +88,59 @@ func withoutEffect(s *scenario.Scenario, r *Result) (hints []Hint) {
 	return hints
 }
 
-// rightWay says how a server gets another disk, if one was made to forget what it had promised.
-func (l *Lab) rightWay() []Hint {
-	for i := range l.faults {
-		r := &l.faults[i]
-		forgets := r.Verb == record.Reinstall || r.Verb == record.RevertDisk
-		if r.Kind == record.FaultBegan && r.Success && forgets {
-			return []Hint{{Says: fmt.Sprintf("%v forgets what it has promised, and no Raft allows "+
-				"that. The right way is a new server with another name: do = \"replace_node\" in "+
-				"place of %q", r.Servers, r.Verb)}}
+// rightWay says what follows if servers were made to forget what they had promised, and what an
+// operator can do instead.
+func (l *Lab) rightWay(s *scenario.Scenario) []Hint {
+	i := slices.IndexFunc(l.faults, func(r record.Record) bool {
+		return struckBy(&r, record.Reinstall) || struckBy(&r, record.RevertDisk)
+	})
+	if i < 0 {
+		return nil
+	}
+	f := &l.faults[i]
+	h := Hint{Says: fmt.Sprintf("%q takes from %v what was promised to other servers, and no "+
+		"Raft allows that. ", f.Verb, f.Servers)}
+	behind := l.judges.Behind() & f.Servers
+	if behind != 0 && l.judges.Status(check.Liveness) == check.Violated {
+		h.Says += fmt.Sprintf("That leaves %v behind for good: a leader does not send again what "+
+			"was acknowledged to it. ", behind)
+	}
+	goesOn := func(r record.Record) bool {
+		return struckBy(&r, record.ForceCluster) && r.Servers&f.Servers != 0
+	}
+	switch {
+	case slices.ContainsFunc(l.faults[i:], goesOn):
+		h.Says += "If no newer disk is left, there is no better way than this one. To check all " +
+			"but that loss, write:"
+		h.Add = "[checks]\ndurability = false"
+	case !l.leavesMajority(f):
+		h.Says += "No majority is left to take in new servers. Go on from the one with the " +
+			`newest disk: do = "force_new_cluster", and then "add_node"`
+	default:
+		h.Says += `The right way is a new server with another name: do = "replace_node"`
+	}
+	h.fit(s)
+	return []Hint{h}
+}
+
+func struckBy(r *record.Record, verb record.Verb) bool {
+	return r.Kind == record.FaultBegan && r.Success && r.Verb == verb
+}
+
+// leavesMajority reports whether a majority of the voters is left when the disks that a fault
+// strikes forget: without these, and without servers that are down for good.
+func (l *Lab) leavesMajority(began *record.Record) bool {
+	var faults follow.Faults
+	for i := 0; i < len(l.faults) && l.faults[i].At <= began.At.Add(began.Bound); i++ {
+		faults.Observe(&l.faults[i])
+	}
+	left := l.world.Voters() &^ began.Servers
+	for _, f := range faults.InForce() {
+		if f.Verb.TakesDown() && f.Until == vtime.Never {
+			left &^= f.Struck
 		}
 	}
-	return nil
+	return 2*left.Len() > l.world.Voters().Len()
 }
 
 // undone names the changes of members and leaders that were asked for and never done; nil if all

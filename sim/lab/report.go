@@ -48,7 +48,7 @@ func (r *Result) json(wall int64, why error) []byte {
 		Groups: r.Groups, Faults: r.Struck,
 		InVain: append([]string{}, r.NeverBegun...), Spent: r.NemesisSpent,
 		Hints:  append([]Hint{}, r.Hints...),
-		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors,
+		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors, LostWrites: r.LostWrites,
 		Checks: r.statuses(), Searched: r.Searched, Violation: r.jsonViolation(),
 		Violations: convictions(r.Violations), Excused: convictions(r.Excused),
 	}
@@ -109,6 +109,8 @@ type jsonResult struct {
 	// servers that became the whole cluster (force_new_cluster), and the acknowledged writes that
 	// were lost with the others, in words; left out if there are none
 	Survivors []string `json:"survivors,omitempty"`
+	// all of these writes; left out if there are none
+	LostWrites []check.LostWrite `json:"lost_writes,omitempty"`
 	// each mark with how often it occurred; sim help marks explains them
 	Marks map[string]uint64 `json:"marks"`
 	// each check with "ok", "violated", "undecided", "excused" or "off"

@@ -69,8 +69,9 @@ type Result struct {
 	Struck       Struck
 	Violations   []check.Violation // the first of each check that has one
 	Ruined       []string
-	Survivors    []string // servers that became the whole cluster, and what was lost, in words
-	NeverBegun   []string // in_vain
+	Survivors    []string          // who became the whole cluster, and what was lost, in words
+	LostWrites   []check.LostWrite // all of that
+	NeverBegun   []string          // in_vain
 	Hints        []Hint
 	Faults       []state.Fault // in force when Violation happened, or stalls just before
 }
@@ -187,7 +188,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Spared: l.world.Spared(l.faults), First: l.firstFault(),
 	}
 	r.NeverBegun, r.Ruined = l.neverBegun(), l.ruined
-	r.Survivors = l.judges.Survivors()
+	r.Survivors, r.LostWrites = l.judges.Survivors()
 	if r.Violation != nil {
 		// A race shows when the held thread goes on, or a message or a sync later.
 		const later = 10 * vtime.Millisecond

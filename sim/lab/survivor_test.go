@@ -98,7 +98,12 @@ func TestWhatASurvivorHasLost(t *testing.T) {
 		if lost == 0 {
 			want = "lost no acknowledged write"
 		}
-		if some += lost; r.Status != Pass || !strings.Contains(r.Survivors[0], want) {
+		for _, w := range r.LostWrites {
+			if value, _ := all.Lookup(w.Key); value == w.Value || w.Survivor != "n4" || w.Action != "put" {
+				t.Errorf("seed %d: %+v is said to be lost", seed, w)
+			}
+		}
+		if some += lost; r.Status != Pass || len(r.LostWrites) != lost || !strings.Contains(r.Survivors[0], want) {
 			t.Errorf("seed %d: %v, %q, want %s", seed, r.Status, r.Survivors, want)
 		}
 	}
@@ -134,6 +139,7 @@ fault = [
 	{at = "1s", do = "crash", nodes = ["n1", "n2"]},`
 		goesOn = `{at = "2s", do = "force_new_cluster", node = "n4"}]`
 	)
+	better := regexp.MustCompile(`more; n5 (\(down since 1.500000s\) )?would have lost none;`)
 	for what, faults := range map[string]string{
 		"another comes back alone": `{at = "1s", do = "crash", node = "n3", for = "2s"},`,
 		"all are stopped before": `{at = "1s", do = "crash", node = "n3"},
@@ -143,9 +149,32 @@ fault = [
 	} {
 		for seed := range uint64(20) {
 			r := new(Lab).Run(parse(t, "one", world+faults+goesOn), seed, nil)
-			if r.Status != Pass || !strings.HasSuffix(r.Survivors[0], "; n5 would have lost none") {
+			if r.Status != Pass || !better.MatchString(r.Survivors[0]) {
 				t.Errorf("%s, seed %d: %v %+v %q", what, seed, r.Status, r.Violation, r.Survivors)
 			}
 		}
+	}
+}
+
+// What is said of another server is what a run loses that goes on from it, whether that is more or less.
+func TestWhatOthersWouldHaveLost(t *testing.T) {
+	const world = `num_nodes = 5
+workload = {requests_per_client = 60, think_time = "20ms", mix = {write = 1}}
+fault = [
+	{at = "500ms", do = "isolate", node = "n4", for = "1s"},
+	{at = "800ms", do = "crash", node = "n3"},
+	{at = "1s", do = "partition", groups = [["n1", "n2"], ["n3", "n4", "n5"]]},
+	{at = "1100ms", do = "crash", node = "n2"},
+	{at = "2s", do = "force_new_cluster", node = %q}]`
+	from := func(id string) Result { return new(Lab).Run(parse(t, id, fmt.Sprintf(world, id)), 1, nil) }
+	n3, n4, n5 := from("n3"), from("n4"), from("n5")
+	want := fmt.Sprintf("no acknowledged write; n4 would have lost %d; n1 (cut off from n5) would have lost none; "+
+		"n2 (down since 1.100000s) would have lost none; n3 (down since 0.800000s) would have lost %d",
+		len(n4.LostWrites), len(n3.LostWrites))
+	if !strings.HasSuffix(n5.Survivors[0], want) {
+		t.Errorf("%q, want %q", n5.Survivors[0], want)
+	}
+	if want := fmt.Sprintf("would have lost %d", len(n3.LostWrites)); !strings.HasSuffix(n4.Survivors[0], want) {
+		t.Errorf("%q, want %q", n4.Survivors[0], want)
 	}
 }

@@ -19,6 +19,7 @@ var packages = []struct {
 	folder string
 }{
 	{"lab", lab.Source, "."},
+	{"check", internal.Source, "judge/check"},
 	{"trace", internal.Source, "files/trace"},
 	{"state", internal.Source, "tell/state"},
 	{"history", internal.Described, "judge/history"},

@@ -210,7 +210,7 @@ func (j *Judges) failAcknowledged(s *server, does string, index raft.Index) {
 	if from := j.tree.divergence(j.commitment(j.lastCommitted()).log, s.tip()); !s.logUnknown {
 		writes := j.writesThat(func(req *request) bool { return from != 0 && req.doneAt >= from })
 		if len(writes) > 0 {
-			lost = ", without " + listed(writes)
+			lost = ", without " + j.listed(writes)
 		}
 	}
 	j.fail(Acknowledged, "a client was told the result of %v, but %v %s a different log there%s",

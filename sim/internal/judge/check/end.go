@@ -91,6 +91,17 @@ func (j *Judges) disagreement() string {
 	return ""
 }
 
+// Behind returns the servers that run, and have not applied all that is committed.
+func (j *Judges) Behind() (behind raft.ServerSet) {
+	running := j.running()
+	for id := running.Next(raft.None); id != raft.None; id = running.Next(id) {
+		if j.servers[id].applied < j.lastCommitted() {
+			behind = behind.With(id)
+		}
+	}
+	return behind
+}
+
 // running returns the servers that run. After healing it returns only servers of the core. It
 // leaves out servers that have left the cluster or not joined it yet, since they need not hear what
 // goes on there.

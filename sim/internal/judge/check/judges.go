@@ -210,6 +210,8 @@ func (j *Judges) Observe(r *record.Record) {
 		j.onTimerFired(r, s)
 	case record.Accepted:
 		j.onAccepted(r, s)
+	case record.Blocked:
+		s.blocked = r.Servers
 	default:
 		j.observeServer(r, s)
 	}

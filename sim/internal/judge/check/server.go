@@ -51,9 +51,10 @@ type server struct {
 
 	damage       damage
 	diskFailedAt vtime.Time // when it last stopped because its disk failed; 0 for never
-	crashedIn    uint64     // the event in which it last stopped
+	crashedAt    vtime.Time // when it last stopped
 
-	survives bool // it is about to start as the whole cluster: see survivor
+	blocked  raft.ServerSet // faults keep its messages from these
+	survives bool           // it is about to start as the whole cluster: see survivor
 
 	restarting bool // the disk has yet to give back a part of what it holds
 	restored   restart
@@ -78,7 +79,7 @@ func (s *server) reset() {
 	s.votesSent = s.votesSent[:0]
 	s.held.reset()
 	s.restarting, s.restored, s.survives = false, restart{}, false
-	s.damage, s.diskFailedAt, s.crashedIn = damage{}, 0, 0
+	s.damage, s.diskFailedAt, s.crashedAt, s.blocked = damage{}, 0, 0, 0
 	s.stickiness, s.lastRefusal, s.knew = stickiness{}, refusal{}, 0
 }
 
@@ -137,7 +138,7 @@ func (j *Judges) onStarted(r *record.Record, s *server) {
 
 func (j *Judges) onCrashed(s *server) {
 	s.stop()
-	s.crashedIn = j.event
+	s.crashedAt = j.at
 	s.held.crash()
 	j.alive = j.alive.Without(s.id)
 	j.paused = j.paused.Without(s.id)

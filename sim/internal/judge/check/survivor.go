@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"raftkv/raft"
@@ -18,14 +20,19 @@ type survivor struct {
 	id    raft.ServerID
 	at    vtime.Time
 	event uint64
-	ran   raft.ServerSet // the others that ran when it was chosen, or stopped no earlier than it
-	kept  raft.Index     // through which its log has what was committed
+	kept  raft.Index // through which its log has what was committed
 
-	// The server that ran and had most of what was committed, and through where.
-	best     raft.ServerID
-	bestKept raft.Index
-	others   raft.ServerSet // all that there were
-	rival    raft.ServerID  // the last of them that was elected later, or None
+	choices []choice       // the others whose disks were sound, those that were at hand first
+	others  raft.ServerSet // all that there were
+	rival   raft.ServerID  // the last of them that was elected later, or None
+}
+
+// choice is a server that the operator could have taken in the place of a survivor.
+type choice struct {
+	id    raft.ServerID
+	kept  raft.Index
+	until vtime.Time // when it was last at hand
+	away  string     // why it was not, as a remark; "" if it was
 }
 
 // RememberAll has the judges remember a run from its beginning, to go back to what a survivor
@@ -35,18 +42,30 @@ func (j *Judges) RememberAll() { j.keepsAll, j.requests.keep = true, math.MaxUin
 // noteSurvivor notes that a server is about to start as the whole cluster.
 func (j *Judges) noteSurvivor(r *record.Record) {
 	if r.Verb == record.ForceCluster && r.Success {
-		s, others := &j.servers[r.Server], j.started.Without(r.Server)
-		s.survives = true
-		ran := j.alive & others
-		for id := others.Next(raft.None); id != raft.None; id = others.Next(id) {
-			if !j.alive.Has(s.id) && j.servers[id].crashedIn >= s.crashedIn {
-				ran = ran.With(id) // operators stop those that are left, to choose one
+		j.servers[r.Server].survives = true
+		v := survivor{id: r.Server, at: r.At, event: r.Event, others: j.started.Without(r.Server)}
+		for id := v.others.Next(raft.None); id != raft.None; id = v.others.Next(id) {
+			s := &j.servers[id]
+			if !j.outOfService.Has(id) && s.damage.cause == "" && !s.disk.isLogUnknown() {
+				v.choices = append(v.choices, j.choiceOf(s, &j.servers[v.id]))
 			}
 		}
-		j.survivors = append(j.survivors, survivor{
-			id: s.id, at: r.At, event: r.Event, ran: ran &^ j.outOfService, others: others,
+		slices.SortStableFunc(v.choices, func(a, b choice) int {
+			return cmp.Compare(b.until, a.until)
 		})
+		j.survivors = append(j.survivors, v)
 	}
+}
+
+func (j *Judges) choiceOf(s, chosen *server) choice {
+	switch {
+	case !j.alive.Has(s.id):
+		since := s.crashedAt
+		return choice{id: s.id, until: since, away: fmt.Sprintf(" (down since %v)", since)}
+	case s.blocked.Has(chosen.id) || chosen.blocked.Has(s.id):
+		return choice{id: s.id, until: j.at, away: fmt.Sprintf(" (cut off from %v)", chosen.id)}
+	}
+	return choice{id: s.id, until: vtime.Never}
 }
 
 // logBefore returns the log that a disk has given back, without the entries by which an operator
@@ -72,11 +91,8 @@ func (j *Judges) goOnFrom(s *server, log prefix) {
 	v := &j.survivors[len(j.survivors)-1]
 	committed := j.commitment(j.lastCommitted()).log
 	v.kept = j.keeps(log, committed)
-	for id := v.ran.Next(raft.None); id != raft.None; id = v.ran.Next(id) {
-		kept := j.keeps(j.certainLog(&j.servers[id].disk), committed)
-		if !j.servers[id].disk.isLogUnknown() && kept > v.bestKept {
-			v.best, v.bestKept = id, kept
-		}
+	for i, c := range v.choices {
+		v.choices[i].kept = j.keeps(j.certainLog(&j.servers[c.id].disk), committed)
 	}
 	j.committed.cut(v.kept)
 	j.applied.cut(min(v.kept, j.applied.last()))
@@ -173,65 +189,101 @@ func (j *Judges) noteRival(s *server) {
 	}
 }
 
+// LostWrite is a write that was acknowledged, and that a survivor did not have.
+type LostWrite struct {
+	Survivor string `json:"survivor"` // the server that became the whole cluster
+	Client   string `json:"client"`   // that was told of the write
+	Request  uint32 `json:"request"`  // its number among those of the client, from 1
+	Action   string `json:"action"`   // "put", "write" or "delete"
+	Key      string `json:"key"`      // that it changed
+	Value    string `json:"value"`    // that it wrote, as the story has it; "" for a delete
+}
+
 // Survivors says of each server that became the whole cluster which acknowledged writes that has
-// cost, and with which other server it would have cost fewer.
-func (j *Judges) Survivors() (all []string) {
+// cost, and how many it would have cost with each of the others. It also returns these writes.
+func (j *Judges) Survivors() (words []string, all []LostWrite) {
 	for i := range j.survivors {
 		v := &j.survivors[i]
-		fewest := 0
-		lost := j.writesThat(func(req *request) bool {
-			isLost := req.lostTo == i+1 && req.doneAt == 0
-			if isLost && req.lostAt > v.bestKept {
-				fewest++
-			}
-			return isLost
-		})
-		all = append(all, v.text(lost, fewest))
-	}
-	return all
-}
-
-// writesThat names the acknowledged writes of which something is true.
-func (j *Judges) writesThat(are func(*request) bool) (names []string) {
-	for n := j.requests.first; n < j.requests.next; n++ {
-		req := j.requests.at(n)
-		writes := req.Action.SetsValue() || req.Action == record.Delete
-		if writes && req.Outcome == record.OK && are(req) {
-			names = append(names, j.name(requestID{req.Client, req.Number}))
+		lost := j.lostWith(i, v.kept)
+		for _, req := range lost {
+			all = append(all, LostWrite{
+				v.id.String(), fmt.Sprintf("c%d", req.Client), req.Number, req.Action.String(),
+				req.Key, req.Value,
+			})
 		}
+		says := fmt.Sprintf("%v became the whole cluster at %v, and lost %s%s",
+			v.id, v.at, j.listed(lost), j.otherChoices(i))
+		if v.rival != raft.None {
+			says += fmt.Sprintf("; %v came back with the old configuration, and leads a second "+
+				"cluster", v.rival)
+		}
+		words = append(words, says)
 	}
-	return names
+	return words, all
 }
 
-// listed counts acknowledged writes, and names the first.
-func listed(writes []string) string {
-	n := len(writes)
-	words := fmt.Sprintf("%s: %s", text.Count(n, "acknowledged write"),
-		strings.Join(writes[:min(n, namedMax)], ", "))
-	if n > namedMax {
-		words += fmt.Sprintf(" and %d more", n-namedMax)
+// lostWith returns the acknowledged writes that are lost if the i-th survivor has the committed
+// entries through kept.
+func (j *Judges) lostWith(i int, kept raft.Index) []*request {
+	return j.writesThat(func(req *request) bool {
+		if req.doneAt == 0 && req.lostTo == i+1 {
+			return req.lostAt > kept
+		}
+		at := req.doneAt
+		if at == 0 && req.lostTo > i+1 {
+			at = req.lostAt
+		}
+		v := &j.survivors[i]
+		return kept < at && at <= v.kept && req.answeredIn <= v.event
+	})
+}
+
+// otherChoices says how many writes the others would have lost in the place of the i-th survivor.
+// Servers of which the same is said are named together.
+func (j *Judges) otherChoices(i int) (words string) {
+	var all []string
+	servers := map[string]raft.ServerSet{}
+	for _, c := range j.survivors[i].choices {
+		says := c.away + " would have lost none"
+		if n := len(j.lostWith(i, c.kept)); n > 0 {
+			says = fmt.Sprintf("%s would have lost %d", c.away, n)
+		}
+		if servers[says] == 0 {
+			all = append(all, says)
+		}
+		servers[says] = servers[says].With(c.id)
+	}
+	for _, says := range all {
+		words += fmt.Sprintf("; %v%s", servers[says], says)
 	}
 	return words
 }
 
-func (v *survivor) text(lost []string, fewest int) string {
-	n := len(lost)
-	words := fmt.Sprintf("%v became the whole cluster at %v, and ", v.id, v.at)
+// writesThat returns the acknowledged writes of which something is true.
+func (j *Judges) writesThat(are func(*request) bool) (all []*request) {
+	for n := j.requests.first; n < j.requests.next; n++ {
+		req := j.requests.at(n)
+		writes := req.Action.SetsValue() || req.Action == record.Delete
+		if writes && req.Outcome == record.OK && are(req) {
+			all = append(all, req)
+		}
+	}
+	return all
+}
+
+// listed counts acknowledged writes, and names the first.
+func (j *Judges) listed(writes []*request) string {
+	n := len(writes)
 	if n == 0 {
-		words += "lost no acknowledged write"
-	} else {
-		words += "lost " + listed(lost)
+		return "no acknowledged write"
 	}
-	switch {
-	case fewest == n:
-	case fewest == 0:
-		words += fmt.Sprintf("; %v would have lost none", v.best)
-	default:
-		words += fmt.Sprintf("; %v would have lost only %d", v.best, fewest)
+	var names []string
+	for _, req := range writes[:min(n, namedMax)] {
+		names = append(names, j.name(requestID{req.Client, req.Number}))
 	}
-	if v.rival != raft.None {
-		words += fmt.Sprintf("; %v came back with the old configuration, and leads a second "+
-			"cluster", v.rival)
+	words := text.Count(n, "acknowledged write") + ": " + strings.Join(names, ", ")
+	if n > namedMax {
+		words += fmt.Sprintf(" and %d more", n-namedMax)
 	}
 	return words
 }

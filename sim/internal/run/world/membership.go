@@ -229,6 +229,9 @@ func (w *World) switchOff(id raft.ServerID) {
 // server that is not in the configuration need not, and cannot, agree with the others.
 func (w *World) configured() raft.ServerSet { return w.members & w.membership().Members() }
 
+// Voters returns the servers that have a vote.
+func (w *World) Voters() raft.ServerSet { return w.membership().Voters }
+
 // isChanging reports whether the leader has begun a membership change that is not over.
 func (w *World) isChanging() bool {
 	leader := w.leader()
