@@ -157,6 +157,8 @@ func (l *Lab) observe(records []record.Record) {
 		if frequent>>(r.Kind%64)&1 == 0 {
 			l.meter.Observe(r)
 			l.note(r)
+		} else if l.meter.StaleReads {
+			l.meter.Observe(r)
 		}
 	}
 	l.last = records[len(records)-1]

@@ -28,12 +28,12 @@ type jsonNumbers struct {
 	Stale *jsonStale `json:"stale_reads,omitempty"`
 }
 
-// jsonStale is how old answers were, by the first committed entry that they missed.
+// jsonStale is how old answers were, by the first committed change of their key that they missed.
 type jsonStale struct {
 	Reads   int            `json:"answers"`    // how many there were
 	P50     vtime.Duration `json:"p50_ns"`     // half of them were no older
 	Longest vtime.Duration `json:"longest_ns"` // the age of the oldest
-	// how many were of an earlier state than their client had known when it asked
+	// how many missed a change of their key that their client had known when it asked
 	Back int `json:"back"`
 }
 
@@ -107,7 +107,7 @@ func (r *Result) staleInWords() string {
 	}
 	words := fmt.Sprintf("%d by any server: half %s, all %s", n.Reads, age(n.P50), age(n.Longest))
 	if n.Back > 0 {
-		words += fmt.Sprintf("; %d showed less than their client had seen before", n.Back)
+		words += fmt.Sprintf("; %d showed their key older than the client had seen it", n.Back)
 	}
 	return words
 }

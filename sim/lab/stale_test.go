@@ -32,11 +32,11 @@ expect = {min_answered_ratio = 1.0, max_stale = "`+latency+`"}`)
 	}
 }
 
-// TestReadsAnywhereShows: a server that is cut off for a second gives answers about as old, and clients that have asked
-// another see time go back.
+// TestReadsAnywhereShows: a server that is cut off for a second gives old answers, from when their key next changes,
+// and clients that have asked another see a key go back.
 func TestReadsAnywhereShows(t *testing.T) {
 	shows(t, "reads-anywhere", func(_ tale, r *Result) string {
-		if s := r.Numbers.Stale; s.P50 != 0 || s.Longest < 700*ms || s.Back == 0 {
+		if s := r.Numbers.Stale; s.P50 != 0 || s.Longest < 400*ms || s.Back == 0 {
 			return fmt.Sprintf("%+v", s)
 		}
 		return ""
@@ -62,6 +62,30 @@ fault = [{at = "1s", do = "crash", nodes = ["n1", "n2"], for = "1s"}]`)
 		if r.Status != Pass || len(alone) < 20 || r.Unavailable > 300*ms || r.Numbers.Stale.Back == 0 {
 			t.Errorf("seed %d: %v, %d answers, none for %v, %+v", seed, r.Status, len(alone), r.Unavailable,
 				r.Numbers.Stale)
+		}
+	}
+}
+
+// A server that is cut off gives old answers only for the keys that have changed since, in sessions too.
+func TestOnlyChangedKeysAreOld(t *testing.T) {
+	for _, retry := range []string{"off", "50ms"} {
+		s := parse(t, "keys", `num_nodes = 3
+num_clients = 2
+raft.reads = "stale"
+network.latency = "1ms"
+fault = [{at = "500ms", do = "isolate", node = "n3", for = "3s"}]
+workload.retry = "`+retry+`"
+workload.script = [
+	{at = "100ms", client = "c1", write = "a", value = "1"},
+	{at = "100ms", client = "c2", get = "a", via = "n1"},
+	{at = "1s", client = "c1", write = "b", value = "2"},
+	{at = "1500ms", client = "c1", put = "a", value = "3"},
+	{at = "2s", client = "c1", get = "b", via = "n3"},
+	{at = "3s", client = "c2", get = "a", via = "n1"},
+	{at = "3100ms", client = "c2", get = "a", via = "n3"}]`)
+		got := new(Lab).Run(s, 1, nil).Numbers.Stale
+		if got.Reads != 4 || got.P50 != 0 || got.Longest < 990*ms || got.Longest > vtime.Second || got.Back != 1 {
+			t.Errorf("retry %s: %+v", retry, got)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (m *Meter) Reset() {
 }
 
 // Observe takes the next record of the run. Those that say nothing of requests, elections or
-// leaders may be left out.
+// leaders may be left out; with StaleReads, Applied may not.
 func (m *Meter) Observe(r *record.Record) {
 	if m.StaleReads {
 		m.ages.observe(r)
