@@ -37,6 +37,12 @@ func (s surroundings) Occupy(from, to raft.ServerID, since vtime.Time, messages,
 
 func (s surroundings) Connects(from, to raft.ServerID) bool { return !s.Blocks(from, to) }
 
+func (s surroundings) Membership() (raft.Membership, bool) {
+	return s.membership(), s.leader() != raft.None
+}
+
+func (s surroundings) GiveUp() vtime.Duration { return s.config.Network.GiveUp }
+
 // onGroups handles an event of the other groups. They are quiet when the cluster heals.
 func (w *World) onGroups(event vtime.Event) {
 	if !w.second.began && w.groups.Happen(event) {
@@ -49,7 +55,7 @@ func (w *World) onGroups(event vtime.Event) {
 
 // sharesMachine reports whether other groups have members on a server's machine.
 func (w *World) sharesMachine(id raft.ServerID) bool {
-	return w.config.Groups.Count > 0 && int(id) <= w.config.Servers && !w.second.began
+	return w.config.Groups.Count > 0 && w.members.Has(id) && !w.second.began
 }
 
 // awaitTurn returns how long a server's step takes on a processor that it shares. It waits for its

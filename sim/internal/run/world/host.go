@@ -180,7 +180,7 @@ func (w *World) handleInbox(s *server.Server) {
 		w.doClientEvent(event)
 	case down:
 		w.refuse(event)
-	case w.givesUp(event):
+	case w.givesUp(s.ID(), event):
 		w.loseMessage(event, reasonLate, 0)
 	default:
 		w.deliver(s, w.network.Message(event.Handle), event)
@@ -188,9 +188,10 @@ func (w *World) handleInbox(s *server.Server) {
 }
 
 // givesUp reports whether a message has waited for a server for too long.
-func (w *World) givesUp(event vtime.Event) bool {
-	limit := w.config.Network.GiveUp
-	return limit != 0 && w.recorder.Now().Sub(event.At) > limit
+func (w *World) givesUp(id raft.ServerID, event vtime.Event) bool {
+	limit, now := w.config.Network.GiveUp, w.recorder.Now()
+	return limit != 0 &&
+		(now.Sub(event.At) > limit || w.sharesMachine(id) && w.groups.Sheds(id, now))
 }
 
 // beginStep makes a slow processor begin with the next task. The step itself, with all that follows

@@ -122,6 +122,10 @@ func (w *World) join() raft.ServerID {
 	w.nextID++
 	w.members = w.members.With(id)
 	w.startServer(id, raft.Membership{})
+	if w.sharesMachine(id) {
+		w.updateProcessor(id)
+	}
+	w.groups.Start(id, w.recorder.Now())
 	return id
 }
 

@@ -132,7 +132,8 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.changes, w.abandoned, w.leavers, w.departures = w.changes[:0], w.abandoned[:0], 0, 0
 	w.handovers = w.handovers[:0]
 	w.resetServers()
-	w.groups.Reset(&w.config.Groups, &w.config.Server, w.members, seed, surroundings{w}, &w.queue)
+	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
+		surroundings{w}, &w.queue)
 	w.resetClients()
 	w.resetFaults(sink)
 }

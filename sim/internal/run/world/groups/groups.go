@@ -62,6 +62,11 @@ type Around interface {
 	// bytes of entries in them.
 	Occupy(from, to raft.ServerID, since vtime.Time, messages, bytes uint64)
 	Connects(from, to raft.ServerID) bool
+	// Membership returns the servers of the group that is simulated whole; false while nobody
+	// leads it. The others have the same at once: to copy their data costs nothing here.
+	Membership() (raft.Membership, bool)
+	// GiveUp returns how long a message waits for a busy server at most; 0 is for ever.
+	GiveUp() vtime.Duration
 }
 
 // Groups are the groups of a run. The zero Groups has none.
@@ -70,14 +75,16 @@ type Groups struct {
 	server    *server.Config // of their members too
 	heartbeat vtime.Duration
 	patience  vtime.Duration // for how long a heartbeat can wait, and no follower stands
+	giveUp    vtime.Duration // see [Around]
 	seed      uint64
 	around    Around
 	queue     *vtime.Queue
 
-	servers  raft.ServerSet
+	servers  raft.ServerSet // that are members
+	voters   raft.ServerSet
 	machines [raft.MaxServers + 1]machine
 	groups   []group
-	members  []member // of the first group by server, then of the second
+	members  []member // on the first server by group, then on the second
 	written  uint64   // entries so far
 
 	led     int            // groups that have a leader
@@ -102,14 +109,15 @@ type member struct {
 
 // Reset makes the groups new. Their members start with [Groups.Start].
 func (g *Groups) Reset(
-	config *Config, server *server.Config, servers raft.ServerSet, seed uint64,
+	config *Config, server *server.Config, founders raft.Membership, seed uint64,
 	around Around, queue *vtime.Queue,
 ) {
 	*g = Groups{
 		config: *config, server: server, heartbeat: config.heartbeat(server),
-		servers: servers, seed: seed, around: around, queue: queue,
+		servers: founders.Members(), voters: founders.Voters, giveUp: around.GiveUp(),
+		seed: seed, around: around, queue: queue,
 		groups:  append(g.groups[:0], make([]group, config.Count)...),
-		members: append(g.members[:0], make([]member, config.Count*servers.Len())...),
+		members: g.members[:0],
 	}
 	if config.Count == 0 {
 		return
@@ -143,14 +151,15 @@ func (g *Groups) Longest(now vtime.Time) vtime.Duration {
 }
 
 func (g *Groups) member(group uint32, id raft.ServerID) *member {
-	return &g.members[int(group)*g.servers.Len()+int(id)-1]
+	return &g.members[(int(id)-1)*len(g.groups)+int(group)]
 }
 
 // Start has a server's process start, with a member of each group.
 func (g *Groups) Start(id raft.ServerID, now vtime.Time) {
-	if len(g.groups) == 0 || !g.servers.Has(id) {
+	if len(g.groups) == 0 {
 		return
 	}
+	g.members = append(g.members, make([]member, max(int(id)*len(g.groups)-len(g.members), 0))...)
 	g.machines[id].processor, g.machines[id].seen = now, now
 	g.machines[id].disk = line{}
 	g.hear(id, 0, 0, now)
@@ -206,6 +215,7 @@ func (g *Groups) reach(e event, m *member, now vtime.Time) (allLed bool) {
 	case e.what == saved:
 		g.onSaved(&e, m, now)
 		return g.count(&e, m, now)
+	case e.what != timeUp && !e.begun && g.drops(e.to, m, now):
 	case now < m.free:
 		g.push(e, m.free)
 	case !e.begun:
@@ -234,8 +244,8 @@ func (g *Groups) isStale(e *event, m *member, now vtime.Time) bool {
 	return e.term != m.term
 }
 
-// stand has a member stand for election, unless it hears a leader. With PreVote it asks first, and
-// is refused where the others hear one.
+// stand has a member stand for election, unless it hears a leader or has no vote. With PreVote it
+// asks first, and is refused where the others hear one.
 func (g *Groups) stand(group uint32, id raft.ServerID, m *member, now vtime.Time) {
 	m.due = 0
 	if g.hears(group, id) {
@@ -243,7 +253,8 @@ func (g *Groups) stand(group uint32, id raft.ServerID, m *member, now vtime.Time
 	}
 	g.wait(group, id, now, true)
 	leader := g.groups[group].leader
-	if !g.server.Raft.PreVote || leader == raft.None || !g.isMajority(g.machines[leader].heard) {
+	isLed := leader != raft.None && g.isMajority(g.machines[leader].heard)
+	if g.voters.Has(id) && !(g.server.Raft.PreVote && isLed) {
 		m.term, m.votes = m.term+1, 0
 		g.stood++
 		g.save(group, id, id, m, now)
@@ -272,7 +283,7 @@ func (g *Groups) onSaved(e *event, m *member, now vtime.Time) {
 		return
 	}
 	m.votes = raft.SetOf(e.to)
-	for id := g.servers.Next(raft.None); id != raft.None; id = g.servers.Next(id) {
+	for id := g.voters.Next(raft.None); id != raft.None; id = g.voters.Next(id) {
 		if id != e.to {
 			g.send(event{what: asked, group: e.group, from: e.to, to: id, term: e.term}, now)
 		}
@@ -288,7 +299,7 @@ func (g *Groups) send(e event, now vtime.Time) {
 // count makes a candidate lead that has the votes of a majority. It reports whether the group was
 // the last without a leader.
 func (g *Groups) count(e *event, m *member, now vtime.Time) (allLed bool) {
-	if !g.isMajority(m.votes) {
+	if !g.isMajority(m.votes) || !g.voters.Has(e.to) {
 		return false
 	}
 	before := g.Leaderless()

@@ -19,6 +19,8 @@ func (healthy) Holds(raft.ServerID, bool) bool                       { return fa
 func (healthy) Connects(raft.ServerID, raft.ServerID) bool           { return true }
 func (h healthy) Sync(raft.ServerID, random.Occasion) vtime.Duration { return h.sync }
 func (healthy) Occupy(_, _ raft.ServerID, _ vtime.Time, _, _ uint64) {}
+func (healthy) Membership() (raft.Membership, bool)                  { return raft.Membership{}, false }
+func (healthy) GiveUp() vtime.Duration                               { return 0 }
 func (h healthy) Carry(_, _ raft.ServerID, _ random.Occasion) (vtime.Duration, bool) {
 	return h.message, true
 }
@@ -32,7 +34,7 @@ func uniform(from, to vtime.Duration) random.Distribution {
 func start(g *Groups, config Config, own server.Config, servers int, around Around, limit vtime.Duration) vtime.Time {
 	var queue vtime.Queue
 	members := raft.Servers(servers)
-	g.Reset(&config, &own, members, 1, around, &queue)
+	g.Reset(&config, &own, raft.Membership{Voters: members}, 1, around, &queue)
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
 		g.Start(id, 0)
 	}
@@ -108,6 +110,24 @@ func TestHeartbeatsAreALoad(t *testing.T) {
 		if off := grown - want; off < -vtime.Second || off > vtime.Second {
 			t.Errorf("heartbeats each %v: after %v %v wait, want %v", heartbeat, span, grown, want)
 		}
+	}
+}
+
+// Heartbeats that take twice a processor's time wait no longer than the limit, and every other message is dropped.
+func TestAFullQueueDrops(t *testing.T) {
+	const count, step, limit = 1000, 20 * vtime.Microsecond, 100 * ms
+	var g Groups
+	own := server.Config{ElectionTimeout: uniform(vtime.Second, 2*vtime.Second)}
+	now := start(&g, Config{Count: count, Step: step, OneLog: true}, own, 1, healthy{}, vtime.Minute).Add(vtime.Minute)
+	g.heartbeat, g.giveUp = count*step/2, limit
+	dropped := 0
+	for range 100 {
+		if g.drops(1, g.member(0, 1), now) {
+			dropped++
+		}
+	}
+	if waits := g.Work(1, now).Sub(now); waits != limit || dropped != 50 {
+		t.Errorf("a message waits for %v, and %d of 100 are dropped", waits, dropped)
 	}
 }
 

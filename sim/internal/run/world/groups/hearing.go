@@ -15,11 +15,17 @@ func (g *Groups) hears(group uint32, id raft.ServerID) bool {
 	return leader == id || leader != raft.None && g.machines[leader].heard.Has(id)
 }
 
-func (g *Groups) isMajority(set raft.ServerSet) bool { return 2*set.Len() > g.servers.Len() }
+func (g *Groups) isMajority(set raft.ServerSet) bool {
+	return 2*(set&g.voters).Len() > g.voters.Len()
+}
 
 func (g *Groups) look(now vtime.Time) {
 	g.push(event{what: look}, now.Add(lookEvery))
-	for id := g.servers.Next(raft.None); id != raft.None; id = g.servers.Next(id) {
+	all := g.servers // with those that leave now
+	if m, known := g.around.Membership(); known {
+		g.servers, g.voters = m.Members(), m.Voters
+	}
+	for id := all.Next(raft.None); id != raft.None; id = all.Next(id) {
 		reached := g.reached(id)
 		g.hear(id, reached, g.inTime(id, reached, now), now)
 		g.talk(id, now)
@@ -41,9 +47,9 @@ func (g *Groups) talk(from raft.ServerID, now vtime.Time) {
 }
 
 // reached returns the servers that the leaders on one reach, with itself; none while it stands
-// still.
+// still, or has no vote.
 func (g *Groups) reached(leader raft.ServerID) (servers raft.ServerSet) {
-	if !g.around.Runs(leader) || g.around.Holds(leader, false) {
+	if !g.voters.Has(leader) || !g.around.Runs(leader) || g.around.Holds(leader, false) {
 		return 0
 	}
 	for id := g.servers.Next(raft.None); id != raft.None; id = g.servers.Next(id) {
@@ -59,13 +65,19 @@ func (g *Groups) reached(leader raft.ServerID) (servers raft.ServerSet) {
 func (g *Groups) inTime(
 	leader raft.ServerID, reached raft.ServerSet, now vtime.Time,
 ) (by raft.ServerSet) {
-	left := g.patience - g.late(leader, now)
+	left := g.patience - g.delay(leader, now)
 	for id := reached.Next(raft.None); id != raft.None; id = reached.Next(id) {
-		if id == leader || g.late(id, now) <= left {
+		if id == leader || g.delay(id, now) <= left {
 			by = by.With(id)
 		}
 	}
 	return by
+}
+
+// delay returns by how much a processor delays heartbeats: they wait, and if it drops some, the
+// next one that gets through comes so much later.
+func (g *Groups) delay(id raft.ServerID, now vtime.Time) vtime.Duration {
+	return g.late(id, now) + g.excess(id, now)
 }
 
 // late returns how long a processor takes for what waits for it now.

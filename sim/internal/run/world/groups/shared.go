@@ -7,8 +7,9 @@ import (
 
 // machine is what all members on a server share.
 type machine struct {
-	processor vtime.Time // when it has done all that waits for it
-	seen      vtime.Time // through when that counts heartbeats
+	processor vtime.Time     // when it has done all that waits for it
+	seen      vtime.Time     // through when that counts heartbeats
+	owed      vtime.Duration // see [Groups.Sheds]
 	disk      line
 	leads     int            // of how many groups the leader is here
 	heard     raft.ServerSet // by whom these leaders are, in time
@@ -26,15 +27,52 @@ func (g *Groups) Work(id raft.ServerID, now vtime.Time) vtime.Time {
 	return m.processor
 }
 
-// beat has a processor take the heartbeats since somebody last looked, as if they had come evenly:
-// each is a step of its leader, and so is each answer, and one of each follower.
+// beat has a processor take the heartbeats since somebody last looked, as if they had come evenly,
+// but for those that would have waited for too long.
 func (g *Groups) beat(m *machine, now vtime.Time) {
 	if g.heartbeat > 0 {
-		steps := uint64(g.led + m.leads*(g.servers.Len()-1))
-		works := vtime.Scaled(now.Sub(m.seen), steps*uint64(g.config.Step), uint64(g.heartbeat))
-		m.processor = max(m.processor, m.seen).Add(works)
+		works := vtime.Scaled(now.Sub(m.seen), uint64(g.round(m)), uint64(g.heartbeat))
+		done := max(m.processor, m.seen).Add(works)
+		if g.giveUp != 0 {
+			done = min(done, max(m.processor, now.Add(g.full())))
+		}
+		m.processor = done
 	}
 	m.seen = now
+}
+
+// round returns how long a processor takes for one heartbeat of each group: it is a step of its
+// leader, and so is each answer, and one of each follower.
+func (g *Groups) round(m *machine) vtime.Duration {
+	return vtime.Duration(g.led+m.leads*(g.servers.Len()-1)) * g.config.Step
+}
+
+// full returns how much can wait for a processor, so that one more message is still handled.
+func (g *Groups) full() vtime.Duration { return max(g.giveUp-g.config.Step, 0) }
+
+// excess returns how much of each round of heartbeats a processor drops, as its queue is full.
+func (g *Groups) excess(id raft.ServerID, now vtime.Time) vtime.Duration {
+	if g.giveUp == 0 || g.heartbeat == 0 || g.late(id, now) < g.full() {
+		return 0
+	}
+	return max(g.round(&g.machines[id])-g.heartbeat, 0)
+}
+
+// Sheds reports whether a full queue drops a message. It drops the same share of them as of
+// heartbeats, evenly.
+func (g *Groups) Sheds(id raft.ServerID, now vtime.Time) bool {
+	m, excess := &g.machines[id], g.excess(id, now)
+	if m.owed += excess; excess == 0 || m.owed < g.round(m) {
+		return false
+	}
+	m.owed -= g.round(m)
+	return true
+}
+
+// drops reports whether a message is dropped, since it would wait for too long for its member or
+// for the processor.
+func (g *Groups) drops(id raft.ServerID, m *member, now vtime.Time) bool {
+	return g.giveUp != 0 && (max(m.free.Sub(now), g.late(id, now)) > g.giveUp || g.Sheds(id, now))
 }
 
 // Sync has a disk do one more sync, after all that waits for it, and returns when that is done.
@@ -63,7 +101,7 @@ func (g *Groups) write(now vtime.Time) {
 func (g *Groups) append(group uint32, now vtime.Time) {
 	leader := g.groups[group].leader
 	for id := g.servers.Next(raft.None); id != raft.None; id = g.servers.Next(id) {
-		if !g.around.Runs(id) {
+		if !g.around.Runs(id) || g.drops(id, g.member(group, id), now) {
 			continue
 		}
 		g.Work(id, now)
