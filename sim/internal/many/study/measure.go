@@ -102,6 +102,22 @@ var measures = []Measure{
 	{"marginless", "marginless", "for how long one more failure would have been an outage, or " +
 		"there was one", nanoseconds, false, false,
 		func(r *lab.Result) float64 { return float64(marginWithin(r, 0)) }},
+	{"staleness", "staleness", "the age of the oldest answer, with reads = \"stale\"",
+		nanoseconds, false, false,
+		func(r *lab.Result) float64 {
+			if r.Numbers.Stale.Reads == 0 {
+				return math.NaN()
+			}
+			return float64(r.Numbers.Stale.Longest)
+		}},
+	{"recovery", "recovery", "the longest time until all other groups had a leader",
+		nanoseconds, false, false,
+		func(r *lab.Result) float64 {
+			if r.Groups == nil || r.Groups.Leaderless > 0 {
+				return math.NaN()
+			}
+			return float64(r.Groups.Longest)
+		}},
 }
 
 // marginWithin returns for how long no more servers could fail than that.
@@ -183,8 +199,13 @@ func (m *Measure) noneWords() string {
 
 // lackWords says why there is no value of a measure.
 func (m *Measure) lackWords() string {
-	if m.rare {
+	switch m.Name {
+	case "failover":
 		return "no leader was replaced"
+	case "staleness":
+		return `no read was answered with reads = "stale"`
+	case "recovery":
+		return "there are no other groups, or some had no leader in the end"
 	}
 	return "nothing was answered"
 }

@@ -9,14 +9,20 @@ import (
 	"raftkv/sim/lab"
 )
 
-// TestOfLeaders: what is measured of a run with three leaders in five terms, and of one that never had one.
+// TestOfLeaders: what is measured of a run with three leaders in five terms, old reads and other groups, and of one
+// that never had a leader.
 func TestOfLeaders(t *testing.T) {
 	three := lab.Result{Elections: 3, Numbers: numbers.Numbers{Leaderless: []vtime.Duration{90, 20, 30}, Stood: 5}}
+	three.Numbers.Stale, three.Groups = numbers.Stale{Reads: 2, P50: 1, Longest: 7}, &lab.Groups{Longest: 50}
 	none := lab.Result{Numbers: numbers.Numbers{Leaderless: []vtime.Duration{90}, Stood: 2}}
+	none.Groups = &lab.Groups{Longest: 90, Leaderless: 1}
 	for _, test := range []struct {
 		measure     string
 		three, none float64
-	}{{"failover", 30, math.NaN()}, {"split", 40, 100}, {"leaderless", 140, 90}, {"elections", 3, 0}} {
+	}{
+		{"failover", 30, math.NaN()}, {"split", 40, 100}, {"leaderless", 140, 90}, {"elections", 3, 0},
+		{"staleness", 7, math.NaN()}, {"recovery", 50, math.NaN()},
+	} {
 		m, err := MeasureNamed(test.measure)
 		if err != nil {
 			t.Fatal(err)

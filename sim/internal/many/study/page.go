@@ -4,6 +4,8 @@ import (
 	_ "embed" // the page without what it tells
 	"html/template"
 	"io"
+	"math"
+	"slices"
 
 	"raftkv/sim/internal/text"
 )
@@ -52,6 +54,10 @@ func (r *Report) WriteHTML(w io.Writer, o TextOptions) error {
 	p.Title = p.Question + " " + p.Scenario
 	var all []*Measure
 	for i := range measures {
+		has := func(row Row) bool { return row.ran > 0 && !math.IsNaN(row.Estimates[i].Mean) }
+		if !slices.ContainsFunc(r.Rows, has) {
+			continue
+		}
 		all = append(all, &measures[i])
 		p.Terms = append(p.Terms, term{measures[i].head, measures[i].about})
 	}
