@@ -46,12 +46,16 @@ func TestStudies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	costs, _ := os.ReadFile("costs/README.md")
 	all := scenarios.Names()
 	for _, name := range scenarios.Studies() {
 		if slices.Contains(all, name) {
 			t.Errorf("two scenarios have the name %q", name)
 		}
 		all = append(all, name)
+		if strings.Contains(string(costs), "("+name+".toml)") {
+			continue // it compares versions, and no settings
+		}
 		found, _ := filepath.Glob("*/" + name + ".md")
 		if len(found) != 1 && !strings.Contains(string(published), " study "+name+"\n") {
 			t.Errorf("%s has no page beside it, a file %s.md, and none with others", name, name)

@@ -252,7 +252,7 @@ func TestCommentOnAPullRequest(t *testing.T) {
 		`gh() { echo "$@"; cat; }; `+steps[3].Run)
 	summary := contents(t, filepath.Join(s.dir, "summary"))
 	if !strings.HasPrefix(comment, "pr comment 7 ") || !strings.HasSuffix(comment, summary) ||
-		!strings.Contains(summary, "Over the limit of 10 %: ") {
+		!strings.Contains(summary, "\nWorse: messages per answer") {
 		t.Errorf("the comment is\n%s\nand the summary\n%s", comment, summary)
 	}
 }

@@ -178,7 +178,8 @@ func TestWhatIsNoCost(t *testing.T) {
 	}
 	c := comparison(t, "unchanged", "1-2", "steady", "little-behind")
 	c.Scenarios[0].Before = []byte("[raft]\nwings = 2")
-	if r := report(t, c, 0); len(r.Parts) != 1 || !strings.HasSuffix(c.Scenarios[0].Refused, `does not know key "wings"`) {
+	r := report(t, c, 0)
+	if len(r.Parts) != 1 || !strings.HasSuffix(c.Scenarios[0].Refused, `does not know key "wings"`) {
 		t.Errorf("%d scenarios are compared, and the first is left out: %q", len(r.Parts), c.Scenarios[0].Refused)
 	}
 }

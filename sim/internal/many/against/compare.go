@@ -41,6 +41,8 @@ const (
 	unsteady = 0.1
 	// timeMin is how much processor time a batch takes at least to count.
 	timeMin = 5 * time.Millisecond
+	// pairsMin is how many pairs of batches it takes: fewer may agree by luck.
+	pairsMin = 5
 )
 
 // Report is what has changed.
@@ -172,20 +174,21 @@ func changeOf(m cost.Measure, runs [2][]Run, atOnce int) (c Change, has bool) {
 // so what else the machine did has slowed both.
 func (s *Scenario) processorTime(atOnce int) (c Change, has bool) {
 	var was, ratio statistics.Sum
+	pairs := 0
 	for _, pair := range s.batches {
 		a, b := &pair[before], &pair[now]
 		if min(a.took, b.took) >= timeMin && min(a.of, b.of) > 0 {
 			each := float64(a.took) / float64(a.of)
 			was.Add(math.Log(each))
 			ratio.Add(math.Log(float64(b.took) / float64(b.of) / each))
-			has = true
+			pairs++
 		}
 	}
 	e := ratio.Estimate(atOnce)
 	c = Change{Measure: processor, Before: math.Exp(was.Estimate(1).Mean)}
 	c.Now, c.Half = c.Before*math.Exp(e.Mean), c.Before*math.Exp(e.Mean)*math.Sinh(e.Half)
 	c.Shown = math.Abs(e.Mean)-e.Half > math.Log1p(unsteady)
-	return c, has
+	return c, pairs >= pairsMin
 }
 
 // Status is the end of a comparison.

@@ -91,7 +91,8 @@ func TestWhatIsSaid(t *testing.T) {
 		}
 	}
 	s, err := scenario.Read(scenario.Input{Name: "a", Data: []byte("[nemesis]\n[raft]\nelection_timeout = \"1s..2s\"")})
-	const want = "name = \"a\"\n\n[raft]\nelection_timeout = {min = \"1s\", max = \"2s\"}\n\n[nemesis]\nstart = \"0s\"\n"
+	const want = "name = \"a\"\n\n[raft]\nelection_timeout = {min = \"1s\", max = \"2s\"}\n\n" +
+		"[nemesis]\nstart = \"0s\"\n"
 	if err != nil || string(s.Said()) != want {
 		t.Errorf("%v; it says\n%s", err, s.Said())
 	}
