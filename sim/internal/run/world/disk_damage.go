@@ -122,7 +122,7 @@ func (w *World) diskFate(id raft.ServerID) uint64 {
 }
 
 func (w *World) damageByChance(do record.Verb, id raft.ServerID) {
-	if !w.second.began {
+	if !w.second.began && !w.hand.halted {
 		w.damage(do, w.expendable(raft.SetOf(id)))
 	}
 }

@@ -75,7 +75,7 @@ func (w *World) trigger() record.Sink {
 		if t.sink != nil {
 			t.sink(r)
 		}
-		if w.second.began {
+		if w.second.began || w.hand.halted {
 			return // no fault begins any more
 		}
 		if met := t.Observe(r); len(met) > 0 { // seldom

@@ -1,8 +1,13 @@
 package world
 
 import (
+	"cmp"
+	"slices"
+
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/run/world/server"
 )
 
 // Halted is a run in which time has stopped: no timer runs out, no message arrives and no sync ends
@@ -40,4 +45,105 @@ type HaltedServer struct {
 	Commit  raft.Index     // as [guest.Start] would have it after a crash
 	Held    []raft.Message // that wait for the disk, in order
 	Applied raft.Index
+}
+
+// hand is the state of a world that has halted. The queue is still filled, and never read.
+type hand struct {
+	halted   bool
+	messages []parked // those of one link in the order of sending
+}
+
+// parked is a message that arrives only when a step names it.
+type parked struct {
+	raft.Message
+	ordinal uint64 // of the event of its arrival
+}
+
+func (h *hand) keep(m *raft.Message, ordinal uint64) {
+	h.messages = append(h.messages, parked{Message: server.CopyOf(m), ordinal: ordinal})
+}
+
+// HaltAfter runs a world that has just been reset through an event, and halts it. It returns nil if
+// the run ends before that is done. The world must not be used again: copies of guests may still
+// draw from it.
+func (w *World) HaltAfter(event uint64) (halted *Halted) {
+	var memory server.Memory
+	w.each(w.everybody(), func(s *server.Server) { s.RememberIn(&memory) })
+	w.RunUntil(Stop{Kind: AfterEvent, Event: event})
+	w.runs(func() {
+		defer w.pause()
+		w.halt()
+		w.each(w.everybody(), func(s *server.Server) { s.RememberIn(nil) })
+		halted = w.copyHalted(&memory)
+		w.each(w.members, (*server.Server).EndProgram)
+	})
+	return halted
+}
+
+// halt stops time. Each server that owes something carries it out, all in one event.
+func (w *World) halt() {
+	w.recorder.Flush()
+	w.hand.halted, w.preferences.some = true, false
+	w.faults.strikes, w.handovers = w.faults.strikes[:0], w.handovers[:0]
+	events := slices.Concat(w.queue.Pending(), w.clogged)
+	for id := range w.hosts {
+		events = append(events, w.hosts[id].arrived()...)
+	}
+	events = slices.DeleteFunc(events, func(e vtime.Event) bool {
+		return e.Class() != vtime.ClassMessage
+	})
+	slices.SortFunc(events, func(a, b vtime.Event) int {
+		return cmp.Or(cmp.Compare(a.Source(), b.Source()), cmp.Compare(a.Ordinal(), b.Ordinal()))
+	})
+	for _, event := range events {
+		w.hand.keep(w.network.Message(event.Handle), event.Ordinal())
+	}
+	last := w.recorder.Event()
+	w.each(w.members, func(s *server.Server) {
+		s.Halt()
+		if s.State() == server.Down || s.State() == server.Running && !s.Owes() {
+			return
+		}
+		if w.recorder.Event() == last {
+			w.recorder.Next()
+		}
+		if s.State() == server.Paused {
+			s.Resume()
+		}
+		w.carryOut(s)
+	})
+}
+
+func (w *World) copyHalted(memory *server.Memory) *Halted {
+	h := &Halted{
+		Blocked: w.blocked, Founders: w.config.Founders(), Damaged: memory.Damaged,
+		Committed: memory.Committed, CommittedIn: memory.CommittedIn,
+	}
+	var kept raft.ServerSet
+	w.each(w.members&^w.ruined, func(s *server.Server) {
+		life := &memory.Lives[s.ID()]
+		c := HaltedServer{
+			ID: s.ID(), Down: s.State() == server.Down, Copy: s.CopyOfGuest(),
+			Start: life.Start, Inputs: life.Inputs, Draws: life.Draws,
+			Written: s.Disk().AfterSync(), Behind: s.IsBehind(), Applied: s.Applied(),
+		}
+		var starts bool
+		if c.Disk, c.Commit, starts = s.AfterCrash(); c.Down && !starts {
+			return
+		}
+		if node := s.Node(); node != nil {
+			c.Node = new(raft.Node)
+			c.Node.CopyFrom(node)
+		}
+		for _, held := range s.Held() {
+			c.Held = append(c.Held, server.CopyOf(&held.Message))
+		}
+		h.Servers, kept = append(h.Servers, c), kept.With(c.ID)
+	})
+	for _, m := range w.hand.messages {
+		if kept.Has(m.To) {
+			h.Messages = append(h.Messages, m.Message)
+		}
+	}
+	return h
 }

@@ -33,6 +33,10 @@ func (w *World) send(m *raft.Message) {
 	r.SetMessage(m)
 	r.Number = number
 	w.recorder.Close()
+	if w.hand.halted {
+		w.hand.keep(m, number*maxCopies)
+		return
+	}
 	if fate.Copies == 0 {
 		if fate.Delay != 0 {
 			w.sendLater(m, number*maxCopies, 0)

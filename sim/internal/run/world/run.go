@@ -18,16 +18,21 @@ func (w *World) Run() record.Ending { return w.RunUntil(Stop{}) }
 // ended stays as it is. If a guest does not return, RunUntil panics with [guard.Stuck], and nothing
 // may touch the world any more.
 func (w *World) RunUntil(stop Stop) record.Ending {
+	return w.runs(func() { w.goOn(stop) })
+}
+
+// runs lets the servers' code run, unless the run has ended, and returns how the run has ended.
+func (w *World) runs(do func()) record.Ending {
 	protocol := w.config.Server.Protocol
 	switch {
 	case w.ending != 0:
 	case protocol == "":
-		w.goOn(stop)
+		do()
 	default:
 		guard.Do("a step of "+protocol, nil, func(c *guard.Call) {
 			w.guarded = c
 			w.each(w.everybody(), func(s *server.Server) { s.GuardedBy(c) })
-			w.goOn(stop)
+			do()
 		})
 		if w.ending != 0 {
 			w.each(w.everybody(), (*server.Server).EndProgram)

@@ -119,7 +119,7 @@ func (t *threads) holdByChance(line string) int64 {
 
 // threadsRun reports whether no thread is held any more: all go on when the cluster heals.
 func (w *World) threadsRun() bool {
-	return w.second.began || w.recorder.Now() >= w.phaseEnd()
+	return w.second.began || w.hand.halted || w.recorder.Now() >= w.phaseEnd()
 }
 
 // stall begins the i-th fault, which holds a thread of the server, and returns for how long, by the

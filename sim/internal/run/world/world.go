@@ -25,6 +25,7 @@
 //	survivor.go         a server that goes on alone, when the others are gone for good
 //	leadership.go       whether a leader holds, where a run lasts until one does
 //	heal.go             the second phase, in which servers heal; settle.go: how long it may take
+//	halt.go             a world in which time has stopped
 //	inspect.go          looking at a world that has stopped; upcoming.go: what would happen next
 package world
 
@@ -55,6 +56,7 @@ type World struct {
 	queue    vtime.Queue
 	recorder record.Recorder
 	second   secondPhase
+	hand     hand
 	ending   record.Ending // 0 until the run has ended
 	guarded  *guard.Call   // in which guests are called; nil without them
 
@@ -130,7 +132,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.stopped, w.ruined, w.leftBehind, w.switchedOff = 0, 0, 0, 0
 	w.second, w.ending, w.leadership = secondPhase{}, 0, leadership{}
 	w.changes, w.abandoned, w.leavers, w.departures = w.changes[:0], w.abandoned[:0], 0, 0
-	w.handovers = w.handovers[:0]
+	w.handovers, w.hand = w.handovers[:0], hand{}
 	w.resetServers()
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		surroundings{w}, &w.queue)
@@ -180,6 +182,7 @@ func (w *World) resetServers() {
 	}
 	for id := range w.hosts {
 		w.hosts[id].reset()
+		w.servers[id].RememberIn(nil)
 	}
 	w.backlog, w.slow, w.working = w.backlog[:0], 0, 0
 	w.resetConfigs()

@@ -71,7 +71,7 @@ func (s *Server) Act() EffectKind {
 // Gather sets whether more has arrived that the server handles before it syncs, if it commits in
 // groups.
 func (s *Server) Gather(more bool) {
-	s.gathers = more && s.config.SyncsBlock && s.config.GroupCommit
+	s.gathers = s.halted || more && s.config.SyncsBlock && s.config.GroupCommit
 }
 
 // Gathers reports whether the server puts off its sync.
@@ -118,7 +118,7 @@ func (s *Server) act() EffectKind {
 
 // Owes reports whether the server has anything left to do.
 func (s *Server) Owes() bool {
-	return s.owesStep() || s.owesRelease() || s.owesRead() || s.disk.WantsSync() ||
+	return s.owesStep() || s.owesRelease() || s.owesRead() || s.disk.WantsSync() && !s.halted ||
 		s.snapshot.isDue(s.applied) && s.canTakeSnapshot() || s.snapshot.isUnwritten() ||
 		s.hasSnapshot() || s.hasMore() || len(s.late) > 0 || s.disk.Failure() != 0
 }
@@ -230,6 +230,9 @@ func (s *Server) hold(m *raft.Message, write uint64) {
 func (s *Server) apply() EffectKind {
 	s.applied++
 	e := s.Entry(s.applied)
+	if s.memory != nil {
+		s.rememberApplied(&e)
+	}
 	var result kv.Result
 	if e.Kind == raft.Command {
 		result = s.store.Apply(uint64(s.applied), e.Command)

@@ -17,12 +17,14 @@ func (s *Server) LoseDisk() {
 // Reinstall puts an empty disk into a server that is down. So it starts as if for the first time.
 func (s *Server) Reinstall() {
 	s.disk.Renew()
+	s.rememberDamage()
 	s.forget()
 }
 
 // PutBack puts a copy of its disk into a server that is down, made when it held less.
 func (s *Server) PutBack(backup *disk.Disk) {
 	s.disk.PutBack(backup)
+	s.rememberDamage()
 	s.forget()
 }
 
@@ -45,6 +47,7 @@ func (s *Server) GoOnAlone(term raft.Term) {
 		})
 	}
 	s.disk.Amend(&out)
+	s.rememberDamage()
 	s.forget()
 }
 
@@ -72,6 +75,7 @@ func (s *Server) LetStray(how disk.Stray) { s.disk.LetStray(how) }
 // recordDamage records what has happened to the disk. The server does not notice it.
 func (s *Server) recordDamage() {
 	for damage, ok := s.disk.TakeDamage(); ok; damage, ok = s.disk.TakeDamage() {
+		s.rememberDamage()
 		s.emit(record.Record{
 			Kind: record.Damaged, Number: damage.Write, Text: damage.Text, Success: damage.Lie,
 		})

@@ -41,6 +41,9 @@ func (s *Server) begin(durable *raft.Durable) {
 func (s *Server) beginGuest(p *guest.Protocol, durable *raft.Durable) {
 	start := s.startFrom(durable)
 	start.Random, start.Stalls = s.draw, s.stalls
+	if s.options = s.config.Raft; s.memory != nil {
+		s.rememberStart(&start)
+	}
 	s.commits.pending = nil // a crash has lost it
 	s.clearOutput()
 	s.in.Type = 0
@@ -99,6 +102,9 @@ func (s *Server) beginTicks() {
 
 // draw returns the next number that the guest leaves to chance, from 0 to n-1.
 func (s *Server) draw(n int) int {
+	if s.halted {
+		return 0
+	}
 	s.drawn++
 	return int(random.Below(s.timers.stream.Draw(s.drawn, random.Protocol), uint64(max(n, 0))))
 }
@@ -158,6 +164,9 @@ func (s *Server) stepGuest() (changed bool) {
 	s.clearOutput()
 	if s.program != nil {
 		s.program.SetClock(s.timers.clocks(s.recorder.Now()))
+	}
+	if s.memory != nil {
+		s.rememberInput()
 	}
 	s.guest.Step(&s.in, &s.out)
 	s.lookAtGuest()
@@ -290,10 +299,13 @@ func (s *Server) newestSnapshot() raft.Index {
 
 // guestHolds reports whether a message of the guest's last step must wait for the disk.
 func (s *Server) guestHolds(m *raft.Message) bool {
+	if s.halted && s.AwaitsDisk() {
+		return true
+	}
 	if g, ok := s.guest.(guest.Holder); ok {
 		return g.Holds(m)
 	}
-	return m.Promise() != raft.Promise{} && s.disk.Issued() > s.agenda.stable
+	return m.Promise() != raft.Promise{} && s.IsBehind()
 }
 
 // View returns what the server's protocol shows of itself.

@@ -6,7 +6,7 @@
 //
 // Start reading at [Server]. step.go has the events at a server, protocol.go what it runs, act.go
 // what it does, crash.go how it ends and starts again, snapshot.go how a snapshot replaces the log,
-// and inspect.go what others can read.
+// halt.go what it does when time has stopped, and inspect.go what others can read.
 package server
 
 import (
@@ -38,6 +38,9 @@ type process struct {
 
 	options      raft.Options // of the node, since it last started
 	storeStalled bool         // nothing is applied to the store or read from it
+
+	halted bool    // see [Server.Halt]
+	memory *Memory // nil in ordinary runs
 
 	drawn uint64 // how many numbers the guest has drawn, in all its lives
 
@@ -127,7 +130,7 @@ func (s *Server) Start(
 		id: id, founders: members, members: members, config: config, recorder: recorder,
 		state: Running,
 		disk:  s.disk, out: s.out, store: s.store, observed: s.observed,
-		guarded: s.guarded, stalls: s.stalls,
+		guarded: s.guarded, stalls: s.stalls, memory: s.memory,
 		held: emptied(s.held), waiting: s.waiting[:0], reads: s.reads[:0],
 		dismissed: s.dismissed[:0],
 		snapshot:  snapshot{buffer: s.snapshot.buffer},

@@ -43,7 +43,8 @@ func (s *snapshot) isDue(applied raft.Index) bool { return applied >= s.due }
 // membership at the last applied entry is known. A server that joins does not know it at first, and
 // a snapshot must contain it.
 func (s *Server) canTakeSnapshot() bool {
-	return s.snapshot.Index == 0 && !s.storeStalled && s.appliedMembership() != raft.Membership{}
+	return s.snapshot.Index == 0 && !s.storeStalled && !s.halted &&
+		s.appliedMembership() != raft.Membership{}
 }
 
 // takeSnapshot copies the present state of the store.

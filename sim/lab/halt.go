@@ -1,0 +1,29 @@
+package lab
+
+import (
+	"errors"
+	"fmt"
+
+	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/run/world"
+	"raftkv/sim/scenario"
+)
+
+// Halt runs the scenario with the seed through an event, and halts the world. It returns copies of
+// all that is in the world then, and the first violation so far, or nil. It is an error if the run
+// ends before that event or with it.
+func (l *Lab) Halt(
+	s *scenario.Scenario, seed, event uint64,
+) (*world.Halted, *check.Violation, error) {
+	if event == 0 {
+		return nil, nil, errors.New("the first event of a run is 1")
+	}
+	l.begin(s, nil)
+	l.resetWorld(s, seed)
+	l.torn = true
+	halted := l.world.HaltAfter(event)
+	if halted == nil {
+		return nil, l.judges.First(), fmt.Errorf("the run ends with event %d", l.last.Event)
+	}
+	return halted, l.judges.First(), nil
+}
