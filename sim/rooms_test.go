@@ -100,7 +100,8 @@ var fences = []fence{
 		"a file of measurements says how long something took, whatever that was"},
 
 	{"run/world", ours("raft", "judge/coverage", "run/guard", "run/random", "run/vtime", "run/world/client",
-		"run/world/disk", "run/world/fault", "run/world/groups", "run/world/network", "run/world/server", "sim/record"),
+		"run/world/disk", "run/world/fault", "run/world/groups", "run/world/network", "run/world/server", "sim/guest",
+		"sim/record"),
 		"the world does not know that it is judged, nor which file describes it"},
 	{"run/world/server", ours("raft", "kv", "run/guard", "run/random", "run/vtime", "run/world/disk", "sim/guest",
 		"sim/record"),

@@ -70,6 +70,10 @@ func (r *shrinkFlags) shrink(
 	if err != nil {
 		return nil, nil, err
 	}
+	if s.Cluster.ByHand.After != 0 {
+		return nil, nil, fmt.Errorf("%s goes on by hand, want a run without steps: these name "+
+			"events and messages that a smaller case would not have", r.scenario)
+	}
 	if recorded != "" {
 		r.isOther(sh, recorded, new(lab.Lab).Run(s, *s.Seed, nil).Hash)
 	}

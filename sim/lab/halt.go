@@ -11,12 +11,15 @@ import (
 
 // Halt runs the scenario with the seed through an event, and halts the world. It returns copies of
 // all that is in the world then, and the first violation so far, or nil. It is an error if the run
-// ends before that event or with it.
+// ends before that event or with it, or goes on by hand before it.
 func (l *Lab) Halt(
 	s *scenario.Scenario, seed, event uint64,
 ) (*world.Halted, *check.Violation, error) {
 	if event == 0 {
 		return nil, nil, errors.New("the first event of a run is 1")
+	}
+	if after := s.Cluster.ByHand.After; after != 0 && event > after {
+		return nil, nil, fmt.Errorf("the run goes on by hand after event %d", after)
 	}
 	l.begin(s, nil)
 	l.resetWorld(s, seed)
@@ -26,4 +29,13 @@ func (l *Lab) Halt(
 		return nil, l.judges.First(), fmt.Errorf("the run ends with event %d", l.last.Event)
 	}
 	return halted, l.judges.First(), nil
+}
+
+// unmetByHand is [unmet] for a run that goes on by hand. All steps must happen. Of the expectations
+// only the verdict counts: the others are about a run that goes its whole way.
+func (l *Lab) unmetByHand(e *scenario.Expect, r *Result) (words []string) {
+	if step := l.world.Unmet(); step != "" {
+		words = append(words, step)
+	}
+	return append(words, unmet(&scenario.Expect{Result: e.Result, Check: e.Check}, r)...)
 }

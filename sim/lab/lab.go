@@ -43,6 +43,7 @@ type Lab struct {
 	faults   []record.Record // that say which are in force
 	last     record.Record   // that there was
 	sink     record.Sink     // of the caller, or nil
+	halts    uint64          // the event after which the run goes on by hand; 0 for none
 }
 
 // Unread names parts of a [Result] that are to stay empty. All verdicts are the same without them.
@@ -70,6 +71,9 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	off := checksOff(s)
 	if l.Blind {
 		off = off.With(check.ValidState)
+	}
+	if l.halts = s.Cluster.ByHand.After; l.halts != 0 {
+		off |= check.SetOf(check.Agreement, check.Finished, check.Liveness) // nothing comes to rest
 	}
 	l.judges.Reset(off)
 	l.judges.Speak(s.Cluster.Server.Protocol)
@@ -139,6 +143,9 @@ func (l *Lab) leave(ending record.Ending) { l.torn = ending == record.Broken }
 // observe takes the next records of the run. Whoever is to see them does so before they are judged:
 // if a judge fails, that shows on what.
 func (l *Lab) observe(records []record.Record) {
+	if l.halts != 0 && records[0].Event > l.halts { // the world flushes its records as it halts
+		l.judges.ExpectNoQuorum() // heartbeats measure no time any more
+	}
 	for i := range records {
 		r := &records[i]
 		if l.sink != nil {

@@ -172,7 +172,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	}
 	r.Unavailable, r.UnavailableFrom = l.world.Unavailable()
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, l.world.Outages()), l.world.SentBytes()
-	r.Ops.Total = s.Cluster.Requests()
+	r.Ops.Total = s.Cluster.Requests() + l.world.RequestsByHand()
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown
 	checks := check.Checks()
 	r.Checks = make([]Verdict, 0, len(checks))
@@ -193,6 +193,11 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		// A race shows when the held thread goes on, or a message or a sync later.
 		const later = 10 * vtime.Millisecond
 		r.Faults, _ = l.faultsAt(r.Violation.Event, r.Violation.At.Add(-later))
+	}
+	if l.halts != 0 {
+		r.Unmet = l.unmetByHand(&s.Expect, &r)
+		r.Status = status(&s.Expect, &r)
+		return r
 	}
 	r.Unmet = unmet(&s.Expect, &r)
 	if l.costs != nil {

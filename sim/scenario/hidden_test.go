@@ -90,6 +90,7 @@ func replacements() (set []Assignment) {
 	values := map[string]string{
 		"num_nodes": "5", "num_clients": "3", "name": "a", "description": "a", "seed": "1", "duration": "60s",
 		"settle": "auto", "heal": "all", "max_events": "10", "server": "[]", "fault": "[]", "message": "[]",
+		"by_hand_after": "1", "by_hand_syncs": "false", "step": "[]",
 	}
 	for _, f := range schema {
 		value, ok := values[f.Name]

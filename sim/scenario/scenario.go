@@ -91,15 +91,15 @@ type CostLimit struct {
 	Most    uint64
 }
 
-// Copy returns a scenario with its own faults and requests, and its own times for servers and
-// messages. These can be changed without a change of s.
+// Copy returns a scenario with its own faults, requests and steps, and its own times for servers
+// and messages. These can be changed without a change of s.
 func (s *Scenario) Copy() *Scenario {
 	own := *s
 	c := &own.Cluster
 	c.Faults, c.Own = slices.Clone(c.Faults), slices.Clone(c.Own)
 	c.Network.Exceptions = slices.Clone(c.Network.Exceptions)
 	c.Client.Script = slices.Clone(c.Client.Script)
-	c.Waits = slices.Clone(c.Waits)
+	c.Waits, c.ByHand.Steps = slices.Clone(c.Waits), slices.Clone(c.ByHand.Steps)
 	for i := range c.Waits {
 		c.Waits[i].Spans = slices.Clone(c.Waits[i].Spans)
 	}
@@ -193,6 +193,9 @@ func Read(in Input) (Resolved, error) {
 	}
 	if !namesFirstLeader(root) {
 		s.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
+	}
+	if hand := &s.Cluster.ByHand; len(hand.Steps) > 0 {
+		hand.After = max(hand.After, 1)
 	}
 	for _, n := range root.Children {
 		if n.Begins() {

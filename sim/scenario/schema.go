@@ -56,6 +56,13 @@ var schema = []toml.Field[Scenario]{
 		toml.Integer[uint64](1, math.MaxInt64),
 		func(s *Scenario) *uint64 { return &s.Cluster.MaxEvents }).
 		Called("events"),
+	toml.Key("by_hand_after", "",
+		"the event after which time stops, and only steps happen; with steps and without it, 1",
+		toml.Optional(toml.Integer[uint64](1, math.MaxInt64)),
+		func(s *Scenario) *uint64 { return &s.Cluster.ByHand.After }),
+	toml.Key("by_hand_syncs", "",
+		"whether only steps sync from then on; else a server syncs after each of its steps",
+		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.ByHand.Syncs }),
 	toml.Section("raft", "the protocol and its timers", raftFields, checkRaft),
 	regionsField(),
 	toml.Section("network", "the messages between servers, and to and from clients", networkFields,
@@ -83,6 +90,9 @@ var schema = []toml.Field[Scenario]{
 		messageFields, checkMessage,
 		func(s *Scenario) *[]network.Exception { return &s.Cluster.Network.Exceptions }).
 		Called("messages"),
+	toml.List("step", "what happens next, by hand, when time has stopped", stepFields, checkStep,
+		func(s *Scenario) *[]world.Step { return &s.Cluster.ByHand.Steps }).
+		Called("steps"),
 	studyField(),
 }
 

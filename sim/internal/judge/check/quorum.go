@@ -29,6 +29,9 @@ func (j *Judges) ExpectQuorum(heartbeats [raft.MaxServers + 1]uint64) {
 	j.quorumChecks = heartbeats
 }
 
+// ExpectNoQuorum ends that demand for the rest of the run.
+func (j *Judges) ExpectNoQuorum() { clear(j.quorumChecks[:]) }
+
 // noteQuorum notes that a response reaches a leader.
 func (j *Judges) noteQuorum(r *record.Record) {
 	if j.servers[r.Peer].leads(r.Term) {

@@ -12,10 +12,11 @@ const (
 )
 
 // Shrink returns the smallest scenario that it finds of those that fail as the run does, "" if the
-// run does not fail. It tells how many runs it has tried, and the smallest case so far.
+// run does not fail, or goes on by hand. It tells how many runs it has tried, and the smallest case
+// so far.
 func (e *Engine) Shrink(name, text, seed string, tell func(runs int, smallest string)) string {
 	s, number, err := read(name, text, seed)
-	if err != nil {
+	if err != nil || s.Cluster.ByHand.After != 0 {
 		return ""
 	}
 	written := func(c *shrink.Case) string { return string(c.TOML(s.Name+" with seed "+seed, 80)) }

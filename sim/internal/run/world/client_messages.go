@@ -32,6 +32,10 @@ func (w *World) attempt(number, lane uint32) clientEvent {
 }
 
 func (w *World) sendAnswer(from raft.ServerID, a *server.Answer) {
+	if w.hand.halted {
+		w.answerByHand(from, a)
+		return
+	}
 	w.lane(&a.Request).NoteAnswer(a.Request.Operation, a.Request.Attempt)
 	w.transmit(&clientEvent{
 		kind: AnswerArrives, server: from, request: a.Request,

@@ -125,6 +125,8 @@ type Config struct {
 	// and a leader that can commit has held for the longest election timeout.
 	UntilLeader bool
 
+	ByHand ByHand
+
 	MaxEvents uint64 // a run that needs more ends without a verdict
 }
 

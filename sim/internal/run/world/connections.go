@@ -34,6 +34,10 @@ func (w *World) closeConnections(id raft.ServerID) {
 // dismiss makes a server close the connection of a client whose request it has given up, as another
 // leader has replaced its entry.
 func (w *World) dismiss(by raft.ServerID, request server.Request) {
+	if w.hand.halted {
+		w.answerByHand(by, &server.Answer{Request: request, Outcome: record.Unknown})
+		return
+	}
 	w.failConnection(&clientEvent{server: by, request: request}, record.Unknown)
 }
 

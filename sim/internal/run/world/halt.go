@@ -51,12 +51,18 @@ type HaltedServer struct {
 type hand struct {
 	halted   bool
 	messages []parked // those of one link in the order of sending
+
+	done     int            // steps
+	last     *server.Server // of the last step; nil before the first
+	requests uint32         // that steps have made
+	obstacle string         // why the next step cannot happen; "" if nothing is known
 }
 
 // parked is a message that arrives only when a step names it.
 type parked struct {
 	raft.Message
 	ordinal uint64 // of the event of its arrival
+	arrived bool   // at least once
 }
 
 func (h *hand) keep(m *raft.Message, ordinal uint64) {

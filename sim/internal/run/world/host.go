@@ -33,6 +33,10 @@ type host struct {
 	chances uint64     // how often chance could have damaged its disk
 
 	threads threads
+
+	// earlier is for a halted world: of the steps whose writes are not durable, the last write of
+	// each but the newest.
+	earlier []uint64
 }
 
 // task is one of the things that wait for a server. The zero task is none.

@@ -20,6 +20,9 @@ func (w *World) IsRuined(id raft.ServerID) bool { return w.ruined.Has(id) }
 // IsGone reports whether a server has been switched off for good.
 func (w *World) IsGone(id raft.ServerID) bool { return !w.members.Has(id) }
 
+// IsHalted reports whether time has stopped: then clients and timers do nothing any more.
+func (w *World) IsHalted() bool { return w.hand.halted }
+
 // Event returns the number of the present event.
 func (w *World) Event() uint64 { return w.recorder.Event() }
 

@@ -1,6 +1,9 @@
 package world
 
 import (
+	"cmp"
+	"math"
+
 	"raftkv/raft"
 	"raftkv/sim/internal/run/guard"
 	"raftkv/sim/internal/run/vtime"
@@ -46,7 +49,14 @@ func (w *World) goOn(stop Stop) {
 	if w.recorder.Event() == 0 {
 		w.start()
 	}
-	w.ending = w.loop(stop)
+	lastEvent, lastInstant := stop.last()
+	after := cmp.Or(w.config.ByHand.After, math.MaxUint64)
+	if !w.hand.halted {
+		w.ending = w.loop(min(lastEvent, after), lastInstant)
+	}
+	if w.ending == 0 && w.recorder.Event() >= after {
+		w.ending = w.goOnByHand(lastEvent, lastInstant)
+	}
 }
 
 // pause ends what goOn has begun, also if a server's code does not return.
@@ -99,8 +109,7 @@ func (w *World) startServer(id raft.ServerID, membership raft.Membership) {
 }
 
 // loop returns how the run ends, or 0 if the stop comes first.
-func (w *World) loop(stop Stop) record.Ending {
-	lastEvent, lastInstant := stop.last()
+func (w *World) loop(lastEvent uint64, lastInstant vtime.Time) record.Ending {
 	eventsMax := min(w.config.MaxEvents, lastEvent)
 	for {
 		if !w.second.began {

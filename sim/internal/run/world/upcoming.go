@@ -57,6 +57,17 @@ const (
 // are stale by now are left out.
 func (w *World) Upcoming() []Upcoming {
 	var all []Upcoming
+	if w.hand.halted { // nothing happens by itself, and messages wait for a step
+		for i := range w.hand.messages {
+			if m := &w.hand.messages[i]; !m.arrived {
+				all = append(all, Upcoming{
+					At: w.Now(), Kind: MessageArrives, Waits: true,
+					Message: &m.Message, Number: m.ordinal / maxCopies,
+				})
+			}
+		}
+		return all
+	}
 	addWaiting := func(events []vtime.Event) {
 		for _, event := range events {
 			what, _ := w.upcoming(event)

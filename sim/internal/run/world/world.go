@@ -25,7 +25,7 @@
 //	survivor.go         a server that goes on alone, when the others are gone for good
 //	leadership.go       whether a leader holds, where a run lasts until one does
 //	heal.go             the second phase, in which servers heal; settle.go: how long it may take
-//	halt.go             a world in which time has stopped
+//	halt.go             a world in which time has stopped; steps.go: how it goes on by hand
 //	inspect.go          looking at a world that has stopped; upcoming.go: what would happen next
 package world
 

@@ -33,7 +33,7 @@ func Of(w *world.World, config *world.Config) State {
 		state.addCuts(w, id, members)
 	}
 	state.addUncertain(w, members)
-	for number := uint32(1); number <= config.Clients; number++ {
+	for number := uint32(1); number <= config.Clients && !w.IsHalted(); number++ {
 		state.addClient(w, number)
 	}
 	state.foresee(upcoming)

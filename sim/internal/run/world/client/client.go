@@ -222,10 +222,18 @@ func (c *Client) reserve(bytes int) (from int) {
 }
 
 func (c *Client) encode(r *Request) string {
-	o := &r.Operation
-	command := kv.Command{
-		Key: o.Key, Value: o.Value, Session: uint64(r.Session), Sequence: r.Sequence,
-	}
+	command := commandOf(&r.Operation)
+	command.Session, command.Sequence = uint64(r.Session), r.Sequence
+	from := c.reserve(command.MaxLen())
+	command.EncodeTo(&c.text)
+	return c.text.String()[from:]
+}
+
+// CommandOf returns the command for an operation outside any session.
+func CommandOf(o *record.Operation) string { return commandOf(o).Encode() }
+
+func commandOf(o *record.Operation) kv.Command {
+	command := kv.Command{Key: o.Key, Value: o.Value}
 	switch o.Action {
 	case record.Put:
 		command.Op = kv.Put
@@ -236,9 +244,7 @@ func (c *Client) encode(r *Request) string {
 	case record.Write:
 		command.Op = kv.Write
 	}
-	from := c.reserve(command.MaxLen())
-	command.EncodeTo(&c.text)
-	return c.text.String()[from:]
+	return command
 }
 
 // scripted returns the client's next request in the script, or nil.

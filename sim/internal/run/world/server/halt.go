@@ -102,3 +102,40 @@ func (s *Server) CopyOfGuest() guest.Guest {
 	}
 	return nil
 }
+
+// Expire gives a halted server the timeout of a timer, whether or not that is armed.
+func (s *Server) Expire(timer raft.Timer) {
+	s.timers.timers[timer].Disarm()
+	s.FireOverdue(timer)
+}
+
+// IsArmed reports whether a timer of a halted server runs, or has run out unnoticed.
+func (s *Server) IsArmed(timer raft.Timer) bool {
+	return s.timers.timers[timer].Armed() || s.timers.overdue.Has(timer)
+}
+
+// CanSnapshot reports whether the server has applied anything since its last snapshot, and knows
+// who the members were then.
+func (s *Server) CanSnapshot() bool {
+	return s.applied > s.newestSnapshot() && s.appliedMembership() != raft.Membership{}
+}
+
+// Snapshot makes a halted server take a snapshot, which it then has to write.
+func (s *Server) Snapshot() { s.takeSnapshot() }
+
+// TakeHeld removes the messages that wait for the disk, and returns them.
+func (s *Server) TakeHeld() (held []HeldMessage) {
+	held, s.held, s.released = s.Held(), nil, 0
+	return held
+}
+
+// HoldAgain holds such a message again if the disk does not keep its promise yet, and reports
+// whether it does so.
+func (s *Server) HoldAgain(m *raft.Message) bool {
+	holds := s.IsBehind() &&
+		(s.guest == nil && !s.node.Keeps(m.Promise()) || s.guest != nil && s.guestHolds(m))
+	if holds {
+		s.held = append(s.held, HeldMessage{Message: *m, Write: s.disk.Issued()})
+	}
+	return holds
+}

@@ -37,8 +37,14 @@ func (s *Server) Disk() *disk.Disk { return &s.disk }
 // Store returns the server's store, to be read only.
 func (s *Server) Store() *kv.Store { return &s.store }
 
-// Due returns when a timer fires; vtime.Never if it is not armed, or is overdue.
-func (s *Server) Due(timer raft.Timer) vtime.Time { return s.timers.timers[timer].Deadline() }
+// Due returns when a timer fires; vtime.Never if it is not armed, is overdue, or the server has
+// halted.
+func (s *Server) Due(timer raft.Timer) vtime.Time {
+	if s.halted {
+		return vtime.Never
+	}
+	return s.timers.timers[timer].Deadline()
+}
 
 // Overdue returns the timers that ran out while the server could not handle it.
 func (s *Server) Overdue() raft.TimerSet { return s.timers.overdue }

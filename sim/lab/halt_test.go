@@ -1,0 +1,225 @@
+package lab
+
+import (
+	"math/rand/v2"
+	"os"
+	"reflect"
+	"strconv"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/scenarios"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// withNemesis returns the built-in scenarios that have a nemesis and must pass, and one for a guest.
+func withNemesis(t *testing.T) (all []*scenario.Scenario) {
+	for _, name := range scenarios.Names() {
+		if s := builtIn(t, name); s.Cluster.Nemesis != nil && s.Expect.Result != "fail" {
+			all = append(all, s)
+		}
+	}
+	return append(all, with(t, "chaos", "protocol=wrapped"))
+}
+
+// randomStep returns a step that can probably happen in a halted world.
+func randomStep(chance *rand.Rand, w *world.World, arrived []raft.Message) world.Step {
+	anyServer := func() raft.ServerID { return raft.ServerID(1 + chance.IntN(w.Started().Len())) }
+	if len(arrived) > 0 && chance.IntN(10) < 6 {
+		i := len(arrived) - 1 - chance.IntN(min(len(arrived), 1<<chance.IntN(7)))
+		m := &arrived[i]
+		step := world.Step{Do: world.Deliver, Node: m.To, From: m.From, Type: m.Type}
+		for _, o := range arrived[:i+1] {
+			if o.From == m.From && o.To == m.To && o.Type == m.Type {
+				step.Nth++
+			}
+		}
+		return step
+	}
+	step := world.Step{Node: anyServer()}
+	if chance.IntN(2) == 0 { // leaders have most to do
+		for range 8 {
+			if w.Server(step.Node).Role() != raft.Leader {
+				step.Node = anyServer()
+			}
+		}
+	}
+	if w.Server(step.Node).State() == server.Down {
+		step.Do = world.Restart
+		return step
+	}
+	kinds := []world.StepKind{
+		world.Timeout, world.Timeout, world.Timeout, world.Timeout, world.Crash, world.Sync, world.Sync,
+		world.SyncFirst, world.SyncFirst, world.Put, world.Put, world.Get, world.Snapshot,
+		world.Transfer, world.Change,
+	}
+	switch step.Do = kinds[chance.IntN(len(kinds))]; step.Do {
+	case world.Timeout:
+		step.Timer = []raft.Timer{
+			0, raft.HeartbeatTimer, raft.HeartbeatTimer, raft.MinElectionTimer, raft.TransferTimer,
+		}[chance.IntN(5)]
+	case world.Transfer:
+		step.To = anyServer()
+	case world.Change:
+		step.Voters = w.Started().Without(anyServer()).With(anyServer())
+		step.Learners = w.Started() &^ step.Voters & raft.SetOf(anyServer())
+	}
+	return step
+}
+
+// withRandomSteps returns the scenario with random steps after an event, all of which can happen.
+// It draws each step from the end of the run so far, and takes back one that the world refuses.
+func withRandomSteps(s *scenario.Scenario, seed, event uint64, h *world.Halted, count int) *scenario.Scenario {
+	chance := rand.New(rand.NewPCG(seed, event))
+	s = s.Copy()
+	hand := &s.Cluster.ByHand
+	hand.After, hand.Syncs = event, chance.IntN(2) == 0
+	var l Lab
+	for len(hand.Steps) < count {
+		messages := append([]raft.Message(nil), h.Messages...)
+		var haltedAt record.Record
+		l.Run(s, seed, func(r *record.Record) {
+			if r.Event <= event {
+				haltedAt = *r
+			}
+			if r.At > haltedAt.At && r.Kind == record.Sent {
+				messages = append(messages, raft.Message{From: r.Server, To: r.Peer, Type: r.Message})
+			}
+		})
+		if why := l.world.Unmet(); why != "" {
+			failed, _ := strconv.Atoi(strings.Fields(why)[1])
+			hand.Steps = hand.Steps[:failed-1]
+			count--
+			continue
+		}
+		hand.Steps = append(hand.Steps, randomStep(chance, l.world, messages))
+	}
+	if l.Run(s, seed, nil); l.world.Unmet() != "" {
+		hand.Steps = hand.Steps[:len(hand.Steps)-1]
+	}
+	return s
+}
+
+// TestRandomStepsFailNoRightProtocol: whatever happens by hand after any event of a storm, the run
+// passes, is the same through that event, and is the same again when it has been kept.
+func TestRandomStepsFailNoRightProtocol(t *testing.T) {
+	seeds := 1
+	if deeptest.Deep {
+		seeds = 20
+	}
+	var l Lab
+	for i, s := range withNemesis(t) {
+		for n := range seeds {
+			seed := uint64(1000*n + i)
+			event := 1 + rand.New(rand.NewPCG(seed, 0)).Uint64N(800)
+			h, _, err := l.Halt(s, seed, event)
+			if err != nil {
+				continue
+			}
+			steps := withRandomSteps(s, seed, event, h, 50)
+			r := l.Run(steps, seed, nil)
+			if r.Status != Pass {
+				t.Errorf("%s@%d after %d: %v %v %v", s.Name, seed, event, r.Status, r.Violation, r.Unmet)
+				continue
+			}
+			kept := parse(t, "kept", string(l.Drawn(steps, seed).TOML()))
+			if again := l.Run(kept, seed, nil); again.Hash != r.Hash {
+				t.Errorf("%s@%d after %d: the kept scenario is another run", s.Name, seed, event)
+			}
+			l.RunUntil(s, seed, AfterEvent(event), nil)
+			before := l.hash
+			walk := l.Walk(steps, seed, nil)
+			if walk.To(AfterEvent(event)); l.hash != before {
+				t.Errorf("%s@%d: steps change the run before event %d", s.Name, seed, event)
+			}
+			for next := event + 1; walk.To(AfterEvent(next)).Result == nil; next += 7 {
+			}
+			if l.hash != r.Hash {
+				t.Errorf("%s@%d after %d: stops change the run", s.Name, seed, event)
+			}
+		}
+	}
+}
+
+// TestHaltedHasWhatAServerIs: a disk that is not behind holds the log, and a guest that gets the
+// same inputs and draws comes to the same state.
+func TestHaltedHasWhatAServerIs(t *testing.T) {
+	var l Lab
+	for i, s := range withNemesis(t) {
+		for event := uint64(1); event < 2000; event = 3*event + uint64(i) {
+			h, violation, err := l.Halt(s, 1, event)
+			if err != nil {
+				break
+			}
+			if violation != nil {
+				t.Fatalf("%s after %d: %v", s.Name, event, violation)
+			}
+			for _, c := range h.Servers {
+				view := l.world.Server(c.ID).View()
+				if c.Down || h.Damaged {
+					continue
+				}
+				if c.Written.HardState != view.HardState || int(c.Applied) > len(h.Committed) ||
+					!c.Behind && (len(c.Held) > 0 || !reflect.DeepEqual(c.Disk, c.Written)) {
+					t.Errorf("%s after %d: %+v", s.Name, event, c)
+				}
+				if c.Node == nil && replayed(s, &c).View() != view {
+					t.Errorf("%s after %d: the inputs of %v lead to another state", s.Name, event, c.ID)
+				}
+			}
+		}
+	}
+	if _, _, err := l.Halt(builtIn(t, "chaos"), 1, 1<<40); err == nil ||
+		!strings.HasPrefix(err.Error(), "the run ends with event ") {
+		t.Errorf("after the end: %v", err)
+	}
+}
+
+func replayed(s *scenario.Scenario, c *world.HaltedServer) guest.Guest {
+	p, _ := guest.Named(s.Cluster.Server.Protocol)
+	start, draws := c.Start, c.Draws
+	start.Random = func(int) (n int) {
+		n, draws = draws[0], draws[1:]
+		return n
+	}
+	g := p.Start(&start, new(raft.Output))
+	for i := range c.Inputs {
+		g.Step(&c.Inputs[i], new(raft.Output))
+	}
+	return g
+}
+
+func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
+	for steps, want := range map[string]string{
+		`step = [{do = "restart", node = "n1"}]`:  "the server is not down",
+		`step = [{do = "sync", node = "n1"}]`:     "nothing to sync",
+		`step = [{do = "snapshot", node = "n1"}]`: "has applied nothing",
+		`by_hand_after = 1_000_000`:               "after event 1000000: it ends with event",
+
+		`step = [{do = "crash", node = "n1"}, {do = "put", node = "n1"}]`: "step 2 (put at n1) to happen",
+
+		`step = [{do = "deliver", node = "n1", from = "n2", type = "RequestVote"}]`: "no RequestVote number 1",
+	} {
+		r := new(Lab).Run(parse(t, "steps", steps), 1, nil)
+		if r.Status != Unmet || len(r.Unmet) != 1 || !strings.Contains(r.Unmet[0], want) {
+			t.Errorf("%s: %v %q, want %q", steps, r.Status, r.Unmet, want)
+		}
+	}
+}
+
+func TestTheExampleOfStepsPasses(t *testing.T) {
+	page, err := os.ReadFile("../../scenarios/by-hand.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	example := strings.TrimPrefix(strings.Split(string(page), "```")[1], "toml")
+	if r := new(Lab).Run(parse(t, "example", example), 1, nil); r.Status != Pass || r.Elections != 1 {
+		t.Errorf("%v with %d elections: %v", r.Status, r.Elections, r.Unmet)
+	}
+}

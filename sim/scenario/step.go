@@ -1,0 +1,80 @@
+package scenario
+
+import (
+	"slices"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/run/world"
+)
+
+// stepFields are the keys of a [[step]].
+var stepFields = []toml.Field[world.Step]{
+	toml.Needed(toml.Key("do", "", "what happens", among(stepKinds()...),
+		func(s *world.Step) *world.StepKind { return &s.Do })),
+	toml.Needed(toml.Key("node", "", "the server at which it happens", serverName(),
+		func(s *world.Step) *raft.ServerID { return &s.Node })),
+	toml.Key("from", "", "deliver: the sender of the message", toml.Optional(serverName()),
+		func(s *world.Step) *raft.ServerID { return &s.From }),
+	toml.Key("type", "", "deliver: the type of the message", among(messageTypes()...),
+		func(s *world.Step) *raft.MessageType { return &s.Type }),
+	toml.Key("nth", "", "deliver: which of these since the halt; without it, the first",
+		toml.Optional(toml.Integer[uint64](1, maxCount)),
+		func(s *world.Step) *uint64 { return &s.Nth }),
+	toml.Key("timer", "", "timeout: which timer runs out; without it, the election timer",
+		among([]option[raft.Timer]{
+			{"election", raft.ElectionTimer}, {"minimum", raft.MinElectionTimer},
+			{"heartbeat", raft.HeartbeatTimer}, {"transfer", raft.TransferTimer},
+		}...), func(s *world.Step) *raft.Timer { return &s.Timer }),
+	toml.Key("to", "", "transfer: the successor", toml.Optional(serverName()),
+		func(s *world.Step) *raft.ServerID { return &s.To }),
+	toml.Key("voters", "", "change: the new voters", toml.Optional(serverGroup),
+		func(s *world.Step) *raft.ServerSet { return &s.Voters }),
+	toml.Key("learners", "", "change: the new learners", toml.Optional(serverGroup),
+		func(s *world.Step) *raft.ServerSet { return &s.Learners }),
+}
+
+func stepKinds() (kinds []option[world.StepKind]) {
+	for _, k := range []world.StepKind{
+		world.Deliver, world.Timeout, world.Crash, world.Restart, world.Sync, world.SyncFirst,
+		world.Put, world.Get, world.Snapshot, world.Transfer, world.Change,
+	} {
+		kinds = append(kinds, option[world.StepKind]{string(k), k})
+	}
+	return kinds
+}
+
+// keysOf returns the keys that a kind of step needs besides do and node, and one that it may have.
+func keysOf(kind world.StepKind) (needs []string, may string) {
+	switch kind {
+	case world.Deliver:
+		return []string{"from", "type"}, "nth"
+	case world.Timeout:
+		return nil, "timer"
+	case world.Transfer:
+		return []string{"to"}, ""
+	case world.Change:
+		return []string{"voters"}, "learners"
+	}
+	return nil, ""
+}
+
+// checkStep notes the keys that a step lacks, and those that are for other steps.
+func checkStep(r *toml.Reader, n *toml.Node, s *world.Step) {
+	if s.Do == "" {
+		return
+	}
+	needs, may := keysOf(s.Do)
+	for _, f := range stepFields[2:] {
+		switch said, needed := n.Child(f.Name), slices.Contains(needs, f.Name); {
+		case said == nil && needed:
+			r.Note(n.ValueAt, "%s has no %s, want for example %s = %s", n.Label(), f.Name, f.Name,
+				f.Form.Example)
+		case said != nil && !needed && f.Name != may:
+			r.Note(said.At, "%s takes no %s, leave it out", s.Do, f.Name)
+		}
+	}
+	if s.Voters&s.Learners != 0 {
+		r.Refuse(n.Child("learners"), "none of the voters")
+	}
+}
