@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftkv/sim/internal/find/explore"
 	"raftkv/sim/internal/many/downtime"
 	"raftkv/sim/internal/many/study"
 	"raftkv/sim/internal/text"
@@ -181,6 +182,8 @@ func (f *flagDefinition) read(said, value string) (err error) {
 		a, err := scenario.ParseAssignment(value, "-"+f.name)
 		*v = append(*v, a)
 		return err
+	case *explore.Scope:
+		return v.AddChange(value)
 	case *[]study.Axis:
 		a, err := study.ParseAxis(value)
 		*v = append(*v, a)

@@ -96,7 +96,7 @@ func commands() []command {
 		{"", "read", "FILE...",
 			"the logs of etcd, Consul, Nomad or Vault: what happened?", runRead},
 		{"", "check", "HISTORY", "the history of any store: is it linearizable?", runCheck},
-		{"Proof", "explore", "",
+		{"Proof", "explore", "[RUN]",
 			"all that can happen to a small cluster: does any rule break?", runExplore},
 		{"Trust", "zoo", "", "known bugs, put in on purpose, and how soon they are found", zooList},
 		{"", "zoo list", "[BUG...]", "the bugs, each with what goes wrong", zooList},

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"raftkv/sim/internal/find/explore"
-	"raftkv/sim/internal/judge/check"
 	"raftkv/sim/internal/many/timelimit"
 	"raftkv/sim/internal/run/machine"
 	"raftkv/sim/internal/tell/results"
@@ -44,9 +43,9 @@ const requestsWithCopies = 5
 var historyKind = results.Kind{By: "sim explore", Is: explore.IsHistory}
 
 // runExplore is sim explore.
-func runExplore(sh *shell, o *options, _ []string) (int, error) {
+func runExplore(sh *shell, o *options, operands []string) (int, error) {
 	e := exploreFlags{o}
-	if err := e.check(sh); err != nil {
+	if err := e.check(sh, operands); err != nil {
 		return exitInvalid, err
 	}
 	if code, err := try("-o", e.file, historyKind); err != nil {
@@ -89,7 +88,7 @@ func runExplore(sh *shell, o *options, _ []string) (int, error) {
 	}
 	switch {
 	case e.quiet:
-	case result.Scenario != nil && e.file == "":
+	case result.Scenario != nil && e.file == "" && len(result.History) > 0:
 		sh.tell("with -o FILE this history becomes a scenario, to replay and to look at")
 	case !result.Ended && result.Broken == nil && e.resume == "":
 		sh.tell("with -resume FILE a search can go on later where it has stopped")
@@ -108,24 +107,16 @@ func (e *exploreFlags) isFull() bool {
 	return inUse > e.memoryLimit()/10*9
 }
 
-// check reads which protocol the servers run, since nothing else of a scenario has a meaning here,
-// and returns what is wrong with the flags.
-func (e *exploreFlags) check(sh *shell) error {
-	set, err := e.assignments(sh)
+// check reads where the histories begin, and returns what is wrong with the flags.
+func (e *exploreFlags) check(sh *shell, operands []string) (err error) {
+	if len(operands) > 0 {
+		err = e.beginAt(sh, operands[0])
+	} else {
+		err = e.beginAtStart(sh)
+	}
 	if err != nil {
 		return err
 	}
-	for _, a := range set {
-		if a.Key != "protocol" {
-			return fmt.Errorf("%s: explore has no scenario, want protocol=NAME or nothing; see "+
-				"sim help explore", text.Word(a.Key+"="+a.Value))
-		}
-	}
-	with, err := load("default", set)
-	if err != nil {
-		return err
-	}
-	e.scope.Protocol = with.Scenario.Cluster.Server.Protocol
 	if !e.given["memory"] {
 		e.memory = memoryForStates()
 	}
@@ -247,12 +238,11 @@ func (e *exploreFlags) show(sh *shell, r *explore.Result) error {
 		told = errors.Join(told, err)
 	}
 	switch {
-	case e.file == "":
+	case e.file == "" || len(r.History) == 0:
 		return told
 	case r.Scenario == nil:
-		sh.tell("sim: -o: no scenario can time this history: it has no way to say when a server " +
-			"notices that its leader is silent, or which leader hands over. The events above " +
-			"are all there is")
+		sh.tell("sim: -o: this transcript writes the disks of its servers, which no scenario " +
+			"can. The events above are all there is")
 		return told
 	}
 	file, fails := e.judged(r)
@@ -270,40 +260,35 @@ func (e *exploreFlags) show(sh *shell, r *explore.Result) error {
 	return errors.Join(told, err)
 }
 
-// judged returns the scenario of a history in which a check fails, up to then. It may be another
+// judged returns the scenario of a history, and whether a check fails in it. That may be another
 // check than the rule that is broken, since the checks see what servers do, and not what they
-// remember. If none fails, the history goes on: each time, another server stands for election.
+// remember.
 func (e *exploreFlags) judged(r *explore.Result) (file string, fails bool) {
-	for then := range e.scope.Servers + 1 {
-		end := explore.Ending{Then: then}
-		v := violationIn(r.Scenario(end))
-		if v == nil {
-			continue
-		}
-		short := end
-		short.At = int(v.At/1_000_000) + 1
-		if again := violationIn(r.Scenario(short)); again != nil && again.Check == v.Check {
-			end = short
-		}
-		name := v.Check.String()
-		if e.known {
-			end.Check = name
-		}
-		file = r.Scenario(end)
-		if name != string(r.Broken.Rule) {
-			file = strings.Replace(file, "\n", "\n# In a run the check "+name+" fails.\n", 1)
-		}
-		return file, true
-	}
-	return r.Scenario(explore.Ending{}), false
-}
-
-// violationIn runs the scenario of a history, and returns what the checks find.
-func violationIn(file string) *check.Violation {
+	file = r.Scenario("")
 	s, err := scenario.Parse("history", []byte(file))
 	if err != nil {
 		panic("sim: the scenario of a history: " + err.Error())
 	}
+	seed := uint64(1)
+	if s.Seed != nil {
+		seed = *s.Seed
+	}
 	thorough := timelimit.Lab{Thorough: true}
-	return thorough.Run(s, 1, nil).Violation
+	result := thorough.Run(s, seed, nil)
+	if result.Violation == nil {
+		return file, false
+	}
+	name := result.Violation.Check.String()
+	for _, v := range result.Violations {
+		if v.Check.String() == string(r.Broken.Rule) {
+			name = v.Check.String()
+		}
+	}
+	if e.known {
+		file = r.Scenario(name)
+	}
+	if name != string(r.Broken.Rule) {
+		file = strings.Replace(file, "\n", "\n# In a run the check "+name+" fails.\n", 1)
+	}
+	return file, true
 }

@@ -39,6 +39,7 @@ type options struct {
 	trace, junit, html, svg, csv   string // other files
 	initial, by, strategies, judge string
 	since, till                    string // the time of day, in the logs of real servers
+	part                           string // of a transcript
 	system, version                string // whose settings are imported
 
 	seeds, shard  string
@@ -315,8 +316,19 @@ func (o *options) flagsForExplore() []flagDefinition {
 	s := &o.scope
 	return []flagDefinition{
 		{"servers", "N", command, &s.Servers, "3", `how many servers there are`},
-		{"terms", "N", command, &s.Terms, "2", `no server goes beyond term N`},
-		{"commands", "N", command, &s.Commands, "1", `how many commands clients ask for, in all`},
+		{"event", "N", command, &o.event, "",
+			`begin after that event of the run, or after so many commands of the transcript`},
+		{"part", "LABEL", command, &o.part, "",
+			`begin at the end of the part of a transcript whose comment begins with (LABEL)`},
+		{"terms", "N", command, &s.Terms, "2",
+			`no server goes beyond term N; from a moment, beyond N more terms, and there 1`},
+		{"timeouts", "N", command, &s.Timeouts, "",
+			`how many election timeouts run out at most, in all; any number if not given`},
+		{"commands", "N", command, &s.Commands, "1",
+			`how many commands clients ask for, in all; from a moment none`},
+		{"change", "VOTERS", command, s, "",
+			`an operator asks once, of any leader at any time, for these voters: n1,n2,n4. Those
+			that are new learn until then. Up to three changes, in any order`},
 		{"crashes", "N", command, &s.Crashes, "",
 			`how many crashes there are, in all; the server starts again at once`},
 		{"heartbeats", "N", command, &s.Heartbeats, "",
@@ -343,8 +355,8 @@ func (o *options) flagsForExplore() []flagDefinition {
 		{"theorems", "", command, &s.Theorems, "",
 			`check only what Raft promises, and no lemmas; see sim help checks`},
 		{"set", "KEY=VALUE", command, &o.set, "",
-			`only protocol=NAME: what the servers run, as in a scenario. The ballots that servers of
-			MultiPaxos try first are all term 1, and so on`},
+			`protocol=NAME: what the servers run; of a run any value of its scenario. The ballots
+			that servers of MultiPaxos try first are all term 1, and so on`},
 		{"o", "FILE", command, &o.file, "",
 			`write a history that breaks a rule as a scenario, for sim run and the others. It fails
 			until the bug is fixed`},

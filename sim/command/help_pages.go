@@ -156,7 +156,8 @@ looks nearby, and says whether the bug is fixed or shows in another way.
 shrinks a run that fails, prints the case, and tries each part of it: does it fail without the part,
 if the part comes earlier or later, on another server? Then it finds the event from which on the
 failure was inevitable, whatever latencies and election timeouts came after. Where a case leaves
-something to chance, 20 seeds are tried: "3 of 20 fail".
+something to chance, 20 seeds are tried: "3 of 20 fail". From where on it fails in every order of
+messages and syncs, that is proved, as by sim explore; for the checks that explore has.
 
 {flags}
 
@@ -343,18 +344,23 @@ judged alone, so that a thousand keys with a hundred requests each are quick, an
 of them may be undecided. If each write has a value of its own, more wrong answers show.
 `,
 	"explore": `    sim explore -servers 3 -terms 2 -commands 1
-    sim explore -terms 1 -commands 1 -crashes 1
+    sim explore -commands 0 -change n1,n2 -crashes 1
+    sim explore chaos@17 -event 400 -timeouts 1
+    sim explore figure-8-small -part c
 
 goes through all states of a small cluster, with the real code of its servers: any server may stop
 waiting for a leader at any time, and messages arrive late, in any order, or never. Crashes and all
 else happen only if a flag allows them. If no state breaks a rule, that is proved for every such
 history. Otherwise it tells the shortest one that breaks a rule.
 
+With a run or a transcript of testdata/raft, all histories begin at a moment of it. Its faults are
+over then: any message may arrive, and a server that is down may start again.
+
 {flags}
 
 The numbers grow fast: with one more command or crash there are some seven times as many states,
-and with one more term more than a hundred times. With three servers these end within minutes: two
-terms with three commands, or with two commands and a crash; and three terms without commands.
+and with one more term more than a hundred times. -timeouts keeps them small. sim/proofs.md has the
+scopes that end, and how long they take.
 
 A state is not looked at if another one has the same servers and more messages on their way: any of
 them may be lost. The search also makes three assumptions: the names of servers make no difference,

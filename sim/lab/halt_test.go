@@ -198,7 +198,6 @@ func replayed(s *scenario.Scenario, c *world.HaltedServer) guest.Guest {
 func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
 	for steps, want := range map[string]string{
 		`step = [{do = "restart", node = "n1"}]`:  "the server is not down",
-		`step = [{do = "sync", node = "n1"}]`:     "nothing to sync",
 		`step = [{do = "snapshot", node = "n1"}]`: "has applied nothing",
 		`by_hand_after = 1_000_000`:               "after event 1000000: it ends with event",
 

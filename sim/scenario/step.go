@@ -12,9 +12,11 @@ import (
 var stepFields = []toml.Field[world.Step]{
 	toml.Needed(toml.Key("do", "", "what happens", among(stepKinds()...),
 		func(s *world.Step) *world.StepKind { return &s.Do })),
-	toml.Needed(toml.Key("node", "", "the server at which it happens", serverName(),
+	toml.Needed(toml.Key("node", "", "the server at which it happens",
+		anyServer(serverName()),
 		func(s *world.Step) *raft.ServerID { return &s.Node })),
-	toml.Key("from", "", "deliver: the sender of the message", toml.Optional(serverName()),
+	toml.Key("from", "", "deliver: the sender of the message",
+		toml.Optional(anyServer(serverName())),
 		func(s *world.Step) *raft.ServerID { return &s.From }),
 	toml.Key("type", "", "deliver: the type of the message", among(messageTypes()...),
 		func(s *world.Step) *raft.MessageType { return &s.Type }),
@@ -26,12 +28,23 @@ var stepFields = []toml.Field[world.Step]{
 			{"election", raft.ElectionTimer}, {"minimum", raft.MinElectionTimer},
 			{"heartbeat", raft.HeartbeatTimer}, {"transfer", raft.TransferTimer},
 		}...), func(s *world.Step) *raft.Timer { return &s.Timer }),
-	toml.Key("to", "", "transfer: the successor", toml.Optional(serverName()),
+	toml.Key("to", "", "transfer: the successor", toml.Optional(anyServer(serverName())),
 		func(s *world.Step) *raft.ServerID { return &s.To }),
-	toml.Key("voters", "", "change: the new voters", toml.Optional(serverGroup),
+	toml.Key("voters", "", "change: the new voters", toml.Optional(anyServer(serverGroup)),
 		func(s *world.Step) *raft.ServerSet { return &s.Voters }),
-	toml.Key("learners", "", "change: the new learners", toml.Optional(serverGroup),
+	toml.Key("learners", "", "change: the new learners", toml.Optional(anyServer(serverGroup)),
 		func(s *world.Step) *raft.ServerSet { return &s.Learners }),
+}
+
+// anyServer lets a value name servers that a nemesis adds, too. The run says if there is none.
+func anyServer[T any](k toml.Kind[T]) toml.Kind[T] {
+	read := k.Read
+	k.Read = func(r *toml.Reader, n *toml.Node) (T, bool) {
+		defer func(was bool) { r.Apart = was }(r.Apart)
+		r.Apart = r.Apart || of(r).scenario.Cluster.Nemesis != nil
+		return read(r, n)
+	}
+	return k
 }
 
 func stepKinds() (kinds []option[world.StepKind]) {

@@ -6,7 +6,7 @@
 //	cause.go    what is found
 //	outcome.go  what becomes of a case that is changed
 //	parts.go    the parts of a case, left out, moved and put elsewhere
-//	turns.go    the case with other chance from many moments on
+//	turns.go    the case with other chance from many moments on, and in all orders
 //	report.go   all of it in words
 package cause
 
@@ -29,6 +29,7 @@ type Causes struct {
 	Parts   []Part
 	Turns   []Turn // by event
 	Story   string // of the event after which nothing could prevent it; "" if there is none
+	Proof   Proof
 
 	// Missing names the parts that there was no time for; "" for none.
 	Missing string
@@ -60,6 +61,14 @@ type Turn struct {
 	Fails int // how many of [Tries] runs fail all the same
 }
 
+// Proof is the first event from which on all histories fail in which nothing new happens: see
+// [explore.Inevitable]. Event is 0 if there is none.
+type Proof struct {
+	Event  uint64
+	At     vtime.Time
+	States int // that the histories of that event have
+}
+
 // Tries is the number of runs of a variant that leaves something to chance.
 const Tries = 20
 
@@ -78,6 +87,7 @@ type finder struct {
 	first   check.Violation
 	events  uint64
 	began   []vtime.Time // for each fault, when it did; 0 for never
+	times   []vtime.Time // of the events until the conviction
 	over    bool         // there is no time for more
 }
 
@@ -103,7 +113,11 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 		c.Turns, c.Missing = nil, "from when on it was inevitable"
 		return c, true
 	}
-	if event, _, sure := c.Inevitable(); sure && event > 0 {
+	event, _, sure := c.Inevitable()
+	if sure {
+		c.Proof = f.proof(s, event)
+	}
+	if event > 0 {
 		if c.Story = f.tell(s, event, false); c.Story == "" { // nothing that a person would tell
 			c.Story = f.tell(s, event, true)
 		}

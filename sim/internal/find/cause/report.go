@@ -26,6 +26,9 @@ func (c *Causes) Write(to io.Writer, width int) error {
 	if c.Story != "" {
 		b.WriteString("\n" + c.Story)
 	}
+	if event, _, _ := c.Inevitable(); c.Proof.Event > event {
+		b.WriteString("\n" + paragraph(width, c.Proof.sentence()))
+	}
 	_, err := io.WriteString(to, b.String())
 	return err
 }
@@ -73,19 +76,27 @@ func (c *Causes) sentence() string {
 			needed++
 		}
 	}
-	text := fmt.Sprintf("It takes %d of these %d.", needed, len(c.Parts))
+	words := fmt.Sprintf("It takes %d of these %d.", needed, len(c.Parts))
 	event, at, sure := c.Inevitable()
 	switch {
 	case !sure:
-		return text + " With other latencies and election timeouts it could have gone well until " +
-			"the end."
+		return words + " With other latencies and election timeouts it could have gone well " +
+			"until the end."
 	case event == 0:
-		return text + fmt.Sprintf(" With them it cannot go well: of %d runs with other latencies "+
+		return words + fmt.Sprintf(" With them it cannot go well: of %d runs with other latencies "+
 			"and election timeouts from the beginning on, all fail.", Tries)
+	case event == c.Proof.Event:
+		return words + " " + c.Proof.sentence() + " What happened then:"
 	}
-	return text + fmt.Sprintf(" With what was still to come of them, it was inevitable from event "+
-		"%d on, at %v: of %d runs that go on from there with other latencies and election "+
+	return words + fmt.Sprintf(" With what was still to come of them, it was inevitable from "+
+		"event %d on, at %v: of %d runs that go on from there with other latencies and election "+
 		"timeouts, all fail. What happened then:", event, at, Tries)
+}
+
+func (p *Proof) sentence() string {
+	return fmt.Sprintf("It is proved inevitable from event %d on, at %v: it fails in whatever "+
+		"order messages arrive and disks sync (%s), unless a timeout, a request or a fault comes "+
+		"first.", p.Event, p.At, text.Count(p.States, "state"))
 }
 
 // Inevitable returns the event after which all runs fail that go on with other chance, from there

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"raftkv/sim/internal/find/explore"
 	"raftkv/sim/internal/run/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -15,15 +16,15 @@ const turnsMax = 40
 // turns continues the run with other random numbers from events that are evenly spread up to the
 // conviction. Around the last of them from which a run passes, it then tries every event.
 func (f *finder) turns(s *scenario.Scenario, last uint64) []Turn {
-	times := make([]vtime.Time, last+1)
+	f.times = make([]vtime.Time, last+1)
 	f.lab.Run(s, f.seed, func(r *record.Record) {
 		if r.Event <= last {
-			times[r.Event] = r.At
+			f.times[r.Event] = r.At
 		}
 	})
 	var turns []Turn
 	try := func(event uint64) bool {
-		t := Turn{Event: event, At: times[event]}
+		t := Turn{Event: event, At: f.times[event]}
 		for fresh := range uint64(Tries) {
 			if f.isOver() {
 				return false
@@ -48,4 +49,28 @@ func (f *finder) turns(s *scenario.Scenario, last uint64) []Turn {
 	}
 	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Event, b.Event) })
 	return turns
+}
+
+// The limits of a proof: of how many events before the conviction it is tried, and with how many
+// states each.
+const (
+	provedMax = 200
+	statesMax = 20_000
+)
+
+// proof goes back from the conviction while all histories fail, to the event earliest at most.
+func (f *finder) proof(s *scenario.Scenario, earliest uint64) (p Proof) {
+	last, rule := f.first.Event, explore.Rule(f.first.Check.String())
+	for event := last - 1; event >= max(1, earliest) && last-event <= provedMax; event-- {
+		halted, _, err := f.lab.Halt(s, f.seed, event)
+		if err != nil || f.isOver() {
+			break
+		}
+		states, is := explore.Inevitable(halted, s.Cluster.Server.Protocol, rule, statesMax)
+		if !is {
+			break
+		}
+		p = Proof{event, f.times[event], states}
+	}
+	return p
 }

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"raftkv/raft"
@@ -59,6 +60,7 @@ type visitor struct {
 	scope    *Scope
 	protocol *guest.Protocol
 	start    *guest.Start
+	draws    []int // that it has drawn in a run; all later ones are 0
 	last     *past
 	waits    bool // the timer runs that says that its leader has been silent for a while
 	hasClock bool // and wakes up by itself
@@ -72,12 +74,19 @@ type past struct {
 }
 
 // visit starts a guest.
-func visit(p *guest.Protocol, scope *Scope, start *guest.Start, out *raft.Output) *visitor {
-	// Chance decides how long timers run, which is free here.
-	start.Random = func(int) int { return 0 }
-	start.Heartbeats = 10
+func visit(
+	p *guest.Protocol, scope *Scope, start *guest.Start, draws []int, out *raft.Output,
+) *visitor {
+	left := draws
+	start.Random = func(int) (n int) { // chance decides how long timers run, which is free here
+		if len(left) > 0 {
+			n, left = left[0], left[1:]
+		}
+		return n
+	}
+	start.Heartbeats, start.Stalls = cmp.Or(start.Heartbeats, 10), nil
 	*out = raft.Output{}
-	v := &visitor{protocol: p, scope: scope, start: start, Guest: p.Start(start, out)}
+	v := &visitor{protocol: p, scope: scope, start: start, draws: draws, Guest: p.Start(start, out)}
 	v.arm(out)
 	v.check(&raft.Input{}, out)
 	program, isProgram := v.Guest.(guest.Program)
@@ -99,7 +108,7 @@ func (v *visitor) restart(d *disk, out *raft.Output) core {
 	if s := start.Disk.Snapshot.LogState; onLog(&start.Disk, s.Index).Term != s.Term {
 		start.Disk.Base, start.Disk.Entries = s, nil // it was written before its entries
 	}
-	return visit(v.protocol, v.scope, &start, out)
+	return visit(v.protocol, v.scope, &start, nil, out)
 }
 
 func (v *visitor) Step(in *raft.Input, out *raft.Output) {
@@ -117,8 +126,11 @@ func (v *visitor) Step(in *raft.Input, out *raft.Output) {
 func (v *visitor) check(in *raft.Input, out *raft.Output) {
 	_, isProgram := v.Guest.(guest.Program)
 	shown, rules := v.View(), guest.Rules{
-		ID: v.start.ID, Founders: v.start.Founders, Servers: v.scope.Servers, Accepts: v.accepts(),
-		Later: isProgram,
+		ID: v.start.ID, Founders: v.start.Founders, Accepts: v.accepts(), Later: isProgram,
+		Servers: v.scope.everybody().Len(),
+	}
+	if v.scope.moment != nil {
+		rules.Servers = raft.MaxServers // some may be gone
 	}
 	if why := rules.Broken(in, out, &shown); why != "" {
 		panic(why)
@@ -147,7 +159,7 @@ func (v *visitor) again() core {
 	}
 	start := *v.start
 	var out raft.Output
-	other := visit(v.protocol, v.scope, &start, &out)
+	other := visit(v.protocol, v.scope, &start, v.draws, &out)
 	for i := range inputs {
 		in := inputs[len(inputs)-1-i].Input
 		other.Step(&in, &out)

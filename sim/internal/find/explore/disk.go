@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -60,7 +61,12 @@ func (l *life) takeSnapshot() {
 	last := raft.Index(len(l.applied))
 	s := raft.Snapshot{
 		LogState:   raft.LogState{Index: last, Term: l.applied[last-1].Term},
-		Membership: l.Membership, Data: string(appendEntries(nil, l.applied)),
+		Membership: l.scope.founders(), Data: string(appendEntries([]byte(ownData), l.applied)),
+	}
+	for i := range l.applied {
+		if e := &l.applied[i]; e.Kind == raft.Configuration {
+			s.Membership = e.Membership()
+		}
 	}
 	l.disk.Snapshot, l.written.Snapshot = s, s
 	l.earlier = slices.Clone(l.earlier)
@@ -76,22 +82,29 @@ func appendEntries(b []byte, entries []raft.Entry) []byte {
 	for i := range entries {
 		e := &entries[i]
 		b = binary.AppendUvarint(b, uint64(e.Term))
-		b = append(b, byte(e.Kind), byte(len(e.Command)))
+		b = binary.AppendUvarint(append(b, byte(e.Kind)), uint64(len(e.Command)))
 		b = append(b, e.Command...)
 	}
 	return b
 }
 
+// ownData begins the snapshots that are taken here. Those of a run hold a store.
+const ownData = "\xffentries"
+
 // entriesOf returns the entries that a snapshot stands for.
-func entriesOf(s *raft.Snapshot) (applied []raft.Entry) {
-	for data := []byte(s.Data); len(data) > 0; {
+func (s *server) entriesOf(snapshot *raft.Snapshot) (applied []raft.Entry) {
+	data, isOwn := bytes.CutPrefix([]byte(snapshot.Data), []byte(ownData))
+	if !isOwn {
+		return s.past[:snapshot.Index:snapshot.Index]
+	}
+	for len(data) > 0 {
 		term, n := binary.Uvarint(data)
-		kind, length := data[n], int(data[n+1])
-		data = data[n+2:]
+		length, m := binary.Uvarint(data[n+1:])
+		command := data[n+1+m:]
 		applied = append(applied, raft.Entry{
-			Term: raft.Term(term), Kind: raft.EntryKind(kind), Command: string(data[:length]),
+			Term: raft.Term(term), Kind: raft.EntryKind(data[n]), Command: string(command[:length]),
 		})
-		data = data[length:]
+		data = command[length:]
 	}
 	return applied
 }
@@ -129,7 +142,7 @@ func (s *server) stored(i raft.Index) raft.Entry {
 	if !s.isAcceptor && i > d.Base.Index {
 		return onLog(d, i)
 	}
-	if behind := entriesOf(&d.Snapshot); i <= raft.Index(len(behind)) {
+	if behind := s.entriesOf(&d.Snapshot); i <= raft.Index(len(behind)) {
 		return behind[i-1]
 	}
 	return raft.Entry{}
@@ -139,6 +152,7 @@ func (s *server) stored(i raft.Index) raft.Entry {
 func (d *disk) appendState(b []byte) []byte {
 	all := raft.Message{
 		Term: d.CurrentTerm, From: d.VotedFor, LeaderCommit: d.commit,
+		LastLogIndex: d.Lacks.Index, LastLogTerm: d.Lacks.Term,
 		PrevLogIndex: d.Base.Index, PrevLogTerm: d.Base.Term, Entries: d.Entries,
 		LastIncluded: d.Snapshot.LogState, Membership: d.Snapshot.Membership, Data: d.Snapshot.Data,
 	}

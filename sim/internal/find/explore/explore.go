@@ -6,6 +6,7 @@
 // Start reading at [Explore]:
 //
 //	scope.go        the limits of a search: how many servers, terms, crashes
+//	moment.go       where it begins; transcript.go: after some commands of a transcript
 //	server.go       a server with its disk, and what can happen to it
 //	rules.go        what must hold in each state
 //	steps.go        each server, message and step once, so that the code takes few steps
@@ -13,6 +14,7 @@
 //	symmetry.go     servers with other names
 //	state.go        a state of the cluster, and what follows from it
 //	search.go       all states, breadth first
+//	inevitable.go   whether all histories of a moment break a rule
 //	resume.go       a search that goes on later
 //	history.go      how a state came about, as a story; scenario.go: and as a scenario
 package explore
@@ -59,13 +61,15 @@ type Result struct {
 	// anything.
 	Led       int   // terms with a leader
 	Committed int   // commands, of those that clients ask for
+	Changed   int   // changes of members that are over, of those that an operator asks for
 	Err       error // or for an error of a file; without states, the earlier search is none
 
 	Broken  *Broken  // the rule that is broken, if any
 	History []string // the events that lead there, in as few moves as possible
 
-	// Scenario returns a file in which this history happens; nil if no file can time its events.
-	Scenario func(Ending) string
+	// Scenario returns a file in which this history happens, and which expects that check to fail
+	// unless it is "". It is nil if a transcript has written the disks: no scenario can.
+	Scenario func(check string) string
 }
 
 // Explore goes through all states of a scope, until one breaks a rule.
@@ -82,7 +86,7 @@ func Explore(scope Scope, o Options) (r Result) {
 	if o.Together == nil {
 		o.Together = oneByOne
 	}
-	if broken := starts(&scope, o.GoOn); broken != nil {
+	if broken := scope.starts(o.GoOn); broken != nil {
 		return Result{Ended: true, Broken: broken}
 	}
 	s, err := newSearch(&scope, assumptions{}), error(nil)
@@ -102,8 +106,10 @@ func Explore(scope Scope, o Options) (r Result) {
 	if s.broken != nil {
 		var events []event
 		events, r.Broken = s.history(&s.broken.reached)
-		if isTimed(events) {
-			r.Scenario = func(e Ending) string { return scenarioOf(&scope, events, r.Broken, e) }
+		if scope.moment == nil || !scope.moment.given {
+			r.Scenario = func(check string) string {
+				return scenarioOf(&scope, events, r.Broken, check)
+			}
 		}
 		for i := range events {
 			r.History = append(r.History, events[i].String())
@@ -132,7 +138,7 @@ func (s *search) run(o *Options, r *Result) {
 			break
 		}
 		r.Ended = !s.advance(o.Together)
-		if states := s.count(); r.Ended || states > betweenTests*s.tested {
+		if states := s.states(); r.Ended || states > betweenTests*s.tested {
 			s.test()
 			s.tested = states
 		}
@@ -140,7 +146,7 @@ func (s *search) run(o *Options, r *Result) {
 			return
 		}
 		if o.Tell != nil {
-			o.Tell(s.count(), s.depth)
+			o.Tell(s.states(), s.depth)
 		}
 		if o.Pause != nil {
 			o.Pause(write)
@@ -152,9 +158,9 @@ func (s *search) run(o *Options, r *Result) {
 }
 
 func (s *search) report(r *Result) {
-	r.States, r.Depth = s.count(), s.depth
+	r.States, r.Depth = s.states(), s.depth
 	if r.Ended && s.broken == nil {
 		r.Depth-- // nothing was found there
 	}
-	r.Led, r.Committed = s.reached()
+	s.reached(r)
 }

@@ -35,20 +35,10 @@ func clustersOf(scope Scope, a assumptions) map[string]bool {
 // nameOf returns a name for the states of servers that does not depend on the search.
 func (s *steps) nameOf(c *cluster) string {
 	var name []byte
-	for _, server := range c.Servers[:s.scope.Servers] {
+	for _, server := range c.Servers[:s.count] {
 		name = s.servers[server].appendState(name, s.Whole)
 	}
 	return string(name)
-}
-
-// firstOf returns the first state of a search.
-func firstOf(s *search) state {
-	for i := range s.shards {
-		if states := s.shards[i].states; len(states) > 0 {
-			return states[0].State
-		}
-	}
-	panic("there is none")
 }
 
 // allClusters returns the states of the servers, as they are found without any assumption, and if no state
@@ -57,7 +47,7 @@ func allClusters(scope Scope) map[string]bool {
 	s, found, met := newSearch(&scope, assumptions{NamesMatter: true}), map[string]bool{}, map[string]bool{}
 	known := 0 // steps, of which none leaves out a message
 	e := explorer{steps: s.steps, learns: true}
-	left := []state{firstOf(s)}
+	left := []state{s.first()}
 	for len(left) > 0 {
 		from := left[len(left)-1]
 		left = left[:len(left)-1]
@@ -72,6 +62,14 @@ func allClusters(scope Scope) map[string]bool {
 		}
 	}
 	return found
+}
+
+// changes returns the changes of a scope.
+func changes(voters ...string) (all [changesMax]raft.ServerSet) {
+	for i, names := range voters {
+		all[i] = setOf(names)
+	}
+	return all
 }
 
 // smallScopes are those in which every state can stand for itself.
@@ -91,6 +89,9 @@ var smallScopes = []Scope{
 	{Servers: 2, Terms: 2, Commands: 1, Copies: true, Requests: 4},
 	{Servers: 2, Terms: 1, PreVote: true, CheckQuorum: true},
 	{Protocol: "multipaxos", Servers: 2, Terms: 1, Commands: 1},
+	{Servers: 3, Terms: 2, Timeouts: 2, Requests: 1},
+	{Servers: 3, Terms: 1, Requests: 2, Changes: changes("n1,n2")},
+	{Servers: 1, Terms: 2, Crashes: 1, Changes: changes("n2")},
 }
 
 // The servers reach the same states whether or not messages without effect are left out, states cover others, and
@@ -132,7 +133,7 @@ func TestWorkersChangeNothing(t *testing.T) {
 // forged begins a search with messages that nobody has sent.
 func forged(scope Scope, messages ...raft.Message) *search {
 	s := newSearch(&scope, assumptions{})
-	first := firstOf(s)
+	first := s.first()
 	for i := range messages {
 		first.Messages = append(first.Messages, s.message(&messages[i]))
 	}
@@ -208,31 +209,31 @@ var sizes = []struct {
 	{Scope{Servers: 3, Terms: 1}, 49},
 	{Scope{Servers: 3, Terms: 1, Commands: 1}, 305},
 	{Scope{Servers: 3, Terms: 1, Commands: 2}, 1_316},
-	{Scope{Servers: 3, Terms: 1, Commands: 3}, 4_733},
-	{Scope{Servers: 3, Terms: 1, Commands: 1, Crashes: 1}, 1_451},
+	{Scope{Servers: 3, Terms: 1, Commands: 3}, 4_738},
+	{Scope{Servers: 3, Terms: 1, Commands: 1, Crashes: 1}, 1_450},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, Heartbeats: 1}, 9_288},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, Snapshots: 1}, 1_212},
-	{Scope{Servers: 3, Terms: 1, Commands: 1, Reads: 1}, 15_330},
+	{Scope{Servers: 3, Terms: 1, Commands: 1, Reads: 1}, 15_334},
 	{Scope{Servers: 3, Terms: 1, SlowDisks: true}, 170},
 	{Scope{Servers: 3, Terms: 1, PreVote: true}, 762},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, PreVote: true}, 4_207},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, CheckQuorum: true}, 7_275},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, Copies: true, Requests: 5}, 305},
 	{Scope{Servers: 3, Terms: 2, Copies: true, Requests: 5}, 18_711},
-	{Scope{Servers: 3, Terms: 2}, 6_951},
-	{Scope{Servers: 3, Terms: 2, Crashes: 1}, 39_138},
-	{Scope{Servers: 3, Terms: 2, Snapshots: 1}, 22_369},
-	{Scope{Servers: 3, Terms: 2, SlowDisks: true}, 40_118},
-	{Scope{Servers: 3, Terms: 2, Commands: 1}, 74_370},
+	{Scope{Servers: 3, Terms: 2}, 6_953},
+	{Scope{Servers: 3, Terms: 2, Crashes: 1}, 39_122},
+	{Scope{Servers: 3, Terms: 2, Snapshots: 1}, 22_391},
+	{Scope{Servers: 3, Terms: 2, SlowDisks: true}, 40_120},
+	{Scope{Servers: 3, Terms: 2, Commands: 1}, 74_359},
 	{Scope{Servers: 3, Terms: 2, Commands: 1, Transfers: 1}, 811_084},
 	{Scope{Servers: 3, Terms: 2, Commands: 2}, 555_756},
 	{Scope{Servers: 3, Terms: 2, Commands: 1, Crashes: 1}, 463_350},
 	{Scope{Servers: 3, Terms: 3}, 982_764},
 
 	{Scope{Servers: 4, Terms: 1}, 103},
-	{Scope{Servers: 4, Terms: 1, Commands: 1}, 2_349},
+	{Scope{Servers: 4, Terms: 1, Commands: 1}, 2_376},
 	{Scope{Servers: 4, Terms: 1, Crashes: 1}, 375},
-	{Scope{Servers: 4, Terms: 1, Heartbeats: 1}, 3_751},
+	{Scope{Servers: 4, Terms: 1, Heartbeats: 1}, 3_709},
 	{Scope{Servers: 4, Terms: 1, PreVote: true}, 52_560},
 	{Scope{Servers: 5, Terms: 1}, 696},
 }

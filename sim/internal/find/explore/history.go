@@ -12,23 +12,24 @@ import (
 type event struct {
 	act           act
 	message       *raft.Message // that arrives; nil for an act
+	number        int           // as in [steps.input]
 	before, after *server
 	sent          []raft.Message
 }
 
 // history returns the events that led to a state, and the rule that is broken at their end, or nil.
 func (s *search) history(last *reached) (events []event, broken *Broken) {
-	way := make([]*reached, s.depth+1)
-	for i := s.depth; i > 0; i-- {
-		way[i], last = last, &s.shards[last.Shard].states[last.From]
+	way := []*reached{last}
+	for r := last; r.Shard != shards; way = append(way, r) {
+		r = &s.shards[r.Shard].states[r.From]
 	}
-	way[0] = last
+	slices.Reverse(way)
 	names := 0 // the renaming that gives the servers of a state the names that they had at first
 	for i, r := range way[1:] {
 		in := s.inputAs(s.input(&way[i].State, r.Move), names)
 		t := &s.taken[s.of[in]]
 		e := event{act: in.Act, before: s.servers[in.Server].server, after: s.servers[t.to].server}
-		if e.act == 0 {
+		if e.number = int(in.Number); e.act == 0 {
 			e.message = &s.messages[in.Number]
 		}
 		for _, sent := range t.sent {
@@ -42,7 +43,7 @@ func (s *search) history(last *reached) (events []event, broken *Broken) {
 		names = slices.Index(s.names, next)
 	}
 	if broken == nil {
-		c := s.clusterAs(&way[s.depth].State.Cluster, names)
+		c := s.clusterAs(&last.State.Cluster, names)
 		broken = s.rule(&c)
 	}
 	return events, broken
@@ -75,6 +76,8 @@ func (e *event) cause() string {
 		return "is asked to read"
 	case transfer:
 		return fmt.Sprintf("is asked to hand over to %v", e.after.core.(*node).Transferee())
+	case change:
+		return "is asked to change the voters"
 	case abort:
 		return "gives up handing over"
 	case persist:
@@ -106,13 +109,18 @@ func (e *event) effects() (all []string) {
 	if !is.extends(&was.shown) || !was.extends(&is.shown) {
 		add("has %s", is.logText())
 	}
+	if m := is.Membership; m != was.Membership && m.IsJoint() {
+		add("needs majorities of %v and of %v", m.Outgoing, m.Voters)
+	} else if m.Voters != was.Membership.Voters || was.Membership.IsJoint() && !m.IsJoint() {
+		add("takes %v for the voters", m.Voters)
+	}
 	if is.Commit.Index > was.Commit.Index {
 		add("commits through entry %d", is.Commit.Index)
 	}
 	for i, m := range e.sent {
 		if i == 0 || m.Type != e.sent[i-1].Type {
 			add("sends %v to %v", m.Type, m.To)
-		} else {
+		} else if m.To != e.sent[i-1].To {
 			all[len(all)-1] += " " + m.To.String()
 		}
 	}
@@ -124,10 +132,14 @@ func (e *event) effects() (all []string) {
 
 // logText lists the terms of a log's entries, and which command each has.
 func (s *shown) logText() string {
+	const most = 8 // the last ones
 	var terms []string
-	for _, e := range s.log {
+	if len(s.log) > most {
+		terms = append(terms, "...")
+	}
+	for _, e := range s.log[max(0, len(s.log)-most):] {
 		text := fmt.Sprint(e.Term)
-		if e.Kind == raft.Command {
+		if e.Kind == raft.Command && isCommand(e.Command) {
 			text += "(" + e.Command + ")"
 		}
 		terms = append(terms, text)

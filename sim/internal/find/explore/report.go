@@ -11,13 +11,22 @@ import (
 // String returns the limits of the scope, as in "3 servers, 2 terms, 1 command, 1 crash".
 func (s *Scope) String() string {
 	parts := []string{text.Count(s.Servers, "server"), text.Count(s.Terms, "term")}
+	if s.moment != nil {
+		parts = []string{text.Count(s.everybody().Len(), "server"), s.terms(s.Terms)}
+	}
 	for _, c := range []struct {
 		count int
 		what  string
-	}{{s.Commands, "command"}, {s.Crashes, "crash"}, {s.Heartbeats, "heartbeat"},
-		{s.Snapshots, "snapshot"}, {s.Reads, "read"}, {s.Transfers, "transfer"}} {
+	}{{s.Timeouts, "timeout"}, {s.Commands, "command"}, {s.Crashes, "crash"},
+		{s.Heartbeats, "heartbeat"}, {s.Snapshots, "snapshot"}, {s.Reads, "read"},
+		{s.Transfers, "transfer"}} {
 		if c.count > 0 {
 			parts = append(parts, text.Count(c.count, c.what))
+		}
+	}
+	for _, voters := range s.Changes {
+		if voters != 0 {
+			parts = append(parts, fmt.Sprintf("a change to %v", voters))
 		}
 	}
 	for _, c := range s.extras() {
@@ -36,6 +45,9 @@ func (s *Scope) String() string {
 	}
 	if s.Theorems {
 		parts = append(parts, "theorems alone")
+	}
+	if s.From != "" {
+		parts[0] = "from " + s.From + ": " + parts[0]
 	}
 	return strings.Join(parts, ", ")
 }
@@ -64,9 +76,10 @@ func (s *Scope) leftOut() string {
 	for _, e := range append([]extra{
 		{s.Commands > 0, "commands"}, {s.Crashes > 0, "crashes"}, {s.Heartbeats > 0, "heartbeats"},
 		{s.Snapshots > 0, "snapshots"}, {s.Reads > 0, "reads without an entry"},
-		{s.Inflight > 1, "several requests in flight to a follower"},
-		{s.Batch > 1, "several entries in a request"},
+		{s.Inflight > 1 || s.From != "", "several requests in flight to a follower"},
+		{s.Batch > 1 || s.From != "", "several entries in a request"},
 		{s.Transfers > 0, "transfers of leadership"},
+		{s.wanted() != 0, "changes of the configuration"},
 		{s.Protocol == "", "what the protocol itself leaves to chance"},
 	}, s.extras()...) {
 		if !e.isIn {
@@ -76,8 +89,11 @@ func (s *Scope) leftOut() string {
 	if s.Requests > 0 {
 		out = append(out, fmt.Sprintf("more than %d requests to a follower", s.Requests))
 	}
-	return strings.Join(append(out, "changes of the configuration", "leases",
-		"disks that lose what they held", "whether anything happens in time"), ", ")
+	if s.Timeouts > 0 {
+		out = append(out, "more than "+text.Count(s.Timeouts, "timeout"))
+	}
+	return strings.Join(append(out, "leases", "disks that lose what they held",
+		"whether anything happens in time"), ", ")
 }
 
 // Write writes the result for people, in lines of that width.
@@ -89,6 +105,14 @@ func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 	}
 	states := text.Grouped(r.States)
 	switch {
+	case r.Broken != nil && len(r.History) == 0:
+		fmt.Fprintf(&b, "%s is broken before anything more happens\n", r.Broken.Rule)
+		line("broken", "%s", r.Broken.Text)
+		if scope.moment != nil && !r.Broken.Rule.IsTheorem() && r.Broken.Rule != NoPanic {
+			line("go on", "it is a lemma: with -theorems the search looks for the harm")
+		}
+		_, err := io.WriteString(w, b.String())
+		return err
 	case r.Broken != nil:
 		fmt.Fprintf(&b, "%s is broken, found after %s states\n", r.Broken.Rule, states)
 		line("broken", "%s", r.Broken.Text)
@@ -104,21 +128,43 @@ func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 			line("so far", "all states to which at most %s lead", text.Count(r.Depth-1, "event"))
 		}
 	}
-	line("reached", "leaders in %s, %s committed", text.Count(r.Led, "term"),
-		text.Count(r.Committed, "command"))
+	if scope.moment != nil {
+		line("from", "%s: %s", scope.From, scope.moment)
+	}
+	changed := ""
+	if scope.wanted() != 0 {
+		changed = " and " + text.Count(r.Changed, "change")
+	}
+	leaders := "leaders in " + scope.terms(r.Led)
+	if r.Led == 0 && scope.moment != nil {
+		leaders = "no new leader"
+	}
+	line("reached", "%s, %s%s committed", leaders, text.Count(r.Committed, "command"), changed)
 	line("free", "which server waits too long, and when; messages arrive in any order, or never")
 	line("left out", "%s", scope.leftOut())
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
+// terms counts terms: from a moment, those after it.
+func (s *Scope) terms(count int) string {
+	if s.moment != nil {
+		return text.Count(count, "more term")
+	}
+	return text.Count(count, "term")
+}
+
 // lacks names something that the scope allows and no history reaches: then little is proved.
 func (r *Result) lacks(scope *Scope) string {
 	switch {
+	case r.Led == 0 && scope.moment != nil:
+		return ", in which nobody else is elected"
 	case r.Led == 0:
 		return ", in which nobody ever leads"
 	case r.Led < scope.Terms:
-		return fmt.Sprintf(", in which leaders come in no more than %s", text.Count(r.Led, "term"))
+		return fmt.Sprintf(", in which leaders come in no more than %s", scope.terms(r.Led))
+	case r.Changed == 0 && scope.wanted() != 0:
+		return ", in which no change comes to its end"
 	case r.Committed < scope.Commands:
 		return fmt.Sprintf(", in which no more than %s committed",
 			text.Count(r.Committed, "command"))

@@ -12,7 +12,7 @@ import (
 // inputs: taken again in the same order, they lead to the same servers and messages.
 
 // savedFormat is how such a file begins.
-const savedFormat = "raftkv-explore 2\n"
+const savedFormat = "raftkv-explore 3\n"
 
 // IsSaved reports whether a file begins as searches do that were written down, also by earlier
 // versions, which no other can go on with.
@@ -22,6 +22,7 @@ func IsSaved(file []byte) bool { return bytes.HasPrefix(file, []byte("raftkv-exp
 type saved struct {
 	Program     string // by which the search was begun: another one may take other steps
 	Scope       Scope
+	Moment      []byte
 	Assumptions assumptions
 	Inputs      []input
 	Depth       int
@@ -33,6 +34,7 @@ func (s *search) save(w io.Writer, program string) error {
 		return err
 	}
 	head := saved{Program: program, Scope: *s.scope, Assumptions: s.assumptions, Depth: s.depth}
+	head.Moment = s.scope.moment.state()
 	for i := range s.taken {
 		head.Inputs = append(head.Inputs, s.taken[i].input)
 	}
@@ -56,11 +58,14 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	if err := in.Decode(&head); err != nil {
 		return nil, fmt.Errorf("it is damaged: %w", err)
 	}
-	if head.Scope != *scope {
+	if head.Scope.moment = scope.moment; head.Scope != *scope {
 		return nil, fmt.Errorf("it has another scope: %v", &head.Scope)
 	}
 	if head.Program != program || string(format) != savedFormat {
 		return nil, errors.New("it was begun by a program with other sources, whose states differ")
+	}
+	if !bytes.Equal(head.Moment, scope.moment.state()) {
+		return nil, fmt.Errorf("it was begun when %s was another moment", scope.From)
 	}
 	s := newSearch(scope, head.Assumptions)
 	for _, input := range head.Inputs {
@@ -77,11 +82,11 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 
 // read reads the states of a shard.
 func (h *shard) read(in *gob.Decoder) error {
-	h.states, h.count, h.largest = nil, 0, map[cluster][]uint32{}
+	h.states, h.uncovered, h.largest = nil, 0, map[cluster][]uint32{}
 	err := errors.Join(in.Decode(&h.taken), in.Decode(&h.level), in.Decode(&h.states))
 	for i := range h.states {
 		if !h.states[i].Covered {
-			h.count++
+			h.uncovered++
 		}
 		h.cover(i)
 	}

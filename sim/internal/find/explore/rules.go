@@ -29,6 +29,7 @@ const (
 	CommitVerified    Rule = "commit_verified"
 	AppendAgrees      Rule = "append_agrees"
 	ReadCurrent       Rule = "read_current"
+	ChangeInTurn      Rule = "change_in_turn"
 	ValidState        Rule = "valid_state"
 	NoPanic           Rule = "no_panic"
 )
@@ -57,6 +58,9 @@ func (l *life) breaks(r Rule, format string, arguments ...any) {
 // checks reports whether a rule is checked: all are, unless only theorems are wanted, or the
 // protocol gives a reason why the rule means nothing to it.
 func (s *Scope) checks(r Rule) bool {
+	if s.only != "" {
+		return r == s.only
+	}
 	if s.Theorems && !r.IsTheorem() && r != NoPanic {
 		return false
 	}
@@ -86,6 +90,9 @@ func (l *life) checkStep() {
 		l.breaks(CommitOwnTerm, "%v leads term %d, and commits entry %d of term %d by counting",
 			s.ID(), s.CurrentTerm, c.Index, c.Term)
 	}
+	if s.Role == raft.Leader && !s.isAcceptor {
+		l.checkChanges()
+	}
 	if own, isOwn := s.core.(*node); isOwn {
 		l.checkMatches(&own.Node, sameTerm && was.Role == raft.Leader)
 		if err := raft.CheckStep(&l.before, &own.Node); err != nil {
@@ -95,12 +102,37 @@ func (l *life) checkStep() {
 	l.checkState()
 }
 
+// checkChanges checks the configurations that a leader has appended: it must have committed an
+// entry of its term, and the change before (thesis §4.1, with its erratum).
+func (l *life) checkChanges() {
+	pending := raft.Index(0)
+	for i := l.Commit.Index + 1; i <= l.Last.Index; i++ {
+		if l.entry(i).Kind != raft.Configuration {
+			continue
+		}
+		switch {
+		case i <= l.was.Last.Index:
+		case l.Commit.Term != l.CurrentTerm:
+			l.breaks(ChangeInTurn, "%v makes entry %d a configuration, but has committed nothing "+
+				"of term %d yet", l.ID(), i, l.CurrentTerm)
+		case pending != 0:
+			l.breaks(ChangeInTurn, "%v makes entry %d a configuration, but that of entry %d is "+
+				"not committed", l.ID(), i, pending)
+		}
+		pending = i
+	}
+}
+
 // checkMatches checks what a leader knows of the others' logs. Figure 2: matchIndex begins with 0,
 // and increases monotonically.
 func (l *life) checkMatches(n *raft.Node, hasLed bool) {
-	for id := raft.ServerID(1); int(id) <= l.scope.Servers && n.Role() == raft.Leader; id++ {
+	if n.Role() != raft.Leader {
+		return
+	}
+	members := n.Membership().Members()
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
 		var was raft.Index
-		if hasLed {
+		if hasLed && l.before.Membership().Members().Has(id) {
 			was = l.before.Progress(id).MatchIndex
 		}
 		now := n.Progress(id).MatchIndex
@@ -271,32 +303,36 @@ func (s *server) proposes(i raft.Index) raft.Entry {
 	return s.entry(i)
 }
 
-// undurable returns the first committed entry that the disks of no majority hold, or 0. Acceptors
-// need not have the entries before one.
-func (s *steps) undurable(c *cluster) raft.Index {
-	for i, entry := range s.committed[c.Committed].entries {
-		index, disks := raft.Index(i+1), 0
-		for _, server := range c.Servers[:s.scope.Servers] {
-			if s.servers[server].stored(index) == entry {
-				disks++
-			}
-		}
-		if disks <= s.scope.Servers/2 {
-			return index
+// isMajority reports whether servers are a majority of any voters that there are in the scope, at
+// some time. Servers that are gone may have done whatever is asked about.
+func (s *Scope) isMajority(servers raft.ServerSet) bool {
+	servers |= s.absent()
+	isOf := func(voters raft.ServerSet) bool { return 2*(servers&voters).Len() > voters.Len() }
+	return isOf(s.founders().Voters) || slices.ContainsFunc(s.Changes[:], isOf) ||
+		s.moment != nil && slices.ContainsFunc(s.moment.voters, isOf)
+}
+
+// those returns the servers of a cluster of which something is true.
+func (s *steps) those(c *cluster, isTrue func(*server) bool) (set raft.ServerSet) {
+	for _, at := range c.Servers[:s.count] {
+		if one := s.servers[at].server; isTrue(one) {
+			set = set.With(one.ID())
 		}
 	}
-	return 0
+	return set
 }
 
 // rule returns the rule that a state breaks, or nil. None speaks of messages.
 func (s *steps) rule(c *cluster) *Broken {
-	servers := c.Servers[:s.scope.Servers]
+	only := s.scope.only
+	counts := func(b *Broken) bool { return b != nil && (only == "" || b.Rule == only) }
+	servers := c.Servers[:s.count]
 	for i, one := range servers {
-		if b := s.committed[c.Committed].rule(s.servers[one].server); b != nil {
+		if b := s.committed[c.Committed].rule(s.servers[one].server); counts(b) {
 			return b
 		}
 		for _, other := range servers[:i] {
-			if b := pairRule(s.servers[other].server, s.servers[one].server); b != nil {
+			if b := pairRule(s.servers[other].server, s.servers[one].server); counts(b) {
 				return b
 			}
 		}
@@ -304,22 +340,31 @@ func (s *steps) rule(c *cluster) *Broken {
 	if s.scope.Theorems {
 		return nil
 	}
-	for _, one := range servers {
-		leader, voters := s.servers[one].server, raft.ServerSet(0)
-		for _, other := range servers {
-			if voter := s.servers[other].server; hasElected(voter, leader) {
-				voters = voters.With(voter.ID())
-			}
-		}
-		if leader.Role == raft.Leader && voters.Len() <= s.scope.Servers/2 {
+	if b := s.majorityRule(c); counts(b) {
+		return b
+	}
+	return nil
+}
+
+// majorityRule returns the lemma about majorities that a state breaks, or nil. Acceptors need not
+// have the entries before one.
+func (s *steps) majorityRule(c *cluster) *Broken {
+	for _, one := range c.Servers[:s.count] {
+		leader := s.servers[one].server
+		voters := s.those(c, func(voter *server) bool { return hasElected(voter, leader) })
+		if leader.Role == raft.Leader && !s.scope.isMajority(voters) {
 			return &Broken{ElectedByMajority, fmt.Sprintf(
 				"%v leads term %d with the votes of no more than %v",
 				leader.ID(), leader.CurrentTerm, voters)}
 		}
 	}
-	if index := s.undurable(c); index > 0 {
-		return &Broken{CommitDurable, fmt.Sprintf(
-			"entry %d is committed, and not on the disks of a majority", index)}
+	for i, entry := range s.committed[c.Committed].entries {
+		index := raft.Index(i + 1)
+		disks := s.those(c, func(one *server) bool { return one.stored(index) == entry })
+		if !s.scope.isMajority(disks) {
+			return &Broken{CommitDurable, fmt.Sprintf(
+				"entry %d is committed, and not on the disks of a majority", index)}
+		}
 	}
 	return nil
 }

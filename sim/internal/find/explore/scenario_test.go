@@ -1,97 +1,110 @@
 package explore
 
 import (
-	"strings"
+	"fmt"
+	"slices"
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/test/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
-// A history becomes a scenario in which the same happens: who leads, what is committed, and who
-// crashes.
+// A history becomes a scenario in which the same happens, to its last event.
 func TestHistoriesBecomeScenarios(t *testing.T) {
-	for _, scope := range []Scope{
-		{Servers: 3, Terms: 1, Commands: 1},
+	for _, scope := range append([]Scope{
 		{Servers: 3, Terms: 1, Commands: 1, Crashes: 1},
-		{Servers: 2, Terms: 2, Commands: 1},
-		{Servers: 2, Terms: 1, PreVote: true},
-		{Servers: 3, Terms: 1, SlowDisks: true},
-		{Servers: 3, Terms: 1, Crashes: 1, SlowDisks: true},
-		{Servers: 3, Terms: 1, Heartbeats: 1},
-	} {
-		t.Run(scope.String(), func(t *testing.T) {
-			s := newSearch(&scope, assumptions{})
-			for s.advance(oneByOne) {
-				if states := s.shards[0].states; len(states) > 0 && s.shards[0].level < len(states) {
-					events, _ := s.history(&states[len(states)-1])
-					compareRun(t, &scope, events)
-				}
-			}
-		})
+		{Servers: 3, Terms: 2, Commands: 1, Snapshots: 1},
+		{Servers: 2, Terms: 2, Commands: 1, Crashes: 1, SlowDisks: true},
+		{Servers: 2, Terms: 1, Crashes: 1, Changes: changes("n1,n3")},
+		{Protocol: "multipaxos", Servers: 2, Terms: 2, Commands: 1, Crashes: 1},
+	}, smallScopes...) {
+		t.Run(scope.String(), func(t *testing.T) { compareRuns(t, &scope, 20_000, deeptest.Of(100, 5000)) })
 	}
 }
 
+// compareRuns searches so many states, and compares the histories of some of them with their scenarios.
+func compareRuns(t *testing.T, scope *Scope, states uint64, some int) {
+	t.Helper()
+	if broken := scope.starts(nil); broken != nil {
+		t.Fatalf("at once: %+v", broken)
+	}
+	s := &search{steps: &steps{assumptions: assumptions{refuted: "there is no search yet"}}}
+	for s.refuted != "" {
+		for s = newSearch(scope, s.assumptions); s.advance(oneByOne) && s.states() < states; {
+		}
+		s.test()
+	}
+	if s.broken != nil {
+		events, broken := s.history(&s.broken.reached)
+		t.Fatalf("%+v after %v", broken, events)
+	}
+	seen, each := 0, 1+int(s.states())/some
+	for i := range s.shards {
+		for j := range s.shards[i].states {
+			if seen++; seen%each == 0 {
+				events, _ := s.history(&s.shards[i].states[j])
+				compareRun(t, scope, events)
+			}
+		}
+	}
+}
+
+// compareRun compares who leads, commits, crashes and sends what.
 func compareRun(t *testing.T, scope *Scope, events []event) {
 	t.Helper()
-	text := scenarioOf(scope, events, &Broken{ValidState, ""}, Ending{})
+	if len(events) == 0 {
+		return
+	}
+	text := scenarioOf(scope, events, &Broken{ValidState, "it is said"}, "")
 	run, err := scenario.Parse("history", []byte(text))
-	if err != nil {
+	if err != nil || !IsHistory([]byte(text)) {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	got, want := map[record.Kind]int{}, map[record.Kind]int{}
-	result := new(lab.Lab).Run(run, 1, func(r *record.Record) {
-		if r.Kind == record.Committed && int(r.At) <= (beat*len(events)+5)*1_000_000 {
-			got[r.Kind] += int(r.Index)
-		} else if r.Kind == record.BecameLeader || r.Kind == record.Crashed {
-			got[r.Kind]++
+	got, want := map[record.Kind][]string{}, map[record.Kind][]string{}
+	note := func(in map[record.Kind][]string, kind record.Kind, what ...any) {
+		if said := fmt.Sprintln(what...); kind == record.Sent || !slices.Contains(in[kind], said) {
+			in[kind] = append(in[kind], said)
+		}
+	}
+	seed := uint64(1)
+	if run.Seed != nil {
+		seed = *run.Seed
+	}
+	result := new(lab.Lab).Run(run, seed, func(r *record.Record) {
+		switch r.Kind {
+		case record.Sent:
+			if scope.everybody().Has(r.Peer) {
+				note(got, r.Kind, r.Server, r.Peer, r.Message, r.Term)
+			}
+		case record.BecameLeader, record.Committed, record.Crashed:
+			note(got, r.Kind, r.Server, r.Index)
 		}
 	})
 	for _, e := range events {
-		if e.act == crash {
-			want[record.Crashed]++
+		for _, m := range e.sent {
+			note(want, record.Sent, m.From, m.To, m.Type, m.Term)
 		}
-		if e.after.Commit.Index > e.before.Commit.Index {
-			want[record.Committed] += int(e.after.Commit.Index)
-		}
-		if e.after.Role != e.before.Role && e.after.Role.String() == "leader" {
-			want[record.BecameLeader]++
-		}
-	}
-	for _, kind := range []record.Kind{record.BecameLeader, record.Committed, record.Crashed} {
-		if got[kind] != want[kind] {
-			t.Fatalf("%v %d, in the history %d: %v\n%s\n%v", kind, got[kind], want[kind],
-				result.Status, text, events)
+		switch id := e.after.ID(); {
+		case e.act == crash:
+			note(want, record.Crashed, id, 0)
+		case e.after.Role != e.before.Role && e.after.Role == raft.Leader:
+			note(want, record.BecameLeader, id, 0)
+		case e.after.Commit.Index > max(e.before.Commit.Index, e.after.Snapshot.Index):
+			note(want, record.Committed, id, e.after.Commit.Index)
 		}
 	}
-}
-
-// What comes after the end of a history is no part of its scenario, which can say that it fails.
-func TestHistoriesEnd(t *testing.T) {
-	scope := Scope{Servers: 2, Terms: 1, Commands: 1}
-	vote := raft.Message{Type: raft.RequestVoteResponse, From: 2, To: 1, Term: 1, VoteGranted: true}
-	s := forged(scope, vote)
-	for s.advance(oneByOne) && s.depth < 3 {
-	}
-	var last *reached
-	for i := range s.shards {
-		if h := &s.shards[i]; len(h.states) > h.level {
-			last = &h.states[h.level]
+	isSame := result.Status == lab.Pass
+	sent := got[record.Sent][max(0, len(got[record.Sent])-len(want[record.Sent])):] // after the moment
+	isSame = isSame && slices.Equal(slices.Sorted(slices.Values(sent)), slices.Sorted(slices.Values(want[record.Sent])))
+	for kind := range want {
+		for _, said := range want[kind] {
+			isSame = isSame && slices.Contains(got[kind], said)
 		}
 	}
-	events, _ := s.history(last)
-	ending := func(e Ending) string {
-		return scenarioOf(&scope, events, &Broken{ValidState, "it is said"}, e)
-	}
-	text, short := ending(Ending{Then: 2}), ending(Ending{Then: 2, At: 450, Check: "vote_once"})
-	if !IsHistory([]byte(text)) || !IsHistory([]byte(short)) || strings.Contains(short, "workload") {
-		t.Errorf("%s\nbecomes\n%s", text, short)
-	}
-	for file, want := range map[string]string{text: "pass", short: "fail"} {
-		if run, err := scenario.Parse("history", []byte(file)); err != nil || run.Expect.Result != want {
-			t.Errorf("%v, want it to expect %s:\n%s", err, want, file)
-		}
+	if !isSame {
+		t.Fatalf("%v %v: sent %q, in the history %q\n%s", result.Violation, result.Unmet, sent, want, text)
 	}
 }

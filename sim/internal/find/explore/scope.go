@@ -1,25 +1,41 @@
 package explore
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
+	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/text"
 )
 
 // Scope limits the histories that are explored. All else in them is free: messages take any time,
 // arrive in any order, or never.
 type Scope struct {
-	Protocol   string // the name of a guest; empty for raftkv/raft
-	Servers    int
-	Terms      int // no server goes beyond this term
+	Protocol string // the name of a guest; empty for raftkv/raft
+	// From names the moment at which all histories begin; "" for the start of a cluster. Then the
+	// servers and their options are those of the moment: see [Scope.Begin].
+	From   string
+	moment *moment
+
+	Servers    int // that vote at the start
+	Terms      int // no server goes beyond this term; from a moment, beyond so many more
+	Timeouts   int // how often a server waits in vain for a leader, in all; 0 is no limit
 	Commands   int // that clients ask leaders to replicate, in all
 	Crashes    int // after each, the server starts again at once
 	Heartbeats int // how often leaders send them, in all
 	Snapshots  int // that servers take, in all
 	Reads      int // that leaders are asked for and answer without an entry, in all
 	Transfers  int // how often leaders are asked to hand over to any other server, in all
+
+	// Changes are the voters that an operator wants, each once, of any leader at any time. Servers
+	// in them that do not vote at the start are learners until then.
+	Changes [changesMax]raft.ServerSet
 
 	// Inflight is how many requests with entries a leader sends a follower before it has an answer.
 	// 0 is as good as 1.
@@ -33,12 +49,15 @@ type Scope struct {
 	SlowDisks   bool // a disk may write later, and a crash loses what it has not written
 
 	Theorems bool // only these are checked: see [Rule]
+	only     Rule // the one rule that is checked; "" for all
 }
 
 // The limits of a scope. What is beyond them would not end in a lifetime.
 const (
 	ServersMax = 5
+	placesMax  = 7 // servers of a moment
 	TermsMax   = 15
+	changesMax = 3
 	countMax   = 15
 	unlimited  = 255
 )
@@ -51,6 +70,7 @@ func (s *Scope) Check() error {
 	}{
 		{"servers", s.Servers, 1, ServersMax},
 		{"terms", s.Terms, 1, TermsMax},
+		{"timeouts", s.Timeouts, 0, countMax},
 		{"commands", s.Commands, 0, countMax},
 		{"crashes", s.Crashes, 0, countMax},
 		{"heartbeats", s.Heartbeats, 0, countMax},
@@ -61,11 +81,81 @@ func (s *Scope) Check() error {
 		{"batch", s.Batch, 0, countMax},
 		{"requests", s.Requests, 0, math.MaxInt32},
 	} {
-		if c.value < c.low || c.value > c.high {
+		if (c.value < c.low || c.value > c.high) && (c.name != "servers" || s.moment == nil) {
 			return fmt.Errorf("-%s %d, want %d to %d", c.name, c.value, c.low, c.high)
 		}
 	}
+	switch all, wanted := s.everybody(), s.wanted(); {
+	case s.moment == nil && (all.Len() > ServersMax || all != raft.Servers(all.Len())):
+		return fmt.Errorf("-change: the servers are %v, want n1, n2 and so on, %d at most", all,
+			ServersMax)
+	case wanted&^all != 0:
+		return fmt.Errorf("-change: the moment has no %v, want some of %v", wanted&^all, all)
+	case s.moment != nil && s.moment.leases && s.Reads > 0:
+		return errors.New("-reads: these servers have leases, and explore has no time")
+	}
 	return s.checkProtocol()
+}
+
+// AddChange adds the voters that an operator wants: "n1,n2,n4".
+func (s *Scope) AddChange(voters string) error {
+	set, free := setOf(voters), slices.Index(s.Changes[:], 0)
+	if set == 0 || free < 0 {
+		return fmt.Errorf("-change %s, want the voters afterwards, such as n1,n2,n4, and %d "+
+			"changes at most", text.Word(voters), changesMax)
+	}
+	s.Changes[free] = set
+	return nil
+}
+
+// setOf returns the servers in a list such as n1,n2; none if there is anything else in it.
+func setOf(names string) (set raft.ServerSet) {
+	for name := range strings.SplitSeq(names, ",") {
+		digits, named := strings.CutPrefix(strings.TrimSpace(name), "n")
+		n, err := strconv.Atoi(digits)
+		if !named || err != nil || n < 1 || n > raft.MaxServers {
+			return 0
+		}
+		set = set.With(raft.ServerID(n))
+	}
+	return set
+}
+
+// wanted returns the servers that some change names.
+func (s *Scope) wanted() (all raft.ServerSet) {
+	for _, voters := range s.Changes {
+		all |= voters
+	}
+	return all
+}
+
+// everybody returns all servers. Their places in a [cluster] are in the order of their ids.
+func (s *Scope) everybody() raft.ServerSet {
+	if s.moment != nil {
+		return s.moment.present
+	}
+	return raft.Servers(s.Servers) | s.wanted()
+}
+
+// place returns the place of a server, and idAt the server at a place.
+func (s *Scope) place(id raft.ServerID) int {
+	return (s.everybody() & raft.Servers(int(id)-1)).Len()
+}
+
+func (s *Scope) idAt(place int) (id raft.ServerID) {
+	for range place + 1 {
+		id = s.everybody().Next(id)
+	}
+	return id
+}
+
+// founders returns the first configuration.
+func (s *Scope) founders() raft.Membership {
+	if s.moment != nil {
+		return s.moment.founders
+	}
+	voters := raft.Servers(s.Servers)
+	return raft.Membership{Voters: voters, Learners: s.wanted() &^ voters}
 }
 
 // checkProtocol returns what the scope asks for and its protocol does not have.
@@ -82,6 +172,8 @@ func (s *Scope) checkProtocol() error {
 		{"check-quorum", "check_quorum", s.CheckQuorum},
 		{"snapshots", "snapshot_every", s.Snapshots > 0},
 		{"reads", "read_index", s.Reads > 0},
+		{"change", "remove_node", s.wanted() != 0},
+		{"change", "promote", s.founders().Learners != 0 && s.moment == nil},
 		{"inflight", "inflight_max", s.Inflight > 1},
 		{"batch", "batch_max", s.Batch > 1},
 	} {
@@ -102,6 +194,10 @@ func (s *Scope) options() raft.Options {
 // limit returns how often something may happen, in all.
 func (s *Scope) limit(a act) int {
 	switch a {
+	case timeout:
+		return cmp.Or(s.Timeouts, unlimited)
+	case change:
+		return min(s.wanted().Len(), 1) << changesMax // see [cluster]
 	case propose:
 		return s.Commands
 	case crash:

@@ -1,10 +1,6 @@
 package explore
 
-import (
-	"slices"
-
-	"raftkv/raft"
-)
+import "slices"
 
 // search goes through all states, breadth first: level n has the states that n moves lead to, and
 // no fewer.
@@ -35,7 +31,7 @@ const (
 // reached is a state that was found, and how: it follows from another one, in some shard.
 type reached struct {
 	State state
-	Shard uint8
+	Shard uint8 // [shards] for the first state
 	Move  move
 	From  uint32
 	Names uint8 // the renaming after the move
@@ -53,32 +49,44 @@ type successor struct {
 // shard has the states of some clusters.
 type shard struct {
 	explorer
-	number  uint8
-	states  []reached // in the order in which they were found
-	taken   int       // how many of them were looked at
-	level   int       // and how many will be before any shard goes on to the next level
-	count   uint64    // of those that are not covered
-	largest map[cluster][]uint32
-	follow  []successor         // from the state that is looked at
-	found   [shards][]successor // by the shard to which they belong
-	late    []int               // states that need steps which were not learnt
-	broken  []successor
+	number    uint8
+	states    []reached // in the order in which they were found
+	taken     int       // how many of them were looked at
+	level     int       // and how many will be before any shard goes on to the next level
+	uncovered uint64    // how many are not covered
+	largest   map[cluster][]uint32
+	follow    []successor         // from the state that is looked at
+	found     [shards][]successor // by the shard to which they belong
+	late      []int               // states that need steps which were not learnt
+	broken    []successor
 }
 
 func newSearch(scope *Scope, a assumptions) *search {
 	s := &search{steps: newSteps(scope, a)}
-	var first state
-	for i := range scope.Servers {
-		s.life.begin(raft.ServerID(i + 1))
-		first.Cluster.Servers[i] = s.server(s.life.server)
+	s.begin(s.first())
+	return s
+}
+
+// first returns the state in which all histories begin.
+func (s *steps) first() (first state) {
+	m := s.scope.moment
+	if m == nil {
+		m = s.life.found()
 	}
-	for i, at := range first.Cluster.Servers[:scope.Servers] {
+	for i, server := range m.servers {
+		first.Cluster.Servers[i] = s.server(server)
+	}
+	for i, at := range first.Cluster.Servers[:s.count] {
 		for _, names := range s.names {
 			s.servers[at].aliases = append(s.servers[at].aliases, first.Cluster.Servers[names[i]])
 		}
 	}
-	s.begin(first)
-	return s
+	first.Cluster.Committed = s.log(m.committed.entries, m.committed.term)
+	for i := range m.messages {
+		first.Messages = append(first.Messages, s.message(&m.messages[i]))
+	}
+	slices.Sort(first.Messages)
+	return first
 }
 
 // begin makes a state the only one.
@@ -88,7 +96,10 @@ func (s *search) begin(first state) {
 			number: uint8(i), explorer: explorer{steps: s.steps}, largest: map[cluster][]uint32{},
 		}
 	}
-	s.shards[first.Cluster.shard()].add(&successor{reached: reached{State: first}})
+	h := &s.shards[first.Cluster.shard()]
+	if h.add(&successor{reached: reached{State: first, Shard: shards}}); len(h.broken) > 0 {
+		s.broken = &h.broken[0]
+	}
 }
 
 // shard returns the shard to which a cluster belongs.
@@ -100,16 +111,19 @@ func (c *cluster) shard() int {
 	return int(sum >> 27)
 }
 
-// count returns how many states were found, without those that others cover.
-func (s *search) count() (states uint64) {
+// states returns how many states were found, without those that others cover.
+func (s *search) states() (states uint64) {
 	for i := range s.shards {
-		states += s.shards[i].count
+		states += s.shards[i].uncovered
 	}
 	return states
 }
 
 // advance looks at some more states. It returns false if there are none, or if a rule is broken.
 func (s *search) advance(together func(int, func(int))) bool {
+	if s.broken != nil {
+		return false
+	}
 	isLeft := func(h shard) bool { return h.taken < h.level }
 	if !slices.ContainsFunc(s.shards[:], isLeft) {
 		for i := range s.shards {
@@ -197,9 +211,9 @@ func (h *shard) add(r *successor) {
 		r.Bits |= 1 << (m % 64)
 	}
 	h.states = append(h.states, r.reached)
-	if h.count++; h.cover(len(h.states) - 1) {
+	if h.uncovered++; h.cover(len(h.states) - 1) {
 		h.states = h.states[:len(h.states)-1]
-		h.count--
+		h.uncovered--
 	}
 }
 
@@ -217,7 +231,7 @@ func (h *shard) cover(at int) bool {
 			kept = append(kept, i)
 		} else if int(i) >= h.level && !old.Covered {
 			old.Covered = true
-			h.count--
+			h.uncovered--
 		}
 	}
 	h.largest[is.State.Cluster] = append(kept, uint32(at))

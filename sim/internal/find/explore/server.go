@@ -1,8 +1,10 @@
 package explore
 
 import (
+	"encoding/binary"
 	"slices"
 	"strconv"
+	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
@@ -19,6 +21,7 @@ type server struct {
 	earlier []disk         // what it holds before that, if it writes the first part alone
 	held    []raft.Message // that promise what is written, and wait for the disk
 	applied []raft.Entry   // by the state machine
+	past    []raft.Entry   // that were committed until the moment, the same for all servers
 
 	reads    []raft.Index // that wait for an answer: how much was committed before each
 	answered uint64       // the last read before them
@@ -50,6 +53,7 @@ const (
 	read                        // a client asks the leader to read without an entry
 	transfer                    // the leader is asked to hand over (thesis §3.10)
 	abort                       // it has tried that for long enough: see [raft.TransferTimer]
+	change                      // the leader is asked for other voters (thesis §4)
 	acts                        // how many there are, and one
 )
 
@@ -64,18 +68,6 @@ type life struct {
 	sent   []raft.Message
 	broken *Broken     // the first rule that a step has broken
 	goOn   func() bool // see [Options]
-}
-
-// starts returns the rule that is broken if servers do not even start.
-func starts(scope *Scope, goOn func() bool) *Broken {
-	l := life{scope: scope, goOn: goOn}
-	for id := range raft.ServerID(scope.Servers) {
-		l.guarded(id+1, func() { l.begin(id + 1) })
-		if v, isGuest := l.core.(*visitor); isGuest && v.hasClock {
-			panic(guard.Stuck(scope.Protocol + " has a clock of its own, and explore has no time"))
-		}
-	}
-	return l.broken
 }
 
 // guarded has a server's code do something. If that does not return, a rule is broken.
@@ -96,23 +88,6 @@ func (l *life) guarded(id raft.ServerID, do func()) {
 	} else {
 		guard.Do("a step of "+l.scope.Protocol, l.goOn, call)
 	}
-}
-
-// begin makes a server that starts for the first time.
-func (l *life) begin(id raft.ServerID) {
-	l.server = &server{}
-	founders := raft.Membership{Voters: raft.Servers(l.scope.Servers)}
-	if p, isGuest := guest.Named(l.scope.Protocol); isGuest {
-		l.core = visit(&p, l.scope, &guest.Start{
-			ID: id, Founders: founders, Options: l.scope.options(),
-		}, &l.out)
-	} else {
-		var own node
-		own.Init(id, founders, l.scope.options(), &l.out)
-		l.core = &own
-	}
-	l.look()
-	l.lookAtDisk()
 }
 
 // look notes the state that the protocol shows.
@@ -153,7 +128,7 @@ func (s *server) canHappen(a act) bool {
 	switch a {
 	case silence:
 		return s.Role != raft.Leader && s.hasLiveLeader()
-	case propose, heartbeat, read, transfer:
+	case propose, heartbeat, read, transfer, change:
 		return s.Role == raft.Leader
 	case abort:
 		own, isOwn := s.core.(*node)
@@ -179,7 +154,7 @@ func (s *server) isBlocked() bool {
 func (l *life) happen(to *server, a act, m *raft.Message, number int) {
 	l.server = &server{shown: to.shown, disk: to.disk, written: to.written, behind: to.behind,
 		earlier: to.earlier, held: to.held, applied: to.applied, reads: to.reads,
-		answered: to.answered}
+		answered: to.answered, past: to.past}
 	l.sent, l.broken, l.later = l.sent[:0], nil, to.behind
 	l.core = to.core
 	l.guarded(to.ID(), func() { l.act(to, a, m, number) })
@@ -214,9 +189,12 @@ func (l *life) act(to *server, a act, m *raft.Message, number int) {
 		l.reads = append(slices.Clip(l.reads), raft.Index(number))
 		l.step(raft.Input{Type: raft.Read})
 	case transfer:
-		l.step(raft.Input{Type: raft.TransferLeadership, Target: raft.ServerID(number + 1)})
+		l.step(raft.Input{Type: raft.TransferLeadership, Target: l.scope.idAt(number)})
 	case abort:
 		l.step(raft.Input{Type: raft.Timeout, Timer: raft.TransferTimer})
+	case change:
+		wanted := l.wants(l.scope.Changes[number])
+		l.step(raft.Input{Type: raft.ChangeMembership, Membership: wanted})
 	default:
 		l.step(raft.Input{Type: raft.Receive, Message: m})
 		l.checkVerified(m)
@@ -229,6 +207,13 @@ func (l *life) act(to *server, a act, m *raft.Message, number int) {
 // command returns the command of a request. No two requests have the same, and it makes no
 // difference which client asks.
 func command(number int) string { return "x" + strconv.Itoa(number) }
+
+func isCommand(text string) bool { return strings.HasPrefix(text, "x") }
+
+// wants returns the configuration that a change asks of the leader: who learns goes on to.
+func (s *server) wants(voters raft.ServerSet) raft.Membership {
+	return raft.Membership{Voters: voters, Learners: s.Membership.Learners &^ voters}
+}
 
 // step gives the protocol an input, and carries out its output.
 func (l *life) step(in raft.Input) {
@@ -250,7 +235,7 @@ func (l *life) step(in raft.Input) {
 	}
 	l.answer()
 	if l.out.InstallSnapshot {
-		l.applied = entriesOf(&l.out.Snapshot)
+		l.applied = l.entriesOf(&l.out.Snapshot)
 	}
 	l.apply()
 }
@@ -263,6 +248,9 @@ func (l *life) apply() {
 
 // answer answers reads, and drops the reads of a leader that steps down.
 func (l *life) answer() {
+	if l.out.Reading != 0 { // at a moment it may have taken some already
+		l.answered = l.out.Reading - uint64(len(l.reads))
+	}
 	if l.out.DropReads {
 		l.answered, l.reads = l.answered+uint64(len(l.reads)), nil
 	}
@@ -318,7 +306,7 @@ func (l *life) learnPersisted() {
 func (l *life) restart() {
 	l.written, l.behind, l.earlier, l.held = l.disk, false, nil, nil
 	l.reads, l.answered = nil, 0
-	l.applied = entriesOf(&l.disk.Snapshot)
+	l.applied = l.entriesOf(&l.disk.Snapshot)
 	l.core = l.core.restart(&l.disk, &l.out)
 	l.look()
 	l.checkRestart()
@@ -354,11 +342,13 @@ func (s *server) appendState(b []byte, whole bool) []byte {
 	}
 	b = appendEntries(b, s.applied)
 	for _, committed := range s.reads {
-		b = append(b, byte(committed))
+		b = binary.AppendUvarint(b, uint64(committed))
 	}
 	if s.behind {
 		b = append(b, 1)
 	}
-	return append(b,
-		byte(len(s.earlier)), byte(len(s.applied)), byte(len(s.held)), byte(len(s.reads)))
+	for _, count := range [...]int{len(s.earlier), len(s.applied), len(s.held), len(s.reads)} {
+		b = binary.AppendUvarint(b, uint64(count))
+	}
+	return b
 }

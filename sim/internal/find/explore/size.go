@@ -14,11 +14,11 @@ var elections = [ServersMax + 1]struct{ tenths, percent int }{
 	1: {3, 0}, 2: {9, 50}, 3: {17, 100}, 4: {20, 140}, 5: {28, 190},
 }
 
-// Size returns about how many states a scope has, at most [Countless], or 0 for a guest: each thing
-// that happens multiplies them by about as much as it does where they were counted. Those are met
-// to a factor of ten.
+// Size returns about how many states a scope has, at most [Countless], or 0 if nobody knows: each
+// thing that happens multiplies them by about as much as it does where they were counted. Those are
+// met to a factor of ten.
 func (s *Scope) Size() uint64 {
-	if s.Protocol != "" {
+	if s.Protocol != "" || s.From != "" || s.Timeouts > 0 || s.wanted() != 0 {
 		return 0
 	}
 	more := 22*(s.Terms-1) + 8*s.Commands + 7*s.Crashes + 15*s.Heartbeats + 6*s.Snapshots +

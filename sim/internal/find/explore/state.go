@@ -8,9 +8,9 @@ import (
 
 // cluster is a state of the servers, and of what decides what can happen to them.
 type cluster struct {
-	Happened  [acts]uint8 // how often, of each act that the scope limits
+	Happened  [acts]uint8 // how often, of each act that the scope limits; of changes, a bit each
 	Committed uint32      // the longest log that any server has ever applied
-	Servers   [ServersMax]uint32
+	Servers   [placesMax]uint32
 }
 
 // state is a state of the cluster and its network.
@@ -26,7 +26,7 @@ const messagesMax = 1<<8 - 1
 type move struct {
 	Act act
 	At  uint8 // the place of the server or of the message in the state
-	To  uint8 // the place of the successor in a transfer
+	To  uint8 // the place of the successor in a transfer; which change is asked for
 }
 
 // explorer finds what follows from states. Several may do so at once, as long as none learns.
@@ -49,7 +49,7 @@ func (e *explorer) step(in input) *step {
 }
 
 // input returns the input that a move gives to a server. Its number is the number of a command, the
-// place of a successor or, for a read, how many entries were committed before it.
+// place of a successor, a change or, for a read, how many entries were committed before it.
 func (s *steps) input(from *state, m move) input {
 	c, number := &from.Cluster, int(m.To)
 	switch m.Act {
@@ -65,7 +65,7 @@ func (s *steps) input(from *state, m move) input {
 
 // arrival returns the input that a message gives to its receiver.
 func (s *steps) arrival(c *cluster, m uint32) input {
-	return input{Server: c.Servers[s.messages[m].To-1], Number: m}
+	return input{Server: c.Servers[s.receivers[m]], Number: m}
 }
 
 // moves calls visit for each move that leads from a state to another. A message that changes
@@ -80,14 +80,23 @@ func (e *explorer) moves(from *state, visit func(m move, s *step)) {
 	for i := range from.Messages {
 		try(0, i, 0)
 	}
-	for i, server := range from.Cluster.Servers[:e.scope.Servers] {
+	for i, server := range from.Cluster.Servers[:e.count] {
 		for _, a := range e.servers[server].can {
-			if int(from.Cluster.Happened[a]) >= e.scope.limit(a) {
-				continue
-			}
-			try(a, i, 0)
-			for to := 1; a == transfer && to < e.scope.Servers; to++ {
-				try(a, i, to)
+			happened := from.Cluster.Happened[a]
+			switch {
+			case int(happened) >= e.scope.limit(a):
+			case a == transfer:
+				for to := range e.count {
+					try(a, i, to)
+				}
+			case a == change:
+				for k, voters := range e.scope.Changes {
+					if voters != 0 && happened>>k&1 == 0 {
+						try(a, i, k)
+					}
+				}
+			default:
+				try(a, i, 0)
 			}
 		}
 	}
@@ -100,10 +109,12 @@ func (e *explorer) after(from *state, m move, s *step) state {
 	messages = append(messages, from.Messages...)
 	if m.Act == 0 {
 		message := from.Messages[m.At]
-		who = int(e.messages[message].To - 1)
+		who = int(e.receivers[message])
 		if !e.repeats(message) {
 			messages = slices.Delete(messages, int(m.At), int(m.At)+1)
 		}
+	} else if m.Act == change {
+		c.Happened[change] |= 1 << m.To
 	} else if e.scope.limit(m.Act) < unlimited {
 		c.Happened[m.Act]++
 	}
@@ -114,7 +125,7 @@ func (e *explorer) after(from *state, m move, s *step) state {
 	}
 	if s.turns {
 		messages = slices.DeleteFunc(messages, func(m uint32) bool {
-			return int(e.messages[m].To-1) == who && e.step(e.arrival(&c, m)).isDead
+			return int(e.receivers[m]) == who && e.step(e.arrival(&c, m)).isDead
 		})
 	}
 	for _, m := range s.sent {
@@ -134,5 +145,6 @@ func (e *explorer) after(from *state, m move, s *step) state {
 // without end, and always say the same.
 func (e *explorer) repeats(m uint32) bool {
 	t := e.messages[m].Type
-	return e.scope.Copies || t == raft.PreVote || t == raft.PreVoteResponse
+	isEndless := e.scope.Timeouts == 0 && !e.exact
+	return e.scope.Copies || isEndless && (t == raft.PreVote || t == raft.PreVoteResponse)
 }

@@ -13,8 +13,10 @@ import (
 // and logs are numbers: their places here.
 type steps struct {
 	scope     *Scope
+	count     int // of the servers of a cluster
 	servers   []known
 	messages  []raft.Message
+	receivers []uint8    // the place of that of each message
 	aliases   [][]uint32 // each message under all names
 	committed []committed
 	places    map[string]uint32 // of all three, by their bytes
@@ -25,6 +27,7 @@ type steps struct {
 	names []renaming // under which each step is taken
 
 	assumptions
+	exact  bool // every message arrives once, and none is dead: see [Inevitable]
 	others []other
 	life   life
 	bytes  []byte
@@ -64,7 +67,7 @@ func newSteps(scope *Scope, a assumptions) *steps {
 	}
 	s := &steps{
 		scope: scope, assumptions: a, places: map[string]uint32{}, of: map[input]uint32{},
-		ranks: map[raft.Term]int{0: 0}, names: renamings(scope.Servers),
+		ranks: map[raft.Term]int{0: 0}, names: renamings(scope), count: scope.everybody().Len(),
 	}
 	if s.NamesMatter {
 		s.names = s.names[:1]
@@ -87,7 +90,7 @@ func (s *steps) server(is *server) uint32 {
 	s.bytes = is.appendState(append(s.bytes[:0], 's'), s.Whole)
 	at, isNew := s.place(len(s.servers))
 	if isNew {
-		k := known{server: is, applied: s.log(is)}
+		k := known{server: is, applied: s.log(is.applied, is.CurrentTerm)}
 		for a := timeout; a < acts; a++ {
 			if is.canHappen(a) && s.scope.limit(a) > 0 && (a != timeout || s.mayTimeOut(is)) {
 				k.can = append(k.can, a)
@@ -108,17 +111,16 @@ func (s *steps) mayTimeOut(is *server) bool {
 	return s.ranks[is.CurrentTerm] < s.scope.Terms
 }
 
-// log returns the place of what a server has applied.
-func (s *steps) log(is *server) uint32 {
-	term := is.CurrentTerm
-	if len(is.applied) == 0 {
+// log returns the place of a log that was applied, by a server in that term.
+func (s *steps) log(applied []raft.Entry, term raft.Term) uint32 {
+	if len(applied) == 0 {
 		term = 0
 	}
 	s.bytes = binary.AppendUvarint(append(s.bytes[:0], 'c'), uint64(term))
-	s.bytes = appendEntries(s.bytes, is.applied)
+	s.bytes = appendEntries(s.bytes, applied)
 	at, isNew := s.place(len(s.committed))
 	if isNew {
-		s.committed = append(s.committed, committed{is.applied, term})
+		s.committed = append(s.committed, committed{applied, term})
 	}
 	return at
 }
@@ -128,10 +130,13 @@ func (s *steps) message(m *raft.Message) uint32 {
 	at, isNew := s.place(len(s.messages))
 	if isNew {
 		s.messages, s.aliases = append(s.messages, *m), append(s.aliases, nil)
+		s.receivers = append(s.receivers, uint8(s.scope.place(m.To)))
 		aliases := make([]uint32, len(s.names))
 		for i := range s.names {
-			other := s.names[i].message(m)
-			aliases[i] = s.message(&other)
+			if aliases[i] = at; i > 0 {
+				other := s.names[i].message(m)
+				aliases[i] = s.message(&other)
+			}
 		}
 		s.aliases[at] = aliases
 	}
@@ -173,10 +178,12 @@ func (s *steps) take(before *server, in input) step {
 	rank := s.rank(before.CurrentTerm, l.CurrentTerm)
 	r.to, r.broken = s.server(l.server), l.broken
 	for i := range l.sent {
-		r.sent = append(r.sent, s.message(&l.sent[i]))
+		if s.scope.conveys(&l.sent[i]) {
+			r.sent = append(r.sent, s.message(&l.sent[i]))
+		}
 	}
 	r.isIdle = r.to == in.Server && len(r.sent) == 0 && r.broken == nil
-	r.isDead = r.isIdle && m != nil && !s.Revives[kindOf(before, m)]
+	r.isDead = r.isIdle && m != nil && !s.exact && !s.Revives[kindOf(before, m)]
 	r.isMove = !r.isIdle && rank <= s.scope.Terms && !s.sendsTooMany()
 	r.turns = before.CurrentTerm != l.CurrentTerm || before.Role != l.Role ||
 		before.disk.CurrentTerm != l.disk.CurrentTerm
@@ -194,31 +201,37 @@ func (s *steps) sendsTooMany() bool {
 
 // rank returns the place of a term among the terms that a server goes through. Raft's terms have
 // the ranks 1, 2 and so on. The ballots 101, 102 and 103 of a Paxos all follow none, and have the
-// rank 1.
+// rank 1. The terms until a moment have the rank 0.
 func (s *steps) rank(before, now raft.Term) int {
-	if _, isKnown := s.ranks[now]; !isKnown {
+	m := s.scope.moment
+	if _, isKnown := s.ranks[now]; !isKnown && (m == nil || now > m.term) {
 		s.ranks[now] = s.ranks[before] + 1
 	}
 	return s.ranks[now]
 }
 
-// reached returns in how many terms of the scope some server led, and how many commands were
-// committed at most.
-func (s *steps) reached() (led, commands int) {
+// reached notes in how many terms of the scope some server led, how many commands were committed at
+// most, and whether a change was.
+func (s *steps) reached(r *Result) {
 	ranks := map[int]bool{}
 	for _, k := range s.servers {
-		if rank := s.ranks[k.CurrentTerm]; k.Role == raft.Leader && rank <= s.scope.Terms {
+		rank := s.ranks[k.CurrentTerm]
+		if k.Role == raft.Leader && rank > 0 && rank <= s.scope.Terms {
 			ranks[rank] = true
 		}
 	}
+	r.Led = len(ranks)
 	for _, c := range s.committed {
-		count := 0
+		commands, changed := 0, 0
 		for _, e := range c.entries {
-			if e.Kind == raft.Command {
-				count++
+			if e.Kind == raft.Command && isCommand(e.Command) {
+				commands++
+			}
+			if e.Kind == raft.Configuration && !e.Membership().IsJoint() &&
+				slices.Contains(s.scope.Changes[:], e.Membership().Voters) {
+				changed++
 			}
 		}
-		commands = max(commands, count)
+		r.Committed, r.Changed = max(r.Committed, commands), max(r.Changed, changed)
 	}
-	return len(ranks), commands
 }

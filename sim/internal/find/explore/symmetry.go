@@ -8,12 +8,13 @@ import (
 
 // renaming gives each server the name of another one: it has the new place of each in the cluster.
 // What can happen to a cluster can happen to it with other names, too, after as many events.
-type renaming [ServersMax]uint8
+type renaming [placesMax]uint8
 
-// renamings returns all permutations of so many servers. The first changes nothing.
-func renamings(servers int) []renaming {
-	all := []renaming{{0, 1, 2, 3, 4}}
-	for last := 1; last < servers; last++ {
+// renamings returns the permutations of the servers that leave each configuration of the scope as
+// it is. The first changes nothing, and is the only one of a moment.
+func renamings(scope *Scope) []renaming {
+	all := []renaming{{0, 1, 2, 3, 4, 5, 6}}
+	for last := 1; last < scope.everybody().Len() && scope.moment == nil; last++ {
 		for _, r := range all {
 			for other := range last {
 				swapped := r
@@ -22,11 +23,21 @@ func renamings(servers int) []renaming {
 			}
 		}
 	}
+	for _, voters := range append(scope.Changes[:], raft.Servers(scope.Servers)) {
+		all = slices.DeleteFunc(all, func(r renaming) bool {
+			for from, to := range r {
+				if voters.Has(raft.ServerID(from+1)) != voters.Has(raft.ServerID(to+1)) {
+					return true
+				}
+			}
+			return false
+		})
+	}
 	return all
 }
 
-// message returns the message that servers with the other names send. The configuration in it has
-// all servers, whatever their names are.
+// message returns the message that servers with the other names send. The configurations in it
+// stay as they are.
 func (r *renaming) message(m *raft.Message) raft.Message {
 	other := *m
 	other.From, other.To = raft.ServerID(r[m.From-1]+1), raft.ServerID(r[m.To-1]+1)
@@ -50,7 +61,7 @@ func (s *steps) inputAs(in input, names int) input {
 // clusterAs returns a cluster under other names.
 func (s *steps) clusterAs(c *cluster, names int) cluster {
 	other := *c
-	for at, server := range c.Servers[:s.scope.Servers] {
+	for at, server := range c.Servers[:s.count] {
 		other.Servers[s.names[names][at]] = s.servers[server].aliases[names]
 	}
 	return other

@@ -165,8 +165,6 @@ func (w *World) obstacleTo(step *Step) string {
 		return "the server is down"
 	case !down && step.Do == Restart:
 		return "the server is not down"
-	case syncs && !s.IsBehind():
-		return "the server has nothing to sync"
 	case !syncs && step.Do != Crash && s.AwaitsDisk():
 		return "the server does nothing until its disk has synced"
 	case named&^w.everybody() != 0:
@@ -262,7 +260,8 @@ func (w *World) askByHand(s *server.Server, do StepKind) {
 	}
 	w.recorder.Emit(record.Record{
 		Kind: record.Invoked, Client: r.Client, Operation: r.Operation, Server: s.ID(),
-		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value), Digest: record.Digest(r.Command),
+		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value),
+		Digest: record.Digest(r.Command),
 	})
 	s.Propose(r)
 }
