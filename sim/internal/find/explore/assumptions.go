@@ -31,14 +31,15 @@ type other struct {
 	as uint32
 }
 
-// othersMax is how many others are noted of guests that can be copied. Memory that is no longer in
-// use makes countless ones.
+// othersMax is how many others are noted of guests that can be copied; other guests have one more
+// for each server that was met. Memory that is no longer in use makes countless ones.
 const othersMax = 200
 
 // meet notes a server that counts as the one at a place, if it holds something else.
 func (s *steps) meet(as uint32, is *server) {
 	v, isGuest := is.core.(*visitor)
-	if s.Whole || isGuest && v.isCopy && len(s.others) >= othersMax {
+	if more := len(s.others) - othersMax; s.Whole ||
+		isGuest && (v.isCopy && more >= 0 || more >= len(s.servers)) {
 		return
 	}
 	s.bytes = is.appendState(append(s.bytes[:0], 'w'), true)
@@ -47,14 +48,28 @@ func (s *steps) meet(as uint32, is *server) {
 	}
 }
 
-// test finds out whether the assumptions hold for all steps so far.
-func (s *steps) test() {
+// test finds out whether the assumptions hold for all steps so far. False: goOn has ended it before
+// that was known.
+func (s *steps) test(goOn func() bool) bool {
+	s.tries, s.goOn = 0, goOn
 	if s.refuted == "" {
 		s.testOthers()
 	}
 	if s.refuted == "" {
 		s.testDead()
 	}
+	return s.tries >= 0
+}
+
+// triesOn counts a step of a test, and reports whether there is time for it.
+func (s *steps) triesOn() bool {
+	const atOnce = 1 << 14
+	if s.tries >= 0 {
+		if s.tries++; s.tries%atOnce == 0 && s.goOn != nil && !s.goOn() {
+			s.tries = -1
+		}
+	}
+	return s.tries >= 0
 }
 
 // testOthers has servers take the steps of those as which they count.
@@ -66,6 +81,9 @@ func (s *steps) testOthers() {
 	}
 	for i := 0; i < len(s.others); i++ { // these steps may lead to more of them
 		for _, t := range taken[s.others[i].as] {
+			if !s.triesOn() {
+				return
+			}
 			r := s.take(s.others[i].server, t.input)
 			if !r.isLike(t) {
 				s.Whole, s.refuted = true, "what a server does depends on more than its state"
@@ -146,7 +164,7 @@ func (s *steps) testDead() {
 	}
 	met := make([]int, len(s.servers))
 	for i, a := range all {
-		for left := receivers[a]; len(left) > 0 && !s.Revives[a.kind]; {
+		for left := receivers[a]; len(left) > 0 && !s.Revives[a.kind] && s.tries >= 0; {
 			server := left[len(left)-1]
 			if left = left[:len(left)-1]; met[server] == i+1 {
 				continue
@@ -166,5 +184,5 @@ func (s *steps) isIdle(in input) bool {
 	if at, isKnown := s.of[in]; isKnown {
 		return s.taken[at].isIdle
 	}
-	return s.take(s.servers[in.Server].server, in).isIdle
+	return !s.triesOn() || s.take(s.servers[in.Server].server, in).isIdle
 }

@@ -139,7 +139,14 @@ func (s *search) run(o *Options, r *Result) {
 		}
 		r.Ended = !s.advance(o.Together)
 		if states := s.states(); r.Ended || states > betweenTests*s.tested {
-			s.test()
+			goOn := o.GoOn
+			if s.broken != nil {
+				goOn = nil // a search that is written down would not find it again
+			}
+			if !s.test(goOn) {
+				r.Ended = false
+				break
+			}
 			s.tested = states
 		}
 		if r.Ended || s.refuted != "" {

@@ -26,7 +26,7 @@ func clustersOf(scope Scope, a assumptions) map[string]bool {
 			}
 		}
 	}
-	if s.test(); s.refuted != "" {
+	if s.test(nil); s.refuted != "" {
 		return clustersOf(scope, s.assumptions)
 	}
 	return found

@@ -186,3 +186,21 @@ func TestGuests(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// counting is a guest that counts its timeouts, and has no use for that.
+type counting struct {
+	secretive
+	count int
+}
+
+func (c *counting) Step(*raft.Input, *raft.Output) { c.count++ }
+
+// What a server holds besides its state may have no end. The search has one.
+func TestMemoryWithoutEnd(t *testing.T) {
+	guest.Register(guest.Protocol{Name: "counting", Start: func(s *guest.Start, _ *raft.Output) guest.Guest {
+		return &counting{secretive: secretive{late{id: s.ID}}}
+	}})
+	if got := Explore(Scope{Protocol: "counting", Servers: 2, Terms: 1}, Options{}); !got.Ended || got.Broken != nil {
+		t.Errorf("%+v", got)
+	}
+}

@@ -35,7 +35,7 @@ func compareRuns(t *testing.T, scope *Scope, states uint64, some int) {
 	for s.refuted != "" {
 		for s = newSearch(scope, s.assumptions); s.advance(oneByOne) && s.states() < states; {
 		}
-		s.test()
+		s.test(nil)
 	}
 	if s.broken != nil {
 		events, broken := s.history(&s.broken.reached)

@@ -29,6 +29,8 @@ type steps struct {
 	assumptions
 	exact  bool // every message arrives once, and none is dead: see [Inevitable]
 	others []other
+	tries  int // steps of the present test; -1 if goOn has ended it
+	goOn   func() bool
 	life   life
 	bytes  []byte
 }
