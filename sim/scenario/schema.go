@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
@@ -15,6 +16,7 @@ import (
 	"raftkv/sim/internal/run/world/fault"
 	"raftkv/sim/internal/run/world/network"
 	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/text"
 )
 
 // schema is all that a scenario file can say. Fields are read in this order, so that one can depend
@@ -124,7 +126,8 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.FollowClients }).
 		Called("leader_preferences preferred_zone lease_preferences").
 		SaidIf((*Scenario).mayFollowClients),
-	ranged("batch_max", "64", "how many entries one AppendEntries carries",
+	ranged("batch_max", preset(raft.DefaultBatchMax),
+		"how many entries one AppendEntries carries",
 		toml.Integer[int](1, 10_000),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.BatchMax },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.BatchMax }),
@@ -142,7 +145,7 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *bool { return &s.Cluster.Server.Raft.CheckQuorum },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Quorum }).
 		Called("quorum_check"),
-	ranged("inflight_max", "16",
+	ranged("inflight_max", preset(raft.DefaultInflightMax),
 		"how many AppendEntries with entries are on their way to one follower at once (§10.2.2)",
 		toml.Integer[int](1, 10_000),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightMax },
@@ -152,7 +155,7 @@ var raftFields = []toml.Field[Scenario]{
 		toml.Integer[int](1, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightBytes },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.InflightBytes }),
-	ranged("proposals_max", "10_000",
+	ranged("proposals_max", preset(raft.DefaultProposalsMax),
 		"how many entries can wait to be committed before a leader refuses more",
 		toml.Integer[int](1, maxCount),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.ProposalsMax },
@@ -176,12 +179,16 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.TrailingEntries },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Trailing }).
 		Called("trailing_logs catch_up_entries"),
-	ranged("snapshot_chunk", "65_536", "how many bytes of a snapshot one message carries",
+	ranged("snapshot_chunk", preset(raft.DefaultSnapshotChunk),
+		"how many bytes of a snapshot one message carries",
 		toml.Integer[int](1, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.SnapshotChunk },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Chunk }).
 		Called("chunk_size"),
 }
+
+// preset returns a default of raftkv/raft as a file has it, so that runs follow a change of it.
+func preset(n uint64) string { return strings.ReplaceAll(text.Grouped(n), ",", "_") }
 
 // readWays are the ways to answer a get, in the order of their numbers.
 var readWays = []option[server.Reads]{
