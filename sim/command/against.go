@@ -24,9 +24,10 @@ import (
 
 // What a comparison runs if nobody says it, and for how long at most.
 const (
-	costScenarios = "steady little-behind lan wan chaos"
-	costSeeds     = "1-200"
-	costBudget    = 5 * time.Second
+	costScenarios = "steady quorum-reads lease-reads little-behind far-behind diverged " +
+		"lan wan chaos"
+	costSeeds  = "1-200"
+	costBudget = 5 * time.Second
 )
 
 var kindOfCosts = results.Kind{
@@ -40,6 +41,7 @@ type comparing struct {
 	against.Comparison
 	limit    float64
 	measures []string
+	present  string // how to call the version that Now is
 }
 
 // runAgainst is sim study with -against, or with -o.
@@ -73,10 +75,26 @@ func runAgainst(sh *shell, o *options, operands []string) (int, error) {
 		err = sh.create("-o", o.file, kindOfCosts, c.File().Write)
 	}
 	if c.Before == nil {
+		for _, s := range c.Scenarios {
+			if s.Refused != "" {
+				c.tell("sim: %s is left out: %s", s.Argument, s.Refused)
+			}
+		}
 		return exitPass, err
 	}
 	code, wrong := c.report()
 	return code, errors.Join(err, wrong)
+}
+
+// checkNotEmpty refuses the flags of a comparison without a value. An unset variable of the shell
+// gives that, and a script would pass without comparing.
+func (o *options) checkNotEmpty() error {
+	for i, value := range []string{o.against, o.worse, o.file} {
+		if flag := [...]string{"against", "worse", "o"}[i]; o.typed[flag] && value == "" {
+			return fmt.Errorf("-%s is empty, see sim help against", flag)
+		}
+	}
+	return nil
 }
 
 // check reads the flags that need nothing else.
@@ -119,19 +137,33 @@ func (sh *shell) newFinder() (f *against.Finder, err error) {
 	return f, err
 }
 
-// find finds both versions. A revision is compared with the files as they are now: a program that
-// was installed before they changed would call every change none.
+// find finds both versions.
 func (c *comparing) find(ctx context.Context, f *against.Finder) (err error) {
-	if c.Now, err = f.Own(); err != nil || c.against == "" {
-		return err
+	if c.against != "" {
+		if c.Before, err = f.Find(ctx, c.against); err != nil {
+			return fmt.Errorf("-against %s: %w", text.Word(c.against), err)
+		}
 	}
-	if c.Before, err = f.Find(ctx, c.against); err != nil {
-		return fmt.Errorf("-against %s: %w", text.Word(c.against), err)
+	if strings.HasPrefix(c.name(), "go run ") { // it has just been built
+		c.Now, err = f.Own()
+	} else {
+		c.Now, err = f.Current(ctx, c.Before)
 	}
-	if c.Before.IsRevision() && !strings.HasPrefix(c.name(), "go run ") {
-		c.Now, err = f.Current(ctx)
+	if err == nil {
+		c.present = c.nameOf(c.Now, f)
 	}
 	return err
+}
+
+// nameOf returns how to call the present version.
+func (sh *shell) nameOf(now *against.Version, f *against.Finder) string {
+	switch {
+	case now.Name != against.WorkingTree:
+		return sh.name()
+	case now.Apart != "":
+		return "go -C " + text.Word(now.Apart) + " run " + f.Package
+	}
+	return "go run " + packageFrom(f.Module, f.Package)
 }
 
 // plan reads the scenarios. What the command line does not say comes from a file of numbers.
@@ -163,15 +195,16 @@ func (c *comparing) plan(names []string) error {
 	if !named {
 		names = usual
 	}
+	some := false
 	for _, name := range names {
 		s, wrong := c.scenarioOf(name, set)
-		if err = cmp.Or(err, wrong); wrong == nil {
-			c.Scenarios = append(c.Scenarios, s)
-		} else if !named {
-			c.tell("sim: %s is left out: %s", name, text.Beginning(wrong.Error(), 200))
+		if err, some = cmp.Or(err, wrong), some || wrong == nil; wrong != nil {
+			why, _, _ := strings.Cut(wrong.Error(), "\n")
+			s = &against.Scenario{Argument: name, Refused: text.Beginning(why, 200)}
 		}
+		c.Scenarios = append(c.Scenarios, s)
 	}
-	if !named && len(c.Scenarios) > 0 {
+	if !named && some {
 		return nil // another protocol may lack what some of the usual ones ask for
 	}
 	return err
@@ -252,17 +285,26 @@ func (c *comparing) report() (code int, err error) {
 func (c *comparing) commands() against.Commands {
 	again, set := c.name()+" study", ""
 	for _, s := range c.Scenarios {
-		again += " " + operandWord(s.Argument)
+		if s.Now != nil { // else it would be an error to name it
+			again += " " + operandWord(s.Argument)
+		}
 	}
 	for _, one := range c.Set {
 		set += " -set " + text.Word(one)
+	}
+	again += fmt.Sprintf("%s -against %s -seeds %v", set, text.Word(c.against), c.Seeds)
+	if c.worse != "" {
+		again += " -worse " + text.Word(c.worse)
+	}
+	if len(c.measures) > 0 {
+		again += " -by " + strings.Join(c.measures, ",")
 	}
 	other := c.against
 	if c.Before.Kept != nil {
 		other = c.Before.Revision
 	}
 	return against.Commands{
-		Again: fmt.Sprintf("%s%s -against %s -seeds %v", again, set, text.Word(c.against), c.Seeds),
+		Again: again,
 		Diff: func(s *against.Scenario, seed uint64) string {
 			if other == "" {
 				return ""
@@ -271,7 +313,7 @@ func (c *comparing) commands() against.Commands {
 				operandWord(fmt.Sprintf("%s@%d", s.Argument, seed)), set, text.Word(other))
 		},
 		Run: func(s *against.Scenario, seed uint64) string {
-			return c.name() + " -scenario " + wordsOf(s.Argument, seed, c.Set)
+			return c.present + " -scenario " + wordsOf(s.Argument, seed, c.Set)
 		},
 	}
 }

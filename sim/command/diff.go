@@ -13,6 +13,9 @@ import (
 
 // diff is sim diff.
 func diff(sh *shell, o *options, operands []string) (int, error) {
+	if err := o.checkNotEmpty(); err != nil {
+		return exitInvalid, err
+	}
 	if (len(operands) == 1) != (o.against != "") {
 		return exitInvalid, errors.New("diff takes two runs, for example sim diff default@1 " +
 			"default@2, or one and -against; see sim help diff")

@@ -172,15 +172,20 @@ says what a change costs: it runs the same scenarios with the same seeds in this
 another, and names what has changed beyond chance. The other version is the first that fits of:
 
     a protocol  or a module, in the place of the one that the scenario has
-    a revision  of the repository that you are in. It is built, and compared with the files as they
-                are now, whichever sim you call. That takes git and go
+    a revision  of the repository that you are in, with its submodules. It is built: that takes git
+                and go
     a folder    with the sources of this program. It is built
     a file      of numbers, as -o writes it. It knows its scenarios and seeds, and no processor time
     a program   any sim
 
-Without scenarios it runs ` + costScenarios + `; what their files would compare is
-left aside. Without -seeds it runs ` + costSeeds + `, or as many as it can in ` +
-		costBudget.String() + `.
+Among the sources of this program, "this version" is the files as they are now, whichever sim you
+call: they are built, except against a protocol. To compare two programs, call one from elsewhere.
+
+Without scenarios it runs these; what their files would compare is left aside:
+
+    ` + costScenarios + `
+
+Without -seeds it runs ` + costSeeds + `, or as many as it can in ` + costBudget.String() + `.
 Of the flags in sim help study it has -set, -seeds, -budget, -j, -json, -worse, -by and -o.
 
 The measures:
@@ -193,7 +198,7 @@ What to know of the numbers:
     Bonferroni's correction). More seeds show smaller changes, and fewer than 10 none.
     All measures but processor are of simulated time, and the same on every machine. For processor
     both versions run side by side, and the whole interval must be beyond 10 %: two programs that do
-    the same can differ by some percent.
+    the same can differ by some percent. An interval between 0 and that says "may be under 10 %".
     Both read what this version's scenario says, and each has its own defaults for the rest. A
     scenario that the other cannot read is left out, and the report says why.
     What has changed in the simulator between the two counts as well as what has in the protocol.

@@ -32,6 +32,9 @@ type studyFlags struct {
 
 // runStudy is sim study.
 func runStudy(sh *shell, o *options, operands []string) (int, error) {
+	if err := o.checkNotEmpty(); err != nil {
+		return exitInvalid, err
+	}
 	if o.against != "" || o.file != "" || o.worse != "" {
 		return runAgainst(sh, o, operands)
 	}

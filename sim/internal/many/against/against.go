@@ -47,6 +47,9 @@ type Scenario struct {
 	Refused     string // why one version cannot run it; "" if both can
 
 	batches []*[2]batch // in the order of the seeds
+	// wanted ends when one version refuses the scenario, and so do the processes of the other.
+	wanted context.Context
+	drop   context.CancelFunc
 }
 
 // batch is what one process has measured.
@@ -79,17 +82,21 @@ func (c *Comparison) Run(ctx context.Context, o Options) error {
 	var workers sync.WaitGroup
 	var mutex sync.Mutex // of Refused, and of Tell
 	free := make(chan struct{}, o.Workers)
+	for _, s := range c.Scenarios {
+		s.wanted, s.drop = context.WithCancel(ctx)
+	}
 	begin := func(s *Scenario, side int, seeds campaign.Seeds, into *batch) {
 		free <- struct{}{}
 		workers.Go(func() {
 			defer func() { <-free }()
 			v, err := [...]*Version{c.Before, c.Now}[side], error(nil)
-			*into, err = v.measure(ctx, c.job(s, side, seeds))
+			*into, err = v.measure(s.wanted, c.job(s, side, seeds))
 			mutex.Lock()
 			defer mutex.Unlock()
 			if errors.As(err, new(refusal)) && side == before {
 				s.Refused = fmt.Sprintf("%s: %v", v.Name, err)
-			} else if err != nil {
+				s.drop()
+			} else if err != nil && s.Refused == "" {
 				stop(fmt.Errorf("%s, %s: %w", v.Name, s.Argument, err))
 			}
 			o.Tell(len(into.runs))
@@ -101,7 +108,10 @@ func (c *Comparison) Run(ctx context.Context, o Options) error {
 			break
 		}
 		seeds := c.next(done)
-		for _, s := range c.compared() {
+		mutex.Lock()
+		compared := c.compared()
+		mutex.Unlock()
+		for _, s := range compared {
 			pair := new([2]batch)
 			s.batches = append(s.batches, pair)
 			for _, side := range [...]int{round % 2, 1 - round%2} { // neither is always first

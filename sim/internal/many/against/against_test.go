@@ -52,6 +52,19 @@ var changes = []change{
 	}},
 	{"keeps-no-entries", "snapshots", "little-behind", func(o *raft.Options) { o.TrailingEntries = 0 }, nil},
 	{"waits-a-round-trip", "p50", "steady", func(o *raft.Options) { o.InflightMax = 1 }, nil},
+	{"has-no-lease", "p50", "lease-reads", func(o *raft.Options) { o.LeaseReads = false }, nil},
+	{"asks-twice", "messages", "quorum-reads", nil, func(_ *raft.Input, out *raft.Output) {
+		if out.Reading != 0 {
+			out.Messages = append(out.Messages, out.Messages...)
+		}
+	}},
+	{"backs-off-by-one", "catch_up", "diverged", nil, func(_ *raft.Input, out *raft.Output) {
+		for i := range out.Messages {
+			if m := &out.Messages[i]; m.ConflictTerm != 0 {
+				m.ConflictTerm, m.ConflictIndex = 0, m.PrevLogIndex
+			}
+		}
+	}},
 	{"saves-its-term", "writes", "", nil, func(in *raft.Input, out *raft.Output) {
 		if in.Type == raft.Receive && in.Message.Type == raft.AppendEntries && !out.SaveHardState {
 			out.SaveHardState, out.HardState = true, raft.HardState{CurrentTerm: in.Message.Term, VotedFor: 1}
@@ -79,7 +92,9 @@ func init() {
 	for _, one := range append(changes, loses) {
 		guest.Register(guest.Protocol{
 			Name: one.name, Reachability: true,
-			Follows: []string{"pre_vote", "check_quorum", "inflight_max", "snapshot_every", "trailing_entries"},
+			Follows: []string{
+				"pre_vote", "check_quorum", "inflight_max", "snapshot_every", "trailing_entries", "read_index", "lease",
+			},
 			Start: func(s *guest.Start, out *raft.Output) guest.Guest {
 				c := &changed{after: one.after}
 				if one.options != nil {
@@ -178,7 +193,12 @@ func TestWhatIsNoCost(t *testing.T) {
 	}
 	c := comparison(t, "unchanged", "1-2", "steady", "little-behind")
 	c.Scenarios[0].Before = []byte("[raft]\nwings = 2")
+	c.Scenarios[0].Now = []byte("duration = \"1000h\"\nmax_events = 1_000_000_000_000\n" + // it must be stopped
+		"[workload]\nrequests_per_client = 1000000\nthink_time = \"1h\"")
 	r := report(t, c, 0)
+	if want := "Not compared: steady. In the rest: Nothing has changed."; r.Answer() != want {
+		t.Errorf("%s, want %s", r.Answer(), want)
+	}
 	if len(r.Parts) != 1 || !strings.HasSuffix(c.Scenarios[0].Refused, `does not know key "wings"`) {
 		t.Errorf("%d scenarios are compared, and the first is left out: %q", len(r.Parts), c.Scenarios[0].Refused)
 	}
@@ -222,6 +242,27 @@ func TestKeptNumbers(t *testing.T) {
 	}
 }
 
+// Numbers of a module are for its next version too, in whichever folder that is.
+func TestModulesMove(t *testing.T) {
+	said := func(protocol string, servers int) []byte {
+		return fmt.Appendf(nil, "num_nodes = %d\nprotocol = %q # a remark\n", servers, protocol)
+	}
+	kept := said("/there/old.wasm", 3)
+	if !isSameWorld(kept, said("/here/new.wasm", 3)) || isSameWorld(kept, said("/here/new.wasm", 5)) ||
+		isSameWorld(kept, said("raft", 3)) {
+		t.Error("want the same world for another module, and for nothing else")
+	}
+}
+
+// A scenario that says nothing has the defaults of raftkv/raft, so a change of those is compared.
+func TestDefaultsAreThoseOfRaft(t *testing.T) {
+	o := with(t, "steady", guest.Own).Cluster.Server.Raft
+	if o.BatchMax != raft.DefaultBatchMax || o.InflightMax != raft.DefaultInflightMax ||
+		o.ProposalsMax != raft.DefaultProposalsMax || o.SnapshotChunk != raft.DefaultSnapshotChunk {
+		t.Errorf("the options are %+v", o)
+	}
+}
+
 func FuzzFile(f *testing.F) {
 	f.Add([]byte(`{"format":"raftkv-costs","version":1,"seeds":"1","counts":["runs","elections"],` +
 		`"scenarios":[{"text":"num_nodes = 3","runs":[{"seed":"1","counts":[1,2]}]}]}`))
@@ -243,7 +284,7 @@ func FuzzFile(f *testing.F) {
 // raftkv/raft keeps the limits of the built-in scenarios, with any seed.
 func TestLimitsHold(t *testing.T) {
 	var l lab.Lab
-	for _, name := range []string{"steady", "little-behind"} {
+	for _, name := range strings.Fields("steady quorum-reads lease-reads little-behind far-behind diverged") {
 		s := with(t, name, guest.Own).Scenario
 		for seed := range uint64(20) {
 			if result := l.Run(s, seed, nil); result.Status != lab.Pass || len(s.Expect.MaxCost) == 0 {

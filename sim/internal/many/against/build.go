@@ -3,6 +3,7 @@ package against
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,76 +14,97 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"raftkv/sim/internal/text"
 )
 
 // commitOf returns the commit that git knows by a name, "" if there is none.
-func commitOf(ctx context.Context, name string) string {
-	commit, _ := tool(ctx, ".", "git", "rev-parse", "--verify", "--quiet", "--short",
+func (f *Finder) commitOf(ctx context.Context, name string) string {
+	commit, _ := f.tool(ctx, ".", "git", "rev-parse", "--verify", "--quiet", "--short",
 		"--end-of-options", name+"^{commit}")
 	return string(bytes.TrimSpace(commit))
 }
 
-// buildRevision builds the program as a commit has it or, without one, as the files are now.
+// buildRevision builds the program as a commit has it.
 //
 // It builds in the working tree, with the files that differ laid over it. So the go command finds
 // what it has compiled there before, and go.mod may name folders beside the repository.
 func (f *Finder) buildRevision(ctx context.Context, name, commit string) (string, error) {
-	said, err := tool(ctx, ".", "git", "rev-parse", "--show-cdup")
+	top, err := f.top(ctx)
 	if err != nil {
 		return "", err
 	}
-	top, err := filepath.Abs(string(bytes.TrimSpace(said)))
-	if err != nil {
+	replace := map[string]string{}
+	if err := f.overlay(ctx, top, commit, replace); err != nil {
 		return "", err
 	}
-	if commit == "" {
-		return f.build(ctx, name, top)
-	}
-	overlay, err := f.overlay(ctx, top, commit)
-	if err != nil {
+	list, _ := json.Marshal(map[string]any{"Replace": replace})
+	overlay := filepath.Join(f.Scratch, "overlay.json")
+	if err := os.WriteFile(overlay, list, 0o666); err != nil {
 		return "", err
 	}
 	return f.build(ctx, name, top, "-overlay", overlay)
 }
 
-// overlay writes the files of a commit that are not the same in the working tree, and a file that
-// names them for the go command. What the commit lacks is named with nothing.
-func (f *Finder) overlay(ctx context.Context, top, commit string) (string, error) {
-	changed, err1 := tool(ctx, top, "git", "diff", "--name-only", "--no-renames", "-z", commit,
-		"--")
-	added, err2 := tool(ctx, top, "git", "ls-files", "--others", "--exclude-standard", "-z")
-	files, err3 := tool(ctx, top, "git", "archive", "--format=tar", commit)
-	if err := errors.Join(err1, err2, err3); err != nil {
+// top returns the folder of the repository that the working directory is in.
+func (f *Finder) top(ctx context.Context) (string, error) {
+	said, err := f.tool(ctx, ".", "git", "rev-parse", "--show-cdup")
+	if err != nil {
 		return "", err
 	}
-	replace := map[string]string{}
-	for name := range strings.SplitSeq(string(changed)+string(added), "\x00") {
-		if path := filepath.Join(top, name); name != "" && !isFolder(path) {
+	return filepath.Abs(string(bytes.TrimSpace(said)))
+}
+
+var submodules = regexp.MustCompile(`(?:^|\x00)160000 commit (\w+)\t([^\x00]+)`)
+
+// overlay writes the files of a commit that are not the same in the working tree, those of its
+// submodules too, and notes in replace where each is. What the commit lacks is noted with "".
+func (f *Finder) overlay(ctx context.Context, top, commit string, replace map[string]string) error {
+	changed, err1 := f.tool(ctx, top, "git", "diff", "--name-only", "--no-renames",
+		"--ignore-submodules=none", "-z", commit, "--")
+	added, err2 := f.tool(ctx, top, "git", "ls-files", "--others", "--exclude-standard", "-z")
+	tree, err3 := f.tool(ctx, top, "git", "ls-tree", "-r", "-z", commit)
+	files, err4 := f.tool(ctx, top, "git", "archive", "--format=tar", commit)
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+		return err
+	}
+	names := strings.Split(string(changed)+string(added), "\x00")
+	for _, name := range names {
+		if path := filepath.Join(top, name); !isFolder(path) {
 			replace[path] = ""
 		}
 	}
-	for archive, n := tar.NewReader(bytes.NewReader(files)), 0; ; n++ {
-		header, err := archive.Next()
-		if err == io.EOF {
-			break
-		} else if err != nil {
-			return "", err
-		}
-		path := filepath.Join(top, header.Name)
-		if _, differs := replace[path]; differs && header.Typeflag == tar.TypeReg {
-			replace[path] = filepath.Join(f.Scratch, fmt.Sprintf("%d-%s", n, filepath.Base(path)))
-			data, err := io.ReadAll(archive)
-			if err = errors.Join(err, os.WriteFile(replace[path], data, 0o666)); err != nil {
-				return "", err
+	for _, found := range submodules.FindAllStringSubmatch(string(tree), -1) {
+		if was, name := found[1], found[2]; slices.Contains(names, name) {
+			if err := f.overlay(ctx, filepath.Join(top, name), was, replace); err != nil {
+				return fmt.Errorf("it needs the submodule %s at %.8s: %w", name, was, err)
 			}
 		}
 	}
-	list, _ := json.Marshal(map[string]any{"Replace": replace})
-	overlay := filepath.Join(f.Scratch, "overlay.json")
-	return overlay, os.WriteFile(overlay, list, 0o666)
+	return f.extract(files, top, replace)
+}
+
+// extract writes the files of an archive that replace names, and notes where each is.
+func (f *Finder) extract(files []byte, top string, replace map[string]string) error {
+	to, err := os.MkdirTemp(f.Scratch, "")
+	for archive, n := tar.NewReader(bytes.NewReader(files)), 0; err == nil; n++ {
+		var header *tar.Header
+		if header, err = archive.Next(); err != nil {
+			break
+		}
+		path := filepath.Join(top, header.Name)
+		if _, differs := replace[path]; differs && header.Typeflag == tar.TypeReg {
+			replace[path] = filepath.Join(to, fmt.Sprintf("%d-%s", n, filepath.Base(path)))
+			data, wrong := io.ReadAll(archive)
+			err = cmp.Or(wrong, os.WriteFile(replace[path], data, 0o666))
+		}
+	}
+	if err == io.EOF {
+		return nil
+	}
+	return err
 }
 
 func isFolder(path string) bool {
@@ -104,29 +126,46 @@ func (f *Finder) build(ctx context.Context, name, folder string, flags ...string
 	f.Tell("sim: building %s", text.Line(name))
 	program := filepath.Join(to, "sim.exe") // Windows runs no other name
 	flags = append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}, flags...)
-	_, err = tool(ctx, module, "go", append(flags, f.Package)...)
+	_, err = f.tool(ctx, module, "go", append(flags, f.Package)...)
 	return program, err
 }
 
 // moduleIn returns the folder with the go.mod of this program, the first of those that are nearest
 // to a folder; "" if there is none.
 func (f *Finder) moduleIn(folder string) string {
-	line := regexp.MustCompile(`(?m)^module\s+"?` + regexp.QuoteMeta(f.Module) + `"?\s`)
 	for _, below := range []string{"", "*/", "*/*/", "*/*/*/", "*/*/*/*/"} {
 		found, _ := fs.Glob(os.DirFS(folder), below+"go.mod")
 		for _, name := range found {
-			if data, _ := os.ReadFile(filepath.Join(folder, name)); line.Match(data) {
-				return filepath.Join(folder, filepath.Dir(name))
+			if module := filepath.Join(folder, filepath.Dir(name)); f.isModule(module) {
+				return module
 			}
 		}
 	}
 	return ""
 }
 
+// moduleAround returns the folder with the go.mod of this program that the working directory is
+// in; "" if there is none.
+func (f *Finder) moduleAround() string {
+	folder, _ := os.Getwd()
+	for ; !f.isModule(folder); folder = filepath.Dir(folder) {
+		if folder == filepath.Dir(folder) {
+			return ""
+		}
+	}
+	return folder
+}
+
+func (f *Finder) isModule(folder string) bool {
+	data, _ := os.ReadFile(filepath.Join(folder, "go.mod"))
+	return regexp.MustCompile(`(?m)^module\s+"?` + regexp.QuoteMeta(f.Module) + `"?\s`).Match(data)
+}
+
 // tool runs git or go in a folder, and returns what it prints.
-func tool(ctx context.Context, folder, name string, args ...string) ([]byte, error) {
+func (f *Finder) tool(ctx context.Context, folder, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = folder
+	cmd.Env = append(cmd.Environ(), "GOTMPDIR="+f.Scratch) // a go that is killed removes nothing
 	said, err := cmd.Output()
 	if failed := (*exec.ExitError)(nil); errors.As(err, &failed) {
 		err = fmt.Errorf("%s %s: %s", name, args[0], firstLines(failed.Stderr))

@@ -3,6 +3,7 @@ package against
 import (
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,6 +34,15 @@ func TestIntervalsHold(t *testing.T) {
 	}
 	if missed < reports*3/100 || missed > reports*8/100 {
 		t.Errorf("%d of %d intervals miss, want about 5 %%", missed, reports)
+	}
+}
+
+// Processor time whose interval does not hold 0 says why it is no change.
+func TestProcessorTimeUnderItsFloor(t *testing.T) {
+	var b strings.Builder
+	p := Part{Scenario: new(Scenario), Changes: []Change{{Measure: processor, Before: 100, Now: 126, Half: 21}}}
+	if p.write(&b, Commands{}); !strings.Contains(b.String(), "processor +26 ± 21 % (may be under 10 %)") {
+		t.Error(b.String())
 	}
 }
 

@@ -1,9 +1,9 @@
 package against
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -157,7 +157,7 @@ func (v *Version) timeSweep(
 		said, took, wrong := v.execute(ctx, nil, "sweep", file, "-j", "1", "-keep", "0", "-json",
 			"-seeds", fmt.Sprintf("1-%d", seeds))
 		var report struct{ Scenarios [1]struct{ Events int64 } }
-		err = errors.Join(err, wrong, json.Unmarshal(said, &report))
+		err = cmp.Or(err, wrong, json.Unmarshal(said, &report))
 		return took, report.Scenarios[0].Events
 	}
 	start, first := sweep(1)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"time"
 
@@ -184,7 +185,14 @@ func (f *File) batch(j job) (batch, error) {
 		"writes a new file")
 }
 
+var moduleLine = regexp.MustCompile(`(?m)^protocol = .*\.wasm".*$`)
+
+// isSameWorld reports whether two scenarios differ at most in how they are written, and in the file
+// of a module: its versions are what is compared, wherever they lie.
 func isSameWorld(text, other []byte) bool {
+	if moduleLine.Match(text) && moduleLine.Match(other) {
+		text, other = moduleLine.ReplaceAll(text, nil), moduleLine.ReplaceAll(other, nil)
+	}
 	if bytes.Equal(text, other) {
 		return true
 	}

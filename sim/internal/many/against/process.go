@@ -2,6 +2,7 @@ package against
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -79,7 +80,7 @@ func Answer(args []string, from io.Reader, to io.Writer) error {
 	traces, err2 := strconv.Atoi(args[1])
 	text, err3 := io.ReadAll(io.LimitReader(from, scenario.MaxBytes+1))
 	s, err4 := scenario.Parse("scenario.toml", text)
-	if err := errors.Join(err1, err2, err3, err4); err != nil {
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
 		return err
 	}
 	world := timelimit.Lab{Unread: lab.Unread{Hash: true, Marks: true}}

@@ -65,6 +65,9 @@ func (p *Part) write(b *strings.Builder, paste Commands) {
 		case c.Shown:
 			rows = append(rows, []string{"  " + c.Name, c.value(c.Before), c.value(c.Now),
 				c.change(), [...]string{"better", "worse"}[count1(c.IsWorse())]})
+		case c.Name == processor.Name && math.Abs(c.Now-c.Before) > c.Half:
+			rest = append(rest, strings.ReplaceAll(fmt.Sprintf("%s %s (may be under %g %%)", c.Name,
+				c.change(), 100*unsteady), " ", tie))
 		case c.Now != c.Before:
 			rest = append(rest, strings.ReplaceAll(c.Name+" "+c.change(), " ", tie))
 		}
@@ -151,7 +154,15 @@ func (c *Change) amount() string {
 
 // Answer says in a few sentences what has changed, and by how much.
 func (r *Report) Answer() string {
-	var all []string
+	var all, left []string
+	for _, s := range r.Scenarios {
+		if s.Refused != "" {
+			left = append(left, s.Argument)
+		}
+	}
+	if len(left) > 0 {
+		all = append(all, "Not compared: "+strings.Join(left, ", ")+". In the rest:")
+	}
 	worse, better := r.inWords((*Change).IsWorse), r.inWords(func(c *Change) bool {
 		return c.Shown && !c.IsWorse()
 	})
@@ -171,11 +182,15 @@ func (r *Report) Answer() string {
 	if better != "" {
 		all = append(all, "Better: "+better+".")
 	}
-	if over := r.over(); len(over) > 0 {
-		all = append(all, fmt.Sprintf("Over the limit of %g %%: %s.", float32(100*r.Limit),
-			strings.Join(over, ", ")))
-	} else if !math.IsInf(r.Limit, 0) && worse != "" {
-		all = append(all, fmt.Sprintf("That is within the limit of %g %%.", float32(100*r.Limit)))
+	limit := fmt.Sprintf("limit of %g %%", float32(100*r.Limit))
+	switch over := r.over(); {
+	case len(over) > 0:
+		all = append(all, "Over the "+limit+": "+strings.Join(over, ", ")+".")
+	case math.IsInf(r.Limit, 0) || worse == "":
+	case len(r.By) > 0:
+		all = append(all, "The "+limit+" is kept; it is only for "+strings.Join(r.By, ", ")+".")
+	default:
+		all = append(all, "That is within the "+limit+".")
 	}
 	return strings.Join(all, " ")
 }

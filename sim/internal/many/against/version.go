@@ -2,11 +2,13 @@ package against
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,12 +20,16 @@ import (
 	"raftkv/sim/internal/text"
 )
 
+// WorkingTree is the name of the version that is built from the files as they are now.
+const WorkingTree = "the working tree"
+
 // Version is one of the two things that are compared.
 type Version struct {
 	Name     string // as the command line has it
 	Revision string // the commit, if it is known
 	Protocol string // that the servers run in this version; "" for what the scenario says
 	Kept     *File  // its numbers, if there is no program
+	Apart    string // the folder of the working tree's module, if the working directory is outside
 
 	program string // the path
 	traces  int    // the version of its traces
@@ -66,7 +72,7 @@ func (f *Finder) Find(ctx context.Context, name string) (*Version, error) {
 	v := &Version{Name: name, scratch: f.Scratch}
 	info, missing := os.Stat(name)
 	var err error
-	switch v.Revision = commitOf(ctx, name); {
+	switch v.Revision = f.commitOf(ctx, name); {
 	case v.Revision != "":
 		v.program, err = f.buildRevision(ctx, name, v.Revision)
 	case missing != nil:
@@ -85,13 +91,29 @@ func (f *Finder) Find(ctx context.Context, name string) (*Version, error) {
 	return v, v.introduce(ctx)
 }
 
-// Current returns the version that the files of the working directory's repository are now.
-func (f *Finder) Current(ctx context.Context) (*Version, error) {
+// Current returns the version to compare with another, or with none. Among the sources of this
+// program that is the working tree: a program that was installed before the files changed would
+// call every change none. Elsewhere, and against a protocol of its own, it is this program.
+func (f *Finder) Current(ctx context.Context, other *Version) (*Version, error) {
 	v, err := f.Own()
-	if err == nil {
-		v.Name = "the working tree"
-		v.program, err = f.buildRevision(ctx, v.Name, "")
+	if err != nil || other != nil && other.Protocol != "" {
+		return v, err
 	}
+	module := f.moduleAround()
+	if module == "" && other != nil && other.IsRevision() {
+		top, _ := f.top(ctx) // the revision was built there
+		module = f.moduleIn(top)
+		v.Apart = module
+	}
+	if module == "" {
+		return v, nil
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		f.Tell("sim: there is no go to build the working tree, so changes to it do not count")
+		return v, nil
+	}
+	v.Name = WorkingTree
+	v.program, err = f.build(ctx, v.Name, module)
 	return v, err
 }
 
@@ -113,7 +135,8 @@ func (v *Version) introduce(ctx context.Context) error {
 	said, _, err := v.execute(ctx, nil, "version")
 	found := tracesOf.FindSubmatch(said)
 	if found == nil {
-		return errors.Join(errors.New("it is no sim, and no file of numbers"), err)
+		return fmt.Errorf("it is no sim, and no file of numbers: %w",
+			cmp.Or(err, errors.New("it names no version of traces")))
 	}
 	v.traces, _ = strconv.Atoi(string(found[1]))
 	v.counts = bytes.Contains(said, []byte(Format))

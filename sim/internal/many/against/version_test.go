@@ -16,18 +16,61 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// A revision is built as it was, whatever has been changed, added or removed since, and wherever its module is.
-func TestRevisions(t *testing.T) {
+// workshop returns a folder, a function that writes a file in it, and one that runs git in a folder of it.
+func workshop(t *testing.T) (beside string, write func(name, text string), git func(in string, lines ...string)) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip(err)
 	}
-	beside := t.TempDir()
-	write := func(name, text string) {
+	beside = t.TempDir()
+	write = func(name, text string) {
 		path := filepath.Join(beside, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil || os.WriteFile(path, []byte(text), 0o666) != nil {
 			t.Fatal(name, err)
 		}
 	}
+	return beside, write, func(in string, lines ...string) {
+		for _, line := range lines {
+			args := strings.Fields("-c user.name=a -c user.email=a@b " + line)
+			if _, err := new(Finder).tool(t.Context(), filepath.Join(beside, in), "git", args...); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// A revision has its submodules as they were, and the working tree as they are, against whatever it is compared.
+func TestSubmodules(t *testing.T) {
+	beside, write, git := workshop(t)
+	write("go.mod", "module own\ngo 1.22\n")
+	write("main.go", "package main\nimport (\"own/lib\"; \"os\")\nfunc main() { os.Stdout.WriteString(lib.Format) }\n")
+	write("lib/a.go", "package lib\nconst Format = \"raftkv-trace 1\"\n")
+	git("lib", "init -q", "add .", "commit -qm a")
+	git(".", "init -q", "add .", "commit -qm a", "tag old")
+	write("lib/a.go", "package lib\nconst Format = \"raftkv-trace 2\"\n")
+	git("lib", "commit -qam b")
+	git(".", "commit -qam b")
+	t.Chdir(beside)
+	f := Finder{Scratch: t.TempDir(), Module: "own", Package: "own", Tell: t.Logf}
+	if v, err := f.Find(t.Context(), "old"); err != nil || v.traces != 1 {
+		t.Errorf("the revision is %+v, %v", v, err)
+	}
+	for _, other := range []*Version{nil, {Kept: new(File)}, {Name: "a program"}} {
+		if v, err := f.Current(t.Context(), other); err != nil || v.introduce(t.Context()) != nil || v.traces != 2 {
+			t.Errorf("against %+v it is %+v, %v", other, v, err)
+		}
+	}
+	if said, _ := f.tool(t.Context(), ".", "go", "env", "GOTMPDIR"); strings.TrimSpace(string(said)) != f.Scratch {
+		t.Errorf("go works in %s, which nobody removes", said)
+	}
+	os.RemoveAll("lib")
+	if _, err := f.Find(t.Context(), "old"); err == nil || !strings.Contains(err.Error(), "the submodule lib") {
+		t.Errorf("without the submodule: %v", err)
+	}
+}
+
+// A revision is built as it was, whatever has been changed, added or removed since, and wherever its module is.
+func TestRevisions(t *testing.T) {
+	beside, write, git := workshop(t)
 	write("library/go.mod", "module library\ngo 1.22\n")
 	write("library/a.go", "package library\nconst Format = \"raftkv-trace \"\n")
 	write("repository/own/go.mod", "module own\ngo 1.22\nrequire library v0.0.0\nreplace library => ../../library\n")
@@ -35,11 +78,7 @@ func TestRevisions(t *testing.T) {
 		"func main() { os.Stdout.WriteString(library.Format + version) }\n")
 	write("repository/own/sim/old.go", "package main\nconst version = \"1\"\n")
 	t.Chdir(filepath.Join(beside, "repository"))
-	for _, line := range []string{"init -q", "add .", "-c user.name=a -c user.email=a@b commit -qm a", "tag old"} {
-		if _, err := tool(t.Context(), ".", "git", strings.Fields(line)...); err != nil {
-			t.Fatal(err)
-		}
-	}
+	git("repository", "init -q", "add .", "commit -qm a", "tag old")
 	os.Remove("own/sim/old.go")
 	write("repository/own/sim/new.go", "package main\nconst version = \"2\"\n")
 	t.Chdir("own/sim")
