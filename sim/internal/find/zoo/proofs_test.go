@@ -118,7 +118,8 @@ func explored(t *testing.T, p Program, arguments string) (result string, seconds
 	}
 	m := found.FindStringSubmatch(string(output))
 	if m == nil {
-		t.Fatalf("%s: %s", arguments, output)
+		t.Errorf("%s: %s", arguments, output)
+		return "undecided", seconds
 	}
 	run, _ := p.command(t.Context(), history).Output()
 	if !strings.Contains(string(run), m[1]) && !strings.Contains(string(output), "which no scenario can") {
