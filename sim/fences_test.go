@@ -81,6 +81,7 @@ func deterministic(room string) bool {
 		at("files/atomicfile"), at("many/campaign"),
 		at("files/lock"), at("many/against"),
 		at("many/timelimit"), at("tell/results"), at("many/sources"), at("many/study"), at("many/sweep"),
+		at("find/course"),
 		at("find/zoo"), at("test/deeptest"), at("test/chromium"), at("play"), at("play/archive"),
 		at("play/program"), at("run/guard"), at("run/machine"), onlyEmbed:
 		return false

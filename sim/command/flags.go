@@ -40,6 +40,7 @@ type options struct {
 	initial, by, strategies, judge string
 	since, till                    string // the time of day, in the logs of real servers
 	part                           string // of a transcript
+	start                          string // the file with which a step of the course begins
 	system, version                string // whose settings are imported
 
 	seeds, shard  string
@@ -75,7 +76,7 @@ type flagDefinition struct {
 func (o *options) flags() []flagDefinition {
 	return slices.Concat(o.flagsForRuns(), o.flagsForOutput(), o.flagsForManyRuns(),
 		o.flagsForReports(), o.flagsForImport(), o.flagsForDowntime(), o.flagsForExplore(),
-		o.flagsForBugs())
+		o.flagsForCourse(), o.flagsForBugs())
 }
 
 // flagsOf returns the flags of a command.
@@ -372,6 +373,25 @@ func (o *options) flagsForExplore() []flagDefinition {
 		{"j", "N", command, &o.workers, "",
 			`how many cores to use; all if not given. The result does not depend on it`},
 		{"q", "", command, &o.quiet, "", `print only the result`},
+	}
+}
+
+// flagsForCourse are those of students and teachers.
+func (o *options) flagsForCourse() []flagDefinition {
+	const command = "course"
+	return []flagDefinition{
+		{"start", "FILE", command, &o.start, "",
+			`write the program with which the step begins, to a new file: raft.go or raft.c. It has
+			a solution of the steps before`},
+		{"set", "KEY=VALUE", command, &o.set, "",
+			`protocol=NAME, for another Raft of this program than "mine"`},
+		{"o", "FILE", command, &o.file, "",
+			`if a run of a cluster fails, write its smallest case as a scenario`},
+		{"junit", "FILE", command, &o.junit, "",
+			`write the verdicts for CI systems too, with a test for each step`},
+		{"json", "", command, &o.json, "", `print each verdict as a line of JSON`},
+		{"j", "N", command, &o.workers, "",
+			`how many are judged at once; as many as there are cores if not given`},
 	}
 }
 

@@ -78,8 +78,8 @@ runs a Raft cluster in a simulator, tells what happens, and judges it.
 
 `)
 	for _, c := range commands() {
-		if strings.Contains(c.name, " ") ||
-			slices.Contains([]string{"merge", "explain", "version", "completion"}, c.name) {
+		hidden := []string{"merge", "diff", "explain", "version", "completion"}
+		if strings.Contains(c.name, " ") || slices.Contains(hidden, c.name) {
 			continue // other lines name them
 		}
 		fmt.Fprintf(&b, "%-9s %-8s %s\n", c.task, c.name, c.about)

@@ -375,6 +375,19 @@ and begins again without it.
 
 It exits with 0 if no rule is broken, 1 if one is, and 3 if it did not come to the end.
 `,
+	"course": `    sim course 1 -start mine/raft.go
+    sim course 1 mine/raft.go
+    sim course 5 submissions/* -junit grades.xml
+
+judges a Raft that you write yourself, through that step, and tells the first thing that is not yet
+right: the mistake, the few events that show it, the rule of the paper, and a question. It takes a
+Go file, a WebAssembly module, or a folder with either; of several it prints a table. Go is built by
+the go tool, in the source tree. Without a step it lists them. Begin with sim/course/README.md.
+
+{flags}
+
+It exits with 0 if all is right, and with 1 if not.
+`,
 	"zoo": `    sim zoo list
     sim zoo run vote-cleared
     sim zoo hunt -runs 20 -seeds 100000 -budget 45m -resume FILE

@@ -1,0 +1,149 @@
+package command
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/find/course"
+	"raftkv/sim/internal/text"
+)
+
+// runCourse is sim course.
+func runCourse(sh *shell, o *options, operands []string) (int, error) {
+	if len(operands) == 0 && o.start == "" {
+		_, err := fmt.Fprintf(sh.stdout, "%s\n%s course 1 -start raft.go writes the program with "+
+			"which it begins.\n", course.List(), sh.name())
+		return exitPass, err
+	}
+	step, _ := strconv.Atoi(append(operands, "")[0])
+	if step < 1 || step > len(course.Steps) {
+		return exitInvalid, fmt.Errorf("want a step first, 1 to %d", len(course.Steps))
+	}
+	if o.start != "" {
+		return startStep(sh, o.start, step)
+	}
+	if code, err := try("-junit", o.junit, junitKind); err != nil {
+		return code, err
+	}
+	if code, err := try("-o", o.file, caseKind); err != nil {
+		return code, err
+	}
+	stop := newStopping(0)
+	defer stop.release()
+	verdicts, err := judgeAll(sh, o, stop, step, operands[1:])
+	switch {
+	case err != nil:
+		return exitInvalid, err
+	case stop.caught() != 0:
+		return exitSignal + int(stop.caught()), nil
+	}
+	err = tellVerdicts(sh, o, verdicts)
+	if slices.ContainsFunc(verdicts, func(v course.Verdict) bool { return v.Mistake != nil }) {
+		return exitViolation, err
+	}
+	return exitPass, err
+}
+
+// startStep writes the program with which a step begins, and never over a file.
+func startStep(sh *shell, path string, step int) (int, error) {
+	if course.Solution(filepath.Ext(path)) == nil {
+		return exitInvalid, fmt.Errorf("-start %s, want raft.go or raft.c", text.Word(path))
+	}
+	program, err := course.Start(filepath.Ext(path), step)
+	if err != nil {
+		return exitInternal, err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+		return exitOutput, fmt.Errorf("-start: %w", err)
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if errors.Is(err, os.ErrExist) {
+		return exitInvalid, fmt.Errorf("-start: %s is there, want a new file: your work stays",
+			text.Word(path))
+	}
+	if err == nil {
+		_, err = file.Write(program)
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return exitOutput, fmt.Errorf("-start: %w", err)
+	}
+	s := course.Steps[step-1]
+	sh.tell("%s lacks step %d, %s: see each TODO. Read %s.", text.Word(path), step, s.Title,
+		s.Paper)
+	return exitPass, nil
+}
+
+// judgeAll judges the submissions, or else the Raft of this program.
+func judgeAll(
+	sh *shell, o *options, stop *stopping, step int, paths []string,
+) ([]course.Verdict, error) {
+	if len(paths) == 0 {
+		name := course.Protocol
+		if len(o.set) > 1 || len(o.set) == 1 && o.set[0].Key != "protocol" {
+			return nil, errors.New("-set: want protocol=NAME and nothing else")
+		} else if len(o.set) == 1 {
+			name = o.set[0].Value
+		}
+		p, known := guest.Named(name)
+		if !known {
+			return nil, fmt.Errorf("this program has no guest %s, want your file too: %s course "+
+				"%d raft.go", text.Word(name), sh.name(), step)
+		}
+		return []course.Verdict{course.Judge(&p, step)}, nil
+	}
+	for _, path := range paths {
+		if _, err := os.Stat(path); err != nil {
+			return nil, err
+		}
+	}
+	verdicts, printed := make([]course.Verdict, len(paths)), io.Discard
+	if len(paths) == 1 {
+		printed = sh.stderr
+	}
+	sideBySide(max(1, o.workers))(len(paths), func(i int) {
+		if stop.goesOn() {
+			verdicts[i] = course.Submit(stop, paths[i], step, printed)
+		}
+	})
+	return verdicts, nil
+}
+
+// tellVerdicts prints one verdict in full, or many as a table, and writes the files.
+func tellVerdicts(sh *shell, o *options, verdicts []course.Verdict) (err error) {
+	switch {
+	case o.json:
+		for i := range verdicts {
+			err = errors.Join(err, json.NewEncoder(sh.stdout).Encode(&verdicts[i]))
+		}
+	case len(verdicts) == 1:
+		_, err = io.WriteString(sh.stdout, verdicts[0].Text(min(cmp.Or(sh.width, 100), 100)))
+	default:
+		_, err = io.WriteString(sh.stdout, course.Table(verdicts))
+	}
+	if o.junit != "" {
+		err = errors.Join(err, sh.create("-junit", o.junit, junitKind, func(w io.Writer) error {
+			return course.WriteJUnit(w, verdicts)
+		}))
+	}
+	m := verdicts[0].Mistake
+	switch {
+	case len(verdicts) > 1 || m == nil || m.Scenario == "":
+	case o.file != "":
+		err = errors.Join(err, sh.create("-o", o.file, caseKind, func(w io.Writer) error {
+			_, err := io.WriteString(w, m.Scenario)
+			return err
+		}))
+	case !o.json:
+		sh.tell("with -o FILE this run becomes a scenario, to replay and to look at")
+	}
+	return err
+}

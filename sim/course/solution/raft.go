@@ -1,0 +1,415 @@
+// [solution] This is the finished Raft of the course. If you are taking it, do not read on.
+// [solution] sim course -start makes the program of each step of it: see ../teaching.md.
+// [solution]
+// Your Raft. The simulator calls start when a server starts, and Step for all that happens to it.
+// There are no goroutines, clocks or files: a step says in out what must be done.
+package main
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/command"
+	"raftkv/sim/guest"
+)
+
+func init() {
+	guest.Register(guest.Protocol{
+		Name: "mine", Start: start,
+		// [step 5] say that this Raft follows "snapshot_every".
+		Follows: []string{"snapshot_every"},
+		// [end]
+	})
+}
+
+func main() { command.Main() }
+
+type server struct {
+	id     raft.ServerID
+	others []raft.ServerID
+	voters raft.Membership
+
+	// Persistent state. log[0] stands for what comes before the first entry.
+	currentTerm raft.Term
+	votedFor    raft.ServerID
+	log         []raft.Entry
+	snapshot    raft.Snapshot // it replaces the entries through snapshot.Index; none until step 5
+
+	// Volatile state.
+	role        raft.Role
+	leader      raft.ServerID // of currentTerm, or raft.None
+	commitIndex raft.Index
+	votes       raft.ServerSet // of a candidate: raft.SetOf(id), votes.With(id), votes.Len()
+
+	// Of a leader, for each server, itself included.
+	nextIndex  [raft.MaxServers + 1]raft.Index
+	matchIndex [raft.MaxServers + 1]raft.Index
+}
+
+// start starts a server, for the first time or after a crash.
+func start(from *guest.Start, out *raft.Output) guest.Guest {
+	s := &server{id: from.ID, voters: from.Founders, role: raft.Follower, log: []raft.Entry{{}}}
+	for id := raft.ServerID(1); id <= raft.MaxServers; id++ {
+		if id != s.id && s.voters.Voters.Has(id) {
+			s.others = append(s.others, id)
+		}
+	}
+	// [step 3] from.Disk has what earlier steps have saved.
+	s.currentTerm, s.votedFor = from.Disk.CurrentTerm, from.Disk.VotedFor
+	s.log = append(s.log, from.Disk.Entries...)
+	// [end]
+	// [step 5] from.Disk has a Snapshot, too. Its Entries begin after Base, which may be earlier.
+	s.snapshot.LogState = from.Disk.Base
+	s.cut(from.Disk.Snapshot)
+	s.commitIndex = s.snapshot.Index
+	// [end]
+	// [step 1] what does a server wait for?
+	waitForLeader(out)
+	// [end]
+	return s
+}
+
+// waitForLeader restarts the election timer with a new random length. A timer runs out once, and
+// cannot be stopped.
+func waitForLeader(out *raft.Output) {
+	out.Arm |= 1 << raft.ElectionTimer
+	out.Draw |= 1 << raft.ElectionTimer
+}
+
+// waitForHeartbeat restarts the heartbeat timer.
+func waitForHeartbeat(out *raft.Output) { out.Arm |= 1 << raft.HeartbeatTimer }
+
+// send sends a message in the server's name and term.
+func (s *server) send(to raft.ServerID, out *raft.Output, m raft.Message) {
+	m.From, m.To, m.Term = s.id, to, s.currentTerm
+	out.Messages = append(out.Messages, m)
+}
+
+func (s *server) lastIndex() raft.Index { return s.snapshot.Index + raft.Index(len(s.log)-1) }
+
+// Entry returns an entry of the log; of the one before the first, its term.
+func (s *server) Entry(i raft.Index) raft.Entry { return s.log[i-s.snapshot.Index] }
+
+// after returns the entries after an index.
+func (s *server) after(i raft.Index) []raft.Entry { return s.log[i-s.snapshot.Index+1:] }
+
+// save puts entries into the log, and onto the disk, in place of all from that index on. A step can
+// do that once.
+func (s *server) save(from raft.Index, entries []raft.Entry, out *raft.Output) {
+	kept := from - s.snapshot.Index
+	s.log = append(s.log[:kept:kept], entries...)
+	out.SaveFrom, out.Entries = from, entries
+}
+
+// Step is called for everything that happens to the server.
+func (s *server) Step(in *raft.Input, out *raft.Output) {
+	// [step 3] out.SaveHardState and out.HardState write to the disk. Messages wait for it.
+	saved := raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor}
+	defer func() {
+		if now := (raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor}); now != saved {
+			out.SaveHardState, out.HardState = true, now
+		}
+	}()
+	// [end]
+	switch in.Type {
+	case raft.Receive:
+		s.receive(in.Message, out)
+	case raft.Timeout:
+		s.timeout(in.Timer, out)
+	case raft.Propose:
+		s.propose(in.Command, out)
+	case raft.Persisted:
+		s.persisted(in.Persistence.LogState)
+	case raft.SnapshotTaken:
+		s.snapshotTaken(in.Snapshot, out)
+	}
+	out.ApplyThrough = s.commitIndex // the simulator applies each entry once, and answers clients
+}
+
+// timeout is called when raft.ElectionTimer or raft.HeartbeatTimer has run out.
+func (s *server) timeout(t raft.Timer, out *raft.Output) {
+	// [step 1] Figure 2, Rules for Servers. A heartbeat is a raft.AppendEntries without entries.
+	switch {
+	case t == raft.HeartbeatTimer && s.role == raft.Leader:
+		s.sendToAll(out)
+		waitForHeartbeat(out)
+	case t == raft.ElectionTimer && s.role != raft.Leader:
+		s.stand(out)
+	}
+	// [end]
+}
+
+// receive is called when a message arrives: m.Type is raft.RequestVote, raft.AppendEntries,
+// raft.InstallSnapshot, or the response to one of them, such as raft.RequestVoteResponse.
+func (s *server) receive(m *raft.Message, out *raft.Output) {
+	// [step 1] Figure 2: the rule for all servers, RequestVote, and the term of AppendEntries.
+	if m.Term > s.currentTerm {
+		if s.role == raft.Leader {
+			waitForLeader(out)
+		}
+		s.currentTerm, s.votedFor, s.leader, s.role = m.Term, raft.None, raft.None, raft.Follower
+	}
+	switch current := m.Term == s.currentTerm; {
+	case m.Type == raft.RequestVote:
+		s.requestVote(m, out)
+	case m.Type == raft.RequestVoteResponse:
+		if current && s.role == raft.Candidate && m.VoteGranted {
+			s.count(m.From, out)
+		}
+	case m.Type == raft.AppendEntries && !current:
+		s.send(m.From, out, raft.Message{Type: raft.AppendEntriesResponse})
+	case m.Type == raft.AppendEntries:
+		s.follow(m.From, out)
+		s.appendEntries(m, out)
+	// [step 2] the leader hears how its AppendEntries went.
+	case m.Type == raft.AppendEntriesResponse && current && s.role == raft.Leader:
+		s.appended(m)
+	// [end]
+	// [step 5] Figure 13, in one chunk. The response says Done, MatchIndex and MatchTerm.
+	case m.Type == raft.InstallSnapshot && !current:
+		s.send(m.From, out, raft.Message{Type: raft.InstallSnapshotResponse})
+	case m.Type == raft.InstallSnapshot:
+		s.follow(m.From, out)
+		s.installSnapshot(m, out)
+	case m.Type == raft.InstallSnapshotResponse && current && s.role == raft.Leader && m.Done:
+		s.matches(m.From, m.MatchIndex)
+		// [end]
+	}
+	// [end]
+}
+
+// [step 1]
+
+// stand starts an election (§5.2).
+func (s *server) stand(out *raft.Output) {
+	s.currentTerm++
+	s.role, s.leader, s.votedFor, s.votes = raft.Candidate, raft.None, s.id, raft.SetOf(s.id)
+	waitForLeader(out)
+	m := raft.Message{Type: raft.RequestVote}
+	// [step 4] voters need to know how far the log goes (§5.4.1).
+	m.LastLogIndex, m.LastLogTerm = s.lastIndex(), s.Entry(s.lastIndex()).Term
+	// [end]
+	for _, id := range s.others {
+		s.send(id, out, m)
+	}
+}
+
+func (s *server) requestVote(m *raft.Message, out *raft.Output) {
+	granted := m.Term == s.currentTerm && (s.votedFor == raft.None || s.votedFor == m.From)
+	// [step 4] not every log may lead (§5.4.1).
+	last := s.Entry(s.lastIndex()).Term
+	granted = granted &&
+		(m.LastLogTerm > last || m.LastLogTerm == last && m.LastLogIndex >= s.lastIndex())
+	// [end]
+	if granted {
+		s.votedFor = m.From
+		waitForLeader(out)
+	}
+	s.send(m.From, out, raft.Message{Type: raft.RequestVoteResponse, VoteGranted: granted})
+}
+
+func (s *server) isMajority(n int) bool { return 2*n > len(s.others)+1 }
+
+// count counts a vote, and makes the candidate the leader if that is enough.
+func (s *server) count(voter raft.ServerID, out *raft.Output) {
+	if s.votes = s.votes.With(voter); !s.isMajority(s.votes.Len()) {
+		return
+	}
+	s.role, s.leader = raft.Leader, s.id
+	// [step 2] Figure 2, volatile state on leaders.
+	for id := range s.nextIndex {
+		s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0
+	}
+	// [end]
+	// [step 4] how does a leader get entries of earlier terms committed? See §8, and raft.NoOp.
+	s.save(s.lastIndex()+1, []raft.Entry{{Term: s.currentTerm, Kind: raft.NoOp}}, out)
+	// [end]
+	s.sendToAll(out)
+	waitForHeartbeat(out)
+}
+
+func (s *server) follow(leader raft.ServerID, out *raft.Output) {
+	s.role, s.leader = raft.Follower, leader
+	waitForLeader(out)
+}
+
+// sendToAll sends each follower what it may lack, or an empty heartbeat.
+func (s *server) sendToAll(out *raft.Output) {
+	for _, id := range s.others {
+		m := raft.Message{Type: raft.AppendEntries}
+		// [step 5] what a follower needs may be gone: LastIncluded, Membership, Data, Done.
+		if s.nextIndex[id] <= s.snapshot.Index {
+			s.send(id, out, raft.Message{
+				Type: raft.InstallSnapshot, LastIncluded: s.snapshot.LogState,
+				Membership: s.snapshot.Membership, Data: s.snapshot.Data, Done: true,
+			})
+			continue
+		}
+		// [end]
+		// [step 2] PrevLogIndex, PrevLogTerm, Entries and LeaderCommit.
+		m.PrevLogIndex = s.nextIndex[id] - 1
+		m.PrevLogTerm, m.Entries = s.Entry(m.PrevLogIndex).Term, s.after(m.PrevLogIndex)
+		m.LeaderCommit = s.commitIndex
+		// [end]
+		s.send(id, out, m)
+	}
+}
+
+// appendEntries is the receiver of AppendEntries in Figure 2, after the terms are compared.
+func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
+	answer := raft.Message{Type: raft.AppendEntriesResponse, PrevLogIndex: m.PrevLogIndex}
+	// [step 2] Success says that the logs are the same through MatchIndex, of MatchTerm.
+	if m.PrevLogIndex > s.lastIndex() {
+		// [step 4] ConflictIndex tells the leader where to go on (the end of §5.3).
+		answer.ConflictIndex = s.lastIndex() + 1
+		// [end]
+		s.send(m.From, out, answer)
+		return
+	}
+	previous, entries := m.PrevLogIndex, m.Entries
+	// [step 5] a request may begin within the snapshot.
+	if previous < s.snapshot.Index {
+		entries = entries[min(len(entries), int(s.snapshot.Index-previous)):]
+		previous = s.snapshot.Index
+	}
+	// [end]
+	// [step 4] there may be another entry at PrevLogIndex: see ConflictTerm and ConflictIndex.
+	if term := s.Entry(previous).Term; previous == m.PrevLogIndex && term != m.PrevLogTerm {
+		for previous > s.commitIndex+1 && s.Entry(previous-1).Term == term {
+			previous--
+		}
+		answer.ConflictTerm, answer.ConflictIndex = term, previous
+		s.send(m.From, out, answer)
+		return
+	}
+	// [end]
+	for i := range entries {
+		at := previous + 1 + raft.Index(i)
+		isNew := at > s.lastIndex()
+		// [step 4] and other entries after it.
+		isNew = isNew || s.Entry(at).Term != entries[i].Term
+		// [end]
+		if isNew {
+			s.save(at, entries[i:], out)
+			break
+		}
+	}
+	last := previous + raft.Index(len(entries))
+	s.commitIndex = max(s.commitIndex, min(m.LeaderCommit, last))
+	answer.MatchIndex, answer.MatchTerm = last, s.Entry(last).Term
+	// [end]
+	answer.Success = true
+	s.send(m.From, out, answer)
+}
+
+// [end]
+
+// propose is called when a client wants a command in the log, as an entry of the kind raft.Command.
+// Its answer is out.Proposed, where the entry stands, or out.Refusal.
+func (s *server) propose(command string, out *raft.Output) {
+	// [step 2] Figure 2, Leaders.
+	if s.role == raft.Leader {
+		e := raft.Entry{Term: s.currentTerm, Kind: raft.Command, Command: command}
+		s.save(s.lastIndex()+1, []raft.Entry{e}, out)
+		out.Proposed = raft.LogState{Index: s.lastIndex(), Term: s.currentTerm}
+		// [before 3] s.matchIndex[s.id] = s.lastIndex()
+		s.sendToAll(out)
+		return
+	}
+	// [end]
+	out.Refusal = raft.NotLeader
+}
+
+// [step 2]
+
+func (s *server) appended(m *raft.Message) {
+	if m.Success {
+		s.matches(m.From, m.MatchIndex)
+		return
+	}
+	next := m.PrevLogIndex
+	// [step 4] one entry for each round trip is slow.
+	next = min(next, m.ConflictIndex)
+	// [end]
+	s.nextIndex[m.From] = max(s.matchIndex[m.From]+1, min(next, s.nextIndex[m.From]))
+}
+
+// matches notes that a server has the log through an index, and commits what a majority has.
+func (s *server) matches(id raft.ServerID, index raft.Index) {
+	s.matchIndex[id] = max(s.matchIndex[id], index)
+	s.nextIndex[id] = s.matchIndex[id] + 1
+	for n := s.lastIndex(); n > s.commitIndex; n-- {
+		// [step 4] Figure 8.
+		if s.Entry(n).Term != s.currentTerm {
+			return
+		}
+		// [end]
+		have := 0
+		for _, match := range s.matchIndex {
+			if match >= n {
+				have++
+			}
+		}
+		if s.isMajority(have) {
+			s.commitIndex = n
+		}
+	}
+}
+
+// [end]
+
+// persisted is called when the disk has written something. It holds the log through that entry.
+func (s *server) persisted(last raft.LogState) {
+	// [step 3] from when on does a leader count itself?
+	if s.role == raft.Leader && last.Term == s.currentTerm {
+		s.matches(s.id, last.Index)
+	}
+	// [end]
+}
+
+// snapshotTaken is called when the disk has a new snapshot of the store.
+func (s *server) snapshotTaken(snapshot raft.Snapshot, out *raft.Output) {
+	// [step 5] out.CutThrough lets the disk drop entries. Yours are in s.log.
+	if snapshot.Index > s.snapshot.Index {
+		s.cut(snapshot)
+		out.CutThrough = snapshot.Index
+	}
+	// [end]
+}
+
+// [step 5] out.InstallSnapshot, out.Snapshot and out.DiscardLog put one from the leader in place.
+
+// cut replaces the entries through the last one of a snapshot, which the log has.
+func (s *server) cut(snapshot raft.Snapshot) {
+	s.log = append([]raft.Entry{{Term: snapshot.Term}}, s.after(snapshot.Index)...)
+	s.snapshot = snapshot
+}
+
+// installSnapshot is the receiver in Figure 13.
+func (s *server) installSnapshot(m *raft.Message, out *raft.Output) {
+	if last := m.LastIncluded; last.Index > s.commitIndex {
+		out.InstallSnapshot = true
+		out.Snapshot = raft.Snapshot{LogState: last, Membership: m.Membership, Data: m.Data}
+		out.DiscardLog = last.Index > s.lastIndex() || s.Entry(last.Index).Term != last.Term
+		if out.DiscardLog {
+			s.log, s.snapshot = []raft.Entry{{}}, out.Snapshot
+		}
+		s.cut(out.Snapshot)
+		s.commitIndex = last.Index
+	}
+	s.send(m.From, out, raft.Message{
+		Type: raft.InstallSnapshotResponse, LastIncluded: m.LastIncluded, Done: true,
+		MatchIndex: m.LastIncluded.Index, MatchTerm: m.LastIncluded.Term,
+	})
+}
+
+// [end]
+
+// View shows the server to the simulator.
+func (s *server) View() guest.View {
+	at := func(i raft.Index) raft.LogState { return raft.LogState{Index: i, Term: s.Entry(i).Term} }
+	return guest.View{
+		Role: s.role, Leader: s.leader, Membership: s.voters,
+		HardState: raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor},
+		First:     s.snapshot.Index + 1, Last: at(s.lastIndex()), Commit: at(s.commitIndex),
+		Snapshot: s.snapshot.LogState,
+	}
+}

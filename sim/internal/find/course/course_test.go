@@ -1,0 +1,193 @@
+package course
+
+import (
+	"bytes"
+	"encoding/json"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	_ "raftkv/sim/guest/wasm"
+)
+
+const root = "../../../.."
+
+func needs(t *testing.T, programs ...string) {
+	t.Helper()
+	for _, p := range programs {
+		if _, err := exec.LookPath(p); err != nil {
+			t.Skipf("%s is not there", p)
+		}
+	}
+}
+
+func write(t *testing.T, path, text string) string {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func start(t *testing.T, extension string, step int) string {
+	t.Helper()
+	program, err := Start(extension, step)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(program)
+}
+
+// judgeAll builds one program with many Rafts, and returns what it says of each, through step 5. The first so many
+// only do the exercises.
+func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
+	needs(t, "go")
+	folder, replace, main := t.TempDir(), map[string]string{}, "package main\n"
+	tree, _ := filepath.Abs(root + "/sim/course/many")
+	for i, source := range sources {
+		name := fmt.Sprint("raft", i)
+		source = strings.NewReplacer("package main", "package "+name, `"mine"`, `"`+name+`"`,
+			"func main()", "func Main()").Replace(source)
+		replace[filepath.Join(tree, name, "raft.go")] = write(t, filepath.Join(folder, name), source)
+		main += "import _ \"raftkv/sim/course/many/" + name + "\"\n"
+	}
+	main += fmt.Sprintf(`import ("encoding/json"; "fmt"; "os"; "raftkv/sim/guest"; "raftkv/sim/internal/find/course")
+	func main() {
+		all := make([]course.Verdict, %d)
+		for i := range all {
+			if p, _ := guest.Named(fmt.Sprint("raft", i)); i < %d {
+				_, all[i].Mistake = course.Exercise(&p, 5)
+			} else {
+				all[i] = course.Judge(&p, 5)
+			}
+		}
+		json.NewEncoder(os.Stdout).Encode(all)
+	}`, len(sources), quick)
+	replace[filepath.Join(tree, "main.go")] = write(t, filepath.Join(folder, "main"), main)
+	overlay, _ := json.Marshal(map[string]any{"Replace": replace})
+	program := filepath.Join(folder, "all.exe")
+	build := exec.Command("go", "build", "-overlay", write(t, filepath.Join(folder, "overlay"), string(overlay)),
+		"-o", program, "raftkv/sim/course/many")
+	if said, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, said)
+	}
+	said, _ := exec.Command(program).CombinedOutput()
+	if err := json.Unmarshal(said, &verdicts); err != nil {
+		t.Fatalf("%v\n%s", err, said)
+	}
+	return verdicts
+}
+
+// Each usual mistake is named, by the step to which it belongs. Each step begins with a program that lacks just that.
+func TestMistakesAreNamed(t *testing.T) {
+	finished := regexp.MustCompile(`(?m)^\t+|\r`).ReplaceAllString(string(Solution(".go")), "")
+	var sources []string
+	for _, p := range planted {
+		if !strings.Contains(finished, p.text) {
+			t.Fatalf("%s: the finished Raft has no %q", p.name, p.text)
+		}
+		sources = append(sources, strings.Replace(finished, p.text, p.replacement, 1))
+	}
+	for step := 1; step <= len(Steps)+1; step++ {
+		sources = append(sources, start(t, ".go", step))
+	}
+	verdicts := judgeAll(t, sources, len(planted)-1)
+	for i, p := range planted {
+		if v := &verdicts[i]; v.Mistake == nil || v.Mistake.Step != p.step ||
+			!strings.HasPrefix(v.Mistake.Name, p.name) {
+			t.Errorf("want step %d: %s\n%s", p.step, p.name, v.Text(100))
+		}
+	}
+	for passed, v := range verdicts[len(planted):] {
+		if v.Passed != passed {
+			t.Errorf("the program of step %d:\n%s", passed+1, v.Text(100))
+		}
+	}
+}
+
+// The same in C.
+func TestStepsInC(t *testing.T) {
+	needs(t, "clang", "wasm-ld")
+	for step := 1; step <= len(Steps)+1; step++ {
+		folder := t.TempDir()
+		source := write(t, filepath.Join(folder, "raft.c"), start(t, ".c", step))
+		clang := exec.Command("clang", "--target=wasm32", "-mbulk-memory", "-O2", "-nostdlib", "-Wl,--no-entry", "-I",
+			root+"/sim/guest/wasm/c", "-o", filepath.Join(folder, "raft.wasm"), source)
+		if said, err := clang.CombinedOutput(); err != nil || len(said) > 0 {
+			t.Fatalf("step %d: %v\n%s", step, err, said)
+		}
+		if v := Submit(t.Context(), folder, len(Steps), io.Discard); v.Passed != step-1 {
+			t.Errorf("the program of step %d:\n%s", step, v.Text(100))
+		}
+	}
+}
+
+// The program of a step tells nothing of that step's solution, nor of later ones.
+func TestNothingIsGivenAway(t *testing.T) {
+	for step, word := range []string{") stand(", "s.matches(", "SaveHardState, ", "LastLogTerm >", "s.cut("} {
+		program := start(t, ".go", step+1)
+		if strings.Contains(program, word) || !strings.Contains(start(t, ".go", step+2), word) ||
+			strings.Contains(program, "// [") || !strings.Contains(program, fmt.Sprint("TODO step ", step+1)) {
+			t.Errorf("step %d:\n%s", step+1, program)
+		}
+	}
+}
+
+// own is raftkv/raft as a guest.
+type own struct{ raft.Node }
+
+func (o *own) View() guest.View { return guest.ViewOf(&o.Node) }
+
+// The exercises ask for nothing but the paper: a Raft that does much in another way passes them all.
+func TestAnotherRaftPasses(t *testing.T) {
+	p := guest.Protocol{Follows: []string{"snapshot_every"}, Start: func(s *guest.Start, out *raft.Output) guest.Guest {
+		var o own
+		if o.Init(s.ID, s.Founders, raft.Options{}, out); s.Again {
+			o.Restart(s.Disk, out)
+		}
+		return &o
+	}}
+	if _, m := Exercise(&p, len(Steps)); m != nil {
+		t.Error((&Verdict{Mistake: m}).Text(100))
+	}
+}
+
+// What cannot be judged has a line in the table all the same, and its words stay text.
+func TestSubmissions(t *testing.T) {
+	needs(t, "go")
+	folder := t.TempDir()
+	var verdicts []Verdict
+	for _, c := range []struct{ file, text, want string }{
+		{"empty.txt", "", "it has no .go file, and not exactly one .wasm"},
+		{"text.wasm", "text", "it is no module"},
+		{"<broken>.go", "package main\nfunc main() { x }", "it does not build"},
+		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "it ends without a verdict"},
+		{"chatty.go", strings.Replace(start(t, ".go", 1), "s := &server{", "print(`{`)\ns := &server{", 1),
+			"the election timer is never started"},
+	} {
+		v := Submit(t.Context(), write(t, filepath.Join(folder, c.file), c.text), 2, io.Discard)
+		verdicts = append(verdicts, v)
+		if v.Mistake == nil || v.Mistake.Name != c.want || strings.Contains(v.Text(80), "\x1b") {
+			t.Errorf("%s: %s", c.file, v.Text(100))
+		}
+	}
+	var file bytes.Buffer
+	var read struct {
+		Suites []junitSuite `xml:"testsuite"`
+	}
+	if err := WriteJUnit(&file, verdicts); err != nil || xml.Unmarshal(file.Bytes(), &read) != nil ||
+		len(read.Suites) != 5 || read.Suites[4].Cases[0].Failure.Message != verdicts[4].Mistake.Name {
+		t.Errorf("%v\n%s", err, &file)
+	}
+	if table := Table(verdicts); !strings.HasSuffix(table, "0 of 5 pass\n") {
+		t.Error(table)
+	}
+}

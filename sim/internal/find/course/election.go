@@ -1,0 +1,208 @@
+package course
+
+import "raftkv/raft"
+
+// The rules of Figure 2 on which several exercises rest.
+const (
+	ruleOfTerms = "Figure 2, All Servers: a term above currentTerm, in a request or a response, " +
+		"becomes currentTerm, and the server a follower."
+	ruleOfTimers = "Figure 2, Followers: only AppendEntries from the current leader, and a vote " +
+		"that is granted, put off an election."
+	ruleOfStanding = "Figure 2, Candidates: an election begins with the next term, the own " +
+		"vote, a new timer, and RequestVote to all others."
+	ruleOfMajority = "Figure 2, Candidates: it takes the votes of a majority of servers, in " +
+		"this election."
+	ruleOfVotes = "Figure 2, RequestVote: a server votes for one candidate in a term, and for " +
+		"none of an earlier term."
+	ruleOfHeartbeats = "Figure 2, Leaders: AppendEntries go to all others at once, and again " +
+		"and again."
+)
+
+func election(d *desk) {
+	standing(d)
+	counting(d)
+	voting(d)
+	leading(d)
+	following(d)
+}
+
+func standing(d *desk) {
+	d.exercise("the election timer is never started",
+		"§5.2: a server begins as a follower, which waits for a leader for a while.",
+		"What happens in a new cluster, where nobody leads?",
+		func() bool { d.start(3); return d.waits() })
+	d.exercise("no election begins", ruleOfStanding,
+		"What does a follower become when it has waited in vain, in which term, and who hears "+
+			"of it?",
+		func() bool {
+			d.timeout()
+			return d.is(raft.Candidate) && d.term() == 1 && d.to(2).Type == raft.RequestVote &&
+				d.to(3).Type == raft.RequestVote && d.to(2).Term == 1
+		})
+	d.exercise("a candidate waits for ever", ruleOfStanding,
+		"What if its requests are lost?",
+		func() bool { d.timeout(); return d.waits() })
+	d.exercise("timeouts are not random",
+		"§5.2: each election has a timeout of a new random length.",
+		"Two candidates split the votes. What keeps them from doing so again?",
+		func() bool { d.timeout(); return d.draw.Has(raft.ElectionTimer) })
+	d.exercise("a candidate does not stand again",
+		"Figure 2, Candidates: when the timer runs out, a new election begins.",
+		"Who can still win a term in which the votes are split?",
+		func() bool { d.timeout(); d.timeout(); return d.term() == 2 && d.to(2).Term == 2 })
+}
+
+func counting(d *desk) {
+	d.exercise("a refusal counts as a vote", ruleOfMajority,
+		"What does the response say?",
+		func() bool { d.timeout(); d.vote(2, 1, false); return !d.is(raft.Leader) })
+	d.exercise("a majority is not enough", ruleOfMajority,
+		"How many of three servers are a majority, and who has voted for n1 first?",
+		func() bool { d.elect(); return d.is(raft.Leader) })
+	d.exercise("half of the servers count as a majority", ruleOfMajority,
+		"What can the other two of four servers do meanwhile?",
+		func() bool {
+			d.start(4)
+			d.timeout()
+			d.vote(2, 1, true)
+			return !d.is(raft.Leader)
+		})
+	d.exercise("a vote counts twice", ruleOfMajority,
+		"A network may deliver a message twice. Do you count responses, or servers?",
+		func() bool {
+			d.start(5)
+			d.timeout()
+			d.vote(2, 1, true)
+			d.vote(2, 1, true)
+			return !d.is(raft.Leader)
+		})
+	d.exercise("a late vote of an earlier term counts", ruleOfMajority,
+		"Which election is this response about, and for whom may n2 have voted since?",
+		func() bool {
+			d.timeout()
+			d.timeout()
+			d.vote(2, 1, true)
+			return !d.is(raft.Leader)
+		})
+	d.exercise("votes are kept for the next election", ruleOfMajority,
+		"Who has voted for n1 in term 2?",
+		func() bool {
+			d.start(5)
+			d.timeout()
+			d.vote(2, 1, true)
+			d.timeout()
+			d.vote(3, 2, true)
+			return !d.is(raft.Leader)
+		})
+}
+
+func voting(d *desk) {
+	d.exercise("a candidate gets no vote", ruleOfVotes,
+		"n1 has voted for nobody. What speaks against n2?",
+		func() bool { return d.ask(2, 1) && d.term() == 1 })
+	d.exercise("a vote does not restart the timer", ruleOfTimers,
+		"n2 is about to win. What would an election of n1 do to that?",
+		func() bool { d.ask(2, 1); return d.waits() })
+	d.exercise("two votes in one term", ruleOfVotes,
+		"How many leaders can a term have if all servers do that?",
+		func() bool { d.ask(2, 1); return !d.ask(3, 1) })
+	d.exercise("a candidate does not vote for itself", ruleOfStanding,
+		"It counts its own vote. How many does it have to give in a term?",
+		func() bool { d.timeout(); return !d.ask(2, 1) })
+	d.exercise("a request that comes again is refused",
+		"Figure 2, RequestVote: the vote is granted if votedFor is null or candidateId.",
+		"What if the first answer was lost?",
+		func() bool { d.ask(2, 1); return d.ask(2, 1) })
+	d.exercise("a vote outlives its term",
+		"Figure 2, State: votedFor is about the current term.",
+		"For whom has n1 voted in term 2?",
+		func() bool { d.ask(2, 1); return d.ask(3, 2) })
+	d.exercise("a refused candidate restarts the timer", ruleOfTimers,
+		"If a server that cannot win asks again and again, when does n1 get to stand?",
+		func() bool { d.ask(2, 1); d.ask(3, 1); return !d.waits() })
+	d.exercise("a candidate of an earlier term gets the vote", ruleOfVotes,
+		"Does n1 still know for whom it has voted in that term?",
+		func() bool {
+			d.entries(2, nil, 0, 0)
+			return !d.ask(3, 1) && d.term() == 2
+		})
+	d.exercise("an answer does not tell the term",
+		"Figure 2: each response has currentTerm.",
+		"How does n3 find out that its term is over?",
+		func() bool {
+			d.entries(2, nil, 0, 0)
+			d.ask(3, 1)
+			return d.to(3).Term == 2 && d.entries(1, nil, 0, 0).Term == 2
+		})
+}
+
+func leading(d *desk) {
+	beats := func() bool {
+		return d.to(2).Type == raft.AppendEntries && d.to(3).Type == raft.AppendEntries &&
+			d.armed.Has(raft.HeartbeatTimer)
+	}
+	d.exercise("a new leader is silent", ruleOfHeartbeats,
+		"How do the others learn that the election is over, now and later?",
+		func() bool { d.elect(); return beats() })
+	d.exercise("heartbeats stop", ruleOfHeartbeats,
+		"A timer runs out once. What do followers do who hear nothing?",
+		func() bool { d.elect(); d.heartbeat(); return beats() })
+	d.exercise("a leader stands for election",
+		"Figure 4: only followers and candidates time out.",
+		"The timer was started when n1 stood. Whom is it waiting for now?",
+		func() bool { d.elect(); d.timeout(); return d.is(raft.Leader) && d.term() == 1 })
+	d.exercise("a later term in a response is ignored", ruleOfTerms,
+		"What does that term say about the one in which n1 leads?",
+		func() bool {
+			d.elect()
+			d.get(2, 5, raft.Message{Type: raft.AppendEntriesResponse})
+			return d.is(raft.Follower) && d.term() == 5
+		})
+	d.exercise("a deposed leader waits for ever",
+		"§5.2: a follower that hears nothing begins an election.",
+		"Its timer ran out while it led. What if the new leader never calls?",
+		func() bool {
+			d.elect()
+			d.timeout()
+			waits := d.waits()
+			d.get(2, 5, raft.Message{Type: raft.AppendEntriesResponse})
+			return waits || d.waits()
+		})
+	d.exercise("a deposed leader sends heartbeats",
+		"Figure 2: only leaders send AppendEntries.",
+		"Whose term do these carry, and what will the others think?",
+		func() bool {
+			d.elect()
+			d.entries(2, nil, 0, 0)
+			d.heartbeat()
+			return len(d.sent) == 0
+		})
+}
+
+func following(d *desk) {
+	d.exercise("a heartbeat does not restart the timer", ruleOfTimers,
+		"What are heartbeats for?",
+		func() bool { d.entries(1, nil, 0, 0); d.entries(1, nil, 0, 0); return d.waits() })
+	d.exercise("a leader of an earlier term is obeyed",
+		"Figure 2, AppendEntries: false, if its term is below currentTerm.",
+		"Does n3 still lead?",
+		func() bool { d.entries(2, nil, 0, 0); return !d.entries(1, nil, 0, 0).Success })
+	d.exercise("a leader of an earlier term restarts the timer", ruleOfTimers,
+		"If the leader of term 2 is gone, and n3 goes on like this, who will stand?",
+		func() bool { d.entries(2, nil, 0, 0); d.entries(1, nil, 0, 0); return !d.waits() })
+	d.exercise("a candidate ignores the winner",
+		"Figure 2, Candidates: AppendEntries from the new leader makes it a follower.",
+		"Can n1 still win this term?",
+		func() bool { d.timeout(); d.entries(1, nil, 0, 0); return d.is(raft.Follower) })
+	d.exercise("becoming a follower clears the vote", ruleOfVotes,
+		"The term is still the same. For whom has n1 voted in it?",
+		func() bool { d.ask(3, 1); d.entries(1, nil, 0, 0); return !d.ask(2, 1) })
+	d.exercise("a follower counts votes", ruleOfMajority,
+		"n1 has given up this election. What is it when the response arrives?",
+		func() bool {
+			d.timeout()
+			d.entries(1, nil, 0, 0)
+			d.vote(2, 1, true)
+			return !d.is(raft.Leader)
+		})
+}

@@ -1,0 +1,161 @@
+package course
+
+import (
+	"fmt"
+	"slices"
+
+	"raftkv/raft"
+)
+
+// What the other servers, the timers and the clients do to n1, and what can be asked about it.
+
+func (d *desk) timeout() {
+	d.give("n1's election timer runs out",
+		raft.Input{Type: raft.Timeout, Timer: raft.ElectionTimer})
+}
+
+func (d *desk) heartbeat() {
+	d.give("n1's heartbeat timer runs out",
+		raft.Input{Type: raft.Timeout, Timer: raft.HeartbeatTimer})
+}
+
+func (d *desk) propose() {
+	d.give("a client gives n1 a command", raft.Input{Type: raft.Propose, Command: "x"})
+}
+
+// get delivers a message, and returns the answer to its sender; a zero one if there is none.
+func (d *desk) get(from raft.ServerID, term raft.Term, m raft.Message) raft.Message {
+	m.From, m.To, m.Term = from, 1, term
+	d.give(fmt.Sprintf("n1 gets %v's %s", from, describe(&m)),
+		raft.Input{Type: raft.Receive, Message: &m})
+	return d.to(from)
+}
+
+// to returns the last message that the last input has made n1 send to a server, or a zero one.
+func (d *desk) to(id raft.ServerID) raft.Message {
+	for _, m := range slices.Backward(d.sent) {
+		if m.To == id {
+			return m
+		}
+	}
+	return raft.Message{}
+}
+
+// ask asks for n1's vote, with a log of entries of these terms.
+func (d *desk) ask(from raft.ServerID, term raft.Term, log ...raft.Term) (granted bool) {
+	m := raft.Message{Type: raft.RequestVote, LastLogIndex: raft.Index(len(log))}
+	if len(log) > 0 {
+		m.LastLogTerm = log[len(log)-1]
+	}
+	return d.get(from, term, m).VoteGranted
+}
+
+func (d *desk) vote(from raft.ServerID, term raft.Term, granted bool) {
+	d.get(from, term, raft.Message{Type: raft.RequestVoteResponse, VoteGranted: granted})
+}
+
+// elect makes n1 the leader of the next term.
+func (d *desk) elect() {
+	d.timeout()
+	for id, term := raft.ServerID(2), d.term(); int(id) <= d.servers/2+1; id++ {
+		d.vote(id, term, true)
+	}
+}
+
+// log is the terms of entries.
+type log []raft.Term
+
+// entries sends n1 the entries of a leader's log after an index. n2 leads the even terms, and n3
+// the odd ones.
+func (d *desk) entries(term raft.Term, l log, after, commit raft.Index) raft.Message {
+	m := raft.Message{Type: raft.AppendEntries, PrevLogIndex: after, LeaderCommit: commit}
+	if after > 0 {
+		m.PrevLogTerm = l[after-1]
+	}
+	for _, term := range l[after:] {
+		m.Entries = append(m.Entries, raft.Entry{Term: term, Kind: raft.Command, Command: "x"})
+	}
+	return d.get(raft.ServerID(2+term%2), term, m)
+}
+
+func (d *desk) is(role raft.Role) bool { return d.View().Role == role }
+func (d *desk) term() raft.Term        { return d.View().CurrentTerm }
+func (d *desk) last() raft.Index       { return d.View().Last.Index }
+func (d *desk) commit() raft.Index     { return d.View().Commit.Index }
+func (d *desk) waits() bool            { return d.armed.Has(raft.ElectionTimer) }
+
+// has reports whether n1's log ends with entries of these terms at that index.
+func (d *desk) has(last raft.Index, l ...raft.Term) bool {
+	for i, term := range l {
+		if d.last() != last || d.Entry(last-raft.Index(len(l)-1-i)).Term != term {
+			return false
+		}
+	}
+	return d.last() == last
+}
+
+// peer is a follower of n1 that does all rightly.
+type peer struct {
+	id  raft.ServerID
+	log log
+}
+
+// answer returns the answer to a request.
+func (p *peer) answer(m *raft.Message) raft.Message {
+	a := raft.Message{
+		Type: raft.AppendEntriesResponse, PrevLogIndex: m.PrevLogIndex, Number: m.Number,
+		Round: m.Round,
+	}
+	switch at := m.PrevLogIndex; {
+	case m.Type == raft.InstallSnapshot:
+		a.Type, a.Done, a.LastIncluded = raft.InstallSnapshotResponse, true, m.LastIncluded
+		a.MatchIndex, a.MatchTerm = m.LastIncluded.Index, m.LastIncluded.Term
+		p.log = slices.Repeat(log{a.MatchTerm}, int(a.MatchIndex))
+	case int(at) > len(p.log):
+		a.ConflictIndex = raft.Index(len(p.log) + 1)
+	case at > 0 && p.log[at-1] != m.PrevLogTerm:
+		a.ConflictTerm = p.log[at-1]
+		a.ConflictIndex = raft.Index(slices.Index(p.log, a.ConflictTerm) + 1)
+	default:
+		for i, e := range m.Entries {
+			if at := int(at) + i; at >= len(p.log) || p.log[at] != e.Term {
+				p.log = append(p.log[:at:at], e.Term)
+			}
+		}
+		if a.Success, a.MatchIndex = true, at+raft.Index(len(m.Entries)); a.MatchIndex > 0 {
+			a.MatchTerm = p.log[a.MatchIndex-1]
+		}
+	}
+	return a
+}
+
+// request returns what n1 has just sent to a server, or else what it sends with its next heartbeat.
+func (d *desk) request(to raft.ServerID) raft.Message {
+	if d.to(to).Type == 0 {
+		d.heartbeat()
+	}
+	return d.to(to)
+}
+
+// talk has a follower answer n1's requests, so many at most, until its log is as n1's. It returns
+// its last answer, and whether the logs are the same.
+func (d *desk) talk(p *peer, requests int) (last raft.Message, same bool) {
+	for range requests {
+		m := d.request(p.id)
+		if m.Type == 0 {
+			break
+		}
+		last = p.answer(&m)
+		d.get(p.id, m.Term, last)
+		if (last.Success || last.Done) && last.MatchIndex == d.last() {
+			return last, true
+		}
+	}
+	return last, false
+}
+
+// catchUp has a follower, which has had nothing, get all of n1's log.
+func (d *desk) catchUp(id raft.ServerID) bool {
+	_, same := d.talk(&peer{id: id}, 8)
+	return same
+}

@@ -1,0 +1,61 @@
+package course
+
+import (
+	"fmt"
+	"strings"
+
+	"raftkv/sim/internal/text"
+)
+
+// List returns the steps, with what to read for each.
+func List() string {
+	var rows [][]string
+	for i, s := range Steps {
+		rows = append(rows, []string{fmt.Sprintf("step %d", i+1), s.Title, s.Paper})
+	}
+	return strings.Join(text.Columns("l", rows), "\n") + "\n"
+}
+
+// Text returns the verdict for the student, in lines of about that width.
+func (v *Verdict) Text(width int) string {
+	var b strings.Builder
+	for i, s := range Steps[:v.Passed] {
+		fmt.Fprintf(&b, "step %d, %s: right\n", i+1, s.Title)
+	}
+	m := v.Mistake
+	if m == nil {
+		fmt.Fprintf(&b, "\nPASS: %s and %s\n", text.Count(v.Exercises, "exercise"),
+			text.Count(v.Runs, "run"))
+		if v.Passed < len(Steps) {
+			next := Steps[v.Passed]
+			fmt.Fprintf(&b, "Next is step %d, %s. Read %s.\n", v.Passed+1, next.Title, next.Paper)
+		}
+		return b.String()
+	}
+	fmt.Fprintf(&b, "step %d, %s: not yet\n\n", v.Passed+1, Steps[v.Passed].Title)
+	line := func(label, words string) {
+		if words != "" {
+			b.WriteString(text.Hanging(label, 10, width, words))
+		}
+	}
+	line("mistake", m.title())
+	b.WriteString("\n")
+	for _, shown := range m.Shown {
+		b.WriteString("    " + text.Line(shown) + "\n")
+	}
+	b.WriteString("\n")
+	line("rule", m.Rule)
+	line("question", m.Question)
+	if m.Step > 0 {
+		line("read", Steps[m.Step-1].Paper)
+	}
+	return b.String()
+}
+
+// title names the mistake, with its step.
+func (m *Mistake) title() string {
+	if m.Step == 0 {
+		return text.Line(m.Name)
+	}
+	return fmt.Sprintf("%s (step %d)", text.Line(m.Name), m.Step)
+}

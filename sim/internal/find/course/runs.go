@@ -1,0 +1,84 @@
+package course
+
+import (
+	"fmt"
+	"io/fs"
+	"strings"
+
+	files "raftkv/sim/course"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/find/shrink"
+	"raftkv/sim/internal/many/timelimit"
+	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// Each scenario of a step is run with so many seeds. A module takes longer, and has fewer.
+const (
+	seeds          = 100
+	seedsOfModules = 20
+)
+
+// The search for a small case may take so many events, and its story is told in so many lines.
+const (
+	eventsToShrink = 1_000_000
+	linesOfStory   = 30
+)
+
+// run runs the scenarios of a step, and returns the first failure.
+func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
+	names, _ := fs.Glob(files.Files, fmt.Sprintf("runs/%d-*.toml", step))
+	count := uint64(seeds)
+	if guest.IsFile(protocol.Name) {
+		count = seedsOfModules
+	}
+	var l timelimit.Lab
+	for _, name := range names {
+		data, _ := files.Files.ReadFile(name)
+		s, err := scenario.Read(scenario.Input{
+			Name: strings.TrimPrefix(name, "runs/"), Data: data,
+			Set: []scenario.Assignment{{Key: "protocol", Value: protocol.Name}},
+		})
+		if err != nil {
+			return &Mistake{Name: "a scenario is refused", Shown: strings.Split(err.Error(), "\n")}
+		}
+		for seed := uint64(1); seed <= count; seed++ {
+			if r := l.Run(s.Scenario, seed, nil); r.Status != lab.Pass {
+				return failure(s.Scenario, &r)
+			}
+			v.Runs++
+		}
+	}
+	return nil
+}
+
+// failure tells a run that has failed, by its smallest case.
+func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
+	from := fmt.Sprintf("%s with seed %d", r.Scenario, r.Seed)
+	s.Seed = &r.Seed
+	m := &Mistake{Name: "a cluster does not do its work", Scenario: string(s.Short())}
+	m.Question = "No exercise has this mistake. Which server is the first to do what Figure 2 " +
+		"does not say?"
+	if r.Violation == nil {
+		m.Shown = []string{from + ": " + r.Stuck + strings.Join(r.Unmet, "; ")}
+		return m
+	}
+	seed, broken := r.Seed, *r.Violation
+	small, isSmall := shrink.Shrink(s, seed, shrink.Options{Events: eventsToShrink})
+	if isSmall && small.Scenario.Cluster.Servers > 1 { // the course has no server that is alone
+		s, seed, broken = small.Scenario, small.Seed, small.Violation
+		m.Scenario = string(small.TOML(from, 100))
+	}
+	m.Name, m.Rule = fmt.Sprintf("a cluster breaks %v", broken.Check), broken.Check.Rule()
+	var told strings.Builder
+	tale := story.New(&told, story.Options{
+		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: 96,
+		Protocol: s.Cluster.Server.Protocol,
+	})
+	new(lab.Lab).Walk(s, seed, tale.Observe).To(lab.AfterEvent(broken.Event))
+	tale.Pause()
+	lines := strings.Split(strings.TrimRight(told.String(), "\n"), "\n")
+	m.Shown = append(lines[max(0, len(lines)-linesOfStory):], broken.Message)
+	return m
+}
