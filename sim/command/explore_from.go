@@ -84,7 +84,10 @@ func (e *exploreFlags) read(transcript, name string) error {
 // halt begins in a run.
 func (e *exploreFlags) halt(sh *shell, name string) error {
 	s, _, err := e.run(sh, name)
-	if err != nil {
+	if err != nil && e.part != "" {
+		return fmt.Errorf("%s is no transcript in testdata/raft here, want the path of its file",
+			text.Word(name))
+	} else if err != nil {
 		return err
 	}
 	if e.event == 0 || e.part != "" {
@@ -94,6 +97,10 @@ func (e *exploreFlags) halt(sh *shell, name string) error {
 	halted, failed, err := new(lab.Lab).Halt(s, *s.Seed, uint64(e.event))
 	if err != nil {
 		return fmt.Errorf("-event %d: %w", e.event, err)
+	}
+	if failed != nil && explore.Rule(failed.Check.String()).IsTheorem() {
+		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one", e.event,
+			failed.Check, failed.Event)
 	}
 	if failed != nil && !e.scope.Theorems {
 		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one, or "+

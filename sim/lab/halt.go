@@ -1,11 +1,13 @@
 package lab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
 	"raftkv/sim/internal/judge/check"
 	"raftkv/sim/internal/run/world"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -21,13 +23,19 @@ func (l *Lab) Halt(
 	if after := s.Cluster.ByHand.After; after != 0 && event > after {
 		return nil, nil, fmt.Errorf("the run goes on by hand after event %d", after)
 	}
-	l.begin(s, nil)
+	led := world.Leaders{}
+	l.begin(s, func(r *record.Record) {
+		if r.Kind == record.BecameLeader {
+			led[r.Term] = cmp.Or(led[r.Term], r.Server)
+		}
+	})
 	l.resetWorld(s, seed)
 	l.torn = true
 	halted := l.world.HaltAfter(event)
 	if halted == nil {
 		return nil, l.judges.First(), fmt.Errorf("the run ends with event %d", l.last.Event)
 	}
+	halted.Led = led
 	return halted, l.judges.First(), nil
 }
 

@@ -209,6 +209,10 @@ func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
 		if r.Status != Unmet || len(r.Unmet) != 1 || !strings.Contains(r.Unmet[0], want) {
 			t.Errorf("%s: %v %q, want %q", steps, r.Status, r.Unmet, want)
 		}
+		r = new(Lab).Run(parse(t, "steps", "by_hand_may_end = true\n"+steps), 1, nil)
+		if (r.Status == Pass) != strings.HasPrefix(steps, "step") {
+			t.Errorf("%s, where it may end: %v %q", steps, r.Status, r.Unmet)
+		}
 	}
 }
 

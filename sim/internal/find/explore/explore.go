@@ -8,7 +8,7 @@
 //	scope.go        the limits of a search: how many servers, terms, crashes
 //	moment.go       where it begins; transcript.go: after some commands of a transcript
 //	server.go       a server with its disk, and what can happen to it
-//	rules.go        what must hold in each state
+//	rules.go        what must hold in each state; majorities.go: of votes and disks
 //	steps.go        each server, message and step once, so that the code takes few steps
 //	assumptions.go  which messages and servers need not be told apart, and whether that is so
 //	symmetry.go     servers with other names

@@ -25,6 +25,7 @@ type moment struct {
 	founders      raft.Membership
 	voters        []raft.ServerSet // of all configurations so far
 	term          raft.Term        // the highest
+	led           map[raft.Term]raft.ServerID
 	leases        bool
 
 	// How it came about, for a scenario: in a run, or by events since the servers started. It is
@@ -81,6 +82,10 @@ func (s *Scope) starts(goOn func() bool) *Broken {
 // Begin makes a halted run the moment of the scope. A scenario has that run until then; from is
 // what reports call it. If a disk was damaged, lemmas need not hold, and are not checked.
 func (s *Scope) Begin(h *world.Halted, from string, scenario []byte) error {
+	if h.Forced {
+		return fmt.Errorf("%s comes after force_new_cluster, across which Raft promises nothing; "+
+			"want an event before that", from)
+	}
 	if len(h.Servers) > placesMax {
 		return fmt.Errorf("%s has %d servers, want %d at most", from, len(h.Servers), placesMax)
 	}
@@ -90,7 +95,7 @@ func (s *Scope) Begin(h *world.Halted, from string, scenario []byte) error {
 	}
 	m := &moment{
 		messages: h.Messages, committed: committed{h.Committed, h.CommittedIn},
-		blocked: h.Blocked, founders: h.Founders, run: string(scenario),
+		blocked: h.Blocked, founders: h.Founders, run: string(scenario), led: h.Led,
 	}
 	s.From, s.moment, s.Theorems = from, m, s.Theorems || h.Damaged
 	for i := range h.Servers {

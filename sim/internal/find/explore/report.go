@@ -86,6 +86,9 @@ func (s *Scope) leftOut() string {
 			out = append(out, e.what)
 		}
 	}
+	if s.moment != nil && s.moment.run != "" {
+		out = append(out, "what clients and operators of the run still want, and other groups")
+	}
 	if s.Requests > 0 {
 		out = append(out, fmt.Sprintf("more than %d requests to a follower", s.Requests))
 	}

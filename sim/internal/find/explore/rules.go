@@ -77,6 +77,11 @@ func (l *life) checkStep() {
 		l.breaks(LeaderAppendOnly, "%v leads term %d, and changes what its log held",
 			s.ID(), s.CurrentTerm)
 	}
+	if m := l.scope.moment; m != nil && s.Role == raft.Leader {
+		if first := m.led[s.CurrentTerm]; first != raft.None && first != s.ID() {
+			l.breaks(ElectionSafety, "%v and %v both lead term %d", first, s.ID(), s.CurrentTerm)
+		}
+	}
 	if sameTerm && was.VotedFor != raft.None && was.VotedFor != s.VotedFor {
 		l.breaks(VoteOnce, "%v has voted for %v in term %d, and now for %v",
 			s.ID(), was.VotedFor, s.CurrentTerm, s.VotedFor)
@@ -120,6 +125,23 @@ func (l *life) checkChanges() {
 				"not committed", l.ID(), i, pending)
 		}
 		pending = i
+	}
+}
+
+// checkMembership checks that a server of raftkv/raft uses the last configuration that it has, in
+// its log or behind its snapshot (thesis §4.1). Guests may wait until that is committed.
+func (l *life) checkMembership() {
+	if _, isOwn := l.core.(*node); !isOwn {
+		return
+	}
+	for i := l.Last.Index; i > 0; i-- {
+		if e := l.entry(i); e.Kind == raft.Configuration {
+			if e.Membership() != l.Membership {
+				l.breaks(ValidState, "%v uses one configuration (%v), and its entry %d has "+
+					"another (%v)", l.ID(), l.Membership, i, e.Membership())
+			}
+			return
+		}
 	}
 }
 
@@ -167,7 +189,11 @@ func (l *life) checkRestart() {
 // checkVerified checks that a follower commits no more than a message shows to be the leader's.
 func (l *life) checkVerified(m *raft.Message) {
 	verified, c := m.PrevLogIndex+raft.Index(len(m.Entries)), l.Commit.Index
-	if m.Type == raft.AppendEntries && c > l.was.Commit.Index && c > verified {
+	if m.Type == raft.InstallSnapshot {
+		verified = m.LastIncluded.Index
+	}
+	isOfLeader := m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot
+	if isOfLeader && c > l.was.Commit.Index && c > verified {
 		l.breaks(CommitVerified, "%v commits through entry %d, and knows only through entry %d "+
 			"that its log is the leader's", l.ID(), c, verified)
 	}
@@ -303,25 +329,6 @@ func (s *server) proposes(i raft.Index) raft.Entry {
 	return s.entry(i)
 }
 
-// isMajority reports whether servers are a majority of any voters that there are in the scope, at
-// some time. Servers that are gone may have done whatever is asked about.
-func (s *Scope) isMajority(servers raft.ServerSet) bool {
-	servers |= s.absent()
-	isOf := func(voters raft.ServerSet) bool { return 2*(servers&voters).Len() > voters.Len() }
-	return isOf(s.founders().Voters) || slices.ContainsFunc(s.Changes[:], isOf) ||
-		s.moment != nil && slices.ContainsFunc(s.moment.voters, isOf)
-}
-
-// those returns the servers of a cluster of which something is true.
-func (s *steps) those(c *cluster, isTrue func(*server) bool) (set raft.ServerSet) {
-	for _, at := range c.Servers[:s.count] {
-		if one := s.servers[at].server; isTrue(one) {
-			set = set.With(one.ID())
-		}
-	}
-	return set
-}
-
 // rule returns the rule that a state breaks, or nil. None speaks of messages.
 func (s *steps) rule(c *cluster) *Broken {
 	only := s.scope.only
@@ -342,29 +349,6 @@ func (s *steps) rule(c *cluster) *Broken {
 	}
 	if b := s.majorityRule(c); counts(b) {
 		return b
-	}
-	return nil
-}
-
-// majorityRule returns the lemma about majorities that a state breaks, or nil. Acceptors need not
-// have the entries before one.
-func (s *steps) majorityRule(c *cluster) *Broken {
-	for _, one := range c.Servers[:s.count] {
-		leader := s.servers[one].server
-		voters := s.those(c, func(voter *server) bool { return hasElected(voter, leader) })
-		if leader.Role == raft.Leader && !s.scope.isMajority(voters) {
-			return &Broken{ElectedByMajority, fmt.Sprintf(
-				"%v leads term %d with the votes of no more than %v",
-				leader.ID(), leader.CurrentTerm, voters)}
-		}
-	}
-	for i, entry := range s.committed[c.Committed].entries {
-		index := raft.Index(i + 1)
-		disks := s.those(c, func(one *server) bool { return one.stored(index) == entry })
-		if !s.scope.isMajority(disks) {
-			return &Broken{CommitDurable, fmt.Sprintf(
-				"entry %d is committed, and not on the disks of a majority", index)}
-		}
 	}
 	return nil
 }

@@ -37,6 +37,7 @@ func scenarioOf(scope *Scope, events []event, broken *Broken, check string) stri
 	fmt.Fprintf(&w, "# The shortest history that breaks %s%s.\n# %s.\n", broken.Rule, finder,
 		broken.Text)
 	byHand := scope.SlowDisks || len(m.events) > 0
+	w.WriteString("by_hand_may_end = true\n")
 	if byHand {
 		w.WriteString("by_hand_syncs = true\n")
 	}

@@ -63,6 +63,7 @@ func compareRun(t *testing.T, scope *Scope, events []event) {
 	if err != nil || !IsHistory([]byte(text)) {
 		t.Fatalf("%v\n%s", err, text)
 	}
+	run.Cluster.ByHand.MayEnd = false
 	got, want := map[record.Kind][]string{}, map[record.Kind][]string{}
 	note := func(in map[record.Kind][]string, kind record.Kind, what ...any) {
 		if said := fmt.Sprintln(what...); kind == record.Sent || !slices.Contains(in[kind], said) {

@@ -89,6 +89,8 @@ func (s *Scope) Check() error {
 	case s.moment == nil && (all.Len() > ServersMax || all != raft.Servers(all.Len())):
 		return fmt.Errorf("-change: the servers are %v, want n1, n2 and so on, %d at most", all,
 			ServersMax)
+	case s.moment == nil && s.Changes == [changesMax]raft.ServerSet{s.founders().Voters}:
+		return fmt.Errorf("-change: %v vote from the start, want other voters", wanted)
 	case wanted&^all != 0:
 		return fmt.Errorf("-change: the moment has no %v, want some of %v", wanted&^all, all)
 	case s.moment != nil && s.moment.leases && s.Reads > 0:

@@ -238,6 +238,7 @@ func (l *life) step(in raft.Input) {
 		l.applied = l.entriesOf(&l.out.Snapshot)
 	}
 	l.apply()
+	l.checkMembership()
 }
 
 func (l *life) apply() {

@@ -28,9 +28,10 @@ func (s *Scope) Read(transcript, from string, until Place) error {
 	p := player{life: life{scope: s}}
 	slow := s.SlowDisks
 	s.From, s.SlowDisks = from, true // a transcript says when disks sync
-	for _, c := range commands {
+	for i, c := range commands {
 		if err := p.play(c.words[0], c.words[1:]); err != nil {
-			return fmt.Errorf("line %d: %s: %w", c.line, text.Line(c.words[0]), err)
+			return fmt.Errorf("line %d, command %d: %s: %w", c.line, i+1, text.Line(c.words[0]),
+				err)
 		}
 	}
 	s.SlowDisks = slow
@@ -156,7 +157,7 @@ func (p *player) nodes(a arguments) error {
 	all := raft.Servers(n)
 	*p = player{life: life{scope: p.scope}}
 	p.moment = &moment{present: all, founders: raft.Membership{Voters: all}, options: o}
-	p.scope.moment = p.moment
+	p.scope.moment, p.led = p.moment, map[raft.Term]raft.ServerID{}
 	p.scope.adopt(o)
 	for id := range raft.ServerID(n) {
 		p.begin(id+1, p.founders, o)
@@ -222,6 +223,9 @@ func (p *player) let(id raft.ServerID, a act, m *raft.Message) {
 	p.servers[id-1], p.events = e.after, append(p.events, e)
 	if p.moment.broken == nil {
 		p.moment.broken = p.life.broken
+	}
+	if p.Role == raft.Leader {
+		p.led[p.CurrentTerm] = cmp.Or(p.led[p.CurrentTerm], id)
 	}
 	if len(p.applied) > len(p.committed.entries) {
 		p.committed = committed{p.applied, p.CurrentTerm}

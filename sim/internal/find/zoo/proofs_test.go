@@ -20,6 +20,7 @@ const proofsFile = root + "/sim/proofs.md"
 var (
 	proofLine = regexp.MustCompile("(?m)^\\| (.*) \\| `(.*)` \\| ?(.*?) \\| ?([\\d,]*) \\| ?(\\w*) \\|$")
 	bugLink   = regexp.MustCompile(`zoo/([\w-]+)\.toml\)`)
+	noFailure = regexp.MustCompile(`which no scenario can|but no check fails there`)
 	proved    = regexp.MustCompile(`^no violation in all (.*)\n`)
 )
 
@@ -106,7 +107,7 @@ func builtWith(t *testing.T, links [][]string) Program {
 }
 
 // explored returns what sim explore finds, and in how many seconds of the processor. The scenario of a history must
-// fail.
+// fail, unless it says why not.
 func explored(t *testing.T, p Program, arguments string) (result string, seconds int) {
 	history := filepath.Join(t.TempDir(), "history.toml")
 	c := p.command(t.Context(), append([]string{"explore", "-q", "-o", history}, strings.Fields(arguments)...)...)
@@ -122,10 +123,10 @@ func explored(t *testing.T, p Program, arguments string) (result string, seconds
 		return "undecided", seconds
 	}
 	run, _ := p.command(t.Context(), history).Output()
-	if !strings.Contains(string(run), m[1]) && !strings.Contains(string(output), "which no scenario can") {
+	if !strings.Contains(string(run), m[1]) && !noFailure.Match(output) {
 		t.Errorf("%s: its scenario does not show %s:\n%s", arguments, m[1], run)
 	}
-	return fmt.Sprintf("%s breaks after %s events", m[1], m[3]), seconds
+	return fmt.Sprintf("%s breaks with event %s", m[1], m[3]), seconds
 }
 
 // sim cause proves what it can.

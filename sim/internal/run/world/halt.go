@@ -24,7 +24,13 @@ type Halted struct {
 	CommittedIn raft.Term    // the term in which the server was that first applied the last one
 	// Damaged says that a disk has lost or changed something that it had made durable.
 	Damaged bool
+	Forced  bool // a server was made the whole cluster
+
+	Led Leaders // the lab knows them, not the world
 }
+
+// Leaders has the first leader of each term.
+type Leaders map[raft.Term]raft.ServerID
 
 // HaltedServer is a server of such a run.
 type HaltedServer struct {
@@ -123,7 +129,7 @@ func (w *World) halt() {
 func (w *World) copyHalted(memory *server.Memory) *Halted {
 	h := &Halted{
 		Blocked: w.blocked, Founders: w.config.Founders(), Damaged: memory.Damaged,
-		Committed: memory.Committed, CommittedIn: memory.CommittedIn,
+		Committed: memory.Committed, CommittedIn: memory.CommittedIn, Forced: memory.Forced,
 	}
 	var kept raft.ServerSet
 	w.each(w.members&^w.ruined, func(s *server.Server) {

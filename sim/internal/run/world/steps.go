@@ -18,7 +18,9 @@ import (
 type ByHand struct {
 	After uint64 // the event
 	Syncs bool   // only steps sync; otherwise the server of each step syncs right after it
-	Steps []Step
+	// MayEnd says that a step which cannot happen ends the run, and is no failure.
+	MayEnd bool
+	Steps  []Step
 }
 
 // Step is something that happens to a server of a halted world.
@@ -97,7 +99,7 @@ func (w *World) goOnByHand(lastEvent uint64, lastInstant vtime.Time) record.Endi
 func (w *World) Unmet() string {
 	h, plan := &w.hand, &w.config.ByHand
 	switch {
-	case h.obstacle != "":
+	case h.obstacle != "" && !plan.MayEnd:
 		step := &plan.Steps[h.done]
 		return fmt.Sprintf("step %d (%s at %v) to happen: %s", h.done+1, step.Do, step.Node,
 			h.obstacle)

@@ -47,7 +47,9 @@ func (s *Server) GoOnAlone(term raft.Term) {
 		})
 	}
 	s.disk.Amend(&out)
-	s.rememberDamage()
+	if s.memory != nil {
+		s.memory.Forced = true
+	}
 	s.forget()
 }
 

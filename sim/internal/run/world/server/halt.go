@@ -13,6 +13,7 @@ type Memory struct {
 	Committed   []raft.Entry // from index 1 on, as a server first applied them
 	CommittedIn raft.Term    // the term of the server that first applied the last one
 	Damaged     bool         // a disk has lost or changed something that it had made durable
+	Forced      bool         // a server was made the whole cluster
 	Lives       [raft.MaxServers + 1]Life
 }
 
