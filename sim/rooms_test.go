@@ -226,7 +226,7 @@ var fences = []fence{
 	{"sim/course", nil, "the course is files; the package only makes them part of the binary"},
 	{"sim/course/solution", ours("raft", "sim/command", "sim/guest"), "it has what any student has"},
 	{"find/course", ours("raft", "find/shrink", "many/timelimit", "run/guard", "tell/story", "text", "sim/course",
-		"sim/guest", "sim/lab", "sim/scenario"),
+		"sim/guest", "sim/lab", "sim/record", "sim/scenario"),
 		"it tells one guest things, and has the lab run clusters of it"},
 	{"find/explore", ours("raft", "run/guard", "run/world", "text", "sim/guest"),
 		"it goes through what the protocol can do without time: of a world it takes one moment"},

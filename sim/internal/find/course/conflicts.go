@@ -151,7 +151,8 @@ func backingUp(d *desk) {
 		func() bool {
 			d.entries(3, other, 0, 0)
 			d.elect()
-			_, same := d.talk(&peer{2, long}, 5)
-			return same
+			p := peer{id: 2, log: long}
+			d.talk(&p, 5)
+			return p.refusals < 5
 		})
 }

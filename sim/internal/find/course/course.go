@@ -12,11 +12,7 @@
 //	report.go     a verdict in words; grades.go: many as a table, and for CI systems
 package course
 
-import (
-	"cmp"
-
-	"raftkv/sim/guest"
-)
+import "raftkv/sim/guest"
 
 // Step is a part of the course.
 type Step struct {
@@ -57,18 +53,18 @@ type Mistake struct {
 	Scenario string   `json:"scenario,omitempty"` // the smallest case, if a run has shown it
 }
 
-// Judge judges the steps through the one asked for, until one is not right. If a run fails, and an
-// exercise of a later step, that is the mistake: it has a name, and may well be the cause.
+// Judge judges the steps through the one asked for: first their exercises, then their runs. Any run
+// can fail for the code of a later step, so its mistake belongs to the last.
 func Judge(protocol *guest.Protocol, asked int) Verdict {
-	v := Verdict{Name: protocol.Name, Asked: asked}
+	v := Verdict{Name: protocol.Name, Asked: asked, Passed: asked}
 	v.Exercises, v.Mistake = Exercise(protocol, asked)
-	for v.Passed < asked && (v.Mistake == nil || v.Passed+1 < v.Mistake.Step) {
-		if failed := v.run(protocol, v.Passed+1); failed != nil {
-			failed.Step = v.Passed + 1
-			v.Mistake = cmp.Or(v.Mistake, failed)
-			break
+	for step := 1; step <= asked && v.Mistake == nil; step++ {
+		if v.Mistake = v.run(protocol, step); v.Mistake != nil {
+			v.Mistake.Step = asked
 		}
-		v.Passed++
+	}
+	if v.Mistake != nil {
+		v.Passed = v.Mistake.Step - 1
 	}
 	return v
 }

@@ -66,7 +66,9 @@ func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
 			if p, _ := guest.Named(fmt.Sprint("raft", i)); i < %d {
 				_, all[i].Mistake = course.Exercise(&p, 5)
 			} else {
-				all[i] = course.Judge(&p, 5)
+				for step := 1; step <= 5 && all[i].Mistake == nil; step++ {
+					all[i] = course.Judge(&p, step)
+				}
 			}
 		}
 		json.NewEncoder(os.Stdout).Encode(all)

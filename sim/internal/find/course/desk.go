@@ -2,6 +2,8 @@ package course
 
 import (
 	"fmt"
+	"path"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -24,6 +26,7 @@ type table struct {
 	servers       int
 	disk, written raft.Durable
 	isSlow        bool // the disk syncs only when it is told to
+	isStuck       bool
 	shown         []string
 
 	// Of the last input, and of the sync after it.
@@ -47,6 +50,24 @@ func (d *desk) exercise(name, rule, question string, isRight func() bool) {
 		return
 	}
 	d.mistake = &Mistake{Name: name, Rule: rule, Question: question, Shown: d.shown}
+	if d.isStuck {
+		d.mistake = &Mistake{
+			Name: "a step does not return", Shown: d.shown,
+			Question: "Nothing else happens during a step. What is it waiting for?",
+		}
+	}
+}
+
+// place says where in a student's program a panic has begun.
+func place() string {
+	callers := make([]uintptr, 32)
+	for frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)]); ; {
+		if f, more := frames.Next(); strings.HasPrefix(f.Function, "main.") {
+			return fmt.Sprintf(", at %s:%d", path.Base(f.File), f.Line)
+		} else if !more {
+			return ""
+		}
+	}
 }
 
 // try reports whether the server returns from all its steps, and is right.
@@ -58,13 +79,14 @@ func (d *desk) try(isRight func() bool) (right bool) {
 				panic(p)
 			}
 			d.show("  %s", stuck)
+			d.isStuck = true
 		}
 	}()
 	guard.Do("a step", nil, func(c *guard.Call) {
 		returned := false
 		defer func() {
 			if !returned {
-				d.show("  panics: %s", guard.Said(recover(), raft.ServerID(1)))
+				d.show("  panics: %s", guard.Said(recover(), raft.ServerID(1))+place())
 				c.Survive()
 			}
 		}()
@@ -263,7 +285,8 @@ func describe(m *raft.Message) string {
 		return words + fmt.Sprintf(" done=%v matchIndex=%d", m.Done, m.MatchIndex)
 	}
 	if m.Success {
-		return words + fmt.Sprintf(" success=true matchIndex=%d", m.MatchIndex)
+		return words + fmt.Sprintf(" success=true matchIndex=%d matchTerm=%d", m.MatchIndex,
+			m.MatchTerm)
 	}
 	return words + fmt.Sprintf(" success=false conflictIndex=%d", m.ConflictIndex)
 }

@@ -22,10 +22,16 @@ func replication(d *desk) {
 func appending(d *desk) {
 	d.exercise("entries are not appended",
 		"Figure 2, AppendEntries: what the log lacks is appended.",
-		"What does the leader want, and how does it learn how far the logs are the same?",
+		"What does the leader want, and what does it hear of it?",
 		func() bool {
 			a := d.entries(1, log{1, 1}, 0, 0)
-			return d.has(2, 1, 1) && a.Success && a.MatchIndex == 2 && a.MatchTerm == 1
+			return d.has(2, 1, 1) && a.Success
+		})
+	d.exercise("success does not say how far the logs match", ruleOfMatch,
+		"What do MatchIndex and MatchTerm of the response tell the leader?",
+		func() bool {
+			a := d.entries(1, log{1, 1}, 0, 0)
+			return a.MatchIndex == 2 && a.MatchTerm == 1
 		})
 	d.exercise("entries are accepted after a gap", ruleOfPrevious,
 		"At which index does the leader have this entry, and what has n1 before that?",
@@ -33,6 +39,13 @@ func appending(d *desk) {
 	d.exercise("heartbeats skip the check of the log", ruleOfPrevious,
 		"What does success tell the leader about the log of n1?",
 		func() bool { return !d.entries(1, log{1, 1}, 2, 0).Success })
+	d.exercise("the end of the log is missed by one", ruleOfPrevious,
+		"Which is the last index that n1 has?",
+		func() bool {
+			d.entries(1, log{1}, 0, 0)
+			return d.entries(1, log{1, 1, 1}, 2, 0).MatchIndex <= 1 && d.last() == 1 &&
+				d.entries(1, log{1, 1}, 1, 0).Success
+		})
 	d.exercise("a leader with another log does not restart the timer", ruleOfTimers,
 		"n1 lacks entries. Does that make n3 less of a leader?",
 		func() bool {

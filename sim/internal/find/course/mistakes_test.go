@@ -77,6 +77,10 @@ var planted = []struct {
 	{5, "a snapshot throws away the entries after it", "out.DiscardLog = last.Index",
 		"out.DiscardLog = true || last.Index"},
 	{5, "conflicting entries outlive a snapshot", " || s.Entry(last.Index).Term != last.Term", ""},
+	{5, "the entries on the disk are taken to begin after the snapshot", "s.snapshot.LogState = from.Disk.Base",
+		"s.snapshot = from.Disk.Snapshot"},
+	{5, "an answer counts for a snapshot that came later", "m.Done:\ns.matches(m.From, m.MatchIndex)",
+		"m.Done:\ns.matches(m.From, s.snapshot.Index)"},
 
 	// No exercise has a log as long as this.
 	{2, "a cluster breaks ", "for i := range entries {",

@@ -96,8 +96,9 @@ func (d *desk) has(last raft.Index, l ...raft.Term) bool {
 
 // peer is a follower of n1 that does all rightly.
 type peer struct {
-	id  raft.ServerID
-	log log
+	id       raft.ServerID
+	log      log
+	refusals int
 }
 
 // answer returns the answer to a request.
@@ -125,6 +126,9 @@ func (p *peer) answer(m *raft.Message) raft.Message {
 		if a.Success, a.MatchIndex = true, at+raft.Index(len(m.Entries)); a.MatchIndex > 0 {
 			a.MatchTerm = p.log[a.MatchIndex-1]
 		}
+	}
+	if !a.Success && !a.Done {
+		p.refusals++
 	}
 	return a
 }
@@ -156,6 +160,6 @@ func (d *desk) talk(p *peer, requests int) (last raft.Message, same bool) {
 
 // catchUp has a follower, which has had nothing, get all of n1's log.
 func (d *desk) catchUp(id raft.ServerID) bool {
-	_, same := d.talk(&peer{id: id}, 8)
+	_, same := d.talk(&peer{id: id}, 12)
 	return same
 }

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/many/timelimit"
 	"raftkv/sim/internal/tell/story"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -61,7 +62,12 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	m.Question = "No exercise has this mistake. Which server is the first to do what Figure 2 " +
 		"does not say?"
 	if r.Violation == nil {
-		m.Shown = []string{from + ": " + r.Stuck + strings.Join(r.Unmet, "; ")}
+		if r.Ending == record.Exhausted {
+			m.Name = "messages breed without end"
+			m.Question = "Which answer makes a server send a request that gets the same answer?"
+		}
+		m.Shown = []string{fmt.Sprintf("%s: %s after %d events. %s%s", from, r.Status, r.Events,
+			r.Stuck, strings.Join(r.Unmet, "; "))}
 		return m
 	}
 	seed, broken := r.Seed, *r.Violation
@@ -80,5 +86,8 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	tale.Pause()
 	lines := strings.Split(strings.TrimRight(told.String(), "\n"), "\n")
 	m.Shown = append(lines[max(0, len(lines)-linesOfStory):], broken.Message)
+	if r.Where != "" {
+		m.Shown = append(m.Shown, r.Where)
+	}
 	return m
 }

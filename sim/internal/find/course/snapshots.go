@@ -21,12 +21,14 @@ func snapshots(d *desk) {
 // compact gives n1 a log of which some entries are committed, and a snapshot of those.
 func (d *desk) compact(l log, through raft.Index) {
 	d.entries(2, l, 0, through)
-	s := raft.Snapshot{
-		LogState: raft.LogState{Index: through, Term: l[through-1]}, Membership: d.members(),
-		Data: "the store",
-	}
+	d.snapshot(raft.LogState{Index: through, Term: l[through-1]})
+}
+
+// snapshot tells n1 that its disk has a snapshot through an entry.
+func (d *desk) snapshot(through raft.LogState) {
+	s := raft.Snapshot{LogState: through, Membership: d.members(), Data: "the store"}
 	d.disk.Snapshot, d.written.Snapshot = s, s
-	d.give(fmt.Sprintf("n1's disk has a snapshot through entry %d", through),
+	d.give(fmt.Sprintf("n1's disk has a snapshot through entry %d", through.Index),
 		raft.Input{Type: raft.SnapshotTaken, Snapshot: s})
 }
 
@@ -77,6 +79,23 @@ func compacting(d *desk) {
 			d.crash()
 			return d.entries(2, log{1, 1, 2}, 3, 0).Success && d.has(3, 2) && d.commit() >= 2
 		})
+	d.exercise("the term of the snapshot's last entry is lost at a restart", ruleOfIndexes,
+		"What does n1 compare prevLogTerm with?",
+		func() bool {
+			d.compact(log{1, 2}, 2)
+			d.crash()
+			return d.entries(2, log{1, 2, 2}, 2, 2).Success && d.has(3, 2)
+		})
+	d.exercise("the entries on the disk are taken to begin after the snapshot", ruleOfIndexes,
+		"n1 crashed before it could cut its log. After which entry do Disk.Entries begin?",
+		func() bool {
+			d.entries(2, log{1, 1, 2}, 0, 2)
+			d.disk.Snapshot = raft.Snapshot{
+				LogState: raft.LogState{Index: 2, Term: 1}, Membership: d.members(), Data: "a",
+			}
+			d.crash()
+			return d.entries(2, log{1, 1, 2}, 3, 2).Success && d.has(3, 2)
+		})
 }
 
 func sending(d *desk) {
@@ -96,6 +115,31 @@ func sending(d *desk) {
 			d.compact(log{1, 1, 2}, 2)
 			d.elect()
 			return d.catchUp(3)
+		})
+	d.exercise("the snapshot's last entry is missed by one", ruleOfSending,
+		"n3 lacks entry 2 and n2 entry 3. Which of these does n1 still have?",
+		func() bool {
+			d.compact(log{1, 1, 2}, 2)
+			d.elect()
+			_, one := d.talk(&peer{id: 3, log: log{1}}, 12)
+			_, other := d.talk(&peer{id: 2, log: log{1, 1}}, 12)
+			return one && other
+		})
+	d.exercise("an answer counts for a snapshot that came later", ruleOfMatch,
+		"Which snapshot has n3 answered, and what does it need next?",
+		func() bool {
+			d.compact(log{1, 1, 2}, 2)
+			d.elect()
+			d.catchUp(2)
+			p, sent := peer{id: 3}, d.request(3)
+			for i := 0; i < 6 && sent.Type != raft.InstallSnapshot; i++ {
+				d.get(3, sent.Term, p.answer(&sent))
+				sent = d.request(3)
+			}
+			d.snapshot(d.View().Commit)
+			d.get(3, sent.Term, p.answer(&sent))
+			_, same := d.talk(&p, 12)
+			return same
 		})
 }
 

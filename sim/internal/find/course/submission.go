@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,9 @@ const Protocol = "mine"
 
 // programMax is how long a program may take until it has judged itself.
 const programMax = 2 * time.Minute
+
+// ofCrash matches the lines of a crash that are of use to a student: its cause, and their code.
+var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+`)
 
 // Submit judges what a student has written: a module, a Go file, or a folder with either. Go is
 // built with the go tool, and what the program prints goes to output. A submission that cannot be
@@ -84,13 +88,15 @@ func (v *Verdict) runProgram(ctx context.Context, sources []string, output io.Wr
 	var printed tail
 	run := exec.CommandContext(ctx, program, "course", strconv.Itoa(v.Asked), "-json")
 	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = folder, &printed, &printed, time.Second
-	err = run.Run()
+	run.Run() // the verdict says more than the exit code
 	before, _, _ := bytes.Cut(printed, []byte(`{"name":"`+Protocol+`","asked":`))
 	var got Verdict
 	if json.Unmarshal(printed[len(before):], &got) != nil || !got.fits(v.Asked) {
-		return &Mistake{
-			Name: "it ends without a verdict", Shown: lastLines(fmt.Sprint(string(printed), err)),
+		said := fmt.Sprintf("%s\n%v", printed, run.ProcessState)
+		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
+			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
 		}
+		return &Mistake{Name: "it ends without a verdict", Shown: lastLines(said)}
 	}
 	output.Write(before)
 	*v = got
