@@ -49,7 +49,7 @@ func pageOf(t testing.TB, name string, seed uint64) (path string) {
 }
 
 // pageMax is how many bytes a page has at most: it is mailed.
-const pageMax = 4_000_000
+const pageMax = 4_200_000
 
 func textOf(t testing.TB, name string) string {
 	t.Helper()

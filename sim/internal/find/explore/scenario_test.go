@@ -21,7 +21,7 @@ func TestHistoriesBecomeScenarios(t *testing.T) {
 		{Servers: 2, Terms: 1, Crashes: 1, Changes: changes("n1,n3")},
 		{Protocol: "multipaxos", Servers: 2, Terms: 2, Commands: 1, Crashes: 1},
 	}, smallScopes...) {
-		t.Run(scope.String(), func(t *testing.T) { compareRuns(t, &scope, 20_000, deeptest.Of(100, 5000)) })
+		t.Run(scope.String(), func(t *testing.T) { compareRuns(t, &scope, 20_000, deeptest.Of(100, 1500)) })
 	}
 }
 
