@@ -28,7 +28,7 @@ type author struct {
 
 	taken []string // keys that are in the table already
 
-	namesFirst bool // the file says who leads first
+	namesFirst bool // the file sets first_leader
 	ordered    bool // links may keep the order, else they may retransmit
 }
 

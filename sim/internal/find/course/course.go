@@ -53,8 +53,8 @@ type Mistake struct {
 	Scenario string   `json:"scenario,omitempty"` // the smallest case, if a run has shown it
 }
 
-// Judge judges the steps through the one asked for: first their exercises, then their runs. Any run
-// can fail for the code of a later step, so its mistake belongs to the last.
+// Judge judges the steps through the one asked for: first their exercises, then their runs. A run
+// uses the code of all steps, so if one fails, the last step is blamed.
 func Judge(protocol *guest.Protocol, asked int) Verdict {
 	v := Verdict{Name: protocol.Name, Asked: asked, Passed: asked}
 	v.Exercises, v.Mistake = Exercise(protocol, asked)

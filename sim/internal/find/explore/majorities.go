@@ -13,7 +13,7 @@ func (s *steps) majorityRule(c *cluster) *Broken {
 	for _, one := range c.Servers[:s.count] {
 		leader := s.servers[one].server
 		voters := s.those(c, func(voter *server) bool { return hasElected(voter, leader) })
-		if leader.Role == raft.Leader && !s.scope.isMajority(voters, leader.electors()) {
+		if leader.Role == raft.Leader && !s.scope.isMajority(voters, leader.electedIn()) {
 			return &Broken{ElectedByMajority, fmt.Sprintf(
 				"%v leads term %d with the votes of no more than %v",
 				leader.ID(), leader.CurrentTerm, voters)}
@@ -24,7 +24,7 @@ func (s *steps) majorityRule(c *cluster) *Broken {
 		disks := s.those(c, func(one *server) bool { return one.stored(index) == entry })
 		var counted []raft.Membership
 		for _, at := range c.Servers[:s.count] {
-			counted = append(counted, s.servers[at].committers(index)...)
+			counted = append(counted, s.servers[at].committedIn(index)...)
 		}
 		if !s.scope.isMajority(disks, counted) {
 			return &Broken{CommitDurable, fmt.Sprintf(
@@ -34,9 +34,8 @@ func (s *steps) majorityRule(c *cluster) *Broken {
 	return nil
 }
 
-// isMajority reports whether servers are a majority in one of these configurations; without any, of
-// some voters that there are in the scope. Servers that are gone may have done whatever is asked
-// about.
+// isMajority reports whether servers are a majority in one of the given configurations. If none is
+// given, any configuration of the scope will do. Servers that are gone for good always count.
 func (s *Scope) isMajority(servers raft.ServerSet, of []raft.Membership) bool {
 	servers |= s.absent()
 	if len(of) > 0 {
@@ -48,9 +47,9 @@ func (s *Scope) isMajority(servers raft.ServerSet, of []raft.Membership) bool {
 		s.moment != nil && slices.ContainsFunc(s.moment.voters, isOf)
 }
 
-// electors returns the configuration in which a leader of raftkv/raft was elected, while its log
-// tells.
-func (s *server) electors() []raft.Membership {
+// electedIn returns the configuration in which a leader was elected. It returns none for a guest,
+// or if a snapshot has replaced the start of the term.
+func (s *server) electedIn() []raft.Membership {
 	own, isOwn := s.core.(*node)
 	for i := s.Last.Index; isOwn && i >= s.Snapshot.Index; i-- {
 		if i == 0 || s.entry(i).Term < s.CurrentTerm {
@@ -60,9 +59,9 @@ func (s *server) electors() []raft.Membership {
 	return nil
 }
 
-// committers returns the configurations in one of which a leader of raftkv/raft has counted, if its
-// last commit was through that index. It may have stepped down with that.
-func (s *server) committers(index raft.Index) []raft.Membership {
+// committedIn returns the configurations that a leader may have used to commit an index, if that is
+// its commitIndex. This includes a leader that the commit has removed. It returns none for a guest.
+func (s *server) committedIn(index raft.Index) []raft.Membership {
 	own, isOwn := s.core.(*node)
 	hasLeft := s.VotedFor == s.ID() && s.Leader == raft.None && !s.Membership.Electors().Has(s.ID())
 	if !isOwn || s.Commit.Index != index || s.Commit.Term != s.CurrentTerm ||

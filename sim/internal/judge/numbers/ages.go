@@ -29,7 +29,7 @@ type ages struct {
 	all      []vtime.Duration
 	back     int
 
-	// Of the log, which begins anew when a survivor becomes the whole cluster.
+	// These fields describe the log. They are reset when a survivor becomes the whole cluster.
 	commits []commit                // as the first server knew of them
 	applied raft.Index              // by any server
 	changes map[string][]raft.Index // by key: the entries that have changed it, in their order
