@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/find/course"
@@ -38,6 +39,9 @@ func runCourse(sh *shell, o *options, operands []string) (int, error) {
 	}
 	stop := newStopping(0)
 	defer stop.release()
+	if o.file != "" && len(operands) > 2 {
+		return exitInvalid, errors.New("-o keeps the case of one submission, and here are several")
+	}
 	verdicts, err := judgeAll(sh, o, stop, step, operands[1:])
 	switch {
 	case err != nil:
@@ -64,22 +68,29 @@ func startStep(sh *shell, path string, step int) (int, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return exitOutput, fmt.Errorf("-start: %w", err)
 	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if errors.Is(err, os.ErrExist) {
+	if err = writeNew(path, program); errors.Is(err, os.ErrExist) {
 		return exitInvalid, fmt.Errorf("-start: %s is there, want a new file: your work stays",
 			text.Word(path))
 	}
-	if err == nil {
-		_, err = file.Write(program)
-		err = errors.Join(err, file.Close())
+	if err == nil && filepath.Ext(path) == ".c" {
+		err = writeNew(filepath.Join(filepath.Dir(path), "sim.h"), guest.Header())
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, os.ErrExist) {
 		return exitOutput, fmt.Errorf("-start: %w", err)
 	}
 	s := course.Steps[step-1]
 	sh.tell("%s lacks step %d, %s: see each TODO. Read %s.", text.Word(path), step, s.Title,
 		s.Paper)
 	return exitPass, nil
+}
+
+func writeNew(path string, data []byte) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(data)
+	return errors.Join(err, file.Close())
 }
 
 // judgeAll judges the submissions, or else the Raft of this program.
@@ -109,11 +120,16 @@ func judgeAll(
 	if len(paths) == 1 {
 		printed = sh.stderr
 	}
+	var judged atomic.Int64
 	sideBySide(max(1, o.workers))(len(paths), func(i int) {
 		if stop.goesOn() {
 			verdicts[i] = course.Submit(stop, paths[i], step, printed)
 		}
+		if len(paths) > 1 {
+			sh.paint(fmt.Sprintf("%d of %d are judged", judged.Add(1), len(paths)))
+		}
 	})
+	sh.paint("")
 	return verdicts, nil
 }
 
@@ -134,16 +150,30 @@ func tellVerdicts(sh *shell, o *options, verdicts []course.Verdict) (err error) 
 			return course.WriteJUnit(w, verdicts)
 		}))
 	}
-	m := verdicts[0].Mistake
-	switch {
-	case len(verdicts) > 1 || m == nil || m.Scenario == "":
-	case o.file != "":
-		err = errors.Join(err, sh.create("-o", o.file, caseKind, func(w io.Writer) error {
-			_, err := io.WriteString(w, m.Scenario)
-			return err
-		}))
-	case !o.json:
+	if v := &verdicts[0]; len(verdicts) == 1 && v.Mistake != nil {
+		err = errors.Join(err, keepCase(sh, o, v))
+	}
+	return err
+}
+
+// keepCase writes the run that shows a mistake, or says how to get it.
+func keepCase(sh *shell, o *options, v *course.Verdict) error {
+	switch found := v.Mistake.Scenario != ""; {
+	case !found && o.file != "":
+		sh.tell("-o: nothing is written, since no run of a cluster is shown")
+		return nil
+	case found && o.file == "" && !o.json:
 		sh.tell("with -o FILE this run becomes a scenario, to replay and to look at")
+		return nil
+	case o.file == "":
+		return nil
+	}
+	err := sh.create("-o", o.file, caseKind, func(w io.Writer) error {
+		_, err := io.WriteString(w, v.Mistake.Scenario)
+		return err
+	})
+	if err == nil && o.file != "-" {
+		sh.tell("to look at it: %s %s -view", course.Replayer(v.Name, sh.name()), text.Word(o.file))
 	}
 	return err
 }

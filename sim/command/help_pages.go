@@ -381,8 +381,9 @@ It exits with 0 if no rule is broken, 1 if one is, and 3 if it did not come to t
 
 judges a Raft that you write yourself, through that step, and tells the first thing that is not yet
 right: the mistake, the few events that show it, the rule of the paper, and a question. It takes a
-Go file, a WebAssembly module, or a folder with either; of several it prints a table. Go is built by
-the go tool, in the source tree. Without a step it lists them. Begin with sim/course/README.md.
+file in Go or C, a WebAssembly module, or a folder with one; of several it prints a table. Go is
+built by the go tool, in the source tree, and C by clang. Without a step it lists them. Begin with
+sim/course/README.md.
 
 {flags}
 

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"strings"
 
@@ -28,6 +29,9 @@ func programName(arguments []string) string {
 	file := arguments[0]
 	byGoRun := strings.Contains(filepath.ToSlash(file), "/go-build")
 	if info, ok := debug.ReadBuildInfo(); ok && byGoRun {
+		if info.Path == "command-line-arguments" { // go run FILE.go
+			return "go run " + text.Word(mainFile())
+		}
 		return "go run " + packageFrom(info.Main.Path, info.Path)
 	}
 	name := filepath.Base(file)
@@ -35,6 +39,18 @@ func programName(arguments []string) string {
 		return text.Word(name)
 	}
 	return text.Word(file)
+}
+
+// mainFile returns the source file of main.main, which is a caller.
+func mainFile() string {
+	callers := make([]uintptr, 32)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
+	for f, more := frames.Next(); more; f, more = frames.Next() {
+		if f.Function == "main.main" {
+			return filepath.FromSlash(f.File)
+		}
+	}
+	return "."
 }
 
 var moduleLine = regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`)

@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"embed"
 	"errors"
 	"fmt"
 	"strings"
@@ -38,6 +39,15 @@ func File(path string) (Protocol, error) {
 		return Protocol{}, errors.New("this program does not import raftkv/sim/guest/wasm")
 	}
 	return registered.open(path)
+}
+
+//go:embed wasm/c/sim.h
+var header embed.FS
+
+// Header returns sim.h, against which a module in C is compiled.
+func Header() []byte {
+	text, _ := header.ReadFile("wasm/c/sim.h")
+	return text
 }
 
 // Named returns the protocol of that name.

@@ -405,7 +405,12 @@ func (s *server) installSnapshot(m *raft.Message, out *raft.Output) {
 
 // View shows the server to the simulator.
 func (s *server) View() guest.View {
-	at := func(i raft.Index) raft.LogState { return raft.LogState{Index: i, Term: s.Entry(i).Term} }
+	at := func(i raft.Index) raft.LogState {
+		if i < s.snapshot.Index || i > s.lastIndex() {
+			return raft.LogState{Index: i} // a mistake, which the course will name
+		}
+		return raft.LogState{Index: i, Term: s.Entry(i).Term}
+	}
 	return guest.View{
 		Role: s.role, Leader: s.leader, Membership: s.voters,
 		HardState: raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor},

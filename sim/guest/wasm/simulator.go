@@ -94,8 +94,14 @@ func install(s *server, stack []uint64) {
 	}
 }
 
+// messagesMax is how many messages a module may send in a step.
+const messagesMax = 100_000
+
 func send(s *server, stack []uint64) {
 	out := s.next()
+	if len(out.Messages) == messagesMax {
+		panic(fmt.Errorf("it does not return: it has sent %d messages", messagesMax))
+	}
 	out.Messages = append(out.Messages, raft.Message{})
 	s.read(stack[0], (*layout.Message)(&out.Messages[len(out.Messages)-1]))
 }

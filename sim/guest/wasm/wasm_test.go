@@ -114,6 +114,9 @@ func TestMistakesOfModules(t *testing.T) {
 			bodies:  map[string]string{"propose": "\x42\x05" + refusal + call0}}},
 		{"the module points to 216 bytes at 4294967295, outside its memory", module{
 			imports: []string{"send"}, bodies: map[string]string{"propose": "\x41\x7f" + call0}}},
+		{"it does not return: it has sent 100000 messages", module{ // loop, i32.const 0, call, br 0, end
+			imports: []string{"send"},
+			bodies:  map[string]string{"propose": "\x03\x40\x41\x00" + call0 + "\x0c\x00\x0b"}}},
 		{"it arms timer 7, and there is no such", module{
 			imports: []string{"arm"}, bodies: map[string]string{"propose": "\x41\x07" + call0}}},
 		{"its commit index is 9, and its log ends with entry 0", module{

@@ -3,9 +3,11 @@
 // [solution]
 // Your Raft. The simulator calls start when a server starts, and receive, timeout, propose,
 // persisted and snapshot_taken for all that happens to it. There are no threads, clocks or files:
-// the functions of sim.h say what must be done.
+// the functions of sim.h say what must be done. There is no libc either: see keep and say.
 //
-//	clang --target=wasm32 -mbulk-memory -O2 -nostdlib -Wl,--no-entry -o raft.wasm raft.c
+// sim course compiles this file itself. For the other commands, make a module of it:
+//
+//	clang --target=wasm32 -mbulk-memory -g -nostdlib -Wl,--no-entry -o raft.wasm raft.c
 #include "sim.h"
 
 typedef uint64_t u64;
@@ -38,6 +40,20 @@ static u64 max(u64 a, u64 b) { return a > b ? a : b; }
 // size_of returns how many servers a set has.
 static int size_of(u64 set) { return __builtin_popcountll(set); }
 
+__attribute__((import_module("wasi_snapshot_preview1"), import_name("fd_write")))
+int fd_write(int file, const struct sim_text *texts, int count, uint32_t *written);
+
+// say prints a line of words and a number, for you: it stands where a mistake is shown.
+void say(const char *words, u64 number) {
+	char digits[22], *at = digits + sizeof digits;
+	uint32_t size = 0, written;
+	*--at = '\n';
+	do *--at = '0' + number % 10; while (number /= 10);
+	*--at = ' ';
+	while (words[size]) size++;
+	fd_write(1, (struct sim_text[]){{words, size}, {at, digits + sizeof digits - at}}, 2, &written);
+}
+
 // keep returns memory that stays, filled with zeros.
 static void *keep(u64 size) {
 	static char *at, *end;
@@ -58,22 +74,24 @@ static struct sim_text copy(struct sim_text text) {
 	return (struct sim_text){at, text.size};
 }
 
-// entry returns an entry of the log; of the one before the first, its term.
+// entry returns an entry of the log; of the one before the first, its term. A trap in here, in
+// after or in put means that the log has no such index.
 static struct sim_entry entry(u64 index) {
-	if (index < snapshot.index || index > last_index) __builtin_trap(); // the log has no such entry
+	if (index < snapshot.index || index > last_index) __builtin_trap();
 	return log[index - snapshot.index];
 }
 
 // after returns the entries after an index.
 static struct sim_entries after(u64 index) {
-	if (index < snapshot.index || index > last_index) __builtin_trap(); // the log has no such entry
+	if (index < snapshot.index || index > last_index) __builtin_trap();
 	return (struct sim_entries){&log[index - snapshot.index + 1], last_index - index};
 }
 
 // put puts copies of entries into the log, in place of all from that index on. It writes no disk.
+// It knows how much room log has: to shorten the log, move its entries, and leave log where it is.
 static void put(u64 from, const struct sim_entry *entries, u64 count) {
 	static u64 room;
-	if (from <= snapshot.index || from > last_index + 1) __builtin_trap(); // they cannot go there
+	if (from <= snapshot.index || from > last_index + 1) __builtin_trap();
 	u64 kept = from - snapshot.index;
 	if (kept + count > room) {
 		room = 2 * (kept + count) + 30;

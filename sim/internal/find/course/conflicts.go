@@ -1,6 +1,7 @@
 package course
 
 import (
+	"fmt"
 	"slices"
 
 	"raftkv/raft"
@@ -13,28 +14,56 @@ const (
 		"term of the last entry decides; if that is the same, the length."
 	ruleOfBackingUp = "§5.3, at its end: a refusal says from where on the leader should try, so " +
 		"that it takes a round trip for each term and not for each entry."
+	questionOfEqual = "If all logs are the same, who can lead?"
 )
 
 func conflicts(d *desk) {
+	comparing(d)
 	repairing(d)
 	restricting(d)
 	inheriting(d)
 	backingUp(d)
+	d.again(asLeader, comparing, repairing, restricting)
+	d.again(deposed, proposing, replicating, retrying, committing, matching)
+	d.again(restarted, replicating, retrying, committing, comparing, repairing, restricting,
+		inheriting, backingUp)
 }
 
-func repairing(d *desk) {
+func comparing(d *desk) {
 	d.exercise("prevLogTerm is not compared", ruleOfPrevious,
 		"n1 has an entry 2. Is it the leader's?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(3, log{1, 2, 3}, 2, 0).Success
 		})
+	d.exercise("heartbeats skip the comparison of prevLogTerm", ruleOfPrevious,
+		"n1 has an entry 2. What does success tell the leader about it?",
+		func() bool {
+			d.entries(1, log{1, 1}, 0, 0)
+			return !d.entries(2, log{1, 2}, 2, 0).Success
+		})
+	d.exercise("a request that is refused commits entries", ruleOfLeaderCommit,
+		"The leader has committed its own entry 2. Is that the one that n1 has?",
+		func() bool {
+			d.entries(1, log{1, 1}, 0, 0)
+			d.entries(2, log{1, 2}, 2, 2)
+			return d.commit() == 0
+		})
+	d.exercise("prevLogTerm is compared with another term than that of the entry", ruleOfPrevious,
+		"Which term has entry 1 of n1?",
+		func() bool {
+			d.entries(2, log{1, 2}, 0, 0)
+			return d.entries(3, log{1, 3}, 1, 0).Success
+		})
+}
+
+func repairing(d *desk) {
 	d.exercise("a conflicting entry is kept", ruleOfConflicts,
 		"Which entry 2 does the leader think that n1 has now?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 1, 0)
-			return d.has(2, 1, 2) && d.disk.Entries[1].Term == 2
+			return d.has(2, 1, 2)
 		})
 	d.exercise("entries after a conflict are kept", ruleOfConflicts,
 		"Did any leader ever have this log?",
@@ -43,6 +72,23 @@ func repairing(d *desk) {
 			d.entries(2, log{1, 2}, 1, 0)
 			return d.has(2, 1, 2)
 		})
+	d.exercise("a conflict is missed or misplaced if entries before it agree", ruleOfConflicts,
+		"Which is the first entry of the request that differs, and which come before it?",
+		func() bool {
+			d.entries(1, log{1, 1, 1, 1}, 0, 0)
+			d.entries(2, log{1, 1, 2}, 0, 0)
+			return d.has(3, 1, 1, 2)
+		})
+	d.exercise("a new leader's heartbeat deletes entries", ruleOfAppending,
+		"Does this request say anything against entry 2?",
+		func() bool {
+			d.entries(1, log{1, 1}, 0, 0)
+			d.entries(2, log{1}, 1, 0)
+			return d.last() == 2
+		})
+	d.exercise("a follower does not commit entries of earlier terms", ruleOfLeaderCommit,
+		"Whom does §5.4.2 restrict: the one who counts, or the one who is told?",
+		func() bool { d.entries(2, log{1, 2}, 0, 1); return d.commit() == 1 })
 	d.exercise("a follower commits entries that were not compared", ruleOfLeaderCommit,
 		"The leader has committed its own entry 2. Is that the one that n1 has?",
 		func() bool {
@@ -63,14 +109,15 @@ func restricting(d *desk) {
 		d.entries(2, log{1, 2, 2}, 0, 0)
 		return d.ask(3, 5, candidate...)
 	}
-	d.exercise("a candidate does not say how far its log goes",
-		"Figure 2, RequestVote: lastLogIndex and lastLogTerm are those of its last entry.",
+	stands := func() raft.Message { d.entries(3, log{1, 1, 2}, 0, 1); d.timeout(); return d.to(2) }
+	const rule = "Figure 2, RequestVote: lastLogIndex and lastLogTerm are those of the " +
+		"candidate's last entry."
+	d.exercise("lastLogIndex is not the index of the candidate's last entry", rule,
 		"What do the voters compare their logs with?",
-		func() bool {
-			d.entries(3, log{1, 2}, 0, 0)
-			d.timeout()
-			return d.to(2).LastLogIndex == 2 && d.to(2).LastLogTerm == 2
-		})
+		func() bool { return stands().LastLogIndex == 3 })
+	d.exercise("lastLogTerm is not the term of the candidate's last entry", rule,
+		"What do the voters compare their logs with?",
+		func() bool { return stands().LastLogTerm == 2 })
 	d.exercise("a shorter log gets the vote", ruleOfUpToDate,
 		"Entry 3 may be committed. What becomes of it if n3 leads?",
 		func() bool { return !asked(1, 2) })
@@ -78,8 +125,11 @@ func restricting(d *desk) {
 		"Which of these entries can be committed: those of term 1, or those of term 2?",
 		func() bool { return !asked(1, 1, 1, 1) })
 	d.exercise("an equal log gets no vote", ruleOfUpToDate,
-		"If all logs are the same, who can lead?",
+		questionOfEqual,
 		func() bool { return asked(1, 2, 2) })
+	d.exercise("a longer log gets no vote", ruleOfUpToDate,
+		"Which entry of n1 would be lost if n3 leads?",
+		func() bool { return asked(1, 2, 2, 2) })
 	d.exercise("a shorter log of a later term gets no vote", ruleOfUpToDate,
 		"The leader of term 4 was elected without entries 2 and 3 of n1. Can they be committed?",
 		func() bool { return asked(1, 4) })
@@ -89,6 +139,9 @@ func restricting(d *desk) {
 	d.exercise("the term of a refused candidate is ignored", ruleOfTerms,
 		"Does that rule depend on the vote?",
 		func() bool { asked(1); return d.term() == 5 })
+	d.exercise("a refused candidate uses up the vote", ruleOfVotes,
+		"For whom has n1 voted in this term?",
+		func() bool { asked(1); return d.ask(2, 5, 1, 2, 2) })
 }
 
 func inheriting(d *desk) {
@@ -104,7 +157,17 @@ func inheriting(d *desk) {
 				Type: raft.AppendEntriesResponse, Success: true, MatchIndex: 1, MatchTerm: 1,
 				Number: m.Number,
 			})
-			return d.commit() == 0
+			return d.committed() == 0
+		})
+	d.exercise("an entry of an earlier term stops the commit of those after it",
+		"§5.4.2: when an entry of the leader's term is committed, so are all before it.",
+		"Which is the highest entry that a majority has, and which term has that?",
+		func() bool {
+			d.entries(1, log{1, 1}, 0, 0)
+			d.elect()
+			d.propose()
+			d.catchUp(2)
+			return d.committed() == d.last()
 		})
 	d.exercise("entries of earlier terms wait for the next client",
 		"§8: a leader begins its term with an entry that does nothing.",
@@ -112,20 +175,33 @@ func inheriting(d *desk) {
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			d.elect()
-			return d.catchUp(2) && d.commit() > 0
+			d.catchUp(2)
+			return d.committed() > 0
 		})
+	overruled := func(servers int) {
+		d.lead(servers)
+		d.propose()
+		d.propose()
+		if servers > 3 {
+			d.catchUp(2)
+		}
+		d.entries(2, log{2}, 0, 0)
+		d.elect()
+	}
+	d.exercise("nextIndex is kept from an earlier term",
+		"Figure 2, State: nextIndex begins anew after each election.",
+		"The log of n1 has become shorter. What does it send to n2?",
+		func() bool { overruled(5); return d.to(2).PrevLogIndex <= d.last() })
 	d.exercise("matchIndex is kept from an earlier term", ruleOfMatch,
 		"Others have led since. What does n1 know of the log of n2 now?",
+		func() bool { overruled(5); d.catchUp(3); return d.committed() == 0 })
+	d.exercise("what the disk had before the log was cut still counts", ruleOfStoring,
+		"The disk once had an entry at this index. Has it this one?",
 		func() bool {
-			d.start(5)
-			d.elect()
+			overruled(3)
+			d.slow()
 			d.propose()
-			d.propose()
-			d.catchUp(2)
-			d.entries(2, log{2}, 0, 0)
-			d.elect()
-			d.catchUp(3)
-			return d.commit() == 0
+			return d.protocol.Blocks || !d.reaches(peer{id: 2}) || d.committed() < d.last()
 		})
 }
 
@@ -146,13 +222,35 @@ func backingUp(d *desk) {
 			a := d.entries(3, other, 20, 0)
 			return a.ConflictIndex == 1 || a.ConflictIndex == 2
 		})
-	d.exercise("a leader backs up one entry at a time", ruleOfBackingUp,
-		"What does each refusal tell n1?",
+	d.exercise("the search for the first entry of a term runs off the log", ruleOfBackingUp,
+		"All entries of n1 have the conflicting term. Where does the search end?",
 		func() bool {
-			d.entries(3, other, 0, 0)
-			d.elect()
-			p := peer{id: 2, log: long}
-			d.talk(&p, 5)
-			return p.refusals < 5
+			d.entries(1, log{1, 1}, 0, 0)
+			return d.entries(2, log{2, 2}, 2, 0).ConflictIndex <= 2
 		})
+	figure7 := log{1, 1, 1, 4, 4, 5, 5, 6, 6, 6}
+	for i, l := range []log{
+		figure7[:9], figure7[:4], append(figure7[:10:10], 6), append(figure7[:10:10], 7, 7),
+		{1, 1, 1, 4, 4, 4, 4}, {1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}, {2, 2},
+	} {
+		d.exercise("a leader does not find where the logs agree", ruleOfBackingUp,
+			fmt.Sprintf("n2 has the log %v%s. What is its nextIndex after each refusal?", l,
+				[]string{", as in Figure 7", ""}[i/6]),
+			func() bool {
+				d.entries(7, figure7, 0, 0)
+				d.elect()
+				return d.reaches(peer{id: 2, log: l})
+			})
+	}
+	for _, l := range []log{long, {1}} {
+		d.exercise("a leader backs up one entry at a time", ruleOfBackingUp,
+			"What does each refusal tell n1?",
+			func() bool {
+				d.entries(3, other, 0, 0)
+				d.elect()
+				p := peer{id: 2, log: l}
+				d.talk(&p, 5)
+				return p.refusals < 5
+			})
+	}
 }

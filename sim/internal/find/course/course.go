@@ -4,11 +4,13 @@
 //
 // Start reading at [Judge]:
 //
-//	desk.go       one server, what it is told and what it does; peer.go: a follower for it
+//	desk.go       one server, what it is told and what it does; words.go: that in words
+//	peer.go       what the others do to it; past.go: what it may have behind it
 //	election.go   the exercises of step 1; log.go, disk.go, conflicts.go, snapshots.go: the others
+//	watch.go      the mistakes that can show in any exercise
 //	runs.go       the scenarios of a step, and the smallest case of a failure
 //	start.go      the program with which a step begins
-//	submission.go a file or folder: built, and judged
+//	submission.go a file or folder: built, and judged; pages.go: what it prints
 //	report.go     a verdict in words; grades.go: many as a table, and for CI systems
 package course
 
@@ -53,29 +55,36 @@ type Mistake struct {
 	Scenario string   `json:"scenario,omitempty"` // the smallest case, if a run has shown it
 }
 
-// Judge judges the steps through the one asked for: first their exercises, then their runs. A run
-// uses the code of all steps, so if one fails, the last step is blamed.
+// Judge judges the steps through the one asked for: their exercises, and the runs of those whose
+// exercises pass. If both fail, the exercise is told: it has a name, and may be the cause.
 func Judge(protocol *guest.Protocol, asked int) Verdict {
-	v := Verdict{Name: protocol.Name, Asked: asked, Passed: asked}
-	v.Exercises, v.Mistake = Exercise(protocol, asked)
-	for step := 1; step <= asked && v.Mistake == nil; step++ {
-		if v.Mistake = v.run(protocol, step); v.Mistake != nil {
-			v.Mistake.Step = asked
-		}
-	}
+	v := Exercise(protocol, asked)
 	if v.Mistake != nil {
-		v.Passed = v.Mistake.Step - 1
+		markPage(keptPage)
+	}
+	for step := 1; step <= v.Passed; step++ {
+		if s, r := v.run(protocol, step); r != nil {
+			v.Passed = step - 1
+			if v.Mistake == nil {
+				v.Mistake = failure(s, r)
+				v.Mistake.Step = step
+			}
+		}
 	}
 	return v
 }
 
-// Exercise returns how many exercises pass before the first mistake, and that, or nil.
-func Exercise(protocol *guest.Protocol, asked int) (passed int, _ *Mistake) {
+// Exercise is [Judge] without the runs.
+func Exercise(protocol *guest.Protocol, asked int) Verdict {
 	d := desk{protocol: protocol}
-	for i := 0; i < asked && d.mistake == nil; i++ {
-		if Steps[i].exercises(&d); d.mistake != nil {
-			d.mistake.Step = i + 1
+	for d.step = 1; d.step <= asked; d.step++ {
+		if Steps[d.step-1].exercises(&d); d.mistake != nil {
+			d.mistake.Step = min(max(d.mistake.Step, d.step), asked)
+			break
 		}
 	}
-	return d.passed, d.mistake
+	return Verdict{
+		Name: protocol.Name, Asked: asked, Passed: d.step - 1, Mistake: d.mistake,
+		Exercises: d.passed,
+	}
 }

@@ -64,7 +64,7 @@ func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
 		all := make([]course.Verdict, %d)
 		for i := range all {
 			if p, _ := guest.Named(fmt.Sprint("raft", i)); i < %d {
-				_, all[i].Mistake = course.Exercise(&p, 5)
+				all[i] = course.Exercise(&p, 5)
 			} else {
 				for step := 1; step <= 5 && all[i].Mistake == nil; step++ {
 					all[i] = course.Judge(&p, step)
@@ -119,16 +119,51 @@ func TestMistakesAreNamed(t *testing.T) {
 func TestStepsInC(t *testing.T) {
 	needs(t, "clang", "wasm-ld")
 	for step := 1; step <= len(Steps)+1; step++ {
-		folder := t.TempDir()
-		source := write(t, filepath.Join(folder, "raft.c"), start(t, ".c", step))
-		clang := exec.Command("clang", "--target=wasm32", "-mbulk-memory", "-O2", "-nostdlib", "-Wl,--no-entry", "-I",
-			root+"/sim/guest/wasm/c", "-o", filepath.Join(folder, "raft.wasm"), source)
-		if said, err := clang.CombinedOutput(); err != nil || len(said) > 0 {
-			t.Fatalf("step %d: %v\n%s", step, err, said)
-		}
-		if v := Submit(t.Context(), folder, len(Steps), io.Discard); v.Passed != step-1 {
+		source := write(t, filepath.Join(t.TempDir(), "raft.c"), start(t, ".c", step))
+		if v := Submit(t.Context(), source, len(Steps), io.Discard); v.Passed != step-1 {
 			t.Errorf("the program of step %d:\n%s", step, v.Text(100))
 		}
+	}
+}
+
+// What only a module can get wrong, or can hide, is named too; and what it prints is shown.
+func TestMistakesInC(t *testing.T) {
+	needs(t, "clang", "wasm-ld")
+	for _, c := range []struct{ want, text, replacement string }{
+		{"a function returns without done()", "stand();\n\t}\n\tdone();", "stand();\n}"},
+		{"a step does not return", "EACH_OTHER(s) send(s, m);", "for (;;) send(2, m);"},
+		{"prints: term 1", "current_term++;", `say("term", ++current_term); done(); return;`},
+		{"in entry at raft.c:", "m.last_log_term = entry(last_index)", "m.last_log_term = entry(last_index + 1)"},
+		{"commitIndex goes back", "max(commit_index, min(m->leader_commit, last))", "min(m->leader_commit, last)"},
+		{"a snapshot is sent whose data is not", "snapshot.data = copy(newer->data);", ""},
+	} {
+		finished := start(t, ".c", len(Steps)+1)
+		source := write(t, filepath.Join(t.TempDir(), "raft.c"), strings.Replace(finished, c.text, c.replacement, 1))
+		if v := Submit(t.Context(), source, len(Steps), io.Discard); !strings.Contains(v.Text(100), c.want) {
+			t.Errorf("want %s:\n%s", c.want, v.Text(100))
+		}
+	}
+}
+
+// A mistake that only a run shows counts against the step of that run, whichever is asked for. Its case runs again, by
+// the command that the student is given, and of what the program prints only that case is shown.
+func TestCaseOfARun(t *testing.T) {
+	needs(t, "go")
+	last := planted[len(planted)-1]
+	source := strings.NewReplacer(last.text, last.replacement, "s := &server{", "println(`hello`)\ns := &server{").
+		Replace(start(t, ".go", len(Steps)+1))
+	path, printed := write(t, filepath.Join(t.TempDir(), "raft.go"), source), new(strings.Builder)
+	v := Submit(t.Context(), path, len(Steps), printed)
+	hellos := strings.Count(printed.String(), "hello\n")
+	if v.Passed != 1 || v.Mistake.Step != 2 || hellos < 2 || hellos > 5 {
+		t.Fatalf("%s\n%s", printed, v.Text(100))
+	}
+	replayer := Replayer(path, "sim")
+	line := append(strings.Fields(replayer), write(t, path+".toml", v.Mistake.Scenario), "-out", t.TempDir())
+	said, _ := exec.Command(line[0], line[1:]...).CombinedOutput()
+	if _, check, _ := strings.Cut(v.Mistake.Name, " breaks "); !strings.Contains(string(said), "): "+check) ||
+		!strings.Contains(string(said), "reproduce  "+replayer) {
+		t.Errorf("want %s:\n%s", check, said)
 	}
 }
 
@@ -157,8 +192,8 @@ func TestAnotherRaftPasses(t *testing.T) {
 		}
 		return &o
 	}}
-	if _, m := Exercise(&p, len(Steps)); m != nil {
-		t.Error((&Verdict{Mistake: m}).Text(100))
+	if v := Exercise(&p, len(Steps)); v.Mistake != nil {
+		t.Error(v.Text(100))
 	}
 }
 
@@ -168,7 +203,7 @@ func TestSubmissions(t *testing.T) {
 	folder := t.TempDir()
 	var verdicts []Verdict
 	for _, c := range []struct{ file, text, want string }{
-		{"empty.txt", "", "it has no .go file, and not exactly one .wasm"},
+		{"empty.txt", "", "it has no .go, .c or .wasm file"},
 		{"text.wasm", "text", "it is no module"},
 		{"<broken>.go", "package main\nfunc main() { x }", "it does not build"},
 		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "it ends without a verdict"},

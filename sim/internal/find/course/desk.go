@@ -2,8 +2,6 @@ package course
 
 import (
 	"fmt"
-	"path"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -15,6 +13,8 @@ import (
 // desk has one server, n1, with its disk. The exercises play all others.
 type desk struct {
 	protocol *guest.Protocol
+	step     int   // whose exercises are tried
+	past     *past // what n1 has behind it when an exercise begins; nil for nothing
 	passed   int
 	mistake  *Mistake
 	table
@@ -23,55 +23,81 @@ type desk struct {
 // table is what belongs to one exercise.
 type table struct {
 	guest.Guest
+	origin
 	servers       int
+	peers         [4]peer // those that catch up
 	disk, written raft.Durable
+	writes        bool // that the disk has not synced
 	isSlow        bool // the disk syncs only when it is told to
-	isStuck       bool
 	shown         []string
+	blamed        *Mistake // seen on the way, whatever the exercise is about
 
-	// Of the last input, and of the sync after it.
-	sent        []raft.Message
-	armed, draw raft.TimerSet
-	refusal     raft.Refusal
-
+	effects
+	running   raft.TimerSet
 	applied   raft.Index // since the last start
 	installed raft.Index // by the last snapshot
 }
 
+// effects are those of the last input, and of the sync after it.
+type effects struct {
+	sent        []raft.Message
+	armed, draw raft.TimerSet
+	savedFrom   raft.Index
+	proposed    raft.LogState
+	refusal     raft.Refusal
+}
+
 // exercise lets a fresh server of a cluster of three do something, unless an earlier one has
-// failed. It is the named mistake if that is not right, or if the server panics.
+// failed. It is the named mistake if that is not right, unless another one was seen on the way.
 func (d *desk) exercise(name, rule, question string, isRight func() bool) {
 	if d.mistake != nil {
 		return
 	}
-	d.table = table{servers: 3}
-	if d.try(isRight) {
+	markPage(newPage)
+	right, panicked := d.try(func() bool { d.start(3); return isRight() })
+	switch d.endBlame(); {
+	case d.blamed != nil && (!right || d.blamed.Step <= d.step):
+		d.mistake = d.blamed
+	case !right:
+		if d.past != nil {
+			name, question = name+", "+d.past.when, d.past.question
+		}
+		if panicked {
+			name = "a panic, perhaps because " + name
+		}
+		if panicked && d.step == 1 { // no rule of this step is about an index
+			name, rule, question = "a panic", "", "What does the code at that place expect?"
+		}
+		d.mistake = &Mistake{Name: name, Rule: rule, Question: question, Shown: folded(d.shown)}
+	case d.past == nil:
 		d.passed++
-		return
-	}
-	d.mistake = &Mistake{Name: name, Rule: rule, Question: question, Shown: d.shown}
-	if d.isStuck {
-		d.mistake = &Mistake{
-			Name: "a step does not return", Shown: d.shown,
-			Question: "Nothing else happens during a step. What is it waiting for?",
-		}
 	}
 }
 
-// place says where in a student's program a panic has begun.
-func place() string {
-	callers := make([]uintptr, 32)
-	for frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)]); ; {
-		if f, more := frames.Next(); strings.HasPrefix(f.Function, "main.") {
-			return fmt.Sprintf(", at %s:%d", path.Base(f.File), f.Line)
-		} else if !more {
-			return ""
-		}
+// blame notes a mistake in what has just happened, unless one was noted before. One of a later step
+// counts only if the exercise fails: then it is the cause.
+func (d *desk) blame(step int, name, rule, question string) {
+	if d.blamed == nil || step <= d.step && d.step < d.blamed.Step {
+		d.blamed = &Mistake{Step: step, Name: name, Rule: rule, Question: question}
 	}
 }
 
-// try reports whether the server returns from all its steps, and is right.
-func (d *desk) try(isRight func() bool) (right bool) {
+// endBlame ends the story of a mistake that was noted in the last input.
+func (d *desk) endBlame() {
+	if d.blamed != nil && d.blamed.Shown == nil {
+		d.blamed.Shown = folded(d.shown)
+	}
+}
+
+// giveUp ends an exercise at an output that the simulator cannot carry out.
+func (d *desk) giveUp(why string) {
+	d.blame(d.step, why, "", "The course's page has a table of how your server is called. "+
+		"Which of its lines is about this?")
+	panic(why)
+}
+
+// try reports whether the server is right, or else whether it has panicked.
+func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 	defer func() {
 		if p := recover(); p != nil {
 			stuck, isStuck := p.(guard.Stuck)
@@ -79,26 +105,44 @@ func (d *desk) try(isRight func() bool) (right bool) {
 				panic(p)
 			}
 			d.show("  %s", stuck)
-			d.isStuck = true
+			d.blameEndless()
 		}
 	}()
 	guard.Do("a step", nil, func(c *guard.Call) {
-		returned := false
+		hasPanicked = true
 		defer func() {
-			if !returned {
-				d.show("  panics: %s", guard.Said(recover(), raft.ServerID(1))+place())
+			if hasPanicked {
+				d.showPrinted()
+				d.notePanic(guard.Said(recover(), raft.ServerID(1)))
 				c.Survive()
 			}
 		}()
 		right = isRight()
 		d.end()
-		returned = true
+		hasPanicked = false
 	})
-	return right
+	return right, hasPanicked
 }
 
-func (d *desk) show(format string, arguments ...any) {
-	d.shown = append(d.shown, fmt.Sprintf(format, arguments...))
+// notePanic shows a panic, and names it if its words say enough.
+func (d *desk) notePanic(said string) {
+	d.showPanic(said)
+	switch {
+	case strings.Contains(said, "it does not return"), strings.Contains(said, "stack overflow"):
+		d.blameEndless()
+	case strings.Contains(said, "by sim_state"):
+		d.blameUntold()
+	}
+}
+
+func (d *desk) blameUntold() {
+	d.blame(d.step, "a function returns without done()", "",
+		"How does the simulator learn what the server is now?")
+}
+
+func (d *desk) blameEndless() {
+	d.blame(d.step, "a step does not return", "",
+		"Nothing else happens during a step. Which loop or recursion does not end?")
 }
 
 func (d *desk) end() {
@@ -107,11 +151,27 @@ func (d *desk) end() {
 	}
 }
 
-// start starts the server in a cluster of that size.
+// start begins the exercise anew, in a cluster of that size.
 func (d *desk) start(servers int) {
-	if d.servers = servers; d.Guest == nil {
-		d.show("n1 starts, one of %d servers", servers)
+	d.end()
+	d.table = table{servers: servers, peers: [...]peer{2: {id: 2}, 3: {id: 3}}}
+	d.show("n1 starts, one of %d servers", servers)
+	if d.boot(); d.past != nil {
+		d.past.live(d)
+		v := d.View()
+		d.origin, d.installed = origin{v.Last, v.CurrentTerm}, 0
 	}
+}
+
+// crash starts the server again with what its disk holds.
+func (d *desk) crash() {
+	d.show("n1 crashes, and starts with %s", diskOf(&d.disk))
+	d.end()
+	d.boot()
+	d.show("  is %s", d.state())
+}
+
+func (d *desk) boot() {
 	const ms = 1_000_000
 	from := guest.Start{
 		ID: 1, Founders: d.members(), Again: d.Guest != nil, Disk: d.disk, Heartbeats: 3,
@@ -120,57 +180,41 @@ func (d *desk) start(servers int) {
 	}
 	from.Disk.Entries = slices.Clone(d.disk.Entries)
 	var out raft.Output
-	d.end()
-	d.Guest, d.written, d.applied = d.protocol.Start(&from, &out), d.disk, d.disk.Snapshot.Index
-	d.sent, d.armed, d.draw = nil, 0, 0
+	d.Guest, d.written, d.applied = nil, d.disk, d.disk.Snapshot.Index
+	d.effects, d.running = effects{}, 0
+	d.Guest = d.protocol.Start(&from, &out)
 	d.carryOut(&raft.Input{}, &out)
 }
 
 func (d *desk) members() raft.Membership { return raft.Membership{Voters: raft.Servers(d.servers)} }
 
-// crash starts the server again with what its disk holds.
-func (d *desk) crash() {
-	d.show("n1 crashes, and starts with term %d, a vote for %v, %s", d.disk.CurrentTerm,
-		d.disk.VotedFor, logOf(d.disk.Snapshot.Index, d.disk.Entries))
-	d.start(d.servers)
-}
-
 // give gives the server an input, which is told in these words.
 func (d *desk) give(words string, in raft.Input) {
-	if d.Guest == nil {
-		d.start(d.servers)
-	}
-	was := d.state()
-	d.sent, d.armed, d.draw, d.refusal = nil, 0, 0, 0
+	d.endBlame()
+	was, state := d.View(), d.state()
+	d.effects = effects{}
 	d.show("%s", words)
 	first := len(d.shown)
-	d.step(&in)
+	if in.Type == raft.Timeout {
+		d.running &^= 1 << in.Timer
+	}
+	d.feed(&in)
 	if !d.isSlow {
 		d.sync()
 	}
-	if now := d.state(); now != was {
+	if now := d.state(); now != state {
 		d.shown = slices.Insert(d.shown, first, "  is "+now)
 	}
-	if d.armed.Has(raft.ElectionTimer) {
+	if d.waits() {
 		d.show("  restarts its election timer")
 	}
 	if len(d.shown) == first {
-		d.show("  does nothing")
+		d.show("  sends nothing")
 	}
+	d.watch(&in, &was)
 }
 
-// state says what the server is.
-func (d *desk) state() string {
-	v := d.View()
-	var entries []raft.Entry
-	for i := v.First; i <= v.Last.Index; i++ {
-		entries = append(entries, d.Entry(i))
-	}
-	return fmt.Sprintf("%v in term %d, with %s, commitIndex %d", v.Role, v.CurrentTerm,
-		logOf(v.First-1, entries), v.Commit.Index)
-}
-
-func (d *desk) step(in *raft.Input) {
+func (d *desk) feed(in *raft.Input) {
 	for more := true; more; in = new(raft.Input) {
 		var out raft.Output
 		d.Step(in, &out)
@@ -180,21 +224,15 @@ func (d *desk) step(in *raft.Input) {
 	}
 }
 
-// carryOut does what an output says. An output that makes no sense is a panic.
+// carryOut does what an output says.
 func (d *desk) carryOut(in *raft.Input, out *raft.Output) {
-	p, isProgram := d.Guest.(guest.Program)
 	view := d.View()
-	rules := guest.Rules{ID: 1, Founders: d.members(), Servers: d.servers, Later: isProgram}
-	if why := rules.Broken(in, out, &view); why != "" {
-		panic(why)
-	}
-	d.armed, d.draw, d.refusal = d.armed|out.Arm, d.draw|out.Draw, max(d.refusal, out.Refusal)
+	p, isProgram := d.Guest.(guest.Program)
+	answers := []guest.Answer{{Proposed: out.Proposed, Refusal: out.Refusal}}
 	if isProgram {
-		for _, a := range p.Answers() {
-			d.refusal = max(d.refusal, a.Refusal)
-		}
+		answers = append(answers, p.Answers()...)
+		d.showPrinted()
 	}
-	d.applied = max(d.applied, out.ApplyThrough)
 	d.write(out)
 	for i, m := range out.Messages {
 		m.Entries = slices.Clone(m.Entries)
@@ -203,90 +241,87 @@ func (d *desk) carryOut(in *raft.Input, out *raft.Output) {
 		} else {
 			d.show("  sends %s to %v", describe(&m), m.To)
 		}
+		d.watchMessage(&m, &view)
 	}
+	for _, a := range answers {
+		if a.Proposed.Term != 0 {
+			d.proposed = a.Proposed
+			d.show("  tells the client: entry %d of term %d", a.Proposed.Index, a.Proposed.Term)
+		}
+		if a.Refusal != 0 {
+			d.refusal = a.Refusal
+			d.show("  refuses the client")
+		}
+	}
+	rules := guest.Rules{ID: 1, Founders: d.members(), Servers: d.servers, Later: isProgram}
+	if why := rules.Broken(in, out, &view); why != "" {
+		d.giveUp(why)
+	}
+	d.armed, d.draw, d.running = d.armed|out.Arm, d.draw|out.Draw, d.running|out.Arm
+	d.applied = max(d.applied, out.ApplyThrough)
 }
 
 func (d *desk) write(out *raft.Output) {
 	w := &d.written
 	if out.SaveHardState {
+		if w.HardState != out.HardState && d.step >= 3 {
+			d.show("  saves term %d and a vote for %v", out.HardState.CurrentTerm,
+				out.HardState.VotedFor)
+		}
 		w.HardState = out.HardState
 	}
 	if out.InstallSnapshot {
 		d.show("  installs a snapshot through entry %d", out.Snapshot.Index)
+		d.watchSnapshot("installed", &out.Snapshot)
 		w.Snapshot, d.installed, d.applied = out.Snapshot, out.Snapshot.Index, out.Snapshot.Index
 		if out.CutThrough = out.Snapshot.Index; out.DiscardLog {
 			w.Base, w.Entries = out.Snapshot.LogState, nil
 		}
 	}
-	if n := int(out.CutThrough) - int(w.Base.Index); n > len(w.Entries) {
-		panic("it keeps a log that ends before the snapshot")
-	} else if n > 0 {
+	switch n := int(out.CutThrough) - int(w.Base.Index); {
+	case out.CutThrough > w.Snapshot.Index:
+		d.giveUp("the disk is told to drop entries that no snapshot covers")
+	case n > len(w.Entries):
+		d.giveUp("the disk keeps a log that ends before the snapshot")
+	case n > 0:
 		w.Base = raft.LogState{Index: out.CutThrough, Term: w.Entries[n-1].Term}
 		w.Entries = w.Entries[n:]
 	}
 	if kept := int(out.SaveFrom) - 1 - int(w.Base.Index); out.SaveFrom != 0 {
 		if kept < 0 || kept > len(w.Entries) {
-			panic(fmt.Sprintf("its disk has no place for entry %d", out.SaveFrom))
+			d.giveUp(fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom))
 		}
-		w.Entries = slices.Concat(w.Entries[:kept], out.Entries)
+		d.show("  saves %s from entry %d on", termsOf(out.Entries), out.SaveFrom)
+		w.Entries, d.savedFrom = slices.Concat(w.Entries[:kept], out.Entries), out.SaveFrom
 	}
+	d.writes = out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || d.writes
 }
 
 // sync makes durable what is written, and tells the server.
 func (d *desk) sync() {
-	for range 10 { // it may write again when it hears of it
-		was := d.disk
-		if d.disk = d.written; was.HardState == d.disk.HardState && was.Base == d.disk.Base &&
-			slices.Equal(was.Entries, d.disk.Entries) {
+	d.disk = d.written
+	for syncs := 0; d.writes; syncs++ { // it may write again when it hears of it
+		if syncs == 10 {
+			d.show("  writes to its disk each time that it hears of a write")
+			d.blame(3, "the disk is written without end",
+				"Figure 2, State: what has changed is saved.",
+				"The end of a write is a step, too. What has changed in it?")
 			return
 		}
-		last := d.disk.Base
-		if n := len(d.disk.Entries); n > 0 {
-			last = raft.LogState{Index: last.Index + raft.Index(n), Term: d.disk.Entries[n-1].Term}
-		}
-		d.step(&raft.Input{Type: raft.Persisted, Persistence: raft.Persistence{
-			HardState: d.disk.HardState, LogState: last,
-		}})
+		d.writes, d.disk = false, d.written
+		in := persisted(&d.disk)
+		d.feed(&in)
 	}
 }
 
-// logOf lists the terms of entries that come after an index.
-func logOf(after raft.Index, entries []raft.Entry) string {
-	var terms []string
-	for i, e := range entries {
-		if len(entries) <= 8 || i < 3 || i >= len(entries)-3 {
-			terms = append(terms, fmt.Sprint(e.Term))
-		} else if i == 3 {
-			terms = append(terms, fmt.Sprintf("(%d more)", len(entries)-6))
-		}
+// persisted returns the input that tells a server what its disk holds.
+func persisted(disk *raft.Durable) raft.Input {
+	last := disk.Base
+	if n := len(disk.Entries); n > 0 {
+		last = raft.LogState{Index: last.Index + raft.Index(n), Term: disk.Entries[n-1].Term}
 	}
-	words := "log [" + strings.Join(terms, " ") + "]"
-	if after > 0 {
-		return fmt.Sprintf("a snapshot through entry %d and %s", after, words)
+	return raft.Input{
+		Type:        raft.Persisted,
+		Persistence: raft.Persistence{HardState: disk.HardState, LogState: last},
 	}
-	return words
-}
-
-// describe tells a message in the words of Figure 2. Entries are given by their terms.
-func describe(m *raft.Message) string {
-	words := fmt.Sprintf("%v term=%d", m.Type, m.Term)
-	switch m.Type {
-	case raft.RequestVote:
-		return words + fmt.Sprintf(" lastLogIndex=%d lastLogTerm=%d", m.LastLogIndex, m.LastLogTerm)
-	case raft.RequestVoteResponse:
-		return words + fmt.Sprintf(" voteGranted=%v", m.VoteGranted)
-	case raft.AppendEntries:
-		return words + fmt.Sprintf(" prevLogIndex=%d prevLogTerm=%d entries=%s leaderCommit=%d",
-			m.PrevLogIndex, m.PrevLogTerm, logOf(0, m.Entries)[len("log "):], m.LeaderCommit)
-	case raft.InstallSnapshot:
-		return words + fmt.Sprintf(" lastIncludedIndex=%d lastIncludedTerm=%d",
-			m.LastIncluded.Index, m.LastIncluded.Term)
-	case raft.InstallSnapshotResponse:
-		return words + fmt.Sprintf(" done=%v matchIndex=%d", m.Done, m.MatchIndex)
-	}
-	if m.Success {
-		return words + fmt.Sprintf(" success=true matchIndex=%d matchTerm=%d", m.MatchIndex,
-			m.MatchTerm)
-	}
-	return words + fmt.Sprintf(" success=false conflictIndex=%d", m.ConflictIndex)
 }

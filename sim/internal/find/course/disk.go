@@ -1,6 +1,10 @@
 package course
 
-import "raftkv/raft"
+import (
+	"fmt"
+
+	"raftkv/raft"
+)
 
 const (
 	ruleOfSaving = "Figure 2, State: currentTerm, votedFor and the log are on the disk before a " +
@@ -9,51 +13,89 @@ const (
 )
 
 func persistence(d *desk) {
+	passed := d.passed
+	election(d) // now the disk is watched, too
+	replication(d)
+	d.passed = passed
+	restarting(d)
+	syncing(d)
+	d.again(restarted, voting, appending, learning, proposing)
+}
+
+func restarting(d *desk) {
 	d.exercise("a new term is not saved", ruleOfSaving,
-		"After a crash, which leaders would n1 obey?",
-		func() bool { d.entries(2, nil, 0, 0); return d.disk.CurrentTerm == 2 })
+		"n1 has the term from a response. After a crash, which leaders would it obey?",
+		func() bool { d.elect(); d.depose(2); d.entries(2, nil, 0, 0); return true })
 	d.exercise("a vote is not saved", ruleOfSaving,
 		"The term has stayed the same. What has changed, and who could ask after a crash?",
-		func() bool {
-			d.get(2, 1, raft.Message{Type: raft.RequestVoteResponse})
-			return d.ask(3, 1) && d.disk.VotedFor == 3
-		})
-	d.exercise("a candidate's own vote is not saved", ruleOfSaving,
-		"For whom could n1 vote in this term after a crash?",
-		func() bool { d.timeout(); return d.disk.CurrentTerm == 1 && d.disk.VotedFor == 1 })
-	d.exercise("entries are not saved", ruleOfSaving,
-		"What has n1 promised with its answer?",
-		func() bool { d.entries(1, log{1, 1}, 0, 0); return len(d.disk.Entries) == 2 })
-	d.exercise("the term is forgotten at a restart", ruleOfRestarts,
-		"What does the disk hold?",
-		func() bool { d.entries(2, nil, 0, 0); d.crash(); d.timeout(); return d.term() == 3 })
+		func() bool { d.depose(1); return d.ask(3, 1) })
+	d.exercise("the term is forgotten at a restart", ruleOfRestarts, "What does the disk hold?",
+		func() bool { d.entries(2, nil, 0, 0); d.crash(); return d.term() >= 2 })
+	for _, role := range []raft.Role{raft.Follower, raft.Candidate, raft.Leader} {
+		d.exercise("a server does not start as a follower of the term on its disk",
+			"§5.2: a server that starts is a follower. Its role is not on the disk.",
+			"What has n1 known before the crash that it no longer knows?",
+			func() bool { d.become(role); d.crash(); return d.is(raft.Follower) && d.term() == 2 })
+	}
+	d.exercise("the election timer is not started at a restart",
+		"§5.2: a follower that hears nothing begins an election.",
+		"What happens if all servers crash?",
+		func() bool { d.entries(2, nil, 0, 0); d.crash(); return d.waits() })
 	d.exercise("the vote is forgotten at a restart", ruleOfRestarts,
 		"How many votes has n1 given in this term?",
 		func() bool { d.ask(2, 1); d.crash(); return !d.ask(3, 1) })
+	withLog := func() { d.entries(2, log{1, 1, 2}, 0, 0); d.crash() }
 	d.exercise("the log is forgotten at a restart", ruleOfRestarts,
 		"The leader counts on n1 for these entries. Where are they?",
-		func() bool {
-			d.entries(1, log{1, 1}, 0, 0)
-			d.crash()
-			return d.entries(1, log{1, 1}, 2, 0).Success && d.has(2, 1, 1)
-		})
+		func() bool { withLog(); return d.last() > 0 })
+	d.exercise("the log is another after a restart", ruleOfRestarts,
+		"Which index has the first entry on the disk, and what stands before it in your log?",
+		func() bool { withLog(); return d.has(3, 1, 1, 2) })
 	d.exercise("all is taken for committed at a restart",
 		"Figure 2, State: commitIndex begins with 0.",
 		"Who has said that these entries are committed?",
+		func() bool { withLog(); return d.commit() == 0 })
+	d.exercise("a follower acts on responses that were meant for a leader", ruleOfLeaders,
+		"The term is the same as before the crash. What is n1 now?",
 		func() bool {
-			d.entries(1, log{1, 1}, 0, 0)
+			d.lead(3)
+			m := d.request(2)
 			d.crash()
-			d.entries(1, log{1, 1}, 2, 0)
-			return d.commit() == 0
+			d.get(2, 1, d.peers[2].answer(&m))
+			d.get(3, 1, d.peers[3].answer(&m))
+			return d.commit() == 0 && len(d.sent) == 0
 		})
-	d.exercise("a leader counts itself before its disk has the entry",
-		"§5.3: an entry is committed when a majority has stored it.",
+}
+
+// slow has the disk sync only when it is told to.
+func (d *desk) slow() {
+	d.show("n1's disk is slow: what is saved from here on is not yet on it")
+	d.isSlow = true
+}
+
+const ruleOfStoring = "§5.3: an entry is committed when a majority has stored it."
+
+func syncing(d *desk) {
+	if d.protocol.Blocks {
+		return
+	}
+	d.exercise("a leader counts itself before its disk has the entry", ruleOfStoring,
 		"If n1 crashes now, how many disks have the entry?",
 		func() bool {
 			d.elect()
-			d.show("n1's disk is slow: it has not written anything from here on")
-			d.isSlow = true
+			d.slow()
 			d.propose()
-			return d.protocol.Blocks || !d.catchUp(2) || d.commit() < d.last()
+			return !d.reaches(peer{id: 2}) || d.committed() < d.last()
+		})
+	d.exercise("one write of the disk counts for the whole log", ruleOfStoring,
+		"Through which entry has the disk written?",
+		func() bool {
+			d.elect()
+			d.slow()
+			d.propose()
+			first, last := persisted(&d.written), d.last()
+			d.propose()
+			d.give(fmt.Sprintf("n1's disk has written through entry %d", last), first)
+			return !d.reaches(peer{id: 2}) || d.committed() < d.last()
 		})
 }

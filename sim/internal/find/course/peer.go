@@ -19,13 +19,19 @@ func (d *desk) heartbeat() {
 		raft.Input{Type: raft.Timeout, Timer: raft.HeartbeatTimer})
 }
 
+// command is what each client wants.
+const command = "put a 1"
+
 func (d *desk) propose() {
-	d.give("a client gives n1 a command", raft.Input{Type: raft.Propose, Command: "x"})
+	d.give("a client gives n1 a command", raft.Input{Type: raft.Propose, Command: command})
 }
 
 // get delivers a message, and returns the answer to its sender; a zero one if there is none.
 func (d *desk) get(from raft.ServerID, term raft.Term, m raft.Message) raft.Message {
 	m.From, m.To, m.Term = from, 1, term
+	if m = d.toServer(m); m.Type == raft.InstallSnapshot {
+		m.Membership, m.Data, m.Done = d.members(), d.snapshotOf(m.LastIncluded).Data, true
+	}
 	d.give(fmt.Sprintf("n1 gets %v's %s", from, describe(&m)),
 		raft.Input{Type: raft.Receive, Message: &m})
 	return d.to(from)
@@ -35,7 +41,7 @@ func (d *desk) get(from raft.ServerID, term raft.Term, m raft.Message) raft.Mess
 func (d *desk) to(id raft.ServerID) raft.Message {
 	for _, m := range slices.Backward(d.sent) {
 		if m.To == id {
-			return m
+			return d.fromServer(m)
 		}
 	}
 	return raft.Message{}
@@ -62,6 +68,11 @@ func (d *desk) elect() {
 	}
 }
 
+// depose tells n1 of a later term, of which it knows no leader.
+func (d *desk) depose(term raft.Term) {
+	d.get(3, term, raft.Message{Type: raft.AppendEntriesResponse})
+}
+
 // log is the terms of entries.
 type log []raft.Term
 
@@ -73,25 +84,47 @@ func (d *desk) entries(term raft.Term, l log, after, commit raft.Index) raft.Mes
 		m.PrevLogTerm = l[after-1]
 	}
 	for _, term := range l[after:] {
-		m.Entries = append(m.Entries, raft.Entry{Term: term, Kind: raft.Command, Command: "x"})
+		m.Entries = append(m.Entries, raft.Entry{Term: term, Kind: raft.Command, Command: "get b"})
 	}
 	return d.get(raft.ServerID(2+term%2), term, m)
 }
 
+// send delivers a message of a type, with no more in it than the type needs.
+func (d *desk) send(t raft.MessageType, term raft.Term) {
+	m := raft.Message{Type: t}
+	if t == raft.InstallSnapshot {
+		m.LastIncluded = raft.LogState{Index: 5, Term: term}
+	}
+	d.get(3, term, m)
+}
+
+// become gives n1 a role in term 2.
+func (d *desk) become(role raft.Role) {
+	switch role {
+	case raft.Follower:
+		d.entries(2, nil, 0, 0)
+	case raft.Candidate:
+		d.timeout()
+		d.timeout()
+	case raft.Leader:
+		d.timeout()
+		d.elect()
+	}
+}
+
 func (d *desk) is(role raft.Role) bool { return d.View().Role == role }
-func (d *desk) term() raft.Term        { return d.View().CurrentTerm }
-func (d *desk) last() raft.Index       { return d.View().Last.Index }
-func (d *desk) commit() raft.Index     { return d.View().Commit.Index }
+func (d *desk) term() raft.Term        { return d.age(d.View().CurrentTerm) }
+func (d *desk) first() raft.Index      { return d.index(d.View().First) }
+func (d *desk) last() raft.Index       { return d.index(d.View().Last.Index) }
+func (d *desk) commit() raft.Index     { return d.index(d.View().Commit.Index) }
 func (d *desk) waits() bool            { return d.armed.Has(raft.ElectionTimer) }
 
 // has reports whether n1's log ends with entries of these terms at that index.
 func (d *desk) has(last raft.Index, l ...raft.Term) bool {
-	for i, term := range l {
-		if d.last() != last || d.Entry(last-raft.Index(len(l)-1-i)).Term != term {
-			return false
-		}
-	}
-	return d.last() == last
+	v := d.View()
+	return d.last() == last && d.first()+raft.Index(len(l)) <= last+1 && slices.EqualFunc(
+		d.between(v.Last.Index+1-raft.Index(len(l)), v.Last.Index), l,
+		func(e raft.Entry, term raft.Term) bool { return d.age(e.Term) == term })
 }
 
 // peer is a follower of n1 that does all rightly.
@@ -111,7 +144,9 @@ func (p *peer) answer(m *raft.Message) raft.Message {
 	case m.Type == raft.InstallSnapshot:
 		a.Type, a.Done, a.LastIncluded = raft.InstallSnapshotResponse, true, m.LastIncluded
 		a.MatchIndex, a.MatchTerm = m.LastIncluded.Index, m.LastIncluded.Term
-		p.log = slices.Repeat(log{a.MatchTerm}, int(a.MatchIndex))
+		if n := int(a.MatchIndex); n > len(p.log) || n > 0 && p.log[n-1] != a.MatchTerm {
+			p.log = slices.Repeat(log{a.MatchTerm}, n)
+		}
 	case int(at) > len(p.log):
 		a.ConflictIndex = raft.Index(len(p.log) + 1)
 	case at > 0 && p.log[at-1] != m.PrevLogTerm:
@@ -158,8 +193,18 @@ func (d *desk) talk(p *peer, requests int) (last raft.Message, same bool) {
 	return last, false
 }
 
-// catchUp has a follower, which has had nothing, get all of n1's log.
-func (d *desk) catchUp(id raft.ServerID) bool {
-	_, same := d.talk(&peer{id: id}, 12)
+// reaches reports whether a follower gets all of n1's log.
+func (d *desk) reaches(p peer) bool {
+	_, same := d.talk(&p, 12+2*int(d.last()))
 	return same
+}
+
+// catchUp has a follower get all of n1's log, and returns its last answer.
+func (d *desk) catchUp(id raft.ServerID) raft.Message {
+	last, same := d.talk(&d.peers[id], 12+2*int(d.last()))
+	if !same {
+		d.blame(2, "a follower never gets the whole log", ruleOfNext,
+			fmt.Sprintf("What does %v lack, and what does n1 make of its answers?", id))
+	}
+	return last
 }

@@ -39,6 +39,10 @@ func (v *Verdict) Text(width int) string {
 		}
 	}
 	line("mistake", m.title())
+	if m.Step > v.Passed+1 {
+		line("note", fmt.Sprintf("Step %d fails too, perhaps because of this. To see how, ask for "+
+			"that step.", v.Passed+1))
+	}
 	b.WriteString("\n")
 	for _, shown := range m.Shown {
 		b.WriteString("    " + text.Line(shown) + "\n")

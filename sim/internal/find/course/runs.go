@@ -18,7 +18,7 @@ import (
 // Each scenario of a step is run with so many seeds. A module takes longer, and has fewer.
 const (
 	seeds          = 100
-	seedsOfModules = 20
+	seedsOfModules = 50
 )
 
 // The search for a small case may take so many events, and its story is told in so many lines.
@@ -27,8 +27,8 @@ const (
 	linesOfStory   = 30
 )
 
-// run runs the scenarios of a step, and returns the first failure.
-func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
+// run runs the scenarios of a step, and returns the first run that fails.
+func (v *Verdict) run(protocol *guest.Protocol, step int) (*scenario.Scenario, *lab.Result) {
 	names, _ := fs.Glob(files.Files, fmt.Sprintf("runs/%d-*.toml", step))
 	count := uint64(seeds)
 	if guest.IsFile(protocol.Name) {
@@ -42,20 +42,24 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 			Set: []scenario.Assignment{{Key: "protocol", Value: protocol.Name}},
 		})
 		if err != nil {
-			return &Mistake{Name: "a scenario is refused", Shown: strings.Split(err.Error(), "\n")}
+			return nil, &lab.Result{Stuck: err.Error()}
 		}
 		for seed := uint64(1); seed <= count; seed++ {
+			markPage(newPage)
 			if r := l.Run(s.Scenario, seed, nil); r.Status != lab.Pass {
-				return failure(s.Scenario, &r)
+				return s.Scenario, &r
 			}
 			v.Runs++
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // failure tells a run that has failed, by its smallest case.
 func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
+	if s == nil {
+		return &Mistake{Name: "a scenario is refused", Shown: strings.Split(r.Stuck, "\n")}
+	}
 	from := fmt.Sprintf("%s with seed %d", r.Scenario, r.Seed)
 	s.Seed = &r.Seed
 	m := &Mistake{Name: "a cluster does not do its work", Scenario: string(s.Short())}
@@ -82,6 +86,7 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: 96,
 		Protocol: s.Cluster.Server.Protocol,
 	})
+	markPage(newPage)
 	new(lab.Lab).Walk(s, seed, tale.Observe).To(lab.AfterEvent(broken.Event))
 	tale.Pause()
 	lines := strings.Split(strings.TrimRight(told.String(), "\n"), "\n")

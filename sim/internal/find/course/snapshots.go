@@ -10,25 +10,48 @@ const (
 	ruleOfIndexes = "§7: a snapshot keeps the index and term of its last entry, for the entry " +
 		"that comes after it."
 	ruleOfSending = "§7: a follower that needs entries which are gone gets the snapshot."
+	ruleOfCovered = "§7: all that a snapshot covers is committed, and applied."
 )
 
 func snapshots(d *desk) {
 	compacting(d)
-	sending(d)
+	earlier := []func(*desk){
+		voting, appending, learning, proposing, committing, comparing, repairing, restricting,
+		inheriting,
+	}
+	d.again(compacted, earlier...)
+	recovering(d)
+	d.again(recovered, earlier...)
 	installing(d)
+	merging(d)
+	d.again(installed, earlier...)
+	heeding(d, raft.InstallSnapshot, raft.InstallSnapshotResponse)
+	ignoring(d, raft.InstallSnapshot, raft.InstallSnapshotResponse)
+	sending(d)
+	d.again(compacted, replicating, retrying, backingUp, compacting, installing, merging, sending)
+}
+
+// snapshotOf returns the snapshot through an entry. Its data says which that is.
+func (d *desk) snapshotOf(last raft.LogState) raft.Snapshot {
+	return raft.Snapshot{
+		LogState: last, Membership: d.members(),
+		Data: fmt.Sprintf("the store after entry %d of term %d", last.Index, last.Term),
+	}
 }
 
 // compact gives n1 a log of which some entries are committed, and a snapshot of those.
 func (d *desk) compact(l log, through raft.Index) {
 	d.entries(2, l, 0, through)
-	d.snapshot(raft.LogState{Index: through, Term: l[through-1]})
+	d.snapshot(through, l[through-1])
 }
 
-// snapshot tells n1 that its disk has a snapshot through an entry.
-func (d *desk) snapshot(through raft.LogState) {
-	s := raft.Snapshot{LogState: through, Membership: d.members(), Data: "the store"}
-	d.disk.Snapshot, d.written.Snapshot = s, s
-	d.give(fmt.Sprintf("n1's disk has a snapshot through entry %d", through.Index),
+// snapshot tells n1 that its disk has written a snapshot through an entry.
+func (d *desk) snapshot(index raft.Index, term raft.Term) {
+	s := d.snapshotOf(d.real(raft.LogState{Index: index, Term: term}))
+	if s.Index > d.written.Snapshot.Index {
+		d.disk.Snapshot, d.written.Snapshot = s, s
+	}
+	d.give(fmt.Sprintf("n1's disk has written its snapshot through entry %d", s.Index),
 		raft.Input{Type: raft.SnapshotTaken, Snapshot: s})
 }
 
@@ -36,18 +59,24 @@ func (d *desk) snapshot(through raft.LogState) {
 func (d *desk) install(term raft.Term, index raft.Index, last raft.Term) raft.Message {
 	return d.get(raft.ServerID(2+term%2), term, raft.Message{
 		Type: raft.InstallSnapshot, LastIncluded: raft.LogState{Index: index, Term: last},
-		Membership: d.members(), Data: "the store", Done: true,
 	})
 }
 
 func compacting(d *desk) {
-	d.exercise("the log is never cut",
-		"§7: the entries that a snapshot covers are deleted.",
-		"What is the snapshot good for? In Go: does your Raft say that it takes snapshots?",
+	const rule = "§7: the entries that a snapshot covers are deleted, and no others."
+	d.exercise("the simulator is not asked for snapshots",
+		"§7: each server takes snapshots by itself.",
+		`Has your Go "snapshot_every" in Follows, or your module a snapshot_taken?`,
+		func() bool { return d.protocol.CanFollow("snapshot_every") })
+	d.exercise("the log on the disk is not cut where the snapshot ends", rule,
+		"What is the snapshot good for?",
+		func() bool { d.compact(log{1, 1, 2}, 2); return d.index(d.written.Base.Index) == 2 })
+	d.exercise("the log in memory is not cut where the snapshot ends", rule,
+		"Which entries does the snapshot cover? Entry 3 is committed, but is it in there?",
 		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			return d.protocol.CanFollow("snapshot_every") && d.disk.Base.Index == 2 &&
-				d.View().First == 3
+			d.entries(2, log{1, 1, 2, 2}, 0, 3)
+			d.snapshot(2, 1)
+			return d.first() == 3 && d.has(4, 2, 2)
 		})
 	d.exercise("indexes slip after a snapshot", ruleOfIndexes,
 		"Which index has the first entry that is left?",
@@ -59,26 +88,37 @@ func compacting(d *desk) {
 		"The log is empty. What was its last entry?",
 		func() bool {
 			d.compact(log{1, 2}, 2)
-			accepts := d.entries(2, log{1, 2}, 2, 2).Success
-			d.timeout()
-			return accepts && d.to(2).LastLogIndex == 2 && d.to(2).LastLogTerm == 2
+			return d.entries(2, log{1, 2}, 2, 2).Success && d.age(d.View().Last.Term) == 2
 		})
-	d.exercise("a request from before the snapshot does harm",
-		"§7, and Figure 2: what a snapshot covers is committed, and so the same in every "+
-			"leader's log.",
-		"This request is late. Where is its entry 1 now?",
+	for _, late := range []log{{1, 1, 2}, {1}} {
+		d.exercise("a request from before the snapshot does harm",
+			"§7, and Figure 2: what a snapshot covers is committed, and so the same in every "+
+				"leader's log.",
+			"This request is late. Where is its entry 1 now, and how many of its entries are left?",
+			func() bool {
+				d.compact(log{1, 1, 2}, 2)
+				d.entries(2, late, 0, 1)
+				return d.has(3, 2)
+			})
+	}
+	d.exercise("the search for the first entry of a term runs into the snapshot", ruleOfIndexes,
+		"The snapshot ends within the conflicting term. Where does the search end?",
 		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			d.entries(2, log{1, 1, 2}, 0, 2)
-			return d.has(3, 2)
+			d.compact(log{1, 1, 1, 1}, 2)
+			return !d.entries(3, log{1, 1, 3, 3}, 4, 2).Success
 		})
+}
+
+func recovering(d *desk) {
 	d.exercise("the snapshot is forgotten at a restart", ruleOfIndexes,
-		"The disk has entry 3. What came before it, and is that committed?",
-		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			d.crash()
-			return d.entries(2, log{1, 1, 2}, 3, 0).Success && d.has(3, 2) && d.commit() >= 2
-		})
+		"The disk has entry 3. What came before it?",
+		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.first() > 1 })
+	d.exercise("indexes slip at a restart with a snapshot", ruleOfIndexes,
+		"Which index has the first entry on the disk?",
+		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.has(3, 2) })
+	d.exercise("commitIndex begins before the snapshot at a restart", ruleOfCovered,
+		"Which entries has the store applied, and where are they?",
+		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.hasCommitted(2) })
 	d.exercise("the term of the snapshot's last entry is lost at a restart", ruleOfIndexes,
 		"What does n1 compare prevLogTerm with?",
 		func() bool {
@@ -87,93 +127,148 @@ func compacting(d *desk) {
 			return d.entries(2, log{1, 2, 2}, 2, 2).Success && d.has(3, 2)
 		})
 	d.exercise("the entries on the disk are taken to begin after the snapshot", ruleOfIndexes,
-		"n1 crashed before it could cut its log. After which entry do Disk.Entries begin?",
+		"n1 crashed before it could cut its log. With which entry does the log on its disk begin?",
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 2)
-			d.disk.Snapshot = raft.Snapshot{
-				LogState: raft.LogState{Index: 2, Term: 1}, Membership: d.members(), Data: "a",
-			}
+			d.disk.Snapshot = d.snapshotOf(raft.LogState{Index: 2, Term: 1})
 			d.crash()
 			return d.entries(2, log{1, 1, 2}, 3, 2).Success && d.has(3, 2)
 		})
 }
 
-func sending(d *desk) {
-	d.exercise("a follower that is far behind gets no snapshot", ruleOfSending,
-		"Which entries does n3 need, and where are they?",
-		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			d.elect()
-			p := peer{id: 3}
-			d.talk(&p, 6)
-			return len(p.log) >= 2
-		})
-	d.exercise("the snapshot is sent again and again",
-		"Figure 2, Leaders: success moves nextIndex and matchIndex on.",
-		"What does n3 have once it has answered?",
-		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			d.elect()
-			return d.catchUp(3)
-		})
-	d.exercise("the snapshot's last entry is missed by one", ruleOfSending,
-		"n3 lacks entry 2 and n2 entry 3. Which of these does n1 still have?",
-		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			d.elect()
-			_, one := d.talk(&peer{id: 3, log: log{1}}, 12)
-			_, other := d.talk(&peer{id: 2, log: log{1, 1}}, 12)
-			return one && other
-		})
-	d.exercise("an answer counts for a snapshot that came later", ruleOfMatch,
-		"Which snapshot has n3 answered, and what does it need next?",
-		func() bool {
-			d.compact(log{1, 1, 2}, 2)
-			d.elect()
-			d.catchUp(2)
-			p, sent := peer{id: 3}, d.request(3)
-			for i := 0; i < 6 && sent.Type != raft.InstallSnapshot; i++ {
-				d.get(3, sent.Term, p.answer(&sent))
-				sent = d.request(3)
-			}
-			d.snapshot(d.View().Commit)
-			d.get(3, sent.Term, p.answer(&sent))
-			_, same := d.talk(&p, 12)
-			return same
-		})
-}
-
 func installing(d *desk) {
-	d.exercise("a snapshot is not installed",
-		"Figure 13: the snapshot replaces the state machine, and the log that it covers.",
-		"What is committed now, and how does the leader learn of it?",
-		func() bool {
-			a := d.install(2, 5, 2)
-			return d.installed == 5 && d.last() == 5 && d.commit() == 5 && a.Done &&
-				a.MatchIndex == 5
-		})
+	const rule = "Figure 13: the snapshot replaces the state machine, and the log that it covers."
+	d.exercise("a snapshot is not installed", rule, "How does the simulator get the new store?",
+		func() bool { d.install(2, 5, 2); return d.index(d.installed) == 5 })
+	for _, l := range []log{nil, {1, 1, 2, 2}, {1, 1, 2, 2, 2}} {
+		d.exercise("the log does not begin after a snapshot that is installed", rule,
+			"Has n1 the snapshot's last entry? Which index has the next entry that it will get?",
+			func() bool {
+				d.entries(2, l, 0, 0)
+				d.install(2, 5, 2)
+				return d.first() == 6 && d.has(5)
+			})
+	}
+	d.exercise("commitIndex stays behind a snapshot that is installed", ruleOfCovered,
+		"Which entry would n1 apply next?",
+		func() bool { d.install(2, 5, 2); return d.hasCommitted(5) })
+	d.exercise("the answer to a snapshot does not say that it is done, and how far", ruleOfMatch,
+		"How does the leader learn what n1 has now?",
+		func() bool { a := d.install(2, 5, 2); return a.Done && a.MatchIndex == 5 })
 	d.exercise("a snapshot does not restart the timer",
 		"§7: each chunk is a sign of life from the leader.",
 		"n1 gets nothing else meanwhile. What will it do?",
 		func() bool { d.entries(2, nil, 0, 0); d.install(2, 5, 2); return d.waits() })
-	d.exercise("a snapshot from an earlier term is installed",
-		"Figure 13: a term below currentTerm is answered at once.",
-		"Does n3 still lead?",
-		func() bool { d.entries(2, nil, 0, 0); d.install(1, 5, 1); return d.installed == 0 })
+	d.exercise("a candidate ignores the winner's snapshot",
+		"Figure 2, Candidates: it becomes a follower when it hears from the new leader.",
+		"Can n1 still win this term?",
+		func() bool { d.timeout(); d.install(1, 5, 1); return d.is(raft.Follower) })
+}
+
+// merging is about a snapshot that meets entries.
+func merging(d *desk) {
+	const rule = "Figure 13: if the log has the snapshot's last entry, those after it stay. " +
+		"Otherwise all of it is discarded."
 	d.exercise("an old snapshot takes the store back",
 		"Figure 2, State: commitIndex and lastApplied only grow.",
 		"This snapshot is late. What has n1 applied since?",
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 3)
 			d.install(2, 2, 1)
-			return d.installed == 0 && d.commit() == 3
+			return d.installed == 0 && d.hasCommitted(3)
 		})
-	d.exercise("a snapshot throws away the entries after it",
-		"Figure 13: if the log has the snapshot's last entry, those after it stay.",
+	d.exercise("a snapshot that is not needed is not answered as done", ruleOfMatch,
+		"The first answer was lost. When will the leader stop sending the snapshot?",
+		func() bool {
+			d.install(2, 5, 2)
+			a := d.install(2, 5, 2)
+			return a.Done && a.MatchIndex == 5
+		})
+	d.exercise("a snapshot throws away the entries after it", rule,
 		"What has n1 told the leader about entry 3?",
-		func() bool { d.entries(2, log{1, 1, 2}, 0, 0); d.install(2, 2, 1); return d.has(3, 2) })
-	d.exercise("conflicting entries outlive a snapshot",
-		"Figure 13: unless the log has the snapshot's last entry, all of it is discarded.",
+		func() bool {
+			d.entries(2, log{1, 1, 2}, 0, 0)
+			d.install(2, 2, 1)
+			return d.has(3, 2) && len(d.written.Entries) == 1
+		})
+	d.exercise("the answer to a snapshot vouches for the entries after it", ruleOfMatch,
+		"Through which entry does n1 know that its log is this leader's?",
+		func() bool { d.entries(1, log{1, 1, 1}, 0, 0); return d.install(2, 2, 1).MatchIndex == 2 })
+	d.exercise("conflicting entries outlive a snapshot", rule,
 		"Can entry 3, of term 1, follow one of term 2?",
-		func() bool { d.entries(1, log{1, 1, 1}, 0, 0); d.install(2, 2, 2); return d.last() == 2 })
+		func() bool {
+			d.entries(1, log{1, 1, 1}, 0, 0)
+			d.install(2, 2, 2)
+			return d.last() == 2 && len(d.written.Entries) == 0
+		})
+	d.exercise("a server's own snapshot replaces a newer one from the leader", ruleOfIndexes,
+		"The disk was slow with this snapshot. Where does the log of n1 begin by now?",
+		func() bool {
+			d.entries(2, log{1, 1}, 0, 2)
+			d.install(2, 5, 2)
+			d.snapshot(2, 1)
+			return d.first() == 6 && d.has(5)
+		})
+}
+
+func sending(d *desk) {
+	lead := func() { d.compact(log{1, 1, 2}, 2); d.elect() }
+	d.exercise("a follower that is far behind gets no snapshot", ruleOfSending,
+		"Which entries does n3 need, and where are they? How far back may its nextIndex go?",
+		func() bool { lead(); p := peer{id: 3}; d.talk(&p, 6); return len(p.log) >= 2 })
+	d.exercise("the snapshot is sent again and again", ruleOfNext,
+		"What does n3 have once it has answered, and so what is its nextIndex?",
+		func() bool { lead(); return d.reaches(peer{id: 3}) })
+	d.exercise("the snapshot's last entry is missed by one", ruleOfSending,
+		"n3 lacks entry 2 and n2 entry 3. Which of these does n1 still have?",
+		func() bool {
+			lead()
+			return d.reaches(peer{id: 3, log: log{1}}) && d.reaches(peer{id: 2, log: log{1, 1}})
+		})
+	d.exercise("a snapshot from a leader is not passed on", ruleOfSending,
+		"Which entries does n3 need, and where are they?",
+		func() bool { d.install(2, 5, 2); d.elect(); return d.reaches(peer{id: 3}) })
+	d.exercise("a snapshot from the disk is not passed on", ruleOfSending,
+		"Which entries does n3 need, and where are they?",
+		func() bool {
+			d.compact(log{1, 1, 2}, 2)
+			d.crash()
+			d.elect()
+			return d.reaches(peer{id: 3})
+		})
+	// answered returns the answer of n3 to the snapshot, which is still on its way.
+	answered := func(p *peer) raft.Message {
+		sent := d.request(3)
+		for i := 0; i < 6 && sent.Type != raft.InstallSnapshot; i++ {
+			d.get(3, sent.Term, p.answer(&sent))
+			sent = d.request(3)
+		}
+		return p.answer(&sent)
+	}
+	d.exercise("the answer to a snapshot counts for the leader's whole log", ruleOfMatch,
+		"Which entries does the snapshot cover?",
+		func() bool { lead(); d.get(3, 3, answered(&peer{id: 3})); return d.committed() == 2 })
+	d.exercise("an answer counts for a snapshot that came later", ruleOfMatch,
+		"Which snapshot has n3 answered, and what does it need next?",
+		func() bool {
+			lead()
+			d.catchUp(2)
+			p := peer{id: 3}
+			a := answered(&p)
+			d.snapshot(d.committed(), 3)
+			d.get(3, 3, a)
+			return d.reaches(p)
+		})
+	d.exercise("a late answer to a snapshot takes matchIndex back", ruleOfMatch,
+		"Answers may overtake each other. What has n3 said of the last entry?",
+		func() bool {
+			d.start(5)
+			lead()
+			early := answered(&d.peers[3])
+			d.get(3, 3, early)
+			d.catchUp(3)
+			d.get(3, 3, early)
+			d.catchUp(2)
+			return d.committed() == d.last()
+		})
 }

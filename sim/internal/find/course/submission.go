@@ -16,34 +16,42 @@ import (
 	"time"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/text"
 )
 
 // Protocol is the name of the Raft in a student's program.
 const Protocol = "mine"
 
-// programMax is how long a program may take until it has judged itself.
-const programMax = 2 * time.Minute
+// How long a compiler may take, and a program until it has judged itself.
+const (
+	buildMax   = 10 * time.Minute
+	programMax = 2 * time.Minute
+)
 
 // ofCrash matches the lines of a crash that are of use to a student: its cause, and their code.
 var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+`)
 
-// Submit judges what a student has written: a module, a Go file, or a folder with either. Go is
-// built with the go tool, and what the program prints goes to output. A submission that cannot be
-// judged has that for its mistake.
+// Submit judges what a student has written: a file in Go or C, a module, or a folder with one of
+// these. What a Go program prints on the way to its mistake goes to output. A submission that
+// cannot be judged has that for its mistake.
 func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdict {
 	v := Verdict{Asked: asked}
-	modules, sources := filesOf(path, ".wasm"), filesOf(path, ".go")
+	folder, err := os.MkdirTemp("", "sim-course-")
+	defer os.RemoveAll(folder)
+	inGo, modules, inC := filesOf(path, ".go"), filesOf(path, ".wasm"), filesOf(path, ".c")
 	switch {
-	case len(sources) > 0:
-		v.Mistake = v.runProgram(ctx, sources, output)
+	case err != nil:
+		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
+	case len(inGo) > 0:
+		v.runProgram(ctx, inGo, folder, output)
 	case len(modules) == 1:
-		if p, err := guest.File(filepath.ToSlash(modules[0])); err != nil {
-			v.Mistake = &Mistake{Name: "it is no module", Shown: lastLines(err.Error())}
-		} else {
-			v = Judge(&p, asked)
-		}
+		v.runModule(modules[0])
+	case len(modules) > 1:
+		v.Mistake = &Mistake{Name: "it has several .wasm files", Shown: modules}
+	case len(inC) > 0:
+		v.runC(ctx, inC, folder)
 	default:
-		v.Mistake = &Mistake{Name: "it has no .go file, and not exactly one .wasm"}
+		v.Mistake = &Mistake{Name: "it has no .go, .c or .wasm file"}
 	}
 	v.Name = path
 	return v
@@ -56,51 +64,95 @@ func filesOf(path, extension string) (files []string) {
 		files = []string{path}
 	}
 	for _, e := range entries {
-		files = append(files, filepath.Join(path, e.Name()))
+		if !strings.HasPrefix(e.Name(), ".") { // such as the ._raft.go of an archive from a Mac
+			files = append(files, filepath.Join(path, e.Name()))
+		}
 	}
 	return slices.DeleteFunc(files, func(file string) bool {
 		return filepath.Ext(file) != extension || strings.HasSuffix(file, "_test.go")
 	})
 }
 
-// runProgram builds a program against the module of the present folder, and has it judge itself.
-func (v *Verdict) runProgram(ctx context.Context, sources []string, output io.Writer) *Mistake {
-	folder, err := os.MkdirTemp("", "sim-course-")
-	if err != nil {
-		return &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
-	}
-	defer os.RemoveAll(folder)
-	program := filepath.Join(folder, "mine.exe")
-	arguments := []string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}
+// build runs a compiler on sources, and reports whether that has worked.
+func (v *Verdict) build(ctx context.Context, sources []string, folder string, line ...string) bool {
 	for _, file := range sources {
 		if !filepath.IsAbs(file) {
 			file = "." + string(filepath.Separator) + file // and so no flag
 		}
-		arguments = append(arguments, file)
+		line = append(line, file)
 	}
-	build := exec.CommandContext(ctx, "go", arguments...)
-	build.Env = append(os.Environ(), "GOTMPDIR="+folder)
-	if said, err := build.CombinedOutput(); err != nil {
-		return &Mistake{Name: "it does not build", Shown: lastLines(fmt.Sprint(string(said), err))}
+	ctx, cancel := context.WithTimeout(ctx, buildMax)
+	defer cancel()
+	compiler := exec.CommandContext(ctx, line[0], line[1:]...)
+	compiler.Env, compiler.WaitDelay = append(os.Environ(), "GOTMPDIR="+folder), time.Second
+	said, err := compiler.CombinedOutput()
+	switch lines := strings.Split(strings.TrimSpace(string(said)), "\n"); {
+	case len(said) == 0 && err != nil:
+		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
+	case err != nil:
+		lines = lines[:min(len(lines), linesOfStory)]
+		v.Mistake = &Mistake{Name: "it does not build", Shown: lines}
+	}
+	return err == nil
+}
+
+func (v *Verdict) runModule(path string) {
+	if p, err := guest.File(filepath.ToSlash(path)); err != nil {
+		v.Mistake = &Mistake{Name: "it is no module", Shown: lastLines(err.Error())}
+	} else {
+		*v = Judge(&p, v.Asked)
+	}
+}
+
+// clang compiles a module, as the first lines of raft.c say. Without optimizing, a trap has a line.
+var clang = []string{
+	"clang", "--target=wasm32", "-mbulk-memory", "-g", "-nostdlib", "-Wl,--no-entry",
+}
+
+// moduleOf returns where a student keeps the module of sources in C.
+func moduleOf(sources []string) string { return strings.TrimSuffix(sources[0], ".c") + ".wasm" }
+
+// runC compiles a module and judges it. A case names the student's own module in its place.
+func (v *Verdict) runC(ctx context.Context, sources []string, folder string) {
+	module := filepath.Join(folder, "raft.wasm")
+	os.WriteFile(filepath.Join(folder, "sim.h"), guest.Header(), 0o666) // or clang complains
+	if !v.build(ctx, sources, folder, append(slices.Clone(clang), "-I", folder, "-o", module)...) {
+		return
+	}
+	if v.runModule(module); v.Mistake != nil {
+		quoted := func(path string) string { return strconv.Quote(filepath.ToSlash(path)) }
+		v.Mistake.Scenario = strings.ReplaceAll(v.Mistake.Scenario, quoted(module),
+			quoted(moduleOf(sources)))
+	}
+}
+
+// runProgram builds a program against the module of the present folder, and has it judge itself.
+func (v *Verdict) runProgram(ctx context.Context, sources []string, folder string, out io.Writer) {
+	program := filepath.Join(folder, "mine.exe")
+	if !v.build(ctx, sources, folder, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o",
+		program) {
+		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, programMax)
 	defer cancel()
 	var printed tail
 	run := exec.CommandContext(ctx, program, "course", strconv.Itoa(v.Asked), "-json")
 	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = folder, &printed, &printed, time.Second
+	run.Env = append(os.Environ(), paged+"=1")
 	run.Run() // the verdict says more than the exit code
 	before, _, _ := bytes.Cut(printed, []byte(`{"name":"`+Protocol+`","asked":`))
 	var got Verdict
 	if json.Unmarshal(printed[len(before):], &got) != nil || !got.fits(v.Asked) {
-		said := fmt.Sprintf("%s\n%v", printed, run.ProcessState)
+		said := fmt.Sprintf("%s\n%v", lastPage(printed), run.ProcessState)
 		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
 			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
 		}
-		return &Mistake{Name: "it ends without a verdict", Shown: lastLines(said)}
+		v.Mistake = &Mistake{Name: "it ends without a verdict", Shown: lastLines(said)}
+		return
 	}
-	output.Write(before)
-	*v = got
-	return v.Mistake
+	if *v = got; v.Mistake != nil {
+		out.Write(lastPage(before))
+	}
 }
 
 // fits reports whether a verdict can be that of a program that was asked for so many steps.
@@ -125,4 +177,23 @@ func (t *tail) Write(p []byte) (int, error) {
 func lastLines(words string) []string {
 	lines := strings.Split(strings.TrimSpace(words), "\n")
 	return lines[max(0, len(lines)-linesOfStory):]
+}
+
+// Replayer returns the command that runs a scenario with a submission, given that of the simulator.
+func Replayer(path, simulator string) string {
+	words := func(files []string) (line string) {
+		for _, file := range files {
+			line += " " + text.Word(file)
+		}
+		return line
+	}
+	inC := filesOf(path, ".c")
+	switch inGo := filesOf(path, ".go"); {
+	case len(inGo) > 0:
+		return "go run" + words(inGo)
+	case len(inC) > 0 && len(filesOf(path, ".wasm")) == 0:
+		return strings.Join(clang, " ") + " -o " + text.Word(moduleOf(inC)) + words(inC) +
+			" && " + simulator
+	}
+	return simulator
 }

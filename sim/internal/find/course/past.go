@@ -1,0 +1,119 @@
+package course
+
+import (
+	"slices"
+
+	"raftkv/raft"
+)
+
+// past is what a server may have behind it when an exercise begins. Code that is right for a fresh
+// server is often wrong for one with a past.
+type past struct {
+	when, question string
+	live           func(*desk)
+}
+
+const (
+	questionOfRoles   = "A follower gets this right. What does your code do otherwise in this role?"
+	questionOfIndexes = "This is right without a snapshot. Where does your code mix up the index " +
+		"of an entry with its place in the log, or miss what the snapshot stands for?"
+)
+
+var (
+	asCandidate = past{"if n1 is a candidate", questionOfRoles, (*desk).timeout}
+	asLeader    = past{"if n1 leads", questionOfRoles, (*desk).elect}
+	deposed     = past{
+		"if n1 has led before", "This is right the first time. What is left of the earlier term?",
+		func(d *desk) { d.elect(); d.depose(2) },
+	}
+	restarted = past{
+		"after a restart", "This is right before the crash. What does start leave out, or add?",
+		func(d *desk) { d.entries(1, log{1, 1}, 0, 0); d.crash() },
+	}
+	compacted = past{"if n1 has a snapshot", questionOfIndexes, func(d *desk) {
+		d.compact(slices.Repeat(log{2}, 10), 10)
+	}}
+	installed = past{"if n1 has installed a snapshot", questionOfIndexes, func(d *desk) {
+		d.install(2, 10, 2)
+	}}
+	recovered = past{"after a restart with a snapshot", questionOfIndexes, func(d *desk) {
+		compacted.live(d)
+		d.crash()
+	}}
+)
+
+// again tries exercises once more, on a server with a past.
+func (d *desk) again(p past, groups ...func(*desk)) {
+	d.past = &p
+	for _, exercises := range groups {
+		exercises(d)
+	}
+	d.past = nil
+}
+
+// origin is where a server stands after its past. An exercise counts its indexes and terms from
+// there, and so need not know of it. All other servers have the log through that entry.
+type origin struct {
+	entry raft.LogState
+	since raft.Term
+}
+
+func (o origin) index(real raft.Index) raft.Index { return real - min(real, o.entry.Index) }
+func (o origin) age(real raft.Term) raft.Term     { return real - min(real, o.since) }
+
+// real returns an entry of an exercise as the server counts it.
+func (o origin) real(e raft.LogState) raft.LogState {
+	if e.Index == 0 {
+		return o.entry
+	}
+	return raft.LogState{Index: o.entry.Index + e.Index, Term: o.since + e.Term}
+}
+
+// toServer returns a message of an exercise as the server gets it.
+func (o origin) toServer(m raft.Message) raft.Message {
+	return recount(m, o.real, func(t raft.Term) raft.Term { return o.since + t })
+}
+
+// fromServer returns a message of the server as an exercise sees it.
+func (o origin) fromServer(m raft.Message) raft.Message {
+	if m.PrevLogIndex < o.entry.Index {
+		m.Entries = m.Entries[min(len(m.Entries), int(o.entry.Index-m.PrevLogIndex)):]
+	}
+	return recount(m, func(e raft.LogState) raft.LogState {
+		return raft.LogState{Index: o.index(e.Index), Term: o.age(e.Term)}
+	}, o.age)
+}
+
+// recount changes all indexes and terms that a message of its type has.
+func recount(
+	m raft.Message, entry func(raft.LogState) raft.LogState, term func(raft.Term) raft.Term,
+) raft.Message {
+	at := func(i *raft.Index, t *raft.Term) {
+		e := entry(raft.LogState{Index: *i, Term: *t})
+		*i, *t = e.Index, e.Term
+	}
+	m.Term, m.Entries = term(m.Term), slices.Clone(m.Entries)
+	for i := range m.Entries {
+		m.Entries[i].Term = term(m.Entries[i].Term)
+	}
+	switch m.Type {
+	case raft.RequestVote:
+		at(&m.LastLogIndex, &m.LastLogTerm)
+	case raft.AppendEntries:
+		at(&m.PrevLogIndex, &m.PrevLogTerm)
+		at(&m.LeaderCommit, new(raft.Term))
+	case raft.AppendEntriesResponse:
+		at(&m.PrevLogIndex, new(raft.Term))
+	case raft.InstallSnapshot, raft.InstallSnapshotResponse:
+		m.LastIncluded = entry(m.LastIncluded)
+	}
+	switch {
+	case m.Success || m.Done && m.Type == raft.InstallSnapshotResponse:
+		at(&m.MatchIndex, &m.MatchTerm)
+	case m.ConflictTerm != 0:
+		at(&m.ConflictIndex, &m.ConflictTerm)
+	case m.ConflictIndex != 0:
+		at(&m.ConflictIndex, new(raft.Term))
+	}
+	return m
+}

@@ -1,0 +1,124 @@
+package course
+
+import (
+	"fmt"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/text"
+)
+
+// What happens at the desk, in words.
+
+func (d *desk) show(format string, arguments ...any) {
+	d.shown = append(d.shown, fmt.Sprintf(format, arguments...))
+}
+
+// showPanic shows a panic that is under way, with the student's functions that have led to it.
+func (d *desk) showPanic(said string) {
+	d.show("  panics: %s", said)
+	callers := make([]uintptr, 24)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
+	for f, more := frames.Next(); more; f, more = frames.Next() {
+		if strings.HasPrefix(f.Function, "main.") {
+			d.show("    in %s, at %s:%d", strings.NewReplacer("main.", "", "(*server).", "").
+				Replace(f.Function), path.Base(f.File), f.Line)
+		}
+	}
+}
+
+// showPrinted shows what a module has printed.
+func (d *desk) showPrinted() {
+	if p, isProgram := d.Guest.(guest.Program); isProgram {
+		for line := range strings.Lines(p.Printed()) {
+			d.show("  prints: %s", strings.TrimRight(line, "\r\n"))
+		}
+	}
+}
+
+// folded returns a copy of lines in which a group that comes again and again stands once.
+func folded(lines []string) (short []string) {
+	for at := 0; at < len(lines); {
+		size, times := 1, 1
+		for n := 1; n <= 12 && at+n <= len(lines) && times < 3; n++ {
+			size, times = n, 1
+			for rest := lines[at+n:]; len(rest) >= n && slices.Equal(rest[:n], lines[at:at+n]); {
+				rest, times = rest[n:], times+1
+			}
+		}
+		if times < 3 {
+			short, at = append(short, lines[at]), at+1
+			continue
+		}
+		short = append(append(short, lines[at:at+size]...),
+			fmt.Sprintf("(the last %s: %d times in all)", text.Count(size, "line"), times))
+		at += size * times
+	}
+	return short
+}
+
+// state says what the server is.
+func (d *desk) state() string {
+	v := d.View()
+	return fmt.Sprintf("%v in term %d, with %s, commitIndex %d", v.Role, v.CurrentTerm,
+		logOf(v.First-1, d.between(v.First, v.Last.Index)), v.Commit.Index)
+}
+
+func diskOf(disk *raft.Durable) string {
+	words := fmt.Sprintf("term %d, a vote for %v, ", disk.CurrentTerm, disk.VotedFor)
+	if disk.Snapshot.Index > disk.Base.Index {
+		return words + fmt.Sprintf("a snapshot through entry %d, and from entry %d on %s",
+			disk.Snapshot.Index, disk.Base.Index+1, logOf(0, disk.Entries))
+	}
+	return words + logOf(disk.Base.Index, disk.Entries)
+}
+
+func termsOf(entries []raft.Entry) string {
+	var terms []string
+	for i, e := range entries {
+		if len(entries) <= 8 || i < 3 || i >= len(entries)-3 {
+			terms = append(terms, fmt.Sprint(e.Term))
+		} else if i == 3 {
+			terms = append(terms, fmt.Sprintf("(%d more)", len(entries)-6))
+		}
+	}
+	return "[" + strings.Join(terms, " ") + "]"
+}
+
+// logOf lists the terms of entries that come after an index.
+func logOf(after raft.Index, entries []raft.Entry) string {
+	words := "log " + termsOf(entries)
+	if after > 0 {
+		return fmt.Sprintf("a snapshot through entry %d and %s", after, words)
+	}
+	return words
+}
+
+// describe tells a message in the words of Figure 2. Entries are given by their terms.
+func describe(m *raft.Message) string {
+	words := fmt.Sprintf("%v term=%d", m.Type, m.Term)
+	switch m.Type {
+	case raft.RequestVote:
+		return words + fmt.Sprintf(" lastLogIndex=%d lastLogTerm=%d", m.LastLogIndex, m.LastLogTerm)
+	case raft.RequestVoteResponse:
+		return words + fmt.Sprintf(" voteGranted=%v", m.VoteGranted)
+	case raft.AppendEntries:
+		return words + fmt.Sprintf(" prevLogIndex=%d prevLogTerm=%d entries=%s leaderCommit=%d",
+			m.PrevLogIndex, m.PrevLogTerm, termsOf(m.Entries), m.LeaderCommit)
+	case raft.InstallSnapshot:
+		return words + fmt.Sprintf(" lastIncludedIndex=%d lastIncludedTerm=%d",
+			m.LastIncluded.Index, m.LastIncluded.Term)
+	case raft.InstallSnapshotResponse:
+		return words + fmt.Sprintf(" done=%v matchIndex=%d", m.Done, m.MatchIndex)
+	}
+	if m.Success {
+		return words + fmt.Sprintf(" success=true matchIndex=%d matchTerm=%d", m.MatchIndex,
+			m.MatchTerm)
+	}
+	return words + fmt.Sprintf(" success=false prevLogIndex=%d conflictIndex=%d", m.PrevLogIndex,
+		m.ConflictIndex)
+}
