@@ -98,7 +98,7 @@ func judgeAll(
 	sh *shell, o *options, stop *stopping, step int, paths []string,
 ) ([]course.Verdict, error) {
 	if len(paths) == 0 {
-		name := course.Protocol
+		name := course.Mine()
 		if len(o.set) > 1 || len(o.set) == 1 && o.set[0].Key != "protocol" {
 			return nil, errors.New("-set: want protocol=NAME and nothing else")
 		} else if len(o.set) == 1 {

@@ -244,7 +244,7 @@ func (s *server) sendToAll(out *raft.Output) {
 			continue
 		}
 		// [end]
-		// [step 2] PrevLogIndex, PrevLogTerm, Entries and LeaderCommit.
+		// [step 2] a request has PrevLogIndex, PrevLogTerm, Entries and LeaderCommit.
 		m.PrevLogIndex = s.nextIndex[id] - 1
 		m.PrevLogTerm, m.Entries = s.Entry(m.PrevLogIndex).Term, s.after(m.PrevLogIndex)
 		m.LeaderCommit = s.commitIndex
@@ -284,7 +284,7 @@ func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 	for i := range entries {
 		at := previous + 1 + raft.Index(i)
 		isNew := at > s.lastIndex()
-		// [step 4] and other entries after it.
+		// [step 4] the entries of a request may conflict with those in the log.
 		isNew = isNew || s.Entry(at).Term != entries[i].Term
 		// [end]
 		if isNew {
@@ -305,7 +305,7 @@ func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 // propose is called when a client wants a command in the log, as an entry of the kind raft.Command.
 // Its answer is out.Proposed, where the entry stands, or out.Refusal.
 func (s *server) propose(command string, out *raft.Output) {
-	// [step 2] Figure 2, Leaders.
+	// [step 2] a leader takes a command: Figure 2, Leaders.
 	if s.role == raft.Leader {
 		e := raft.Entry{Term: s.currentTerm, Kind: raft.Command, Command: command}
 		s.save(s.lastIndex()+1, []raft.Entry{e}, out)
@@ -326,7 +326,7 @@ func (s *server) appended(m *raft.Message) {
 		return
 	}
 	next := m.PrevLogIndex
-	// [step 4] one entry for each round trip is slow.
+	// [step 4] to back up by one entry for each round trip is slow.
 	next = min(next, m.ConflictIndex)
 	// [end]
 	s.nextIndex[m.From] = max(s.matchIndex[m.From]+1, min(next, s.nextIndex[m.From]))
@@ -337,7 +337,7 @@ func (s *server) matches(id raft.ServerID, index raft.Index) {
 	s.matchIndex[id] = max(s.matchIndex[id], index)
 	s.nextIndex[id] = s.matchIndex[id] + 1
 	for n := s.lastIndex(); n > s.commitIndex; n-- {
-		// [step 4] Figure 8.
+		// [step 4] which entries may a leader commit by counting? See Figure 8.
 		if s.Entry(n).Term != s.currentTerm {
 			return
 		}

@@ -192,7 +192,7 @@ static void send_to_all(void) {
 			continue;
 		}
 		// [end]
-		// [step 2] prev_log_index, prev_log_term, entries and leader_commit.
+		// [step 2] a request has prev_log_index, prev_log_term, entries and leader_commit.
 		m.prev_log_index = next_index[s] - 1;
 		m.prev_log_term = entry(m.prev_log_index).term, m.entries = after(m.prev_log_index);
 		m.leader_commit = commit_index;
@@ -281,7 +281,7 @@ static void append_entries(const struct sim_message *m) {
 	for (u64 i = 0; i < entries.count; i++) {
 		u64 at = previous + 1 + i;
 		int is_new = at > last_index;
-		// [step 4] and other entries after it.
+		// [step 4] the entries of a request may conflict with those in the log.
 		is_new = is_new || entry(at).term != entries.at[i].term;
 		// [end]
 		if (is_new) {
@@ -306,7 +306,7 @@ static void matches(u64 server, u64 index) {
 	match_index[server] = max(match_index[server], index);
 	next_index[server] = match_index[server] + 1;
 	for (u64 n = last_index; n > commit_index; n--) {
-		// [step 4] Figure 8.
+		// [step 4] which entries may a leader commit by counting? See Figure 8.
 		if (entry(n).term != current_term) return;
 		// [end]
 		int have = match_index[id] >= n;
@@ -321,7 +321,7 @@ static void appended(const struct sim_message *m) {
 		return;
 	}
 	u64 next = m->prev_log_index;
-	// [step 4] one entry for each round trip is slow.
+	// [step 4] to back up by one entry for each round trip is slow.
 	next = min(next, m->conflict_index);
 	// [end]
 	next_index[m->from] = max(match_index[m->from] + 1, min(next, next_index[m->from]));
@@ -415,7 +415,7 @@ void receive(const struct sim_message *m) {
 // propose is called when a client wants a command in the log, as an entry of the kind SIM_COMMAND.
 // Its answer is sim_accept, with where the entry stands, or sim_refuse.
 void propose(u64 request, const char *command, uint32_t size) {
-	// [step 2] Figure 2, Leaders.
+	// [step 2] a leader takes a command: Figure 2, Leaders.
 	if (role == SIM_LEADER) {
 		save(last_index + 1, &(struct sim_entry){current_term, SIM_COMMAND, {command, size}}, 1);
 		sim_accept(request, last_index, current_term);

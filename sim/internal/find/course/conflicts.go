@@ -14,16 +14,19 @@ const (
 		"term of the last entry decides; if that is the same, the length."
 	ruleOfBackingUp = "§5.3, at its end: a refusal says from where on the leader should try, so " +
 		"that it takes a round trip for each term and not for each entry."
+	ruleOfNoOp      = "§8: a leader begins its term with an entry that does nothing."
 	questionOfEqual = "If all logs are the same, who can lead?"
 )
 
 func conflicts(d *desk) {
 	comparing(d)
 	repairing(d)
+	vouching(d)
 	restricting(d)
 	inheriting(d)
+	returning(d)
 	backingUp(d)
-	d.again(asLeader, comparing, repairing, restricting)
+	d.again(asLeader, comparing, repairing, vouching, restricting)
 	d.again(deposed, proposing, replicating, retrying, committing, matching)
 	d.again(restarted, replicating, retrying, committing, comparing, repairing, restricting,
 		inheriting, backingUp)
@@ -35,6 +38,12 @@ func comparing(d *desk) {
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(3, log{1, 2, 3}, 2, 0).Success
+		})
+	d.exercise("a term above prevLogTerm is taken for a match", ruleOfPrevious,
+		"The entry of n1 is of a later term than the leader's. Is it the same entry?",
+		func() bool {
+			d.entries(2, log{1, 2}, 0, 0)
+			return !d.entries(3, log{1, 1, 3}, 2, 0).Success
 		})
 	d.exercise("heartbeats skip the comparison of prevLogTerm", ruleOfPrevious,
 		"n1 has an entry 2. What does success tell the leader about it?",
@@ -65,6 +74,20 @@ func repairing(d *desk) {
 			d.entries(2, log{1, 2}, 1, 0)
 			return d.has(2, 1, 2)
 		})
+	d.exercise("a conflicting entry is kept if its term is later", ruleOfConflicts,
+		"The leader of term 3 was elected without this entry. Whose log counts?",
+		func() bool {
+			d.entries(2, log{1, 2}, 0, 0)
+			d.entries(3, log{1, 1, 3}, 1, 0)
+			return d.has(3, 1, 1, 3)
+		})
+	d.exercise("an entry that agrees is taken for a conflict", ruleOfConflicts,
+		"With which term do you compare that of entry 1: the entry's in the request, or another?",
+		func() bool {
+			d.entries(1, log{1, 1}, 0, 0)
+			d.entries(2, log{1}, 0, 0)
+			return d.has(2, 1, 1)
+		})
 	d.exercise("entries after a conflict are kept", ruleOfConflicts,
 		"Did any leader ever have this log?",
 		func() bool {
@@ -86,6 +109,10 @@ func repairing(d *desk) {
 			d.entries(2, log{1}, 1, 0)
 			return d.last() == 2
 		})
+}
+
+// vouching is about a follower whose log goes further than it is compared.
+func vouching(d *desk) {
 	d.exercise("a follower does not commit entries of earlier terms", ruleOfLeaderCommit,
 		"Whom does §5.4.2 restrict: the one who counts, or the one who is told?",
 		func() bool { d.entries(2, log{1, 2}, 0, 1); return d.commit() == 1 })
@@ -157,7 +184,7 @@ func inheriting(d *desk) {
 				Type: raft.AppendEntriesResponse, Success: true, MatchIndex: 1, MatchTerm: 1,
 				Number: m.Number,
 			})
-			return d.committed() == 0
+			return d.committed() != 1 // a leader may go by what it has sent, and so commit more
 		})
 	d.exercise("an entry of an earlier term stops the commit of those after it",
 		"§5.4.2: when an entry of the leader's term is committed, so are all before it.",
@@ -169,8 +196,7 @@ func inheriting(d *desk) {
 			d.catchUp(2)
 			return d.committed() == d.last()
 		})
-	d.exercise("entries of earlier terms wait for the next client",
-		"§8: a leader begins its term with an entry that does nothing.",
+	d.exercise("entries of earlier terms wait for the next client", ruleOfNoOp,
 		"The client of entry 1 waits. What would commit it?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
@@ -178,6 +204,13 @@ func inheriting(d *desk) {
 			d.catchUp(2)
 			return d.committed() > 0
 		})
+	d.exercise("a leader does not always begin its term with an entry", ruleOfNoOp,
+		"A follower may have more entries than n1. What would ever replace them?",
+		func() bool { d.elect(); return d.last() > 0 })
+}
+
+// returning is about a leader that has led before, and has lost entries since.
+func returning(d *desk) {
 	overruled := func(servers int) {
 		d.lead(servers)
 		d.propose()

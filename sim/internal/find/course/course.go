@@ -10,7 +10,7 @@
 //	watch.go      the mistakes that can show in any exercise
 //	runs.go       the scenarios of a step, and the smallest case of a failure
 //	start.go      the program with which a step begins
-//	submission.go a file or folder: built, and judged; pages.go: what it prints
+//	submission.go a file or folder: built, and judged; program.go: one in Go
 //	report.go     a verdict in words; grades.go: many as a table, and for CI systems
 package course
 
@@ -40,6 +40,8 @@ type Verdict struct {
 	Asked   int      `json:"asked"`  // the last step that was to be judged
 	Passed  int      `json:"passed"` // the last step that is right, with all before it
 	Mistake *Mistake `json:"mistake,omitempty"`
+	// Before is the failure of a run of an earlier step than the mistake's, by its name alone.
+	Before *Mistake `json:"before,omitempty"`
 
 	Exercises int `json:"exercises"` // that have passed
 	Runs      int `json:"runs"`
@@ -68,6 +70,8 @@ func Judge(protocol *guest.Protocol, asked int) Verdict {
 			if v.Mistake == nil {
 				v.Mistake = failure(s, r)
 				v.Mistake.Step = step
+			} else {
+				v.Before = &Mistake{Step: step, Name: nameOf(r), Shown: []string{}}
 			}
 		}
 	}
@@ -76,7 +80,7 @@ func Judge(protocol *guest.Protocol, asked int) Verdict {
 
 // Exercise is [Judge] without the runs.
 func Exercise(protocol *guest.Protocol, asked int) Verdict {
-	d := desk{protocol: protocol}
+	d := desk{protocol: protocol, asked: asked}
 	for d.step = 1; d.step <= asked; d.step++ {
 		if Steps[d.step-1].exercises(&d); d.mistake != nil {
 			d.mistake.Step = min(max(d.mistake.Step, d.step), asked)

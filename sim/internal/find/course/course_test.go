@@ -167,6 +167,35 @@ func TestCaseOfARun(t *testing.T) {
 	}
 }
 
+// A program that ends in the code of a later step keeps the earlier ones, and its prints are those of that exercise,
+// however much it prints in runs.
+func TestEarlierStepsCount(t *testing.T) {
+	needs(t, "go")
+	folder := t.TempDir()
+	ends := strings.NewReplacer("s.cut(snapshot)", `log.Fatal("to do")`, "import (", "import (\n\"log\"").
+		Replace(start(t, ".go", len(Steps)+1))
+	v := Submit(t.Context(), write(t, filepath.Join(folder, "ends.go"), ends), 5, io.Discard)
+	if v.Asked != 5 || v.Passed != 4 || v.Mistake.Step != 5 || !strings.Contains(v.Text(100), "to do") {
+		t.Error(v.Text(100))
+	}
+	chatty := strings.Replace(start(t, ".go", 2), "s := &server{",
+		"println(string(make([]byte, 9999)))\ns := &server{", 1)
+	var printed bytes.Buffer
+	v = Submit(t.Context(), write(t, filepath.Join(folder, "chatty.go"), chatty), 2, &printed)
+	if v.Passed != 1 || printed.Len() != 10_000 {
+		t.Errorf("%d bytes printed, want those of one start\n%s", printed.Len(), v.Text(100))
+	}
+}
+
+// Whoever has passed a step is told the TODOs of the next.
+func TestHints(t *testing.T) {
+	for name, want := range map[string]string{"raft.go": "out.SaveHardState", "raft.c": "sim_save_vote"} {
+		if said := (&Verdict{Name: name, Asked: 2, Passed: 2}).Text(100); !strings.Contains(said, want) {
+			t.Errorf("%s: want %s:\n%s", name, want, said)
+		}
+	}
+}
+
 // The program of a step tells nothing of that step's solution, nor of later ones.
 func TestNothingIsGivenAway(t *testing.T) {
 	for step, word := range []string{") stand(", "s.matches(", "SaveHardState, ", "LastLogTerm >", "s.cut("} {
@@ -207,6 +236,8 @@ func TestSubmissions(t *testing.T) {
 		{"text.wasm", "text", "it is no module"},
 		{"<broken>.go", "package main\nfunc main() { x }", "it does not build"},
 		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "it ends without a verdict"},
+		{"library.go", "package raft", "it is no program: is its package main?"},
+		{"anna.go", strings.Replace(start(t, ".go", 2), `"mine"`, `"anna"`, 1), "entries are not appended"},
 		{"chatty.go", strings.Replace(start(t, ".go", 1), "s := &server{", "print(`{`)\ns := &server{", 1),
 			"the election timer is never started"},
 	} {
@@ -221,10 +252,10 @@ func TestSubmissions(t *testing.T) {
 		Suites []junitSuite `xml:"testsuite"`
 	}
 	if err := WriteJUnit(&file, verdicts); err != nil || xml.Unmarshal(file.Bytes(), &read) != nil ||
-		len(read.Suites) != 5 || read.Suites[4].Cases[0].Failure.Message != verdicts[4].Mistake.Name {
+		len(read.Suites) != 7 || read.Suites[6].Cases[0].Failure.Message != verdicts[6].Mistake.Name {
 		t.Errorf("%v\n%s", err, &file)
 	}
-	if table := Table(verdicts); !strings.HasSuffix(table, "0 of 5 pass\n") {
+	if table := Table(verdicts); !strings.HasSuffix(table, "0 of 7 pass\n") {
 		t.Error(table)
 	}
 }

@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 // desk has one server, n1, with its disk. The exercises play all others.
 type desk struct {
 	protocol *guest.Protocol
+	asked    int   // the last step that is judged
 	step     int   // whose exercises are tried
 	past     *past // what n1 has behind it when an exercise begins; nil for nothing
 	passed   int
@@ -40,6 +42,7 @@ type table struct {
 
 // effects are those of the last input, and of the sync after it.
 type effects struct {
+	isVoted     bool // the input is a vote
 	sent        []raft.Message
 	armed, draw raft.TimerSet
 	savedFrom   raft.Index
@@ -90,11 +93,13 @@ func (d *desk) endBlame() {
 }
 
 // giveUp ends an exercise at an output that the simulator cannot carry out.
-func (d *desk) giveUp(why string) {
-	d.blame(d.step, why, "", "The course's page has a table of how your server is called. "+
-		"Which of its lines is about this?")
-	panic(why)
+func (d *desk) giveUp(why, question string) {
+	d.blame(d.step, why, "", cmp.Or(question, "The course's page has a table of how your server "+
+		"is called. Which of its lines is about this?"))
+	panic(givenUp{})
 }
+
+type givenUp struct{}
 
 // try reports whether the server is right, or else whether it has panicked.
 func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
@@ -112,8 +117,9 @@ func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 		hasPanicked = true
 		defer func() {
 			if hasPanicked {
-				d.showPrinted()
-				d.notePanic(guard.Said(recover(), raft.ServerID(1)))
+				if p := recover(); p != (givenUp{}) {
+					d.notePanic(guard.Said(p, raft.ServerID(1)))
+				}
 				c.Survive()
 			}
 		}()
@@ -126,12 +132,18 @@ func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 
 // notePanic shows a panic, and names it if its words say enough.
 func (d *desk) notePanic(said string) {
+	d.showPrinted()
 	d.showPanic(said)
 	switch {
 	case strings.Contains(said, "it does not return"), strings.Contains(said, "stack overflow"):
 		d.blameEndless()
 	case strings.Contains(said, "by sim_state"):
 		d.blameUntold()
+	case d.step == 1 && d.asked > 1 && d.isVoted:
+		d.blame(2, "a panic when a new leader first looks at its log",
+			"Figure 2, State: after each election, nextIndex is the leader's last index + 1. "+
+				"prevLogIndex is the one before it.",
+			"The log may be empty. Which index is asked for, and where does that come from?")
 	}
 }
 
@@ -192,7 +204,7 @@ func (d *desk) members() raft.Membership { return raft.Membership{Voters: raft.S
 func (d *desk) give(words string, in raft.Input) {
 	d.endBlame()
 	was, state := d.View(), d.state()
-	d.effects = effects{}
+	d.effects = effects{isVoted: in.Type == raft.Receive && in.Message.VoteGranted}
 	d.show("%s", words)
 	first := len(d.shown)
 	if in.Type == raft.Timeout {
@@ -255,7 +267,7 @@ func (d *desk) carryOut(in *raft.Input, out *raft.Output) {
 	}
 	rules := guest.Rules{ID: 1, Founders: d.members(), Servers: d.servers, Later: isProgram}
 	if why := rules.Broken(in, out, &view); why != "" {
-		d.giveUp(why)
+		d.giveUp(why, "")
 	}
 	d.armed, d.draw, d.running = d.armed|out.Arm, d.draw|out.Draw, d.running|out.Arm
 	d.applied = max(d.applied, out.ApplyThrough)
@@ -280,16 +292,19 @@ func (d *desk) write(out *raft.Output) {
 	}
 	switch n := int(out.CutThrough) - int(w.Base.Index); {
 	case out.CutThrough > w.Snapshot.Index:
-		d.giveUp("the disk is told to drop entries that no snapshot covers")
+		d.giveUp("the disk is told to drop entries that no snapshot covers",
+			"Where does the snapshot end?")
 	case n > len(w.Entries):
-		d.giveUp("the disk keeps a log that ends before the snapshot")
+		d.giveUp("the disk keeps a log that ends before the snapshot",
+			"When must the whole log be discarded?")
 	case n > 0:
 		w.Base = raft.LogState{Index: out.CutThrough, Term: w.Entries[n-1].Term}
 		w.Entries = w.Entries[n:]
 	}
 	if kept := int(out.SaveFrom) - 1 - int(w.Base.Index); out.SaveFrom != 0 {
 		if kept < 0 || kept > len(w.Entries) {
-			d.giveUp(fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom))
+			d.giveUp(fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom),
+				"Is the one before it there? Of two saves in one step, only the last counts.")
 		}
 		d.show("  saves %s from entry %d on", termsOf(out.Entries), out.SaveFrom)
 		w.Entries, d.savedFrom = slices.Concat(w.Entries[:kept], out.Entries), out.SaveFrom
@@ -316,12 +331,14 @@ func (d *desk) sync() {
 
 // persisted returns the input that tells a server what its disk holds.
 func persisted(disk *raft.Durable) raft.Input {
-	last := disk.Base
+	has := raft.Persistence{HardState: disk.HardState, LogState: lastOn(disk)}
+	return raft.Input{Type: raft.Persisted, Persistence: has}
+}
+
+// lastOn names the last entry on a disk.
+func lastOn(disk *raft.Durable) raft.LogState {
 	if n := len(disk.Entries); n > 0 {
-		last = raft.LogState{Index: last.Index + raft.Index(n), Term: disk.Entries[n-1].Term}
+		return raft.LogState{Index: disk.Base.Index + raft.Index(n), Term: disk.Entries[n-1].Term}
 	}
-	return raft.Input{
-		Type:        raft.Persisted,
-		Persistence: raft.Persistence{HardState: disk.HardState, LogState: last},
-	}
+	return disk.Base
 }

@@ -14,7 +14,8 @@ const (
 
 func persistence(d *desk) {
 	passed := d.passed
-	election(d) // now the disk is watched, too
+	voting(d) // now the disk is watched, too
+	election(d)
 	replication(d)
 	d.passed = passed
 	restarting(d)
@@ -25,7 +26,12 @@ func persistence(d *desk) {
 func restarting(d *desk) {
 	d.exercise("a new term is not saved", ruleOfSaving,
 		"n1 has the term from a response. After a crash, which leaders would it obey?",
-		func() bool { d.elect(); d.depose(2); d.entries(2, nil, 0, 0); return true })
+		func() bool {
+			d.elect()
+			d.depose(2)
+			d.entries(2, nil, 0, 0)
+			return d.disk.CurrentTerm == 2
+		})
 	d.exercise("a vote is not saved", ruleOfSaving,
 		"The term has stayed the same. What has changed, and who could ask after a crash?",
 		func() bool { d.depose(1); return d.ask(3, 1) })

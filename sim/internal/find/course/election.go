@@ -124,7 +124,8 @@ func heeding(d *desk, types ...raft.MessageType) {
 	for _, t := range types {
 		for _, role := range []raft.Role{raft.Leader, raft.Candidate, raft.Follower} {
 			d.exercise(fmt.Sprintf("a later term in %v is ignored by a %v", t, role),
-				ruleOfTerms, "What does that term say about the one in which n1 is?",
+				ruleOfTerms, "What does that term say about the one of n1? Does it matter "+
+					"which message brings it?",
 				func() bool { d.become(role); d.send(t, 5); return d.term() == 5 })
 			d.exercise(fmt.Sprintf("a %v does not step down at a later term in %v", role, t),
 				ruleOfTerms, "Has n1 stood for election in this term, or won it?",

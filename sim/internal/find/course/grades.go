@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -15,7 +16,7 @@ func Table(verdicts []Verdict) string {
 	for _, v := range verdicts {
 		mistake := ""
 		if v.Mistake != nil {
-			mistake = v.Mistake.title()
+			mistake = v.summary()
 		} else {
 			passed++
 		}
@@ -26,6 +27,13 @@ func Table(verdicts []Verdict) string {
 	}
 	return strings.Join(text.Columns("l", rows), "\n") +
 		fmt.Sprintf("\n\n%d of %d pass\n", passed, len(verdicts))
+}
+
+func (v *Verdict) summary() string {
+	if v.Before != nil {
+		return v.Before.title() + "; " + v.Mistake.title()
+	}
+	return v.Mistake.title()
 }
 
 // A submission is a suite of JUnit, and each step a case.
@@ -58,7 +66,7 @@ func WriteJUnit(w io.Writer, verdicts []Verdict) error {
 		for i, s := range Steps[:v.Asked] {
 			c := junitCase{Class: v.Name, Name: fmt.Sprintf("step %d, %s", i+1, s.Title)}
 			if i == v.Passed {
-				c.Failure = &junitFailure{v.Mistake.Name, v.Text(100)}
+				c.Failure = &junitFailure{cmp.Or(v.Before, v.Mistake).Name, v.Text(100)}
 			} else if i > v.Passed {
 				c.Failure = &junitFailure{Message: fmt.Sprintf("step %d comes first", v.Passed+1)}
 			}

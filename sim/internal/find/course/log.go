@@ -72,6 +72,15 @@ func appending(d *desk) {
 			d.entries(1, log{1}, 0, 0)
 			return d.entries(1, log{1, 1}, 1, 0).Success && d.has(2, 1, 1)
 		})
+	for _, l := range []log{{1, 1, 1}, {1, 1}} {
+		d.exercise("success does not say how far the logs match", ruleOfMatch,
+			"Where does the request begin, and so which is the last entry that it shows to be the "+
+				"leader's?",
+			func() bool {
+				d.entries(1, log{1, 1}, 0, 0)
+				return int(d.entries(1, l, 2, 0).MatchIndex) == len(l)
+			})
+	}
 	d.exercise("a leader with another log does not restart the timer", ruleOfTimers,
 		"n1 lacks entries. Does that make n3 less of a leader?",
 		func() bool { d.entries(1, nil, 0, 0); d.entries(1, log{1, 1}, 2, 0); return d.waits() })
@@ -176,6 +185,18 @@ func replicating(d *desk) {
 			d.catchUp(2)
 			d.heartbeat()
 			return len(d.to(2).Entries) == 0
+		})
+	d.exercise("each response sets off another request", ruleOfHeartbeats,
+		"n2 has all, and knows it. When does this exchange end?",
+		func() bool {
+			d.lead(3)
+			d.catchUp(2)
+			for range 4 {
+				if m := d.to(2); m.Type != 0 {
+					d.get(2, 1, d.peers[2].answer(&m))
+				}
+			}
+			return d.to(2).Type == 0
 		})
 }
 

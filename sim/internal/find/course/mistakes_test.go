@@ -65,6 +65,9 @@ var planted = []struct {
 		"current && s.role != raft.Follower &&"},
 	{2, "entries that the log has are deleted and written again", "isNew := at > s.lastIndex()",
 		"isNew := at >= s.lastIndex()"},
+	{2, "success does not say how far", "last, s.Entry(last).Term", "last - previous, s.Entry(last - previous).Term"},
+	{2, "each response sets off another request", "s.appended(m)", "s.appended(m)\ns.sendToAll(out)"},
+	{2, "a panic when a new leader", "m.PrevLogIndex = s.nextIndex[id] - 1", "m.PrevLogIndex = s.nextIndex[id] - 2"},
 	{2, "heartbeats skip the check of the log", "s.appendEntries(m, out)", `if len(m.Entries) == 0 {
 		s.send(m.From, out, raft.Message{Type: raft.AppendEntriesResponse, Success: true})
 		return }
@@ -102,6 +105,9 @@ var planted = []struct {
 		"last := s.currentTerm"},
 	{4, "an entry of an earlier term stops the commit", "for n := s.lastIndex(); n > s.commitIndex; n-- {",
 		"for n := s.commitIndex + 1; n <= s.lastIndex(); n++ {"},
+	{4, "a term above prevLogTerm is taken for a match", "term != m.PrevLogTerm", "term < m.PrevLogTerm"},
+	{4, "a conflicting entry is kept if its term is later", "Term != entries[i].Term", "Term < entries[i].Term"},
+	{4, "an entry that agrees is taken for a conflict", "Term != entries[i].Term", "Term != m.Term"},
 	{4, "a conflicting entry is kept", "isNew = isNew || s.Entry(at).Term != entries[i].Term", ""},
 	{4, "a follower commits entries that were not compared", "min(m.LeaderCommit, last))",
 		"min(m.LeaderCommit, s.lastIndex()))"},
@@ -130,6 +136,7 @@ var planted = []struct {
 		"LastIncluded: s.View().Last"},
 	{5, "a snapshot is installed without its members", "Membership: m.Membership, ", ""},
 	{5, "commitIndex stays behind a snapshot", "s.commitIndex = last.Index", ""},
+	{5, "a snapshot is sent in place of entries", "s.nextIndex[id] <= s.snapshot.Index", "s.snapshot.Index > 0"},
 	{5, "the snapshot is sent again and again", "raft.Leader && m.Done:", "raft.Leader && false:"},
 	{5, "an old snapshot takes the store back", "last.Index > s.commitIndex {", "last.Index > s.snapshot.Index {"},
 	{5, "a snapshot throws away the entries after it", "out.DiscardLog = last.Index",

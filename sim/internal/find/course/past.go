@@ -14,20 +14,23 @@ type past struct {
 }
 
 const (
-	questionOfRoles   = "A follower gets this right. What does your code do otherwise in this role?"
-	questionOfIndexes = "This is right without a snapshot. Where does your code mix up the index " +
-		"of an entry with its place in the log, or miss what the snapshot stands for?"
+	questionOfRoles = "A fresh follower passes this exercise. What differs here: the role, the " +
+		"term, the log?"
+	questionOfIndexes = "n1 passes this exercise without a snapshot. Does your code mix up the " +
+		"index of an entry with its place in the log, or miss what the snapshot stands for?"
 )
 
 var (
 	asCandidate = past{"if n1 is a candidate", questionOfRoles, (*desk).timeout}
 	asLeader    = past{"if n1 leads", questionOfRoles, (*desk).elect}
 	deposed     = past{
-		"if n1 has led before", "This is right the first time. What is left of the earlier term?",
+		"if n1 has led before",
+		"A fresh server passes this exercise. What is left of the earlier term?",
 		func(d *desk) { d.elect(); d.depose(2) },
 	}
 	restarted = past{
-		"after a restart", "This is right before the crash. What does start leave out, or add?",
+		"after a restart",
+		"A fresh server passes this exercise. What differs after a start with entries on the disk?",
 		func(d *desk) { d.entries(1, log{1, 1}, 0, 0); d.crash() },
 	}
 	compacted = past{"if n1 has a snapshot", questionOfIndexes, func(d *desk) {
@@ -103,7 +106,9 @@ func recount(
 		at(&m.PrevLogIndex, &m.PrevLogTerm)
 		at(&m.LeaderCommit, new(raft.Term))
 	case raft.AppendEntriesResponse:
-		at(&m.PrevLogIndex, new(raft.Term))
+		if m.Success || m.PrevLogIndex != 0 { // else it is refused for its term
+			at(&m.PrevLogIndex, new(raft.Term))
+		}
 	case raft.InstallSnapshot, raft.InstallSnapshotResponse:
 		m.LastIncluded = entry(m.LastIncluded)
 	}

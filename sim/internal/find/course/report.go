@@ -29,6 +29,9 @@ func (v *Verdict) Text(width int) string {
 		if v.Passed < len(Steps) {
 			next := Steps[v.Passed]
 			fmt.Fprintf(&b, "Next is step %d, %s. Read %s.\n", v.Passed+1, next.Title, next.Paper)
+			for _, hint := range hints(v.Name, v.Passed+1) {
+				b.WriteString(text.Hanging("  TODO", 8, width, hint))
+			}
 		}
 		return b.String()
 	}
@@ -39,9 +42,9 @@ func (v *Verdict) Text(width int) string {
 		}
 	}
 	line("mistake", m.title())
-	if m.Step > v.Passed+1 {
-		line("note", fmt.Sprintf("Step %d fails too, perhaps because of this. To see how, ask for "+
-			"that step.", v.Passed+1))
+	if v.Before != nil {
+		line("also", fmt.Sprintf("%s, perhaps because of this. To see that run, ask for step %d.",
+			v.Before.title(), v.Before.Step))
 	}
 	b.WriteString("\n")
 	for _, shown := range m.Shown {

@@ -55,19 +55,31 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) (*scenario.Scenario, *
 	return nil, nil
 }
 
+// nameOf names a run that has failed.
+func nameOf(r *lab.Result) string {
+	switch {
+	case r.Scenario == "":
+		return "a scenario is refused"
+	case r.Violation != nil:
+		return fmt.Sprintf("a cluster breaks %v", r.Violation.Check)
+	case r.Ending == record.Exhausted:
+		return "messages breed without end"
+	}
+	return "a cluster does not do its work"
+}
+
 // failure tells a run that has failed, by its smallest case.
 func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	if s == nil {
-		return &Mistake{Name: "a scenario is refused", Shown: strings.Split(r.Stuck, "\n")}
+		return &Mistake{Name: nameOf(r), Shown: strings.Split(r.Stuck, "\n")}
 	}
 	from := fmt.Sprintf("%s with seed %d", r.Scenario, r.Seed)
 	s.Seed = &r.Seed
-	m := &Mistake{Name: "a cluster does not do its work", Scenario: string(s.Short())}
-	m.Question = "No exercise has this mistake. Which server is the first to do what Figure 2 " +
-		"does not say?"
+	m := &Mistake{Name: nameOf(r), Scenario: string(s.Short())}
+	m.Question = "The exercises through this step do not show this mistake. Which server is the " +
+		"first to do what Figure 2 does not say?"
 	if r.Violation == nil {
 		if r.Ending == record.Exhausted {
-			m.Name = "messages breed without end"
 			m.Question = "Which answer makes a server send a request that gets the same answer?"
 		}
 		m.Shown = []string{fmt.Sprintf("%s: %s after %d events. %s%s", from, r.Status, r.Events,
@@ -80,7 +92,7 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 		s, seed, broken = small.Scenario, small.Seed, small.Violation
 		m.Scenario = string(small.TOML(from, 100))
 	}
-	m.Name, m.Rule = fmt.Sprintf("a cluster breaks %v", broken.Check), broken.Check.Rule()
+	m.Rule = broken.Check.Rule()
 	var told strings.Builder
 	tale := story.New(&told, story.Options{
 		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: 96,

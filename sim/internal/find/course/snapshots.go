@@ -2,6 +2,7 @@ package course
 
 import (
 	"fmt"
+	"slices"
 
 	"raftkv/raft"
 )
@@ -16,8 +17,8 @@ const (
 func snapshots(d *desk) {
 	compacting(d)
 	earlier := []func(*desk){
-		voting, appending, learning, proposing, committing, comparing, repairing, restricting,
-		inheriting,
+		voting, appending, learning, proposing, committing, comparing, repairing, vouching,
+		restricting, inheriting,
 	}
 	d.again(compacted, earlier...)
 	recovering(d)
@@ -63,20 +64,23 @@ func (d *desk) install(term raft.Term, index raft.Index, last raft.Term) raft.Me
 }
 
 func compacting(d *desk) {
-	const rule = "§7: the entries that a snapshot covers are deleted, and no others."
+	const (
+		rule = "§7: the entries that a snapshot covers can be deleted, and no others."
+		kept = 10 // of those, for followers that are a little behind
+	)
+	long := slices.Repeat(log{2}, kept+4)
 	d.exercise("the simulator is not asked for snapshots",
 		"§7: each server takes snapshots by itself.",
 		`Has your Go "snapshot_every" in Follows, or your module a snapshot_taken?`,
 		func() bool { return d.protocol.CanFollow("snapshot_every") })
-	d.exercise("the log on the disk is not cut where the snapshot ends", rule,
-		"What is the snapshot good for?",
-		func() bool { d.compact(log{1, 1, 2}, 2); return d.index(d.written.Base.Index) == 2 })
+	d.exercise("the log on the disk is not cut", rule, "What is the snapshot good for?",
+		func() bool { d.compact(long, kept+2); return d.index(d.written.Base.Index) >= 2 })
 	d.exercise("the log in memory is not cut where the snapshot ends", rule,
-		"Which entries does the snapshot cover? Entry 3 is committed, but is it in there?",
+		"Which entries does the snapshot cover? The next one is committed, but is it in there?",
 		func() bool {
-			d.entries(2, log{1, 1, 2, 2}, 0, 3)
-			d.snapshot(2, 1)
-			return d.first() == 3 && d.has(4, 2, 2)
+			d.entries(2, long, 0, kept+3)
+			d.snapshot(kept+2, 2)
+			return d.first() >= 3 && d.first() <= kept+3 && d.has(kept+4, 2, 2)
 		})
 	d.exercise("indexes slip after a snapshot", ruleOfIndexes,
 		"Which index has the first entry that is left?",
@@ -101,18 +105,26 @@ func compacting(d *desk) {
 				return d.has(3, 2)
 			})
 	}
-	d.exercise("the search for the first entry of a term runs into the snapshot", ruleOfIndexes,
+	d.exercise("the search for the first entry of a term runs into the snapshot", rule,
 		"The snapshot ends within the conflicting term. Where does the search end?",
 		func() bool {
 			d.compact(log{1, 1, 1, 1}, 2)
 			return !d.entries(3, log{1, 1, 3, 3}, 4, 2).Success
+		})
+	d.exercise("a snapshot is sent in place of entries that the log still has", ruleOfSending,
+		"Which is the first entry that n2 lacks, and has n1 that?",
+		func() bool {
+			d.compact(log{1, 1, 2}, 2)
+			d.elect()
+			p := peer{id: 2, log: log{1, 1}}
+			return d.reaches(p) || d.request(2).Type != raft.InstallSnapshot
 		})
 }
 
 func recovering(d *desk) {
 	d.exercise("the snapshot is forgotten at a restart", ruleOfIndexes,
 		"The disk has entry 3. What came before it?",
-		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.first() > 1 })
+		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.View().Snapshot.Index > 0 })
 	d.exercise("indexes slip at a restart with a snapshot", ruleOfIndexes,
 		"Which index has the first entry on the disk?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.has(3, 2) })
@@ -126,7 +138,8 @@ func recovering(d *desk) {
 			d.crash()
 			return d.entries(2, log{1, 2, 2}, 2, 2).Success && d.has(3, 2)
 		})
-	d.exercise("the entries on the disk are taken to begin after the snapshot", ruleOfIndexes,
+	d.exercise("the entries on the disk are taken to begin after the snapshot",
+		"§7: a snapshot is written first, and the log is cut afterwards.",
 		"n1 crashed before it could cut its log. With which entry does the log on its disk begin?",
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 2)
@@ -140,7 +153,7 @@ func installing(d *desk) {
 	const rule = "Figure 13: the snapshot replaces the state machine, and the log that it covers."
 	d.exercise("a snapshot is not installed", rule, "How does the simulator get the new store?",
 		func() bool { d.install(2, 5, 2); return d.index(d.installed) == 5 })
-	for _, l := range []log{nil, {1, 1, 2, 2}, {1, 1, 2, 2, 2}} {
+	for _, l := range []log{nil, {1, 1, 2, 2}} {
 		d.exercise("the log does not begin after a snapshot that is installed", rule,
 			"Has n1 the snapshot's last entry? Which index has the next entry that it will get?",
 			func() bool {
@@ -189,7 +202,14 @@ func merging(d *desk) {
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 0)
 			d.install(2, 2, 1)
-			return d.has(3, 2) && len(d.written.Entries) == 1
+			return d.has(3, 2) && lastOn(&d.written) == d.View().Last
+		})
+	d.exercise("a snapshot of entries that the log has is not taken in", rule,
+		"The leader sends only committed entries that way. What are entries 1 and 2 now?",
+		func() bool {
+			d.entries(2, log{1, 1, 2}, 0, 0)
+			d.install(2, 2, 1)
+			return d.commit() == 2 && (d.installed == 0 || d.View().Snapshot.Index == d.installed)
 		})
 	d.exercise("the answer to a snapshot vouches for the entries after it", ruleOfMatch,
 		"Through which entry does n1 know that its log is this leader's?",
@@ -201,7 +221,8 @@ func merging(d *desk) {
 			d.install(2, 2, 2)
 			return d.last() == 2 && len(d.written.Entries) == 0
 		})
-	d.exercise("a server's own snapshot replaces a newer one from the leader", ruleOfIndexes,
+	d.exercise("a server's own snapshot replaces a newer one from the leader",
+		"Figure 13: of two snapshots, the one with the smaller index is discarded.",
 		"The disk was slow with this snapshot. Where does the log of n1 begin by now?",
 		func() bool {
 			d.entries(2, log{1, 1}, 0, 2)
@@ -247,7 +268,12 @@ func sending(d *desk) {
 	}
 	d.exercise("the answer to a snapshot counts for the leader's whole log", ruleOfMatch,
 		"Which entries does the snapshot cover?",
-		func() bool { lead(); d.get(3, 3, answered(&peer{id: 3})); return d.committed() == 2 })
+		func() bool {
+			lead()
+			a := answered(&peer{id: 3})
+			d.get(3, 3, a)
+			return d.committed() <= max(2, a.MatchIndex)
+		})
 	d.exercise("an answer counts for a snapshot that came later", ruleOfMatch,
 		"Which snapshot has n3 answered, and what does it need next?",
 		func() bool {

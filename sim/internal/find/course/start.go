@@ -57,3 +57,18 @@ func Start(extension string, step int) ([]byte, error) {
 	}
 	return regexp.MustCompile(`\n{3,}`).ReplaceAll([]byte(b.String()), []byte("\n\n")), nil
 }
+
+// hints returns the words of each TODO of a step, for a student who goes on in the same file.
+func hints(submission string, step int) (words []string) {
+	extension := ".go"
+	if submission != Protocol && len(filesOf(submission, ".go")) == 0 {
+		extension = ".c" // its names are those of all modules
+	}
+	program, _ := Start(extension, step)
+	for line := range strings.Lines(string(program)) {
+		if _, hint, found := strings.Cut(line, fmt.Sprintf("// TODO step %d: ", step)); found {
+			words = append(words, strings.TrimSpace(hint))
+		}
+	}
+	return words
+}

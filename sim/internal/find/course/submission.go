@@ -1,10 +1,7 @@
 package course
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -19,17 +16,11 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// Protocol is the name of the Raft in a student's program.
-const Protocol = "mine"
+// buildMax is how long a compiler may take.
+const buildMax = 10 * time.Minute
 
-// How long a compiler may take, and a program until it has judged itself.
-const (
-	buildMax   = 10 * time.Minute
-	programMax = 2 * time.Minute
-)
-
-// ofCrash matches the lines of a crash that are of use to a student: its cause, and their code.
-var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+`)
+// outside matches what the go tool says where the simulator's packages are not to be had.
+var outside = regexp.MustCompile(`package raftkv/sim/guest is not in std`)
 
 // Submit judges what a student has written: a file in Go or C, a module, or a folder with one of
 // these. What a Go program prints on the way to its mistake goes to output. A submission that
@@ -44,14 +35,16 @@ func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdi
 		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
 	case len(inGo) > 0:
 		v.runProgram(ctx, inGo, folder, output)
+	case len(inC) > 0: // a module beside it may be old
+		v.runC(ctx, inC, folder)
 	case len(modules) == 1:
 		v.runModule(modules[0])
 	case len(modules) > 1:
 		v.Mistake = &Mistake{Name: "it has several .wasm files", Shown: modules}
-	case len(inC) > 0:
-		v.runC(ctx, inC, folder)
 	default:
-		v.Mistake = &Mistake{Name: "it has no .go, .c or .wasm file"}
+		v.Mistake = &Mistake{Name: "it has no .go, .c or .wasm file", Shown: []string{
+			"Extensions are in lower case. Tests, and folders within the folder, are left out.",
+		}}
 	}
 	v.Name = path
 	return v
@@ -89,6 +82,10 @@ func (v *Verdict) build(ctx context.Context, sources []string, folder string, li
 	switch lines := strings.Split(strings.TrimSpace(string(said)), "\n"); {
 	case len(said) == 0 && err != nil:
 		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
+	case err != nil && outside.Match(said):
+		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: []string{
+			"Go is built against the module of the present folder. Judge it in a clone.",
+		}}
 	case err != nil:
 		lines = lines[:min(len(lines), linesOfStory)]
 		v.Mistake = &Mistake{Name: "it does not build", Shown: lines}
@@ -126,54 +123,6 @@ func (v *Verdict) runC(ctx context.Context, sources []string, folder string) {
 	}
 }
 
-// runProgram builds a program against the module of the present folder, and has it judge itself.
-func (v *Verdict) runProgram(ctx context.Context, sources []string, folder string, out io.Writer) {
-	program := filepath.Join(folder, "mine.exe")
-	if !v.build(ctx, sources, folder, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o",
-		program) {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, programMax)
-	defer cancel()
-	var printed tail
-	run := exec.CommandContext(ctx, program, "course", strconv.Itoa(v.Asked), "-json")
-	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = folder, &printed, &printed, time.Second
-	run.Env = append(os.Environ(), paged+"=1")
-	run.Run() // the verdict says more than the exit code
-	before, _, _ := bytes.Cut(printed, []byte(`{"name":"`+Protocol+`","asked":`))
-	var got Verdict
-	if json.Unmarshal(printed[len(before):], &got) != nil || !got.fits(v.Asked) {
-		said := fmt.Sprintf("%s\n%v", lastPage(printed), run.ProcessState)
-		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
-			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
-		}
-		v.Mistake = &Mistake{Name: "it ends without a verdict", Shown: lastLines(said)}
-		return
-	}
-	if *v = got; v.Mistake != nil {
-		out.Write(lastPage(before))
-	}
-}
-
-// fits reports whether a verdict can be that of a program that was asked for so many steps.
-func (v *Verdict) fits(asked int) bool {
-	if v.Mistake == nil {
-		return v.Asked == asked && v.Passed == asked
-	}
-	return v.Asked == asked && 0 <= v.Passed && v.Passed < v.Mistake.Step && v.Mistake.Step <= asked
-}
-
-// tail keeps the end of what is written.
-type tail []byte
-
-func (t *tail) Write(p []byte) (int, error) {
-	const most = 1 << 20
-	if *t = append(*t, p...); len(*t) > 2*most {
-		*t = slices.Clone((*t)[len(*t)-most:])
-	}
-	return len(p), nil
-}
-
 func lastLines(words string) []string {
 	lines := strings.Split(strings.TrimSpace(words), "\n")
 	return lines[max(0, len(lines)-linesOfStory):]
@@ -191,9 +140,12 @@ func Replayer(path, simulator string) string {
 	switch inGo := filesOf(path, ".go"); {
 	case len(inGo) > 0:
 		return "go run" + words(inGo)
-	case len(inC) > 0 && len(filesOf(path, ".wasm")) == 0:
-		return strings.Join(clang, " ") + " -o " + text.Word(moduleOf(inC)) + words(inC) +
-			" && " + simulator
+	case len(inC) > 0:
+		line := strings.Join(clang, " ")
+		if _, err := os.Stat(filepath.Join(filepath.Dir(inC[0]), "sim.h")); err != nil {
+			line += " -I sim/guest/wasm/c"
+		}
+		return line + " -o " + text.Word(moduleOf(inC)) + words(inC) + " && " + simulator
 	}
 	return simulator
 }

@@ -174,12 +174,12 @@ func (d *desk) watchDisk(was, is *guest.View) {
 	for _, m := range d.sent {
 		switch {
 		case d.step < 3:
-		case w.CurrentTerm != is.CurrentTerm:
-			name = "a new term is not saved"
-			question = "After a crash, which leaders would n1 obey?"
 		case m.Type == raft.RequestVote && w.VotedFor != 1:
 			name = "a candidate's own vote is not saved"
 			question = "For whom could n1 vote in this term after a crash?"
+		case w.CurrentTerm != is.CurrentTerm:
+			name = "a new term is not saved"
+			question = "After a crash, which leaders would n1 obey?"
 		case m.VoteGranted && w.VotedFor != m.To:
 			name, question = "a vote is not saved", "Who could ask for it again after a crash?"
 		case w.VotedFor != is.VotedFor && w.VotedFor != raft.None:

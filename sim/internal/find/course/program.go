@@ -1,0 +1,142 @@
+package course
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftkv/sim/guest"
+)
+
+// A submission in Go is a simulator of its own, which judges itself.
+
+// Protocol is the name of the Raft in a student's program.
+const Protocol = "mine"
+
+// Mine returns the name of the Raft that this program is to judge. A submission may have another
+// one for it.
+func Mine() string {
+	names := guest.Names()
+	if os.Getenv(paged) != "" && len(names) == 2 {
+		return names[1]
+	}
+	return Protocol
+}
+
+// programMax is how long a program may take until it has judged itself.
+const programMax = 2 * time.Minute
+
+// ofCrash matches the lines of a crash that are of use to a student: its cause, and their code.
+var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+`)
+
+// runProgram builds a program against the module of the present folder, and has it judge itself.
+func (v *Verdict) runProgram(ctx context.Context, sources []string, folder string, out io.Writer) {
+	program := filepath.Join(folder, "mine.exe")
+	if !v.build(ctx, sources, folder, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o",
+		program) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, programMax)
+	defer cancel()
+	var ended *Mistake // by the lowest step with which it has
+	asked := v.Asked
+	for step := asked; step > 0 && (step == asked || ctx.Err() == nil); step-- {
+		got, printed, hasVerdict := judgeItself(ctx, program, step)
+		if !hasVerdict {
+			ended = got.Mistake
+			continue
+		}
+		if *v = got; v.Mistake != nil {
+			out.Write(printed)
+		}
+		break
+	}
+	if v.Asked = asked; v.Mistake == nil {
+		v.Mistake = ended
+	}
+}
+
+// judgeItself runs a program, and returns its verdict and what it has printed on the way to its
+// mistake. If it ends without one, as by a stack that overflows, that is the mistake.
+func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte, bool) {
+	var printed pages
+	run := exec.CommandContext(ctx, program, "course", strconv.Itoa(step), "-json")
+	run.Dir, run.Stdout, run.Stderr = filepath.Dir(program), &printed, &printed
+	run.Env, run.WaitDelay = append(os.Environ(), paged+"=1"), time.Second
+	run.Run() // the verdict says more than the exit code
+	var v Verdict
+	at := max(0, bytes.LastIndex(printed.last, []byte(`{"name":"`)))
+	switch said := fmt.Sprintf("%s\n%v", printed.last, run.ProcessState); {
+	case run.ProcessState == nil && ctx.Err() == nil:
+		v.Mistake = &Mistake{Name: "it is no program: is its package main?", Shown: []string{}}
+	case json.Unmarshal(printed.last[at:], &v) != nil || !v.fits(step):
+		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
+			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
+		}
+		v.Mistake = &Mistake{Step: step, Name: "it ends without a verdict", Shown: lastLines(said)}
+	case printed.isKept:
+		return v, printed.kept, true
+	default:
+		return v, printed.last[:at], true
+	}
+	return v, nil, false
+}
+
+// fits reports whether a verdict can be that of a program that was asked for so many steps.
+func (v *Verdict) fits(asked int) bool {
+	if v.Mistake == nil {
+		return v.Asked == asked && v.Passed == asked
+	}
+	return v.Asked == asked && 0 <= v.Passed && v.Passed < v.Mistake.Step && v.Mistake.Step <= asked
+}
+
+// paged is set for a program that judges itself. It then prints a mark before each exercise and
+// each run, so that of all that it prints, the student sees what belongs to the mistake.
+const paged = "RAFTKV_COURSE_PAGES"
+
+// The marks are control characters that have no other use.
+const (
+	newPage  = "\x1c"
+	keptPage = "\x1d" // the page before it shows the mistake
+)
+
+func markPage(mark string) {
+	if os.Getenv(paged) != "" {
+		os.Stdout.WriteString(mark)
+	}
+}
+
+// pageMax is how much of the end of a page is kept, at least.
+const pageMax = 1 << 20
+
+// pages takes what a program prints.
+type pages struct {
+	last, kept []byte
+	isKept     bool
+}
+
+func (p *pages) Write(printed []byte) (int, error) {
+	for _, b := range printed {
+		switch {
+		case b == newPage[0]:
+			p.last = p.last[:0]
+		case b == keptPage[0]:
+			p.last, p.kept, p.isKept = nil, p.last, true
+		case len(p.last) == 2*pageMax:
+			p.last = append(slices.Clone(p.last[pageMax:]), b)
+		default:
+			p.last = append(p.last, b)
+		}
+	}
+	return len(printed), nil
+}
