@@ -47,6 +47,7 @@ for = "300ms"
 // TestEverySeedOfHostileClients: no judge convicts, none is undecided, and over all runs clients get every possible
 // outcome.
 func TestEverySeedOfHostileClients(t *testing.T) {
+	t.Parallel()
 	told := map[string]int{}
 	watch := func() (record.Sink, func(*Result) string) {
 		sink := func(r *record.Record) {
@@ -82,6 +83,7 @@ func TestEverySeedOfHostileClients(t *testing.T) {
 // TestEverySeedOfRetries: clients ask again, what arrives twice is done once, and a client learns
 // that its session is gone.
 func TestEverySeedOfRetries(t *testing.T) {
+	t.Parallel()
 	watch := func() (record.Sink, func(*Result) string) {
 		return nil, func(r *Result) string {
 			for _, m := range []coverage.Mark{

@@ -71,6 +71,7 @@ func compareLines(t *testing.T, got, want string) {
 // TestDeterministicInOtherProcesses has the golden hashes in fresh processes: the seeds of Go's maps,
 // the addresses, the garbage collector and the threads are other ones there.
 func TestDeterministicInOtherProcesses(t *testing.T) {
+	t.Parallel()
 	const child = "RAFTKV_PRINT_HASHES"
 	if os.Getenv(child) != "" {
 		fmt.Printf("hashes:\n%s:end\n", hashes(t))
@@ -134,6 +135,7 @@ func TestDeterministicOnAnotherPlatform(t *testing.T) {
 // TestUsedLabEqualsNewOne: a world that has run other scenarios and seeds, in any order, gives what
 // a new world gives.
 func TestUsedLabEqualsNewOne(t *testing.T) {
+	t.Parallel()
 	seeds := deeptest.Of(100, 1000)
 	names := scenarios.Names()
 	order := rand.New(rand.NewSource(1)).Perm(seeds)
@@ -201,6 +203,7 @@ func TestSeedsDiffer(t *testing.T) {
 }
 
 func TestVerifyFindsNoDifference(t *testing.T) {
+	t.Parallel()
 	for i, name := range scenarios.Names() {
 		if i%3 > 0 && !deeptest.Deep {
 			continue

@@ -109,6 +109,7 @@ func withRandomSteps(s *scenario.Scenario, seed, event uint64, h *world.Halted, 
 // TestRandomStepsFailNoRightProtocol: whatever happens by hand after any event of a storm, the run
 // passes, is the same through that event, and is the same again when it has been kept.
 func TestRandomStepsFailNoRightProtocol(t *testing.T) {
+	t.Parallel()
 	seeds := 1
 	if deeptest.Deep {
 		seeds = 20

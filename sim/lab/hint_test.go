@@ -51,6 +51,7 @@ node = "n4"
 
 // TestHints: a run says what it did not try, and the lines that it names help.
 func TestHints(t *testing.T) {
+	t.Parallel()
 	const unused, undone = "no request was open or to come", "n4 was to be one of the voters (#1 add_node, at 50ms)"
 	var l Lab
 	for _, test := range []struct {

@@ -140,6 +140,7 @@ var rare = map[coverage.Mark]string{
 
 // Each mark occurs in some run that a scenario can describe.
 func TestEveryMarkOccursInSomeRun(t *testing.T) {
+	t.Parallel()
 	var l Lab
 	var all coverage.Counts
 	for i := range storms {

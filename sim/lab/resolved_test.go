@@ -28,6 +28,7 @@ func expectSameRun(t interface{ Fatalf(string, ...any) }, l *Lab, s *scenario.Sc
 }
 
 func TestResolvedScenariosRunTheSame(t *testing.T) {
+	t.Parallel()
 	var l Lab
 	for _, name := range scenarios.Names() {
 		for _, seed := range goldenSeeds[:deeptest.Of(1, len(goldenSeeds))] {
@@ -38,6 +39,7 @@ func TestResolvedScenariosRunTheSame(t *testing.T) {
 
 // TestResolvedRandomScenariosRunTheSame tries a fixed number of them, whatever the flags of rapid say.
 func TestResolvedRandomScenariosRunTheSame(t *testing.T) {
+	t.Parallel()
 	times := deeptest.Of(150, 500)
 	var l Lab
 	for n := range times {

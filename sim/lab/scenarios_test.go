@@ -427,6 +427,7 @@ func TestEvenClusterShows(t *testing.T) {
 
 // TestChaosIsWorthItsName: what a run of it holds, at the least or in the median seed.
 func TestChaosIsWorthItsName(t *testing.T) {
+	t.Parallel()
 	seeds := deeptest.Of[uint64](40, 200)
 	var messages, faults, leaders []int
 	forSeeds(t, builtIn(t, "chaos"), seeds, func() (record.Sink, func(*Result) string) {

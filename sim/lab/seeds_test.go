@@ -93,6 +93,7 @@ func TestClustersOfEverySize(t *testing.T) {
 // TestEverySeedOfLeaderCrash: two leaders crash, others are elected, and requests are answered after
 // each crash.
 func TestEverySeedOfLeaderCrash(t *testing.T) {
+	t.Parallel()
 	watch := func() (record.Sink, func(*Result) string) {
 		crashes, answeredAfter, leading := 0, [3]int{}, raft.None
 		crashedLeaders := 0
@@ -126,6 +127,7 @@ func TestEverySeedOfLeaderCrash(t *testing.T) {
 // off, or has just taken on, and drops it then; the old leader steps down meanwhile (CheckQuorum), and
 // follows when it is back. The other side elects a leader and answers.
 func TestEverySeedOfPartition(t *testing.T) {
+	t.Parallel()
 	watch := func() (record.Sink, func(*Result) string) {
 		var w partitionWatch
 		return w.observe, func(*Result) string {

@@ -10,6 +10,7 @@ import (
 
 // TestWhatIsUnreadChangesNothingElse: all else in a result is the same, whatever nobody reads.
 func TestWhatIsUnreadChangesNothingElse(t *testing.T) {
+	t.Parallel()
 	whole, part := Lab{Blind: true}, Lab{Blind: true, Unread: Unread{Hash: true, Marks: true}}
 	violations := 0
 	for _, name := range scenarios.Names() {
