@@ -120,8 +120,9 @@ func TestStepsInC(t *testing.T) {
 	needs(t, "clang", "wasm-ld")
 	for step := 1; step <= len(Steps)+1; step++ {
 		source := write(t, filepath.Join(t.TempDir(), "raft.c"), start(t, ".c", step))
-		if v := Submit(t.Context(), source, len(Steps), io.Discard); v.Passed != step-1 {
-			t.Errorf("the program of step %d:\n%s", step, v.Text(100))
+		var warnings bytes.Buffer
+		if v := Submit(t.Context(), source, len(Steps), &warnings); v.Passed != step-1 || warnings.Len() > 0 {
+			t.Errorf("the program of step %d:\n%s%s", step, &warnings, v.Text(100))
 		}
 	}
 }
@@ -131,6 +132,8 @@ func TestMistakesInC(t *testing.T) {
 	needs(t, "clang", "wasm-ld")
 	for _, c := range []struct{ want, text, replacement string }{
 		{"a function returns without done()", "stand();\n\t}\n\tdone();", "stand();\n}"},
+		{"the log is changed, but not saved", "save(last_index + 1, &(struct sim_entry){current_term,",
+			"put(last_index + 1, &(struct sim_entry){current_term,"},
 		{"a step does not return", "EACH_OTHER(s) send(s, m);", "for (;;) send(2, m);"},
 		{"prints: term 1", "current_term++;", `say("term", ++current_term); done(); return;`},
 		{"in entry at raft.c:", "m.last_log_term = entry(last_index)", "m.last_log_term = entry(last_index + 1)"},
@@ -189,7 +192,7 @@ func TestEarlierStepsCount(t *testing.T) {
 
 // Whoever has passed a step is told the TODOs of the next.
 func TestHints(t *testing.T) {
-	for name, want := range map[string]string{"raft.go": "out.SaveHardState", "raft.c": "sim_save_vote"} {
+	for name, want := range map[string]string{"raft.go": "in Step: out.Save", "raft.c": "in done: sim_save"} {
 		if said := (&Verdict{Name: name, Asked: 2, Passed: 2}).Text(100); !strings.Contains(said, want) {
 			t.Errorf("%s: want %s:\n%s", name, want, said)
 		}

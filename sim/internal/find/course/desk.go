@@ -94,8 +94,10 @@ func (d *desk) endBlame() {
 
 // giveUp ends an exercise at an output that the simulator cannot carry out.
 func (d *desk) giveUp(why, question string) {
-	d.blame(d.step, why, "", cmp.Or(question, "The course's page has a table of how your server "+
-		"is called. Which of its lines is about this?"))
+	if d.blamed == nil { // or that is the cause
+		d.blame(d.step, why, "", cmp.Or(question, "The course's page has a table of how your "+
+			"server is called. Which of its lines is about this?"))
+	}
 	panic(givenUp{})
 }
 
@@ -139,6 +141,8 @@ func (d *desk) notePanic(said string) {
 		d.blameEndless()
 	case strings.Contains(said, "by sim_state"):
 		d.blameUntold()
+	case strings.Contains(said, "it accepts a request as entry") && d.savedFrom == 0:
+		d.blameUnsaved()
 	case d.step == 1 && d.asked > 1 && d.isVoted:
 		d.blame(2, "a panic when a new leader first looks at its log",
 			"Figure 2, State: after each election, nextIndex is the leader's last index + 1. "+
@@ -152,9 +156,10 @@ func (d *desk) blameUntold() {
 		"How does the simulator learn what the server is now?")
 }
 
+const questionOfLoops = "Nothing else happens during a step. Which loop or recursion does not end?"
+
 func (d *desk) blameEndless() {
-	d.blame(d.step, "a step does not return", "",
-		"Nothing else happens during a step. Which loop or recursion does not end?")
+	d.blame(d.step, "a step does not return", "", questionOfLoops)
 }
 
 func (d *desk) end() {

@@ -215,9 +215,8 @@ func retrying(d *desk) {
 			d.talk(&peer{id: 3}, 1)
 			return d.committed() == 0
 		})
-	d.exercise("a leader does not back up", ruleOfNext,
-		"Why does n3 refuse, and what would it accept? If matchIndex holds nextIndex up: with "+
-			"what does that begin?",
+	d.exercise("a leader does not back up, or its matchIndex does not begin with 0", ruleOfNext,
+		"Why does n3 refuse, and what would it accept? What keeps its nextIndex from going back?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.elect()

@@ -86,7 +86,7 @@ var planted = []struct {
 
 	{3, "a vote is not saved", "now != saved {", "now.CurrentTerm != saved.CurrentTerm {"},
 	{3, "the disk is written without end", "now != saved {", "now != saved || true {"},
-	{3, "the log is changed, but not saved", "s.save(s.lastIndex()+1, []raft.Entry{e}, out)",
+	{2, "the log is changed, but not saved", "s.save(s.lastIndex()+1, []raft.Entry{e}, out)",
 		"s.log = append(s.log, e)"},
 	{3, "a server does not start as a follower", "s.log = append(s.log, from.Disk.Entries...)",
 		"s.log = append(s.log, from.Disk.Entries...)\nif s.votedFor == s.id { s.role = raft.Candidate }"},

@@ -33,8 +33,10 @@ func Mine() string {
 	return Protocol
 }
 
-// programMax is how long a program may take until it has judged itself.
-const programMax = 2 * time.Minute
+const (
+	programMax   = time.Minute // until a program has judged itself
+	linesPrinted = 200         // that are shown of what it prints
+)
 
 // ofCrash matches the lines of a crash that are of use to a student: its cause, and their code.
 var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+`)
@@ -42,22 +44,21 @@ var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+
 // runProgram builds a program against the module of the present folder, and has it judge itself.
 func (v *Verdict) runProgram(ctx context.Context, sources []string, folder string, out io.Writer) {
 	program := filepath.Join(folder, "mine.exe")
-	if !v.build(ctx, sources, folder, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o",
-		program) {
+	line := []string{"go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}
+	if !v.build(ctx, line, sources, folder, out) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, programMax)
-	defer cancel()
 	var ended *Mistake // by the lowest step with which it has
 	asked := v.Asked
-	for step := asked; step > 0 && (step == asked || ctx.Err() == nil); step-- {
+	for step := asked; step > 0; step-- {
 		got, printed, hasVerdict := judgeItself(ctx, program, step)
 		if !hasVerdict {
 			ended = got.Mistake
 			continue
 		}
 		if *v = got; v.Mistake != nil {
-			out.Write(printed)
+			lines := bytes.SplitAfter(printed, []byte("\n"))
+			out.Write(bytes.Join(lines[max(0, len(lines)-linesPrinted):], nil))
 		}
 		break
 	}
@@ -69,6 +70,8 @@ func (v *Verdict) runProgram(ctx context.Context, sources []string, folder strin
 // judgeItself runs a program, and returns its verdict and what it has printed on the way to its
 // mistake. If it ends without one, as by a stack that overflows, that is the mistake.
 func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte, bool) {
+	ctx, cancel := context.WithTimeout(ctx, programMax)
+	defer cancel()
 	var printed pages
 	run := exec.CommandContext(ctx, program, "course", strconv.Itoa(step), "-json")
 	run.Dir, run.Stdout, run.Stderr = filepath.Dir(program), &printed, &printed
@@ -77,13 +80,22 @@ func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte
 	var v Verdict
 	at := max(0, bytes.LastIndex(printed.last, []byte(`{"name":"`)))
 	switch said := fmt.Sprintf("%s\n%v", printed.last, run.ProcessState); {
-	case run.ProcessState == nil && ctx.Err() == nil:
+	case ctx.Err() != nil:
+		v.Mistake = &Mistake{
+			Step: step, Name: "it takes more than a minute", Shown: []string{},
+			Question: "A step has no clock to wait for. Does your code sleep, or print very much?",
+		}
+	case run.ProcessState == nil:
 		v.Mistake = &Mistake{Name: "it is no program: is its package main?", Shown: []string{}}
 	case json.Unmarshal(printed.last[at:], &v) != nil || !v.fits(step):
 		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
 			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
 		}
-		v.Mistake = &Mistake{Step: step, Name: "it ends without a verdict", Shown: lastLines(said)}
+		v.Mistake = &Mistake{
+			Step: step, Name: "it ends without a verdict", Shown: lastLines(said),
+			Question: "Does your code end the program, or call itself without end? Use panic, " +
+				"and you see what has led to it.",
+		}
 	case printed.isKept:
 		return v, printed.kept, true
 	default:

@@ -62,6 +62,8 @@ func nameOf(r *lab.Result) string {
 		return "a scenario is refused"
 	case r.Violation != nil:
 		return fmt.Sprintf("a cluster breaks %v", r.Violation.Check)
+	case r.Stuck != "":
+		return "a step does not return"
 	case r.Ending == record.Exhausted:
 		return "messages breed without end"
 	}
@@ -79,7 +81,9 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	m.Question = "The exercises through this step do not show this mistake. Which server is the " +
 		"first to do what Figure 2 does not say?"
 	if r.Violation == nil {
-		if r.Ending == record.Exhausted {
+		if r.Stuck != "" {
+			m.Question = questionOfLoops
+		} else if r.Ending == record.Exhausted {
 			m.Question = "Which answer makes a server send a request that gets the same answer?"
 		}
 		m.Shown = []string{fmt.Sprintf("%s: %s after %d events. %s%s", from, r.Status, r.Events,

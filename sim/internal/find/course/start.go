@@ -58,6 +58,9 @@ func Start(extension string, step int) ([]byte, error) {
 	return regexp.MustCompile(`\n{3,}`).ReplaceAll([]byte(b.String()), []byte("\n\n")), nil
 }
 
+// function matches the first line of a function in Go or C, and its name.
+var function = regexp.MustCompile(`^\w.*?(\w+)\(.*\{\n`)
+
 // hints returns the words of each TODO of a step, for a student who goes on in the same file.
 func hints(submission string, step int) (words []string) {
 	extension := ".go"
@@ -65,9 +68,15 @@ func hints(submission string, step int) (words []string) {
 		extension = ".c" // its names are those of all modules
 	}
 	program, _ := Start(extension, step)
+	within := ""
 	for line := range strings.Lines(string(program)) {
+		if m := function.FindStringSubmatch(line); m != nil {
+			within = "in " + m[1] + ": "
+		} else if strings.HasPrefix(line, "}") {
+			within = ""
+		}
 		if _, hint, found := strings.Cut(line, fmt.Sprintf("// TODO step %d: ", step)); found {
-			words = append(words, strings.TrimSpace(hint))
+			words = append(words, within+strings.TrimSpace(hint))
 		}
 	}
 	return words

@@ -23,8 +23,8 @@ const buildMax = 10 * time.Minute
 var outside = regexp.MustCompile(`package raftkv/sim/guest is not in std`)
 
 // Submit judges what a student has written: a file in Go or C, a module, or a folder with one of
-// these. What a Go program prints on the way to its mistake goes to output. A submission that
-// cannot be judged has that for its mistake.
+// these. Warnings, and what a Go program prints on the way to its mistake, go to output. A
+// submission that cannot be judged has that for its mistake.
 func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdict {
 	v := Verdict{Asked: asked}
 	folder, err := os.MkdirTemp("", "sim-course-")
@@ -36,7 +36,7 @@ func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdi
 	case len(inGo) > 0:
 		v.runProgram(ctx, inGo, folder, output)
 	case len(inC) > 0: // a module beside it may be old
-		v.runC(ctx, inC, folder)
+		v.runC(ctx, inC, folder, output)
 	case len(modules) == 1:
 		v.runModule(modules[0])
 	case len(modules) > 1:
@@ -67,7 +67,9 @@ func filesOf(path, extension string) (files []string) {
 }
 
 // build runs a compiler on sources, and reports whether that has worked.
-func (v *Verdict) build(ctx context.Context, sources []string, folder string, line ...string) bool {
+func (v *Verdict) build(
+	ctx context.Context, line, sources []string, folder string, warnings io.Writer,
+) bool {
 	for _, file := range sources {
 		if !filepath.IsAbs(file) {
 			file = "." + string(filepath.Separator) + file // and so no flag
@@ -89,6 +91,8 @@ func (v *Verdict) build(ctx context.Context, sources []string, folder string, li
 	case err != nil:
 		lines = lines[:min(len(lines), linesOfStory)]
 		v.Mistake = &Mistake{Name: "it does not build", Shown: lines}
+	default:
+		warnings.Write(said)
 	}
 	return err == nil
 }
@@ -110,10 +114,11 @@ var clang = []string{
 func moduleOf(sources []string) string { return strings.TrimSuffix(sources[0], ".c") + ".wasm" }
 
 // runC compiles a module and judges it. A case names the student's own module in its place.
-func (v *Verdict) runC(ctx context.Context, sources []string, folder string) {
+func (v *Verdict) runC(ctx context.Context, sources []string, folder string, out io.Writer) {
 	module := filepath.Join(folder, "raft.wasm")
 	os.WriteFile(filepath.Join(folder, "sim.h"), guest.Header(), 0o666) // or clang complains
-	if !v.build(ctx, sources, folder, append(slices.Clone(clang), "-I", folder, "-o", module)...) {
+	line := append(slices.Clone(clang), "-I", folder, "-o", module)
+	if !v.build(ctx, line, sources, folder, out) {
 		return
 	}
 	if v.runModule(module); v.Mistake != nil {

@@ -168,8 +168,7 @@ func (d *desk) watchDisk(was, is *guest.View) {
 	entries := w.Entries[min(len(w.Entries), int(max(is.First-1, w.Base.Index)-w.Base.Index)):]
 	if is.Snapshot == was.Snapshot && is.Last != was.Last &&
 		!slices.Equal(entries, d.between(is.First, is.Last.Index)) {
-		name = "the log is changed, but not saved"
-		question = "Which log would n1 find after a crash?"
+		d.blameUnsaved()
 	}
 	for _, m := range d.sent {
 		switch {
@@ -187,10 +186,16 @@ func (d *desk) watchDisk(was, is *guest.View) {
 			question = "What was saved, and when?"
 		}
 	}
-	if name != "" && (d.blamed == nil || d.blamed.Step > 3) {
+	if name != "" {
 		d.show("  has given its disk %s", diskOf(w))
 		d.blame(3, name, ruleOfSaving, question)
 	}
+}
+
+func (d *desk) blameUnsaved() {
+	d.show("  has given its disk %s", logOf(d.written.Base.Index, d.written.Entries))
+	d.blame(2, "the log is changed, but not saved", ruleOfSaving,
+		"The simulator knows a log by what is saved. Does this change go through save?")
 }
 
 // between returns the entries of n1's log from one index through another.
