@@ -240,6 +240,7 @@ func TestSubmissions(t *testing.T) {
 		{"<broken>.go", "package main\nfunc main() { x }", "it does not build"},
 		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "it ends without a verdict"},
 		{"library.go", "package raft", "it is no program: is its package main?"},
+		{"panics.go", strings.Replace(start(t, ".go", 2), "s := &server{", "panic(1)\ns := &server{", 1), "a panic"},
 		{"anna.go", strings.Replace(start(t, ".go", 2), `"mine"`, `"anna"`, 1), "entries are not appended"},
 		{"chatty.go", strings.Replace(start(t, ".go", 1), "s := &server{", "print(`{`)\ns := &server{", 1),
 			"the election timer is never started"},
@@ -250,15 +251,18 @@ func TestSubmissions(t *testing.T) {
 			t.Errorf("%s: %s", c.file, v.Text(100))
 		}
 	}
+	if said := verdicts[5].Text(100); !strings.Contains(said, "/panics.go:") {
+		t.Errorf("want the place of the panic:\n%s", said)
+	}
 	var file bytes.Buffer
 	var read struct {
 		Suites []junitSuite `xml:"testsuite"`
 	}
 	if err := WriteJUnit(&file, verdicts); err != nil || xml.Unmarshal(file.Bytes(), &read) != nil ||
-		len(read.Suites) != 7 || read.Suites[6].Cases[0].Failure.Message != verdicts[6].Mistake.Name {
+		len(read.Suites) != 8 || read.Suites[7].Cases[0].Failure.Message != verdicts[7].Mistake.Name {
 		t.Errorf("%v\n%s", err, &file)
 	}
-	if table := Table(verdicts); !strings.HasSuffix(table, "0 of 7 pass\n") {
+	if table := Table(verdicts); !strings.HasSuffix(table, "0 of 8 pass\n") {
 		t.Error(table)
 	}
 }

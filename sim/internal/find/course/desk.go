@@ -135,7 +135,10 @@ func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 // notePanic shows a panic, and names it if its words say enough.
 func (d *desk) notePanic(said string) {
 	d.showPrinted()
-	d.showPanic(said)
+	d.show("  panics: %s", said)
+	if places := guard.Places("raftkv/sim/internal/find/course"); places != "" {
+		d.show("    at %s", places)
+	}
 	switch {
 	case strings.Contains(said, "it does not return"), strings.Contains(said, "stack overflow"):
 		d.blameEndless()

@@ -2,8 +2,6 @@ package course
 
 import (
 	"fmt"
-	"path"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -16,19 +14,6 @@ import (
 
 func (d *desk) show(format string, arguments ...any) {
 	d.shown = append(d.shown, fmt.Sprintf(format, arguments...))
-}
-
-// showPanic shows a panic that is under way, with the student's functions that have led to it.
-func (d *desk) showPanic(said string) {
-	d.show("  panics: %s", said)
-	callers := make([]uintptr, 24)
-	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
-	for f, more := frames.Next(); more; f, more = frames.Next() {
-		if strings.HasPrefix(f.Function, "main.") {
-			d.show("    in %s, at %s:%d", strings.NewReplacer("main.", "", "(*server).", "").
-				Replace(f.Function), path.Base(f.File), f.Line)
-		}
-	}
 }
 
 // showPrinted shows what a module has printed.

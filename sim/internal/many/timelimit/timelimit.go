@@ -31,7 +31,7 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Resul
 	result := try(s, seed, func() lab.Result {
 		return l.lab.Run(s, seed, func(r *record.Record) {
 			if r.Kind == record.Panicked {
-				where = panicPlaces()
+				where = guard.Places("raftkv/sim/internal/run/world")
 			}
 			if sink != nil {
 				sink(r)

@@ -1,4 +1,4 @@
-package timelimit
+package guard
 
 import (
 	"fmt"
@@ -11,9 +11,10 @@ import (
 // placesMax is how many calls of a panic are named.
 const placesMax = 4
 
-// panicPlaces returns where a guest panics or ends its goroutine, the innermost call first; "" if
-// that is not in its own code. Call it while that goes on.
-func panicPlaces() string {
+// Places returns where a guest panics or ends its goroutine, the innermost call first; "" if that
+// is not in its own code. caller is the package that has called the guest. Call Places while the
+// panic goes on.
+func Places(caller string) string {
 	var calls [64]uintptr
 	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls[:])])
 	var places []string
@@ -21,7 +22,7 @@ func panicPlaces() string {
 	for more := true; more && len(places) < placesMax; {
 		var f runtime.Frame
 		f, more = frames.Next()
-		if panics && strings.HasPrefix(f.Function, "raftkv/sim/internal/run/world") {
+		if panics && strings.HasPrefix(f.Function, caller) {
 			break
 		}
 		if panics && strings.HasPrefix(f.Function, "raftkv/sim/guest/wasm.") {
