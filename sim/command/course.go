@@ -31,6 +31,9 @@ func runCourse(sh *shell, o *options, operands []string) (int, error) {
 	if o.start != "" {
 		return startStep(sh, o.start, step)
 	}
+	if o.file != "" && len(operands) > 2 {
+		return exitInvalid, errors.New("-o keeps the case of one submission, and here are several")
+	}
 	if code, err := try("-junit", o.junit, junitKind); err != nil {
 		return code, err
 	}
@@ -39,9 +42,6 @@ func runCourse(sh *shell, o *options, operands []string) (int, error) {
 	}
 	stop := newStopping(0)
 	defer stop.release()
-	if o.file != "" && len(operands) > 2 {
-		return exitInvalid, errors.New("-o keeps the case of one submission, and here are several")
-	}
 	verdicts, err := judgeAll(sh, o, stop, step, operands[1:])
 	switch {
 	case err != nil:

@@ -262,13 +262,12 @@ func backingUp(d *desk) {
 			return d.entries(2, log{2, 2}, 2, 0).ConflictIndex <= 2
 		})
 	figure7 := log{1, 1, 1, 4, 4, 5, 5, 6, 6, 6}
-	for i, l := range []log{
+	for _, l := range []log{ // those of (a) to (f), and one that agrees nowhere
 		figure7[:9], figure7[:4], append(figure7[:10:10], 6), append(figure7[:10:10], 7, 7),
 		{1, 1, 1, 4, 4, 4, 4}, {1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}, {2, 2},
 	} {
 		d.exercise("a leader does not find where the logs agree", ruleOfBackingUp,
-			fmt.Sprintf("n2 has the log %v%s. What is its nextIndex after each refusal?", l,
-				[]string{", as in Figure 7", ""}[i/6]),
+			fmt.Sprintf("n2 has the log %v. What is its nextIndex after each refusal?", l),
 			func() bool {
 				d.entries(7, figure7, 0, 0)
 				d.elect()

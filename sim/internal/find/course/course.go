@@ -4,14 +4,15 @@
 //
 // Start reading at [Judge]:
 //
-//	desk.go       one server, what it is told and what it does; words.go: that in words
-//	peer.go       what the others do to it; past.go: what it may have behind it
-//	election.go   the exercises of step 1; log.go, disk.go, conflicts.go, snapshots.go: the others
-//	watch.go      the mistakes that can show in any exercise
-//	runs.go       the scenarios of a step, and the smallest case of a failure
-//	start.go      the program with which a step begins
-//	submission.go a file or folder: built, and judged; program.go: one in Go
-//	report.go     a verdict in words; grades.go: many as a table, and for CI systems
+//	election.go     the exercises of step 1; those of the others are in replication.go,
+//	                persistence.go, conflicts.go and snapshots.go
+//	exercise.go     how one is tried, and which mistake is named; watch.go: those of any exercise
+//	desk.go         the one server, and what it does; disk.go: its disk; words.go: both in words
+//	peer.go         what the others do to it; past.go: what it has behind it
+//	runs.go         the scenarios of a step, and the smallest case of a failure
+//	start.go        the program with which a step begins
+//	submission.go   a file or folder: built, and judged; program.go: one in Go
+//	report.go       a verdict in words; grades.go: many as a table, and for CI systems
 package course
 
 import "raftkv/sim/guest"
@@ -65,14 +66,14 @@ func Judge(protocol *guest.Protocol, asked int) Verdict {
 		markPage(keptPage)
 	}
 	for step := 1; step <= v.Passed; step++ {
-		if s, r := v.run(protocol, step); r != nil {
-			v.Passed = step - 1
-			if v.Mistake == nil {
-				v.Mistake = failure(s, r)
-				v.Mistake.Step = step
-			} else {
-				v.Before = &Mistake{Step: step, Name: nameOf(r), Shown: []string{}}
-			}
+		m := v.run(protocol, step)
+		if m == nil {
+			continue
+		}
+		if m.Step, v.Passed = step, step-1; v.Mistake == nil {
+			v.Mistake = m
+		} else {
+			v.Before = m
 		}
 	}
 	return v

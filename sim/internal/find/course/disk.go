@@ -2,106 +2,84 @@ package course
 
 import (
 	"fmt"
+	"slices"
 
 	"raftkv/raft"
 )
 
-const (
-	ruleOfSaving = "Figure 2, State: currentTerm, votedFor and the log are on the disk before a " +
-		"server answers."
-	ruleOfRestarts = "Figure 2, State: currentTerm, votedFor and the log outlive a crash."
-)
-
-func persistence(d *desk) {
-	passed := d.passed
-	voting(d) // now the disk is watched, too
-	election(d)
-	replication(d)
-	d.passed = passed
-	restarting(d)
-	syncing(d)
-	d.again(restarted, voting, appending, learning, proposing)
+// write puts what an output saves on the disk of n1, where it is not yet durable.
+func (d *desk) write(out *raft.Output) {
+	w := &d.written
+	if out.SaveHardState {
+		if w.HardState != out.HardState && d.step >= 3 {
+			d.show("  saves term %d and a vote for %v", out.HardState.CurrentTerm,
+				out.HardState.VotedFor)
+		}
+		w.HardState = out.HardState
+	}
+	if out.InstallSnapshot {
+		d.show("  installs a snapshot through entry %d", out.Snapshot.Index)
+		d.watchSnapshot("installed", &out.Snapshot)
+		w.Snapshot, d.installed, d.applied = out.Snapshot, out.Snapshot.Index, out.Snapshot.Index
+		if out.CutThrough = out.Snapshot.Index; out.DiscardLog {
+			w.Base, w.Entries = out.Snapshot.LogState, nil
+		}
+	}
+	switch n := int(out.CutThrough) - int(w.Base.Index); {
+	case out.CutThrough > w.Snapshot.Index:
+		d.giveUp("the disk is told to drop entries that no snapshot covers",
+			"Where does the snapshot end?")
+	case n > len(w.Entries):
+		d.giveUp("the disk keeps a log that ends before the snapshot",
+			"When must the whole log be discarded?")
+	case n > 0:
+		w.Base = raft.LogState{Index: out.CutThrough, Term: w.Entries[n-1].Term}
+		w.Entries = w.Entries[n:]
+	}
+	if kept := int(out.SaveFrom) - 1 - int(w.Base.Index); out.SaveFrom != 0 {
+		if kept < 0 || kept > len(w.Entries) {
+			d.giveUp(fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom),
+				"Is the one before it there? Of two saves in one step, only the last counts.")
+		}
+		d.show("  saves %s from entry %d on", termsOf(out.Entries), out.SaveFrom)
+		w.Entries, d.savedFrom = slices.Concat(w.Entries[:kept], out.Entries), out.SaveFrom
+	}
+	d.writes = out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || d.writes
 }
 
-func restarting(d *desk) {
-	d.exercise("a new term is not saved", ruleOfSaving,
-		"n1 has the term from a response. After a crash, which leaders would it obey?",
-		func() bool {
-			d.elect()
-			d.depose(2)
-			d.entries(2, nil, 0, 0)
-			return d.disk.CurrentTerm == 2
-		})
-	d.exercise("a vote is not saved", ruleOfSaving,
-		"The term has stayed the same. What has changed, and who could ask after a crash?",
-		func() bool { d.depose(1); return d.ask(3, 1) })
-	d.exercise("the term is forgotten at a restart", ruleOfRestarts, "What does the disk hold?",
-		func() bool { d.entries(2, nil, 0, 0); d.crash(); return d.term() >= 2 })
-	for _, role := range []raft.Role{raft.Follower, raft.Candidate, raft.Leader} {
-		d.exercise("a server does not start as a follower of the term on its disk",
-			"§5.2: a server that starts is a follower. Its role is not on the disk.",
-			"What has n1 known before the crash that it no longer knows?",
-			func() bool { d.become(role); d.crash(); return d.is(raft.Follower) && d.term() == 2 })
+// sync makes durable what is written, and tells the server.
+func (d *desk) sync() {
+	d.disk = d.written
+	for syncs := 0; d.writes; syncs++ { // it may write again when it hears of it
+		if syncs == 10 {
+			d.show("  writes to its disk each time that it hears of a write")
+			d.blame(3, "the disk is written without end",
+				"Figure 2, State: what has changed is saved.",
+				"The end of a write is a step, too. What has changed in it?")
+			return
+		}
+		d.writes, d.disk = false, d.written
+		in := persisted(&d.disk)
+		d.feed(&in)
 	}
-	d.exercise("the election timer is not started at a restart",
-		"§5.2: a follower that hears nothing begins an election.",
-		"What happens if all servers crash?",
-		func() bool { d.entries(2, nil, 0, 0); d.crash(); return d.waits() })
-	d.exercise("the vote is forgotten at a restart", ruleOfRestarts,
-		"How many votes has n1 given in this term?",
-		func() bool { d.ask(2, 1); d.crash(); return !d.ask(3, 1) })
-	withLog := func() { d.entries(2, log{1, 1, 2}, 0, 0); d.crash() }
-	d.exercise("the log is forgotten at a restart", ruleOfRestarts,
-		"The leader counts on n1 for these entries. Where are they?",
-		func() bool { withLog(); return d.last() > 0 })
-	d.exercise("the log is another after a restart", ruleOfRestarts,
-		"Which index has the first entry on the disk, and what stands before it in your log?",
-		func() bool { withLog(); return d.has(3, 1, 1, 2) })
-	d.exercise("all is taken for committed at a restart",
-		"Figure 2, State: commitIndex begins with 0.",
-		"Who has said that these entries are committed?",
-		func() bool { withLog(); return d.commit() == 0 })
-	d.exercise("a follower acts on responses that were meant for a leader", ruleOfLeaders,
-		"The term is the same as before the crash. What is n1 now?",
-		func() bool {
-			d.lead(3)
-			m := d.request(2)
-			d.crash()
-			d.get(2, 1, d.peers[2].answer(&m))
-			d.get(3, 1, d.peers[3].answer(&m))
-			return d.commit() == 0 && len(d.sent) == 0
-		})
+}
+
+// persisted returns the input that tells a server what its disk holds.
+func persisted(disk *raft.Durable) raft.Input {
+	has := raft.Persistence{HardState: disk.HardState, LogState: lastOn(disk)}
+	return raft.Input{Type: raft.Persisted, Persistence: has}
+}
+
+// lastOn names the last entry on a disk.
+func lastOn(disk *raft.Durable) raft.LogState {
+	if n := len(disk.Entries); n > 0 {
+		return raft.LogState{Index: disk.Base.Index + raft.Index(n), Term: disk.Entries[n-1].Term}
+	}
+	return disk.Base
 }
 
 // slow has the disk sync only when it is told to.
 func (d *desk) slow() {
 	d.show("n1's disk is slow: what is saved from here on is not yet on it")
 	d.isSlow = true
-}
-
-const ruleOfStoring = "§5.3: an entry is committed when a majority has stored it."
-
-func syncing(d *desk) {
-	if d.protocol.Blocks {
-		return
-	}
-	d.exercise("a leader counts itself before its disk has the entry", ruleOfStoring,
-		"If n1 crashes now, how many disks have the entry?",
-		func() bool {
-			d.elect()
-			d.slow()
-			d.propose()
-			return !d.reaches(peer{id: 2}) || d.committed() < d.last()
-		})
-	d.exercise("one write of the disk counts for the whole log", ruleOfStoring,
-		"Through which entry has the disk written?",
-		func() bool {
-			d.elect()
-			d.slow()
-			d.propose()
-			first, last := persisted(&d.written), d.last()
-			d.propose()
-			d.give(fmt.Sprintf("n1's disk has written through entry %d", last), first)
-			return !d.reaches(peer{id: 2}) || d.committed() < d.last()
-		})
 }

@@ -121,6 +121,9 @@ var planted = []struct {
 		"waitForLeader(out)"},
 	{4, "Figure 8: an entry of an earlier term is committed by counting", "s.Entry(n).Term != s.currentTerm", "false"},
 	{4, "matchIndex is kept from an earlier term", "s.lastIndex()+1, 0", "s.lastIndex()+1, s.matchIndex[id]"},
+	{4, "what the disk had before the log was cut still counts",
+		"s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0",
+		"if s.nextIndex[id] = s.lastIndex() + 1; id != int(s.id) { s.matchIndex[id] = 0 }"},
 	{4, "a leader backs up one entry at a time", "next = min(next, m.ConflictIndex)", ""},
 
 	{5, "the term of the snapshot's last entry is lost", "[]raft.Entry{{Term: snapshot.Term}}", "[]raft.Entry{{}}"},

@@ -27,8 +27,9 @@ const (
 	linesOfStory   = 30
 )
 
-// run runs the scenarios of a step, and returns the first run that fails.
-func (v *Verdict) run(protocol *guest.Protocol, step int) (*scenario.Scenario, *lab.Result) {
+// run runs the scenarios of a step, and returns the first failure. If the verdict has a mistake
+// already, the failure only gets a name.
+func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 	names, _ := fs.Glob(files.Files, fmt.Sprintf("runs/%d-*.toml", step))
 	count := uint64(seeds)
 	if guest.IsFile(protocol.Name) {
@@ -42,24 +43,26 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) (*scenario.Scenario, *
 			Set: []scenario.Assignment{{Key: "protocol", Value: protocol.Name}},
 		})
 		if err != nil {
-			return nil, &lab.Result{Stuck: err.Error()}
+			return &Mistake{Name: "a scenario is refused", Shown: strings.Split(err.Error(), "\n")}
 		}
 		for seed := uint64(1); seed <= count; seed++ {
 			markPage(newPage)
-			if r := l.Run(s.Scenario, seed, nil); r.Status != lab.Pass {
-				return s.Scenario, &r
+			switch r := l.Run(s.Scenario, seed, nil); {
+			case r.Status == lab.Pass:
+				v.Runs++
+			case v.Mistake != nil:
+				return &Mistake{Name: nameOf(&r), Shown: []string{}}
+			default:
+				return failure(s.Scenario, &r)
 			}
-			v.Runs++
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 // nameOf names a run that has failed.
 func nameOf(r *lab.Result) string {
 	switch {
-	case r.Scenario == "":
-		return "a scenario is refused"
 	case r.Violation != nil:
 		return fmt.Sprintf("a cluster breaks %v", r.Violation.Check)
 	case r.Stuck != "":
@@ -72,9 +75,6 @@ func nameOf(r *lab.Result) string {
 
 // failure tells a run that has failed, by its smallest case.
 func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
-	if s == nil {
-		return &Mistake{Name: nameOf(r), Shown: strings.Split(r.Stuck, "\n")}
-	}
 	from := fmt.Sprintf("%s with seed %d", r.Scenario, r.Seed)
 	s.Seed = &r.Seed
 	m := &Mistake{Name: nameOf(r), Scenario: string(s.Short())}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,8 +18,8 @@ import (
 // buildMax is how long a compiler may take.
 const buildMax = 10 * time.Minute
 
-// outside matches what the go tool says where the simulator's packages are not to be had.
-var outside = regexp.MustCompile(`package raftkv/sim/guest is not in std`)
+// outside is what the go tool says if it does not find the simulator's packages.
+const outside = "package raftkv/sim/guest is not in std"
 
 // Submit judges what a student has written: a file in Go or C, a module, or a folder with one of
 // these. Warnings, and what a Go program prints on the way to its mistake, go to output. A
@@ -84,7 +83,7 @@ func (v *Verdict) build(
 	switch lines := strings.Split(strings.TrimSpace(string(said)), "\n"); {
 	case len(said) == 0 && err != nil:
 		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
-	case err != nil && outside.Match(said):
+	case err != nil && strings.Contains(string(said), outside):
 		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: []string{
 			"Go is built against the module of the present folder. Judge it in a clone.",
 		}}
