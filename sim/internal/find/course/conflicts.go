@@ -59,7 +59,7 @@ func comparing(d *desk) {
 			return d.commit() == 0
 		})
 	d.exercise("prevLogTerm is compared with another term than that of the entry", ruleOfPrevious,
-		"Which term has entry 1 of n1?",
+		"What is the term of entry 1 of n1?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
 			return d.entries(3, log{1, 3}, 1, 0).Success
@@ -188,7 +188,7 @@ func inheriting(d *desk) {
 		})
 	d.exercise("an entry of an earlier term stops the commit of those after it",
 		"§5.4.2: when an entry of the leader's term is committed, so are all before it.",
-		"Which is the highest entry that a majority has, and which term has that?",
+		"Which is the highest entry that a majority has, and what is its term?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.elect()
@@ -222,14 +222,14 @@ func returning(d *desk) {
 		d.elect()
 	}
 	d.exercise("nextIndex is kept from an earlier term",
-		"Figure 2, State: nextIndex begins anew after each election.",
+		"Figure 2, State: nextIndex is set again after each election.",
 		"The log of n1 has become shorter. What does it send to n2?",
 		func() bool { overruled(5); return d.to(2).PrevLogIndex <= d.last() })
 	d.exercise("matchIndex is kept from an earlier term", ruleOfMatch,
 		"Others have led since. What does n1 know of the log of n2 now?",
 		func() bool { overruled(5); d.catchUp(3); return d.committed() == 0 })
 	d.exercise("what the disk had before the log was cut still counts", ruleOfStoring,
-		"The disk once had an entry at this index. Has it this one?",
+		"The disk once had an entry at this index. Does it have this one?",
 		func() bool {
 			overruled(3)
 			d.slow()

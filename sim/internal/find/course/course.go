@@ -59,7 +59,7 @@ type Mistake struct {
 }
 
 // Judge judges the steps through the one asked for: their exercises, and the runs of those whose
-// exercises pass. If both fail, the exercise is told: it has a name, and may be the cause.
+// exercises pass. If both fail, the exercise is reported: it may name the cause.
 func Judge(protocol *guest.Protocol, asked int) Verdict {
 	v := Exercise(protocol, asked)
 	if v.Mistake != nil {

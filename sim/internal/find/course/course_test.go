@@ -236,10 +236,10 @@ func TestSubmissions(t *testing.T) {
 	var verdicts []Verdict
 	for _, c := range []struct{ file, text, want string }{
 		{"empty.txt", "", "it has no .go, .c or .wasm file"},
-		{"text.wasm", "text", "it is no module"},
+		{"text.wasm", "text", "it is not a module"},
 		{"<broken>.go", "package main\nfunc main() { x }", "it does not build"},
 		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "it ends without a verdict"},
-		{"library.go", "package raft", "it is no program: is its package main?"},
+		{"library.go", "package raft", "it is not a program: is its package main?"},
 		{"panics.go", strings.Replace(start(t, ".go", 2), "s := &server{", "panic(1)\ns := &server{", 1), "a panic"},
 		{"anna.go", strings.Replace(start(t, ".go", 2), `"mine"`, `"anna"`, 1), "entries are not appended"},
 		{"chatty.go", strings.Replace(start(t, ".go", 1), "s := &server{", "print(`{`)\ns := &server{", 1),

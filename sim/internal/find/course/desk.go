@@ -38,7 +38,7 @@ type table struct {
 
 // effects are those of the last input, and of the sync after it.
 type effects struct {
-	isVoted     bool // the input is a vote
+	gotVote     bool // the input is a vote
 	sent        []raft.Message
 	armed, draw raft.TimerSet
 	savedFrom   raft.Index
@@ -52,7 +52,7 @@ func (d *desk) end() {
 	}
 }
 
-// start begins the exercise anew, in a cluster of that size.
+// start replaces n1 by a fresh server in a cluster of that size, and gives it its past.
 func (d *desk) start(servers int) {
 	d.end()
 	d.table = table{servers: servers, peers: [...]peer{2: {id: 2}, 3: {id: 3}}}
@@ -93,7 +93,7 @@ func (d *desk) members() raft.Membership { return raft.Membership{Voters: raft.S
 func (d *desk) give(words string, in raft.Input) {
 	d.endBlame()
 	was, state := d.View(), d.state()
-	d.effects = effects{isVoted: in.Type == raft.Receive && in.Message.VoteGranted}
+	d.effects = effects{gotVote: in.Type == raft.Receive && in.Message.VoteGranted}
 	d.show("%s", words)
 	first := len(d.shown)
 	if in.Type == raft.Timeout {

@@ -178,7 +178,7 @@ func voting(d *desk) {
 				d.blame(4, "an equal log gets no vote", ruleOfUpToDate, questionOfEqual)
 			} else if d.ask(2, 4, 4) {
 				d.blame(4, "currentTerm is taken for the term of the voter's last entry",
-					ruleOfUpToDate, "Which term has the last entry of n1?")
+					ruleOfUpToDate, "What is the term of n1's last entry?")
 			}
 			return false
 		})

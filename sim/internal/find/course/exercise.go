@@ -8,8 +8,8 @@ import (
 	"raftkv/sim/internal/run/guard"
 )
 
-// exercise lets a fresh server of a cluster of three do something, unless an earlier one has
-// failed. It is the named mistake if that is not right, unless another one was seen on the way.
+// exercise runs isRight on a fresh server in a cluster of three. If that fails, the desk has the
+// named mistake, or the one that was noted on the way. After a mistake, no exercise runs.
 func (d *desk) exercise(name, rule, question string, isRight func() bool) {
 	if d.mistake != nil {
 		return
@@ -35,8 +35,8 @@ func (d *desk) exercise(name, rule, question string, isRight func() bool) {
 	}
 }
 
-// blame notes a mistake in what has just happened, unless one was noted before. One of a later step
-// counts only if the exercise fails: then it is the cause.
+// blame notes a mistake in the last input. The first one is kept. A mistake of a later step gives
+// way to one of this step, and counts only as the cause of an exercise that fails.
 func (d *desk) blame(step int, name, rule, question string) {
 	if d.blamed == nil || step <= d.step && d.step < d.blamed.Step {
 		d.blamed = &Mistake{Step: step, Name: name, Rule: rule, Question: question}
@@ -104,7 +104,7 @@ func (d *desk) notePanic(said string) {
 		d.blameUntold()
 	case strings.Contains(said, "it accepts a request as entry") && d.savedFrom == 0:
 		d.blameUnsaved()
-	case d.step == 1 && d.asked > 1 && d.isVoted:
+	case d.step == 1 && d.asked > 1 && d.gotVote:
 		d.blame(2, "a panic when a new leader first looks at its log",
 			"Figure 2, State: after each election, nextIndex is the leader's last index + 1. "+
 				"prevLogIndex is the one before it.",

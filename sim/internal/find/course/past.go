@@ -57,24 +57,25 @@ func (d *desk) again(p past, groups ...func(*desk)) {
 // origin is where a server stands after its past. An exercise counts its indexes and terms from
 // there, and so need not know of it. All other servers have the log through that entry.
 type origin struct {
-	entry raft.LogState
-	since raft.Term
+	entry       raft.LogState
+	currentTerm raft.Term
 }
 
-func (o origin) index(real raft.Index) raft.Index { return real - min(real, o.entry.Index) }
-func (o origin) age(real raft.Term) raft.Term     { return real - min(real, o.since) }
+// indexOf and termOf return an index and a term of the server as an exercise counts them.
+func (o origin) indexOf(i raft.Index) raft.Index { return i - min(i, o.entry.Index) }
+func (o origin) termOf(t raft.Term) raft.Term    { return t - min(t, o.currentTerm) }
 
-// real returns an entry of an exercise as the server counts it.
-func (o origin) real(e raft.LogState) raft.LogState {
+// actual returns an entry of an exercise as the server counts it.
+func (o origin) actual(e raft.LogState) raft.LogState {
 	if e.Index == 0 {
 		return o.entry
 	}
-	return raft.LogState{Index: o.entry.Index + e.Index, Term: o.since + e.Term}
+	return raft.LogState{Index: o.entry.Index + e.Index, Term: o.currentTerm + e.Term}
 }
 
 // toServer returns a message of an exercise as the server gets it.
 func (o origin) toServer(m raft.Message) raft.Message {
-	return recount(m, o.real, func(t raft.Term) raft.Term { return o.since + t })
+	return recount(m, o.actual, func(t raft.Term) raft.Term { return o.currentTerm + t })
 }
 
 // fromServer returns a message of the server as an exercise sees it.
@@ -83,8 +84,8 @@ func (o origin) fromServer(m raft.Message) raft.Message {
 		m.Entries = m.Entries[min(len(m.Entries), int(o.entry.Index-m.PrevLogIndex)):]
 	}
 	return recount(m, func(e raft.LogState) raft.LogState {
-		return raft.LogState{Index: o.index(e.Index), Term: o.age(e.Term)}
-	}, o.age)
+		return raft.LogState{Index: o.indexOf(e.Index), Term: o.termOf(e.Term)}
+	}, o.termOf)
 }
 
 // recount changes all indexes and terms that a message of its type has.

@@ -113,10 +113,10 @@ func (d *desk) become(role raft.Role) {
 }
 
 func (d *desk) is(role raft.Role) bool { return d.View().Role == role }
-func (d *desk) term() raft.Term        { return d.age(d.View().CurrentTerm) }
-func (d *desk) first() raft.Index      { return d.index(d.View().First) }
-func (d *desk) last() raft.Index       { return d.index(d.View().Last.Index) }
-func (d *desk) commit() raft.Index     { return d.index(d.View().Commit.Index) }
+func (d *desk) term() raft.Term        { return d.termOf(d.View().CurrentTerm) }
+func (d *desk) first() raft.Index      { return d.indexOf(d.View().First) }
+func (d *desk) last() raft.Index       { return d.indexOf(d.View().Last.Index) }
+func (d *desk) commit() raft.Index     { return d.indexOf(d.View().Commit.Index) }
 func (d *desk) waits() bool            { return d.armed.Has(raft.ElectionTimer) }
 
 // has reports whether n1's log ends with entries of these terms at that index.
@@ -124,7 +124,7 @@ func (d *desk) has(last raft.Index, l ...raft.Term) bool {
 	v := d.View()
 	return d.last() == last && d.first()+raft.Index(len(l)) <= last+1 && slices.EqualFunc(
 		d.between(v.Last.Index+1-raft.Index(len(l)), v.Last.Index), l,
-		func(e raft.Entry, term raft.Term) bool { return d.age(e.Term) == term })
+		func(e raft.Entry, term raft.Term) bool { return d.termOf(e.Term) == term })
 }
 
 // peer is a follower of n1 that does all rightly.

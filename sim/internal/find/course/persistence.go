@@ -42,7 +42,7 @@ func restarting(d *desk) {
 	for _, role := range []raft.Role{raft.Follower, raft.Candidate, raft.Leader} {
 		d.exercise("a server does not start as a follower of the term on its disk",
 			"§5.2: a server that starts is a follower. Its role is not on the disk.",
-			"What has n1 known before the crash that it no longer knows?",
+			"What did n1 know before the crash that it no longer knows?",
 			func() bool { d.become(role); d.crash(); return d.is(raft.Follower) && d.term() == 2 })
 	}
 	d.exercise("the election timer is not started at a restart",
@@ -56,8 +56,8 @@ func restarting(d *desk) {
 	d.exercise("the log is forgotten at a restart", ruleOfRestarts,
 		"The leader counts on n1 for these entries. Where are they?",
 		func() bool { withLog(); return d.last() > 0 })
-	d.exercise("the log is another after a restart", ruleOfRestarts,
-		"Which index has the first entry on the disk, and what stands before it in your log?",
+	d.exercise("a restart changes the log", ruleOfRestarts,
+		"What is the index of the first entry on the disk, and what comes before it in your log?",
 		func() bool { withLog(); return d.has(3, 1, 1, 2) })
 	d.exercise("all is taken for committed at a restart",
 		"Figure 2, State: commitIndex begins with 0.",

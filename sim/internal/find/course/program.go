@@ -48,7 +48,7 @@ func (v *Verdict) runProgram(ctx context.Context, sources []string, folder strin
 	if !v.build(ctx, line, sources, folder, out) {
 		return
 	}
-	var ended *Mistake // by the lowest step with which it has
+	var ended *Mistake // of the lowest step at which the program gave no verdict
 	asked := v.Asked
 	for step := asked; step > 0; step-- {
 		got, printed, hasVerdict := judgeItself(ctx, program, step)
@@ -86,7 +86,7 @@ func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte
 			Question: "A step has no clock to wait for. Does your code sleep, or print very much?",
 		}
 	case run.ProcessState == nil:
-		v.Mistake = &Mistake{Name: "it is no program: is its package main?", Shown: []string{}}
+		v.Mistake = &Mistake{Name: "it is not a program: is its package main?", Shown: []string{}}
 	case json.Unmarshal(printed.last[at:], &v) != nil || !v.fits(step):
 		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
 			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")

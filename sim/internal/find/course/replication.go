@@ -52,7 +52,7 @@ func appending(d *desk) {
 		"What does MatchIndex of the response tell the leader?",
 		func() bool { return d.entries(1, log{1, 1}, 0, 0).MatchIndex == 2 })
 	d.exercise("prevLogIndex is not checked against the end of the log", ruleOfPrevious,
-		"At which index does the leader have this entry, and what has n1 before that?",
+		"At which index does the leader have this entry, and what does n1 have before that?",
 		func() bool { return !d.entries(1, log{1, 1, 1}, 2, 0).Success && d.last() == 0 })
 	d.exercise("heartbeats skip the check of the log", ruleOfPrevious,
 		"What does success tell the leader about the log of n1?",
@@ -67,7 +67,7 @@ func appending(d *desk) {
 			return d.entries(1, log{1, 1, 1}, 2, 0).MatchIndex <= 1 && d.last() == 1
 		})
 	d.exercise("entries that follow the log are not appended to it", ruleOfPrevious,
-		"Has n1 the entry at prevLogIndex, and at which index does the new one belong?",
+		"Does n1 have the entry at prevLogIndex, and where does the new one belong?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			return d.entries(1, log{1, 1}, 1, 0).Success && d.has(2, 1, 1)
@@ -98,11 +98,11 @@ func appending(d *desk) {
 		"What has n1 told the leader about entry 2?",
 		func() bool { twice(log{1, 1}, log{1}, 1); return d.has(2, 1, 1) })
 	d.exercise("a request that overlaps the log is refused, or not all appended", ruleOfAppending,
-		"The leader has missed an answer. Which of these entries has n1, and which are new?",
+		"The leader has missed an answer. Which of these entries are new to n1?",
 		func() bool { return twice(log{1, 1}, log{1, 1, 1, 1}, 1) && d.has(4, 1, 1, 1, 1) })
 	d.exercise("entries that the log has are deleted and written again", ruleOfAppending,
 		"n1 has told the leader that it has entry 2. What if it crashes between the two?",
-		func() bool { twice(log{1, 1}, log{1, 1, 1}, 1); return d.index(d.savedFrom) == 3 })
+		func() bool { twice(log{1, 1}, log{1, 1, 1}, 1); return d.indexOf(d.savedFrom) == 3 })
 }
 
 // learning is about a follower's commitIndex.
@@ -115,7 +115,7 @@ func learning(d *desk) {
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(1, log{1, 1}, 2, 1)
-			return d.commit() >= 1 && d.index(d.applied) >= 1
+			return d.commit() >= 1 && d.indexOf(d.applied) >= 1
 		})
 	d.exercise("a follower commits what it does not have", ruleOfLeaderCommit,
 		"The leader has committed three entries. Which of them can n1 apply?",
@@ -128,8 +128,8 @@ func learning(d *desk) {
 		func() bool { d.entries(1, log{1, 1, 1}, 0, 2); return d.commit() == 2 })
 }
 
-// hasCommitted reports whether a follower's commitIndex is at least an index. A module is also made
-// the leader, which has to tell: the simulator shows the highest that it ever had.
+// hasCommitted reports whether a follower's commitIndex is at least an index. The view of a module
+// has the highest commitIndex so far. So a module is elected, and its leaderCommit is read.
 func (d *desk) hasCommitted(index raft.Index) bool {
 	if _, isProgram := d.Guest.(guest.Program); !isProgram || d.commit() < index {
 		return d.commit() >= index
@@ -146,7 +146,7 @@ func proposing(d *desk) {
 	}
 	const rule = "Figure 2, Leaders: a client's command is appended to the log, with currentTerm."
 	d.exercise("a command does not get into the leader's log", rule,
-		"Where is the command now, and which term and kind has its entry?",
+		"Where is the command now, and what are the term and kind of its entry?",
 		func() bool {
 			d.elect()
 			last := d.last()
@@ -293,7 +293,7 @@ func committing(d *desk) {
 			d.propose()
 			d.propose()
 			d.catchUp(2)
-			return d.committed() == d.last() && d.index(d.applied) == d.last()
+			return d.committed() == d.last() && d.indexOf(d.applied) == d.last()
 		})
 	d.exercise("a server that has later entries does not count for earlier ones", ruleOfCommit,
 		"Who has the entry that n3 has answered?",

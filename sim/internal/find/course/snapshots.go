@@ -48,7 +48,7 @@ func (d *desk) compact(l log, through raft.Index) {
 
 // snapshot tells n1 that its disk has written a snapshot through an entry.
 func (d *desk) snapshot(index raft.Index, term raft.Term) {
-	s := d.snapshotOf(d.real(raft.LogState{Index: index, Term: term}))
+	s := d.snapshotOf(d.actual(raft.LogState{Index: index, Term: term}))
 	if s.Index > d.written.Snapshot.Index {
 		d.disk.Snapshot, d.written.Snapshot = s, s
 	}
@@ -71,10 +71,10 @@ func compacting(d *desk) {
 	long := slices.Repeat(log{2}, kept+4)
 	d.exercise("the simulator is not asked for snapshots",
 		"§7: each server takes snapshots by itself.",
-		`Has your Go "snapshot_every" in Follows, or your module a snapshot_taken?`,
+		`In Go: is "snapshot_every" in Follows? In a module: is there a snapshot_taken?`,
 		func() bool { return d.protocol.CanFollow("snapshot_every") })
 	d.exercise("the log on the disk is not cut", rule, "What is the snapshot good for?",
-		func() bool { d.compact(long, kept+2); return d.index(d.written.Base.Index) >= 2 })
+		func() bool { d.compact(long, kept+2); return d.indexOf(d.written.Base.Index) >= 2 })
 	d.exercise("the log in memory is not cut where the snapshot ends", rule,
 		"Which entries does the snapshot cover? The next one is committed, but is it in there?",
 		func() bool {
@@ -83,7 +83,7 @@ func compacting(d *desk) {
 			return d.first() >= 3 && d.first() <= kept+3 && d.has(kept+4, 2, 2)
 		})
 	d.exercise("indexes slip after a snapshot", ruleOfIndexes,
-		"Which index has the first entry that is left?",
+		"What is the index of the first entry that is left?",
 		func() bool {
 			d.compact(log{1, 1, 2}, 2)
 			return d.entries(2, log{1, 1, 2, 2}, 3, 2).Success && d.has(4, 2, 2)
@@ -92,7 +92,7 @@ func compacting(d *desk) {
 		"The log is empty. What was its last entry?",
 		func() bool {
 			d.compact(log{1, 2}, 2)
-			return d.entries(2, log{1, 2}, 2, 2).Success && d.age(d.View().Last.Term) == 2
+			return d.entries(2, log{1, 2}, 2, 2).Success && d.termOf(d.View().Last.Term) == 2
 		})
 	for _, late := range []log{{1, 1, 2}, {1}} {
 		d.exercise("a request from before the snapshot does harm",
@@ -112,7 +112,7 @@ func compacting(d *desk) {
 			return !d.entries(3, log{1, 1, 3, 3}, 4, 2).Success
 		})
 	d.exercise("a snapshot is sent in place of entries that the log still has", ruleOfSending,
-		"Which is the first entry that n2 lacks, and has n1 that?",
+		"Which is the first entry that n2 lacks, and does n1 have it?",
 		func() bool {
 			d.compact(log{1, 1, 2}, 2)
 			d.elect()
@@ -126,7 +126,7 @@ func recovering(d *desk) {
 		"The disk has entry 3. What came before it?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.View().Snapshot.Index > 0 })
 	d.exercise("indexes slip at a restart with a snapshot", ruleOfIndexes,
-		"Which index has the first entry on the disk?",
+		"What is the index of the first entry on the disk?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.has(3, 2) })
 	d.exercise("commitIndex begins before the snapshot at a restart", ruleOfCovered,
 		"Which entries has the store applied, and where are they?",
@@ -152,10 +152,10 @@ func recovering(d *desk) {
 func installing(d *desk) {
 	const rule = "Figure 13: the snapshot replaces the state machine, and the log that it covers."
 	d.exercise("a snapshot is not installed", rule, "How does the simulator get the new store?",
-		func() bool { d.install(2, 5, 2); return d.index(d.installed) == 5 })
+		func() bool { d.install(2, 5, 2); return d.indexOf(d.installed) == 5 })
 	for _, l := range []log{nil, {1, 1, 2, 2}} {
 		d.exercise("the log does not begin after a snapshot that is installed", rule,
-			"Has n1 the snapshot's last entry? Which index has the next entry that it will get?",
+			"Does n1 have the snapshot's last entry? At which index does its next entry go?",
 			func() bool {
 				d.entries(2, l, 0, 0)
 				d.install(2, 5, 2)
@@ -204,7 +204,7 @@ func merging(d *desk) {
 			d.install(2, 2, 1)
 			return d.has(3, 2) && lastOn(&d.written) == d.View().Last
 		})
-	d.exercise("a snapshot of entries that the log has is not taken in", rule,
+	d.exercise("a snapshot is ignored if the log has its entries", rule,
 		"The leader sends only committed entries that way. What are entries 1 and 2 now?",
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 0)

@@ -98,7 +98,7 @@ func (v *Verdict) build(
 
 func (v *Verdict) runModule(path string) {
 	if p, err := guest.File(filepath.ToSlash(path)); err != nil {
-		v.Mistake = &Mistake{Name: "it is no module", Shown: lastLines(err.Error())}
+		v.Mistake = &Mistake{Name: "it is not a module", Shown: lastLines(err.Error())}
 	} else {
 		*v = Judge(&p, v.Asked)
 	}

@@ -106,7 +106,7 @@ func (d *desk) watchMessage(m *raft.Message, is *guest.View) {
 		if term, isKnown := d.termAt(m.MatchIndex); isKnown && term != m.MatchTerm {
 			d.blame(2, "MatchTerm is not the term of the entry at MatchIndex",
 				"§5.3: an index and a term together name an entry, and all before it.",
-				fmt.Sprintf("Which term has entry %d?", m.MatchIndex))
+				fmt.Sprintf("What is the term of entry %d?", m.MatchIndex))
 		}
 	}
 }
@@ -127,11 +127,11 @@ func (d *desk) watchEntries(m *raft.Message, is *guest.View) {
 	case len(m.Entries) > 0 && (m.PrevLogIndex+1 < is.First ||
 		!slices.Equal(m.Entries, d.between(m.PrevLogIndex+1, end))):
 		d.blame(2, "a request has other entries than those after prevLogIndex", rule,
-			"At which index will the follower put the first one, and what has n1 there? In C: "+
+			"At which index will the follower put the first one, and what is there in n1? In C: "+
 				"is the command a copy?")
 	case isKnown && previous != m.PrevLogTerm:
 		d.blame(2, "prevLogTerm is not the term of the entry at prevLogIndex", rule,
-			fmt.Sprintf("Which term has entry %d, and what will the follower compare?",
+			fmt.Sprintf("What is the term of entry %d, and what will the follower compare?",
 				m.PrevLogIndex))
 	case m.LeaderCommit > is.Commit.Index:
 		d.blame(2, "leaderCommit is more than the leader has committed",
