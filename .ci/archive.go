@@ -105,7 +105,7 @@ func archive(folder, platform string) (path string, err error) {
 }
 
 // carried is where sim looks for the simulator for browsers, which is a part of sim play.
-const carried = "sim/internal/play/archived"
+const carried = "sim/internal/apps/play/archived"
 
 // forBrowsers builds the simulator for browsers in the folder work, and returns the overlay with
 // which the go tool makes it a part of sim.
@@ -114,7 +114,7 @@ func forBrowsers(work string) (overlay string, err error) {
 	if err = os.Mkdir(archived, 0o777); err != nil {
 		return "", err
 	}
-	if _, err = run(nil, "go", "run", "./sim/internal/play/archive", archived); err != nil {
+	if _, err = run(nil, "go", "run", "./sim/internal/apps/play/archive", archived); err != nil {
 		return "", err
 	}
 	files, err := os.ReadDir(archived)

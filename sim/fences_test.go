@@ -28,16 +28,16 @@ const root = ".."
 type stranger struct{ path, reason string }
 
 var strangers = []stranger{
-	{"math/rand", "chance has one door, sim/internal/run/random: what is drawn elsewhere no seed repeats"},
-	{"math/rand/v2", "chance has one door, sim/internal/run/random: what is drawn elsewhere no seed repeats"},
-	{"crypto/rand", "chance has one door, sim/internal/run/random: what is drawn elsewhere no seed repeats"},
+	{"math/rand", "chance has one door, sim/internal/random: what is drawn elsewhere no seed repeats"},
+	{"math/rand/v2", "chance has one door, sim/internal/random: what is drawn elsewhere no seed repeats"},
+	{"crypto/rand", "chance has one door, sim/internal/random: what is drawn elsewhere no seed repeats"},
 	{"hash/maphash", "its seed is another in each process"},
-	{"time", "the only clock is sim/internal/run/vtime"},
+	{"time", "the only clock is sim/internal/vtime"},
 	{"os", "a run is made of its scenario and seed, not of the machine it runs on"},
 	{"os/exec", "a run is made of its scenario and seed, not of the machine it runs on"},
 	{"os/signal", "what comes from outside comes at another moment each time"},
-	{"net", "the only network is sim/internal/run/world/network"},
-	{"net/http", "the only network is sim/internal/run/world/network"},
+	{"net", "the only network is sim/internal/world/network"},
+	{"net/http", "the only network is sim/internal/world/network"},
 	{"syscall", "a run is made of its scenario and seed, not of the machine it runs on"},
 	{"log", "it stamps what it writes with the time on the wall"},
 	{"context", "its deadlines are those of the clock on the wall"},
@@ -52,16 +52,16 @@ var strangers = []stranger{
 
 // invited are the strangers that one room may know after all.
 var invited = []struct{ room, path, reason string }{
-	{"sim/internal/run/vtime", "time", "durations are written and read as Go writes and reads them"},
+	{"sim/internal/vtime", "time", "durations are written and read as Go writes and reads them"},
 	{"sim/scenario", "os", "scenarios are files"},
-	{"sim/internal/logs/lines", "time", "lines have dates"},
-	{"sim/internal/logs/cluster", "time", "lines have dates"},
-	{"sim/internal/logs/answer", "time", "lines have dates"},
-	{"sim/internal/logs/cases", "time", "lines have dates"},
-	{"sim/internal/logs/records", "time", "lines have dates"},
-	{"sim/internal/logs/report", "time", "lines have dates"},
+	{"sim/internal/apps/logs/lines", "time", "lines have dates"},
+	{"sim/internal/apps/logs/cluster", "time", "lines have dates"},
+	{"sim/internal/apps/logs/answer", "time", "lines have dates"},
+	{"sim/internal/apps/logs/cases", "time", "lines have dates"},
+	{"sim/internal/apps/logs/records", "time", "lines have dates"},
+	{"sim/internal/apps/logs/report", "time", "lines have dates"},
 	{"sim/record", "time", "the records of real servers have dates"},
-	{"sim/internal/files/trace", "time", "the records of real servers have dates"},
+	{"sim/internal/encoding/trace", "time", "the records of real servers have dates"},
 	{"sim/guest", "reflect", "it writes down what a guest has in memory, maps in the order of their keys"},
 }
 
@@ -78,12 +78,12 @@ const onlyEmbed = "scenarios"
 func deterministic(room string) bool {
 	switch room {
 	case "sim", "sim/command", "sim/trial", "sim/guest/wasm", "sim/guest/wasm/points", "sim/guest/wasm/server",
-		at("files/atomicfile"), at("many/campaign"),
-		at("files/lock"), at("many/against"),
-		at("many/timelimit"), at("tell/results"), at("many/sources"), at("many/study"), at("many/sweep"),
-		at("find/course"),
-		at("find/zoo"), at("test/deeptest"), at("test/chromium"), at("play"), at("play/archive"),
-		at("play/program"), at("run/guard"), at("run/machine"), onlyEmbed:
+		at("atomicfile"), at("batch/campaign"),
+		at("filelock"), at("apps/against"),
+		at("batch/timelimit"), at("results"), at("batch/fingerprint"), at("apps/study"), at("apps/sweep"),
+		at("apps/course"),
+		at("apps/zoo"), at("testutil/deeptest"), at("testutil/chromium"), at("apps/play"), at("apps/play/archive"),
+		at("apps/play/program"), at("watchdog"), at("sysinfo"), onlyEmbed:
 		return false
 	}
 	return true
@@ -102,8 +102,8 @@ type lint struct {
 var lints = []lint{
 	{"fence", everywhere, findFences,
 		"who may import whom is the architecture; the rest is detail"},
-	{"group", everywhere, findLaterGroups,
-		"who knows a group can be read after it: circles have no beginning"},
+	{"layer", everywhere, findLayerViolations,
+		"a package imports only from lower layers and from its own top directory, so the code reads bottom-up"},
 	{"stranger", deterministic, findStrangers,
 		"the same scenario and seed give the same run, bit for bit, on every machine"},
 	{"machine", deterministic, findMachine,
@@ -172,22 +172,6 @@ func findFences(r *room) (broken []string) {
 		}
 		broken = append(broken, r.at(imported.pos, "%s may not import %s: %s",
 			r.path, imported.path, fences[i].reason))
-	}
-	return broken
-}
-
-// findLaterGroups finds imports from groups of sim/internal that come later in their order.
-func findLaterGroups(r *room) (broken []string) {
-	group := func(path string) int {
-		name, _ := strings.CutPrefix(path, "sim/internal/")
-		name, _, _ = strings.Cut(name, "/")
-		return slices.Index(groups, name)
-	}
-	for _, imported := range r.imports() {
-		path, _ := strings.CutPrefix(imported.path, module)
-		if own := group(r.path); own >= 0 && group(path) > own && path != at("judge/coverage") {
-			broken = append(broken, r.at(imported.pos, "%s may not import %s, of a later group", r.path, path))
-		}
 	}
 	return broken
 }
@@ -346,10 +330,10 @@ func mayBeMap(t types.Type) bool {
 // is a whole room.
 var mayFloat = []struct{ name, reason string }{
 	{"sim/scenario", "fractions in a file are floats until they are ratios"},
-	{"sim/internal/files/toml", "fractions in a file are floats"},
-	{"sim/internal/many/statistics", "it is about many runs, and decides nothing in any of them"},
-	{"sim/internal/logs/cases", "it compares many runs, and decides nothing in any of them"},
-	{"sim/internal/run/random.RatioOf", "the door through which a fraction comes in, rounded once"},
+	{"sim/internal/encoding/toml", "fractions in a file are floats"},
+	{"sim/internal/stats", "it is about many runs, and decides nothing in any of them"},
+	{"sim/internal/apps/logs/cases", "it compares many runs, and decides nothing in any of them"},
+	{"sim/internal/random.RatioOf", "the door through which a fraction comes in, rounded once"},
 }
 
 // findFloats finds lines with a value or a type that is a float.

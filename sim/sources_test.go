@@ -9,12 +9,12 @@ import (
 
 // decidesNothing are packages behind sweeps and studies whose text is not part of the program, each with the reason.
 var decidesNothing = map[string]string{
-	module + "scenarios":                  "the header of a sweep holds its scenarios",
-	module + "sim/internal/tell/chart":    "it draws what has been decided",
-	module + "sim/internal/files/lock":    "it keeps others from a file",
-	module + "sim/internal/judge/history": "sim help formats has its comments",
-	module + "sim/internal/many/against":  "sim help formats has its comments",
-	module + "sim/internal":               "it holds text, and does nothing with it",
+	module + "scenarios":                     "the header of a sweep holds its scenarios",
+	module + "sim/internal/render/chart":     "it draws what has been decided",
+	module + "sim/internal/filelock":         "it keeps others from a file",
+	module + "sim/internal/analysis/history": "sim help formats has its comments",
+	module + "sim/internal/apps/against":     "sim help formats has its comments",
+	module + "sim/internal":                  "it holds text, and does nothing with it",
 }
 
 // TestRulesNameAllSources: the program has the text of all that decides what the lines of sweeps and studies say, and
@@ -23,7 +23,7 @@ func TestRulesNameAllSources(t *testing.T) {
 	const each = `{{range .GoFiles}}code {{$.ImportPath}} {{.}}{{"\n"}}{{end}}` +
 		`{{range .IgnoredGoFiles}}code {{$.ImportPath}} {{.}}{{"\n"}}{{end}}` + // for other systems
 		`{{range .EmbedFiles}}text {{$.ImportPath}} {{.}}{{"\n"}}{{end}}`
-	out, err := exec.Command("go", "list", "-deps", "-f", each, "./internal/many/sweep", "./internal/many/study",
+	out, err := exec.Command("go", "list", "-deps", "-f", each, "./internal/apps/sweep", "./internal/apps/study",
 		"./internal").Output()
 	if err != nil {
 		t.Fatal(err)

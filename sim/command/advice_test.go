@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 var (

@@ -15,9 +15,9 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/many/against"
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/against"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/many/against"
+	"raftkv/sim/internal/apps/against"
 )
 
 // A run of the working tree is reproduced by what builds that, not by the program that was called.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/find/explore"
-	"raftkv/sim/internal/many/downtime"
-	"raftkv/sim/internal/many/study"
+	"raftkv/sim/internal/apps/downtime"
+	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

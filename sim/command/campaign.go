@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/many/sources"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 
@@ -43,7 +43,7 @@ func (w *campaignFlags) check() error {
 // without a flag come from the file.
 func (w *campaignFlags) shared(sh *shell) (c campaign.Common, begun campaign.Plan, err error) {
 	c.Build = revision()
-	if c.Sources, err = sources.Name(); err != nil {
+	if c.Sources, err = fingerprint.Name(); err != nil {
 		return c, nil, err
 	}
 	if c.Seeds, err = campaign.ParseSeeds(w.seeds); err != nil {
@@ -122,7 +122,7 @@ func (w *campaignFlags) carryOut(sh *shell, c runnable, lines *campaign.Lines, p
 	stop := newStopping(w.budget)
 	defer stop.release()
 	plan := lines.Plan() // now it is known which modules are servers
-	if plan.Shared().Sources, err = sources.Of(plan.Protocols()...); err != nil {
+	if plan.Shared().Sources, err = fingerprint.Of(plan.Protocols()...); err != nil {
 		return exitInvalid, err
 	}
 	if err := lines.Open(w.jsonl, w.resume); err != nil {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"raftkv/sim/internal/find/cause"
-	"raftkv/sim/internal/find/shrink"
+	"raftkv/sim/internal/apps/cause"
+	"raftkv/sim/internal/apps/shrink"
 )
 
 // runCause is sim cause.

@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"raftkv/sim/internal/judge/history"
-	"raftkv/sim/internal/tell/export"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 

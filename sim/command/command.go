@@ -12,14 +12,14 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/files/atomicfile"
-	"raftkv/sim/internal/judge/history"
-	"raftkv/sim/internal/many/against"
-	"raftkv/sim/internal/many/study"
-	"raftkv/sim/internal/many/sweep"
-	"raftkv/sim/internal/run/guard"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/apps/against"
+	"raftkv/sim/internal/apps/study"
+	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -40,7 +40,7 @@ const (
 func Main() {
 	endOnInterrupt()
 	sh, code := shellOfProcess(), -1
-	guard.Full = func(why string) {
+	watchdog.Full = func(why string) {
 		sh.tell("sim: undecided: %s", why)
 		atomicfile.Abandon()
 		os.Exit(exitUndecided)
@@ -145,11 +145,11 @@ func sim(sh *shell, args []string) (code int) {
 	defer func() {
 		switch bug := recover().(type) {
 		case nil:
-		case guard.Stuck:
+		case watchdog.Stuck:
 			sh.tell("sim: undecided: %s", string(bug))
 			code = exitUndecided
 		default:
-			said, stack := guard.Details(bug)
+			said, stack := watchdog.Details(bug)
 			code = sh.reportBug(args, said, stack)
 		}
 	}()

@@ -10,10 +10,10 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/files/settings"
-	"raftkv/sim/internal/find/zoo"
-	"raftkv/sim/internal/many/study"
-	"raftkv/sim/internal/tell/export"
+	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/apps/study"
+	"raftkv/sim/internal/apps/zoo"
+	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/text"
 )
 
@@ -159,7 +159,7 @@ func wordsFor(kind, typed string) []suggestion {
 	case "VERSION":
 		return append(words(guest.Names()...), files(typed, "")...)
 	case "SYSTEM":
-		return words(settings.Names()...)
+		return words(importer.Names()...)
 	case "MEASURE":
 		return words(study.MeasureNames()...)
 	case "FORMAT":

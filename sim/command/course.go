@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/find/course"
+	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/text"
 )
 

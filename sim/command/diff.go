@@ -6,7 +6,7 @@ import (
 	"os"
 	"reflect"
 
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
@@ -55,7 +55,7 @@ func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int,
 	}
 	defer second.close()
 	first.name, second.name = names[0], names[1]
-	difference, err := story.Diff(first.play, second.play)
+	difference, err := timeline.Diff(first.play, second.play)
 	if err != nil {
 		return exitInvalid, err
 	}

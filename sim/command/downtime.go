@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/many/downtime"
+	"raftkv/sim/internal/apps/downtime"
 	"raftkv/sim/scenario"
 )
 

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftkv/sim/internal/find/explore"
-	"raftkv/sim/internal/many/timelimit"
-	"raftkv/sim/internal/run/machine"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/sysinfo"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
@@ -31,7 +31,7 @@ const aroundStates = 200 << 20
 
 // memoryForStates returns how many megabytes the states may take of what there is.
 func memoryForStates() uint64 {
-	all := machine.Memory()
+	all := sysinfo.Memory()
 	return max(1, min(exploreMemory, max(all/2, all-min(all, aroundStates))>>20))
 }
 
@@ -80,9 +80,9 @@ func runExplore(sh *shell, o *options, operands []string) (int, error) {
 		err = errors.Join(err, result.Err)
 	case result.Stuck != "":
 		sh.tell("sim: %s", result.Stuck)
-	case result.Full && e.memoryLimit() == machine.Memory():
+	case result.Full && e.memoryLimit() == sysinfo.Memory():
 		sh.tell("sim: the search needs more than the %d megabytes of memory that it can have here",
-			machine.Memory()>>20)
+			sysinfo.Memory()>>20)
 	case result.Full:
 		sh.tell("sim: the states take more than %d megabytes; -memory allows for more", e.memory)
 	}
@@ -98,12 +98,12 @@ func runExplore(sh *shell, o *options, operands []string) (int, error) {
 
 // memoryLimit returns how many bytes the program may take.
 func (e *exploreFlags) memoryLimit() uint64 {
-	return min(machine.Memory(), e.memory<<20+aroundStates)
+	return min(sysinfo.Memory(), e.memory<<20+aroundStates)
 }
 
 // isFull reports whether the search needs almost all the memory that it may take.
 func (e *exploreFlags) isFull() bool {
-	_, inUse := machine.Taken()
+	_, inUse := sysinfo.Taken()
 	return inUse > e.memoryLimit()/10*9
 }
 

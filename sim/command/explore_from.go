@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/find/explore"
+	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

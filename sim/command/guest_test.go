@@ -12,7 +12,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/run/guard"
+	"raftkv/sim/internal/watchdog"
 )
 
 // unending is a guest whose steps are all the same.
@@ -73,7 +73,7 @@ func init() {
 
 // TestGuestsThatDoNotReturn: whatever is done with them, it ends, with a verdict.
 func TestGuestsThatDoNotReturn(t *testing.T) {
-	defer func(limit time.Duration) { guard.Limit = limit }(guard.Limit)
+	defer func(limit time.Duration) { watchdog.Limit = limit }(watchdog.Limit)
 	t.Chdir(t.TempDir())
 	const quits, waits = "a step of n1 did not return", "a step of sleeper takes more than 50ms"
 	for args, codes := range map[string][2]int{
@@ -87,7 +87,7 @@ func TestGuestsThatDoNotReturn(t *testing.T) {
 	} {
 		for i, protocol := range []string{"quitter", "sleeper"} {
 			// Only one that never returns may be given up soon: the other has to get its turn.
-			guard.Limit = [...]time.Duration{time.Hour, 50 * time.Millisecond}[i]
+			watchdog.Limit = [...]time.Duration{time.Hour, 50 * time.Millisecond}[i]
 			var said bytes.Buffer
 			words := append(strings.Fields(args), "-set", "protocol="+protocol)
 			if !strings.HasPrefix(args, "explore") {

@@ -9,16 +9,16 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/files/formats"
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/judge/history"
-	"raftkv/sim/internal/many/against"
-	"raftkv/sim/internal/many/sources"
-	"raftkv/sim/internal/many/study"
-	"raftkv/sim/internal/many/sweep"
-	"raftkv/sim/internal/tell/state"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/apps/against"
+	"raftkv/sim/internal/apps/formats"
+	"raftkv/sim/internal/apps/study"
+	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -93,7 +93,7 @@ Exit: 0 as expected, 1 not, 2 misuse, 3 undecided, 4 other run, 70 bug, 74 disk.
 
 // version is sim version.
 func version(sh *shell, _ *options, _ []string) (int, error) {
-	code, err := sources.Name()
+	code, err := fingerprint.Name()
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -102,7 +102,7 @@ func version(sh *shell, _ *options, _ []string) (int, error) {
 			"%s %d, %s %d, %s %d, %s %d\n",
 		revision(), code, runtime.Version(), runtime.GOOS, runtime.GOARCH,
 		trace.Format, trace.Version, trace.HistoryFormat, trace.HistoryVersion,
-		lab.ResultFormat, lab.ResultVersion, state.Format, state.Version,
+		lab.ResultFormat, lab.ResultVersion, inspect.Format, inspect.Version,
 		sweep.Format, sweep.Version, sweep.ReportFormat, sweep.ReportVersion,
 		history.VerdictFormat, history.VerdictVersion, study.Format, study.Version,
 		study.ReportFormat, study.ReportVersion, against.Format, against.FileVersion,

@@ -3,9 +3,9 @@ package command
 import (
 	"strings"
 
-	"raftkv/sim/internal/files/settings"
-	"raftkv/sim/internal/many/against"
-	"raftkv/sim/internal/many/study"
+	"raftkv/sim/internal/apps/against"
+	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/text"
 )
 
@@ -101,7 +101,7 @@ assumed, and named with the flag that changes it.
 {flags}
 
 A SYSTEM is one of
-` + text.Hanging("", 4, 100, strings.Join(settings.Names(), ", ")) + `
+` + text.Hanging("", 4, 100, strings.Join(importer.Names(), ", ")) + `
 A file can be one of theirs, a unit of systemd, a file of variables, a manifest of Kubernetes or of
 Docker Compose, or a command line. Several files are read as one, a folder stands for the files in
 it, and - for stdin:

@@ -4,9 +4,9 @@ import (
 	"io"
 	"regexp"
 
-	"raftkv/sim/internal/files/settings"
-	"raftkv/sim/internal/many/downtime"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/downtime"
+	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/scenario"
 )
 
@@ -23,7 +23,7 @@ func runImport(sh *shell, o *options, operands []string) (int, error) {
 	if err != nil {
 		return exitInvalid, err
 	}
-	cluster, err := settings.Read(files, o.system, o.version)
+	cluster, err := importer.Read(files, o.system, o.version)
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -56,7 +56,7 @@ func runImport(sh *shell, o *options, operands []string) (int, error) {
 
 // crashLeader finds out for how long nobody is answered then, as sim downtime does. Without a
 // majority that is until the server is back.
-func crashLeader(cluster *settings.Cluster, in scenario.Input) error {
+func crashLeader(cluster *importer.Cluster, in scenario.Input) error {
 	s, err := scenario.Read(in)
 	if err != nil || s.Cluster.Founders().Voters.Len() < 3 {
 		return err
@@ -70,10 +70,10 @@ func crashLeader(cluster *settings.Cluster, in scenario.Input) error {
 }
 
 // readSettings reads files, those in folders, and stdin for "-".
-func readSettings(sh *shell, operands []string) (files []settings.File, err error) {
+func readSettings(sh *shell, operands []string) (files []importer.File, err error) {
 	names, err := filesOf(operands)
 	for _, name := range names {
-		file := settings.File{Name: name}
+		file := importer.File{Name: name}
 		if name == "-" {
 			file.Data, err = io.ReadAll(io.LimitReader(sh.stdin, scenario.MaxBytes))
 		} else {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/files/settings"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -90,7 +90,7 @@ var importings = []importing{
 // imported returns the scenario that settings become.
 func imported(t *testing.T, file, version string, set ...scenario.Assignment) *scenario.Scenario {
 	t.Helper()
-	c, err := settings.Read([]settings.File{{Name: "file", Data: []byte(file)}}, "", version)
+	c, err := importer.Read([]importer.File{{Name: "file", Data: []byte(file)}}, "", version)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func TestImportSet(t *testing.T) {
 			t.Fatal(err)
 		}
 		const file = "etcd --name a"
-		c, err := settings.Read([]settings.File{{Name: "file", Data: []byte(file)}}, "", "")
+		c, err := importer.Read([]importer.File{{Name: "file", Data: []byte(file)}}, "", "")
 		if err != nil {
 			t.Fatal(err)
 		}

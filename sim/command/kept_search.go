@@ -8,9 +8,9 @@ import (
 	"os"
 	"time"
 
-	"raftkv/sim/internal/find/explore"
-	"raftkv/sim/internal/many/sources"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 
@@ -35,7 +35,7 @@ const (
 
 // goOn has the search go on from its file, if that is there, and be kept there if it does not end.
 func (k *keptSearch) goOn(o *explore.Options, protocol string) (earlier io.Closer, err error) {
-	if o.Program, err = sources.Of(protocol); err != nil {
+	if o.Program, err = fingerprint.Of(protocol); err != nil {
 		return nil, err
 	}
 	k.next = time.Now().Add(betweenSaves)

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // written is the commands that write files, each in two variants with the same names and other contents.

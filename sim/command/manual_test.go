@@ -15,7 +15,7 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/scenario"
 )
 

@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/many/sources"
-	"raftkv/sim/internal/many/study"
-	"raftkv/sim/internal/many/sweep"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/study"
+	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 )
@@ -50,7 +50,7 @@ func runMerge(sh *shell, o *options, operands []string) (int, error) {
 	if err != nil {
 		return sh.refuseAs("merge", err, m.json, kind.Failed), nil
 	}
-	program, err := sources.Of(lines.Plan().Protocols()...)
+	program, err := fingerprint.Of(lines.Plan().Protocols()...)
 	if err != nil {
 		return exitInvalid, err
 	}

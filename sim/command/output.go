@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/results"
 )
 
 // try returns an error, and the exit code for it, if the file that a flag names could not be

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"raftkv/sim/internal/play"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/play"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )

@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 

@@ -13,13 +13,13 @@ import (
 	"sync"
 	"time"
 
-	"raftkv/sim/internal/logs/answer"
-	"raftkv/sim/internal/logs/cases"
-	"raftkv/sim/internal/logs/cluster"
-	events "raftkv/sim/internal/logs/records"
-	"raftkv/sim/internal/logs/report"
-	"raftkv/sim/internal/tell/results"
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/apps/logs/answer"
+	"raftkv/sim/internal/apps/logs/cases"
+	"raftkv/sim/internal/apps/logs/cluster"
+	events "raftkv/sim/internal/apps/logs/records"
+	"raftkv/sim/internal/apps/logs/report"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 
@@ -86,7 +86,7 @@ func runRead(sh *shell, o *options, operands []string) (int, error) {
 	var err error
 	if o.verbose {
 		fmt.Fprintln(out)
-		lines := story.Options{Width: sh.width, Colour: sh.colour}
+		lines := timeline.Options{Width: sh.width, Colour: sh.colour}
 		err = events.Of(r.cluster, r.answer).WriteStory(out, lines, r.from, r.to)
 	}
 	return exitPass, errors.Join(err, out.Flush())

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/logs/lines"
+	"raftkv/sim/internal/apps/logs/lines"
 	"raftkv/sim/internal/text"
 )
 

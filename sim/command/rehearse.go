@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/many/rehearse"
+	"raftkv/sim/internal/apps/rehearse"
+	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/text"
 )
 

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"raftkv/sim/internal/many/timelimit"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

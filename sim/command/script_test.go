@@ -15,7 +15,7 @@ import (
 	"raftkv/scenarios"
 	_ "raftkv/sim/guest/multipaxos" // as in sim
 	_ "raftkv/sim/guest/wasm"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // TestMain is the command sim in processes that are called so, and tests it in others.

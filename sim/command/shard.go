@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/many/campaign"
+	"raftkv/sim/internal/batch/campaign"
 )
 
 // indexes are the variables in which a job of an array finds its index, and the index with which

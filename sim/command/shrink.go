@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 
-	"raftkv/sim/internal/find/shrink"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"raftkv/sim/internal/files/atomicfile"
+	"raftkv/sim/internal/atomicfile"
 )
 
 // interrupts are the signals by which somebody wants this program to end. Under nohup the end of

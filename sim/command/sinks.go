@@ -7,17 +7,17 @@ import (
 	"io"
 	"time"
 
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/tell/export"
-	"raftkv/sim/internal/tell/results"
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
 // sinks are the destinations of a run's records: a story, a file, both or neither.
 type sinks struct {
-	story    *story.Story
+	story    *timeline.Story
 	out      *bufio.Writer // of the story
 	follower *follower     // nil without -follow
 	records  *trace.Writer
@@ -39,7 +39,7 @@ func (k *sinks) tell(sh *shell, s *scenario.Scenario, o *options, out *bufio.Wri
 		k.follower = newFollower(sh, o.speed, out)
 		page = &k.follower.text
 	}
-	k.story = story.New(page, story.Options{
+	k.story = timeline.New(page, timeline.Options{
 		Servers: s.Cluster.Servers, Clients: s.Cluster.Clients, Verbose: o.verbose,
 		Protocol: s.Cluster.Server.Protocol,
 		Width:    width, Colour: sh.colour, Patience: s.Cluster.Patience(),

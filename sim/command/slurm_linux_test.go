@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // slurmConf is a cluster of one node that only this machine can reach. What it needs to know of the machine, or

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/find/shrink"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

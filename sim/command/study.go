@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/many/rehearse"
-	"raftkv/sim/internal/many/study"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/rehearse"
+	"raftkv/sim/internal/apps/study"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )

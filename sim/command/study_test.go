@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/many/study"
+	"raftkv/sim/internal/apps/study"
+	"raftkv/sim/internal/batch/campaign"
 )
 
 // TestFilesOfStudies: one that is in use, is only to be read, or cannot take more is treated as that of a sweep.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/many/sweep"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/many/sweep"
+	"raftkv/sim/internal/apps/sweep"
 )
 
 // typed runs the command with a line of arguments.

@@ -12,9 +12,9 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/files/atomicfile"
-	"raftkv/sim/internal/find/zoo"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/apps/zoo"
+	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/find/zoo"
+	"raftkv/sim/internal/apps/zoo"
 )
 
 // zooWith runs sim zoo with the arguments.

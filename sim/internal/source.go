@@ -1,47 +1,47 @@
 // Package internal holds the text of the packages in its folder that decide what the lines of
-// sweeps and studies say: those that sim/lab is made of, sweep and study. Package sources makes a
-// name of it.
+// sweeps and studies say: those that sim/lab is made of, sweep and study. Package fingerprint makes
+// a name of it.
 package internal
 
 import "embed"
 
 // Source is that text, with the tests.
 //
-//go:embed judge/check/*.go
-//go:embed judge/cost/*.go
-//go:embed judge/coverage/*.go
-//go:embed judge/follow/*.go
-//go:embed run/guard/*.go
-//go:embed many/campaign/*.go
-//go:embed run/machine/*.go
-//go:embed files/measured/*.go
-//go:embed judge/numbers/*.go
-//go:embed many/timelimit/*.go
-//go:embed run/random/*.go
-//go:embed tell/state/*.go
-//go:embed many/statistics/*.go
-//go:embed tell/story/*.go
-//go:embed many/study/*.go
-//go:embed many/sweep/*.go
+//go:embed analysis/check/*.go
+//go:embed analysis/cost/*.go
+//go:embed analysis/coverage/*.go
+//go:embed analysis/tracker/*.go
+//go:embed watchdog/*.go
+//go:embed batch/campaign/*.go
+//go:embed sysinfo/*.go
+//go:embed encoding/latencyfile/*.go
+//go:embed analysis/metrics/*.go
+//go:embed batch/timelimit/*.go
+//go:embed random/*.go
+//go:embed inspect/*.go
+//go:embed stats/*.go
+//go:embed render/timeline/*.go
+//go:embed apps/study/*.go
+//go:embed apps/sweep/*.go
 //go:embed text/*.go
-//go:embed files/toml/*.go
-//go:embed text/vocabulary/*.go
-//go:embed files/trace/*.go
-//go:embed run/vtime/*.go
-//go:embed run/world/*.go
-//go:embed run/world/client/*.go
-//go:embed run/world/disk/*.go
-//go:embed run/world/disk/journal/*.go
-//go:embed run/world/fault/*.go
-//go:embed run/world/groups/*.go
-//go:embed run/world/network/*.go
-//go:embed run/world/server/*.go
+//go:embed encoding/toml/*.go
+//go:embed vocabulary/*.go
+//go:embed encoding/trace/*.go
+//go:embed vtime/*.go
+//go:embed world/*.go
+//go:embed world/client/*.go
+//go:embed world/disk/*.go
+//go:embed world/disk/journal/*.go
+//go:embed world/fault/*.go
+//go:embed world/groups/*.go
+//go:embed world/network/*.go
+//go:embed world/server/*.go
 var Source embed.FS
 
 // Described is the text of further packages that write files. It decides nothing; package formats
 // finds there what the fields of the files are.
 //
-//go:embed judge/history/verdict.go
-//go:embed many/against/file.go many/against/json.go
-//go:embed tell/chart/*.go
+//go:embed analysis/history/verdict.go
+//go:embed apps/against/file.go apps/against/json.go
+//go:embed render/chart/*.go
 var Described embed.FS

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

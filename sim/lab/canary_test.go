@@ -3,7 +3,7 @@ package lab
 import (
 	"testing"
 
-	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/record"
 )
 

@@ -1,8 +1,8 @@
 package lab
 
 import (
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/scenario"
 )
 

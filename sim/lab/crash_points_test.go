@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"
 )
 

@@ -1,8 +1,8 @@
 package lab
 
 import (
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/run/world/server"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/scenario"
 )
 

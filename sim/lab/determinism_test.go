@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 var update = flag.Bool("update", false, "write the golden hashes anew")

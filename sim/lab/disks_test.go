@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/analysis/check"
 )
 
 // ruinous is damage without bounds: disks that lie, forget and rot, and power losses that bring it out.

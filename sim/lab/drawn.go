@@ -1,7 +1,7 @@
 package lab
 
 import (
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 

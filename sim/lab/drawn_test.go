@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 

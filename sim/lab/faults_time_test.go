@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/server"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

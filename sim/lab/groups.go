@@ -3,8 +3,8 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/run/vtime"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/scenario"
 )
 

@@ -3,7 +3,7 @@ package lab
 import (
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 )
 
 // TestLateHeartbeatsShow: with more heartbeats than the processors can take, tablets stand for election many times, and

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/scenario"
 )
 

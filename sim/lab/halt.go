@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -11,9 +11,9 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/server"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

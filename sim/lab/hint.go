@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/judge/follow"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/text/vocabulary"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -130,7 +130,7 @@ func struckBy(r *record.Record, verb record.Verb) bool {
 // leavesMajority reports whether a majority of the voters is left when the disks that a fault
 // strikes forget: without these, and without servers that are down for good.
 func (l *Lab) leavesMajority(began *record.Record) bool {
-	var faults follow.Faults
+	var faults tracker.Faults
 	for i := 0; i < len(l.faults) && l.faults[i].At <= began.At.Add(began.Bound); i++ {
 		faults.Observe(&l.faults[i])
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // added returns the scenario with the lines, under the header that they name where it has that.

@@ -3,16 +3,16 @@ package lab
 
 import (
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/cost"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/judge/follow"
-	"raftkv/sim/internal/judge/numbers"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/tell/state"
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -37,7 +37,7 @@ type Lab struct {
 	patterns coverage.Patterns
 	hash     trace.Hash
 	demand   demand
-	meter    numbers.Meter
+	meter    metrics.Meter
 	costs    *cost.Meter     // nil unless the scenario limits them
 	ruined   []string        // servers that will never serve again, and why
 	faults   []record.Record // that say which are in force
@@ -192,8 +192,8 @@ func (l *Lab) note(r *record.Record) {
 
 // faultsAt returns the faults in force after an event of the run, and how many it omits. Stalls
 // that have not ended before that moment count too.
-func (l *Lab) faultsAt(event uint64, stallsSince vtime.Time) ([]state.Fault, int) {
-	var faults follow.Faults
+func (l *Lab) faultsAt(event uint64, stallsSince vtime.Time) ([]inspect.Fault, int) {
+	var faults tracker.Faults
 	for i := range l.faults {
 		r := &l.faults[i]
 		counts := r.Kind == record.FaultEnded && r.Verb == record.Stall && r.At >= stallsSince
@@ -201,7 +201,7 @@ func (l *Lab) faultsAt(event uint64, stallsSince vtime.Time) ([]state.Fault, int
 			faults.Observe(r)
 		}
 	}
-	return state.FaultsOf(faults.InForce())
+	return inspect.FaultsOf(faults.InForce())
 }
 
 func checksOff(s *scenario.Scenario) check.Set {
@@ -225,7 +225,7 @@ func checksOff(s *scenario.Scenario) check.Set {
 // Verify runs the scenario twice with the seed, each time in a new world, the first in a thorough
 // lab, and returns the first result, and where the second run differs from it, or nil. Every record
 // of the first goes to sink too, unless that is nil.
-func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (Result, *story.Difference) {
+func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (Result, *timeline.Difference) {
 	var result *Result
 	again := func(compare record.Sink) { new(Lab).Run(s, seed, compare) }
 	first := func(compare record.Sink) {
@@ -242,7 +242,7 @@ func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (Result, *story
 		})
 		result = &told
 	}
-	difference, err := story.Diff(trace.FromRun(first), trace.FromRun(again))
+	difference, err := timeline.Diff(trace.FromRun(first), trace.FromRun(again))
 	if err != nil {
 		panic("lab: " + err.Error()) // runs have no errors
 	}

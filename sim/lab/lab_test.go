@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -103,7 +103,7 @@ node = "n2"
 const leaderCrash = "[[fault]]\nat = \"50ms\"\ndo = \"crash\"\nnode = \"leader\"\nfor = \"1s\"\n"
 
 func TestDescribeNamesTheFirstEventThatDiffers(t *testing.T) {
-	d := story.Difference{
+	d := timeline.Difference{
 		Position: 17, Through: 17, Event: 4, At: 1_500_000,
 		First:  []record.Record{{Event: 4, At: 1_500_000, Kind: record.BecameLeader, Server: 2, Term: 1}},
 		Second: []record.Record{{Event: 4, At: 1_500_000, Kind: record.BecameLeader, Server: 3, Term: 1}},

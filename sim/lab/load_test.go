@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"
 )
 

@@ -3,11 +3,11 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/run/vtime"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
-// jsonMargin is one margin of a run, as follow.Servers.Margin defines it.
+// jsonMargin is one margin of a run, as tracker.Servers.Margin defines it.
 type jsonMargin struct {
 	From vtime.Time `json:"from_ns"` // since when
 	More int        `json:"more"`    // how many; -1 if the others cannot even now

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/vtime"
 )
 
 // TestAMarginIsWhatServersCanDo: whichever links are cut and servers are down, somebody leads in the end if the margin
 // is not below 0, and nobody does if it is. All logs are equal, and disks work: what else there can be is told with
-// follow.Servers.Margin.
+// tracker.Servers.Margin.
 func TestAMarginIsWhatServersCanDo(t *testing.T) {
 	var l Lab
 	seen := map[int]int{}

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

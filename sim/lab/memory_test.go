@@ -5,8 +5,8 @@ import (
 	"runtime"
 	"testing"
 
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // Servers, disks, judges and the world drop whatever can no longer be needed: a run that is five times as long takes no

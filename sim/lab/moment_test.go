@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/tell/state"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // TestALabAfterAStopIsANewOne: what a stop leaves behind does not show in the next run.
@@ -42,7 +42,7 @@ func TestAConvictionIsPartOfTheMoment(t *testing.T) {
 	if m.Violation == nil || m.Result.Status != Violated {
 		t.Fatalf("at the end: %+v", m)
 	}
-	want := state.Conviction{
+	want := inspect.Conviction{
 		Check: "finished", Kind: "run", Event: m.Violation.Event, TimeNS: 2e9,
 		Message: m.Violation.Message,
 	}

@@ -3,8 +3,8 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/run/vtime"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
 // jsonNumbers are the measures of a run in JSON.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 )
 
 // TestAMajorityThatCannotAnswer: whatever keeps two of three servers from storing anything for 4 s, nobody is answered

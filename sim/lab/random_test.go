@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftkv/sim/internal/run/world/fault"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

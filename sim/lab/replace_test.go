@@ -3,7 +3,7 @@ package lab
 import (
 	"testing"
 
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
 )
 
 // TestSeveralAreReplaced: one after another, each by a server of its own, which other faults can name.

@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/tell/state"
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -120,15 +120,15 @@ type jsonResult struct {
 	Searched  uint64         `json:"searched"`
 	Violation *jsonViolation `json:"violation"` // the first violation; null if there is none
 	// the first violation of each check, in the order of their events
-	Violations []state.Conviction `json:"violations"`
+	Violations []inspect.Conviction `json:"violations"`
 	// violations that do not count, because of something that no Raft has to withstand, which the
 	// message names
-	Excused []state.Conviction `json:"excused"`
+	Excused []inspect.Conviction `json:"excused"`
 }
 
 type jsonViolation struct {
-	state.Conviction
-	Faults []state.Fault `json:"faults"` // in force then, or stalls that had just ended
+	inspect.Conviction
+	Faults []inspect.Fault `json:"faults"` // in force then, or stalls that had just ended
 }
 
 func (r *Result) jsonViolation() *jsonViolation {
@@ -136,12 +136,12 @@ func (r *Result) jsonViolation() *jsonViolation {
 		return nil
 	}
 	return &jsonViolation{
-		*convictionOf(r.Violation), append([]state.Fault{}, r.Faults...),
+		*convictionOf(r.Violation), append([]inspect.Fault{}, r.Faults...),
 	}
 }
 
-func convictions(list []check.Violation) []state.Conviction {
-	all := make([]state.Conviction, 0, len(list))
+func convictions(list []check.Violation) []inspect.Conviction {
+	all := make([]inspect.Conviction, 0, len(list))
 	for i := range list {
 		all = append(all, *convictionOf(&list[i]))
 	}
@@ -149,11 +149,11 @@ func convictions(list []check.Violation) []state.Conviction {
 }
 
 // convictionOf returns a verdict as files have it; nil for none.
-func convictionOf(v *check.Violation) *state.Conviction {
+func convictionOf(v *check.Violation) *inspect.Conviction {
 	if v == nil {
 		return nil
 	}
-	return &state.Conviction{
+	return &inspect.Conviction{
 		Check: v.Check.String(), Kind: v.Check.Kind().String(),
 		Event: v.Event, TimeNS: int64(v.At), Message: v.Message,
 	}
@@ -404,7 +404,7 @@ func (r *Result) names(status check.Status, kind check.Kind) []string {
 }
 
 // Describe says in a line where a second run of the same seed went another way.
-func Describe(d *story.Difference) string {
+func Describe(d *timeline.Difference) string {
 	return "the same seed gave another run: " + d.Sentence("the first run", "the second")
 }
 

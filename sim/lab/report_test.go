@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/analysis/check"
 )
 
 // TestAVerdictSaysWhatSpoke: lemmas and theorems are listed and counted separately.

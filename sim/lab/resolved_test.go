@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/scenario"
 )
 

@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/files/trace"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/judge/numbers"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/tell/state"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -54,7 +54,7 @@ type Result struct {
 	Ops             Ops
 	Unavailable     vtime.Duration // outage_ns
 	UnavailableFrom vtime.Time     // outage_from_ns
-	Numbers         numbers.Numbers
+	Numbers         metrics.Numbers
 	SentBytes       uint64          // in messages between servers
 	Marks           coverage.Counts // how often each occurred
 	Patterns        []coverage.Pattern
@@ -73,7 +73,7 @@ type Result struct {
 	LostWrites   []check.LostWrite // all of that
 	NeverBegun   []string          // in_vain
 	Hints        []Hint
-	Faults       []state.Fault // in force when Violation happened, or stalls just before
+	Faults       []inspect.Fault // in force when Violation happened, or stalls just before
 }
 
 // Verdict is the result of one check.

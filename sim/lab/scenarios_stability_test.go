@@ -7,11 +7,11 @@ import (
 
 	"raftkv/raft"
 	"raftkv/scenarios"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/server"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

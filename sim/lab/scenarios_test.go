@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

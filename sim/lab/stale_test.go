@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 

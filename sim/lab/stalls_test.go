@@ -8,8 +8,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/tell/story"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -192,7 +192,7 @@ at_line = "raft.go:10"
 `)
 	var stalls []record.Record
 	var told strings.Builder
-	teller := story.New(&told, story.Options{Servers: 3, Clients: 3})
+	teller := timeline.New(&told, timeline.Options{Servers: 3, Clients: 3})
 	r := new(Lab).Run(s, 1, func(r *record.Record) {
 		if teller.Observe(r); r.Kind == record.Stalled {
 			stalls = append(stalls, *r)

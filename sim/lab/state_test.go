@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"raftkv/sim/internal/judge/check"
+	"raftkv/sim/internal/analysis/check"
 )
 
 // TestALabLooksIntoServers: after each step of each of them, and what is wrong there convicts the run at the event that

@@ -3,10 +3,10 @@ package lab
 import (
 	"strconv"
 
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/tell/state"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -37,7 +37,7 @@ func Until(instant string) (Stop, error) {
 
 // Moment is where a run has stopped, or ended before that.
 type Moment struct {
-	World     state.State
+	World     inspect.State
 	Violation *check.Violation // the first that the judges had found by then, or nil
 	Result    *Result          // the whole result, if the run has ended; else nil
 }
@@ -49,7 +49,7 @@ func (l *Lab) RunUntil(s *scenario.Scenario, seed uint64, stop Stop, sink record
 
 // FaultsAt returns the faults in force after an event of the run of that seed, which it runs. A
 // [Result] has those of its violation.
-func (l *Lab) FaultsAt(s *scenario.Scenario, seed, event uint64) []state.Fault {
+func (l *Lab) FaultsAt(s *scenario.Scenario, seed, event uint64) []inspect.Fault {
 	at := l.RunUntil(s, seed, AfterEvent(event), nil)
 	return at.World.Faults
 }
@@ -90,7 +90,7 @@ func (w *Walk) To(stop Stop) Moment {
 		at.Result, w.end = &result, &at
 	}
 	at.Violation = l.judges.First()
-	at.World = state.Of(l.world, &w.scenario.Cluster)
+	at.World = inspect.Of(l.world, &w.scenario.Cluster)
 	at.World.Scenario, at.World.Seed = w.scenario.Name, strconv.FormatUint(w.seed, 10)
 	at.World.Violation = convictionOf(at.Violation)
 	at.World.Faults, at.World.FaultsOmitted = l.faultsAt(at.World.Event, vtime.Never)

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/scenario"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"
 )
 

@@ -3,9 +3,9 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/judge/cost"
-	"raftkv/sim/internal/run/random"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
 )
 
 // TestWhatIsUnreadChangesNothingElse: all else in a result is the same, whatever nobody reads.

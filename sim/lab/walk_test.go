@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"raftkv/sim/internal/tell/story"
-	"raftkv/sim/internal/test/deeptest"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // TestAWalkIsTheRun: wherever it stops, its state is that of a run that stops only there; in the end its result is that
@@ -15,13 +15,13 @@ import (
 func TestAWalkIsTheRun(t *testing.T) {
 	for seed := range uint64(20) {
 		s := parse(t, "hostile", fmt.Sprintf(hostile, 1+seed%12, seed%5))
-		options := story.Options{Servers: s.Cluster.Servers, Clients: s.Cluster.Clients}
+		options := timeline.Options{Servers: s.Cluster.Servers, Clients: s.Cluster.Clients}
 		var whole, parts bytes.Buffer
-		told := story.New(&whole, options)
+		told := timeline.New(&whole, options)
 		want := new(Lab).Run(s, seed, told.Observe)
 		told.Close()
 
-		told = story.New(&parts, options)
+		told = timeline.New(&parts, options)
 		walk, stride := new(Lab).Walk(s, seed, told.Observe), 1+seed*seed
 		at := Moment{}
 		for event := stride; at.Result == nil; event += stride {

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 )
 
 // Operation is one request of a client.

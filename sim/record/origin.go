@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 )
 
 // Origin is where records come from that no simulator made: the logs of real servers, which have

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 

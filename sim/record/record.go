@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 )
 
 // Record is one thing that happened. Every field means the same in every kind of record that has

@@ -1,6 +1,6 @@
 package record
 
-import "raftkv/sim/internal/run/vtime"
+import "raftkv/sim/internal/vtime"
 
 // Sink takes each record at once, before anything else happens. The record is the sender's and is
 // overwritten afterwards: copy it to keep it.

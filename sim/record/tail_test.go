@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 

@@ -3,7 +3,7 @@ package scenario
 import (
 	"slices"
 
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
 )
 

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/fault"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/server"
 )
 
 // read reads a scenario with assignments, each as -set gives it.

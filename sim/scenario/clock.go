@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/fault"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
 )
 
 var clockFields = []toml.Field[Scenario]{

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/files/measured"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/encoding/latencyfile"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
 // params has the keys of a distribution in a file.
@@ -18,8 +18,8 @@ type params struct {
 	mean        vtime.Duration
 	median, p99 vtime.Duration
 	file        string
-	hint        measured.Hint // of the file
-	roundTrip   bool          // the values are of round trips
+	hint        latencyfile.Hint // of the file
+	roundTrip   bool             // the values are of round trips
 	values      []vtime.Duration
 }
 

@@ -3,7 +3,7 @@ package scenario
 import (
 	"testing"
 
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/vtime"
 )
 
 // A scenario that does not say how long it takes is as long as its faults need.

@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftkv/sim/internal/files/measured"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/encoding/latencyfile"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
 // empirical is {dist = "empirical", file = "rtt.csv"}, or with the values themselves, as a resolved
@@ -24,7 +24,7 @@ func empirical() toml.Kind[params] {
 			toml.Optional(toml.Kind[string]{Form: toml.Text.Form, Read: toml.Text.Read}), fileOf),
 		toml.Key("column", "",
 			"which column of the file, where the names of its columns do not tell",
-			column, func(p *params) *measured.Column { return &p.hint.Column }),
+			column, func(p *params) *latencyfile.Column { return &p.hint.Column }),
 		toml.Key("unit", "", "of the file's numbers, where neither they nor their column say one",
 			toml.Word("ms", "s", "us", "µs", "ns"),
 			func(p *params) *string { return &p.hint.Unit }),
@@ -79,7 +79,7 @@ func oneSource(r *toml.Reader, n *toml.Node, _ *params) bool {
 const columnWant = "a column's name, or its number from 1"
 
 // column is the name of a column, or its number.
-var column = toml.Kind[measured.Column]{
+var column = toml.Kind[latencyfile.Column]{
 	Form: toml.Form{
 		Want: columnWant, Example: `"latency"`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
@@ -87,28 +87,28 @@ var column = toml.Kind[measured.Column]{
 			{"type": "integer", "minimum": 1, "maximum": maxCount},
 		}},
 	},
-	Read: func(r *toml.Reader, n *toml.Node) (measured.Column, bool) {
+	Read: func(r *toml.Reader, n *toml.Node) (latencyfile.Column, bool) {
 		name, _ := n.Value.(string)
 		number, _ := n.Value.(int64)
 		if name == "" && (number < 1 || number > maxCount) {
-			return measured.Column{}, r.Refuse(n, columnWant)
+			return latencyfile.Column{}, r.Refuse(n, columnWant)
 		}
-		return measured.Column{Name: name, Number: int(number)}, true
+		return latencyfile.Column{Name: name, Number: int(number)}, true
 	},
-	Write: func(measured.Column) string { return "" }, // a scenario is written with the values
+	Write: func(latencyfile.Column) string { return "" }, // a scenario is written with the values
 }
 
 // origin is a file that a scenario names, and what it says of it.
 type origin struct {
 	path string
-	hint measured.Hint
+	hint latencyfile.Hint
 }
 
 // measurement is such a file as it was read.
 type measurement struct {
 	origin
-	sample   measured.Sample
-	mistakes []measured.Mistake
+	sample   latencyfile.Sample
+	mistakes []latencyfile.Mistake
 }
 
 // readMeasured reads the file that a distribution names. Its path is relative to the scenario's
@@ -131,11 +131,11 @@ func readMeasured(r *toml.Reader, n *toml.Node, p *params) ([]vtime.Duration, bo
 		case err != nil:
 			r.Note(file.ValueAt, "%s cannot be read: %v", toml.Said(file), err)
 			return nil, false
-		case len(data) > measured.MaxBytes:
-			return nil, r.Refuse(file, "a file of at most %d MB", measured.MaxBytes>>20)
+		case len(data) > latencyfile.MaxBytes:
+			return nil, r.Refuse(file, "a file of at most %d MB", latencyfile.MaxBytes>>20)
 		}
 		m = &measurement{origin: from}
-		m.sample, m.mistakes = measured.Read(data, p.hint)
+		m.sample, m.mistakes = latencyfile.Read(data, p.hint)
 		of(r).measurements[from] = m
 		for _, wrong := range m.mistakes {
 			if wrong.Line > 0 {
@@ -153,7 +153,7 @@ func readMeasured(r *toml.Reader, n *toml.Node, p *params) ([]vtime.Duration, bo
 }
 
 // noteHint notes what a distribution has to say of its file.
-func noteHint(r *toml.Reader, n *toml.Node, wrong measured.Mistake) {
+func noteHint(r *toml.Reader, n *toml.Node, wrong latencyfile.Mistake) {
 	if said := n.Child(wrong.Key); said != nil {
 		r.Refuse(said, "%s", wrong.Want)
 		return

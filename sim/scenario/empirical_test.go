@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
 )
 
 // measuredIn reads a scenario whose latency is what a file holds, with other keys beside it.

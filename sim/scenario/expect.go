@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/cost"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
 var expectFields = []toml.Field[Scenario]{

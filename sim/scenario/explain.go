@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 // Setting is a key of a scenario file, and the value that the file gives it.

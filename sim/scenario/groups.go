@@ -1,9 +1,9 @@
 package scenario
 
 import (
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 )
 
 // groupsFields say what else runs on the servers' machines.

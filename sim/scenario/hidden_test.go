@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"pgregory.net/rapid"
 
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 // What is wrong in a file by itself is told, with its place, though a value that is set replaces it.

@@ -3,7 +3,7 @@ package scenario
 import (
 	"encoding/json"
 
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 // JSONSchema returns what editors need to know of scenario files: every key with its type, its

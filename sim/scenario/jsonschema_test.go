@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 var update = flag.Bool("update", false, "write scenarios/schema.json anew")

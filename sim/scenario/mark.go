@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )

@@ -3,8 +3,8 @@ package scenario
 import (
 	"testing"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/record"
 )
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/network"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/network"
 )
 
 // messageFields are the keys of a [[message]]: they identify a message, and decide its fate.

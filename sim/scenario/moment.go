@@ -1,10 +1,10 @@
 package scenario
 
 import (
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/fault"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
 )
 
 // atField is the moment at which a fault begins, for one that nothing else begins.

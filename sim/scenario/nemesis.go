@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/fault"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 

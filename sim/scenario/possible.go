@@ -10,8 +10,8 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/record"
 )
 

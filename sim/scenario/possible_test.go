@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
 )
 
 // builtInWith reads a built-in scenario with what is set besides it.

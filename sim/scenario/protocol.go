@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/fault"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 

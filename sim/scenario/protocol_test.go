@@ -7,8 +7,8 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 

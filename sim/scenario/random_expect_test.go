@@ -6,8 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/record"
 )
 

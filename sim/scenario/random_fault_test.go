@@ -8,11 +8,11 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/fault"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )
 

@@ -4,8 +4,8 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/network"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/network"
 )
 
 func (w *author) message() {

@@ -5,11 +5,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/fault"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 

@@ -10,13 +10,13 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/client"
-	"raftkv/sim/internal/run/world/fault"
-	"raftkv/sim/internal/run/world/network"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/network"
 	"raftkv/sim/record"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/world"
 )
 
 // ranged is a field whose value is a number, or {min, max}: then each run draws its own.

@@ -3,7 +3,7 @@ package scenario
 import (
 	"strings"
 
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 // Reference returns, for people, every key of a scenario file: its default, what it says and what

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/world/network"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/world/network"
 )
 
 // regionsField is [regions]: a name for where a server or a client is. What is between two regions,

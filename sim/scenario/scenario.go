@@ -2,7 +2,7 @@
 // file something is wrong, what would be right, and what was perhaps meant.
 //
 // Start reading at the schema, in schema.go: it names every key, its default and where it goes. How
-// a schema reads a file is the affair of sim/internal/files/toml.
+// a schema reads a file is the affair of sim/internal/encoding/toml.
 package scenario
 
 import (
@@ -13,14 +13,14 @@ import (
 	"slices"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/measured"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/coverage"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/fault"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/encoding/latencyfile"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
 )
 
 // MaxBytes is the longest scenario file that is read. No scenario is longer either, once it was
@@ -299,7 +299,7 @@ func inputFrom(path string) (Input, error) {
 
 // OpenFile is an [Input.Open] for files of this machine. Of one that is too long it reads one byte
 // more than is allowed.
-func OpenFile(path string) ([]byte, error) { return readUpTo(path, measured.MaxBytes) }
+func OpenFile(path string) ([]byte, error) { return readUpTo(path, latencyfile.MaxBytes) }
 
 // readUpTo returns what a file holds, or, if that is longer than most, one byte more.
 func readUpTo(path string, most int64) ([]byte, error) {

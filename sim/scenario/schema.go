@@ -8,15 +8,15 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/judge/check"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
-	"raftkv/sim/internal/run/world/fault"
-	"raftkv/sim/internal/run/world/network"
-	"raftkv/sim/internal/run/world/server"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/network"
+	"raftkv/sim/internal/world/server"
 )
 
 // schema is all that a scenario file can say. Fields are read in this order, so that one can depend

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/client"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
 const serverPattern = `n([1-9]|[1-5][0-9]|6[0-3])`

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/world/fault"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/world"
 )
 
 // stepFields are the keys of a [[step]].

@@ -1,8 +1,8 @@
 package scenario
 
 import (
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
 )
 
 const longestKey = 1024

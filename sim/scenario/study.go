@@ -3,7 +3,7 @@ package scenario
 import (
 	"strings"
 
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 // Study is the plan in a file for a study of its scenario. It is no part of the scenario: no run

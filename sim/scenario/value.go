@@ -8,9 +8,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
 )
 
 // maxCount bounds numbers that nothing else bounds.

@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
 )
 
 const durationsWant = `a list of 1 to 1000000 durations, such as ["1ms", "2ms x3"]`

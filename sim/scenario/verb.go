@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/files/toml"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )

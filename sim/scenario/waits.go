@@ -3,10 +3,10 @@ package scenario
 import (
 	"slices"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 )
 
 // waits is {n1 = ["200ms", "160ms"]}: how long servers wait, where no chance decides.

@@ -3,10 +3,10 @@ package scenario
 import (
 	"strconv"
 
-	"raftkv/sim/internal/files/toml"
-	"raftkv/sim/internal/run/random"
-	"raftkv/sim/internal/run/vtime"
-	"raftkv/sim/internal/run/world/client"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 )
 
 var workloadFields = []toml.Field[Scenario]{

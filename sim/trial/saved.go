@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/many/timelimit"
-	"raftkv/sim/internal/tell/results"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/many/campaign"
-	"raftkv/sim/internal/many/timelimit"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -14,7 +14,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/run/guard"
+	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 	"raftkv/sim/trial"
@@ -45,7 +45,7 @@ func TestOfSomebody(t *testing.T) {
 		t.Fatal(err)
 	}
 	if tested = t; len(words) > 2 && words[2] == "idle.toml" {
-		guard.Limit = 100 * time.Millisecond
+		watchdog.Limit = 100 * time.Millisecond
 	}
 	trial.Run(t, trial.Seeds(first, last), words[2:]...)
 }

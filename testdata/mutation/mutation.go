@@ -1,5 +1,5 @@
 // Package mutation is built into the program that has all mutants of the code: see
-// sim/internal/find/zoo/mutants_test.go. A run is one of them, or the correct code.
+// sim/internal/apps/zoo/mutants_test.go. A run is one of them, or the correct code.
 package mutation
 
 import (

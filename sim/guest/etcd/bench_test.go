@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/judge/coverage"
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

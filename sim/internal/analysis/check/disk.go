@@ -1,0 +1,200 @@
+package check
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
+)
+
+// disk has the possible states of a server's disk: the one that the disk last reported to the
+// server, and the one after each write issued since. Only a report of the disk or a restart shows
+// which of these it is: a server that is paused or crashes may never hear of a sync.
+//
+// Invariant: the numbers of the writes grow from durable through pending.
+type disk struct {
+	durable     diskState
+	pending     []diskState // oldest first
+	lostThrough uint64      // the last write of a sync that was reported but lost
+}
+
+// diskState has the contents of a disk after a write.
+type diskState struct {
+	number       uint64 // of the write
+	vote                // currentTerm and votedFor
+	log          prefix
+	replacedFrom raft.Index // the first index that the write replaced; 0 if none
+
+	snapshot prefix     // the log that the snapshot stands for; log begins with it
+	base     raft.Index // the entries through here are dropped
+
+	logUnknown      bool // log is not known, and not judged
+	snapshotUnknown bool // the same for snapshot
+}
+
+// replace notes that the write replaces the entries from an index on; 0 means none.
+func (w *diskState) replace(from raft.Index) {
+	if from != 0 && (w.replacedFrom == 0 || from < w.replacedFrom) {
+		w.replacedFrom = from
+	}
+}
+
+func (d *disk) reset() {
+	d.durable, d.lostThrough = diskState{}, 0
+	d.pending = d.pending[:0]
+}
+
+// newest returns what the disk holds once all writes are durable.
+func (d *disk) newest() *diskState {
+	if n := len(d.pending); n > 0 {
+		return &d.pending[n-1]
+	}
+	return &d.durable
+}
+
+// mayHold reports whether a condition is true of what the disk held when the server last heard from
+// it, or of what it holds after a later write.
+func (d *disk) mayHold(condition func(*diskState) bool) bool {
+	for i := range d.pending {
+		if condition(&d.pending[i]) {
+			return true
+		}
+	}
+	return condition(&d.durable)
+}
+
+// isLogUnknown reports whether the log that the disk holds, or may hold, is not known.
+func (d *disk) isLogUnknown() bool {
+	return d.mayHold(func(w *diskState) bool { return w.logUnknown })
+}
+
+// vote is a term and the candidate that a server votes for in it, or None.
+type vote struct {
+	term      raft.Term
+	candidate raft.ServerID
+}
+
+// inWords returns the vote as something that a disk holds.
+func (v vote) inWords(own *vocabulary.Vocabulary) string {
+	if v.candidate == raft.None {
+		return own.Say("%v and no %s", v.term, own.Vote)
+	}
+	return own.Say("%v and a %s %v", v.term, own.VoteFor, v.candidate)
+}
+
+// addWrite adds a new write, and returns what the disk will hold after it. At first that is the
+// same as after the write before.
+func (j *Judges) addWrite(r *record.Record, s *server) *diskState {
+	s.disk.pending = append(s.disk.pending, *s.disk.newest())
+	w := s.disk.newest()
+	w.logUnknown = w.logUnknown || j.slots.isUsed() // it holds what was accepted, and no log
+	if r.Number <= w.number {
+		j.fail(Monotonic, "%v issues write %d after write %d", s.id, r.Number, w.number)
+	}
+	w.number, w.replacedFrom = max(w.number, r.Number), 0
+	return w
+}
+
+func (j *Judges) onWritten(r *record.Record, s *server) {
+	w := j.addWrite(r, s)
+	s.noteAcceptancesWritten(w.number)
+	if r.Term != 0 {
+		j.judgeVoteWritten(s, w.vote, vote{term: r.Term, candidate: r.Peer})
+		w.vote = vote{term: r.Term, candidate: r.Peer}
+	}
+	if s.unwrittenChange != empty {
+		j.judgeChange(s)
+	}
+	if s.unwrittenProposal.index != 0 {
+		j.judgeProposedChange(s)
+	}
+	if r.Index == 0 {
+		return
+	}
+	if w.logUnknown = !j.canWrite(r, s, w); !w.logUnknown {
+		w.replace(r.Index)
+		w.log = s.tip()
+	}
+}
+
+// canWrite checks that a write brings the end of the server's log, and continues what was written
+// before. If not, or if the server's log is not known, the log on disk is not known either. If the
+// log on disk was not known, it is now: it is the server's log.
+func (j *Judges) canWrite(r *record.Record, s *server, w *diskState) bool {
+	last := s.last()
+	switch {
+	case s.logUnknown:
+		return false
+	case r.Index > last+1 || r.Index+raft.Index(r.Count) != last+1:
+		j.fail(Durability, "%v writes %d entries from %v on, but its log ends with "+
+			"%v", s.id, r.Count, r.Index, last)
+		return false
+	case r.Index <= s.log.base: // the entries before it are forgotten
+	case !w.logUnknown && !j.tree.begins(w.log, *s.log.at(r.Index - 1)):
+		j.fail(Durability, "%v writes from %v on, but never wrote what its log holds "+
+			"before it", s.id, r.Index)
+		return false
+	}
+	return true
+}
+
+// onPersisted handles a sync: all writes through a number are durable. They became durable one
+// after the other, so an entry that a later write of the same sync replaced was durable too.
+func (j *Judges) onPersisted(r *record.Record, s *server) {
+	s.held.owed = owedResponse{}
+	d := &s.disk
+	if r.Number < d.durable.number {
+		j.fail(Monotonic, "the disk of %v holds write %d, after it held write %d",
+			s.id, r.Number, d.durable.number)
+		return
+	}
+	if last := d.newest().number; r.Number > last {
+		j.fail(Durability, "the disk of %v is said to hold write %d, but write %d is the last",
+			s.id, r.Number, last)
+		return
+	}
+	count, said, base := 0, &d.durable, d.durable.base
+	for ; count < len(d.pending) && d.pending[count].number <= r.Number; count++ {
+		if said = &d.pending[count]; r.Number > d.lostThrough {
+			j.setDurable(s, said)
+		}
+	}
+	if r.Number > d.lostThrough {
+		j.noteAcceptancesDurable(s, r.Number)
+	}
+	j.judgePersisted(r, s, said)
+	switch {
+	case r.Number <= d.lostThrough:
+	case count == len(d.pending):
+		d.pending = d.pending[:0]
+	default:
+		d.pending = append(d.pending[:0], d.pending[count:]...)
+	}
+	if d.durable.base > base {
+		j.forgetLogs()
+	}
+}
+
+// setDurable records what the disk holds now.
+func (j *Judges) setDurable(s *server, now *diskState) {
+	s.disk.durable = *now
+	if now.logUnknown {
+		j.unknownDisks = j.unknownDisks.With(s.id)
+		return
+	}
+	j.unknownDisks = j.unknownDisks.Without(s.id)
+	j.tree.noteOnDisk(now.log, s.id)
+}
+
+// judgePersisted checks that the server wrote the state that the disk reports as durable.
+func (j *Judges) judgePersisted(r *record.Record, s *server, d *diskState) {
+	j.exercised[Durability]++
+	if told := (vote{term: r.Term, candidate: r.Peer}); told != d.vote {
+		j.fail(Durability, "the disk of %v is said to hold %v, but %v was written",
+			s.id, told, d.vote)
+	}
+	last := &j.tree.nodes[d.log]
+	if (r.Index != last.index || r.EntryTerm != last.term) && !d.logUnknown {
+		j.fail(Durability, "the disk of %v is said to hold a log through %v of %v, "+
+			"but %v is the last that was written", s.id, r.Index, r.EntryTerm, j.tree.end(d.log))
+	}
+}

@@ -1,0 +1,220 @@
+package history
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// ownFile is the history file of a run, as a folder of results has it.
+func ownFile(saw []record.Operation) []byte {
+	var b bytes.Buffer
+	if err := trace.WriteHistory(&b, trace.Header{Nodes: 1}, saw, 0); err != nil {
+		panic(err)
+	}
+	return b.Bytes()
+}
+
+// asPeopleWrite has the same requests with the fields that a client of somebody's own would write.
+func asPeopleWrite(saw []record.Operation) []byte {
+	var b bytes.Buffer
+	for _, o := range saw {
+		line := map[string]any{
+			"client": fmt.Sprint("worker ", o.Client), "action": o.Action.String(), "key": o.Key,
+			"invoked_ns": o.Invoked,
+		}
+		if o.Action.SetsValue() {
+			line["value"] = o.Value
+		}
+		if o.Action == record.CompareAndSet {
+			line["expected"] = o.Expected
+		}
+		if o.Outcome != record.OK {
+			line["outcome"] = o.Outcome.String()
+		} else if o.Action == record.Get {
+			line["read"] = o.Read
+		}
+		if o.Returned != 0 {
+			line["returned_ns"] = o.Returned
+		}
+		data, _ := json.Marshal(line)
+		b.Write(append(data, '\n'))
+	}
+	return b.Bytes()
+}
+
+// asJepsen has the same requests as operations on registers, of as many keys. What a failed put or cas tells of the
+// key Jepsen does not write, but all else.
+func asJepsen(saw []record.Operation) []byte {
+	type event struct {
+		moment uint64
+		text   string
+	}
+	var events []event
+	for i, o := range saw {
+		f, asked, told := "write", fmt.Sprintf("%q", o.Value), ""
+		switch {
+		case o.Action == record.Put:
+			f, asked = "cas", fmt.Sprintf("[nil %q]", o.Value)
+		case o.Action == record.CompareAndSet:
+			f, asked = "cas", fmt.Sprintf("[%q %q]", o.Expected, o.Value)
+		case o.Action == record.Get || o.Outcome == record.KeyMissing:
+			f, asked, told = "read", "nil", "nil"
+			if o.Outcome == record.OK {
+				told = fmt.Sprintf("%q", o.Read)
+			}
+		case o.Action == record.Delete || o.Action == record.Clear:
+			asked = "nil"
+		}
+		if told == "" {
+			told = asked
+		}
+		end := "fail"
+		if o.Outcome == record.OK || o.Outcome == record.KeyMissing {
+			end = "ok"
+		} else if o.Outcome == record.Unknown {
+			end = "info"
+		}
+		const op = "{:type :%s, :f :%s, :value [%q %s], :process %d, :time %d}\n"
+		events = append(events, event{o.Invoked, fmt.Sprintf(op, "invoke", f, o.Key, asked, i, o.InvokedAt)})
+		if o.Returned != 0 {
+			events = append(events, event{o.Returned, fmt.Sprintf(op, end, f, o.Key, told, i, o.ReturnedAt)})
+		}
+	}
+	slices.SortStableFunc(events, func(a, b event) int { return int(int64(a.moment) - int64(b.moment)) })
+	var b bytes.Buffer
+	for _, e := range events {
+		b.WriteString(e.text)
+	}
+	return b.Bytes()
+}
+
+// sameVerdicts judges requests in all three forms, and returns the status.
+func sameVerdicts(t rapid.TB, saw []record.Operation) Status {
+	var status Status
+	var keys []string
+	for i, data := range [][]byte{ownFile(saw), asPeopleWrite(saw), asJepsen(saw)} {
+		h, err := Read(data)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, data)
+		}
+		v := h.Judge()
+		var broken []string
+		for _, u := range v.Unexplained {
+			broken = append(broken, u.Key)
+		}
+		if i == 0 {
+			status, keys = v.Status, broken
+		} else if v.Status != status || !slices.Equal(broken, keys) {
+			t.Fatalf("%s, keys %q; in another form it is %s, %q:\n%s", status, keys, v.Status, broken, data)
+		}
+	}
+	return status
+}
+
+// TestRunsInEveryForm: what clients of the simulator saw gets one verdict, whoever has written it down. Leases that are
+// too long show in every run.
+func TestRunsInEveryForm(t *testing.T) {
+	seed := rapid.Uint64Range(1, 1000)
+	for name, want := range map[string]Status{
+		"default": Linearizable, "leader-crash": Linearizable, "lease-drift": Violated,
+	} {
+		s, err := scenario.Find(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rapid.Check(t, func(t *rapid.T) {
+			saw := record.NewTail(math.MaxInt32)
+			var l lab.Lab
+			l.Run(s.Scenario, seed.Draw(t, "seed"), saw.Observe)
+			if got := sameVerdicts(t, saw.Operations()); got != want {
+				t.Fatalf("%s is %s, want %s", name, got, want)
+			}
+		})
+	}
+}
+
+// TestRegistersInEveryForm: the same with requests of other stores, of which some answers are wrong.
+func TestRegistersInEveryForm(t *testing.T) {
+	seen := map[Status]int{}
+	key := rapid.SampledFrom([]string{"x", "y z"})
+	action := rapid.SampledFrom([]record.Action{record.Get, record.Write, record.Clear, record.CompareAndSet})
+	rapid.Check(t, func(t *rapid.T) {
+		store := map[string]string{}
+		var saw []record.Operation
+		value := rapid.SampledFrom([]string{"0", "1", `a "b" c`, "nil"})
+		for i := range rapid.IntRange(1, 30).Draw(t, "requests") {
+			o := record.Operation{
+				Client: uint32(i%3 + 1), Number: uint32(i + 1),
+				Key: key.Draw(t, "key"), Action: action.Draw(t, "action"),
+				Invoked: uint64(20*i + rapid.IntRange(2, 40).Draw(t, "before")), Outcome: record.OK,
+			}
+			o.Returned = uint64(20*i + 41 + rapid.IntRange(0, 40).Draw(t, "after"))
+			o.Invoked, o.Returned = 100*o.Invoked+uint64(i), 100*o.Returned+uint64(i) // all moments differ
+			answer(t, store, &o, value)
+			saw = append(saw, o)
+		}
+		saw = append(saw, record.Operation{Client: 9, Number: 9, Key: "z", Action: record.Clear,
+			Invoked: 1, Returned: 2, Outcome: record.OK})
+		slices.SortFunc(saw, byInvocation)
+		seen[sameVerdicts(t, saw)]++
+	})
+	if seen[Linearizable] == 0 || seen[Violated] == 0 {
+		t.Errorf("%v: the test tests little", seen)
+	}
+}
+
+// answer does a request, and tells its client what came of it; rarely something else.
+func answer(t *rapid.T, store map[string]string, o *record.Operation, value *rapid.Generator[string]) {
+	if o.Action.SetsValue() {
+		o.Value = value.Draw(t, "value")
+	}
+	held, present := store[o.Key]
+	switch o.Action {
+	case record.Get:
+		if o.Read = held; !present {
+			o.Outcome = record.KeyMissing
+		}
+		if rapid.IntRange(0, 29).Draw(t, "lie") == 29 {
+			o.Outcome, o.Read = record.OK, "1"
+		}
+	case record.Write:
+		store[o.Key] = o.Value
+	case record.Clear:
+		delete(store, o.Key)
+	case record.CompareAndSet:
+		if o.Expected = value.Draw(t, "expected"); !present || o.Expected != held {
+			o.Outcome = record.Rejected // or it would tell more than Jepsen writes
+		} else {
+			store[o.Key] = o.Value
+		}
+	}
+	if rapid.IntRange(0, 9).Draw(t, "lost") == 9 && o.Outcome == record.OK {
+		o.Outcome, o.Read = record.Unknown, ""
+	}
+}
+
+// TestOmittedRequests: nobody knows what the keys held.
+func TestOmittedRequests(t *testing.T) {
+	var b bytes.Buffer
+	saw := []record.Operation{{Client: 1, Number: 5, Action: record.Get, Key: "k", Read: "v", Outcome: record.OK,
+		Invoked: 10, Returned: 12, InvokedAt: 5, ReturnedAt: 6}}
+	if err := trace.WriteHistory(&b, trace.Header{Nodes: 1}, saw, 7); err != nil {
+		t.Fatal(err)
+	}
+	want := "UNDECIDED: f undecided 7 earlier requests are left out, so nobody knows what the keys held requests 1"
+	if got := verdictOn(b.Bytes()); !strings.HasPrefix(got, want) {
+		t.Errorf("%s", got)
+	}
+}

@@ -1,0 +1,126 @@
+package metrics
+
+import (
+	"slices"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+const ms = vtime.Millisecond
+
+// at returns a record at so many milliseconds.
+func at(when int, r record.Record) record.Record {
+	r.At, r.Event = vtime.Time(when)*vtime.Time(ms), uint64(when+1)
+	return r
+}
+
+func of(kind record.Kind, server raft.ServerID, term raft.Term) record.Record {
+	return record.Record{Kind: kind, Server: server, Term: term}
+}
+
+// start is the first instant of three servers.
+func start(m *Meter) {
+	m.Reset()
+	for id := raft.ServerID(1); id <= 3; id++ {
+		r := at(0, of(record.Started, id, 0))
+		m.Observe(&r)
+	}
+}
+
+// A cluster has no leader before the first, while the leader is down, paused or cut off from a majority, and not while
+// another, which does not know it yet, believes that it leads.
+func TestTimeWithoutALeader(t *testing.T) {
+	var m Meter
+	for range 2 {
+		start(&m)
+		for _, r := range []record.Record{
+			at(10, of(record.BecameLeader, 1, 1)),
+			at(50, of(record.Crashed, 1, 0)),
+			at(80, of(record.BecameLeader, 2, 2)),
+			at(100, record.Record{Kind: record.Blocked, Server: 2, Servers: raft.SetOf(1, 3)}),
+			at(105, of(record.Restarted, 1, 1)),
+			at(130, of(record.BecameLeader, 3, 3)),
+			at(140, record.Record{Kind: record.Blocked, Server: 2}),
+			at(150, of(record.Paused, 3, 0)), at(150, of(record.Resumed, 3, 0)),
+			at(160, of(record.Paused, 3, 0)),
+		} {
+			m.Observe(&r)
+		}
+		got := m.Numbers(vtime.Time(200*ms), noOutage).Leaderless
+		if want := []vtime.Duration{10 * ms, 30 * ms, 30 * ms, 40 * ms}; !slices.Equal(got, want) {
+			t.Errorf("nobody could commit for %v, want %v", got, want)
+		}
+	}
+}
+
+// A leader cannot commit while a majority cannot write: its own disk may be among those, or not.
+func TestTimeWithoutDisksThatWrite(t *testing.T) {
+	stalls := func(number uint64, kind record.Kind, servers ...raft.ServerID) record.Record {
+		return record.Record{
+			Kind: kind, Verb: record.StallDisk, Number: number, Servers: raft.SetOf(servers...), Success: true,
+		}
+	}
+	var m Meter
+	start(&m)
+	for _, r := range []record.Record{
+		at(10, of(record.BecameLeader, 1, 1)),
+		at(20, stalls(1, record.FaultBegan, 1)), at(30, stalls(1, record.FaultEnded)),
+		at(40, stalls(2, record.FaultBegan, 2)), at(50, stalls(3, record.FaultBegan, 3)),
+		at(65, stalls(2, record.FaultEnded)), at(70, stalls(4, record.FaultBegan, 1)),
+		at(90, record.Record{Kind: record.Healed, Servers: raft.SetOf(1, 3)}),
+	} {
+		m.Observe(&r)
+	}
+	got := m.Numbers(vtime.Time(200*ms), noOutage).Leaderless
+	if want := []vtime.Duration{10 * ms, 15 * ms, 20 * ms}; !slices.Equal(got, want) {
+		t.Errorf("nobody could commit for %v, want %v", got, want)
+	}
+}
+
+// Of 1000 answers that take 1 to 1000 ms, half take 500 at most.
+func TestLatencies(t *testing.T) {
+	var m Meter
+	start(&m)
+	for n := range 1001 {
+		for _, r := range []record.Record{
+			at(n, record.Record{Kind: record.Invoked, Client: 1, Operation: uint32(n), Action: record.Get}),
+			at(2*n, record.Record{
+				Kind: record.Returned, Client: 1, Operation: uint32(n), Action: record.Get, Outcome: record.KeyMissing,
+			}),
+		} {
+			if n == 0 {
+				r.Outcome = record.Unknown // it does not count
+			}
+			m.Observe(&r)
+		}
+	}
+	n := m.Numbers(vtime.Time(5000*ms), noOutage)
+	if want := (Latency{500 * ms, 990 * ms, 1000 * ms}); n.Latency != want || n.Answered != 1000 || n.Span != 2000*ms {
+		t.Errorf("%+v, want %v of 1000 answers in 2s", n, want)
+	}
+}
+
+// A term in which several servers stand for election, or one twice, counts once; and one that a server wins at once,
+// since it is alone.
+func TestTermsWithAnElection(t *testing.T) {
+	var m Meter
+	for range 2 {
+		start(&m)
+		for _, r := range []record.Record{
+			at(10, of(record.BecameCandidate, 1, 1)), at(10, of(record.BecameCandidate, 2, 1)),
+			at(30, of(record.BecameCandidate, 1, 3)), at(40, of(record.BecameCandidate, 2, 2)),
+			at(50, of(record.BecameLeader, 1, 3)), at(60, of(record.BecameLeader, 3, 4)),
+		} {
+			m.Observe(&r)
+		}
+		if got := m.Numbers(vtime.Time(70*ms), noOutage).Stood; got != 4 {
+			t.Errorf("%d terms with an election, want 4", got)
+		}
+	}
+}
+
+// noOutage is of runs in which that does not matter.
+func noOutage(func(from, to vtime.Time) bool) {}

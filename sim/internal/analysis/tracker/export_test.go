@@ -1,0 +1,6 @@
+package tracker
+
+import "raftkv/raft"
+
+// Reaches reports whether a server can reach a majority of the configuration that it uses.
+func (s *Servers) Reaches(id raft.ServerID) bool { return s.hasMajority(id, s.reached(id)) }

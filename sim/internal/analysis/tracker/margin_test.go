@@ -1,0 +1,185 @@
+package tracker
+
+import (
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/raft"
+	"raftkv/sim/record"
+)
+
+// TestMargin: the margin is one less than the smallest set of servers without which nobody of the others can lead,
+// as found by trying all sets.
+func TestMargin(t *testing.T) {
+	seen := map[int]int{}
+	rapid.Check(t, func(t *rapid.T) {
+		w := drawWorld(t)
+		smallest := len(w.servers) + 1
+		for stopped := range raft.ServerSet(1) << (len(w.servers) + 1) {
+			if !stopped.Has(raft.None) && stopped.Len() < smallest && !w.goesOn(stopped) {
+				smallest = stopped.Len()
+			}
+		}
+		servers := w.follow()
+		if got, _ := servers.Margin(); got != smallest-1 {
+			t.Fatalf("%+v\nhas a margin of %d, want %d", w, got, smallest-1)
+		}
+		some := raft.ServerSet(rapid.Uint64().Draw(t, "some")) & raft.Servers(len(w.servers))
+		if stands, _ := servers.Stands(some); stands != w.goesOn(some) {
+			t.Fatalf("%+v\ngoes on without %v: %v, want %v", w, some, stands, !stands)
+		}
+		for i := range w.servers {
+			w.servers[i].late = false
+		}
+		_, soon := servers.Margin()
+		servers = w.follow()
+		if want, _ := servers.Margin(); soon != want {
+			t.Fatalf("%+v\nwill have a margin of %d, want %d", w, soon, want)
+		}
+		seen[smallest-1]++
+	})
+	for more := -1; more <= 1; more++ {
+		if seen[more] == 0 {
+			t.Errorf("no world had a margin of %d: %v", more, seen)
+		}
+	}
+	five := aWorld{servers: make([]aServer, 5), configurations: []raft.Membership{{Voters: raft.Servers(5)}}}
+	servers := five.follow()
+	if more, soon := servers.Margin(); more != 2 || soon != 2 {
+		t.Errorf("five servers have a margin of %d, soon %d, want 2", more, soon)
+	}
+}
+
+// TestNobodyMissesWhatIsLost: servers that have lost their logs go on as soon as one of them leads.
+func TestNobodyMissesWhatIsLost(t *testing.T) {
+	three := aWorld{servers: make([]aServer, 3), configurations: []raft.Membership{{Voters: raft.Servers(3)}}}
+	servers := three.follow()
+	see := func(want int, r record.Record) {
+		for r.Server = 1; r.Server <= 3; r.Server++ {
+			if servers.Observe(&r); r.Kind == record.BecameLeader {
+				break
+			}
+		}
+		if more, _ := servers.Margin(); more != want {
+			t.Errorf("the margin is %d after %v, want %d", more, r.Kind, want)
+		}
+	}
+	see(-1, record.Record{Kind: record.Restarted, Term: 1})
+	see(-1, record.Record{Kind: record.BecameLeader, Term: 2})
+	see(1, record.Record{Kind: record.Appended, Term: 2, Index: 1, EntryTerm: 2})
+}
+
+// aWorld is a cluster at some moment. Its configurations are in the order in which they were made.
+type aWorld struct {
+	servers        []aServer // n1 is the first
+	configurations []raft.Membership
+	cut            map[[2]raft.ServerID]bool // from, to
+}
+
+type aServer struct {
+	fault         record.Kind // that has happened to it; 0 for none
+	stalls        bool        // its disk
+	leads         bool
+	late          bool // it is back, and lacks an entry
+	configuration int
+}
+
+func drawWorld(t *rapid.T) (w aWorld) {
+	count := rapid.IntRange(1, 9).Draw(t, "servers")
+	some := func(name string) raft.ServerSet {
+		return raft.ServerSet(rapid.Uint64().Draw(t, name)) & raft.Servers(count)
+	}
+	w.configurations = []raft.Membership{{Voters: raft.Servers(count)}}
+	for range rapid.IntRange(0, 2).Draw(t, "changes") {
+		next := raft.Membership{Voters: some("voters"), Learners: some("learners")}
+		if rapid.Bool().Draw(t, "joint") {
+			next.Outgoing = some("outgoing")
+		}
+		next.Learners &^= next.Electors()
+		w.configurations = append(w.configurations, next)
+	}
+	rare := func(name string) bool { return rapid.IntRange(0, 7).Draw(t, name) == 7 }
+	for range count {
+		s := aServer{configuration: rapid.IntRange(0, len(w.configurations)-1).Draw(t, "configuration")}
+		if rare("fault") {
+			s.fault = rapid.SampledFrom([]record.Kind{
+				record.Crashed, record.Paused, record.Distrusted, record.Retired, record.LogLost,
+			}).Draw(t, "kind")
+		}
+		s.stalls, s.leads, s.late = rare("stalls"), rare("leads"), rare("late")
+		w.servers = append(w.servers, s)
+	}
+	w.cut = map[[2]raft.ServerID]bool{}
+	id := rapid.Map(rapid.IntRange(1, count), func(n int) raft.ServerID { return raft.ServerID(n) })
+	for range rapid.IntRange(0, count*count/2).Draw(t, "cuts") {
+		w.cut[[2]raft.ServerID{id.Draw(t, "from"), id.Draw(t, "to")}] = true
+	}
+	return w
+}
+
+// goesOn reports whether, without some servers, one of the others gets the votes of a majority.
+func (w *aWorld) goesOn(stopped raft.ServerSet) bool {
+	able := func(id raft.ServerID) bool {
+		s := w.servers[id-1]
+		return !stopped.Has(id) && s.fault == 0 && !s.stalls && !s.late
+	}
+	for i, s := range w.servers {
+		id, in := raft.ServerID(i+1), w.configurations[s.configuration]
+		if !able(id) || !in.Electors().Has(id) && !s.leads {
+			continue
+		}
+		var votes raft.ServerSet
+		for j, other := range w.servers {
+			to := raft.ServerID(j + 1)
+			linked := to == id || !w.cut[[2]raft.ServerID{id, to}] && !w.cut[[2]raft.ServerID{to, id}]
+			same := w.configurations[other.configuration] == in
+			if able(to) && linked && (same || other.configuration <= s.configuration) {
+				votes = votes.With(to)
+			}
+		}
+		if in.Voters != 0 && in.HasMajority(votes) {
+			return true
+		}
+	}
+	return false
+}
+
+// follow returns what records tell of the world.
+func (w *aWorld) follow() *Servers {
+	var s Servers
+	for i, one := range w.servers {
+		s.Observe(&record.Record{Event: 1, Kind: record.Started, Server: raft.ServerID(i + 1)})
+		if one.leads {
+			s.Observe(&record.Record{Kind: record.BecameLeader, Server: raft.ServerID(i + 1), Term: 1})
+		}
+	}
+	const committed = 9
+	s.Observe(&record.Record{Kind: record.Committed, Server: 1, Index: committed})
+	for i, one := range w.servers {
+		id := raft.ServerID(i + 1)
+		for index := 1; index <= one.configuration; index++ {
+			s.Observe(&record.Record{Kind: record.Appended, Server: id, Index: raft.Index(index), EntryTerm: 1,
+				Entry: raft.Configuration, Membership: w.configurations[index]})
+		}
+		if !one.late {
+			s.Observe(&record.Record{Kind: record.Appended, Server: id, Index: committed, EntryTerm: 1})
+		}
+		s.Observe(&record.Record{Kind: record.Resumed, Server: id})
+		if one.stalls {
+			s.Observe(&record.Record{Kind: record.FaultBegan, Verb: record.StallDisk, Number: uint64(id),
+				Servers: raft.SetOf(id), Success: true})
+		}
+		var blocked raft.ServerSet
+		for link := range w.cut {
+			if link[0] == id && link[1] != id {
+				blocked = blocked.With(link[1])
+			}
+		}
+		s.Observe(&record.Record{Kind: record.Blocked, Server: id, Servers: blocked})
+		if one.fault != 0 {
+			s.Observe(&record.Record{Kind: one.fault, Server: id})
+		}
+	}
+	return &s
+}

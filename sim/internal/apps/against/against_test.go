@@ -1,0 +1,295 @@
+package against
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// TestMain answers for its version in the processes that a comparison starts.
+func TestMain(m *testing.M) {
+	if len(os.Args) < 2 || os.Args[1] != Command {
+		os.Exit(m.Run())
+	}
+	if err := Answer(os.Args[2:], os.Stdin, os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(exitRefused)
+	}
+}
+
+// A change of raftkv/raft that no check notices, the measure that must, and the scenario whose limits it exceeds.
+type change struct {
+	name, measure, scenario string
+	options                 func(*raft.Options)
+	after                   func(*raft.Input, *raft.Output)
+}
+
+var changes = []change{
+	{name: "unchanged"},
+	{"sends-twice", "resent", "steady", nil, func(_ *raft.Input, out *raft.Output) {
+		for _, m := range out.Messages {
+			if len(m.Entries) > 0 {
+				out.Messages = append(out.Messages, m)
+			}
+		}
+	}},
+	{"commits-late", "lag", "steady", nil, func(in *raft.Input, out *raft.Output) {
+		out.Messages = slices.DeleteFunc(out.Messages, func(m raft.Message) bool {
+			return in.Type != raft.Timeout && m.Type == raft.AppendEntries && len(m.Entries) == 0
+		})
+	}},
+	{"keeps-no-entries", "snapshots", "little-behind", func(o *raft.Options) { o.TrailingEntries = 0 }, nil},
+	{"waits-a-round-trip", "p50", "steady", func(o *raft.Options) { o.InflightMax = 1 }, nil},
+	{"has-no-lease", "p50", "lease-reads", func(o *raft.Options) { o.LeaseReads = false }, nil},
+	{"asks-twice", "messages", "quorum-reads", nil, func(_ *raft.Input, out *raft.Output) {
+		if out.Reading != 0 {
+			out.Messages = append(out.Messages, out.Messages...)
+		}
+	}},
+	{"backs-off-by-one", "catch_up", "diverged", nil, func(_ *raft.Input, out *raft.Output) {
+		for i := range out.Messages {
+			if m := &out.Messages[i]; m.ConflictTerm != 0 {
+				m.ConflictTerm, m.ConflictIndex = 0, m.PrevLogIndex
+			}
+		}
+	}},
+	{"saves-its-term", "writes", "", nil, func(in *raft.Input, out *raft.Output) {
+		if in.Type == raft.Receive && in.Message.Type == raft.AppendEntries && !out.SaveHardState {
+			out.SaveHardState, out.HardState = true, raft.HardState{CurrentTerm: in.Message.Term, VotedFor: 1}
+		}
+	}},
+}
+
+// changed is raftkv/raft with a change, as a guest.
+type changed struct {
+	raft.Node
+	after func(*raft.Input, *raft.Output)
+}
+
+func (c *changed) View() guest.View           { return guest.ViewOf(&c.Node) }
+func (c *changed) Holds(m *raft.Message) bool { return !c.Keeps(m.Promise()) }
+
+func (c *changed) Step(in *raft.Input, out *raft.Output) {
+	if c.Node.Step(in, out); c.after != nil {
+		c.after(in, out)
+	}
+}
+
+func init() {
+	loses := change{name: "loses-entries", after: func(_ *raft.Input, out *raft.Output) { out.SaveHardState = false }}
+	for _, one := range append(changes, loses) {
+		guest.Register(guest.Protocol{
+			Name: one.name, Reachability: true,
+			Follows: []string{
+				"pre_vote", "check_quorum", "inflight_max", "snapshot_every", "trailing_entries", "read_index", "lease",
+			},
+			Start: func(s *guest.Start, out *raft.Output) guest.Guest {
+				c := &changed{after: one.after}
+				if one.options != nil {
+					one.options(&s.Options)
+				}
+				if c.Init(s.ID, s.Founders, s.Options, out); s.Again {
+					c.Restart(s.Disk, out)
+				}
+				return c
+			},
+		})
+	}
+}
+
+func with(t *testing.T, name, protocol string) scenario.Resolved {
+	t.Helper()
+	s, err := scenario.Find(name, scenario.Assignment{Key: "protocol", Value: protocol, Origin: "-set"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// comparison returns one of a guest with the unchanged one, which has not run yet.
+func comparison(t *testing.T, protocol, seeds string, names ...string) *Comparison {
+	t.Helper()
+	f := Finder{Scratch: t.TempDir()}
+	c, err := new(Comparison), error(nil)
+	if c.Now, err = f.Own(); err == nil {
+		c.Before, err = f.Find(t.Context(), "unchanged")
+	}
+	if err == nil {
+		c.Seeds, err = campaign.ParseSeeds(seeds)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		c.Scenarios = append(c.Scenarios, &Scenario{
+			Argument: name, Before: with(t, name, "unchanged").Said(), Now: with(t, name, protocol).Said(),
+		})
+	}
+	return c
+}
+
+func report(t *testing.T, c *Comparison, limit float64, by ...string) *Report {
+	t.Helper()
+	if err := c.Run(t.Context(), Options{Workers: 2, Tell: func(int) {}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range c.Scenarios { // how busy this machine is decides no test
+		for _, pair := range s.batches {
+			pair[now].took = 0
+		}
+	}
+	return c.Report(limit, by)
+}
+
+// Each change is named by its measure, is over a limit of 10 %, and exceeds the limits of a built-in scenario.
+func TestChangesAreNamed(t *testing.T) {
+	for _, one := range changes[1:] {
+		t.Run(one.name, func(t *testing.T) {
+			name := cmp.Or(one.scenario, "steady")
+			r := report(t, comparison(t, one.name, "1-10", name), 0.1, one.measure)
+			if r.Status() != Worse || !slices.Equal(r.over(), []string{one.measure}) {
+				t.Errorf("it is %s: %s", r.Status(), r.Answer())
+			}
+			if one.scenario == "" {
+				return
+			}
+			limited := with(t, name, one.name)
+			limited.Expect = with(t, name, guest.Own).Expect // those of a built-in one are for raftkv/raft alone
+			if result := new(lab.Lab).Run(limited.Scenario, 1, nil); result.Status != lab.Unmet {
+				t.Errorf("%s is %s", name, result.Status)
+			}
+		})
+	}
+}
+
+func TestNothingHasChanged(t *testing.T) {
+	r := report(t, comparison(t, "unchanged", "1-12", "steady", "little-behind"), 0)
+	if r.Status() != Same || r.Answer() != "Nothing has changed." || len(r.Parts[1].runs(before)) != 12 {
+		t.Errorf("it is %s: %s", r.Status(), r.Answer())
+	}
+}
+
+func TestWhatIsNoCost(t *testing.T) {
+	if r := report(t, comparison(t, "loses-entries", "1-2", "steady"), math.Inf(1)); r.Status() != Violated {
+		t.Errorf("a guest that fails is %s", r.Status())
+	}
+	if r := report(t, comparison(t, "sends-twice", "1-3", "steady"), 0.1); r.Status() != Undecided {
+		t.Errorf("with three seeds it is %s", r.Status())
+	}
+	if r := report(t, comparison(t, "sends-twice", "1-10", "steady"), 0.6, "messages"); r.Status() != Changed {
+		t.Errorf("half as many messages more are %s: %s", r.Status(), r.Answer())
+	}
+	c := comparison(t, "unchanged", "1-2", "steady", "little-behind")
+	c.Scenarios[0].Before = []byte("[raft]\nwings = 2")
+	c.Scenarios[0].Now = []byte("duration = \"1000h\"\nmax_events = 1_000_000_000_000\n" + // it must be stopped
+		"[workload]\nrequests_per_client = 1000000\nthink_time = \"1h\"")
+	r := report(t, c, 0)
+	if want := "Not compared: steady. In the rest: Nothing has changed."; r.Answer() != want {
+		t.Errorf("%s, want %s", r.Answer(), want)
+	}
+	if len(r.Parts) != 1 || !strings.HasSuffix(c.Scenarios[0].Refused, `does not know key "wings"`) {
+		t.Errorf("%d scenarios are compared, and the first is left out: %q", len(r.Parts), c.Scenarios[0].Refused)
+	}
+}
+
+// The numbers in a file give the report that its version gives.
+func TestKeptNumbers(t *testing.T) {
+	c := comparison(t, "sends-twice", "1-10", "steady")
+	want := report(t, c, 0.1).Answer()
+	var kept bytes.Buffer
+	if err := c.File().Write(&kept); err != nil {
+		t.Fatal(err)
+	}
+	against := func(data, seeds, name string) (*Comparison, error) {
+		path := filepath.Join(t.TempDir(), "costs.json")
+		if err := os.WriteFile(path, []byte(data), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		c, err := comparison(t, "sends-twice", seeds, name), error(nil)
+		if c.Before, err = new(Finder).Find(t.Context(), path); err != nil {
+			return nil, err
+		}
+		c.Scenarios[0].Before = c.Scenarios[0].Now
+		return c, c.Run(t.Context(), Options{Workers: 2, Tell: func(int) {}})
+	}
+	windows := "\ufeff" + strings.ReplaceAll(kept.String(), "\n", "\r\n")
+	if c, err := against(windows, "1-10", "steady"); err != nil || c.Report(0.1, nil).Answer() != want {
+		t.Errorf("%v; want %s", err, want)
+	}
+	for _, test := range [][4]string{
+		{kept.String(), "1-11", "steady", "no run with seed 11"},
+		{kept.String(), "1-2", "little-behind", "no runs of this scenario"},
+		{kept.String()[:kept.Len()/2], "1-2", "steady", "cannot be read"},
+		{strings.Replace(kept.String(), `"version":1`, `"version":2`, 1), "1-2", "steady", "version 2"},
+		{strings.Replace(kept.String(), `"runs",`, ``, 1), "1-2", "steady", "has 18 counts, want 17"},
+		{`{"format":"raftkv-sweep"}`, "1-2", "steady", `its format is "raftkv-sweep"`},
+	} {
+		if _, err := against(test[0], test[1], test[2]); err == nil || !strings.Contains(err.Error(), test[3]) {
+			t.Errorf("%v, want %s", err, test[3])
+		}
+	}
+}
+
+// Numbers of a module are for its next version too, in whichever folder that is.
+func TestModulesMove(t *testing.T) {
+	said := func(protocol string, servers int) []byte {
+		return fmt.Appendf(nil, "num_nodes = %d\nprotocol = %q # a remark\n", servers, protocol)
+	}
+	kept := said("/there/old.wasm", 3)
+	if !isSameWorld(kept, said("/here/new.wasm", 3)) || isSameWorld(kept, said("/here/new.wasm", 5)) ||
+		isSameWorld(kept, said("raft", 3)) {
+		t.Error("want the same world for another module, and for nothing else")
+	}
+}
+
+// A scenario that says nothing has the defaults of raftkv/raft, so a change of those is compared.
+func TestDefaultsAreThoseOfRaft(t *testing.T) {
+	o := with(t, "steady", guest.Own).Cluster.Server.Raft
+	if o.BatchMax != raft.DefaultBatchMax || o.InflightMax != raft.DefaultInflightMax ||
+		o.ProposalsMax != raft.DefaultProposalsMax || o.SnapshotChunk != raft.DefaultSnapshotChunk {
+		t.Errorf("the options are %+v", o)
+	}
+}
+
+func FuzzFile(f *testing.F) {
+	f.Add([]byte(`{"format":"raftkv-costs","version":1,"seeds":"1","counts":["runs","elections"],` +
+		`"scenarios":[{"text":"num_nodes = 3","runs":[{"seed":"1","counts":[1,2]}]}]}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		file, err := parse(data)
+		if err != nil {
+			return
+		}
+		var again bytes.Buffer
+		if err := file.Write(&again); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := parse(again.Bytes()); err != nil {
+			t.Errorf("written again, %v:\n%s", err, &again)
+		}
+	})
+}
+
+// raftkv/raft keeps the limits of the built-in scenarios, with any seed.
+func TestLimitsHold(t *testing.T) {
+	var l lab.Lab
+	for _, name := range strings.Fields("steady quorum-reads lease-reads little-behind far-behind diverged") {
+		s := with(t, name, guest.Own).Scenario
+		for seed := range uint64(20) {
+			if result := l.Run(s, seed, nil); result.Status != lab.Pass || len(s.Expect.MaxCost) == 0 {
+				t.Errorf("%s with seed %d is %s: %q", name, seed, result.Status, result.Unmet)
+			}
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package against
+
+import (
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"raftkv/sim/internal/analysis/cost"
+)
+
+// Intervals hold the true difference as often as they say, though runs differ widely in their answers.
+func TestIntervalsHold(t *testing.T) {
+	chance := rand.New(rand.NewPCG(1, 2))
+	messages, _ := cost.Named("messages")
+	const reports = 2000
+	missed := 0
+	for range reports {
+		var runs [2][]Run
+		for range 40 {
+			shared := chance.ExpFloat64()
+			for side, each := range []float64{10, 11} {
+				var r Run
+				answers := 1 + 300*shared*chance.Float64()
+				r.Counts[cost.Answers] = int64(answers)
+				r.Counts[cost.Messages] = int64(math.Floor(answers)*each*(0.5+chance.Float64()) + 0.5)
+				runs[side] = append(runs[side], r)
+			}
+		}
+		if c, _ := changeOf(messages, runs, 1); math.Abs(c.Now-c.Before-1) > c.Half {
+			missed++
+		}
+	}
+	if missed < reports*3/100 || missed > reports*8/100 {
+		t.Errorf("%d of %d intervals miss, want about 5 %%", missed, reports)
+	}
+}
+
+// Processor time whose interval does not hold 0 says why it is no change.
+func TestProcessorTimeUnderItsFloor(t *testing.T) {
+	var b strings.Builder
+	p := Part{Scenario: new(Scenario), Changes: []Change{{Measure: processor, Before: 100, Now: 126, Half: 21}}}
+	if p.write(&b, Commands{}); !strings.Contains(b.String(), "processor +26 ± 21 % (may be under 10 %)") {
+		t.Error(b.String())
+	}
+}
+
+// A busy machine is no change, nor are a few percent; a lock that is held for longer is.
+func TestProcessorTime(t *testing.T) {
+	chance := rand.New(rand.NewPCG(3, 4))
+	for slower, want := range map[float64]int{1: 0, 1.05: 0, 1.5: 100} {
+		shown := 0
+		for range 100 {
+			var s Scenario
+			for range 20 {
+				busy := 1 + 2*chance.Float64()
+				took := func(by float64) batch {
+					return batch{took: time.Duration(by * busy * (1 + 0.5*chance.Float64()) * 5e7), of: 100_000}
+				}
+				s.batches = append(s.batches, &[2]batch{took(1), took(slower)})
+			}
+			if c, _ := s.processorTime(3); c.IsWorse() {
+				shown++
+			}
+		}
+		if shown != want {
+			t.Errorf("%v times as slow is worse in %d of 100 reports, want %d", slower, shown, want)
+		}
+	}
+}

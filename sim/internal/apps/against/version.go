@@ -1,0 +1,144 @@
+package against
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/text"
+)
+
+// WorkingTree is the name of the version that is built from the files as they are now.
+const WorkingTree = "the working tree"
+
+// Version is one of the two things that are compared.
+type Version struct {
+	Name     string // as the command line has it
+	Revision string // the commit, if it is known
+	Protocol string // that the servers run in this version; "" for what the scenario says
+	Kept     *File  // its numbers, if there is no program
+	Apart    string // the folder of the working tree's module, if the working directory is outside
+
+	program string // the path
+	traces  int    // the version of its traces
+	counts  bool   // it counts costs itself
+	scratch string // a folder in which it runs
+}
+
+// isEarlier reports whether it is a program from before there were comparisons.
+func (v *Version) isEarlier() bool { return v.Kept == nil && !v.counts }
+
+// IsRevision reports whether the version was built from a commit.
+func (v *Version) IsRevision() bool { return v.Kept == nil && v.Revision != "" }
+
+// Finder finds versions, and builds their programs.
+type Finder struct {
+	Scratch string // a folder, which the caller removes
+	// Module and Package are the import paths of this program: its versions have the same.
+	Module, Package string
+	Tell            func(format string, args ...any) // what takes a while
+}
+
+// Own returns the version that this program is.
+func (f *Finder) Own() (*Version, error) {
+	program, err := os.Executable()
+	return &Version{
+		Name: "this program", program: program, traces: trace.Version, counts: true,
+		scratch: f.Scratch,
+	}, err
+}
+
+// Find returns the version that a name stands for: a protocol or a module, a revision of the
+// repository that the working directory is in, a folder with sources, a file of numbers, or a
+// program. A name that could be several of these is the first.
+func (f *Finder) Find(ctx context.Context, name string) (*Version, error) {
+	if slices.Contains(guest.Names(), name) || guest.IsFile(name) {
+		v, err := f.Own()
+		v.Name, v.Protocol = name, name
+		return v, err
+	}
+	v := &Version{Name: name, scratch: f.Scratch}
+	info, missing := os.Stat(name)
+	var err error
+	switch v.Revision = f.commitOf(ctx, name); {
+	case v.Revision != "":
+		v.program, err = f.buildRevision(ctx, name, v.Revision)
+	case missing != nil:
+		return nil, fmt.Errorf("there is no such revision, folder or file, and the protocols are "+
+			"%s%s", strings.Join(guest.Names(), ", "), text.DidYouMean(name, guest.Names()))
+	case info.IsDir():
+		v.program, err = f.build(ctx, name, name)
+	case isKept(name):
+		return v, v.open(name)
+	default:
+		v.program, err = filepath.Abs(name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v, v.introduce(ctx)
+}
+
+// Current returns the version to compare with another, or with none. Among the sources of this
+// program that is the working tree: a program that was installed before the files changed would
+// call every change none. Elsewhere, and against a protocol of its own, it is this program.
+func (f *Finder) Current(ctx context.Context, other *Version) (*Version, error) {
+	v, err := f.Own()
+	if err != nil || other != nil && other.Protocol != "" {
+		return v, err
+	}
+	module := f.moduleAround()
+	if module == "" && other != nil && other.IsRevision() {
+		top, _ := f.top(ctx) // the revision was built there
+		module = f.moduleIn(top)
+		v.Apart = module
+	}
+	if module == "" {
+		return v, nil
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		f.Tell("sim: there is no go to build the working tree, so changes to it do not count")
+		return v, nil
+	}
+	v.Name = WorkingTree
+	v.program, err = f.build(ctx, v.Name, module)
+	return v, err
+}
+
+// isKept reports whether a file is text in JSON, and so no program.
+func isKept(name string) bool {
+	file, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	first, _ := io.ReadAll(io.LimitReader(file, 64))
+	return strings.HasPrefix(strings.TrimSpace(text.OfFile(first)), "{")
+}
+
+var tracesOf = regexp.MustCompile(trace.Format + ` (\d+)`)
+
+// introduce asks a program which files it writes.
+func (v *Version) introduce(ctx context.Context) error {
+	said, _, err := v.execute(ctx, nil, "version")
+	found := tracesOf.FindSubmatch(said)
+	if found == nil {
+		return fmt.Errorf("it is no sim, and no file of numbers: %w",
+			cmp.Or(err, errors.New("it names no version of traces")))
+	}
+	v.traces, _ = strconv.Atoi(string(found[1]))
+	v.counts = bytes.Contains(said, []byte(Format))
+	return nil
+}

@@ -1,0 +1,138 @@
+package against
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/scenarios"
+	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// workshop returns a folder, a function that writes a file in it, and one that runs git in a folder of it.
+func workshop(t *testing.T) (beside string, write func(name, text string), git func(in string, lines ...string)) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	beside = t.TempDir()
+	write = func(name, text string) {
+		path := filepath.Join(beside, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil || os.WriteFile(path, []byte(text), 0o666) != nil {
+			t.Fatal(name, err)
+		}
+	}
+	return beside, write, func(in string, lines ...string) {
+		for _, line := range lines {
+			args := strings.Fields("-c user.name=a -c user.email=a@b " + line)
+			if _, err := new(Finder).tool(t.Context(), filepath.Join(beside, in), "git", args...); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// A revision has its submodules as they were, and the working tree as they are, against whatever it is compared.
+func TestSubmodules(t *testing.T) {
+	beside, write, git := workshop(t)
+	write("go.mod", "module own\ngo 1.22\n")
+	write("main.go", "package main\nimport (\"own/lib\"; \"os\")\nfunc main() { os.Stdout.WriteString(lib.Format) }\n")
+	write("lib/a.go", "package lib\nconst Format = \"raftkv-trace 1\"\n")
+	git("lib", "init -q", "add .", "commit -qm a")
+	git(".", "init -q", "add .", "commit -qm a", "tag old")
+	write("lib/a.go", "package lib\nconst Format = \"raftkv-trace 2\"\n")
+	git("lib", "commit -qam b")
+	git(".", "commit -qam b")
+	t.Chdir(beside)
+	f := Finder{Scratch: t.TempDir(), Module: "own", Package: "own", Tell: t.Logf}
+	if v, err := f.Find(t.Context(), "old"); err != nil || v.traces != 1 {
+		t.Errorf("the revision is %+v, %v", v, err)
+	}
+	for _, other := range []*Version{nil, {Kept: new(File)}, {Name: "a program"}} {
+		if v, err := f.Current(t.Context(), other); err != nil || v.introduce(t.Context()) != nil || v.traces != 2 {
+			t.Errorf("against %+v it is %+v, %v", other, v, err)
+		}
+	}
+	if said, _ := f.tool(t.Context(), ".", "go", "env", "GOTMPDIR"); strings.TrimSpace(string(said)) != f.Scratch {
+		t.Errorf("go works in %s, which nobody removes", said)
+	}
+	os.RemoveAll("lib")
+	if _, err := f.Find(t.Context(), "old"); err == nil || !strings.Contains(err.Error(), "the submodule lib") {
+		t.Errorf("without the submodule: %v", err)
+	}
+}
+
+// A revision is built as it was, whatever has been changed, added or removed since, and wherever its module is.
+func TestRevisions(t *testing.T) {
+	beside, write, git := workshop(t)
+	write("library/go.mod", "module library\ngo 1.22\n")
+	write("library/a.go", "package library\nconst Format = \"raftkv-trace \"\n")
+	write("repository/own/go.mod", "module own\ngo 1.22\nrequire library v0.0.0\nreplace library => ../../library\n")
+	write("repository/own/sim/main.go", "package main\nimport (\"library\"; \"os\")\n"+
+		"func main() { os.Stdout.WriteString(library.Format + version) }\n")
+	write("repository/own/sim/old.go", "package main\nconst version = \"1\"\n")
+	t.Chdir(filepath.Join(beside, "repository"))
+	git("repository", "init -q", "add .", "commit -qm a", "tag old")
+	os.Remove("own/sim/old.go")
+	write("repository/own/sim/new.go", "package main\nconst version = \"2\"\n")
+	t.Chdir("own/sim")
+	f := Finder{Scratch: t.TempDir(), Module: "own", Package: "own/sim", Tell: t.Logf}
+	for name, want := range map[string]int{"old": 1, "../..": 2} {
+		if v, err := f.Find(t.Context(), name); err != nil || v.traces != want || v.IsRevision() != (want == 1) {
+			t.Errorf("%s is %+v, %v; want version %d", name, v, err, want)
+		}
+	}
+	for name, want := range map[string]string{
+		"older": "no such revision", "../../../library": "no go.mod of the module own", "main.go": "it is no sim",
+	} {
+		if _, err := f.Find(t.Context(), name); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", name, err, want)
+		}
+	}
+}
+
+// A trace has all counts of its run, the bytes too; and those that sim study has as well are the same.
+func TestTracesHaveTheCounts(t *testing.T) {
+	for _, name := range []string{"squall", "log-storm", "retries", "slow-follower-snapshot"} {
+		s := with(t, name, "raft").Scenario
+		var file bytes.Buffer
+		writer, meter := trace.NewWriter(&file, trace.Header{Nodes: s.Cluster.Servers}), new(cost.Meter)
+		meter.Reset()
+		result := new(lab.Lab).Run(s, 7, func(r *record.Record) { writer.Observe(r); meter.Observe(r) })
+		path := filepath.Join(t.TempDir(), "trace.jsonl")
+		if writer.Close() != nil || os.WriteFile(path, file.Bytes(), 0o666) != nil {
+			t.Fatal("the trace is not written")
+		}
+		want := meter.Counts(int64(result.SentBytes))
+		if got, err := count(meter, path); err != nil || got != want {
+			t.Errorf("%s: %v; the trace has\n%v, want\n%v", name, err, got, want)
+		}
+		leaderless, _ := result.Numbers.WithoutLeader()
+		if want[cost.Messages] != int64(result.Messages) || want[cost.P99] != int64(result.Numbers.Latency.P99) ||
+			want[cost.Elections] != int64(result.Elections) || want[cost.Leaderless] != int64(leaderless) {
+			t.Errorf("%s: the counts are %v, and the result %+v", name, want, result.Numbers)
+		}
+	}
+}
+
+// What another version is given is the same world.
+func TestWhatIsSaid(t *testing.T) {
+	for _, name := range append(scenarios.Names(), scenarios.Studies()...) {
+		s, err := scenario.Find(name)
+		if err != nil || !isSameWorld(s.Said(), s.TOML()) {
+			t.Errorf("%s: %v; it says\n%s", name, err, s.Said())
+		}
+	}
+	s, err := scenario.Read(scenario.Input{Name: "a", Data: []byte("[nemesis]\n[raft]\nelection_timeout = \"1s..2s\"")})
+	const want = "name = \"a\"\n\n[raft]\nelection_timeout = {min = \"1s\", max = \"2s\"}\n\n" +
+		"[nemesis]\nstart = \"0s\"\n"
+	if err != nil || string(s.Said()) != want {
+		t.Errorf("%v; it says\n%s", err, s.Said())
+	}
+}

@@ -1,0 +1,109 @@
+package cause
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+)
+
+// Write writes the causes for people, in lines of about width columns: a table of the parts, and
+// what it comes to.
+func (c *Causes) Write(to io.Writer, width int) error {
+	var b strings.Builder
+	b.WriteString(paragraph(width, c.Message+"."))
+	rows := [][]string{{"", "without it", "fails if moved by", "on another"}}
+	for i := range c.Parts {
+		rows = append(rows, c.Parts[i].row())
+	}
+	b.WriteString("\n")
+	if len(c.Parts) > 0 {
+		b.WriteString(strings.Join(text.Columns("l", rows), "\n") + "\n\n")
+	}
+	b.WriteString(paragraph(width, c.sentence()))
+	if c.Story != "" {
+		b.WriteString("\n" + c.Story)
+	}
+	if event, _, _ := c.Inevitable(); c.Proof.Event > event {
+		b.WriteString("\n" + paragraph(width, c.Proof.sentence()))
+	}
+	_, err := io.WriteString(to, b.String())
+	return err
+}
+
+func paragraph(width int, words string) string {
+	return strings.TrimPrefix(text.Hanging("", 0, width, words), "\n")
+}
+
+// row tells how the case ends without the part, within which times it still fails, and with which
+// other servers.
+func (p *Part) row() []string {
+	row := []string{p.What, p.Without.String(), "", ""}
+	if p.Moves {
+		row[2] = span("-", p.Less) + " to " + span("+", p.More)
+	}
+	for i, o := range p.Others {
+		row[3] += o.Server
+		switch {
+		case i+1 < len(p.Others) && p.Others[i+1].Outcome == o.Outcome:
+			row[3] += " "
+		case i+1 < len(p.Others):
+			row[3] += ": " + o.String() + ", "
+		default:
+			row[3] += ": " + o.String()
+		}
+	}
+	return row
+}
+
+func span(sign string, d vtime.Duration) string {
+	if d == 0 {
+		return "0"
+	}
+	return sign + d.String()
+}
+
+// sentence summarizes the causes.
+func (c *Causes) sentence() string {
+	if c.Missing != "" {
+		return "There was no time to find out " + c.Missing + "."
+	}
+	needed := 0
+	for i := range c.Parts {
+		if !c.Parts[i].Without.Fails() {
+			needed++
+		}
+	}
+	words := fmt.Sprintf("It takes %d of these %d.", needed, len(c.Parts))
+	event, at, sure := c.Inevitable()
+	switch {
+	case !sure:
+		return words + " With other latencies and election timeouts it could have gone well " +
+			"until the end."
+	case event == 0:
+		return words + fmt.Sprintf(" With them it cannot go well: of %d runs with other latencies "+
+			"and election timeouts from the beginning on, all fail.", Tries)
+	case event == c.Proof.Event:
+		return words + " " + c.Proof.sentence() + " What happened then:"
+	}
+	return words + fmt.Sprintf(" With what was still to come of them, it was inevitable from "+
+		"event %d on, at %v: of %d runs that go on from there with other latencies and election "+
+		"timeouts, all fail. What happened then:", event, at, Tries)
+}
+
+func (p *Proof) sentence() string {
+	return fmt.Sprintf("It is proved inevitable from event %d on, at %v: it fails in whatever "+
+		"order messages arrive and disks sync (%s), unless a timeout, a request or a fault comes "+
+		"first.", p.Event, p.At, text.Count(p.States, "state"))
+}
+
+// Inevitable returns the event after which all runs fail that go on with other chance, from there
+// or any later moment. False: there is none.
+func (c *Causes) Inevitable() (event uint64, at vtime.Time, sure bool) {
+	for i := len(c.Turns) - 1; i >= 0 && c.Turns[i].Fails == Tries; i-- {
+		event, at, sure = c.Turns[i].Event, c.Turns[i].At, true
+	}
+	return event, at, sure
+}

@@ -1,0 +1,124 @@
+package course
+
+import (
+	"cmp"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/watchdog"
+)
+
+// exercise runs isRight on a fresh server in a cluster of three. If that fails, the desk has the
+// named mistake, or the one that was noted on the way. After a mistake, no exercise runs.
+func (d *desk) exercise(name, rule, question string, isRight func() bool) {
+	if d.mistake != nil {
+		return
+	}
+	markPage(newPage)
+	right, panicked := d.try(func() bool { d.start(3); return isRight() })
+	switch d.endBlame(); {
+	case d.blamed != nil && (!right || d.blamed.Step <= d.step):
+		d.mistake = d.blamed
+	case !right:
+		if d.past != nil {
+			name, question = name+", "+d.past.when, d.past.question
+		}
+		if panicked {
+			name = "a panic, perhaps because " + name
+		}
+		if panicked && d.step == 1 { // no rule of this step is about an index
+			name, rule, question = "a panic", "", "What does the code at that place expect?"
+		}
+		d.mistake = &Mistake{Name: name, Rule: rule, Question: question, Shown: folded(d.shown)}
+	case d.past == nil:
+		d.passed++
+	}
+}
+
+// blame notes a mistake in the last input. The first one is kept. A mistake of a later step gives
+// way to one of this step, and counts only as the cause of an exercise that fails.
+func (d *desk) blame(step int, name, rule, question string) {
+	if d.blamed == nil || step <= d.step && d.step < d.blamed.Step {
+		d.blamed = &Mistake{Step: step, Name: name, Rule: rule, Question: question}
+	}
+}
+
+// endBlame ends the story of a mistake that was noted in the last input.
+func (d *desk) endBlame() {
+	if d.blamed != nil && d.blamed.Shown == nil {
+		d.blamed.Shown = folded(d.shown)
+	}
+}
+
+// giveUp ends an exercise at an output that the simulator cannot carry out.
+func (d *desk) giveUp(why, question string) {
+	if d.blamed == nil { // or that is the cause
+		d.blame(d.step, why, "", cmp.Or(question, "The course's page has a table of how your "+
+			"server is called. Which of its lines is about this?"))
+	}
+	panic(givenUp{})
+}
+
+type givenUp struct{}
+
+// try reports whether the server is right, or else whether it has panicked.
+func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
+	defer func() {
+		if p := recover(); p != nil {
+			stuck, isStuck := p.(watchdog.Stuck)
+			if !isStuck {
+				panic(p)
+			}
+			d.show("  %s", stuck)
+			d.blameEndless()
+		}
+	}()
+	watchdog.Do("a step", nil, func(c *watchdog.Call) {
+		hasPanicked = true
+		defer func() {
+			if hasPanicked {
+				if p := recover(); p != (givenUp{}) {
+					d.notePanic(watchdog.Said(p, raft.ServerID(1)))
+				}
+				c.Survive()
+			}
+		}()
+		right = isRight()
+		d.end()
+		hasPanicked = false
+	})
+	return right, hasPanicked
+}
+
+// notePanic shows a panic, and names it if its words say enough.
+func (d *desk) notePanic(said string) {
+	d.showPrinted()
+	d.show("  panics: %s", said)
+	if places := watchdog.Places("raftkv/sim/internal/apps/course"); places != "" {
+		d.show("    at %s", places)
+	}
+	switch {
+	case strings.Contains(said, "it does not return"), strings.Contains(said, "stack overflow"):
+		d.blameEndless()
+	case strings.Contains(said, "by sim_state"):
+		d.blameUntold()
+	case strings.Contains(said, "it accepts a request as entry") && d.savedFrom == 0:
+		d.blameUnsaved()
+	case d.step == 1 && d.asked > 1 && d.gotVote:
+		d.blame(2, "a panic when a new leader first looks at its log",
+			"Figure 2, State: after each election, nextIndex is the leader's last index + 1. "+
+				"prevLogIndex is the one before it.",
+			"The log may be empty. Which index is asked for, and where does that come from?")
+	}
+}
+
+func (d *desk) blameUntold() {
+	d.blame(d.step, "a function returns without done()", "",
+		"How does the simulator learn what the server is now?")
+}
+
+const questionOfLoops = "Nothing else happens during a step. Which loop or recursion does not end?"
+
+func (d *desk) blameEndless() {
+	d.blame(d.step, "a step does not return", "", questionOfLoops)
+}

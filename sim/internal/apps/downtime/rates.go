@@ -1,0 +1,163 @@
+package downtime
+
+import (
+	"fmt"
+	"math/big"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+)
+
+// Rates say how often what a cluster is made of is away.
+type Rates struct {
+	Server   Interval       // each of them, from its failure until it votes and has caught up
+	Zone     Interval       // each of them, with all its servers
+	Restart  Interval       // of each server, as planned, one after another
+	Failover vtime.Duration // for how long clients get no answer when a leader is lost
+	Shared   Percent        // of the failures of servers hit all of them at once
+}
+
+// Interval says how often something happens, and for how long each time. The zero value never does.
+type Interval struct{ Every, Lasts vtime.Duration }
+
+// Percent is a whole number from 0 to 100.
+type Percent int
+
+const (
+	hour  = 60 * vtime.Minute
+	day   = 24 * hour
+	year  = 365*day + 6*hour
+	month = year / 12
+)
+
+// share returns the part of the time for which something is away that is well for Every, on
+// average, and then away for Lasts.
+func (i Interval) share() *big.Rat {
+	if i.Every == 0 {
+		return new(big.Rat)
+	}
+	return big.NewRat(int64(i.Lasts), int64(i.Every+i.Lasts))
+}
+
+// perYear returns how often that happens.
+func (i Interval) perYear() *big.Rat {
+	if i.Every == 0 {
+		return new(big.Rat)
+	}
+	return big.NewRat(int64(year), int64(i.Every+i.Lasts))
+}
+
+// part returns the part of the time that something takes that begins every so often, as planned.
+func (i Interval) part() *big.Rat {
+	return times(i.rounds(), big.NewRat(int64(i.Lasts), int64(year)))
+}
+
+// rounds returns how often in a year that is.
+func (i Interval) rounds() *big.Rat {
+	if i.Every == 0 {
+		return new(big.Rat)
+	}
+	return big.NewRat(int64(year), int64(i.Every))
+}
+
+// Check returns an error if servers never fail, or have no time to restart one after another.
+func (r *Rates) Check() error {
+	if r.Server.Every == 0 {
+		return fmt.Errorf("-server never: %s", wanted)
+	}
+	if most := r.Restart.Every / 5; r.Restart.Lasts > most {
+		return fmt.Errorf("-restart %v: five servers cannot restart one after another in that "+
+			"time, want at most %s for each", r.Restart, text.Span(int64(most)))
+	}
+	return nil
+}
+
+// units are what spans are written in, the longest first. The first word of each is its name.
+var units = []struct {
+	words string
+	span  vtime.Duration
+}{
+	{"year years y", year}, {"month months", month}, {"week weeks w", 7 * day},
+	{"day days d", day}, {"h", hour}, {"min m", vtime.Minute}, {"s", vtime.Second},
+}
+
+var written = regexp.MustCompile(`^([0-9]{1,9}) ?([a-z]+)$`)
+
+// longest is how long a span may be: a hundred years.
+const longest = 100 * year
+
+const wanted = "want how often and for how long, such as 4months/1h"
+
+// ParseInterval reads how often something happens and for how long, such as "4months/1h", or
+// "never".
+func ParseInterval(word string) (i Interval, err error) {
+	if word == "never" {
+		return i, nil
+	}
+	every, lasts, both := strings.Cut(word, "/")
+	if !both {
+		return i, fmt.Errorf("%q has no /, %s", word, wanted)
+	}
+	if i.Every, err = parseSpan(every); err == nil {
+		i.Lasts, err = parseSpan(lasts)
+	}
+	if err == nil && i.Lasts >= i.Every {
+		err = fmt.Errorf("%q lasts until the next time, want a shorter time after the /", word)
+	}
+	return i, err
+}
+
+func parseSpan(word string) (vtime.Duration, error) {
+	parts := written.FindStringSubmatch(word)
+	if parts == nil {
+		return 0, fmt.Errorf("%q is no time, %s", word, wanted)
+	}
+	n, _ := strconv.ParseInt(parts[1], 10, 64)
+	for _, unit := range units {
+		if !slices.Contains(strings.Fields(unit.words), parts[2]) {
+			continue
+		}
+		if n == 0 || n > int64(longest/unit.span) {
+			return 0, fmt.Errorf("%q is too short or too long, want 1s to 100years", word)
+		}
+		return vtime.Duration(n) * unit.span, nil
+	}
+	return 0, fmt.Errorf("%q has an unknown unit, want years, months, weeks, days, h, min or s",
+		word)
+}
+
+// String returns it as [ParseInterval] reads it.
+func (i Interval) String() string {
+	if i.Every == 0 {
+		return "never"
+	}
+	return strings.ReplaceAll(spanOf(i.Every)+"/"+spanOf(i.Lasts), " ", "")
+}
+
+// spanOf returns a span in the longest unit of which it is a whole number.
+func spanOf(d vtime.Duration) string {
+	for _, unit := range units {
+		if d%unit.span != 0 {
+			continue
+		}
+		name, _, _ := strings.Cut(unit.words, " ")
+		if unit.span >= day {
+			return text.Count(int(d/unit.span), name)
+		}
+		return fmt.Sprintf("%d %s", d/unit.span, name)
+	}
+	return text.Span(int64(d))
+}
+
+// ParsePercent reads a whole number of percent, such as "1%".
+func ParsePercent(word string) (Percent, error) {
+	n, err := strconv.ParseUint(strings.TrimSuffix(word, "%"), 10, 8)
+	if err != nil || n > 100 {
+		return 0, fmt.Errorf("%q is no share, want 0%% to 100%%", word)
+	}
+	return Percent(n), nil
+}

@@ -1,0 +1,174 @@
+package explore
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+const root = "../../../.."
+
+// halted makes an event of a built-in scenario the moment of a scope. False: the run has no such moment.
+func halted(t *testing.T, scope *Scope, name string, seed, event uint64) bool {
+	t.Helper()
+	var set []toml.Assignment
+	if scope.Protocol != "" {
+		set = append(set, toml.Assignment{Key: "protocol", Value: scope.Protocol})
+	}
+	s, err := scenario.Load(root+"/scenarios/"+name+".toml", set...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Seed = &seed
+	h, failed, err := new(lab.Lab).Halt(s.Scenario, seed, event)
+	file := fmt.Appendf(nil, "by_hand_after = %d\n%s", event, s.Short())
+	return err == nil && failed == nil && scope.Begin(h, fmt.Sprint(name, "@", seed, " ", event), file) == nil
+}
+
+// Whatever a storm has left, with servers that are down, snapshots, changes under way and disks that are behind: no
+// rule breaks next, and the run goes on as each history does.
+func TestMomentsOfRuns(t *testing.T) {
+	for _, run := range []struct{ name, protocol string }{
+		{"chaos", ""}, {"disk-storm", ""}, {"election-storm", ""}, {"learner-storm", ""}, {"lease-storm", ""},
+		{"log-storm", ""}, {"membership-storm", ""}, {"operator-storm", ""}, {"chaos", "multipaxos"},
+	} {
+		t.Run(run.name+run.protocol, func(t *testing.T) {
+			tried := 0
+			for seed := range deeptest.Of[uint64](4, 10) {
+				scope := Scope{Protocol: run.protocol, Terms: 1, Timeouts: 1, Commands: 1, Crashes: 1}
+				scope.SlowDisks = seed%2 == 0
+				if halted(t, &scope, run.name, seed, 100+seed*137%900) {
+					t.Log(scope.From)
+					compareRuns(t, &scope, 300, 5)
+					tried++
+				}
+			}
+			if tried == 0 {
+				t.Error("no moment was tried")
+			}
+		})
+	}
+}
+
+func transcript(t testing.TB, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "testdata", "raft", name+".txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// Wherever a transcript shows the logs of its servers, and can be followed that far, the moment has the same.
+func TestTranscriptsAreFollowed(t *testing.T) {
+	files, _ := filepath.Glob(root + "/testdata/raft/*.txt")
+	compared := 0
+	for _, file := range files {
+		text := transcript(t, strings.TrimSuffix(filepath.Base(file), ".txt"))
+		lines := strings.Split(text, "\n")
+		for n := 1; ; n++ {
+			scope := Scope{Terms: 1}
+			commands, err := commandsOf(text, Place{Commands: n})
+			if err != nil {
+				break
+			}
+			if last := commands[n-1]; last.words[0] == "log" && scope.Read(text, file, Place{Commands: n}) == nil {
+				for _, shown := range lines[last.line+1:] {
+					name, terms, isLog := strings.Cut(shown, ":")
+					if !isLog {
+						break
+					}
+					if strings.HasSuffix(terms, "down") {
+						continue
+					}
+					var has []string
+					for _, e := range scope.moment.servers[setOf(name).Next(0)-1].log {
+						has = append(has, fmt.Sprint(e.Term))
+					}
+					if compared++; strings.Join(has, " ") != strings.Join(strings.Fields(terms), " ") {
+						t.Errorf("%s:%d: %q, the moment has %v", file, last.line, shown, has)
+					}
+				}
+			}
+		}
+	}
+	if compared < 50 {
+		t.Errorf("%d logs were compared", compared)
+	}
+}
+
+// The scenario of a history from a transcript has all that the transcript does, and then the history.
+func TestMomentsOfTranscripts(t *testing.T) {
+	for name, part := range map[string]string{"figure-8-small": "c", "two-changes": "a"} {
+		scope := Scope{Terms: 1, Commands: 1, Crashes: 1}
+		if err := scope.Read(transcript(t, name), name, Place{Label: part}); err != nil {
+			t.Fatal(err)
+		}
+		compareRuns(t, &scope, 2000, 30)
+	}
+}
+
+// The disks of Figure 7 have entries of term 7, and not the votes for its leader: that term gets no other.
+func TestTermsOfGivenEntriesAreOver(t *testing.T) {
+	scope := Scope{Terms: 1, Timeouts: 1}
+	if err := scope.Read(transcript(t, "figure-7"), "figure-7", Place{}); err != nil {
+		t.Fatal(err)
+	}
+	s := newSearch(&scope, assumptions{})
+	for s.advance(oneByOne) && s.depth < 11 {
+	}
+	var r Result
+	if s.report(&r); s.broken != nil || r.Led != 1 {
+		t.Errorf("%+v, %+v", s.broken, r)
+	}
+}
+
+// A search goes on from its own moment, and from no other of that name.
+func TestResumeFromAMoment(t *testing.T) {
+	at := func(part string) (scope Scope) {
+		scope.Terms = 1
+		if err := scope.Read(transcript(t, "figure-8-small"), "there", Place{Label: part}); err != nil {
+			t.Fatal(err)
+		}
+		return scope
+	}
+	var kept bytes.Buffer
+	want := Explore(at("b"), Options{Pause: func(write func(io.Writer) error) {
+		if kept.Len() == 0 && write(&kept) != nil {
+			t.Fatal("it is not written")
+		}
+	}})
+	got := Explore(at("b"), Options{Resume: bytes.NewReader(kept.Bytes())})
+	if !got.Ended || got.States != want.States {
+		t.Errorf("%+v, at once %+v", got, want)
+	}
+	if got := Explore(at("a"), Options{Resume: &kept}); got.Err == nil {
+		t.Errorf("it goes on from another moment: %+v", got)
+	}
+}
+
+func FuzzTranscripts(f *testing.F) {
+	for _, name := range []string{"figure-7", "figure-8-small", "two-changes"} {
+		f.Add(transcript(f, name), 1000)
+		f.Add(transcript(f, name), 12)
+	}
+	f.Fuzz(func(t *testing.T, text string, commands int) {
+		scope := Scope{Terms: 1, Timeouts: 1}
+		if scope.Read(text, "it", Place{Commands: max(0, commands)}) == nil {
+			asked := 0
+			r := Explore(scope, Options{GoOn: func() bool { asked++; return asked < 3 }})
+			if err := r.Write(io.Discard, &scope, 100); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}

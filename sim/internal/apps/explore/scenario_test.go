@@ -1,0 +1,111 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// A history becomes a scenario in which the same happens, to its last event.
+func TestHistoriesBecomeScenarios(t *testing.T) {
+	for _, scope := range append([]Scope{
+		{Servers: 3, Terms: 1, Commands: 1, Crashes: 1},
+		{Servers: 3, Terms: 2, Commands: 1, Snapshots: 1},
+		{Servers: 2, Terms: 2, Commands: 1, Crashes: 1, SlowDisks: true},
+		{Servers: 2, Terms: 1, Crashes: 1, Changes: changes("n1,n3")},
+		{Protocol: "multipaxos", Servers: 2, Terms: 2, Commands: 1, Crashes: 1},
+	}, smallScopes...) {
+		t.Run(scope.String(), func(t *testing.T) { compareRuns(t, &scope, 20_000, deeptest.Of(100, 1500)) })
+	}
+}
+
+// compareRuns searches so many states, and compares the histories of some of them with their scenarios.
+func compareRuns(t *testing.T, scope *Scope, states uint64, some int) {
+	t.Helper()
+	if broken := scope.starts(nil); broken != nil {
+		t.Fatalf("at once: %+v", broken)
+	}
+	s := &search{steps: &steps{assumptions: assumptions{refuted: "there is no search yet"}}}
+	for s.refuted != "" {
+		for s = newSearch(scope, s.assumptions); s.advance(oneByOne) && s.states() < states; {
+		}
+		s.test(nil)
+	}
+	if s.broken != nil {
+		events, broken := s.history(&s.broken.reached)
+		t.Fatalf("%+v after %v", broken, events)
+	}
+	seen, each := 0, 1+int(s.states())/some
+	for i := range s.shards {
+		for j := range s.shards[i].states {
+			if seen++; seen%each == 0 {
+				events, _ := s.history(&s.shards[i].states[j])
+				compareRun(t, scope, events)
+			}
+		}
+	}
+}
+
+// compareRun compares who leads, commits, crashes and sends what.
+func compareRun(t *testing.T, scope *Scope, events []event) {
+	t.Helper()
+	if len(events) == 0 {
+		return
+	}
+	text := scenarioOf(scope, events, &Broken{ValidState, "it is said"}, "")
+	run, err := scenario.Parse("history", []byte(text))
+	if err != nil || !IsHistory([]byte(text)) {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	run.Cluster.ByHand.MayEnd = false
+	got, want := map[record.Kind][]string{}, map[record.Kind][]string{}
+	note := func(in map[record.Kind][]string, kind record.Kind, what ...any) {
+		if said := fmt.Sprintln(what...); kind == record.Sent || !slices.Contains(in[kind], said) {
+			in[kind] = append(in[kind], said)
+		}
+	}
+	seed := uint64(1)
+	if run.Seed != nil {
+		seed = *run.Seed
+	}
+	result := new(lab.Lab).Run(run, seed, func(r *record.Record) {
+		switch r.Kind {
+		case record.Sent:
+			if scope.everybody().Has(r.Peer) {
+				note(got, r.Kind, r.Server, r.Peer, r.Message, r.Term)
+			}
+		case record.BecameLeader, record.Committed, record.Crashed:
+			note(got, r.Kind, r.Server, r.Index)
+		}
+	})
+	for _, e := range events {
+		for _, m := range e.sent {
+			note(want, record.Sent, m.From, m.To, m.Type, m.Term)
+		}
+		switch id := e.after.ID(); {
+		case e.act == crash:
+			note(want, record.Crashed, id, 0)
+		case e.after.Role != e.before.Role && e.after.Role == raft.Leader:
+			note(want, record.BecameLeader, id, 0)
+		case e.after.Commit.Index > max(e.before.Commit.Index, e.after.Snapshot.Index):
+			note(want, record.Committed, id, e.after.Commit.Index)
+		}
+	}
+	isSame := result.Status == lab.Pass
+	sent := got[record.Sent][max(0, len(got[record.Sent])-len(want[record.Sent])):] // after the moment
+	isSame = isSame && slices.Equal(slices.Sorted(slices.Values(sent)), slices.Sorted(slices.Values(want[record.Sent])))
+	for kind := range want {
+		for _, said := range want[kind] {
+			isSame = isSame && slices.Contains(got[kind], said)
+		}
+	}
+	if !isSame {
+		t.Fatalf("%v %v: sent %q, in the history %q\n%s", result.Violation, result.Unmet, sent, want, text)
+	}
+}

@@ -1,0 +1,193 @@
+package cluster
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/apps/logs/lines"
+)
+
+// name gives each server the name by which people know it: the one that it has in its cluster, that
+// of its host or container, or that of its file; else its address, or the beginning of its id.
+func (c *Cluster) name(log *lines.Log, d *directory) {
+	for i := range c.Servers {
+		c.Servers[i].IDs = d.namesOf(d.servers[i])
+	}
+	hosts, files := d.places(log)
+	for _, names := range [...][]string{
+		d.nicknames(), hosts, brief(files), d.labels(), d.addresses(), d.ids(),
+	} {
+		for i := range c.Servers {
+			name := names[i]
+			if c.Servers[i].Name != "" || name == "" || c.hasNamed(name) {
+				continue
+			}
+			if first := slices.Index(names, name); !slices.Contains(names[first+1:], name) {
+				c.Servers[i].Name = name
+			}
+		}
+	}
+	for i := range c.Servers {
+		if c.Servers[i].Name == "" {
+			c.Servers[i].Name = short(d.servers[i])
+		}
+	}
+	if first := &c.Servers[0]; len(log.Streams) == 1 && first.Name == short(log.Streams[0].File) {
+		first.Name = "this server"
+	}
+}
+
+// short returns a name without what stands around it in a path or an address.
+func short(name string) string {
+	if _, address, found := strings.Cut(name, "://"); found {
+		return strings.TrimRight(address, "/")
+	}
+	return path.Base(strings.ReplaceAll(name, `\\`, "/"))
+}
+
+func (c *Cluster) hasNamed(name string) bool {
+	return slices.ContainsFunc(c.Servers, func(s Server) bool { return s.Name == name })
+}
+
+// namesOf returns all names that lines have for a server.
+func (d *directory) namesOf(server string) (all []string) {
+	for _, name := range d.known {
+		if d.find(name) == server {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+// nicknames returns what people call the servers, where a line says it.
+func (d *directory) nicknames() []string {
+	names := make([]string, len(d.servers))
+	for _, name := range d.known {
+		if called := d.called[name]; called != "" {
+			names[d.id(name)-1] = called
+		}
+	}
+	return names
+}
+
+// places returns the host in front of the lines of each server, and the name of its file; "" for a
+// server that has several.
+func (d *directory) places(log *lines.Log) (hosts, files []string) {
+	hosts, files = make([]string, len(d.servers)), make([]string, len(d.servers))
+	of := make([]map[string]bool, 2*len(d.servers))
+	note := func(names []string, which int, id raft.ServerID, name string) {
+		kept := &of[2*int(id-1)+which]
+		if *kept == nil {
+			*kept = make(map[string]bool)
+		}
+		(*kept)[name] = true
+		names[id-1] = name
+		if len(*kept) > 1 {
+			names[id-1] = ""
+		}
+	}
+	for i := range log.Facts {
+		s, id := &log.Streams[log.Facts[i].Stream], d.id(d.writers[i])
+		note(hosts, 0, id, s.Name)
+		note(files, 1, id, s.File)
+	}
+	return hosts, files
+}
+
+// brief returns what differs between the names of files: of a/etcd.log and b/etcd.log a and b, of
+// site-n1.log and site-n2.log n1 and n2. A single file says nothing about a server.
+func brief(files []string) []string {
+	parts := make([][]string, len(files))
+	var known [][]string
+	for i, file := range files {
+		if file != "" {
+			file = strings.ReplaceAll(strings.TrimSuffix(file, ".gz"), `\`, "/")
+			parts[i] = strings.FieldsFunc(path.Clean(file),
+				func(r rune) bool { return strings.ContainsRune("/._-", r) })
+			known = append(known, parts[i])
+		}
+	}
+	names := make([]string, len(files))
+	if len(known) < 2 {
+		return names
+	}
+	from, to := 0, 0
+	for same(known, func(p []string) (string, bool) { return at(p, from) }) {
+		from++
+	}
+	for same(known, func(p []string) (string, bool) { return at(p, len(p)-1-to) }) {
+		to++
+	}
+	if from > 0 && slices.ContainsFunc(parts, func(p []string) bool {
+		return from < len(p)-to && strings.Trim(p[from], "0123456789") == ""
+	}) {
+		from-- // a number is no name
+	}
+	for i := range files {
+		if from < len(parts[i])-to {
+			part := parts[i][from : len(parts[i])-to]
+			if id := slices.IndexFunc(part, isID); id > 0 {
+				part = part[:id] // Kubernetes puts that of a pod behind its name
+			}
+			if names[i] = strings.Join(part, "-"); strings.Trim(names[i], "0123456789") == "" {
+				names[i] = short(files[i])
+			}
+		}
+	}
+	return names
+}
+
+func at(parts []string, i int) (string, bool) {
+	if i < 0 || i >= len(parts) {
+		return "", false
+	}
+	return parts[i], true
+}
+
+func same(all [][]string, part func([]string) (string, bool)) bool {
+	first, there := part(all[0])
+	for _, one := range all {
+		if other, too := part(one); !there || !too || other != first {
+			return false
+		}
+	}
+	return true
+}
+
+// addresses returns the address of each server, where lines have one.
+func (d *directory) addresses() []string {
+	names := make([]string, len(d.servers))
+	for _, name := range d.known {
+		if i := d.id(name) - 1; names[i] == "" && strings.Contains(name, ":") {
+			names[i] = short(name)
+		}
+	}
+	return names
+}
+
+// labels returns the first label of the host name in each server's address: vault-1 of
+// vault-1.vault-internal:8201.
+func (d *directory) labels() []string {
+	names := d.addresses()
+	for i, address := range names {
+		host, _, _ := strings.Cut(address, ":")
+		label, _, _ := strings.Cut(host, ".")
+		if names[i] = label; label == "localhost" || strings.Trim(label, "0123456789[") == "" {
+			names[i] = "" // of an address in numbers
+		}
+	}
+	return names
+}
+
+// ids returns the beginning of each server's id.
+func (d *directory) ids() []string {
+	names := make([]string, len(d.servers))
+	for _, name := range d.known {
+		if i := d.id(name) - 1; names[i] == "" && isID(name) {
+			names[i] = name[:cutMin]
+		}
+	}
+	return names
+}

@@ -1,0 +1,80 @@
+package cluster_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/apps/logs/cluster"
+	"raftkv/sim/internal/apps/logs/lines"
+)
+
+// TestOneServer: what leads and what is called the leader are one server, whatever its names.
+func TestOneServer(t *testing.T) {
+	const (
+		contact = "2026/03/01 10:00:00 [WARN] raft: Failed to contact 10.0.0.2:8300 in 500ms\n"
+		refuses = "2026/03/01 10:00:01 [WARN] raft: Rejecting vote request from 10.0.0.2:8300 " +
+			"since we have a leader: 10.0.0.1:8300\n"
+		follows = "2026/03/01 09:00:00 [INFO] raft: Node at 10.0.0.3:8300 [Follower] entering " +
+			"Follower state (Leader: \"\")\n"
+		elected = "2026/03/01 10:00:00 [INFO] consul: New leader elected: one\n"
+		lost    = "2026/03/01 10:00:05 [WARN] raft: Heartbeat timeout from \"10.0.0.1:8300\" " +
+			"reached, starting election\n"
+	)
+	for _, test := range []struct {
+		text, name string
+		servers    int
+	}{
+		{contact + refuses, "a", 2},
+		{refuses, "", 3},                     // any follower writes that
+		{contact + follows + refuses, "", 3}, // it led, and followed another later
+		{follows + elected + lost, "one", 2},
+		{follows + elected + follows + lost, "", 3}, // there may have been another one
+	} {
+		c, err := cluster.Of(textOf(t, test.text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		same := slices.ContainsFunc(c.Servers, func(s cluster.Server) bool {
+			return slices.Contains(s.IDs, "10.0.0.1:8300") && slices.Contains(s.IDs, test.name)
+		})
+		if len(c.Servers) != test.servers || same != (test.name != "") {
+			t.Errorf("%s%+v", test.text, c.Servers)
+		}
+	}
+}
+
+// TestLabels: a server that has a host name is called by it, and not by its address.
+// The names of files are long in Kubernetes: etcd-m1_9a8b7c6d5e4f3a2b/etcd/0.log.
+func TestFiles(t *testing.T) {
+	var r lines.Reader
+	for i, name := range []string{"m1_9a8b7c6d5e4f3a2b/0.log", "m2_1122334455667788/0.log.gz"} {
+		line := fmt.Sprintf("2021-02-03 04:05:06 I | raft: %d%07d became follower at term 8", i+1, 0)
+		if err := r.Read("pods/etcd-"+name, strings.NewReader(line)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, err := cluster.Of(r.Log())
+	if err != nil || c.Servers[0].Name != "m1" || c.Servers[1].Name != "m2" {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestLabels(t *testing.T) {
+	c, err := cluster.Of(textOf(t, `2026-03-01T10:00:00.000Z [WARN]  storage.raft: failed to contact: `+
+		`server-id=vault-1 time=500ms
+2026-03-01T10:00:01.000Z [ERROR] storage.raft: failed to heartbeat to: peer=vault-2.internal:8201 error=EOF
+2026-03-01T10:00:02.000Z [ERROR] storage.raft: failed to heartbeat to: peer=10.0.0.3:8201 error=EOF
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, s := range c.Servers {
+		names = append(names, s.Name)
+	}
+	if want := []string{"this server", "vault-1", "vault-2", "10.0.0.3:8201"}; !slices.Equal(names, want) {
+		t.Errorf("%q, want %q", names, want)
+	}
+}

@@ -1,0 +1,40 @@
+package records
+
+import (
+	"io"
+	"time"
+
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// WriteStory tells what happened between two moments, in lines. The options say how.
+func (p *Records) WriteStory(w io.Writer, options timeline.Options, from, to time.Time) error {
+	options.Servers, options.Origin = len(p.origin.Names), p.origin
+	options.From = vtime.Time(max(0, from.Sub(p.origin.Began)))
+	if to.Before(p.cluster.Ended) {
+		options.To = vtime.Time(max(1, to.Sub(p.origin.Began)))
+	}
+	told := timeline.New(w, options)
+	p.Play(told.Observe)
+	return told.Close()
+}
+
+// WriteTrace writes the records as a file, which sim export takes.
+func (p *Records) WriteTrace(w io.Writer) error {
+	file := trace.NewWriter(w, p.Header())
+	p.Play(file.Observe)
+	return file.Close()
+}
+
+// WritePage writes a page on which the cluster can be looked at, below what happened in words.
+func (p *Records) WritePage(w io.Writer, answer string) error {
+	view := page.Logs{
+		Header: p.Header(), Play: p.Play, Answer: answer,
+		Violations: p.play(func(*record.Record) {}).violations,
+	}
+	return view.Write(w)
+}

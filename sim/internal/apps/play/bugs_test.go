@@ -1,0 +1,140 @@
+package play_test
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// TestBreakRaft: a page has all famous bugs. The case of each fails with the bug, and passes without it. Every fourth
+// is tried in the page, all in a deep test.
+func TestBreakRaft(t *testing.T) {
+	program, err := built()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(program.Bugs) != 13 {
+		t.Errorf("the page has %d bugs, want 13: others no longer fit the source", len(program.Bugs))
+	}
+	for _, b := range program.Bugs {
+		s, err := scenario.Parse(b.Name+".toml", []byte(b.Case))
+		if err != nil || b.Words == b.Name {
+			t.Fatalf("%s has the words %q, and a case with the mistakes %v", b.Name, b.Words, err)
+		}
+		if r := new(lab.Lab).Run(s, 1, nil); r.Violation != nil {
+			t.Errorf("the case of %s fails without the bug: %s", b.Name, r.Violation.Message)
+		}
+	}
+	tab := chromium.Open(t)
+	tab.Visit(pageOf(t, "default", 1), "")
+	each := "4"
+	if deeptest.Deep {
+		each = "1"
+	}
+	passed := chromium.Ask[[]string](tab, `(async () => {
+		const passed = [];
+		for (const [i, { name, case: text }] of page.bugs.all.entries()) {
+			if (i % `+each+`) continue;
+			await page.begin({ name, text, seed: "1", bug: name });
+			if (!page.shown.heading.violation) passed.push(name);
+		}
+		return passed;
+	})()`)
+	if len(passed) > 0 {
+		t.Errorf("these bugs do no harm in their cases: %v", passed)
+	}
+	correct := chromium.Ask[string](tab, `(async text => {
+		await page.begin({ name: "default", text, seed: "1" });
+		return $("hash").textContent;
+	})(`+quoted(textOf(t, "default"))+`)`)
+	if want := hashOf(t, textOf(t, "default"), 1); correct != want {
+		t.Errorf("without a bug the page has trace %s, sim has %s", correct, want)
+	}
+}
+
+// quoted returns a text as JavaScript has it.
+func quoted(text string) string {
+	letters, _ := json.Marshal(text) // a text has JSON
+	return string(letters)
+}
+
+// TestMakeItSmall: a bug is chosen, does harm, and the case that the page makes of that run is small, can be undone,
+// and saved as a file for sim.
+func TestMakeItSmall(t *testing.T) {
+	tab := chromium.Open(t)
+	tab.Visit(pageOf(t, "leader-crash", 1), "")
+	const search = `new Promise(done => {
+		$("small").click();
+		const look = () => page.shrinker.shrinking ? setTimeout(look, 20) : done(page.running);
+		look();
+	})`
+	said := chromium.Ask[[]string](tab, `(async () => {
+		$("bug").value = "older-term-counted";
+		$("bug").dispatchEvent(new Event("change"));
+		await page.running;
+		const said = [$("wrong").textContent];
+		$("harm").click();
+		await page.running;
+		said.push($("wrong").textContent, $("text").value);
+		await `+search+`;
+		said.push($("wrong").textContent, $("text").value);
+		$("undo").click();
+		await page.running;
+		said.push($("text").value);
+		$("redo").click();
+		await page.running;
+		return said;
+	})()`)
+	harmless, wrong, large, still, small, undone := said[0], said[1], said[2], said[3], said[4], said[5]
+	if harmless != "" {
+		t.Errorf("where no leader has older entries to commit, the page says %q", harmless)
+	}
+	const rule = "commit own term is violated"
+	if !strings.HasPrefix(wrong, rule) || !strings.Contains(wrong, "And so, at event ") {
+		t.Errorf("of the harm the page says %q", wrong)
+	}
+	if !strings.HasPrefix(still, rule) || strings.Count(small, "\n") > 25 {
+		t.Errorf("after the search the page says %q, with the scenario\n%s", still, small)
+	}
+	if undone != large {
+		t.Errorf("undone, the scenario is\n%s", undone)
+	}
+
+	address := chromium.Ask[string](tab, "location.hash")
+	if !strings.Contains(address, "&bug=older-term-counted&") {
+		t.Errorf("the address has no bug: %s", address)
+	}
+	folder := t.TempDir()
+	tab.Saves(folder)
+	chromium.Ask[any](tab, `$("scenario").click()`)
+	text := saved(t, filepath.Join(folder, "older-term-counted.toml"))
+	kept, err := scenario.Read(scenario.Input{Name: "kept.toml", Data: []byte(text)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if kept.Seed == nil || *kept.Seed != 1 || kept.Cluster.Servers != 2 ||
+		!strings.Contains(text, "sim play older-term-counted.toml -bug older-term-counted\n") {
+		t.Errorf("the file is\n%s", text)
+	}
+
+	const missing = "This copy of the page has no bug of-tomorrow."
+	told := chromium.Ask[string](tab,
+		`page.begin({...page.state, bug: "of-tomorrow"}).then(() => $("buggy").textContent)`)
+	if told != missing {
+		t.Errorf("of a bug that it does not have, the page says %q", told)
+	}
+	told = chromium.Ask[string](tab, `(async () => {
+		await page.begin({...page.state, bug: "half-elects", text: 'protocol = "multipaxos"\n'});
+		return $("buggy").textContent;
+	})()`)
+	if told != "The bug is in Raft, which does not run here." {
+		t.Errorf("of a bug in another protocol, the page says %q", told)
+	}
+}

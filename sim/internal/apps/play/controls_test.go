@@ -1,0 +1,70 @@
+package play_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"raftkv/sim/internal/apps/play/engine"
+	"raftkv/sim/internal/testutil/chromium"
+)
+
+// TestControls: sliders, the protocol and the search for a seed change the run, and the picture can be saved.
+func TestControls(t *testing.T) {
+	tab := chromium.Open(t)
+	tab.Visit(pageOf(t, "default", 1), "")
+	said := chromium.Ask[[]string](tab, `(async () => {
+		const set = (field, value, event) => {
+			field.value = value;
+			field.dispatchEvent(new Event(event));
+			return page.running;
+		};
+		const [servers, , , lost] = document.querySelectorAll("#settings input[type=range]");
+		await set(servers, 3, "input");
+		await set(lost, 30, "input");
+		await set($("protocol"), "multipaxos", "change");
+		const said = [$("text").value, $("hash").textContent];
+		$("goal").value = "leader_deposed";
+		$("seek").click();
+		await new Promise(done => {
+			const look = () => page.seeker.seeking ? setTimeout(look, 20) : done();
+			look();
+		});
+		await page.running;
+		await new Promise(done => setTimeout(done));
+		return [...said, $("seed").value, String(page.event)];
+	})()`)
+	text, hash, seed, event := said[0], said[1], said[2], said[3]
+	if !strings.Contains(text, "num_nodes = 3\n") || !strings.Contains(text, "protocol = \"multipaxos\"\n") {
+		t.Errorf("with three servers of MultiPaxos the scenario is\n%s", text)
+	}
+	if want := hashOf(t, text, 1); hash != want {
+		t.Errorf("the page has trace %s, sim has %s", hash, want)
+	}
+	want := new(engine.Engine).Seek("default.toml", text, "1", "leader_deposed", 1000)
+	if seed != want.Seed || event != fmt.Sprint(want.Event) {
+		t.Errorf("the next seed is %s, and the cursor at event %s, want %+v", seed, event, want)
+	}
+	folder := t.TempDir()
+	tab.Saves(folder)
+	chromium.Ask[any](tab, `$("picture").click()`)
+	if picture := saved(t, filepath.Join(folder, "default.svg")); !strings.Contains(picture, "default, seed "+seed) {
+		t.Errorf("the picture is %.200s", picture)
+	}
+}
+
+// saved returns what a page has saved to a file, once it is there.
+func saved(t *testing.T, path string) string {
+	t.Helper()
+	for range 3000 { // a minute, for a browser on a busy machine
+		if text, err := os.ReadFile(path); err == nil && len(text) > 0 {
+			return string(text)
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	t.Fatalf("there is no %s", path)
+	return ""
+}

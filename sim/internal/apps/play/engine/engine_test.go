@@ -1,0 +1,165 @@
+package engine
+
+import (
+	"bytes"
+	"encoding/xml"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+const small = "num_nodes = 3\nnum_clients = 1\n"
+
+// A page is told what sim tells.
+func TestAnswerIsTheRun(t *testing.T) {
+	s, err := scenario.Parse("small.toml", []byte(small))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := new(lab.Lab).Run(s, 7, nil)
+	var e Engine
+	for range 2 { // the second run has the memory of the first
+		var records, story bytes.Buffer
+		got := e.Run("small.toml", small, "7", &records)
+		if got.Heading == nil || got.Heading.Trace != want.Hash.String() || got.Heading.Scenario != "small" {
+			t.Fatalf("the heading is %+v, want trace %v of small", got.Heading, want.Hash)
+		}
+		if lines := bytes.Count(records.Bytes(), []byte("\n")); uint64(lines) < want.Records {
+			t.Errorf("%d lines of records, want at least %d", lines, want.Records)
+		}
+		if e.Story("small.toml", small, "7", &story); story.Len() == 0 || len(got.Mistakes) > 0 {
+			t.Errorf("%d bytes of a story, and mistakes %v", story.Len(), got.Mistakes)
+		}
+	}
+}
+
+func TestMistakesHaveTheirPlace(t *testing.T) {
+	for _, c := range []struct {
+		text, seed string
+		want       [][2]int // line and column
+	}{
+		{small + "[network]\nloss = 2\nlatency = 5\n", "1", [][2]int{{4, 8}, {5, 11}}},
+		{"num_nodes =", "1", [][2]int{{1, 11}}},
+		{small, "-1", [][2]int{{0, 0}}},
+		{small, "", [][2]int{{0, 0}}},
+	} {
+		answer := new(Engine).Run("a.toml", c.text, c.seed, nil)
+		var got [][2]int
+		for _, m := range answer.Mistakes {
+			got = append(got, [2]int{m.Line, m.Column})
+			if m.Text == "" {
+				t.Errorf("%q, seed %q: a mistake without a word", c.text, c.seed)
+			}
+		}
+		if answer.Heading != nil || !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%q, seed %q: mistakes at %v, want %v", c.text, c.seed, got, c.want)
+		}
+	}
+}
+
+// What is sought is in the first run that has it.
+func TestSeek(t *testing.T) {
+	var e Engine
+	s, err := scenario.Parse("small.toml", []byte(small))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mark, _ := coverage.Named("request_key_exists")
+	number := uint64(5)
+	for number++; new(lab.Lab).Run(s, number, nil).Marks[mark] == 0; number++ {
+	}
+	event := uint64(0)
+	new(lab.Lab).Run(s, number, func(r *record.Record) {
+		if event == 0 && r.Kind == record.Returned && r.Outcome == record.KeyExists {
+			event = r.Event
+		}
+	})
+	found := Sought{fmt.Sprint(number), event, fmt.Sprint(number)}
+	for _, c := range []struct {
+		text, mark string
+		count      int
+		want       Sought
+	}{
+		{small, "request_key_exists", 1000, found},
+		{small, Failure, 10, Sought{Last: "15"}},
+		{"num_nodes = 0", Failure, 10, Sought{Last: "5"}},
+	} {
+		if got := e.Seek("small.toml", c.text, "5", c.mark, c.count); got != c.want {
+			t.Errorf("%s in %q: got %+v, want %+v", c.mark, c.text, got, c.want)
+		}
+	}
+}
+
+// A run in a page ends soon, whatever its scenario says, and the page says so.
+func TestRunsEnd(t *testing.T) {
+	const endless = small +
+		"duration = \"10h\"\nmax_events = 9_000_000_000_000_000_000\nworkload = {requests_per_client = 1_000_000}"
+	answer := new(Engine).Run("endless.toml", endless, "1", new(unread))
+	if h := answer.Heading; h == nil || !strings.Contains(h.Part, "This page ends all runs") {
+		t.Errorf("the heading is %+v, the mistakes are %v", h, answer.Mistakes)
+	}
+}
+
+// unread are the lines of an answer that nobody reads.
+type unread struct{ bytes.Buffer }
+
+// A picture is one whole drawing, whatever clients write; without a run there is none.
+func TestPicture(t *testing.T) {
+	var e Engine
+	const small = small + "[[workload.script]]\nat = \"50ms\"\nclient = \"c1\"\nput = \"<k\"\nvalue = \"\\u001b\"\n"
+	for _, event := range []uint64{0, 30} {
+		if svg := e.Picture("small.toml", small, "7", event); xml.Unmarshal([]byte(svg), new(struct{})) != nil {
+			t.Errorf("event %d: the picture is no XML: %.100s", event, svg)
+		}
+	}
+	if svg := e.Picture("small.toml", small, "seven", 0); svg != "" {
+		t.Errorf("without a seed there is a picture: %.100s", svg)
+	}
+}
+
+// A run that fails is made small, and one that does not has no smaller one.
+func TestShrink(t *testing.T) {
+	const stale = `
+[raft]
+reads = "lease"
+heartbeat = "20ms"
+election_timeout = {min = "300ms", max = "3s"}
+
+[clock]
+drift = {min = 0.5, max = 0.5}
+
+[[server]]
+name = "n1"
+drift = -0.5
+
+[[workload.script]]
+at = "1450ms"
+client = "c2"
+get = "k"
+via = "n1"
+
+[[fault]]
+at = "1s"
+do = "isolate"
+node = "n1"
+`
+	var e Engine
+	runs := 0
+	text := e.Shrink("stale.toml", stale, "1", func(now int, smallest string) { runs = now })
+	s, err := scenario.Parse("small.toml", []byte(text))
+	if err != nil || runs == 0 {
+		t.Fatalf("after %d runs there is a case with the mistake %v:\n%s", runs, err, text)
+	}
+	if r := new(lab.Lab).Run(s, 1, nil); r.Violation == nil {
+		t.Errorf("the smallest case fails no more:\n%s", text)
+	}
+	if text := e.Shrink("small.toml", small, "1", nil); text != "" {
+		t.Errorf("a run that passes has the smallest case\n%s", text)
+	}
+}

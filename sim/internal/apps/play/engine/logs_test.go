@@ -1,0 +1,55 @@
+package engine
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/scenario"
+)
+
+// What logs say is told, and makes a scenario.
+func TestRead(t *testing.T) {
+	paths, _ := filepath.Glob("../../../../../testdata/logs/deposed/*.log")
+	var logs []Log
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		logs = append(logs, Log{path, strings.NewReader(string(text))})
+	}
+	var e Engine
+	var events strings.Builder
+	told := e.Read(logs, &events)
+	if told.Mistake != "" || told.Parts[0].Title != "What happened" {
+		t.Fatalf("the answer is %+v", told)
+	}
+	const want = "n2 led term 98 since before the logs begin, until 12:00:02.983"
+	if first := told.Parts[0].Lines[0]; first.At != "12:00:00.587" || !strings.HasPrefix(first.Text, want) {
+		t.Errorf("the answer begins with %+v, want %q", first, want)
+	}
+	for _, want := range []string{`"kind":"became_leader"`, `"who":"n2"`} {
+		if !strings.Contains(events.String(), want) {
+			t.Errorf("the events have no %s:\n%s", want, &events)
+		}
+	}
+	c := e.Case()
+	if _, err := scenario.Parse("case.toml", []byte(c.Text)); err != nil || c.Text == "" || len(c.Advice) == 0 {
+		t.Errorf("the case is %+v, with the mistake %v", c, err)
+	}
+}
+
+// Logs that say nothing of a Raft have no case, whatever was read before.
+func TestReadNothing(t *testing.T) {
+	var e Engine
+	told := e.Read([]Log{{"web.log", strings.NewReader("12:00:00 GET /\n12:00:01 GET /\n")}}, io.Discard)
+	if !strings.HasPrefix(told.Mistake, "no line tells of a Raft") || len(told.Parts) > 0 {
+		t.Errorf("the answer is %+v", told)
+	}
+	if c := e.Case(); c.Text != "" || c.Remark == "" {
+		t.Errorf("there is the case %+v", c)
+	}
+}

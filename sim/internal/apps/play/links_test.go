@@ -1,0 +1,204 @@
+package play_test
+
+import (
+	"bytes"
+	"compress/flate"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
+)
+
+// addressOf returns the address of a scenario. Those that people have must go on working.
+func addressOf(name, text, seed string) string {
+	var packed bytes.Buffer
+	packer, _ := flate.NewWriter(&packed, flate.BestCompression) // a level that there is
+	io.WriteString(packer, text)
+	packer.Close()
+	return "#name=" + url.QueryEscape(name) + "&seed=" + seed + "&at=20&trace=&text=" +
+		base64.RawURLEncoding.EncodeToString(packed.Bytes())
+}
+
+// TestAddressWithAMistake: the page says what is wrong, and shows the run once that is mended.
+func TestAddressWithAMistake(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab, path := chromium.Open(t), pageOf(t, "default", 1)
+	for _, c := range []struct{ text, seed, says string }{
+		{"of_tomorrow = 5", "1", "unknown key"},
+		{"num_nodes = 3", "4x", "the seed is a number"},
+	} {
+		tab.Visit(path, addressOf("other", c.text, c.seed))
+		said := chromium.Ask[string](tab, `$("now").textContent`)
+		if !strings.HasPrefix(said, "there is no run yet: ") || !strings.Contains(said, c.says) {
+			t.Errorf("of %q with seed %q the page says %q", c.text, c.seed, said)
+		}
+		chromium.Ask[chromedp.Void](tab, `$("link").click()`)
+		typed(tab, "seed", "7")
+		if got, want := typed(tab, "text", "num_nodes = 3"), hashOf(t, "num_nodes = 3", 7); got != want {
+			t.Errorf("once %q is mended, the page has trace %s, want %s", c.text, got, want)
+		}
+	}
+}
+
+// TestAddressAstray: an address that was cut, or that holds more than a page can take, does not pass for another
+// scenario. The page says so, and has its own.
+func TestAddressAstray(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab, path := chromium.Open(t), pageOf(t, "default", 1)
+	whole := addressOf("other", textOf(t, "leader-crash"), "7")
+	const missing, long = "A part of the address is missing", "The scenario in the address is too long"
+	cut := whole[:len(whole)-9]
+	tab.Visit(path, cut)
+	if hash, text := run(tab); text != textOf(t, "default") || hash != hashOf(t, text, 1) {
+		t.Errorf("at an address that was cut the page does not show its own scenario, but\n%.200s", text)
+	}
+	for address, says := range map[string]string{
+		whole: "", "#": "", "#lesson=2": "", "#event=7": "", cut: missing,
+		"#lesson=abc": "There is no lesson “abc”", "#lesson=99": "There is no lesson “99”",
+		"#scenario=leader-crash": "The address names no scenario", "#nam": "The address names no scenario",
+		whole[:strings.Index(whole, "&seed")]: missing, whole[:strings.Index(whole, "text=")]: missing,
+		whole[:strings.Index(whole, "text=")+5]:        missing,
+		addressOf("a", strings.Repeat("\n", 5e6), "1"): long, addressOf("a", strings.Repeat(" ", 1e8), "1"): long,
+	} {
+		said := chromium.Ask[string](tab, fmt.Sprintf(`(async address => {
+			history.replaceState(null, "", address);
+			await addressed();
+			return $("astray").hidden ? "" : $("astray").textContent;
+		})(%q)`, address))
+		if !strings.HasPrefix(said, says) || says == "" && said != "" {
+			t.Errorf("of %.60s, %d letters, the page says %q, want %q", address, len(address), said, says)
+		}
+	}
+}
+
+// TestAddressIsOfTheRun: an address holds what has run, and not what was typed since. A moment that is none is not
+// shown as one. The tab has the name of the run.
+func TestAddressIsOfTheRun(t *testing.T) {
+	tab, path := chromium.Open(t), pageOf(t, "default", 1)
+	tab.Visit(path, strings.Replace(addressOf("other", "num_nodes = 3", "7"), "at=20", "at=abc", 1))
+	_, before := run(tab)
+	said := chromium.Ask[[]string](tab, `[document.title, $("clock").textContent]`)
+	if said[0] != "other, seed 7, to play with" || strings.Contains(said[1], "NaN") {
+		t.Errorf("the page has the title %q, and shows the moment %q", said[0], said[1])
+	}
+	typed(tab, "seed", "4x")
+	tab.Press("\r")
+	address := chromium.Ask[string](tab, `page.goToMoment(30), page.draw(), location.hash`)
+	if !strings.Contains(address, "&seed=7&at=30&") {
+		t.Errorf("after a seed that is none the address is %s", address)
+	}
+	tab.Visit(path, address)
+	if hash, text := run(tab); text != before || hash != hashOf(t, before, 7) {
+		t.Errorf("it leads to trace %s of %q", hash, text)
+	}
+}
+
+// TestLessonBeforeTheFirstRun: what is chosen while a page begins is shown, and nothing else is said.
+func TestLessonBeforeTheFirstRun(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab := chromium.Open(t)
+	tab.Do(chromedp.Navigate("file://" + pageOf(t, "default", 1)))
+	said := chromium.Ask[[]string](tab, `new Promise(done => {
+		const look = async () => {
+			if (!window.page?.past) return setTimeout(look);
+			$("lesson").value = 2;
+			$("lesson").dispatchEvent(new Event("change"));
+			await page.running;
+			done([$("title").textContent, String(page.moment), $("now").textContent]);
+		};
+		look();
+	})`)
+	if said[0] != "2. A split vote" || said[1] != "121" || strings.Contains(said[2], "cannot") {
+		t.Errorf("the page shows %q at %s ms, and says %q", said[0], said[1], said[2])
+	}
+}
+
+// TestUnmetAndStopped: what a scenario expects of a run stands above it, if the run does not show it. A run that takes
+// long can be stopped and begun again, and what is chosen next is shown. Meanwhile the controls have its values, and no
+// lesson of an earlier run stays.
+func TestUnmetAndStopped(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab := chromium.Open(t)
+	tab.Visit(pageOf(t, "default", 1), "")
+	before := typed(tab, "text", "num_nodes = 3\n[expect]\nmin_leaders = 2")
+	const want = "No check fails, but the scenario expects at least 2 "
+	if said := chromium.Ask[string](tab, `$("violation").innerText`); !strings.HasPrefix(said, want) {
+		t.Errorf("the page says %q, want %q", said, want)
+	}
+	chromium.Ask[any](tab, `page.lessons.begin(2), page.running.then(() => 0)`)
+	const endless = "num_nodes = 60\nnum_clients = 1000\nworkload = {requests_per_client = 10_000}"
+	said := chromium.Ask[[]string](tab, `(async text => {
+		const said = [], stop = async () => {
+			const servers = document.querySelector("#settings input[type=range]");
+			const shown = () => page.halt.isConnected && servers.ariaValueText === "60";
+			for (let i = 0; i < 3000 && !shown(); i++) await new Promise(done => setTimeout(done, 20));
+			said.push([$("now").textContent, servers.ariaValueText, $("asks").checked, $("teacher").hidden].join());
+			page.halt.click();
+			await page.running;
+			said.push($("now").textContent);
+		};
+		page.begin({ name: "endless", text, seed: "1" });
+		await stop();
+		page.resume.click();
+		await stop();
+		$("undo").click();
+		$("undo").click();
+		await page.running;
+		return [...said, $("hash").textContent];
+	})(`+quoted(endless)+`)`)
+	const running, stopped = "running … Stop,60,true,true", "stopped Run"
+	if want := []string{running, stopped, running, stopped, before}; !slices.Equal(said, want) {
+		t.Errorf("the page says %q, want %q", said, want)
+	}
+}
+
+// TestLongScenario: a text of many lines runs, and one that no address can hold is not passed off as another.
+func TestLongScenario(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab := chromium.Open(t)
+	tab.Visit(pageOf(t, "default", 1), "")
+	for line, isLong := range map[string]bool{"#\n": false, "#" + strings.Repeat(" ", 70) + "\n": true} {
+		long := "num_nodes = 3\n" + strings.Repeat(line, 15_000)
+		if got, want := typed(tab, "text", long), hashOf(t, long, 1); got != want {
+			t.Errorf("with %d letters the page has trace %s, want %s", len(long), got, want)
+		}
+		said := chromium.Ask[[]string](tab, `new Promise(done => {
+			page.say = words => /link|copied/.test(words) && done([location.hash, words]);
+			navigator.clipboard.writeText = async text => {};
+			$("link").click();
+		})`)
+		if strings.HasSuffix(said[0], "&text=") != isLong || strings.HasPrefix(said[1], "copied") == isLong {
+			t.Errorf("with %d letters the address is %.80s, and the page says %q", len(long), said[0], said[1])
+		}
+	}
+}
+
+// TestNameFromALink: a name can stand in a comment, and in a command that is pasted.
+func TestNameFromALink(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab, path := chromium.Open(t), pageOf(t, "default", 1)
+	folder := t.TempDir()
+	tab.Saves(folder)
+	tab.Visit(path, addressOf("it's; touch a #\nmax_events = 1", "num_nodes = 3", "1")+"&bug=half-elects")
+	chromium.Ask[any](tab, `page.running.then(() => $("scenario").click())`)
+	name := "it's; touch a # max_events = 1.toml"
+	saved := saved(t, filepath.Join(folder, name))
+	want := "sim play " + text.Word(name) + " -bug half-elects\n"
+	if first, _, _ := strings.Cut(saved, "\n"); !strings.HasSuffix(first+"\n", want) {
+		t.Errorf("the file begins with %q, want a command %q", first, want)
+	}
+	if s, err := scenario.Parse(name, []byte(saved)); err != nil || s.Cluster.MaxEvents == 1 {
+		t.Errorf("the file has a mistake, or another limit: %v\n%s", err, saved)
+	}
+}

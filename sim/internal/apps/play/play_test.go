@@ -1,0 +1,211 @@
+package play_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"raftkv/sim/internal/apps/play"
+	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+func TestMain(m *testing.M) { chromium.Main(m) }
+
+const root = "../../../.."
+
+// built is the program of the page, as the source tree has it.
+var built = sync.OnceValues(func() (play.Program, error) { return play.Build(context.Background(), root, "") })
+
+// pageOf writes the page of a built-in scenario, and returns where.
+func pageOf(t testing.TB, name string, seed uint64) (path string) {
+	t.Helper()
+	program, err := built()
+	if err != nil {
+		t.Fatal(err)
+	}
+	path = filepath.Join(t.TempDir(), "play.html")
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if err := play.Write(file, play.Scenario{Name: name, Text: textOf(t, name), Seed: seed}, program); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := file.Stat(); err != nil || info.Size() > pageMax {
+		t.Errorf("the page has more than %d bytes: %v, %v", pageMax, info, err)
+	}
+	return path
+}
+
+// pageMax is how many bytes a page has at most: it is mailed.
+const pageMax = 4_200_000
+
+func textOf(t testing.TB, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(root + "/scenarios/" + name + ".toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// hashOf returns the hash that sim prints for a text and a seed.
+func hashOf(t *testing.T, text string, seed uint64) string {
+	t.Helper()
+	s, err := scenario.Parse("played.toml", []byte(text))
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, text)
+	}
+	return new(lab.Lab).Run(s, seed, nil).Hash.String()
+}
+
+// typed gives a field of the page another value, as somebody who types does, and returns the hash of the run that
+// follows.
+func typed(tab *chromium.Tab, field, value string) (hash string) {
+	tab.Helper()
+	return chromium.Ask[string](tab, fmt.Sprintf(`(async () => {
+		$("%s").value = %q;
+		$("%[1]s").dispatchEvent(new Event("input"));
+		await page.running;
+		return $("hash").textContent;
+	})()`, field, value))
+}
+
+// TestPageRunsWhatSimRuns: the browser has the same trace as this machine, also of what is typed there.
+func TestPageRunsWhatSimRuns(t *testing.T) {
+	path := pageOf(t, "leader-crash", 42)
+	tab := chromium.Open(t)
+	tab.Visit(path, "")
+	text := textOf(t, "leader-crash")
+	if got, want := chromium.Ask[string](tab, `$("hash").textContent`), hashOf(t, text, 42); got != want {
+		t.Errorf("the page has trace %s, sim has %s", got, want)
+	}
+	if got, want := typed(tab, "seed", "0x2b"), hashOf(t, text, 43); got != want {
+		t.Errorf("with seed 43 the page has trace %s, sim has %s", got, want)
+	}
+	text = "num_nodes = 3\n" + text
+	if got, want := typed(tab, "text", text), hashOf(t, text, 43); got != want {
+		t.Errorf("with three servers the page has trace %s, sim has %s", got, want)
+	}
+	typed(tab, "text", strings.Replace(text, `"crash"`, `"crush"`, 1))
+	said := chromium.Ask[string](tab, `$("mistakes").textContent`)
+	if !strings.Contains(said, `did you mean "crash"?`) {
+		t.Errorf("of a mistake the page says %q", said)
+	}
+}
+
+// place returns where something of the diagram is in the window. The diagram is t.
+func place(tab *chromium.Tab, x, y string) (float64, float64) {
+	tab.Helper()
+	at := chromium.Ask[[]float64](tab, fmt.Sprintf(`(t => {
+		const { left, top } = $("timeline").getBoundingClientRect();
+		return [left + %s, top + %s];
+	})(page.timeline)`, x, y))
+	return at[0], at[1]
+}
+
+// run returns the hash and the text that the page has, once it has run.
+func run(tab *chromium.Tab) (hash, text string) {
+	tab.Helper()
+	all := chromium.Ask[[]string](tab, `page.running.then(() => [$("hash").textContent, $("text").value])`)
+	return all[0], all[1]
+}
+
+// choose presses keys when the menu has come.
+func choose(tab *chromium.Tab, keys string) {
+	tab.Helper()
+	chromium.Ask[bool](tab, `new Promise(done => {
+		const look = () => $("menu").contains(document.activeElement) ? done(true) : setTimeout(look, 10);
+		look();
+	})`)
+	tab.Press(keys)
+}
+
+// TestChangeThePast: a click on a server's line crashes it there. What was before stays as it was, and the run is that
+// of the text. It can be undone, and shared by its address.
+func TestChangeThePast(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	path := pageOf(t, "leader-crash", 42)
+	tab := chromium.Open(t)
+	tab.Visit(path, "")
+	before, _ := run(tab)
+	x, y := place(tab, "t.scale.x(3000)", `t.rows.get("n2")`)
+	tab.Do(chromedp.MouseClickXY(x, y))
+	choose(tab, kb.Enter)
+	after, text := run(tab)
+	const fault = "\n[[fault]]\nat = \"3s\"\ndo = \"crash\"\nnode = \"n2\"\n"
+	if !strings.HasSuffix(text, fault) {
+		t.Fatalf("after a click on n2 at 3s the scenario ends with %q", text[max(0, len(text)-100):])
+	}
+	if want := hashOf(t, text, 42); after != want || after == before {
+		t.Errorf("with n2 crashed the page has trace %s, sim has %s; before it was %s", after, want, before)
+	}
+	if parted := chromium.Ask[float64](tab, "page.timeline.parted"); parted != 3000 {
+		t.Errorf("the runs part at %v ms, want at 3000, where n2 crashes", parted)
+	}
+
+	tab.Press("4")
+	choose(tab, kb.ArrowDown+kb.Enter)
+	if _, text := run(tab); !strings.HasSuffix(text, "do = \"pause\"\nnode = \"n4\"\n") {
+		t.Errorf("after the keys 4, down and enter the scenario ends with %q", text[max(0, len(text)-100):])
+	}
+	chromium.Ask[chromedp.Void](tab, `$("undo").click()`)
+	if hash, now := run(tab); hash != after || now != text {
+		t.Errorf("undone, the page has trace %s, want %s", hash, after)
+	}
+
+	chromium.Ask[any](tab, `page.goToEvent(page.run.records.find(r => r.kind === "sent" && time(r) > 2000).event)`)
+	tab.Press("m")
+	choose(tab, kb.Enter)
+	if _, text := run(tab); !strings.HasSuffix(text, "do = \"drop\"\n") {
+		t.Errorf("after the keys m and enter the scenario ends with %q", text[max(0, len(text)-100):])
+	}
+	chromium.Ask[chromedp.Void](tab, `$("undo").click()`)
+	run(tab)
+
+	chromium.Ask[any](tab, `$("servers").children[2].focus()`)
+	tab.Press(kb.Enter)
+	choose(tab, kb.ArrowDown+kb.ArrowDown+kb.ArrowDown+kb.Enter)
+	choose(tab, kb.End+kb.Enter)
+	if _, text := run(tab); !strings.HasSuffix(text, "do = \"cut\"\nlink = {between = [\"n3\", \"n5\"]}\n") {
+		t.Errorf("after a link was chosen by keyboard the scenario ends with %q", text[max(0, len(text)-100):])
+	}
+	if n := chromium.Ask[int](tab, `$("ring").querySelectorAll(".broken").length`); n != 1 {
+		t.Errorf("with one link cut, %d look so", n)
+	}
+	chromium.Ask[chromedp.Void](tab, `$("undo").click()`)
+	run(tab)
+
+	x, y = place(tab, "t.scale.x(2000)", "t.bottom + 20")
+	tab.Do(chromedp.MouseClickXY(x, y))
+	choose(tab, kb.Enter)
+	hash, asked := run(tab)
+	if want := hashOf(t, asked, 42); hash != want || !strings.Contains(asked, "client = \"c4\"\nput = \"k\"") {
+		t.Errorf("with a request of c4 the page has trace %s, sim has %s for\n%s", hash, want, asked)
+	}
+	if parted := chromium.Ask[float64](tab, "page.timeline.parted"); parted != 2000 {
+		t.Errorf("the runs part at %v ms, want at 2000, where c4 asks", parted)
+	}
+	chromium.Ask[chromedp.Void](tab, `$("undo").click()`)
+	run(tab)
+
+	address := chromium.Ask[string](tab, "location.hash")
+	tab.Visit(pageOf(t, "default", 1), address)
+	if hash, now := run(tab); hash != after || now != text {
+		t.Errorf("another copy of the page has trace %s at that address, want %s", hash, after)
+	}
+	if at := chromium.Ask[float64](tab, "page.moment"); at != 2000 {
+		t.Errorf("and it opens at %v ms, want 2000", at)
+	}
+}

@@ -1,0 +1,48 @@
+package study
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/scenario"
+)
+
+// lostLog is a guest that panics where no server is at work.
+type lostLog struct{ guest.Guest }
+
+func (lostLog) Step(*raft.Input, *raft.Output) {}
+func (lostLog) Entry(raft.Index) raft.Entry    { panic("no log") }
+func (lostLog) View() guest.View {
+	return guest.View{
+		Role: raft.Follower, First: 1, Last: raft.LogState{Index: 1},
+		Membership: raft.Membership{Voters: raft.Servers(3)},
+	}
+}
+
+// TestABugInTheSimulator: it is reported with its seed and with the stack that it had.
+func TestABugInTheSimulator(t *testing.T) {
+	start := func(*guest.Start, *raft.Output) guest.Guest { return lostLog{} }
+	guest.Register(guest.Protocol{Name: "lostlog", Start: start})
+	s, err := scenario.Parse("f.toml", []byte("heal = [\"n1\", \"n2\", \"n3\"]\nprotocol = \"lostlog\""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := Plan{Name: "lost", Cells: []Cell{{Scenario: s}}}
+	if p.By, err = MeasureNamed("p99"); err != nil {
+		t.Fatal(err)
+	}
+	if p.Seeds, err = campaign.ParseSeeds("7"); err != nil {
+		t.Fatal(err)
+	}
+	var bug *campaign.Bug
+	if err := New(p).Run(campaign.Options{Workers: 1}); !errors.As(err, &bug) {
+		t.Fatalf("got %v", err)
+	}
+	if bug.Run != "lost with seed 7" || bug.Value != "no log" || !strings.Contains(string(bug.Stack), "lostLog.Entry") {
+		t.Errorf("got %v\n%s", bug, bug.Stack)
+	}
+}

@@ -1,0 +1,226 @@
+package study
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+)
+
+// faulty returns a study in which one cell fails with the seventh seed, one with all from the twelfth on, and the
+// others do not. Values have all the digits that there can be, and some are missing.
+func faulty(t testing.TB, seeds string, shard campaign.Shard, enough bool) *Study {
+	s := drawn(t, seeds, 4, func(cell int, common, own *rand.Rand) float64 {
+		if own.IntN(20) == 0 {
+			return math.NaN()
+		}
+		return float64(cell+3) + 2*common.Float64() + own.Float64()/3
+	})
+	try := s.try
+	s.try = func(w *timelimit.Lab, cell int, seed uint64) run {
+		one := try(w, cell, seed)
+		one.Measures[s.By.index()] = float64(cell+5) + math.Sqrt(float64(seed%97)/7)
+		one.Trace = fmt.Sprintf("%016x", seed<<8|uint64(cell))
+		if cell == 1 && seed == 7 || cell == 2 && seed > 11 {
+			one.Status, one.Wrong, one.Event = lab.Violated, "agreement: <they> & \u2028 differ", seed
+		}
+		return one
+	}
+	s.Shard, s.Enough = shard, enough
+	return s
+}
+
+// allOf returns all that people and programs are told of a study.
+func allOf(t testing.TB, r *Report) string {
+	t.Helper()
+	var b strings.Builder
+	advice := func(c *Cell, seed, event uint64) string { return fmt.Sprintln("PASTE", c.Values, seed, event) }
+	if err := r.WriteText(&b, TextOptions{Again: "-seeds " + r.Ran(), Advice: advice}); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.WriteCSV(&b, TextOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	return b.String() + string(r.JSON())
+}
+
+// source is a file that holds some data.
+func source(name string, data []byte) campaign.Source {
+	return campaign.Source{Name: name, ReaderAt: bytes.NewReader(data)}
+}
+
+// carryOut goes on with a file until the study ends, or so many runs have ended, and returns the longer file.
+func carryOut(t testing.TB, s *Study, file []byte, runs, workers int) []byte {
+	t.Helper()
+	whole, err := s.Resume(source("file", file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var longer bytes.Buffer
+	if longer.Write(file[:whole]); whole == 0 {
+		longer.Write(Kind.Header(&s.Plan))
+	}
+	s.New = &longer
+	stop := make(chan struct{})
+	ran := 0
+	o := campaign.Options{Workers: workers, Stop: stop, Tell: func() {
+		if ran++; ran == runs {
+			close(stop)
+		}
+	}}
+	if err := s.Run(o); err != nil {
+		t.Fatal(err)
+	}
+	return longer.Bytes()
+}
+
+func mergeOf(t testing.TB, files ...[]byte) (*Report, []byte) {
+	t.Helper()
+	var all []campaign.Source
+	for i, file := range files {
+		all = append(all, source(fmt.Sprint(i), file))
+	}
+	lines, err := Kind.Merge(all)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := Merged(lines)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var merged bytes.Buffer
+	if err := s.CopyTo(&merged); err != nil {
+		t.Fatal(err)
+	}
+	return s.Report(), merged.Bytes()
+}
+
+// TestOneReport: a study gives the same report to the byte whether it runs at once, is cut off anywhere and goes on, or
+// is shared out among machines and merged, with any number of workers, though cells are left out once they fail.
+func TestOneReport(t *testing.T) {
+	for _, enough := range []bool{false, true} {
+		seeds := map[bool]string{false: "1-60", true: "1-100000"}[enough]
+		at := faulty(t, seeds, campaign.Whole, enough)
+		whole := carryOut(t, at, nil, -1, 1)
+		want := allOf(t, at.Report())
+		if !strings.Contains(want, "fails: 1 of 10") || at.Report().Rows[2].ran != at.Done() {
+			t.Fatalf("the report is\n%s", want)
+		}
+		chance := rand.New(rand.NewPCG(1, 2))
+		for range deeptest.Of(20, 500) {
+			cut := chance.IntN(len(whole) + 1)
+			file := whole[:cut]
+			for range chance.IntN(4) {
+				s := faulty(t, seeds, campaign.Whole, enough)
+				file = carryOut(t, s, file, chance.IntN(50)+1, chance.IntN(4)+1)
+			}
+			s := faulty(t, seeds, campaign.Whole, enough)
+			file = carryOut(t, s, file, -1, 3)
+			if got := allOf(t, s.Report()); got != want {
+				t.Fatalf("cut off after %d bytes and resumed it is\n%s\nwant\n%s", cut, got, want)
+			}
+			if r, _ := mergeOf(t, file); allOf(t, r) != want {
+				t.Fatalf("cut off after %d bytes and merged it is\n%s\nwant\n%s", cut, allOf(t, r), want)
+			}
+		}
+		if enough {
+			continue
+		}
+		for _, count := range []uint64{2, 3, 7, 60} {
+			var files [][]byte
+			for n := range count {
+				s := faulty(t, seeds, campaign.Shard{Number: n + 1, Count: count}, false)
+				files = append(files, carryOut(t, s, nil, -1, int(n%3)+1))
+			}
+			chance.Shuffle(len(files), func(i, j int) { files[i], files[j] = files[j], files[i] })
+			r, merged := mergeOf(t, files...)
+			if got := allOf(t, r); got != want {
+				t.Errorf("%d shards: merged it is\n%s\nwant\n%s", count, got, want)
+			}
+			if _, again := mergeOf(t, merged, files[0]); !bytes.Equal(again, merged) {
+				t.Errorf("%d shards: merged again it is another file", count)
+			}
+			s := faulty(t, seeds, campaign.Whole, false)
+			if after := carryOut(t, s, merged, -1, 1); !bytes.Equal(after, merged) || allOf(t, s.Report()) != want {
+				t.Errorf("%d shards: the merged file does not go on", count)
+			}
+		}
+	}
+}
+
+// TestAMissingShard is told, and nothing is sure until it is there.
+func TestAMissingShard(t *testing.T) {
+	var files [][]byte
+	for n := range uint64(3) {
+		s := faulty(t, "1-40", campaign.Shard{Number: n + 1, Count: 3}, false)
+		files = append(files, carryOut(t, s, nil, -1, 1))
+	}
+	r, merged := mergeOf(t, files[0], files[2])
+	const missing = "\n10 of 40 seeds are missing: 12, 15, 18, 21, 24, 27, 30, 33, and more. What they show"
+	if page := allOf(t, r); r.Status() != Undecided || r.Done() != 30 || !strings.Contains(page, missing) ||
+		strings.Contains(page, "The same again") {
+		t.Errorf("it says\n%s", page)
+	}
+	whole := faulty(t, "1-40", campaign.Whole, false)
+	carryOut(t, whole, nil, -1, 1)
+	if r, _ := mergeOf(t, merged, files[1]); allOf(t, r) != allOf(t, whole.Report()) {
+		t.Errorf("with it there is\n%s", allOf(t, r))
+	}
+}
+
+// TestTwoOutcomes of one run are no study, neither in one file nor in two.
+func TestTwoOutcomes(t *testing.T) {
+	s := faulty(t, "1-5", campaign.Whole, false)
+	file := carryOut(t, s, nil, -1, 1)
+	one, err := parseRun(bytes.SplitAfter(file, []byte("\n"))[3])
+	if err != nil {
+		t.Fatal(err)
+	}
+	one.Trace = "0123456789abcdef"
+	other := append(Kind.Header(&s.Plan), campaign.Line(one)...)
+	_, err = Kind.Merge([]campaign.Source{source("a", file), source("b", other)})
+	const want = "drawn with seed 1 and cell=c has two outcomes: pass with trace 0000000000000102 in a, " +
+		"pass with trace 0123456789abcdef in b: the same seed gave another run"
+	if err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+	if _, err := New(s.Plan).Resume(source("both", append(file, campaign.Line(one)...))); err == nil {
+		t.Error("a file with both goes on")
+	}
+}
+
+// FuzzParse: whatever a line holds, also if its checksum is right, it is refused, or read again as the same.
+func FuzzParse(f *testing.F) {
+	plan := faulty(f, "1-2", campaign.Whole, false).Plan
+	for line := range bytes.Lines(carryOut(f, faulty(f, "1-2", campaign.Whole, false), nil, -1, 1)) {
+		object, _, _ := bytes.Cut(line, []byte(`,"checksum":"`))
+		f.Add(append(bytes.Clone(object), '}'))
+	}
+	f.Fuzz(func(t *testing.T, object []byte) {
+		if len(object) == 0 {
+			return
+		}
+		text := campaign.Sealed(object)
+		if p, err := Kind.PlanOf(source("file", text)); err == nil {
+			header := Kind.Header(p)
+			again, err := Kind.PlanOf(source("file", header))
+			if err != nil || !bytes.Equal(Kind.Header(again), header) {
+				t.Errorf("the header is another one, %v:\n%s", err, header)
+			}
+		}
+		if _, err := plan.Place(text); err == nil {
+			one, _ := parseRun(text)
+			line := campaign.Line(one)
+			if again, err := parseRun(line); err != nil || !bytes.Equal(campaign.Line(again), line) {
+				t.Errorf("the line is another one, %v:\n%s", err, line)
+			}
+		}
+	})
+}

@@ -1,0 +1,36 @@
+package study
+
+import (
+	"math"
+	"testing"
+
+	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/lab"
+)
+
+// TestOfLeaders: what is measured of a run with three leaders in five terms, old reads and other groups, and of one
+// that never had a leader.
+func TestOfLeaders(t *testing.T) {
+	three := lab.Result{Elections: 3, Numbers: metrics.Numbers{Leaderless: []vtime.Duration{90, 20, 30}, Stood: 5}}
+	three.Numbers.Stale, three.Groups = metrics.Stale{Reads: 2, P50: 1, Longest: 7}, &lab.Groups{Longest: 50}
+	none := lab.Result{Numbers: metrics.Numbers{Leaderless: []vtime.Duration{90}, Stood: 2}}
+	none.Groups = &lab.Groups{Longest: 90, Leaderless: 1}
+	for _, test := range []struct {
+		measure     string
+		three, none float64
+	}{
+		{"failover", 30, math.NaN()}, {"split", 40, 100}, {"leaderless", 140, 90}, {"elections", 3, 0},
+		{"staleness", 7, math.NaN()}, {"recovery", 50, math.NaN()},
+	} {
+		m, err := MeasureNamed(test.measure)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range []struct{ got, want float64 }{{m.of(&three), test.three}, {m.of(&none), test.none}} {
+			if !(math.Abs(c.got-c.want) < 1e-9) && !(math.IsNaN(c.got) && math.IsNaN(c.want)) {
+				t.Errorf("%s is %v, want %v", test.measure, c.got, c.want)
+			}
+		}
+	}
+}

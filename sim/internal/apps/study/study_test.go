@@ -1,0 +1,113 @@
+package study
+
+import (
+	"errors"
+	"math/rand/v2"
+	"testing"
+
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// drawn returns a study whose runs are drawn: of each cell a value of all measures, from the chance that is common to
+// all cells and from its own.
+func drawn(t testing.TB, seeds string, cells int, draw func(cell int, common, own *rand.Rand) float64) *Study {
+	t.Helper()
+	p := Plan{Name: "drawn", Cells: make([]Cell, cells), Axes: []Axis{{Key: "cell"}}}
+	if err := errors.Join(p.CompareBy("p99"), p.Seeds.UnmarshalText([]byte(seeds))); err != nil {
+		t.Fatal(err)
+	}
+	for i := range cells {
+		name := string(rune('a' + i))
+		p.Axes[0].Values = append(p.Axes[0].Values, name)
+		p.Cells[i] = Cell{Values: []string{name}, Scenario: new(scenario.Scenario)}
+	}
+	s := New(p)
+	s.try = func(_ *timelimit.Lab, cell int, seed uint64) run {
+		common, own := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, uint64(cell+1)))
+		values := make([]float64, len(measures))
+		for i := range values {
+			values[i] = draw(cell, common, own)
+		}
+		return run{Status: lab.Pass, Measures: values}
+	}
+	return s
+}
+
+// finish runs a study, of which nothing can go wrong.
+func finish(t *testing.T, s *Study) *Report {
+	t.Helper()
+	if err := s.Run(campaign.Options{Workers: 1}); err != nil {
+		t.Fatal(err)
+	}
+	return s.Report()
+}
+
+// TestIntervalsHold: they contain the true mean in 95 of 100 studies, also if the study itself says when it has enough,
+// and if the measure is lopsided.
+func TestIntervalsHold(t *testing.T) {
+	const studies = 600
+	for _, test := range []struct {
+		name string
+		mean float64
+		draw func(r *rand.Rand) float64
+		most int // intervals that may miss it, in a thousand
+	}{
+		{"normal", 10, func(r *rand.Rand) float64 { return 10 + 2*r.NormFloat64() }, 70},
+		{"uniform", 3, func(r *rand.Rand) float64 { return 2 + 2*r.Float64() }, 70},
+		{"a wait that is over at any moment", 4, func(r *rand.Rand) float64 { return 3 + r.ExpFloat64() }, 70},
+		{"one run in ten is far worse", 2, func(r *rand.Rand) float64 {
+			if r.IntN(10) == 0 {
+				return 5 + 2*r.Float64()
+			}
+			return 1 + r.Float64()*10/9
+		}, 75},
+	} {
+		missed, seeds := 0, 0
+		for i := range studies {
+			s := drawn(t, "1-100000", 1, func(_ int, _, own *rand.Rand) float64 { return test.draw(own) })
+			s.Enough = true
+			try := s.try
+			s.try = func(w *timelimit.Lab, cell int, seed uint64) run { return try(w, cell, seed+uint64(i)<<32) }
+			e := finish(t, s).Rows[0].Estimates[s.By.index()]
+			if seeds += s.Done(); e.Low() > test.mean || e.High() < test.mean {
+				missed++
+			}
+			if e.Half > Narrow*e.Mean {
+				t.Fatalf("%s: ended at %+v", test.name, e)
+			}
+		}
+		if missed*1000 > test.most*studies || missed == 0 {
+			t.Errorf("%s: %d of %d intervals miss the mean, with %d seeds on average", test.name, missed, studies,
+				seeds/studies)
+		}
+	}
+}
+
+// TestNoFalseWinner: of settings that make no difference none is said to be worse, in 95 of 100 studies, however many
+// there are; and a difference that is there is seen through the chance that all share.
+func TestNoFalseWinner(t *testing.T) {
+	const studies, cells = 400, 12
+	wrong := 0
+	for i := range studies {
+		s := drawn(t, "1-50", cells, func(_ int, common, own *rand.Rand) float64 {
+			return 100 + 30*common.NormFloat64() + 3*own.NormFloat64()
+		})
+		try := s.try
+		s.try = func(w *timelimit.Lab, cell int, seed uint64) run { return try(w, cell, seed+uint64(i)<<32) }
+		if r := finish(t, s); len(r.mayBeBest()) < cells {
+			wrong++
+		}
+	}
+	if wrong > studies*7/100 {
+		t.Errorf("%d of %d studies find a difference between equal settings", wrong, studies)
+	}
+	s := drawn(t, "1-50", 3, func(cell int, common, own *rand.Rand) float64 {
+		return 100 + 30*common.NormFloat64() + 3*own.NormFloat64() + 5*float64((cell+2)%3)
+	})
+	if r := finish(t, s); r.best != 1 || len(r.mayBeBest()) != 1 {
+		t.Errorf("cell %d is ahead, and %v may be best", r.best, r.mayBeBest())
+	}
+}

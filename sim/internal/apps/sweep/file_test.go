@@ -1,0 +1,230 @@
+package sweep
+
+import (
+	"bytes"
+
+	"math/rand/v2"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/lab"
+)
+
+// object is what a line had before it got its checksum.
+func object(line []byte) []byte {
+	body, _, _ := bytes.Cut(line, []byte(`,"checksum":"`))
+	return append(bytes.Clone(body), '}')
+}
+
+// released is a file of version 4, as the program build has written it.
+func released(t testing.TB, build string, file []byte) (old []byte) {
+	t.Helper()
+	for line := range bytes.Lines(file) {
+		old = append(append(old, object(line)...), '\n')
+	}
+	for _, change := range [][2]string{
+		{`"version":5,"sources":"[0-9a-f]*","build":"[^"]*"`, `"version":4,"build":"` + build + `"`},
+		{`,"checks_off":\[[^]]*\],"sometimes":\[[^]]*\]`, ""},
+	} {
+		changed := regexp.MustCompile(change[0]).ReplaceAllLiteral(old, []byte(change[1]))
+		if bytes.Equal(changed, old) {
+			t.Fatalf("there is no %s in\n%s", change[0], old)
+		}
+		old = changed
+	}
+	return old
+}
+
+// TestEveryBit: whichever bit of a line has changed, a header's or a run's, it is noticed.
+func TestEveryBit(t *testing.T) {
+	p := planOf(t, "1", 0)
+	for _, line := range plainly(&p) {
+		if !campaign.IsIntact(line) {
+			t.Fatalf("as it was written it is not intact:\n%s", line)
+		}
+		for bit := range 8 * len(line) {
+			line[bit/8] ^= 1 << (bit % 8)
+			if campaign.IsIntact(line) {
+				t.Fatalf("bit %d of byte %d went unseen in\n%s", bit%8, bit/8, line)
+			}
+			line[bit/8] ^= 1 << (bit % 8)
+		}
+	}
+}
+
+// TestDamagedFiles: of a file with one changed bit, wherever it is, the reader refuses the header, or passes over a
+// line, or says that the file is torn. All lines that it returns are as they were.
+func TestDamagedFiles(t *testing.T) {
+	p := planOf(t, "1-2", 0)
+	lines := plainly(&p)
+	file := joined(lines)
+	bits := []int{8 * bytes.Index(file, []byte(`5,"sources"`))} // 5 becomes 4
+	for at, b := range file {
+		if b == '\n' {
+			for bit := range 8 {
+				bits = append(bits, 8*at+bit)
+			}
+		}
+	}
+	draw := rand.New(rand.NewPCG(1, 2))
+	for range 500 {
+		bits = append(bits, draw.IntN(8*len(file)))
+	}
+	for _, bit := range bits {
+		file[bit/8] ^= 1 << (bit % 8)
+		intact, noticed := readAll(file)
+		if !noticed {
+			t.Errorf("bit %d of byte %d went unseen", bit%8, bit/8)
+		}
+		for _, text := range intact {
+			if !bytes.Contains(joined(lines), text) {
+				t.Errorf("bit %d of byte %d: a line that was not written: %s", bit%8, bit/8, text)
+			}
+		}
+		file[bit/8] ^= 1 << (bit % 8)
+	}
+}
+
+// readAll returns the lines of a file that are not damaged, and whether anything is wrong with it.
+func readAll(file []byte) (lines [][]byte, noticed bool) {
+	all, err := Kind.Merge([]campaign.Source{source("file", file)})
+	if err != nil {
+		return nil, true
+	}
+	err = all.Each(func(text []byte) (bool, error) {
+		lines = append(lines, text)
+		return true, nil
+	})
+	return lines, err != nil || len(all.Notes) > 0
+}
+
+// TestFilesOfVersion4: they give the report of the same lines today, and merge into a file of today, which is still
+// theirs.
+func TestFilesOfVersion4(t *testing.T) {
+	p := planOf(t, "1-12", 0)
+	old := released(t, "old", joined(plainly(&p)))
+	merged, r, err := merge(old, old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.HasPrefix(merged, []byte(`{"format":"raftkv-sweep","version":5,"sources":"","build":"old",`)) {
+		t.Errorf("the file is\n%s", merged)
+	}
+	if lines, noticed := readAll(merged); len(lines) != 24 || noticed {
+		t.Errorf("of the file %d lines are read", len(lines))
+	}
+	want := New(p)
+	want.foreign = true
+	sweepAll(t, want, 1)
+	if got := words(t, r); got != words(t, want) {
+		t.Errorf("the report is\n%s", got)
+	}
+	if again, _, err := merge(merged, old); err != nil || !bytes.Equal(again, merged) {
+		t.Errorf("merged again it is another one: %v", err)
+	}
+	// A field that no program has written is damage.
+	if _, noticed := readAll(bytes.Replace(old, []byte(`"records"`), []byte(`"recorts"`), 1)); !noticed {
+		t.Error("a damaged name went unseen")
+	}
+}
+
+// TestFilesOfOtherPrograms: they may have checks, marks, fields and keys of scenarios that this one does not know, and
+// it still reports on all runs, but runs none of them again.
+func TestFilesOfOtherPrograms(t *testing.T) {
+	p := planOf(t, "1-12", 0)
+	p.Sources = "ba9876543210"
+	p.Subjects[0].Scenario.ChecksOff = []string{"read_current"}
+	lines := plainly(&p)
+	h := &p.Subjects[0]
+	h.Off, h.Sometimes = []string{"sorcery", "read_current"}, []string{"new_mark", "paused"}
+	h.Text += "[sorcery]\nspells = 7\n"
+	h.Hash = campaign.HashOf(h.Text)
+	lines[0] = header(&p)
+	var file []byte
+	for _, line := range lines {
+		text := string(object(line))
+		for _, change := range [][2]string{
+			{`"marks":{`, `"marks":{"new_mark":7,`}, {`"violated":[`, `"violated":["sorcery",`},
+			{`,"idle":[`, `,"new_field":1,"idle":[`},
+		} {
+			text = strings.Replace(text, change[0], change[1], 1)
+		}
+		file = append(file, campaign.Sealed([]byte(strings.ReplaceAll(text, `"sorcery",]`, `"sorcery"]`)))...)
+	}
+	merged, r, err := merge(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(merged, file) {
+		t.Error("what this program does not know is lost")
+	}
+	r.Prove()
+	for _, g := range r.parts[0].groups.all {
+		if g.Again != nil {
+			t.Errorf("%s ran again", g.Signature)
+		}
+	}
+	told := words(t, r)
+	if done, planned := r.Done(); done != planned || r.Status() != lab.Unmet ||
+		!strings.Contains(told, "off sorcery read_current") || !strings.Contains(told, "paused in some run") {
+		t.Errorf("%d of %d runs, it says\n%s", done, planned, told)
+	}
+}
+
+// TestLongMessages: whatever a panic says, the line can be read.
+func TestLongMessages(t *testing.T) {
+	result := new(lab.Lab).Run(parse(t, "mixed", mixed), 1, nil)
+	result.Status = lab.Violated
+	result.Violation = &check.Violation{Message: strings.Repeat("\x00", 1<<20)}
+	if text := lineText(&result); len(text) > 1<<18 {
+		t.Errorf("it has %d bytes", len(text))
+	}
+}
+
+// TestLinesThatWindowsHasEnded count.
+func TestLinesThatWindowsHasEnded(t *testing.T) {
+	p := planOf(t, "1-6", 0)
+	file := joined(plainly(&p))
+	merged, _, err := merge(bytes.ReplaceAll(file, []byte("\n"), []byte("\r\n")))
+	if err != nil || !bytes.Equal(merged, file) {
+		t.Errorf("the file is another one: %v", err)
+	}
+}
+
+// FuzzReader: whatever a file holds, also if its checksums are right, the reader comes to its end, and each line that
+// it returns is one that it reads again as the same.
+func FuzzReader(f *testing.F) {
+	p := planOf(f, "1-2", 0)
+	p.Subjects = p.Subjects[1:]
+	var file []byte
+	for _, line := range plainly(&p) {
+		file = append(append(file, object(line)...), '\n')
+	}
+	f.Add(file)
+	f.Add(released(f, "old", joined(plainly(&p))))
+	f.Fuzz(func(t *testing.T, file []byte) {
+		readAgain(t, file)
+		var written []byte
+		for line := range bytes.Lines(file) {
+			written = append(written, campaign.Sealed([]byte("{"+strings.Trim(string(line), "{}\n")+"}"))...)
+		}
+		readAgain(t, written)
+	})
+}
+
+func readAgain(t *testing.T, file []byte) {
+	lines, _ := readAll(file)
+	for _, text := range lines {
+		l, err := parseLine(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again, err := parseLine(campaign.Line(l)); err != nil || !reflect.DeepEqual(again, l) {
+			t.Fatalf("read again it is %+v, not %+v: %v", again, l, err)
+		}
+	}
+}

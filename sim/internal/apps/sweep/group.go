@@ -1,0 +1,175 @@
+package sweep
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
+)
+
+// Group is the runs that failed, or were not decided, in one way.
+type Group struct {
+	Status    lab.Status
+	Signature string // "log_matching at appended"; what was expected; why it is undecided
+	Count     uint64
+	Seeds     []uint64 // the first few
+	Least     Line     // of the run with the fewest events, the first such run
+
+	// violated is in how many of the runs each check is violated, also checks that are not in the
+	// signature.
+	violated checkCounts
+
+	// Again is that run, run again by [Report.Prove]; nil before.
+	Again *lab.Result
+
+	// leaks reports that runs in new worlds are alike, and only the run of the sweep differs, whose
+	// world was used before.
+	leaks bool
+}
+
+// maxGroups is how many groups a scenario has at most, and maxSeeds how many seeds a group names.
+// Beyond that they are only counted.
+const (
+	maxGroups = 64
+	maxSeeds  = 10
+)
+
+// groups are the groups of a scenario, in the order in which they were found.
+type groups struct {
+	all    []*Group
+	others uint64 // runs of no group
+}
+
+func (g *groups) add(l *Line) {
+	signature := signatureOf(l)
+	for _, one := range g.all {
+		if one.Status == l.Status && one.Signature == signature {
+			one.add(l)
+			return
+		}
+	}
+	if len(g.all) == maxGroups {
+		g.others++
+		return
+	}
+	one := &Group{
+		Status: l.Status, Signature: signature, Least: *l, violated: checkCounts{},
+	}
+	one.add(l)
+	g.all = append(g.all, one)
+}
+
+func (g *Group) add(l *Line) {
+	g.Count++
+	if len(g.Seeds) < maxSeeds {
+		g.Seeds = append(g.Seeds, l.Seed)
+	}
+	if l.Events < g.Least.Events {
+		g.Least = *l
+	}
+	g.violated.add(l.Violated)
+}
+
+// checkCounts is in how many runs something is true of a check, by its name.
+type checkCounts map[string]uint64
+
+func (n checkCounts) add(names []string) {
+	for _, name := range names {
+		n[name]++
+	}
+}
+
+// list returns the counts in the fixed order of the checks, without those that only another program
+// knows.
+func (n checkCounts) list() []jsonCount {
+	list := []jsonCount{}
+	for _, c := range check.Checks() {
+		if runs := n[c.String()]; runs > 0 {
+			list = append(list, jsonCount{c.String(), runs})
+		}
+	}
+	return list
+}
+
+func (n checkCounts) inWords() string {
+	var parts []string
+	for _, c := range n.list() {
+		parts = append(parts, fmt.Sprintf("%s in %s", c.Check, text.Count(c.Count, "seed")))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// signatureOf returns the part of a result that is nearly always the same for runs that fail for
+// one reason: the check and the kind of the record that fails it, or the expectation that is not
+// met, or the reason why there is no verdict.
+func signatureOf(l *Line) string {
+	switch l.Status {
+	case lab.Violated:
+		return l.Violation.Check + " at " + l.Violation.Kind
+	case lab.Unmet:
+		var expected []string
+		for _, words := range l.Unmet {
+			what, _, _ := strings.Cut(words, ": ") // then comes what there was
+			expected = append(expected, what)
+		}
+		return strings.Join(expected, "; ")
+	}
+	return l.Undecided
+}
+
+// Prove runs the run with the fewest events of each group again, in a new world, and keeps the
+// result. What other code has shown this program cannot prove: it is left as it is.
+func (r *Report) Prove() {
+	if r.foreign {
+		return
+	}
+	for i := range r.parts {
+		p := &r.parts[i]
+		for _, g := range p.groups.all {
+			s, seed := p.subject.Scenario, g.Least.Seed
+			again := run(new(timelimit.Lab), s, seed)
+			g.Again = &again
+			g.leaks = false
+			if g.Differs() && !r.Merged { // runs of other machines cannot be blamed on this one
+				third := run(new(timelimit.Lab), s, seed)
+				g.leaks = bytes.Equal(lineText(&third), lineText(&again))
+			}
+		}
+	}
+}
+
+func lineText(r *lab.Result) []byte { return campaign.Line(lineOf(r)) }
+
+// Differs reports whether the same seed gave another run, or another verdict, when it was run
+// again.
+func (g *Group) Differs() bool {
+	if g.Again == nil {
+		return false
+	}
+	return !bytes.Equal(lineText(g.Again), campaign.Line(&g.Least))
+}
+
+func (g *groups) differ() bool {
+	for _, one := range g.all {
+		if one.Differs() {
+			return true
+		}
+	}
+	return false
+}
+
+// EachFailure calls f for each group of failures, the most severe first, until f returns false.
+func (r *Report) EachFailure(f func(*Subject, *Group) bool) {
+	for i := range r.parts {
+		for _, g := range r.parts[i].groups.sorted() {
+			if g.Status != lab.Undecided && !f(r.parts[i].subject, g) {
+				return
+			}
+		}
+	}
+}

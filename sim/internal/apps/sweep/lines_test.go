@@ -1,0 +1,72 @@
+package sweep
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/batch/campaign"
+)
+
+// TestTwoNewSweepsOnOneFile: of two sweeps that begin on one new file the second is refused.
+func TestTwoNewSweepsOnOneFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := New(Plan{}).Open("lines", ""); err != nil {
+		t.Fatal(err)
+	}
+	want := "-jsonl: lines is in use by another sweep, want to wait for its end, or another name"
+	if err := New(Plan{}).Open("lines", ""); err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+// TestLongScenarios: no file is begun whose header is longer than any that is read.
+func TestLongScenarios(t *testing.T) {
+	t.Chdir(t.TempDir())
+	p := planOf(t, "1", 0)
+	p.Subjects[0].Text = strings.Repeat("x", 16<<20)
+	if err := New(p).Open("lines", ""); err == nil || !strings.HasPrefix(err.Error(), "the scenarios have ") {
+		t.Errorf("got %v", err)
+	}
+	if _, err := os.Stat("lines"); err == nil {
+		t.Error("there is a file")
+	}
+}
+
+// TestFilesThatCannotBeWritten: what is known is reported, and that no more can be kept. Where a sweep is complete,
+// nothing is to be written.
+func TestFilesThatCannotBeWritten(t *testing.T) {
+	if os.Geteuid() == 0 {
+		t.Skip("root may write everything")
+	}
+	t.Chdir(t.TempDir())
+	p := planOf(t, "1-3", 0)
+	lines := plainly(&p)
+	for name, file := range map[string][]byte{"whole": joined(lines), "half": joined(lines[:4])} {
+		if err := os.WriteFile(name, file, 0o400); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Chmod(".", 0o500); err != nil {
+		t.Fatal(err)
+	}
+	defer os.Chmod(".", 0o700)
+	for _, test := range []struct {
+		create, resume string
+		done           uint64
+		broken         bool
+	}{
+		{"new", "", 0, true}, {"", "new", 0, true}, {"", "half", 3, true}, {"new", "half", 3, true},
+		{"", "whole", 6, true}, // and nothing is to be written
+	} {
+		r := New(p)
+		if err := errors.Join(r.Open(test.create, test.resume), r.Run(campaign.Options{})); err != nil {
+			t.Errorf("%+v: %v", test, err)
+		}
+		if done, _ := r.Done(); done != test.done || errors.Is(r.Broken, fs.ErrPermission) != test.broken {
+			t.Errorf("%+v: %d runs are known, %v", test, done, r.Broken)
+		}
+	}
+}

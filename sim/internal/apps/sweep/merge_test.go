@@ -1,0 +1,285 @@
+package sweep
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/lab"
+)
+
+// shards returns the files of a sweep shared out among so many machines.
+func shards(t testing.TB, p Plan, count uint64) (files [][]byte) {
+	for n := range count {
+		p.Shard = campaign.Shard{Number: n + 1, Count: count}
+		files = append(files, joined(plainly(&p)))
+	}
+	return files
+}
+
+// merge merges files, and returns the file and the report.
+func merge(files ...[]byte) (file []byte, r *Report, err error) {
+	var inputs []campaign.Source
+	for i, data := range files {
+		inputs = append(inputs, source(fmt.Sprintf("%d.jsonl", i+1), data))
+	}
+	lines, err := Kind.Merge(inputs)
+	if err != nil {
+		return nil, nil, err
+	}
+	if r, err = Merged(lines, "0123456789ab"); err != nil {
+		return nil, nil, err
+	}
+	var b bytes.Buffer
+	err = r.CopyTo(&b)
+	return b.Bytes(), r, err
+}
+
+// TestShardsMakeTheWhole: in any order, with any limit of failures, some given twice, merged in two
+// steps or in one, the file and the report are those of one machine.
+func TestShardsMakeTheWhole(t *testing.T) {
+	for _, limit := range []uint64{0, 1, 2, 5} {
+		p := planOf(t, "1-25,31-40", limit)
+		want := joined(plainly(&p))
+		whole := New(p)
+		sweepAll(t, whole, 2)
+		for _, count := range []uint64{1, 2, 7, 40} {
+			files := shards(t, p, count)
+			rand.New(rand.NewPCG(limit, count)).Shuffle(len(files), func(i, j int) {
+				files[i], files[j] = files[j], files[i]
+			})
+			got, r, err := merge(files...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !bytes.Equal(got, want) {
+				t.Fatalf("limit %d, %d shards: the file is another one", limit, count)
+			}
+			if got := textOf(t, r); got != textOf(t, whole) {
+				t.Fatalf("limit %d, %d shards: the report is\n%s", limit, count, got)
+			}
+			half, _, err := merge(files[:(len(files)+1)/2]...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			again, _, err := merge(append([][]byte{got, half, files[0]}, files...)...)
+			if err != nil || !bytes.Equal(again, want) {
+				t.Fatalf("limit %d, %d shards: merged again it is another one: %v", limit, count, err)
+			}
+		}
+	}
+}
+
+// TestPartsOfShards: shards may be cut off anywhere: their lines count, and the missing seeds are reported. A merged
+// file can be merged with the rest.
+func TestPartsOfShards(t *testing.T) {
+	p := planOf(t, "1-20", 0)
+	want := joined(plainly(&p))
+	files := shards(t, p, 3)
+	rapid.Check(t, func(rt *rapid.T) {
+		var cut [][]byte
+		lines := 0
+		for _, file := range files {
+			header := bytes.IndexByte(file, '\n') + 1
+			kept := file[:rapid.IntRange(header, len(file)).Draw(rt, "kept")]
+			lines += bytes.Count(kept, []byte{'\n'}) - 1
+			cut = append(cut, kept)
+		}
+		got, r, err := merge(cut...)
+		if err != nil {
+			rt.Fatal(err)
+		}
+		missing := r.missingInAll()
+		if done, planned := r.Done(); done != uint64(lines) || done+missing != planned {
+			rt.Fatalf("%d of %d runs and %d missing, from %d lines", done, planned, missing, lines)
+		}
+		if r.Complete() != (missing == 0) {
+			rt.Fatalf("complete, with %d missing", missing)
+		}
+		rest, _, err := merge(append([][]byte{got}, files...)...)
+		if err != nil || !bytes.Equal(rest, want) {
+			rt.Fatalf("with the rest it is not the whole: %v", err)
+		}
+	})
+}
+
+// TestMergeTakesLinesInAnyOrder: a file may be sorted or filtered.
+func TestMergeTakesLinesInAnyOrder(t *testing.T) {
+	p := planOf(t, "1-10", 0)
+	lines := plainly(&p)
+	want := joined(lines)
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(lines)-1, func(i, j int) {
+		lines[i+1], lines[j+1] = lines[j+1], lines[i+1]
+	})
+	got, _, err := merge(joined(lines))
+	if err != nil || !bytes.Equal(got, want) {
+		t.Errorf("the file is another one: %v", err)
+	}
+}
+
+// TestMergeOfOtherSeeds: sweeps of one scenario may have gone through seeds of their own.
+func TestMergeOfOtherSeeds(t *testing.T) {
+	first, second, both := planOf(t, "1-10", 0), planOf(t, "8-20", 0), planOf(t, "1-20", 0)
+	got, _, err := merge(joined(plainly(&second)), joined(plainly(&first)))
+	if err != nil || !bytes.Equal(got, joined(plainly(&both))) {
+		t.Errorf("the file is another one: %v", err)
+	}
+}
+
+// TestTwoOutcomesOfOneSeed are nondeterminism, whatever the difference.
+func TestTwoOutcomesOfOneSeed(t *testing.T) {
+	p := planOf(t, "1-10", 0)
+	lines := plainly(&p)
+	good := joined(lines)
+	for _, test := range []struct {
+		change func(*Line)
+		want   string
+	}{
+		{func(l *Line) { l.Trace = 0xabc }, "pass with trace 0000000000000abc in 2.jsonl"},
+		{func(l *Line) { l.Status, l.Undecided = lab.Undecided, "why" }, "undecided with trace "},
+		{func(l *Line) { l.Marks["split_vote"]++ }, "pass with trace "},
+	} {
+		other := slices.Clone(lines)
+		line, err := parseLine(other[15])
+		if err != nil {
+			t.Fatal(err)
+		}
+		test.change(line)
+		other[15] = campaign.Line(line)
+		_, _, err = merge(good, joined(other))
+		conflict := (*campaign.Conflict)(nil)
+		if !errors.As(err, &conflict) || !strings.Contains(err.Error(), ", "+test.want) ||
+			!strings.HasPrefix(err.Error(), "calm with seed 5 has two outcomes: pass with trace ") {
+			t.Errorf("got %v, want %s", err, test.want)
+		}
+	}
+}
+
+// TestTwoOutcomesBehindTheLimit: what no longer counts may still not differ.
+func TestTwoOutcomesBehindTheLimit(t *testing.T) {
+	p := planOf(t, "1-40", 1)
+	files := shards(t, p, 2)
+	merged, _, err := merge(files...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		lines := bytes.SplitAfter(file, []byte{'\n'})
+		last := len(lines) - 2 // behind it is nothing
+		line, err := parseLine(lines[last])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if bytes.Contains(merged, lines[last]) {
+			continue // it counts
+		}
+		line.Events++
+		lines[last] = campaign.Line(line)
+		_, _, err = merge(append(files, bytes.Join(lines, nil))...)
+		if conflict := (*campaign.Conflict)(nil); !errors.As(err, &conflict) {
+			t.Errorf("got %v", err)
+		}
+		return
+	}
+	t.Error("all lines of both shards count")
+}
+
+// TestWhatCannotBeMerged: each mistake names its file.
+func TestWhatCannotBeMerged(t *testing.T) {
+	p := planOf(t, "1-3", 0)
+	good := joined(plainly(&p))
+	changed := func(change func(*Plan)) []byte {
+		other := planOf(t, "1-3", 0)
+		change(&other)
+		return header(&other)
+	}
+	for _, test := range []struct {
+		name, want string
+		file       []byte
+	}{
+		{"other sources", "2.jsonl: it is of sources ba9876543210 (test), want sources 0123456789ab (test) as the " +
+			"files before it: other code, other runs",
+			changed(func(p *Plan) { p.Sources = "ba9876543210" })},
+		{"version 4", `2.jsonl: it is of build "test", want sources 0123456789ab (test) as`, released(t, "test", good)},
+		{"a changed scenario", "2.jsonl: it is of scenario calm with hash ",
+			changed(func(p *Plan) { p.Subjects[1] = subject(t, "calm", calm+"timeout = \"5s\"\n") })},
+		{"another limit", "2.jsonl: it is of -max-failures 3, want -max-failures 0",
+			changed(func(p *Plan) { p.MaxFailures = 3 })},
+	} {
+		_, _, err := merge(good, test.file)
+		if err == nil || !strings.HasPrefix(err.Error(), test.want) {
+			t.Errorf("%s: got %v, want %s", test.name, err, test.want)
+		}
+	}
+}
+
+// TestMergeSaysWhatIsTorn: a line without its end does not count, and is not passed over in silence.
+func TestMergeSaysWhatIsTorn(t *testing.T) {
+	p := planOf(t, "1-3", 0)
+	good := joined(plainly(&p))
+	lines, err := Kind.Merge([]campaign.Source{source("whole", good), source("torn", good[:len(good)-1])})
+	want := []string{"torn ends in the middle of a line, which does not count"}
+	if err != nil || !slices.Equal(lines.Notes, want) {
+		t.Errorf("it says %q, %v", lines.Notes, err)
+	}
+}
+
+// TestTheOrderOfFilesDoesNotMatter: not even for how the scenarios are named.
+func TestTheOrderOfFilesDoesNotMatter(t *testing.T) {
+	p, elsewhere := planOf(t, "1-4", 0), planOf(t, "1-4", 0)
+	p.Shard, elsewhere.Shard = campaign.Shard{Number: 1, Count: 2}, campaign.Shard{Number: 2, Count: 2}
+	elsewhere.Subjects[0].Argument = "a/mixed.toml"
+	elsewhere.Subjects[1].Argument = "z/calm.toml"
+	one, other := joined(plainly(&p)), joined(plainly(&elsewhere))
+	first, _, err := merge(one, other)
+	if err != nil {
+		t.Fatal(err)
+	}
+	second, _, err := merge(other, one)
+	if err != nil || !bytes.Equal(first, second) {
+		t.Errorf("the other way round the file is another one: %v", err)
+	}
+}
+
+// TestEmptyFiles: a machine whose program was killed at once, or had no room for the header, keeps nobody from a report
+// on the others.
+func TestEmptyFiles(t *testing.T) {
+	p := planOf(t, "1-12", 0)
+	files := shards(t, p, 2)
+	want, _, err := merge(files[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, size := range []int{0, 7, 1000} {
+		got, _, err := merge(files[0][:size], files[1])
+		if err != nil || !bytes.Equal(got, want) {
+			t.Errorf("with %d bytes of a header the file is another one: %v", size, err)
+		}
+		if _, _, err := merge(files[0][:size]); err == nil {
+			t.Errorf("there is a report on %d bytes of a header", size)
+		}
+	}
+	if _, _, err := merge([]byte("years of work"), files[1]); err == nil {
+		t.Error("a file of something else does not count, without a word")
+	}
+}
+
+// TestFilesInOne: who joins files without sim merge learns why the second does not count.
+func TestFilesInOne(t *testing.T) {
+	p := planOf(t, "1-4", 0)
+	lines, err := Kind.Merge([]campaign.Source{source("both", bytes.Join(shards(t, p, 2), nil))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = ": another file begins there, want each by itself"
+	if got := strings.Join(lines.Notes, ""); !strings.Contains(got, want) {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,131 @@
+package sweep
+
+import (
+	"math"
+
+	"raftkv/sim/internal/stats"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
+)
+
+// Numbers are the measures of a run, as its result has them. A line that an earlier program has
+// written lacks them.
+type Numbers struct {
+	Answered      int   `json:"answered"`          // how many requests were
+	P50           int64 `json:"p50_ns"`            // half of the answers took no longer
+	P99           int64 `json:"p99_ns"`            // 99 % of them took no longer
+	Longest       int64 `json:"longest_ns"`        // the answer that took longest
+	WithoutLeader int64 `json:"without_leader_ns"` // for how long nobody could commit
+	// the longest time in which clients waited and nobody was answered, left out if none waited
+	Outage    int64  `json:"outage_ns,omitempty"`
+	SentBytes uint64 `json:"sent_bytes"` // between servers
+}
+
+func numbersOf(r *lab.Result) *Numbers {
+	latency := &r.Numbers.Latency
+	without, _ := r.Numbers.WithoutLeader()
+	return &Numbers{
+		Answered: r.Numbers.Answered, P50: int64(latency.P50), P99: int64(latency.P99),
+		Longest: int64(latency.Longest), WithoutLeader: int64(without),
+		Outage: int64(r.Unavailable), SentBytes: r.SentBytes,
+	}
+}
+
+// means are the measures of all runs of a scenario, by the names that reports have; those that no
+// run has are left out. One run is one observation.
+type means struct {
+	sums map[string]*stats.Sum
+
+	worst struct { // outage of all runs
+		lasts int64
+		seed  uint64
+	}
+}
+
+func (m *means) add(l *Line) {
+	n := l.Numbers
+	if n == nil {
+		return
+	}
+	add := func(name string, value float64) {
+		if m.sums[name] == nil {
+			m.sums[name] = new(stats.Sum)
+		}
+		m.sums[name].Add(value)
+	}
+	add("without_leader_ns", float64(n.WithoutLeader))
+	if n.Outage > 0 { // clients have waited, and the program that wrote the line knows of it
+		add("outage_ns", float64(n.Outage))
+	}
+	if n.Outage > m.worst.lasts {
+		m.worst.lasts, m.worst.seed = n.Outage, l.Seed
+	}
+	if n.Answered == 0 {
+		return
+	}
+	add("p50_ns", float64(n.P50))
+	add("p99_ns", float64(n.P99))
+	add("longest_ns", float64(n.Longest))
+	add("messages_per_answer", float64(l.Messages)/float64(n.Answered))
+	add("bytes_per_answer", float64(n.SentBytes)/float64(n.Answered))
+}
+
+// numbers writes the means of the measures, and how far they may be from the means of ever more
+// seeds.
+func (t *sheet) numbers(m *means) {
+	if half := m.sums["p50_ns"]; half != nil {
+		most, all := m.sums["p99_ns"], m.sums["longest_ns"]
+		messages, bytes := m.sums["messages_per_answer"], m.sums["bytes_per_answer"]
+		t.entry("latency", "half within %s, 99 %% within %s, all within %s; %s messages and %s "+
+			"bytes for each answer%s", span(half), span(most), span(all), short(messages),
+			short(bytes), atMost(half, most, all, messages, bytes))
+	}
+	if outage := m.sums["outage_ns"]; outage != nil {
+		t.entry("outage", "nobody was answered for %s in a run%s; at most %s, with seed %d",
+			span(outage), atMost(outage), text.Span(m.worst.lasts), m.worst.seed)
+	}
+	if without := m.sums["without_leader_ns"]; without != nil {
+		t.entry("leaderless", "without a working leader for %s in a run%s", span(without),
+			atMost(without))
+	}
+}
+
+func span(s *stats.Sum) string { return text.Span(int64(math.Round(s.Estimate(1).Mean))) }
+
+func short(s *stats.Sum) string {
+	return text.Short(int64(math.Round(s.Estimate(1).Mean*1000)), 1000)
+}
+
+// atMost says by how many percent the least certain of some means may be wrong.
+func atMost(sums ...*stats.Sum) string {
+	most := 0.0
+	for _, s := range sums {
+		if e := s.Estimate(1); e.Half > 0 {
+			most = max(most, 100*e.Half/e.Mean)
+		}
+	}
+	if most == 0 || math.IsInf(most, 0) {
+		return ""
+	}
+	return "; ± " + stats.RoundedUp(most, 2) + " %"
+}
+
+// jsonMean is the mean of a measure over all runs, with its 95 % interval.
+type jsonMean struct {
+	Mean float64  `json:"mean"`
+	Half *float64 `json:"half"` // of the interval around it at 95 %; null for one run
+}
+
+// json returns the means.
+func (m *means) json() map[string]jsonMean {
+	all := map[string]jsonMean{}
+	for name, s := range m.sums {
+		e := s.Estimate(1)
+		one := jsonMean{Mean: e.Mean}
+		if !math.IsInf(e.Half, 0) {
+			one.Half = &e.Half
+		}
+		all[name] = one
+	}
+	return all
+}

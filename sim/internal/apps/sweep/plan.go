@@ -1,0 +1,180 @@
+package sweep
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/scenario"
+)
+
+// Kind is the kind of campaigns that sweeps are. Files of the version without checksums have no
+// sources, and of scenarios only the text.
+var Kind = campaign.Kind{
+	Name: "sweep", Format: Format, Version: Version, Plain: oldest,
+	New: func() campaign.Plan { return new(Plan) }, ReportFormat: ReportFormat,
+	ReportVersion: ReportVersion,
+}
+
+// The format of a file.
+const (
+	Format  = "raftkv-sweep"
+	Version = 5
+	oldest  = 4
+)
+
+// Plan is all that decides what a sweep shows. Two sweeps of one plan give the same file and the
+// same report, whatever machine runs them and however often they are interrupted.
+type Plan struct {
+	campaign.Common
+	MaxFailures uint64    `json:"max_failures"` // the failure with which the sweep ends; 0 for none
+	Canary      Canary    `json:"canary"`       // the run that must fail
+	Subjects    []Subject `json:"scenarios"`
+}
+
+// Subject is a scenario to be swept, and how the command line names it. What a report needs of it
+// stands beside its text, which another program may not understand.
+type Subject struct {
+	Name      string   `json:"name"`
+	Hash      string   `json:"hash"`       // of the text
+	Argument  string   `json:"argument"`   // how the command line named it
+	Set       []string `json:"set"`        // what is set besides the file: "key=value"
+	Off       []string `json:"checks_off"` // the checks that the scenario does without
+	Sometimes []string `json:"sometimes"`  // the marks that some run must show
+	Text      string   `json:"text"`       // the whole scenario, as a file has it
+
+	Scenario *scenario.Scenario `json:"-"`
+}
+
+// NewSubject returns a scenario as a subject.
+func NewSubject(s *scenario.Scenario, argument string, set []string) Subject {
+	text := campaign.TextOf(s)
+	return Subject{
+		Name: s.Name, Hash: campaign.HashOf(text), Argument: argument,
+		Set: append([]string{}, set...), Off: append([]string{}, s.ChecksOff...),
+		Sometimes: append([]string{}, coverage.Names(s.Expect.Sometimes)...), Text: text,
+		Scenario: s,
+	}
+}
+
+// Parse reads the scenarios from their texts.
+func (p *Plan) Parse() error {
+	if len(p.Subjects) == 0 {
+		return errors.New("it has no scenario")
+	}
+	for i := range p.Subjects {
+		if err := p.Subjects[i].parse(p.Version); err != nil {
+			return err
+		}
+	}
+	return p.Check()
+}
+
+// parse reads the scenario from its text. If another program has written it in a way that this one
+// does not understand, the scenario has only what a report needs.
+func (s *Subject) parse(version int) (err error) {
+	if s.Hash != campaign.HashOf(s.Text) {
+		return fmt.Errorf("the text of %s is another one", s.Name)
+	}
+	s.Scenario, err = scenario.Parse(s.Name+".toml", []byte(s.Text))
+	switch {
+	case err == nil && s.Scenario.Name != s.Name:
+		return fmt.Errorf("%s is called %s in its text", s.Name, s.Scenario.Name)
+	case version == oldest && err != nil:
+		return err // it has nothing but the text
+	case version == oldest:
+		own := NewSubject(s.Scenario, "", nil)
+		s.Off, s.Sometimes = own.Off, own.Sometimes
+	case err != nil:
+		s.Scenario = &scenario.Scenario{Name: s.Name, ChecksOff: s.Off}
+		for _, name := range s.Sometimes {
+			if mark, known := coverage.Named(name); known {
+				s.Scenario.Expect.Sometimes = append(s.Scenario.Expect.Sometimes, mark)
+			}
+		}
+	}
+	return nil
+}
+
+// Check returns an error if two scenarios have one name: lines of a file, folders and reports know
+// a scenario by its name.
+func (p *Plan) Check() error {
+	names := map[string]string{}
+	for _, s := range p.Subjects {
+		if other, twice := names[s.Name]; twice {
+			return fmt.Errorf("%s and %s are both called %q, want another name in one of them",
+				other, s.Argument, s.Name)
+		}
+		names[s.Name] = s.Argument
+	}
+	return nil
+}
+
+// Protocols returns what the servers of each scenario run.
+func (p *Plan) Protocols() (all []string) {
+	for _, s := range p.Subjects {
+		all = append(all, s.Scenario.Cluster.Server.Protocol)
+	}
+	return all
+}
+
+// Traits returns what is the same in all files of a sweep.
+func (p *Plan) Traits() []string {
+	names := "scenarios"
+	var each []string
+	for _, s := range p.Subjects {
+		names += " " + s.Name
+		each = append(each, fmt.Sprintf("scenario %s with hash %s", s.Name, s.Hash))
+	}
+	return append([]string{fmt.Sprintf("-max-failures %d", p.MaxFailures), names}, each...)
+}
+
+// Count returns how many runs the plan has: one of each scenario and each seed of the shard.
+func (p *Plan) Count() uint64 { return uint64(len(p.Subjects)) * p.each() }
+
+// each is how many seeds each scenario has.
+func (p *Plan) each() uint64 { return p.Shard.Of(p.Seeds.Count()) }
+
+// at returns a run by its number in the order of the plan: all seeds of the first scenario, then
+// all of the next.
+func (p *Plan) at(number uint64) campaign.Place {
+	each := p.each()
+	return campaign.Place{
+		Major: number / each, Minor: p.Seeds.At(p.Shard.Place(number % each)),
+	}
+}
+
+// Place returns which run a line is of.
+func (p *Plan) Place(line []byte) (campaign.Place, error) {
+	l, err := parseLine(line)
+	if err != nil {
+		return campaign.Place{}, err
+	}
+	subject := p.subject(l.Scenario)
+	if _, ok := p.own(l.Seed); !ok || subject < 0 {
+		return campaign.Place{}, fmt.Errorf("seed %d of scenario %q is not in its header", l.Seed,
+			l.Scenario)
+	}
+	return campaign.Place{Major: uint64(subject), Minor: l.Seed}, nil
+}
+
+// Label names a run in a sentence.
+func (p *Plan) Label(at campaign.Place) string {
+	return fmt.Sprintf("%s with seed %d", p.Subjects[at.Major].Name, at.Minor)
+}
+
+// own returns the place of a seed among the seeds of the shard.
+func (p *Plan) own(seed uint64) (own uint64, ok bool) {
+	place, ok := p.Seeds.Place(seed)
+	if !ok {
+		return 0, false
+	}
+	return p.Shard.Has(place)
+}
+
+// subject returns which scenario is called so, -1 for none.
+func (p *Plan) subject(name string) int {
+	return slices.IndexFunc(p.Subjects, func(s Subject) bool { return s.Name == name })
+}

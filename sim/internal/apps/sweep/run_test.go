@@ -1,0 +1,481 @@
+package sweep
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/scenarios"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// TestTheSameForAnyNumberOfWorkers: the file has the lines that a plain loop writes, the report is
+// that of one worker; with every limit of failures too, beyond which more lines may stand.
+func TestTheSameForAnyNumberOfWorkers(t *testing.T) {
+	for _, limit := range []uint64{0, 1, 2, 3, 7, 1000} {
+		p := planOf(t, "3,5-40", limit)
+		lines := plainly(&p)
+		want := ""
+		for _, workers := range []int{1, 2, 3, 8} {
+			r := New(p)
+			file := inOrder(t, &p, sweepAll(t, r, workers))
+			exact := limit == 0 || workers == 1
+			if !bytes.HasPrefix(file, joined(lines[1:])) || exact && len(file) != len(joined(lines[1:])) {
+				t.Fatalf("limit %d, %d workers: the file is another one", limit, workers)
+			}
+			got := textOf(t, r)
+			if want == "" {
+				want = got
+			}
+			if got != want {
+				t.Errorf("limit %d, %d workers: the report is\n%s\nof one worker\n%s",
+					limit, workers, got, want)
+			}
+			if !r.Complete() {
+				t.Errorf("limit %d, %d workers: it is not complete", limit, workers)
+			}
+		}
+	}
+}
+
+// TestStopping: wherever it stops, what there is is a beginning, and it can go on.
+func TestStopping(t *testing.T) {
+	p := planOf(t, "1-20", 0)
+	lines := plainly(&p)
+	for at := range len(lines) - 1 {
+		var file bytes.Buffer
+		stop := make(chan struct{})
+		r := New(p)
+		r.New = &file
+		ran := 0
+		err := r.Run(campaign.Options{
+			Workers: 1 + at%3, Stop: stop,
+			Tell: func() {
+				if ran++; ran == at+1 {
+					close(stop)
+				}
+			},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		done, planned := r.Done()
+		if done <= uint64(at) || !bytes.Equal(inOrder(t, &p, file.Bytes()), joined(lines[1:done+1])) {
+			t.Fatalf("stopped at %d: %d lines, which are no beginning", at, done)
+		}
+		if whole := done == planned; r.Complete() != whole || whole == strings.Contains(textOf(t, r), "part  ") {
+			t.Errorf("stopped at %d: %d of %d lines, complete: %v", at, done, planned, r.Complete())
+		}
+		if r.Status() == lab.Pass && done < planned {
+			t.Errorf("stopped at %d: it passes without the others", at)
+		}
+		if got, merged := textOf(t, r), mergedText(t, &p, file.Bytes()); got != merged {
+			t.Errorf("stopped at %d: the report is\n%s\nthat of its file\n%s", at, got, merged)
+		}
+		if rest := inOrder(t, &p, sweepAll(t, r, 2)); !bytes.Equal(rest, joined(lines[done+1:])) {
+			t.Errorf("stopped at %d: what came then is not the rest", at)
+		}
+	}
+}
+
+// mergedText is the report on lines of a file.
+func mergedText(t *testing.T, p *Plan, lines []byte) string {
+	t.Helper()
+	_, r, err := merge(append(header(p), lines...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return textOf(t, r)
+}
+
+// TestStoppedBeforeItBegan: of no run nothing is known.
+func TestStoppedBeforeItBegan(t *testing.T) {
+	stop := make(chan struct{})
+	close(stop)
+	r := New(planOf(t, "1-20", 0))
+	if err := r.Run(campaign.Options{Workers: 2, Stop: stop}); err != nil {
+		t.Fatal(err)
+	}
+	if done, _ := r.Done(); done != 0 || r.Status() != lab.Undecided {
+		t.Errorf("%d runs, status %s", done, r.Status())
+	}
+}
+
+// TestAnEmptyShard: with more machines than seeds some have nothing to do, which is not a failure.
+func TestAnEmptyShard(t *testing.T) {
+	p := planOf(t, "1-3", 0)
+	p.Shard = campaign.Shard{Number: 5, Count: 7}
+	r := New(p)
+	if lines := sweepAll(t, r, 2); len(lines) != 0 || r.Status() != lab.Pass || !r.Complete() {
+		t.Errorf("%d bytes, status %s", len(lines), r.Status())
+	}
+	said := words(t, r)
+	if !strings.Contains(said, "runs none: the shard has no seeds") ||
+		!strings.Contains(said, "part shard 5/7 of seeds 1-3 has no seeds: nothing was run") {
+		t.Errorf("it says\n%s", said)
+	}
+}
+
+// undisturbed is uninterrupted sweeps of one plan with several limits of failures.
+type undisturbed struct {
+	plan       Plan
+	file       []byte
+	reportText string
+}
+
+func undisturbedSweeps(t *testing.T) (sweeps []undisturbed) {
+	for limit := range uint64(5) {
+		p := planOf(t, "1-12", limit)
+		whole := New(p)
+		sweepAll(t, whole, 1)
+		sweeps = append(sweeps, undisturbed{p, joined(plainly(&p)), textOf(t, whole)})
+	}
+	return sweeps
+}
+
+// TestResuming: cut at any byte, the file goes on to be the same file, and the report the same report.
+func TestResuming(t *testing.T) {
+	sweeps := undisturbedSweeps(t)
+	rapid.Check(t, func(rt *rapid.T) {
+		s := &sweeps[rapid.IntRange(0, len(sweeps)-1).Draw(rt, "limit")]
+		p, want := s.plan, s.file
+		cut := rapid.IntRange(0, len(want)).Draw(rt, "cut")
+
+		r := New(p)
+		kept, err := r.Resume(source("file", want[:cut]))
+		if err != nil {
+			rt.Fatal(err)
+		}
+		file := append([]byte{}, want[:kept]...)
+		if kept == 0 {
+			file = append(file, header(&p)...)
+		}
+		file = append(file, sweepAll(t, r, 1)...)
+		if !bytes.Equal(file, want) {
+			rt.Fatalf("cut after %d of %d bytes, the file is another one", cut, len(want))
+		}
+		if got := textOf(t, r); got != s.reportText {
+			rt.Fatalf("cut after %d bytes, the report is\n%s", cut, got)
+		}
+		if torn := int64(cut) - kept; torn < 0 || bytes.ContainsRune(want[kept:cut], '\n') {
+			rt.Fatalf("cut after %d bytes, %d are kept", cut, kept)
+		}
+	})
+}
+
+// TestResumingWithGaps: whichever lines the file has, in any order, their runs are not run again, all others are, and
+// the report is the same; even if the file goes beyond the last failure that is allowed.
+func TestResumingWithGaps(t *testing.T) {
+	sweeps := undisturbedSweeps(t)
+	unlimited := planOf(t, "1-12", 0)
+	all := plainly(&unlimited)[1:]
+	rapid.Check(t, func(rt *rapid.T) {
+		s := &sweeps[rapid.IntRange(0, len(sweeps)-1).Draw(rt, "limit")]
+		p, needed := s.plan, bytes.Count(s.file, []byte{'\n'})-1
+		order := rapid.Permutation(all).Draw(rt, "order")
+		there := order[:rapid.IntRange(0, len(order)).Draw(rt, "there")]
+
+		r := New(p)
+		file := append(header(&p), joined(there)...)
+		if kept, err := r.Resume(source("file", file)); err != nil || kept != int64(len(file)) {
+			rt.Fatalf("%d of %d bytes are kept, %v", kept, len(file), err)
+		}
+		more := sweepAll(t, r, rapid.IntRange(1, 4).Draw(rt, "workers"))
+		for _, line := range bytes.SplitAfter(more, []byte{'\n'}) {
+			if len(line) > 0 && bytes.Contains(joined(there), line) {
+				rt.Fatalf("it was there, and is run again: %s", line)
+			}
+		}
+		for _, line := range all[:needed] {
+			if !bytes.Contains(file, line) && !bytes.Contains(more, line) {
+				rt.Fatalf("it is missing: %s", line)
+			}
+		}
+		if got := textOf(t, r); got != s.reportText {
+			rt.Fatalf("the report is\n%s\nwant\n%s", got, s.reportText)
+		}
+	})
+}
+
+// TestResumingALongFile: if one of the first lines is damaged, its run is run again, and none of thousands after it.
+func TestResumingALongFile(t *testing.T) {
+	p := planOf(t, "1-5000", 0)
+	p.Subjects = p.Subjects[1:]
+	whole := New(p)
+	lines := sweepAll(t, whole, 1)
+	damaged := lines[:bytes.IndexByte(lines, '\n')+1]
+	file := append(append(header(&p), "damaged\n"...), lines[len(damaged):]...)
+	for _, want := range []string{string(damaged), ""} {
+		r := New(p)
+		if _, err := r.Resume(source("file", file)); err != nil {
+			t.Fatal(err)
+		}
+		more := sweepAll(t, r, 2)
+		if string(more) != want || textOf(t, r) != textOf(t, whole) {
+			t.Fatalf("run again is\n%s\nthe report is\n%s", more, textOf(t, r))
+		}
+		file = append(file, more...)
+	}
+}
+
+// TestResumingATornHeader: nothing was done yet, whatever revision the program was built from that was killed.
+func TestResumingATornHeader(t *testing.T) {
+	p := planOf(t, "1-3", 0)
+	p.Build = "another"
+	file := header(&p)
+	p.Build = "test"
+	if kept, err := New(p).Resume(source("file", file[:len(file)-9])); err != nil || kept != 0 {
+		t.Errorf("%d bytes are kept, %v", kept, err)
+	}
+}
+
+// TestResumingWhatHasEnded: nothing is left to do, also where the last failure ended it.
+func TestResumingWhatHasEnded(t *testing.T) {
+	for _, limit := range []uint64{0, 1, 3} {
+		p := planOf(t, "1-30", limit)
+		r := New(p)
+		if _, err := r.Resume(source("file", joined(plainly(&p)))); err != nil {
+			t.Fatal(err)
+		}
+		if more := sweepAll(t, r, 2); len(more) != 0 || !r.Complete() {
+			t.Errorf("limit %d: more comes then:\n%s", limit, more)
+		}
+	}
+}
+
+// TestWhatCannotBeResumed: each mistake has its sentence.
+func TestWhatCannotBeResumed(t *testing.T) {
+	p := planOf(t, "1-6", 0)
+	lines := plainly(&p)
+	changed := func(change func(*Plan)) [][]byte {
+		other := planOf(t, "1-6", 0)
+		change(&other)
+		return append([][]byte{header(&other)}, lines[1:3]...)
+	}
+	for _, test := range []struct {
+		name, want string
+		file       [][]byte
+	}{
+		{"other sources", "it is of sources ba9876543210 (test), which alone can go on with it; this program is of " +
+			"sources 0123456789ab (test), and can report on it, with sim merge",
+			changed(func(p *Plan) { p.Sources = "ba9876543210" })},
+		{"another program of version 4", `it is of build "other", which alone can go on with it`,
+			[][]byte{released(t, "other", lines[0])}},
+		{"other seeds", "it is of seeds 1-7, want seeds 1-6",
+			changed(func(p *Plan) { p.Seeds = seedsFor(t, "1-7") })},
+		{"another shard", "it is of shard 1/2, want shard 1/1",
+			changed(func(p *Plan) { p.Shard = campaign.Shard{Number: 1, Count: 2} })},
+		{"another limit", "it is of -max-failures 3, want -max-failures 0",
+			changed(func(p *Plan) { p.MaxFailures = 3 })},
+		{"fewer scenarios", "it is of scenarios mixed, want scenarios mixed calm",
+			changed(func(p *Plan) { p.Subjects = p.Subjects[:1] })},
+		{"another scenario", "it is of scenarios mixed wild, want scenarios mixed calm",
+			changed(func(p *Plan) { p.Subjects[1] = subject(t, "wild", calm) })},
+		{"a changed scenario", "it is of scenario calm with hash ",
+			changed(func(p *Plan) { p.Subjects[1] = subject(t, "calm", calm+"timeout = \"5s\"\n") })},
+		{"no file of a sweep", `format is "raftkv-trace", want "raftkv-sweep"`,
+			[][]byte{[]byte("{\"format\":\"raftkv-trace\"}\n")}},
+		{"a file of the future", "it has version 6 of the format, and this program reads 4 to 5",
+			[][]byte{[]byte("{\"format\":\"raftkv-sweep\",\"version\":6}\n")}},
+		{"a file of the past", "it has version 3 of the format",
+			[][]byte{[]byte("{\"format\":\"raftkv-sweep\",\"version\":3}\n")}},
+		{"no JSON", "it is no file of a sweep", [][]byte{[]byte("num_nodes = 5\n")}},
+		{"years of work in one line", "it has no header", [][]byte{[]byte("years of work")}},
+	} {
+		_, err := New(p).Resume(source("file", joined(test.file)))
+		if err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: got %v, want %s", test.name, err, test.want)
+		}
+	}
+}
+
+// TestDamagedLines: however lines are damaged, only their runs are run again, and the damage is listed line by line. A
+// merge skips the same lines.
+func TestDamagedLines(t *testing.T) {
+	p := planOf(t, "1-12", 0)
+	lines := plainly(&p)
+	whole := New(p)
+	sweepAll(t, whole, 1)
+	report := textOf(t, whole)
+	rapid.Check(t, func(rt *rapid.T) {
+		file := slices.Clone(lines)
+		damaged := rapid.SliceOfNDistinct(rapid.IntRange(1, len(lines)-1), 1, 12, rapid.ID[int]).
+			Draw(rt, "damaged")
+		slices.Sort(damaged)
+		for _, i := range damaged {
+			file[i] = []byte(rapid.SampledFrom([]string{
+				"\n", "{}\n", "\x00\x00\n", string(lines[i][:20]) + "\n", string(lines[i][20:]),
+				strings.Replace(string(lines[i]), `"seed":"`, `"seed":"9`, 1),
+				string(lines[i][:40]) + string(lines[0]),
+			}).Draw(rt, "line"))
+		}
+		r := New(p)
+		kept, err := r.Resume(source("file", joined(file)))
+		note := strings.Join(r.Notes, "")
+		want := fmt.Sprintf("in %s, first in line %d: ", text.Count(uint64(len(damaged)), "line"), damaged[0]+1)
+		if err != nil || kept != int64(len(joined(file))) || !strings.Contains(note, want) {
+			rt.Fatalf("got %d, %v; it says %s, want %s", kept, err, note, want)
+		}
+		expectPassedOver(rt, lines, damaged, file)
+		if more := sweepAll(t, r, 1); bytes.Count(more, []byte{'\n'}) != len(damaged) {
+			rt.Fatalf("run again is\n%s", more)
+		}
+		if told := textOf(t, r); told != report {
+			rt.Fatalf("the report is\n%s", told)
+		}
+	})
+}
+
+// expectPassedOver merges the file, and expects in the result all lines but the damaged ones.
+func expectPassedOver(t *rapid.T, lines [][]byte, damaged []int, file [][]byte) {
+	left, r, err := merge(joined(file))
+	if err != nil || r.missingInAll() != uint64(len(damaged)) {
+		t.Fatalf("%d are missing, %v", r.missingInAll(), err)
+	}
+	for i, line := range lines {
+		if bytes.Contains(left, line) == slices.Contains(damaged, i) {
+			t.Fatalf("line %d is in the merged file, or is not, and %d are damaged", i, damaged)
+		}
+	}
+}
+
+// room is a file that has room for so many lines.
+type room int
+
+var errFull = errors.New("no room")
+
+func (r *room) Write(line []byte) (int, error) {
+	if *r == 0 {
+		return 0, errFull
+	}
+	*r--
+	return len(line), nil
+}
+
+// TestAFailingWrite: no run counts whose line was not written, and the error is not lost.
+func TestAFailingWrite(t *testing.T) {
+	for lines := range 15 {
+		r, file := New(planOf(t, "1-10", 0)), room(lines)
+		r.New = &file
+		err := r.Run(campaign.Options{Workers: 2})
+		if done, _ := r.Done(); !errors.Is(err, errFull) || done > uint64(lines) {
+			t.Errorf("room for %d lines: %d count, %v", lines, done, err)
+		}
+	}
+}
+
+// TestABugInTheSimulator: it is reported with its seed, and the runs before it count.
+func TestABugInTheSimulator(t *testing.T) {
+	p := planOf(t, "1-10", 0)
+	p.Subjects[1].Scenario.ChecksOff = []string{"no such check"}
+	for _, workers := range []int{1, 3} {
+		r := New(p)
+		err := r.Run(campaign.Options{Workers: workers})
+		bug := (*campaign.Bug)(nil)
+		if !errors.As(err, &bug) {
+			t.Fatalf("got %v", err)
+		}
+		if bug.Run != "calm with seed 1" || !strings.Contains(err.Error(), "no such check") ||
+			!bytes.Contains(bug.Stack, []byte("checksOff")) {
+			t.Errorf("got %v\n%s", err, bug.Stack)
+		}
+		if done, _ := r.Done(); done != 10 {
+			t.Errorf("%d runs count, want the 10 before it", done)
+		}
+	}
+}
+
+// TestTheNamesOfScenarios: two scenarios must not have one name.
+func TestTheNamesOfScenarios(t *testing.T) {
+	p := planOf(t, "1", 0)
+	if err := p.Check(); err != nil {
+		t.Error(err)
+	}
+	p.Subjects = append(p.Subjects, NewSubject(parse(t, "calm", calm), "other/calm.toml", nil))
+	want := `calm.toml and other/calm.toml are both called "calm", want another name in one of them`
+	if err := p.Check(); err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+// TestHeaderHoldsThePlan: a file needs nothing else to be reported on.
+func TestHeaderHoldsThePlan(t *testing.T) {
+	p := planOf(t, "1-10,18446744073709551615", 4)
+	p.Shard = campaign.Shard{Number: 2, Count: 3}
+	p.Subjects[0].Set = []string{"network.loss=0.02", `name="a b"`}
+	got, err := readHeader(header(&p))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(header(got), header(&p)) {
+		t.Errorf("got\n%s, want\n%s", header(got), header(&p))
+	}
+	if _, err := New(p).Resume(source("file", header(&p))); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestHeaderHoldsEveryScenario: built-in ones, and one that reads another file.
+func TestHeaderHoldsEveryScenario(t *testing.T) {
+	p := planOf(t, "1", 0)
+	p.Subjects = nil
+	for _, name := range scenarios.Names() {
+		data, _ := scenarios.Read(name)
+		p.Subjects = append(p.Subjects, subject(t, name, string(data)))
+	}
+	measured, err := scenario.Read(scenario.Input{
+		Name: "measured.toml",
+		Data: []byte("[network]\nlatency = {dist = \"empirical\", file = \"x\"}\n"),
+		Open: func(string) ([]byte, error) { return []byte("1ms\n5ms\n9ms\n"), nil },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Subjects = append(p.Subjects, NewSubject(measured.Scenario, "measured.toml", nil))
+	got, err := readHeader(header(&p))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var l lab.Lab
+	for i := range p.Subjects {
+		want := l.Run(p.Subjects[i].Scenario, 7, nil)
+		if again := l.Run(got.Subjects[i].Scenario, 7, nil); again.Hash != want.Hash {
+			t.Errorf("%s runs as %v, want %v", want.Scenario, again.Hash, want.Hash)
+		}
+	}
+}
+
+// TestDamagedHeaders: none is believed.
+func TestDamagedHeaders(t *testing.T) {
+	p := planOf(t, "1-10", 0)
+	good := string(header(&p))
+	for _, change := range [][2]string{
+		{`"seeds":"1-10"`, `"seeds":"1-"`},
+		{`"shard":"1/1"`, `"shard":"2/1"`},
+		{`num_nodes = 3`, `num_nodes = 4`},
+		{`num_nodes = 3`, `num_nodes = 0`},
+		{`"name":"calm"`, `"name":"clam"`},
+		{`"scenarios":[`, `"scenario":[`},
+		{`"max_failures":0`, `"max_failures":-1`},
+	} {
+		text := strings.Replace(good, change[0], change[1], 1)
+		if text == good {
+			t.Errorf("there is no %s in %s", change[0], good)
+		}
+		if _, err := readHeader([]byte(text)); err == nil {
+			t.Errorf("%s is believed", change[1])
+		}
+		_, err := readHeader(campaign.Sealed(object([]byte(text))))
+		if err == nil || strings.Contains(err.Error(), "its checksum") {
+			t.Errorf("%s with a checksum: got %v", change[1], err)
+		}
+	}
+}

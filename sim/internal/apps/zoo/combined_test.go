@@ -1,0 +1,142 @@
+package zoo
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/scenario"
+)
+
+// Each bug's case shows the bug: whatever the seed, the names of its faults, and the defaults that it does not say.
+// So do all others in folders beside it, such as those that were written by hand.
+func TestCases(t *testing.T) {
+	bugs, err := Read(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range bugs {
+		t.Run(bugs[i].Name, func(t *testing.T) {
+			t.Parallel()
+			checkCases(t, built(t, &bugs[i]), &bugs[i])
+		})
+	}
+}
+
+// changes are what a case is tried with besides, in a deep test.
+var changes = []struct{ key, value string }{
+	{"", ""}, {"max_events", "9_999_999"}, {"fault[0].as", "renamed"}, {"workload.timeout", "1.1s"},
+	{"storage.fsync", "1.1ms"}, {"raft.election_timeout", `{min = "150ms", max = "310ms"}`},
+}
+
+func checkCases(t *testing.T, p Program, b *Bug) {
+	if b.Expects() {
+		checkExpectation(t, p, b)
+		return
+	}
+	folder, err := filepath.Abs(filepath.Join(root, Folder))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := FileOf(folder, b.Name)
+	s, err := scenario.Parse(file, []byte(b.Case))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed, change := range changes {
+		if seed > 0 && !deeptest.Deep {
+			break
+		}
+		var flags []string
+		if s.Seed == nil {
+			flags = append(flags, "-seed", string(rune('1'+seed)))
+		}
+		if strings.HasPrefix(change.key, "fault") && len(s.Cluster.Faults) == 0 || says(b.Case, change.key) {
+			continue
+		}
+		if change.key != "" {
+			flags = append(flags, "-set", change.key+"="+change.value)
+		}
+		if fails, why := p.convicts(t, file, flags...); !fails {
+			t.Fatalf("%s, %v: %s\ngo run ./sim zoo shrink %s -out %s writes it anew", file, flags, why, b.Name,
+				Folder)
+		}
+	}
+	for _, other := range []string{theorems, byHand} {
+		file := FileOf(filepath.Join(folder, other), b.Name)
+		if _, missing := os.Stat(file); missing != nil {
+			continue
+		}
+		if fails, why := p.convicts(t, file); !fails {
+			t.Errorf("%s: %s", file, why)
+		}
+	}
+}
+
+// checkExpectation checks that a scenario misses what it expects, since no check notices the bug.
+func checkExpectation(t *testing.T, p Program, b *Bug) {
+	if _, err := b.Seek(t.Context(), p, 1, 3); err != nil {
+		t.Error(err)
+	}
+}
+
+// says reports whether a scenario file gives a key a value.
+func says(text, key string) bool {
+	table, name, under := strings.Cut(key, ".")
+	if !under {
+		return strings.Contains("\n"+text, "\n"+key+" = ")
+	}
+	_, rest, _ := strings.Cut(text, "\n["+table+"]\n")
+	rest, _, _ = strings.Cut(rest, "\n\n")
+	return strings.Contains("\n"+rest, "\n"+name+" = ")
+}
+
+// The program with many bugs runs one of them as the bug's own program does: each function that the bug changes begins
+// with its body from that program.
+func TestFunctionsOfABug(t *testing.T) {
+	const file = "raft/answer.go"
+	root := plant(t, sound)
+	original := "package raft\n\nfunc answer() int { return 42 }\n\nfunc tell() {\n\tprintln(42)\n}\n"
+	if err := os.WriteFile(filepath.Join(root, file), []byte(original), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	var files sources
+	for number, changed := range []string{
+		strings.Replace(original, "return 42", "return 41", 1),
+		strings.ReplaceAll(original, "42", "43"),
+	} {
+		var err error
+		if files, err = files.with(root, map[string]string{file: changed}, number+1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const want = "package raft\n\nfunc answer() int {\nif bugNumber == 2 {\n{ return 43 }\n}\n\n" +
+		"if bugNumber == 1 {\n{ return 41 }\n}\n return 42 }\n\n" +
+		"func tell() {\nif bugNumber == 2 {\n{\n\tprintln(43)\n}\nreturn\n}\n\n\tprintln(42)\n}\n"
+	if files[file] != want {
+		t.Errorf("got\n%s\nwant\n%s", files[file], want)
+	}
+	more := map[string]string{file: original + "\nvar more int\n"}
+	if _, err := files.with(root, more, 3); err == nil {
+		t.Error("a variable is taken for what a function does")
+	}
+}
+
+// convicts reports whether a case is convicted, as it expects, in the program, with those flags of
+// sim run. If it is not, the text says what happened instead.
+func (p Program) convicts(t *testing.T, file string, flags ...string) (bool, string) {
+	run := func(arguments ...string) (string, error) {
+		output, err := p.command(t.Context(), arguments...).CombinedOutput()
+		return string(output), err
+	}
+	verdict, err := run(append([]string{"run", "-q", "-scenario", file}, flags...)...)
+	if err == nil {
+		return true, ""
+	}
+	if near, err := run("shrink", "-seed", "1", file); err == nil {
+		return false, "it has drifted; this is how it fails now:\n" + near
+	}
+	return false, "it fails no more, nor does any run near it:\n" + verdict
+}

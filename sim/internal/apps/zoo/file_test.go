@@ -1,0 +1,145 @@
+package zoo
+
+import (
+	"cmp"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+)
+
+// sound is a bug's file without a mistake, in the tree of plant.
+const sound = `# A case.
+num_nodes = 2
+
+[bug]
+about = "the answer is wrong"
+source = "nowhere"
+rule = "§5.2"
+judges = ["vote_once", "election_safety"]
+scenario = "hunts/calm.toml"
+
+[[bug.change]]
+file = "raft/answer.go"
+text = "42"
+replacement = "41"
+`
+
+// plant makes a source tree with one bug in it.
+func plant(t *testing.T, bug string) (root string) {
+	t.Helper()
+	root = t.TempDir()
+	for name, text := range map[string]string{
+		"raft/answer.go":                       "package raft\n\nconst answer, other = 42, 7 + 7\n",
+		"raft/answer_test.go":                  "package raft\n",
+		"sim/internal/analysis/check/judge.go": "package check // 42\n",
+		"testdata/zoo/bug.toml":                bug,
+		"testdata/zoo/hunts/calm.toml":         "",
+		"testdata/zoo/hunts/notes.text":        "",
+		"testdata/zoo/hunts/old.toml/x":        "",
+		"kv/store.go":                          "package kv\n",
+		"scenarios/calm.toml":                  "",
+	} {
+		file := filepath.Join(root, name)
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
+}
+
+func TestABugIsRead(t *testing.T) {
+	bugs, err := Read(plant(t, sound))
+	if err != nil || len(bugs) != 1 {
+		t.Fatalf("read %d bugs, %v", len(bugs), err)
+	}
+	b := bugs[0]
+	if b.Name != "bug" || b.Case != "# A case.\nnum_nodes = 2\n" || b.About != "the answer is wrong" ||
+		b.Source != "nowhere" || b.Rule != "§5.2" || b.Scenario != "hunts/calm.toml" ||
+		!slices.Equal(b.Judges, []string{"vote_once", "election_safety"}) ||
+		!slices.Equal(b.Changes, []Change{{"raft/answer.go", "42", "41"}}) {
+		t.Errorf("read %+v", b)
+	}
+}
+
+// What is wrong in a file is told with its name.
+func TestMistakes(t *testing.T) {
+	for name, c := range map[string]struct{ from, to, want string }{
+		"an unknown key":        {"judges", "judge", "judge = "},
+		"one of a change":       {"replacement", "replace", "replace = "},
+		"a value of other type": {`rule = "§5.2"`, `rule = 5.2`, "Bug.Rule"},
+		"no change":             {sound[strings.Index(sound, "[[bug.change"):], "", "want judges and [[bug.change]]"},
+		"no bug":                {"[bug]", "[expect]", "want judges and [[bug.change]]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := Read(plant(t, strings.Replace(sound, c.from, c.to, 1)))
+			if err == nil || !strings.HasPrefix(err.Error(), Folder+"/bug.toml: ") ||
+				!strings.Contains(err.Error(), c.want) {
+				t.Errorf("the error is\n\t%v\nwant in it\n\t%s", err, c.want)
+			}
+		})
+	}
+	if _, err := Read(t.TempDir()); err == nil || !strings.Contains(err.Error(), "has no bugs") {
+		t.Errorf("a folder without bugs: %v", err)
+	}
+}
+
+// mayBeWrong are the folders of the code under test. A bug elsewhere would be one of the world or of the judges, and
+// prove nothing.
+var mayBeWrong = []string{"raft", "kv", "sim/internal/world/server", "sim/internal/world/disk",
+	"sim/internal/world/disk/journal", "sim/internal/world/client", "sim/guest/multipaxos"}
+
+// The text of each bug stands once in the source, as it is now. What its file names is there, and what the tables have
+// of it is a line.
+func TestEveryBugFitsTheSource(t *testing.T) {
+	bugs, err := Read(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range bugs {
+		if _, err := b.apply(root); err != nil {
+			t.Errorf("%s: %v", b.file(), err)
+		}
+		for _, c := range b.Changes {
+			if !slices.Contains(mayBeWrong, path.Dir(c.File)) || strings.HasSuffix(c.File, "_test.go") {
+				t.Errorf("%s changes %s, want a file of %v", b.file(), c.File, mayBeWrong)
+			}
+		}
+		for _, name := range b.Judges {
+			if _, known := check.Named(name); !known && !b.Expects() {
+				t.Errorf("%s: there is no check %s", b.file(), name)
+			}
+		}
+		for _, name := range []string{b.Scenario, cmp.Or(b.ShrunkFrom, b.Scenario)} {
+			if _, known := scenarioFile(root, name); !known {
+				t.Errorf("%s: there is no scenario %s", b.file(), name)
+			}
+		}
+		for _, line := range []string{b.About, b.Source, b.Rule} {
+			if line == "" || strings.Contains(line, "\n") {
+				t.Errorf("%s: %q, want a line", b.file(), line)
+			}
+		}
+	}
+}
+
+// A change sees what those before it have done.
+func TestChangesAreMadeInTheirOrder(t *testing.T) {
+	root := plant(t, sound)
+	b := Bug{Changes: []Change{
+		{"raft/answer.go", "42", "41"},
+		{"raft/answer.go", "41, 7", "41, 6"},
+	}}
+	changed, err := b.apply(root)
+	if want := "package raft\n\nconst answer, other = 41, 6 + 7\n"; err != nil ||
+		changed["raft/answer.go"] != want || len(changed) != 1 {
+		t.Errorf("changed %q, %v", changed, err)
+	}
+}

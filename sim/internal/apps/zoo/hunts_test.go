@@ -1,0 +1,128 @@
+package zoo
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// A hunt that ran out of time is marked in the report, and only there, and does not count as complete.
+func TestAHuntThatWasCutOff(t *testing.T) {
+	p := Power{Catches: 20, Seeds: 100_000}
+	f := p.put(Finding{Bug: "bug", Strategy: Own, Cut: true, Trail: Trail{Runs: 2000, Caught: [words]uint64{20}}})
+	p.put(Finding{Bug: "bug", Strategy: chaos, Trail: Trail{Runs: 100_000}})
+	if named, theorems := f.need(Named), f.need(Theorems); named != "69 (48-100)" || theorems != "> 513*" {
+		t.Errorf("half of all hunts need %s seeds, %s without lemmas", named, theorems)
+	}
+	if told := p.Find("bug", chaos).need(Named); told != "> 25616" {
+		t.Errorf("in chaos they need %s", told)
+	}
+	in := func(name, file string) Bug { return Bug{Name: name, Changes: []Change{{File: file}}} }
+	c := Hunts{Strategies: []string{Own, chaos}, Bugs: []Bug{in("bug", "raft/vote.go"), in("other", "kv/store.go")}}
+	if count := c.Missing(&p); count != 3 {
+		t.Errorf("%d hunts are missing, want that which was cut off, and both for the other bug", count)
+	}
+	c.Bugs = []Bug{in("third", "sim/guest/multipaxos/vote.go")}
+	if count := c.Missing(&p); count != 1 {
+		t.Errorf("%d hunts are missing for a bug in a guest, which chaos does not run", count)
+	}
+}
+
+// In the bug's own scenario a hunt waits for the judges that the bug names, and then for theorems; elsewhere any judge
+// counts, but not a server that gives up.
+func TestWhoseWordEndsAHunt(t *testing.T) {
+	b := Bug{Judges: []string{"vote_once"}, Scenario: "hunts/calm.toml"}
+	c := Hunts{Root: plant(t, sound), Catches: 1, Seeds: 9}
+	for strategy, others := range map[string]bool{Own: false, chaos: true, Storms: true, All: true, Others: true} {
+		h, err := c.huntFor(&b, strategy)
+		if err != nil || !Named.counts(&h, "vote_once") || Named.counts(&h, "log_matching") != others ||
+			Named.counts(&h, "no_panic") || h.Unaided == others || Named.counts(&h, expectation) != others {
+			t.Errorf("%s: %+v, %v", strategy, h, err)
+		}
+	}
+	harmless := Bug{Scenario: "hunts/calm.toml", Harmless: "it costs nothing"}
+	if h, _ := c.huntFor(&harmless, Own); h.Unaided {
+		t.Error("a hunt waits for theorems that cannot fall")
+	}
+	own, _ := c.huntFor(&b, Own)
+	if left := own.left(&Trail{Runs: 5, Caught: [words]uint64{3, 0, 0}}); left != 4 {
+		t.Errorf("%d seeds are left for theorems, want 4", left)
+	}
+	if left := own.left(&Trail{Runs: 5, Caught: [words]uint64{3, 1, 0}}); left != 0 {
+		t.Errorf("%d seeds are left when all is known", left)
+	}
+}
+
+// Hunts can be gone on with as long as nothing has changed that they depend on.
+func TestTheCodeOfAHunt(t *testing.T) {
+	root := plant(t, sound)
+	os.RemoveAll(filepath.Join(root, "testdata/zoo/hunts/old.toml")) // no such folder is in a real one
+	code := func() string {
+		hash, err := codeOf(root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return hash
+	}
+	begin := code()
+	for _, c := range []struct {
+		file    string
+		matters bool
+	}{
+		{"raft/answer_test.go", false},
+		{"README.md", false},
+		{"testdata/zoo/hunts/calm.toml", true},
+		{"testdata/zoo/bug.toml", true},
+		{"sim/internal/analysis/check/judge.go", true},
+		{"raft/answer.go", true},
+	} {
+		file := filepath.Join(root, c.file)
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte("changed"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		now := code()
+		if (now != begin) != c.matters {
+			t.Errorf("%s: the code counts as changed, %v", c.file, now != begin)
+		}
+		begin = now
+	}
+}
+
+// A hunt for what is not foreseen takes each seed of a scenario once, and storms never end.
+func TestStagesOfAHunt(t *testing.T) {
+	h := Hunt{Stages: unforeseen()}
+	first := map[string]uint64{}
+	for runs := uint64(0); runs < 20_000; runs++ {
+		scenarios, rest := h.next(runs)
+		if rest.First != first[scenarios[0]]+1 {
+			t.Fatalf("run %d: %s has seed %d after seed %d", runs+1, scenarios[0], rest.First, first[scenarios[0]])
+		}
+		first[scenarios[0]]++
+	}
+	if first["squall"] < 2500 || first["bit-rot"] != 26 || first["canary"] != 0 {
+		t.Errorf("the last seeds are %v", first)
+	}
+}
+
+// Each bug counts until it is found once, and for the whole time that a hunt may take if it is not.
+func TestTheSumOfAllHunts(t *testing.T) {
+	p := Power{Judges: "named"}
+	if got := p.Sum(); got != "" {
+		t.Errorf("without hunts: %s", got)
+	}
+	p.Hunts = []Finding{
+		{Bug: "one", Strategy: All, Trail: Trail{Runs: 9, Caught: [words]uint64{1}, CPUTime: 1500 * time.Millisecond}},
+		{Bug: "one", Strategy: Own, Trail: Trail{Runs: 9, Caught: [words]uint64{1}, CPUTime: time.Hour}},
+		{Bug: "two", Strategy: All, Trail: Trail{Runs: 9, Caught: [words]uint64{1}, CPUTime: 2 * time.Second}},
+		{Bug: "three", Strategy: All, Trail: Trail{Runs: 9, CPUTime: time.Second}},
+	}
+	const want = "all: 3.5s of processor time to find each of 2 bugs once; 1 not found, " +
+		"which count 1m0s each: 1m3.5s in all"
+	if got := p.Sum(); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}

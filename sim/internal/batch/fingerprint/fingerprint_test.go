@@ -1,0 +1,191 @@
+package fingerprint
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/testutil/deeptest"
+)
+
+// read returns the files of a text, to be changed.
+func read(t *testing.T, files fs.FS) fstest.MapFS {
+	t.Helper()
+	all := fstest.MapFS{}
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := fs.ReadFile(files, name)
+		all[name] = &fstest.MapFile{Data: data}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func hashed(files fs.FS) [sha256.Size]byte {
+	var b bytes.Buffer
+	hashText(&b, "raft", files)
+	return sha256.Sum256(b.Bytes())
+}
+
+// TestWhatCounts: one changed comparison makes other sources. A comment, a test, and how lines end or are broken do
+// not.
+func TestWhatCounts(t *testing.T) {
+	want := hashed(raft.Source)
+	const comparison = "m.Term < n.CurrentTerm"
+	found := false
+	for name, file := range read(t, raft.Source) {
+		data := string(file.Data)
+		for _, test := range []struct {
+			data    string
+			changes bool
+		}{
+			{data + "\n// One comment more.\n", false},
+			{strings.ReplaceAll(data, "\n", "\r\n"), false},
+			{strings.ReplaceAll(data, "\t", "  "), false},
+			{strings.ReplaceAll(data, comparison, strings.Replace(comparison, "<", "<=", 1)),
+				strings.Contains(data, comparison)},
+		} {
+			files := read(t, raft.Source)
+			files[name] = &fstest.MapFile{Data: []byte(test.data)}
+			files["more_test.go"] = &fstest.MapFile{Data: []byte("package raft")}
+			if got := hashed(files); (got != want) != test.changes {
+				t.Errorf("%s: want other sources: %v, got them: %v", name, test.changes, !test.changes)
+			}
+			found = found || test.changes
+		}
+	}
+	if !found {
+		t.Errorf("nothing in raft compares %s", comparison)
+	}
+}
+
+// TestModules: of a module of others its version and its sum count, or those of what replaces it. If nobody can tell
+// what is in one, or in a guest, only the same file is the same program.
+func TestModules(t *testing.T) {
+	dependency := func(path, version, sum string) *debug.Module {
+		return &debug.Module{Path: path, Version: version, Sum: sum}
+	}
+	replaced := func(path string, by *debug.Module) *debug.Module {
+		return &debug.Module{Path: path, Version: "v1.0.0", Replace: by}
+	}
+	const toml, other = "github.com/pelletier/go-toml/v2", "example.org/wise"
+	paxos := guest.Protocol{Name: "paxos", Source: fstest.MapFS{"a.go": {Data: []byte("package paxos")}}}
+	changed := guest.Protocol{Name: "paxos", Source: fstest.MapFS{"a.go": {Data: []byte("package paxos; var a int")}}}
+	silent := guest.Protocol{Name: "paxos"}
+	name := func(guests []guest.Protocol, deps ...*debug.Module) string {
+		got, err := nameOf(guests, &debug.BuildInfo{Deps: deps})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return got
+	}
+	names := map[string]int{}
+	for i, same := range [][]string{
+		{name(nil), name(nil, dependency(other, "v1.0.0", "h1:a")), name(nil, dependency(module, "v1.0.0", "h1:a"))},
+		{name(nil, dependency(toml, "v1.0.0", "h1:a"))},
+		{name(nil, dependency(toml, "v1.0.0", "h1:b"))},
+		{name(nil, dependency(toml, "v1.0.1", "h1:b")),
+			name(nil, replaced(toml, dependency(toml, "v1.0.1", "h1:b")))},
+		{name(nil, replaced(toml, dependency("../toml", "(devel)", ""))), name([]guest.Protocol{silent})},
+		{name([]guest.Protocol{paxos}),
+			name([]guest.Protocol{paxos}, replaced(other, dependency("../wise", "(devel)", "")))},
+		{name([]guest.Protocol{paxos}, dependency(other, "v1.0.0", "h1:a"))},
+		{name([]guest.Protocol{changed})},
+	} {
+		for _, one := range same {
+			if before, known := names[one]; known && before != i {
+				t.Errorf("%d and %d have one name", before, i)
+			}
+			names[one] = i
+		}
+		if len(slices.Compact(same)) != 1 {
+			t.Errorf("%d has several names", i)
+		}
+	}
+}
+
+// TestBorrowed: these are the modules of others that our packages use.
+func TestBorrowed(t *testing.T) {
+	const modules = "{{with .Module}}{{.Path}}{{end}}"
+	out, err := exec.Command("go", "list", "-deps", "-f", modules, "../../apps/sweep").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out)))))
+	if got := append(slices.Clone(borrowed), module); !slices.Equal(got, want) {
+		t.Errorf("they are %q, want %q", got, want)
+	}
+}
+
+// TestNameOfAProgram: whatever flags and machine it is built with, the program prints one name; with another
+// comparison in raft another one.
+func TestNameOfAProgram(t *testing.T) {
+	deeptest.Only(t, "it builds all of the command several times")
+	t.Parallel()
+	folder := t.TempDir()
+	root, err := filepath.Abs("../../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := func(platform string, flags ...string) string {
+		program := filepath.Join(folder, "sim")
+		build := exec.Command("go", append(append([]string{"build", "-o", program}, flags...), "./sim")...)
+		build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+platform)
+		if out, err := build.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		out, err := exec.Command(program, "version").Output()
+		if err != nil {
+			t.Logf("%s does not run here: %v", platform, err)
+			return ""
+		}
+		return regexp.MustCompile("sources [0-9a-f]{12}").FindString(string(out))
+	}
+	want := name("", "-buildvcs=false")
+	if want == "" {
+		t.Fatal("it prints none")
+	}
+	if got := name("", "-trimpath", "-ldflags=-s -w"); got != want {
+		t.Errorf("with other flags it is %s, not %s", got, want)
+	}
+	file := filepath.Join(root, "raft", "raft.go")
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := filepath.Join(folder, "raft.go")
+	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {file: changed}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, data := range map[string][]byte{
+		changed: bytes.Replace(data, []byte(" < "), []byte(" <= "), 1), filepath.Join(folder, "overlay"): overlay,
+	} {
+		if err := os.WriteFile(name, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := name("", "-overlay", filepath.Join(folder, "overlay")); got == want {
+		t.Error("with another comparison it is the same")
+	}
+	if got := name("386"); got != want && got != "" {
+		t.Errorf("for another machine it is %s, not %s", got, want)
+	}
+}

@@ -1,0 +1,201 @@
+package toml
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+)
+
+// Integer is a whole number from low to high; math.MaxInt64 counts as no bound.
+func Integer[T int | uint32 | uint64](low, high int64) Kind[T] {
+	k := Kind[T]{Write: func(v T) string { return strconv.FormatUint(uint64(v), 10) }}
+	k.Schema = JSONSchema{"type": "integer", "minimum": low, "maximum": high}
+	k.Want, k.Example = fmt.Sprintf("%d to %d", low, high), strconv.FormatInt(max(low, 1), 10)
+	if high == math.MaxInt64 {
+		k.Want = fmt.Sprintf("%d or more", low)
+	}
+	k.Read = func(r *Reader, n *Node) (T, bool) {
+		v, whole := n.Value.(int64)
+		switch {
+		case !whole:
+			return 0, r.Refuse(n, "a whole number, %s", k.Want)
+		case low <= v && v <= high:
+			return T(v), true
+		}
+		return 0, r.Refuse(n, "%s", k.Want)
+	}
+	return k
+}
+
+// Optional is k, but its zero value stands for a key that is left out.
+func Optional[V comparable](k Kind[V]) Kind[V] {
+	write := k.Write
+	k.Write = func(v V) string {
+		var unsaid V
+		if v == unsaid {
+			return ""
+		}
+		return write(v)
+	}
+	return k
+}
+
+// Number returns the value of a whole number or a float.
+func (n *Node) Number() (float64, bool) {
+	if whole, ok := n.Value.(int64); ok {
+		return float64(whole), true
+	}
+	f, ok := n.Value.(float64)
+	return f, ok
+}
+
+// decimal is a number from low to high.
+func decimal(low, high float64) Kind[float64] {
+	k := Kind[float64]{}
+	k.Want, k.Example = decimalText(low)+" to "+decimalText(high), "1.0"
+	k.Schema = JSONSchema{"type": "number", "minimum": low, "maximum": high}
+	k.Read = func(r *Reader, n *Node) (float64, bool) {
+		f, ok := n.Number()
+		if !ok || !(low <= f && f <= high) { // said so, nan is refused too
+			return 0, r.Refuse(n, "%s", k.Want)
+		}
+		return f, true
+	}
+	return k
+}
+
+// Thousandths is a number from low to high thousandths, kept as a number of them.
+func Thousandths[T uint32 | uint64](low, high T) Kind[T] {
+	const one = 1000
+	k := Kind[T]{Form: decimal(float64(low)/one, float64(high)/one).Form}
+	k.Read = func(r *Reader, n *Node) (T, bool) {
+		f, ok := decimal(float64(low)/one, float64(high)/one).Read(r, n)
+		return T(math.Round(f * one)), ok
+	}
+	k.Write = func(v T) string { return decimalText(float64(v) / one) }
+	return k
+}
+
+func decimalText(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
+
+// Boolean is true or false.
+var Boolean = Kind[bool]{
+	Form: Form{Want: "true or false", Example: "true", Schema: JSONSchema{"type": "boolean"}},
+	Read: func(r *Reader, n *Node) (bool, bool) {
+		v, ok := n.Value.(bool)
+		return v, ok || r.Refuse(n, "true or false")
+	},
+	Write: strconv.FormatBool,
+}
+
+// Text is any string.
+var Text = Optional(Kind[string]{
+	Form: Form{Want: "a string", Example: `"..."`, Schema: JSONSchema{"type": "string"}},
+	Read: func(r *Reader, n *Node) (string, bool) {
+		v, ok := n.Value.(string)
+		return v, ok || r.Refuse(n, "a string")
+	},
+	Write: Quote,
+})
+
+// Quote returns a string as a file writes it.
+func Quote(s string) string {
+	b := []byte{'"'}
+	for _, c := range s {
+		switch {
+		case c == '"' || c == '\\':
+			b = append(b, '\\', byte(c))
+		case c == '\n':
+			b = append(b, `\n`...)
+		case c == '\t':
+			b = append(b, `\t`...)
+		case !unicode.IsPrint(c):
+			b = fmt.Appendf(b, `\U%08x`, c)
+		default:
+			b = append(b, string(c)...)
+		}
+	}
+	return string(append(b, '"'))
+}
+
+// Label is the name that a scenario gives to something of its own.
+var Label = Kind[string]{
+	Form: Form{Want: "a name of 1 to 100 bytes", Example: `"first"`,
+		Schema: JSONSchema{"type": "string", "minLength": 1, "maxLength": 100}},
+	Read: func(r *Reader, n *Node) (string, bool) {
+		const longest = 100
+		v, ok := n.Value.(string)
+		ok = ok && v != "" && len(v) <= longest
+		return v, ok || r.Refuse(n, "a name of 1 to %d bytes", longest)
+	},
+	Write: Quote,
+}
+
+// Word is one of a few strings.
+func Word(allowed ...string) Kind[string] {
+	k := Kind[string]{Write: Optional(Kind[string]{Write: Quote}).Write}
+	k.Want, k.Example = text.Either(Quoted(allowed)), Quote(allowed[0])
+	k.Schema = JSONSchema{"enum": allowed}
+	k.Read = func(r *Reader, n *Node) (string, bool) {
+		v, ok := n.Value.(string)
+		if ok && slices.Contains(allowed, v) {
+			return v, true
+		}
+		return "", r.Refuse(n, "%s%s", k.Want, text.DidYouMean(v, allowed))
+	}
+	return k
+}
+
+// OrOff returns a kind that reads the values of k, and "off" as the value off.
+func OrOff[V any](k Kind[V], off V, isOff func(V) bool) Kind[V] {
+	either := k
+	either.Want = k.Want + `, or "off"`
+	either.Schema = JSONSchema{"anyOf": []JSONSchema{{"const": "off"}, k.JSONSchema()}}
+	either.Members = nil
+	either.Read = func(r *Reader, n *Node) (V, bool) {
+		switch {
+		case n.Value == "off":
+			return off, true
+		case n.meansOff():
+			return off, r.Refuse(n, "%s, did you mean \"off\"?", either.Want)
+		case k.Members != nil && n.Shape != Table, k.Schema["type"] == "string" && n.isNoText():
+			return off, r.Refuse(n, "%s", either.Want)
+		}
+		return k.Read(r, n)
+	}
+	either.Write = func(v V) string {
+		if isOff(v) {
+			return `"off"`
+		}
+		return k.Write(v)
+	}
+	return either
+}
+
+// isNoText reports whether a value is not a string.
+func (n *Node) isNoText() bool {
+	_, text := n.Value.(string)
+	return !text
+}
+
+// meansOff reports whether a value is another word for "off".
+func (n *Node) meansOff() bool {
+	switch v := n.Value.(type) {
+	case bool:
+		return !v
+	case int64:
+		return v == 0
+	case string:
+		span, err := vtime.ParseDuration(v)
+		words := []string{"none", "never", "no", "false", "disabled", "0"}
+		return err == nil && span == 0 || slices.Contains(words, strings.ToLower(v)) ||
+			text.Nearest(v, []string{"off"}) != ""
+	}
+	return false
+}

@@ -1,0 +1,72 @@
+package inspect_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/scenarios"
+	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+var ofLogs = regexp.MustCompile(`agrees through|, after \d+/|last entry`)
+
+// A state has what each server has accepted, and does not know to be chosen, with the ballot: what the records say.
+func TestAcceptedValuesStandApart(t *testing.T) {
+	data, _ := scenarios.Read("leader-crash")
+	s, err := scenario.Parse("leader-crash", append([]byte("protocol = \"multipaxos\"\n"), data...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	type slot struct {
+		server string
+		index  uint64
+	}
+	var open, volatile, down int
+	for event := lab.AfterEvent(300); event.Event < 700; event.Event += 7 {
+		accepted := map[slot]raft.Term{}
+		moment := new(lab.Lab).RunUntil(s, 3, event, func(r *record.Record) {
+			if r.Kind == record.Accepted {
+				accepted[slot{r.Server.String(), uint64(r.Index)}] = r.Term
+			}
+		})
+		var text strings.Builder
+		if err := moment.World.WriteText(&text, 100); err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range moment.World.Servers {
+			known := v.Last.Index
+			for _, a := range v.Accepted {
+				if a.Index <= known || accepted[slot{v.Name.String(), a.Index}] != raft.Term(a.Ballot) {
+					t.Errorf("event %d: %s says that it has accepted %+v", event.Event, v.Name, a)
+				}
+				delete(accepted, slot{v.Name.String(), a.Index})
+				if !a.Durable {
+					volatile++
+				}
+			}
+			for of := range accepted {
+				if of.server == v.Name.String() && of.index > known && v.State == "running" {
+					t.Errorf("event %d: %s says nothing of slot %d", event.Event, v.Name, of.index)
+				}
+			}
+			open += len(v.Accepted)
+			if v.State == "down" {
+				down += len(v.Accepted)
+			}
+			if len(v.Accepted) > 0 && !strings.Contains(text.String(), "accepted") {
+				t.Errorf("event %d: nothing is told of it:\n%s", event.Event, &text)
+			}
+		}
+		if word := ofLogs.FindString(text.String()); word != "" {
+			t.Errorf("event %d: a message says %q, and acceptors compare no logs", event.Event, word)
+		}
+	}
+	if open == 0 || volatile == 0 || down == 0 {
+		t.Errorf("%d values are accepted, %d not on disk, %d on servers that are down", open, volatile, down)
+	}
+}

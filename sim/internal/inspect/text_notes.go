@@ -1,0 +1,121 @@
+package inspect
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+)
+
+// note is something out of the ordinary at one server.
+type note struct{ of, text string }
+
+func (v *Server) notes(own *vocabulary.Vocabulary) (notes []note) {
+	add := func(format string, args ...any) {
+		notes = append(notes, note{v.Name.String(), own.Say(format, args...)})
+	}
+	switch {
+	case !v.inside: // another protocol does not show its votes
+	case v.Role == raft.Candidate.String():
+		add("has %s: %s",
+			v.votesText(), cmp.Or(joined(v.Votes), "its own is not durable yet"))
+	case v.Role == raft.PreCandidate.String():
+		add("would have %s for %v: %s", v.votesText(), raft.Term(v.Term+1), joined(v.Votes))
+	}
+	if v.Transferee != "" {
+		add("hands over to %s, and takes no proposals", v.Transferee)
+	}
+	for _, t := range v.Timers {
+		if t.DueNS < 0 {
+			add("its %s timer has run out, and it has yet to notice", t.Name)
+		}
+	}
+	if v.Disk.Pending > 0 {
+		add("%s not durable%s", text.Count(int(v.Disk.Pending), "write"), v.Disk.syncText())
+	}
+	if v.StartsNS >= 0 {
+		add("has stopped, since its disk failed: it starts again at %s", clock(v.StartsNS))
+	}
+	switch {
+	case v.State == ruined:
+		add("never serves again: it cannot trust its disk")
+	case v.Disk.Damaged:
+		add("has a damaged disk, and does not know it")
+	}
+	if lacks := v.Disk.Lacks; lacks != (Position{}) {
+		add("lacks a part of its log, which ended with %v of %v: %s", raft.Index(lacks.Index),
+			raft.Term(lacks.Term), own.Lacking)
+	}
+	for i := 0; i < len(v.Held); {
+		h, to := v.Held[i], names(0)
+		for ; i < len(v.Held) && v.Held[i].saysLike(&h); i++ {
+			to = to.with(v.Held[i].To)
+		}
+		add("holds until write %d is durable, to %s: %s", h.Write, joined(to), h.Text)
+	}
+	if v.HeldOmitted > 0 {
+		add("holds %d more", v.HeldOmitted)
+	}
+	if len(v.Waiting) > 0 {
+		add("owes answers: %s", v.waitingText())
+	}
+	if len(v.Reads) > 0 {
+		add("is to read for %s", v.readsText())
+	}
+	return notes
+}
+
+// readsText lists the clients that wait for a read, and the condition that the read waits for.
+func (v *Server) readsText() string {
+	var clients []string
+	confirmed := true
+	for _, r := range v.Reads {
+		clients = append(clients, r.Client)
+		confirmed = confirmed && r.Confirmed
+	}
+	text := strings.Join(clients, " ")
+	if v.ReadsOmitted > 0 {
+		text += fmt.Sprintf(" and %d more", v.ReadsOmitted)
+	}
+	switch {
+	case confirmed:
+		return text
+	case !v.inside:
+		return text + "; it has yet to make sure that it still leads"
+	case v.Round.Open:
+		return fmt.Sprintf("%s; round %d is confirmed by %s", text, v.Round.Number,
+			joined(v.Round.Confirmed))
+	}
+	return text + "; no round has begun, as nothing of its term is committed"
+}
+
+func (d *Disk) syncText() string {
+	text := ", no sync is about to end"
+	if d.SyncNS >= 0 {
+		text = ", the sync is done at " + clock(d.SyncNS)
+	}
+	if d.Blocks {
+		text += "; it does nothing else meanwhile"
+	}
+	return text
+}
+
+// saysLike reports whether the two are one message to several servers.
+func (h *Held) saysLike(other *Held) bool {
+	return h.Type == other.Type && h.Term == other.Term && h.Text == other.Text &&
+		h.Write == other.Write
+}
+
+func (v *Server) waitingText() string {
+	var parts []string
+	for _, w := range v.Waiting {
+		parts = append(parts, fmt.Sprintf("%s for %v", w.Client, w.Entry))
+	}
+	if v.WaitingOmitted > 0 {
+		parts = append(parts, fmt.Sprintf("%d more", v.WaitingOmitted))
+	}
+	return strings.Join(parts, ", ")
+}

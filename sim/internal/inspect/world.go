@@ -1,0 +1,218 @@
+package inspect
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/record"
+)
+
+// Of describes a world as it is now. The caller fills in Scenario, Seed, Ending, Violation
+// and Faults.
+func Of(w *world.World, config *world.Config) State {
+	state := State{
+		Format: Format, Version: Version,
+		Event: w.Event(), TimeNS: int64(w.Now()),
+		Healed:  names(w.Core()),
+		Servers: []Server{}, Uncertain: []Uncertain{}, Messages: []Message{},
+		Clients: []Client{}, Cuts: []Cut{},
+		protocol: config.Server.Protocol,
+	}
+	upcoming := w.Upcoming()
+	members := w.Started()
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		state.Servers = append(state.Servers, serverOf(w, id, upcoming, state.words()))
+		state.acceptors = state.acceptors || w.Server(id).KeepsSlots()
+		state.addCuts(w, id, members)
+	}
+	state.addUncertain(w, members)
+	for number := uint32(1); number <= config.Clients && !w.IsHalted(); number++ {
+		state.addClient(w, number)
+	}
+	state.foresee(upcoming)
+	return state
+}
+
+// instant returns a time for scripts: -1 if it never comes.
+func instant(at vtime.Time) int64 {
+	if at == vtime.Never {
+		return -1
+	}
+	return int64(at)
+}
+
+// serverName returns the name of a server; empty for none.
+func serverName(id raft.ServerID) string {
+	if id == raft.None {
+		return ""
+	}
+	return id.String()
+}
+
+// name is a server, which JSON has by its name.
+type name raft.ServerID
+
+func (n name) String() string { return raft.ServerID(n).String() }
+
+// MarshalText returns the name.
+func (n name) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
+
+// names is servers, of which JSON has a list of names.
+type names raft.ServerSet
+
+func (s names) String() string       { return raft.ServerSet(s).String() }
+func (s names) len() int             { return raft.ServerSet(s).Len() }
+func (s names) list() []string       { return strings.Fields(s.String()) }
+func (s names) has(name string) bool { return slices.Contains(s.list(), name) }
+
+func (s names) with(server name) names {
+	return names(raft.ServerSet(s).With(raft.ServerID(server)))
+}
+
+// MarshalJSON returns the list.
+func (s names) MarshalJSON() ([]byte, error) { return json.Marshal(s.list()) }
+
+func (s *State) addCuts(w *world.World, from raft.ServerID, members raft.ServerSet) {
+	var to raft.ServerSet
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		if w.IsCut(from, id) {
+			to = to.With(id)
+		}
+	}
+	if to != 0 {
+		s.Cuts = append(s.Cuts, Cut{From: name(from), To: names(to)})
+	}
+}
+
+func (s *State) addClient(w *world.World, number uint32) {
+	if len(s.Clients) == clientsMax {
+		s.ClientsOmitted++
+		return
+	}
+	from := w.Client(number)
+	c := Client{
+		Name: record.ClientName(number), Left: from.Left(), InLine: from.InLine(), NextNS: -1,
+		More: []Request{},
+	}
+	for i := range from.Lanes {
+		c.addLane(&from.Lanes[i])
+	}
+	s.Clients = append(s.Clients, c)
+}
+
+// addLane adds what a lane waits for. The first that waits for an answer speaks for the client,
+// else the first.
+func (c *Client) addLane(l *client.Lane) {
+	c.Idle = c.Idle || l.Leaderless
+	if c.Asks == "" {
+		c.Asks = serverName(l.Server)
+	}
+	if l.Open() == 0 {
+		return
+	}
+	o := &l.Request().Operation
+	open := Request{
+		Operation: o.Number, Text: commandText(l.Request().Command),
+		SinceNS: int64(o.InvokedAt), UntilNS: -1,
+		Asks: serverName(l.Server), Session: uint64(l.Request().Session),
+		Attempt: l.Attempt(), Pauses: l.Pauses(o.Number),
+	}
+	switch {
+	case c.Open == nil:
+		c.Asks, c.Open = open.Asks, &open
+	case len(c.More) < moreMax:
+		c.More = append(c.More, open)
+	default:
+		c.MoreOmitted++
+	}
+}
+
+// request returns the client's open request of that number; nil if it is not told.
+func (c *Client) request(number uint32) *Request {
+	if c.Open != nil && c.Open.Operation == number {
+		return c.Open
+	}
+	for i := range c.More {
+		if c.More[i].Operation == number {
+			return &c.More[i]
+		}
+	}
+	return nil
+}
+
+// FaultsOf describes faults in force, as many as a state lists, and returns how many it omits.
+func FaultsOf(inForce []tracker.Fault) (faults []Fault, omitted int) {
+	listed := min(len(inForce), faultsMax)
+	faults = make([]Fault, 0, listed)
+	for _, f := range inForce[:listed] {
+		faults = append(faults, Fault{
+			Number: int(f.Number), Text: f.Text, Struck: names(f.Struck),
+			SinceNS: int64(f.Since), UntilNS: instant(f.Until),
+		})
+	}
+	return faults, len(inForce) - listed
+}
+
+// foresee adds what is under way, and what clients wait for.
+func (s *State) foresee(upcoming []world.Upcoming) {
+	for i := range upcoming {
+		u := &upcoming[i]
+		switch u.Kind {
+		case world.MessageArrives, world.RequestArrives, world.AnswerArrives,
+			world.TransferAsked:
+			s.addMessage(u)
+		case world.TimeIsUp, world.WakesUp, world.RequestComes:
+			if int(u.Client) <= len(s.Clients) {
+				s.Clients[u.Client-1].foresee(u)
+			}
+		}
+	}
+}
+
+// foresee adds what is first to happen of each kind.
+func (c *Client) foresee(u *world.Upcoming) {
+	if r := c.request(u.Request.Operation); u.Kind == world.TimeIsUp {
+		if r != nil && r.UntilNS < 0 {
+			r.UntilNS = int64(u.At)
+		}
+	} else if c.NextNS < 0 {
+		c.NextNS = int64(u.At)
+	}
+}
+
+func (s *State) addMessage(u *world.Upcoming) {
+	if len(s.Messages) == messagesMax {
+		s.MessagesOmitted++
+		return
+	}
+	s.Messages = append(s.Messages, s.messageOf(u))
+}
+
+func (s *State) messageOf(u *world.Upcoming) Message {
+	m := Message{AtNS: int64(u.At), Lost: u.Lost, Waits: u.Waits}
+	client, asked := record.ClientName(u.Client), serverName(u.Server)
+	switch u.Kind {
+	case world.RequestArrives:
+		m.From, m.To, m.Type, m.Text = client, asked, "Request", commandText(u.Request.Command)
+	case world.AnswerArrives:
+		m.From, m.To, m.Type = asked, client, "Answer"
+		m.Text = commandText(u.Request.Command) + ": " + vocabulary.Answer(u.Outcome, u.Value)
+	case world.TransferAsked:
+		m.To, m.Type, m.Text = asked, "TransferLeadership", "to "+u.Successor.String()
+	default:
+		r := record.OfMessage(record.Sent, u.Message)
+		m.From, m.To, m.Type = r.Server.String(), r.Peer.String(), r.Message.String()
+		m.Text = messageText(s.words(), u.Message)
+		m.Number, m.Term = u.Number, uint64(r.Term)
+		m.Index, m.EntryTerm = uint64(r.Index), uint64(r.EntryTerm)
+		m.Entries, m.Commit, m.Success = r.Count, uint64(r.Commit), r.Success
+	}
+	return m
+}

@@ -1,6 +1,0 @@
-package follow
-
-import "raftkv/raft"
-
-// Reaches reports whether a server can reach a majority of the configuration that it uses.
-func (s *Servers) Reaches(id raft.ServerID) bool { return s.hasMajority(id, s.reached(id)) }

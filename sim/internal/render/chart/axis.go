@@ -1,0 +1,186 @@
+package chart
+
+import (
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// place is where something stands in a picture, in tenths of its unit: from the left, or the top.
+type place int
+
+// text returns the place as SVG writes it.
+func (p place) text() string {
+	if p < 0 {
+		return "-" + (-p).text()
+	}
+	whole := strconv.Itoa(int(p / 10))
+	if p%10 == 0 {
+		return whole
+	}
+	return whole + "." + strconv.Itoa(int(p%10))
+}
+
+// scale puts numbers from low to high between two places. A logarithmic scale is given the
+// logarithms.
+type scale struct {
+	low, high int64
+	from, to  place
+}
+
+func (s scale) at(n int64) place {
+	if n <= s.low || s.high <= s.low {
+		return s.from
+	}
+	share := text.Scaled(uint64(min(n, s.high)-s.low), abs(s.to-s.from), uint64(s.high-s.low))
+	if s.to < s.from {
+		return s.from - place(share)
+	}
+	return s.from + place(share)
+}
+
+// atLog returns the place of a span on a logarithmic scale.
+func (s scale) atLog(d vtime.Duration) place { return s.at(log2(int64(max(d, 1)))) }
+
+func abs(p place) uint64 { return uint64(max(p, -p)) }
+
+// log2 returns the binary logarithm of n > 0 in parts of 4096, by squaring: no library's logarithm
+// is the same on all machines.
+func log2(n int64) int64 {
+	whole := bits.Len64(uint64(n)) - 1
+	mantissa := uint64(n) << (63 - whole) // from 1 to 2, with 63 bits behind the point
+	log := int64(whole)
+	for range 12 {
+		log <<= 1
+		if mantissa, _ = bits.Mul64(mantissa, mantissa); mantissa>>63 == 1 {
+			log++
+		} else {
+			mantissa <<= 1
+		}
+	}
+	return log
+}
+
+// tick is a number that an axis names.
+type tick struct {
+	n    int64
+	name string
+}
+
+const hour = 60 * vtime.Minute
+
+// timeSteps are round spans between seconds and hours.
+var timeSteps = []vtime.Duration{
+	10 * vtime.Second, 20 * vtime.Second, 30 * vtime.Second, vtime.Minute, 2 * vtime.Minute,
+	5 * vtime.Minute, 10 * vtime.Minute, 20 * vtime.Minute, 30 * vtime.Minute, hour,
+}
+
+// timeTicks names round moments, at most seven; of real servers, round by the clock.
+func timeTicks(origin *record.Origin, from, until vtime.Time) (ticks []tick) {
+	step := timeStep(until.Sub(from) / 6)
+	first := (vtime.Duration(from) + step - 1) / step * step
+	if origin != nil {
+		return clockTicks(origin, from, until, step)
+	}
+	for t := first; t <= vtime.Duration(until) && t >= first; t += step {
+		ticks = append(ticks, tick{int64(t), tickName(t, step, vtime.Duration(until))})
+	}
+	return ticks
+}
+
+func clockTicks(
+	origin *record.Origin, from, until vtime.Time, step vtime.Duration,
+) (ticks []tick) {
+	past := vtime.Duration(origin.Began.UnixNano()) % step // since a round moment
+	first := (vtime.Duration(from)+past+step-1)/step*step - past
+	for t := first; t <= vtime.Duration(until) && t >= first; t += step {
+		name := origin.Moment(vtime.Time(t))
+		if step >= vtime.Second {
+			name, _, _ = strings.Cut(name, ".")
+		}
+		ticks = append(ticks, tick{int64(t), name})
+	}
+	return ticks
+}
+
+// timeStep returns a round span that is not shorter than the least.
+func timeStep(least vtime.Duration) vtime.Duration {
+	switch {
+	case least <= 5*vtime.Second:
+		return vtime.Duration(roundUp(int64(least)))
+	case least > hour:
+		return vtime.Duration(roundUp(int64((least+hour-1)/hour))) * hour
+	}
+	i, _ := slices.BinarySearch(timeSteps, least)
+	return timeSteps[i]
+}
+
+// tickName returns a moment in the unit that suits the step between moments, and the last of them:
+// "1.5 s", "20 min".
+func tickName(t, step, end vtime.Duration) string {
+	if t == 0 {
+		return "0"
+	}
+	unit, name := vtime.Nanosecond, " ns"
+	switch {
+	case step >= hour:
+		unit, name = hour, " h"
+	case step >= vtime.Minute:
+		unit, name = vtime.Minute, " min"
+	case end >= vtime.Second:
+		unit, name = vtime.Second, " s"
+	case end >= vtime.Millisecond:
+		unit, name = vtime.Millisecond, " ms"
+	case end >= vtime.Microsecond:
+		unit, name = vtime.Microsecond, " µs"
+	}
+	return text.Decimal(int64(t), int64(unit), 3, true) + name
+}
+
+// roundUp returns the next number that is 1, 2 or 5 times a power of ten.
+func roundUp(n int64) int64 {
+	for power := int64(1); ; power *= 10 {
+		for _, by := range []int64{1, 2, 5} {
+			if by*power >= n {
+				return by * power
+			}
+		}
+	}
+}
+
+// powerOfTen returns the highest that n is not below.
+func powerOfTen(n int64) int64 {
+	power := int64(1)
+	for n/power >= 10 {
+		power *= 10
+	}
+	return power
+}
+
+// inWords returns a span with three digits, and its unit: "20.9 ms".
+func inWords(d vtime.Duration) string { return text.Span(int64(d)) }
+
+// logAxis names round spans on a logarithmic scale that holds all from shortest to longest.
+func logAxis(shortest, longest vtime.Duration, from, to place) (scale, []tick) {
+	low, high := int64(max(shortest, 1)), int64(max(longest, 1))
+	high = roundUp(high + 1)
+	down := int64(1)
+	for next := down; next <= low; next = roundUp(next + 1) {
+		down = next
+	}
+	crowded := high/down > 50
+	s := scale{low: log2(down), high: log2(high), from: from, to: to}
+	var ticks []tick
+	for n := down; n <= high; n = roundUp(n + 1) {
+		isLowest := n == down && n/powerOfTen(n) == 2 // 5 would be too close to 10
+		if !crowded || isLowest || powerOfTen(n) == n {
+			ticks = append(ticks, tick{log2(n), inWords(vtime.Duration(n))})
+		}
+	}
+	return s, ticks
+}

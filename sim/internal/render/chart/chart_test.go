@@ -1,0 +1,345 @@
+package chart_test
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"raftkv/scenarios"
+	"raftkv/sim/internal/render/chart"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// draw runs a scenario with seed 42, and returns its pictures by name, and what the clients saw.
+func draw(t *testing.T, name, text string) (map[string]chart.Picture, []record.Operation) {
+	t.Helper()
+	s, err := scenario.Parse(name, []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var c chart.Chart
+	saw := record.NewTail(1_000_000)
+	new(lab.Lab).Run(s, 42, func(r *record.Record) {
+		c.Observe(r)
+		saw.Observe(r)
+	})
+	return named(t, &c), saw.Operations()
+}
+
+func named(t *testing.T, c *chart.Chart) map[string]chart.Picture {
+	t.Helper()
+	pictures := map[string]chart.Picture{}
+	for i, p := range c.Pictures() {
+		if p.Name != chart.Names()[i] || p.Title == "" {
+			t.Errorf("picture %d is called %q, %q", i, p.Name, p.Title)
+		}
+		pictures[p.Name] = p
+	}
+	return pictures
+}
+
+func builtIn(t *testing.T, name string) string {
+	t.Helper()
+	data, ok := scenarios.Read(name)
+	if !ok {
+		t.Fatalf("no scenario is called %s", name)
+	}
+	return string(data)
+}
+
+// rows returns the lines of a picture's numbers below the first, each by column.
+func rows(t *testing.T, p chart.Picture) (rows []map[string]string) {
+	t.Helper()
+	lines, err := csv.NewReader(bytes.NewReader(p.CSV)).ReadAll()
+	if err != nil || len(lines) == 0 {
+		t.Fatalf("%s: %d lines, %v", p.Name, len(lines), err)
+	}
+	for _, line := range lines[1:] {
+		row := map[string]string{}
+		for i, column := range lines[0] {
+			row[column] = line[i]
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func fateOf(o record.Outcome) string {
+	switch {
+	case o.Answered():
+		return "answered"
+	case o.NotDone():
+		return "refused"
+	}
+	return "unknown"
+}
+
+// digits reads a number in units of its last decimal.
+func digits(t *testing.T, text string) int {
+	t.Helper()
+	n, err := strconv.Atoi(strings.Replace(text, ".", "", 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+func micros(d vtime.Duration) int { return int((d + vtime.Microsecond/2) / vtime.Microsecond) }
+
+// TestNumbersAreThoseOfTheClients: what the files say of each request, of the shares, and of each
+// step is what the clients saw.
+func TestNumbersAreThoseOfTheClients(t *testing.T) {
+	for _, name := range []string{"default", "leader-crash", "chaos", "stale-read"} {
+		pictures, saw := draw(t, name, builtIn(t, name))
+		expectEachRequest(t, rows(t, pictures["latency"]), saw)
+		expectShares(t, rows(t, pictures["distribution"]), saw)
+		expectRates(t, rows(t, pictures["throughput"]), saw)
+	}
+}
+
+func expectEachRequest(t *testing.T, got []map[string]string, saw []record.Operation) {
+	t.Helper()
+	if len(got) != len(saw) {
+		t.Fatalf("%d requests, want %d", len(got), len(saw))
+	}
+	byName := map[string]map[string]string{}
+	for _, row := range got {
+		byName[row["client"]+" "+row["number"]] = row
+	}
+	for _, o := range saw {
+		row := byName[fmt.Sprintf("c%d %d", o.Client, o.Number)]
+		if row["outcome"] != fateOf(o.Outcome) {
+			t.Errorf("%v of c%d is %q, want %v", &o, o.Client, row["outcome"], o.Outcome)
+		}
+		if took := micros(o.ReturnedAt.Sub(o.InvokedAt)); o.Returned > 0 && digits(t, row["took_ms"]) != took {
+			t.Errorf("%v of c%d took %s ms, want %d µs", &o, o.Client, row["took_ms"], took)
+		}
+	}
+}
+
+func expectShares(t *testing.T, got []map[string]string, saw []record.Operation) {
+	t.Helper()
+	var took []vtime.Duration
+	for _, o := range saw {
+		if o.Outcome.Answered() {
+			took = append(took, o.ReturnedAt.Sub(o.InvokedAt))
+		}
+	}
+	slices.Sort(took)
+	if len(got) != 110 {
+		t.Errorf("%d shares, want 0 to 99 %% and the last thousandths", len(got))
+	}
+	for _, row := range got {
+		percent, err := strconv.ParseFloat(row["percent"], 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// The smallest that so many of all do not exceed.
+		want := slices.IndexFunc(took, func(d vtime.Duration) bool {
+			within, _ := slices.BinarySearch(took, d+1)
+			return float64(within) > percent*float64(len(took))/100-1e-6
+		})
+		if digits(t, row["took_ms"]) != micros(took[want]) {
+			t.Errorf("%s %% took no longer than %s ms, want %v", row["percent"], row["took_ms"], took[want])
+		}
+	}
+}
+
+func expectRates(t *testing.T, got []map[string]string, saw []record.Operation) {
+	t.Helper()
+	for i, row := range got {
+		count := map[string]int{}
+		from, to := digits(t, row["from_s"]), digits(t, row["to_s"]) // µs
+		for _, o := range saw {
+			at := int(o.ReturnedAt / vtime.Time(vtime.Microsecond))
+			if o.Returned > 0 && at >= from && (at < to || i == len(got)-1) {
+				count[fateOf(o.Outcome)]++
+			}
+		}
+		for _, fate := range []string{"answered", "refused", "unknown"} {
+			if row[fate] != strconv.Itoa(count[fate]) {
+				t.Errorf("from %s s to %s s: %s %s, want %d", row["from_s"], row["to_s"], row[fate], fate, count[fate])
+			}
+		}
+		rate := digits(t, row["answered_per_s"])
+		if want := count["answered"] * 1_000_000 * 1000 / max(to-from, 1); max(rate-want, want-rate) > 1+want/1000 {
+			t.Errorf("from %s s: %s a second, want %d thousandths", row["from_s"], row["answered_per_s"], want)
+		}
+	}
+}
+
+// TestWhoLeads: a leader does as long as it runs, and faults leave it a majority. In each run a fault begins at
+// 1 s and ends at 1.05 s, before anybody stands for election, or at 2 s.
+func TestWhoLeads(t *testing.T) {
+	const all, until, again = "leads n1 1 ?-3", "leads n1 1 ?-1", "leads n1 1 1.05-3"
+	short, long := `for = "50ms"`, `for = "1s"`
+	for _, test := range []struct {
+		fault string
+		want  []string // beside the fault and the time before the first election
+	}{
+		{`do = "isolate", node = "n1", ` + short, []string{until, again, "no leader   1-1.05"}},
+		{`do = "pause", node = "n1", ` + short, []string{until, again, "away n1  1-1.05", "no leader   1-1.05"}},
+		{`do = "clog", node = "n1", ` + short, []string{until, again, "no leader   1-1.05"}},
+		{`do = "loss", node = "n1", rate = 1, ` + short, []string{until, again, "no leader   1-1.05"}},
+		{`do = "loss", node = "n1", rate = 0.5, ` + short, []string{all}},
+		{`do = "pause", nodes = ["n2", "n3"], ` + short,
+			[]string{until, again, "away n2  1-1.05", "away n3  1-1.05", "no leader   1-1.05"}},
+		{`do = "crash", node = "n2", ` + long, []string{all, "away n2  1-2"}},
+		{`do = "isolate", node = "n2", ` + short, []string{all}},
+		{`do = "cut", link = {from = "n1", to = "n2"}, ` + long, []string{all}},
+		// n2 is elected by n3 while n1 believes that it leads, until it hears of that.
+		{`do = "isolate", node = "n1", ` + long, []string{until, "leads n2 2 ?-3", "no leader   1-?"}},
+	} {
+		pictures, _ := draw(t, "leads", `
+			num_nodes = 3
+			duration = "3s"
+			settle = "off"
+			raft = {check_quorum = false, first_leader = "n1"}
+			workload.requests_per_client = 0
+			fault = [{at = "1s", `+test.fault+`}]
+			`)
+		known := map[string]string{"1.000000": "1", "1.050000": "1.05", "2.000000": "2", "3.000000": "3"}
+		at := func(moment string) string { return cmp.Or(known[moment], "?") } // of an election, by chance
+		var got []string
+		for _, row := range rows(t, pictures["leaders"]) {
+			if row["what"] != "fault" && row["from_s"] != "0.000000" {
+				got = append(got, fmt.Sprintf("%s %s %s %s-%s",
+					row["what"], row["server"], row["term"], at(row["from_s"]), at(row["to_s"])))
+			}
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: got\n%q, want\n%q", test.fault, got, test.want)
+		}
+	}
+}
+
+// TestEveryScenarioCanBeDrawn: well-formed, no larger than a page can bear, the same each time, and
+// without a name that another picture in the page has.
+func TestEveryScenarioCanBeDrawn(t *testing.T) {
+	for _, name := range scenarios.Names() {
+		if testing.Short() && name > "c" {
+			break
+		}
+		pictures, _ := draw(t, name, builtIn(t, name))
+		again, _ := draw(t, name, builtIn(t, name))
+		taken := map[string]string{}
+		for _, p := range pictures {
+			if !bytes.Equal(p.SVG, again[p.Name].SVG) || !bytes.Equal(p.CSV, again[p.Name].CSV) {
+				t.Errorf("%s of %s is another picture each time", p.Name, name)
+			}
+			expectDocument(t, name+" "+p.Name, p.SVG, taken)
+			rows(t, p)
+		}
+	}
+}
+
+// svgMax is how large a picture may be, in bytes.
+const svgMax = 150_000
+
+func expectDocument(t *testing.T, name string, svg []byte, taken map[string]string) {
+	t.Helper()
+	if len(svg) > svgMax {
+		t.Errorf("%s has %d bytes, want at most %d", name, len(svg), svgMax)
+	}
+	for d := xml.NewDecoder(bytes.NewReader(svg)); ; {
+		token, err := d.Token()
+		if errors.Is(err, io.EOF) {
+			return
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		element, _ := token.(xml.StartElement)
+		for _, a := range element.Attr {
+			if a.Name.Local != "id" {
+				continue
+			}
+			if other := taken[a.Value]; other != "" {
+				t.Errorf("%s and %s both have an element %s", other, name, a.Value)
+			}
+			taken[a.Value] = name
+		}
+	}
+}
+
+// TestManyRequestsAreToldAsFewAre: in the same columns, and as truly.
+func TestManyRequestsAreToldAsFewAre(t *testing.T) {
+	const world = "duration = '10m'\nsettle = 'off'\n" +
+		"fault = [{at = '1s', do = 'crash', node = 'leader', for = '2s'}]\n" +
+		"checks.finished = false\nworkload.requests_per_client = "
+	few, _ := draw(t, "few", world+"100")
+	many, saw := draw(t, "many", world+"2_000")
+	head := func(p chart.Picture) string { first, _, _ := strings.Cut(string(p.CSV), "\n"); return first }
+	if head(few["latency"]) != head(many["latency"]) {
+		t.Errorf("the columns are\n%s\n%s", head(few["latency"]), head(many["latency"]))
+	}
+	told := 0
+	for _, row := range rows(t, many["latency"]) {
+		from, to := digits(t, row["invoked_s"]), digits(t, row["to_s"])
+		var took []int
+		for _, o := range saw {
+			if at := int(o.InvokedAt / 1000); at >= from && at < to && fateOf(o.Outcome) == row["outcome"] {
+				took = append(took, micros(o.ReturnedAt.Sub(o.InvokedAt)))
+			}
+		}
+		if row["requests"] != strconv.Itoa(len(took)) {
+			t.Fatalf("%v: want %d requests", row, len(took))
+		}
+		told += len(took)
+		slices.Sort(took)
+		for column, i := range map[string]int{
+			"took_ms": (len(took) - 1) / 2, "p99_ms": (len(took)*99+99)/100 - 1, "max_ms": len(took) - 1,
+		} {
+			off := digits(t, row[column]) - took[i]
+			if max(off, -off) > took[i]/256+1 || column == "max_ms" && off != 0 {
+				t.Errorf("%v: %s, want %d µs", row, column, took[i])
+			}
+		}
+		if digits(t, row["took_ms"]) > digits(t, row["p99_ms"]) || digits(t, row["p99_ms"]) > digits(t, row["max_ms"]) {
+			t.Errorf("%v: a percentile is above a higher one", row)
+		}
+	}
+	if told != len(saw) || told <= 5000 {
+		t.Errorf("%d requests are told, want %d, more than 5000", told, len(saw))
+	}
+}
+
+func TestARunWithoutRequestsSaysSo(t *testing.T) {
+	pictures, _ := draw(t, "idle", "duration = '1s'\n[workload]\nrequests_per_client = 0\n")
+	for name, want := range map[string]string{
+		"latency": "no request was made", "throughput": "no request was answered",
+		"distribution": "no request was answered",
+	} {
+		if !strings.Contains(string(pictures[name].SVG), want) {
+			t.Errorf("%s does not say: %s", name, want)
+		}
+	}
+	var c chart.Chart // of no run at all
+	for _, p := range c.Pictures() {
+		expectDocument(t, p.Name, p.SVG, map[string]string{})
+	}
+}
+
+// TestTextIsEscaped: a fault may be called anything.
+func TestTextIsEscaped(t *testing.T) {
+	var c chart.Chart
+	c.Observe(&record.Record{Kind: record.FaultBegan, Success: true, Verb: record.Cut, Number: 1, Text: `<a, "b"> & c`})
+	c.Observe(&record.Record{Kind: record.FaultEnded, At: vtime.Time(vtime.Second), Number: 1})
+	p := named(t, &c)["leaders"]
+	expectDocument(t, p.Name, p.SVG, map[string]string{})
+	last := rows(t, p)
+	if got := last[len(last)-1]["fault"]; got != `<a, "b"> & c` {
+		t.Errorf("the fault is called %s", got)
+	}
+}

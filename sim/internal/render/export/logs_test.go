@@ -1,0 +1,63 @@
+package export_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// Pictures of real servers have their names and the time of day. A message of which no log says that it arrived is not
+// drawn.
+func TestRealServers(t *testing.T) {
+	const ms = vtime.Time(vtime.Millisecond)
+	vote := record.Record{Server: 1, Peer: 2, Term: 7, Message: raft.RequestVote, Number: 1}
+	sent, came, unseen := vote, vote, vote
+	sent.Kind, came.Kind, unseen.Kind = record.Sent, record.Delivered, record.Sent
+	unseen.Peer, unseen.Number = 3, 0
+	records := []record.Record{
+		{Kind: record.BecameCandidate, Server: 1, Term: 7}, sent, unseen, came,
+		{Kind: record.Printed, Server: 2, Text: "a write to its disk takes 1.4 s"},
+		{Kind: record.BecameLeader, Server: 1}, // a line without a term
+		{Kind: record.Finished, Text: "the logs end"},
+	}
+	for i := range records {
+		records[i].Event, records[i].At = uint64(max(1, i-1)), vtime.Time(100*max(0, i-2))*ms
+	}
+	run := &export.Run{
+		Name: "logs.jsonl",
+		Header: trace.Header{Scenario: "logs of three servers", Nodes: 3, Origin: &record.Origin{
+			Names: []string{"etcd-0", "etcd-1", "etcd-2"}, Exact: vtime.Millisecond,
+			Began: time.Date(2026, 12, 21, 12, 0, 0, 587e6, time.UTC),
+		}},
+		Play: trace.FromRun(func(sink record.Sink) {
+			for i := range records {
+				sink(&records[i])
+			}
+		}),
+	}
+	for format, wants := range map[string][]string{
+		"mermaid": {"participant n1 as etcd-0\n", "12:00:00.787 a write to its disk takes 1.4 s",
+			"n1->>n2: RequestVote, term 7", "leads term"},
+		"shiviz":   {`etcd-1 {"etcd-0":1,"etcd-1":1} 12:00:00.687 #2 hears from etcd-0: RequestVote, term 7`},
+		"perfetto": {`"name":"etcd-0"`, `"at":"12:00:00.787"`, "servers of logs of three servers"},
+		"svg":      {">etcd-0<", ">logs of three servers<", ">12:00:00.8"},
+	} {
+		text := write(t, format, run)
+		for _, want := range wants {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s has no %q:\n%s", format, want, text)
+			}
+		}
+		for _, word := range []string{"seed", "the run", "term 0", "on its way"} {
+			if strings.Contains(text, word) {
+				t.Errorf("%s says %q:\n%s", format, word, text)
+			}
+		}
+	}
+}

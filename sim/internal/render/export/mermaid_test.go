@@ -1,0 +1,131 @@
+package export_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// The lines of a sequence diagram that are used, by Mermaid's grammar: a text goes on to the end of
+// the line, and has neither # nor ; but for the numbers of characters.
+var (
+	mermaidText        = `: ((?:[^#;\n]|#[0-9]+;)*)$`
+	mermaidTitle       = regexp.MustCompile(`^    %% a part of [^%{}]*, seed [0-9]+$`) // else it is obeyed
+	mermaidParticipant = regexp.MustCompile(`^    participant ([nc][0-9]+)$`)
+	mermaidArrow       = regexp.MustCompile(`^    ([nc][0-9]+)(?:->>|-->>|-x)([nc][0-9]+)` + mermaidText)
+	mermaidNote        = regexp.MustCompile(`^    Note over ([nc][0-9]+)(?:,([nc][0-9]+))?` + mermaidText)
+)
+
+// readMermaid checks a diagram line by line, and returns the texts.
+func readMermaid(t *testing.T, name, text string) (texts []string) {
+	t.Helper()
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	if lines[0] != "sequenceDiagram" || !mermaidTitle.MatchString(lines[1]) {
+		t.Errorf("%s begins with %q", name, lines[:2])
+	}
+	var among []string
+	for _, line := range lines[2:] {
+		if m := mermaidParticipant.FindStringSubmatch(line); m != nil {
+			if len(texts) > 0 || slices.Contains(among, m[1]) {
+				t.Errorf("%s: %s comes late, or twice", name, m[1])
+			}
+			among = append(among, m[1])
+			continue
+		}
+		m := mermaidArrow.FindStringSubmatch(line)
+		if m == nil {
+			m = mermaidNote.FindStringSubmatch(line)
+		}
+		if m == nil {
+			t.Fatalf("%s: %q is no line of a diagram", name, line)
+		}
+		for _, who := range m[1:3] {
+			if who != "" && !slices.Contains(among, who) {
+				t.Errorf("%s: %s is no participant", name, who)
+			}
+		}
+		texts = append(texts, m[3])
+	}
+	return texts
+}
+
+func TestMermaidGrammar(t *testing.T) {
+	for name, run := range runs(t) {
+		for _, focus := range []export.Focus{{}, {Event: 1}, {Event: 90}, {At: vtime.Time(20 * vtime.Millisecond)}} {
+			run.Focus = focus
+			text := write(t, "mermaid", run)
+			texts := readMermaid(t, name, text)
+			if len(texts) < 9 && focus.Event != 1 || len(texts) > 50 || len(text) > 10_000 {
+				t.Errorf("%s has %d lines of %d bytes around %v", name, len(texts), len(text), focus)
+			}
+		}
+	}
+}
+
+// TestMermaidShowsWhatIsWrong: what leads to it, the words, and a few lines more.
+func TestMermaidShowsWhatIsWrong(t *testing.T) {
+	run := runOf(t, "leader-crash", 5)
+	run.Focus = export.Focus{Event: 300, At: vtime.Time(vtime.Second), Text: "all; is #lost: a:b"}
+	texts := readMermaid(t, "leader-crash", write(t, "mermaid", run))
+	at := slices.Index(texts, "1.000000s all#59; is #35;lost: a#58;b")
+	if at < 9 || at >= len(texts)-1 {
+		t.Errorf("the words are in line %d of %q", at, texts)
+	}
+}
+
+// TestMermaidKeepsWhatWasLongBefore: what is wrong contradicts an earlier commit, perhaps, or another leader.
+func TestMermaidKeepsWhatWasLongBefore(t *testing.T) {
+	run := runOf(t, "leader-crash", 5)
+	run.Focus = export.Focus{Event: 550, At: vtime.Time(1162 * vtime.Millisecond)}
+	text := write(t, "mermaid", run)
+	crash, ask := strings.Index(text, "n1: 1.000000s crashes"), strings.Index(text, "PreVote")
+	if crash < 0 || crash > ask || strings.Contains(text[:crash], ">") {
+		t.Errorf("no note of the crash, or messages before it, in\n%s", text)
+	}
+}
+
+// TestMermaidOfACrowd: of many servers only those are drawn that decide something.
+func TestMermaidOfACrowd(t *testing.T) {
+	text := write(t, "mermaid", runOf(t, "large-cluster", 5))
+	texts := readMermaid(t, "large-cluster", text)
+	led := slices.IndexFunc(texts, func(text string) bool { return strings.HasSuffix(text, " leads term 1") })
+	if led < 1 || led > 10 || !strings.HasPrefix(texts[led-1], "vote granted") {
+		t.Errorf("the election is in line %d of\n%s", led, text)
+	}
+}
+
+// TestMermaidEscapesWhatUsersWrite: names, keys and values are any text.
+func TestMermaidEscapesWhatUsersWrite(t *testing.T) {
+	const evil = "end; #\n%%{init: {'theme': 'dark'}}%%`<br/>\"\u00e9"
+	run := &export.Run{Name: "evil", Header: trace.Header{Scenario: evil}, Play: trace.FromRun(func(sink record.Sink) {
+		sink(&record.Record{
+			Kind: record.Invoked, Event: 1, Client: 1, Operation: 1, Server: 1,
+			Action: record.Put, Key: evil, Value: evil,
+		})
+		sink(&record.Record{Kind: record.Panicked, Event: 2, Server: raft.MaxServers, Text: evil})
+	})}
+	if texts := readMermaid(t, "evil", write(t, "mermaid", run)); len(texts) != 2 {
+		t.Errorf("the texts are %q", texts)
+	}
+}
+
+func TestMermaidRefusesWhatIsNotThere(t *testing.T) {
+	mermaid, _ := export.Named("mermaid")
+	run := runOf(t, "default", 5)
+	for focus, want := range map[export.Focus]string{
+		{Event: 1e6}: "default@5 has no event 1000000, the last is ",
+		{At: 1e12}:   "default@5 has nothing at 1000.000000s, it ends at 0.",
+	} {
+		run.Focus = focus
+		if err := mermaid.Write(new(strings.Builder), run); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%v: %v, want %s", focus, err, want)
+		}
+	}
+}

@@ -1,0 +1,344 @@
+package timeline_test
+
+import (
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/record"
+)
+
+// The configurations of the cases: the first, that on the way to another, and that other.
+var (
+	ofThree = raft.Membership{Voters: raft.SetOf(1, 2, 3)}
+	joint   = raft.Membership{Voters: raft.SetOf(2, 3, 4), Outgoing: raft.SetOf(1, 2, 3)}
+	ofOther = raft.Membership{Voters: raft.SetOf(2, 3, 4)}
+)
+
+// snapshot is something of a server's snapshot that stands for the log through an entry of term 2.
+func snapshot(kind record.Kind, id raft.ServerID, through raft.Index) record.Record {
+	return record.Record{Kind: kind, Server: id, Index: through, EntryTerm: 2, Membership: ofThree}
+}
+
+// installs is a snapshot of n2, the leader of term 2, which takes the place of the log of n1; that
+// goes on from there, or not.
+func installs(through raft.Index, goesOn bool) event {
+	r := snapshot(record.SnapshotInstalled, 1, through)
+	r.Term, r.Peer, r.Success = 2, 2, goesOn
+	compacted := record.Record{Kind: record.Compacted, Server: 1, Index: through}
+	return event{at(record.BecameFollower, 1, 2, 0), r, compacted}
+}
+
+// sends is a chunk of the leader's snapshot, on its way from n2 to n3.
+func sends(through raft.Index) raft.Message { return sendsTo(3, through) }
+
+func sendsTo(id raft.ServerID, through raft.Index) raft.Message {
+	return raft.Message{
+		Type: raft.InstallSnapshot, From: 2, To: id, Term: 2,
+		LastIncluded: raft.LogState{Index: through, Term: 2},
+	}
+}
+
+func started(ids ...raft.ServerID) (e event) {
+	for _, id := range ids {
+		e = append(e, record.Record{Kind: record.Started, Server: id})
+	}
+	return e
+}
+
+// configured is a configuration that a server appends in term 1.
+func configured(id raft.ServerID, index raft.Index, m raft.Membership) record.Record {
+	r := append1(id, index, 1)
+	r.Entry, r.Membership = raft.Configuration, m
+	return r
+}
+
+// holds is a server's word to n1 that it holds the log through an entry of term 1.
+func holds(id raft.ServerID, index raft.Index) record.Record {
+	return sent(record.Delivered, raft.Message{
+		Type: raft.AppendEntriesResponse, From: id, To: 1, Term: 1, Success: true,
+		MatchIndex: index, MatchTerm: 1,
+	})
+}
+
+// waits is a log of n1, the leader of term 1, of which c1 waits for entry 1 and c2 for entry 3.
+var waits = []event{
+	{at(record.BecameLeader, 1, 1, 0)}, {asks(record.Invoked, 1, 0)}, {asks(record.Invoked, 2, 0)},
+	{append1(1, 1, 1), asks(record.Proposed, 1, 1)}, {append1(1, 2, 1)},
+	{append1(1, 3, 1), asks(record.Proposed, 2, 3)},
+}
+
+var snapshotCases = []storyCase{
+	{
+		name: "a snapshot that the log goes on from",
+		events: append(waits[:6:6], installs(2, true),
+			event{at(record.Crashed, 1, 0, 0)}),
+		want: []string{
+			"n1   installs n2's snapshot through entry 2 of term 2, keeps entry 3; c1 gets no answer\n",
+			"n1   crashes; the snapshot through entry 2 with entry 3 after it may not be on its disk " +
+				"yet; c2 gets no answer\n",
+		},
+		never: []string{"drops"},
+	},
+	{
+		name: "a new leader that takes over the log of a voter",
+		events: append(waits[:6:6], event{
+			sent(record.Delivered, raft.Message{
+				Type: raft.RequestVoteResponse, From: 2, To: 1, Term: 3, VoteGranted: true,
+			}),
+			at(record.Truncated, 1, 3, 2), append1(1, 3, 2), at(record.BecameLeader, 1, 3, 0),
+		}),
+		want: []string{"n1   drops entry 3 of term 1: n2 has another there"},
+	},
+	{
+		name:   "a snapshot that the log does not go on from",
+		events: append(waits[:6:6], installs(1, false)),
+		want: []string{"n1   installs n2's snapshot through entry 1 of term 2, " +
+			"drops entries 2-3, which do not follow on it; c1 c2 get no answer\n"},
+		never: []string{"n1   drops", "keeps"},
+	},
+	{
+		name:   "a snapshot of all that there is, and more",
+		events: append(waits[:6:6], installs(3, true), event{append1(1, 4, 2)}, installs(9, false)),
+		want: []string{
+			"snapshot through entry 3 of term 2; c1 c2 get no answer\n",
+			"snapshot through entry 9 of term 2\n",
+		},
+	},
+	{
+		name: "a snapshot that a crash takes away",
+		events: append(waits[:6:6], installs(9, false), event{at(record.Crashed, 1, 0, 0)},
+			event{{Kind: record.Restarted, Server: 1, Term: 2, Index: 3}}),
+		want: []string{
+			"n1   crashes; the snapshot through entry 9 may not be on its disk yet\n",
+			"n1   restarts; on disk: term 2, log through entry 3; the snapshot through entry 9 is lost\n",
+		},
+	},
+	{
+		// Whatever the chunks of a snapshot, it is told once; of the next it is news.
+		name: "a snapshot in pieces, of which one is lost",
+		events: []event{
+			{at(record.BecameLeader, 2, 2, 0)},
+			lost(sends(5), "lost on the way"), lost(sends(5), "lost on the way"),
+			{sent(record.Sent, sends(5))}, {sent(record.Sent, sends(5))},
+			{sent(record.Sent, sends(8))},
+		},
+		want: []string{
+			"0.001000s  .L.  n2   sends n3 a snapshot through entry 5 in pieces, as its log has dropped " +
+				"what n3 lacks, never delivered (lost on the way)\n",
+			"0.003000s  .L.  n2   sends n3 a snapshot through entry 5 in pieces, as its log has dropped " +
+				"what n3 lacks\n",
+			"0.005000s  .L.  n2   sends n3 a snapshot through entry 8 in pieces, as its log has dropped " +
+				"what n3 lacks\n",
+		},
+		never: []string{"0.002000s  .L.  n2", "0.004000s"},
+	},
+	{
+		name: "a snapshot for several",
+		events: []event{
+			{at(record.BecameLeader, 2, 2, 0)},
+			append(event{sent(record.Sent, sendsTo(1, 5))}, lost(sends(5), "lost on the way")...),
+			{sent(record.Sent, sendsTo(1, 5)), sent(record.Sent, sends(5))},
+		},
+		want: []string{
+			"0.001000s  .L.  n2   sends n1 n3 a snapshot through entry 5 in pieces, as its log has " +
+				"dropped what they lack; never delivered to n3 (lost on the way)\n",
+			"0.002000s  .L.  n2   sends n3 a snapshot through entry 5 in pieces, as its log has " +
+				"dropped what n3 lacks\n",
+		},
+	},
+	{
+		// A newer one may be under way when it is told what the last one stands for.
+		name: "logs that are cut short",
+		events: []event{
+			{snapshot(record.SnapshotTaken, 1, 4), snapshot(record.SnapshotTaken, 2, 4)},
+			{{Kind: record.Compacted, Server: 1, Index: 3}, snapshot(record.SnapshotTaken, 1, 8)},
+			{{Kind: record.Compacted, Server: 2, Index: 2}},
+		},
+		want: []string{"     snapshots: n1 through entry 4, in place of the log through 3, " +
+			"n2 through entry 4, in place of the log through 2\n"},
+	},
+	{
+		name: "what a disk gives back",
+		events: []event{
+			{append1(1, 1, 2), append1(1, 2, 2), append1(1, 3, 2)}, {at(record.Crashed, 1, 0, 0)},
+			{{Kind: record.Restarted, Server: 1, Term: 2, Index: 2}, snapshot(record.SnapshotRecovered, 1, 2),
+				{Kind: record.Recovered, Server: 1, Index: 2, EntryTerm: 2}},
+		},
+		want: []string{"n1   restarts; on disk: term 2, a snapshot through entry 2, log through " +
+			"entry 2; entry 3 is lost\n"},
+	},
+}
+
+var changeCases = []storyCase{
+	{
+		name: "who joins has a column, and who is gone leaves it empty until the next head",
+		events: []event{
+			started(1, 2, 3), {{Kind: record.Crashed, Server: 2}}, started(4),
+			{{Kind: record.Retired, Server: 2}}, {{Kind: record.Applied, Server: 1, Index: 1}},
+			{{Kind: record.Applied, Server: 3, Index: 1}, {Kind: record.Applied, Server: 4, Index: 1}},
+			started(5),
+		},
+		want: []string{
+			"  123  who", "  1234  who", "...  all  start with nothing on disk, as followers\n",
+			".x..  n4   starts with nothing on disk, as a follower\n",
+			". ..  n2   is switched off for good\n",
+			". ..  all  have applied the log through entry 1\n",
+			"  1345  who", " ....  n5   starts with nothing on disk, as a follower\n",
+		},
+	},
+	{
+		// What commits the joint configuration comes before what follows from it.
+		name: "from one configuration to another",
+		events: []event{
+			started(1, 2, 3), {at(record.BecameLeader, 1, 1, 0)}, started(4),
+			{configured(1, 1, joint)},
+			{{Kind: record.Persisted, Server: 1, Term: 1, Index: 1, EntryTerm: 1}},
+			{holds(3, 1)},
+			{holds(2, 1), configured(1, 2, ofOther), at(record.Committed, 1, 1, 1)},
+			{holds(4, 2)},
+			{holds(3, 2), at(record.BecameFollower, 1, 1, 0), at(record.Committed, 1, 1, 2)},
+		},
+		want: []string{
+			"n1   appends entry 1 (configuration: n1 n2 n3 and n2 n3 n4 vote jointly), to be sent later\n",
+			"n1   sees entry 1 on n1 n2 n3, a majority: commits\n" +
+				"  0.006000s  L...  n1   appends entry 2 (configuration: n2 n3 n4 vote), to be sent later\n",
+			"n1   no longer leads term 1: it is no voter in the configuration that is committed\n",
+		},
+	},
+	{
+		// Who is not in the newest configuration still leads until that is committed.
+		name: "a leader that is leaving, and hears of nobody",
+		events: []event{
+			started(1, 2, 3), {at(record.BecameLeader, 1, 1, 0)}, {configured(1, 2, ofOther)},
+			{{Kind: record.TimerFired, Server: 1, Number: uint64(raft.ElectionTimer), Term: 1},
+				at(record.BecameFollower, 1, 1, 0)},
+		},
+		want: []string{"n1   no longer leads term 1: it counts too few answers"},
+	},
+	{
+		name: "a pre-candidate that gives up as it is refused, as that of etcd does",
+		events: []event{
+			started(1, 2, 3), {at(record.BecameFollower, 1, 1, 0)}, {at(record.BecamePreCandidate, 1, 1, 0)},
+			{sent(record.Delivered, raft.Message{Type: raft.PreVoteResponse, From: 2, To: 1, Term: 1}),
+				at(record.BecameFollower, 1, 1, 0)},
+		},
+		want: []string{"n1   stops asking whether it could win: n2 would not give it its vote\n"},
+	},
+	{
+		name: "a learner that had to stand, and is not asked for its vote again",
+		events: []event{
+			started(1, 2, 3), {at(record.BecamePreCandidate, 1, 1, 0)},
+			{{Kind: record.TimerFired, Server: 1, Number: uint64(raft.ElectionTimer), Term: 1},
+				at(record.BecameFollower, 1, 1, 0)},
+		},
+		want: []string{
+			"n1   stops asking whether it could win: it is no voter, and nobody has asked it again to lead\n",
+		},
+	},
+	{
+		// A majority is one of the newest configuration that the log has.
+		name: "a configuration that is rolled back",
+		events: []event{
+			started(1, 2, 3),
+			{configured(1, 1, raft.Membership{Voters: raft.SetOf(1)})}, {at(record.Truncated, 1, 2, 0)},
+			{at(record.BecameLeader, 1, 3, 0), append1(1, 1, 3)},
+			{{Kind: record.Persisted, Server: 1, Term: 3, Index: 1, EntryTerm: 3}},
+			{at(record.Committed, 1, 3, 1)},
+		},
+		want: []string{"sees entry 1 on n1: commits"},
+	},
+	{
+		// A bug may take half of an even number for enough. The story counts for itself.
+		name: "half of the votes",
+		events: []event{
+			started(1, 2, 3, 4), {at(record.BecameCandidate, 1, 1, 0)}, {ownVote}, {grants(2, 1), elected},
+			{append1(1, 1, 1)}, {{Kind: record.Persisted, Server: 1, Term: 1, Index: 1, EntryTerm: 1}},
+			{holds(2, 1), at(record.Committed, 1, 1, 1)},
+		},
+		want: []string{
+			"n1   has the votes of n1 n2: leads term 1\n", "n1   sees entry 1 on n1 n2: commits\n",
+		},
+	},
+	{
+		// Who learns has no vote: it is no part of a majority, and makes none.
+		name: "votes of learners",
+		events: []event{
+			started(1, 2, 3), started(4), {configured(1, 1, learning)}, {at(record.BecameCandidate, 1, 1, 0)},
+			{ownVote}, {grants(4, 1)}, {grants(2, 1), elected}, {holds(4, 1), at(record.Committed, 1, 1, 1)},
+		},
+		want: []string{
+			"n1   has the votes of n1 n2, a majority: leads term 1\n", "n1   sees entry 1 on n4: commits\n",
+		},
+	},
+	{
+		name: "a majority of the new voters alone",
+		events: []event{
+			started(1, 2, 3), started(4, 5), {configured(1, 1, growing)}, {at(record.BecameCandidate, 1, 1, 0)},
+			{ownVote}, {grants(4, 1)}, {grants(5, 1), elected},
+		},
+		want: []string{"n1   has the votes of n1 n4 n5: leads term 1\n"},
+	},
+	{
+		name: "some votes, and how many it takes",
+		events: []event{
+			started(1, 2, 3), started(4, 5), {configured(1, 1, growing)}, {at(record.BecameCandidate, 1, 1, 0)},
+			{ownVote}, {grants(4, 1)}, {at(record.BecameCandidate, 1, 2, 0)},
+		},
+		want: []string{"n1   has only the votes of n1 n4, and needs 2 of 3 old voters and 3 of 5 new ones: " +
+			"stands for election again, in term 2\n"},
+	},
+	{
+		name: "an operator who is told to wait",
+		events: []event{
+			{{Kind: record.ChangeAsked, Server: 1, Term: 1, Success: true, Membership: ofThree}},
+			{refusesChange()}, {refusesChange()},
+		},
+		want: []string{"0.001000s  ...  n1   refuses a configuration in which n1 votes, n4 learns: " +
+			"the last change of the configuration is not over\n"},
+		never: []string{"0.000000s  ...  n1", "0.002000s"},
+	},
+}
+
+// What makes n1 a candidate with its own vote, and a leader; and configurations that n1 to n3 change to.
+var (
+	ownVote  = record.Record{Kind: record.Persisted, Server: 1, Term: 1, Peer: 1}
+	elected  = at(record.BecameLeader, 1, 1, 0)
+	learning = raft.Membership{Voters: raft.Servers(3), Learners: raft.SetOf(4)}
+	growing  = raft.Membership{Voters: raft.Servers(5), Outgoing: raft.Servers(3)}
+)
+
+// grants is a vote for n1 that arrives.
+func grants(from raft.ServerID, term raft.Term) record.Record {
+	return sent(record.Delivered, raft.Message{
+		Type: raft.RequestVoteResponse, From: from, To: 1, Term: term, VoteGranted: true,
+	})
+}
+
+func refusesChange() record.Record {
+	return record.Record{
+		Kind: record.ChangeAsked, Server: 1, Term: 1, Number: uint64(raft.ChangePending),
+		Text:       raft.ChangePending.String(),
+		Membership: raft.Membership{Voters: raft.SetOf(1), Learners: raft.SetOf(4)},
+	}
+}
+
+func TestStoriesOfSnapshots(t *testing.T) { checkStories(t, snapshotCases) }
+
+func TestStoriesOfChanges(t *testing.T) { checkStories(t, changeCases) }
+
+// A leader with threads may have another reason to step down than too few answers, which no record shows.
+func TestLeadersWithThreads(t *testing.T) {
+	guest.Register(guest.Protocol{Name: "threads", Threads: true, Start: func(*guest.Start, *raft.Output) guest.Guest {
+		panic("only its name is used")
+	}})
+	events := []event{started(1, 2, 3), {at(record.BecameLeader, 1, 1, 0)}, {at(record.BecameFollower, 1, 1, 0)}}
+	for protocol, want := range map[string]string{"threads": "it steps down\n", "": "it counts too few answers\n"} {
+		text := told(t, timeline.Options{Servers: 3, Protocol: protocol, Width: 200}, stream(events))
+		if want = "n1   no longer leads term 1: " + want; !strings.Contains(text, want) {
+			t.Errorf("protocol %q: no %q in\n%s", protocol, want, text)
+		}
+	}
+}

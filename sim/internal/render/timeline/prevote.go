@@ -1,0 +1,82 @@
+package timeline
+
+import (
+	"fmt"
+
+	"raftkv/raft"
+	"raftkv/sim/record"
+)
+
+// pollText names the servers that a server asks whether it could win the next term (thesis §9.6).
+func (s *Story) pollText(c *scene, server *shadow) string {
+	return s.say("asks %s whether it could win %s%s%s", names(c.polled.reached()),
+		s.words.Next(server.Term), s.endOf(&server.Log), c.polled.lossText(server))
+}
+
+// needNotWait is why a server stands for election as the run begins, and not after a random time.
+const needNotWait = "need not wait (first_leader): "
+
+func (s *Story) tellPreCandidate(c *scene, server *shadow) {
+	why := ""
+	switch {
+	case c.before.Role == raft.Candidate:
+		why = s.say("has only %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
+			c.before.Term, s.missing(c.server, c.before.Votes))
+	case c.before.Role == raft.PreCandidate: // it asked about a term that is over
+		why = s.say("hears of %v from %v: ", server.Term, c.delivered.Server)
+	case s.now == 0:
+		why = needNotWait
+	case server.pushed == s.now: // another line tells by which fault
+	case c.before.Leader != raft.None:
+		why = s.say("no longer hears from %v: ", c.before.Leader)
+	case c.before.Term > 0:
+		why = "hears from no leader: "
+	}
+	s.tellOf(c.server, why+s.pollText(c, server))
+}
+
+// tellPolls: a server asks once more, which is folded; or it would not vote for another. Servers
+// that would are named with the election that follows.
+func (s *Story) tellPolls(c *scene, server *shadow) {
+	if c.polled.to != 0 && c.became != record.BecamePreCandidate {
+		s.attempts.polls = s.attempts.polls.With(c.server)
+		s.attempts.would[c.server] = c.would
+		s.noteAttempt(c.server)
+	}
+	asked := &c.delivered
+	if c.poll.Kind == 0 || c.poll.Success || asked.Message != raft.PreVote || s.crowd() {
+		return
+	}
+	told := reaction{
+		to: raft.PreVote, peer: asked.Server, term: asked.Term, lost: c.poll.lost != "",
+	}
+	if server.news(told) {
+		if s.attempts.polls.Has(asked.Server) {
+			s.flushAttempts()
+		}
+		s.tellOf(c.server, s.say("would not give %v its %s in %s%s%s", asked.Server, s.words.Vote,
+			s.words.Next(asked.Term-1), s.whyNoVote(asked, server), c.poll.lossText()))
+	}
+}
+
+// pollAgain tells the result for a server that has asked for pre-votes again, and how often it has
+// asked.
+func (s *Story) pollAgain(a *attempts, id raft.ServerID, term raft.Term) string {
+	found := s.say("would get no %s but its own", s.words.Votes)
+	if would := a.would[id]; would.Without(id) != 0 {
+		found = s.say("would get only the %s of %s", s.words.Votes, names(would))
+	}
+	again := "asks again"
+	if n := a.count[id]; n > 1 {
+		again = fmt.Sprintf("asks again, %d times", n)
+	}
+	return s.say("%s in %s%s: %s", found, s.words.Next(term-1), s.missing(id, a.would[id]), again)
+}
+
+// becauseOfLeader says why a server refuses a vote that no other rule forbids (§4.2.3, §9.6).
+func (s *Story) becauseOfLeader(server *shadow) string {
+	if server.Leader == raft.None {
+		return ": a leader may be alive"
+	}
+	return s.say(": it hears of %v, leader of %v", server.Leader, server.Term)
+}

@@ -1,0 +1,316 @@
+// Package results is the folder that a run is kept in: all that is needed to run it again, to look
+// at it and to compare it, as files that people and programs can read.
+//
+//	result.json    the verdict, as -json prints it
+//	scenario.toml  the scenario with every value, its seed among them: it needs no other file
+//	trace.jsonl    every record of the run; of a huge run the
+//	               beginning and the end
+//	history.jsonl  what the clients saw; of a huge run the end
+//	index.html     all of it, to be looked at in a browser
+//	latency.svg    pictures for reports, and the numbers behind each: latency.csv and so on, as
+//	               [chart.Names] names them
+package results
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/render/chart"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// The files of a folder.
+const (
+	ResultFile   = "result.json"
+	ScenarioFile = "scenario.toml"
+	TraceFile    = "trace.jsonl"
+	HistoryFile  = "history.jsonl"
+	PageFile     = "index.html"
+)
+
+// isOurs reports whether a folder of results may have a file of that name.
+func isOurs(name string) bool {
+	switch name {
+	case ResultFile, ScenarioFile, TraceFile, HistoryFile, PageFile:
+		return true
+	}
+	picture, isSVG := strings.CutSuffix(name, ".svg")
+	picture, isCSV := strings.CutSuffix(picture, ".csv")
+	return isSVG != isCSV && slices.Contains(chart.Names(), picture)
+}
+
+// Of a huge run a folder keeps so many records, half of them from the beginning and half from the
+// end, in a file of some 60 MB; and so many requests.
+const (
+	TraceRecords    = 400_000
+	HistoryRequests = 100_000
+)
+
+// Write keeps a run in a folder, in place of an earlier run that it holds. It runs the scenario
+// once more, so that the run itself need not be kept in memory, and returns the result of that: its
+// hash must be the same. wall is how long the first took, in nanoseconds. A folder is there as a
+// whole or not at all, whatever happens meanwhile. The error names the file that could not be
+// written, or the mistake that [Check] finds in the folder.
+func Write(
+	dir string, s *scenario.Scenario, first *lab.Result, wall int64,
+) (again lab.Result, err error) {
+	if err := Check(dir, s.Name); err != nil {
+		return again, err
+	}
+	place := linked(filepath.Clean(dir))
+	if err := os.MkdirAll(filepath.Dir(place), 0o777); err != nil {
+		return again, err
+	}
+	d, err := atomicfile.NewFolder(filepath.Dir(place))
+	if err != nil {
+		return again, named(err, nil, dir)
+	}
+	defer d.Remove()
+	again, err = fill(d.Path, s, first, wall)
+	if info, missing := os.Stat(place); err == nil && missing == nil {
+		err = os.Chmod(d.Path, info.Mode().Perm())
+	}
+	if err == nil {
+		err = d.Place(place, func(earlier string) error { return Check(earlier, s.Name) })
+	}
+	return again, named(err, d, dir)
+}
+
+// fill writes the files of a run.
+func fill(
+	dir string, s *scenario.Scenario, first *lab.Result, wall int64,
+) (again lab.Result, err error) {
+	saw := record.NewTail(HistoryRequests)
+	header := HeaderOf(s, first.Seed)
+	view := page.New(s, first, 0)
+	add := func(name string, write func(io.Writer) error) {
+		if err == nil {
+			err = create(filepath.Join(dir, name), write)
+		}
+	}
+	put := func(name string, data []byte) {
+		add(name, func(w io.Writer) error { _, err := w.Write(data); return err })
+	}
+	put(ScenarioFile, s.Seeded(first.Seed).TOML())
+	add(TraceFile, func(w io.Writer) error {
+		records := trace.NewWriter(w, header)
+		if first.Records > TraceRecords {
+			records.LeaveOut(TraceRecords/2+1, first.Records-TraceRecords/2)
+		}
+		again = new(lab.Lab).Run(s, first.Seed, func(r *record.Record) {
+			records.Observe(r)
+			saw.Observe(r)
+			view.Observe(r)
+		})
+		return records.Close()
+	})
+	add(HistoryFile, func(w io.Writer) error {
+		return trace.WriteHistory(w, header, saw.Operations(), saw.Omitted())
+	})
+	put(ResultFile, append(first.JSON(wall), '\n'))
+	add(PageFile, view.Write)
+	for _, p := range view.Pictures() {
+		put(p.Name+".svg", p.SVG)
+		put(p.Name+".csv", p.CSV)
+	}
+	return again, err
+}
+
+func create(path string, write func(io.Writer) error) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	buffer := bufio.NewWriter(file)
+	return cmp.Or(write(buffer), buffer.Flush(), file.Sync(), file.Close())
+}
+
+// Check returns a [Refusal] if a run of the scenario of that name cannot be kept in a folder: it
+// must be new, empty, or hold nothing but an earlier run of that scenario, as it was kept.
+func Check(dir, scenario string) (err error) {
+	if filepath.Clean(dir) == "." {
+		return &Refusal{"the folder in which this program runs cannot be replaced, want another"}
+	}
+	const attempts = 3 // another may be replacing it
+	for range attempts {
+		if err = check(dir, scenario); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+func check(dir, scenario string) error {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	const want = "want a new folder, an empty one, or one of results"
+	for _, e := range entries {
+		if !isOurs(e.Name()) {
+			return &Refusal{fmt.Sprintf("%s holds %s, %s", dir, e.Name(), want)}
+		}
+	}
+	earlier, err := readResult(dir)
+	switch {
+	case err != nil:
+		return &Refusal{fmt.Sprintf("%s holds %s, and no result of a run, %s",
+			dir, entries[0].Name(), want)}
+	case earlier.name != scenario:
+		return &Refusal{fmt.Sprintf("%s holds a run of %s, want another folder, or it moved away",
+			dir, earlier.name)}
+	}
+	if _, err = Read(dir); errors.Is(err, errChanged) {
+		return &Refusal{fmt.Sprintf("%s/%s %v, want another folder, or it moved away",
+			dir, ScenarioFile, errChanged)}
+	}
+	return nil
+}
+
+// HeaderOf is the header of the files of a run.
+func HeaderOf(s *scenario.Scenario, seed uint64) trace.Header {
+	return trace.Header{
+		Scenario: s.Name, Seed: seed, Nodes: s.Cluster.Servers, Clients: s.Cluster.Clients,
+		Digest: s.Digest(), Protocol: s.Cluster.Server.Protocol,
+	}
+}
+
+// Link makes results/latest, beside the folder, lead to it. Where there are no links, it does
+// nothing.
+func Link(dir string) {
+	latest := filepath.Join(filepath.Dir(dir), "latest")
+	if info, err := os.Lstat(latest); err == nil && info.Mode()&fs.ModeSymlink == 0 {
+		return // not ours
+	}
+	if d, err := atomicfile.New(filepath.Dir(dir)); err == nil {
+		defer d.Remove()
+		if os.Symlink(filepath.Base(dir), d.Path) == nil {
+			_ = d.Place(latest, nil)
+		}
+	}
+}
+
+// Folder is a run that was kept.
+type Folder struct {
+	Scenario scenario.Resolved
+	Seed     uint64
+	Hash     string // of its trace, as the result has it
+
+	name      string     // of the scenario
+	violation *Violation // nil for none
+}
+
+// Violation is the first violation in the result of a run that was kept.
+type Violation struct {
+	Check   string     `json:"check"`
+	Event   uint64     `json:"event"`
+	At      vtime.Time `json:"time_ns"` // of that event
+	Message string     `json:"message"`
+}
+
+// ViolationIn returns the first violation of the run in a folder; nil if there is none.
+func ViolationIn(dir string) (*Violation, error) {
+	folder, err := readResult(dir)
+	return folder.violation, err
+}
+
+// Read reads a folder that [Write] has written. The error names the file that is wrong, and the
+// mistake.
+func Read(dir string) (Folder, error) {
+	folder, err := readResult(dir)
+	if err != nil {
+		return folder, err
+	}
+	path := filepath.Join(dir, ScenarioFile)
+	folder.Scenario, err = scenario.Load(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return folder, fmt.Errorf("%s has no %s, want the folder whole", dir, ScenarioFile)
+	}
+	if err != nil {
+		return folder, err
+	}
+	return folder, folder.isOf(dir)
+}
+
+// errChanged is the error for a scenario that no longer belongs to the run beside it.
+var errChanged = errors.New("was changed since the run was kept")
+
+// isOf reports whether the kept run still is a run of the scenario, as the trace shows.
+func (f *Folder) isOf(dir string) error {
+	path := filepath.Join(dir, TraceFile)
+	file, err := os.Open(path)
+	if err != nil {
+		return fmt.Errorf("%s has no %s, want the folder whole", dir, TraceFile)
+	}
+	defer file.Close()
+	reader, err := trace.NewReader(file)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if reader.Header().Digest != f.Scenario.Digest() {
+		return fmt.Errorf("%s/%s %w, want it as it was; to run it as it is: sim -scenario %s",
+			dir, ScenarioFile, errChanged, text.Word(filepath.Join(dir, ScenarioFile)))
+	}
+	return nil
+}
+
+// readResult reads what the result says of a run.
+func readResult(dir string) (Folder, error) {
+	path := filepath.Join(dir, ResultFile)
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Folder{}, fmt.Errorf("%s has no %s, want a folder that -out has written",
+			dir, ResultFile)
+	}
+	if err != nil {
+		return Folder{}, err
+	}
+	var result struct {
+		Format    string     `json:"format"`
+		Version   int        `json:"version"`
+		Scenario  string     `json:"scenario"`
+		Seed      string     `json:"seed"`
+		TraceHash string     `json:"trace_hash"`
+		Violation *Violation `json:"violation"`
+	}
+	if err := json.Unmarshal(data, &result); err != nil || result.Format != lab.ResultFormat {
+		return Folder{}, fmt.Errorf("%s is no result of a run", path)
+	}
+	if result.Version > lab.ResultVersion {
+		return Folder{}, fmt.Errorf("%s has version %d of the format, this program knows %d",
+			path, result.Version, lab.ResultVersion)
+	}
+	seed, ok := scenario.ParseSeed(result.Seed)
+	if !ok {
+		return Folder{}, fmt.Errorf("%s: the seed is %q, want a number of 64 bits",
+			path, result.Seed)
+	}
+	return Folder{
+		Seed: seed, Hash: result.TraceHash, name: result.Scenario, violation: result.Violation,
+	}, nil
+}
+
+// Is reports whether a path leads to a folder.
+func Is(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}

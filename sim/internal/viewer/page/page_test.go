@@ -1,0 +1,339 @@
+package page_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+func TestMain(m *testing.M) { chromium.Main(m) }
+
+// The diagram is drawn; clicks and keys move the cursor, which all views share; the address names the event, and opens
+// the page there.
+func TestCursor(t *testing.T) {
+	path, _ := pageOf(t, "leader-crash", 3, 0)
+	tab := chromium.Open(t)
+	tab.Visit(path, "")
+	first := cursor(tab)
+	for _, canvas := range []string{"timeline", "overview"} {
+		if colours := chromium.Ask[int](tab, fmt.Sprintf(coloursOn, canvas)); colours < 5 {
+			t.Errorf("%s has %d colours", canvas, colours)
+		}
+	}
+	tab.Press(kb.ArrowRight)
+	wantCursor(tab, first+1)
+	tab.Press("F")
+	wantCursor(tab, first)
+	line := chromium.Ask[string](tab, `document.querySelector("[aria-current]").textContent`)
+	if !strings.Contains(line, "n1 crashes, leader of term 1") {
+		t.Errorf("after the first fault the story is at %q", line)
+	}
+	tab.Do(chromedp.MouseClickXY(1000, 600))
+	event := cursor(tab)
+	if event <= first {
+		t.Errorf("a click at the right leads to event %d, want a later one than %d", event, first)
+	}
+	tab.Visit(path, chromium.Ask[string](tab, "location.hash"))
+	wantCursor(tab, event)
+	tab.Visit(path, "#event=999999")
+	cursor(tab)
+	if words := chromium.Ask[string](tab, `document.getElementById("now").textContent`); !strings.HasPrefix(words,
+		"event 999999 is not among 1 to ") {
+		t.Errorf("at an event that there is not the page says %q", words)
+	}
+	tab.Press("?")
+	if !chromium.Ask[bool](tab, `document.getElementById("help").open`) {
+		t.Error("the key ? does not open the help")
+	}
+}
+
+// coloursOn counts the colours of a canvas, some of them.
+const coloursOn = `(() => {
+	const canvas = document.getElementById("%s"), { width, height } = canvas;
+	const pixels = new Uint32Array(canvas.getContext("2d").getImageData(0, 0, width, height).data.buffer);
+	return new Set(pixels).size;
+})()`
+
+// cursor returns the event at which the page is, as its field says, when the page has been drawn.
+func cursor(tab *chromium.Tab) int {
+	tab.Helper()
+	return chromium.Ask[int](tab, `new Promise(done => requestAnimationFrame(() => requestAnimationFrame(
+		() => done(Number(document.getElementById("event").value)))))`)
+}
+
+func wantCursor(tab *chromium.Tab, event int) {
+	tab.Helper()
+	if at := cursor(tab); at != event {
+		tab.Errorf("the cursor is at event %d, want %d", at, event)
+	}
+}
+
+// The same run has the same page, and the page needs nothing from anywhere else.
+func TestPageAlone(t *testing.T) {
+	first, _ := pageOf(t, "leader-crash", 3, 0)
+	second, _ := pageOf(t, "leader-crash", 3, 0)
+	page, err := os.ReadFile(first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, _ := os.ReadFile(second); !bytes.Equal(page, again) {
+		t.Error("the same run has another page")
+	}
+	for _, fetch := range []string{`src=`, `@import`, `url(`, `fetch(`, `<link`} {
+		if bytes.Contains(page, []byte(fetch)) {
+			t.Errorf("the page has %s", fetch)
+		}
+	}
+}
+
+// However much clients write, and however long the run is, the page has less than 8 MB.
+func TestPageIsSmall(t *testing.T) {
+	s, err := scenario.Parse("crowd", []byte(`
+num_nodes = 5
+num_clients = 1000
+workload = {requests_per_client = 30, value_size = 300, keys = {count = 100_000}}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := new(lab.Lab).Run(s, 1, nil)
+	view := page.New(s, &result, 0)
+	new(lab.Lab).Run(s, 1, view.Observe)
+	var file bytes.Buffer
+	if err := view.Write(&file); err != nil {
+		t.Fatal(err)
+	}
+	if result.Events < 100_000 || file.Len() > 8_000_000 {
+		t.Errorf("the view of a run with %d events has %d bytes", result.Events, file.Len())
+	}
+}
+
+// TestOpensWhereSomethingHappens: a page begins with the first fault, refusal or split vote. A calm run has only an
+// election to show.
+func TestOpensWhereSomethingHappens(t *testing.T) {
+	const candidates = "num_nodes = 4\nraft = {first_leader = \"none\", pre_vote = false, " +
+		"waits = {n1 = [\"200ms\"], n2 = [\"200ms\"]}}"
+	const viaFollower = "num_clients = 1\n[[workload.script]]\nat = \"1s\"\nclient = \"c1\"\nget = \"k\"\nvia = \"n2\""
+	tab := chromium.Open(t)
+	for _, c := range []struct {
+		what, text string
+
+		kind record.Kind
+		nth  int
+	}{
+		{"the election", "num_nodes = 3", record.BecameLeader, 1},
+		{"the fault", "[[fault]]\nat = \"1s\"\ndo = \"crash\"\nnode = \"leader\"", record.FaultBegan, 1},
+		{"the second candidate", candidates, record.BecameCandidate, 2},
+		{"the refusal", viaFollower, record.Returned, 1},
+	} {
+		s, err := scenario.Parse("small", []byte(c.text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, event, left := new(lab.Lab).Run(s, 1, nil), uint64(0), c.nth
+		view := page.New(s, &result, 0)
+		new(lab.Lab).Run(s, 1, func(r *record.Record) {
+			if view.Observe(r); r.Kind == c.kind {
+				if left--; left == 0 {
+					event = r.Event
+				}
+			}
+		})
+		tab.Visit(write(t, view), "")
+		if got := cursor(tab); uint64(got) != event || event == 0 {
+			t.Errorf("the page opens at event %d, want %d, that of %s", got, event, c.what)
+		}
+	}
+}
+
+// TestLongRun: of a long run that passes a page has the part around the first fault, or else the beginning, and opens
+// where something happens. What was committed before the part begins contradicts nothing.
+func TestLongRun(t *testing.T) {
+	const long = "num_clients = 2\nduration = \"10m\"\nraft = {heartbeat = \"5ms\"}\n" +
+		"[[workload.script]]\nat = \"200s\"\nclient = \"c1\"\nget = \"k\"\n"
+	const crash = "[[fault]]\nat = \"90s\"\ndo = \"crash\"\nnode = \"leader\"\nfor = \"1s\"\n"
+	tab := chromium.Open(t)
+	for text, kind := range map[string]record.Kind{long: record.BecameLeader, long + crash: record.FaultBegan} {
+		s, err := scenario.Parse("long", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, event := new(lab.Lab).Run(s, 1, nil), uint64(0)
+		view := page.New(s, &result, 0)
+		new(lab.Lab).Run(s, 1, func(r *record.Record) {
+			if view.Observe(r); r.Kind == kind && event == 0 {
+				event = r.Event
+			}
+		})
+		tab.Visit(write(t, view), "")
+		wantCursor(tab, int(event))
+		said := chromium.Ask[[]int](tab, `[page.run.records[0].event, page.run.records.at(-1).event,
+			...[".applied", ".clash"].map(look => document.querySelectorAll("#logs td" + look).length)]`)
+		first, last, applied, clashes := said[0], said[1], said[2], said[3]
+		if (first == 1) != (kind == record.BecameLeader) || uint64(last) == result.Events {
+			t.Errorf("the page has events %d to %d of %d, and opens at %d", first, last, result.Events, event)
+		}
+		if applied == 0 && first > 1 || clashes > 0 {
+			t.Errorf("%d entries are applied, and %d contradict others", applied, clashes)
+		}
+	}
+}
+
+// TestNoLineIsCut: of an event with many records as many are in sight as are whole.
+func TestNoLineIsCut(t *testing.T) {
+	path, _ := pageOf(t, "default", 42, 0)
+	tab := chromium.Open(t)
+	tab.Visit(path, "")
+	cursor(tab)
+	cut := chromium.Ask[[]string](tab, `["records", "story"].flatMap(id => {
+		const { bottom } = document.getElementById(id).getBoundingClientRect();
+		return [...document.querySelectorAll("#" + id + " li")].filter(line => {
+			const box = line.getBoundingClientRect();
+			return box.top < bottom - 1 && box.bottom > bottom + 1;
+		}).map(line => line.textContent);
+	})`)
+	if len(cut) > 0 {
+		t.Errorf("these lines are cut: %q", cut)
+	}
+}
+
+// TestOldBrowser: a browser that lacks what a page needs is told so, and any other is not blamed.
+func TestOldBrowser(t *testing.T) {
+	path, _ := pageOf(t, "default", 42, 0)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	old := bytes.Replace(text, []byte("<script>"), []byte("<script>delete window.DecompressionStream;"), 1)
+	if err := os.WriteFile(path, old, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	tab := chromium.Open(t)
+	tab.Do(chromedp.Navigate("file://" + path))
+	const want = "this page wants a browser of 2024 or later"
+	if said := chromium.Ask[string](tab, `document.getElementById("now").textContent`); said != want {
+		t.Errorf("the page says %q, want %q", said, want)
+	}
+}
+
+// A run that is convicted opens where it went wrong, and says so in words.
+func TestViolation(t *testing.T) {
+	path, result := pageOf(t, "lease-drift", 1, 0)
+	tab := chromium.Open(t)
+	tab.Visit(path, "")
+	wantCursor(tab, int(result.Violation.Event))
+	words := chromium.Ask[string](tab, `document.querySelector("section.violation").innerText`)
+	if !strings.Contains(words, result.Violation.Message) {
+		t.Errorf("the page says %q, want %q", words, result.Violation.Message)
+	}
+}
+
+// TestMargins: a page has a strip of how many more servers may fail, where that changes.
+func TestMargins(t *testing.T) {
+	tab := chromium.Open(t)
+	for name, want := range map[string]string{"default": "", "swizzle": "2 1 0 -1 0 1 2"} {
+		path, _ := pageOf(t, name, 3, 0)
+		tab.Visit(path, "")
+		if got := chromium.Ask[string](tab, `page.run.margins.all.map(m => m.more).join(" ")`); got != want {
+			t.Errorf("%s: the page shows %q, want %q", name, got, want)
+		}
+	}
+}
+
+// server is what the page and a world both know of a server.
+type server struct {
+	Name, State, Role             string
+	Term, Commit, Applied, Length uint64
+	Terms                         string // of the last entries
+}
+
+// TestServersAreThoseOfTheWorld: what the page makes of the records is what the world was, at many
+// moments, forwards and backwards.
+func TestServersAreThoseOfTheWorld(t *testing.T) {
+	tab := chromium.Open(t)
+	for _, name := range []string{"chaos", "log-storm", "membership-storm", "compaction", "bench"} {
+		path, _ := pageOf(t, name, 7, 0)
+		tab.Visit(path, "")
+		s := builtIn(t, name)
+		first := uint64(chromium.Ask[int](tab, "page.run.records[0].event")) // of a long run a part
+		last := uint64(chromium.Ask[int](tab, "page.run.records.at(-1).event"))
+		for i := range deeptest.Of[uint64](8, 40) {
+			event := first + (i*7919)%(last-first)
+			at := new(lab.Lab).RunUntil(s, 7, lab.AfterEvent(event), nil)
+			want := serversOf(&at.World)
+			var got []server
+			text := chromium.Ask[string](tab, fmt.Sprintf(serversAt, event))
+			if err := json.Unmarshal([]byte(text), &got); err != nil {
+				t.Fatal(err)
+			}
+			if fmt.Sprint(got) != fmt.Sprint(want) {
+				t.Fatalf("%s, event %d: the page has\n%+v, the world\n%+v", name, event, got, want)
+			}
+		}
+	}
+}
+
+// TestFaultsAreThoseOfTheWorld: what the page shows as in force is, whatever has ended it.
+func TestFaultsAreThoseOfTheWorld(t *testing.T) {
+	tab := chromium.Open(t)
+	for _, name := range []string{"split-brain", "frozen-core", "rolling-restart", "swizzle"} {
+		path, result := pageOf(t, name, 3, 0)
+		tab.Visit(path, "")
+		s := builtIn(t, name)
+		for i := range uint64(30) {
+			event := 1 + (i*7919)%result.Events
+			at := new(lab.Lab).RunUntil(s, 3, lab.AfterEvent(event), nil)
+			var want []string
+			for _, f := range at.World.Faults {
+				want = append(want, f.Text)
+			}
+			got := chromium.Ask[[]string](tab, fmt.Sprintf(`page.run.faults.all.filter(
+				f => f.event <= %d && f.to > %v).map(f => f.text)`, event, float64(at.World.TimeNS)/1e6))
+			slices.Sort(got)
+			slices.Sort(want)
+			if !slices.Equal(got, want) {
+				t.Fatalf("%s, event %d: the page has %q, the world %q", name, event, got, want)
+			}
+		}
+	}
+}
+
+const serversAt = `(() => {
+	page.run.servers.goTo(page.run.takenThrough(%d));
+	return JSON.stringify([...page.run.servers].filter(s => s.life === "running" || s.life === "paused").map(s => ({
+		Name: s.name, State: s.life, Role: s.role, Term: s.term, Commit: s.commit, Applied: s.applied,
+		Length: s.last, Terms: s.log.slice(-5).map(entry => entry.entry_term).join(" "),
+	})));
+})()`
+
+// serversOf returns the servers that are up: of the others the state shows their disks.
+func serversOf(w *inspect.State) (all []server) {
+	for _, s := range w.Servers {
+		if s.State != "running" && s.State != "paused" {
+			continue
+		}
+		var terms []string
+		for _, entry := range s.Log[max(0, len(s.Log)-5):] {
+			terms = append(terms, fmt.Sprint(entry.Term))
+		}
+		all = append(all, server{
+			s.Name.String(), s.State, s.Role, s.Term, s.Commit, s.Applied, s.Last.Index, strings.Join(terms, " "),
+		})
+	}
+	return all
+}

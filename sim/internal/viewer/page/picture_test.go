@@ -1,0 +1,101 @@
+package page_test
+
+import (
+	"bytes"
+	"flag"
+	"image"
+	"image/draw"
+	"image/png"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"raftkv/sim/internal/testutil/chromium"
+)
+
+var update = flag.Bool("update", false, "make the pictures anew")
+
+// pictureMax is how many bytes a picture in the manual has at most: the connection of a reader may be slow.
+const pictureMax = 250_000
+
+// The pictures in the manual are pages of real runs, as the commands beside them make them.
+func TestPictures(t *testing.T) {
+	const root = "../../../../"
+	for _, picture := range []struct {
+		name, command, shownIn string
+
+		height int64 // of the part of the page, in pixels
+	}{
+		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", 910},
+		{"figure-8", "zoo run older-term-counted", "raft/README.md", 1000},
+	} {
+		path := "testdata/pictures/" + picture.name + ".png"
+		if *update {
+			take(t, root+path, picture.command, picture.height)
+		}
+		info, err := os.Stat(root + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info.Size() > pictureMax {
+			t.Errorf("%s has %d bytes, want at most %d", path, info.Size(), pictureMax)
+		}
+		shown, err := os.ReadFile(root + picture.shownIn)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, words := range []string{path, "go run ./sim " + picture.command} {
+			if !strings.Contains(string(shown), words) {
+				t.Errorf("%s has no %q", picture.shownIn, words)
+			}
+		}
+	}
+}
+
+// take makes a picture of the page of a run, as a command makes it.
+func take(t *testing.T, path, command string, height int64) {
+	t.Helper()
+	folder := filepath.Join(t.TempDir(), "results")
+	run := exec.Command("go", append([]string{"run", "./sim"}, strings.Fields(command+" -out "+folder)...)...)
+	run.Dir = "../../../.."
+	if out, err := run.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	tab := chromium.Open(t)
+	tab.Do(chromedp.EmulateViewport(1180, height, chromedp.EmulateScale(1.2)))
+	tab.Visit(folder+"/index.html", "")
+	picture, err := chromedp.Run(tab.Context, chromedp.CaptureScreenshot())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, small(t, picture), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// small packs a picture better than a browser does, which is in a hurry. It merges shades of a colour that look the
+// same.
+func small(t *testing.T, picture []byte) []byte {
+	t.Helper()
+	decoded, err := png.Decode(bytes.NewReader(picture))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pixels := image.NewNRGBA(decoded.Bounds())
+	draw.Draw(pixels, pixels.Rect, decoded, image.Point{}, draw.Src)
+	for i := range pixels.Pix {
+		pixels.Pix[i] |= 7
+	}
+	var packed bytes.Buffer
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&packed, pixels); err != nil {
+		t.Fatal(err)
+	}
+	return packed.Bytes()
+}

@@ -1,0 +1,92 @@
+package page_test
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// markup is a scenario whose name, key and value would put an image into a page, or end a program.
+const markup = `name = "<img src=x onerror=console.log(1)>"
+num_nodes = 3
+num_clients = 1
+
+[[workload.script]]
+at = "1s"
+client = "c1"
+put = "</script><b>"
+value = "<img src=x onerror=console.log(2)>\u0000\u001b[31m]]>\n'\u202e\ufffe"
+`
+
+// tooltips points at each request on Porcupine's page, and returns what the page says of it.
+const tooltips = `[...document.querySelectorAll(".target-rect")].map(request => {
+	request.dispatchEvent(new MouseEvent("mouseover"));
+	request.dispatchEvent(new MouseEvent("mousemove"));
+	return document.querySelector("#canvas > div").textContent;
+}).join()`
+
+// Pages show what users write, and it does nothing there.
+func TestTextStaysText(t *testing.T) {
+	s, err := scenario.Parse("markup.toml", []byte(markup))
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := new(lab.Lab).Run(s, 1, nil)
+	play := func(sink record.Sink) { new(lab.Lab).Run(s, 1, sink) }
+	view := page.New(s, &result, 0)
+	play(view.Observe)
+	own := writeTo(t, view.Write)
+	format, _ := export.Named("porcupine")
+	porcupine := writeTo(t, func(w io.Writer) error {
+		return format.Write(w, &export.Run{Header: results.HeaderOf(s, 1), Play: trace.FromRun(play)})
+	})
+
+	tab := chromium.Open(t)
+	tab.Visit(own, "")
+	expectText(tab, "document.body.textContent", "onerror=console.log(1)>", "</script><b>", "onerror=console.log(2)>")
+	tab.Do(chromedp.Navigate("file://" + porcupine))
+	expectText(tab, "document.body.textContent", "</script><b>")
+	expectText(tab, tooltips, `"<img src=x onerror=console.log(2)>`)
+}
+
+// writeTo returns the path of a new page.
+func writeTo(t *testing.T, write func(io.Writer) error) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "page.html")
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if err := write(file); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// expectText expects words in what an expression comes to, and no element that is made of them.
+func expectText(b *chromium.Tab, expression string, words ...string) {
+	b.Helper()
+	got := chromium.Ask[string](b, expression)
+	for _, one := range words {
+		if !strings.Contains(got, one) {
+			b.Errorf("the page does not show %s", one)
+		}
+	}
+	if images := chromium.Ask[int](b, "document.images.length"); images != 0 {
+		b.Errorf("a text has become %d images", images)
+	}
+}

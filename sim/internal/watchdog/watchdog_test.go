@@ -1,0 +1,56 @@
+package watchdog
+
+import (
+	"runtime"
+	"testing"
+	"time"
+
+	"raftkv/sim/internal/sysinfo"
+)
+
+// TestBesideOthers: a step may take long where it has to share the processors, and one that never returns is found
+// there too.
+func TestBesideOthers(t *testing.T) {
+	defer func(limit time.Duration) { Limit = limit }(Limit)
+	Limit = 50 * time.Millisecond
+	others := 2 * runtime.GOMAXPROCS(0)
+	stop := make(chan struct{})
+	defer close(stop)
+	compute := func(until func() bool) {
+		for !until() {
+			for range 100_000 {
+			}
+		}
+	}
+	isStopped := func() bool {
+		select {
+		case <-stop:
+			return true
+		default:
+			return false
+		}
+	}
+	for range others {
+		go compute(isStopped)
+	}
+	for name, test := range map[string]struct {
+		step    func()
+		isStuck bool
+	}{
+		"half the limit": {func() {
+			end := sysinfo.Used() + time.Duration(others+1)*Limit/2
+			compute(func() bool { return sysinfo.Used() > end })
+		}, false},
+		"a loop": {func() { compute(isStopped) }, true},
+		"a wait": {func() { <-stop }, true},
+	} {
+		func() {
+			defer func() {
+				if _, isStuck := recover().(Stuck); isStuck != test.isStuck {
+					t.Errorf("%s: given up is %v", name, isStuck)
+				}
+			}()
+			Do("it", nil, func(*Call) { test.step() })
+		}()
+	}
+}

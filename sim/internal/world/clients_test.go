@@ -1,0 +1,248 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+)
+
+func (s story) byClient(number uint32) story {
+	return s.where(func(r *record.Record) bool { return r.Client == number })
+}
+
+// A client that asks a crashed server learns of the crash at once, and sends the request to the new leader. If the
+// machine is off, the client waits for its timeout.
+func TestRequestsToServersThatAreDown(t *testing.T) {
+	for _, test := range []struct {
+		do  record.Verb
+		why string
+	}{{record.Crash, record.ConnectionRefused}, {record.PowerLoss, reasonDown}} {
+		thinks := func(c *Config) { c.Client.ThinkTime = constantly(20 * ms) }
+		records, ending := run(t, defaultWorld(thinks, with(on(test.do, 1, 100*ms, 0))), 1)
+		wantEnding(t, ending, record.Settled)
+		missed := records.of(record.Missed).where(func(r *record.Record) bool { return r.Text == test.why })
+		if len(missed) == 0 {
+			t.Fatalf("%v: nobody asked the server that was down", test.do)
+		}
+		leads := records.of(record.BecameLeader)[1]
+		for _, m := range missed {
+			own := records.byClient(m.Client).where(func(r *record.Record) bool { return r.Operation == m.Operation })
+			returned, took := own.of(record.Returned).wantOne(t, "its end"), vtime.Duration(0)
+			took = returned.At.Sub(own.of(record.Invoked).wantOne(t, "the request").At)
+			if test.do == record.PowerLoss && (returned.Outcome != record.Unknown || took != vtime.Second) {
+				t.Errorf("%v: after %v it returned %+v, want unknown after 1 s", test.do, took, returned)
+			}
+			if test.do == record.PowerLoss {
+				continue
+			}
+			again := own.of(record.Retried).wantOne(t, "another attempt")
+			if again.At != leads.At || again.Server != leads.Server || !returned.Outcome.Answered() {
+				t.Errorf("%v leads at %v; the client asks %v at %v, and then: %v",
+					leads.Server, leads.At, again.Server, again.At, returned.Outcome)
+			}
+		}
+	}
+}
+
+// Nobody takes the request, but of the last attempt the client may not have heard that when its timeout is over.
+func TestAClientGivesUpAServerThatStaysDown(t *testing.T) {
+	config := defaultWorld(with(on(record.Crash, 1, 100*ms, 0)), func(c *Config) {
+		c.Servers, c.Client.ThinkTime, c.Duration = 1, constantly(30*ms), 5*vtime.Second
+	})
+	for _, route := range []client.Route{client.ToldLeader, client.Discover} {
+		config.Client.Route = route
+		records, _ := run(t, config, 1)
+		gaveUp, sure := 0, false
+		for _, r := range records.of(record.Returned) {
+			invoked := records.byClient(r.Client).of(record.Invoked).where(
+				func(i *record.Record) bool { return i.Operation == r.Operation }).wantOne(t, "the request")
+			if invoked.At < instant(100*ms) {
+				continue
+			}
+			gaveUp++
+			sure = sure || r.Outcome == record.Rejected
+			wrong := r.Outcome.Answered() || route == client.ToldLeader && r.Outcome != record.Rejected
+			if wrong || r.At != invoked.At.Add(vtime.Second) {
+				t.Errorf("asked at %v, it returned %+v, want no answer after 1 s", invoked.At, r)
+			}
+		}
+		if gaveUp == 0 || !sure {
+			t.Errorf("%d gave up; sure that nobody took the request: %v", gaveUp, sure)
+		}
+	}
+}
+
+// A crash closes the connections of clients that wait for an answer; an answer that has left before comes first. If the
+// machine is off, nobody hears anything.
+func TestACrashClosesConnections(t *testing.T) {
+	for _, do := range []record.Verb{record.Crash, record.PowerLoss} {
+		closed, answered := 0, 0
+		for seed := range uint64(50) {
+			config := defaultWorld(with(on(do, 1, 60*ms, 0)))
+			records, _ := run(t, config, seed)
+			for _, r := range records.of(record.Returned) {
+				switch {
+				case r.Server != 1 || r.At < instant(60*ms):
+				case r.Text == record.ConnectionClosed:
+					closed++
+				case r.Outcome.Answered():
+					answered++
+				}
+			}
+		}
+		if do == record.Crash && closed < 50 || do == record.PowerLoss && closed > 0 || answered == 0 {
+			t.Errorf("%v: %d connections closed, %d answers were on their way", do, closed, answered)
+		}
+	}
+}
+
+// A leader learns once that another server is down, and sends it one request with each heartbeat. Of a machine without
+// power, and over a link that is cut, it learns nothing.
+func TestALeaderLearnsThatAnotherServerIsDown(t *testing.T) {
+	for _, test := range []struct {
+		name   string
+		faults []fault.Fault
+		learns int
+	}{
+		{"crash", []fault.Fault{on(record.Crash, 2, 100*ms, 400*ms), on(record.Crash, 2, 700*ms, 0)}, 2},
+		{"power loss", []fault.Fault{on(record.PowerLoss, 2, 100*ms, 0)}, 0},
+		{"cut off", []fault.Fault{on(record.Isolate, 2, 100*ms, 0), on(record.Crash, 2, 100*ms, 0)}, 0},
+	} {
+		config := defaultWorld(with(test.faults...), func(c *Config) {
+			c.Client.Requests, c.Client.ThinkTime = 100, constantly(ms)
+		})
+		records, _ := run(t, config, 1)
+		if got := len(records.of(record.Unreachable)); got != test.learns {
+			t.Errorf("%s: the leader learns %d times of a crash, want %d", test.name, got, test.learns)
+		}
+	}
+}
+
+// While there is no leader, the clients wait. All of them learn of the first leader at once.
+func TestClientsWaitForALeader(t *testing.T) {
+	for seed := range uint64(20) {
+		config := defaultWorld(func(c *Config) { c.FirstLeader = raft.None })
+		records, ending := run(t, config, seed)
+		wantEnding(t, ending, record.Settled)
+		leader := records.of(record.BecameLeader)[0]
+		for number := uint32(1); number <= config.Clients; number++ {
+			first := records.byClient(number).of(record.Invoked)[0]
+			if first.At != leader.At || first.Server != leader.Server {
+				t.Fatalf("seed %d: client %d first asks %v at %v; %v leads since %v",
+					seed, number, first.Server, first.At, leader.Server, leader.At)
+			}
+		}
+	}
+}
+
+// Who is refused asks the leader next.
+func TestARefusedClientAsksTheLeaderNext(t *testing.T) {
+	config := defaultWorld(func(c *Config) {
+		c.Client.Script = []client.Scripted{
+			{At: instant(100 * ms), Client: 1, Action: record.Get, Key: "a", Via: 2},
+			{At: instant(200 * ms), Client: 1, Action: record.Get, Key: "a"},
+		}
+	})
+	records, ending := run(t, config, 1)
+	wantEnding(t, ending, record.Settled)
+	asked, heard := records.of(record.Invoked), records.of(record.Returned)
+	if asked[0].Server != 2 || heard[0].Outcome != record.Rejected {
+		t.Errorf("it asks %v first, and hears %v", asked[0].Server, heard[0].Outcome)
+	}
+	if asked[1].Server != 1 || heard[1].Outcome != record.KeyMissing {
+		t.Errorf("then it asks %v, and hears %v", asked[1].Server, heard[1].Outcome)
+	}
+}
+
+// Clients begin no request with a server that has stepped down while another one leads. A deposed leader that does not
+// know it yet is still asked.
+func TestClientsLearnOfTheNewLeader(t *testing.T) {
+	deposed := 0
+	for seed := range uint64(50) {
+		config := defaultWorld(func(c *Config) {
+			c.Client.ThinkTime, c.Client.Requests, c.Duration = between(0, 800*ms), 20, 10*vtime.Second
+			c.Server.Raft.CheckQuorum = seed%2 == 0
+		}, with(on(record.Isolate, 1, 500*ms, vtime.Second), on(record.Crash, 2, 2*vtime.Second, 500*ms),
+			on(record.Pause, 3, 3*vtime.Second, vtime.Second), on(record.Crash, 1, 5*vtime.Second, 500*ms)))
+		records, _ := run(t, config, seed)
+		leads := map[raft.ServerID]raft.Term{} // by what each knows
+		for _, r := range records {
+			switch r.Kind {
+			case record.BecameLeader:
+				leads[r.Server] = r.Term
+			case record.BecameFollower, record.Crashed:
+				delete(leads, r.Server)
+			case record.Invoked:
+				if leads[r.Server] == 0 && len(leads) > 0 {
+					t.Fatalf("seed %d: at %v c%d asks %v, leaders are %v", seed, r.At, r.Client, r.Server, leads)
+				}
+				for _, term := range leads {
+					if leads[r.Server] != 0 && leads[r.Server] < term {
+						deposed++
+						break
+					}
+				}
+			}
+		}
+	}
+	if deposed < 10 {
+		t.Errorf("a leader that was deposed unawares is asked %d times", deposed)
+	}
+}
+
+func TestClientsThinkBeforeTheyAsk(t *testing.T) {
+	config := defaultWorld(func(c *Config) { c.Client.ThinkTime = between(30*ms, 60*ms) })
+	records, _ := run(t, config, 1)
+	for number := uint32(1); number <= config.Clients; number++ {
+		last := vtime.Time(0)
+		for _, r := range records.byClient(number).of(record.Invoked, record.Returned) {
+			if thought := r.At.Sub(last); r.Kind == record.Invoked && (thought < 30*ms || thought > 60*ms) {
+				t.Errorf("client %d thinks for %v before request %d", number, thought, r.Operation)
+			}
+			last = r.At
+		}
+	}
+}
+
+// A client's lost message is recorded, and the client waits until its timeout.
+func TestLostRequestsAndAnswersAreRecorded(t *testing.T) {
+	config := defaultWorld(func(c *Config) { c.Network.Loss = 200_000_000; c.Client.Requests = 20 })
+	records, ending := run(t, config, 1)
+	wantEnding(t, ending, record.Settled)
+	var requests, answers int
+	for _, m := range records.of(record.Missed) {
+		own := records.byClient(m.Client).where(func(r *record.Record) bool { return r.Operation == m.Operation })
+		if got := own.of(record.Returned).wantOne(t, "the end").Outcome; got != record.Unknown {
+			t.Errorf("request %d of client %d was lost, and returned %v", m.Operation, m.Client, got)
+		}
+		if len(own.of(record.Proposed, record.Refused)) == 0 {
+			requests++
+		} else {
+			answers++
+		}
+	}
+	if requests < 5 || answers < 5 {
+		t.Errorf("%d requests and %d answers of 60 were lost, want a fifth", requests, answers)
+	}
+}
+
+// Clients learn of a leader that comes back from a pause, even if nothing has waited for it.
+func TestClientsLearnOfALeaderThatResumes(t *testing.T) {
+	config := defaultWorld(quick,
+		func(c *Config) {
+			c.Client.ThinkTime = constantly(100 * ms)
+			c.Server.Heartbeat, c.Server.ElectionTimeout = 0, constantly(0)
+		},
+		with(on(record.Pause, 1, 50*ms, 150*ms)))
+	records, ending := run(t, config, 1)
+	wantEnding(t, ending, record.Settled)
+	for _, r := range records.of(record.Invoked)[:3] {
+		if r.At != instant(200*ms) || r.Server != 1 {
+			t.Errorf("a client first asks at %v: %+v", r.At, r)
+		}
+	}
+}

@@ -1,0 +1,190 @@
+package disk_test
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/disk/journal"
+)
+
+// damageMachine drives a disk to which everything happens, and a model that knows what was written. Whatever happens,
+// the disk must not silently lose anything that it has said is durable: it reports how far the log went, or that it
+// cannot be trusted.
+type damageMachine struct {
+	*diskMachine
+	damages bool // beyond what a crash does
+	damaged bool // it was damaged since it was last read
+	seen    *damageOutcomes
+}
+
+// damageOutcomes counts the results of recovery.
+type damageOutcomes struct{ whole, lacking, refused, spared int }
+
+func (m *damageMachine) Write(t *rapid.T) {
+	out := m.drawOutput(t)
+	log, _ := m.issued()
+	out.HardState.Lacks = log.Lacks // it is for the node to say when that is made up for
+	m.write(t, out)
+}
+
+func (m *damageMachine) InstallSnapshot(t *rapid.T) { m.TakeSnapshot(t) }
+
+func (m *damageMachine) CompleteStale(*rapid.T) {}
+func (m *damageMachine) Reset(*rapid.T)         {}
+func (m *damageMachine) Check(*rapid.T)         {}
+
+func (m *damageMachine) Rot(t *rapid.T) {
+	if !m.damages {
+		t.Skip("nothing rots")
+	}
+	m.damaged = true
+	for range rapid.IntRange(1, 4).Draw(t, "times") {
+		m.disk.Rot()
+	}
+}
+
+func (m *damageMachine) LetStray(t *rapid.T) {
+	if !m.damages {
+		t.Skip("no write goes astray")
+	}
+	m.damaged = true
+	m.disk.LetStray(disk.Stray(rapid.IntRange(1, 2).Draw(t, "how")))
+}
+
+func (m *damageMachine) Crash(t *rapid.T) {
+	promised := m.replay(durable)
+	m.disk.Crash()
+	back, err := m.disk.Recover()
+	if err != nil {
+		m.seen.refused++
+		m.disk.Reset(&m.config, stream(1))
+		*m.diskMachine = diskMachine{disk: m.disk, config: m.config}
+		return
+	}
+	if !m.damages && m.disk.IsDamaged() {
+		t.Fatal("the disk counts as damaged after a mere crash")
+	}
+	m.judge(t, promised, back)
+	m.damaged = false
+	back.Entries = slices.Clone(back.Entries)
+	m.begun, m.under, m.due = back.Durable, false, false
+	for _, before := range []fate{waiting, syncing, claimed, durable} {
+		m.turn(before, lost)
+	}
+}
+
+func (m *damageMachine) judge(t *rapid.T, promised raft.Durable, back journal.Recovery) {
+	if from, ok := m.isAfter(back.Durable); ok {
+		m.seen.whole++
+		if from > 0 {
+			m.seen.spared++
+		}
+		return
+	}
+	if !m.damaged {
+		t.Fatalf("%+v was durable, and nothing has happened to the disk since: it gives back %+v", promised, back)
+	}
+	m.seen.lacking++
+	had := modelEnd(&promised)
+	if promised.Lacks != (raft.Loss{}) {
+		had = promised.Lacks.LogState // that it has not made up for
+	}
+	later := back.Lacks.Term >= had.Term // the sync under way may have been done
+	if back.Lacks.LogState != had && !later && journal.End(&back.Durable) != had {
+		t.Fatalf("%+v was durable, and the disk gives back %+v", promised, back)
+	}
+	back.Lacks, promised.Lacks = raft.Loss{}, raft.Loss{}
+	known := back.HardState == promised.HardState
+	for _, w := range m.writes { // the sync under way may have been done
+		w.out.HardState.Lacks = raft.Loss{}
+		known = known || w.fate == syncing && w.out.HardState == back.HardState
+	}
+	if !known {
+		t.Fatalf("%+v was durable, and the disk gives back %+v", promised.HardState, back.HardState)
+	}
+}
+
+// isAfter reports whether the state is the one after the durable writes, or after some more writes in order, and how
+// many more.
+func (m *damageMachine) isAfter(back raft.Durable) (more int, ok bool) {
+	state := m.replay(durable)
+	equal := func() bool {
+		return state.HardState == back.HardState && state.Snapshot == back.Snapshot &&
+			state.Base == back.Base && slices.Equal(state.Entries, back.Entries)
+	}
+	for _, w := range m.writes {
+		if w.fate != waiting && w.fate != syncing {
+			continue
+		}
+		if equal() {
+			return more, true
+		}
+		w.apply(&state)
+		more++
+	}
+	return more, equal()
+}
+
+func TestADamagedDiskLosesNothingSilently(t *testing.T) {
+	const often = random.One / 2
+	var seen damageOutcomes
+	for _, damages := range []bool{false, true} {
+		for _, config := range []disk.Config{
+			{}, {LoseUnsynced: true}, {LoseUnsynced: true, Torn: random.One},
+			{LoseUnsynced: true, Reorder: random.One}, {LoseUnsynced: true, Torn: often, Reorder: often},
+		} {
+			rapid.Check(t, func(t *rapid.T) {
+				m := &damageMachine{diskMachine: newDiskMachine(config), damages: damages, seen: &seen}
+				t.Repeat(rapid.StateMachineActions(m))
+			})
+		}
+	}
+	if min(seen.whole/10, seen.lacking, 10*seen.refused, seen.spared) < 50 {
+		t.Errorf("too little has happened: %+v", seen)
+	}
+}
+
+// If a write was damaged and not needed when the disk was last read, it is not needed later either, even if the disk
+// has lost the write that replaced it.
+func TestDamagedWritesThatWereNotNeededStayUnneeded(t *testing.T) {
+	const runs = 50
+	repaired := 0
+	for seed := range uint64(runs) {
+		var d disk.Disk
+		d.Reset(&disk.Config{}, stream(seed))
+		writeThrough := func(last raft.Index) {
+			for i := d.Persistence().Index + 1; i <= last; i++ {
+				d.Write(entries(i, 1))
+				sync(&d)
+			}
+		}
+		writeThrough(100)
+		d.Rot()
+		writeThrough(186)
+		d.WriteSnapshot(raft.Snapshot{LogState: raft.LogState{Index: 186, Term: 1}})
+		writeThrough(188)
+		d.Rot()
+		d.Write(&raft.Output{CutThrough: 186})
+		sync(&d) // now the disk sees that it needs little of all that
+		d.Crash()
+		back, err := d.Recover()
+		if err != nil {
+			continue
+		}
+		repaired++
+		want := journal.End(&back.Durable)
+		d.Crash()
+		if back, err = d.Recover(); err != nil || journal.End(&back.Durable) != want {
+			t.Errorf("seed %d: the log ended with %v, and now with %v: %v",
+				seed, want, journal.End(&back.Durable), err)
+		}
+	}
+	if repaired < runs/2 {
+		t.Errorf("only %d disks could be read", repaired)
+	}
+}

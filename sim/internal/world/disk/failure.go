@@ -1,0 +1,56 @@
+package disk
+
+import (
+	"fmt"
+
+	"raftkv/sim/internal/random"
+)
+
+// Failure is an error that the disk has reported to its server. Then nobody knows which of the last
+// writes are on the disk, and trying again would not tell either: the server must stop, and read
+// the disk again.
+type Failure uint8
+
+// The failures.
+const (
+	DiskFull   Failure = iota + 1 // there is no room for a write
+	SyncFailed                    // a sync returned an error
+)
+
+// String returns the failure as a reason for a server to stop.
+func (f Failure) String() string {
+	switch f {
+	case DiskFull:
+		return "its disk is full"
+	case SyncFailed:
+		return "its disk failed to sync"
+	}
+	return fmt.Sprintf("Failure(%d)", uint8(f))
+}
+
+// Failure returns the disk's failure since the server started; 0 for none.
+func (d *Disk) Failure() Failure { return d.failure }
+
+// isFull reports whether the disk has no room for the last write.
+func (d *Disk) isFull() bool {
+	return d.condition.Full || d.config.Capacity != 0 && d.exceedsCapacity()
+}
+
+// exceedsCapacity reports whether the last write does not fit. Writes that are no longer needed
+// take no room.
+func (d *Disk) exceedsCapacity() bool {
+	count := len(d.chain.writes)
+	d.room -= int64(len(d.chain.bytesOf(count - 1)))
+	if d.room < 0 { // some writes may no longer be needed
+		d.room = int64(d.config.Capacity) - int64(len(d.chain.bytes(d.chain.needed(count), count)))
+	}
+	return d.room < 0
+}
+
+func (d *Disk) failsToSync() bool {
+	if d.condition.Failing {
+		return true
+	}
+	fails := d.config.SyncFailure
+	return fails != 0 && !d.condition.Sound && fails.Hit(d.stream.Draw(d.syncs, random.SyncFailure))
+}

@@ -1,0 +1,337 @@
+package disk_test
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/world/disk"
+)
+
+// fate is what became of a write, in the model.
+type fate int
+
+const (
+	waiting fate = iota
+	syncing
+	claimed // the disk says that it is durable
+	durable
+	lost
+)
+
+// modelWrite is a write in the naive model, which keeps all writes.
+type modelWrite struct {
+	out  raft.Output
+	own  raft.Snapshot // of what the server has applied; then there is no output
+	fate fate
+}
+
+// apply applies the write to a state that shares nothing with others.
+func (w *modelWrite) apply(to *raft.Durable) {
+	if w.out.SaveHardState {
+		to.HardState = w.out.HardState
+	}
+	if w.own.Index != 0 {
+		to.Snapshot = w.own
+	}
+	if w.out.InstallSnapshot {
+		to.Snapshot = w.out.Snapshot
+		if w.out.DiscardLog {
+			to.Base, to.Entries = to.Snapshot.LogState, nil
+		}
+		modelCut(to, to.Snapshot.Index)
+	}
+	modelCut(to, w.out.CutThrough)
+	if w.out.SaveFrom != 0 {
+		kept := slices.Clone(to.Entries[:w.out.SaveFrom-1-to.Base.Index])
+		to.Entries = append(kept, w.out.Entries...)
+	}
+}
+
+// modelCut drops entries one by one.
+func modelCut(log *raft.Durable, through raft.Index) {
+	for log.Base.Index < through {
+		log.Base = raft.LogState{Index: log.Base.Index + 1, Term: log.Entries[0].Term}
+		log.Entries = log.Entries[1:]
+	}
+}
+
+// modelEnd returns the last entry of a log, or the one with which its snapshot ends.
+func modelEnd(log *raft.Durable) raft.LogState {
+	end := *log
+	modelCut(&end, end.Base.Index+raft.Index(len(end.Entries)))
+	return end.Base
+}
+
+// diskMachine drives a disk and a model: a list of writes, replayed from the start whenever the content of the disk is
+// needed.
+type diskMachine struct {
+	disk   *disk.Disk
+	config disk.Config
+	begun  raft.Durable // what there was before the first write that counts
+	writes []modelWrite
+	syncs  []uint64 // all numbers that syncs ever had
+	under  bool     // a sync is under way: the last of them
+	stall  bool
+	due    bool // it would be done, but for the stall
+	term   raft.Term
+}
+
+func newDiskMachine(config disk.Config) *diskMachine {
+	return &diskMachine{disk: newDisk(config), config: config}
+}
+
+// replay returns the state after the writes with these fates, in order.
+func (m *diskMachine) replay(fates ...fate) raft.Durable {
+	state := m.begun
+	for _, w := range m.writes {
+		if slices.Contains(fates, w.fate) {
+			w.apply(&state)
+		}
+	}
+	return state
+}
+
+func (m *diskMachine) turn(from, to fate) {
+	for i := range m.writes {
+		if m.writes[i].fate == from {
+			m.writes[i].fate = to
+		}
+	}
+}
+
+func (m *diskMachine) write(t *rapid.T, out raft.Output) {
+	kept := out
+	kept.Entries = slices.Clone(out.Entries)
+	m.add(t, m.disk.Write(&out), modelWrite{out: kept})
+	overwrite(&out)
+}
+
+func (m *diskMachine) add(t *rapid.T, number uint64, w modelWrite) {
+	m.writes = append(m.writes, w)
+	if number != uint64(len(m.writes)) {
+		t.Fatalf("write %d has number %d", len(m.writes), number)
+	}
+}
+
+// issued returns the state after all writes, as the server sees it.
+func (m *diskMachine) issued() (state raft.Durable, last raft.Index) {
+	state = m.replay(waiting, syncing, claimed, durable)
+	return state, modelEnd(&state).Index
+}
+
+func (m *diskMachine) drawOutput(t *rapid.T) raft.Output {
+	m.term++
+	var out raft.Output
+	what := rapid.SampledFrom([]string{"entries", "hard state", "both"}).Draw(t, "what")
+	if what != "entries" {
+		out = *hardState(m.term, raft.ServerID(rapid.IntRange(0, 3).Draw(t, "vote")))
+	}
+	if what != "hard state" {
+		log, last := m.issued()
+		first := max(log.Base.Index+1, last-min(last, 2))
+		out.SaveFrom = drawIndex(t, "from", first, last+1)
+		for range rapid.IntRange(1, 3).Draw(t, "count") {
+			out.Entries = append(out.Entries, entriesOf(m.term)...)
+		}
+	}
+	return out
+}
+
+func (m *diskMachine) Write(t *rapid.T) { m.write(t, m.drawOutput(t)) }
+
+func drawIndex(t *rapid.T, what string, from, through raft.Index) raft.Index {
+	if from > through {
+		t.Skip("no such index")
+	}
+	return raft.Index(rapid.Uint64Range(uint64(from), uint64(through)).Draw(t, what))
+}
+
+// snapshotAt returns a snapshot that ends with an entry, which the log has or which is another's.
+func (m *diskMachine) snapshotAt(log raft.Durable, index raft.Index) raft.Snapshot {
+	m.term++
+	s := raft.Snapshot{
+		LogState: raft.LogState{Index: index, Term: m.term}, Data: fmt.Sprint("as of ", m.term),
+		Membership: raft.Membership{Voters: raft.SetOf(raft.ServerID(m.term%5 + 1))},
+	}
+	if index <= modelEnd(&log).Index {
+		modelCut(&log, index)
+		s.LogState = log.Base
+	}
+	return s
+}
+
+// TakeSnapshot writes a snapshot of what the server has applied, all of which is in the log.
+func (m *diskMachine) TakeSnapshot(t *rapid.T) {
+	log, last := m.issued()
+	s := m.snapshotAt(log, drawIndex(t, "through", log.Snapshot.Index+1, last))
+	m.add(t, m.disk.WriteSnapshot(s), modelWrite{own: s})
+}
+
+// InstallSnapshot writes a leader's snapshot. If the log does not agree with it, the log is dropped.
+func (m *diskMachine) InstallSnapshot(t *rapid.T) {
+	log, last := m.issued()
+	index := drawIndex(t, "through", max(log.Snapshot.Index, log.Base.Index)+1, last+3)
+	out := raft.Output{
+		InstallSnapshot: true, Snapshot: m.snapshotAt(log, index),
+		DiscardLog: index > last || rapid.Bool().Draw(t, "discards"),
+	}
+	if rapid.Bool().Draw(t, "in a new term") {
+		out.SaveHardState, out.HardState = true, raft.HardState{CurrentTerm: m.term}
+	}
+	m.write(t, out)
+}
+
+// Cut drops entries that a snapshot replaces.
+func (m *diskMachine) Cut(t *rapid.T) {
+	log, last := m.issued()
+	through := drawIndex(t, "through", log.Base.Index+1, min(log.Snapshot.Index, last))
+	m.write(t, raft.Output{CutThrough: through})
+}
+
+func (m *diskMachine) Sync(t *rapid.T) {
+	if !m.disk.WantsSync() {
+		t.Skip("nothing to sync")
+	}
+	_, number := m.disk.Sync()
+	if slices.Contains(m.syncs, number) {
+		t.Fatalf("two syncs have number %d", number)
+	}
+	m.syncs = append(m.syncs, number)
+	m.under = true
+	m.turn(waiting, syncing)
+}
+
+func (m *diskMachine) Complete(t *rapid.T) {
+	if !m.under {
+		t.Skip("no sync is under way")
+	}
+	m.disk.Completed(m.syncs[len(m.syncs)-1])
+	m.due = true
+	m.complete()
+}
+
+// complete completes the sync that is due, unless the disk is stalled.
+func (m *diskMachine) complete() {
+	if !m.due || m.stall {
+		return
+	}
+	m.under, m.due = false, false
+	number := m.syncs[len(m.syncs)-1]
+	if m.config.LieSync.Hit(stream(1).Draw(number, random.SyncLie)) {
+		m.turn(syncing, claimed)
+		return
+	}
+	m.turn(syncing, durable)
+	m.turn(claimed, durable)
+}
+
+func (m *diskMachine) Stall(t *rapid.T) {
+	m.stall = rapid.Bool().Draw(t, "stalled")
+	m.disk.SetCondition(disk.Condition{Stalled: m.stall})
+	m.complete()
+}
+
+// CompleteStale reports the end of a sync that is over, or that a crash has ended.
+func (m *diskMachine) CompleteStale(t *rapid.T) {
+	stale := m.syncs
+	if m.under {
+		stale = stale[:len(stale)-1]
+	}
+	if len(stale) == 0 {
+		t.Skip("no sync is over")
+	}
+	m.disk.Completed(rapid.SampledFrom(stale).Draw(t, "sync"))
+}
+
+// Crash crashes the disk. Usually the server then starts again.
+func (m *diskMachine) Crash(t *rapid.T) {
+	m.disk.Crash()
+	if rapid.Bool().Draw(t, "starts again") {
+		if _, err := m.disk.Recover(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	m.under, m.due = false, false
+	after := durable
+	if m.config.LoseUnsynced {
+		after = lost
+	}
+	m.turn(waiting, after)
+	m.turn(syncing, after)
+	m.turn(claimed, after)
+}
+
+func (m *diskMachine) Reset(t *rapid.T) {
+	if len(m.writes) < 10 {
+		t.Skip("too young")
+	}
+	m.disk.Reset(&m.config, stream(1))
+	*m = diskMachine{disk: m.disk, config: m.config}
+}
+
+func (m *diskMachine) Check(t *rapid.T) {
+	want, got := m.replay(durable), m.disk.Durable()
+	same := got.HardState == want.HardState && got.Snapshot == want.Snapshot && got.Base == want.Base
+	if !same || !slices.Equal(got.Entries, want.Entries) {
+		t.Fatalf("the disk holds %+v, want %+v", got, want)
+	}
+	m.compareBytes(t)
+	var stable, pending uint64
+	for i, w := range m.writes {
+		if w.fate == claimed || w.fate == durable || w.fate == lost {
+			stable = uint64(i + 1)
+		}
+		if w.fate == waiting {
+			pending++
+		}
+	}
+	if m.disk.Issued() != uint64(len(m.writes)) || m.disk.Stable() != stable {
+		t.Fatalf("issued %d, stable %d, want %d and %d",
+			m.disk.Issued(), m.disk.Stable(), len(m.writes), stable)
+	}
+	if wants := m.disk.WantsSync(); wants != (!m.under && pending > 0) {
+		t.Fatalf("wants a sync %v, with %d writes waiting, one under way %v",
+			wants, pending, m.under)
+	}
+	says := m.replay(claimed, durable)
+	attests := raft.Persistence{HardState: says.HardState, LogState: modelEnd(&says)}
+	if m.disk.Persistence() != attests {
+		t.Fatalf("attests %+v, want %+v", m.disk.Persistence(), attests)
+	}
+}
+
+// compareBytes checks that an undamaged disk, which is read without its bytes, has the right bytes.
+func (m *diskMachine) compareBytes(t *rapid.T) {
+	taken, _ := m.disk.Read()
+	taken.Entries = slices.Clone(taken.Entries)
+	read, err := m.disk.ReadBytes()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(taken.Entries, read.Entries) {
+		t.Fatalf("takes %+v, reads %+v", taken.Entries, read.Entries)
+	}
+	taken.Entries, read.Entries = nil, nil
+	if !reflect.DeepEqual(taken, read) {
+		t.Fatalf("takes %+v, reads %+v", taken, read)
+	}
+}
+
+func TestTheDiskMatchesItsModel(t *testing.T) {
+	for _, config := range []disk.Config{losing, keeping} {
+		for _, config.LieSync = range []random.Ratio{0, random.One / 2, random.One} {
+			name := fmt.Sprintf("lose_unsynced=%v,lie_sync=%v", config.LoseUnsynced, config.LieSync)
+			t.Run(name, func(t *testing.T) {
+				rapid.Check(t, func(t *rapid.T) {
+					t.Repeat(rapid.StateMachineActions(newDiskMachine(config)))
+				})
+			})
+		}
+	}
+}

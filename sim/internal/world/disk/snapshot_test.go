@@ -1,0 +1,150 @@
+package disk_test
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/world/disk"
+)
+
+// through is a snapshot that replaces the log through an entry.
+func through(index raft.Index, term raft.Term) raft.Snapshot {
+	return raft.Snapshot{
+		LogState: raft.LogState{Index: index, Term: term}, Data: "the store",
+		Membership: raft.Membership{Voters: raft.Servers(3)},
+	}
+}
+
+// install is an output that replaces the log through its last entry by a leader's snapshot, or the whole log if that is
+// discarded.
+func install(s raft.Snapshot, discards bool) *raft.Output {
+	return &raft.Output{InstallSnapshot: true, Snapshot: s, DiscardLog: discards}
+}
+
+// wantLog checks where the log begins, and the terms of its entries.
+func wantLog(t *testing.T, d *disk.Disk, snapshot raft.Snapshot, base raft.LogState, terms ...raft.Term) {
+	t.Helper()
+	wantTerms(t, d, terms...)
+	if got := d.Durable(); got.Snapshot != snapshot || got.Base != base {
+		t.Fatalf("the disk holds %+v and a log after %+v, want %+v and %+v",
+			got.Snapshot, got.Base, snapshot, base)
+	}
+}
+
+// The entries that a snapshot replaces stay in the log until the node drops them. A crash in between finds both.
+func TestAnOwnSnapshotLeavesTheLog(t *testing.T) {
+	d := newDisk(losing)
+	d.Write(entries(1, 1, 1, 2, 2))
+	s := through(3, 2)
+	d.WriteSnapshot(s)
+	sync(d)
+	wantLog(t, d, s, raft.LogState{}, 1, 1, 2, 2)
+
+	d.Write(&raft.Output{CutThrough: 2})
+	wantLog(t, d, s, raft.LogState{}, 1, 1, 2, 2)
+	d.Crash()
+	wantLog(t, d, s, raft.LogState{}, 1, 1, 2, 2)
+
+	d.Write(&raft.Output{CutThrough: 2})
+	sync(d)
+	wantLog(t, d, s, raft.LogState{Index: 2, Term: 1}, 2, 2)
+	d.Write(entries(4, 3, 3))
+	sync(d)
+	wantLog(t, d, s, raft.LogState{Index: 2, Term: 1}, 2, 3, 3)
+	wantSays(t, d, raft.Persistence{LogState: raft.LogState{Index: 5, Term: 3}})
+}
+
+// A leader's snapshot is one write together with everything that it does to the log (§7).
+func TestALeadersSnapshotReplacesTheLog(t *testing.T) {
+	for _, test := range []struct {
+		snapshot raft.Snapshot
+		discards bool
+		left     []raft.Term
+		last     raft.LogState
+	}{
+		{through(2, 1), false, []raft.Term{2}, raft.LogState{Index: 3, Term: 2}},
+		{through(3, 2), false, nil, raft.LogState{Index: 3, Term: 2}},
+		{through(2, 7), true, nil, raft.LogState{Index: 2, Term: 7}},
+		{through(9, 7), true, nil, raft.LogState{Index: 9, Term: 7}},
+	} {
+		d := newDisk(losing)
+		d.Write(entries(1, 1, 1, 2))
+		sync(d)
+		d.Write(install(test.snapshot, test.discards))
+		wantLog(t, d, raft.Snapshot{}, raft.LogState{}, 1, 1, 2)
+		sync(d)
+		wantLog(t, d, test.snapshot, test.snapshot.LogState, test.left...)
+		wantSays(t, d, raft.Persistence{LogState: test.last})
+
+		d.Write(entries(test.last.Index+1, 8))
+		sync(d)
+		wantTerms(t, d, append(test.left, 8)...)
+	}
+}
+
+// A crash finds the old snapshot or the new one, each with the log that follows it.
+func TestACrashFindsASnapshotWithItsLog(t *testing.T) {
+	for _, config := range []disk.Config{losing, keeping} {
+		d := newDisk(config)
+		d.Write(entries(1, 1, 1, 1))
+		d.WriteSnapshot(through(2, 1))
+		sync(d)
+		d.Write(install(through(9, 3), true))
+		d.Write(entries(10, 3))
+		d.Crash()
+		if config.LoseUnsynced {
+			wantLog(t, d, through(2, 1), raft.LogState{}, 1, 1, 1)
+		} else {
+			wantLog(t, d, through(9, 3), raft.LogState{Index: 9, Term: 3}, 3)
+		}
+	}
+}
+
+// The log is replaced while syncs lie. What the disk says continues from there, but what it holds does not, until an
+// honest sync.
+func TestALogIsReplacedDuringALie(t *testing.T) {
+	config := losing
+	d := new(disk.Disk)
+	d.Reset(&config, stream(1))
+	d.Write(entries(1, 1, 1, 1, 1))
+	sync(d)
+
+	config.LieSync = random.One
+	for _, out := range []*raft.Output{
+		entries(4, 2, 2), install(through(4, 2), false), entries(6, 3), install(through(9, 3), true),
+	} {
+		d.Write(out)
+		sync(d)
+		wantLog(t, d, raft.Snapshot{}, raft.LogState{}, 1, 1, 1, 1)
+	}
+	wantSays(t, d, raft.Persistence{LogState: raft.LogState{Index: 9, Term: 3}})
+
+	config.LieSync = 0
+	d.Write(entries(10, 3, 3))
+	sync(d)
+	d.Crash()
+	wantLog(t, d, through(9, 3), raft.LogState{Index: 9, Term: 3}, 3, 3)
+}
+
+// A server's disk does not grow: the memory of dropped writes is used again.
+func TestASteadyDiskOfSnapshotsDoesNotGrow(t *testing.T) {
+	for _, lie := range []random.Ratio{0, random.One / 2} {
+		config := losing
+		config.LieSync = lie
+		d := newDisk(config)
+		next := raft.Index(1)
+		add, cut := entries(1, 1, 1, 1), &raft.Output{}
+		if n := testing.AllocsPerRun(500, func() {
+			add.SaveFrom, cut.CutThrough = next, next+1
+			d.Write(add)
+			d.WriteSnapshot(through(next+1, 1))
+			sync(d)
+			d.Write(cut)
+			sync(d)
+			next += 3
+		}); n > 1 {
+			t.Errorf("lying %v: a snapshot and its cut allocate %v times, want one: it", lie, n)
+		}
+	}
+}

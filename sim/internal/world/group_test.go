@@ -1,0 +1,26 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A server that waits for its disk can make all durable at once that has arrived meanwhile. That is many times as fast.
+func TestOneSyncForAGroup(t *testing.T) {
+	took := func(group bool) vtime.Duration {
+		config := defaultWorld(func(c *Config) {
+			c.Clients, c.Client.Requests, c.Client.ThinkTime = 20, 20, constantly(0)
+			c.Client.Timeout = vtime.Minute
+			c.Server.Disk.Fsync = constantly(10 * ms)
+			c.Server.SyncsBlock, c.Server.GroupCommit = true, group
+		})
+		records, ending := run(t, config, 1)
+		wantEnding(t, ending, record.Settled)
+		return finished(records).At.Sub(0)
+	}
+	if alone, together := took(false), took(true); together > alone/3 {
+		t.Errorf("400 requests take %v alone, %v in groups", alone, together)
+	}
+}

@@ -1,0 +1,170 @@
+package groups
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+)
+
+const ms = vtime.Millisecond
+
+// healthy is a world in which nothing fails, with syncs and messages that take as long as these.
+type healthy struct{ sync, message vtime.Duration }
+
+func (healthy) Runs(raft.ServerID) bool                              { return true }
+func (healthy) Holds(raft.ServerID, bool) bool                       { return false }
+func (healthy) Connects(raft.ServerID, raft.ServerID) bool           { return true }
+func (h healthy) Sync(raft.ServerID, random.Occasion) vtime.Duration { return h.sync }
+func (healthy) Occupy(_, _ raft.ServerID, _ vtime.Time, _, _ uint64) {}
+func (healthy) Membership() (raft.Membership, bool)                  { return raft.Membership{}, false }
+func (healthy) GiveUp() vtime.Duration                               { return 0 }
+func (h healthy) Carry(_, _ raft.ServerID, _ random.Occasion) (vtime.Duration, bool) {
+	return h.message, true
+}
+
+func uniform(from, to vtime.Duration) random.Distribution {
+	return random.UniformBetween(int64(from), int64(to))
+}
+
+// start starts the groups on all servers at once, and returns when all have a leader; 0 if some have none when
+// the time is over.
+func start(g *Groups, config Config, own server.Config, servers int, around Around, limit vtime.Duration) vtime.Time {
+	var queue vtime.Queue
+	members := raft.Servers(servers)
+	g.Reset(&config, &own, raft.Membership{Voters: members}, 1, around, &queue)
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		g.Start(id, 0)
+	}
+	for {
+		next, _ := queue.Pop()
+		if next.At > vtime.Time(limit) {
+			return 0
+		}
+		if g.Happen(next) {
+			return next.At
+		}
+	}
+}
+
+// A disk saves one vote after another, unless one sync is for all.
+func TestVotesWaitForTheDisk(t *testing.T) {
+	const count, sync = 10_000, 2 * ms
+	at := vtime.Time(10 * ms)
+	own := server.Config{ElectionTimeout: uniform(10*ms, 10*ms)}
+	for _, test := range []struct {
+		oneLog bool
+		want   vtime.Time
+	}{{false, at.Add(count * sync)}, {true, at.Add(2 * sync)}} { // the first vote has a sync of its own
+		own.CandidateTimeout = uniform(vtime.Minute, 2*vtime.Minute)
+		config := Config{Count: count, OneLog: test.oneLog}
+		if got := start(new(Groups), config, own, 1, healthy{sync: sync}, vtime.Minute); got != test.want {
+			t.Errorf("one log %v: all have a leader at %v, want %v", test.oneLog, got, test.want)
+		}
+	}
+	own = server.Config{
+		ElectionTimeout:  uniform(vtime.Second, 2*vtime.Second),
+		CandidateTimeout: uniform(10*vtime.Minute, 20*vtime.Minute),
+	}
+	for _, servers := range []int{3, 5} {
+		// A majority has to save a vote in each group.
+		least := vtime.Time(count/10*sync) * vtime.Time(servers/2+1) / vtime.Time(servers)
+		got := start(new(Groups), Config{Count: count / 10}, own, servers, healthy{sync, ms}, 2*60*vtime.Minute)
+		if got < least {
+			t.Errorf("%d servers: all have a leader at %v, want %v or later", servers, got, least)
+		}
+	}
+}
+
+// Where votes wait for longer than candidates do, an election follows another, and few are won. Patience helps.
+func TestAStormOfElections(t *testing.T) {
+	own := server.Config{ElectionTimeout: uniform(vtime.Second, 2*vtime.Second)}
+	disk := healthy{sync: 12 * ms, message: ms}
+	if at := start(new(Groups), Config{Count: 600}, own, 3, disk, 10*vtime.Minute); at != 0 {
+		t.Errorf("all have a leader at %v", at)
+	}
+	own.CandidateTimeout = uniform(20*vtime.Second, 40*vtime.Second)
+	if at := start(new(Groups), Config{Count: 600}, own, 3, disk, 10*vtime.Minute); at == 0 {
+		t.Error("some never have a leader, though candidates are patient")
+	}
+}
+
+// Each heartbeat of n groups is a step of its leader and one of each follower, and so is each answer of one for the
+// leader. Above the whole time of a processor, what waits grows.
+func TestHeartbeatsAreALoad(t *testing.T) {
+	const count, step, span = 30_000, 20 * vtime.Microsecond, 100 * vtime.Second
+	for _, heartbeat := range []vtime.Duration{2 * vtime.Second, vtime.Second, vtime.Second / 2} {
+		own := server.Config{ElectionTimeout: uniform(vtime.Minute, 2*vtime.Minute)}
+		var g Groups
+		at := start(&g, Config{Count: count, Step: step, OneLog: true}, own, 3, healthy{message: ms}, 5*vtime.Minute)
+		g.heartbeat = heartbeat
+		var before, grown vtime.Duration
+		for id := raft.ServerID(1); id <= 3; id++ {
+			before += g.late(id, at)
+			grown += g.late(id, at.Add(span))
+		}
+		load := 5 * count * step // of three processors, in each heartbeat
+		want := max(0, before+span/heartbeat*load-3*span)
+		if off := grown - want; off < -vtime.Second || off > vtime.Second {
+			t.Errorf("heartbeats each %v: after %v %v wait, want %v", heartbeat, span, grown, want)
+		}
+	}
+}
+
+// Heartbeats that take twice a processor's time wait no longer than the limit, and every other message is dropped.
+func TestAFullQueueDrops(t *testing.T) {
+	const count, step, limit = 1000, 20 * vtime.Microsecond, 100 * ms
+	var g Groups
+	own := server.Config{ElectionTimeout: uniform(vtime.Second, 2*vtime.Second)}
+	now := start(&g, Config{Count: count, Step: step, OneLog: true}, own, 1, healthy{}, vtime.Minute).Add(vtime.Minute)
+	g.heartbeat, g.giveUp = count*step/2, limit
+	dropped := 0
+	for range 100 {
+		if g.drops(1, g.member(0, 1), now) {
+			dropped++
+		}
+	}
+	if waits := g.Work(1, now).Sub(now); waits != limit || dropped != 50 {
+		t.Errorf("a message waits for %v, and %d of 100 are dropped", waits, dropped)
+	}
+}
+
+// links counts the messages and the bytes that each link carries.
+type links struct {
+	healthy
+	messages, bytes [4][4]uint64
+}
+
+func (l *links) Occupy(from, to raft.ServerID, _ vtime.Time, messages, bytes uint64) {
+	l.messages[from][to] += messages
+	l.bytes[from][to] += bytes
+}
+
+// An entry goes from its leader to each of the others, and an answer comes back.
+func TestWritesUseTheLinks(t *testing.T) {
+	const count, each, size = 250, 40, 4000
+	around := links{healthy: healthy{message: ms}}
+	own := server.Config{ElectionTimeout: uniform(100*ms, 200*ms)}
+	config := Config{Count: count, Heartbeat: new(vtime.Duration), Writes: 1000, ValueSize: size, OneLog: true}
+	var g Groups
+	at := start(&g, config, own, 3, &around, vtime.Minute)
+	around.messages, around.bytes = [4][4]uint64{}, [4][4]uint64{}
+	for range count * each {
+		g.write(at)
+	}
+	for from := 1; from <= 3; from++ {
+		for to := 1; to <= 3; to++ {
+			entries, answers := uint64(g.machines[from].leads*each), uint64(g.machines[to].leads*each)
+			if from == to {
+				entries, answers = 0, 0
+			}
+			messages, bytes := around.messages[from][to], around.bytes[from][to]
+			if messages != entries+answers || bytes != entries*size {
+				t.Errorf("n%d to n%d: %d messages, %d bytes, want %d and %d", from, to, messages, bytes,
+					entries+answers, entries*size)
+			}
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/groups"
+	"raftkv/sim/record"
+)
+
+func sharing(config groups.Config) func(*Config) {
+	return func(c *Config) { c.Groups = config }
+}
+
+// Groups lose their leaders with a machine, or with the way to the others, and elect others. A pause or a stall that
+// is shorter than their timeouts costs none.
+func TestGroupsShareTheFaultsOfTheirMachines(t *testing.T) {
+	at, long := vtime.Second, 500*ms
+	for _, test := range []struct {
+		fault fault.Fault
+		led   int // how often all have a leader again
+	}{
+		{on(record.Crash, 2, at, long), 2}, {on(record.Isolate, 2, at, long), 2},
+		{on(record.Pause, 2, at, long), 2},
+		{on(record.Restart, 2, at, 0), 1},
+		{on(record.StallDisk, 2, at, long), 1},
+	} {
+		others := sharing(groups.Config{Count: 300, OneLog: true})
+		config := defaultWorld(lasting(3*vtime.Second), others, with(test.fault))
+		records, _ := run(t, config, 1)
+		led := records.of(record.GroupsLed)
+		if len(led) != test.led {
+			t.Fatalf("%v: all have a leader %d times, want %d", test.fault.Do, len(led), test.led)
+		}
+		last := led[len(led)-1]
+		if last.Count != 300 || last.Bound > 1200*ms || test.led == 2 && last.Bound < 100*ms {
+			t.Errorf("%v: %d have a leader after %v", test.fault.Do, last.Count, last.Bound)
+		}
+	}
+}
+
+// What waits for too long is dropped: at a server that stands still, and at a link that carries too little.
+func TestQueuesGiveUp(t *testing.T) {
+	for _, limit := range []vtime.Duration{0, 300 * ms} {
+		config := defaultWorld(lasting(3*vtime.Second), with(on(record.Pause, 2, vtime.Second, vtime.Second)))
+		config.Network.GiveUp = limit
+		records, _ := run(t, config, 1)
+		late := records.of(record.Lost).where(func(r *record.Record) bool { return r.Text == reasonLate })
+		if most := 20; limit == 0 && len(late) > 0 || limit > 0 && (len(late) < 10 || len(late) > most) {
+			t.Errorf("with a limit of %v %d messages are dropped", limit, len(late))
+		}
+	}
+}
+
+// What waits for the processor delays the heartbeats of the group that is simulated whole too, and so its
+// followers stand for election where the processors have too much to do.
+func TestOtherGroupsDelayHeartbeats(t *testing.T) {
+	for _, test := range []struct{ count, least, most int }{{0, 1, 1}, {1000, 1, 1}, {10_000, 10, 1000}} {
+		config := defaultWorld(sharing(groups.Config{Count: test.count, Step: 10 * vtime.Microsecond, OneLog: true}))
+		config.Client.Requests, config.Client.ThinkTime = 100, constantly(100*ms)
+		config.Duration = 20 * vtime.Second
+		records, _ := run(t, config, 1)
+		if stood := len(records.of(record.BecameCandidate)); stood < test.least || stood > test.most {
+			t.Errorf("with %d others servers stand %d times, want %d to %d", test.count, stood, test.least, test.most)
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/record"
+)
+
+// outageOf runs a world, and returns its records and its longest time without an answer.
+func outageOf(t *testing.T, config *Config, seed uint64) (story, vtime.Duration) {
+	t.Helper()
+	var c World
+	records, _ := runIn(t, &c, config, seed)
+	longest, _ := c.Unavailable()
+	return records, longest
+}
+
+// No request is ever answered here: the script and the timeout determine for how long clients wanted something.
+func TestOutagesWithoutAnyAnswer(t *testing.T) {
+	const second = vtime.Second
+	ask := func(number uint32, at vtime.Duration) client.Scripted {
+		return client.Scripted{At: instant(at), Client: number, Action: record.Get, Key: "a", Via: 2}
+	}
+	for _, test := range []struct {
+		name   string
+		script []client.Scripted
+		lasts  vtime.Duration
+		want   vtime.Duration
+	}{
+		{"one request", []client.Scripted{ask(1, second)}, 9 * second, second},
+		{"apart", []client.Scripted{ask(1, second), ask(1, 4*second)}, 9 * second, 4 * second},
+		{"one upon the other", []client.Scripted{ask(1, second), ask(1, 2*second)}, 9 * second, 2 * second},
+		{"due while another is open", []client.Scripted{ask(1, second), ask(1, second), ask(1, second)},
+			9 * second, 3 * second},
+		{"of two clients", []client.Scripted{ask(1, second), ask(2, second+300*ms)}, 9 * second, second + 300*ms},
+		{"a nanosecond apart", []client.Scripted{ask(1, second), ask(2, 2*second+1)}, 9 * second, 2*second + 1},
+		{"open at the end", []client.Scripted{ask(1, second), ask(2, 5*second)}, 5*second + 999*ms + 999,
+			4*second + 999*ms + 999},
+		{"never to be asked", []client.Scripted{ask(1, second), ask(1, 8*second)}, 5 * second, second},
+		{"only open at the end", []client.Scripted{ask(1, 5*second)}, 5*second + 17, 17},
+		{"none", []client.Scripted{ask(1, 8*second)}, 5 * second, 0},
+	} {
+		config := defaultWorld(with(on(record.PowerLoss, 2, ms, 0)), func(c *Config) {
+			c.Clients, c.Client.Script, c.Duration = 2, test.script, test.lasts
+		})
+		if _, got := outageOf(t, config, 1); got != test.want {
+			t.Errorf("%s: %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+// Clients that think for a moment after each failed request are without an answer all the time.
+func TestThinkingEndsNoOutage(t *testing.T) {
+	config := defaultWorld(func(c *Config) {
+		c.Clients, c.Duration = 1, 60*vtime.Second
+		c.Client.Route, c.Client.Requests = client.Discover, 200
+		c.Client.Timeout, c.Client.ThinkTime = 500*ms, constantly(ms)
+	}, with(on(record.PowerLoss, 1, 200*ms, 30*vtime.Second), on(record.PowerLoss, 2, 200*ms, 30*vtime.Second),
+		on(record.PowerLoss, 3, 200*ms, 30*vtime.Second)))
+	for seed := range uint64(20) {
+		if _, got := outageOf(t, config, seed); got < 30*vtime.Second-10*ms || got > 33*vtime.Second {
+			t.Errorf("seed %d: %v without an answer, while all servers are down for 30 s", seed, got)
+		}
+	}
+}
+
+// A client that waits for a leader counts like one that waits for an answer.
+func TestWaitingForALeaderIsAnOutage(t *testing.T) {
+	config := defaultWorld(func(c *Config) {
+		c.FirstLeader, c.Duration = 0, 7*vtime.Second
+		c.Server.ElectionTimeout = constantly(0)
+	})
+	if _, got := outageOf(t, config, 1); got != 7*vtime.Second {
+		t.Errorf("%v of 7 s without a leader", got)
+	}
+	config.Heal, config.Settle = Heal{Kind: HealAll}, 10*vtime.Second
+	if _, got := outageOf(t, config, 1); got != 7*vtime.Second {
+		t.Errorf("%v, though nobody begins a request after 7 s", got)
+	}
+}
+
+// In any run in which clients find servers by themselves, the records give the same result.
+func TestOutagesMatchTheRecords(t *testing.T) {
+	longest := vtime.Duration(0)
+	for seed := range uint64(50) {
+		config := defaultWorld(func(c *Config) {
+			c.Client.Route, c.Client.Requests, c.Duration = client.Discover, 40, 4*vtime.Second
+			c.Client.ThinkTime, c.Client.Timeout = between(0, 100*ms), 150*ms
+			c.Network.Loss = 1e8
+			if seed%2 == 0 {
+				c.Client.Retry = 20 * ms
+			}
+		}, with(on(record.Crash, 1, 500*ms, vtime.Second), on(record.Crash, 2, 900*ms, vtime.Second),
+			on(record.Crash, 3, 700*ms, vtime.Second)))
+		var c World
+		records, _ := runIn(t, &c, config, seed)
+		got, since := c.Unavailable()
+		if want, began := records.outage(); got != want || since != began {
+			t.Fatalf("seed %d: %v from %v on, the records tell of %v from %v on", seed, got, since, want, began)
+		}
+		longest = max(longest, got)
+	}
+	if longest < 300*ms {
+		t.Errorf("no run is without an answer for longer than %v", longest)
+	}
+}
+
+// outage measures each nanosecond at which something changes against all requests.
+func (s story) outage() (longest vtime.Duration, began vtime.Time) {
+	type request struct{ client, number uint32 }
+	from, to := map[request]vtime.Time{}, map[request]vtime.Time{}
+	bounds := []vtime.Time{0}
+	answered := map[vtime.Time]bool{}
+	for _, r := range s {
+		if r.Kind == record.Invoked {
+			from[request{r.Client, r.Operation}] = r.At
+			to[request{r.Client, r.Operation}] = s[len(s)-1].At
+		}
+		if r.Kind == record.Returned {
+			to[request{r.Client, r.Operation}] = r.At
+			answered[r.At] = answered[r.At] || r.Outcome.Answered() && r.Action != record.OpenSession
+		}
+		if r.At != bounds[len(bounds)-1] {
+			bounds = append(bounds, r.At)
+		}
+	}
+	since := vtime.Never // when the first request since the last answer began
+	for i, begin := range bounds[:len(bounds)-1] {
+		end, open := bounds[i+1], false
+		for r := range from {
+			open = open || from[r] <= begin && end <= to[r]
+		}
+		if answered[begin] {
+			since = vtime.Never
+		}
+		if open {
+			since = min(since, begin)
+			if lasts := end.Sub(since); lasts > longest {
+				longest, began = lasts, since
+			}
+		}
+	}
+	return longest, began
+}

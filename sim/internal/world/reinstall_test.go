@@ -1,0 +1,21 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A server that is reinstalled starts with nothing, be it up or down before. What it has forgotten a judge says.
+func TestAReinstalledServerStartsWithNothing(t *testing.T) {
+	for _, before := range []record.Verb{record.Reinstall, record.Crash, record.PowerLoss, record.LoseDisk} {
+		records, _ := run(t, defaultWorld(lasting(3*vtime.Second), with(on(before, 2, vtime.Second, 0),
+			on(record.Reinstall, 2, 2*vtime.Second, 0))), 1)
+		starts := records.of(record.Restarted)
+		last := starts[len(starts)-1]
+		if last.At != instant(2*vtime.Second) || last.Index != 0 || last.Term != 0 {
+			t.Errorf("after %v, n2 starts at %v with %d entries and term %d", before, last.At, last.Index, last.Term)
+		}
+	}
+}

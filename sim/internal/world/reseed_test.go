@@ -1,0 +1,42 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A world that continues with another seed is the same until then, and the same afterwards if the other seed is. With
+// other seeds it differs, even if nothing was left to chance before.
+func TestReseed(t *testing.T) {
+	still := defaultWorld(func(c *Config) {
+		c.Network.Latency = constantly(5 * ms)
+		c.Waits = []Waits{{Server: 1, Spans: []vtime.Duration{200 * ms}}}
+	})
+	run := func(event, fresh uint64) (digests []uint64) {
+		var c World
+		sum := uint64(0)
+		c.Reset(still, 1, func(r *record.Record) {
+			sum = sum*31 + uint64(r.Kind) + uint64(r.At)
+			digests = append(digests, sum)
+		})
+		c.RunUntil(Stop{Kind: AfterEvent, Event: event})
+		c.Reseed(fresh)
+		c.Run()
+		return digests
+	}
+	const event = 100
+	first, again, other := run(event, 1), run(event, 1), run(event, 2)
+	if first[len(first)-1] != again[len(again)-1] {
+		t.Error("the same seeds gave two runs")
+	}
+	if first[len(first)-1] == other[len(other)-1] {
+		t.Error("another seed made no difference")
+	}
+	for i := range event {
+		if first[i] != other[i] {
+			t.Fatalf("they differ from record %d on, before event %d", i, event)
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/network"
+	"raftkv/sim/record"
+)
+
+// again is how long after its loss a message is sent again in these tests.
+const again = 200 * ms
+
+func retransmits(c *Config) {
+	c.Network.Link = network.Link{Latency: constantly(2 * ms), Retransmit: again}
+}
+
+type messageName struct {
+	from, to raft.ServerID
+	number   uint64
+}
+
+func nameOf(r *record.Record) messageName { return messageName{r.Server, r.Peer, r.Number} }
+
+// arrivals returns when each message arrived. None may arrive twice.
+func (s story) arrivals(t *testing.T) map[messageName]vtime.Time {
+	t.Helper()
+	at := map[messageName]vtime.Time{}
+	for _, r := range s.of(record.Delivered) {
+		if _, twice := at[nameOf(&r)]; twice {
+			t.Fatalf("it arrives twice: %+v", r)
+		}
+		at[nameOf(&r)] = r.At
+	}
+	return at
+}
+
+// A message that an outage loses at a time s, with r until it is sent again, arrives at the first s + r(2^k - 1) after
+// the outage, plus its latency. What is sent after the outage arrives at once.
+func TestWhatAnOutageLosesComesWithItsNextTry(t *testing.T) {
+	const from, to, end = 500 * ms, 2100 * ms, 8 * vtime.Second
+	records, _ := run(t, defaultWorld(retransmits, lasting(end), with(on(record.Isolate, 1, from, to-from))), 1)
+	arrived := records.arrivals(t)
+	late, overtaken := 0, 0
+	for _, r := range records.of(record.Sent) {
+		want := r.At.Add(2 * ms)
+		if isolated := r.Server == 1 || r.Peer == 1; isolated && r.At < instant(to) && want >= instant(from) {
+			lost := max(r.At, min(want, instant(from+2*ms))) // on its way, if it had left before
+			if r.At < instant(from) {
+				lost = want
+			}
+			wait := again
+			for want = lost.Add(wait); want < instant(to); want = want.Add(wait) {
+				wait *= 2
+			}
+			want = want.Add(2 * ms)
+			late++
+			if next, ok := arrived[messageName{r.Server, r.Peer, r.Number + 1}]; ok && next < want {
+				overtaken++
+			}
+		}
+		if got, ok := arrived[nameOf(&r)]; want < instant(end) && (!ok || got != want) {
+			t.Fatalf("message %d from %v to %v, sent at %v, arrives at %v, want %v", r.Number, r.Server, r.Peer,
+				r.At, got, want)
+		}
+	}
+	if late < 50 || overtaken < 10 {
+		t.Errorf("%d messages are late, and %d are overtaken", late, overtaken)
+	}
+}
+
+// Each try can be lost by chance. With one half, of 2^16 messages one is lost for good.
+func TestLossByChanceOnlyDelays(t *testing.T) {
+	lossy := func(c *Config) { c.Network.Loss = random.One / 2 }
+	records, _ := run(t, defaultWorld(retransmits, lossy, lasting(60*vtime.Second)), 1)
+	arrived, tries, sent := records.arrivals(t), map[vtime.Duration]int{}, 0
+	for _, r := range records.of(record.Sent) {
+		if r.At > instant(50*vtime.Second) {
+			break
+		}
+		sent++
+		tries[arrived[nameOf(&r)].Sub(r.At)]++
+	}
+	// Five standard deviations of one half, one quarter and one eighth.
+	for k, share := range []int{2, 4, 8} {
+		took := 2*ms + again*(1<<k-1)
+		if got, want := tries[took], sent/share; sent < 5000 || 100*(got-want) > 10*want || 100*(want-got) > 10*want {
+			t.Errorf("%d of %d messages take %v, want about %d", got, sent, took, want)
+		}
+	}
+}
+
+// A message that an exception drops stays lost.
+func TestADroppedMessageStaysLost(t *testing.T) {
+	drop := func(c *Config) {
+		c.Network.Exceptions = []network.Exception{{
+			From: network.Party{Server: 1}, To: network.Party{Server: 2}, Nth: 3, Do: network.Drop,
+		}}
+	}
+	records, _ := run(t, defaultWorld(retransmits, drop, lasting(3*vtime.Second)), 1)
+	lost := records.of(record.Lost, record.Retransmitted)
+	if len(lost) != 1 || nameOf(&lost[0]) != (messageName{1, 2, 3}) || lost[0].Bound != 0 {
+		t.Errorf("lost are %+v, want message 3 from n1 to n2, for good", lost)
+	}
+}
+
+// What waits to be sent again when its sender or its receiver crashes never arrives. What is sent later does.
+func TestACrashEndsConnections(t *testing.T) {
+	const crash, restart, heals = 1000 * ms, 1100 * ms, 1500 * ms
+	for _, crashes := range []raft.ServerID{1, 2} {
+		cut := fault.Fault{Do: record.Cut, At: instant(500 * ms), For: heals - 500*ms, From: 1, To: 2, Both: true}
+		config := defaultWorld(retransmits, lasting(5*vtime.Second),
+			with(cut, on(record.Crash, crashes, crash, restart-crash)))
+		config.Servers = 2
+		records, _ := run(t, config, 1)
+		arrived, before, after := records.arrivals(t), 0, 0
+		for _, r := range records.of(record.Sent) {
+			_, came := arrived[nameOf(&r)]
+			switch {
+			case r.At < instant(500*ms) || r.At >= instant(heals):
+			case r.At < instant(crash):
+				before++
+				if came {
+					t.Fatalf("n%d crashes, and yet it arrives: %+v", crashes, r)
+				}
+			case r.At >= instant(restart):
+				after++
+				if !came {
+					t.Fatalf("n%d has restarted, and yet it never arrives: %+v", crashes, r)
+				}
+			}
+		}
+		if before < 5 || after < 1 {
+			t.Errorf("n%d crashes: %d messages were lost before, %d after", crashes, before, after)
+		}
+	}
+}

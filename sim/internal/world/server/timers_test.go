@@ -1,0 +1,361 @@
+package server
+
+import (
+	"slices"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+)
+
+// deadline is when the server's timer fires, if nothing else happens.
+func (r *rig) deadline(timer raft.Timer) vtime.Time { return r.server.Due(timer) }
+
+func (r *rig) wantDeadline(timer raft.Timer, want vtime.Time) {
+	r.t.Helper()
+	if got := r.deadline(timer); got != want {
+		r.t.Fatalf("the %v timer fires at %d, want %d", timer, int64(got), int64(want))
+	}
+}
+
+func TestElectionTimeoutsFollowTheirDistribution(t *testing.T) {
+	r := newRig(t)
+	seen := map[vtime.Duration]bool{}
+	for range 200 {
+		wait := r.deadline(raft.ElectionTimer).Sub(r.clock.Now())
+		if wait < 150 || wait > 300 {
+			t.Fatalf("an election timeout of %d, want 150 to 300", int64(wait))
+		}
+		seen[wait] = true
+		if timer := r.next(); timer != raft.ElectionTimer {
+			t.Fatalf("the %v timer fired", timer)
+		}
+		r.fire(raft.ElectionTimer)
+	}
+	if len(seen) < 80 {
+		t.Errorf("200 elections had only %d different timeouts", len(seen))
+	}
+}
+
+// Candidates can wait for another time than followers do. That moves none of the other timeouts: a leader checks its
+// quorum, and a follower waits, as without it.
+func TestCandidatesCanHaveATimeoutOfTheirOwn(t *testing.T) {
+	config := testConfig()
+	usual := newRigOf(t, config)
+	config.CandidateTimeout = random.UniformBetween(1000, 2000)
+	r := newRigOf(t, config)
+	r.wantDeadline(raft.ElectionTimer, usual.deadline(raft.ElectionTimer))
+	seen := map[vtime.Duration]bool{}
+	for range 20 {
+		r.next()
+		r.fire(raft.ElectionTimer)
+		wait := r.deadline(raft.ElectionTimer).Sub(r.clock.Now())
+		if wait < 1000 || wait > 2000 {
+			t.Fatalf("a candidate waits %d, want 1000 to 2000", int64(wait))
+		}
+		seen[wait] = true
+		usual.next()
+		usual.fire(raft.ElectionTimer)
+	}
+	if len(seen) < 15 {
+		t.Errorf("20 candidates waited for %d different times", len(seen))
+	}
+	for _, one := range []*rig{r, usual} {
+		one.clock.Advance(100_000)
+		one.receive(appends(2, 100, at(0, 0), 0))
+	}
+	r.wantDeadline(raft.ElectionTimer, usual.deadline(raft.ElectionTimer))
+}
+
+// A new leader makes its followers draw a new election timeout. After that the deadline only moves on: hearing from the
+// same leader arms the timer with the same length, without a draw.
+func TestHearingFromALeaderKeepsTheElectionTimeout(t *testing.T) {
+	r := newRig(t)
+	r.receive(appends(2, 1, at(0, 0), 0))
+	span := r.deadline(raft.ElectionTimer).Sub(0)
+	for now := vtime.Time(10); now < 400; now += 10 {
+		r.clock.Advance(now)
+		r.receive(appends(2, 1, at(0, 0), 0))
+		r.wantDeadline(raft.ElectionTimer, now.Add(span))
+	}
+	if r.server.timers.waits != 2 {
+		t.Errorf("%d draws, want 2", r.server.timers.waits)
+	}
+}
+
+// Where a scenario lists the timeouts, followers use none of them: kept cases rely on it.
+func TestFollowersUseNoListedTimeouts(t *testing.T) {
+	config := testConfig()
+	config.SameWaits, config.Waits = true, []vtime.Duration{200, 210}
+	r := newRigOf(t, config)
+	r.receive(candidate(2, 1))
+	r.receive(appends(2, 1, at(0, 0), 0))
+	r.wantDeadline(raft.ElectionTimer, 200)
+	r.receive(appends(3, 2, at(0, 0), 0))
+	r.wantDeadline(raft.ElectionTimer, 200)
+	r.clock.Advance(200)
+	r.fire(raft.ElectionTimer)
+	r.wantDeadline(raft.ElectionTimer, 410)
+}
+
+func TestARefusedCandidateGetsNoTime(t *testing.T) {
+	r := newRig(t)
+	r.receive(candidate(2, 1))
+	r.syncDone()
+	before := r.deadline(raft.ElectionTimer) // the vote was granted at time 0
+	r.clock.Advance(20)
+	r.receive(candidate(3, 1))
+	r.wantDeadline(raft.ElectionTimer, before)
+	r.receive(candidate(2, 1))
+	if r.deadline(raft.ElectionTimer) < 20+150 {
+		t.Error("a vote that is granted again gives the candidate no time")
+	}
+}
+
+func TestALeaderSendsHeartbeatsInTime(t *testing.T) {
+	r := newRig(t)
+	r.lead()
+	for beat := vtime.Time(1); beat <= 10; beat++ {
+		timer := r.next()
+		for timer == raft.ElectionTimer { // a leader waits for nobody
+			r.fire(timer)
+			timer = r.next()
+		}
+		if timer != raft.HeartbeatTimer || r.clock.Now() != 50*beat {
+			t.Fatalf("the %v timer fired at %d, want a heartbeat at %d",
+				timer, int64(r.clock.Now()), 50*int64(beat))
+		}
+		r.fire(timer)
+	}
+}
+
+func TestTimersCanBeOff(t *testing.T) {
+	config := testConfig()
+	config.Heartbeat, config.ElectionTimeout = 0, random.Constantly(0)
+	r := newRigOf(t, config)
+	r.wantDeadline(raft.ElectionTimer, vtime.Never)
+	r.server.StandForElection()
+	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != 0 {
+		t.Fatalf("to stand for election made the %v timer fire at %v", timer, r.clock.Now())
+	}
+	r.lead()
+	if timer := r.next(); timer != 0 {
+		t.Fatalf("the %v timer fired, and both are off", timer)
+	}
+	r.receive(appends(2, 5, at(0, 0), 0))
+	r.crash()
+	r.server.Restart()
+	if timer := r.next(); timer != 0 {
+		t.Fatalf("the %v timer fired, and both are off", timer)
+	}
+}
+
+// A server that is told to stand for election does so by its usual timer, not by a second one.
+func TestStandingForElectionFiresTheElectionTimer(t *testing.T) {
+	r := newRig(t)
+	r.server.StandForElection()
+	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != 0 {
+		t.Fatalf("the %v timer fired at %v", timer, r.clock.Now())
+	}
+	if timer := r.next(); timer != 0 {
+		t.Fatalf("the %v timer fired a second time, at %v", timer, r.clock.Now())
+	}
+}
+
+// The n-th election timeout of a server is the same whatever happened before, including crashes.
+func TestElectionTimeoutsContinueAfterACrash(t *testing.T) {
+	whole := newRig(t)
+	want := waits(whole)
+	torn := newRig(t)
+	for i, at := range want {
+		if torn.wantDeadline(raft.ElectionTimer, vtime.Time(at)); i == len(want)-1 {
+			break
+		}
+		torn.next()
+		torn.crash()
+		torn.server.Restart()
+	}
+	other := newRig(t)
+	other.start(2)
+	if slices.Equal(waits(other), want) {
+		t.Error("another seed draws the same waits")
+	}
+}
+
+func TestTimersOfADownServerDoNotFire(t *testing.T) {
+	r := newRig(t)
+	r.lead()
+	r.crash()
+	if timer := r.next(); timer != 0 {
+		t.Errorf("the %v timer of a crashed server fired", timer)
+	}
+	r.wantDeadline(raft.ElectionTimer, vtime.Never)
+	r.wantDeadline(raft.HeartbeatTimer, vtime.Never)
+}
+
+// Timers that run out during a pause do not fire then. They are overdue, and fire before anything else happens.
+func TestTimersThatRanOutDuringAPauseAreOverdue(t *testing.T) {
+	r := newRig(t)
+	r.lead()
+	r.news()
+	r.server.Pause()
+	if timer := r.next(); timer != 0 {
+		t.Fatalf("the %v timer of a paused server fired", timer)
+	}
+	r.server.Resume()
+	overdue := r.server.Overdue()
+	if !overdue.Has(raft.HeartbeatTimer) || !overdue.Has(raft.ElectionTimer) {
+		t.Errorf("overdue are %b, want both", overdue)
+	}
+	r.want("paused", "resumed")
+	for r.server.Overdue() != 0 {
+		r.server.FireOverdue(r.server.FirstOverdue())
+		r.carryOut()
+	}
+	r.server.Pause()
+	r.server.Resume()
+	if again := r.server.Overdue(); again != 0 {
+		t.Errorf("%b are overdue a second time", again)
+	}
+}
+
+func TestTimersThatOutlastAPauseAreOnTime(t *testing.T) {
+	r := newRig(t)
+	deadline := r.deadline(raft.ElectionTimer)
+	r.clock.Advance(10)
+	r.server.Pause()
+	r.clock.Advance(20)
+	r.server.Resume()
+	if overdue := r.server.Overdue(); overdue != 0 {
+		t.Errorf("%b are overdue", overdue)
+	}
+	if timer := r.next(); timer != raft.ElectionTimer || r.clock.Now() != deadline {
+		t.Errorf("the %v timer fired at %v, want %v", timer, r.clock.Now(), deadline)
+	}
+}
+
+// A timer that was overdue at a crash does not fire after the restart.
+func TestACrashForgetsOverdueTimers(t *testing.T) {
+	r := newRig(t)
+	r.server.Pause()
+	r.next()
+	r.crash()
+	r.server.Restart()
+	r.server.Pause()
+	r.server.Resume()
+	if overdue := r.server.Overdue(); overdue != 0 {
+		t.Errorf("%b are overdue from an earlier life", overdue)
+	}
+	if timer := r.next(); timer != raft.ElectionTimer {
+		t.Errorf("the %v timer fired, want the new life's first", timer)
+	}
+}
+
+// A disk works during a pause, and the server learns of it afterwards.
+func TestADiskWorksDuringAPause(t *testing.T) {
+	r := newRig(t)
+	r.receive(candidate(2, 1))
+	r.server.Pause()
+	r.news()
+	r.syncDone()
+	r.want()
+	if got := r.server.disk.Durable().VotedFor; got != 2 {
+		t.Errorf("the disk holds a vote for %v, want n2", got)
+	}
+	r.server.Resume()
+	if !r.server.HasNews() {
+		t.Fatal("the server does not hear of the sync that was done during its pause")
+	}
+	r.server.LearnPersisted()
+	r.carryOut()
+	r.want("resumed", "persisted 1", "send RequestVoteResponse to n2")
+	if r.server.HasNews() {
+		t.Error("the same news again")
+	}
+}
+
+// An overdue election timeout comes before the news of the disk. Its promises wait for their own write, and earlier
+// ones are released with the news.
+func TestAnOverdueElectionComesBeforeTheNews(t *testing.T) {
+	r := newRig(t)
+	r.receive(candidate(2, 1))
+	r.server.Pause()
+	r.next()
+	r.syncDone()
+	r.server.Resume()
+	overdue := r.server.Overdue()
+	r.news()
+	if !overdue.Has(raft.ElectionTimer) {
+		t.Fatal("the election timer did not run out")
+	}
+	r.fire(raft.ElectionTimer)
+	r.want("timer_fired", "became_candidate", "written 2", "sync 2",
+		"held RequestVote for 2", "held RequestVote for 2")
+	r.server.LearnPersisted()
+	r.carryOut()
+	r.want("persisted 1", "send RequestVoteResponse to n2")
+	r.syncDone()
+	r.want("persisted 2", "send RequestVote to n2", "send RequestVote to n3")
+}
+
+func TestACrashDuringAPauseKeepsWhatTheDiskDid(t *testing.T) {
+	r := newRig(t)
+	r.receive(candidate(2, 1))
+	r.server.Pause()
+	r.syncDone()
+	r.crash()
+	r.server.Restart()
+	if got := r.server.Node().Hard(); got.VotedFor != 2 || r.server.HasNews() {
+		t.Errorf("it came back with %+v, news %v", got, r.server.HasNews())
+	}
+}
+
+func TestTimerSourcesNameServerAndTimer(t *testing.T) {
+	seen := map[uint32]bool{}
+	for id := raft.ServerID(1); id <= raft.MaxServers; id++ {
+		for timer := raft.Timer(1); timer < raft.TimerCount; timer++ {
+			source := TimerSource(id, timer)
+			if gotID, gotTimer := SourceTimer(source); gotID != id || gotTimer != timer {
+				t.Errorf("source %d is %v's %v timer, want %v's %v", source, gotID, gotTimer, id, timer)
+			}
+			if seen[source] || source > vtime.MaxSource {
+				t.Errorf("source %d is another's, or too great", source)
+			}
+			seen[source] = true
+		}
+	}
+}
+
+// A pause can strike between any two actions. If the sync is done in the meantime, messages that are still to be sent
+// wait until the server knows.
+func TestAPauseBetweenTwoActions(t *testing.T) {
+	r := newRig(t)
+	m := candidate(2, 1)
+	r.server.Receive(&m)
+	r.act() // the write
+	r.act() // the sync; the message is still owed
+	r.server.Pause()
+	r.syncDone()
+	r.server.Resume()
+	r.carryOut()
+	r.server.LearnPersisted()
+	r.carryOut()
+	if len(r.sent) != 1 || !r.sent[0].VoteGranted {
+		t.Errorf("it sent %+v", r.sent)
+	}
+}
+
+// A timer may run out while a slow server handles a message. If that message arms the timer anew, it is not overdue.
+// Otherwise a follower would forget its leader right after hearing from it, in the middle of a lease.
+func TestATimerThatIsArmedAnewIsNotOverdue(t *testing.T) {
+	r := newRig(t)
+	r.server.Postpone(raft.ElectionTimer)
+	r.receive(raft.Message{Type: raft.AppendEntries, From: 2, To: 1, Term: 1})
+	if overdue := r.server.Overdue(); overdue != 0 {
+		t.Errorf("%b are overdue", overdue)
+	}
+	if r.deadline(raft.ElectionTimer) <= r.clock.Now() {
+		t.Error("the server does not wait for its leader")
+	}
+}

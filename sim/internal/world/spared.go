@@ -1,0 +1,103 @@
+package world
+
+import (
+	"fmt"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+)
+
+// Spared says of each fault of the configuration that struck fewer servers than it names, or found
+// none, whom it spared and why. It goes by the records that say which faults began and which
+// servers are gone, in their order. What a nemesis draws is not told: it takes what it finds.
+func (w *World) Spared(records []record.Record) (all []string) {
+	var gone raft.ServerSet
+	for i := range records {
+		r := &records[i]
+		if r.Kind == record.Retired {
+			gone = gone.With(r.Server)
+		}
+		if r.Kind != record.FaultBegan || r.Number > uint64(len(w.config.Faults)) {
+			continue
+		}
+		f := w.faults.Fault(int(r.Number) - 1)
+		if words := spared(f, r, gone); words != "" {
+			all = append(all, fmt.Sprintf("#%d %v, %s: %s", r.Number, f, f.Begins(), words))
+		}
+	}
+	for i := range w.config.Faults {
+		f, why := w.faults.Fault(i), ""
+		if w.SeeksThread(i) {
+			why = "struck nobody (no thread came to that line)"
+		} else if kept := w.notPutBack(); f.Do == record.RevertDisk && kept != 0 {
+			why = fmt.Sprintf("spared %v (the run was over, or healed, before the disk was put "+
+				"back)", kept)
+		}
+		if why != "" {
+			all = append(all, fmt.Sprintf("#%d %v, %s: %s", i+1, f, f.Begins(), why))
+		}
+	}
+	return all
+}
+
+// othersDamaged is how the record of a fault ends that spared disks, after their servers.
+const othersDamaged = " spared, for others' disks are damaged"
+
+// spared returns whom a fault spared, of which that record says whom it struck, and why; "" for
+// nobody.
+func spared(f *fault.Fault, began *record.Record, gone raft.ServerSet) string {
+	struck := began.Servers
+	left, spared := f.Node.Servers&gone, f.Node.Servers&^struck
+	why := ""
+	switch {
+	case f.Node.Kind != 0 && f.Node.Kind != fault.Named && struck == 0:
+		found, isSpared := strings.CutSuffix(began.Text, othersDamaged)
+		if !isSpared {
+			return fmt.Sprintf("struck nobody (no %v that it can strike)", f.Node)
+		}
+		who := strings.TrimPrefix(found, f.String()+": ")
+		return fmt.Sprintf("spared %s (%s)", who, unrestricted)
+	case left != 0:
+		spared, why = left, "gone from the cluster"
+	case spared == 0, struck != 0 && (f.Do == record.Restart || f.Do == record.Resume):
+		return "" // who was not down or paused needed neither
+	case f.Do.DamagesDisk():
+		why = unrestricted
+	case f.SpareMajority:
+		why = "no majority would be left; without spare_majority it strikes all"
+	default:
+		why = unable(f.Do)
+	}
+	return fmt.Sprintf("spared %v (%s)", spared, why)
+}
+
+// unrestricted says why a disk is spared, and how it is not.
+const unrestricted = "others' disks are damaged; [storage] unrestricted = true has it strike all"
+
+// unable says in which state a server cannot be struck by what a fault does.
+func unable(do record.Verb) string {
+	switch do {
+	case record.Restart:
+		return "not down, or unable to trust its disk"
+	case record.Resume:
+		return "not paused"
+	case record.ClockJump:
+		return "down"
+	case record.ForceCluster:
+		return "unable to trust its disk, asked to leave before, or another has become the whole " +
+			"cluster without it"
+	case record.Stand:
+		return "leading, not running or without a vote"
+	case record.TransferLeader:
+		return "leading already, or there was no leader"
+	case record.ReplaceNode:
+		return "no member, or no name is left for a new server"
+	case record.Promote:
+		return "no learner"
+	case record.Demote:
+		return "without a vote, or the last that has one"
+	}
+	return "no member, or the last with a vote"
+}

@@ -1,0 +1,28 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// Each server's disk has the common tail or its own: the length of its first sync shows which.
+func TestADiskMayHaveATailOfItsOwn(t *testing.T) {
+	always := func(by vtime.Duration) random.LongTail {
+		return random.LongTail{Rate: random.One, By: constantly(by)}
+	}
+	own := always(30 * ms)
+	records, _ := run(t, defaultWorld(quick, func(c *Config) {
+		c.Server.Disk.Tail = always(5 * ms)
+		c.Own = []Own{{Server: 2, Tail: &own}, {Server: 3, Tail: new(random.LongTail)}}
+	}), 1)
+	for id, want := range map[raft.ServerID]vtime.Duration{1: 6 * ms, 2: 31 * ms, 3: ms} {
+		at := records.happensAt(id)
+		if got := at.of(record.Persisted)[0].At.Sub(at.of(record.Written)[0].At); got != want {
+			t.Errorf("the first sync of %v takes %v, want %v", id, got, want)
+		}
+	}
+}

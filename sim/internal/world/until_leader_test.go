@@ -1,0 +1,103 @@
+package world
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+)
+
+// elections are the records of who stood for election, who won, and when.
+func elections(s story) story {
+	return s.of(record.BecamePreCandidate, record.BecameCandidate, record.BecameLeader, record.BecameFollower)
+}
+
+// A run that lasts until there is a leader has all the elections that it would have had otherwise, also those that the
+// end of a fault or a moment's fault leads to.
+func TestARunUntilThereIsALeaderMissesNoElection(t *testing.T) {
+	const sec = vtime.Second
+	leader := func(do record.Verb, at, lasts vtime.Duration) fault.Fault {
+		return fault.Fault{Do: do, Node: fault.Target{Kind: fault.Leader}, At: instant(at), For: lasts}
+	}
+	jump := on(record.ClockJump, 2, sec, 0)
+	jump.Jump = 2 * sec
+	second := leader(record.Crash, 0, sec)
+	second.When = coverage.Condition{What: coverage.OfKind(record.BecameLeader), Nth: 2}
+	for name, test := range map[string]struct {
+		faults  []fault.Fault
+		longest vtime.Duration
+		least   int // elections that are won
+	}{
+		"no fault":                        {nil, sec, 1},
+		"the leader crashes":              {[]fault.Fault{leader(record.Crash, sec, 0)}, 4 * sec, 2},
+		"it comes back":                   {[]fault.Fault{leader(record.Crash, sec, sec)}, 4 * sec, 2},
+		"it is back before it is missed":  {[]fault.Fault{leader(record.Crash, sec, ms)}, 4 * sec, 2},
+		"it stands still":                 {[]fault.Fault{leader(record.Pause, sec, 2*sec)}, 5 * sec, 2},
+		"it is cut off for a while":       {[]fault.Fault{leader(record.Isolate, sec, sec)}, 4 * sec, 2},
+		"another is, and has a new term":  {[]fault.Fault{on(record.Isolate, 2, sec, sec)}, 4 * sec, 2},
+		"one stands for election":         {[]fault.Fault{on(record.Stand, 2, sec, 0)}, 4 * sec, 2},
+		"a clock jumps":                   {[]fault.Fault{jump}, 4 * sec, 2},
+		"the next leader crashes as well": {[]fault.Fault{leader(record.Crash, sec, 0), second}, 5 * sec, 3},
+	} {
+		full := defaultWorld(with(test.faults...), lasting(6*sec), func(c *Config) {
+			c.Server.Raft.PreVote, c.Server.Raft.CheckQuorum = false, false
+			if len(test.faults) == 0 {
+				c.FirstLeader = raft.None
+			}
+		})
+		short := *full
+		short.UntilLeader = true
+		for seed := range uint64(20) {
+			all, _ := run(t, full, seed)
+			records, ending := run(t, &short, seed)
+			wantEnding(t, ending, record.Settled)
+			if end := finished(records); end.At > instant(test.longest) {
+				t.Errorf("%s, seed %d: it ends at %v", name, seed, end.At)
+			}
+			want, got := elections(all), elections(records)
+			if len(got) != len(want) || got[len(got)-1] != want[len(want)-1] {
+				t.Errorf("%s, seed %d: %d changes of a role, want %d", name, seed, len(got), len(want))
+			}
+			if won := got.of(record.BecameLeader); len(won) < test.least {
+				t.Errorf("%s, seed %d: %d elections, want %d", name, seed, len(won), test.least)
+			}
+		}
+	}
+}
+
+// Where no leader can commit, or a fault has yet to come, the run lasts its duration.
+func TestARunUntilThereIsALeaderWaitsForOne(t *testing.T) {
+	const sec = vtime.Second
+	down := func(id raft.ServerID) fault.Fault { return on(record.Crash, id, sec, 0) }
+	never := down(1)
+	never.When = coverage.Condition{What: coverage.OfKind(record.Returned), Nth: 1}
+	for name, faults := range map[string][]fault.Fault{
+		"a majority is down":     {down(2), down(3), down(4)},
+		"a fault waits for ever": {never},
+		"a fault comes late":     {on(record.Crash, 2, 3*sec-ms, 0)},
+	} {
+		config := defaultWorld(with(faults...), lasting(3*sec), func(c *Config) { c.UntilLeader = true })
+		records, ending := run(t, config, 1)
+		wantEnding(t, ending, record.TimeUp)
+		if end := finished(records); end.At != instant(3*sec) {
+			t.Errorf("%s: it ends at %v", name, end.At)
+		}
+	}
+}
+
+// With requests it lasts until they are done, and a leader holds after that.
+func TestARunUntilThereIsALeaderServesItsClientsFirst(t *testing.T) {
+	usual := defaultWorld()
+	config := defaultWorld(func(c *Config) { c.UntilLeader = true })
+	for seed := range uint64(20) {
+		before, _ := run(t, usual, seed)
+		records, ending := run(t, config, seed)
+		wantEnding(t, ending, record.Settled)
+		if after := finished(records).At.Sub(finished(before).At); after < 250*ms || after > 400*ms {
+			t.Errorf("seed %d: it ends %v after the last request", seed, after)
+		}
+	}
+}

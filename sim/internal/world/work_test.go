@@ -1,0 +1,241 @@
+package world
+
+import (
+	"slices"
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+const hour = 60 * vtime.Minute
+
+// calm is a world of so many servers with constant latencies. Once n1 leads, nothing but the clients' requests happens
+// for hours.
+func calm(servers int, changes ...func(*Config)) *Config {
+	const link = 2 * ms
+	return defaultWorld(append([]func(*Config){quick, func(c *Config) {
+		c.Servers, c.Clients = servers, 1
+		c.Network.Latency = constantly(link)
+		c.Server.Heartbeat = 10 * hour
+		c.Server.ElectionTimeout = between(20*hour, 30*hour)
+		c.Duration, c.Client.Timeout = 10*hour, hour
+	}}, changes...)...)
+}
+
+// reading makes clients send reads that the leader answers from its store, by its lease.
+func reading(c *Config) {
+	c.Server.Reads, c.Server.Raft.CheckQuorum = server.ReadLease, true
+	c.Client.Mix = client.Mix{Get: 1}
+}
+
+// observed runs a world. It does not check the rules of the world, which expect an entry for every answer.
+func observed(config *Config) (records story) {
+	var c World
+	c.Reset(config, 1, func(r *record.Record) { records = append(records, *r) })
+	c.Run()
+	return records
+}
+
+// latencies returns how long clients have waited for their answers, in order.
+func latencies(t *testing.T, config *Config) (spans []vtime.Duration) {
+	t.Helper()
+	type request struct{ client, operation uint32 }
+	asked := map[request]vtime.Time{}
+	for _, r := range observed(config) {
+		switch which := (request{r.Client, r.Operation}); {
+		case r.Kind == record.Invoked:
+			asked[which] = r.At
+		case r.Kind != record.Returned:
+		case r.Outcome == record.Unknown || r.Outcome == record.Rejected:
+			t.Fatalf("no answer: %+v", r)
+		default:
+			spans = append(spans, r.At.Sub(asked[which]))
+		}
+	}
+	return spans
+}
+
+// atOnce makes each of the first n clients send one request, all at the same moment.
+func atOnce(n uint32, moment vtime.Duration, do record.Action) func(*Config) {
+	return func(c *Config) {
+		c.Clients = n
+		for number := range n {
+			c.Client.Script = append(c.Client.Script, client.Scripted{
+				At: instant(moment), Client: number + 1, Action: do, Key: "a",
+			})
+		}
+	}
+}
+
+// A step of a slow server takes effect when its time is over. So of several clients that ask at once, the k-th waits
+// for k steps.
+func TestTheAnswersOfASlowServerTakeTheirTime(t *testing.T) {
+	const step, link, asked = 5 * ms, 2 * ms, 100 * ms
+	slow := on(record.SlowCPU, 1, asked, 0)
+	slow.By = constantly(step)
+	for _, clients := range []uint32{1, 2, 10} {
+		config := calm(1, reading, atOnce(clients, asked, record.Get), with(slow))
+		for k, took := range latencies(t, config) {
+			if want := 2*link + vtime.Duration(k+1)*step; took != want {
+				t.Errorf("answer %d of %d after %v, want %v", k+1, clients, took, want)
+			}
+		}
+	}
+}
+
+// Requests come at random to a server whose steps all take the same time: M/D/1. The mean time that a request waits for
+// others is rho * S / (2 * (1 - rho)), where S is the time of a step, and rho the share of time spent on steps.
+func TestASlowServerIsAQueue(t *testing.T) {
+	const step, link = 5 * ms, 2 * ms
+	slow := on(record.SlowCPU, 1, 0, 0)
+	slow.By = constantly(step)
+	for _, test := range []struct {
+		perSecond uint64
+		waits     vtime.Duration
+	}{
+		{40, step * 1 / 8}, {100, step * 1 / 2}, {150, step * 3 / 2}, // rho is 0.2, 0.5 and 0.75
+	} {
+		spans := latencies(t, calm(1, reading, with(slow), func(c *Config) {
+			gap := random.ExponentialOf(int64(vtime.Second) / int64(test.perSecond))
+			c.Client.Arrivals = client.Arrivals{Rate: 1000 * test.perSecond, Gap: gap}
+			c.Client.Requests, c.Client.LanesMax = 30_000, 1000
+		}))
+		var sum vtime.Duration
+		for _, took := range spans {
+			sum += took
+		}
+		got := sum/vtime.Duration(len(spans)) - 2*link - step
+		if got < test.waits*95/100 || got > test.waits*105/100 {
+			t.Errorf("%d requests a second wait %v for others, want %v", test.perSecond, got, test.waits)
+		}
+	}
+}
+
+// If syncs block the servers, the leader's sync is done before its followers' begin, which run at the same time.
+// Otherwise all of them run at the same time.
+func TestSyncsThatBlockFollowOnEachOther(t *testing.T) {
+	const sync, link, asked = 7 * ms, 2 * ms, 100 * ms
+	for _, test := range []struct {
+		blocks  bool
+		servers int
+		clients uint32
+		last    vtime.Duration
+	}{
+		{false, 3, 1, 4*link + sync}, {false, 1, 1, 2*link + sync}, {false, 1, 10, 2*link + 2*sync},
+		{true, 3, 1, 4*link + 2*sync}, {true, 3, 10, 4*link + 11*sync},
+		{true, 1, 1, 2*link + sync}, {true, 1, 10, 2*link + 10*sync},
+	} {
+		config := calm(test.servers, atOnce(test.clients, asked, record.Put), func(c *Config) {
+			c.Server.Disk.Fsync, c.Server.SyncsBlock = constantly(sync), test.blocks
+		})
+		if took := slices.Max(latencies(t, config)); took != test.last {
+			t.Errorf("%+v: the last answer after %v", test, took)
+		}
+	}
+}
+
+// A server that is blocked by its sync does nothing. Then come the rest of the step, the news of the disk, overdue
+// timers, and messages.
+func TestABlockedServerDoesNothingElse(t *testing.T) {
+	const begins, ends = 200 * ms, 900 * ms
+	config := defaultWorld(quick, with(on(record.StallDisk, 1, begins, ends-begins)), func(c *Config) {
+		c.Server.SyncsBlock = true
+		c.Client.ThinkTime, c.Client.Requests = constantly(10*ms), 50
+	})
+	records, _ := run(t, config, 1)
+	own := records.happensAt(1)
+	written := own.between(begins, ends).of(record.Written)[0]
+	own.where(func(r *record.Record) bool {
+		return r.Event > written.Event && r.At < instant(ends)
+	}).wantNone(t, "after its first write")
+	wantPrefix(t, own.between(ends, ends+1).kinds(), record.Sent, record.Persisted, record.TimerFired)
+	if len(own.between(ends, ends+10*ms).of(record.BecameFollower)) != 1 {
+		t.Error("it does not hear of its successor from what has arrived")
+	}
+	leaders := records.of(record.BecameLeader)
+	if len(leaders) != 2 || leaders[1].Server == 1 || leaders[1].At > instant(ends) {
+		t.Errorf("elected: %+v, want another than n1 in the stall", leaders)
+	}
+}
+
+// A crash or a pause can come in the middle of a sync or of a step: a crash loses the work under way, and a pause
+// delays it.
+func TestWorkThatIsInterrupted(t *testing.T) {
+	const asked, link = 100 * ms, 2 * ms
+	slow := on(record.SlowCPU, 1, 50*ms, 0)
+	slow.By = constantly(8 * ms)
+	blocked := func(c *Config) {
+		c.Server.SyncsBlock = true
+		c.Server.Disk.Fsync = constantly(8 * ms)
+	}
+	for _, test := range []struct {
+		name string
+		how  func(*Config)
+	}{{"a step", with(slow)}, {"a sync", blocked}} {
+		// It takes 8 ms from 102 ms on. A pause of 20 ms comes after 4 of them, and so it is over
+		// in the pause, and has its effects when that ends.
+		before := latencies(t, calm(1, atOnce(1, asked, record.Put), test.how))[0]
+		pause := on(record.Pause, 1, asked+link+4*ms, 20*ms)
+		after := latencies(t, calm(1, atOnce(1, asked, record.Put), test.how, with(pause)))[0]
+		if later := after - before; later != 16*ms {
+			t.Errorf("%s: the pause makes the answer %v later, want 16ms", test.name, later)
+		}
+		crash := on(record.Crash, 1, asked+link+4*ms, ms)
+		crashed, _ := run(t, calm(1, atOnce(1, asked, record.Put), test.how, with(crash)), 1)
+		crashed.of(record.Answered).wantNone(t, test.name+": an answer from before the crash")
+	}
+}
+
+// An operator's request waits for a slow leader like everything else, and takes as long.
+func TestASlowLeaderChangesTheConfiguration(t *testing.T) {
+	slow := on(record.SlowCPU, 1, 0, 0)
+	slow.By = constantly(ms)
+	leaves := on(record.RemoveNode, 5, 200*ms, 0)
+	records, _ := run(t, defaultWorld(quick, with(slow, leaves)), 1)
+	asked := records.of(record.ChangeAsked)
+	if len(asked) == 0 || asked[0].At < instant(201*ms) || asked[0].At > instant(220*ms) {
+		t.Errorf("the leader is asked: %+v", asked)
+	}
+	if gone := records.of(record.Retired).wantOne(t, "who leaves"); gone.Server != raft.ServerID(5) {
+		t.Errorf("%v has left", gone.Server)
+	}
+}
+
+// A leader answers a read at once while it has a lease. If the lease runs out while the leader is at it, or cannot be
+// at it, it asks its followers first.
+func TestNoStepTakesAnOldLeaseForValid(t *testing.T) {
+	const asked, link, step, lease = 100 * ms, 2 * ms, 5 * ms, 40 * ms
+	slow := func(takes vtime.Duration) fault.Fault {
+		f := on(record.SlowCPU, 1, 95*ms, 0)
+		f.By = constantly(takes)
+		return f
+	}
+	pause := func(at vtime.Duration) fault.Fault { return on(record.Pause, 1, at, lease) }
+	for _, test := range []struct {
+		name   string
+		faults []fault.Fault
+		atOnce bool
+	}{
+		{"nothing happens", nil, true},
+		{"the step takes a moment", []fault.Fault{slow(step)}, true},
+		{"the step outlasts the lease", []fault.Fault{slow(lease * 3 / 4)}, false},
+		{"a pause in the middle of a step", []fault.Fault{slow(step), pause(asked + link + step/2)}, false},
+		{"a pause before the step", []fault.Fault{pause(asked + link/2)}, false},
+	} {
+		config := calm(3, reading, atOnce(1, asked, record.Get), with(test.faults...), func(c *Config) {
+			c.Server.Heartbeat, c.Server.ElectionTimeout = lease/2, between(lease, 20*hour)
+		})
+		records := observed(config)
+		taken := records.of(record.TakenToRead).wantOne(t, test.name)
+		answered := records.of(record.Answered).wantOne(t, test.name)
+		if atOnce := answered.At == taken.At; atOnce != test.atOnce {
+			t.Errorf("%s: taken at %v, answered at %v", test.name, taken.At, answered.At)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package main_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// layers lists the top directories of each layer, lowest first. Paths are resolved by [at].
+var layers = [][]string{
+	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock"},
+	{"sim/record", "sim/guest", "stats", "watchdog", "atomicfile"},
+	{"encoding", "vocabulary"},
+	{"analysis"},
+	{"world", "render"},
+	{"sim/scenario", "inspect"},
+	{"sim/lab"},
+	{"batch", "viewer"},
+	{"results"},
+	{"apps", "testutil"},
+	{"sim/command", "sim/trial"},
+}
+
+// layerOf returns the top directory of a package and its layer, counted from 1. The layer is 0 if
+// the table does not list the directory.
+func layerOf(path string) (top string, layer int) {
+	depth := 1
+	if strings.HasPrefix(path, "sim/internal/") {
+		depth = 3
+	} else if strings.HasPrefix(path, "sim/") {
+		depth = 2
+	}
+	parts := strings.Split(path, "/")
+	top = strings.Join(parts[:min(depth, len(parts))], "/")
+	return top, 1 + slices.IndexFunc(layers, func(dirs []string) bool {
+		return slices.ContainsFunc(dirs, func(dir string) bool { return at(dir) == top })
+	})
+}
+
+// findLayerViolations reports imports that are neither from a lower layer nor from the package's
+// own top directory. A main package cannot be imported, so it lies above all layers.
+func findLayerViolations(r *room) (broken []string) {
+	top, layer := layerOf(r.path)
+	if slices.ContainsFunc(r.own(), func(f *file) bool { return f.syntax.Name.Name == "main" }) {
+		layer = len(layers) + 1
+	}
+	if layer == 0 {
+		return []string{r.path + " is in no layer: add it to the table in layers_test.go"}
+	}
+	for _, imported := range r.imports() {
+		path, ok := strings.CutPrefix(imported.path, module)
+		if otherTop, other := layerOf(path); ok && otherTop != top && other >= layer {
+			broken = append(broken, r.at(imported.pos, "%s in layer %d may not import %s in layer %d",
+				r.path, layer, path, other))
+		}
+	}
+	return broken
+}
+
+func TestEachLayerEntryHasAPackage(t *testing.T) {
+	tops := map[string]bool{}
+	for _, r := range repository(t).sorted() {
+		top, _ := layerOf(r.path)
+		tops[top] = true
+	}
+	for _, dir := range slices.Concat(layers...) {
+		if !tops[at(dir)] {
+			t.Errorf("the layer table lists %s, which contains no package", dir)
+		}
+	}
+}
