@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -141,7 +140,7 @@ func tellVerdicts(sh *shell, o *options, verdicts []course.Verdict) (err error) 
 			err = errors.Join(err, json.NewEncoder(sh.stdout).Encode(&verdicts[i]))
 		}
 	case len(verdicts) == 1:
-		_, err = io.WriteString(sh.stdout, verdicts[0].Text(min(cmp.Or(sh.width, 100), 100)))
+		_, err = io.WriteString(sh.stdout, verdicts[0].Text(text.FitWidth(sh.width)))
 	default:
 		_, err = io.WriteString(sh.stdout, course.Table(verdicts))
 	}

@@ -39,7 +39,7 @@ func list(sh *shell, o *options, words []string) (int, error) {
 		for _, why := range without {
 			sh.tell("without %s", why)
 		}
-		return exitPass, listScenarios(sh.stdout, names, studies, cmp.Or(sh.width, 100))
+		return exitPass, listScenarios(sh.stdout, names, studies, cmp.Or(sh.width, text.Width))
 	}
 	_, err := fmt.Fprintln(sh.stdout, strings.Join(names, "\n"))
 	return exitPass, err

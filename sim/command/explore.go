@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -67,7 +66,7 @@ func runExplore(sh *shell, o *options, operands []string) (int, error) {
 		sh.tell("sim: %s", result.Stuck)
 		return exitUndecided, nil
 	}
-	err = result.Write(sh.stdout, &e.scope, min(cmp.Or(sh.width, 100), 100))
+	err = result.Write(sh.stdout, &e.scope, text.FitWidth(sh.width))
 	code := exitUndecided
 	switch {
 	case result.Broken != nil:

@@ -442,7 +442,7 @@ func flagsText(command string) string {
 			about += "; " + f.usual + " if not given"
 		}
 		label := strings.TrimRight("    -"+f.name+" "+f.value, " ")
-		b.WriteString(text.Hanging(label, 21, 100, about))
+		b.WriteString(text.Hanging(label, 21, text.Width, about))
 	}
 	return b.String()
 }

@@ -63,7 +63,7 @@ func pageOn(topic string) (page string, known bool) {
 		for _, c := range commands() {
 			if name, isPart := strings.CutPrefix(c.name, "zoo "); isPart {
 				label := "    " + name + " " + c.takes
-				flags += "\n" + text.Hanging(label, 21, 100, c.about) + flagsText(c.name)
+				flags += "\n" + text.Hanging(label, 21, text.Width, c.about) + flagsText(c.name)
 			}
 		}
 	}

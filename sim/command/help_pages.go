@@ -101,7 +101,7 @@ assumed, and named with the flag that changes it.
 {flags}
 
 A SYSTEM is one of
-` + text.Hanging("", 4, 100, strings.Join(importer.Names(), ", ")) + `
+` + text.Hanging("", 4, text.Width, strings.Join(importer.Names(), ", ")) + `
 A file can be one of theirs, a unit of systemd, a file of variables, a manifest of Kubernetes or of
 Docker Compose, or a command line. Several files are read as one, a folder stands for the files in
 it, and - for stdin:

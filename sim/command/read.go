@@ -82,7 +82,7 @@ func runRead(sh *shell, o *options, operands []string) (int, error) {
 		}
 	}
 	out := bufio.NewWriter(sh.stdout)
-	r.write(out, cmp.Or(sh.width, 100))
+	r.write(out, cmp.Or(sh.width, text.Width))
 	var err error
 	if o.verbose {
 		fmt.Fprintln(out)

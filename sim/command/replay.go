@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -96,7 +97,7 @@ func lastEvent(s *scenario.Scenario, stop lab.Stop) uint64 {
 // show prints the state at which a run has stopped.
 func (r *replayFlags) show(moment *lab.Moment, width int, out io.Writer) error {
 	if !r.json {
-		return moment.World.WriteText(out, min(width, 100))
+		return moment.World.WriteText(out, min(width, text.Width))
 	}
 	_, err := fmt.Fprintf(out, "%s\n", moment.World.JSON())
 	return err

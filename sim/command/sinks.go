@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -31,7 +32,7 @@ func (k *sinks) tell(sh *shell, s *scenario.Scenario, o *options, out *bufio.Wri
 	}
 	width := sh.width
 	if !o.verbose {
-		width = min(width, 100)
+		width = min(width, text.Width)
 	}
 	k.out = out
 	page := io.Writer(out)

@@ -229,7 +229,7 @@ func (p *stepper) tellEvent() {
 	for i := range p.whole.Violations {
 		if v := &p.whole.Violations[i]; v.Event == p.now() {
 			words := fmt.Sprintf("%v (%v): %s", v.Check, v.Check.Kind(), v.Message)
-			fmt.Fprint(p.out, text.Hanging("broken:", 8, 100, words))
+			fmt.Fprint(p.out, text.Hanging("broken:", 8, text.Width, words))
 		}
 	}
 }
@@ -243,5 +243,5 @@ func (p *stepper) show(server string) error {
 			return fmt.Errorf("there is no server %q now, want for example n1", server)
 		}
 	}
-	return world.WriteText(p.out, min(p.sh.width, 100))
+	return world.WriteText(p.out, min(p.sh.width, text.Width))
 }

@@ -24,6 +24,7 @@ import "embed"
 //go:embed apps/study/*.go
 //go:embed apps/sweep/*.go
 //go:embed text/*.go
+//go:embed encoding/junit/*.go
 //go:embed encoding/toml/*.go
 //go:embed vocabulary/*.go
 //go:embed encoding/trace/*.go

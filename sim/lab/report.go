@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -179,7 +178,7 @@ func (r *Result) marks() map[string]uint64 {
 // WriteVerdict writes the verdict for people, in lines of that width unless a word is longer; 0 is
 // 100 columns.
 func (r *Result) WriteVerdict(w io.Writer, width int) error {
-	b := verdict{width: min(cmp.Or(width, verdictWidth), verdictWidth)}
+	b := verdict{width: text.FitWidth(width)}
 	fmt.Fprintf(&b, "%s: %s, seed %d%s\n",
 		strings.ToUpper(string(r.Status)), r.Scenario, r.Seed, r.asExpected())
 	for _, v := range r.told() {
@@ -272,18 +271,12 @@ type verdict struct {
 	width int
 }
 
-// verdictWidth is how many columns a verdict takes at most, unless a word is longer.
-const verdictWidth = 100
-
-// textIndent is where the words of a verdict begin, and linesIndent where lines to paste do.
-const (
-	textIndent  = 13
-	linesIndent = textIndent + 4
-)
+// linesIndent is the column at which a verdict prints commands to paste.
+const linesIndent = text.EntryIndent + 4
 
 // entry writes an entry of a verdict, over as many lines as its words need.
 func (b *verdict) entry(label, format string, args ...any) {
-	b.WriteString(text.Hanging("  "+label, textIndent, b.width, fmt.Sprintf(format, args...)))
+	b.WriteString(text.Entry(b.width, label, fmt.Sprintf(format, args...)))
 }
 
 // entries writes the first entries of a kind, and counts the others.
@@ -343,7 +336,7 @@ func (r *Result) disksInWords() string {
 // WriteMissing writes which of the essential situations the run did not show, as a last line of the
 // verdict, if there are any.
 func (r *Result) WriteMissing(w io.Writer, width int) error {
-	b := verdict{width: min(cmp.Or(width, verdictWidth), verdictWidth)}
+	b := verdict{width: text.FitWidth(width)}
 	unseen := slices.DeleteFunc(r.Marks.Unseen(coverage.Essential()), func(m coverage.Mark) bool {
 		return r.Guest.never(m) != ""
 	})

@@ -18,7 +18,7 @@ type sheet struct {
 
 // How wide a sheet is by default, and at least.
 const (
-	sheetWidth    = 100
+	sheetWidth    = text.Width
 	sheetWidthMin = 48
 )
 

@@ -26,7 +26,7 @@ func Reference() string {
 		fmt.Fprintf(&b, "\n%s\n", g.about)
 		for _, c := range Checks() {
 			if c.Kind() == g.kind {
-				b.WriteString(text.Hanging("  "+c.String(), 24, 100, c.Rule()))
+				b.WriteString(text.Hanging("  "+c.String(), 24, text.Width, c.Rule()))
 			}
 		}
 	}

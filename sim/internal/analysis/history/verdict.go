@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -98,12 +97,11 @@ func (r *Requests) count(o record.Outcome) {
 const toldMax = 5
 
 // Write writes the verdict on a file for people, in lines of that width unless a word is longer; 0
-// is 100 columns.
+// is [text.Width].
 func (v *Verdict) Write(w io.Writer, file string, width int) error {
 	var b strings.Builder
 	entry := func(label, format string, args ...any) {
-		b.WriteString(text.Hanging("  "+label, 13, min(cmp.Or(width, 100), 100),
-			fmt.Sprintf(format, args...)))
+		b.WriteString(text.Entry(text.FitWidth(width), label, fmt.Sprintf(format, args...)))
 	}
 	in := map[Status]string{
 		Linearizable: "LINEARIZABLE", Violated: "NOT LINEARIZABLE", Undecided: "UNDECIDED",

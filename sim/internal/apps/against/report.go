@@ -11,10 +11,7 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-const (
-	width    = 100
-	namedMax = 4 // how many changes of a kind a sentence names
-)
+const namedMax = 4 // how many changes of a kind a sentence names
 
 // Commands are lines to paste.
 type Commands struct {
@@ -33,16 +30,12 @@ func (r *Report) WriteText(w io.Writer, paste Commands) error {
 	}
 	for _, s := range r.Scenarios {
 		if s.Refused != "" {
-			b.WriteString("\n" + paragraph(s.Argument+" is left out. "+s.Refused))
+			b.WriteString("\n" + text.Paragraph(text.Width, s.Argument+" is left out. "+s.Refused))
 		}
 	}
-	fmt.Fprintf(&b, "\n%s  again      %s\n", paragraph(r.Answer()), paste.Again)
+	fmt.Fprintf(&b, "\n%s  again      %s\n", text.Paragraph(text.Width, r.Answer()), paste.Again)
 	_, err := io.WriteString(w, b.String())
 	return err
-}
-
-func paragraph(words string) string {
-	return strings.TrimPrefix(text.Hanging("", 0, width, words), "\n")
 }
 
 // title returns the name of a version, with its commit if that says more.
@@ -73,10 +66,10 @@ func (p *Part) write(b *strings.Builder, paste Commands) {
 		}
 	}
 	if len(rows) > 1 {
-		b.WriteString(strings.Join(text.Columns("lrrrl", rows), "\n") + "\n")
+		b.WriteString(text.Table("lrrrl", rows))
 	}
 	line := func(label, words string) {
-		b.WriteString(strings.ReplaceAll(text.Hanging("  "+label, 13, width, words), tie, " "))
+		b.WriteString(strings.ReplaceAll(text.Entry(text.Width, label, words), tie, " "))
 	}
 	if len(rest) > 0 {
 		line("by chance", strings.Join(rest, ", "))

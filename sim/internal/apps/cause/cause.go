@@ -15,6 +15,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -138,19 +139,16 @@ func (f *finder) beginnings(s *scenario.Scenario) []vtime.Time {
 
 // tell returns the story of one event.
 func (f *finder) tell(s *scenario.Scenario, event uint64, verbose bool) string {
-	var text strings.Builder
-	story := timeline.New(&text, timeline.Options{
-		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: storyWidth,
+	var b strings.Builder
+	story := timeline.New(&b, timeline.Options{
+		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: text.Width,
 		Verbose: verbose, Protocol: s.Cluster.Server.Protocol,
 	})
 	walk := f.lab.Walk(s, f.seed, story.Observe)
 	walk.Before(event)
 	story.Pause()
-	before := text.Len()
+	before := b.Len()
 	walk.To(lab.AfterEvent(event))
 	story.Pause()
-	return text.String()[before:]
+	return b.String()[before:]
 }
-
-// storyWidth is how many columns a line of the story takes at most.
-const storyWidth = 100

@@ -13,28 +13,24 @@ import (
 // what it comes to.
 func (c *Causes) Write(to io.Writer, width int) error {
 	var b strings.Builder
-	b.WriteString(paragraph(width, c.Message+"."))
+	b.WriteString(text.Paragraph(width, c.Message+"."))
 	rows := [][]string{{"", "without it", "fails if moved by", "on another"}}
 	for i := range c.Parts {
 		rows = append(rows, c.Parts[i].row())
 	}
 	b.WriteString("\n")
 	if len(c.Parts) > 0 {
-		b.WriteString(strings.Join(text.Columns("l", rows), "\n") + "\n\n")
+		b.WriteString(text.Table("l", rows) + "\n")
 	}
-	b.WriteString(paragraph(width, c.sentence()))
+	b.WriteString(text.Paragraph(width, c.sentence()))
 	if c.Story != "" {
 		b.WriteString("\n" + c.Story)
 	}
 	if event, _, _ := c.Inevitable(); c.Proof.Event > event {
-		b.WriteString("\n" + paragraph(width, c.Proof.sentence()))
+		b.WriteString("\n" + text.Paragraph(width, c.Proof.sentence()))
 	}
 	_, err := io.WriteString(to, b.String())
 	return err
-}
-
-func paragraph(width int, words string) string {
-	return strings.TrimPrefix(text.Hanging("", 0, width, words), "\n")
 }
 
 // row tells how the case ends without the part, within which times it still fails, and with which

@@ -16,6 +16,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm"
+	"raftkv/sim/internal/encoding/junit"
 )
 
 const root = "../../../.."
@@ -256,7 +257,12 @@ func TestSubmissions(t *testing.T) {
 	}
 	var file bytes.Buffer
 	var read struct {
-		Suites []junitSuite `xml:"testsuite"`
+		Suites []struct {
+			Name     string       `xml:"name,attr"`
+			Tests    int          `xml:"tests,attr"`
+			Failures int          `xml:"failures,attr"`
+			Cases    []junit.Case `xml:"testcase"`
+		} `xml:"testsuite"`
 	}
 	if err := WriteJUnit(&file, verdicts); err != nil || xml.Unmarshal(file.Bytes(), &read) != nil ||
 		len(read.Suites) != 8 || read.Suites[7].Cases[0].Failure.Message != verdicts[7].Mistake.Name {

@@ -2,11 +2,11 @@ package course
 
 import (
 	"cmp"
-	"encoding/xml"
 	"fmt"
 	"io"
 	"strings"
 
+	"raftkv/sim/internal/encoding/junit"
 	"raftkv/sim/internal/text"
 )
 
@@ -36,47 +36,23 @@ func (v *Verdict) summary() string {
 	return v.Mistake.title()
 }
 
-// A submission is a suite of JUnit, and each step a case.
-type (
-	junitSuite struct {
-		Name     string      `xml:"name,attr"`
-		Tests    int         `xml:"tests,attr"`
-		Failures int         `xml:"failures,attr"`
-		Cases    []junitCase `xml:"testcase"`
-	}
-	junitCase struct {
-		Class   string        `xml:"classname,attr"`
-		Name    string        `xml:"name,attr"`
-		Failure *junitFailure `xml:"failure"`
-	}
-	junitFailure struct {
-		Message string `xml:"message,attr"`
-		Text    string `xml:",chardata"`
-	}
-)
-
-// WriteJUnit writes the verdicts for CI systems. The steps after a mistake fail with it.
+// WriteJUnit writes one suite per submission and one test case per step. The steps after a failed
+// step also fail.
 func WriteJUnit(w io.Writer, verdicts []Verdict) error {
-	var report struct {
-		XMLName xml.Name     `xml:"testsuites"`
-		Suites  []junitSuite `xml:"testsuite"`
-	}
+	var suites []junit.Suite
 	for _, v := range verdicts {
-		suite := junitSuite{Name: v.Name, Tests: v.Asked, Failures: v.Asked - v.Passed}
+		suite := junit.Suite{Name: v.Name}
 		for i, s := range Steps[:v.Asked] {
-			c := junitCase{Class: v.Name, Name: fmt.Sprintf("step %d, %s", i+1, s.Title)}
+			c := junit.Case{Name: fmt.Sprintf("step %d, %s", i+1, s.Title)}
 			if i == v.Passed {
-				c.Failure = &junitFailure{cmp.Or(v.Before, v.Mistake).Name, v.Text(100)}
+				name := cmp.Or(v.Before, v.Mistake).Name
+				c.Failure = &junit.Problem{Message: name, Text: v.Text(text.Width)}
 			} else if i > v.Passed {
-				c.Failure = &junitFailure{Message: fmt.Sprintf("step %d comes first", v.Passed+1)}
+				c.Failure = &junit.Problem{Message: fmt.Sprintf("step %d comes first", v.Passed+1)}
 			}
 			suite.Cases = append(suite.Cases, c)
 		}
-		report.Suites = append(report.Suites, suite)
+		suites = append(suites, suite)
 	}
-	data, err := xml.MarshalIndent(&report, "", "  ")
-	if err == nil {
-		_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, data)
-	}
-	return err
+	return junit.Write(w, suites)
 }

@@ -13,7 +13,7 @@ func List() string {
 	for i, s := range Steps {
 		rows = append(rows, []string{fmt.Sprintf("step %d", i+1), s.Title, s.Paper})
 	}
-	return strings.Join(text.Columns("l", rows), "\n") + "\n"
+	return text.Table("l", rows)
 }
 
 // Text returns the verdict for the student, in lines of about that width.

@@ -10,9 +10,6 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// width is the width of the text around the table, in columns.
-const width = 100
-
 // layouts are the clusters that a report compares: the servers in each zone, as evenly as possible.
 var layouts = [][]int{{3}, {2, 1}, {1, 1, 1}, {5}, {3, 2}, {2, 2, 1}}
 
@@ -36,24 +33,18 @@ func NewReport(rates Rates, measured string) *Report {
 // Write writes the answer, the table, what to do, and what is assumed.
 func (r *Report) Write(w io.Writer) error {
 	var b strings.Builder
-	b.WriteString(paragraph(r.answer()))
+	b.WriteString(text.Paragraph(text.Width, r.answer()))
 	b.WriteString("\n")
 	table := r.table()
 	align := "l" + strings.Repeat("r", len(table[0])-2) + "l"
-	for _, line := range text.Columns(align, table) {
-		b.WriteString(line + "\n")
-	}
+	b.WriteString(text.Table(align, table))
 	b.WriteString(r.advice() + "\nAssumed, each with the flag that changes it:\n")
 	for _, a := range r.assumed() {
-		b.WriteString(text.Hanging("  "+a.flag, 26, width, a.words))
+		b.WriteString(text.Hanging("  "+a.flag, 26, text.Width, a.words))
 	}
-	b.WriteString("\n" + paragraph(limits))
+	b.WriteString("\n" + text.Paragraph(text.Width, limits))
 	_, err := io.WriteString(w, b.String())
 	return err
-}
-
-func paragraph(words string) string {
-	return strings.TrimPrefix(text.Hanging("", 0, width, words), "\n") // a line for the label
 }
 
 // names are the parts, as heads of columns and in sentences.
@@ -199,7 +190,7 @@ func (r *Report) advice() string {
 	for i := range r.rows {
 		part := r.rows[i].largest()
 		if !told[part] {
-			b.WriteString(text.Hanging("  "+names[part].head, 13, width, r.against(part, i)))
+			b.WriteString(text.Entry(text.Width, names[part].head, r.against(part, i)))
 		}
 		told[part] = true
 	}

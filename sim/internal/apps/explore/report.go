@@ -103,8 +103,7 @@ func (s *Scope) leftOut() string {
 func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 	var b strings.Builder
 	line := func(label, format string, arguments ...any) {
-		b.WriteString(text.Hanging("  "+label, 13, width,
-			fmt.Sprintf(format, arguments...)))
+		b.WriteString(text.Entry(width, label, fmt.Sprintf(format, arguments...)))
 	}
 	states := text.Grouped(r.States)
 	switch {

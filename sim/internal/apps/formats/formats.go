@@ -103,7 +103,7 @@ func (s *source) names(of string) (names []string) {
 
 // A table is at most so many columns wide, and a longer name than that has a line of its own.
 const (
-	tableWidth = 100
+	tableWidth = text.Width
 	nameMax    = 25
 )
 

@@ -101,7 +101,8 @@ func (c *Cluster) study() []toml.Setting {
 	}}
 }
 
-const width = 98
+// width leaves room for the "# " that precedes the notes in a scenario file.
+const width = text.Width - len("# ")
 
 // Notes says what becomes of the cluster when its leader crashes, what is assumed, and what to look
 // at in the files.
@@ -114,8 +115,8 @@ func (c *Cluster) Notes(set []toml.Assignment) string {
 	default:
 		answer = "for " + text.Span(int64(c.Outage)) + " on average." + c.caveat
 	}
-	b := strings.TrimPrefix(text.Hanging("", 0, width, "When the leader of this "+c.label()+
-		" cluster crashes, nobody is answered "+answer), "\n")
+	b := text.Paragraph(width, "When the leader of this "+c.label()+
+		" cluster crashes, nobody is answered "+answer)
 	if questions := c.open(set); len(questions) > 0 {
 		b += "\nAssumed, each with the flag that changes it:\n"
 		for _, q := range questions {

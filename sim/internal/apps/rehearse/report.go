@@ -12,9 +12,6 @@ import (
 	"raftkv/sim/record"
 )
 
-// width is the width of the text around the table, in columns.
-const width = 100
-
 // TextOptions is how a report is printed.
 type TextOptions struct {
 	// Replay returns the command that runs a scenario again which differs by these settings.
@@ -38,11 +35,11 @@ func (r *Rehearsal) WriteText(w io.Writer, o TextOptions) error {
 	if r.hurried {
 		b.WriteString("; not all was measured: a longer -budget has more")
 	}
-	b.WriteString("\n" + text.Hanging("", 0, width, r.Answer()) + "\n")
+	b.WriteString("\n\n" + text.Paragraph(text.Width, r.Answer()) + "\n")
 	for _, line := range text.Columns("rlr", r.table()) {
 		b.WriteString(text.Line(strings.TrimRight(line, " ")) + "\n")
 	}
-	b.WriteString(text.Hanging("", 0, width, about) + "\n")
+	b.WriteString("\n" + text.Paragraph(text.Width, about) + "\n")
 	r.writeReplays(&b, o)
 	fmt.Fprintf(&b, "\nThe same again: %s\n", o.Again(r.seeds.String()))
 	_, err := io.WriteString(w, b.String())

@@ -18,7 +18,6 @@ package shrink
 import (
 	"bytes"
 	"fmt"
-	"strings"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/text"
@@ -256,16 +255,16 @@ func (h *search) cut() {
 // TOML returns the case as a scenario file that says no default but those it relies on. Its first
 // comment tells, in lines of at most width columns, what happens, and where the case is from.
 func (c *Case) TOML(from string, width int) []byte {
-	text := comment(width, c.Violation.Message+".")
-	text += comment(width, fmt.Sprintf("This is what %v convicts%s. Shrunk from %s.",
+	head := text.Comment(width, c.Violation.Message+".")
+	head += text.Comment(width, fmt.Sprintf("This is what %v convicts%s. Shrunk from %s.",
 		c.Violation.Check, kindOf(c.Violation.Check), from))
 	s := *c.Scenario
 	s.Expect.MinAnsweredRatio = 0 // it is about the judge, and says so
 	if !c.Frozen {
-		text += comment(width, "It still leaves something to chance, and needs its seed.")
+		head += text.Comment(width, "It still leaves something to chance, and needs its seed.")
 		s.Seed = &c.Seed
 	}
-	return append([]byte(text), s.Short(c.Relies...)...)
+	return append([]byte(head), s.Short(c.Relies...)...)
 }
 
 // kindOf names the kind of rule that a check holds, if it is a rule of the protocol.
@@ -274,9 +273,4 @@ func kindOf(c check.Check) string {
 		return ""
 	}
 	return ", a " + c.Kind().String()
-}
-
-func comment(width int, words string) string {
-	lines := strings.TrimSuffix(text.Hanging("#", len("# "), width, words), "\n")
-	return strings.ReplaceAll(lines, "\n ", "\n#") + "\n"
 }

@@ -14,9 +14,6 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// width is the width of the text around the table, in columns.
-const width = 100
-
 // TextOptions is how a report is printed.
 type TextOptions struct {
 	// Advice returns the lines to paste for a run of a cell.
@@ -43,19 +40,16 @@ func (r *Report) WriteText(w io.Writer, o TextOptions) error {
 		writeColumns(&b, align, rows)
 		r.writeLegend(&b)
 		for _, f := range r.flaws(o) {
-			b.WriteString(paragraph(f.Why) + f.Advice)
+			b.WriteString("\n" + text.Paragraph(text.Width, f.Why) + f.Advice)
 		}
 	}
-	b.WriteString(paragraph(r.Answer()))
+	b.WriteString("\n" + text.Paragraph(text.Width, r.Answer()))
 	if r.Done() > 0 && r.lacking() == "" {
 		fmt.Fprintf(&b, "\nThe same again: %s\n", o.Again)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
-
-// paragraph returns a text in lines, after an empty one.
-func paragraph(words string) string { return text.Hanging("", 0, width, words) }
 
 // others are the measures beside the one that counts; those after the first few are without their
 // intervals, for which there is no room.
@@ -185,19 +179,20 @@ func (r *Report) fromBest(cell int, m *Measure) (seeds []int) {
 func (r *Report) writeLegend(b *strings.Builder) {
 	b.WriteString("\n")
 	for _, m := range r.columns() {
-		b.WriteString(text.Hanging(m.head, 12, width, m.about))
+		b.WriteString(text.Hanging(m.head, 12, text.Width, m.about))
 	}
 	if r.Done() > 1 {
-		b.WriteString(text.Hanging("±", 12, width, "how far the mean of these seeds can be from "+
-			"that of ever more seeds, with 95 % certainty"))
+		b.WriteString(text.Hanging("±",
+			12, text.Width, "how far the mean of these seeds can be from "+
+				"that of ever more seeds, with 95 % certainty"))
 	}
 	for i, only := range r.apart() {
 		if only != "" {
-			b.WriteString(text.Hanging("only in", 12, width, r.Arguments()[i]+": "+only))
+			b.WriteString(text.Hanging("only in", 12, text.Width, r.Arguments()[i]+": "+only))
 		}
 	}
 	if modules := r.Modules(); modules != "" {
-		b.WriteString(text.Hanging("modules", 12, width, modules))
+		b.WriteString(text.Hanging("modules", 12, text.Width, modules))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"raftkv/sim/internal/encoding/junit"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 )
@@ -85,7 +86,14 @@ func TestJUnit(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectJUnit(t, b.Bytes())
-		var read junitReport
+		var read struct {
+			Suites []struct {
+				Tests    int          `xml:"tests,attr"`
+				Failures int          `xml:"failures,attr"`
+				Errors   int          `xml:"errors,attr"`
+				Cases    []junit.Case `xml:"testcase"`
+			} `xml:"testsuite"`
+		}
 		if err := xml.Unmarshal(b.Bytes(), &read); err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +103,7 @@ func TestJUnit(t *testing.T) {
 			t.Fatalf("the status is %s, and the file\n%s", r.Status(), &b)
 		}
 		for _, g := range r.parts[0].groups.all {
-			at := slices.IndexFunc(suite.Cases, func(c junitCase) bool { return c.Name == text.Line(g.Signature) })
+			at := slices.IndexFunc(suite.Cases, func(c junit.Case) bool { return c.Name == text.Line(g.Signature) })
 			if at < 0 {
 				t.Fatalf("nothing is called %q in\n%s", g.Signature, &b)
 			}

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -33,13 +32,10 @@ type sheet struct {
 	TextOptions
 }
 
-// textWidth is how many columns a report takes at most, unless a word is longer.
-const textWidth = 100
-
 // WriteText writes the report for people: the findings for each scenario, then the verdict. The
 // same lines give the same text, however many workers, shards and interruptions there were.
 func (r *Report) WriteText(w io.Writer, o TextOptions) error {
-	o.Width = min(cmp.Or(o.Width, textWidth), textWidth)
+	o.Width = text.FitWidth(o.Width)
 	t := sheet{TextOptions: o}
 	for i := range r.parts {
 		t.part(r, &r.parts[i])
@@ -51,8 +47,7 @@ func (r *Report) WriteText(w io.Writer, o TextOptions) error {
 
 // entry writes an entry, over as many lines as its words need.
 func (t *sheet) entry(label, format string, args ...any) {
-	const indent = 13
-	t.WriteString(text.Hanging("  "+label, indent, t.Width, fmt.Sprintf(format, args...)))
+	t.WriteString(text.Entry(t.Width, label, fmt.Sprintf(format, args...)))
 }
 
 func (t *sheet) part(r *Report, p *part) {

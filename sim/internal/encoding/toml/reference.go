@@ -41,7 +41,7 @@ func (b *Reference) member(m *Member) {
 // The columns of a reference.
 const (
 	referenceIndent = 26
-	ReferenceWidth  = 100
+	ReferenceWidth  = text.Width
 )
 
 // Entry writes a key and, beside or below it, what there is to say, over as many lines as it takes.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -12,7 +13,7 @@ import (
 // The width of a line in columns: the default, and the minimum. All but the last column of the
 // story fit into the minimum, whatever stands in them.
 const (
-	pageWidth    = 100
+	pageWidth    = text.Width
 	pageWidthMin = 48
 )
 

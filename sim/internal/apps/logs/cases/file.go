@@ -33,14 +33,7 @@ func (p *page) set(key, value, remark string) {
 }
 
 // say writes a comment.
-func (p *page) say(words string) {
-	const width = 98
-	for line := range strings.Lines(text.Hanging("", 0, width, words)) {
-		if line != "\n" {
-			p.WriteString("# " + line)
-		}
-	}
-}
+func (p *page) say(words string) { p.WriteString(text.Comment(text.Width, words)) }
 
 // head returns the comment at the top: what happened, what the runs show, and who is who.
 func (c *Case) head() string {
