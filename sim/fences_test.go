@@ -82,7 +82,8 @@ func deterministic(room string) bool {
 		at("filelock"), at("apps/against"),
 		at("batch/timelimit"), at("results"), at("batch/fingerprint"), at("apps/study"), at("apps/sweep"),
 		at("apps/course"),
-		at("apps/zoo"), at("testutil/deeptest"), at("testutil/chromium"), at("apps/play"), at("apps/play/archive"),
+		at("apps/zoo"), at("testutil/deeptest"), at("testutil/chromium"),
+		at("testutil/golden"), at("apps/play"), at("apps/play/archive"),
 		at("apps/play/program"), at("watchdog"), at("sysinfo"), onlyEmbed:
 		return false
 	}

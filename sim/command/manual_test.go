@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"flag"
 	"io/fs"
 	"os"
 	"path"
@@ -16,10 +15,9 @@ import (
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
-
-var update = flag.Bool("update", false, "write what the sessions of the manual print anew")
 
 // pages returns the pages of the manual, by their paths from the top of the repository: each README, and the
 // page of each study.
@@ -54,7 +52,8 @@ func TestSessions(t *testing.T) {
 			now := text
 			for _, block := range fenced(text) {
 				rest, ok := strings.CutPrefix(block, "$ ")
-				if !ok || !deeptest.Deep && !*update && (strings.Contains(block, " zoo run ") || isOfOneStudy(name)) {
+				if !ok || !deeptest.Deep && !golden.Update() &&
+					(strings.Contains(block, " zoo run ") || isOfOneStudy(name)) {
 					continue
 				}
 				command, want, _ := strings.Cut(rest, "\n")
@@ -64,7 +63,7 @@ func TestSessions(t *testing.T) {
 				}
 				switch {
 				case matches(printed, strings.Split(want, "\n")):
-				case *update:
+				case golden.Update():
 					renewed := strings.Join(renew(printed, strings.Split(want, "\n")), "\n")
 					now = strings.Replace(now, command+"\n"+want, command+"\n"+renewed, 1)
 				default:
@@ -101,7 +100,7 @@ func TestSessionsDrawn(t *testing.T) {
 			}
 		}
 		drawn := strings.Join(session(t, command), "\n")
-		if *update {
+		if golden.Update() {
 			if err := os.WriteFile(path, []byte(drawn), 0o644); err != nil {
 				t.Fatal(err)
 			}

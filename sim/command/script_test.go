@@ -65,11 +65,8 @@ func inProcess(ts *testscript.TestScript, fails bool, args []string) {
 	ts.Check(os.Chdir(ts.MkAbs(".")))
 	defer os.Chdir(before)
 	sh := &shell{stdin: strings.NewReader(""), stdout: ts.Stdout(), stderr: ts.Stderr(), program: "sim"}
-	for _, f := range new(options).flags() {
-		sh.environment = append(sh.environment, variableOf(f.name)+"="+ts.Getenv(variableOf(f.name)))
-	}
-	for _, index := range indexes {
-		sh.environment = append(sh.environment, index.variable+"="+ts.Getenv(index.variable))
+	for _, name := range environmentNames() {
+		sh.environment = append(sh.environment, name+"="+ts.Getenv(name))
 	}
 	if code := sim(sh, args); (code != exitPass) != fails {
 		ts.Fatalf("exit code %d", code)

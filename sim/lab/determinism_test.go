@@ -2,7 +2,6 @@ package lab
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand"
 	"os"
@@ -16,9 +15,8 @@ import (
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 )
-
-var update = flag.Bool("update", false, "write the golden hashes anew")
 
 const goldenFile = "../../testdata/golden/hashes.txt"
 
@@ -43,7 +41,7 @@ func hashes(t testing.TB) string {
 // in the commit.
 func TestGoldenHashes(t *testing.T) {
 	got := hashes(t)
-	if *update {
+	if golden.Rebaseline() {
 		if err := os.WriteFile(goldenFile, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}

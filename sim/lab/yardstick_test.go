@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 const yardstickFile = "../../testdata/golden/bench.txt"
@@ -20,7 +22,7 @@ func TestTheYardstickNeverChanges(t *testing.T) {
 		r := l.Run(s, seed, nil)
 		fmt.Fprintln(&got, seed, r.Marks[delivered], r.Ops.Answered())
 	}
-	if *update {
+	if golden.Rebaseline() {
 		if err := os.WriteFile(yardstickFile, []byte(got.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -3,7 +3,6 @@ package scenario
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"os"
 	"slices"
 	"strings"
@@ -15,15 +14,14 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/testutil/golden"
 )
-
-var update = flag.Bool("update", false, "write scenarios/schema.json anew")
 
 const schemaFile = "../../scenarios/schema.json"
 
 // TestJSONSchemaIsWritten: the file that editors read is made of the tables by which files are read.
 func TestJSONSchemaIsWritten(t *testing.T) {
-	if *update {
+	if golden.Update() {
 		if err := os.WriteFile(schemaFile, JSONSchema(), 0o644); err != nil {
 			t.Fatal(err)
 		}

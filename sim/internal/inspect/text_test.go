@@ -2,9 +2,7 @@ package inspect_test
 
 import (
 	"bytes"
-	"flag"
 	"maps"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,11 +11,10 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
-
-var update = flag.Bool("update", false, "write the texts of testdata/state anew")
 
 // TestTheTextFits: it is ASCII, never wider than it should be, and no line ends in spaces.
 func TestTheTextFits(t *testing.T) {
@@ -120,22 +117,22 @@ func TestStatesToRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		m := new(lab.Lab).RunUntil(builtIn(t, test.scenario), test.seed, stop, nil)
-		compareText(t, filepath.Join("../../../testdata/state", test.name+".txt"), textOf(t, &m.World))
+		golden.File(t, filepath.Join("../../../testdata/state", test.name+".txt"), textOf(t, &m.World))
 	}
 	m := new(lab.Lab).RunUntil(builtIn(t, "squall"), 3, lab.AfterEvent(600), nil)
-	compareText(t, filepath.Join("../../../testdata/state", "storm.txt"), textOf(t, &m.World))
+	golden.File(t, filepath.Join("../../../testdata/state", "storm.txt"), textOf(t, &m.World))
 	narrow := textIn(t, &m.World, 60)
-	compareText(t, filepath.Join("../../../testdata/state", "storm-narrow.txt"), narrow)
+	golden.File(t, filepath.Join("../../../testdata/state", "storm-narrow.txt"), narrow)
 	stop, _ := lab.Until("300ms")
 	m = new(lab.Lab).RunUntil(parse(t, "behind", behind), 1, stop, nil)
-	compareText(t, filepath.Join("../../../testdata/state", "behind.txt"), textOf(t, &m.World))
+	golden.File(t, filepath.Join("../../../testdata/state", "behind.txt"), textOf(t, &m.World))
 	stop, _ = lab.Until("460ms")
 	m = new(lab.Lab).RunUntil(parse(t, "changing", changing), 1, stop, nil)
-	compareText(t, filepath.Join("../../../testdata/state", "changing.txt"), textOf(t, &m.World))
+	golden.File(t, filepath.Join("../../../testdata/state", "changing.txt"), textOf(t, &m.World))
 	for name, until := range map[string]string{"transferring": "190ms", "cut-off": "420ms"} {
 		stop, _ := lab.Until(until)
 		m := new(lab.Lab).RunUntil(parse(t, name, transferring), 1, stop, nil)
-		compareText(t, filepath.Join("../../../testdata/state", name+".txt"), textOf(t, &m.World))
+		golden.File(t, filepath.Join("../../../testdata/state", name+".txt"), textOf(t, &m.World))
 	}
 }
 
@@ -156,21 +153,5 @@ func TestTimersThatAreHeeded(t *testing.T) {
 		if told := strings.Contains(textOf(t, &m.World), "n1 election"); told != check {
 			t.Errorf("check_quorum = %v: the text tells of the election timer: %v", check, told)
 		}
-	}
-}
-
-func compareText(t *testing.T, file, got string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s: read it, and -update the file if it is better; got\n%s", file, got)
 	}
 }

@@ -2,7 +2,6 @@ package study
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"math"
 	"os"
@@ -14,10 +13,9 @@ import (
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
-
-var update = flag.Bool("update", false, "write the tables of scenarios/published anew")
 
 // figuresPage has a table for each study, in which every other line is measured here.
 const figuresPage = "../../../../scenarios/published/README.md"
@@ -121,19 +119,19 @@ func TestPublished(t *testing.T) {
 	for _, f := range figures {
 		t.Run(f.study, func(t *testing.T) {
 			seeds := deeptest.Of(f.few, f.many)
-			if *update {
+			if golden.Rebaseline() {
 				seeds = 4 * f.many
 			}
 			s := f.run(t, seeds)
 			before, table, after := tableBelow(text, cmp.Or(f.below, "sim study "+f.study+"\n"))
 			want := f.table(t, s, numbersIn(table))
-			if text = before + want + after; table != want && !*update {
+			if text = before + want + after; table != want && !golden.Rebaseline() {
 				t.Errorf("%s says\n%swant\n%sTo write it anew: "+
-					"go test ./sim/internal/apps/study -run Published -update", figuresPage, table, want)
+					"go test ./sim/internal/apps/study -run Published -rebaseline", figuresPage, table, want)
 			}
 		})
 	}
-	if *update {
+	if golden.Rebaseline() {
 		if err := os.WriteFile(figuresPage, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -223,7 +221,8 @@ func (f *figure) table(t *testing.T, s *Study, shown []string) string {
 			}
 			number := digits(f.middle(values))
 			if len(shown) > 0 {
-				if old, err := strconv.ParseFloat(shown[0], 64); err == nil && !*update && f.agree(values, old, 0.01) {
+				old, err := strconv.ParseFloat(shown[0], 64)
+				if err == nil && !golden.Rebaseline() && f.agree(values, old, 0.01) {
 					number = shown[0]
 				}
 				shown = shown[1:]

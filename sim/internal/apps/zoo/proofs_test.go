@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // proofsFile has what sim explore has proved, and what it finds with some bugs.
@@ -28,7 +30,7 @@ var (
 const quickProof = 2
 
 // TestProofs repeats the quick lines. With -all it repeats those that are about other sources of raft/, too, and with
-// -update it writes down what they say now.
+// -rebaseline it writes down what they say now.
 func TestProofs(t *testing.T) {
 	needGo(t)
 	page, err := os.ReadFile(proofsFile)
@@ -51,7 +53,7 @@ func TestProofs(t *testing.T) {
 			return text
 		}
 		verdict := func(result string) string { return strings.FieldsFunc(result+" ?", isBreak)[0] }
-		if !*update && (line[5] == sources || verdict(result) != verdict(line[3])) {
+		if !golden.Rebaseline() && (line[5] == sources || verdict(result) != verdict(line[3])) {
 			t.Errorf("%s: %s, want %s", line[2], result, line[3])
 		}
 		return fmt.Sprintf("| %s | `%s` | %s | %d | %s |", line[1], line[2], result, took, sources)
@@ -59,7 +61,7 @@ func TestProofs(t *testing.T) {
 	if tried < 5 {
 		t.Errorf("%d lines were tried", tried)
 	}
-	if *update {
+	if golden.Rebaseline() {
 		if err := os.WriteFile(proofsFile, []byte(again), 0o666); err != nil {
 			t.Error(err)
 		}

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // shortestFile has the shortest history in which each of some bugs breaks a rule.
@@ -18,7 +20,7 @@ var shortestLine = regexp.MustCompile("(?m)^\\| \\[(.+?)\\]\\(.*\\) \\|.*\\| `(.
 // found is what sim explore says of a broken rule.
 var found = regexp.MustCompile(`^(\w+) is broken, found after ([\d,]+) states(?s:.*)fewer than (\d+) event`)
 
-// TestShortestHistories finds them all again: go test ./sim/internal/apps/zoo -run Shortest -all. With -update it
+// TestShortestHistories finds them all again: go test ./sim/internal/apps/zoo -run Shortest -all. With -rebaseline it
 // writes the table again.
 func TestShortestHistories(t *testing.T) {
 	page, err := os.ReadFile(shortestFile)
@@ -51,7 +53,7 @@ func TestShortestHistories(t *testing.T) {
 		line := shortestLine.FindStringSubmatch(text)
 		return shortestOf(t, byName[line[1]], line[2])
 	})
-	if *update {
+	if golden.Rebaseline() {
 		err = os.WriteFile(shortestFile, []byte(again), 0o666)
 	} else if again != string(page) {
 		err = fmt.Errorf("the table is no longer true; now it is\n%s", again)

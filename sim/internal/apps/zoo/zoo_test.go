@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
 
@@ -31,7 +32,6 @@ const root = "../../../.."
 
 var (
 	everything = flag.Bool("all", false, "hunt every bug, and not one for each judge")
-	update     = flag.Bool("update", false, "write the tables of the page")
 )
 
 // teachers returns the bugs from which each judge shows that it sees: for each the one that is caught in the
@@ -230,7 +230,7 @@ func TestTheTables(t *testing.T) {
 	if right == string(text) {
 		return
 	}
-	if !*update {
+	if !golden.Update() {
 		t.Errorf("the page lacks the tables of %s; go test ./sim/internal/apps/zoo -run Table -update writes them",
 			powerFile)
 		return

@@ -1,23 +1,20 @@
 package chart
 
 import (
-	"flag"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
-var update = flag.Bool("update", false, "write the golden pictures anew")
-
-const golden = "../../../../testdata/golden/"
+const goldenDir = "../../../../testdata/golden/"
 
 // observeStorm has c observe a made-up run: 10 requests, half a fault and a tenth of a reign each
 // step, in which nearly everything happens that can.
@@ -100,18 +97,7 @@ func hash(data []byte) uint64 {
 
 func compare(t *testing.T, name, got string) {
 	t.Helper()
-	if *update {
-		if err := os.WriteFile(golden+name, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden + name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s is another:\n%s\nwant\n%s", name, got, want)
-	}
+	golden.File(t, goldenDir+name, got)
 }
 
 // TestFaultsLastUntilTheirEnd: what ends others is drawn as their end only, what strikes nobody not at all.

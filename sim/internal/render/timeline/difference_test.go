@@ -242,7 +242,7 @@ func TestDifferencesForPeople(t *testing.T) {
 	show(run42, filed(t, other, 0, 0), "first", "second", 120)
 	show(run42, playing(records[:300]), "results/default-42/trace.jsonl", "trace.jsonl", 60)
 	show(run42, filed(t, other, 60, 110), "whole", "short", 0)
-	golden(t, "difference.txt", text.String())
+	compareGolden(t, "difference.txt", text.String())
 }
 
 func TestDifferencesFit(t *testing.T) {

@@ -3,8 +3,6 @@ package timeline_test
 import (
 	"bytes"
 	"errors"
-	"flag"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +11,7 @@ import (
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
@@ -24,8 +23,6 @@ import (
 )
 
 const ms = vtime.Millisecond
-
-var update = flag.Bool("update", false, "write the golden stories anew")
 
 // cluster is one as scenarios have it where they say nothing else.
 func cluster(servers int, faults ...fault.Fault) *world.Config {
@@ -195,22 +192,9 @@ func told(t testing.TB, o timeline.Options, what func(record.Sink)) string {
 	return text.String()
 }
 
-func golden(t *testing.T, name, got string) {
+func compareGolden(t *testing.T, name, got string) {
 	t.Helper()
-	file := filepath.Join("..", "..", "..", "..", "testdata", "story", name)
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s: the story is another: read it, and -update the file if it is better.\n%s",
-			name, firstDifference(got, string(want)))
-	}
+	golden.File(t, filepath.Join("..", "..", "..", "..", "testdata", "story", name), got)
 }
 
 func firstDifference(got, want string) string {
@@ -224,20 +208,20 @@ func firstDifference(got, want string) string {
 }
 
 func TestStoriesOfRuns(t *testing.T) {
-	golden(t, "default.txt", tell(t, cluster(5), 42))
-	golden(t, "leader-crash.txt", tell(t, leaderCrash(), 42))
-	golden(t, "partition.txt", tell(t, partition(), 42))
-	golden(t, "storm.txt", tell(t, storm(5), 42))
-	golden(t, "retries.txt", tell(t, retries(), 42))
-	golden(t, "many-servers.txt", tell(t, cluster(21), 42))
-	golden(t, "bare.txt", tell(t, bare(partition()), 42))
-	golden(t, "cut-off.txt", tell(t, cutOff(), 42))
-	golden(t, "read-index.txt", tell(t, reading(server.ReadIndex), 42))
-	golden(t, "leases.txt", tell(t, reading(server.ReadLease), 42))
-	golden(t, "transfers.txt", tell(t, transfers(), 42))
-	golden(t, "snapshots.txt", tell(t, snapshots(), 42))
-	golden(t, "changes.txt", tell(t, changes(), 42))
-	golden(t, "multipaxos.txt", tell(t, multiPaxos(), 42))
+	compareGolden(t, "default.txt", tell(t, cluster(5), 42))
+	compareGolden(t, "leader-crash.txt", tell(t, leaderCrash(), 42))
+	compareGolden(t, "partition.txt", tell(t, partition(), 42))
+	compareGolden(t, "storm.txt", tell(t, storm(5), 42))
+	compareGolden(t, "retries.txt", tell(t, retries(), 42))
+	compareGolden(t, "many-servers.txt", tell(t, cluster(21), 42))
+	compareGolden(t, "bare.txt", tell(t, bare(partition()), 42))
+	compareGolden(t, "cut-off.txt", tell(t, cutOff(), 42))
+	compareGolden(t, "read-index.txt", tell(t, reading(server.ReadIndex), 42))
+	compareGolden(t, "leases.txt", tell(t, reading(server.ReadLease), 42))
+	compareGolden(t, "transfers.txt", tell(t, transfers(), 42))
+	compareGolden(t, "snapshots.txt", tell(t, snapshots(), 42))
+	compareGolden(t, "changes.txt", tell(t, changes(), 42))
+	compareGolden(t, "multipaxos.txt", tell(t, multiPaxos(), 42))
 }
 
 // TestAStoryIsReadable: a run of 15 requests fits on a few screens.

@@ -88,9 +88,9 @@ func figure8() []event {
 
 func TestStoryOfRecords(t *testing.T) {
 	o := timeline.Options{Servers: 3, Clients: 2}
-	golden(t, "records.txt", told(t, o, stream(figure8())))
+	compareGolden(t, "records.txt", told(t, o, stream(figure8())))
 	o.Verbose = true
-	golden(t, "records-verbose.txt", told(t, o, stream(figure8())))
+	compareGolden(t, "records-verbose.txt", told(t, o, stream(figure8())))
 }
 
 // TestVerboseCoversEveryField: who asks for everything gets everything.

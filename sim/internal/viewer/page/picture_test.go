@@ -2,7 +2,6 @@ package page_test
 
 import (
 	"bytes"
-	"flag"
 	"image"
 	"image/draw"
 	"image/png"
@@ -15,9 +14,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/golden"
 )
-
-var update = flag.Bool("update", false, "make the pictures anew")
 
 // pictureMax is how many bytes a picture in the manual has at most: the connection of a reader may be slow.
 const pictureMax = 250_000
@@ -34,7 +32,7 @@ func TestPictures(t *testing.T) {
 		{"figure-8", "zoo run older-term-counted", "raft/README.md", 1000},
 	} {
 		path := "testdata/pictures/" + picture.name + ".png"
-		if *update {
+		if golden.Rebaseline() {
 			take(t, root+path, picture.command, picture.height)
 		}
 		info, err := os.Stat(root + path)

@@ -1,8 +1,6 @@
 package cases
 
 import (
-	"flag"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,10 +10,9 @@ import (
 	"raftkv/sim/internal/apps/logs/answer"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/lines"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
-
-var update = flag.Bool("update", false, "write the files in testdata anew")
 
 // at returns a moment so many seconds after noon.
 func at(seconds float64) time.Time {
@@ -123,15 +120,7 @@ func TestCases(t *testing.T) {
 					t.Errorf("it lacks %s", line)
 				}
 			}
-			golden := "testdata/" + s.name + ".toml"
-			if *update {
-				if err := os.WriteFile(golden, []byte(file), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if want, err := os.ReadFile(golden); err != nil || string(want) != file {
-				t.Errorf("%v\n%s", err, file)
-			}
+			golden.File(t, "testdata/"+s.name+".toml", file)
 		})
 	}
 }

@@ -2,7 +2,6 @@ package lines
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +10,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"pgregory.net/rapid"
 )
@@ -235,8 +236,6 @@ func TestFinder(t *testing.T) {
 	})
 }
 
-var update = flag.Bool("update", false, "write the facts in testdata anew")
-
 // Pieces as people paste them: lines are cut, wrapped and glued together, servers and programs mixed.
 func TestPastedLogs(t *testing.T) {
 	text, err := os.ReadFile("testdata/pasted.log")
@@ -250,15 +249,7 @@ func TestPastedLogs(t *testing.T) {
 		fmt.Fprintf(&got, "%3d %s %s%s\n", f.Line, f.At.Format("15:04:05.000"), says(f),
 			strings.TrimSuffix(" of "+log.Streams[f.Stream].Name, " of "))
 	}
-	const golden = "testdata/pasted.txt"
-	if *update {
-		if err := os.WriteFile(golden, []byte(got.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if want, err := os.ReadFile(golden); err != nil || got.String() != string(want) {
-		t.Errorf("%v; -update writes\n%s", err, &got)
-	}
+	golden.File(t, "testdata/pasted.txt", got.String())
 }
 
 // A file that is cut off while it is packed says what it has until then.

@@ -1,0 +1,37 @@
+package main_test
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
+)
+
+// go test ./... -update fails if any test binary lacks the flag.
+func TestEveryTestBinaryDefinesUpdate(t *testing.T) {
+	for _, r := range repository(t).sorted() {
+		if r.path == at("testutil/golden") || !slices.ContainsFunc(r.files, (*file).isTest) {
+			continue
+		}
+		if !r.testsContain(`"`+module+at("testutil/golden")+`"`) && !r.testsContain(`("update", `) {
+			t.Errorf("the tests of %s do not define -update: import testutil/golden", r.path)
+		}
+	}
+}
+
+func TestEveryGoldenFileHasATest(t *testing.T) {
+	for _, r := range repository(t).sorted() {
+		names, _ := filepath.Glob(filepath.Join(root, r.path, "testdata", "golden", "*.txt"))
+		for _, name := range names {
+			if !r.testsContain("\nfunc " + strings.TrimSuffix(filepath.Base(name), ".txt") + "(") {
+				t.Errorf("%s belongs to no test: delete it", name)
+			}
+		}
+	}
+}
+
+func (r *room) testsContain(s string) bool {
+	return slices.ContainsFunc(r.files, func(f *file) bool { return f.isTest() && strings.Contains(f.text, s) })
+}

@@ -1,0 +1,3 @@
+package etcd
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package main
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

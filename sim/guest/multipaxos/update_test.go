@@ -1,0 +1,3 @@
+package multipaxos
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

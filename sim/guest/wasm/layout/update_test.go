@@ -1,0 +1,3 @@
+package layout
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package check
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package coverage
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

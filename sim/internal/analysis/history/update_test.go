@@ -1,0 +1,3 @@
+package history
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package metrics
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

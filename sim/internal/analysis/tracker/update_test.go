@@ -1,0 +1,3 @@
+package tracker
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package against
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package cause
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package course
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package downtime
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

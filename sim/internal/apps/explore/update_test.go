@@ -1,0 +1,3 @@
+package explore
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

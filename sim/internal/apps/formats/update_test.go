@@ -1,0 +1,3 @@
+package formats
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

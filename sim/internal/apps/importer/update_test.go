@@ -1,0 +1,3 @@
+package importer
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package answer_test
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package engine
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package rehearse
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

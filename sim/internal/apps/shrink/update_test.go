@@ -1,0 +1,3 @@
+package shrink
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

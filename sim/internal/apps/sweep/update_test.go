@@ -1,0 +1,3 @@
+package sweep
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package atomicfile
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

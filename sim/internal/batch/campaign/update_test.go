@@ -1,0 +1,3 @@
+package campaign
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package fingerprint
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

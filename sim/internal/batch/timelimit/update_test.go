@@ -1,0 +1,3 @@
+package timelimit
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package edn
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

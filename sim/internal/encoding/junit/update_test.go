@@ -1,0 +1,3 @@
+package junit
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

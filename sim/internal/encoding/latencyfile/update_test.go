@@ -1,0 +1,3 @@
+package latencyfile
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

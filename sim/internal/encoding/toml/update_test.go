@@ -1,0 +1,3 @@
+package toml
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

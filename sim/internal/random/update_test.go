@@ -1,0 +1,3 @@
+package random
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package results
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package stats
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package sysinfo
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,73 @@
+// Package golden compares text meant for people with golden files, so that tests do not quote it.
+//
+// A test asserts values, such as an exit code, a status, a check name, or a JSON field, and passes
+// the wording to [Printf] or [File]. After a change of wording, this command rewrites all golden
+// files:
+//
+//	RAFTKV_DEEP=1 go test ./... -update
+//
+// The -update flag never changes a trace hash or a measurement; -rebaseline does. Every test binary
+// must define -update, so tests that do not use this package import it for the flag alone.
+package golden
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+var (
+	update     = flag.Bool("update", false, "rewrite golden files that contain wording")
+	rebaseline = flag.Bool("rebaseline", false, "rewrite hashes, measurements, and screenshots")
+)
+
+// Update reports whether tests should rewrite files that contain wording.
+func Update() bool { return *update }
+
+// Rebaseline reports whether tests should rewrite trace hashes, measurements, and screenshots.
+func Rebaseline() bool { return *rebaseline }
+
+// File compares got with the contents of the named file. With -update it writes the file instead.
+func File(t testing.TB, name, got string) {
+	t.Helper()
+	want, err := os.ReadFile(name)
+	switch {
+	case err == nil && string(want) == got:
+	case Update():
+		write(t, name, got)
+	case err != nil:
+		t.Errorf("%v\n%s", err, updateHint)
+	default:
+		t.Errorf("%s: %s\n%s", name, firstDifference(got, string(want)), updateHint)
+	}
+}
+
+const updateHint = "If the change is intended, run this test with -update and review the diff."
+
+func write(t testing.TB, name, contents string) {
+	t.Helper()
+	err := os.MkdirAll(filepath.Dir(name), 0o777)
+	if err == nil {
+		err = os.WriteFile(name, []byte(contents), 0o666)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// firstDifference shows a few lines of both texts, starting at the first line that differs.
+func firstDifference(got, want string) string {
+	const shown = 5
+	g, w := strings.Split(got, "\n"), strings.Split(want, "\n")
+	i := 0
+	for i < min(len(g), len(w)) && g[i] == w[i] {
+		i++
+	}
+	excerpt := func(lines []string) string {
+		return strings.Join(lines[i:min(i+shown, len(lines))], "\n\t")
+	}
+	return fmt.Sprintf("line %d differs\ngot:\n\t%s\nwant:\n\t%s", i+1, excerpt(g), excerpt(w))
+}

@@ -1,0 +1,3 @@
+package text
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package view
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package vtime
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

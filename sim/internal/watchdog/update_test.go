@@ -1,0 +1,3 @@
+package watchdog
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package journal
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

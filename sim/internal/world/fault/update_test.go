@@ -1,0 +1,3 @@
+package fault_test
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

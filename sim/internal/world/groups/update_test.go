@@ -1,0 +1,3 @@
+package groups
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package server
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,0 +1,3 @@
+package world
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

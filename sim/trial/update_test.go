@@ -1,0 +1,3 @@
+package trial_test
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update
