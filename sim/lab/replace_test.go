@@ -12,7 +12,7 @@ func TestSeveralAreReplaced(t *testing.T) {
 fault = [{at = "500ms", do = "replace_node", nodes = ["n2", "n4"]}, {at = "8s", do = "crash", node = "n7", for = "1ms"}]
 workload = {requests_per_client = 200, think_time = "50ms"}
 `), 1, nil)
-	if done := r.Marks[coverage.ChangeDone]; done != 2 || len(r.Hints) > 0 || len(r.Struck.Spared) > 0 {
-		t.Errorf("%d changes are done; %q, spared %q", done, r.Hints, r.Struck.Spared)
+	if done := r.Marks[coverage.ChangeDone]; done != 2 || len(r.Hints) > 0 || len(r.Spared) > 0 {
+		t.Errorf("%d changes are done; %q, spared %q", done, r.Hints, r.Spared)
 	}
 }

@@ -23,6 +23,27 @@ const (
 	ResultVersion = 2
 )
 
+// FormatText summarizes the format of [Result.JSON] for people. The command "sim help formats"
+// prints the full reference.
+const FormatText = `A result, as printed by -json and stored in result.json, is one JSON object.
+Its main fields are:
+
+    format      "raftkv-result"
+    version     increases with every change that an older program would misread
+    status      "pass", "violation", "unmet", "undecided", "invalid", "nondeterministic",
+                or "internal"
+    scenario    the name of the scenario
+    seed        the seed, as a decimal string
+    trace_hash  the hash of all records, which identifies the run
+    checks      the status of each check
+    violation   the first violation, or null
+    unmet       the expectations that the run did not meet
+    ops         the number of requests with each outcome
+    numbers     latency, throughput, and downtime
+
+Run "sim help formats" for all fields.
+`
+
 // JSON returns the result as one line of JSON. wall is how long the run took in real time, in
 // nanoseconds: the only part that is not the same each time.
 func (r *Result) JSON(wall int64) []byte { return r.json(wall, nil) }
@@ -44,7 +65,7 @@ func (r *Result) json(wall int64, why error) []byte {
 		TraceHash: r.Hash.String(), Elections: r.Elections, Ops: r.Ops, Marks: r.marks(),
 		Outage: int64(r.Unavailable), OutageFrom: int64(r.UnavailableFrom),
 		Numbers: r.jsonNumbers(), Margins: r.jsonMargins(),
-		Groups: r.Groups, Faults: r.Struck,
+		Groups: r.Groups, Faults: jsonFaults{r.Struck.Began, r.Struck.Nobody, r.Spared},
 		InVain: append([]string{}, r.NeverBegun...), Spent: r.NemesisSpent,
 		Hints:  append([]Hint{}, r.Hints...),
 		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors, LostWrites: r.LostWrites,
@@ -94,7 +115,7 @@ type jsonResult struct {
 	// leader and commit: each time that it changed, in virtual time
 	Margins []jsonMargin `json:"margin,omitempty"`
 	Groups  *Groups      `json:"groups,omitempty"` // the others on the same machines
-	Faults  Struck       `json:"faults"`           // what became of the faults
+	Faults  jsonFaults   `json:"faults"`           // what became of the faults
 	// faults that never began, because what they waited for did not happen, in words
 	InVain []string `json:"in_vain"`
 	// the number of faults after which the nemesis had to stop, because a run can have no more;
@@ -123,6 +144,14 @@ type jsonResult struct {
 	// violations that do not count, because of something that no Raft has to withstand, which the
 	// message names
 	Excused []inspect.Conviction `json:"excused"`
+}
+
+type jsonFaults struct {
+	Began  int `json:"began"`         // how many faults began
+	Nobody int `json:"struck_nobody"` // how many of these found no server to strike
+	// the servers that faults of the scenario name and did not strike, by which faults and why, in
+	// words; left out if there are none
+	Spared []string `json:"spared,omitempty"`
 }
 
 type jsonViolation struct {
@@ -226,7 +255,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 		r.Events, r.Messages, r.Simulated, r.Ending)
 	if r.Struck.Has {
 		b.entry("faults", "%s", r.Struck.inWords())
-		b.entries("spared", r.Struck.Spared)
+		b.entries("spared", r.Spared)
 	}
 	b.entries("survivor", r.Survivors)
 	if words := r.disksInWords(); words != "" {

@@ -67,6 +67,7 @@ type Result struct {
 	Groups       *Groups // nil where there are no others
 	NemesisSpent int     // 0 if the nemesis did not have to stop
 	Struck       Struck
+	Spared       []string          // describes the servers that a fault named but did not affect
 	Violations   []check.Violation // the first of each check that has one
 	Ruined       []string
 	Survivors    []string          // who became the whole cluster, and what was lost, in words
@@ -83,18 +84,14 @@ type Verdict struct {
 	Exercised uint64 // how often its judge had something to compare
 }
 
-// Struck counts the faults of a run. Where the scenario has none, and no nemesis, it is zero.
+// Struck counts the faults of a run. It is zero if the scenario has no faults and no nemesis.
+// Struck is comparable.
 type Struck struct {
-	Has    bool `json:"-"`             // the scenario has faults, or a nemesis
-	Began  int  `json:"began"`         // how many faults began
-	Nobody int  `json:"struck_nobody"` // how many of these found no server to strike
-	// First is the event in which the first began; 0 if none did.
-	First uint64 `json:"-"`
-	// the servers that faults of the scenario name and did not strike, by which faults and why, in
-	// words; left out if there are none
-	Spared []string `json:"spared,omitempty"`
-	// Idle says that the scenario has a nemesis, and it drew no fault.
-	Idle bool `json:"-"`
+	Has    bool   `json:"-"`             // the scenario has faults or a nemesis
+	Began  int    `json:"began"`         // number of faults that began
+	Nobody int    `json:"struck_nobody"` // number of those that affected no server
+	First  uint64 `json:"-"`             // event in which the first fault began, or 0
+	Idle   bool   `json:"-"`             // the scenario has a nemesis that injected no fault
 }
 
 // HasFaults reports whether a scenario has faults, or a nemesis that may draw some.
@@ -184,10 +181,9 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	began := int(marks[coverage.OfKind(record.FaultBegan)])
 	r.Struck = Struck{
 		Has: HasFaults(s), Began: began, Nobody: began - struck(marks),
-		Idle:   s.Cluster.Nemesis != nil && drawn == 0,
-		Spared: l.world.Spared(l.faults), First: l.firstFault(),
+		Idle: s.Cluster.Nemesis != nil && drawn == 0, First: l.firstFault(),
 	}
-	r.NeverBegun, r.Ruined = l.neverBegun(), l.ruined
+	r.Spared, r.NeverBegun, r.Ruined = l.world.Spared(l.faults), l.neverBegun(), l.ruined
 	r.Survivors, r.LostWrites = l.judges.Survivors()
 	if r.Violation != nil {
 		// A race shows when the held thread goes on, or a message or a sync later.

@@ -36,12 +36,12 @@ func TestWhomFaultsSpare(t *testing.T) {
 			"#1 isolate candidate, at 500ms: struck nobody (no candidate that it can strike)"},
 	} {
 		r := new(Lab).Run(parse(t, "f", load+test.faults+"]\n"), 1, nil)
-		if got := strings.Join(r.Struck.Spared, "\n"); got != test.want {
+		if got := strings.Join(r.Spared, "\n"); got != test.want {
 			t.Errorf("%s\n%s\nwant\n%s", test.faults, got, test.want)
 		}
 	}
 	// A nemesis takes what it finds.
-	if r := new(Lab).Run(builtIn(t, "disk-storm"), 3, nil); r.Struck.Began == 0 || len(r.Struck.Spared) > 0 {
+	if r := new(Lab).Run(builtIn(t, "disk-storm"), 3, nil); r.Struck.Began == 0 || len(r.Spared) > 0 {
 		t.Errorf("%+v", r.Struck)
 	}
 }

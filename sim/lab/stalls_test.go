@@ -213,8 +213,8 @@ at_line = "raft.go:10"
 	}
 	spared := []string{"#3 stall n1 at raft.go:9, at 1s: struck nobody (no thread came to that line)"}
 	neverBegun := []string{"#4 stall n1 at raft.go:10, when crashed"}
-	if !slices.Equal(r.Struck.Spared, spared) || !slices.Equal(r.NeverBegun, neverBegun) {
-		t.Errorf("spared are %q, want %q; never begun %q, want %q", r.Struck.Spared, spared, r.NeverBegun, neverBegun)
+	if !slices.Equal(r.Spared, spared) || !slices.Equal(r.NeverBegun, neverBegun) {
+		t.Errorf("spared are %q, want %q; never begun %q, want %q", r.Spared, spared, r.NeverBegun, neverBegun)
 	}
 	if r.Violation != nil {
 		t.Error(r.Violation)

@@ -66,7 +66,7 @@ func lineOf(r *lab.Result) *Line {
 		Scenario: r.Scenario, Seed: r.Seed, Status: r.Status, Trace: hashText(r.Hash),
 		Events: r.Events, Records: r.Records, Messages: r.Messages, SimNS: int64(r.Simulated),
 		Searched: r.Searched, Unmet: append([]string{}, r.Unmet...), Marks: map[string]uint64{},
-		Patterns: append([]coverage.Pattern{}, r.Patterns...), Spared: r.Struck.Spared,
+		Patterns: append([]coverage.Pattern{}, r.Patterns...), Spared: r.Spared,
 		Violated: []string{}, Idle: []string{}, Excused: []string{},
 	}
 	for m, times := range r.Marks {

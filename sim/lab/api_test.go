@@ -1,0 +1,32 @@
+package lab_test
+
+import (
+	"fmt"
+	"log"
+
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// Programs may use FormatText in constant expressions and Struck as a map key.
+const _ = lab.FormatText + "\n"
+
+var _ map[lab.Struck]bool
+
+func ExampleStruck() {
+	run := func(text string) lab.Result {
+		s, err := scenario.Parse("example.toml", []byte(text))
+		if err != nil {
+			log.Fatal(err)
+		}
+		return new(lab.Lab).Run(s, 1, nil)
+	}
+	const crash = "[[fault]]\nat = '1ms'\ndo = 'crash'\nnode = 'n2'\n"
+	fmt.Println(run("").Struck == lab.Struck{})
+	fmt.Println(run(crash).Struck == lab.Struck{})
+	fmt.Println(run(crash).Struck == run(crash).Struck)
+	// Output:
+	// true
+	// false
+	// true
+}
