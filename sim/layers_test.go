@@ -8,7 +8,8 @@ import (
 
 // layers lists the top directories of each layer, lowest first. Paths are resolved by [at].
 var layers = [][]string{
-	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock"},
+	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock",
+		"checkname"},
 	{"sim/record", "sim/guest", "stats", "watchdog", "atomicfile"},
 	{"encoding", "vocabulary"},
 	{"analysis"},

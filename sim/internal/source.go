@@ -11,6 +11,7 @@ import "embed"
 //go:embed analysis/cost/*.go
 //go:embed analysis/coverage/*.go
 //go:embed analysis/tracker/*.go
+//go:embed checkname/*.go
 //go:embed watchdog/*.go
 //go:embed batch/campaign/*.go
 //go:embed sysinfo/*.go

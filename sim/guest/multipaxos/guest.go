@@ -5,6 +5,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/checkname"
 )
 
 //go:embed *.go
@@ -20,10 +21,11 @@ func init() {
 			"add_node", "remove_node", "replace_node", "promote", "demote",
 		},
 		Unchecked: map[string]string{
-			"vote_up_to_date": "who lacks something can lead: it learns that from the others",
-			"commit_own_term": "an adopted value is chosen in the new ballot",
-			"commit_verified": "a server that restarts knows from its disk what is chosen",
-			"append_goes_on":  "it knows how followers of Raft answer",
+			checkname.VoteUpToDate: "who lacks something can lead: it learns that from " +
+				"the others",
+			checkname.CommitOwnTerm:  "an adopted value is chosen in the new ballot",
+			checkname.CommitVerified: "a server that restarts knows from its disk what is chosen",
+			checkname.AppendGoesOn:   "it knows how followers of Raft answer",
 		},
 		Words: words(),
 	})

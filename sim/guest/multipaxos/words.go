@@ -3,6 +3,7 @@ package multipaxos
 import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/checkname"
 )
 
 // words returns the words of "Paxos Made Simple" and "Paxos Made Moderately Complex". What a server
@@ -62,29 +63,32 @@ func words() guest.Words {
 // rules says what checks promise of MultiPaxos.
 func rules() map[string]string {
 	return map[string]string{
-		"election_safety":      "a ballot has at most one leader",
-		"leader_append_only":   "a server never changes what it knows to be chosen",
-		"log_matching":         "in a slot, all servers learn the same value",
-		"leader_completeness":  "a leader proposes what may have been chosen in lower ballots",
-		"state_machine_safety": "all servers learn and apply the same values, slot by slot",
-		"acknowledged":         "what is chosen agrees with what clients were told",
-		"durability": "what a server promises or accepts is on its disk before it says " +
-			"so",
-		"monotonic": "a server never goes back to a lower ballot, or forgets what is " +
+		checkname.ElectionSafety:   "a ballot has at most one leader",
+		checkname.LeaderAppendOnly: "a server never changes what it knows to be chosen",
+		checkname.LogMatching:      "in a slot, all servers learn the same value",
+		checkname.LeaderCompleteness: "a leader proposes what may have been chosen in " +
+			"lower ballots",
+		checkname.StateMachineSafety: "all servers learn and apply the same values, " +
+			"slot by slot",
+		checkname.Acknowledged: "what is chosen agrees with what clients were told",
+		checkname.Durability: "what a server promises or accepts is on its disk before it " +
+			"says so",
+		checkname.Monotonic: "a server never goes back to a lower ballot, or forgets what is " +
 			"chosen",
-		"vote_once":           "a ballot is promised to one server",
-		"elected_by_majority": "a leader has the promises of a majority",
-		"commit_durable": "a value is chosen when a majority has it on disk, accepted in one " +
-			"ballot",
-		"append_agrees":  "a server accepts only what the leader of the ballot has proposed",
-		"validity":       "only commands of clients are chosen",
-		"read_current":   "a read without a slot sees all that is chosen",
-		"change_in_turn": "configurations follow one another safely",
-		"vote_loyal":     "a server that hears from a leader does not depose it",
-		"leader_steps_down": "a leader that no majority answers gives up its ballot, with " +
+		checkname.VoteOnce:          "a ballot is promised to one server",
+		checkname.ElectedByMajority: "a leader has the promises of a majority",
+		checkname.CommitDurable: "a value is chosen when a majority has it on disk, accepted in " +
+			"one ballot",
+		checkname.AppendAgrees: "a server accepts only what the leader of the ballot has " +
+			"proposed",
+		checkname.Validity:     "only commands of clients are chosen",
+		checkname.ReadCurrent:  "a read without a slot sees all that is chosen",
+		checkname.ChangeInTurn: "configurations follow one another safely",
+		checkname.VoteLoyal:    "a server that hears from a leader does not depose it",
+		checkname.LeaderStepsDown: "a leader that no majority answers gives up its ballot, with " +
 			"`check_quorum`",
-		"transfer_can_win": "a leader hands over to a server that has a vote, and that one " +
-			"does not ask first",
+		checkname.TransferCanWin: "a leader hands over to a server that has a vote, and that " +
+			"one does not ask first",
 	}
 }
 

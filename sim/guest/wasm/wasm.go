@@ -16,6 +16,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/checkname"
 )
 
 func init() {
@@ -102,6 +103,6 @@ func (p *program) unchecked() map[string]string {
 		return nil
 	}
 	return map[string]string{
-		"leader_steps_down": "it counts heartbeats, and threads have timers of their own",
+		checkname.LeaderStepsDown: "it counts heartbeats, and threads have timers of their own",
 	}
 }

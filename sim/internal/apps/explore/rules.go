@@ -6,6 +6,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/checkname"
 )
 
 // Rule is a rule that holds in each state, or of each step, by the name that it has in sim help
@@ -14,24 +15,24 @@ type Rule string
 
 // The theorems of the paper (Figure 3), and the lemmas that speak of one state or one step.
 const (
-	ElectionSafety     Rule = "election_safety"
-	LeaderAppendOnly   Rule = "leader_append_only"
-	LogMatching        Rule = "log_matching"
-	LeaderCompleteness Rule = "leader_completeness"
-	StateMachineSafety Rule = "state_machine_safety"
+	ElectionSafety     Rule = checkname.ElectionSafety
+	LeaderAppendOnly   Rule = checkname.LeaderAppendOnly
+	LogMatching        Rule = checkname.LogMatching
+	LeaderCompleteness Rule = checkname.LeaderCompleteness
+	StateMachineSafety Rule = checkname.StateMachineSafety
 
-	VoteOnce          Rule = "vote_once"
-	Monotonic         Rule = "monotonic"
-	Durability        Rule = "durability"
-	ElectedByMajority Rule = "elected_by_majority"
-	CommitDurable     Rule = "commit_durable"
-	CommitOwnTerm     Rule = "commit_own_term"
-	CommitVerified    Rule = "commit_verified"
-	AppendAgrees      Rule = "append_agrees"
-	ReadCurrent       Rule = "read_current"
-	ChangeInTurn      Rule = "change_in_turn"
-	ValidState        Rule = "valid_state"
-	NoPanic           Rule = "no_panic"
+	VoteOnce          Rule = checkname.VoteOnce
+	Monotonic         Rule = checkname.Monotonic
+	Durability        Rule = checkname.Durability
+	ElectedByMajority Rule = checkname.ElectedByMajority
+	CommitDurable     Rule = checkname.CommitDurable
+	CommitOwnTerm     Rule = checkname.CommitOwnTerm
+	CommitVerified    Rule = checkname.CommitVerified
+	AppendAgrees      Rule = checkname.AppendAgrees
+	ReadCurrent       Rule = checkname.ReadCurrent
+	ChangeInTurn      Rule = checkname.ChangeInTurn
+	ValidState        Rule = checkname.ValidState
+	NoPanic           Rule = checkname.NoPanic
 )
 
 // theorems are the rules that Raft promises. The others are lemmas.

@@ -24,6 +24,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
@@ -80,7 +81,7 @@ func New(s scenario.Resolved) (*Rehearsal, error) {
 	r := &Rehearsal{plan: s.Copy(), file: s.Parts(), leads: s.Says("raft", "first_leader")}
 	r.plan.Cluster.Nemesis = nil // it would hide what the plan does
 	r.plan.Cluster.Settle = 0    // nothing heals by itself
-	r.plan.ChecksOff = append(slices.Clone(s.ChecksOff), "finished")
+	r.plan.ChecksOff = append(slices.Clone(s.ChecksOff), checkname.Finished)
 	for i := range r.plan.Cluster.Faults {
 		if !ends(&r.plan.Cluster.Faults[i]) {
 			r.steps = append(r.steps, i)

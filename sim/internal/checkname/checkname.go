@@ -1,0 +1,38 @@
+// Package checkname lists the names of the checks.
+//
+// It contains no rules. The checker in analysis/check and the model checker in apps/explore
+// implement theirs independently and share only these names.
+package checkname
+
+// The check names are file format: scenarios and results contain them, so they never change.
+const (
+	ElectionSafety     = "election_safety"
+	LeaderAppendOnly   = "leader_append_only"
+	LogMatching        = "log_matching"
+	LeaderCompleteness = "leader_completeness"
+	StateMachineSafety = "state_machine_safety"
+	Acknowledged       = "acknowledged"
+	Agreement          = "agreement"
+	Linearizability    = "linearizability"
+	Finished           = "finished"
+	NoPanic            = "no_panic"
+	Durability         = "durability"
+	Monotonic          = "monotonic"
+	VoteOnce           = "vote_once"
+	VoteUpToDate       = "vote_up_to_date"
+	ElectedByMajority  = "elected_by_majority"
+	CommitOwnTerm      = "commit_own_term"
+	CommitDurable      = "commit_durable"
+	CommitVerified     = "commit_verified"
+	AppendAgrees       = "append_agrees"
+	Sessions           = "sessions"
+	Validity           = "validity"
+	ReadCurrent        = "read_current"
+	ChangeInTurn       = "change_in_turn"
+	Liveness           = "liveness"
+	VoteLoyal          = "vote_loyal"
+	AppendGoesOn       = "append_goes_on"
+	ValidState         = "valid_state"
+	LeaderStepsDown    = "leader_steps_down"
+	TransferCanWin     = "transfer_can_win"
+)
