@@ -2,7 +2,8 @@ package kv
 
 import "embed"
 
-// Source is the text of this package, by which a program can record which version it has run.
+// Source holds the source files of this package, so that a program can record which version it
+// runs. The patterns match the names that do not end in _test.go.
 //
-//go:embed *.go
+//go:embed *[^_]????.go *[^t]???.go *[^e]??.go *[^s]?.go *[^t].go
 var Source embed.FS

@@ -1,56 +1,100 @@
 package main_test
 
 import (
+	"encoding/json"
 	"os/exec"
 	"path"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal"
 )
 
-// decidesNothing are packages behind sweeps and studies whose text is not part of the program, each with the reason.
-var decidesNothing = map[string]string{
-	module + "scenarios":                     "the header of a sweep holds its scenarios",
-	module + "sim/internal/render/chart":     "it draws what has been decided",
-	module + "sim/internal/filelock":         "it keeps others from a file",
-	module + "sim/internal/analysis/history": "sim help formats has its comments",
-	module + "sim/internal/apps/against":     "sim help formats has its comments",
-	module + "sim/internal":                  "it holds text, and does nothing with it",
+// A listedPackage is a package of this module, as go list reports it.
+type listedPackage struct {
+	ImportPath                          string
+	GoFiles, IgnoredGoFiles, EmbedFiles []string
 }
 
-// TestRulesNameAllSources: the program has the text of all that decides what the lines of sweeps and studies say, and
-// of nothing else. So packages and files that are new get into its hash.
-func TestRulesNameAllSources(t *testing.T) {
-	const each = `{{range .GoFiles}}code {{$.ImportPath}} {{.}}{{"\n"}}{{end}}` +
-		`{{range .IgnoredGoFiles}}code {{$.ImportPath}} {{.}}{{"\n"}}{{end}}` + // for other systems
-		`{{range .EmbedFiles}}text {{$.ImportPath}} {{.}}{{"\n"}}{{end}}`
-	out, err := exec.Command("go", "list", "-deps", "-f", each, "./internal/apps/sweep", "./internal/apps/study",
-		"./internal").Output()
+// dir returns the directory of the package, relative to the root of the repository.
+func (p *listedPackage) dir() string { return strings.TrimPrefix(p.ImportPath, module) }
+
+// sources returns the names of the package's source files for all platforms.
+func (p *listedPackage) sources() []string {
+	return slices.DeleteFunc(slices.Concat(p.GoFiles, p.IgnoredGoFiles), func(name string) bool {
+		return strings.HasSuffix(name, "_test.go")
+	})
+}
+
+// listPackages returns the packages of this module that match the patterns, and their dependencies in this module.
+func listPackages(t *testing.T, patterns ...string) (all []listedPackage) {
+	t.Helper()
+	args := []string{"list", "-e", "-deps", "-json=ImportPath,GoFiles,IgnoredGoFiles,EmbedFiles"}
+	out, err := exec.Command("go", append(args, patterns...)...).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := map[string]map[string]bool{"code": {}, "text": {}}
-	for line := range strings.Lines(string(out)) {
-		fields := strings.Fields(line)
-		if len(fields) < 3 || !strings.HasPrefix(fields[1], module) || !isCode(fields[2]) {
-			continue
+	for d := json.NewDecoder(strings.NewReader(string(out))); d.More(); {
+		var p listedPackage
+		if err := d.Decode(&p); err != nil {
+			t.Fatal(err)
 		}
-		if file := path.Join(fields[1], fields[2]); decidesNothing[path.Dir(file)] == "" {
-			files[fields[0]][file] = true
-		}
-	}
-	for file := range files["code"] {
-		if !files["text"][file] {
-			t.Errorf("%s decides what runs show: name it in go:embed in source.go, there or in sim/internal", file)
+		if strings.HasPrefix(p.ImportPath, module) {
+			all = append(all, p)
 		}
 	}
-	for file := range files["text"] {
-		if !files["code"][file] {
-			t.Errorf("%s decides nothing: take it out of go:embed in source.go, there or in sim/internal", file)
-		}
+	if len(all) == 0 {
+		t.Fatalf("go list found no packages for %q", patterns)
 	}
-	if len(files["code"]) == 0 {
-		t.Error("there is no code")
+	return all
+}
+
+// An embedded test file would make every edit of that test recompile the packages that import it.
+func TestNoTestFileIsEmbedded(t *testing.T) {
+	for _, p := range listPackages(t, module+"...") {
+		for _, name := range p.EmbedFiles {
+			dirs := strings.Split(path.Dir(name), "/")
+			if strings.HasSuffix(name, "_test.go") || slices.Contains(dirs, "testdata") ||
+				slices.Contains(dirs, "testutil") {
+				t.Errorf("%s embeds the test file %s: narrow its go:embed patterns as in raft/source.go", p.dir(), name)
+			}
+		}
 	}
 }
 
-func isCode(file string) bool { return path.Ext(file) == ".go" && !strings.HasSuffix(file, "_test.go") }
+// notFingerprinted lists the dependencies of sweeps and studies that cannot affect their results, with the reason.
+var notFingerprinted = map[string]string{
+	"scenarios":                 "the header of a sweep contains its scenarios",
+	"sim/internal/render/chart": "it only draws results",
+	"sim/internal/filelock":     "it only locks files",
+}
+
+// The fingerprint covers every source file that can affect a sweep or a study, and no other internal package.
+func TestFingerprintCoversSweeps(t *testing.T) {
+	embedded := map[string]bool{}
+	for _, p := range listPackages(t, "./internal/batch/fingerprint") {
+		for _, name := range p.EmbedFiles {
+			embedded[path.Join(p.dir(), name)] = true
+		}
+	}
+	unused := slices.Clone(internal.Fingerprinted)
+	for _, p := range listPackages(t, "./internal/apps/sweep", "./internal/apps/study") {
+		if notFingerprinted[p.dir()] != "" {
+			continue
+		}
+		dir, isInternal := strings.CutPrefix(p.dir(), "sim/internal/")
+		if isInternal && !slices.Contains(unused, dir) {
+			t.Errorf("%s can affect a sweep: add %q to Fingerprinted in sim/internal/source.go", p.dir(), dir)
+		}
+		unused = slices.DeleteFunc(unused, func(d string) bool { return d == dir })
+		for _, name := range p.sources() {
+			if file := path.Join(p.dir(), name); !embedded[file] {
+				t.Errorf("%s can affect a sweep: add it to go:embed in the nearest source.go", file)
+			}
+		}
+	}
+	for _, dir := range unused {
+		t.Errorf("%s cannot affect a sweep: remove it from Fingerprinted in sim/internal/source.go", dir)
+	}
+}

@@ -1,49 +1,54 @@
-// Package internal holds the text of the packages in its folder that decide what the lines of
-// sweeps and studies say: those that sim/lab is made of, sweep and study. Package fingerprint makes
-// a name of it.
+// Package internal embeds the source files of the packages below it.
 package internal
 
 import "embed"
 
-// Source is that text, with the tests.
+// Source holds the Go files in and below this directory, without tests and test utilities.
 //
-//go:embed analysis/check/*.go
-//go:embed analysis/cost/*.go
-//go:embed analysis/coverage/*.go
-//go:embed analysis/tracker/*.go
-//go:embed checkname/*.go
-//go:embed watchdog/*.go
-//go:embed batch/campaign/*.go
-//go:embed sysinfo/*.go
-//go:embed encoding/latencyfile/*.go
-//go:embed analysis/metrics/*.go
-//go:embed batch/timelimit/*.go
-//go:embed random/*.go
-//go:embed inspect/*.go
-//go:embed stats/*.go
-//go:embed render/timeline/*.go
-//go:embed apps/study/*.go
-//go:embed apps/sweep/*.go
-//go:embed text/*.go
-//go:embed encoding/junit/*.go
-//go:embed encoding/toml/*.go
-//go:embed vocabulary/*.go
-//go:embed encoding/trace/*.go
-//go:embed vtime/*.go
-//go:embed world/*.go
-//go:embed world/client/*.go
-//go:embed world/disk/*.go
-//go:embed world/disk/journal/*.go
-//go:embed world/fault/*.go
-//go:embed world/groups/*.go
-//go:embed world/network/*.go
-//go:embed world/server/*.go
+// A pattern cannot exclude a suffix, so each of five patterns matches the names that differ from
+// _test.go in one position. Nearly every name matches all five, so renaming a file never leaves a
+// pattern without a match. The class [^t] in a directory name excludes testutil and testdata.
+//
+//go:embed source.go
+//go:embed */*[^_]????.go */*[^t]???.go */*[^e]??.go */*[^s]?.go */*[^t].go
+//go:embed [^t]*/*/*[^_]????.go [^t]*/*/*[^t]???.go [^t]*/*/*[^e]??.go
+//go:embed [^t]*/*/*[^s]?.go [^t]*/*/*[^t].go
+//go:embed */*/[^t]*/*[^_]????.go */*/[^t]*/*[^t]???.go */*/[^t]*/*[^e]??.go
+//go:embed */*/[^t]*/*[^s]?.go */*/[^t]*/*[^t].go
 var Source embed.FS
 
-// Described is the text of further packages that write files. It decides nothing; package formats
-// finds there what the fields of the files are.
-//
-//go:embed analysis/history/verdict.go
-//go:embed apps/against/file.go apps/against/json.go
-//go:embed render/chart/*.go
-var Described embed.FS
+// Fingerprinted lists the packages in Source that can affect the results of a sweep or a study.
+// Package fingerprint hashes them. A test in package sim compares the list with the import graph.
+var Fingerprinted = []string{
+	"analysis/check",
+	"analysis/cost",
+	"analysis/coverage",
+	"analysis/metrics",
+	"analysis/tracker",
+	"apps/study",
+	"apps/sweep",
+	"batch/campaign",
+	"batch/timelimit",
+	"checkname",
+	"encoding/junit",
+	"encoding/latencyfile",
+	"encoding/toml",
+	"encoding/trace",
+	"inspect",
+	"random",
+	"render/timeline",
+	"stats",
+	"sysinfo",
+	"text",
+	"vocabulary",
+	"vtime",
+	"watchdog",
+	"world",
+	"world/client",
+	"world/disk",
+	"world/disk/journal",
+	"world/fault",
+	"world/groups",
+	"world/network",
+	"world/server",
+}

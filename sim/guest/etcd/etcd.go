@@ -22,7 +22,9 @@ import (
 	"raftkv/sim/guest"
 )
 
-//go:embed *.go
+// The patterns match the names that do not end in _test.go.
+//
+//go:embed *[^_]????.go *[^t]???.go *[^e]??.go *[^s]?.go *[^t].go
 var source embed.FS
 
 func init() {

@@ -10,12 +10,14 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
 func TestReference(t *testing.T) {
-	page := Reference()
+	page := generate(t)
+	golden.File(t, "reference.txt", page)
 	for line := range strings.Lines(page) {
 		if len(line) > tableWidth+1 {
 			t.Errorf("%d columns: %s", len(line), line)
@@ -37,7 +39,7 @@ func TestTypes(t *testing.T) {
 	}
 	result := new(lab.Lab).Run(s, 1, nil)
 	state := new(lab.Lab).RunUntil(s, 1, lab.AfterEvent(result.Violation.Event), nil).World
-	all := readSource()
+	all := readSource(t)
 	for of, text := range map[string][]byte{
 		"lab.jsonResult": result.JSON(1), "inspect.State": state.JSON(),
 		"history.jsonVerdict": history.Refused(errors.New("why")),

@@ -14,6 +14,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -31,15 +32,15 @@ import (
 // module is the path of this repository's module.
 const module = "raftkv"
 
-// texts are all packages of ours that decide anything, by the folders that they are in or above.
-var texts = []struct {
+// publicSources holds the public packages that can affect a run. [internal.Fingerprinted] lists the
+// internal ones.
+var publicSources = []struct {
 	path  string
 	files fs.FS
 }{
 	{"kv", kv.Source},
 	{"raft", raft.Source},
 	{"sim/guest", guest.Source},
-	{"sim/internal", internal.Source},
 	{"sim/lab", lab.Source},
 	{"sim/record", record.Source},
 	{"sim/scenario", scenario.Source},
@@ -77,9 +78,10 @@ func Of(protocols ...string) (string, error) {
 
 func nameOf(guests []guest.Protocol, info *debug.BuildInfo) (string, error) {
 	h := sha256.New()
-	for _, t := range texts {
+	for _, t := range publicSources {
 		hashText(h, t.path, t.files)
 	}
+	hashInternal(h, internal.Source)
 	known := hashModules(h, info, guests)
 	for _, p := range guests {
 		if p.Source == nil {
@@ -96,14 +98,23 @@ func nameOf(guests []guest.Protocol, info *debug.BuildInfo) (string, error) {
 	return fmt.Sprintf("%.6x", h.Sum(nil)), nil
 }
 
-// hashText writes the Go files in a folder, and in those below it, to h.
-func hashText(h io.Writer, path string, files fs.FS) {
+// hashInternal writes the packages that [internal.Fingerprinted] lists to h.
+func hashInternal(h io.Writer, files fs.FS) {
+	hashFiles(h, "sim/internal", files, func(name string) bool {
+		return isSource(name) && slices.Contains(internal.Fingerprinted, path.Dir(name))
+	})
+}
+
+// hashText writes all Go source files in a file tree to h. The label identifies the tree.
+func hashText(h io.Writer, label string, files fs.FS) { hashFiles(h, label, files, isSource) }
+
+func hashFiles(h io.Writer, label string, files fs.FS, include func(name string) bool) {
 	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !isSource(name) {
+		if err != nil || entry.IsDir() || !include(name) {
 			return err
 		}
 		file, err := fs.ReadFile(files, name)
-		fmt.Fprintf(h, "%s/%s\n", path, name)
+		fmt.Fprintf(h, "%s/%s\n", label, name)
 		hashTokens(h, file)
 		return err
 	})

@@ -76,6 +76,20 @@ func TestWhatCounts(t *testing.T) {
 	}
 }
 
+// The binary embeds all internal packages, but only those that can affect a run change the fingerprint.
+func TestOnlyListedPackagesCount(t *testing.T) {
+	for name, want := range map[string]bool{
+		"world/new.go": true, "world/disk/journal/new.go": true, "world/unlisted/new.go": false,
+		"apps/zoo/new.go": false,
+	} {
+		var b bytes.Buffer
+		hashInternal(&b, fstest.MapFS{name: {Data: []byte("package p")}})
+		if got := b.Len() > 0; got != want {
+			t.Errorf("%s is hashed: %v, want %v", name, got, want)
+		}
+	}
+}
+
 // TestModules: of a module of others its version and its sum count, or those of what replaces it. If nobody can tell
 // what is in one, or in a guest, only the same file is the same program.
 func TestModules(t *testing.T) {

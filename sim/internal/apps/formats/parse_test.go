@@ -4,30 +4,15 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io/fs"
-	"path"
+	"path/filepath"
 	"strings"
-
-	"raftkv/sim/internal"
-	"raftkv/sim/lab"
+	"testing"
 )
 
-// packages are those that name the fields of files.
-var packages = []struct {
-	name   string
-	source fs.FS
-	folder string
-}{
-	{"lab", lab.Source, "."},
-	{"check", internal.Source, "analysis/check"},
-	{"trace", internal.Source, "encoding/trace"},
-	{"inspect", internal.Source, "inspect"},
-	{"history", internal.Described, "analysis/history"},
-	{"chart", internal.Described, "render/chart"},
-	{"against", internal.Described, "apps/against"},
-	{"campaign", internal.Source, "batch/campaign"},
-	{"sweep", internal.Source, "apps/sweep"},
-	{"study", internal.Source, "apps/study"},
+// packages lists the directories, relative to sim/internal, that declare the fields of files.
+var packages = []string{
+	"../lab", "analysis/check", "analysis/history", "apps/against", "apps/study", "apps/sweep", "batch/campaign",
+	"encoding/trace", "inspect", "render/chart",
 }
 
 // field is a field as the source has it.
@@ -45,34 +30,27 @@ type source struct {
 	tables    map[string]bool // the types that have a table of their own
 }
 
-func readSource() *source {
-	s := &source{fields: map[string][]field{}, constants: map[string]string{},
-		tables: map[string]bool{}}
-	for _, p := range packages {
-		names, err := fs.Glob(p.source, path.Join(p.folder, "*.go"))
-		for _, name := range names {
-			if err == nil && !strings.HasSuffix(name, "_test.go") {
-				err = s.read(p.name, p.source, name)
-			}
+func readSource(t *testing.T) *source {
+	s := &source{fields: map[string][]field{}, constants: map[string]string{}, tables: map[string]bool{}}
+	for _, dir := range packages {
+		names, _ := filepath.Glob(filepath.Join("..", "..", dir, "*.go"))
+		if len(names) == 0 {
+			t.Fatalf("%s contains no Go files", dir)
 		}
-		if err != nil {
-			panic("formats: " + err.Error()) // the files are part of the program
+		for _, name := range names {
+			if strings.HasSuffix(name, "_test.go") {
+				continue
+			}
+			lines := token.NewFileSet()
+			file, err := parser.ParseFile(lines, name, nil, parser.ParseComments)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := reader{source: s, pkg: file.Name.Name, file: file, lines: lines}
+			ast.Inspect(file, r.see)
 		}
 	}
 	return s
-}
-
-func (s *source) read(pkg string, files fs.FS, name string) error {
-	text, err := fs.ReadFile(files, name)
-	if err != nil {
-		return err
-	}
-	r := reader{source: s, pkg: pkg, lines: token.NewFileSet()}
-	if r.file, err = parser.ParseFile(r.lines, name, text, parser.ParseComments); err != nil {
-		return err
-	}
-	ast.Inspect(r.file, r.see)
-	return nil
 }
 
 // reader reads one file.

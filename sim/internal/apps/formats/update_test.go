@@ -1,3 +1,0 @@
-package formats
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
