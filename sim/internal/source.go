@@ -38,6 +38,7 @@ var Fingerprinted = []string{
 	"random",
 	"render/timeline",
 	"stats",
+	"stored",
 	"sysinfo",
 	"text",
 	"vocabulary",

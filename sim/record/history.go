@@ -35,6 +35,10 @@ type Operation struct {
 // ClientName returns what people and files call a client: c1, c2, ...
 func ClientName(number uint32) string { return "c" + strconv.FormatUint(uint64(number), 10) }
 
+// ifExpected precedes the expected value in [Operation.String]. JSON output contains the result, so
+// it is file format and must not change.
+const ifExpected = " if it is "
+
 // String returns the request as a person would write it: put a=c2-1, get a, delete a.
 func (o *Operation) String() string {
 	asked, separator := o.Action.String(), " "
@@ -45,7 +49,7 @@ func (o *Operation) String() string {
 	case Put, Write:
 		return asked + separator + o.Value
 	case CompareAndSet:
-		return asked + separator + o.Value + " if it is " + o.Expected
+		return asked + separator + o.Value + ifExpected + o.Expected
 	}
 	return asked
 }

@@ -48,7 +48,9 @@ type Record struct {
 
 	Key   string
 	Value string // to be put, or read by a get: see ValueOf
-	Text  string // for people: a fault or a reason in words
+	// Text describes a fault or gives a reason. It is part of the trace hash, so the strings that
+	// the simulator stores here never change, even if the program prints different wording.
+	Text string
 
 	Servers raft.ServerSet // whom a fault strikes; to whom links are blocked; the healthy core
 	// Bound is how long a fault lasts at most; how long the core has to settle; until a lost
@@ -112,7 +114,7 @@ const (
 	// 1), so that each delivery is known by them and its server.
 	Invoked  // Server (asked), Digest, Action, Key, Value
 	Proposed // Server, Index, EntryTerm, Digest
-	// Server, Peer (the leader it knows), Term, Text (the raft.Refusal in words): so it answers.
+	// Server, Peer (the leader it knows), Term, Text (for the raft.Refusal): so it answers.
 	Refused
 	Answered // Server, Index, EntryTerm, Digest, Outcome, Value: the answer leaves the server
 	Missed   // Server, Text (why)
@@ -145,7 +147,7 @@ const (
 	// A server's role again.
 	BecamePreCandidate // Term: the election would be in the next one
 	// Success says that the server is about to hand over to Peer; else there is the reason: Number
-	// (the raft.Refusal), Text (in words).
+	// (the raft.Refusal), Text.
 	TransferAsked // Peer, Term, Success, Number, Text
 	Healed        // Servers (the core, or all), Success (the rest is cut off), Bound, Text
 
@@ -205,7 +207,8 @@ const (
 	KindCount
 )
 
-// How a client learns that no answer will come: Missed and Returned say so.
+// Connection errors, in the Text of Missed and Returned records. They are file format and must not
+// change.
 const (
 	ConnectionRefused = "connection refused" // nobody took the request: it can be sent to another
 	ConnectionClosed  = "connection closed"  // before there was an answer
@@ -230,30 +233,20 @@ const (
 	ActionCount
 )
 
-// Somebody is the holder of a lock where a history does not name one. It may be any client.
+// Somebody is the holder of a lock if a history does not name one. It may be any client. It is file
+// format and must not change.
 const Somebody = "somebody"
 
-// String returns the action's name in lower case.
+// actionNames are file format and must not change: traces and histories are read back by them.
+var actionNames = [ActionCount]string{
+	Put: "put", Get: "get", Delete: "delete", OpenSession: "open session", Write: "write",
+	Clear: "clear", CompareAndSet: "cas", Acquire: "acquire", Release: "release",
+}
+
+// String returns the name under which files store the action.
 func (a Action) String() string {
-	switch a {
-	case Put:
-		return "put"
-	case Get:
-		return "get"
-	case Delete:
-		return "delete"
-	case OpenSession:
-		return "open session"
-	case Write:
-		return "write"
-	case Clear:
-		return "clear"
-	case CompareAndSet:
-		return "cas"
-	case Acquire:
-		return "acquire"
-	case Release:
-		return "release"
+	if a > 0 && a < ActionCount {
+		return actionNames[a]
 	}
 	return fmt.Sprintf("Action(%d)", uint8(a))
 }
@@ -281,27 +274,19 @@ const (
 	OutcomeCount
 )
 
-// String returns the outcome in a word or two.
+// outcomeNames are file format and must not change: traces and histories are read back by them.
+var outcomeNames = [OutcomeCount]string{
+	0: "pending", OK: "ok", KeyExists: "key exists", KeyMissing: "key missing", Rejected: "refused",
+	Unknown: "unknown", NoSession: "no such session", Superseded: "superseded",
+	Differs: "value differs",
+}
+
+// String returns the name under which files store the outcome.
 func (o Outcome) String() string {
-	switch o {
-	case OK:
-		return "ok"
-	case KeyExists:
-		return "key exists"
-	case KeyMissing:
-		return "key missing"
-	case Rejected:
-		return "refused"
-	case Unknown:
-		return "unknown"
-	case NoSession:
-		return "no such session"
-	case Superseded:
-		return "superseded"
-	case Differs:
-		return "value differs"
+	if o >= OutcomeCount {
+		o = 0
 	}
-	return "pending"
+	return outcomeNames[o]
 }
 
 // Answered reports whether the store has answered: with a value or with an error of its own.
@@ -327,25 +312,25 @@ const (
 	Stuck                       // it had time to, and has not
 )
 
-// String returns the reason in words.
+// endingNames are file format and must not change: they are hashed as the Text of a Finished
+// record, and traces are read back by them.
+var endingNames = [...]string{
+	0:         "it has not ended",
+	Settled:   "nothing is left to do",
+	TimeUp:    "the duration is over",
+	Exhausted: "max_events is reached",
+	Flooded:   "the limit of pending messages and events is reached",
+	Broken:    "a server panicked",
+	Mended:    "healed, and nothing is left to do",
+	Stuck:     "healed, and the time to settle is over",
+}
+
+// String returns the name under which files store the ending.
 func (e Ending) String() string {
-	switch e {
-	case Settled:
-		return "nothing is left to do"
-	case TimeUp:
-		return "the duration is over"
-	case Exhausted:
-		return "max_events is reached"
-	case Flooded:
-		return "the limit of pending messages and events is reached"
-	case Broken:
-		return "a server panicked"
-	case Mended:
-		return "healed, and nothing is left to do"
-	case Stuck:
-		return "healed, and the time to settle is over"
+	if int(e) >= len(endingNames) {
+		e = 0
 	}
-	return "it has not ended"
+	return endingNames[e]
 }
 
 // CutShort reports whether the run did not come to its own end: what is missing then might have

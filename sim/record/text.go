@@ -9,6 +9,9 @@ import (
 // WholeMax is how long a text can be, in bytes, and still stand in records as it is.
 const WholeMax = 1 << 16
 
+// longValueFormat abbreviates a value longer than WholeMax. It is file format and must not change.
+const longValueFormat = "%s... (%d bytes, %016x)"
+
 // ValueOf returns a value as records have it. Of a very long one that is its beginning, its length
 // and its digest: so two are equal there if they are, and files of records stay small.
 func ValueOf(value string) string {
@@ -16,7 +19,7 @@ func ValueOf(value string) string {
 		return value
 	}
 	const beginning = 40
-	return fmt.Sprintf("%s... (%d bytes, %016x)",
+	return fmt.Sprintf(longValueFormat,
 		strings.ToValidUTF8(value[:beginning], ""), len(value), Digest(value))
 }
 

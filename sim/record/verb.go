@@ -48,6 +48,7 @@ const (
 	VerbCount
 )
 
+// verbNames are file format and must not change: scenarios and traces are read back by them.
 var verbNames = [VerbCount]string{
 	Crash: "crash", Pause: "pause", Partition: "partition", Isolate: "isolate", Cut: "cut",
 	Restart: "restart", Resume: "resume", Heal: "heal", SlowLink: "slow_link", Clog: "clog",

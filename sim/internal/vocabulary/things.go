@@ -21,7 +21,7 @@ func Request(action record.Action, key, value string) string {
 		return "new session"
 	}
 	o := record.Operation{Action: action, Key: Plain(key), Value: Plain(value)}
-	return o.String()
+	return Operation(&o)
 }
 
 // Answer returns what a client gets: the value that it has read, or the outcome.
@@ -29,7 +29,7 @@ func Answer(outcome record.Outcome, value string) string {
 	if outcome == record.OK && value != "" {
 		return Plain(value)
 	}
-	return outcome.String()
+	return Outcome(outcome)
 }
 
 // Of more servers than this, neighbours are listed as n3-n9.

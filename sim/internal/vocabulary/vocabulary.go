@@ -2,8 +2,9 @@
 // servers, requests and messages. A protocol other than Raft can bring its own words for some of
 // them: see [guest.Words].
 //
-//	raft.go    the words of Raft
-//	things.go  what the records name: servers, requests, messages
+//	display.go  the display text for the strings that records store
+//	raft.go     the words of Raft
+//	things.go   what the records name: servers, requests, messages
 package vocabulary
 
 import (
@@ -12,6 +13,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -59,14 +61,15 @@ func (v *Vocabulary) Own(name string) string {
 	return name
 }
 
-// Refusal returns the reason for a refusal, given the words that a record has for it.
-func (v *Vocabulary) Refusal(words string) string {
+// Refusal returns the display text for the stored Text of a rejection, in the protocol's own
+// wording if it has one. An unknown string is returned unchanged.
+func (v *Vocabulary) Refusal(text string) string {
 	for refusal := raft.NotLeader; refusal <= raft.NoMembership; refusal++ {
-		if own := v.Refusals[refusal]; own != "" && refusal.String() == words {
+		if own := v.Refusals[refusal]; own != "" && stored.Refusal(refusal) == text {
 			return own
 		}
 	}
-	return words
+	return Reason(text)
 }
 
 // Next returns the term in which a server would stand after this one.

@@ -14,6 +14,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
@@ -47,7 +48,7 @@ func TestNoWordIsMissing(t *testing.T) {
 		}
 	}
 	for refusal := raft.NotLeader; refusal <= raft.NoMembership; refusal++ {
-		if own := multipaxos.Refusal(refusal.String()); ofRaftAlone.MatchString(own) {
+		if own := multipaxos.Refusal(stored.Refusal(refusal)); ofRaftAlone.MatchString(own) {
 			t.Errorf("multipaxos has no words of its own for %q", refusal)
 		}
 	}

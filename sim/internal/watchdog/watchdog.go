@@ -143,11 +143,15 @@ func Details(value any) (said any, stack []byte) {
 	return value, debug.Stack()
 }
 
-// saidMax is how many bytes of what a panic says are kept.
-const saidMax = 4096
+// A panic message longer than saidMax bytes is cut there and ends with saidCut. Records store the
+// result, so both are file format and must not change.
+const (
+	saidMax = 4096
+	saidCut = "..."
+)
 
-// Said returns what a step has said by its panic, in words that can be kept. A step that has ended
-// its goroutine leaves nothing to recover.
+// Said returns the message of a recovered panic, cut to a length that can be stored. If recovered
+// is nil, the step ended its goroutine, and Said returns a sentence that is for display only.
 func Said(recovered any, who fmt.Stringer) string {
 	if recovered == nil {
 		return fmt.Sprintf("a step of %v did not return: it ended its goroutine, as "+
@@ -155,7 +159,7 @@ func Said(recovered any, who fmt.Stringer) string {
 	}
 	words := fmt.Sprint(recovered)
 	if len(words) > saidMax {
-		words = strings.ToValidUTF8(words[:saidMax], "") + "..."
+		words = strings.ToValidUTF8(words[:saidMax], "") + saidCut
 	}
 	return words
 }

@@ -2,6 +2,7 @@ package world
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -101,7 +102,7 @@ func (w *World) onRequest(e *clientEvent) {
 	s := &w.servers[e.server]
 	switch {
 	case s.State() == server.Down && w.isOff(e.server):
-		w.loseClientMessage(e, reasonDown)
+		w.loseClientMessage(e, stored.LostServerDown)
 		return
 	case s.State() == server.Down:
 		w.loseClientMessage(e, record.ConnectionRefused)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
@@ -20,7 +21,7 @@ func TestRequestsToServersThatAreDown(t *testing.T) {
 	for _, test := range []struct {
 		do  record.Verb
 		why string
-	}{{record.Crash, record.ConnectionRefused}, {record.PowerLoss, reasonDown}} {
+	}{{record.Crash, record.ConnectionRefused}, {record.PowerLoss, stored.LostServerDown}} {
 		thinks := func(c *Config) { c.Client.ThinkTime = constantly(20 * ms) }
 		records, ending := run(t, defaultWorld(thinks, with(on(test.do, 1, 100*ms, 0))), 1)
 		wantEnding(t, ending, record.Settled)

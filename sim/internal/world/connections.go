@@ -2,6 +2,7 @@ package world
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -73,7 +74,7 @@ func (w *World) reconnect(number, lane uint32) {
 func (w *World) refuse(event vtime.Event) {
 	m := w.network.Message(event.Handle)
 	from, to, number := m.From, m.To, event.Ordinal()/maxCopies
-	w.loseMessage(event, reasonDown, 0)
+	w.loseMessage(event, stored.LostServerDown, 0)
 	sender, known := &w.servers[from], &w.hosts[from].unreachable
 	if known.Has(to) || sender.Role() != raft.Leader || w.isOff(to) || !sender.HearsOfCrashes() {
 		return

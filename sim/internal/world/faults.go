@@ -1,11 +1,13 @@
 package world
 
 import (
+	"fmt"
 	"slices"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/fault"
@@ -20,6 +22,7 @@ type faults struct {
 	strikes  []int      // the faults that begin now, before anything else happens
 	changed  vtime.Time // when one last began or ended that is no stall
 	triggers triggers
+	spared   []sparedDisks
 }
 
 // triggers begin the faults that wait for something to happen.
@@ -34,7 +37,7 @@ func (f *faults) allOver() bool { return f.toBegin == 0 && !f.Ending() }
 func (w *World) resetFaults(sink record.Sink) {
 	w.faults.Reset(w.config.Faults)
 	w.faults.toBegin, w.faults.changed = 0, 0
-	w.faults.strikes = w.faults.strikes[:0]
+	w.faults.strikes, w.faults.spared = w.faults.strikes[:0], w.faults.spared[:0]
 	w.resetNemesis()
 	w.resetTriggers(sink)
 	w.resetThreads()
@@ -144,11 +147,12 @@ func (w *World) strike(i int) {
 	r.Success = !nobody
 	switch {
 	case spared != 0:
-		r.Text += ": " + spared.String() + othersDamaged
+		r.Text += fmt.Sprintf(stored.FaultSpared, spared)
+		w.faults.spared = append(w.faults.spared, sparedDisks{i, spared})
 	case nobody:
-		r.Text += ": nobody to strike"
+		r.Text += stored.FaultMissed
 	case f.Do == record.ForceCluster:
-		r.Text += " (the others are switched off)"
+		r.Text += stored.FaultOthersOff
 	}
 	w.recorder.Emit(r)
 	if nobody {

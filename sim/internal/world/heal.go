@@ -1,10 +1,12 @@
 package world
 
 import (
+	"fmt"
 	"slices"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
@@ -155,16 +157,16 @@ func (c *Config) disturbs() bool {
 	})
 }
 
-// text says in words which servers have healed.
+// text returns the Text of the Healed record.
 func (p *secondPhase) text(members raft.ServerSet) string {
 	rest := members &^ p.core
 	switch {
 	case rest == 0:
-		return "all that was wrong is over"
+		return stored.HealedAll
 	case p.cut:
-		return "healthy from now on: " + p.core.String() + "; cut off, as it is: " + rest.String()
+		return fmt.Sprintf(stored.HealedCoreIsolated, p.core, rest)
 	}
-	return "healthy from now on: " + p.core.String() + "; as it is: " + rest.String()
+	return fmt.Sprintf(stored.HealedCore, p.core, rest)
 }
 
 // isolateCore adds conditions that cut the links between the core and the other servers, if those

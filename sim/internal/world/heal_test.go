@@ -6,6 +6,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
@@ -305,7 +306,7 @@ func TestMessagesThatHadNotLeftAreLost(t *testing.T) {
 		switch {
 		case r.Kind == record.Sent:
 			sent[name] = r.At
-		case r.Kind == record.Lost && r.Text == reasonStuck:
+		case r.Kind == record.Lost && r.Text == stored.LostAtHealing:
 			stuck++
 		case r.Kind == record.Delivered && sent[name] <= healed.At && r.At > healed.At.Add(10*ms):
 			t.Fatalf("sent at %v, it arrives at %v: %+v", sent[name], r.At, r)

@@ -3,6 +3,7 @@ package world
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/server"
@@ -185,7 +186,7 @@ func (w *World) handleInbox(s *server.Server) {
 	case down:
 		w.refuse(event)
 	case w.givesUp(s.ID(), event):
-		w.loseMessage(event, reasonLate, 0)
+		w.loseMessage(event, stored.LostInInbox, 0)
 	default:
 		w.deliver(s, w.network.Message(event.Handle), event)
 	}

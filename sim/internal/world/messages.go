@@ -2,17 +2,11 @@ package world
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
-)
-
-// Why messages are lost that the network would have delivered.
-const (
-	reasonDown  = "the server is down"
-	reasonLate  = "it has waited too long for the server"
-	reasonStuck = "it had not left when the link healed"
 )
 
 // maxCopies is the most deliveries that one message has. The ordinals of their events are made from
@@ -59,7 +53,7 @@ func (w *World) onMessage(s *server.Server, m *raft.Message, event vtime.Event) 
 	case w.network.IsLost(event.Handle):
 		w.sendAgain(event)
 	case w.isStuck(m, w.network.Left(event.Handle)):
-		w.loseMessage(event, reasonStuck, 0)
+		w.loseMessage(event, stored.LostAtHealing, 0)
 	case link.Cut:
 		again := w.sendLater(m, event.Ordinal(), event.Handle)
 		w.loseMessage(event, network.LinkCut.String(), again)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -181,7 +182,7 @@ func TestACrashOfAPausedServerEmptiesItsInbox(t *testing.T) {
 		t.Fatalf("%d messages were lost in the crash, want the %d that waited", len(lost), len(toTheDead))
 	}
 	for _, r := range lost {
-		if r.Text != reasonDown || r.Peer != 2 {
+		if r.Text != stored.LostServerDown || r.Peer != 2 {
 			t.Errorf("lost in the crash: %+v", r)
 		}
 	}

@@ -2,9 +2,11 @@ package world
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world/server"
@@ -63,7 +65,10 @@ func (w *World) goOn(stop Stop) {
 func (w *World) pause() {
 	defer w.recorder.Flush()
 	if id := w.busy(); id != raft.None {
-		what := watchdog.Said(recover(), id)
+		what := fmt.Sprintf(stored.GoroutineEnded, id)
+		if recovered := recover(); recovered != nil {
+			what = watchdog.Said(recovered, id)
+		}
 		w.recorder.Emit(record.Record{Kind: record.Panicked, Server: id, Text: what})
 		w.recorder.Flush() // a reader can still see where
 		w.ending = record.Broken

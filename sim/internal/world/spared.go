@@ -2,9 +2,9 @@ package world
 
 import (
 	"fmt"
-	"strings"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )
@@ -22,9 +22,10 @@ func (w *World) Spared(records []record.Record) (all []string) {
 		if r.Kind != record.FaultBegan || r.Number > uint64(len(w.config.Faults)) {
 			continue
 		}
-		f := w.faults.Fault(int(r.Number) - 1)
-		if words := spared(f, r, gone); words != "" {
-			all = append(all, fmt.Sprintf("#%d %v, %s: %s", r.Number, f, f.Begins(), words))
+		index := int(r.Number) - 1
+		f := w.faults.Fault(index)
+		if why := spared(f, r.Servers, w.faults.disksSparedBy(index), gone); why != "" {
+			all = append(all, describeSpared(index, f, why))
 		}
 	}
 	for i := range w.config.Faults {
@@ -36,29 +37,46 @@ func (w *World) Spared(records []record.Record) (all []string) {
 				"back)", kept)
 		}
 		if why != "" {
-			all = append(all, fmt.Sprintf("#%d %v, %s: %s", i+1, f, f.Begins(), why))
+			all = append(all, describeSpared(i, f, why))
 		}
 	}
 	return all
 }
 
-// othersDamaged is how the record of a fault ends that spared disks, after their servers.
-const othersDamaged = " spared, for others' disks are damaged"
+// sparedDisks lists the servers whose disks a fault left alone because too many other disks were
+// damaged.
+type sparedDisks struct {
+	fault   int // index in the timeline
+	servers raft.ServerSet
+}
 
-// spared returns whom a fault spared, of which that record says whom it struck, and why; "" for
-// nobody.
-func spared(f *fault.Fault, began *record.Record, gone raft.ServerSet) string {
-	struck := began.Servers
+// disksSparedBy returns the servers whose disks the i-th fault left alone.
+func (f *faults) disksSparedBy(i int) raft.ServerSet {
+	for _, s := range f.spared {
+		if s.fault == i {
+			return s.servers
+		}
+	}
+	return 0
+}
+
+// describeSpared formats one line of [World.Spared] for the i-th fault.
+func describeSpared(i int, f *fault.Fault, why string) string {
+	return fmt.Sprintf("#%d %s, %s: %s", i+1, vocabulary.FaultText(f.String()), f.Begins(), why)
+}
+
+// spared explains which servers f did not affect, or returns "" if it affected all its targets. The
+// sets are the servers that it affected, those whose disks it left alone, and those that had left
+// the cluster.
+func spared(f *fault.Fault, struck, disks, gone raft.ServerSet) string {
 	left, spared := f.Node.Servers&gone, f.Node.Servers&^struck
 	why := ""
 	switch {
 	case f.Node.Kind != 0 && f.Node.Kind != fault.Named && struck == 0:
-		found, isSpared := strings.CutSuffix(began.Text, othersDamaged)
-		if !isSpared {
+		if disks == 0 {
 			return fmt.Sprintf("struck nobody (no %v that it can strike)", f.Node)
 		}
-		who := strings.TrimPrefix(found, f.String()+": ")
-		return fmt.Sprintf("spared %s (%s)", who, unrestricted)
+		spared, why = disks, unrestricted
 	case left != 0:
 		spared, why = left, "gone from the cluster"
 	case spared == 0, struck != 0 && (f.Do == record.Restart || f.Do == record.Resume):

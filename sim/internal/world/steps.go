@@ -57,7 +57,7 @@ const (
 	Change    StepKind = "change"
 )
 
-// stepKey is the key that steps write and read.
+// stepKey is the key that steps write and read. It is file format and must not change.
 const stepKey = "by-hand"
 
 // goOnByHand halts the world and carries out the steps. It returns how the run ends, or 0 if the

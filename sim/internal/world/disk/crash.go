@@ -5,6 +5,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/world/disk/journal"
 )
 
@@ -90,7 +91,8 @@ func (d *Disk) tearBoundary() {
 // it is read again.
 func (d *Disk) Recover() (journal.Recovery, error) {
 	if d.isDamageHidden() {
-		d.unreported = append(d.unreported, Damage{Write: d.promised, Text: hidden, Lie: true})
+		hidden := Damage{Write: d.promised, Text: stored.DamageHidden, Lie: true}
+		d.unreported = append(d.unreported, hidden)
 	}
 	r, err := d.read()
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 )
 
 // damagedWrite is a write whose bytes on the disk differ from what was written.
@@ -43,22 +44,9 @@ func (c *chain) bytesOf(i int) []byte { return c.bytes(c.writes[i].number, i+1) 
 // Damage is damage to a disk of which its server knows nothing.
 type Damage struct {
 	Write uint64 // the damaged write; 0 for none
-	Text  string // what happened, in words
+	Text  string // the kind of damage, as a constant of package stored
 	Lie   bool   // a sync has made nothing durable, through that write
 }
-
-// What can have happened.
-const (
-	lied         = "a sync has made nothing durable, and said that it had"
-	vanished     = "a write went nowhere"
-	misplaced    = "a write went to the place of another"
-	overwritten  = "another write went to the place of this one"
-	rotten       = "a bit of a write has changed"
-	newestRotten = "a bit has changed of what says how far the journal went; an older copy is left"
-	bothRotten   = "bits have changed in both copies of what says how far the journal went"
-	diskLost     = "the disk is gone"
-	hidden       = "writes are damaged, and so is what would tell of them"
-)
 
 // TakeDamage returns the next damage that it has not returned before, and whether there was any.
 func (d *Disk) TakeDamage() (Damage, bool) {
@@ -71,7 +59,7 @@ func (d *Disk) TakeDamage() (Damage, bool) {
 }
 
 func (d *Disk) report(write uint64, text string) {
-	d.unreported = append(d.unreported, Damage{Write: write, Text: text, Lie: text == lied})
+	d.unreported = append(d.unreported, Damage{Write: write, Text: text, Lie: text == stored.SyncLied})
 }
 
 // Stray is a failure that the disk does not report: a write that does not arrive; 0 for none.
@@ -97,10 +85,10 @@ func (d *Disk) goAstray(before []byte) {
 	}
 	d.chain.overwrite(d.issued, before)
 	if how == Vanishes {
-		d.report(d.issued, vanished)
+		d.report(d.issued, stored.WriteLost)
 		return
 	}
-	d.report(d.issued, misplaced)
+	d.report(d.issued, stored.WriteMisdirected)
 	victim := d.pick(d.issued, random.WrongPlace)
 	if victim < 0 || !d.mayDamageWrites() {
 		return // it went to a place that is not needed
@@ -108,7 +96,7 @@ func (d *Disk) goAstray(before []byte) {
 	there, number := d.chain.bytesOf(victim), d.chain.writes[victim].number
 	copy(there, bytes)
 	d.chain.overwrite(number, there)
-	d.report(number, overwritten)
+	d.report(number, stored.WriteOverwritten)
 }
 
 // pick draws one of the durable writes that are needed, often the last one. It returns -1 if there
@@ -137,12 +125,12 @@ func (d *Disk) Rot() {
 	case 0:
 		d.boundaries.places[0].rot(bit)
 		d.boundaries.places[1].rot(bit)
-		d.report(0, bothRotten)
+		d.report(0, stored.BothBoundariesRotten)
 		return
 	case 1, 2:
 		if d.mayDamageBoundary() {
 			d.boundaries.lastSynced().rot(bit)
-			d.report(0, newestRotten)
+			d.report(0, stored.NewestBoundaryRotten)
 			return
 		}
 	}
@@ -152,7 +140,7 @@ func (d *Disk) Rot() {
 	}
 	number := d.chain.writes[i].number
 	d.chain.overwrite(number, flip(d.chain.bytesOf(i), bit))
-	d.report(number, rotten)
+	d.report(number, stored.WriteRotten)
 }
 
 // mayDamageWrites and mayDamageBoundary keep damage to what a server can notice. If a write is
@@ -210,5 +198,5 @@ func (d *Disk) Wipe() {
 		d.boundaries.places[i] = place{bytes: []byte{}}
 	}
 	d.latest, d.said = state{}, raft.Persistence{}
-	d.report(0, diskLost)
+	d.report(0, stored.DiskLost)
 }

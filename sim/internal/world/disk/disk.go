@@ -20,6 +20,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk/journal"
 )
@@ -276,7 +277,7 @@ func (d *Disk) complete() {
 	d.said.HardState = now.hardState
 	d.said.LogState = now.last
 	if lies := d.config.LieSync; lies != 0 && lies.Hit(d.stream.Draw(d.syncs, random.SyncLie)) {
-		d.report(d.stable, lied)
+		d.report(d.stable, stored.SyncLied)
 		return
 	}
 	d.held, d.promised = d.stable, d.stable

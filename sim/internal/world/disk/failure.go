@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 )
 
 // Failure is an error that the disk has reported to its server. Then nobody knows which of the last
@@ -17,13 +18,13 @@ const (
 	SyncFailed                    // a sync returned an error
 )
 
-// String returns the failure as a reason for a server to stop.
+// String returns the string that records store for the failure.
 func (f Failure) String() string {
 	switch f {
 	case DiskFull:
-		return "its disk is full"
+		return stored.DiskFull
 	case SyncFailed:
-		return "its disk failed to sync"
+		return stored.SyncFailed
 	}
 	return fmt.Sprintf("Failure(%d)", uint8(f))
 }

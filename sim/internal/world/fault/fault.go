@@ -10,6 +10,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -68,7 +69,7 @@ func (f *Fault) Begins() string {
 		return "when " + f.When.String()
 	}
 	if f.AtWithin.Kind != 0 {
-		return "at " + spanText(&f.AtWithin)
+		return "at " + spanText(&f.AtWithin, " to ")
 	}
 	return "at " + f.At.Sub(0).String()
 }
@@ -106,34 +107,35 @@ func (f Fault) Drawn(chance random.Stream) Fault {
 	return f
 }
 
-// String describes the fault in words, without its time.
+// String returns the description that records store for the fault, which omits its time. The result
+// is hashed and must not change. To display it, pass it to vocabulary.FaultText.
 func (f *Fault) String() string {
 	text := f.Do.String() + f.struckText()
 	if f.PreVote != nil {
-		text += " to set pre_vote = " + strconv.FormatBool(*f.PreVote)
+		text += stored.FaultPreVote + strconv.FormatBool(*f.PreVote)
 	}
 	switch f.Do {
 	case record.SlowLink:
-		text += " by " + spanText(&f.By)
+		text += stored.FaultBy + spanText(&f.By, stored.FaultRange)
 		if f.Rate != random.One {
-			text += " at " + f.Rate.String()
+			text += stored.FaultAt + f.Rate.String()
 		}
 	case record.SlowDisk, record.SlowCPU:
-		text += " by " + spanText(&f.By)
+		text += stored.FaultBy + spanText(&f.By, stored.FaultRange)
 	case record.Loss, record.Duplicate:
-		text += " at " + f.Rate.String()
+		text += stored.FaultAt + f.Rate.String()
 	case record.ClockDrift:
-		text += " by " + DriftText(f.Drift)
+		text += stored.FaultBy + DriftText(f.Drift)
 	case record.ClockJump:
-		text += " by " + f.Jump.String()
+		text += stored.FaultBy + f.Jump.String()
 	case record.Stall:
-		text += " at " + f.Line
+		text += stored.FaultAt + f.Line
 	case record.AddNode:
 		if f.Count > 1 {
-			text += " " + strconv.Itoa(f.Count) + " times"
+			text += " " + strconv.Itoa(f.Count) + stored.FaultTimes
 		}
 		if f.Learns {
-			text += " as a learner"
+			text += stored.FaultAsLearner
 		}
 	}
 	return text
@@ -147,20 +149,20 @@ func (f *Fault) struckText() string {
 	case f.Do == record.Heal, f.Do == record.AddNode:
 		return ""
 	case f.From != raft.None && f.Both:
-		return " " + f.From.String() + " <-> " + f.To.String()
+		return " " + f.From.String() + stored.FaultBothWays + f.To.String()
 	case f.From != raft.None:
-		return " " + f.From.String() + " -> " + f.To.String()
+		return " " + f.From.String() + stored.FaultOneWay + f.To.String()
 	}
 	return " " + f.Node.String()
 }
 
-// spanText writes a duration, or its bounds: "200ms", or "1ms to 5ms".
-func spanText(d *random.Distribution) string {
+// spanText formats a constant duration, or the bounds of a distribution around separator.
+func spanText(d *random.Distribution, separator string) string {
 	least, most := d.Bounds()
 	if least == most {
 		return vtime.Duration(least).String()
 	}
-	return vtime.Duration(least).String() + " to " + vtime.Duration(most).String()
+	return vtime.Duration(least).String() + separator + vtime.Duration(most).String()
 }
 
 // DriftText returns a drift in parts per billion as the decimal that scenarios use: "0.01".
@@ -179,9 +181,9 @@ func groupsText(groups []raft.ServerSet) string {
 		bridges |= all & group
 		all |= group
 	}
-	text := strings.Join(parts, " | ")
+	text := strings.Join(parts, stored.FaultGroups)
 	if bridges != 0 {
-		text += ", bridged by " + bridges.String()
+		text += stored.FaultBridgedBy + bridges.String()
 	}
 	return text
 }

@@ -3,6 +3,7 @@ package fault
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -27,7 +28,7 @@ const (
 // On returns the target of the named servers.
 func On(ids ...raft.ServerID) Target { return Target{Kind: Named, Servers: raft.SetOf(ids...)} }
 
-// String returns the target as scenarios write it.
+// String returns the target as scenarios write it. Records store the result, so it must not change.
 func (t Target) String() string {
 	switch t.Kind {
 	case Named:
@@ -41,7 +42,7 @@ func (t Target) String() string {
 	case Candidate:
 		return "candidate"
 	}
-	return "nobody"
+	return stored.FaultNoTarget
 }
 
 // View is the state of the cluster in which a target is chosen: when the fault begins.

@@ -16,6 +16,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -40,15 +41,15 @@ const (
 	LinkBusy
 )
 
-// String returns the reason in words.
+// String returns the string that records store for the reason.
 func (r Reason) String() string {
 	switch r {
 	case Chance:
-		return "lost on the way"
+		return stored.LostAtRandom
 	case LinkCut:
-		return "the link is cut"
+		return stored.LostLinkCut
 	case LinkBusy:
-		return "it would wait too long for the link"
+		return stored.LostLinkBusy
 	}
 	return ""
 }

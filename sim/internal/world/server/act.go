@@ -6,6 +6,7 @@ import (
 
 	"raftkv/kv"
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -307,7 +308,7 @@ func (s *Server) recordAnswer() EffectKind {
 	if answer.Outcome == record.Rejected {
 		refused := s.openForRequest(&answer.Request, record.Refused)
 		refused.Term, refused.Peer = s.seen.term, answer.Leader
-		refused.Text = answer.Why.String()
+		refused.Text = stored.Refusal(answer.Why)
 		s.close()
 		return Answered
 	}

@@ -9,6 +9,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/record"
@@ -110,7 +111,7 @@ func (s *Server) draw(n int) int {
 }
 
 // errLogLost says why a server that cannot repair its log does not start.
-var errLogLost = errors.New("a part of its log is lost, for which it cannot make up")
+var errLogLost = errors.New(stored.LogUnrepairable)
 
 // canRepair reports whether the protocol makes up for a part of the log that the disk has lost.
 func (s *Server) canRepair() bool {

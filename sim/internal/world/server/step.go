@@ -5,6 +5,7 @@ import (
 
 	"raftkv/kv"
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -96,7 +97,7 @@ func (s *Server) LearnUnreachable(id raft.ServerID) {
 func (s *Server) recordAsked(r record.Record) (accepted bool) {
 	r.Term, r.Success = s.seen.term, s.out.Refusal == 0
 	if !r.Success {
-		r.Number, r.Text = uint64(s.out.Refusal), s.out.Refusal.String()
+		r.Number, r.Text = uint64(s.out.Refusal), stored.Refusal(s.out.Refusal)
 	}
 	s.emit(r)
 	return r.Success

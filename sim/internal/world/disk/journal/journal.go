@@ -23,6 +23,7 @@ import (
 	"fmt"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 )
 
 // Recovery is the content that can be read from a disk after a crash.
@@ -35,7 +36,7 @@ type Recovery struct {
 }
 
 // ErrNoBoundary says that neither boundary can be read.
-var ErrNoBoundary = errors.New("it cannot read how far its journal went")
+var ErrNoBoundary = errors.New(stored.NoBoundary)
 
 // Recover reads a journal from its two boundaries and its records. The function chain returns the
 // bytes of the records from a number on; 0 stands for the first of all. Any bytes are allowed.
@@ -70,16 +71,15 @@ func (p *Replay) read(records []byte, b *Boundary) (damage string) {
 	for len(records) > 0 {
 		r, rest, err := readRecord(records)
 		if err != nil {
-			return fmt.Sprintf("what follows write %d cannot be read: %v", p.Through(), err)
+			return fmt.Sprintf(stored.JournalUnreadable, p.Through(), err)
 		}
 		if !p.goesOnWith(&r, b) {
-			return fmt.Sprintf("write %d stands in the place of another, after write %d",
-				r.Number, p.Through())
+			return fmt.Sprintf(stored.JournalMisplaced, r.Number, p.Through())
 		}
 		p.Add(&r)
 		records = rest
 	}
-	return fmt.Sprintf("there is nothing after write %d", p.Through())
+	return fmt.Sprintf(stored.JournalEnds, p.Through())
 }
 
 // goesOnWith reports whether the record is the next in the chain, or the first one that is needed.

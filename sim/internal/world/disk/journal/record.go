@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 )
 
 // Record is one write. All of it becomes durable together, or nothing.
@@ -117,9 +118,9 @@ type reader struct {
 }
 
 var (
-	errCut      = errors.New("a part is missing")
-	errChecksum = errors.New("the checksum is wrong")
-	errText     = errors.New("the text makes no sense")
+	errCut      = errors.New(stored.WriteTruncated)
+	errChecksum = errors.New(stored.WriteBadChecksum)
+	errText     = errors.New(stored.WriteMalformed)
 )
 
 // open checks a sealed text, and returns it and what follows it.
