@@ -34,19 +34,26 @@ var kindOfCosts = results.Kind{
 	By: "sim study -o", Is: regexp.MustCompile(`^\{"format":"` + against.Format + `"`).Match,
 }
 
-// comparing is sim study -against.
-type comparing struct {
+// A versionPair is the current version of the simulator and the version that -against names.
+type versionPair struct {
 	*shell
-	*options
 	against.Comparison
+	other   string // value of -against
+	present string // command that runs the current version
+}
+
+// comparing is the state of sim study -against.
+type comparing struct {
+	versionPair
+	*studyOptions
 	limit    float64
 	measures []string
-	present  string // how to call the version that Now is
 }
 
 // runAgainst is sim study with -against, or with -o.
-func runAgainst(sh *shell, o *options, operands []string) (int, error) {
-	c := comparing{shell: sh, options: o, limit: math.Inf(1)}
+func runAgainst(sh *shell, o *studyOptions, operands []string) (int, error) {
+	c := comparing{versionPair: versionPair{shell: sh, other: o.against}, studyOptions: o}
+	c.limit = math.Inf(1)
 	if err := c.check(); err != nil {
 		return exitInvalid, err
 	}
@@ -86,13 +93,11 @@ func runAgainst(sh *shell, o *options, operands []string) (int, error) {
 	return code, errors.Join(err, wrong)
 }
 
-// checkNotEmpty refuses the flags of a comparison without a value. An unset variable of the shell
-// gives that, and a script would pass without comparing.
-func (o *options) checkNotEmpty() error {
-	for i, value := range []string{o.against, o.worse, o.file} {
-		if flag := [...]string{"against", "worse", "o"}[i]; o.typed[flag] && value == "" {
-			return fmt.Errorf("-%s is empty, see sim help against", flag)
-		}
+// checkNotEmpty rejects an empty value for a flag of a comparison. An unset shell variable produces
+// one, and the script would then pass without comparing anything.
+func (o *flagOrigins) checkNotEmpty(flag, value string) error {
+	if o.typed(flag) && value == "" {
+		return fmt.Errorf("-%s is empty, see sim help against", flag)
 	}
 	return nil
 }
@@ -100,7 +105,7 @@ func (o *options) checkNotEmpty() error {
 // check reads the flags that need nothing else.
 func (c *comparing) check() (err error) {
 	for _, flag := range []string{"vary", "shard", "resume", "html", "svg", "csv"} {
-		if c.options.typed[flag] {
+		if c.studyOptions.typed(flag) {
 			return fmt.Errorf("-%s is for settings, and -against and -o are for versions: want "+
 				"one kind", flag)
 		}
@@ -124,7 +129,7 @@ func (c *comparing) check() (err error) {
 				text.DidYouMean(name, known), text.Either(known))
 		}
 	}
-	return (&campaignFlags{options: c.options}).check()
+	return c.checkCampaign()
 }
 
 // newFinder returns what finds other versions of this program. The caller removes its folder.
@@ -138,10 +143,10 @@ func (sh *shell) newFinder() (f *against.Finder, err error) {
 }
 
 // find finds both versions.
-func (c *comparing) find(ctx context.Context, f *against.Finder) (err error) {
-	if c.against != "" {
-		if c.Before, err = f.Find(ctx, c.against); err != nil {
-			return fmt.Errorf("-against %s: %w", text.Word(c.against), err)
+func (c *versionPair) find(ctx context.Context, f *against.Finder) (err error) {
+	if c.other != "" {
+		if c.Before, err = f.Find(ctx, c.other); err != nil {
+			return fmt.Errorf("-against %s: %w", text.Word(c.other), err)
 		}
 	}
 	if strings.HasPrefix(c.name(), "go run ") { // it has just been built
@@ -172,7 +177,7 @@ func (c *comparing) plan(names []string) error {
 	if err != nil {
 		return err
 	}
-	if c.given["scenario"] {
+	if c.given("scenario") {
 		names = append([]string{c.scenario}, names...)
 	}
 	usual, seeds := strings.Fields(costScenarios), costSeeds
@@ -184,7 +189,7 @@ func (c *comparing) plan(names []string) error {
 				set = append(set, a)
 			}
 		}
-	} else if !c.given["seeds"] {
+	} else if !c.given("seeds") {
 		c.budget = cmp.Or(c.budget, costBudget)
 	}
 	if c.Seeds, err = campaign.ParseSeeds(cmp.Or(c.seeds, seeds)); err != nil {
@@ -211,7 +216,9 @@ func (c *comparing) plan(names []string) error {
 }
 
 // scenarioOf reads a scenario for both versions.
-func (c *comparing) scenarioOf(name string, set []scenario.Assignment) (*against.Scenario, error) {
+func (c *versionPair) scenarioOf(
+	name string, set []scenario.Assignment,
+) (*against.Scenario, error) {
 	s, now, err := saidBy(name, set, "")
 	if err != nil {
 		return nil, err
@@ -224,7 +231,7 @@ func (c *comparing) scenarioOf(name string, set []scenario.Assignment) (*against
 		_, both.Before, err = saidBy(name, set, c.Before.Protocol)
 	case c.Before.IsRevision() && s.RunsModule():
 		err = fmt.Errorf("-against %s: both would run the same module, want the file of the "+
-			"earlier one, as in -against old.wasm", text.Word(c.against))
+			"earlier one, as in -against old.wasm", text.Word(c.other))
 	}
 	return both, err
 }
@@ -319,8 +326,8 @@ func (c *comparing) commands() against.Commands {
 }
 
 // traces returns the files with the records of a run in both versions, for sim diff.
-func (c *comparing) traces(
-	ctx context.Context, f *against.Finder, run string,
+func (c *versionPair) traces(
+	ctx context.Context, f *against.Finder, run string, set []scenario.Assignment,
 ) (before, now string, err error) {
 	name, said, _ := cutSeed(run)
 	seed, isSeed := scenario.ParseSeed(said)
@@ -329,17 +336,17 @@ func (c *comparing) traces(
 			text.Line(run))
 	}
 	if err = c.find(ctx, f); err == nil && c.Before.Kept != nil {
-		err = fmt.Errorf("-against %s: it has numbers, and no runs", text.Word(c.against))
+		err = fmt.Errorf("-against %s: it has numbers, and no runs", text.Word(c.other))
 	}
 	if err != nil {
 		return "", "", err
 	}
-	s, err := c.scenarioOf(name, c.set)
+	s, err := c.scenarioOf(name, set)
 	if err != nil {
 		return "", "", err
 	}
 	if before, _, err = c.Before.Trace(ctx, s.Before, seed); err != nil {
-		return "", "", fmt.Errorf("-against %s: %w", text.Word(c.against), err)
+		return "", "", fmt.Errorf("-against %s: %w", text.Word(c.other), err)
 	}
 	now, _, err = c.Now.Trace(ctx, s.Now, seed)
 	return before, now, err

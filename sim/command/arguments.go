@@ -20,22 +20,16 @@ import (
 // errHelp is returned where help is asked for.
 var errHelp = errors.New("help")
 
-// newOptions returns options without any flag.
-func newOptions() *options {
-	return &options{
-		given: map[string]bool{}, typed: map[string]bool{}, workers: runtime.GOMAXPROCS(0),
+// parse reads flags and operands, in any order, and stores the flags in c.options. A flag that is
+// not in args takes its value from the environment: SIM_SEED sets -seed.
+func (c *command) parse(sh *shell, args []string) (operands []string, err error) {
+	all, origins := c.options.flags(), map[string]flagOrigin{}
+	if o, ok := c.options.(interface{ setOrigins(map[string]flagOrigin) }); ok {
+		o.setOrigins(origins)
 	}
-}
-
-// parse reads the arguments of a command, flags and operands in any order. A flag that is not among
-// them has its value from the environment: SIM_SEED is -seed. The error is a sentence for the user.
-func (sh *shell) parse(command string, args []string) (o *options, operands []string, err error) {
-	o = newOptions()
-	all := o.flagsOf(command)
 	for _, f := range all {
-		if f.usual != "" {
-			_ = f.read("", f.usual)
-		}
+		origins[f.name] = fromDefault
+		f.setDefault()
 	}
 	for len(args) > 0 {
 		word := args[0]
@@ -51,35 +45,35 @@ func (sh *shell) parse(command string, args []string) (o *options, operands []st
 			operands = append(operands, word)
 			continue
 		}
-		f, err := flagNamed(command, all, name)
+		f, err := flagNamed(c.name, all, name)
 		if err != nil {
-			return o, nil, err
+			return nil, err
 		}
 		said := word
 		if !hasValue {
 			if value, args, err = f.valueFrom(args); err != nil {
-				return o, nil, fmt.Errorf("%w, see sim help %s", err, command)
+				return nil, fmt.Errorf("%w, see sim help %s", err, c.name)
 			}
 			said += " " + value
 		}
-		o.given[name], o.typed[name] = true, true
-		if err := f.read(said, value); err != nil {
-			return o, nil, fmt.Errorf("%w, see sim help %s", err, command)
+		origins[name] = fromArguments
+		if err := f.read(said, value, fromArguments); err != nil {
+			return nil, fmt.Errorf("%w, see sim help %s", err, c.name)
 		}
 	}
-	return o, operands, o.complete(sh, command, all)
+	return operands, c.readEnvironment(sh, origins)
 }
 
-// complete gives flags that are not among the arguments their values from the environment.
-func (o *options) complete(sh *shell, command string, all []flagDefinition) error {
-	for _, f := range all {
+// readEnvironment sets the flags that still have their defaults from environment variables.
+func (c *command) readEnvironment(sh *shell, origins map[string]flagOrigin) error {
+	for _, f := range c.options.flags() {
 		value := sh.variable(variableOf(f.name))
-		if f.name == "set" || o.given[f.name] || value == "" { // SIM_SET comes before -set
-			continue
+		if f.name == "set" || origins[f.name] != fromDefault || value == "" {
+			continue // SIM_SET is combined with -set; see [setOptions.assignments]
 		}
-		o.given[f.name] = true
-		if err := f.read(variableOf(f.name)+"="+value, value); err != nil {
-			return fmt.Errorf("%w, see sim help %s", err, command)
+		origins[f.name] = fromEnvironment
+		if err := f.read(variableOf(f.name)+"="+value, value, fromEnvironment); err != nil {
+			return fmt.Errorf("%w, see sim help %s", err, c.name)
 		}
 	}
 	return nil
@@ -139,12 +133,23 @@ func isNumber(word string) bool {
 	return err == nil
 }
 
+// setDefault stores the flag's default value. For -j, that is the number of usable CPUs.
+func (f *flagDefinition) setDefault() {
+	if f.name == "j" {
+		*f.variable.(*int) = runtime.GOMAXPROCS(0)
+	} else if f.usual != "" {
+		_ = f.read("", f.usual, fromDefault) // TestFlags checks that it parses
+	}
+}
+
 // read reads a value into the variable of the flag. The error names the value as it was said.
-func (f *flagDefinition) read(said, value string) (err error) {
+func (f *flagDefinition) read(said, value string, origin flagOrigin) (err error) {
 	want := "a whole number such as 10"
 	switch v := f.variable.(type) {
 	case *string:
 		*v = value
+	case *seedOption:
+		*v = seedOption{value: value, origin: origin}
 	case *bool:
 		*v, err = strconv.ParseBool(value)
 		want = "true or false"

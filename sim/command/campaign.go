@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
@@ -15,33 +16,71 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// campaignFlags are the flags of a sweep or a study.
-type campaignFlags struct {
-	*options
-	kind    campaign.Kind
-	unnamed bool // no argument names a scenario, nor does a file
+// batchOptions holds the flags of the commands that run many seeds in parallel.
+type batchOptions struct {
+	seeds   string
+	workers int
+	budget  time.Duration // 0 means no limit
+}
+
+func (o *batchOptions) workersFlag() flagDefinition {
+	return flagDefinition{"j", "N", &o.workers, "",
+		`how many run at once; as many as there are cores if not given`}
+}
+
+// checkLimits validates -j and -budget.
+func (o *batchOptions) checkLimits() error {
+	switch {
+	case o.workers < 1 || o.workers > campaign.MaxWorkers:
+		return fmt.Errorf("-j %d, want 1 to %d", o.workers, campaign.MaxWorkers)
+	case o.budget < 0:
+		return fmt.Errorf("-budget %v, want a time to come, for example 10m", o.budget)
+	}
+	return nil
+}
+
+// campaignOptions holds the flags that sim sweep and sim study share.
+type campaignOptions struct {
+	setOptions
+	batchOptions
+	flagOrigins
+	scenario, shard, resume string
+}
+
+func (o *campaignOptions) scenarioFlag() flagDefinition {
+	return flagDefinition{"scenario", "NAME", &o.scenario, "",
+		`a file, or a built-in scenario; the same as NAME alone`}
+}
+
+// jsonReportFlag returns -json for the commands that report on a sweep or a study.
+func jsonReportFlag(json *bool) flagDefinition {
+	return flagDefinition{"json", "", json, "", `print the report as one JSON object`}
 }
 
 // errReport is the error for "-" in the place of a file's name.
 var errReport = errors.New("stdout is for the report, want the name of a file")
 
-// check returns what is wrong with the flags alone.
-func (w *campaignFlags) check() error {
-	switch {
-	case w.workers < 1 || w.workers > campaign.MaxWorkers:
-		return fmt.Errorf("-j %d, want 1 to %d", w.workers, campaign.MaxWorkers)
-	case w.budget < 0:
-		return fmt.Errorf("-budget %v, want a time to come, for example 10m", w.budget)
-	case w.jsonl == "-" || w.resume == "-":
+// checkCampaign validates the flags without reading any file.
+func (o *campaignOptions) checkCampaign() error {
+	err := o.checkLimits()
+	if err == nil && o.resume == "-" {
 		return errReport
 	}
-	return nil
+	return err
+}
+
+// A campaignRunner plans and runs a sweep or a study.
+type campaignRunner struct {
+	*campaignOptions
+	kind    campaign.Kind
+	jsonl   string // new file that receives a line for each run; "" if there is none
+	unnamed bool   // neither an argument nor the resumed file names a scenario
 }
 
 // shared returns the part that all plans have, and the plan of the file that goes on. That plan is
 // nil if the file has none or cannot be read: the reason comes when the file is opened. Settings
 // without a flag come from the file.
-func (w *campaignFlags) shared(sh *shell) (c campaign.Common, begun campaign.Plan, err error) {
+func (w *campaignRunner) shared(sh *shell) (c campaign.Common, begun campaign.Plan, err error) {
 	c.Build = revision()
 	if c.Sources, err = fingerprint.Name(); err != nil {
 		return c, nil, err
@@ -73,10 +112,10 @@ func (w *campaignFlags) shared(sh *shell) (c campaign.Common, begun campaign.Pla
 	if err != nil {
 		return c, nil, nil
 	}
-	if !w.given["seeds"] {
+	if !w.given("seeds") {
 		c.Seeds = begun.Shared().Seeds
 	}
-	if !w.given["shard"] {
+	if !w.given("shard") {
 		c.Shard = begun.Shared().Shard
 	}
 	return c, begun, nil
@@ -84,13 +123,13 @@ func (w *campaignFlags) shared(sh *shell) (c campaign.Common, begun campaign.Pla
 
 // chooseFile replaces a folder by the file that it has for the shard: so all machines can be given
 // the same words. A name that ends with a slash is a folder, which is made.
-func (w *campaignFlags) chooseFile(name *string, shard campaign.Shard) error {
+func (w *campaignRunner) chooseFile(name *string, shard campaign.Shard) error {
 	info, err := os.Stat(*name)
 	isFolder := err == nil && info.IsDir() || strings.HasSuffix(*name, "/")
 	if !isFolder {
 		return nil
 	}
-	if !w.given["shard"] {
+	if !w.given("shard") {
 		return fmt.Errorf("the folder %s has a file for each shard, want for example "+
 			"-shard 2/7 too", text.Word(*name))
 	}
@@ -102,7 +141,7 @@ func (w *campaignFlags) chooseFile(name *string, shard campaign.Shard) error {
 }
 
 // agree returns an error if values are set that a scenario of the file does not have.
-func (w *campaignFlags) agree(scenario string, has, set []string) error {
+func (w *campaignRunner) agree(scenario string, has, set []string) error {
 	if len(set) > 0 && !slices.Equal(has, set) {
 		return fmt.Errorf("-resume %s: %s has -set %q, want %q", text.Word(w.resume), scenario,
 			has, set)
@@ -117,7 +156,7 @@ type runnable interface {
 }
 
 // carryOut runs what is left of a campaign, has its report printed, and returns the exit code.
-func (w *campaignFlags) carryOut(sh *shell, c runnable, lines *campaign.Lines, p progress,
+func (w *campaignRunner) carryOut(sh *shell, c runnable, lines *campaign.Lines, p progress,
 	report func() int) (code int, err error) {
 	stop := newStopping(w.budget)
 	defer stop.release()

@@ -9,28 +9,44 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 )
 
-// runCause is sim cause.
-func runCause(sh *shell, o *options, operands []string) (int, error) {
+// causeOptions holds the flags of sim cause.
+type causeOptions struct {
+	caseOptions
+}
+
+func (o *causeOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.operandSeedFlag(),
+		o.setFlag(),
+		{"o", "FILE", &o.file, "",
+			`write the case to a file, in place of an earlier one, and tell how to replay it`},
+		o.eventsFlag(),
+		o.budgetFlag(),
+	}
+}
+
+// run shrinks a failing run and reports which faults and settings the failure depends on.
+func (o *causeOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, caseKind); err != nil {
 		return code, err
 	}
-	r := shrinkFlags{o}
-	stop := newStopping(r.budget / 2) // the other half is for the causes
+	stop := newStopping(o.budget / 2) // the other half is for the causes
 	defer stop.release()
-	_, small, unkept := r.shrink(sh, operands[0], stop)
-	if small == nil {
-		return exitInvalid, unkept
+	_, small, from, err := o.shrink(sh, operands[0], stop)
+	if err != nil {
+		return exitInvalid, err
 	}
+	unkept := o.writeCase(sh, &small, from)
 	if stop.caught() == 0 {
-		stop = newStopping(r.budget / 2)
+		stop = newStopping(o.budget / 2)
 		defer stop.release()
 	}
-	code, err := r.tellCauses(sh, small, stop)
+	code, err := o.tellCauses(sh, &small, stop)
 	return code, errors.Join(unkept, err)
 }
 
 // tellCauses finds out why a case fails, and prints it.
-func (r *shrinkFlags) tellCauses(
+func (o *causeOptions) tellCauses(
 	sh *shell, small *shrink.Case, stop *stopping,
 ) (code int, err error) {
 	causes, _ := cause.Find(small.Scenario, small.Seed, cause.Options{
@@ -38,12 +54,12 @@ func (r *shrinkFlags) tellCauses(
 		Tell: func(part string) { sh.tell("tries without: %s", part) },
 	})
 	out := bufio.NewWriter(sh.stdout)
-	if r.file == "" {
+	if o.file == "" {
 		fmt.Fprintln(out) // after the case
 	}
 	err = causes.Write(out, 100)
-	if r.file != "" {
-		fmt.Fprintf(out, "\nsim replay %s -event %d\n", operandWord(r.file), causes.Event)
+	if o.file != "" {
+		fmt.Fprintf(out, "\nsim replay %s -event %d\n", operandWord(o.file), causes.Event)
 	}
 	if caught := stop.caught(); caught != 0 {
 		code = exitSignal + int(caught)

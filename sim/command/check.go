@@ -13,8 +13,30 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// runCheck is sim check.
-func runCheck(sh *shell, o *options, operands []string) (int, error) {
+// checkOptions holds the flags of sim check.
+type checkOptions struct {
+	initial          string
+	file             string // -o
+	nilUnknown, json bool
+}
+
+func (o *checkOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"initial", "VALUE", &o.initial, "",
+			`what every key holds before the first request; if not given, it is missing. A string
+			that looks like a number wants quotes of its own: '"1.0"'`},
+		{"nil-unknown", "", &o.nilUnknown, "",
+			`a read of nil tells nothing of the key, as in the register of Jepsen itself; if not
+			given, it found no key, which shows when a value is lost`},
+		{"o", "FILE", &o.file, "",
+			`write a page that shows the requests that explain the first such answer, among them who
+			wrote what was read and who overwrote it, and which orders were tried`},
+		{"json", "", &o.json, "", `print the verdict as one JSON object`},
+	}
+}
+
+// run checks a client history for linearizability.
+func (o *checkOptions) run(sh *shell, operands []string) (int, error) {
 	porcupine, _ := export.Named("porcupine")
 	page := kindOf(porcupine)
 	page.By = "sim check"

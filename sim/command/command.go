@@ -55,64 +55,72 @@ func Main() {
 	code = sim(sh, os.Args[1:])
 }
 
-// A command is something that sim can do. Its flags are in flags.go, its page of help in
-// help_pages.go.
+// A command is a subcommand of sim. Its help page is in help_pages.go.
 type command struct {
 	task  string // for which it is the first command, "" for none
 	name  string
 	takes string // its operands, in the words of [wordsFor]; those in brackets can be left out
 	about string // what help says of it in a line
-	run   func(sh *shell, o *options, operands []string) (code int, err error)
+
+	options options
 }
 
-// commands returns all that sim can do, in the order of sim help.
+// commands returns all commands, in the order of sim help. Each call allocates new options.
 func commands() []command {
 	return []command{
 		{"Run", "run", "[SCENARIO]",
-			"one run: its story, then the verdict; -view opens a browser", run},
-		{"", "sweep", "[SCENARIO...]", "many seeds, on all cores; merge joins machines", runSweep},
+			"one run: its story, then the verdict; -view opens a browser", new(runOptions)},
+		{"", "sweep", "[SCENARIO...]", "many seeds, on all cores; merge joins machines",
+			new(sweepOptions)},
 		{"", "merge", "FILE...",
-			"the sweeps or studies of several machines, as one", runMerge},
+			"the sweeps or studies of several machines, as one", new(mergeOptions)},
 		{"Numbers", "study", "[SCENARIO...]",
-			"which timeout, how many servers? What does a change cost?", runStudy},
+			"which timeout, how many servers? What does a change cost?", new(studyOptions)},
 		{"", "downtime", "[SCENARIO]",
-			"how many minutes a year does nobody get an answer?", runDowntime},
+			"how many minutes a year does nobody get an answer?", new(downtimeOptions)},
 		{"", "rehearse", "SCENARIO",
-			"which step of a plan is one failure from an outage?", runRehearse},
+			"which step of a plan is one failure from an outage?", new(rehearseOptions)},
 		{"Failure", "replay", "RUN",
-			"a run again, up to any event; diff finds where two runs part", replay},
-		{"", "shrink", "RUN", "the smallest scenario that fails the same way", runShrink},
-		{"", "cause", "RUN", "which parts a failure needs, and when it was inevitable", runCause},
-		{"", "diff", "RUN [RUN]", "the first difference between two runs", diff},
-		{"Show", "play", "[SCENARIO]", "a run that you change in the browser, and watch", runPlay},
+			"a run again, up to any event; diff finds where two runs part", new(replayOptions)},
+		{"", "shrink", "RUN", "the smallest scenario that fails the same way", new(shrinkOptions)},
+		{"", "cause", "RUN", "which parts a failure needs, and when it was inevitable",
+			new(causeOptions)},
+		{"", "diff", "RUN [RUN]", "the first difference between two runs", new(diffOptions)},
+		{"Show", "play", "[SCENARIO]", "a run that you change in the browser, and watch",
+			new(playOptions)},
 		{"", "export", "FORMAT RUN",
-			"a run as SVG, HTML, Mermaid, Perfetto, ShiViz or Porcupine", runExport},
+			"a run as SVG, HTML, Mermaid, Perfetto, ShiViz or Porcupine", new(exportOptions)},
 		{"Scenario", "list", "[WORD...]",
-			"the built-in scenarios; explain shows one with all its values", list},
+			"the built-in scenarios; explain shows one with all its values", new(listOptions)},
 		{"", "explain", "[SCENARIO]",
-			"a scenario with all its values, and where each comes from", explain},
+			"a scenario with all its values, and where each comes from", new(explainOptions)},
 		{"Others", "import", "FILE...",
-			"the settings of etcd, Consul, Kafka and others, as a scenario", runImport},
+			"the settings of etcd, Consul, Kafka and others, as a scenario", new(importOptions)},
 		{"", "read", "FILE...",
-			"the logs of etcd, Consul, Nomad or Vault: what happened?", runRead},
-		{"", "check", "HISTORY", "the history of any store: is it linearizable?", runCheck},
+			"the logs of etcd, Consul, Nomad or Vault: what happened?", new(readOptions)},
+		{"", "check", "HISTORY", "the history of any store: is it linearizable?",
+			new(checkOptions)},
 		{"Proof", "explore", "[RUN]",
-			"all that can happen to a small cluster: does any rule break?", runExplore},
+			"all that can happen to a small cluster: does any rule break?", new(exploreOptions)},
 		{"Learn", "course", "[STEP] [FILE...]",
-			"write your own Raft, in five steps: what is not yet right?", runCourse},
-		{"Trust", "zoo", "", "known bugs, put in on purpose, and how soon they are found", zooList},
-		{"", "zoo list", "[BUG...]", "the bugs, each with what goes wrong", zooList},
-		{"", "zoo run", "BUG", "the smallest run in which the bug is found", zooRun},
+			"write your own Raft, in five steps: what is not yet right?", new(courseOptions)},
+		{"Trust", "zoo", "", "known bugs, put in on purpose, and how soon they are found",
+			withoutFlags(zooList)},
+		{"", "zoo list", "[BUG...]", "the bugs, each with what goes wrong", withoutFlags(zooList)},
+		{"", "zoo run", "BUG", "the smallest run in which the bug is found", new(zooRunOptions)},
 		{"", "zoo hunt", "[BUG...]", `how many seeds half of all hunts need to find each bug, and
 			how much time; the last line is the time to find each of them once, by all, where one
 			that is not found in a minute counts a minute; exit code 3 if some hunts ran out of
 			time`,
-			zooHunt},
-		{"", "zoo shrink", "[BUG...]", "the smallest scenario in which a bug is found", zooShrink},
-		{"", "version", "", "of this program, and of the files that it writes", version},
+			new(zooHuntOptions)},
+		{"", "zoo shrink", "[BUG...]", "the smallest scenario in which a bug is found",
+			new(zooShrinkOptions)},
+		{"", "version", "", "of this program, and of the files that it writes",
+			withoutFlags(version)},
 		{"", "completion", "SHELL",
-			"of commands by the tab key, in bash, zsh and fish", completion},
-		{"", "help", "[TOPIC]", "of a command, scenario, checks, marks, formats, completion", help},
+			"of commands by the tab key, in bash, zsh and fish", withoutFlags(completion)},
+		{"", "help", "[TOPIC]", "of a command, scenario, checks, marks, formats, completion",
+			withoutFlags(help)},
 	}
 }
 
@@ -126,18 +134,25 @@ func namesOf(commands []command) (names []string) {
 	return names
 }
 
+// commandNamed returns the command with the given name.
+func commandNamed(name string) (c command, found bool) {
+	for _, c := range commands() {
+		if c.name == name {
+			return c, true
+		}
+	}
+	return command{}, false
+}
+
 // commandIn returns the command that the arguments begin with, and the others. Without a name it is
 // run.
 func commandIn(args []string) (c command, rest []string, found bool) {
-	all := commands()
 	for n := min(2, len(args)); n > 0; n-- {
-		name := strings.Join(args[:n], " ")
-		i := slices.IndexFunc(all, func(c command) bool { return c.name == name })
-		if i >= 0 {
-			return all[i], args[n:], true
+		if c, found := commandNamed(strings.Join(args[:n], " ")); found {
+			return c, args[n:], true
 		}
 	}
-	return all[0], args, len(args) == 0 || strings.HasPrefix(args[0], "-") || isRun(args[0])
+	return commands()[0], args, len(args) == 0 || strings.HasPrefix(args[0], "-") || isRun(args[0])
 }
 
 // sim is the command: arguments in, an exit code out.
@@ -185,21 +200,25 @@ func sim(sh *shell, args []string) (code int) {
 
 // execute reads the arguments of a command, and carries it out.
 func (c *command) execute(sh *shell, args []string) int {
-	o, operands, err := sh.parse(c.name, args)
+	operands, err := c.parse(sh, args)
 	if err == nil {
 		err = c.checkOperands(operands)
 	}
-	if c.takes == "[SCENARIO]" && len(operands) == 1 {
-		o.scenario, o.given["scenario"] = operands[0], true
-	}
 	code := exitInvalid
 	if err == nil {
-		code, err = c.run(sh, o, operands)
+		code, err = c.options.run(sh, operands)
 	}
 	if err != nil && code == exitInvalid {
-		return sh.refuseAs(c.name, err, o.json, c.failed())
+		return sh.refuseAs(c.name, err, c.printsJSON(), c.failed())
 	}
 	return sh.end(code, err)
+}
+
+// printsJSON reports whether the command has a -json flag and it is set.
+func (c *command) printsJSON() bool {
+	return slices.ContainsFunc(c.options.flags(), func(f flagDefinition) bool {
+		return f.name == "json" && *f.variable.(*bool)
+	})
 }
 
 // checkOperands returns an error if there are too few or too many.

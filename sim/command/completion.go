@@ -20,7 +20,7 @@ var scripts embed.FS
 const completionCommand = "__complete"
 
 // completion is sim completion.
-func completion(sh *shell, _ *options, operands []string) (int, error) {
+func completion(sh *shell, operands []string) (int, error) {
 	script, err := scripts.ReadFile("completion/sim." + operands[0])
 	if err != nil {
 		return exitInvalid, fmt.Errorf("there is no completion for %s, want %s",

@@ -43,7 +43,7 @@ func completions(before []string, typed string) []suggestion {
 		return names // scenarios, too, can stand first, but would hide the commands
 	}
 	c, rest, _ := commandIn(before)
-	flags := new(options).flagsOf(c.name)
+	flags := c.options.flags()
 	operands, open := readAlong(c.name, flags, rest)
 	name, _, hasValue := flagIn(typed)
 	switch {

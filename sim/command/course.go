@@ -14,10 +14,37 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
 )
 
-// runCourse is sim course.
-func runCourse(sh *shell, o *options, operands []string) (int, error) {
+// courseOptions holds the flags of sim course.
+type courseOptions struct {
+	start, junit string
+	file         string // -o
+	set          []scenario.Assignment
+	json         bool
+	workers      int
+}
+
+func (o *courseOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"start", "FILE", &o.start, "",
+			`write the program with which the step begins, to a new file: raft.go or raft.c. It has
+			a solution of the steps before`},
+		{"set", "KEY=VALUE", &o.set, "",
+			`protocol=NAME, for another Raft of this program than "mine"`},
+		{"o", "FILE", &o.file, "",
+			`if a run of a cluster fails, write its smallest case as a scenario`},
+		{"junit", "FILE", &o.junit, "",
+			`write the verdicts for CI systems too, with a test for each step`},
+		{"json", "", &o.json, "", `print each verdict as a line of JSON`},
+		{"j", "N", &o.workers, "",
+			`how many are judged at once; as many as there are cores if not given`},
+	}
+}
+
+// run lists the steps of the course, writes starter code, or grades submissions.
+func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 	if len(operands) == 0 && o.start == "" {
 		_, err := fmt.Fprintf(sh.stdout, "%s\n%s course 1 -start raft.go writes the program with "+
 			"which it begins.\n", course.List(), sh.name())
@@ -94,7 +121,7 @@ func writeNew(path string, data []byte) error {
 
 // judgeAll judges the submissions, or else the Raft of this program.
 func judgeAll(
-	sh *shell, o *options, stop *stopping, step int, paths []string,
+	sh *shell, o *courseOptions, stop *stopping, step int, paths []string,
 ) ([]course.Verdict, error) {
 	if len(paths) == 0 {
 		name := course.Mine()
@@ -133,7 +160,7 @@ func judgeAll(
 }
 
 // tellVerdicts prints one verdict in full, or many as a table, and writes the files.
-func tellVerdicts(sh *shell, o *options, verdicts []course.Verdict) (err error) {
+func tellVerdicts(sh *shell, o *courseOptions, verdicts []course.Verdict) (err error) {
 	switch {
 	case o.json:
 		for i := range verdicts {
@@ -156,7 +183,7 @@ func tellVerdicts(sh *shell, o *options, verdicts []course.Verdict) (err error) 
 }
 
 // keepCase writes the run that shows a mistake, or says how to get it.
-func keepCase(sh *shell, o *options, v *course.Verdict) error {
+func keepCase(sh *shell, o *courseOptions, v *course.Verdict) error {
 	switch found := v.Mistake.Scenario != ""; {
 	case !found && o.file != "":
 		sh.tell("-o: nothing is written, since no run of a cluster is shown")

@@ -11,9 +11,24 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// diff is sim diff.
-func diff(sh *shell, o *options, operands []string) (int, error) {
-	if err := o.checkNotEmpty(); err != nil {
+// diffOptions holds the flags of sim diff.
+type diffOptions struct {
+	recordsOptions
+	flagOrigins
+	against string
+}
+
+func (o *diffOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.setFlag(),
+		{"against", "VERSION", &o.against, "",
+			`the other run is the same one in that version: see sim help against`},
+	}
+}
+
+// run shows where two runs diverge.
+func (o *diffOptions) run(sh *shell, operands []string) (int, error) {
+	if err := o.checkNotEmpty("against", o.against); err != nil {
 		return exitInvalid, err
 	}
 	if (len(operands) == 1) != (o.against != "") {
@@ -30,8 +45,8 @@ func diff(sh *shell, o *options, operands []string) (int, error) {
 		return exitOutput, err
 	}
 	defer os.RemoveAll(finder.Scratch)
-	c := comparing{shell: sh, options: o}
-	before, now, err := c.traces(stop, finder, operands[0])
+	c := versionPair{shell: sh, other: o.against}
+	before, now, err := c.traces(stop, finder, operands[0], o.set)
 	if err != nil {
 		return exitInvalid, err
 	}

@@ -12,8 +12,22 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// explain is sim explain.
-func explain(sh *shell, o *options, operands []string) (int, error) {
+// explainOptions holds the flags of sim explain.
+type explainOptions struct {
+	scenarioOptions
+}
+
+func (o *explainOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.scenarioFlag(),
+		o.seedFlag(),
+		o.setFlag(),
+	}
+}
+
+// run prints a scenario with its defaults filled in.
+func (o *explainOptions) run(sh *shell, operands []string) (int, error) {
+	o.useOperand(operands)
 	resolved, err := o.load(sh)
 	if err != nil {
 		return exitInvalid, err
@@ -22,8 +36,22 @@ func explain(sh *shell, o *options, operands []string) (int, error) {
 	return exitPass, err
 }
 
-// list is sim list.
-func list(sh *shell, o *options, words []string) (int, error) {
+// listOptions holds the flags of sim list.
+type listOptions struct {
+	set   []scenario.Assignment
+	quiet bool
+}
+
+func (o *listOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"set", "KEY=VALUE", &o.set, "",
+			`only those that can have this value, for example a protocol of your own`},
+		{"q", "", &o.quiet, "", `only the names of the first: sim sweep $(sim list -q)`},
+	}
+}
+
+// run lists the built-in scenarios that match words.
+func (o *listOptions) run(sh *shell, words []string) (int, error) {
 	names := scenariosAbout(words, scenarios.Names())
 	studies := scenariosAbout(words, scenarios.Studies())
 	if len(names)+len(studies) == 0 {

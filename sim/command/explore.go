@@ -18,9 +18,6 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// exploreFlags are the flags of sim explore.
-type exploreFlags struct{ *options }
-
 // exploreMemory is how many megabytes the states may take, unless a flag says otherwise, or there
 // is less.
 const exploreMemory = 2000
@@ -41,24 +38,98 @@ const requestsWithCopies = 5
 // historyKind is the kind of files that hold a history.
 var historyKind = results.Kind{By: "sim explore", Is: explore.IsHistory}
 
-// runExplore is sim explore.
-func runExplore(sh *shell, o *options, operands []string) (int, error) {
-	e := exploreFlags{o}
-	if err := e.check(sh, operands); err != nil {
+// exploreOptions holds the flags of sim explore.
+type exploreOptions struct {
+	setOptions
+	flagOrigins
+	scope        explore.Scope
+	event        eventNumber
+	part, resume string
+	file         string // -o
+	known, quiet bool
+	budget       time.Duration // 0 means no limit
+	memory       uint64        // megabytes
+	workers      int
+}
+
+func (o *exploreOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"servers", "N", &o.scope.Servers, "3", `how many servers there are`},
+		{"event", "N", &o.event, "",
+			`begin after that event of the run, or after so many commands of the transcript`},
+		{"part", "LABEL", &o.part, "",
+			`begin at the end of the part of a transcript whose comment begins with (LABEL)`},
+		{"terms", "N", &o.scope.Terms, "2",
+			`no server goes beyond term N; from a moment, beyond N more terms, and there 1`},
+		{"timeouts", "N", &o.scope.Timeouts, "",
+			`how many election timeouts run out at most, in all; any number if not given`},
+		{"commands", "N", &o.scope.Commands, "1",
+			`how many commands clients ask for, in all; from a moment none`},
+		{"change", "VOTERS", &o.scope, "",
+			`an operator asks once, of any leader at any time, for these voters: n1,n2,n4. Those
+			that are new learn until then. Up to three changes, in any order`},
+		{"crashes", "N", &o.scope.Crashes, "",
+			`how many crashes there are, in all; the server starts again at once`},
+		{"heartbeats", "N", &o.scope.Heartbeats, "", `how often leaders send heartbeats, in all`},
+		{"snapshots", "N", &o.scope.Snapshots, "", `how many snapshots servers take, in all`},
+		{"reads", "N", &o.scope.Reads, "",
+			`how many reads leaders accept, in all, to answer them without an entry`},
+		{"transfers", "N", &o.scope.Transfers, "",
+			`how often leaders are asked to hand over to any other server, in all`},
+		{"inflight", "N", &o.scope.Inflight, "1",
+			`how many requests with entries are on their way to a follower at once`},
+		{"batch", "N", &o.scope.Batch, "1", `how many entries a request has at most`},
+		{"pre-vote", "", &o.scope.PreVote, "",
+			`servers ask whether they could win before they stand for election`},
+		{"check-quorum", "", &o.scope.CheckQuorum, "",
+			`leaders step down if no majority answers them, and nobody votes against a leader that
+			it hears from`},
+		{"copies", "", &o.scope.Copies, "", `any message may arrive again and again`},
+		{"requests", "N", &o.scope.Requests, "",
+			`how many requests a leader sends each follower at most; with -copies 5 if not given, as
+			leaders answer each copy`},
+		{"slow-disks", "", &o.scope.SlowDisks, "",
+			`a disk may write later; a crash loses what it has not written`},
+		{"theorems", "", &o.scope.Theorems, "",
+			`check only what Raft promises, and no lemmas; see sim help checks`},
+		{"set", "KEY=VALUE", &o.set, "",
+			`protocol=NAME: what the servers run; of a run any value of its scenario. The ballots
+			that servers of MultiPaxos try first are all term 1, and so on`},
+		{"o", "FILE", &o.file, "",
+			`write a history that breaks a rule as a scenario, for sim run and the others. It fails
+			until the bug is fixed`},
+		{"known", "", &o.known, "",
+			`the scenario says that it fails: it passes until the bug is fixed`},
+		{"budget", "T", &o.budget, "", `end after this time, such as 10m`},
+		{"resume", "FILE", &o.resume, "",
+			`go on where a search has stopped, if FILE has one; and keep this one there every few
+			minutes, and if it is interrupted, or its time or memory is over`},
+		{"memory", "N", &o.memory, "",
+			`how many megabytes the states may take; if not given 2000, or less where the machine,
+			its container or GOMEMLIMIT has less`},
+		{"j", "N", &o.workers, "",
+			`how many cores to use; all if not given. The result does not depend on it`},
+		{"q", "", &o.quiet, "", `print only the result`},
+	}
+}
+
+// run model-checks a small cluster.
+func (o *exploreOptions) run(sh *shell, operands []string) (int, error) {
+	if err := o.check(sh, operands); err != nil {
 		return exitInvalid, err
 	}
-	if code, err := try("-o", e.file, historyKind); err != nil {
+	if code, err := try("-o", o.file, historyKind); err != nil {
 		return code, err
 	}
-	if code, err := try("-resume", e.resume, searchKind); err != nil {
+	if code, err := try("-resume", o.resume, searchKind); err != nil {
 		return code, err
 	}
-	e.announce(sh)
+	o.announce(sh)
 	// Without a limit, the garbage collector would let the program take twice as much.
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(e.memoryLimit())))
-	stop := newStopping(e.budget)
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(o.memoryLimit())))
+	stop := newStopping(o.budget)
 	defer stop.release()
-	result, err := e.search(sh, stop)
+	result, err := o.search(sh, stop)
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -66,11 +137,11 @@ func runExplore(sh *shell, o *options, operands []string) (int, error) {
 		sh.tell("sim: %s", result.Stuck)
 		return exitUndecided, nil
 	}
-	err = result.Write(sh.stdout, &e.scope, text.FitWidth(sh.width))
+	err = result.Write(sh.stdout, &o.scope, text.FitWidth(sh.width))
 	code := exitUndecided
 	switch {
 	case result.Broken != nil:
-		code, err = exitViolation, errors.Join(err, e.show(sh, &result))
+		code, err = exitViolation, errors.Join(err, o.show(sh, &result))
 	case result.Ended:
 		code = exitPass
 	case stop.caught() != 0:
@@ -79,84 +150,84 @@ func runExplore(sh *shell, o *options, operands []string) (int, error) {
 		err = errors.Join(err, result.Err)
 	case result.Stuck != "":
 		sh.tell("sim: %s", result.Stuck)
-	case result.Full && e.memoryLimit() == sysinfo.Memory():
+	case result.Full && o.memoryLimit() == sysinfo.Memory():
 		sh.tell("sim: the search needs more than the %d megabytes of memory that it can have here",
 			sysinfo.Memory()>>20)
 	case result.Full:
-		sh.tell("sim: the states take more than %d megabytes; -memory allows for more", e.memory)
+		sh.tell("sim: the states take more than %d megabytes; -memory allows for more", o.memory)
 	}
 	switch {
-	case e.quiet:
-	case result.Scenario != nil && e.file == "" && len(result.History) > 0:
+	case o.quiet:
+	case result.Scenario != nil && o.file == "" && len(result.History) > 0:
 		sh.tell("with -o FILE this history becomes a scenario, to replay and to look at")
-	case !result.Ended && result.Broken == nil && e.resume == "":
+	case !result.Ended && result.Broken == nil && o.resume == "":
 		sh.tell("with -resume FILE a search can go on later where it has stopped")
 	}
 	return code, err
 }
 
 // memoryLimit returns how many bytes the program may take.
-func (e *exploreFlags) memoryLimit() uint64 {
-	return min(sysinfo.Memory(), e.memory<<20+aroundStates)
+func (o *exploreOptions) memoryLimit() uint64 {
+	return min(sysinfo.Memory(), o.memory<<20+aroundStates)
 }
 
 // isFull reports whether the search needs almost all the memory that it may take.
-func (e *exploreFlags) isFull() bool {
+func (o *exploreOptions) isFull() bool {
 	_, inUse := sysinfo.Taken()
-	return inUse > e.memoryLimit()/10*9
+	return inUse > o.memoryLimit()/10*9
 }
 
 // check reads where the histories begin, and returns what is wrong with the flags.
-func (e *exploreFlags) check(sh *shell, operands []string) (err error) {
+func (o *exploreOptions) check(sh *shell, operands []string) (err error) {
 	if len(operands) > 0 {
-		err = e.beginAt(sh, operands[0])
+		err = o.beginAt(sh, operands[0])
 	} else {
-		err = e.beginAtStart(sh)
+		err = o.beginAtStart(sh)
 	}
 	if err != nil {
 		return err
 	}
-	if !e.given["memory"] {
-		e.memory = memoryForStates()
+	if !o.given("memory") {
+		o.memory = memoryForStates()
 	}
-	if e.scope.Copies && e.scope.Requests == 0 {
-		e.scope.Requests = requestsWithCopies
+	if o.scope.Copies && o.scope.Requests == 0 {
+		o.scope.Requests = requestsWithCopies
 	}
-	if e.workers < 1 || e.memory < 1 {
+	if o.workers < 1 || o.memory < 1 {
 		return errors.New("-j and -memory want more than 0")
 	}
-	if e.known && e.file == "" {
+	if o.known && o.file == "" {
 		return errors.New("-known is about the file of -o, want that too")
 	}
-	err = e.scope.Check()
-	e.scope.Inflight = max(1, e.scope.Inflight) // 0 is as good
-	e.scope.Batch = max(1, e.scope.Batch)
+	err = o.scope.Check()
+	o.scope.Inflight = max(1, o.scope.Inflight) // 0 is as good
+	o.scope.Batch = max(1, o.scope.Batch)
 	return err
 }
 
 // announce prints an estimate of the number of states.
-func (e *exploreFlags) announce(sh *shell) {
-	if e.quiet {
+func (o *exploreOptions) announce(sh *shell) {
+	if o.quiet {
 		return
 	}
-	switch states := e.scope.Size(); {
+	switch states := o.scope.Size(); {
 	case states >= explore.Countless:
-		sh.tell("%v: far too many states to go through all", &e.scope)
+		sh.tell("%v: far too many states to go through all", &o.scope)
 	case states > 0:
 		sh.tell("%v: some %s states, by an estimate that may be wrong by a factor of ten",
-			&e.scope, text.Grouped(states))
+			&o.scope, text.Grouped(states))
 	default:
-		sh.tell("%v: nobody knows how many states", &e.scope)
+		sh.tell("%v: nobody knows how many states", &o.scope)
 	}
 }
 
 // search goes through the states, and shows how far it is.
-func (e *exploreFlags) search(sh *shell, stop *stopping) (explore.Result, error) {
+func (o *exploreOptions) search(sh *shell, stop *stopping) (explore.Result, error) {
 	progress := newProgressLine(sh)
 	options := explore.Options{
-		Together: sideBySide(e.workers), GoOn: goesOnce(stop), IsFull: e.isFull,
+		Together: sideBySide(o.workers), GoOn: goesOnce(stop), IsFull: o.isFull,
 		Tell: func(states uint64, depth int) {
-			if e.quiet {
+			if o.quiet {
 				return
 			}
 			progress.show(func(after time.Duration) string {
@@ -165,28 +236,28 @@ func (e *exploreFlags) search(sh *shell, stop *stopping) (explore.Result, error)
 			})
 		},
 		Restarted: func(why string) {
-			if !e.quiet {
+			if !o.quiet {
 				sh.paint("")
 				sh.tell("begins anew, with more states: %s", why)
 			}
 		},
 	}
-	kept := keptSearch{sh: sh, path: e.resume}
-	if e.resume != "" {
-		earlier, err := kept.goOn(&options, e.scope.Protocol)
+	kept := keptSearch{sh: sh, path: o.resume}
+	if o.resume != "" {
+		earlier, err := kept.goOn(&options, o.scope.Protocol)
 		if err != nil {
 			return explore.Result{}, err
 		}
 		defer earlier.Close()
 	}
-	result := explore.Explore(e.scope, options)
+	result := explore.Explore(o.scope, options)
 	if result.Ended {
 		kept.forget()
 	}
 	if result.Err != nil && result.States == 0 {
-		return result, fmt.Errorf("-resume %s: %w", text.Word(e.resume), result.Err)
+		return result, fmt.Errorf("-resume %s: %w", text.Word(o.resume), result.Err)
 	}
-	if !e.quiet {
+	if !o.quiet {
 		progress.end(result.States, "states")
 	}
 	return result, nil
@@ -230,31 +301,31 @@ func sideBySide(workers int) func(n int, do func(i int)) {
 }
 
 // show tells the history that breaks a rule, and keeps it as a scenario if that is wanted.
-func (e *exploreFlags) show(sh *shell, r *explore.Result) error {
+func (o *exploreOptions) show(sh *shell, r *explore.Result) error {
 	var told error
 	for i, event := range r.History {
 		_, err := fmt.Fprintf(sh.stdout, "%4d  %s\n", i+1, event)
 		told = errors.Join(told, err)
 	}
 	switch {
-	case e.file == "" || len(r.History) == 0:
+	case o.file == "" || len(r.History) == 0:
 		return told
 	case r.Scenario == nil:
 		sh.tell("sim: -o: this transcript writes the disks of its servers, which no scenario " +
 			"can. The events above are all there is")
 		return told
 	}
-	file, fails := e.judged(r)
+	file, fails := o.judged(r)
 	if !fails {
 		sh.tell("sim: %s shows the events, but no check fails there: what is wrong stays within "+
-			"a server", e.file)
+			"a server", o.file)
 	}
-	err := results.Create(e.file, historyKind, func(w io.Writer) error {
+	err := results.Create(o.file, historyKind, func(w io.Writer) error {
 		_, err := io.WriteString(w, file)
 		return err
 	})
 	if err == nil {
-		_, err = fmt.Fprintf(sh.stdout, "\nreplay %s -scenario %s\n", sh.name(), text.Word(e.file))
+		_, err = fmt.Fprintf(sh.stdout, "\nreplay %s -scenario %s\n", sh.name(), text.Word(o.file))
 	}
 	return errors.Join(told, err)
 }
@@ -262,7 +333,7 @@ func (e *exploreFlags) show(sh *shell, r *explore.Result) error {
 // judged returns the scenario of a history, and whether a check fails in it. That may be another
 // check than the rule that is broken, since the checks see what servers do, and not what they
 // remember.
-func (e *exploreFlags) judged(r *explore.Result) (file string, fails bool) {
+func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 	file = r.Scenario("")
 	s, err := scenario.Parse("history", []byte(file))
 	if err != nil {
@@ -283,7 +354,7 @@ func (e *exploreFlags) judged(r *explore.Result) (file string, fails bool) {
 			name = v.Check.String()
 		}
 	}
-	if e.known {
+	if o.known {
 		file = r.Scenario(name)
 	}
 	if name != string(r.Broken.Rule) {

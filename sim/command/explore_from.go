@@ -15,12 +15,12 @@ import (
 
 // beginAtStart reads which protocol the servers run: nothing else of a scenario has a meaning for a
 // cluster that starts.
-func (e *exploreFlags) beginAtStart(sh *shell) error {
-	if e.typed["event"] || e.typed["part"] {
+func (o *exploreOptions) beginAtStart(sh *shell) error {
+	if o.typed("event") || o.typed("part") {
 		return errors.New("-event and -part are places in a run or a transcript, want for " +
 			"example sim explore chaos@17 -event 400")
 	}
-	set, err := e.assignments(sh)
+	set, err := o.assignments(sh)
 	if err != nil {
 		return err
 	}
@@ -32,24 +32,24 @@ func (e *exploreFlags) beginAtStart(sh *shell) error {
 	}
 	with, err := load("default", set)
 	if err == nil {
-		e.scope.Protocol = with.Cluster.Server.Protocol
+		o.scope.Protocol = with.Cluster.Server.Protocol
 	}
 	return err
 }
 
 // beginAt has the histories begin at a moment of a run, or of a transcript.
-func (e *exploreFlags) beginAt(sh *shell, name string) error {
+func (o *exploreOptions) beginAt(sh *shell, name string) error {
 	for _, flag := range []string{"servers", "inflight", "batch", "pre-vote", "check-quorum"} {
-		if e.typed[flag] {
+		if o.typed(flag) {
 			return fmt.Errorf("-%s: the servers and their options are those of %s", flag,
 				text.Word(name))
 		}
 	}
-	if !e.given["terms"] {
-		e.scope.Terms = 1
+	if !o.given("terms") {
+		o.scope.Terms = 1
 	}
-	if !e.given["commands"] {
-		e.scope.Commands = 0
+	if !o.given("commands") {
+		o.scope.Commands = 0
 	}
 	path := name
 	if !strings.HasSuffix(name, ".txt") {
@@ -57,56 +57,57 @@ func (e *exploreFlags) beginAt(sh *shell, name string) error {
 	}
 	switch data, err := scenario.OpenFile(path); {
 	case err == nil:
-		return e.read(text.OfFile(data), name)
+		return o.read(text.OfFile(data), name)
 	case path == name:
 		return err
 	}
-	return e.halt(sh, name)
+	return o.halt(sh, name)
 }
 
 // read begins in a transcript.
-func (e *exploreFlags) read(transcript, name string) error {
-	if len(e.set) > 0 || e.event != 0 && e.part != "" {
+func (o *exploreOptions) read(transcript, name string) error {
+	if len(o.set) > 0 || o.event != 0 && o.part != "" {
 		return errors.New("a transcript takes -event or -part, and no -set")
 	}
-	from, place := name, explore.Place{Label: strings.Trim(e.part, "()")}
-	if place.Commands = int(min(e.event, 1<<30)); place.Commands > 0 {
+	from, place := name, explore.Place{Label: strings.Trim(o.part, "()")}
+	if place.Commands = int(min(o.event, 1<<30)); place.Commands > 0 {
 		from += fmt.Sprintf(", command %d", place.Commands)
 	} else if place.Label != "" {
 		from += " (" + place.Label + ")"
 	}
-	if err := e.scope.Read(transcript, from, place); err != nil {
+	if err := o.scope.Read(transcript, from, place); err != nil {
 		return fmt.Errorf("%s: %w", text.Word(name), err)
 	}
 	return nil
 }
 
 // halt begins in a run.
-func (e *exploreFlags) halt(sh *shell, name string) error {
-	s, _, err := e.run(sh, name)
-	if err != nil && e.part != "" {
+func (o *exploreOptions) halt(sh *shell, name string) error {
+	source := scenarioOptions{setOptions: o.setOptions}
+	s, _, err := source.findRun(sh, name)
+	if err != nil && o.part != "" {
 		return fmt.Errorf("%s is no transcript in testdata/raft here, want the path of its file",
 			text.Word(name))
 	} else if err != nil {
 		return err
 	}
-	if e.event == 0 || e.part != "" {
+	if o.event == 0 || o.part != "" {
 		return fmt.Errorf("%s: want -event N, after which the histories begin; sim replay -v has "+
 			"the numbers", text.Word(name))
 	}
-	halted, failed, err := new(lab.Lab).Halt(s, *s.Seed, uint64(e.event))
+	halted, failed, err := new(lab.Lab).Halt(s, *s.Seed, uint64(o.event))
 	if err != nil {
-		return fmt.Errorf("-event %d: %w", e.event, err)
+		return fmt.Errorf("-event %d: %w", o.event, err)
 	}
 	if failed != nil && explore.Rule(failed.Check.String()).IsTheorem() {
-		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one", e.event,
+		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one", o.event,
 			failed.Check, failed.Event)
 	}
-	if failed != nil && !e.scope.Theorems {
+	if failed != nil && !o.scope.Theorems {
 		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one, or "+
-			"-theorems to look for the harm", e.event, failed.Check, failed.Event)
+			"-theorems to look for the harm", o.event, failed.Check, failed.Event)
 	}
-	if halted.Damaged && !e.scope.Theorems && !e.quiet {
+	if halted.Damaged && !o.scope.Theorems && !o.quiet {
 		sh.tell("a disk was damaged before, so lemmas need not hold: only theorems are checked")
 	}
 	world, err := scenario.Of(slices.DeleteFunc(s.Changed(), func(d scenario.Setting) bool {
@@ -115,7 +116,7 @@ func (e *exploreFlags) halt(sh *shell, name string) error {
 	if err != nil {
 		return err
 	}
-	e.scope.Protocol = s.Cluster.Server.Protocol
-	return e.scope.Begin(halted, fmt.Sprintf("%s, event %d", name, e.event),
-		fmt.Appendf(nil, "by_hand_after = %d\n%s", e.event, world.Short()))
+	o.scope.Protocol = s.Cluster.Server.Protocol
+	return o.scope.Begin(halted, fmt.Sprintf("%s, event %d", name, o.event),
+		fmt.Appendf(nil, "by_hand_after = %d\n%s", o.event, world.Short()))
 }

@@ -19,8 +19,30 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// runExport is sim export.
-func runExport(sh *shell, o *options, operands []string) (int, error) {
+// exportOptions holds the flags of sim export.
+type exportOptions struct {
+	recordsOptions
+	flagOrigins
+	file         string // -o
+	event        eventNumber
+	at, from, to lab.Stop
+}
+
+func (o *exportOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.setFlag(),
+		{"o", "FILE", &o.file, "-",
+			`write to a file, in place of an earlier export in the same format`},
+		{"event", "N", &o.event, "", `mermaid, svg and html: the part around that event`},
+		{"at", "T", &o.at, "", `mermaid, svg and html: the part around that time, such as 1.3s`},
+		{"from", "T", &o.from, "",
+			`only what happened from this time on; not of porcupine and html`},
+		{"to", "T", &o.to, "", `only what happened until then; not of porcupine and html`},
+	}
+}
+
+// run converts a run to another format.
+func (o *exportOptions) run(sh *shell, operands []string) (int, error) {
 	format, known := export.Named(operands[0])
 	if !known {
 		return exitInvalid, fmt.Errorf("%q is no format%s, want one of %s", operands[0],
@@ -79,20 +101,20 @@ func kindOf(format export.Format) results.Kind {
 }
 
 // checkPart returns what is wrong with the flags that say which part of a run is exported.
-func (o *options) checkPart(format export.Format) error {
-	focused := o.given["event"] || o.given["at"]
-	cut := o.given["from"] || o.given["to"]
+func (o *exportOptions) checkPart(format export.Format) error {
+	focused := o.given("event") || o.given("at")
+	cut := o.given("from") || o.given("to")
 	switch {
 	case !format.Focused && focused:
 		return fmt.Errorf("-event and -at say which part is shown, and %s has all", format.Name)
 	case format.Whole && cut:
 		return fmt.Errorf("-from and -to say which part is written, and %s needs all", format.Name)
-	case o.given["event"] && o.given["at"]:
+	case o.given("event") && o.given("at"):
 		return errors.New("-event and -at both say what is shown, want one of them")
 	case focused && cut:
 		return errors.New("-event and -at show what is around them, -from and -to what is " +
 			"between them: want either")
-	case o.given["to"] && o.to.At < o.from.At:
+	case o.given("to") && o.to.At < o.from.At:
 		return errors.New("-to is before -from")
 	}
 	return nil

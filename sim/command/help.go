@@ -25,7 +25,7 @@ import (
 )
 
 // help is sim help.
-func help(sh *shell, _ *options, operands []string) (int, error) {
+func help(sh *shell, operands []string) (int, error) {
 	topic := strings.Join(operands, "")
 	page, known := pageOn(cmp.Or(topic, "help"))
 	if !known {
@@ -92,7 +92,7 @@ Exit: 0 as expected, 1 not, 2 misuse, 3 undecided, 4 other run, 70 bug, 74 disk.
 }
 
 // version is sim version.
-func version(sh *shell, _ *options, _ []string) (int, error) {
+func version(sh *shell, _ []string) (int, error) {
 	code, err := fingerprint.Name()
 	if err != nil {
 		return exitInvalid, err

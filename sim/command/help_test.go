@@ -38,7 +38,7 @@ func TestHelpOnEachCommand(t *testing.T) {
 				t.Errorf("%q is wider than 100 columns", line)
 			}
 		}
-		for _, f := range new(options).flagsOf(c.name) {
+		for _, f := range c.options.flags() {
 			if !strings.Contains(page, "\n    -"+f.name) {
 				t.Errorf("the help on %s does not tell of -%s", c.name, f.name)
 			}
@@ -46,23 +46,21 @@ func TestHelpOnEachCommand(t *testing.T) {
 	}
 }
 
-// TestFlags: each is defined once for a command that there is, and its usual value can be read.
+// TestFlags checks that no command defines a flag twice or binds two flags to one field, and that
+// all defaults parse.
 func TestFlags(t *testing.T) {
-	known := map[string]bool{}
 	for _, c := range commands() {
-		known[c.name] = true
-	}
-	defined := map[string]bool{}
-	for _, f := range new(options).flags() {
-		for _, command := range strings.Split(f.commands, ", ") {
-			if !known[command] || defined[command+" -"+f.name] {
-				t.Errorf("%s -%s: there is no such command, or it has two such flags", command, f.name)
+		seen := map[any]bool{}
+		for _, f := range c.options.flags() {
+			if seen[f.name] || seen[f.variable] {
+				t.Errorf("%s -%s: duplicate name or field", c.name, f.name)
 			}
-			defined[command+" -"+f.name] = true
-		}
-		if f.usual != "" {
-			if err := f.read("", f.usual); err != nil {
-				t.Errorf("-%s %s: %v", f.name, f.usual, err)
+			seen[f.name], seen[f.variable] = true, true
+			if f.usual == "" {
+				continue
+			}
+			if err := f.read("", f.usual, fromDefault); err != nil {
+				t.Errorf("%s -%s %s: %v", c.name, f.name, f.usual, err)
 			}
 		}
 	}

@@ -14,8 +14,29 @@ var importKind = results.Kind{
 	By: "sim import", Is: regexp.MustCompile(`^# When the leader of this `).Match,
 }
 
-// runImport is sim import.
-func runImport(sh *shell, o *options, operands []string) (int, error) {
+// importOptions holds the flags of sim import.
+type importOptions struct {
+	setOptions
+	system, version string
+	file            string // -o
+}
+
+func (o *importOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"system", "SYSTEM", &o.system, "", `whose settings they are, if none says it`},
+		{"version", "N.N", &o.version, "",
+			`the version of that system, such as 3.4; otherwise that of the image that a file names,
+			or the newest`},
+		{"set", "KEY=VALUE", &o.set, "",
+			`a value of the scenario: -set num_nodes=5 if no file says how many servers there are`},
+		{"o", "FILE", &o.file, "",
+			`write the scenario to a file, in place of an earlier one of sim import; to stdout if
+			not given`},
+	}
+}
+
+// run turns the configuration of a real cluster into a scenario.
+func (o *importOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, importKind); err != nil {
 		return code, err
 	}

@@ -16,39 +16,49 @@ import (
 	"raftkv/sim/lab"
 )
 
-// mergeFlags are the flags of sim merge.
-type mergeFlags struct{ *options }
+// mergeOptions holds the flags of sim merge.
+type mergeOptions struct {
+	sweepReportOptions
+	file string // -o
+}
 
-// runMerge is sim merge.
-func runMerge(sh *shell, o *options, operands []string) (int, error) {
-	m := mergeFlags{o}
-	if m.file == "-" {
+func (o *mergeOptions) flags() []flagDefinition {
+	return append([]flagDefinition{
+		{"o", "FILE", &o.file, "",
+			`write all lines to a file, which can be merged or resumed again: sim study -resume FILE
+			-html page.html writes the page of a merged study`},
+	}, o.reportFlags()...)
+}
+
+// run combines the results of sharded sweeps or studies.
+func (o *mergeOptions) run(sh *shell, operands []string) (int, error) {
+	if o.file == "-" {
 		return exitInvalid, errReport
 	}
-	if err := m.checkJUnit(); err != nil {
+	if err := o.checkJUnit(); err != nil {
 		return exitInvalid, err
 	}
 	files, err := openAll(operands)
 	if err == nil {
-		err = m.spare(operands)
+		err = o.spare(operands)
 	}
 	if err != nil {
 		return exitInvalid, err
 	}
-	kind, err := m.kindOf(files)
+	kind, err := o.kindOf(files)
 	if err != nil {
 		return exitInvalid, err
 	}
 	lines, err := kind.Merge(files)
 	if conflict := (*campaign.Conflict)(nil); errors.As(err, &conflict) {
 		sh.tell("sim: %v", err)
-		if m.json {
+		if o.json {
 			fmt.Fprintf(sh.stdout, "%s\n", kind.Failed(lab.Nondeterministic, err))
 		}
 		return exitNondeterministic, nil
 	}
 	if err != nil {
-		return sh.refuseAs("merge", err, m.json, kind.Failed), nil
+		return sh.refuseAs("merge", err, o.json, kind.Failed), nil
 	}
 	program, err := fingerprint.Of(lines.Plan().Protocols()...)
 	if err != nil {
@@ -61,11 +71,11 @@ func runMerge(sh *shell, o *options, operands []string) (int, error) {
 	for _, note := range lines.Notes {
 		sh.tell("sim: %s", note)
 	}
-	return m.report(sh, lines, program), nil
+	return o.report(sh, lines, program), nil
 }
 
 // report prints the report on merged files, writes their lines, and returns the exit code.
-func (m *mergeFlags) report(sh *shell, lines *campaign.Lines, program string) int {
+func (o *mergeOptions) report(sh *shell, lines *campaign.Lines, program string) int {
 	var err error
 	var print func() int
 	if _, isStudy := lines.Plan().(*study.Plan); isStudy {
@@ -74,19 +84,19 @@ func (m *mergeFlags) report(sh *shell, lines *campaign.Lines, program string) in
 		print = func() int {
 			report := s.Report()
 			return sh.end(studyCode(report.Status()),
-				sh.printStudy(report, m.json, sh.studyOptions(s)))
+				sh.printStudy(report, o.json, sh.studyTextOptions(s)))
 		}
 	} else {
 		var r *sweep.Report
 		r, err = sweep.Merged(lines, program)
 		lines = &r.Lines // without those that do not count
-		print = func() int { return m.conclude(sh, r) }
+		print = func() int { return o.conclude(sh, r) }
 	}
 	if err != nil {
 		sh.tell("sim: %v", err)
 		return exitOutput
 	}
-	unwritten := m.write(lines)
+	unwritten := o.write(lines)
 	code := print() // all the same
 	if unwritten != nil {
 		sh.tell("sim: %v", unwritten)
@@ -96,14 +106,14 @@ func (m *mergeFlags) report(sh *shell, lines *campaign.Lines, program string) in
 }
 
 // kindOf returns whether the files are of a sweep or of a study.
-func (m *mergeFlags) kindOf(files []campaign.Source) (campaign.Kind, error) {
+func (o *mergeOptions) kindOf(files []campaign.Source) (campaign.Kind, error) {
 	i := slices.IndexFunc(files, func(f campaign.Source) bool {
 		return study.Kind.Is(f) && !sweep.Kind.Is(f)
 	})
 	if i < 0 {
 		return sweep.Kind, nil
 	}
-	if m.marks || m.junit != "" {
+	if o.marks || o.junit != "" {
 		return sweep.Kind, fmt.Errorf("-marks and -junit are for sweeps, and %s is of a "+
 			"study", text.Word(files[i].Name))
 	}
@@ -111,16 +121,16 @@ func (m *mergeFlags) kindOf(files []campaign.Source) (campaign.Kind, error) {
 }
 
 // spare refuses to write over a file whose lines are not merged: they may be the work of days.
-func (m *mergeFlags) spare(merged []string) error {
-	info, err := os.Stat(m.file)
-	if m.file == "" || err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+func (o *mergeOptions) spare(merged []string) error {
+	info, err := os.Stat(o.file)
+	if o.file == "" || err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 		return nil
 	}
-	if slices.ContainsFunc(merged, func(name string) bool { return results.Same(name, m.file) }) {
+	if slices.ContainsFunc(merged, func(name string) bool { return results.Same(name, o.file) }) {
 		return nil
 	}
 	return fmt.Errorf("-o: there is a file %s, want another name, "+
-		"or it among the files to merge", text.Word(m.file))
+		"or it among the files to merge", text.Word(o.file))
 }
 
 // openAll opens files, which stay open as long as the program runs.
@@ -140,17 +150,17 @@ func openAll(names []string) (files []campaign.Source, err error) {
 }
 
 // write writes the lines to the file that is wanted, if one is.
-func (m *mergeFlags) write(lines *campaign.Lines) error {
-	if m.file == "" {
+func (o *mergeOptions) write(lines *campaign.Lines) error {
+	if o.file == "" {
 		return nil
 	}
-	if info, err := os.Stat(m.file); err == nil && info.Mode().IsRegular() {
+	if info, err := os.Stat(o.file); err == nil && info.Mode().IsRegular() {
 		// A sweep that writes the file would lose its lines.
-		replaced, err := sweep.Kind.Lock(m.file, os.O_RDWR)
+		replaced, err := sweep.Kind.Lock(o.file, os.O_RDWR)
 		if err != nil {
 			return fmt.Errorf("-o: %w", err)
 		}
 		defer replaced.Close()
 	}
-	return results.Create(m.file, results.Kind{}, lines.CopyTo)
+	return results.Create(o.file, results.Kind{}, lines.CopyTo)
 }

@@ -21,13 +21,38 @@ var playPages = results.Kind{
 	By: "sim play", Is: regexp.MustCompile(`<meta name="generator" content="sim play">`).Match,
 }
 
-// runPlay is sim play.
-func runPlay(sh *shell, o *options, operands []string) (int, error) {
+// playOptions holds the flags of sim play.
+type playOptions struct {
+	scenarioOptions
+	bug    string
+	lesson int
+	file   string // -o
+}
+
+func (o *playOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.scenarioFlag(),
+		{"seed", "N", &o.seed, "", `as in run; otherwise the scenario's own seed, or 1`},
+		o.setFlag(),
+		{"bug", "BUG", &o.bug, "",
+			`open with a bug in the page's Raft, any of sim zoo list; without a scenario, in a small
+			one in which the bug does harm. An archive has those of the page only`},
+		{"lesson", "N", &o.lesson, "",
+			`open with a lesson of raft/README.md, 1 to 6: what to see in a run, and a task`},
+		{"o", "FILE", &o.file, "",
+			`where to write the page, in place of an earlier one; - prints it. If not given, it is
+			results/<scenario>-play.html`},
+	}
+}
+
+// run writes the interactive simulator page and opens it in a browser.
+func (o *playOptions) run(sh *shell, operands []string) (int, error) {
+	o.useOperand(operands)
 	if o.lesson < 0 || o.lesson > play.Lessons {
 		return exitInvalid, fmt.Errorf("-lesson %d, want 1 to %d, as in raft/README.md", o.lesson,
 			play.Lessons)
 	}
-	alone := len(operands) == 0 && o.bug == "" && !o.typed["set"] && !o.given["seed"]
+	alone := len(operands) == 0 && o.bug == "" && len(o.set) == 0 && o.seed.origin == fromDefault
 	if o.lesson > 0 && !alone {
 		return exitInvalid, errors.New("a lesson has a scenario of its own: want -lesson alone")
 	}
@@ -75,7 +100,7 @@ func bugToPlay(name string) (*play.Bug, error) {
 
 // toPlay returns the scenario as its file has it. If other files or flags say more, it is one with
 // every value. A bug shows in its own case, if no scenario is named.
-func (o *options) toPlay(sh *shell, alone bool) (opens play.Scenario, err error) {
+func (o *playOptions) toPlay(sh *shell, alone bool) (opens play.Scenario, err error) {
 	var in scenario.Input
 	var resolved scenario.Resolved
 	var bug *play.Bug
@@ -87,7 +112,7 @@ func (o *options) toPlay(sh *shell, alone bool) (opens play.Scenario, err error)
 	}
 	if alone && bug != nil && bug.Case != "" {
 		in = scenario.Input{Name: bug.Name + ".toml", Data: []byte(bug.Case)}
-		if in.Set, err = o.assignments(sh); err == nil {
+		if in.Set, err = o.assignmentsWithSeed(sh); err == nil {
 			resolved, err = scenario.Read(in)
 		}
 	} else if resolved, err = o.load(sh); err == nil {

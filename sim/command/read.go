@@ -39,7 +39,7 @@ var kindsOfReading = map[string]results.Kind{
 // reading is what was read, and what is asked of it.
 type reading struct {
 	*shell
-	*options
+	*readOptions
 	operands []string
 	ending   string // of the file to write; "" for none
 	cluster  *cluster.Cluster
@@ -50,9 +50,29 @@ type reading struct {
 	advise   func() *cases.Advice
 }
 
-// runRead is sim read.
-func runRead(sh *shell, o *options, operands []string) (int, error) {
-	r := reading{shell: sh, options: o, operands: operands}
+// readOptions holds the flags of sim read.
+type readOptions struct {
+	file        string // -o
+	verbose     bool
+	since, till string // -from and -to, as times of day
+}
+
+func (o *readOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"o", "FILE", &o.file, "",
+			`write what happened to a file, in place of an earlier one of its kind: page.html is to
+			be looked at, case.toml is a scenario, and events.jsonl has records for sim export`},
+		{"v", "", &o.verbose, "", `tell the story too, a line for each thing that happened`},
+		{"from", "TIME", &o.since, "",
+			`only what happened from this time on, such as 14:30 or 2026-12-21T14:30; all lines are
+			read all the same`},
+		{"to", "TIME", &o.till, "", `only what happened until then`},
+	}
+}
+
+// run explains the leader changes in the logs of real servers.
+func (o *readOptions) run(sh *shell, operands []string) (int, error) {
+	r := reading{shell: sh, readOptions: o, operands: operands}
 	if o.file != "" {
 		r.ending = cmp.Or(filepath.Ext(o.file), caseFile)
 	}

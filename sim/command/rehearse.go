@@ -15,20 +15,38 @@ import (
 // rehearseBudget is how long a rehearsal takes at most if neither its seeds nor its time are given.
 const rehearseBudget = 8 * time.Second
 
-// runRehearse is sim rehearse.
-func runRehearse(sh *shell, o *options, operands []string) (code int, err error) {
+// rehearseOptions holds the flags of sim rehearse.
+type rehearseOptions struct {
+	setOptions
+	batchOptions
+	verbose bool
+}
+
+func (o *rehearseOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.setFlag(),
+		{"seeds", "S", &o.seeds, "",
+			`which seeds, as in sweep; as many as it takes if not given, for some seconds`},
+		o.workersFlag(),
+		{"budget", "T", &o.budget, "",
+			`begin no run after this time, such as 1m; 8s if neither this nor -seeds is given`},
+		{"v", "", &o.verbose, "", `print the command for each cell of the table`},
+	}
+}
+
+// run tests a maintenance plan against one more failure.
+func (o *rehearseOptions) run(sh *shell, operands []string) (code int, err error) {
 	var seeds campaign.Seeds
 	if o.seeds != "" {
 		if seeds, err = campaign.ParseSeeds(o.seeds); err != nil {
 			return exitInvalid, fmt.Errorf("-seeds: %w", err)
 		}
 	}
-	w := campaignFlags{options: o}
-	if err := w.check(); err != nil {
+	if err := o.checkLimits(); err != nil {
 		return exitInvalid, err
 	}
-	o.scenario = operands[0]
-	plan, err := o.load(sh)
+	source := scenarioOptions{setOptions: o.setOptions, scenario: operands[0]}
+	plan, err := source.load(sh)
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -63,11 +81,12 @@ func runRehearse(sh *shell, o *options, operands []string) (code int, err error)
 	return code, r.WriteText(sh.stdout, rehearse.TextOptions{
 		All: o.verbose,
 		Replay: func(seed uint64, set []string) string {
-			return sh.name() + " " + wordsOf(o.scenario, seed, append(assigned(o.allSet), set...))
+			set = append(assigned(source.allSet), set...)
+			return sh.name() + " " + wordsOf(source.scenario, seed, set)
 		},
 		Again: func(ran string) string {
-			words := sh.name() + " rehearse " + operandWord(o.scenario)
-			for _, one := range assigned(o.allSet) {
+			words := sh.name() + " rehearse " + operandWord(source.scenario)
+			for _, one := range assigned(source.allSet) {
 				words += " -set " + text.Word(one)
 			}
 			return words + " -seeds " + ran

@@ -11,14 +11,44 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// replayFlags are the flags of sim replay, and what its run is compared with.
-type replayFlags struct {
-	*options
-	recorded string // the hash of the run that was kept, "" if none was
+// replayOptions holds the flags of sim replay.
+type replayOptions struct {
+	scenarioOptions
+	storyOptions
+	flagOrigins
+	until              lab.Stop
+	event              eventNumber
+	step, breaks, json bool
 }
 
-// replay is sim replay.
-func replay(sh *shell, o *options, operands []string) (code int, err error) {
+func (o *replayOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.operandSeedFlag(),
+		o.setFlag(),
+		{"until", "T", &o.until, "",
+			`stop at that time, such as 1.3s, and print the state of every server, of the messages
+			on their way, of clients and faults`},
+		{"event", "N", &o.event, "", `stop after that event, and print the state`},
+		{"step", "", &o.step, "", `stop there, or at the first event, and wait for commands`},
+		{"break", "", &o.breaks, "",
+			`call the debugger right before that event, or with -step before each event that you go
+			to. Without a debugger that ends the program: begin as shown below`},
+		o.verboseFlag(),
+		o.quietFlag(),
+		o.followFlag(),
+		{"json", "", &o.json, "",
+			`print the state, or the result if it did not stop, as one JSON object`},
+	}
+}
+
+// A replayer replays a run and compares it with the saved one.
+type replayer struct {
+	*replayOptions
+	recorded string // trace hash of the saved run; "" if there is none
+}
+
+// run replays a run, optionally stopping at an event.
+func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) {
 	stop := o.until
 	if o.event != 0 {
 		stop = lab.AfterEvent(uint64(o.event))
@@ -26,13 +56,13 @@ func replay(sh *shell, o *options, operands []string) (code int, err error) {
 	if err := o.checkReplay(sh, stop); err != nil {
 		return exitInvalid, err
 	}
-	s, recorded, err := o.run(sh, operands[0])
+	s, recorded, err := o.findRun(sh, operands[0])
 	if err != nil {
 		return exitInvalid, err
 	}
 	out := bufio.NewWriter(sh.stdout)
 	defer out.Flush()
-	r := replayFlags{o, recorded}
+	r := replayer{o, recorded}
 	if o.step {
 		code, err = r.stepThrough(sh, s, stop, out)
 	} else {
@@ -42,9 +72,9 @@ func replay(sh *shell, o *options, operands []string) (code int, err error) {
 }
 
 // checkReplay returns what is wrong with the flags together.
-func (o *options) checkReplay(sh *shell, stop lab.Stop) error {
+func (o *replayOptions) checkReplay(sh *shell, stop lab.Stop) error {
 	switch {
-	case o.given["until"] && o.event != 0:
+	case o.given("until") && o.event != 0:
 		return errors.New("-until and -event both say where to stop, want one of them")
 	case o.step && o.json:
 		return errors.New("-step is for people, -json for programs: want one of them")
@@ -60,12 +90,12 @@ func (o *options) checkReplay(sh *shell, stop lab.Stop) error {
 }
 
 // execute runs the scenario once more, and prints what was asked for.
-func (r *replayFlags) execute(
+func (r *replayer) execute(
 	sh *shell, s *scenario.Scenario, stop lab.Stop, out *bufio.Writer,
 ) (int, error) {
 	var sinks sinks
 	if !r.json {
-		sinks.tell(sh, s, r.options, out)
+		sinks.tell(sh, s, r.storyOptions, out)
 	}
 	walk := new(lab.Lab).Walk(s, *s.Seed, sinks.observe())
 	if r.breaks {
@@ -95,7 +125,7 @@ func lastEvent(s *scenario.Scenario, stop lab.Stop) uint64 {
 }
 
 // show prints the state at which a run has stopped.
-func (r *replayFlags) show(moment *lab.Moment, width int, out io.Writer) error {
+func (r *replayer) show(moment *lab.Moment, width int, out io.Writer) error {
 	if !r.json {
 		return moment.World.WriteText(out, min(width, text.Width))
 	}
@@ -104,7 +134,7 @@ func (r *replayFlags) show(moment *lab.Moment, width int, out io.Writer) error {
 }
 
 // conclude prints the verdict on a run that has ended, and compares it with the one that was kept.
-func (r *replayFlags) conclude(sh *shell, result *lab.Result, out io.Writer) (int, error) {
+func (r *replayer) conclude(sh *shell, result *lab.Result, out io.Writer) (int, error) {
 	if r.isOther(sh, r.recorded, result.Hash) {
 		result.Status = lab.Nondeterministic
 	}

@@ -18,8 +18,39 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// run is sim run, and the main job.
-func run(sh *shell, o *options, _ []string) (code int, err error) {
+// runOptions holds the flags of sim run.
+type runOptions struct {
+	scenarioOptions
+	storyOptions
+	json, verify, view bool
+	trace              string // -jsonl-trace
+	dir                string // -out
+}
+
+func (o *runOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.scenarioFlag(),
+		o.seedFlag(),
+		o.setFlag(),
+		o.verboseFlag(),
+		o.quietFlag(),
+		o.followFlag(),
+		{"json", "", &o.json, "", `print one JSON object instead of story and verdict`},
+		{"jsonl-trace", "FILE", &o.trace, "",
+			`write every record to the file, in place of an earlier trace; - prints them instead of
+			the story`},
+		{"verify", "", &o.verify, "", `run twice, and compare record by record`},
+		{"out", "DIR", &o.dir, "",
+			`keep the run in the folder DIR, in place of an earlier one of the same scenario. A run
+			that fails is always kept, in results/<scenario>-<seed>, and results/latest leads to
+			it`},
+		{"view", "", &o.view, "", `keep the run, and open its index.html in a browser`},
+	}
+}
+
+// run runs one scenario with one seed.
+func (o *runOptions) run(sh *shell, operands []string) (code int, err error) {
+	o.useOperand(operands)
 	if (o.verbose || o.speed != 0) && (o.json || o.trace == "-") {
 		return exitInvalid, fmt.Errorf("%s tells a story, and stdout is to hold something else: "+
 			"want no %[1]s, or neither -json nor -jsonl-trace -", o.storyFlag())
@@ -42,25 +73,9 @@ func run(sh *shell, o *options, _ []string) (code int, err error) {
 	return code, errors.Join(err, out.Flush())
 }
 
-// storyFlag returns the flag by which a story is wanted.
-func (o *options) storyFlag() string {
-	if o.speed != 0 {
-		return "-follow"
-	}
-	return "-v"
-}
-
-// checkStory returns what is wrong with the flags that say how a story is told.
-func (o *options) checkStory() error {
-	if o.quiet && (o.verbose || o.speed != 0) {
-		return fmt.Errorf("%s tells a story, -q none: want one of them", o.storyFlag())
-	}
-	return nil
-}
-
 // execute runs the scenario, and prints what was asked for. Errors of writing are reported last:
 // the verdict is printed all the same.
-func (o *options) execute(sh *shell, s *scenario.Scenario, out *bufio.Writer) (int, error) {
+func (o *runOptions) execute(sh *shell, s *scenario.Scenario, out *bufio.Writer) (int, error) {
 	seed, fresh := rand.Uint64(), s.Seed == nil
 	if !fresh {
 		seed = *s.Seed
@@ -84,7 +99,7 @@ func (o *options) execute(sh *shell, s *scenario.Scenario, out *bufio.Writer) (i
 		fmt.Fprintf(line, "%s -scenario %s\n\n", sh.name(), o.words(seed))
 	}
 	if hasStory {
-		sinks.tell(sh, s, o, out)
+		sinks.tell(sh, s, o.storyOptions, out)
 	}
 	begin := time.Now()
 	result := o.runOnceOrTwice(sh, s, seed, sinks.observe())
@@ -114,16 +129,7 @@ func (o *options) execute(sh *shell, s *scenario.Scenario, out *bufio.Writer) (i
 	return exitCode(result.Status), err
 }
 
-// writeVerdict writes the verdict on a run and, with -v, what the run did not show.
-func (o *options) writeVerdict(sh *shell, result *lab.Result, out io.Writer) error {
-	err := result.WriteVerdict(out, sh.width)
-	if o.verbose {
-		err = errors.Join(err, result.WriteMissing(out, sh.width))
-	}
-	return err
-}
-
-func (o *options) runOnceOrTwice(
+func (o *runOptions) runOnceOrTwice(
 	sh *shell, s *scenario.Scenario, seed uint64, sink record.Sink,
 ) lab.Result {
 	if !o.verify {
@@ -140,7 +146,7 @@ func (o *options) runOnceOrTwice(
 
 // keepResults writes the folder of results, if it is wanted or the run failed, and shows it if
 // asked to. Only a folder that was asked for can be an error; for others a warning is enough.
-func (o *options) keepResults(
+func (o *runOptions) keepResults(
 	sh *shell, s *scenario.Scenario, result *lab.Result, wall time.Duration,
 ) error {
 	dir := o.dir

@@ -89,8 +89,8 @@ func (sh *shell) variable(name string) string {
 // warnOfVariables warns of variables that look like ours, but stand in for no flag.
 func (sh *shell) warnOfVariables() {
 	var known []string
-	for _, f := range new(options).flags() {
-		known = append(known, strings.ToLower(variableOf(f.name)))
+	for _, name := range flagVariables() {
+		known = append(known, strings.ToLower(name))
 	}
 	for _, v := range sh.environment {
 		name, _, _ := strings.Cut(v, "=")
@@ -140,7 +140,7 @@ func (sh *shell) refuseAs(
 ) int {
 	if errors.Is(err, errHelp) {
 		topic, _, _ := strings.Cut(command, " ")
-		return sh.end(help(sh, nil, []string{topic}))
+		return sh.end(help(sh, []string{topic}))
 	}
 	if list := (*scenario.Error)(nil); errors.As(err, &list) {
 		for _, line := range list.Lines() {

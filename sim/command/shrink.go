@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"time"
 
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/results"
@@ -15,22 +16,58 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// shrinkFlags are the flags of sim shrink and sim cause.
-type shrinkFlags struct{ *options }
+// caseOptions holds the flags with which sim shrink and sim cause find and write a minimal case.
+type caseOptions struct {
+	scenarioOptions
+	file   string // -o
+	events uint64
+	budget time.Duration
+}
 
-// runShrink is sim shrink.
-func runShrink(sh *shell, o *options, operands []string) (int, error) {
+func (o *caseOptions) eventsFlag() flagDefinition {
+	return flagDefinition{"events", "N", &o.events, "100000000",
+		`end after so many events in all runs that are tried; one of a WebAssembly module counts
+		as fifty`}
+}
+
+func (o *caseOptions) budgetFlag() flagDefinition {
+	return flagDefinition{"budget", "T", &o.budget, "", `end after this time, such as 30s`}
+}
+
+// shrinkOptions holds the flags of sim shrink.
+type shrinkOptions struct {
+	caseOptions
+	known bool
+}
+
+func (o *shrinkOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.operandSeedFlag(),
+		o.setFlag(),
+		{"o", "FILE", &o.file, "",
+			`write the case to a file, in place of an earlier one; to stdout if not given`},
+		{"known", "", &o.known, "",
+			`make the case expect its failure: it passes while the bug is there`},
+		o.eventsFlag(),
+		o.budgetFlag(),
+	}
+}
+
+// run reduces a failing run to a minimal scenario.
+func (o *shrinkOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, caseKind); err != nil {
 		return code, err
 	}
-	r := shrinkFlags{o}
-	stop := newStopping(r.budget)
+	stop := newStopping(o.budget)
 	defer stop.release()
-	s, small, err := r.shrink(sh, operands[0], stop)
-	if small == nil {
+	s, small, from, err := o.shrink(sh, operands[0], stop)
+	if err != nil {
 		return exitInvalid, err
 	}
-	if err != nil {
+	if o.known {
+		small.ExpectFailure()
+	}
+	if err := o.writeCase(sh, &small, from); err != nil {
 		return exitOutput, err
 	}
 	if caught := stop.caught(); caught != 0 {
@@ -38,14 +75,14 @@ func runShrink(sh *shell, o *options, operands []string) (int, error) {
 		return exitSignal + int(caught), nil
 	}
 	if harm, found := small.HarmOf(s, *s.Seed); found {
-		sh.tell("to see what harm comes of it: %s shrink %s", sh.name(), r.harmfulRun(s, harm))
+		sh.tell("to see what harm comes of it: %s shrink %s", sh.name(), o.harmfulRun(s, harm))
 	}
 	return exitPass, nil
 }
 
 // harmfulRun returns the arguments that name a run that does harm.
-func (r *shrinkFlags) harmfulRun(s *scenario.Scenario, harm shrink.Harm) string {
-	name, set := r.scenario, assigned(r.allSet)
+func (o *caseOptions) harmfulRun(s *scenario.Scenario, harm shrink.Harm) string {
+	name, set := o.scenario, assigned(o.allSet)
 	if isKept(name) {
 		name = filepath.Join(name, results.ScenarioFile)
 	}
@@ -61,55 +98,56 @@ func (r *shrinkFlags) harmfulRun(s *scenario.Scenario, harm shrink.Harm) string 
 // caseKind is the kind of files that hold a smallest case.
 var caseKind = results.Kind{By: "sim shrink", Is: scenario.IsShrunk}
 
-// shrink finds the run of that name, shrinks it, and writes the case to its file, or to stdout if
-// there is none or it cannot be written: the case may be the work of hours.
-func (r *shrinkFlags) shrink(
+// shrink finds the named run and shrinks it. It returns the original scenario, the minimal case,
+// and a description of the run that the case came from.
+func (o *caseOptions) shrink(
 	sh *shell, name string, stop *stopping,
-) (s *scenario.Scenario, small *shrink.Case, err error) {
-	s, recorded, err := r.run(sh, name)
+) (s *scenario.Scenario, small shrink.Case, from string, err error) {
+	s, recorded, err := o.findRun(sh, name)
 	if err != nil {
-		return nil, nil, err
+		return nil, small, "", err
 	}
 	if s.Cluster.ByHand.After != 0 {
-		return nil, nil, fmt.Errorf("%s goes on by hand, want a run without steps: these name "+
-			"events and messages that a smaller case would not have", r.scenario)
+		return nil, small, "", fmt.Errorf("%s goes on by hand, want a run without steps: these "+
+			"name events and messages that a smaller case would not have", o.scenario)
 	}
 	if recorded != "" {
-		r.isOther(sh, recorded, new(lab.Lab).Run(s, *s.Seed, nil).Hash)
+		o.isOther(sh, recorded, new(lab.Lab).Run(s, *s.Seed, nil).Hash)
 	}
-	found, from, err := r.search(sh, s, stop)
-	if err != nil {
-		return s, nil, err
-	}
-	if r.known {
-		found.ExpectFailure()
-	}
+	small, from, err = o.search(sh, s, stop)
+	return s, small, from, err
+}
+
+// writeCase writes the case to the -o file. If there is none, or the write fails, it prints the
+// case and clears o.file: finding the case may have taken hours.
+func (o *caseOptions) writeCase(sh *shell, small *shrink.Case, from string) error {
 	write := func(w io.Writer) error {
-		_, err := w.Write(found.TOML(from, 100))
+		_, err := w.Write(small.TOML(from, 100))
 		return err
 	}
-	if err = sh.create("-o", r.file, caseKind, write); err != nil && r.file != "" {
-		r.file, err = "", errors.Join(err, write(sh.stdout))
+	err := sh.create("-o", o.file, caseKind, write)
+	if err != nil && o.file != "" {
+		o.file, err = "", errors.Join(err, write(sh.stdout))
 	}
-	return s, &found, err
+	return err
 }
 
 // search shrinks the run, and returns in words where the case is from. If a run that is expected to
 // fail does not, it looks for a similar one that does.
-func (r *shrinkFlags) search(
+func (o *caseOptions) search(
 	sh *shell, s *scenario.Scenario, stop *stopping,
 ) (small shrink.Case, from string, err error) {
 	options := shrink.Options{
-		Events: r.events, GoOn: stop.goesOn,
+		Events: o.events, GoOn: stop.goesOn,
 		Tell: func(c *shrink.Case) { sh.tell("%s", sizeOf(c)) },
 	}
-	from = r.scenario + " with seed "
+	from = o.scenario + " with seed "
 	small, fails := shrink.Shrink(s, *s.Seed, options)
 	if fails {
 		return small, from + strconv.FormatUint(*s.Seed, 10), nil
 	}
 	text := fmt.Sprintf("%s with seed %d passes all checks, or fails only finished, which "+
-		"has no smaller case: want a run that fails another", r.scenario, *s.Seed)
+		"has no smaller case: want a run that fails another", o.scenario, *s.Seed)
 	if s.Expect.Result != "fail" {
 		return small, from, errors.New(text)
 	}

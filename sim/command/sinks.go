@@ -12,9 +12,56 @@ import (
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
+
+// storyOptions holds the flags that control how sim run and sim replay print the timeline.
+type storyOptions struct {
+	verbose, quiet bool
+	speed          speed // -follow
+}
+
+func (o *storyOptions) verboseFlag() flagDefinition {
+	return flagDefinition{"v", "", &o.verbose, "",
+		`print every record, one a line, and which situations were not seen`}
+}
+
+func (o *storyOptions) quietFlag() flagDefinition {
+	return flagDefinition{"q", "", &o.quiet, "", `print only the verdict`}
+}
+
+func (o *storyOptions) followFlag() flagDefinition {
+	return flagDefinition{"follow", "[SPEED]", &o.speed, "",
+		`print each line when its time comes: 1 is real time, 0.1 ten times slower, and 0.01 if
+		there is no SPEED; long silences are cut short`}
+}
+
+// storyFlag returns the flag that requested the timeline, for use in an error message.
+func (o *storyOptions) storyFlag() string {
+	if o.speed != 0 {
+		return "-follow"
+	}
+	return "-v"
+}
+
+// checkStory rejects -q in combination with -v or -follow.
+func (o *storyOptions) checkStory() error {
+	if o.quiet && (o.verbose || o.speed != 0) {
+		return fmt.Errorf("%s tells a story, -q none: want one of them", o.storyFlag())
+	}
+	return nil
+}
+
+// writeVerdict writes the verdict and, with -v, the coverage points that the run did not reach.
+func (o *storyOptions) writeVerdict(sh *shell, result *lab.Result, out io.Writer) error {
+	err := result.WriteVerdict(out, sh.width)
+	if o.verbose {
+		err = errors.Join(err, result.WriteMissing(out, sh.width))
+	}
+	return err
+}
 
 // sinks are the destinations of a run's records: a story, a file, both or neither.
 type sinks struct {
@@ -26,7 +73,7 @@ type sinks struct {
 }
 
 // tell adds a story, unless -q is given.
-func (k *sinks) tell(sh *shell, s *scenario.Scenario, o *options, out *bufio.Writer) {
+func (k *sinks) tell(sh *shell, s *scenario.Scenario, o storyOptions, out *bufio.Writer) {
 	if o.quiet {
 		return
 	}

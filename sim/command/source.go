@@ -20,8 +20,22 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// assignments returns what is set besides the file: first by the environment, then by flags.
-func (o *options) assignments(sh *shell) ([]scenario.Assignment, error) {
+// setOptions holds -set for the commands that combine it with SIM_SET.
+type setOptions struct {
+	set    []scenario.Assignment
+	allSet []scenario.Assignment // result of the last call to assignments
+}
+
+func (o *setOptions) setFlag() flagDefinition {
+	return flagDefinition{"set", "KEY=VALUE", &o.set, "",
+		`a value that replaces the scenario's: -set network.loss=0.1; can be repeated. SIM_SET
+		may hold several, one a line. A wrong value in the file is an error all the same;
+		whether values fit together is checked after all are set`}
+}
+
+// assignments returns the values that override a scenario file: those in SIM_SET, then those of
+// -set.
+func (o *setOptions) assignments(sh *shell) ([]scenario.Assignment, error) {
 	o.allSet = nil
 	for line := range strings.Lines(sh.variable("SIM_SET")) {
 		if strings.TrimSpace(line) == "" {
@@ -35,37 +49,77 @@ func (o *options) assignments(sh *shell) ([]scenario.Assignment, error) {
 		o.allSet = append(o.allSet, a)
 	}
 	o.allSet = append(o.allSet, o.set...)
-	if !o.given["seed"] {
-		return o.allSet, nil
-	}
-	a := scenario.Assignment{
-		Key: "seed", Value: strconv.Quote(o.seed), // a text, since a TOML integer has a sign
-		Origin: "-seed", Said: cmp.Or(o.named, "-seed "+text.Word(o.seed)),
-	}
-	if !o.typed["seed"] {
-		a.Origin, a.Said = "environment (SIM_SEED)", "SIM_SEED="+o.seed
-	}
-	return append(slices.Clone(o.allSet), a), nil
+	return o.allSet, nil
 }
 
-// load reads the scenario. It may be named together with its seed, as in default@42: that counts
-// more than a seed of the environment.
-func (o *options) load(
-	sh *shell, first ...scenario.Assignment,
-) (scenario.Resolved, error) {
-	if name, seed, ok := cutSeed(o.scenario); ok {
-		if o.typed["seed"] {
-			return scenario.Resolved{}, fmt.Errorf("%s and -seed %s are two seeds, want one",
-				text.Line(o.scenario), text.Line(o.seed))
-		}
-		o.named, o.scenario, o.seed = text.Word(o.scenario), name, seed
-		o.given["seed"], o.typed["seed"] = true, true
+// scenarioOptions selects a scenario, its overrides, and its seed.
+type scenarioOptions struct {
+	setOptions
+	scenario string // from -scenario or an operand
+	seed     seedOption
+}
+
+// A seedOption is an unparsed seed and its origin.
+type seedOption struct {
+	value   string
+	origin  flagOrigin
+	operand string // the argument that contained the seed, such as default@42; "" for -seed
+}
+
+func (o *scenarioOptions) scenarioFlag() flagDefinition {
+	return flagDefinition{"scenario", "NAME", &o.scenario, "default",
+		`a file, or a built-in scenario, also NAME@SEED`}
+}
+
+func (o *scenarioOptions) seedFlag() flagDefinition {
+	return flagDefinition{"seed", "N", &o.seed, "",
+		`a number below 2^64, decimal or 0x..., or a git commit hash; otherwise the scenario's
+		own seed, or a new one, which is printed first`}
+}
+
+// operandSeedFlag returns -seed for the commands whose operand names a run.
+func (o *scenarioOptions) operandSeedFlag() flagDefinition {
+	return flagDefinition{"seed", "N", &o.seed, "", `of a scenario, as in run`}
+}
+
+// useOperand lets an optional operand override -scenario.
+func (o *scenarioOptions) useOperand(operands []string) {
+	if len(operands) > 0 {
+		o.scenario = operands[0]
 	}
+}
+
+// assignmentsWithSeed returns [setOptions.assignments], followed by the seed if one was given.
+func (o *scenarioOptions) assignmentsWithSeed(sh *shell) ([]scenario.Assignment, error) {
 	set, err := o.assignments(sh)
+	if err != nil || o.seed.origin == fromDefault {
+		return set, err
+	}
+	a := scenario.Assignment{
+		Key: "seed", Value: strconv.Quote(o.seed.value), // quoted: TOML integers are signed
+		Origin: "-seed", Said: cmp.Or(o.seed.operand, "-seed "+text.Word(o.seed.value)),
+	}
+	if o.seed.origin == fromEnvironment {
+		a.Origin, a.Said = "environment (SIM_SEED)", "SIM_SEED="+o.seed.value
+	}
+	return append(slices.Clone(set), a), nil
+}
+
+// load reads the scenario. A seed in its name, as in default@42, overrides SIM_SEED.
+func (o *scenarioOptions) load(sh *shell) (scenario.Resolved, error) {
+	if name, seed, ok := cutSeed(o.scenario); ok {
+		if o.seed.origin == fromArguments {
+			return scenario.Resolved{}, fmt.Errorf("%s and -seed %s are two seeds, want one",
+				text.Line(o.scenario), text.Line(o.seed.value))
+		}
+		o.seed = seedOption{value: seed, origin: fromArguments, operand: text.Word(o.scenario)}
+		o.scenario = name
+	}
+	set, err := o.assignmentsWithSeed(sh)
 	if err != nil {
 		return scenario.Resolved{}, err
 	}
-	return load(o.scenario, append(first, set...))
+	return load(o.scenario, set)
 }
 
 // cutSeed parts a scenario from its seed, as in default@42. A file may have an @ in its name.
@@ -77,12 +131,14 @@ func cutSeed(argument string) (name, seed string, ok bool) {
 	return argument[:at], argument[at+1:], true
 }
 
-// run returns the run that an argument names, a folder of results or a scenario with a seed, and
-// the hash of the trace that was kept of it, "" if none was.
-func (o *options) run(sh *shell, name string) (run *scenario.Scenario, recorded string, err error) {
+// findRun returns the run that name identifies: a results directory, or a scenario with a seed. For
+// a results directory, recorded is the saved trace hash; otherwise it is "".
+func (o *scenarioOptions) findRun(
+	sh *shell, name string,
+) (run *scenario.Scenario, recorded string, err error) {
 	o.scenario = name
 	if isKept(name) {
-		if o.typed["set"] || o.typed["seed"] {
+		if len(o.set) > 0 || o.seed.origin == fromArguments {
 			return nil, "", fmt.Errorf("a folder of results has its seed and its values; to "+
 				"change them run %s", text.Word(filepath.Join(name, results.ScenarioFile)))
 		}
@@ -105,6 +161,14 @@ func (o *options) run(sh *shell, name string) (run *scenario.Scenario, recorded 
 		text.Word(o.scenario))
 }
 
+// recordsOptions holds the flags of the commands that call [openRecords].
+type recordsOptions struct{ set []scenario.Assignment }
+
+func (o *recordsOptions) setFlag() flagDefinition {
+	return flagDefinition{"set", "KEY=VALUE", &o.set, "",
+		`a value of each scenario, as in run; SIM_SET does not count`}
+}
+
 // records are the records of a run that an argument names: a file of records, a folder of results,
 // or a scenario with a seed, which is run.
 type records struct {
@@ -123,9 +187,8 @@ type records struct {
 func openRecords(name string, set []scenario.Assignment) (records, error) {
 	r := records{name: name}
 	r.run = func() (*scenario.Scenario, string, error) {
-		o := newOptions()
-		o.set, o.typed["set"] = set, len(set) > 0
-		return o.run(new(shell), name)
+		o := scenarioOptions{setOptions: setOptions{set: set}}
+		return o.findRun(new(shell), name)
 	}
 	path := name
 	if isKept(name) {
@@ -170,7 +233,7 @@ func (r *records) close() {
 
 // isOther reports whether a run has another hash than the one that was kept, "" if none was. The
 // user learns of it too.
-func (o *options) isOther(sh *shell, recorded string, hash trace.Hash) bool {
+func (o *scenarioOptions) isOther(sh *shell, recorded string, hash trace.Hash) bool {
 	if recorded == "" || recorded == hash.String() {
 		return false
 	}
@@ -199,7 +262,7 @@ func isKept(name string) bool {
 }
 
 // words are the arguments that name the source, with a seed, whatever the environment says.
-func (o *options) words(seed uint64) string {
+func (o *scenarioOptions) words(seed uint64) string {
 	return wordsOf(o.scenario, seed, assigned(o.allSet))
 }
 

@@ -33,7 +33,7 @@ const stepCommands = `    Enter or n     the next event; n 10 goes ten on
 type stepper struct {
 	sh       *shell
 	scenario *scenario.Scenario
-	flags    *replayFlags
+	flags    *replayer
 	out      *bufio.Writer // to stdout, but while the run comes back to where it was
 
 	whole  lab.Result // of the run to its end
@@ -60,7 +60,7 @@ func (s sights) observe(r *record.Record) {
 
 // stepThrough goes to the last event before the stop, or to the first event without a stop, and
 // then follows the commands on stdin.
-func (r *replayFlags) stepThrough(
+func (r *replayer) stepThrough(
 	sh *shell, s *scenario.Scenario, stop lab.Stop, out *bufio.Writer,
 ) (int, error) {
 	p := stepper{sh: sh, scenario: s, flags: r, out: out, sights: sights{}}
@@ -182,7 +182,7 @@ func (p *stepper) goToSight(letter string) error {
 // begin starts the run and its story again.
 func (p *stepper) begin() {
 	p.sinks = sinks{}
-	p.sinks.tell(p.sh, p.scenario, p.flags.options, p.out)
+	p.sinks.tell(p.sh, p.scenario, p.flags.storyOptions, p.out)
 	tell := p.sinks.observe()
 	p.walk = new(lab.Lab).Walk(p.scenario, *p.scenario.Seed, func(r *record.Record) {
 		if len(p.event) > 0 && p.event[0].Event != r.Event {
@@ -220,7 +220,7 @@ func (p *stepper) tellEvent() {
 		fmt.Fprintln(p.out, "nothing is recorded of this event")
 	case !p.flags.verbose:
 		var records sinks
-		records.tell(p.sh, p.scenario, &options{verbose: true}, p.out)
+		records.tell(p.sh, p.scenario, storyOptions{verbose: true}, p.out)
 		for i := range p.event {
 			records.story.Observe(&p.event[i])
 		}

@@ -24,31 +24,98 @@ const studyBudget = 10 * time.Second
 // manySeeds are the seeds of a study that ends when it is sure enough, or its time is over.
 const manySeeds = "1-1000000"
 
-// studyFlags are the flags of sim study.
-type studyFlags struct {
-	campaignFlags
+// studyOptions holds the flags of sim study.
+type studyOptions struct {
+	campaignOptions
+	vary               []study.Axis
+	by, against, worse string
+	file               string // -o
+	html, svg, csv     string
+	json               bool
+}
+
+func (o *studyOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		o.scenarioFlag(),
+		{"set", "KEY=VALUE", &o.set, "",
+			`as in run, for all settings. Of what the file's own study compares, values of the same
+			key are left out, and those that do not fit`},
+		{"vary", "KEY=A,B,C", &o.vary, "",
+			`values to compare; any key of a scenario, as in -set. Given several times, all
+			combinations are tried. Commas within brackets and quotes belong to a value`},
+		{"by", "MEASURE", &o.by, "",
+			`what counts: see below; outage if not given, and for several files with faults the
+			first of standstill, marginless and outage in which they differ. With a second one, as
+			in outage,messages, that decides between settings that are about as good; else the
+			elections do`},
+		{"against", "VERSION", &o.against, "",
+			`compare no settings, but this version with another: a revision, a folder, a program, a
+			protocol, a module, or a file of -o. See sim help against`},
+		{"worse", "PERCENT", &o.worse, "",
+			`with -against, exit with 1 if a measure is worse by more than this, such as 10%; -by
+			says which measures count, if not all`},
+		{"o", "FILE", &o.file, "",
+			`keep what the runs cost, for a later -against FILE: in the other version, or without
+			-against in this one`},
+		{"seeds", "S", &o.seeds, "",
+			`which seeds, as in sweep. If not given, there are as many as it takes for the measure
+			that counts to be known within 5 %, and for one setting to win`},
+		o.workersFlag(),
+		{"budget", "T", &o.budget, "",
+			`begin no run after this time, such as 1m; 10s if neither this nor -seeds is given. How
+			close the numbers came is in the table`},
+		{"shard", "I/N", &o.shard, "1/1",
+			`with -seeds, one machine's part of them, as in sweep. The first 10, which say which
+			settings fail, are in each part. sim merge reports on all`},
+		{"resume", "FILE", &o.resume, "",
+			`as in sweep: write a line for each run to FILE, and run only what is missing there.
+			FILE knows the other flags, but for -by, -budget and -j`},
+		{"html", "FILE", &o.html, "",
+			`write a page too, to show to others: the answer, a plot and the numbers. Point at a
+			setting, or go there with the tab key, to see its runs`},
+		{"svg", "FILE", &o.svg, "", `write the plot alone, for a slide or a paper`},
+		{"csv", "FILE", &o.csv, "",
+			`write a line for each seed and setting. These three replace earlier files of their
+			kind, and no others`},
+		jsonReportFlag(&o.json),
+	}
+}
+
+// A studyRunner plans and runs a study that compares settings.
+type studyRunner struct {
+	campaignRunner
+	named bool // an operand or -scenario names the scenario
+	vary  []study.Axis
+	by    string
+	json  bool
 	files []studyFile
 }
 
-// runStudy is sim study.
-func runStudy(sh *shell, o *options, operands []string) (int, error) {
-	if err := o.checkNotEmpty(); err != nil {
+// run compares settings or, with -against or -o, versions.
+func (o *studyOptions) run(sh *shell, operands []string) (int, error) {
+	err := cmp.Or(o.checkNotEmpty("against", o.against), o.checkNotEmpty("worse", o.worse),
+		o.checkNotEmpty("o", o.file))
+	if err != nil {
 		return exitInvalid, err
 	}
 	if o.against != "" || o.file != "" || o.worse != "" {
 		return runAgainst(sh, o, operands)
 	}
 	if len(operands) > 0 {
-		o.scenario, o.given["scenario"] = operands[0], true
+		o.scenario = operands[0]
 	}
 	if len(operands) > 1 {
 		files := study.Axis{Key: study.Files, Values: operands}
 		o.vary = append([]study.Axis{files}, o.vary...)
 	}
-	w := studyFlags{campaignFlags{options: o, kind: study.Kind}, studyFiles(o)}
+	w := studyRunner{
+		campaignRunner: campaignRunner{campaignOptions: &o.campaignOptions, kind: study.Kind},
+		named:          len(operands) > 0 || o.given("scenario"),
+		vary:           o.vary, by: o.by, json: o.json, files: studyFiles(o),
+	}
 	w.scenario = cmp.Or(w.scenario, "default")
 	w.seeds = cmp.Or(w.seeds, manySeeds)
-	if err := cmp.Or(w.check(), w.checkFiles()); err != nil {
+	if err := cmp.Or(w.checkCampaign(), w.checkFiles()); err != nil {
 		return exitInvalid, err
 	}
 	plan, err := w.plan(sh)
@@ -59,7 +126,7 @@ func runStudy(sh *shell, o *options, operands []string) (int, error) {
 }
 
 // checkFiles refuses files that are no earlier ones of a study.
-func (w *studyFlags) checkFiles() error {
+func (w *studyRunner) checkFiles() error {
 	for _, f := range w.files {
 		if f.path == "-" {
 			return errReport
@@ -73,14 +140,14 @@ func (w *studyFlags) checkFiles() error {
 
 // plan returns the plan of the study. Settings without a flag come from the file that goes on or
 // from the scenario's file. [campaign.Lines.Open] checks that all agree.
-func (w *studyFlags) plan(sh *shell) (p study.Plan, err error) {
+func (w *studyRunner) plan(sh *shell) (p study.Plan, err error) {
 	shared, file, err := w.shared(sh)
 	p.Common = shared
 	if err != nil {
 		return p, err
 	}
 	begun, _ := file.(*study.Plan)
-	if p.Enough = !w.given["seeds"]; begun != nil {
+	if p.Enough = !w.given("seeds"); begun != nil {
 		p.Enough = p.Enough && begun.Enough
 	}
 	if p.Enough && p.Shard != campaign.Whole {
@@ -94,15 +161,15 @@ func (w *studyFlags) plan(sh *shell) (p study.Plan, err error) {
 	if err != nil {
 		return p, err
 	}
-	w.unnamed = begun == nil && !w.given["scenario"]
-	if begun != nil && !w.given["scenario"] {
+	w.unnamed = begun == nil && !w.named
+	if begun != nil && !w.named {
 		return p, w.take(&p, begun, assigned(set))
 	}
 	return p, w.compare(sh, &p, set)
 }
 
 // take takes the scenario from the plan of the file that goes on.
-func (w *studyFlags) take(p, begun *study.Plan, set []string) error {
+func (w *studyRunner) take(p, begun *study.Plan, set []string) error {
 	p.Name, p.Argument, p.Set = begun.Name, begun.Argument, begun.Set
 	p.Axes, p.Cells, p.Flags = begun.Axes, begun.Cells, begun.Flags
 	if len(w.vary) > 0 {
@@ -122,7 +189,7 @@ func (w *studyFlags) take(p, begun *study.Plan, set []string) error {
 const byFlag = "-by "
 
 // compare reads the scenario with all values that vary.
-func (w *studyFlags) compare(sh *shell, p *study.Plan, set []scenario.Assignment) (err error) {
+func (w *studyRunner) compare(sh *shell, p *study.Plan, set []scenario.Assignment) (err error) {
 	if p.Axes = w.vary; len(w.vary) == 0 {
 		if p.Axes, err = w.own(sh, set); err != nil {
 			return err
@@ -165,7 +232,7 @@ func (w *studyFlags) compare(sh *shell, p *study.Plan, set []scenario.Assignment
 
 // outlast has clients ask until all plans are over, unless -set says how much they ask. It returns
 // all that is set then.
-func (w *studyFlags) outlast(
+func (w *studyRunner) outlast(
 	p *study.Plan, set []scenario.Assignment,
 ) (all []scenario.Assignment, err error) {
 	plans := p.Plans()
@@ -190,7 +257,7 @@ func (w *studyFlags) outlast(
 
 // read loads the scenarios of all cells. It returns the first that can be, as -set alone need not
 // fit the file, and the names of all.
-func (w *studyFlags) read(
+func (w *studyRunner) read(
 	p *study.Plan, set []scenario.Assignment,
 ) (base scenario.Resolved, names []string, err error) {
 	err = study.Load(p.Axes, p.Cells, func(more []scenario.Assignment) (*scenario.Scenario, error) {
@@ -219,7 +286,7 @@ func (w *studyFlags) read(
 
 // misfit rewrites the error if none of the values in the scenario's file fits: it must not name
 // -vary, which nobody has typed.
-func (w *studyFlags) misfit(err error) error {
+func (w *studyRunner) misfit(err error) error {
 	why, isValue := strings.CutPrefix(err.Error(), "-vary ")
 	if !isValue {
 		return err
@@ -230,7 +297,7 @@ func (w *studyFlags) misfit(err error) error {
 
 // own returns the axes in the scenario's file, without the keys that are set. The values that are
 // set need not fit the file's other values.
-func (w *studyFlags) own(sh *shell, set []scenario.Assignment) (axes []study.Axis, err error) {
+func (w *studyRunner) own(sh *shell, set []scenario.Assignment) (axes []study.Axis, err error) {
 	s, err := load(w.scenario, set)
 	if err != nil && len(set) > 0 {
 		if file, wrong := load(w.scenario, nil); wrong == nil && len(file.Study.Vary) > 0 {
@@ -256,9 +323,9 @@ func sets(assignment, key string) bool {
 }
 
 // execute runs the study, prints the report, and returns the exit code.
-func (w *studyFlags) execute(sh *shell, s *study.Study) (int, error) {
+func (w *studyRunner) execute(sh *shell, s *study.Study) (int, error) {
 	return w.carryOut(sh, s, &s.Lines, progress{}, func() int {
-		report, o := s.Report(), sh.studyOptions(s)
+		report, o := s.Report(), sh.studyTextOptions(s)
 		err := sh.printStudy(report, w.json, o)
 		for _, f := range w.files {
 			if f.path == "" {
@@ -282,8 +349,8 @@ func (sh *shell) printStudy(report *study.Report, json bool, o study.TextOptions
 	return report.WriteText(sh.stdout, o)
 }
 
-// studyOptions has the commands to paste.
-func (sh *shell) studyOptions(s *study.Study) study.TextOptions {
+// studyTextOptions returns the commands that a report suggests.
+func (sh *shell) studyTextOptions(s *study.Study) study.TextOptions {
 	return study.TextOptions{
 		Again: sh.again(s),
 		Advice: func(c *study.Cell, seed, event uint64) string {
@@ -311,7 +378,7 @@ type studyFile struct {
 	write func(r *study.Report, to io.Writer, o study.TextOptions) error
 }
 
-func studyFiles(o *options) []studyFile {
+func studyFiles(o *studyOptions) []studyFile {
 	return []studyFile{
 		{"csv", o.csv, `^seed,status,`, (*study.Report).WriteCSV},
 		{"html", o.html, `^<!DOCTYPE html>[^{]*<meta name="generator" content="sim study`,

@@ -21,15 +21,59 @@ import (
 // allScenarios stands for all built-in scenarios that must pass.
 const allScenarios = "all"
 
-// sweepFlags are the flags of sim sweep.
-type sweepFlags struct{ campaignFlags }
+// sweepOptions holds the flags of sim sweep.
+type sweepOptions struct {
+	campaignOptions
+	sweepReportOptions
+	maxFailures uint64
+	jsonl       string
+}
 
-// runSweep is sim sweep.
-func runSweep(sh *shell, o *options, operands []string) (int, error) {
-	w := sweepFlags{campaignFlags{options: o, kind: sweep.Kind}}
-	if err := cmp.Or(w.check(), w.checkJUnit()); err != nil {
+func (o *sweepOptions) flags() []flagDefinition {
+	return append([]flagDefinition{
+		o.scenarioFlag(),
+		o.setFlag(),
+		{"seeds", "S", &o.seeds, "1-1000", `which seeds: 1-10000, or 7, or 1-100,500-600`},
+		o.workersFlag(),
+		{"budget", "T", &o.budget, "",
+			`start no seed after this time, such as 10m; what is missing is undecided`},
+		{"max-failures", "N", &o.maxFailures, "",
+			`end with the Nth failure, in the order of the scenarios and their seeds`},
+		{"shard", "I/N", &o.shard, "1/1",
+			`one machine's part: of every N seeds the Ith. With auto/N the index of this job in its
+			array is the I (Slurm, Kubernetes, GNU parallel)`},
+		{"jsonl", "FILE", &o.jsonl, "",
+			`write a line for each run to a new file; see sim help formats`},
+		{"resume", "FILE", &o.resume, "",
+			`continue the sweep of FILE: run what is missing there, and add it, or write all to the
+			file of -jsonl; damaged lines are reported and run again. FILE knows the scenarios,
+			seeds and shard. If it is new the sweep begins, so the same command does for every
+			attempt. A folder has a file for each shard`},
+	}, o.reportFlags()...)
+}
+
+// A sweepRunner plans and runs a sweep.
+type sweepRunner struct {
+	campaignRunner
+	*sweepReportOptions
+	maxFailures uint64
+}
+
+func (o *sweepOptions) runner() *sweepRunner {
+	runner := campaignRunner{campaignOptions: &o.campaignOptions, kind: sweep.Kind, jsonl: o.jsonl}
+	return &sweepRunner{runner, &o.sweepReportOptions, o.maxFailures}
+}
+
+// run runs many seeds in parallel and groups the failures.
+func (o *sweepOptions) run(sh *shell, operands []string) (int, error) {
+	err := o.checkCampaign()
+	if err == nil && o.jsonl == "-" {
+		err = errReport
+	}
+	if err = cmp.Or(err, o.checkJUnit()); err != nil {
 		return exitInvalid, err
 	}
+	w := o.runner()
 	plan, err := w.plan(sh, operands)
 	if err != nil {
 		return exitInvalid, err
@@ -43,14 +87,14 @@ func runSweep(sh *shell, o *options, operands []string) (int, error) {
 
 // plan returns the plan of the sweep. Settings without a flag come from the file that goes on.
 // [campaign.Lines.Open] checks that the two agree.
-func (w *sweepFlags) plan(sh *shell, operands []string) (p sweep.Plan, err error) {
+func (w *sweepRunner) plan(sh *shell, operands []string) (p sweep.Plan, err error) {
 	shared, file, err := w.shared(sh)
 	p = sweep.Plan{Common: shared, MaxFailures: w.maxFailures}
 	if err != nil {
 		return p, err
 	}
 	begun, _ := file.(*sweep.Plan)
-	if begun != nil && !w.given["max-failures"] {
+	if begun != nil && !w.given("max-failures") {
 		p.MaxFailures = begun.MaxFailures
 	}
 	set, err := w.assignments(sh)
@@ -119,14 +163,33 @@ func release(name string) sweep.Canary {
 }
 
 // execute runs what is left of the seeds, prints the report, and returns the exit code.
-func (w *sweepFlags) execute(sh *shell, r *sweep.Report) (int, error) {
+func (w *sweepRunner) execute(sh *shell, r *sweep.Report) (int, error) {
 	_, planned := r.Done()
 	p := progress{planned: planned, failures: r.Failures, endless: w.maxFailures == 0}
 	return w.carryOut(sh, r, &r.Lines, p, func() int { return w.conclude(sh, r) })
 }
 
+// sweepReportOptions holds the flags with which sim sweep and sim merge report on a sweep.
+type sweepReportOptions struct {
+	marks, quiet, json bool
+	keep               int
+	junit              string
+}
+
+func (o *sweepReportOptions) reportFlags() []flagDefinition {
+	return []flagDefinition{
+		{"marks", "", &o.marks, "",
+			`a table of all situations, each with its first seed, and those never seen`},
+		{"q", "", &o.quiet, "", `only failures, number of runs and verdict`},
+		{"keep", "N", &o.keep, "20", `how many failures are kept in folders at most`},
+		{"junit", "FILE", &o.junit, "",
+			`write the report for CI systems too, with a test for each kind of failure`},
+		jsonReportFlag(&o.json),
+	}
+}
+
 // conclude runs failures again, keeps them, prints the report, and returns the exit code.
-func (o *options) conclude(sh *shell, report *sweep.Report) int {
+func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 	report.Prove()
 	o.keepFailures(sh, report)
 	as := sweep.TextOptions{
@@ -152,7 +215,7 @@ func (sh *shell) adviceOn(s *sweep.Subject, seed, event uint64) string {
 }
 
 // keepFailures writes a folder of results for the shortest run of each group of failures.
-func (o *options) keepFailures(sh *shell, report *sweep.Report) {
+func (o *sweepReportOptions) keepFailures(sh *shell, report *sweep.Report) {
 	kept := 0
 	report.EachFailure(func(s *sweep.Subject, g *sweep.Group) bool {
 		if kept >= o.keep {
@@ -176,7 +239,7 @@ func (o *options) keepFailures(sh *shell, report *sweep.Report) {
 }
 
 // checkJUnit refuses a file for CI systems that could not be written, before the work of hours.
-func (o *options) checkJUnit() error {
+func (o *sweepReportOptions) checkJUnit() error {
 	if o.junit == "-" {
 		return errReport
 	}

@@ -106,9 +106,8 @@ func TestASweepWithoutItsCanaryIsVoid(t *testing.T) {
 		}
 		var stdout, stderr bytes.Buffer
 		sh := &shell{stdout: &stdout, stderr: &stderr}
-		w := sweepFlags{campaignFlags{
-			options: &options{json: test.json, seeds: "1-3", shard: "1/1", workers: 1}, kind: sweep.Kind,
-		}}
+		w := parseSweep(t, "-seeds", "1-3", "-j", "1")
+		w.json = test.json
 		plan, err := w.plan(sh, test.args)
 		if err != nil {
 			t.Fatal(err)
@@ -123,13 +122,22 @@ func TestASweepWithoutItsCanaryIsVoid(t *testing.T) {
 	}
 }
 
+// parseSweep returns the runner for sim sweep with the given flags.
+func parseSweep(t *testing.T, args ...string) *sweepRunner {
+	c, _ := commandNamed("sweep")
+	if _, err := c.parse(new(shell), args); err != nil {
+		t.Fatal(err)
+	}
+	return c.options.(*sweepOptions).runner()
+}
+
 // TestTwoSweepsOnOneFile: the second is refused, whichever way it names the file, and the file stays
 // that of the first; so is a merge that would replace it. When the first has ended it can go on.
 func TestTwoSweepsOnOneFile(t *testing.T) {
 	run := inFolder(t)
 	run("sweep default -seeds 1-3 -jsonl lines")
 	before := contents(t, "lines")
-	w := sweepFlags{campaignFlags{options: &options{seeds: "1-3", shard: "1/1"}, kind: sweep.Kind}}
+	w := parseSweep(t, "-seeds", "1-3")
 	plan, err := w.plan(&shell{}, []string{"default"})
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/atomicfile"
@@ -60,7 +61,7 @@ func sourceTree() (string, error) {
 }
 
 // zooList is sim zoo list.
-func zooList(sh *shell, _ *options, names []string) (int, error) {
+func zooList(sh *shell, names []string) (int, error) {
 	bugs, _, err := bugsNamed(names)
 	if err != nil {
 		return exitInvalid, err
@@ -81,8 +82,23 @@ func zooList(sh *shell, _ *options, names []string) (int, error) {
 	return exitPass, nil
 }
 
-// zooRun is sim zoo run: it shows how a bug is caught.
-func zooRun(sh *shell, o *options, names []string) (int, error) {
+// zooRunOptions holds the flags of sim zoo run.
+type zooRunOptions struct {
+	seed string
+	dir  string // -out
+}
+
+func (o *zooRunOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"seed", "N", &o.seed, "",
+			`a run of the scenario that the bug's file names, exit code 1 if it is not found
+			there`},
+		{"out", "DIR", &o.dir, "", `keep the results`},
+	}
+}
+
+// run shows how a bug is detected.
+func (o *zooRunOptions) run(sh *shell, names []string) (int, error) {
 	seed, err := strconv.ParseUint(cmp.Or(o.seed, "0"), 10, 64)
 	if err != nil {
 		return exitInvalid, fmt.Errorf("-seed %s, want a number", text.Word(o.seed))
@@ -121,7 +137,7 @@ func concludeBuild(sh *shell, err error) int {
 // showBug builds a bug, and runs it with the seed in the scenario that its file names. If no seed
 // is given, it runs the bug's smallest case, if there is one, or else the first seed that catches
 // it.
-func (o *options) showBug(
+func (o *zooRunOptions) showBug(
 	ctx context.Context, sh *shell, root string, b *zoo.Bug, seed uint64,
 ) error {
 	bench, err := atomicfile.NewFolder(os.TempDir())
@@ -154,8 +170,22 @@ func (o *options) showBug(
 	return cmp.Or(err, stdout)
 }
 
-// zooShrink is sim zoo shrink: it looks for the smallest case in which each bug is caught.
-func zooShrink(sh *shell, o *options, names []string) (int, error) {
+// zooShrinkOptions holds the flags of sim zoo shrink.
+type zooShrinkOptions struct {
+	dir     string // -out
+	workers int
+}
+
+func (o *zooShrinkOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"out", "DIR", &o.dir, "", `a file for each of several bugs, or of all`},
+		{"j", "N", &o.workers, "",
+			`how many searches at once; as many as there are cores if not given`},
+	}
+}
+
+// run finds the smallest scenario that detects each bug.
+func (o *zooShrinkOptions) run(sh *shell, names []string) (int, error) {
 	if o.workers < 1 || o.dir == "" && len(names) != 1 {
 		return exitInvalid, errors.New("zoo shrink prints the case of one bug; for more want " +
 			"-out DIR, a folder for their files")
@@ -193,42 +223,75 @@ func zooShrink(sh *shell, o *options, names []string) (int, error) {
 	return concludeBuild(sh, err), nil
 }
 
-// huntFlags are the flags of sim zoo hunt.
-type huntFlags struct{ *options }
+// zooHuntOptions holds the flags of sim zoo hunt.
+type zooHuntOptions struct {
+	hunts                     zoo.Hunts
+	budget                    time.Duration
+	strategies, judge, resume string
+	workers                   int
+	json                      bool
+}
 
-// zooHunt is sim zoo hunt: it measures how soon bugs are found.
-func zooHunt(sh *shell, o *options, names []string) (int, error) {
-	h := huntFlags{o}
-	found, err := h.prepare(names)
+func (o *zooHuntOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"runs", "N", &o.hunts.Catches, "20", `a hunt ends when it has found the bug so often`},
+		{"seeds", "N", &o.hunts.Seeds, "100000", `or after so many seeds`},
+		{"budget", "T", &o.budget, "45m", `end after this time, of which each hunt has its share`},
+		{"strategy", "WHERE", &o.strategies, zoo.DefaultStrategies,
+			`where to look: ` + strategiesText() + `or a built-in scenario, or a file in
+			testdata/zoo`},
+		{"judges", "CHECKS", &o.judge, "named",
+			`which checks count: named, those that the bug's file names; theorem, what Raft
+			promises; clients, linearizability alone`},
+		{"j", "N", &o.workers, "",
+			`how many hunts at once; as many as there are cores if not given`},
+		{"resume", "FILE", &o.resume, "",
+			`continue the hunts of FILE, and keep there what is found`},
+		{"json", "", &o.json, "",
+			`print everything as JSON; caught and need are for named, theorem and clients in turn`},
+	}
+}
+
+// strategiesText describes the strategies of sim zoo hunt that are no scenario.
+func strategiesText() (all string) {
+	for _, s := range zoo.Strategies {
+		all += s.Name + ", " + s.About + "; "
+	}
+	return all
+}
+
+// run measures how quickly bugs are detected.
+func (o *zooHuntOptions) run(sh *shell, names []string) (int, error) {
+	found, err := o.prepare(names)
 	if err != nil {
 		return exitInvalid, err
 	}
-	stop := newStopping(h.budget)
+	stop := newStopping(o.budget)
 	defer stop.release()
-	return h.execute(sh, stop, &found), nil
+	return o.execute(sh, stop, &found), nil
 }
 
 // prepare reads what the flags name.
-func (h *huntFlags) prepare(names []string) (found zoo.Power, err error) {
-	c := &h.hunts
-	c.Workers = h.workers
-	if c.Catches < 1 || c.Seeds < 1 || c.Workers < 1 || h.budget <= 0 {
+func (o *zooHuntOptions) prepare(names []string) (found zoo.Power, err error) {
+	c := &o.hunts
+	c.Workers = o.workers
+	if c.Catches < 1 || c.Seeds < 1 || c.Workers < 1 || o.budget <= 0 {
 		return found, errors.New("-runs, -seeds, -j and -budget want more than 0")
 	}
-	if c.Word, err = zoo.ParseWord(h.judge); err != nil {
+	if c.Word, err = zoo.ParseWord(o.judge); err != nil {
 		return found, fmt.Errorf("-judges %w", err)
 	}
 	if c.Bugs, c.Root, err = bugsNamed(names); err != nil {
 		return found, err
 	}
-	if c.Strategies, err = zoo.ParseStrategies(c.Root, h.strategies); err != nil {
+	if c.Strategies, err = zoo.ParseStrategies(c.Root, o.strategies); err != nil {
 		return found, fmt.Errorf("-strategy %w", err)
 	}
-	if h.resume == "" {
+	if o.resume == "" {
 		return found, nil
 	}
-	if found, err = zoo.ReadPower(h.resume); err == nil {
-		err = h.save(&found) // whether it can be is better known before the first hunt
+	if found, err = zoo.ReadPower(o.resume); err == nil {
+		err = o.save(&found) // whether it can be is better known before the first hunt
 	}
 	if err != nil {
 		err = fmt.Errorf("-resume: %w", err)
@@ -237,8 +300,8 @@ func (h *huntFlags) prepare(names []string) (found zoo.Power, err error) {
 }
 
 // save writes what is found to the file of -resume.
-func (h *huntFlags) save(found *zoo.Power) error {
-	err := results.Create(h.resume, results.Kind{}, func(w io.Writer) error {
+func (o *zooHuntOptions) save(found *zoo.Power) error {
+	err := results.Create(o.resume, results.Kind{}, func(w io.Writer) error {
 		text, err := found.JSON()
 		if err == nil {
 			_, err = w.Write(text)
@@ -251,24 +314,24 @@ func (h *huntFlags) save(found *zoo.Power) error {
 	return err
 }
 
-func (h *huntFlags) execute(sh *shell, ctx context.Context, found *zoo.Power) int {
-	h.hunts.Tell = func(f *zoo.Finding, all *zoo.Power) error {
-		if !h.json {
-			fmt.Fprintln(sh.stdout, f.Line(h.hunts.Word))
+func (o *zooHuntOptions) execute(sh *shell, ctx context.Context, found *zoo.Power) int {
+	o.hunts.Tell = func(f *zoo.Finding, all *zoo.Power) error {
+		if !o.json {
+			fmt.Fprintln(sh.stdout, f.Line(o.hunts.Word))
 		}
 		if len(f.Odd) > 0 {
 			sh.tell("%s: no catch: %s", f.Bug, strings.Join(f.Odd, "; "))
 		}
-		if h.resume == "" {
+		if o.resume == "" {
 			return nil
 		}
-		return h.save(all)
+		return o.save(all)
 	}
-	if !h.json {
+	if !o.json {
 		fmt.Fprintln(sh.stdout, zoo.FindingHeader)
 	}
-	err := h.hunts.Run(ctx, found)
-	if h.json {
+	err := o.hunts.Run(ctx, found)
+	if o.json {
 		text, _ := found.JSON()
 		sh.stdout.Write(text)
 	} else if sum := found.Sum(); sum != "" {
@@ -277,10 +340,10 @@ func (h *huntFlags) execute(sh *shell, ctx context.Context, found *zoo.Power) in
 	switch {
 	case err != nil:
 		return concludeBuild(sh, err)
-	case h.hunts.Missing(found) > 0:
+	case o.hunts.Missing(found) > 0:
 		sh.tell("sim: %d of %d hunts are not through (*): their time was over, or "+
-			"it was interrupted; with -resume they go on", h.hunts.Missing(found),
-			len(h.hunts.Bugs)*len(h.hunts.Strategies))
+			"it was interrupted; with -resume they go on", o.hunts.Missing(found),
+			len(o.hunts.Bugs)*len(o.hunts.Strategies))
 		return exitUndecided
 	}
 	return exitPass
