@@ -154,6 +154,7 @@ func (v *Server) addProtocol(s *server.Server) {
 
 func (v *Server) addNode(n *raft.Node) {
 	v.inside, v.Votes, v.HasLiveLeader = true, names(n.Votes()), n.HasLiveLeader()
+	v.Loyal = v.HasLiveLeader
 	if n.Role() != raft.Leader {
 		return
 	}

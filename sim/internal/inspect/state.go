@@ -96,6 +96,9 @@ type Server struct {
 	Leader        string `json:"leader"`    // of its term, as far as it knows
 	HasLiveLeader bool   `json:"loyal"`     // it grants no pre-vote: it knows of a leader, or leads
 
+	// Deprecated: Use HasLiveLeader, which has the same value.
+	Loyal bool `json:"-"`
+
 	Configuration Configuration `json:"configuration"` // in force, the newest that it has
 	Last          Position      `json:"last"`          // its last entry
 	Commit        uint64        `json:"commit"`        // commitIndex of Figure 2
