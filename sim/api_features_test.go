@@ -1,0 +1,246 @@
+package main_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// publicAPI returns one line for each feature of the importable packages, sorted. It includes the
+// exported fields and methods of all internal and unexported types that those packages expose.
+func publicAPI(t *testing.T) []string {
+	w := newAPIWalker()
+	for _, pkg := range publicPackages(t) {
+		w.walkPackage(pkg)
+	}
+	return slices.Sorted(maps.Keys(w.features))
+}
+
+// A compiledPackage is an entry in the output of go list.
+type compiledPackage struct {
+	ImportPath, Name, Dir, Export string
+	GoFiles                       []string
+}
+
+func goList(t *testing.T, env []string, args ...string) (packages []compiledPackage) {
+	t.Helper()
+	cmd := exec.Command("go", append([]string{"list", "-json=ImportPath,Name,Dir,Export,GoFiles"}, args...)...)
+	cmd.Dir, cmd.Env, cmd.Stderr = root, append(os.Environ(), env...), os.Stderr
+	out, err := cmd.Output()
+	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {
+		packages = append(packages, compiledPackage{})
+		err = d.Decode(&packages[len(packages)-1])
+	}
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	return packages
+}
+
+// publicPackages loads the packages that other modules can import. It reads the compiler's export
+// data, except for packages that build only inside a WebAssembly module.
+func publicPackages(t *testing.T) (public []*types.Package) {
+	exports := map[string]string{}
+	for _, p := range goList(t, nil, "-export", "-deps", "./...") {
+		exports[p.ImportPath] = p.Export
+	}
+	fset := token.NewFileSet()
+	compiled := importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) {
+		return os.Open(exports[path])
+	})
+	for _, p := range goList(t, []string{"GOOS=wasip1", "GOARCH=wasm"}, "-e", "./...") {
+		if p.Name == "main" || strings.Contains(p.ImportPath+"/", "/internal/") {
+			continue
+		}
+		pkg, err := compiled.Import(p.ImportPath)
+		if exports[p.ImportPath] == "" {
+			pkg, err = checkSource(fset, compiled, p)
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", p.ImportPath, err)
+		}
+		public = append(public, pkg)
+	}
+	return public
+}
+
+func checkSource(fset *token.FileSet, imports types.Importer, p compiledPackage) (*types.Package, error) {
+	var files []*ast.File
+	for _, name := range p.GoFiles {
+		f, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	config := types.Config{Importer: imports, IgnoreFuncBodies: true}
+	return config.Check(p.ImportPath, fset, files, nil)
+}
+
+// An apiWalker collects the features of packages and of the types that they refer to.
+type apiWalker struct {
+	features map[string]bool
+	visited  map[*types.TypeName]bool
+}
+
+func newAPIWalker() *apiWalker { return &apiWalker{map[string]bool{}, map[*types.TypeName]bool{}} }
+
+func (w *apiWalker) add(format string, args ...any) { w.features[fmt.Sprintf(format, args...)] = true }
+
+// qualified names an object by its package's name, not its path, so that internal packages can move.
+func qualified(o types.Object) string { return o.Pkg().Name() + "." + o.Name() }
+
+func (w *apiWalker) walkPackage(pkg *types.Package) {
+	w.add("%s: package %s", pkg.Name(), pkg.Path())
+	for _, name := range pkg.Scope().Names() {
+		o := pkg.Scope().Lookup(name)
+		if !o.Exported() {
+			continue
+		}
+		switch typ := w.format(o.Type()); o := o.(type) {
+		case *types.Const:
+			w.add("%s: const %s", qualified(o), typ)
+		case *types.Var:
+			w.add("%s: var %s", qualified(o), typ)
+		case *types.Func:
+			w.add("%s: %s", qualified(o), typ)
+		case *types.TypeName:
+			if o.IsAlias() {
+				w.add("%s: type = %s", qualified(o), typ)
+			}
+		}
+	}
+}
+
+// format returns a type without its aliases and parameter names, and visits the named types in it.
+func (w *apiWalker) format(t types.Type) string {
+	switch t := types.Unalias(t).(type) {
+	case *types.Named:
+		if t.Obj().Pkg() == nil {
+			return t.Obj().Name()
+		}
+		w.walkType(t.Origin())
+		if args := slices.Collect(t.TypeArgs().Types()); len(args) > 0 {
+			return qualified(t.Obj()) + "[" + w.formatList(args) + "]"
+		}
+		return qualified(t.Obj())
+	case *types.Pointer:
+		return "*" + w.format(t.Elem())
+	case *types.Slice:
+		return "[]" + w.format(t.Elem())
+	case *types.Array:
+		return "[...]" + w.format(t.Elem()) // lengths are constants such as record.KindCount, which grow
+	case *types.Map:
+		return "map[" + w.format(t.Key()) + "]" + w.format(t.Elem())
+	case *types.Chan:
+		w.format(t.Elem())
+	case *types.Signature:
+		return w.formatSignature(t)
+	case *types.Struct:
+		var fields []string
+		for f := range t.Fields() {
+			fields = append(fields, f.Name()+" "+w.format(f.Type()))
+		}
+		return "struct{" + strings.Join(fields, "; ") + "}"
+	}
+	return types.TypeString(types.Unalias(t), (*types.Package).Name)
+}
+
+func (w *apiWalker) formatList(list []types.Type) string {
+	var names []string
+	for _, t := range list {
+		names = append(names, w.format(t))
+	}
+	return strings.Join(names, ", ")
+}
+
+func (w *apiWalker) formatSignature(s *types.Signature) string {
+	list := func(tuple *types.Tuple) string {
+		var all []types.Type
+		for v := range tuple.Variables() {
+			all = append(all, v.Type())
+		}
+		return w.formatList(all)
+	}
+	text := "func(" + list(s.Params()) + ")"
+	if s.Variadic() {
+		text = "variadic " + text
+	}
+	if s.Results().Len() > 0 {
+		text += " (" + list(s.Results()) + ")"
+	}
+	return text
+}
+
+// walkType adds the features of a named type of this module.
+func (w *apiWalker) walkType(t *types.Named) {
+	if w.visited[t.Obj()] || !strings.HasPrefix(t.Obj().Pkg().Path(), module) {
+		return
+	}
+	w.visited[t.Obj()] = true
+	name := qualified(t.Obj())
+	switch u := t.Underlying().(type) {
+	case *types.Struct:
+		w.add("%s: type struct", name)
+		w.walkFields(name, u)
+		if types.Comparable(t) {
+			w.add("%s: comparable", name)
+		}
+	case *types.Interface:
+		var methods []string // on one line, because a new method breaks implementations
+		for m := range u.Methods() {
+			methods = append(methods, m.Name())
+		}
+		w.add("%s: type interface{%s}", name, strings.Join(methods, ", "))
+	default:
+		w.add("%s: type %s", name, w.format(u))
+	}
+	w.walkMethods(name, t)
+}
+
+// walkMethods adds the exported methods of a type, including promoted ones.
+func (w *apiWalker) walkMethods(name string, t types.Type) {
+	values := types.NewMethodSet(t)
+	if !types.IsInterface(t) {
+		t = types.NewPointer(t)
+	}
+	for m := range types.NewMethodSet(t).Methods() {
+		if !m.Obj().Exported() {
+			continue
+		}
+		kind := "method"
+		if values.Lookup(nil, m.Obj().Name()) == nil {
+			kind = "pointer method"
+		}
+		w.add("%s.%s: %s %s", name, m.Obj().Name(), kind, w.format(m.Type()))
+	}
+}
+
+// walkFields adds the exported fields of a struct, including those promoted from embedded structs.
+func (w *apiWalker) walkFields(name string, s *types.Struct) {
+	for f := range s.Fields() {
+		if f.Exported() {
+			w.add("%s.%s: field %s", name, f.Name(), w.format(f.Type()))
+		}
+		embedded := f.Type()
+		if p, ok := embedded.(*types.Pointer); ok {
+			embedded = p.Elem()
+		}
+		if inner, ok := embedded.Underlying().(*types.Struct); ok && f.Embedded() && inner != s {
+			w.walkFields(name, inner)
+		}
+	}
+}
