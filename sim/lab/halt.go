@@ -39,11 +39,17 @@ func (l *Lab) Halt(
 	return halted, l.judges.First(), nil
 }
 
-// unmetByHand is [unmet] for a run that goes on by hand. All steps must happen. Of the expectations
-// only the verdict counts: the others are about a run that goes its whole way.
-func (l *Lab) unmetByHand(e *scenario.Expect, r *Result) (words []string) {
-	if step := l.world.Unmet(); step != "" {
-		words = append(words, step)
+// checkSteps records the unmet expectations of a run with manual steps. All steps must happen. Of
+// the other expectations only the verdict counts, because the rest describe a complete run.
+func (l *Lab) checkSteps(e *scenario.Expect, r *Result) {
+	if message := l.world.Unmet(); message != "" {
+		unmet := Expectation{"step", "all steps to happen"}
+		if r.Events <= l.halts {
+			unmet = Expectation{
+				"by_hand_after", fmt.Sprintf("the run to go on by hand after event %d", l.halts),
+			}
+		}
+		r.UnmetExpectations, r.Unmet = append(r.UnmetExpectations, unmet), append(r.Unmet, message)
 	}
-	return append(words, unmet(&scenario.Expect{Result: e.Result, Check: e.Check}, r)...)
+	r.checkExpectations(&scenario.Expect{Result: e.Result, Check: e.Check})
 }

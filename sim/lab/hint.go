@@ -20,23 +20,29 @@ type Hint struct {
 	Says string `json:"says"`
 	Add  string `json:"add"` // lines of TOML for the scenario; "" for none
 
-	under string // the header that the lines begin with, if the scenario's file has that already
+	intro string // Says without the colon that leads to the lines
+	under string // the table header that Add starts with, if the scenario already has that table
 }
 
-// fit notes whether the file has the header of the lines. One in double brackets can come again.
+// fit completes a hint that has lines to add, and notes whether the scenario already has their
+// table. An array of tables can be repeated.
 func (h *Hint) fit(s *scenario.Scenario) {
+	if h.Add == "" {
+		return
+	}
+	h.intro, h.Says = h.Says, h.Says+":"
 	header, _, _ := strings.Cut(h.Add, "\n")
 	if s.Has(strings.Trim(header, "[]")) && !strings.HasPrefix(header, "[[") {
 		h.under = header
 	}
 }
 
-// text returns what people are told, and the lines that they can paste.
+// text returns the message to print and the lines to paste.
 func (h *Hint) text() (says, lines string) {
 	if h.under == "" {
 		return h.Says, h.Add
 	}
-	return strings.TrimSuffix(h.Says, ":") + " under " + h.under + ":", h.Add[len(h.under)+1:]
+	return h.intro + " under " + h.under + ":", h.Add[len(h.under)+1:]
 }
 
 // hints returns the hints for a run. One that a judge convicts needs none, but for the right way to
@@ -47,7 +53,7 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	if r.answersNothing(&s.Expect) {
 		hints = append(hints, Hint{
-			Says: "no request was answered, so the run shows little. If none need be, write:",
+			Says: "no request was answered, so the run shows little. If none need be, write",
 			Add:  "[expect]\nmin_answered_ratio = 0",
 		})
 	}
@@ -59,7 +65,7 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	if wrong, rho := s.ShortLeases(); wrong != "" {
 		hints = append(hints, Hint{
-			Says: wrong + ", though none was here. To have leases that are short enough, write:",
+			Says: wrong + ", though none was here. To have leases that are short enough, write",
 			Add:  "[clock]\nrho = " + rho,
 		})
 	}
@@ -74,14 +80,14 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 func withoutEffect(s *scenario.Scenario, r *Result) (hints []Hint) {
 	if s.Has("groups") && s.Cluster.Groups.Count == 0 {
 		hints = append(hints, Hint{
-			Says: "there are no other groups, so [groups] has no effect. To have some, write:",
+			Says: "there are no other groups, so [groups] has no effect. To have some, write",
 			Add:  "[groups]\ncount = 1000",
 		})
 	}
 	if s.Expect.MaxStale != 0 && r.Numbers.Stale.Reads == 0 {
 		hints = append(hints, Hint{
 			Says: "no server answered a read from its own store, so max_stale has no effect. " +
-				"To have all do so, write:",
+				"To have all do so, write",
 			Add: "[raft]\nreads = \"stale\"",
 		})
 	}
@@ -111,7 +117,7 @@ func (l *Lab) rightWay(s *scenario.Scenario) []Hint {
 	switch {
 	case slices.ContainsFunc(l.faults[i:], goesOn):
 		h.Says += "If no newer disk is left, there is no better way than this one. To check all " +
-			"but that loss, write:"
+			"but that loss, write"
 		h.Add = "[checks]\ndurability = false"
 	case !l.leavesMajority(f):
 		h.Says += "No majority is left to take in new servers. Go on from the one with the " +
@@ -164,7 +170,7 @@ func (l *Lab) undone(s *scenario.Scenario, r *Result) *Hint {
 	}
 	h := Hint{Says: "a change of the cluster was asked for and never done: " + few(changes)}
 	if !drawn && all > done {
-		h.Says += ". To have a run fail without it, write:"
+		h.Says += ". To have a run fail without it, write"
 		h.Add = fmt.Sprintf("[expect]\nat_least = {%v = %d}", coverage.ChangeDone, all)
 	}
 	return &h
@@ -191,7 +197,7 @@ func (l *Lab) withoutLoad(s *scenario.Scenario, r *Result) *Hint {
 		return nil
 	}
 	says := fmt.Sprintf("no request was open or to come when a fault was due: %s. The last one "+
-		"ended at %v. To have requests open during the faults, write:",
+		"ended at %v. To have requests open during the faults, write",
 		few(faults), l.demand.end.Sub(0))
 	return &Hint{Says: says, Add: moreRequests(s, last, until)}
 }

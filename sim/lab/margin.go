@@ -42,18 +42,17 @@ func (r *Result) marginInWords() string {
 	return words
 }
 
-// lacksMargin says what the scenario expects of the margin, and how low it was; "" if it was never
-// lower.
-func (r *Result) lacksMargin(expected *int) string {
+// checkMargin records an unmet expectation if the margin was ever lower than expected.
+func (r *Result) checkMargin(expected *int) {
 	_, least := r.Numbers.Margins.Range()
 	if expected == nil || least >= *expected {
-		return ""
+		return
 	}
 	what := "no standstill"
 	if *expected > 0 {
 		what = fmt.Sprintf("at least %s that may fail", text.Count(*expected, "more server"))
 	}
-	return fmt.Sprintf("%s at any time: %s", what, r.marginAt(least))
+	r.addUnmet("expect.min_margin", what+" at any time", r.marginAt(least))
 }
 
 // marginAt tells when just so many servers may fail.

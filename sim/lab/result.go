@@ -44,6 +44,8 @@ type Result struct {
 	Stuck  string   // why the run has no end, in words; then little else is known
 	Where  string   // in its code a guest has panicked, if that is known
 
+	UnmetExpectations []Expectation // identifies each element of Unmet
+
 	Ending          record.Ending
 	Events          uint64
 	Records         uint64
@@ -191,14 +193,13 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		r.Faults, _ = l.faultsAt(r.Violation.Event, r.Violation.At.Add(-later))
 	}
 	if l.halts != 0 {
-		r.Unmet = l.unmetByHand(&s.Expect, &r)
+		l.checkSteps(&s.Expect, &r)
 		r.Status = status(&s.Expect, &r)
 		return r
 	}
-	r.Unmet = unmet(&s.Expect, &r)
+	r.checkExpectations(&s.Expect)
 	if l.costs != nil {
-		counts := l.costs.Counts(int64(r.SentBytes))
-		r.Unmet = append(r.Unmet, tooCostly(s.Expect.MaxCost, counts)...)
+		r.checkCosts(s.Expect.MaxCost, l.costs.Counts(int64(r.SentBytes)))
 	}
 	r.Status = status(&s.Expect, &r)
 	if !l.Unread.Marks {

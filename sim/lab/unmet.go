@@ -5,74 +5,101 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 
-// unmet says in words what the scenario expects, and after a colon what the run shows instead.
-// Sweeps group runs by what stands before the colon: it is the same for all runs of a scenario.
-func unmet(e *scenario.Expect, r *Result) []string {
-	var words []string
-	add := func(format string, args ...any) { words = append(words, fmt.Sprintf(format, args...)) }
+// An Expectation identifies something that a scenario expects of a run. It is the same for all
+// runs of the scenario.
+type Expectation struct {
+	// Key is the scenario key, such as "expect.min_leaders", "expect.at_least.split_vote", or
+	// "step". Programs may rely on it.
+	Key string
+	// Summary describes the expectation for people. Its wording may change.
+	Summary string
+}
+
+// addUnmet records that the run does not meet an expectation, and what it shows instead.
+func (r *Result) addUnmet(key, summary, actual string) {
+	r.UnmetExpectations = append(r.UnmetExpectations, Expectation{key, summary})
+	r.Unmet = append(r.Unmet, summary+": "+actual)
+}
+
+// checkExpectations records the expectations that the run does not meet, except for cost limits.
+func (r *Result) checkExpectations(e *scenario.Expect) {
 	switch {
 	case e.Result != "fail" || r.convictedBy(e.Check):
 	case e.Check == "":
-		add("a check to fail: none did")
+		r.addUnmet("expect.result", "a check to fail", "none did")
 	default:
-		add("the check %s to fail: it did not", e.Check)
+		r.addUnmet("expect.check", fmt.Sprintf("the check %s to fail", e.Check), "it did not")
 	}
 	if r.answersNothing(e) || !r.answeredAtLeast(e.MinAnsweredRatio) {
-		add("%s answered: %s", requestsInWords(e.MinAnsweredRatio), r.Ops.answeredInWords())
+		r.addUnmet("expect.min_answered_ratio", requestsInWords(e.MinAnsweredRatio)+" answered",
+			r.Ops.answeredInWords())
 	}
 	if e.MaxUnavailable != 0 && r.Unavailable > e.MaxUnavailable {
-		add("an answer at least every %v while clients wait: nobody was answered for %v",
-			e.MaxUnavailable, r.Unavailable)
+		r.addUnmet("expect.max_unavailable",
+			fmt.Sprintf("an answer at least every %v while clients wait", e.MaxUnavailable),
+			fmt.Sprintf("nobody was answered for %v", r.Unavailable))
 	}
 	if oldest := r.Numbers.Stale.Longest; e.MaxStale != 0 && oldest > e.MaxStale {
-		add("reads that are at most %v old: one was %v old", e.MaxStale, oldest)
+		r.addUnmet("expect.max_stale", fmt.Sprintf("reads that are at most %v old", e.MaxStale),
+			fmt.Sprintf("one was %v old", oldest))
 	}
 	if r.Elections < e.MinLeaders {
-		add("at least %s won: %s", text.Count(e.MinLeaders, "election"), were(r.Elections, ""))
+		r.addUnmet("expect.min_leaders",
+			fmt.Sprintf("at least %s won", text.Count(e.MinLeaders, "election")),
+			were(r.Elections, ""))
 	}
 	if e.MaxLeaders != 0 && r.Elections > e.MaxLeaders {
-		add("at most %s won: %s", text.Count(e.MaxLeaders, "election"), were(r.Elections, ""))
+		r.addUnmet("expect.max_leaders",
+			fmt.Sprintf("at most %s won", text.Count(e.MaxLeaders, "election")),
+			were(r.Elections, ""))
 	}
-	if lacks := r.lacksMargin(e.MinMargin); lacks != "" {
-		words = append(words, lacks)
+	r.checkMargin(e.MinMargin)
+	r.checkMarks(e)
+}
+
+// checkMarks records the marks that occurred less or more often than the scenario expects.
+func (r *Result) checkMarks(e *scenario.Expect) {
+	occurred := func(m coverage.Mark) string {
+		return "it occurred " + text.Count(r.Marks[m], "time")
 	}
 	for _, m := range e.AtLeast {
 		if r.Marks[m.Mark] < m.Times {
-			add("%v at least %s: it occurred %s%s", m.Mark, text.Count(m.Times, "time"),
-				text.Count(r.Marks[m.Mark], "time"), r.Guest.never(m.Mark))
+			r.addUnmet("expect.at_least."+m.Mark.String(),
+				fmt.Sprintf("%v at least %s", m.Mark, text.Count(m.Times, "time")),
+				occurred(m.Mark)+r.Guest.never(m.Mark))
 		}
 	}
 	for _, m := range e.AtMost {
 		if r.Marks[m.Mark] > m.Times {
-			add("%v at most %s: it occurred %s", m.Mark, text.Count(m.Times, "time"),
-				text.Count(r.Marks[m.Mark], "time"))
+			r.addUnmet("expect.at_most."+m.Mark.String(),
+				fmt.Sprintf("%v at most %s", m.Mark, text.Count(m.Times, "time")), occurred(m.Mark))
 		}
 	}
-	return words
 }
 
-// tooCostly says in the same way which limits of its costs a run exceeds.
-func tooCostly(limits []scenario.CostLimit, c cost.Counts) (words []string) {
+// checkCosts records the cost limits that the run exceeds.
+func (r *Result) checkCosts(limits []scenario.CostLimit, c cost.Counts) {
 	for _, limit := range limits {
 		m, _ := cost.Named(limit.Measure)
 		parts := int64(1000)
-		inWords := func(n int64) string { return text.Decimal(n, 1000, 3, true) }
+		format := func(n int64) string { return text.Decimal(n, 1000, 3, true) }
 		if m.IsTime() {
-			parts, inWords = 1, text.Span
+			parts, format = 1, text.Span
 		}
 		if per := c[m.Per]; per > 0 {
-			if is := (parts*c[m.Of] + per - 1) / per; is > int64(limit.Most) {
-				words = append(words, fmt.Sprintf("%s to be at most %s: it was %s", m.Words,
-					inWords(int64(limit.Most)), inWords(is)))
+			if actual := (parts*c[m.Of] + per - 1) / per; actual > int64(limit.Most) {
+				r.addUnmet("expect.max_cost."+limit.Measure,
+					fmt.Sprintf("%s to be at most %s", m.Words, format(int64(limit.Most))),
+					"it was "+format(actual))
 			}
 		}
 	}
-	return words
 }
 
 // convictedBy reports whether the judge of that name convicts the run; any judge, for no name.

@@ -258,3 +258,37 @@ func TestLink(t *testing.T) {
 		t.Errorf("the folder of that name is gone: %v", err)
 	}
 }
+
+// A saved run is identified by its scenario, seed, and trace hash. Messages that another release
+// worded differently do not keep it from being read, replayed, or replaced.
+func TestMessagesAreNotPartOfASavedRun(t *testing.T) {
+	dir := t.TempDir()
+	s := parse(t, "duration = '2s'\nsettle = 'off'\nnetwork.loss = 1.0\nexpect.min_leaders = 1")
+	const other = "other wording"
+	want := new(lab.Lab).Run(s, 1, nil)
+	if want.Violation == nil || len(want.Unmet) == 0 {
+		t.Fatalf("got %s and %q, want a violation and an unmet expectation", want.Status, want.Unmet)
+	}
+	want.Violation.Message, want.Unmet, want.Hints = other, []string{other}, []lab.Hint{{Says: other}}
+	if _, err := Write(dir, s, &want, 1); err != nil {
+		t.Fatal(err)
+	}
+	commented := "# " + other + "\n" + read(t, dir, ScenarioFile)
+	if err := os.WriteFile(filepath.Join(dir, ScenarioFile), []byte(commented), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	folder, err := Read(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := new(lab.Lab).Run(folder.Scenario.Scenario, folder.Seed, nil); got.Hash.String() != folder.Hash {
+		t.Errorf("the replay has trace hash %v, want %s", got.Hash, folder.Hash)
+	}
+	if v, err := ViolationIn(dir); err != nil || v.Check != "finished" || v.Message != other {
+		t.Errorf("ViolationIn = %+v, %v", v, err)
+	}
+	if err := Check(dir, s.Name); err != nil {
+		t.Errorf("the directory cannot be replaced: %v", err)
+	}
+}

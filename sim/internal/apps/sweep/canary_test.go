@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/lab"
@@ -65,26 +67,25 @@ func TestEverySeedOfTheCanaryIsConvicted(t *testing.T) {
 // TestASilentJudgeIsNamed: if the code under test changes the canary, it says which judges convict it, and which
 // should.
 func TestASilentJudgeIsNamed(t *testing.T) {
-	const five = "election_safety, log_matching, state_machine_safety, acknowledged, durability"
+	var required []string
 	for _, must := range mustConvict() {
+		required = append(required, must.String())
+	}
+	for _, name := range required {
 		s := canary(t)
-		s.ChecksOff = []string{must.String()}
+		s.ChecksOff = []string{name}
 		c := Release(s)
-		if !c.Convicted() || !slices.Equal(c.Silent, []string{must.String()}) {
-			t.Errorf("without %v: got %+v", must, c)
+		if !c.Convicted() || !slices.Equal(c.Silent, []string{name}) ||
+			!containsAll(c.String(), slices.Concat(c.Checks, required)...) {
+			t.Errorf("without %s: got %+v: %v", name, c, &c)
 		}
-		want := "this code changes the canary: canary with seed 1 is convicted by " +
-			strings.Join(c.Checks, ", ") + " only, expected " + five
-		if c.String() != want {
-			t.Errorf("without %v: it says %v, want %s", must, &c, want)
-		}
+		golden.Printf(t, "without %s\n\t%v", name, &c)
 	}
 	c := Release(parse(t, "calm", calm))
-	want := "calm with seed 1 must fail, and no judge convicts it, expected " + five +
-		": what they let pass says nothing"
-	if c.Convicted() || len(c.Silent) != len(mustConvict()) || c.String() != want {
-		t.Errorf("of one that survives: got %+v, it says %v", c, &c)
+	if c.Convicted() || !slices.Equal(c.Silent, required) || !containsAll(c.String(), required...) {
+		t.Errorf("a canary that passes: got %+v: %v", c, &c)
 	}
+	golden.Printf(t, "a canary that passes\n\t%v", &c)
 }
 
 // TestWhatACanaryIsWorth: where no judge convicts it, and none convicts a run, a sweep is void, also
@@ -97,18 +98,14 @@ func TestWhatACanaryIsWorth(t *testing.T) {
 		silent, checks []string
 		scenario       string
 		want           lab.Status
-		say            string
 	}{
-		{checks: convicted, scenario: calm, want: lab.Pass, say: ", as it must be"},
-		{checks: convicted, silent: weak, scenario: calm, want: lab.Pass,
-			say: "this code changes the canary: "},
-		{checks: blind, scenario: calm, want: lab.Void, say: "no judge convicts it"},
-		{checks: blind, scenario: calm + "[expect]\nmin_leaders = 2\n", want: lab.Void,
-			say: "no judge convicts it"},
-		{checks: blind, scenario: calm + "[network]\nloss = 1.0\n", want: lab.Violated,
-			say: "no judge convicts it"},
+		{checks: convicted, scenario: calm, want: lab.Pass},
+		{checks: convicted, silent: weak, scenario: calm, want: lab.Pass},
+		{checks: blind, scenario: calm, want: lab.Void},
+		{checks: blind, scenario: calm + "[expect]\nmin_leaders = 2\n", want: lab.Void},
+		{checks: blind, scenario: calm + "[network]\nloss = 1.0\n", want: lab.Violated},
 		{checks: convicted, silent: weak, scenario: calm + "[network]\nloss = 1.0\n",
-			want: lab.Violated, say: "this code changes the canary: "},
+			want: lab.Violated},
 	} {
 		p := planOf(t, "1-3", 0)
 		p.Canary.Checks, p.Canary.Silent = test.checks, test.silent
@@ -116,9 +113,10 @@ func TestWhatACanaryIsWorth(t *testing.T) {
 		r := New(p)
 		file := append(header(&p), inOrder(t, &p, sweepAll(t, r, 2))...)
 		said := textOf(t, r)
-		if got := r.Status(); got != test.want || !strings.Contains(words(t, r), test.say) {
+		if got := r.Status(); got != test.want || !strings.Contains(words(t, r), p.Canary.String()) {
 			t.Errorf("%+v: %s\n%s", test, got, said)
 		}
+		golden.Printf(t, "violated %v, silent %v\n\t%v", test.checks, test.silent, &p.Canary)
 		_, merged, err := merge(file)
 		if err != nil || textOf(t, merged) != said {
 			t.Errorf("%+v: merged it says another thing: %v", test, err)

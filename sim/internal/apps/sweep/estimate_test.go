@@ -1,6 +1,12 @@
 package sweep
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
+)
 
 // TestNewPatterns: what was never seen once is not impossible.
 func TestNewPatterns(t *testing.T) {
@@ -8,11 +14,16 @@ func TestNewPatterns(t *testing.T) {
 		once, runs uint64
 		want       string
 	}{
-		{5, 100, "about 0.4"}, {1, 100, "about 0.08"}, {0, 100, "fewer than about 0.08"},
+		{5, 100, "0.4"}, {1, 100, "0.08"}, {0, 100, "0.08"},
 	} {
-		if got := newPatterns(test.once, test.runs); got != test.want {
+		got := newPatterns(test.once, test.runs)
+		if !slices.Contains(strings.Fields(got), test.want) {
 			t.Errorf("%d of %d: %s, want %s", test.once, test.runs, got, test.want)
 		}
+		golden.Printf(t, "%d seen once in %d runs: %s", test.once, test.runs, got)
+	}
+	if newPatterns(0, 100) == newPatterns(1, 100) {
+		t.Error("an upper bound reads like an estimate")
 	}
 }
 

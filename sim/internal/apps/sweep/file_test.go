@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"bytes"
+	"slices"
 
 	"math/rand/v2"
 	"reflect"
@@ -170,7 +171,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 	}
 	told := words(t, r)
 	if done, planned := r.Done(); done != planned || r.Status() != lab.Unmet ||
-		!strings.Contains(told, "off sorcery read_current") || !strings.Contains(told, "paused in some run") {
+		!containsAll(told, "sorcery read_current", "paused") || !slices.Equal(firstPart(r).Lacking, []string{"paused"}) {
 		t.Errorf("%d of %d runs, it says\n%s", done, planned, told)
 	}
 }

@@ -1,12 +1,11 @@
 package sweep
 
 import (
-	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -15,7 +14,8 @@ import (
 // Group is the runs that failed, or were not decided, in one way.
 type Group struct {
 	Status    lab.Status
-	Signature string // "log_matching at appended"; what was expected; why it is undecided
+	Signature string   // the name of the group: see signatureOf
+	Reasons   []string // as in [Line]
 	Count     uint64
 	Seeds     []uint64 // the first few
 	Least     Line     // of the run with the fewest events, the first such run
@@ -46,9 +46,8 @@ type groups struct {
 }
 
 func (g *groups) add(l *Line) {
-	signature := signatureOf(l)
 	for _, one := range g.all {
-		if one.Status == l.Status && one.Signature == signature {
+		if one.includes(l) {
 			one.add(l)
 			return
 		}
@@ -58,14 +57,30 @@ func (g *groups) add(l *Line) {
 		return
 	}
 	one := &Group{
-		Status: l.Status, Signature: signature, Least: *l, violated: checkCounts{},
+		Status: l.Status, Signature: signatureOf(l), Reasons: l.Reasons, Least: *l,
+		violated: checkCounts{},
 	}
 	one.add(l)
 	g.all = append(g.all, one)
 }
 
+// includes reports whether l belongs to g. Violations have fixed signatures. Other runs are grouped
+// by their reasons; lines of older programs have none and can only be grouped by their wording.
+func (g *Group) includes(l *Line) bool {
+	switch {
+	case g.Status != l.Status:
+		return false
+	case len(g.Reasons) > 0 && len(l.Reasons) > 0:
+		return slices.Equal(g.Reasons, l.Reasons)
+	}
+	return g.Signature == signatureOf(l)
+}
+
 func (g *Group) add(l *Line) {
 	g.Count++
+	if len(g.Reasons) == 0 {
+		g.Reasons = l.Reasons
+	}
 	if len(g.Seeds) < maxSeeds {
 		g.Seeds = append(g.Seeds, l.Seed)
 	}
@@ -104,22 +119,33 @@ func (n checkCounts) inWords() string {
 	return strings.Join(parts, ", ")
 }
 
-// signatureOf returns the part of a result that is nearly always the same for runs that fail for
-// one reason: the check and the kind of the record that fails it, or the expectation that is not
-// met, or the reason why there is no verdict.
+// violationSignature joins a check and a record kind. It is part of the file format.
+const violationSignature = "%s at %s"
+
+// signatureOf returns the name of the group that l starts. For a violation, it consists of the
+// check and the kind of the offending record, which are nearly always the same for one bug.
+// Otherwise it describes the unmet expectations or why the run is inconclusive.
 func signatureOf(l *Line) string {
-	switch l.Status {
-	case lab.Violated:
-		return l.Violation.Check + " at " + l.Violation.Kind
-	case lab.Unmet:
-		var expected []string
-		for _, words := range l.Unmet {
-			what, _, _ := strings.Cut(words, ": ") // then comes what there was
-			expected = append(expected, what)
-		}
-		return strings.Join(expected, "; ")
+	switch {
+	case l.Status == lab.Violated:
+		return fmt.Sprintf(violationSignature, l.Violation.Check, l.Violation.Kind)
+	case l.Status != lab.Unmet:
+		return l.Undecided
+	case len(l.Reasons) == 0:
+		return legacySignature(l.Unmet)
 	}
-	return l.Undecided
+	return l.Expected
+}
+
+// legacySignature returns the signature of an unmet run whose line has no reasons. The programs
+// that wrote such lines stored each expectation as "expected: actual".
+func legacySignature(unmet []string) string {
+	var expected []string
+	for _, message := range unmet {
+		summary, _, _ := strings.Cut(message, ": ")
+		expected = append(expected, summary)
+	}
+	return strings.Join(expected, "; ")
 }
 
 // Prove runs the run with the fewest events of each group again, in a new world, and keeps the
@@ -137,21 +163,16 @@ func (r *Report) Prove() {
 			g.leaks = false
 			if g.Differs() && !r.Merged { // runs of other machines cannot be blamed on this one
 				third := run(new(timelimit.Lab), s, seed)
-				g.leaks = bytes.Equal(lineText(&third), lineText(&again))
+				g.leaks = lineOf(&again).sameRun(lineOf(&third))
 			}
 		}
 	}
 }
 
-func lineText(r *lab.Result) []byte { return campaign.Line(lineOf(r)) }
-
 // Differs reports whether the same seed gave another run, or another verdict, when it was run
 // again.
 func (g *Group) Differs() bool {
-	if g.Again == nil {
-		return false
-	}
-	return !bytes.Equal(lineText(g.Again), campaign.Line(&g.Least))
+	return g.Again != nil && !g.Least.sameRun(lineOf(g.Again))
 }
 
 func (g *groups) differ() bool {

@@ -41,9 +41,18 @@ type Line struct {
 	Unmet    []string `json:"unmet"` // the expectations that the run does not meet, in words
 	// whom faults of the scenario name and did not strike, in words; left out for nobody
 	Spared []string `json:"spared,omitempty"`
-	// what was not decided; only if the status says so
-	Undecided string            `json:"undecided,omitempty"`
-	Marks     map[string]uint64 `json:"marks"` // how often each mark occurred, if it did
+	// Undecided describes what was not decided. It is present only if the status is "undecided".
+	Undecided string `json:"undecided,omitempty"`
+	// Reasons lists fixed codes by which runs are grouped. For an "unmet" run they are scenario
+	// keys, such as "expect.min_leaders" or "expect.at_least.split_vote". For an "undecided" run
+	// they are "stuck", "max_events", "max_pending", or the names of the inconclusive checks. The
+	// field is omitted for other statuses and by older programs.
+	Reasons []string `json:"reasons,omitempty"`
+	// Expected describes the expectations that an "unmet" run does not meet, without the values
+	// that it showed. It is omitted for other statuses and by older programs.
+	Expected string `json:"expected,omitempty"`
+
+	Marks map[string]uint64 `json:"marks"` // how often each mark occurred, if it did
 	// three records in a row at a server, as a hash of 16 bits; of 8 patterns one is looked at
 	Patterns []coverage.Pattern `json:"patterns"`
 }
@@ -96,27 +105,70 @@ func lineOf(r *lab.Result) *Line {
 			l.Violation.Message = text.Clipped(v.Message, maxMessage)
 		}
 	}
-	if r.Status == lab.Undecided {
-		l.Undecided = doubt(r)
+	switch r.Status {
+	case lab.Unmet:
+		l.Reasons, l.Expected = unmetReasons(r)
+	case lab.Undecided:
+		l.Reasons, l.Undecided = undecidedReasons(r)
 	}
 	return l
 }
 
-// doubt tells why a run has no verdict: it did not end, or some checks did not.
-func doubt(r *lab.Result) string {
-	if r.Stuck != "" {
-		return r.Stuck
+// These reasons for an inconclusive run are part of the file format.
+const (
+	reasonStuck      = "stuck"
+	reasonMaxEvents  = "max_events"
+	reasonMaxPending = "max_pending"
+)
+
+// unmetReasons returns the keys of the expectations that r does not meet, and their description.
+func unmetReasons(r *lab.Result) (reasons []string, description string) {
+	var summaries []string
+	for _, e := range r.UnmetExpectations {
+		reasons, summaries = append(reasons, e.Key), append(summaries, e.Summary)
 	}
-	if r.Ending == record.Exhausted || r.Ending == record.Flooded {
-		return r.Ending.String()
+	return reasons, strings.Join(summaries, "; ")
+}
+
+// undecidedReasons returns why r is inconclusive, as codes and as a description: either the run or
+// some checks did not finish.
+func undecidedReasons(r *lab.Result) (reasons []string, description string) {
+	switch {
+	case r.Stuck != "":
+		return []string{reasonStuck}, r.Stuck
+	case r.Ending == record.Exhausted:
+		return []string{reasonMaxEvents}, r.Ending.String()
+	case r.Ending == record.Flooded:
+		return []string{reasonMaxPending}, r.Ending.String()
 	}
-	var names []string
 	for _, v := range r.Checks {
 		if v.Status == check.Undecided {
-			names = append(names, v.Check.String())
+			reasons = append(reasons, v.Check.String())
 		}
 	}
-	return strings.Join(names, ", ")
+	return reasons, strings.Join(reasons, ", ")
+}
+
+// sameRun reports whether fresh, the line of a repeated run, has the same values as l. Messages
+// are not compared, because their wording is not part of a run.
+func (l *Line) sameRun(fresh *Line) bool {
+	a, b := l.withoutMessages(), fresh.withoutMessages()
+	if len(a.Reasons) == 0 { // possibly written by an older program
+		b.Reasons = nil
+	}
+	return bytes.Equal(campaign.Line(a), campaign.Line(b))
+}
+
+// withoutMessages returns a copy of l in which all text meant for people is empty.
+func (l *Line) withoutMessages() *Line {
+	c := *l
+	c.Unmet, c.Spared = make([]string, len(l.Unmet)), make([]string, len(l.Spared))
+	c.Undecided, c.Expected = "", ""
+	if l.Violation != nil {
+		v := *l.Violation
+		v.Message, c.Violation = "", &v
+	}
+	return &c
 }
 
 func convicts(s check.Status) bool { return s == check.Violated || s == check.Excused }

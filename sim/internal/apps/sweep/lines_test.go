@@ -4,8 +4,11 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/sim/internal/batch/campaign"
 )
@@ -16,9 +19,10 @@ func TestTwoNewSweepsOnOneFile(t *testing.T) {
 	if err := New(Plan{}).Open("lines", ""); err != nil {
 		t.Fatal(err)
 	}
-	want := "-jsonl: lines is in use by another sweep, want to wait for its end, or another name"
-	if err := New(Plan{}).Open("lines", ""); err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+	err := New(Plan{}).Open("lines", "")
+	golden.Error(t, "a second sweep with -jsonl lines", err)
+	if !containsAll(err.Error(), "-jsonl", "lines") {
+		t.Errorf("%q does not name the flag and the file", err)
 	}
 }
 
@@ -27,8 +31,10 @@ func TestLongScenarios(t *testing.T) {
 	t.Chdir(t.TempDir())
 	p := planOf(t, "1", 0)
 	p.Subjects[0].Text = strings.Repeat("x", 16<<20)
-	if err := New(p).Open("lines", ""); err == nil || !strings.HasPrefix(err.Error(), "the scenarios have ") {
-		t.Errorf("got %v", err)
+	err := New(p).Open("lines", "")
+	golden.Error(t, "a scenario of 16 MiB", err)
+	if !slices.Contains(numbersIn(err.Error()), "16777216") {
+		t.Errorf("%q does not name the limit", err)
 	}
 	if _, err := os.Stat("lines"); err == nil {
 		t.Error("there is a file")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/batch/campaign"
@@ -142,9 +144,9 @@ func TestTwoOutcomesOfOneSeed(t *testing.T) {
 		change func(*Line)
 		want   string
 	}{
-		{func(l *Line) { l.Trace = 0xabc }, "pass with trace 0000000000000abc in 2.jsonl"},
-		{func(l *Line) { l.Status, l.Undecided = lab.Undecided, "why" }, "undecided with trace "},
-		{func(l *Line) { l.Marks["split_vote"]++ }, "pass with trace "},
+		{func(l *Line) { l.Trace = 0xabc }, "0000000000000abc"},
+		{func(l *Line) { l.Status, l.Undecided = lab.Undecided, "why" }, "undecided"},
+		{func(l *Line) { l.Marks["split_vote"]++ }, "pass"},
 	} {
 		other := slices.Clone(lines)
 		line, err := parseLine(other[15])
@@ -155,10 +157,12 @@ func TestTwoOutcomesOfOneSeed(t *testing.T) {
 		other[15] = campaign.Line(line)
 		_, _, err = merge(good, joined(other))
 		conflict := (*campaign.Conflict)(nil)
-		if !errors.As(err, &conflict) || !strings.Contains(err.Error(), ", "+test.want) ||
-			!strings.HasPrefix(err.Error(), "calm with seed 5 has two outcomes: pass with trace ") {
-			t.Errorf("got %v, want %s", err, test.want)
+		if !errors.As(err, &conflict) || conflict.Run != p.Label(campaign.Place{Major: 1, Minor: 5}) ||
+			!containsAll(conflict.Outcomes[0], "pass", "1.jsonl") ||
+			!containsAll(conflict.Outcomes[1], test.want, "2.jsonl") {
+			t.Errorf("got %v, want a conflict with %s", err, test.want)
 		}
+		golden.Error(t, "the second outcome has "+test.want, err)
 	}
 }
 
@@ -204,18 +208,16 @@ func TestWhatCannotBeMerged(t *testing.T) {
 		name, want string
 		file       []byte
 	}{
-		{"other sources", "2.jsonl: it is of sources ba9876543210 (test), want sources 0123456789ab (test) as the " +
-			"files before it: other code, other runs",
-			changed(func(p *Plan) { p.Sources = "ba9876543210" })},
-		{"version 4", `2.jsonl: it is of build "test", want sources 0123456789ab (test) as`, released(t, "test", good)},
-		{"a changed scenario", "2.jsonl: it is of scenario calm with hash ",
+		{"other sources", "ba9876543210", changed(func(p *Plan) { p.Sources = "ba9876543210" })},
+		{"version 4", `"test"`, released(t, "test", good)},
+		{"a changed scenario", p.Subjects[1].Hash,
 			changed(func(p *Plan) { p.Subjects[1] = subject(t, "calm", calm+"timeout = \"5s\"\n") })},
-		{"another limit", "2.jsonl: it is of -max-failures 3, want -max-failures 0",
-			changed(func(p *Plan) { p.MaxFailures = 3 })},
+		{"another limit", "-max-failures 3", changed(func(p *Plan) { p.MaxFailures = 3 })},
 	} {
 		_, _, err := merge(good, test.file)
-		if err == nil || !strings.HasPrefix(err.Error(), test.want) {
-			t.Errorf("%s: got %v, want %s", test.name, err, test.want)
+		golden.Error(t, test.name, err)
+		if !containsAll(err.Error(), "2.jsonl", test.want) {
+			t.Errorf("%s: %q does not name 2.jsonl and %s", test.name, err, test.want)
 		}
 	}
 }
@@ -225,10 +227,13 @@ func TestMergeSaysWhatIsTorn(t *testing.T) {
 	p := planOf(t, "1-3", 0)
 	good := joined(plainly(&p))
 	lines, err := Kind.Merge([]campaign.Source{source("whole", good), source("torn", good[:len(good)-1])})
-	want := []string{"torn ends in the middle of a line, which does not count"}
-	if err != nil || !slices.Equal(lines.Notes, want) {
-		t.Errorf("it says %q, %v", lines.Notes, err)
+	if err != nil {
+		t.Fatal(err)
 	}
+	if len(lines.Notes) != 1 || !strings.Contains(lines.Notes[0], "torn") {
+		t.Fatalf("got %q, want one note about the file torn", lines.Notes)
+	}
+	golden.Printf(t, "%s", lines.Notes[0])
 }
 
 // TestTheOrderOfFilesDoesNotMatter: not even for how the scenarios are named.
@@ -278,8 +283,8 @@ func TestFilesInOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = ": another file begins there, want each by itself"
-	if got := strings.Join(lines.Notes, ""); !strings.Contains(got, want) {
-		t.Error(got)
+	if len(lines.Notes) != 1 || lines.Known() != 4 {
+		t.Fatalf("got %d runs and the notes %q, want the 4 runs of the first file and one note", lines.Known(), lines.Notes)
 	}
+	golden.Printf(t, "%s", lines.Notes[0])
 }

@@ -94,12 +94,17 @@ type jsonMark struct {
 }
 
 type jsonGroup struct {
-	Status    lab.Status  `json:"status"`
-	Signature string      `json:"signature"`
-	Count     uint64      `json:"count"`
-	Seeds     []string    `json:"seeds"`    // the first few
-	Violated  []jsonCount `json:"violated"` // each check that a run of them violates
-	Shortest  *Line       `json:"shortest"` // the line of the run with the fewest events
+	Status lab.Status `json:"status"`
+	// Signature names the group. For a violation it is "CHECK at RECORD_KIND". Otherwise it is a
+	// description whose wording may change; programs should use reasons.
+	Signature string `json:"signature"`
+	// Reasons is as in the lines. It is omitted for violations and for lines of older programs.
+	Reasons []string `json:"reasons,omitempty"`
+
+	Count    uint64      `json:"count"`
+	Seeds    []string    `json:"seeds"`    // the first few
+	Violated []jsonCount `json:"violated"` // each check that a run of them violates
+	Shortest *Line       `json:"shortest"` // the line of the run with the fewest events
 	// whether that run was the same when it ran again; a program of other sources does not try
 	Repeats bool   `json:"repeats"`
 	Advice  string `json:"advice"` // lines to paste
@@ -163,8 +168,8 @@ func (r *Report) jsonPart(p *part, advice func(*Subject, uint64, uint64) string)
 
 func (p *part) jsonGroup(g *Group, advice func(*Subject, uint64, uint64) string) jsonGroup {
 	j := jsonGroup{
-		Status: g.Status, Signature: g.Signature, Count: g.Count, Shortest: &g.Least,
-		Repeats: g.Again != nil && !g.Differs(), Violated: g.violated.list(),
+		Status: g.Status, Signature: g.Signature, Reasons: g.Reasons, Count: g.Count,
+		Shortest: &g.Least, Repeats: g.Again != nil && !g.Differs(), Violated: g.violated.list(),
 	}
 	for _, seed := range g.Seeds {
 		j.Seeds = append(j.Seeds, strconv.FormatUint(seed, 10))

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/encoding/junit"
@@ -119,7 +121,8 @@ func TestJUnitOfABlindSweep(t *testing.T) {
 	if err := r.WriteJUnit(&b, TextOptions{}); err != nil || r.Status() != lab.Void {
 		t.Fatal(r.Status(), err)
 	}
-	if !strings.Contains(b.String(), `<error type="void" message="canary with seed 1 must fail, and no judge`) {
+	if !strings.Contains(b.String(), `<error type="void" message="`) {
 		t.Errorf("the file is\n%s", &b)
 	}
+	golden.Printf(t, "%s", &b)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/analysis/check"
@@ -80,16 +82,24 @@ func TestAReportIsSmall(t *testing.T) {
 	if _, missing := r.missing(p); missing != 1_000_000-seeds {
 		t.Errorf("%d seeds are missing", missing)
 	}
-	told := textOf(t, r)
-	for _, want := range []string{
-		"990000 of 1000000 seeds: 1, 3, 5, 7, 9, 11, 13, 15 and 989992 more",
-		"check1 at appended: 100 seeds, 2 202 402 602 802 1002 1202 1402 1602 1802 and 90 more",
-		"3600 runs fail or are undecided in other ways than these",
+	gaps, missing := r.missing(p)
+	for _, test := range []struct {
+		got  string
+		want string // the numbers in it
+	}{
+		{r.inWords(gaps, missing), "1 3 5 7 9 11 13 15 989992"},
+		{seedsOfGroup(p.groups.all[0]), "2 202 402 602 802 1002 1202 1402 1602 1802 90"},
 	} {
-		if !strings.Contains(strings.Join(strings.Fields(told), " "), want) {
-			t.Errorf("the report does not say %q", want)
+		if strings.Join(numbersIn(test.got), " ") != test.want || !strings.Contains(words(t, r), test.got) {
+			t.Errorf("got %q, want the numbers %s in the report", test.got, test.want)
 		}
 	}
+	p.groups.all = p.groups.all[:1] // keeps the golden file short
+	got := render(t, r, TextOptions{Quiet: true})
+	if !containsAll(got, "990000", "3600") {
+		t.Errorf("the report does not count the missing and the ungrouped runs:\n%s", got)
+	}
+	golden.Printf(t, "%s", got)
 }
 
 // TestPatterns compares with a map.
@@ -137,10 +147,10 @@ func TestSometimes(t *testing.T) {
 		if got := r.Status(); got != test.want {
 			t.Errorf("%s, shard %v: %s, want %s", test.marks, test.shard, got, test.want)
 		}
-		said := strings.Contains(textOf(t, r), "expected   "+test.lacking+" in some run: it occurred in none")
-		if said != (test.lacking != "") {
-			t.Errorf("%s, shard %v: the report is\n%s", test.marks, test.shard, textOf(t, r))
+		if got := strings.Join(firstPart(r).Lacking, " "); got != test.lacking || !strings.Contains(words(t, r), got) {
+			t.Errorf("%s, shard %v: no run shows %q, want %q", test.marks, test.shard, got, test.lacking)
 		}
+		golden.Printf(t, "# sometimes = %s\n%s", test.marks, render(t, r, TextOptions{Quiet: true}))
 	}
 }
 
@@ -174,7 +184,7 @@ func TestMarksAreCounted(t *testing.T) {
 func TestAnotherRunIsSaidLoudly(t *testing.T) {
 	r := New(planOf(t, "1-60", 0))
 	sweepAll(t, r, 2)
-	if got := textOf(t, r); r.Status() != lab.Violated || strings.Contains(got, "ANOTHER") {
+	if got := textOf(t, r); r.Status() != lab.Violated || strings.Contains(got, `"repeats":false`) {
 		t.Fatalf("of one that repeats it says %s\n%s", r.Status(), got)
 	}
 	for _, change := range []func(*Line){
@@ -186,18 +196,17 @@ func TestAnotherRunIsSaidLoudly(t *testing.T) {
 		least := g.Least
 		change(&g.Least)
 		got := textOf(t, r)
-		if r.Status() != lab.Nondeterministic || !strings.Contains(got, "ANOTHER RUN") ||
+		if r.Status() != lab.Nondeterministic ||
 			!strings.Contains(got, "NONDETERMINISTIC: ") || !strings.Contains(got, `"repeats":false`) {
 			t.Errorf("it says %s\n%s", r.Status(), got)
 		}
 		// New worlds agree: what differs is a world that was used before, if this machine ran it.
-		for merged, blamed := range map[bool]string{
-			false: "the code under test keeps state over a first start",
-			true:  "something here is not deterministic",
-		} {
-			r.Merged = merged
-			if got := textOf(t, r); !strings.Contains(strings.Join(strings.Fields(got), " "), blamed) {
-				t.Errorf("merged: %v: it does not say that %s:\n%s", merged, blamed, got)
+		for _, r.Merged = range []bool{false, true} {
+			if r.Prove(); g.leaks == r.Merged || !strings.Contains(words(t, r), g.whyItDiffers()) {
+				t.Errorf("merged: %v: a reused world is blamed: %v\n%s", r.Merged, g.leaks, words(t, r))
+			}
+			if g.Least.Trace != least.Trace {
+				golden.Printf(t, "merged: %v\n%s", r.Merged, section(func(s *sheet) { s.group(&r.parts[0], g) }))
 			}
 		}
 		r.Merged = false
@@ -229,14 +238,20 @@ func TestLines(t *testing.T) {
 
 // TestDoubt: why a run is undecided.
 func TestDoubt(t *testing.T) {
-	r := lab.Result{Status: lab.Undecided, Ending: record.Exhausted}
-	if got := lineOf(&r).Undecided; got != record.Exhausted.String() {
-		t.Errorf("got %q", got)
-	}
-	r.Ending = record.Settled
-	r.Checks = []lab.Verdict{{Check: check.Linearizability, Status: check.Undecided}, {Check: check.NoPanic}}
-	if got := lineOf(&r).Undecided; got != "linearizability" {
-		t.Errorf("got %q", got)
+	checks := []lab.Verdict{{Check: check.Linearizability, Status: check.Undecided}, {Check: check.NoPanic}}
+	for _, test := range []struct {
+		result            lab.Result
+		reason, undecided string
+	}{
+		{lab.Result{Ending: record.Exhausted}, "max_events", record.Exhausted.String()},
+		{lab.Result{Ending: record.Flooded}, "max_pending", record.Flooded.String()},
+		{lab.Result{Stuck: "a message"}, "stuck", "a message"},
+		{lab.Result{Ending: record.Settled, Checks: checks}, "linearizability", "linearizability"},
+	} {
+		test.result.Status = lab.Undecided
+		if l := lineOf(&test.result); l.Undecided != test.undecided || !slices.Equal(l.Reasons, []string{test.reason}) {
+			t.Errorf("got %q and %q, want %s and %q", l.Reasons, l.Undecided, test.reason, test.undecided)
+		}
 	}
 	for status := check.OK; status <= check.Off; status++ {
 		if want := status == check.Violated || status == check.Excused; convicts(status) != want {
@@ -252,7 +267,9 @@ func TestTheNumbersOfMissingSeeds(t *testing.T) {
 	r := New(p)
 	l := Line{Scenario: "mixed", Seed: 105, Status: lab.Pass}
 	r.add(&l)
-	if got, want := r.inWords(r.missing(&r.parts[0])), "102, 108 to 210"; got != want {
-		t.Errorf("missing are %s, want %s", got, want)
+	got := r.inWords(r.missing(&r.parts[0]))
+	if want := []string{"102", "108", "210"}; !slices.Equal(numbersIn(got), want) {
+		t.Errorf("got %s, want the seeds %s", got, want)
 	}
+	golden.Printf(t, "%s", got)
 }

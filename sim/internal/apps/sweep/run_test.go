@@ -8,11 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"pgregory.net/rapid"
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -71,7 +72,7 @@ func TestStopping(t *testing.T) {
 		if done <= uint64(at) || !bytes.Equal(inOrder(t, &p, file.Bytes()), joined(lines[1:done+1])) {
 			t.Fatalf("stopped at %d: %d lines, which are no beginning", at, done)
 		}
-		if whole := done == planned; r.Complete() != whole || whole == strings.Contains(textOf(t, r), "part  ") {
+		if whole := done == planned; r.Complete() != whole || r.missingInAll() != planned-done {
 			t.Errorf("stopped at %d: %d of %d lines, complete: %v", at, done, planned, r.Complete())
 		}
 		if r.Status() == lab.Pass && done < planned {
@@ -117,11 +118,7 @@ func TestAnEmptyShard(t *testing.T) {
 	if lines := sweepAll(t, r, 2); len(lines) != 0 || r.Status() != lab.Pass || !r.Complete() {
 		t.Errorf("%d bytes, status %s", len(lines), r.Status())
 	}
-	said := words(t, r)
-	if !strings.Contains(said, "runs none: the shard has no seeds") ||
-		!strings.Contains(said, "part shard 5/7 of seeds 1-3 has no seeds: nothing was run") {
-		t.Errorf("it says\n%s", said)
-	}
+	golden.Printf(t, "%s", render(t, r, TextOptions{}))
 }
 
 // undisturbed is uninterrupted sweeps of one plan with several limits of failures.
@@ -264,35 +261,25 @@ func TestWhatCannotBeResumed(t *testing.T) {
 		name, want string
 		file       [][]byte
 	}{
-		{"other sources", "it is of sources ba9876543210 (test), which alone can go on with it; this program is of " +
-			"sources 0123456789ab (test), and can report on it, with sim merge",
-			changed(func(p *Plan) { p.Sources = "ba9876543210" })},
-		{"another program of version 4", `it is of build "other", which alone can go on with it`,
-			[][]byte{released(t, "other", lines[0])}},
-		{"other seeds", "it is of seeds 1-7, want seeds 1-6",
-			changed(func(p *Plan) { p.Seeds = seedsFor(t, "1-7") })},
-		{"another shard", "it is of shard 1/2, want shard 1/1",
-			changed(func(p *Plan) { p.Shard = campaign.Shard{Number: 1, Count: 2} })},
-		{"another limit", "it is of -max-failures 3, want -max-failures 0",
-			changed(func(p *Plan) { p.MaxFailures = 3 })},
-		{"fewer scenarios", "it is of scenarios mixed, want scenarios mixed calm",
-			changed(func(p *Plan) { p.Subjects = p.Subjects[:1] })},
-		{"another scenario", "it is of scenarios mixed wild, want scenarios mixed calm",
-			changed(func(p *Plan) { p.Subjects[1] = subject(t, "wild", calm) })},
-		{"a changed scenario", "it is of scenario calm with hash ",
+		{"other sources", "ba9876543210", changed(func(p *Plan) { p.Sources = "ba9876543210" })},
+		{"another program of version 4", `"other"`, [][]byte{released(t, "other", lines[0])}},
+		{"other seeds", "1-7", changed(func(p *Plan) { p.Seeds = seedsFor(t, "1-7") })},
+		{"another shard", "1/2", changed(func(p *Plan) { p.Shard = campaign.Shard{Number: 1, Count: 2} })},
+		{"another limit", "-max-failures 3", changed(func(p *Plan) { p.MaxFailures = 3 })},
+		{"fewer scenarios", "mixed calm", changed(func(p *Plan) { p.Subjects = p.Subjects[:1] })},
+		{"another scenario", "wild", changed(func(p *Plan) { p.Subjects[1] = subject(t, "wild", calm) })},
+		{"a changed scenario", p.Subjects[1].Hash,
 			changed(func(p *Plan) { p.Subjects[1] = subject(t, "calm", calm+"timeout = \"5s\"\n") })},
-		{"no file of a sweep", `format is "raftkv-trace", want "raftkv-sweep"`,
-			[][]byte{[]byte("{\"format\":\"raftkv-trace\"}\n")}},
-		{"a file of the future", "it has version 6 of the format, and this program reads 4 to 5",
-			[][]byte{[]byte("{\"format\":\"raftkv-sweep\",\"version\":6}\n")}},
-		{"a file of the past", "it has version 3 of the format",
-			[][]byte{[]byte("{\"format\":\"raftkv-sweep\",\"version\":3}\n")}},
-		{"no JSON", "it is no file of a sweep", [][]byte{[]byte("num_nodes = 5\n")}},
-		{"years of work in one line", "it has no header", [][]byte{[]byte("years of work")}},
+		{"no file of a sweep", "raftkv-trace", [][]byte{[]byte("{\"format\":\"raftkv-trace\"}\n")}},
+		{"a file of the future", "6", [][]byte{[]byte("{\"format\":\"raftkv-sweep\",\"version\":6}\n")}},
+		{"a file of the past", "3", [][]byte{[]byte("{\"format\":\"raftkv-sweep\",\"version\":3}\n")}},
+		{"no JSON", Format, [][]byte{[]byte("num_nodes = 5\n")}},
+		{"years of work in one line", "", [][]byte{[]byte("years of work")}},
 	} {
 		_, err := New(p).Resume(source("file", joined(test.file)))
-		if err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: got %v, want %s", test.name, err, test.want)
+		golden.Error(t, test.name, err)
+		if !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: %q does not name %s", test.name, err, test.want)
 		}
 	}
 }
@@ -320,8 +307,8 @@ func TestDamagedLines(t *testing.T) {
 		r := New(p)
 		kept, err := r.Resume(source("file", joined(file)))
 		note := strings.Join(r.Notes, "")
-		want := fmt.Sprintf("in %s, first in line %d: ", text.Count(uint64(len(damaged)), "line"), damaged[0]+1)
-		if err != nil || kept != int64(len(joined(file))) || !strings.Contains(note, want) {
+		want := []string{fmt.Sprint(len(damaged)), fmt.Sprint(damaged[0] + 1)} // the count and the first line
+		if err != nil || kept != int64(len(joined(file))) || !slices.Equal(numbersIn(note), want) {
 			rt.Fatalf("got %d, %v; it says %s, want %s", kept, err, note, want)
 		}
 		expectPassedOver(rt, lines, damaged, file)
@@ -383,10 +370,11 @@ func TestABugInTheSimulator(t *testing.T) {
 		if !errors.As(err, &bug) {
 			t.Fatalf("got %v", err)
 		}
-		if bug.Run != "calm with seed 1" || !strings.Contains(err.Error(), "no such check") ||
+		if bug.Run != p.Label(campaign.Place{Major: 1, Minor: 1}) || !strings.Contains(err.Error(), "no such check") ||
 			!bytes.Contains(bug.Stack, []byte("checksOff")) {
 			t.Errorf("got %v\n%s", err, bug.Stack)
 		}
+		golden.Error(t, fmt.Sprint(workers, " workers"), err)
 		if done, _ := r.Done(); done != 10 {
 			t.Errorf("%d runs count, want the 10 before it", done)
 		}
@@ -400,9 +388,10 @@ func TestTheNamesOfScenarios(t *testing.T) {
 		t.Error(err)
 	}
 	p.Subjects = append(p.Subjects, NewSubject(parse(t, "calm", calm), "other/calm.toml", nil))
-	want := `calm.toml and other/calm.toml are both called "calm", want another name in one of them`
-	if err := p.Check(); err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+	err := p.Check()
+	golden.Error(t, "calm.toml other/calm.toml", err)
+	if !containsAll(err.Error(), "other/calm.toml", `"calm"`) {
+		t.Errorf("%q does not name the file and the scenario", err)
 	}
 }
 
@@ -473,8 +462,8 @@ func TestDamagedHeaders(t *testing.T) {
 		if _, err := readHeader([]byte(text)); err == nil {
 			t.Errorf("%s is believed", change[1])
 		}
-		_, err := readHeader(campaign.Sealed(object([]byte(text))))
-		if err == nil || strings.Contains(err.Error(), "its checksum") {
+		sealed := campaign.Sealed(object([]byte(text)))
+		if _, err := readHeader(sealed); err == nil || !campaign.IsIntact(sealed) {
 			t.Errorf("%s with a checksum: got %v", change[1], err)
 		}
 	}

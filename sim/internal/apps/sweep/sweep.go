@@ -5,7 +5,7 @@
 //
 //	plan.go              which scenarios, in the first line of the file
 //	run.go, line.go      a run, and its line
-//	report.go, group.go  counts over all lines; failures by their signature, each run again
+//	report.go, group.go  counts over all lines; failures by their cause, each run again
 //	report_text.go       for people; report_json.go and report_junit.go for programs
 //	estimate.go          what follows for other seeds
 package sweep

@@ -184,3 +184,5 @@ func TestMixedIsMixed(t *testing.T) {
 		}
 	}
 }
+
+func lineText(r *lab.Result) []byte { return campaign.Line(lineOf(r)) }

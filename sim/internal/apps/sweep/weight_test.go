@@ -5,9 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
@@ -15,15 +20,39 @@ import (
 	"raftkv/sim/lab"
 )
 
-// words is the report for people, without its line breaks.
-func words(t testing.TB, r *Report) string {
+// render returns the text report.
+func render(t testing.TB, r *Report, o TextOptions) string {
 	t.Helper()
-	var b bytes.Buffer
-	if err := r.WriteText(&b, TextOptions{}); err != nil {
+	var b strings.Builder
+	if err := r.WriteText(&b, o); err != nil {
 		t.Fatal(err)
 	}
-	return strings.Join(strings.Fields(b.String()), " ")
+	return b.String()
 }
+
+// words returns the full text report on one line.
+func words(t testing.TB, r *Report) string {
+	t.Helper()
+	return strings.Join(strings.Fields(render(t, r, TextOptions{})), " ")
+}
+
+// section returns the part of a text report that write produces.
+func section(write func(*sheet)) string {
+	s := sheet{TextOptions: TextOptions{Width: text.Width}}
+	write(&s)
+	return s.String()
+}
+
+// firstPart returns the JSON report on the first scenario.
+func firstPart(r *Report) jsonPart { return r.jsonPart(&r.parts[0], nil) }
+
+// containsAll reports whether s contains each of the values.
+func containsAll(s string, values ...string) bool {
+	return !slices.ContainsFunc(values, func(v string) bool { return !strings.Contains(s, v) })
+}
+
+// numbersIn returns the integers in a message.
+func numbersIn(message string) []string { return regexp.MustCompile(`\d+`).FindAllString(message, -1) }
 
 // reported is the report on lines of one scenario, with the given seeds.
 func reported(t testing.TB, limit uint64, scenario string, lines ...Line) *Report {
@@ -51,37 +80,29 @@ func TestEstimates(t *testing.T) {
 	bad := failing(3, 9, "finished", "finished")
 	idle := ending(1, lab.Pass)
 	idle.Idle = all
+	pass := func(seed uint64) Line { return ending(seed, lab.Pass) }
 	for _, test := range []struct {
-		name, want, unwanted string
-		report               *Report
+		name      string
+		rate      *jsonRate
+		fewerThan json.Number // per million
+		report    *Report
 	}{
-		{"one fails", "1 failure in 3 seeds: 33 %, and 6.1 to 80 % at 95 %", "too high",
-			reported(t, 0, calm, ending(1, lab.Pass), ending(2, lab.Pass), bad)},
-		{"it ends the sweep", "33 %, and 6.1 to 80 % at 95 %; too high, since the sweep ended with", "",
-			reported(t, 1, calm, ending(1, lab.Pass), ending(2, lab.Pass), bad)},
-		{"it ends the sweep, of which it is the last", "1 failure in 1 seed: 100 %", "too high",
+		{"one fails", &jsonRate{"33", "6.1", "80", false}, "", reported(t, 0, calm, pass(1), pass(2), bad)},
+		{"it ends the sweep", &jsonRate{"33", "6.1", "80", true}, "", reported(t, 1, calm, pass(1), pass(2), bad)},
+		{"it ends the sweep, of which it is the last", &jsonRate{"100", "20", "100", false}, "",
 			reported(t, 1, calm, failing(10, 9, "finished", "finished"))},
-		{"one is undecided", "1 failure in 2 decided seeds (1 undecided are left out): 50 %", "",
-			reported(t, 0, calm, ending(1, lab.Pass), ending(2, lab.Undecided), bad)},
-		{"none fails", "0 failures in 2 decided seeds (1 undecided are left out): at 95 % certainty, fewer than", "",
-			reported(t, 0, calm, ending(1, lab.Pass), ending(2, lab.Undecided), ending(3, lab.Pass))},
-		{"all checks are off", "estimate none: no check had anything to check", "fewer than 9",
-			reported(t, 0, allOff, ending(1, lab.Pass))},
-		{"all checks are idle", "estimate none: no check had anything to check", "fewer than 9",
-			reported(t, 0, calm, idle)},
+		{"one is undecided", &jsonRate{"50", "9.4", "91", false}, "",
+			reported(t, 0, calm, pass(1), ending(2, lab.Undecided), bad)},
+		{"none fails", nil, "777000", reported(t, 0, calm, pass(1), ending(2, lab.Undecided), pass(3))},
+		{"all checks are off", nil, "", reported(t, 0, allOff, pass(1))},
+		{"all checks are idle", nil, "", reported(t, 0, calm, idle)},
 	} {
-		got := words(t, test.report)
-		if !strings.Contains(got, test.want) || test.unwanted != "" && strings.Contains(got, test.unwanted) {
-			t.Errorf("%s: the report is\n%s\nwant %s, and not %q", test.name, got, test.want, test.unwanted)
+		r := test.report
+		if got := firstPart(r); !reflect.DeepEqual(got.Failing, test.rate) || got.FewerThan != test.fewerThan {
+			t.Errorf("%s: rate %+v and bound %q, want %+v and %q", test.name, got.Failing, got.FewerThan,
+				test.rate, test.fewerThan)
 		}
-		json := string(test.report.JSON(nil))
-		bound := strings.Contains(test.want, "fewer than")
-		if strings.Contains(json, "fewer_than_per_million") != bound {
-			t.Errorf("%s: the report is %s", test.name, json)
-		}
-		if got, want := strings.Contains(json, `"biased":true`), strings.Contains(test.want, "too high"); got != want {
-			t.Errorf("%s: biased: %v, the report is %s", test.name, got, json)
-		}
+		golden.Printf(t, "%s\n%s", test.name, section(func(s *sheet) { s.estimate(r, &r.parts[0]) }))
 	}
 }
 
@@ -112,21 +133,17 @@ func TestChecksThatSayNothing(t *testing.T) {
 		t.Errorf("idle are %v, want %v", part.idle(), idle)
 	}
 	got := words(t, r)
-	for _, want := range []string{
-		" off agreement sessions ",
-		" idle " + strings.Join(idle, " ") + ": on, and had nothing to check in any run ",
-	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("the report does not say %q:\n%s", want, got)
-		}
+	if !containsAll(got, "agreement sessions", strings.Join(idle, " ")) {
+		t.Errorf("the report does not name the disabled and the idle checks:\n%s", got)
 	}
+	golden.Printf(t, "%s", section(func(s *sheet) { s.checks(part) }))
 	if json := string(r.JSON(nil)); !strings.Contains(json, `"checks_off":["agreement","sessions"],"checks_idle":["`) {
 		t.Errorf("the report is %s", json)
 	}
 	busy := ending(5, lab.Pass)
 	busy.Scenario = "calm"
 	part.add(&busy)
-	if got := words(t, r); len(part.idle()) > 0 || strings.Contains(got, " idle ") {
+	if got := words(t, r); len(part.idle()) > 0 || strings.Contains(got, idle[0]) {
 		t.Errorf("one has exercised them all, and the report is\n%s", got)
 	}
 }
@@ -136,13 +153,13 @@ func TestAllThatIsViolated(t *testing.T) {
 	first, second := failing(1, 5, "finished", "finished"), failing(2, 9, "finished", "finished")
 	first.Violated = []string{"finished"}
 	second.Violated = []string{"finished", "linearizability"}
-	want := " violated linearizability in 1 seed, finished in 2 seeds "
-	if got := words(t, reported(t, 0, calm, first)); strings.Contains(got, " violated ") {
-		t.Errorf("of one check the report is\n%s", got)
+	for _, r := range []*Report{reported(t, 0, calm, first), reported(t, 0, calm, first, second)} {
+		p := &r.parts[0]
+		golden.Printf(t, "%d runs\n%s", p.runs, section(func(s *sheet) { s.group(p, p.groups.all[0]) }))
 	}
 	r := reported(t, 0, calm, first, second)
-	if got := words(t, r); !strings.Contains(got, want) {
-		t.Errorf("the report is\n%s\nwant%s", got, want)
+	if got := words(t, r); !strings.Contains(got, "linearizability") {
+		t.Errorf("the report does not name the second check:\n%s", got)
 	}
 	wantJSON := `"violated":[{"check":"linearizability","count":1},{"check":"finished","count":2}]`
 	if got := string(r.JSON(nil)); !strings.Contains(got, wantJSON) {
@@ -166,17 +183,17 @@ func TestWhatIsMissing(t *testing.T) {
 	expecting := calm + "[expect]\nsometimes = [\"split_vote\"]\n"
 	bad := failing(3, 9, "finished", "finished")
 	pass := ending(1, lab.Pass)
-	const notYet = "not yet seen: split_vote, expected in some run of the whole sweep"
+	notYet := []string{"split_vote"}
 	for _, test := range []struct {
 		name, scenario string
 		line           Line
 		limit          uint64
 		want           lab.Status
-		say            string
+		notYet         []string
 	}{
-		{"one passes", calm, pass, 0, lab.Undecided, "UNDECIDED: "},
-		{"one fails", calm, bad, 0, lab.Violated, "VIOLATION: "},
-		{"one fails and ends it, the first ones are missing", calm, bad, 1, lab.Violated, "VIOLATION: "},
+		{"one passes", calm, pass, 0, lab.Undecided, nil},
+		{"one fails", calm, bad, 0, lab.Violated, nil},
+		{"one fails and ends it, the first ones are missing", calm, bad, 1, lab.Violated, nil},
 		{"none shows a mark", expecting, pass, 0, lab.Undecided, notYet},
 		{"one fails, none shows a mark", expecting, bad, 1, lab.Violated, notYet},
 	} {
@@ -189,12 +206,16 @@ func TestWhatIsMissing(t *testing.T) {
 			if got := r.Status(); got != test.want || r.Complete() {
 				t.Errorf("%s: it is %s, want %s", test.name, got, test.want)
 			}
-			got := words(t, r)
-			if !strings.Contains(got, " are missing: what they show is not known ") ||
-				!strings.Contains(got, test.say) || strings.Contains(got, "occurred in none") {
-				t.Errorf("%s: the report is\n%s", test.name, got)
+			if got := firstPart(r); got.Missing == 0 || !slices.Equal(got.NotYet, test.notYet) || len(got.Lacking) > 0 {
+				t.Errorf("%s: %d runs missing, marks not yet seen %q, never seen %q", test.name, got.Missing,
+					got.NotYet, got.Lacking)
 			}
 		}
+		got := render(t, swept, TextOptions{Quiet: true})
+		if !strings.Contains(got, strings.ToUpper(string(test.want))+": ") {
+			t.Errorf("%s: the report is\n%s", test.name, got)
+		}
+		golden.Printf(t, "# %s\n%s", test.name, got)
 		if got, want := words(t, merged), words(t, swept); got != want {
 			t.Errorf("%s: merged it is\n%s\nwant\n%s", test.name, got, want)
 		}
@@ -209,10 +230,11 @@ func TestWhatIsMissing(t *testing.T) {
 func TestAMarkThatALaterRunMayHave(t *testing.T) {
 	expecting := calm + "[expect]\nsometimes = [\"split_vote\"]\n"
 	r := reported(t, 1, expecting, ending(1, lab.Pass), failing(2, 9, "finished", "finished"))
-	if got := words(t, r); !r.Complete() || strings.Contains(got, "occurred in none") ||
-		!strings.Contains(got, "not yet seen: split_vote") {
-		t.Errorf("the report is\n%s", got)
+	got := firstPart(r)
+	if !r.Complete() || len(got.Lacking) > 0 || !slices.Equal(got.NotYet, []string{"split_vote"}) {
+		t.Errorf("complete: %v, marks not yet seen %q, never seen %q", r.Complete(), got.NotYet, got.Lacking)
 	}
+	golden.Printf(t, "%s", render(t, r, TextOptions{Quiet: true}))
 }
 
 // TestSituations: what the runs went through is counted as runs count it, and listed for those who ask, with the
@@ -221,47 +243,46 @@ func TestSituations(t *testing.T) {
 	r := reported(t, 0, calm, ending(1, lab.Pass))
 	r.parts[0].marks["split_vote"] = occurrence{runs: 1, times: 3, first: 17}
 	r.parts[0].marks["sent"] = occurrence{times: 1}
-	text := func(o TextOptions) string {
-		var b bytes.Buffer
-		if err := r.WriteText(&b, o); err != nil {
-			t.Fatal(err)
-		}
-		return strings.Join(strings.Fields(b.String()), " ")
-	}
-	count := fmt.Sprintf("coverage 1 of %d situations, 1 of %d kinds of records",
-		len(coverage.Combinations()), len(coverage.Kinds()))
+	oneLine := func(o TextOptions) string { return strings.Join(strings.Fields(render(t, r, o)), " ") }
 	var never []string
 	for _, m := range coverage.All() {
 		if m != coverage.SplitVote && m.String() != "sent" {
 			never = append(never, m.String())
 		}
 	}
-	asked, short, quiet := text(TextOptions{Marks: true}), text(TextOptions{}), text(TextOptions{Quiet: true})
-	for _, want := range []string{count, " split_vote 1 3 17 ", " never " + strings.Join(never, " ")} {
-		if !strings.Contains(asked, want) {
-			t.Errorf("the report does not say %q:\n%s", want, asked)
-		}
+	asked, short := oneLine(TextOptions{Marks: true}), oneLine(TextOptions{})
+	if !containsAll(asked, " split_vote 1 3 17 ", strings.Join(never, " ")) {
+		t.Errorf("the report does not list the marks:\n%s", asked)
 	}
-	if !strings.Contains(short, count) || strings.Contains(short, " never ") || strings.Contains(quiet, "coverage") {
-		t.Errorf("the report is\n%s\nand quietly\n%s", short, quiet)
+	if strings.Contains(short, "split_vote") || strings.Contains(short, never[0]+" "+never[1]) {
+		t.Errorf("the report lists marks by default:\n%s", short)
 	}
+	counts := section(func(s *sheet) { s.coverage(&r.parts[0]) })
+	want := []string{"1", fmt.Sprint(len(coverage.Combinations())), "1", fmt.Sprint(len(coverage.Kinds()))}
+	if !slices.Equal(numbersIn(counts), want) {
+		t.Errorf("got %s, want the numbers %s", counts, want)
+	}
+	if !strings.Contains(render(t, r, TextOptions{}), counts) ||
+		strings.Contains(render(t, r, TextOptions{Quiet: true}), counts) {
+		t.Error("coverage must be reported unless the report is quiet")
+	}
+	golden.Printf(t, "%s", counts)
 }
 
 // TestFewPatternsSayLittle: of fewer than thirty nothing is estimated.
 func TestFewPatternsSayLittle(t *testing.T) {
-	for seen, want := range map[int]string{
-		fewPatterns - 1: "",
-		fewPatterns: "unseen the next seed will show about 240 new patterns of three records in a row at a server " +
-			"(30 of 30 patterns are from one seed only; 1 in 8 is looked at)",
-	} {
+	for _, seen := range []int{fewPatterns - 1, fewPatterns} {
 		l := ending(1, lab.Pass)
 		for pattern := range seen {
 			l.Patterns = append(l.Patterns, coverage.Pattern(pattern))
 		}
-		got := words(t, reported(t, 0, calm, l))
-		if !strings.Contains(got, want) || want == "" && strings.Contains(got, "unseen") {
-			t.Errorf("the report is\n%s\nwant %s", got, want)
+		r := reported(t, 0, calm, l)
+		got := section(func(s *sheet) { s.unseen(&r.parts[0]) })
+		if seen < fewPatterns && got != "" || seen == fewPatterns && !slices.Contains(numbersIn(got), "240") ||
+			!strings.Contains(render(t, r, TextOptions{}), got) {
+			t.Errorf("%d patterns: got %q", seen, got)
 		}
+		golden.Printf(t, "%d patterns\n%s", seen, got)
 	}
 }
 
@@ -270,13 +291,15 @@ func TestFaultsOfASweep(t *testing.T) {
 	l := ending(1, lab.Pass)
 	l.Marks = map[string]uint64{"fault_began": 3}
 	with := calm + "[[fault]]\nat = '1ms'\ndo = 'crash'\nnode = 'n2'\n"
-	want := " faults 3 began, in 1 of 2 seeds "
-	if got := words(t, reported(t, 0, with, l, ending(2, lab.Pass))); !strings.Contains(got, want) {
-		t.Errorf("the report is\n%s\nwant%s", got, want)
+	coverageOf := func(scenario string) string {
+		r := reported(t, 0, scenario, l, ending(2, lab.Pass))
+		return section(func(s *sheet) { s.coverage(&r.parts[0]) })
 	}
-	if got := words(t, reported(t, 0, calm, ending(1, lab.Pass))); strings.Contains(got, " faults ") {
-		t.Errorf("of a scenario without faults it is\n%s", got)
+	faults, _ := strings.CutPrefix(coverageOf(with), coverageOf(calm))
+	if got := slices.Sorted(slices.Values(numbersIn(faults))); !slices.Equal(got, []string{"1", "2", "3"}) {
+		t.Errorf("a scenario with faults adds %q, want 3 faults in 1 of 2 seeds", faults)
 	}
+	golden.Printf(t, "%s", faults)
 }
 
 // TestNumbersAreNumbers: what programs compute with, they need not parse.

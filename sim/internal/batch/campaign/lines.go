@@ -246,7 +246,8 @@ func (l *Lines) sort() error {
 	return nil
 }
 
-// compare returns an error if two lines of one run differ.
+// compare returns an error if two lines of one run differ. It may compare their messages too:
+// files are only combined if their sources are equal, and the sources include all wording.
 func (l *Lines) compare(one, other lineAt) error {
 	c := &Conflict{Run: l.plan.Label(one.Place)}
 	var lines [2][]byte

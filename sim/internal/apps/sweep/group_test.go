@@ -1,0 +1,124 @@
+package sweep
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/lab"
+)
+
+// groupsOf lists the status and the seeds of each group of the first scenario.
+func groupsOf(r *Report) (all []string) {
+	for _, g := range r.parts[0].groups.all {
+		all = append(all, fmt.Sprint(g.Status, g.Seeds))
+	}
+	return all
+}
+
+// rewritten returns the file of p after applying change to the line of each run.
+func rewritten(t *testing.T, p *Plan, change func(*Line)) []byte {
+	t.Helper()
+	file := plainly(p)
+	for i := 1; i < len(file); i++ {
+		l, err := parseLine(file[i])
+		if err != nil {
+			t.Fatal(err)
+		}
+		change(l)
+		file[i] = campaign.Line(l)
+	}
+	return joined(file)
+}
+
+// reword replaces all messages of l by text that is different for each seed.
+func reword(l *Line) {
+	message := fmt.Sprint("message ", l.Seed)
+	for i := range l.Unmet {
+		l.Unmet[i] = message
+	}
+	l.Expected, l.Undecided = message, message
+	if l.Violation != nil {
+		l.Violation.Message = message
+	}
+}
+
+// removeReasons turns l into a line of an older program.
+func removeReasons(l *Line) { l.Reasons, l.Expected = nil, "" }
+
+// mixedPlan returns a plan whose only scenario is mixed.
+func mixedPlan(t *testing.T, seeds string) *Plan {
+	p := planOf(t, seeds, 0)
+	p.Subjects = p.Subjects[:1]
+	return &p
+}
+
+// These seeds of mixed have every status, and form these groups.
+const mixedSeeds = "1-4,23,49,70"
+
+var mixedGroups = []string{"undecided[1 2]", "unmet[4 70]", "violation[23 49]"}
+
+func TestGroupsIgnoreWording(t *testing.T) {
+	_, r, err := merge(rewritten(t, mixedPlan(t, mixedSeeds), reword))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := groupsOf(r); !slices.Equal(got, mixedGroups) {
+		t.Errorf("got %q, want %q", got, mixedGroups)
+	}
+	r.Prove()
+	reasons := map[lab.Status][]string{lab.Unmet: {"expect.min_answered_ratio"}, lab.Undecided: {"max_events"}}
+	for _, g := range firstPart(r).Groups {
+		if !g.Repeats || !slices.Equal(g.Reasons, reasons[g.Status]) {
+			t.Errorf("%s: repeats = %v, reasons = %q, want true and %q", g.Status, g.Repeats, g.Reasons,
+				reasons[g.Status])
+		}
+	}
+}
+
+func TestDifferentReasonsAreDifferentGroups(t *testing.T) {
+	var lines []Line
+	for i, reasons := range [][]string{{"a"}, {"b"}, {"a", "b"}, {"a"}} {
+		l := ending(uint64(i+1), lab.Unmet)
+		l.Reasons, l.Expected = reasons, "the same description"
+		lines = append(lines, l)
+	}
+	want := []string{"unmet[1 4]", "unmet[2]", "unmet[3]"}
+	if got := groupsOf(reported(t, 0, calm, lines...)); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The file was written by a release whose lines have no reasons. Do not regenerate it.
+func TestGroupsOfAReleasedFile(t *testing.T) {
+	file, err := os.ReadFile("testdata/without-reasons.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, r, err := merge(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var signatures []string
+	for _, g := range firstPart(r).Groups {
+		signatures = append(signatures, g.Signature)
+	}
+	want := []string{"finished at finished", "at least 80 % of the requests answered", "max_events is reached"}
+	if got := groupsOf(r); !slices.Equal(got, mixedGroups) || !slices.Equal(signatures, want) {
+		t.Errorf("got %q named %q, want %q named %q", got, signatures, mixedGroups, want)
+	}
+}
+
+func TestLinesWithAndWithoutReasonsShareGroups(t *testing.T) {
+	for _, seeds := range [][2]string{{"1,4,23", "2-3,49,70"}, {"2-3,49,70", "1,4,23"}} {
+		_, r, err := merge(rewritten(t, mixedPlan(t, seeds[0]), removeReasons), joined(plainly(mixedPlan(t, seeds[1]))))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Prove(); !slices.Equal(groupsOf(r), mixedGroups) || r.Status() != lab.Violated {
+			t.Errorf("seeds %s without reasons: got %s with %q, want %q", seeds[0], r.Status(), groupsOf(r), mixedGroups)
+		}
+	}
+}

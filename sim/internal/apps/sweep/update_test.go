@@ -1,3 +1,0 @@
-package sweep
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
