@@ -6,11 +6,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
@@ -77,14 +80,14 @@ func (s stepper) View() guest.View {
 // TestAStepThatDoesNotReturn: the seed is told and saved, even if a guest fails the test itself.
 func TestAStepThatDoesNotReturn(t *testing.T) {
 	for protocol, want := range map[string]string{
-		"hasty": "VIOLATION: hasty, seed 7\n", "idle": "UNDECIDED: idle, seed 7\n",
+		"hasty": "VIOLATION: hasty", "idle": "UNDECIDED: idle",
 	} {
 		file := protocol + ".toml"
 		output, passed := somebody(t, folderWith(t, file, "protocol = \""+protocol+"\"\n"), "7 9 "+file)
 		if passed {
 			t.Errorf("%s passes:\n%s", protocol, output)
 		}
-		expect(t, output, want, "  saved      "+filepath.FromSlash(saved+"/"+protocol+"-7.toml")+"\n")
+		expect(t, output, want, " "+filepath.FromSlash(saved+"/"+protocol+"-7.toml")+"\n")
 	}
 }
 
@@ -137,6 +140,12 @@ func firstToFail(t *testing.T, text string) uint64 {
 	return 0
 }
 
+// messages returns what a test logged, without source positions and the path of its directory.
+func messages(output, dir string) string {
+	output = regexp.MustCompile(`(?m)^( *--- .*|=== .*|FAIL|PASS)\n|\w+\.go:\d+: `).ReplaceAllString(output, "")
+	return filepath.ToSlash(strings.ReplaceAll(output, dir, "DIR"))
+}
+
 func expect(t *testing.T, output string, all ...string) {
 	t.Helper()
 	for _, text := range all {
@@ -158,10 +167,11 @@ func TestTheFirstFailureIsToldAndSaved(t *testing.T) {
 			t.Errorf("%s: the test passes:\n%s", cores, output)
 		}
 		path := filepath.Join(folder, filepath.FromSlash(file))
-		expect(t, output, "    trial_test.go:", fmt.Sprintf(": VIOLATION: liar, seed %d\n", seed),
-			"  broken     durability (lemma) at ", ", event ", "  saved      "+filepath.FromSlash(file)+"\n",
-			"  reproduce  go run -mod=mod raftkv/sim -scenario "+path+"\n",
-			"  look       go run -mod=mod raftkv/sim replay "+path+" -event ")
+		expect(t, output, "    trial_test.go:", ": VIOLATION: liar", " durability ", " "+filepath.FromSlash(file)+"\n",
+			" go run -mod=mod raftkv/sim -scenario "+path+"\n", " go run -mod=mod raftkv/sim replay "+path+" -event ")
+		if cores == "GOMAXPROCS=1" {
+			golden.Printf(t, "%s", messages(output, folder))
+		}
 		s, err := scenario.Load(path)
 		if err != nil {
 			t.Fatal(err)
@@ -205,7 +215,7 @@ func TestWhatIsSavedRunsFirst(t *testing.T) {
 
 	// The same seed fails otherwise: its run has a file of its own.
 	output, _ = somebody(t, folder, "1 200 liar.toml")
-	expect(t, output, "  saved      "+filepath.Join(filepath.FromSlash(saved), name+"-2.toml")+"\n")
+	expect(t, output, " "+filepath.Join(filepath.FromSlash(saved), name+"-2.toml")+"\n")
 	if still, err := os.ReadFile(path); string(still) != mended {
 		t.Errorf("the file was changed: %v", err)
 	}
@@ -245,20 +255,25 @@ func TestMistakes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ words, want string }{
-		{"1 9 default wrong.toml", "wrong.toml:2:16: network.loss = 1.4, want 0 to 1"},
-		{"1 9 kaos", "there is no file kaos, and no built-in scenario of that name, did you mean \"chaos\"? (there"},
-		{"9 1 default", "seeds 9 to 1 are none, want 1 to 9"},
-		{"1 9", "there is no scenario to run"},
+		{"1 9 default wrong.toml", "wrong.toml:2:16: network.loss = 1.4"},
+		{"1 9 kaos", `"chaos"`},
+		{"9 1 default", ""},
+		{"1 9", ""},
 	} {
 		output, passed := somebody(t, folder, c.words)
 		if got := ended(output); passed || !slices.Equal(got, []string{"FAIL"}) {
 			t.Errorf("%s: got %q from\n%s", c.words, got, output)
 		}
 		expect(t, output, c.want)
+		golden.Printf(t, "%s\n%s", c.words, messages(output, folder))
 	}
 	write(t, filepath.Join(folder, saved, "seedless.toml"), "num_nodes = 3\n")
-	output, _ := somebody(t, folder, "1 9 default")
-	expect(t, output, "seedless.toml has no seed, want for example seed = 42")
+	output, passed := somebody(t, folder, "1 9 default")
+	if got := ended(output); passed || !slices.Equal(got, []string{"FAIL", "FAIL /seedless"}) {
+		t.Errorf("got %q from\n%s", got, output)
+	}
+	expect(t, output, "seedless.toml")
+	golden.Printf(t, "a saved run without a seed\n%s", messages(output, folder))
 }
 
 // The lines to paste work where they are printed: in a module that requires this one, and whose go.mod knows
@@ -278,15 +293,18 @@ func TestTheLinesWorkInAnotherModule(t *testing.T) {
 	write(t, filepath.Join(folder, "my_test.go"), "package mine\n\n"+
 		"import (\n\t\"testing\"\n\n\t\"raftkv/sim/trial\"\n)\n\n"+
 		"func TestMyRaft(t *testing.T) { trial.Run(t, trial.Seeds(1, 200), \"liar.toml\") }\n")
+	s, err := scenario.Parse("liar.toml", []byte(liar))
+	if err != nil {
+		t.Fatal(err)
+	}
+	violation := new(lab.Lab).Run(s, firstToFail(t, liar), nil).Violation
 	output := run(t, folder, "go", "test", "-mod=mod", ".")
-	for _, label := range []string{"  reproduce  ", "  look       "} {
-		_, line, _ := strings.Cut(output, label)
-		line, _, _ = strings.Cut(line, "\n")
-		command := strings.Fields(line)
+	for _, argument := range []string{"-scenario", "replay"} {
+		command := strings.Fields(regexp.MustCompile(`go run .* ` + argument + ` .*`).FindString(output))
 		if len(command) == 0 {
-			t.Fatalf("there is no line%sin\n%s", label, output)
+			t.Fatalf("there is no command with %s in\n%s", argument, output)
 		}
-		expect(t, run(t, folder, command[0], command[1:]...), "durability", "acknowledges entry")
+		expect(t, run(t, folder, command[0], command[1:]...), "durability", violation.Message[:20])
 	}
 }
 

@@ -4,8 +4,12 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
@@ -15,7 +19,7 @@ import (
 
 // told returns the report on cells whose runs are all alike but for a little: each has an outage in ms and a number of
 // elections; one without an outage fails. The downtime is not known, as in files of older programs.
-func told(t *testing.T, seeds string, cells ...[2]float64) (answer, page string) {
+func told(t *testing.T, seeds string, cells ...[2]float64) (r *Report, page string) {
 	t.Helper()
 	s := drawn(t, seeds, len(cells), nil)
 	s.By, _ = MeasureNamed("outage")
@@ -30,14 +34,14 @@ func told(t *testing.T, seeds string, cells ...[2]float64) (answer, page string)
 		}
 		return one
 	}
-	r := finish(t, s)
+	r = finish(t, s)
 	var b strings.Builder
 	advice := func(c *Cell, _, _ uint64) string { return "PASTE " + c.Values[0] + "\n" }
 	o := TextOptions{Again: "AGAIN", Advice: advice}
 	if err := r.WriteText(&b, o); err != nil {
 		t.Fatal(err)
 	}
-	return r.Answer(), b.String()
+	return r, b.String()
 }
 
 func TestAnswers(t *testing.T) {
@@ -45,31 +49,37 @@ func TestAnswers(t *testing.T) {
 	for _, test := range []struct {
 		name, seeds string
 		cells       [][2]float64
-		want        string
+		status      Status
+		choice      int   // if the status is Answered
+		asGood      []int // other cells that are about as good
+		hasPrice    bool  // the choice is worse by another measure
 	}{
-		{"one is best", many, [][2]float64{{200, 2}, {100, 2}, {300, 2}},
-			"Take cell=b: outage 100.60 ± 0.10 ms. No other that was tried is as good. cell a is 99 to 100 % worse, " +
-				"cell c is 199 to 200 % worse."},
-		{"fewer elections decide", many, [][2]float64{{100, 5}, {99.9, 2}, {300, 2}},
-			"Take cell=b: outage 100.50 ± 0.10 ms. cell a was ahead, but has more elections: 5, and not 2. " +
-				"No other that was tried is as good. cell c is 199 to 201 % worse."},
-		{"others are as good", many, [][2]float64{{100, 2}, {101, 2}, {102, 2}, {130, 2}},
-			"Take cell=a: outage 100.30 ± 0.05 ms. No more than 10 % from the best: cell b and cell c. " +
-				"cell d is 30 to 32 % worse."},
-		{"more elections are told", many, [][2]float64{{100, 5}, {200, 2}},
-			"Take cell=a: outage 100.30 ± 0.05 ms. No other that was tried is as good. cell b is 99 to 101 % worse. " +
-				"But it has more elections: 5, and cell b 2."},
-		{"what fails limits the choice", many, [][2]float64{{0, 1}, {100, 2}, {0, 1}},
-			"Take cell=b: outage 100.60 ± 0.10 ms. No other that was tried is as good. cell a fails, cell c fails. " +
-				"None of 70 runs failed: at 95 % certainty, fewer than 4.2 % do."},
-		{"all fail", many, [][2]float64{{0, 1}, {0, 1}}, "There is nothing to take: "},
-		{"few seeds that agree", "7,14,21,28,35", [][2]float64{{100, 1}, {200, 1}},
-			"There is no winner yet. cell a is ahead, "},
-		{"one seed", "1", [][2]float64{{100, 1}, {200, 1}}, "So few runs say nothing of the next"},
+		{"one is best", many, [][2]float64{{200, 2}, {100, 2}, {300, 2}}, Answered, 1, nil, false},
+		{"fewer elections decide", many, [][2]float64{{100, 5}, {99.9, 2}, {300, 2}}, Answered, 1, []int{0}, false},
+		{"others are as good", many, [][2]float64{{100, 2}, {101, 2}, {102, 2}, {130, 2}}, Answered, 0,
+			[]int{1, 2}, false},
+		{"more elections are told", many, [][2]float64{{100, 5}, {200, 2}}, Answered, 0, nil, true},
+		{"what fails limits the choice", many, [][2]float64{{0, 1}, {100, 2}, {0, 1}}, Answered, 1, nil, false},
+		{"all fail", many, [][2]float64{{0, 1}, {0, 1}}, None, 0, nil, false},
+		{"few seeds that agree", "7,14,21,28,35", [][2]float64{{100, 1}, {200, 1}}, Undecided, 0, nil, false},
+		{"one seed", "1", [][2]float64{{100, 1}, {200, 1}}, Undecided, 0, nil, false},
 	} {
-		answer, page := told(t, test.seeds, test.cells...)
-		if !strings.HasPrefix(answer, test.want) {
-			t.Errorf("%s: got\n%s\nwant\n%s\n%s", test.name, answer, test.want, page)
+		r, page := told(t, test.seeds, test.cells...)
+		golden.Printf(t, "%s: seeds %s, outage and elections %v\n\t%s", test.name, test.seeds, test.cells, r.Answer())
+		if r.Status() != test.status {
+			t.Fatalf("%s: got %s, want %s\n%s", test.name, r.Status(), test.status, page)
+		}
+		if test.status == Answered {
+			var asGood []int
+			for i := range r.Rows {
+				if i != r.choice && r.isAsGood(i) {
+					asGood = append(asGood, i)
+				}
+			}
+			if r.choice != test.choice || !slices.Equal(asGood, test.asGood) || (r.price() != "") != test.hasPrice ||
+				!strings.Contains(r.Answer(), r.setting(test.choice)) {
+				t.Errorf("%s: cell %d is chosen and %v are as good\n%s", test.name, r.choice, asGood, page)
+			}
 		}
 		for i, c := range test.cells {
 			if paste := "PASTE " + string(rune('a'+i)); strings.Contains(page, paste) != (c[0] == 0) {
@@ -103,15 +113,16 @@ func TestTheSameAgain(t *testing.T) {
 		if err := r.WriteText(&b, TextOptions{Advice: func(*Cell, uint64, uint64) string { return "" }}); err != nil {
 			t.Fatal(err)
 		}
-		if r.Rows[1].ran != probation || r.Rows[2].ran != s.Done() {
+		if r.Rows[1].ran != probation || r.Rows[1].failed != 1 || r.Rows[2].ran != s.Done() {
 			t.Errorf("the cells ran with %d and %d seeds", r.Rows[1].ran, r.Rows[2].ran)
 		}
 		return b.String(), s.Ran()
 	}
 	first, ran := report("1-100000", true, 1)
-	if again, _ := report(ran, false, 4); again != first || !strings.Contains(first, "fails: 1 of 10") {
+	if again, _ := report(ran, false, 4); again != first {
 		t.Errorf("got\n%s\nand with seeds %s\n%s", first, ran, again)
 	}
+	golden.Printf(t, "%s", first)
 }
 
 // A measure that is named second has a column, and decides between cells that are about as good.
@@ -129,10 +140,10 @@ func TestTheSecondMeasureDecides(t *testing.T) {
 		return one
 	}
 	r := finish(t, s)
-	want := "cell c was ahead, but has more messages: 20, and not 10."
-	if got := r.Answer(); !strings.HasPrefix(got, "Take cell=b: ") || !strings.Contains(got, want) {
-		t.Errorf("got %s, want %s", got, want)
+	if r.Status() != Answered || r.best != 2 || r.choice != 1 {
+		t.Errorf("%s: cell %d is ahead and cell %d is chosen, want 2 and 1", r.Status(), r.best, r.choice)
 	}
+	golden.Printf(t, "%s", r.Answer())
 	if columns := r.columns(); columns[1] != s.Then || len(columns) >= mostColumns {
 		t.Errorf("there are %d columns, the second is %s", len(columns), columns[1].Name)
 	}
@@ -142,8 +153,8 @@ func TestTheSecondMeasureDecides(t *testing.T) {
 func TestNoWinner(t *testing.T) {
 	noise := func(_ int, _, own *rand.Rand) float64 { return (100 + 20*own.NormFloat64()) * 1e6 }
 	few := finish(t, drawn(t, "1-8", 3, noise))
-	want := " may be more than 10 % better. Want more seeds"
-	if got := few.Answer(); few.Status() != Undecided || !strings.Contains(got, want) ||
+	golden.Printf(t, "%s", few.Answer())
+	if got := few.Answer(); few.Status() != Undecided || len(few.open()) == 0 ||
 		!strings.Contains(string(few.JSON()), `"take":null`) {
 		t.Errorf("%s: %s", few.Status(), got)
 	}
@@ -160,11 +171,10 @@ func TestLacking(t *testing.T) {
 		by     string
 		lacks  func(seed uint64) bool
 		status Status
-		want   string
 	}{
-		{"failover", func(seed uint64) bool { return seed%2 == 0 }, Answered, "Take cell=a: failover "},
-		{"failover", func(uint64) bool { return true }, None, "There is no failover to compare, as no leader"},
-		{"p99", func(seed uint64) bool { return seed == 5 }, None, "There is no p99 to compare, as nothing was"},
+		{"failover", func(seed uint64) bool { return seed%2 == 0 }, Answered},
+		{"failover", func(uint64) bool { return true }, None},
+		{"p99", func(seed uint64) bool { return seed == 5 }, None},
 	} {
 		s := drawn(t, "1-40", 2, func(cell int, _, own *rand.Rand) float64 {
 			return float64(cell+1)*1e6 + own.Float64()
@@ -179,11 +189,13 @@ func TestLacking(t *testing.T) {
 			return one
 		}
 		r := finish(t, s)
-		if got := r.Answer(); r.Status() != test.status || !strings.HasPrefix(got, test.want) {
-			t.Errorf("%s: got %s, want %s", r.Status(), got, test.want)
+		if r.Status() != test.status || test.status == Answered && r.choice != 0 ||
+			r.Rows[0].lacks != (test.status == None) {
+			t.Errorf("got %s, want %s: %s", r.Status(), test.status, r.Answer())
 		}
 		_, rows := r.table(r.columns(), withIntervals)
-		if none := rows[1][1] == "none"; none != (test.lacks(1) && test.lacks(2)) {
+		golden.Printf(t, "-by %s, first cell: %s\n\t%s", test.by, rows[1][1], r.Answer())
+		if hasNumber := strings.ContainsAny(rows[1][1], "0123456789"); hasNumber == (test.lacks(1) && test.lacks(2)) {
 			t.Errorf("%s: the table has %q", test.by, rows[1])
 		}
 	}
@@ -191,30 +203,33 @@ func TestLacking(t *testing.T) {
 
 // TestTheEdge: only of values in order one can lie beyond all others.
 func TestTheEdge(t *testing.T) {
-	for values, edge := range map[string]bool{"1ms 3ms 9ms": true, "3ms 1ms 9ms": false, "1ms {mean=3ms} 9ms": false} {
+	for _, values := range []string{"1ms 3ms 9ms", "3ms 1ms 9ms", "1ms {mean=3ms} 9ms"} {
 		s := drawn(t, "1-20", 3, func(cell int, _, own *rand.Rand) float64 { return float64(cell+1) + own.Float64()/9 })
 		s.Axes[0].Values = strings.Fields(values)
 		for i, value := range s.Axes[0].Values {
 			s.Cells[i].Values = []string{value}
 		}
-		if got := finish(t, s).Answer(); strings.Contains(got, "Nothing beyond") != edge {
-			t.Errorf("%s: %s", values, got)
+		r := finish(t, s)
+		if (r.edge() != "") != (values == "1ms 3ms 9ms") || !strings.Contains(r.Answer(), r.edge()) {
+			t.Errorf("%s: %s", values, r.Answer())
 		}
+		golden.Printf(t, "%s\n\t%s", values, r.Answer())
 	}
 }
 
 // TestRefused: an answer that cannot be typed into a system that people run says so, and what can.
 func TestRefused(t *testing.T) {
 	for _, test := range []struct {
-		key, heartbeat, timeout, want string
+		key, heartbeat, timeout string
+		want                    string // the limits of the systems that reject the timeout
 	}{
 		{"raft.election_timeout", "100ms", "1s..2s", ""},
-		{"raft.election_timeout", "100ms", "500ms..1s", "They take: Consul and Nomad 1s to 10s."},
-		{"raft.election_timeout", "100ms", "499ms..1s", "They take: etcd 500ms to 50s, Consul and Nomad 1s to 10s."},
-		{"raft.election_timeout", "100ms", "400ms..900ms", "They take: Consul and Nomad 1s to 10s."},
-		{"raft.election_timeout", "500ms", "2s..4s", "They take: etcd 2.5s to 50s."},
-		{"raft.heartbeat", "500ms", "2s..4s", "They take: etcd 2.5s to 50s."},
-		{"raft.election_timeout.min", "1s", "51s..60s", "They take: etcd 5s to 50s, Consul and Nomad 1s to 10s."},
+		{"raft.election_timeout", "100ms", "500ms..1s", "1s 10s"},
+		{"raft.election_timeout", "100ms", "499ms..1s", "500ms 50s 1s 10s"},
+		{"raft.election_timeout", "100ms", "400ms..900ms", "1s 10s"},
+		{"raft.election_timeout", "500ms", "2s..4s", "2.5s 50s"},
+		{"raft.heartbeat", "500ms", "2s..4s", "2.5s 50s"},
+		{"raft.election_timeout.min", "1s", "51s..60s", "5s 50s 1s 10s"},
 		{"raft.pre_vote", "500ms", "2s..4s", ""},
 	} {
 		s := drawn(t, "1-20", 2, func(cell int, _, own *rand.Rand) float64 { return float64(cell+1) + own.Float64()/9 })
@@ -224,11 +239,14 @@ func TestRefused(t *testing.T) {
 		if s.Cells[0].Scenario, err = scenario.Parse("f.toml", []byte(text)); err != nil {
 			t.Fatal(err)
 		}
-		answer := finish(t, s).Answer()
-		told := strings.Contains(answer, "They take")
-		if told != (test.want != "") || !strings.HasSuffix(answer, test.want) {
-			t.Errorf("%+v: %s", test, answer)
+		r := finish(t, s)
+		got := r.refused()
+		limits := regexp.MustCompile(`[\d.]*\dm?s`).FindAllString(got, -1)
+		if strings.Join(limits, " ") != test.want || (got == "") != (test.want == "") ||
+			!strings.Contains(r.Answer(), got) {
+			t.Errorf("%+v: %s", test, r.Answer())
 		}
+		golden.Printf(t, "-vary %s, %s\n\t%q", test.key, text, got)
 	}
 }
 
@@ -243,9 +261,11 @@ func TestBestForASystem(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const want = "etcd 2.45s to 50s (best here: election_timeout c), " +
-		"Consul and Nomad 1s to 10s (best here: election_timeout b)."
-	if got := finish(t, s).Answer(); !strings.HasSuffix(got, want) {
-		t.Errorf("got %s, want %s", got, want)
+	r := finish(t, s)
+	for i, want := range []int{2, 1} {
+		if got := r.bestFor(&systems[i]); got != want || !strings.Contains(r.refused(), r.label(want)) {
+			t.Errorf("%s: got cell %d, want %d: %s", systems[i].name, got, want, r.refused())
+		}
 	}
+	golden.Printf(t, "%s", r.Answer())
 }

@@ -2,11 +2,14 @@ package study
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
@@ -110,7 +113,7 @@ func TestOneReport(t *testing.T) {
 		at := faulty(t, seeds, campaign.Whole, enough)
 		whole := carryOut(t, at, nil, -1, 1)
 		want := allOf(t, at.Report())
-		if !strings.Contains(want, "fails: 1 of 10") || at.Report().Rows[2].ran != at.Done() {
+		if rows := at.Report().Rows; rows[1].failed != 1 || rows[1].ran != probation || rows[2].ran != at.Done() {
 			t.Fatalf("the report is\n%s", want)
 		}
 		chance := rand.New(rand.NewPCG(1, 2))
@@ -163,11 +166,15 @@ func TestAMissingShard(t *testing.T) {
 		files = append(files, carryOut(t, s, nil, -1, 1))
 	}
 	r, merged := mergeOf(t, files[0], files[2])
-	const missing = "\n10 of 40 seeds are missing: 12, 15, 18, 21, 24, 27, 30, 33, and more. What they show"
-	if page := allOf(t, r); r.Status() != Undecided || r.Done() != 30 || !strings.Contains(page, missing) ||
-		strings.Contains(page, "The same again") {
+	seeds, missing, all := r.Missing()
+	if seeds.String() != "12,15,18,21,24,27,30,33,36,39" || missing != 10 || all != 40 {
+		t.Errorf("%d of %d seeds are missing: %v", missing, all, seeds)
+	}
+	// An incomplete report has no command that reproduces it.
+	if page := allOf(t, r); r.Status() != Undecided || r.Done() != 30 || strings.Contains(page, "-seeds "+r.Ran()) {
 		t.Errorf("it says\n%s", page)
 	}
+	golden.Printf(t, "%s", r.Answer())
 	whole := faulty(t, "1-40", campaign.Whole, false)
 	carryOut(t, whole, nil, -1, 1)
 	if r, _ := mergeOf(t, merged, files[1]); allOf(t, r) != allOf(t, whole.Report()) {
@@ -186,11 +193,12 @@ func TestTwoOutcomes(t *testing.T) {
 	one.Trace = "0123456789abcdef"
 	other := append(Kind.Header(&s.Plan), campaign.Line(one)...)
 	_, err = Kind.Merge([]campaign.Source{source("a", file), source("b", other)})
-	const want = "drawn with seed 1 and cell=c has two outcomes: pass with trace 0000000000000102 in a, " +
-		"pass with trace 0123456789abcdef in b: the same seed gave another run"
-	if err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+	var conflict *campaign.Conflict
+	if !errors.As(err, &conflict) || conflict.Run != s.Label(campaign.Place{Major: 1, Minor: 2}) ||
+		!strings.Contains(conflict.Outcomes[0], "0000000000000102") || !strings.Contains(conflict.Outcomes[1], one.Trace) {
+		t.Errorf("got %v, want a conflict", err)
 	}
+	golden.Error(t, "two trace hashes", err)
 	if _, err := New(s.Plan).Resume(source("both", append(file, campaign.Line(one)...))); err == nil {
 		t.Error("a file with both goes on")
 	}

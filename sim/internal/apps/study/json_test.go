@@ -3,7 +3,6 @@ package study
 import (
 	"encoding/json"
 	"math/rand/v2"
-	"strings"
 	"testing"
 )
 
@@ -26,7 +25,7 @@ func TestJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	worse := j.Settings[1].Worse
-	if j.Status != "answered" || j.Seeds != "3-12" || *j.Take != 0 || !strings.HasPrefix(j.Answer, "Take cell=a: ") ||
+	if j.Status != "answered" || j.Seeds != "3-12" || *j.Take != 0 || j.Answer != r.Answer() ||
 		!j.Settings[0].Best || j.Settings[1].Set["cell"] != "b" || worse.Low < 0.99e6 || worse.High > 1.01e6 ||
 		j.Settings[1].Measures["p99_ns"].Mean < 2e6 {
 		t.Errorf("got %s", r.JSON())

@@ -1,8 +1,11 @@
 package study
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/lab"
@@ -11,20 +14,19 @@ import (
 // TestOwnTimeHidesTheBest: no setting is named if the clients' own time is much of what speaks for it, or against
 // another. Where it decides nothing it is told.
 func TestOwnTimeHidesTheBest(t *testing.T) {
-	const hidden = "The outage does not say which setting is best. "
 	for _, test := range []struct {
-		name  string
-		cells [][2]float64 // outage and downtime, in ms; without an outage the cell fails
-		want  string
-		told  string // "" for nothing
+		name   string
+		cells  [][2]float64 // outage and downtime, in ms; without an outage the cell fails
+		status Status
+		own    []float64 // the reported client time of each cell, in ms
 	}{
-		{"none", [][2]float64{{100, 100}, {300, 300}}, "Take cell=a", ""},
-		{"a little", [][2]float64{{100, 91}, {300, 280}}, "Take cell=a", ""},
-		{"in the choice", [][2]float64{{100, 50}, {300, 300}}, hidden, "with cell a, 50 ms are"},
-		{"in one as good without", [][2]float64{{100, 100}, {300, 105}}, hidden, "with cell b, 195 ms are"},
-		{"in one worse without", [][2]float64{{100, 100}, {300, 200}}, "Take cell=a", "with cell b, 100 ms are"},
-		{"in the only one that passes", [][2]float64{{100, 50}, {0, 0}}, "Take cell=a", "with cell a, 50 ms are"},
-		{"in the only one", [][2]float64{{100, 50}}, "The mean outage is 100 ms.", "Of the outage, 50 ms are"},
+		{"none", [][2]float64{{100, 100}, {300, 300}}, Answered, []float64{0, 0}},
+		{"a little", [][2]float64{{100, 91}, {300, 280}}, Answered, []float64{0, 0}},
+		{"in the choice", [][2]float64{{100, 50}, {300, 300}}, None, []float64{50, 0}},
+		{"in one as good without", [][2]float64{{100, 100}, {300, 105}}, None, []float64{0, 195}},
+		{"in one worse without", [][2]float64{{100, 100}, {300, 200}}, Answered, []float64{0, 100}},
+		{"in the only one that passes", [][2]float64{{100, 50}, {0, 0}}, Answered, []float64{50, 0}},
+		{"in the only one", [][2]float64{{100, 50}}, Answered, []float64{50}},
 	} {
 		s := drawn(t, "1-20", len(test.cells), nil)
 		s.By, _ = MeasureNamed(Usual)
@@ -37,10 +39,18 @@ func TestOwnTimeHidesTheBest(t *testing.T) {
 			}
 			return one
 		}
-		got := finish(t, s).Answer()
-		if !strings.HasPrefix(got, test.want) || !strings.Contains(got, test.told) ||
-			strings.Contains(got, "own: ") != (test.told != "") {
-			t.Errorf("%s: got %s, want %s and %q", test.name, got, test.want, test.told)
+		r := finish(t, s)
+		var own []float64
+		for i := range r.Rows {
+			own = append(own, r.ownTime(i)/1e6)
 		}
+		if r.Status() != test.status || r.choice != 0 || !slices.Equal(own, test.own) {
+			t.Errorf("%s: got %s, cell %d, and %v, want %s, cell 0, and %v", test.name, r.Status(), r.choice, own,
+				test.status, test.own)
+		}
+		if note := r.ownTimeInWords(); (note != "") != (slices.Max(own) > 0) || !strings.Contains(r.Answer(), note) {
+			t.Errorf("%s: %s", test.name, r.Answer())
+		}
+		golden.Printf(t, "%s: outage and downtime %v\n\t%s", test.name, test.cells, r.Answer())
 	}
 }

@@ -1,14 +1,18 @@
 package study
 
 import (
+	"html"
 	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // pageOf returns the page of a study whose runs are drawn.
-func pageOf(t *testing.T, change func(s *Study)) string {
+func pageOf(t *testing.T, change func(s *Study)) (string, *Report) {
 	t.Helper()
 	s := drawn(t, "1-40", 3, func(cell int, common, own *rand.Rand) float64 {
 		return 1e6 * (float64(cell+3) + common.Float64() + own.Float64())
@@ -16,21 +20,22 @@ func pageOf(t *testing.T, change func(s *Study)) string {
 	change(s)
 	var b strings.Builder
 	o := TextOptions{Again: "sim study AGAIN", Advice: func(*Cell, uint64, uint64) string { return "PASTE" }}
-	if err := finish(t, s).WriteHTML(&b, o); err != nil {
+	r := finish(t, s)
+	if err := r.WriteHTML(&b, o); err != nil {
 		t.Fatal(err)
 	}
-	return b.String()
+	return b.String(), r
 }
 
 // TestPageStandsAlone: it holds what the report says, with the picture, and asks nothing of any network.
 func TestPageStandsAlone(t *testing.T) {
 	same := func(*Study) {}
-	page := pageOf(t, same)
-	if page != pageOf(t, same) {
+	page, r := pageOf(t, same)
+	if again, _ := pageOf(t, same); page != again {
 		t.Error("the same report has another page")
 	}
-	for _, want := range []string{"Take cell=a: p99 ", "sim study AGAIN", "seeds 1-40", "<svg ", "% worse"} {
-		if !strings.Contains(page, want) {
+	for _, want := range []string{r.sentences()[0], "sim study AGAIN", "1-40", "<svg ", r.verdict(1)} {
+		if !strings.Contains(html.UnescapeString(page), want) {
 			t.Errorf("the page has no %q", want)
 		}
 	}
@@ -45,7 +50,7 @@ func TestPageStandsAlone(t *testing.T) {
 // TestPageHoldsAnyText: what users call a scenario, a key or a value stays text.
 func TestPageHoldsAnyText(t *testing.T) {
 	const evil = "</style></svg><img src=x>\x1b[31m\xff"
-	page := pageOf(t, func(s *Study) {
+	page, _ := pageOf(t, func(s *Study) {
 		s.Name, s.Axes[0].Key = evil, evil
 		for i := range s.Cells {
 			s.Axes[0].Values[i] += evil
@@ -61,9 +66,14 @@ func TestPageHoldsAnyText(t *testing.T) {
 // TestNoRunIsNoFailure: what was never tried is not drawn as what failed.
 func TestNoRunIsNoFailure(t *testing.T) {
 	s := drawn(t, "1-40", 3, func(int, *rand.Rand, *rand.Rand) float64 { return 1 })
-	picture := string(s.Report().picture().SVG())
-	if !strings.Contains(picture, "no run yet") || strings.Contains(picture, "no choice") {
-		t.Errorf("the picture of a study without runs:\n%s", picture)
+	picture := s.Report().picture()
+	for _, setting := range picture.Settings {
+		if !setting.Untried || setting.Verdict != "" {
+			t.Errorf("a setting without runs is drawn as %+v", setting)
+		}
+	}
+	for _, label := range regexp.MustCompile(`>([^<>\n]+)</text>`).FindAllSubmatch(picture.SVG(), -1) {
+		golden.Printf(t, "%s", label[1])
 	}
 }
 

@@ -223,32 +223,30 @@ func (r *Report) against(cell, other int) string {
 	if math.IsInf(loss.Half, 0) {
 		return "unknown"
 	}
-	show := func(x float64) string { return outwards(100*x/base) + " %" }
+	show, unit := func(x float64) string { return outwards(100 * x / base) }, " %"
 	if base == 0 {
 		s := r.scaleOf(r.By)
-		show = func(x float64) string {
-			return strings.TrimSpace(outwards(x/s.unit) + " " + s.name)
-		}
+		show = func(x float64) string { return outwards(x / s.unit) }
+		unit = strings.TrimRight(" "+s.name, " ")
 	}
 	switch low, high := loss.Low(), loss.High(); {
 	case low > 0:
-		return between(-low, high, show) + " worse"
+		return between(-low, high, show) + unit + " worse"
 	case high < 0:
-		return between(high, -low, show) + " better"
+		return between(high, -low, show) + unit + " better"
 	default:
-		return "at most " + show(high) + " worse"
+		return "at most " + show(high) + unit + " worse"
 	}
 }
 
-// between returns a range of positive numbers; the least is given as a negative one, so that it is
-// rounded down.
+// between formats a range of positive numbers. The lower bound is passed negated, so that show
+// rounds it down.
 func between(least, most float64, show func(float64) string) string {
 	low, high := strings.TrimPrefix(show(least), "-"), show(most)
 	if low == high {
 		return high
 	}
-	number, _, _ := strings.Cut(low, " ")
-	return number + " to " + high
+	return low + " to " + high
 }
 
 // outwards returns a number in two digits or so, rounded up.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"pgregory.net/rapid"
 )
 
@@ -35,21 +37,17 @@ func TestParseSeeds(t *testing.T) {
 				test.text, s, s.Count(), test.want, test.count, err)
 		}
 	}
-	for text, want := range map[string]string{
-		"":                       `"" are no seeds, want for example 1-10000`,
-		"1-":                     `"1-" are no seeds`,
-		"-1":                     `"-1" are no seeds`,
-		"1,,2":                   `"" are no seeds`,
-		"ten":                    `"ten" are no seeds`,
-		"10-1":                   "10-1 ends before it begins, want 1-10",
-		"1-2-3":                  `"1-2-3" are no seeds`,
-		"18446744073709551616":   "are no seeds",
-		"0-18446744073709551615": "these are too many seeds, want at most 1099511627776",
-		"0-1099511627776":        "these are too many seeds",
-		"0-549755813887,549755813889-1099511627777": "these are too many seeds",
+	const limit = "1099511627776"
+	for _, test := range []struct{ text, names string }{
+		{"", `""`}, {"1-", `"1-"`}, {"-1", `"-1"`}, {"1,,2", `""`}, {"ten", `"ten"`}, {"10-1", "1-10"},
+		{"1-2-3", `"1-2-3"`}, {"18446744073709551616", `"18446744073709551616"`},
+		{"0-18446744073709551615", limit}, {"0-1099511627776", limit},
+		{"0-549755813887,549755813889-1099511627777", limit},
 	} {
-		if s, err := ParseSeeds(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q are %v, %v, want %s", text, s, err, want)
+		_, err := ParseSeeds(test.text)
+		golden.Error(t, "-seeds="+test.text, err)
+		if !strings.Contains(err.Error(), test.names) {
+			t.Errorf("%q: %q does not name %s", test.text, err, test.names)
 		}
 	}
 	if s, err := ParseSeeds("0-1099511627775"); err != nil || s.Count() != MaxSeeds {

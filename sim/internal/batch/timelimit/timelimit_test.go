@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/watchdog"
@@ -74,9 +76,10 @@ func TestAGuestThatDoesNotReturnIsUndecided(t *testing.T) {
 	var l Lab
 	for range 2 {
 		r := l.Run(of(t, "sleeper"), 1, nil)
-		if r.Status != lab.Undecided || r.Stuck != "a step of sleeper takes more than 10ms" {
+		if r.Status != lab.Undecided || !strings.Contains(r.Stuck, "sleeper") || !strings.Contains(r.Stuck, "10ms") {
 			t.Errorf("%s, %q", r.Status, r.Stuck)
 		}
+		golden.Printf(t, "%s", r.Stuck)
 	}
 }
 
@@ -84,16 +87,21 @@ func TestAGuestThatDoesNotReturnIsUndecided(t *testing.T) {
 // place. The same holds without patience, and the lab goes on.
 func TestAGuestThatPanicsIsConvicted(t *testing.T) {
 	var l Lab
-	for protocol, want := range map[string]string{
-		"broken": "n1 panicked: no idea",
-		"quitter": "n1 panicked: a step of n1 did not return: it ended its goroutine, as runtime.Goexit and the " +
-			"FailNow of a test do",
-		"talker": "n1 panicked: " + strings.Repeat("é", 2048) + "...",
+	long := strings.Repeat("é", 2048)
+	for _, test := range []struct{ protocol, value string }{
+		{"broken", "no idea"}, {"quitter", "runtime.Goexit"}, {"talker", long + "..."},
 	} {
+		protocol := test.protocol
 		r := l.Run(of(t, protocol), 1, nil)
-		if r.Status != lab.Violated || r.Violation.Check.String() != "no_panic" || r.Violation.Message != want {
+		if r.Status != lab.Violated || r.Violation.Check.String() != "no_panic" {
 			t.Fatalf("%s is %s: %+v", protocol, r.Status, r.Violation)
 		}
+		message := r.Violation.Message
+		if !strings.Contains(message, "n1") || !strings.Contains(message, test.value) ||
+			strings.Contains(message, long+"é") {
+			t.Errorf("%s: got %q, want the server and %q", protocol, message, test.value)
+		}
+		golden.Printf(t, "%s\n\t%s", protocol, strings.Replace(message, long, "(é 2048 times)", 1))
 		if !strings.HasPrefix(r.Where, "timelimit/timelimit_test.go:") || strings.Contains(r.Where, ",") {
 			t.Errorf("%s is said to panic at %q", protocol, r.Where)
 		}

@@ -1,3 +1,0 @@
-package campaign
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package timelimit
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package trial_test
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
