@@ -158,8 +158,8 @@ func (l *Lab) undone(s *scenario.Scenario, r *Result) *Hint {
 	all, drawn := done, false
 	for i, what := range l.world.Undone(vocabulary.Of(s.Cluster.Server.Protocol).Voter) {
 		f := l.world.Faults().Fault(i)
-		changes = append(changes, fmt.Sprintf("%s (#%d %v, %s)", what, i+1, f,
-			f.Begins()))
+		changes = append(changes, fmt.Sprintf("%s (#%d %s, %s)", what, i+1,
+			vocabulary.FaultText(f.String()), f.Begins()))
 		drawn = drawn || i >= len(s.Cluster.Faults)
 		if f.Do.ChangesMembership() && !f.Learns {
 			all++
@@ -186,7 +186,8 @@ func (l *Lab) withoutLoad(s *scenario.Scenario, r *Result) *Hint {
 	var last, until vtime.Time
 	for _, i := range l.demand.idle {
 		f := l.world.Faults().Fault(int(i.number) - 1)
-		faults = append(faults, fmt.Sprintf("#%d %v, at %v", i.number, f, i.at.Sub(0)))
+		faults = append(faults, fmt.Sprintf("#%d %s, at %v", i.number,
+			vocabulary.FaultText(f.String()), i.at.Sub(0)))
 		last, until = i.at, max(until, i.at.Add(f.For))
 	}
 	if due := l.missedNemesis(s, r); due != vtime.Never {

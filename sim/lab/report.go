@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -252,7 +253,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	}
 	b.entries("groups", r.Groups.inWords())
 	b.entry("run", "%d events, %d messages, %v simulated; %v",
-		r.Events, r.Messages, r.Simulated, r.Ending)
+		r.Events, r.Messages, r.Simulated, vocabulary.Ending(r.Ending))
 	if r.Struck.Has {
 		b.entry("faults", "%s", r.Struck.inWords())
 		b.entries("spared", r.Spared)
@@ -350,8 +351,10 @@ func (s *Struck) inWords() string {
 // disksInWords says what damage to disks has cost the servers; "" for nothing.
 func (r *Result) disksInWords() string {
 	var parts []string
-	for _, who := range r.Ruined {
-		parts = append(parts, "never serves again: "+who)
+	for _, ruined := range r.Ruined {
+		server, reason, _ := strings.Cut(ruined, ": ") // the reason is the Text of a record
+		parts = append(parts,
+			fmt.Sprintf("never serves again: %s: %s", server, vocabulary.Reason(reason)))
 	}
 	lost := r.Marks[coverage.OfKind(record.LogLost)]
 	regained := r.Marks[coverage.OfKind(record.LogRegained)]

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -231,7 +232,8 @@ func (l *Lab) neverBegun() (faults []string) {
 	for i := range timeline.Len() {
 		f := timeline.Fault(i)
 		if !timeline.Begun(i) && !l.world.SeeksThread(i) {
-			faults = append(faults, fmt.Sprintf("#%d %v, %s", i+1, f, f.Begins()))
+			name := vocabulary.FaultText(f.String())
+			faults = append(faults, fmt.Sprintf("#%d %s, %s", i+1, name, f.Begins()))
 		}
 	}
 	return faults

@@ -8,7 +8,9 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 )
 
 // Group is the runs that failed, or were not decided, in one way.
@@ -146,6 +148,24 @@ func legacySignature(unmet []string) string {
 		expected = append(expected, summary)
 	}
 	return strings.Join(expected, "; ")
+}
+
+// title returns the name of g to display.
+func (g *Group) title() string {
+	if g.Status == lab.Undecided {
+		return displayUndecided(g.Signature)
+	}
+	return g.Signature
+}
+
+// displayUndecided returns the display text for [Line.Undecided], which may be a stored ending.
+func displayUndecided(undecided string) string {
+	for _, ending := range []record.Ending{record.Exhausted, record.Flooded} {
+		if undecided == ending.String() {
+			return vocabulary.Ending(ending)
+		}
+	}
+	return undecided
 }
 
 // Prove runs the run with the fewest events of each group again, in a new world, and keeps the

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 )
 
 // groupsOf lists the status and the seeds of each group of the first scenario.
@@ -118,7 +121,19 @@ func TestLinesWithAndWithoutReasonsShareGroups(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Prove(); !slices.Equal(groupsOf(r), mixedGroups) || r.Status() != lab.Violated {
-			t.Errorf("seeds %s without reasons: got %s with %q, want %q", seeds[0], r.Status(), groupsOf(r), mixedGroups)
+			t.Errorf("seeds %s without reasons: got %s with %q, want %q", seeds[0],
+				r.Status(), groupsOf(r), mixedGroups)
 		}
+	}
+}
+
+func TestEndingsAreStoredAndDisplayed(t *testing.T) {
+	l := lineOf(&lab.Result{Scenario: "mixed", Seed: 1, Status: lab.Undecided, Ending: record.Exhausted})
+	r := reported(t, 0, calm, *l)
+	if got := firstPart(r).Groups[0].Signature; got != record.Exhausted.String() {
+		t.Errorf("the signature is %q, want the stored ending", got)
+	}
+	if got := words(t, r); !strings.Contains(got, vocabulary.Ending(record.Exhausted)) {
+		t.Errorf("the report does not display the ending:\n%s", got)
 	}
 }

@@ -27,7 +27,8 @@ func (r *Report) WriteJUnit(w io.Writer, o TextOptions) error {
 func (r *Report) junitSuite(p *part, o TextOptions) junit.Suite {
 	s := junit.Suite{Name: p.subject.Scenario.Name}
 	for _, g := range p.groups.sorted() {
-		status, message := g.Status, g.Least.Undecided+strings.Join(g.Least.Unmet, "; ")
+		status := g.Status
+		message := displayUndecided(g.Least.Undecided) + strings.Join(g.Least.Unmet, "; ")
 		if v := g.Least.Violation; v != nil {
 			message = v.Message
 		}

@@ -147,7 +147,7 @@ func (t *sheet) table(p *part) {
 
 // group writes a group of failures: what, how often, with which seed to begin.
 func (t *sheet) group(p *part, g *Group) {
-	t.entry(string(g.Status), "%s: %s, %s", g.Signature, text.Count(g.Count, "seed"),
+	t.entry(string(g.Status), "%s: %s, %s", g.title(), text.Count(g.Count, "seed"),
 		seedsOfGroup(g))
 	l := &g.Least
 	if v := l.Violation; v != nil {
