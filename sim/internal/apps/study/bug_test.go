@@ -44,7 +44,8 @@ func TestABugInTheSimulator(t *testing.T) {
 	if err := New(p).Run(campaign.Options{Workers: 1}); !errors.As(err, &bug) {
 		t.Fatalf("got %v", err)
 	}
-	if bug.Run != p.Label(campaign.Place{Major: 7}) || bug.Value != "no log" || !strings.Contains(string(bug.Stack), "lostLog.Entry") {
+	if bug.Run != p.Label(campaign.Place{Major: 7}) || bug.Value != "no log" ||
+		!strings.Contains(string(bug.Stack), "lostLog.Entry") {
 		t.Errorf("got %v\n%s", bug, bug.Stack)
 	}
 	golden.Error(t, "seed 7", bug)

@@ -195,7 +195,8 @@ func TestTwoOutcomes(t *testing.T) {
 	_, err = Kind.Merge([]campaign.Source{source("a", file), source("b", other)})
 	var conflict *campaign.Conflict
 	if !errors.As(err, &conflict) || conflict.Run != s.Label(campaign.Place{Major: 1, Minor: 2}) ||
-		!strings.Contains(conflict.Outcomes[0], "0000000000000102") || !strings.Contains(conflict.Outcomes[1], one.Trace) {
+		!strings.Contains(conflict.Outcomes[0], "0000000000000102") ||
+		!strings.Contains(conflict.Outcomes[1], one.Trace) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 	golden.Error(t, "two trace hashes", err)

@@ -171,7 +171,8 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 	}
 	told := words(t, r)
 	if done, planned := r.Done(); done != planned || r.Status() != lab.Unmet ||
-		!containsAll(told, "sorcery read_current", "paused") || !slices.Equal(firstPart(r).Lacking, []string{"paused"}) {
+		!containsAll(told, "sorcery read_current", "paused") ||
+		!slices.Equal(firstPart(r).Lacking, []string{"paused"}) {
 		t.Errorf("%d of %d runs, it says\n%s", done, planned, told)
 	}
 }

@@ -41,15 +41,15 @@ type Line struct {
 	Unmet    []string `json:"unmet"` // the expectations that the run does not meet, in words
 	// whom faults of the scenario name and did not strike, in words; left out for nobody
 	Spared []string `json:"spared,omitempty"`
-	// Undecided describes what was not decided. It is present only if the status is "undecided".
+	// why the run is inconclusive; present only if the status is "undecided"
 	Undecided string `json:"undecided,omitempty"`
-	// Reasons lists fixed codes by which runs are grouped. For an "unmet" run they are scenario
-	// keys, such as "expect.min_leaders" or "expect.at_least.split_vote". For an "undecided" run
-	// they are "stuck", "max_events", "max_pending", or the names of the inconclusive checks. The
-	// field is omitted for other statuses and by older programs.
+	// fixed codes by which runs are grouped. For an "unmet" run they are scenario keys, such as
+	// "expect.min_leaders" or "expect.at_least.split_vote". For an "undecided" run they are
+	// "stuck", "max_events", "max_pending", or the names of the inconclusive checks. Omitted for
+	// other statuses and by older programs
 	Reasons []string `json:"reasons,omitempty"`
-	// Expected describes the expectations that an "unmet" run does not meet, without the values
-	// that it showed. It is omitted for other statuses and by older programs.
+	// a description of the expectations that an "unmet" run does not meet, without the observed
+	// values. Omitted for other statuses and by older programs
 	Expected string `json:"expected,omitempty"`
 
 	Marks map[string]uint64 `json:"marks"` // how often each mark occurred, if it did

@@ -284,7 +284,8 @@ func TestFilesInOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(lines.Notes) != 1 || lines.Known() != 4 {
-		t.Fatalf("got %d runs and the notes %q, want the 4 runs of the first file and one note", lines.Known(), lines.Notes)
+		t.Fatalf("got %d runs and the notes %q, want the 4 runs of the first file and one note",
+			lines.Known(), lines.Notes)
 	}
 	golden.Printf(t, "%s", lines.Notes[0])
 }

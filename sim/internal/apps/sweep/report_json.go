@@ -95,10 +95,10 @@ type jsonMark struct {
 
 type jsonGroup struct {
 	Status lab.Status `json:"status"`
-	// Signature names the group. For a violation it is "CHECK at RECORD_KIND". Otherwise it is a
-	// description whose wording may change; programs should use reasons.
+	// the name of the group. For a violation it is "CHECK at RECORD_KIND". Otherwise it is a
+	// description whose wording may change, and programs should use reasons
 	Signature string `json:"signature"`
-	// Reasons is as in the lines. It is omitted for violations and for lines of older programs.
+	// as in the lines; omitted for violations and for lines of older programs
 	Reasons []string `json:"reasons,omitempty"`
 
 	Count    uint64      `json:"count"`
