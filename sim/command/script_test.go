@@ -1,3 +1,44 @@
+// The scripts in testdata/script test the command, one behavior each. They use the language of
+// github.com/rogpeppe/go-internal/testscript with these additional commands:
+//
+//	sim ARG...
+//		Run sim in the test process, which is three times as fast as "exec sim". It must succeed. It
+//		reads no standard input and sees only the variables that set flags or the index of a job.
+//
+//	exit CODE sim ARG...
+//	exit CODE exec PROGRAM ARG...
+//		Run the command and require exactly this exit code. Use it instead of "! sim".
+//
+//	json FILE PATH=VALUE... PATH~REGEXP...
+//		Require FILE to hold one JSON value with these fields. PATH is a list of keys and array
+//		indexes joined by dots; "*" maps over an array and "length" counts its elements. VALUE is
+//		JSON: status="pass" hints=[] settings.*.failed=[0,5]. REGEXP is matched against the contents
+//		of a string, or against the JSON text of any other value.
+//
+//	[!] contains FILE TEXT...
+//		Require FILE to contain every TEXT (with "!", none of them), wherever its lines are wrapped.
+//		A match cannot start or end in the middle of a word or a number.
+//
+//	golden [-field PATH] [-grep REGEXP] [-head N] [-tail N] [-numbers] [FILE...]
+//		Record the last command line and the files, by default stdout and stderr, in NAME.golden
+//		next to the script. To record the output of another program, run it with "exit 0 exec".
+//		-field selects a JSON field. -grep keeps the matching lines, of which there must be at least
+//		one; -head and -tail then keep the first and last N lines. -numbers replaces every number and
+//		duration with N: use it for real time, which sim prints only on stderr and as wall_ns. The
+//		work directory, the repository, the source fingerprint, the Go version, and the platform are
+//		always replaced with placeholders.
+//
+// FILE can be stdout or stderr. The conditions [deep] and [repository] report whether RAFTKV_DEEP is
+// set and whether the source is in a Git repository.
+//
+// A script asserts only what a change of wording leaves alone: exit codes, status words, check names,
+// JSON fields, files, commands to paste, and the user's own data. Sentences go to the golden file,
+// which is compared when the script ends, and rewritten by
+//
+//	RAFTKV_DEEP=1 go test ./sim/command -run TestCommand -update
+//
+// If a condition, skip, or stop keeps a golden command from running, its section is kept as it is.
+
 package command
 
 import (
@@ -7,7 +48,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -23,18 +63,19 @@ func TestMain(m *testing.M) {
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "sim" {
 		Main()
 	}
-	testscript.Main(m, map[string]func(){"./sim": Main}) // a file sim, and no sim in scripts: they have inProcess
+	// The name "./sim" installs the binary without defining the script command sim.
+	testscript.Main(m, map[string]func(){"./sim": Main})
 }
 
-// TestCommand runs the scripts of testdata/script, each one behaviour of the command. They find the
-// built-in scenarios in the folder scenarios, and files that no script can hold beside it. There sim runs in the
-// process of the test, which takes a third of the time, and "exec sim" in one of its own.
+// TestCommand runs the scripts in testdata/script. Each starts with the built-in scenarios in the
+// directory scenarios, and with a few files that a script cannot contain.
 func TestCommand(t *testing.T) {
 	variables := forPrograms(t)
 	root := repository(t)
+	dir := filepath.Join(root, "testdata", "script")
 	testscript.Run(t, testscript.Params{
-		Dir:  filepath.Join(root, "testdata", "script"),
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"sim": inProcess},
+		Dir:  dir,
+		Cmds: scriptCommands,
 		Condition: func(name string) (bool, error) {
 			switch name {
 			case "deep":
@@ -47,30 +88,10 @@ func TestCommand(t *testing.T) {
 		},
 		Setup: func(env *testscript.Env) error {
 			env.Vars = append(env.Vars, variables...)
+			startTranscript(env, dir)
 			return layOutScenarios(env, root)
 		},
 	})
-}
-
-// folder is held by the script whose working directory is that of this process.
-var folder sync.Mutex
-
-// inProcess is the command sim of scripts. Of the environment it has what stands in for flags, and for the index of
-// a job.
-func inProcess(ts *testscript.TestScript, fails bool, args []string) {
-	folder.Lock()
-	defer folder.Unlock()
-	before, err := os.Getwd()
-	ts.Check(err)
-	ts.Check(os.Chdir(ts.MkAbs(".")))
-	defer os.Chdir(before)
-	sh := &shell{stdin: strings.NewReader(""), stdout: ts.Stdout(), stderr: ts.Stderr(), program: "sim"}
-	for _, name := range environmentNames() {
-		sh.environment = append(sh.environment, name+"="+ts.Getenv(name))
-	}
-	if code := sim(sh, args); (code != exitPass) != fails {
-		ts.Fatalf("exit code %d", code)
-	}
 }
 
 // repository returns the path of the top of the repository.
