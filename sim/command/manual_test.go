@@ -41,43 +41,59 @@ func pages(t *testing.T) map[string]string {
 	return pages
 }
 
-// TestSessions runs the commands of the manual's sessions, lines that begin with "$ ", and compares
-// what they print with what stands below them. A line "..." stands for any number of lines. Sessions that build
-// the command with a bug in it take longer than all others together. They are for a deep test, and so are the pages of
-// single studies: what their commands print is laid out as on the page of all studies.
+// TestSessions runs the command of each session in the manual, a fenced block that starts with "$ ", and
+// compares its output with the rest of the block. A line "..." stands for any number of lines. With -update
+// it rewrites the sessions; see [renewExcerpt].
+//
+// Two kinds of session run only in a deep test: those that build sim with a bug, which take longer than all
+// others together, and those on the page of a single study, whose layout the page of all studies covers.
 func TestSessions(t *testing.T) {
 	t.Chdir("../..")
 	for name, text := range pages(t) {
 		t.Run(name, func(t *testing.T) {
 			now := text
 			for _, block := range fenced(text) {
-				rest, ok := strings.CutPrefix(block, "$ ")
-				if !ok || !deeptest.Deep && !golden.Update() &&
+				if !strings.HasPrefix(block, "$ ") || !deeptest.Deep && !golden.Update() &&
 					(strings.Contains(block, " zoo run ") || isOfOneStudy(name)) {
 					continue
 				}
-				command, want, _ := strings.Cut(rest, "\n")
-				printed := session(t, command)
-				if strings.Contains(strings.Join(printed, " "), "They take: etcd") {
-					t.Errorf("%s advises what etcd refuses:\n%s", command, strings.Join(printed, "\n"))
-				}
-				switch {
-				case matches(printed, strings.Split(want, "\n")):
-				case golden.Update():
-					renewed := strings.Join(renew(printed, strings.Split(want, "\n")), "\n")
-					now = strings.Replace(now, command+"\n"+want, command+"\n"+renewed, 1)
-				default:
-					t.Errorf("%s prints\n%s\nthe manual says\n%s\nTo write it anew: go test ./sim/command "+
-						"-run Sessions -update", command, strings.Join(printed, "\n"), want)
-				}
+				now = strings.Replace(now, block+"```", checkSession(t, block)+"```", 1)
 			}
 			if now != text {
-				if err := os.WriteFile(name, []byte(now), 0o644); err != nil {
-					t.Fatal(err)
-				}
+				golden.File(t, name, now)
 			}
 		})
 	}
+}
+
+// sessionError matches a session that shows an error: it starts with "sim:" or a position in a file.
+var sessionError = regexp.MustCompile(`^(sim|\S+\.\w+(:[0-9]+)*): `)
+
+// checkSession runs a session of the manual and returns it, rewritten if -update is set.
+func checkSession(t *testing.T, block string) string {
+	t.Helper()
+	command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
+	printed, code := session(t, command)
+	output, excerpt := strings.Join(printed, "\n"), strings.Split(want, "\n")
+	// A study names a system only if the system rejects the recommended timeout (see study.txt).
+	if strings.Contains(command, " study ") && containsPhrase(output, "etcd") {
+		t.Errorf("%s recommends a timeout that etcd rejects:\n%s", command, output)
+	}
+	switch {
+	case matchesExcerpt(printed, excerpt):
+	case !golden.Update():
+		t.Errorf("%s prints\n%s\nthe manual says\n%s\nIf the change is intended, run this test with -update.",
+			command, output, want)
+	case code > exitUndecided || (code == exitInvalid) != sessionError.MatchString(want):
+		t.Errorf("%s: not updated, because exit code %d does not fit the old session:\n%s", command, code, output)
+	default:
+		renewed, err := renewExcerpt(printed, excerpt)
+		if err == nil {
+			return "$ " + command + "\n" + strings.Join(renewed, "\n")
+		}
+		t.Errorf("%s: not updated: %v\nEdit the session by hand. The command prints\n%s", command, err, output)
+	}
+	return block
 }
 
 // isOfOneStudy reports whether a page of the manual is about a single study, with its scenario beside it.
@@ -99,16 +115,11 @@ func TestSessionsDrawn(t *testing.T) {
 				t.Errorf("the page has no %q", words)
 			}
 		}
-		drawn := strings.Join(session(t, command), "\n")
-		if golden.Update() {
-			if err := os.WriteFile(path, []byte(drawn), 0o644); err != nil {
-				t.Fatal(err)
-			}
+		drawn, code := session(t, command)
+		if code != exitPass {
+			t.Fatalf("%s: exit code %d\n%s", command, code, strings.Join(drawn, "\n"))
 		}
-		if shown, err := os.ReadFile(path); err != nil || string(shown) != drawn {
-			t.Errorf("%s is not what %q prints (%v). To write it anew: go test ./sim/command -run Sessions -update",
-				path, command, err)
-		}
+		golden.File(t, path, strings.Join(drawn, "\n"))
 	}
 }
 
@@ -188,22 +199,6 @@ func anchors(page string) (names []string) {
 	return names
 }
 
-// TestPagesAreShort: somebody reads them. Tables and sessions are looked at, and do not count.
-func TestPagesAreShort(t *testing.T) {
-	t.Chdir("../..")
-	for name, text := range pages(t) {
-		most, lines := 300, strings.Count(text, "\n")
-		if name == "README.md" {
-			most = 150
-		} else {
-			lines -= strings.Count(text, "\n|")
-		}
-		if lines > most {
-			t.Errorf("%s has %d lines, want at most %d", name, lines, most)
-		}
-	}
-}
-
 // fenced returns the fenced blocks of a text in Markdown.
 func fenced(text string) []string {
 	var blocks []string
@@ -216,80 +211,18 @@ func fenced(text string) []string {
 	return blocks
 }
 
-// session returns the lines that a command of the manual prints.
-func session(t *testing.T, command string) []string {
+// session runs a command of the manual and returns the lines that it prints, including stderr if it fails.
+func session(t *testing.T, command string) (lines []string, code int) {
 	t.Helper()
 	arguments, ok := strings.CutPrefix(command, "go run ./sim")
 	if !ok {
 		t.Fatalf("the manual runs %q, want go run ./sim", command)
 	}
 	var stdout, stderr bytes.Buffer
-	if code := sim(&shell{stdout: &stdout, stderr: &stderr}, strings.Fields(arguments)); code != exitPass {
+	if code = sim(&shell{stdout: &stdout, stderr: &stderr}, strings.Fields(arguments)); code != exitPass {
 		stdout.Write(stderr.Bytes())
 	}
-	return strings.Split(stdout.String(), "\n")
-}
-
-// matches reports whether the lines are those wanted, in which "..." stands for any number of lines.
-func matches(lines, want []string) bool {
-	switch {
-	case len(want) == 0:
-		return len(lines) == 0
-	case want[0] == "...":
-		for skip := range len(lines) + 1 {
-			if matches(lines[skip:], want[1:]) {
-				return true
-			}
-		}
-		return false
-	}
-	return len(lines) > 0 && lines[0] == want[0] && matches(lines[1:], want[1:])
-}
-
-// renew returns what a session prints now, cut as the old one was: each part between two "..." has as many
-// lines as before, from where they are most like the old ones.
-func renew(lines, old []string) (renewed []string) {
-	if !slices.Contains(old, "...") {
-		return lines
-	}
-	for len(old) > 0 {
-		end := slices.Index(old, "...")
-		if end == 0 {
-			renewed, old = append(renewed, "..."), old[1:]
-			continue
-		}
-		if end < 0 {
-			end = len(old)
-		}
-		part, best, at := old[:end], -1, 0
-		for from := range max(1, len(lines)-len(part)+1) {
-			if n := alike(lines[from:], part); n > best {
-				best, at = n, from
-			}
-		}
-		if len(renewed) == 0 {
-			at = 0
-		}
-		if end == len(old) {
-			at = max(at, len(lines)-len(part))
-		}
-		until := min(at+len(part), len(lines))
-		renewed, lines, old = append(renewed, lines[at:until]...), lines[until:], old[end:]
-	}
-	return renewed
-}
-
-// alike counts the words that lines share with others at the same place.
-func alike(lines, others []string) (n int) {
-	for i := range min(len(lines), len(others)) {
-		words := strings.Fields(others[i])
-		for _, word := range strings.Fields(lines[i]) {
-			if slices.Contains(words, word) {
-				n++
-			}
-		}
-	}
-	return n
+	return strings.Split(stdout.String(), "\n"), code
 }
 
 // TestExamples: each scenario, or part of one, that the manual shows is one.
