@@ -3,6 +3,7 @@ package scenarios_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,7 +102,7 @@ func TestReadGivesEachFileAndNoOther(t *testing.T) {
 
 func TestDefaultIsTwoKeys(t *testing.T) {
 	data, _ := scenarios.Read("default")
-	_, rest, _ := strings.Cut(string(data), "\n")
+	rest := regexp.MustCompile(`^(#.*\n)+`).ReplaceAllString(string(data), "")
 	if want := "num_nodes = 5\nnum_clients = 3\n"; rest != want {
 		t.Errorf("default.toml holds %q after its comment, want %q", rest, want)
 	}

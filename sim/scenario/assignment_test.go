@@ -2,11 +2,13 @@ package scenario
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
@@ -116,40 +118,32 @@ func TestLaterAssignmentsWin(t *testing.T) {
 }
 
 func TestWrongAssignments(t *testing.T) {
-	for set, want := range map[string]string{
-		"num_nodes=64":   `-set num_nodes=64: num_nodes = 64, want 1 to 63`,
-		"num_nodes=five": `-set num_nodes=five: num_nodes = "five", want a whole number, 1 to 63`,
-		"num_nodes=":     `-set num_nodes=: num_nodes = "", want a whole number, 1 to 63`,
-		"network.los=1": `-set network.los=1: unknown key "los", ` +
-			`want latency, tail, loss, duplicate, bandwidth, retransmit, fifo, give_up or link, did you mean "loss"?`,
-		"nodes=1":        `-set nodes=1: unknown key "nodes", want num_nodes, `,
-		"network=1":      `-set network=1: network = 1, want a table, [network]`,
-		"num_nodes.x=1":  `-set num_nodes.x=1: num_nodes is a table, want a whole number, 1 to 63`,
-		"fault[1].at=1s": `-set fault[1].at=1s: fault[1]: there is none, elements count from 0`,
-		"network[0]=1":   `-set network[0]=1: network[0]: there is none, elements count from 0`,
-		"fault[x].at=1s": `-set fault[x].at=1s: "fault[x].at" is no path of keys, want for example network.loss`,
-		"fault.at=1s":    `-set fault.at=1s: fault is an array of tables, want for example fault[0].at`,
-		"workload.keys[9]=z": `-set workload.keys[9]=z: workload.keys[9]: there is none, ` +
-			`elements count from 0`,
-		"workload.keys.x=1": `-set workload.keys.x=1: unknown key "x", want count, dist or s`,
-		"raft.pre_vote=5":   `-set raft.pre_vote=5: pre_vote = 5, want false, true or "random"`,
-		"a..b=1":            `-set a..b=1: "a..b" is no path of keys, want for example network.loss`,
-		"raft.heartbeat=1s": `-set raft.heartbeat=1s: heartbeat = "1s", ` +
-			`want less than election_timeout.min, which is 150ms`,
+	for _, test := range []struct{ set, mentions string }{
+		{"num_nodes=64", "num_nodes 64 63"},
+		{"num_nodes=five", `num_nodes "five" 63`},
+		{"num_nodes=", `num_nodes "" 63`},
+		{"network.los=1", `"los" latency link "loss"`},
+		{"nodes=1", `"nodes" num_nodes`},
+		{"network=1", "[network]"},
+		{"num_nodes.x=1", "num_nodes 63"},
+		{"fault[1].at=1s", "fault[1]"},
+		{"network[0]=1", "network[0]"},
+		{"fault[x].at=1s", `"fault[x].at"`},
+		{"fault.at=1s", "fault[0].at"},
+		{"workload.keys[9]=z", "workload.keys[9]"},
+		{"workload.keys.x=1", `"x" count dist`},
+		{"raft.pre_vote=5", `pre_vote false true "random"`},
+		{"a..b=1", `"a..b"`},
+		{"raft.heartbeat=1s", `heartbeat "1s" 150ms`},
 		// A default that does not go with what is set is put right by setting more.
-		"raft.election_timeout.min=400ms": `-set raft.election_timeout.min=400ms: ` +
-			`election_timeout.max = "300ms", want 400ms or more, which is min`,
+		{"raft.election_timeout.min=400ms", `election_timeout.max "300ms" 400ms`},
 	} {
-		_, err := read(t, setUpon, set)
-		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%s: got\n%v\nwant\n%s", set, err, want)
-		}
+		_, err := read(t, setUpon, test.set)
+		checkMistake(t, test.set, err, "-set "+test.set, test.mentions)
 	}
 	for _, set := range []string{"fault[0].at=2s", "fault[0]={}", "fault[0].link.from=n1"} {
-		want := "-set " + set + ": fault[0]: there is none, elements count from 0"
-		if _, err := read(t, "", set); err == nil || err.Error() != want {
-			t.Errorf("%s: got\n%v\nwant\n%s", set, err, want)
-		}
+		_, err := read(t, "", set)
+		checkMistake(t, set+" in an empty file", err, "-set "+set, "fault[0]")
 	}
 	for _, text := range []string{"", "=", "num_nodes", "=5"} {
 		if a, err := ParseAssignment(text, "-set"); err == nil {
@@ -160,12 +154,22 @@ func TestWrongAssignments(t *testing.T) {
 
 // Mistakes of the file come first, then those of the assignments, in their order.
 func TestMistakesOfFileAndAssignments(t *testing.T) {
+	const input = "num_nodes = 0, with two assignments"
 	_, err := read(t, "\nnum_nodes = 0", "network.loss=2", "network.duplicate=3")
-	want := "f.toml:2:13: num_nodes = 0, want 1 to 63\n" +
-		"-set network.loss=2: loss = 2, want 0 to 1\n" +
-		"-set network.duplicate=3: duplicate = 3, want 0 to 1"
-	if err == nil || err.Error() != want {
-		t.Errorf("got\n%v\nwant\n%s", err, want)
+	want := []string{"f.toml:2:13", "-set network.loss=2", "-set network.duplicate=3"}
+	if got := positions(mistakesOf(t, input, err)); !slices.Equal(got, want) {
+		t.Errorf("errors at %q, want %q", got, want)
+	}
+	golden.Error(t, input, err)
+}
+
+// checkMalformedTOML checks that err is the error for an assignment whose value starts like TOML but is malformed.
+func checkMalformedTOML(t *testing.T, set string, err error) {
+	t.Helper()
+	const reference = `description="x` // any string is a description, so nothing else can be wrong
+	_, want := read(t, "", reference)
+	if got := mistakesOf(t, set, err)[0].Text; got != mistakesOf(t, reference, want)[0].Text {
+		t.Errorf("%.60s: got %q, want the same error as %v", set, got, want)
 	}
 }
 
@@ -176,9 +180,7 @@ func TestWhatBeginsAsTOMLIsNoText(t *testing.T) {
 		`description="""a`, "name='x",
 	} {
 		_, err := read(t, "", set)
-		want := "-set " + set + ": the value begins as TOML and is none; around one with quotes"
-		if err == nil || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%s: got\n%v\nwant\n%s", set, err, want)
-		}
+		checkMistake(t, set, err, "-set "+set, "")
+		checkMalformedTOML(t, set, err)
 	}
 }

@@ -17,7 +17,7 @@ var clockFields = []toml.Field[Scenario]{
 	toml.Key("drift", `{min = 0, max = 0}`,
 		"how much faster clocks run than time, for each server drawn from min to max", drifts,
 		func(s *Scenario) *world.Drift { return &s.Cluster.Drift }).
-		Called("skew rate"),
+		Called("skew", "rate"),
 	rhoField(),
 }
 
@@ -109,7 +109,7 @@ var jump = toml.Kind[vtime.Duration]{
 var serverFields = []toml.Field[world.Own]{
 	toml.Needed(toml.Key("name", "", "which server", serverName(),
 		func(o *world.Own) *raft.ServerID { return &o.Server })).
-		Called("node server id"),
+		Called("node", "server", "id"),
 	toml.Key("election_timeout", "", "as in [raft]", asElsewhere(minMax(timer)),
 		func(o *world.Own) **random.Distribution { return &o.ElectionTimeout }),
 	toml.Key("fsync", "", "as in [storage]", asElsewhere(dist),
@@ -129,10 +129,10 @@ var serverFields = []toml.Field[world.Own]{
 			"with 0 a server votes, and leads only while nobody else can",
 		asElsewhere(toml.Integer[int](0, 100)),
 		func(o *world.Own) **int { return &o.Priority }).
-		Called("weight witness arbiter preferred"),
+		Called("weight", "witness", "arbiter", "preferred"),
 	toml.Key("learner", "", "has no vote at the start, until somebody promotes it", toml.Boolean,
 		func(o *world.Own) *bool { return &o.Learns }).
-		Called("voter non_voter read_only observer").
+		Called("voter", "non_voter", "read_only", "observer").
 		SaidIf(func(o *world.Own) bool { return o.Learns }),
 }
 

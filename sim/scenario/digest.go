@@ -46,8 +46,8 @@ func isFirst(d Setting) bool {
 	})
 }
 
-// firstKeys are the keys that a digest has always had, by their headers. They are in the digests of
-// all runs that were ever kept: no key is added, and none goes.
+// firstKeys lists the keys that every digest covers, by table header. The list is file format:
+// saved runs contain the digest, so no key may be added or removed.
 var firstKeys = []struct{ header, keys string }{
 	{"", "num_nodes num_clients name description seed duration settle heal max_events"},
 	{"[raft]", "heartbeat election_timeout waits first_leader batch_max pre_vote check_quorum " +

@@ -3,8 +3,11 @@ package scenario
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // expectNoPanic reads data as a scenario, as the measurements of one, and as assignments.
@@ -82,14 +85,15 @@ func TestManyKeys(t *testing.T) {
 			t.Errorf("%.60q: %v", data, err)
 		}
 	}
-	for _, test := range []struct{ line, want string }{
-		{"k = 1\n", "f:3:1: k is there already, in line 2, want it once"},
-		{"[k]\n", "f:3:2: k is there already, in line 2, want it once"},
-	} {
+	for _, test := range []struct{ line, at string }{{"k = 1\n", "f:3:1"}, {"[k]\n", "f:3:2"}} {
 		_, err := Parse("f", []byte("[[fault]]\n"+strings.Repeat(test.line, 60_000)))
-		if err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("got %.200v, want %s", err, test.want)
+		mistakes := mistakesOf(t, test.line, err)
+		i := slices.Index(positions(mistakes), test.at)
+		if i < 0 {
+			t.Fatalf("got %.200v, want an error at %s", err, test.at)
 		}
+		checkMentions(t, test.line, mistakes[i].Text, "k 2") // the key, and the line of its first definition
+		golden.Printf(t, "%q, repeated\n\t%v", test.line, mistakes[i])
 	}
 }
 

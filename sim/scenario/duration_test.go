@@ -24,3 +24,18 @@ func TestAPlanIsAsLongAsItIs(t *testing.T) {
 		}
 	}
 }
+
+func TestDurationsOutOfRange(t *testing.T) {
+	for _, test := range []struct {
+		text        string
+		under, over bool
+	}{
+		{"0.5ns", true, false}, {"0s0.0000000001s", true, false}, {"9999999h", false, true},
+		{"2562047h2562047h", false, true}, {"0s", false, false}, {"1ns", false, false}, {"", false, false},
+		{"0", false, false}, {"-0.5ns", false, false}, {"+9999999h", false, false}, {"9999999d", false, false},
+	} {
+		if under, over := underflows(test.text), overflows(test.text); under != test.under || over != test.over {
+			t.Errorf("%q: underflows %v, overflows %v, want %v, %v", test.text, under, over, test.under, test.over)
+		}
+	}
+}

@@ -21,35 +21,24 @@ func measuredIn(text, keys string) (Resolved, error) {
 
 // What a file does not say of itself, the scenario has to, and is told how.
 func TestHintsOfMeasurements(t *testing.T) {
-	for _, test := range []struct{ text, keys, want string }{
-		{"1ms\n2ms\n", "", ""},
-		{"time,latency ms\n10:00,0.7", "", ""},
-		{"0.7\n0.9", "",
-			`f:1:47: network.latency.file = 'm.csv' has numbers without a unit, ` +
-				`want for example unit = "ms" beside it, or "s", "us" or "ns"`},
-		{"0.7\n0.9", ", unit = 'ms'", ""},
-		{"0.7\n0.9", ", unit = 'min'",
-			`f:1:63: network.latency.unit = 'min', want "ms", "s", "us", "µs" or "ns", did you mean "ms"?`},
-		{"p50 ms,p99 ms\n1,2", "",
-			`f:1:47: network.latency.file = 'm.csv' has several columns that may be meant, ` +
-				`want column = "p50 ms" or "p99 ms" beside it`},
-		{"p50 ms,p99 ms\n1,2", ", column = 'p99 ms'", ""},
-		{"p50 ms,p99 ms\n1,2", ", column = 2", ""},
-		{"p50 ms,p99 ms\n1,2", ", column = 0",
-			`f:1:65: network.latency.column = 0, want a column's name, or its number from 1`},
-		{"p50 ms,p99 ms\n1,2", ", column = 'p9'",
-			`f:1:65: network.latency.column = 'p9', want "p50 ms" or "p99 ms"`},
-		{"latency ms\n1", ", unit = 's'",
-			`f:1:63: network.latency.unit = 's', want "ms", as the name of its column "latency ms" says`},
-		{"a\x1b[31m ms,b ms\n1,2", "",
-			`f:1:47: network.latency.file = 'm.csv' has several columns that may be meant, ` +
-				`want column = "a\x1b[31m ms" or "b ms" beside it`},
-		{"1ms\n\x1b]0;x\a\n", "", `m.csv:2:1: "\x1b]0;x\a" is not a duration, want for example "1.5ms"`},
+	const file, unit, column = "network.latency.file ", "network.latency.unit ", "network.latency.column "
+	for _, test := range []struct{ text, keys, at, mentions string }{
+		{"1ms\n2ms\n", "", "", ""},
+		{"time,latency ms\n10:00,0.7", "", "", ""},
+		{"0.7\n0.9", "", "f:1:47", file + "m.csv"},
+		{"0.7\n0.9", ", unit = 'ms'", "", ""},
+		{"0.7\n0.9", ", unit = 'min'", "f:1:63", unit + `'min' "ms" "ns"`},
+		{"p50 ms,p99 ms\n1,2", "", "f:1:47", file + "p50 p99"},
+		{"p50 ms,p99 ms\n1,2", ", column = 'p99 ms'", "", ""},
+		{"p50 ms,p99 ms\n1,2", ", column = 2", "", ""},
+		{"p50 ms,p99 ms\n1,2", ", column = 0", "f:1:65", column},
+		{"p50 ms,p99 ms\n1,2", ", column = 'p9'", "f:1:65", column + "'p9' p50 p99"},
+		{"latency ms\n1", ", unit = 's'", "f:1:63", unit + `'s' "ms"`},
+		{"a\x1b[31m ms,b ms\n1,2", "", "f:1:47", file + `a\x1b[31m`},
+		{"1ms\n\x1b]0;x\a\n", "", "m.csv:2:1", `"\x1b]0;x\a"`},
 	} {
 		_, err := measuredIn(test.text, test.keys)
-		if got := fmt.Sprint(err); got != test.want && (err != nil || test.want != "") {
-			t.Errorf("%q%s: got\n%v\nwant\n%s", test.text, test.keys, err, test.want)
-		}
+		checkMistake(t, fmt.Sprintf("%q%s", test.text, test.keys), err, test.at, test.mentions)
 	}
 }
 
@@ -120,25 +109,28 @@ func TestHalfOfARoundTrip(t *testing.T) {
 
 // In a list, a duration can stand with how often it is there.
 func TestRepeatedValues(t *testing.T) {
-	const want = ` and how often, from 1 to 1000000, such as "2ms x3"`
-	for values, problem := range map[string]string{
-		`"1ms", "2ms x3", "1ms x1"`: "",
-		`"1ms x0"`:                  `network.latency.values[0] = "1ms x0", want a duration` + want,
-		`"1ms x+2"`:                 `network.latency.values[0] = "1ms x+2", want a duration` + want,
-		`"1ms x2 x3"`:               `network.latency.values[0] = "1ms x2 x3", want a duration` + want,
-		`"5 x2"`:                    `network.latency.values[0]: "5" has no unit, want for example "5ms"`,
-		`"1ms x1000000", "1ms"`:     `network.latency.values = ["1ms x1000000", "1ms"], want ` + durationsWant,
-		`5`:                         `network.latency.values[0] = 5, want a duration such as "50ms"`,
+	parse := func(values string) (*Scenario, error) {
+		return Parse("f", []byte("network.latency = {dist = 'empirical', values = ["+values+"]}"))
+	}
+	s, err := parse(`"1ms", "2ms x3", "1ms x1"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []int64{ms, ms, 2 * ms, 2 * ms, 2 * ms}
+	if got := s.Cluster.Network.Latency.Values(); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	const first = "network.latency.values[0] "
+	for _, test := range []struct{ values, at, mentions string }{
+		{`"1ms x0"`, "f:1:50", first + "1000000"},
+		{`"1ms x+2"`, "f:1:50", first + "1000000"},
+		{`"1ms x2 x3"`, "f:1:50", first + "1000000"},
+		{`"5 x2"`, "f:1:50", first + `"5" "5ms"`},
+		{`"1ms x1000000", "1ms"`, "f:1:49", "network.latency.values"},
+		{`5`, "f:1:50", first},
 	} {
-		s, err := Parse("f", []byte("network.latency = {dist = 'empirical', values = ["+values+"]}"))
-		if err == nil && problem == "" {
-			ms := int64(vtime.Millisecond)
-			if got := s.Cluster.Network.Latency.Values(); !slices.Equal(got, []int64{ms, ms, 2 * ms, 2 * ms, 2 * ms}) {
-				t.Errorf("%s is %v", values, got)
-			}
-		} else if !strings.HasSuffix(fmt.Sprint(err), ": "+problem) || problem == "" {
-			t.Errorf("%s: got %v, want %s", values, err, problem)
-		}
+		_, err := parse(test.values)
+		checkMistake(t, test.values, err, test.at, test.mentions)
 	}
 }
 

@@ -59,35 +59,39 @@ func (s *Scenario) Short(named ...string) []byte {
 }
 
 // Explain returns the scenario as [Scenario.TOML] does, and beside each value where it came from.
-func (r Resolved) Explain() []byte {
+func (r Resolved) Explain() []byte { return toml.Explained(r.written().Settings) }
+
+// written returns a writer that holds all settings of r with their origins.
+func (r Resolved) written() *toml.Writer {
 	var w toml.Writer
 	toml.WriteTable(&w, schema, r.root, r.Scenario)
-	return toml.Explained(w.Settings)
+	return &w
 }
 
 // Said returns what the file and what is set besides say of the world, as a file that is complete
 // without any other. It leaves the rest to the defaults of whoever reads it, and has the oldest
 // spelling of each value: so other versions of this program read it.
 func (r Resolved) Said() []byte {
-	var w toml.Writer
-	toml.WriteTable(&w, schema, r.root, r.Scenario)
+	w := r.written()
 	isSaid, changed := map[string]bool{}, map[said]bool{}
 	for _, s := range r.Changed() {
 		changed[saidBy(s)] = strings.HasPrefix(s.Table, "[[") // there keys stand for one another
 	}
-	for _, s := range w.Settings {
-		isSaid[s.Table] = isSaid[s.Table] || !strings.HasPrefix(s.Comment, "default")
+	for i, s := range w.Settings {
+		isSaid[s.Table] = isSaid[s.Table] || !w.Defaulted[i]
 	}
-	return toml.File(slices.DeleteFunc(w.Settings, func(s Setting) bool {
+	var kept []Setting
+	for i, s := range w.Settings {
 		switch {
 		case s.Table == "[expect]" || s.Table == "[study]" || s.Path() == "seed":
-			return true
 		case !isSaid[s.Table] && r.Has(strings.Trim(s.Table, "[]")): // it counts though it is empty
 			isSaid[s.Table] = true
-			return false
+			kept = append(kept, s)
+		case !w.Defaulted[i] || changed[saidBy(s)] || s.Path() == "name":
+			kept = append(kept, s)
 		}
-		return strings.HasPrefix(s.Comment, "default") && !changed[saidBy(s)] && s.Path() != "name"
-	}))
+	}
+	return toml.File(kept)
 }
 
 // Parts returns what a scenario says beside the defaults, as a file has it: a setting each, and a

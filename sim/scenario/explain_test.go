@@ -1,12 +1,13 @@
 package scenario
 
 import (
+	_ "embed"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // TestExplain: each value with where it came from, and what is not simulated left out.
@@ -27,119 +28,50 @@ max_leaders = 2
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := `num_nodes = 3                                   # f.toml:2
-num_clients = 3                                 # default
-protocol = "raft"                               # default
-name = "f"                                      # default
-seed = "7"                                      # -set
-duration = "1m0s"                               # default
-# elections that come to nothing are excused: an election timeout of 150ms is less than ` +
-		"two round trips with their syncs, 202.042956ms (§5.6)\n" + `settle = "auto"                               ` +
-		`  # default: 20.809030944s
-heal = "all"                                    # default
-max_events = 10000000                           # default
+	origins := map[string]string{
+		"num_nodes": "f.toml:2", "seed": "-set", "network.latency": "f.toml:4, -set", "workload.mix": "f.toml:5",
+		"fault.do": "f.toml:8", "fault.at": "f.toml:9", "fault.node": "f.toml:10", "fault.for": "-set",
+		"expect.max_leaders": "f.toml:12",
+	}
+	w := got.written()
+	for i, s := range w.Settings {
+		origin, isSet := origins[s.Path()]
+		delete(origins, s.Path())
+		if w.Defaulted[i] == isSet || isSet && s.Comment != origin || s.Comment == "" {
+			t.Errorf("%s: defaulted %v, comment %q, want origin %q", s.Path(), w.Defaulted[i], s.Comment, origin)
+		}
+		// The latency is too high for the election timeout, which only the remark on settle points out.
+		if isSettle := s.Path() == "settle"; (s.Remark != "") != isSettle {
+			t.Errorf("%s has the remark %q", s.Path(), s.Remark)
+		} else if isSettle {
+			checkMentions(t, "settle", s.Remark, "150ms 202.042956ms")
+			checkMentions(t, "settle", s.Comment, "20.809030944s")
+		}
+	}
+	if len(origins) > 0 {
+		t.Errorf("settings are missing: %v", origins)
+	}
+	// The keys and values are file format, so -update does not rewrite them.
+	if text := string(got.TOML()); text != explainedTOML {
+		t.Errorf("got\n%s\nwant\n%s", text, explainedTOML)
+	}
+	expectSame(t, got)
+	golden.Printf(t, "%s", got.Explain())
+}
 
-[raft]
-heartbeat = "50ms"                              # default
-election_timeout = {min = "150ms", max = "300ms"}  # default
-first_leader = "n1"                             # default
-batch_max = 64                                  # default
-pre_vote = true                                 # default
-check_quorum = true                             # default
-inflight_max = 16                               # default
-inflight_bytes = 1000000                        # default
-proposals_max = 10000                           # default
-reads = "log"                                   # default
-snapshot_every = 10000                          # default
-trailing_entries = 1000                         # default
-snapshot_chunk = 65536                          # default
+//go:embed testdata/explained.toml
+var explainedTOML string
 
-[network]
-latency = {dist = "lognormal", median = "2ms", p99 = "50ms"}  # f.toml:4, -set
-tail = "off"                                    # default
-loss = 0                                        # default
-duplicate = 0                                   # default
-bandwidth = "off"                               # default
-retransmit = "off"                              # default
-fifo = false                                    # default
-
-[storage]
-fsync = "1ms"                                   # default
-tail = "off"                                    # default
-fsync_blocks = false                            # default
-lose_unsynced = true                            # default
-torn = 0                                        # default
-reorder = 0                                     # default
-rot = 0                                         # default
-lost_write = 0                                  # default
-misdirect = 0                                   # default
-io_error = 0                                    # default
-lie_sync = 0                                    # default
-capacity = "off"                                # default
-unrestricted = false                            # default
-
-[clock]
-drift = {min = 0, max = 0}                      # default
-rho = 0.01                                      # default
-
-[store]
-sessions_max = 1000                             # default
-
-[workload]
-keys = ["a", "b", "c", "d", "e"]                # default
-requests_per_client = 5                         # default
-think_time = "0s"                               # default
-timeout = "1s"                                  # default
-retry = "off"                                   # default
-give_up = "off"                                 # default
-route = "leader"                                # default
-mix = {put = 0, get = 1, delete = 0}            # f.toml:5
-
-[[fault]]
-do = "crash"                                    # f.toml:8
-at = "1s"                                       # f.toml:9
-node = "leader"                                 # f.toml:10
-for = "2s"                                      # -set
-
-[checks]
-election_safety = true                          # default
-leader_append_only = true                       # default
-log_matching = true                             # default
-leader_completeness = true                      # default
-state_machine_safety = true                     # default
-acknowledged = true                             # default
-agreement = true                                # default
-linearizability = true                          # default
-finished = true                                 # default
-no_panic = true                                 # default
-durability = true                               # default
-monotonic = true                                # default
-vote_once = true                                # default
-vote_up_to_date = true                          # default
-elected_by_majority = true                      # default
-commit_own_term = true                          # default
-commit_durable = true                           # default
-commit_verified = true                          # default
-append_agrees = true                            # default
-sessions = true                                 # default
-validity = true                                 # default
-read_current = true                             # default
-change_in_turn = true                           # default
-liveness = true                                 # default
-vote_loyal = true                               # default
-append_goes_on = true                           # default
-valid_state = true                              # default
-leader_steps_down = true                        # default
-transfer_can_win = true                         # default
-
-[expect]
-result = "pass"                                 # default
-min_answered_ratio = "some"                     # default
-min_leaders = 0                                 # default
-max_leaders = 2                                 # f.toml:12
-`
-	if string(got.Explain()) != want {
-		t.Errorf("got\n%s\nwant\n%s", got.Explain(), want)
+// Said keeps what a file sets, even if the file's name resembles the origin of a default.
+func TestSaidDoesNotDependOnTheFileName(t *testing.T) {
+	for _, name := range []string{"mine", "defaults"} {
+		r, err := Read(Input{Name: name + ".toml", Data: []byte("num_nodes = 3")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := string(r.Said()), "num_nodes = 3\nname = \""+name+"\"\n"; got != want {
+			t.Errorf("%s.toml: got\n%swant\n%s", name, got, want)
+		}
 	}
 }
 
@@ -189,7 +121,7 @@ func expectSame(t interface{ Fatalf(string, ...any) }, want Resolved) {
 		if err != nil || !same(short.Scenario, want.Scenario) {
 			t.Fatalf("%v, in short\n%s\nis\n%+v, want\n%+v", err, want.Short(), short.Scenario, want.Scenario)
 		}
-		if strings.Contains(string(again.Explain()), "# default") {
+		if slices.Contains(again.written().Defaulted, true) {
 			t.Fatalf("a resolved scenario leaves something to defaults:\n%s", again.Explain())
 		}
 	}

@@ -16,36 +16,36 @@ import (
 var faultFields = []toml.Field[fault.Fault]{
 	toml.Needed(toml.Key("do", "", "what happens", verbs,
 		func(f *fault.Fault) *record.Verb { return &f.Do })).
-		Called("action kind type verb"),
+		Called("action", "kind", "type", "verb"),
 	atField().
-		Called("time start"),
+		Called("time", "start"),
 	toml.Key("when", "", "right after a mark: \"became_leader n2 #1\"", condition,
 		func(f *fault.Fault) *coverage.Condition { return &f.When }),
 	toml.Key("after", "", "when the fault of that name is over", toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.After }),
 	toml.Key("node", "", "the server that it strikes", target,
 		func(f *fault.Fault) *fault.Target { return &f.Node }).
-		Called("server target"),
+		Called("server", "target"),
 	toml.Key("nodes", "",
 		"several servers that it strikes, all at once; members change one after another", several,
 		func(f *fault.Fault) *fault.Target { return &f.Node }).
-		Called("servers targets"),
+		Called("servers", "targets"),
 	toml.Key("groups", "", "servers in no common group cannot reach each other; those in none "+
 		"are one more group",
 		groups, func(f *fault.Fault) *[]raft.ServerSet { return &f.Groups }).
-		Called("partitions sides"),
+		Called("partitions", "sides"),
 	toml.Parts("link", "", "which link it strikes: one direction, or both", linkKind,
 		func(f *fault.Fault) link { return link{f.From, f.To, f.Both} },
 		func(f *fault.Fault, l link) { f.From, f.To, f.Both = l.from, l.to, l.both }).
-		Called("from to between"),
+		Called("from", "to", "between"),
 	toml.Key("spare_majority", "", "whether it is skipped if no majority would be left running",
 		toml.Optional(toml.Boolean), func(f *fault.Fault) *bool { return &f.SpareMajority }),
 	amount(toml.Key("by", "", "how much longer it takes each time", delay,
 		func(f *fault.Fault) *random.Distribution { return &f.By })).
-		Called("delay extra"),
+		Called("delay", "extra"),
 	amount(toml.Key("rate", "", "how likely a message is struck", rateOfFault,
 		func(f *fault.Fault) *random.Ratio { return &f.Rate })).
-		Called("probability chance ratio"),
+		Called("probability", "chance", "ratio"),
 	amount(toml.Key("drift", "",
 		"how much faster the clock runs: 0.01 is a hundredth, -0.01 slower",
 		drift, func(f *fault.Fault) *int64 { return &f.Drift })),
@@ -53,7 +53,7 @@ var faultFields = []toml.Field[fault.Fault]{
 		func(f *fault.Fault) *vtime.Duration { return &f.Jump })),
 	amount(toml.Key("at_line", "", "before which line of its program a thread is held",
 		sourceLine, func(f *fault.Fault) *string { return &f.Line })).
-		Called("line statement"),
+		Called("line", "statement"),
 	amount(toml.Key("learner", "false", "whether the new server gets no vote", toml.Boolean,
 		func(f *fault.Fault) *bool { return &f.Learns })).
 		Called("non_voter"),
@@ -67,7 +67,7 @@ var faultFields = []toml.Field[fault.Fault]{
 			"of servers that join or leave, when that is done",
 		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.For }),
 		positive, delay, func(f *fault.Fault) *random.Distribution { return &f.ForWithin }).
-		Called("duration lasts"),
+		Called("duration", "lasts"),
 	toml.Key("as", "", "its name, for others to refer to", toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.Name }).
 		Called("name"),

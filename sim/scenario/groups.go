@@ -11,10 +11,10 @@ var groupsFields = []toml.Field[Scenario]{
 	toml.Key("count", "0", "how many there are besides the one whose servers these are",
 		toml.Integer[int](0, world.GroupsMax),
 		func(s *Scenario) *int { return &s.Cluster.Groups.Count }).
-		Called("queues regions ranges partitions tablets"),
+		Called("queues", "regions", "ranges", "partitions", "tablets"),
 	toml.Key("step", `"10us"`, "how long a machine takes for one message or timeout of any group",
 		anySpan, func(s *Scenario) *vtime.Duration { return &s.Cluster.Groups.Step }).
-		Called("cpu processor"),
+		Called("cpu", "processor"),
 	toml.Key("heartbeat", "", "as in [raft]; off for groups that sleep while nobody writes",
 		asElsewhere(toml.OrOff(timer, 0, func(d vtime.Duration) bool { return d == 0 })),
 		func(s *Scenario) **vtime.Duration { return &s.Cluster.Groups.Heartbeat }),
@@ -28,7 +28,7 @@ var groupsFields = []toml.Field[Scenario]{
 		"whether the groups of a machine share a log, so that one sync is for all that waits; "+
 			"else each has its own syncs",
 		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Groups.OneLog }).
-		Called("shared_log wal"),
+		Called("shared_log", "wal"),
 }
 
 // membersMax is how many members all groups together can have.

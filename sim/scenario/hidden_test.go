@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 	"os"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,39 +15,36 @@ import (
 
 // What is wrong in a file by itself is told, with its place, though a value that is set replaces it.
 func TestAnAssignmentHidesNoMistake(t *testing.T) {
-	for _, test := range []struct{ data, set, want string }{
-		{`num_nodes = "five"`, "num_nodes=5", `1:13: num_nodes = "five", want a whole number, 1 to 63`},
-		{`num_nodes = five`, "num_nodes=5", `1:13: num_nodes = five, want a whole number, 1 to 63`},
-		{`num_nodes = 64`, "num_nodes=5", `1:13: num_nodes = 64, want 1 to 63`},
-		{`seed = -1`, "seed=1", `1:8: seed = -1, want a number of 64 bits`},
-		{"[raft]\nheartbeat = 50", "raft.heartbeat=50ms", `2:13: heartbeat = 50, want a duration such as "50ms"`},
-		{"[network]\nlatency = 'x'", "network.latency={dist='exponential', mean='3ms'}",
-			`2:11: latency: "x" is not a duration`},
+	for _, test := range []struct{ data, set, at, mentions string }{
+		{`num_nodes = "five"`, "num_nodes=5", "1:13", `num_nodes "five"`},
+		{`num_nodes = five`, "num_nodes=5", "1:13", "num_nodes five"},
+		{`num_nodes = 64`, "num_nodes=5", "1:13", "num_nodes 64"},
+		{`seed = -1`, "seed=1", "1:8", "seed -1"},
+		{"[raft]\nheartbeat = 50", "raft.heartbeat=50ms", "2:13", "heartbeat"},
+		{"[network]\nlatency = 'x'", "network.latency={dist='exponential', mean='3ms'}", "2:11", `latency "x"`},
 		{"[network]\nlatency = {dist = 'uniform', min = 1, max = '2s'}", "network.latency.min=1ms",
-			`2:36: latency.min = 1, want a duration`},
-		{"[expect]\nmin_leader = 1", "expect={}", `2:1: unknown key "min_leader", want result`},
-		{"num_nodes = 5\n[expect]\nmin_margin = 2", "num_nodes=3",
-			`3:14: min_margin = 2, want at most 1: if more of 3 servers fail, no majority is left`},
-		{"[expect]\nmin_leaders = 3\nmax_leaders = 1", "expect={}",
-			`3:15: max_leaders = 1, want 3 or more, which is min_leaders`},
-		{"expect = 5", "expect.min_leaders=1", `1:10: expect = 5, want a table, [expect]`},
-		{"[[fault]]\nat = '1s'\ndo = 'crash'\nnode = 5", "fault[0].node=n1", `4:8: node = 5, want n1 to n5, `},
-		{"[[fault]]\nat = '1s'\ndo = 'crash'", "fault=[]", `1:3: fault[0] has no node, want`},
+			"2:36", "latency.min"},
+		{"[expect]\nmin_leader = 1", "expect={}", "2:1", `"min_leader" result`},
+		{"num_nodes = 5\n[expect]\nmin_margin = 2", "num_nodes=3", "3:14", "min_margin 1 3"},
+		{"[expect]\nmin_leaders = 3\nmax_leaders = 1", "expect={}", "3:15", "max_leaders 3"},
+		{"expect = 5", "expect.min_leaders=1", "1:10", "[expect]"},
+		{"[[fault]]\nat = '1s'\ndo = 'crash'\nnode = 5", "fault[0].node=n1", "4:8", "node n5"},
+		{"[[fault]]\nat = '1s'\ndo = 'crash'", "fault=[]", "1:3", "fault[0] node"},
 		{"[[fault]]\nat = '1s'\ndo = 'cut'\nlink = {from = 1, to = 'n2'}", "fault[0].link.from=n1",
-			`4:16: link.from = 1, want n1 to n5`},
-		{"[[network.link]]\nfrom = 1\nto = 'n2'\nloss = 1", "network.link[0].from=n1", `2:8: from = 1, want n1 to n5`},
-		{"[[network.link]]\nbetween = 'n1'\nloss = 1", "network.link[0].between=['n1', 'n2']",
-			`2:11: between = 'n1', want two servers`},
+			"4:16", "link.from n5"},
+		{"[[network.link]]\nfrom = 1\nto = 'n2'\nloss = 1", "network.link[0].from=n1", "2:8", "from n5"},
+		{"[[network.link]]\nbetween = 'n1'\nloss = 1", "network.link[0].between=['n1', 'n2']", "2:11", "between"},
 		{"[network]\nlatency = {dist = 'empirical', file = 'none.csv'}", "network.latency=1ms",
-			`2:39: latency.file = 'none.csv', want a file with durations`},
+			"2:39", "latency.file none.csv"},
 	} {
-		for _, more := range []string{"num_clients=1", "num_clients=x"} {
-			_, err := read(t, test.data, test.set, more)
-			if err == nil || !strings.HasPrefix(err.Error(), "f.toml:"+test.want) {
-				t.Errorf("%s, -set %s: got\n%v\nwant\n%s", test.data, test.set, err, test.want)
-			} else if wrong := 1 + strings.Count(more, "x"); strings.Count(err.Error(), "\n") != wrong-1 {
-				t.Errorf("%s, -set %s: got\n%v\nwant %d mistakes", test.data, test.set, err, wrong)
-			}
+		input, at := test.data+"\n-set "+test.set, "f.toml:"+test.at
+		_, err := read(t, test.data, test.set, "num_clients=1")
+		checkMistake(t, input, err, at, test.mentions)
+
+		_, both := read(t, test.data, test.set, "num_clients=x")
+		got := mistakesOf(t, input, both)
+		if !slices.Equal(positions(got), []string{at, "-set num_clients=x"}) || got[0].String() != err.Error() {
+			t.Errorf("%s -set num_clients=x: got\n%v\nwant the same error, and one in the assignment", input, both)
 		}
 	}
 }
@@ -102,22 +99,27 @@ func replacements() (set []Assignment) {
 	return set
 }
 
-// together is what is told of a value that would be right beside others: with more servers, clients or
-// regions, or if something healed.
-var together = regexp.MustCompile(`(?m)("?[nc]\d+"?|"us"|"eu-wset"), want (n1|c1)|there is no client c` +
-	`|"[nc]\d+" is no|where settle is|as it may take|somebody on the other side|several connections|a majority$`)
-
-// All mistakes that are known are told, even if all that the file says is replaced.
+// Every error in testdata/scenario is still reported if assignments replace the whole file. The exceptions are
+// values that other settings could make valid, such as more servers, clients, or regions. A case lists their positions
+// in its contextual argument.
 func TestNoMistakeIsHidden(t *testing.T) {
 	datadriven.Walk(t, "../../testdata/scenario", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			in := Input{Name: "dir/f.toml", Data: []byte(d.Input), Open: os.ReadFile, Set: replacements()}
-			_, err := Read(in)
-			told := fmt.Sprint(err) + "\n"
-			for line := range strings.Lines(d.Expected) {
-				if len(d.CmdArgs) == 0 && !strings.Contains(told, line) && !together.MatchString(line) {
-					t.Errorf("%s: got\n%swant\n%s", d.Pos, told, line)
+			if d.HasArg("set") {
+				return d.Expected
+			}
+			var hidden, want []string
+			d.MaybeScanArgs(t, "contextual", &want)
+			_, err := Read(Input{Name: "dir/f.toml", Data: []byte(d.Input), Open: os.ReadFile, Set: replacements()})
+			reported := strings.Split(fmt.Sprint(err), "\n")
+			for line := range strings.SplitSeq(readInvalid(t, d).Error(), "\n") {
+				if !slices.Contains(reported, line) {
+					at, _, _ := strings.Cut(strings.TrimPrefix(line, "dir/f.toml:"), ": ")
+					hidden = append(hidden, at)
 				}
+			}
+			if !slices.Equal(hidden, want) {
+				t.Errorf("%s: the errors at %q are hidden, want %q; got\n%v", d.Pos, hidden, want, err)
 			}
 			return d.Expected
 		})

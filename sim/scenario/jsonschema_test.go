@@ -3,7 +3,6 @@ package scenario
 import (
 	"bytes"
 	"encoding/json"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -20,21 +19,7 @@ import (
 const schemaFile = "../../scenarios/schema.json"
 
 // TestJSONSchemaIsWritten: the file that editors read is made of the tables by which files are read.
-func TestJSONSchemaIsWritten(t *testing.T) {
-	if golden.Update() {
-		if err := os.WriteFile(schemaFile, JSONSchema(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := os.ReadFile(schemaFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(got, JSONSchema()) {
-		t.Errorf("%s is not what sim help schema prints: write it anew with "+
-			"go test ./sim/scenario -run JSONSchema -update", schemaFile)
-	}
-}
+func TestJSONSchemaIsWritten(t *testing.T) { golden.File(t, schemaFile, string(JSONSchema())) }
 
 func compiled(t *testing.T) *jsonschema.Schema {
 	t.Helper()

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"testing"
 
 	"raftkv/sim/internal/analysis/coverage"
@@ -46,25 +47,24 @@ func TestConditionsOfFaults(t *testing.T) {
 
 func TestMistakesOfConditionsOfFaults(t *testing.T) {
 	for _, test := range []struct {
-		value   string
-		clients uint32
-		want    string
+		value    string
+		clients  uint32
+		mentions string
 	}{
-		{`"leader_electd #2"`, 2, `when = "leader_electd #2": there is no mark "leader_electd", ` +
-			`sim help marks tells them, did you mean "leader_elected"?`},
-		{`"persist n3"`, 2, `when = "persist n3": there is no mark "persist", ` +
-			`sim help marks tells them, did you mean "persisted"?`},
-		{`"persisted n4"`, 2, `when = "persisted n4": "n4" is no server, want n1 to n3`},
-		{`"returned c3"`, 2, `when = "returned c3": there is no client c3, want c1 to c2`},
-		{`"returned c3"`, 1, `when = "returned c3": there is no client c3, want c1`},
-		{`"returned c1"`, 0, `when = "returned c1": there is no client c1, want num_clients = 1 or more`},
-		{`7`, 2, `when = 7, want for example "leader_elected #2"`},
-		{`"split_vote #0"`, 2, `when = "split_vote #0": "#0" is no number in order, ` +
-			`want #1 to #1000000000`},
+		{`"leader_electd #2"`, 2, `"leader_electd" "leader_elected"`},
+		{`"persist n3"`, 2, `"persist" "persisted"`},
+		{`"persisted n4"`, 2, `"n4" n3`},
+		{`"returned c3"`, 2, "c3 c2"},
+		{`"returned c3"`, 1, "c3 c1"},
+		{`"returned c1"`, 0, "c1"},
+		{`7`, 2, "7"},
+		{`"split_vote #0"`, 2, `"#0" #1000000000`},
 	} {
-		c, mistakes := readCondition(t, test.value, test.clients)
-		if len(mistakes) != 1 || mistakes[0].Text != test.want || mistakes[0].Column != 8 {
-			t.Errorf("%s is %v: %+v, want\n%s", test.value, c, mistakes, test.want)
+		_, mistakes := readCondition(t, test.value, test.clients)
+		input := fmt.Sprintf("when = %s, num_clients = %d", test.value, test.clients)
+		if len(mistakes) == 0 {
+			t.Fatalf("%s: got no error", input)
 		}
+		checkMistake(t, input, &Error{Mistakes: mistakes}, "f:1:8", "when "+test.mentions)
 	}
 }

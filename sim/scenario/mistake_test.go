@@ -2,76 +2,165 @@ package scenario
 
 import (
 	"errors"
+	"flag"
+	"fmt"
 	"os"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
-// TestMistakes reads the files of testdata/scenario, and compares what is said about each. They are
-// there to be read: what is said must help who made the mistake.
+// mistakesOf returns the errors listed in err, which must be an [*Error].
+func mistakesOf(t *testing.T, input string, err error) []Mistake {
+	t.Helper()
+	var list *Error
+	if !errors.As(err, &list) {
+		t.Fatalf("%.200s: got %v, want an *Error", input, err)
+	}
+	return list.Mistakes
+}
+
+// position returns "file:line:column" for an error in a file, and the assignment for one in an assignment.
+func position(m Mistake) string {
+	if m.Line == 0 {
+		return m.Source
+	}
+	return fmt.Sprintf("%s:%d:%d", m.Source, m.Line, m.Column)
+}
+
+func positions(mistakes []Mistake) (all []string) {
+	for _, m := range mistakes {
+		all = append(all, position(m))
+	}
+	return all
+}
+
+// checkMentions checks that text contains each of the space-separated keys and values.
+func checkMentions(t *testing.T, input, text, mentions string) {
+	t.Helper()
+	for word := range strings.FieldsSeq(mentions) {
+		if !strings.Contains(text, word) {
+			t.Errorf("%.200s: %q does not mention %s", input, text, word)
+		}
+	}
+}
+
+// checkMistake checks that err lists exactly one error, at the given position and on one line, which mentions the
+// space-separated keys and values. It records the message in the golden file. If at is "", err must be nil.
+func checkMistake(t *testing.T, input string, err error, at, mentions string) {
+	t.Helper()
+	if at == "" {
+		if err != nil {
+			t.Errorf("%s: %.200v", input, err)
+		}
+		return
+	}
+	mistakes := mistakesOf(t, input, err)
+	if got := positions(mistakes); !slices.Equal(got, []string{at}) || strings.Contains(err.Error(), "\n") {
+		t.Errorf("%s: got\n%v\nwant one line, at %s", input, err, at)
+	}
+	checkMentions(t, input, mistakes[0].Text, mentions)
+	golden.Error(t, input, err)
+}
+
+// linePosition matches the position at the start of an error message. An assignment is its own position.
+var linePosition = regexp.MustCompile(`(?m)^.*?: `)
+
+// TestMistakes reads the invalid scenarios in testdata/scenario and compares the error messages.
+//
+// With -update it rewrites the messages, but only if their positions are unchanged. To add a case or to accept other
+// positions, run it with -rewrite.
 func TestMistakes(t *testing.T) {
+	rewrite := flag.Lookup("rewrite").Value // defined by datadriven
+	keepPositions := rewrite.String() != "true"
+	if golden.Update() && keepPositions {
+		rewrite.Set("true")
+		defer rewrite.Set("false")
+	}
 	datadriven.Walk(t, "../../testdata/scenario", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			in := Input{Name: "dir/f.toml", Data: []byte(d.Input), Open: os.ReadFile}
-			for _, a := range d.CmdArgs {
-				if a.Key == "set" {
-					assignment, err := ParseAssignment(strings.Join(a.Vals, ", "), "-set")
-					if err != nil {
-						return err.Error() + "\n"
-					}
-					in.Set = append(in.Set, assignment)
-				}
+			messages := strings.ReplaceAll(readInvalid(t, d).Error(), "dir/f.toml:", "") + "\n"
+			got, want := linePosition.FindAllString(messages, -1), linePosition.FindAllString(d.Expected, -1)
+			if keepPositions && !slices.Equal(got, want) {
+				t.Fatalf("%s: got\n%swant errors at %q", d.Pos, messages, want)
 			}
-			got, err := Read(in)
-			if err == nil {
-				t.Fatalf("%s: this is no mistake", d.Pos)
-			}
-			if got.Scenario != nil {
-				t.Errorf("%s: there is a scenario all the same", d.Pos)
-			}
-			return strings.ReplaceAll(err.Error(), "dir/f.toml:", "") + "\n"
+			return messages
 		})
 	})
 }
 
-// strange is mistakes whose files cannot be shown as they are.
-var strange = []struct{ name, data, want string }{
-	{"no UTF-8", "num_nodes = 5\nname = \"a\xff\"",
-		"2:10: byte 0xff is not UTF-8, want the file saved as UTF-8"},
-	{"UTF-16", "\xff\xfen\x00", "1:1: the file is UTF-16, want it saved as UTF-8"},
-	{"carriage returns alone", "num_nodes = 5\rnum_clients = 3",
-		"1:14: expected newline but got U+000D"},
-	{"a byte order mark and a mistake", "\ufeffnum_nodes = 0\r\n", "1:13: num_nodes = 0, want 1 to 63"},
-	{"a key that breaks the line", "\"a\\nb\" = 1\n", "1:1: unknown key \"a\\nb\", want num_nodes"},
-	{"nested too deep", "name = " + strings.Repeat("[", 20_000),
-		"1:10008: arrays and inline tables are nested more than"},
-	{"5,000 nested brackets", "name = " + strings.Repeat("[", 5000) + strings.Repeat("]", 5000),
-		"1:8: name is an array, want a string of 1 to 100 bytes, printable and without / and \\"},
-	{"5,000 open brackets", "name = " + strings.Repeat("[", 5000), "1:5007: array is incomplete"},
-	{"a no-break space behind a value", "num_nodes = 5\u00a0",
-		"1:14: U+00A0 is a character that nobody sees, leave it out"},
-	{"a no-break space before a key", "\u00a0num_nodes = 5",
-		"1:1: U+00A0 is a character that nobody sees, leave it out"},
-	{"a no-break space in a word", "duration = 5\u00a0ms",
-		"1:13: U+00A0 is a character that nobody sees, leave it out"},
-	{"a NUL in a comment", "# \x00", "1:3: control characters are not allowed in comments"},
-	{"a carriage return in a comment", "# a\rb", "1:4: carriage returns are not allowed in comments"},
-	{"an ESC", "\x1b = 5", "1:1: invalid character at start of key: U+001B"},
-	{"an ESC for a value", "num_nodes = \x1b", "1:13: num_nodes is a string of 1 bytes, want a whole number, 1 to 63"},
-	{"too long", strings.Repeat("#", 17<<20), "1:1: the file has more than 16777216 bytes, want at most so many"},
-	{"a long key", strings.Repeat("k", 100) + " = 1", "1:1: unknown key \"" + strings.Repeat("k", 60) + "...\", want"},
-	{"a NUL", "name = \"a\x00\"", "1:10: basic strings cannot have control characters"},
+// readInvalid reads the scenario of a test case with the assignments in its set arguments, and returns the error.
+func readInvalid(t *testing.T, d *datadriven.TestData) error {
+	in := Input{Name: "dir/f.toml", Data: []byte(d.Input), Open: os.ReadFile}
+	for _, a := range d.CmdArgs {
+		if a.Key == "set" {
+			assignment, err := ParseAssignment(strings.Join(a.Vals, ", "), "-set")
+			if err != nil {
+				return err
+			}
+			in.Set = append(in.Set, assignment)
+		}
+	}
+	got, err := Read(in)
+	if err == nil || got.Scenario != nil {
+		t.Fatalf("%s: got %v and %v, want only an error", d.Pos, got.Scenario, err)
+	}
+	return err
+}
+
+// strange lists invalid files that cannot be shown in testdata/scenario.
+var strange = []struct{ name, data, at, mentions string }{
+	{"no UTF-8", "num_nodes = 5\nname = \"a\xff\"", "2:10", "0xff"},
+	{"UTF-16", "\xff\xfen\x00", "1:1", "16"},
+	{"carriage returns alone", "num_nodes = 5\rnum_clients = 3", "1:14", "U+000D"},
+	{"a byte order mark and a mistake", "\ufeffnum_nodes = 0\r\n", "1:13", "num_nodes 63"},
+	{"a key that breaks the line", "\"a\\nb\" = 1\n", "1:1", `"a\nb" num_nodes`},
+	{"nested too deep", "name = " + strings.Repeat("[", 20_000), "1:10008", ""},
+	{"5,000 nested brackets", "name = " + strings.Repeat("[", 5000) + strings.Repeat("]", 5000), "1:8", "name 100"},
+	{"5,000 open brackets", "name = " + strings.Repeat("[", 5000), "1:5007", ""},
+	{"a no-break space behind a value", "num_nodes = 5\u00a0", "1:14", "U+00A0"},
+	{"a no-break space before a key", "\u00a0num_nodes = 5", "1:1", "U+00A0"},
+	{"a no-break space in a word", "duration = 5\u00a0ms", "1:13", "U+00A0"},
+	{"a NUL in a comment", "# \x00", "1:3", ""},
+	{"a carriage return in a comment", "# a\rb", "1:4", ""},
+	{"an ESC", "\x1b = 5", "1:1", "U+001B"},
+	{"an ESC for a value", "num_nodes = \x1b", "1:13", "num_nodes 63"},
+	{"too long", strings.Repeat("#", 17<<20), "1:1", "16777216"},
+	{"a long key", strings.Repeat("k", 100) + " = 1", "1:1", `"` + strings.Repeat("k", 60) + `..."`},
+	{"a NUL", "name = \"a\x00\"", "1:10", ""},
 }
 
 func TestStrangeMistakes(t *testing.T) {
 	for _, test := range strange {
 		_, err := Parse("f", []byte(test.data))
-		if err == nil {
-			t.Errorf("%s: this is no mistake", test.name)
-		} else if text := err.Error(); strings.Contains(text, "\n") || !strings.HasPrefix(text, "f:"+test.want) {
-			t.Errorf("%s: got\n%v\nwant\nf:%s", test.name, err, test.want)
+		checkMistake(t, test.name, err, "f:"+test.at, test.mentions)
+		if strings.Contains(err.Error(), "\x1b") {
+			t.Errorf("%s: %q contains a raw ESC", test.name, err)
+		}
+	}
+}
+
+// An error suggests the key or verb that a misspelling or a synonym stands for.
+func TestSuggestions(t *testing.T) {
+	for _, test := range []struct{ data, at, want string }{
+		{"num_node = 3", "f:1:1", `"num_nodes"`},
+		{"replicas = 3", "f:1:1", `"num_nodes"`},
+		{"network.packet_loss = 0.1", "f:1:9", `"loss"`},
+		{"heartbeat = '1ms'", "f:1:1", `"raft.heartbeat"`},
+		{"[raft]\nnum_nodes = 3", "f:2:1", `"num_nodes"`},
+	} {
+		_, err := Parse("f", []byte(test.data))
+		checkMistake(t, test.data, err, test.at, test.want)
+	}
+	for _, v := range verbTable {
+		for synonym := range strings.FieldsSeq(v.also) {
+			checkMentions(t, synonym, verbMeant(synonym), strconv.Quote(v.String()))
 		}
 	}
 }
@@ -86,8 +175,9 @@ func TestOnlySoManyMistakesAreTold(t *testing.T) {
 		t.Errorf("%d mistakes and %d more, want %d and 10",
 			len(wrong.Mistakes), wrong.More, MaxMistakes)
 	}
-	lines := strings.Split(err.Error(), "\n")
-	if want := "f:11:3: from here on there are 10 more mistakes"; lines[MaxMistakes] != want {
-		t.Errorf("the last line is %q, want %q", lines[MaxMistakes], want)
+	last := strings.Split(err.Error(), "\n")[MaxMistakes]
+	if !strings.HasPrefix(last, "f:11:3: ") || !strings.Contains(last, "10") {
+		t.Errorf("the last line is %q, want the count 10 at f:11:3", last)
 	}
+	golden.Printf(t, "%s", last)
 }

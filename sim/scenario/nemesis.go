@@ -18,20 +18,20 @@ import (
 var nemesisFields = []toml.Field[fault.Plan]{
 	toml.Key("start", `"0s"`, "when it begins to draw faults", instant,
 		func(p *fault.Plan) *vtime.Time { return &p.Start }).
-		Called("begin from"),
+		Called("begin", "from"),
 	toml.Key("stop", "", "when it draws no more", toml.Optional(instant),
 		func(p *fault.Plan) *vtime.Time { return &p.Stop }).
-		Called("end until"),
+		Called("end", "until"),
 	toml.Key("every", `{dist = "exponential", mean = "1s"}`, "from one fault to the next", dist,
 		func(p *fault.Plan) *random.Distribution { return &p.Every }).
-		Called("interval pace"),
+		Called("interval", "pace"),
 	toml.Key("lasts", `{dist = "uniform", min = "50ms", max = "2s"}`, "how long one is in force",
 		dist, func(p *fault.Plan) *random.Distribution { return &p.Lasts }).
-		Called("for duration length"),
+		Called("for", "duration", "length"),
 	toml.Key("kinds", "", "how likely each kind is: weights of verbs, and of "+patterns()+
 		"; without it, all alike, but no demote or stall_store", faultWeights,
 		func(p *fault.Plan) *fault.Weights { return &p.Kinds }).
-		Called("faults weights"),
+		Called("faults", "weights"),
 	toml.Key("max_down", `"minority"`, "how many servers it takes down at once", maxDown,
 		func(p *fault.Plan) *bool { return &p.Majority }),
 	toml.Key("swarm", "false",

@@ -17,34 +17,34 @@ var networkFields = []toml.Field[Scenario]{
 		Called("delay"),
 	toml.Key("tail", `"off"`, "how likely a message is slow, and what that adds to its latency",
 		tail, func(s *Scenario) *random.LongTail { return &s.Cluster.Network.Tail }).
-		Called("slow long_tail"),
+		Called("slow", "long_tail"),
 	ranged("loss", "0.0", "how likely a message is lost", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Network.Loss },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Loss }).
-		Called("drop drop_rate loss_rate packet_loss"),
+		Called("drop", "drop_rate", "loss_rate", "packet_loss"),
 	ranged("duplicate", "0.0",
 		"how likely a message arrives twice; clients' only with a retry", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Network.Duplicate },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Duplicate }).
-		Called("copies duplication dup"),
+		Called("copies", "duplication", "dup"),
 	toml.Key("bandwidth", `"off"`, "bytes a second of each link, in each direction", bytesOrOff,
 		func(s *Scenario) *uint64 { return &s.Cluster.Network.Bandwidth }).
-		Called("rate throughput"),
+		Called("rate", "throughput"),
 	toml.Key("retransmit", `"off"`,
 		"how long until a lost message between servers is sent again; then twice as long, and so "+
 			"on", toml.OrOff(timer, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.Retransmit }).
-		Called("rto resend retransmission retransmission_timeout"),
+		Called("rto", "resend", "retransmission", "retransmission_timeout"),
 	toml.Key("fifo", "false", "whether each link delivers in the order of sending, as TCP does",
 		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Network.FIFO }).
-		Called("in_order ordered tcp"),
+		Called("in_order", "ordered", "tcp"),
 	ranged("give_up", "",
 		"how long a message between servers waits for its link, or for a busy server, until it is "+
 			"dropped; else queues grow",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.GiveUp },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.GiveUp }).
-		Called("queue_timeout rpc_timeout max_wait").
+		Called("queue_timeout", "rpc_timeout", "max_wait").
 		SaidIf(func(s *Scenario) bool {
 			return s.Cluster.Network.GiveUp != 0 || s.Cluster.Ranges.GiveUp != world.Range{}
 		}),
@@ -64,24 +64,24 @@ var linkFields = []toml.Field[network.Difference]{
 		Called("delay"),
 	toml.Key("tail", "", "how likely a message is slow, and what that adds", asElsewhere(tail),
 		func(d *network.Difference) **random.LongTail { return &d.Tail }).
-		Called("slow long_tail"),
+		Called("slow", "long_tail"),
 	toml.Key("loss", "", "how likely a message is lost", asElsewhere(ratio),
 		func(d *network.Difference) **random.Ratio { return &d.Loss }).
-		Called("drop drop_rate loss_rate packet_loss"),
+		Called("drop", "drop_rate", "loss_rate", "packet_loss"),
 	toml.Key("duplicate", "", "how likely a message arrives twice",
 		asElsewhere(ratio),
 		func(d *network.Difference) **random.Ratio { return &d.Duplicate }).
-		Called("copies duplication dup"),
+		Called("copies", "duplication", "dup"),
 	toml.Key("bandwidth", "", "bytes a second", asElsewhere(bytesOrOff),
 		func(d *network.Difference) **uint64 { return &d.Bandwidth }).
-		Called("rate throughput"),
+		Called("rate", "throughput"),
 	toml.Key("retransmit", "", "how long until a lost message is sent again",
 		asElsewhere(toml.OrOff(timer, 0, isOff)),
 		func(d *network.Difference) **vtime.Duration { return &d.Retransmit }).
-		Called("rto resend retransmission retransmission_timeout"),
+		Called("rto", "resend", "retransmission", "retransmission_timeout"),
 	toml.Key("fifo", "", "whether it delivers in the order of sending", asElsewhere(toml.Boolean),
 		func(d *network.Difference) **bool { return &d.FIFO }).
-		Called("in_order ordered tcp"),
+		Called("in_order", "ordered", "tcp"),
 }
 
 // links is [[network.link]]: what differs on some links. A later one goes before an earlier one.

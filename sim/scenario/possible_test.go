@@ -3,11 +3,11 @@ package scenario
 import (
 	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // builtInWith reads a built-in scenario with what is set besides it.
@@ -57,17 +57,21 @@ func TestAGuestNeedNotCountAsRaftDoes(t *testing.T) {
 
 // A scenario is not for a protocol that cannot do what it is about.
 func TestSomeScenariosArePointless(t *testing.T) {
-	for name, want := range map[string]string{
-		"chaos": "", "disk-storm": "", "election-storm": "", "even-cluster": "", "default": "", "wan": "",
-		"learner-storm":    "change_done; with plain that never occurs: it does not follow add_node",
-		"log-storm":        "it does not follow add_node",
-		"membership-storm": "it does not follow add_node",
-		"deaf-server":      "it does not follow pre_vote",
-		"repair":           "log_lost; with plain that never occurs: a server that has lost a part of its log",
+	for _, test := range []struct{ name, mentions string }{
+		{"chaos", ""}, {"disk-storm", ""}, {"election-storm", ""}, {"even-cluster", ""}, {"default", ""}, {"wan", ""},
+		{"learner-storm", "change_done plain add_node"},
+		{"log-storm", "add_node"},
+		{"membership-storm", "add_node"},
+		{"deaf-server", "pre_vote"},
+		{"repair", "log_lost plain"},
 	} {
-		s := builtInWith(t, name, "protocol=plain")
-		if why := s.Pointless(); !strings.Contains(why, want) || (why == "") != (want == "") {
-			t.Errorf("%s: %q, want %q", name, why, want)
+		why := builtInWith(t, test.name, "protocol=plain").Pointless()
+		if (why == "") != (test.mentions == "") {
+			t.Errorf("%s: got %q, want a reason only if it mentions %q", test.name, why, test.mentions)
+		}
+		if why != "" {
+			checkMentions(t, test.name, why, test.mentions)
+			golden.Printf(t, "%s", why)
 		}
 	}
 	for _, name := range scenarios.Names() {

@@ -109,13 +109,18 @@ func (s *Scenario) RunsModule() bool {
 	return isGuest && p.Sum != ""
 }
 
-// moduleRemark is a comment for a file that will be read later: which module the servers were.
+// moduleLine is file format: it is part of [Scenario.TOML], which sweeps and studies hash to
+// recognize the scenario, and thus the module, of their saved results.
+const moduleLine = "# %s was the file with SHA-256 %.12s.\n"
+
+// moduleRemark returns a comment that identifies the WebAssembly module that the servers run, or
+// nil if they run none.
 func (s *Scenario) moduleRemark() []byte {
 	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
 	if !isGuest || p.Sum == "" {
 		return nil
 	}
-	return fmt.Appendf(nil, "# %s was the file with %s.\n", text.Line(p.Name), shortSum(&p))
+	return fmt.Appendf(nil, moduleLine, text.Line(p.Name), p.Sum)
 }
 
 // elsewhere returns how to call the program that has a guest of this repository, whose module this

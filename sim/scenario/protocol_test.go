@@ -56,37 +56,34 @@ kinds = {crash = 1, transfer_leader = 1}
 }
 
 func TestWhatAGuestLacksIsRefused(t *testing.T) {
-	for _, test := range []struct{ text, want string }{
-		{`protocol = "plan"`, `or "reader": this program knows no other, did you mean "plain"?`},
-		{`protocol = "etcd"`, `etcd is in another program of the source tree, go -C sim/guest/etcd run ./sim`},
-		{`protocol = "etcd-lease"`, `etcd-lease is in another program of the source tree`},
-		{`protocol = "misspelt"`, `another name in Follows of misspelt than "prevote", did you mean "pre_vote"?`},
-		{`protocol = "mischecked"`, `another name in Unchecked of mischecked than "a"`},
-		{"protocol = \"plain\"\nraft.pre_vote = true",
-			`pre_vote = true, want false, or nothing: plain does not follow it`},
-		{"protocol = \"reader\"\nraft.pre_vote = true", ""},
-		{"protocol = \"ticking\"\nraft.heartbeat = \"75ms\"", ""},
-		{"protocol = \"ticking\"\nraft.heartbeat = \"76ms\"",
-			`want 2 heartbeats or more in the shortest election timeout: ticking counts time in them`},
-		{"protocol = \"plain\"\nraft.heartbeat = \"76ms\"", ""},
-		{"protocol = \"plain\"\nraft.reads = \"read_index\"", `want "log": plain can do no more`},
-		{"protocol = \"reader\"\nraft.reads = \"lease\"", `want "read_index": reader can do no more`},
-		{"protocol = \"plain\"\n[[fault]]\nat = \"1s\"\ndo = \"add_node\"",
-			`want something else: plain has no such thing`},
-		{"protocol = \"reader\"\n[[fault]]\nat = \"1s\"\ndo = \"add_node\"", ""},
-		{"guest.stalls = {}", `stalls = {}, want "off": one thread does all in such a server, and pause holds it`},
-		{"guest.stalls = \"off\"", ""},
-		{stall, `do = "stall", want something else: one thread does all in such a server, and pause holds it`},
-		{"protocol = \"threaded\"\n" + stall, "threaded has no points before its statements: build it with `go run " +
-			"raftkv/sim/guest/wasm/points`, see sim/guest/wasm/README.md"},
-		{"protocol = \"pointed\"\n" + stall, ""},
-		{"protocol = \"pointed\"\n" + strings.Replace(stall, ":593", "", 1),
-			`at_line = "raft.go", want a file and a line of it, such as "raft.go:593"`},
+	const addNode = "[[fault]]\nat = \"1s\"\ndo = \"add_node\""
+	for _, test := range []struct{ text, at, mentions string }{
+		{`protocol = "plan"`, "f.toml:1:12", `protocol "plan" "reader" "plain"`},
+		{`protocol = "etcd"`, "f.toml:1:12", "sim/guest/etcd"},
+		{`protocol = "etcd-lease"`, "f.toml:1:12", "etcd-lease sim/guest/etcd"},
+		{`protocol = "misspelt"`, "f.toml:1:12", `Follows "prevote" "pre_vote"`},
+		{`protocol = "mischecked"`, "f.toml:1:12", `Unchecked "a"`},
+		{"protocol = \"plain\"\nraft.pre_vote = true", "f.toml:2:17", "pre_vote false plain"},
+		{"protocol = \"reader\"\nraft.pre_vote = true", "", ""},
+		{"protocol = \"ticking\"\nraft.heartbeat = \"75ms\"", "", ""},
+		{"protocol = \"ticking\"\nraft.heartbeat = \"76ms\"", "f.toml:2:18", "heartbeat 2 ticking"},
+		{"protocol = \"plain\"\nraft.heartbeat = \"76ms\"", "", ""},
+		{"protocol = \"plain\"\nraft.reads = \"read_index\"", "f.toml:2:14", `reads "log" plain`},
+		{"protocol = \"reader\"\nraft.reads = \"lease\"", "f.toml:2:14", `reads "read_index" reader`},
+		{"protocol = \"plain\"\n" + addNode, "f.toml:4:6", `"add_node" plain`},
+		{"protocol = \"reader\"\n" + addNode, "", ""},
+		{"guest.stalls = {}", "f.toml:1:16", "stalls"},
+		{"guest.stalls = \"off\"", "", ""},
+		{stall, "f.toml:3:6", `"stall"`},
+		{"protocol = \"threaded\"\n" + stall, "f.toml:4:6", "threaded raftkv/sim/guest/wasm/points"},
+		{"protocol = \"pointed\"\n" + stall, "", ""},
+		{"protocol = \"pointed\"\n" + strings.Replace(stall, ":593", "", 1), "f.toml:6:11", `at_line "raft.go"`},
 	} {
 		_, err := Parse("f.toml", []byte(test.text))
-		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s\ngot  %v\nwant %s", test.text, err, test.want)
+		if test.at != "" { // the settings that a guest implies can cause further errors
+			err = &Error{Mistakes: mistakesOf(t, test.text, err)[:1]}
 		}
+		checkMistake(t, test.text, err, test.at, test.mentions)
 	}
 }
 

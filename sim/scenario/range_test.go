@@ -1,9 +1,6 @@
 package scenario
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 // TestRangesInShort: "A..B" is {min = A, max = B} wherever that can stand: in files, in assignments, and for what
 // assignments change afterwards.
@@ -54,19 +51,17 @@ func TestRangesInShort(t *testing.T) {
 
 // TestMistakesInShortRanges: they are told as they were written, in their place.
 func TestMistakesInShortRanges(t *testing.T) {
-	for _, test := range []struct{ data, want string }{
-		{"raft.election_timeout = '2s..1s'", `f:1:25: raft.election_timeout.max = "1s", want 2s or more, which is min`},
-		{"raft.election_timeout = '2s..'", `f:1:25: raft.election_timeout.max: "" is not a duration`},
-		{"raft.election_timeout = '10ms..20ms'",
-			`f:1:25: raft.election_timeout.min = "10ms", want more than heartbeat`},
-		{"raft.batch_max = '1..many'", `f:1:18: raft.batch_max.max = "many", want a whole number`},
-		{"raft.election_timeout = 2s..3s", `f:1:25: 2s..3s has no quotes, want "2s..3s"`},
-		{"network.latency = '2s..1s'", `f:1:19: network.latency.max = "1s", want 2s or more, which is min`},
-		{"raft.election_timeout = '1s'", `f:1:25: raft.election_timeout = '1s', want a range such as "150ms..300ms"`},
-		{"duration = '1s..2s'", `f:1:12: duration: "1s..2s" is not a duration`},
+	for _, test := range []struct{ data, at, mentions string }{
+		{"raft.election_timeout = '2s..1s'", "f:1:25", `raft.election_timeout.max "1s" 2s`},
+		{"raft.election_timeout = '2s..'", "f:1:25", `raft.election_timeout.max ""`},
+		{"raft.election_timeout = '10ms..20ms'", "f:1:25", `raft.election_timeout.min "10ms"`},
+		{"raft.batch_max = '1..many'", "f:1:18", `raft.batch_max.max "many"`},
+		{"raft.election_timeout = 2s..3s", "f:1:25", `"2s..3s"`},
+		{"network.latency = '2s..1s'", "f:1:19", `network.latency.max "1s" 2s`},
+		{"raft.election_timeout = '1s'", "f:1:25", "raft.election_timeout '1s'"},
+		{"duration = '1s..2s'", "f:1:12", `duration "1s..2s"`},
 	} {
-		if _, err := Parse("f", []byte(test.data)); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: got %v, want %s", test.data, err, test.want)
-		}
+		_, err := Parse("f", []byte(test.data))
+		checkMistake(t, test.data, err, test.at, test.mentions)
 	}
 }

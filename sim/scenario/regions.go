@@ -35,7 +35,7 @@ func regionsField() toml.Field[Scenario] {
 			w.Line(name, toml.Quote(p.Region), n.Child(name))
 		}
 	}
-	return f.Called("region zones datacenters")
+	return f.Called("region", "zones", "datacenters")
 }
 
 func regionsSchema() toml.JSONSchema {

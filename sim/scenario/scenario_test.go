@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -449,8 +450,12 @@ func TestBuiltInScenarios(t *testing.T) {
 }
 
 func TestLoad(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "three.toml")
+	const dir = "dir"
+	t.Chdir(t.TempDir())
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	const path = dir + "/three.toml"
 	if err := os.WriteFile(path, []byte("num_nodes = 3\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -472,7 +477,6 @@ func TestLoad(t *testing.T) {
 	if err := os.WriteFile(path, []byte(long), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err = Load(path); err == nil || !strings.Contains(err.Error(), "at most") {
-		t.Errorf("a file of %d bytes gives %v", len(long), err)
-	}
+	_, err = Load(path)
+	checkMistake(t, "a file that is too long", err, path+":1:1", strconv.Itoa(MaxBytes))
 }

@@ -25,7 +25,7 @@ var schema = []toml.Field[Scenario]{
 	toml.Key("num_nodes", "5", "how many servers there are: n1, n2, ...",
 		toml.Integer[int](1, raft.MaxServers),
 		func(s *Scenario) *int { return &s.Cluster.Servers }).
-		Called("nodes servers num_servers replicas cluster_size"),
+		Called("nodes", "servers", "num_servers", "replicas", "cluster_size"),
 	toml.Key("num_clients", "3", "how many clients there are: c1, c2, ...", toml.Integer[uint32](0,
 		1000), func(s *Scenario) *uint32 { return &s.Cluster.Clients }).
 		Called("clients"),
@@ -41,12 +41,12 @@ var schema = []toml.Field[Scenario]{
 		Called("random_seed"),
 	toml.Key("duration", `"60s"`, "the virtual time after which a run that is not over heals",
 		positive, func(s *Scenario) *vtime.Duration { return &s.Cluster.Duration }).
-		Called("length run_time max_time"),
+		Called("length", "run_time", "max_time"),
 	toml.Key("until_leader", "",
 		"whether a run ends before that, even without requests: when all faults are over and a "+
 			"leader has held for an election timeout",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.UntilLeader }).
-		Called("until stop_when ends"),
+		Called("until", "stop_when", "ends"),
 	settleField(),
 	toml.Key("heal", `"all"`,
 		"what heals then: all, or a core, a majority that is named or drawn; "+
@@ -89,7 +89,7 @@ var schema = []toml.Field[Scenario]{
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Stalls != world.Stalls{} }),
 	toml.Section("checks", "the rules that a run is checked against: each can be switched off",
 		checkFields(), nil).
-		Called("check judges"),
+		Called("check", "judges"),
 	toml.Section("expect", "what a run must show to pass", expectFields, checkExpect),
 	toml.List("message", "what happens to a single message between servers",
 		messageFields, checkMessage,
@@ -105,18 +105,18 @@ var raftFields = []toml.Field[Scenario]{
 	toml.Key("heartbeat", `"50ms"`, "from one heartbeat of a leader to the next (§5.2)",
 		toml.OrOff(timer, 0, func(d vtime.Duration) bool { return d == 0 }),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Heartbeat }).
-		Called("heartbeat_interval heartbeat_timeout"),
+		Called("heartbeat_interval", "heartbeat_timeout"),
 	toml.Key("election_timeout", `{min = "150ms", max = "300ms"}`,
 		"how long a server waits for a leader, or for votes (§5.2)",
 		toml.OrOff(minMax(timer), random.Constantly(0), isNever),
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Server.ElectionTimeout }).
-		Called("election election_interval"),
+		Called("election", "election_interval"),
 	toml.Key("candidate_timeout", "",
 		"how long a candidate waits for votes before it stands again, if not as long as for a "+
 			"leader",
 		toml.Optional(toml.OrOff(minMax(timer), random.Constantly(0), isNever)),
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Server.CandidateTimeout }).
-		Called("candidate vote_timeout"),
+		Called("candidate", "vote_timeout"),
 	toml.Key("waits", "",
 		"election timeouts that no chance decides: the first ones of each server "+
 			"by name; all others are as random, but the same in each run", waits,
@@ -130,14 +130,14 @@ var raftFields = []toml.Field[Scenario]{
 			"none in a [[server]] and are not the first leader", toml.Word("fixed", drawn),
 		func(*Scenario) string { return drawn },
 		func(s *Scenario, v string) { s.Cluster.Ranges.Priorities = v == drawn }).
-		Called("priorities witnesses learners").
+		Called("priorities", "witnesses", "learners").
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Ranges.Priorities }),
 	oneOf("follow_clients", "false",
 		"whether the leader's place is in the region that has the most clients in "+
 			"[regions], as if the servers there had priority = 2", yesOrNo,
 		func(s *Scenario) *bool { return &s.Cluster.FollowClients },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.FollowClients }).
-		Called("leader_preferences preferred_zone lease_preferences").
+		Called("leader_preferences", "preferred_zone", "lease_preferences").
 		SaidIf((*Scenario).mayFollowClients),
 	ranged("batch_max", preset(raft.DefaultBatchMax),
 		"how many entries one AppendEntries carries",
@@ -163,7 +163,7 @@ var raftFields = []toml.Field[Scenario]{
 		toml.Integer[int](1, 10_000),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightMax },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Inflight }).
-		Called("pipeline max_inflight"),
+		Called("pipeline", "max_inflight"),
 	ranged("inflight_bytes", "1_000_000", "and how many bytes of commands, apart from the last one",
 		toml.Integer[int](1, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightBytes },
@@ -173,7 +173,7 @@ var raftFields = []toml.Field[Scenario]{
 		toml.Integer[int](1, maxCount),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.ProposalsMax },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Proposals }).
-		Called("max_proposals uncommitted_max"),
+		Called("max_proposals", "uncommitted_max"),
 	oneOf("reads", `"log"`, "how a get is answered: as an entry, by the leader alone (§6.4), or "+
 		"by any server at once, which may miss what was written last and is drawn only with "+
 		`"any"`, readWays,
@@ -185,13 +185,13 @@ var raftFields = []toml.Field[Scenario]{
 		toml.OrOff(toml.Integer[int](1, math.MaxInt32), 0, func(n int) bool { return n == 0 }),
 		func(s *Scenario) *int { return &s.Cluster.Server.SnapshotEvery },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.SnapshotEvery }).
-		Called("snapshot_interval snapshot_threshold"),
+		Called("snapshot_interval", "snapshot_threshold"),
 	ranged("trailing_entries", "1_000",
 		"how many of the entries that a snapshot stands for the log keeps, for slow followers",
 		toml.Integer[int](0, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.TrailingEntries },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Trailing }).
-		Called("trailing_logs catch_up_entries"),
+		Called("trailing_logs", "catch_up_entries"),
 	ranged("snapshot_chunk", preset(raft.DefaultSnapshotChunk),
 		"how many bytes of a snapshot one message carries",
 		toml.Integer[int](1, math.MaxInt32),
@@ -272,25 +272,25 @@ func checkTimers(r *toml.Reader, n *toml.Node, s *Scenario) {
 var storageFields = []toml.Field[Scenario]{
 	toml.Key("fsync", `"1ms"`, "how long a sync takes", dist,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Server.Disk.Fsync }).
-		Called("sync fsync_latency"),
+		Called("sync", "fsync_latency"),
 	toml.Key("tail", `"off"`, "how likely a sync is slow, and what that adds to how long it takes",
 		tail, func(s *Scenario) *random.LongTail { return &s.Cluster.Server.Disk.Tail }).
-		Called("slow long_tail fsync_tail"),
+		Called("slow", "long_tail", "fsync_tail"),
 	toml.Key("fsync_blocks", "false",
 		"whether a server does nothing else until its sync is done, as a "+
 			"single thread that calls fsync; else only what the disk has to hold first waits",
 		toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.SyncsBlock }).
-		Called("blocking blocks blocking_fsync sync_blocks wait_for_disk"),
+		Called("blocking", "blocks", "blocking_fsync", "sync_blocks", "wait_for_disk"),
 	toml.Key("group_commit", "",
 		"with fsync_blocks, whether one sync is for all that has arrived during the last; else "+
 			"each request has its own",
 		toml.Optional(toml.Boolean),
 		func(s *Scenario) *bool { return &s.Cluster.Server.GroupCommit }).
-		Called("batch_sync batch_fsync"),
+		Called("batch_sync", "batch_fsync"),
 	toml.Key("lose_unsynced", "true", "whether a crash loses what is not synced", toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Disk.LoseUnsynced }).
-		Called("lost lose"),
+		Called("lost", "lose"),
 	ranged("torn", "0.0", "how often a crash leaves the beginning of what it loses, up to any byte",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.Torn },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Torn }),
@@ -300,7 +300,7 @@ var storageFields = []toml.Field[Scenario]{
 	toml.Key("rot", "0.0",
 		"how often a bit has changed of what is durable when a server starts again",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.Rot }).
-		Called("bit_rot corruption"),
+		Called("bit_rot", "corruption"),
 	toml.Key("lost_write", "0.0", "how likely a write goes nowhere, and seems to be done", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.LoseWrite }),
 	toml.Key("misdirect", "0.0",
@@ -311,7 +311,7 @@ var storageFields = []toml.Field[Scenario]{
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.SyncFailure }),
 	toml.Key("lie_sync", "0.0", "how likely a sync makes nothing durable, and says it did", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.LieSync }).
-		Called("lying_sync fsync_lies"),
+		Called("lying_sync", "fsync_lies"),
 	toml.Key("capacity", `"off"`,
 		"how many bytes a disk holds; then writes fail, and the server stops",
 		bytesOrOff, func(s *Scenario) *uint64 { return &s.Cluster.Server.Disk.Capacity }),
@@ -327,7 +327,7 @@ var storeFields = []toml.Field[Scenario]{
 	toml.Key("sessions_max", "1000", "how many clients' sessions there can be at once (§6.3)",
 		toml.Integer[int](1, maxCount),
 		func(s *Scenario) *int { return &s.Cluster.Server.Store.SessionsMax }).
-		Called("sessions max_sessions"),
+		Called("sessions", "max_sessions"),
 }
 
 // judgeNames returns the names that [checks] and [expect] know.

@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 	"os"
-	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -50,15 +50,15 @@ func TestADrawnFaultIsShort(t *testing.T) {
 
 // A short scenario can be long with every value said: it is refused before anything is kept of it.
 func TestAScenarioThatCannotBeKeptIsRefused(t *testing.T) {
-	dir := t.TempDir()
+	t.Chdir(t.TempDir())
 	var data strings.Builder
 	for i := range 10_000 {
 		fmt.Fprintf(&data, "1.%09ds\n", 10*i+1)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "spans.txt"), []byte(data.String()), 0o600); err != nil {
+	if err := os.WriteFile("spans.txt", []byte(data.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(dir, "s.toml")
+	const path = "s.toml"
 	load := func(count int) (Resolved, error) {
 		text := strings.Repeat("[[fault]]\nat = '1s'\ndo = 'slow_disk'\nnode = 'n1'\n"+
 			"by = {dist = 'empirical', file = 'spans.txt'}\n", count)
@@ -75,38 +75,35 @@ func TestAScenarioThatCannotBeKeptIsRefused(t *testing.T) {
 	if again, err := Parse("kept.toml", kept); err != nil || string(again.TOML()) != string(kept) {
 		t.Errorf("%d bytes are not read again as they are: %v", len(kept), err)
 	}
-	if _, err = load(120); err == nil || !strings.Contains(err.Error(), "s.toml:1:1: with every value said") {
-		t.Errorf("120 measurements give %v", err)
-	}
+	_, err = load(120)
+	checkMistake(t, "120 faults with 10,000 measurements each", err, "s.toml:1:1", strconv.Itoa(MaxBytes))
 }
 
 // As many faults as a scenario may have, and no more; a nemesis needs room for its own.
 func TestHowManyFaults(t *testing.T) {
 	for _, test := range []struct {
-		text  string
-		count int
-		want  string
+		text         string
+		count        int
+		at, mentions string
 	}{
-		{"", toml.TablesMax, ""},
-		{"", toml.TablesMax + 1, "want at most 30000 of [[fault]]"},
-		{"[nemesis]\n", fault.DrawnMax, ""},
-		{"[nemesis]\n", fault.DrawnMax + 1, "f:1:1: 10001 faults beside a nemesis, want at most 10000"},
+		{"", toml.TablesMax, "", ""},
+		{"", toml.TablesMax + 1, "f:1:3", "[[fault]] 30000"},
+		{"[nemesis]\n", fault.DrawnMax, "", ""},
+		{"[nemesis]\n", fault.DrawnMax + 1, "f:1:1", "10001 10000"},
 	} {
 		text := test.text + strings.Repeat("[[fault]]\nat = '1s'\ndo = 'heal'\n", test.count)
 		_, err := Parse("f", []byte(text))
-		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s%d faults: %v, want %q", test.text, test.count, err, test.want)
-		}
+		checkMistake(t, fmt.Sprintf("%s%d faults", test.text, test.count), err, test.at, test.mentions)
 	}
 }
 
 // Thousands of faults that name each other are read in less than a second, right or wrong.
 func TestFaultsInARow(t *testing.T) {
 	const count = 5000
-	for _, test := range []struct{ first, after, want string }{
-		{"at = '1s'", "after = 'f%d'", ""},
-		{"after = 'f4999'", "after = 'f%d'", "f:2:9: after = 'f4999', want a fault that does not come after"},
-		{"at = '1s'", "after = 'g%d'", "f:6:9: after = 'g0', want the name that another fault has by as, did"},
+	for _, test := range []struct{ first, after, at, mentions string }{
+		{"at = '1s'", "after = 'f%d'", "", ""},
+		{"after = 'f4999'", "after = 'f%d'", "f:2:9", "after 'f4999'"},
+		{"at = '1s'", "after = 'g%d'", "f:6:9", `after 'g0' "f0"`},
 	} {
 		var text strings.Builder
 		fmt.Fprintf(&text, "[[fault]]\n%s\nas = 'f0'\ndo = 'heal'\n", test.first)
@@ -114,26 +111,34 @@ func TestFaultsInARow(t *testing.T) {
 			fmt.Fprintf(&text, "[[fault]]\n"+test.after+"\nas = 'f%d'\ndo = 'heal'\n", i, i+1)
 		}
 		_, err := Parse("f", []byte(text.String()))
-		if (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
-			t.Errorf("%s, %s: got %.200v, want %s", test.first, test.after, err, test.want)
+		input := test.first + ", then " + test.after
+		if test.at != "" { // only the first of thousands
+			err = &Error{Mistakes: mistakesOf(t, input, err)[:1]}
 		}
+		checkMistake(t, input, err, test.at, test.mentions)
 	}
 }
 
 // What is set is refused as soon as what a file says, however long or deep it is.
 func TestAssignmentsWithoutMeasure(t *testing.T) {
-	for _, test := range []struct{ set, want string }{
-		{"name=" + strings.Repeat("[", 1<<20), "the value begins as TOML and is none"},
-		{"name=" + strings.Repeat("{a=", 1<<20), "the value begins as TOML and is none"},
-		{"num_nodes=" + strings.Repeat("9", 1<<20), "num_nodes is a string of 1048576 bytes, want a whole number"},
-		{"duration=" + strings.Repeat("9", 1<<20) + "s", "duration: "},
-		{"a" + strings.Repeat(".a", 1<<16) + "=1", `unknown key "a"`},
-		{"fault" + strings.Repeat("[0]", 1<<16) + "=1", "fault[0][0]: there is none"},
-		{"fault=[" + strings.Repeat("{},", 1<<16) + "]", "fault is an array, want at most 30000"},
+	for _, test := range []struct {
+		set       string
+		mentions  string
+		malformed bool
+	}{
+		{"name=" + strings.Repeat("[", 1<<20), "", true},
+		{"name=" + strings.Repeat("{a=", 1<<20), "", true},
+		{"num_nodes=" + strings.Repeat("9", 1<<20), "num_nodes 1048576", false},
+		{"duration=" + strings.Repeat("9", 1<<20) + "s", "duration", false},
+		{"a" + strings.Repeat(".a", 1<<16) + "=1", `"a"`, false},
+		{"fault" + strings.Repeat("[0]", 1<<16) + "=1", "fault[0][0]", false},
+		{"fault=[" + strings.Repeat("{},", 1<<16) + "]", "fault 30000", false},
 	} {
 		_, err := read(t, "[[fault]]\nat = '1s'\ndo = 'heal'", test.set)
-		if err == nil || !strings.Contains(err.Error(), "...: "+test.want) {
-			t.Errorf("%.30s: got %.200v, want %s", test.set, err, test.want)
+		input := fmt.Sprintf("%.30s...", test.set)
+		checkMistake(t, input, err, "-set "+test.set[:60]+"...", test.mentions)
+		if test.malformed {
+			checkMalformedTOML(t, input, err)
 		}
 	}
 }

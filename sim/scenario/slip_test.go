@@ -1,17 +1,13 @@
 package scenario
 
 import (
-	"fmt"
-	"regexp"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/encoding/toml"
 )
 
-// remedied is a mistake that says what to write instead of a word.
-var remedied = regexp.MustCompile(
-	`^f:1:(\d+): (?:.* is no value|.* has no quotes), want (\S.*)$`)
-
-// Who follows a remedy to the letter has no mistake there.
+// The replacement that a syntax error suggests is a valid value for its key.
 func TestRemediesDo(t *testing.T) {
 	followed := 0
 	for _, key := range []string{
@@ -26,13 +22,20 @@ func TestRemediesDo(t *testing.T) {
 		} {
 			data := key + " = " + word
 			_, err := Parse("f", []byte(data))
-			m := remedied.FindStringSubmatch(fmt.Sprint(err))
-			if m == nil || word[0] == '[' {
+			if err == nil || word[0] == '[' {
+				continue
+			}
+			m := mistakesOf(t, data, err)[0]
+			replacement := toml.Replacement(m)
+			if replacement == "" {
 				continue
 			}
 			followed++
-			if _, err := Parse("f", []byte(key+" = "+m[2])); err != nil {
-				t.Errorf("%s: %v; done so, %v", data, strings.TrimSpace(m[0]), err)
+			if !strings.Contains(m.Text, replacement) {
+				t.Errorf("%s: %v does not mention %s", data, m, replacement)
+			}
+			if _, err := Parse("f", []byte(key+" = "+replacement)); err != nil {
+				t.Errorf("%s: %v; with that replacement: %v", data, m, err)
 			}
 		}
 	}

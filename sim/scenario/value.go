@@ -3,6 +3,7 @@ package scenario
 import (
 	"math"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -169,7 +170,7 @@ func parseSpan(text string, low vtime.Duration) (vtime.Duration, *vtime.Duration
 	if wrong == nil && v <= longestSpan {
 		return v, nil
 	}
-	if wrong == nil || wrong.Wrong == "is too long" {
+	if wrong == nil || overflows(text) {
 		return 0, &vtime.DurationError{Text: text, Wrong: "is too long", Want: "at most 146 years"}
 	}
 	fits := func(text string) bool {
@@ -182,11 +183,28 @@ func parseSpan(text string, low vtime.Duration) (vtime.Duration, *vtime.Duration
 	if joined := strings.ReplaceAll(text, " ", ""); joined != text && fits(joined) {
 		wrong.Wrong, wrong.Want = "has a blank in it", strconv.Quote(joined)
 	}
-	if low > 0 && strings.HasPrefix(wrong.Want, "0s") {
+	if low > 0 && underflows(text) {
 		wrong.Want = low.String() + " or more"
 	}
 	return 0, wrong
 }
+
+// underflows reports whether text is a well-formed duration between 0 and 1ns.
+func underflows(text string) bool {
+	return text != "" && !isDuration(text) && isDuration("1ns"+text)
+}
+
+// overflows reports whether text is a well-formed duration that exceeds a [vtime.Duration].
+func overflows(text string) bool {
+	return !isDuration(text) && !underflows(text) && isDuration(numeral.ReplaceAllString(text, "1"))
+}
+
+func isDuration(text string) bool {
+	_, err := vtime.ParseDuration(text)
+	return err == nil
+}
+
+var numeral = regexp.MustCompile(`[0-9]+`)
 
 const durationPattern = `^(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+$`
 

@@ -22,19 +22,19 @@ var workloadFields = []toml.Field[Scenario]{
 		toml.Integer[uint32](0, maxCount),
 		func(s *Scenario) *uint32 { return &s.Cluster.Client.Requests }).
 		SaidIf(func(s *Scenario) bool { return !hasScript(s) }).
-		Called("requests ops operations num_requests"),
+		Called("requests", "ops", "operations", "num_requests"),
 	toml.Key("think_time", `"0s"`, "from an answer to the client's next request", dist,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ThinkTime }).
 		SaidIf(func(s *Scenario) bool { return closedLoop(s) && !hasScript(s) }).
-		Called("think pause delay"),
+		Called("think", "pause", "delay"),
 	toml.Key("arrivals", "", "requests come at this rate a second, whatever is answered", arrivals,
 		func(s *Scenario) *client.Arrivals { return &s.Cluster.Client.Arrivals }).
-		Called("arrival open_loop rate"),
+		Called("arrival", "open_loop", "rate"),
 	toml.Key("lanes_max", "100", "how many requests of a client are open at most, with arrivals",
 		toml.Integer[uint32](1, 1000),
 		func(s *Scenario) *uint32 { return &s.Cluster.Client.LanesMax }).
 		SaidIf(func(s *Scenario) bool { return !closedLoop(s) }).
-		Called("lanes max_open"),
+		Called("lanes", "max_open"),
 	toml.Key("timeout", `"1s"`, "how long a client waits for an answer", positive,
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.Timeout }).
 		Called("request_timeout"),
@@ -42,11 +42,11 @@ var workloadFields = []toml.Field[Scenario]{
 		"how long after a timeout or a refusal a client asks again, in a session",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.Retry }).
-		Called("retries retry_after backoff"),
+		Called("retries", "retry_after", "backoff"),
 	toml.Key("give_up", `"off"`, "how long after it first asked a client asks no more",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.GiveUp }).
-		Called("deadline max_time"),
+		Called("deadline", "max_time"),
 	toml.Key("route", `"leader"`, "whether clients are told the leader, or find it by asking",
 		route, func(s *Scenario) *client.Route { return &s.Cluster.Client.Route }).
 		Called("routing"),
@@ -54,11 +54,11 @@ var workloadFields = []toml.Field[Scenario]{
 		"how likely a request is of each kind: weights; a put fails if the key exists, a write "+
 			"overwrites",
 		mix, func(s *Scenario) *client.Mix { return &s.Cluster.Client.Mix }).
-		Called("weights ratio"),
+		Called("weights", "ratio"),
 	toml.Key("value_size", "", "how many bytes a put writes; without it, as few as are its own",
 		valueSize,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ValueSize }).
-		Called("size payload"),
+		Called("size", "payload"),
 	toml.Key("random_others", "", "whether clients that the script does not name ask at random",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.Client.Others }),
 	script(),

@@ -5,9 +5,9 @@ import "strings"
 // Member describes a key: for mistakes, for editors and for people.
 type Member struct {
 	Name   string
-	also   string // what others call it, in words
-	About  string // what it says, in a few words
-	Preset string // its value in a file that has none, as TOML; "" for none
+	also   []string // other names that people use for it
+	About  string   // what it says, in a few words
+	Preset string   // its value in a file that has none, as TOML; "" for none
 
 	fallback *Node // the preset, read once for all files; nil for none
 
@@ -81,7 +81,7 @@ func Needed[T any](f Field[T]) Field[T] {
 }
 
 // Called adds other names that people use for the key, for suggestions.
-func (f Field[T]) Called(also string) Field[T] {
+func (f Field[T]) Called(also ...string) Field[T] {
 	f.also = also
 	return f
 }

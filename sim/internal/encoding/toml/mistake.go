@@ -57,8 +57,13 @@ type Mistake struct {
 	Line, Column int
 	Text         string // what is wrong, what is allowed, what was perhaps meant
 
-	order int // of the source
+	order       int    // of the source
+	replacement string // see Replacement
 }
+
+// Replacement returns the TOML that m suggests for a malformed value, such as "5ms" in quotes
+// for a bare 5ms. It returns "" if m is any other error.
+func Replacement(m Mistake) string { return m.replacement }
 
 // String returns "file:line:column: text", or "-set a.b=c: text".
 func (m Mistake) String() string {

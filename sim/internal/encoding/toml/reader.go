@@ -3,9 +3,10 @@ package toml
 import (
 	"fmt"
 	"path/filepath"
-	"raftkv/sim/internal/text"
 	"slices"
 	"strings"
+
+	"raftkv/sim/internal/text"
 )
 
 // Reader reads a document by a schema. It continues after a mistake, to report all of them. A value
@@ -34,7 +35,9 @@ type Reader struct {
 func (r *Reader) Open(name string, data []byte) *Node {
 	root, slips, whole := parseFile(&source{name: name, folder: filepath.Dir(name)}, data)
 	for _, s := range slips {
-		r.slips = append(r.slips, mistake(s.at, s.text))
+		m := mistake(s.at, s.text)
+		m.replacement = s.replacement
+		r.slips = append(r.slips, m)
 	}
 	r.whole = whole
 	if root != nil {
@@ -199,7 +202,7 @@ func (r *Reader) meant(key string, members []Member) string {
 
 // isCalled reports whether a key is a name that others give to the member.
 func (m *Member) isCalled(key string) bool {
-	return slices.Contains(strings.Fields(m.also), strings.ToLower(key))
+	return slices.Contains(m.also, strings.ToLower(key))
 }
 
 // elsewhere suggests the first key of any table for which is returns true.

@@ -13,10 +13,11 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// slip is a place at which a file is no TOML, and what is wrong there.
+// slip is a syntax error.
 type slip struct {
-	at   Place
-	text string
+	at          Place
+	text        string
+	replacement string // the value that text suggests, if any
 }
 
 const byteOrderMark = "\ufeff"
@@ -28,7 +29,7 @@ func parseFile(from *source, data []byte) (root *Node, slips []slip, whole bool)
 	if offset, text := notText(data); text != "" {
 		lines := bytes.Split(data[:offset], []byte("\n"))
 		at := Place{from, len(lines), len(lines[len(lines)-1]) + 1}
-		return nil, []slip{{at, text}}, false
+		return nil, []slip{{at: at, text: text}}, false
 	}
 	data = bytes.TrimPrefix(data, []byte(byteOrderMark))
 	d := document{source: from, text: bytes.Clone(data), shown: string(data)}
@@ -91,7 +92,7 @@ func (d *document) read() bool {
 }
 
 func (d *document) note(offset int, text string) {
-	d.slips = append(d.slips, slip{d.place(offset), text})
+	d.slips = append(d.slips, slip{at: d.place(offset), text: text})
 }
 
 // mend notes the mistake at an offset, and corrects it in the text. It returns false if the
@@ -121,8 +122,8 @@ func (d *document) mend(message string, offset int) bool {
 		d.note(offset, message)
 		return false
 	}
-	value, text := meantBy(string(d.text[from:to]))
-	d.note(from, text)
+	value, replacement, text := meantBy(string(d.text[from:to]))
+	d.slips = append(d.slips, slip{d.place(from), text, replacement})
 	if d.meant == nil {
 		d.meant = map[int]any{}
 	}
@@ -208,20 +209,23 @@ func (d *document) wordAt(offset int) (from, to int) {
 
 const typographic = "\u201c\u201d\u2018\u2019\u201e"
 
-// meantBy returns the value that a word stands for, and what to write instead.
-func meantBy(word string) (value any, text string) {
+// meantBy returns the value that a malformed word probably stands for, the TOML to write instead
+// (if there is one obvious spelling), and the error message.
+func meantBy(word string) (value any, replacement, text string) {
 	number, err := strconv.ParseFloat(strings.Replace(word, ",", ".", 1), 64)
 	switch plain := strings.Trim(word, typographic); {
 	case plain != word:
-		return plain, `a typographic quotation mark, want " or '`
+		return plain, "", `a typographic quotation mark, want " or '`
 	case strings.EqualFold(word, "true"), strings.EqualFold(word, "false"):
-		return strings.EqualFold(word, "true"), word + " is no value, want " + strings.ToLower(word)
+		value, replacement = strings.EqualFold(word, "true"), strings.ToLower(word)
 	case err == nil && strings.Trim(word, "0123456789.,-+") == "":
-		value = number
+		value, replacement = number, strconv.FormatFloat(number, 'f', -1, 64)
 		if number == float64(int64(number)) {
 			value = int64(number)
 		}
-		return value, word + " is no value, want " + strconv.FormatFloat(number, 'f', -1, 64)
+	default:
+		replacement = strconv.Quote(Brief(word))
+		return word, replacement, Brief(word) + " has no quotes, want " + replacement
 	}
-	return word, Brief(word) + " has no quotes, want " + strconv.Quote(Brief(word))
+	return value, replacement, word + " is no value, want " + replacement
 }

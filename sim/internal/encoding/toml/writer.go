@@ -70,10 +70,13 @@ func halfAndDouble(value any) (others []string) {
 // Writer writes down what is said, setting by setting.
 type Writer struct {
 	Settings []Setting
-	Aside    string // what to say in a comment beside the next value
-	table    string
-	element  int
-	remark   string
+	// Defaulted[i] reports whether Settings[i] is set by neither the file nor an assignment.
+	Defaulted []bool
+
+	Aside   string // what to say in a comment beside the next value
+	table   string
+	element int
+	remark  string
 }
 
 // Remark writes a comment above the next value.
@@ -98,6 +101,7 @@ func (w *Writer) LineAbout(key, value string, n *Node, about string) {
 		Table: w.table, Element: w.element, Key: key, Value: value,
 		Remark: w.remark, Comment: origins(n) + about,
 	})
+	w.Defaulted = append(w.Defaulted, n == nil)
 	w.Aside, w.remark = "", ""
 }
 

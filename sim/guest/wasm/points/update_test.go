@@ -1,3 +1,0 @@
-package main
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

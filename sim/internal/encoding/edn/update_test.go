@@ -1,3 +1,0 @@
-package edn
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package latencyfile
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

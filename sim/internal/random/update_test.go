@@ -1,3 +1,0 @@
-package random
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package stats
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
