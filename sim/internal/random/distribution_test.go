@@ -4,9 +4,13 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	wording "raftkv/sim/internal/testutil/golden" // the package has a constant named golden
 )
 
 func TestDistributionMeansAndBounds(t *testing.T) {
@@ -70,12 +74,16 @@ func TestKindsAreTheWordsOfAScenario(t *testing.T) {
 		Lognormal:          "lognormal",
 		Pareto:             "pareto",
 		Empirical:          "empirical",
-		Empirical + 1:      "kind 8",
-		math.MaxUint8:      "kind 255",
 	} {
 		if got := kind.String(); got != want {
 			t.Errorf("kind %d reads %q, want %q", uint8(kind), got, want)
 		}
+	}
+	for _, unknown := range []Kind{Empirical + 1, math.MaxUint8} {
+		if got := unknown.String(); !strings.Contains(got, strconv.Itoa(int(unknown))) {
+			t.Errorf("kind %d reads %q, want its number", uint8(unknown), got)
+		}
+		wording.Printf(t, "%d: %v", uint8(unknown), unknown)
 	}
 }
 

@@ -3,9 +3,12 @@ package random
 import (
 	"math"
 	"strconv"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	wording "raftkv/sim/internal/testutil/golden" // the package has a constant named golden
 )
 
 func TestRatioOfZeroNeverHitsAndOneAlways(t *testing.T) {
@@ -66,20 +69,15 @@ func TestRatioOf(t *testing.T) {
 }
 
 func TestRatioOfSaysWhatIsWrong(t *testing.T) {
-	for want, f := range map[string]float64{
-		"1.4 is not a ratio, want 0 to 1":                math.Float64frombits(0x3ff6666666666666),
-		"-0.1 is not a ratio, want 0 to 1":               -0.1,
-		"1.0000000000000002 is not a ratio, want 0 to 1": math.Nextafter(1, 2),
-		"-5e-324 is not a ratio, want 0 to 1":            math.Nextafter(0, -1),
-		"NaN is not a ratio, want 0 to 1":                math.NaN(),
-		"+Inf is not a ratio, want 0 to 1":               math.Inf(1),
-		"-Inf is not a ratio, want 0 to 1":               math.Inf(-1),
+	for _, f := range []float64{
+		math.Float64frombits(0x3ff6666666666666), -0.1, math.Nextafter(1, 2), math.Nextafter(0, -1),
+		math.NaN(), math.Inf(1), math.Inf(-1),
 	} {
-		got, err := RatioOf(f)
-		if err == nil {
-			t.Errorf("RatioOf(%v) = %v, want the error %s", f, got, want)
-		} else if err.Error() != want {
-			t.Errorf("RatioOf(%v) says %q, want %q", f, err, want)
+		number := strconv.FormatFloat(f, 'g', -1, 64)
+		_, err := RatioOf(f)
+		wording.Error(t, number, err)
+		if !strings.Contains(err.Error(), number) {
+			t.Errorf("RatioOf(%v): %q does not mention the number", f, err)
 		}
 	}
 }

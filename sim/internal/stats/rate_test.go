@@ -3,9 +3,13 @@ package stats
 import (
 	"math"
 	"math/big"
+	"regexp"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // TestFewerThan: the rule of three, and its neighbours.
@@ -22,13 +26,19 @@ func TestFewerThan(t *testing.T) {
 
 // People read percent, and of what is rarer one in how many. Reports of sweeps and of studies say it alike.
 func TestFewerThanInWords(t *testing.T) {
-	for runs, want := range map[uint64]string{
-		1: "95 %", 20: "14 %", 100: "3 %", 200: "1.5 %", 1000: "0.3 %", 10_000: "1 in 3,300",
-		1_000_000: "1 in 330,000",
+	number := regexp.MustCompile(`[0-9]+([.,][0-9]+)*`)
+	for _, test := range []struct {
+		runs uint64
+		want []string // the numbers in the text
+	}{
+		{1, []string{"95"}}, {20, []string{"14"}}, {100, []string{"3"}}, {200, []string{"1.5"}},
+		{1000, []string{"0.3"}}, {10_000, []string{"1", "3,300"}}, {1_000_000, []string{"1", "330,000"}},
 	} {
-		if got := FewerThan(runs); got != want {
-			t.Errorf("%d runs: fewer than %s, want %s", runs, got, want)
+		got := FewerThan(test.runs)
+		if !slices.Equal(number.FindAllString(got, -1), test.want) {
+			t.Errorf("%d runs: got %s, want the numbers %q", test.runs, got, test.want)
 		}
+		golden.Printf(t, "%d runs: %s", test.runs, got)
 	}
 }
 

@@ -3,8 +3,13 @@ package edn
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // read returns the values of a text, each with its line, or the error that ends them.
@@ -25,21 +30,12 @@ func TestRead(t *testing.T) {
 		"[]":                                "",
 		"1 +2 -3N 4.5M 1/2":                 "1 | 2 | -3 | 4.5 | 1/2",
 		"nil true :a/b sym \\a \\(":         `nil | true | :a/b | sym | \a | \(`,
-		"1 )":                               `1 | line 1: there is more after the end, which begins with ")"`,
 		`"a\"b\\\n\u00e9" ""`:               `"a\"b\\` + "\n" + `é" | ""`,
 		`({:b 1, :a [2 (3)]} #{2 1})`:       "{:a [2 [3]], :b 1} | #{1 2}",
 		"[1 ; a comment ]\n 2] ; end":       "1 | 2",
 		"#a.b.Op{:x #inst \"2026\"} 1":      `{:x "2026"} | 1`,
 		`#object[a.B 0x1f "no" ] #<A B: c>`: `[a.B 0x1f "no"] | #<A B: c>`,
 		`#"\d" ##Inf ^{:a 1} 2 #_3 4`:       `"d" | Inf | 2 | 4`,
-		"[1\n{:a}]":                         "1 | line 2: a map has a key without a value",
-		"[1\n2":                             "1 | 2 | line 2: ] is missing, the file breaks off",
-		"{:a [1\n2}":                        "line 2: ] is missing",
-		"\n\"a":                             `line 2: a string has no end, want "`,
-		strings.Repeat("[", 200):            "line 1: there are more than 100 brackets in each other",
-		"[1] [2]":                           `1 | line 1: there is more after the end, which begins with "["`,
-		"{:a #_}":                           "line 1: a value is missing",
-		"{:a 1\n :b 2 :a 3}":                `line 2: "a" is there twice`,
 		"{[] 1 [2] 3 {} 4 [] 5}":            "{[2] 3, [] 1, [] 5, {} 4}",
 		`"\ud83d\ude00" "\u00e9x"`:          `"😀" | "éx"`,
 	} {
@@ -47,6 +43,52 @@ func TestRead(t *testing.T) {
 			t.Errorf("%s\nis  %s\nnot %s", text, got, want)
 		}
 	}
+}
+
+func TestErrors(t *testing.T) {
+	for _, test := range []struct {
+		text    string
+		values  int // before the error
+		line    int
+		problem Problem
+		mention string
+	}{
+		{"1 )", 1, 1, TrailingText, ")"},
+		{"[1] [2]", 1, 1, TrailingText, "["},
+		{"[1\n{:a}]", 1, 2, MissingValue, ""},
+		{"{:a #_}", 0, 1, MissingValue, ""},
+		{"[1\n2", 2, 2, Unterminated, "]"},
+		{"{:a [1\n2}", 0, 2, Unterminated, "]"},
+		{"\n\"a", 0, 2, Unterminated, ""},
+		{strings.Repeat("[", 200), 0, 1, TooDeep, "100"},
+		{"{:a 1\n :b 2 :a 3}", 0, 2, DuplicateKey, `"a"`},
+	} {
+		values := 0
+		var last error
+		for v, err := range All(test.text) {
+			if last = err; err != nil {
+				break
+			}
+			if values++; v.String() != strconv.Itoa(values) {
+				t.Errorf("%q: value %d is %s", test.text, values, v.String())
+			}
+		}
+		if values != test.values {
+			t.Errorf("%q: got %d values, want %d", test.text, values, test.values)
+		}
+		checkError(t, test.text, last, test.line, test.problem, test.mention)
+	}
+}
+
+// checkError checks the line and the problem of err, and that the message mentions the offending input. It records
+// the message in the golden file.
+func checkError(t *testing.T, text string, err error, line int, problem Problem, mention string) {
+	t.Helper()
+	var e *Error
+	if !errors.As(err, &e) || e.Line != line || e.Problem != problem || !strings.Contains(e.Error(), mention) {
+		t.Errorf("%q: got %#v, want problem %d in line %d, mentioning %s", text, err, problem, line, mention)
+	}
+	golden.Error(t, fmt.Sprintf("%.40q", text), err)
 }
 
 // TestNumbers: all spellings of a number are equal, and no two numbers are, however long.
@@ -92,9 +134,9 @@ func TestJSON(t *testing.T) {
 	if err != nil || v.String() != want || v.Get("c:d").Get("e").Line != 8 {
 		t.Errorf("%v %v\nwant %s", v.String(), err, want)
 	}
-	if _, err := JSON(`{"a":1,"\u0061":2}`, 7); err == nil || err.Error() != `line 7: "a" is there twice` {
-		t.Error(err)
-	}
+	const duplicate = `{"a":1,"\u0061":2}`
+	_, err = JSON(duplicate, 7)
+	checkError(t, duplicate, err, 7, DuplicateKey, `"a"`)
 }
 
 func TestGetAndLines(t *testing.T) {
@@ -145,7 +187,8 @@ func FuzzJSON(f *testing.F) {
 		if v.Kind == 0 && err == nil || v.String() != again.String() || (err == nil) != (errAgain == nil) {
 			t.Errorf("%q is %q, %v; without blanks %q, %v", text, v.String(), err, again.String(), errAgain)
 		}
-		if err != nil && !strings.Contains(err.Error(), "twice") && !strings.Contains(err.Error(), "brackets") {
+		var e *Error
+		if err != nil && !(errors.As(err, &e) && (e.Problem == DuplicateKey || e.Problem == TooDeep)) {
 			t.Errorf("%q: %v", text, err)
 		}
 	})

@@ -18,8 +18,30 @@ type reader struct {
 	inJSON bool // with a colon after each key of a map
 }
 
-func (r *reader) wrong(format string, args ...any) error {
-	return fmt.Errorf("line %d: "+format, append([]any{r.line}, args...)...)
+// An Error describes malformed input.
+type Error struct {
+	Line    int
+	Problem Problem
+	text    string
+}
+
+// Error returns the line number and a description of the problem.
+func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.text) }
+
+// A Problem classifies an [Error].
+type Problem uint8
+
+const (
+	Unterminated Problem = iota + 1 // a closing bracket or quote is missing
+	TrailingText                    // text follows the outermost closing bracket
+	TooDeep                         // brackets are nested too deeply
+	MissingValue                    // a key, tag, or other prefix is not followed by a value
+	DuplicateKey                    // a map has the same key twice
+)
+
+// errorf returns an [*Error] at the current line.
+func (r *reader) errorf(p Problem, format string, args ...any) error {
+	return &Error{Line: r.line, Problem: p, text: fmt.Sprintf(format, args...)}
 }
 
 // skip goes on by so many bytes.
@@ -65,11 +87,11 @@ func (r *reader) enter() (end string) {
 // leave expects the end of the vector or list that was entered, and then of the text.
 func (r *reader) leave(end string) error {
 	if !strings.HasPrefix(r.text, end) {
-		return r.wrong("%s is missing, the file breaks off", end)
+		return r.errorf(Unterminated, "%s is missing, the file breaks off", end)
 	}
 	r.skip(len(end))
 	if r.skipBlanks(); r.text != "" {
-		return r.wrong("there is more after the end, which begins with %.1q", r.text)
+		return r.errorf(TrailingText, "there is more after the end, which begins with %.1q", r.text)
 	}
 	return nil
 }
@@ -78,7 +100,7 @@ func (r *reader) leave(end string) error {
 // the next closing bracket, or the end of the text.
 func (r *reader) next(depth int) (v Value, err error) {
 	if depth > depthMax {
-		return v, r.wrong("there are more than %d brackets in each other", depthMax)
+		return v, r.errorf(TooDeep, "there are more than %d brackets in each other", depthMax)
 	}
 	r.skipBlanks()
 	line := r.line
@@ -113,7 +135,7 @@ func (r *reader) next(depth int) (v Value, err error) {
 func (r *reader) some(depth int) (Value, error) {
 	v, err := r.next(depth + 1)
 	if err == nil && v.Kind == 0 {
-		err = r.wrong("a value is missing")
+		err = r.errorf(MissingValue, "a value is missing")
 	}
 	return v, err
 }
@@ -132,17 +154,17 @@ func (r *reader) items(kind Kind, open, end string, depth int) (Value, error) {
 		}
 		if kind == Map && len(v.Items)%2 == 0 {
 			if v.hasName(&item) {
-				return v, r.wrong("%.60q is there twice", item.Text)
+				return v, r.errorf(DuplicateKey, "%.60q is there twice", item.Text)
 			}
 			r.skipColon()
 		}
 		v.Items = append(v.Items, item)
 	}
 	if !strings.HasPrefix(r.text, end) {
-		return v, r.wrong("%s is missing", end)
+		return v, r.errorf(Unterminated, "%s is missing", end)
 	}
 	if kind == Map && len(v.Items)%2 != 0 {
-		return v, r.wrong("a map has a key without a value")
+		return v, r.errorf(MissingValue, "a map has a key without a value")
 	}
 	r.skip(len(end))
 	return v, nil
@@ -175,7 +197,7 @@ func (r *reader) dispatch(depth int) (Value, error) {
 	case strings.HasPrefix(r.text, "#<"): // an object, by an old printer
 		end := strings.IndexByte(r.text, '>')
 		if end < 0 {
-			return Value{}, r.wrong("> is missing")
+			return Value{}, r.errorf(Unterminated, "> is missing")
 		}
 		return Value{Kind: Word, Text: r.skip(end + 1)}, nil
 	}
@@ -221,7 +243,7 @@ func (r *reader) readString() (Value, error) {
 	for {
 		end := strings.IndexAny(r.text, `"\`)
 		if end < 0 || end+1 == len(r.text) && r.text[end] == '\\' {
-			return v, r.wrong(`a string has no end, want "`)
+			return v, r.errorf(Unterminated, `a string has no end, want "`)
 		}
 		part := r.skip(end)
 		if r.skip(1) == `"` {

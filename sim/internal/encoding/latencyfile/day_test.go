@@ -64,10 +64,7 @@ func TestTooManySpans(t *testing.T) {
 	if len(wrong) > 0 || len(s.Spans) != random.MaxValues {
 		t.Errorf("got %d spans and %v", len(s.Spans), wrong)
 	}
-	got := sampleText(strings.Repeat(line, random.MaxValues+1), Hint{})
-	if want := "1:1: more than 1000000 durations, want at most that"; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
+	checkRead(t, strings.Repeat(line, random.MaxValues+1), Hint{}, "1:1", "1000000")
 }
 
 // A day of pings, and a spreadsheet of as many rows.

@@ -1,22 +1,58 @@
 package latencyfile
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 )
 
-// sampleText is what tests compare: the spans, how many lines have none, and what is wrong.
-func sampleText(text string, hint Hint) string {
+// checkRead checks the result of reading text against want, which has the form that [sampleText] returns. The
+// messages of errors must contain each of mentions, and go to the golden file.
+func checkRead(t *testing.T, text string, hint Hint, want string, mentions ...string) {
+	t.Helper()
 	s, wrong := Read([]byte(text), hint)
-	if len(wrong) > 0 {
-		var lines []string
-		for _, m := range wrong {
-			lines = append(lines, fmt.Sprintf("%d:%d: %s", m.Line, m.Column, strings.TrimSpace(m.Key+" "+m.Text)))
+	input := fmt.Sprintf("%.70q", text)
+	if hint != (Hint{}) {
+		input += fmt.Sprintf(" with %+v", hint)
+	}
+	if got := sampleText(s, wrong); got != want {
+		t.Errorf("%s: got %s, want %s\n%+v", input, got, want, wrong)
+	}
+	messages := ""
+	for _, m := range wrong {
+		messages += fmt.Sprintf("\n\t%s: %s", position(m), cmp.Or(m.Text, m.Want))
+	}
+	for _, mention := range mentions {
+		if !strings.Contains(messages, mention) {
+			t.Errorf("%s: the errors do not mention %s:%s", input, mention, messages)
 		}
-		return strings.Join(lines, "\n")
+	}
+	if len(wrong) > 0 {
+		golden.Printf(t, "%s%s", input, messages)
+	}
+}
+
+// position returns the line and column of an error in the file, or the key of an error in the hint.
+func position(m Mistake) string {
+	if m.Line == 0 && m.Column == 0 {
+		return m.Key
+	}
+	return fmt.Sprintf("%d:%d%s", m.Line, m.Column, m.Key)
+}
+
+// sampleText returns the positions of the errors if there are any, and otherwise the durations and the number of lines
+// without one.
+func sampleText(s Sample, wrong []Mistake) string {
+	if len(wrong) > 0 {
+		var positions []string
+		for _, m := range wrong {
+			positions = append(positions, position(m))
+		}
+		return strings.Join(positions, " ")
 	}
 	var spans []string
 	for _, span := range s.Spans {
@@ -83,13 +119,11 @@ func TestPings(t *testing.T) {
 			"0s 24ms; 0 absent"},
 		{"what awk leaves", "time=0.712\ntime=12.1\n", "712µs 12.1ms; 0 absent"},
 		{"what grep leaves", "time=0.712 ms\ntime=12.1 ms\n", "712µs 12.1ms; 0 absent"},
-		{"no answer at all", "PING db-2 (10.0.0.2): 56 data bytes\nRequest timeout for icmp_seq 0\n",
-			`2:1: "Request timeout for icmp_seq 0" is not a duration, want for example "1.5ms"`},
 	} {
-		if got := sampleText(test.text, Hint{}); got != test.want {
-			t.Errorf("%s: got\n%s\nwant\n%s", test.system, got, test.want)
-		}
+		t.Run(test.system, func(t *testing.T) { checkRead(t, test.text, Hint{}, test.want) })
 	}
+	checkRead(t, "PING db-2 (10.0.0.2): 56 data bytes\nRequest timeout for icmp_seq 0\n", Hint{},
+		"2:1", `"Request timeout for icmp_seq 0"`, notOne)
 }
 
 // Tables say their column and unit in many ways.
@@ -121,7 +155,7 @@ func TestTables(t *testing.T) {
 		"From,To\nhost,latency ms\na,0.7\nb,0.9\nc,12.4",
 		"id,size,rtt ms,loss ms\n1,2,0.7,0\n2,2,0.9,0\n3,2,12.4,0\n",
 	} {
-		got := strings.Replace(sampleText(text, Hint{}), "1 absent", "0 absent", 1)
+		got := strings.Replace(sampleText(Read([]byte(text), Hint{})), "1 absent", "0 absent", 1)
 		if got != want {
 			t.Errorf("%q: got\n%s", text, got)
 		}
@@ -130,98 +164,77 @@ func TestTables(t *testing.T) {
 
 // A table that does not say its column or its unit needs a hint, and the mistake says which.
 func TestHints(t *testing.T) {
-	const noUnit = `0:0: unit has numbers without a unit, want for example unit = "ms" beside it, or "s", "us" or "ns"`
-	const several = "0:0: column has several columns that may be meant, want column = "
 	column := func(name string, number int) Hint { return Hint{Column: Column{name, number}, Unit: "ms"} }
-	for _, test := range []struct {
-		text string
-		hint Hint
-		want string
-	}{
-		{"0.7\n12.4", Hint{}, noUnit},
-		{"0.7\n12.4", Hint{Unit: "s"}, "700ms 12.4s; 0 absent"},
-		{"time=0.7\ntime=12.4", Hint{Unit: "s"}, "700ms 12.4s; 0 absent"},
-		{"0.7\n12.4ms", Hint{Unit: "s"}, "12.4ms 700ms; 0 absent"},
-		{"time,latency\n10:00,0.7", Hint{}, noUnit},
-		{"latency us\n7", Hint{Unit: "us"}, "7µs; 0 absent"},
-		{"latency us\n7", Hint{Unit: "ms"}, "0:0: unit"},
-		{"min ms,max ms\n1,2\n3,4", Hint{}, several + `"min ms" or "max ms" beside it`},
-		{"min ms,max ms\n1,2\n3,4", column("MAX ms", 0), "2ms 4ms; 0 absent"},
-		{"min ms,max ms\n1,2\n3,4", column("", 1), "1ms 3ms; 0 absent"},
-		{"min ms,max ms\n1,2\n3,4", column("avg", 0), `0:0: column has no such column, ` +
-			`want column = "min ms" or "max ms" beside it`},
-		{"10:00,1,2\n10:01,3,4", Hint{}, several + "2 or 3 beside it"},
-		{"10:00,1,2\n10:01,3,4", column("", 3), "2ms 4ms; 0 absent"},
-		{"10:00,1,2\n10:01,3,4", column("", 4), `0:0: column has no such column, want column = 1 or 2 or 3 beside it`},
-		{"time,value\n1767607200,0.7\n1767607201,0.9", Hint{Unit: "ms"},
-			several + `"time" or "value" beside it`},
-		{"1,17\n2,19\n3,18", Hint{Unit: "ms"}, several + "1 or 2 beside it"},
-		{"1,17\n2,19\n3,18", column("", 2), "17ms 18ms 19ms; 0 absent"},
-		{"4,17\n2,19\n3,18", Hint{Unit: "ms"}, "2.19ms 3.18ms 4.17ms; 0 absent"},
-	} {
-		if got := sampleText(test.text, test.hint); got != test.want {
-			t.Errorf("%q, %+v: got\n%s\nwant\n%s", test.text, test.hint, got, test.want)
-		}
-	}
+	checkRead(t, "0.7\n12.4", Hint{}, "unit")
+	checkRead(t, "0.7\n12.4", Hint{Unit: "s"}, "700ms 12.4s; 0 absent")
+	checkRead(t, "time=0.7\ntime=12.4", Hint{Unit: "s"}, "700ms 12.4s; 0 absent")
+	checkRead(t, "0.7\n12.4ms", Hint{Unit: "s"}, "12.4ms 700ms; 0 absent")
+	checkRead(t, "time,latency\n10:00,0.7", Hint{}, "unit")
+	checkRead(t, "latency us\n7", Hint{Unit: "us"}, "7µs; 0 absent")
+	checkRead(t, "latency us\n7", Hint{Unit: "ms"}, "unit", `"latency us"`)
+	checkRead(t, "min ms,max ms\n1,2\n3,4", Hint{}, "column", `"min ms"`, `"max ms"`)
+	checkRead(t, "min ms,max ms\n1,2\n3,4", column("MAX ms", 0), "2ms 4ms; 0 absent")
+	checkRead(t, "min ms,max ms\n1,2\n3,4", column("", 1), "1ms 3ms; 0 absent")
+	checkRead(t, "min ms,max ms\n1,2\n3,4", column("avg", 0), "column", `"min ms"`, `"max ms"`)
+	checkRead(t, "10:00,1,2\n10:01,3,4", Hint{}, "column", "2", "3")
+	checkRead(t, "10:00,1,2\n10:01,3,4", column("", 3), "2ms 4ms; 0 absent")
+	checkRead(t, "10:00,1,2\n10:01,3,4", column("", 4), "column", "1", "2", "3")
+	checkRead(t, "time,value\n1767607200,0.7\n1767607201,0.9", Hint{Unit: "ms"}, "column", `"time"`, `"value"`)
+	checkRead(t, "1,17\n2,19\n3,18", Hint{Unit: "ms"}, "column", "1", "2")
+	checkRead(t, "1,17\n2,19\n3,18", column("", 2), "17ms 18ms 19ms; 0 absent")
+	checkRead(t, "4,17\n2,19\n3,18", Hint{Unit: "ms"}, "2.19ms 3.18ms 4.17ms; 0 absent")
 }
 
 // A cell that is not a duration is reported with its place; one that says that nothing was measured is left out.
 func TestMistakesAndGaps(t *testing.T) {
-	const no = ` is not a duration, want for example "1.5ms"`
-	for text, want := range map[string]string{
-		"latency ms\n0.7\n\n-\nNaN\ntimeout\n12.4\n":  "700µs 12.4ms; 3 absent",
-		"time,latency ms\n10:00,\n10:01,0.7\n10:02":   "700µs; 2 absent",
-		"time,latency ms\n10:00,about 0.7\n10:01,0.9": `2:7: "about 0.7"` + no,
-		"time,latency ms\n10:00,inf\n10:01,0.9":       `2:7: "inf"` + no,
-		"From,To\nhost,latency ms\na,failed\na,0.7":   `3:3: "failed"` + no,
-		"l5ms\n1ms":                `1:1: "l5ms"` + no,
-		"O.7\n0.9 ms":              `1:1: "O.7"` + no,
-		"seq,latency ms\n1,x\n2,y": `2:3: "x"` + no + "\n" + `3:3: "y"` + no,
-		"1ms\n2\n-4ms\n": `2:1: "2" has no unit, want for example "2ms"` + "\n" +
-			`3:1: "-4ms" is negative, want for example "4ms"`,
-		"time,latency ms\n10:00,0,7\n": `2:1: 3 columns, and the header has 2, want decimal commas in quotes`,
-		"ms\n\"1,234\"\n\"2,345 ms\"": `2:1: "1,234" may be 1.234 or 1234, want one of these` + "\n" +
-			`3:1: "2,345 ms" may be 2.345 or 2345, want one of these`,
-		"ms\n\"x,234\"":               `2:1: "x,234"` + no,
-		"time\n2026-01-05 10:00":      `2:1: "2026-01-05 10:00"` + no,
-		"latency ms,at\n0.7,a\x00b\n": "700µs; 0 absent",
-		"PK\x03\x04\x14\x00\x06\x00\xb7": "0:0: file is no text, want a text file; " +
-			"a spreadsheet can save its table as CSV",
-		"1ms\n" + strings.Repeat(",", 65537): `2:1: a line of 65537 bytes, want at most 65536`,
-		"":                                   `1:1: no duration in the file, want one or more`,
-		"latency ms\n":                       `1:1: no duration in the column "latency ms", want one or more`,
-	} {
-		if got := sampleText(text, Hint{}); got != want {
-			t.Errorf("%q: got\n%s\nwant\n%s", text, got, want)
-		}
+	check := func(text, want string, mentions ...string) {
+		t.Helper()
+		checkRead(t, text, Hint{}, want, mentions...)
 	}
+	check("latency ms\n0.7\n\n-\nNaN\ntimeout\n12.4\n", "700µs 12.4ms; 3 absent")
+	check("time,latency ms\n10:00,\n10:01,0.7\n10:02", "700µs; 2 absent")
+	check("time,latency ms\n10:00,about 0.7\n10:01,0.9", "2:7", `"about 0.7"`, notOne)
+	check("time,latency ms\n10:00,inf\n10:01,0.9", "2:7", `"inf"`, notOne)
+	check("From,To\nhost,latency ms\na,failed\na,0.7", "3:3", `"failed"`, notOne)
+	check("l5ms\n1ms", "1:1", `"l5ms"`, notOne)
+	check("O.7\n0.9 ms", "1:1", `"O.7"`, notOne)
+	check("seq,latency ms\n1,x\n2,y", "2:3 3:3", `"x"`, `"y"`, notOne)
+	check("1ms\n2\n-4ms\n", "2:1 3:1", `"2"`, noUnit, `"-4ms"`, `"4ms"`)
+	check("time,latency ms\n10:00,0,7\n", "2:1", "3")
+	check("ms\n\"1,234\"\n\"2,345 ms\"", "2:1 3:1", "1.234", "1234", "2.345", "2345")
+	check("ms\n\"x,234\"", "2:1", `"x,234"`, notOne)
+	check("time\n2026-01-05 10:00", "2:1", `"2026-01-05 10:00"`, notOne)
+	check("latency ms,at\n0.7,a\x00b\n", "700µs; 0 absent")
+	check("PK\x03\x04\x14\x00\x06\x00\xb7", "file")
+	check("1ms\n"+strings.Repeat(",", 65537), "2:1", "65537", "65536")
+	check("", "1:1")
+	check("latency ms\n", "1:1", `"latency ms"`)
 }
 
 // The decimal mark is that which the other numbers show.
 func TestNumbers(t *testing.T) {
 	for text, want := range map[string]string{
-		"ms\n1.234\n0.5":                 "500µs 1.234ms; 0 absent",
-		"ms\n1.234\n0,5":                 "500µs 1.234s; 0 absent",
-		"ms\n\"1,234\"\n\"0,5\"":         "500µs 1.234ms; 0 absent",
-		"ms\n\"1,234\"\n0.5":             "500µs 1.234s; 0 absent",
-		"a;ms\nx;1,234\ny;2,345":         "1.234ms 2.345ms; 0 absent",
-		"a;ms\nx;1.234\ny;2.345":         "1.234ms 2.345ms; 0 absent",
-		"ms\n1'234.5\n1.234.567":         "1.2345s 20m34.567s; 0 absent",
-		"ms\n1\u202f234,5\n0":            "0s 1.2345s; 0 absent",
-		"1m30s\n1.5h\n0.5 m":             "30s 1m30s 1h30m0s; 0 absent",
-		"s\n0.00071200000000000001":      "712µs; 0 absent",
-		"ns\n0.9":                        `2:1: "0.9" is less than 1ns, want 0s, or 1ns or more`,
-		"ns\n1.9":                        "1ns; 0 absent",
-		"1281023h\n<5ms":                 "5ms 1281023h0m0s; 0 absent",
-		"1281024h":                       `1:1: "1281024h" is too long, want at most 146 years`,
-		"s\n1e300":                       `2:1: "1e300" is too long, want at most 146 years`,
-		"s\n1" + strings.Repeat("0", 40): `2:1: "1` + strings.Repeat("0", 40) + `" is too long, want at most 146 years`,
-		"s\n0e9999":                      "0s; 0 absent",
+		"ms\n1.234\n0.5":            "500µs 1.234ms; 0 absent",
+		"ms\n1.234\n0,5":            "500µs 1.234s; 0 absent",
+		"ms\n\"1,234\"\n\"0,5\"":    "500µs 1.234ms; 0 absent",
+		"ms\n\"1,234\"\n0.5":        "500µs 1.234s; 0 absent",
+		"a;ms\nx;1,234\ny;2,345":    "1.234ms 2.345ms; 0 absent",
+		"a;ms\nx;1.234\ny;2.345":    "1.234ms 2.345ms; 0 absent",
+		"ms\n1'234.5\n1.234.567":    "1.2345s 20m34.567s; 0 absent",
+		"ms\n1\u202f234,5\n0":       "0s 1.2345s; 0 absent",
+		"1m30s\n1.5h\n0.5 m":        "30s 1m30s 1h30m0s; 0 absent",
+		"s\n0.00071200000000000001": "712µs; 0 absent",
+		"ns\n1.9":                   "1ns; 0 absent",
+		"1281023h\n<5ms":            "5ms 1281023h0m0s; 0 absent",
+		"s\n0e9999":                 "0s; 0 absent",
 	} {
-		if got := sampleText(text, Hint{}); got != want {
-			t.Errorf("%q: got\n%s\nwant\n%s", text, got, want)
-		}
+		checkRead(t, text, Hint{}, want)
 	}
+	checkRead(t, "ns\n0.9", Hint{}, "2:1", `"0.9"`, tooShort)
+	checkRead(t, "1281024h", Hint{}, "1:1", `"1281024h"`, tooLong)
+	checkRead(t, "s\n1e300", Hint{}, "2:1", `"1e300"`, tooLong)
+	huge := "1" + strings.Repeat("0", 40)
+	checkRead(t, "s\n"+huge, Hint{}, "2:1", huge, tooLong)
 }
 
 // A number with a unit is what Go takes it for.
@@ -233,9 +246,7 @@ func TestNumbersAreThoseOfGo(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := sampleText(text, Hint{}); got != want.String()+"; 0 absent" {
-			t.Errorf("%s is %s, want %s", text, got, want)
-		}
+		checkRead(t, text, Hint{}, want.String()+"; 0 absent")
 	}
 }
 
