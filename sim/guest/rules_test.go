@@ -5,39 +5,68 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 )
+
+// violations maps the message of each rule violation to the name of its test case.
+type violations map[string]string
+
+// check checks that why is a violation that no other case has caused, and that it mentions the space-separated values.
+// It records the message in the golden file.
+func (seen violations) check(t *testing.T, name, why, mentions string) {
+	t.Helper()
+	if why == "" || seen[why] != "" {
+		t.Errorf("%s: got %q, want a violation that differs from %q", name, why, seen[why])
+	}
+	seen[why] = name
+	for word := range strings.FieldsSeq(mentions) {
+		if !strings.Contains(why, word) {
+			t.Errorf("%s: %q does not mention %s", name, why, word)
+		}
+	}
+	golden.Printf(t, "%s\n\t%s", name, why)
+}
 
 // Each slip of an author is named, and the same step without it breaks no rule.
 func TestRules(t *testing.T) {
+	seen := violations{}
 	for _, slip := range []struct {
-		wrong   string // what the verdict says
-		mistake func(*raft.Input, *raft.Output, *View)
+		name, mentions string
+		mistake        func(*raft.Input, *raft.Output, *View)
 	}{
-		{"no type", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[1].Type = 0 }},
-		{"Vote has no sender", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].From = raft.None }},
-		{"RequestVote is from n2", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].From = 2 }},
-		{"Vote has no receiver", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].To = raft.None }},
-		{"goes to n6, and there is no such", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[1].To = 6 }},
-		{"RequestVote has no term", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].Term = 0 }},
-		{"does not say from which index", func(_ *raft.Input, out *raft.Output, _ *View) { out.SaveFrom = 0 }},
-		{"entry 8 has no kind", func(_ *raft.Input, out *raft.Output, _ *View) { out.Entries[1].Kind = 0 }},
-		{"entry 7 has no term", func(_ *raft.Input, out *raft.Output, _ *View) { out.Entries[0].Term = 0 }},
-		{"neither Proposed nor", func(_ *raft.Input, out *raft.Output, _ *View) { out.Proposed = raft.LogState{} }},
-		{"as an entry without a term", func(_ *raft.Input, out *raft.Output, _ *View) { out.Proposed.Term = 0 }},
-		{"no request came", func(in *raft.Input, _ *raft.Output, _ *View) { in.Type = raft.Timeout }},
-		{"no request to read came", func(_ *raft.Input, out *raft.Output, _ *View) { out.Reading = 1 }},
-		{"type 250, and there", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[1].Type = 250 }},
-		{"entry 7 has kind 9", func(_ *raft.Input, out *raft.Output, _ *View) { out.Entries[0].Kind = 9 }},
-		{"reason 99", func(_ *raft.Input, out *raft.Output, _ *View) { out.Refusal = 99 }},
-		{"role 5, and there", func(_ *raft.Input, _ *raft.Output, v *View) { v.Role = 5 }},
-		{"follows n255, and there", func(_ *raft.Input, _ *raft.Output, v *View) { v.Leader = 255 }},
-		{"voted for n6, and there", func(_ *raft.Input, _ *raft.Output, v *View) { v.VotedFor = 6 }},
-		{"log has entries 5 to 4611686018427387904, and", func(_ *raft.Input, _ *raft.Output, v *View) {
+		{"message without a type", "", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[1].Type = 0 }},
+		{"no sender", "RequestVote", func(_ *raft.Input, out *raft.Output, _ *View) {
+			out.Messages[0].From = raft.None
+		}},
+		{"wrong sender", "RequestVote n2", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].From = 2 }},
+		{"no receiver", "RequestVote", func(_ *raft.Input, out *raft.Output, _ *View) {
+			out.Messages[0].To = raft.None
+		}},
+		{"unknown receiver", "AppendEntries n6", func(_ *raft.Input, out *raft.Output, _ *View) {
+			out.Messages[1].To = 6
+		}},
+		{"message without a term", "RequestVote", func(_ *raft.Input, out *raft.Output, _ *View) {
+			out.Messages[0].Term = 0
+		}},
+		{"entries without an index", "", func(_ *raft.Input, out *raft.Output, _ *View) { out.SaveFrom = 0 }},
+		{"entry without a kind", "8", func(_ *raft.Input, out *raft.Output, _ *View) { out.Entries[1].Kind = 0 }},
+		{"entry without a term", "7", func(_ *raft.Input, out *raft.Output, _ *View) { out.Entries[0].Term = 0 }},
+		{"unanswered request", "", func(_ *raft.Input, out *raft.Output, _ *View) { out.Proposed = raft.LogState{} }},
+		{"proposal without a term", "", func(_ *raft.Input, out *raft.Output, _ *View) { out.Proposed.Term = 0 }},
+		{"proposal without a request", "", func(in *raft.Input, _ *raft.Output, _ *View) { in.Type = raft.Timeout }},
+		{"read without a request", "", func(_ *raft.Input, out *raft.Output, _ *View) { out.Reading = 1 }},
+		{"unknown message type", "250", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[1].Type = 250 }},
+		{"unknown entry kind", "7 9", func(_ *raft.Input, out *raft.Output, _ *View) { out.Entries[0].Kind = 9 }},
+		{"unknown refusal", "99", func(_ *raft.Input, out *raft.Output, _ *View) { out.Refusal = 99 }},
+		{"unknown role", "5", func(_ *raft.Input, _ *raft.Output, v *View) { v.Role = 5 }},
+		{"unknown leader", "n255", func(_ *raft.Input, _ *raft.Output, v *View) { v.Leader = 255 }},
+		{"vote for an unknown server", "n6", func(_ *raft.Input, _ *raft.Output, v *View) { v.VotedFor = 6 }},
+		{"huge log", "5 4611686018427387904", func(_ *raft.Input, _ *raft.Output, v *View) {
 			v.Last.Index = 1 << 62
 		}},
-		{"no role", func(_ *raft.Input, _ *raft.Output, v *View) { v.Role = 0 }},
-		{"its newest snapshot ends with entry 4", func(_ *raft.Input, _ *raft.Output, v *View) { v.First = 6 }},
-		{"no members", func(_ *raft.Input, _ *raft.Output, v *View) { v.Membership = raft.Membership{} }},
+		{"no role", "", func(_ *raft.Input, _ *raft.Output, v *View) { v.Role = 0 }},
+		{"gap after the snapshot", "6 4", func(_ *raft.Input, _ *raft.Output, v *View) { v.First = 6 }},
+		{"no members", "", func(_ *raft.Input, _ *raft.Output, v *View) { v.Membership = raft.Membership{} }},
 	} {
 		five := raft.Membership{Voters: raft.Servers(5)}
 		rules := Rules{ID: 1, Founders: five, Servers: 5}
@@ -55,34 +84,33 @@ func TestRules(t *testing.T) {
 			t.Fatalf("a step without a slip: %s", why)
 		}
 		slip.mistake(&in, &out, &view)
-		if why := rules.Broken(&in, &out, &view); !strings.Contains(why, slip.wrong) {
-			t.Errorf("the verdict is %q, want %q", why, slip.wrong)
-		}
+		seen.check(t, slip.name, rules.Broken(&in, &out, &view), slip.mentions)
 	}
 }
 
 // A program that says with a message where its log stands names the entry. Guests in Go may leave that out.
 func TestRulesForMessagesOfPrograms(t *testing.T) {
+	seen := violations{}
 	for _, slip := range []struct {
-		wrong   string
-		mistake func(*raft.Output)
+		name, mentions string
+		mistake        func(*raft.Output)
 	}{
-		{"PreVote names entry 7 without its term", func(out *raft.Output) {
+		{"last entry without a term", "PreVote 7", func(out *raft.Output) {
 			out.Messages[0].Type, out.Messages[0].LastLogIndex = raft.PreVote, 7
 		}},
-		{"AppendEntries names entry 6 without", func(out *raft.Output) {
+		{"previous entry without a term", "AppendEntries 6", func(out *raft.Output) {
 			out.Messages[1].PrevLogIndex, out.Messages[1].Entries = 6, out.Entries
 		}},
-		{"AppendEntriesResponse names entry 6 without", func(out *raft.Output) {
+		{"matching entry without a term", "AppendEntriesResponse 6", func(out *raft.Output) {
 			out.Messages[1].Type, out.Messages[1].MatchIndex = raft.AppendEntriesResponse, 6
 		}},
-		{"InstallSnapshot names no last entry", func(out *raft.Output) {
+		{"snapshot without a last entry", "InstallSnapshot", func(out *raft.Output) {
 			out.Messages[1].Type = raft.InstallSnapshot
 		}},
-		{"InstallSnapshotResponse names no last entry", func(out *raft.Output) {
+		{"response without a last entry", "InstallSnapshotResponse", func(out *raft.Output) {
 			out.Messages[1].Type, out.Messages[1].Done = raft.InstallSnapshotResponse, true
 		}},
-		{"InstallSnapshotResponse does not say done", func(out *raft.Output) {
+		{"installed but not done", "InstallSnapshotResponse", func(out *raft.Output) {
 			out.InstallSnapshot, out.Messages[1].Type = true, raft.InstallSnapshotResponse
 		}},
 	} {
@@ -98,8 +126,6 @@ func TestRulesForMessagesOfPrograms(t *testing.T) {
 			t.Errorf("a guest in Go: %s", why)
 		}
 		program := Rules{ID: 1, Servers: 5, Later: true}
-		if why := program.Broken(&in, &out, &view); !strings.Contains(why, slip.wrong) {
-			t.Errorf("the verdict is %q, want %q", why, slip.wrong)
-		}
+		seen.check(t, slip.name, program.Broken(&in, &out, &view), slip.mentions)
 	}
 }

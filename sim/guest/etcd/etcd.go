@@ -14,7 +14,6 @@ import (
 	"crypto/rand"
 	"embed"
 	"fmt"
-	"strings"
 
 	etcd "go.etcd.io/raft/v3"
 
@@ -41,9 +40,11 @@ func init() {
 const leastTicks = 2
 
 func register(name string, s storage, heartbeats int, more ...string) {
-	follows := strings.Fields("pre_vote check_quorum read_index inflight_max inflight_bytes " +
-		"proposals_max snapshot_every trailing_entries transfer_leader " +
-		"add_node remove_node replace_node promote")
+	follows := []string{
+		"pre_vote", "check_quorum", "read_index", "inflight_max", "inflight_bytes",
+		"proposals_max", "snapshot_every", "trailing_entries", "transfer_leader",
+		"add_node", "remove_node", "replace_node", "promote",
+	}
 	guest.Register(guest.Protocol{
 		Name: name, Source: source, Blocks: !s.async, Uniform: true, Heartbeats: heartbeats,
 		Reachability: true,

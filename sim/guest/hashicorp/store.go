@@ -100,6 +100,9 @@ func (s *store) Set(key, value []byte) error {
 	return nil
 }
 
+// errNotFound reports a missing key. The library recognizes it by this exact text.
+var errNotFound = errors.New("not found")
+
 func (s *store) GetUint64(key []byte) (uint64, error) {
 	switch string(key) {
 	case "CurrentTerm":
@@ -107,12 +110,12 @@ func (s *store) GetUint64(key []byte) (uint64, error) {
 	case "LastVoteTerm":
 		return s.voteTerm, nil
 	}
-	return 0, errors.New("not found")
+	return 0, errNotFound
 }
 
 func (s *store) Get(key []byte) ([]byte, error) {
 	if string(key) != "LastVoteCand" || s.vote == nil {
-		return nil, errors.New("not found")
+		return nil, errNotFound
 	}
 	return s.vote, nil
 }

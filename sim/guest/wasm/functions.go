@@ -101,12 +101,14 @@ func (i *instance) explain(err error) string {
 		why = strings.ReplaceAll(said, "\n", "; ") + "; " + why
 	}
 	var calls []string
+	located := false // the last call has its source position
 	for line := range strings.Lines(stack) {
 		line = strings.TrimRight(line, "\n")
 		last := len(calls) - 1
 		if place, isPlace := strings.CutPrefix(line, "\t\t"); isPlace {
-			if file := path.Base(place); last >= 0 && !strings.Contains(calls[last], " at ") {
+			if file := path.Base(place); last >= 0 && !located {
 				calls[last] += " at " + strings.TrimSuffix(file, " (inlined)")
+				located = true
 			}
 			continue
 		}
@@ -114,8 +116,8 @@ func (i *instance) explain(err error) string {
 		if strings.HasPrefix(name, "runtime.") || strings.HasPrefix(name, "wasi_snapshot") {
 			continue // that is how Go waits or ends
 		}
-		if last < 0 || calls[last] != name {
-			calls = append(calls, name)
+		if last < 0 || located || calls[last] != name {
+			calls, located = append(calls, name), false
 		}
 	}
 	if len(calls) == 0 {

@@ -105,13 +105,17 @@ func (s *server) HasMore() bool { return len(s.steps) > 0 }
 
 func (s *server) Answers() []guest.Answer { return s.answers }
 
+// omittedPrefix replaces the beginning of a step's output if that is too long. It is file format:
+// the output becomes the text of records, which is hashed.
+const omittedPrefix = "(%d bytes left out) "
+
 func (s *server) Printed() string {
 	if len(s.said) == 0 {
 		return ""
 	}
 	said := string(s.said)
 	if s.unsaid > 0 {
-		said = fmt.Sprintf("(%d bytes left out) %s", s.unsaid, said)
+		said = fmt.Sprintf(omittedPrefix, s.unsaid) + said
 	}
 	s.said, s.unsaid = s.said[:0], 0
 	return said

@@ -13,6 +13,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -88,63 +89,77 @@ func start(p *program) *server {
 	return begin(p, s, new(raft.Output)).(*server)
 }
 
+// checkMessage checks that a message mentions the space-separated values, and records it in the golden file.
+func checkMessage(t *testing.T, name, message, mentions string) {
+	t.Helper()
+	for word := range strings.FieldsSeq(mentions) {
+		if !strings.Contains(message, word) {
+			t.Errorf("%s: %q does not mention %s", name, message, word)
+		}
+	}
+	golden.Printf(t, "%s\n\t%s", name, message)
+}
+
 // What a module does wrong is named, in words for its author.
 func TestMistakesOfModules(t *testing.T) {
 	const call0, call1 = "\x10\x00", "\x10\x01"
 	const request, refusal = "\x20\x00", "\x41\x01" // local.get 0, i32.const 1
 	for _, c := range []struct {
-		want string
+		name, mentions string
 		module
 	}{
-		{"it traps: unreachable, in $4", module{bodies: map[string]string{"propose": "\x00"}}},
-		{"it traps: integer divide by zero", module{bodies: map[string]string{
+		{"unreachable", "unreachable $4", module{bodies: map[string]string{"propose": "\x00"}}},
+		{"division by zero", "divide", module{bodies: map[string]string{
 			"propose": "\x41\x01\x41\x00\x6d\x1a"}}},
-		{"it does not return: its loops have made a billion turns, in $4", module{
+		{"endless loop", "$4", module{
 			bodies: map[string]string{"propose": "\x03\x40\x0c\x00\x0b"}}}, // loop, br 0, end
-		{"stack overflow", module{bodies: map[string]string{
+		{"endless recursion", "overflow", module{bodies: map[string]string{
 			"timeout": "\x41\x01" + "\x10\x03", "propose": "\x41\x01\x10\x03"}}},
-		{"it traps: out of bounds memory access", module{bodies: map[string]string{
+		{"load outside memory", "bounds", module{bodies: map[string]string{
 			"propose": "\x41\x7f\x28\x02\x00\x1a"}}},
-		{"it answers request 1 twice, in sim.refuse", module{
+		{"two answers", "1 sim.refuse", module{
 			imports: []string{"refuse"},
 			bodies: map[string]string{
 				"propose": request + refusal + call0 + request + refusal + call0}}},
-		{"it answers request 5, and has got 1", module{
+		{"unknown request", "5 1", module{
 			imports: []string{"refuse"},
 			bodies:  map[string]string{"propose": "\x42\x05" + refusal + call0}}},
-		{"the module points to 216 bytes at 4294967295, outside its memory", module{
+		{"bad pointer", "216 4294967295", module{
 			imports: []string{"send"}, bodies: map[string]string{"propose": "\x41\x7f" + call0}}},
-		{"it does not return: it has sent 100000 messages", module{ // loop, i32.const 0, call, br 0, end
+		{"endless messages", "100000", module{ // loop, i32.const 0, call, br 0, end
 			imports: []string{"send"},
 			bodies:  map[string]string{"propose": "\x03\x40\x41\x00" + call0 + "\x0c\x00\x0b"}}},
-		{"it arms timer 7, and there is no such", module{
+		{"unknown timer", "7", module{
 			imports: []string{"arm"}, bodies: map[string]string{"propose": "\x41\x07" + call0}}},
-		{"its commit index is 9, and its log ends with entry 0", module{
+		{"commit beyond the log", "9 0", module{
 			imports: []string{"arm", "state"},
 			bodies:  map[string]string{"propose": "\x41\x01\x42\x01\x42\x00\x42\x09" + call1}}},
-		{"it accepts a request as entry 9, and its log ends with entry 0", module{
+		{"entry beyond the log", "9 0", module{
 			imports: []string{"accept"},
 			bodies:  map[string]string{"propose": request + "\x42\x09\x42\x01" + call0}}},
-		{"it saves term 1, but is in term 0 by sim_state", module{
+		{"unreported term", "1 0", module{
 			imports: []string{"save_vote"}, bodies: map[string]string{"propose": "\x42\x01\x42\x00" + call0}}},
-		{"it refuses a read, but read_index has returned", module{
+		{"late refusal of a read", "sim.refuse", module{
 			imports: []string{"refuse"},
 			bodies:  map[string]string{"propose": "\x42\x81\x80\x80\x80\x10" + refusal + call0}}},
-		{"hi; it traps: unreachable", module{
+		{"output before a trap", "hi; unreachable", module{
 			imports: []string{"fd_write"}, bodies: map[string]string{"propose": printing("\x03") + "\x00"}}},
-		{"it saves entries from 9 on, and its log has entries 1 to 0", module{
+		{"gap in the log", "9 1 0", module{
 			imports: []string{"save_log"},
 			bodies:  map[string]string{"propose": "\x42\x09\x41\x00\x41\x00" + call0}}},
 	} {
 		p, err := load("test.wasm", c.code())
 		if err != nil {
-			t.Errorf("%q: %v", c.want, err)
+			t.Errorf("%s: %v", c.name, err)
 			continue
 		}
 		func() {
 			defer func() {
-				if said := fmt.Sprint(recover()); !strings.Contains(said, c.want) {
-					t.Errorf("said %q, want %q", said, c.want)
+				switch value := recover().(type) {
+				case nil, runtime.Error:
+					t.Errorf("%s: got %v, want a panic that describes the bug", c.name, value)
+				default:
+					checkMessage(t, c.name, fmt.Sprint(value), c.mentions)
 				}
 			}()
 			start(p).Step(&raft.Input{Type: raft.Propose, Command: "x"}, new(raft.Output))
@@ -244,21 +259,28 @@ func example(t *testing.T) []byte {
 // What is no module that can be a server is refused, and why.
 func TestFilesThatAreNoServers(t *testing.T) {
 	good := string(module{}.code())
-	for _, c := range []struct{ code, want string }{
-		{"", "no WebAssembly module"},
-		{"hello, world", "no WebAssembly module"},
-		{"\x1f\x8b\x08 and more", "compressed with gzip"},
-		{"\x00asm\x0d\x00\x01\x00", "component, want a module: wasip1, not wasip2"},
-		{"\x00asm\x01\x00\x00\x00", `no function "room": in C, #include "sim.h"`},
-		{strings.Replace(good, "start", "Start", 1), `no function "start", which you write`},
-		{strings.Replace(good, "timeout", "_start7", 1), `no function "timeout"`},
-		{strings.Replace(good, "\x7f\x00\x60\x01\x7f\x00", "\x7e\x00\x60\x01\x7f\x00", 1),
-			"has the type (i64), want (i32)"},
-		{strings.Replace(good, "\x00\x01\x07", "\x04\x01\x07", 1), "wasm64"},
+	_, notWasm := load("test.wasm", nil)
+	for _, c := range []struct {
+		name, code, mentions string
+		isNotWasm            bool // there is nothing more specific to report
+	}{
+		{"empty", "", "", true},
+		{"text", "hello, world", "", true},
+		{"gzip", "\x1f\x8b\x08 and more", "", false},
+		{"component", "\x00asm\x0d\x00\x01\x00", "wasip1 wasip2", false},
+		{"no functions", "\x00asm\x01\x00\x00\x00", `"room"`, false},
+		{"no start", strings.Replace(good, "start", "Start", 1), `"start"`, false},
+		{"no timeout", strings.Replace(good, "timeout", "_start7", 1), `"timeout"`, false},
+		{"wrong type", strings.Replace(good, "\x7f\x00\x60\x01\x7f\x00", "\x7e\x00\x60\x01\x7f\x00", 1),
+			"i64 i32", false},
+		{"64-bit memory", strings.Replace(good, "\x00\x01\x07", "\x04\x01\x07", 1), "wasm64", false},
 	} {
-		if _, err := load("test.wasm", []byte(c.code)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%.20q: %v, want %s", c.code, err, c.want)
+		_, err := load("test.wasm", []byte(c.code))
+		if err == nil || (err.Error() == notWasm.Error()) != c.isNotWasm {
+			t.Errorf("%s: got %v; for an empty file %v", c.name, err, notWasm)
+			continue
 		}
+		checkMessage(t, c.name, err.Error(), c.mentions)
 	}
 }
 

@@ -9,6 +9,7 @@ package main
 
 import (
 	"crypto/sha256"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -100,6 +101,12 @@ func build(program string, in []string, to string) error {
 	return run(goCommand(append(arguments, program)...))
 }
 
+// Errors that choose wraps.
+var (
+	errNotImported  = errors.New("the program does not import")
+	errUsedByPoints = errors.New("cannot have points, as a point uses it")
+)
+
 // choose returns the parts of a program that match the patterns and can have points. Package time
 // and what it imports cannot: the runtime calls some of their functions where nothing may wait.
 func choose(parts, patterns []string) (chosen []string, err error) {
@@ -118,13 +125,13 @@ func choose(parts, patterns []string) (chosen []string, err error) {
 			return !slices.Contains(parts, path)
 		})
 		if len(named) == 0 {
-			return nil, fmt.Errorf("the program does not import %s", pattern)
+			return nil, fmt.Errorf("%w %s", errNotImported, pattern)
 		}
 		named = slices.DeleteFunc(named, func(path string) bool {
 			return slices.Contains(without, path)
 		})
 		if len(named) == 0 {
-			return nil, fmt.Errorf("%s cannot have points, as a point uses it", pattern)
+			return nil, fmt.Errorf("%s %w", pattern, errUsedByPoints)
 		}
 		chosen = append(chosen, named...)
 	}

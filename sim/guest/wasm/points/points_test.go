@@ -1,11 +1,14 @@
 package main
 
 import (
+	"errors"
 	"go/parser"
 	"go/token"
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 const source = `package p
@@ -60,18 +63,17 @@ func TestAdd(t *testing.T) {
 
 func TestChoose(t *testing.T) {
 	parts := []string{"time", "io", "bufio", author}
-	for pattern, want := range map[string]string{
-		" bufio":       "",
-		"time":         "time cannot have points, as a point uses it",
-		author:         author + " cannot have points, as a point uses it",
-		"encoding/csv": "the program does not import encoding/csv",
-	} {
-		chosen, err := choose(parts, []string{pattern})
-		if want == "" && (err != nil || !slices.Equal(chosen, []string{"bufio"})) {
-			t.Errorf("%q: %v, %v", pattern, chosen, err)
-		}
-		if want != "" && (err == nil || err.Error() != want) {
-			t.Errorf("%q: %v, want %s", pattern, err, want)
+	if chosen, err := choose(parts, []string{" bufio"}); err != nil || !slices.Equal(chosen, []string{"bufio"}) {
+		t.Errorf("got %v, %v, want bufio", chosen, err)
+	}
+	for _, test := range []struct {
+		pattern string
+		want    error
+	}{{"time", errUsedByPoints}, {author, errUsedByPoints}, {"encoding/csv", errNotImported}} {
+		_, err := choose(parts, []string{test.pattern})
+		golden.Error(t, test.pattern, err)
+		if !errors.Is(err, test.want) || !strings.Contains(err.Error(), test.pattern) {
+			t.Errorf("%s: got %v, want %v and the pattern", test.pattern, err, test.want)
 		}
 	}
 }
