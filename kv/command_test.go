@@ -2,6 +2,7 @@ package kv_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -50,64 +51,61 @@ func TestGoldenEncodings(t *testing.T) {
 }
 
 // malformed has one string for each reason why Decode refuses it.
-var malformed = []struct{ encoded, reason string }{
-	{"", "0 bytes, want a format and an operation"},
-	{"\x01", "1 bytes, want a format and an operation"},
-	{"\x00\x04", "format 0, want 1 or 2"},
-	{"\x03\x04", "format 3, want 1 or 2"},
-	{"\x01\x00", "Op(0) is no operation"},
-	{"\x01\x07", "Op(7) is no operation"},
-	{"\x02\x07", "Op(7) is no operation"},
-	{"\x02\x04", "session of noop: number is cut off"},
-	{"\x02\x05\x01\x01", "open session in a session"},
-	{"\x02\x02", "session of get: number is cut off"},
-	{"\x02\x02\x00\x01\x00", "session of get is 0"},
-	{"\x02\x02\x81\x00\x01\x00", "session of get: number is not in its shortest form"},
-	{"\x02\x02\x01", "sequence of get: number is cut off"},
-	{"\x02\x02\x01\x00\x00", "get in a session, without a sequence number"},
-	{"\x02\x02\x01" + strings.Repeat("\xff", 9) + "\x02", "sequence of get: number exceeds 64 bits"},
-	{"\x02\x02\x01\x01", "key of get: length is cut off"},
-	{"\x02\x02\x01\x01\x00\x00", "1 bytes after the end of get"},
-	{"\x01\x05\x01", "1 bytes after the end of open session"},
-	{"\x01\xff", "Op(255) is no operation"},
-	{"\x01\x04\x00", "1 bytes after the end of noop"},
-	{"\x01\x04\x01a", "2 bytes after the end of noop"},
-	{"\x01\x02\x01a\x011", "2 bytes after the end of get"},
-	{"\x01\x03\x01a\x00", "1 bytes after the end of delete"},
-	{"\x01\x01\x01a\x011!", "1 bytes after the end of put"},
-	{"\x01\x02", "key of get: length is cut off"},
-	{"\x01\x02\x80", "key of get: length is cut off"},
-	{"\x01\x01\x01a", "value of put: length is cut off"},
-	{"\x01\x02\x02a", "key of get: 2 bytes announced, 1 left"},
-	{"\x01\x01\x01a\x05tiny", "value of put: 5 bytes announced, 4 left"},
-	{"\x01\x02\x81\x00a", "key of get: length is not in its shortest form"},
-	{"\x01\x02\x80\x00", "key of get: length is not in its shortest form"},
-	{"\x01\x02\x80\x80\x80\x80\x00", "key of get: length is not in its shortest form"},
-	{"\x01\x02\x81\x08", "key of get: 1025 bytes, want at most 1024"},
-	{"\x01\x01\x00\x81\x80\x80\x02", "value of put: 4194305 bytes, want at most 4194304"},
+var malformed = []string{
+	"",                         // 0 bytes, want a format and an operation
+	"\x01",                     // 1 bytes, want a format and an operation
+	"\x00\x04",                 // format 0, want 1 or 2
+	"\x03\x04",                 // format 3, want 1 or 2
+	"\x01\x00",                 // Op(0) is no operation
+	"\x01\x07",                 // Op(7) is no operation
+	"\x02\x07",                 // Op(7) is no operation
+	"\x02\x04",                 // session of noop: number is cut off
+	"\x02\x05\x01\x01",         // open session in a session
+	"\x02\x02",                 // session of get: number is cut off
+	"\x02\x02\x00\x01\x00",     // session of get is 0
+	"\x02\x02\x81\x00\x01\x00", // session of get: number is not in its shortest form
+	"\x02\x02\x01",             // sequence of get: number is cut off
+	"\x02\x02\x01\x00\x00",     // get in a session, without a sequence number
+	"\x02\x02\x01" + strings.Repeat("\xff", 9) + "\x02", // sequence of get: number exceeds 64 bits
+	"\x02\x02\x01\x01",             // key of get: length is cut off
+	"\x02\x02\x01\x01\x00\x00",     // 1 bytes after the end of get
+	"\x01\x05\x01",                 // 1 bytes after the end of open session
+	"\x01\xff",                     // Op(255) is no operation
+	"\x01\x04\x00",                 // 1 bytes after the end of noop
+	"\x01\x04\x01a",                // 2 bytes after the end of noop
+	"\x01\x02\x01a\x011",           // 2 bytes after the end of get
+	"\x01\x03\x01a\x00",            // 1 bytes after the end of delete
+	"\x01\x01\x01a\x011!",          // 1 bytes after the end of put
+	"\x01\x02",                     // key of get: length is cut off
+	"\x01\x02\x80",                 // key of get: length is cut off
+	"\x01\x01\x01a",                // value of put: length is cut off
+	"\x01\x02\x02a",                // key of get: 2 bytes announced, 1 left
+	"\x01\x01\x01a\x05tiny",        // value of put: 5 bytes announced, 4 left
+	"\x01\x02\x81\x00a",            // key of get: length is not in its shortest form
+	"\x01\x02\x80\x00",             // key of get: length is not in its shortest form
+	"\x01\x02\x80\x80\x80\x80\x00", // key of get: length is not in its shortest form
+	"\x01\x02\x81\x08",             // key of get: 1025 bytes, want at most 1024
+	"\x01\x01\x00\x81\x80\x80\x02", // value of put: 4194305 bytes, want at most 4194304
 	// 2^32 + 1 is 1 in an int of 32 bits, 2^63 is negative in one of 64.
-	{"\x01\x02\x81\x80\x80\x80\x10a", "key of get: 4294967297 bytes, want at most 1024"},
-	{
-		"\x01\x02" + strings.Repeat("\x80", 9) + "\x01",
-		"key of get: 9223372036854775808 bytes, want at most 1024",
-	},
-	{"\x01\x02" + strings.Repeat("\xff", 9) + "\x02", "key of get: length exceeds 64 bits"},
-	{"\x01\x02" + strings.Repeat("\x80", 10) + "\x01", "key of get: length exceeds 64 bits"},
+	"\x01\x02\x81\x80\x80\x80\x10a",                  // key of get: 4294967297 bytes, want at most 1024
+	"\x01\x02" + strings.Repeat("\x80", 9) + "\x01",  // key of get: 9223372036854775808 bytes, want at most 1024
+	"\x01\x02" + strings.Repeat("\xff", 9) + "\x02",  // key of get: length exceeds 64 bits
+	"\x01\x02" + strings.Repeat("\x80", 10) + "\x01", // key of get: length exceeds 64 bits
 }
 
 func TestDecodeSaysWhatIsWrong(t *testing.T) {
-	for _, m := range malformed {
-		c, err := kv.Decode(m.encoded)
-		if want := "kv: malformed command: " + m.reason; err == nil || err.Error() != want {
-			t.Errorf("%q: error %v, want %s", m.encoded, err, want)
-		}
+	var messages strings.Builder
+	for _, encoded := range malformed {
+		c, err := kv.Decode(encoded)
+		fmt.Fprintf(&messages, "%q\n\t%v\n", encoded, err)
 		if !errors.Is(err, kv.ErrMalformed) {
-			t.Errorf("%q: %v does not wrap ErrMalformed", m.encoded, err)
+			t.Errorf("%q: %v does not wrap ErrMalformed", encoded, err)
 		}
 		if c != (kv.Command{}) {
-			t.Errorf("%q: an error, yet a command %v", m.encoded, c)
+			t.Errorf("%q: an error, yet a command %v", encoded, c)
 		}
 	}
+	checkGolden(t, messages.String())
 }
 
 func TestLimitsAreInclusive(t *testing.T) {
@@ -122,27 +120,30 @@ func TestLimitsAreInclusive(t *testing.T) {
 }
 
 func TestEncodePanicsOnInvalidCommands(t *testing.T) {
-	for want, c := range map[string]kv.Command{
-		"Op(0) is no operation":                         {},
-		"Op(7) is no operation":                         {Op: kv.Write + 1},
-		"noop in a session":                             {Op: kv.Noop, Session: 1, Sequence: 1},
-		"open session in a session":                     {Op: kv.OpenSession, Session: 1, Sequence: 1},
-		"get in a session, without a sequence number":   {Op: kv.Get, Session: 1},
-		"get with a sequence number, but in no session": {Op: kv.Get, Sequence: 1},
-		"get with a value":                              {Op: kv.Get, Key: "a", Value: "1"},
-		"delete with a value":                           {Op: kv.Delete, Key: "a", Value: "1"},
-		"noop with a value":                             {Op: kv.Noop, Value: "1"},
-		"noop with a key":                               {Op: kv.Noop, Key: "a"},
-		"key of 1025 bytes, want at most 1024":          {Op: kv.Get, Key: strings.Repeat("k", kv.MaxKey+1)},
-		"value of 4194305 bytes, want at most 4194304": {
-			Op: kv.Put, Value: strings.Repeat("v", kv.MaxValue+1),
-		},
+	var messages strings.Builder
+	for _, c := range []kv.Command{
+		{},
+		{Op: kv.Write + 1},
+		{Op: kv.Noop, Session: 1, Sequence: 1},
+		{Op: kv.OpenSession, Session: 1, Sequence: 1},
+		{Op: kv.Get, Session: 1},
+		{Op: kv.Get, Sequence: 1},
+		{Op: kv.Get, Key: "a", Value: "1"},
+		{Op: kv.Delete, Key: "a", Value: "1"},
+		{Op: kv.Noop, Value: "1"},
+		{Op: kv.Noop, Key: "a"},
+		{Op: kv.Get, Key: strings.Repeat("k", kv.MaxKey+1)},
+		{Op: kv.Put, Value: strings.Repeat("v", kv.MaxValue+1)},
 	} {
-		want = "kv: encoding an invalid command: " + want
-		if got := panicOf(func() { c.Encode() }); got != want {
-			t.Errorf("panic %v, want %s", got, want)
+		input := fmt.Sprintf("%v key=%.8q value=%.8q session=%d sequence=%d",
+			c.Op, c.Key, c.Value, c.Session, c.Sequence)
+		message, isText := panicOf(func() { c.Encode() }).(string)
+		if !isText {
+			t.Errorf("%s: Encode did not panic with a message", input)
 		}
+		fmt.Fprintf(&messages, "%s\n\t%s\n", input, message)
 	}
+	checkGolden(t, messages.String())
 }
 
 func panicOf(f func()) (recovered any) {
@@ -239,8 +240,8 @@ func FuzzDecode(f *testing.F) {
 	for _, g := range goldenEncodings {
 		f.Add(g.encoded)
 	}
-	for _, m := range malformed {
-		f.Add(m.encoded)
+	for _, encoded := range malformed {
+		f.Add(encoded)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		c, err := kv.Decode(s)

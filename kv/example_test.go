@@ -1,6 +1,7 @@
 package kv_test
 
 import (
+	"errors"
 	"fmt"
 
 	"raftkv/kv"
@@ -63,13 +64,14 @@ func ExampleStore_Restore() {
 	early.Apply(2, request)
 	snapshot := string(early.AppendSnapshot(nil))
 
-	fmt.Println(late.Restore(snapshot[:len(snapshot)-1]))
+	err := late.Restore(snapshot[:len(snapshot)-1])
+	fmt.Println("malformed:", errors.Is(err, kv.ErrMalformedSnapshot))
 	fmt.Println(late.Restore(snapshot), late.Keys())
 	result := late.Apply(3, request)
 	fmt.Println(result.Status, result.Repeated)
 
 	// Output:
-	// kv: malformed snapshot: byte 21: answer: length is cut off
+	// malformed: true
 	// <nil> [fruit]
 	// ok true
 }

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -61,59 +64,63 @@ func TestAppendSnapshotAppends(t *testing.T) {
 }
 
 // malformedSnapshots has one string for each reason why Restore refuses it.
-var malformedSnapshots = []struct{ snapshot, reason string }{
-	{"", "byte 0: format is cut off"},
-	{"\x00\x01\x00\x00", "byte 0: format 0, want 1"},
-	{"\x02\x01\x00\x00", "byte 0: format 2, want 1"},
-	{"\x81\x00\x01\x00\x00", "byte 0: format is not in its shortest form"},
-	{"\x01", "byte 1: room for sessions is cut off"},
-	{"\x01\x00\x00\x00", fmt.Sprintf("byte 1: room for 0 sessions, want 1 to %d", 1<<(intSize-1)-1)},
-	{"\x01" + huge + "\x00\x00",
-		fmt.Sprintf("byte 1: room for 18446744073709551615 sessions, want 1 to %d", 1<<(intSize-1)-1)},
-	{"\x01\x01", "byte 2: number of keys is cut off"},
-	{"\x01\x01\x01", "byte 3: key: length is cut off"},
-	{"\x01\x01" + huge, "byte 12: key: length is cut off"},
-	{"\x01\x01\x80\x80\x80\x80\x10\x00\x00", "byte 9: key: length is cut off"},
-	{"\x01\x01\x01\x02a", "byte 3: key: 2 bytes announced, 1 left"},
-	{"\x01\x01\x01" + huge + "a", "byte 3: key: 18446744073709551615 bytes, want at most 1024"},
-	{"\x01\x01\x01\x01a", "byte 5: value: length is cut off"},
-	{"\x01\x01\x01\x00\x81\x80\x80\x02", "byte 4: value: 4194305 bytes, want at most 4194304"},
-	{"\x01\x01\x02\x01b\x00\x01a\x00\x00", `byte 6: key "a" after "b", want them ascending`},
-	{"\x01\x01\x02\x01a\x00\x01a\x00\x00", `byte 6: key "a" after "a", want them ascending`},
-	{"\x01\x01\x02\x00\x00\x00\x00\x00", `byte 5: key "" after "", want them ascending`},
-	{"\x01\x01\x00", "byte 3: number of sessions is cut off"},
-	{"\x01\x01\x00\x02\x01\x00\x02\x00", "byte 3: 2 sessions, room for 1"},
-	{"\x01\x01\x00" + huge, "byte 3: 18446744073709551615 sessions, room for 1"},
-	{"\x01\xff\xff\xff\xff\x07\x00\xff\xff\xff\xff\x07", "byte 12: session is cut off"},
-	{"\x01\x02\x00\x02\x01\x00\x01\x00", "byte 6: session 1 is there already"},
-	{"\x01\x01\x00\x01\x01", "byte 5: sequence is cut off"},
-	{"\x01\x01\x00\x01\x01\x01", "byte 6: last use is cut off"},
-	{"\x01\x01\x00\x01\x01\x01\x02", "byte 7: status is cut off"},
-	{"\x01\x01\x00\x01\x01\x01\x02\x00", "byte 7: status 0 of a request that was carried out"},
-	{"\x01\x01\x00\x01\x01\x01\x02\x04", "byte 7: status 4 of a request that was carried out"},
-	{"\x01\x01\x00\x01\x01\x01\x02\x06", "byte 7: status 6 of a request that was carried out"},
+var malformedSnapshots = []struct {
+	snapshot string
+	offset   int // of the error
+}{
+	{"", 0},                                                  // format is cut off
+	{"\x00\x01\x00\x00", 0},                                  // format 0, want 1
+	{"\x02\x01\x00\x00", 0},                                  // format 2, want 1
+	{"\x81\x00\x01\x00\x00", 0},                              // format is not in its shortest form
+	{"\x01", 1},                                              // room for sessions is cut off
+	{"\x01\x00\x00\x00", 1},                                  // room for 0 sessions
+	{"\x01" + huge + "\x00\x00", 1},                          // room for 18446744073709551615 sessions
+	{"\x01\x01", 2},                                          // number of keys is cut off
+	{"\x01\x01\x01", 3},                                      // key: length is cut off
+	{"\x01\x01" + huge, 12},                                  // key: length is cut off
+	{"\x01\x01\x80\x80\x80\x80\x10\x00\x00", 9},              // key: length is cut off
+	{"\x01\x01\x01\x02a", 3},                                 // key: 2 bytes announced, 1 left
+	{"\x01\x01\x01" + huge + "a", 3},                         // key: 18446744073709551615 bytes, want at most 1024
+	{"\x01\x01\x01\x01a", 5},                                 // value: length is cut off
+	{"\x01\x01\x01\x00\x81\x80\x80\x02", 4},                  // value: 4194305 bytes, want at most 4194304
+	{"\x01\x01\x02\x01b\x00\x01a\x00\x00", 6},                // key "a" after "b", want them ascending
+	{"\x01\x01\x02\x01a\x00\x01a\x00\x00", 6},                // key "a" after "a", want them ascending
+	{"\x01\x01\x02\x00\x00\x00\x00\x00", 5},                  // key "" after "", want them ascending
+	{"\x01\x01\x00", 3},                                      // number of sessions is cut off
+	{"\x01\x01\x00\x02\x01\x00\x02\x00", 3},                  // 2 sessions, room for 1
+	{"\x01\x01\x00" + huge, 3},                               // 18446744073709551615 sessions, room for 1
+	{"\x01\xff\xff\xff\xff\x07\x00\xff\xff\xff\xff\x07", 12}, // session is cut off
+	{"\x01\x02\x00\x02\x01\x00\x01\x00", 6},                  // session 1 is there already
+	{"\x01\x01\x00\x01\x01", 5},                              // sequence is cut off
+	{"\x01\x01\x00\x01\x01\x01", 6},                          // last use is cut off
+	{"\x01\x01\x00\x01\x01\x01\x02", 7},                      // status is cut off
+	{"\x01\x01\x00\x01\x01\x01\x02\x00", 7},                  // status 0 of a request that was carried out
+	{"\x01\x01\x00\x01\x01\x01\x02\x04", 7},                  // status 4 of a request that was carried out
+	{"\x01\x01\x00\x01\x01\x01\x02\x06", 7},                  // status 6 of a request that was carried out
 	// 257 is OK in eight bits.
-	{"\x01\x01\x00\x01\x01\x01\x02\x81\x02\x00", "byte 7: status 257 of a request that was carried out"},
-	{"\x01\x01\x00\x01\x01\x01\x02\x01", "byte 8: answer: length is cut off"},
-	{"\x01\x01\x00\x01\x01\x01\x02\x01\x81\x80\x80\x02", "byte 8: answer: 4194305 bytes, want at most 4194304"},
-	{"\x01\x01\x00\x01\x01\x01\x02\x03\x00", "byte 8: 1 bytes after the end"},
-	{"\x01\x01\x00\x00\x00", "byte 4: 1 bytes after the end"},
+	{"\x01\x01\x00\x01\x01\x01\x02\x81\x02\x00", 7},         // status 257 of a request that was carried out
+	{"\x01\x01\x00\x01\x01\x01\x02\x01", 8},                 // answer: length is cut off
+	{"\x01\x01\x00\x01\x01\x01\x02\x01\x81\x80\x80\x02", 8}, // answer: 4194305 bytes, want at most 4194304
+	{"\x01\x01\x00\x01\x01\x01\x02\x03\x00", 8},             // 1 bytes after the end
+	{"\x01\x01\x00\x00\x00", 4},                             // 1 bytes after the end
 }
-
-const intSize = 32 << (^uint(0) >> 63)
 
 // huge is the number 2^64 - 1.
 var huge = strings.Repeat("\xff", 9) + "\x01"
 
 func TestRestoreSaysWhatIsWrong(t *testing.T) {
+	number := regexp.MustCompile(`[0-9]+`)
+	var messages strings.Builder
 	for _, m := range malformedSnapshots {
 		s := usedStore()
 		err := s.Restore(m.snapshot)
-		if want := "kv: malformed snapshot: " + m.reason; err == nil || err.Error() != want {
-			t.Errorf("%q: error %v, want %s", m.snapshot, err, want)
-		}
 		assertRefused(t, s, err)
+		if !slices.Contains(number.FindAllString(fmt.Sprint(err), -1), strconv.Itoa(m.offset)) {
+			t.Errorf("%q: error %v, want it to mention offset %d", m.snapshot, err, m.offset)
+		}
+		fmt.Fprintf(&messages, "%q\n\t%v\n", m.snapshot, err)
 	}
+	checkGolden(t, strings.ReplaceAll(messages.String(), strconv.Itoa(math.MaxInt), "MaxInt"))
 }
 
 // usedStore returns a store with keys, and with as many sessions as it has room for.

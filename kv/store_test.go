@@ -96,9 +96,9 @@ func TestAKeyCanBePutAgainOnceDeleted(t *testing.T) {
 
 func TestAMalformedCommandChangesNothing(t *testing.T) {
 	s := storeOf(t, "a", "1")
-	for _, m := range malformed {
-		if r := s.Apply(1, m.encoded); r != (kv.Result{Status: kv.Malformed}) {
-			t.Errorf("%q: result %+v", m.encoded, r)
+	for _, encoded := range malformed {
+		if r := s.Apply(1, encoded); r != (kv.Result{Status: kv.Malformed}) {
+			t.Errorf("%q: result %+v", encoded, r)
 		}
 	}
 	assertContent(t, s, []string{"a", "1"})

@@ -1,6 +1,23 @@
 package kv_test
 
-import "flag"
+import (
+	"flag"
+	"os"
+	"testing"
+)
 
-// go test ./... -update passes the flag to every package.
-var _ = flag.Bool("update", false, "rewrite golden files; this package has none")
+var update = flag.Bool("update", false, "rewrite golden files that contain wording")
+
+// checkGolden compares messages with the file testdata/TestName.txt. With -update it writes the file instead.
+func checkGolden(t *testing.T, messages string) {
+	t.Helper()
+	name := "testdata/" + t.Name() + ".txt"
+	if *update && !t.Failed() {
+		if err := os.WriteFile(name, []byte(messages), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(name); err != nil || string(want) != messages {
+		t.Errorf("%s differs (%v); if that is intended, run with -update. Got:\n%s", name, err, messages)
+	}
+}

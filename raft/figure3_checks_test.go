@@ -1,6 +1,7 @@
 package raft_test
 
 import (
+	"strings"
 	"testing"
 
 	"raftkv/raft"
@@ -91,7 +92,9 @@ func failsAtLast(t *testing.T, want string, servers ...*server) {
 			t.Fatal(err)
 		}
 	}
-	failsWith(t, judge.observe(servers[last]), want)
+	if err := judge.observe(servers[last]); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("failed with %v, want %q", err, want)
+	}
 }
 
 func passes(t *testing.T, servers ...*server) {

@@ -1,6 +1,9 @@
 package raft_test
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,15 +21,15 @@ func TestCheck_FindsStatesThatNoDiskMayReturn(t *testing.T) {
 		want  string
 	}{
 		{"terms that fall", raft.Durable{HardState: term(3), Entries: logOf(2, 1)},
-			raft.Persistence{}, "entry 2 has term 1, its predecessor 2"},
+			raft.Persistence{}, "2 1"},
 		{"an entry of the future", raft.Durable{HardState: term(1), Entries: logOf(1, 2)},
-			raft.Persistence{}, "the last entry is of term 2"},
+			raft.Persistence{}, "2"},
 		{"a sync of a future term", raft.Durable{HardState: term(1)},
-			raft.Persistence{HardState: term(2)}, "the disk holds term 2"},
+			raft.Persistence{HardState: term(2)}, "2"},
 		{"a sync of another vote",
 			raft.Durable{HardState: raft.HardState{CurrentTerm: 1, VotedFor: 2}},
 			raft.Persistence{HardState: raft.HardState{CurrentTerm: 1, VotedFor: 3}},
-			"voted for n2, the disk says n3"},
+			"n2 n3"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var n raft.Node
@@ -58,16 +61,16 @@ func TestCheckStep_FindsImpossibleSteps(t *testing.T) {
 		before, after *subject
 		want          string
 	}{
-		{"term back", followerIn(t, 4), followerIn(t, 3), "currentTerm went back"},
-		{"vote lost", voted, followerIn(t, 3), "the vote went from n3 to none"},
-		{"vote changed", candidateIn(t, 3), voted, "the vote went from n1 to n3"},
-		{"leader changed", committed, other, "the leader went from n2 to n3"},
-		{"leader deposed in its term", leading, following, "the leader went from n1 to n2"},
-		{"no election", restarted(leading), leading, "a follower became a leader without an election"},
-		{"commit back", committed, leaderless(committed), "commitIndex went from 2 to 0"},
-		{"commit rewritten", committed, rewritten(t), "entry 2 was rewritten"},
-		{"leader truncates", longer, leading, "the log ends at 2, before entry 3"},
-		{"leader rewrites", leading, leaderIn(t, 3, 2), "entry 1 was rewritten"},
+		{"term back", followerIn(t, 4), followerIn(t, 3), "4 3"},
+		{"vote lost", voted, followerIn(t, 3), "n3 none"},
+		{"vote changed", candidateIn(t, 3), voted, "n1 n3"},
+		{"leader changed", committed, other, "n2 n3"},
+		{"leader deposed in its term", leading, following, "n1 n2"},
+		{"no election", restarted(leading), leading, "follower leader"},
+		{"commit back", committed, leaderless(committed), "2 0"},
+		{"commit rewritten", committed, rewritten(t), "2"},
+		{"leader truncates", longer, leading, "2 3"},
+		{"leader rewrites", leading, leaderIn(t, 3, 2), "1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			failsWith(t, raft.CheckStep(&c.before.Node, &c.after.Node), c.want)
@@ -146,7 +149,7 @@ func TestInspector_FindsAReadThatSeesTooLittle(t *testing.T) {
 		t.Fatalf("read %d sees entry %d, and the inspector says %v", out.ReadThrough, out.ReadIndex, err)
 	}
 	out.ReadIndex = 0
-	failsWith(t, i.After(&n, &out), "read 1 is answered from entry 0, but 1 was committed when it came")
+	failsWith(t, i.After(&n, &out), "1 0")
 }
 
 // What a read must see does not depend on reads that come later, nor on those before a restart.
@@ -173,14 +176,14 @@ func TestInspector_KnowsWhatEachReadMustSee(t *testing.T) {
 		index   raft.Index
 		want    string
 	}{
-		{2, 0, "read 2 is answered from entry 0, but 1 was committed when it came"},
+		{2, 0, "2 0 1"},
 		{2, 1, ""},
-		{3, 1, "read 3 is answered from entry 1, but 2 was committed when it came"},
+		{3, 1, "3 1 2"},
 		{3, 2, ""},
 	} {
 		err := says(leader, raft.Output{ReadThrough: c.through, ReadIndex: c.index})
 		if c.want != "" {
-			failsWith(t, err, c.want)
+			t.Run(fmt.Sprint("read ", c.through), func(t *testing.T) { failsWith(t, err, c.want) })
 		} else if err != nil {
 			t.Errorf("reads through %d, from entry %d: %v", c.through, c.index, err)
 		}
@@ -192,9 +195,18 @@ func TestInspector_KnowsWhatEachReadMustSee(t *testing.T) {
 	}
 }
 
-func failsWith(t *testing.T, err error, want string) {
+// failsWith checks that err mentions the space-separated values. It compares the message with the golden file of t,
+// which -update rewrites.
+func failsWith(t *testing.T, err error, values string) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("failed with %v, want %q", err, want)
+	if err == nil {
+		t.Fatal("got no error")
 	}
+	words := regexp.MustCompile(`\w+`).FindAllString(err.Error(), -1)
+	for value := range strings.FieldsSeq(values) {
+		if !slices.Contains(words, value) {
+			t.Errorf("%q does not mention %s", err, value)
+		}
+	}
+	checkGolden(t, err.Error())
 }

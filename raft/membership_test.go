@@ -1,7 +1,9 @@
 package raft_test
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -103,15 +105,19 @@ func TestHasMajority_AnyTwoOverlap(t *testing.T) {
 }
 
 func TestMembership_String(t *testing.T) {
-	for want, m := range map[string]raft.Membership{
-		"nobody votes":                      {},
-		"n1 votes":                          {Voters: raft.SetOf(1)},
-		"n1 n2 vote, n3 n4 learn":           {Voters: raft.SetOf(1, 2), Learners: raft.SetOf(3, 4)},
-		"n1 and n2 vote jointly, n3 learns": {Voters: raft.SetOf(2), Outgoing: raft.SetOf(1), Learners: raft.SetOf(3)},
+	for _, c := range []struct {
+		name, servers string
+		m             raft.Membership
+	}{
+		{"empty", "", raft.Membership{}},
+		{"one voter", "n1", raft.Membership{Voters: raft.SetOf(1)}},
+		{"learners", "n1 n2 n3 n4", raft.Membership{Voters: raft.SetOf(1, 2), Learners: raft.SetOf(3, 4)}},
+		{"joint", "n1 n2 n3", raft.Membership{Voters: raft.SetOf(2), Outgoing: raft.SetOf(1), Learners: raft.SetOf(3)}},
 	} {
-		if got := m.String(); got != want {
-			t.Errorf("it says %q, want %q", got, want)
-		}
+		t.Run(c.name, func(t *testing.T) {
+			same(t, "servers", strings.Join(regexp.MustCompile(`n\d+`).FindAllString(c.m.String(), -1), " "), c.servers)
+			checkGolden(t, c.m.String())
+		})
 	}
 }
 

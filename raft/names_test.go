@@ -27,16 +27,24 @@ func TestNames(t *testing.T) {
 		{raft.MinElectionTimer, "minimum election"}, {raft.LeaseTimer, "lease"},
 		{raft.TransferTimer, "transfer"}, {raft.Timer(0), "Timer(0)"},
 		{raft.TimerCount, fmt.Sprintf("Timer(%d)", uint8(raft.TimerCount))},
-		{raft.NotLeader, "not the leader"}, {raft.Transferring, "the leader is handing over"},
-		{raft.TooManyProposals, "too many proposals wait to be committed"},
-		{raft.NoSuccessor, "not a voter that could lead instead"},
-		{raft.ChangePending, "the last change of the configuration is not over"},
-		{raft.NothingCommitted, "the leader has committed nothing in its term yet"},
-		{raft.NotCaughtUp, "a new voter has not caught up as a learner"},
-		{raft.NoMembership, "not a configuration that a cluster can have"},
 		{raft.Refusal(0), "Refusal(0)"},
 		{raft.None, "none"}, {raft.ServerID(63), "n63"},
 	} {
 		same(t, "name", c.value.String(), c.want)
+	}
+}
+
+// Every refusal has its own description.
+func TestRefusal_String(t *testing.T) {
+	seen := map[string]bool{}
+	for r := raft.NotLeader; r <= raft.NoMembership; r++ {
+		text := r.String()
+		t.Run(fmt.Sprint(uint8(r)), func(t *testing.T) {
+			if text == "" || seen[text] || text == fmt.Sprintf("Refusal(%d)", uint8(r)) {
+				t.Errorf("got %q, want a distinct description", text)
+			}
+			checkGolden(t, text)
+		})
+		seen[text] = true
 	}
 }

@@ -1,9 +1,40 @@
 package raft_test
 
-import "flag"
+import (
+	"flag"
+	"os"
+	"regexp"
+	"testing"
+)
 
 func init() {
-	flag.BoolFunc("update", "rewrite the output in the transcripts", func(value string) error {
+	flag.BoolFunc("update", "rewrite transcripts and testdata/messages.txt", func(value string) error {
 		return flag.Set("rewrite", value) // the flag of package datadriven
 	})
+}
+
+// checkGolden compares a message with the line for t in testdata/messages.txt. With -update it rewrites the line, or
+// appends one.
+func checkGolden(t *testing.T, message string) {
+	t.Helper()
+	const name = "testdata/messages.txt"
+	data, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(t.Name()) + `\t.*\n`)
+	got, want := t.Name()+"\t"+message+"\n", line.Find(data)
+	switch {
+	case got == string(want):
+		return
+	case t.Failed() || flag.Lookup("rewrite").Value.String() != "true":
+		t.Fatalf("got\n%swant\n%sIf that is intended, run with -update.", got, want)
+	case want == nil:
+		data = append(data, got...)
+	default:
+		data = line.ReplaceAllLiteral(data, []byte(got))
+	}
+	if err := os.WriteFile(name, data, 0o666); err != nil {
+		t.Fatal(err)
+	}
 }
