@@ -4,7 +4,7 @@ import (
 	"raftkv/sim/record"
 )
 
-// cell is the value of one key, if any, in the judges' model of the store. The model is written
+// cell is the value of one key, if any, in the checker's model of the store. The model is written
 // from what the store promises its clients, not from the store's code.
 type cell struct {
 	present bool

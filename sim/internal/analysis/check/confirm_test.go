@@ -116,7 +116,7 @@ func TestClocks(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			var j Judges
+			var j Checker
 			j.Reset(unasked)
 			j.ExpectStickiness(raft.SetOf(n1, n2, n3), raft.SetOf(n1, n2, n3))
 			j.ExpectClocks(Clocks{MinElection: lease, Lease: test.lease})
@@ -143,7 +143,7 @@ func TestVotersBeforeAChangeConfirmRead(t *testing.T) {
 			"has confirmed that in time"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			var j Judges
+			var j Checker
 			j.Reset(unasked)
 			j.AllowAnyRaft(false)
 			j.ExpectClocks(Clocks{MinElection: 50 * vtime.Millisecond})

@@ -248,7 +248,7 @@ func (s *story) distrusts(id raft.ServerID) {
 // While all agree on the log, no panic comes of a disk, whatever that has forgotten, nor does an answer that the
 // store should not have given.
 func TestDamageExcusesNothingElse(t *testing.T) {
-	var j Judges
+	var j Checker
 	j.Reset(0)
 	j.ExcuseDamage()
 	observe(&j, tell(func(s *story) {
@@ -257,7 +257,7 @@ func TestDamageExcusesNothingElse(t *testing.T) {
 		s.loses(0)
 		s.put(record.Record{Kind: record.Panicked, Server: n1, Text: "oops"})
 	}))
-	j.fail(Linearizability, "a put of a key that exists was done")
+	j.report.fail(Linearizability, "a put of a key that exists was done")
 	for _, c := range []Check{NoPanic, Linearizability} {
 		if got := j.Status(c); got != Violated {
 			t.Errorf("%v is %v, want violated", c, got)
@@ -293,7 +293,7 @@ func TestDamageExcusesWhatComesOfIt(t *testing.T) {
 		{"damage of which nothing has come", true, bug, Violated},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			var j Judges
+			var j Checker
 			j.Reset(unasked)
 			if test.unrestricted {
 				j.ExcuseDamage()

@@ -6,6 +6,23 @@ import (
 	"raftkv/sim/record"
 )
 
+// A diskChecker checks writes, syncs, and what a disk returns after a crash or damage (Durability).
+// It keeps the disks in the view up to date.
+type diskChecker struct {
+	family
+	anyDamage bool // disks may lose more than any Raft implementation can tolerate
+	restarts  [raft.MaxServers + 1]restart
+}
+
+func (c *diskChecker) reset(f family) { *c = diskChecker{family: f} }
+
+// forgetLogs follows [view.forgetLogs].
+func (c *diskChecker) forgetLogs() {
+	for id := range c.restarts {
+		c.tree.remap(&c.restarts[id].snapshot)
+	}
+}
+
 // disk has the possible states of a server's disk: the one that the disk last reported to the
 // server, and the one after each write issued since. Only a report of the disk or a restart shows
 // which of these it is: a server that is paused or crashes may never hear of a sync.
@@ -36,11 +53,6 @@ func (w *diskState) replace(from raft.Index) {
 	if from != 0 && (w.replacedFrom == 0 || from < w.replacedFrom) {
 		w.replacedFrom = from
 	}
-}
-
-func (d *disk) reset() {
-	d.durable, d.lostThrough = diskState{}, 0
-	d.pending = d.pending[:0]
 }
 
 // newest returns what the disk holds once all writes are durable.
@@ -83,34 +95,20 @@ func (v vote) inWords(own *vocabulary.Vocabulary) string {
 
 // addWrite adds a new write, and returns what the disk will hold after it. At first that is the
 // same as after the write before.
-func (j *Judges) addWrite(r *record.Record, s *server) *diskState {
+func (c *diskChecker) addWrite(r *record.Record, s *server) *diskState {
 	s.disk.pending = append(s.disk.pending, *s.disk.newest())
 	w := s.disk.newest()
-	w.logUnknown = w.logUnknown || j.slots.isUsed() // it holds what was accepted, and no log
+	w.logUnknown = w.logUnknown || c.usesSlots // it holds what was accepted, and no log
 	if r.Number <= w.number {
-		j.fail(Monotonic, "%v issues write %d after write %d", s.id, r.Number, w.number)
+		c.fail(Monotonic, "%v issues write %d after write %d", s.id, r.Number, w.number)
 	}
 	w.number, w.replacedFrom = max(w.number, r.Number), 0
 	return w
 }
 
-func (j *Judges) onWritten(r *record.Record, s *server) {
-	w := j.addWrite(r, s)
-	s.noteAcceptancesWritten(w.number)
-	if r.Term != 0 {
-		j.judgeVoteWritten(s, w.vote, vote{term: r.Term, candidate: r.Peer})
-		w.vote = vote{term: r.Term, candidate: r.Peer}
-	}
-	if s.unwrittenChange != empty {
-		j.judgeChange(s)
-	}
-	if s.unwrittenProposal.index != 0 {
-		j.judgeProposedChange(s)
-	}
-	if r.Index == 0 {
-		return
-	}
-	if w.logUnknown = !j.canWrite(r, s, w); !w.logUnknown {
+// onEntriesWritten notes that the write w contains log entries.
+func (c *diskChecker) onEntriesWritten(r *record.Record, s *server, w *diskState) {
+	if w.logUnknown = !c.canWrite(r, s, w); !w.logUnknown {
 		w.replace(r.Index)
 		w.log = s.tip()
 	}
@@ -119,49 +117,46 @@ func (j *Judges) onWritten(r *record.Record, s *server) {
 // canWrite checks that a write brings the end of the server's log, and continues what was written
 // before. If not, or if the server's log is not known, the log on disk is not known either. If the
 // log on disk was not known, it is now: it is the server's log.
-func (j *Judges) canWrite(r *record.Record, s *server, w *diskState) bool {
+func (c *diskChecker) canWrite(r *record.Record, s *server, w *diskState) bool {
 	last := s.last()
 	switch {
 	case s.logUnknown:
 		return false
 	case r.Index > last+1 || r.Index+raft.Index(r.Count) != last+1:
-		j.fail(Durability, "%v writes %d entries from %v on, but its log ends with "+
+		c.fail(Durability, "%v writes %d entries from %v on, but its log ends with "+
 			"%v", s.id, r.Count, r.Index, last)
 		return false
 	case r.Index <= s.log.base: // the entries before it are forgotten
-	case !w.logUnknown && !j.tree.begins(w.log, *s.log.at(r.Index - 1)):
-		j.fail(Durability, "%v writes from %v on, but never wrote what its log holds "+
+	case !w.logUnknown && !c.tree.begins(w.log, *s.log.at(r.Index - 1)):
+		c.fail(Durability, "%v writes from %v on, but never wrote what its log holds "+
 			"before it", s.id, r.Index)
 		return false
 	}
 	return true
 }
 
-// onPersisted handles a sync: all writes through a number are durable. They became durable one
-// after the other, so an entry that a later write of the same sync replaced was durable too.
-func (j *Judges) onPersisted(r *record.Record, s *server) {
-	s.held.owed = owedResponse{}
+// onPersisted checks a sync of all writes through a number, and reports whether they really are
+// durable. The writes became durable in order, so an entry that a later write of the same sync
+// replaced was durable too.
+func (c *diskChecker) onPersisted(r *record.Record, s *server) (durable bool) {
 	d := &s.disk
 	if r.Number < d.durable.number {
-		j.fail(Monotonic, "the disk of %v holds write %d, after it held write %d",
+		c.fail(Monotonic, "the disk of %v holds write %d, after it held write %d",
 			s.id, r.Number, d.durable.number)
-		return
+		return false
 	}
 	if last := d.newest().number; r.Number > last {
-		j.fail(Durability, "the disk of %v is said to hold write %d, but write %d is the last",
+		c.fail(Durability, "the disk of %v is said to hold write %d, but write %d is the last",
 			s.id, r.Number, last)
-		return
+		return false
 	}
-	count, said, base := 0, &d.durable, d.durable.base
+	count, said := 0, &d.durable
 	for ; count < len(d.pending) && d.pending[count].number <= r.Number; count++ {
 		if said = &d.pending[count]; r.Number > d.lostThrough {
-			j.setDurable(s, said)
+			c.setDurable(s, said)
 		}
 	}
-	if r.Number > d.lostThrough {
-		j.noteAcceptancesDurable(s, r.Number)
-	}
-	j.judgePersisted(r, s, said)
+	c.checkPersisted(r, s, said)
 	switch {
 	case r.Number <= d.lostThrough:
 	case count == len(d.pending):
@@ -169,32 +164,30 @@ func (j *Judges) onPersisted(r *record.Record, s *server) {
 	default:
 		d.pending = append(d.pending[:0], d.pending[count:]...)
 	}
-	if d.durable.base > base {
-		j.forgetLogs()
-	}
+	return r.Number > d.lostThrough
 }
 
 // setDurable records what the disk holds now.
-func (j *Judges) setDurable(s *server, now *diskState) {
+func (c *diskChecker) setDurable(s *server, now *diskState) {
 	s.disk.durable = *now
 	if now.logUnknown {
-		j.unknownDisks = j.unknownDisks.With(s.id)
+		c.unknownDisks = c.unknownDisks.With(s.id)
 		return
 	}
-	j.unknownDisks = j.unknownDisks.Without(s.id)
-	j.tree.noteOnDisk(now.log, s.id)
+	c.unknownDisks = c.unknownDisks.Without(s.id)
+	c.tree.noteOnDisk(now.log, s.id)
 }
 
-// judgePersisted checks that the server wrote the state that the disk reports as durable.
-func (j *Judges) judgePersisted(r *record.Record, s *server, d *diskState) {
-	j.exercised[Durability]++
+// checkPersisted checks that the server wrote the state that the disk reports as durable.
+func (c *diskChecker) checkPersisted(r *record.Record, s *server, d *diskState) {
+	c.exercised[Durability]++
 	if told := (vote{term: r.Term, candidate: r.Peer}); told != d.vote {
-		j.fail(Durability, "the disk of %v is said to hold %v, but %v was written",
+		c.fail(Durability, "the disk of %v is said to hold %v, but %v was written",
 			s.id, told, d.vote)
 	}
-	last := &j.tree.nodes[d.log]
+	last := &c.tree.nodes[d.log]
 	if (r.Index != last.index || r.EntryTerm != last.term) && !d.logUnknown {
-		j.fail(Durability, "the disk of %v is said to hold a log through %v of %v, "+
-			"but %v is the last that was written", s.id, r.Index, r.EntryTerm, j.tree.end(d.log))
+		c.fail(Durability, "the disk of %v is said to hold a log through %v of %v, "+
+			"but %v is the last that was written", s.id, r.Index, r.EntryTerm, c.tree.end(d.log))
 	}
 }

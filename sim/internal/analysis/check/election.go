@@ -2,11 +2,29 @@ package check
 
 import (
 	"slices"
-	"sort"
 
 	"raftkv/raft"
 	"raftkv/sim/record"
 )
+
+// An electionChecker checks terms, votes, Election Safety, and Leader Completeness.
+type electionChecker struct {
+	family
+	stickiness *stickinessChecker
+	voters     [raft.MaxServers + 1]voter
+}
+
+func (c *electionChecker) reset(f family, stickiness *stickinessChecker) {
+	c.family, c.stickiness = f, stickiness
+	for id := range c.voters {
+		c.voters[id] = voter{sent: c.voters[id].sent[:0]}
+	}
+}
+
+func (c *electionChecker) endIncarnation(s *server) {
+	v := &c.voters[s.id]
+	v.received, v.lastGranted, v.written = receivedVotes{}, vote{}, givenVote{}
+}
 
 // election is an election and what followed from it. The elections are in the order of their terms,
 // not of time: delayed votes may elect the leader of term 4 after the leader of term 5.
@@ -32,104 +50,118 @@ type commit struct {
 	leader raft.ServerID
 }
 
-func (j *Judges) onBecameLeader(r *record.Record, s *server) {
-	s.ledTerm = r.Term
-	j.noteRival(s)
-	s.leadsTerm, s.waitingReads = r.Term, 0
-	j.leaderships[s.id] = leadership{electedAt: r.At, confirmedAt: r.At}
-	j.judgeMajority(s, r.Term)
-	j.judgeVoteSent(s, vote{term: r.Term, candidate: s.id})
-	first, after := j.electionsIn(r.Term)
-	j.judgeElection(s, j.elections[first:after])
+// hasCurrentTerm has a bit for each kind of record that contains the server's currentTerm. A
+// message has the term in which it was created: if it waited for the disk, it may leave in a later
+// one.
+const hasCurrentTerm uint64 = 1<<record.TimerFired | 1<<record.BecameFollower |
+	1<<record.BecameCandidate | 1<<record.BecameLeader | 1<<record.LearnedLeader |
+	1<<record.Truncated | 1<<record.Appended | 1<<record.Committed | 1<<record.Applied |
+	1<<record.Written | 1<<record.Refused | 1<<record.SnapshotTaken | 1<<record.SnapshotInstalled
+
+// checkTerm checks that currentTerm does not fall during a life of the server (§5.1). Across a
+// crash, Durability checks the same for what was on disk; no more than that was promised to anyone.
+func (c *electionChecker) checkTerm(r *record.Record, s *server) {
+	if r.Term != s.term || r.Term == 0 {
+		c.checkNewTerm(r, s)
+	} else {
+		c.exercised[Monotonic]++
+	}
+}
+
+func (c *electionChecker) checkNewTerm(r *record.Record, s *server) {
+	if r.Kind == record.Written && r.Term == 0 {
+		return // only entries are written
+	}
+	if r.Kind == record.Written && c.threads {
+		return // the term is current once the disk has it: see checkVoteWritten
+	}
+	c.exercised[Monotonic]++
+	if r.Term < s.term {
+		c.fail(Monotonic, "the term of %v falls from %d to %d", s.id, s.term, r.Term)
+	}
+	s.term = r.Term
+}
+
+// onBecameLeader checks an election and adds it to the view.
+func (c *electionChecker) onBecameLeader(r *record.Record, s *server) {
+	c.checkMajority(s, r.Term)
+	c.checkVoteSent(s, vote{term: r.Term, candidate: s.id})
+	first, after := c.electionsIn(r.Term)
+	c.checkElection(s, c.elections[first:after])
 	elected := election{term: r.Term, leader: s.id, log: s.tip(), logKnown: !s.logUnknown}
 	if first > 0 {
-		j.judgeCompleteness(&elected, j.elections[first-1].highestCommit)
+		c.checkCompleteness(&elected, c.elections[first-1].highestCommit)
 	}
 	if after > 0 {
-		elected.highestCommit = j.elections[after-1].highestCommit
+		elected.highestCommit = c.elections[after-1].highestCommit
 	}
-	j.elections = slices.Insert(j.elections, after, elected)
-	j.catchUp = catchUp{leader: s.id, term: r.Term}
-	if j.newestLeader = s; first < after || after < len(j.elections)-1 {
-		j.newestLeader = &j.servers[raft.None]
+	c.elections = slices.Insert(c.elections, after, elected)
+	if c.newestLeader = s; first < after || after < len(c.elections)-1 {
+		c.newestLeader = &c.servers[raft.None]
 	}
 }
 
-// electionsIn returns where the elections of a term are, or would be: from first to before after.
-func (j *Judges) electionsIn(term raft.Term) (first, after int) {
-	first = len(j.elections)
-	// The term is nearly always the newest one, or a still newer one.
-	for first > 0 && j.elections[first-1].term == term {
-		first--
-	}
-	if first > 0 && j.elections[first-1].term > term {
-		first = sort.Search(first, func(i int) bool { return j.elections[i].term >= term })
-	}
-	after = first
-	for after < len(j.elections) && j.elections[after].term == term {
-		after++
-	}
-	return first, after
-}
-
-// judgeElection checks Election Safety. A server does not win its own term a second time either: it
+// checkElection checks Election Safety. A server does not win its own term a second time either: it
 // starts each election in a new term, and remembers its term through a crash.
-func (j *Judges) judgeElection(s *server, others []election) {
-	j.exercised[ElectionSafety]++
+func (c *electionChecker) checkElection(s *server, others []election) {
+	c.exercised[ElectionSafety]++
 	if len(others) == 0 {
 		return
 	}
 	if other := others[0]; other.leader != s.id {
-		j.fail(ElectionSafety, "%v and %v both lead %v", other.leader, s.id, other.term)
+		c.fail(ElectionSafety, "%v and %v both lead %v", other.leader, s.id, other.term)
 		return
 	}
-	j.fail(ElectionSafety, "%v is elected in %v a second time", s.id, s.leadsTerm)
+	c.fail(ElectionSafety, "%v is elected in %v a second time", s.id, s.leadsTerm)
 }
 
-// judgeKnownLeader checks that the server that a follower takes for the leader of its term has been
+// checkKnownLeader checks that the server that a follower takes for the leader of its term has been
 // elected in that term.
-func (j *Judges) judgeKnownLeader(r *record.Record, s *server) {
+func (c *electionChecker) checkKnownLeader(r *record.Record, s *server) {
 	if r.Peer == raft.None {
 		return
 	}
-	j.exercised[ElectionSafety]++
-	first, after := j.electionsIn(r.Term)
-	for _, e := range j.elections[first:after] {
+	c.exercised[ElectionSafety]++
+	first, after := c.electionsIn(r.Term)
+	for _, e := range c.elections[first:after] {
 		if e.leader == r.Peer {
 			return
 		}
 	}
-	j.fail(ElectionSafety, "%v takes %v for the leader of %v, in which that was not elected",
+	c.fail(ElectionSafety, "%v takes %v for the leader of %v, in which that was not elected",
 		s.id, r.Peer, r.Term)
 }
 
-// judgeLaterLeaders checks Leader Completeness when a leader commits: servers that already lead
+// checkLaterLeaders checks Leader Completeness when a leader commits: servers that already lead
 // higher terms must have had the entry when they were elected.
 //
 // It stops at an election whose highestCommit reaches as far, since that commit has been compared
 // with all later leaders. If the new commit were on a different log, two of the terms up to there
 // would contradict each other, and the higher of the two has already failed.
-func (j *Judges) judgeLaterLeaders(c commit) {
-	_, after := j.electionsIn(c.term)
-	for i := after - 1; i < len(j.elections) && j.elections[i].highestCommit.index < c.index; i++ {
-		j.elections[i].highestCommit = c
-		if i+1 < len(j.elections) {
-			j.judgeCompleteness(&j.elections[i+1], c)
+func (c *electionChecker) checkLaterLeaders(latest commit) {
+	_, after := c.electionsIn(latest.term)
+	for i := after - 1; i < len(c.elections); i++ {
+		if c.elections[i].highestCommit.index >= latest.index {
+			return
+		}
+		c.elections[i].highestCommit = latest
+		if i+1 < len(c.elections) {
+			c.checkCompleteness(&c.elections[i+1], latest)
 		}
 	}
 }
 
-// judgeCompleteness checks Leader Completeness by term, not by time: a leader has what is committed
+// checkCompleteness checks Leader Completeness by term, not by time: a leader has what is committed
 // in lower terms, whenever that happens.
-func (j *Judges) judgeCompleteness(elected *election, c commit) {
-	if c.index == 0 || !elected.logKnown || j.slots.isUsed() {
+func (c *electionChecker) checkCompleteness(elected *election, earlier commit) {
+	if earlier.index == 0 || !elected.logKnown || c.usesSlots {
 		return
 	}
-	j.exercised[LeaderCompleteness]++
-	if j.tree.begins(elected.log, c.log) {
+	c.exercised[LeaderCompleteness]++
+	if c.tree.begins(elected.log, earlier.log) {
 		return
 	}
-	lacked := j.tree.end(j.tree.firstMissing(elected.log, c.log))
-	j.fail(LeaderCompleteness, "%v was elected in %v without %v, which %v had %s in %v",
-		elected.leader, elected.term, lacked, c.leader, j.own.HasCommitted, c.term)
+	lacked := c.tree.end(c.tree.firstMissing(elected.log, earlier.log))
+	c.fail(LeaderCompleteness, "%v was elected in %v without %v, which %v had %s in %v",
+		elected.leader, elected.term, lacked, earlier.leader, c.own.HasCommitted, earlier.term)
 }

@@ -1,7 +1,7 @@
 package check
 
-// Remember tells, after Reset, how many requests the judges know at the least.
-func (j *Judges) Remember(least uint64) { j.requests.keep = least }
+// Remember sets the minimum number of requests that c keeps. Call it after Reset.
+func (c *Checker) Remember(least uint64) { c.view.requests.keep = least }
 
-// Forgotten returns how many requests they know no more.
-func (j *Judges) Forgotten() uint64 { return j.requests.first }
+// Forgotten returns the number of requests that c has dropped.
+func (c *Checker) Forgotten() uint64 { return c.view.requests.first }

@@ -53,17 +53,18 @@ func (l *load) begin() []record.Record {
 }
 
 // entries is how many entries the judges have room for.
-func (j *Judges) entries() int {
-	most := max(cap(j.tree.nodes), cap(j.tree.tops.items), cap(j.committed.items), cap(j.applied.items))
-	for id := range j.servers {
-		most = max(most, cap(j.servers[id].log.items))
+func (j *Checker) entries() int {
+	most := max(cap(j.view.tree.nodes), cap(j.view.tree.tops.items), cap(j.view.committed.items),
+		cap(j.commit.applied.items))
+	for id := range j.view.servers {
+		most = max(most, cap(j.view.servers[id].log.items))
 	}
 	return most
 }
 
 func TestMemoryIsFlatWhereLogsAreCompacted(t *testing.T) {
 	var l load
-	var j Judges
+	var j Checker
 	j.Reset(unasked)
 	observe(&j, l.begin())
 	for range 20 {
@@ -107,18 +108,18 @@ func TestTheHorizonIsThatOfTheSlowest(t *testing.T) {
 		{"entry 7 may be named", nil, 7, 7},
 	} {
 		var l load
-		var j Judges
+		var j Checker
 		j.Reset(unasked)
-		j.lowestRequested = test.ask
+		j.view.requests.lowestIndex = test.ask
 		observe(&j, l.begin())
 		for range 10 {
 			observe(&j, l.goOn(test.late...))
 		}
-		if got := j.horizon(); got != test.want {
+		if got := j.view.horizon(); got != test.want {
 			t.Errorf("%s: the horizon is %d, want %d", test.name, got, test.want)
 		}
-		if j.committed.base > test.want {
-			t.Errorf("%s: %d is forgotten", test.name, j.committed.base)
+		if j.view.committed.base > test.want {
+			t.Errorf("%s: %d is forgotten", test.name, j.view.committed.base)
 		}
 	}
 }
@@ -144,14 +145,14 @@ func TestWhoForgetsStillConvicts(t *testing.T) {
 		}},
 	} {
 		var l load
-		var j Judges
+		var j Checker
 		j.Reset(unasked | lemmas)
 		observe(&j, l.begin())
 		for range 50 {
 			observe(&j, l.goOn())
 		}
-		if j.First() != nil || j.committed.base == 0 {
-			t.Fatalf("%s: %+v, forgotten through %d", test.name, j.First(), j.committed.base)
+		if j.First() != nil || j.view.committed.base == 0 {
+			t.Fatalf("%s: %+v, forgotten through %d", test.name, j.First(), j.view.committed.base)
 		}
 		l.records = l.records[:0]
 		test.tale(&l)
@@ -174,7 +175,7 @@ func TestALateVoteOutlastsTheLog(t *testing.T) {
 			"of term 1"},
 	} {
 		var l load
-		var j Judges
+		var j Checker
 		j.Reset(^SetOf(VoteUpToDate))
 		j.AllowAnyRaft(false)
 		j.AllowThreads()
@@ -186,7 +187,7 @@ func TestALateVoteOutlastsTheLog(t *testing.T) {
 		for range 10 {
 			observe(&j, l.goOn())
 		}
-		if j.committed.base == 0 {
+		if j.view.committed.base == 0 {
 			t.Fatal("nothing is forgotten")
 		}
 		l.records = l.records[:0]

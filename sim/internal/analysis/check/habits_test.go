@@ -59,8 +59,8 @@ func (s *story) wouldVoteIn(term raft.Term) {
 }
 
 func TestHabits(t *testing.T) {
-	testVerdicts(t, habitVerdicts, func(records []record.Record) *Judges {
-		var j Judges
+	testVerdicts(t, habitVerdicts, func(records []record.Record) *Checker {
+		var j Checker
 		j.Reset(unasked)
 		j.AllowAnyRaft(false)
 		j.ExpectStickiness(raft.SetOf(n3), raft.SetOf(n3))

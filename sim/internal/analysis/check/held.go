@@ -30,46 +30,15 @@ func indexOf(r *record.Record, among []heldMessage) int {
 	return -1
 }
 
-// owedResponse is a response that a server owes to another; the zero value is none.
-type owedResponse struct {
-	message raft.MessageType
-	to      raft.ServerID
-}
-
-// isGivenBy reports whether the message is the response. Some Rafts answer a snapshot like entries.
-func (o owedResponse) isGivenBy(r *record.Record) bool {
-	return o.to == r.Peer && (o.message == r.Message ||
-		o.message == raft.InstallSnapshotResponse && r.Message == raft.AppendEntriesResponse)
-}
-
-// heldMessages are the messages of a server that wait for its disk and are lost in a crash, and
-// what else the server may send.
+// heldMessages are the messages of one server that wait for its disk. A crash loses them.
 type heldMessages struct {
-	waiting       []heldMessage // of the present life
-	lost          []heldMessage // of the previous life, never sent
-	owed          owedResponse  // the next message that it must send or hold
-	candidateTerm raft.Term     // the last term of this life in which it was a candidate
+	waiting       []heldMessage // of the current incarnation
+	lost          []heldMessage // of the previous incarnation, never sent
+	candidateTerm raft.Term     // the last term in which the current incarnation was a candidate
 }
 
 func (l *heldMessages) reset() {
-	l.waiting, l.lost = l.waiting[:0], l.lost[:0]
-	l.owed, l.candidateTerm = owedResponse{}, 0
-}
-
-// crash ends a life of the server. The messages of the life before that are forgotten.
-func (l *heldMessages) crash() {
-	l.waiting, l.lost = l.lost[:0], l.waiting
-	l.owed, l.candidateTerm = owedResponse{}, 0
-}
-
-// isEmpty reports whether no message waits, and none did when the previous life ended.
-func (l *heldMessages) isEmpty() bool { return len(l.waiting)+len(l.lost) == 0 }
-
-// add adds a message that waits for the disk.
-func (l *heldMessages) add(r *record.Record) {
-	l.takeOwed(r)
-	l.recreate(r)
-	l.waiting = append(l.waiting, heldMessageOf(r))
+	l.waiting, l.lost, l.candidateTerm = l.waiting[:0], l.lost[:0], 0
 }
 
 // recreate notes that the server has created a message of its previous life again, so that it may
@@ -77,16 +46,6 @@ func (l *heldMessages) add(r *record.Record) {
 func (l *heldMessages) recreate(r *record.Record) {
 	for len(l.lost) > 0 && removeFrom(&l.lost, r) {
 	}
-}
-
-// takeOwed reports whether the message is the response that the server owes. If so, the server owes
-// none any more.
-func (l *heldMessages) takeOwed(r *record.Record) bool {
-	ok := l.owed.isGivenBy(r)
-	if ok {
-		l.owed = owedResponse{}
-	}
-	return ok
 }
 
 // removeFrom removes the message from those that wait, and reports whether it was there.
@@ -101,19 +60,41 @@ func removeFrom(waiting *[]heldMessage, r *record.Record) bool {
 	return true
 }
 
-// judgeHeld checks that a message that waited for the disk when its server crashed is not sent.
+// onStopped marks the waiting messages of s as lost, and forgets those of the incarnation before.
+func (c *promiseChecker) onStopped(s *server) {
+	l := &c.held[s.id]
+	l.waiting, l.lost, l.candidateTerm = l.lost[:0], l.waiting, 0
+}
+
+func (c *promiseChecker) onBecameCandidate(r *record.Record) {
+	c.held[r.Server].candidateTerm = r.Term
+}
+
+func (c *promiseChecker) onHeld(r *record.Record, s *server) {
+	l := &c.held[s.id]
+	l.recreate(r)
+	l.waiting = append(l.waiting, heldMessageOf(r))
+}
+
+// hasHeld reports whether s has waiting or lost messages. If not, checkHeld has nothing to do.
+func (c *promiseChecker) hasHeld(s *server) bool {
+	l := &c.held[s.id]
+	return len(l.waiting)+len(l.lost) > 0
+}
+
+// checkHeld checks that a message that waited for the disk when its server crashed is not sent.
 // What it promised may be durable after the restart, but the server no longer knows of the message.
 // It reports whether the message has waited in this life.
-func (j *Judges) judgeHeld(r *record.Record, s *server) (waited bool) {
-	l := &s.held
+func (c *promiseChecker) checkHeld(r *record.Record, s *server) (waited bool) {
+	l := &c.held[s.id]
 	switch {
 	case removeFrom(&l.waiting, r):
 		return true
-	case l.takeOwed(r):
+	case s.owed.isGivenBy(r):
 		l.recreate(r)
 	case r.Message == raft.RequestVote && r.Term == l.candidateTerm:
 	case indexOf(r, l.lost) >= 0:
-		j.fail(Durability, "%v sends %v the %v of %v that waited for its disk in an earlier "+
+		c.fail(Durability, "%v sends %v the %v of %v that waited for its disk in an earlier "+
 			"life", s.id, r.Peer, r.Message, r.Term)
 	}
 	return false

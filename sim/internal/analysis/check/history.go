@@ -27,7 +27,7 @@ type KeyVerdict struct {
 	Message string
 }
 
-// Judge looks for an order of the requests for each key, as [Judges.Finish] does, and returns a
+// Judge looks for an order of the requests for each key, as [Checker.Finish] does, and returns a
 // verdict for each key without one, in the order of the keys' bytes.
 func (h *History) Judge() (verdicts []KeyVerdict) {
 	requests := make(map[string][]*record.Operation)

@@ -85,9 +85,9 @@ func (req *request) isForKey() bool {
 }
 
 // noteKeyInvoked handles a new request for a key.
-func (j *Judges) noteKeyInvoked(req *request) {
-	req.key = j.keys.place(req.Key)
-	s := &j.keys.all[req.key]
+func (c *linearizabilityChecker) noteKeyInvoked(req *request) {
+	req.key = c.keys.place(req.Key)
+	s := &c.keys.all[req.key]
 	req.toldBefore, req.alone = s.highestTold, s.open == 0
 	s.known++
 	s.open++
@@ -96,33 +96,33 @@ func (j *Judges) noteKeyInvoked(req *request) {
 
 // noteKeyReturned handles the end of a request for a key: its client knows the outcome, or gives
 // up.
-func (j *Judges) noteKeyReturned(req *request, r *record.Record) {
+func (c *linearizabilityChecker) noteKeyReturned(req *request, r *record.Record) {
 	if !req.open || !req.isForKey() {
 		return
 	}
-	req.End(r, j.records)
-	s := &j.keys.all[req.key]
+	req.End(r, c.records)
+	s := &c.keys.all[req.key]
 	s.open--
 	switch {
-	case req.Outcome == record.Unknown, j.isFromBefore(req):
+	case req.Outcome == record.Unknown, c.isFromBefore(req):
 		s.uncertain = s.uncertain || req.Action != record.Get
-	case req.stale && req.Outcome.Answered(): // it says nothing of this moment: see judgeStale
+	case req.stale && req.Outcome.Answered(): // it says nothing of this moment: see checkStale
 	case req.Outcome.Answered():
-		j.judgeKeyAnswer(req, r, s)
+		c.checkKeyAnswer(req, r, s)
 	case req.doneAt != 0:
-		j.keys.markUnexplained(req.key) // it was done, but its client is told that it was not
+		c.keys.markUnexplained(req.key) // it was done, but its client is told that it was not
 	}
 }
 
-// judgeKeyAnswer judges an answer of the store. The answer also shows what the key held, if no
+// checkKeyAnswer checks an answer of the store. The answer also shows what the key held, if no
 // other request for the key was open.
-func (j *Judges) judgeKeyAnswer(req *request, r *record.Record, s *keyHistory) {
-	if !j.off.Has(Linearizability) {
-		j.exercised[Linearizability]++
+func (c *linearizabilityChecker) checkKeyAnswer(req *request, r *record.Record, s *keyHistory) {
+	if !c.off.Has(Linearizability) {
+		c.exercised[Linearizability]++
 	}
-	at, explained := j.explains(req, r)
+	at, explained := c.explains(req, r)
 	if !explained {
-		j.keys.markUnexplained(req.key)
+		c.keys.markUnexplained(req.key)
 	}
 	s.highestTold = max(s.highestTold, at)
 	alone := req.alone && s.lastInvoked == req.Invoked
@@ -133,14 +133,16 @@ func (j *Judges) judgeKeyAnswer(req *request, r *record.Record, s *keyHistory) {
 
 // explains reports whether an answer is the result that the request has in the log, and at which
 // index.
-func (j *Judges) explains(req *request, r *record.Record) (at raft.Index, explained bool) {
+func (c *linearizabilityChecker) explains(
+	req *request, r *record.Record,
+) (at raft.Index, explained bool) {
 	if isRead(&req.Operation) {
 		at = req.Position.Index
-		held, known := j.valueAt(req, at)
+		held, known := c.valueAt(req, at)
 		_, ok := held.answers(&req.Operation)
 		return at, known && ok && at >= req.toldBefore
 	}
-	expected := j.expected(r)
+	expected := c.expected(r)
 	if expected.outcome != req.Outcome || expected.value != req.Read || req.doneAt == 0 {
 		return 0, false
 	}
@@ -150,26 +152,12 @@ func (j *Judges) explains(req *request, r *record.Record) (at raft.Index, explai
 // isRead reports whether the answer comes from a store alone, without an entry for the request.
 func isRead(o *record.Operation) bool { return o.Position.Index != 0 && o.Position.Term == 0 }
 
-// valueAt returns what the key of a request held after the entry at index, if that is known.
-// Changes from before the request was made may be forgotten.
-func (j *Judges) valueAt(req *request, index raft.Index) (c cell, known bool) {
-	w := j.model.cells[req.Key]
-	forgotten := w.by > index && index < req.since && !req.stale
-	if index > j.lastCommitted() || j.model.unknown || forgotten {
-		return cell{}, false
-	}
-	for w.by > index {
-		w = j.commitment(w.by).previous
-	}
-	return w.cell, true
-}
-
-// judgeEffect checks that a change in the log comes from a request that is done once.
-func (j *Judges) judgeEffect(c *command, expected reply, req *request) {
+// checkEffect checks that a change in the log comes from a request that is done once.
+func (c *linearizabilityChecker) checkEffect(cmd *command, expected reply, req *request) {
 	changes := expected.outcome == record.OK &&
-		(c.action.SetsValue() || c.action == record.Delete)
+		(cmd.action.SetsValue() || cmd.action == record.Delete)
 	if changes && (req.Invoked == 0 || req.doneAt != 0 || req.notDone != 0) {
-		j.keys.markUnexplained(j.keys.place(c.key))
+		c.keys.markUnexplained(c.keys.place(cmd.key))
 	}
 }
 
@@ -191,19 +179,19 @@ func valueLeft(o *record.Operation) (c cell, tells bool) {
 // forgetKeyRequest handles a request for a key that is being forgotten. If the log does not explain
 // the key, it is judged now, and given up. A key that is certainly missing is forgotten along with
 // its last request.
-func (j *Judges) forgetKeyRequest(req *request) {
-	s := &j.keys.all[req.key]
+func (c *linearizabilityChecker) forgetKeyRequest(req *request) {
+	s := &c.keys.all[req.key]
 	if s.unexplained && !s.givenUp {
-		j.judgeKey(req.key, j.requestsByKey()[req.key])
+		c.checkKey(req.key, c.requestsByKey()[req.key])
 		s.givenUp = true
 	}
 	s.known--
 	s.forgotten = req.Invoked
 	missing := s.quietAt > s.forgotten && !s.value.present && !s.uncertain && !s.unexplained
-	if s.known > 0 || !missing || j.model.cells[s.key].present {
+	if s.known > 0 || !missing || c.model.cells[s.key].present {
 		return
 	}
-	delete(j.model.cells, s.key)
-	delete(j.keys.places, s.key)
-	j.keys.free = append(j.keys.free, req.key)
+	delete(c.model.cells, s.key)
+	delete(c.keys.places, s.key)
+	c.keys.free = append(c.keys.free, req.key)
 }

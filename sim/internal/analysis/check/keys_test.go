@@ -59,10 +59,10 @@ func tellLogged(requests []logged) []record.Record {
 }
 
 // judgeLogged judges what clients saw beside a log, and knows so many requests at the least.
-func judgeLogged(requests []logged, least uint64) *Judges {
-	var j Judges
+func judgeLogged(requests []logged, least uint64) *Checker {
+	var j Checker
 	j.Reset(clientsOnly)
-	j.requests.keep = least
+	j.view.requests.keep = least
 	observe(&j, tellLogged(requests))
 	return &j
 }
@@ -142,17 +142,18 @@ func TestTheWitnessIsAProof(t *testing.T) {
 	explained, refused := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		requests := drawLogged(t, rapid.IntRange(1, 8).Draw(t, "requests"))
-		if j := judgeLogged(requests, keptMin); j.keys.unexplained != 0 {
+		if j := judgeLogged(requests, keptMin); j.linearizability.keys.unexplained != 0 {
 			t.Fatalf("a history made in the order of the log is not explained: %v", describe(requests))
 		}
 		spoil(t, &requests[rapid.IntRange(0, len(requests)-1).Draw(t, "spoilt")], len(requests))
 		j := judgeLogged(requests, keptMin)
-		if j.keys.unexplained != 0 {
+		if j.linearizability.keys.unexplained != 0 {
 			refused++
 			return
 		}
 		explained++
-		if w, _ := j.window(0, j.requestsByKey()[0]); w.order(w.requests, math.MaxUint64) != found {
+		w, _ := j.linearizability.window(0, j.linearizability.requestsByKey()[0])
+		if w.order(w.requests, math.MaxUint64) != found {
 			t.Fatalf("explained, but there is no order: %v", describe(requests))
 		}
 	})
@@ -174,7 +175,7 @@ func TestAForgottenBeginningChangesNoVerdict(t *testing.T) {
 		whole := judgeLogged(requests, keptMin)
 		whole.Finish()
 		j := judgeLogged(requests, uint64(rapid.IntRange(0, 8).Draw(t, "least")))
-		forgotten := j.requests.first > 0
+		forgotten := j.view.requests.first > 0
 		j.Finish()
 		want, got := whole.Status(Linearizability), j.Status(Linearizability)
 		switch {
@@ -210,7 +211,7 @@ func TestAHundredRequestsAtATimeAreDecided(t *testing.T) {
 	}
 	j := judgeLogged(requests, keptMin)
 	j.Finish()
-	if got := j.Status(Linearizability); got != OK || j.keys.unexplained != 0 {
+	if got := j.Status(Linearizability); got != OK || j.linearizability.keys.unexplained != 0 {
 		t.Errorf("linearizability is %v", got)
 	}
 }

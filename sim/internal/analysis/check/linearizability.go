@@ -9,61 +9,84 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"raftkv/raft"
 	"raftkv/sim/record"
 )
+
+// A linearizabilityChecker checks that the history of each key is linearizable. It first tries the
+// order of the log (keys.go), and searches with Porcupine only if that order does not explain the
+// responses.
+type linearizabilityChecker struct {
+	family
+	keys      keys
+	budget    uint64 // the maximum number of model steps per key
+	searchAll bool   // see [Checker.SearchAll]
+	searched  uint64 // see [Checker.Searched]
+}
+
+func (c *linearizabilityChecker) reset(f family) {
+	c.family, c.budget, c.searchAll, c.searched = f, stepBudget, false, 0
+	c.keys.reset()
+}
 
 // stepBudget is how many steps of the model the search for an order of one key's requests may take.
 // Each step may add some 200 bytes to Porcupine's memory of where it has been.
 const stepBudget = 2_000_000
 
-// searchMax is the largest number of requests for a key that [Judges.SearchAll] looks for an order
+// searchMax is the largest number of requests for a key that [Checker.SearchAll] looks for an order
 // of, although the log explains the key.
 const searchMax = 5_000
 
 // forever is the time at which a request without an answer returns.
 const forever = math.MaxInt64
 
-// Finish judges what clients saw of the keys that the log does not explain, and with
-// [Judges.SearchAll] of all others too.
+// finish checks the keys that the log does not explain, or all keys if searchAll is set.
 //
-// Keys do not depend on each other, so each is judged alone (locality: Herlihy and Wing,
-// "Linearizability", §3.1), in the order of their bytes. The first key without an order fails the
-// run.
-func (j *Judges) Finish() {
-	if j.off.Has(Linearizability) {
+// Keys are independent, so each is checked separately (locality: Herlihy and Wing,
+// "Linearizability", §3.1), in byte order. The first key that is not linearizable fails the run.
+func (c *linearizabilityChecker) finish() {
+	if c.off.Has(Linearizability) {
 		return
 	}
-	j.undecided = j.undecided.Without(Linearizability)
-	if j.keys.unexplained == 0 && !j.searchAll {
+	c.undecided = c.undecided.Without(Linearizability)
+	if c.keys.unexplained == 0 && !c.searchAll {
 		return
 	}
-	requests := j.requestsByKey()
-	for _, name := range slices.Sorted(maps.Keys(j.keys.places)) {
-		key := j.keys.places[name]
-		switch s := &j.keys.all[key]; {
-		case !s.unexplained && !j.searchAll:
+	requests := c.requestsByKey()
+	for _, name := range slices.Sorted(maps.Keys(c.keys.places)) {
+		key := c.keys.places[name]
+		switch s := &c.keys.all[key]; {
+		case !s.unexplained && !c.searchAll:
 		case s.givenUp:
-			j.undecided = j.undecided.With(Linearizability)
-		case !j.judgeKey(key, requests[key]):
+			c.undecided = c.undecided.With(Linearizability)
+		case !c.checkKey(key, requests[key]):
 			return
 		}
 	}
 }
 
-// SearchAll makes the judges look for an order even where the log explains what clients saw, for
-// keys with up to searchMax requests. Then two methods that have nothing in common must agree. Call
-// it after Reset.
-func (j *Judges) SearchAll() { j.searchAll = true }
-
-// Searched returns how many requests were part of a search for an order, including those that the
-// log explains.
-func (j *Judges) Searched() uint64 { return j.searched }
+// abandonHistory ends the history of every key when the entries after kept are lost, because
+// clients may have seen their effects. It first checks the keys that the log does not explain.
+func (c *linearizabilityChecker) abandonHistory(kept raft.Index) {
+	var requests [][]*request
+	if c.keys.unexplained > 0 {
+		requests = c.requestsByKey()
+	}
+	for i := range c.keys.all {
+		key := &c.keys.all[i]
+		if key.unexplained && !key.givenUp {
+			c.checkKey(uint32(i), requests[i])
+			key.givenUp = true
+		}
+		key.highestTold, key.forgotten = min(key.highestTold, kept), c.records
+	}
+}
 
 // requestsByKey returns the known requests for each key, in the order in which they were made.
-func (j *Judges) requestsByKey() [][]*request {
-	requests := make([][]*request, len(j.keys.all))
-	for n := j.requests.first; n < j.requests.next; n++ {
-		if req := j.requests.at(n); req.isForKey() && req.Invoked != 0 {
+func (c *linearizabilityChecker) requestsByKey() [][]*request {
+	requests := make([][]*request, len(c.keys.all))
+	for n := c.requests.first; n < c.requests.next; n++ {
+		if req := c.requests.at(n); req.isForKey() && req.Invoked != 0 {
 			requests[req.key] = append(requests[req.key], req)
 		}
 	}
@@ -84,9 +107,9 @@ type window struct {
 // window returns all that is known of a key: from the start of the run or, if that is forgotten,
 // from the last moment at which it was certain what the key held. It returns false if that is
 // forgotten too.
-func (j *Judges) window(key uint32, requests []*request) (w window, known bool) {
-	s, since := &j.keys.all[key], uint64(0)
-	w.budget, w.words = j.budget, wordsOfRun
+func (c *linearizabilityChecker) window(key uint32, requests []*request) (w window, known bool) {
+	s, since := &c.keys.all[key], uint64(0)
+	w.budget, w.words = c.budget, wordsOfRun
 	if s.forgotten != 0 {
 		w.start, since = s.value, s.quietAt
 	}
@@ -107,26 +130,26 @@ func showsSomething(o *record.Operation) bool {
 // returned reports whether the client has an answer of the store.
 func returned(o *record.Operation) bool { return o.Returned != 0 && o.Outcome.Answered() }
 
-// judgeKey judges what clients saw of a key. It returns false if the check fails.
-func (j *Judges) judgeKey(key uint32, requests []*request) bool {
-	w, known := j.window(key, requests)
-	doubted := j.keys.all[key].unexplained
+// checkKey checks what clients saw of a key. It returns false if the check fails.
+func (c *linearizabilityChecker) checkKey(key uint32, requests []*request) bool {
+	w, known := c.window(key, requests)
+	doubted := c.keys.all[key].unexplained
 	finding := abandoned
 	if known && (doubted || len(w.requests) <= searchMax) {
 		finding = w.order(w.requests, math.MaxUint64)
-		j.searched += uint64(len(w.requests))
+		c.searched += uint64(len(w.requests))
 	}
 	if finding != impossible {
 		if finding == abandoned && doubted {
-			j.undecided = j.undecided.With(Linearizability)
+			c.undecided = c.undecided.With(Linearizability)
 		}
 		return true
 	}
 	culprit := w.firstImpossible()
-	event, at, kind := j.event, j.at, j.kind
-	j.event, j.at, j.kind = culprit.Event, culprit.ReturnedAt, record.Finished
-	j.fail(Linearizability, "%s", w.explain(culprit))
-	j.event, j.at, j.kind = event, at, kind
+	current := c.position
+	c.position = position{culprit.Event, culprit.ReturnedAt, record.Finished}
+	c.fail(Linearizability, "%s", w.explain(culprit))
+	c.position = current
 	return false
 }
 

@@ -148,8 +148,8 @@ var histories = []struct {
 var clientsOnly = SetOf(Checks()...).Without(Linearizability)
 
 // judgeHistory judges what clients saw, and nothing else: there is no log to explain it.
-func judgeHistory(operations []record.Operation) *Judges {
-	var j Judges
+func judgeHistory(operations []record.Operation) *Checker {
+	var j Checker
 	j.Reset(clientsOnly)
 	observe(&j, asSeen(operations))
 	j.Finish()
@@ -216,16 +216,16 @@ func TestHistories(t *testing.T) {
 func TestTheSearchNeedsNoDoubt(t *testing.T) {
 	for _, h := range histories {
 		for _, all := range []bool{false, true} {
-			var j Judges
+			var j Checker
 			j.Reset(clientsOnly)
 			if all {
 				j.SearchAll()
 			}
 			observe(&j, asSeen(h.bad))
-			for i := range j.keys.all {
-				j.keys.all[i].unexplained = false
+			for i := range j.linearizability.keys.all {
+				j.linearizability.keys.all[i].unexplained = false
 			}
-			j.keys.unexplained = 0
+			j.linearizability.keys.unexplained = 0
 			j.Finish()
 			if got := j.Status(Linearizability) == Violated; got != all || (j.Searched() > 0) != all {
 				t.Errorf("%s: failed %t, %d requests searched; want %t", h.name, got, j.Searched(), all)
@@ -281,9 +281,9 @@ func TestALongSearchIsUndecided(t *testing.T) {
 		{"6", SetOf(Linearizability), Off},
 	} {
 		operations[last].Read, operations[last+2].Read = test.read, test.read
-		var j Judges
+		var j Checker
 		j.Reset(test.off | clientsOnly)
-		j.budget = 5000
+		j.linearizability.budget = 5000
 		observe(&j, asSeen(operations))
 		j.Finish()
 		if s := j.Status(Linearizability); s != test.want || j.First() != nil {

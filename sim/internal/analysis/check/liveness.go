@@ -11,23 +11,28 @@ import (
 	"raftkv/sim/record"
 )
 
-// liveness has the state of the second phase of a run. In this phase the healed servers, all or a
-// core, must settle within a bound.
-type liveness struct {
-	excuse        string // why no Raft need be live in this world; "" for no reason
-	onlyElections bool   // the excuse holds only for elections that come to nothing
+// A livenessChecker checks the second phase of a run, in which the healed servers (all of them, or
+// a core) must converge within a time bound.
+type livenessChecker struct {
+	family
+	quorum *quorumChecker
+	read   *readChecker
 
-	healed         bool
-	core           raft.ServerSet
-	isolated       bool // no other server reaches the core
+	reason        string // see [Checker.ExcuseLiveness]
+	onlyElections bool   // reason applies only to repeated failed elections
+
+	isolated       bool // no other server can reach the core
 	healedAt       vtime.Time
 	bound          vtime.Duration
-	accountedTo    vtime.Time     // uncounted is up to date until here
-	uncounted      vtime.Duration // time that does not count: see keepTime
-	outsideLeaders raft.ServerSet // the servers that did
+	accountedTo    vtime.Time     // uncounted is up to date through this time
+	uncounted      vtime.Duration // time that does not count toward bound; see keepTime
+	outsideLeaders raft.ServerSet // the leaders outside the core during that time
 
 	activity      activity
-	preCandidates raft.ServerSet // they ask now whether they could win an election (thesis §9.6)
+	preCandidates raft.ServerSet // servers that are in a pre-vote (thesis §9.6)
+
+	// diskFailedAt holds when each server last stopped because its disk failed, or 0.
+	diskFailedAt [raft.MaxServers + 1]vtime.Time
 }
 
 // activity has the elections of the healed servers since they were healed, and their last events.
@@ -41,33 +46,48 @@ type activity struct {
 	lastCommit          vtime.Time
 }
 
-func (j *Judges) onHealed(r *record.Record) {
-	j.late = true
-	l := &j.phase
-	l.healed, l.core, l.isolated, l.bound = true, r.Servers, r.Success, r.Bound
-	l.healedAt, l.accountedTo = r.At, r.At
+func (c *livenessChecker) reset(f family, quorum *quorumChecker, read *readChecker) {
+	*c = livenessChecker{family: f, quorum: quorum, read: read}
+}
+
+func (c *livenessChecker) onHealed(r *record.Record) {
+	c.isolated, c.bound, c.healedAt, c.accountedTo = r.Success, r.Bound, r.At, r.At
+}
+
+func (c *livenessChecker) onStopped(r *record.Record) {
+	c.preCandidates = c.preCandidates.Without(r.Server)
+	if r.Kind == record.Crashed && r.Text != "" {
+		c.diskFailedAt[r.Server] = r.At
+	}
+}
+
+func (c *livenessChecker) onBecameNonLeader(r *record.Record) {
+	c.preCandidates = c.preCandidates.Without(r.Server)
+	if r.Kind == record.BecamePreCandidate {
+		c.preCandidates = c.preCandidates.With(r.Server)
+	}
+	c.noteActivity(r)
 }
 
 // keepTime brings uncounted up to the current record. Time does not count while a server leads that
 // is outside the core, but can reach it, and hears from a majority.
-func (j *Judges) keepTime() {
-	l := &j.phase
-	if !l.healed || j.at <= l.accountedTo {
+func (c *livenessChecker) keepTime() {
+	if !c.healed || c.at <= c.accountedTo {
 		return
 	}
-	if id, works := j.outsideLeader(); works {
-		l.uncounted += j.at.Sub(l.accountedTo)
-		l.outsideLeaders = l.outsideLeaders.With(id)
+	if id, works := c.outsideLeader(); works {
+		c.uncounted += c.at.Sub(c.accountedTo)
+		c.outsideLeaders = c.outsideLeaders.With(id)
 	}
-	l.accountedTo = j.at
+	c.accountedTo = c.at
 }
 
 // noteActivity remembers what a healed server does.
-func (j *Judges) noteActivity(r *record.Record) {
-	if !j.phase.healed || !j.phase.core.Has(r.Server) {
+func (c *livenessChecker) noteActivity(r *record.Record) {
+	if !c.healed || !c.core.Has(r.Server) {
 		return
 	}
-	m := &j.phase.activity
+	m := &c.activity
 	switch r.Kind {
 	case record.BecamePreCandidate:
 		m.lastPreVote = r.At
@@ -85,65 +105,46 @@ func (j *Judges) noteActivity(r *record.Record) {
 	}
 }
 
-// judgeLiveness checks that the healed servers settle within the bound: they have a leader that has
+// checkSettled checks that the healed servers settle within the bound: they have a leader that has
 // committed an entry of its term, every request is answered or given up, no read waits at the
 // leader, and all servers are up to date. A run that settles without a second phase has done all
 // that it could.
-func (j *Judges) judgeLiveness(r *record.Record, disagreement string) {
-	l := &j.phase
-	if !l.healed {
+func (c *livenessChecker) checkSettled(r *record.Record, disagreement string) {
+	if !c.healed {
 		if !r.Ending.CutShort() {
-			j.undecided = j.undecided.Without(Liveness)
+			c.undecided = c.undecided.Without(Liveness)
 		}
 		if r.Ending == record.Settled {
-			j.exercised[Liveness]++
+			c.exercised[Liveness]++
 		}
 		return
 	}
-	lacks := j.missing(disagreement)
+	lacks := c.missing(disagreement)
 	if lacks != "" && r.Ending.CutShort() {
 		return
 	}
-	j.undecided = j.undecided.Without(Liveness)
-	j.exercised[Liveness]++
+	c.undecided = c.undecided.Without(Liveness)
+	c.exercised[Liveness]++
 	if lacks == "" {
 		return
 	}
-	what := fmt.Sprintf("%v after it healed, %s", r.At.Sub(l.healedAt), lacks)
+	what := fmt.Sprintf("%v after it healed, %s", r.At.Sub(c.healedAt), lacks)
 	if r.Ending == record.Stuck {
-		what += j.stuckReason()
+		what += c.stuckReason()
 	}
-	if why := j.livenessExcuse(r.At); why != "" {
-		j.excuse(Liveness, what, why)
+	if why := c.livenessExcuse(r.At); why != "" {
+		c.excuse(Liveness, what, why)
 		return
 	}
-	j.fail(Liveness, "%s", what)
-}
-
-// livenessExcuse says why the healed servers need not have settled; "" if they should have.
-func (j *Judges) livenessExcuse(now vtime.Time) string {
-	l := &j.phase
-	if why := j.damagedMajority(); why != "" {
-		return why
-	}
-	if counted := now.Sub(l.healedAt) - l.uncounted; l.outsideLeaders != 0 && counted < l.bound {
-		return fmt.Sprintf("%v led for %v, outside of what has healed: %v are left, of %v",
-			l.outsideLeaders, l.uncounted, counted, l.bound)
-	}
-	inVain := l.activity.isLivelock() && l.isRecent(l.activity.lastElection, now) ||
-		l.isRecent(l.activity.lastPreVote, now)
-	if l.onlyElections && !inVain {
-		return ""
-	}
-	return l.excuse
+	c.fail(Liveness, "%s", what)
 }
 
 // missing lists the parts of the second phase's goal that are not reached; "" if all are.
-func (j *Judges) missing(disagreement string) string {
+func (c *livenessChecker) missing(disagreement string) string {
 	var parts []string
 	for _, part := range []string{
-		j.missingLeader(), j.missingAnswers(), j.waitingReads(), disagreement,
-		j.unfinishedChange(),
+		c.missingLeader(), c.missingAnswers(), c.waitingReads(), disagreement,
+		c.unfinishedChange(),
 	} {
 		if part != "" {
 			parts = append(parts, part)
@@ -154,8 +155,8 @@ func (j *Judges) missing(disagreement string) string {
 
 // unfinishedChange says that a configuration change has stopped half-way (thesis §4.3); "" if none
 // has.
-func (j *Judges) unfinishedChange() string {
-	m := j.tree.membership(j.commitment(j.lastCommitted()).log)
+func (c *livenessChecker) unfinishedChange() string {
+	m := c.tree.membership(c.commitment(c.lastCommitted()).log)
 	if !m.IsJoint() {
 		return ""
 	}
@@ -163,11 +164,11 @@ func (j *Judges) unfinishedChange() string {
 }
 
 // presentLeader returns the running leader with the highest term, or servers[None].
-func (j *Judges) presentLeader() *server {
-	leader := &j.servers[raft.None]
-	running := j.running()
+func (c *livenessChecker) presentLeader() *server {
+	leader := &c.servers[raft.None]
+	running := c.running()
 	for id := running.Next(raft.None); id != raft.None; id = running.Next(id) {
-		if s := &j.servers[id]; s.leadsTerm > leader.leadsTerm {
+		if s := &c.servers[id]; s.leadsTerm > leader.leadsTerm {
 			leader = s
 		}
 	}
@@ -176,55 +177,55 @@ func (j *Judges) presentLeader() *server {
 
 // waitingReads says that the leader has not answered reads that it has taken (thesis §6.4), even if
 // their clients have given up; "" if none wait.
-func (j *Judges) waitingReads() string {
-	leader := j.presentLeader()
-	if leader.leadsTerm == 0 || leader.waitingReads == 0 {
+func (c *livenessChecker) waitingReads() string {
+	leader := c.presentLeader()
+	if leader.leadsTerm == 0 || c.read.waiting[leader.id] == 0 {
 		return ""
 	}
-	return j.say("%v leads %v, and has not answered %d of the reads that it took",
-		leader.id, leader.leadsTerm, leader.waitingReads)
+	return c.say("%v leads %v, and has not answered %d of the reads that it took",
+		leader.id, leader.leadsTerm, c.read.waiting[leader.id])
 }
 
 // missingLeader says that there is no leader that has committed an entry of its term; "" if there
 // is one.
-func (j *Judges) missingLeader() string {
-	leader := j.presentLeader()
-	outsider, works := j.outsideLeader()
+func (c *livenessChecker) missingLeader() string {
+	leader := c.presentLeader()
+	outsider, works := c.outsideLeader()
 	switch {
 	case leader.leadsTerm != 0 && leader.committedTerm == leader.leadsTerm:
 		return ""
 	case leader.leadsTerm != 0:
-		return j.say("%v leads %v, but has %s nothing of it", leader.id, leader.leadsTerm,
-			j.own.HasCommitted)
+		return c.say("%v leads %v, but has %s nothing of it", leader.id, leader.leadsTerm,
+			c.own.HasCommitted)
 	case works:
-		return fmt.Sprintf("none of %v leads, but %v does", j.phase.core, outsider)
+		return fmt.Sprintf("none of %v leads, but %v does", c.core, outsider)
 	case outsider != raft.None:
 		return fmt.Sprintf("none of %v leads, but %v does, which no majority has answered since %v",
-			j.phase.core, outsider, j.answeredAt(outsider))
+			c.core, outsider, c.answeredAt(outsider))
 	}
 	return "nobody leads"
 }
 
 // stuckReason says why the cluster does not settle. Endless elections are a livelock. If nothing
 // happens at all, it is a deadlock. If work still goes on, it is neither.
-func (j *Judges) stuckReason() string {
-	l, m := &j.phase, &j.phase.activity
-	electing := l.isRecent(m.lastElection, j.at)
-	outsider, _ := j.outsideLeader()
+func (c *livenessChecker) stuckReason() string {
+	m := &c.activity
+	electing := c.isRecent(m.lastElection, c.at)
+	outsider, _ := c.outsideLeader()
 	switch {
 	case electing && m.isLivelock():
-		return j.say(": a livelock of %d elections, %d of them won, terms %d to %d, with %v "+
+		return c.say(": a livelock of %d elections, %d of them won, terms %d to %d, with %v "+
 			"as candidates", m.elections, m.won, m.firstTerm, m.lastTerm, m.candidates)
-	case l.isRecent(m.lastCommit, j.at):
-		return j.say(": it is still at work, and has last %s at %v", j.own.HasCommitted,
+	case c.isRecent(m.lastCommit, c.at):
+		return c.say(": it is still at work, and has last %s at %v", c.own.HasCommitted,
 			m.lastCommit)
 	case electing || outsider != raft.None:
 		return ""
 	}
-	text := j.say(": a deadlock, in which nobody has stood for election") + since(m.lastElection) +
-		j.say(" and nothing was %s", j.own.Committed) + since(m.lastCommit)
-	if l.preCandidates != 0 {
-		text += ", though they ask whether they could win: " + l.preCandidates.String()
+	text := c.say(": a deadlock, in which nobody has stood for election") + since(m.lastElection) +
+		c.say(" and nothing was %s", c.own.Committed) + since(m.lastCommit)
+	if c.preCandidates != 0 {
+		text += ", though they ask whether they could win: " + c.preCandidates.String()
 	}
 	return text
 }
@@ -243,20 +244,20 @@ func (m *activity) isLivelock() bool {
 }
 
 // isRecent reports whether something last happened in the later half of the phase.
-func (l *liveness) isRecent(last, now vtime.Time) bool {
-	return last != 0 && now.Sub(last) <= now.Sub(l.healedAt)/2
+func (c *livenessChecker) isRecent(last, now vtime.Time) bool {
+	return last != 0 && now.Sub(last) <= now.Sub(c.healedAt)/2
 }
 
 // outsideLeader returns a leader outside the core that can reach the core, or None, and whether it
 // works. One that does not must step down (thesis §6.2).
-func (j *Judges) outsideLeader() (leader raft.ServerID, works bool) {
-	if j.phase.isolated {
+func (c *livenessChecker) outsideLeader() (leader raft.ServerID, works bool) {
+	if c.isolated {
 		return raft.None, false
 	}
-	outside := j.alive &^ j.paused &^ j.phase.core
+	outside := c.alive &^ c.paused &^ c.core
 	for id := outside.Next(raft.None); id != raft.None && !works; id = outside.Next(id) {
-		if j.servers[id].leadsTerm != 0 {
-			leader, works = id, j.isAnswered(id)
+		if c.servers[id].leadsTerm != 0 {
+			leader, works = id, c.isAnswered(id)
 		}
 	}
 	return leader, works
@@ -264,21 +265,21 @@ func (j *Judges) outsideLeader() (leader raft.ServerID, works bool) {
 
 // isAnswered reports whether a leader may think that it leads: a majority has answered it lately,
 // or its clock is wrong.
-func (j *Judges) isAnswered(leader raft.ServerID) bool {
+func (c *livenessChecker) isAnswered(leader raft.ServerID) bool {
 	const share = 4 // of the bound, which has room for dozens of election timeouts
-	return !j.timed.Has(leader) || j.at.Sub(j.answeredAt(leader)) <= j.phase.bound/share
+	return !c.timed.Has(leader) || c.at.Sub(c.answeredAt(leader)) <= c.bound/share
 }
 
 // answeredAt returns when a majority has last answered a leader, or when the cluster healed.
-func (j *Judges) answeredAt(leader raft.ServerID) vtime.Time {
-	return max(j.leaderships[leader].confirmedAt, j.phase.healedAt)
+func (c *livenessChecker) answeredAt(leader raft.ServerID) vtime.Time {
+	return max(c.quorum.leaders[leader].confirmedAt, c.healedAt)
 }
 
 // missingAnswers names the open requests, oldest first; "" if there are none.
-func (j *Judges) missingAnswers() string {
+func (c *livenessChecker) missingAnswers() string {
 	var open []*request
-	for n := j.requests.settled; n < j.requests.next; n++ {
-		if req := j.requests.at(n); req.open {
+	for n := c.requests.settled; n < c.requests.next; n++ {
+		if req := c.requests.at(n); req.open {
 			open = append(open, req)
 		}
 	}
@@ -292,7 +293,7 @@ func (j *Judges) missingAnswers() string {
 	var parts []string
 	for _, req := range open[:min(len(open), namedMax)] {
 		parts = append(parts, fmt.Sprintf("%s since %v",
-			j.name(requestID{req.Client, req.Number}), req.InvokedAt))
+			c.name(requestID{req.Client, req.Number}), req.InvokedAt))
 	}
 	text := "open are " + strings.Join(parts, ", ")
 	if more := len(open) - namedMax; more > 0 {

@@ -382,7 +382,7 @@ func TestExcuses(t *testing.T) {
 			s.isStuck()
 		}, ""},
 	} {
-		var j Judges
+		var j Checker
 		j.Reset(lemmas | unasked)
 		j.ExcuseLiveness(test.reason, test.elections)
 		observe(&j, tell(test.tale))
@@ -438,7 +438,7 @@ func TestOnlyALeaderThatWorksExcuses(t *testing.T) {
 		{"unanswered", leads(record.Record{Kind: record.FaultEnded}),
 			"2.021s after it healed, none of n2 n3 leads, but n1 does, which no majority has answered since 0.014000s"},
 	} {
-		var j Judges
+		var j Checker
 		j.Reset(lemmas | unasked)
 		j.ExpectClocks(Clocks{MinElection: second})
 		observe(&j, tell(test.tale))
@@ -469,7 +469,7 @@ func TestWhatLivenessDoesNotJudge(t *testing.T) {
 		{"torn", func(s *story) { stuck(s); s.ends(record.Broken, 0) }, Undecided, 0},
 		{"it is not over", stuck, Undecided, 0},
 	} {
-		var j Judges
+		var j Checker
 		j.Reset(lemmas | unasked)
 		j.ExcuseLiveness("none is needed", false)
 		observe(&j, tell(test.tale))
@@ -508,7 +508,7 @@ func TestADeadlockNamesWhoAsks(t *testing.T) {
 
 // What was last done in the earlier half of the phase is a move no more.
 func TestLately(t *testing.T) {
-	l := liveness{healedAt: 1000}
+	l := livenessChecker{healedAt: 1000}
 	for _, test := range []struct {
 		last, now vtime.Time
 		want      bool

@@ -2,7 +2,77 @@ package check
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/record"
 )
+
+// A membershipChecker checks that configurations follow one another safely, and that only voters
+// start elections and lead (ChangeInTurn).
+type membershipChecker struct {
+	family
+	members [raft.MaxServers + 1]member
+}
+
+// A member is one server's part in membership changes. A crash clears it.
+type member struct {
+	requested raft.Membership // the last configuration requested from it
+	unwritten prefix          // the log through its new, unwritten configuration
+
+	learnerNeeded bool // it may start an election as a learner; see onVoteRequest
+	learnerTried  bool // its election timer has fired since
+}
+
+func (c *membershipChecker) reset(f family) { *c = membershipChecker{family: f} }
+
+func (c *membershipChecker) endIncarnation(s *server) { c.members[s.id] = member{} }
+
+// forgetLogs follows [view.forgetLogs].
+func (c *membershipChecker) forgetLogs() {
+	for id := range c.members {
+		c.tree.remap(&c.members[id].unwritten)
+	}
+}
+
+// onRequested notes the configuration that a server is asked for. With slots or threads, an
+// accepted change may be proposed after later ones were rejected.
+func (c *membershipChecker) onRequested(r *record.Record) {
+	if r.Success || !c.usesSlots && !c.threads {
+		c.members[r.Server].requested = r.Membership
+	}
+}
+
+// onChangeAppended notes that the leader s has just appended a configuration.
+func (c *membershipChecker) onChangeAppended(s *server) { c.members[s.id].unwritten = s.tip() }
+
+func (c *membershipChecker) onWritten(s *server) {
+	if c.members[s.id].unwritten != empty {
+		c.checkChange(s)
+	}
+}
+
+// onVoteRequest notes that s receives a vote or pre-vote request. If the log of s is more up to
+// date, the candidate cannot get its vote. A learner may then start one election, until it hears
+// from a leader. A request from an earlier term is rejected regardless of its log.
+func (c *membershipChecker) onVoteRequest(r *record.Record, s *server) {
+	if r.Term >= s.term && !s.logUnknown && !isUpToDate(lastOf(r), c.tree.end(s.tip())) {
+		m := &c.members[s.id]
+		m.learnerNeeded, m.learnerTried = true, false
+	}
+}
+
+// onLeaderRequest notes that s receives entries or a snapshot chunk.
+func (c *membershipChecker) onLeaderRequest(r *record.Record, s *server) {
+	if r.Term >= s.term {
+		c.members[s.id].learnerNeeded = false
+	}
+}
+
+func (c *membershipChecker) onElectionTimer(s *server) {
+	m := &c.members[s.id]
+	if m.learnerTried && s.leadsTerm == 0 {
+		m.learnerNeeded = false // s has had its one election
+	}
+	m.learnerTried = true
+}
 
 // configuration is a configuration and the index of its entry, which is 0 for the first one of the
 // cluster.
@@ -29,81 +99,50 @@ func majority(ids raft.ServerSet, in raft.Membership) (voters raft.ServerSet, ok
 	return 0, true
 }
 
-// majorityFor is majority in the configuration that a server uses: the newest in its log (thesis
-// §4.1). Another Raft may use each from when it is applied. The log of a server of Paxos has only
-// values that it knows to be chosen, and these alone count.
-func (j *Judges) majorityFor(s *server, ids raft.ServerSet) (voters raft.ServerSet, ok bool) {
-	voters, ok = majority(ids, j.tree.membership(s.tip()))
-	if j.slots.isUsed() {
-		return voters, ok
-	}
-	decides := func(m raft.Membership) bool {
-		_, ok := majority(ids, m)
-		return ok
-	}
-	return voters, ok || j.mayUse(s, decides)
-}
-
-// mayUse reports whether a guest may use a configuration of that kind: the last that it has
-// applied, or a newer one in its log.
-func (j *Judges) mayUse(s *server, kind func(raft.Membership) bool) bool {
-	for log := s.tip(); j.anyRaft; {
-		c := j.tree.configuration(log)
-		if kind(c.Membership) {
-			return true
-		}
-		if c.index <= s.applied {
-			break
-		}
-		log = j.tree.ancestor(log, c.index-1)
-	}
-	return false
-}
-
-// judgeChange checks how a leader changes the configuration. It must have committed an entry of its
+// checkChange checks how a leader changes the configuration. It must have committed an entry of its
 // own term and the previous change (thesis §4.1, with its erratum). The new configuration must not
 // be able to decide without the old one. A change must end as it was begun, whichever leader began
 // it (§4.3). This is judged when the entry is written: by then the records show what the leader has
 // committed in the same step.
-func (j *Judges) judgeChange(s *server) {
-	log := s.unwrittenChange
-	s.unwrittenChange = empty
-	if s.leadsTerm == 0 || s.logUnknown || j.slots.isUsed() {
+func (c *membershipChecker) checkChange(s *server) {
+	log := c.members[s.id].unwritten
+	c.members[s.id].unwritten = empty
+	if s.leadsTerm == 0 || s.logUnknown || c.usesSlots {
 		return
 	}
-	j.exercised[ChangeInTurn]++
-	to, from := j.tree.configuration(log), j.tree.configuration(j.tree.nodes[log].parent)
+	c.exercised[ChangeInTurn]++
+	to, from := c.tree.configuration(log), c.tree.configuration(c.tree.nodes[log].parent)
 	switch {
 	case s.committedTerm != s.leadsTerm:
-		j.fail(ChangeInTurn, "%v makes %v a configuration, but has %s nothing of %v yet", s.id,
-			j.tree.end(log), j.own.HasCommitted, s.leadsTerm)
+		c.fail(ChangeInTurn, "%v makes %v a configuration, but has %s nothing of %v yet", s.id,
+			c.tree.end(log), c.own.HasCommitted, s.leadsTerm)
 	case from.index > s.commit:
-		j.fail(ChangeInTurn, "%v makes %v a configuration, but that of %v is not %s", s.id,
-			j.tree.end(log), from.index, j.own.Committed)
+		c.fail(ChangeInTurn, "%v makes %v a configuration, but that of %v is not %s", s.id,
+			c.tree.end(log), from.index, c.own.Committed)
 	case from.IsJoint() && to.Membership != from.target():
-		j.fail(ChangeInTurn, "%v ends a change with a configuration (%v) that is not the one "+
+		c.fail(ChangeInTurn, "%v ends a change with a configuration (%v) that is not the one "+
 			"to which it was on the way (%v)", s.id, to.Membership, from.target())
 	case !overlap(from.Membership, to.Membership):
-		j.fail(ChangeInTurn, "%v leads the cluster from one configuration (%v) to another "+
+		c.fail(ChangeInTurn, "%v leads the cluster from one configuration (%v) to another "+
 			"(%v), and each can decide without the other", s.id, from.Membership, to.Membership)
 	default:
-		j.judgeRequestedChange(s, log, from.Membership, to)
-		j.judgeCaughtUp(s, log, to.Voters&^from.Electors())
+		c.checkRequestedChange(s, log, from.Membership, to)
+		c.checkCaughtUp(s, log, to.Voters&^from.Electors())
 	}
 }
 
-// judgeRequestedChange checks that a change leads to the configuration that was requested. Its
+// checkRequestedChange checks that a change leads to the configuration that was requested. Its
 // first entry already names the future voters and learners (§4.3).
-func (j *Judges) judgeRequestedChange(
+func (c *membershipChecker) checkRequestedChange(
 	s *server, log prefix, from raft.Membership, to *configuration,
 ) {
-	requested := s.requestedChange
+	requested := c.members[s.id].requested
 	if from.IsJoint() || requested == (raft.Membership{}) || to.target() == requested ||
-		j.threads && isBetween(from, to.Membership, requested) {
+		c.threads && isBetween(from, to.Membership, requested) {
 		return
 	}
-	j.fail(ChangeInTurn, "%v makes %v a configuration (%v), but was asked for another (%v)",
-		s.id, j.tree.end(log), to.Membership, requested)
+	c.fail(ChangeInTurn, "%v makes %v a configuration (%v), but was asked for another (%v)",
+		s.id, c.tree.end(log), to.Membership, requested)
 }
 
 // isBetween reports whether a configuration is on the way from one to another: what differs from
@@ -113,97 +152,53 @@ func isBetween(first, m, last raft.Membership) bool {
 		(m.Learners^first.Learners)&^(last.Learners^first.Learners) == 0
 }
 
-// judgeCaughtUp checks that a new server gets no vote before it has caught up. Otherwise nothing
+// checkCaughtUp checks that a new server gets no vote before it has caught up. Otherwise nothing
 // might be committed until it has (thesis §4.2.1). The leader decides how far it must have caught
 // up, but the log from before the leader's election is not enough.
-func (j *Judges) judgeCaughtUp(s *server, log prefix, added raft.ServerSet) {
-	first, _ := j.electionsIn(s.leadsTerm)
-	before := j.tree.nodes[j.elections[first].log].index
-	if base := j.tree.tops.base; base != 0 && before <= base {
+func (c *membershipChecker) checkCaughtUp(s *server, log prefix, added raft.ServerSet) {
+	first, _ := c.electionsIn(s.leadsTerm)
+	before := c.tree.nodes[c.elections[first].log].index
+	if base := c.tree.tops.base; base != 0 && before <= base {
 		return // every disk has held that
 	}
 	began := before + 1 // the leader's first entry
-	held := j.tree.nodes[j.tree.ancestor(log, began)].disks | j.unknownDisks
+	held := c.tree.nodes[c.tree.ancestor(log, began)].disks | c.unknownDisks
 	if late := (added &^ held).Next(raft.None); late != raft.None {
-		j.fail(ChangeInTurn, "%v lets %v %s, whose disk has never held %v, with which the "+
-			"leader began", s.id, late, j.own.Elects, began)
+		c.fail(ChangeInTurn, "%v lets %v %s, whose disk has never held %v, with which the "+
+			"leader began", s.id, late, c.own.Elects, began)
 	}
 }
 
-// judgeProposedChange checks the same of a leader that proposes a configuration for a slot, as in
-// Paxos. There, old and new voters need not have anybody in common: the slots after it wait until
-// it is chosen.
-func (j *Judges) judgeProposedChange(s *server) {
-	p, before := s.unwrittenProposal, s.proposedChange
-	s.unwrittenProposal, s.proposedChange = configuration{}, p.index
-	if s.leadsTerm == 0 || s.logUnknown {
-		return
-	}
-	j.exercised[ChangeInTurn]++
-	late := j.lacksFirst(s, p.Voters&^j.tree.membership(s.tip()).Voters)
-	switch {
-	case s.committedTerm != s.leadsTerm:
-		j.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but no value of its own is "+
-			"chosen yet in ballot %d", s.id, p.index, s.leadsTerm)
-	case before > s.commit:
-		j.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but that for slot %d is "+
-			"not chosen yet", s.id, p.index, before)
-	case p.index > s.commit+1:
-		j.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but only the slots through "+
-			"%d are chosen: it could come back when others have followed", s.id, p.index, s.commit)
-	case s.requestedChange != raft.Membership{} && s.requestedChange != p.Membership:
-		j.fail(ChangeInTurn, "%v proposes a configuration (%v) for slot %d, but was asked for "+
-			"another (%v)", s.id, p.Membership, p.index, s.requestedChange)
-	case late != raft.None:
-		j.fail(ChangeInTurn, "%v lets %v %s, which has never accepted the value of slot %d, "+
-			"with which the leader began", s.id, late, j.own.Elects, s.proposedFrom.Index)
-	}
-}
-
-// lacksFirst returns one of the servers that has neither accepted the first value of a leader's
-// own, nor has it in a snapshot; or None.
-func (j *Judges) lacksFirst(leader *server, among raft.ServerSet) raft.ServerID {
-	began := leader.proposedFrom
-	first, _ := j.slots.find(began.Index, began.Term)
-	late := among &^ j.slots.proposals[first].disks
-	for id := late.Next(raft.None); id != raft.None; id = late.Next(id) {
-		if s := &j.servers[id]; max(s.commit, s.knew) < began.Index {
-			return id
-		}
-	}
-	return raft.None
-}
-
-// judgeIsVoter checks that a server that starts an election or leads is a voter in the newest
+// checkIsVoter checks that a server that starts an election or leads is a voter in the newest
 // configuration of its log, or in the one before, while no other server may have the newest (thesis
 // §4.2.2). Other servers only disturb a cluster that can do without them (§4.2.3).
 //
 // A learner may be needed because a different configuration than its own is in force. Then it may
 // lead until it has committed its first entry, and with it all entries before.
-func (j *Judges) judgeIsVoter(s *server, does string) {
-	now := j.tree.configuration(s.tip())
+func (c *membershipChecker) checkIsVoter(s *server, does string) {
+	now := c.tree.configuration(s.tip())
 	if s.logUnknown || now.Electors().Has(s.id) {
 		return
 	}
-	if j.slots.isUsed() && s.commit < s.knew {
+	if c.usesSlots && s.commit < s.knew {
 		return // it restarts, and in this step learns again what it knew
 	}
 	isNew := now.index > s.commit
 	mayLead := isNew || s.leadsTerm == 0 || s.committedTerm != s.leadsTerm
-	if s.learnerNeeded && now.Learners.Has(s.id) && mayLead {
+	if c.members[s.id].learnerNeeded && now.Learners.Has(s.id) && mayLead {
 		return
 	}
-	if j.mayUse(s, func(m raft.Membership) bool { return m.Electors().Has(s.id) }) {
+	if c.mayUse(s, func(m raft.Membership) bool { return m.Electors().Has(s.id) }) {
 		return
 	}
 	if isNew {
-		before := j.tree.ancestor(s.tip(), now.index-1)
-		if j.tree.membership(before).Electors().Has(s.id) {
+		before := c.tree.ancestor(s.tip(), now.index-1)
+		if c.tree.membership(before).Electors().Has(s.id) {
 			return
 		}
 	}
-	j.fail(ChangeInTurn, "%v %s, but is no %s of the cluster: %v", s.id,
-		does, j.own.Voter, now.Membership)
+	c.fail(ChangeInTurn, "%v %s, but is no %s of the cluster: %v", s.id,
+		does, c.own.Voter, now.Membership)
 }
 
 // overlap reports whether every majority of one configuration has a server in common with every

@@ -33,7 +33,7 @@ stop = "5s"
 every = "500ms"
 `
 
-// Judges that forget each request as soon as they can say of a run what those say who know it all:
+// Checker that forget each request as soon as they can say of a run what those say who know it all:
 // what comes late, of a request long given up, fails no check.
 func TestJudgesWithAShortMemoryJudgeAlike(t *testing.T) {
 	var forgotten uint64
@@ -44,8 +44,8 @@ func TestJudgesWithAShortMemoryJudgeAlike(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var whole, short check.Judges
-		for _, j := range []*check.Judges{&whole, &short} {
+		var whole, short check.Checker
+		for _, j := range []*check.Checker{&whole, &short} {
 			j.Reset(0)
 			j.LimitSessions(s.Cluster.Server.Store.SessionsMax)
 		}

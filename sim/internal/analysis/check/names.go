@@ -2,28 +2,30 @@ package check
 
 import (
 	"fmt"
+	"strings"
 
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
 // name names a request as the story does: c1's put a=c1-5.
-func (j *Judges) name(id requestID) string {
-	return fmt.Sprintf("c%d's %s", id.client, j.describe(id))
+func (v *view) name(id requestID) string {
+	return fmt.Sprintf("c%d's %s", id.client, v.describe(id))
 }
 
 // nameAttempt is name with the number of the attempt, unless it is the first.
-func (j *Judges) nameAttempt(r *record.Record) string {
+func (v *view) nameAttempt(r *record.Record) string {
 	if r.Number < 2 {
-		return j.name(idOf(r))
+		return v.name(idOf(r))
 	}
-	return fmt.Sprintf("%s (attempt %d)", j.name(idOf(r)), r.Number)
+	return fmt.Sprintf("%s (attempt %d)", v.name(idOf(r)), r.Number)
 }
 
 // describe returns a request in words. A put has its value, which no other has. Other requests
 // have their number too, and a request that no record has shown has only that.
-func (j *Judges) describe(id requestID) string {
-	c, known := j.model.commands[j.requests.find(id).digest]
+func (v *view) describe(id requestID) string {
+	c, known := v.model.commands[v.requests.find(id).digest]
 	switch {
 	case !known:
 		return fmt.Sprintf("request %d", id.number)
@@ -38,31 +40,19 @@ func (c *command) describe() string {
 	return vocabulary.Request(c.action, c.key, c.value)
 }
 
-// because continues a sentence about the required result of an entry. It names the earlier entry
-// that had left the key so. A repeated answer was made where the request was carried out.
-func (j *Judges) because(r *record.Record, expected reply) string {
-	c := j.model.commands[r.Digest]
-	if !expected.outcome.Answered() || c.action == record.OpenSession {
-		return ""
+// listed counts acknowledged writes, and names the first.
+func (v *view) listed(writes []*request) string {
+	n := len(writes)
+	if n == 0 {
+		return "no acknowledged write"
 	}
-	at, text := r.Index, ""
-	if !expected.effect {
-		at = j.requests.find(c.request).doneAt
-		text = j.say(" as it did at %v", at)
+	var names []string
+	for _, req := range writes[:min(n, namedMax)] {
+		names = append(names, v.name(requestID{req.Client, req.Number}))
 	}
-	previous := j.commitment(at).previous
-	by := command{action: record.Delete, key: c.key}
-	switch {
-	case previous.by == 0 && j.requests.first > 0:
-		return text + ": the key was missing" // the entry that deleted it may be forgotten
-	case previous.by == 0:
-		return text + j.say(": no entry before had changed the key")
-	case previous.present:
-		by = command{action: record.Put, key: c.key, value: previous.value}
-		entry := &j.tree.nodes[j.commitment(previous.by).log].entry
-		if j.model.commands[entry.digest].action == record.Write {
-			by.action = record.Write
-		}
+	words := text.Count(n, "acknowledged write") + ": " + strings.Join(names, ", ")
+	if n > namedMax {
+		words += fmt.Sprintf(" and %d more", n-namedMax)
 	}
-	return text + j.say(": %v (%s) had left the key so", previous.by, by.describe())
+	return words
 }

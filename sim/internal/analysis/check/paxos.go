@@ -5,17 +5,46 @@ import (
 	"raftkv/sim/record"
 )
 
-// slots has the proposals of a protocol that accepts values slot by slot, as Paxos does. The log of
-// such a server has the values that it has learned to be chosen, so State Machine Safety says that
-// one value is chosen in a slot. Three other checks have rules of their own here:
+// A paxosChecker checks a protocol that accepts values slot by slot, as Paxos does. The log of such
+// a server holds the values that it knows to be chosen, so State Machine Safety means that one
+// value is chosen per slot. Three other checks have their own rules here:
 //
-//   - AppendAgrees: in a ballot, one value is proposed for a slot, and by the leader of the ballot;
-//   - LeaderCompleteness: if servers that promised the ballot had accepted values for the slot, it
-//     is the value of the highest ballot among these (P2c in "Paxos Made Simple");
-//   - CommitDurable: a value is learned only when a majority has accepted it in one ballot, and has
-//     that on disk.
+//   - AppendAgrees: in each ballot, only its leader proposes, and only one value per slot.
+//   - LeaderCompleteness: if servers that promised the ballot had accepted values for the slot, the
+//     leader proposes the value of the highest ballot among them (P2c in "Paxos Made Simple").
+//   - CommitDurable: a value is learned only after a majority durably accepts it in one ballot.
 //
-// A configuration that is chosen in a slot holds from the next slot on.
+// A configuration that is chosen in a slot applies from the next slot on.
+type paxosChecker struct {
+	family
+	membership *membershipChecker
+	slots      slots
+	states     [raft.MaxServers + 1]paxosState
+}
+
+// A paxosState is one server's state as acceptor and proposer. A crash clears it.
+type paxosState struct {
+	acceptances []acceptance // waiting for the disk
+
+	// These fields describe the values that the server was the first to propose.
+	proposedFrom      raft.LogState // the first one in its ballot
+	unwrittenProposal configuration // a configuration that is not written yet
+	proposedChange    raft.Index    // the slot of the last configuration that is written
+}
+
+func (p *paxosState) reset() { *p = paxosState{acceptances: p.acceptances[:0]} }
+
+func (c *paxosChecker) reset(f family, membership *membershipChecker) {
+	c.family, c.membership = f, membership
+	c.slots.reset()
+	for id := range c.states {
+		c.states[id].reset()
+	}
+}
+
+func (c *paxosChecker) endIncarnation(s *server) { c.states[s.id].reset() }
+
+// slots holds all proposals, by slot and ballot.
 type slots struct {
 	proposals []proposal
 	newest    map[raft.Index]uint32 // for each slot the proposal of the highest ballot
@@ -44,9 +73,6 @@ func (t *slots) reset() {
 	clear(t.newest)
 }
 
-// isUsed reports whether any server has accepted anything.
-func (t *slots) isUsed() bool { return len(t.proposals) > 1 }
-
 // find returns the first proposal for a slot in that ballot or a lower one, or 0, and the one above
 // it, or 0.
 func (t *slots) find(slot raft.Index, ballot raft.Term) (found, above uint32) {
@@ -70,21 +96,21 @@ func (t *slots) add(slot raft.Index, above uint32, p proposal) (added uint32) {
 	return added
 }
 
-// onAccepted judges what a server accepts. After a restart, the records say what its disk has given
+// onAccepted checks what a server accepts. After a restart, the records say what its disk has given
 // back.
-func (j *Judges) onAccepted(r *record.Record, s *server) {
-	found, above := j.slots.find(r.Index, r.Term)
-	if j.slots.proposals[found].ballot != r.Term {
+func (c *paxosChecker) onAccepted(r *record.Record, s *server) {
+	found, above := c.slots.find(r.Index, r.Term)
+	if c.slots.proposals[found].ballot != r.Term {
 		p := proposal{ballot: r.Term, value: entryOf(r), lower: found}
 		if r.Event != s.restartedIn {
-			j.judgeProposal(r, s, &p)
+			c.checkProposal(r, s, &p)
 		}
-		found = j.slots.add(r.Index, above, p)
+		found, c.usesSlots = c.slots.add(r.Index, above, p), true
 	}
-	p := &j.slots.proposals[found]
-	j.exercised[AppendAgrees]++
+	p := &c.slots.proposals[found]
+	c.exercised[AppendAgrees]++
 	if p.value != entryOf(r) {
-		j.fail(AppendAgrees, "%v accepts a value of ballot %d for slot %d in ballot %d, in which "+
+		c.fail(AppendAgrees, "%v accepts a value of ballot %d for slot %d in ballot %d, in which "+
 			"that of ballot %d is proposed", s.id, r.EntryTerm, r.Index, r.Term, p.value.term)
 		return
 	}
@@ -93,106 +119,113 @@ func (j *Judges) onAccepted(r *record.Record, s *server) {
 		return
 	}
 	if r.Term < s.term {
-		j.fail(Monotonic, "%v accepts a value for slot %d in ballot %d, but has promised ballot %d",
+		c.fail(Monotonic, "%v accepts a value for slot %d in ballot %d, but has promised ballot %d",
 			s.id, r.Index, r.Term, s.term)
 	}
-	s.acceptances = append(s.acceptances, acceptance{proposal: found})
+	state := &c.states[s.id]
+	state.acceptances = append(state.acceptances, acceptance{proposal: found})
 }
 
-// judgeProposal checks a value when it is first proposed in a ballot. A replica that catches up is
+// checkProposal checks a value when it is first proposed in a ballot. A replica that catches up is
 // sent what was chosen before the ballot began.
-func (j *Judges) judgeProposal(r *record.Record, s *server, p *proposal) {
-	if j.isChosen(r.Index, p.value) {
+func (c *paxosChecker) checkProposal(r *record.Record, s *server, p *proposal) {
+	if c.isChosen(r.Index, p.value) {
 		return
 	}
 	if !s.leads(r.Term) {
-		j.fail(AppendAgrees, "%v accepts a value for slot %d in ballot %d, which nobody has "+
+		c.fail(AppendAgrees, "%v accepts a value for slot %d in ballot %d, which nobody has "+
 			"proposed", s.id, r.Index, r.Term)
 		return
 	}
 	if p.value.term == r.Term {
-		j.noteOwnProposal(r, s)
+		c.noteOwnProposal(r, s)
 	}
-	j.exercised[LeaderCompleteness]++
-	for lower := p.lower; lower != 0; lower = j.slots.proposals[lower].lower {
-		accepted := &j.slots.proposals[lower]
+	c.exercised[LeaderCompleteness]++
+	for lower := p.lower; lower != 0; lower = c.slots.proposals[lower].lower {
+		accepted := &c.slots.proposals[lower]
 		by := accepted.disks & s.promisers
 		if by == 0 {
 			continue
 		}
 		if accepted.value != p.value {
-			j.fail(LeaderCompleteness, "%v proposes a value of ballot %d for slot %d in ballot "+
+			c.fail(LeaderCompleteness, "%v proposes a value of ballot %d for slot %d in ballot "+
 				"%d, but %v has accepted that of ballot %d there, in ballot %d", s.id, p.value.term,
 				r.Index, r.Term, by.Next(raft.None), accepted.value.term, accepted.ballot)
 		}
 		return
 	}
 	if p.value.term != r.Term {
-		j.fail(LeaderCompleteness, "%v proposes a value of ballot %d for slot %d in ballot %d, "+
+		c.fail(LeaderCompleteness, "%v proposes a value of ballot %d for slot %d in ballot %d, "+
 			"but none of those that have promised that has accepted it there", s.id, p.value.term,
 			r.Index, r.Term)
 	}
 }
 
 // noteOwnProposal notes a value that a leader proposes for the first time.
-func (j *Judges) noteOwnProposal(r *record.Record, s *server) {
-	if s.proposedFrom.Term != r.Term {
-		s.proposedFrom, s.proposedChange = raft.LogState{Index: r.Index, Term: r.Term}, 0
+func (c *paxosChecker) noteOwnProposal(r *record.Record, s *server) {
+	state := &c.states[s.id]
+	if state.proposedFrom.Term != r.Term {
+		state.proposedFrom, state.proposedChange = raft.LogState{Index: r.Index, Term: r.Term}, 0
 	}
 	if r.Entry == raft.Configuration {
-		s.unwrittenProposal = configuration{r.Membership, r.Index}
+		state.unwrittenProposal = configuration{r.Membership, r.Index}
 	}
 }
 
 // isChosen reports whether a leader has learned that the value is chosen.
-func (j *Judges) isChosen(slot raft.Index, value entry) bool {
-	if slot <= j.committed.base {
+func (c *paxosChecker) isChosen(slot raft.Index, value entry) bool {
+	if slot <= c.committed.base {
 		return true // and which value is forgotten
 	}
-	c := j.committed.find(slot)
-	return c != nil && j.tree.nodes[c.log].entry == value
+	chosen := c.committed.find(slot)
+	return chosen != nil && c.tree.nodes[chosen.log].entry == value
 }
 
-// noteAcceptancesWritten notes in which write the disk gets what was accepted since the last one.
-func (s *server) noteAcceptancesWritten(write uint64) {
-	for i := len(s.acceptances) - 1; i >= 0 && s.acceptances[i].write == 0; i-- {
-		s.acceptances[i].write = write
+// onWritten assigns to a write what s has accepted since its previous write, and checks a
+// configuration that s has proposed since.
+func (c *paxosChecker) onWritten(s *server, write uint64) {
+	state := &c.states[s.id]
+	for i := len(state.acceptances) - 1; i >= 0 && state.acceptances[i].write == 0; i-- {
+		state.acceptances[i].write = write
+	}
+	if state.unwrittenProposal.index != 0 {
+		c.checkProposedChange(s)
 	}
 }
 
-// noteAcceptancesDurable notes what is accepted for good.
-func (j *Judges) noteAcceptancesDurable(s *server, through uint64) {
-	done := 0
-	for done < len(s.acceptances) && s.acceptances[done].write <= through {
-		p := &j.slots.proposals[s.acceptances[done].proposal]
+// onDurable notes that the acceptances in the writes of s through a number are durable.
+func (c *paxosChecker) onDurable(s *server, through uint64) {
+	state, done := &c.states[s.id], 0
+	for done < len(state.acceptances) && state.acceptances[done].write <= through {
+		p := &c.slots.proposals[state.acceptances[done].proposal]
 		p.disks = p.disks.With(s.id)
 		done++
 	}
-	s.acceptances = append(s.acceptances[:0], s.acceptances[done:]...)
+	state.acceptances = append(state.acceptances[:0], state.acceptances[done:]...)
 }
 
-// judgeAcceptanceSent checks that the disk of a server holds what it says to have accepted. What it
+// checkAcceptanceSent checks that the disk of a server holds what it says to have accepted. What it
 // knows to be chosen, it need not accept again.
-func (j *Judges) judgeAcceptanceSent(r *record.Record, s *server) {
+func (c *paxosChecker) checkAcceptanceSent(r *record.Record, s *server) {
 	if r.Index == 0 || r.Index <= s.last() {
 		return
 	}
-	j.exercised[Durability]++
-	found, _ := j.slots.find(r.Index, r.Term)
-	if p := &j.slots.proposals[found]; p.ballot != r.Term || !p.disks.Has(s.id) {
-		j.fail(Durability, "%v says that it has accepted slot %d in ballot %d, but its disk never "+
+	c.exercised[Durability]++
+	found, _ := c.slots.find(r.Index, r.Term)
+	if p := &c.slots.proposals[found]; p.ballot != r.Term || !p.disks.Has(s.id) {
+		c.fail(Durability, "%v says that it has accepted slot %d in ballot %d, but its disk never "+
 			"held that", s.id, r.Index, r.Term)
 	}
 }
 
-// judgeLearned checks that a majority has accepted each value that a leader is the first to learn.
-func (j *Judges) judgeLearned(r *record.Record, s *server) {
-	for slot := j.lastCommitted() + 1; slot <= r.Index; slot++ {
-		j.exercised[CommitDurable]++
-		n := &j.tree.nodes[*s.log.at(slot)]
-		value, voters := n.entry, j.tree.membership(n.parent)
-		if most, of, ok := j.accepted(slot, value, voters); !ok {
-			j.fail(CommitDurable, "%v takes the value of ballot %d for chosen in slot %d, but "+
+// checkLearned checks that a majority has accepted each value that a leader is the first to learn.
+func (c *paxosChecker) checkLearned(r *record.Record, s *server) {
+	for slot := c.lastCommitted() + 1; slot <= r.Index; slot++ {
+		c.exercised[CommitDurable]++
+		n := &c.tree.nodes[*s.log.at(slot)]
+		value, voters := n.entry, c.tree.membership(n.parent)
+		if most, of, ok := c.accepted(slot, value, voters); !ok {
+			c.fail(CommitDurable, "%v takes the value of ballot %d for chosen in slot %d, but "+
 				"only %d of %d disks hold it from one ballot", s.id, value.term, slot, most, of)
 		}
 	}
@@ -200,11 +233,11 @@ func (j *Judges) judgeLearned(r *record.Record, s *server) {
 
 // accepted reports whether a majority of the slot's voters has accepted a value in one ballot, and
 // if not, the most that have.
-func (j *Judges) accepted(
+func (c *paxosChecker) accepted(
 	slot raft.Index, value entry, in raft.Membership,
 ) (most, of int, ok bool) {
-	for i := j.slots.newest[slot]; i != 0; i = j.slots.proposals[i].lower {
-		p := &j.slots.proposals[i]
+	for i := c.slots.newest[slot]; i != 0; i = c.slots.proposals[i].lower {
+		p := &c.slots.proposals[i]
 		voters, ok := majority(p.disks, in)
 		if ok && p.value == value {
 			return 0, 0, true
@@ -214,4 +247,48 @@ func (j *Judges) accepted(
 		}
 	}
 	return most, of, false
+}
+
+// checkProposedChange is [membershipChecker.checkChange] for a configuration proposed for a slot.
+// In Paxos the old and new voters need not overlap, because later slots wait until it is chosen.
+func (c *paxosChecker) checkProposedChange(s *server) {
+	state, requested := &c.states[s.id], c.membership.members[s.id].requested
+	p, before := state.unwrittenProposal, state.proposedChange
+	state.unwrittenProposal, state.proposedChange = configuration{}, p.index
+	if s.leadsTerm == 0 || s.logUnknown {
+		return
+	}
+	c.exercised[ChangeInTurn]++
+	late := c.lacksFirst(s, p.Voters&^c.tree.membership(s.tip()).Voters)
+	switch {
+	case s.committedTerm != s.leadsTerm:
+		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but no value of its own is "+
+			"chosen yet in ballot %d", s.id, p.index, s.leadsTerm)
+	case before > s.commit:
+		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but that for slot %d is "+
+			"not chosen yet", s.id, p.index, before)
+	case p.index > s.commit+1:
+		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but only the slots through "+
+			"%d are chosen: it could come back when others have followed", s.id, p.index, s.commit)
+	case requested != raft.Membership{} && requested != p.Membership:
+		c.fail(ChangeInTurn, "%v proposes a configuration (%v) for slot %d, but was asked for "+
+			"another (%v)", s.id, p.Membership, p.index, requested)
+	case late != raft.None:
+		c.fail(ChangeInTurn, "%v lets %v %s, which has never accepted the value of slot %d, "+
+			"with which the leader began", s.id, late, c.own.Elects, state.proposedFrom.Index)
+	}
+}
+
+// lacksFirst returns one of the servers that has neither accepted the first value of a leader's
+// own, nor has it in a snapshot; or None.
+func (c *paxosChecker) lacksFirst(leader *server, among raft.ServerSet) raft.ServerID {
+	began := c.states[leader.id].proposedFrom
+	first, _ := c.slots.find(began.Index, began.Term)
+	late := among &^ c.slots.proposals[first].disks
+	for id := late.Next(raft.None); id != raft.None; id = late.Next(id) {
+		if s := &c.servers[id]; max(s.commit, s.knew) < began.Index {
+			return id
+		}
+	}
+	return raft.None
 }

@@ -193,7 +193,7 @@ func TestPaxosVerdicts(t *testing.T) {
 				if *tale == nil {
 					continue
 				}
-				var j Judges
+				var j Checker
 				j.Reset(0)
 				for _, r := range tell(func(s *story) { begins(s); (*tale)(s) }) {
 					j.Observe(&r)
@@ -212,7 +212,7 @@ func TestPaxosVerdicts(t *testing.T) {
 // A replica that catches up is sent values that are chosen, in the ballot of the leader that sends them. The judges may
 // have forgotten which these are.
 func TestForgottenSlots(t *testing.T) {
-	var j Judges
+	var j Checker
 	j.Reset(0)
 	observe(&j, tell(func(s *story) {
 		s.starts(n1, n2, n3)
@@ -226,7 +226,7 @@ func TestForgottenSlots(t *testing.T) {
 			s.chooses(n1, raft.Index(slot+1), 101, 101, command)
 		}
 	}))
-	j.committed.forget(2)
+	j.view.committed.forget(2)
 	observe(&j, tell(func(s *story) { s.acceptsValue(n3, 1, 203, 101, "x") }))
 	if got := j.Status(AppendAgrees); got != OK {
 		t.Errorf("%v is %v: %+v", AppendAgrees, got, j.Violations())
@@ -262,7 +262,7 @@ func TestWhoCanPromiseWithADamagedDisk(t *testing.T) {
 		}, Violated},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			var j Judges
+			var j Checker
 			j.Reset(0)
 			observe(&j, tell(func(s *story) {
 				s.starts(n1, n2, n3)

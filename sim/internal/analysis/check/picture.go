@@ -19,7 +19,7 @@ import (
 // order that explains them or, for a key without one, how far each order gets. omitted is how many
 // other requests are left out.
 //
-// The history is judged as in [Judges.Finish] where the log explains nothing. The same history
+// The history is checked as in [Checker.Finish] where the log explains nothing. The same history
 // gives the same page.
 func (h *History) Picture(w io.Writer, omitted int) error {
 	p := picture{
@@ -179,7 +179,7 @@ func (p *picture) remarks(omitted int) (remarks []porcupine.Annotation) {
 
 func (p *picture) keys() []string { return slices.Sorted(maps.Keys(p.searches)) }
 
-// model is the judges' model of a key, with descriptions. The page takes the description of a
+// model is the checker's model of a key, with descriptions. The page takes the description of a
 // request as text, and the description of a state as HTML.
 func (p *picture) model(step func(state, input, output any) (bool, any)) porcupine.Model {
 	return porcupine.Model{

@@ -75,7 +75,7 @@ func snapshots(seed uint64, steps int, broken rule) []record.Record {
 func TestCorrectRunsWithSnapshotsAreNotConvicted(t *testing.T) {
 	var kinds [record.KindCount]int
 	forgotten := 0
-	var j Judges
+	var j Checker
 	for seed := range uint64(200) {
 		j.Reset(unasked)
 		records := snapshots(seed, 10000, noRule)
@@ -86,10 +86,10 @@ func TestCorrectRunsWithSnapshotsAreNotConvicted(t *testing.T) {
 		for i := range records {
 			kinds[records[i].Kind]++
 		}
-		if j.unknownDisks != 0 {
-			t.Errorf("seed %d: nobody knows the disks of %v", seed, j.unknownDisks)
+		if j.view.unknownDisks != 0 {
+			t.Errorf("seed %d: nobody knows the disks of %v", seed, j.view.unknownDisks)
 		}
-		if j.committed.base > 0 {
+		if j.view.committed.base > 0 {
 			forgotten++
 		}
 	}
@@ -114,7 +114,7 @@ func TestBrokenRulesAreSeenBesideSnapshots(t *testing.T) {
 		if broken == readsAreConfirmed {
 			off = off.Without(ReadCurrent)
 		}
-		var j Judges
+		var j Checker
 		for seed := uint64(0); seed < seeds && j.First() == nil; seed++ {
 			j.Reset(off)
 			observe(&j, snapshots(seed, 1000, broken))

@@ -493,7 +493,7 @@ func (p *protocol) commitThrough(s *peer, index raft.Index) {
 func TestCorrectRunsAreNotConvicted(t *testing.T) {
 	var total [checkCount]uint64
 	late := 0
-	var j Judges
+	var j Checker
 	for seed := range uint64(500) {
 		j.Reset(unasked)
 		records := run(seed, 3000, noRule)
@@ -502,7 +502,7 @@ func TestCorrectRunsAreNotConvicted(t *testing.T) {
 			t.Fatalf("seed %d: %v at event %d: %s", seed, first.Check, first.Event, first.Message)
 		}
 		for c := range total {
-			total[c] += j.exercised[c]
+			total[c] += j.report.exercised[c]
 		}
 		late += lateElections(records)
 	}
@@ -539,7 +539,7 @@ func TestBrokenRulesAreSeen(t *testing.T) {
 		if broken == readsAreConfirmed { // without its lemma, linearizability alone would fall
 			off = off.Without(ReadCurrent)
 		}
-		var j Judges
+		var j Checker
 		for seed := uint64(0); seed < seeds && j.First() == nil; seed++ {
 			j.Reset(off)
 			observe(&j, run(seed, 1000, broken))
@@ -563,12 +563,12 @@ var lemmaOf = [ruleCount]Check{
 	readsAreConfirmed: ReadCurrent,
 }
 
-func TestBrokenRulesBreakLemmasFirst(t *testing.T) { testLemmasFirst(t, func(*Judges) {}) }
+func TestBrokenRulesBreakLemmasFirst(t *testing.T) { testLemmasFirst(t, func(*Checker) {}) }
 
-func testLemmasFirst(t *testing.T, allow func(*Judges)) {
+func testLemmasFirst(t *testing.T, allow func(*Checker)) {
 	const seeds = 300
 	for broken, lemma := range lemmaOf {
-		var j Judges
+		var j Checker
 		for seed := uint64(0); lemma != 0 && seed < seeds && j.First() == nil; seed++ {
 			j.Reset(unasked)
 			allow(&j)
@@ -625,7 +625,7 @@ func incomplete(records []record.Record) bool {
 
 func TestLeaderCompletenessIsJudgedAsDefined(t *testing.T) {
 	counts := map[bool]int{}
-	var j Judges
+	var j Checker
 	for broken := noRule; broken < ruleCount; broken++ {
 		for seed := range uint64(150) {
 			records := run(seed, 1500, broken)

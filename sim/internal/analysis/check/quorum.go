@@ -2,66 +2,86 @@ package check
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
-// A leader steps down if no majority responds to it within an election timeout (thesis §6.2). Only
-// its own clock says when that is over, and that clock may run at any rate, jump, or stand still
-// while the server does. So the judges count the leader's own heartbeats instead of time.
+// A quorumChecker checks that a leader steps down if no majority responds within an election
+// timeout (LeaderStepsDown, thesis §6.2). Only the leader's clock measures that timeout, and the
+// clock may drift, jump, or stop while the server is paused. The checker therefore counts the
+// leader's heartbeats instead of time.
 //
-// A correct leader can send more of them than one election timeout has. It looks at the end of each
-// election timeout whether a majority has responded during it. If all responses arrived at the very
-// beginning of one, the leader notices their absence only at the end of the next: two election
-// timeouts have passed. Each has room for as many heartbeats as fit into it, and one more that a
-// slow server is still working on when the timeout ends.
+// A correct leader may send more heartbeats than fit in one timeout. At the end of each timeout it
+// tests whether a majority responded during it. If all responses arrived at the very start of one
+// timeout, the leader notices their absence only at the end of the next. The limit is thus two
+// timeouts, each with one extra heartbeat that a slow server is still processing at its end.
 //
-// A new configuration begins the count again, since those who have responded may have no vote in
-// it. A leader that no majority answers can make only one.
+// A new configuration restarts the count, because the servers that responded may not be voters in
+// it. A leader without a majority can append only one.
 //
-// A clock that is set back puts the next check off, but not a heartbeat that is already due and
-// waits for a busy server. So the count begins again at that check. Drift needs no such exemption:
-// it changes both alike.
-
-// ExpectQuorum makes the judges demand that leaders step down if no majority answers them. For each
-// server it takes how many heartbeats fit into its longest election timeout; 0 is for a server that
-// need not step down. Call it after Reset; without it, no leader must.
-func (j *Judges) ExpectQuorum(heartbeats [raft.MaxServers + 1]uint64) {
-	j.quorumChecks = heartbeats
+// Setting a clock back delays the leader's next test, but not a heartbeat that is already due and
+// waits for a busy server. The count therefore restarts at that test. Drift needs no exemption,
+// because it affects both equally.
+type quorumChecker struct {
+	family
+	jumped     raft.ServerSet              // servers whose clocks have jumped since their last test
+	perTimeout [raft.MaxServers + 1]uint64 // see [Checker.ExpectQuorum]
+	leaders    [raft.MaxServers + 1]quorumContact
 }
 
-// ExpectNoQuorum ends that demand for the rest of the run.
-func (j *Judges) ExpectNoQuorum() { clear(j.quorumChecks[:]) }
+// A quorumContact is a leader's last contact with a majority.
+type quorumContact struct {
+	confirmedAt vtime.Time     // the last heartbeat with a majority, or the election
+	answers     raft.ServerSet // the servers whose responses have arrived since
+	unanswered  uint64         // the number of heartbeats since
+}
 
-// noteQuorum notes that a response reaches a leader.
-func (j *Judges) noteQuorum(r *record.Record) {
-	if j.servers[r.Peer].leads(r.Term) {
-		leadership := &j.leaderships[r.Peer]
-		leadership.answers = leadership.answers.With(r.Server)
+func (c *quorumChecker) reset(f family) { *c = quorumChecker{family: f} }
+
+func (c *quorumChecker) onBecameLeader(s *server) {
+	c.leaders[s.id] = quorumContact{confirmedAt: s.electedAt}
+}
+
+func (c *quorumChecker) onConfiguration(s *server) { c.leaders[s.id].unanswered = 0 }
+
+func (c *quorumChecker) onElectionTimer(s *server) { c.jumped = c.jumped.Without(s.id) }
+
+func (c *quorumChecker) onFault(r *record.Record) {
+	if r.Verb == record.ClockJump {
+		c.jumped |= r.Servers.With(r.Server)
 	}
 }
 
-// judgeQuorum checks, at each of a leader's heartbeats, that it has not led for too long without
+// onResponse notes that s receives a follower's response.
+func (c *quorumChecker) onResponse(r *record.Record, s *server) {
+	if s.leads(r.Term) {
+		contact := &c.leaders[s.id]
+		contact.answers = contact.answers.With(r.Server)
+	}
+}
+
+// onHeartbeat checks, at each of a leader's heartbeats, that it has not led for too long without
 // responses from a majority. Learners are no part of one.
-func (j *Judges) judgeQuorum(r *record.Record, s *server) {
-	leadership := &j.leaderships[s.id]
+func (c *quorumChecker) onHeartbeat(r *record.Record, s *server) {
+	contact := &c.leaders[s.id]
 	if !s.leads(r.Term) || s.logUnknown {
 		return
 	}
-	voters, ok := j.majorityFor(s, leadership.answers.With(s.id))
+	voters, ok := c.majorityFor(s, contact.answers.With(s.id))
 	if ok {
-		leadership.answers, leadership.confirmedAt, leadership.unanswered = 0, r.At, 0
+		contact.answers, contact.confirmedAt, contact.unanswered = 0, r.At, 0
 		return
 	}
-	if j.checkPutOff.Has(s.id) {
-		leadership.unanswered = 0
+	if c.jumped.Has(s.id) {
+		contact.unanswered = 0
 		return
 	}
-	leadership.unanswered++
-	if most := j.quorumChecks[s.id]; most != 0 {
-		j.exercised[LeaderStepsDown]++
-		if leadership.unanswered > 2*(most+1) {
-			j.fail(LeaderStepsDown, "%v leads %v on, but no majority of %v has answered "+
-				"its last %d heartbeats", s.id, r.Term, voters, leadership.unanswered)
+	contact.unanswered++
+	if most := c.perTimeout[s.id]; most != 0 {
+		c.exercised[LeaderStepsDown]++
+		if contact.unanswered > 2*(most+1) {
+			c.fail(LeaderStepsDown, "%v leads %v on, but no majority of %v has answered "+
+				"its last %d heartbeats", s.id, r.Term, voters, contact.unanswered)
 		}
 	}
 }

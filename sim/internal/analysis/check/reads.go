@@ -6,6 +6,40 @@ import (
 	"raftkv/sim/record"
 )
 
+// A readChecker checks reads that bypass the log: ReadIndex and lease reads, which must see
+// everything that is committed (ReadCurrent), and stale reads.
+type readChecker struct {
+	family
+	transfer *transferChecker
+
+	// stalled holds the servers whose stores have stalled. They may answer reads that were
+	// confirmed long before, by other voters or under a lease that has expired.
+	stalled raft.ServerSet
+
+	// waiting counts the reads that each leader has accepted and not answered.
+	waiting [raft.MaxServers + 1]int
+
+	// answered[leader][id] is when id received the last request of leader that it responded to, or
+	// 0. A row is cleared when its server becomes leader, and is not used before.
+	answered [raft.MaxServers + 1][raft.MaxServers + 1]vtime.Time
+}
+
+func (c *readChecker) reset(f family, transfer *transferChecker) {
+	c.family, c.transfer, c.stalled = f, transfer, 0
+	clear(c.waiting[:])
+}
+
+func (c *readChecker) onBecameLeader(s *server) {
+	c.waiting[s.id] = 0
+	clear(c.answered[s.id][:])
+}
+
+func (c *readChecker) onFault(r *record.Record) {
+	if r.Verb == record.StallStore {
+		c.stalled |= r.Servers.With(r.Server)
+	}
+}
+
 // read has the events of a request that needs no entry.
 type read struct {
 	takers     raft.ServerSet // accepted it while no leader had been elected in a later term
@@ -29,18 +63,18 @@ type reading struct {
 // onTakenToRead notes what a read must see if a leader accepts it without making an entry of it:
 // everything that leaders have committed so far (thesis §6.4), since a client may have been told of
 // it.
-func (j *Judges) onTakenToRead(r *record.Record) {
-	j.servers[r.Server].noteWaitingRead(r)
-	req := j.request(r)
+func (c *readChecker) onTakenToRead(r *record.Record) {
+	c.countWaiting(r)
+	req := c.request(r)
 	req.noteArrival()
 	req.take(r)
 	req.stale = r.Success
 	if req.takers|req.lateTakers == 0 {
-		req.mustSee = j.lastCommitted()
+		req.mustSee = c.lastCommitted()
 	}
-	if n := len(j.elections); n > 0 && j.elections[n-1].term > r.Term && !j.anyVoters() {
+	if n := len(c.elections); n > 0 && c.elections[n-1].term > r.Term && !c.anyVoters() {
 		req.lateTakers = req.lateTakers.With(r.Server)
-		req.rival = vote{term: j.elections[n-1].term, candidate: j.elections[n-1].leader}
+		req.rival = vote{term: c.elections[n-1].term, candidate: c.elections[n-1].leader}
 	} else {
 		req.takers = req.takers.With(r.Server)
 	}
@@ -49,70 +83,60 @@ func (j *Judges) onTakenToRead(r *record.Record) {
 // anyVoters reports whether a leader of a lower term may know what is committed while a leader of a
 // higher term does not: in Paxos, the voters of an old configuration can elect a leader that comes
 // only to the next one, and chooses nothing after that.
-func (j *Judges) anyVoters() bool { return j.slots.isUsed() && len(j.tree.configurations) > 1 }
+func (c *readChecker) anyVoters() bool { return c.usesSlots && len(c.tree.configurations) > 1 }
 
-// noteWaitingRead counts the reads that a leader has taken and has yet to answer, whether a client
-// still waits or not. One that no longer leads has dropped them.
-func (s *server) noteWaitingRead(r *record.Record) {
+// countWaiting counts the reads that a leader has accepted and not answered, whether or not a
+// client still waits for them. A server that is no longer leader has dropped them.
+func (c *readChecker) countWaiting(r *record.Record) {
 	switch {
 	case r.Kind == record.TakenToRead:
-		s.waitingReads++
+		c.waiting[r.Server]++
 	case r.Kind == record.Answered && r.EntryTerm == 0 && r.Outcome.Answered():
-		s.waitingReads = max(0, s.waitingReads-1)
+		c.waiting[r.Server] = max(0, c.waiting[r.Server]-1)
 	}
 }
 
-// judgeRead checks an answer from the store alone. The server must have accepted the request, and
+// checkRead checks an answer from the store alone. The server must have accepted the request, and
 // its store must have applied everything that the read has to see. It must have accepted the
 // request before a leader was elected in a later term: the majority that voted in that term
 // confirms no more rounds of an earlier leader, and there is no lease either (thesis §6.4, §6.4.1).
-func (j *Judges) judgeRead(r *record.Record, req *request) {
-	j.exercised[ReadCurrent]++
-	j.servers[r.Server].noteWaitingRead(r)
+func (c *readChecker) checkRead(r *record.Record, req *request) {
+	c.exercised[ReadCurrent]++
+	c.countWaiting(r)
 	id := idOf(r)
 	switch {
 	case req.stale:
-		j.judgeStale(r, req)
+		c.checkStale(r, req)
 	case req.takers.Has(r.Server):
-		j.judgeConfirmed(r, req)
+		c.checkConfirmed(r, req)
 	case req.lateTakers.Has(r.Server):
-		j.fail(ReadCurrent, "%v answers %s from its store, but when it took the request "+
+		c.fail(ReadCurrent, "%v answers %s from its store, but when it took the request "+
 			"%v had been elected, in %v",
-			r.Server, j.name(id), req.rival.candidate, req.rival.term)
+			r.Server, c.name(id), req.rival.candidate, req.rival.term)
 	default:
-		j.fail(ReadCurrent, "%v answers %s from its store, but has not taken it",
-			r.Server, j.name(id))
+		c.fail(ReadCurrent, "%v answers %s from its store, but has not taken it",
+			r.Server, c.name(id))
 	}
-	if r.Index < req.mustSee && !j.commitsUnknown && !req.stale {
-		j.fail(ReadCurrent, "%v answers %s from its store through %v, but %v had been %s when "+
-			"it took the request", r.Server, j.name(id), r.Index, req.mustSee, j.own.Committed)
+	if r.Index < req.mustSee && !c.commitsUnknown && !req.stale {
+		c.fail(ReadCurrent, "%v answers %s from its store through %v, but %v had been %s when "+
+			"it took the request", r.Server, c.name(id), r.Index, req.mustSee, c.own.Committed)
 	}
 	req.answers++
 	req.lastAnswer = readingOf(r)
 }
 
-// judgeStale checks an answer that may miss what is committed: it is what the key held by the log,
+// checkStale checks an answer that may miss what is committed: it is what the key held by the log,
 // up to the entry that the store had applied.
-func (j *Judges) judgeStale(r *record.Record, req *request) {
-	if len(j.requests.forgotten) > 0 || r.Index+1 < j.committed.base {
+func (c *readChecker) checkStale(r *record.Record, req *request) {
+	if len(c.requests.forgotten) > 0 || r.Index+1 < c.committed.base {
 		return // the changes of the key since then may be forgotten
 	}
-	held, known := j.valueAt(req, r.Index)
+	held, known := c.valueAt(req, r.Index)
 	_, outcome, value := held.do(record.Get, "")
 	if known && (outcome != r.Outcome || value != r.Value) {
-		j.fail(StateMachineSafety, "%v answers %s from its store through %v with %v, but by the "+
-			"log it has to answer %v", r.Server, j.name(idOf(r)), r.Index, readingOf(r).reply,
+		c.fail(StateMachineSafety, "%v answers %s from its store through %v with %v, but by the "+
+			"log it has to answer %v", r.Server, c.name(idOf(r)), r.Index, readingOf(r).reply,
 			reply{outcome: outcome, value: value})
-	}
-}
-
-// judgeReadReturned checks that a server has given the answer that a client gets. If there were
-// several answers, the client may get any of them.
-func (j *Judges) judgeReadReturned(r *record.Record, req *request) {
-	told := readingOf(r)
-	if req.answers == 0 || req.answers == 1 && req.lastAnswer != told {
-		j.fail(Acknowledged, "c%d is told %v for its %s, read after %v, but no server "+
-			"has answered that", r.Client, told.reply, j.describe(idOf(r)), r.Index)
 	}
 }
 

@@ -179,7 +179,7 @@ func TestAWitnessPlacesReads(t *testing.T) {
 		{"one that reads too early", []logged{seen(read(1, 2, 12, 14))}, false},
 	} {
 		all := append(test.reads, put(8, "b", 7, 2), put(9, "a", 20, 3))
-		if got := judgeLogged(all, keptMin).keys.unexplained == 0; got != test.want {
+		if got := judgeLogged(all, keptMin).linearizability.keys.unexplained == 0; got != test.want {
 			t.Errorf("%s: explained is %v", test.name, got)
 		}
 	}

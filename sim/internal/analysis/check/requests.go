@@ -5,9 +5,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// keptMin is how many requests the judges remember at least: the last ones, whatever became of
-// them, so that they can be named and put in order. With those in flight they fit into a ring of
-// 2^14.
+// keptMin is the minimum number of recent requests that the checker keeps, whatever their outcome,
+// so that it can name and order them. With those in flight, they fit in a ring of 2^14.
 const keptMin = 16_000
 
 // requestID identifies a request of a client.
@@ -25,7 +24,7 @@ type request struct {
 
 	firstDelivery   delivery    // nearly always the only one
 	firstOutcome    record.Kind // Proposed or Refused; 0 before the first delivery
-	laterDeliveries []delivery  // the others: see [Judges.deliveries]
+	laterDeliveries []delivery  // the others: see [clientChecker.deliveries]
 
 	digest uint64 // of the command that the client asks for
 	open   bool   // the client is waiting for the outcome
@@ -42,7 +41,7 @@ type request struct {
 	previous uint64 // see requests.places
 }
 
-// requests are the requests that the judges remember, in the order in which they were first seen.
+// requests are the requests that the checker keeps, in the order in which they were first seen.
 // They are in a ring whose length is a power of two. The n-th request of the run is in it if first
 // <= n < next.
 type requests struct {
@@ -56,6 +55,9 @@ type requests struct {
 	places    []uint64
 	forgotten map[uint32]uint32 // by client: its last forgotten request
 	keep      uint64            // keptMin, except in tests
+
+	// lowestIndex is the lowest log index that an unsettled request may still refer to, or 0.
+	lowestIndex raft.Index
 }
 
 func (q *requests) reset() {
@@ -64,7 +66,7 @@ func (q *requests) reset() {
 	}
 	clear(q.places)
 	clear(q.forgotten)
-	q.first, q.next, q.settled, q.keep = 0, 0, 0, keptMin
+	q.first, q.next, q.settled, q.lowestIndex, q.keep = 0, 0, 0, 0, keptMin
 }
 
 // isForgotten reports whether the record is about a forgotten request. A server may still answer
@@ -140,12 +142,12 @@ func (q *requests) grow() {
 
 // request returns the request of a record, and adds it if it is new. The result is valid until the
 // next call.
-func (j *Judges) request(r *record.Record) *request {
-	if req := j.requests.known(idOf(r)); req != nil {
+func (v *view) request(r *record.Record) *request {
+	if req := v.requests.known(idOf(r)); req != nil {
 		return req
 	}
-	req := j.requests.add(idOf(r))
-	req.since = j.lastCommitted()
+	req := v.requests.add(idOf(r))
+	req.since = v.lastCommitted()
 	return req
 }
 
@@ -159,63 +161,14 @@ func (req *request) noteArrival() {
 // isSettled reports whether nothing more of the request can reach its client or a server.
 func (req *request) isSettled() bool { return !req.open && req.inFlight == 0 }
 
-// onMissed handles a lost message. If a server answered in the same event, the answer was lost, not
-// the request.
-func (j *Judges) onMissed(r *record.Record) {
-	if req := j.request(r); req.answeredIn != r.Event {
-		req.noteArrival()
-	}
-}
-
-// forgetRequests drops the oldest requests to which nothing more can happen: the client knows the
-// outcome, no delivery is in flight, and no log has an entry of the request that may still be
-// committed or lost. More than keptMin requests are remembered only while the oldest one waits for
-// that.
-func (j *Judges) forgetRequests() {
-	q := &j.requests
-	for q.settled < q.next && q.at(q.settled).isSettled() {
-		q.settled++
-	}
-	j.lowestRequested = 0
-	if q.settled < q.next {
-		j.lowestRequested = q.at(q.settled).since + 1
-	}
-	if q.next-q.first <= q.keep {
-		return
-	}
-	decided := j.firstUndecided()
-	for q.next-q.first > q.keep {
-		req := q.at(q.first)
-		if !req.isSettled() || req.highestEntry >= decided {
-			return
+// writesThat returns the acknowledged writes of which something is true.
+func (v *view) writesThat(are func(*request) bool) (all []*request) {
+	for n := v.requests.first; n < v.requests.next; n++ {
+		req := v.requests.at(n)
+		writes := req.Action.SetsValue() || req.Action == record.Delete
+		if writes && req.Outcome == record.OK && are(req) {
+			all = append(all, req)
 		}
-		j.forgetRequest(req)
-		q.first++
 	}
-}
-
-// forgetRequest drops all that is known of a request.
-func (j *Judges) forgetRequest(req *request) {
-	j.proposers.take(req.lastEntry)
-	j.forgetDeliveries(req)
-	if req.Invoked == 0 {
-		return
-	}
-	j.requests.forgotten[req.Client] = max(j.requests.forgotten[req.Client], req.Number)
-	j.late = true
-	j.model.forget(req.digest)
-	if req.isForKey() {
-		j.forgetKeyRequest(req)
-	}
-}
-
-// firstUndecided returns the first index at which a server may have an entry that it does not know
-// to be committed. Below it, all logs are the same for ever.
-func (j *Judges) firstUndecided() raft.Index {
-	decided := j.lastCommitted()
-	for id := j.started.Next(raft.None); id != raft.None; id = j.started.Next(id) {
-		s := &j.servers[id]
-		decided = min(decided, max(s.commit, s.disk.durable.base))
-	}
-	return decided + 1
+	return all
 }

@@ -11,7 +11,7 @@ import (
 // errands lets a client put a key, read it and delete it again, the next key then, and so on: all that
 // happens to the clients and on one server, which leads.
 type errands struct {
-	judges *Judges
+	judges *Checker
 	index  raft.Index
 	asked  uint32
 }
@@ -53,10 +53,11 @@ func (l *errands) ask() {
 }
 
 // sizes is how much the judges know of requests.
-func (j *Judges) sizes() [7]int {
+func (j *Checker) sizes() [7]int {
 	return [7]int{
-		len(j.requests.ring), len(j.requests.places), len(j.proposers.others), len(j.deliveries),
-		len(j.model.commands), len(j.model.cells), len(j.keys.places),
+		len(j.view.requests.ring), len(j.view.requests.places), len(j.session.proposers.others),
+		len(j.client.deliveries),
+		len(j.view.model.commands), len(j.view.model.cells), len(j.linearizability.keys.places),
 	}
 }
 
@@ -66,7 +67,7 @@ func TestRequestsAreForgotten(t *testing.T) {
 	if testing.Short() {
 		count = 60_000
 	}
-	var j Judges
+	var j Checker
 	j.Reset(clientsOnly)
 	l := errands{judges: &j}
 	l.begin()
@@ -83,11 +84,11 @@ func TestRequestsAreForgotten(t *testing.T) {
 			t.Errorf("after %d requests there are %v, and after %d %v", 2*keptMin, before, count, after)
 		}
 	}
-	if j.Finish(); j.Status(Linearizability) != OK || j.keys.unexplained != 0 {
+	if j.Finish(); j.Status(Linearizability) != OK || j.linearizability.keys.unexplained != 0 {
 		t.Errorf("linearizability is %v: %+v", j.Status(Linearizability), j.First())
 	}
-	if j.lowestRequested != 0 {
-		t.Errorf("entry %d is still needed", j.lowestRequested)
+	if j.view.requests.lowestIndex != 0 {
+		t.Errorf("entry %d is still needed", j.view.requests.lowestIndex)
 	}
 }
 
@@ -126,7 +127,7 @@ func TestWhatIsCommittedLateIsKnown(t *testing.T) {
 			s.commits(4, n1)
 			s.does(4, "x", repeated)
 		})
-		var j Judges
+		var j Checker
 		j.Reset(lemmas.With(StateMachineSafety)) // it applies only this
 		j.Remember(0)
 		observe(&j, records)

@@ -26,139 +26,138 @@ const duringRestart uint64 = 1<<record.Recovered | 1<<record.SnapshotRecovered |
 // onRestarted checks that a disk gives back a term and a vote that it held when the server last
 // heard from it, or later. The snapshot and the entries that follow show how much of the log it
 // gives back.
-func (j *Judges) onRestarted(r *record.Record, s *server) {
+func (c *diskChecker) onRestarted(r *record.Record, s *server) {
 	back := vote{term: r.Term, candidate: r.Peer}
 	if !s.survives && !s.disk.mayHold(func(w *diskState) bool { return w.vote == back }) {
-		j.fail(Durability, "%v starts with %v, but its disk had said that it held %v",
+		c.fail(Durability, "%v starts with %v, but its disk had said that it held %v",
 			s.id, back, s.disk.durable.vote)
 	}
-	j.onStarted(r, s)
-	s.term, s.restartedIn = r.Term, r.Event
-	s.restarting, s.restored = true, restart{vote: back, last: r.Index}
-	if r.Index == 0 {
-		j.finishRestart(s)
+	c.restarts[s.id] = restart{vote: back, last: r.Index}
+}
+
+// onSnapshotRecovered notes the log that the snapshot on the disk of s covers.
+func (c *diskChecker) onSnapshotRecovered(s *server, log prefix) { c.restarts[s.id].snapshot = log }
+
+// onRecovered is called for each entry that a disk returns, before the entry is added to the log.
+func (c *diskChecker) onRecovered(r *record.Record, s *server) {
+	if restart := &c.restarts[s.id]; !restart.hasEntries {
+		restart.hasEntries = true
+		c.beginLog(r, s)
 	}
 }
 
-// onSnapshotRecovered handles a snapshot that a server starts with. The server has committed and
-// applied everything that the snapshot stands for.
-func (j *Judges) onSnapshotRecovered(r *record.Record, s *server) {
-	log, known := j.judgeSnapshot(r, s)
-	s.log.begin(r.Index, log)
-	s.logUnknown = !known
-	s.commit, s.applied, s.state = r.Index, r.Index, r.State
-	s.restored.snapshot = log
-}
-
-func (j *Judges) onRecovered(r *record.Record, s *server) {
-	if !s.restored.hasEntries {
-		s.restored.hasEntries = true
-		j.beginLog(r, s)
-	}
-	j.extend(r, s)
-	if s.restarting && s.last() >= s.restored.last {
-		j.finishRestart(s)
-	}
-}
+// isRecovered reports whether the disk of s has returned all the entries that it announced.
+func (c *diskChecker) isRecovered(s *server) bool { return s.last() >= c.restarts[s.id].last }
 
 // beginLog checks that a snapshot stands for everything before the first entry that a disk gives
 // back. The log may still have a part of that.
-func (j *Judges) beginLog(r *record.Record, s *server) {
+func (c *diskChecker) beginLog(r *record.Record, s *server) {
 	if s.logUnknown || r.Index == 0 {
 		return
 	}
 	before := r.Index - 1
 	if before > s.last() {
-		j.fail(Durability, "%v starts with a log from %v on, and %s",
-			s.id, r.Index, j.snapshotName(s.restored.snapshot))
+		c.fail(Durability, "%v starts with a log from %v on, and %s",
+			s.id, r.Index, c.snapshotName(c.restarts[s.id].snapshot))
 		s.logUnknown = true
 		return
 	}
-	s.log.begin(before, j.tree.ancestor(s.tip(), before))
+	s.log.begin(before, c.tree.ancestor(s.tip(), before))
 }
 
-// finishRestart checks that a disk gives back every entry that it held when the server last heard
-// from it, except for those that a later write replaced, and nothing that was never written.
-func (j *Judges) finishRestart(s *server) {
+// finishRestart checks that the disk returned every entry that it had reported as durable, unless a
+// later write replaced it, and nothing that was never written. It returns the result of logBefore.
+func (c *diskChecker) finishRestart(s *server) prefix {
 	s.restarting = false
-	d, snapshot := &s.disk, s.restored.snapshot
-	if !s.logUnknown && !j.tree.begins(s.tip(), snapshot) {
-		s.log.begin(j.tree.nodes[snapshot].index, snapshot) // it reached the disk before the log
+	d, snapshot := &s.disk, c.restarts[s.id].snapshot
+	if !s.logUnknown && !c.tree.begins(s.tip(), snapshot) {
+		s.log.begin(c.tree.nodes[snapshot].index, snapshot) // it reached the disk before the log
 	}
-	back := j.logBefore(s)
+	back := c.logBefore(s)
 	if !s.logUnknown && !d.isLogUnknown() {
-		j.exercised[Durability]++
-		j.judgeRestored(s, back)
+		c.exercised[Durability]++
+		c.checkRestored(s, back)
 		// If a snapshot was lost, the log may still have what it stood for.
 		if s.damage.cause == "" && !d.durable.snapshotUnknown {
-			j.judgeSnapshotRestored(s)
+			c.checkSnapshotRestored(s)
 		}
 	}
 	if s.damage.reported { // the entries that are left may be obsolete, like those that are lost
-		s.damage.highestTerm = max(s.damage.highestTerm, j.tree.end(back).Term)
+		s.damage.highestTerm = max(s.damage.highestTerm, c.tree.end(back).Term)
 	}
 	s.damage.cause, s.damage.reported = "", false // everything that it gives back is intact
-	j.noteReplacedWrites(s, back)
+	c.noteReplacedWrites(s, back)
 	// The numbers of the writes that the crash has lost are used up.
-	j.setDurable(s, &diskState{
-		number: d.newest().number, vote: s.restored.vote, log: s.tip(),
+	c.setDurable(s, &diskState{
+		number: d.newest().number, vote: c.restarts[s.id].vote, log: s.tip(),
 		snapshot: snapshot, base: s.log.base,
 		logUnknown: s.logUnknown, snapshotUnknown: s.logUnknown,
 	})
 	d.pending = d.pending[:0]
-	if s.survives {
-		j.goOnFrom(s, back)
+	return back
+}
+
+// logBefore returns the log that a disk has given back, without the entries by which an operator
+// has made its server the whole cluster. They are the last ones, of a term that no disk had, and
+// the server has never written them.
+func (c *diskChecker) logBefore(s *server) prefix {
+	log := s.tip()
+	wrote := func(w *diskState) bool { return c.tree.begins(w.log, log) }
+	if !s.survives || s.logUnknown || s.disk.mayHold(wrote) {
+		s.survives = false // its disk was full, or could not be read
+		return log
 	}
+	for term := c.tree.end(log).Term; c.tree.end(log).Term == term; {
+		log = c.tree.nodes[log].parent
+	}
+	s.damage.reported = s.damage.reported || s.damage.cause != ""
+	return log
 }
 
 // noteReplacedWrites notes the writes before the one whose result a disk gives back. They were on
 // the disk too, one after the other, though the server never heard of that.
-func (j *Judges) noteReplacedWrites(s *server, back prefix) {
+func (c *diskChecker) noteReplacedWrites(s *server, back prefix) {
 	given := func(w diskState) bool {
-		return w.vote == s.restored.vote && j.tree.begins(w.log, back)
+		return w.vote == c.restarts[s.id].vote && c.tree.begins(w.log, back)
 	}
 	d := &s.disk
 	if s.logUnknown || d.isLogUnknown() || given(d.durable) {
 		return
 	}
 	for i := range max(slices.IndexFunc(d.pending, given), 0) {
-		j.tree.noteOnDisk(d.pending[i].log, s.id)
+		c.tree.noteOnDisk(d.pending[i].log, s.id)
 	}
 }
 
-func (j *Judges) judgeRestored(s *server, back prefix) {
+func (c *diskChecker) checkRestored(s *server, back prefix) {
 	d := &s.disk
-	if kept := j.certainLog(d); !s.damage.reported && !j.tree.begins(back, kept) {
-		j.fail(Durability, "%v starts without %v, which its disk had said that it held",
-			s.id, j.tree.end(j.tree.firstMissing(back, kept)))
+	if kept := c.certainLog(d); !s.damage.reported && !c.tree.begins(back, kept) {
+		c.fail(Durability, "%v starts without %v, which its disk had said that it held",
+			s.id, c.tree.end(c.tree.firstMissing(back, kept)))
 		return
 	}
-	written := d.mayHold(func(w *diskState) bool { return j.tree.begins(w.log, back) }) ||
-		s.damage.reported && j.tree.nodes[back].disks.Has(s.id) // before it was rewritten
+	written := d.mayHold(func(w *diskState) bool { return c.tree.begins(w.log, back) }) ||
+		s.damage.reported && c.tree.nodes[back].disks.Has(s.id) // before it was rewritten
 	if !written {
-		j.fail(Durability, "%v starts with a log through %v, which it never wrote",
-			s.id, j.tree.end(back))
+		c.fail(Durability, "%v starts with a log through %v, which it never wrote",
+			s.id, c.tree.end(back))
 	}
 }
 
-// judgeSnapshotRestored checks that the snapshot is the one that the disk held when the server last
+// checkSnapshotRestored checks that the snapshot is the one that the disk held when the server last
 // heard from it, or the one of a later write.
-func (j *Judges) judgeSnapshotRestored(s *server) {
-	restored := s.restored.snapshot
+func (c *diskChecker) checkSnapshotRestored(s *server) {
+	restored := c.restarts[s.id].snapshot
 	if !s.disk.mayHold(func(w *diskState) bool { return w.snapshot == restored }) {
-		j.fail(Durability, "%v starts with %s, but its disk had said that it held %s",
-			s.id, j.snapshotName(restored), j.snapshotName(s.disk.durable.snapshot))
+		c.fail(Durability, "%v starts with %s, but its disk had said that it held %s",
+			s.id, c.snapshotName(restored), c.snapshotName(s.disk.durable.snapshot))
 	}
 }
 
-// certainLog returns the log that a disk certainly holds, whichever of the pending writes are
-// durable.
-func (j *Judges) certainLog(d *disk) prefix {
-	index := j.tree.nodes[d.durable.log].index
-	for i := range d.pending {
-		if from := d.pending[i].replacedFrom; from != 0 {
-			index = min(index, from-1)
-		}
+// snapshotName names a snapshot by the log that it stands for.
+func (c *diskChecker) snapshotName(log prefix) string {
+	if log == empty {
+		return "no snapshot"
 	}
-	return j.tree.ancestor(d.durable.log, index)
+	return c.say("a snapshot through %v", c.tree.end(log))
 }

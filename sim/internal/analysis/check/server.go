@@ -6,81 +6,42 @@ import (
 	"raftkv/sim/record"
 )
 
-// server is the state of one server, by its records.
+// A server is one server's state in the view.
 type server struct {
 	id  raft.ServerID
 	log tail[prefix] // the log through each index
 
-	// logUnknown says that the records left a gap in the log. What is not known is not judged: the
-	// gap is the violation, and all others would only follow from it.
+	// logUnknown is set if the records left a gap in the log. An unknown log is not checked: the
+	// gap is the violation, and any others would only follow from it.
 	logUnknown bool
 
-	term            raft.Term // currentTerm, as last recorded
-	leadsTerm       raft.Term // the term that it leads; 0 if none
-	unwrittenChange prefix    // the log through a configuration that it has made, not written yet
-	ledTerm         raft.Term // the last term that it has led, in this life
-	committedTerm   raft.Term // the last term that it led and committed an entry of
+	// A crash clears these fields.
+	term            raft.Term      // currentTerm, as last recorded
+	leadsTerm       raft.Term      // the term in which it is leader, or 0
+	ledTerm         raft.Term      // the last term in which it was leader
+	committedTerm   raft.Term      // the last term in which it was leader and committed an entry
+	promisers       raft.ServerSet // the servers whose votes elected it
 	commit          raft.Index
 	applied         raft.Index
-	state           uint64 // digest of its store after applied
-
-	// What it was last told.
-	lastVoteRequest voteRequest
-	voteRequest     voteRequest // the last that it has sent
-	votesReceived   receivedVotes
+	state           uint64      // the digest of its store at applied
+	lastVoteRequest voteRequest // the last one received
 	heard           leaderNews
-	stickiness      stickiness
-	lastRefusal     refusal         // of a leader's entries
-	requestedChange raft.Membership // the configuration that it was last asked for
-	lastGranted     vote            // the last vote that it granted
-	written         givenVote       // the last that it has written, if it has threads
-	waitingReads    int             // of a leader: taken without an entry, and not answered yet
+	owed            owedResponse // the next message that it must send or hold
 
-	heldUntil vtime.Time // the end of its stalls
-
-	learnerNeeded bool // a learner has to win an election: see noteAsked
-	learnerTried  bool // its election timer has expired since then
-
-	// These survive a crash: the disk, which will show what it holds, and the votes that have left.
-	disk      disk
-	votesSent []vote // in the order of terms
-
-	held heldMessages // messages that wait for its disk
-
-	knew raft.Index // how far it ever knew the log to be committed
-
-	damage       damage
-	diskFailedAt vtime.Time // when it last stopped because its disk failed; 0 for never
-	crashedAt    vtime.Time // when it last stopped
-
-	blocked  raft.ServerSet // faults keep its messages from these
-	survives bool           // it is about to start as the whole cluster: see survivor
-
-	restarting bool // the disk has yet to give back a part of what it holds
-	restored   restart
-
-	// Of Paxos.
-	acceptances []acceptance   // that wait for the disk
-	promisers   raft.ServerSet // who had promised the ballot that it leads as it began to
-
-	// What it has proposed as a leader, and no other before it: the first value in that ballot, a
-	// configuration that is not written yet, and the slot of the last one that is.
-	proposedFrom      raft.LogState
-	unwrittenProposal configuration
-	proposedChange    raft.Index
-
-	restartedIn uint64 // the event of its last restart
+	// These fields survive a crash.
+	disk        disk
+	damage      damage
+	knew        raft.Index // the highest commit index of its earlier incarnations
+	electedAt   vtime.Time // when it last became leader
+	restartedIn uint64     // the event in which it last started
+	restarting  bool       // its disk has not yet returned everything that it holds
+	survives    bool       // it is about to start as the whole cluster; see survivor
 }
 
-// reset makes s a server of which nothing is known, with an empty disk.
-func (s *server) reset() {
-	s.begin()
-	s.disk.reset()
-	s.votesSent = s.votesSent[:0]
-	s.held.reset()
-	s.restarting, s.restored, s.survives = false, restart{}, false
-	s.damage, s.diskFailedAt, s.crashedAt, s.blocked = damage{}, 0, 0, 0
-	s.stickiness, s.lastRefusal, s.knew = stickiness{}, refusal{}, 0
+// reset makes s a server that has not started and has an empty disk.
+func (s *server) reset(id raft.ServerID) {
+	*s = server{id: id, log: s.log, disk: disk{pending: s.disk.pending[:0]}}
+	s.log.begin(0, empty)
 }
 
 // begin makes s a server with an empty log and nothing committed, as before its disk has given
@@ -93,17 +54,10 @@ func (s *server) begin() {
 
 // stop clears what does not survive a crash. The log stays until the disk shows what it holds.
 func (s *server) stop() {
-	s.term, s.leadsTerm, s.committedTerm, s.unwrittenChange = 0, 0, 0, empty
-	s.ledTerm, s.heldUntil = 0, 0
+	s.term, s.leadsTerm, s.ledTerm, s.committedTerm, s.promisers = 0, 0, 0, 0, 0
 	s.knew = max(s.knew, s.commit)
 	s.commit, s.applied, s.state = 0, 0, 0
-	s.acceptances, s.promisers = s.acceptances[:0], 0
-	s.proposedFrom, s.unwrittenProposal, s.proposedChange = raft.LogState{}, configuration{}, 0
-	s.requestedChange, s.learnerNeeded, s.learnerTried = raft.Membership{}, false, false
-	s.lastVoteRequest, s.lastGranted, s.votesReceived = voteRequest{}, vote{}, receivedVotes{}
-	s.written = givenVote{}
-	s.heard = leaderNews{}
-	s.stickiness.hearsLeader, s.stickiness.transferAsked = false, false
+	s.lastVoteRequest, s.heard = voteRequest{}, leaderNews{}
 }
 
 func (s *server) last() raft.Index { return s.log.last() }
@@ -120,140 +74,79 @@ func (s *server) holds(log prefix, index raft.Index) bool {
 // record has said so.
 func (s *server) leads(term raft.Term) bool { return s.leadsTerm != 0 && s.leadsTerm == term }
 
-// firstEvent is the event in which the servers of the first configuration start.
-const firstEvent = 1
-
-func (j *Judges) onStarted(r *record.Record, s *server) {
-	j.exercised[NoPanic]++
-	s.begin()
-	if j.event == firstEvent {
-		first := &j.tree.configurations[0]
-		first.Learners |= r.Membership.Learners
-		first.Voters = first.Voters.With(s.id) &^ first.Learners
-	}
-	j.started = j.started.With(s.id)
-	j.alive = j.alive.With(s.id)
-	j.paused = j.paused.Without(s.id)
+// hasLost reports whether a server may lack entries that it has acknowledged to the leader of a
+// term: its disk has lost them, or a later leader has replaced them.
+func (s *server) hasLost(term raft.Term) bool {
+	return s.logUnknown || s.damage.lostLog != (raft.LogState{}) || s.term > term
 }
 
-func (j *Judges) onCrashed(s *server) {
-	s.stop()
-	s.crashedAt = j.at
-	s.held.crash()
-	j.alive = j.alive.Without(s.id)
-	j.paused = j.paused.Without(s.id)
+// respondsToLeader reports whether r responds to the last leader that s heard from.
+func (s *server) respondsToLeader(r *record.Record) bool {
+	return (r.Message == raft.AppendEntriesResponse || r.Message == raft.InstallSnapshotResponse) &&
+		r.Term == s.heard.requestTerm
 }
 
-func (j *Judges) onAppended(r *record.Record, s *server) {
-	if s.leads(r.Term) && !s.logUnknown {
-		j.exercised[LeaderAppendOnly]++
-		if r.Index > 0 && r.Index <= s.last() {
-			j.fail(LeaderAppendOnly, "%v, which leads %v, rewrites %v",
-				s.id, r.Term, r.Index)
-			s.log.cut(r.Index - 1)
-		}
-		j.judgeIsVoter(s, "leads on")
-	}
-	j.extend(r, s)
-	j.judgeAppended(r, s)
+// owedResponse is a response that a server owes to another; the zero value is none.
+type owedResponse struct {
+	message raft.MessageType
+	to      raft.ServerID
 }
 
-func (j *Judges) onTruncated(r *record.Record, s *server) {
-	if s.logUnknown {
-		return
-	}
-	if r.Index > s.last() {
-		j.fail(LogMatching, "%v keeps its log through %v, but the log ends with %v",
-			s.id, r.Index, s.last())
-		s.logUnknown = true
-		return
-	}
-	if r.Index < s.last() && s.leads(r.Term) {
-		j.fail(LeaderAppendOnly, "%v, which leads %v, drops %v",
-			s.id, r.Term, r.Index+1)
-	}
-	if r.Index < s.last() {
-		j.judgeDropped(r, s)
-	}
-	if r.Index < s.commit {
-		j.fail(StateMachineSafety, "%v drops %v, but it knows that entries through %d are %s",
-			s.id, r.Index+1, s.commit, j.own.Committed)
-	}
-	s.log.cut(r.Index)
+// isGivenBy reports whether the message is the response. Some implementations answer a snapshot
+// with AppendEntriesResponse.
+func (o owedResponse) isGivenBy(r *record.Record) bool {
+	return o.to == r.Peer && (o.message == r.Message ||
+		o.message == raft.InstallSnapshotResponse && r.Message == raft.AppendEntriesResponse)
 }
 
-// extend adds the record's entry to the server's log, and compares it with all other entries of the
-// same index and term: the entries before them must be the same too (§5.3).
-func (j *Judges) extend(r *record.Record, s *server) {
-	next := s.last() + 1
-	if (s.logUnknown || r.Index != next || next <= j.tree.tops.base) && !j.canExtend(r, s) {
-		return
-	}
-	var log, first prefix
-	if top := j.tree.tops.find(r.Index); top != nil && j.tree.isTop(*top, s.tip(), r) {
-		log, first = *top, *top // nearly always: another server has had it before
-	} else {
-		log, first = j.tree.extend(s.tip(), entryOf(r), s.id)
-	}
-	s.log.add(log)
-	if r.Entry == raft.Configuration {
-		j.tree.configure(log, r.Membership)
-		if s.leads(r.Term) {
-			s.unwrittenChange = log
-			j.leaderships[s.id].unanswered = 0
+// leaderNews has what leaders told a server in the newest term in which one has sent it a request:
+// AppendEntries, or a chunk of a snapshot.
+type leaderNews struct {
+	from     raft.ServerID
+	term     raft.Term
+	commit   raft.Index    // leaderCommit
+	verified raft.Index    // the logs agree through here if the server accepts the request
+	previous raft.LogState // and through here if it does not refuse it
+
+	// The most that the requests before the last one have said.
+	earlierCommit, earlierVerified raft.Index
+	// committed is the highest index that leaders of earlier terms allowed it to commit.
+	committed raft.Index
+
+	requestTerm raft.Term  // of the last request: lower if it is from an earlier leader
+	requestAt   vtime.Time // when it arrived
+}
+
+// hear notes that a leader has sent a request.
+func (n *leaderNews) hear(r *record.Record) {
+	if r.Term > n.term {
+		all := n.remembered()
+		*n = leaderNews{
+			from: r.Server, term: r.Term,
+			committed: max(n.committed, min(all.commit, all.verified)),
 		}
 	}
-	if first == empty {
-		return
-	}
-	j.exercised[LogMatching]++
-	if first != log {
-		j.failLogMatching(s, log, first)
+	n.requestTerm, n.requestAt = r.Term, r.At
+}
+
+// add notes what the request says.
+func (n *leaderNews) add(r *record.Record, commit, verified raft.Index) {
+	n.hear(r)
+	if r.Term == n.term {
+		n.earlierCommit = max(n.earlierCommit, n.commit)
+		n.earlierVerified = max(n.earlierVerified, n.verified)
+		n.commit, n.verified = commit, verified
+		n.previous = raft.LogState{Index: r.Index, Term: r.EntryTerm}
 	}
 }
 
-// canExtend reports whether the record's entry is still to be added to a log that is unknown, ends
-// elsewhere, or ends before the judges' memory begins. A log has no gaps, and no entry is
-// overwritten before it is dropped.
-func (j *Judges) canExtend(r *record.Record, s *server) bool {
-	if j.resumesAtBase(r, s) || s.logUnknown {
-		return false
-	}
-	if r.Index == s.last()+1 {
-		s.logUnknown = true // nothing is known any more of the log before
-		return false
-	}
-	j.fail(LogMatching, "%v writes %v, but its log ends with %v",
-		s.id, r.Index, s.last())
-	if r.Index == 0 || r.Index > s.last() {
-		s.logUnknown = true
-		return false
-	}
-	s.log.cut(r.Index - 1)
-	return true
-}
+// refuse notes that the server refuses the last request.
+func (n *leaderNews) refuse() { n.verified = 0 }
 
-// resumesAtBase reports whether a log that is unknown or empty has reached the place where the
-// judges' memory begins, and continues it there: a disk may have lost what they have forgotten.
-// Everything there is committed, and therefore known (§5.3).
-func (j *Judges) resumesAtBase(r *record.Record, s *server) bool {
-	base := j.tree.tops.base
-	comes := base != 0 && r.Index == base && (s.logUnknown || r.Index == s.last()+1)
-	if !comes || !j.tree.ends(stem, r) {
-		return false
-	}
-	s.log.begin(base, stem)
-	s.logUnknown = false
-	return true
-}
-
-func (j *Judges) failLogMatching(s *server, log, first prefix) {
-	a, b := &j.tree.nodes[log], &j.tree.nodes[first]
-	if a.entry != b.entry {
-		j.fail(LogMatching, "%v and %v hold different entries %d of %v",
-			b.holder, s.id, a.index, a.term)
-		return
-	}
-	j.fail(LogMatching, "%v and %v hold the same %v of %v, but different entries %d",
-		b.holder, s.id, a.index, a.term, j.tree.nodes[j.tree.firstMissing(log, first)].index)
+// remembered returns the news of a server that forgets nothing of what it was told, though requests
+// overtake each other.
+func (n leaderNews) remembered() leaderNews {
+	n.commit = max(n.commit, n.earlierCommit)
+	n.verified = max(n.verified, n.earlierVerified)
+	return n
 }

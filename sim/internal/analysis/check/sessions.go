@@ -7,168 +7,149 @@ import (
 	"raftkv/sim/record"
 )
 
-// onInvoked remembers what a client asks for, to recognise its command in the log.
-func (j *Judges) onInvoked(r *record.Record) {
-	req := j.request(r)
-	if req.Invoked != 0 {
-		return // recorded twice
-	}
-	req.Action, req.Key, req.Value = r.Action, r.Key, r.Value
-	req.Invoked, req.InvokedAt = j.records, r.At
-	req.digest, req.open = r.Digest, true
-	req.repeatable = req.repeatable || r.Index != 0 || r.Action == record.OpenSession
-	j.model.note(r.Digest, command{
-		request: idOf(r), action: r.Action, key: r.Key, value: r.Value,
-		session: r.Index, sequence: r.Number,
-	})
-	if req.isForKey() {
-		j.noteKeyInvoked(req)
-	}
-	j.forgetRequests()
+// A sessionChecker applies each committed command to the model of the store. It checks that the
+// command came from a client (Validity), that a retried request takes effect once (Sessions), and
+// that servers return the model's result.
+type sessionChecker struct {
+	family
+	transfer        *transferChecker
+	paxos           *paxosChecker
+	linearizability *linearizabilityChecker
+
+	proposers proposers
+}
+
+func (c *sessionChecker) reset(
+	f family, transfer *transferChecker, paxos *paxosChecker, l *linearizabilityChecker,
+) {
+	c.family, c.transfer, c.paxos, c.linearizability = f, transfer, paxos, l
+	c.proposers.reset()
 }
 
 // applyToModel applies what a leader has committed at index to the model. It returns the required
 // result, and what the key held before.
 //
 // Raft replicates what clients ask for, and makes up nothing but no-ops: this is Validity.
-func (j *Judges) applyToModel(index raft.Index, log prefix) (expected reply, previous written) {
-	e := &j.tree.nodes[log].entry
+func (c *sessionChecker) applyToModel(
+	index raft.Index, log prefix,
+) (expected reply, previous written) {
+	e := &c.tree.nodes[log].entry
 	if e.kind != raft.Command {
 		return reply{}, written{}
 	}
-	j.exercised[Validity]++
-	c, known := j.model.commands[e.digest]
+	c.exercised[Validity]++
+	cmd, known := c.model.commands[e.digest]
 	if !known {
-		j.fail(Validity, "%v is %s, a command that no client has asked for", j.tree.end(log),
-			j.own.Committed)
-		j.model.unknown = true
+		c.fail(Validity, "%v is %s, a command that no client has asked for", c.tree.end(log),
+			c.own.Committed)
+		c.model.unknown = true
 	}
-	if j.model.unknown {
+	if c.model.unknown {
 		return reply{}, written{}
 	}
-	if expected, previous = j.model.apply(index, &c); expected.effect {
-		j.noteDone(index, e.term, &c, expected)
+	if expected, previous = c.model.apply(index, &cmd); expected.effect {
+		c.noteDone(index, e.term, &cmd, expected)
 	}
 	return expected, previous
 }
 
 // noteDone notes that, by the log, the entry of this index and term carries out a command.
-func (j *Judges) noteDone(index raft.Index, term raft.Term, c *command, expected reply) {
-	by := c.request
-	if c.session == 0 {
-		by = j.proposers.take(raft.LogState{Index: index, Term: term})
+func (c *sessionChecker) noteDone(index raft.Index, term raft.Term, cmd *command, expected reply) {
+	by := cmd.request
+	if cmd.session == 0 {
+		by = c.proposers.take(raft.LogState{Index: index, Term: term})
 	}
-	req := j.requests.find(by)
-	j.judgeEffect(c, expected, req)
+	req := c.requests.find(by)
+	c.linearizability.checkEffect(cmd, expected, req)
 	req.doneAt = index
-	if c.session != 0 && req.notDone != 0 {
-		j.fail(Sessions, "%v carries out %s, which had been told that it never would "+
-			"be done", index, j.name(c.request))
+	if cmd.session != 0 && req.notDone != 0 {
+		c.fail(Sessions, "%v carries out %s, which had been told that it never would "+
+			"be done", index, c.name(cmd.request))
 	}
 }
 
-// judgeRefusal checks that a leader refuses no request, since it can make an entry of it. It may
+// checkRefusal checks that a leader refuses no request, since it can make an entry of it. It may
 // refuse after it was asked to transfer its leadership (thesis §3.10), or if too many entries are
 // not committed yet.
-func (j *Judges) judgeRefusal(r *record.Record, req *request) {
-	j.exercised[Sessions]++
-	s := &j.servers[r.Server]
-	proposed := max(s.last(), j.slots.last)
-	excused := r.Text == raft.Transferring.String() && j.transferRequested ||
+func (c *sessionChecker) checkRefusal(r *record.Record, req *request) {
+	c.exercised[Sessions]++
+	s := &c.servers[r.Server]
+	proposed := max(s.last(), c.paxos.slots.last)
+	excused := r.Text == raft.Transferring.String() && c.transfer.requested ||
 		r.Text == raft.TooManyProposals.String() && (s.logUnknown || proposed > s.commit)
-	if j.threads && req.Invoked != 0 && req.InvokedAt <= j.leaderships[r.Server].electedAt {
+	if c.threads && req.Invoked != 0 && req.InvokedAt <= s.electedAt {
 		return // a thread may have refused it before the election, and says so late
 	}
 	if s.leads(r.Term) && !excused {
-		j.fail(Sessions, "%v refuses %s (%s), but it leads %v",
-			r.Server, j.name(idOf(r)), r.Text, r.Term)
+		c.fail(Sessions, "%v refuses %s (%s), but it leads %v",
+			r.Server, c.name(idOf(r)), r.Text, r.Term)
 	}
 }
 
-// judgeAppliedOnce checks that servers carry out only one of the entries of a request in a session.
+// checkAppliedOnce checks that servers carry out only one of the entries of a request in a session.
 // The record comes from the first server to apply the entry.
-func (j *Judges) judgeAppliedOnce(r *record.Record) {
+func (c *sessionChecker) checkAppliedOnce(r *record.Record) {
 	if !r.Success {
 		return // it is in no session, or was carried out before
 	}
-	c, known := j.model.commands[r.Digest]
-	if !known || c.session == 0 {
+	cmd, known := c.model.commands[r.Digest]
+	if !known || cmd.session == 0 {
 		return
 	}
-	j.exercised[Sessions]++
-	req := j.requests.find(c.request)
+	c.exercised[Sessions]++
+	req := c.requests.find(cmd.request)
 	if req.appliedAt != 0 {
-		j.fail(Sessions, "%s is carried out twice: as %v, and by %v as %v too",
-			j.name(c.request), req.appliedAt, r.Server, r.Index)
+		c.fail(Sessions, "%s is carried out twice: as %v, and by %v as %v too",
+			c.name(cmd.request), req.appliedAt, r.Server, r.Index)
 		return
 	}
 	req.appliedAt, req.appliedReply = r.Index, reply{outcome: r.Outcome, value: r.Value}
 }
 
-// expected returns the required result of the entry that a record refers to. It returns the zero
-// reply if that is not known, or if another entry is committed at the index, which other rules
-// judge.
-func (j *Judges) expected(r *record.Record) reply {
-	if r.Index == 0 || r.Index < j.committed.base || r.Index > j.lastCommitted() {
-		return reply{}
-	}
-	c := j.commitment(r.Index)
-	if e := j.tree.nodes[c.log].entry; e.term != r.EntryTerm || e.digest != r.Digest {
-		return reply{}
-	}
-	return c.reply
-}
-
-// judgeApplied checks that a server does with an entry what the log requires, whenever it applies
+// checkApplied checks that a server does with an entry what the log requires, whenever it applies
 // it. Whether a request is carried out, repeated or refused is a matter of Sessions. The result of
 // one that is rightly carried out is a matter of State Machine Safety.
-func (j *Judges) judgeApplied(r *record.Record) {
-	expected := j.expected(r)
+func (c *sessionChecker) checkApplied(r *record.Record) {
+	expected := c.expected(r)
 	if r.Outcome == 0 || expected.outcome == 0 {
 		return
 	}
-	j.exercised[Sessions]++
+	c.exercised[Sessions]++
 	did := reply{outcome: r.Outcome, value: r.Value, effect: r.Success}
-	c := j.model.commands[r.Digest]
+	cmd := c.model.commands[r.Digest]
 	switch {
 	case did == expected:
-	case !did.effect && !expected.effect && did == j.requests.find(c.request).appliedReply:
+	case !did.effect && !expected.effect && did == c.requests.find(cmd.request).appliedReply:
 		// the same wrong answer as the first time
 	case did.effect && expected.effect:
-		j.fail(StateMachineSafety, "%v applies %v (%s) and answers %v, but by the log it "+
-			"has to answer %v", r.Server, r.Index, c.describe(), did, expected)
+		c.fail(StateMachineSafety, "%v applies %v (%s) and answers %v, but by the log it "+
+			"has to answer %v", r.Server, r.Index, cmd.describe(), did, expected)
 	default:
-		j.fail(Sessions, "%v applies %v, %s, and does %s, but by the log it has to do %s",
-			r.Server, r.Index, j.name(c.request), did.text(), expected.text())
+		c.fail(Sessions, "%v applies %v, %s, and does %s, but by the log it has to do %s",
+			r.Server, r.Index, c.name(cmd.request), did.text(), expected.text())
 	}
 }
 
 // onAnswered checks that a server answers what the log makes of the entry, and that all answers to
 // a request are the same.
-func (j *Judges) onAnswered(r *record.Record) {
-	req := j.request(r)
-	req.answeredIn = r.Event
-	if r.EntryTerm == 0 && r.Outcome.Answered() {
-		j.judgeRead(r, req)
+func (c *sessionChecker) onAnswered(r *record.Record, req *request) {
+	c.compareWithReply(r)
+	if !r.Outcome.Answered() || !req.repeatable || c.model.commands[r.Digest].session == 0 {
 		return
 	}
-	j.compareWithReply(r)
-	if !r.Outcome.Answered() || !req.repeatable || j.model.commands[r.Digest].session == 0 {
-		return
-	}
-	j.exercised[Sessions]++
+	c.exercised[Sessions]++
 	answer := reply{outcome: r.Outcome, value: r.Value}
 	if req.sentReply.outcome != 0 && req.sentReply != answer {
-		j.fail(Sessions, "%v answers %v to %s, but has also answered %v",
-			r.Server, answer, j.name(idOf(r)), req.sentReply)
+		c.fail(Sessions, "%v answers %v to %s, but has also answered %v",
+			r.Server, answer, c.name(idOf(r)), req.sentReply)
 	}
 	req.sentReply = answer
 }
 
 // compareWithReply compares an answer with what the log makes of its entry, when it leaves a server
 // and when it reaches its client.
-func (j *Judges) compareWithReply(r *record.Record) {
-	expected := j.expected(r)
+func (c *sessionChecker) compareWithReply(r *record.Record) {
+	expected := c.expected(r)
 	if expected.outcome == 0 {
 		return
 	}
@@ -180,18 +161,47 @@ func (j *Judges) compareWithReply(r *record.Record) {
 	if got.outcome.NotDone() || expected.outcome.NotDone() {
 		broken = Sessions
 	}
-	j.fail(broken, "%s is answered %v, but by the log its %v comes to %v%s",
-		j.name(idOf(r)), got, r.Index, expected, j.because(r, expected))
+	c.fail(broken, "%s is answered %v, but by the log its %v comes to %v%s",
+		c.name(idOf(r)), got, r.Index, expected, c.because(r, expected))
 }
 
-// judgeNotDone checks that a request that was refused because of its session is not carried out by
+// because continues a sentence about the required result of an entry. It names the earlier entry
+// that had left the key so. A repeated answer was made where the request was carried out.
+func (c *sessionChecker) because(r *record.Record, expected reply) string {
+	cmd := c.model.commands[r.Digest]
+	if !expected.outcome.Answered() || cmd.action == record.OpenSession {
+		return ""
+	}
+	at, text := r.Index, ""
+	if !expected.effect {
+		at = c.requests.find(cmd.request).doneAt
+		text = c.say(" as it did at %v", at)
+	}
+	previous := c.commitment(at).previous
+	by := command{action: record.Delete, key: cmd.key}
+	switch {
+	case previous.by == 0 && c.requests.first > 0:
+		return text + ": the key was missing" // the entry that deleted it may be forgotten
+	case previous.by == 0:
+		return text + c.say(": no entry before had changed the key")
+	case previous.present:
+		by = command{action: record.Put, key: cmd.key, value: previous.value}
+		entry := &c.tree.nodes[c.commitment(previous.by).log].entry
+		if c.model.commands[entry.digest].action == record.Write {
+			by.action = record.Write
+		}
+	}
+	return text + c.say(": %v (%s) had left the key so", previous.by, by.describe())
+}
+
+// checkNotDone checks that a request that was refused because of its session is not carried out by
 // any entry.
-func (j *Judges) judgeNotDone(r *record.Record, req *request) {
-	j.exercised[Sessions]++
+func (c *sessionChecker) checkNotDone(r *record.Record, req *request) {
+	c.exercised[Sessions]++
 	id := idOf(r)
 	if by := max(req.doneAt, req.appliedAt); by != 0 {
-		j.fail(Sessions, "c%d is told that its %s never will be done (%v), but %v has "+
-			"done it", id.client, j.describe(id), r.Outcome, by)
+		c.fail(Sessions, "c%d is told that its %s never will be done (%v), but %v has "+
+			"done it", id.client, c.describe(id), r.Outcome, by)
 	}
 	req.notDone = r.Outcome
 }

@@ -434,7 +434,7 @@ func TestAnUnknownCommandEndsTheModel(t *testing.T) {
 		s.answers(1, 2, 4, "x", record.KeyExists, "")
 	}
 	j := judge(tell(ghost))
-	if first := j.First(); first != nil || !j.model.unknown {
+	if first := j.First(); first != nil || !j.view.model.unknown {
 		t.Errorf("failed: %+v", first)
 	}
 }
@@ -457,7 +457,7 @@ var validityVerdicts = []verdict{
 }
 
 func TestValidity(t *testing.T) {
-	judge := func(records []record.Record) *Judges { return judgeWithout(lemmas, records) }
+	judge := func(records []record.Record) *Checker { return judgeWithout(lemmas, records) }
 	testVerdicts(t, validityVerdicts, judge)
 }
 
@@ -476,10 +476,10 @@ func TestTheFirstEntryOfARequestIsItsPlace(t *testing.T) {
 			s.last().Value = read
 			s.returns(1, 2, 5, "x", record.OK)
 		}))
-		if explained := j.keys.unexplained == 0; explained != (read == "x") {
+		if explained := j.linearizability.keys.unexplained == 0; explained != (read == "x") {
 			t.Errorf("%s is read: explained is %v", read, explained)
 		}
-		if at := j.requests.find(requestID{1, 2}).doneAt; at != 3 {
+		if at := j.view.requests.find(requestID{1, 2}).doneAt; at != 3 {
 			t.Errorf("carried out at %d, want 3", at)
 		}
 	}

@@ -175,7 +175,7 @@ func TestStickiness(t *testing.T) {
 		}, "n3 votes for n2 in term 3, but it hears from n1, which leads term 1"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			var j Judges
+			var j Checker
 			j.Reset(unasked.With(TransferCanWin))
 			j.ExpectStickiness(test.asked, test.voting)
 			observe(&j, tell(test.tale))

@@ -90,7 +90,7 @@ func TestTornStreamsDoNoHarm(t *testing.T) {
 	var seen Set
 	for seed := range uint64(1000) {
 		records := torn(rand.New(rand.NewPCG(seed, 0)), 200)
-		var j Judges
+		var j Checker
 		j.Reset(0)
 		j.ExpectStickiness(raft.SetOf(n1, n2, n3), raft.SetOf(n1, n2, n3))
 		observe(&j, records)
@@ -134,7 +134,7 @@ func TestDamagedRunsDoNoHarm(t *testing.T) {
 }
 
 func TestReusedJudgesJudgeAlike(t *testing.T) {
-	var used Judges
+	var used Checker
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		records := run(seed, 300, noRule+rule(seed%uint64(ruleCount-noRule)))
@@ -150,10 +150,10 @@ func TestReusedJudgesJudgeAlike(t *testing.T) {
 		used.Finish()
 		fresh := judgeAll(records)
 		fresh.Finish()
-		if !slices.Equal(used.Violations(), fresh.Violations()) || used.exercised != fresh.exercised ||
-			used.undecided != fresh.undecided {
+		if !slices.Equal(used.Violations(), fresh.Violations()) || used.report.exercised != fresh.report.exercised ||
+			used.report.undecided != fresh.report.undecided {
 			t.Fatalf("seed %d: used %+v, %v\nfresh %+v, %v", seed,
-				used.Violations(), used.exercised, fresh.Violations(), fresh.exercised)
+				used.Violations(), used.report.exercised, fresh.Violations(), fresh.report.exercised)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func TestReusedJudgesJudgeAlike(t *testing.T) {
 func TestObserveDoesNotAllocate(t *testing.T) {
 	records := run(7, 2000, noRule)
 	records = records[:len(records)-1] // the end says in words what was not reached
-	var j Judges
+	var j Checker
 	once := func() {
 		j.Reset(unasked)
 		observe(&j, records)
@@ -224,7 +224,7 @@ func TestAncestorsAreNear(t *testing.T) {
 
 func BenchmarkObserve(b *testing.B) {
 	records := run(7, 20000, noRule)
-	var j Judges
+	var j Checker
 	b.ReportAllocs()
 	for n := 0; n < b.N; n += len(records) {
 		j.Reset(0)
@@ -236,7 +236,7 @@ func BenchmarkObserve(b *testing.B) {
 
 func BenchmarkFinish(b *testing.B) {
 	records := asSeen(drawn(rand.New(rand.NewPCG(1, 0)), 15, 3, ofRuns))
-	var j Judges
+	var j Checker
 	for b.Loop() {
 		j.Reset(clientsOnly)
 		observe(&j, records)

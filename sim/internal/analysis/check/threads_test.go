@@ -8,8 +8,8 @@ import (
 	"raftkv/sim/record"
 )
 
-func judgeThreads(records []record.Record) *Judges {
-	var j Judges
+func judgeThreads(records []record.Record) *Checker {
+	var j Checker
 	j.Reset(unasked)
 	j.AllowAnyRaft(false)
 	j.AllowThreads()
@@ -21,7 +21,7 @@ func judgeThreads(records []record.Record) *Judges {
 func TestThreads(t *testing.T) {
 	testVerdicts(t, threadVerdicts, judgeThreads)
 	for _, v := range threadVerdicts {
-		var j Judges
+		var j Checker
 		j.Reset(unasked)
 		j.AllowAnyRaft(false)
 		j.ExpectStickiness(0, raft.SetOf(n3))
@@ -52,7 +52,7 @@ func TestThreadConfirmsRead(t *testing.T) {
 			"has confirmed that in time"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			var j Judges
+			var j Checker
 			j.Reset(unasked)
 			j.AllowAnyRaft(false)
 			j.AllowThreads()
@@ -67,7 +67,7 @@ func TestThreadConfirmsRead(t *testing.T) {
 
 // What the judges ask of servers with threads still shows which rule is broken.
 func TestThreadsBreakLemmasFirst(t *testing.T) {
-	testLemmasFirst(t, func(j *Judges) { j.AllowAnyRaft(false); j.AllowThreads() })
+	testLemmasFirst(t, func(j *Checker) { j.AllowAnyRaft(false); j.AllowThreads() })
 }
 
 // asksEarly: n1 asks n2 for its vote, and gets it, before its own is on disk.
@@ -148,7 +148,7 @@ func (s *story) swaps(old, by, adds raft.ServerID) {
 	s.joins(raft.Membership{Voters: before.With(adds)}, n1)
 }
 
-// threadVerdicts are of what only a server with threads may do, see [Judges.AllowThreads].
+// threadVerdicts are of what only a server with threads may do, see [Checker.AllowThreads].
 var threadVerdicts = []verdict{
 	{
 		name:  "a candidate's own vote is on disk when it leads, though not when it asks for others",

@@ -5,60 +5,99 @@ import (
 	"raftkv/sim/record"
 )
 
-// A leader that hands over refuses requests until its successor has won an election, or an election
-// timeout has passed (thesis §3.10). So the successor must be able to win, and must not wait.
+// A transferChecker checks leadership transfers (TransferCanWin). During a transfer, the leader
+// rejects requests until its successor wins an election or an election timeout passes (thesis
+// §3.10). The successor must therefore be able to win, and must not wait.
+type transferChecker struct {
+	family
+	requested bool           // some leader has been asked to transfer its leadership
+	pending   raft.ServerSet // servers that have just received TimeoutNow
+	eligible  raft.ServerSet // servers that could start an election when they received it
 
-// judgeSuccessor checks, as a server tells another to start an election, that the other has a vote
+	// transferring holds the leaders that have sent TimeoutNow since their election. Another server
+	// can be elected at any time after that, so they have no lease.
+	transferring raft.ServerSet
+
+	// terms holds the last term in which each server started an election because of TimeoutNow.
+	terms [raft.MaxServers + 1]raft.Term
+}
+
+func (c *transferChecker) reset(f family) { *c = transferChecker{family: f} }
+
+func (c *transferChecker) endIncarnation(s *server) { c.pending = c.pending.Without(s.id) }
+
+func (c *transferChecker) onRequested(r *record.Record) { c.requested = c.requested || r.Success }
+
+func (c *transferChecker) onBecameLeader(s *server) {
+	c.transferring = c.transferring.Without(s.id)
+}
+
+// checkSuccessor checks, as a server tells another to start an election, that the other has a vote
 // and the whole log. A leader that has just left the cluster has no better choice than the log that
 // comes next to its own.
-func (j *Judges) judgeSuccessor(r *record.Record, s *server) {
-	j.leaderships[s.id].handsOver = true
+func (c *transferChecker) checkSuccessor(r *record.Record, s *server) {
+	c.transferring = c.transferring.With(s.id)
 	if s.logUnknown || r.Peer > raft.MaxServers {
 		return
 	}
-	j.exercised[TransferCanWin]++
-	successor := &j.servers[r.Peer]
+	c.exercised[TransferCanWin]++
+	successor := &c.servers[r.Peer]
 	votes := func(m raft.Membership) bool { return m.Electors().Has(r.Peer) }
-	switch now := j.tree.membership(s.tip()); {
-	case !votes(now) && !j.mayUse(s, votes):
-		j.fail(TransferCanWin, "%v tells %v to start an election, which is no %s of the "+
-			"cluster: %v", s.id, r.Peer, j.own.Voter, now)
-	case s.leads(r.Term) && !j.slots.isUsed() && !successor.hasLost(r.Term) &&
+	switch now := c.tree.membership(s.tip()); {
+	case !votes(now) && !c.mayUse(s, votes):
+		c.fail(TransferCanWin, "%v tells %v to start an election, which is no %s of the "+
+			"cluster: %v", s.id, r.Peer, c.own.Voter, now)
+	case s.leads(r.Term) && !c.usesSlots && !successor.hasLost(r.Term) &&
 		!successor.holds(s.tip(), s.last()):
-		j.fail(TransferCanWin, "%v tells %v to start an election, which has not got %v yet",
+		c.fail(TransferCanWin, "%v tells %v to start an election, which has not got %v yet",
 			s.id, r.Peer, s.last())
 	}
 }
 
-// hasLost reports whether a server may lack entries that it has acknowledged to the leader of a
-// term: its disk has lost them, or a later leader has replaced them.
-func (s *server) hasLost(term raft.Term) bool {
-	return s.logUnknown || s.damage.lostLog != (raft.LogState{}) || s.term > term
+// onTimeoutNow notes that s is told to start an election, and whether it can. Later changes do not
+// count: s may recover a lost log before it receives another message.
+func (c *transferChecker) onTimeoutNow(r *record.Record, s *server) {
+	if r.Term < s.term {
+		return // the sender is an earlier leader
+	}
+	c.pending, c.eligible = c.pending.With(s.id), c.eligible.Without(s.id)
+	if !s.logUnknown && s.damage.lostLog == (raft.LogState{}) && !s.leads(r.Term) &&
+		c.tree.membership(s.tip()).Electors().Has(s.id) {
+		c.eligible = c.eligible.With(s.id)
+	}
 }
 
-// judgeAsksFirst checks that a server that is told to start an election does not ask before whether
-// it could win. The others would say no, as they hear from the leader.
-func (j *Judges) judgeAsksFirst(s *server) {
-	if s.stickiness.transferAsked {
-		j.fail(TransferCanWin, "%v asks whether it could win an election, but its leader has told "+
+// onBecameCandidate notes whether a server starts an election because of TimeoutNow.
+func (c *transferChecker) onBecameCandidate(r *record.Record) {
+	switch id := r.Server; {
+	case c.pending.Has(id):
+		c.terms[id], c.pending = r.Term, c.pending.Without(id)
+	case c.terms[id] == r.Term: // the server crashed in between and lost the request
+		c.terms[id] = 0
+	}
+}
+
+// checkSkipsPreVote checks that s does not start a pre-vote after TimeoutNow. The other servers
+// would reject it, because they hear from the leader.
+func (c *transferChecker) checkSkipsPreVote(s *server) {
+	if c.pending.Has(s.id) {
+		c.fail(TransferCanWin, "%v asks whether it could win an election, but its leader has told "+
 			"it to start one", s.id)
 	}
 }
 
-// noteTransferAsked notes that a server is told to start an election, and whether it can. What it
-// learns later does not count: it may regain a lost log before anything else is said to it.
-func (j *Judges) noteTransferAsked(r *record.Record, s *server) {
-	l := &s.stickiness
-	l.transferAsked = r.Term >= s.term // else it was an earlier leader
-	l.couldStand = !s.logUnknown && s.damage.lostLog == (raft.LogState{}) && !s.leads(r.Term) &&
-		j.tree.membership(s.tip()).Electors().Has(s.id)
+// endTurn is called when s begins to handle another message or a timer. By then it must have
+// started the election that a TimeoutNow asked for, if it could.
+func (c *transferChecker) endTurn(s *server) {
+	if c.pending != 0 { // rare, and cheap enough to inline
+		c.checkElectionStarted(s)
+	}
 }
 
-// judgeObeys checks that a server that was told to start an election has done so before anything
-// else happens to it.
-func (j *Judges) judgeObeys(s *server) {
-	if s.stickiness.couldStand && !j.anyRaft {
-		j.fail(TransferCanWin, "%v has not started an election, though its leader has told "+
+func (c *transferChecker) checkElectionStarted(s *server) {
+	if (c.pending & c.eligible).Has(s.id) && !c.anyRaft {
+		c.fail(TransferCanWin, "%v has not started an election, though its leader has told "+
 			"it to", s.id)
 	}
+	c.pending = c.pending.Without(s.id)
 }

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/record"
 )
 
-// entry is an entry of a log. The judges know a command by its digest.
+// entry is an entry of a log. The checker knows a command by its digest.
 type entry struct {
 	term   raft.Term
 	kind   raft.EntryKind

@@ -86,7 +86,7 @@ func (s *story) lateCommit(held string) {
 }
 
 // firstMessage returns what the first violation says, "" if there is none.
-func (j *Judges) firstMessage() string {
+func (j *Checker) firstMessage() string {
 	if first := j.First(); first != nil {
 		return first.Message
 	}
@@ -97,7 +97,7 @@ func TestVerdicts(t *testing.T) {
 	testVerdicts(t, slices.Concat(verdicts, sessionVerdicts, livenessVerdicts), judge)
 }
 
-func testVerdicts(t *testing.T, verdicts []verdict, judge func([]record.Record) *Judges) {
+func testVerdicts(t *testing.T, verdicts []verdict, judge func([]record.Record) *Checker) {
 	for _, v := range verdicts {
 		t.Run(v.name, func(t *testing.T) {
 			good := judge(tell(v.good))
@@ -184,7 +184,7 @@ func testOff(t *testing.T, v verdict, off Set) {
 }
 
 func TestStatuses(t *testing.T) {
-	undecided := func(j *Judges) []Check {
+	undecided := func(j *Checker) []Check {
 		return slices.DeleteFunc(Checks(), func(c Check) bool { return j.Status(c) != Undecided })
 	}
 	settled := func(s *story) { s.twoCommitted(); s.applyBoth(n1, n2, n3); s.settles() }
@@ -222,7 +222,7 @@ func TestStatuses(t *testing.T) {
 
 // A run in which nothing happened says so.
 func TestExercised(t *testing.T) {
-	var idle Judges
+	var idle Checker
 	idle.Reset(0)
 	busy := judge(tell(func(s *story) {
 		s.twoCommitted()

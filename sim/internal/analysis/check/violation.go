@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -66,84 +67,120 @@ func (s Status) String() string {
 	return fmt.Sprintf("Status(%d)", uint8(s))
 }
 
-// Violations returns the first violation of each check that has one, in the order of their events,
-// and for one event in the order in which they were found. The caller may keep the slice.
-func (j *Judges) Violations() []Violation { return j.violations }
+// A reporter collects the violations of a run. Families report through fail and excuse, and count
+// in exercised how often each check had something to compare.
+type reporter struct {
+	position // of the current record
 
-// First returns the first of the violations, or nil.
-func (j *Judges) First() *Violation {
-	if len(j.violations) == 0 {
-		return nil
-	}
-	return &j.violations[0]
+	exercised  [checkCount]uint64
+	off        Set
+	violated   Set
+	undecided  Set
+	excused    Set
+	violations []Violation
+	excuses    []Violation
+
+	// silentDamage describes the first data loss that no server could detect, if the scenario
+	// allows such losses. It excuses the violations that may follow from it.
+	silentDamage string
+
+	own      *vocabulary.Vocabulary // the protocol's vocabulary; see [Checker.Speak]
+	protocol string
 }
 
-// Excuses returns the first excused violation of each check that has one, in the order in which
-// they were found. Their messages include the excuse. The caller may keep the slice.
-func (j *Judges) Excuses() []Violation { return j.excuses }
+// A position identifies the record at which a violation is reported.
+type position struct {
+	event uint64
+	at    vtime.Time
+	kind  record.Kind
+}
 
-// Status returns the result of the check so far. What only the end of the run can decide is
-// undecided until then.
-func (j *Judges) Status(c Check) Status {
+// reset allocates new slices of violations, because the caller may keep the old ones.
+func (p *reporter) reset(off Set) {
+	*p = reporter{
+		off: off, own: p.own, protocol: p.protocol,
+		undecided: SetOf(Agreement, Linearizability, Finished, Liveness), // until the run ends
+	}
+	p.setProtocol("")
+}
+
+// setProtocol selects the vocabulary of messages.
+func (p *reporter) setProtocol(protocol string) {
+	if p.own == nil || protocol != p.protocol {
+		p.own, p.protocol = vocabulary.Of(protocol), protocol
+	}
+}
+
+// status returns the result of a check so far.
+func (p *reporter) status(check Check) Status {
 	switch {
-	case j.off.Has(c):
+	case p.off.Has(check):
 		return Off
-	case j.violated.Has(c):
+	case p.violated.Has(check):
 		return Violated
-	case j.excused.Has(c):
+	case p.excused.Has(check):
 		return Excused
-	case j.undecided.Has(c):
+	case p.undecided.Has(check):
 		return Undecided
 	}
 	return OK
 }
 
-// Exercised returns how often the check had something to compare. An OK with 0 means nothing.
-func (j *Judges) Exercised(c Check) uint64 {
-	if c >= checkCount {
-		return 0
-	}
-	return j.exercised[c]
-}
-
 // fail records a violation at the current record. Only the first one of each check is kept: it
 // explains the failure, and the others would only hide it.
-func (j *Judges) fail(c Check, format string, arguments ...any) {
-	if j.followsFromDamage(c) {
-		j.excuse(c, j.say(format, arguments...), j.silentDamage)
+func (p *reporter) fail(check Check, format string, arguments ...any) {
+	if p.followsFromDamage(check) {
+		p.excuse(check, p.say(format, arguments...), p.silentDamage)
 		return
 	}
-	if j.off.Has(c) || j.violated.Has(c) {
+	if p.off.Has(check) || p.violated.Has(check) {
 		return
 	}
-	j.violated = j.violated.With(c)
-	j.violations = append(j.violations, j.violation(c, j.say(format, arguments...)))
+	p.violated = p.violated.With(check)
+	p.violations = append(p.violations, p.violation(check, p.say(format, arguments...)))
 	// The end of the run may show that an answer was wrong long before.
-	slices.SortStableFunc(j.violations, func(a, b Violation) int {
+	slices.SortStableFunc(p.violations, func(a, b Violation) int {
 		return cmp.Compare(a.Event, b.Event)
 	})
 }
 
-// say is fmt.Sprintf in the words of the protocol.
-func (j *Judges) say(format string, arguments ...any) string {
-	for i := range arguments {
-		if v, ok := arguments[i].(vote); ok {
-			arguments[i] = v.inWords(j.own)
-		}
-	}
-	return j.own.Say(format, arguments...)
-}
-
 // excuse records a violation that is excused, and the reason.
-func (j *Judges) excuse(c Check, what, why string) {
-	if j.off.Has(c) || j.excused.Has(c) || j.violated.Has(c) {
+func (p *reporter) excuse(check Check, what, why string) {
+	if p.off.Has(check) || p.excused.Has(check) || p.violated.Has(check) {
 		return
 	}
-	j.excused = j.excused.With(c)
-	j.excuses = append(j.excuses, j.violation(c, what+"; not required here: "+why))
+	p.excused = p.excused.With(check)
+	p.excuses = append(p.excuses, p.violation(check, what+"; not required here: "+why))
 }
 
 // violation returns a violation at the current record.
-func (j *Judges) violation(c Check, message string) Violation {
-	return Violation{Check: c, Event: j.event, At: j.at, Record: j.kind, Message: message}
+func (p *reporter) violation(check Check, message string) Violation {
+	return Violation{Check: check, Event: p.event, At: p.at, Record: p.kind, Message: message}
+}
+
+// say is fmt.Sprintf in the words of the protocol.
+func (p *reporter) say(format string, arguments ...any) string {
+	for i := range arguments {
+		if v, ok := arguments[i].(vote); ok {
+			arguments[i] = v.inWords(p.own)
+		}
+	}
+	return p.own.Say(format, arguments...)
+}
+
+// followsFromDamage reports whether a violation may be the result of a disk that has silently lost
+// something. Servers may then disagree about the leader and the committed entries. Wrong answers
+// and stores follow only from such a disagreement, and from nothing else that a disk does. The same
+// is true of the panic of a server that has to replace an entry that it knows to be committed.
+func (p *reporter) followsFromDamage(check Check) bool {
+	disagreement := SetOf(ElectionSafety, LogMatching, LeaderCompleteness, StateMachineSafety)
+	switch check {
+	case Durability, VoteOnce, VoteUpToDate, ElectedByMajority, CommitDurable, AppendAgrees,
+		ChangeInTurn, ValidState, TransferCanWin:
+		return p.silentDamage != ""
+	case Acknowledged, Agreement, Linearizability, Sessions, ReadCurrent, Finished, Liveness,
+		NoPanic:
+		return p.excused&disagreement != 0
+	}
+	return p.silentDamage != "" && disagreement.Has(check)
 }

@@ -343,7 +343,7 @@ var (
 		{"raft/election.go", "\t\tn.becomeLeader(out)\n", ""},
 	}}
 	blind = Bug{Name: "blind", Changes: []Change{
-		{"sim/internal/analysis/check/violation.go", "if j.off.Has(c) || j.violated.Has(c) {", "if c > 0 {"},
+		{"sim/internal/analysis/check/violation.go", "if p.off.Has(check) || p.violated.Has(check) {", "if true {"},
 	}}
 )
 

@@ -20,29 +20,29 @@ var unasked = SetOf(Validity)
 
 // judge judges a story that tells of roles, logs and answers only. Lemmas, which ask for the
 // messages and writes that led to them, are off.
-func judge(records []record.Record) *Judges { return judgeWithout(lemmas|unasked, records) }
+func judge(records []record.Record) *Checker { return judgeWithout(lemmas|unasked, records) }
 
 // judgeLogs judges a story that tells all that happens to servers.
-func judgeLogs(records []record.Record) *Judges { return judgeWithout(unasked, records) }
+func judgeLogs(records []record.Record) *Checker { return judgeWithout(unasked, records) }
 
 // judgeAll judges with every check.
-func judgeAll(records []record.Record) *Judges { return judgeWithout(0, records) }
+func judgeAll(records []record.Record) *Checker { return judgeWithout(0, records) }
 
-func judgeWithout(off Set, records []record.Record) *Judges {
-	var j Judges
+func judgeWithout(off Set, records []record.Record) *Checker {
+	var j Checker
 	j.Reset(off)
 	j.ExpectQuorum(everyTimeout())
 	observe(&j, records)
 	return &j
 }
 
-func observe(j *Judges, records []record.Record) {
+func observe(j *Checker, records []record.Record) {
 	for i := range records {
 		j.Observe(&records[i])
 	}
 }
 
-func failedChecks(j *Judges) Set {
+func failedChecks(j *Checker) Set {
 	var s Set
 	for _, v := range j.Violations() {
 		s = s.With(v.Check)

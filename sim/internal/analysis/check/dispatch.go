@@ -1,0 +1,442 @@
+package check
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/record"
+)
+
+// Observe checks one record. It retains nothing that r points to.
+//
+// Each server's records must arrive in the order in which they occurred. A role change precedes the
+// log changes that it causes, and these precede the write that saves them and the messages that
+// report them. Committed precedes Applied. Delivered and Persisted precede their effects.
+//
+// The order of the calls in this file is the order in which the violations of one record are
+// reported.
+func (c *Checker) Observe(r *record.Record) {
+	c.view.records++
+	c.report.event, c.report.at, c.report.kind = r.Event, r.At, r.Kind
+	id := r.Server
+	if id > raft.MaxServers {
+		return // there is no such server
+	}
+	if c.view.late {
+		if c.view.requests.isForgotten(r) {
+			c.read.countWaiting(r)
+			return
+		}
+		c.liveness.keepTime()
+	}
+	if r.Kind == record.Delivered {
+		c.onDelivered(r) // the record is about the receiver, r.Peer
+		return
+	}
+	s := &c.view.servers[id]
+	if hasCurrentTerm>>(r.Kind%64)&1 == 1 {
+		c.election.checkTerm(r, s)
+	}
+	if id == raft.None {
+		c.observeOthers(r)
+		return
+	}
+	if s.restarting && duringRestart>>(r.Kind%64)&1 == 0 {
+		c.finishRestart(s) // the disk returned less than it announced
+	}
+	// These are the most frequent records.
+	switch r.Kind {
+	case record.Sent:
+		c.onSent(r, s)
+	case record.Applied:
+		c.commit.onApplied(r, s)
+		if r.Entry == raft.Configuration {
+			c.quorum.onConfiguration(s) // other implementations start to use it now
+		}
+	case record.Recovered:
+		c.onRecovered(r, s)
+	case record.Truncated:
+		c.log.onTruncated(r, s)
+	case record.Appended:
+		c.onAppended(r, s)
+	case record.Written:
+		c.onWritten(r, s)
+	case record.Persisted:
+		c.onPersisted(r, s)
+	case record.Committed:
+		c.commit.onCommitted(r, s)
+		c.liveness.noteActivity(r)
+	case record.Held:
+		c.onHeld(r, s)
+	case record.TimerFired:
+		c.onTimerFired(r, s)
+	case record.Accepted:
+		c.paxos.onAccepted(r, s)
+	default:
+		c.observeServer(r, s)
+	}
+}
+
+// observeServer dispatches the less frequent records of a server.
+func (c *Checker) observeServer(r *record.Record, s *server) {
+	switch r.Kind {
+	case record.Started, record.Restarted:
+		c.onRestarted(r, s)
+	case record.Crashed, record.Retired:
+		c.onStopped(r, s)
+	case record.Paused:
+		c.view.paused = c.view.paused.With(s.id)
+	case record.Resumed:
+		c.view.paused = c.view.paused.Without(s.id)
+	case record.Stalled:
+		c.catchUp.onStalled(r)
+	case record.Blocked:
+		c.survivor.onBlocked(r)
+	case record.BecameFollower, record.BecamePreCandidate, record.BecameCandidate:
+		c.onBecameNonLeader(r, s)
+	case record.LearnedLeader:
+		c.election.checkKnownLeader(r, s)
+	case record.BecameLeader:
+		c.onBecameLeader(r, s)
+	case record.SnapshotRecovered:
+		c.snapshot.onSnapshotRecovered(r, s)
+	case record.SnapshotTaken:
+		c.snapshot.onSnapshotTaken(r, s)
+	case record.SnapshotInstalled:
+		c.snapshot.onSnapshotInstalled(r, s)
+	case record.SnapshotWritten:
+		c.snapshot.onSnapshotWritten(r, s)
+	case record.Compacted:
+		c.snapshot.onCompacted(r, s)
+	case record.Damaged:
+		c.disk.onDamaged(r, s)
+	case record.LogLost:
+		c.disk.onLogLost(r, s)
+	case record.LogRegained:
+		c.disk.onLogRegained(r, s)
+	case record.Distrusted:
+		c.disk.onDistrusted(r, s)
+	case record.TransferAsked:
+		c.transfer.onRequested(r)
+	case record.ChangeAsked:
+		c.membership.onRequested(r)
+	default:
+		c.observeOthers(r)
+	}
+}
+
+// observeOthers dispatches the records of requests and of the run. Some of them also name a server.
+func (c *Checker) observeOthers(r *record.Record) {
+	switch r.Kind {
+	case record.Invoked:
+		c.client.onInvoked(r)
+	case record.Proposed:
+		c.client.onProposed(r)
+	case record.Refused:
+		c.client.onRefused(r)
+	case record.TakenToRead:
+		c.read.onTakenToRead(r)
+	case record.Answered:
+		c.onAnswered(r)
+	case record.Missed:
+		c.client.onMissed(r)
+	case record.Returned:
+		c.client.onReturned(r)
+	case record.Panicked:
+		c.end.onPanicked(r)
+	case record.FaultBegan:
+		c.view.onFault(r)
+		c.read.onFault(r)
+		c.quorum.onFault(r)
+		c.survivor.onFault(r)
+	case record.Healed:
+		c.view.onHealed(r)
+		c.liveness.onHealed(r)
+	case record.Finished:
+		c.onFinished(r)
+	}
+}
+
+// onDelivered notes what a server has received, in order to check the records that follow from it.
+// A server responds to a request before it does anything else.
+func (c *Checker) onDelivered(r *record.Record) {
+	if r.Peer == raft.None || r.Peer > raft.MaxServers {
+		return
+	}
+	s := &c.view.servers[r.Peer]
+	c.transfer.endTurn(s)
+	s.owed = owedResponse{}
+	switch r.Message {
+	case raft.AppendEntries:
+		s.owed = owedResponse{raft.AppendEntriesResponse, r.Server}
+		s.heard.add(r, r.Commit, r.Index+raft.Index(r.Count))
+		c.catchUp.onRequestDelivered(r)
+		c.membership.onLeaderRequest(r, s)
+	case raft.AppendEntriesResponse, raft.InstallSnapshotResponse:
+		c.catchUp.onResponseDelivered(r)
+		c.quorum.onResponse(r, s)
+	case raft.TimeoutNow:
+		c.transfer.onTimeoutNow(r, s)
+	case raft.InstallSnapshot:
+		s.owed = owedResponse{raft.InstallSnapshotResponse, r.Server}
+		c.view.onSnapshotDelivered(r, s)
+		c.membership.onLeaderRequest(r, s)
+	case raft.PreVote:
+		s.owed = owedResponse{raft.PreVoteResponse, r.Server}
+		c.stickiness.onVoteRequest(s)
+		c.membership.onVoteRequest(r, s)
+	case raft.RequestVote:
+		s.owed = owedResponse{raft.RequestVoteResponse, r.Server}
+		s.lastVoteRequest = voteRequestOf(r)
+		c.stickiness.onVoteRequest(s)
+		c.membership.onVoteRequest(r, s)
+	case raft.RequestVoteResponse:
+		c.election.onVoteDelivered(r)
+	}
+}
+
+func (c *Checker) onTimerFired(r *record.Record, s *server) {
+	c.transfer.endTurn(s)
+	s.owed = owedResponse{}
+	switch raft.Timer(r.Number) {
+	case raft.MinElectionTimer:
+		c.stickiness.onMinElectionTimer(s)
+	case raft.ElectionTimer:
+		c.quorum.onElectionTimer(s)
+		c.stickiness.onElectionTimer(s)
+		c.membership.onElectionTimer(s)
+	case raft.HeartbeatTimer:
+		c.quorum.onHeartbeat(r, s)
+		c.catchUp.onHeartbeat(r)
+	}
+}
+
+// onHeld dispatches a message that waits for the disk. Whether the server may create the message is
+// checked now, because its log may change before the message is sent.
+func (c *Checker) onHeld(r *record.Record, s *server) {
+	if s.owed.isGivenBy(r) {
+		c.onOwedResponse(r, s)
+		s.owed = owedResponse{}
+	}
+	c.promise.onHeld(r, s)
+	switch {
+	case !r.Success:
+		if r.Message == raft.RequestVoteResponse {
+			c.stickiness.checkRefusedVote(r, s)
+		}
+	case r.Message == raft.RequestVoteResponse:
+		c.election.checkGrant(r, s)
+	case r.Message == raft.PreVoteResponse:
+		c.stickiness.checkPreVote(r, s)
+	case r.Message == raft.AppendEntriesResponse, r.Message == raft.InstallSnapshotResponse:
+		c.log.checkMatch(r, s)
+	}
+}
+
+// onSent dispatches a message that leaves its server. If a pre-vote or a rejected vote waited for
+// the disk, onHeld has already checked it.
+func (c *Checker) onSent(r *record.Record, s *server) {
+	isOwed := s.owed.isGivenBy(r)
+	if isOwed {
+		c.onOwedResponse(r, s)
+	} else if c.view.threads && s.respondsToLeader(r) { // one thread may lag behind another
+		c.read.onResponse(r, s)
+	}
+	waited := c.promise.hasHeld(s) && c.promise.checkHeld(r, s)
+	if isOwed && !waited {
+		s.owed = owedResponse{}
+	}
+	switch {
+	case r.Message == raft.AppendEntries, r.Message == raft.InstallSnapshot:
+		c.catchUp.onRequestSent(r, s)
+	case r.Message == raft.RequestVote:
+		c.onVoteRequestSent(r, s)
+	case r.Message == raft.TimeoutNow:
+		c.transfer.checkSuccessor(r, s)
+	case !r.Success:
+		if r.Message == raft.AppendEntriesResponse {
+			c.catchUp.onRejectionSent(r, s)
+		} else if r.Message == raft.RequestVoteResponse && !waited {
+			c.stickiness.checkRefusedVote(r, s)
+		}
+	case r.Message == raft.AppendEntriesResponse, r.Message == raft.InstallSnapshotResponse:
+		c.catchUp.onResponseSent(r)
+		if !c.promise.isOrdinaryAcknowledgement(r, s) {
+			c.onAcknowledgmentSent(r, s)
+		}
+	case r.Message == raft.RequestVoteResponse:
+		c.election.checkGrant(r, s)
+		c.promise.checkVoteDurable(r, s)
+		c.election.checkVoteSent(s, vote{term: r.Term, candidate: r.Peer})
+	case r.Message == raft.PreVoteResponse && !waited:
+		c.stickiness.checkPreVote(r, s)
+	}
+}
+
+// onOwedResponse dispatches the response to the last request that s received. Only a response to
+// the leader of its term matters here.
+func (c *Checker) onOwedResponse(r *record.Record, s *server) {
+	if !s.respondsToLeader(r) {
+		return
+	}
+	c.read.onResponse(r, s)
+	c.stickiness.onResponse(r, s)
+	if !r.Success {
+		c.view.onRejection(r, s)
+	}
+}
+
+func (c *Checker) onVoteRequestSent(r *record.Record, s *server) {
+	c.election.onVoteRequestSent(r, s)
+	if c.view.threads {
+		return // the candidate's own vote is checked when it becomes leader
+	}
+	c.promise.checkOwnVoteDurable(r, s)
+	c.election.checkVoteSent(s, vote{term: r.Term, candidate: s.id})
+}
+
+func (c *Checker) onAcknowledgmentSent(r *record.Record, s *server) {
+	if c.view.usesSlots {
+		c.paxos.checkAcceptanceSent(r, s)
+		return
+	}
+	c.log.checkMatch(r, s)
+	c.promise.checkAcknowledgement(r, s)
+}
+
+func (c *Checker) onAppended(r *record.Record, s *server) {
+	if s.leads(r.Term) && !s.logUnknown {
+		c.log.checkAppendOnly(r, s)
+		c.membership.checkIsVoter(s, "leads on")
+	}
+	if c.log.extend(r, s) && r.Entry == raft.Configuration {
+		c.onConfigurationAdded(r, s)
+	}
+	c.log.checkAppended(r, s)
+}
+
+func (c *Checker) onConfigurationAdded(r *record.Record, s *server) {
+	if s.leads(r.Term) {
+		c.membership.onChangeAppended(s)
+		c.quorum.onConfiguration(s)
+	}
+}
+
+func (c *Checker) onWritten(r *record.Record, s *server) {
+	w := c.disk.addWrite(r, s)
+	if r.Term != 0 {
+		written := vote{term: r.Term, candidate: r.Peer}
+		c.election.checkVoteWritten(s, w.vote, written)
+		w.vote = written
+	}
+	c.membership.onWritten(s)
+	if c.view.usesSlots {
+		c.paxos.onWritten(s, w.number)
+	}
+	if r.Index != 0 {
+		c.disk.onEntriesWritten(r, s, w)
+	}
+}
+
+func (c *Checker) onPersisted(r *record.Record, s *server) {
+	s.owed = owedResponse{}
+	base := s.disk.durable.base
+	if c.disk.onPersisted(r, s) && c.view.usesSlots {
+		c.paxos.onDurable(s, r.Number)
+	}
+	if s.disk.durable.base > base && c.view.forgetLogs() {
+		c.commit.forgetLogs()
+		c.membership.forgetLogs()
+		c.disk.forgetLogs()
+	}
+}
+
+func (c *Checker) onBecameNonLeader(r *record.Record, s *server) {
+	s.leadsTerm = 0
+	switch r.Kind {
+	case record.BecameFollower:
+		c.election.checkKnownLeader(r, s)
+	case record.BecamePreCandidate:
+		c.transfer.checkSkipsPreVote(s)
+		c.membership.checkIsVoter(s, "asks whether it could win an election")
+	case record.BecameCandidate:
+		c.promise.onBecameCandidate(r)
+		c.transfer.onBecameCandidate(r)
+		c.membership.checkIsVoter(s, c.report.own.Stands)
+	}
+	c.liveness.onBecameNonLeader(r)
+}
+
+func (c *Checker) onBecameLeader(r *record.Record, s *server) {
+	s.leadsTerm, s.ledTerm, s.electedAt = r.Term, r.Term, r.At
+	c.election.onBecameLeader(r, s)
+	c.transfer.onBecameLeader(s)
+	c.quorum.onBecameLeader(s)
+	c.catchUp.onBecameLeader(s)
+	c.read.onBecameLeader(s)
+	c.survivor.onBecameLeader(s)
+	c.liveness.noteActivity(r)
+}
+
+func (c *Checker) onRestarted(r *record.Record, s *server) {
+	c.disk.onRestarted(r, s)
+	c.view.onStarted(r, s)
+	c.end.onStarted()
+	c.endIncarnation(s)
+	if r.Index == 0 {
+		c.finishRestart(s)
+	}
+}
+
+func (c *Checker) onRecovered(r *record.Record, s *server) {
+	c.disk.onRecovered(r, s)
+	if c.log.extend(r, s) && r.Entry == raft.Configuration {
+		c.onConfigurationAdded(r, s)
+	}
+	if s.restarting && c.disk.isRecovered(s) {
+		c.finishRestart(s)
+	}
+}
+
+func (c *Checker) finishRestart(s *server) {
+	recovered := c.disk.finishRestart(s)
+	if s.survives {
+		c.survivor.resumeFrom(s, recovered)
+	}
+}
+
+// onStopped dispatches the crash or retirement of a server.
+func (c *Checker) onStopped(r *record.Record, s *server) {
+	c.view.onStopped(r, s)
+	c.promise.onStopped(s)
+	c.survivor.onStopped(r)
+	c.liveness.onStopped(r)
+	c.endIncarnation(s)
+}
+
+// endIncarnation makes the families discard what s loses in a crash. It is also called when s
+// starts, because the record of the crash may be missing.
+func (c *Checker) endIncarnation(s *server) {
+	c.election.endIncarnation(s)
+	c.stickiness.endIncarnation(s)
+	c.transfer.endIncarnation(s)
+	c.catchUp.endIncarnation(s)
+	c.membership.endIncarnation(s)
+	c.paxos.endIncarnation(s)
+}
+
+func (c *Checker) onAnswered(r *record.Record) {
+	req := c.view.request(r)
+	req.answeredIn = r.Event
+	if r.EntryTerm == 0 && r.Outcome.Answered() {
+		c.read.checkRead(r, req)
+	} else {
+		c.session.onAnswered(r, req)
+	}
+}
+
+func (c *Checker) onFinished(r *record.Record) {
+	c.end.checkFinished(r)
+	c.client.checkKept()
+	disagreement := c.end.disagreement()
+	c.end.checkAgreement(r, disagreement)
+	c.liveness.checkSettled(r, disagreement)
+}

@@ -1,0 +1,40 @@
+// Package check is the simulator's checker. It checks a run against Raft's safety properties and
+// invariants, for liveness, and for linearizability.
+//
+// The checker sees a run only as a stream of records. It shares no code with what it checks: it
+// keeps its own copy of every log and its own model of the store.
+//
+// Start with [Checker] in checker.go and [Checker.Observe] in dispatch.go, which passes each record
+// to the families of checks that it concerns. A family is a type with its own state. All families
+// use one view of the cluster (view.go) and report through one reporter (violation.go). check.go
+// lists the checks.
+//
+//	electionChecker         election.go, vote.go    Election Safety, Leader Completeness
+//	stickinessChecker       stickiness.go           followers do not depose a live leader
+//	transferChecker         transfer.go             leadership transfer
+//	quorumChecker           quorum.go               a leader without a quorum steps down
+//	logChecker              append.go               Log Matching, Leader Append-Only
+//	catchUpChecker          catchup.go              leaders send the entries that followers lack
+//	commitChecker           commit.go, apply.go     commit rules, State Machine Safety
+//	diskChecker             disk.go, restart.go,    writes, syncs, and recovery
+//	                        damage.go
+//	promiseChecker          sent.go, held.go        what a message promises is durable
+//	snapshotChecker         snapshot.go             snapshots and compaction
+//	membershipChecker       membership.go           membership changes
+//	paxosChecker            paxos.go                the rules that differ for Paxos
+//	clientChecker           client.go               responses agree with the log
+//	sessionChecker          sessions.go             each request executes at most once
+//	readChecker             reads.go, confirm.go    ReadIndex and lease reads
+//	linearizabilityChecker  keys.go,                each key's history is linearizable
+//	                        linearizability.go
+//	livenessChecker         liveness.go, excuse.go  the cluster converges after it heals
+//	endChecker              end.go                  panics, and the state at the end of the run
+//	survivorTracker         survivor.go             writes lost by forcing a new cluster
+//
+// The view consists of the servers (server.go), the tree of all logs (tree.go), the requests
+// (requests.go), and the model of the store (model.go). [History] checks a client history without a
+// run.
+//
+// To add a check, name it in package checkname and in check.go, implement it in a family, and test
+// it with a correct and a faulty record sequence, as in lemmas_test.go.
+package check
