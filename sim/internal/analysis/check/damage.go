@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -33,7 +34,7 @@ func (c *diskChecker) onDamaged(r *record.Record, s *server) {
 	s.disk.lostThrough = r.Number
 	if c.anyDamage && c.silentDamage == "" {
 		c.silentDamage = fmt.Sprintf("the disk of %v was damaged, and could not tell: %s",
-			s.id, r.Text)
+			s.id, vocabulary.RecordText(r))
 	}
 }
 
@@ -86,7 +87,7 @@ func (c *diskChecker) onDistrusted(r *record.Record, s *server) {
 	c.exercised[Durability]++
 	if s.damage.cause == "" {
 		c.fail(Durability, "%v does not trust its disk, but nothing has happened to that: %s",
-			s.id, r.Text)
+			s.id, vocabulary.RecordText(r))
 	}
 	c.outOfService = c.outOfService.With(s.id)
 }

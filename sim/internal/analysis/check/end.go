@@ -5,6 +5,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -18,7 +19,7 @@ func (c *endChecker) reset(f family) { c.family = f }
 func (c *endChecker) onStarted() { c.exercised[NoPanic]++ }
 
 func (c *endChecker) onPanicked(r *record.Record) {
-	c.fail(NoPanic, "%v panicked: %s", r.Server, text.Line(r.Text))
+	c.fail(NoPanic, "%v panicked: %s", r.Server, text.Line(vocabulary.RecordText(r)))
 }
 
 // checkInspection implements [Checker.Inspected].
@@ -43,7 +44,7 @@ func (c *endChecker) checkFinished(r *record.Record) {
 	if r.Count > 0 {
 		c.fail(Finished, "%d requests were not made or not answered when the run "+
 			"ended: %s",
-			r.Count, r.Text)
+			r.Count, vocabulary.RecordText(r))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -151,7 +152,7 @@ func neighbours(o *record.Operation, requests []*record.Operation) (
 
 // sentence describes a request: the client, the request as in the story, its time and its result.
 func (w *window) sentence(o *record.Operation) string {
-	asked := o.Action.String()
+	asked := vocabulary.Action(o.Action)
 	if o.Action == record.CompareAndSet {
 		asked += fmt.Sprintf(" from %.*q to %.*q", valueMax, o.Expected, valueMax, o.Value)
 	} else if o.Action.SetsValue() && o.Action != record.Acquire {

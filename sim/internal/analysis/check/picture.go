@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -197,7 +198,7 @@ func (p *picture) model(step func(state, input, output any) (bool, any)) porcupi
 
 // described describes a request, and what its client knows of the outcome in the end.
 func (p *picture) described(o *record.Operation) string {
-	described := text.Line(o.String()) + ": " + outcomeOf(o)
+	described := text.Line(vocabulary.Operation(o)) + ": " + outcomeOf(o)
 	if p.words != nil {
 		client, place := p.words(o)
 		described += ", " + text.Line(client) + ", " + place
@@ -233,5 +234,5 @@ func outcomeOf(o *record.Operation) string {
 	if o.Action == record.Get && o.Outcome == record.OK {
 		return fmt.Sprintf("%.*q", valueMax, o.Read)
 	}
-	return o.Outcome.String()
+	return vocabulary.Outcome(o.Outcome)
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -141,7 +142,7 @@ func TestALeaderMayRefuseForAReason(t *testing.T) {
 			test.before(s)
 			s.put(record.Record{
 				Kind: record.Refused, Server: n1, Client: 1, Operation: 9, Term: 1,
-				Text: test.why.String(),
+				Text: stored.Refusal(test.why),
 			})
 		}))
 		if got := j.Status(Sessions) == Violated; got != test.fails {

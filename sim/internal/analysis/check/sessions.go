@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -75,14 +77,14 @@ func (c *sessionChecker) checkRefusal(r *record.Record, req *request) {
 	c.exercised[Sessions]++
 	s := &c.servers[r.Server]
 	proposed := max(s.last(), c.paxos.slots.last)
-	excused := r.Text == raft.Transferring.String() && c.transfer.requested ||
-		r.Text == raft.TooManyProposals.String() && (s.logUnknown || proposed > s.commit)
+	excused := r.Text == stored.Transferring && c.transfer.requested ||
+		r.Text == stored.TooManyProposals && (s.logUnknown || proposed > s.commit)
 	if c.threads && req.Invoked != 0 && req.InvokedAt <= s.electedAt {
 		return // a thread may have refused it before the election, and says so late
 	}
 	if s.leads(r.Term) && !excused {
 		c.fail(Sessions, "%v refuses %s (%s), but it leads %v",
-			r.Server, c.name(idOf(r)), r.Text, r.Term)
+			r.Server, c.name(idOf(r)), vocabulary.RecordText(r), r.Term)
 	}
 }
 
@@ -209,16 +211,16 @@ func (c *sessionChecker) checkNotDone(r *record.Record, req *request) {
 // String returns the answer in words.
 func (r reply) String() string {
 	if r.value != "" {
-		return r.outcome.String() + fmt.Sprintf(" %.*q", valueMax, r.value)
+		return vocabulary.Outcome(r.outcome) + fmt.Sprintf(" %.*q", valueMax, r.value)
 	}
-	return r.outcome.String()
+	return vocabulary.Outcome(r.outcome)
 }
 
 // text describes how a server handles a request in a session.
 func (r reply) text() string {
 	switch {
 	case r.outcome.NotDone():
-		return "nothing (" + r.outcome.String() + ")"
+		return "nothing (" + vocabulary.Outcome(r.outcome) + ")"
 	case r.effect:
 		return "it (" + r.String() + ")"
 	}

@@ -161,8 +161,11 @@ func (p *reporter) violation(check Check, message string) Violation {
 // say is fmt.Sprintf in the words of the protocol.
 func (p *reporter) say(format string, arguments ...any) string {
 	for i := range arguments {
-		if v, ok := arguments[i].(vote); ok {
-			arguments[i] = v.inWords(p.own)
+		switch a := arguments[i].(type) {
+		case vote:
+			arguments[i] = a.inWords(p.own)
+		case record.Outcome:
+			arguments[i] = vocabulary.Outcome(a)
 		}
 	}
 	return p.own.Say(format, arguments...)

@@ -2,6 +2,7 @@ package coverage
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -75,7 +76,7 @@ var confirms = record.Record{
 }
 
 func refused(why raft.Refusal) record.Record {
-	return record.Record{Kind: record.Refused, Server: 1, Client: 1, Number: 3, Text: why.String()}
+	return record.Record{Kind: record.Refused, Server: 1, Client: 1, Number: 3, Text: stored.Refusal(why)}
 }
 
 var readLessons = []lesson{

@@ -3,6 +3,7 @@ package coverage
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -33,9 +34,9 @@ func (w *Watch) onRefused(r *record.Record, s *server) {
 		w.mark(ReadDropped)
 	}
 	switch r.Text {
-	case raft.Transferring.String():
+	case stored.Transferring:
 		w.mark(RefusedTransferring)
-	case raft.TooManyProposals.String():
+	case stored.TooManyProposals:
 		w.mark(RefusedTooMany)
 	}
 }

@@ -13,7 +13,7 @@ import (
 type Fault struct {
 	Number uint64 // in the list of the run, from 1
 	Verb   record.Verb
-	Text   string         // in words
+	Text   string         // as stored; display it with vocabulary.FaultText
 	Struck raft.ServerSet // the servers that it still strikes; none if it strikes links by name
 	Since  vtime.Time
 	Until  vtime.Time // when it ends by itself, or vtime.Never
