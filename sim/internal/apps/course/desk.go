@@ -5,6 +5,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/memdisk"
 )
 
 // desk has one server, n1, with its disk. The exercises play all others.
@@ -24,7 +25,7 @@ type table struct {
 	origin
 	servers       int
 	peers         [4]peer // those that catch up
-	disk, written raft.Durable
+	disk, written memdisk.Disk
 	writes        bool // that the disk has not synced
 	isSlow        bool // the disk syncs only when it is told to
 	shown         []string
@@ -75,7 +76,7 @@ func (d *desk) crash() {
 func (d *desk) boot() {
 	const ms = 1_000_000
 	from := guest.Start{
-		ID: 1, Founders: d.members(), Again: d.Guest != nil, Disk: d.disk, Heartbeats: 3,
+		ID: 1, Founders: d.members(), Again: d.Guest != nil, Disk: d.disk.Durable, Heartbeats: 3,
 		Random: func(int) int { return 0 }, MinElection: 150 * ms, MaxElection: 300 * ms,
 		Heartbeat: 50 * ms,
 	}

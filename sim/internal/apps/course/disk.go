@@ -2,12 +2,12 @@ package course
 
 import (
 	"fmt"
-	"slices"
 
 	"raftkv/raft"
 )
 
-// write puts what an output saves on the disk of n1, where it is not yet durable.
+// write applies an output to d.written, where it is not yet durable. It ends the exercise if the
+// output does not fit the log on the disk.
 func (d *desk) write(out *raft.Output) {
 	w := &d.written
 	if out.SaveHardState {
@@ -18,33 +18,50 @@ func (d *desk) write(out *raft.Output) {
 		w.HardState = out.HardState
 	}
 	if out.InstallSnapshot {
-		d.show("  installs a snapshot through entry %d", out.Snapshot.Index)
-		d.watchSnapshot("installed", &out.Snapshot)
-		w.Snapshot, d.installed, d.applied = out.Snapshot, out.Snapshot.Index, out.Snapshot.Index
-		if out.CutThrough = out.Snapshot.Index; out.DiscardLog {
-			w.Base, w.Entries = out.Snapshot.LogState, nil
-		}
+		d.writeSnapshot(out)
+	} else {
+		d.compactDisk(out.CutThrough)
 	}
-	switch n := int(out.CutThrough) - int(w.Base.Index); {
-	case out.CutThrough > w.Snapshot.Index:
-		d.giveUp("the disk is told to drop entries that no snapshot covers",
-			"Where does the snapshot end?")
-	case n > len(w.Entries):
-		d.giveUp("the disk keeps a log that ends before the snapshot",
-			"When must the whole log be discarded?")
-	case n > 0:
-		w.Base = raft.LogState{Index: out.CutThrough, Term: w.Entries[n-1].Term}
-		w.Entries = w.Entries[n:]
-	}
-	if kept := int(out.SaveFrom) - 1 - int(w.Base.Index); out.SaveFrom != 0 {
-		if kept < 0 || kept > len(w.Entries) {
+	if out.SaveFrom != 0 {
+		if out.SaveFrom <= w.Base.Index || out.SaveFrom > w.Last().Index+1 {
 			d.giveUp(fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom),
 				"Is the one before it there? Of two saves in one step, only the last counts.")
 		}
 		d.show("  saves %s from entry %d on", termsOf(out.Entries), out.SaveFrom)
-		w.Entries, d.savedFrom = slices.Concat(w.Entries[:kept], out.Entries), out.SaveFrom
+		w.Save(out.SaveFrom, out.Entries)
+		d.savedFrom = out.SaveFrom
 	}
 	d.writes = out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || d.writes
+}
+
+// writeSnapshot writes the snapshot that an output installs.
+func (d *desk) writeSnapshot(out *raft.Output) {
+	s := &out.Snapshot
+	d.show("  installs a snapshot through entry %d", s.Index)
+	d.watchSnapshot("installed", s)
+	if !out.DiscardLog {
+		d.requireLogThrough(s.Index)
+	}
+	d.written.Install(out)
+	d.installed, d.applied = s.Index, s.Index
+}
+
+// compactDisk deletes the entries through an index, which the snapshot on the disk must cover.
+func (d *desk) compactDisk(through raft.Index) {
+	if through > d.written.Snapshot.Index {
+		d.giveUp("the disk is told to drop entries that no snapshot covers",
+			"Where does the snapshot end?")
+	}
+	d.requireLogThrough(through)
+	d.written.Compact(through)
+}
+
+// requireLogThrough ends the exercise if the log on the disk ends before index i.
+func (d *desk) requireLogThrough(i raft.Index) {
+	if i > d.written.Last().Index {
+		d.giveUp("the disk keeps a log that ends before the snapshot",
+			"When must the whole log be discarded?")
+	}
 }
 
 // sync makes durable what is written, and tells the server.
@@ -59,23 +76,9 @@ func (d *desk) sync() {
 			return
 		}
 		d.writes, d.disk = false, d.written
-		in := persisted(&d.disk)
+		in := d.disk.Persisted()
 		d.feed(&in)
 	}
-}
-
-// persisted returns the input that tells a server what its disk holds.
-func persisted(disk *raft.Durable) raft.Input {
-	has := raft.Persistence{HardState: disk.HardState, LogState: lastOn(disk)}
-	return raft.Input{Type: raft.Persisted, Persistence: has}
-}
-
-// lastOn names the last entry on a disk.
-func lastOn(disk *raft.Durable) raft.LogState {
-	if n := len(disk.Entries); n > 0 {
-		return raft.LogState{Index: disk.Base.Index + raft.Index(n), Term: disk.Entries[n-1].Term}
-	}
-	return disk.Base
 }
 
 // slow has the disk sync only when it is told to.

@@ -95,7 +95,7 @@ func syncing(d *desk) {
 			d.elect()
 			d.slow()
 			d.propose()
-			first, last := persisted(&d.written), d.last()
+			first, last := d.written.Persisted(), d.last()
 			d.propose()
 			d.give(fmt.Sprintf("n1's disk has written through entry %d", last), first)
 			return !d.reaches(peer{id: 2}) || d.committed() < d.last()

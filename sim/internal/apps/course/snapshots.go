@@ -202,7 +202,7 @@ func merging(d *desk) {
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 0)
 			d.install(2, 2, 1)
-			return d.has(3, 2) && lastOn(&d.written) == d.View().Last
+			return d.has(3, 2) && d.written.Last() == d.View().Last
 		})
 	d.exercise("a snapshot is ignored if the log has its entries", rule,
 		"The leader sends only committed entries that way. What are entries 1 and 2 now?",

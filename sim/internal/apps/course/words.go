@@ -7,6 +7,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/memdisk"
 	"raftkv/sim/internal/text"
 )
 
@@ -53,7 +54,7 @@ func (d *desk) state() string {
 		logOf(v.First-1, d.between(v.First, v.Last.Index)), v.Commit.Index)
 }
 
-func diskOf(disk *raft.Durable) string {
+func diskOf(disk *memdisk.Disk) string {
 	words := fmt.Sprintf("term %d, a vote for %v, ", disk.CurrentTerm, disk.VotedFor)
 	if disk.Snapshot.Index > disk.Base.Index {
 		return words + fmt.Sprintf("a snapshot through entry %d, and from entry %d on %s",

@@ -103,11 +103,11 @@ func visit(
 func (v *visitor) ID() raft.ServerID { return v.start.ID }
 
 func (v *visitor) restart(d *disk, out *raft.Output) core {
-	start := *v.start
-	start.Again, start.Disk, start.Commit = true, d.Durable, d.commit
-	if s := start.Disk.Snapshot.LogState; onLog(&start.Disk, s.Index).Term != s.Term {
-		start.Disk.Base, start.Disk.Entries = s, nil // it was written before its entries
+	start, recovered := *v.start, d.Disk
+	if s := d.Snapshot.LogState; d.Entry(s.Index).Term != s.Term {
+		recovered.DiscardLog(s) // the snapshot was written before its entries
 	}
+	start.Again, start.Disk, start.Commit = true, recovered.Durable, d.commit
 	return visit(v.protocol, v.scope, &start, nil, out)
 }
 

@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/memdisk"
 )
 
-// disk has the contents of a disk.
+// A disk holds the durable state of one server.
 type disk struct {
-	raft.Durable
-	commit raft.Index // how far a guest knew the log to be committed when it last wrote
+	memdisk.Disk
+	commit raft.Index // a guest's commit index at its last write
 }
 
-// write writes what the protocol wants to be written. What is on the disk stays as it is until
-// then.
+// write applies the output of the last step to l.written. l.disk changes only at a sync.
 func (l *life) write() {
 	w, out := &l.written, &l.out
 	if !out.SaveHardState && out.SaveFrom == 0 && !out.InstallSnapshot && out.CutThrough == 0 {
@@ -29,29 +29,15 @@ func (l *life) write() {
 		w.HardState = out.HardState
 	}
 	if out.SaveFrom != 0 {
-		kept := w.Entries[:out.SaveFrom-1-w.Base.Index]
-		w.Entries = slices.Concat(kept, out.Entries)
+		w.Save(out.SaveFrom, out.Entries)
 	}
-	switch {
-	case out.InstallSnapshot && out.DiscardLog:
-		w.Snapshot, w.Base, w.Entries = out.Snapshot, out.Snapshot.LogState, nil
-	case out.InstallSnapshot:
-		w.Snapshot = out.Snapshot
-		cut(&w.Durable, out.Snapshot.Index)
-	case out.CutThrough != 0:
-		cut(&w.Durable, out.CutThrough)
+	if out.InstallSnapshot {
+		w.Install(out)
+	} else {
+		w.Compact(out.CutThrough)
 	}
 	if _, isGuest := l.core.(*visitor); isGuest {
 		w.commit = l.Commit.Index
-	}
-}
-
-// cut removes the entries through an index from a disk.
-func cut(d *raft.Durable, index raft.Index) {
-	if index > d.Base.Index {
-		replaced := index - d.Base.Index
-		d.Base = raft.LogState{Index: index, Term: d.Entries[replaced-1].Term}
-		d.Entries = d.Entries[replaced:]
 	}
 }
 
@@ -109,38 +95,17 @@ func (s *server) entriesOf(snapshot *raft.Snapshot) (applied []raft.Entry) {
 	return applied
 }
 
-// lastOn names the last entry of the log on a disk.
-func lastOn(d *raft.Durable) raft.LogState {
-	if len(d.Entries) == 0 {
-		return d.Base
-	}
-	last := len(d.Entries)
-	return raft.LogState{Index: d.Base.Index + raft.Index(last), Term: d.Entries[last-1].Term}
-}
-
-// onLog returns an entry of the log on a disk, a zero one where it has none, and the term alone of
-// the one before its first.
-func onLog(d *raft.Durable, i raft.Index) raft.Entry {
-	switch {
-	case i > d.Base.Index && i <= lastOn(d).Index:
-		return d.Entries[i-d.Base.Index-1]
-	case i == d.Base.Index:
-		return raft.Entry{Term: d.Base.Term}
-	}
-	return raft.Entry{}
-}
-
 // stored returns an entry that the server's disk holds, in its log or behind its snapshot, or a
 // zero one. For an acceptor it is a value that it has accepted.
 func (s *server) stored(i raft.Index) raft.Entry {
-	d := &s.disk.Durable
+	d := &s.disk
 	for _, a := range s.onDisk {
 		if a.Slot == i {
 			return a.Value
 		}
 	}
 	if !s.isAcceptor && i > d.Base.Index {
-		return onLog(d, i)
+		return d.Entry(i)
 	}
 	if behind := s.entriesOf(&d.Snapshot); i <= raft.Index(len(behind)) {
 		return behind[i-1]

@@ -7,6 +7,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/memdisk"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world"
@@ -109,8 +110,9 @@ func (s *Scope) Begin(h *world.Halted, from string, scenario []byte) error {
 	for i := range h.Servers {
 		one := &h.Servers[i]
 		l.guarded(one.ID, func() { l.takeOver(one, h.Committed) })
-		if w := &one.Written; h.Damaged && !one.Down && l.broken == nil && (w.Lacks != l.Lacks ||
-			!l.isAcceptor && max(lastOn(w).Index, w.Snapshot.Index) != l.Last.Index) {
+		w := memdisk.Disk{Durable: one.Written}
+		if h.Damaged && !one.Down && l.broken == nil && (w.Lacks != l.Lacks ||
+			!l.isAcceptor && max(w.Last().Index, w.Snapshot.Index) != l.Last.Index) {
 			return fmt.Errorf("%s: the disk of %v is damaged, and the server has not noticed yet; "+
 				"want an event before that, or after its next start", from, one.ID)
 		}
@@ -134,8 +136,9 @@ func (s *Scope) adopt(o raft.Options) {
 // takeOver makes a server of one in a halted run.
 func (l *life) takeOver(h *world.HaltedServer, past []raft.Entry) {
 	l.server = &server{
-		disk: disk{h.Disk, h.Commit}, written: disk{h.Written, h.Commit}, behind: h.Behind,
-		held: h.Held, applied: past[:h.Applied:h.Applied], past: past,
+		disk:    disk{memdisk.Disk{Durable: h.Disk}, h.Commit},
+		written: disk{memdisk.Disk{Durable: h.Written}, h.Commit},
+		behind:  h.Behind, held: h.Held, applied: past[:h.Applied:h.Applied], past: past,
 	}
 	if h.Node != nil {
 		l.core = &node{*h.Node}

@@ -177,8 +177,8 @@ func (l *life) checkState() {
 // checkRestart compares the server with what its disk has given back. The log of an acceptor is
 // what it has learned, which it may have to learn again.
 func (l *life) checkRestart() {
-	d := &l.disk.Durable
-	last := max(lastOn(d).Index, d.Snapshot.Index)
+	d := &l.disk
+	last := max(d.Last().Index, d.Snapshot.Index)
 	if l.HardState != d.HardState || l.shown.Snapshot.Index != d.Snapshot.Index ||
 		l.Last.Index != last && !l.isAcceptor {
 		l.breaks(Durability, "%v starts again without all that its disk holds: "+

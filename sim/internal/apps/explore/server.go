@@ -297,11 +297,7 @@ func (l *life) syncFirst() {
 	}
 }
 
-func (l *life) learnPersisted() {
-	l.step(raft.Input{Type: raft.Persisted, Persistence: raft.Persistence{
-		HardState: l.disk.HardState, LogState: lastOn(&l.disk.Durable),
-	}})
-}
+func (l *life) learnPersisted() { l.step(l.disk.Persisted()) }
 
 // restart is a crash and the start after it.
 func (l *life) restart() {

@@ -1,0 +1,78 @@
+// Package memdisk stores a server's durable state in memory, for drivers that step a server without
+// a simulated cluster. It has no latency and no faults; world/disk simulates those.
+//
+// The driver decides when a write becomes durable, in which order the parts of an output are
+// written, and whether an output is valid.
+package memdisk
+
+import (
+	"slices"
+
+	"raftkv/raft"
+)
+
+// A Disk holds a hard state, a snapshot, and a log. The zero value is an empty disk.
+//
+// No method modifies an entry in place, so a copy of a Disk is unaffected by later writes to the
+// original. A driver keeps one Disk for pending writes and syncs by assigning it to another.
+type Disk struct{ raft.Durable }
+
+// Last returns the index and term of the last entry of the log, or Base if the log is empty.
+func (d *Disk) Last() raft.LogState {
+	n := len(d.Entries)
+	if n == 0 {
+		return d.Base
+	}
+	return raft.LogState{Index: d.Base.Index + raft.Index(n), Term: d.Entries[n-1].Term}
+}
+
+// Entry returns the entry at index i, or the zero Entry if the log does not contain it. For the
+// index of Base, only the term is set.
+func (d *Disk) Entry(i raft.Index) raft.Entry {
+	switch {
+	case i > d.Base.Index && i <= d.Last().Index:
+		return d.Entries[i-d.Base.Index-1]
+	case i == d.Base.Index:
+		return raft.Entry{Term: d.Base.Term}
+	}
+	return raft.Entry{}
+}
+
+// Persisted returns the input that reports the contents of the disk to its server.
+func (d *Disk) Persisted() raft.Input {
+	return raft.Input{
+		Type:        raft.Persisted,
+		Persistence: raft.Persistence{HardState: d.HardState, LogState: d.Last()},
+	}
+}
+
+// Save replaces the log from index from onward with a copy of entries.
+// It requires Base.Index < from <= Last().Index+1.
+func (d *Disk) Save(from raft.Index, entries []raft.Entry) {
+	d.Entries = slices.Concat(d.Entries[:from-1-d.Base.Index], entries)
+}
+
+// Compact deletes the entries up to and including index through, if any are left.
+// It requires through <= Last().Index.
+func (d *Disk) Compact(through raft.Index) {
+	if through <= d.Base.Index {
+		return
+	}
+	n := through - d.Base.Index
+	d.Base = raft.LogState{Index: through, Term: d.Entries[n-1].Term}
+	d.Entries = d.Entries[n:]
+}
+
+// DiscardLog deletes all entries. The empty log starts after base.
+func (d *Disk) DiscardLog(base raft.LogState) { d.Base, d.Entries = base, nil }
+
+// Install stores out.Snapshot and deletes the entries that it covers, or the whole log if
+// out.DiscardLog is set. Otherwise it requires out.Snapshot.Index <= Last().Index.
+func (d *Disk) Install(out *raft.Output) {
+	d.Snapshot = out.Snapshot
+	if out.DiscardLog {
+		d.DiscardLog(out.Snapshot.LogState)
+	} else {
+		d.Compact(out.Snapshot.Index)
+	}
+}
