@@ -33,32 +33,34 @@ func conflicts(d *desk) {
 }
 
 func comparing(d *desk) {
-	d.exercise("prevLogTerm is not compared", ruleOfPrevious,
+	d.exercise("prev-term-unchecked", "prevLogTerm is not compared", ruleOfPrevious,
 		"n1 has an entry 2. Is it the leader's?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(3, log{1, 2, 3}, 2, 0).Success
 		})
-	d.exercise("a term above prevLogTerm is taken for a match", ruleOfPrevious,
+	d.exercise("higher-prev-term-matches", "a term above prevLogTerm is taken for a match",
+		ruleOfPrevious,
 		"The entry of n1 is of a later term than the leader's. Is it the same entry?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
 			return !d.entries(3, log{1, 1, 3}, 2, 0).Success
 		})
-	d.exercise("heartbeats skip the comparison of prevLogTerm", ruleOfPrevious,
-		"n1 has an entry 2. What does success tell the leader about it?",
+	d.exercise("heartbeat-term-unchecked", "heartbeats skip the comparison of prevLogTerm",
+		ruleOfPrevious, "n1 has an entry 2. What does success tell the leader about it?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(2, log{1, 2}, 2, 0).Success
 		})
-	d.exercise("a request that is refused commits entries", ruleOfLeaderCommit,
+	d.exercise("rejection-commits", "a request that is refused commits entries", ruleOfLeaderCommit,
 		"The leader has committed its own entry 2. Is that the one that n1 has?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 2, 2)
 			return d.commit() == 0
 		})
-	d.exercise("prevLogTerm is compared with another term than that of the entry", ruleOfPrevious,
+	d.exercise("wrong-term-compared",
+		"prevLogTerm is compared with another term than that of the entry", ruleOfPrevious,
 		"What is the term of entry 1 of n1?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
@@ -67,42 +69,43 @@ func comparing(d *desk) {
 }
 
 func repairing(d *desk) {
-	d.exercise("a conflicting entry is kept", ruleOfConflicts,
+	d.exercise("conflict-kept", "a conflicting entry is kept", ruleOfConflicts,
 		"Which entry 2 does the leader think that n1 has now?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 1, 0)
 			return d.has(2, 1, 2)
 		})
-	d.exercise("a conflicting entry is kept if its term is later", ruleOfConflicts,
-		"The leader of term 3 was elected without this entry. Whose log counts?",
+	d.exercise("newer-conflict-kept", "a conflicting entry is kept if its term is later",
+		ruleOfConflicts, "The leader of term 3 was elected without this entry. Whose log counts?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
 			d.entries(3, log{1, 1, 3}, 1, 0)
 			return d.has(3, 1, 1, 3)
 		})
-	d.exercise("an entry that agrees is taken for a conflict", ruleOfConflicts,
+	d.exercise("false-conflict", "an entry that agrees is taken for a conflict", ruleOfConflicts,
 		"With which term do you compare that of entry 1: the entry's in the request, or another?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 0, 0)
 			return d.has(2, 1, 1)
 		})
-	d.exercise("entries after a conflict are kept", ruleOfConflicts,
+	d.exercise("conflict-suffix-kept", "entries after a conflict are kept", ruleOfConflicts,
 		"Did any leader ever have this log?",
 		func() bool {
 			d.entries(1, log{1, 1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 1, 0)
 			return d.has(2, 1, 2)
 		})
-	d.exercise("a conflict is missed or misplaced if entries before it agree", ruleOfConflicts,
+	d.exercise("conflict-misplaced", "a conflict is missed or misplaced if entries before it agree",
+		ruleOfConflicts,
 		"Which is the first entry of the request that differs, and which come before it?",
 		func() bool {
 			d.entries(1, log{1, 1, 1, 1}, 0, 0)
 			d.entries(2, log{1, 1, 2}, 0, 0)
 			return d.has(3, 1, 1, 2)
 		})
-	d.exercise("a new leader's heartbeat deletes entries", ruleOfAppending,
+	d.exercise("heartbeat-truncates", "a new leader's heartbeat deletes entries", ruleOfAppending,
 		"Does this request say anything against entry 2?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
@@ -113,18 +116,20 @@ func repairing(d *desk) {
 
 // vouching is about a follower whose log goes further than it is compared.
 func vouching(d *desk) {
-	d.exercise("a follower does not commit entries of earlier terms", ruleOfLeaderCommit,
+	d.exercise("old-terms-not-committed", "a follower does not commit entries of earlier terms",
+		ruleOfLeaderCommit,
 		"Whom does §5.4.2 restrict: the one who counts, or the one who is told?",
 		func() bool { d.entries(2, log{1, 2}, 0, 1); return d.commit() == 1 })
-	d.exercise("a follower commits entries that were not compared", ruleOfLeaderCommit,
+	d.exercise("unmatched-committed", "a follower commits entries that were not compared",
+		ruleOfLeaderCommit,
 		"The leader has committed its own entry 2. Is that the one that n1 has?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 1, 2)
 			return d.commit() <= 1
 		})
-	d.exercise("a follower vouches for entries that were not compared", ruleOfMatch,
-		"Through which entry does n1 know that its log is this leader's?",
+	d.exercise("unmatched-acked", "a follower vouches for entries that were not compared",
+		ruleOfMatch, "Through which entry does n1 know that its log is this leader's?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return d.entries(2, log{1}, 1, 0).MatchIndex == 1
@@ -139,40 +144,42 @@ func restricting(d *desk) {
 	stands := func() raft.Message { d.entries(3, log{1, 1, 2}, 0, 1); d.timeout(); return d.to(2) }
 	const rule = "Figure 2, RequestVote: lastLogIndex and lastLogTerm are those of the " +
 		"candidate's last entry."
-	d.exercise("lastLogIndex is not the index of the candidate's last entry", rule,
+	d.exercise("wrong-last-log-index",
+		"lastLogIndex is not the index of the candidate's last entry", rule,
 		"What do the voters compare their logs with?",
 		func() bool { return stands().LastLogIndex == 3 })
-	d.exercise("lastLogTerm is not the term of the candidate's last entry", rule,
-		"What do the voters compare their logs with?",
+	d.exercise("wrong-last-log-term", "lastLogTerm is not the term of the candidate's last entry",
+		rule, "What do the voters compare their logs with?",
 		func() bool { return stands().LastLogTerm == 2 })
-	d.exercise("a shorter log gets the vote", ruleOfUpToDate,
+	d.exercise("shorter-log-granted", "a shorter log gets the vote", ruleOfUpToDate,
 		"Entry 3 may be committed. What becomes of it if n3 leads?",
 		func() bool { return !asked(1, 2) })
-	d.exercise("the longer log gets the vote, whatever its terms", ruleOfUpToDate,
+	d.exercise("length-beats-term", "the longer log gets the vote, whatever its terms",
+		ruleOfUpToDate,
 		"Which of these entries can be committed: those of term 1, or those of term 2?",
 		func() bool { return !asked(1, 1, 1, 1) })
-	d.exercise("an equal log gets no vote", ruleOfUpToDate,
+	d.exercise("equal-log-denied", "an equal log gets no vote", ruleOfUpToDate,
 		questionOfEqual,
 		func() bool { return asked(1, 2, 2) })
-	d.exercise("a longer log gets no vote", ruleOfUpToDate,
+	d.exercise("longer-log-denied", "a longer log gets no vote", ruleOfUpToDate,
 		"Which entry of n1 would be lost if n3 leads?",
 		func() bool { return asked(1, 2, 2, 2) })
-	d.exercise("a shorter log of a later term gets no vote", ruleOfUpToDate,
+	d.exercise("newer-log-denied", "a shorter log of a later term gets no vote", ruleOfUpToDate,
 		"The leader of term 4 was elected without entries 2 and 3 of n1. Can they be committed?",
 		func() bool { return asked(1, 4) })
-	d.exercise("a candidate with a poor log restarts the timer", ruleOfTimers,
-		"n3 cannot win, and asks in each new term. When does n1 get to stand?",
+	d.exercise("stale-log-resets-timer", "a candidate with a poor log restarts the timer",
+		ruleOfTimers, "n3 cannot win, and asks in each new term. When does n1 get to stand?",
 		func() bool { asked(1); return !d.waits() })
-	d.exercise("the term of a refused candidate is ignored", ruleOfTerms,
+	d.exercise("denied-term-ignored", "the term of a refused candidate is ignored", ruleOfTerms,
 		"Does that rule depend on the vote?",
 		func() bool { asked(1); return d.term() == 5 })
-	d.exercise("a refused candidate uses up the vote", ruleOfVotes,
+	d.exercise("denial-uses-vote", "a refused candidate uses up the vote", ruleOfVotes,
 		"For whom has n1 voted in this term?",
 		func() bool { asked(1); return d.ask(2, 5, 1, 2, 2) })
 }
 
 func inheriting(d *desk) {
-	d.exercise("Figure 8: an entry of an earlier term is committed by counting",
+	d.exercise("figure-8", "Figure 8: an entry of an earlier term is committed by counting",
 		"Figure 2, Leaders, and §5.4.2: counting commits only an entry of the leader's own term.",
 		"n3 may have an entry 1 of term 2. Could it still get the vote of n2?",
 		func() bool {
@@ -186,7 +193,8 @@ func inheriting(d *desk) {
 			})
 			return d.committed() != 1 // a leader may go by what it has sent, and so commit more
 		})
-	d.exercise("an entry of an earlier term stops the commit of those after it",
+	d.exercise("old-entry-blocks-commit",
+		"an entry of an earlier term stops the commit of those after it",
 		"§5.4.2: when an entry of the leader's term is committed, so are all before it.",
 		"Which is the highest entry that a majority has, and what is its term?",
 		func() bool {
@@ -196,7 +204,7 @@ func inheriting(d *desk) {
 			d.catchUp(2)
 			return d.committed() == d.last()
 		})
-	d.exercise("entries of earlier terms wait for the next client", ruleOfNoOp,
+	d.exercise("old-entries-wait", "entries of earlier terms wait for the next client", ruleOfNoOp,
 		"The client of entry 1 waits. What would commit it?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
@@ -204,7 +212,7 @@ func inheriting(d *desk) {
 			d.catchUp(2)
 			return d.committed() > 0
 		})
-	d.exercise("a leader does not always begin its term with an entry", ruleOfNoOp,
+	d.exercise("missing-no-op", "a leader does not always begin its term with an entry", ruleOfNoOp,
 		"A follower may have more entries than n1. What would ever replace them?",
 		func() bool { d.elect(); return d.last() > 0 })
 }
@@ -221,15 +229,15 @@ func returning(d *desk) {
 		d.entries(2, log{2}, 0, 0)
 		d.elect()
 	}
-	d.exercise("nextIndex is kept from an earlier term",
+	d.exercise("next-index-not-reset", "nextIndex is kept from an earlier term",
 		"Figure 2, State: nextIndex is set again after each election.",
 		"The log of n1 has become shorter. What does it send to n2?",
 		func() bool { overruled(5); return d.to(2).PrevLogIndex <= d.last() })
-	d.exercise("matchIndex is kept from an earlier term", ruleOfMatch,
+	d.exercise("match-index-not-reset", "matchIndex is kept from an earlier term", ruleOfMatch,
 		"Others have led since. What does n1 know of the log of n2 now?",
 		func() bool { overruled(5); d.catchUp(3); return d.committed() == 0 })
-	d.exercise("what the disk had before the log was cut still counts", ruleOfStoring,
-		"The disk once had an entry at this index. Does it have this one?",
+	d.exercise("stale-synced-index", "what the disk had before the log was cut still counts",
+		ruleOfStoring, "The disk once had an entry at this index. Does it have this one?",
 		func() bool {
 			overruled(3)
 			d.slow()
@@ -241,22 +249,22 @@ func returning(d *desk) {
 func backingUp(d *desk) {
 	long := slices.Concat(log{1}, slices.Repeat(log{2}, 20))
 	other := slices.Concat(log{1}, slices.Repeat(log{3}, 20))
-	d.exercise("a refusal does not say where the log ends", ruleOfBackingUp,
+	d.exercise("no-log-end-hint", "a refusal does not say where the log ends", ruleOfBackingUp,
 		"How often would the leader have to try without that?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			a := d.entries(2, long, 20, 0)
 			return a.ConflictIndex == 1 || a.ConflictIndex == 2
 		})
-	d.exercise("a refusal does not skip the conflicting term", ruleOfBackingUp,
-		"Is it worth trying the other entries of that term one by one?",
+	d.exercise("no-conflict-term-hint", "a refusal does not skip the conflicting term",
+		ruleOfBackingUp, "Is it worth trying the other entries of that term one by one?",
 		func() bool {
 			d.entries(2, long, 0, 0)
 			a := d.entries(3, other, 20, 0)
 			return a.ConflictIndex == 1 || a.ConflictIndex == 2
 		})
-	d.exercise("the search for the first entry of a term runs off the log", ruleOfBackingUp,
-		"All entries of n1 have the conflicting term. Where does the search end?",
+	d.exercise("hint-search-overruns", "the search for the first entry of a term runs off the log",
+		ruleOfBackingUp, "All entries of n1 have the conflicting term. Where does the search end?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return d.entries(2, log{2, 2}, 2, 0).ConflictIndex <= 2
@@ -266,7 +274,7 @@ func backingUp(d *desk) {
 		figure7[:9], figure7[:4], append(figure7[:10:10], 6), append(figure7[:10:10], 7, 7),
 		{1, 1, 1, 4, 4, 4, 4}, {1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}, {2, 2},
 	} {
-		d.exercise("a leader does not find where the logs agree", ruleOfBackingUp,
+		d.exercise("backoff-fails", "a leader does not find where the logs agree", ruleOfBackingUp,
 			fmt.Sprintf("n2 has the log %v. What is its nextIndex after each refusal?", l),
 			func() bool {
 				d.entries(7, figure7, 0, 0)
@@ -275,7 +283,7 @@ func backingUp(d *desk) {
 			})
 	}
 	for _, l := range []log{long, {1}} {
-		d.exercise("a leader backs up one entry at a time", ruleOfBackingUp,
+		d.exercise("slow-backoff", "a leader backs up one entry at a time", ruleOfBackingUp,
 			"What does each refusal tell n1?",
 			func() bool {
 				d.entries(3, other, 0, 0)

@@ -48,8 +48,13 @@ type Verdict struct {
 	Runs      int `json:"runs"`
 }
 
-// Mistake is what is not yet right.
+// A Mistake is the first bug found in a submission, or the reason why it could not be graded.
 type Mistake struct {
+	// ID identifies the mistake regardless of the wording of Name. Qualifiers follow after slashes,
+	// as in "shorter-log-granted/compacted". It is not part of the JSON format, so it is empty in a
+	// verdict that [Submit] reads from a Go program.
+	ID string `json:"-"`
+
 	Step     int      `json:"step"` // to which it belongs; 0 if nothing could be judged
 	Name     string   `json:"name"`
 	Rule     string   `json:"rule,omitempty"`

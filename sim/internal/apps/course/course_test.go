@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,6 +18,7 @@ import (
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm"
 	"raftkv/sim/internal/encoding/junit"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 const root = "../../../.."
@@ -47,8 +49,8 @@ func start(t *testing.T, extension string, step int) string {
 	return string(program)
 }
 
-// judgeAll builds one program with many Rafts, and returns what it says of each, through step 5. The first so many
-// only do the exercises.
+// judgeAll builds one program that contains all the sources and returns their verdicts through step 5. The first
+// quick sources skip the cluster runs.
 func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
 	needs(t, "go")
 	folder, replace, main := t.TempDir(), map[string]string{}, "package main\n"
@@ -63,6 +65,7 @@ func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
 	main += fmt.Sprintf(`import ("encoding/json"; "fmt"; "os"; "raftkv/sim/guest"; "raftkv/sim/internal/apps/course")
 	func main() {
 		all := make([]course.Verdict, %d)
+		ids := make([]string, len(all))
 		for i := range all {
 			if p, _ := guest.Named(fmt.Sprint("raft", i)); i < %d {
 				all[i] = course.Exercise(&p, 5)
@@ -71,8 +74,11 @@ func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
 					all[i] = course.Judge(&p, step)
 				}
 			}
+			if m := all[i].Mistake; m != nil {
+				ids[i] = m.ID
+			}
 		}
-		json.NewEncoder(os.Stdout).Encode(all)
+		json.NewEncoder(os.Stdout).Encode([]any{all, ids})
 	}`, len(sources), quick)
 	replace[filepath.Join(tree, "main.go")] = write(t, filepath.Join(folder, "main"), main)
 	overlay, _ := json.Marshal(map[string]any{"Replace": replace})
@@ -83,19 +89,47 @@ func judgeAll(t *testing.T, sources []string, quick int) (verdicts []Verdict) {
 		t.Fatalf("%v\n%s", err, said)
 	}
 	said, _ := exec.Command(program).CombinedOutput()
-	if err := json.Unmarshal(said, &verdicts); err != nil {
+	var ids []string
+	if err := json.Unmarshal(said, &[]any{&verdicts, &ids}); err != nil {
 		t.Fatalf("%v\n%s", err, said)
+	}
+	for i, id := range ids {
+		if m := verdicts[i].Mistake; m != nil {
+			m.ID = id
+		}
 	}
 	return verdicts
 }
 
-// Each usual mistake is named, by the step to which it belongs. Each step begins with a program that lacks just that.
+// mistakeID returns the ID of the mistake in v, or "none".
+func mistakeID(v *Verdict) string {
+	if v.Mistake == nil {
+		return "none"
+	}
+	return v.Mistake.ID
+}
+
+// shows reports whether one line of the transcript of v's mistake contains all the fragments.
+func shows(v *Verdict, fragments ...string) bool {
+	return v.Mistake != nil && slices.ContainsFunc(v.Mistake.Shown, func(line string) bool {
+		return !slices.ContainsFunc(fragments, func(f string) bool { return !strings.Contains(line, f) })
+	})
+}
+
+// entryWithoutKind returns the message of [guest.Rules] for a first entry that has no kind.
+func entryWithoutKind() string {
+	out := raft.Output{SaveFrom: 1, Entries: []raft.Entry{{Term: 1}}}
+	return new(guest.Rules).Broken(new(raft.Input), &out, new(guest.View))
+}
+
+// Each planted bug is attributed to the right mistake and step. The starting program of each step passes exactly the
+// earlier steps.
 func TestMistakesAreNamed(t *testing.T) {
 	finished := regexp.MustCompile(`(?m)^\t+|\r`).ReplaceAllString(string(Solution(".go")), "")
 	var sources []string
 	for _, p := range planted {
 		if !strings.Contains(finished, p.text) {
-			t.Fatalf("%s: the finished Raft has no %q", p.name, p.text)
+			t.Fatalf("%s: the finished Raft has no %q", p.id, p.text)
 		}
 		sources = append(sources, strings.Replace(finished, p.text, p.replacement, 1))
 	}
@@ -104,10 +138,16 @@ func TestMistakesAreNamed(t *testing.T) {
 	}
 	verdicts := judgeAll(t, sources, len(planted)-1)
 	for i, p := range planted {
-		if v := &verdicts[i]; v.Mistake == nil || v.Mistake.Step != p.step ||
-			!strings.HasPrefix(v.Mistake.Name, p.name) {
-			t.Errorf("want step %d: %s\n%s", p.step, p.name, v.Text(100))
+		v := &verdicts[i]
+		if v.Mistake == nil || v.Mistake.Step != p.step || v.Mistake.ID != p.id {
+			t.Errorf("replacing %q with %q: got %s, want %s in step %d\n%s", p.text, p.replacement, mistakeID(v), p.id,
+				p.step, v.Text(100))
+			continue
 		}
+		if p.id == "invalid-output" && v.Mistake.Name != entryWithoutKind() {
+			t.Errorf("the invalid output is reported as %q, want %q", v.Mistake.Name, entryWithoutKind())
+		}
+		golden.Printf(t, "%s: %s", p.id, v.Mistake.title())
 	}
 	for passed, v := range verdicts[len(planted):] {
 		if v.Passed != passed {
@@ -128,23 +168,34 @@ func TestStepsInC(t *testing.T) {
 	}
 }
 
-// What only a module can get wrong, or can hide, is named too; and what it prints is shown.
+// Bugs that only a module can have, or can hide, are identified too. The transcript includes the module's output and
+// the position of a trap.
 func TestMistakesInC(t *testing.T) {
 	needs(t, "clang", "wasm-ld")
-	for _, c := range []struct{ want, text, replacement string }{
-		{"a function returns without done()", "stand();\n\t}\n\tdone();", "stand();\n}"},
-		{"the log is changed, but not saved", "save(last_index + 1, &(struct sim_entry){current_term,",
-			"put(last_index + 1, &(struct sim_entry){current_term,"},
-		{"a step does not return", "EACH_OTHER(s) send(s, m);", "for (;;) send(2, m);"},
-		{"prints: term 1", "current_term++;", `say("term", ++current_term); done(); return;`},
-		{"in entry at raft.c:", "m.last_log_term = entry(last_index)", "m.last_log_term = entry(last_index + 1)"},
-		{"commitIndex goes back", "max(commit_index, min(m->leader_commit, last))", "min(m->leader_commit, last)"},
-		{"a snapshot is sent whose data is not", "snapshot.data = copy(newer->data);", ""},
+	for _, c := range []struct {
+		id, text, replacement string
+		shown                 []string
+	}{
+		{"state-not-reported", "stand();\n\t}\n\tdone();", "stand();\n}", nil},
+		{"log-not-saved", "save(last_index + 1, &(struct sim_entry){current_term,",
+			"put(last_index + 1, &(struct sim_entry){current_term,", nil},
+		{"endless-step", "EACH_OTHER(s) send(s, m);", "for (;;) send(2, m);", nil},
+		{"no-election", "current_term++;", `say("hello", ++current_term); done(); return;`, []string{"hello 1"}},
+		{"panic", "m.last_log_term = entry(last_index)", "m.last_log_term = entry(last_index + 1)",
+			[]string{"entry", "raft.c:"}},
+		{"commit-decreases", "max(commit_index, min(m->leader_commit, last))", "min(m->leader_commit, last)", nil},
+		{"invalid-snapshot/sent/wrong-data", "snapshot.data = copy(newer->data);", "", nil},
 	} {
 		finished := start(t, ".c", len(Steps)+1)
 		source := write(t, filepath.Join(t.TempDir(), "raft.c"), strings.Replace(finished, c.text, c.replacement, 1))
-		if v := Submit(t.Context(), source, len(Steps), io.Discard); !strings.Contains(v.Text(100), c.want) {
-			t.Errorf("want %s:\n%s", c.want, v.Text(100))
+		v := Submit(t.Context(), source, len(Steps), io.Discard)
+		if mistakeID(&v) != c.id || !shows(&v, c.shown...) {
+			t.Errorf("got %s, want %s with %q in the transcript:\n%s", mistakeID(&v), c.id, c.shown, v.Text(100))
+			continue
+		}
+		golden.Printf(t, "%s: %s", c.id, v.Mistake.title())
+		if c.id == "no-election" {
+			golden.Printf(t, "%s", v.Text(100))
 		}
 	}
 }
@@ -165,9 +216,15 @@ func TestCaseOfARun(t *testing.T) {
 	replayer := Replayer(path, "sim")
 	line := append(strings.Fields(replayer), write(t, path+".toml", v.Mistake.Scenario), "-out", t.TempDir())
 	said, _ := exec.Command(line[0], line[1:]...).CombinedOutput()
-	if _, check, _ := strings.Cut(v.Mistake.Name, " breaks "); !strings.Contains(string(said), "): "+check) ||
-		!strings.Contains(string(said), "reproduce  "+replayer) {
-		t.Errorf("want %s:\n%s", check, said)
+	if !strings.Contains(string(said), replayer) {
+		t.Errorf("the output lacks the command %s:\n%s", replayer, said)
+	}
+	said, _ = exec.Command(line[0], append(line[1:], "-json")...).Output()
+	var result struct{ Violation struct{ Check string } }
+	err := json.Unmarshal(said, &result)
+	if check := result.Violation.Check; err != nil || idOf("violation", check) != last.id ||
+		!strings.Contains(v.Mistake.Name, check) {
+		t.Errorf("%v: the replay violates %q, want %s, as in %q", err, check, last.id, v.Mistake.Name)
 	}
 }
 
@@ -179,7 +236,8 @@ func TestEarlierStepsCount(t *testing.T) {
 	ends := strings.NewReplacer("s.cut(snapshot)", `log.Fatal("to do")`, "import (", "import (\n\"log\"").
 		Replace(start(t, ".go", len(Steps)+1))
 	v := Submit(t.Context(), write(t, filepath.Join(folder, "ends.go"), ends), 5, io.Discard)
-	if v.Asked != 5 || v.Passed != 4 || v.Mistake.Step != 5 || !strings.Contains(v.Text(100), "to do") {
+	if v.Asked != 5 || v.Passed != 4 || v.Mistake.Step != 5 || v.Mistake.ID != "no-verdict" ||
+		!strings.Contains(v.Text(100), "to do") {
 		t.Error(v.Text(100))
 	}
 	chatty := strings.Replace(start(t, ".go", 2), "s := &server{",
@@ -191,12 +249,22 @@ func TestEarlierStepsCount(t *testing.T) {
 	}
 }
 
-// Whoever has passed a step is told the TODOs of the next.
+// A student who passes a step is shown the TODOs of the next step, each with its function.
 func TestHints(t *testing.T) {
-	for name, want := range map[string]string{"raft.go": "in Step: out.Save", "raft.c": "in done: sim_save"} {
-		if said := (&Verdict{Name: name, Asked: 2, Passed: 2}).Text(100); !strings.Contains(said, want) {
-			t.Errorf("%s: want %s:\n%s", name, want, said)
+	for _, c := range []struct{ extension, function, code string }{
+		{".go", "Step", "out.Save"}, {".c", "done", "sim_save"},
+	} {
+		_, todos := expand(c.extension, 3)
+		if !slices.ContainsFunc(todos, func(td todo) bool {
+			return td.function == c.function && strings.Contains(td.hint, c.code)
+		}) {
+			t.Errorf("%s: no TODO in %s mentions %s: %q", c.extension, c.function, c.code, todos)
 		}
+		report := (&Verdict{Name: "raft" + c.extension, Asked: 2, Passed: 2}).Text(100)
+		if !strings.Contains(report, c.code) {
+			t.Errorf("%s: the report lacks %s:\n%s", c.extension, c.code, report)
+		}
+		golden.Printf(t, "raft%s:\n%s", c.extension, report)
 	}
 }
 
@@ -204,8 +272,9 @@ func TestHints(t *testing.T) {
 func TestNothingIsGivenAway(t *testing.T) {
 	for step, word := range []string{") stand(", "s.matches(", "SaveHardState, ", "LastLogTerm >", "s.cut("} {
 		program := start(t, ".go", step+1)
+		_, todos := expand(".go", step+1)
 		if strings.Contains(program, word) || !strings.Contains(start(t, ".go", step+2), word) ||
-			strings.Contains(program, "// [") || !strings.Contains(program, fmt.Sprint("TODO step ", step+1)) {
+			strings.Contains(program, "// [") || len(todos) == 0 || !strings.Contains(program, todos[0].hint) {
 			t.Errorf("step %d:\n%s", step+1, program)
 		}
 	}
@@ -216,44 +285,58 @@ type own struct{ raft.Node }
 
 func (o *own) View() guest.View { return guest.ViewOf(&o.Node) }
 
-// The exercises ask for nothing but the paper: a Raft that does much in another way passes them all.
-func TestAnotherRaftPasses(t *testing.T) {
-	p := guest.Protocol{Follows: []string{"snapshot_every"}, Start: func(s *guest.Start, out *raft.Output) guest.Guest {
+// builtIn runs raftkv/raft as a guest.
+var builtIn = guest.Protocol{
+	Follows: []string{"snapshot_every"},
+	Start: func(s *guest.Start, out *raft.Output) guest.Guest {
 		var o own
 		if o.Init(s.ID, s.Founders, raft.Options{}, out); s.Again {
 			o.Restart(s.Disk, out)
 		}
 		return &o
-	}}
-	if v := Exercise(&p, len(Steps)); v.Mistake != nil {
+	},
+}
+
+// The exercises require only what the paper does, so a differently designed implementation passes them all.
+func TestAnotherRaftPasses(t *testing.T) {
+	if v := Exercise(&builtIn, len(Steps)); v.Mistake != nil {
 		t.Error(v.Text(100))
 	}
 }
 
-// What cannot be judged has a line in the table all the same, and its words stay text.
+// Every submission gets a verdict, even if it cannot be graded, and its output is escaped.
 func TestSubmissions(t *testing.T) {
 	needs(t, "go")
 	folder := t.TempDir()
 	var verdicts []Verdict
-	for _, c := range []struct{ file, text, want string }{
-		{"empty.txt", "", "it has no .go, .c or .wasm file"},
-		{"text.wasm", "text", "it is not a module"},
-		{"<broken>.go", "package main\nfunc main() { x }", "it does not build"},
-		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "it ends without a verdict"},
-		{"library.go", "package raft", "it is not a program: is its package main?"},
-		{"panics.go", strings.Replace(start(t, ".go", 2), "s := &server{", "panic(1)\ns := &server{", 1), "a panic"},
-		{"anna.go", strings.Replace(start(t, ".go", 2), `"mine"`, `"anna"`, 1), "entries are not appended"},
-		{"chatty.go", strings.Replace(start(t, ".go", 1), "s := &server{", "print(`{`)\ns := &server{", 1),
-			"the election timer is never started"},
+	for _, c := range []struct{ file, text, id string }{
+		{"empty.txt", "", "no-source"},
+		{"text.wasm", "text", "invalid-module"},
+		{"<broken>.go", "package main\nfunc main() { x }", "build-failed"},
+		{"quits.go", "package main\nfunc main() { print(\"\\x1b]]>\") }", "no-verdict"},
+		{"library.go", "package raft", "not-a-program"},
+		// These programs report their own verdicts, which have no IDs.
+		{"panics.go", strings.Replace(start(t, ".go", 2), "s := &server{", "panic(1)\ns := &server{", 1), ""},
+		{"anna.go", strings.Replace(start(t, ".go", 2), `"mine"`, `"anna"`, 1), ""},
+		{"chatty.go", strings.Replace(start(t, ".go", 1), "s := &server{", "print(`{`)\ns := &server{", 1), ""},
 	} {
 		v := Submit(t.Context(), write(t, filepath.Join(folder, c.file), c.text), 2, io.Discard)
-		verdicts = append(verdicts, v)
-		if v.Mistake == nil || v.Mistake.Name != c.want || strings.Contains(v.Text(80), "\x1b") {
-			t.Errorf("%s: %s", c.file, v.Text(100))
+		if mistakeID(&v) != c.id || strings.Contains(v.Text(80), "\x1b") {
+			t.Fatalf("%s: got %q, want %q\n%s", c.file, mistakeID(&v), c.id, v.Text(100))
 		}
+		v.Name = c.file
+		verdicts = append(verdicts, v)
 	}
-	if said := verdicts[5].Text(100); !strings.Contains(said, "/panics.go:") {
-		t.Errorf("want the place of the panic:\n%s", said)
+	// A panic at startup has a position and no rule. The other two programs fail the first exercise of their steps.
+	if v := &verdicts[5]; v.Exercises != 0 || v.Mistake.Rule != "" || !shows(v, "/panics.go:") {
+		t.Errorf("want a panic and its position:\n%s", v.Text(100))
+	}
+	if v := &verdicts[6]; v.Passed != 1 || v.Exercises != Exercise(&builtIn, 1).Exercises ||
+		v.Mistake.Rule != ruleOfAppending {
+		t.Errorf("want the first exercise of step 2 to fail:\n%s", v.Text(100))
+	}
+	if v := &verdicts[7]; v.Exercises != 0 || v.Mistake.Step != 1 || v.Mistake.Rule == "" {
+		t.Errorf("want the first exercise of step 1 to fail:\n%s", v.Text(100))
 	}
 	var file bytes.Buffer
 	var read struct {
@@ -268,7 +351,5 @@ func TestSubmissions(t *testing.T) {
 		len(read.Suites) != 8 || read.Suites[7].Cases[0].Failure.Message != verdicts[7].Mistake.Name {
 		t.Errorf("%v\n%s", err, &file)
 	}
-	if table := Table(verdicts); !strings.HasSuffix(table, "0 of 8 pass\n") {
-		t.Error(table)
-	}
+	golden.Printf(t, "%s", Table(verdicts))
 }

@@ -157,7 +157,7 @@ func (d *desk) carryOut(in *raft.Input, out *raft.Output) {
 	}
 	rules := guest.Rules{ID: 1, Founders: d.members(), Servers: d.servers, Later: isProgram}
 	if why := rules.Broken(in, out, &view); why != "" {
-		d.giveUp(why, "")
+		d.giveUp("invalid-output", why, "")
 	}
 	d.armed, d.draw, d.running = d.armed|out.Arm, d.draw|out.Draw, d.running|out.Arm
 	d.applied = max(d.applied, out.ApplyThrough)

@@ -24,7 +24,8 @@ func (d *desk) write(out *raft.Output) {
 	}
 	if out.SaveFrom != 0 {
 		if out.SaveFrom <= w.Base.Index || out.SaveFrom > w.Last().Index+1 {
-			d.giveUp(fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom),
+			d.giveUp("save-out-of-range",
+				fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom),
 				"Is the one before it there? Of two saves in one step, only the last counts.")
 		}
 		d.show("  saves %s from entry %d on", termsOf(out.Entries), out.SaveFrom)
@@ -38,7 +39,7 @@ func (d *desk) write(out *raft.Output) {
 func (d *desk) writeSnapshot(out *raft.Output) {
 	s := &out.Snapshot
 	d.show("  installs a snapshot through entry %d", s.Index)
-	d.watchSnapshot("installed", s)
+	d.watchSnapshot(snapshotInstalled, s)
 	if !out.DiscardLog {
 		d.requireLogThrough(s.Index)
 	}
@@ -49,7 +50,7 @@ func (d *desk) writeSnapshot(out *raft.Output) {
 // compactDisk deletes the entries through an index, which the snapshot on the disk must cover.
 func (d *desk) compactDisk(through raft.Index) {
 	if through > d.written.Snapshot.Index {
-		d.giveUp("the disk is told to drop entries that no snapshot covers",
+		d.giveUp("compaction-uncovered", "the disk is told to drop entries that no snapshot covers",
 			"Where does the snapshot end?")
 	}
 	d.requireLogThrough(through)
@@ -59,7 +60,7 @@ func (d *desk) compactDisk(through raft.Index) {
 // requireLogThrough ends the exercise if the log on the disk ends before index i.
 func (d *desk) requireLogThrough(i raft.Index) {
 	if i > d.written.Last().Index {
-		d.giveUp("the disk keeps a log that ends before the snapshot",
+		d.giveUp("log-before-snapshot", "the disk keeps a log that ends before the snapshot",
 			"When must the whole log be discarded?")
 	}
 }
@@ -70,7 +71,7 @@ func (d *desk) sync() {
 	for syncs := 0; d.writes; syncs++ { // it may write again when it hears of it
 		if syncs == 10 {
 			d.show("  writes to its disk each time that it hears of a write")
-			d.blame(3, "the disk is written without end",
+			d.blame(3, "endless-writes", "the disk is written without end",
 				"Figure 2, State: what has changed is saved.",
 				"The end of a write is a step, too. What has changed in it?")
 			return

@@ -2,15 +2,17 @@ package course
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/watchdog"
 )
 
-// exercise runs isRight on a fresh server in a cluster of three. If that fails, the desk has the
-// named mistake, or the one that was noted on the way. After a mistake, no exercise runs.
-func (d *desk) exercise(name, rule, question string, isRight func() bool) {
+// exercise runs isRight on a fresh server in a cluster of three. If isRight fails, it records the
+// mistake passed to [desk.blame], or else the one that its arguments describe. It does nothing once
+// a mistake is recorded.
+func (d *desk) exercise(id, name, rule, question string, isRight func() bool) {
 	if d.mistake != nil {
 		return
 	}
@@ -21,25 +23,37 @@ func (d *desk) exercise(name, rule, question string, isRight func() bool) {
 		d.mistake = d.blamed
 	case !right:
 		if d.past != nil {
-			name, question = name+", "+d.past.when, d.past.question
+			id, name, question = idOf(id, d.past.id), name+", "+d.past.when, d.past.question
 		}
 		if panicked {
-			name = "a panic, perhaps because " + name
+			id, name = idOf(id, "panic"), "a panic, perhaps because "+name
 		}
 		if panicked && d.step == 1 { // no rule of this step is about an index
-			name, rule, question = "a panic", "", "What does the code at that place expect?"
+			id, name = "panic", "a panic"
+			rule, question = "", "What does the code at that place expect?"
 		}
-		d.mistake = &Mistake{Name: name, Rule: rule, Question: question, Shown: folded(d.shown)}
+		d.mistake = &Mistake{
+			ID: id, Name: name, Rule: rule, Question: question, Shown: folded(d.shown),
+		}
 	case d.past == nil:
 		d.passed++
 	}
 }
 
-// blame notes a mistake in the last input. The first one is kept. A mistake of a later step gives
-// way to one of this step, and counts only as the cause of an exercise that fails.
-func (d *desk) blame(step int, name, rule, question string) {
+// idOf returns a [Mistake.ID] that consists of id and the given qualifiers.
+func idOf(id string, qualifiers ...any) string {
+	for _, q := range qualifiers {
+		id += "/" + fmt.Sprint(q)
+	}
+	return id
+}
+
+// blame records a mistake made while handling the last input. The first mistake is kept, except
+// that one of the current step or an earlier step replaces one of a later step. A mistake of a
+// later step is reported only if the exercise fails.
+func (d *desk) blame(step int, id, name, rule, question string) {
 	if d.blamed == nil || step <= d.step && d.step < d.blamed.Step {
-		d.blamed = &Mistake{Step: step, Name: name, Rule: rule, Question: question}
+		d.blamed = &Mistake{ID: id, Step: step, Name: name, Rule: rule, Question: question}
 	}
 }
 
@@ -50,11 +64,11 @@ func (d *desk) endBlame() {
 	}
 }
 
-// giveUp ends an exercise at an output that the simulator cannot carry out.
-func (d *desk) giveUp(why, question string) {
+// giveUp ends an exercise because the simulator cannot execute an output.
+func (d *desk) giveUp(id, why, question string) {
 	if d.blamed == nil { // or that is the cause
-		d.blame(d.step, why, "", cmp.Or(question, "The course's page has a table of how your "+
-			"server is called. Which of its lines is about this?"))
+		d.blame(d.step, id, why, "", cmp.Or(question, "The course's page has a table of how "+
+			"your server is called. Which of its lines is about this?"))
 	}
 	panic(givenUp{})
 }
@@ -105,7 +119,7 @@ func (d *desk) notePanic(said string) {
 	case strings.Contains(said, "it accepts a request as entry") && d.savedFrom == 0:
 		d.blameUnsaved()
 	case d.step == 1 && d.asked > 1 && d.gotVote:
-		d.blame(2, "a panic when a new leader first looks at its log",
+		d.blame(2, "new-leader-panics", "a panic when a new leader first looks at its log",
 			"Figure 2, State: after each election, nextIndex is the leader's last index + 1. "+
 				"prevLogIndex is the one before it.",
 			"The log may be empty. Which index is asked for, and where does that come from?")
@@ -113,12 +127,12 @@ func (d *desk) notePanic(said string) {
 }
 
 func (d *desk) blameUntold() {
-	d.blame(d.step, "a function returns without done()", "",
+	d.blame(d.step, "state-not-reported", "a function returns without done()", "",
 		"How does the simulator learn what the server is now?")
 }
 
 const questionOfLoops = "Nothing else happens during a step. Which loop or recursion does not end?"
 
 func (d *desk) blameEndless() {
-	d.blame(d.step, "a step does not return", "", questionOfLoops)
+	d.blame(d.step, "endless-step", "a step does not return", "", questionOfLoops)
 }

@@ -6,9 +6,10 @@ import (
 	"raftkv/raft"
 )
 
-// past is what a server may have behind it when an exercise begins. Code that is right for a fresh
-// server is often wrong for one with a past.
+// A past is a sequence of events that a server goes through before an exercise starts. Code that is
+// correct for a fresh server is often wrong after such events.
 type past struct {
+	id             string // qualifies a [Mistake.ID]
 	when, question string
 	live           func(*desk)
 }
@@ -21,28 +22,29 @@ const (
 )
 
 var (
-	asCandidate = past{"if n1 is a candidate", questionOfRoles, (*desk).timeout}
-	asLeader    = past{"if n1 leads", questionOfRoles, (*desk).elect}
+	asCandidate = past{"candidate", "if n1 is a candidate", questionOfRoles, (*desk).timeout}
+	asLeader    = past{"leader", "if n1 leads", questionOfRoles, (*desk).elect}
 	deposed     = past{
-		"if n1 has led before",
+		"deposed", "if n1 has led before",
 		"A fresh server passes this exercise. What is left of the earlier term?",
 		func(d *desk) { d.elect(); d.depose(2) },
 	}
 	restarted = past{
-		"after a restart",
+		"restarted", "after a restart",
 		"A fresh server passes this exercise. What differs after a start with entries on the disk?",
 		func(d *desk) { d.entries(1, log{1, 1}, 0, 0); d.crash() },
 	}
-	compacted = past{"if n1 has a snapshot", questionOfIndexes, func(d *desk) {
+	compacted = past{"compacted", "if n1 has a snapshot", questionOfIndexes, func(d *desk) {
 		d.compact(slices.Repeat(log{2}, 10), 10)
 	}}
-	installed = past{"if n1 has installed a snapshot", questionOfIndexes, func(d *desk) {
-		d.install(2, 10, 2)
-	}}
-	recovered = past{"after a restart with a snapshot", questionOfIndexes, func(d *desk) {
-		compacted.live(d)
-		d.crash()
-	}}
+	installed = past{
+		"installed", "if n1 has installed a snapshot", questionOfIndexes,
+		func(d *desk) { d.install(2, 10, 2) },
+	}
+	recovered = past{
+		"recovered", "after a restart with a snapshot", questionOfIndexes,
+		func(d *desk) { compacted.live(d); d.crash() },
+	}
 )
 
 // again tries exercises once more, on a server with a past.

@@ -203,7 +203,7 @@ func (d *desk) reaches(p peer) bool {
 func (d *desk) catchUp(id raft.ServerID) raft.Message {
 	last, same := d.talk(&d.peers[id], 12+2*int(d.last()))
 	if !same {
-		d.blame(2, "a follower never gets the whole log", ruleOfNext,
+		d.blame(2, "no-catch-up", "a follower never gets the whole log", ruleOfNext,
 			fmt.Sprintf("What does %v lack, and what does n1 make of its answers?", id))
 	}
 	return last

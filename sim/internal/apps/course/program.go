@@ -82,17 +82,20 @@ func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte
 	switch said := fmt.Sprintf("%s\n%v", printed.last, run.ProcessState); {
 	case ctx.Err() != nil:
 		v.Mistake = &Mistake{
-			Step: step, Name: "it takes more than a minute", Shown: []string{},
+			ID: "timeout", Step: step, Name: "it takes more than a minute", Shown: []string{},
 			Question: "A step has no clock to wait for. Does your code sleep, or print very much?",
 		}
 	case run.ProcessState == nil:
-		v.Mistake = &Mistake{Name: "it is not a program: is its package main?", Shown: []string{}}
+		v.Mistake = &Mistake{
+			ID: "not-a-program", Name: "it is not a program: is its package main?",
+			Shown: []string{},
+		}
 	case json.Unmarshal(printed.last[at:], &v) != nil || !v.fits(step):
 		if at := strings.Index(said, "fatal error: "); at >= 0 { // its beginning says most
 			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
 		}
 		v.Mistake = &Mistake{
-			Step: step, Name: "it ends without a verdict", Shown: lastLines(said),
+			ID: "no-verdict", Step: step, Name: "it ends without a verdict", Shown: lastLines(said),
 			Question: "Does your code end the program, or call itself without end? Use panic, " +
 				"and you see what has led to it.",
 		}

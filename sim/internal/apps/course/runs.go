@@ -43,7 +43,10 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 			Set: []scenario.Assignment{{Key: "protocol", Value: protocol.Name}},
 		})
 		if err != nil {
-			return &Mistake{Name: "a scenario is refused", Shown: strings.Split(err.Error(), "\n")}
+			return &Mistake{
+				ID: "invalid-scenario", Name: "a scenario is refused",
+				Shown: strings.Split(err.Error(), "\n"),
+			}
 		}
 		for seed := uint64(1); seed <= count; seed++ {
 			markPage(newPage)
@@ -51,7 +54,7 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 			case r.Status == lab.Pass:
 				v.Runs++
 			case v.Mistake != nil:
-				return &Mistake{Name: nameOf(&r), Shown: []string{}}
+				return mistakeOf(&r)
 			default:
 				return failure(s.Scenario, &r)
 			}
@@ -60,24 +63,27 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 	return nil
 }
 
-// nameOf names a run that has failed.
-func nameOf(r *lab.Result) string {
+// mistakeOf returns the mistake of a failed run, without details.
+func mistakeOf(r *lab.Result) *Mistake {
+	id, name := "run-failed", "a cluster does not do its work"
 	switch {
 	case r.Violation != nil:
-		return fmt.Sprintf("a cluster breaks %v", r.Violation.Check)
+		id = idOf("violation", r.Violation.Check)
+		name = fmt.Sprintf("a cluster breaks %v", r.Violation.Check)
 	case r.Stuck != "":
-		return "a step does not return"
+		id, name = "endless-step", "a step does not return"
 	case r.Ending == record.Exhausted:
-		return "messages breed without end"
+		id, name = "endless-messages", "messages breed without end"
 	}
-	return "a cluster does not do its work"
+	return &Mistake{ID: id, Name: name, Shown: []string{}}
 }
 
 // failure tells a run that has failed, by its smallest case.
 func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	from := fmt.Sprintf("%s with seed %d", r.Scenario, r.Seed)
 	s.Seed = &r.Seed
-	m := &Mistake{Name: nameOf(r), Scenario: string(s.Short())}
+	m := mistakeOf(r)
+	m.Scenario = string(s.Short())
 	m.Question = "The exercises through this step do not show this mistake. Which server is the " +
 		"first to do what Figure 2 does not say?"
 	if r.Violation == nil {

@@ -69,33 +69,34 @@ func compacting(d *desk) {
 		kept = 10 // of those, for followers that are a little behind
 	)
 	long := slices.Repeat(log{2}, kept+4)
-	d.exercise("the simulator is not asked for snapshots",
+	d.exercise("snapshots-not-enabled", "the simulator is not asked for snapshots",
 		"§7: each server takes snapshots by itself.",
 		`In Go: is "snapshot_every" in Follows? In a module: is there a snapshot_taken?`,
 		func() bool { return d.protocol.CanFollow("snapshot_every") })
-	d.exercise("the log on the disk is not cut", rule, "What is the snapshot good for?",
+	d.exercise("disk-not-compacted", "the log on the disk is not cut",
+		rule, "What is the snapshot good for?",
 		func() bool { d.compact(long, kept+2); return d.indexOf(d.written.Base.Index) >= 2 })
-	d.exercise("the log in memory is not cut where the snapshot ends", rule,
+	d.exercise("memory-not-compacted", "the log in memory is not cut where the snapshot ends", rule,
 		"Which entries does the snapshot cover? The next one is committed, but is it in there?",
 		func() bool {
 			d.entries(2, long, 0, kept+3)
 			d.snapshot(kept+2, 2)
 			return d.first() >= 3 && d.first() <= kept+3 && d.has(kept+4, 2, 2)
 		})
-	d.exercise("indexes slip after a snapshot", ruleOfIndexes,
+	d.exercise("compaction-shifts-index", "indexes slip after a snapshot", ruleOfIndexes,
 		"What is the index of the first entry that is left?",
 		func() bool {
 			d.compact(log{1, 1, 2}, 2)
 			return d.entries(2, log{1, 1, 2, 2}, 3, 2).Success && d.has(4, 2, 2)
 		})
-	d.exercise("the term of the snapshot's last entry is lost", ruleOfIndexes,
+	d.exercise("snapshot-term-lost", "the term of the snapshot's last entry is lost", ruleOfIndexes,
 		"The log is empty. What was its last entry?",
 		func() bool {
 			d.compact(log{1, 2}, 2)
 			return d.entries(2, log{1, 2}, 2, 2).Success && d.termOf(d.View().Last.Term) == 2
 		})
 	for _, late := range []log{{1, 1, 2}, {1}} {
-		d.exercise("a request from before the snapshot does harm",
+		d.exercise("request-before-snapshot", "a request from before the snapshot does harm",
 			"§7, and Figure 2: what a snapshot covers is committed, and so the same in every "+
 				"leader's log.",
 			"This request is late. Where is its entry 1 now, and how many of its entries are left?",
@@ -105,14 +106,15 @@ func compacting(d *desk) {
 				return d.has(3, 2)
 			})
 	}
-	d.exercise("the search for the first entry of a term runs into the snapshot", rule,
+	d.exercise("hint-search-in-snapshot",
+		"the search for the first entry of a term runs into the snapshot", rule,
 		"The snapshot ends within the conflicting term. Where does the search end?",
 		func() bool {
 			d.compact(log{1, 1, 1, 1}, 2)
 			return !d.entries(3, log{1, 1, 3, 3}, 4, 2).Success
 		})
-	d.exercise("a snapshot is sent in place of entries that the log still has", ruleOfSending,
-		"Which is the first entry that n2 lacks, and does n1 have it?",
+	d.exercise("needless-snapshot", "a snapshot is sent in place of entries that the log still has",
+		ruleOfSending, "Which is the first entry that n2 lacks, and does n1 have it?",
 		func() bool {
 			d.compact(log{1, 1, 2}, 2)
 			d.elect()
@@ -122,23 +124,24 @@ func compacting(d *desk) {
 }
 
 func recovering(d *desk) {
-	d.exercise("the snapshot is forgotten at a restart", ruleOfIndexes,
+	d.exercise("snapshot-not-restored", "the snapshot is forgotten at a restart", ruleOfIndexes,
 		"The disk has entry 3. What came before it?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.View().Snapshot.Index > 0 })
-	d.exercise("indexes slip at a restart with a snapshot", ruleOfIndexes,
+	d.exercise("restart-shifts-index", "indexes slip at a restart with a snapshot", ruleOfIndexes,
 		"What is the index of the first entry on the disk?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.has(3, 2) })
-	d.exercise("commitIndex begins before the snapshot at a restart", ruleOfCovered,
-		"Which entries has the store applied, and where are they?",
+	d.exercise("restart-commit-too-low", "commitIndex begins before the snapshot at a restart",
+		ruleOfCovered, "Which entries has the store applied, and where are they?",
 		func() bool { d.compact(log{1, 1, 2}, 2); d.crash(); return d.hasCommitted(2) })
-	d.exercise("the term of the snapshot's last entry is lost at a restart", ruleOfIndexes,
+	d.exercise("restart-loses-last-term",
+		"the term of the snapshot's last entry is lost at a restart", ruleOfIndexes,
 		"What does n1 compare prevLogTerm with?",
 		func() bool {
 			d.compact(log{1, 2}, 2)
 			d.crash()
 			return d.entries(2, log{1, 2, 2}, 2, 2).Success && d.has(3, 2)
 		})
-	d.exercise("the entries on the disk are taken to begin after the snapshot",
+	d.exercise("disk-base-ignored", "the entries on the disk are taken to begin after the snapshot",
 		"§7: a snapshot is written first, and the log is cut afterwards.",
 		"n1 crashed before it could cut its log. With which entry does the log on its disk begin?",
 		func() bool {
@@ -151,10 +154,12 @@ func recovering(d *desk) {
 
 func installing(d *desk) {
 	const rule = "Figure 13: the snapshot replaces the state machine, and the log that it covers."
-	d.exercise("a snapshot is not installed", rule, "How does the simulator get the new store?",
+	d.exercise("snapshot-not-installed", "a snapshot is not installed",
+		rule, "How does the simulator get the new store?",
 		func() bool { d.install(2, 5, 2); return d.indexOf(d.installed) == 5 })
 	for _, l := range []log{nil, {1, 1, 2, 2}} {
-		d.exercise("the log does not begin after a snapshot that is installed", rule,
+		d.exercise("install-wrong-log-start",
+			"the log does not begin after a snapshot that is installed", rule,
 			"Does n1 have the snapshot's last entry? At which index does its next entry go?",
 			func() bool {
 				d.entries(2, l, 0, 0)
@@ -162,17 +167,18 @@ func installing(d *desk) {
 				return d.first() == 6 && d.has(5)
 			})
 	}
-	d.exercise("commitIndex stays behind a snapshot that is installed", ruleOfCovered,
-		"Which entry would n1 apply next?",
+	d.exercise("install-commit-too-low", "commitIndex stays behind a snapshot that is installed",
+		ruleOfCovered, "Which entry would n1 apply next?",
 		func() bool { d.install(2, 5, 2); return d.hasCommitted(5) })
-	d.exercise("the answer to a snapshot does not say that it is done, and how far", ruleOfMatch,
+	d.exercise("install-not-acked",
+		"the answer to a snapshot does not say that it is done, and how far", ruleOfMatch,
 		"How does the leader learn what n1 has now?",
 		func() bool { a := d.install(2, 5, 2); return a.Done && a.MatchIndex == 5 })
-	d.exercise("a snapshot does not restart the timer",
+	d.exercise("install-keeps-timer", "a snapshot does not restart the timer",
 		"§7: each chunk is a sign of life from the leader.",
 		"n1 gets nothing else meanwhile. What will it do?",
 		func() bool { d.entries(2, nil, 0, 0); d.install(2, 5, 2); return d.waits() })
-	d.exercise("a candidate ignores the winner's snapshot",
+	d.exercise("winner-snapshot-ignored", "a candidate ignores the winner's snapshot",
 		"Figure 2, Candidates: it becomes a follower when it hears from the new leader.",
 		"Can n1 still win this term?",
 		func() bool { d.timeout(); d.install(1, 5, 1); return d.is(raft.Follower) })
@@ -182,7 +188,7 @@ func installing(d *desk) {
 func merging(d *desk) {
 	const rule = "Figure 13: if the log has the snapshot's last entry, those after it stay. " +
 		"Otherwise all of it is discarded."
-	d.exercise("an old snapshot takes the store back",
+	d.exercise("old-snapshot-installed", "an old snapshot takes the store back",
 		"Figure 2, State: commitIndex and lastApplied only grow.",
 		"This snapshot is late. What has n1 applied since?",
 		func() bool {
@@ -190,38 +196,40 @@ func merging(d *desk) {
 			d.install(2, 2, 1)
 			return d.installed == 0 && d.hasCommitted(3)
 		})
-	d.exercise("a snapshot that is not needed is not answered as done", ruleOfMatch,
+	d.exercise("duplicate-install-not-acked",
+		"a snapshot that is not needed is not answered as done", ruleOfMatch,
 		"The first answer was lost. When will the leader stop sending the snapshot?",
 		func() bool {
 			d.install(2, 5, 2)
 			a := d.install(2, 5, 2)
 			return a.Done && a.MatchIndex == 5
 		})
-	d.exercise("a snapshot throws away the entries after it", rule,
+	d.exercise("install-drops-suffix", "a snapshot throws away the entries after it", rule,
 		"What has n1 told the leader about entry 3?",
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 0)
 			d.install(2, 2, 1)
 			return d.has(3, 2) && d.written.Last() == d.View().Last
 		})
-	d.exercise("a snapshot is ignored if the log has its entries", rule,
-		"The leader sends only committed entries that way. What are entries 1 and 2 now?",
+	d.exercise("matching-snapshot-ignored", "a snapshot is ignored if the log has its entries",
+		rule, "The leader sends only committed entries that way. What are entries 1 and 2 now?",
 		func() bool {
 			d.entries(2, log{1, 1, 2}, 0, 0)
 			d.install(2, 2, 1)
 			return d.commit() == 2 && (d.installed == 0 || d.View().Snapshot.Index == d.installed)
 		})
-	d.exercise("the answer to a snapshot vouches for the entries after it", ruleOfMatch,
-		"Through which entry does n1 know that its log is this leader's?",
+	d.exercise("install-acks-suffix", "the answer to a snapshot vouches for the entries after it",
+		ruleOfMatch, "Through which entry does n1 know that its log is this leader's?",
 		func() bool { d.entries(1, log{1, 1, 1}, 0, 0); return d.install(2, 2, 1).MatchIndex == 2 })
-	d.exercise("conflicting entries outlive a snapshot", rule,
+	d.exercise("install-keeps-conflict", "conflicting entries outlive a snapshot", rule,
 		"Can entry 3, of term 1, follow one of term 2?",
 		func() bool {
 			d.entries(1, log{1, 1, 1}, 0, 0)
 			d.install(2, 2, 2)
 			return d.last() == 2 && len(d.written.Entries) == 0
 		})
-	d.exercise("a server's own snapshot replaces a newer one from the leader",
+	d.exercise("own-old-snapshot-kept",
+		"a server's own snapshot replaces a newer one from the leader",
 		"Figure 13: of two snapshots, the one with the smaller index is discarded.",
 		"The disk was slow with this snapshot. Where does the log of n1 begin by now?",
 		func() bool {
@@ -234,22 +242,22 @@ func merging(d *desk) {
 
 func sending(d *desk) {
 	lead := func() { d.compact(log{1, 1, 2}, 2); d.elect() }
-	d.exercise("a follower that is far behind gets no snapshot", ruleOfSending,
+	d.exercise("snapshot-not-sent", "a follower that is far behind gets no snapshot", ruleOfSending,
 		"Which entries does n3 need, and where are they? How far back may its nextIndex go?",
 		func() bool { lead(); p := peer{id: 3}; d.talk(&p, 6); return len(p.log) >= 2 })
-	d.exercise("the snapshot is sent again and again", ruleOfNext,
+	d.exercise("endless-snapshots", "the snapshot is sent again and again", ruleOfNext,
 		"What does n3 have once it has answered, and so what is its nextIndex?",
 		func() bool { lead(); return d.reaches(peer{id: 3}) })
-	d.exercise("the snapshot's last entry is missed by one", ruleOfSending,
+	d.exercise("snapshot-off-by-one", "the snapshot's last entry is missed by one", ruleOfSending,
 		"n3 lacks entry 2 and n2 entry 3. Which of these does n1 still have?",
 		func() bool {
 			lead()
 			return d.reaches(peer{id: 3, log: log{1}}) && d.reaches(peer{id: 2, log: log{1, 1}})
 		})
-	d.exercise("a snapshot from a leader is not passed on", ruleOfSending,
-		"Which entries does n3 need, and where are they?",
+	d.exercise("installed-not-forwarded", "a snapshot from a leader is not passed on",
+		ruleOfSending, "Which entries does n3 need, and where are they?",
 		func() bool { d.install(2, 5, 2); d.elect(); return d.reaches(peer{id: 3}) })
-	d.exercise("a snapshot from the disk is not passed on", ruleOfSending,
+	d.exercise("restored-not-forwarded", "a snapshot from the disk is not passed on", ruleOfSending,
 		"Which entries does n3 need, and where are they?",
 		func() bool {
 			d.compact(log{1, 1, 2}, 2)
@@ -266,7 +274,8 @@ func sending(d *desk) {
 		}
 		return p.answer(&sent)
 	}
-	d.exercise("the answer to a snapshot counts for the leader's whole log", ruleOfMatch,
+	d.exercise("snapshot-ack-covers-log",
+		"the answer to a snapshot counts for the leader's whole log", ruleOfMatch,
 		"Which entries does the snapshot cover?",
 		func() bool {
 			lead()
@@ -274,8 +283,8 @@ func sending(d *desk) {
 			d.get(3, 3, a)
 			return d.committed() <= max(2, a.MatchIndex)
 		})
-	d.exercise("an answer counts for a snapshot that came later", ruleOfMatch,
-		"Which snapshot has n3 answered, and what does it need next?",
+	d.exercise("ack-covers-later-snapshot", "an answer counts for a snapshot that came later",
+		ruleOfMatch, "Which snapshot has n3 answered, and what does it need next?",
 		func() bool {
 			lead()
 			d.catchUp(2)
@@ -285,8 +294,8 @@ func sending(d *desk) {
 			d.get(3, 3, a)
 			return d.reaches(p)
 		})
-	d.exercise("a late answer to a snapshot takes matchIndex back", ruleOfMatch,
-		"Answers may overtake each other. What has n3 said of the last entry?",
+	d.exercise("late-snapshot-ack", "a late answer to a snapshot takes matchIndex back",
+		ruleOfMatch, "Answers may overtake each other. What has n3 said of the last entry?",
 		func() bool {
 			d.start(5)
 			lead()

@@ -21,16 +21,43 @@ func Solution(extension string) []byte {
 // mark is a line of a finished Raft that says to which step something belongs: see teaching.md.
 var mark = regexp.MustCompile(`^(\s*)// \[(step|before|end|solution) ?(\d*)\] ?(.*)$`)
 
-// Start returns the program with which a step begins: it has all that earlier steps ask for, and a
-// TODO wherever this one does. After the last step it is the finished Raft.
+// Start returns the starting program of a step. It contains the solution of the earlier steps and a
+// TODO for each part of this step. After the last step it is the complete solution.
 func Start(extension string, step int) ([]byte, error) {
+	program, _ := expand(extension, step)
+	if extension == ".go" {
+		return format.Source([]byte(program))
+	}
+	return regexp.MustCompile(`\n{3,}`).ReplaceAll([]byte(program), []byte("\n\n")), nil
+}
+
+// A todo is a part of a step that the student has to write.
+type todo struct {
+	function string // the enclosing function, or "" at the top level
+	hint     string
+}
+
+// function matches the first line of a function in Go or C, and its name.
+var function = regexp.MustCompile(`^\w.*?(\w+)\(.*\{\r?\n`)
+
+// expand returns the unformatted starting program of a step and the TODOs in it.
+func expand(extension string, step int) (program string, todos []todo) {
 	var b strings.Builder
+	within := ""
+	emit := func(line string) {
+		if m := function.FindStringSubmatch(line); m != nil {
+			within = m[1]
+		} else if strings.HasPrefix(line, "}") {
+			within = ""
+		}
+		b.WriteString(line)
+	}
 	depth, hidden := 0, 0 // hidden is the depth from which on lines are left out; 0 if none are
 	for line := range strings.Lines(string(Solution(extension))) {
 		m := mark.FindStringSubmatch(strings.TrimRight(line, "\r\n"))
 		if m == nil {
 			if hidden == 0 {
-				b.WriteString(line)
+				emit(line)
 			}
 			continue
 		}
@@ -44,40 +71,31 @@ func Start(extension string, step int) ([]byte, error) {
 		case kind == "step":
 			if depth++; hidden == 0 && number == step && words != "" {
 				fmt.Fprintf(&b, "%s// TODO step %d: %s\n", indent, step, words)
+				todos = append(todos, todo{within, strings.TrimSpace(words)})
 			}
 			if hidden == 0 && number >= step {
 				hidden = depth
 			}
 		case kind == "before" && hidden == 0 && step <= number:
-			b.WriteString(indent + words + "\n")
+			emit(indent + words + "\n")
 		}
 	}
-	if extension == ".go" {
-		return format.Source([]byte(b.String()))
-	}
-	return regexp.MustCompile(`\n{3,}`).ReplaceAll([]byte(b.String()), []byte("\n\n")), nil
+	return b.String(), todos
 }
 
-// function matches the first line of a function in Go or C, and its name.
-var function = regexp.MustCompile(`^\w.*?(\w+)\(.*\{\n`)
-
-// hints returns the words of each TODO of a step, for a student who goes on in the same file.
-func hints(submission string, step int) (words []string) {
+// hints describes the TODOs of a step, for a student who continues in the same file.
+func hints(submission string, step int) (lines []string) {
 	extension := ".go"
 	if submission != Protocol && len(filesOf(submission, ".go")) == 0 {
-		extension = ".c" // its names are those of all modules
+		extension = ".c" // all modules use the function names of the C solution
 	}
-	program, _ := Start(extension, step)
-	within := ""
-	for line := range strings.Lines(string(program)) {
-		if m := function.FindStringSubmatch(line); m != nil {
-			within = "in " + m[1] + ": "
-		} else if strings.HasPrefix(line, "}") {
-			within = ""
-		}
-		if _, hint, found := strings.Cut(line, fmt.Sprintf("// TODO step %d: ", step)); found {
-			words = append(words, within+strings.TrimSpace(hint))
+	_, todos := expand(extension, step)
+	for _, t := range todos {
+		if t.function == "" {
+			lines = append(lines, t.hint)
+		} else {
+			lines = append(lines, fmt.Sprintf("in %s: %s", t.function, t.hint))
 		}
 	}
-	return words
+	return lines
 }

@@ -31,7 +31,9 @@ func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdi
 	inGo, modules, inC := filesOf(path, ".go"), filesOf(path, ".wasm"), filesOf(path, ".c")
 	switch {
 	case err != nil:
-		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
+		v.Mistake = &Mistake{
+			ID: "cannot-build", Name: "it cannot be built here", Shown: lastLines(err.Error()),
+		}
 	case len(inGo) > 0:
 		v.runProgram(ctx, inGo, folder, output)
 	case len(inC) > 0: // a module beside it may be old
@@ -39,11 +41,14 @@ func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdi
 	case len(modules) == 1:
 		v.runModule(modules[0])
 	case len(modules) > 1:
-		v.Mistake = &Mistake{Name: "it has several .wasm files", Shown: modules}
+		v.Mistake = &Mistake{
+			ID: "several-modules", Name: "it has several .wasm files", Shown: modules,
+		}
 	default:
-		v.Mistake = &Mistake{Name: "it has no .go, .c or .wasm file", Shown: []string{
+		v.Mistake = &Mistake{ID: "no-source", Name: "it has no .go, .c or .wasm file"}
+		v.Mistake.Shown = []string{
 			"Extensions are in lower case. Tests, and folders within the folder, are left out.",
-		}}
+		}
 	}
 	v.Name = path
 	return v
@@ -82,14 +87,16 @@ func (v *Verdict) build(
 	said, err := compiler.CombinedOutput()
 	switch lines := strings.Split(strings.TrimSpace(string(said)), "\n"); {
 	case len(said) == 0 && err != nil:
-		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: lastLines(err.Error())}
+		v.Mistake = &Mistake{
+			ID: "cannot-build", Name: "it cannot be built here", Shown: lastLines(err.Error()),
+		}
 	case err != nil && strings.Contains(string(said), outside):
-		v.Mistake = &Mistake{Name: "it cannot be built here", Shown: []string{
+		v.Mistake = &Mistake{ID: "cannot-build", Name: "it cannot be built here", Shown: []string{
 			"Go is built against the module of the present folder. Judge it in a clone.",
 		}}
 	case err != nil:
 		lines = lines[:min(len(lines), linesOfStory)]
-		v.Mistake = &Mistake{Name: "it does not build", Shown: lines}
+		v.Mistake = &Mistake{ID: "build-failed", Name: "it does not build", Shown: lines}
 	default:
 		warnings.Write(said)
 	}
@@ -98,7 +105,9 @@ func (v *Verdict) build(
 
 func (v *Verdict) runModule(path string) {
 	if p, err := guest.File(filepath.ToSlash(path)); err != nil {
-		v.Mistake = &Mistake{Name: "it is not a module", Shown: lastLines(err.Error())}
+		v.Mistake = &Mistake{
+			ID: "invalid-module", Name: "it is not a module", Shown: lastLines(err.Error()),
+		}
 	} else {
 		*v = Judge(&p, v.Asked)
 	}

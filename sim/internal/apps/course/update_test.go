@@ -1,3 +1,0 @@
-package course
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
