@@ -25,6 +25,13 @@ type assumptions struct {
 	refuted     string // why the present search must begin again; "" if it need not
 }
 
+// The reasons for restarting a search, one for each assumption.
+const (
+	revivedMessage = "a message that had no effect has one later"
+	hiddenState    = "what a server does depends on more than its state"
+	asymmetry      = "a server's name makes a difference"
+)
+
 // other is a server that counts as another one, and holds something else.
 type other struct {
 	*server
@@ -86,7 +93,7 @@ func (s *steps) testOthers() {
 			}
 			r := s.take(s.others[i].server, t.input)
 			if !r.isLike(t) {
-				s.Whole, s.refuted = true, "what a server does depends on more than its state"
+				s.Whole, s.refuted = true, hiddenState
 				return
 			}
 			s.meet(r.to, s.life.server)
@@ -114,7 +121,7 @@ func (s *steps) compareNames(in input) {
 		is.aliases = to
 	}
 	if !isSame || !slices.Equal(is.aliases, to) {
-		s.NamesMatter, s.refuted = true, "a server's name makes a difference"
+		s.NamesMatter, s.refuted = true, asymmetry
 	}
 }
 
@@ -173,7 +180,7 @@ func (s *steps) testDead() {
 			left = append(left, next[server]...)
 			if !s.isIdle(input{Server: server, Number: a.message}) {
 				s.Revives[a.kind] = true
-				s.refuted = "a message that had no effect has one later"
+				s.refuted = revivedMessage
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/watchdog"
 )
 
@@ -49,30 +50,29 @@ func (a *absent) Step(in *raft.Input, _ *raft.Output) {
 	}
 }
 
-// TestGuestsThatDoNotReturn: one that ends its goroutine breaks a rule, and any other ends the search, when it is
-// given up or when the time is over.
+// A guest that ends its goroutine violates a rule. A guest that hangs ends the search when the watchdog gives up or
+// when the time for the search runs out.
 func TestGuestsThatDoNotReturn(t *testing.T) {
 	defer func(limit time.Duration) { watchdog.Limit = limit }(watchdog.Limit)
-	var round atomic.Int64 // a loop ends with its own
-	ended, stuck := "a step of n1 did not return: it ended its goroutine, ", " takes more than 100ms"
-	for name, test := range map[string]struct {
-		leave         func()
-		isOver        bool // the time for the search
-		broken, stuck string
+	var round atomic.Int64 // incremented to end a loop
+	for _, test := range []struct {
+		name           string
+		leave          func()
+		hangs, overdue bool
 	}{
-		"quitting": {runtime.Goexit, false, ended, ""},
-		"waiting":  {func() { select {} }, false, "", stuck},
-		"looping": {func() {
+		{name: "quitting", leave: runtime.Goexit},
+		{name: "waiting", leave: func() { select {} }, hangs: true},
+		{name: "looping", hangs: true, leave: func() {
 			for now := round.Load(); now == round.Load(); {
 			}
-		}, false, "", stuck},
-		"overdue": {func() { select {} }, true, "", " had not returned when the time was up"},
+		}},
+		{name: "overdue", leave: func() { select {} }, hangs: true, overdue: true},
 	} {
-		if watchdog.Limit = 100 * time.Millisecond; test.stuck == "" {
+		if watchdog.Limit = 100 * time.Millisecond; !test.hangs {
 			watchdog.Limit = time.Hour // it returns when it gets its turn
 		}
 		for _, early := range []bool{false, true} {
-			protocol := fmt.Sprint(name, early)
+			protocol := fmt.Sprint(test.name, early)
 			guest.Register(guest.Protocol{Name: protocol, Start: func(s *guest.Start, _ *raft.Output) guest.Guest {
 				if early {
 					test.leave()
@@ -82,15 +82,23 @@ func TestGuestsThatDoNotReturn(t *testing.T) {
 			asked := 0 // first for a batch, unless no server starts
 			got := Explore(Scope{Protocol: protocol, Servers: 2, Terms: 1}, Options{GoOn: func() bool {
 				asked++
-				return asked == 1 && !early || !test.isOver
+				return asked == 1 && !early || !test.overdue
 			}})
 			round.Add(1)
-			if test.broken != "" && (got.Broken == nil || got.Broken.Rule != NoPanic ||
-				!strings.HasPrefix(got.Broken.Text, test.broken)) {
-				t.Errorf("%s: %+v", protocol, got)
+			if got.Ended == test.hangs || (got.Broken == nil) != test.hangs {
+				t.Fatalf("%s: %+v", protocol, got)
 			}
-			if test.stuck != "" && got.Stuck != "a step of "+protocol+test.stuck || got.Ended != (test.stuck == "") {
-				t.Errorf("%s: %+v", protocol, got)
+			if test.hangs {
+				// The message gives the watchdog's limit only if that ended the search.
+				if !strings.Contains(got.Stuck, protocol) || strings.Contains(got.Stuck, "100ms") == test.overdue {
+					t.Errorf("%s: %+v", protocol, got)
+				}
+				golden.Printf(t, "%s: %s", protocol, got.Stuck)
+			} else {
+				if got.Broken.Rule != NoPanic || got.Broken.Text != watchdog.Said(nil, raft.ServerID(1)) {
+					t.Errorf("%s: %+v", protocol, got.Broken)
+				}
+				golden.Printf(t, "%s: %s", protocol, got.Broken.Text)
 			}
 			if err := got.Write(io.Discard, &Scope{}, 100); err != nil {
 				t.Errorf("%s: %v", protocol, err)
@@ -174,7 +182,7 @@ func TestNamesThatMatter(t *testing.T) {
 		Restarted: func(reason string) { why = append(why, reason) },
 	})
 	if got.Broken == nil || got.Broken.Text != "it is n2" || len(got.History) != 2 ||
-		!slices.Equal(why, []string{"a server's name makes a difference"}) {
+		!slices.Equal(why, []string{asymmetry}) {
 		t.Errorf("%+v, %q", got, why)
 	}
 }

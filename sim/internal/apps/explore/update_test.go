@@ -1,3 +1,0 @@
-package explore
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
