@@ -1,9 +1,12 @@
 package cause
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
 
@@ -46,27 +49,40 @@ func find(t *testing.T, text string) (Causes, bool) {
 	return Find(s, 1, Options{})
 }
 
-// Each part says what the case does without it, in its words.
+func report(t *testing.T, c *Causes) string {
+	t.Helper()
+	var b strings.Builder
+	if err := c.Write(&b, 80); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// Each part has the outcome of the case without it, and its description has the values from the scenario.
 func TestParts(t *testing.T) {
 	causes, fails := find(t, staleRead)
 	if !fails {
 		t.Fatal("the case does not fail")
 	}
-	without := map[string]string{}
-	for _, p := range causes.Parts {
-		without[p.What] = p.Without.String()
-	}
-	for what, outcome := range map[string]string{
-		"isolate n1, at 1s":           "passes",
-		"c1 asks n1 at 1.4s: get k":   "passes",
-		"c1 asks at 1.45s: get k":     "fails",
-		"n1 has drift = -0.5":         "passes",
-		`raft.reads = "lease"`:        "passes",
-		"n2 waits 300ms for a leader": "2 of 20 fail",
+	passes, stillFails := Outcome{Runs: 1}, Outcome{Runs: 1, Same: 1}
+	for _, want := range []struct {
+		values  []string
+		without Outcome
+	}{
+		{[]string{"isolate", "n1", "1s"}, passes},
+		{[]string{"c1", "n1", "1.4s"}, passes},
+		{[]string{"c1", "1.45s"}, stillFails},
+		{[]string{"n1", "drift = -0.5"}, passes},
+		{[]string{`raft.reads = "lease"`}, passes},
+		{[]string{"n2", "300ms"}, Outcome{Runs: 20, Same: 2}},
 	} {
-		if got := without[what]; got != outcome {
-			t.Errorf("without %q it %q, want %q; there are %q", what, got, outcome, without)
+		i := slices.IndexFunc(causes.Parts, func(p Part) bool {
+			return !slices.ContainsFunc(want.values, func(v string) bool { return !strings.Contains(p.What, v) })
+		})
+		if i < 0 || causes.Parts[i].Without != want.without {
+			t.Fatalf("want a part with %q and the outcome %#v, got %#v", want.values, want.without, causes.Parts)
 		}
+		golden.Printf(t, "%s: %v", causes.Parts[i].What, causes.Parts[i].Without)
 	}
 	isolated := causes.Parts[0]
 	if !isolated.Moves || isolated.Less == 0 || len(isolated.Others) != 2 || isolated.Others[0].Fails() {
@@ -96,9 +112,10 @@ for = "10ms"
 `)
 	last := causes.Parts[len(causes.Parts)-1]
 	if !fails || last.What != "checks.durability = false" ||
-		last.Without.String() != "fails otherwise (durability)" {
+		last.Without != (Outcome{Runs: 1, Otherwise: 1, By: check.Durability}) {
 		t.Errorf("%v, %+v", fails, last)
 	}
+	golden.Printf(t, "%s: %v", last.What, last.Without)
 }
 
 // Who is interrupted hears what is missing.
@@ -114,10 +131,11 @@ func TestNoTime(t *testing.T) {
 	if !fails || causes.Missing == "" || len(causes.Parts) == 0 || len(causes.Parts) >= told {
 		t.Errorf("%v, %d parts told, %+v", fails, told, causes)
 	}
-	var text strings.Builder
-	if err := causes.Write(&text, 80); err != nil || !strings.Contains(text.String(), "There was no time to find out") {
-		t.Errorf("%v, %s", err, &text)
+	text := report(t, &causes)
+	if !strings.Contains(strings.Join(strings.Fields(text), " "), causes.Missing) {
+		t.Errorf("the report lacks %q:\n%s", causes.Missing, text)
 	}
+	golden.Printf(t, "%s", text)
 }
 
 // What is inevitable was not so before: of the runs that go on from earlier moments some do well.
@@ -137,15 +155,17 @@ func TestInevitable(t *testing.T) {
 	if !spared {
 		t.Errorf("nothing could ever have prevented it: %+v", causes.Turns)
 	}
-	var text strings.Builder
-	if err := causes.Write(&text, 80); err != nil {
-		t.Fatal(err)
+	if causes.Proof.Event == event {
+		t.Errorf("event %d has a proof, want only sampled runs", event)
 	}
-	for _, want := range []string{"isolate n1, at 1s", "passes", "was inevitable", "What happened then"} {
-		if !strings.Contains(text.String(), want) {
-			t.Errorf("the report lacks %q:\n%s", want, &text)
+	text := report(t, &causes)
+	first := &causes.Parts[0]
+	for _, want := range []string{first.What, first.Without.String(), at.String(), causes.Story} {
+		if want == "" || !strings.Contains(text, want) {
+			t.Errorf("the report lacks %q:\n%s", want, text)
 		}
 	}
+	golden.Printf(t, "%s", text)
 }
 
 // What does not fail has no causes.

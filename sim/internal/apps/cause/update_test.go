@@ -1,3 +1,0 @@
-package cause
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
