@@ -76,13 +76,18 @@ func (r *Rates) Check() error {
 	return nil
 }
 
-// units are what spans are written in, the longest first. The first word of each is its name.
+// units lists the units that parseSpan accepts, longest first.
 var units = []struct {
-	words string
+	names []string // the singular, then the plural if there is one, then abbreviations
 	span  vtime.Duration
 }{
-	{"year years y", year}, {"month months", month}, {"week weeks w", 7 * day},
-	{"day days d", day}, {"h", hour}, {"min m", vtime.Minute}, {"s", vtime.Second},
+	{[]string{"year", "years", "y"}, year},
+	{[]string{"month", "months"}, month},
+	{[]string{"week", "weeks", "w"}, 7 * day},
+	{[]string{"day", "days", "d"}, day},
+	{[]string{"h"}, hour},
+	{[]string{"min", "m"}, vtime.Minute},
+	{[]string{"s"}, vtime.Second},
 }
 
 var written = regexp.MustCompile(`^([0-9]{1,9}) ?([a-z]+)$`)
@@ -118,7 +123,7 @@ func parseSpan(word string) (vtime.Duration, error) {
 	}
 	n, _ := strconv.ParseInt(parts[1], 10, 64)
 	for _, unit := range units {
-		if !slices.Contains(strings.Fields(unit.words), parts[2]) {
+		if !slices.Contains(unit.names, parts[2]) {
 			continue
 		}
 		if n == 0 || n > int64(longest/unit.span) {
@@ -130,27 +135,37 @@ func parseSpan(word string) (vtime.Duration, error) {
 		word)
 }
 
-// String returns it as [ParseInterval] reads it.
+// String returns the interval in the syntax of [ParseInterval].
 func (i Interval) String() string {
 	if i.Every == 0 {
 		return "never"
 	}
-	return strings.ReplaceAll(spanOf(i.Every)+"/"+spanOf(i.Lasts), " ", "")
+	return formatSpan(i.Every) + "/" + formatSpan(i.Lasts)
 }
 
-// spanOf returns a span in the longest unit of which it is a whole number.
-func spanOf(d vtime.Duration) string {
-	for _, unit := range units {
-		if d%unit.span != 0 {
+// formatSpan is the inverse of parseSpan.
+func formatSpan(d vtime.Duration) string {
+	n, unit := inUnits(d)
+	if unit == "" {
+		return d.String()
+	}
+	return strconv.Itoa(n) + unit
+}
+
+// inUnits returns d as a multiple of the longest unit that divides it. Units from a day up have a
+// plural. The unit is "" if d is not a whole number of seconds.
+func inUnits(d vtime.Duration) (n int, unit string) {
+	for _, u := range units {
+		if d%u.span != 0 {
 			continue
 		}
-		name, _, _ := strings.Cut(unit.words, " ")
-		if unit.span >= day {
-			return text.Count(int(d/unit.span), name)
+		n = int(d / u.span)
+		if n != 1 && u.span >= day {
+			return n, u.names[1]
 		}
-		return fmt.Sprintf("%d %s", d/unit.span, name)
+		return n, u.names[0]
 	}
-	return text.Span(int64(d))
+	return 0, ""
 }
 
 // ParsePercent reads a whole number of percent, such as "1%".

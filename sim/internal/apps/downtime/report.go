@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 )
 
 // layouts are the clusters that a report compares: the servers in each zone, as evenly as possible.
@@ -82,8 +83,12 @@ func (r *Report) answer() string {
 			verdict = "are enough"
 		}
 	}
+	minutes := figure(d.Total())
+	if isLittle(d.Total()) {
+		minutes = "less than " + little().FloatString(1)
+	}
 	words := fmt.Sprintf("%s %s: nobody gets an answer for %s minutes a year",
-		r.called(best), verdict, strings.Replace(figure(d.Total()), "<", "less than", 1))
+		r.called(best), verdict, minutes)
 	if part := d.largest(); part < parts {
 		if most := figure(d.Minutes[part]); most != figure(d.Total()) {
 			words += ", " + most + " of them"
@@ -136,12 +141,15 @@ func (r *Report) table() [][]string {
 // little is the least number of minutes that has a figure: what the formula leaves out is more.
 func little() *big.Rat { return big.NewRat(1, 10) }
 
+// isLittle reports whether minutes is positive but too small to print as a number.
+func isLittle(minutes *big.Rat) bool { return minutes.Sign() > 0 && minutes.Cmp(little()) < 0 }
+
 // figure returns minutes with a digit behind the point if they are few.
 func figure(minutes *big.Rat) string {
 	switch {
 	case minutes.Sign() == 0:
 		return "0"
-	case minutes.Cmp(little()) < 0:
+	case isLittle(minutes):
 		return "< 0.1"
 	case minutes.Cmp(few()) < 0:
 		return minutes.FloatString(1)
@@ -253,10 +261,19 @@ func (r *Report) assumed() []assumption {
 	}
 }
 
-// every returns what stands behind the word "every".
+// every formats the period of i to follow the word "every", as in "every week" and "every 1 h".
 func (i Interval) every() string {
-	if i.Every < day {
-		return spanOf(i.Every) // units of these are no words
+	if n, unit := inUnits(i.Every); n == 1 && i.Every >= day {
+		return unit
 	}
-	return strings.TrimPrefix(spanOf(i.Every), "1 ")
+	return spanOf(i.Every)
+}
+
+// spanOf formats a duration for a sentence, in the longest unit that divides it.
+func spanOf(d vtime.Duration) string {
+	n, unit := inUnits(d)
+	if unit == "" {
+		return text.Span(int64(d))
+	}
+	return fmt.Sprintf("%d %s", n, unit)
 }

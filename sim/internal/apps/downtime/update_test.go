@@ -1,3 +1,0 @@
-package downtime
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
