@@ -16,12 +16,24 @@ import (
 // cure is another way to carry out a plan, or a step. It counts only if with all seeds the worst
 // outage of a kind is none then, and no step is one that was not.
 type cure struct {
+	kind   cureKind
 	words  string
 	change variant
 	isPlan bool    // it is for the whole plan, not for the worst step
 	whole  bool    // no step is left that is an outage of that kind
 	left   outcome // the worst that becomes of the failure
 }
+
+// A cureKind identifies a cure regardless of its description.
+type cureKind int
+
+const (
+	cureHandOver cureKind = iota + 1 // transfer leadership before the step
+	curePostpone                     // move the step after later membership changes
+	cureWait                         // let all servers catch up before each step
+	cureReplace                      // replace failed servers before the step
+	cureGrow                         // use a larger cluster
+)
 
 // variant changes a plan, whose steps go like that with a seed.
 type variant func(p *Rehearsal, went []begun, seed uint64, world *timelimit.Lab)
@@ -51,7 +63,9 @@ func (r *Rehearsal) FindCures(o campaign.Options) error {
 // for which another takes long.
 func (r *Rehearsal) possibleCures(worst trial, o *outcome) (all []cure) {
 	step := worst.step
-	handsOver := cure{words: "hand over to another leader first", change: handOver(step)}
+	handsOver := cure{
+		kind: cureHandOver, words: "hand over to another leader first", change: handOver(step),
+	}
 	switch isStep := step != none && step < len(r.steps); {
 	case !worst.outage && worst.kind() == alone && isStep && o.outage > vtime.Second:
 		return []cure{handsOver}
@@ -60,18 +74,19 @@ func (r *Rehearsal) possibleCures(worst trial, o *outcome) (all []cure) {
 	case isStep:
 		for to := step + 1; r.isChange(to) && !happens(r.fault(step)); to++ {
 			words := fmt.Sprintf("take it only after step %d", to+1)
-			all = append(all, cure{words: words, change: postpone(step, to)})
+			all = append(all, cure{kind: curePostpone, words: words, change: postpone(step, to)})
 		}
-		all = append(all, cure{change: wait, isPlan: true,
+		all = append(all, cure{kind: cureWait, change: wait, isPlan: true,
 			words: "wait before each step until all servers are back and have caught up"})
 		if dead := r.dead(step); dead != 0 {
 			words := fmt.Sprintf("replace %v first", dead)
-			all = append(all, cure{words: words, change: replace(step, dead)})
+			all = append(all, cure{kind: cureReplace, words: words, change: replace(step, dead)})
 		}
 		all = append(all, handsOver)
 	}
 	if more := r.larger(); more != 0 {
-		all = append(all, cure{isPlan: true, words: fmt.Sprintf("have %d servers", more),
+		words := fmt.Sprintf("have %d servers", more)
+		all = append(all, cure{kind: cureGrow, isPlan: true, words: words,
 			change: func(p *Rehearsal, _ []begun, _ uint64, _ *timelimit.Lab) {
 				p.plan.Cluster.Servers = more
 				p.findVictims()

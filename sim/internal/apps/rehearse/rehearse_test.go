@@ -1,11 +1,16 @@
 package rehearse
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -71,7 +76,52 @@ fault = [
   {after = "first", do = "crash", node = "n2", for = "1s"},
 ]`
 
-// TestAnswers: what is an outage, and what helps, is what people who run clusters know.
+// A finding summarizes the worst trial of one kind. Steps are counted from 1, as in the report.
+type finding struct {
+	outages []int // steps of the plan that are outages of this kind
+	step    int   // of the worst trial; 0 for a failure without the plan
+	victim  string
+	outage  bool
+	outcome
+	cure cure
+}
+
+func findingOf(r *Rehearsal, k kind) finding {
+	i := r.worstOf(k.has)
+	t := r.trials[i]
+	f := finding{
+		step: t.step + 1, victim: r.victims[t.victim].name, outage: t.outage, outcome: r.worst[i], cure: r.cures[i],
+	}
+	for _, step := range r.outages(k) {
+		if step != none && step < len(r.steps) {
+			f.outages = append(f.outages, step+1)
+		}
+	}
+	return f
+}
+
+// isAt reports whether exactly the given steps are outages.
+func (f *finding) isAt(steps ...int) bool { return f.outage && slices.Equal(f.outages, steps) }
+
+// seconds returns the length of the worst outage in whole seconds, or -1 if it is permanent.
+func (f *finding) seconds() int {
+	if f.forGood {
+		return -1
+	}
+	return int(f.outcome.outage / vtime.Second)
+}
+
+// curesPlan reports whether a cure of kind k removes all the outages.
+func (f *finding) curesPlan(k cureKind) bool {
+	return f.cure.kind == k && f.cure.isPlan && f.cure.whole
+}
+
+// growsTo reports whether the cure is a cluster of n servers.
+func (f *finding) growsTo(n int) bool {
+	return f.curesPlan(cureGrow) && f.cure.left.run.Cluster.Servers == n
+}
+
+// The outages and cures that a rehearsal finds agree with operational experience.
 func TestAnswers(t *testing.T) {
 	const (
 		late = `{at = "1s", do = "crash", node = "n1", for = "9s"}, {at = "3s", do = "transfer_leader"},` +
@@ -84,29 +134,55 @@ func TestAnswers(t *testing.T) {
 		gone  = `{at = "1s", do = "crash", node = "n1"}, {at = "4s", do = "restart", node = "n2"}`
 		zones = "\nregions = {n1 = \"a\", n2 = \"a\", n3 = \"a\", n4 = \"b\", n5 = \"b\"}"
 	)
-	for _, test := range []struct{ nodes, plan, want string }{
-		{"2", `{at = "1s", do = "crash", node = "n1", for = "1s"}`, "With the plan or without it, if n1 loses its " +
-			"machine, nobody can be answered again. What helps: have 3 servers, "},
-		{"4", `{at = "1s", do = "crash", node = "n1", for = "1s"}`, "What helps: have 5 servers, "},
-		{"5" + zones, `{at = "1s", do = "crash", node = "n5", for = "1s"}`, "if region a loses all its machines, "},
-		{"5", late, "Step 3 is one "},
-		{"5", late, "What helps: wait before each step until all servers are back and have caught up, "},
-		{"3", late, "Step 3 is an outage even if nothing else fails: nobody can be answered for 6."},
-		{"3", remove, "Steps 1 and 2 are one "},
-		{"3", remove, "What helps at step 1: take it only after step 2, "},
-		{"3", `{at = "1s", do = "add_node", as = "a"}, {after = "a", do = "remove_node", node = "n1"}`, "No step is "},
-		{"5", dead, "Steps 2 and 3 are one "},
-		{"3", `{at = "1s", do = "stall_store", node = "leader", for = "2s"}`, "What helps at step 1: hand over "},
-		{"3", `{at = "1s", do = "crash", node = "n3", for = "500ms", as = "first"}, {after = "first", ` +
-			`do = "stall_store", node = "leader", for = "2s"}`, "What helps at step 2: hand over "},
-		{"3", ended, "loses its machine after step 1 has begun, nobody can be answered for 1."},
-		{"3", gone, "Nothing comes of restart n2, at 4s: it finds nobody who is down (with for = "},
-		{"3", gone, "nobody can be answered again. Without the plan it is 0."},
+	for _, test := range []struct {
+		name, nodes, plan string
+		kind              kind
+		ok                func(*Rehearsal, *finding) bool
+	}{
+		{"two servers", "2", `{at = "1s", do = "crash", node = "n1", for = "1s"}`, always,
+			func(_ *Rehearsal, f *finding) bool { return f.outage && f.victim == "n1" && f.forGood && f.growsTo(3) }},
+		{"four servers", "4", `{at = "1s", do = "crash", node = "n1", for = "1s"}`, failure,
+			func(_ *Rehearsal, f *finding) bool { return f.isAt(1) && f.growsTo(5) }},
+		{"majority in one region", "5" + zones, `{at = "1s", do = "crash", node = "n5", for = "1s"}`, always,
+			func(_ *Rehearsal, f *finding) bool { return f.outage && f.victim == "a" }},
+		{"overlap with five servers", "5", late, failure,
+			func(_ *Rehearsal, f *finding) bool { return f.isAt(3) && f.curesPlan(cureWait) }},
+		{"overlap with three servers", "3", late, alone,
+			func(_ *Rehearsal, f *finding) bool { return f.isAt(3) && f.seconds() == 6 }},
+		{"remove before add", "3", remove, failure, func(_ *Rehearsal, f *finding) bool {
+			return f.isAt(1, 2) && f.step == 1 && f.cure.kind == curePostpone && strings.Contains(f.cure.words, "2")
+		}},
+		{"add before remove", "3",
+			`{at = "1s", do = "add_node", as = "a"}, {after = "a", do = "remove_node", node = "n1"}`, failure,
+			func(r *Rehearsal, f *finding) bool {
+				return !f.outage && !f.forGood && f.wrong == "" && f.run != nil && !findingOf(r, alone).outage
+			}},
+		{"replace two", "5", dead, failure, func(_ *Rehearsal, f *finding) bool { return f.isAt(2, 3) }},
+		{"stalled leader", "3", `{at = "1s", do = "stall_store", node = "leader", for = "2s"}`, alone,
+			func(_ *Rehearsal, f *finding) bool { return f.step == 1 && f.cure.kind == cureHandOver }},
+		{"stalled leader after a crash", "3", `{at = "1s", do = "crash", node = "n3", for = "500ms", as = "first"}, ` +
+			`{after = "first", do = "stall_store", node = "leader", for = "2s"}`, alone,
+			func(_ *Rehearsal, f *finding) bool { return f.step == 2 && f.cure.kind == cureHandOver }},
+		{"restart ends the outage", "3", ended, failure, func(r *Rehearsal, f *finding) bool {
+			way := ways[r.trials[r.worstOf(failure.has)].way]
+			return f.outage && f.step == 1 && way.do == record.PowerLoss && f.seconds() == 1
+		}},
+		{"restart of the wrong server", "3", gone, failure, func(r *Rehearsal, f *finding) bool {
+			begins, strikes := r.effectOf(1)
+			baseline := r.baseline(r.trials[r.worstOf(failure.has)].victim)
+			return begins && !strikes && len(r.inVain()) == 1 && f.outage && f.forGood &&
+				0 < baseline && baseline < vtime.Second
+		}},
 	} {
-		file := "num_nodes = " + test.nodes + "\nfault = [" + test.plan + "]"
-		if got := rehearsed(t, file, "1", 2).Answer(); !strings.Contains(got, test.want) {
-			t.Errorf("%s\n%s\nwant in it: %s", file, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			file := "num_nodes = " + test.nodes + "\nfault = [" + test.plan + "]"
+			r := rehearsed(t, file, "1", 2)
+			f, answer := findingOf(r, test.kind), r.Answer()
+			if !test.ok(r, &f) || !strings.Contains(answer, f.cure.words) {
+				t.Errorf("%s\n%s\n%+v", file, answer, f)
+			}
+			golden.Printf(t, "%s\n\n%s", file, text.Paragraph(text.Width, answer))
+		})
 	}
 }
 

@@ -91,14 +91,20 @@ func (r *Rehearsal) isBad(trial int) bool {
 	return r.trials[trial].outage || r.worst[trial].wrong != ""
 }
 
-// inVain names what the plan has and no seed has shown.
+// effectOf reports whether fault i of the plan started with any seed, and whether it ever affected
+// a server or link.
+func (r *Rehearsal) effectOf(i int) (begins, strikes bool) {
+	for _, w := range r.surveys {
+		begins = begins || w.faults[i].at != vtime.Never
+		strikes = strikes || w.faults[i].strikes
+	}
+	return begins, strikes
+}
+
+// inVain returns a sentence for each fault of the plan that had no effect with any seed.
 func (r *Rehearsal) inVain() (said []string) {
 	for i, f := range r.plan.Cluster.Faults {
-		begins, strikes := false, false
-		for _, w := range r.surveys {
-			begins = begins || w.faults[i].at != vtime.Never
-			strikes = strikes || w.faults[i].strikes
-		}
+		begins, strikes := r.effectOf(i)
 		why := "never begins"
 		switch {
 		case begins && f.Do == record.Restart:
@@ -171,19 +177,26 @@ func (c *cure) says(step int) string {
 	return fmt.Sprintf("What helps%s: %s, and it is %s.", where, c.words, c.left.words())
 }
 
-// usual says what comes of a failure without the plan: of that victim, or of a server that leads.
+// usual returns a sentence about the baseline of a victim, or "" if it has none.
 func (r *Rehearsal) usual(victim int) string {
-	usual := vtime.Duration(0)
+	d := r.baseline(victim)
+	if d == 0 {
+		return ""
+	}
+	return " Without the plan it is " + seconds(d) + " s."
+}
+
+// baseline returns how long the cluster is unavailable if a victim fails without the plan. For a
+// single server it is the worst of all servers, since any of them may be the leader. It returns 0
+// if the victim does not exist before the plan.
+func (r *Rehearsal) baseline(victim int) (longest vtime.Duration) {
 	for i, t := range r.trials {
 		isLike := t.victim == victim || r.isOne(i) && r.victims[victim].servers.Len() == 1
 		if t.step == none && !t.outage && isLike {
-			usual = max(usual, r.worst[i].outage)
+			longest = max(longest, r.worst[i].outage)
 		}
 	}
-	if usual == 0 {
-		return "" // there is no such server yet
-	}
-	return " Without the plan it is " + seconds(usual) + " s."
+	return longest
 }
 
 // describe says what fails in a trial, and when.

@@ -1,3 +1,0 @@
-package rehearse
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
