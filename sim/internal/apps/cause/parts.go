@@ -69,7 +69,7 @@ func (f *finder) own(s *scenario.Scenario, i int) Part {
 
 func (f *finder) fault(s *scenario.Scenario, i int) Part {
 	of := &s.Cluster.Faults[i]
-	p := f.part(fmt.Sprintf("%v, %s", of, of.Begins()))
+	p := f.part(vocabulary.FaultText(of.String()) + ", " + of.Begins())
 	p.Without = f.try(change(s, func(s *scenario.Scenario) {
 		s.Cluster.Faults = slices.Delete(s.Cluster.Faults, i, i+1)
 	}))

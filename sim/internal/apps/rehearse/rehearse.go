@@ -25,6 +25,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
@@ -129,12 +130,13 @@ func (r *Rehearsal) findVictims() {
 // name describes a step.
 func (r *Rehearsal) name(step int) string {
 	f := r.fault(step)
+	what := vocabulary.FaultText(f.String())
 	for before := range step {
 		if f.After != "" && r.fault(before).Name == f.After {
-			return fmt.Sprintf("%s, after step %d", f.String(), before+1)
+			return fmt.Sprintf("%s, after step %d", what, before+1)
 		}
 	}
-	return f.String() + ", " + f.Begins()
+	return what + ", " + f.Begins()
 }
 
 // fault returns the fault that is a step.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -113,7 +114,8 @@ func (r *Rehearsal) inVain() (said []string) {
 			why = "finds nobody to strike"
 		}
 		if !strikes {
-			said = append(said, "Nothing comes of "+f.String()+", "+f.Begins()+": it "+why+".")
+			what := vocabulary.FaultText(f.String())
+			said = append(said, "Nothing comes of "+what+", "+f.Begins()+": it "+why+".")
 		}
 	}
 	return said

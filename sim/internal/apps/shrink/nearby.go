@@ -1,9 +1,8 @@
 package shrink
 
 import (
-	"fmt"
-
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -80,7 +79,7 @@ func Missing(s *scenario.Scenario, seed uint64) string {
 	for i := range s.Cluster.Faults {
 		if _, began := w.struck[uint64(i+1)]; !began {
 			f := &s.Cluster.Faults[i]
-			return fmt.Sprintf("%v, %s", f, f.Begins())
+			return vocabulary.FaultText(f.String()) + ", " + f.Begins()
 		}
 	}
 	for i := range s.Cluster.Network.Exceptions {

@@ -2,6 +2,7 @@ package shrink
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
@@ -82,7 +83,7 @@ func (w *writer) observe(r *record.Record) {
 		w.arrive(w.letters[between], r.At)
 	case record.Lost:
 		w.lose(w.letters[between], r)
-		if r.Bound != 0 && r.Text != network.Chance.String() {
+		if r.Bound != 0 && r.Text != stored.LostAtRandom {
 			delete(w.letters, between) // its link sends it again, in the case too
 		}
 	case record.Finished:
@@ -183,9 +184,9 @@ func (w *writer) finish(end vtime.Time) {
 // arrived where nobody hears it.
 func (w *writer) lose(s *sending, r *record.Record) {
 	switch {
-	case r.Text == network.Chance.String() && r.Bound != 0:
+	case r.Text == stored.LostAtRandom && r.Bound != 0:
 		s.late = true
-	case r.Text == network.Chance.String():
+	case r.Text == stored.LostAtRandom:
 		w.except(s, network.Drop, 0)
 	case r.At == s.at:
 		s.lost = true
@@ -232,7 +233,7 @@ func (w *writer) miss(r *record.Record) {
 		last = w.requests[attempt{of, number}]
 	}
 	switch answer := w.answers[of]; {
-	case r.Text != network.Chance.String():
+	case r.Text != stored.LostAtRandom:
 		w.come(last, r.At)
 	case answer != nil && last.arrived:
 		w.except(answer, network.Drop, 0)
