@@ -79,7 +79,7 @@ func deterministic(room string) bool {
 	switch room {
 	case "sim", "sim/command", "sim/trial", "sim/guest/wasm", "sim/guest/wasm/points", "sim/guest/wasm/server",
 		at("atomicfile"), at("batch/campaign"),
-		at("filelock"), at("apps/against"),
+		at("filelock"), at("apps/against"), at("gobuild"),
 		at("batch/timelimit"), at("results"), at("batch/fingerprint"), at("apps/study"), at("apps/sweep"),
 		at("apps/course"),
 		at("apps/zoo"), at("testutil/deeptest"), at("testutil/chromium"),

@@ -10,7 +10,7 @@ import (
 var layers = [][]string{
 	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock",
 		"checkname"},
-	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile"},
+	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile", "gobuild"},
 	{"encoding", "vocabulary"},
 	{"analysis"},
 	{"world", "render"},

@@ -209,7 +209,7 @@ func builtIns(ending string) (found []suggestion) {
 	return found
 }
 
-// bugs returns the bugs of the zoo, if this is its source tree.
+// bugs returns the bugs of the zoo.
 func bugs() (found []suggestion) {
 	all, _, _ := bugsNamed(nil)
 	for i := range all {

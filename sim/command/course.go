@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/apps/course"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
@@ -68,12 +70,15 @@ func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	stop := newStopping(0)
 	defer stop.release()
+	defer gobuild.Release()
 	verdicts, err := judgeAll(sh, o, stop, step, operands[1:])
 	switch {
-	case err != nil:
-		return exitInvalid, err
 	case stop.caught() != 0:
 		return exitSignal + int(stop.caught()), nil
+	case errors.As(err, new(*gobuild.Error)): // it has several lines
+		return concludeBuild(sh, err), nil
+	case err != nil:
+		return exitInvalid, err
 	}
 	err = tellVerdicts(sh, o, verdicts)
 	if slices.ContainsFunc(verdicts, func(v course.Verdict) bool { return v.Mistake != nil }) {
@@ -142,20 +147,36 @@ func judgeAll(
 			return nil, err
 		}
 	}
+	return gradeFiles(sh, stop, max(1, o.workers), step, paths)
+}
+
+// gradeFiles grades submissions in parallel. If this machine cannot build one of them, it returns
+// no verdicts, so that nobody records that failure as a grade.
+func gradeFiles(
+	sh *shell, stop *stopping, workers, step int, paths []string,
+) ([]course.Verdict, error) {
 	verdicts, printed := make([]course.Verdict, len(paths)), io.Discard
 	if len(paths) == 1 {
 		printed = sh.stderr
 	}
+	ctx, abort := context.WithCancelCause(stop)
+	defer abort(nil)
 	var judged atomic.Int64
-	sideBySide(max(1, o.workers))(len(paths), func(i int) {
-		if stop.goesOn() {
-			verdicts[i] = course.Submit(stop, paths[i], step, printed)
+	sideBySide(workers)(len(paths), func(i int) {
+		if ctx.Err() != nil {
+			return
 		}
-		if len(paths) > 1 {
+		var err error
+		if verdicts[i], err = course.Grade(ctx, paths[i], step, printed); err != nil {
+			abort(err)
+		} else if len(paths) > 1 {
 			sh.paint(fmt.Sprintf("%d of %d are judged", judged.Add(1), len(paths)))
 		}
 	})
 	sh.paint("")
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
+	}
 	return verdicts, nil
 }
 
@@ -199,7 +220,8 @@ func keepCase(sh *shell, o *courseOptions, v *course.Verdict) error {
 		return err
 	})
 	if err == nil && o.file != "-" {
-		sh.tell("to look at it: %s %s -view", course.Replayer(v.Name, sh.name()), text.Word(o.file))
+		replay := course.ReplayCommand(context.Background(), v.Name, sh.name())
+		sh.tell("to look at it: %s %s -view", replay, text.Word(o.file))
 	}
 	return err
 }

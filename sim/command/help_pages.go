@@ -270,7 +270,8 @@ lesson. The line protocol = "multipaxos" makes it play MultiPaxos.
 {flags}
 
 In the source tree the page has the code as it stands, compiled by the go tool: change raft/, and
-play with it. Elsewhere it has that of the archive from which sim was installed.
+play with it. Elsewhere it has the code embedded in sim, which needs Go unless sim came from a
+release archive.
 `,
 	"export": `    sim export perfetto default@42 -o run.json
     sim export mermaid results/latest
@@ -382,20 +383,20 @@ It exits with 0 if no rule is broken, 1 if one is, and 3 if it did not come to t
 judges a Raft that you write yourself, through that step, and tells the first thing that is not yet
 right: the mistake, the few events that show it, the rule of the paper, and a question. It takes a
 file in Go or C, a WebAssembly module, or a folder with one; of several it prints a table. Go is
-built by the go tool, in the source tree, and C by clang. Without a step it lists them. Begin with
+built by the go tool, in any directory, and C by clang. Without a step it lists them. Begin with
 sim/course/README.md.
 
 {flags}
 
-It exits with 0 if all is right, and with 1 if not.
+It exits with 0 if all is right, with 1 if not, and with 2 if the compiler is missing or broken.
 `,
 	"zoo": `    sim zoo list
     sim zoo run vote-cleared
     sim zoo hunt -runs 20 -seeds 100000 -budget 45m -resume FILE
     sim zoo shrink vote-cleared
 
-puts bugs that Rafts have had into this one, and measures how soon the checks find them. It runs in
-the source tree, and needs the go tool.
+puts bugs that Rafts have had into this one, and measures how soon the checks find them. It needs
+Go. Outside a checkout it builds the source embedded in sim.
 
 {flags}
 `,

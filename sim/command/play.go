@@ -9,8 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 
 	"raftkv/sim/internal/apps/play"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
@@ -36,7 +38,7 @@ func (o *playOptions) flags() []flagDefinition {
 		o.setFlag(),
 		{"bug", "BUG", &o.bug, "",
 			`open with a bug in the page's Raft, any of sim zoo list; without a scenario, in a small
-			one in which the bug does harm. An archive has those of the page only`},
+			one in which the bug does harm. Without Go, an archive has those of the page only`},
 		{"lesson", "N", &o.lesson, "",
 			`open with a lesson of raft/README.md, 1 to 6: what to see in a run, and a task`},
 		{"o", "FILE", &o.file, "",
@@ -56,6 +58,7 @@ func (o *playOptions) run(sh *shell, operands []string) (int, error) {
 	if o.lesson > 0 && !alone {
 		return exitInvalid, errors.New("a lesson has a scenario of its own: want -lesson alone")
 	}
+	defer gobuild.Release()
 	opens, err := o.toPlay(sh, len(operands) == 0)
 	if err != nil {
 		return exitInvalid, err
@@ -143,18 +146,23 @@ func (o *playOptions) toPlay(sh *shell, alone bool) (opens play.Scenario, err er
 // playsToo is the protocol that the page has beside Raft.
 const playsToo = "multipaxos"
 
-// playProgram returns the simulator for the page: built from the source tree in which this runs, or
-// else the one that this program carries. It can have the bug of that name, "" for any.
+// playProgram returns the simulator for the page, including the named bug if bug is not "". It
+// prefers the local source tree, then the precompiled simulator of a release archive, which needs
+// no Go, and then the embedded source.
 func playProgram(ctx context.Context, sh *shell, bug string) (play.Program, error) {
-	if root, outside := sourceTree(); outside == nil && play.IsIn(root) {
-		sh.paint("compiling the simulator for the browser ...")
-		defer sh.paint("")
-		return play.Build(ctx, root, bug)
+	root := gobuild.LocalTree(ctx)
+	if root == "" || !play.IsIn(root) {
+		p, ok := play.Archived()
+		isBug := func(b play.Bug) bool { return b.Name == bug }
+		if ok && (bug == "" || slices.ContainsFunc(p.Bugs, isBug)) {
+			return p, nil
+		}
+		var err error
+		if root, err = gobuild.Unpack(); err != nil {
+			return play.Program{}, err
+		}
 	}
-	if p, ok := play.Archived(); ok {
-		return p, nil
-	}
-	return play.Program{}, errors.New("the page has the simulator in it, and this program " +
-		"carries none: run it in the source tree, with the go tool, or take an archive that " +
-		"go run .ci/archive.go has packed")
+	sh.paint("compiling the simulator for the browser ...")
+	defer sh.paint("")
+	return play.Build(ctx, root, bug)
 }

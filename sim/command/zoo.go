@@ -15,13 +15,15 @@ import (
 
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 )
 
-// bugsNamed returns the bugs of those names, all without a name, and where the source tree is.
+// bugsNamed returns the named bugs, or all bugs if names is empty, and the root of the source tree
+// that they apply to. The tree is valid until the caller calls [gobuild.Release].
 func bugsNamed(names []string) (bugs []zoo.Bug, root string, err error) {
-	if root, err = sourceTree(); err != nil {
+	if root, err = gobuild.SourceTree(context.Background()); err != nil {
 		return nil, "", err
 	}
 	if bugs, err = zoo.Read(root); err != nil || len(names) == 0 {
@@ -43,25 +45,15 @@ func bugsNamed(names []string) (bugs []zoo.Bug, root string, err error) {
 	return some, root, nil
 }
 
-// sourceTree finds the top of the source tree, from which bugs are built.
-func sourceTree() (string, error) {
-	folder, err := os.Getwd()
-	for err == nil {
-		if _, missing := os.Stat(filepath.Join(folder, zoo.Folder)); missing == nil {
-			return folder, nil
-		}
-		above := filepath.Dir(folder)
-		if above == folder {
-			err = errors.New("bugs are put into the source: want to be run in its tree, " +
-				"with the go tool")
-		}
-		folder = above
-	}
-	return "", err
+// bugsToBuild is like bugsNamed, but also returns an error if Go is not installed.
+func bugsToBuild(names []string) (bugs []zoo.Bug, root string, err error) {
+	bugs, root, err = bugsNamed(names)
+	return bugs, root, cmp.Or(err, gobuild.CheckInstalled())
 }
 
 // zooList is sim zoo list.
 func zooList(sh *shell, names []string) (int, error) {
+	defer gobuild.Release()
 	bugs, _, err := bugsNamed(names)
 	if err != nil {
 		return exitInvalid, err
@@ -108,7 +100,8 @@ func (o *zooRunOptions) run(sh *shell, names []string) (int, error) {
 			return exitInvalid, err
 		}
 	}
-	bugs, root, err := bugsNamed(names)
+	defer gobuild.Release()
+	bugs, root, err := bugsToBuild(names)
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -190,7 +183,8 @@ func (o *zooShrinkOptions) run(sh *shell, names []string) (int, error) {
 		return exitInvalid, errors.New("zoo shrink prints the case of one bug; for more want " +
 			"-out DIR, a folder for their files")
 	}
-	bugs, root, err := bugsNamed(names)
+	defer gobuild.Release()
+	bugs, root, err := bugsToBuild(names)
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -262,6 +256,7 @@ func strategiesText() (all string) {
 
 // run measures how quickly bugs are detected.
 func (o *zooHuntOptions) run(sh *shell, names []string) (int, error) {
+	defer gobuild.Release()
 	found, err := o.prepare(names)
 	if err != nil {
 		return exitInvalid, err
@@ -281,7 +276,7 @@ func (o *zooHuntOptions) prepare(names []string) (found zoo.Power, err error) {
 	if c.Word, err = zoo.ParseWord(o.judge); err != nil {
 		return found, fmt.Errorf("-judges %w", err)
 	}
-	if c.Bugs, c.Root, err = bugsNamed(names); err != nil {
+	if c.Bugs, c.Root, err = bugsToBuild(names); err != nil {
 		return found, err
 	}
 	if c.Strategies, err = zoo.ParseStrategies(c.Root, o.strategies); err != nil {

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,12 +16,13 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/text"
 )
 
 // commitOf returns the commit that git knows by a name, "" if there is none.
 func (f *Finder) commitOf(ctx context.Context, name string) string {
-	commit, _ := f.tool(ctx, ".", "git", "rev-parse", "--verify", "--quiet", "--short",
+	commit, _ := git(ctx, ".", "rev-parse", "--verify", "--quiet", "--short",
 		"--end-of-options", name+"^{commit}")
 	return string(bytes.TrimSpace(commit))
 }
@@ -40,17 +40,12 @@ func (f *Finder) buildRevision(ctx context.Context, name, commit string) (string
 	if err := f.overlay(ctx, top, commit, replace); err != nil {
 		return "", err
 	}
-	list, _ := json.Marshal(map[string]any{"Replace": replace})
-	overlay := filepath.Join(f.Scratch, "overlay.json")
-	if err := os.WriteFile(overlay, list, 0o666); err != nil {
-		return "", err
-	}
-	return f.build(ctx, name, top, "-overlay", overlay)
+	return f.build(ctx, name, top, replace)
 }
 
 // top returns the folder of the repository that the working directory is in.
 func (f *Finder) top(ctx context.Context) (string, error) {
-	said, err := f.tool(ctx, ".", "git", "rev-parse", "--show-cdup")
+	said, err := git(ctx, ".", "rev-parse", "--show-cdup")
 	if err != nil {
 		return "", err
 	}
@@ -62,11 +57,11 @@ var submodules = regexp.MustCompile(`(?:^|\x00)160000 commit (\w+)\t([^\x00]+)`)
 // overlay writes the files of a commit that are not the same in the working tree, those of its
 // submodules too, and notes in replace where each is. What the commit lacks is noted with "".
 func (f *Finder) overlay(ctx context.Context, top, commit string, replace map[string]string) error {
-	changed, err1 := f.tool(ctx, top, "git", "diff", "--name-only", "--no-renames",
+	changed, err1 := git(ctx, top, "diff", "--name-only", "--no-renames",
 		"--ignore-submodules=none", "-z", commit, "--")
-	added, err2 := f.tool(ctx, top, "git", "ls-files", "--others", "--exclude-standard", "-z")
-	tree, err3 := f.tool(ctx, top, "git", "ls-tree", "-r", "-z", commit)
-	files, err4 := f.tool(ctx, top, "git", "archive", "--format=tar", commit)
+	added, err2 := git(ctx, top, "ls-files", "--others", "--exclude-standard", "-z")
+	tree, err3 := git(ctx, top, "ls-tree", "-r", "-z", commit)
+	files, err4 := git(ctx, top, "archive", "--format=tar", commit)
 	if err := cmp.Or(err1, err2, err3, err4); err != nil {
 		return err
 	}
@@ -112,8 +107,11 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// build builds this program from the sources in a folder, or below it, and returns its path.
-func (f *Finder) build(ctx context.Context, name, folder string, flags ...string) (string, error) {
+// build compiles this program from the source in or below folder and returns the path of the
+// binary. The overlay may be nil.
+func (f *Finder) build(
+	ctx context.Context, name, folder string, overlay map[string]string,
+) (string, error) {
 	module := f.moduleIn(folder)
 	if module == "" {
 		return "", fmt.Errorf("%s has no go.mod of the module %s, which this program is of",
@@ -125,8 +123,11 @@ func (f *Finder) build(ctx context.Context, name, folder string, flags ...string
 	}
 	f.Tell("sim: building %s", text.Line(name))
 	program := filepath.Join(to, "sim.exe") // Windows runs no other name
-	flags = append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}, flags...)
-	_, err = f.tool(ctx, module, "go", append(flags, f.Package)...)
+	err = gobuild.Build{Dir: module, Package: f.Package, Output: program, Overlay: overlay}.Run(ctx)
+	if failed, ok := errors.AsType[*gobuild.Error](err); ok {
+		reason := cmp.Or(failed.Stderr, failed.Err.Error())
+		err = fmt.Errorf("go %s: %s", failed.Verb, firstLines([]byte(reason)))
+	}
 	return program, err
 }
 
@@ -161,14 +162,13 @@ func (f *Finder) isModule(folder string) bool {
 	return regexp.MustCompile(`(?m)^module\s+"?` + regexp.QuoteMeta(f.Module) + `"?\s`).Match(data)
 }
 
-// tool runs git or go in a folder, and returns what it prints.
-func (f *Finder) tool(ctx context.Context, folder, name string, args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir = folder
-	cmd.Env = append(cmd.Environ(), "GOTMPDIR="+f.Scratch) // a go that is killed removes nothing
+// git runs git in dir and returns its output.
+func git(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, "git", args...)
+	cmd.Dir = dir
 	said, err := cmd.Output()
 	if failed := (*exec.ExitError)(nil); errors.As(err, &failed) {
-		err = fmt.Errorf("%s %s: %s", name, args[0], firstLines(failed.Stderr))
+		err = fmt.Errorf("git %s: %s", args[0], firstLines(failed.Stderr))
 	}
 	return said, err
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,6 +16,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/text"
 )
 
@@ -79,7 +79,7 @@ func (f *Finder) Find(ctx context.Context, name string) (*Version, error) {
 		return nil, fmt.Errorf("there is no such revision, folder or file, and the protocols are "+
 			"%s%s", strings.Join(guest.Names(), ", "), text.DidYouMean(name, guest.Names()))
 	case info.IsDir():
-		v.program, err = f.build(ctx, name, name)
+		v.program, err = f.build(ctx, name, name, nil)
 	case isKept(name):
 		return v, v.open(name)
 	default:
@@ -108,12 +108,12 @@ func (f *Finder) Current(ctx context.Context, other *Version) (*Version, error) 
 	if module == "" {
 		return v, nil
 	}
-	if _, err := exec.LookPath("go"); err != nil {
+	if gobuild.CheckInstalled() != nil {
 		f.Tell("sim: there is no go to build the working tree, so changes to it do not count")
 		return v, nil
 	}
 	v.Name = WorkingTree
-	v.program, err = f.build(ctx, v.Name, module)
+	v.program, err = f.build(ctx, v.Name, module, nil)
 	return v, err
 }
 

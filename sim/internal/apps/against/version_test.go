@@ -17,7 +17,7 @@ import (
 )
 
 // workshop returns a folder, a function that writes a file in it, and one that runs git in a folder of it.
-func workshop(t *testing.T) (beside string, write func(name, text string), git func(in string, lines ...string)) {
+func workshop(t *testing.T) (beside string, write func(name, text string), run func(in string, lines ...string)) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip(err)
 	}
@@ -31,7 +31,7 @@ func workshop(t *testing.T) (beside string, write func(name, text string), git f
 	return beside, write, func(in string, lines ...string) {
 		for _, line := range lines {
 			args := strings.Fields("-c user.name=a -c user.email=a@b " + line)
-			if _, err := new(Finder).tool(t.Context(), filepath.Join(beside, in), "git", args...); err != nil {
+			if _, err := git(t.Context(), filepath.Join(beside, in), args...); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -58,9 +58,6 @@ func TestSubmodules(t *testing.T) {
 		if v, err := f.Current(t.Context(), other); err != nil || v.introduce(t.Context()) != nil || v.traces != 2 {
 			t.Errorf("against %+v it is %+v, %v", other, v, err)
 		}
-	}
-	if said, _ := f.tool(t.Context(), ".", "go", "env", "GOTMPDIR"); strings.TrimSpace(string(said)) != f.Scratch {
-		t.Errorf("go works in %s, which nobody removes", said)
 	}
 	os.RemoveAll("lib")
 	if _, err := f.Find(t.Context(), "old"); err == nil || !strings.Contains(err.Error(), "the submodule lib") {

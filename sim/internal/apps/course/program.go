@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,8 @@ import (
 	"time"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/text"
 )
 
 // A submission in Go is a simulator of its own, which judges itself.
@@ -41,12 +44,95 @@ const (
 // ofCrash matches the lines of a crash that are of use to a student: its cause, and their code.
 var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+`)
 
-// runProgram builds a program against the module of the present folder, and has it judge itself.
-func (v *Verdict) runProgram(ctx context.Context, sources []string, folder string, out io.Writer) {
-	program := filepath.Join(folder, "mine.exe")
-	line := []string{"go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}
-	if !v.build(ctx, line, sources, folder, out) {
+// Grade is like [Submit], but returns an error instead of a verdict if the submission cannot be
+// built because of this machine, for example because Go is not installed.
+//
+// The messages of a compiler do not show whose fault a failure is, so Grade builds a program that
+// is known to be correct. If that works, it tries the submission again, because the first failure
+// may have been transient.
+func Grade(ctx context.Context, path string, asked int, output io.Writer) (Verdict, error) {
+	v := Submit(ctx, path, asked, output)
+	if v.Mistake == nil || v.Mistake.Step > 0 {
+		return v, nil
+	}
+	if err := checkToolchain(ctx, path); err != nil {
+		return Verdict{}, fmt.Errorf("%s was not graded, because this machine cannot build a "+
+			"correct submission either: %w", text.Word(path), err)
+	}
+	return Submit(ctx, path, asked, output), nil
+}
+
+// controlProgram is the source code of a minimal Go submission.
+const controlProgram = `package main; import "raftkv/sim/command"; func main() { command.Main() }`
+
+// checkToolchain builds and starts a correct program in the language of the submission at path.
+func checkToolchain(ctx context.Context, path string) error {
+	dir, err := os.MkdirTemp("", "sim-course-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	source, program := filepath.Join(dir, "control"), filepath.Join(dir, "control.exe")
+	switch {
+	case len(filesOf(path, ".go")) > 0:
+		if err := os.WriteFile(source+".go", []byte(controlProgram), 0o666); err != nil {
+			return err
+		}
+		if _, err := buildProgram(ctx, program, source+".go"); err != nil {
+			return err
+		}
+		return exec.CommandContext(ctx, program, "version").Run()
+	case len(filesOf(path, ".c")) > 0:
+		if err := os.WriteFile(source+".c", Solution(".c"), 0o666); err != nil {
+			return err
+		}
+		var control Verdict // no step is asked for, so the module is only compiled and loaded
+		if control.runC(ctx, []string{source + ".c"}, dir, io.Discard); control.Mistake != nil {
+			return errors.New(strings.Join(control.Mistake.Shown, "; "))
+		}
+	}
+	return nil
+}
+
+func buildProgram(ctx context.Context, output string, sources ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, buildMax)
+	defer cancel()
+	return gobuild.Program(ctx, output, sources...)
+}
+
+// buildFailure converts an error of buildProgram into a [Mistake].
+func buildFailure(err error) *Mistake {
+	if failed, ok := errors.AsType[*gobuild.Error](err); ok && failed.Stderr != "" {
+		lines := strings.Split(failed.Stderr, "\n")
+		lines = lines[:min(len(lines), linesOfStory)]
+		return &Mistake{ID: "build-failed", Name: "it does not build", Shown: lines}
+	}
+	lines := lastLines(err.Error())
+	return &Mistake{ID: "cannot-build", Name: "it cannot be built here", Shown: lines}
+}
+
+// ReplayCommand is like [Replayer], but the command also works outside a checkout.
+func ReplayCommand(ctx context.Context, path, simulator string) string {
+	command := Replayer(path, simulator)
+	if len(filesOf(path, ".go")) == 0 {
+		return command
+	}
+	if workspace := gobuild.ProgramWorkspace(ctx); workspace != "" {
+		return "GOWORK=" + text.Word(workspace) + " " + command
+	}
+	return command
+}
+
+// runProgram builds a Go submission in dir and lets it grade itself.
+func (v *Verdict) runProgram(ctx context.Context, sources []string, dir string, out io.Writer) {
+	program := filepath.Join(dir, "mine.exe")
+	warnings, err := buildProgram(ctx, program, sources...)
+	if err != nil {
+		v.Mistake = buildFailure(err)
 		return
+	}
+	if warnings != "" {
+		fmt.Fprintln(out, warnings)
 	}
 	var ended *Mistake // of the lowest step at which the program gave no verdict
 	asked := v.Asked

@@ -7,14 +7,12 @@ import (
 	"embed"
 	"encoding/gob"
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/gobuild"
 )
 
 // Program is the simulator for a browser.
@@ -100,22 +98,21 @@ var unhurried = []string{
 
 // build compiles the program with a bug in it, nil for none.
 func build(ctx context.Context, root string, bug *zoo.Bug, bench string) (p Program, err error) {
-	overlay := ""
+	b := gobuild.Build{
+		Dir: root, Package: "./" + folder, Output: filepath.Join(bench, "sim.wasm"), Browser: true,
+	}
 	if bug != nil {
-		if overlay, err = zoo.Overlay(root, bug, bench); err != nil {
+		if b.Overlay, err = bug.Overlay(root, bench); err != nil {
 			return p, err
 		}
 	}
-	file := filepath.Join(bench, "sim.wasm")
-	args := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w"}
-	for _, room := range unhurried {
-		args = append(args, "-gcflags="+room+"=-l")
+	for _, pattern := range unhurried {
+		b.Flags = append(b.Flags, "-gcflags="+pattern+"=-l")
 	}
-	_, err = tool(ctx, root, append(args, "-overlay="+overlay, "-o", file, "./"+folder)...)
-	if err != nil {
+	if err := b.Run(ctx); err != nil {
 		return p, err
 	}
-	program, err := os.ReadFile(file)
+	program, err := os.ReadFile(b.Output)
 	if err != nil {
 		return p, err
 	}
@@ -126,33 +123,11 @@ func build(ctx context.Context, root string, bug *zoo.Bug, bench string) (p Prog
 		return p, err
 	}
 	p.Packed = packed.Bytes()
-	p.Support, err = support(ctx, root)
+	goroot, err := b.GOROOT(ctx)
+	if err != nil {
+		return p, err
+	}
+	support, err := os.ReadFile(filepath.Join(goroot, "lib", "wasm", "wasm_exec.js"))
+	p.Support = string(support)
 	return p, err
-}
-
-// support returns the part of Go that a browser needs beside a program.
-func support(ctx context.Context, root string) (string, error) {
-	home, err := tool(ctx, root, "env", "GOROOT")
-	if err != nil {
-		return "", err
-	}
-	text, err := os.ReadFile(filepath.Join(strings.TrimSpace(home), "lib", "wasm", "wasm_exec.js"))
-	return string(text), err
-}
-
-// tool runs the go tool at the top of the source tree, for the browser as its target.
-func tool(ctx context.Context, root string, args ...string) (string, error) {
-	command := exec.CommandContext(ctx, "go", args...)
-	command.Dir = root
-	command.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off")
-	var said strings.Builder
-	command.Stderr = &said
-	printed, err := command.Output()
-	if ctx.Err() != nil {
-		return "", ctx.Err()
-	}
-	if err != nil {
-		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, strings.TrimSpace(said.String()))
-	}
-	return string(printed), nil
 }

@@ -2,7 +2,6 @@ package zoo
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"raftkv/sim/internal/gobuild"
 )
 
 // Program is the command, built from a source tree with a bug in it, or from the tree as it is.
@@ -30,29 +31,21 @@ func Build(ctx context.Context, root string, b *Bug, folder string) (Program, er
 	if p.root, err = filepath.Abs(root); err != nil {
 		return p, err
 	}
-	arguments := []string{"build", "-buildvcs=false", "-o", filepath.Join(folder, programName),
-		"-ldflags=-s -w"}
+	build := gobuild.Build{Dir: p.root, Package: "./sim", Output: p.path()}
 	if b != nil {
-		overlay, err := Overlay(p.root, b, folder)
-		if err != nil {
+		if build.Overlay, err = b.Overlay(p.root, folder); err != nil {
 			return p, fmt.Errorf("%s: %w", b.file(), err)
 		}
-		arguments = append(arguments, "-overlay", overlay)
 	}
-	build := exec.CommandContext(ctx, "go", append(arguments, "./sim")...)
-	build.Dir = p.root
-	build.Env = append(os.Environ(), "GOTMPDIR="+folder) // if it is interrupted, that goes too
-	output, err := build.CombinedOutput()
-	switch {
-	case ctx.Err() != nil:
-		return p, ctx.Err()
-	case errors.Is(err, exec.ErrNotFound):
-		return p, errors.New("zoo: bugs are built with the go tool, which is not there")
-	case err != nil:
-		return p, fmt.Errorf("%s: it does not build: %w\n%s", b.file(), err, output)
+	err = build.Run(ctx)
+	if failed, ok := errors.AsType[*gobuild.Error](err); ok {
+		err = fmt.Errorf("%s: it does not build: %w\n%s", b.file(), failed.Err, failed.Stderr)
 	}
-	return p, nil
+	return p, err
 }
+
+// path returns the path of the binary.
+func (p Program) path() string { return filepath.Join(p.folder, programName) }
 
 // file is the path of the bug's file, from the top of the source tree.
 func (b *Bug) file() string {
@@ -62,33 +55,27 @@ func (b *Bug) file() string {
 	return Folder + "/" + b.Name + extension
 }
 
-// Overlay writes the files that the bug changes to a folder, and a file that tells the go tool what
-// they replace of the source tree at root, which is an absolute path.
-func Overlay(root string, b *Bug, folder string) (file string, err error) {
+// Overlay writes the files that the bug changes to dir and returns a [gobuild.Build] overlay for
+// the source tree at root, which is an absolute path.
+func (b *Bug) Overlay(root, dir string) (map[string]string, error) {
 	changed, err := b.apply(root)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	var replace struct{ Replace map[string]string }
-	replace.Replace = map[string]string{}
+	overlay := map[string]string{}
 	for name, text := range changed {
-		into := filepath.Join(folder, strings.ReplaceAll(name, "/", "-"))
-		if err := os.WriteFile(into, []byte(text), 0o644); err != nil {
-			return "", err
+		file := filepath.Join(dir, strings.ReplaceAll(name, "/", "-"))
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+			return nil, err
 		}
-		replace.Replace[filepath.Join(root, filepath.FromSlash(name))] = into
+		overlay[filepath.Join(root, filepath.FromSlash(name))] = file
 	}
-	text, err := json.Marshal(replace)
-	if err != nil {
-		return "", err
-	}
-	file = filepath.Join(folder, "overlay.json")
-	return file, os.WriteFile(file, text, 0o644)
+	return overlay, nil
 }
 
 // command returns the program with its arguments, to be run on its own in its folder.
 func (p Program) command(ctx context.Context, arguments ...string) *exec.Cmd {
-	c := exec.CommandContext(ctx, filepath.Join(p.folder, programName), arguments...)
+	c := exec.CommandContext(ctx, p.path(), arguments...)
 	c.Dir = p.folder
 	c.Env = append(environment(), "GOMAXPROCS=1")
 	return c

@@ -220,7 +220,7 @@ func unforeseen() (stages []Stage) {
 
 // others returns the scenarios in which other bugs are hunted, and not this one.
 func (b *Bug) others(root string) (scenarios []string, err error) {
-	files, err := filepath.Glob(filepath.Join(root, Folder, hunts, "*"+extension))
+	files, err := fs.Glob(os.DirFS(root), Folder+"/"+hunts+"/*"+extension)
 	for _, file := range files {
 		if name := hunts + "/" + filepath.Base(file); name != b.Scenario {
 			scenarios = append(scenarios, name)

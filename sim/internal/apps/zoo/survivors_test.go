@@ -19,6 +19,7 @@ import (
 	"raftkv/scenarios"
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 	"raftkv/testdata/mutation"
@@ -152,7 +153,11 @@ func plantMutants(t *testing.T, all *Bug) Program {
 	if p.root, err = filepath.Abs(root); err != nil {
 		t.Fatal(err)
 	}
-	if _, err = Overlay(p.root, all, p.folder); err != nil {
+	overlay, err := all.Overlay(p.root, p.folder)
+	if err == nil {
+		_, err = gobuild.WriteOverlay(p.folder, overlay)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	p.compile(t, "sim/internal/apps/zoo", filepath.Join(p.folder, programName))

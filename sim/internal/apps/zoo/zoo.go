@@ -22,6 +22,7 @@ package zoo
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,12 +81,12 @@ const extension = ".toml"
 // Read returns the bugs of the source tree at root, sorted by name, and an error for each file that
 // cannot be read.
 func Read(root string) (bugs []Bug, err error) {
-	files, _ := filepath.Glob(filepath.Join(root, Folder, "*"+extension))
+	files, _ := fs.Glob(os.DirFS(root), Folder+"/*"+extension)
 	if len(files) == 0 {
 		return nil, fmt.Errorf("zoo: %s has no bugs, want the top of the source tree", root)
 	}
 	for _, file := range files {
-		b, wrong := read(file)
+		b, wrong := read(filepath.Join(root, file))
 		if wrong != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", b.file(), wrong))
 			continue

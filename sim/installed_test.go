@@ -1,0 +1,154 @@
+package main_test
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
+)
+
+// cacheVariables are the environment variables that os.UserCacheDir reads on some system.
+var cacheVariables = []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"}
+
+// The embedded source contains every file that sim zoo, sim play, and sim course compile.
+func TestEmbeddedSourceIsComplete(t *testing.T) {
+	packages := listPackages(t, ".", "./trial", "./internal/apps/play/program", "./internal/apps/play/engine")
+	for _, name := range cacheVariables {
+		t.Setenv(name, t.TempDir())
+	}
+	unpacked, err := gobuild.Unpack()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer gobuild.Release()
+	for _, p := range packages {
+		for _, name := range slices.Concat(p.sources(), p.EmbedFiles) {
+			file := path.Join(p.dir(), name)
+			if _, err := os.Stat(filepath.Join(unpacked, file)); err != nil {
+				t.Errorf("an installed sim cannot compile without %s: add it to go:embed in sim/source.go", file)
+			}
+		}
+	}
+}
+
+// An installation is a sim binary, an empty working directory, and an empty user cache directory.
+type installation struct {
+	binary, dir string
+	env         []string
+}
+
+func install(t *testing.T) installation {
+	top := filepath.Join(t.TempDir(), "with space [1]")
+	in := installation{filepath.Join(top, "bin", "sim.exe"), filepath.Join(top, "empty"), os.Environ()}
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", in.binary, ".").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	// The builds use -trimpath, so they find their packages in the usual build cache.
+	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
+		value, _ := exec.Command("go", "env", name).Output()
+		in.env = append(in.env, name+"="+strings.TrimSpace(string(value)))
+	}
+	for _, name := range cacheVariables {
+		in.env = append(in.env, name+"="+filepath.Join(top, "cache"))
+	}
+	in.env = append(in.env, "GOPROXY=off", "XDG_CONFIG_HOME="+os.DevNull)
+	if err := os.Mkdir(in.dir, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	return in
+}
+
+func (in installation) with(variable string) installation {
+	in.env = append(slices.Clip(in.env), variable)
+	return in
+}
+
+// run runs sim and checks its exit code.
+func (in installation) run(t *testing.T, code int, arguments string) (stdout, stderr string) {
+	t.Helper()
+	var diagnostics strings.Builder
+	cmd := exec.Command(in.binary, strings.Fields(arguments)...)
+	cmd.Dir, cmd.Env, cmd.Stderr = in.dir, in.env, &diagnostics
+	out, err := cmd.Output()
+	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != code {
+		t.Fatalf("sim %s: %v, want exit code %d\n%s%s", arguments, err, code, out, &diagnostics)
+	}
+	return string(out), diagnostics.String()
+}
+
+func TestInstalledBinary(t *testing.T) {
+	const bug = "promise-of-an-earlier-sync" // few packages depend on the file that it changes
+	in := install(t)
+	in.run(t, 0, "course 2 -start raft.go")
+	in.run(t, 0, "course 2 -start c/raft.c")
+	t.Run("without Go", func(t *testing.T) {
+		in := in.with("PATH=" + t.TempDir())
+		if stdout, _ := in.run(t, 0, "zoo list"); !strings.Contains(stdout, bug) {
+			t.Errorf("zoo list prints\n%s", stdout)
+		}
+		for _, arguments := range []string{
+			"play -o page.html", "zoo run " + bug, "zoo hunt", "zoo shrink " + bug, "course 1 raft.go -json",
+			"course 1 raft.go raft.go -junit grades.xml",
+		} {
+			stdout, stderr := in.run(t, 2, arguments)
+			if stdout != "" || strings.Count(stderr, gobuild.ErrNoGo.Error()) != 1 {
+				t.Errorf("sim %s prints %q and %q", arguments, stdout, stderr)
+			}
+			golden.Printf(t, "sim %s\n\t%s", arguments, stderr)
+		}
+		if _, err := os.Stat(filepath.Join(in.dir, "grades.xml")); err == nil {
+			t.Error("grades were written")
+		}
+		if _, stderr := in.run(t, 2, "course 1 c/raft.c"); !strings.Contains(stderr, "clang") {
+			t.Errorf("without clang: %s", stderr)
+		}
+	})
+	t.Run("without dependencies", func(t *testing.T) {
+		stdout, stderr := in.with("GOMODCACHE="+t.TempDir()).run(t, 2, "course 1 raft.go")
+		if stdout != "" || !strings.Contains(stderr, "GOPROXY=off") {
+			t.Errorf("got %q and %q, want only the reason that the go command gives", stdout, stderr)
+		}
+	})
+	t.Run("course", func(t *testing.T) {
+		deeptest.Only(t, "it compiles the simulator")
+		testInstalledCourse(t, in.with("GOFLAGS=-mod=vendor"))
+	})
+	t.Run("zoo", func(t *testing.T) {
+		deeptest.Only(t, "it compiles the simulator")
+		if stdout, _ := in.run(t, 0, "zoo run -seed 1 "+bug); !strings.Contains(stdout, "\nVIOLATION: ") {
+			t.Errorf("zoo run prints\n%s", stdout)
+		}
+	})
+	t.Run("play", func(t *testing.T) {
+		deeptest.Only(t, "it compiles the simulator")
+		if page, _ := in.run(t, 0, "play -o -"); !strings.Contains(page, `"vote-lost-at-restart"`) {
+			t.Error("the page has no bugs")
+		}
+	})
+}
+
+// testInstalledCourse grades a correct submission and one that does not compile, which is the student's error.
+func testInstalledCourse(t *testing.T, in installation) {
+	err := os.WriteFile(filepath.Join(in.dir, "typo.go"), []byte("package main\nfunc main() { typo() }\n"), 0o666)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stdout, _ := in.run(t, 1, "course 1 raft.go typo.go -json")
+	var correct, typo struct {
+		Passed  int
+		Mistake struct{ Shown []string }
+	}
+	d := json.NewDecoder(strings.NewReader(stdout))
+	if d.Decode(&correct) != nil || d.Decode(&typo) != nil || correct.Passed != 1 || typo.Passed != 0 ||
+		!strings.Contains(strings.Join(typo.Mistake.Shown, "\n"), "typo.go:2:") {
+		t.Errorf("the verdicts are\n%s", stdout)
+	}
+}

@@ -1,0 +1,297 @@
+package gobuild
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"raftkv/sim/internal/testutil/golden"
+)
+
+func TestModuleFilesAreCurrent(t *testing.T) {
+	for _, name := range []string{"go.mod", "go.sum"} {
+		data, err := os.ReadFile(filepath.Join("..", "..", "..", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		golden.File(t, name+".txt", string(data))
+	}
+}
+
+func originFile(origin string) string {
+	return fmt.Sprintf("package raft\nconst Origin = %q\n", origin)
+}
+
+const mainFile = "package main\nimport \"raftkv/raft\"\nfunc main() { print(raft.Origin) }\n"
+
+// setUp registers a tiny module as the embedded source, and changes to an empty directory. It returns that directory
+// and the user's cache directory. Both have spaces in their names.
+func setUp(t *testing.T) (dir, cache string) {
+	t.Helper()
+	for _, name := range []string{"GOCACHE", "GOMODCACHE"} { // their defaults depend on the home directory
+		value, err := exec.Command("go", "env", name).Output()
+		if err != nil {
+			t.Skip(err)
+		}
+		t.Setenv(name, strings.TrimSpace(string(value)))
+	}
+	home := filepath.Join(t.TempDir(), "my home")
+	setHome(t, home)
+	t.Setenv("GOPROXY", "off")
+	t.Setenv("GOFLAGS", "-trimpath") // all builds share the compiled runtime
+	cache, _ = os.UserCacheDir()
+	dir = filepath.Join(t.TempDir(), "my project")
+	write(t, dir, map[string]string{"main.go": mainFile})
+	t.Chdir(dir)
+	Register(Tree{Dir: ".", Files: fstest.MapFS{
+		"raft/raft.go": {Data: []byte(originFile("embedded"))}, "sim/main.go": {Data: []byte(mainFile)},
+	}})
+	t.Cleanup(func() {
+		Release()
+		Register()
+	})
+	return dir, cache
+}
+
+func setHome(t *testing.T, home string) {
+	for _, name := range []string{"HOME", "XDG_CACHE_HOME", "LocalAppData"} {
+		t.Setenv(name, home)
+	}
+	t.Setenv("XDG_CONFIG_HOME", os.DevNull) // the go command writes telemetry there in the background
+}
+
+func write(t *testing.T, dir string, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		file := filepath.Join(dir, name)
+		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(text), 0o666))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// outputOf builds a binary and returns what it prints.
+func outputOf(t *testing.T, build func(binary string) error) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "a b.exe")
+	if err := build(binary); err != nil {
+		t.Fatal(err)
+	}
+	output, err := exec.Command(binary).CombinedOutput()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(output)
+}
+
+func TestChoiceOfSource(t *testing.T) {
+	const (
+		checkout  = "module raftkv\ngo 1.26\n"
+		unrelated = "module other\ngo 1.20\nrequire example.com/missing v1.0.0\n"
+		requires  = "module other\ngo 1.26\nrequire raftkv v0.0.0\nreplace raftkv => ./clone\n"
+	)
+	for _, test := range []struct {
+		name, want string
+		files      map[string]string // relative to the working directory, next to a checkout in clone
+		env        []string
+	}{
+		{"no module", "embedded", nil, []string{"GOFLAGS=-mod=vendor", "GOOS=plan9", "GO111MODULE=off"}},
+		{"unrelated module", "embedded", map[string]string{"go.mod": unrelated}, []string{"GOFLAGS=-mod=mod"}},
+		{"unrelated workspace", "embedded", map[string]string{"go.mod": unrelated, "go.work": "go 1.20\nuse .\n"}, nil},
+		{"module that requires raftkv", "clone", map[string]string{"go.mod": requires}, nil},
+		{"workspace with raftkv", "clone", map[string]string{"go.work": "go 1.26\nuse ./clone\n"}, nil},
+		{"checkout in an unrelated workspace", "here", map[string]string{
+			"go.mod": checkout, "raft/raft.go": originFile("here"), "sim/main.go": mainFile, "../go.work": "go 1.26\n",
+		}, nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			dir, _ := setUp(t)
+			write(t, dir, test.files)
+			write(t, filepath.Join(dir, "clone"), map[string]string{
+				"go.mod": checkout, "raft/raft.go": originFile("clone"), "sim/main.go": mainFile,
+			})
+			for _, variable := range test.env {
+				name, value, _ := strings.Cut(variable, "=")
+				t.Setenv(name, value)
+			}
+			program := outputOf(t, func(binary string) error {
+				_, err := Program(t.Context(), binary, "main.go")
+				return err
+			})
+			simulator := outputOf(t, func(binary string) error {
+				root, err := SourceTree(t.Context())
+				return errors.Join(err, Build{Dir: root, Package: "./sim", Output: binary}.Run(t.Context()))
+			})
+			if program != test.want || simulator != test.want {
+				t.Errorf("the program uses %q and the simulator %q, want %q", program, simulator, test.want)
+			}
+			if got := string(readGoMod(dir)); got != test.files["go.mod"] {
+				t.Errorf("go.mod was changed to %q", got)
+			}
+		})
+	}
+}
+
+// A module that requires raftkv never silently gets another version of it.
+func TestBrokenRequirement(t *testing.T) {
+	dir, _ := setUp(t)
+	write(t, dir, map[string]string{"go.mod": "module a\ngo 1.26\nrequire raftkv v0.0.0\nreplace raftkv => ./gone\n"})
+	_, err := Program(t.Context(), filepath.Join(t.TempDir(), "a.exe"), "main.go")
+	if failed, ok := errors.AsType[*Error](err); !ok || !strings.Contains(failed.Stderr, "gone") {
+		t.Errorf("got %v, want an error about the replacement", err)
+	}
+}
+
+func TestOverlayBelowSymbolicLink(t *testing.T) {
+	dir, _ := setUp(t)
+	root, err := Unpack()
+	link := filepath.Join(dir, "link")
+	if err != nil || os.Symlink(root, link) != nil {
+		t.Skip("cannot create a symbolic link", err)
+	}
+	write(t, dir, map[string]string{"bug.txt": originFile("overlay")})
+	overlay := map[string]string{filepath.Join(link, "raft", "raft.go"): filepath.Join(dir, "bug.txt")}
+	if got := outputOf(t, func(binary string) error {
+		return Build{Dir: link, Package: "./sim", Output: binary, Overlay: overlay}.Run(t.Context())
+	}); got != "overlay" {
+		t.Errorf("the binary prints %q", got)
+	}
+}
+
+// The caller removes the directory of the binary, and with it what an interrupted build leaves.
+func TestWorkDirectoryIsNextToTheBinary(t *testing.T) {
+	setUp(t)
+	root, _ := Unpack()
+	dir := t.TempDir()
+	b := Build{Dir: root, Package: "./sim", Output: filepath.Join(dir, "a.exe"), Flags: []string{"-work"}}
+	err := b.Run(t.Context())
+	if entries, _ := os.ReadDir(dir); err != nil || len(entries) != 2 {
+		t.Errorf("%v; the directory contains %v, want the binary and the work directory", err, entries)
+	}
+}
+
+func TestErrors(t *testing.T) {
+	setUp(t)
+	Register()
+	_, err := SourceTree(t.Context())
+	if golden.Error(t, "no embedded source", err); !errors.Is(err, ErrNoSource) {
+		t.Errorf("without source: %v", err)
+	}
+	t.Setenv("PATH", t.TempDir())
+	_, err = Program(t.Context(), "a.exe", "main.go")
+	if golden.Error(t, "no go command", err); !errors.Is(err, ErrNoGo) {
+		t.Errorf("without Go: %v", err)
+	}
+	if err := (Build{Dir: ".", Package: ".", Output: "a.exe"}).Run(t.Context()); !errors.Is(err, ErrNoGo) {
+		t.Errorf("without Go: %v", err)
+	}
+}
+
+func TestUnusableCache(t *testing.T) {
+	for _, name := range []string{"undefined", "not writable"} {
+		t.Run(name, func(t *testing.T) {
+			dir, _ := setUp(t)
+			home := ""
+			if name != "undefined" {
+				home = filepath.Join(dir, "main.go") // permissions would not stop root
+			}
+			setHome(t, home)
+			root, err := Unpack()
+			if err != nil || !hasContents(filepath.Join(root, "go.mod"), goMod) || temporaryBuildCache() != "" {
+				t.Fatalf("unpacked to %s, %v, with the build cache %q", root, err, temporaryBuildCache())
+			}
+			if workspace := ProgramWorkspace(t.Context()); workspace != "" {
+				t.Errorf("a command to paste would name the temporary file %s", workspace)
+			}
+			Release()
+			if _, err := os.Stat(root); err == nil {
+				t.Errorf("%s was not removed", root)
+			}
+			t.Setenv("GOCACHE", "")
+			if _, err = Unpack(); err != nil {
+				t.Fatal(err)
+			}
+			if cache, _, err := (command{}).run(t.Context(), "env", "GOCACHE"); !isWritable(cache) {
+				t.Errorf("the build cache is %q, %v", cache, err)
+			}
+		})
+	}
+}
+
+func TestConcurrentWritersAndRepair(t *testing.T) {
+	cache, files := t.TempDir(), map[string][]byte{}
+	for i := range 40 {
+		files[fmt.Sprintf("%d/%d.go", i%5, i)] = []byte(strings.Repeat("x", 1000*i))
+	}
+	unpack := func() string {
+		root, err := writeCopy(cache, files)
+		for name, data := range files {
+			if err != nil || !hasContents(filepath.Join(root, name), data) {
+				t.Errorf("%s is wrong: %v", name, err)
+			}
+		}
+		return root
+	}
+	var writers sync.WaitGroup
+	for range 8 {
+		writers.Go(func() { unpack() })
+	}
+	writers.Wait()
+	root := unpack()
+	os.RemoveAll(filepath.Join(root, "1"))
+	write(t, root, map[string]string{"2/2.go": "edited"})
+	unpack()
+	if entries, _ := os.ReadDir(cache); len(entries) != 1 {
+		t.Errorf("the cache contains %v, want one copy", entries)
+	}
+	if files["2/2.go"] = []byte("new"); unpack() == root {
+		t.Error("other contents have the same directory")
+	}
+}
+
+func TestPrune(t *testing.T) {
+	const recent, old = time.Minute, 2 * gracePeriod
+	for _, test := range []struct {
+		ages []time.Duration // of other copies, newest first
+		kept int
+	}{
+		{[]time.Duration{old, old + time.Hour, old + 2*time.Hour, old + 3*time.Hour}, copiesMax - 1},
+		{[]time.Duration{recent, recent, recent, recent, old}, 4},
+	} {
+		t.Run(fmt.Sprint(test.ages), func(t *testing.T) {
+			_, cache := setUp(t)
+			cache = filepath.Join(cache, "raftkv", "source")
+			create := func(name string, age time.Duration) string {
+				write(t, filepath.Join(cache, name), map[string]string{"file": ""})
+				os.Chtimes(filepath.Join(cache, name), time.Time{}, time.Now().Add(-age))
+				return name
+			}
+			create(draftPrefix+"abandoned", old)
+			want := []string{create(draftPrefix+"active", recent), create("notes", old)}
+			for i, age := range test.ages {
+				if name := create(fmt.Sprintf("%016x", i), age); i < test.kept {
+					want = append(want, name)
+				}
+			}
+			root, err := Unpack()
+			want = slices.Sorted(slices.Values(append(want, filepath.Base(root))))
+			var got []string
+			entries, _ := os.ReadDir(cache)
+			for _, entry := range entries {
+				got = append(got, entry.Name())
+			}
+			if err != nil || !slices.Equal(got, want) {
+				t.Errorf("%v; the cache contains %q, want %q", err, got, want)
+			}
+		})
+	}
+}

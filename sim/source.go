@@ -1,0 +1,42 @@
+package main
+
+import (
+	"embed"
+
+	"raftkv/kv"
+	"raftkv/raft"
+	"raftkv/scenarios"
+	"raftkv/sim/internal"
+	"raftkv/sim/internal/gobuild"
+	"raftkv/testdata/zoo"
+)
+
+// source holds what is needed to compile this directory besides [internal.Source], which explains
+// the patterns: the public packages, and the files that any package embeds. The linker stores a
+// file only once, even if two packages embed it.
+//
+//go:embed *[^_]????.go *[^t]???.go *[^e]??.go *[^s]?.go *[^t].go
+//go:embed */*[^_]????.go */*[^t]???.go */*[^e]??.go */*[^s]?.go */*[^t].go
+//go:embed guest/multipaxos/*[^_]????.go guest/multipaxos/*[^t].go
+//go:embed guest/wasm/*[^_]????.go guest/wasm/*[^t].go guest/wasm/layout/*[^_]????.go
+//go:embed command/completion
+//go:embed course/runs/*.toml course/solution/raft.go course/solution/c/raft.c
+//go:embed guest/wasm/c/sim.h
+//go:embed internal/apps/formats/reference.txt
+//go:embed internal/apps/play/archived/README.md internal/apps/play/browser
+//go:embed internal/apps/study/page.html
+//go:embed internal/gobuild/go.mod.txt internal/gobuild/go.sum.txt
+//go:embed internal/viewer/page/browser
+var source embed.FS
+
+// With its source, an installed binary can compile the simulator in any directory.
+func init() {
+	gobuild.Register(
+		gobuild.Tree{Dir: "kv", Files: kv.Source},
+		gobuild.Tree{Dir: "raft", Files: raft.Source},
+		gobuild.Tree{Dir: "scenarios", Files: scenarios.Source},
+		gobuild.Tree{Dir: "sim", Files: source},
+		gobuild.Tree{Dir: "sim/internal", Files: internal.Source},
+		gobuild.Tree{Dir: "testdata/zoo", Files: zoo.Source},
+	)
+}
