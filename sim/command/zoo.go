@@ -13,11 +13,13 @@ import (
 	"strings"
 	"time"
 
+	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
 )
 
 // bugsNamed returns the named bugs, or all bugs if names is empty, and the root of the source tree
@@ -203,7 +205,7 @@ func (o *zooShrinkOptions) run(sh *shell, names []string) (int, error) {
 		path := ""
 		if o.dir != "" {
 			path = zoo.FileOf(o.dir, s.Bug)
-			fmt.Fprintf(sh.stdout, "%-32s %s\n", s.Bug, s.Size)
+			fmt.Fprintf(sh.stdout, "%-32s %s\n", s.Bug, specimenSize(s))
 		}
 		write := func(w io.Writer) error {
 			_, err := io.WriteString(w, s.Text)
@@ -215,6 +217,22 @@ func (o *zooShrinkOptions) run(sh *shell, names []string) (int, error) {
 		return nil
 	})
 	return concludeBuild(sh, err), nil
+}
+
+// specimenSize describes the size of a specimen as sim shrink does, which does not count the seed
+// and the expectations.
+func specimenSize(s zoo.Specimen) string {
+	parsed, err := scenario.Parse("", []byte(s.Text)) // a name would count as a line
+	if err != nil {
+		return text.Line(err.Error()) // the source tree is of another version
+	}
+	c := shrink.Case{Scenario: parsed, Frozen: parsed.Seed == nil}
+	parsed.Seed = nil
+	parsed.Expect = scenario.Expect{Result: "pass", MinAnsweredRatio: scenario.SomeAnswered}
+	c.Relies = slices.DeleteFunc(s.Keys(), func(key string) bool {
+		return key == "seed" || strings.HasPrefix(key, "expect.")
+	})
+	return sizeOf(&c)
 }
 
 // zooHuntOptions holds the flags of sim zoo hunt.

@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/apps/zoo"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // zooWith runs sim zoo with the arguments.
@@ -34,15 +37,17 @@ func TestZooCommand(t *testing.T) {
 		t.Errorf("hunt: %d, %s%s", code, found, stderr)
 	}
 	code, stdout, stderr := zooWith("run", bug)
-	for _, want := range []string{
-		bug + ": the end of a sync", "\nPASS: " + bug + ", seed 1", "durability (lemma)",
-	} {
+	bugs, _, err := bugsNamed([]string{bug})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{bugs[0].About, "\nPASS: " + bug, "durability"} {
 		if code != exitPass || !strings.Contains(stdout, want) {
 			t.Errorf("run: %d, want %q in\n%s%s", code, want, stdout, stderr)
 		}
 	}
 	code, stdout, stderr = zooWith("run", bug, "-seed", "1")
-	if code != exitPass || !strings.Contains(stdout, "\nVIOLATION: default, seed 1") {
+	if code != exitPass || !strings.Contains(stdout, "\nVIOLATION: default") {
 		t.Errorf("run -seed: %d, %s%s", code, stdout, stderr)
 	}
 	// Nothing is left in the source tree. So the hunt goes on, and finds all done: else the time would differ.
@@ -67,23 +72,39 @@ func TestABugThatIsNotCaught(t *testing.T) {
 	}
 }
 
-// Each mistake in the arguments has its sentence.
+// Invalid arguments are usage errors that quote what is wrong.
 func TestZooArguments(t *testing.T) {
-	for _, c := range []struct{ arguments, want string }{
-		{"feed", "sim: zoo takes only flags, for example sim zoo list"},
-		{"run", "zoo run takes BUG"},
-		{"run vote-clear", `there is no bug vote-clear, did you mean "vote-cleared"?`},
-		{"run vote-cleared -seed x", "-seed x, want a number"},
-		{"shrink", "for more want -out DIR"},
-		{"hunt -runs 0", "want more than 0"},
-		{"hunt -resume " + t.TempDir(), "-resume: read "},
-		{"hunt -resume " + t.TempDir() + "/no/file", "-resume: not written: create "},
-		{"hunt -judges lemma", `-judges "lemma", want named, theorem or clients`},
-		{"hunt -strategy luck", `-strategy "luck", want own, storms, all, others, a built-in`},
+	t.Chdir("../..")
+	for _, c := range []struct{ arguments, mentions string }{
+		{"feed", ""},
+		{"run", "BUG"},
+		{"run vote-clear", "vote-cleared"},
+		{"run vote-cleared -seed x", "-seed x"},
+		{"shrink", "-out"},
+		{"hunt -runs 0", "-runs"},
+		{"hunt -resume raft", "raft"},
+		{"hunt -resume no/such/file", "no/such/file"},
+		{"hunt -judges lemma", `"lemma"`},
+		{"hunt -strategy luck", `"luck"`},
 	} {
 		code, _, stderr := zooWith(strings.Fields(c.arguments)...)
-		if code != exitInvalid || !strings.Contains(stderr, c.want) {
-			t.Errorf("zoo %s: %d, %q, want %q", c.arguments, code, stderr, c.want)
+		if code != exitInvalid || !strings.Contains(stderr, c.mentions) {
+			t.Errorf("zoo %s: %d, %q, want %q", c.arguments, code, stderr, c.mentions)
 		}
+		golden.Printf(t, "zoo %s\n\t%s", c.arguments, stderr)
 	}
+}
+
+// The size of a specimen omits what sim shrink adds after measuring it, and counts a default that the file sets.
+func TestSpecimenSize(t *testing.T) {
+	const plain = "num_nodes = 2\nnum_clients = 0\n"
+	size := func(file string) string { return specimenSize(zoo.Specimen{Bug: "bug", Text: file}) }
+	numbers := func(file string) []string { return regexp.MustCompile(`\d+`).FindAllString(size(file), -1) }
+	const known = "# A comment.\nseed = 7\n" + plain + "\n[expect]\nresult = \"fail\"\ncheck = \"vote_once\"\n"
+	const relies = plain + "\n[raft]\nheartbeat = \"50ms\"\n"
+	if !slices.Equal(numbers(known), numbers(plain)) || size(known) == size(plain) ||
+		!slices.Contains(numbers(relies), "5") {
+		t.Errorf("the sizes are\n%s\n%s\n%s", size(plain), size(known), size(relies))
+	}
+	golden.Printf(t, "%s\n%s\n%s", size(plain), size(known), size(relies))
 }

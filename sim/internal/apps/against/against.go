@@ -7,6 +7,7 @@
 //	version.go  what can be compared with: a revision, a folder, a program, a protocol, a file
 //	build.go    the program of a revision or a folder
 //	process.go  how a program is asked for its numbers, and how this one answers
+//	protocol.go its other answers: its formats, and why it rejects a scenario
 //	earlier.go  the same numbers of a program that knows nothing of them, by its traces
 //	file.go     numbers that are kept
 //	compare.go  what has changed beyond chance

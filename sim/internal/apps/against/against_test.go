@@ -3,10 +3,11 @@ package against
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,8 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -176,9 +179,10 @@ func TestChangesAreNamed(t *testing.T) {
 
 func TestNothingHasChanged(t *testing.T) {
 	r := report(t, comparison(t, "unchanged", "1-12", "steady", "little-behind"), 0)
-	if r.Status() != Same || r.Answer() != "Nothing has changed." || len(r.Parts[1].runs(before)) != 12 {
+	if r.Status() != Same || r.Parts[0].Differ+r.Parts[1].Differ != 0 || len(r.Parts[1].runs(before)) != 12 {
 		t.Errorf("it is %s: %s", r.Status(), r.Answer())
 	}
+	golden.Printf(t, "%s", r.Answer())
 }
 
 func TestWhatIsNoCost(t *testing.T) {
@@ -196,11 +200,51 @@ func TestWhatIsNoCost(t *testing.T) {
 	c.Scenarios[0].Now = []byte("duration = \"1000h\"\nmax_events = 1_000_000_000_000\n" + // it must be stopped
 		"[workload]\nrequests_per_client = 1000000\nthink_time = \"1h\"")
 	r := report(t, c, 0)
-	if want := "Not compared: steady. In the rest: Nothing has changed."; r.Answer() != want {
-		t.Errorf("%s, want %s", r.Answer(), want)
+	if r.Status() != Same || !strings.Contains(r.Answer(), "steady") {
+		t.Errorf("the status is %s, and the answer must name the rejected scenario: %s", r.Status(), r.Answer())
 	}
-	if len(r.Parts) != 1 || !strings.HasSuffix(c.Scenarios[0].Refused, `does not know key "wings"`) {
+	if len(r.Parts) != 1 || r.Parts[0].Differ != 0 || !strings.Contains(c.Scenarios[0].Refused, `"wings"`) {
 		t.Errorf("%d scenarios are compared, and the first is left out: %q", len(r.Parts), c.Scenarios[0].Refused)
+	}
+	golden.Printf(t, "%s\n%s", r.Answer(), c.Scenarios[0].Refused)
+}
+
+// A binary describes itself and the position of an error in JSON.
+func TestRejections(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := Version{program: self, scratch: t.TempDir()}
+	if err := v.introduce(t.Context()); err != nil || v.legacy || !v.counts || v.traces != trace.Version {
+		t.Fatalf("the version is %+v, %v", v, err)
+	}
+	seeds, _ := campaign.ParseSeeds("1")
+	for _, test := range []struct{ scenario, want string }{
+		{"[raft]\nwings = 2", `"wings"`},
+		{"num_nodes = 3\n[wings]", `"wings"`},
+		{"[network]\nlatency = {dist = \"uniform\", min = \"1ms\", max = \"2ms\", wings = 1}", `"wings"`},
+		{"[raft]\nreads = \"psychic\"", `reads = "psychic"`},
+		{"num_nodes = 3.5", "num_nodes = 3.5"},
+	} {
+		_, err := v.ask(t.Context(), job{text: []byte(test.scenario), seeds: seeds})
+		rejected, _ := errors.AsType[refusal](err)
+		if part, _ := rejected.error.(unsupported); !strings.HasSuffix(string(part), test.want) {
+			t.Errorf("%s: got %v, want a rejection of %s", test.scenario, err, test.want)
+		}
+		golden.Error(t, test.scenario, err)
+	}
+}
+
+// The input is what released binaries print.
+func TestLegacyRejections(t *testing.T) {
+	for stderr, want := range map[string]unsupported{
+		"scenario.toml:2:1: unknown key \"wings\", want heartbeat or waits\nmore\n": `key "wings"`,
+		"/a/scenario.toml:3:9: reads = \"psychic\", want \"log\"\n":                 `reads = "psychic"`,
+	} {
+		if got := (&Version{legacy: true}).reason(nil, nil, []byte(stderr)); got != want {
+			t.Errorf("%q: got %v, want %v", stderr, got, want)
+		}
 	}
 }
 
@@ -212,8 +256,9 @@ func TestKeptNumbers(t *testing.T) {
 	if err := c.File().Write(&kept); err != nil {
 		t.Fatal(err)
 	}
+	t.Chdir(t.TempDir())
 	against := func(data, seeds, name string) (*Comparison, error) {
-		path := filepath.Join(t.TempDir(), "costs.json")
+		const path = "costs.json"
 		if err := os.WriteFile(path, []byte(data), 0o666); err != nil {
 			t.Fatal(err)
 		}
@@ -228,16 +273,18 @@ func TestKeptNumbers(t *testing.T) {
 	if c, err := against(windows, "1-10", "steady"); err != nil || c.Report(0.1, nil).Answer() != want {
 		t.Errorf("%v; want %s", err, want)
 	}
-	for _, test := range [][4]string{
-		{kept.String(), "1-11", "steady", "no run with seed 11"},
-		{kept.String(), "1-2", "little-behind", "no runs of this scenario"},
-		{kept.String()[:kept.Len()/2], "1-2", "steady", "cannot be read"},
-		{strings.Replace(kept.String(), `"version":1`, `"version":2`, 1), "1-2", "steady", "version 2"},
-		{strings.Replace(kept.String(), `"runs",`, ``, 1), "1-2", "steady", "has 18 counts, want 17"},
-		{`{"format":"raftkv-sweep"}`, "1-2", "steady", `its format is "raftkv-sweep"`},
+	for _, test := range []struct{ name, file, seeds, scenario, mentions string }{
+		{"missing seed", kept.String(), "1-11", "steady", "11"},
+		{"missing scenario", kept.String(), "1-2", "little-behind", "little-behind"},
+		{"truncated file", kept.String()[:kept.Len()/2], "1-2", "steady", io.ErrUnexpectedEOF.Error()},
+		{"newer version", strings.Replace(kept.String(), `"version":1`, `"version":72`, 1), "1-2", "steady", "72"},
+		{"too many counts", strings.Replace(kept.String(), `"runs",`, ``, 1), "1-2", "steady", "17"},
+		{"other format", `{"format":"raftkv-sweep"}`, "1-2", "steady", `"raftkv-sweep"`},
 	} {
-		if _, err := against(test[0], test[1], test[2]); err == nil || !strings.Contains(err.Error(), test[3]) {
-			t.Errorf("%v, want %s", err, test[3])
+		_, err := against(test.file, test.seeds, test.scenario)
+		golden.Error(t, test.name, err)
+		if !strings.Contains(err.Error(), test.mentions) {
+			t.Errorf("%s: %v, want it to mention %s", test.name, err, test.mentions)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package against
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // Intervals hold the true difference as often as they say, though runs differ widely in their answers.
@@ -39,11 +41,17 @@ func TestIntervalsHold(t *testing.T) {
 
 // Processor time whose interval does not hold 0 says why it is no change.
 func TestProcessorTimeUnderItsFloor(t *testing.T) {
-	var b strings.Builder
-	p := Part{Scenario: new(Scenario), Changes: []Change{{Measure: processor, Before: 100, Now: 126, Half: 21}}}
-	if p.write(&b, Commands{}); !strings.Contains(b.String(), "processor +26 ± 21 % (may be under 10 %)") {
-		t.Error(b.String())
+	line := func(half float64) string {
+		var b strings.Builder
+		change := Change{Measure: processor, Before: 100, Now: 126, Half: half}
+		(&Part{Scenario: new(Scenario), Changes: []Change{change}}).write(&b, Commands{})
+		return b.String()
 	}
+	floor := fmt.Sprint(100 * unsteady)
+	if !strings.Contains(line(21), floor) || strings.Contains(line(27), floor) {
+		t.Errorf("want the floor of %s percent in the first report only:%s%s", floor, line(21), line(27))
+	}
+	golden.Printf(t, "%s%s", line(21), line(27))
 }
 
 // A busy machine is no change, nor are a few percent; a lock that is held for longer is.

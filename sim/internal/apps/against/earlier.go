@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/record"
 )
@@ -29,6 +31,12 @@ func (v *Version) Trace(
 	path = filepath.Join(filepath.Dir(file), "trace.jsonl")
 	said, _, err := v.execute(ctx, nil, "run", "-scenario", file, "-seed",
 		strconv.FormatUint(seed, 10), "-json", "-jsonl-trace", path)
+	if errors.As(err, new(refusal)) && !v.legacy { // only [Command] reports the position
+		one, _ := campaign.ParseSeeds(strconv.FormatUint(seed, 10))
+		if _, why := v.ask(ctx, job{text: text, seeds: one}); errors.As(why, new(refusal)) {
+			err = why
+		}
+	}
 	var result struct {
 		Status    string
 		Violation struct{ Check string }

@@ -27,7 +27,8 @@ import (
 
 // Command is the first argument by which one sim asks another for its numbers. The seeds follow,
 // and the version of traces whose records count; the scenario is on stdin, and the answer is a
-// [File]. Later versions must go on understanding this.
+// [File], or a [rejection] with exit code 2. If [describeArgument] follows instead, the answer is a
+// [description]. Later versions must go on understanding this.
 const Command = "__costs"
 
 // exitRefused is the exit code of a sim for a scenario that it cannot read.
@@ -73,6 +74,9 @@ func (v *Version) ask(ctx context.Context, j job) (batch, error) {
 // Answer is the other side of ask: it runs the scenario that it reads, and writes what that has
 // cost.
 func Answer(args []string, from io.Reader, to io.Writer) error {
+	if slices.Equal(args, []string{describeArgument}) {
+		return json.NewEncoder(to).Encode(description{Format, trace.Version})
+	}
 	if len(args) < 2 {
 		return errors.New("want seeds, and a version of traces")
 	}
@@ -81,6 +85,7 @@ func Answer(args []string, from io.Reader, to io.Writer) error {
 	text, err3 := io.ReadAll(io.LimitReader(from, scenario.MaxBytes+1))
 	s, err4 := scenario.Parse("scenario.toml", text)
 	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+		json.NewEncoder(to).Encode(rejectionOf(err)) // the exit code reports the failure anyway
 		return err
 	}
 	world := timelimit.Lab{Unread: lab.Unread{Hash: true, Marks: true}}
@@ -142,7 +147,7 @@ func (v *Version) execute(
 	if failed := (*exec.ExitError)(nil); errors.As(err, &failed) {
 		switch code := failed.ExitCode(); {
 		case code == exitRefused && !bytes.Contains(failed.Stderr, []byte("goroutine ")):
-			err = refusal{errors.New(mistakeIn(failed.Stderr))}
+			err = refusal{v.reason(stdin, said, failed.Stderr)}
 		case (code == 1 || code == 3) && json.Valid(said):
 			err = nil
 		default:
@@ -153,15 +158,4 @@ func (v *Version) execute(
 		return said, 0, err
 	}
 	return said, cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
-}
-
-// mistakeIn returns the first mistake that a program has found in a scenario, without its place in
-// a file that nobody else has, and without the list of all that it knows.
-func mistakeIn(said []byte) string {
-	line, _, _ := strings.Cut(string(said), "\n")
-	if _, behind, placed := strings.Cut(line, ".toml:"); placed {
-		_, line, _ = strings.Cut(behind, ": ")
-	}
-	line, _, _ = strings.Cut(line, ", want ")
-	return "it does not know " + strings.TrimPrefix(line, "unknown ")
 }

@@ -1,17 +1,12 @@
 package against
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftkv/sim/guest"
@@ -34,6 +29,7 @@ type Version struct {
 	program string // the path
 	traces  int    // the version of its traces
 	counts  bool   // it counts costs itself
+	legacy  bool   // it describes itself and its errors only in prose
 	scratch string // a folder in which it runs
 }
 
@@ -126,19 +122,4 @@ func isKept(name string) bool {
 	defer file.Close()
 	first, _ := io.ReadAll(io.LimitReader(file, 64))
 	return strings.HasPrefix(strings.TrimSpace(text.OfFile(first)), "{")
-}
-
-var tracesOf = regexp.MustCompile(trace.Format + ` (\d+)`)
-
-// introduce asks a program which files it writes.
-func (v *Version) introduce(ctx context.Context) error {
-	said, _, err := v.execute(ctx, nil, "version")
-	found := tracesOf.FindSubmatch(said)
-	if found == nil {
-		return fmt.Errorf("it is no sim, and no file of numbers: %w",
-			cmp.Or(err, errors.New("it names no version of traces")))
-	}
-	v.traces, _ = strconv.Atoi(string(found[1]))
-	v.counts = bytes.Contains(said, []byte(Format))
-	return nil
 }

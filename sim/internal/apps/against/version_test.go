@@ -2,15 +2,19 @@ package against
 
 import (
 	"bytes"
+	"errors"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -60,7 +64,7 @@ func TestSubmodules(t *testing.T) {
 		}
 	}
 	os.RemoveAll("lib")
-	if _, err := f.Find(t.Context(), "old"); err == nil || !strings.Contains(err.Error(), "the submodule lib") {
+	if _, err := f.Find(t.Context(), "old"); err == nil || !regexp.MustCompile(`\blib\b`).MatchString(err.Error()) {
 		t.Errorf("without the submodule: %v", err)
 	}
 }
@@ -85,11 +89,14 @@ func TestRevisions(t *testing.T) {
 			t.Errorf("%s is %+v, %v; want version %d", name, v, err, want)
 		}
 	}
-	for name, want := range map[string]string{
-		"older": "no such revision", "../../../library": "no go.mod of the module own", "main.go": "it is no sim",
-	} {
-		if _, err := f.Find(t.Context(), name); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %s", name, err, want)
+	for _, name := range []string{"older", "../../../library", "main.go"} {
+		_, err := f.Find(t.Context(), name)
+		isProgram := errors.As(err, new(*fs.PathError)) || errors.As(err, new(*exec.Error))
+		if isProgram != (name == "main.go") {
+			t.Errorf("%s: %v; only a file may be taken for a program", name, err)
+		}
+		if name != "main.go" { // that error has an absolute path
+			golden.Error(t, name, err)
 		}
 	}
 }

@@ -1,21 +1,36 @@
 package zoo
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
+
+	"raftkv/sim/lab"
 )
 
-// conclude sweeps a scenario with the program, and returns the exit code and what it says.
-func (p Program) conclude(t *testing.T, arguments ...string) (code int, stdout string) {
+// A sweepReport holds the fields of the JSON report of a sweep that these tests check.
+type sweepReport struct {
+	Status    lab.Status
+	Runs      int
+	Scenarios []struct{ Name string }
+	Canary    struct{ Checks, Silent []string }
+}
+
+// conclude runs a sweep with the program and returns its exit code and report.
+func (p Program) conclude(t *testing.T, arguments ...string) (code int, report sweepReport) {
 	t.Helper()
-	sweep := p.command(t.Context(), append([]string{"sweep"}, arguments...)...)
+	sweep := p.command(t.Context(), append([]string{"sweep", "-json"}, arguments...)...)
 	output, err := sweep.Output()
-	if sweep.ProcessState == nil {
-		t.Fatal(err)
+	if sweep.ProcessState == nil || json.Unmarshal(output, &report) != nil {
+		t.Fatalf("%v\n%s", err, output)
 	}
-	return sweep.ProcessState.ExitCode(), string(output)
+	return sweep.ProcessState.ExitCode(), report
+}
+
+// is reports whether the sweep made three runs of one scenario and has that status.
+func (r *sweepReport) is(status lab.Status) bool {
+	return r.Status == status && len(r.Scenarios) == 1 && r.Runs == 3
 }
 
 // TestSweepsOfBugs: a sweep of code with a bug has failed, and is not void.
@@ -35,34 +50,27 @@ func TestSweepsOfBugs(t *testing.T) {
 			if filepath.Ext(file) != "" {
 				file, _ = filepath.Abs(file)
 			}
-			code, stdout := built(t, &bugs[i]).conclude(t, file, "-seeds", "1-3", "-q")
-			said := strings.Join(strings.Fields(stdout), " ")
-			if code != 1 || !strings.Contains(said, " VIOLATION: 1 scenario, 3 runs ") ||
-				strings.Contains(said, changesTheCanary) {
-				t.Errorf("exit code %d, it says\n%s", code, stdout)
+			code, r := built(t, &bugs[i]).conclude(t, file, "-seeds", "1-3", "-q")
+			if code != 1 || !r.is(lab.Violated) || len(r.Canary.Silent) > 0 {
+				t.Errorf("exit code %d, report %+v", code, r)
 			}
 		})
 	}
 }
 
-const changesTheCanary = " canary this code changes the canary: "
-
 // TestASweepOfACandidateThatNeverLeads: code that is wrong may spare the canary some of the judges that convict it
 // where the code is right. This breaks no rule of Raft's, so that hardly any does, and yet the sweep has failed.
 func TestASweepOfACandidateThatNeverLeads(t *testing.T) {
-	code, stdout := built(t, &neverLeads).conclude(t, "default", "-seeds", "1-3", "-q")
-	said := strings.Join(strings.Fields(stdout), " ")
-	if code != 1 || !strings.Contains(said, " VIOLATION: 1 scenario, 3 runs ") ||
-		!strings.Contains(said, changesTheCanary) {
-		t.Errorf("exit code %d, it says\n%s", code, stdout)
+	code, r := built(t, &neverLeads).conclude(t, "default", "-seeds", "1-3", "-q")
+	if code != 1 || !r.is(lab.Violated) || len(r.Canary.Checks) == 0 || len(r.Canary.Silent) == 0 {
+		t.Errorf("exit code %d, report %+v", code, r)
 	}
 }
 
 // TestBlindJudges: judges that let everything pass make a sweep void.
 func TestBlindJudges(t *testing.T) {
-	code, stdout := built(t, &blind).conclude(t, "default", "-seeds", "1-3", "-q")
-	if code != 70 || !strings.Contains(stdout, "\nVOID: 1 scenario, 3 runs\n") ||
-		!strings.Contains(stdout, "no judge convicts it") {
-		t.Errorf("exit code %d, it says\n%s", code, stdout)
+	code, r := built(t, &blind).conclude(t, "default", "-seeds", "1-3", "-q")
+	if code != 70 || !r.is(lab.Void) || len(r.Canary.Checks) > 0 {
+		t.Errorf("exit code %d, report %+v", code, r)
 	}
 }

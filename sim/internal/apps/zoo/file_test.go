@@ -2,14 +2,18 @@ package zoo
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // sound is a bug's file without a mistake, in the tree of plant.
@@ -71,30 +75,34 @@ func TestABugIsRead(t *testing.T) {
 
 // What is wrong in a file is told with its name.
 func TestMistakes(t *testing.T) {
-	for name, c := range map[string]struct{ from, to, want string }{
+	for name, c := range map[string]struct{ from, to, mentions string }{
 		"an unknown key":        {"judges", "judge", "judge = "},
 		"one of a change":       {"replacement", "replace", "replace = "},
 		"a value of other type": {`rule = "§5.2"`, `rule = 5.2`, "Bug.Rule"},
-		"no change":             {sound[strings.Index(sound, "[[bug.change"):], "", "want judges and [[bug.change]]"},
-		"no bug":                {"[bug]", "[expect]", "want judges and [[bug.change]]"},
+		"no change":             {sound[strings.Index(sound, "[[bug.change"):], "", ""},
+		"no bug":                {"[bug]", "[expect]", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Read(plant(t, strings.Replace(sound, c.from, c.to, 1)))
-			if err == nil || !strings.HasPrefix(err.Error(), Folder+"/bug.toml: ") ||
-				!strings.Contains(err.Error(), c.want) {
-				t.Errorf("the error is\n\t%v\nwant in it\n\t%s", err, c.want)
+			golden.Error(t, fmt.Sprintf("%q becomes %q", c.from, c.to), err)
+			if !strings.Contains(err.Error(), Folder+"/bug.toml") || !strings.Contains(err.Error(), c.mentions) ||
+				errors.Is(err, errIncomplete) != (c.mentions == "") {
+				t.Errorf("the error is\n\t%v\nwant the file and %q in it", err, c.mentions)
 			}
 		})
 	}
-	if _, err := Read(t.TempDir()); err == nil || !strings.Contains(err.Error(), "has no bugs") {
-		t.Errorf("a folder without bugs: %v", err)
-	}
+	t.Chdir(t.TempDir())
+	_, err := Read("empty")
+	golden.Error(t, "a directory without bugs", err)
 }
 
 // mayBeWrong are the folders of the code under test. A bug elsewhere would be one of the world or of the judges, and
 // prove nothing.
 var mayBeWrong = []string{"raft", "kv", "sim/internal/world/server", "sim/internal/world/disk",
 	"sim/internal/world/disk/journal", "sim/internal/world/client", "sim/guest/multipaxos"}
+
+// prose matches a string of several words, or the text of a comment.
+var prose = regexp.MustCompile(`"[^"\n]* [^"\n]*"|//.*\w.*`)
 
 // The text of each bug stands once in the source, as it is now. What its file names is there, and what the tables have
 // of it is a line.
@@ -110,6 +118,9 @@ func TestEveryBugFitsTheSource(t *testing.T) {
 		for _, c := range b.Changes {
 			if !slices.Contains(mayBeWrong, path.Dir(c.File)) || strings.HasSuffix(c.File, "_test.go") {
 				t.Errorf("%s changes %s, want a file of %v", b.file(), c.File, mayBeWrong)
+			}
+			if quoted := prose.FindString(c.Text); quoted != "" {
+				t.Errorf("%s quotes %s, which may be reworded: match code only", b.file(), quoted)
 			}
 		}
 		for _, name := range b.Judges {

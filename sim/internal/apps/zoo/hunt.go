@@ -17,6 +17,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/text"
 )
 
 // Hunt has the seeds that a hunt runs, the judges that count, and the limits at which it ends.
@@ -308,11 +309,11 @@ func inTurn(lines []line, seeds int) []line {
 
 // readLines reads the runs of a sweep. The last line may be torn.
 func readLines(file string) (lines []line, err error) {
-	text, err := os.ReadFile(file)
+	data, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	for each := range bytes.Lines(text) {
+	for each := range bytes.Lines(data) {
 		var l line
 		if json.Unmarshal(each, &l) == nil && l.Status != "" {
 			lines = append(lines, l)
@@ -408,7 +409,14 @@ func (p Program) Show(ctx context.Context, scenario, seed, results string) (stri
 			err = fmt.Errorf("%w: %s", ErrNotWritten, strings.TrimPrefix(last, "sim: "))
 		}
 	}
-	// The lines to paste that follow are for the correct code.
-	told, _, _ := strings.Cut(string(output), "\n  reproduce ")
-	return strings.TrimSuffix(told, "\n"), err
+	return p.withoutCommands(string(output)), err
+}
+
+// withoutCommands removes the lines that suggest running the program again, because its binary is
+// temporary. It finds them by the path of the binary, whatever their wording.
+func (p Program) withoutCommands(output string) string {
+	lines := strings.Split(strings.TrimSuffix(output, "\n"), "\n")
+	return strings.Join(slices.DeleteFunc(lines, func(line string) bool {
+		return strings.Contains(line, text.Word(p.path()))
+	}), "\n")
 }

@@ -1,12 +1,15 @@
 package zoo
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // puppet is the variable that makes this test program play the command in a sweep: it holds the line for each seed from
@@ -112,23 +115,43 @@ func TestAHuntInVain(t *testing.T) {
 		verdicts []string
 		want     []string
 	}{
-		"nothing": {[]string{passes, passes}, []string{"no check fails", "seeds 1 to 2"}},
-		"others": {[]string{another, panicked}, []string{
-			"seed 1: violation log_matching", "seed 2: violation no_panic"}},
-		"crashes": {[]string{gaveUp, nothing}, []string{
-			"seed 1: a step before all was carried out", "seed 2: the program ended without a verdict"}},
-		"no verdict": {[]string{unmet, undecided}, []string{
-			"seed 1: unmet expect", "seed 2: undecided"}},
+		"nothing":    {[]string{passes, passes}, nil},
+		"others":     {[]string{another, panicked}, []string{"violation log_matching", "violation no_panic"}},
+		"crashes":    {[]string{gaveUp, nothing}, []string{"a step before all was carried out", ""}},
+		"no verdict": {[]string{unmet, undecided}, []string{"unmet expect", "undecided"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := Bug{Name: "bug", Judges: []string{"vote_once"}, Scenario: "hunts/calm.toml"}
-			_, err := b.Seek(t.Context(), actor(t, c.verdicts...), 1, uint64(len(c.verdicts)))
-			for _, want := range append(c.want, "testdata/zoo/bug.toml: not caught with seed") {
-				if err == nil || !strings.Contains(err.Error(), want) {
-					t.Errorf("the error is %v, want %q in it", err, want)
+			p, h := actor(t, c.verdicts...), b.hunt(1, uint64(len(c.verdicts)))
+			var trail Trail
+			if err := p.Follow(t.Context(), &h, &trail); err != nil || len(trail.Odd) != len(c.want) {
+				t.Fatalf("the odd runs are %q, %v; want %d", trail.Odd, err, len(c.want))
+			}
+			_, err := b.Seek(t.Context(), p, 1, h.Seeds)
+			golden.Error(t, strings.Join(c.verdicts, "\n"), err)
+			if !errors.Is(err, ErrNotCaught) || !strings.Contains(err.Error(), "testdata/zoo/bug.toml") {
+				t.Errorf("the error is %v", err)
+			}
+			for i, odd := range trail.Odd {
+				if !strings.Contains(odd, c.want[i]) || !strings.Contains(odd, fmt.Sprint(i+1)) ||
+					!strings.Contains(err.Error(), odd) {
+					t.Errorf("want seed %d and %q in %q, and that in %q", i+1, c.want[i], odd, err)
 				}
 			}
 		})
+	}
+}
+
+// The output of a failing run keeps its verdict and loses the commands for the temporary binary.
+func TestShowOmitsCommands(t *testing.T) {
+	bugs, _ := known(t)
+	b := &bugs[slices.IndexFunc(bugs, func(b Bug) bool { return b.Name == "promise-of-an-earlier-sync" })]
+	p := built(t, b)
+	full, _ := p.command(t.Context(), "run", "-scenario", b.Scenario, "-seed", "1").Output()
+	got, err := p.Show(t.Context(), b.Scenario, "1", "")
+	if err != nil || !strings.Contains(got, "\nVIOLATION: ") || strings.Contains(got, programName) ||
+		!strings.Contains(string(full), programName) {
+		t.Errorf("%v; got\n%s\nfrom\n%s", err, got, full)
 	}
 }
 

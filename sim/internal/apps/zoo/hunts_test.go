@@ -3,8 +3,12 @@ package zoo
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"testing"
 	"time"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // A hunt that ran out of time is marked in the report, and only there, and does not count as complete.
@@ -120,9 +124,11 @@ func TestTheSumOfAllHunts(t *testing.T) {
 		{Bug: "two", Strategy: All, Trail: Trail{Runs: 9, Caught: [words]uint64{1}, CPUTime: 2 * time.Second}},
 		{Bug: "three", Strategy: All, Trail: Trail{Runs: 9, CPUTime: time.Second}},
 	}
-	const want = "all: 3.5s of processor time to find each of 2 bugs once; 1 not found, " +
-		"which count 1m0s each: 1m3.5s in all"
-	if got := p.Sum(); got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+	sum := p.Sum()
+	for _, want := range []string{"3.5s", "2", "1", "1m0s", "1m3.5s"} {
+		if !slices.Contains(regexp.MustCompile(`\d([\w.]*\w)?`).FindAllString(sum, -1), want) {
+			t.Errorf("want %s in %s", want, sum)
+		}
 	}
+	golden.Printf(t, "%s", sum)
 }

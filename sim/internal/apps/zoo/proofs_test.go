@@ -2,6 +2,7 @@ package zoo
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/testutil/golden"
 )
 
@@ -22,8 +24,6 @@ const proofsFile = root + "/sim/proofs.md"
 var (
 	proofLine = regexp.MustCompile("(?m)^\\| (.*) \\| `(.*)` \\| ?(.*?) \\| ?([\\d,]*) \\| ?(\\w*) \\|$")
 	bugLink   = regexp.MustCompile(`zoo/([\w-]+)\.toml\)`)
-	noFailure = regexp.MustCompile(`which no scenario can|but no check fails there`)
-	proved    = regexp.MustCompile(`^no violation in all (.*)\n`)
 )
 
 // quickProof is how many seconds a line may have taken that is always tried again.
@@ -48,7 +48,7 @@ func TestProofs(t *testing.T) {
 		if _, has := programs[names]; !has {
 			programs[names] = builtWith(t, bugLink.FindAllStringSubmatch(line[1], -1))
 		}
-		result, took := explored(t, programs[names], line[2])
+		result, took := explored(t, programs[names], line[2], line[3])
 		if tried++; result == line[3] && line[5] == sources {
 			return text
 		}
@@ -70,12 +70,13 @@ func TestProofs(t *testing.T) {
 
 func isBreak(r rune) bool { return r == ' ' || r == ':' }
 
-// hashOfRaft returns the beginning of the SHA-256 of the sources of raft/, one after the other.
+// hashOfRaft returns the beginning of the SHA-256 of the sources of raft/, one after the other. It
+// skips source.go, which only embeds the others.
 func hashOfRaft(t *testing.T) string {
 	files, _ := filepath.Glob(root + "/raft/*.go")
 	sum := sha256.New()
 	for _, file := range files {
-		if !strings.HasSuffix(file, "_test.go") {
+		if !strings.HasSuffix(file, "_test.go") && filepath.Base(file) != "source.go" {
 			text, err := readSource(root, "raft/"+filepath.Base(file))
 			if err != nil {
 				t.Fatal(err)
@@ -108,35 +109,79 @@ func builtWith(t *testing.T, links [][]string) Program {
 	return built(t, &all)
 }
 
-// explored returns what sim explore finds, and in how many seconds of the processor. The scenario of a history must
-// fail, unless it says why not.
-func explored(t *testing.T, p Program, arguments string) (result string, seconds int) {
-	history := filepath.Join(t.TempDir(), "history.toml")
-	c := p.command(t.Context(), append([]string{"explore", "-q", "-o", history}, strings.Fields(arguments)...)...)
-	c.Dir = root
-	output, _ := c.CombinedOutput()
-	seconds = 1 + int((c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds())
-	if m := proved.FindStringSubmatch(string(output)); m != nil {
-		return "proved: " + m[1], seconds
-	}
-	m := found.FindStringSubmatch(string(output))
-	if m == nil {
-		t.Errorf("%s: %s", arguments, output)
-		return "undecided", seconds
-	}
-	run, _ := p.command(t.Context(), history).Output()
-	if !strings.Contains(string(run), m[1]) && !noFailure.Match(output) {
-		t.Errorf("%s: its scenario does not show %s:\n%s", arguments, m[1], run)
-	}
-	return fmt.Sprintf("%s breaks with event %s", m[1], m[3]), seconds
+// An exploration holds the values that sim explore reports.
+type exploration struct {
+	code     int
+	states   string // with commas between groups of digits
+	rule     string // the violated rule, if any
+	events   int    // the length of the counterexample
+	warnings string
+	seconds  int // of CPU time
 }
 
-// sim cause proves what it can.
+var (
+	numberPattern = regexp.MustCompile(`\b\d+(,\d{3})*\b`)
+	namePattern   = regexp.MustCompile(`\w+`)
+	eventLine     = regexp.MustCompile(`(?m)^[ \d]{3}\d  `)
+)
+
+// explore runs sim explore in dir. That command has no JSON output, so explore reads only what a rewording keeps: the
+// exit code, the first name of a check, the numbered events, and numbers. The number of states is the one in recorded
+// if the first line contains it, and otherwise the first number.
+func (p Program) explore(t *testing.T, dir, recorded string, arguments ...string) exploration {
+	c := p.command(t.Context(), append([]string{"explore", "-q"}, arguments...)...)
+	var stderr strings.Builder
+	c.Dir, c.Stderr = dir, &stderr
+	output, err := c.Output()
+	if c.ProcessState == nil {
+		t.Fatal(err)
+	}
+	e := exploration{
+		code: c.ProcessState.ExitCode(), events: len(eventLine.FindAll(output, -1)), warnings: stderr.String(),
+		seconds: 1 + int((c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds()),
+	}
+	e.states = numberPattern.FindString(string(output))
+	first, _, _ := strings.Cut(string(output), "\n")
+	if want := numberPattern.FindString(recorded); slices.Contains(numberPattern.FindAllString(first, -1), want) {
+		e.states = want
+	}
+	for _, name := range namePattern.FindAllString(string(output), -1) {
+		if _, isCheck := check.Named(name); isCheck && e.code == 1 && e.rule == "" {
+			e.rule = name
+		}
+	}
+	return e
+}
+
+// explored returns the result column for a search, and the CPU time that it took. The scenario of a counterexample
+// must fail, unless sim explore warns that it does not.
+func explored(t *testing.T, p Program, arguments, recorded string) (result string, seconds int) {
+	history := filepath.Join(t.TempDir(), "history.toml")
+	e := p.explore(t, root, recorded, append([]string{"-o", history}, strings.Fields(arguments)...)...)
+	switch {
+	case e.code == 0:
+		return fmt.Sprintf("proved: %s states", e.states), e.seconds
+	case e.rule == "":
+		t.Errorf("%s: %+v", arguments, e)
+		return "undecided", e.seconds
+	}
+	run, _ := p.command(t.Context(), "run", "-json", "-scenario", history).Output()
+	var verdict struct{ Checks map[string]string }
+	if json.Unmarshal(run, &verdict); verdict.Checks[e.rule] != "violated" && e.warnings == "" {
+		t.Errorf("%s: its scenario does not show %s:\n%s", arguments, e.rule, run)
+	}
+	return fmt.Sprintf("%s breaks with event %d", e.rule, e.events), e.seconds
+}
+
+// sim cause proves what it can. Only a proof reports a number of states.
 func TestCausesAreProved(t *testing.T) {
+	const event, states = "24", "16"
 	p := builtWith(t, [][]string{{"", "older-term-counted"}})
 	c := p.command(t.Context(), "cause", Folder+"/older-term-counted.toml", "-set", "checks.commit_own_term=true")
 	c.Dir = root
-	if output, _ := c.CombinedOutput(); !strings.Contains(string(output), "It is proved inevitable from event ") {
-		t.Errorf("%s", output)
+	output, _ := c.Output()
+	if numbers := numberPattern.FindAllString(string(output), -1); !slices.Contains(numbers, event) ||
+		!slices.Contains(numbers, states) {
+		t.Errorf("want a proof from event %s with %s states:\n%s", event, states, output)
 	}
 }

@@ -1,7 +1,6 @@
 package zoo
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"regexp"
@@ -14,11 +13,9 @@ import (
 // shortestFile has the shortest history in which each of some bugs breaks a rule.
 const shortestFile = root + "/" + Folder + "/shortest.md"
 
-// A line of the table: a bug, how many events it takes, the rule, and the flags of sim explore.
-var shortestLine = regexp.MustCompile("(?m)^\\| \\[(.+?)\\]\\(.*\\) \\|.*\\| `(.*)` \\|$")
-
-// found is what sim explore says of a broken rule.
-var found = regexp.MustCompile(`^(\w+) is broken, found after ([\d,]+) states(?s:.*)fewer than (\d+) event`)
+// shortestLine matches a row of the table: the bug, its description, the events, the rule, the states, and the flags of
+// sim explore.
+var shortestLine = regexp.MustCompile("(?m)^\\| \\[(.+?)\\]\\(.*?\\) \\| (.*) \\|(.*\\|.*\\|)(.*)\\| `(.*)` \\|$")
 
 // TestShortestHistories finds them all again: go test ./sim/internal/apps/zoo -run Shortest -all. With -rebaseline it
 // writes the table again.
@@ -46,16 +43,26 @@ func TestShortestHistories(t *testing.T) {
 	if len(some) < 30 {
 		t.Errorf("the table has %d bugs", len(some))
 	}
+	// The descriptions are wording, so -update copies them from the files of the bugs.
+	rewrite := func(measure func(line []string) string) string {
+		return shortestLine.ReplaceAllStringFunc(string(page), func(text string) string {
+			line := shortestLine.FindStringSubmatch(text)
+			return fmt.Sprintf("| [%s](%[1]s.toml) | %s |%s| `%s` |", line[1], byName[line[1]].About, measure(line),
+				line[5])
+		})
+	}
+	if t.Failed() {
+		return
+	}
+	recorded := rewrite(func(line []string) string { return line[3] + line[4] })
+	golden.File(t, shortestFile, recorded)
 	if !*everything {
 		return
 	}
-	again := shortestLine.ReplaceAllStringFunc(string(page), func(text string) string {
-		line := shortestLine.FindStringSubmatch(text)
-		return shortestOf(t, byName[line[1]], line[2])
-	})
+	again := rewrite(func(line []string) string { return shortestOf(t, byName[line[1]], line[5], line[4]) })
 	if golden.Rebaseline() {
 		err = os.WriteFile(shortestFile, []byte(again), 0o666)
-	} else if again != string(page) {
+	} else if again != recorded {
 		err = fmt.Errorf("the table is no longer true; now it is\n%s", again)
 	}
 	if err != nil {
@@ -72,21 +79,16 @@ func hasBug(bugs []Bug, name string) bool {
 	return false
 }
 
-// shortestOf explores a scope with the bug, and returns its line.
-func shortestOf(t *testing.T, b *Bug, flags string) string {
+// shortestOf explores a scope with the bug and returns the columns for the events, the rule, and the states.
+func shortestOf(t *testing.T, b *Bug, flags, recordedStates string) string {
 	p := built(t, b)
-	arguments := append([]string{"explore", "-q", "-j", "1", "-memory", "100"}, strings.Fields(flags)...)
-	c := p.command(t.Context(), append(arguments, "-o", "history.toml")...)
-	var stderr bytes.Buffer
-	c.Stderr = &stderr
-	output, _ := c.Output()
-	line := fmt.Sprintf("| [%s](%[1]s.toml) | %s |", b.Name, b.About)
-	if stderr.Len() > 0 {
-		t.Logf("%s: %s", b.Name, &stderr)
+	arguments := append([]string{"-j", "1", "-memory", "100", "-o", "history.toml"}, strings.Fields(flags)...)
+	e := p.explore(t, p.folder, recordedStates, arguments...)
+	if e.rule == "" || e.warnings != "" {
+		t.Logf("%s %s: %+v", b.Name, flags, e)
 	}
-	if m := found.FindStringSubmatch(string(output)); m != nil {
-		return line + fmt.Sprintf(" %s | `%s` | %s | `%s` |", m[3], m[1], m[2], flags)
+	if e.rule == "" {
+		return " - | | "
 	}
-	t.Logf("%s %s: %s", b.Name, flags, output)
-	return line + fmt.Sprintf(" - | | | `%s` |", flags)
+	return fmt.Sprintf(" %d | `%s` | %s ", e.events, e.rule, e.states)
 }

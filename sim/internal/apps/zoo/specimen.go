@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/pelletier/go-toml/v2"
+
 	"raftkv/sim/internal/atomicfile"
 )
 
@@ -17,7 +19,21 @@ import (
 type Specimen struct {
 	Bug  string
 	Text string // the bug's file, with the case that was found
-	Size string // of the case, in words
+}
+
+// Keys returns the keys that the specimen's file sets at the top level or directly in a table, such
+// as raft.heartbeat.
+func (s Specimen) Keys() (keys []string) {
+	var top map[string]any
+	toml.Unmarshal([]byte(s.Text), &top) // the simulator has written it
+	for name, value := range top {
+		keys = append(keys, name)
+		table, _ := value.(map[string]any)
+		for key := range table {
+			keys = append(keys, name+"."+key)
+		}
+	}
+	return keys
 }
 
 // Specimens shrinks, for each bug, the first run in its scenario that finds it; so many bugs at a
@@ -74,9 +90,7 @@ func (b *Bug) specimen(ctx context.Context, root string) (s Specimen, err error)
 	if err != nil && ctx.Err() == nil {
 		return s, fmt.Errorf("%s: %w\n%s", b.file(), err, &said)
 	}
-	size := said.String()
-	size, _, _ = strings.Cut(size[max(0, strings.LastIndex(size, "a scenario of ")):], "\n")
-	return Specimen{b.Name, string(output) + b.table, size}, nil
+	return Specimen{b.Name, string(output) + b.table}, nil
 }
 
 // Harm returns a small case in which the bug breaks a theorem, or if there is none, the smallest.

@@ -15,8 +15,8 @@ func TestABugDoesNotLeakFromSeedToSeed(t *testing.T) {
 	i := slices.IndexFunc(bugs, func(b Bug) bool { return b.Name == "applied-outlives-store" })
 	p := built(t, &bugs[i])
 	const violated = 1
-	code, output := p.conclude(t, "-seeds", "61-72", "-j", "1", "-q", "chaos")
+	code, report := p.conclude(t, "-seeds", "61-72", "-j", "1", "-q", "chaos")
 	if code != violated {
-		t.Errorf("the sweep exits with %d, want %d:\n%s", code, violated, output)
+		t.Errorf("the sweep exits with %d, want %d: %+v", code, violated, report)
 	}
 }

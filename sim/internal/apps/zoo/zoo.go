@@ -96,6 +96,8 @@ func Read(root string) (bugs []Bug, err error) {
 	return bugs, err
 }
 
+var errIncomplete = errors.New("want judges and [[bug.change]] below [bug]")
+
 func read(file string) (b Bug, err error) {
 	b.Name = strings.TrimSuffix(filepath.Base(file), extension)
 	text, err := os.ReadFile(file)
@@ -111,7 +113,7 @@ func read(file string) (b Bug, err error) {
 		return b, errors.New(unknown.String()) // it names them
 	}
 	if err == nil && (len(b.Judges) == 0 || len(b.Changes) == 0) {
-		err = errors.New("want judges and [[bug.change]] below [bug]")
+		err = errIncomplete
 	}
 	return b, err
 }

@@ -17,6 +17,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -217,28 +218,18 @@ func TestTheTables(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	right := string(text)
-	for _, want := range []string{table(root, bugs, &power), harmlessTable(bugs, &power)} {
-		begin, _, _ := strings.Cut(want, "\n")
-		before, rest, found := strings.Cut(right, begin)
-		if !found {
-			t.Fatalf("the page has no table that begins with %s", begin)
-		}
-		_, after, _ := strings.Cut(rest, "\n\n")
-		right = before + want + "\n" + after
+	tables := []string{table(root, bugs, &power), harmlessTable(bugs, &power)}
+	if found := len(bugTable.FindAll(text, -1)); found != len(tables) {
+		t.Fatalf("%s has %d tables of bugs, want %d", file, found, len(tables))
 	}
-	if right == string(text) {
-		return
-	}
-	if !golden.Update() {
-		t.Errorf("the page lacks the tables of %s; go test ./sim/internal/apps/zoo -run Table -update writes them",
-			powerFile)
-		return
-	}
-	if err := os.WriteFile(file, []byte(right), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	golden.File(t, file, bugTable.ReplaceAllStringFunc(string(text), func(string) (next string) {
+		next, tables = tables[0], tables[1:]
+		return next
+	}))
 }
+
+// bugTable matches a Markdown table whose rows start with a link to a bug, whatever its headings.
+var bugTable = regexp.MustCompile(`(?m)^\|.*\n\|[-|]+\n(\| \[[\w-]+\]\([\w-]+\.toml\).*\n)+`)
 
 // A bug that does not compile is named. TestCases builds all of them too, but most in one program. Here only the
 // packages of each are looked at.
@@ -303,7 +294,7 @@ func TestABugMustBuild(t *testing.T) {
 	if err == nil {
 		t.Fatal("a bug that does not build was built")
 	}
-	for _, want := range []string{"testdata/zoo/typo.toml: it does not build", "undeclared"} {
+	for _, want := range []string{"testdata/zoo/typo.toml", "undeclared"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %q, want %q in it", err, want)
 		}

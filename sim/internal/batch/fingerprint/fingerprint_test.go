@@ -158,9 +158,10 @@ func TestNameOfAProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	noRevision := []string{"build", "-buildvcs=false"} // a commit looks like a fingerprint
 	name := func(platform string, flags ...string) string {
 		program := filepath.Join(folder, "sim")
-		build := exec.Command("go", append(append([]string{"build", "-o", program}, flags...), "./sim")...)
+		build := exec.Command("go", slices.Concat(noRevision, []string{"-o", program}, flags, []string{"./sim"})...)
 		build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+platform)
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -170,9 +171,9 @@ func TestNameOfAProgram(t *testing.T) {
 			t.Logf("%s does not run here: %v", platform, err)
 			return ""
 		}
-		return regexp.MustCompile("sources [0-9a-f]{12}").FindString(string(out))
+		return regexp.MustCompile(`\b[0-9a-f]{12}\b`).FindString(string(out))
 	}
-	want := name("", "-buildvcs=false")
+	want := name("")
 	if want == "" {
 		t.Fatal("it prints none")
 	}

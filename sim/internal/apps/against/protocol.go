@@ -1,0 +1,121 @@
+package against
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
+)
+
+// describeArgument follows [Command] to ask for a [description].
+const describeArgument = "describe"
+
+// A description tells another binary which formats this one writes.
+type description struct {
+	Format string `json:"format"` // always [Format]
+	Traces int    `json:"traces"` // the version of the trace format
+}
+
+// A rejection is the answer to [Command] for an invalid scenario. It describes the first error.
+type rejection struct {
+	Error  string `json:"error"`
+	Line   int    `json:"line"`   // from 1, or 0 if the error has no position
+	Column int    `json:"column"` // in bytes, from 1
+}
+
+func rejectionOf(err error) rejection {
+	if invalid, ok := errors.AsType[*scenario.Error](err); ok {
+		first := invalid.Mistakes[0]
+		return rejection{first.Text, first.Line, first.Column}
+	}
+	return rejection{Error: err.Error()}
+}
+
+// introduce asks the binary which formats it writes.
+func (v *Version) introduce(ctx context.Context) error {
+	output, _, err := v.execute(ctx, nil, Command, describeArgument)
+	var d description
+	if err != nil || json.Unmarshal(output, &d) != nil || d.Format != Format {
+		return v.introduceLegacy(ctx)
+	}
+	v.traces, v.counts = d.Traces, true
+	return nil
+}
+
+// reason returns why the binary rejected a scenario, given its output.
+func (v *Version) reason(scenario, stdout, stderr []byte) error {
+	if v.legacy {
+		return unsupported(legacyReason(stderr))
+	}
+	var r rejection
+	json.Unmarshal(stdout, &r) // without a rejection, stderr is all there is
+	if part := partAt(scenario, r.Line, r.Column); part != "" {
+		return unsupported(part)
+	}
+	return errors.New(cmp.Or(text.Line(r.Error), firstLines(stderr)))
+}
+
+// unsupported names the part of a scenario that a version does not support.
+type unsupported string
+
+// Error implements the error interface.
+func (u unsupported) Error() string { return "it does not know " + string(u) }
+
+// keyPattern matches TOML that starts with a key or with the name of a table.
+var keyPattern = regexp.MustCompile(`^([\w-]+)\s*(=|\]+$|\.[a-z])`)
+
+// partAt names the key at a position in a scenario, or quotes the line if a value is there. It
+// returns "" if the position is not in the scenario.
+func partAt(scenario []byte, line, column int) string {
+	lines := strings.Split(string(scenario), "\n")
+	if line < 1 || line > len(lines) || column < 1 || column > len(lines[line-1]) {
+		return ""
+	}
+	if key := keyPattern.FindStringSubmatch(lines[line-1][column-1:]); key != nil {
+		return fmt.Sprintf("key %q", key[1])
+	}
+	return text.Beginning(text.Line(lines[line-1]), 100)
+}
+
+// The rest of this file reads binaries up to release 03e1398, which answer only in prose. Their
+// wording cannot change, and no newer binary is read this way.
+
+// These are the file format of the output of those binaries.
+const (
+	legacyTraces  = trace.Format + ` (\d+)`
+	legacyWant    = ", want "
+	legacyUnknown = "unknown "
+)
+
+// introduceLegacy reads the formats from the output of sim version.
+func (v *Version) introduceLegacy(ctx context.Context) error {
+	output, _, err := v.execute(ctx, nil, "version")
+	found := regexp.MustCompile(legacyTraces).FindSubmatch(output)
+	if found == nil {
+		return fmt.Errorf("it is no sim, and no file of numbers: %w",
+			cmp.Or(err, errors.New("it names no version of traces")))
+	}
+	v.traces, _ = strconv.Atoi(string(found[1]))
+	v.counts, v.legacy = bytes.Contains(output, []byte(Format)), true
+	return nil
+}
+
+// legacyReason returns the first error in a scenario, without its position in a temporary file and
+// without the list of valid keys or values.
+func legacyReason(stderr []byte) string {
+	line, _, _ := strings.Cut(string(stderr), "\n")
+	if _, rest, hasPosition := strings.Cut(line, ".toml:"); hasPosition {
+		_, line, _ = strings.Cut(rest, ": ")
+	}
+	line, _, _ = strings.Cut(line, legacyWant)
+	return strings.TrimPrefix(line, legacyUnknown)
+}

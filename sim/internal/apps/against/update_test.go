@@ -1,3 +1,0 @@
-package against
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
