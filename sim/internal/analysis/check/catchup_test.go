@@ -13,7 +13,7 @@ var catchUpVerdicts = []verdict{
 		bad:  func(s *story) { s.probes(2); s.refusesEntries(n3, n1, 2); s.sends(n1, n3, 2, 1) },
 
 		fails: SetOf(AppendGoesOn),
-		first: "n1 sends n3 what follows entry 2, but n3 has refused what follows entry 2",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		// Exemption: the refusal was of a request that the leader has given up since.
@@ -31,7 +31,7 @@ var catchUpVerdicts = []verdict{
 			s.sends(n1, n3, 2, 1)
 		},
 		fails: SetOf(AppendGoesOn),
-		first: "n1 sends n3 what follows entry 2, but n3 has refused what follows entry 1",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		// Exemption: a refusal of an earlier term says nothing of the log. Messages on other links have the same
@@ -50,7 +50,7 @@ var catchUpVerdicts = []verdict{
 			s.sends(n1, n3, 2, 1)
 		},
 		fails: SetOf(AppendGoesOn),
-		first: "n1 sends n3 what follows entry 2, but n3 has refused what follows entry 2",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		name: "what a follower has accepted, it does not lack",
@@ -68,7 +68,7 @@ var catchUpVerdicts = []verdict{
 			s.sends(n1, n3, 2, 1)
 		},
 		fails: SetOf(AppendGoesOn),
-		first: "n1 sends n3 what follows entry 2, but n3 has refused what follows entry 2",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		name: "a leader sends a follower what it lacks, as far as that answers",
@@ -81,8 +81,7 @@ var catchUpVerdicts = []verdict{
 		bad: func(s *story) { s.lacks(2); s.beats(n1, n3, emptyMax+1) },
 
 		fails: SetOf(AppendGoesOn),
-		first: "n1 has sent n3 21 heartbeats and no entry, but n3 has accepted its log through entry 1 " +
-			"only, of 3",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		// Exemption: the thread that sends may be held, or the one that answers.
@@ -104,8 +103,7 @@ var catchUpVerdicts = []verdict{
 		},
 
 		fails: SetOf(AppendGoesOn),
-		first: "n1 has sent n3 21 heartbeats and no entry, but n3 has accepted its log through entry 1 " +
-			"only, of 3",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		name: "to who lacks nothing it sends nothing but heartbeats, though the disk is slow",
@@ -118,8 +116,7 @@ var catchUpVerdicts = []verdict{
 		bad: func(s *story) { s.lacks(3); s.beats(n1, n3, 2*emptyMax) },
 
 		fails: SetOf(AppendGoesOn),
-		first: "n1 has sent n3 21 heartbeats and no entry, but n3 has accepted its log through entry 2 " +
-			"only, of 3",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 }
 

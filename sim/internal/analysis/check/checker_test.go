@@ -1,6 +1,7 @@
 package check
 
 import (
+	"raftkv/raft"
 	_ "raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/record"
 )
@@ -57,7 +58,7 @@ type verdict struct {
 	good  func(*story)
 	bad   func(*story)
 	fails Set
-	first string
+	first site // of the first violation; the golden file has its message
 }
 
 // verdicts are those of theorems, and of the run. See lemmaVerdicts for the others.
@@ -68,7 +69,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.starts(n2, n4); s.leads(n2, 3); s.leads(n4, 3) },
 
 		fails: SetOf(ElectionSafety),
-		first: "n2 and n4 both lead term 3",
+		first: site{ElectionSafety, record.BecameLeader, n4},
 	},
 	{
 		name: "a term has one leader, found among later ones",
@@ -76,7 +77,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.starts(n1, n2, n3); s.leads(n2, 3); s.leads(n1, 5); s.leads(n3, 3) },
 
 		fails: SetOf(ElectionSafety),
-		first: "n2 and n3 both lead term 3",
+		first: site{ElectionSafety, record.BecameLeader, n3},
 	},
 	{
 		name: "a restart forgets the term that was won",
@@ -96,7 +97,7 @@ var verdicts = []verdict{
 		},
 
 		fails: SetOf(ElectionSafety),
-		first: "n1 is elected in term 1 a second time",
+		first: site{ElectionSafety, record.BecameLeader, n1},
 	},
 	{
 		name: "who leads a term beside another need not hold what that one commits",
@@ -117,7 +118,7 @@ var verdicts = []verdict{
 			s.leads(n4, 3)
 		},
 		fails: SetOf(ElectionSafety),
-		first: "n2 and n4 both lead term 3",
+		first: site{ElectionSafety, record.BecameLeader, n4},
 	},
 	{
 		name: "a leader drops nothing",
@@ -134,7 +135,7 @@ var verdicts = []verdict{
 			s.follows(n1, 2)
 		},
 		fails: SetOf(LeaderAppendOnly),
-		first: "n1, which leads term 1, drops entry 2",
+		first: site{LeaderAppendOnly, record.Truncated, n1},
 	},
 	{
 		name: "a leader writes nothing anew",
@@ -142,7 +143,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.appends(n1, 2, 1, "x"); s.appends(n1, 2, 1, "x") },
 
 		fails: SetOf(LeaderAppendOnly),
-		first: "n1, which leads term 1, rewrites entry 2",
+		first: site{LeaderAppendOnly, record.Appended, n1},
 	},
 	{
 		name: "a crash ends the leadership",
@@ -165,7 +166,7 @@ var verdicts = []verdict{
 			s.truncates(n1, 1)
 		},
 		fails: SetOf(LeaderAppendOnly),
-		first: "n1, which leads term 1, drops entry 2",
+		first: site{LeaderAppendOnly, record.Truncated, n1},
 	},
 	{
 		name: "one index and term, one entry",
@@ -173,7 +174,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.appends(n1, 2, 1, "x"); s.appends(n3, 2, 1, "y") },
 
 		fails: SetOf(LogMatching),
-		first: "n1 and n3 hold different entries 2 of term 1",
+		first: site{LogMatching, record.Appended, n3},
 	},
 	{
 		name: "one index and term, one log before it",
@@ -194,7 +195,7 @@ var verdicts = []verdict{
 			s.appends(n3, 3, 2, "z")
 		},
 		fails: SetOf(LogMatching),
-		first: "n2 and n3 hold the same entry 3 of term 2, but different entries 2",
+		first: site{LogMatching, record.Appended, n3},
 	},
 	{
 		name: "a disk gives back what was written",
@@ -202,7 +203,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.crashes(n2); s.restarts(n2); s.recovers(n2, 1, 1, "rot") },
 
 		fails: SetOf(LogMatching),
-		first: "n1 and n2 hold different entries 1 of term 1",
+		first: site{LogMatching, record.Recovered, n2},
 	},
 	{
 		name: "a log has no gap",
@@ -214,7 +215,7 @@ var verdicts = []verdict{
 		bad: func(s *story) { s.begins(); s.appendAll(2, 1, "x", n1); s.appendAll(3, 1, "y", n1, n2) },
 
 		fails: SetOf(LogMatching),
-		first: "n2 writes entry 3, but its log ends with entry 1",
+		first: site{LogMatching, record.Appended, n2},
 	},
 	{
 		// What n1 committed is not known, so nobody can be blamed for committing it too.
@@ -242,7 +243,7 @@ var verdicts = []verdict{
 			s.leads(n1, 3)
 		},
 		fails: SetOf(LogMatching),
-		first: "n1 writes entry 3, but its log ends with entry 1",
+		first: site{LogMatching, record.Appended, n1},
 	},
 	{
 		name: "a log with a gap may hold all that is committed",
@@ -250,7 +251,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.appends(n3, 4, 1, "z"); s.leads(n3, 2) },
 
 		fails: SetOf(LogMatching),
-		first: "n3 writes entry 4, but its log ends with entry 1",
+		first: site{LogMatching, record.Appended, n3},
 	},
 	{
 		name: "who has a gap in the log still applies what others do",
@@ -263,7 +264,7 @@ var verdicts = []verdict{
 			s.applies(n3, 2, 1, "z", 7)
 		},
 		fails: SetOf(LogMatching, StateMachineSafety),
-		first: "n3 writes entry 3, but its log ends with entry 1",
+		first: site{LogMatching, record.Appended, n3},
 	},
 	{
 		name: "what is overwritten is dropped first",
@@ -275,7 +276,7 @@ var verdicts = []verdict{
 		},
 		bad:   func(s *story) { s.begins(); s.appends(n2, 2, 1, "x"); s.appends(n2, 2, 2, "y") },
 		fails: SetOf(LogMatching),
-		first: "n2 writes entry 2, but its log ends with entry 2",
+		first: site{LogMatching, record.Appended, n2},
 	},
 	{
 		name: "a log keeps only what it has",
@@ -283,7 +284,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.appends(n2, 2, 1, "x"); s.truncates(n2, 4) },
 
 		fails: SetOf(LogMatching),
-		first: "n2 keeps its log through entry 4, but the log ends with entry 2",
+		first: site{LogMatching, record.Truncated, n2},
 	},
 	{
 		name: "a leader holds what was committed before its term",
@@ -300,7 +301,7 @@ var verdicts = []verdict{
 			s.leads(n3, 2)
 		},
 		fails: SetOf(LeaderCompleteness),
-		first: "n3 was elected in term 2 without entry 2 of term 1, which n1 had committed in term 1",
+		first: site{LeaderCompleteness, record.BecameLeader, n3},
 	},
 	{
 		name: "an entry of an earlier term commits by counting (Figure 8)",
@@ -308,7 +309,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.figure8(); s.commits(2, n1); s.leads(n5, 5) },
 
 		fails: SetOf(LeaderCompleteness),
-		first: "n5 was elected in term 5 without entry 2 of term 2, which n1 had committed in term 4",
+		first: site{LeaderCompleteness, record.BecameLeader, n5},
 	},
 	{
 		// Good: the votes for n3 in term 4 were delayed until n1, which leads term 5, had
@@ -334,7 +335,7 @@ var verdicts = []verdict{
 			s.commits(1, n3)
 		},
 		fails: SetOf(LeaderCompleteness),
-		first: "n1 was elected in term 5 without entry 1 of term 4, which n3 had committed in term 4",
+		first: site{LeaderCompleteness, record.Committed, n3},
 	},
 	{
 		// Of the leaders of higher terms it is the second who lacked what commits late. Its log has
@@ -344,7 +345,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.lateCommit("y") },
 
 		fails: SetOf(LeaderCompleteness),
-		first: "n3 was elected in term 3 without entry 2 of term 1, which n1 had committed in term 1",
+		first: site{LeaderCompleteness, record.Committed, n1},
 	},
 	{
 		name: "servers commit the same",
@@ -356,7 +357,7 @@ var verdicts = []verdict{
 			s.commits(2, n1, n2)
 		},
 		fails: SetOf(StateMachineSafety),
-		first: "n2 commits entry 2 of term 2, but n1 had committed entry 2 of term 1, a different one",
+		first: site{StateMachineSafety, record.Committed, n2},
 	},
 	{
 		name: "a follower commits after a leader",
@@ -374,7 +375,7 @@ var verdicts = []verdict{
 		},
 
 		fails: SetOf(StateMachineSafety),
-		first: "n2 commits through entry 2, but no leader has committed beyond 1",
+		first: site{StateMachineSafety, record.Committed, n2},
 	},
 	{
 		name: "a follower's word commits nothing",
@@ -391,7 +392,7 @@ var verdicts = []verdict{
 			s.tells(1, 1, 2, 1, "x")
 		},
 		fails: SetOf(StateMachineSafety, Acknowledged),
-		first: "n2 commits through entry 2, but no leader has committed beyond 1",
+		first: site{StateMachineSafety, record.Committed, n2},
 	},
 	{
 		name: "the commit index stays in the log",
@@ -399,7 +400,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.commits(2, n1) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n1 commits through entry 2, but its log ends with entry 1",
+		first: site{StateMachineSafety, record.Committed, n1},
 	},
 	{
 		name: "what is committed is not dropped",
@@ -407,7 +408,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.appends(n2, 2, 1, "x"); s.truncates(n2, 0) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n2 drops entry 1, but it knows that entries through 1 are committed",
+		first: site{StateMachineSafety, record.Truncated, n2},
 	},
 	{
 		name: "only what is committed is applied",
@@ -424,7 +425,7 @@ var verdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(StateMachineSafety),
-		first: "n1 applies entry 2, but it knows only of 1 as committed",
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "an entry is applied once in a life",
@@ -438,7 +439,7 @@ var verdicts = []verdict{
 		},
 		bad:   func(s *story) { s.begins(); s.applies(n1, 1, 1, "", 0) },
 		fails: SetOf(StateMachineSafety),
-		first: "n1 applies entry 1 after entry 1",
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "entries are applied in order",
@@ -454,7 +455,7 @@ var verdicts = []verdict{
 		},
 
 		fails: SetOf(StateMachineSafety),
-		first: "n1 applies entry 3 after entry 1",
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "what is applied stands in the log",
@@ -462,7 +463,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.applies(n1, 2, 1, "y", 7) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n1 applies an entry 2 of term 1 that is not entry 2 of term 1 in its log",
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "the same entries make the same store",
@@ -474,7 +475,7 @@ var verdicts = []verdict{
 		},
 
 		fails: SetOf(StateMachineSafety),
-		first: "the stores of n1 and n2 differ after entry 2, though the entries do not",
+		first: site{StateMachineSafety, record.Applied, n2},
 	},
 	{
 		name: "a restart makes the same store",
@@ -482,7 +483,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.relives(8) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "the store of n1 after entry 2 is not what it was in an earlier life",
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "who is told that it is done is told of a committed entry",
@@ -499,7 +500,7 @@ var verdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(Acknowledged),
-		first: "c1 is told ok for its request 3, but its entry 2 of term 1 is not committed",
+		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
 		name: "who is told that it is done is told of its own entry",
@@ -507,8 +508,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.tells(1, 1, 2, 1, "y") },
 
 		fails: SetOf(Acknowledged),
-		first: "c1 is told ok for its request 1, but its entry 2 of term 1 is not the " +
-			"entry 2 of term 1 that n1 had committed",
+		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
 		name: "who is told that it is done is told by which entry",
@@ -516,7 +516,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.tells(1, 1, 0, 0, "x") },
 
 		fails: SetOf(Acknowledged),
-		first: "c1 is told ok for its request 1, but the answer names no entry",
+		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
 		name: "of several entries the first that differs is named, and what a client was told of any",
@@ -530,7 +530,7 @@ var verdicts = []verdict{
 			s.commits(3, n3)
 		},
 		fails: SetOf(StateMachineSafety, Acknowledged),
-		first: "n3 commits entry 2 of term 2, but n1 had committed entry 2 of term 1, a different one",
+		first: site{StateMachineSafety, record.Committed, n3},
 	},
 	{
 		name: "what a client was told is committed nowhere else",
@@ -547,7 +547,7 @@ var verdicts = []verdict{
 			s.commits(2, n3)
 		},
 		fails: SetOf(StateMachineSafety, Acknowledged),
-		first: "n3 commits entry 2 of term 2, but n1 had committed entry 2 of term 1, a different one",
+		first: site{StateMachineSafety, record.Committed, n3},
 	},
 	{
 		name: "what a client was told is what all apply",
@@ -555,7 +555,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.tells(1, 1, 2, 1, "x"); s.applies(n2, 2, 1, "y", 7) },
 
 		fails: SetOf(StateMachineSafety, Acknowledged),
-		first: "n2 applies an entry 2 of term 1 that is not entry 2 of term 1 in its log",
+		first: site{StateMachineSafety, record.Applied, n2},
 	},
 	{
 		// The conflict came first, the answer after it; only the end shows both.
@@ -575,7 +575,7 @@ var verdicts = []verdict{
 			s.ends(record.TimeUp, 0)
 		},
 		fails: SetOf(StateMachineSafety, Acknowledged),
-		first: "n3 commits entry 2 of term 2, but n1 had committed entry 2 of term 1, a different one",
+		first: site{StateMachineSafety, record.Committed, n3},
 	},
 	{
 		name: "of a request one entry is made",
@@ -583,7 +583,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.makes(n1, 1, 1, 2); s.makes(n1, 1, 1, 3) },
 
 		fails: SetOf(Acknowledged),
-		first: "n1 makes entry 3 of c1's request 1, of which entry 2 had been made",
+		first: site{Acknowledged, record.Proposed, n1},
 	},
 	{
 		name: "who is told that it is done is told by the entry made of it",
@@ -591,7 +591,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.makes(n1, 1, 1, 3); s.twoCommitted(); s.tells(1, 1, 2, 1, "x") },
 
 		fails: SetOf(Acknowledged),
-		first: "c1 is told ok for its request 1 by entry 2, but its own entry is 3",
+		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
 		name: "who refuses has made no entry",
@@ -604,7 +604,7 @@ var verdicts = []verdict{
 		bad: func(s *story) { s.begins(); s.proposes(n2, 2, 5); s.refuses(n2, 2, 5) },
 
 		fails: SetOf(Acknowledged),
-		first: "n2 refuses c2's request 5, but it had made an entry of it",
+		first: site{Acknowledged, record.Refused, n2},
 	},
 	{
 		name: "who has refused makes no entry",
@@ -612,7 +612,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.refuses(n2, 2, 5); s.proposes(n2, 2, 5) },
 
 		fails: SetOf(Acknowledged),
-		first: "n2 makes entry 0 of c2's request 5, which it had refused",
+		first: site{Acknowledged, record.Proposed, n2},
 	},
 	{
 		name: "a definite no is one",
@@ -620,7 +620,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.proposes(n1, 2, 5); s.rejects(2, 5) },
 
 		fails: SetOf(Acknowledged),
-		first: "c2 is told that its request 5 never will be done, but n1 had made an entry of it",
+		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
 		name: "a definite no remains one",
@@ -628,8 +628,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.rejects(2, 5); s.proposes(n1, 2, 5) },
 
 		fails: SetOf(Acknowledged),
-		first: "n1 makes entry 0 of c2's request 5, which had been told that it never would " +
-			"be done",
+		first: site{Acknowledged, record.Proposed, n1},
 	},
 	{
 		name: "in the end all have applied the same",
@@ -637,7 +636,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.applyBoth(n1, n3); s.settles() },
 
 		fails: SetOf(Agreement),
-		first: "in the end n1 has applied through entry 3, but n2 through entry 1",
+		first: site{Agreement, record.Finished, raft.None},
 	},
 	{
 		name: "in the end all that is committed is applied",
@@ -645,7 +644,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.twoCommitted(); s.settles() },
 
 		fails: SetOf(Agreement),
-		first: "in the end all running servers have applied through entry 1, but 3 is committed",
+		first: site{Agreement, record.Finished, raft.None},
 	},
 	{
 		name: "who does not run need not agree",
@@ -663,7 +662,7 @@ var verdicts = []verdict{
 			s.settles()
 		},
 		fails: SetOf(Agreement),
-		first: "in the end n2 has applied through entry 3, but n3 through entry 1",
+		first: site{Agreement, record.Finished, raft.None},
 	},
 	{
 		name: "in the end all hold the same store",
@@ -676,7 +675,7 @@ var verdicts = []verdict{
 			s.settles()
 		},
 		fails: SetOf(StateMachineSafety, Agreement),
-		first: "the stores of n1 and n3 differ after entry 3, though the entries do not",
+		first: site{StateMachineSafety, record.Applied, n3},
 	},
 	{
 		name: "every request ends",
@@ -684,7 +683,7 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.ends(record.TimeUp, 2) },
 
 		fails: SetOf(Finished),
-		first: "2 requests were not made or not answered when the run ended: the duration is over",
+		first: site{Finished, record.Finished, raft.None},
 	},
 	{
 		name: "no server panics",
@@ -692,6 +691,6 @@ var verdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.panics(n2, "raft: oops"); s.ends(record.Broken, 2) },
 
 		fails: SetOf(NoPanic),
-		first: "n2 panicked: raft: oops",
+		first: site{NoPanic, record.Panicked, n2},
 	},
 }

@@ -1,6 +1,9 @@
 package check
 
-import "raftkv/raft"
+import (
+	"raftkv/raft"
+	"raftkv/sim/record"
+)
 
 // closeVerdicts are of rules that nearly allow what they forbid: in each story one word of the rule
 // decides.
@@ -22,7 +25,7 @@ var closeVerdicts = []verdict{
 			s.accepts(n3, n2, 2, 2, 2)
 		},
 		fails: SetOf(Durability),
-		first: "n3 acknowledges entry 2 of term 2, but its disk never held it",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "what leaves at once attests what the leader holds",
@@ -33,7 +36,7 @@ var closeVerdicts = []verdict{
 			s.accepts(n3, n2, 2, 2, 1)
 		},
 		fails: SetOf(AppendAgrees),
-		first: "n3 acknowledges entry 2 of term 1, but n2, which leads term 2, does not hold it",
+		first: site{AppendAgrees, record.Sent, n3},
 	},
 	{
 		name: "a disk tells of the term of its last entry, not of its index alone",
@@ -47,8 +50,7 @@ var closeVerdicts = []verdict{
 			s.persists(n3)
 		},
 		fails: SetOf(Durability),
-		first: "the disk of n3 is said to hold a log through entry 2 of term 7, but entry 2 of term 1 " +
-			"is the last that was written",
+		first: site{Durability, record.Persisted, n3},
 	},
 	{
 		name: "who leads has voted, though it asked nobody",
@@ -56,7 +58,7 @@ var closeVerdicts = []verdict{
 		bad:  func(s *story) { s.leadsAlone(); s.enters(n1, 1, n2); s.grants(n1, n2, 1) },
 
 		fails: SetOf(VoteOnce),
-		first: "n1 writes term 1 and a vote for n2, but has given that vote to n1",
+		first: site{VoteOnce, record.Written, n1},
 	},
 	{
 		name: "a vote of an earlier term counts for nothing after one of this term, too",
@@ -64,7 +66,7 @@ var closeVerdicts = []verdict{
 		bad:  func(s *story) { s.lateVote(); s.leads(n1, 2) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 2 with the votes of 2 of 5 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 }
 

@@ -27,9 +27,8 @@ func (s *story) readsLate(after vtime.Duration) {
 // not being forgotten.
 func TestClocks(t *testing.T) {
 	const lease = 50 * vtime.Millisecond
-	const unconfirmed = "n1 answers c1's request 1 from its store, but cannot know that it still led: no majority of " +
-		"n1 n2 n3 has confirmed that in time"
-	const voted = "n3 votes for n2 in term 2, but it hears from n1, which leads term 1"
+	unconfirmed := site{ReadCurrent, record.Answered, n1}
+	voted := site{VoteLoyal, record.Sent, n3}
 	votes := func(s *story) {
 		s.stands(n2, 2)
 		s.voteOf(n3, n2, 2, 1, 1)
@@ -45,7 +44,7 @@ func TestClocks(t *testing.T) {
 		name  string
 		lease vtime.Duration
 		tale  func(*story)
-		want  string
+		want  site
 	}{
 		{"a read that nobody confirms", 0, func(s *story) { s.readsLate(0) }, unconfirmed},
 		{"one that a majority confirms", 0, func(s *story) {
@@ -53,21 +52,21 @@ func TestClocks(t *testing.T) {
 			s.takesToRead(n1, 1, 1)
 			s.beatsOnce()
 			s.answersRead(n1, 1, 1, 1)
-		}, ""},
+		}, site{}},
 		{"one that a server has confirmed which has left for good since", 0, func(s *story) {
 			s.opens()
 			s.takesToRead(n1, 1, 1)
 			s.beatsOnce()
 			s.put(record.Record{Kind: record.Retired, Server: n3})
 			s.answersRead(n1, 1, 1, 1)
-		}, ""},
+		}, site{}},
 		{"the client asks again, and a majority has confirmed the first", 0, func(s *story) {
 			s.opens()
 			s.takesToRead(n1, 1, 1)
 			s.beatsOnce()
 			s.takesToRead(n1, 1, 1)
 			s.answersRead(n1, 1, 1, 1)
-		}, ""},
+		}, site{}},
 		{"and has asked a deposed leader in between", 0, func(s *story) {
 			s.opens()
 			s.takesToRead(n1, 1, 1)
@@ -75,8 +74,8 @@ func TestClocks(t *testing.T) {
 			s.takesToRead(n2, 1, 1)
 			s.takesToRead(n1, 1, 1)
 			s.answersRead(n1, 1, 1, 1)
-		}, ""},
-		{"one under a lease", lease, func(s *story) { s.readsLate(lease - 2*vtime.Millisecond) }, ""},
+		}, site{}},
+		{"one under a lease", lease, func(s *story) { s.readsLate(lease - 2*vtime.Millisecond) }, site{}},
 		{"one after it", lease, func(s *story) { s.readsLate(lease) }, unconfirmed},
 		{"one under a lease that another may already have broken", lease, func(s *story) {
 			s.opens()
@@ -92,7 +91,7 @@ func TestClocks(t *testing.T) {
 			s.put(record.Record{Kind: record.FaultBegan, Verb: record.StallStore, Servers: raft.SetOf(n1)})
 			s.handsOver(n1, n2)
 			s.answersRead(n1, 1, 1, 1)
-		}, ""},
+		}, site{}},
 		{"one after a lease, by a wrong clock", lease, func(s *story) {
 			s.opens()
 			s.beatsOnce()
@@ -100,30 +99,29 @@ func TestClocks(t *testing.T) {
 			s.put(record.Record{Kind: record.FaultBegan, Verb: record.ClockDrift, Servers: raft.SetOf(n1)})
 			s.takesToRead(n1, 1, 1)
 			s.answersRead(n1, 1, 1, 1)
-		}, ""},
+		}, site{}},
 		{"a vote soon after a restart", lease, func(s *story) { restarts(s); votes(s) }, voted},
-		{"a vote long after one", lease, func(s *story) { restarts(s); s.waits(lease); votes(s) }, ""},
+		{"a vote long after one", lease, func(s *story) { restarts(s); s.waits(lease); votes(s) }, site{}},
 		{"a leader forgotten too soon", lease, func(s *story) {
 			s.opens()
 			s.beatsOnce()
 			s.fires(n3, raft.MinElectionTimer)
-		}, "n3 forgets that n1 leads term 1, but has answered it at 0.032000s"},
+		}, site{VoteLoyal, record.TimerFired, n3}},
 		{"a leader forgotten in time", lease, func(s *story) {
 			s.opens()
 			s.beatsOnce()
 			s.waits(lease)
 			s.fires(n3, raft.MinElectionTimer)
-		}, ""},
+		}, site{}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var j Checker
 			j.Reset(unasked)
 			j.ExpectStickiness(raft.SetOf(n1, n2, n3), raft.SetOf(n1, n2, n3))
 			j.ExpectClocks(Clocks{MinElection: lease, Lease: test.lease})
-			observe(&j, tell(test.tale))
-			if got := j.firstMessage(); got != test.want {
-				t.Errorf("got %q, want %q", got, test.want)
-			}
+			records := tell(test.tale)
+			observe(&j, records)
+			wantFirst(t, &j, records, test.want)
 		})
 	}
 }
@@ -135,19 +133,18 @@ func TestVotersBeforeAChangeConfirmRead(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		tale func(*story)
-		want string
+		want site
 	}{
-		{"after the read", func(s *story) { s.takesToRead(n1, 1, 1); confirms(s) }, ""},
-		{"before the read", func(s *story) { confirms(s); s.takesToRead(n1, 1, 1) }, "n1 answers c1's " +
-			"request 1 from its store, but cannot know that it still led: no majority of n1 n4 n5 " +
-			"has confirmed that in time"},
+		{"after the read", func(s *story) { s.takesToRead(n1, 1, 1); confirms(s) }, site{}},
+		{"before the read", func(s *story) { confirms(s); s.takesToRead(n1, 1, 1) },
+			site{ReadCurrent, record.Answered, n1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var j Checker
 			j.Reset(unasked)
 			j.AllowAnyRaft(false)
 			j.ExpectClocks(Clocks{MinElection: 50 * vtime.Millisecond})
-			observe(&j, tell(func(s *story) {
+			records := tell(func(s *story) {
 				s.two()
 				s.enters(n5, 1, raft.None)
 				test.tale(s)
@@ -157,10 +154,9 @@ func TestVotersBeforeAChangeConfirmRead(t *testing.T) {
 				s.appliesChange(n1, 2, 1, 0)
 				s.configures(3, moved, n1)
 				s.answersRead(n1, 1, 1, 2)
-			}))
-			if got := j.firstMessage(); got != test.want {
-				t.Errorf("got %q, want %q", got, test.want)
-			}
+			})
+			observe(&j, records)
+			wantFirst(t, &j, records, test.want)
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
 
@@ -104,22 +105,21 @@ var damageVerdicts = []verdict{
 		good:  func(s *story) { s.lacksX() },
 		bad:   func(s *story) { s.commitsX(); s.hurts(n2); s.loses(0) },
 		fails: SetOf(Durability),
-		first: "n2 starts without entry 2 of term 1, which its disk had said that it held",
+		first: site{Durability, record.Recovered, n2},
 	},
 	{
 		name:  "a sound disk loses nothing",
 		good:  func(s *story) { s.lacksX() },
 		bad:   func(s *story) { s.commitsX(); s.loses(2) },
 		fails: SetOf(Durability),
-		first: "n2 has lost a part of its log, but nothing has happened to its disk",
+		first: site{Durability, record.LogLost, n2},
 	},
 	{
 		name:  "a server knows how much it has lost",
 		good:  func(s *story) { s.lacksX() },
 		bad:   func(s *story) { s.commitsX(); s.hurts(n2); s.loses(1) },
 		fails: SetOf(Durability),
-		first: "n2 says that its log ended with entry 1 of term 1, but its disk had held " +
-			"entry 2 of term 1",
+		first: site{Durability, record.LogLost, n2},
 	},
 	{
 		// n3, which never had x, may not be elected by who has lost it.
@@ -139,8 +139,7 @@ var damageVerdicts = []verdict{
 			s.grants(n2, n3, 2)
 		},
 		fails: SetOf(VoteUpToDate),
-		first: "n2 votes in term 2 for n3, whose log ends with entry 1 of term 1, but its own ends with " +
-			"entry 2 of term 1, before the disk lost a part of it",
+		first: site{VoteUpToDate, record.Sent, n2},
 	},
 	{
 		name: "who lacks a part of its log does not stand for election",
@@ -157,7 +156,7 @@ var damageVerdicts = []verdict{
 			s.asks(n2, n3, 1, 1)
 		},
 		fails: SetOf(VoteUpToDate),
-		first: "n2 asks for votes in term 2 without a part of its log, which its disk has lost",
+		first: site{VoteUpToDate, record.Sent, n2},
 	},
 	{
 		name: "what is made up for is there",
@@ -169,8 +168,7 @@ var damageVerdicts = []verdict{
 		bad: func(s *story) { s.lacksX(); s.tellsOfLog(record.LogRegained, n2, 1, 1) },
 
 		fails: SetOf(Durability),
-		first: "n2 says that it has its log again, which ends with entry 1 of term 1, but lacks entry 2 of " +
-			"term 1",
+		first: site{Durability, record.LogRegained, n2},
 	},
 	{
 		// Exemption: another entry is committed in the place of the one that was lost.
@@ -188,8 +186,7 @@ var damageVerdicts = []verdict{
 			s.tellsOfLog(record.LogRegained, n2, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n2 says that it has its log again, which ends with entry 2 of term 1, but lacks entry 2 of " +
-			"term 2",
+		first: site{Durability, record.LogRegained, n2},
 	},
 	{
 		// Exemption: the server crashed before it heard of the sync, and the crash has spared that.
@@ -208,8 +205,7 @@ var damageVerdicts = []verdict{
 			s.tellsOfLog(record.LogRegained, n2, 1, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n2 says that it has its log again, which ends with entry 1 of term 1, but lacks entry 2 of " +
-			"term 1",
+		first: site{Durability, record.LogRegained, n2},
 	},
 	{
 		// Exemption: the disk had x before it had what replaced that, though the server never heard of either.
@@ -229,7 +225,7 @@ var damageVerdicts = []verdict{
 			s.givesBackX(1, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n2 starts with a log through entry 2 of term 1, which it never wrote",
+		first: site{Durability, record.Recovered, n2},
 	},
 	{
 		name: "a server trusts a sound disk",
@@ -237,7 +233,7 @@ var damageVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.crashes(n3); s.distrusts(n3) },
 
 		fails: SetOf(Durability),
-		first: "n3 does not trust its disk, but nothing has happened to that: nothing can be read",
+		first: site{Durability, record.Distrusted, n3},
 	},
 }
 
@@ -306,9 +302,11 @@ func TestDamageExcusesWhatComesOfIt(t *testing.T) {
 				if len(j.Violations()) > 0 {
 					t.Errorf("failed: %v", j.Violations())
 				}
-				if why := j.Excuses()[0].Message; !strings.Contains(why, "the disk of n2 was damaged") {
-					t.Errorf("excused: %s", why)
+				if cause := j.report.silentDamage; !strings.Contains(cause, "n2") ||
+					!strings.Contains(j.Excuses()[0].Message, cause) {
+					t.Errorf("excuse %+v does not name the damage of n2", j.Excuses()[0])
 				}
+				golden.Printf(t, "%s", j.Excuses()[0].Message)
 			}
 		})
 	}

@@ -18,7 +18,7 @@ var diskVerdicts = []verdict{
 			s.asks(n2, n3, 1, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n2 asks for votes in term 2, but its disk holds term 1 and a vote for n1",
+		first: site{Durability, record.Sent, n2},
 	},
 	{
 		name: "who votes has the vote on disk",
@@ -26,7 +26,7 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.enters(n3, 2, raft.None); s.grants(n3, n2, 2) },
 
 		fails: SetOf(Durability),
-		first: "n3 votes for n2 in term 2, but its disk holds term 2 and no vote",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		// Exemption: when the held vote leaves, the disk is further: in term 3 n3 votes for nobody
@@ -48,7 +48,7 @@ var diskVerdicts = []verdict{
 			s.grants(n3, n2, 2)
 		},
 		fails: SetOf(Durability),
-		first: "n3 votes for n2 in term 2, but its disk holds term 1 and a vote for n1",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "who accepts entries has them on disk",
@@ -61,7 +61,7 @@ var diskVerdicts = []verdict{
 			s.accepts(n2, n1, 1, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n2 acknowledges entry 2 of term 1, but its disk never held it",
+		first: site{Durability, record.Sent, n2},
 	},
 	{
 		name: "who accepts entries has the term on disk",
@@ -69,7 +69,7 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.follows(n2, 2); s.accepts(n2, n3, 2, 1, 1) },
 
 		fails: SetOf(Durability),
-		first: "n2 accepts entries in term 2, but its disk holds term 1 and a vote for n1",
+		first: site{Durability, record.Sent, n2},
 	},
 	{
 		// Exemption: one sync makes the entry durable and what replaced it. For a moment it was.
@@ -88,7 +88,7 @@ var diskVerdicts = []verdict{
 			s.replacedOnN3()
 		},
 		fails: SetOf(Durability),
-		first: "n3 acknowledges entry 2 of term 1, but its disk never held it",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "a disk gives back its log",
@@ -109,7 +109,7 @@ var diskVerdicts = []verdict{
 			s.recovers(n3, 1, 1, "")
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts without entry 2 of term 1, which its disk had said that it held",
+		first: site{Durability, record.Recovered, n3},
 	},
 	{
 		name: "a disk gives back any log at all",
@@ -122,7 +122,7 @@ var diskVerdicts = []verdict{
 		bad: func(s *story) { s.opens(); s.crashes(n3); s.gives(n3, 1, n1, 0) },
 
 		fails: SetOf(Durability),
-		first: "n3 starts without entry 1 of term 1, which its disk had said that it held",
+		first: site{Durability, record.Restarted, n3},
 	},
 	{
 		name: "a disk gives back as much as it says",
@@ -140,7 +140,7 @@ var diskVerdicts = []verdict{
 			s.follows(n3, 2)
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts without entry 1 of term 1, which its disk had said that it held",
+		first: site{Durability, record.BecameFollower, n3},
 	},
 	{
 		// Exemption: the server crashed before it heard of the sync.
@@ -166,7 +166,7 @@ var diskVerdicts = []verdict{
 			s.accepts(n3, n1, 1, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts with a log through entry 2 of term 1, which it never wrote",
+		first: site{Durability, record.Recovered, n3},
 	},
 	{
 		// Exemption: which part of a log a write that may be durable replaced, is open.
@@ -187,7 +187,7 @@ var diskVerdicts = []verdict{
 			s.recovers(n3, 1, 1, "")
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts without entry 2 of term 1, which its disk had said that it held",
+		first: site{Durability, record.Recovered, n3},
 	},
 	{
 		// Of two writes the first is durable; the second holds no entries.
@@ -206,7 +206,7 @@ var diskVerdicts = []verdict{
 			s.recovers(n3, 1, 1, "")
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts without entry 2 of term 1, which its disk had said that it held",
+		first: site{Durability, record.Recovered, n3},
 	},
 	{
 		name: "what a crash has lost does not come back",
@@ -214,8 +214,7 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.losesAVote(); s.gives(n3, 2, n2, 1); s.recovers(n3, 1, 1, "") },
 
 		fails: SetOf(Durability),
-		first: "n3 starts with term 2 and a vote for n2, but its disk had said that it held " +
-			"term 1 and a vote for n1",
+		first: site{Durability, record.Restarted, n3},
 	},
 	{
 		// What n3 has on disk nobody knows; so it may have what n1 commits.
@@ -235,7 +234,7 @@ var diskVerdicts = []verdict{
 			s.commits(3, n1)
 		},
 		fails: SetOf(LogMatching),
-		first: "n3 writes entry 3, but its log ends with entry 1",
+		first: site{LogMatching, record.Appended, n3},
 	},
 	{
 		name: "a disk gives back its term",
@@ -255,7 +254,7 @@ var diskVerdicts = []verdict{
 			s.recovers(n3, 1, 1, "")
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts with term 1 and a vote for n1, but its disk had said that it held term 2 and no vote",
+		first: site{Durability, record.Restarted, n3},
 	},
 	{
 		// Exemption: that the vote of term 2 is durable, n3 had not heard.
@@ -276,7 +275,7 @@ var diskVerdicts = []verdict{
 			s.recovers(n3, 1, 1, "")
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts with term 2 and no vote, but its disk had said that it held term 2 and a vote for n2",
+		first: site{Durability, record.Restarted, n3},
 	},
 	{
 		name: "a disk tells of the vote that was written",
@@ -289,8 +288,7 @@ var diskVerdicts = []verdict{
 			s.persists(n3)
 		},
 		fails: SetOf(Durability),
-		first: "the disk of n3 is said to hold term 2 and a vote for n1, " +
-			"but term 2 and a vote for n2 was written",
+		first: site{Durability, record.Persisted, n3},
 	},
 	{
 		name: "a disk tells of the entry that was written",
@@ -303,8 +301,7 @@ var diskVerdicts = []verdict{
 			s.persists(n1)
 		},
 		fails: SetOf(Durability),
-		first: "the disk of n1 is said to hold a log through entry 3 of term 1, " +
-			"but entry 2 of term 1 is the last that was written",
+		first: site{Durability, record.Persisted, n1},
 	},
 	{
 		name: "a disk holds no write that was not issued",
@@ -312,7 +309,7 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.disks[n1].number++; s.persists(n1) },
 
 		fails: SetOf(Durability),
-		first: "the disk of n1 is said to hold write 3, but write 2 is the last",
+		first: site{Durability, record.Persisted, n1},
 	},
 	{
 		name: "what is written is the end of the log",
@@ -320,7 +317,7 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.appends(n1, 2, 1, "x"); s.stores(n1, 2, 2) },
 
 		fails: SetOf(Durability),
-		first: "n1 writes 2 entries from entry 2 on, but its log ends with entry 2",
+		first: site{Durability, record.Written, n1},
 	},
 	{
 		name: "what is written follows on what was",
@@ -337,7 +334,7 @@ var diskVerdicts = []verdict{
 			s.stores(n1, 3, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n1 writes from entry 3 on, but never wrote what its log holds before it",
+		first: site{Durability, record.Written, n1},
 	},
 	{
 		name: "the term does not fall in a life",
@@ -352,7 +349,7 @@ var diskVerdicts = []verdict{
 		bad: func(s *story) { s.opens(); s.follows(n3, 2); s.follows(n3, 1) },
 
 		fails: SetOf(Monotonic),
-		first: "the term of n3 falls from 2 to 1",
+		first: site{Monotonic, record.BecameFollower, n3},
 	},
 	{
 		name: "the commit index does not fall in a life",
@@ -366,7 +363,7 @@ var diskVerdicts = []verdict{
 		bad: func(s *story) { s.opens(); s.commits(0, n1) },
 
 		fails: SetOf(Monotonic),
-		first: "the commit index of n1 falls from 1 to 0",
+		first: site{Monotonic, record.Committed, n1},
 	},
 	{
 		name: "the applied index does not fall in a life",
@@ -378,7 +375,7 @@ var diskVerdicts = []verdict{
 			s.applies(n1, 1, 1, "", 0)
 		},
 		fails: SetOf(Monotonic),
-		first: "n1 applies entry 1 after entry 2",
+		first: site{Monotonic, record.Applied, n1},
 	},
 	{
 		name: "writes are numbered in their order",
@@ -386,7 +383,7 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.disks[n1].number--; s.saves(n1, 2, n2) },
 
 		fails: SetOf(Monotonic),
-		first: "n1 issues write 2 after write 2",
+		first: site{Monotonic, record.Written, n1},
 	},
 	{
 		name: "what is durable stays so",
@@ -394,6 +391,6 @@ var diskVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.disks[n1].number--; s.persists(n1) },
 
 		fails: SetOf(Monotonic),
-		first: "the disk of n1 holds write 1, after it held write 2",
+		first: site{Monotonic, record.Persisted, n1},
 	},
 }

@@ -168,11 +168,10 @@ func TestWhoForgetsStillConvicts(t *testing.T) {
 func TestALateVoteOutlastsTheLog(t *testing.T) {
 	for _, test := range []struct {
 		candidate raft.Index // where its log ends
-		want      string
+		want      site
 	}{
-		{1, ""},
-		{0, "n3 votes in term 2 for n2, whose log ends with entry 0 of term 0, but its own ends with entry 1 " +
-			"of term 1"},
+		{1, site{}},
+		{0, site{VoteUpToDate, record.Sent, n3}},
 	} {
 		var l load
 		var j Checker
@@ -193,8 +192,6 @@ func TestALateVoteOutlastsTheLog(t *testing.T) {
 		l.records = l.records[:0]
 		l.grants(n3, n2, 2)
 		observe(&j, l.records)
-		if got := j.firstMessage(); got != test.want {
-			t.Errorf("got %q, want %q", got, test.want)
-		}
+		wantFirst(t, &j, l.records, test.want)
 	}
 }

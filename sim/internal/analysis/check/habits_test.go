@@ -86,8 +86,7 @@ var habitVerdicts = []verdict{
 			s.commits(2, n3)
 		},
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 2 is committed, " +
-			"and verified its log through 1",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "what a follower has accepted is verified; what it has refused is not",
@@ -105,8 +104,7 @@ var habitVerdicts = []verdict{
 			s.commits(2, n3)
 		},
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 2 is committed, " +
-			"and verified its log through 1",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "a message of an earlier leader changes nothing of what the present one has told",
@@ -124,8 +122,7 @@ var habitVerdicts = []verdict{
 			s.commits(1, n3)
 		},
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 1, but its leader told it that 0 is committed, " +
-			"and verified its log through 0",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "a snapshot that need not be installed says what is committed",
@@ -133,8 +130,7 @@ var habitVerdicts = []verdict{
 		bad:  func(s *story) { s.openTwo(); s.wholeSnapshot(false); s.commits(2, n3) },
 
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 0 is committed, " +
-			"and verified its log through 0",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "a snapshot may be answered like entries, also after a crash that lost the same answer",
@@ -142,8 +138,7 @@ var habitVerdicts = []verdict{
 		bad:  func(s *story) { s.holdsAccepted(); s.accepts(n3, n1, 1, 2, 1) },
 
 		fails: SetOf(Durability),
-		first: "n3 sends n1 the AppendEntriesResponse of term 1 that waited for its disk in an " +
-			"earlier life",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "who has left the term of its leader need not stand by it",
@@ -163,7 +158,7 @@ var habitVerdicts = []verdict{
 			s.voteOf(n3, n2, 3, 1, 1)
 		},
 		fails: SetOf(VoteLoyal),
-		first: "n3 votes for n2 in term 3, but it hears from n1, which leads term 1",
+		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
 		name: "a refusal may wait, and be sent when there is another request",
@@ -179,7 +174,7 @@ var habitVerdicts = []verdict{
 			s.holdsRefusal()
 		},
 		fails: SetOf(VoteLoyal),
-		first: "n3 refuses n2 its vote in term 2 although the leader has asked n2 to stand",
+		first: site{VoteLoyal, record.Held, n3},
 	},
 	{
 		name: "a configuration may count when it is applied, not when the log has it",
@@ -187,7 +182,7 @@ var habitVerdicts = []verdict{
 		bad:  func(s *story) { s.withoutN3(); s.elects(n2, 2, 2, 1) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n2 leads term 2 with the votes of 1 of 2 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
 		name: "a pre-vote for the term of the leader deposes nobody",
@@ -195,7 +190,7 @@ var habitVerdicts = []verdict{
 		bad:  func(s *story) { s.hearsN1(); s.wouldVoteIn(2) },
 
 		fails: SetOf(VoteLoyal),
-		first: "n3 would give its vote to n2 in term 2, but it hears from n1, which leads term 1",
+		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
 		name: "who acknowledges no entry promises nothing",
@@ -203,6 +198,6 @@ var habitVerdicts = []verdict{
 		bad:  func(s *story) { s.meetsSecondLeader(); s.accepts(n3, n2, 2, 1, 1) },
 
 		fails: SetOf(Durability),
-		first: "n3 accepts entries in term 2, but its disk holds term 1 and a vote for n1",
+		first: site{Durability, record.Sent, n3},
 	},
 }

@@ -46,8 +46,7 @@ var lifeVerdicts = []verdict{
 		bad:  func(s *story) { s.holdsAccepted(); s.accepts(n3, n1, 1, 2, 1) },
 
 		fails: SetOf(Durability),
-		first: "n3 sends n1 the AppendEntriesResponse of term 1 that waited for its disk in an " +
-			"earlier life",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "what is asked is answered once, and what waits from before is no answer",
@@ -65,8 +64,7 @@ var lifeVerdicts = []verdict{
 			s.accepts(n3, n1, 1, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n3 sends n1 the AppendEntriesResponse of term 1 that waited for its disk in an " +
-			"earlier life",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "what waits in this life leaves when it may, though an earlier one held the same",
@@ -84,8 +82,7 @@ var lifeVerdicts = []verdict{
 			s.accepts(n3, n1, 1, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n3 sends n1 the AppendEntriesResponse of term 1 that waited for its disk in an " +
-			"earlier life",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "who makes an acknowledgement again makes all that promised the same",
@@ -102,8 +99,7 @@ var lifeVerdicts = []verdict{
 			s.accepts(n3, n1, 1, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n3 sends n1 the AppendEntriesResponse of term 1 that waited for its disk in an " +
-			"earlier life",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "a request for votes that waits dies with its server",
@@ -121,6 +117,6 @@ var lifeVerdicts = []verdict{
 			s.asks(n2, n3, 1, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n2 sends n3 the RequestVote of term 2 that waited for its disk in an earlier life",
+		first: site{Durability, record.Sent, n2},
 	},
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
 
@@ -59,10 +60,13 @@ func TestLongHistories(t *testing.T) {
 	}
 	operations[77_777].Read = "7"
 	verdicts := h.Judge()
-	if len(verdicts) != 1 || !strings.Contains(verdicts[0].Message, `read "7"; while it was open, the key can only `+
-		`have been "38888"; before it began, at last c1's write of "38888"`) {
-		t.Errorf("%+v", verdicts)
+	if len(verdicts) != 1 || verdicts[0].Answer != &operations[77_777] {
+		t.Fatalf("%+v", verdicts)
 	}
+	if !strings.Contains(verdicts[0].Message, `"38888"`) {
+		t.Errorf("%q does not name the value that was written", verdicts[0].Message)
+	}
+	golden.Printf(t, "%s", verdicts[0].Message)
 }
 
 func TestKeysThatHoldSomethingFromTheStart(t *testing.T) {

@@ -38,7 +38,7 @@ var messageVerdicts = []verdict{
 			s.grants(n3, n1, 2)
 		},
 		fails: SetOf(VoteOnce),
-		first: "n3 votes for n1 in term 2, but has given that vote to n2",
+		first: site{VoteOnce, record.Sent, n3},
 	},
 	{
 		// Exemption: a vote that never left may be forgotten.
@@ -58,7 +58,7 @@ var messageVerdicts = []verdict{
 			s.votesAnew()
 		},
 		fails: SetOf(Durability, VoteOnce),
-		first: "n3 votes for n2 in term 2, but its disk holds term 1 and a vote for n1",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "a candidate has voted",
@@ -72,7 +72,7 @@ var messageVerdicts = []verdict{
 			s.grants(n2, n1, 2)
 		},
 		fails: SetOf(VoteOnce),
-		first: "n2 writes term 2 and a vote for n1, but has given that vote to n2",
+		first: site{VoteOnce, record.Written, n2},
 	},
 	{
 		name: "a leader has voted",
@@ -80,7 +80,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.enters(n1, 1, n2); s.grants(n1, n2, 1) },
 
 		fails: SetOf(VoteOnce),
-		first: "n1 writes term 1 and a vote for n2, but has given that vote to n1",
+		first: site{VoteOnce, record.Written, n1},
 	},
 	{
 		name: "a vote is kept until the term ends",
@@ -88,7 +88,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.saves(n3, 2, n2); s.saves(n3, 2, raft.None) },
 
 		fails: SetOf(VoteOnce),
-		first: "n3 writes term 2 and no vote, but has given that vote to n2",
+		first: site{VoteOnce, record.Written, n3},
 	},
 	{
 		name: "a vote goes to no shorter log",
@@ -96,8 +96,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.openTwo(); s.stands(n2, 2); s.voteOf(n1, n2, 2, 1, 1) },
 
 		fails: SetOf(VoteUpToDate),
-		first: "n1 votes in term 2 for n2, whose log ends with entry 1 of term 1, " +
-			"but its own ends with entry 2 of term 1",
+		first: site{VoteUpToDate, record.Sent, n1},
 	},
 	{
 		name: "a vote goes to no log of an earlier term, however long",
@@ -110,8 +109,7 @@ var messageVerdicts = []verdict{
 			s.voteOf(n2, n3, 3, 7, 1)
 		},
 		fails: SetOf(VoteUpToDate),
-		first: "n2 votes in term 3 for n3, whose log ends with entry 7 of term 1, " +
-			"but its own ends with entry 2 of term 2",
+		first: site{VoteUpToDate, record.Sent, n2},
 	},
 	{
 		// Exemption: while the vote was held, others elected n2, and it has sent entries. Nor need
@@ -125,8 +123,7 @@ var messageVerdicts = []verdict{
 			s.growsAfter(func(raft.ServerID, raft.ServerID, raft.Term) {})
 		},
 		fails: SetOf(VoteUpToDate),
-		first: "n3 votes in term 2 for n2, whose log ends with entry 1 of term 1, " +
-			"but its own ends with entry 2 of term 2",
+		first: site{VoteUpToDate, record.Sent, n3},
 	},
 	{
 		// Exemption: the vote that leaves second was given when the log had not grown, too.
@@ -137,8 +134,7 @@ var messageVerdicts = []verdict{
 			s.growsAfterTwo(func(raft.ServerID, raft.ServerID, raft.Term) {})
 		},
 		fails: SetOf(VoteUpToDate),
-		first: "n3 votes in term 3 for n2, whose log ends with entry 1 of term 1, " +
-			"but its own ends with entry 2 of term 3",
+		first: site{VoteUpToDate, record.Sent, n3},
 	},
 	{
 		name: "half is no majority",
@@ -146,7 +142,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.starts(n1, n2, n3, n4); s.elects(n1, 1, 0, 0, n2) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 1 with the votes of 2 of 4 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
 		name: "a leader has the votes of a majority",
@@ -160,7 +156,7 @@ var messageVerdicts = []verdict{
 			s.leads(n1, 1)
 		},
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 1 with the votes of 2 of 5 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
 		name: "a candidate's own vote counts when it is durable",
@@ -175,7 +171,7 @@ var messageVerdicts = []verdict{
 			s.leads(n1, 1)
 		},
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 1 with the votes of 0 of 1 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
 		name: "votes of an earlier term elect nobody",
@@ -197,7 +193,7 @@ var messageVerdicts = []verdict{
 			s.leads(n1, 2)
 		},
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 2 with the votes of 1 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
 		name: "votes of an earlier life elect nobody",
@@ -216,7 +212,7 @@ var messageVerdicts = []verdict{
 			s.leads(n1, 1)
 		},
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 1 with the votes of 1 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
 		name: "entries of an earlier term commit only with one of the own",
@@ -224,7 +220,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.secondTerm(); s.commits(2, n2) },
 
 		fails: SetOf(CommitOwnTerm),
-		first: "n2, which leads term 2, commits through entry 2 of term 1",
+		first: site{CommitOwnTerm, record.Committed, n2},
 	},
 	{
 		name: "a leader counts itself when its disk holds the entry",
@@ -237,7 +233,7 @@ var messageVerdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		// Exemption: n3 has crashed since, and what its disk gives back is not yet known.
@@ -257,7 +253,7 @@ var messageVerdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "a follower commits what its leader has committed",
@@ -265,8 +261,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.openTwo(); s.hears(n2, n1, 0, 1, 0); s.commits(1, n2) },
 
 		fails: SetOf(CommitVerified),
-		first: "n2 commits through entry 1, but its leader told it that 0 is committed, " +
-			"and verified its log through 1",
+		first: site{CommitVerified, record.Committed, n2},
 	},
 	{
 		name: "a follower commits what its leader has verified",
@@ -274,8 +269,7 @@ var messageVerdicts = []verdict{
 		bad:  func(s *story) { s.openTwo(); s.hears(n3, n1, 1, 1, 2); s.commits(2, n3) },
 
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 2 is committed, " +
-			"and verified its log through 1",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "a follower heeds the leader of its term",
@@ -293,8 +287,7 @@ var messageVerdicts = []verdict{
 			s.commits(2, n3)
 		},
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 0 is committed, " +
-			"and verified its log through 0",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "what a follower attests stands in the leader's log",
@@ -310,7 +303,7 @@ var messageVerdicts = []verdict{
 				record.Record{Index: 2, EntryTerm: 1})
 		},
 		fails: SetOf(AppendAgrees),
-		first: "n1 acknowledges entry 2 of term 1, but n2, which leads term 2, does not hold it",
+		first: site{AppendAgrees, record.Held, n1},
 	},
 	{
 		// Exemption: n2 has stepped down, and its log may have been rewritten since.
@@ -324,7 +317,7 @@ var messageVerdicts = []verdict{
 		bad: func(s *story) { s.opens(); s.keeps(2, 1, "x", n3) },
 
 		fails: SetOf(AppendAgrees),
-		first: "n3 appends entry 2 of term 1, but not from the log of n1, which leads term 1",
+		first: site{AppendAgrees, record.Appended, n3},
 	},
 	{
 		name: "a follower drops nothing that the leader holds",
@@ -345,7 +338,7 @@ var messageVerdicts = []verdict{
 		},
 
 		fails: SetOf(AppendAgrees),
-		first: "n3 drops entry 2 of term 1, but n1, which leads term 1, holds it",
+		first: site{AppendAgrees, record.Truncated, n3},
 	},
 	{
 		// The votes for n3 in term 4 are late: n1, elected in term 5, commits before n3 even leads,
@@ -360,7 +353,7 @@ var messageVerdicts = []verdict{
 			s.commits(1, n3)
 		},
 		fails: SetOf(CommitDurable, LeaderCompleteness, StateMachineSafety),
-		first: "n3 commits entry 1 of term 4, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n3},
 	},
 }
 

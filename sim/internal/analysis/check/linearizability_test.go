@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -52,7 +53,6 @@ const (
 var histories = []struct {
 	name       string
 	good, bad  []record.Operation
-	message    string
 	returnedAt uint64
 }{
 	{
@@ -63,36 +63,24 @@ var histories = []struct {
 		bad: []record.Operation{
 			from(1, 1, 2, put("x", ok)), from(1, 3, 4, remove(ok)), from(2, 5, 6, get("x")),
 		},
-		message: `no order of the requests for key "a" explains that c2's get (request 5, at 0.005000s) read ` +
-			`"x"; while it was open, the key can only have been missing; before it began, at last ` +
-			`c1's delete (request 3, at 0.003000s) succeeded; nothing ran beside it`,
 		returnedAt: 6,
 	},
 	{
-		name: "lost update",
-		good: []record.Operation{from(1, 1, 2, put("x", ok)), from(1, 3, 4, get("x"))},
-		bad:  []record.Operation{from(1, 1, 2, put("x", ok)), from(1, 3, 4, getNone())},
-		message: `no order of the requests for key "a" explains that c1's get (request 3, at 0.003000s) found ` +
-			`no key; while it was open, the key can only have been "x"; before it began, at last ` +
-			`c1's put of "x" (request 1, at 0.001000s) succeeded; nothing ran beside it`,
+		name:       "lost update",
+		good:       []record.Operation{from(1, 1, 2, put("x", ok)), from(1, 3, 4, get("x"))},
+		bad:        []record.Operation{from(1, 1, 2, put("x", ok)), from(1, 3, 4, getNone())},
 		returnedAt: 4,
 	},
 	{
-		name: "two puts succeed",
-		good: []record.Operation{from(1, 1, 3, put("x", exists)), from(2, 2, 4, put("y", ok))},
-		bad:  []record.Operation{from(1, 1, 3, put("x", ok)), from(2, 2, 4, put("y", ok))},
-		message: `no order of the requests for key "a" explains that c2's put of "y" (request 2, at 0.002000s) ` +
-			`succeeded; while it was open, the key can only have been missing or "x"; at the same ` +
-			`time, c1's put of "x" (request 1, at 0.001000s) succeeded`,
+		name:       "two puts succeed",
+		good:       []record.Operation{from(1, 1, 3, put("x", exists)), from(2, 2, 4, put("y", ok))},
+		bad:        []record.Operation{from(1, 1, 3, put("x", ok)), from(2, 2, 4, put("y", ok))},
 		returnedAt: 4,
 	},
 	{
-		name: "a delete misses what is there",
-		good: []record.Operation{from(1, 1, 2, put("x", ok)), from(2, 3, 4, remove(ok))},
-		bad:  []record.Operation{from(1, 1, 2, put("x", ok)), from(2, 3, 4, remove(missing))},
-		message: `no order of the requests for key "a" explains that c2's delete (request 3, at 0.003000s) ` +
-			`found no key; while it was open, the key can only have been "x"; before it began, at ` +
-			`last c1's put of "x" (request 1, at 0.001000s) succeeded; nothing ran beside it`,
+		name:       "a delete misses what is there",
+		good:       []record.Operation{from(1, 1, 2, put("x", ok)), from(2, 3, 4, remove(ok))},
+		bad:        []record.Operation{from(1, 1, 2, put("x", ok)), from(2, 3, 4, remove(missing))},
 		returnedAt: 4,
 	},
 	{
@@ -103,26 +91,18 @@ var histories = []struct {
 		bad: []record.Operation{
 			from(1, 1, 2, put("x", unknown)), from(2, 3, 4, get("x")), from(2, 5, 6, getNone()),
 		},
-		message: `no order of the requests for key "a" explains that c2's get (request 5, at 0.005000s) found ` +
-			`no key; while it was open, the key can only have been "x"; before it began, at last ` +
-			`c2's get (request 3, at 0.003000s) read "x"; at the same time, c1's put of "x" ` +
-			`(request 1, at 0.001000s) had no known outcome`,
 		returnedAt: 6,
 	},
 	{
-		name: "a put that was refused",
-		good: []record.Operation{from(1, 1, 0, put("x", 0)), from(2, 3, 4, get("x"))},
-		bad:  []record.Operation{from(1, 1, 2, put("x", record.Rejected)), from(2, 3, 4, get("x"))},
-		message: `no order of the requests for key "a" explains that c2's get (request 3, at 0.003000s) read ` +
-			`"x"; while it was open, the key can only have been missing; nothing ran beside it`,
+		name:       "a put that was refused",
+		good:       []record.Operation{from(1, 1, 0, put("x", 0)), from(2, 3, 4, get("x"))},
+		bad:        []record.Operation{from(1, 1, 2, put("x", record.Rejected)), from(2, 3, 4, get("x"))},
 		returnedAt: 4,
 	},
 	{
-		name: "a put is read before it is made",
-		good: []record.Operation{from(1, 1, 3, get("x")), from(2, 2, 4, put("x", ok))},
-		bad:  []record.Operation{from(1, 1, 2, get("x")), from(2, 3, 4, put("x", ok))},
-		message: `no order of the requests for key "a" explains that c1's get (request 1, at 0.001000s) read ` +
-			`"x"; while it was open, the key can only have been missing; nothing ran beside it`,
+		name:       "a put is read before it is made",
+		good:       []record.Operation{from(1, 1, 3, get("x")), from(2, 2, 4, put("x", ok))},
+		bad:        []record.Operation{from(1, 1, 2, get("x")), from(2, 3, 4, put("x", ok))},
 		returnedAt: 2,
 	},
 	{
@@ -135,11 +115,6 @@ var histories = []struct {
 			from(1, 1, 0, put("x", 0)), from(2, 2, 0, put("y", 0)), from(3, 3, 0, remove(0)),
 			from(4, 4, 0, put("z", 0)), from(5, 5, 0, remove(0)), from(6, 6, 7, get("w")),
 		},
-		message: `no order of the requests for key "a" explains that c6's get (request 6, at 0.006000s) read ` +
-			`"w"; while it was open, the key can only have been missing or "z" or "y" or "x"; ` +
-			`at the same time, c5's delete (request 5, at 0.005000s) had no known outcome, c4's put of ` +
-			`"z" (request 4, at 0.004000s) had no known outcome, c3's delete (request 3, at 0.003000s) had no known ` +
-			`outcome, c2's put of "y" (request 2, at 0.002000s) had no known outcome and 1 more`,
 		returnedAt: 7,
 	},
 }
@@ -195,13 +170,17 @@ func TestHistories(t *testing.T) {
 			}
 			bad := judgeHistory(h.bad)
 			want := Violation{
-				Check:   Linearizability,
-				Event:   h.returnedAt,
-				At:      vtime.Time(h.returnedAt) * vtime.Time(vtime.Millisecond),
-				Record:  record.Finished,
-				Message: h.message,
+				Check:  Linearizability,
+				Event:  h.returnedAt,
+				At:     vtime.Time(h.returnedAt) * vtime.Time(vtime.Millisecond),
+				Record: record.Finished,
 			}
-			if first := bad.First(); first == nil || *first != want {
+			first := bad.First()
+			if first == nil {
+				t.Fatal("the bad twin has no violation")
+			}
+			golden.Printf(t, "%s", first.Message)
+			if want.Message = first.Message; *first != want {
 				t.Errorf("violation\n%+v, want\n%+v", first, want)
 			}
 			if s := bad.Status(Linearizability); s != Violated {
@@ -241,7 +220,7 @@ func TestTheFirstImpossibleAnswerIsNamed(t *testing.T) {
 		from(2, 6, 7, get("y")), from(2, 9, 10, get("x")), from(2, 11, 12, put("z", ok)),
 	}
 	j := judgeHistory(operations)
-	if first := j.First(); first == nil || !strings.Contains(first.Message, `(request 6, at 0.006000s) read "y"`) {
+	if first := j.First(); first == nil || first.Event != 7 || !strings.Contains(first.Message, `"y"`) {
 		t.Errorf("%+v", first)
 	}
 }
@@ -258,7 +237,7 @@ func TestKeysAreJudgedApart(t *testing.T) {
 	}
 	mixed[0].Read, mixed[3].Read = "-", "-"
 	j := judgeHistory(mixed)
-	if first := j.First(); first == nil || !strings.Contains(first.Message, `key "a"`) {
+	if first := j.First(); first == nil || first.Event != 6 || !strings.Contains(first.Message, `"a"`) {
 		t.Errorf("%+v, want the violation of the first key", first)
 	}
 }

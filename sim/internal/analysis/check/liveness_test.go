@@ -1,9 +1,13 @@
 package check
 
 import (
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -28,8 +32,8 @@ func (s *story) wouldWin(id raft.ServerID) {
 	s.add(record.Record{Kind: record.BecamePreCandidate, Server: id})
 }
 
-// deadlock is what is told where nobody has moved at all.
-const deadlock = ": a deadlock, in which nobody has stood for election and nothing was committed"
+// stuckAtEnd is the site of every violation of Liveness.
+var stuckAtEnd = site{Liveness, record.Finished, raft.None}
 
 func (s *story) begs(client, operation uint32) {
 	s.add(record.Record{
@@ -97,8 +101,7 @@ var livenessVerdicts = []verdict{
 			s.isStuck()
 		},
 		fails: SetOf(Liveness),
-		first: "2.005s after it healed, nobody leads: a livelock of 4 elections, 0 of them won, terms 2 to 5, " +
-			"with n2 n3 as candidates",
+		first: stuckAtEnd,
 	},
 	{
 		name: "elections that are won come to an end too",
@@ -124,8 +127,7 @@ var livenessVerdicts = []verdict{
 			s.ends(record.Stuck, 0)
 		},
 		fails: SetOf(Liveness),
-		first: "2.057s after it healed, open are c1's get a (request 1) since 0.014000s: a livelock of " +
-			"4 elections, 4 of them won, terms 2 to 5, with n2 as candidates",
+		first: stuckAtEnd,
 	},
 	{
 		name: "work comes to an end",
@@ -139,8 +141,7 @@ var livenessVerdicts = []verdict{
 			s.ends(record.Stuck, 0)
 		},
 		fails: SetOf(Liveness),
-		first: "1.014s after it healed, open are c1's get a (request 1) since 0.014000s: it is still at " +
-			"work, and has last committed at 1.027000s",
+		first: stuckAtEnd,
 	},
 	{
 		name: "a leader answers the reads that it took, though their client has given up",
@@ -148,8 +149,7 @@ var livenessVerdicts = []verdict{
 		bad:  func(s *story) { s.readsInVain(); s.ends(record.Stuck, 0) },
 
 		fails: SetOf(Liveness),
-		first: "1.001s after it healed, n1 leads term 1, and has not answered 1 of the reads that it took: " +
-			"a deadlock, in which nobody has stood for election and nothing was committed",
+		first: stuckAtEnd,
 	},
 	{
 		name: "somebody stands for election",
@@ -164,7 +164,7 @@ var livenessVerdicts = []verdict{
 		bad: func(s *story) { s.begins(); s.follows(n1, 2); s.healsAll(); s.isStuck() },
 
 		fails: SetOf(Liveness),
-		first: "1.001s after it healed, nobody leads" + deadlock,
+		first: stuckAtEnd,
 	},
 	{
 		name: "who has stood stands again",
@@ -185,8 +185,7 @@ var livenessVerdicts = []verdict{
 			s.isStuck()
 		},
 		fails: SetOf(Liveness),
-		first: "1.002s after it healed, nobody leads: a deadlock, in which nobody has stood for " +
-			"election since 0.016000s and nothing was committed",
+		first: stuckAtEnd,
 	},
 	{
 		name: "a leader commits an entry of its term",
@@ -200,7 +199,7 @@ var livenessVerdicts = []verdict{
 			s.isStuck()
 		},
 		fails: SetOf(Liveness),
-		first: "1.004s after it healed, n2 leads term 2, but has committed nothing of it" + deadlock,
+		first: stuckAtEnd,
 	},
 	{
 		name: "the leader of the highest term counts",
@@ -212,7 +211,7 @@ var livenessVerdicts = []verdict{
 			s.isStuck()
 		},
 		fails: SetOf(Liveness),
-		first: "1.002s after it healed, n2 leads term 2, but has committed nothing of it" + deadlock,
+		first: stuckAtEnd,
 	},
 	{
 		name: "no leader of the core is not enough",
@@ -220,7 +219,7 @@ var livenessVerdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.heals(raft.SetOf(n2, n3), true); s.isStuck() },
 
 		fails: SetOf(Liveness),
-		first: "1.001s after it healed, nobody leads" + deadlock,
+		first: stuckAtEnd,
 	},
 	{
 		name: "no request stays open",
@@ -248,8 +247,7 @@ var livenessVerdicts = []verdict{
 			s.isStuck()
 		},
 		fails: SetOf(Liveness),
-		first: "1.002s after it healed, open are c3's get a (request 1) since 0.016000s, " +
-			"c1's get a (request 2) since 0.018000s" + deadlock,
+		first: stuckAtEnd,
 	},
 	{
 		name: "a world that says so is not believed",
@@ -257,7 +255,7 @@ var livenessVerdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.begs(1, 1); s.healsAll(); s.mends() },
 
 		fails: SetOf(Liveness),
-		first: "1ms after it healed, open are c1's get a (request 1) since 0.014000s",
+		first: stuckAtEnd,
 	},
 	{
 		name: "who has healed catches up",
@@ -270,8 +268,7 @@ var livenessVerdicts = []verdict{
 		bad: func(s *story) { s.twoCommitted(); s.healsAll(); s.applyBoth(n1, n2); s.isStuck() },
 
 		fails: SetOf(Liveness),
-		first: "1.008s after it healed, n1 has applied through entry 3, but n3 through entry 1" +
-			deadlock + " since 0.023000s",
+		first: stuckAtEnd,
 	},
 	{
 		name: "an outsider that cannot reach the core excuses nothing",
@@ -279,7 +276,7 @@ var livenessVerdicts = []verdict{
 		bad:  func(s *story) { s.outsider(true) },
 
 		fails: SetOf(Liveness),
-		first: "1.001s after it healed, nobody leads" + deadlock,
+		first: stuckAtEnd,
 	},
 }
 
@@ -291,19 +288,19 @@ func (s *story) outsider(cut bool) {
 }
 
 func TestMoreThanAFewOpenRequestsAreCounted(t *testing.T) {
-	j := judge(tell(func(s *story) {
+	records := tell(func(s *story) {
 		s.begins()
 		for client := range uint32(9) {
 			s.begs(9-client, 1)
 		}
 		s.healsAll()
 		s.isStuck()
-	}))
-	const want = "1.001s after it healed, open are c9's get a (request 1) since 0.014000s, " +
-		"c8's get a (request 1) since 0.015000s, c7's get a (request 1) since 0.016000s, " +
-		"c6's get a (request 1) since 0.017000s and 5 more" + deadlock
-	if first := j.First(); first == nil || first.Message != want {
-		t.Errorf("%+v, want %s", first, want)
+	})
+	j := judge(records)
+	wantFirst(t, j, records, stuckAtEnd)
+	named := regexp.MustCompile(`\bc\d\b`).FindAllString(j.liveness.missingAnswers(), -1)
+	if want := []string{"c9", "c8", "c7", "c6"}; !slices.Equal(named, want) {
+		t.Errorf("the message names %v, want the oldest requests, of %v", named, want)
 	}
 }
 
@@ -338,27 +335,20 @@ func TestExcuses(t *testing.T) {
 		reason    string
 		elections bool
 		tale      func(*story)
-		want      string // "" for a violation
+		want      Status
 	}{
-		{"the core has had its second", "", false, usurped(second/2, second, second/2), ""},
-		{"an outsider took of it", "", false, usurped(0, second+second/2, second/2),
-			"2.003s after it healed, nobody leads" + deadlock + "; not required here: n1 led for 1.501s, outside of " +
-				"what has healed: 502ms are left, of 1s"},
-		{"it rules to the end", "", false, func(s *story) { s.outsider(false) },
-			"1.001s after it healed, none of n2 n3 leads, but n1 does; not required here: n1 led for 1.001s, outside " +
-				"of what has healed: 0s are left, of 1s"},
+		{"the core has had its second", "", false, usurped(second/2, second, second/2), Violated},
+		{"an outsider took of it", "", false, usurped(0, second+second/2, second/2), Excused},
+		{"it rules to the end", "", false, func(s *story) { s.outsider(false) }, Excused},
 		{"and while it is paused it does not", "", false, func(s *story) {
 			s.begins()
 			s.heals(raft.SetOf(n2, n3), false)
 			s.pauses(n1)
 			s.isStuck()
-		}, ""},
-		{"the timers", "they are off", false, resting, "1.001s after it healed, nobody leads" + deadlock +
-			"; not required here: they are off"},
-		{"elections are in vain", "they are short", true, inVain,
-			"1.004s after it healed, nobody leads: a livelock of 3 elections, 0 of them won, terms 2 to 4, " +
-				"with n2 n3 as candidates; not required here: they are short"},
-		{"there are none", "they are short", true, resting, ""},
+		}, Violated},
+		{"the timers", "they are off", false, resting, Excused},
+		{"elections are in vain", "they are short", true, inVain, Excused},
+		{"there are none", "they are short", true, resting, Violated},
 		{"they ask whether they could win", "they are short", true, func(s *story) {
 			s.begins()
 			s.crashes(n1)
@@ -366,39 +356,42 @@ func TestExcuses(t *testing.T) {
 			s.waits(second)
 			s.wouldWin(n2)
 			s.ends(record.Stuck, 0)
-		}, "1.002s after it healed, nobody leads" + deadlock + ", though they ask whether they could win: " +
-			"n2; not required here: they are short"},
+		}, Excused},
 		{"they ask no more", "they are short", true, func(s *story) {
 			s.begins()
 			s.crashes(n1)
 			s.healsAll()
 			s.wouldWin(n2)
 			s.isStuck()
-		}, ""},
+		}, Violated},
 		{"somebody leads in peace", "they are short", true, func(s *story) {
 			s.begins()
 			s.begs(1, 1)
 			s.healsAll()
 			s.isStuck()
-		}, ""},
+		}, Violated},
 	} {
 		var j Checker
 		j.Reset(lemmas | unasked)
 		j.ExcuseLiveness(test.reason, test.elections)
 		observe(&j, tell(test.tale))
 		excuses := j.Excuses()
-		if test.want == "" {
+		if test.want == Violated {
 			if first := j.First(); first == nil || first.Check != Liveness || len(excuses) > 0 ||
 				j.Status(Liveness) != Violated {
 				t.Errorf("%s: %+v, excused %+v", test.name, first, excuses)
 			}
 			continue
 		}
-		if len(excuses) != 1 || excuses[0].Check != Liveness || excuses[0].Message != test.want ||
+		if len(excuses) != 1 || excuses[0].Check != Liveness ||
 			excuses[0].Record != record.Finished || j.First() != nil || j.Status(Liveness) != Excused {
-			t.Errorf("%s: excused %+v, want %s; %v %+v", test.name, excuses, test.want, j.Status(Liveness),
-				j.First())
+			t.Errorf("%s: excused %+v; %v %+v", test.name, excuses, j.Status(Liveness), j.First())
+			continue
 		}
+		if !strings.Contains(excuses[0].Message, test.reason) {
+			t.Errorf("%s: %q does not give the reason", test.name, excuses[0].Message)
+		}
+		golden.Printf(t, "%s\n\t%s", test.name, excuses[0].Message)
 		j.Reset(lemmas | unasked | SetOf(Liveness))
 		observe(&j, tell(test.tale))
 		if j.Excuses() != nil || j.Status(Liveness) != Off || j.First() != nil {
@@ -431,21 +424,20 @@ func TestOnlyALeaderThatWorksExcuses(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		tale func(*story)
-		want string // "" for an excuse
+		want site // zero for an excuse
 	}{
-		{"answered", leads(answer), ""},
-		{"with a wrong clock", leads(drift), ""},
-		{"unanswered", leads(record.Record{Kind: record.FaultEnded}),
-			"2.021s after it healed, none of n2 n3 leads, but n1 does, which no majority has answered since 0.014000s"},
+		{"answered", leads(answer), site{}},
+		{"with a wrong clock", leads(drift), site{}},
+		{"unanswered", leads(record.Record{Kind: record.FaultEnded}), stuckAtEnd},
 	} {
 		var j Checker
 		j.Reset(lemmas | unasked)
 		j.ExpectClocks(Clocks{MinElection: second})
-		observe(&j, tell(test.tale))
-		first := j.First()
-		if test.want == "" && (first != nil || len(j.Excuses()) != 1) ||
-			test.want != "" && (first == nil || first.Message != test.want) {
-			t.Errorf("%s: %+v, excused %+v", test.name, first, j.Excuses())
+		records := tell(test.tale)
+		observe(&j, records)
+		wantFirst(t, &j, records, test.want)
+		if test.want == (site{}) && len(j.Excuses()) != 1 {
+			t.Errorf("%s: excused %+v", test.name, j.Excuses())
 		}
 	}
 }
@@ -490,7 +482,7 @@ func TestFinishedIsForRunsThatDoNotHeal(t *testing.T) {
 
 // Pre-votes that come to nothing are no elections; who asks for them is named.
 func TestADeadlockNamesWhoAsks(t *testing.T) {
-	j := judge(tell(func(s *story) {
+	records := tell(func(s *story) {
 		s.starts(n1, n2, n3)
 		s.wouldWin(n1)
 		s.healsAll()
@@ -498,11 +490,11 @@ func TestADeadlockNamesWhoAsks(t *testing.T) {
 		s.wouldWin(n3)
 		s.follows(n3, 1)
 		s.isStuck()
-	}))
-	const want = "1.004s after it healed, nobody leads" + deadlock + ", " +
-		"though they ask whether they could win: n1 n2"
-	if first := j.First(); first == nil || first.Check != Liveness || first.Message != want {
-		t.Errorf("%+v, want %s", first, want)
+	})
+	j := judge(records)
+	wantFirst(t, j, records, stuckAtEnd)
+	if got, want := j.liveness.preCandidates, raft.SetOf(n1, n2); got != want {
+		t.Errorf("pre-candidates are %v, want %v", got, want)
 	}
 }
 

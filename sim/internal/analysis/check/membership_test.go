@@ -13,7 +13,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.starts(n4, n5); s.elects(n2, 2, 1, 1, n4, n5) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n2 leads term 2 with the votes of 1 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
 		name: "those who vote have on disk what is committed",
@@ -26,7 +26,7 @@ var membershipVerdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "who learns does not vote",
@@ -39,7 +39,7 @@ var membershipVerdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "on the way to others, the old voters decide too",
@@ -47,7 +47,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(joint, n1, n4, n5); s.commits(2, n1) },
 
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "and the new ones",
@@ -55,7 +55,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(joint, n1, n2, n3); s.commits(2, n1) },
 
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "a configuration counts for who has it, committed or not",
@@ -63,7 +63,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(joint, n1, n2); s.elects(n2, 2, 2, 1, n3) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n2 leads term 2 with the votes of 0 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
 		name: "a configuration that is dropped counts no more",
@@ -71,7 +71,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(joint, n1, n2); s.elects(n2, 3, 2, 1, n3) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n2 leads term 3 with the votes of 0 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n2},
 	},
 	{
 		name: "a snapshot's configuration counts",
@@ -79,7 +79,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.moves(); s.elects(n4, 2, 3, 1, n2, n3) },
 
 		fails: SetOf(ElectedByMajority),
-		first: "n4 leads term 2 with the votes of 1 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n4},
 	},
 	{
 		name: "a change waits until the leader has committed something of its own",
@@ -97,8 +97,7 @@ var membershipVerdicts = []verdict{
 			s.configures(3, joint, n2)
 		},
 		fails: SetOf(ChangeInTurn),
-		first: "n2 makes entry 3 of term 1 a configuration, but has committed nothing of term 2 " +
-			"yet",
+		first: site{ChangeInTurn, record.Written, n2},
 	},
 	{
 		name: "a change waits for the one before",
@@ -106,7 +105,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(joint, n1, n2, n5); s.configures(3, moved, n1) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n1 makes entry 3 of term 1 a configuration, but that of entry 2 is not committed",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		// Exemption: the joint one is committed in the step that appends the next, but told after it.
@@ -126,7 +125,7 @@ var membershipVerdicts = []verdict{
 			s.commits(2, n1)
 		},
 		fails: SetOf(ChangeInTurn),
-		first: "n1 makes entry 3 of term 1 a configuration, but that of entry 2 is not committed",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		// One server more or less is safe without a joint configuration (§4.1).
@@ -135,8 +134,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(moved, n1) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n1 leads the cluster from one configuration (n1 n2 n3 vote) to another " +
-			"(n1 n4 n5 vote), and each can decide without the other",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		name: "a change ends as it was begun",
@@ -148,8 +146,7 @@ var membershipVerdicts = []verdict{
 			s.configures(3, raft.Membership{Voters: raft.Servers(3)}, n1)
 		},
 		fails: SetOf(ChangeInTurn),
-		first: "n1 ends a change with a configuration (n1 n2 n3 vote) that is not the one to " +
-			"which it was on the way (n1 n4 n5 vote)",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		name: "a change leads to whom it was asked for",
@@ -157,8 +154,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.wants(n1, learners); s.joins(joint, n1) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n1 makes entry 2 of term 1 a configuration (n1 n2 n3 and n1 n4 n5 vote jointly), but " +
-			"was asked for another (n1 n2 n3 vote, n4 learns)",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		name: "who joins catches up before it votes",
@@ -166,8 +162,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.starts(n4, n5); s.keeps(1, 1, "", n4); s.joins(joint, n1) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n1 lets n5 vote, whose disk has never held entry 1, with which the leader " +
-			"began",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		name: "a leader commits what it steps down for",
@@ -175,8 +170,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.parts(); s.follows(n1, 1); s.commits(3, n1) },
 
 		fails: SetOf(CommitVerified, StateMachineSafety),
-		first: "n1 commits through entry 3, but its leader told it that 0 is committed, and " +
-			"verified its log through 0",
+		first: site{CommitVerified, record.Committed, n1},
 	},
 	{
 		name: "who leaves leads until that is committed, and no longer",
@@ -184,7 +178,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.parts(); s.commits(3, n1); s.keeps(4, 1, "x", n1) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n1 leads on, but is no voter of the cluster: n3 n4 n5 vote",
+		first: site{ChangeInTurn, record.Appended, n1},
 	},
 	{
 		// Exemption: nobody else may have the configuration yet, and so be elected (§4.2.2).
@@ -193,7 +187,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.parts(); s.commits(3, n1); s.stands(n1, 2) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n1 stands for election, but is no voter of the cluster: n3 n4 n5 vote",
+		first: site{ChangeInTurn, record.BecameCandidate, n1},
 	},
 	{
 		name: "who learns does not ask for votes",
@@ -201,8 +195,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(learners, n1, n2, n4); s.wonders(n4) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n4 asks whether it could win an election, but is no voter of the cluster: " +
-			"n1 n2 n3 vote, n4 learns",
+		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
 		// Exemption: by another configuration it may have a vote, and nobody win without it.
@@ -211,8 +204,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.learnsMore(); s.asks(n2, n4, 3, 1); s.wonders(n4) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n4 asks whether it could win an election, but is no voter of the cluster: " +
-			"n1 n2 n3 vote, n4 learns",
+		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
 		name: "that is good for one election",
@@ -220,8 +212,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.standsOnce(); s.wondersAnew(n4) },
 
 		fails: SetOf(ChangeInTurn),
-		first: "n4 asks whether it could win an election, but is no voter of the cluster: " +
-			"n1 n2 n3 vote, n4 learns",
+		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
 		name: "that is over when it hears of a leader",
@@ -234,8 +225,7 @@ var membershipVerdicts = []verdict{
 		},
 
 		fails: SetOf(ChangeInTurn),
-		first: "n4 asks whether it could win an election, but is no voter of the cluster: " +
-			"n1 n2 n3 vote, n4 learns",
+		first: site{ChangeInTurn, record.BecamePreCandidate, n4},
 	},
 	{
 		name: "who has left need not agree, and who has joined must",
@@ -243,7 +233,7 @@ var membershipVerdicts = []verdict{
 		bad:  func(s *story) { s.moves(); s.settles() },
 
 		fails: SetOf(Agreement),
-		first: "in the end n1 has applied through entry 3, but n5 through entry 0",
+		first: site{Agreement, record.Finished, raft.None},
 	},
 }
 

@@ -24,12 +24,12 @@ func (s *story) asksFor(
 // as it was.
 func TestAWrongAnswerIsExplained(t *testing.T) {
 	for _, test := range []struct {
-		name, want string
-		tale       func(*story)
+		name  string
+		named []string // the requests that the message must name
+		tale  func(*story)
 	}{
 		{
-			"a key that was put", `c2's get a (request 1) is answered key missing, but by the log its ` +
-				`entry 4 comes to ok "1": entry 3 (put a=1) had left the key so`,
+			"a key that was put", []string{"get a", "put a=1"},
 			func(s *story) {
 				s.asksFor(1, 1, record.Put, "b", "0", 2)
 				s.asksFor(1, 2, record.Put, "a", "1", 3)
@@ -38,8 +38,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"a key that was deleted", `c2's delete a (request 1) is answered ok, but by the log its ` +
-				`entry 5 comes to key missing: entry 3 (delete a) had left the key so`,
+			"a key that was deleted", []string{"delete a"},
 			func(s *story) {
 				s.asksFor(1, 1, record.Put, "a", "1", 2)
 				s.asksFor(1, 2, record.Delete, "a", "", 3)
@@ -49,16 +48,14 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"a key that was never there", `c2's delete a (request 1) is answered ok, but by the log its ` +
-				`entry 2 comes to key missing: no entry before had changed the key`,
+			"a key that was never there", []string{"delete a"},
 			func(s *story) {
 				gone := s.asksFor(2, 1, record.Delete, "a", "", 2)
 				s.answers(2, 1, 2, gone, record.OK, "")
 			},
 		},
 		{
-			"a put that was in vain", `c3's put a=3 is answered ok, but by the log its entry 4 comes to ` +
-				`key exists: entry 2 (put a=1) had left the key so`,
+			"a put that was in vain", []string{"put a=3", "put a=1"},
 			func(s *story) {
 				s.asksFor(1, 1, record.Put, "a", "1", 2)
 				s.asksFor(2, 1, record.Put, "a", "2", 3)
@@ -67,8 +64,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"an answer that is repeated", `c1's put k=y is answered ok, but by the log its entry 6 comes ` +
-				`to key exists as it did at entry 4: entry 3 (put k=z) had left the key so`,
+			"an answer that is repeated", []string{"put k=y", "put k=z"},
 			func(s *story) {
 				s.opensSession(1, 1, 2)
 				s.invokes(1, 2, "y", "k", 2, 1)
@@ -80,8 +76,7 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 			},
 		},
 		{
-			"what is not printable", `c1's put a\n=` + strings.Repeat("1", 37) + `... is answered key ` +
-				`exists, but by the log its entry 2 comes to ok: no entry before had changed the key`,
+			"what is not printable", []string{`a\n=` + strings.Repeat("1", 37) + "..."},
 			func(s *story) {
 				put := s.asksFor(1, 1, record.Put, "a\n", strings.Repeat("1", valueMax+1), 2)
 				s.answers(1, 1, 2, put, record.KeyExists, "")
@@ -89,9 +84,13 @@ func TestAWrongAnswerIsExplained(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			j := judge(tell(func(s *story) { s.begins(); test.tale(s) }))
-			if first := j.First(); first == nil || first.Message != test.want {
-				t.Errorf("the message is\n%+v, want\n%s", first, test.want)
+			records := tell(func(s *story) { s.begins(); test.tale(s) })
+			j := judge(records)
+			wantFirst(t, j, records, site{Acknowledged, record.Answered, n1})
+			for _, request := range test.named {
+				if first := j.First(); first != nil && !strings.Contains(first.Message, request) {
+					t.Errorf("%q does not name %s", first.Message, request)
+				}
 			}
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -24,10 +25,15 @@ type pictured struct {
 
 var pageData = regexp.MustCompile(`(?m)^\s*const data = (.*)$`)
 
-func pictureOf(t *testing.T, requests []record.Operation, omitted int) (page pictured) {
+func pictureOf(t *testing.T, requests []record.Operation, omitted int) pictured {
+	t.Helper()
+	return pageOf(t, &History{Requests: requests}, omitted)
+}
+
+func pageOf(t *testing.T, h *History, omitted int) (page pictured) {
 	t.Helper()
 	var text strings.Builder
-	if err := (&History{Requests: requests}).Picture(&text, omitted); err != nil {
+	if err := h.Picture(&text, omitted); err != nil {
 		t.Fatal(err)
 	}
 	data := pageData.FindStringSubmatch(text.String())
@@ -92,19 +98,20 @@ func TestPictureTellsWhatItLeavesOut(t *testing.T) {
 	for _, a := range page.Annotations {
 		told = append(told, a.Description)
 	}
-	if got := strings.Join(told, "; "); got != "put a=y: refused; 7 other requests are left out" {
-		t.Errorf("the page says %s", got)
+	if len(told) != 2 || !strings.Contains(told[0], "a=y") || !strings.Contains(told[1], "7") {
+		t.Errorf("annotations are %q, want the rejected put and the number of omitted requests", told)
 	}
+	golden.Printf(t, "%s", strings.Join(told, "\n"))
 }
 
 // TestPictureOfAPart: where an order would need more than the page has, it shows requests alone, and no false order.
 func TestPictureOfAPart(t *testing.T) {
 	h := History{isTorn: true, Requests: []record.Operation{from(1, 1, 2, remove(ok)), from(1, 3, 4, put("x", ok))}}
-	var text strings.Builder
-	if err := h.Picture(&text, 0); err != nil {
-		t.Fatal(err)
+	page := pageOf(t, &h, 0)
+	if _, ordered := page.longest(); ordered != 0 || len(page.Annotations) != 2 {
+		t.Errorf("page is %+v, want two annotations and no order", page)
 	}
-	if !strings.Contains(text.String(), "put a=x: ok") || strings.Contains(text.String(), `"Metadata"`) {
-		t.Errorf("%s", pageData.FindString(text.String()))
+	for _, a := range page.Annotations {
+		golden.Printf(t, "%s", a.Description)
 	}
 }

@@ -25,7 +25,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.beatsInVain(2*storyTimeout + 3) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
 		name: "an answer to an earlier leader does not count",
@@ -33,7 +33,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.beatsInVain(40); s.answersAs(0, n2); s.beatsInVain(40) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
 		name: "learners are no part of a majority",
@@ -41,7 +41,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.teaches(); s.answersAs(1, n4, n5); s.beatsInVain(40) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
 		name: "on the way to another configuration, it takes a majority of both",
@@ -49,7 +49,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.joins(joint, n1); s.takesTurns(n4, n5) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
 		// Exemption: those who have answered may have no vote in the new configuration.
@@ -58,7 +58,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.two(); s.beatsInVain(40); s.appends(n1, 2, 1, "x"); s.beatsInVain(40) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
 		// Exemption: a clock that is set back puts the check off, but not a heartbeat that is already due.
@@ -67,7 +67,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.jumps(n1); s.beatsInVain(90); s.checksQuorum(); s.beatsInVain(43) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 	{
 		name: "another server's clock does not matter",
@@ -75,7 +75,7 @@ var quorumVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.jumps(n2); s.beatsInVain(43) },
 
 		fails: SetOf(LeaderStepsDown),
-		first: "n1 leads term 1 on, but no majority of n1 n2 n3 has answered its last 43 heartbeats",
+		first: site{LeaderStepsDown, record.TimerFired, n1},
 	},
 }
 

@@ -28,8 +28,7 @@ var readVerdicts = []verdict{
 	{
 		name:  "a deposed leader reads what it has applied",
 		fails: SetOf(ReadCurrent),
-		first: "n1 answers c1's request 1 from its store through entry 1, but entry 2 had " +
-			"been committed when it took the request",
+		first: site{ReadCurrent, record.Answered, n1},
 		// The read was taken before entry 2 was committed: it need not see it.
 		good: func(s *story) {
 			s.opens()
@@ -49,8 +48,7 @@ var readVerdicts = []verdict{
 	{
 		name:  "a deposed leader takes a read",
 		fails: SetOf(ReadCurrent),
-		first: "n1 answers c1's request 1 from its store, but when it took the request n2 had " +
-			"been elected, in term 2",
+		first: site{ReadCurrent, record.Answered, n1},
 		// The client asks again, and again too late; but the first time it was early enough.
 		good: func(s *story) {
 			s.opens()
@@ -70,7 +68,7 @@ var readVerdicts = []verdict{
 	{
 		name:  "a server answers what it has not taken",
 		fails: SetOf(ReadCurrent),
-		first: "n2 answers c1's request 1 from its store, but has not taken it",
+		first: site{ReadCurrent, record.Answered, n2},
 		good: func(s *story) {
 			s.opens()
 			s.takesToRead(n1, 1, 1)
@@ -87,16 +85,14 @@ var readVerdicts = []verdict{
 	{
 		name:  "a server that may miss writes answers what never was",
 		fails: SetOf(StateMachineSafety),
-		first: "n2 answers c1's get a (request 2) from its store through entry 2 with key missing, but " +
-			"by the log it has to answer ok \"x\"",
-		good: func(s *story) { s.readsStale(1) }, // when the key was missing
-		bad:  func(s *story) { s.readsStale(2) },
+		first: site{StateMachineSafety, record.Answered, n2},
+		good:  func(s *story) { s.readsStale(1) }, // when the key was missing
+		bad:   func(s *story) { s.readsStale(2) },
 	},
 	{
 		name:  "a client hears another answer than was given",
 		fails: SetOf(Acknowledged),
-		first: "c1 is told ok \"x\" for its request 1, read after entry 1, " +
-			"but no server has answered that",
+		first: site{Acknowledged, record.Returned, n1},
 		good: func(s *story) {
 			s.opens()
 			s.takesToRead(n1, 1, 1)

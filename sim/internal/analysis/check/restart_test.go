@@ -1,5 +1,9 @@
 package check
 
+import (
+	"raftkv/sim/record"
+)
+
 // restartVerdicts are of disks that give back a snapshot.
 var restartVerdicts = []verdict{
 	{
@@ -17,8 +21,7 @@ var restartVerdicts = []verdict{
 			s.recovers(n1, 3, 1, "y")
 		},
 		fails: SetOf(Durability),
-		first: "n1 starts with no snapshot, but its disk had said that it held a snapshot through " +
-			"entry 3 of term 1",
+		first: site{Durability, record.Recovered, n1},
 	},
 	{
 		name: "a disk gives back the newest snapshot that it held",
@@ -28,8 +31,7 @@ var restartVerdicts = []verdict{
 			s.restartsWith(n1, snapshot{2, 1, 7}, slot{1, "y"})
 		},
 		fails: SetOf(Durability),
-		first: "n1 starts with a snapshot through entry 2 of term 1, but its disk had said that it " +
-			"held a snapshot through entry 3 of term 1",
+		first: site{Durability, record.Recovered, n1},
 	},
 	{
 		// Exemption: it crashed before it heard of the sync, or the sync was never done.
@@ -55,8 +57,7 @@ var restartVerdicts = []verdict{
 		},
 
 		fails: SetOf(Durability),
-		first: "n1 starts with a snapshot through entry 3 of term 1, but its disk had said that it " +
-			"held no snapshot",
+		first: site{Durability, record.BecameFollower, n1},
 	},
 	{
 		name: "a disk gives back what follows the snapshot",
@@ -74,7 +75,7 @@ var restartVerdicts = []verdict{
 			s.follows(n1, 2)
 		},
 		fails: SetOf(Durability),
-		first: "n1 starts without entry 4 of term 1, which its disk had said that it held",
+		first: site{Durability, record.BecameFollower, n1},
 	},
 	{
 		name: "a disk gives back some entries that the snapshot stands for",
@@ -82,7 +83,7 @@ var restartVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.compacts(n1, third, 1); s.trails("rot") },
 
 		fails: SetOf(LogMatching),
-		first: "n1 and n1 hold different entries 2 of term 1",
+		first: site{LogMatching, record.Recovered, n1},
 	},
 	{
 		name: "a disk gives back what a snapshot did away with, or the snapshot",
@@ -113,7 +114,7 @@ var restartVerdicts = []verdict{
 			s.recovers(n3, 4, 2, "b")
 		},
 		fails: SetOf(Durability),
-		first: "n3 starts without entry 2 of term 3, which its disk had said that it held",
+		first: site{Durability, record.Recovered, n3},
 	},
 	{
 		name: "before the first entry that a disk gives back there is nothing, or a snapshot",
@@ -132,7 +133,7 @@ var restartVerdicts = []verdict{
 			s.recovers(n1, 4, 1, "z")
 		},
 		fails: SetOf(Durability),
-		first: "n1 starts with a log from entry 4 on, and no snapshot",
+		first: site{Durability, record.Recovered, n1},
 	},
 }
 

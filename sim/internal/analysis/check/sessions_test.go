@@ -111,7 +111,7 @@ var sessionVerdicts = []verdict{
 		bad:  func(s *story) { s.begins(); s.refuses(n1, 1, 1) },
 
 		fails: SetOf(Sessions),
-		first: "n1 refuses c1's request 1 (), but it leads term 1",
+		first: site{Sessions, record.Refused, n1},
 	},
 	{
 		name: "a retry is carried out once",
@@ -130,7 +130,7 @@ var sessionVerdicts = []verdict{
 			s.does(4, "x", carriedOut)
 		},
 		fails: SetOf(Sessions),
-		first: "c1's put k=x is carried out twice: as entry 3, and by n1 as entry 4 too",
+		first: site{Sessions, record.Applied, n1},
 	},
 	{
 		name: "the first time is no repetition",
@@ -138,8 +138,7 @@ var sessionVerdicts = []verdict{
 		bad:  func(s *story) { s.inSession(); s.admits(1, 2, 3, "x"); s.does(3, "x", repeated) },
 
 		fails: SetOf(Sessions),
-		first: "n1 applies entry 3, c1's put k=x, and does nothing (done before: ok), " +
-			"but by the log it has to do it (ok)",
+		first: site{Sessions, record.Applied, n1},
 	},
 	{
 		name: "a session that is open is known",
@@ -147,8 +146,7 @@ var sessionVerdicts = []verdict{
 		bad:  func(s *story) { s.inSession(); s.admits(1, 2, 3, "x"); s.does(3, "x", refused) },
 
 		fails: SetOf(Sessions),
-		first: "n1 applies entry 3, c1's put k=x, and does nothing (no such session), " +
-			"but by the log it has to do it (ok)",
+		first: site{Sessions, record.Applied, n1},
 	},
 	{
 		name: "a session that is not is unknown",
@@ -165,8 +163,7 @@ var sessionVerdicts = []verdict{
 			s.does(2, "x", carriedOut)
 		},
 		fails: SetOf(Sessions),
-		first: "n1 applies entry 2, c1's put k=x, and does it (ok), " +
-			"but by the log it has to do nothing (no such session)",
+		first: site{Sessions, record.Applied, n1},
 	},
 	{
 		name: "what was given up is superseded",
@@ -185,8 +182,7 @@ var sessionVerdicts = []verdict{
 			s.does(4, "x", carriedOut)
 		},
 		fails: SetOf(Sessions),
-		first: "n1 applies entry 4, c1's put k=x, and does it (ok), " +
-			"but by the log it has to do nothing (superseded)",
+		first: site{Sessions, record.Applied, n1},
 	},
 	{
 		name: "what comes of a request is the store's affair, not the session's",
@@ -194,8 +190,7 @@ var sessionVerdicts = []verdict{
 		bad:  func(s *story) { s.keyTaken(); s.does(4, "z", carriedOut) },
 
 		fails: SetOf(StateMachineSafety),
-		first: `n1 applies entry 4 (put k=z) and answers ok, ` +
-			"but by the log it has to answer key exists",
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "what a request in a session reads is the store's affair",
@@ -203,7 +198,7 @@ var sessionVerdicts = []verdict{
 		bad:  func(s *story) { s.keyRead(); s.does(4, "g", reply{record.OK, "y", true}) },
 
 		fails: SetOf(StateMachineSafety),
-		first: `n1 applies entry 4 (get k) and answers ok "y", but by the log it has to answer ok "x"`,
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "what a repetition answers is the session's affair",
@@ -211,8 +206,7 @@ var sessionVerdicts = []verdict{
 		bad:  func(s *story) { s.keyRead(); s.rereads(); s.does(5, "g", reply{record.OK, "y", false}) },
 
 		fails: SetOf(Sessions),
-		first: `n1 applies entry 5, c1's get k (request 4), and does nothing (done before: ok "y"), ` +
-			`but by the log it has to do nothing (done before: ok "x")`,
+		first: site{Sessions, record.Applied, n1},
 	},
 	{
 		name: "what repeats a wrong answer of the store is no fault of the session's",
@@ -225,7 +219,7 @@ var sessionVerdicts = []verdict{
 		},
 
 		fails: SetOf(StateMachineSafety),
-		first: `n1 applies entry 4 (get k) and answers ok "y", but by the log it has to answer ok "x"`,
+		first: site{StateMachineSafety, record.Applied, n1},
 	},
 	{
 		name: "all answers to a request are one",
@@ -241,7 +235,7 @@ var sessionVerdicts = []verdict{
 			s.answers(1, 2, 9, "x", record.KeyExists, "")
 		},
 		fails: SetOf(Sessions),
-		first: "n1 answers key exists to c1's put k=x, but has also answered ok",
+		first: site{Sessions, record.Answered, n1},
 	},
 	{
 		name: "to open a session twice opens two",
@@ -258,8 +252,7 @@ var sessionVerdicts = []verdict{
 			s.returns(1, 1, 3, "open", record.NoSession)
 		},
 		fails: SetOf(Sessions),
-		first: "c1's new session (request 1) is answered no such session, " +
-			"but by the log its entry 3 comes to ok",
+		first: site{Sessions, record.Returned, n1},
 	},
 	{
 		name: "an answer is what the log makes of its entry",
@@ -280,8 +273,7 @@ var sessionVerdicts = []verdict{
 			s.answers(2, 1, 3, "y", record.OK, "")
 		},
 		fails: SetOf(Acknowledged),
-		first: "c2's put k=y is answered ok, but by the log its entry 3 comes to key exists: " +
-			"entry 2 (put k=x) had left the key so",
+		first: site{Acknowledged, record.Answered, n1},
 	},
 	{
 		name: "what is done is not told as refused",
@@ -298,8 +290,7 @@ var sessionVerdicts = []verdict{
 			s.returns(1, 2, 4, "z", record.NoSession)
 		},
 		fails: SetOf(Sessions),
-		first: "c1 is told that its put k=x never will be done (no such session), " +
-			"but entry 3 has done it",
+		first: site{Sessions, record.Returned, n1},
 	},
 	{
 		name: "what was told as refused is not done",
@@ -320,8 +311,7 @@ var sessionVerdicts = []verdict{
 			s.admits(1, 2, 4, "x")
 		},
 		fails: SetOf(Sessions),
-		first: "entry 4 carries out c1's put k=x, " +
-			"which had been told that it never would be done",
+		first: site{Sessions, record.Committed, n1},
 	},
 	{
 		name: "who was refused for good is in no log, session or not",
@@ -333,7 +323,7 @@ var sessionVerdicts = []verdict{
 			s.rejects(1, 2)
 		},
 		fails: SetOf(Acknowledged),
-		first: "c1 is told that its put k=x never will be done, but n1 had made an entry of it",
+		first: site{Acknowledged, record.Returned, raft.None},
 	},
 	{
 		name: "a server that refused takes it when it leads; outside of sessions it is asked once",
@@ -353,7 +343,7 @@ var sessionVerdicts = []verdict{
 			s.proposes(n2, 1, 2)
 		},
 		fails: SetOf(Acknowledged),
-		first: "n2 makes entry 0 of c1's put k=x, which it had refused",
+		first: site{Acknowledged, record.Proposed, n2},
 	},
 	{
 		name: "who took an attempt does not refuse it; it may refuse another copy",
@@ -368,7 +358,7 @@ var sessionVerdicts = []verdict{
 			s.last().Number = 2
 		},
 		fails: SetOf(Acknowledged),
-		first: "n1 refuses c1's put k=x (attempt 2), but it had made an entry of it",
+		first: site{Acknowledged, record.Refused, n1},
 	},
 	{
 		name: "who refused a copy makes no entry of it; it may of the original",
@@ -390,7 +380,7 @@ var sessionVerdicts = []verdict{
 			s.last().Count = 1
 		},
 		fails: SetOf(Acknowledged),
-		first: "n2 makes entry 0 of c1's put k=x, which it had refused",
+		first: site{Acknowledged, record.Proposed, n2},
 	},
 	{
 		name: "who took an attempt does not refuse it; another server may have been asked",
@@ -403,7 +393,7 @@ var sessionVerdicts = []verdict{
 			s.last().Number = 2
 		},
 		fails: SetOf(Acknowledged),
-		first: "n1 refuses c1's put k=x (attempt 2), but it had made an entry of it",
+		first: site{Acknowledged, record.Refused, n1},
 	},
 }
 
@@ -452,7 +442,7 @@ var validityVerdicts = []verdict{
 			s.admits(3, 1, 3, "w")
 		},
 		fails: SetOf(Validity),
-		first: "entry 3 of term 1 is committed, a command that no client has asked for",
+		first: site{Validity, record.Committed, n1},
 	},
 }
 

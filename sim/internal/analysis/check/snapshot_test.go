@@ -2,6 +2,7 @@ package check
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/record"
 )
 
 // snapshotVerdicts are of snapshots and of what takes their place on disks and in logs (§7).
@@ -12,7 +13,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.takes(n1, snapshot{3, 1, 9}) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n1 has a snapshot through entry 3 of term 1 with a different store than n1 had there",
+		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
 		name: "so does one that is installed",
@@ -20,7 +21,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.takesOver(n3, n1, snapshot{3, 1, 9}, false) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n3 has a snapshot through entry 3 of term 1 with a different store than n1 had there",
+		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
 		name: "and one that a disk gives back",
@@ -31,7 +32,7 @@ var snapshotVerdicts = []verdict{
 			s.restartsWith(n1, snapshot{3, 1, 9})
 		},
 		fails: SetOf(StateMachineSafety),
-		first: "n1 has a snapshot through entry 3 of term 1 with a different store than n1 had there",
+		first: site{StateMachineSafety, record.SnapshotRecovered, n1},
 	},
 	{
 		name: "a snapshot is of what was applied",
@@ -49,7 +50,7 @@ var snapshotVerdicts = []verdict{
 			s.takes(n1, snapshot{4, 1, 9})
 		},
 		fails: SetOf(StateMachineSafety),
-		first: "n1 takes a snapshot through entry 4, but it has applied only 3",
+		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
 		name: "a snapshot is of what somebody has applied",
@@ -61,7 +62,7 @@ var snapshotVerdicts = []verdict{
 			s.takesOver(n3, n1, snapshot{4, 1, 9}, false)
 		},
 		fails: SetOf(StateMachineSafety),
-		first: "n3 has a snapshot through entry 4 of term 1, which nobody has applied",
+		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
 		name: "a snapshot is of what is committed",
@@ -72,7 +73,7 @@ var snapshotVerdicts = []verdict{
 			s.installs(n3, n1, snapshot{4, 1, 9}, false)
 		},
 		fails: SetOf(StateMachineSafety),
-		first: "n3 has a snapshot through entry 4, but no leader has committed beyond 3",
+		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
 		name: "a snapshot is known by the term of its last entry, too",
@@ -80,8 +81,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.installs(n3, n1, snapshot{3, 2, 8}, false) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n3 has a snapshot through entry 3 of term 2, but entry 3 of term 1 is " +
-			"committed",
+		first: site{StateMachineSafety, record.SnapshotInstalled, n3},
 	},
 	{
 		name: "a snapshot holds the configuration",
@@ -89,8 +89,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.members.Voters = raft.Servers(2); s.takes(n1, third) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n1 has a snapshot through entry 3 of term 1 with a different configuration " +
-			"(n1 n2 vote) than there was (n1 n2 n3 vote)",
+		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
 		name: "a snapshot holds the configuration that the log has left the cluster with",
@@ -98,8 +97,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.learns(); s.takes(n1, learnt) },
 
 		fails: SetOf(StateMachineSafety),
-		first: "n1 has a snapshot through entry 2 of term 1 with a different configuration " +
-			"(n1 n2 n3 vote) than there was (n1 n2 n3 vote, n4 learns)",
+		first: site{StateMachineSafety, record.SnapshotTaken, n1},
 	},
 	{
 		name: "entries are dropped when the snapshot is on disk",
@@ -107,7 +105,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.takes(n1, third); s.puts(n1, third); s.drops(n1, 2) },
 
 		fails: SetOf(Durability),
-		first: "n1 drops the entries through 2 from its disk, which holds no snapshot",
+		first: site{Durability, record.Compacted, n1},
 	},
 	{
 		name: "entries are dropped that the snapshot stands for",
@@ -115,8 +113,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.keeps(4, 1, "z", n1); s.compacts(n1, third, 4) },
 
 		fails: SetOf(Durability),
-		first: "n1 drops the entries through 4 from its disk, which holds a snapshot through " +
-			"entry 3 of term 1",
+		first: site{Durability, record.Compacted, n1},
 	},
 	{
 		name: "a snapshot does not take a store back",
@@ -124,7 +121,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openThree(); s.takesOver(n2, n1, snapshot{2, 1, 7}, true) },
 
 		fails: SetOf(Monotonic),
-		first: "the commit index of n2 falls from 3 to 2 with a snapshot",
+		first: site{Monotonic, record.SnapshotInstalled, n2},
 	},
 	{
 		name: "a log that contradicts the snapshot goes with it",
@@ -132,8 +129,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.openRivals(); s.installs(n3, n1, rivals, true) },
 
 		fails: SetOf(LogMatching),
-		first: "n3 keeps its log after a snapshot through entry 3 of term 3, but the log does " +
-			"not hold that",
+		first: site{LogMatching, record.SnapshotInstalled, n3},
 	},
 	{
 		name: "a log that contradicts the snapshot goes from the disk",
@@ -144,8 +140,7 @@ var snapshotVerdicts = []verdict{
 			s.putsInstalled(n3, rivals, true)
 		},
 		fails: SetOf(Durability),
-		first: "n3 writes a snapshot through entry 3 of term 3 and keeps its log on disk, which " +
-			"does not hold that",
+		first: site{Durability, record.SnapshotWritten, n3},
 	},
 	{
 		name: "a log that agrees with the snapshot stays",
@@ -153,8 +148,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.behind(); s.takesOver(n3, n1, third, false) },
 
 		fails: SetOf(AppendAgrees),
-		first: "n3 drops entry 4 of term 1 for a snapshot through entry 3 of term 1, but its log " +
-			"holds that too",
+		first: site{AppendAgrees, record.SnapshotInstalled, n3},
 	},
 	{
 		name: "who has a snapshot has it on disk",
@@ -170,7 +164,7 @@ var snapshotVerdicts = []verdict{
 			s.confirms(n3, n1, 3, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n3 acknowledges entry 3 of term 1, but its disk never held it",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		// Exemption: the snapshot that came meanwhile is not durable yet, but the entries are.
@@ -188,7 +182,7 @@ var snapshotVerdicts = []verdict{
 			s.accepts(n3, n1, 1, 2, 1)
 		},
 		fails: SetOf(Durability),
-		first: "n3 acknowledges entry 2 of term 1, but its disk never held it",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name: "a snapshot counts as the entries that it stands for",
@@ -205,7 +199,7 @@ var snapshotVerdicts = []verdict{
 			s.commits(4, n1)
 		},
 		fails: SetOf(CommitDurable),
-		first: "n1 commits entry 4 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "who has a snapshot can lead",
@@ -221,7 +215,7 @@ var snapshotVerdicts = []verdict{
 			s.elects(n3, 2, 3, 1, n2) // so it says
 		},
 		fails: SetOf(LeaderCompleteness),
-		first: "n3 was elected in term 2 without entry 2 of term 1, which n1 had committed in term 1",
+		first: site{LeaderCompleteness, record.BecameLeader, n3},
 	},
 	{
 		name: "after a snapshot the next entry is applied",
@@ -229,7 +223,7 @@ var snapshotVerdicts = []verdict{
 		bad:  func(s *story) { s.goesOn(); s.applies(n3, 2, 1, "x", 7) },
 
 		fails: SetOf(Monotonic),
-		first: "n3 applies entry 2 after entry 3",
+		first: site{Monotonic, record.Applied, n3},
 	},
 }
 

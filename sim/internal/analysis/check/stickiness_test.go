@@ -14,7 +14,7 @@ var stickinessVerdicts = []verdict{
 		bad:  func(s *story) { s.asksForElection(); s.refusesVote(n3, n2) },
 
 		fails: SetOf(VoteLoyal),
-		first: "n3 refuses n2 its vote in term 2 although the leader has asked n2 to stand",
+		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
 		name: "it may be refused for another reason",
@@ -22,7 +22,7 @@ var stickinessVerdicts = []verdict{
 		bad:  func(s *story) { s.asksForElection(); s.refusesVote(n3, n2) },
 
 		fails: SetOf(VoteLoyal),
-		first: "n3 refuses n2 its vote in term 2 although the leader has asked n2 to stand",
+		first: site{VoteLoyal, record.Sent, n3},
 	},
 }
 
@@ -87,45 +87,44 @@ func TestStickiness(t *testing.T) {
 		s.stands(n2, 2)
 		s.voteOf(n3, n2, 2, 1, 1)
 	}
-	const wouldVote = "n3 would give its vote to n2 in term 2, but it hears from n1, which leads term 1"
-	const voted = "n3 votes for n2 in term 2, but it hears from n1, which leads term 1"
+	voted := site{VoteLoyal, record.Sent, n3}
 	for _, test := range []struct {
 		name          string
 		asked, voting raft.ServerSet
 		tale          func(*story)
-		want          string
+		want          site
 	}{
-		{"would vote", raft.SetOf(n3), 0, func(s *story) { hears(s); s.wouldVote(n3, n2) }, wouldVote},
-		{"need not refuse", raft.SetOf(n2), 0, func(s *story) { hears(s); s.wouldVote(n3, n2) }, ""},
+		{"would vote", raft.SetOf(n3), 0, func(s *story) { hears(s); s.wouldVote(n3, n2) }, voted},
+		{"need not refuse", raft.SetOf(n2), 0, func(s *story) { hears(s); s.wouldVote(n3, n2) }, site{}},
 		{"hears nothing", raft.SetOf(n3), 0, func(s *story) {
 			hears(s)
 			s.fires(n3, raft.MinElectionTimer)
 			s.wouldVote(n3, n2)
-		}, ""},
+		}, site{}},
 		{"said so before it heard, while its disk was busy", raft.SetOf(n3), 0, func(s *story) {
 			s.opens()
 			s.wouldVoteAs(record.Held, n3, n2)
 			s.hears(n3, n1, 1, 1, 1)
 			s.accepts(n3, n1, 1, 1, 1)
 			s.wouldVote(n3, n2)
-		}, ""},
+		}, site{}},
 		{"says so while it hears, and its disk is busy", raft.SetOf(n3), 0, func(s *story) {
 			hears(s)
 			s.wouldVoteAs(record.Held, n3, n2)
-		}, wouldVote},
-		{"would vote for the leader", raft.SetOf(n3), 0, func(s *story) { hears(s); s.wouldVote(n3, n1) }, ""},
+		}, site{VoteLoyal, record.Held, n3}},
+		{"would vote for the leader", raft.SetOf(n3), 0, func(s *story) { hears(s); s.wouldVote(n3, n1) }, site{}},
 		{"votes for the leader", 0, raft.SetOf(n3), func(s *story) {
 			hears(s)
 			s.stands(n1, 2)
 			s.voteOf(n3, n1, 2, 1, 1)
-		}, ""},
+		}, site{}},
 		{"has crashed", raft.SetOf(n3), 0, func(s *story) {
 			hears(s)
 			s.crashes(n3)
 			s.gives(n3, 1, n1, 1)
 			s.recovers(n3, 1, 1, "")
 			s.wouldVote(n3, n2)
-		}, ""},
+		}, site{}},
 		{"votes", 0, raft.SetOf(n3), func(s *story) { hears(s); votes(s) }, voted},
 		{"votes while the leader sends it a snapshot", 0, raft.SetOf(n3), func(s *story) {
 			s.opens()
@@ -137,29 +136,29 @@ func TestStickiness(t *testing.T) {
 			s.receivesChunk(n3, n1)
 			s.fires(n3, raft.MinElectionTimer)
 			votes(s)
-		}, ""},
+		}, site{}},
 		{"leads, and would vote", raft.SetOf(n1), 0, func(s *story) {
 			s.opens()
 			s.asksForPreVote(n2, n1)
 			s.wouldVote(n1, n2)
-		}, "n1 would give its vote to n2 in term 2, but it leads term 1 itself"},
+		}, site{VoteLoyal, record.Sent, n1}},
 		{"has led", raft.SetOf(n1), 0, func(s *story) {
 			s.opens()
 			s.enters(n1, 2, raft.None)
 			s.asksForPreVote(n2, n1)
 			s.wouldVote(n1, n2)
-		}, ""},
+		}, site{}},
 		{"leads, and votes", 0, raft.SetOf(n1), func(s *story) {
 			s.opens()
 			s.stands(n2, 2)
 			s.voteOf(n1, n2, 2, 1, 1)
-		}, "n1 votes for n2 in term 2, but it leads term 1 itself"},
-		{"votes, and need not refuse then", raft.SetOf(n3), 0, func(s *story) { hears(s); votes(s) }, ""},
+		}, site{VoteLoyal, record.Sent, n1}},
+		{"votes, and need not refuse then", raft.SetOf(n3), 0, func(s *story) { hears(s); votes(s) }, site{}},
 		{"votes as the leader wants", 0, raft.SetOf(n3), func(s *story) {
 			hears(s)
 			s.handsOver(n1, n2)
 			votes(s)
-		}, ""},
+		}, site{}},
 		{"votes, though the leader has asked for an earlier election", 0, raft.SetOf(n3), func(s *story) {
 			hears(s)
 			s.handsOver(n1, n2)
@@ -172,16 +171,15 @@ func TestStickiness(t *testing.T) {
 			s.handsOver(n1, n2)
 			s.stands(n2, 3)
 			s.voteOf(n3, n2, 3, 1, 1)
-		}, "n3 votes for n2 in term 3, but it hears from n1, which leads term 1"},
+		}, site{VoteLoyal, record.Sent, n3}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var j Checker
 			j.Reset(unasked.With(TransferCanWin))
 			j.ExpectStickiness(test.asked, test.voting)
-			observe(&j, tell(test.tale))
-			if got := j.firstMessage(); got != test.want {
-				t.Errorf("got %q, want %q", got, test.want)
-			}
+			records := tell(test.tale)
+			observe(&j, records)
+			wantFirst(t, &j, records, test.want)
 		})
 	}
 }

@@ -44,12 +44,11 @@ func TestThreadConfirmsRead(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		tale func(*story)
-		want string
+		want site
 	}{
-		{"after the read", func(s *story) { s.takesToRead(n1, 1, 1); answers(s) }, ""},
-		{"before the read", func(s *story) { answers(s); s.takesToRead(n1, 1, 1) }, "n1 answers c1's " +
-			"request 1 from its store, but cannot know that it still led: no majority of n1 n2 n3 " +
-			"has confirmed that in time"},
+		{"after the read", func(s *story) { s.takesToRead(n1, 1, 1); answers(s) }, site{}},
+		{"before the read", func(s *story) { answers(s); s.takesToRead(n1, 1, 1) },
+			site{ReadCurrent, record.Answered, n1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var j Checker
@@ -57,10 +56,9 @@ func TestThreadConfirmsRead(t *testing.T) {
 			j.AllowAnyRaft(false)
 			j.AllowThreads()
 			j.ExpectClocks(Clocks{MinElection: 50 * vtime.Millisecond})
-			observe(&j, tell(func(s *story) { s.opens(); test.tale(s); s.answersRead(n1, 1, 1, 1) }))
-			if got := j.firstMessage(); got != test.want {
-				t.Errorf("got %q, want %q", got, test.want)
-			}
+			records := tell(func(s *story) { s.opens(); test.tale(s); s.answersRead(n1, 1, 1, 1) })
+			observe(&j, records)
+			wantFirst(t, &j, records, test.want)
 		})
 	}
 }
@@ -155,7 +153,7 @@ var threadVerdicts = []verdict{
 		good:  func(s *story) { s.asksEarly(); s.persists(n1); s.leads(n1, 1) },
 		bad:   func(s *story) { s.asksEarly(); s.leads(n1, 1) },
 		fails: SetOf(ElectedByMajority),
-		first: "n1 leads term 1 with the votes of 1 of 3 servers",
+		first: site{ElectedByMajority, record.BecameLeader, n1},
 	},
 	{
 		name: "a vote is written in two steps, and given once",
@@ -175,7 +173,7 @@ var threadVerdicts = []verdict{
 			s.grants(n3, n2, 2)
 		},
 		fails: SetOf(VoteOnce),
-		first: "n3 votes for n2 in term 2, but has given that vote to n1",
+		first: site{VoteOnce, record.Sent, n3},
 	},
 	{
 		name: "what counts is the voter's log when it votes, whoever has asked since",
@@ -194,8 +192,7 @@ var threadVerdicts = []verdict{
 			s.grants(n3, n2, 2)
 		},
 		fails: SetOf(VoteUpToDate),
-		first: "n3 votes in term 2 for n2, whose log ends with entry 1 of term 1, but its own ends " +
-			"with entry 2 of term 1",
+		first: site{VoteUpToDate, record.Sent, n3},
 	},
 	{
 		name: "a vote may leave when its voter has written a later term, and has a longer log",
@@ -213,14 +210,14 @@ var threadVerdicts = []verdict{
 			s.grants(n3, n1, 2)
 		},
 		fails: SetOf(Durability),
-		first: "n3 votes for n1 in term 2, but its disk holds term 2 and a vote for n2",
+		first: site{Durability, record.Sent, n3},
 	},
 	{
 		name:  "what counts is whether it heard from a leader when it votes",
 		good:  func(s *story) { s.hearsRival(true) },
 		bad:   func(s *story) { s.hearsRival(false) },
 		fails: SetOf(VoteLoyal),
-		first: "n3 votes for n2 in term 1, but it hears from n1, which leads term 1",
+		first: site{VoteLoyal, record.Sent, n3},
 	},
 	{
 		name: "a term is current when the disk has it, and none is written after a later one",
@@ -237,22 +234,21 @@ var threadVerdicts = []verdict{
 			s.saves(n3, 1, n1)
 		},
 		fails: SetOf(Monotonic),
-		first: "n3 writes term 1 after term 2",
+		first: site{Monotonic, record.Written, n3},
 	},
 	{
 		name:  "a follower commits what an earlier leader has told it, when it has heard the next",
 		good:  func(s *story) { s.hearsNext(2) },
 		bad:   func(s *story) { s.hearsNext(1) },
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 0 is committed, and verified " +
-			"its log through 0",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name:  "a leader still counts answers when it has heard of the next",
 		good:  func(s *story) { s.countsLate(n1, n2) },
 		bad:   func(s *story) { s.countsLate(n1) },
 		fails: SetOf(CommitDurable, LeaderCompleteness),
-		first: "n1 commits entry 2 of term 1, but only 1 of 3 disks have held it",
+		first: site{CommitDurable, record.Committed, n1},
 	},
 	{
 		name: "what a follower refuses and yet holds was an earlier message",
@@ -269,8 +265,7 @@ var threadVerdicts = []verdict{
 			s.commits(2, n3)
 		},
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 2 is committed, and verified " +
-			"its log through 0",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name: "a follower may refuse an earlier message than the last",
@@ -288,23 +283,21 @@ var threadVerdicts = []verdict{
 			s.commits(2, n3)
 		},
 		fails: SetOf(CommitVerified),
-		first: "n3 commits through entry 2, but its leader told it that 2 is committed, and verified " +
-			"its log through 0",
+		first: site{CommitVerified, record.Committed, n3},
 	},
 	{
 		name:  "a leader may not have waited for a refusal, but hears of one of many",
 		good:  func(s *story) { s.refusesAgain(emptyMax) },
 		bad:   func(s *story) { s.refusesAgain(emptyMax + 1) },
 		fails: SetOf(AppendGoesOn),
-		first: "n1 sends n3 what follows entry 2, but n3 has refused what follows entry 2",
+		first: site{AppendGoesOn, record.Sent, n1},
 	},
 	{
 		name:  "a change may take one server after another",
 		good:  func(s *story) { s.swaps(n3, n4, n4) },
 		bad:   func(s *story) { s.swaps(n3, n4, n5) },
 		fails: SetOf(ChangeInTurn),
-		first: "n1 makes entry 2 of term 1 a configuration (n1 n2 n3 n5 vote), but was asked for " +
-			"another (n1 n2 n4 vote)",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		name: "a change may come when others have been refused",
@@ -322,8 +315,7 @@ var threadVerdicts = []verdict{
 			s.joins(learners, n1)
 		},
 		fails: SetOf(ChangeInTurn),
-		first: "n1 makes entry 2 of term 1 a configuration (n1 n2 n3 vote, n4 learns), but was asked " +
-			"for another (n1 n4 n5 vote)",
+		first: site{ChangeInTurn, record.Written, n1},
 	},
 	{
 		name: "a leader may refuse late what it was asked before its election, and nothing else",
@@ -341,7 +333,7 @@ var threadVerdicts = []verdict{
 			s.refuses(n1, 1, 1)
 		},
 		fails: SetOf(Sessions),
-		first: "n1 refuses c1's get a (request 1) (), but it leads term 1",
+		first: site{Sessions, record.Refused, n1},
 	},
 }
 

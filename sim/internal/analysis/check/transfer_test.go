@@ -13,7 +13,7 @@ var transferVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.teachesX(); s.handsOver(n1, n4) },
 
 		fails: SetOf(TransferCanWin),
-		first: "n1 tells n4 to start an election, which is no voter of the cluster: n1 n2 n3 vote, n4 learns",
+		first: site{TransferCanWin, record.Sent, n1},
 	},
 	{
 		name: "a successor has the whole log",
@@ -21,7 +21,7 @@ var transferVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.keeps(2, 1, "x", n1, n3); s.handsOver(n1, n2); s.stands(n2, 2) },
 
 		fails: SetOf(TransferCanWin),
-		first: "n1 tells n2 to start an election, which has not got entry 2 yet",
+		first: site{TransferCanWin, record.Sent, n1},
 	},
 	{
 		// Exemption: a leader that has left hands over to whoever has most.
@@ -36,7 +36,7 @@ var transferVerdicts = []verdict{
 		bad: func(s *story) { s.opens(); s.keeps(2, 1, "x", n1, n3); s.handsOver(n1, n2); s.stands(n2, 2) },
 
 		fails: SetOf(TransferCanWin),
-		first: "n1 tells n2 to start an election, which has not got entry 2 yet",
+		first: site{TransferCanWin, record.Sent, n1},
 	},
 	{
 		name: "a successor does not ask first",
@@ -44,7 +44,7 @@ var transferVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.handsOver(n1, n2); s.wonders(n2) },
 
 		fails: SetOf(TransferCanWin),
-		first: "n2 asks whether it could win an election, but its leader has told it to start one",
+		first: site{TransferCanWin, record.BecamePreCandidate, n2},
 	},
 	{
 		name: "nor does it wait",
@@ -52,7 +52,7 @@ var transferVerdicts = []verdict{
 		bad:  func(s *story) { s.opens(); s.handsOver(n1, n2); s.fires(n2, raft.ElectionTimer) },
 
 		fails: SetOf(TransferCanWin),
-		first: "n2 has not started an election, though its leader has told it to",
+		first: site{TransferCanWin, record.TimerFired, n2},
 	},
 	{
 		// Exemption: without its whole log a server must not stand, even if it has it again at once.
@@ -72,7 +72,7 @@ var transferVerdicts = []verdict{
 			s.fires(n2, raft.ElectionTimer)
 		},
 		fails: SetOf(TransferCanWin),
-		first: "n2 has not started an election, though its leader has told it to",
+		first: site{TransferCanWin, record.TimerFired, n2},
 	},
 }
 

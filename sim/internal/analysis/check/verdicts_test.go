@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
 
@@ -85,12 +86,29 @@ func (s *story) lateCommit(held string) {
 	s.commits(2, n1)
 }
 
-// firstMessage returns what the first violation says, "" if there is none.
-func (j *Checker) firstMessage() string {
-	if first := j.First(); first != nil {
-		return first.Message
+// A site identifies a violation by its check, and by the kind and server of the offending record.
+// The zero site means no violation.
+type site struct {
+	check  Check
+	kind   record.Kind
+	server raft.ServerID
+}
+
+// wantFirst checks the site of the first violation that j found in records, and adds its message to
+// the golden output.
+func wantFirst(t *testing.T, j *Checker, records []record.Record, want site) {
+	t.Helper()
+	var got site
+	first := j.First()
+	if first != nil {
+		i := slices.IndexFunc(records, func(r record.Record) bool { return r.At == first.At })
+		got = site{first.Check, first.Record, records[i].Server}
+		golden.Printf(t, "event %d, %v: %s", first.Event, first.Check, first.Message)
 	}
-	return ""
+	if got != want {
+		t.Errorf("first violation is at %v %v %v, want %v %v %v: %+v",
+			got.check, got.kind, got.server, want.check, want.kind, want.server, first)
+	}
 }
 
 func TestVerdicts(t *testing.T) {
@@ -104,14 +122,13 @@ func testVerdicts(t *testing.T, verdicts []verdict, judge func([]record.Record) 
 			if first := good.First(); first != nil {
 				t.Errorf("the good twin fails: %v: %s", first.Check, first.Message)
 			}
-			bad := judge(tell(v.bad))
+			records := tell(v.bad)
+			bad := judge(records)
 			if got := failedChecks(bad); got != v.fails {
 				t.Errorf("failed %v, want the checks %b (bits: %b)",
 					bad.Violations(), v.fails, got)
 			}
-			if first := bad.First(); first == nil || first.Message != v.first {
-				t.Errorf("the message is\n%+v, want\n%s", first, v.first)
-			}
+			wantFirst(t, bad, records, v.first)
 			for _, c := range Checks() {
 				if v.fails.Has(c) && bad.Status(c) != Violated {
 					t.Errorf("%v is %v, want violated", c, bad.Status(c))
@@ -156,7 +173,7 @@ func TestOnlyTheFirstViolationOfACheckIsKept(t *testing.T) {
 		s.leads(n2, 1)
 		s.leads(n3, 1)
 	}))
-	if got := j.Violations(); len(got) != 1 || got[0].Message != "n1 and n2 both lead term 1" {
+	if got := j.Violations(); len(got) != 1 || got[0].Check != ElectionSafety || got[0].Event != 5 {
 		t.Errorf("violations %+v", got)
 	}
 }

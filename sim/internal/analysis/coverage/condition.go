@@ -32,13 +32,26 @@ type ConditionError struct {
 	// it is something else.
 	Word  string
 	Among []string
+
+	cause errorCause
 }
+
+// A errorCause classifies a [ConditionError].
+type errorCause uint8
+
+const (
+	badSyntax errorCause = iota + 1
+	unknownMark
+	extraSubject // the mark concerns no server or client
+	badSubject
+	badNumber
+)
 
 // Error returns what is wrong.
 func (e *ConditionError) Error() string { return e.Wrong }
 
-func wrong(format string, args ...any) *ConditionError {
-	return &ConditionError{Wrong: fmt.Sprintf(format, args...)}
+func wrong(cause errorCause, format string, args ...any) *ConditionError {
+	return &ConditionError{Wrong: fmt.Sprintf(format, args...), cause: cause}
 }
 
 // ParseCondition reads a condition: a mark, whom it concerns, and which in order.
@@ -56,15 +69,16 @@ func ParseCondition(text string) (Condition, error) {
 	words := strings.Fields(before)
 	switch {
 	case len(words) == 0:
-		return Condition{}, wrong(`it names nothing, want for example "leader_elected #2"`)
+		return Condition{}, wrong(badSyntax,
+			`it names nothing, want for example "leader_elected #2"`)
 	case len(words) > 2:
-		return Condition{}, wrong(`%q is too much, want for example "persisted n3 #7"`,
+		return Condition{}, wrong(badSyntax, `%q is too much, want for example "persisted n3 #7"`,
 			words[2])
 	}
 	c := Condition{Nth: 1}
 	var known bool
 	if c.What, known = Named(words[0]); !known {
-		e := wrong("there is no mark %q, sim help marks tells them", words[0])
+		e := wrong(unknownMark, "there is no mark %q, sim help marks tells them", words[0])
 		e.Word, e.Among = words[0], Names(All())
 		return Condition{}, e
 	}
@@ -75,7 +89,7 @@ func ParseCondition(text string) (Condition, error) {
 	}
 	if numbered {
 		if c.Nth, known = parseNumber(number, NthMax); !known {
-			return Condition{}, wrong("%q is no number in order, want #1 to #%d",
+			return Condition{}, wrong(badNumber, "%q is no number in order, want #1 to #%d",
 				"#"+number, NthMax)
 		}
 	}
@@ -88,16 +102,16 @@ func (c *Condition) parseSubject(word string) error {
 	client, isClient := parseNumber(strings.TrimPrefix(word, "c"), 1<<32-1)
 	switch {
 	case of == nobody:
-		return wrong("%v concerns nobody, want it without %q", c.What, word)
+		return wrong(extraSubject, "%v concerns nobody, want it without %q", c.What, word)
 	case word[0] == 'n' && isServer:
 		c.Server = raft.ServerID(server)
 	case word[0] == 'c' && isClient && of == clients:
 		c.Client = client
 	case of == clients:
-		return wrong("%q is no server and no client, want n1 to n%d, or c1, c2, ...",
+		return wrong(badSubject, "%q is no server and no client, want n1 to n%d, or c1, c2, ...",
 			word, raft.MaxServers)
 	default:
-		return wrong("%q is no server, whom %v concerns, want n1 to n%d",
+		return wrong(badSubject, "%q is no server, whom %v concerns, want n1 to n%d",
 			word, c.What, raft.MaxServers)
 	}
 	return nil

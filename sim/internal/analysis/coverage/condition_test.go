@@ -4,12 +4,14 @@ import (
 	"errors"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
 
@@ -44,42 +46,48 @@ func TestConditionsAreRead(t *testing.T) {
 }
 
 func TestMistakesOfConditions(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                     `it names nothing, want for example "leader_elected #2"`,
-		" #2":                  `it names nothing, want for example "leader_elected #2"`,
-		"leader_electd #2":     `there is no mark "leader_electd", sim help marks tells them`,
-		"n3 persisted":         `there is no mark "n3", sim help marks tells them`,
-		"persisted n3 7":       `"7" is too much, want for example "persisted n3 #7"`,
-		"persisted n0":         `"n0" is no server, whom persisted concerns, want n1 to n63`,
-		"persisted n64":        `"n64" is no server, whom persisted concerns, want n1 to n63`,
-		"persisted n03":        `"n03" is no server, whom persisted concerns, want n1 to n63`,
-		"persisted c1":         `"c1" is no server, whom persisted concerns, want n1 to n63`,
-		"persisted 3":          `"3" is no server, whom persisted concerns, want n1 to n63`,
-		"persisted n":          `"n" is no server, whom persisted concerns, want n1 to n63`,
-		"persisted nn3":        `"nn3" is no server, whom persisted concerns, want n1 to n63`,
-		"returned c0":          `"c0" is no server and no client, want n1 to n63, or c1, c2, ...`,
-		"returned 3":           `"3" is no server and no client, want n1 to n63, or c1, c2, ...`,
-		"returned c4294967296": `"c4294967296" is no server and no client, want n1 to n63, or c1, c2, ...`,
-		"finished n1":          `finished concerns nobody, want it without "n1"`,
-		"split_vote #0":        `"#0" is no number in order, want #1 to #1000000000`,
-		"split_vote #01":       `"#01" is no number in order, want #1 to #1000000000`,
-		"split_vote #+1":       `"#+1" is no number in order, want #1 to #1000000000`,
-		"split_vote #":         `"#" is no number in order, want #1 to #1000000000`,
-		"split_vote # 1":       `"# 1" is no number in order, want #1 to #1000000000`,
-		"split_vote #1 #2":     `"#1 #2" is no number in order, want #1 to #1000000000`,
-		"split_vote #1000000001": `"#1000000001" is no number in order, ` +
-			`want #1 to #1000000000`,
+	for _, test := range []struct {
+		text   string
+		cause  errorCause
+		quoted string // the part of text that the message must quote
+	}{
+		{"", badSyntax, ""},
+		{" #2", badSyntax, ""},
+		{"leader_electd #2", unknownMark, "leader_electd"},
+		{"n3 persisted", unknownMark, "n3"},
+		{"persisted n3 7", badSyntax, "7"},
+		{"persisted n0", badSubject, "n0"},
+		{"persisted n64", badSubject, "n64"},
+		{"persisted n03", badSubject, "n03"},
+		{"persisted c1", badSubject, "c1"},
+		{"persisted 3", badSubject, "3"},
+		{"persisted n", badSubject, "n"},
+		{"persisted nn3", badSubject, "nn3"},
+		{"returned c0", badSubject, "c0"},
+		{"returned 3", badSubject, "3"},
+		{"returned c4294967296", badSubject, "c4294967296"},
+		{"finished n1", extraSubject, "n1"},
+		{"split_vote #0", badNumber, "#0"},
+		{"split_vote #01", badNumber, "#01"},
+		{"split_vote #+1", badNumber, "#+1"},
+		{"split_vote #", badNumber, "#"},
+		{"split_vote # 1", badNumber, "# 1"},
+		{"split_vote #1 #2", badNumber, "#1 #2"},
+		{"split_vote #1000000001", badNumber, "#1000000001"},
 	} {
-		c, err := ParseCondition(text)
+		c, err := ParseCondition(test.text)
+		golden.Error(t, strconv.Quote(test.text), err)
 		var wrong *ConditionError
-		if !errors.As(err, &wrong) || err.Error() != want || c != (Condition{}) {
-			t.Errorf("%q is %+v: %v, want %s", text, c, err, want)
+		if !errors.As(err, &wrong) || wrong.cause != test.cause || c != (Condition{}) {
+			t.Errorf("%q is %+v: %#v, want cause %d", test.text, c, err, test.cause)
 			continue
 		}
-		if unknown := strings.HasPrefix(want, "there is no mark"); unknown !=
-			(slices.Contains(wrong.Among, "split_vote") && strings.Contains(text, wrong.Word) &&
-				wrong.Word != "") {
-			t.Errorf("%q: perhaps %q of %d words was misspelt", text, wrong.Word, len(wrong.Among))
+		if test.quoted != "" && !strings.Contains(err.Error(), strconv.Quote(test.quoted)) {
+			t.Errorf("%q: %v does not quote %q", test.text, err, test.quoted)
+		}
+		suggests := slices.Contains(wrong.Among, "split_vote") && wrong.Word == test.quoted
+		if suggests != (test.cause == unknownMark) {
+			t.Errorf("%q: suggests %d words for %q", test.text, len(wrong.Among), wrong.Word)
 		}
 	}
 }
@@ -127,8 +135,8 @@ func TestThePatternIsThatOfTheGrammar(t *testing.T) {
 		if err == nil && !fits {
 			t.Fatalf("%q is read as %v, but does not fit", text, c)
 		}
-		if err != nil && fits && !strings.Contains(err.Error(), "there is no mark") &&
-			!strings.Contains(err.Error(), "is no server") && !strings.Contains(err.Error(), "no number") {
+		var wrong *ConditionError
+		if err != nil && fits && (!errors.As(err, &wrong) || wrong.cause == badSyntax || wrong.cause == extraSubject) {
 			t.Fatalf("%q fits, but: %v", text, err)
 		}
 	})

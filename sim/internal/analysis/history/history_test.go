@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // verdictOn returns what people are told of a history, on one line.
@@ -21,8 +25,24 @@ func verdictOn(data []byte) string {
 	return strings.Join(strings.Fields(told.String()), " ")
 }
 
+// verdictFor returns the verdict on a history that must be readable.
+func verdictFor(t *testing.T, data []byte) *Verdict {
+	t.Helper()
+	h, err := Read(data)
+	if err != nil {
+		t.Fatalf("%s: %v", data, err)
+	}
+	return h.Judge()
+}
+
+// numbersIn returns the decimal numbers in a message.
+func numbersIn(message string) []string { return regexp.MustCompile(`\d+`).FindAllString(message, -1) }
+
 // Each good history has an evil twin, in which one word is another.
-var twins = []struct{ name, history, good, evil, want string }{
+var twins = []struct {
+	name, history, good, evil string
+	line                      int // of the first response that the evil twin cannot explain
+}{
 	{
 		name: "own client",
 		history: `{"client":"ann","action":"write","key":"x","value":1,"invoked_ns":1000,"returned_ns":2000}
@@ -31,11 +51,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {"client":"ann","action":"cas","key":"x","expected":2,"value":3,"invoked_ns":6000,"returned_ns":7000}
 {"client":7,"action":"get","key":"x","read":"3","invoked_ns":6500,"returned_ns":8000}`,
 		good: `"read":"3"`, evil: `"read":"1"`,
-		want: `broken no order of the requests for key "x" explains that c7's get (line 5, at 6500 ns) read ` +
-			`"1"; while it was open, the key can only have been "3" or "2"; before it began, at last ann's ` +
-			`get (line 3, at 4000 ns) read "2"; ` +
-			`at the same time, ann's cas from "2" to "3" (line 4, at 6000 ns) succeeded, bob's ` +
-			`write of "2" (line 2, at 3000 ns) had no known outcome`,
+		line: 5,
 	},
 	{
 		name: "array, in any order",
@@ -43,14 +59,13 @@ var twins = []struct{ name, history, good, evil, want string }{
   {"action": "clear", "invoked_ns": 30, "returned_ns": 40},
   {"action": "put", "value": "x", "invoked_ns": 10, "returned_ns": 20}]`,
 		good: "null", evil: `"x"`,
-		want: `explains that a client's get (line 1, at 50 ns) read "x"; while it was open, the key can ` +
-			`only have been missing`,
+		line: 1,
 	},
 	{
 		name: "the same time may overlap",
 		history: `{"action":"write","value":1,"invoked_ns":0,"returned_ns":10}
 {"action":"get","read":null,"invoked_ns":10,"returned_ns":20}`,
-		good: `"invoked_ns":10`, evil: `"invoked_ns":11`, want: `found no key`,
+		good: `"invoked_ns":10`, evil: `"invoked_ns":11`, line: 2,
 	},
 	{
 		name: "register",
@@ -66,9 +81,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {:process 6, :type :invoke, :f :read, :value nil}
 {:process 6, :type :ok, :f :read, :value 4}`,
 		good: ":value 4}", evil: ":value 5}",
-		want: `no order of the requests explains that process 6's get (lines 10 and 11) read "5"; while it was open, ` +
-			`the key can only have been "4"; before it began, at last process 0's cas from "3" to "4" (lines 5 ` +
-			`and 7) succeeded; at the same time, process 1's write of "3" (lines 4 and 6) had no known outcome`,
+		line: 11,
 	},
 	{
 		name: "keys, in a vector, with tags",
@@ -77,7 +90,7 @@ var twins = []struct{ name, history, good, evil, want string }{
  #jepsen.history.Op{:index 2, :time 7000, :type :invoke, :process 0, :f :read, :value [9 nil]}
  #jepsen.history.Op{:index 3, :time 8000, :type :ok, :process 0, :f :read, :value [9 nil]}]`,
 		good: "[9 nil]}]", evil: `[9 "a"]}]`,
-		want: `for key "9" explains that process 0's get (lines 3 and 4, at 7000 ns) read "a"`,
+		line: 4,
 	},
 	{
 		name: "keys with versions, as a list",
@@ -87,7 +100,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {:process 0, :type :ok, :f :cas, :value [8 [2 [1 2]]]}
 {:process 0, :type :invoke, :f :read, :value [8 [nil nil]]}
 {:process 0, :type :ok, :f :read, :value [8 [2 2]]})`,
-		good: "[8 [2 2]]", evil: "[8 [2 1]]", want: `read "1"; while it was open, the key can only have been "2"`,
+		good: "[8 [2 2]]", evil: "[8 [2 1]]", line: 6,
 	},
 	{
 		name: "one number, spelt as others do, in a file of Python's with the times of day",
@@ -97,20 +110,19 @@ var twins = []struct{ name, history, good, evil, want string }{
  "invoked_ns":1700000000000000500,"returned_ns":1700000000000000600}
 {"action":"get","key":1.00,"read":90071992547409930E-1,"invoked_ns":1700000000000000700,"returned_ns":1.8e18}`,
 		good: "90071992547409930E-1", evil: "90071992547409920E-1",
-		want: `(line 5, at 1700000000000000700 ns) read "9007199254740992"; while it was open, the key can only have ` +
-			`been "9007199254740993"`,
+		line: 5,
 	},
 	{
 		name: "strings that look like one number",
 		history: `{"action":"set","value":"1.0","invoked_ns":1.0,"returned_ns":2}
 {"action":"get","read":"1.0","invoked_ns":3,"returned_ns":4}`,
-		good: `"read":"1.0"`, evil: `"read":"1"`, want: `read "1"; while it was open, the key can only have been "1.0"`,
+		good: `"read":"1.0"`, evil: `"read":"1"`, line: 2,
 	},
 	{
 		name: "halves of characters",
 		history: `{"action":"write","value":"\ud800","invoked_ns":1,"returned_ns":2}
 {"action":"get","read":"\uD800","invoked_ns":3,"returned_ns":4}`,
-		good: `\uD800`, evil: `\udfff`, want: `no request sets the key to`,
+		good: `\uD800`, evil: `\udfff`, line: 2,
 	},
 	{
 		name: "fields of others",
@@ -119,7 +131,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {"action":"get","outcome":"unknown","invoked_ns":3,"returned_ns":4,"reads":1,"error":"timeout"}
 {"action":"write","value":3,"invoked_ns":9,"ok":false}
 {"action":"write","value":1,"invoked_ns":5,"returned_ns":6,"error":"","err":null,"ok":true}`,
-		good: `"read":1,`, evil: `"read":2,`, want: `read "2"`,
+		good: `"read":1,`, evil: `"read":2,`, line: 2,
 	},
 	{
 		name: "Jepsen in JSON",
@@ -128,7 +140,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {"type":"ok","f":"write","process":1,"value":[7,[1,{"a":2.0}]],"time":7,"index":1},
 {"type":"invoke","f":"read","process":2.0,"value":[7.0,null],"time":8.0,"index":2},
 {"type":"ok","f":"read","process":2,"value":[7,[1.0,{"a":2}]],"time":9,"index":3}]`,
-		good: `{"a":2}`, evil: `{"a":3}`, want: `process 2's get (lines 4 and 5, at 8 ns) read`,
+		good: `{"a":2}`, evil: `{"a":3}`, line: 5,
 	},
 	{
 		name: "a lock, as in the tests of etcd",
@@ -143,8 +155,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {:type :ok, :f :acquire, :process 5, :time 378, :index 8}
 {:type :ok, :f :release, :process 3, :time 379, :index 9}`,
 		good: ":fail, :f :acquire", evil: ":ok, :f :acquire",
-		want: `explains that process 4's acquire (lines 5 and 6, at 374 ns) succeeded; while it was open, the lock ` +
-			`can only have been held by somebody; before it began, at last process 3's acquire (lines 3 and 4, `,
+		line: 6,
 	},
 	{
 		name: "a lock that knows its holder, as in the tests of Hazelcast",
@@ -157,8 +168,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {:type :invoke, :f :release, :process 6, :value "u4"}
 {:type :ok, :f :release, :process 6, :value {:client "n2", :fence 0, :uid "u4"}}`,
 		good: `"n1", :fence 0`, evil: `"n3", :fence 0`,
-		want: `process 0's release (lines 5 and 6) succeeded; while it was open, the lock can only have been ` +
-			`held by n1`,
+		line: 6,
 	},
 	{
 		name: "locks in lines of one's own",
@@ -168,8 +178,7 @@ var twins = []struct{ name, history, good, evil, want string }{
 {"client":"a","action":"release","key":"l","invoked_ns":5,"returned_ns":6}
 {"client":"b","action":"acquire","key":"l","invoked_ns":7,"returned_ns":8}`,
 		good: `"release","key":"l"`, evil: `"release","key":"m"`,
-		want: `for key "l" explains that b's acquire (line 5, at 7 ns) succeeded; while it was open, the lock can ` +
-			`only have been held by somebody`,
+		line: 5,
 	},
 }
 
@@ -178,14 +187,14 @@ func TestTwins(t *testing.T) {
 		if strings.Count(twin.history, twin.good) != 1 {
 			t.Errorf("%s: %s is not once in it", twin.name, twin.good)
 		}
-		if got := verdictOn([]byte(twin.history)); !strings.HasPrefix(got, "LINEARIZABLE: f requests") {
-			t.Errorf("%s: %s", twin.name, got)
+		if v := verdictFor(t, []byte(twin.history)); v.Status != Linearizable {
+			t.Errorf("%s: %s", twin.name, v.JSON())
 		}
-		evil := strings.Replace(twin.history, twin.good, twin.evil, 1)
-		got := verdictOn([]byte(evil))
-		if !strings.HasPrefix(got, "NOT LINEARIZABLE: f") || !strings.Contains(got, twin.want) {
-			t.Errorf("%s:\n%s\nwant\n%s", twin.name, got, twin.want)
+		evil := []byte(strings.Replace(twin.history, twin.good, twin.evil, 1))
+		if v := verdictFor(t, evil); v.Status != Violated || v.Unexplained[0].Line != twin.line {
+			t.Errorf("%s: want a violation in line %d: %s", twin.name, twin.line, v.JSON())
 		}
+		golden.Printf(t, "%s, with %s\n\t%s", twin.name, twin.evil, verdictOn(evil))
 	}
 }
 
@@ -199,16 +208,20 @@ func TestAsPeopleSaveThem(t *testing.T) {
 				"byte-order mark": []byte("\ufeff" + history), "Windows": []byte(windows),
 				"joined":      []byte("\ufeff" + strings.ReplaceAll(windows, "\n", "\n\ufeff")),
 				"UTF-16":      inUTF16("\ufeff"+windows, binary.LittleEndian),
-				"UTF-16, big": inUTF16(history, binary.BigEndian), "blank lines": []byte("\n\n" + history + "\n\n\n"),
+				"UTF-16, big": inUTF16(history, binary.BigEndian),
 			} {
-				got, want := verdictOn(data), want
-				if name == "blank lines" { // other numbers
-					got, _, _ = strings.Cut(got, "(line")
-					want, _, _ = strings.Cut(want, "(line")
-				}
-				if got != want {
+				if got := verdictOn(data); got != want {
 					t.Errorf("%s, %s:\n%s\nwant\n%s", twin.name, name, got, want)
 				}
+			}
+			// Blank lines change only the line numbers.
+			v, shifted := verdictFor(t, []byte(history)), verdictFor(t, []byte("\n\n"+history+"\n\n\n"))
+			isShifted := func(a, b jsonAnswer) bool {
+				return a.Key == b.Key && a.Client == b.Client && a.Line+2 == b.Line
+			}
+			if v.Status != shifted.Status || v.Requests != shifted.Requests ||
+				!slices.EqualFunc(v.Unexplained, shifted.Unexplained, isShifted) {
+				t.Errorf("%s, blank lines:\n%s\nwithout them:\n%s", twin.name, shifted.JSON(), v.JSON())
 			}
 		}
 	}
@@ -226,77 +239,95 @@ func TestMistakes(t *testing.T) {
 	const write = `{"action":"write","value":1,"invoked_ns":1,"returned_ns":2}` + "\n"
 	const op = "{:process 0, :type :invoke, :f :write, :value 1}\n"
 	const ended = `,"invoked_ns":1,"returned_ns":2}`
-	for _, test := range []struct{ text, want string }{
-		{"", "there are no requests in it"}, {"[]", "there are no requests in it"},
-		{"{}", "want a map with :process"},
-		{"{'action': 'get'}", `line 1: names want double quotes, as in {"client":"a",`},
-		{`{action: "get"}`, "names want double quotes"}, {"{“action”:“get”}", "names want double quotes"},
-		{"x", "it begins with neither { nor ["}, {"PK\x00\xff", "it is no text"},
-		{"0\t:invoke\t:r", "want the history.edn"},
-
-		{write + `{"action":"write"`, "line 2: it breaks off"},
-		{write + `{"action":"write",}`, "line 2: it is no JSON object: invalid character"},
-		{"[" + write, "the array has no end"},
-		{`{"action":"red"` + ended, `line 1: action = "red"`},
-		{`{"acton":"get"` + ended, `"acton" is no field, did you mean "action"?`},
-		{`{"keys":1,"action":"get"` + ended, `"keys" is no field, did you mean "key"?`},
-		{`{"action":"get","Read":1` + ended, `"Read" is no field, did you mean "read"?`},
-		{`{"action":"get","read":2,"read":1` + ended, `line 1: "read" is there twice`},
-		{`{"client":"a","op":"get","start":0,"end":10}`, `action is missing, want fields as in {"client":"a",`},
-		{`{"action":"get","start":0,"end":10}`, `invoked_ns is missing, the time of the request, want fields as in {`},
-		{write + `[1]`, "line 2: it is no JSON object"},
-		{`{"action":"get","value":1` + ended, "what a get has read is in read"},
-		{`{"action":"get"` + ended, "line 1: read is missing, the value that was found: null if there was no key"},
-		{`{"action":"write","value":1,"error":"timeout"` + ended, `error = timeout, but returned_ns says that there`},
-		{`{"action":"write","value":1,"ok":false` + ended, "ok = false, but returned_ns says that there was an answer"},
-		{`{"action":"write","value":null` + ended, "value = null"},
-		{`{"action":"write","value":[1]` + ended, "value is no string, number or boolean"},
-		{`{"action":"cas","value":1` + ended, "expected is missing"},
-		{`{"action":"write","value":1,"invoked_ns":1}`, "no request in it was answered"},
-		{`{"action":"get","read":1,"returned_ns":1}`, "invoked_ns is missing"},
-		{`{"action":"get","read":1,"invoked_ns":1.5}`, "invoked_ns = 1.5, want a whole number"},
-		{`{"action":"get","read":1,"invoked_ns":5,"returned_ns":4}`, "returned before it was made"},
-		{`{"action":"get","outcome":"ok","invoked_ns":1}`, "returned_ns is missing"},
-		{`{"action":"get","outcome":"key exists"` + ended, "which no get has"},
-		{`{"action":"get","outcome":"failed"` + ended, `outcome = "failed", want ok, key exists,`},
-		{`{"format":"raftkv-trace","version":3}`, "history.jsonl"},
-		{`{"format":"raftkv-history","version":9}`, "version = 9 is newer"},
-		{`{"format":"raftkv-history","version":1,"operations":2}` + write, "operations = 2, but there are 1"},
-
-		{op + op, "line 2: process 0 begins an operation, but has not ended that of line 1"},
-		{`[{"process":0,"type":"Invoke","f":"read"}]`, "line 1: :type :Invoke, want :invoke, :ok, :fail or :info"},
-		{"{:process 0, :type :ok, :f :read}", "process 0 ends an operation that it has not begun"},
-		{op + "{:process 0, :type :done, :f :write}", "line 2: :type :done, want"},
-		{op + "{:process 0, :type :ok, :f :write, :value 2}", "line 2: :value 2, but line 1 asks for 1"},
-		{"{:process 0, :type :invoke, :f :txn}", "line 1: :f :txn is a transaction, which Elle judges"},
-		{"{:process 0, :type :invoke, :f :enqueue, :value 1}", "is for a queue; only registers and locks are judged"},
-		{"{:process 0, :type :invoke, :f :cas, :value 1}", "want [old new]"},
+	for _, test := range []struct {
+		text  string
+		line  int      // that the message starts with; 0 if it concerns the whole file
+		names []string // that the message must contain
+	}{
+		{"", 0, nil},
+		{"[]", 0, nil},
+		{"{}", 1, nil},
+		{"{'action': 'get'}", 1, nil},
+		{`{action: "get"}`, 1, nil},
+		{"{“action”:“get”}", 1, nil},
+		{"x", 1, nil},
+		{"PK\x00\xff", 0, nil},
+		{"0\t:invoke\t:r", 0, []string{"history.edn"}},
+		{write + `{"action":"write"`, 2, nil},
+		{write + `{"action":"write",}`, 2, nil},
+		{"[" + write, 1, nil},
+		{`{"action":"red"` + ended, 1, []string{`"red"`}},
+		{`{"acton":"get"` + ended, 1, []string{`"acton"`, `"action"`}},
+		{`{"keys":1,"action":"get"` + ended, 1, []string{`"keys"`, `"key"`}},
+		{`{"action":"get","Read":1` + ended, 1, []string{`"Read"`, `"read"`}},
+		{`{"action":"get","read":2,"read":1` + ended, 1, []string{`"read"`}},
+		{`{"client":"a","op":"get","start":0,"end":10}`, 1, nil},
+		{`{"action":"get","start":0,"end":10}`, 1, nil},
+		{write + `[1]`, 2, nil},
+		{`{"action":"get","value":1` + ended, 1, nil},
+		{`{"action":"get"` + ended, 1, nil},
+		{`{"action":"write","value":1,"error":"timeout"` + ended, 1, []string{"timeout"}},
+		{`{"action":"write","value":1,"ok":false` + ended, 1, nil},
+		{`{"action":"write","value":null` + ended, 1, nil},
+		{`{"action":"write","value":[1]` + ended, 1, nil},
+		{`{"action":"cas","value":1` + ended, 1, nil},
+		{`{"action":"write","value":1,"invoked_ns":1}`, 0, nil},
+		{`{"action":"get","read":1,"returned_ns":1}`, 1, nil},
+		{`{"action":"get","read":1,"invoked_ns":1.5}`, 1, []string{"1.5"}},
+		{`{"action":"get","read":1,"invoked_ns":5,"returned_ns":4}`, 1, nil},
+		{`{"action":"get","outcome":"ok","invoked_ns":1}`, 1, nil},
+		{`{"action":"get","outcome":"key exists"` + ended, 1, nil},
+		{`{"action":"get","outcome":"failed"` + ended, 1, []string{`"failed"`, "key exists"}},
+		{`{"format":"raftkv-trace","version":3}`, 1, []string{"history.jsonl"}},
+		{`{"format":"raftkv-history","version":9}`, 1, []string{"9"}},
+		{`{"format":"raftkv-history","version":1,"operations":2}` + write, 1, nil},
+		{op + op, 2, nil},
+		{`[{"process":0,"type":"Invoke","f":"read"}]`, 1, []string{"Invoke"}},
+		{"{:process 0, :type :ok, :f :read}", 1, nil},
+		{op + "{:process 0, :type :done, :f :write}", 2, []string{"done"}},
+		{op + "{:process 0, :type :ok, :f :write, :value 2}", 2, nil},
+		{"{:process 0, :type :invoke, :f :txn}", 1, []string{"txn"}},
+		{"{:process 0, :type :invoke, :f :enqueue, :value 1}", 1, nil},
+		{"{:process 0, :type :invoke, :f :cas, :value 1}", 1, nil},
 		{"{:process 0, :type :invoke, :f :acquire}\n{:process 0, :type :ok, :f :acquire, :value {:client 1 :fence 0}}",
-			"line 2: an :acquire without a :fence is for a semaphore"},
-		{"{:process 0, :type :invoke, :f :read, :f :write}", `line 1: "f" is there twice`},
-		{op + "{:process 0, :type", "line 2: } is missing"},
+			2, nil},
+		{"{:process 0, :type :invoke, :f :read, :f :write}", 1, []string{`"f"`}},
+		{op + "{:process 0, :type", 2, nil},
 		{"{:process 0, :type :invoke, :f :read, :value [1 nil]}\n{:process 0, :type :ok, :f :read, :value 3}",
-			"line 2: :value 3, want one like that of line 1, [1 nil]"},
+			2, []string{"[1 nil]"}},
 	} {
-		if got := verdictOn([]byte(test.text)); !strings.Contains(got, test.want) {
-			t.Errorf("%s\nis told %s\nwant    %s", test.text, got, test.want)
+		_, err := Read([]byte(test.text))
+		golden.Error(t, test.text, err)
+		numbers := numbersIn(err.Error())
+		if test.line != 0 && (numbers == nil || numbers[0] != strconv.Itoa(test.line)) {
+			t.Errorf("%s: %v, want line %d", test.text, err, test.line)
+		}
+		for _, name := range test.names {
+			if !strings.Contains(err.Error(), name) {
+				t.Errorf("%s: %v does not name %s", test.text, err, name)
+			}
 		}
 	}
 }
 
 // TestOneLine: the number of the line says nothing of a file that has only one.
 func TestOneLine(t *testing.T) {
-	for _, test := range []struct{ text, want string }{
+	for _, test := range []struct {
+		text string
+		want []string // the numbers that locate the second request
+	}{
 		{`[{"action":"set","value":1,"invoked_ns":1,"returned_ns":2},` +
 			`{"action":"get","read":3,"invoked_ns":5,"returned_ns":6}]`,
-			"a client's get (request 2, at 5 ns)"},
+			[]string{"2", "5"}},
 		{`[{:process 0 :type :invoke :f :write :value 1} {:process 0 :type :ok :f :write}` +
 			`{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 3}]`,
-			"process 0's get (request 2)"},
+			[]string{"2"}},
 	} {
-		if got := verdictOn([]byte(test.text)); !strings.Contains(got, test.want) {
-			t.Errorf("%s, want %s", got, test.want)
+		v := verdictFor(t, []byte(test.text))
+		if _, place := v.history.Words(v.broken[0].Answer); !slices.Equal(numbersIn(place), test.want) {
+			t.Errorf("%s: the request is at %q, want the numbers %v", test.text, place, test.want)
 		}
+		golden.Printf(t, "%s\n\t%s", test.text, v.Unexplained[0].Message)
 	}
 }
 
@@ -307,22 +338,25 @@ func TestHints(t *testing.T) {
 		at += 2
 		return fmt.Sprintf(`{%s,"invoked_ns":%d,"returned_ns":%d}`, fields, at, at+1)
 	}
-	for fields, want := range map[string]string{
-		`"action":"put","value":2`:   "what overwrites it is a write",
-		`"action":"get","read":2`:    `no request sets the key to "2"; if keys held it before the first request`,
-		`"action":"get","read":null`: "requests 2, of 1 client for 1 key: 2 answered",
+	put := request(`"action":"put","value":1`)
+	seen := make(map[string]bool)
+	for _, test := range []struct {
+		text    string
+		hasHint bool
+	}{
+		{put + request(`"action":"put","value":2`), true},
+		{put + request(`"action":"get","read":2`), true},
+		{put + request(`"action":"get","read":null`), false},
+		{request(`"action":"acquire"`) + request(`"action":"acquire"`), true},
+		{request(`"action":"delete"`), true},
 	} {
-		text := request(`"action":"put","value":1`) + request(fields)
-		if got := verdictOn([]byte(text)); !strings.Contains(got, want) {
-			t.Errorf("%s\nwant %s", got, want)
+		v, printed := verdictFor(t, []byte(test.text)), verdictOn([]byte(test.text))
+		hint := v.hint(v.broken[0].Answer)
+		if (hint != "") != test.hasHint || seen[hint] || !strings.Contains(printed, hint) {
+			t.Errorf("%s: hint %q is missing, unexpected, repeated, or not printed in %q", test.text, hint, printed)
 		}
-	}
-	twice := request(`"action":"acquire"`) + request(`"action":"acquire"`)
-	if got := verdictOn([]byte(twice)); !strings.Contains(got, "had the lock already") {
-		t.Error(got)
-	}
-	if got := verdictOn([]byte(request(`"action":"delete"`))); !strings.Contains(got, "is a clear") {
-		t.Error(got)
+		seen[hint] = true
+		golden.Printf(t, "%s\n\t%s", test.text, printed)
 	}
 }
 
@@ -349,8 +383,8 @@ func TestOneValue(t *testing.T) {
 {:process 0, :type :invoke, :f :read, :value ["x" nil]} {:process 0, :type :ok, :f :read, :value ["x" %s]}
 {:process 0, :type :invoke, :f :write, :value ["price" %s]} {:process 0, :type :ok, :f :write}`,
 			} {
-				got := verdictOn(fmt.Appendf(nil, format, test.a, test.b, other))
-				if strings.HasPrefix(got, "LINEARIZABLE") != test.same {
+				got := verdictFor(t, fmt.Appendf(nil, format, test.a, test.b, other)).Status
+				if (got == Linearizable) != test.same {
 					t.Errorf("%s: %s and %s, beside %s: %s", notation, test.a, test.b, other, got)
 				}
 			}
@@ -376,33 +410,42 @@ func TestStartWith(t *testing.T) {
 	}
 }
 
-// pictured returns how many requests the page of a verdict shows, and whether it has all these words.
-func pictured(t *testing.T, data []byte, words ...string) (shown int, all bool) {
+// pictured returns the HTML report of a verdict and the descriptions of the requests that it shows.
+func pictured(t *testing.T, v *Verdict) (page string, shown []string) {
 	t.Helper()
-	h, err := Read(data)
-	if err != nil {
+	var b strings.Builder
+	if err := v.Picture(&b); err != nil {
 		t.Fatal(err)
 	}
-	var page bytes.Buffer
-	if err := h.Judge().Picture(&page); err != nil {
-		t.Fatal(err)
+	request := regexp.MustCompile(`"Description":"((?:[^"\\]|\\.)*)","Metadata":`)
+	for _, match := range request.FindAllStringSubmatch(b.String(), -1) {
+		shown = append(shown, match[1])
 	}
-	all = true
-	for _, word := range words {
-		all = all && strings.Contains(page.String(), word)
-	}
-	return strings.Count(page.String(), `"Metadata":`), all
+	return b.String(), shown
 }
 
 // TestPictureNamesClients: each row has the name that the file has, and a register without a key none.
 func TestPictureNamesClients(t *testing.T) {
 	const history = `{:process 2, :type :invoke, :f :write, :value 1} {:process 2, :type :ok, :f :write}
 {:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 1}`
-	if _, all := pictured(t, []byte(history), `const clients = ["process 2","process 0"]`, `{"ClientId":0,`,
-		`const tag = i < realClients ? clients[i] : `, `text.textContent = i < realClients ? clients[i] : `,
-		`"write 1: ok, process 2`, `"get: \"1\", process 0`); !all {
-		t.Error("the page does not say who did what")
+	v := verdictFor(t, []byte(history))
+	page, shown := pictured(t, v)
+	clients := v.history.clients
+	if got := numbersIn(strings.Join(clients, " ")); !slices.Equal(got, []string{"2", "0"}) {
+		t.Fatalf("clients are %q, want processes 2 and 0", clients)
 	}
+	for _, code := range []string{
+		fmt.Sprintf(`const clients = [%q,%q]`, clients[0], clients[1]), `{"ClientId":0,`,
+		`const tag = i < realClients ? clients[i] : `, `text.textContent = i < realClients ? clients[i] : `,
+	} {
+		if !strings.Contains(page, code) {
+			t.Errorf("the page lacks %s", code)
+		}
+	}
+	if len(shown) != 2 || !strings.Contains(shown[0], clients[0]) || !strings.Contains(shown[1], clients[1]) {
+		t.Errorf("the page shows %q, want one request of each of %q", shown, clients)
+	}
+	golden.Printf(t, "%s", strings.Join(shown, "\n"))
 }
 
 // TestPictureExplains: it shows who wrote the stale value, who overwrote it, and little else of thousands of requests.
@@ -426,10 +469,16 @@ func TestPictureExplains(t *testing.T) {
 			add("d", fmt.Sprintf(`"action":"get","read":%d`, i))
 		}
 		add("b", `"action":"get","read":"stale"`)
-		shown, all := pictured(t, []byte(history.String()), "write x=stale: ok, a, line 1",
-			"write x=fresh: ok, a, line 2", `get x: \"stale\", b, line`)
-		if !all || shown < min(3+2*between, 5) || shown > 10 {
-			t.Errorf("%d requests, of which the page shows %d, all that matter: %t", 3+2*between, shown, all)
+		_, shown := pictured(t, verdictFor(t, []byte(history.String())))
+		if len(shown) < min(3+2*between, 5) || len(shown) > 10 {
+			t.Errorf("the page shows %d of %d requests", len(shown), 3+2*between)
+		}
+		for _, value := range []string{"x=stale", "x=fresh", `\"stale\"`} {
+			i := slices.IndexFunc(shown, func(request string) bool { return strings.Contains(request, value) })
+			if i < 0 {
+				t.Fatalf("the page shows %q, without %s", shown, value)
+			}
+			golden.Printf(t, "%d requests: %s", 3+2*between, shown[i])
 		}
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -213,8 +213,8 @@ func TestOmittedRequests(t *testing.T) {
 	if err := trace.WriteHistory(&b, trace.Header{Nodes: 1}, saw, 7); err != nil {
 		t.Fatal(err)
 	}
-	want := "UNDECIDED: f undecided 7 earlier requests are left out, so nobody knows what the keys held requests 1"
-	if got := verdictOn(b.Bytes()); !strings.HasPrefix(got, want) {
-		t.Errorf("%s", got)
+	if v := verdictFor(t, b.Bytes()); v.Status != Undecided || v.Omitted != 7 || v.Requests.Total != 1 {
+		t.Errorf("%s", v.JSON())
 	}
+	golden.Printf(t, "%s", verdictOn(b.Bytes()))
 }

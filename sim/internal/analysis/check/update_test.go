@@ -1,3 +1,0 @@
-package check
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package coverage
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package history
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
