@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"encoding/json"
+	"net/url"
 	"os"
 	"os/exec"
 	"path"
@@ -119,7 +120,7 @@ func TestInstalledBinary(t *testing.T) {
 	})
 	t.Run("course", func(t *testing.T) {
 		deeptest.Only(t, "it compiles the simulator")
-		testInstalledCourse(t, in.with("GOFLAGS=-mod=vendor"))
+		testInstalledCourse(t, in.with("GOFLAGS=-mod=vendor").with("GOMODCACHE="+minimalModuleCache(t)))
 	})
 	t.Run("zoo", func(t *testing.T) {
 		deeptest.Only(t, "it compiles the simulator")
@@ -133,6 +134,19 @@ func TestInstalledBinary(t *testing.T) {
 			t.Error("the page has no bugs")
 		}
 	})
+}
+
+// minimalModuleCache returns a module cache with only what go install downloads. It is filled from the usual one.
+func minimalModuleCache(t *testing.T) string {
+	usual, _ := exec.Command("go", "env", "GOMODCACHE").Output()
+	downloads := path.Join("/", filepath.ToSlash(strings.TrimSpace(string(usual))), "cache", "download")
+	proxy, dir := url.URL{Scheme: "file", Path: downloads}, t.TempDir()
+	list := exec.Command("go", "list", "-modcacherw", "-deps", ".")
+	list.Env = append(os.Environ(), "GOMODCACHE="+dir, "GOPROXY="+proxy.String())
+	if out, err := list.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return dir
 }
 
 // testInstalledCourse grades a correct submission and one that does not compile, which is the student's error.

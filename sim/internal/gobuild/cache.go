@@ -21,8 +21,8 @@ import (
 	"time"
 )
 
-// These are copies of the files at the root of the module, which no package can embed. A test
-// compares them with the originals and rewrites them with -update.
+// These are copies of the files at the root of the module, which no package can embed, without the
+// requirements of tests. A test compares them with the originals and rewrites them with -update.
 var (
 	//go:embed go.mod.txt
 	goMod []byte

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -16,14 +17,30 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 )
 
+// The embedded go.mod omits the modules that only tests import. In a workspace the go command loads every requirement,
+// so a build would have to download modules that go install did not.
 func TestModuleFilesAreCurrent(t *testing.T) {
-	for _, name := range []string{"go.mod", "go.sum"} {
+	const format = "{{with .Module}}{{.Path}}{{end}}"
+	used, _, err := command{}.run(t.Context(), "list", "-deps", "-f", format, "raftkv/sim", "raftkv/sim/trial")
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(name string) string {
 		data, err := os.ReadFile(filepath.Join("..", "..", "..", name))
 		if err != nil {
 			t.Fatal(err)
 		}
-		golden.File(t, name+".txt", string(data))
+		return string(data)
 	}
+	requirement := regexp.MustCompile(`(?m)^\t\S+ v.*\n`)
+	mod := requirement.ReplaceAllStringFunc(read("go.mod"), func(line string) string {
+		if slices.Contains(strings.Fields(used), strings.Fields(line)[0]) {
+			return line
+		}
+		return ""
+	})
+	golden.File(t, "go.mod.txt", strings.ReplaceAll(mod, "\nrequire (\n)\n", ""))
+	golden.File(t, "go.sum.txt", read("go.sum"))
 }
 
 func originFile(origin string) string {
