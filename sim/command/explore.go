@@ -12,6 +12,7 @@ import (
 
 	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/sysinfo"
 	"raftkv/sim/internal/text"
@@ -36,7 +37,7 @@ func memoryForStates() uint64 {
 const requestsWithCopies = 5
 
 // historyKind is the kind of files that hold a history.
-var historyKind = results.Kind{By: "sim explore", Is: explore.IsHistory}
+var historyKind = results.Kind{By: "sim explore", Is: marker.IsExplore}
 
 // exploreOptions holds the flags of sim explore.
 type exploreOptions struct {
@@ -358,7 +359,8 @@ func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 		file = r.Scenario(name)
 	}
 	if name != string(r.Broken.Rule) {
-		file = strings.Replace(file, "\n", "\n# In a run the check "+name+" fails.\n", 1)
+		lines := strings.SplitAfterN(file, "\n", 3) // the marker, the title, and the rest
+		file = lines[0] + lines[1] + "# In a run the check " + name + " fails.\n" + lines[2]
 	}
 	return file, true
 }

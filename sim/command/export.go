@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"raftkv/sim/internal/encoding/trace"
@@ -95,9 +94,7 @@ func (o *exportOptions) run(sh *shell, operands []string) (int, error) {
 
 // kindOf returns the kind of files that have a format.
 func kindOf(format export.Format) results.Kind {
-	return results.Kind{
-		By: "sim export " + format.Name, Is: regexp.MustCompile(format.Mark).Match,
-	}
+	return results.Kind{By: "sim export " + format.Name, Is: format.Is}
 }
 
 // checkPart returns what is wrong with the flags that say which part of a run is exported.

@@ -2,17 +2,15 @@ package command
 
 import (
 	"io"
-	"regexp"
 
 	"raftkv/sim/internal/apps/downtime"
 	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/scenario"
 )
 
-var importKind = results.Kind{
-	By: "sim import", Is: regexp.MustCompile(`^# When the leader of this `).Match,
-}
+var importKind = results.Kind{By: "sim import", Is: marker.IsImport}
 
 // importOptions holds the flags of sim import.
 type importOptions struct {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +17,8 @@ import (
 	"raftkv/sim/internal/apps/logs/cluster"
 	events "raftkv/sim/internal/apps/logs/records"
 	"raftkv/sim/internal/apps/logs/report"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
@@ -31,9 +32,9 @@ const (
 )
 
 var kindsOfReading = map[string]results.Kind{
-	caseFile:   {By: "sim read", Is: regexp.MustCompile(`^# .*\n(.*\n)*?num_nodes = `).Match},
-	recordFile: {By: "sim read", Is: regexp.MustCompile(`^\{"format":"raftkv-trace"`).Match},
-	pageFile:   {By: "sim read", Is: regexp.MustCompile(`<title>logs of `).Match},
+	caseFile:   {By: "sim read", Is: marker.IsRead},
+	recordFile: {By: "sim read", Is: marker.IsFormat(trace.Format)},
+	pageFile:   {By: "sim read", Is: marker.IsLogsPage},
 }
 
 // reading is what was read, and what is asked of it.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -96,7 +97,7 @@ func (o *caseOptions) harmfulRun(s *scenario.Scenario, harm shrink.Harm) string 
 }
 
 // caseKind is the kind of files that hold a smallest case.
-var caseKind = results.Kind{By: "sim shrink", Is: scenario.IsShrunk}
+var caseKind = results.Kind{By: "sim shrink", Is: marker.IsShrink}
 
 // shrink finds the named run and shrinks it. It returns the original scenario, the minimal case,
 // and a description of the run that the case came from.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -150,7 +151,7 @@ func (p *stepper) execute(line string) error {
 	case command == "b":
 		p.goTo(now - min(count, now-1))
 	case now == last:
-		return fmt.Errorf("the run has ended: %v", p.whole.Ending)
+		return fmt.Errorf("the run has ended: %s", vocabulary.Ending(p.whole.Ending))
 	default:
 		p.goTo(now + min(count, last-now))
 	}

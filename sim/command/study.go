@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"raftkv/sim/internal/apps/rehearse"
 	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
@@ -373,22 +373,21 @@ func studyCode(status study.Status) int {
 // studyFile is a file that a study writes if a flag names one.
 type studyFile struct {
 	flag  string
-	path  string // "" for none
-	begin string // how such files begin, as an expression
+	path  string                 // "" for none
+	is    func(head []byte) bool // reports whether a file is an earlier one of this kind
 	write func(r *study.Report, to io.Writer, o study.TextOptions) error
 }
 
 func studyFiles(o *studyOptions) []studyFile {
 	return []studyFile{
-		{"csv", o.csv, `^seed,status,`, (*study.Report).WriteCSV},
-		{"html", o.html, `^<!DOCTYPE html>[^{]*<meta name="generator" content="sim study`,
-			(*study.Report).WriteHTML},
-		{"svg", o.svg, `^<svg [^>]*"chart-study-title `, (*study.Report).WriteSVG},
+		{"csv", o.csv, marker.IsStudyTable, (*study.Report).WriteCSV},
+		{"html", o.html, marker.IsStudyPage, (*study.Report).WriteHTML},
+		{"svg", o.svg, marker.IsStudyChart, (*study.Report).WriteSVG},
 	}
 }
 
 func (f *studyFile) kind() results.Kind {
-	return results.Kind{By: "sim study -" + f.flag, Is: regexp.MustCompile(f.begin).Match}
+	return results.Kind{By: "sim study -" + f.flag, Is: f.is}
 }
 
 // runOf returns the scenario of a cell, and what is set in it, as -set has it.

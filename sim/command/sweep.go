@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -247,8 +247,5 @@ func (o *sweepReportOptions) checkJUnit() error {
 	return err
 }
 
-// junitKind is the kind of files for CI systems. Files of other tools begin in nearly the same way.
-var junitKind = results.Kind{
-	By: "sim sweep -junit",
-	Is: regexp.MustCompile(`^<\?xml .*\n<testsuites>\n  <testsuite name="[^"]*" tests=`).Match,
-}
+// junitKind identifies the JUnit reports that sim writes.
+var junitKind = results.Kind{By: "sim sweep -junit", Is: marker.IsJUnit}

@@ -35,6 +35,7 @@ var Fingerprinted = []string{
 	"encoding/toml",
 	"encoding/trace",
 	"inspect",
+	"marker",
 	"random",
 	"render/timeline",
 	"stats",

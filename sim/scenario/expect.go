@@ -1,8 +1,6 @@
 package scenario
 
 import (
-	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
@@ -84,6 +83,8 @@ func costLimit[V vtime.Duration | uint64](m cost.Measure, k toml.Kind[V]) toml.F
 // checkExpect notes expectations that no run can meet.
 func checkExpect(r *toml.Reader, n *toml.Node, s *Scenario) {
 	e := &s.Expect
+	// A minimal case may leave every request without a response. Current cases set the key. Early
+	// ones were written when 0 was the default, and keep their verdict.
 	if of(r).shrunk && n.Child("min_answered_ratio") == nil {
 		e.MinAnsweredRatio = 0
 	}
@@ -142,19 +143,8 @@ var answered = func() toml.Kind[random.Ratio] {
 	return k
 }()
 
-// IsShrunk reports whether a file begins with the comment that sim shrink writes. Such a case is
-// about a judge, and may leave every request without an answer. Today's cases say so themselves;
-// older ones were written when that was the default, and keep their verdict.
+// IsShrunk reports whether a file starts with the comment that sim shrink writes or has written in
+// an earlier release.
 func IsShrunk(file []byte) bool {
-	var comment []byte
-	for line := range bytes.Lines(file) {
-		text, isComment := bytes.CutPrefix(line, []byte("#"))
-		if !isComment {
-			break
-		}
-		comment = append(append(comment, bytes.TrimSpace(text)...), ' ')
-	}
-	return shrunk.Match(comment)
+	return marker.IsShrink(file) || marker.HasReleasedShrinkComment(file)
 }
-
-var shrunk = regexp.MustCompile(`This is what \w+ convicts(, a \w+)?\. Shrunk from `)

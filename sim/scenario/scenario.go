@@ -16,6 +16,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/latencyfile"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
@@ -165,7 +166,8 @@ func Read(in Input) (Resolved, error) {
 		return wrong("the file has more than %d bytes, want at most so many", MaxBytes)
 	}
 	read := reading{
-		open: in.Open, shrunk: IsShrunk(in.Data), builtIn: isBuiltIn(&in),
+		open: in.Open, builtIn: isBuiltIn(&in),
+		shrunk:       marker.HasReleasedShrinkComment(in.Data),
 		measurements: map[origin]*measurement{},
 	}
 	r := toml.Reader{Top: toml.FormOf(schema).Members, Hint: otherShape, Into: &read}
@@ -221,7 +223,7 @@ type reading struct {
 	named    map[string]*toml.Node // faults, by their names
 	circular map[*toml.Node]bool   // whether a fault comes after itself, where that is known
 	strays   int                   // how many faults come after one that there is not
-	shrunk   bool                  // see IsShrunk
+	shrunk   bool                  // the file is a case from a released sim shrink
 	builtIn  bool                  // see isBuiltIn
 	open     func(path string) ([]byte, error)
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
@@ -54,7 +55,8 @@ func (h *History) Picture(w io.Writer, omitted int) error {
 	if err := porcupine.Visualize(p.model(stepOf), found, &page); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, p.nameRows(page.String()))
+	marked := strings.Replace(page.String(), "<head>", "<head>\n    "+marker.PorcupinePage, 1)
+	_, err := io.WriteString(w, p.nameRows(marked))
 	return err
 }
 

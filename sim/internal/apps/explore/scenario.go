@@ -9,16 +9,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/marker"
 )
-
-// finder ends the first line of each history.
-const finder = ", found by sim explore"
-
-// IsHistory reports whether a file begins as the scenarios of histories do.
-func IsHistory(file []byte) bool {
-	line, _, _ := bytes.Cut(file, []byte("\n"))
-	return bytes.HasPrefix(line, []byte("# The shortest")) && bytes.Contains(line, []byte(finder))
-}
 
 // writer writes a history as the steps of a scenario that goes on by hand.
 type writer struct {
@@ -34,8 +26,9 @@ type writer struct {
 func scenarioOf(scope *Scope, events []event, broken *Broken, check string) string {
 	w := writer{scope: scope}
 	m := cmp.Or(scope.moment, &moment{options: scope.options()})
-	fmt.Fprintf(&w, "# The shortest history that breaks %s%s.\n# %s.\n", broken.Rule, finder,
-		broken.Text)
+	w.WriteString(marker.Header(marker.Explore, fmt.Sprintf(
+		"# The shortest history that breaks %s, found by sim explore.\n# %s.\n",
+		broken.Rule, broken.Text)))
 	byHand := scope.SlowDisks || len(m.events) > 0
 	w.WriteString("by_hand_may_end = true\n")
 	if byHand {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -60,7 +61,7 @@ func compareRun(t *testing.T, scope *Scope, events []event) {
 	}
 	text := scenarioOf(scope, events, &Broken{ValidState, "it is said"}, "")
 	run, err := scenario.Parse("history", []byte(text))
-	if err != nil || !IsHistory([]byte(text)) {
+	if err != nil || !marker.IsExplore([]byte(text)) {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	run.Cluster.ByHand.MayEnd = false

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 )
 
@@ -217,7 +218,9 @@ func (c *Cluster) Next(program, file string) string {
 
 // File returns the scenario with notes above it, and what to do next below.
 func (c *Cluster) File(notes, next string, set []toml.Assignment) []byte {
-	b := append(commented(notes), '\n')
+	summary, details, _ := strings.Cut(notes, "\n\n")
+	b := []byte(marker.Header(marker.Import, string(commented(summary))))
+	b = append(append(b, commented(details)...), '\n')
 	b = append(b, c.Scenario(set)...)
 	return append(append(b, '\n'), commented(next)...)
 }

@@ -20,6 +20,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
@@ -264,7 +265,7 @@ func (c *Case) TOML(from string, width int) []byte {
 		head += text.Comment(width, "It still leaves something to chance, and needs its seed.")
 		s.Seed = &c.Seed
 	}
-	return append([]byte(head), s.Short(c.Relies...)...)
+	return append([]byte(marker.Header(marker.Shrink, head)), s.Short(c.Relies...)...)
 }
 
 // kindOf names the kind of rule that a check holds, if it is a rule of the protocol.

@@ -14,6 +14,7 @@ import (
 	"io"
 	"strings"
 
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 )
 
@@ -77,7 +78,7 @@ func Write(w io.Writer, suites []Suite) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, data)
+	_, err = fmt.Fprintf(w, "%s%s\n%s\n", xml.Header, marker.JUnit, data)
 	return err
 }
 

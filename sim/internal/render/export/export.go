@@ -11,6 +11,7 @@ import (
 	"io"
 
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -58,27 +59,27 @@ func (r *Run) play(sink record.Sink, gap func(trace.Gap)) error {
 // Format is a way to write a run.
 type Format struct {
 	Name    string
-	Mark    string // a regular expression that the first 4096 bytes of each file match
-	Focused bool   // it shows a part of the run only: see [Focus]
-	Whole   bool   // it makes no sense of less than all: see [Part]
+	Is      func(head []byte) bool // reports whether a file is an earlier export in this format
+	Focused bool                   // it shows a part of the run only: see [Focus]
+	Whole   bool                   // it makes no sense of less than all: see [Part]
 	Write   func(w io.Writer, run *Run) error
 }
 
 // Formats returns all formats, in the order in which help tells them.
 func Formats() []Format {
 	return []Format{
-		{Name: "jsonl", Write: writeJSONL, Mark: `^\{"format":"raftkv-trace"`},
-		{Name: "perfetto", Write: writePerfetto, Mark: `^\{"traceEvents":\[\n.*"servers of `},
-		{Name: "shiviz", Write: writeShiViz, Mark: `^\(\?<host>`},
-		{Name: "mermaid", Write: writeMermaid, Mark: `^sequenceDiagram\n +%% a part of `,
-			Focused: true},
-		{Name: "svg", Write: writeSVG, Mark: `^<svg [^>]*class="chart"`, Focused: true},
-		{Name: "porcupine", Write: writePorcupine, Mark: `<title>Porcupine</title>`,
-			Whole: true},
-		{Name: "html", Write: writePage, Mark: `<title>(logs of |.*, seed [0-9]+</title>)`,
-			Focused: true, Whole: true},
+		{Name: "jsonl", Write: writeJSONL, Is: marker.IsFormat(trace.Format)},
+		{Name: "perfetto", Write: writePerfetto, Is: marker.IsPerfetto},
+		{Name: "shiviz", Write: writeShiViz, Is: marker.IsShiViz},
+		{Name: "mermaid", Write: writeMermaid, Is: marker.IsMermaid, Focused: true},
+		{Name: "svg", Write: writeSVG, Is: marker.IsDiagram, Focused: true},
+		{Name: "porcupine", Write: writePorcupine, Is: marker.IsPorcupinePage, Whole: true},
+		{Name: "html", Write: writePage, Is: isPage, Focused: true, Whole: true},
 	}
 }
+
+// isPage reports whether head is the start of either page that the html format can produce.
+func isPage(head []byte) bool { return marker.IsRunPage(head) || marker.IsLogsPage(head) }
 
 // writeJSONL writes the records as a trace file. A file of them is one already, and may leave out
 // what cannot be had again.

@@ -10,6 +10,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -284,8 +285,9 @@ func (m *mermaid) add(at vtime.Time, l line) {
 // text returns the diagram: its participants in their order, then the lines.
 func (m *mermaid) text(h *trace.Header) string {
 	var b strings.Builder
+	b.WriteString("sequenceDiagram\n    " + marker.Mermaid + "\n")
 	// Even in a comment Mermaid obeys what stands between %%{ and }%%.
-	fmt.Fprintf(&b, "sequenceDiagram\n    %%%% a part of %s\n", escaped(titleOf(h)))
+	fmt.Fprintf(&b, "    %%%% a part of %s\n", escaped(titleOf(h)))
 	var among []place
 	for _, l := range m.lines {
 		among = append(among, l.from)

@@ -8,6 +8,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -27,11 +28,11 @@ var (
 func readMermaid(t *testing.T, name, text string) (texts []string) {
 	t.Helper()
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	if lines[0] != "sequenceDiagram" || !mermaidTitle.MatchString(lines[1]) {
-		t.Errorf("%s begins with %q", name, lines[:2])
+	if lines[0] != "sequenceDiagram" || lines[1] != "    "+marker.Mermaid || !mermaidTitle.MatchString(lines[2]) {
+		t.Errorf("%s begins with %q", name, lines[:3])
 	}
 	var among []string
-	for _, line := range lines[2:] {
+	for _, line := range lines[3:] {
 		if m := mermaidParticipant.FindStringSubmatch(line); m != nil {
 			if len(texts) > 0 || slices.Contains(among, m[1]) {
 				t.Errorf("%s: %s comes late, or twice", name, m[1])

@@ -8,12 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
-
-// shivizLines is how ShiViz is to read the lines: the first line of the file says so.
-const shivizLines = `(?<host>\S+) (?<clock>\{[^}]*\}) (?<time>\S+) #(?<number>\d+) (?<event>.*)`
 
 // writeShiViz writes the log that ShiViz draws: how to read a line, an empty line where runs could
 // be told apart, and a line for each step of a server or a client. ShiViz goes by vector clocks
@@ -22,7 +20,7 @@ func writeShiViz(w io.Writer, run *Run) error {
 	s := shiviz{
 		w: bufio.NewWriter(w), clocks: make(map[place]clock), inFlight: inFlight[clock]{},
 	}
-	fmt.Fprintf(s.w, "%s\n\n", shivizLines)
+	fmt.Fprintf(s.w, "%s\n\n", marker.ShiViz)
 	s.own = vocabulary.Of(run.Header.Protocol).From(run.Header.Origin)
 	steps := steps{tell: s.write, own: s.own, part: run.Part}
 	if err := run.play(steps.observe, nil); err != nil {

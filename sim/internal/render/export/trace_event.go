@@ -6,6 +6,7 @@ import (
 	"io"
 	"strconv"
 
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -38,6 +39,8 @@ const (
 
 // details are shown when somebody clicks on an event.
 type details struct {
+	Generator string `json:"generator,omitempty"` // [marker.Perfetto] in the first event
+
 	Name  string   `json:"name,omitempty"` // of a track or a process
 	Event uint64   `json:"event,omitempty"`
 	At    string   `json:"at,omitempty"`
@@ -102,9 +105,11 @@ func (e *traceEvents) close() error {
 }
 
 func (e *traceEvents) nameProcess(process int, name string) {
-	e.write(track{process, process}, traceEvent{
-		Phase: names, Name: "process_name", About: &details{Name: plain(name)},
-	})
+	about := &details{Name: plain(name)}
+	if !e.begun {
+		about.Generator = marker.Perfetto
+	}
+	e.write(track{process, process}, traceEvent{Phase: names, Name: "process_name", About: about})
 }
 
 // newTrack returns a track of its own, below the earlier ones.

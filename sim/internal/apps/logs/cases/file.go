@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/apps/logs/answer"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/lines"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 )
 
@@ -50,7 +51,7 @@ func (c *Case) head() string {
 		fmt.Fprintf(p, "#   %-3v  %s\n", raft.ServerID(i+1), name(&s.cluster.Servers[i]))
 	}
 	fmt.Fprintf(p, "#   0s   %s\n", answer.Clock(s.cluster, s.start))
-	return p.String()
+	return marker.Header(marker.Read, p.String())
 }
 
 // verdict says what the runs of the case show.
