@@ -33,10 +33,12 @@ func TestABugInTheSimulatorSaysSo(t *testing.T) {
 	if code != exitInternal {
 		t.Errorf("exit code %d, want %d", code, exitInternal)
 	}
-	if got := stderr.String(); !strings.Contains(got, "a bug in the simulator") ||
-		!strings.Contains(got, "sim -json -set 'name=a b' -seed 1\n") {
-		t.Errorf("stderr says %s", got)
+	const args = "-json -set 'name=a b' -seed 1"
+	message, _, hasStack := strings.Cut(stderr.String(), "\ngoroutine ")
+	if !hasStack || !mentions(message, "oops", revision(), "sim "+args) {
+		t.Errorf("stderr says %s", &stderr)
 	}
+	goldenOutput(t, args, strings.Replace(message, revision(), "REVISION", 1))
 	if !strings.Contains(stdout.String(), `"status":"internal","error":"oops"`) {
 		t.Errorf("stdout says %s", stdout.String())
 	}

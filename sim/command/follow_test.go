@@ -59,6 +59,8 @@ func TestFollowedStoryIsTheStory(t *testing.T) {
 	}
 }
 
+var oneActor = regexp.MustCompile(`^[nc]\d+$`)
+
 var lineMoment = regexp.MustCompile(`(?m)^ +([0-9.]+s)  .*$`)
 
 // TestFollowPauses: each line appears when its moment has come, at any speed; what sums up what several
@@ -80,8 +82,9 @@ func TestFollowPauses(t *testing.T) {
 				if each == 0 {
 					want = at / 10
 				}
-				sum := strings.Contains(line[0], "applied the log")
-				if late := waited - want; late < -time.Millisecond || late > time.Millisecond && !sum {
+				// Only a summary lacks a single server or client in its third column.
+				isSummary := !oneActor.MatchString(strings.Fields(line[0])[2])
+				if late := waited - want; late < -time.Millisecond || late > time.Millisecond && !isSummary {
 					t.Fatalf("%s: the line of %v appears after %v, want %v", flag, at, waited, want)
 				}
 			}
@@ -91,6 +94,9 @@ func TestFollowPauses(t *testing.T) {
 		}
 	}
 }
+
+// paintedLine matches the output of [shell.paint] and captures its text.
+var paintedLine = regexp.MustCompile("\r\x1b\\[K\x1b\\[\\?7l([^\x1b\n]*)\x1b\\[\\?7h")
 
 // TestFollowCutsIdleStretches: long waits are cut short, and a terminal says so.
 func TestFollowCutsIdleStretches(t *testing.T) {
@@ -102,9 +108,12 @@ func TestFollowCutsIdleStretches(t *testing.T) {
 	if longest != idleMax {
 		t.Errorf("the longest wait is %v, want %v", longest, idleMax)
 	}
-	if !strings.Contains(f.notes, "\r\x1b[K\x1b[?7lnothing to tell for ") || strings.Count(f.notes, "\x1b[K")%2 != 0 {
-		t.Errorf("stderr says %q", f.notes)
+	// Each note is painted and then erased.
+	painted := paintedLine.FindAllStringSubmatch(f.notes, -1)
+	if len(painted) == 0 || len(painted)%2 != 0 || painted[0][1] == "" || painted[1][1] != "" {
+		t.Fatalf("stderr says %q", f.notes)
 	}
+	goldenOutput(t, "-scenario leader-crash -seed 3 -follow", painted[0][1])
 }
 
 // TestFollowIsInterrupted: a signal ends the story where it is, and is the exit code.
@@ -133,17 +142,18 @@ func TestFollowIsInterrupted(t *testing.T) {
 }
 
 func TestFollowRefusesWhatTellsNothing(t *testing.T) {
-	for args, want := range map[string]string{
-		"-follow -q":                     "-follow tells a story, -q none: want one of them",
-		"-follow -json":                  "-follow tells a story, and stdout is to hold something else: ",
-		"-follow=0":                      "-follow=0, want a speed from 1e-09 to 1e+06, such as 0.1 for ten times",
-		"-follow -1":                     "-follow -1, want a speed",
-		"-follow=fast":                   "-follow=fast, want a speed",
-		"replay default -follow 2 -step": "-follow tells a story by itself: want neither -step nor -json",
+	for _, test := range []struct{ args, values string }{
+		{"-follow -q", "-follow -q"},
+		{"-follow -json", "-follow -json"},
+		{"-follow=0", "-follow=0 1e-09 1e+06"},
+		{"-follow -1", "-follow -1 1e-09"},
+		{"-follow=fast", "-follow=fast 1e-09"},
+		{"replay default -follow 2 -step", "-follow -step"},
 	} {
-		f := follow(shell{}, args)
-		if f.code != exitInvalid || !strings.HasPrefix(f.notes, "sim: "+want) {
-			t.Errorf("sim %s exits with %d and says %s", args, f.code, f.notes)
+		f := follow(shell{}, test.args)
+		if f.code != exitInvalid || !mentions(f.notes, strings.Fields(test.values)...) {
+			t.Errorf("sim %s exits with %d and says %s", test.args, f.code, f.notes)
 		}
+		goldenOutput(t, test.args, f.notes)
 	}
 }

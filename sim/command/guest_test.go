@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/watchdog"
 )
 
@@ -40,10 +42,13 @@ func TestAMistakeIsKept(t *testing.T) {
 	start := func(*guest.Start, *raft.Output) guest.Guest { return boaster{} }
 	guest.Register(guest.Protocol{Name: "boaster", Source: unnamed, Start: start})
 	code, stdout, stderr := inFolder(t)("default@1 -set protocol=boaster")
-	if code != exitViolation || !strings.Contains(stderr, "kept in results/default-1\n") ||
-		!strings.Contains(stdout, "it follows n255, and there is no such server") {
+	if code != exitViolation || !mentions(stderr, "results/default-1") || !mentions(stdout, "n255") {
 		t.Errorf("exit code %d, it says %s%s", code, stdout, stderr)
 	}
+	if _, err := results.Read("results/default-1"); err != nil {
+		t.Error(err)
+	}
+	goldenOutput(t, "default@1 -set protocol=boaster", linesWith(stdout, "n255")+linesWith(stderr, "results/"))
 	if code, _, stderr := inFolder(t)("replay default@1 -set protocol=boaster"); code != exitViolation {
 		t.Errorf("exit code %d, it says %s", code, stderr)
 	}
@@ -75,7 +80,8 @@ func init() {
 func TestGuestsThatDoNotReturn(t *testing.T) {
 	defer func(limit time.Duration) { watchdog.Limit = limit }(watchdog.Limit)
 	t.Chdir(t.TempDir())
-	const quits, waits = "a step of n1 did not return", "a step of sleeper takes more than 50ms"
+	reason := regexp.MustCompile(`.*no_panic(.*\n)*?.*Goexit.*|.*sleeper.*50ms.*`)
+	values := [][]string{{"n1", "Goexit"}, {"sleeper", "50ms"}}
 	for args, codes := range map[string][2]int{
 		"run default@1":                                  {exitViolation, exitUndecided},
 		"run default@1 -verify":                          {exitViolation, exitUndecided},
@@ -94,9 +100,11 @@ func TestGuestsThatDoNotReturn(t *testing.T) {
 				words = append(words, "-set", "num_nodes=3")
 			}
 			code := sim(&shell{stdout: &said, stderr: &said}, words)
-			text := strings.Join(strings.Fields(said.String()), " ")
-			if code != codes[i] || !strings.Contains(text, [...]string{quits, waits}[i]) {
+			if code != codes[i] || !mentions(said.String(), values[i]...) {
 				t.Errorf("sim %s: exit code %d, it says %s", words, code, &said)
+			}
+			if args == "run default@1" {
+				goldenOutput(t, strings.Join(words, " "), reason.FindString(said.String()))
 			}
 		}
 	}
@@ -111,23 +119,27 @@ func TestGuestsThatEndTheProcess(t *testing.T) {
 	}
 	run := inFolder(t)
 	for protocol, want := range map[string]struct {
-		code  int
-		words string
+		code   int
+		values []string // in the output; nil if it must be empty
 	}{
-		"eater":  {exitUndecided, "sim: undecided: a step of eater takes more than 300 megabytes of memory\n"},
-		"leaver": {exitPass, ""},
+		"eater":  {exitUndecided, []string{"eater", "300"}},
+		"leaver": {exitPass, nil},
 	} {
 		arguments := "sim sweep default -seeds 1-3 -set protocol=" + protocol + " -resume " + protocol
 		command := exec.Cmd{
 			Path: program, Args: strings.Fields(arguments), Env: append(os.Environ(), "GOMEMLIMIT=300MiB"),
 		}
 		said, _ := command.CombinedOutput()
-		if code := command.ProcessState.ExitCode(); code != want.code || string(said) != want.words {
+		code := command.ProcessState.ExitCode()
+		if code != want.code || !mentions(string(said), want.values...) || (len(said) > 0) != (want.values != nil) {
 			t.Errorf("%s: exit code %d, it says %s", protocol, code, said)
 		}
-		code, report, _ := run("merge " + protocol)
-		if code != exitUndecided || !strings.Contains(report, "3 of 3 runs are missing") {
-			t.Errorf("%s merged: exit code %d, it says %s", protocol, code, report)
+		if want.values != nil {
+			goldenOutput(t, strings.TrimPrefix(arguments, "sim "), string(said))
+		}
+		code, stdout, _ := run("merge -json " + protocol)
+		if report := decodeSweepReport(t, stdout); code != exitUndecided || report.Planned != 3 || report.Runs != 0 {
+			t.Errorf("%s merged: exit code %d, report %+v", protocol, code, report)
 		}
 	}
 }

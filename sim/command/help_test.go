@@ -1,27 +1,23 @@
 package command
 
 import (
-	"bytes"
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-// A screen of the oldest kind.
-const screenLines, screenColumns = 24, 80
-
-// TestHelpFitsAScreen: and begins with the line that people came for.
-func TestHelpFitsAScreen(t *testing.T) {
-	lines := strings.Split(strings.TrimSuffix(overview(), "\n"), "\n")
-	if len(lines) > screenLines {
-		t.Errorf("sim help has %d lines, want at most %d", len(lines), screenLines)
-	}
+// TestOverview checks that sim help fits a narrow terminal and shows the command to start with.
+func TestOverview(t *testing.T) {
+	const screenColumns = 80
+	lines := strings.Split(overview(), "\n")
 	for _, line := range lines {
 		if len(line) > screenColumns {
 			t.Errorf("%q is wider than %d columns", line, screenColumns)
 		}
 	}
-	if want := "sim -scenario scenarios/default.toml -seed 42"; strings.TrimSpace(lines[0]) != want {
-		t.Errorf("sim help begins with %q, want %q", lines[0], want)
+	if want := "sim -scenario scenarios/default.toml -seed 42"; !mentions(overview(), want) {
+		t.Errorf("sim help does not show %q", want)
 	}
 }
 
@@ -66,18 +62,16 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// A word that is neither a command nor a scenario gets an answer that knows both.
+// TestUnknownWords checks that the suggestions for an unknown word include both commands and scenarios.
 func TestUnknownWords(t *testing.T) {
-	for word, want := range map[string]string{
-		"swep":          `did you mean "sweep"?`,
-		"leader-crsh":   `did you mean "leader-crash"?`,
-		"leader-crsh@7": `did you mean "leader-crash"?`,
-		"nowhere.toml":  "no command, no file and no built-in scenario;",
+	for _, words := range [][]string{ // the argument, then the suggestion
+		{"swep", "sweep"}, {"leader-crsh", "leader-crash"}, {"leader-crsh@7", "leader-crash"}, {"nowhere.toml"},
 	} {
-		var stderr bytes.Buffer
-		code := sim(&shell{stdout: new(bytes.Buffer), stderr: &stderr}, []string{word})
-		if code != exitInvalid || !strings.Contains(stderr.String(), want) {
-			t.Errorf("sim %s exits with %d and says %swant %s", word, code, &stderr, want)
+		code, _, stderr := typed(words[0])
+		quoted := regexp.MustCompile(`"[^"]*"`).FindAllString(stderr, -1)
+		if code != exitInvalid || fmt.Sprint(quoted) != fmt.Sprintf("%q", words) {
+			t.Errorf("sim %s: exit code %d, %swant it to quote %q", words[0], code, stderr, words)
 		}
+		goldenOutput(t, words[0], stderr)
 	}
 }

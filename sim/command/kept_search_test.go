@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -30,10 +31,10 @@ func TestASearchIsKeptNowAndThen(t *testing.T) {
 	}
 	k.next = time.Time{}
 	k.pause(func(io.Writer) error { return errors.New("no space left") })
-	want := "sim: -resume: no space left; the search goes on, and will be written later\n"
-	if stderr.String() != want || contents(t, "search") != "raftkv-explore 1\n" {
+	if !mentions(stderr.String(), "-resume", "no space left") || contents(t, "search") != "raftkv-explore 1\n" {
 		t.Errorf("it says %s", &stderr)
 	}
+	goldenOutput(t, "explore -resume search", stderr.String())
 	k.isOld = true
 	k.forget()
 	contents(t, "search")
@@ -61,10 +62,12 @@ func TestASearchThatCannotBeKept(t *testing.T) {
 	var stdout bytes.Buffer
 	var stderr cleaner
 	sh := &shell{stdout: &stdout, stderr: &stderr}
-	code := sim(sh, strings.Fields("explore -terms 1 -budget 1ns -resume gone/search"))
-	const lost = "sim: -resume: create gone/search: no such file or directory\n"
-	if code != exitOutput || !strings.Contains(stderr.String(), lost) ||
-		!strings.Contains(stdout.String(), "undecided: no violation in ") {
+	const args = "explore -terms 1 -budget 1ns -resume gone/search"
+	code := sim(sh, strings.Fields(args))
+	lost := linesWith(stderr.String(), "gone/search")
+	if code != exitOutput || !mentions(lost, "-resume", syscall.ENOENT.Error()) ||
+		!strings.Contains(stdout.String(), "undecided: ") {
 		t.Errorf("exit code %d, it says %s%s", code, &stdout, &stderr)
 	}
+	goldenOutput(t, args, lost)
 }

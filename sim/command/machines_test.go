@@ -83,7 +83,7 @@ func (s site) expectReportOn(seeds, merge string) {
 	s.Helper()
 	want, _ := s.run([]string{quick}, "sim", "sweep", "short.toml", "default", "-seeds", seeds)
 	got, code := s.run(nil, "sh", "-c", merge)
-	if code != exitViolation || got != want || !strings.Contains(want, "VIOLATION: 2 scenarios, ") {
+	if code != exitViolation || got != want || !regexp.MustCompile(`(?m)^VIOLATION: \D*2\b`).MatchString(want) {
 		s.Errorf("exit code %d, the report is\n%s\nthat of one machine\n%s", code, got, want)
 	}
 }
@@ -183,7 +183,7 @@ func TestGitHubActions(t *testing.T) {
 	s.expectFailures()
 	if _, err := exec.LookPath("jq"); err == nil {
 		printed, _ := s.run(nil, "sh", "-c", commands["merge"][1])
-		annotation := regexp.MustCompile(`(?m)^::error::\w+ .*%0A  reproduce  sim -scenario short.toml -seed \d+%0A`)
+		annotation := regexp.MustCompile(`(?m)^::error::\w+ .*%0A.* sim -scenario short.toml -seed \d+%0A`)
 		if !annotation.MatchString(printed) {
 			t.Errorf("the annotations are\n%s", printed)
 		}
@@ -252,7 +252,11 @@ func TestCommentOnAPullRequest(t *testing.T) {
 		`gh() { echo "$@"; cat; }; `+steps[3].Run)
 	summary := contents(t, filepath.Join(s.dir, "summary"))
 	if !strings.HasPrefix(comment, "pr comment 7 ") || !strings.HasSuffix(comment, summary) ||
-		!strings.Contains(summary, "\nWorse: messages per answer") {
+		!mentions(summary, "sim study steady -against multipaxos -seeds 1-10") {
 		t.Errorf("the comment is\n%s\nand the summary\n%s", comment, summary)
+	}
+	const byMessages = "sim study steady -against multipaxos -seeds 1-10 -worse 10% -by messages"
+	if _, code := s.run(nil, strings.Fields(byMessages)...); code != exitViolation {
+		t.Errorf("%s: exit code %d, want %d", byMessages, code, exitViolation)
 	}
 }

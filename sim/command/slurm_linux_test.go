@@ -134,7 +134,8 @@ func TestSlurm(t *testing.T) {
 	waitFor(t, "second shard", func() bool { return linesOf(filepath.Join(s.dir, "lines/2-of-8.jsonl")) > 10 })
 	slurm(t, "scancel", "1_2")
 	waitFor(t, "end", ended)
-	if out, code := s.run(nil, "sh", "-c", mergeAll); code == exitPass || !strings.Contains(out, " runs are missing") {
+	out, code := s.run(nil, "sh", "-c", mergeAll+" -json")
+	if report := decodeSweepReport(t, out); code == exitPass || report.Runs >= report.Planned {
 		t.Errorf("exit code %d without a shard, the report is\n%s", code, out)
 	}
 	again := strings.Replace(command, "--array=1-8", "--array=2", 1)

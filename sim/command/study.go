@@ -284,15 +284,20 @@ func (w *studyRunner) read(
 	return base, names, err
 }
 
-// misfit rewrites the error if none of the values in the scenario's file fits: it must not name
-// -vary, which nobody has typed.
+// misfit rewrites the error for a study in the scenario file none of whose values fits. The error
+// must not name -vary, which the user did not pass.
 func (w *studyRunner) misfit(err error) error {
-	why, isValue := strings.CutPrefix(err.Error(), "-vary ")
-	if !isValue {
+	var invalid *scenario.Error
+	if !errors.As(err, &invalid) {
 		return err
 	}
+	assignment, isVaried := strings.CutPrefix(invalid.Mistakes[0].Source, "-vary ")
+	if !isVaried {
+		return err
+	}
+	invalid.Mistakes[0].Source = assignment
 	return fmt.Errorf("none of the values that the study of %s compares fits, want others "+
-		"with -vary. The first: %s", text.Word(w.scenario), why)
+		"with -vary. The first: %v", text.Word(w.scenario), invalid)
 }
 
 // own returns the axes in the scenario's file, without the keys that are set. The values that are

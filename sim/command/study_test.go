@@ -26,10 +26,11 @@ func TestFilesOfStudies(t *testing.T) {
 	if err := first.Open("", "lines"); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, stderr := run(command + " -resume lines"); code != exitInvalid ||
-		!strings.Contains(stderr, "lines is in use by another study, want to wait for its end, or another name\n") {
-		t.Errorf("exit code %d, it says %s", code, stderr)
+	code, stdout, stderr := run(command + " -resume lines")
+	if code != exitInvalid || stdout != "" || !mentions(stderr, "lines") {
+		t.Errorf("exit code %d, it says %s%s", code, stdout, stderr)
 	}
+	goldenOutput(t, command+" -resume lines", stderr)
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +41,7 @@ func TestFilesOfStudies(t *testing.T) {
 		t.Errorf("exit code %d, it says %s%s", code, stdout, stderr)
 	}
 	if _, err := os.Stat("/dev/full"); err != nil {
-		t.Skip("there is no /dev/full")
+		return // skipping would discard the golden output
 	}
 	if code, stdout, stderr := run("merge lines -o /dev/full"); code != exitOutput || stdout != want ||
 		strings.Count(stderr, "no space left") != 1 {

@@ -15,6 +15,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // typed runs the command with a line of arguments.
@@ -95,11 +96,11 @@ func TestASweepWithoutItsCanaryIsVoid(t *testing.T) {
 		args   []string
 		json   bool
 		want   int
-		stdout string
+		status string
 	}{
-		{[]string{"default"}, false, exitInternal, "\nVOID: 1 scenario, 3 runs\n"},
-		{[]string{"default"}, true, exitInternal, `"status":"void"`},
-		{[]string{"lossy.toml"}, false, exitViolation, "\nVIOLATION: 1 scenario, 3 runs\n"},
+		{[]string{"default"}, false, exitInternal, "VOID"},
+		{[]string{"default"}, true, exitInternal, "void"},
+		{[]string{"lossy.toml"}, false, exitViolation, "VIOLATION"},
 	} {
 		if err := os.WriteFile("lossy.toml", []byte("settle = \"off\"\n[network]\nloss = 1.0\n"), 0o600); err != nil {
 			t.Fatal(err)
@@ -116,7 +117,8 @@ func TestASweepWithoutItsCanaryIsVoid(t *testing.T) {
 		if code, _ := w.execute(sh, sweep.New(plan)); code != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.args, code, test.want)
 		}
-		if !strings.Contains(stdout.String(), test.stdout) {
+		if test.json && decodeSweepReport(t, stdout.String()).Status != test.status ||
+			!test.json && !hasSweepVerdict(stdout.String(), test.status, 1, 3) {
 			t.Errorf("%s: it says %s", test.args, &stdout)
 		}
 	}
@@ -155,7 +157,8 @@ func TestTwoSweepsOnOneFile(t *testing.T) {
 		"sweep default -seeds 1-3 -resume ./same -jsonl lines", "merge lines -o same",
 	} {
 		code, stdout, stderr := run(args)
-		if !strings.Contains(stderr, " is in use by another sweep, want to wait for its end, or another name\n") ||
+		goldenOutput(t, args, stderr)
+		if !mentions(stderr, "lines") && !mentions(stderr, "same") ||
 			code == exitPass || (stdout != "") != strings.HasPrefix(args, "merge") { // which reports all the same
 			t.Errorf("sim %s: exit code %d, it says %s%s", args, code, stdout, stderr)
 		}
@@ -191,11 +194,16 @@ func TestMissingSeedsAreUndecided(t *testing.T) {
 	if err := os.WriteFile("one", []byte(header+"\n"+first), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	_, stdout, _ := run("merge -json one")
+	part := decodeSweepReport(t, stdout).Scenarios[0]
+	if len(part.NotYet) == 0 || len(part.Lacking) > 0 {
+		t.Fatalf("not_yet = %q, lacking = %q, want only the former", part.NotYet, part.Lacking)
+	}
 	code, stdout, _ := run("merge -q one")
-	if code != exitUndecided || !strings.Contains(stdout, "\n  not yet    seen: ") ||
-		strings.Contains(stdout, "occurred in none") {
+	if code != exitUndecided || !mentions(stdout, part.NotYet...) {
 		t.Errorf("exit code %d, it says\n%s", code, stdout)
 	}
+	goldenOutput(t, "merge -q one", linesWith(stdout, part.NotYet[0]))
 }
 
 // TestFailuresAsJSON: what sweeps and merges print in the place of a report is of their own format.
@@ -217,16 +225,21 @@ func TestFailuresAsJSON(t *testing.T) {
 		}
 	}
 	const begin = `{"format":"raftkv-sweep-report","version":3,"status":`
-	for args, want := range map[string]string{
-		"sweep -json nowhere.toml":      begin + `"invalid","error":"sim: there is no file nowhere.toml, and`,
-		"sweep -json -seeds 1-":         begin + `"invalid","error":"sim: -seeds: `,
-		"merge -json nothing":           begin + `"invalid","error":"sim: open nothing: `,
-		"merge -json old forged":        begin + `"nondeterministic","error":"default with seed `,
-		"merge -json lines -o no/where": begin + `"pass",`, // as the exit code does not
+	for _, test := range []struct{ args, status, value string }{
+		{"sweep -json nowhere.toml", "invalid", "nowhere.toml"},
+		{"sweep -json -seeds 1-", "invalid", "-seeds"},
+		{"merge -json nothing", "invalid", "nothing"},
+		{"merge -json old forged", "nondeterministic", "default"},
+		{"merge -json lines -o no/where", "pass", ""}, // only the exit code reports the failed write
 	} {
-		code, stdout, _ := run(args)
-		if code == exitPass || !strings.HasPrefix(stdout, want) || strings.Count(stdout, "\n") != 1 {
-			t.Errorf("sim %s: exit code %d, it says %s", args, code, stdout)
+		code, stdout, _ := run(test.args)
+		message := decodeSweepReport(t, stdout).Error
+		if code == exitPass || !strings.HasPrefix(stdout, begin+`"`+test.status+`",`) ||
+			strings.Count(stdout, "\n") != 1 || !mentions(message, test.value) {
+			t.Errorf("sim %s: exit code %d, it says %s", test.args, code, stdout)
+		}
+		if message != "" {
+			goldenOutput(t, test.args, fmt.Sprintf("%.150s", message)) // one lists all built-in scenarios
 		}
 	}
 	// A bug in the simulator, too.
@@ -246,18 +259,18 @@ func TestLinesThatCannotBeWritten(t *testing.T) {
 	run := inFolder(t)
 	code, stdout, stderr := run("sweep default -seeds 1-9 -jsonl /dev/full")
 	if code != exitOutput || strings.Count(stderr, "no space left") != 1 ||
-		!strings.Contains(stdout, "UNDECIDED: 1 scenario, 0 runs") {
+		!hasSweepVerdict(stdout, "UNDECIDED", 1, 0) {
 		t.Errorf("exit code %d, it says %s%s", code, stdout, stderr)
 	}
 	run("sweep default -seeds 1-9 -jsonl lines")
 	code, stdout, stderr = run("sweep default -seeds 1-9 -resume lines -jsonl /dev/full")
 	if code != exitOutput || strings.Count(stderr, "no space left") != 1 ||
-		!strings.Contains(stdout, "PASS: 1 scenario, 9 runs") {
+		!hasSweepVerdict(stdout, "PASS", 1, 9) {
 		t.Errorf("exit code %d, it says %s%s", code, stdout, stderr)
 	}
 	code, stdout, stderr = run("merge lines -o /dev/full")
 	if code != exitOutput || strings.Count(stderr, "no space left") != 1 ||
-		!strings.Contains(stdout, "PASS: 1 scenario, 9 runs") {
+		!hasSweepVerdict(stdout, "PASS", 1, 9) {
 		t.Errorf("exit code %d, it says %s%s", code, stdout, stderr)
 	}
 }
@@ -276,17 +289,18 @@ func (r *remover) Write(text []byte) (int, error) {
 // TestLinesWhoseFileIsRemoved: lines that nobody can read any more are not kept, and the exit code says so.
 func TestLinesWhoseFileIsRemoved(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for args, flag := range map[string]string{
-		"sweep default -seeds 1-3 -jsonl lines": "-jsonl", "sweep default -seeds 1-3 -resume lines": "-resume",
-		"study default -vary num_nodes=3,5 -seeds 1-3 -resume lines": "-resume",
+	for _, test := range []struct{ command, flag string }{
+		{"sweep default", "-jsonl"}, {"sweep default", "-resume"}, {"study default -vary num_nodes=3,5", "-resume"},
 	} {
+		args := test.command + " -seeds 1-3 " + test.flag + " lines"
 		var stdout bytes.Buffer
 		stderr := remover{file: "lines"}
 		code := sim(&shell{stdout: &stdout, stderr: &stderr}, strings.Fields(args))
-		want := "\nsim: " + flag + ": lines was removed or replaced while it was written: its lines are lost\n"
-		if code != exitOutput || !strings.Contains(stderr.String(), want) || stdout.Len() == 0 {
+		lost := linesWith(stderr.String(), test.flag)
+		if code != exitOutput || !mentions(lost, "lines") || stdout.Len() == 0 {
 			t.Errorf("sim %s: exit code %d, it says %s%s", args, code, &stdout, &stderr)
 		}
+		goldenOutput(t, args, lost)
 	}
 }
 
@@ -356,22 +370,19 @@ func TestKilledAndResumed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts processes")
 	}
-	expectResumed(t, "sweep default leader-crash -seeds 1-100", "PASS: 2 scenarios, 200 runs\n",
-		" of 200 runs are missing")
-	expectResumed(t, "study default -vary num_nodes=3,5,7 -seeds 1-65", "\nTake num_nodes=",
-		" for each of 3 settings\n")
+	expectResumed(t, "sweep default leader-crash -seeds 1-100", 200)
+	expectResumed(t, "study default -vary num_nodes=3,5,7 -seeds 1-65", 195)
 }
 
-// expectResumed disturbs a command that takes a while, and has some 200 runs. Of what it says, words stand in the whole
-// report, and others in that on a part.
-func expectResumed(t *testing.T, command, words, inPart string) {
+// expectResumed interrupts and resumes a command that makes the given number of runs.
+func expectResumed(t *testing.T, command string, runs int) {
 	t.Helper()
 	dir := t.TempDir()
 	whole, cut := filepath.Join(dir, "whole"), filepath.Join(dir, "cut")
 	keepingIn := func(file string) []string { return strings.Fields("sim " + command + " -j 2 -resume " + file) }
-	_, want, _ := disturb(t, keepingIn(whole), whole, 1_000_000, nil)
-	if !strings.Contains(want, words) {
-		t.Fatalf("undisturbed it says %s", want)
+	code, want, _ := disturb(t, keepingIn(whole), whole, 1_000_000, nil)
+	if code != exitPass || linesOf(whole) != 1+runs { // the first line is the header
+		t.Fatalf("without interruption: exit code %d, %d lines, report\n%s", code, linesOf(whole), want)
 	}
 	disturbances := []struct {
 		lines int
@@ -400,11 +411,13 @@ func expectResumed(t *testing.T, command, words, inPart string) {
 		if d.code < 0 {
 			continue
 		}
-		if !strings.Contains(stdout, inPart) {
+		// The report covers only the finished runs. A study shows their seeds in the command that repeats it.
+		name := strings.Fields(command)[0]
+		_, merged, _ := typed("merge " + cut)
+		if stdout == want || name == "sweep" && stdout != merged || name == "study" && !mentions(stdout, "-seeds 1-") {
 			t.Errorf("%v: the report is\n%s", d.with, stdout)
 		}
-		name := strings.Fields(command)[0]
-		if !strings.Contains(stderr, "sim: interrupted; sim "+name+" -resume "+cut+" goes on\n") {
+		if !mentions(stderr, "sim "+name+" -resume "+cut) {
 			t.Errorf("%v: it says %s", d.with, stderr)
 		}
 	}
@@ -445,7 +458,7 @@ func TestASlowSeedHoldsNothingUp(t *testing.T) {
 		t.Fatalf("the file of the one that was killed holds\n%s", killed)
 	}
 	code, stdout, _ := disturb(t, args, "lines", 1_000_000, nil)
-	if code != exitPass || !strings.Contains(stdout, "\nPASS: 21 scenarios, 21 runs\n") {
+	if code != exitPass || !hasSweepVerdict(stdout, "PASS", 21, 21) {
 		t.Errorf("exit code %d, the report is\n%s", code, stdout)
 	}
 	resumed, ok := strings.CutPrefix(contents(t, "lines"), killed)
@@ -454,33 +467,30 @@ func TestASlowSeedHoldsNothingUp(t *testing.T) {
 	}
 }
 
-// TestProgressInWords: what is done, how fast, what fails, what is left; a budget may end it sooner.
+// TestProgressInWords checks the numbers in a progress line: runs done and planned, rate, time left, and failures. If
+// every seed fails, the line also suggests -max-failures.
 func TestProgressInWords(t *testing.T) {
-	failures := uint64(185)
-	look := func() uint64 { return failures }
-	failing := progress{planned: 1000, ran: 185, failures: look, endless: true}
-	if got := failing.words(time.Second); !strings.HasSuffix(got, ", failures: 185; -max-failures 10 would end it") {
-		t.Errorf("where every seed fails, progress is %q", got)
-	}
-	failures--
-	if got := failing.words(time.Second); !strings.HasSuffix(got, ", failures: 184") {
-		t.Errorf("where one seed passes, progress is %q", got)
-	}
-	failures = 0
-	p := progress{planned: 1000, before: 100, failures: look}
-	if got, want := p.words(0), "100 of 1000, failures: 0"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	p.ran, failures = 300, 2
-	if got, want := p.words(10*time.Second), "400 of 1000, 30 a second, 20s left, failures: 2"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	if got, want := p.words(10*time.Minute), "400 of 1000, 0.50 a second, 20m0s left, failures: 2"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	p.budget = 15 * time.Second
-	if got, want := p.words(10*time.Second), "400 of 1000, 30 a second, 5s left, failures: 2"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	values := regexp.MustCompile(`\d[\d.ms]*|-max-failures`)
+	for _, test := range []struct {
+		progress progress
+		after    time.Duration
+		failures uint64
+		want     string
+	}{
+		{progress{ran: 185, endless: true}, time.Second, 185, "185 1000 185 4s 185 -max-failures 10"},
+		{progress{ran: 185, endless: true}, time.Second, 184, "185 1000 185 4s 184"},
+		{progress{before: 100}, 0, 0, "100 1000 0"},
+		{progress{before: 100, ran: 300}, 10 * time.Second, 2, "400 1000 30 20s 2"},
+		{progress{before: 100, ran: 300}, 10 * time.Minute, 2, "400 1000 0.50 20m0s 2"},
+		{progress{before: 100, ran: 300, budget: 15 * time.Second}, 10 * time.Second, 2, "400 1000 30 5s 2"},
+	} {
+		p := test.progress
+		p.planned, p.failures = 1000, func() uint64 { return test.failures }
+		line := p.words(test.after)
+		if got := strings.Join(values.FindAllString(line, -1), " "); got != test.want {
+			t.Errorf("%q has the values %s, want %s", line, got, test.want)
+		}
+		golden.Printf(t, "%s", line)
 	}
 }
 
@@ -492,11 +502,12 @@ func TestProgressOnATerminal(t *testing.T) {
 	if code := sim(sh, strings.Fields("sweep default -seeds 1-3 -q")); code != exitPass {
 		t.Errorf("exit code %d", code)
 	}
-	painted, rest, _ := strings.Cut(stderr.String(), "took ")
-	const line = "\r\x1b[K\x1b[?7l"
-	if !strings.HasPrefix(painted, line+"[                    ] 0 of 3, failures: 0\x1b[?7h"+line) ||
-		!strings.HasSuffix(painted, line+"\x1b[?7h") || strings.Contains(painted, "\n") ||
-		strings.Count(rest, "\n") != 1 {
-		t.Errorf("it says %q", &stderr)
+	painted := paintedLine.FindAllStringSubmatch(stderr.String(), -1)
+	parts := paintedLine.Split(stderr.String(), -1)
+	rest := parts[len(parts)-1]
+	if len(painted) < 2 || !regexp.MustCompile(`^\[ {20}\] \D*0\D+3\D+0\D*$`).MatchString(painted[0][1]) ||
+		painted[len(painted)-1][1] != "" || strings.Join(parts, "") != rest || strings.Count(rest, "\n") != 1 {
+		t.Fatalf("it says %q", &stderr)
 	}
+	goldenOutput(t, "sweep default -seeds 1-3 -q", painted[0][1])
 }
