@@ -1,8 +1,13 @@
 package lab
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/scenarios"
 )
@@ -31,14 +36,16 @@ func TestABackupWithSnapshots(t *testing.T) {
 	var l Lab
 	for seed := range uint64(30) {
 		r := l.Run(parse(t, "backup", s), seed, nil)
-		var words strings.Builder
-		if err := r.WriteVerdict(&words, 0); err != nil {
-			t.Fatal(err)
+		// A lost write is named by its client.
+		namesWrite := slices.ContainsFunc(r.Violations, func(v check.Violation) bool {
+			return v.Check == check.Acknowledged && regexp.MustCompile(`\bc\d`).MatchString(v.Message)
+		})
+		verdict := verdictOf(t, &r)
+		if r.Status != Pass || !namesWrite || !strings.Contains(verdict, "replace_node") {
+			t.Errorf("seed %d: %s", seed, verdict)
 		}
-		said := strings.Join(strings.Fields(words.String()), " ")
-		names := strings.Contains(said, " acknowledged writes: c") && strings.Contains(said, "replace_node")
-		if r.Status != Pass || !names {
-			t.Errorf("seed %d: %s", seed, said)
+		if seed == 0 {
+			golden.Printf(t, "%s", verdict)
 		}
 	}
 }
@@ -59,13 +66,18 @@ func TestTheWayAfterABackup(t *testing.T) {
 		{`{at = "500ms", do = "reinstall", node = "n3"}`, "replace_node", true},
 		{`{at = "300ms", do = "revert_disk", nodes = ["n1", "n2", "n3"], for = "500ms"}`, "force_new_cluster", false},
 		{restore + crash, "force_new_cluster", false},
-		{restore + crash + force, "no better way", false},
+		{restore + crash + force, "durability = false", false},
 	} {
 		text := world + "fault = [" + test.faults + "]\n"
-		h := new(Lab).Run(parse(t, "backup", text), 1, nil).Hints[0]
-		if !strings.Contains(h.Says, test.way) || strings.Contains(h.Says, "n3 behind for good") != test.behind {
+		var l Lab
+		h := l.Run(parse(t, "backup", text), 1, nil).Hints[0]
+		behind := l.judges.Behind().Has(3) && l.judges.Status(check.Liveness) == check.Violated
+		// The hint names n3 once for the fault, and again if n3 never catches up.
+		if !strings.Contains(h.Says+h.Add, test.way) || behind != test.behind ||
+			(strings.Count(h.Says, "n3") > 1) != test.behind {
 			t.Errorf("%s: %s", test.faults, h.Says)
 		}
+		golden.Printf(t, "%s\n\t%s %q", test.faults, h.Says, h.Add)
 		if h.Add != "" && new(Lab).Run(parse(t, "backup", text+h.Add), 1, nil).Status != Pass {
 			t.Errorf("%s: no pass with %s", test.faults, h.Add)
 		}

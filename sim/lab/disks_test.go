@@ -1,10 +1,14 @@
 package lab
 
 import (
-	"strings"
 	"testing"
 
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/record"
+
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
 )
 
 // ruinous is damage without bounds: disks that lie, forget and rot, and power losses that bring it out.
@@ -44,10 +48,14 @@ func TestUnrestrictedDamageIsExcused(t *testing.T) {
 		}
 		for _, e := range r.Excused {
 			switch {
-			case e.Check != check.Liveness && strings.Contains(e.Message, "was damaged, and could not tell"):
-				safety++
-			case strings.Contains(e.Message, "there is no majority without those whose disks are damaged"):
-				crippled++
+			case e.Check != check.Liveness && r.Marks[coverage.OfKind(record.Damaged)] > 0:
+				if safety++; safety == 1 {
+					golden.Printf(t, "seed %d, %v\n\t%s", seed, e.Check, e.Message)
+				}
+			case e.Check == check.Liveness && (len(r.Ruined) > 0 || r.Marks[coverage.OfKind(record.LogLost)] > 0):
+				if crippled++; crippled == 1 {
+					golden.Printf(t, "seed %d, %v\n\t%s", seed, e.Check, e.Message)
+				}
 			}
 		}
 	}
@@ -80,9 +88,17 @@ retry = "50ms"
 	if enough.Status != Pass || enough.Ops.Answered() != 900 || len(enough.Excused) > 0 {
 		t.Errorf("with 4KB: %s %v, %+v", enough.Status, enough.Ops, enough.Excused)
 	}
-	little := l.Run(parse(t, "little", text+"500"+work), 1, nil)
-	if little.Status != Pass || len(little.Excused) != 1 ||
-		!strings.Contains(little.Excused[0].Message, "with a disk that fails") {
-		t.Errorf("with 500 bytes: %s %+v, %+v", little.Status, little.Excused, little.Violation)
+	full := 0
+	little := l.Run(parse(t, "little", text+"500"+work), 1, func(r *record.Record) {
+		if r.Kind == record.Crashed && r.Text == stored.DiskFull {
+			full++
+		}
+	})
+	if little.Status != Pass || len(little.Excused) != 1 || little.Excused[0].Check != check.Liveness {
+		t.Fatalf("with 500 bytes: %s %+v, %+v", little.Status, little.Excused, little.Violation)
 	}
+	if full == 0 {
+		t.Error("with 500 bytes no server stops because its disk is full")
+	}
+	golden.Printf(t, "%s", little.Excused[0].Message)
 }

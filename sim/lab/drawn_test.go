@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
@@ -134,13 +136,11 @@ func TestTheMostThatIsDrawnIsReadAgain(t *testing.T) {
 	if first.NemesisSpent != len(drawn.Cluster.Faults) || first.NemesisSpent != 10_000 {
 		t.Fatalf("%d faults are drawn, it stopped after %d", len(drawn.Cluster.Faults), first.NemesisSpent)
 	}
-	var verdict strings.Builder
-	if err := first.WriteVerdict(&verdict, 0); err != nil {
-		t.Fatal(err)
+	verdict, unlimited := verdictOf(t, &first), first
+	if unlimited.NemesisSpent = 0; verdictOf(t, &unlimited) == verdict {
+		t.Errorf("the verdict does not report that the nemesis stopped:\n%s", verdict)
 	}
-	if want := "nemesis    drew 10000 faults"; !strings.Contains(verdict.String(), want) {
-		t.Errorf("%s, want %q in it", verdict.String(), want)
-	}
+	golden.Printf(t, "%s", verdict)
 	kept, err := scenario.Parse("drawn.toml", drawn.TOML())
 	if err != nil {
 		t.Fatal(err)

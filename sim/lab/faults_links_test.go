@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -47,7 +48,7 @@ var linkVerbs = []linkVerb{
 	{`"slow_link", by = "100ms"`, 100, (*letter).late},
 	{`"slow_link", rate = 0.25, by = "100ms"`, 25, (*letter).late},
 	{`"loss", rate = 0.2`, 20, func(l *letter) bool {
-		return l.lost == l.sent && l.why == "lost on the way" && l.arrived == nil
+		return l.lost == l.sent && l.why == stored.LostAtRandom && l.arrived == nil
 	}},
 	{`"duplicate", rate = 0.4`, 40, func(l *letter) bool {
 		return l.lost == 0 && slices.Equal(l.arrived, []vtime.Time{l.sent.Add(latency), l.sent.Add(latency)})
@@ -150,7 +151,7 @@ func TestCutsAreOfTheirLinks(t *testing.T) {
 					t.Fatalf("%s, seed %d: %+v", fault, seed, l)
 				}
 			case onItsWay && l.lost != l.sent.Add(latency), !onItsWay && l.lost != l.sent,
-				l.why != "the link is cut", len(l.arrived) > 0:
+				l.why != stored.LostLinkCut, len(l.arrived) > 0:
 				t.Fatalf("%s, seed %d: %+v", fault, seed, l)
 			default:
 				dropped[[2]raft.ServerID{l.from, l.to}] = true

@@ -6,6 +6,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -121,7 +122,7 @@ func TestACrashAtWork(t *testing.T) {
 				// Messages that arrive during the crash are lost, and so are those that had arrived and waited.
 				if l.to == 1 && l.lost != 0 {
 					arrival := l.sent.Add(latency)
-					if do == "pause" || l.why != "the server is down" || l.lost < instant(begins) ||
+					if do == "pause" || l.why != stored.LostServerDown || l.lost < instant(begins) ||
 						l.lost >= instant(begins+lasts) || len(l.arrived) > 0 || l.lost < arrival {
 						t.Fatalf("%s, seed %d: %+v", do, seed, l)
 					}

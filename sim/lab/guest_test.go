@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
@@ -56,16 +59,19 @@ func TestAGuestHasTheSameRuns(t *testing.T) {
 // A verdict says what a guest lacks, and which checks say nothing about it.
 func TestAVerdictNamesItsGuest(t *testing.T) {
 	s := parse(t, "f", `protocol = "wrapped"`)
-	var b strings.Builder
 	r := new(Lab).Run(s, 1, nil)
-	if err := r.WriteVerdict(&b, 0); err != nil {
-		t.Fatal(err)
+	off := []string{"append_goes_on", "valid_state"}
+	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"snapshot_chunk"}) ||
+		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off, 0), off) {
+		t.Errorf("got %+v, with the checks %q off", *g, r.names(check.Off, 0))
 	}
-	want := "  protocol   wrapped, without snapshot_chunk; not checked: append_goes_on: it has no heartbeats;\n" +
-		"             valid_state: only raftkv/raft can be looked into\n"
-	if !strings.Contains(b.String(), want) || !strings.Contains(b.String(), "off: append_goes_on") {
-		t.Errorf("the verdict is\n%s\nand lacks\n%s", b.String(), want)
+	verdict := verdictOf(t, &r)
+	for _, want := range append(off, "wrapped", "snapshot_chunk", "it has no heartbeats") {
+		if !strings.Contains(strings.Join(strings.Fields(verdict), " "), want) {
+			t.Errorf("the verdict lacks %q:\n%s", want, verdict)
+		}
 	}
+	golden.Printf(t, "%s", verdict)
 }
 
 // What a guest leaves to chance comes from the seed: another number for each server and each of its lives.

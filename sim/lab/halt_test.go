@@ -1,12 +1,14 @@
 package lab
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"reflect"
-	"strconv"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/raft"
 	"raftkv/scenarios"
@@ -92,9 +94,8 @@ func withRandomSteps(s *scenario.Scenario, seed, event uint64, h *world.Halted, 
 				messages = append(messages, raft.Message{From: r.Server, To: r.Peer, Type: r.Message})
 			}
 		})
-		if why := l.world.Unmet(); why != "" {
-			failed, _ := strconv.Atoi(strings.Fields(why)[1])
-			hand.Steps = hand.Steps[:failed-1]
+		if l.world.Unmet() != "" { // all earlier steps have happened before
+			hand.Steps = hand.Steps[:len(hand.Steps)-1]
 			count--
 			continue
 		}
@@ -176,9 +177,10 @@ func TestHaltedHasWhatAServerIs(t *testing.T) {
 			}
 		}
 	}
-	if _, _, err := l.Halt(builtIn(t, "chaos"), 1, 1<<40); err == nil ||
-		!strings.HasPrefix(err.Error(), "the run ends with event ") {
-		t.Errorf("after the end: %v", err)
+	_, _, err := l.Halt(builtIn(t, "chaos"), 1, 1<<40)
+	golden.Error(t, "halting after the end of the run", err)
+	if !mentions(err.Error(), fmt.Sprint(l.last.Event)) {
+		t.Errorf("%q does not name the last event, %d", err, l.last.Event)
 	}
 }
 
@@ -197,19 +199,20 @@ func replayed(s *scenario.Scenario, c *world.HaltedServer) guest.Guest {
 }
 
 func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
-	for steps, want := range map[string]string{
-		`step = [{do = "restart", node = "n1"}]`:  "the server is not down",
-		`step = [{do = "snapshot", node = "n1"}]`: "has applied nothing",
-		`by_hand_after = 1_000_000`:               "after event 1000000: it ends with event",
-
-		`step = [{do = "crash", node = "n1"}, {do = "put", node = "n1"}]`: "step 2 (put at n1) to happen",
-
-		`step = [{do = "deliver", node = "n1", from = "n2", type = "RequestVote"}]`: "no RequestVote number 1",
+	for _, test := range []struct{ steps, key, values string }{
+		{`step = [{do = "restart", node = "n1"}]`, "step", "1 n1"},
+		{`step = [{do = "snapshot", node = "n1"}]`, "step", "1 n1"},
+		{`by_hand_after = 1_000_000`, "by_hand_after", "1000000"},
+		{`step = [{do = "crash", node = "n1"}, {do = "put", node = "n1"}]`, "step", "2 n1"},
+		{`step = [{do = "deliver", node = "n1", from = "n2", type = "RequestVote"}]`, "step", "1 n1 n2"},
 	} {
+		steps := test.steps
 		r := new(Lab).Run(parse(t, "steps", steps), 1, nil)
-		if r.Status != Unmet || len(r.Unmet) != 1 || !strings.Contains(r.Unmet[0], want) {
-			t.Errorf("%s: %v %q, want %q", steps, r.Status, r.Unmet, want)
+		if r.Status != Unmet || unmetKeys(&r) != test.key || len(r.Unmet) != 1 || !mentions(r.Unmet[0], test.values) {
+			t.Fatalf("%s: got %v for %s: %q, want %s with %s", steps, r.Status, unmetKeys(&r), r.Unmet, test.key,
+				test.values)
 		}
+		golden.Printf(t, "%s\n\t%s\n\tsummary: %s", steps, r.Unmet[0], r.UnmetExpectations[0].Summary)
 		r = new(Lab).Run(parse(t, "steps", "by_hand_may_end = true\n"+steps), 1, nil)
 		if (r.Status == Pass) != strings.HasPrefix(steps, "step") {
 			t.Errorf("%s, where it may end: %v %q", steps, r.Status, r.Unmet)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
@@ -52,40 +54,44 @@ node = "n4"
 // TestHints: a run says what it did not try, and the lines that it names help.
 func TestHints(t *testing.T) {
 	t.Parallel()
-	const unused, undone = "no request was open or to come", "n4 was to be one of the voters (#1 add_node, at 50ms)"
+	const moreRequests, script = "requests_per_client", "workload.script"
 	var l Lab
 	for _, test := range []struct {
 		name, text     string
 		status         Status
-		says           string
+		adds           string // a key in the lines to add
 		withTheLines   Status
 		saysItNoLonger bool
 	}{
 		{"nothing answered", "duration = \"2s\"\n[network]\nloss = 1\n", Unmet,
-			"no request was answered", Pass, true},
-		{"a change never done", joinsAndDies, Pass, undone, Unmet, false},
-		{"no other groups", "[groups]\nwrites = 100\n", Pass, "[groups] has no effect", Pass, true},
-		{"no stale reads", "[expect]\nmax_stale = \"1s\"\n", Pass, "max_stale has no effect", Pass, true},
-		{"no load", crashesLate, Pass, unused, Pass, true},
+			"min_answered_ratio", Pass, true},
+		{"a change never done", joinsAndDies, Pass, "change_done", Unmet, false},
+		{"no other groups", "[groups]\nwrites = 100\n", Pass, "count", Pass, true},
+		{"no stale reads", "[expect]\nmax_stale = \"1s\"\n", Pass, "reads", Pass, true},
+		{"no load", crashesLate, Pass, moreRequests, Pass, true},
 		{"no load from an open loop", crashesLate + "[workload]\narrivals = {rate = 50}\n", Pass,
-			unused, Pass, true},
-		{"a nemesis that comes too late", lateNemesis, Pass, unused, Pass, true},
-		{"a nemesis and an open loop", lateNemesis + "[workload]\narrivals = {rate = 50}\n", Pass, unused,
+			moreRequests, Pass, true},
+		{"a nemesis that comes too late", lateNemesis, Pass, moreRequests, Pass, true},
+		{"a nemesis and an open loop", lateNemesis + "[workload]\narrivals = {rate = 50}\n", Pass, moreRequests,
 			Pass, true},
 		{"a nemesis and a script", lateNemesis + "[[workload.script]]\nat = \"1s\"\nclient = \"c1\"\nget = \"a\"\n",
-			Pass, unused, Pass, true},
-		{"a nemesis without an end", "[nemesis]\nstart = \"3s\"\n", Pass, unused, Pass, true},
+			Pass, script, Pass, true},
+		{"a nemesis without an end", "[nemesis]\nstart = \"3s\"\n", Pass, moreRequests, Pass, true},
 		{"a nemesis after the last fault", lateNemesis +
 			"[[fault]]\nat = \"2s\"\ndo = \"crash\"\nnode = \"n1\"\nfor = \"10ms\"\n",
-			Pass, unused, Pass, true},
+			Pass, moreRequests, Pass, true},
 		{"no load from a script", crashesLate + "[[workload.script]]\nat = \"1s\"\nclient = \"c1\"\nget = \"a\"\n",
-			Pass, unused, Pass, true},
+			Pass, script, Pass, true},
 	} {
 		for seed := range deeptest.Of[uint64](4, 20) {
 			first := l.Run(parse(t, "test", test.text), seed, nil)
 			if first.Status != test.status || len(first.Hints) != 1 ||
-				!strings.Contains(first.Hints[0].Says, test.says) {
+				!strings.Contains(first.Hints[0].Add, test.adds) {
 				t.Fatalf("%s, seed %d: %v %v, hints %q", test.name, seed, first.Status, first.Unmet, first.Hints)
+			}
+			if seed == 0 {
+				says, lines := first.Hints[0].text()
+				golden.Printf(t, "# %s\n%s\n%s", test.name, says, lines)
 			}
 			more := added(test.text, first.Hints[0].Add)
 			then := l.Run(parse(t, "test", more), seed, nil)
@@ -121,9 +127,11 @@ for = "10s"
 			t.Errorf("seed %d: nobody could commit for %v, hints %v", seed, without, r.Hints)
 		}
 		r = new(Lab).Run(parse(t, "f", text+isolated), seed, nil)
-		if len(r.NeverBegun) > 0 || len(r.Hints) != 1 || r.Hints[0].Add != "" || !strings.HasSuffix(r.Hints[0].Says,
-			"was asked for and never done: n2 was to lead (#1 transfer_leader n2, at 5s)") {
-			t.Errorf("seed %d: never begun %q, hints %q", seed, r.NeverBegun, r.Hints)
+		if len(r.NeverBegun) > 0 || len(r.Hints) != 1 || r.Hints[0].Add != "" || !mentions(r.Hints[0].Says, "n2 #1 5") {
+			t.Fatalf("seed %d: never begun %q, hints %q", seed, r.NeverBegun, r.Hints)
+		}
+		if seed == 0 {
+			golden.Printf(t, "%s", r.Hints[0].Says)
 		}
 	}
 }
@@ -141,19 +149,18 @@ for = "1s"
 at = "600ms"
 do = "transfer_leader"
 `
-	for successor, want := range map[string]string{
-		"n2": "",
-		"n3": "a change of the cluster was asked for and never done: n3 was to lead (#2 transfer_leader n3, at 600ms)",
-	} {
-		for _, name := range []string{"", "as = \"t\"\n"} {
-			said := ""
-			for _, h := range new(Lab).Run(parse(t, "f", text+"node = \""+successor+"\"\n"+name), 1, nil).Hints {
-				said += h.Says
-			}
-			if said != want {
-				t.Errorf("to %s, %q: %q, want %q", successor, name, said, want)
-			}
+	for _, name := range []string{"", "as = \"t\"\n"} {
+		hints := func(successor string) []Hint {
+			return new(Lab).Run(parse(t, "f", text+"node = \""+successor+"\"\n"+name), 1, nil).Hints
 		}
+		if got := hints("n2"); len(got) > 0 {
+			t.Errorf("to n2, %q: got %q, want no hint", name, got)
+		}
+		got := hints("n3")
+		if len(got) != 1 || !mentions(got[0].Says, "n3 #2 600") {
+			t.Fatalf("to n3, %q: got %q, want a hint about fault 2", name, got)
+		}
+		golden.Printf(t, "to n3, %q\n\t%s", name, got[0].Says)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/render/timeline"
@@ -108,17 +110,16 @@ func TestDescribeNamesTheFirstEventThatDiffers(t *testing.T) {
 		First:  []record.Record{{Event: 4, At: 1_500_000, Kind: record.BecameLeader, Server: 2, Term: 1}},
 		Second: []record.Record{{Event: 4, At: 1_500_000, Kind: record.BecameLeader, Server: 3, Term: 1}},
 	}
-	want := "the same seed gave another run: event 4 at 0.001500s: record 17 is the first that differs: " +
-		"became_leader of n2 in term 1 / became_leader of n3 in term 1"
-	if got := Describe(&d); got != want {
-		t.Errorf("got %q, want %q", got, want)
+	describe := func(values string) {
+		got := Describe(&d)
+		if !mentions(got, values) {
+			t.Errorf("%q does not name %s", got, values)
+		}
+		golden.Printf(t, "%s", got)
 	}
+	describe("4 0.001500 17 n2 n3")
 	d.Second, d.SecondEnds = nil, true
-	want = "the same seed gave another run: event 4 at 0.001500s: the second ends after record 16, " +
-		"the first run goes on: became_leader of n2 in term 1"
-	if got := Describe(&d); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	describe("4 0.001500 16 n2")
 }
 
 // TestVerifyTellsTheFirstRunOnce: the story is of one run, however often it is played.

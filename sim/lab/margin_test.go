@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 )
@@ -59,28 +61,30 @@ func TestMarginInWords(t *testing.T) {
 		stall = "num_nodes = 3\nworkload.think_time = \"1s\"\n" +
 			"[[fault]]\nat = \"1s\"\ndo = \"stall_store\"\nfor = \"1s\"\n"
 	)
-	for _, test := range []struct{ text, want string }{
-		{five, ""},
-		{five + crash("1s", "2s", `"n1"`), "2 more servers may fail; only 1 from 1 s to 3 s"},
-		{five + crash("1s", "2s", `"n1", "n2"`), "2 more servers may fail; none from 1 s to 3 s"},
-		{five + crash("1s", "3s", `"n1", "n2"`) + crash("2s", "1s", `"n3"`),
-			"2 more servers may fail; none for 2 s in all, first from 1 s to 2 s; " +
-				"a standstill from 2 s to 3 s"},
-		{five + crash("1s", "1s", `"n1"`) + crash("3s", "1s", `"n2"`),
-			"2 more servers may fail; only 1 for 2 s in all, first from 1 s to 2 s"},
-		// Who is back, but has yet to catch up, is no spare; nor is a store that stands still.
-		{slow + crash("1s", "4s", `"n1"`) + crash("5s", "2s", `"n2"`),
-			"2 more servers may fail; only 1 for 4.81 s in all, first from 1 s to 5 s; none from 5 s to 6.19 s"},
-		{five + crash("1s", "4s", `"n1"`) + crash("5s", "2s", `"n2"`),
-			"2 more servers may fail; only 1 from 1 s to 7 s"},
-		{stall + "node = \"leader\"", "1 more server may fail; a standstill from 1 s to 2 s"},
-		{stall + "node = \"follower\"", "1 more server may fail; none from 1 s to 2 s"},
-		{"num_nodes = 3\n[[fault]]\nat = \"1s\"\ndo = \"slow_disk\"\nnode = \"n1\"\nby = \"1ms\"\nfor = \"1s\"\n",
-			"1 more server may fail at any time"},
+	// Each case lists the margins in order, each with the second at which it began.
+	for _, test := range []struct{ name, text, want string }{
+		{"no faults", five, "2@0"},
+		{"one is down", five + crash("1s", "2s", `"n1"`), "2@0 1@1 2@3"},
+		{"two are down", five + crash("1s", "2s", `"n1", "n2"`), "2@0 0@1 2@3"},
+		{"three are down", five + crash("1s", "3s", `"n1", "n2"`) + crash("2s", "1s", `"n3"`), "2@0 0@1 -1@2 0@3 2@4"},
+		{"one is down twice", five + crash("1s", "1s", `"n1"`) + crash("3s", "1s", `"n2"`), "2@0 1@1 2@2 1@3 2@4"},
+		// A server that has yet to catch up does not count, nor does one whose state machine is stalled.
+		{"slow catch-up", slow + crash("1s", "4s", `"n1"`) + crash("5s", "2s", `"n2"`), "2@0 1@1 0@5 1@6.19 2@7"},
+		{"fast catch-up", five + crash("1s", "4s", `"n1"`) + crash("5s", "2s", `"n2"`), "2@0 1@1 2@7"},
+		{"the leader stalls", stall + "node = \"leader\"", "1@0 -1@1 1@2"},
+		{"a follower stalls", stall + "node = \"follower\"", "1@0 0@1 1@2"},
+		{"a slow disk",
+			"num_nodes = 3\n[[fault]]\nat = \"1s\"\ndo = \"slow_disk\"\nnode = \"n1\"\nby = \"1ms\"\nfor = \"1s\"\n",
+			"1@0"},
 	} {
 		r := new(Lab).Run(parse(t, "f", test.text), 1, nil)
-		if got := r.marginInWords(); got != test.want {
-			t.Errorf("%s\n%q, want %q", strings.TrimSpace(test.text), got, test.want)
+		var margins []string
+		for _, m := range r.Numbers.Margins {
+			margins = append(margins, fmt.Sprintf("%d@%.3g", m.More, float64(m.From)/float64(vtime.Second)))
 		}
+		if got := strings.Join(margins, " "); got != test.want || (r.marginInWords() != "") != r.Struck.Has {
+			t.Errorf("%s: got %s and %q, want %s", test.name, got, r.marginInWords(), test.want)
+		}
+		golden.Printf(t, "%s: %s\n\t%q", test.name, test.want, r.marginInWords())
 	}
 }

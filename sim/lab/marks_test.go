@@ -1,11 +1,12 @@
 package lab
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
@@ -91,18 +92,20 @@ func TestSituationsInWords(t *testing.T) {
 	r.Marks[coverage.OfKind(record.Started)] = 5 // no situation
 	compare := func(situations int, missing string) {
 		t.Helper()
-		var verdict, rest strings.Builder
-		if err := errors.Join(r.WriteVerdict(&verdict, 0), r.WriteMissing(&rest, 0)); err != nil {
+		verdict := verdictOf(t, &r)
+		var rest strings.Builder
+		if err := r.WriteMissing(&rest, 0); err != nil {
 			t.Fatal(err)
 		}
-		want := fmt.Sprintf("  coverage   %d of %d situations\n", situations, len(coverage.Combinations()))
-		if !strings.Contains(verdict.String(), want) || rest.String() != missing {
-			t.Errorf("%s%swant %sand %s", &verdict, &rest, want, missing)
+		if !mentions(verdict, fmt.Sprint(situations, len(coverage.Combinations()))) ||
+			!strings.Contains(rest.String(), missing) || (rest.Len() == 0) != (missing == "") {
+			t.Errorf("%s%swant %d coverage points, and %q missing", verdict, &rest, situations, missing)
 		}
+		golden.Printf(t, "%s%s", verdict, &rest)
 	}
 	compare(len(coverage.Essential()), "")
 	r.Marks[coverage.TwoLeaders], r.Marks[coverage.SplitVote], r.Marks[coverage.AllDown] = 0, 0, 1
-	compare(len(coverage.Essential())-1, "  not seen   split_vote two_leaders\n")
+	compare(len(coverage.Essential())-1, " split_vote two_leaders\n")
 }
 
 // faultsOn strikes a server, or one in that role, with each fault that has an amount or touches links,
@@ -346,16 +349,18 @@ func TestMarksOfReadsAreThoseOfTheWholeRun(t *testing.T) {
 
 // TestAtLeast: a run that shows a mark less or more often than its scenario expects is not as expected.
 func TestAtLeast(t *testing.T) {
-	for text, unmet := range map[string]string{
-		"at_least = {leader_elected = 1, started = 5}": "",
-		"at_least = {started = 6, leader_elected = 1}": "started at least 6 times: it occurred 5 times",
-		"at_least = {all_down = 2}":                    "all_down at least 2 times: it occurred 0 times",
-		"at_most = {leader_elected = 1, all_down = 0}": "",
-		"at_most = {leader_elected = 0}":               "leader_elected at most 0 times: it occurred 1 time",
+	for _, test := range []struct{ text, key, values string }{
+		{"at_least = {leader_elected = 1, started = 5}", "", ""},
+		{"at_least = {started = 6, leader_elected = 1}", "expect.at_least.started", "6 5"},
+		{"at_least = {all_down = 2}", "expect.at_least.all_down", "2 0"},
+		{"at_most = {leader_elected = 1, all_down = 0}", "", ""},
+		{"at_most = {leader_elected = 0}", "expect.at_most.leader_elected", "0 1"},
 	} {
-		r := new(Lab).Run(parse(t, "f", "[expect]\n"+text), 1, nil)
-		if got := strings.Join(r.Unmet, "; "); got != unmet || (r.Status == Unmet) != (unmet != "") {
-			t.Errorf("%s: %v, %q, want %q", text, r.Status, got, unmet)
+		r := new(Lab).Run(parse(t, "f", "[expect]\n"+test.text), 1, nil)
+		got := strings.Join(r.Unmet, "; ")
+		if unmetKeys(&r) != test.key || (r.Status == Unmet) != (test.key != "") || !mentions(got, test.values) {
+			t.Errorf("%s: got %v for %s: %q, want %s", test.text, r.Status, unmetKeys(&r), got, test.key)
 		}
+		golden.Printf(t, "%s\n\t%q", test.text, got)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/testutil/deeptest"
 )
@@ -51,29 +53,32 @@ func TestAConvictionIsPartOfTheMoment(t *testing.T) {
 	}
 	var text strings.Builder
 	if err := m.World.WriteText(&text, 0); err != nil ||
-		!strings.Contains(text.String(), "\nbroken: finished (run) at 2.000000s, event ") {
+		!strings.Contains(strings.Join(strings.Fields(text.String()), " "), want.Message) {
 		t.Errorf("the text does not say it: %v\n%s", err, &text)
 	}
+	golden.Printf(t, "%s", &text)
 }
 
 func TestUntil(t *testing.T) {
 	for _, test := range []struct {
-		text string
-		at   int64
-		err  string
+		text  string
+		at    int64
+		fails bool
 	}{
-		{"1.3s", 1_300_000_999, ""},
-		{"0s", 999, ""},
-		{"0.120915s", 120_915_999, ""},
-		{"0.120915280s", 120_915_280, ""},
-		{"15ns", 15, ""},
-		{"", 0, "is not a duration"},
-		{"1.3", 0, "has no unit"},
-		{"-1s", 0, "is negative"},
+		{"1.3s", 1_300_000_999, false},
+		{"0s", 999, false},
+		{"0.120915s", 120_915_999, false},
+		{"0.120915280s", 120_915_280, false},
+		{"15ns", 15, false},
+		{"", 0, true},
+		{"1.3", 0, true},
+		{"-1s", 0, true},
 	} {
 		stop, err := Until(test.text)
-		if err == nil != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {
-			t.Errorf("%q: error %v, want %q", test.text, err, test.err)
+		if test.fails {
+			golden.Error(t, fmt.Sprintf("%q", test.text), err)
+		} else if err != nil {
+			t.Errorf("%q: %v", test.text, err)
 		}
 		if int64(stop.At) != test.at {
 			t.Errorf("%q is %d, want %d", test.text, stop.At, test.at)

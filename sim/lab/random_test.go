@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/raft"
+	"raftkv/sim/internal/analysis/check"
+
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/world/fault"
@@ -20,14 +23,22 @@ func TestRandomWorldsAreNotConvicted(t *testing.T) {
 	endings, excused := map[record.Ending]int{}, 0
 	checkWorlds(t, randomWorld, func(t *rapid.T, s *scenario.Scenario, seed uint64) {
 		s.Expect.MinAnsweredRatio = 0 // in some, each message is too late
-		r := used.Run(s, seed, nil)
+		var core, leaders raft.ServerSet
+		r := used.Run(s, seed, func(r *record.Record) {
+			switch r.Kind {
+			case record.Healed:
+				core = r.Servers
+			case record.BecameLeader:
+				leaders = leaders.With(r.Server)
+			}
+		})
 		if r.Status != Pass {
 			t.Fatalf("%s %+v, %v", r.Status, r.Violation, r.Ending)
 		}
 		endings[r.Ending]++
 		excused += len(r.Excused)
 		// Or the leader is healthy, but not in the core.
-		usurped := len(r.Excused) > 0 && strings.Contains(r.Excused[0].Message, "outside of what has healed")
+		usurped := len(r.Excused) > 0 && r.Excused[0].Check == check.Liveness && leaders&^core != 0
 		if len(r.Excused) > 0 && s.Cluster.Excuse().Why == "" && !usurped {
 			t.Fatalf("excused without a reason: %+v", r.Excused)
 		}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
+
 	"raftkv/sim/internal/analysis/check"
 )
 
@@ -28,19 +30,19 @@ func TestAVerdictSaysWhatSpoke(t *testing.T) {
 		{Check: check.CommitDurable, Event: 8, Message: "what follows"},
 		{Check: check.Linearizability, Event: 9, Message: "no order explains it"},
 	}
-	var text strings.Builder
-	if err := r.WriteVerdict(&text, 0); err != nil {
-		t.Fatal(err)
+	verdict := verdictOf(t, &r)
+	golden.Printf(t, "%s", verdict)
+	oneLine := strings.Join(strings.Fields(verdict), " ")
+	for message, want := range map[string]bool{"so it is": true, "what follows": false, "no order explains it": true} {
+		if strings.Contains(oneLine, message) != want {
+			t.Errorf("the verdict contains %q: %v, want %v", message, !want, want)
+		}
 	}
-	told := strings.Join(strings.Fields(text.String()), " ")
-	for _, want := range []string{
-		"broken vote_once (lemma) at 0.000000s, event 7: so it is " +
-			"broken linearizability (theorem) at 0.000000s, event 9: no order explains it requests none",
-		"violated (theorem): election_safety; violated (lemma): vote_once commit_durable; " +
-			"violated (run): finished",
+	for kind, want := range map[check.Kind]string{
+		check.Theorem: "election_safety", check.Lemma: "vote_once commit_durable", check.OfRun: "finished",
 	} {
-		if !strings.Contains(told, want) {
-			t.Errorf("the verdict does not say %q:\n%s", want, text.String())
+		if got := strings.Join(r.names(check.Violated, kind), " "); got != want || !strings.Contains(oneLine, want) {
+			t.Errorf("%v: got %q, want %q in the verdict", kind, got, want)
 		}
 	}
 	type conviction struct{ Check, Kind, Message string }
@@ -65,42 +67,50 @@ func TestAVerdictSaysWhatSpoke(t *testing.T) {
 
 // TestRequestsInWords: each request is in one of the numbers, and an answer is one whatever it says.
 func TestRequestsInWords(t *testing.T) {
-	for want, ops := range map[string]Ops{
-		"none":                        {},
-		"8: all answered":             {Total: 8, OK: 8},
-		"9: none answered; 9 refused": {Total: 9, Refused: 9},
-		"15: all answered, 7 of them with key exists or key missing": {Total: 15, OK: 8, Error: 7},
-		"10: 3 answered, 1 of them with key exists or key missing; 1 refused, 2 of unknown outcome, " +
-			"4 still open or never made": {Total: 10, OK: 2, Error: 1, Refused: 1, Unknown: 2, Pending: 4},
+	for _, test := range []struct {
+		ops    Ops
+		values string
+	}{
+		{Ops{}, ""},
+		{Ops{Total: 8, OK: 8}, "8"},
+		{Ops{Total: 9, Refused: 9}, "9"},
+		{Ops{Total: 15, OK: 8, Error: 7}, "15 7"},
+		{Ops{Total: 10, OK: 2, Error: 1, Refused: 1, Unknown: 2, Pending: 4}, "10 3 1 2 4"},
 	} {
-		if got := ops.inWords(); got != want {
-			t.Errorf("%+v: %q, want %q", ops, got, want)
+		got := test.ops.inWords()
+		if !mentions(got, test.values) {
+			t.Errorf("%+v: %q does not name %s", test.ops, got, test.values)
 		}
+		golden.Printf(t, "%+v\n\t%s", test.ops, got)
 	}
 }
 
 // TestUnmetInWords: what was expected, and after a colon what there was, without a contradiction.
 func TestUnmetInWords(t *testing.T) {
 	const crash = "[[fault]]\nat = \"50ms\"\ndo = \"crash\"\nnode = \"leader\"\nfor = \"1s\"\n[expect]\n"
-	for _, test := range []struct{ text, want string }{
-		{crash + "min_answered_ratio = 1.0", "all requests answered: 14 of 15 were"},
-		{crash + "min_answered_ratio = 0.999", "at least 99.9 % of the requests answered: 14 of 15 were"},
-		{"num_clients = 0\nduration = \"1s\"\n[expect]\nmin_answered_ratio = 1",
-			"all requests answered: there were none"},
-		{crash + "min_leaders = 3", "at least 3 elections won: 2 were"},
-		{crash + "max_leaders = 1", "at most 1 election won: 2 were"},
-		{"[expect]\nmin_leaders = 2", "at least 2 elections won: 1 was"},
-		{crash + "min_margin = 2", "at least 2 more servers that may fail at any time: only 1 from 0.05 s to 1.05 s"},
-		{crash + "min_margin = 1", ""},
-		{"num_nodes = 1\n" + crash + "min_margin = 0\nmin_answered_ratio = 0",
-			"no standstill at any time: a standstill from 0.05 s to 1.05 s"},
-		{"[expect]\nresult = \"fail\"", "a check to fail: none did"},
-		{"[expect]\nresult = \"fail\"\ncheck = \"liveness\"", "the check liveness to fail: it did not"},
+	for _, test := range []struct{ text, key, values string }{
+		{crash + "min_answered_ratio = 1.0", "expect.min_answered_ratio", "14 15"},
+		{crash + "min_answered_ratio = 0.999", "expect.min_answered_ratio", "99.9 14 15"},
+		{"num_clients = 0\nduration = \"1s\"\n[expect]\nmin_answered_ratio = 1", "expect.min_answered_ratio", ""},
+		{crash + "min_leaders = 3", "expect.min_leaders", "3 2"},
+		{crash + "max_leaders = 1", "expect.max_leaders", "1 2"},
+		{"[expect]\nmin_leaders = 2", "expect.min_leaders", "2 1"},
+		{crash + "min_margin = 2", "expect.min_margin", "2 1 0.05 1.05"},
+		{crash + "min_margin = 1", "", ""},
+		{"num_nodes = 1\n" + crash + "min_margin = 0\nmin_answered_ratio = 0", "expect.min_margin", "0.05 1.05"},
+		{"[expect]\nresult = \"fail\"", "expect.result", ""},
+		{"[expect]\nresult = \"fail\"\ncheck = \"liveness\"", "expect.check", ""},
+		{crash + "max_unavailable = \"7ms\"", "expect.max_unavailable", "7"},
+		{"raft.reads = \"stale\"\nworkload.requests_per_client = 50\nexpect.max_stale = \"7ns\"",
+			"expect.max_stale", "7"},
+		{"expect.max_cost = {messages = 7}", "expect.max_cost.messages", "7"},
 	} {
 		r := new(Lab).Run(parse(t, "f", test.text), 1, nil)
-		if got := strings.Join(r.Unmet, "; "); got != test.want {
-			t.Errorf("%s\n%q, want %q", test.text, got, test.want)
+		got := strings.Join(r.Unmet, "; ")
+		if unmetKeys(&r) != test.key || len(r.Unmet) != len(r.UnmetExpectations) || !mentions(got, test.values) {
+			t.Errorf("%s\ngot %s: %q, want %s with %s", test.text, unmetKeys(&r), got, test.key, test.values)
 		}
+		golden.Printf(t, "%s\n\t%q", strings.Replace(test.text, crash, "(the leader crashes) ", 1), got)
 	}
 }
 
@@ -112,7 +122,7 @@ func TestAnAnswerNobodyCanExplainIsToldOnce(t *testing.T) {
 	if err := r.WriteVerdict(&text, 0); err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(text.String(), "no order explains it"); n != 1 {
+	if n := strings.Count(strings.Join(strings.Fields(text.String()), " "), "no order explains it"); n != 1 {
 		t.Errorf("told %d times:\n%s", n, text.String())
 	}
 }

@@ -2,9 +2,12 @@ package lab
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
@@ -208,14 +211,16 @@ at_line = "raft.go:10"
 	if second.Server != 3 || second.At.Add(second.Bound) != vtime.Time(2*vtime.Second) {
 		t.Errorf("the second is %+v, want one until the cluster heals", second)
 	}
-	if teller.Close(); !strings.Contains(told.String(), "n2   stalls at raft.go:12 for 300ms\n") {
+	teller.Close()
+	line := regexp.MustCompile(`.*raft\.go:12.*`).FindString(told.String())
+	if !mentions(line, "n2 300") {
 		t.Errorf("the story is\n%s", &told)
 	}
-	spared := []string{"#3 stall n1 at raft.go:9, at 1s: struck nobody (no thread came to that line)"}
-	neverBegun := []string{"#4 stall n1 at raft.go:10, when crashed"}
-	if !slices.Equal(r.Spared, spared) || !slices.Equal(r.NeverBegun, neverBegun) {
-		t.Errorf("spared are %q, want %q; never begun %q, want %q", r.Spared, spared, r.NeverBegun, neverBegun)
+	if len(r.Spared) != 1 || !mentions(r.Spared[0], "#3 n1 9") ||
+		len(r.NeverBegun) != 1 || !mentions(r.NeverBegun[0], "#4 n1 10") {
+		t.Fatalf("spared are %q, want fault 3; never begun %q, want fault 4", r.Spared, r.NeverBegun)
 	}
+	golden.Printf(t, "%s\n%s\n%s", line, r.Spared[0], r.NeverBegun[0])
 	if r.Violation != nil {
 		t.Error(r.Violation)
 	}

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
@@ -38,7 +39,8 @@ func TestALabLooksIntoServers(t *testing.T) {
 	})
 	l.finish(s, 7, l.world.Run())
 	v := l.judges.First()
-	if v == nil || v.Check != check.ValidState || v.Event == 0 || v.Message != "n1 in term 1: the log has a hole" {
+	if v == nil || v.Check != check.ValidState || v.Event == 0 ||
+		!strings.Contains(v.Message, "n1 in term 1: the log has a hole") || strings.Contains(v.Message, "raft: ") {
 		t.Errorf("got %+v", v)
 	}
 }

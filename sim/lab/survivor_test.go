@@ -2,9 +2,12 @@ package lab
 
 import (
 	"fmt"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
@@ -94,16 +97,19 @@ func TestWhatASurvivorHasLost(t *testing.T) {
 				lost++
 			}
 		}
-		want := fmt.Sprintf("lost %d acknowledged", lost)
-		if lost == 0 {
-			want = "lost no acknowledged write"
+		want := "n4"
+		if lost > 0 {
+			want += fmt.Sprint(" ", lost)
+		}
+		if seed < 4 {
+			golden.Printf(t, "seed %d, %d lost\n\t%s", seed, lost, r.Survivors[0])
 		}
 		for _, w := range r.LostWrites {
 			if value, _ := all.Lookup(w.Key); value == w.Value || w.Survivor != "n4" || w.Action != "put" {
 				t.Errorf("seed %d: %+v is said to be lost", seed, w)
 			}
 		}
-		if some += lost; r.Status != Pass || len(r.LostWrites) != lost || !strings.Contains(r.Survivors[0], want) {
+		if some += lost; r.Status != Pass || len(r.LostWrites) != lost || !mentions(r.Survivors[0], want) {
 			t.Errorf("seed %d: %v, %q, want %s", seed, r.Status, r.Survivors, want)
 		}
 	}
@@ -121,11 +127,16 @@ do = "restart"
 nodes = ["n1", "n2", "n3", "n5"]
 
 [expect]`, 1)
-	r := new(Lab).Run(parse(t, "two", s), 1, nil)
-	says := regexp.MustCompile(`n\d came back with the old configuration, and leads a second cluster$`)
-	if r.Status != Violated || !says.MatchString(r.Survivors[0]) {
-		t.Errorf("%v, %q", r.Status, r.Survivors)
+	var rival string // the last of the other servers to be elected
+	r := new(Lab).Run(parse(t, "two", s), 1, func(r *record.Record) {
+		if r.Kind == record.BecameLeader && r.At >= instant(5000*ms) && raft.SetOf(1, 2, 3, 5).Has(r.Server) {
+			rival = r.Server.String()
+		}
+	})
+	if values := valuesIn(r.Survivors[0]); r.Status != Violated || values[len(values)-1] != rival {
+		t.Errorf("got %v and %q, want a violation that names %s last", r.Status, r.Survivors, rival)
 	}
+	golden.Printf(t, "%s", r.Survivors[0])
 }
 
 // A run passes, and its verdict names the better survivor, in whatever way operators and servers got there.
@@ -139,21 +150,33 @@ fault = [
 	{at = "1s", do = "crash", nodes = ["n1", "n2"]},`
 		goesOn = `{at = "2s", do = "force_new_cluster", node = "n4"}]`
 	)
-	better := regexp.MustCompile(`more; n5 (\(down since 1.500000s\) )?would have lost none;`)
-	for what, faults := range map[string]string{
-		"another comes back alone": `{at = "1s", do = "crash", node = "n3", for = "2s"},`,
-		"all are stopped before": `{at = "1s", do = "crash", node = "n3"},
-			{at = "1500ms", do = "crash", nodes = ["n4", "n5"]},`,
-		"it stood for a term that its disk did not get": `{at = "1s", do = "crash", node = "n3"},
-			{at = "1s", do = "stall_disk", nodes = ["n4", "n5"]},`,
+	for _, test := range []struct{ name, faults string }{
+		{"another comes back alone", `{at = "1s", do = "crash", node = "n3", for = "2s"},`},
+		{"all are stopped before", `{at = "1s", do = "crash", node = "n3"},
+			{at = "1500ms", do = "crash", nodes = ["n4", "n5"]},`},
+		{"it stood for a term that its disk did not get", `{at = "1s", do = "crash", node = "n3"},
+			{at = "1s", do = "stall_disk", nodes = ["n4", "n5"]},`},
 	} {
 		for seed := range uint64(20) {
-			r := new(Lab).Run(parse(t, "one", world+faults+goesOn), seed, nil)
-			if r.Status != Pass || !better.MatchString(r.Survivors[0]) {
-				t.Errorf("%s, seed %d: %v %+v %q", what, seed, r.Status, r.Violation, r.Survivors)
+			r := new(Lab).Run(parse(t, "one", world+test.faults+goesOn), seed, nil)
+			if others := alternativesIn(r.Survivors[0]); r.Status != Pass || len(r.LostWrites) == 0 ||
+				others[0] != "n5" || !strings.HasPrefix(others[1], "n") {
+				t.Errorf("%s, seed %d: %v %+v %q", test.name, seed, r.Status, r.Violation, r.Survivors)
+			}
+			if seed == 0 {
+				golden.Printf(t, "%s\n\t%s", test.name, r.Survivors[0])
 			}
 		}
 	}
+}
+
+// alternativesIn returns the values in an element of Result.Survivors from the second server on, without times and
+// zeros: each alternative survivor, followed by the number of writes that it would have lost, if any.
+func alternativesIn(message string) []string {
+	values := slices.DeleteFunc(valuesIn(message)[1:], func(v string) bool {
+		return v == "0" || strings.Contains(v, ".")
+	})
+	return values[slices.IndexFunc(values, func(v string) bool { return v[0] == 'n' }):]
 }
 
 // What is said of another server is what a run loses that goes on from it, whether that is more or less.
@@ -168,13 +191,14 @@ fault = [
 	{at = "2s", do = "force_new_cluster", node = %q}]`
 	from := func(id string) Result { return new(Lab).Run(parse(t, id, fmt.Sprintf(world, id)), 1, nil) }
 	n3, n4, n5 := from("n3"), from("n4"), from("n5")
-	want := fmt.Sprintf("no acknowledged write; n4 would have lost %d; n1 (cut off from n5) would have lost none; "+
-		"n2 (down since 1.100000s) would have lost none; n3 (down since 0.800000s) would have lost %d",
-		len(n4.LostWrites), len(n3.LostWrites))
-	if !strings.HasSuffix(n5.Survivors[0], want) {
-		t.Errorf("%q, want %q", n5.Survivors[0], want)
+	// n1 is partitioned from n5.
+	want := fmt.Sprintf("n4 %d n1 n5 n2 n3 %d", len(n4.LostWrites), len(n3.LostWrites))
+	if got := strings.Join(alternativesIn(n5.Survivors[0]), " "); got != want || len(n5.LostWrites) > 0 {
+		t.Errorf("got %q, want %s", n5.Survivors[0], want)
 	}
-	if want := fmt.Sprintf("would have lost %d", len(n3.LostWrites)); !strings.HasSuffix(n4.Survivors[0], want) {
-		t.Errorf("%q, want %q", n4.Survivors[0], want)
+	want = fmt.Sprintf("n3 %d", len(n3.LostWrites))
+	if got := strings.Join(alternativesIn(n4.Survivors[0]), " "); !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want %s", n4.Survivors[0], want)
 	}
+	golden.Printf(t, "%s\n%s", n5.Survivors[0], n4.Survivors[0])
 }

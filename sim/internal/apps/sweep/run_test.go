@@ -308,7 +308,7 @@ func TestDamagedLines(t *testing.T) {
 		kept, err := r.Resume(source("file", joined(file)))
 		note := strings.Join(r.Notes, "")
 		want := []string{fmt.Sprint(len(damaged)), fmt.Sprint(damaged[0] + 1)} // the count and the first line
-		if err != nil || kept != int64(len(joined(file))) || !slices.Equal(numbersIn(note), want) {
+		if err != nil || kept != int64(len(joined(file))) || !sameValues(numbersIn(note), want) {
 			rt.Fatalf("got %d, %v; it says %s, want %s", kept, err, note, want)
 		}
 		expectPassedOver(rt, lines, damaged, file)

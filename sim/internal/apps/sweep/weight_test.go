@@ -51,6 +51,11 @@ func containsAll(s string, values ...string) bool {
 	return !slices.ContainsFunc(values, func(v string) bool { return !strings.Contains(s, v) })
 }
 
+// sameValues reports whether a and b have the same elements in any order.
+func sameValues(a, b []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
+
 // numbersIn returns the integers in a message.
 func numbersIn(message string) []string { return regexp.MustCompile(`\d+`).FindAllString(message, -1) }
 
@@ -259,7 +264,7 @@ func TestSituations(t *testing.T) {
 	}
 	counts := section(func(s *sheet) { s.coverage(&r.parts[0]) })
 	want := []string{"1", fmt.Sprint(len(coverage.Combinations())), "1", fmt.Sprint(len(coverage.Kinds()))}
-	if !slices.Equal(numbersIn(counts), want) {
+	if !sameValues(numbersIn(counts), want) {
 		t.Errorf("got %s, want the numbers %s", counts, want)
 	}
 	if !strings.Contains(render(t, r, TextOptions{}), counts) ||
@@ -296,7 +301,7 @@ func TestFaultsOfASweep(t *testing.T) {
 		return section(func(s *sheet) { s.coverage(&r.parts[0]) })
 	}
 	faults, _ := strings.CutPrefix(coverageOf(with), coverageOf(calm))
-	if got := slices.Sorted(slices.Values(numbersIn(faults))); !slices.Equal(got, []string{"1", "2", "3"}) {
+	if !sameValues(numbersIn(faults), []string{"3", "1", "2"}) {
 		t.Errorf("a scenario with faults adds %q, want 3 faults in 1 of 2 seeds", faults)
 	}
 	golden.Printf(t, "%s", faults)
