@@ -148,7 +148,7 @@ func advice(path string, event uint64, protocol string) string {
 	if path == "" {
 		return ""
 	}
-	name, minimise, stop := path, "", ""
+	name := path
 	if full, err := filepath.Abs(path); err == nil {
 		name = full // to be pasted in any folder of the module
 	}
@@ -159,11 +159,13 @@ func advice(path string, event uint64, protocol string) string {
 	} else if p, isGuest := guest.Named(protocol); isGuest {
 		command = cmp.Or(p.Command, "SIM")
 	}
-	if event != 0 {
-		minimise = fmt.Sprintf("  minimise   %s shrink %s\n", command, name)
-		stop = fmt.Sprintf(" -event %d", event)
+	line := func(label string, arguments ...string) string {
+		return fmt.Sprintf("\n  %-10s %s %s", label, command, strings.Join(arguments, " "))
 	}
-	return fmt.Sprintf("  saved      %s\n"+
-		"  reproduce  %s -scenario %s\n%s"+
-		"  look       %[2]s replay %[3]s%[5]s", path, command, name, minimise, stop)
+	lines := fmt.Sprintf("  %-10s %s", "saved", path) + line("reproduce", "-scenario", name)
+	if event == 0 {
+		return lines + line("look", "replay", name)
+	}
+	return lines + line("minimise", "shrink", name) +
+		line("look", "replay", name, "-event", fmt.Sprint(event))
 }
