@@ -23,8 +23,9 @@ func ExampleStruck() {
 	}
 	const crash = "[[fault]]\nat = '1ms'\ndo = 'crash'\nnode = 'n2'\n"
 	fmt.Println(run("").Struck == lab.Struck{})
-	fmt.Println(run(crash).Struck == lab.Struck{})
-	fmt.Println(run(crash).Struck == run(crash).Struck)
+	first, second := run(crash), run(crash)
+	fmt.Println(first.Struck == lab.Struck{})
+	fmt.Println(first.Struck == second.Struck)
 	// Output:
 	// true
 	// false
