@@ -8,7 +8,9 @@
 // kinds, and verbs, and the two connection errors.
 //
 // A panic message, a line that a guest prints, and the source line of a stall are stored verbatim.
-// Rewording a panic message therefore changes the hash of the runs that end in that panic.
+// Rewording a panic message therefore changes the hash of the runs that end in that panic. One of
+// raft's panic messages is file format for this reason: the built-in scenarios old-backup and
+// reinstalled end with "raft: truncating committed entry N".
 package stored
 
 import (

@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -108,6 +109,17 @@ func TestRefusal(t *testing.T) {
 	}
 	if next := raft.NoMembership + 1; next.String() != stored.Refusal(next) {
 		t.Errorf("raft has a new refusal, %v, which needs a stored string", next)
+	}
+}
+
+func TestRaftPanicMessageIsPinned(t *testing.T) {
+	const want = `"raft: truncating committed entry %d"`
+	source, err := os.ReadFile("../../../raft/append.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(source), want) {
+		t.Errorf("raft no longer panics with %s, which is part of the hashes of built-in scenarios", want)
 	}
 }
 
