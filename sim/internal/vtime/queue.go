@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// This file implements the event queue, from which the scheduler in package world pops events in
+// order of virtual time. key.go defines that order.
+
 // Event is something that will happen. Handle is the number of the slot in which its owner keeps
 // the details; slots are reused, so the order must not depend on handles.
 type Event struct {
@@ -13,8 +16,8 @@ type Event struct {
 	Handle uint32
 }
 
-// Queue holds the events still to come and gives them out in the order of their keys. The zero
-// Queue is empty and ready.
+// Queue is the event queue: a priority queue of pending events, ordered by key. The zero Queue is
+// empty and ready to use.
 //
 // No two pending events have the same [Key], except events of one [Timer] for one instant, which
 // are equal throughout. So the order in which events come out depends only on the set pushed, not

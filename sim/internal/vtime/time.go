@@ -1,5 +1,5 @@
-// Package vtime is virtual time: instants and spans, the queue of future events, and timers that
-// are cheap to re-arm.
+// Package vtime implements virtual time: instants and durations, the event queue, and timers that
+// are cheap to rearm.
 //
 // Nothing here uses a real clock. Start reading at [Key], which defines the order of a run.
 package vtime

@@ -2,78 +2,82 @@ package world
 
 import (
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
-// sendRequest sends the present attempt of a lane's open request, and begins to wait for the
-// answer.
-func (w *World) sendRequest(number, lane uint32) {
-	e := w.attempt(number, lane)
+// sendRequest sends the current attempt of a lane's open request and starts its timeout.
+func (cs *clients) sendRequest(number, lane uint32) {
+	e := cs.attempt(number, lane)
 	e.kind = RequestArrives
-	copies := w.transmit(&e)
-	l := &w.clients[number].Lanes[lane]
+	copies := cs.transmit(&e)
+	l := &cs.byNumber[number].Lanes[lane]
 	l.OnTheWay += uint32(copies)
 	if copies > 1 {
 		l.Copied()
 	}
-	w.scheduleTimeout(&e)
+	e.kind, e.request.Copy, e.outcome = TimeIsUp, 0, record.Unknown
+	cs.events.schedule(&e, cs.config.Client.Timeout)
 }
 
-// attempt returns an event about the present attempt of a lane's open request; its kind is to be
-// set.
-func (w *World) attempt(number, lane uint32) clientEvent {
-	l := &w.clients[number].Lanes[lane]
+// attempt returns an event for the current attempt of a lane's open request. The caller sets its
+// kind.
+func (cs *clients) attempt(number, lane uint32) clientEvent {
+	l := &cs.byNumber[number].Lanes[lane]
 	return clientEvent{server: l.Server, request: server.Request{
 		Client: number, Operation: l.Open(), Command: l.Request().Command,
 		Attempt: l.Attempt(), Lane: lane,
 	}}
 }
 
-func (w *World) sendAnswer(from raft.ServerID, a *server.Answer) {
-	if w.hand.halted {
-		w.answerByHand(from, a)
-		return
+// noteDelivery notes that one copy of r is no longer in flight.
+func (cs *clients) noteDelivery(r *server.Request) {
+	if l := cs.lane(r); l.Open() == r.Operation {
+		l.OnTheWay--
 	}
-	w.lane(&a.Request).NoteAnswer(a.Request.Operation, a.Request.Attempt)
-	w.transmit(&clientEvent{
+}
+
+// sendAnswer sends a server's response to its client.
+func (cs *clients) sendAnswer(from raft.ServerID, a *server.Answer) {
+	cs.lane(&a.Request).NoteAnswer(a.Request.Operation, a.Request.Attempt)
+	cs.transmit(&clientEvent{
 		kind: AnswerArrives, server: from, request: a.Request,
 		outcome: a.Outcome, value: a.Value, position: a.Position, peer: a.Leader,
 	})
 }
 
-// transmit gives a request or an answer to the network, schedules its deliveries, and returns how
-// many there are: 0 if it is lost.
-func (w *World) transmit(e *clientEvent) (copies int) {
-	fate := w.clientFate(e)
+// transmit passes a request or a response to the network and schedules its deliveries. It returns
+// their number, which is 0 if the message is lost.
+func (cs *clients) transmit(e *clientEvent) (copies int) {
+	fate := cs.fate(e)
 	if fate.Copies == 0 {
-		w.loseClientMessage(e, fate.Lost.String())
+		cs.recordMissed(e, fate.Lost.String())
 		return 0
 	}
 	for i := range fate.Copies {
 		if e.kind == RequestArrives {
 			e.request.Copy = uint32(i)
 		}
-		w.schedule(e, fate.Delays()[i])
+		cs.events.schedule(e, fate.Delays()[i])
 	}
 	return fate.Copies
 }
 
-// clientFate returns what becomes of a request or an answer on the network.
-func (w *World) clientFate(e *clientEvent) network.Fate {
-	now, number := w.recorder.Now(), e.request.Client
+// fate returns whether and when the network delivers a request or a response.
+func (cs *clients) fate(e *clientEvent) network.Fate {
+	now, number := cs.recorder.Now(), e.request.Client
 	from, to := network.Party{Client: number}, network.Party{Server: e.server}
 	var fate network.Fate
 	if e.kind == RequestArrives {
-		fate = w.network.SendRequest(number, e.server, now, e.bytes())
+		fate = cs.network.SendRequest(number, e.server, now, e.bytes())
 	} else {
-		fate = w.network.SendAnswer(e.server, number, now, e.bytes())
+		fate = cs.network.SendAnswer(e.server, number, now, e.bytes())
 		from, to = to, from
 	}
-	if len(w.config.Network.Exceptions) > 0 {
-		fate = w.network.Except(from, to, 0, now, fate)
+	if len(cs.config.Network.Exceptions) > 0 {
+		fate = cs.network.Except(from, to, 0, now, fate)
 	}
 	return fate
 }
@@ -86,53 +90,65 @@ func (e *clientEvent) bytes() uint64 {
 	return headerBytes + uint64(len(e.value))
 }
 
-func (w *World) loseClientMessage(e *clientEvent, why string) {
-	w.recorder.Emit(record.Record{
+// recordMissed records the loss of a request or a response.
+func (cs *clients) recordMissed(e *clientEvent, cause string) {
+	cs.recorder.Emit(record.Record{
 		Kind: record.Missed, Client: e.request.Client, Operation: e.request.Operation,
-		Server: e.server, Text: why,
+		Server: e.server, Text: cause,
 	})
 }
 
-// onRequest gives a server the request that arrives there. It is lost if the server is down; then
-// the client hears of that, unless the machine has no power.
-func (w *World) onRequest(e *clientEvent) {
-	if l := w.lane(&e.request); l.Open() == e.request.Operation {
-		l.OnTheWay--
-	}
-	s := &w.servers[e.server]
-	switch {
-	case s.State() == server.Down && w.isOff(e.server):
-		w.loseClientMessage(e, stored.LostServerDown)
-		return
-	case s.State() == server.Down:
-		w.loseClientMessage(e, record.ConnectionRefused)
-		w.failConnection(e, record.Rejected)
-		return
-	}
-	s.Propose(e.request)
-	w.carryOut(s)
-}
-
-// A client has two timeouts: one for each attempt, after which it may ask again, and one for the
-// whole request, after which it gives up. Neither tells it whether the request was done.
-
-// scheduleTimeout limits how long a client waits for the answer to an attempt.
-func (w *World) scheduleTimeout(attempt *clientEvent) {
-	e := *attempt
-	e.kind, e.request.Copy, e.outcome = TimeIsUp, 0, record.Unknown
-	w.schedule(&e, w.config.Client.Timeout)
-}
-
-// scheduleGivingUp limits how long a client keeps asking for a request that it has just begun.
-func (w *World) scheduleGivingUp(number, lane uint32) {
-	e := w.attempt(number, lane)
+// scheduleGiveUp sets the deadline of a lane's open request. Unlike the timeout of an attempt,
+// after which the client may retry, it ends the request. Neither reveals whether the request was
+// executed.
+func (cs *clients) scheduleGiveUp(number, lane uint32, after vtime.Duration) {
+	e := cs.attempt(number, lane)
 	e.kind = givesUp
-	w.schedule(&e, w.config.Client.GiveUp)
+	cs.events.schedule(&e, after)
 }
 
-// onGivingUp ends a request that the client has asked for long enough.
-func (w *World) onGivingUp(e *clientEvent) {
-	l := w.lane(&e.request)
+// onGiveUp ends a request whose deadline has passed.
+func (cs *clients) onGiveUp(e *clientEvent) {
+	l := cs.lane(&e.request)
 	e.server, e.outcome = l.Asked(), l.GiveUp()
-	w.endRequest(e)
+	cs.endRequest(e)
+}
+
+// closeConnections notifies the clients that wait for a response from a crashed server. As on a
+// real connection, a response that is already in flight arrives first.
+func (cs *clients) closeConnections(id raft.ServerID) {
+	for number := range cs.byNumber {
+		lanes := cs.byNumber[number].Lanes
+		for lane := range lanes {
+			if lanes[lane].Awaits(id) {
+				e := cs.attempt(uint32(number), uint32(lane))
+				cs.failConnection(&e, record.Unknown)
+			}
+		}
+	}
+}
+
+// failConnection notifies a client that its connection was refused (Rejected) or was closed before
+// the response (Unknown).
+func (cs *clients) failConnection(request *clientEvent, outcome record.Outcome) {
+	e := clientEvent{
+		kind: AnswerArrives, server: request.server, request: request.request,
+		outcome: outcome, unconnected: true,
+	}
+	cs.events.schedule(&e, cs.network.RefuseClient(e.request.Client, e.server))
+}
+
+// reconnectPause is the minimum delay between a refused connection and the next attempt.
+const reconnectPause = 10 * vtime.Millisecond
+
+// reconnect sends a request whose connection was refused to another server. A client without
+// retries keeps reconnecting only as long as it would wait for a response.
+func (cs *clients) reconnect(number, lane uint32) {
+	l, c := &cs.byNumber[number].Lanes[lane], &cs.config.Client
+	if first := l.Attempt() == 1; first && c.Retry == 0 {
+		deadline := l.Request().Operation.InvokedAt.Add(c.Timeout)
+		cs.scheduleGiveUp(number, lane, deadline.Sub(cs.recorder.Now()))
+	}
+	l.Reconnect()
+	cs.wake(number, lane, max(c.Retry, reconnectPause))
 }

@@ -4,197 +4,207 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
-// clientState is a client in the world. Client 0 makes no requests: it is the operator.
-type clientState struct {
-	client.Client
-	events uint64 // so far: the ordinal of its last event
+// clients runs the workload. It decides when each client sends which request to which server, and
+// records the outcomes. A client has one lane for each request that it can have open at a time.
+type clients struct {
+	*environment
+	cluster *cluster // read only
+	network *network.Network
+	events  *clientEvents
+
+	byNumber     []client.Client // index 0 is the operator, which sends no requests
+	requestsLeft int             // requests that are open or have not begun
+	open         int             // open requests, including those that open sessions
+	leaderless   int             // lanes that wait for a leader
+	outages      outages
 }
 
-// lane returns the client's lane on which a request is made.
-func (w *World) lane(r *server.Request) *client.Lane { return &w.clients[r.Client].Lanes[r.Lane] }
-
-func (w *World) resetClients() {
-	w.clientEvents.reset()
-	w.leaderless, w.open, w.outage = 0, 0, outage{ended: w.outage.ended[:0]}
-	for len(w.clients) <= int(w.config.Clients) {
-		w.clients = append(w.clients, clientState{})
+func (cs *clients) reset(env *environment, c *cluster, n *network.Network, events *clientEvents) {
+	*cs = clients{
+		environment: env, cluster: c, network: n, events: events, byNumber: cs.byNumber,
+		requestsLeft: env.config.Requests(), outages: outages{ended: cs.outages.ended[:0]},
 	}
-	w.clients = w.clients[:w.config.Clients+1]
-	for number := range w.clients {
-		w.clients[number].Reset(uint32(number), &w.config.Client, w.seed)
-		w.clients[number].events = 0
+	for len(cs.byNumber) <= int(cs.config.Clients) {
+		cs.byNumber = append(cs.byNumber, client.Client{})
 	}
-	w.requestsLeft = w.config.Requests()
+	cs.byNumber = cs.byNumber[:cs.config.Clients+1]
+	for number := range cs.byNumber {
+		cs.byNumber[number].Reset(uint32(number), &cs.config.Client, cs.seed)
+	}
 }
 
-// startClients makes every client think about its first request, or schedules its arrival.
-func (w *World) startClients() {
-	for number := uint32(1); number <= w.config.Clients; number++ {
-		if w.clients[number].IsOpenLoop() {
-			w.scheduleArrival(number)
+// lane returns the lane that sent r.
+func (cs *clients) lane(r *server.Request) *client.Lane {
+	return &cs.byNumber[r.Client].Lanes[r.Lane]
+}
+
+// start schedules the first request of every client.
+func (cs *clients) start() {
+	for number := uint32(1); number <= cs.config.Clients; number++ {
+		if cs.byNumber[number].IsOpenLoop() {
+			cs.scheduleArrival(number)
 		} else {
-			w.think(number, 0)
+			cs.think(number, 0)
 		}
 	}
 }
 
-// think makes a client think about its next request, if it has any left.
-func (w *World) think(number, lane uint32) {
-	c := &w.clients[number]
+// think schedules a closed-loop client's next request, if it has one, after its think time.
+func (cs *clients) think(number, lane uint32) {
+	c := &cs.byNumber[number]
 	if c.Left() == 0 {
 		return
 	}
-	w.wake(number, lane, c.Think(w.recorder.Now()))
+	cs.wake(number, lane, c.Think(cs.recorder.Now()))
 }
 
-// wake makes a lane begin its next request after a while, or ask again for the one that is open
-// now.
-func (w *World) wake(number, lane uint32, after vtime.Duration) {
-	operation := w.clients[number].Lanes[lane].Open()
-	w.schedule(&clientEvent{kind: WakesUp, request: server.Request{
+// wake makes a lane retry its open request, or begin its next one, after a delay.
+func (cs *clients) wake(number, lane uint32, after vtime.Duration) {
+	operation := cs.byNumber[number].Lanes[lane].Open()
+	cs.events.schedule(&clientEvent{kind: WakesUp, request: server.Request{
 		Client: number, Lane: lane, Operation: operation,
 	}}, after)
 }
 
-// scheduleArrival schedules the next request of a client in an open loop, if there is any left.
-func (w *World) scheduleArrival(number uint32) {
-	if gap, ok := w.clients[number].Gap(); ok {
-		w.schedule(&clientEvent{kind: RequestComes, request: server.Request{Client: number}}, gap)
+// scheduleArrival schedules an open-loop client's next request, if it has one.
+func (cs *clients) scheduleArrival(number uint32) {
+	if gap, ok := cs.byNumber[number].Gap(); ok {
+		e := clientEvent{kind: RequestComes, request: server.Request{Client: number}}
+		cs.events.schedule(&e, gap)
 	}
 }
 
-// onRequestComes handles the arrival of a request in an open loop: a lane takes it, or it waits in
-// line.
-func (w *World) onRequestComes(number uint32) {
-	c := &w.clients[number]
+// onArrival assigns an open-loop client's new request to a free lane, or queues it.
+func (cs *clients) onArrival(number uint32) {
+	c := &cs.byNumber[number]
 	c.Arrive()
-	w.scheduleArrival(number)
+	cs.scheduleArrival(number)
 	if lane, ok := c.FreeLane(); ok {
 		c.Take()
-		w.ask(number, lane)
+		cs.ask(number, lane)
 	}
 }
 
-// moveOn lets a lane whose request has ended go on to the next one.
-func (w *World) moveOn(number, lane uint32) {
-	c := &w.clients[number]
+// moveOn continues with the next request of a lane whose request has ended.
+func (cs *clients) moveOn(number, lane uint32) {
+	c := &cs.byNumber[number]
 	switch {
-	case w.second.began: // no request begins any more
+	case cs.phase.healed: // no request begins in the second phase
 	case !c.IsOpenLoop():
-		w.think(number, lane)
+		cs.think(number, lane)
 	case c.InLine() > 0:
 		c.Take()
-		w.ask(number, lane)
+		cs.ask(number, lane)
 	default:
 		c.Release(lane)
 	}
 }
 
-// ask makes a lane ask for its next request, or again for the open one. If it knows no server to
-// ask, it waits until there is a leader.
-func (w *World) ask(number, lane uint32) {
-	c := &w.clients[number]
+// ask retries a lane's open request, or sends its next one. If the lane has no server to send it
+// to, it waits for a leader.
+func (cs *clients) ask(number, lane uint32) {
+	c := &cs.byNumber[number]
 	l := &c.Lanes[lane]
-	if l.Open() == 0 && w.second.began {
-		return // no request begins any more
+	if l.Open() == 0 && cs.phase.healed {
+		return // no request begins in the second phase
 	}
-	if l.Open() == 0 && w.config.Client.Route != client.Discover {
-		w.redirect(l)
+	if l.Open() == 0 && cs.config.Client.Route != client.Discover {
+		cs.redirect(l)
 	}
-	c.Choose(l, w.members)
+	c.Choose(l, cs.cluster.members)
 	if l.Server == raft.None {
-		l.Server = w.leader()
+		l.Server = cs.cluster.leader()
 	}
 	if l.Server == raft.None {
-		w.watchOutage()
+		cs.updateOutage()
 		l.Leaderless = true
-		w.leaderless++
+		cs.leaderless++
 		return
 	}
 	if l.Open() == 0 {
-		w.beginRequest(number, lane)
+		cs.beginRequest(number, lane)
 	} else {
 		l.AskAgain()
-		w.recorder.Emit(record.Record{
+		cs.recorder.Emit(record.Record{
 			Kind: record.Retried, Client: number, Operation: l.Open(), Server: l.Server,
 			Digest: record.Digest(l.Request().Command), Number: uint64(l.Attempt()),
 		})
 	}
-	w.sendRequest(number, lane)
+	cs.sendRequest(number, lane)
 }
 
-// redirect gives a lane the new leader to ask, if there is one and the lane's server no longer
-// leads. A server that was deposed and does not know it yet is still asked: that is how stale reads
-// show.
-func (w *World) redirect(l *client.Lane) {
+// redirect points a lane to the current leader if its server is no longer a leader. A deposed
+// leader that has not noticed yet keeps its clients, which is what exposes stale reads.
+func (cs *clients) redirect(l *client.Lane) {
 	if l.Server == raft.None {
 		return
 	}
-	s := &w.servers[l.Server]
+	s := &cs.cluster.servers[l.Server]
 	if s.State() != server.Down && s.Role() == raft.Leader {
 		return
 	}
-	if leader := w.leader(); leader != raft.None {
+	if leader := cs.cluster.leader(); leader != raft.None {
 		l.Server = leader
 	}
 }
 
-// beginRequest begins a lane's next request. The client never gives up one that opens a session,
-// which is not its own.
-func (w *World) beginRequest(number, lane uint32) {
-	c := &w.clients[number]
+// beginRequest begins a lane's next request. A request that opens a session is not part of the
+// workload, so the client never gives up on it.
+func (cs *clients) beginRequest(number, lane uint32) {
+	c := &cs.byNumber[number]
 	l := &c.Lanes[lane]
 	request := c.Begin(l)
-	w.watchOutage()
-	w.open++
+	cs.updateOutage()
+	cs.open++
 	o := &request.Operation
-	r := w.recorder.Open(record.Invoked)
+	r := cs.recorder.Open(record.Invoked)
 	r.Client, r.Operation, r.Server = o.Client, o.Number, l.Server
 	r.Action, r.Key, r.Value = o.Action, o.Key, record.ValueOf(o.Value)
 	r.Digest, r.Index, r.Number = record.Digest(request.Command), request.Session, request.Sequence
-	w.recorder.Close()
-	o.InvokedAt = w.recorder.Now()
-	if w.config.Client.GiveUp > 0 && !request.Opens() {
-		w.scheduleGivingUp(number, lane)
+	cs.recorder.Close()
+	o.InvokedAt = cs.recorder.Now()
+	if cs.config.Client.GiveUp > 0 && !request.Opens() {
+		cs.scheduleGiveUp(number, lane, cs.config.Client.GiveUp)
 	}
 }
 
-// onAnswer handles an answer to a client's open request, or that none came in time. The request
-// ends if the client knows now what came of it; otherwise it asks again after a while.
-func (w *World) onAnswer(e *clientEvent) {
+// onAnswer handles the response to an open request, or its timeout. If the outcome is final, the
+// request ends. Otherwise the client retries after a delay.
+func (cs *clients) onAnswer(e *clientEvent) {
 	if e.unconnected && e.outcome == record.Rejected {
-		w.reconnect(e.request.Client, e.request.Lane)
+		cs.reconnect(e.request.Client, e.request.Lane)
 		return
 	}
-	outcome := w.lane(&e.request).Hear(e.outcome, e.peer)
+	outcome := cs.lane(&e.request).Hear(e.outcome, e.peer)
 	if outcome == 0 {
-		w.wake(e.request.Client, e.request.Lane, w.config.Client.Retry)
+		cs.wake(e.request.Client, e.request.Lane, cs.config.Client.Retry)
 		return
 	}
 	e.outcome = outcome
-	w.endRequest(e)
+	cs.endRequest(e)
 }
 
-// endRequest ends a lane's open request with what its client knows now.
-func (w *World) endRequest(e *clientEvent) {
+// endRequest ends a lane's open request with the outcome in e.
+func (cs *clients) endRequest(e *clientEvent) {
 	number, lane := e.request.Client, e.request.Lane
-	l := w.lane(&e.request)
-	w.watchOutage()
+	l := cs.lane(&e.request)
+	cs.updateOutage()
 	if l.Leaderless {
 		l.Leaderless = false
-		w.leaderless--
+		cs.leaderless--
 	}
 	opens, operation := l.Request().Opens(), l.Open()
 	if !opens && e.outcome.Answered() {
-		w.endOutage()
+		cs.outages.end(cs.recorder.Now())
 	}
 	l.End(e.outcome, e.position.Index)
-	w.open--
-	r := w.recorder.Open(record.Returned)
+	cs.open--
+	r := cs.recorder.Open(record.Returned)
 	r.Client, r.Operation, r.Server = number, operation, e.server
 	r.Outcome, r.Value = e.outcome, record.ValueOf(e.value)
 	r.Index, r.EntryTerm = e.position.Index, e.position.Term
@@ -205,29 +215,54 @@ func (w *World) endRequest(e *clientEvent) {
 	if opens {
 		r.Action = record.OpenSession
 	}
-	w.recorder.Close()
+	cs.recorder.Close()
 	if opens {
-		w.ask(number, lane)
+		cs.ask(number, lane)
 		return
 	}
-	w.requestsLeft--
-	w.moveOn(number, lane)
+	cs.requestsLeft--
+	cs.moveOn(number, lane)
 }
 
 // wakeLeaderless wakes the lanes that wait for a leader, if there is one now.
-func (w *World) wakeLeaderless() {
-	if w.leaderless == 0 || w.leader() == raft.None {
+func (cs *clients) wakeLeaderless() {
+	if cs.leaderless == 0 || cs.cluster.leader() == raft.None {
 		return
 	}
-	w.watchOutage()
-	for number := range w.clients {
-		c := &w.clients[number]
+	cs.updateOutage()
+	for number := range cs.byNumber {
+		c := &cs.byNumber[number]
 		for lane := range c.Lanes {
 			if l := &c.Lanes[lane]; l.Leaderless {
 				l.Leaderless = false
-				w.wake(uint32(number), uint32(lane), 0)
+				cs.wake(uint32(number), uint32(lane), 0)
 			}
 		}
 	}
-	w.leaderless = 0
+	cs.leaderless = 0
+}
+
+// isStale reports whether the client to which e is addressed no longer waits for it.
+func (cs *clients) isStale(e *clientEvent) bool {
+	if e.kind == RequestComes {
+		return cs.phase.healed
+	}
+	r := &e.request
+	l := cs.lane(r)
+	switch e.kind {
+	case AnswerArrives, TimeIsUp:
+		return !l.Heeds(r.Operation, r.Attempt, e.outcome)
+	case givesUp:
+		return l.Open() != r.Operation
+	}
+	if r.Operation == 0 {
+		return cs.phase.healed // the lane would begin another request
+	}
+	return !l.Pauses(r.Operation)
+}
+
+// updateOutage accounts for the time until now. It must be called before a client starts or stops
+// waiting. In the second phase no request begins, so a lane without an open request is not waiting.
+func (cs *clients) updateOutage() {
+	cs.outages.update(cs.recorder.Now(), cs.open > 0 || cs.leaderless > 0 && !cs.phase.healed)
 }

@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
 )
 
 // Drift is how much faster than time the servers' clocks run, in parts per billion. Each server's
@@ -335,6 +336,17 @@ func (c *Config) Requests() int {
 		}
 	}
 	return scripted + others*int(c.Client.Requests)
+}
+
+// LosesHistory reports whether a cluster, or a server, is to go on from what was there before.
+func (c *Config) LosesHistory() bool {
+	return slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
+		switch f.Do {
+		case record.ForceCluster, record.RevertDisk, record.Reinstall:
+			return true
+		}
+		return false
+	})
 }
 
 // nemesisJoinsMax is how many servers a nemesis adds in a run, at most.

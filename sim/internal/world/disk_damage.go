@@ -4,30 +4,44 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
-// expendable returns the servers whose disks may be damaged, one after another, such that the
-// cluster can do without them.
-func (w *World) expendable(servers raft.ServerSet) (some raft.ServerSet) {
-	damaged := w.damaged()
+// diskDamage corrupts disks without their servers noticing, for a fault or at random. Unless the
+// configuration lifts the restriction, it leaves a majority of the disks intact.
+type diskDamage struct {
+	*environment
+	cluster *cluster
+
+	samples []uint64 // for each server, the number of random decisions so far
+}
+
+func (d *diskDamage) reset(env *environment, c *cluster) {
+	*d = diskDamage{environment: env, cluster: c, samples: zeroed(d.samples, len(c.servers))}
+}
+
+// expendable returns those of the servers, taken in order, whose disks the cluster can lose.
+func (d *diskDamage) expendable(servers raft.ServerSet) (some raft.ServerSet) {
+	damaged := d.cluster.damaged()
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		if w.canDoWithout(damaged.With(id)) {
+		if d.tolerates(damaged.With(id)) {
 			damaged, some = damaged.With(id), some.With(id)
 		}
 	}
 	return some
 }
 
-// canDoWithout reports whether the other servers have a majority in every configuration that some
-// server uses. It is always true where damage is not restricted.
-func (w *World) canDoWithout(servers raft.ServerSet) bool {
-	if w.config.Server.Disk.Unrestricted {
+// tolerates reports whether the undamaged servers form a majority in every configuration that some
+// server uses. It is always true if damage is unrestricted.
+func (d *diskDamage) tolerates(damaged raft.ServerSet) bool {
+	if d.config.Server.Disk.Unrestricted {
 		return true
 	}
-	for id := w.members.Next(raft.None); id != raft.None; id = w.members.Next(id) {
-		for m := range w.servers[id].Memberships() {
-			if m.Voters != 0 && !m.HasMajority(w.members&^servers) {
+	c := d.cluster
+	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
+		for m := range c.servers[id].Memberships() {
+			if m.Voters != 0 && !m.HasMajority(c.members&^damaged) {
 				return false
 			}
 		}
@@ -35,94 +49,55 @@ func (w *World) canDoWithout(servers raft.ServerSet) bool {
 	return true
 }
 
-// damaged returns the servers whose disks are damaged, or that have not yet recovered what they
-// lost.
-func (w *World) damaged() raft.ServerSet {
-	damaged := w.ruined
-	for id := w.members.Next(raft.None); id != raft.None; id = w.members.Next(id) {
-		s := &w.servers[id]
-		if s.Disk().IsDamaged() || s.Lacks() != (raft.Loss{}) {
-			damaged = damaged.With(id)
-		}
-	}
-	return damaged
-}
-
-// damage damages the disks of servers.
-func (w *World) damage(do record.Verb, servers raft.ServerSet) {
-	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		switch s := &w.servers[id]; do {
-		case record.LoseDisk:
-			w.crash(id)
-			s.LoseDisk()
-		case record.Rot:
-			s.Rot()
-		case record.LoseWrite:
-			s.LetStray(disk.Vanishes)
-		case record.Misdirect:
-			s.LetStray(disk.Misplaced)
-		}
+// inflict damages a server's disk. For LoseDisk, the server must be down.
+func (d *diskDamage) inflict(do record.Verb, id raft.ServerID) {
+	switch s := &d.cluster.servers[id]; do {
+	case record.LoseDisk:
+		s.LoseDisk()
+	case record.Rot:
+		s.Rot()
+	case record.LoseWrite:
+		s.LetStray(disk.Vanishes)
+	case record.Misdirect:
+		s.LetStray(disk.Misplaced)
 	}
 }
 
-// revertDisk copies a server's disk when a fault begins that puts it back, and puts it back when
-// that fault ends, unless it is the second phase that ends it.
-func (w *World) revertDisk(id raft.ServerID) {
-	s, h := &w.servers[id], &w.hosts[id]
-	lasts := w.faults.Last(record.RevertDisk, id) != nil
-	switch {
-	case lasts && h.backup == nil:
-		h.backup = s.Disk().Copy()
-	case !lasts && h.backup != nil && !w.second.began:
-		w.crash(id)
-		s.PutBack(h.backup)
-		w.ruined = w.ruined.Without(id)
-		h.backup = nil
-	}
+// cancelPending cancels the damage to writes that have not been issued yet.
+func (d *diskDamage) cancelPending() {
+	d.cluster.each(d.cluster.members, func(s *server.Server) { s.LetStray(0) })
 }
 
-// notPutBack returns the servers whose disks were copied, and never put back.
-func (w *World) notPutBack() (kept raft.ServerSet) {
-	for id := range w.hosts {
-		if w.hosts[id].backup != nil {
-			kept = kept.With(raft.ServerID(id))
-		}
-	}
-	return kept
-}
-
-// strayByChance may make the next write of a server go astray.
-func (w *World) strayByChance(id raft.ServerID) {
-	lost, misdirected := uint64(w.config.Damage.LoseWrite), uint64(w.config.Damage.Misdirect)
+// afterWrite decides at random whether a server's next write is lost or misdirected.
+func (d *diskDamage) afterWrite(id raft.ServerID) {
+	lost, misdirected := uint64(d.config.Damage.LoseWrite), uint64(d.config.Damage.Misdirect)
 	if lost+misdirected == 0 {
 		return
 	}
-	switch fate := w.diskFate(id); {
-	case fate < lost:
-		w.damageByChance(record.LoseWrite, id)
-	case fate < lost+misdirected:
-		w.damageByChance(record.Misdirect, id)
+	switch sample := d.sample(id); {
+	case sample < lost:
+		d.inflictIfAllowed(record.LoseWrite, id)
+	case sample < lost+misdirected:
+		d.inflictIfAllowed(record.Misdirect, id)
 	}
 }
 
-// rotByChance may make a server's disk rot before the server starts again.
-func (w *World) rotByChance(id raft.ServerID) {
-	if rot := uint64(w.config.Damage.Rot); rot != 0 && w.diskFate(id) < rot {
-		w.damageByChance(record.Rot, id)
+// beforeRestart decides at random whether a bit has flipped on a server's disk.
+func (d *diskDamage) beforeRestart(id raft.ServerID) {
+	if rot := uint64(d.config.Damage.Rot); rot != 0 && d.sample(id) < rot {
+		d.inflictIfAllowed(record.Rot, id)
 	}
 }
 
-// diskFate draws a number below random.One that decides whether a server's disk is damaged now.
-func (w *World) diskFate(id raft.ServerID) uint64 {
-	h := &w.hosts[id]
-	h.chances++
-	seed := w.config.Server.Disk.SeedOr(w.seed)
-	stream := random.NewStream(seed, random.Server(uint8(id)))
-	return random.Below(stream.Draw(h.chances, random.DamageFate), uint64(random.One))
+// sample returns a server's next random value below random.One.
+func (d *diskDamage) sample(id raft.ServerID) uint64 {
+	d.samples[id]++
+	stream := random.NewStream(d.config.Server.Disk.SeedOr(d.seed), random.Server(uint8(id)))
+	return random.Below(stream.Draw(d.samples[id], random.DamageFate), uint64(random.One))
 }
 
-func (w *World) damageByChance(do record.Verb, id raft.ServerID) {
-	if !w.second.began && !w.hand.halted {
-		w.damage(do, w.expendable(raft.SetOf(id)))
+func (d *diskDamage) inflictIfAllowed(do record.Verb, id raft.ServerID) {
+	if !d.phase.healed && !d.phase.halted && d.expendable(raft.SetOf(id)) != 0 {
+		d.inflict(do, id)
 	}
 }

@@ -15,202 +15,243 @@ import (
 	"raftkv/sim/record"
 )
 
-// faults are the faults of the run, and what is to begin them.
-type faults struct {
+// This file implements fault injection. A fault is data: the timeline lists the active faults, and
+// faultInjector.apply puts the world into the state that they require. Beginning and ending a fault
+// therefore use the same code, and overlapping faults need no special cases.
+
+// faultInjector begins and ends the faults of a run. A fault begins at a time, after another fault
+// has ended, or when a record meets its condition.
+type faultInjector struct {
+	*environment
+	faultTargets
 	fault.Timeline
-	toBegin  int        // how many wait for their moment
-	strikes  []int      // the faults that begin now, before anything else happens
-	changed  vtime.Time // when one last began or ended that is no stall
-	triggers triggers
+
+	scheduled int        // the number of faults whose beginning is in the event queue
+	due       []int      // the faults to inject before anything else happens
+	changed   vtime.Time // when a fault other than a stall last began or ended
+	revision  uint64     // increases whenever the set of active faults may have changed
+
+	triggers coverage.Triggers // the conditions for which faults wait
+	nemesis  nemesis
+	stalls   stalls
+	backups  []*disk.Disk // for each server, the copy that a revert_disk fault will restore
 	spared   []sparedDisks
 }
 
-// triggers begin the faults that wait for something to happen.
-type triggers struct {
-	coverage.Triggers
-	sink record.Sink // of the run: it gets each record before a fault strikes
+// faultTargets lists the components that faults act on.
+type faultTargets struct {
+	cluster    *cluster
+	hosts      *hosts
+	links      *links
+	clients    *clients
+	damage     *diskDamage
+	processes  *processes
+	membership *membership
+	transfers  *transfers
+	witnesses  raft.ServerSet // servers that should not be chosen as a successor
 }
 
-// allOver reports whether no fault has yet to begin at its moment, or to end.
-func (f *faults) allOver() bool { return f.toBegin == 0 && !f.Ending() }
-
-func (w *World) resetFaults(sink record.Sink) {
-	w.faults.Reset(w.config.Faults)
-	w.faults.toBegin, w.faults.changed = 0, 0
-	w.faults.strikes, w.faults.spared = w.faults.strikes[:0], w.faults.spared[:0]
-	w.resetNemesis()
-	w.resetTriggers(sink)
-	w.resetThreads()
-	for i := range w.config.Faults {
-		w.awaitFault(i)
+// reset schedules the configured faults. It also resets the recorder, because conditions observe
+// the records on their way to sink.
+func (in *faultInjector) reset(env *environment, sink record.Sink, targets faultTargets) {
+	in.environment, in.faultTargets = env, targets
+	in.Timeline.Reset(in.config.Faults)
+	in.scheduled, in.changed, in.revision = 0, 0, 0
+	in.due, in.spared = in.due[:0], in.spared[:0]
+	in.backups = zeroed(in.backups, len(in.cluster.servers))
+	in.nemesis.reset(&in.config, in.seed)
+	in.stalls.reset(env, in.cluster.servers, in)
+	// Observing costs time for every record, so it is enabled only if a fault may need it.
+	hasCondition := func(f fault.Fault) bool { return f.When != coverage.Condition{} }
+	if in.config.Nemesis != nil || slices.ContainsFunc(in.config.Faults, hasCondition) {
+		in.triggers.Reset()
+		sink = in.observer(sink)
+	}
+	in.recorder.Reset(sink)
+	for i := range in.config.Faults {
+		in.schedule(i)
 	}
 }
 
-// resetTriggers makes faults able to wait for records, if any needs to: that has a cost for every
-// record.
-func (w *World) resetTriggers(sink record.Sink) {
-	waits := func(f fault.Fault) bool { return f.When != coverage.Condition{} }
-	if w.config.Nemesis == nil && !slices.ContainsFunc(w.config.Faults, waits) {
-		w.recorder.Reset(sink)
-		return
+// observer returns a sink that passes each record to next, unless next is nil, and then marks the
+// faults whose condition the record meets as due.
+func (in *faultInjector) observer(next record.Sink) record.Sink {
+	phase := &in.phase
+	return func(r *record.Record) {
+		if next != nil {
+			next(r)
+		}
+		if phase.healed || phase.halted {
+			return // no more faults begin
+		}
+		if met := in.triggers.Observe(r); len(met) > 0 {
+			in.due = append(in.due, met...)
+		}
 	}
-	w.faults.triggers.Reset()
-	w.faults.triggers.sink = sink
-	w.recorder.Reset(w.trigger())
 }
 
-// awaitFault schedules the i-th fault, or makes it wait for what it names.
-func (w *World) awaitFault(i int) {
-	f := w.faults.Fault(i)
+// schedule queues the beginning of the i-th fault or registers its condition. The timeline tracks
+// the faults that follow another one.
+func (in *faultInjector) schedule(i int) {
+	f := in.Fault(i)
 	switch {
 	case f.AtMoment():
-		w.faults.toBegin++
-		w.queue.Push(vtime.Event{Key: beginning(i, f.At)})
+		in.scheduled++
+		in.queue.Push(vtime.Event{Key: beginKey(i, f.At)})
 	case f.After == "":
-		w.faults.triggers.Add(i, f.When)
+		in.triggers.Add(i, f.When)
 	}
 }
 
-// trigger returns a sink that makes the faults strike that wait for a record.
-func (w *World) trigger() record.Sink {
-	t := &w.faults.triggers
-	return func(r *record.Record) {
-		if t.sink != nil {
-			t.sink(r)
-		}
-		if w.second.began || w.hand.halted {
-			return // no fault begins any more
-		}
-		if met := t.Observe(r); len(met) > 0 { // seldom
-			w.faults.strikes = append(w.faults.strikes, met...)
-		}
-	}
-}
-
-// beginning and end are the keys of the i-th fault's events.
-func beginning(i int, at vtime.Time) vtime.Key {
+// beginKey returns the key of the event that begins the i-th fault.
+func beginKey(i int, at vtime.Time) vtime.Key {
 	return vtime.MakeKey(at, vtime.ClassFault, 0, uint64(2*i))
 }
 
-func end(i int, at vtime.Time) vtime.Key {
+// endKey returns the key of the event that ends the i-th fault.
+func endKey(i int, at vtime.Time) vtime.Key {
 	return vtime.MakeKey(at, vtime.ClassFault, 0, uint64(2*i+1))
 }
 
-func (w *World) onFault(event vtime.Event) {
+// allOver reports whether no fault is scheduled to begin or end.
+func (in *faultInjector) allOver() bool { return in.scheduled == 0 && !in.Ending() }
+
+// allBegun reports whether every fault has begun and the nemesis will add no more.
+func (in *faultInjector) allBegun() bool {
+	return in.AllBegun() && in.nemesis.Next() == vtime.Never
+}
+
+// onEvent handles the scheduled beginning or end of a fault.
+func (in *faultInjector) onEvent(event vtime.Event) {
 	i := int(event.Ordinal() / 2)
 	begins := event.Ordinal()%2 == 0
 	if begins {
-		w.faults.toBegin--
+		in.scheduled--
 	}
 	switch {
-	case w.second.began: // no fault begins, and those still in force stay
+	case in.phase.healed: // no fault begins, and the active ones remain
 	case begins:
-		w.strike(i)
-	case w.faults.End(i): // unless its counterpart has ended it before
-		if w.faults.Fault(i).Do != record.Stall {
-			w.faults.changed = event.At
+		in.inject(i)
+	case in.End(i): // unless its counterpart has already ended it
+		if in.Fault(i).Do != record.Stall {
+			in.changed = event.At
 		}
-		w.recorder.Next()
-		w.applyFaults()
+		in.recorder.Next()
+		in.apply()
 	}
 }
 
-// strike begins the i-th fault. One that holds a thread begins when a thread comes to its line.
-func (w *World) strike(i int) {
-	f := w.faults.Fault(i)
-	view := w.view()
-	struck := f.Resolve(&view, chanceOf(w.seed, i))
-	if f.Do == record.Stall && struck != 0 {
-		t := &w.hosts[struck.Next(raft.None)].threads
-		t.faults = append(t.faults, i)
+// injectDue injects the first due fault.
+func (in *faultInjector) injectDue() {
+	i := in.due[0]
+	in.due = append(in.due[:0], in.due[1:]...)
+	in.inject(i)
+}
+
+// cancelDue discards the due faults.
+func (in *faultInjector) cancelDue() { in.due = in.due[:0] }
+
+// inject chooses the targets of the i-th fault and begins it. A stall begins later, when a thread
+// reaches its line.
+func (in *faultInjector) inject(i int) {
+	f := in.Fault(i)
+	view := in.view()
+	targets := f.Resolve(&view, chanceOf(in.seed, i))
+	if f.Do == record.Stall && targets != 0 {
+		in.stalls.arm(targets.Next(raft.None), i)
 		return
 	}
-	w.recorder.Next()
-	w.faults.changed = w.recorder.Now()
+	in.recorder.Next()
+	in.changed = in.recorder.Now()
 	spared := raft.ServerSet(0)
 	if f.Do.DamagesDisk() {
-		found := struck
-		struck = w.expendable(found)
-		spared = found &^ struck
+		found := targets
+		targets = in.damage.expendable(found)
+		spared = found &^ targets
 	}
 	r := record.Record{
 		Kind: record.FaultBegan, Number: uint64(i + 1), Verb: f.Do, Text: f.String(),
-		Servers: struck, Bound: f.For,
+		Servers: targets, Bound: f.For,
 	}
 	if f.Do == record.TransferLeader && f.Lasts() {
-		r.Bound = w.handoverMax()
+		r.Bound = in.config.transferTimeout()
 	}
-	if struck.Len() == 1 {
-		r.Server = struck.Next(raft.None)
+	if targets.Len() == 1 {
+		r.Server = targets.Next(raft.None)
 	}
-	nobody := struck == 0 && (f.Node.Kind != 0 || f.Do == record.AddNode)
-	r.Success = !nobody
+	missed := targets == 0 && (f.Node.Kind != 0 || f.Do == record.AddNode)
+	r.Success = !missed
 	switch {
 	case spared != 0:
 		r.Text += fmt.Sprintf(stored.FaultSpared, spared)
-		w.faults.spared = append(w.faults.spared, sparedDisks{i, spared})
-	case nobody:
+		in.spared = append(in.spared, sparedDisks{i, spared})
+	case missed:
 		r.Text += stored.FaultMissed
 	case f.Do == record.ForceCluster:
 		r.Text += stored.FaultOthersOff
 	}
-	w.recorder.Emit(r)
-	if nobody {
-		w.faults.Miss(i)
+	in.recorder.Emit(r)
+	if missed {
+		in.Miss(i)
 	} else {
-		w.putInForce(i, struck)
+		in.activate(i, targets)
 	}
-	w.applyFaults()
+	in.apply()
 }
 
-// putInForce puts the i-th fault in force, and does what it does only once to the servers that it
-// strikes.
-func (w *World) putInForce(i int, struck raft.ServerSet) {
-	f, now := w.faults.Fault(i), w.recorder.Now()
-	w.faults.Begin(i, now, struck)
+// activate marks the i-th fault as active, schedules its end, and performs its one-time effects.
+func (in *faultInjector) activate(i int, targets raft.ServerSet) {
+	f, now, c := in.Fault(i), in.recorder.Now(), in.cluster
+	in.Begin(i, now, targets)
 	if f.For != 0 {
-		w.queue.Push(vtime.Event{Key: end(i, now.Add(f.For))})
+		in.queue.Push(vtime.Event{Key: endKey(i, now.Add(f.For))})
 	}
 	if f.PreVote != nil {
-		w.each(struck&w.members, func(s *server.Server) {
-			w.hosts[s.ID()].config.Raft.PreVote = *f.PreVote
+		c.each(targets&c.members, func(s *server.Server) {
+			in.hosts.byID[s.ID()].config.Raft.PreVote = *f.PreVote
 		})
 	}
 	switch {
 	case f.Do == record.ClockJump:
-		w.each(struck, func(s *server.Server) { s.JumpClock(f.Jump) })
+		c.each(targets, func(s *server.Server) { s.JumpClock(f.Jump) })
 	case f.Do == record.Stand:
-		w.each(struck, (*server.Server).StandForElection)
+		c.each(targets, (*server.Server).StandForElection)
 	case f.Do == record.Reinstall:
-		w.each(struck&w.members, func(s *server.Server) {
-			w.crash(s.ID())
-			s.Reinstall()
-			w.ruined = w.ruined.Without(s.ID())
-		})
+		c.each(targets&c.members, in.processes.reinstall)
 	case f.Do == record.Restart:
-		w.switchedOff &^= struck
+		in.processes.switchOn(targets)
 	case f.Do == record.ForceCluster:
-		w.goOnFrom(struck.Next(raft.None))
+		in.processes.forceNewCluster(targets.Next(raft.None))
 	case f.Do.DamagesDisk():
-		w.damage(f.Do, struck)
+		in.damageDisks(f.Do, targets)
 	case f.Do == record.TransferLeader:
-		w.askForTransfer(i, struck.Next(raft.None))
+		in.transfers.request(i, targets.Next(raft.None))
 	case f.Do.ChangesMembership():
-		w.beginChanges(i, struck)
+		in.membership.request(i, targets)
 	}
 }
 
-// view describes the cluster to a fault that looks for its target.
-func (w *World) view() fault.View {
+func (in *faultInjector) damageDisks(do record.Verb, targets raft.ServerSet) {
+	for id := targets.Next(raft.None); id != raft.None; id = targets.Next(id) {
+		if do == record.LoseDisk {
+			in.processes.crash(id)
+		}
+		in.damage.inflict(do, id)
+	}
+}
+
+// view returns the state of the cluster from which a fault chooses its targets.
+func (in *faultInjector) view() fault.View {
+	c := in.cluster
 	view := fault.View{
-		Members: w.members, Leader: w.leader(), Membership: w.membership(), Ruined: w.ruined,
-		Left: w.leftBehind | w.leavers, Witnesses: w.preferences.witnesses,
+		Members: c.members, Leader: c.leader(), Membership: c.configuration(), Ruined: c.ruined,
+		Left: in.processes.leftBehind | in.membership.leavers, Witnesses: in.witnesses,
 	}
-	if int(w.nextID) <= w.config.Identities() {
-		view.Joiner = w.nextID
+	if int(c.nextID) <= c.identities.Len() {
+		view.Joiner = c.nextID
 	}
-	for id := w.members.Next(raft.None); id != raft.None; id = w.members.Next(id) {
-		s := &w.servers[id]
+	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
+		s := &c.servers[id]
 		switch {
 		case s.State() == server.Down:
 			view.Down = view.Down.With(id)
@@ -225,93 +266,107 @@ func (w *World) view() fault.View {
 	return view
 }
 
-// applyFaults records which faults have ended, and puts the world in the state that those in force
-// want. It is all that ends a fault: no fault is undone by code of its own.
-func (w *World) applyFaults() {
-	w.leadership = leadership{}
-	for _, i := range w.faults.Ended() {
-		f := w.faults.Fault(i)
-		w.recorder.Emit(record.Record{
+// apply records the faults that have ended, and puts the world into the state that the active
+// faults require. No fault has code of its own to undo it.
+func (in *faultInjector) apply() {
+	in.revision++
+	for _, i := range in.Ended() {
+		f := in.Fault(i)
+		in.recorder.Emit(record.Record{
 			Kind: record.FaultEnded, Number: uint64(i + 1), Verb: f.Do, Text: f.String(),
 		})
 	}
-	w.updateLinks()
-	down := w.faults.Held(record.Crash) | w.faults.Held(record.PowerLoss)
-	down |= w.stopped | w.switchedOff
-	paused := w.faults.Held(record.Pause)
-	for id := w.members.Next(raft.None); id != raft.None; id = w.members.Next(id) {
-		w.updateClock(id)
-		w.revertDisk(id)
-		w.updateDisk(id)
-		w.updateStore(id)
-		w.updateProcessor(id)
-		w.updateProcess(id, down.Has(id), paused.Has(id))
+	members := in.cluster.members
+	in.links.update(&in.Timeline, members)
+	down, paused := in.processes.keptDown(), in.Held(record.Pause)
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		in.updateClock(id)
+		in.updateBackup(id)
+		in.updateDisk(id)
+		in.updateStore(id)
+		in.updateProcessor(id)
+		in.processes.setState(id, down.Has(id), paused.Has(id))
 	}
-	if !w.second.began {
-		w.faults.strikes = append(w.faults.strikes, w.faults.Following()...)
+	if !in.phase.healed {
+		in.due = append(in.due, in.Following()...)
 	}
-	if len(w.backlog) == 0 {
-		w.wakeLeaderless()
+	if len(in.hosts.backlog) == 0 {
+		in.clients.wakeLeaderless()
 	}
 }
 
-func (w *World) updateClock(id raft.ServerID) {
-	drift := w.hosts[id].drift
-	if f := w.faults.Last(record.ClockDrift, id); f != nil {
+func (in *faultInjector) updateClock(id raft.ServerID) {
+	drift := in.hosts.byID[id].drift
+	if f := in.Last(record.ClockDrift, id); f != nil {
 		drift = f.Drift
 	}
-	w.servers[id].SetDrift(drift)
+	in.cluster.servers[id].SetDrift(drift)
 }
 
-// updateDisk may end a stall, and then the server has news of its disk.
-func (w *World) updateDisk(id raft.ServerID) {
-	condition := disk.Condition{
-		Stalled: w.faults.Last(record.StallDisk, id) != nil,
-		Full:    w.faults.Last(record.DiskFull, id) != nil,
-		Failing: w.faults.Last(record.IOError, id) != nil,
-		Sound:   w.second.core.Has(id),
+// updateBackup copies a server's disk when a revert_disk fault begins. It restores the copy when
+// the fault ends, unless healing has ended it.
+func (in *faultInjector) updateBackup(id raft.ServerID) {
+	active := in.Last(record.RevertDisk, id) != nil
+	switch backup := in.backups[id]; {
+	case active && backup == nil:
+		in.backups[id] = in.cluster.servers[id].Disk().Copy()
+	case !active && backup != nil && !in.phase.healed:
+		in.processes.restoreBackup(id, backup)
+		in.backups[id] = nil
 	}
-	if f := w.faults.Last(record.SlowDisk, id); f != nil {
+}
+
+// updateDisk sets the condition of a server's disk. If that ends a stall, a sync may finish.
+func (in *faultInjector) updateDisk(id raft.ServerID) {
+	condition := disk.Condition{
+		Stalled: in.Last(record.StallDisk, id) != nil,
+		Full:    in.Last(record.DiskFull, id) != nil,
+		Failing: in.Last(record.IOError, id) != nil,
+		Sound:   in.phase.core.Has(id),
+	}
+	if f := in.Last(record.SlowDisk, id); f != nil {
 		condition.Slow = f.By
 	}
-	w.servers[id].Disk().SetCondition(condition)
-	if w.servers[id].HasNews() {
-		w.catchUp(id)
+	s := &in.cluster.servers[id]
+	s.Disk().SetCondition(condition)
+	if s.HasNews() {
+		in.hosts.catchUp(id)
 	}
 }
 
-// updateStore may end a stall, and then the server applies what has been committed meanwhile.
-func (w *World) updateStore(id raft.ServerID) {
-	s := &w.servers[id]
-	if s.StallStore(w.faults.Last(record.StallStore, id) != nil) && s.State() != server.Down {
-		w.interrupt(s)
+// updateStore stalls or resumes a server's state machine. After a stall, the server applies the
+// entries that were committed in the meantime.
+func (in *faultInjector) updateStore(id raft.ServerID) {
+	s := &in.cluster.servers[id]
+	if s.StallStore(in.Last(record.StallStore, id) != nil) && s.State() != server.Down {
+		in.hosts.interrupt(s)
 	}
 }
 
-func (w *World) updateProcessor(id raft.ServerID) {
-	w.slow, w.hosts[id].stepTime = w.slow.Without(id), random.Distribution{}
-	if w.sharesMachine(id) && w.config.Groups.Step > 0 {
-		w.slow = w.slow.With(id)
+func (in *faultInjector) updateProcessor(id raft.ServerID) {
+	var stepTime *random.Distribution
+	if f := in.Last(record.SlowCPU, id); f != nil {
+		stepTime = &f.By
 	}
-	if f := w.faults.Last(record.SlowCPU, id); f != nil {
-		w.slow, w.hosts[id].stepTime = w.slow.With(id), f.By
+	in.hosts.setStepTime(id, stepTime)
+}
+
+// onSupervisorRestart restarts a server that a disk error stopped, unless a fault keeps it down or
+// the cluster has healed without it.
+func (in *faultInjector) onSupervisorRestart(id raft.ServerID) {
+	if !in.phase.excludes(id) {
+		in.processes.allowRestart(raft.SetOf(id))
+		in.apply()
 	}
 }
 
-// updateProcess crashes, restarts, pauses or resumes the server, if that is not its state already.
-func (w *World) updateProcess(id raft.ServerID, down, paused bool) {
-	s := &w.servers[id]
-	if down {
-		w.crash(id)
-	}
-	if !down && s.State() == server.Down && !w.ruined.Has(id) {
-		w.restart(id)
-	}
-	if paused && s.State() == server.Running {
-		s.Pause()
-	}
-	if !paused && s.State() == server.Paused {
-		s.Resume()
-		w.catchUp(id)
+// heal ends all faults on the servers in core and on the links between them.
+func (in *faultInjector) heal(core raft.ServerSet) {
+	in.links.network.Heal(core)
+	in.Timeline.Heal(core, in.cluster.members)
+	in.processes.allowRestart(core)
+	in.apply()
+	for id := core.Next(raft.None); id != raft.None; id = core.Next(id) {
+		in.hosts.heal(id)
 	}
 }

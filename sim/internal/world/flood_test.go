@@ -36,7 +36,7 @@ func counted(c *World) int {
 	carried := func(e vtime.Event) {
 		if e.Class() == vtime.ClassMessage && !seen[e.Handle] {
 			seen[e.Handle] = true
-			entries += len(c.network.Message(e.Handle).Entries)
+			entries += len(c.links.network.Message(e.Handle).Entries)
 		}
 	}
 	for _, e := range c.queue.Pending() {
@@ -51,12 +51,12 @@ func counted(c *World) int {
 			carried(e)
 		}
 	}
-	wait(c.clogged)
-	for id := range c.hosts {
-		wait(c.hosts[id].arrived())
+	wait(c.links.clogged)
+	for id := range c.hosts.byID {
+		wait(c.hosts.inbox(raft.ServerID(id)))
 	}
-	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
-		for range c.servers[id].Held() {
+	for id := c.cluster.members.Next(raft.None); id != raft.None; id = c.cluster.members.Next(id) {
+		for range c.cluster.servers[id].Held() {
 			n++
 		}
 	}
@@ -75,7 +75,7 @@ func TestPendingIsCounted(t *testing.T) {
 			if got, want := used.pending(), counted(&used); got != want {
 				t.Fatalf("after event %d %d are pending, want %d", event, got, want)
 			}
-			waited += used.waiting
+			waited += used.hosts.waiting + len(used.links.clogged)
 			most = max(most, used.pending())
 		}
 	})
@@ -132,10 +132,11 @@ func TestAResetDropsWhatAFloodNeeded(t *testing.T) {
 	var c World
 	c.Reset(config, 1, nil)
 	const many = 1 << 17
-	c.clogged, c.hosts[1].inbox = make([]vtime.Event, many), make([]vtime.Event, many)
+	c.links.clogged, c.hosts.byID[1].inbox = make([]vtime.Event, many), make([]vtime.Event, many)
 	c.clientEvents.used, c.clientEvents.free = make([]clientEvent, many), make([]uint32, many)
 	c.Reset(config, 1, nil)
-	kept := cap(c.clogged) + cap(c.hosts[1].inbox) + cap(c.clientEvents.used) + cap(c.clientEvents.free)
+	kept := cap(c.links.clogged) + cap(c.hosts.byID[1].inbox) +
+		cap(c.clientEvents.used) + cap(c.clientEvents.free)
 	if kept > 0 {
 		t.Errorf("after the reset there is room for %d, want none", kept)
 	}

@@ -1,13 +1,13 @@
 package world
 
 import (
-	"cmp"
 	"slices"
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
 )
 
 // Halted is a run in which time has stopped: no timer runs out, no message arrives and no sync ends
@@ -53,65 +53,37 @@ type HaltedServer struct {
 	Applied raft.Index
 }
 
-// hand is the state of a world that has halted. The queue is still filled, and never read.
-type hand struct {
-	halted   bool
-	messages []parked // those of one link in the order of sending
-
-	done     int            // steps
-	last     *server.Server // of the last step; nil before the first
-	requests uint32         // that steps have made
-	obstacle string         // why the next step cannot happen; "" if nothing is known
-}
-
-// parked is a message that arrives only when a step names it.
-type parked struct {
-	raft.Message
-	ordinal uint64 // of the event of its arrival
-	arrived bool   // at least once
-}
-
-func (h *hand) keep(m *raft.Message, ordinal uint64) {
-	h.messages = append(h.messages, parked{Message: server.CopyOf(m), ordinal: ordinal})
-}
-
 // HaltAfter runs a world that has just been reset through an event, and halts it. It returns nil if
 // the run ends before that is done. The world must not be used again: copies of guests may still
 // draw from it.
 func (w *World) HaltAfter(event uint64) (halted *Halted) {
 	var memory server.Memory
-	w.each(w.everybody(), func(s *server.Server) { s.RememberIn(&memory) })
+	c := &w.cluster
+	c.each(c.identities, func(s *server.Server) { s.RememberIn(&memory) })
 	w.RunUntil(Stop{Kind: AfterEvent, Event: event})
-	w.runs(func() {
-		defer w.pause()
+	w.guard(func() {
 		w.halt()
-		w.each(w.everybody(), func(s *server.Server) { s.RememberIn(nil) })
+		c.each(c.identities, func(s *server.Server) { s.RememberIn(nil) })
 		halted = w.copyHalted(&memory)
-		w.each(w.members, (*server.Server).EndProgram)
+		c.each(c.members, (*server.Server).EndProgram)
 	})
 	return halted
 }
 
-// halt stops time. Each server that owes something carries it out, all in one event.
+// halt stops time. It parks the messages in flight, and all servers execute their outstanding
+// output in a single event.
 func (w *World) halt() {
 	w.recorder.Flush()
-	w.hand.halted, w.preferences.some = true, false
-	w.faults.strikes, w.handovers = w.faults.strikes[:0], w.handovers[:0]
-	events := slices.Concat(w.queue.Pending(), w.clogged)
-	for id := range w.hosts {
-		events = append(events, w.hosts[id].arrived()...)
+	w.phase.halted, w.preferences.active = true, false
+	w.faults.cancelDue()
+	w.transfers.requested = w.transfers.requested[:0]
+	events := slices.Clone(w.queue.Pending())
+	for id := range w.hosts.byID {
+		events = append(events, w.hosts.inbox(raft.ServerID(id))...)
 	}
-	events = slices.DeleteFunc(events, func(e vtime.Event) bool {
-		return e.Class() != vtime.ClassMessage
-	})
-	slices.SortFunc(events, func(a, b vtime.Event) int {
-		return cmp.Or(cmp.Compare(a.Source(), b.Source()), cmp.Compare(a.Ordinal(), b.Ordinal()))
-	})
-	for _, event := range events {
-		w.hand.keep(w.network.Message(event.Handle), event.Ordinal())
-	}
+	w.links.parkAll(events)
 	last := w.recorder.Event()
-	w.each(w.members, func(s *server.Server) {
+	w.cluster.each(w.cluster.members, func(s *server.Server) {
 		s.Halt()
 		if s.State() == server.Down || s.State() == server.Running && !s.Owes() {
 			return
@@ -122,17 +94,28 @@ func (w *World) halt() {
 		if s.State() == server.Paused {
 			s.Resume()
 		}
-		w.carryOut(s)
+		w.execute(s)
 	})
+}
+
+// stepManually halts the world and takes the configured steps. It returns the ending of the run, or
+// 0 if it reaches lastEvent or lastInstant first.
+func (w *World) stepManually(lastEvent uint64, lastInstant vtime.Time) record.Ending {
+	if !w.phase.halted && w.recorder.Event() < lastEvent {
+		w.halt()
+	}
+	// With this gap, no server has heard from a leader recently by any clock that checkers know.
+	minElection, _, _ := w.Clocks()
+	return w.manual.run(lastEvent, lastInstant, max(w.config.transferTimeout(), minElection))
 }
 
 func (w *World) copyHalted(memory *server.Memory) *Halted {
 	h := &Halted{
-		Blocked: w.blocked, Founders: w.config.Founders(), Damaged: memory.Damaged,
+		Blocked: w.links.blocked, Founders: w.config.Founders(), Damaged: memory.Damaged,
 		Committed: memory.Committed, CommittedIn: memory.CommittedIn, Forced: memory.Forced,
 	}
 	var kept raft.ServerSet
-	w.each(w.members&^w.ruined, func(s *server.Server) {
+	w.cluster.each(w.cluster.members&^w.cluster.ruined, func(s *server.Server) {
 		life := &memory.Lives[s.ID()]
 		c := HaltedServer{
 			ID: s.ID(), Down: s.State() == server.Down, Copy: s.CopyOfGuest(),
@@ -152,7 +135,7 @@ func (w *World) copyHalted(memory *server.Memory) *Halted {
 		}
 		h.Servers, kept = append(h.Servers, c), kept.With(c.ID)
 	})
-	for _, m := range w.hand.messages {
+	for _, m := range w.links.parked {
 		if kept.Has(m.To) {
 			h.Messages = append(h.Messages, m.Message)
 		}

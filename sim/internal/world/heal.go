@@ -1,16 +1,11 @@
 package world
 
 import (
-	"fmt"
 	"slices"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
-	"raftkv/sim/internal/world/network"
-	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
@@ -53,66 +48,35 @@ func (h Heal) resolve(stream random.Stream, members, joiners raft.ServerSet) Hea
 	return Heal{Kind: HealNamed, Core: core | joiners}
 }
 
-// secondPhase is the phase in which all servers, or a core of them, are healthy and stay so. They
-// have a limited time to finish what is left to do.
-type secondPhase struct {
-	began bool
-	at    vtime.Time
-	core  raft.ServerSet // the servers that have healed; none before the phase began
-	cut   bool           // no message passes between the core and the others
-
-	until vtime.Time     // when the phase ends at the latest
-	seen  vtime.Time     // the time through which extensions have been decided
-	left  vtime.Duration // by how much the phase can still be extended
-}
-
-// unhealed returns the servers to which the link from one has not healed.
-func (p *secondPhase) unhealed(from raft.ServerID, to raft.ServerSet) raft.ServerSet {
-	if p.core.Has(from) {
-		return to &^ p.core
-	}
-	return to
-}
-
-// heal begins the second phase, as part of the present event. From now on no request begins, and no
-// fault begins or ends by itself.
+// heal begins the second phase as part of the current event. From now on no request begins, and no
+// fault begins or expires.
 func (w *World) heal() {
-	// A write that was to go astray has not been made yet, and will be made as it should.
-	w.each(w.members, func(s *server.Server) { s.LetStray(0) })
-	core := w.healing()
-	limit := w.config.settleLimit()
-	now := w.recorder.Now()
-	w.watchOutage()
-	w.second = secondPhase{
-		began: true, at: now, core: core, cut: core != w.members && w.config.disturbs(),
-		until: now.Add(limit), seen: now, left: limit,
+	w.damage.cancelPending()
+	members := w.cluster.members
+	core := w.config.Heal.coreOf(&w.cluster, members&^w.processes.leftBehind)
+	now, limit := w.recorder.Now(), w.config.settleLimit()
+	w.clients.updateOutage()
+	w.phase = phase{
+		healed: true, end: now.Add(limit), healedAt: now, core: core,
+		isolated: core != members && w.config.disturbs(), accounted: now, slack: limit,
 	}
-	if w.nemesis.Spent() == 0 { // a spent one draws nothing, but must still report its limit
-		w.nemesis.Reset(nil, w.seed)
-	}
+	w.faults.nemesis.stop(w.seed)
 	w.recorder.Emit(record.Record{
-		Kind: record.Healed, Servers: core, Success: w.second.cut, Bound: limit,
-		Text: w.second.text(w.members),
+		Kind: record.Healed, Servers: core, Success: w.phase.isolated, Bound: limit,
+		Text: w.phase.healedText(members),
 	})
-	w.network.Heal(core)
-	w.faults.Heal(core, w.members)
-	w.stopped &^= core
-	w.applyFaults()
-	for id := core.Next(raft.None); id != raft.None; id = core.Next(id) {
-		w.hasten(id)
-	}
+	w.faults.heal(core)
 }
 
-// healing returns the servers that heal: all, or those that are named. Others are added only where
-// there would be no majority with undamaged disks in a configuration that some server uses.
-func (w *World) healing() raft.ServerSet {
-	members := w.members &^ w.leftBehind
-	if w.config.Heal.Kind != HealNamed {
+// coreOf returns the members that heal: all of them, or those that h names. It adds others only if
+// a configuration that some server uses would otherwise lack a majority with undamaged disks.
+func (h Heal) coreOf(c *cluster, members raft.ServerSet) raft.ServerSet {
+	if h.Kind != HealNamed {
 		return members
 	}
-	core, damaged := members&w.config.Heal.Core, w.damaged()
+	core, damaged := members&h.Core, c.damaged()
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
-		for m := range w.servers[id].Memberships() {
+		for m := range c.servers[id].Memberships() {
 			more := m.Electors() & members &^ core &^ damaged
 			for more != 0 && !m.HasMajority(core&^damaged) {
 				core = core.With(more.Next(raft.None))
@@ -121,26 +85,6 @@ func (w *World) healing() raft.ServerSet {
 		}
 	}
 	return core
-}
-
-// isStuck reports whether a message had not left its sender when the link healed, because more was
-// sent than the link could carry. It was meant for a connection that no longer exists.
-func (w *World) isStuck(m *raft.Message, left vtime.Time) bool {
-	p := &w.second
-	return p.began && left > p.at && p.core.Has(m.From) && p.core.Has(m.To)
-}
-
-// hasten shortens what a slow disk, a slow processor or a clock jump has made long for a server
-// that has healed: the sync and the step under way, and its timers.
-func (w *World) hasten(id raft.ServerID) {
-	s := &w.servers[id]
-	s.PutClockRight()
-	if sync := s.Disk().Syncing(); sync != 0 {
-		w.scheduleSync(id, sync, vtime.Duration(w.hosts[id].config.Disk.Fsync.Usual()))
-	}
-	if w.working.Has(id) {
-		w.scheduleStep(id, 0)
-	}
 }
 
 // disturbs reports whether a server that has not healed could depose a healthy leader again and
@@ -155,71 +99,4 @@ func (c *Config) disturbs() bool {
 	}) || slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
 		return f.PreVote != nil && !*f.PreVote
 	})
-}
-
-// text returns the Text of the Healed record.
-func (p *secondPhase) text(members raft.ServerSet) string {
-	rest := members &^ p.core
-	switch {
-	case rest == 0:
-		return stored.HealedAll
-	case p.cut:
-		return fmt.Sprintf(stored.HealedCoreIsolated, p.core, rest)
-	}
-	return fmt.Sprintf(stored.HealedCore, p.core, rest)
-}
-
-// isolateCore adds conditions that cut the links between the core and the other servers, if those
-// would disturb it.
-func (w *World) isolateCore() {
-	if !w.second.cut {
-		return
-	}
-	cut := network.Condition{Cut: true}
-	rest := w.members &^ w.second.core
-	for in := w.second.core.Next(raft.None); in != raft.None; in = w.second.core.Next(in) {
-		for out := rest.Next(raft.None); out != raft.None; out = rest.Next(out) {
-			w.conditions = append(w.conditions,
-				network.LinkCondition{From: in, To: out, Condition: cut},
-				network.LinkCondition{From: out, To: in, Condition: cut})
-		}
-	}
-}
-
-// extendPhase extends the second phase by the time until the next event, if that time does not
-// count: while a server outside of the core leads that can reach the core. At most, it doubles the
-// phase.
-func (w *World) extendPhase(until vtime.Time) {
-	p := &w.second
-	if until <= p.seen {
-		return
-	}
-	if w.outsiderLeads() {
-		more := min(p.left, until.Sub(p.seen))
-		p.left -= more
-		p.until = p.until.Add(more)
-	}
-	p.seen = until
-}
-
-func (w *World) outsiderLeads() bool {
-	if w.second.cut {
-		return false
-	}
-	return w.leaderAmong(w.members&^w.second.core) != raft.None
-}
-
-// mended reports whether the second phase has reached its goal: a leader of the core has committed
-// an entry of its term and answered all reads that it has taken, no request is open, no membership
-// change is half done, and every running server of the core has applied all that is committed.
-func (w *World) mended() bool {
-	if w.open > 0 || w.committed == 0 || w.isChanging() {
-		return false
-	}
-	core := w.second.core & w.configured()
-	leader := w.leaderAmong(core)
-	if leader == raft.None || !w.haveApplied(core) {
-		return false
-	}
-	return w.servers[leader].HasCommitted() && !w.servers[leader].IsReading()
 }

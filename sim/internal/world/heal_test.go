@@ -167,7 +167,7 @@ func TestTheRestIsReachedWhereItDisturbsNobody(t *testing.T) {
 	var c World
 	config := defaultWorld(core(1, 2, 3), with(on(record.Isolate, 1, 100*ms, 0), onLink(record.Cut, 2, 4)))
 	stopped(&c, config, 1, afterInstant(instant(500*ms)))
-	c.second.cut = false
+	c.phase.isolated = false
 	c.applyFaults()
 	for from := raft.ServerID(1); from <= 5; from++ {
 		for to := raft.ServerID(1); to <= 5; to++ {
@@ -178,7 +178,7 @@ func TestTheRestIsReachedWhereItDisturbsNobody(t *testing.T) {
 			}
 		}
 	}
-	if text := c.second.text(c.members); text != "healthy from now on: n1 n2 n3; as it is: n4 n5" {
+	if text := c.phase.healedText(c.cluster.members); text != "healthy from now on: n1 n2 n3; as it is: n4 n5" {
 		t.Errorf("it says %q", text)
 	}
 }
@@ -194,20 +194,21 @@ func TestTimeUnderAnOutsiderDoesNotCount(t *testing.T) {
 		config := defaultWorld(core(2, 3, 4), func(c *Config) { c.Clients = 0 })
 		// n1 leads, and keeps to itself that it has healed.
 		stopped(&c, config, 1, afterInstant(instant(500*ms)))
-		if c.leader() != 1 {
+		if c.cluster.leader() != 1 {
 			t.Fatal("n1 does not lead: the test tests nothing")
 		}
-		c.second.cut, c.second.seen, c.second.until = test.cut, instant(500*ms), instant(500*ms+config.settleLimit())
+		c.phase.isolated, c.phase.accounted = test.cut, instant(500*ms)
+		c.phase.end = instant(500*ms + config.settleLimit())
 		began, bound := instant(500*ms), config.SettleBound()
-		c.extendPhase(began.Add(100 * ms))
-		c.extendPhase(began.Add(100 * ms)) // once is enough
+		c.phase.extend(began.Add(100*ms), &c.cluster)
+		c.phase.extend(began.Add(100*ms), &c.cluster) // once is enough
 		want := began.Add(bound + 100*ms*test.want)
-		if c.phaseEnd() != want {
-			t.Errorf("cut off: %v, it lasts until %v, want %v", test.cut, c.phaseEnd(), want)
+		if c.phase.end != want {
+			t.Errorf("cut off: %v, it lasts until %v, want %v", test.cut, c.phase.end, want)
 		}
-		c.extendPhase(began.Add(10 * bound))
-		if want = began.Add(bound + bound*test.want); c.phaseEnd() != want {
-			t.Errorf("cut off: %v, it lasts until %v at most, want %v", test.cut, c.phaseEnd(), want)
+		c.phase.extend(began.Add(10*bound), &c.cluster)
+		if want = began.Add(bound + bound*test.want); c.phase.end != want {
+			t.Errorf("cut off: %v, it lasts until %v at most, want %v", test.cut, c.phase.end, want)
 		}
 	}
 }

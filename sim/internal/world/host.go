@@ -3,236 +3,253 @@ package world
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"
 )
 
-// host is the machine of a server: how the server is configured, and what waits for it while it
-// cannot handle it, because it is paused, its processor is slow, or it is blocked until its disk
-// has synced.
+// hosts models the machines on which the servers run. It holds each server's configuration, and
+// queues the work of a server that is paused, has a slow processor, or is blocked on a sync.
+type hosts struct {
+	*environment
+	cluster *cluster
+	groups  *groups.Groups
+
+	byID    []host
+	slow    raft.ServerSet  // servers with a slow processor
+	working raft.ServerSet  // servers in the middle of a step that takes time
+	backlog []raft.ServerID // servers that must catch up before the next event, in order
+	waiting int             // events in inboxes, plus messages held until a write is durable
+}
+
+// host is the machine of one server.
 type host struct {
 	config server.Config
-	drift  int64 // how much faster than time its clock runs without faults, in parts per billion
+	drift  int64 // how fast the clock runs without faults, in parts per billion above true time
 
-	inbox     []vtime.Event // what has arrived, in order
-	handled   int           // how many events of the inbox have been handled
-	inBacklog bool          // the server is in the world's backlog
+	inbox       []vtime.Event // events in order of arrival
+	handled     int           // the number of events in inbox that have been handled
+	inBacklog   bool
+	interrupted bool // the server has not executed all output of its last step
 
-	interrupted bool // the server has not carried out everything that its last step owes
-
-	stepTime random.Distribution // how long a slow processor takes for a step, in ns
-	underway task                // the step that a slow processor is working on
-	turn     vtime.Time          // when the last step ended that took time
-	steps    uint64              // steps that took time: the ordinal of the last one's event
-
-	// unreachable are the servers that this one has been told are down, since it started.
-	unreachable raft.ServerSet
-
-	backup  *disk.Disk // a copy of its disk that will be put back; nil for none
-	chances uint64     // how often chance could have damaged its disk
-
-	threads threads
-
-	// earlier is for a halted world: of the steps whose writes are not durable, the last write of
-	// each but the newest.
-	earlier []uint64
+	stepTime random.Distribution // the duration of a step on a slow processor, in ns
+	underway task                // the task that a slow processor is working on
+	turn     vtime.Time          // the end of the last step that took time
+	steps    uint64              // the number of steps that took time; orders their events
 }
 
-// task is one of the things that wait for a server. The zero task is none.
+// task is a unit of work that waits for a server. The zero task is none.
 type task struct {
-	class vtime.Class // ClassTimer; ClassDisk: news of its disk; ClassMessage: the inbox
-	timer raft.Timer  // ClassTimer: the overdue one
+	class vtime.Class // ClassTimer, ClassDisk for a finished sync, or ClassMessage for the inbox
+	timer raft.Timer  // the overdue timer, for ClassTimer
 }
 
-func (h *host) reset() {
-	h.emptyInbox()
-	*h = host{inbox: h.inbox}
+func (h *hosts) reset(env *environment, c *cluster, g *groups.Groups, witnesses raft.ServerSet) {
+	*h = hosts{environment: env, cluster: c, groups: g, byID: h.byID, backlog: h.backlog[:0]}
+	for len(h.byID) < len(c.servers) {
+		h.byID = append(h.byID, host{})
+	}
+	for id := range h.byID {
+		h.byID[id] = host{inbox: emptied(h.byID[id].inbox, inboxKept)}
+	}
+	h.configure(witnesses)
 }
 
-func (h *host) emptyInbox() { h.inbox, h.handled = emptied(h.inbox, inboxKept), 0 }
-
-// inboxKept is for how many events an empty inbox keeps room. There is one for each server.
+// inboxKept is the largest capacity that an empty inbox retains. Each server has an inbox.
 const inboxKept = 1 << 12
 
-// arrived returns what waits in the inbox.
-func (h *host) arrived() []vtime.Event { return h.inbox[h.handled:] }
+// isFree reports whether s can handle an event immediately.
+func (h *hosts) isFree(s *server.Server) bool {
+	return s.State() == server.Running && !(h.slow | h.working).Has(s.ID()) && !s.IsBlocked()
+}
 
-// take removes the first event from the inbox.
-func (h *host) take() vtime.Event {
-	event := h.inbox[h.handled]
-	h.handled++
-	if h.handled == len(h.inbox) {
-		h.emptyInbox()
+// inbox returns the events that wait for a server.
+func (h *hosts) inbox(id raft.ServerID) []vtime.Event {
+	m := &h.byID[id]
+	return m.inbox[m.handled:]
+}
+
+// enqueue appends an event to a server's inbox.
+func (h *hosts) enqueue(id raft.ServerID, event vtime.Event) {
+	h.byID[id].inbox = append(h.byID[id].inbox, event)
+	h.waiting++
+	h.catchUp(id)
+}
+
+// dequeue removes and returns the first event in a server's inbox.
+func (h *hosts) dequeue(id raft.ServerID) vtime.Event {
+	m := &h.byID[id]
+	event := m.inbox[m.handled]
+	m.handled++
+	if m.handled == len(m.inbox) {
+		m.inbox, m.handled = emptied(m.inbox, inboxKept), 0
 	}
+	h.waiting--
 	return event
 }
 
-// isFree reports whether the server can handle at once what happens now.
-func (w *World) isFree(s *server.Server) bool {
-	return s.State() == server.Running && !(w.slow | w.working).Has(s.ID()) && !s.IsBlocked()
+// hasExpired reports whether a message has waited too long in a server's inbox.
+func (h *hosts) hasExpired(id raft.ServerID, event vtime.Event) bool {
+	limit, now := h.config.Network.GiveUp, h.recorder.Now()
+	return limit != 0 && (now.Sub(event.At) > limit || h.isShared(id) && h.groups.Sheds(id, now))
 }
 
-// putInInbox keeps an event until the server gets to it.
-func (w *World) putInInbox(id raft.ServerID, event vtime.Event) {
-	w.hosts[id].inbox = append(w.hosts[id].inbox, event)
-	w.waiting++
-	w.catchUp(id)
-}
-
-// catchUp makes the server handle what waits for it before the next event of the queue.
-func (w *World) catchUp(id raft.ServerID) {
-	if h := &w.hosts[id]; !h.inBacklog {
-		h.inBacklog = true
-		w.backlog = append(w.backlog, id)
+// catchUp adds a server to the backlog, so that it runs its tasks before the next event in the
+// queue.
+func (h *hosts) catchUp(id raft.ServerID) {
+	if m := &h.byID[id]; !m.inBacklog {
+		m.inBacklog = true
+		h.backlog = append(h.backlog, id)
 	}
 }
 
-// trimBacklog removes servers from the front of the backlog that have nothing to handle now. It
-// reports whether anything is to happen before the next event of the queue.
-func (w *World) trimBacklog() (urgent bool) {
-	for len(w.faults.strikes) == 0 && len(w.backlog) > 0 && !w.hasTask(w.backlog[0]) {
-		w.hosts[w.backlog[0]].inBacklog = false
-		w.backlog = append(w.backlog[:0], w.backlog[1:]...)
-		w.wakeLeaderless()
+// dropIdle removes the first server from the backlog if it has no runnable task, and reports
+// whether it did.
+func (h *hosts) dropIdle() bool {
+	if len(h.backlog) == 0 || h.hasTask(h.backlog[0]) {
+		return false
 	}
-	return w.isUrgent()
+	h.byID[h.backlog[0]].inBacklog = false
+	h.backlog = append(h.backlog[:0], h.backlog[1:]...)
+	return true
 }
 
-// hasTask reports whether the server has something to handle now. What has arrived at a crashed
-// server is handled too: it is lost.
-func (w *World) hasTask(id raft.ServerID) bool {
-	s, h := &w.servers[id], &w.hosts[id]
+// interrupt makes s execute the rest of its output, if any, from the backlog.
+func (h *hosts) interrupt(s *server.Server) {
+	if s.Owes() {
+		h.byID[s.ID()].interrupted = true
+		h.catchUp(s.ID())
+	}
+}
+
+// resumeInterrupted reports whether a server was interrupted, and clears that state.
+func (h *hosts) resumeInterrupted(id raft.ServerID) bool {
+	was := h.byID[id].interrupted
+	h.byID[id].interrupted = false
+	return was
+}
+
+// hasTask reports whether a server has a runnable task. The inbox of a crashed server counts,
+// because its events must be dropped.
+func (h *hosts) hasTask(id raft.ServerID) bool {
+	s := &h.cluster.servers[id]
 	if s.State() == server.Down {
-		return len(h.arrived()) > 0
+		return len(h.inbox(id)) > 0
 	}
-	return s.State() == server.Running && !w.working.Has(id) && !s.IsBlocked() &&
-		(h.interrupted || w.nextTask(id) != task{})
+	return s.State() == server.Running && !h.working.Has(id) && !s.IsBlocked() &&
+		(h.byID[id].interrupted || h.nextTask(id) != task{})
 }
 
-// nextTask returns what the server does next. Overdue timers come before news of the disk, unless
-// syncs block the server: then it notices that the sync is over before it can look at its timers.
-func (w *World) nextTask(id raft.ServerID) task {
-	s, h := &w.servers[id], &w.hosts[id]
+// nextTask returns a server's next task. Overdue timers precede a finished sync, unless syncs block
+// the server: it then returns from the sync before it can check its timers.
+func (h *hosts) nextTask(id raft.ServerID) task {
+	s, m := &h.cluster.servers[id], &h.byID[id]
 	switch overdue := s.FirstOverdue(); {
-	case h.underway != task{}:
-		return h.underway
+	case m.underway != task{}:
+		return m.underway
 	case s.HasNews() && (overdue == 0 || s.SyncsBlock()):
 		return task{class: vtime.ClassDisk}
 	case overdue != 0:
 		return task{class: vtime.ClassTimer, timer: overdue}
-	case len(h.arrived()) > 0:
+	case len(m.inbox) > m.handled:
 		return task{class: vtime.ClassMessage}
 	}
 	return task{}
 }
 
-// doUrgent does one of the things that come before the next event of the queue: first faults
-// strike, then servers go on with what those have interrupted, or handle the next task.
-func (w *World) doUrgent() {
-	if len(w.faults.strikes) > 0 {
-		i := w.faults.strikes[0]
-		w.faults.strikes = append(w.faults.strikes[:0], w.faults.strikes[1:]...)
-		w.strike(i)
-		return
+// takeTask returns a server's next task if it can run now. On a slow processor, the first call
+// starts the step timer instead, and the task with all its effects runs when that timer fires.
+func (h *hosts) takeTask(id raft.ServerID) (next task, ready bool) {
+	m, next := &h.byID[id], h.nextTask(id)
+	if m.underway != (task{}) || !h.slow.Has(id) {
+		m.underway = task{}
+		return next, true
 	}
-	id := w.backlog[0]
-	s, h := &w.servers[id], &w.hosts[id]
-	switch {
-	case s.State() == server.Down:
-		w.handleInbox(s)
-	case h.interrupted:
-		h.interrupted = false
-		w.recorder.Next()
-		w.carryOut(s)
-	case s.Overdue().Has(raft.LeaseTimer):
-		// A server that reads under a lease looks at its clock first, whatever it was doing when
-		// it was paused, blocked or slow: no step may take a lease for valid that has run out.
-		w.do(s, task{class: vtime.ClassTimer, timer: raft.LeaseTimer})
-	case h.underway == task{} && w.slow.Has(id):
-		w.beginStep(id)
-	default:
-		next := w.nextTask(id)
-		h.underway = task{}
-		w.do(s, next)
-	}
-}
-
-func (w *World) do(s *server.Server, next task) {
-	switch next.class {
-	case vtime.ClassTimer:
-		w.recorder.Next()
-		s.FireOverdue(next.timer)
-		w.carryOut(s)
-	case vtime.ClassDisk:
-		w.learnPersisted(s)
-	default:
-		w.handleInbox(s)
-		if s.Gathers() && len(w.hosts[s.ID()].arrived()) == 0 {
-			w.carryOut(s) // the last was stale, and led to no step
-		}
-	}
-}
-
-// handleInbox makes a server handle the first event of its inbox. A message is lost if the server
-// is down.
-func (w *World) handleInbox(s *server.Server) {
-	event := w.hosts[s.ID()].take()
-	w.waiting--
-	switch down := s.State() == server.Down; {
-	case event.Class() != vtime.ClassMessage:
-		w.doClientEvent(event)
-	case down:
-		w.refuse(event)
-	case w.givesUp(s.ID(), event):
-		w.loseMessage(event, stored.LostInInbox, 0)
-	default:
-		w.deliver(s, w.network.Message(event.Handle), event)
-	}
-}
-
-// givesUp reports whether a message has waited for a server for too long.
-func (w *World) givesUp(id raft.ServerID, event vtime.Event) bool {
-	limit, now := w.config.Network.GiveUp, w.recorder.Now()
-	return limit != 0 &&
-		(now.Sub(event.At) > limit || w.sharesMachine(id) && w.groups.Sheds(id, now))
-}
-
-// beginStep makes a slow processor begin with the next task. The step itself, with all that follows
-// from it, happens when its time is over.
-func (w *World) beginStep(id raft.ServerID) {
-	h := &w.hosts[id]
-	h.underway = w.nextTask(id)
-	w.working = w.working.With(id)
-	h.steps++
-	stream := random.NewStream(w.seed, random.Server(uint8(id)))
-	takes := vtime.Duration(h.stepTime.Draw(stream.Draw(h.steps, random.StepTime)))
-	takes += w.awaitTurn(id)
-	w.scheduleStep(id, takes)
-}
-
-// scheduleStep schedules the end of the step that the server's processor is working on.
-func (w *World) scheduleStep(id raft.ServerID, after vtime.Duration) {
-	source := server.TimerSource(id, stepTimer)
-	key := vtime.MakeKey(w.recorder.Now().Add(after), vtime.ClassTimer, source, w.hosts[id].steps)
-	w.queue.Push(vtime.Event{Key: key})
+	m.underway = next
+	h.working = h.working.With(id)
+	m.steps++
+	stream := random.NewStream(h.seed, random.Server(uint8(id)))
+	takes := vtime.Duration(m.stepTime.Draw(stream.Draw(m.steps, random.StepTime)))
+	h.scheduleStep(id, takes+h.sharedStepTime(id))
+	return task{}, false
 }
 
 // stepTimer is the timer that runs while a step takes time.
 const stepTimer raft.Timer = 0
 
-// onStepTimer ends a step, unless the server has crashed since it began.
-func (w *World) onStepTimer(id raft.ServerID, step uint64) {
-	if w.working.Has(id) && w.hosts[id].steps == step {
-		w.working = w.working.Without(id)
-		w.hosts[id].turn = w.recorder.Now()
-		w.catchUp(id)
+// scheduleStep schedules the end of the step that a server's processor is working on.
+func (h *hosts) scheduleStep(id raft.ServerID, after vtime.Duration) {
+	source := server.TimerSource(id, stepTimer)
+	key := vtime.MakeKey(h.recorder.Now().Add(after), vtime.ClassTimer, source, h.byID[id].steps)
+	h.queue.Push(vtime.Event{Key: key})
+}
+
+// onStepTimer ends a step, unless the server has crashed since the step began.
+func (h *hosts) onStepTimer(id raft.ServerID, step uint64) {
+	if h.working.Has(id) && h.byID[id].steps == step {
+		h.working = h.working.Without(id)
+		h.byID[id].turn = h.recorder.Now()
+		h.catchUp(id)
 	}
 }
 
-// abandonWork forgets what a server was doing when it crashed. Its inbox stays as it is.
-func (w *World) abandonWork(id raft.ServerID) {
-	w.working = w.working.Without(id)
-	w.hosts[id].interrupted, w.hosts[id].underway = false, task{}
+// setStepTime sets the duration of a server's steps. If it is nil, they take no time unless the
+// processor is shared.
+func (h *hosts) setStepTime(id raft.ServerID, stepTime *random.Distribution) {
+	h.slow, h.byID[id].stepTime = h.slow.Without(id), random.Distribution{}
+	if h.isShared(id) && h.config.Groups.Step > 0 {
+		h.slow = h.slow.With(id)
+	}
+	if stepTime != nil {
+		h.slow, h.byID[id].stepTime = h.slow.With(id), *stepTime
+	}
+}
+
+// abandonWork discards the work in progress of a server whose process has ended. Its inbox is
+// drained from the backlog.
+func (h *hosts) abandonWork(id raft.ServerID) {
+	h.working = h.working.Without(id)
+	h.byID[id].interrupted, h.byID[id].underway = false, task{}
+	h.catchUp(id)
+}
+
+// scheduleSync schedules the end of a sync. On a shared disk the sync may have to wait.
+func (h *hosts) scheduleSync(id raft.ServerID, sync uint64, takes vtime.Duration) {
+	at := h.recorder.Now().Add(takes)
+	if h.isShared(id) {
+		at = h.groups.Sync(id, h.recorder.Now(), takes)
+	}
+	h.queue.Push(vtime.Event{Key: vtime.MakeKey(at, vtime.ClassDisk, uint32(id), sync)})
+}
+
+// heal cancels the delays that a slow disk, a slow processor, or a clock jump has added to a
+// server's current sync, its current step, and its timers.
+func (h *hosts) heal(id raft.ServerID) {
+	s := &h.cluster.servers[id]
+	s.PutClockRight()
+	if sync := s.Disk().Syncing(); sync != 0 {
+		h.scheduleSync(id, sync, vtime.Duration(h.byID[id].config.Disk.Fsync.Usual()))
+	}
+	if h.working.Has(id) {
+		h.scheduleStep(id, 0)
+	}
+}
+
+// isShared reports whether other groups have members on a server's machine.
+func (h *hosts) isShared(id raft.ServerID) bool {
+	return h.config.Groups.Count > 0 && h.cluster.members.Has(id) && !h.phase.healed
+}
+
+// sharedStepTime returns the time that a shared processor adds to a step. The server waits for its
+// turn and then handles everything that has arrived.
+func (h *hosts) sharedStepTime(id raft.ServerID) vtime.Duration {
+	if !h.isShared(id) {
+		return 0
+	}
+	now := h.recorder.Now()
+	done := h.groups.Work(id, now)
+	if h.byID[id].turn == now {
+		return h.config.Groups.Step
+	}
+	return done.Sub(now)
 }

@@ -3,45 +3,57 @@ package world
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 )
 
-// leadership is the time since when a leader can commit, while no fault begins or ends. It is only
-// known where a run lasts until a leader holds. The zero leadership is none.
-type leadership struct {
-	leader raft.ServerID
-	term   raft.Term
-	since  vtime.Time
+// leaderWatch detects a stable leader, for runs that last until there is one.
+type leaderWatch struct {
+	*environment
+	cluster *cluster     // read only
+	blocked *fault.Links // read only
+
+	current tenure // zero if no leader can commit
+	since   vtime.Time
 }
 
-// isLed reports whether no fault is to come, and a leader that can commit has held for the longest
-// election timeout. It takes that long until the effects of a fault show: a server that was cut off
-// comes back with a higher term, or one whose clock has jumped stands for election.
-func (w *World) isLed() bool {
-	if !w.faults.AllBegun() || w.nemesis.Next() != vtime.Never {
-		return false
-	}
-	leader := w.leader()
-	if leader == raft.None || !w.canCommit(leader) {
-		w.leadership = leadership{}
-		return false
-	}
-	now, term := w.recorder.At(), w.servers[leader].Term()
-	if w.leadership.leader != leader || w.leadership.term != term {
-		w.leadership = leadership{leader, term, now}
-	}
-	return now.Sub(w.leadership.since) >= w.config.longestElection()
+// tenure identifies a period in which one leader can commit and no fault begins or ends.
+type tenure struct {
+	leader   raft.ServerID
+	term     raft.Term
+	revision uint64 // of the fault injector
 }
 
-// canCommit reports whether a leader has committed an entry of its term, and reaches a majority.
-func (w *World) canCommit(leader raft.ServerID) bool {
-	membership := w.servers[leader].Membership()
-	voters := membership.Electors() &^ w.blocked[leader]
+func (l *leaderWatch) reset(env *environment, c *cluster, blocked *fault.Links) {
+	*l = leaderWatch{environment: env, cluster: c, blocked: blocked}
+}
+
+// isStable reports whether a leader has been able to commit for the longest election timeout, with
+// the fault injector at the given revision. A fault can take that long to show: an isolated server
+// returns with a higher term, or a server whose clock has jumped starts an election.
+func (l *leaderWatch) isStable(revision uint64) bool {
+	leader := l.cluster.leader()
+	if leader == raft.None || !l.canCommit(leader) {
+		l.current = tenure{}
+		return false
+	}
+	now := l.recorder.At()
+	if t := (tenure{leader, l.cluster.servers[leader].Term(), revision}); t != l.current {
+		l.current, l.since = t, now
+	}
+	return now.Sub(l.since) >= l.config.longestElection()
+}
+
+// canCommit reports whether a leader has committed an entry of its term and can reach a majority.
+func (l *leaderWatch) canCommit(leader raft.ServerID) bool {
+	servers := l.cluster.servers
+	membership := servers[leader].Membership()
+	voters := membership.Electors() &^ l.blocked[leader]
 	var reached raft.ServerSet
 	for id := voters.Next(raft.None); id != raft.None; id = voters.Next(id) {
-		if w.servers[id].State() == server.Running && !w.blocked[id].Has(leader) {
+		if servers[id].State() == server.Running && !l.blocked[id].Has(leader) {
 			reached = reached.With(id)
 		}
 	}
-	return w.servers[leader].HasCommitted() && membership.HasMajority(reached)
+	return servers[leader].HasCommitted() && membership.HasMajority(reached)
 }

@@ -5,10 +5,36 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/record"
 )
+
+// links carries messages between servers. It owns the network and keeps the condition of each link
+// consistent with the active faults.
+type links struct {
+	*environment
+	network network.Network
+
+	conditions   []network.LinkCondition // those that the active faults require
+	blocked      fault.Links             // the links that faults block, as last recorded
+	clogged      []vtime.Event           // messages that have arrived at a clogged link
+	parked       []parkedMessage         // the messages in flight in a halted world
+	hasBandwidth bool                    // some link has a limited bandwidth
+	clear        bool                    // no arriving message needs to go through intercept
+	sentBytes    uint64
+}
+
+func (l *links) reset(env *environment) {
+	config := env.config.Network
+	config.Sessions = env.config.Client.Retry > 0
+	l.environment = env
+	l.network.Reset(config, l.seed, raft.Servers(l.config.Identities()), l.config.Clients)
+	l.conditions, l.clogged, l.parked = l.conditions[:0], emptied(l.clogged, inboxKept), nil
+	l.blocked, l.sentBytes = fault.Links{}, 0
+	l.hasBandwidth, l.clear = hasBandwidth(&config), !l.network.Retransmits()
+}
 
 // hasBandwidth reports whether any link has a limited bandwidth.
 func hasBandwidth(config *network.Config) bool {
@@ -16,42 +42,72 @@ func hasBandwidth(config *network.Config) bool {
 	return config.Bandwidth != 0 || slices.ContainsFunc(config.Differences, limits)
 }
 
-// updateLinks puts the links in the condition that the faults in force want.
-func (w *World) updateLinks() {
-	w.conditions = w.conditions[:0]
-	for f, links := range w.faults.OnLinks(w.members) {
+// update sets the conditions of the links between members to those that the active faults require.
+func (l *links) update(faults *fault.Timeline, members raft.ServerSet) {
+	l.conditions = l.conditions[:0]
+	for f, affected := range faults.OnLinks(members) {
 		condition := conditionOf(f)
-		for from := w.members.Next(raft.None); from != raft.None; from = w.members.Next(from) {
-			struck := w.second.unhealed(from, links[from])
-			for to := struck.Next(raft.None); to != raft.None; to = struck.Next(to) {
-				w.conditions = append(w.conditions, network.LinkCondition{
+		for from := members.Next(raft.None); from != raft.None; from = members.Next(from) {
+			peers := l.phase.unhealed(from, affected[from])
+			for to := peers.Next(raft.None); to != raft.None; to = peers.Next(to) {
+				l.conditions = append(l.conditions, network.LinkCondition{
 					From: from, To: to, Condition: condition,
 				})
 			}
 		}
 	}
-	w.isolateCore()
-	w.network.SetConditions(w.conditions)
-	w.linksClear = len(w.conditions) == 0 && !(w.hasBandwidth && w.second.began) &&
-		!w.network.Retransmits()
-	w.recordBlocked()
-	w.unclog()
+	if l.phase.isolated {
+		l.cutBetween(l.phase.core, members&^l.phase.core)
+	}
+	l.network.SetConditions(l.conditions)
+	l.clear = len(l.conditions) == 0 && !(l.hasBandwidth && l.phase.healed) &&
+		!l.network.Retransmits()
+	l.recordBlocked(members)
+	l.unclog()
 }
 
-// recordBlocked records which links faults block, where that has changed.
-func (w *World) recordBlocked() {
-	for from := w.members.Next(raft.None); from != raft.None; from = w.members.Next(from) {
+// cutBetween adds conditions that cut all links between two sets of servers.
+func (l *links) cutBetween(core, rest raft.ServerSet) {
+	cut := network.Condition{Cut: true}
+	for in := core.Next(raft.None); in != raft.None; in = core.Next(in) {
+		for out := rest.Next(raft.None); out != raft.None; out = rest.Next(out) {
+			l.conditions = append(l.conditions,
+				network.LinkCondition{From: in, To: out, Condition: cut},
+				network.LinkCondition{From: out, To: in, Condition: cut})
+		}
+	}
+}
+
+// recordBlocked emits a record for each member whose set of blocked links has changed.
+func (l *links) recordBlocked(members raft.ServerSet) {
+	for from := members.Next(raft.None); from != raft.None; from = members.Next(from) {
 		var blocked raft.ServerSet
-		for to := w.members.Next(raft.None); to != raft.None; to = w.members.Next(to) {
-			if w.Blocks(from, to) {
+		for to := members.Next(raft.None); to != raft.None; to = members.Next(to) {
+			if l.network.Condition(from, to).Blocks() {
 				blocked = blocked.With(to)
 			}
 		}
-		if blocked != w.blocked[from] {
-			w.blocked[from] = blocked
-			w.recorder.Emit(record.Record{Kind: record.Blocked, Server: from, Servers: blocked})
+		if blocked != l.blocked[from] {
+			l.blocked[from] = blocked
+			l.recorder.Emit(record.Record{Kind: record.Blocked, Server: from, Servers: blocked})
 		}
 	}
+}
+
+// unclog schedules the immediate arrival of the messages whose links are no longer clogged. On each
+// link they arrive in the order of sending.
+func (l *links) unclog() {
+	still := l.clogged[:0]
+	for _, event := range l.clogged {
+		m := l.network.Message(event.Handle)
+		if l.network.Condition(m.From, m.To).Clogged {
+			still = append(still, event)
+			continue
+		}
+		event.Key = vtime.MakeKey(l.recorder.Now(), event.Class(), event.Source(), event.Ordinal())
+		l.queue.Push(event)
+	}
+	l.clogged = still
 }
 
 // conditionOf returns what a fault does to each link that it strikes.

@@ -6,15 +6,41 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )
 
-// change is a change of the cluster's membership (thesis §4) that a fault wants. The operator asks
-// the leader for it, and whoever leads later, until a configuration is committed in which it is
-// done. If a fault wants several, they are made one after another. A new server joins as a learner,
-// and gets its vote when it has caught up (§4.2.1).
+// membership plays the operator who changes the cluster's membership (thesis §4). It requests each
+// change from the current leader, repeatedly, until a configuration with the change is committed.
+// The changes of one fault are made one at a time.
+type membership struct {
+	*environment
+	cluster   *cluster
+	processes *processes
+	events    *clientEvents
+	faults    *fault.Timeline
+	driver    driver
+
+	changes    []change       // changes that are still to be made
+	abandoned  []change       // changes that were given up
+	leavers    raft.ServerSet // all servers whose removal was ever requested
+	departures int            // the number of removed servers that are still running
+}
+
+func (m *membership) reset(
+	env *environment, c *cluster, p *processes, events *clientEvents, faults *fault.Timeline,
+	d driver,
+) {
+	*m = membership{
+		environment: env, cluster: c, processes: p, events: events, faults: faults, driver: d,
+		changes: m.changes[:0], abandoned: m.abandoned[:0],
+	}
+}
+
+// change is one membership change. A new server joins as a learner and becomes a voter when it has
+// caught up (§4.2.1).
 type change struct {
-	fault  int           // its place in the timeline
+	fault  int           // the index of the fault that requests it
 	joins  raft.ServerID // None if no server joins
 	leaves raft.ServerID // None if no server leaves
 	learns bool          // the new server stays a learner
@@ -57,55 +83,57 @@ func (ch *change) isDone(now raft.Membership) bool {
 	return ch.next(now) == now
 }
 
-// beginChanges begins the changes that a fault wants, of the servers that it strikes.
-func (w *World) beginChanges(fault int, struck raft.ServerSet) {
-	for id := struck.Next(raft.None); id != raft.None; id = struck.Next(id) {
-		w.beginChange(fault, id)
+// inProgress reports whether a change is outstanding or a removed server is still running.
+func (m *membership) inProgress() bool { return len(m.changes)+m.departures > 0 }
+
+// request begins the changes that the i-th fault makes to its targets.
+func (m *membership) request(i int, targets raft.ServerSet) {
+	for id := targets.Next(raft.None); id != raft.None; id = targets.Next(id) {
+		m.add(i, id)
 	}
-	w.retryChange(fault, 0)
+	m.scheduleAttempt(i, 0)
 }
 
-func (w *World) beginChange(fault int, struck raft.ServerID) {
-	f := w.faults.Fault(fault)
-	ch := change{fault: fault, learns: f.Learns}
+func (m *membership) add(i int, target raft.ServerID) {
+	f := m.faults.Fault(i)
+	ch := change{fault: i, learns: f.Learns}
 	switch f.Do {
 	case record.AddNode:
-		ch.joins = w.join()
+		ch.joins = m.processes.join()
 	case record.ReplaceNode:
-		ch.joins, ch.leaves = w.join(), struck
+		ch.joins, ch.leaves = m.processes.join(), target
 	case record.RemoveNode:
-		ch.leaves = struck
+		ch.leaves = target
 	case record.Promote:
-		ch.joins = struck
+		ch.joins = target
 	case record.Demote:
-		ch.yields = struck
+		ch.yields = target
 	}
-	w.leavers = w.leavers.With(ch.leaves).Without(raft.None)
-	w.changes = append(w.changes, ch)
-	w.abandonHopeless(&ch)
+	m.leavers = m.leavers.With(ch.leaves).Without(raft.None)
+	m.changes = append(m.changes, ch)
+	m.abandonConflicting(&ch)
 }
 
-// asked returns the place of the first change that a fault still wants, or less than 0.
-func (w *World) asked(fault int) int {
-	return slices.IndexFunc(w.changes, func(ch change) bool { return ch.fault == fault })
+// find returns the index of the first outstanding change of the i-th fault, or -1.
+func (m *membership) find(i int) int {
+	return slices.IndexFunc(m.changes, func(ch change) bool { return ch.fault == i })
 }
 
-// abandonHopeless abandons changes that the latest one stands against. A server that is to leave is
-// not added: it could come back into the configuration when it has been, or is about to be,
-// switched off. And a vote is not given and taken at the same time: both changes would be asked for
-// for ever.
-func (w *World) abandonHopeless(latest *change) {
-	before := len(w.abandoned)
-	w.changes = slices.DeleteFunc(w.changes, func(ch change) bool {
-		hopeless := w.leavers.Has(ch.joins) || latest.undoes(&ch)
-		if hopeless {
-			w.abandoned = append(w.abandoned, ch)
+// abandonConflicting abandons the changes that conflict with the latest one. A server that is being
+// removed is not added, because it could rejoin the configuration after it has been shut down. A
+// server is not promoted and demoted at once, because both changes would be retried forever.
+func (m *membership) abandonConflicting(latest *change) {
+	before := len(m.abandoned)
+	m.changes = slices.DeleteFunc(m.changes, func(ch change) bool {
+		conflicts := m.leavers.Has(ch.joins) || latest.undoes(&ch)
+		if conflicts {
+			m.abandoned = append(m.abandoned, ch)
 		}
-		return hopeless
+		return conflicts
 	})
-	for _, ch := range w.abandoned[before:] {
-		if w.asked(ch.fault) < 0 {
-			w.faults.End(ch.fault)
+	for _, ch := range m.abandoned[before:] {
+		if m.find(ch.fault) < 0 {
+			m.faults.End(ch.fault)
 		}
 	}
 }
@@ -116,82 +144,93 @@ func (ch *change) undoes(other *change) bool {
 		ch.yields != raft.None && ch.yields == other.joins
 }
 
-// join starts a server with a new identity, which it returns. No other server knows of it yet.
-func (w *World) join() raft.ServerID {
-	id := w.nextID
-	w.nextID++
-	w.members = w.members.With(id)
-	w.startServer(id, raft.Membership{})
-	if w.sharesMachine(id) {
-		w.updateProcessor(id)
-	}
-	w.groups.Start(id, w.recorder.Now())
-	return id
+func (m *membership) scheduleAttempt(i int, after vtime.Duration) {
+	m.events.schedule(&clientEvent{kind: ChangeAsked, fault: i}, after)
 }
 
-func (w *World) retryChange(fault int, after vtime.Duration) {
-	w.schedule(&clientEvent{kind: ChangeAsked, fault: fault}, after)
-}
-
-// askForChange asks the leader for the next step of a change, if it still leads.
-func (w *World) askForChange(leader raft.ServerID, fault int) {
-	at := w.asked(fault)
+// advance requests the next configuration for the i-th fault from leader, if it is still the
+// leader.
+func (m *membership) advance(leader raft.ServerID, i int) {
+	at := m.find(i)
 	if at < 0 {
-		return // it was abandoned
+		return // the change was abandoned
 	}
-	if leader == raft.None || leader != w.leader() {
-		w.retryChange(fault, changePause)
+	if leader == raft.None || leader != m.cluster.leader() {
+		m.scheduleAttempt(i, changePause)
 		return
 	}
-	ch, s := w.changes[at], &w.servers[leader]
+	ch, s := m.changes[at], &m.cluster.servers[leader]
 	now := s.Membership()
-	if !w.faults.InForce(fault) && !ch.isDone(now) { // the fault's time is over
-		w.changes = slices.Delete(w.changes, at, at+1)
-		w.abandoned = append(w.abandoned, ch)
-		w.askForChange(leader, fault) // for the next: one that is done by then still counts
+	if !m.faults.InForce(i) && !ch.isDone(now) { // the fault has expired
+		m.changes = slices.Delete(m.changes, at, at+1)
+		m.abandoned = append(m.abandoned, ch)
+		m.advance(leader, i) // its next change still counts if it is already done
 		return
 	}
-	next, able := ch.next(now), w.members&^w.damaged()
-	if w.second.began {
-		able &= w.second.core
+	next, healthy := ch.next(now), m.cluster.members&^m.cluster.damaged()
+	if m.phase.healed {
+		healthy &= m.phase.core
 	}
-	if !next.HasMajority(able) {
-		// Servers that are damaged or have not healed must stay a minority. They may leave first.
-		w.retryChange(fault, changePause)
+	if !next.HasMajority(healthy) {
+		// Damaged and unhealed servers must remain a minority. They may still be removed.
+		m.scheduleAttempt(i, changePause)
 		return
 	}
-	w.recorder.Next()
+	m.recorder.Next()
 	accepted := s.ChangeMembership(next)
-	w.carryOut(s)
+	m.driver.execute(s)
 	if !accepted || next != now {
-		w.retryChange(fault, changePause)
+		m.scheduleAttempt(i, changePause)
 		return
 	}
-	w.changes = slices.Delete(w.changes, at, at+1)
-	if w.asked(fault) >= 0 {
-		w.retryChange(fault, 0)
-	} else if w.faults.End(fault) {
-		w.applyFaults()
+	m.complete(at)
+}
+
+// complete removes a committed change from the list, and ends its fault if it was the last one.
+func (m *membership) complete(at int) {
+	ch := m.changes[at]
+	m.changes = slices.Delete(m.changes, at, at+1)
+	if m.find(ch.fault) >= 0 {
+		m.scheduleAttempt(ch.fault, 0)
+	} else if m.faults.End(ch.fault) {
+		m.driver.applyFaults()
 	}
 	if ch.leaves != raft.None {
-		w.departures++
-		w.schedule(&clientEvent{kind: SwitchedOff, server: ch.leaves}, switchOffPause)
+		m.departures++
+		m.events.schedule(&clientEvent{kind: SwitchedOff, server: ch.leaves}, switchOffPause)
 	}
 }
 
-// Undone returns the changes of members and leaders that faults have asked for and that are not
-// done: the place of each fault in the timeline, and the change in words. A member that
-// counts for majorities is called a voter, or as the protocol does.
+// retire shuts down a removed server permanently.
+func (m *membership) retire(id raft.ServerID) {
+	m.departures--
+	if !m.cluster.members.Has(id) {
+		return // two changes removed it
+	}
+	m.processes.retire(id)
+	m.faults.Retire(id)
+	m.driver.applyFaults()
+}
+
+// unfinished returns the changes that are not in the leader's configuration, abandoned ones first.
+func (m *membership) unfinished() []change {
+	return slices.DeleteFunc(slices.Concat(m.abandoned, m.changes), func(ch change) bool {
+		return m.cluster.leader() != raft.None && ch.isDone(m.cluster.configuration())
+	})
+}
+
+// Undone returns the leadership transfers and membership changes that faults requested and that did
+// not happen. It yields the index of each fault and a description. Voter is the protocol's word for
+// a member that counts toward a majority.
 func (w *World) Undone(voter string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
-		for _, h := range w.handovers {
-			if !h.done && !yield(h.fault, h.successor.String()+" was to lead") {
+		for _, t := range w.transfers.requested {
+			if !t.succeeded && !yield(t.fault, t.successor.String()+" was to lead") {
 				return
 			}
 		}
-		for _, ch := range slices.Concat(w.abandoned, w.changes) {
-			isDone := w.leader() != raft.None && ch.isDone(w.membership())
-			if !isDone && !yield(ch.fault, ch.purpose(voter)) {
+		for _, ch := range w.membership.unfinished() {
+			if !yield(ch.fault, ch.purpose(voter)) {
 				return
 			}
 		}
@@ -211,42 +250,4 @@ func (ch *change) purpose(voter string) string {
 		return ch.joins.String() + " was to join as a learner"
 	}
 	return ch.joins.String() + " was to be one of the " + voter + "s"
-}
-
-// switchOff ends a server for good, and its disk too.
-func (w *World) switchOff(id raft.ServerID) {
-	w.departures--
-	if !w.members.Has(id) {
-		return // two changes removed it, and each had it switched off
-	}
-	s := &w.servers[id]
-	w.waiting -= s.HeldCount()
-	s.Retire()
-	w.abandonWork(id)
-	w.catchUp(id) // what has arrived is lost
-	w.members = w.members.Without(id)
-	w.faults.Retire(id)
-	w.applyFaults()
-}
-
-// configured returns the servers in the leader's configuration, or all if there is no leader. A
-// server that is not in the configuration need not, and cannot, agree with the others.
-func (w *World) configured() raft.ServerSet { return w.members & w.membership().Members() }
-
-// Voters returns the servers that have a vote.
-func (w *World) Voters() raft.ServerSet { return w.membership().Voters }
-
-// isChanging reports whether the leader has begun a membership change that is not over.
-func (w *World) isChanging() bool {
-	leader := w.leader()
-	return leader != raft.None && w.servers[leader].IsChanging()
-}
-
-// membership returns the configuration that the leader knows, or all servers if there is no leader.
-func (w *World) membership() raft.Membership {
-	if leader := w.leader(); leader != raft.None {
-		return w.servers[leader].Membership()
-	}
-	learners := w.config.Founders().Learners
-	return raft.Membership{Voters: w.members &^ learners, Learners: w.members & learners}
 }

@@ -73,9 +73,9 @@ func TestWhoHasNotHealedGetsNoVoteThatIsNeeded(t *testing.T) {
 		on(record.Demote, 3, 100*ms, 0), on(record.Crash, 3, 900*ms, 0),
 		on(record.Demote, 2, 980*ms, 0), on(record.Promote, 3, 981*ms, 0), // which is refused at first
 	), func(c *Config) { c.Servers = 3 }), 1)
-	wanted := w.changes[len(w.changes)-1]
-	w.askForChange(w.leader(), wanted.fault)
-	if now := w.membership(); wanted.joins != 3 || now.Voters.Has(3) {
+	wanted := w.membership.changes[len(w.membership.changes)-1]
+	w.membership.advance(w.cluster.leader(), wanted.fault)
+	if now := w.cluster.configuration(); wanted.joins != 3 || now.Voters.Has(3) {
 		t.Errorf("%v; now %v", &wanted, now)
 	}
 }

@@ -1,6 +1,9 @@
 package world
 
 import (
+	"cmp"
+	"slices"
+
 	"raftkv/raft"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
@@ -13,110 +16,98 @@ import (
 // it and the message's number.
 const maxCopies = 2
 
-// send gives a message to the network and schedules its deliveries, if it is not lost.
-func (w *World) send(m *raft.Message) {
+// send passes a message to the network and schedules its deliveries, unless it is lost.
+func (l *links) send(m *raft.Message) {
 	bytes := messageBytes(m)
-	w.sentBytes += bytes
-	now := w.recorder.Now()
-	fate, number := w.network.Send(m.From, m.To, now, bytes)
-	if len(w.config.Network.Exceptions) > 0 {
+	l.sentBytes += bytes
+	env := l.environment // loaded once: this is the hottest path
+	now := env.recorder.Now()
+	fate, number := l.network.Send(m.From, m.To, now, bytes)
+	if len(env.config.Network.Exceptions) > 0 {
 		from, to := network.Party{Server: m.From}, network.Party{Server: m.To}
-		fate = w.network.Except(from, to, m.Type, now, fate)
+		fate = l.network.Except(from, to, m.Type, now, fate)
 	}
-	r := w.recorder.Open(record.Sent)
+	r := env.recorder.Open(record.Sent)
 	r.SetMessage(m)
 	r.Number = number
-	w.recorder.Close()
-	if w.hand.halted {
-		w.hand.keep(m, number*maxCopies)
+	env.recorder.Close()
+	if env.phase.halted {
+		l.park(m, number*maxCopies)
 		return
 	}
 	if fate.Copies == 0 {
 		if fate.Delay != 0 {
-			w.sendLater(m, number*maxCopies, 0)
+			l.scheduleRetransmission(m, number*maxCopies, 0)
 		}
-		w.recordLost(m, number, fate.Lost.String(), fate.Delay)
+		l.recordLost(m, number, fate.Lost.String(), fate.Delay)
 		return
 	}
-	handle, source := w.network.Keep(m, fate.Copies), network.LinkSource(m.From, m.To)
+	handle, source := l.network.Keep(m, fate.Copies), network.LinkSource(m.From, m.To)
 	key := vtime.MakeKey(now.Add(fate.Delay), vtime.ClassMessage, source, number*maxCopies)
-	w.queue.Push(vtime.Event{Key: key, Handle: handle})
+	env.queue.Push(vtime.Event{Key: key, Handle: handle})
 	if fate.Copies > 1 {
 		key = vtime.MakeKey(now.Add(fate.CopyDelay), vtime.ClassMessage, source, number*maxCopies+1)
-		w.queue.Push(vtime.Event{Key: key, Handle: handle})
+		env.queue.Push(vtime.Event{Key: key, Handle: handle})
 	}
 }
 
-// onMessage handles the arrival of a message, whatever the state of its link and of its server.
-func (w *World) onMessage(s *server.Server, m *raft.Message, event vtime.Event) {
-	switch link := w.network.Condition(m.From, m.To); {
-	case w.network.IsLost(event.Handle):
-		w.sendAgain(event)
-	case w.isStuck(m, w.network.Left(event.Handle)):
-		w.loseMessage(event, stored.LostAtHealing, 0)
+// intercept retransmits, drops, or delays an arriving message as its link requires, and reports
+// whether it did. If not, the message reaches its receiver's host.
+func (l *links) intercept(m *raft.Message, event vtime.Event) bool {
+	switch link := l.network.Condition(m.From, m.To); {
+	case l.network.IsLost(event.Handle):
+		l.retransmit(event)
+	case l.phase.wasUnsent(m, l.network.Left(event.Handle)):
+		l.drop(event, stored.LostAtHealing, 0)
 	case link.Cut:
-		again := w.sendLater(m, event.Ordinal(), event.Handle)
-		w.loseMessage(event, network.LinkCut.String(), again)
+		retry := l.scheduleRetransmission(m, event.Ordinal(), event.Handle)
+		l.drop(event, stored.LostLinkCut, retry)
 	case link.Clogged:
-		w.clogged = append(w.clogged, event)
-		w.waiting++
-	case w.isFree(s):
-		w.deliver(s, m, event)
-	case s.State() == server.Down:
-		w.refuse(event)
+		l.clogged = append(l.clogged, event)
 	default:
-		w.putInInbox(m.To, event)
+		return false
 	}
+	return true
 }
 
-// deliver gives a server the message of an event. The event's key holds its number on the link.
-func (w *World) deliver(s *server.Server, m *raft.Message, event vtime.Event) {
-	w.recorder.Next()
-	r := w.recorder.Open(record.Delivered)
+// drop discards the message of an event. Retry is the delay until its retransmission, or 0 if there
+// is none.
+func (l *links) drop(event vtime.Event, cause string, retry vtime.Duration) {
+	l.recorder.Next()
+	l.recordLost(l.network.Message(event.Handle), event.Ordinal()/maxCopies, cause, retry)
+	l.network.Done(event.Handle)
+}
+
+func (l *links) recordLost(m *raft.Message, number uint64, cause string, retry vtime.Duration) {
+	r := l.recorder.Open(record.Lost)
 	r.SetMessage(m)
-	r.Number = event.Ordinal() / maxCopies
-	w.recorder.Close()
-	s.Receive(m)
-	from, matched := m.From, m.MatchIndex
-	accepted := m.Type == raft.AppendEntriesResponse && m.Success
-	w.network.Done(event.Handle)
-	w.carryOut(s)
-	if w.preferences.some && accepted {
-		w.preferOther(s, from, matched)
+	r.Number, r.Text, r.Bound = number, cause, retry
+	l.recorder.Close()
+}
+
+// parkedMessage is a message in a halted world. It arrives only when a step names it.
+type parkedMessage struct {
+	raft.Message
+	ordinal uint64 // the ordinal of its arrival event
+	arrived bool   // it has been delivered at least once
+}
+
+// park keeps a copy of m. The messages of one link must be parked in the order of sending.
+func (l *links) park(m *raft.Message, ordinal uint64) {
+	l.parked = append(l.parked, parkedMessage{Message: server.CopyOf(m), ordinal: ordinal})
+}
+
+// parkAll parks the messages among events, together with those at clogged links.
+func (l *links) parkAll(events []vtime.Event) {
+	events = slices.DeleteFunc(append(events, l.clogged...), func(e vtime.Event) bool {
+		return e.Class() != vtime.ClassMessage
+	})
+	slices.SortFunc(events, func(a, b vtime.Event) int {
+		return cmp.Or(cmp.Compare(a.Source(), b.Source()), cmp.Compare(a.Ordinal(), b.Ordinal()))
+	})
+	for _, event := range events {
+		l.park(l.network.Message(event.Handle), event.Ordinal())
 	}
-}
-
-// loseMessage drops the message of an event instead of delivering it. Again is after how long it is
-// sent again; 0 if it is not.
-func (w *World) loseMessage(event vtime.Event, why string, again vtime.Duration) {
-	w.recorder.Next()
-	w.recordLost(w.network.Message(event.Handle), event.Ordinal()/maxCopies, why, again)
-	w.network.Done(event.Handle)
-}
-
-func (w *World) recordLost(m *raft.Message, number uint64, why string, again vtime.Duration) {
-	r := w.recorder.Open(record.Lost)
-	r.SetMessage(m)
-	r.Number, r.Text, r.Bound = number, why, again
-	w.recorder.Close()
-}
-
-// unclog makes the messages arrive now that wait for links that are no longer clogged: on each
-// link, in the order of sending.
-func (w *World) unclog() {
-	still := w.clogged[:0]
-	for _, event := range w.clogged {
-		m := w.network.Message(event.Handle)
-		if w.network.Condition(m.From, m.To).Clogged {
-			still = append(still, event)
-			continue
-		}
-		w.waiting--
-		now := w.recorder.Now()
-		event.Key = vtime.MakeKey(now, event.Class(), event.Source(), event.Ordinal())
-		w.queue.Push(event)
-	}
-	w.clogged = still
 }
 
 // The size of messages: a header each, which stands for the headers of the protocols below and for

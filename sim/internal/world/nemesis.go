@@ -1,52 +1,78 @@
 package world
 
 import (
+	"slices"
+
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 )
 
-func (w *World) resetNemesis() {
-	if w.config.Nemesis == nil {
-		w.nemesis.Reset(nil, w.seed)
-		w.nemesisDue = vtime.Never
-		return
-	}
-	w.plan = *w.config.Nemesis
-	w.plan.Leases, w.plan.Rho = w.config.Server.Reads == server.ReadLease, w.config.Rho
-	w.nemesis.Reset(&w.plan, w.seed)
-	w.nemesisDue = w.nemesis.Next()
+// nemesis generates random faults within the limits of the configuration.
+type nemesis struct {
+	fault.Nemesis
+	plan      fault.Plan
+	firstDraw vtime.Time    // Never if there is nothing to draw
+	drawn     []fault.Fault // a buffer for the last draw
+	joiners   int           // the number of servers that its faults have added
 }
 
-// drawsBefore reports whether the nemesis draws before the next event of the queue, if there is
-// one: right after the faults of its instant. A draw is no event, so that the run is the same when
-// the drawn faults are written in the scenario instead.
-func (w *World) drawsBefore(next vtime.Event, exists bool) bool {
-	at := w.nemesis.Next()
+func (n *nemesis) reset(config *Config, seed uint64) {
+	n.joiners = 0
+	if config.Nemesis == nil {
+		n.Reset(nil, seed)
+		n.firstDraw = vtime.Never
+		return
+	}
+	n.plan = *config.Nemesis
+	n.plan.Leases, n.plan.Rho = config.Server.Reads == server.ReadLease, config.Rho
+	n.Reset(&n.plan, seed)
+	n.firstDraw = n.Next()
+}
+
+// stop prevents further draws.
+func (n *nemesis) stop(seed uint64) {
+	if n.Spent() == 0 { // a spent nemesis draws nothing, but must still report its limit
+		n.Reset(nil, seed)
+	}
+}
+
+// drawsBefore reports whether the next draw precedes the next event, if one exists. A draw directly
+// follows the fault events of its instant. It does not count as an event, so that the run is the
+// same if the scenario lists the generated faults instead.
+func (n *nemesis) drawsBefore(next vtime.Event, exists bool) bool {
+	at := n.Next()
 	return !exists || at < next.At || at == next.At && next.Class() != vtime.ClassFault
 }
 
-// drawFaults adds what the nemesis draws now to the faults of the run.
-func (w *World) drawFaults() {
-	situation := fault.Situation{View: w.view(), Seen: w.faults.triggers.Seen}
-	if w.joinedByNemesis == nemesisJoinsMax {
+// draw returns new random faults, without those that would begin at end or later. The result is
+// valid until the next call.
+func (n *nemesis) draw(situation *fault.Situation, end vtime.Time) []fault.Fault {
+	if n.joiners == nemesisJoinsMax {
 		situation.Joiner = raft.None
 	}
-	w.drawn = w.nemesis.Draw(w.drawn[:0], &situation)
-	for _, f := range w.drawn {
-		if f.AtMoment() && f.At >= w.phaseEnd() {
-			continue // the phase is over by then
-		}
-		w.joinedByNemesis += f.Joiners()
-		w.faults.Add(f)
-		w.awaitFault(w.faults.Len() - 1)
+	n.drawn = slices.DeleteFunc(n.Draw(n.drawn[:0], situation), func(f fault.Fault) bool {
+		return f.AtMoment() && f.At >= end
+	})
+	for i := range n.drawn {
+		n.joiners += n.drawn[i].Joiners()
+	}
+	return n.drawn
+}
+
+// addRandomFaults adds the nemesis's next faults to the timeline.
+func (in *faultInjector) addRandomFaults() {
+	situation := fault.Situation{View: in.view(), Seen: in.triggers.Seen}
+	for _, f := range in.nemesis.draw(&situation, in.phase.end) {
+		in.Add(f)
+		in.schedule(in.Len() - 1)
 	}
 }
 
 // NemesisDue returns when the nemesis was to draw for the first time, even if the run has ended
 // before. It is Never if there is no nemesis, or it has nothing to draw.
-func (w *World) NemesisDue() vtime.Time { return w.nemesisDue }
+func (w *World) NemesisDue() vtime.Time { return w.faults.nemesis.firstDraw }
 
 // NemesisSpent returns the limit on the faults of a nemesis if it has reached that, else 0.
-func (w *World) NemesisSpent() int { return w.nemesis.Spent() }
+func (w *World) NemesisSpent() int { return w.faults.nemesis.Spent() }

@@ -14,35 +14,38 @@ const Usual = 1
 // Reluctant is the priority of a witness: it votes, and leads only while nobody else can.
 const Reluctant = 0
 
-// preferences is who should lead, where not all are alike.
+// preferences moves the leadership to servers of higher priority.
 //
-// Raft needs no rule of its own for that. A follower may wait as long as it likes before it stands,
-// and a leader may hand over whenever it likes (thesis §3.10). So a preference can cost an
-// election, and never an entry.
+// Raft needs no extra rule for this. A follower may wait any time before it starts an election, and
+// a leader may transfer its leadership at any time (thesis §3.10). A preference can therefore cost
+// an election, but never an entry.
 type preferences struct {
-	some      bool // there are servers of different priority
+	*environment
+	cluster *cluster // read only
+	events  *clientEvents
+
+	active    bool // some server has a priority other than Usual, and the world has not halted
 	priority  [raft.MaxServers + 1]int
 	witnesses raft.ServerSet
 	rounds    [raft.MaxServers + 1]round
-	next      [raft.MaxServers + 1]vtime.Time // before that, the server is not asked to take over
-	asked     raft.ServerID                   // the last that was
-	free      vtime.Time                      // before that, no other is
+	next      [raft.MaxServers + 1]vtime.Time // the earliest next transfer to each server
+	successor raft.ServerID                   // the target of the last transfer
+	free      vtime.Time                      // the earliest next transfer to any server
 }
 
-// round is what a server has to catch up with: all that was committed at some moment.
+// round is a catch-up target: the commit index at some time.
 type round struct {
 	commit raft.Index
 	at     vtime.Time
 }
 
-func (w *World) resetPreferences() {
-	w.preferences = preferences{priority: w.config.Priorities()}
-	p := &w.preferences
+func (p *preferences) reset(env *environment, c *cluster, events *clientEvents) {
+	*p = preferences{environment: env, cluster: c, events: events}
+	p.priority = p.config.Priorities()
 	for id := range p.priority {
-		p.some = p.some || p.priority[id] != Usual
+		p.active = p.active || p.priority[id] != Usual
 		if p.priority[id] == Reluctant {
 			p.witnesses = p.witnesses.With(raft.ServerID(id))
-			w.hosts[id].config.Reluctance = w.config.longestElection()
 		}
 	}
 }
@@ -95,35 +98,37 @@ func (c *Config) busiest() (region string) {
 // over. While it tries, the leader accepts no requests.
 const triesApart = 10
 
-// preferOther makes a leader hand over to a server that should rather lead, as soon as that keeps
-// up with the log and its store works.
-func (w *World) preferOther(leader *server.Server, from raft.ServerID, matched raft.Index) {
-	p, now := &w.preferences, w.recorder.Now()
+// onAppendAccepted transfers the leadership to the follower that accepted entries, if it has a
+// higher priority, keeps up with the log, and has a working state machine.
+func (p *preferences) onAppendAccepted(
+	leader *server.Server, from raft.ServerID, matched raft.Index,
+) {
 	if leader.Role() != raft.Leader || !leader.HasCommitted() {
 		return
 	}
-	if leader.ID() == p.asked { // it could take over
-		p.next[p.asked], p.free = 0, 0
+	if leader.ID() == p.successor { // the last transfer succeeded
+		p.next[p.successor], p.free = 0, 0
 	}
+	now := p.recorder.Now()
 	if p.priority[from] <= p.priority[leader.ID()] || now < p.next[from] || now < p.free ||
-		!leader.Membership().Voters.Has(from) || w.servers[from].IsStoreStalled() ||
-		!w.keepsUp(from, matched, leader.CommitIndex()) {
+		!leader.Membership().Voters.Has(from) || p.cluster.servers[from].IsStoreStalled() ||
+		!p.keepsUp(from, matched, leader.CommitIndex()) {
 		return
 	}
-	p.asked, p.free = from, now.Add(w.handoverMax())
-	p.next[from] = now.Add(triesApart * w.handoverMax())
-	w.schedule(&clientEvent{kind: TransferAsked, server: leader.ID(), peer: from}, 0)
+	timeout := p.config.transferTimeout()
+	p.successor, p.free, p.next[from] = from, now.Add(timeout), now.Add(triesApart*timeout)
+	p.events.schedule(&clientEvent{kind: TransferAsked, server: leader.ID(), peer: from}, 0)
 }
 
-// keepsUp reports whether a server has all that was committed half an election timeout ago, or
-// later. Then it gets the rest while the leader hands over. Under load, a server outside the
-// fastest majority never has all that is committed now: so it is timed in rounds (thesis §4.2.1).
-func (w *World) keepsUp(id raft.ServerID, matched, commit raft.Index) bool {
-	r, now := &w.preferences.rounds[id], w.recorder.Now()
+// keepsUp reports whether a server has all entries that were committed half an election timeout
+// ago. It can then receive the rest during the transfer. Under load, a server outside the fastest
+// majority never reaches the current commit index, so progress is timed in rounds (thesis §4.2.1).
+func (p *preferences) keepsUp(id raft.ServerID, matched, commit raft.Index) bool {
+	r, now := &p.rounds[id], p.recorder.Now()
 	if matched < r.commit {
 		return false
 	}
 	took := now.Sub(r.at)
 	*r = round{commit, now}
-	return matched >= commit || took <= w.handoverMax()/2
+	return matched >= commit || took <= p.config.transferTimeout()/2
 }

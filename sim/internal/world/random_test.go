@@ -361,9 +361,10 @@ func TestNoTwoEventsHaveOneKey(t *testing.T) {
 				event.Class(), event.Source(), event.Ordinal(), event.At)
 		}
 		seen[event.Key] = true
-		c.handle(event)
+		c.recorder.Advance(event.At)
+		c.dispatch(event)
 		for c.trimBacklog() {
-			c.doUrgent()
+			c.runUrgentTask()
 		}
 	}
 	if len(seen) < 500 {

@@ -8,10 +8,10 @@ import "raftkv/raft"
 func (w *World) Reseed(seed uint64) {
 	w.seed = seed
 	w.config.Network.Exceptions, w.config.Waits = nil, nil
-	w.network.Reseed(seed)
-	everybody := w.everybody()
+	w.links.network.Reseed(seed)
+	everybody := w.cluster.identities
 	for id := everybody.Next(raft.None); id != raft.None; id = everybody.Next(id) {
-		w.hosts[id].config.Waits, w.hosts[id].config.SameWaits = nil, false
-		w.servers[id].Reseed(seed)
+		w.hosts.byID[id].config.Waits, w.hosts.byID[id].config.SameWaits = nil, false
+		w.cluster.servers[id].Reseed(seed)
 	}
 }

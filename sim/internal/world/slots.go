@@ -1,5 +1,7 @@
 package world
 
+import "slices"
+
 // slots hold what events of the queue refer to by a handle. Free ones are used again.
 type slots[T any] struct {
 	used []T
@@ -18,6 +20,13 @@ func emptied[T any](s []T, keptMax int) []T {
 		return nil
 	}
 	return s[:0]
+}
+
+// zeroed returns a slice of n zero elements. It reuses the memory of s if possible.
+func zeroed[T any](s []T, n int) []T {
+	s = slices.Grow(s[:0], n)[:n]
+	clear(s)
+	return s
 }
 
 // add keeps a copy until [slots.release], and returns its handle.

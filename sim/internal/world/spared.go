@@ -32,7 +32,7 @@ func (w *World) Spared(records []record.Record) (all []string) {
 		f, why := w.faults.Fault(i), ""
 		if w.SeeksThread(i) {
 			why = "struck nobody (no thread came to that line)"
-		} else if kept := w.notPutBack(); f.Do == record.RevertDisk && kept != 0 {
+		} else if kept := w.faults.unrestored(); f.Do == record.RevertDisk && kept != 0 {
 			why = fmt.Sprintf("spared %v (the run was over, or healed, before the disk was put "+
 				"back)", kept)
 		}
@@ -51,13 +51,23 @@ type sparedDisks struct {
 }
 
 // disksSparedBy returns the servers whose disks the i-th fault left alone.
-func (f *faults) disksSparedBy(i int) raft.ServerSet {
-	for _, s := range f.spared {
+func (in *faultInjector) disksSparedBy(i int) raft.ServerSet {
+	for _, s := range in.spared {
 		if s.fault == i {
 			return s.servers
 		}
 	}
 	return 0
+}
+
+// unrestored returns the servers whose disks were copied and never restored.
+func (in *faultInjector) unrestored() (servers raft.ServerSet) {
+	for id, backup := range in.backups {
+		if backup != nil {
+			servers = servers.With(raft.ServerID(id))
+		}
+	}
+	return servers
 }
 
 // describeSpared formats one line of [World.Spared] for the i-th fault.

@@ -21,121 +21,136 @@ type Stalls struct {
 // StallsMax is the limit on the stalls that a run draws, for the same reason as [fault.DrawnMax].
 const StallsMax = 10_000
 
-// threads are the threads of a server that can be held. They ask as guest.Stalls says.
-//
-// A stall is as likely before each statement, whatever has run since the last one. So the gap to
-// the next one can be drawn again whenever the server asks.
-type threads struct {
-	world  *World
-	id     raft.ServerID
-	faults []int  // those that hold the first thread that comes to their line, in order
-	counts bool   // chance has said how many statements run until it holds a thread
-	due    bool   // it holds one before the next statement that it can
-	drawn  uint64 // how many occasions chance has had
+// stalls is the part of the fault injector that suspends single threads of guests, either at the
+// line that a fault names or at random.
+type stalls struct {
+	*environment
+	faults *faultInjector
+
+	left    int                 // how many more random stalls may occur
+	gap     random.Distribution // the number of statements between random stalls
+	servers []threads           // indexed by ID
 }
 
-// resetThreads has the servers ask where their threads stall, if any does.
-func (w *World) resetThreads() {
-	w.stallsLeft = 0
-	if every := w.config.Stalls.Every; every != 0 {
-		w.stallsLeft, w.stallGap = StallsMax, random.ExponentialOf(int64(every))
+// threads decides when the threads of one server stall. It implements guest.Stalls.
+//
+// A random stall is equally likely before each statement, whatever has run since the last one. The
+// gap to the next stall can therefore be sampled again on each call.
+type threads struct {
+	*stalls
+	id       raft.ServerID
+	armed    []int  // faults that stall the first thread to reach their line, in order
+	counting bool   // Next has returned the gap to a random stall
+	due      bool   // a random stall occurs before the next eligible statement
+	samples  uint64 // the number of random values sampled so far
+}
+
+// reset installs the stall hooks in the servers if the run can have stalls.
+func (s *stalls) reset(env *environment, servers []server.Server, faults *faultInjector) {
+	*s = stalls{environment: env, faults: faults, servers: zeroed(s.servers, len(servers))}
+	if every := s.config.Stalls.Every; every != 0 {
+		s.left, s.gap = StallsMax, random.ExponentialOf(int64(every))
 	}
-	stalls := func(f fault.Fault) bool { return f.Do == record.Stall }
-	any := w.stallsLeft > 0 || slices.ContainsFunc(w.config.Faults, stalls)
-	for id := range w.servers {
-		w.servers[id].HeldBy(nil)
-		if any {
-			w.hosts[id].threads = threads{world: w, id: raft.ServerID(id)}
-			w.servers[id].HeldBy(&w.hosts[id].threads)
+	isStall := func(f fault.Fault) bool { return f.Do == record.Stall }
+	enabled := s.left > 0 || slices.ContainsFunc(s.config.Faults, isStall)
+	for id := range servers {
+		servers[id].HeldBy(nil)
+		if enabled {
+			s.servers[id] = threads{stalls: s, id: raft.ServerID(id)}
+			servers[id].HeldBy(&s.servers[id])
 		}
 	}
 }
 
-// Next returns how many statements run until the next question.
-func (t *threads) Next() int {
-	w := t.world
-	t.counts = false
-	switch {
-	case len(t.faults) > 0 && !w.threadsRun(), t.due:
-		return 0
-	case w.stallsLeft == 0 || w.threadsRun():
-		return math.MaxInt
-	}
-	t.counts = true
-	return max(0, int(w.stallGap.Draw(t.chance().Draw(random.StallGap)))-1)
+// arm makes the i-th fault stall the first thread of a server that reaches the fault's line.
+func (s *stalls) arm(id raft.ServerID, i int) {
+	s.servers[id].armed = append(s.servers[id].armed, i)
 }
 
-// SeeksThread reports whether the i-th fault is to hold a thread, and none has come to its line.
-func (w *World) SeeksThread(i int) bool {
-	return w.faults.Fault(i).Do == record.Stall && slices.ContainsFunc(w.hosts, func(h host) bool {
-		return slices.Contains(h.threads.faults, i)
+// isArmed reports whether the i-th fault is still waiting for a thread.
+func (s *stalls) isArmed(i int) bool {
+	return slices.ContainsFunc(s.servers, func(t threads) bool {
+		return slices.Contains(t.armed, i)
 	})
 }
 
-// chance is its next occasion.
-func (t *threads) chance() random.Occasion {
-	t.drawn++
-	return random.NewStream(t.world.seed, random.Server(uint8(t.id))).For(t.drawn)
+// over reports whether no more stalls can begin. All threads run once the cluster heals.
+func (s *stalls) over() bool {
+	return s.phase.healed || s.phase.halted || s.recorder.Now() >= s.phase.end
 }
 
-// Hold returns for how long a thread waits before a statement.
+// Next returns the number of statements to run before the next call of Hold.
+func (t *threads) Next() int {
+	t.counting = false
+	switch {
+	case len(t.armed) > 0 && !t.over(), t.due:
+		return 0
+	case t.left == 0 || t.over():
+		return math.MaxInt
+	}
+	t.counting = true
+	return max(0, int(t.gap.Draw(t.sample(random.StallGap)))-1)
+}
+
+// sample returns the server's next random value.
+func (t *threads) sample(purpose random.Purpose) uint64 {
+	t.samples++
+	return random.NewStream(t.seed, random.Server(uint8(t.id))).For(t.samples).Draw(purpose)
+}
+
+// Hold returns how long a thread stalls before a statement.
 func (t *threads) Hold(s server.Statement) int64 {
-	w := t.world
-	if w.threadsRun() {
+	if t.over() {
 		t.due = false
 		return 0
 	}
-	at := slices.IndexFunc(t.faults, func(i int) bool { return w.faults.Fault(i).Line == s.At })
+	at := slices.IndexFunc(t.armed, func(i int) bool { return t.faults.Fault(i).Line == s.At })
 	if at >= 0 {
-		i := t.faults[at]
-		t.faults = slices.Delete(t.faults, at, at+1)
-		return w.stall(t.id, i)
+		i := t.armed[at]
+		t.armed = slices.Delete(t.armed, at, at+1)
+		return t.faults.beginStall(t.id, i)
 	}
-	if w.stallsLeft > 0 && !t.due {
-		every := w.config.Stalls.Every
-		t.due = t.counts || random.Below(t.chance().Draw(random.StallGap), every) == 0
+	if t.left > 0 && !t.due {
+		t.due = t.counting || random.Below(t.sample(random.StallGap), t.config.Stalls.Every) == 0
 	}
-	if !t.due || s.Again || w.faults.changed == w.recorder.Now() {
+	if !t.due || s.Again || t.faults.changed == t.recorder.Now() {
 		return 0
 	}
-	return t.holdByChance(s.At)
+	return t.holdAtRandom(s.At)
 }
 
-// holdByChance draws a stall as a fault, which a scenario can have in its place: that holds the
-// first thread which comes to the line from its moment on. So chance holds no other, and none while
-// another fault of that moment may come first.
-func (t *threads) holdByChance(line string) int64 {
-	w := t.world
-	least, most := int64(w.config.Stalls.Least), int64(w.config.Stalls.Most)
-	lasts := random.LogBetween(t.chance().Draw(random.StallLength), least, most)
-	w.faults.Add(fault.Fault{
-		Do: record.Stall, Node: fault.On(t.id), Line: line, At: w.recorder.Now(),
+// holdAtRandom adds a random stall to the timeline, so that a scenario can list it as a fault. Such
+// a fault stalls the first thread to reach the line from its time on. Hold therefore picks no other
+// thread, and none while another fault at the same instant might come first.
+func (t *threads) holdAtRandom(line string) int64 {
+	least, most := int64(t.config.Stalls.Least), int64(t.config.Stalls.Most)
+	lasts := random.LogBetween(t.sample(random.StallLength), least, most)
+	t.faults.Add(fault.Fault{
+		Do: record.Stall, Node: fault.On(t.id), Line: line, At: t.recorder.Now(),
 		For: vtime.Duration(lasts),
 	})
-	w.stallsLeft--
+	t.left--
 	t.due = false
-	return w.stall(t.id, w.faults.Len()-1)
+	return t.faults.beginStall(t.id, t.faults.Len()-1)
 }
 
-// threadsRun reports whether no thread is held any more: all go on when the cluster heals.
-func (w *World) threadsRun() bool {
-	return w.second.began || w.hand.halted || w.recorder.Now() >= w.phaseEnd()
-}
-
-// stall begins the i-th fault, which holds a thread of the server, and returns for how long, by the
-// server's clock.
-func (w *World) stall(id raft.ServerID, i int) int64 {
-	f, lasts := w.faults.Fault(i), w.phaseEnd().Sub(w.recorder.Now())
+// beginStall begins the i-th fault, which stalls a thread of a server. It returns the duration by
+// the server's clock.
+func (in *faultInjector) beginStall(id raft.ServerID, i int) int64 {
+	f, lasts := in.Fault(i), in.phase.end.Sub(in.recorder.Now())
 	if f.For != 0 {
 		lasts = min(lasts, f.For)
 	}
-	struck := raft.SetOf(id)
-	w.recorder.Emit(record.Record{
+	targets := raft.SetOf(id)
+	in.recorder.Emit(record.Record{
 		Kind: record.FaultBegan, Number: uint64(i + 1), Verb: f.Do, Text: f.String(),
-		Server: id, Servers: struck, Bound: f.For, Success: true,
+		Server: id, Servers: targets, Bound: f.For, Success: true,
 	})
-	w.recorder.Emit(record.Record{Kind: record.Stalled, Server: id, Text: f.Line, Bound: lasts})
-	w.putInForce(i, struck)
-	w.leadership = leadership{}
-	return int64(w.servers[id].ByClock(lasts))
+	in.recorder.Emit(record.Record{Kind: record.Stalled, Server: id, Text: f.Line, Bound: lasts})
+	in.activate(i, targets)
+	in.revision++
+	return int64(in.cluster.servers[id].ByClock(lasts))
 }
+
+// SeeksThread reports whether the i-th fault is a stall whose line no thread has reached yet.
+func (w *World) SeeksThread(i int) bool { return w.faults.stalls.isArmed(i) }

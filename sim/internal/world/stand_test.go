@@ -35,8 +35,8 @@ func TestAServerThatIsToldToStandFollowsItsOwnRules(t *testing.T) {
 		var c World
 		records, _ := runIn(t, &c, config, 1)
 		stands := records.of(test.does).between(at, at+1).wantOne(t, test.name)
-		if stands.Server != 3 || c.leader() != test.leader {
-			t.Errorf("%s: %v stands, and in the end %v leads", test.name, stands.Server, c.leader())
+		if stands.Server != 3 || c.cluster.leader() != test.leader {
+			t.Errorf("%s: %v stands, and in the end %v leads", test.name, stands.Server, c.cluster.leader())
 		}
 	}
 }

@@ -60,36 +60,58 @@ const (
 // stepKey is the key that steps write and read. It is file format and must not change.
 const stepKey = "by-hand"
 
-// goOnByHand halts the world and carries out the steps. It returns how the run ends, or 0 if the
-// stop comes first.
-func (w *World) goOnByHand(lastEvent uint64, lastInstant vtime.Time) record.Ending {
-	h, plan := &w.hand, &w.config.ByHand
-	// No server can have heard from a leader lately, by any clock that the judges know.
-	minElection, _, _ := w.Clocks()
-	gap := max(w.handoverMax(), minElection)
-	for w.recorder.Event() < lastEvent {
-		switch at := w.recorder.At().Add(gap); {
-		case !h.halted:
-			w.halt()
-		case w.recorder.Event() >= w.config.MaxEvents:
+// manualStepper takes the steps that [ByHand] lists. It replaces the event loop in a halted world.
+type manualStepper struct {
+	*environment
+	cluster   *cluster
+	links     *links
+	processes *processes
+	driver    driver
+
+	done     int            // the number of steps taken
+	last     *server.Server // the server of the last step; nil before the first
+	requests uint32         // the number of requests that steps have sent
+	obstacle string         // why the next step is impossible; "" if no reason is known
+
+	// unsynced holds, for each server, the last write of each step whose writes are not durable,
+	// except for the newest such step.
+	unsynced [][]uint64
+}
+
+func (ms *manualStepper) reset(env *environment, c *cluster, l *links, p *processes, d driver) {
+	*ms = manualStepper{
+		environment: env, cluster: c, links: l, processes: p, driver: d,
+		unsynced: zeroed(ms.unsynced, len(c.servers)),
+	}
+}
+
+// run takes the remaining steps, with gap between them. It returns the ending of the run, or 0 if
+// it reaches lastEvent or lastInstant first.
+func (ms *manualStepper) run(
+	lastEvent uint64, lastInstant vtime.Time, gap vtime.Duration,
+) record.Ending {
+	plan := &ms.config.ByHand
+	for ms.recorder.Event() < lastEvent {
+		switch at := ms.recorder.At().Add(gap); {
+		case ms.recorder.Event() >= ms.config.MaxEvents:
 			return record.Exhausted
-		case h.last != nil && !plan.Syncs && h.last.IsBehind():
-			w.recorder.Next()
-			w.syncAll(h.last)
+		case ms.last != nil && !plan.Syncs && ms.last.IsBehind():
+			ms.recorder.Next()
+			ms.syncAll(ms.last)
 		case at > lastInstant:
-			w.recorder.Advance(max(w.recorder.Now(), lastInstant))
+			ms.recorder.Advance(max(ms.recorder.Now(), lastInstant))
 			return 0
 		default:
-			w.recorder.Advance(at)
-			if h.done < len(plan.Steps) {
-				h.obstacle = w.obstacleTo(&plan.Steps[h.done])
+			ms.recorder.Advance(at)
+			if ms.done < len(plan.Steps) {
+				ms.obstacle = ms.obstacleTo(&plan.Steps[ms.done])
 			}
-			if h.done == len(plan.Steps) || h.obstacle != "" {
-				w.recorder.Next()
+			if ms.done == len(plan.Steps) || ms.obstacle != "" {
+				ms.recorder.Next()
 				return record.TimeUp
 			}
-			w.take(&plan.Steps[h.done])
-			h.done++
+			ms.take(&plan.Steps[ms.done])
+			ms.done++
 		}
 	}
 	return 0
@@ -97,13 +119,13 @@ func (w *World) goOnByHand(lastEvent uint64, lastInstant vtime.Time) record.Endi
 
 // Unmet says which step of a run that has ended did not happen, and why; "" if all did.
 func (w *World) Unmet() string {
-	h, plan := &w.hand, &w.config.ByHand
+	ms, plan := &w.manual, &w.config.ByHand
 	switch {
-	case h.obstacle != "" && !plan.MayEnd:
-		step := &plan.Steps[h.done]
-		return fmt.Sprintf("step %d (%s at %v) to happen: %s", h.done+1, step.Do, step.Node,
-			h.obstacle)
-	case plan.After != 0 && !h.halted:
+	case ms.obstacle != "" && !plan.MayEnd:
+		step := &plan.Steps[ms.done]
+		return fmt.Sprintf("step %d (%s at %v) to happen: %s", ms.done+1, step.Do, step.Node,
+			ms.obstacle)
+	case plan.After != 0 && !w.phase.halted:
 		return fmt.Sprintf("the run to go on by hand after event %d: it ends with event %d",
 			plan.After, w.recorder.Event())
 	}
@@ -111,35 +133,35 @@ func (w *World) Unmet() string {
 }
 
 // RequestsByHand returns how many requests steps have made.
-func (w *World) RequestsByHand() int { return int(w.hand.requests) }
+func (w *World) RequestsByHand() int { return int(w.manual.requests) }
 
-// take carries out a step that can happen, as one event.
-func (w *World) take(step *Step) {
-	s, h := &w.servers[step.Node], &w.hosts[step.Node]
+// take takes a possible step as one event.
+func (ms *manualStepper) take(step *Step) {
+	s := &ms.cluster.servers[step.Node]
 	issued, wasBehind := s.Disk().Issued(), s.IsBehind()
-	if w.hand.last = s; step.Do != Deliver { // a delivery begins its event itself
-		w.recorder.Next()
+	if ms.last = s; step.Do != Deliver { // a delivery begins its own event
+		ms.recorder.Next()
 	}
 	switch step.Do {
 	case Deliver:
-		w.deliverParked(s, w.hand.find(step))
+		ms.deliver(s, ms.find(step))
 	case Timeout:
-		w.expire(s, max(step.Timer, raft.ElectionTimer))
+		ms.expire(s, max(step.Timer, raft.ElectionTimer))
 	case Crash:
-		w.crash(step.Node)
-		h.earlier = nil
+		ms.processes.crash(step.Node)
+		ms.unsynced[step.Node] = nil
 	case Restart:
-		w.restart(step.Node)
+		ms.processes.restart(step.Node)
 	case Sync:
-		w.syncAll(s)
+		ms.syncAll(s)
 	case SyncFirst:
-		w.syncFirst(s)
+		ms.syncFirst(s)
 	case Put, Get:
-		w.askByHand(s, step.Do)
+		ms.sendRequest(s, step.Do)
 	case Snapshot:
 		s.Snapshot()
-		w.carryOut(s)
-		w.syncAll(s) // a disk keeps the order of its writes: all earlier ones become durable too
+		ms.driver.execute(s)
+		ms.syncAll(s) // a disk preserves the order of writes, so all earlier ones become durable
 		wasBehind = false
 	case Transfer:
 		s.TransferLeadership(step.To)
@@ -147,21 +169,22 @@ func (w *World) take(step *Step) {
 		s.ChangeMembership(raft.Membership{Voters: step.Voters, Learners: step.Learners})
 	}
 	if s.State() != server.Down {
-		w.carryOut(s)
+		ms.driver.execute(s)
 	}
 	if wasBehind && s.Disk().Issued() > issued {
-		h.earlier = append(h.earlier, issued)
+		ms.unsynced[step.Node] = append(ms.unsynced[step.Node], issued)
 	}
 }
 
-// obstacleTo returns why a step cannot happen now; "" if it can.
-func (w *World) obstacleTo(step *Step) string {
-	named := (step.Voters | step.Learners).With(step.To).Without(raft.None)
-	if !w.members.Has(step.Node) || w.ruined.Has(step.Node) {
+// obstacleTo returns the reason why a step is impossible now, or "" if it is possible.
+func (ms *manualStepper) obstacleTo(step *Step) string {
+	c := ms.cluster
+	unknown := (step.Voters | step.Learners).With(step.To).Without(raft.None) &^ c.identities
+	if !c.members.Has(step.Node) || c.ruined.Has(step.Node) {
 		return "the server has not joined, or is gone for good"
 	}
-	s, syncs := &w.servers[step.Node], step.Do == Sync || step.Do == SyncFirst
-	p, isGuest := guest.Named(w.config.Server.Protocol)
+	s, syncs := &c.servers[step.Node], step.Do == Sync || step.Do == SyncFirst
+	p, isGuest := guest.Named(ms.config.Server.Protocol)
 	switch down := s.State() == server.Down; {
 	case down && step.Do != Restart:
 		return "the server is down"
@@ -169,15 +192,15 @@ func (w *World) obstacleTo(step *Step) string {
 		return "the server is not down"
 	case !syncs && step.Do != Crash && s.AwaitsDisk():
 		return "the server does nothing until its disk has synced"
-	case named&^w.everybody() != 0:
-		return "there is no " + (named &^ w.everybody()).String()
+	case unknown != 0:
+		return "there is no " + unknown.String()
 	case isGuest && (step.Do == Snapshot && !p.CanFollow("snapshot_every") ||
 		step.Do == Transfer && !p.CanFollow(record.TransferLeader.String()) ||
 		step.Do == Change && !p.CanFollow(record.AddNode.String())):
 		return p.Name + " has no such thing"
 	case step.Do == Snapshot && !s.CanSnapshot():
 		return "the server has applied nothing that a new snapshot could hold"
-	case step.Do == Deliver && w.hand.find(step) == nil:
+	case step.Do == Deliver && ms.find(step) == nil:
 		return fmt.Sprintf("there is no %v number %d from %v", step.Type, max(step.Nth, 1),
 			step.From)
 	}
@@ -185,10 +208,11 @@ func (w *World) obstacleTo(step *Step) string {
 }
 
 // find returns the message that a step delivers, or nil.
-func (h *hand) find(step *Step) *parked {
+func (ms *manualStepper) find(step *Step) *parkedMessage {
 	count := uint64(0)
-	for i := range h.messages {
-		if m := &h.messages[i]; m.From == step.From && m.To == step.Node && m.Type == step.Type {
+	for i := range ms.links.parked {
+		m := &ms.links.parked[i]
+		if m.From == step.From && m.To == step.Node && m.Type == step.Type {
 			if count++; count >= step.Nth {
 				return m
 			}
@@ -197,70 +221,69 @@ func (h *hand) find(step *Step) *parked {
 	return nil
 }
 
-func (w *World) deliverParked(s *server.Server, m *parked) {
+func (ms *manualStepper) deliver(s *server.Server, m *parkedMessage) {
 	m.arrived = true
-	source, handle := network.LinkSource(m.From, m.To), w.network.Keep(&m.Message, 1)
-	key := vtime.MakeKey(w.recorder.Now(), vtime.ClassMessage, source, m.ordinal)
-	w.deliver(s, w.network.Message(handle), vtime.Event{Key: key, Handle: handle})
+	source, handle := network.LinkSource(m.From, m.To), ms.links.network.Keep(&m.Message, 1)
+	key := vtime.MakeKey(ms.recorder.Now(), vtime.ClassMessage, source, m.ordinal)
+	ms.driver.deliver(s, ms.links.network.Message(handle), vtime.Event{Key: key, Handle: handle})
 }
 
-// expire gives a server a timeout. No election timeout is shorter than the minimum, so that timer
-// runs out first.
-func (w *World) expire(s *server.Server, timer raft.Timer) {
+// expire fires a timer of s. The minimum election timer always fires before the election timer.
+func (ms *manualStepper) expire(s *server.Server, timer raft.Timer) {
 	waits := s.IsArmed(raft.MinElectionTimer)
 	if node := s.Node(); node != nil {
 		waits = node.HasLiveLeader()
 	}
 	if timer == raft.ElectionTimer && waits && s.Role() != raft.Leader {
-		w.expire(s, raft.MinElectionTimer)
+		ms.expire(s, raft.MinElectionTimer)
 	}
 	s.Expire(timer)
-	w.carryOut(s)
+	ms.driver.execute(s)
 }
 
-func (w *World) syncAll(s *server.Server) {
-	w.hosts[s.ID()].earlier = nil
-	w.syncThrough(s, s.Disk().Issued())
+func (ms *manualStepper) syncAll(s *server.Server) {
+	ms.unsynced[s.ID()] = nil
+	ms.syncThrough(s, s.Disk().Issued())
 }
 
-func (w *World) syncThrough(s *server.Server, write uint64) {
+func (ms *manualStepper) syncThrough(s *server.Server, write uint64) {
 	s.Disk().SyncThrough(write)
 	s.LearnPersisted()
-	w.carryOut(s)
+	ms.driver.execute(s)
 }
 
-// syncFirst makes durable what the oldest step wrote that is not. Then the messages leave whose
-// promises the disk keeps, whichever step made them.
-func (w *World) syncFirst(s *server.Server) {
-	h := &w.hosts[s.ID()]
-	if len(h.earlier) == 0 {
-		w.syncAll(s)
+// syncFirst makes the writes of the oldest unsynced step durable. It then sends every held message
+// whose promise the disk now keeps, whichever step produced it.
+func (ms *manualStepper) syncFirst(s *server.Server) {
+	unsynced := &ms.unsynced[s.ID()]
+	if len(*unsynced) == 0 {
+		ms.syncAll(s)
 		return
 	}
 	held := s.TakeHeld()
-	w.syncThrough(s, h.earlier[0])
-	h.earlier = h.earlier[1:]
+	ms.syncThrough(s, (*unsynced)[0])
+	*unsynced = (*unsynced)[1:]
 	for i := range held {
 		if m := &held[i].Message; !s.HoldAgain(m) {
-			w.send(m)
+			ms.links.send(m)
 		}
 	}
 }
 
-// askByHand makes a request of one more client than the configuration has. Each put overwrites the
-// same key with a new value, so that a get shows which came last.
-func (w *World) askByHand(s *server.Server, do StepKind) {
-	w.hand.requests++
+// sendRequest sends a request from an extra client, numbered after the configured ones. Each put
+// overwrites the same key with a new value, so that a get shows which put came last.
+func (ms *manualStepper) sendRequest(s *server.Server, do StepKind) {
+	ms.requests++
 	o := record.Operation{Action: record.Get, Key: stepKey}
 	if do == Put {
-		o.Action, o.Value = record.Write, "x"+strconv.Itoa(int(w.hand.requests))
+		o.Action, o.Value = record.Write, "x"+strconv.Itoa(int(ms.requests))
 	} else if s.IsArmed(raft.LeaseTimer) {
-		w.expire(s, raft.LeaseTimer) // no lease lasts from one step to the next
+		ms.expire(s, raft.LeaseTimer) // no lease lasts from one step to the next
 	}
 	r := server.Request{
-		Client: w.config.Clients + 1, Operation: w.hand.requests, Command: client.CommandOf(&o),
+		Client: ms.config.Clients + 1, Operation: ms.requests, Command: client.CommandOf(&o),
 	}
-	w.recorder.Emit(record.Record{
+	ms.recorder.Emit(record.Record{
 		Kind: record.Invoked, Client: r.Client, Operation: r.Operation, Server: s.ID(),
 		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value),
 		Digest: record.Digest(r.Command),
@@ -268,10 +291,10 @@ func (w *World) askByHand(s *server.Server, do StepKind) {
 	s.Propose(r)
 }
 
-// answerByHand gives that client its answer at once. The other clients hear nothing any more.
-func (w *World) answerByHand(from raft.ServerID, a *server.Answer) {
-	if r := &a.Request; r.Client > w.config.Clients {
-		w.recorder.Emit(record.Record{
+// onAnswer delivers a response to the extra client at once. Responses to other clients are dropped.
+func (ms *manualStepper) onAnswer(from raft.ServerID, a *server.Answer) {
+	if r := &a.Request; r.Client > ms.config.Clients {
+		ms.recorder.Emit(record.Record{
 			Kind: record.Returned, Client: r.Client, Operation: r.Operation, Server: from,
 			Outcome: a.Outcome, Value: record.ValueOf(a.Value), Digest: record.Digest(r.Command),
 			Index: a.Position.Index, EntryTerm: a.Position.Term,

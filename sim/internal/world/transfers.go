@@ -5,64 +5,84 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 )
 
-// handover is a transfer of the leadership that a fault wants. It is over when somebody leads in a
-// later term, or has come to nothing when an election timeout has passed (§3.10).
-type handover struct {
-	fault     int // its place in the timeline
+// transfers requests the leadership transfers that faults specify, and tracks their results.
+type transfers struct {
+	*environment
+	cluster *cluster
+	events  *clientEvents
+	faults  *fault.Timeline
+	driver  driver
+
+	requested []transfer // those of the configuration's faults
+}
+
+// transfer is a requested leadership transfer. It is over when there is a leader in a later term,
+// and fails if that takes longer than an election timeout (§3.10).
+type transfer struct {
+	fault     int // the index of the fault that requests it
 	successor raft.ServerID
-	term      raft.Term  // of the leader that was asked
-	until     vtime.Time // when it has come to nothing
-	over      bool       // somebody leads in a later term
-	done      bool       // that is the successor, in time
+	term      raft.Term // the term of the old leader
+	deadline  vtime.Time
+	over      bool // there is a leader in a later term
+	succeeded bool // the successor became that leader before the deadline
 }
 
-// askForTransfer asks the leader, which must exist, to hand over to another server: as soon as it
-// has carried out what it is doing, and is free.
-func (w *World) askForTransfer(fault int, successor raft.ServerID) {
-	leader := w.leader()
-	w.schedule(&clientEvent{kind: TransferAsked, server: leader, peer: successor}, 0)
-	if fault >= len(w.config.Faults) {
-		return // a nemesis takes what it finds
+func (ts *transfers) reset(
+	env *environment, c *cluster, events *clientEvents, faults *fault.Timeline, d driver,
+) {
+	*ts = transfers{
+		environment: env, cluster: c, events: events, faults: faults, driver: d,
+		requested: ts.requested[:0],
 	}
-	until := w.recorder.Now().Add(w.handoverMax())
-	w.handovers = append(w.handovers, handover{
-		fault: fault, successor: successor, term: w.servers[leader].Term(), until: until,
+}
+
+// transferTimeout returns how long a leadership transfer may take.
+func (c *Config) transferTimeout() vtime.Duration {
+	return cmp.Or(c.longestElection(), vtime.Second)
+}
+
+// request sends the transfer request of the i-th fault to the leader, which must exist. The leader
+// handles it as soon as it is free.
+func (ts *transfers) request(i int, successor raft.ServerID) {
+	leader := ts.cluster.leader()
+	ts.events.schedule(&clientEvent{kind: TransferAsked, server: leader, peer: successor}, 0)
+	if i >= len(ts.config.Faults) {
+		return // the results of the nemesis's transfers are not reported
+	}
+	deadline := ts.recorder.Now().Add(ts.config.transferTimeout())
+	ts.requested = append(ts.requested, transfer{
+		fault: i, successor: successor, term: ts.cluster.servers[leader].Term(), deadline: deadline,
 	})
-	if w.faults.InForce(fault) {
-		w.queue.Push(vtime.Event{Key: end(fault, until)})
+	if ts.faults.InForce(i) {
+		ts.queue.Push(vtime.Event{Key: endKey(i, deadline)})
 	}
 }
 
-// handoverMax returns how long a transfer may take.
-func (w *World) handoverMax() vtime.Duration {
-	return cmp.Or(w.config.longestElection(), vtime.Second)
-}
-
-// endHandovers ends the transfers after which somebody leads now.
-func (w *World) endHandovers() {
-	leader := w.leader()
-	for i := range w.handovers {
-		h := &w.handovers[i]
-		if h.over || leader == raft.None || w.servers[leader].Term() <= h.term {
-			continue
-		}
-		h.over, h.done = true, leader == h.successor && w.recorder.Now() < h.until
-		if w.faults.End(h.fault) { // another fault may wait for it
-			w.applyFaults()
-		}
-	}
-}
-
-// transfer makes the leader handle the request to hand over. A leader that has crashed since never
-// does.
-func (w *World) transfer(leader, successor raft.ServerID) {
-	s := &w.servers[leader]
+// onRequest passes a transfer request to the leader, unless the leader has crashed in the meantime.
+func (ts *transfers) onRequest(leader, successor raft.ServerID) {
+	s := &ts.cluster.servers[leader]
 	if s.State() == server.Down {
 		return
 	}
 	s.TransferLeadership(successor)
-	w.carryOut(s)
+	ts.driver.execute(s)
+}
+
+// checkProgress ends the transfers for which there is now a leader in a later term.
+func (ts *transfers) checkProgress() {
+	leader := ts.cluster.leader()
+	for i := range ts.requested {
+		t := &ts.requested[i]
+		if t.over || leader == raft.None || ts.cluster.servers[leader].Term() <= t.term {
+			continue
+		}
+		t.over, t.succeeded = true, leader == t.successor && ts.recorder.Now() < t.deadline
+		if ts.faults.End(t.fault) { // another fault may be waiting for this one
+			ts.driver.applyFaults()
+		}
+	}
 }

@@ -57,9 +57,9 @@ const (
 // are stale by now are left out.
 func (w *World) Upcoming() []Upcoming {
 	var all []Upcoming
-	if w.hand.halted { // nothing happens by itself, and messages wait for a step
-		for i := range w.hand.messages {
-			if m := &w.hand.messages[i]; !m.arrived {
+	if w.phase.halted { // nothing happens by itself, and messages wait for a step
+		for i := range w.links.parked {
+			if m := &w.links.parked[i]; !m.arrived {
 				all = append(all, Upcoming{
 					At: w.Now(), Kind: MessageArrives, Waits: true,
 					Message: &m.Message, Number: m.ordinal / maxCopies,
@@ -75,9 +75,10 @@ func (w *World) Upcoming() []Upcoming {
 			all = append(all, what)
 		}
 	}
-	addWaiting(w.clogged)
-	for id := w.members.Next(raft.None); id != raft.None; id = w.members.Next(id) {
-		addWaiting(w.hosts[id].arrived())
+	addWaiting(w.links.clogged)
+	members := w.cluster.members
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		addWaiting(w.hosts.inbox(id))
 	}
 	slices.SortStableFunc(all, func(a, b Upcoming) int { return cmp.Compare(a.At, b.At) })
 	for _, event := range w.queue.Pending() {
@@ -93,7 +94,7 @@ func (w *World) upcoming(event vtime.Event) (what Upcoming, matters bool) {
 	what.At = event.At
 	switch event.Class() {
 	case vtime.ClassFault:
-		if w.second.began {
+		if w.phase.healed {
 			return what, false
 		}
 		i := int(event.Ordinal() / 2)
@@ -105,10 +106,11 @@ func (w *World) upcoming(event vtime.Event) (what Upcoming, matters bool) {
 		return what, true
 	case vtime.ClassDisk:
 		what.Kind, what.Server = SyncEnds, raft.ServerID(event.Source())
-		return what, w.servers[what.Server].Disk().Syncing() == event.Ordinal()
+		return what, w.cluster.servers[what.Server].Disk().Syncing() == event.Ordinal()
 	case vtime.ClassMessage:
 		what.Kind, what.Number = MessageArrives, event.Ordinal()/maxCopies
-		what.Message, what.Lost = w.network.Message(event.Handle), w.network.IsLost(event.Handle)
+		what.Message = w.links.network.Message(event.Handle)
+		what.Lost = w.links.network.IsLost(event.Handle)
 		return what, true
 	case vtime.ClassClient:
 		return w.upcomingOfClient(what, w.clientEvents.at(event.Handle))
@@ -126,7 +128,7 @@ func (w *World) upcomingOfClient(what Upcoming, e *clientEvent) (_ Upcoming, mat
 		what.Number = uint64(e.fault + 1)
 		return what, w.faults.InForce(e.fault)
 	case StartsAgain:
-		return what, w.willStart(e.server, what.At)
+		return what, w.processes.willRestart(e.server, what.At)
 	case hearsOfCrash:
 		return what, false
 	}

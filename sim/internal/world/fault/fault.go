@@ -1,6 +1,6 @@
-// Package fault has the faults that strike a cluster on purpose: a fault as data ([Fault]), which
-// servers it strikes ([Target]), which faults are in force ([Timeline]), and the nemesis that draws
-// faults from the seed ([Nemesis]).
+// Package fault defines the data for fault injection: a fault ([Fault]), the servers that it
+// affects ([Target]), the set of active faults ([Timeline]), and the generator of random faults
+// ([Nemesis]). Package world injects the faults, in faults.go.
 package fault
 
 import (

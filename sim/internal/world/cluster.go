@@ -1,0 +1,115 @@
+package world
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/internal/world/server"
+)
+
+// cluster holds the servers and answers queries about them. It schedules no events.
+type cluster struct {
+	config *Config
+
+	servers    []server.Server // indexed by ID; index 0 is unused
+	identities raft.ServerSet  // all servers that can exist during the run
+	members    raft.ServerSet  // the servers that exist now, running or not
+	nextID     raft.ServerID   // the ID of the next server that joins
+	ruined     raft.ServerSet  // servers that cannot restart because their disk is untrustworthy
+	committed  raft.Index      // the highest commit index of any server so far
+}
+
+func (c *cluster) reset(config *Config) {
+	count := config.Identities()
+	*c = cluster{
+		config: config, servers: c.servers, identities: raft.Servers(count),
+		members: raft.Servers(config.Servers), nextID: raft.ServerID(config.Servers + 1),
+	}
+	for len(c.servers) <= count {
+		c.servers = append(c.servers, server.Server{})
+	}
+	for id := range c.servers {
+		c.servers[id].RememberIn(nil)
+	}
+}
+
+// add adds a member with a new ID and returns the ID. The caller must start the server.
+func (c *cluster) add() raft.ServerID {
+	id := c.nextID
+	c.nextID++
+	c.members = c.members.With(id)
+	return id
+}
+
+// each calls do for each of the servers, in order of ID.
+func (c *cluster) each(servers raft.ServerSet, do func(*server.Server)) {
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		do(&c.servers[id])
+	}
+}
+
+// busy returns the server whose own code is executing, or None.
+func (c *cluster) busy() raft.ServerID {
+	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
+		if c.servers[id].Busy() {
+			return id
+		}
+	}
+	return raft.None
+}
+
+// leader returns the running leader with the highest term, or None.
+func (c *cluster) leader() raft.ServerID { return c.leaderAmong(c.members) }
+
+func (c *cluster) leaderAmong(servers raft.ServerSet) raft.ServerID {
+	var leader raft.ServerID
+	var highest raft.Term
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		s := &c.servers[id]
+		if s.Role() == raft.Leader && s.State() == server.Running && s.Term() > highest {
+			leader, highest = id, s.Term()
+		}
+	}
+	return leader
+}
+
+// configuration returns the leader's configuration, or one with all members if there is no leader.
+func (c *cluster) configuration() raft.Membership {
+	if leader := c.leader(); leader != raft.None {
+		return c.servers[leader].Membership()
+	}
+	learners := c.config.Founders().Learners
+	return raft.Membership{Voters: c.members &^ learners, Learners: c.members & learners}
+}
+
+// configured returns the members that are in the leader's configuration, or all members if there is
+// no leader. A server outside the configuration cannot catch up and is not required to.
+func (c *cluster) configured() raft.ServerSet { return c.members & c.configuration().Members() }
+
+// isChanging reports whether the leader has a membership change in progress.
+func (c *cluster) isChanging() bool {
+	leader := c.leader()
+	return leader != raft.None && c.servers[leader].IsChanging()
+}
+
+// haveApplied reports whether each of the servers that is running has applied all committed
+// entries.
+func (c *cluster) haveApplied(servers raft.ServerSet) bool {
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		s := &c.servers[id]
+		if s.State() == server.Running && s.Applied() != c.committed {
+			return false
+		}
+	}
+	return true
+}
+
+// damaged returns the servers whose disks are damaged or that have not yet recovered lost entries.
+func (c *cluster) damaged() raft.ServerSet {
+	damaged := c.ruined
+	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
+		s := &c.servers[id]
+		if s.Disk().IsDamaged() || s.Lacks() != (raft.Loss{}) {
+			damaged = damaged.With(id)
+		}
+	}
+	return damaged
+}

@@ -1,0 +1,230 @@
+package world
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/groups"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// This file contains the event handlers. A server that is free handles an event at once. Otherwise
+// the event waits in the server's host until runBacklogTask gets to it.
+
+// onMessage handles the arrival of a message, whatever the state of its link and its receiver.
+func (w *World) onMessage(s *server.Server, m *raft.Message, event vtime.Event) {
+	switch {
+	case w.links.intercept(m, event):
+	case w.hosts.isFree(s):
+		w.deliver(s, m, event)
+	case s.State() == server.Down:
+		w.dropAtCrashed(event)
+	default:
+		w.hosts.enqueue(m.To, event)
+	}
+}
+
+// deliver passes the message of an event to s and executes the output. The event's key contains the
+// message's number on its link.
+func (w *World) deliver(s *server.Server, m *raft.Message, event vtime.Event) {
+	w.recorder.Next()
+	r := w.recorder.Open(record.Delivered)
+	r.SetMessage(m)
+	r.Number = event.Ordinal() / maxCopies
+	w.recorder.Close()
+	s.Receive(m)
+	from, matched := m.From, m.MatchIndex
+	accepted := m.Type == raft.AppendEntriesResponse && m.Success
+	w.links.network.Done(event.Handle)
+	w.execute(s)
+	if w.preferences.active && accepted {
+		w.preferences.onAppendAccepted(s, from, matched)
+	}
+}
+
+// dropAtCrashed drops a message whose receiver is down.
+func (w *World) dropAtCrashed(event vtime.Event) {
+	m := w.links.network.Message(event.Handle)
+	from, to := m.From, m.To
+	w.links.drop(event, stored.LostServerDown, 0)
+	w.processes.reportUnreachable(from, to, event.Ordinal()/maxCopies)
+}
+
+func (w *World) onTimer(event vtime.Event) {
+	if event.Source() == groups.Source {
+		w.onGroups(event)
+		return
+	}
+	id, timer := server.SourceTimer(event.Source())
+	if timer == stepTimer {
+		w.hosts.onStepTimer(id, event.Ordinal())
+		return
+	}
+	switch s := &w.cluster.servers[id]; {
+	case !s.TimerEvent(timer):
+	case w.hosts.isFree(s):
+		w.recorder.Next()
+		s.Fire(timer)
+		w.execute(s)
+	default:
+		s.Postpone(timer)
+		w.hosts.catchUp(id)
+	}
+}
+
+func (w *World) onDisk(event vtime.Event) {
+	s := &w.cluster.servers[event.Source()]
+	s.SyncDone(event.Ordinal())
+	switch {
+	case !s.HasNews():
+	case w.hosts.isFree(s) && !s.SyncsBlock():
+		w.learnPersisted(s)
+	default:
+		w.hosts.catchUp(s.ID())
+	}
+}
+
+func (w *World) learnPersisted(s *server.Server) {
+	w.recorder.Next()
+	s.LearnPersisted()
+	w.execute(s)
+}
+
+// onClientEvent handles an event of a client or the operator. An event that is addressed to a
+// running server waits until that server is free.
+func (w *World) onClientEvent(event vtime.Event) {
+	id, e := raft.None, w.clientEvents.at(event.Handle)
+	switch e.kind {
+	case ChangeAsked: // addressed to the current leader
+		e.server = w.cluster.leader()
+		id = e.server
+	case RequestArrives, TransferAsked, hearsOfCrash:
+		id = e.server
+	}
+	s := &w.cluster.servers[id]
+	if id != raft.None && s.State() != server.Down && !w.hosts.isFree(s) {
+		w.hosts.enqueue(id, event)
+		return
+	}
+	w.runClientEvent(event)
+}
+
+// runClientEvent handles a client event unless it is stale, and releases its slot.
+func (w *World) runClientEvent(event vtime.Event) {
+	e := w.clientEvents.at(event.Handle)
+	if e.kind == ChangeAsked {
+		w.membership.advance(e.server, e.fault)
+	} else if !w.isStale(e) {
+		w.recorder.Next()
+		w.dispatchClientEvent(e)
+	}
+	w.clientEvents.release(event.Handle)
+}
+
+func (w *World) dispatchClientEvent(e *clientEvent) {
+	switch e.kind {
+	case WakesUp:
+		w.clients.ask(e.request.Client, e.request.Lane)
+	case RequestComes:
+		w.clients.onArrival(e.request.Client)
+	case RequestArrives:
+		w.onRequest(e)
+	case AnswerArrives, TimeIsUp:
+		w.clients.onAnswer(e)
+	case givesUp:
+		w.clients.onGiveUp(e)
+	case TransferAsked:
+		w.transfers.onRequest(e.server, e.peer)
+	case SwitchedOff:
+		w.membership.retire(e.server)
+	case StartsAgain:
+		w.faults.onSupervisorRestart(e.server)
+	case hearsOfCrash:
+		w.onUnreachable(e.server, e.peer)
+	}
+}
+
+// isStale reports whether e comes too late to matter. A request in flight always arrives.
+func (w *World) isStale(e *clientEvent) bool {
+	switch e.kind {
+	case RequestArrives, TransferAsked, SwitchedOff, StartsAgain:
+		return false
+	case hearsOfCrash:
+		return !w.processes.isStillUnreachable(e.server, e.peer)
+	}
+	return w.clients.isStale(e)
+}
+
+// onRequest passes a client's request to its server. If the server is down, the request is lost,
+// and the client's connection is refused unless the machine has no power.
+func (w *World) onRequest(e *clientEvent) {
+	w.clients.noteDelivery(&e.request)
+	switch s := &w.cluster.servers[e.server]; {
+	case s.State() != server.Down:
+		s.Propose(e.request)
+		w.execute(s)
+	case w.processes.isPoweredOff(e.server):
+		w.clients.recordMissed(e, stored.LostServerDown)
+	default:
+		w.clients.recordMissed(e, record.ConnectionRefused)
+		w.clients.failConnection(e, record.Rejected)
+	}
+}
+
+// onUnreachable informs a leader that its peer is down.
+func (w *World) onUnreachable(leader, peer raft.ServerID) {
+	s := &w.cluster.servers[leader]
+	s.LearnUnreachable(peer)
+	w.execute(s)
+}
+
+// runBacklogTask runs one task of a server in the backlog. Output that was interrupted comes first.
+func (w *World) runBacklogTask(id raft.ServerID) {
+	s := &w.cluster.servers[id]
+	switch {
+	case s.State() == server.Down:
+		w.handleInbox(s)
+	case w.hosts.resumeInterrupted(id):
+		w.recorder.Next()
+		w.execute(s)
+	case s.Overdue().Has(raft.LeaseTimer):
+		// A server that reads under a lease checks its clock first, whatever it was doing when it
+		// was paused, blocked, or slow. No step may rely on an expired lease.
+		w.runTask(s, task{class: vtime.ClassTimer, timer: raft.LeaseTimer})
+	default:
+		if next, ready := w.hosts.takeTask(id); ready {
+			w.runTask(s, next)
+		}
+	}
+}
+
+func (w *World) runTask(s *server.Server, next task) {
+	switch next.class {
+	case vtime.ClassTimer:
+		w.recorder.Next()
+		s.FireOverdue(next.timer)
+		w.execute(s)
+	case vtime.ClassDisk:
+		w.learnPersisted(s)
+	default:
+		w.handleInbox(s)
+		if s.Gathers() && len(w.hosts.inbox(s.ID())) == 0 {
+			w.execute(s) // the last event was stale and caused no step
+		}
+	}
+}
+
+// handleInbox handles the first event in the inbox of s. A message is lost if s is down.
+func (w *World) handleInbox(s *server.Server) {
+	switch event := w.hosts.dequeue(s.ID()); {
+	case event.Class() != vtime.ClassMessage:
+		w.runClientEvent(event)
+	case s.State() == server.Down:
+		w.dropAtCrashed(event)
+	case w.hosts.hasExpired(s.ID(), event):
+		w.links.drop(event, stored.LostInInbox, 0)
+	default:
+		w.deliver(s, w.links.network.Message(event.Handle), event)
+	}
+}

@@ -1,0 +1,72 @@
+package world
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// endOrStop is called when the next event, if any, lies beyond a limit. It returns the ending of
+// the run, or 0 if the limit is the caller's stop. An ending that directly follows the last event
+// before the stop takes precedence, because a stop comes after everything that happens at its time.
+func (w *World) endOrStop(lastEvent uint64, lastInstant vtime.Time) record.Ending {
+	next, ok := w.queue.Peek()
+	timeUp := !ok || next.At > w.phase.end
+	if !timeUp && w.recorder.Event() >= w.config.MaxEvents {
+		return record.Exhausted
+	}
+	if w.recorder.Event() >= lastEvent {
+		return 0
+	}
+	if !timeUp || w.phase.end > lastInstant {
+		w.recorder.Advance(max(w.recorder.Now(), lastInstant))
+		return 0
+	}
+	w.recorder.Advance(w.phase.end)
+	w.recorder.Next()
+	if w.phase.healed {
+		return record.Stuck
+	}
+	return record.TimeUp
+}
+
+// goalReached returns the ending of the run if the current phase has reached its goal, or else 0.
+func (w *World) goalReached() record.Ending {
+	switch {
+	case w.phase.healed && w.converged():
+		return record.Mended
+	case !w.phase.healed && w.clients.requestsLeft == 0 && w.settled():
+		return record.Settled
+	}
+	return 0
+}
+
+// settled reports whether the first phase can end, given that all requests are complete: no fault
+// is scheduled to begin or end, and every running server has applied all committed entries. A world
+// without requests settles only if it is configured to run until there is a stable leader.
+func (w *World) settled() bool {
+	if w.config.Requests() == 0 && !w.config.UntilLeader || !w.faults.allOver() ||
+		w.membership.inProgress() || w.cluster.isChanging() {
+		return false
+	}
+	if w.config.UntilLeader && !(w.faults.allBegun() && w.leaderWatch.isStable(w.faults.revision)) {
+		return false
+	}
+	return w.groups.Leaderless() == 0 && w.cluster.haveApplied(w.cluster.configured())
+}
+
+// converged reports whether the second phase has reached its goal. A leader in the core must have
+// committed an entry of its term and answered all its reads, no request or membership change may be
+// in progress, and every running server in the core must have applied all committed entries.
+func (w *World) converged() bool {
+	c := &w.cluster
+	if w.clients.open > 0 || c.committed == 0 || c.isChanging() {
+		return false
+	}
+	core := w.phase.core & c.configured()
+	leader := c.leaderAmong(core)
+	if leader == raft.None || !c.haveApplied(core) {
+		return false
+	}
+	return c.servers[leader].HasCommitted() && !c.servers[leader].IsReading()
+}

@@ -1,0 +1,88 @@
+package world
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// execute executes the output of the last step of s, one action at a time. It stops early if a
+// fault becomes due or s must wait for its disk, and s then continues from the backlog.
+func (w *World) execute(s *server.Server) {
+	if w.config.Server.GroupCommit {
+		w.deferSync(s)
+	}
+	for _, request := range s.Dismissed() {
+		w.dismiss(s.ID(), request)
+	}
+	for len(w.faults.due) == 0 {
+		done := s.Act()
+		if done == 0 {
+			break
+		}
+		if done == server.Sent {
+			w.links.send(s.Effect().Message)
+		} else if done != server.Nothing && !w.applyEffect(s, done) {
+			break
+		}
+	}
+	if len(w.faults.due) > 0 || s.IsBlocked() {
+		w.hosts.interrupt(s)
+	}
+	w.cluster.committed = max(w.cluster.committed, s.CommitIndex())
+	if w.clients.leaderless > 0 {
+		w.clients.wakeLeaderless()
+	}
+	if len(w.transfers.requested) > 0 {
+		w.transfers.checkProgress()
+	}
+	if s.Overdue() != 0 {
+		w.hosts.catchUp(s.ID())
+	}
+}
+
+// deferSync implements group commit: s postpones its sync while its inbox is not empty. A server
+// with a slow processor does not, because its inbox might never drain.
+func (w *World) deferSync(s *server.Server) {
+	s.Gather(len(w.hosts.inbox(s.ID())) > 0 && w.faults.Last(record.SlowCPU, s.ID()) == nil)
+}
+
+// dismiss closes the connection of a client whose request a server has abandoned because another
+// leader replaced its entry.
+func (w *World) dismiss(by raft.ServerID, request server.Request) {
+	if w.phase.halted {
+		w.manual.onAnswer(by, &server.Answer{Request: request, Outcome: record.Unknown})
+		return
+	}
+	w.clients.failConnection(&clientEvent{server: by, request: request}, record.Unknown)
+}
+
+// applyEffect passes one action of s to the component that it affects, and reports whether s can
+// continue.
+func (w *World) applyEffect(s *server.Server, done server.EffectKind) bool {
+	switch done {
+	case server.Held:
+		w.hosts.waiting++
+	case server.Released:
+		w.hosts.waiting--
+		w.links.send(s.Effect().Message)
+	case server.SyncBegun:
+		w.hosts.scheduleSync(s.ID(), s.Effect().Sync, s.Effect().Takes)
+		return !s.IsBlocked()
+	case server.Answered:
+		if w.phase.halted {
+			w.manual.onAnswer(s.ID(), &s.Effect().Answer)
+		} else {
+			w.clients.sendAnswer(s.ID(), &s.Effect().Answer)
+		}
+	case server.Wrote:
+		w.damage.afterWrite(s.ID())
+	case server.Failed:
+		w.processes.stop(s.ID())
+		return false
+	}
+	return true
+}
+
+// applyFaults implements [driver].
+func (w *World) applyFaults() { w.faults.apply() }

@@ -1,0 +1,56 @@
+package world
+
+import (
+	"fmt"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// guard calls run, which steps servers, unless the run has ended. It turns a server's panic into an
+// ending, puts guests under a watchdog, and emits the Finished record if the run ends.
+func (w *World) guard(run func()) {
+	if w.ending != 0 {
+		return
+	}
+	protocol := w.config.Server.Protocol
+	if protocol == "" {
+		defer w.finish()
+		run()
+		return
+	}
+	watchdog.Do("a step of "+protocol, nil, func(c *watchdog.Call) {
+		w.guarded = c
+		w.cluster.each(w.cluster.identities, func(s *server.Server) { s.GuardedBy(c) })
+		defer w.finish()
+		run()
+	})
+	if w.ending != 0 {
+		w.cluster.each(w.cluster.identities, (*server.Server).EndProgram)
+	}
+}
+
+// finish records a server's panic and the end of the run, if either has occurred, and flushes the
+// records. It calls recover, so it must be deferred directly.
+func (w *World) finish() {
+	defer w.recorder.Flush()
+	if id := w.cluster.busy(); id != raft.None {
+		message := fmt.Sprintf(stored.GoroutineEnded, id)
+		if recovered := recover(); recovered != nil {
+			message = watchdog.Said(recovered, id)
+		}
+		w.recorder.Emit(record.Record{Kind: record.Panicked, Server: id, Text: message})
+		w.recorder.Flush() // now, while a reader can still inspect the stack
+		w.ending = record.Broken
+		w.guarded.Survive()
+	}
+	if w.ending != 0 {
+		w.recorder.Emit(record.Record{
+			Kind: record.Finished, Ending: w.ending, Count: uint32(w.clients.requestsLeft),
+			Text: w.ending.String(),
+		})
+	}
+}

@@ -1,0 +1,68 @@
+package world
+
+import (
+	"fmt"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+)
+
+// phase describes how far a run has progressed. In the first phase, any fault may occur. In the
+// second, all servers or a core of them are healthy and have a limited time to converge. A run can
+// also halt in either phase.
+type phase struct {
+	healed bool       // the second phase has begun
+	halted bool       // time has stopped: the event queue is still filled, but never read
+	end    vtime.Time // when the current phase ends at the latest
+
+	// The remaining fields are zero in the first phase.
+	healedAt  vtime.Time
+	core      raft.ServerSet // the servers that have healed
+	isolated  bool           // no message passes between the core and the other servers
+	accounted vtime.Time     // the time through which extensions have been decided
+	slack     vtime.Duration // how much further the phase can be extended
+}
+
+// excludes reports whether the cluster has healed without a server.
+func (p *phase) excludes(id raft.ServerID) bool { return p.healed && !p.core.Has(id) }
+
+// unhealed returns the servers in to whose link from the given server has not healed.
+func (p *phase) unhealed(from raft.ServerID, to raft.ServerSet) raft.ServerSet {
+	if p.core.Has(from) {
+		return to &^ p.core
+	}
+	return to
+}
+
+// wasUnsent reports whether m, which left its sender at the given time, was still queued behind a
+// saturated link when that link healed. It belongs to a connection that no longer exists.
+func (p *phase) wasUnsent(m *raft.Message, left vtime.Time) bool {
+	return p.healed && left > p.healedAt && p.core.Has(m.From) && p.core.Has(m.To)
+}
+
+// extend accounts for the time until the next event of the second phase. That time extends the
+// phase if the leader is outside the core and can reach it. The phase doubles at most.
+func (p *phase) extend(until vtime.Time, c *cluster) {
+	if until <= p.accounted {
+		return
+	}
+	if !p.isolated && c.leaderAmong(c.members&^p.core) != raft.None {
+		more := min(p.slack, until.Sub(p.accounted))
+		p.slack -= more
+		p.end = p.end.Add(more)
+	}
+	p.accounted = until
+}
+
+// healedText returns the Text of the Healed record.
+func (p *phase) healedText(members raft.ServerSet) string {
+	rest := members &^ p.core
+	switch {
+	case rest == 0:
+		return stored.HealedAll
+	case p.isolated:
+		return fmt.Sprintf(stored.HealedCoreIsolated, p.core, rest)
+	}
+	return fmt.Sprintf(stored.HealedCore, p.core, rest)
+}

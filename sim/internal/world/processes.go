@@ -1,0 +1,207 @@
+package world
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/groups"
+	"raftkv/sim/internal/world/network"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// processes starts and ends the processes of servers, and notifies their peers and clients.
+//
+// When a process ends, its machine closes its connections and refuses new ones. A machine without
+// power does neither, so its clients wait for their timeouts.
+type processes struct {
+	*environment
+	processDeps
+
+	stopped     raft.ServerSet // stopped by a disk error, and not yet restarted
+	leftBehind  raft.ServerSet // excluded from the cluster by forceNewCluster
+	switchedOff raft.ServerSet // those of leftBehind that were running, and stay down
+
+	// unreachable holds, for each server, the peers that were reported down to it since it started.
+	unreachable []raft.ServerSet
+}
+
+// processDeps lists the components that the start or end of a process involves.
+type processDeps struct {
+	cluster *cluster
+	hosts   *hosts
+	network *network.Network
+	groups  *groups.Groups
+	events  *clientEvents
+	clients *clients
+	damage  *diskDamage
+	faults  *fault.Timeline // read only
+}
+
+func (p *processes) reset(env *environment, deps processDeps) {
+	*p = processes{
+		environment: env, processDeps: deps,
+		unreachable: zeroed(p.unreachable, len(deps.cluster.servers)),
+	}
+}
+
+// start starts a server for the first time.
+func (p *processes) start(id raft.ServerID, m raft.Membership) {
+	p.cluster.servers[id].Start(id, m, &p.hosts.byID[id].config, p.seed, &p.queue, &p.recorder)
+}
+
+// join starts a server with a new ID and returns the ID. No configuration contains it yet.
+func (p *processes) join() raft.ServerID {
+	id := p.cluster.add()
+	p.start(id, raft.Membership{})
+	p.groups.Start(id, p.recorder.Now())
+	return id
+}
+
+// retire permanently removes a server and its disk.
+func (p *processes) retire(id raft.ServerID) {
+	s := &p.cluster.servers[id]
+	p.hosts.waiting -= s.HeldCount()
+	s.Retire()
+	p.hosts.abandonWork(id)
+	p.cluster.members = p.cluster.members.Without(id)
+}
+
+// crash crashes a server, unless it is already down.
+func (p *processes) crash(id raft.ServerID) {
+	s := &p.cluster.servers[id]
+	if s.State() == server.Down {
+		return
+	}
+	p.hosts.waiting -= s.HeldCount() // its held messages are lost
+	s.Crash()
+	if !p.isPoweredOff(id) {
+		p.clients.closeConnections(id)
+	}
+	p.network.Disconnect(id)
+	p.unreachable[id] = 0
+	p.hosts.abandonWork(id)
+}
+
+// restart restarts a server that is down, unless its disk is untrustworthy.
+func (p *processes) restart(id raft.ServerID) {
+	p.damage.beforeRestart(id)
+	s := &p.cluster.servers[id]
+	if !s.Restart() {
+		p.cluster.ruined = p.cluster.ruined.With(id)
+		return
+	}
+	for other := range p.unreachable {
+		p.unreachable[other] = p.unreachable[other].Without(id)
+	}
+	p.groups.Start(id, p.recorder.Now())
+	p.hosts.interrupt(s) // a guest may have entries to apply at once
+}
+
+// setState crashes, restarts, pauses, or resumes a server to bring it into the given state.
+func (p *processes) setState(id raft.ServerID, down, paused bool) {
+	s := &p.cluster.servers[id]
+	if down {
+		p.crash(id)
+	}
+	if !down && s.State() == server.Down && !p.cluster.ruined.Has(id) {
+		p.restart(id)
+	}
+	if paused && s.State() == server.Running {
+		s.Pause()
+	}
+	if !paused && s.State() == server.Paused {
+		s.Resume()
+		p.hosts.catchUp(id)
+	}
+}
+
+// restartPause is the delay after which a supervisor restarts a server that a disk error stopped.
+const restartPause = vtime.Second
+
+// stop stops a server whose disk has failed, and schedules its restart.
+func (p *processes) stop(id raft.ServerID) {
+	p.crash(id)
+	p.stopped = p.stopped.With(id)
+	p.events.schedule(&clientEvent{kind: StartsAgain, server: id}, restartPause)
+}
+
+// allowRestart stops keeping servers down because of a disk error.
+func (p *processes) allowRestart(servers raft.ServerSet) { p.stopped &^= servers }
+
+// switchOn stops keeping down servers that forceNewCluster switched off.
+func (p *processes) switchOn(servers raft.ServerSet) { p.switchedOff &^= servers }
+
+// keptDown returns the servers that must be down now.
+func (p *processes) keptDown() raft.ServerSet {
+	return p.faults.Held(record.Crash) | p.faults.Held(record.PowerLoss) | p.stopped | p.switchedOff
+}
+
+// willRestart reports whether a stopped server will restart at the given time, as far as is known
+// now. A fault may keep it down longer.
+func (p *processes) willRestart(id raft.ServerID, at vtime.Time) bool {
+	return p.stopped.Has(id) && !p.cluster.ruined.Has(id) && !p.phase.excludes(id) &&
+		!p.faults.HoldsAfter(at, record.Verb.TakesDown, id)
+}
+
+// reinstall crashes a server and gives it an empty disk.
+func (p *processes) reinstall(s *server.Server) {
+	p.crash(s.ID())
+	s.Reinstall()
+	p.cluster.ruined = p.cluster.ruined.Without(s.ID())
+}
+
+// restoreBackup crashes a server and replaces its disk with an earlier copy.
+func (p *processes) restoreBackup(id raft.ServerID, backup *disk.Disk) {
+	p.crash(id)
+	p.cluster.servers[id].PutBack(backup)
+	p.cluster.ruined = p.cluster.ruined.Without(id)
+}
+
+// forceNewCluster makes one server the whole cluster, as operators do after the permanent loss of a
+// majority (etcd's --force-new-cluster, Consul's peers.json). Raft has no rule for this: while all
+// servers are down, a configuration that no majority has accepted is written to one disk.
+//
+// The other disks are unchanged, and the servers that were running are switched off. They know only
+// the old configuration, so restarting a majority of them creates a second cluster.
+func (p *processes) forceNewCluster(id raft.ServerID) {
+	c := p.cluster
+	highest := raft.Term(0)
+	c.each(c.members, func(s *server.Server) {
+		if s.State() != server.Down {
+			p.crash(s.ID())
+			p.switchedOff = p.switchedOff.With(s.ID())
+		}
+		highest = max(highest, s.Disk().Persistence().CurrentTerm)
+	})
+	p.leftBehind, p.switchedOff = c.members.Without(id), p.switchedOff.Without(id)
+	c.servers[id].GoOnAlone(highest + 1)
+	c.committed = c.servers[id].Disk().Persistence().Index // as soon as it becomes leader
+}
+
+// isPoweredOff reports whether a server's machine has no power.
+func (p *processes) isPoweredOff(id raft.ServerID) bool {
+	return p.faults.Held(record.PowerLoss).Has(id)
+}
+
+// reportUnreachable notifies a leader that the receiver of its message with the given number is
+// down, so that it sends less. A leader is notified once for each time that the receiver goes down.
+func (p *processes) reportUnreachable(from, to raft.ServerID, number uint64) {
+	sender, known := &p.cluster.servers[from], &p.unreachable[from]
+	if known.Has(to) || sender.Role() != raft.Leader || p.isPoweredOff(to) ||
+		!sender.HearsOfCrashes() {
+		return
+	}
+	if after, ok := p.network.Refuse(from, to, number); ok {
+		*known = known.With(to)
+		p.events.schedule(&clientEvent{kind: hearsOfCrash, server: from, peer: to}, after)
+	}
+}
+
+// isStillUnreachable reports whether a notification from reportUnreachable is still current: the
+// sender is still a leader, and its peer has not restarted.
+func (p *processes) isStillUnreachable(leader, peer raft.ServerID) bool {
+	s := &p.cluster.servers[leader]
+	return s.State() != server.Down && s.Role() == raft.Leader && p.unreachable[leader].Has(peer)
+}

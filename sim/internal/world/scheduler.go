@@ -1,0 +1,196 @@
+package world
+
+import (
+	"cmp"
+	"math"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// This file is the scheduler. Its event loop pops the earliest event from the event queue, advances
+// the virtual clock to the event's time, and dispatches the event. A handler steps a server or a
+// client and pushes the events that follow, such as message arrivals, timeouts, and disk syncs. No
+// virtual time passes during an event.
+
+// Run runs the world to its end, and the last record gives the reason for the ending. If a server
+// panics or ends its goroutine, the run ends too, and the world is good only for inspection. Any
+// other panic is a simulator bug and is propagated.
+func (w *World) Run() record.Ending { return w.RunUntil(Stop{}) }
+
+// RunUntil is like Run, but returns 0 if it reaches stop before the run ends. Another call
+// continues from there. A stop leaves no record and does not change the run. RunUntil does nothing
+// if the run has ended. If a guest does not return, RunUntil panics with [watchdog.Stuck], and the
+// world must not be used again.
+func (w *World) RunUntil(stop Stop) record.Ending {
+	lastEvent, lastInstant := stop.last()
+	haltAfter := cmp.Or(w.config.ByHand.After, math.MaxUint64)
+	w.guard(func() {
+		if w.recorder.Event() == 0 {
+			w.start()
+		}
+		if !w.phase.halted {
+			w.ending = w.eventLoop(min(lastEvent, haltAfter), lastInstant)
+		}
+		if w.ending == 0 && w.recorder.Event() >= haltAfter {
+			w.ending = w.stepManually(lastEvent, lastInstant)
+		}
+	})
+	return w.ending
+}
+
+// eventLoop handles events in order, through lastEvent and lastInstant at most. It returns the
+// ending of the run, or 0 if it reaches one of these limits first.
+func (w *World) eventLoop(lastEvent uint64, lastInstant vtime.Time) record.Ending {
+	eventsMax := min(w.config.MaxEvents, lastEvent)
+	for {
+		if ending, done := w.betweenEvents(lastEvent, lastInstant); done {
+			return ending
+		}
+		horizon := w.horizon(lastInstant)
+		for {
+			event, _ := w.queue.Pop()
+			w.recorder.Advance(event.At)
+			w.dispatch(event)
+
+			// Most events leave no work for betweenEvents, so the next one follows directly.
+			if w.pending() > w.pendingMax || w.hasUrgentTasks() || w.clients.requestsLeft <= 0 ||
+				w.recorder.Event() >= eventsMax {
+				break
+			}
+			if next, ok := w.queue.Peek(); !ok || next.At > horizon {
+				break
+			}
+		}
+	}
+}
+
+// dispatch passes an event to its handler. A handler that has something to do begins by calling
+// recorder.Next, which numbers the event. Stale events, such as a timer that was rearmed, a sync
+// from before a crash, or the timeout of a completed request, get no number and leave no record.
+func (w *World) dispatch(event vtime.Event) {
+	if event.Class() == vtime.ClassMessage { // the most frequent class
+		m := w.links.network.Message(event.Handle)
+		if s := &w.cluster.servers[m.To]; w.links.clear && w.hosts.isFree(s) {
+			w.deliver(s, m, event)
+		} else {
+			w.onMessage(s, m, event)
+		}
+		return
+	}
+	switch event.Class() {
+	case vtime.ClassTimer:
+		w.onTimer(event)
+	case vtime.ClassDisk:
+		w.onDisk(event)
+	case vtime.ClassClient:
+		w.onClientEvent(event)
+	case vtime.ClassFault:
+		w.faults.onEvent(event)
+	}
+}
+
+// start is the first event. It starts the servers and the clients, and makes the configured first
+// leader, if any, start an election.
+func (w *World) start() {
+	w.recorder.Next()
+	c := &w.cluster
+	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
+		c.nextID = id + 1 // if this server panics, the later ones have never started
+		w.processes.start(id, w.config.Founders())
+		w.faults.updateClock(id)
+		w.faults.updateProcessor(id)
+		w.groups.Start(id, 0)
+	}
+	if first := w.config.FirstLeader; first != raft.None {
+		c.servers[first].StandForElection()
+	}
+	w.clients.start()
+}
+
+// betweenEvents does all work that precedes the next event in the queue: it runs urgent tasks, lets
+// the nemesis choose faults, and begins the second phase. If done is false, the caller must handle
+// the next event. Otherwise the run has ended, or has reached a limit if ending is 0.
+func (w *World) betweenEvents(
+	lastEvent uint64, lastInstant vtime.Time,
+) (ending record.Ending, done bool) {
+	eventsMax := min(w.config.MaxEvents, lastEvent)
+	for {
+		if w.pending() > w.pendingMax {
+			return record.Flooded, true
+		}
+		if w.hasUrgentTasks() && w.trimBacklog() {
+			if w.recorder.Event() >= lastEvent {
+				return 0, true
+			}
+			w.runUrgentTask()
+			continue
+		}
+		if ending := w.goalReached(); ending != 0 {
+			return ending, true
+		}
+		next, ok := w.queue.Peek()
+		if ok && w.phase.healed {
+			w.phase.extend(next.At, &w.cluster)
+		}
+		until, inBudget := min(w.phase.end, lastInstant), w.recorder.Event() < eventsMax
+		if n := &w.faults.nemesis; n.Next() <= until && inBudget && n.drawsBefore(next, ok) {
+			w.faults.addRandomFaults()
+			continue
+		}
+		if ok && next.At <= until && inBudget {
+			return 0, false
+		}
+		if ending := w.endOrStop(lastEvent, lastInstant); ending != record.TimeUp ||
+			w.config.Settle == 0 {
+			return ending, true
+		}
+		w.heal()
+	}
+}
+
+// horizon returns the latest time through which betweenEvents has no scheduled work. In the second
+// phase any event may end the run, so horizon returns a time before every event.
+func (w *World) horizon(lastInstant vtime.Time) vtime.Time {
+	if w.phase.healed {
+		return -1
+	}
+	return min(w.phase.end, lastInstant, w.faults.nemesis.Next()-1)
+}
+
+// hasUrgentTasks reports whether a fault is due or a server may have to catch up. Both precede the
+// next event in the queue.
+func (w *World) hasUrgentTasks() bool { return len(w.faults.due)+len(w.hosts.backlog) > 0 }
+
+// trimBacklog removes servers without a runnable task from the front of the backlog, and reports
+// whether an urgent task remains.
+func (w *World) trimBacklog() bool {
+	for len(w.faults.due) == 0 && w.hosts.dropIdle() {
+		w.clients.wakeLeaderless()
+	}
+	return w.hasUrgentTasks()
+}
+
+// runUrgentTask injects the first due fault. If there is none, it runs one task of the first server
+// in the backlog.
+func (w *World) runUrgentTask() {
+	if len(w.faults.due) > 0 {
+		w.faults.injectDue()
+	} else {
+		w.runBacklogTask(w.hosts.backlog[0])
+	}
+}
+
+// pending returns the amount of outstanding work. The event limit does not bound it, because one
+// event can send messages to all servers, and waiting takes no events. Faults that have not begun
+// do not count: a run must be the same whether they are all queued at the start or added one by one
+// by the nemesis.
+func (w *World) pending() int {
+	return w.queue.Len() - w.faults.scheduled + w.hosts.waiting + len(w.links.clogged) +
+		w.links.network.Carried()/entriesPerEvent
+}
+
+// entriesPerEvent is how many log entries take as much memory as an event with an empty message: 32
+// bytes each, against about 200.
+const entriesPerEvent = 8
