@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
@@ -72,48 +73,61 @@ func TestNoWordIsMissing(t *testing.T) {
 	}
 }
 
+// wantParts checks that text contains each of the parts, and adds it to the golden output.
+func wantParts(t *testing.T, protocol, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%s: %q does not contain %q", protocol, text, part)
+		}
+	}
+	golden.Printf(t, "%s: %s", protocol, text)
+}
+
 func TestThingsAreNamedAsTheProtocolDoes(t *testing.T) {
-	for protocol, want := range map[string]string{
-		"":           "n1 stands for election in term 3, entry 7 of term 2, 7, AppendEntries, n1 n2 vote",
-		"multipaxos": "n1 tries to lead in ballot 3, the value of ballot 2 in slot 7, 7, accept, n1 n2 accept",
-	} {
+	for _, protocol := range []string{"raft", "multipaxos"} {
 		own := vocabulary.Of(protocol)
 		got := own.Say("%v %s in %v, %v, %d, %v, %v", raft.ServerID(1), own.Stands, raft.Term(3),
 			raft.LogState{Index: 7, Term: 2}, raft.Index(7), raft.AppendEntries,
 			raft.Membership{Voters: raft.Servers(2)})
-		if got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
+		wantParts(t, protocol, got, "n1 "+own.Stands, own.Term+" 3", own.Entry+" 7", own.Term+" 2", ", 7, ",
+			own.Own("AppendEntries"), "n1 n2 "+own.Elects)
+	}
+	ofRaft, paxos := vocabulary.Of("raft"), vocabulary.Of("multipaxos")
+	if ofRaft.Term == paxos.Term || ofRaft.Entry == paxos.Entry || ofRaft.Stands == paxos.Stands {
+		t.Error("multipaxos uses Raft's words")
 	}
 }
 
 // A guest names what is not as in Raft. Files can also name a protocol that the program does not have.
 func TestWordsAreRaftsUnlessAGuestHasOthers(t *testing.T) {
 	guest.Register(guest.Protocol{Name: "viewstamped", Words: guest.Words{Term: "view"}})
-	for protocol, want := range map[string]string{
-		"viewstamped": "entry 7 of view 2", "unknown": "entry 7 of term 2",
-	} {
-		if got := vocabulary.Of(protocol).Say("%v", raft.LogState{Index: 7, Term: 2}); got != want {
-			t.Errorf("%s: %q, want %q", protocol, got, want)
-		}
+	ofRaft := vocabulary.Of("raft")
+	for _, c := range []struct{ protocol, term string }{{"viewstamped", "view"}, {"unknown", ofRaft.Term}} {
+		got := vocabulary.Of(c.protocol).Say("%v", raft.LogState{Index: 7, Term: 2})
+		wantParts(t, c.protocol, got, ofRaft.Entry+" 7", c.term+" 2")
 	}
 }
 
 // An acceptor answers for the slots that it was asked about, whatever it has in those before.
 func TestAnAcceptorAnswersForASlot(t *testing.T) {
 	r := record.Record{Message: raft.AppendEntriesResponse, Success: true, Index: 10}
-	for protocol, want := range map[string]string{
-		"raft": "log agrees through entry 10", "multipaxos": "accepted slot 10",
-	} {
-		if got := vocabulary.Of(protocol).Message(&r); got != want {
-			t.Errorf("%s: %q, want %q", protocol, got, want)
-		}
+	for _, protocol := range []string{"raft", "multipaxos"} {
+		own := vocabulary.Of(protocol)
+		wantParts(t, protocol, own.Message(&r), own.Agrees, own.Entry+" 10")
+	}
+	if vocabulary.Of("raft").Agrees == vocabulary.Of("multipaxos").Agrees {
+		t.Error("an acceptor claims that its whole log agrees")
 	}
 }
 
 func TestServersInARow(t *testing.T) {
+	if vocabulary.Servers(0) == "" {
+		t.Error("the empty set has no name")
+	}
+	golden.Printf(t, "the empty set: %s", vocabulary.Servers(0))
 	for want, set := range map[string]raft.ServerSet{
-		"nobody": 0, "n1 n2 n3": raft.Servers(3), "n1-n7": raft.Servers(7),
+		"n1 n2 n3": raft.Servers(3), "n1-n7": raft.Servers(7),
 		"n1-n5 n7 n8": raft.Servers(8).Without(6),
 	} {
 		if got := vocabulary.Servers(set); got != want {
@@ -130,8 +144,11 @@ func TestThePageSaysWhatChecksPromise(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rows, _ := strings.Cut(string(text), head)
-	rows, _, _ = strings.Cut(rows, "\n\n")
+	before, rows, found := strings.Cut(string(text), head)
+	if !found {
+		t.Fatalf("%s has no table that begins with %q", page, head)
+	}
+	_, after, _ := strings.Cut(rows, "\n\n")
 	var want strings.Builder
 	paxos := vocabulary.Of("multipaxos")
 	for _, c := range check.Checks() {
@@ -139,9 +156,7 @@ func TestThePageSaysWhatChecksPromise(t *testing.T) {
 			fmt.Fprintf(&want, "| `%v` | %s |\n", c, rule)
 		}
 	}
-	if rows+"\n" != want.String() {
-		t.Errorf("%s has\n%s\nwant\n%s", page, rows, want.String())
-	}
+	golden.File(t, page, before+head+want.String()+"\n"+after)
 }
 
 // The ballots of Paxos have owners, so a server that asks about the next one does not name it.
@@ -149,14 +164,15 @@ func TestPreVotesInWords(t *testing.T) {
 	ask := record.Record{Message: raft.PreVote, Term: 3}
 	granted := record.Record{Message: raft.PreVoteResponse, Term: 3, Success: true}
 	refused := record.Record{Message: raft.PreVoteResponse, Term: 3}
-	for protocol, want := range map[string][3]string{
-		"raft": {"PreVote, term 3", "PreVote granted, term 3", "PreVote refused, term 3"},
-		"multipaxos": {"would you promise a higher ballot?", "would promise a higher ballot",
-			"would not promise a higher ballot"},
-	} {
-		own := vocabulary.Of(protocol)
-		if got := [3]string{own.Message(&ask), own.Message(&granted), own.Message(&refused)}; got != want {
-			t.Errorf("%s: %q, want %q", protocol, got, want)
+	for _, protocol := range []string{"raft", "multipaxos"} {
+		own, seen := vocabulary.Of(protocol), map[string]bool{}
+		for _, r := range []*record.Record{&ask, &granted, &refused} {
+			got := own.Message(r)
+			if seen[got] || strings.Contains(got, "3") != (protocol == "raft") {
+				t.Errorf("%s: got %q for %+v", protocol, got, r)
+			}
+			seen[got] = true
+			golden.Printf(t, "%s, %v, success %v: %s", protocol, r.Message, r.Success, got)
 		}
 	}
 }

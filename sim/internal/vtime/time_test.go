@@ -1,9 +1,14 @@
 package vtime
 
 import (
+	"errors"
 	"math"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
+
+	"raftkv/sim/internal/testutil/golden"
 )
 
 func TestTimeAddSaturates(t *testing.T) {
@@ -93,33 +98,33 @@ func TestParseDuration(t *testing.T) {
 }
 
 func TestParseDurationSaysWhatIsWrong(t *testing.T) {
-	const units = "want ns, us, ms, s, m or h"
-	for text, want := range map[string]string{
-		"":                    `"" is not a duration, want for example "50ms"`,
-		"5":                   `"5" has no unit, want for example "5ms"`,
-		"0":                   `"0" has no unit, want for example "0ms"`,
-		"1.5":                 `"1.5" has no unit, want for example "1.5ms"`,
-		"1s5":                 `"1s5" has no unit, want for example "1s5ms"`,
-		"-5ms":                `"-5ms" is negative, want for example "5ms"`,
-		"-0s":                 `"-0s" is negative, want for example "0s"`,
-		"+5ms":                `"+5ms" is not a duration, want for example "50ms"`,
-		"soon":                `"soon" is not a duration, want for example "50ms"`,
-		".s":                  `".s" is not a duration, want for example "50ms"`,
-		"1.2.3s":              `"1.2.3s" is not a duration, want for example "50ms"`,
-		"9999999999999999999": `"9999999999999999999" has no unit, want for example "50ms"`,
-		"0.1ns":               `"0.1ns" is less than 1ns, want 0s, or 1ns or more`,
-		"0.00000000001s":      `"0.00000000001s" is less than 1ns, want 0s, or 1ns or more`,
-		"5d":                  `"5d" has the unknown unit "d", ` + units,
-		"5 ms":                `"5 ms" has the unknown unit " ms", ` + units,
-		"1s2MS":               `"1s2MS" has the unknown unit "MS", ` + units,
-		"2562048h":            `"2562048h" is too long, want at most 292 years`,
-		"99999999999999999ms": `"99999999999999999ms" is too long, want at most 292 years`,
+	// Each group has one cause, and no two groups have the same.
+	type input struct{ text, meant, quotes string }
+	causes := map[string]int{}
+	for group, inputs := range [][]input{
+		{{text: ""}, {text: "+5ms"}, {text: "soon"}, {text: ".s"}, {text: "1.2.3s"}},
+		{
+			{text: "5", meant: "5ms"}, {text: "0", meant: "0ms"}, {text: "1.5", meant: "1.5ms"},
+			{text: "1s5", meant: "1s5ms"}, {text: "9999999999999999999"},
+		},
+		{{text: "-5ms", meant: "5ms"}, {text: "-0s", meant: "0s"}},
+		{{text: "0.1ns"}, {text: "0.00000000001s"}},
+		{{text: "5d", quotes: `"d"`}, {text: "5 ms", quotes: `" ms"`}, {text: "1s2MS", quotes: `"MS"`}},
+		{{text: "2562048h"}, {text: "99999999999999999ms"}},
 	} {
-		got, err := ParseDuration(text)
-		if err == nil {
-			t.Errorf("ParseDuration(%q) = %v, want the error %s", text, got, want)
-		} else if err.Error() != want {
-			t.Errorf("ParseDuration(%q) says\n\t%s\nwant\n\t%s", text, err, want)
+		for i, in := range inputs {
+			_, err := ParseDuration(in.text)
+			golden.Error(t, strconv.Quote(in.text), err)
+			var e *DurationError
+			if !errors.As(err, &e) || e.Text != in.text || e.Meant != in.meant ||
+				!strings.Contains(e.Wrong, in.quotes) || !strings.Contains(e.Reason(), in.meant) {
+				t.Fatalf("ParseDuration(%q): got %#v, want %+v", in.text, err, in)
+			}
+			cause := strings.Replace(e.Wrong, in.quotes, "", 1)
+			if other, seen := causes[cause]; seen != (i > 0) || seen && other != group {
+				t.Errorf("ParseDuration(%q) reports the wrong cause: %v", in.text, err)
+			}
+			causes[cause] = group
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
@@ -157,9 +158,10 @@ func TestAPanicOfANodeEndsTheRun(t *testing.T) {
 		t.Errorf("the last to be delivered is %+v", delivered)
 	}
 	if panicked.Kind != record.Panicked || panicked.Server != 3 || panicked.Event != delivered.Event ||
-		!strings.Contains(panicked.Text, "raft: message of unknown type 0") {
+		!strings.Contains(panicked.Text, " 0") { // the message type
 		t.Errorf("the panic is recorded as %+v", panicked)
 	}
+	golden.Printf(t, "a message of type 0\n\t%s", panicked.Text)
 	if end.Kind != record.Finished || end.Ending != record.Broken || end.Count == 0 {
 		t.Errorf("the last record is %+v", end)
 	}

@@ -1,11 +1,14 @@
 package world
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/network"
@@ -96,49 +99,58 @@ func TestExcuse(t *testing.T) {
 	candidates := func(low, high vtime.Duration) func(*Config) {
 		return func(c *Config) { c.Server.CandidateTimeout = between(low, high) }
 	}
+	type kind int // which liveness failures are tolerated
+	const none, elections, all kind = 0, 1, 2
+	values, reasons := regexp.MustCompile(`\b(n\d+|\d\w*s)\b`), map[string]string{}
 	short, fixed, off := between(20*ms, 300*ms), constantly(300*ms), constantly(0)
 	for _, test := range []struct {
 		name   string
 		change func(*Config)
-		want   string
+		kind   kind
+		data   string // the servers and durations in the reason, in any order
 	}{
-		{"nothing", func(*Config) {}, ""},
-		{"no heartbeats", func(c *Config) { c.Server.Heartbeat = 0 }, "heartbeats are switched off"},
-		{"nobody ever stands", timeouts(0, 0), "election timeouts are switched off"},
-		{"two round trips", timeouts(71*ms, 300*ms), ""},
-		{"less than two", timeouts(41*ms, 300*ms), "an election timeout of 41ms is less than two " +
-			"round trips with their syncs, 42ms (§5.6)"},
-		{"apart by two", timeouts(150*ms, 192*ms), ""},
-		{"closer", timeouts(150*ms, 191*ms), "election timeouts differ by less than two round " +
-			"trips with their syncs, 42ms (§5.6)"},
-		{"closer, and alone", func(c *Config) { c.Servers = 1; timeouts(150*ms, 151*ms)(c) }, ""},
-		{"a heartbeat late", timeouts(70*ms, 300*ms), "an election timeout of 70ms leaves a heartbeat, " +
-			"one each 50ms, less than a round trip with its sync, 21ms (§5.6)"},
+		{"nothing", func(*Config) {}, none, ""},
+		{"no heartbeats", func(c *Config) { c.Server.Heartbeat = 0 }, all, ""},
+		{"nobody ever stands", timeouts(0, 0), all, ""},
+		{"two round trips", timeouts(71*ms, 300*ms), none, ""},
+		{"less than two", timeouts(41*ms, 300*ms), elections, "41ms 42ms"},
+		{"apart by two", timeouts(150*ms, 192*ms), none, ""},
+		{"closer", timeouts(150*ms, 191*ms), elections, "42ms"},
+		{"closer, and alone", func(c *Config) { c.Servers = 1; timeouts(150*ms, 151*ms)(c) }, none, ""},
+		{"a heartbeat late", timeouts(70*ms, 300*ms), elections, "70ms 50ms 21ms"},
 		{"two, and both ends wait for their disks", func(c *Config) {
 			c.Server.SyncsBlock = true
 			timeouts(43*ms, 300*ms)(c)
-		}, "an election timeout of 43ms is less than two round trips with their syncs, 44ms (§5.6)"},
-		{"one is hasty", own(Own{ElectionTimeout: &short}), "an election timeout of 20ms on n2 is less than " +
-			"two round trips with their syncs, 42ms (§5.6)"},
-		{"one always waits as long", own(Own{ElectionTimeout: &fixed}), ""},
+		}, elections, "43ms 44ms"},
+		{"one is hasty", own(Own{ElectionTimeout: &short}), elections, "20ms n2 42ms"},
+		{"one always waits as long", own(Own{ElectionTimeout: &fixed}), none, ""},
 		{"a majority does", func(c *Config) {
 			for id := raft.ServerID(2); id <= 4; id++ {
 				c.Own = append(c.Own, Own{Server: id, ElectionTimeout: &fixed})
 			}
-		}, "election timeouts differ on n2 n3 n4 by less than two round trips with their syncs, 42ms (§5.6)"},
-		{"one never stands", own(Own{ElectionTimeout: &off}), "election timeouts are switched off on n2"},
-		{"candidates wait for another time", candidates(42*ms, 84*ms), ""},
-		{"not even for two round trips", candidates(41*ms, 300*ms), "a candidate that waits 41ms stands again before " +
-			"two round trips with their syncs are over, 42ms (§5.6)"},
-		{"all as long", candidates(100*ms, 141*ms), "how long candidates wait differs by less than two round trips " +
-			"with their syncs, 42ms (§5.6)"},
-		{"for ever", candidates(0, 0), "a candidate that has not won does not stand again (§5.2)"},
-		{"too long to wait", func(c *Config) { c.Client.Timeout = 3600 * vtime.Second },
-			"it may need longer than 1h0m0s"},
+		}, elections, "n2 n3 n4 42ms"},
+		{"one never stands", own(Own{ElectionTimeout: &off}), all, "n2"},
+		{"candidates wait for another time", candidates(42*ms, 84*ms), none, ""},
+		{"not even for two round trips", candidates(41*ms, 300*ms), elections, "41ms 42ms"},
+		{"all as long", candidates(100*ms, 141*ms), elections, "42ms"},
+		{"forever", candidates(0, 0), elections, ""},
+		{"too long to wait", func(c *Config) { c.Client.Timeout = 3600 * vtime.Second }, all, "1h0m0s"},
 	} {
 		got := evenWorld(test.change).Excuse()
-		if got.Why != test.want || got.Elections != strings.Contains(test.want, "§") {
-			t.Errorf("%s: %+v, want %q", test.name, got, test.want)
+		data, want := values.FindAllString(got.Why, -1), strings.Fields(test.data)
+		slices.Sort(data)
+		slices.Sort(want)
+		if (got.Why == "") != (test.kind == none) || got.Elections != (test.kind == elections) ||
+			!slices.Equal(data, want) {
+			t.Errorf("%s: got %+v, want kind %d with %q", test.name, got, test.kind, want)
 		}
+		if got.Why == "" {
+			continue
+		}
+		if other, seen := reasons[got.Why]; seen {
+			t.Errorf("%q and %q have the same reason: %s", test.name, other, got.Why)
+		}
+		reasons[got.Why] = test.name
+		golden.Printf(t, "%s\n\t%s", test.name, got.Why)
 	}
 }

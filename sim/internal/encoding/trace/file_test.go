@@ -15,6 +15,7 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -235,80 +236,84 @@ func TestReaderSaysWhatIsWrong(t *testing.T) {
 	)
 	end := fmt.Sprintf(`{"end":true,"records":1,"hash":"%v"}`,
 		hashOf([]record.Record{{Event: 1, Kind: record.Started, Server: 1}}))
-	for _, test := range []struct{ name, text, want string }{
-		{"nothing is", first + "\n" + started + "\n" + end, ""},
-		{"nothing is, with other ends of lines", first + "\r\n" + started + "\r\n" + end + "\r\n", ""},
-		{"of an earlier version, with its hash", strings.Replace(first, `"version":3`, `"version":1`, 1) +
-			"\n" + started + "\n" + `{"end":true,"records":1,"hash":"0123456789abcdef"}`, ""},
-		{"of version 2, which has the same hash", strings.Replace(first, `"version":3`, `"version":2`, 1) +
-			"\n" + started + "\n" + end, ""},
-		{"of version 2, and changed", strings.Replace(first, `"version":3`, `"version":2`, 1) +
-			"\n" + end, `line 2: records = 1, but there are 0`},
-		{"empty", "", `line 1: the file is empty, want a trace`},
-		{"no JSON", "time 12345", "line 1: it is not the header of a trace: it is no JSON object: " +
-			"invalid character 'i' in literal true (expecting 'r')"},
-		{"another file", `{"a":1}`, `line 1: it is not the header of a trace: no format = "raftkv-trace"`},
-		{"an array", `[1]`,
-			`line 1: it is not the header of a trace: it is an array, want a JSON object`},
-		{"another format", `{"format":"raftkv-history","version":1}`,
-			`line 1: format = "raftkv-history", want "raftkv-trace"`},
-		{"a newer version", `{"format":"raftkv-trace","version":4,"seed":7}`,
-			`line 1: version = 4 is newer than this program, which reads 3`},
-		{"no version", `{"format":"raftkv-trace"}`, `line 1: version is missing`},
-		{"a seed that lost bits", strings.Replace(first, `"1"`, `1`, 1),
-			`line 1: seed is a number, want a string`},
-		{"no seed", strings.Replace(first, `"1"`, `"x"`, 1),
-			`line 1: seed = "x", want a decimal number below 2^64`},
-		{"of real servers, without a date", `{"format":"raftkv-trace","version":3,"seed":"0","nodes":2,"names":"a b",` +
-			`"began":"today"}`,
-			`line 1: began = "today", want a date and time such as 2026-12-21T17:11:56Z`},
-		{"a server without a name", `{"format":"raftkv-trace","version":3,"seed":"0","nodes":3,"names":"a b",` +
-			`"began":"2026-12-21T17:11:56Z"}`,
-			`line 1: names has 2 names, want one for each of 3 servers`},
-		{"too many nodes", strings.Replace(first, `"nodes":3`, `"nodes":64`, 1), `line 1: nodes = 64, want 1 to 63`},
-		{"cut short", first + "\n" + started + "\n",
-			`line 2: the trace is cut short after this line: no line tells its end`},
-		{"cut in a line", first + "\n" + started[:20],
-			`line 2: it is no JSON object: unexpected end of JSON input`},
-		{"an empty line", first + "\n\n", `line 2: it is no JSON object: unexpected end of JSON input`},
-		{"a kind misspelt", first + "\n" + strings.Replace(started, "started", "starded", 1),
-			`line 2: kind = "starded" is no kind of record, did you mean "started"?`},
-		{"no kind", first + "\n" + `{"event":1}`, `line 2: kind is missing`},
-		{"another message", first + "\n" + `{"kind":"sent","message":"InstallEntries"}`,
-			`line 2: message = "InstallEntries" is no type of message`},
-		{"a field misspelt", first + "\n" + `{"kind":"sent","entry-term":1}`,
-			`line 2: "entry-term" is no field, did you mean "entry_term"?`},
-		{"a number as text", first + "\n" + `{"kind":"sent","term":"1"}`,
-			`line 2: term is a string, want a whole number below 2^64`},
-		{"a negative number", first + "\n" + `{"kind":"sent","count":-1}`,
-			`line 2: count = -1, want a whole number below 2^32`},
-		{"a text as number", first + "\n" + `{"kind":7}`, `line 2: kind is a number, want a string`},
-		{"a server", first + "\n" + `{"kind":"sent","server":"n64"}`,
-			`line 2: server = "n64" is no server, did you mean "n4"?`},
-		{"a digest", first + "\n" + `{"kind":"sent","digest":"12"}`,
-			`line 2: digest = "12", want 16 hexadecimal digits`},
-		{"two objects", first + "\n" + started + started,
-			`line 2: it is no JSON object: invalid character '{' after top-level value`},
+	version := func(v string) string { return strings.Replace(first, `"version":3`, `"version":`+v, 1) + "\n" }
+	const logs = `{"format":"raftkv-trace","version":3,"seed":"0","names":"a b",`
+	for _, test := range []struct {
+		name, text string
+		line       int    // of the error, or 0 for none
+		data       string // space-separated values that the message must contain
+	}{
+		{"valid", first + "\n" + started + "\n" + end, 0, ""},
+		{"valid with CRLF", first + "\r\n" + started + "\r\n" + end + "\r\n", 0, ""},
+		{"version 1, with its hash", version("1") + started + "\n" +
+			`{"end":true,"records":1,"hash":"0123456789abcdef"}`, 0, ""},
+		{"version 2, which has the same hash", version("2") + started + "\n" + end, 0, ""},
+		{"version 2, changed", version("2") + end, 2, "1 0"},
+		{"empty", "", 1, ""},
+		{"no JSON", "time 12345", 1, "'i'"},
+		{"another file", `{"a":1}`, 1, "raftkv-trace"},
+		{"an array", `[1]`, 1, ""},
+		{"another format", `{"format":"raftkv-history","version":1}`, 1, "raftkv-history raftkv-trace"},
+		{"a newer version", `{"format":"raftkv-trace","version":4,"seed":7}`, 1, "4 3"},
+		{"no version", `{"format":"raftkv-trace"}`, 1, ""},
+		{"a seed that lost bits", strings.Replace(first, `"1"`, `1`, 1), 1, "seed"},
+		{"no seed", strings.Replace(first, `"1"`, `"x"`, 1), 1, `"x"`},
+		{"real servers without a date", logs + `"nodes":2,"began":"today"}`, 1, `"today"`},
+		{"a server without a name", logs + `"nodes":3,"began":"2026-12-21T17:11:56Z"}`, 1, "2 3"},
+		{"too many nodes", strings.Replace(first, `"nodes":3`, `"nodes":64`, 1), 1, "64 63"},
+		{"cut short", first + "\n" + started + "\n", 2, ""},
+		{"cut in a line", first + "\n" + started[:20], 2, "JSON"},
+		{"an empty line", first + "\n\n", 2, "JSON"},
+		{"a misspelled kind", first + "\n" + strings.Replace(started, "started", "starded", 1),
+			2, `kind "starded" "started"`},
+		{"no kind", first + "\n" + `{"event":1}`, 2, ""},
+		{"another message", first + "\n" + `{"kind":"sent","message":"InstallEntries"}`, 2, `message "InstallEntries"`},
+		{"a misspelled field", first + "\n" + `{"kind":"sent","entry-term":1}`, 2, `"entry-term" "entry_term"`},
+		{"a number as text", first + "\n" + `{"kind":"sent","term":"1"}`, 2, "term 2^64"},
+		{"a negative number", first + "\n" + `{"kind":"sent","count":-1}`, 2, "count -1 2^32"},
+		{"a text as number", first + "\n" + `{"kind":7}`, 2, "kind"},
+		{"a server", first + "\n" + `{"kind":"sent","server":"n64"}`, 2, `server "n64" "n4"`},
+		{"a digest", first + "\n" + `{"kind":"sent","digest":"12"}`, 2, `digest "12" 16`},
+		{"two objects", first + "\n" + started + started, 2, "'{'"},
 		{"a record altered", first + "\n" + strings.Replace(started, "n1", "n2", 1) + "\n" + end,
-			`line 3: hash = "d8feee1290d920b0" is not the hash of the records before it, ` +
-				`"d1091e1a57612fcb": the file was changed`},
-		{"a record missing", first + "\n" + end, `line 2: records = 1, but there are 0`},
-		{"more", first + "\n" + started + "\n" + end + "\n" + started,
-			`line 4: there is more after the end of the trace`},
-		{"a gap too wide", first + "\n" + `{"skipped":18446744073709551615}`,
-			`line 2: skipped = 18446744073709551615 is more than any run has`},
-		{"a long line", first + "\n" + `{"text":"` + strings.Repeat("x", 1<<20) + `"}`,
-			`line 2: it is longer than 1048576 bytes`},
+			3, "d8feee1290d920b0 d1091e1a57612fcb"},
+		{"a record missing", first + "\n" + end, 2, "1 0"},
+		{"more", first + "\n" + started + "\n" + end + "\n" + started, 4, ""},
+		{"a gap too wide", first + "\n" + `{"skipped":18446744073709551615}`, 2, "18446744073709551615"},
+		{"a long line", first + "\n" + `{"text":"` + strings.Repeat("x", 1<<20) + `"}`, 2, "1048576"},
 	} {
 		_, err := read(test.text)
-		if got := fmt.Sprint(err); got != test.want && !(err == nil && test.want == "") {
-			t.Errorf("%s:\n%s, want\n%s", test.name, got, test.want)
+		if test.line == 0 {
+			if err != nil {
+				t.Errorf("%s: %v", test.name, err)
+			}
+			continue
+		}
+		if e := new(trace.LineError); !errors.As(err, &e) || e.Line != test.line {
+			t.Errorf("%s: got %v, want an error at line %d", test.name, err, test.line)
+			continue
+		}
+		wantData(t, errors.Unwrap(err), strings.Fields(test.data)...)
+		lastLine := test.text[strings.LastIndex(test.text, "\n")+1:]
+		golden.Error(t, fmt.Sprintf("%s: %.120s", test.name, lastLine), err)
+	}
+}
+
+// wantData checks that err is not nil and that its message contains each of the values.
+func wantData(t *testing.T, err error, values ...string) {
+	t.Helper()
+	if err == nil {
+		t.Fatalf("got no error, want one with %q", values)
+	}
+	for _, value := range values {
+		if !strings.Contains(err.Error(), value) {
+			t.Errorf("%q does not contain %q", err, value)
 		}
 	}
 }
 
-// sentence is what every error of a reader is: no name of a type, nothing that breaks a line.
-var sentence = regexp.MustCompile(`^line \d+: [ -~]{1,400}$`)
+// sentence matches one short line of printable ASCII.
+var sentence = regexp.MustCompile(`^[ -~]{1,400}$`)
 
 var goNames = regexp.MustCompile(`json:|trace\.|Go |uint|struct|recordLine`)
 
@@ -323,7 +328,8 @@ func FuzzReader(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := read(text)
 		if err != nil {
-			if s := err.Error(); !sentence.MatchString(s) || goNames.MatchString(s) {
+			s := err.Error()
+			if e := new(trace.LineError); !errors.As(err, &e) || !sentence.MatchString(s) || goNames.MatchString(s) {
 				t.Fatalf("%q is no sentence", s)
 			}
 			return
@@ -344,20 +350,19 @@ func TestTheWriterRefusesWhatCannotBeRead(t *testing.T) {
 		record record.Record
 		want   string
 	}{
-		{record.Record{}, `"kind":0 could not be read back`},
-		{record.Record{Kind: record.KindCount}, fmt.Sprintf(`"kind":%d could not be`, record.KindCount)},
-		{record.Record{Kind: record.Sent, Server: 64}, `"server":64 could not be read back`},
-		{record.Record{Kind: record.Sent, Servers: 1}, `"servers":"" could not be read back`},
-		{record.Record{Kind: record.Sent, Outcome: 9}, `"outcome":9 could not be read back`},
-		{record.Record{Kind: record.Sent, Text: "\xff"}, `"text":"\ufffd" could not be read back`},
-		{record.Record{Kind: record.Sent, Text: strings.Repeat("x", 1<<20)}, "it has 1048"},
+		{record.Record{}, `"kind":0`},
+		{record.Record{Kind: record.KindCount}, fmt.Sprintf(`"kind":%d`, record.KindCount)},
+		{record.Record{Kind: record.Sent, Server: 64}, `"server":64`},
+		{record.Record{Kind: record.Sent, Servers: 1}, `"servers":""`},
+		{record.Record{Kind: record.Sent, Outcome: 9}, `"outcome":9`},
+		{record.Record{Kind: record.Sent, Text: "\xff"}, `"text":"\ufffd"`},
+		{record.Record{Kind: record.Sent, Text: strings.Repeat("x", 1<<20)}, "1048576"},
 	} {
 		w := trace.NewWriter(new(bytes.Buffer), header)
 		w.Observe(&test.record)
-		if err := w.Close(); err == nil ||
-			!strings.HasPrefix(err.Error(), "trace: line 2 cannot be written: "+test.want) {
-			t.Errorf("%v, want %s", err, test.want)
-		}
+		err := w.Close()
+		wantData(t, err, " 2", test.want)
+		golden.Error(t, test.want, err)
 	}
 }
 
@@ -386,7 +391,7 @@ func TestAReaderThatFails(t *testing.T) {
 	if err == nil {
 		err = reader.Play(func(*record.Record) {}, nil)
 	}
-	if !errors.Is(err, broken) || !strings.HasPrefix(err.Error(), "line ") {
+	if e := new(trace.LineError); !errors.Is(err, broken) || !errors.As(err, &e) {
 		t.Errorf("Play() = %v", err)
 	}
 }
@@ -431,10 +436,9 @@ func TestHistoryFile(t *testing.T) {
 		}
 	}
 	bad := []record.Operation{{Client: 3, Number: 4, Action: record.Put, Key: "\xff"}}
-	if err := trace.WriteHistory(&text, header, bad, 0); err == nil ||
-		err.Error() != `trace: line 2 cannot be written: "key":"\ufffd" could not be read back` {
-		t.Errorf("a key that is not UTF-8: %v", err)
-	}
+	err := trace.WriteHistory(&text, header, bad, 0)
+	wantData(t, err, " 2", `"key":"\ufffd"`)
+	golden.Error(t, "a key that is not UTF-8", err)
 }
 
 func BenchmarkWriter(b *testing.B) {

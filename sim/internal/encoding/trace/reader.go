@@ -42,7 +42,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 		if err := t.scanError(); err != nil {
 			return nil, err
 		}
-		return nil, errors.New("line 1: the file is empty, want a trace")
+		return nil, &LineError{1, errors.New("the file is empty, want a trace")}
 	}
 	header, mistake := parseHeader(t.lines.Bytes())
 	if mistake != "" {
@@ -112,8 +112,20 @@ func (t *Reader) scanError() error {
 
 // wrong returns an error about the present line.
 func (t *Reader) wrong(format string, args ...any) error {
-	return fmt.Errorf("line %d: "+format, append([]any{t.line}, args...)...)
+	return &LineError{t.line, fmt.Errorf(format, args...)}
 }
+
+// A LineError reports a problem at a line of a trace file.
+type LineError struct {
+	Line int // from 1
+	Err  error
+}
+
+// Error returns the line number and the message of Err.
+func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
+
+// Unwrap returns Err.
+func (e *LineError) Unwrap() error { return e.Err }
 
 // parse reads the present line into t.
 func (t *Reader) parse() error {

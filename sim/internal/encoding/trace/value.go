@@ -189,8 +189,11 @@ func parse(from []byte, value any, want string) (mistake string) {
 	if json.Unmarshal(from, value) == nil {
 		return ""
 	}
-	if c := from[0]; strings.Contains(want, "number") && (c == '-' || '0' <= c && c <= '9') {
-		return fmt.Sprintf("= %s, want %s", text.Clipped(string(from), quoteMax), want)
+	switch value.(type) {
+	case *uint64, *uint32, *int64:
+		if c := from[0]; c == '-' || '0' <= c && c <= '9' {
+			return fmt.Sprintf("= %s, want %s", text.Clipped(string(from), quoteMax), want)
+		}
 	}
 	return "is " + typeOf(from) + ", want " + want
 }

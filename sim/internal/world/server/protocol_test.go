@@ -7,6 +7,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -108,10 +109,12 @@ func TestAGuestKeepsToTheRules(t *testing.T) {
 	config.Protocol = "ticker"
 	r := newRigOf(t, config)
 	defer func() {
-		want := "a request came, and its output has neither Proposed nor a Refusal"
-		if got := recover(); got != want || !r.server.Busy() {
+		s := r.server
+		want := s.rules.Broken(&s.in, &s.out, &s.shown)
+		if got := recover(); got != want || want == "" || !s.Busy() {
 			t.Errorf("the server ends with %v, want %q", got, want)
 		}
+		golden.Printf(t, "a request that is neither proposed nor rejected\n\t%s", want)
 	}()
 	r.propose(1)
 }

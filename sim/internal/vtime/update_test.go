@@ -1,3 +1,0 @@
-package vtime
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package server
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

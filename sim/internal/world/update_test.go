@@ -1,3 +1,0 @@
-package world
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
