@@ -52,7 +52,7 @@ type faultTargets struct {
 }
 
 // reset schedules the configured faults. It also resets the recorder, because conditions observe
-// the records on their way to sink.
+// the records that it passes to sink.
 func (in *faultInjector) reset(env *environment, sink record.Sink, targets faultTargets) {
 	in.environment, in.faultTargets = env, targets
 	in.Timeline.Reset(in.config.Faults)
@@ -267,7 +267,7 @@ func (in *faultInjector) view() fault.View {
 }
 
 // apply records the faults that have ended, and puts the world into the state that the active
-// faults require. No fault has code of its own to undo it.
+// faults require. No fault needs separate code to undo it.
 func (in *faultInjector) apply() {
 	in.revision++
 	for _, i := range in.Ended() {

@@ -92,11 +92,12 @@ func (w *World) Sticky() (asked, voting raft.ServerSet) {
 		return f.PreVote != nil
 	})
 	for id := everybody.Next(raft.None); id != raft.None; id = everybody.Next(id) {
-		options := &w.hosts.byID[id].config.Raft
+		config := &w.hosts.byID[id].config
+		options := &config.Raft
 		if options.CheckQuorum {
 			voting = voting.With(id)
 		}
-		if options.CheckQuorum || options.PreVote && !changes && w.hosts.byID[id].config.Protocol == "" {
+		if options.CheckQuorum || options.PreVote && !changes && config.Protocol == "" {
 			asked = asked.With(id)
 		}
 	}

@@ -191,6 +191,6 @@ func (w *World) pending() int {
 		w.links.network.Carried()/entriesPerEvent
 }
 
-// entriesPerEvent is how many log entries take as much memory as an event with an empty message: 32
-// bytes each, against about 200.
+// entriesPerEvent is the number of log entries, at 32 bytes each, that take about as much memory as
+// an event with an empty message, at 200 bytes.
 const entriesPerEvent = 8

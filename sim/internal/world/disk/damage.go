@@ -59,7 +59,8 @@ func (d *Disk) TakeDamage() (Damage, bool) {
 }
 
 func (d *Disk) report(write uint64, text string) {
-	d.unreported = append(d.unreported, Damage{Write: write, Text: text, Lie: text == stored.SyncLied})
+	damage := Damage{Write: write, Text: text, Lie: text == stored.SyncLied}
+	d.unreported = append(d.unreported, damage)
 }
 
 // Stray is a failure that the disk does not report: a write that does not arrive; 0 for none.
