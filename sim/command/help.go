@@ -61,7 +61,7 @@ func pageOn(topic string) (page string, known bool) {
 	flags := flagsText(topic)
 	if topic == "zoo" {
 		for _, c := range commands() {
-			if name, isPart := strings.CutPrefix(c.name, "zoo "); isPart {
+			if name, isPart := strings.CutPrefix(c.name, topic+" "); isPart {
 				label := "    " + name + " " + c.takes
 				flags += "\n" + text.Hanging(label, 21, text.Width, c.about) + flagsText(c.name)
 			}

@@ -65,8 +65,11 @@ func TestASearchThatCannotBeKept(t *testing.T) {
 	const args = "explore -terms 1 -budget 1ns -resume gone/search"
 	code := sim(sh, strings.Fields(args))
 	lost := linesWith(stderr.String(), "gone/search")
-	if code != exitOutput || !mentions(lost, "-resume", syscall.ENOENT.Error()) ||
-		!strings.Contains(stdout.String(), "undecided: ") {
+	undecided, report, _ := typed("explore -terms 1 -budget 1ns -resume search")
+	if undecided != exitUndecided {
+		t.Errorf("with a writable file: exit code %d, want %d", undecided, exitUndecided)
+	}
+	if code != exitOutput || !mentions(lost, "-resume", syscall.ENOENT.Error()) || stdout.String() != report {
 		t.Errorf("exit code %d, it says %s%s", code, &stdout, &stderr)
 	}
 	goldenOutput(t, args, lost)

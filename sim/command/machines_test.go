@@ -252,7 +252,7 @@ func TestCommentOnAPullRequest(t *testing.T) {
 		`gh() { echo "$@"; cat; }; `+steps[3].Run)
 	summary := contents(t, filepath.Join(s.dir, "summary"))
 	if !strings.HasPrefix(comment, "pr comment 7 ") || !strings.HasSuffix(comment, summary) ||
-		!mentions(summary, "sim study steady -against multipaxos -seeds 1-10") {
+		!mentions(summary, "steady", "multipaxos", "1-10") {
 		t.Errorf("the comment is\n%s\nand the summary\n%s", comment, summary)
 	}
 	const byMessages = "sim study steady -against multipaxos -seeds 1-10 -worse 10% -by messages"

@@ -16,7 +16,7 @@ var inFiles = []struct{ place, why string }{
 	{`\b\w+_\w+\b`, "names of checks, marks and keys are those of files"},
 	{`#\d+ +(appended|committed|truncated)\b`, "a record's kind is the name of a mark"},
 	{`(?m)^ +(appended|committed|truncated)( +\d+)+$`, "so is a line of the table of marks"},
-	{`when (appended|committed|truncated)`, "and what a fault waits for"},
+	{`(when|#\d+ .*, \w+) (appended|committed|truncated)`, "and what a fault waits for"},
 	{`\b(appended|committed|truncated) \w+ n\d+`, "and what the sentence of a difference begins with"},
 	{`reads = "log"`, "a value of scenario files"},
 	{`split-vote`, "the name of a scenario"},
