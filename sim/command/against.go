@@ -166,7 +166,7 @@ func (sh *shell) nameOf(now *against.Version, f *against.Finder) string {
 	case now.Name != against.WorkingTree:
 		return sh.name()
 	case now.Apart != "":
-		return "go -C " + text.Word(now.Apart) + " run " + f.Package
+		return fmt.Sprintf("go -C %s run %s", text.Word(now.Apart), f.Package)
 	}
 	return "go run " + packageFrom(f.Module, f.Package)
 }

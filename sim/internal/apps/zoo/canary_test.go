@@ -12,6 +12,7 @@ import (
 // A sweepReport holds the fields of the JSON report of a sweep that these tests check.
 type sweepReport struct {
 	Status    lab.Status
+	Error     string
 	Runs      int
 	Scenarios []struct{ Name string }
 	Canary    struct{ Checks, Silent []string }
