@@ -1,6 +1,3 @@
-// Command sim runs scenarios of a Raft cluster in a simulator that replays every run exactly.
-//
-//	go run ./sim -scenario scenarios/default.toml -seed 42
 package main
 
 import (
