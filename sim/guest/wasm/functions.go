@@ -83,6 +83,21 @@ func typeOf(f api.FunctionDefinition) string {
 // callsMax is how many of the calls are named in which a module has ended.
 const callsMax = 6
 
+// stackOverflow is the text with which wazero and the Go runtime in a module report that error.
+const stackOverflow = "stack overflow"
+
+// bugOf returns the bug that made a call into the module fail with err.
+func (i *instance) bugOf(err error) moduleBug {
+	bug, _ := errors.AsType[moduleBug](err) // a host function may have panicked
+	bug.message = i.explain(err)
+	if i.isOutOfTurns() || strings.Contains(err.Error()+string(i.said), stackOverflow) {
+		bug.kind = endlessStep
+	}
+	return bug
+}
+
+func (i *instance) isOutOfTurns() bool { return i.turns != nil && i.turns.Get() >= turnsMax }
+
 // explain says why a module has ended, and where: first what it has printed, which is often the
 // reason, and then what wazero says in several lines.
 func (i *instance) explain(err error) string {
@@ -91,7 +106,7 @@ func (i *instance) explain(err error) string {
 	if trap, traps := strings.CutPrefix(why, "wasm error: "); traps {
 		why = "it traps: " + trap
 	}
-	if i.turns != nil && i.turns.Get() >= turnsMax {
+	if i.isOutOfTurns() {
 		why = "it does not return: its loops have made a billion turns"
 	}
 	if pages := i.memory.Size() >> 16; pages > memoryMax/2 {

@@ -250,7 +250,7 @@ func (i *instance) call(function string, arguments ...uint64) uint64 {
 	}
 	if err := f.CallWithStack(i.ctx, i.stack[:]); err != nil {
 		i.broken = true
-		panic(i.explain(err))
+		panic(i.bugOf(err))
 	}
 	if function == "room" {
 		i.room = [2]uint64{i.stack[0], arguments[0]}

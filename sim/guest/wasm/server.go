@@ -265,8 +265,9 @@ func (s *server) tell(out *raft.Output) {
 	now, led := next.state, s.shown.Role == raft.Leader
 	s.shown.Role, s.shown.Leader, s.shown.HardState = now.role, now.leader, s.saved
 	if !s.threads && out.SaveHardState && now.term < s.saved.CurrentTerm {
-		panic(fmt.Sprintf("it saves term %d, but is in term %d by sim_state: call that before "+
-			"each function returns", s.saved.CurrentTerm, now.term))
+		message := fmt.Sprintf("it saves term %d, but is in term %d by sim_state: call that "+
+			"before each function returns", s.saved.CurrentTerm, now.term)
+		panic(moduleBug{stateNotReported, message})
 	}
 	if now.term != s.saved.CurrentTerm {
 		s.shown.HardState = raft.HardState{CurrentTerm: now.term}
@@ -279,8 +280,9 @@ func (s *server) tell(out *raft.Output) {
 	s.look()
 	for _, a := range s.answers {
 		if !s.threads && a.Proposed.Index > s.end() {
-			panic(fmt.Sprintf("it accepts a request as entry %d, and its log ends with entry %d",
-				a.Proposed.Index, s.end()))
+			panic(moduleBug{logNotSaved, fmt.Sprintf(
+				"it accepts a request as entry %d, and its log ends with entry %d",
+				a.Proposed.Index, s.end())})
 		}
 	}
 }

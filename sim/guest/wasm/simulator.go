@@ -100,7 +100,8 @@ const messagesMax = 100_000
 func send(s *server, stack []uint64) {
 	out := s.next()
 	if len(out.Messages) == messagesMax {
-		panic(fmt.Errorf("it does not return: it has sent %d messages", messagesMax))
+		message := fmt.Sprintf("it does not return: it has sent %d messages", messagesMax)
+		panic(moduleBug{endlessStep, message})
 	}
 	out.Messages = append(out.Messages, raft.Message{})
 	s.read(stack[0], (*layout.Message)(&out.Messages[len(out.Messages)-1]))

@@ -180,6 +180,8 @@ func TestMistakesInC(t *testing.T) {
 		{"log-not-saved", "save(last_index + 1, &(struct sim_entry){current_term,",
 			"put(last_index + 1, &(struct sim_entry){current_term,", nil},
 		{"endless-step", "EACH_OTHER(s) send(s, m);", "for (;;) send(2, m);", nil},
+		{"endless-step", "current_term++;", "for (;;) {}", nil},
+		{"endless-step", "current_term++;", "stand();", nil},
 		{"no-election", "current_term++;", `say("hello", ++current_term); done(); return;`, []string{"hello 1"}},
 		{"panic", "m.last_log_term = entry(last_index)", "m.last_log_term = entry(last_index + 1)",
 			[]string{"entry", "raft.c:"}},

@@ -3,7 +3,6 @@ package course
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/watchdog"
@@ -92,7 +91,7 @@ func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 		defer func() {
 			if hasPanicked {
 				if p := recover(); p != (givenUp{}) {
-					d.notePanic(watchdog.Said(p, raft.ServerID(1)))
+					d.notePanic(p)
 				}
 				c.Survive()
 			}
@@ -104,19 +103,24 @@ func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 	return right, hasPanicked
 }
 
-// notePanic shows a panic, and names it if its words say enough.
-func (d *desk) notePanic(said string) {
+// notePanic adds a recovered panic to the transcript, and records a mistake if the cause is known.
+// Package wasm classifies the bugs of a module with a Kind method on the panic value.
+func (d *desk) notePanic(value any) {
 	d.showPrinted()
-	d.show("  panics: %s", said)
+	d.show("  panics: %s", watchdog.Said(value, raft.ServerID(1)))
 	if places := watchdog.Places("raftkv/sim/internal/apps/course"); places != "" {
 		d.show("    at %s", places)
 	}
+	kind := ""
+	if bug, ok := value.(interface{ Kind() string }); ok {
+		kind = bug.Kind()
+	}
 	switch {
-	case strings.Contains(said, "it does not return"), strings.Contains(said, "stack overflow"):
+	case kind == "endless-step":
 		d.blameEndless()
-	case strings.Contains(said, "by sim_state"):
+	case kind == "state-not-reported":
 		d.blameUntold()
-	case strings.Contains(said, "it accepts a request as entry") && d.savedFrom == 0:
+	case kind == "log-not-saved" && d.savedFrom == 0:
 		d.blameUnsaved()
 	case d.step == 1 && d.asked > 1 && d.gotVote:
 		d.blame(2, "new-leader-panics", "a panic when a new leader first looks at its log",
