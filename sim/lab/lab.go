@@ -21,7 +21,7 @@ import (
 // what a new one gives. The zero value is ready.
 type Lab struct {
 	// Thorough has an order searched for also of those requests whose answers the log explains: see
-	// [check.Judges.SearchAll].
+	// [check.Checker.SearchAll].
 	Thorough bool
 	// Blind has nobody look into the servers after each of their steps: see [check.ValidState].
 	// That saves a fifth of the time, where many seeds are run.
@@ -31,7 +31,7 @@ type Lab struct {
 
 	world    *world.World
 	torn     bool // the world: a server panicked in the middle of a step
-	judges   check.Judges
+	judges   check.Checker
 	marks    coverage.Watch
 	fewMarks bool // marks of single records are enough
 	patterns coverage.Patterns

@@ -37,9 +37,6 @@ type Checker struct {
 	survivor        survivorTracker
 }
 
-// Judges is an alias for [Checker].
-type Judges = Checker
-
 // A family is the part that all families of checks have in common.
 type family struct {
 	*view
