@@ -71,7 +71,7 @@ func TestTheWayAfterABackup(t *testing.T) {
 		text := world + "fault = [" + test.faults + "]\n"
 		var l Lab
 		h := l.Run(parse(t, "backup", text), 1, nil).Hints[0]
-		behind := l.judges.Behind().Has(3) && l.judges.Status(check.Liveness) == check.Violated
+		behind := l.checker.Behind().Has(3) && l.checker.Status(check.Liveness) == check.Violated
 		// The hint names n3 once for the fault, and again if n3 never catches up.
 		if !strings.Contains(h.Says+h.Add, test.way) || behind != test.behind ||
 			(strings.Count(h.Says, "n3") > 1) != test.behind {

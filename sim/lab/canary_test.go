@@ -21,7 +21,7 @@ func TestTheCanaryDies(t *testing.T) {
 		if r.Status != Pass || r.Violation == nil {
 			t.Fatalf("seed %d: %s, nobody convicts disks that lie", seed, r.Status)
 		}
-		if l.judges.Status(check.Acknowledged) == check.Violated {
+		if l.checker.Status(check.Acknowledged) == check.Violated {
 			acknowledged++
 		}
 		restarts := 0

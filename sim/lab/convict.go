@@ -38,11 +38,11 @@ func (l *Lab) convict(at, most uint64) Conviction {
 		at = min(at+glance, most)
 		ending := l.world.RunUntil(AfterEvent(at))
 		if ending != 0 {
-			l.judges.Finish()
+			l.checker.Finish()
 			l.leave(ending)
 		}
-		if ending != 0 || l.judges.First() != nil || at == most {
-			return Conviction{l.judges.First(), l.last.Event, l.hash}
+		if ending != 0 || l.checker.First() != nil || at == most {
+			return Conviction{l.checker.First(), l.last.Event, l.hash}
 		}
 	}
 }

@@ -12,8 +12,7 @@ func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
 	if !s.Cluster.Draws() {
 		return s
 	}
-	l.resetWorld(s, seed)
-	l.world.ReadBy(nil)
+	l.resetUnobserved(s, seed)
 	ending := l.world.Run()
 	drawn := *s
 	drawn.Cluster = l.world.Drawn()

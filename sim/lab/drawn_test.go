@@ -197,3 +197,10 @@ fault = [{at = "500ms", do = "add_node"}, {at = "1s", do = "crash", nodes = ["n3
 		}
 	}
 }
+
+// Drawn must not depend on an earlier run having reset the checker.
+func TestDrawnOnAZeroLab(t *testing.T) {
+	if drawn := new(Lab).Drawn(builtIn(t, "squall"), 1); drawn.Cluster.Draws() {
+		t.Error("the scenario still has randomized settings")
+	}
+}

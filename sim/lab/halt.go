@@ -33,10 +33,10 @@ func (l *Lab) Halt(
 	l.torn = true
 	halted := l.world.HaltAfter(event)
 	if halted == nil {
-		return nil, l.judges.First(), fmt.Errorf("the run ends with event %d", l.last.Event)
+		return nil, l.checker.First(), fmt.Errorf("the run ends with event %d", l.last.Event)
 	}
 	halted.Led = led
-	return halted, l.judges.First(), nil
+	return halted, l.checker.First(), nil
 }
 
 // checkSteps records the unmet expectations of a run with manual steps. All steps must happen. Of

@@ -106,8 +106,8 @@ func (l *Lab) rightWay(s *scenario.Scenario) []Hint {
 	f := &l.faults[i]
 	h := Hint{Says: fmt.Sprintf("%q takes from %v what was promised to other servers, and no "+
 		"Raft allows that. ", f.Verb, f.Servers)}
-	behind := l.judges.Behind() & f.Servers
-	if behind != 0 && l.judges.Status(check.Liveness) == check.Violated {
+	behind := l.checker.Behind() & f.Servers
+	if behind != 0 && l.checker.Status(check.Liveness) == check.Violated {
 		h.Says += fmt.Sprintf("That leaves %v behind for good: a leader does not send again what "+
 			"was acknowledged to it. ", behind)
 	}

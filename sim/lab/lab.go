@@ -31,7 +31,7 @@ type Lab struct {
 
 	world    *world.World
 	torn     bool // the world: a server panicked in the middle of a step
-	judges   check.Checker
+	checker  check.Checker
 	marks    coverage.Watch
 	fewMarks bool // marks of single records are enough
 	patterns coverage.Patterns
@@ -75,20 +75,20 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	if l.halts = s.Cluster.ByHand.After; l.halts != 0 {
 		off |= check.SetOf(check.Agreement, check.Finished, check.Liveness) // nothing comes to rest
 	}
-	l.judges.Reset(off)
-	l.judges.Speak(s.Cluster.Server.Protocol)
-	l.judges.LimitSessions(s.Cluster.Server.Store.SessionsMax)
+	l.checker.Reset(off)
+	l.checker.Speak(s.Cluster.Server.Protocol)
+	l.checker.LimitSessions(s.Cluster.Server.Store.SessionsMax)
 	if l.Thorough {
-		l.judges.SearchAll()
+		l.checker.SearchAll()
 	}
 	if s.Cluster.Server.Disk.Unrestricted {
-		l.judges.ExcuseDamage()
+		l.checker.ExcuseDamage()
 	}
 	if s.Cluster.LosesHistory() {
-		l.judges.RememberAll()
+		l.checker.RememberAll()
 	}
 	excuse := s.Cluster.Excuse()
-	l.judges.ExcuseLiveness(excuse.Why, excuse.Elections)
+	l.checker.ExcuseLiveness(excuse.Why, excuse.Elections)
 	l.marks.Reset()
 	l.patterns.Reset()
 	l.hash, l.ruined, l.faults = 0, nil, l.faults[:0]
@@ -107,33 +107,38 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.fewMarks = l.Unread.Marks && len(s.Expect.AtLeast)+len(s.Expect.AtMost) == 0
 }
 
-func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
+// resetUnobserved resets the world for a run that no checker observes.
+func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 	if l.world == nil || l.torn {
 		l.world, l.torn = new(world.World), false
 	}
 	l.world.Reset(&s.Cluster, seed, nil)
+	l.world.InspectBy(nil)
+}
+
+// resetWorld resets the world and connects it to the observers, which begin must have reset.
+func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
+	l.resetUnobserved(s, seed)
 	l.world.ReadBy(l.observe)
 	l.meter.StaleReads = l.world.StaleReads()
-	if l.Blind {
-		l.world.InspectBy(nil)
-	} else {
-		l.world.InspectBy(l.judges.Inspected)
+	if !l.Blind {
+		l.world.InspectBy(l.checker.Inspected)
 	}
-	l.judges.ExpectStickiness(l.world.Sticky())
-	l.judges.ExpectQuorum(l.world.QuorumChecks())
+	l.checker.ExpectStickiness(l.world.Sticky())
+	l.checker.ExpectQuorum(l.world.QuorumChecks())
 	if p, isGuest := guest.Named(s.Cluster.Server.Protocol); isGuest {
-		l.judges.AllowAnyRaft(p.CanFollow("lease"))
+		l.checker.AllowAnyRaft(p.CanFollow("lease"))
 		if p.Threads {
-			l.judges.AllowThreads()
+			l.checker.AllowThreads()
 		}
 	}
 	if minElection, lease, known := l.world.Clocks(); known {
-		l.judges.ExpectClocks(check.Clocks{MinElection: minElection, Lease: lease})
+		l.checker.ExpectClocks(check.Clocks{MinElection: minElection, Lease: lease})
 	}
 }
 
 func (l *Lab) finish(s *scenario.Scenario, seed uint64, ending record.Ending) Result {
-	l.judges.Finish()
+	l.checker.Finish()
 	return l.result(s, seed, ending)
 }
 
@@ -144,7 +149,7 @@ func (l *Lab) leave(ending record.Ending) { l.torn = ending == record.Broken }
 // if a judge fails, that shows on what.
 func (l *Lab) observe(records []record.Record) {
 	if l.halts != 0 && records[0].Event > l.halts { // the world flushes its records as it halts
-		l.judges.ExpectNoQuorum() // heartbeats measure no time any more
+		l.checker.ExpectNoQuorum() // heartbeats measure no time any more
 	}
 	for i := range records {
 		r := &records[i]
@@ -154,7 +159,7 @@ func (l *Lab) observe(records []record.Record) {
 		if !l.Unread.Hash {
 			l.hash = l.hash.Add(r)
 		}
-		l.judges.Observe(r)
+		l.checker.Observe(r)
 		if l.fewMarks {
 			l.marks.CountSingle(r)
 		} else {

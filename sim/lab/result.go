@@ -167,8 +167,8 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Ops:       opsOf(marks),
 		Marks:     *marks,
 		Patterns:  append([]coverage.Pattern(nil), l.patterns.List()...),
-		Violation: l.judges.First(), Violations: l.judges.Violations(),
-		Excused: l.judges.Excuses(), Searched: l.judges.Searched(),
+		Violation: l.checker.First(), Violations: l.checker.Violations(),
+		Excused: l.checker.Excuses(), Searched: l.checker.Searched(),
 	}
 	r.Unavailable, r.UnavailableFrom = l.world.Unavailable()
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, l.world.Outages()), l.world.SentBytes()
@@ -177,7 +177,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	checks := check.Checks()
 	r.Checks = make([]Verdict, 0, len(checks))
 	for _, c := range checks {
-		r.Checks = append(r.Checks, Verdict{c, l.judges.Status(c), l.judges.Exercised(c)})
+		r.Checks = append(r.Checks, Verdict{c, l.checker.Status(c), l.checker.Exercised(c)})
 	}
 	r.NemesisSpent, r.Groups = l.world.NemesisSpent(), l.groupsOf(s)
 	drawn := l.world.Faults().Len() - len(s.Cluster.Faults)
@@ -187,7 +187,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Idle: s.Cluster.Nemesis != nil && drawn == 0, First: l.firstFault(),
 	}
 	r.Spared, r.NeverBegun, r.Ruined = l.world.Spared(l.faults), l.neverBegun(), l.ruined
-	r.Survivors, r.LostWrites = l.judges.Survivors()
+	r.Survivors, r.LostWrites = l.checker.Survivors()
 	if r.Violation != nil {
 		// A race shows when the held thread goes on, or a message or a sync later.
 		const later = 10 * vtime.Millisecond

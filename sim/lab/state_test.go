@@ -35,10 +35,10 @@ func TestALabLooksIntoServers(t *testing.T) {
 		if looks++; looks == 100 {
 			err = errors.New("raft: n1 in term 1: the log has a hole")
 		}
-		l.judges.Inspected(err)
+		l.checker.Inspected(err)
 	})
 	l.finish(s, 7, l.world.Run())
-	v := l.judges.First()
+	v := l.checker.First()
 	if v == nil || v.Check != check.ValidState || v.Event == 0 ||
 		!strings.Contains(v.Message, "n1 in term 1: the log has a hole") || strings.Contains(v.Message, "raft: ") {
 		t.Errorf("got %+v", v)

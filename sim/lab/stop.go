@@ -89,7 +89,7 @@ func (w *Walk) To(stop Stop) Moment {
 		result := l.finish(w.scenario, w.seed, ending)
 		at.Result, w.end = &result, &at
 	}
-	at.Violation = l.judges.First()
+	at.Violation = l.checker.First()
 	at.World = inspect.Of(l.world, &w.scenario.Cluster)
 	at.World.Scenario, at.World.Seed = w.scenario.Name, strconv.FormatUint(w.seed, 10)
 	at.World.Violation = convictionOf(at.Violation)
