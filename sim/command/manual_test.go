@@ -128,7 +128,8 @@ func TestSetUp(t *testing.T) {
 	t.Chdir("../..")
 	blocks := strings.Join(fenced(pages(t)["README.md"]), "\n")
 	for _, command := range []string{
-		"go run ./sim -scenario scenarios/default.toml -seed 42\ngo run ./sim play -lesson 1\n", "go test ./...\n",
+		"go run ./sim -scenario scenarios/default.toml -seed 42 ", "go run ./sim sweep ", "go run ./sim replay ",
+		"go test ./...\n",
 	} {
 		if !strings.Contains(blocks, command) {
 			t.Errorf("the README has no %q", command)
@@ -250,11 +251,12 @@ func TestTheMapIsWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	packages, err := filepath.Glob("internal/*/*")
-	if err != nil || len(packages) == 0 {
-		t.Fatal(packages, err)
+	top, _ := filepath.Glob("internal/*")
+	nested, _ := filepath.Glob("internal/*/*")
+	if len(top) == 0 || len(nested) == 0 {
+		t.Fatal("found no packages")
 	}
-	for _, p := range packages {
+	for _, p := range slices.Concat(top, nested) {
 		code, _ := filepath.Glob(p + "/*.go")
 		if len(code) > 0 && !strings.Contains(string(page), "]("+filepath.ToSlash(p)+"/") {
 			t.Errorf("sim/README.md does not name %s", p)

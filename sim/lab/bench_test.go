@@ -82,7 +82,6 @@ func BenchmarkSetUp(b *testing.B) {
 // runAlone runs a world without judges or marks.
 func runAlone(l *Lab, s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
-	l.world.ReadBy(nil)
 	l.leave(l.world.Run())
 }
 
