@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -40,7 +41,7 @@ func TestAMembershipChangeIsRecordedWithItsEntry(t *testing.T) {
 
 	refused := record.Record{
 		Kind: record.ChangeAsked, Server: 1, Membership: learner, Number: uint64(raft.NotLeader),
-		Text: raft.NotLeader.String(),
+		Text: stored.NotLeader,
 	}
 	asked := configuration(1, learner)
 	entry := record.Record{Kind: record.Appended, Server: 1, Term: 1}
@@ -50,7 +51,7 @@ func TestAMembershipChangeIsRecordedWithItsEntry(t *testing.T) {
 	}
 	pending := record.Record{
 		Kind: record.ChangeAsked, Server: 1, Term: 1, Membership: ofThree,
-		Number: uint64(raft.ChangePending), Text: raft.ChangePending.String(),
+		Number: uint64(raft.ChangePending), Text: stored.ChangePending,
 	}
 	for i, want := range []record.Record{refused, entry, taken, pending} {
 		if len(told) != 4 || told[i] != want {

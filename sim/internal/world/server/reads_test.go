@@ -6,6 +6,7 @@ import (
 
 	"raftkv/kv"
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -204,7 +205,7 @@ func TestARequestToHandOverIsRecorded(t *testing.T) {
 		want record.Record
 	}{
 		{2, record.Record{Success: true}},
-		{1, record.Record{Number: uint64(raft.NoSuccessor), Text: raft.NoSuccessor.String()}},
+		{1, record.Record{Number: uint64(raft.NoSuccessor), Text: stored.NoSuccessor}},
 	} {
 		r.server.TransferLeadership(test.to)
 		r.carryOut()
