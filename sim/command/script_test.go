@@ -28,8 +28,8 @@
 //		work directory, the repository, the source fingerprint, the Go version, and the platform are
 //		always replaced with placeholders.
 //
-// FILE can be stdout or stderr. The conditions [deep] and [repository] report whether RAFTKV_DEEP is
-// set and whether the source is in a Git repository.
+// FILE can be stdout or stderr. The conditions [deep], [update], and [repository] report whether
+// RAFTKV_DEEP is set, whether -update is set, and whether the source is in a Git repository.
 //
 // A script asserts only what a change of wording leaves alone: exit codes, status words, check names,
 // JSON fields, files, commands to paste, and the user's own data. Sentences go to the golden file,
@@ -56,6 +56,7 @@ import (
 	_ "raftkv/sim/guest/multipaxos" // as in sim
 	_ "raftkv/sim/guest/wasm"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // TestMain is the command sim in processes that are called so, and tests it in others.
@@ -80,6 +81,8 @@ func TestCommand(t *testing.T) {
 			switch name {
 			case "deep":
 				return deeptest.Deep, nil
+			case "update":
+				return golden.Update(), nil
 			case "repository":
 				_, missing := os.Stat(filepath.Join(root, ".git")) // as in an archive of the sources
 				return missing == nil, nil
