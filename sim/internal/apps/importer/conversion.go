@@ -34,11 +34,12 @@ type conversion struct {
 	refusals  []toml.Mistake
 }
 
-// value is a setting that counts, or its default.
+// A value is a setting that the conversion uses, or its default.
 type value struct {
-	means  any    // of the kind that was asked for
-	origin string // what it is, and where it stands
-	entry  *entry // nil for a default
+	means   any    // the parsed value, of the requested kind
+	subject string // what an error message is about: usually the key and the value
+	origin  string // the subject and its position, for comments
+	entry   *entry // nil for a default
 }
 
 func (v *value) number() int64        { return v.means.(int64) }
@@ -136,7 +137,8 @@ func (c *conversion) find(names string) (best *entry) {
 func (c *conversion) get(names string, k kind, preset string) value {
 	name, _, _ := strings.Cut(names, " ")
 	v := value{entry: c.find(names), means: k.read(preset)}
-	v.origin = name + ": " + preset + ", the default of " + c.label()
+	v.subject = name + ": " + preset
+	v.origin = v.subject + ", the default of " + c.label()
 	if v.entry == nil {
 		return v
 	}
@@ -161,15 +163,23 @@ func (c *conversion) mention(name, does string) {
 
 // origin says what an entry is, and where it stands.
 func (c *conversion) origin(e *entry) string {
-	return e.key + ": " + text.Beginning(text.Line(e.value), 40) + ", " + c.at(e)
+	return e.subject() + ", " + c.at(e)
 }
+
+// subject returns the key and the shortened value of e.
+func (e *entry) subject() string { return e.key + ": " + text.Beginning(text.Line(e.value), 40) }
 
 // origins says where a value comes from that is made of several settings, as far as they are set.
 func (c *conversion) origins(first value, others ...value) string {
 	said, mark := first.origin, ", with "
+	cited := []*entry{first.entry}
 	for _, v := range others {
-		if v.entry != nil && !strings.Contains(said+",", c.at(v.entry)+",") {
+		sameLine := func(e *entry) bool {
+			return e != nil && e.file == v.entry.file && e.line == v.entry.line
+		}
+		if v.entry != nil && !slices.ContainsFunc(cited, sameLine) {
 			said, mark = said+mark+c.at(v.entry), ", "
+			cited = append(cited, v.entry)
 		}
 	}
 	return said
@@ -177,8 +187,8 @@ func (c *conversion) origins(first value, others ...value) string {
 
 // read returns the value of an entry. A wrong one is refused, and is the default.
 func (c *conversion) read(e *entry, k kind, preset any) value {
-	v := value{entry: e, means: preset, origin: c.origin(e)}
-	if e.apart && k.want == yesNo.want {
+	v := value{entry: e, means: preset, subject: e.subject(), origin: c.origin(e)}
+	if _, isSwitch := preset.(bool); isSwitch && e.apart {
 		v.means, v.origin = true, e.key+", "+c.at(e)
 	} else if means := k.read(e.value); means != nil {
 		v.means = means
@@ -217,8 +227,7 @@ func (c *conversion) refuse(v value, why string) {
 	if v.entry != nil {
 		where = fmt.Sprintf("%s:%d", text.Line(c.files[v.entry.file].Name), v.entry.line)
 	}
-	said, _, _ := strings.Cut(v.origin, ", ")
-	c.refusals = append(c.refusals, toml.Mistake{Source: where, Text: said + ", " + why})
+	c.refusals = append(c.refusals, toml.Mistake{Source: where, Text: v.subject + ", " + why})
 }
 
 // set writes down a value of [raft], and where it came from.

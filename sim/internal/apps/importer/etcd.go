@@ -12,7 +12,7 @@ func etcd(c *conversion) {
 		only := *found // what is deleted is cleared
 		c.entries = slices.DeleteFunc(c.entries, func(e entry) bool { return e.place != inFile })
 		if c.find("data-dir initial-cluster heartbeat-interval election-timeout") == nil {
-			v := value{origin: "config-file: " + only.value, entry: &only}
+			v := value{subject: "config-file: " + only.value, entry: &only}
 			c.refuse(v, "want that file too: etcd reads no other settings then")
 		}
 	}

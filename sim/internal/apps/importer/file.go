@@ -1,11 +1,13 @@
 package importer
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"path"
 	"regexp"
 	"slices"
+	"sort"
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
@@ -34,11 +36,11 @@ func (c *Cluster) Blame(scenario string, err error) error {
 	if !errors.As(err, &wrong) {
 		return err
 	}
-	lines := strings.Split(string(c.Scenario(nil)), "\n")
+	settings := c.settings(nil)
 	for i, m := range wrong.Mistakes {
-		if m.Source == scenario && 0 < m.Line && m.Line <= len(lines) {
+		if m.Source == scenario && m.Line > 0 {
 			said := m.Text
-			if _, origin, ok := strings.Cut(lines[m.Line-1], "  # "); ok {
+			if origin := commentAt(settings, m.Line); origin != "" {
 				said = origin + ", is " + said
 			}
 			wrong.Mistakes[i] = toml.Mistake{Source: text.Line(c.files[0].Name), Text: said}
@@ -47,8 +49,23 @@ func (c *Cluster) Blame(scenario string, err error) error {
 	return wrong
 }
 
+// commentAt returns the Comment of the setting that [toml.Explained] writes on the given line, or
+// "" if that line has no setting.
+func commentAt(settings []toml.Setting, line int) string {
+	i, found := sort.Find(len(settings), func(i int) int {
+		return line - bytes.Count(toml.Explained(settings[:i+1]), []byte("\n"))
+	})
+	if !found {
+		return ""
+	}
+	return settings[i].Comment
+}
+
 // Scenario returns the scenario as a file, with where each value came from.
-func (c *Cluster) Scenario(set []toml.Assignment) []byte {
+func (c *Cluster) Scenario(set []toml.Assignment) []byte { return toml.Explained(c.settings(set)) }
+
+// settings returns the settings of the scenario, with the assignments applied.
+func (c *Cluster) settings(set []toml.Assignment) []toml.Setting {
 	all := append([]toml.Setting{c.servers, {Key: "num_clients", Value: "10"}}, c.raft...)
 	for _, one := range around {
 		all = append(all, toml.Setting{Table: one[0], Key: one[1], Value: one[2], Comment: one[3]})
@@ -57,7 +74,7 @@ func (c *Cluster) Scenario(set []toml.Assignment) []byte {
 	for _, a := range set {
 		all = assign(all, a)
 	}
-	return toml.Explained(all)
+	return all
 }
 
 // assign replaces a value, or a whole table. A new key goes into its table, or to the top.
@@ -200,20 +217,22 @@ func (c *Cluster) misspelt(e *entry) string {
 	return ""
 }
 
-// next is what to do with a scenario. The last line is for those with a study.
+// next lists the commands to run on a scenario.
 const next = `  SIM -view FILE     one run, in a browser
   SIM rehearse FILE  what if one more server fails?
   SIM downtime FILE  how many minutes a year is that?
-  SIM study FILE     what do other election timeouts save?
 `
+
+// nextStudy follows next if the scenario has a study.
+const nextStudy = "  SIM study FILE     what do other election timeouts save?\n"
 
 // Next returns the commands to go on with once the scenario is in a file.
 func (c *Cluster) Next(program, file string) string {
-	lines := strings.NewReplacer("SIM", program, "FILE", file).Replace(next)
-	if c.study() == nil {
-		lines = lines[:strings.LastIndexByte(lines[:len(lines)-1], '\n')+1]
+	lines := next
+	if c.study() != nil {
+		lines += nextStudy
 	}
-	return lines
+	return strings.NewReplacer("SIM", program, "FILE", file).Replace(lines)
 }
 
 // File returns the scenario with notes above it, and what to do next below.

@@ -31,7 +31,7 @@ func consul(c *conversion) {
 
 // refuseClient is for agents, which run Raft only as servers.
 func (c *conversion) refuseClient() {
-	c.refuse(value{origin: "this is a client"}, "want the files of a server: clients run no Raft")
+	c.refuse(value{subject: "this is a client"}, "want the files of a server: clients run no Raft")
 }
 
 func nomad(c *conversion) {
@@ -52,7 +52,7 @@ func nomad(c *conversion) {
 func vault(c *conversion) {
 	storage := c.says(`(?:^|[{,])\s*"?storage"?(?: +| *: *\{\s*)"(\w+)`)
 	if storage != nil && c.says(`storage"?[ :{]+"?raft`) == nil {
-		v := value{origin: "storage: " + storage[1]}
+		v := value{subject: "storage: " + storage[1]}
 		c.refuse(v, "want raft: Vault runs no Raft with others")
 	}
 	c.multiplied(c.get("performance_multiplier", whole(1, most), "5"))

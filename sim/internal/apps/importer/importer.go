@@ -109,7 +109,7 @@ func Read(files []File, system, version string) (*Cluster, error) {
 		}
 		data := withoutComments(text.OfFile(file.Data))
 		if line := unclosed(data); line > 0 {
-			c.refuse(value{entry: &entry{file: i, line: line}, origin: "{"},
+			c.refuse(value{entry: &entry{file: i, line: line}, subject: "{"},
 				"want the } that closes it: is the file whole?")
 		}
 		for _, e := range entriesOf(data) {

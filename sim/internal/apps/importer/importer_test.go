@@ -1,9 +1,17 @@
 package importer
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/text"
 )
 
 // notations are ways to write the same two settings, and what else stands there.
@@ -69,49 +77,102 @@ const flags = `data-dir wal-dir max-snapshots max-wals name initial-election-tic
 // TestMisspelt: what etcd does not know is told, and nothing else is.
 func TestMisspelt(t *testing.T) {
 	file := strings.Join(strings.Fields(flags), ": 1\n") + ": 1\n"
-	for wrong, meant := range map[string]string{
-		"": "", "heartbeat_interval": "heartbeat-interval", "electionTimeout": "election-timeout",
-		"election-timout": "election-timeout", "initial-clusters": "initial-cluster",
+	for _, test := range []struct{ wrong, meant string }{
+		{"", ""}, {"heartbeat_interval", "heartbeat-interval"}, {"electionTimeout", "election-timeout"},
+		{"election-timout", "election-timeout"}, {"initial-clusters", "initial-cluster"},
 	} {
-		c, err := Read([]File{{"etcd.yaml", []byte(file + wrong + ": 7\nelection-timeout: 1000")}}, "", "")
+		c, err := Read([]File{{"etcd.yaml", []byte(file + test.wrong + ": 7\nelection-timeout: 1000")}}, "", "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		notes := c.Notes(nil)
-		if told := strings.Contains(notes, "did you mean "+meant); told != (wrong != "") {
-			t.Errorf("%q: %s", wrong, notes)
+		// One of the flags has no counterpart in scenarios, which is always remarked on.
+		remarks := slices.DeleteFunc(c.remarks(), func(remark string) bool {
+			return mentions(remark, "initial-election-tick-advance")
+		})
+		switch {
+		case test.wrong == "" && len(remarks) == 0:
+		case test.wrong != "" && len(remarks) == 1 && mentions(remarks[0], test.wrong+" "+test.meant) &&
+			containsWrapped(c.Notes(nil), remarks[0]):
+			golden.Printf(t, "%s\n\t%s", test.wrong, remarks[0])
+		default:
+			t.Errorf("%+v: got the remarks %q", test, remarks)
 		}
 	}
 }
 
-// TestRefused: a system that would not start is told of, with the line.
+// token matches a key, a value, a path, or a number, without the punctuation around it.
+var token = regexp.MustCompile(`[\w/${}]+(?:[-.][\w/]+)*`)
+
+// mentions reports whether message contains each of the space-separated tokens in data.
+func mentions(message, data string) bool {
+	tokens := token.FindAllString(message, -1)
+	return !slices.ContainsFunc(strings.Fields(data), func(s string) bool { return !slices.Contains(tokens, s) })
+}
+
+// containsWrapped reports whether s contains part, however its lines are wrapped.
+func containsWrapped(s, part string) bool {
+	return strings.Contains(strings.Join(strings.Fields(s), " "), strings.Join(strings.Fields(part), " "))
+}
+
+// mustRead imports a single file named f.
+func mustRead(t *testing.T, system, file string) *Cluster {
+	t.Helper()
+	c, err := Read([]File{{"f", []byte(file)}}, system, "")
+	if err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	return c
+}
+
+// TestRefused checks that a configuration with which the system would not start is rejected, and that the error has
+// the position, the setting, and the limits.
 func TestRefused(t *testing.T) {
-	for _, test := range []struct{ system, file, want string }{
-		{"etcd", "heartbeat-interval: 300\nelection-timeout: 1000", "f:2: election-timeout: 1000, want five heart"},
-		{"etcd", "heartbeat-interval: 300", "f: election-timeout: 1000, want five heartbeats of 300ms"},
-		{"etcd", "election-timeout: 60000", "at most 50s"},
-		{"etcd", "\nheartbeat-interval: 100ms", "f:2: heartbeat-interval: 100ms, want a whole number of milli"},
-		{"etcd", "--pre-vote=maybe", "want true or false"},
-		{"etcd", "--heartbeat-interval=${BEAT}", "heartbeat-interval: ${BEAT}, want"},
-		{"etcd", "heartbeat-interval: {{ beat }}", "heartbeat-interval: {{ beat }}, want"},
-		{"etcd", "EnvironmentFile=-/etc/beats\nx --heartbeat-interval=$BEAT", "that sets it too: /etc/beats"},
-		{"etcd", "\n--config-file /a.yaml --name a", "f:2: config-file: /a.yaml, want that file too"},
-		{"", "storage \"consul\" { path = \"a\" }", "storage: consul, want raft"},
-		{"", `{"storage": {"file": {}}, "api_addr": "vault"}`, "storage: file, want raft"},
-		{"", "log.dirs=/kafka\nzookeeper.connect=a:1", "f:2: zookeeper.connect, want process.roles"},
-		{"", "node_name = \"a\"\nserver = false", "want the files of a server"},
-		{"nomad", "client {\n  server_join { retry_join = [\"a\"] }\n}", "want the files of a server"},
-		{"consul", "node_name = \"}\"\nperformance {\n  raft_mult", "f:2: {, want the } that closes it"},
-		{"consul", "raft_multiplier = 0", "want a whole number from 1 to 10"},
-		{"vault", "performance_multiplier = 0", "want a whole number, 1 or more"},
-		{"rqlite", "-raft-election-timeout=500ms", "rqlite does not start"},
-		{"tikv", "raft-heartbeat-ticks = 10", "TiKV does not start"},
-		{"tikv", "raft-max-inflight-msgs = 16385", "want a whole number from 1 to 16384"},
-		{"tikv", "raft-base-tick-interval = 5", "want a time with its unit"},
+	for _, test := range []struct{ system, file, source, data string }{
+		{"etcd", "heartbeat-interval: 300\nelection-timeout: 1000", "f:2", "election-timeout 1000 300ms"},
+		{"etcd", "heartbeat-interval: 300", "f", "election-timeout 1000 300ms"},
+		{"etcd", "election-timeout: 60000", "f:1", "election-timeout 60000 50s"},
+		{"etcd", "\nheartbeat-interval: 100ms", "f:2", "heartbeat-interval 100ms"},
+		{"etcd", "heartbeat-interval: '100, 200'", "f:1", "heartbeat-interval 100 200"},
+		{"etcd", "--pre-vote=maybe", "f:1", "pre-vote maybe true false"},
+		{"etcd", "--heartbeat-interval=${BEAT}", "f:1", "heartbeat-interval ${BEAT}"},
+		{"etcd", "heartbeat-interval: {{ beat }}", "f:1", "heartbeat-interval {{ beat }}"},
+		{"etcd", "EnvironmentFile=-/etc/beats\nx --heartbeat-interval=$BEAT", "f:2", "$BEAT /etc/beats"},
+		{"etcd", "\n--config-file /a.yaml --name a", "f:2", "config-file /a.yaml"},
+		{"", "storage \"consul\" { path = \"a\" }", "f", "storage consul"},
+		{"", `{"storage": {"file": {}}, "api_addr": "vault"}`, "f", "storage file"},
+		{"", "log.dirs=/kafka\nzookeeper.connect=a:1", "f:2", "zookeeper.connect process.roles"},
+		{"", "node_name = \"a\"\nserver = false", "f", ""},
+		{"nomad", "client {\n  server_join { retry_join = [\"a\"] }\n}", "f", ""},
+		{"consul", "node_name = \"}\"\nperformance {\n  raft_mult", "f:2", "{ }"},
+		{"consul", "raft_multiplier = 0", "f:1", "raft_multiplier 0 1 10"},
+		{"vault", "performance_multiplier = 0", "f:1", "performance_multiplier 0 1"},
+		{"rqlite", "-raft-election-timeout=500ms", "f:1", "raft-election-timeout 500ms raft-heartbeat-timeout"},
+		{"tikv", "raft-heartbeat-ticks = 10", "f", "raft-election-timeout-ticks 10 raft-heartbeat-ticks"},
+		{"tikv", "raft-max-inflight-msgs = 16385", "f:1", "raft-max-inflight-msgs 16385 1 16384"},
+		{"tikv", "raft-base-tick-interval = 5", "f:1", "raft-base-tick-interval 5"},
 	} {
 		_, err := Read([]File{{"f", []byte(test.file)}}, test.system, "")
-		if err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: %v, want %s", test.file, err, test.want)
+		var got *toml.Error
+		if !errors.As(err, &got) || len(got.Mistakes) != 1 || got.Mistakes[0].Source != test.source ||
+			!mentions(got.Mistakes[0].Text, test.data) {
+			t.Errorf("%q: got %v, want one error at %s that mentions %s", test.file, err, test.source, test.data)
+		}
+		golden.Error(t, fmt.Sprintf("%q", test.file), err)
+	}
+}
+
+// TestBlame checks that an error in the generated scenario names the imported setting on that line, if there is one.
+func TestBlame(t *testing.T) {
+	c := mustRead(t, "etcd", "initial-cluster: a=http://a,b=http://b,c=http://c\nheartbeat-interval: 70")
+	for i, line := range strings.Split(string(c.Scenario(nil)), "\n") {
+		mistakes := []toml.Mistake{{Source: "etcd.toml", Line: i + 1, Text: "invalid"}}
+		err := c.Blame("etcd.toml", &toml.Error{Mistakes: mistakes})
+		isHeartbeat := strings.HasPrefix(line, "heartbeat = ")
+		if mistakes[0].Source != "f" || mentions(err.Error(), "heartbeat-interval 70 2") != isHeartbeat {
+			t.Errorf("%q: got %v", line, err)
+		}
+		if isHeartbeat {
+			golden.Error(t, line, err)
 		}
 	}
 }
@@ -172,7 +233,7 @@ func TestMembers(t *testing.T) {
 			t.Errorf("%s: %v", test.file, err)
 			continue
 		}
-		asks := strings.Contains(c.Notes(nil), "-set num_nodes="+test.servers+" ")
+		asks := slices.Contains(strings.Fields(c.Notes(nil)), "num_nodes="+test.servers)
 		if c.servers.Value != test.servers || asks != test.asks {
 			t.Errorf("%s servers, asks: %v, want %s, %v in\n%s", c.servers.Value, asks, test.servers, test.asks,
 				test.file)
@@ -180,32 +241,64 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestTold: a line names all settings that it is made of, and what does not count is told.
-func TestTold(t *testing.T) {
-	for _, test := range []struct{ system, file, want string }{
-		{"etcd", "heartbeat-interval: 200\nelection-timeout: 2000", "# election-timeout: 2000, line 2, with line 1\n"},
+// TestOrigins checks imported values, and that the comment on each cites the setting and every line that contributes.
+func TestOrigins(t *testing.T) {
+	number := regexp.MustCompile(`\d+`)
+	for _, test := range []struct {
+		system, file string
+		key, value   string // in [raft]
+		from         string // the imported setting
+		numbers      string // its value and the line numbers, in any order
+	}{
+		{"etcd", "heartbeat-interval: 200\nelection-timeout: 2000",
+			"election_timeout", `"1.8s..3.8s"`, "election-timeout", "2000 2 1"},
+		{"etcd", "--heartbeat-interval=200 --election-timeout=2000",
+			"election_timeout", `"1.8s..3.8s"`, "election-timeout", "2000 1"},
 		{"tikv", "raft-base-tick-interval = \"2s\"\nraft-max-election-timeout-ticks = 15",
-			"# raft-election-timeout-ticks: 10, the default of TiKV, with line 2, line 1\n"},
+			"election_timeout", `"18s..28s"`, "raft-election-timeout-ticks", "10 2 1"},
 		{"etcd", "WAIT=2000\nBEAT=9\netcd --election-timeout=$WAIT --initial-cluster \\\"a=b\\\"",
-			"# election-timeout: 2000, line 1\n"},
-		{"tikv", "raft-max-inflight-msgs = 16384", "inflight_max = 10000 "},
-		{"etcd", "A:\n  ETCD_ELECTION_TIMEOUT=5000\nB:\n  ETCD_ELECTION_TIMEOUT=1000",
-			"ETCD_ELECTION_TIMEOUT: 5000, line 2, but 1000 in line 4"},
-		{"etcd", "ETCD_MAX_REQUEST_BYTES=1", "nothing like ETCD_MAX_REQUEST_BYTES"},
-		{"tikv", "raftstore.hibernate-regions: false", "nothing like raftstore.hibernate-regions"},
-		{"etcd", "ETCD_UNSAFE_NO_FSYNC=true", "ETCD_UNSAFE_NO_FSYNC: true, line 1: a power loss"},
-		{"etcd", "etcd --force-new-cluster", "force-new-cluster, line 1: whenever this member starts"},
-		{"consul", `{"dns_config":{"allow_stale":true}}`, "allow_stale: true, line 1: any server answers"},
-		{"kafka", "controller.quorum.fetch.timeout.ms=500", `heartbeat = "250ms" `},
-		{"kafka", "controller.quorum.fetch.timeout.ms=501", `heartbeat = "500ms" `},
-		{"etcd", "pre-vote: no", "pre_vote = false "},
+			"election_timeout", `"1.9s..3.9s"`, "election-timeout", "2000 1"},
+		{"tikv", "raft-max-inflight-msgs = 16384", "inflight_max", "10000", "raft-max-inflight-msgs", "16384 1"},
+		{"kafka", "controller.quorum.fetch.timeout.ms=500", "heartbeat", `"250ms"`, "", ""},
+		{"kafka", "controller.quorum.fetch.timeout.ms=501", "heartbeat", `"500ms"`, "", ""},
+		{"etcd", "pre-vote: no", "pre_vote", "false", "pre-vote", "1"},
 	} {
-		c, err := Read([]File{{"f", []byte(test.file)}}, test.system, "")
-		if err != nil {
-			t.Errorf("%s: %v", test.file, err)
-		} else if file := string(c.File(c.Notes(nil), "", nil)); !strings.Contains(file, test.want) {
-			t.Errorf("want %s in\n%s", test.want, file)
+		c := mustRead(t, test.system, test.file)
+		s := c.raft[slices.IndexFunc(c.raft, func(s toml.Setting) bool { return s.Key == test.key })]
+		got, want := number.FindAllString(s.Comment, -1), strings.Fields(test.numbers)
+		slices.Sort(got)
+		slices.Sort(want)
+		if s.Value != test.value || !mentions(s.Comment, test.from) || !slices.Equal(got, want) {
+			t.Errorf("got %+v, want %+v", s, test)
 		}
+		s.Table = ""
+		line := toml.Explained([]toml.Setting{s})
+		if file := c.File(c.Notes(nil), "", nil); !bytes.Contains(file, line) {
+			t.Errorf("want %sin\n%s", line, file)
+		}
+		golden.Printf(t, "%q\n\t%s", test.file, line)
+	}
+}
+
+// TestRemarks checks that the notes mention settings that conflict or that the scenario omits.
+func TestRemarks(t *testing.T) {
+	for _, test := range []struct{ system, file, data string }{
+		{"etcd", "A:\n  ETCD_ELECTION_TIMEOUT=5000\nB:\n  ETCD_ELECTION_TIMEOUT=1000",
+			"ETCD_ELECTION_TIMEOUT 5000 2 1000 4"},
+		{"etcd", "ETCD_MAX_REQUEST_BYTES=1", "ETCD_MAX_REQUEST_BYTES"},
+		{"tikv", "raftstore.hibernate-regions: false", "raftstore.hibernate-regions"},
+		{"etcd", "ETCD_UNSAFE_NO_FSYNC=true", "ETCD_UNSAFE_NO_FSYNC true 1 storage.lie_sync"},
+		{"etcd", "etcd --force-new-cluster", "force-new-cluster 1 lost-majority"},
+		{"consul", `{"dns_config":{"allow_stale":true}}`, "allow_stale true 1 raft.reads"},
+	} {
+		c := mustRead(t, test.system, test.file)
+		remarks := c.remarks()
+		i := slices.IndexFunc(remarks, func(remark string) bool { return mentions(remark, test.data) })
+		if i < 0 || !containsWrapped(c.Notes(nil), remarks[i]) {
+			t.Errorf("%q: want a remark that mentions %s in\n%s", test.file, test.data, c.Notes(nil))
+			continue
+		}
+		golden.Printf(t, "%q\n\t%s", test.file, remarks[i])
 	}
 }
 
@@ -283,20 +376,25 @@ func TestOwnTimeouts(t *testing.T) {
 // TestFirstLines: they say where MongoDB does something else than the scenario when its leader crashes.
 func TestFirstLines(t *testing.T) {
 	const arbiter = `{host: "x", arbiterOnly: true}`
-	for others, want := range map[string]string{
-		`{host: "b", priority: 0}, {host: "c", priority: 0}`: "until it is back, as no other member may lead. Runs",
-		`{host: "b"}, ` + arbiter:                            "for 1 s on average. That holds for w: 1 only",
-		`{host: "b"}, {host: "c"}, {host: "d"}, ` + arbiter:  "for 1 s on average. Assumed",
-		`{host: "b"}, {host: "c", priority: 0}`:              "for 1 s on average. Assumed",
+	for _, test := range []struct {
+		others  string
+		onlyOne bool // no other member may lead, so there is no mean outage
+		caveat  bool
+	}{
+		{`{host: "b", priority: 0}, {host: "c", priority: 0}`, true, true},
+		{`{host: "b"}, ` + arbiter, false, true},
+		{`{host: "b"}, {host: "c"}, {host: "d"}, ` + arbiter, false, false},
+		{`{host: "b"}, {host: "c", priority: 0}`, false, false},
 	} {
-		c, err := Read([]File{{"f", []byte(`{host: "a"}, ` + others)}}, "mongodb", "")
-		if err != nil {
-			t.Fatal(err)
-		}
+		file := `{host: "a"}, ` + test.others
+		c := mustRead(t, "mongodb", file)
 		c.Outage = second
-		if notes := strings.Join(strings.Fields(c.Notes(nil)), " "); !strings.Contains(notes, want) {
-			t.Errorf("want %q of %s in: %s", want, others, notes)
+		summary, _, _ := strings.Cut(c.Notes(nil), "\n\n")
+		if c.onlyOne != test.onlyOne || (c.caveat != "") != test.caveat || !containsWrapped(summary, c.caveat) ||
+			containsWrapped(summary, text.Span(int64(c.Outage))) == test.onlyOne {
+			t.Errorf("%+v: got onlyOne = %v and\n%s", test, c.onlyOne, summary)
 		}
+		golden.Printf(t, "%s\n\t%s", file, strings.ReplaceAll(summary, "\n", "\n\t"))
 	}
 }
 

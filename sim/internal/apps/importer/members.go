@@ -86,7 +86,8 @@ func (c *conversion) preferences(members []map[string]*entry) {
 	order = slices.Compact(order)
 	votes := func(m map[string]*entry) bool { return m["votes"] == nil || m["votes"].value != "0" }
 	if !slices.ContainsFunc(members, votes) {
-		c.refuse(value{entry: members[0]["votes"], origin: "votes: 0"}, "want a member with a vote")
+		e := members[0]["votes"]
+		c.refuse(value{entry: e, subject: e.subject()}, "want a member with a vote")
 	}
 	var voters, arbiters, passive int
 	for i, m := range members {

@@ -12,7 +12,7 @@ import (
 func kafka(c *conversion) {
 	zoo := c.find("zookeeper.connect")
 	if zoo != nil && c.find("process.roles controller.quorum.voters") == nil {
-		v := value{entry: zoo, origin: zoo.key}
+		v := value{entry: zoo, subject: zoo.key}
 		c.refuse(v, "want process.roles: with ZooKeeper, Kafka runs no Raft")
 	}
 	fetch := c.get("controller.quorum.fetch.timeout.ms", millis, "2000")

@@ -1,3 +1,0 @@
-package importer
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
