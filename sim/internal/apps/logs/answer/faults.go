@@ -62,7 +62,7 @@ func (f *finder) crashes() (all []Fault) {
 // stopped returns the end of a process that says why: it was told to, by a signal, or gives up.
 func stopped(e *cluster.Event) Fault {
 	f := Fault{What: Crash, Server: e.Server, From: e.At, Told: true}
-	if strings.Contains(e.Text, " ") && !strings.Contains(e.Text, "signal") {
+	if e.GaveUp() {
 		f.Told, f.Reason = false, e.Text
 	}
 	return f

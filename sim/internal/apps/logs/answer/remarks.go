@@ -212,7 +212,7 @@ func (t *teller) remark(r *Remark) string {
 		text = fmt.Sprintf(text, t.name(r.Peer))
 	case ofPeer:
 		text = fmt.Sprintf(text, "another server")
-	case strings.Contains(text, "%s"):
+	case r.Kind == lines.SlowDisk, r.Kind == lines.LateHeartbeat, r.Kind == lines.SlowRequest:
 		text = fmt.Sprintf(text, span(r.Longest))
 	}
 	switch {

@@ -15,12 +15,9 @@ import (
 // clocks were set right.
 func (a *Answer) Sources(c *cluster.Cluster) (all []string) {
 	t := a.teller(c)
-	var missing raft.ServerSet
 	for i := range c.Servers {
 		if s := &c.Servers[i]; s.Logged {
 			all = append(all, t.clockOf(s)...)
-		} else if id := raft.ServerID(i + 1); !a.elsewhere(id) && !c.MayHaveLog(id) {
-			missing = missing.With(id)
 		}
 	}
 	if !c.Anew.IsZero() {
@@ -35,10 +32,21 @@ func (a *Answer) Sources(c *cluster.Cluster) (all []string) {
 		all = append(all, "messages arrive before they are sent, however the clocks are set: so "+
 			"none is set right, and the order of what happened at two servers is not sure")
 	}
-	if missing != 0 {
+	if missing := a.missingLogs(c); missing != 0 {
 		all = append(all, "the log of "+t.names(missing)+" is not here")
 	}
 	return all
+}
+
+// missingLogs returns the servers of the cluster whose logs were not given.
+func (a *Answer) missingLogs(c *cluster.Cluster) (missing raft.ServerSet) {
+	for i := range c.Servers {
+		id := raft.ServerID(i + 1)
+		if !c.Servers[i].Logged && !a.elsewhere(id) && !c.MayHaveLog(id) {
+			missing = missing.With(id)
+		}
+	}
+	return missing
 }
 
 // elsewhere reports whether a server is of another cluster.

@@ -3,13 +3,17 @@ package cases
 import (
 	"encoding/json"
 	"math"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"raftkv/sim/internal/apps/logs/answer"
+	"raftkv/sim/internal/apps/logs/lines"
 	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
 
@@ -64,13 +68,14 @@ func TestAdviceIsWhatStudiesShow(t *testing.T) {
 	for _, test := range []struct {
 		story   int
 		id      string // of a server
-		setting string
+		setting string // a flag or setting that the advice names
+		varies  string // the scenario key that it corresponds to
 		price   bool
 		next    float64 // when the next leader was elected
 	}{
-		{0, "a1b2c3d4e5f60718", "--pre-vote=true", false, 1.2},
-		{0, "10.0.0.1:9901", "pre-vote", false, 1.2},
-		{2, "10.0.0.1:8300", "raft_multiplier = 1", true, 7},
+		{0, "a1b2c3d4e5f60718", "--pre-vote=true", "raft.pre_vote", false, 1.2},
+		{0, "10.0.0.1:9901", "PreVoteDisabled", "raft.pre_vote", false, 1.2},
+		{2, "10.0.0.1:8300", "raft_multiplier = 1", "raft.election_timeout", true, 7},
 	} {
 		t.Run(test.setting, func(t *testing.T) {
 			t.Parallel()
@@ -84,9 +89,11 @@ func TestAdviceIsWhatStudiesShow(t *testing.T) {
 				t.Fatal(err)
 			}
 			advice := c.Advise()
-			if advice == nil || !strings.HasPrefix(advice.Setting, test.setting) || (advice.Price != "") != test.price {
+			if advice == nil || !strings.Contains(advice.Setting, test.setting) || (advice.Price != "") != test.price ||
+				!strings.Contains(advice.study, " -vary "+test.varies+"=") {
 				t.Fatalf("%+v", advice)
 			}
+			golden.Printf(t, "%v", advice)
 			words, means := strings.Fields(advice.Study("case.toml")), []time.Duration(nil)
 			const close = 10 * time.Microsecond // reports are rounded
 			for _, mean := range studied(t, written(t, c), words) {
@@ -132,35 +139,45 @@ func TestNoAdvice(t *testing.T) {
 			if helps := advice != nil && advice.Setting != ""; helps != test.helps {
 				t.Fatalf("%+v", advice)
 			}
-			if test.helps && !strings.HasPrefix(advice.String(), "for the loss at 12:00:00.000: --pre-vote=true") {
-				t.Errorf("%v", advice)
+			if !test.helps {
+				return
 			}
+			got := advice.String()
+			if !strings.Contains(got, "12:00:00.000") || !strings.Contains(got, "--pre-vote=true") {
+				t.Errorf("got %q, want the time of the loss and the flag", got)
+			}
+			golden.Printf(t, "%s", got)
 		})
 	}
 }
 
 // TestAskFirst: how to have pre-vote goes by the program, and by its version.
 func TestAskFirst(t *testing.T) {
+	flagOrVersion := regexp.MustCompile(`--pre-vote=\w+|\d+(\.\d+)+`)
 	for _, test := range []struct {
 		settings settings
-		want     string
+		want     []string // the flags and versions in the advice, sorted
 	}{
-		{settings{program: etcd}, "--pre-vote=true, which etcd has from 3.4 on"},
-		{settings{program: etcd, version: "3.3.25"}, "an upgrade to etcd 3.4 or later"},
-		{settings{program: etcd, version: "3.4.23"}, "--pre-vote=true"},
-		{settings{program: etcd, version: "3.6.1"}, "--pre-vote=false is set: take it away"},
-		{settings{program: consul}, "pre-vote, which Consul has from 1.21 on"},
+		{settings{program: etcd}, []string{"--pre-vote=true", "3.4"}},
+		{settings{program: etcd, version: "3.3.25"}, []string{"--pre-vote=true", "3.3.25", "3.4"}},
+		{settings{program: etcd, version: "3.4.23"}, []string{"--pre-vote=true"}},
+		{settings{program: etcd, version: "3.6.1"}, []string{"--pre-vote=false"}},
+		{settings{program: consul}, []string{"1.21"}},
 	} {
-		if got := test.settings.askFirst(); !strings.HasPrefix(got, test.want) {
-			t.Errorf("%+v: %q, want %q", test.settings, got, test.want)
+		advice := test.settings.askFirst()
+		got := flagOrVersion.FindAllString(advice, -1)
+		slices.Sort(got)
+		if !slices.Equal(slices.Compact(got), test.want) {
+			t.Errorf("%+v: got %q, want it to name %q", test.settings, advice, test.want)
 		}
+		golden.Printf(t, "%s, version %q\n\t%s", programs[test.settings.program].name, test.settings.version, advice)
 	}
 }
 
 // TestSwarmHasNoPreVote: a program is not told to set what it does not have.
 func TestSwarmHasNoPreVote(t *testing.T) {
 	c, a := stories[0].read()
-	c.Program = programs[swarm].name
+	c.Program = lines.Swarm
 	one, err := New(c, a, at(-60), at(60))
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/logs/cluster"
+	"raftkv/sim/internal/apps/logs/lines"
 )
 
 // usual is the election timeout of etcd and of hashicorp/raft, if nobody sets it.
@@ -41,7 +42,7 @@ type traits struct {
 // at most.
 var programs = [...]traits{
 	etcd:  {name: "etcd", election: usual, most: 50 * time.Second},
-	swarm: {"Docker Swarm", "", 10 * usual, 50 * usual, "swarm-raft-election-tick", ""},
+	swarm: {lines.Swarm, "", 10 * usual, 50 * usual, "swarm-raft-election-tick", ""},
 	consul: {"Consul", ":8300", 5 * usual, 10 * usual, "raft_multiplier",
 		"pre-vote, which Consul has from 1.21 on, unless raft_prevote_disabled is set"},
 	vault: {"Vault", ":8201", 5 * usual, 10 * usual, "performance_multiplier",
@@ -55,7 +56,7 @@ var programs = [...]traits{
 // programOf returns the program that the servers run, by their addresses if it is not etcd.
 func programOf(c *cluster.Cluster) program {
 	switch {
-	case c.Program == programs[swarm].name:
+	case c.Program == lines.Swarm:
 		return swarm
 	case c.IsEtcd():
 		return etcd
@@ -99,7 +100,7 @@ func (s *settings) askFirst() string {
 		return "--pre-vote=true, which etcd has from 3.4 on"
 	case minor < 304:
 		return "an upgrade to etcd 3.4 or later, with --pre-vote=true: " + s.version + " has none"
-	case minor > 304 && !strings.HasPrefix(s.preVoteFrom, "?"): // it is on by default
+	case minor > 304 && !s.preVoteFrom.guessed: // it is on by default
 		return "--pre-vote=false is set: take it away"
 	}
 	return "--pre-vote=true"

@@ -3,7 +3,6 @@ package cases
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"raftkv/raft"
@@ -12,15 +11,31 @@ import (
 	"raftkv/sim/internal/apps/logs/lines"
 )
 
-// settings are the timers and votes of a cluster. Beside each stands where it is from; that begins
-// with a question mark if the logs do not say it.
+// settings are the timers and the pre-vote setting of a cluster, each with its source.
 type settings struct {
 	program             program
 	heartbeat, election time.Duration // a server waits one to two of the latter for a leader
-	timersFrom          string
+	timersFrom          source
 	preVote             bool
-	preVoteFrom         string
+	preVoteFrom         source
 	version             string // of etcd; "" if no line has it
+}
+
+// A source describes where a setting comes from.
+type source struct {
+	text    string
+	guessed bool // the logs do not state the setting
+}
+
+func stated(text string) source  { return source{text: text} }
+func guessed(text string) source { return source{text: text, guessed: true} }
+
+// String returns the comment for a scenario file, in which a question mark precedes a guess.
+func (s source) String() string {
+	if s.guessed {
+		return "? " + s.text
+	}
+	return s.text
 }
 
 func settingsOf(c *cluster.Cluster, lost *answer.Leadership) settings {
@@ -36,7 +51,7 @@ func (s *settings) readTimers(c *cluster.Cluster, lost *answer.Leadership) {
 	by := whoSaid(c, lost.Leader, func(said *lines.Settings) bool { return said.Election > 0 })
 	if by != nil {
 		s.election, s.heartbeat = by.Settings.Election, by.Settings.Heartbeat
-		s.timersFrom = asSaid(by)
+		s.timersFrom = stated(asSaid(by))
 	} else {
 		s.guessTimers(c)
 	}
@@ -46,7 +61,7 @@ func (s *settings) readTimers(c *cluster.Cluster, lost *answer.Leadership) {
 }
 
 // guessed reports whether no line has the timers.
-func (s *settings) guessed() bool { return strings.HasPrefix(s.timersFrom, "?") }
+func (s *settings) guessed() bool { return s.timersFrom.guessed }
 
 // faster returns the settings with the usual timers, if the program multiplies them by default, and
 // somebody may have changed that.
@@ -55,24 +70,21 @@ func (s settings) faster() (settings, bool) {
 		return s, false
 	}
 	s.election, s.heartbeat = usual, usual/10
-	s.timersFrom = "? so fast was the next election; by default it is " +
-		span(programs[s.program].election)
+	s.timersFrom = guessed("so fast was the next election; by default it is " +
+		span(programs[s.program].election))
 	return s, true
 }
 
 // waits says what the range of election timeouts is, with a question mark if its source has one.
 func (s *settings) waits() string {
-	mark, setting := "", "HeartbeatTimeout"
-	if s.guessed() {
-		mark = "? "
-	}
+	setting := "HeartbeatTimeout"
 	switch s.program {
 	case etcd:
 		setting = "--election-timeout"
 	case swarm:
 		setting = programs[swarm].multiplier
 	}
-	return mark + "from one to two times " + setting
+	return source{"from one to two times " + setting, s.guessed()}.String()
 }
 
 // whoSaid returns the server of whose settings something is true: that one, or else the first; nil
@@ -97,15 +109,15 @@ func asSaid(by *cluster.Server) string { return "as " + name(by) + " said when i
 // lease, which is half of one.
 func (s *settings) guessTimers(c *cluster.Cluster) {
 	usually := programs[s.program]
-	s.election, s.timersFrom = usually.election, "? "+usually.name+"'s default"
+	s.election, s.timersFrom = usually.election, guessed(usually.name+"'s default")
 	silence, wait := shortest(c)
-	most, from := wait, "? a server stood for election after "+span(wait)
+	most, from := wait, "a server stood for election after "+span(wait)
 	if s.program.ofHashicorp() && silence > 0 && (2*silence < most || most == 0) {
-		most, from = 2*silence, "? a leader complained after "+span(silence)+" without an answer"
+		most, from = 2*silence, "a leader complained after "+span(silence)+" without an answer"
 	}
 	const step = 50 * time.Millisecond
 	if most >= step && most < s.election {
-		s.election, s.timersFrom = min(most.Truncate(step), usual), from
+		s.election, s.timersFrom = min(most.Truncate(step), usual), guessed(from)
 	}
 }
 
@@ -149,7 +161,7 @@ func (s *settings) readPreVote(c *cluster.Cluster, lost *answer.Leadership) {
 	}
 	by = whoSaid(c, first, func(said *lines.Settings) bool { return said.PreVote != lines.Unsaid })
 	if by != nil {
-		s.preVote, s.preVoteFrom = by.Settings.PreVote == lines.Yes, asSaid(by)
+		s.preVote, s.preVoteFrom = by.Settings.PreVote == lines.Yes, stated(asSaid(by))
 		return
 	}
 	var told [raft.MaxServers + 1]bool // to stand, by a leader
@@ -157,7 +169,8 @@ func (s *settings) readPreVote(c *cluster.Cluster, lost *answer.Leadership) {
 	for _, e := range c.Events {
 		switch {
 		case e.Kind == lines.PreStands:
-			s.preVote, s.preVoteFrom = true, name(&c.Servers[e.Server-1])+" asked before it stood"
+			s.preVote = true
+			s.preVoteFrom = stated(name(&c.Servers[e.Server-1]) + " asked before it stood")
 			return
 		case e.Kind == lines.TakesOver:
 			told[e.Server] = true
@@ -170,11 +183,11 @@ func (s *settings) readPreVote(c *cluster.Cluster, lost *answer.Leadership) {
 	s.preVote = stood == raft.None && lost.End.Cause != answer.Outranked
 	switch {
 	case stood == raft.None:
-		s.preVoteFrom = "? no line tells"
+		s.preVoteFrom = guessed("no line tells")
 	case !s.program.ofHashicorp():
-		s.preVoteFrom = name(&c.Servers[stood-1]) + " stood without asking first"
+		s.preVoteFrom = stated(name(&c.Servers[stood-1]) + " stood without asking first")
 	default:
-		s.preVoteFrom = "? no line tells of it; on since hashicorp/raft 1.7.0"
+		s.preVoteFrom = guessed("no line tells of it; on since hashicorp/raft 1.7.0")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"raftkv/sim/internal/apps/logs/answer"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/lines"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
 
@@ -56,13 +57,18 @@ func TestSettings(t *testing.T) {
 			c := &cluster.Cluster{Events: test.events, Servers: make([]cluster.Server, 3)}
 			c.Servers[1].IDs, c.Servers[1].Settings = []string{test.id}, test.said
 			s := settingsOf(c, &answer.Leadership{Leader: 2})
-			isMarked := func(from string) bool { return strings.HasPrefix(from, "?") }
-			if s.heartbeat != test.heartbeat || s.election != test.election || isMarked(s.timersFrom) != test.guessed {
+			if s.heartbeat != test.heartbeat || s.election != test.election || s.guessed() != test.guessed {
 				t.Errorf("%v %v, %q", s.heartbeat, s.election, s.timersFrom)
 			}
-			if s.preVote != test.preVote || isMarked(s.preVoteFrom) != test.unsaid {
+			if s.preVote != test.preVote || s.preVoteFrom.guessed != test.unsaid {
 				t.Errorf("pre_vote %v, %q", s.preVote, s.preVoteFrom)
 			}
+			for _, from := range []source{s.timersFrom, s.preVoteFrom} {
+				if strings.HasPrefix(from.String(), "?") != from.guessed {
+					t.Errorf("%q: want a question mark only before a guess", from)
+				}
+			}
+			golden.Printf(t, "timers: %v\npre_vote: %v", s.timersFrom, s.preVoteFrom)
 		})
 	}
 }

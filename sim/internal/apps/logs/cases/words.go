@@ -10,14 +10,14 @@ import (
 
 // sentence says which leader was lost, why, and for how long nobody led.
 func (s *scene) sentence() string {
-	term, day := "", " on 2 January"
+	term, day := "", "2 January"
 	if s.lost.Term != 0 {
 		term = fmt.Sprintf(" term %d", s.lost.Term)
 	}
 	if cluster.HasYear(s.lost.To) { // the lines of journald have none
 		day += " 2006"
 	}
-	words := fmt.Sprintf("%s led%s until %s%s: %s.", s.name(s.lost.Leader), term,
+	words := fmt.Sprintf("%s led%s until %s on %s: %s.", s.name(s.lost.Leader), term,
 		answer.Clock(s.cluster, s.lost.To), s.lost.To.Format(day), s.lost.End.Brief(s.cluster))
 	// Of a leader that was not heard the logs have when others gave it up, which is later.
 	if s.gap() > 0 && s.cause() != answer.Unheard {

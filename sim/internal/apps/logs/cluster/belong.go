@@ -37,24 +37,38 @@ const (
 	ofOthers
 )
 
-// belong returns an error if the logs are of several clusters: it says which belong together.
+// belong returns an [*UnrelatedError] if the logs come from several clusters.
 func belong(log *lines.Log, d dates) error {
 	groups := groupsOf(log, d)
-	var apart []string
+	var apart [][]string
 	for i := range groups {
 		if slices.ContainsFunc(groups, func(g group) bool { return g.apart(&groups[i]) }) {
-			apart = append(apart, list(groups[i].places(log)))
+			apart = append(apart, groups[i].places(log))
 		}
 	}
 	if len(apart) < 2 {
 		return nil
 	}
+	return &UnrelatedError{apart}
+}
+
+// An UnrelatedError reports logs of clusters that have no server in common.
+type UnrelatedError struct {
+	Clusters [][]string // the names of the logs of each cluster
+}
+
+// Error lists the logs of the first few clusters.
+func (e *UnrelatedError) Error() string {
+	var apart []string
+	for _, logs := range e.Clusters {
+		apart = append(apart, list(logs))
+	}
 	const most = 5
 	if more := len(apart) - most; more > 0 {
 		apart = append(apart[:most], fmt.Sprintf("%d more", more))
 	}
-	return fmt.Errorf("these logs do not belong together, for they have no server in common: %s. "+
-		"Read those of one cluster at a time", strings.Join(apart, "; "))
+	return fmt.Sprintf("these logs do not belong together, for they have no server in common: "+
+		"%s. Read those of one cluster at a time", strings.Join(apart, "; "))
 }
 
 // apart reports whether two groups are of two clusters.

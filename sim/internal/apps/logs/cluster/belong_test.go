@@ -1,12 +1,15 @@
 package cluster_test
 
 import (
+	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/lines"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 // beside puts the logs of two calls into one.
@@ -32,9 +35,13 @@ func TestSeveralClusters(t *testing.T) {
 	one := logsOf(t, "etcd-3.6")
 	for _, other := range []string{"hashicorp", "hashicorp-json", "paused-in-turn"} {
 		_, err := cluster.Of(beside(one, logsOf(t, other)))
-		if err == nil || !strings.Contains(err.Error(), "a/m1.log, a/m2.log and a/m3.log; b/") {
+		var got *cluster.UnrelatedError
+		if !errors.As(err, &got) || len(got.Clusters) != 2 ||
+			!slices.Equal(got.Clusters[0], []string{"a/m1.log", "a/m2.log", "a/m3.log"}) ||
+			!strings.HasPrefix(got.Clusters[1][0], "b/") {
 			t.Errorf("%s: %v", other, err)
 		}
+		golden.Error(t, "a: etcd-3.6, b: "+other, err)
 	}
 }
 

@@ -49,6 +49,9 @@ type Server struct {
 	Settings *lines.Settings // as it last started; nil if no line has them
 }
 
+// Unnamed is the Name of the server that wrote the only log, if no line names that server.
+const Unnamed = "this server"
+
 // Clock is how a server's clock stood to those with which most agree.
 type Clock struct {
 	// Zone is by how much it was ahead since it shows the time of another zone, and Ahead by how

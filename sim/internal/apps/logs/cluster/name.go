@@ -35,7 +35,7 @@ func (c *Cluster) name(log *lines.Log, d *directory) {
 		}
 	}
 	if first := &c.Servers[0]; len(log.Streams) == 1 && first.Name == short(log.Streams[0].File) {
-		first.Name = "this server"
+		first.Name = Unnamed
 	}
 }
 

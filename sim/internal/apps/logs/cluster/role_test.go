@@ -74,7 +74,7 @@ func TestLabels(t *testing.T) {
 	for _, s := range c.Servers {
 		names = append(names, s.Name)
 	}
-	if want := []string{"this server", "vault-1", "vault-2", "10.0.0.3:8201"}; !slices.Equal(names, want) {
+	if want := []string{cluster.Unnamed, "vault-1", "vault-2", "10.0.0.3:8201"}; !slices.Equal(names, want) {
 		t.Errorf("%q, want %q", names, want)
 	}
 }

@@ -9,9 +9,6 @@ const (
 	candidate = "{self} [logterm: {own.term}, index: {own.index}]"
 	voter     = "{self} [logterm: {own.term}, index: {own.index}, vote: {}]"
 	its       = "{peer} [logterm: {theirs.term}, index: {theirs.index}]"
-
-	damagedLog      = "its write-ahead log cannot be read"
-	damagedSnapshot = "a snapshot on its disk is missing or damaged"
 )
 
 // ofRaft has what etcd's Raft prints, in etcd and elsewhere. These words are the same since 3.1.
@@ -54,10 +51,8 @@ var ofRaft = []wording{
 	{Unreached, "{self} snapshot failed, resumed sending replication messages to {peer}",
 		raft.AppendEntries},
 	{Replaced, "{self} [commit: {}] restored snapshot [index: {own.index}, term: {own.term}]", 0},
-	{Stopping, "tocommit({}) is out of range [lastIndex({})] => " +
-		"its disk has lost entries that it had acknowledged", 0},
-	{Stopping, "{self} state.commit {} is out of range => " +
-		"its disk has lost entries that were committed", 0},
+	{Stopping, "tocommit({}) is out of range [lastIndex({})] => " + lostAcknowledged, 0},
+	{Stopping, "{self} state.commit {} is out of range => " + lostCommitted, 0},
 	{Overwrites, "found conflict at index {own.index} [existing term: {own.term}, " +
 		"conflicting term: {theirs.term}]", 0},
 
@@ -88,8 +83,7 @@ var ofEtcd = []wording{
 	{Stopping, "failed to recover v3 backend from snapshot => " + damagedSnapshot, 0},
 	{Stopping, "discovery failed | error={reason}", 0}, // or whatever else kept it from starting
 	{Stopping, "ETCD join failed: {reason}", 0},        // of k3s
-	{Stopping, "leaderelection lost for k3s => " +
-		"k3s could not renew its lease in time, which is in etcd", 0},
+	{Stopping, "leaderelection lost for k3s => " + k3sLeaseExpired, 0},
 	{Stopping, "the member has been permanently {text}", 0},
 	{Stopping, "member {self} has already been bootstrapped", 0},
 	{Stopping, "failed to find local ID in cluster members", 0},
@@ -101,7 +95,7 @@ var ofEtcd = []wording{
 	{LateHeartbeat, "failed to send out heartbeat on time; took too long | to={peer} " +
 		"exceeded-duration={took}", 0},
 	{SeesLeader, "leadership transfer finished | local-member-id={self} " +
-		"old-leader-member-id={peer} new-leader-member-id={leader} => handed over", 0},
+		"old-leader-member-id={peer} new-leader-member-id={leader} => " + transferred, 0},
 	{Reached, "peer became active | peer-id={peer}", 0},
 	{Unreached, "peer became inactive (message send to peer failed) | peer-id={peer} " +
 		"error={reason}", 0},

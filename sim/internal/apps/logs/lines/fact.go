@@ -38,7 +38,11 @@ type Stream struct {
 // Fact is what a line says of a cluster. Every field means the same in every kind that has it, and
 // is zero in the others, or where the line does not say it.
 type Fact struct {
-	Kind   Kind
+	Kind Kind
+	// paraphrased is set if Text comes from messages.go, not from the line. Such a Text must not be
+	// inspected.
+	paraphrased bool
+
 	Stream int // in Log.Streams
 	Line   int // in its file, from 1
 

@@ -2,11 +2,6 @@ package lines
 
 import "raftkv/raft"
 
-const (
-	notStarted = "it knew no other server, so its cluster had not been started yet"
-	noVoter    = "it had no vote in its cluster, not yet or no longer"
-)
-
 // ofHashicorp has what hashicorp/raft prints since 1.2.0, in Consul, Nomad, Vault and elsewhere.
 // Elections are told in full at its level DEBUG only.
 var ofHashicorp = []wording{
@@ -111,7 +106,7 @@ var ofPrograms = []wording{
 	{Stopping, "Gracefully shutting down agent", 0},
 	{Started, "LeaderLeaseTimeout:{lease},", 0}, // Vault's other timers are longer at its start
 	{Stopping, "Vault shutdown triggered", 0},
-	{Stopping, "core: root token generated => Vault was initialised, and ends its first Raft", 0},
+	{Stopping, "core: root token generated => " + vaultInitialized, 0},
 	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite, as the next
 	{Stopping, "received signal \"{word}\", shutting down", 0},
 	{Leads, "cluster leadership acquired", 0},

@@ -42,13 +42,14 @@ func says(f *Fact) string {
 func filled(s reflect.Value) string {
 	var b strings.Builder
 	for i := range s.NumField() {
+		if s.Field(i).IsZero() {
+			continue
+		}
 		name, value := s.Type().Field(i).Name, s.Field(i).Interface()
 		if last, ok := value.(raft.LogState); ok {
 			value = fmt.Sprintf("%d/%d", last.Index, last.Term)
 		}
-		if !s.Field(i).IsZero() {
-			fmt.Fprintf(&b, " %s:%v", name, value)
-		}
+		fmt.Fprintf(&b, " %s:%v", name, value)
 	}
 	return b.String()
 }
@@ -120,7 +121,7 @@ var raftLines = []struct{ line, want string }{
 		"Replaced Self:1a Own:99/7"},
 	{"found conflict at index 9 [existing term: 6, conflicting term: 7]", "Overwrites Own:9/6 Theirs:0/7"},
 	{"tocommit(9) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or lost?",
-		"Stopping Text:its disk has lost entries that it had acknowledged"},
+		"Stopping Text:" + lostAcknowledged},
 
 	// 2.x.
 	{"1a [logterm: 6, index: 11] sent vote request to 2b at term 7",
@@ -231,12 +232,12 @@ var otherLines = []struct {
 	{object + `"msg":"request cluster ID mismatch","remote-peer-server-name":"2b","remote-peer-cluster-id":"9e"}`,
 		[]string{"Foreign Peer:2b Text:9e"}},
 	{object + `"msg":"leadership transfer finished","local-member-id":"1a","old-leader-member-id":"1a",` +
-		`"new-leader-member-id":"2b"}`, []string{"SeesLeader Self:1a Peer:1a Leader:2b Text:handed over"}},
+		`"new-leader-member-id":"2b"}`, []string{"SeesLeader Self:1a Peer:1a Leader:2b Text:" + transferred}},
 	{text + "E | rafthttp: failed to read 2b on stream Message (context canceled)", nil},
 	{text + "W | rafthttp: dropped MsgHeartbeatResp to 2b since pipeline's sending buffer is full",
 		[]string{"Unreached Peer:2b Message:AppendEntriesResponse"}},
 	{text + "C | etcdserver: read wal error (wal: crc mismatch) and cannot be repaired",
-		[]string{"Stopping Text:its write-ahead log cannot be read"}},
+		[]string{"Stopping Text:" + damagedLog}},
 	{text + "C | etcdmain: listen tcp 10.0.0.1:2380: bind: address already in use",
 		[]string{"Stopping Text:address already in use"}},
 
@@ -272,6 +273,7 @@ var otherLines = []struct {
 		[]string{"LostLeader Leader:10.0.0.2:8300"}},
 	{"2021/02/03 04:05:06 [ERR] raft: Failed to heartbeat to 10.0.0.2:8300: dial tcp: connection refused",
 		[]string{"Unreached Peer:10.0.0.2:8300 Message:AppendEntries Text:connection refused"}},
+	{hclog + "[WARN]  raft: no known peers, aborting election", []string{"Leaderless Text:" + notStarted}},
 	{hclog + "[INFO]  raft: removed ourself, shutting down", []string{"Removed"}},
 	{"2021/02/03 04:05:06 [WARN] raft: Heartbeat timeout from \"\" reached, starting election", []string{"TimesOut"}},
 }
@@ -280,6 +282,24 @@ func TestLinesOfPrograms(t *testing.T) {
 	for _, test := range otherLines {
 		if got := allSay(read(t, test.line+"\n").Facts); !slices.Equal(got, test.want) {
 			t.Errorf("%s\nsays %q\nwant %q", test.line, got, test.want)
+		}
+	}
+}
+
+// Whether a process gave up does not depend on the wording of our own message.
+func TestGaveUp(t *testing.T) {
+	for line, want := range map[string]bool{
+		"read wal error (wal: crc mismatch)":        true,
+		"create wal error: no space left on device": true,
+		"received terminated signal, shutting down": false,
+		"Gracefully shutting down agent":            false,
+	} {
+		f := read(t, text+line+"\n").Facts[0]
+		if f.paraphrased {
+			f.Text = "signal"
+		}
+		if f.Kind != Stopping || f.GaveUp() != want {
+			t.Errorf("%s: got %s, GaveUp() = %v, want %v", line, says(&f), f.GaveUp(), want)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import "bytes"
 // words begin and end; end is -1 if the record is not of this form.
 func (f *form) read(text []byte, at int, fact *Fact, names *names) (begin, end int) {
 	fact.Kind, fact.Message, fact.Text = f.kind, f.message, f.means
+	fact.paraphrased = f.means != ""
 	begin, end = at, at+len(f.anchor)
 	for i := range f.before {
 		part := &f.before[i]

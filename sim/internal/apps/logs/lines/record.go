@@ -85,6 +85,16 @@ func (f *Fact) isOwnDoing() bool {
 	return (f.Kind == Unreached || f.Kind == Closed) && strings.HasSuffix(f.Text, "canceled")
 }
 
+// hasMessage reports whether the Text of a Stopping fact is a message, as opposed to being empty or
+// the name of a signal.
+func (f *Fact) hasMessage() bool { return f.paraphrased || strings.Contains(f.Text, " ") }
+
+// GaveUp reports whether the process of a Stopping fact exited by itself, for the reason in Text.
+// Otherwise it was told to stop.
+func (f *Fact) GaveUp() bool {
+	return f.paraphrased || f.hasMessage() && !strings.Contains(f.Text, "signal")
+}
+
 func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	if fact.Kind == Unreached { // read tcp 10.0.0.1:55032->10.0.0.2:8300: i/o timeout
 		connection := between(text[begin:], " tcp ", "->")
@@ -99,7 +109,7 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 		r.rafts = append(r.rafts, raft)
 	}
 	if _, is := keyed(text[end:], []byte(keyOfSwarm)); is {
-		r.other = swarm
+		r.other = Swarm
 	}
 	s := r.latest
 	if s == nil || at.grain > 0 {
@@ -124,7 +134,7 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 // that it starts, or is told to stop, right before the lines in which it does so. All else, such as
 // a panic, follows the line before.
 func (r *Reader) place(fact *Fact, s *stream) {
-	if fact.Kind == Started || fact.Kind == Stopping && !strings.Contains(fact.Text, " ") {
+	if fact.Kind == Started || fact.Kind == Stopping && !fact.hasMessage() {
 		r.waits = s
 	} else if at, ok := firstStamp(r.before); ok {
 		fact.At, fact.Grain = at.at, at.grain

@@ -2,18 +2,24 @@ package records_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"html"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/apps/logs/answer"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/lines"
 	"raftkv/sim/internal/apps/logs/records"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
 
@@ -44,21 +50,56 @@ func (m *made) sees(ms int, server, leader raft.ServerID, f lines.Fact) {
 	m.Events[len(m.Events)-1].Leader = leader
 }
 
-func (m *made) story(t *testing.T) string {
+// render returns the timeline as text and as lines.
+func (m *made) render(t *testing.T) (text string, told []timeline.Line) {
 	t.Helper()
-	var told strings.Builder
-	if err := records.Of(&m.Cluster, &m.Answer).WriteStory(&told, timeline.Options{}, m.Began, m.Ended); err != nil {
+	var b strings.Builder
+	options := timeline.Options{Told: func(l timeline.Line) { told = append(told, l) }}
+	if err := records.Of(&m.Cluster, &m.Answer).WriteStory(&b, options, m.Began, m.Ended); err != nil {
 		t.Fatal(err)
 	}
-	_, lines, _ := strings.Cut(told.String(), "known)\n")
-	return lines
+	return b.String(), told
 }
 
-func wantStory(t *testing.T, got, want string) {
+var (
+	// columns matches the time and the roles of the servers in a line of a timeline.
+	columns = regexp.MustCompile(`(?m)^(\d\d:\d\d:[\d.]+) +(\S{3}) `)
+	// datum matches a server name, a number, a time, or the error in one of the tests' facts.
+	datum = regexp.MustCompile(`etcd-\d|\d+([:.]\d+)*|EOF`)
+)
+
+// sortedData returns the distinct matches of datum in s.
+func sortedData(s string) []string {
+	data := datum.FindAllString(s, -1)
+	slices.Sort(data)
+	return slices.Compact(data)
+}
+
+// wantStory checks the values in the timeline of m and passes its wording to a golden file. Each line of want has
+// the time, the roles, the server or "-", and then the servers and numbers in the description, in any order.
+func wantStory(t *testing.T, m *made, want string) {
 	t.Helper()
-	if want = strings.TrimPrefix(want, "\n"); got != want {
-		t.Errorf("the story is\n%s\nwant\n%s", got, want)
+	text, told := m.render(t)
+	rows, wanted := columns.FindAllStringSubmatch(text, -1), strings.Split(strings.TrimSpace(want), "\n")
+	if len(rows) != len(wanted) || len(told) != len(wanted) {
+		t.Fatalf("got\n%s\nwant%s", text, want)
 	}
+	for i, line := range wanted {
+		w := strings.Fields(line)
+		got := append([]string{rows[i][1], rows[i][2], cmp.Or(told[i].Who, "-")}, sortedData(told[i].What)...)
+		if slices.Sort(w[3:]); !slices.Equal(got, w) {
+			t.Errorf("%q: got %q, want %q", told[i].What, got, w)
+		}
+	}
+	var dates []string
+	for _, match := range regexp.MustCompile(`(?m)^ *(\d{4}-\d\d-\d\d)$`).FindAllStringSubmatch(text, -1) {
+		dates = append(dates, match[1])
+	}
+	days := slices.Compact([]string{m.Began.Format(time.DateOnly), m.Ended.Format(time.DateOnly)})
+	if !slices.Equal(dates, days) {
+		t.Errorf("got the dates %q, want %q", dates, days)
+	}
+	golden.Printf(t, "%s", text)
 }
 
 func state(index raft.Index, term raft.Term) raft.LogState {
@@ -89,18 +130,15 @@ func deposed() *made {
 
 // Each sentence follows from lines. The term that was asked for when etcd-1 refused is in none.
 func TestStoryOfALeaderThatIsDeposed(t *testing.T) {
-	wantStory(t, deposed().story(t), `
-  2026-12-21
-23:59:58.500  ?L?  etcd-1  leads term 98, since before the logs begin
-23:59:58.500  CL?  etcd-0  no longer hears from etcd-1: stands for election in term 99
-23:59:58.500  CL?  etcd-0  asks etcd-1 etcd-2 for their votes (its log ends with entry 97 of term
-                             98)
-23:59:58.501  CL?  etcd-1  refuses etcd-0 its vote: it leads itself
-  2026-12-22
-00:00:00.100  CL?  etcd-0  is not elected in term 99: stands for election in term 100
-00:00:00.200  C.?  etcd-1  no longer leads term 98: hears of term 100 from etcd-0
-00:00:00.300  C.?  etcd-1  a write to its disk takes 1.4 s
-00:00:00.300  C.?          the logs end
+	wantStory(t, deposed(), `
+23:59:58.500  ?L?  etcd-1  98
+23:59:58.500  CL?  etcd-0  etcd-1 99
+23:59:58.500  CL?  etcd-0  etcd-1 etcd-2 97 98
+23:59:58.501  CL?  etcd-1  etcd-0
+00:00:00.100  CL?  etcd-0  99 100
+00:00:00.200  C.?  etcd-1  98 100 etcd-0
+00:00:00.300  C.?  etcd-1  1.4
+00:00:00.300  C.?  -
 `)
 }
 
@@ -118,17 +156,15 @@ func TestAServerWithoutALog(t *testing.T) {
 	m.says(1902, 1, 2, lines.Fact{Kind: lines.Granted, Message: raft.RequestVote, Term: 6})
 	m.says(2000, 1, 0, lines.Fact{Kind: lines.Leads, Term: 6})
 	m.sees(2100, 2, 1, lines.Fact{Kind: lines.SeesLeader, Term: 6})
-	wantStory(t, m.story(t), `
-  2026-12-21
-23:59:58.510  ??L  etcd-2  leads term 5
-23:59:58.510  .?L  etcd-0  follows etcd-2, leader of term 5
-23:59:58.511  ..L  etcd-1  follows etcd-2, leader of term 5
-  2026-12-22
-00:00:00.400  C.L  etcd-0  no longer hears from etcd-2: stands for election in term 6
-00:00:00.401  C.L  etcd-1  votes for etcd-0 in term 6
-00:00:00.500  L.L  etcd-0  has the votes of etcd-0 etcd-1: leads term 6
-00:00:00.600  L.?  etcd-1  follows etcd-0, leader of term 6
-00:00:00.600  L.?          the logs end
+	wantStory(t, m, `
+23:59:58.510  ??L  etcd-2  5
+23:59:58.510  .?L  etcd-0  etcd-2 5
+23:59:58.511  ..L  etcd-1  etcd-2 5
+00:00:00.400  C.L  etcd-0  etcd-2 6
+00:00:00.401  C.L  etcd-1  etcd-0 6
+00:00:00.500  L.L  etcd-0  etcd-0 etcd-1 6
+00:00:00.600  L.?  etcd-1  etcd-0 6
+00:00:00.600  L.?  -
 `)
 }
 
@@ -139,13 +175,12 @@ func TestTermsThatAreNotSaid(t *testing.T) {
 	m.says(500, 1, 0, lines.Fact{Kind: lines.Stands})
 	m.says(600, 1, 0, lines.Fact{Kind: lines.Leads})
 	m.says(900, 1, 0, lines.Fact{Kind: lines.NoQuorum})
-	wantStory(t, m.story(t), `
-  2026-12-21
-23:59:58.500  .??  etcd-0  follows etcd-1
-23:59:59.000  C??  etcd-0  no longer hears from etcd-1: stands for election
-23:59:59.100  L??  etcd-0  leads
-23:59:59.400  .??  etcd-0  no longer leads: no majority answers it
-23:59:59.400  .??          the logs end
+	wantStory(t, m, `
+23:59:58.500  .??  etcd-0  etcd-1
+23:59:59.000  C??  etcd-0  etcd-1
+23:59:59.100  L??  etcd-0
+23:59:59.400  .??  etcd-0
+23:59:59.400  .??  -
 `)
 }
 
@@ -163,28 +198,19 @@ func TestAServerStandsInVainForHours(t *testing.T) {
 			m.says(1500*i+2, 2, 3, lines.Fact{Kind: lines.Unreached, Text: "EOF"})
 		}
 	}
-	wantStory(t, m.story(t), `
-  2026-12-21
-23:59:58.500  C??  etcd-0  stands for election in term 10
-23:59:58.500  C??  etcd-0  asks etcd-1 for its vote (its log ends with entry 7 of term 2)
-23:59:58.501  C??  etcd-1  refuses etcd-0 its vote: its own log is more up to date, it ends with
-                             entry 9 of term 2
-  2026-12-22
-00:00:00.000  C??  etcd-0  is not elected in term 10: stands for election in term 11
-06:14:58.500  C??  etcd-0  is not elected in term 15009: stands for election in term 15010 (14999
-                             times since 00:00:01.500)
-06:14:58.500  C??  etcd-0  asks etcd-1 for its vote (its log ends with entry 7 of term 2) (15000
-                             times since 00:00:00.000)
-06:14:58.501  C??  etcd-1  refuses etcd-0 its vote: its own log is more up to date, it ends with
-                             entry 9 of term 2 (15000 times since 00:00:00.001)
-06:14:58.502  C??  etcd-1  does not reach etcd-2 (EOF)
-08:19:57.000  C??  etcd-0  is not elected in term 20008: stands for election in term 20009 (4999
-                             times since 06:15:00.000)
-08:19:57.000  C??  etcd-0  asks etcd-1 for its vote (its log ends with entry 7 of term 2) (4999
-                             times since 06:15:00.000)
-08:19:57.001  C??  etcd-1  refuses etcd-0 its vote: its own log is more up to date, it ends with
-                             entry 9 of term 2 (4999 times since 06:15:00.001)
-08:19:57.001  C??          the logs end
+	wantStory(t, m, `
+23:59:58.500  C??  etcd-0  10
+23:59:58.500  C??  etcd-0  etcd-1 7 2
+23:59:58.501  C??  etcd-1  etcd-0 9 2
+00:00:00.000  C??  etcd-0  10 11
+06:14:58.500  C??  etcd-0  15009 15010 14999 00:00:01.500
+06:14:58.500  C??  etcd-0  etcd-1 7 2 15000 00:00:00.000
+06:14:58.501  C??  etcd-1  etcd-0 9 2 15000 00:00:00.001
+06:14:58.502  C??  etcd-1  etcd-2 EOF
+08:19:57.000  C??  etcd-0  20008 20009 4999 06:15:00.000
+08:19:57.000  C??  etcd-0  etcd-1 7 2 4999 06:15:00.000
+08:19:57.001  C??  etcd-1  etcd-0 9 2 4999 06:15:00.001
+08:19:57.001  C??  -
 `)
 }
 
@@ -209,8 +235,8 @@ func TestTheFileTellsTheSame(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, got, _ := strings.Cut(told.String(), "known)\n"); got != m.story(t) {
-		t.Errorf("the story of the file is\n%s, want\n%s", got, m.story(t))
+	if want, _ := m.render(t); told.String() != want {
+		t.Errorf("the story of the file is\n%s, want\n%s", &told, want)
 	}
 }
 
@@ -229,6 +255,7 @@ func TestRecordsAreTheSameEachTime(t *testing.T) {
 // Two leaders of one term are a violation, told with the lines that say so. A server that has lost what it had on disk
 // begins its terms anew.
 func TestATermHasOneLeader(t *testing.T) {
+	var violation string // the message, from the first iteration
 	for _, lost := range []bool{false, true} {
 		m := begin()
 		m.Leaderships = []answer.Leadership{{
@@ -240,15 +267,28 @@ func TestATermHasOneLeader(t *testing.T) {
 			m.says(50, 1, 0, lines.Fact{Kind: lines.Restored})
 		}
 		m.says(90, 2, 0, lines.Fact{Kind: lines.Leads, Term: 5, Line: 7})
-		const violation = "etcd-0 and etcd-1 both lead term 5 (line 34 of etcd-0, line 7 of etcd-1)"
-		if story := m.story(t); strings.Contains(story, violation) == lost {
+		got := records.Of(&m.Cluster, &m.Answer).Violations()
+		if (len(got) == 0) != lost {
+			t.Fatalf("the disk was lost: %v; got the violations %+v", lost, got)
+		}
+		if !lost {
+			violation = got[0].Message
+			if want := []string{"34", "5", "7", "etcd-0", "etcd-1"}; got[0].Check != check.ElectionSafety.String() ||
+				!slices.Equal(sortedData(violation), want) {
+				t.Errorf("got %+v, want a violation of election safety that mentions %q", got[0], want)
+			}
+			golden.Printf(t, "%s", violation)
+		}
+		story, told := m.render(t)
+		reports := func(l timeline.Line) bool { return strings.Contains(l.What, violation) }
+		if slices.ContainsFunc(told, reports) == lost {
 			t.Errorf("the disk was lost: %v; the story is\n%s", lost, story)
 		}
 		var page strings.Builder
 		if err := records.Of(&m.Cluster, &m.Answer).WritePage(&page, ""); err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(page.String(), violation) == lost {
+		if strings.Contains(html.UnescapeString(page.String()), violation) == lost {
 			t.Errorf("the disk was lost: %v; the page says otherwise", lost)
 		}
 	}

@@ -1,3 +1,0 @@
-package answer_test
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
