@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 
 	"raftkv/sim/internal/apps/against"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
@@ -30,9 +30,7 @@ const (
 	costBudget = 5 * time.Second
 )
 
-var kindOfCosts = results.Kind{
-	By: "sim study -o", Is: regexp.MustCompile(`^\{"format":"` + against.Format + `"`).Match,
-}
+var kindOfCosts = results.Kind{By: "sim study -o", Is: marker.IsFormat(against.Format)}
 
 // A versionPair is the current version of the simulator and the version that -against names.
 type versionPair struct {

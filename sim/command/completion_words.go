@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/apps/importer"
 	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/apps/zoo"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/text"
 )
@@ -211,6 +212,7 @@ func builtIns(ending string) (found []suggestion) {
 
 // bugs returns the bugs of the zoo.
 func bugs() (found []suggestion) {
+	defer gobuild.Release()
 	all, _, _ := bugsNamed(nil)
 	for i := range all {
 		found = append(found, suggestion{all[i].Name, all[i].About})

@@ -8,20 +8,18 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"raftkv/sim/internal/apps/play"
 	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 
 // playPages are files that sim play has written.
-var playPages = results.Kind{
-	By: "sim play", Is: regexp.MustCompile(`<meta name="generator" content="sim play">`).Match,
-}
+var playPages = results.Kind{By: "sim play", Is: marker.IsPlayPage}
 
 // playOptions holds the flags of sim play.
 type playOptions struct {

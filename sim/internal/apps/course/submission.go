@@ -18,9 +18,6 @@ import (
 // buildMax is how long a compiler may take.
 const buildMax = 10 * time.Minute
 
-// outside is what the go tool says if it does not find the simulator's packages.
-const outside = "package raftkv/sim/guest is not in std"
-
 // Submit judges what a student has written: a file in Go or C, a module, or a folder with one of
 // these. Warnings, and what a Go program prints on the way to its mistake, go to output. A
 // submission that cannot be judged has that for its mistake.
@@ -83,17 +80,13 @@ func (v *Verdict) build(
 	ctx, cancel := context.WithTimeout(ctx, buildMax)
 	defer cancel()
 	compiler := exec.CommandContext(ctx, line[0], line[1:]...)
-	compiler.Env, compiler.WaitDelay = append(os.Environ(), "GOTMPDIR="+folder), time.Second
+	compiler.WaitDelay = time.Second
 	said, err := compiler.CombinedOutput()
 	switch lines := strings.Split(strings.TrimSpace(string(said)), "\n"); {
 	case len(said) == 0 && err != nil:
 		v.Mistake = &Mistake{
 			ID: "cannot-build", Name: "it cannot be built here", Shown: lastLines(err.Error()),
 		}
-	case err != nil && strings.Contains(string(said), outside):
-		v.Mistake = &Mistake{ID: "cannot-build", Name: "it cannot be built here", Shown: []string{
-			"Go is built against the module of the present folder. Judge it in a clone.",
-		}}
 	case err != nil:
 		lines = lines[:min(len(lines), linesOfStory)]
 		v.Mistake = &Mistake{ID: "build-failed", Name: "it does not build", Shown: lines}
