@@ -15,6 +15,9 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/render/chart"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -317,13 +320,17 @@ func TestManyRequestsAreToldAsFewAre(t *testing.T) {
 
 func TestARunWithoutRequestsSaysSo(t *testing.T) {
 	pictures, _ := draw(t, "idle", "duration = '1s'\n[workload]\nrequests_per_client = 0\n")
-	for name, want := range map[string]string{
-		"latency": "no request was made", "throughput": "no request was answered",
-		"distribution": "no request was answered",
-	} {
-		if !strings.Contains(string(pictures[name].SVG), want) {
-			t.Errorf("%s does not say: %s", name, want)
+	for _, name := range []string{"latency", "throughput", "distribution"} {
+		var notices []string // centered texts other than the labels of ticks
+		for _, s := range shapesOf(t, pictures[name].SVG) {
+			if s.attributes["class"] == "cf-quiet c-mid" && strings.IndexAny(s.text, "0123456789") != 0 {
+				notices = append(notices, s.text)
+			}
 		}
+		if len(notices) != 1 {
+			t.Fatalf("%s: got notices %q, want one", name, notices)
+		}
+		golden.Printf(t, "%s: %s", name, notices[0])
 	}
 	var c chart.Chart // of no run at all
 	for _, p := range c.Pictures() {
@@ -341,5 +348,20 @@ func TestTextIsEscaped(t *testing.T) {
 	last := rows(t, p)
 	if got := last[len(last)-1]["fault"]; got != `<a, "b"> & c` {
 		t.Errorf("the fault is called %s", got)
+	}
+}
+
+// A chart shows a fault's display text, and its CSV file has the stored description.
+func TestFaultText(t *testing.T) {
+	const description = "loss n1" + stored.FaultAt + "0.5"
+	var c chart.Chart
+	c.Observe(&record.Record{Kind: record.FaultBegan, Success: true, Verb: record.Loss, Number: 1, Text: description})
+	c.Observe(&record.Record{Kind: record.FaultEnded, At: vtime.Time(vtime.Second), Number: 1})
+	p := named(t, &c)["leaders"]
+	if all := rows(t, p); all[len(all)-1]["fault"] != description {
+		t.Errorf("the CSV file does not end with %q:\n%s", description, p.CSV)
+	}
+	if want := vocabulary.FaultText(description); !bytes.Contains(p.SVG, []byte(want)) {
+		t.Errorf("no %q in\n%s", want, p.SVG)
 	}
 }

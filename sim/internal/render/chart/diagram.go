@@ -167,7 +167,8 @@ func (d *Diagram) ask(r *record.Record) {
 	}
 	o := record.Operation{Action: r.Action, Key: r.Key, Value: r.Value}
 	one := &asked{
-		from: r.At, to: vtime.Never, text: fmt.Sprintf("c%d %v", r.Client, &o), fate: unknown,
+		from: r.At, to: vtime.Never, fate: unknown,
+		text: record.ClientName(r.Client) + " " + vocabulary.Operation(&o),
 	}
 	d.open[uint64(r.Client)<<32|uint64(r.Operation)] = one
 	d.requests = append(d.requests, one)
@@ -417,9 +418,8 @@ func (d *Diagram) drawRequests(
 	for _, row := range rows {
 		for _, one := range row {
 			left, right := s.at(int64(max(one.from, d.from))), s.at(int64(min(one.to, until)))
-			what := fateNames[one.fate]
-			out.box("cf-"+what+" c-area", left+8, top+10, max(right-8, left+16),
-				top+requestHeight-10, one.text+": "+what)
+			out.box("cf-"+fateNames[one.fate]+" c-area", left+8, top+10, max(right-8, left+16),
+				top+requestHeight-10, one.text+": "+fateLabels[one.fate])
 			if widthOf(one.text, windows[0].letter)+60 < right-left {
 				out.text("cf-ink c-wide", left+30, top+125, one.text)
 			}

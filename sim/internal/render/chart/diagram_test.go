@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"encoding/xml"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 
 	"raftkv/raft"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -53,10 +56,21 @@ func draw(t *testing.T, d Diagram) string {
 	}
 }
 
+var (
+	labelElement = regexp.MustCompile(`<text.*?</text>|<title>.*?</title>`)
+	tag          = regexp.MustCompile(`<[^>]*>`)
+)
+
+// labelsOf returns the texts and tooltips of an SVG document, one per line.
+func labelsOf(svg string) string {
+	text := tag.ReplaceAllString(strings.Join(labelElement.FindAllString(svg, -1), "\n"), "")
+	return strings.ReplaceAll(text, "\u2002", " ")
+}
+
 func TestDiagram(t *testing.T) {
 	whole := draw(t, Diagram{})
 	for _, want := range []string{
-		"a &lt;title&gt;", ">leader of term 1<", `class="cf-candidate"`, "c1 get &lt;a&gt;", ">200 ms<",
+		"a &lt;title&gt;", `class="cf-leader"`, `class="cf-candidate"`, "c1 get &lt;a&gt;", ">200 ms<",
 	} {
 		if !strings.Contains(whole, want) {
 			t.Errorf("no %q in\n%s", want, whole)
@@ -65,6 +79,7 @@ func TestDiagram(t *testing.T) {
 	if n := strings.Count(whole, "l8 8m0-8l-8 8"); n != lossesMax {
 		t.Errorf("%d of 5 messages lost in a row are drawn, want %d", n, lossesMax)
 	}
+	golden.Printf(t, "%s", labelsOf(whole))
 }
 
 // Around an event: what comes long after it is left out, and the diagram says what is wrong there.
@@ -78,10 +93,11 @@ func TestDiagramOfAPart(t *testing.T) {
 
 // A request that is answered after the picture ends is answered; one that never is has no answer.
 func TestDiagramEndsBeforeTheAnswer(t *testing.T) {
+	const isAnswered, isUnknown = `class="cf-answered c-area"`, `class="cf-unknown`
 	to := vtime.Time(25 * vtime.Millisecond)
 	for _, d := range []Diagram{{To: to}, {From: 1, To: to}} {
 		svg := draw(t, d)
-		if !strings.Contains(svg, "c1 get &lt;a&gt;: answered") || strings.Contains(svg, "no answer") {
+		if !strings.Contains(svg, isAnswered) || strings.Contains(svg, isUnknown) {
 			t.Errorf("from %v on, the request is not answered in\n%s", d.From, svg)
 		}
 		for _, r := range voting() {
@@ -89,11 +105,14 @@ func TestDiagramEndsBeforeTheAnswer(t *testing.T) {
 				d.Observe(&r)
 			}
 		}
-		if svg = string(d.SVG("in vain")); !strings.Contains(svg, "no answer") {
+		if svg = string(d.SVG("in vain")); !strings.Contains(svg, isUnknown) {
 			t.Errorf("from %v on, the request has an answer in\n%s", d.From, svg)
 		}
 	}
 }
+
+// haltedLabel is the class of the label on a server that is down or paused.
+const haltedLabel = `class="cf-quiet c-halo c-wide cs-paper"`
 
 // A vote and a refusal differ in more than colour, and the legend says how. A candidate says of which term. The
 // picture begins right before the first thing that happens, or where it is told to.
@@ -120,17 +139,20 @@ func TestDiagramOfASplitVote(t *testing.T) {
 		return string(d.SVG("votes"))
 	}
 	const yes, no = `class="cf-vote cs-paper" d="M`, `class="cf-paper cs-vote" d="M`
+	const candidate = `class="cf-candidate"`
+	term := vocabulary.Of("").Say("%v", raft.Term(7))
 	for _, c := range []struct {
 		from, to int64
 		has, not []string
 	}{
-		{0, 0, []string{">100 ms<", ">600 ms<", yes, no, `stroke-dasharray="4 3" d="M`, ">●</tspan> granted",
-			">○</tspan> refused"}, []string{">0<", "entries"}},
-		{90, 130, []string{">candidate in term 7<", ">90 ms<", ">130 ms<", yes, no}, []string{">140 ms<", "down"}},
-		{90, 115, []string{">candidate in term 7<"}, []string{yes, no}},
+		{0, 0, []string{">100 ms<", ">600 ms<", yes, no, `stroke-dasharray="4 3" d="M`, ">●</tspan> ",
+			">○</tspan> "}, []string{">0<", `class="cs-append`, `class="cf-append`}},
+		{90, 130, []string{candidate, term, ">90 ms<", ">130 ms<", yes, no}, []string{">140 ms<", haltedLabel}},
+		{90, 115, []string{candidate, term}, []string{yes, no}},
 		{400, 0, []string{">400 ms<", ">600 ms<"}, []string{yes, no}},
 	} {
 		svg := d(c.from, c.to)
+		golden.Printf(t, "from %d to %d: %s", c.from, c.to, strings.ReplaceAll(labelsOf(svg), "\n", " | "))
 		for _, want := range c.has {
 			if !strings.Contains(svg, want) {
 				t.Errorf("from %d to %d: no %q in\n%s", c.from, c.to, want, svg)
@@ -159,11 +181,12 @@ func TestDiagramNamesFaults(t *testing.T) {
 	d.Observe(&record.Record{Kind: record.Crashed, Server: 1, At: vtime.Time(90 * vtime.Millisecond)})
 	d.Observe(&record.Record{Kind: record.Finished, At: vtime.Time(200 * vtime.Millisecond)})
 	svg := string(d.SVG("faults"))
-	for _, want := range []string{">cut a, cut b<", ">cut c<", ">down<"} {
+	for _, want := range []string{">cut a, cut b<", ">cut c<", haltedLabel} {
 		if !strings.Contains(svg, want) {
 			t.Errorf("no %q in\n%s", want, svg)
 		}
 	}
+	golden.Printf(t, "%s", labelsOf(svg))
 }
 
 // Paxos has ballots, and a phase 1 where Raft has votes.
@@ -172,13 +195,15 @@ func TestDiagramOfPaxos(t *testing.T) {
 	for _, r := range voting() {
 		d.Observe(&r)
 	}
-	svg := string(d.SVG("Paxos"))
-	for _, want := range []string{">leader of ballot 1<", "proposer", "promises"} {
-		if !strings.Contains(svg, want) {
-			t.Errorf("no %q in\n%s", want, svg)
+	text := labelsOf(string(d.SVG("Paxos")))
+	own, ofRaft := vocabulary.Of(d.Protocol), vocabulary.Of("")
+	for _, want := range []string{own.Say("%v", raft.Term(1)), own.Own(raft.Candidate.String()), own.Votes} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
-	if strings.Contains(svg, "leader of term") || strings.Contains(svg, "votes") {
-		t.Errorf("it has words of Raft:\n%s", svg)
+	if strings.Contains(text, ofRaft.Say("%v", raft.Term(1))) || strings.Contains(text, ofRaft.Votes) {
+		t.Errorf("it has words of Raft:\n%s", text)
 	}
+	golden.Printf(t, "%s", text)
 }

@@ -2,8 +2,9 @@ package chart
 
 import (
 	"fmt"
-	"raftkv/sim/internal/text"
 	"strings"
+
+	"raftkv/sim/internal/text"
 )
 
 // marked are the shares, in thousandths, whose time is written beside the curve.

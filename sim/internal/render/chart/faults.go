@@ -2,6 +2,7 @@ package chart
 
 import (
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -33,7 +34,7 @@ func (f *faults) observe(r *record.Record) {
 }
 
 func spanOf(f *tracker.Fault, to vtime.Time) span {
-	return span{from: f.Since, to: to, text: f.Text}
+	return span{from: f.Since, to: to, text: vocabulary.FaultText(f.Text), stored: f.Text}
 }
 
 // through returns all faults through now, in the order in which they began.

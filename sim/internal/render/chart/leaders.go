@@ -137,6 +137,14 @@ var leadersColumns = []string{
 	"fault",  // what it does
 }
 
+// Values of the column "what". They are file format and must not change.
+const (
+	rowLeads    = "leads"
+	rowAway     = "away"
+	rowNoLeader = "no leader"
+	rowFault    = "fault"
+)
+
 // csv has four parts: the leaderships, the absences of servers, the times without a leader, and the
 // faults.
 func (l *leadership) csv(t *timeline) string {
@@ -145,7 +153,7 @@ func (l *leadership) csv(t *timeline) string {
 		what  string
 		spans []span
 	}{
-		{"leads", l.led}, {"away", l.absences}, {"no leader", l.leaderless}, {"fault", t.faults},
+		{rowLeads, l.led}, {rowAway, l.absences}, {rowNoLeader, l.leaderless}, {rowFault, t.faults},
 	} {
 		for _, s := range part.spans {
 			server, term := "", ""
@@ -156,7 +164,8 @@ func (l *leadership) csv(t *timeline) string {
 				term = fmt.Sprint(s.term)
 			}
 			fmt.Fprintf(b, "%s,%s,%s,%s,%s,%s\n",
-				part.what, server, term, seconds(s.from), seconds(s.to), quoted(text.Line(s.text)))
+				part.what, server, term, seconds(s.from), seconds(s.to),
+				quoted(text.Line(s.stored)))
 		}
 	}
 	return b.String()

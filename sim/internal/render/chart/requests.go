@@ -19,7 +19,11 @@ const (
 	fateCount
 )
 
+// fateNames are CSV values and CSS class names. They are file format and must not change.
 var fateNames = [fateCount]string{answered: "answered", refused: "refused", unknown: "unknown"}
+
+// fateLabels is the display text for each fate.
+var fateLabels = [fateCount]string{answered: "answered", refused: "refused", unknown: "unknown"}
 
 func fateOf(o record.Outcome) fate {
 	switch {

@@ -13,7 +13,8 @@ type span struct {
 	from, to vtime.Time
 	server   raft.ServerID // concerned, or None
 	term     raft.Term     // in which the server led
-	text     string        // of a fault
+	text     string        // the display text of a fault
+	stored   string        // the stored description of a fault, for CSV output
 }
 
 // inOrder returns spans that are over, and those that are open as if they ended now, in the order

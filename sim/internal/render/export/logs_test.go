@@ -1,6 +1,7 @@
 package export_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -31,7 +34,7 @@ func TestRealServers(t *testing.T) {
 	}
 	run := &export.Run{
 		Name: "logs.jsonl",
-		Header: trace.Header{Scenario: "logs of three servers", Nodes: 3, Origin: &record.Origin{
+		Header: trace.Header{Scenario: "logs of three servers", Seed: 987654, Nodes: 3, Origin: &record.Origin{
 			Names: []string{"etcd-0", "etcd-1", "etcd-2"}, Exact: vtime.Millisecond,
 			Began: time.Date(2026, 12, 21, 12, 0, 0, 587e6, time.UTC),
 		}},
@@ -41,23 +44,35 @@ func TestRealServers(t *testing.T) {
 			}
 		}),
 	}
+	message := vocabulary.Of("").Message(&came)
 	for format, wants := range map[string][]string{
 		"mermaid": {"participant n1 as etcd-0\n", "12:00:00.787 a write to its disk takes 1.4 s",
-			"n1->>n2: RequestVote, term 7", "leads term"},
-		"shiviz":   {`etcd-1 {"etcd-0":1,"etcd-1":1} 12:00:00.687 #2 hears from etcd-0: RequestVote, term 7`},
-		"perfetto": {`"name":"etcd-0"`, `"at":"12:00:00.787"`, "servers of logs of three servers"},
+			"n1->>n2: " + message},
+		"shiviz":   {`etcd-1 {"etcd-0":1,"etcd-1":1} 12:00:00.687 #2 `, message},
+		"perfetto": {`"name":"etcd-0"`, `"at":"12:00:00.787"`, "logs of three servers"},
 		"svg":      {">etcd-0<", ">logs of three servers<", ">12:00:00.8"},
 	} {
-		text := write(t, format, run)
-		for _, want := range wants {
-			if !strings.Contains(text, want) {
-				t.Errorf("%s has no %q:\n%s", format, want, text)
+		t.Run(format, func(t *testing.T) {
+			text := write(t, format, run)
+			for _, want := range wants {
+				if !strings.Contains(text, want) {
+					t.Errorf("no %q in\n%s", want, text)
+				}
 			}
-		}
-		for _, word := range []string{"seed", "the run", "term 0", "on its way"} {
-			if strings.Contains(text, word) {
-				t.Errorf("%s says %q:\n%s", format, word, text)
+			// Real servers have no seed, no ending, no term 0, and no arrow for an unconfirmed message.
+			for _, unwanted := range []string{
+				"987654", vocabulary.Ending(0), vocabulary.Of("").Say("%v", raft.Term(0)), ">>n3", "-xn3",
+			} {
+				if strings.Contains(text, unwanted) {
+					t.Errorf("unexpected %q in\n%s", unwanted, text)
+				}
 			}
-		}
+			if format == "svg" {
+				text = strings.Join(svgLabel.FindAllString(text, -1), "\n")
+			}
+			golden.Printf(t, "%s", text)
+		})
 	}
 }
+
+var svgLabel = regexp.MustCompile(`[^<>]+</(text|title)>`)

@@ -175,7 +175,7 @@ func (m *mermaid) writeMessage(s *step, f *fact) {
 		arrow = answers
 	}
 	if r.Kind == record.Lost {
-		arrow, text = fails, text+" ("+plain(r.Text)+")"
+		arrow, text = fails, text+" ("+textOf(r)+")"
 	}
 	m.add(s.at, arrowFrom(place{server: r.Server}, arrow, place{server: r.Peer}, text))
 }
@@ -225,7 +225,7 @@ func (m *mermaid) writeTalk(s *step, f *fact) {
 	case r.Kind == record.Retried:
 		m.add(s.at, arrowFrom(client, asks, server, fmt.Sprintf("request %d again", r.Operation)))
 	case r.Kind == record.Refused:
-		m.add(s.at, arrowFrom(server, answers, client, "refused: "+plain(r.Text)))
+		m.add(s.at, arrowFrom(server, answers, client, "refused: "+textOf(r)))
 	case r.Kind == record.Missed:
 		m.note(client, s.at, f.words())
 	case r.Kind != record.Returned || r.Outcome == record.Rejected:

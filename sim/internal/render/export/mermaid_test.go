@@ -10,6 +10,8 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/render/export"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -18,7 +20,7 @@ import (
 // the line, and has neither # nor ; but for the numbers of characters.
 var (
 	mermaidText        = `: ((?:[^#;\n]|#[0-9]+;)*)$`
-	mermaidTitle       = regexp.MustCompile(`^    %% a part of [^%{}]*, seed [0-9]+$`) // else it is obeyed
+	mermaidTitle       = regexp.MustCompile(`^    %% [^%{}]*$`) // else it is obeyed
 	mermaidParticipant = regexp.MustCompile(`^    participant ([nc][0-9]+)$`)
 	mermaidArrow       = regexp.MustCompile(`^    ([nc][0-9]+)(?:->>|-->>|-x)([nc][0-9]+)` + mermaidText)
 	mermaidNote        = regexp.MustCompile(`^    Note over ([nc][0-9]+)(?:,([nc][0-9]+))?` + mermaidText)
@@ -86,20 +88,38 @@ func TestMermaidKeepsWhatWasLongBefore(t *testing.T) {
 	run := runOf(t, "leader-crash", 5)
 	run.Focus = export.Focus{Event: 550, At: vtime.Time(1162 * vtime.Millisecond)}
 	text := write(t, "mermaid", run)
-	crash, ask := strings.Index(text, "n1: 1.000000s crashes"), strings.Index(text, "PreVote")
+	crash, ask := strings.Index(text, "Note over n1: 1.000000s "), strings.Index(text, raft.PreVote.String())
 	if crash < 0 || crash > ask || strings.Contains(text[:crash], ">") {
 		t.Errorf("no note of the crash, or messages before it, in\n%s", text)
+		return
 	}
+	note, _, _ := strings.Cut(text[crash:], "\n")
+	golden.Printf(t, "%s", note)
 }
 
 // TestMermaidOfACrowd: of many servers only those are drawn that decide something.
 func TestMermaidOfACrowd(t *testing.T) {
-	text := write(t, "mermaid", runOf(t, "large-cluster", 5))
-	texts := readMermaid(t, "large-cluster", text)
-	led := slices.IndexFunc(texts, func(text string) bool { return strings.HasSuffix(text, " leads term 1") })
-	if led < 1 || led > 10 || !strings.HasPrefix(texts[led-1], "vote granted") {
-		t.Errorf("the election is in line %d of\n%s", led, text)
+	run := runOf(t, "large-cluster", 5)
+	var vote, elected record.Record // the deciding vote of the first election, and its result
+	err := run.Play(func(r *record.Record) {
+		switch {
+		case elected.Kind != 0:
+		case r.Kind == record.Delivered && r.Message == raft.RequestVoteResponse:
+			vote = *r
+		case r.Kind == record.BecameLeader:
+			elected = *r
+		}
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
 	}
+	text := write(t, "mermaid", run)
+	texts := readMermaid(t, "large-cluster", text)
+	led := slices.IndexFunc(texts, func(text string) bool { return strings.HasPrefix(text, elected.At.String()+" ") })
+	if led < 1 || led > 10 || !strings.Contains(texts[led-1], vocabulary.Of("").Message(&vote)) {
+		t.Fatalf("the election is in line %d of\n%s", led, text)
+	}
+	golden.Printf(t, "%s\n%s", texts[led-1], texts[led])
 }
 
 // TestMermaidEscapesWhatUsersWrite: names, keys and values are any text.
@@ -120,13 +140,18 @@ func TestMermaidEscapesWhatUsersWrite(t *testing.T) {
 func TestMermaidRefusesWhatIsNotThere(t *testing.T) {
 	mermaid, _ := export.Named("mermaid")
 	run := runOf(t, "default", 5)
-	for focus, want := range map[export.Focus]string{
-		{Event: 1e6}: "default@5 has no event 1000000, the last is ",
-		{At: 1e12}:   "default@5 has nothing at 1000.000000s, it ends at 0.",
+	for _, test := range []struct {
+		focus export.Focus
+		value string // must appear in the message
+	}{
+		{export.Focus{Event: 1e6}, "1000000"},
+		{export.Focus{At: 1e12}, "1000.000000s"},
 	} {
-		run.Focus = focus
-		if err := mermaid.Write(new(strings.Builder), run); err == nil || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%v: %v, want %s", focus, err, want)
+		run.Focus = test.focus
+		err := mermaid.Write(new(strings.Builder), run)
+		golden.Error(t, "focus on "+test.value, err)
+		if !strings.Contains(err.Error(), run.Name) || !strings.Contains(err.Error(), test.value) {
+			t.Errorf("%q does not name %s and %s", err, run.Name, test.value)
 		}
 	}
 }

@@ -222,7 +222,7 @@ func (p *perfetto) writeRun(s *step) {
 		about := &details{Event: s.event, At: p.own.Origin.Moment(s.at), Does: []string{f.words()}}
 		switch {
 		case f.Kind == record.FaultBegan && f.Success && f.Lasts():
-			p.faults.begin(p.events, f.Number, plain(f.Text), about)
+			p.faults.begin(p.events, f.Number, textOf(&f.Record), about)
 		case f.Kind == record.FaultEnded:
 			p.faults.end(p.events, f.Number, about)
 		default:

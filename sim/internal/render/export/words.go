@@ -15,6 +15,9 @@ const textMax = 120
 
 func plain(word string) string { return text.Clipped(word, textMax) }
 
+// textOf returns the display text for r.Text, escaped and clipped.
+func textOf(r *record.Record) string { return plain(vocabulary.RecordText(r)) }
+
 // titleOf names a run, or a cluster of real servers.
 func titleOf(h *trace.Header) string {
 	if h.Origin != nil {
@@ -49,7 +52,7 @@ func (f *fact) words() string {
 		return f.own.Say("hears from %v: %s", r.Server, f.own.Message(r))
 	case record.Lost:
 		return f.own.Say("lost, %v to %v: %s (%s)",
-			r.Server, r.Peer, f.own.Message(r), plain(r.Text))
+			r.Server, r.Peer, f.own.Message(r), textOf(r))
 	case record.Appended:
 		return f.own.Say("%s %v", f.own.Appends, f)
 	case record.Applied:
@@ -85,7 +88,7 @@ func (f *fact) talk() string {
 	case record.Returned:
 		return fmt.Sprintf("knows of request %d: %s", r.Operation, answer(r))
 	case record.Missed:
-		return fmt.Sprintf("request %d or its answer is lost: %s", r.Operation, plain(r.Text))
+		return fmt.Sprintf("request %d or its answer is lost: %s", r.Operation, textOf(r))
 	case record.Proposed:
 		return f.own.Say("takes request %d of %v as %v", r.Operation, client, r.Index)
 	case record.TakenToRead:
@@ -105,20 +108,20 @@ func (f *fact) life() string {
 	if f.own.Origin != nil {
 		switch r.Kind {
 		case record.Crashed, record.Paused, record.Resumed, record.Printed:
-			return plain(r.Text)
+			return textOf(r)
 		case record.Finished:
-			return plain(r.Text)
+			return textOf(r)
 		}
 	}
 	switch r.Kind {
 	case record.Started:
 		return "starts"
 	case record.Crashed:
-		return "crashes" + pick(r.Text == "", "", ": "+plain(r.Text))
+		return "crashes" + pick(r.Text == "", "", ": "+textOf(r))
 	case record.Paused:
 		return "stands still"
 	case record.Stalled:
-		return fmt.Sprintf("stalls at %s for %v", plain(r.Text), r.Bound)
+		return fmt.Sprintf("stalls at %s for %v", textOf(r), r.Bound)
 	case record.Restarted:
 		return f.own.Say("restarts in %v", r.Term)
 	case record.Resumed:
@@ -136,11 +139,11 @@ func (f *fact) life() string {
 	case record.Accepted:
 		return fmt.Sprintf("accepts a value for slot %d in ballot %d", r.Index, r.Term)
 	case record.FaultBegan:
-		return "fault: " + plain(r.Text)
+		return "fault: " + textOf(r)
 	case record.FaultEnded:
-		return "ends: " + plain(r.Text)
+		return "ends: " + textOf(r)
 	case record.Finished:
-		return "the run ends: " + r.Ending.String()
+		return "the run ends: " + vocabulary.Ending(r.Ending)
 	}
 	return ""
 }
@@ -150,5 +153,5 @@ func fallback(r *record.Record) string {
 	if r.Text == "" {
 		return plain(r.Kind.String())
 	}
-	return plain(r.Kind.String() + ": " + r.Text)
+	return plain(r.Kind.String() + ": " + vocabulary.RecordText(r))
 }

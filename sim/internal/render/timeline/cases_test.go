@@ -1,12 +1,19 @@
 package timeline_test
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -41,16 +48,17 @@ func entries(to raft.ServerID, from, last raft.Index) raft.Message {
 func asks(kind record.Kind, client uint32, index raft.Index) record.Record {
 	return record.Record{
 		Kind: kind, Client: client, Operation: 1, Server: 1, Action: record.Get, Key: "a",
-		Index: index, EntryTerm: 1, Outcome: record.Unknown, Text: "the server is down",
+		Index: index, EntryTerm: 1, Outcome: record.Unknown, Text: stored.LostServerDown,
 	}
 }
 
-// A story case is a few events of three servers, and what their story must say, or not say.
+// A storyCase is a few events on three servers and the lines that they produce. The wording of the
+// lines is in a golden file.
 type storyCase struct {
 	name   string
 	events []event
-	want   []string
-	never  []string
+	lines  string   // see outline
+	lists  []string // lists of servers or clients that must appear
 }
 
 var storyCases = []storyCase{
@@ -70,13 +78,7 @@ var storyCases = []storyCase{
 			{asks(record.Returned, 1, 0)}, {asks(record.Returned, 2, 0)},
 			{asks(record.Returned, 3, 0)}, {asks(record.Returned, 4, 0)},
 		},
-		want: []string{
-			"c4   get a: never reaches n1 (the server is down)\n",
-			"c1 cannot know that it was done, as entry 1\n",
-			"c2 cannot know that it was never done: another is committed as entry 2\n",
-			"nobody knows yet whether it will be done, as entry 3 of term 1\n",
-			"c4 cannot know that it never arrived\n",
-		},
+		lines: "0:n1 1:c1 2:c2 3:c3 4:c4 5:n1 6:n1 7:n1 8:c4 9:n1 11:c1 12:c2 13:c3 14:c4",
 	},
 	{
 		name: "who waits when the log of its server is truncated",
@@ -86,8 +88,7 @@ var storyCases = []storyCase{
 			{append1(1, 2, 1), asks(record.Proposed, 2, 2)},
 			{at(record.Truncated, 1, 2, 1)},
 		},
-		want:  []string{"n1   drops entry 2 of term 1"},
-		never: []string{"c1 waits"},
+		lines: "0:n1 1:n1 2:n1 3:n1",
 	},
 	{
 		// Others were faster: nothing to tell of n3, which missed nothing.
@@ -97,45 +98,39 @@ var storyCases = []storyCase{
 			{append1(2, 1, 1), at(record.Committed, 2, 1, 1)},
 			{append1(3, 1, 1)},
 		},
-		never: []string{"n3   "},
+		lines: "",
 	},
 	{
 		name: "catching up with what was lost",
 		events: []event{
-			lost(entries(3, 1, 2), "lost on the way"),
+			lost(entries(3, 1, 2), stored.LostAtRandom),
 			{append1(2, 1, 1), append1(2, 2, 1), at(record.Committed, 2, 1, 2)},
 			{sent(record.Delivered, entries(3, 1, 2)), append1(3, 1, 1), append1(3, 2, 1)},
 		},
-		want: []string{"n3   catches up: appends entries 1-2 from n1\n"},
+		lines: "2:n3 2:*",
 	},
 	{
 		name: "one message, two reasons",
 		events: []event{
 			{at(record.BecameLeader, 1, 1, 0)},
-			append(append(event{append1(1, 1, 1)}, lost(entries(2, 1, 1), "the link is cut")...),
-				lost(entries(3, 1, 1), "lost on the way")...),
+			append(append(event{append1(1, 1, 1)}, lost(entries(2, 1, 1), stored.LostLinkCut)...),
+				lost(entries(3, 1, 1), stored.LostAtRandom)...),
 		},
-		want: []string{
-			"sends it to n2 n3, never delivered (the link is cut, or lost on the way)\n",
-			"1 message from n1 to n2 never arrives (the link is cut)\n",
-		},
+		lines: "0:n1 1:n1 1:* 1:*",
+		lists: []string{"n2 n3"},
 	},
 	{
 		name: "a vote lost, and given again",
 		events: []event{
 			lost(raft.Message{Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true},
-				"lost on the way"),
+				stored.LostAtRandom),
 			{sent(record.Sent, raft.Message{
 				Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true,
 			})},
 			lost(raft.Message{Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true},
-				"lost on the way"),
+				stored.LostAtRandom),
 		},
-		want: []string{
-			"votes for n2 in term 0, never delivered (lost on the way)\n", "votes for n2 in term 0\n",
-			"2 messages from n3 to n2 never arrive, since 0.000000s (lost on the way)\n",
-		},
-		never: []string{"0.002000s  ...  n3"},
+		lines: "0:n3 1:n3 2:*",
 	},
 	{
 		// A request came twice, and both answers waited for the same write.
@@ -144,9 +139,8 @@ var storyCases = []storyCase{
 			Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true,
 		})}, onLink(2, lost(raft.Message{
 			Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true,
-		}, "lost on the way"))...)},
-		want:  []string{"votes for n2 in term 0\n"},
-		never: []string{"in vain"},
+		}, stored.LostAtRandom))...)},
+		lines: "0:n3 0:*",
 	},
 	{
 		name: "votes asked for too late",
@@ -155,24 +149,19 @@ var storyCases = []storyCase{
 			{at(record.BecameFollower, 1, 2, 0)},
 			{sent(record.Sent, raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 1})},
 		},
-		want: []string{"asks n2 for its vote in term 1, too late: it is no longer a candidate there\n"},
+		lines: "0:n1 1:n1 2:n1",
 	},
 	{
 		name: "a candidate whom nobody hears",
 		events: []event{
 			{at(record.BecameCandidate, 1, 1, 0)},
-			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 1}, "the link is cut"),
+			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 1}, stored.LostLinkCut),
 			{at(record.BecameCandidate, 1, 2, 0)},
-			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 2}, "the link is cut"),
+			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 2}, stored.LostLinkCut),
 			{at(record.BecameCandidate, 1, 3, 0)},
 			{sent(record.Sent, raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 3})},
 		},
-		want: []string{
-			"asks n2 for its vote, never delivered (the link is cut)\n",
-			"has only its own vote: stands for election again, 2 times, up to term 3\n",
-			"asks n2 for its vote\n",
-		},
-		never: []string{"in term 2"},
+		lines: "0:n1 1:n1 4:n1 5:n1 5:*",
 	},
 	{
 		// A crash is the moment at which it counts who has what.
@@ -184,7 +173,8 @@ var storyCases = []storyCase{
 			{at(record.Persisted, 2, 1, 1)},
 			{{Kind: record.Crashed, Server: 1}},
 		},
-		want: []string{"     n1 n2 have entry 1 of term 1 on disk, not known to be committed\n"},
+		lines: "0:n1 0:n1 3:* 4:n1",
+		lists: []string{"n1 n2"},
 	},
 	{
 		// A client whose requests come whatever is answered has several open: each has its time.
@@ -196,11 +186,7 @@ var storyCases = []storyCase{
 			{{Kind: record.Retried, Client: 1, Operation: 2, Server: 3, Number: 2}},
 			{{Kind: record.Returned, Client: 1, Operation: 2, Server: 3, Outcome: record.NoSession}},
 		},
-		want: []string{
-			"c1   get a: key missing, after ",
-			"c1   asks again, now n3: get b (attempt 2)\n",
-			"c1   get b: refused by n3, no such session\n",
-		},
+		lines: "0:c1 1:c1 2:c1 3:c1 4:c1",
 	},
 	{
 		name: "a session, and a request without one",
@@ -211,11 +197,7 @@ var storyCases = []storyCase{
 			{{Kind: record.Retried, Client: 1, Operation: 2, Server: 3, Number: 2}},
 			{{Kind: record.Returned, Client: 1, Operation: 2, Server: 3, Outcome: record.Unknown, Index: 9}},
 		},
-		want: []string{
-			"c1   asks n1: new session\n", "c1   new session: session 7, after ",
-			"c1   get b: refused by n3, as its session has ended, after ",
-			"c1 cannot know whether it was done\n",
-		},
+		lines: "0:c1 1:c1 2:c1 3:c1 4:c1",
 	},
 	{
 		name: "a panic, and durations in a fault",
@@ -223,7 +205,7 @@ var storyCases = []storyCase{
 			{{Kind: record.FaultBegan, Number: 1, Text: "slow n1 by 300\u00b5s"}},
 			{append1(2, 1, 1), {Kind: record.Panicked, Server: 2, Text: "raft: no such entry\n1"}},
 		},
-		want: []string{"=== fault 1: slow n1 by 300us ===\n", `n2   panics: raft: no such entry\n1` + "\n"},
+		lines: "0:* 1:n2",
 	},
 }
 
@@ -263,7 +245,7 @@ func refusal(of raft.MessageType, of3, asked raft.Term) event {
 func transfer(to raft.ServerID, why raft.Refusal) record.Record {
 	r := record.Record{Kind: record.TransferAsked, Server: 1, Peer: to, Term: 1, Success: why == 0}
 	if why != 0 {
-		r.Number, r.Text = uint64(why), why.String()
+		r.Number, r.Text = uint64(why), stored.Refusal(why)
 	}
 	return r
 }
@@ -300,15 +282,7 @@ var thesisCases = []storyCase{
 				{Kind: record.Recovered, Server: 3, Index: 1, EntryTerm: 1}},
 			refusal(raft.PreVote, 5, 8),
 		},
-		want: []string{
-			"n3   would not give n1 its vote in term 4: it is in term 5 already\n",
-			"n3   would not give n1 its vote in term 6: it hears of n2, leader of term 5\n",
-			"n3   refuses n1 its vote in term 6: it hears of n2, leader of term 5\n",
-			"n3   would not give n1 its vote in term 7: its own log is more up to date, " +
-				"it ends with entry 2 of term 1\n",
-			"n3   would not give n1 its vote in term 8: a leader may be alive\n",
-		},
-		never: []string{"0.004000s  ...  n3   would"},
+		lines: "1:n3 2:n3 3:n3 5:n3 7:n3 8:n3 8:n3 9:n3 10:n3",
 	},
 	{
 		name: "why nobody would promise, in Paxos: never since it knows more",
@@ -321,11 +295,7 @@ var thesisCases = []storyCase{
 			{{Kind: record.Compacted, Server: 3, Index: 2, EntryTerm: 1}},
 			refusal(raft.PreVote, 5, 8),
 		},
-		want: []string{
-			"n3   would not give n1 its vote in term 6: a leader may be alive\n",
-			"n3   would not give n1 its vote in term 7: it hears of n2, leader of term 5\n",
-			"n3   would not give n1 its vote in term 8: it has a snapshot in place of what it accepted\n",
-		},
+		lines: "2:n3 3:n3 4:n3 6:n3 6:n3",
 	},
 	{
 		name: "asking in vain, with a friend at last",
@@ -335,10 +305,8 @@ var thesisCases = []storyCase{
 			wouldVote(3, 2), asksAgain(false),
 			{at(record.Crashed, 1, 0, 0)},
 		},
-		want: []string{
-			"n1   hears from no leader: asks n2 n3 whether it could win term 2\n",
-			"n1   would get only the votes of n1 n3 in term 2: asks again, 3 times\n",
-		},
+		lines: "1:n1 5:n1 6:n1",
+		lists: []string{"n2 n3", "n1 n3"},
 	},
 	{
 		// What was granted before it asked anew, or for another term, counts for nothing.
@@ -348,9 +316,7 @@ var thesisCases = []storyCase{
 			asksAgain(true), wouldVote(3, 2), asksAgain(false), wouldVote(3, 3), asksAgain(false),
 			{at(record.Crashed, 1, 0, 0)},
 		},
-		want: []string{
-			"n1   would get no votes but its own in term 2: asks again, 2 times\n",
-		},
+		lines: "1:n1 5:n1 6:n1",
 	},
 	{
 		name: "asking about a term that is over",
@@ -362,7 +328,7 @@ var thesisCases = []storyCase{
 				sent(record.Sent, raft.Message{Type: raft.PreVote, From: 1, To: 2, Term: 5}),
 			},
 		},
-		want: []string{"n1   hears of term 4 from n3: asks n2 whether it could win term 5\n"},
+		lines: "1:n1 2:n1",
 	},
 	{
 		name: "handing over",
@@ -376,15 +342,7 @@ var thesisCases = []storyCase{
 			{sent(record.Delivered, raft.Message{Type: raft.TimeoutNow, From: 1, To: 2, Term: 1}),
 				at(record.BecameCandidate, 2, 2, 0)},
 		},
-		want: []string{
-			"n1   is asked to hand over to n1, and does not: not a voter that could lead instead\n",
-			"n1   is asked to hand over to n2, waits until that has its whole log\n",
-			"n1   is asked to hand over to n2, which it is about to do\n",
-			"n1   sees that n2 has its whole log: tells it to take over at once\n",
-			"n1   gives up handing over to n2, which is not elected in time\n",
-			"n2   is told by n1 to take over: stands for election in term 2, votes for itself\n",
-		},
-		never: []string{"0.005000s", "0.007000s"},
+		lines: "0:n1 1:n1 2:n1 3:n1 4:n1 6:n1 8:n2",
 	},
 	{
 		name: "reads that any server answers",
@@ -393,10 +351,7 @@ var thesisCases = []storyCase{
 			{toRead(record.Invoked)}, {stale(toRead(record.TakenToRead)), toRead(record.Answered)},
 			{stale(toRead(record.TakenToRead))},
 		},
-		want: []string{
-			"n1   takes c1's get a, answers c1 from its store through entry 7, 2 behind\n",
-			"n1   takes c1's get a, which waits until its store has something\n",
-		},
+		lines: "0:n1 0:n1 0:n1 1:c1 2:n1 3:n1",
 	},
 	{
 		// An answer may leave after a pause; whoever waits for a read waits no more when it crashes.
@@ -407,21 +362,16 @@ var thesisCases = []storyCase{
 			{toRead(record.Answered), toRead(record.Missed)},
 			{toRead(record.TakenToRead)}, {at(record.Crashed, 1, 0, 0)},
 		},
-		want: []string{
-			"n1   takes c1's get a, which waits for the next round\n",
-			"n1   answers c1 from its store through entry 7\n",
-			"c1   get a: the answer of n1 never arrives (the server is down)\n",
-			"n1   crashes, leader of term 1; entry 1 may not be on its disk yet; c1 gets no answer\n",
-		},
+		lines: "0:n1 0:n1 0:n1 1:c1 2:n1 3:n1 4:n1 4:c1 5:n1 6:n1",
 	},
 	{
 		name: "a leader that refuses",
 		events: []event{
 			{at(record.BecameLeader, 1, 1, 0)},
 			{{Kind: record.Refused, Server: 1, Peer: 1, Client: 1, Operation: 1,
-				Number: uint64(raft.TooManyProposals), Text: raft.TooManyProposals.String()}},
+				Number: uint64(raft.TooManyProposals), Text: stored.TooManyProposals}},
 		},
-		want: []string{"refuses c1's request 1: too many proposals wait to be committed\n"},
+		lines: "0:n1 1:n1",
 	},
 }
 
@@ -430,16 +380,45 @@ func TestStoriesOfCases(t *testing.T) { checkStories(t, slices.Concat(storyCases
 func checkStories(t *testing.T, cases []storyCase) {
 	t.Helper()
 	for _, c := range cases {
-		text := told(t, timeline.Options{Servers: 3, Clients: 4, Width: 200}, stream(c.events))
-		for _, want := range c.want {
-			if !strings.Contains(text, want) {
-				t.Errorf("%s: no %q in\n%s", c.name, want, text)
+		t.Run(c.name, func(t *testing.T) {
+			text, lines := toldLines(t, timeline.Options{Servers: 3, Clients: 4, Width: 200}, stream(c.events))
+			if got := outline(lines); got != c.lines {
+				t.Errorf("got lines %q, want %q:\n%s", got, c.lines, text)
 			}
-		}
-		for _, never := range c.never {
-			if strings.Contains(text, never) {
-				t.Errorf("%s: %q in\n%s", c.name, never, text)
+			for _, list := range c.lists {
+				if !strings.Contains(text, list) {
+					t.Errorf("no %q in\n%s", list, text)
+				}
 			}
-		}
+			for _, r := range slices.Concat(c.events...) {
+				shown := vocabulary.RecordText(&r)
+				if !strings.Contains(shown, r.Text) && strings.Contains(text, r.Text) {
+					t.Errorf("stored string %q is printed instead of %q:\n%s", r.Text, shown, text)
+				}
+			}
+			_, body, _ := strings.Cut(text, "\n") // without the column headings
+			golden.Printf(t, "%s", body)
+		})
 	}
+}
+
+// toldLines is like told, but also returns the lines before they are wrapped.
+func toldLines(t testing.TB, o timeline.Options, what func(record.Sink)) (text string, lines []timeline.Line) {
+	t.Helper()
+	o.Told = func(l timeline.Line) { lines = append(lines, l) }
+	text = told(t, o, what)
+	return text, lines
+}
+
+var serverOrClient = regexp.MustCompile(`^[nc]\d+$`)
+
+// outline lists the time in milliseconds and the subject of each line, such as "0:n1 3:c2 4:*". The
+// subject is * unless it is a single server or client.
+func outline(lines []timeline.Line) string {
+	var parts []string
+	for _, l := range lines {
+		who := cmp.Or(serverOrClient.FindString(l.Who), "*")
+		parts = append(parts, fmt.Sprintf("%d:%s", vtime.Duration(l.At)/ms, who))
+	}
+	return strings.Join(parts, " ")
 }

@@ -7,6 +7,9 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -75,12 +78,7 @@ var snapshotCases = []storyCase{
 		name: "a snapshot that the log goes on from",
 		events: append(waits[:6:6], installs(2, true),
 			event{at(record.Crashed, 1, 0, 0)}),
-		want: []string{
-			"n1   installs n2's snapshot through entry 2 of term 2, keeps entry 3; c1 gets no answer\n",
-			"n1   crashes; the snapshot through entry 2 with entry 3 after it may not be on its disk " +
-				"yet; c2 gets no answer\n",
-		},
-		never: []string{"drops"},
+		lines: "0:n1 1:c1 2:c2 3:n1 4:n1 5:n1 6:n1 6:n1 7:n1",
 	},
 	{
 		name: "a new leader that takes over the log of a voter",
@@ -90,64 +88,46 @@ var snapshotCases = []storyCase{
 			}),
 			at(record.Truncated, 1, 3, 2), append1(1, 3, 2), at(record.BecameLeader, 1, 3, 0),
 		}),
-		want: []string{"n1   drops entry 3 of term 1: n2 has another there"},
+		lines: "0:n1 1:c1 2:c2 3:n1 4:n1 5:n1 6:n1 6:n1 6:n1",
 	},
 	{
 		name:   "a snapshot that the log does not go on from",
 		events: append(waits[:6:6], installs(1, false)),
-		want: []string{"n1   installs n2's snapshot through entry 1 of term 2, " +
-			"drops entries 2-3, which do not follow on it; c1 c2 get no answer\n"},
-		never: []string{"n1   drops", "keeps"},
+		lines:  "0:n1 1:c1 2:c2 3:n1 4:n1 5:n1 6:n1 6:n1",
+		lists:  []string{"c1 c2"},
 	},
 	{
 		name:   "a snapshot of all that there is, and more",
 		events: append(waits[:6:6], installs(3, true), event{append1(1, 4, 2)}, installs(9, false)),
-		want: []string{
-			"snapshot through entry 3 of term 2; c1 c2 get no answer\n",
-			"snapshot through entry 9 of term 2\n",
-		},
+		lines:  "0:n1 1:c1 2:c2 3:n1 4:n1 5:n1 6:n1 6:n1 8:n1",
+		lists:  []string{"c1 c2"},
 	},
 	{
 		name: "a snapshot that a crash takes away",
 		events: append(waits[:6:6], installs(9, false), event{at(record.Crashed, 1, 0, 0)},
 			event{{Kind: record.Restarted, Server: 1, Term: 2, Index: 3}}),
-		want: []string{
-			"n1   crashes; the snapshot through entry 9 may not be on its disk yet\n",
-			"n1   restarts; on disk: term 2, log through entry 3; the snapshot through entry 9 is lost\n",
-		},
+		lines: "0:n1 1:c1 2:c2 3:n1 4:n1 5:n1 6:n1 6:n1 7:n1 8:n1",
 	},
 	{
 		// Whatever the chunks of a snapshot, it is told once; of the next it is news.
 		name: "a snapshot in pieces, of which one is lost",
 		events: []event{
 			{at(record.BecameLeader, 2, 2, 0)},
-			lost(sends(5), "lost on the way"), lost(sends(5), "lost on the way"),
+			lost(sends(5), stored.LostAtRandom), lost(sends(5), stored.LostAtRandom),
 			{sent(record.Sent, sends(5))}, {sent(record.Sent, sends(5))},
 			{sent(record.Sent, sends(8))},
 		},
-		want: []string{
-			"0.001000s  .L.  n2   sends n3 a snapshot through entry 5 in pieces, as its log has dropped " +
-				"what n3 lacks, never delivered (lost on the way)\n",
-			"0.003000s  .L.  n2   sends n3 a snapshot through entry 5 in pieces, as its log has dropped " +
-				"what n3 lacks\n",
-			"0.005000s  .L.  n2   sends n3 a snapshot through entry 8 in pieces, as its log has dropped " +
-				"what n3 lacks\n",
-		},
-		never: []string{"0.002000s  .L.  n2", "0.004000s"},
+		lines: "0:n2 1:n2 3:n2 5:n2 5:*",
 	},
 	{
 		name: "a snapshot for several",
 		events: []event{
 			{at(record.BecameLeader, 2, 2, 0)},
-			append(event{sent(record.Sent, sendsTo(1, 5))}, lost(sends(5), "lost on the way")...),
+			append(event{sent(record.Sent, sendsTo(1, 5))}, lost(sends(5), stored.LostAtRandom)...),
 			{sent(record.Sent, sendsTo(1, 5)), sent(record.Sent, sends(5))},
 		},
-		want: []string{
-			"0.001000s  .L.  n2   sends n1 n3 a snapshot through entry 5 in pieces, as its log has " +
-				"dropped what they lack; never delivered to n3 (lost on the way)\n",
-			"0.002000s  .L.  n2   sends n3 a snapshot through entry 5 in pieces, as its log has " +
-				"dropped what n3 lacks\n",
-		},
+		lines: "0:n2 1:n2 2:n2 2:*",
+		lists: []string{"n1 n3"},
 	},
 	{
 		// A newer one may be under way when it is told what the last one stands for.
@@ -157,8 +137,7 @@ var snapshotCases = []storyCase{
 			{{Kind: record.Compacted, Server: 1, Index: 3}, snapshot(record.SnapshotTaken, 1, 8)},
 			{{Kind: record.Compacted, Server: 2, Index: 2}},
 		},
-		want: []string{"     snapshots: n1 through entry 4, in place of the log through 3, " +
-			"n2 through entry 4, in place of the log through 2\n"},
+		lines: "2:*",
 	},
 	{
 		name: "what a disk gives back",
@@ -167,8 +146,7 @@ var snapshotCases = []storyCase{
 			{{Kind: record.Restarted, Server: 1, Term: 2, Index: 2}, snapshot(record.SnapshotRecovered, 1, 2),
 				{Kind: record.Recovered, Server: 1, Index: 2, EntryTerm: 2}},
 		},
-		want: []string{"n1   restarts; on disk: term 2, a snapshot through entry 2, log through " +
-			"entry 2; entry 3 is lost\n"},
+		lines: "1:n1 2:n1",
 	},
 }
 
@@ -181,13 +159,8 @@ var changeCases = []storyCase{
 			{{Kind: record.Applied, Server: 3, Index: 1}, {Kind: record.Applied, Server: 4, Index: 1}},
 			started(5),
 		},
-		want: []string{
-			"  123  who", "  1234  who", "...  all  start with nothing on disk, as followers\n",
-			".x..  n4   starts with nothing on disk, as a follower\n",
-			". ..  n2   is switched off for good\n",
-			". ..  all  have applied the log through entry 1\n",
-			"  1345  who", " ....  n5   starts with nothing on disk, as a follower\n",
-		},
+		lines: "0:* 1:n2 1:* 2:n4 3:n2 4:n1 5:* 6:n5",
+		lists: []string{"  123  ", "  1234  ", "  1345  "},
 	},
 	{
 		// What commits the joint configuration comes before what follows from it.
@@ -201,12 +174,8 @@ var changeCases = []storyCase{
 			{holds(4, 2)},
 			{holds(3, 2), at(record.BecameFollower, 1, 1, 0), at(record.Committed, 1, 1, 2)},
 		},
-		want: []string{
-			"n1   appends entry 1 (configuration: n1 n2 n3 and n2 n3 n4 vote jointly), to be sent later\n",
-			"n1   sees entry 1 on n1 n2 n3, a majority: commits\n" +
-				"  0.006000s  L...  n1   appends entry 2 (configuration: n2 n3 n4 vote), to be sent later\n",
-			"n1   no longer leads term 1: it is no voter in the configuration that is committed\n",
-		},
+		lines: "0:* 1:n1 2:n4 3:n1 6:n1 6:n1 8:n1 8:*",
+		lists: []string{"n1 n2 n3", "n2 n3 n4"},
 	},
 	{
 		// Who is not in the newest configuration still leads until that is committed.
@@ -216,7 +185,7 @@ var changeCases = []storyCase{
 			{{Kind: record.TimerFired, Server: 1, Number: uint64(raft.ElectionTimer), Term: 1},
 				at(record.BecameFollower, 1, 1, 0)},
 		},
-		want: []string{"n1   no longer leads term 1: it counts too few answers"},
+		lines: "0:* 1:n1 2:n1 2:* 3:n1",
 	},
 	{
 		name: "a pre-candidate that gives up as it is refused, as that of etcd does",
@@ -225,7 +194,7 @@ var changeCases = []storyCase{
 			{sent(record.Delivered, raft.Message{Type: raft.PreVoteResponse, From: 2, To: 1, Term: 1}),
 				at(record.BecameFollower, 1, 1, 0)},
 		},
-		want: []string{"n1   stops asking whether it could win: n2 would not give it its vote\n"},
+		lines: "0:* 2:n1 3:n1",
 	},
 	{
 		name: "a learner that had to stand, and is not asked for its vote again",
@@ -234,9 +203,7 @@ var changeCases = []storyCase{
 			{{Kind: record.TimerFired, Server: 1, Number: uint64(raft.ElectionTimer), Term: 1},
 				at(record.BecameFollower, 1, 1, 0)},
 		},
-		want: []string{
-			"n1   stops asking whether it could win: it is no voter, and nobody has asked it again to lead\n",
-		},
+		lines: "0:* 1:n1 2:n1",
 	},
 	{
 		// A majority is one of the newest configuration that the log has.
@@ -248,7 +215,7 @@ var changeCases = []storyCase{
 			{{Kind: record.Persisted, Server: 1, Term: 3, Index: 1, EntryTerm: 3}},
 			{at(record.Committed, 1, 3, 1)},
 		},
-		want: []string{"sees entry 1 on n1: commits"},
+		lines: "0:* 2:n1 3:n1 3:n1 5:n1",
 	},
 	{
 		// A bug may take half of an even number for enough. The story counts for itself.
@@ -258,9 +225,8 @@ var changeCases = []storyCase{
 			{append1(1, 1, 1)}, {{Kind: record.Persisted, Server: 1, Term: 1, Index: 1, EntryTerm: 1}},
 			{holds(2, 1), at(record.Committed, 1, 1, 1)},
 		},
-		want: []string{
-			"n1   has the votes of n1 n2: leads term 1\n", "n1   sees entry 1 on n1 n2: commits\n",
-		},
+		lines: "0:* 1:n1 3:n1 4:n1 6:n1",
+		lists: []string{"n1 n2"},
 	},
 	{
 		// Who learns has no vote: it is no part of a majority, and makes none.
@@ -269,9 +235,8 @@ var changeCases = []storyCase{
 			started(1, 2, 3), started(4), {configured(1, 1, learning)}, {at(record.BecameCandidate, 1, 1, 0)},
 			{ownVote}, {grants(4, 1)}, {grants(2, 1), elected}, {holds(4, 1), at(record.Committed, 1, 1, 1)},
 		},
-		want: []string{
-			"n1   has the votes of n1 n2, a majority: leads term 1\n", "n1   sees entry 1 on n4: commits\n",
-		},
+		lines: "0:* 1:n4 3:n1 6:n1 7:n1",
+		lists: []string{"n1 n2"},
 	},
 	{
 		name: "a majority of the new voters alone",
@@ -279,7 +244,8 @@ var changeCases = []storyCase{
 			started(1, 2, 3), started(4, 5), {configured(1, 1, growing)}, {at(record.BecameCandidate, 1, 1, 0)},
 			{ownVote}, {grants(4, 1)}, {grants(5, 1), elected},
 		},
-		want: []string{"n1   has the votes of n1 n4 n5: leads term 1\n"},
+		lines: "0:* 1:* 3:n1 6:n1",
+		lists: []string{"n1 n4 n5"},
 	},
 	{
 		name: "some votes, and how many it takes",
@@ -287,8 +253,8 @@ var changeCases = []storyCase{
 			started(1, 2, 3), started(4, 5), {configured(1, 1, growing)}, {at(record.BecameCandidate, 1, 1, 0)},
 			{ownVote}, {grants(4, 1)}, {at(record.BecameCandidate, 1, 2, 0)},
 		},
-		want: []string{"n1   has only the votes of n1 n4, and needs 2 of 3 old voters and 3 of 5 new ones: " +
-			"stands for election again, in term 2\n"},
+		lines: "0:* 1:* 3:n1 6:n1",
+		lists: []string{"n1 n4"},
 	},
 	{
 		name: "an operator who is told to wait",
@@ -296,9 +262,7 @@ var changeCases = []storyCase{
 			{{Kind: record.ChangeAsked, Server: 1, Term: 1, Success: true, Membership: ofThree}},
 			{refusesChange()}, {refusesChange()},
 		},
-		want: []string{"0.001000s  ...  n1   refuses a configuration in which n1 votes, n4 learns: " +
-			"the last change of the configuration is not over\n"},
-		never: []string{"0.000000s  ...  n1", "0.002000s"},
+		lines: "1:n1",
 	},
 }
 
@@ -320,7 +284,7 @@ func grants(from raft.ServerID, term raft.Term) record.Record {
 func refusesChange() record.Record {
 	return record.Record{
 		Kind: record.ChangeAsked, Server: 1, Term: 1, Number: uint64(raft.ChangePending),
-		Text:       raft.ChangePending.String(),
+		Text:       stored.ChangePending,
 		Membership: raft.Membership{Voters: raft.SetOf(1), Learners: raft.SetOf(4)},
 	}
 }
@@ -335,10 +299,15 @@ func TestLeadersWithThreads(t *testing.T) {
 		panic("only its name is used")
 	}})
 	events := []event{started(1, 2, 3), {at(record.BecameLeader, 1, 1, 0)}, {at(record.BecameFollower, 1, 1, 0)}}
-	for protocol, want := range map[string]string{"threads": "it steps down\n", "": "it counts too few answers\n"} {
-		text := told(t, timeline.Options{Servers: 3, Protocol: protocol, Width: 200}, stream(events))
-		if want = "n1   no longer leads term 1: " + want; !strings.Contains(text, want) {
-			t.Errorf("protocol %q: no %q in\n%s", protocol, want, text)
+	for _, protocol := range []string{"threads", ""} {
+		_, lines := toldLines(t, timeline.Options{Servers: 3, Protocol: protocol}, stream(events))
+		last := lines[len(lines)-1]
+		if want := vocabulary.Of(protocol).StepsDown; last.Who != "n1" || !strings.Contains(last.What, want) {
+			t.Errorf("protocol %q: got %+v, want %q for n1", protocol, last, want)
 		}
+		golden.Printf(t, "protocol %q: %s", protocol, last.What)
+	}
+	if vocabulary.Of("threads").StepsDown == vocabulary.Of("").StepsDown {
+		t.Error("a leader with threads steps down for the same reason as one without")
 	}
 }

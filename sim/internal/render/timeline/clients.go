@@ -143,7 +143,7 @@ func (s *Story) returnText(r *record.Record) string {
 		}
 		return s.say(": refused by %v", r.Server)
 	case record.NoSession, record.Superseded:
-		return s.say(": refused by %v, %v", r.Server, r.Outcome)
+		return s.say(": refused by %v, %v", r.Server, vocabulary.Outcome(r.Outcome))
 	}
 	return ": " + s.result(r) + pick(took == "", "", ", after "+took)
 }
@@ -189,7 +189,7 @@ func (s *Story) result(r *record.Record) string {
 
 // tellMissed tells that a request never arrives.
 func (s *Story) tellMissed(r *record.Record) {
-	text := s.say("%s: never reaches %v (%s)", s.what(r), r.Server, worded(r.Text))
+	text := s.say("%s: never reaches %v (%s)", s.what(r), r.Server, textOf(r))
 	if r.Text == record.ConnectionRefused {
 		text = s.say("%s: %v is down, and refuses the connection", s.what(r), r.Server)
 	}
@@ -202,7 +202,7 @@ func (s *Story) tellMissed(r *record.Record) {
 // tellMissedAnswer tells that an answer never arrives.
 func (s *Story) tellMissedAnswer(r *record.Record) {
 	s.tell(ofClient(r.Client, s.say("%s: the answer of %v never arrives (%s)", s.what(r),
-		r.Server, worded(r.Text))).wrong())
+		r.Server, textOf(r))).wrong())
 }
 
 func (s *Story) gatherRequest(r *record.Record) {

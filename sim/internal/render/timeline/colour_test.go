@@ -2,6 +2,7 @@ package timeline_test
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,6 +10,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -116,7 +119,7 @@ func TestNarrowStoriesLoseNothing(t *testing.T) {
 }
 
 func TestColours(t *testing.T) {
-	o := timeline.Options{Servers: 3, Clients: 2, Colour: true}
+	o := timeline.Options{Servers: 3, Clients: 2, Colour: true, Width: 200}
 	got := told(t, o, stream([]event{
 		{{Kind: record.Started, Server: 1}, {Kind: record.Started, Server: 2}, {Kind: record.Started, Server: 3}},
 		{{Kind: record.BecameCandidate, Server: 2, Term: 1}},
@@ -131,38 +134,38 @@ func TestColours(t *testing.T) {
 		dim, green, yellow, red = "\x1b[2m", "\x1b[1;32m", "\x1b[33m", "\x1b[31m"
 		magenta, cyan, end      = "\x1b[35m", "\x1b[36m", "\x1b[0m"
 	)
-	l, c, x, z := green+"L"+end, yellow+"C"+end, red+"x"+end, magenta+"z"+end
-	at := func(ms string) string { return "  " + dim + "0.00" + ms + "000s" + end + "  " }
-	want := "       " + dim + "time" + end + "  123  who  " +
-		"what (L leader, C candidate, P pre-candidate, . follower, x down, z paused)\n" +
-		at("0") + "...  " + dim + "all" + end + "  start with nothing on disk, as followers\n" +
-		at("1") + "." + c + ".  " + yellow + "n2" + end + "   stands for election in term 1, votes for itself\n" +
-		at("2") + l + c + ".  " + green + "n1" + end + "   leads term 1\n" +
-		at("3") + l + c + z + "  " + magenta + "n3" + end + "   is paused; what arrives for it waits\n" +
-		at("3") + l + c + z + "       the cluster is now one failure from an outage\n" +
-		at("4") + x + c + z + "  " + red + "n1" + end + "   " + red + "crashes, leader of term 1" + end + "\n" +
-		at("4") + x + c + z + "       " + red + "the cluster is at a standstill" + end + "\n" +
-		at("5") + x + c + z + "  " + cyan + "c1" + end + "   asks n1: get a\n" +
-		at("6") + x + c + z + "  " + cyan + "c1" + end + "   " + red +
-		"get a: no answer from n1 in 1ms; c1 cannot know whether it was done" + end + "\n" +
-		at("7") + x + c + z + "  " + red + "n2" + end + "   " + red +
-		"panics: raft: truncating committed entry 7" + end + "\n"
-	if got != want {
-		t.Errorf("%s", firstDifference(strings.ReplaceAll(got, "\x1b", "^"), strings.ReplaceAll(want, "\x1b", "^")))
+	want := [][]string{ // the styles of each line: time, roles, subject, and text
+		{dim},
+		{dim, dim},
+		{dim, yellow, yellow},
+		{dim, green, yellow, green},
+		{dim, green, yellow, magenta, magenta},
+		{dim, green, yellow, magenta},
+		{dim, red, yellow, magenta, red, red},
+		{dim, red, yellow, magenta, red},
+		{dim, red, yellow, magenta, cyan},
+		{dim, red, yellow, magenta, cyan, red},
+		{dim, red, yellow, magenta, red, red},
 	}
+	var styles [][]string
+	for line := range strings.Lines(got) {
+		styles = append(styles, sequence.FindAllString(strings.ReplaceAll(line, end, ""), -1))
+	}
+	if !slices.EqualFunc(styles, want, slices.Equal) {
+		t.Errorf("got styles\n%q, want\n%q", styles, want)
+	}
+	golden.Printf(t, "%s", strings.ReplaceAll(got, "\x1b", "^"))
 }
 
 // TestAStoryThatBeginsInTheMiddle: of a trace that leaves records out, it tells what it can.
 func TestAStoryThatBeginsInTheMiddle(t *testing.T) {
-	text := told(t, timeline.Options{Servers: 3, Clients: 2}, stream([]event{
+	text, lines := toldLines(t, timeline.Options{Servers: 3, Clients: 2}, stream([]event{
 		{{Kind: record.Returned, Client: 1, Operation: 2, Server: 1, Outcome: record.KeyExists}},
 		{{Kind: record.Returned, Client: 2, Operation: 3, Server: 1, Outcome: record.Unknown}},
 	}))
-	for _, want := range []string{
-		"request 2: key exists\n", "request 3: no answer from n1; c2 cannot know whether it was done\n",
-	} {
-		if !strings.Contains(text, want) {
-			t.Errorf("no %q in\n%s", want, text)
-		}
+	if outline(lines) != "0:c1 1:c2" || !strings.Contains(lines[0].What, vocabulary.Outcome(record.KeyExists)) ||
+		lines[0].Wrong || !lines[1].Wrong {
+		t.Errorf("got %+v, want a response for c1 and a timeout for c2", lines)
 	}
+	golden.Printf(t, "%s", text)
 }

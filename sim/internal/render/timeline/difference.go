@@ -263,7 +263,9 @@ func (d *Difference) nameFields() {
 	other := trace.Fields(&d.Second[0])
 	for i, f := range trace.Fields(&d.First[0]) {
 		if f.String() != other[i].String() {
-			d.Fields = append(d.Fields, differenceOf(f.Name, f.String(), other[i].String()))
+			d.Fields = append(d.Fields, differenceOf(f.Name,
+				displayValue(&d.First[0], f.Name, f.String()),
+				displayValue(&d.Second[0], f.Name, other[i].String())))
 		}
 	}
 }

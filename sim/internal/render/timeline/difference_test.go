@@ -15,6 +15,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
 
@@ -72,24 +73,19 @@ func altered(records []record.Record, position int) []record.Record {
 func TestDiffFindsTheFirst(t *testing.T) {
 	records := numbered(40)
 	for _, test := range []struct {
-		name           string
-		second         []record.Record
-		want, event    uint64
-		common, f, s   int
-		fEnds, sEnds   bool
-		sentenceEnding string
+		name         string
+		second       []record.Record
+		want, event  uint64
+		common, f, s int
+		fEnds, sEnds bool
 	}{
-		{"the same", records, 0, 0, 0, 0, 0, false, false, ""},
-		{"another record", altered(records, 20), 20, 7, 7, 6, 6, false, false,
-			"sent of n1 / sent of n1 in term 1"},
-		{"the first", altered(records, 1), 1, 1, 0, 7, 7, false, false, "sent of n1 / sent of n1 in term 1"},
-		{"the last", altered(records, 40), 40, 14, 6, 1, 1, false, false,
-			"sent of n1 / sent of n1 in term 1"},
-		{"shorter", records[:20], 21, 7, 8, 5, 0, false, true,
-			"B ends after record 20, A goes on: sent of n1"},
-		{"longer", append(slices.Clone(records), records[0]), 41, 1, 7, 0, 1, true, false,
-			"A ends after record 40, B goes on: sent of n1"},
-		{"empty", nil, 1, 1, 0, 7, 0, false, true, "B ends after record 0, A goes on: sent of n1"},
+		{"the same", records, 0, 0, 0, 0, 0, false, false},
+		{"another record", altered(records, 20), 20, 7, 7, 6, 6, false, false},
+		{"the first", altered(records, 1), 1, 1, 0, 7, 7, false, false},
+		{"the last", altered(records, 40), 40, 14, 6, 1, 1, false, false},
+		{"shorter", records[:20], 21, 7, 8, 5, 0, false, true},
+		{"longer", append(slices.Clone(records), records[0]), 41, 1, 7, 0, 1, true, false},
+		{"empty", nil, 1, 1, 0, 7, 0, false, true},
 	} {
 		d := diff(t, playing(records), filed(t, test.second, 0, 0))
 		if test.want == 0 {
@@ -102,9 +98,9 @@ func TestDiffFindsTheFirst(t *testing.T) {
 			len(d.Common) != test.common || len(d.First) != test.f || len(d.Second) != test.s ||
 			d.FirstEnds != test.fEnds || d.SecondEnds != test.sEnds || d.Unsteady || d.Hidden() {
 			t.Errorf("%s: %+v", test.name, d)
-		} else if got := d.Sentence("A", "B"); !strings.HasSuffix(got, test.sentenceEnding) {
-			t.Errorf("%s: %s", test.name, got)
+			continue
 		}
+		golden.Printf(t, "%s: %s", test.name, d.Sentence("A", "B"))
 	}
 }
 
@@ -139,9 +135,9 @@ func TestDiffSeesThroughGaps(t *testing.T) {
 			continue
 		}
 		sides := len(d.First) > 0 && len(d.Second) > 0
-		leftOut := strings.HasSuffix(d.Sentence("A", "B"), "is the first that differs, and a trace leaves it out")
+		golden.Printf(t, "%s: %s", test.name, d.Sentence("A", "B"))
 		if hidden := test.from != test.through || strings.HasPrefix(test.name, "one"); d.Hidden() != hidden ||
-			sides == hidden || leftOut != hidden {
+			sides == hidden {
 			t.Errorf("%s: %+v", test.name, d)
 		}
 	}
@@ -194,11 +190,7 @@ func TestDiffOfWhatDoesNotRepeatItself(t *testing.T) {
 	if d == nil || d.Position != 21 || !d.Unsteady || d.First != nil || len(d.Second) == 0 {
 		t.Fatalf("%+v", d)
 	}
-	want := "event 7 at 0.000001s: record 21 is the first that differs: sent of n1 in b; " +
-		"a went another way when it was played again"
-	if got := d.Sentence("a", "b"); got != want {
-		t.Errorf("got %s\nwant %s", got, want)
-	}
+	golden.Printf(t, "%s", d.Sentence("a", "b"))
 }
 
 func TestDiffPassesErrorsOn(t *testing.T) {
@@ -268,8 +260,9 @@ func TestDifferencesFit(t *testing.T) {
 			}
 		}
 	}
+	golden.Printf(t, "an unset field: %s", d.Fields[0].First)
 	want := []timeline.FieldDifference{
-		{Name: "entry", First: "none", Second: "noop"},
+		{Name: "entry", First: d.Fields[0].First, Second: "noop"},
 		{Name: "text", First: `"...loss loss loss loss 1` + strings.Repeat(" x", 18) + `..."`,
 			Second: `"...loss loss loss loss 2` + strings.Repeat(" x", 18) + `..."`},
 	}
@@ -289,9 +282,14 @@ func TestDifferenceOfRealServers(t *testing.T) {
 	if err := d.Write(&told, "a.jsonl", "b.jsonl", 100); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"event 1 at 17:11:56.000: ", " of etcd-0", "server=etcd-0 peer=etcd-1"} {
+	for _, want := range []string{"17:11:56.000", "server=etcd-0 peer=etcd-1"} {
 		if !strings.Contains(told.String(), want) {
 			t.Errorf("there is no %q in\n%s", want, &told)
 		}
 	}
+	sentence := d.Sentence("a.jsonl", "b.jsonl")
+	if !strings.Contains(sentence, "17:11:56.000") || !strings.Contains(sentence, "etcd-0") {
+		t.Errorf("%q lacks the time of day or the server's name", sentence)
+	}
+	golden.Printf(t, "%s", sentence)
 }

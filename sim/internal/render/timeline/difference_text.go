@@ -71,7 +71,7 @@ func (d *Difference) inWords(r *record.Record) string {
 		words += own.Say(" in %v", r.Term)
 	}
 	if r.Text != "" {
-		words += ", " + text.Clipped(r.Text, quoteMax)
+		words += ", " + text.Clipped(vocabulary.RecordText(r), quoteMax)
 	}
 	return words
 }

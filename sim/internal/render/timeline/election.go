@@ -177,11 +177,11 @@ func (f *fan) lossText(from *shadow) string {
 	case f.lost == 0:
 		return ""
 	case f.lost == f.to:
-		return ", " + undelivered(f.later) + " (" + worded(f.why) + ")"
+		return ", " + undelivered(f.later) + " (" + reasonText(f.why...) + ")"
 	case told:
 		return ""
 	}
-	return fmt.Sprintf("; %s to %s (%s)", undelivered(f.later), names(f.lost), worded(f.why))
+	return fmt.Sprintf("; %s to %s (%s)", undelivered(f.later), names(f.lost), reasonText(f.why...))
 }
 
 // undelivered tells that a message is lost. Later says that it is sent again.
@@ -191,7 +191,7 @@ func undelivered(later bool) string { return pick(later, "not delivered yet", "n
 func (r *reply) lossText() string {
 	if r.lost != "" && !r.Success {
 		return fmt.Sprintf("; %v %s (%s)", r.Peer,
-			pick(r.later, "does not hear of it yet", "never hears of it"), worded(r.lost))
+			pick(r.later, "does not hear of it yet", "never hears of it"), reasonText(r.lost))
 	}
 	return r.inVain()
 }
@@ -201,7 +201,7 @@ func (r *reply) inVain() string {
 	if r.lost == "" {
 		return ""
 	}
-	return ", " + undelivered(r.later) + " (" + worded(r.lost) + ")"
+	return ", " + undelivered(r.later) + " (" + reasonText(r.lost) + ")"
 }
 
 // tellVote: a vote has left, or a refusal.

@@ -25,7 +25,7 @@ func (s *Story) tellLife(c *scene) {
 	case record.Crashed:
 		what := "crashes"
 		if c.life.Text != "" {
-			what = "stops, since " + worded(c.life.Text)
+			what = "stops, since " + textOf(&c.life)
 		}
 		s.tell(s.of(c.server, what+s.atCrash(c)+s.waiting(c.server, span{0, forever})).wrong())
 	case record.Restarted:
@@ -98,19 +98,19 @@ func (s *Story) onDisk(r *record.Record) {
 	var what string
 	switch r.Kind {
 	case record.Damaged:
-		what = "has a damaged disk, and does not know it: " + worded(r.Text)
+		what = "has a damaged disk, and does not know it: " + textOf(r)
 		if r.Number != 0 {
 			what += s.say(" (write %d)", r.Number)
 		}
 	case record.LogLost:
 		what = s.say("has lost a part of its log, which ended with %v of %v%s; until it has made "+
-			"up for that, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+worded(r.Text)),
+			"up for that, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
 			s.words.Lacking)
 	case record.LogRegained:
 		s.tellOf(r.Server, "has restored what its disk had lost")
 		return
 	case record.Distrusted:
-		what = "never serves again, for it may have promised anything: " + worded(r.Text)
+		what = "never serves again, for it may have promised anything: " + textOf(r)
 	}
 	s.tell(s.of(r.Server, what).wrong())
 }
@@ -119,7 +119,7 @@ func (s *Story) onDisk(r *record.Record) {
 func (s *Story) tellStalls() {
 	for i := range s.stalls {
 		r := &s.stalls[i]
-		s.tellOf(r.Server, "stalls at "+worded(r.Text)+" for "+lasting(r.Bound))
+		s.tellOf(r.Server, "stalls at "+textOf(r)+" for "+lasting(r.Bound))
 	}
 	s.stalls = s.stalls[:0]
 }
@@ -140,7 +140,7 @@ func (s *Story) tellEnded() {
 	case 0:
 	case 1:
 		one := &ended[0]
-		s.tell(ofAll("", s.say("=== fault %d ends: %s ===", one.Number, worded(one.Text))))
+		s.tell(ofAll("", s.say("=== fault %d ends: %s ===", one.Number, textOf(one))))
 	default:
 		numbers := ""
 		for i := range ended {
@@ -164,7 +164,7 @@ func (s *Story) onRun(r *record.Record) {
 	}
 	if r.Kind == record.Healed {
 		s.tell(ofAll("", s.say("=== %s; %s to settle ===",
-			worded(r.Text), lasting(r.Bound))))
+			textOf(r), lasting(r.Bound))))
 		return
 	}
 	for id := range s.servers {
@@ -172,7 +172,7 @@ func (s *Story) onRun(r *record.Record) {
 			s.servers[id].pushed = r.At
 		}
 	}
-	what := s.say("fault %d: %s", r.Number, worded(r.Text))
+	what := s.say("fault %d: %s", r.Number, textOf(r))
 	if r.Server != raft.None && !strings.Contains(r.Text+" ", " "+r.Server.String()+" ") {
 		what += s.say(" (%v)", r.Server)
 	}
@@ -183,7 +183,7 @@ func (s *Story) onRun(r *record.Record) {
 func (s *Story) onPanicked(r *record.Record) {
 	s.endEvent()
 	s.flush()
-	line := ofAll("", "panics: "+worded(r.Text))
+	line := ofAll("", "panics: "+textOf(r))
 	if r.Server != raft.None {
 		line.who, line.whoStyle = r.Server.String(), alarming
 	}
@@ -191,7 +191,7 @@ func (s *Story) onPanicked(r *record.Record) {
 }
 
 func ending(r *record.Record) string {
-	text := "the run ends: " + worded(r.Text)
+	text := "the run ends: " + textOf(r)
 	switch r.Count {
 	case 0:
 		return text

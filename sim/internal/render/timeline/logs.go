@@ -66,7 +66,7 @@ func (s *Story) lineOf(r *record.Record, before *tracker.Server) string {
 		return s.say("restarts; on disk: %v, ", r.Term) +
 			pick(r.Index == 0, "an empty log", s.say(s.words.LogThrough, r.Index))
 	case record.Crashed, record.Paused:
-		return worded(r.Text) + s.ledBy(before)
+		return textOf(r) + s.ledBy(before)
 	case record.BecamePreCandidate:
 		return s.whyStands(r, before) + s.pollOf(r)
 	case record.BecameCandidate:
@@ -83,14 +83,14 @@ func (s *Story) lineOf(r *record.Record, before *tracker.Server) string {
 	case record.TransferAsked:
 		return s.say("hands over to %v", r.Peer)
 	case record.Printed, record.Resumed, record.Panicked:
-		return worded(r.Text)
+		return textOf(r)
 	case record.FaultBegan, record.FaultEnded:
 		if r.Verb == record.Crash || r.Verb == record.Pause {
 			return "" // the server tells
 		}
-		return pick(r.Kind == record.FaultBegan, "", "ends: ") + worded(r.Text)
+		return pick(r.Kind == record.FaultBegan, "", "ends: ") + textOf(r)
 	case record.Finished:
-		return pick(r.Server == raft.None, worded(r.Text), "")
+		return pick(r.Server == raft.None, textOf(r), "")
 	}
 	return ""
 }
@@ -165,7 +165,7 @@ func (s *Story) logEnd(r *record.Record) string {
 }
 
 func (s *Story) leadsNow(r *record.Record) string {
-	leads := "leads" + s.in(" %v", r.Term) + worded(r.Text)
+	leads := "leads" + s.in(" %v", r.Term) + textOf(r)
 	votes := s.servers[r.Server].Votes
 	if votes.Without(r.Server) == 0 {
 		return leads

@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"fmt"
-	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/record"
@@ -33,7 +32,7 @@ func (s *Story) tellReads(c *scene, server *shadow) {
 			still = fmt.Sprintf("hears that %s %s it, ", names(server.confirmed),
 				pick(server.confirmed.Len() == 1, "follows", "follow"))
 		}
-		s.tellOf(c.server, still+strings.TrimPrefix(s.storeText(c), ", "))
+		s.tellOf(c.server, still+s.storeText(c))
 		server.confirmed = 0
 	}
 	if c.unread.count > 0 {
@@ -43,7 +42,7 @@ func (s *Story) tellReads(c *scene, server *shadow) {
 
 // storeText names the clients that a leader answers from its store.
 func (s *Story) storeText(c *scene) string {
-	return s.say("%s from its store through %v", c.read.text(), c.readThrough)
+	return s.say("answers %s from its store through %v", c.read.names(), c.readThrough)
 }
 
 // readText tells how a leader goes on with a read that it has just taken.
@@ -53,9 +52,9 @@ func (s *Story) readText(c *scene, server *shadow) string {
 	case c.taken.Success && c.read.count == 0:
 		return ", which waits until its store has something"
 	case c.taken.Success && behind > 0:
-		return s.storeText(c) + fmt.Sprintf(", %d behind", behind)
+		return ", " + s.storeText(c) + fmt.Sprintf(", %d behind", behind)
 	case c.read.count > 0:
-		return s.storeText(c) + pick(s.options.Servers > 1, ", asks nobody", "")
+		return ", " + s.storeText(c) + pick(s.options.Servers > 1, ", asks nobody", "")
 	case c.sent.to != 0:
 		return fmt.Sprintf(", asks %s whether it still leads%s", names(c.sent.reached()),
 			c.sent.lossText(server))

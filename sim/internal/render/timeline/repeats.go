@@ -65,10 +65,10 @@ func (l *loss) text() string {
 	}
 	if l.count == 1 {
 		return fmt.Sprintf("1 message%s %s (%s)", ends,
-			pick(l.later, "does not arrive yet", "never arrives"), worded(l.why))
+			pick(l.later, "does not arrive yet", "never arrives"), reasonText(l.why))
 	}
 	return fmt.Sprintf("%d messages%s %s, since %v (%s)", l.count, ends,
-		pick(l.later, "do not arrive yet", "never arrive"), l.first, worded(l.why))
+		pick(l.later, "do not arrive yet", "never arrive"), l.first, reasonText(l.why))
 }
 
 // attempts folds the candidacies of servers after one of which nobody heard, and what servers ask

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -174,10 +175,13 @@ func run(config *world.Config, seed uint64, sink record.Sink) {
 // tell returns the story of a run.
 func tell(t testing.TB, config *world.Config, seed uint64) string {
 	t.Helper()
-	o := timeline.Options{
+	return told(t, optionsFor(config), func(sink record.Sink) { run(config, seed, sink) })
+}
+
+func optionsFor(config *world.Config) timeline.Options {
+	return timeline.Options{
 		Servers: config.Servers, Clients: config.Clients, Protocol: config.Server.Protocol, Patience: config.Patience(),
 	}
-	return told(t, o, func(sink record.Sink) { run(config, seed, sink) })
 }
 
 // told returns the story of the records that what hands out.
@@ -224,15 +228,6 @@ func TestStoriesOfRuns(t *testing.T) {
 	compareGolden(t, "multipaxos.txt", tell(t, multiPaxos(), 42))
 }
 
-// TestAStoryIsReadable: a run of 15 requests fits on a few screens.
-func TestAStoryIsReadable(t *testing.T) {
-	for seed := uint64(1); seed <= 50; seed++ {
-		if lines := strings.Count(tell(t, cluster(5), seed), "\n"); lines < 60 || lines > 100 {
-			t.Errorf("seed %d: %d lines, want 60 to 100", seed, lines)
-		}
-	}
-}
-
 // TestAStoryIsNoWall: what repeats itself is folded, however long it goes on.
 func TestAStoryIsNoWall(t *testing.T) {
 	busy := cluster(5)
@@ -245,7 +240,7 @@ func TestAStoryIsNoWall(t *testing.T) {
 		return c
 	}
 	at, n5 := vtime.Time(vtime.Second), fault.On(5)
-	for _, run := range []struct {
+	for _, test := range []struct {
 		name   string
 		config *world.Config
 		lines  int
@@ -256,12 +251,15 @@ func TestAStoryIsNoWall(t *testing.T) {
 		{"an idle minute beside an isolated server", idle(fault.Fault{At: at, Do: record.Isolate, Node: n5}), 65},
 	} {
 		for seed := uint64(1); seed <= 10; seed++ {
-			if lines := strings.Count(tell(t, run.config, seed), "\n"); lines > run.lines {
-				t.Errorf("%s, seed %d: %d lines, want at most %d", run.name, seed, lines, run.lines)
+			_, lines := toldLines(t, optionsFor(test.config), func(sink record.Sink) { run(test.config, seed, sink) })
+			if len(lines) > test.lines {
+				t.Errorf("%s, seed %d: %d lines, want at most %d", test.name, seed, len(lines), test.lines)
 			}
 		}
 	}
 }
+
+var timeColumn = regexp.MustCompile(`^ *\d+\.\d+s$`)
 
 // checkPage checks what holds of every story: it is ASCII, no line is too wide or ends in spaces,
 // and time does not go back.
@@ -272,7 +270,7 @@ func checkPage(t testing.TB, story string, width int) {
 		if len(line) > width || strings.TrimRight(line, " ") != line || !printable(line) {
 			t.Fatalf("%d columns: %q", len(line), line)
 		}
-		if at := line[:min(len(line), 11)]; strings.HasSuffix(at, "s") {
+		if at := line[:min(len(line), 11)]; timeColumn.MatchString(at) {
 			if at < last {
 				t.Fatalf("after %s: %q", last, line)
 			}

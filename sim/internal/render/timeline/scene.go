@@ -1,7 +1,7 @@
 package timeline
 
 import (
-	"strings"
+	"slices"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/tracker"
@@ -68,7 +68,7 @@ type before struct {
 type fan struct {
 	to   raft.ServerSet
 	lost raft.ServerSet
-	why  string // of several reasons, all
+	why  []string // the distinct stored causes of the losses
 
 	later bool // what is lost is sent again
 
@@ -330,10 +330,8 @@ func (f *fan) add(r *record.Record) {
 func (f *fan) lose(r *record.Record) {
 	f.arrives = f.before
 	f.lost, f.later = f.lost.With(r.Peer), r.Bound != 0
-	if f.why == "" {
-		f.why = r.Text
-	} else if !strings.Contains(f.why, r.Text) {
-		f.why += ", or " + r.Text
+	if r.Text != "" && !slices.Contains(f.why, r.Text) {
+		f.why = append(f.why, r.Text)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -62,7 +63,7 @@ func figure8() []event {
 		{{Kind: record.Invoked, Client: 1, Operation: 1, Server: 2, Action: record.Put,
 			Key: "a\n\x1b[31m", Value: strings.Repeat("long", 30), Digest: 77}},
 		{{Kind: record.Refused, Client: 1, Operation: 1, Server: 2, Peer: 1, Term: 1,
-			Text: "not the leader"}},
+			Text: stored.NotLeader}},
 		{{Kind: record.Returned, Client: 1, Operation: 1, Server: 2, Outcome: record.Rejected,
 			Digest: 77}},
 		{{Kind: record.FaultBegan, Number: 1, Server: 1, Text: "crash leader"},
@@ -82,7 +83,7 @@ func figure8() []event {
 		{sent(record.Delivered, ack), {Kind: record.Committed, Server: 1, Term: 4, Index: 3}},
 		{append1(1, 4, 4), {Kind: record.Committed, Server: 1, Term: 4, Index: 4}},
 		{{Kind: record.Truncated, Server: 3, Term: 4, Index: 1}},
-		{{Kind: record.Finished, Ending: record.TimeUp, Count: 2, Text: "the duration is over"}},
+		{{Kind: record.Finished, Ending: record.TimeUp, Count: 2, Text: record.TimeUp.String()}},
 	}
 }
 

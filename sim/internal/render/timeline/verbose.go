@@ -62,7 +62,7 @@ func recordWords(r *record.Record, own *vocabulary.Vocabulary) (string, paint) {
 	words.WriteString(kind)
 	words.WriteString(strings.Repeat(" ", max(0, kindWidth-len(kind))))
 	for _, f := range trace.Fields(r)[columnFields:] {
-		value := valueIn(own, f.Name, f.String())
+		value := valueIn(own, r, f.Name, f.String())
 		if value == "" {
 			continue
 		}
@@ -82,14 +82,36 @@ func recordWords(r *record.Record, own *vocabulary.Vocabulary) (string, paint) {
 	return words.String(), server
 }
 
-// valueIn returns the value of a field in the words of a protocol, which has names of its own for
-// messages, and reasons to refuse something.
-func valueIn(own *vocabulary.Vocabulary, field, value string) string {
+// valueIn is like displayValue, but uses the protocol's own names for messages, servers, and
+// rejections.
+func valueIn(own *vocabulary.Vocabulary, r *record.Record, field, value string) string {
 	switch field {
 	case "message", "server", "peer":
 		return own.Own(value)
 	case "text":
-		return own.Refusal(value)
+		switch r.Kind {
+		case record.Refused, record.TransferAsked, record.ChangeAsked:
+			return own.Refusal(value)
+		}
+	}
+	return displayValue(r, field, value)
+}
+
+// displayValue returns the display text for a field of r, given its name and its value in a trace
+// file. The value of an unset field is empty.
+func displayValue(r *record.Record, field, value string) string {
+	if value == "" {
+		return ""
+	}
+	switch field {
+	case "text":
+		return vocabulary.RecordText(r)
+	case "action":
+		return vocabulary.Action(r.Action)
+	case "outcome":
+		return vocabulary.Outcome(r.Outcome)
+	case "ending":
+		return vocabulary.Ending(r.Ending)
 	}
 	return value
 }

@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
 )
 
 // span is a range of entries, both ends included; the zero span is empty.
@@ -71,6 +72,18 @@ func worded(words string) string {
 		words = strings.ReplaceAll(words, micro, "us")
 	}
 	return text.Clipped(words, wordsMax)
+}
+
+// textOf returns the display text for r.Text, ready to print.
+func textOf(r *record.Record) string { return worded(vocabulary.RecordText(r)) }
+
+// reasonText returns the display text for stored causes of message loss, ready to print.
+func reasonText(causes ...string) string {
+	shown := make([]string, len(causes))
+	for i, cause := range causes {
+		shown[i] = vocabulary.Reason(cause)
+	}
+	return worded(strings.Join(shown, ", or "))
 }
 
 // lasting returns a span of time in words, to the microsecond.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -13,18 +14,21 @@ func TestNames(t *testing.T) {
 		set  raft.ServerSet
 		want string
 	}{
-		{0, "nobody"},
 		{raft.SetOf(3), "n3"},
 		{raft.SetOf(1, 2, 3, 5, 6), "n1 n2 n3 n5 n6"},
 		{raft.SetOf(1, 2, 3, 5, 6, 8, 9), "n1-n3 n5 n6 n8 n9"},
 		{raft.Servers(63), "n1-n63"},
 		{raft.Servers(63).Without(1).Without(30), "n2-n29 n31-n63"},
-		{raft.SetOf(11, 13, 15, 17, 19, 21, 23, 25), "8 servers"},
 	} {
 		if got := names(c.set); got != c.want {
 			t.Errorf("names(%b) = %q, want %q", c.set, got, c.want)
 		}
 	}
+	counted := names(raft.SetOf(11, 13, 15, 17, 19, 21, 23, 25))
+	if !strings.Contains(counted, "8") || strings.Contains(counted, "n11") {
+		t.Errorf("got %q for 8 scattered servers, want their number", counted)
+	}
+	golden.Printf(t, "no servers: %s\n8 scattered servers: %s", names(0), counted)
 }
 
 // TestWorded: what records say in words is printed as ASCII, and durations stay readable.
