@@ -1,6 +1,7 @@
 package inspect_test
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -8,12 +9,14 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
-var ofLogs = regexp.MustCompile(`agrees through|, after \d+/|last entry`)
+// logPosition matches an index and a term, by which Raft compares logs.
+var logPosition = regexp.MustCompile(`\d+/\d+`)
 
 // A state has what each server has accepted, and does not know to be chosen, with the ballot: what the records say.
 func TestAcceptedValuesStandApart(t *testing.T) {
@@ -38,6 +41,7 @@ func TestAcceptedValuesStandApart(t *testing.T) {
 		if err := moment.World.WriteText(&text, 100); err != nil {
 			t.Fatal(err)
 		}
+		var messages []string
 		for _, v := range moment.World.Servers {
 			known := v.Last.Index
 			for _, a := range v.Accepted {
@@ -58,12 +62,21 @@ func TestAcceptedValuesStandApart(t *testing.T) {
 			if v.State == "down" {
 				down += len(v.Accepted)
 			}
-			if len(v.Accepted) > 0 && !strings.Contains(text.String(), "accepted") {
-				t.Errorf("event %d: nothing is told of it:\n%s", event.Event, &text)
+			n := len(v.Accepted)
+			if n > 0 && !strings.Contains(text.String(), fmt.Sprint(v.Accepted[n-1].Ballot, "?")) {
+				t.Errorf("event %d: no cell for the last value that %s accepted:\n%s", event.Event, v.Name, &text)
+			}
+			for _, h := range v.Held {
+				messages = append(messages, h.Text)
 			}
 		}
-		if word := ofLogs.FindString(text.String()); word != "" {
-			t.Errorf("event %d: a message says %q, and acceptors compare no logs", event.Event, word)
+		for _, m := range moment.World.Messages {
+			messages = append(messages, m.Text)
+		}
+		for _, m := range messages {
+			if logPosition.MatchString(m) || strings.Contains(m, vocabulary.Of("").Agrees) {
+				t.Errorf("event %d: message %q compares logs, which acceptors do not", event.Event, m)
+			}
 		}
 	}
 	if open == 0 || volatile == 0 || down == 0 {

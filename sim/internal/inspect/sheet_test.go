@@ -4,6 +4,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
 )
 
 // sheetText returns what is written on a sheet as wide as one is at least.
@@ -53,31 +57,33 @@ servers
       commit 123456789012,
       durable 123456789012/1, term 7
 `},
-		{"what a leader knows of many", func(p *sheet) {
-			s := Server{Name: 1, Term: 7, Votes: names(0).with(1)}
-			for _, name := range []string{"n1", "n2", "n3", "n4", "n5"} {
-				s.Peers = append(s.Peers, Peer{Name: name, Next: 1234567, Match: 1})
-			}
-			s.Peers[1].Replicating, s.Peers[1].InFlight = true, 16
-			world := State{Servers: []Server{s}}
-			world.tellLeaders(p)
-		}, `
-
-n1 leads term 7, elected by n1; it knows
-  of              n1       n2       n3       n4
-  next       1234567  1234567  1234567  1234567
-  match            1        1        1        1
-  in flight        -       16        -        -
-  of              n5
-  next       1234567
-  match            1
-  in flight        -
-  (in flight: requests with entries that are not
-  acknowledged; - while it probes)
-`},
 	} {
 		if got := "\n" + sheetText(test.write); got != test.want {
 			t.Errorf("%s: got%s", test.name, got)
+		}
+	}
+}
+
+// A leader's table of peers continues in a second block if it is too wide.
+func TestPeerTableWraps(t *testing.T) {
+	s := Server{Name: 1, Term: 7, Votes: names(0).with(1)}
+	for _, name := range []string{"n1", "n2", "n3", "n4", "n5"} {
+		s.Peers = append(s.Peers, Peer{Name: name, Next: 1234567, Match: 1})
+	}
+	s.Peers[1].Replicating, s.Peers[1].InFlight = true, 16
+	world := State{Servers: []Server{s}}
+	text := sheetText(world.tellLeaders)
+	if strings.Count(text, "1234567") != len(s.Peers) || !strings.Contains(text, " 16") ||
+		!strings.Contains(text, " n5\n") {
+		t.Errorf("values are missing from\n%s", text)
+	}
+	golden.Printf(t, "%s", text)
+}
+
+func TestEndingText(t *testing.T) {
+	for e := record.Settled; e <= record.Stuck; e++ {
+		if got, want := endingText(e.String()), vocabulary.Ending(e); got != want {
+			t.Errorf("endingText(%q) = %q, want %q", e, got, want)
 		}
 	}
 }
@@ -116,8 +122,8 @@ func TestWhoIsGone(t *testing.T) {
 		{Name: 3, State: "running", Role: "follower", Last: Position{Index: 40, Term: 1}, Commit: 40},
 	}}
 	text := sheetText(func(p *sheet) { world.tellServers(p); world.tellLogs(p) })
-	if !strings.Contains(text, "\n  gone for good: n1 n2\n") || strings.Contains(text, "\n  n1") ||
-		!strings.Contains(text, "\nlogs    39  40\n") {
+	if strings.Count(text, "n1") != 1 || !strings.Contains(text, "n1 n2") || !strings.Contains(text, " 39  40\n") {
 		t.Errorf("it tells\n%s", text)
 	}
+	golden.Printf(t, "%s", text)
 }

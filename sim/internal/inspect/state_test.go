@@ -78,7 +78,7 @@ groups = [["n1", "n2"], ["n3", "n4"], ["n5", "n7"]]
 		if n := len(m.World.JSON()); n > 500_000 {
 			t.Errorf("until %s: %d bytes", until, n)
 		}
-		if lines := strings.Count(textOf(t, &m.World), "\n"); lines > 350 {
+		if lines := strings.Count(textIn(t, &m.World, 1000), "\n"); lines > 350 {
 			t.Errorf("until %s: %d lines", until, lines)
 		}
 		first := &m.World.Servers[0]
@@ -123,13 +123,13 @@ workload = {requests_per_client = 1000, think_time = "3ms"}
 		}
 		stop, _ := lab.Until("850ms")
 		m := new(lab.Lab).RunUntil(s, 1, stop, nil)
-		want, text := int64(-1), "it starts again at "
+		want, text := int64(-1), stops.At.Add(1000*ms).String()
 		if test.told {
 			again := starts.At
 			if again != stops.At.Add(1000*ms) {
 				t.Errorf("%s: it starts again at %v, want a second after %v", test.faults, again, stops.At)
 			}
-			want, text = int64(again), text+again.String()
+			want = int64(again)
 		}
 		if got := m.World.Servers[1].StartsNS; got != want || strings.Contains(textOf(t, &m.World), text) != test.told {
 			t.Errorf("%s: it is to start again at %d, want %d, and in words: %v", test.faults, got, want, test.told)

@@ -10,6 +10,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
 )
 
 // WriteText writes the state for people: a table of the servers and one of the ends of their logs,
@@ -41,12 +42,23 @@ func (s *State) tellMoment(p *sheet) {
 		p.words("", "healed, and well from now on: "+s.Healed.String())
 	}
 	if s.Ending != "" {
-		p.words("", "the run has ended: "+s.Ending)
+		p.words("", "the run has ended: "+endingText(s.Ending))
 	}
 	if v := s.Violation; v != nil {
 		p.words("broken: ", fmt.Sprintf("%s (%s) at %s, event %d: %s",
 			v.Check, v.Kind, clock(v.TimeNS), v.Event, v.Message))
 	}
+}
+
+// endingText returns the display text for the stored name of an ending. An unknown name is returned
+// unchanged.
+func endingText(name string) string {
+	for e := record.Ending(1); e != 0; e++ {
+		if e.String() == name {
+			return vocabulary.Ending(e)
+		}
+	}
+	return name
 }
 
 // clock returns an instant as stories tell it.

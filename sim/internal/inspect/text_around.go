@@ -146,7 +146,7 @@ func (s *State) tellFaults(p *sheet) {
 
 // String returns the fault in words: #1 crash leader (n1), since 1.000000s, until 2.500000s.
 func (f *Fault) String() string {
-	text := fmt.Sprintf("#%d %s", f.Number, f.Text)
+	text := fmt.Sprintf("#%d %s", f.Number, vocabulary.FaultText(f.Text))
 	struck := f.Struck.String()
 	if struck != "" && !strings.Contains(f.Text+" ", " "+struck+" ") {
 		text += " (" + struck + ")"

@@ -116,43 +116,34 @@ func namesIn(text string) (names string) {
 	return names
 }
 
-// section returns the lines of the part of a text that begins so, without the first.
-func section(text, begins string) []string {
-	_, rest, found := strings.Cut(text, "\n\n"+begins)
-	if !found {
-		return nil
-	}
-	rest, _, _ = strings.Cut(rest, "\n\n")
-	return strings.Split(strings.TrimSuffix(rest, "\n"), "\n")[1:]
-}
+// serverList matches a list of servers, such as "n1-n3 n5".
+var serverList = regexp.MustCompile(`\bn\d+(?:[- ]n\d+)*`)
 
-var entryLine = regexp.MustCompile(`^  (\d+/\d+) .* on ((?:n[\d-n]+ ?)+|no disk)(?:, not yet on disk of (.*))?$`)
-
-// compareEntries compares the entries in the text and the lists with the logs.
-func compareEntries(t rapid.TB, s *inspect.State, text string, logs []realLog) {
+// compareEntries compares the uncertain entries in the text and in the state with the logs.
+func compareEntries(t rapid.TB, s *inspect.State, logs []realLog) {
 	want := uncertainOf(logs)
-	lines := section(text, "entries not known to be committed by all")
+	lines := inspect.EntriesLines(s, 1000)
+	if lines != nil {
+		lines = lines[1:] // the heading
+	}
+	if len(lines) != min(len(want), 11) {
+		t.Fatalf("%d lines for %d entries: %q", len(lines), len(want), lines)
+	}
 	for i, line := range lines {
 		if i == 10 {
-			if line != fmt.Sprintf("  and %d later ones", len(want)-10) {
+			if !slices.Contains(strings.Fields(line), strconv.Itoa(len(want)-10)) {
 				t.Fatalf("%q after 10 of %d entries", line, len(want))
 			}
 			break
 		}
-		m := entryLine.FindStringSubmatch(line)
-		if m == nil || i >= len(want) {
-			t.Fatalf("line %q, want one of %d", line, len(want))
+		got := strings.Fields(line)[:1]
+		for _, list := range serverList.FindAllString(line, -1) {
+			got = append(got, namesIn(list))
 		}
-		got := whoHas{entry: m[1], volatile: namesIn(m[3])}
-		if m[2] != "no disk" {
-			got.durable = namesIn(m[2])
+		columns := []string{want[i].entry, want[i].durable, want[i].volatile}
+		if !slices.Equal(got, slices.DeleteFunc(columns, func(c string) bool { return c == "" })) {
+			t.Fatalf("%q lists %q, want %+v", line, got, want[i])
 		}
-		if got != want[i] {
-			t.Fatalf("%q says %+v, want %+v\n%s", line, got, want[i], text)
-		}
-	}
-	if len(lines) != min(len(want), 11) {
-		t.Fatalf("%d lines for %d entries:\n%s", len(lines), len(want), text)
 	}
 	if len(s.Uncertain) != min(len(want), 20) || len(s.Uncertain)+s.UncertainOmitted != len(want) {
 		t.Fatalf("listed are %d and %d, want %d", len(s.Uncertain), s.UncertainOmitted, len(want))
@@ -169,9 +160,9 @@ func compareEntries(t rapid.TB, s *inspect.State, text string, logs []realLog) {
 
 // compareTable compares the table of logs, column by column, and returns how far behind the end of
 // the table a server in it was at most.
-func compareTable(t rapid.TB, text string, logs []realLog) (behind uint64) {
-	first := strings.Index(text, "\n\nlogs ")
-	if first < 0 {
+func compareTable(t rapid.TB, lines []string, logs []realLog) (behind uint64) {
+	text := strings.Join(lines, "\n")
+	if lines == nil {
 		for _, l := range logs {
 			if l.last() > 0 {
 				t.Fatalf("no table of logs, and %s has one:\n%s", l.name, text)
@@ -179,9 +170,9 @@ func compareTable(t rapid.TB, text string, logs []realLog) (behind uint64) {
 		}
 		return 0
 	}
-	head, _, _ := strings.Cut(text[first+2:], "\n")
-	columns := strings.Fields(head)[1:]
-	wide := strings.Index(head, columns[0]) + len(columns[0]) - 8 + 1
+	head := lines[0][8:] // without the title
+	columns := strings.Fields(head)
+	wide := strings.Index(head, columns[0]) + len(columns[0]) + 1
 	from, _ := strconv.ParseUint(columns[0], 10, 64)
 	through := from + uint64(len(columns)) - 1
 	longest, seen := uint64(0), 0
@@ -191,8 +182,10 @@ func compareTable(t rapid.TB, text string, logs []realLog) (behind uint64) {
 	if columns[len(columns)-1] != fmt.Sprint(longest) || through != longest {
 		t.Fatalf("the table has columns %v, the longest log has %d", columns, longest)
 	}
-	rows := section(text, "logs ")
-	for _, row := range rows[:len(rows)-1] {
+	for _, row := range lines[1:] {
+		if !serverList.MatchString(row) {
+			break // the legend
+		}
 		label, cells := strings.TrimSpace(row[:min(8, len(row))]), ""
 		if len(row) > 8 {
 			cells = row[8:]
@@ -371,11 +364,10 @@ for = "3s"
 // most.
 func compareLogs(t rapid.TB, s *inspect.State, logs []realLog) (behind uint64) {
 	t.Helper()
-	wide := textIn(t, s, 1000)
-	compareEntries(t, s, wide, logs)
-	behind = compareTable(t, wide, logs)
+	compareEntries(t, s, logs)
+	behind = compareTable(t, inspect.LogsLines(s, 1000), logs)
 	compareLists(t, s, logs)
-	compareTable(t, textIn(t, s, 0), logs)
+	compareTable(t, inspect.LogsLines(s, 0), logs)
 	return behind
 }
 
