@@ -152,7 +152,7 @@ var fences = []fence{
 		"encoding/trace", "vtime", "sim/record"),
 		"files for other programs are made of records alone, so that a kept trace will do"},
 	{"viewer/view", ours("inspect", "render/timeline", "text", "vocabulary", "encoding/trace", "sim/lab",
-		"sim/record", "sim/scenario"),
+		"sim/record", "sim/scenario", "stored"),
 		"a browser gets what a trace file holds, and draws it"},
 	{"viewer/page", ours("raft", "analysis/tracker", "render/chart", "inspect", "viewer/view", "encoding/trace",
 		"sim/lab", "sim/record", "sim/scenario"),

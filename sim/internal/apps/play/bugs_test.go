@@ -9,6 +9,7 @@ import (
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -80,26 +81,29 @@ func TestMakeItSmall(t *testing.T) {
 		$("bug").dispatchEvent(new Event("change"));
 		await page.running;
 		const said = [$("wrong").textContent];
+		const violation = () => [page.shown.result.violations[0].check, Boolean($("consequence"))].join();
 		$("harm").click();
 		await page.running;
-		said.push($("wrong").textContent, $("text").value);
+		said.push($("wrong").innerText, $("text").value);
+		const first = violation();
 		await `+search+`;
-		said.push($("wrong").textContent, $("text").value);
+		said.push($("wrong").textContent && violation(), $("text").value);
 		$("undo").click();
 		await page.running;
 		said.push($("text").value);
 		$("redo").click();
 		await page.running;
-		return said;
+		return [...said, first];
 	})()`)
 	harmless, wrong, large, still, small, undone := said[0], said[1], said[2], said[3], said[4], said[5]
 	if harmless != "" {
 		t.Errorf("where no leader has older entries to commit, the page says %q", harmless)
 	}
-	const rule = "commit own term is violated"
-	if !strings.HasPrefix(wrong, rule) || !strings.Contains(wrong, "And so, at event ") {
-		t.Errorf("of the harm the page says %q", wrong)
+	const rule = "commit_own_term,"
+	if got := said[6]; got != rule+"true" {
+		t.Errorf("got check and consequence %s, want %strue; the page says %q", got, rule, wrong)
 	}
+	golden.Printf(t, "%s", wrong)
 	if !strings.HasPrefix(still, rule) || strings.Count(small, "\n") > 25 {
 		t.Errorf("after the search the page says %q, with the scenario\n%s", still, small)
 	}
@@ -124,17 +128,15 @@ func TestMakeItSmall(t *testing.T) {
 		t.Errorf("the file is\n%s", text)
 	}
 
-	const missing = "This copy of the page has no bug of-tomorrow."
-	told := chromium.Ask[string](tab,
-		`page.begin({...page.state, bug: "of-tomorrow"}).then(() => $("buggy").textContent)`)
-	if told != missing {
-		t.Errorf("of a bug that it does not have, the page says %q", told)
-	}
-	told = chromium.Ask[string](tab, `(async () => {
-		await page.begin({...page.state, bug: "half-elects", text: 'protocol = "multipaxos"\n'});
-		return $("buggy").textContent;
-	})()`)
-	if told != "The bug is in Raft, which does not run here." {
-		t.Errorf("of a bug in another protocol, the page says %q", told)
+	for _, test := range []struct{ change, state string }{
+		{`bug: "of-tomorrow"`, "missing"},
+		{`bug: "half-elects", text: 'protocol = "multipaxos"\n'`, "other-protocol"},
+	} {
+		got := chromium.Ask[[]string](tab, `page.begin({...page.state, `+test.change+`}).then(
+			() => [$("buggy").dataset.state, $("buggy").textContent])`)
+		if got[0] != test.state {
+			t.Errorf("%s: got %q, want state %s", test.change, got, test.state)
+		}
+		golden.Printf(t, "%s\n\t%s", test.change, got[1])
 	}
 }

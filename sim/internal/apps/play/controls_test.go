@@ -51,8 +51,9 @@ func TestControls(t *testing.T) {
 	folder := t.TempDir()
 	tab.Saves(folder)
 	chromium.Ask[any](tab, `$("picture").click()`)
-	if picture := saved(t, filepath.Join(folder, "default.svg")); !strings.Contains(picture, "default, seed "+seed) {
-		t.Errorf("the picture is %.200s", picture)
+	picture := saved(t, filepath.Join(folder, "default.svg"))
+	if picture != new(engine.Engine).Picture("default.toml", text, seed, want.Event) {
+		t.Errorf("the picture is not that of seed %s at event %d: %.200s", seed, want.Event, picture)
 	}
 }
 

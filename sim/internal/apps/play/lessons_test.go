@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/apps/play"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 )
 
 func faultAt(at, do, node string) string {
@@ -26,28 +27,32 @@ func TestLessons(t *testing.T) {
 	for _, n := range []string{"n1", "n2", "n3", "n4", "n5"} {
 		everyone += faultAt("1s", "crash", n) + faultAt("2s", "restart", n)
 	}
-	ways := []struct{ title, missed, why, lines, prepare string }{
-		{"1. An election", faultAt("290ms", "stand", "n3") + faultAt("290ms", "stand", "n4"),
-			"all hear from the leader", faultAt("290ms", "crash", "leader"), ""},
-		{"2. A split vote", faultAt("110ms", "crash", "n2"), "strike before", faultAt("50ms", "crash", "n2"), ""},
-		{"3. A lost vote", faultAt("310ms", "crash", "n3"), "when what n2 asks arrives",
-			faultAt("310ms", "crash", "n3") + faultAt("320ms", "restart", "n3"), ""},
-		{"4. Logs that disagree", faultAt("2300ms", "isolate", "n2"), "Heal the links",
+	ways := []struct {
+		missed         string // an attempt that does not complete the lesson
+		reason         string // the number of the explanation for that attempt, from 1
+		lines, prepare string // a solution
+	}{
+		{faultAt("290ms", "stand", "n3") + faultAt("290ms", "stand", "n4"), "2",
+			faultAt("290ms", "crash", "leader"), ""},
+		{faultAt("110ms", "crash", "n2"), "1", faultAt("50ms", "crash", "n2"), ""},
+		{faultAt("310ms", "crash", "n3"), "3", faultAt("310ms", "crash", "n3") + faultAt("320ms", "restart", "n3"), ""},
+		{faultAt("2300ms", "isolate", "n2"), "2",
 			faultAt("2300ms", "isolate", "n2") + faultAt("2700ms", "stand", "n3") + heal, ""},
-		{"5. Figure 8", faultAt("2700ms", "crash", "n3"), "n3 still wins", faultAt("900ms", "restart", "n1"), ""},
-		{"6. A stale read", faultAt("1400ms", "crash", "n1"), "not yours to choose", "",
-			`withValue(text, "clock", "rho", 0.5)`},
-		{"Two leaders", "", "", faultAt("1s", "isolate", "n1"), ""},
-		{"Split votes", "", "", faultAt("1s", "crash", "n1") + faultAt("1.4s", "stand", "n2") +
-			faultAt("1.4s", "stand", "n3"), ""},
-		{"A coup", "", "", faultAt("1s", "stand", "n3"),
+		{faultAt("2700ms", "crash", "n3"), "2", faultAt("900ms", "restart", "n1"), ""},
+		{faultAt("1400ms", "crash", "n1"), "2", "", `withValue(text, "clock", "rho", 0.5)`},
+		{"", "", faultAt("1s", "isolate", "n1"), ""},
+		{"", "", faultAt("1s", "crash", "n1") + faultAt("1.4s", "stand", "n2") + faultAt("1.4s", "stand", "n3"), ""},
+		{"", "", faultAt("1s", "stand", "n3"),
 			`withValue(withValue(text, "raft", "pre_vote", false), "raft", "check_quorum", false)`},
-		{"A lost write", "", "", everyone, `withValue(text, "storage", "lie_sync", 1)`},
+		{"", "", everyone, `withValue(text, "storage", "lie_sync", 1)`},
 	}
 	tab := chromium.Open(t)
 	tab.Visit(pageOf(t, "default", 1), "")
 	if n := chromium.Ask[int](tab, "lessons.length"); n != len(ways) {
 		t.Fatalf("%d lessons, and %d ways to do one", n, len(ways))
+	}
+	if n := chromium.Ask[int](tab, `$("lesson").querySelector("optgroup").children.length`); n != play.Lessons {
+		t.Errorf("the menu lists %d lessons, want %d", n, play.Lessons)
 	}
 	for i, way := range ways {
 		said := chromium.Ask[[]string](tab, fmt.Sprintf(`(async (missed, lines) => {
@@ -56,16 +61,21 @@ func TestLessons(t *testing.T) {
 			await page.running;
 			const before = $("done").textContent + $("outcome").textContent;
 			if (missed) await page.add({ lines: missed });
-			const why = $("outcome").textContent.replace(/\s+/g, " ") + $("done").textContent;
+			const why = $("outcome").textContent.replace(/\s+/g, " ");
+			const reason = ($("outcome").querySelector("[data-reason]")?.dataset.reason ?? "") + $("done").textContent;
 			if (missed) await page.go(-1);
 			await page.add({ lines, prepare: text => %s });
-			return [$("title").textContent, before, $("done").textContent, $("mistakes").textContent, why];
+			return [$("title").textContent, before, $("done").textContent, $("mistakes").textContent, why, reason];
 		})(%s, %s)`, i+1, or(way.prepare, "text"), quoted(way.missed), quoted(way.lines)))
-		if said[0] != way.title || said[1] != "" || said[2] != "✓ done" {
+		if said[1] != "" || said[2] == "" {
 			t.Errorf("%s: at first the page says %q, then %q, with mistakes %q", said[0], said[1], said[2], said[3])
 		}
-		if why := said[4]; !strings.Contains(why, way.why) || strings.Contains(why, "✓") {
-			t.Errorf("%s: of a try that does not do it, the page says %q, want %q", way.title, why, way.why)
+		if said[5] != way.reason {
+			t.Errorf("%s: a failed attempt has explanation %q, want %q: %s", said[0], said[5], way.reason, said[4])
+		}
+		golden.Printf(t, "%s %s", said[0], said[2])
+		if way.missed != "" {
+			golden.Printf(t, "\t%s", said[4])
 		}
 	}
 }
@@ -75,10 +85,10 @@ func TestWhatALessonLeavesAlone(t *testing.T) {
 	deeptest.Only(t, "each page takes seconds")
 	tab := chromium.Open(t)
 	tab.Visit(pageOf(t, "default", 1), "#lesson=6")
-	for prepare, want := range map[string]string{
-		`withValue(text, "network", "latency", "200ms")`: "",
-		`text.replace('at = "1450ms"', 'at = "450ms"')`:  "",
-		`text.replace("rho = 0.01", "rho = 0.5")`:        "✓ done",
+	for prepare, want := range map[string]bool{
+		`withValue(text, "network", "latency", "200ms")`: false,
+		`text.replace('at = "1450ms"', 'at = "450ms"')`:  false,
+		`text.replace("rho = 0.01", "rho = 0.5")`:        true,
 	} {
 		said := chromium.Ask[string](tab, fmt.Sprintf(`(async () => {
 			await page.add({ lines: "", prepare: text => %s });
@@ -86,8 +96,8 @@ func TestWhatALessonLeavesAlone(t *testing.T) {
 			await page.go(-1);
 			return said;
 		})()`, prepare))
-		if said != want {
-			t.Errorf("%s: the page says %q, want %q", prepare, said, want)
+		if done := said != ""; done != want {
+			t.Errorf("%s: done is %v, want %v", prepare, done, want)
 		}
 	}
 }
@@ -125,10 +135,11 @@ func TestRunsPartAtTheChange(t *testing.T) {
 	}
 }
 
-// TestWhatLessonsSay: what a lesson says to look at is in its run.
+// The run of each lesson shows what the lesson describes. The golden file lists each description
+// next to the claims that are checked.
 func TestWhatLessonsSay(t *testing.T) {
 	deeptest.Only(t, "each page takes seconds")
-	said := []struct{ lesson, says, holds string }{
+	said := []struct{ lesson, claim, holds string }{
 		{"1", "The first whose time is up",
 			`!run.faults.all.length && time(happened("became_pre_candidate")({ run })) >= 150`},
 		{"1", "three of five servers have voted", `run.names.length === 5 && elected(run)`},
@@ -147,7 +158,7 @@ func TestWhatLessonsSay(t *testing.T) {
 	}
 	tab := chromium.Open(t)
 	tab.Visit(pageOf(t, "default", 1), "")
-	for _, one := range said {
+	for i, one := range said {
 		holds := chromium.Ask[bool](tab, fmt.Sprintf(`(async lesson => {
 			if ($("lesson").value !== lesson) await page.begin(page.lessons.state(lesson));
 			const { run } = page;
@@ -155,11 +166,16 @@ func TestWhatLessonsSay(t *testing.T) {
 			const others = name => [...servers().values()].filter(s => s.name !== name);
 			const votes = to => run.records.filter(r => r.kind === "sent" && r.message === "RequestVoteResponse" &&
 				r.server === "n3" && r.peer === to).map(r => r.success ? "yes" : "no").join();
-			return $("see").textContent.replace(/\s+/g, " ").includes(%s) && Boolean(%s);
-		})(%q)`, quoted(one.says), one.holds, one.lesson))
+			return Boolean(%s);
+		})(%q)`, one.holds, one.lesson))
 		if !holds {
-			t.Errorf("lesson %s says %q, and its run does not show it", one.lesson, one.says)
+			t.Errorf("the run of lesson %s does not show %q", one.lesson, one.claim)
 		}
+		if i == 0 || one.lesson != said[i-1].lesson {
+			see := chromium.Ask[string](tab, `$("see").textContent.replace(/\s+/g, " ")`)
+			golden.Printf(t, "%s: %s", one.lesson, see)
+		}
+		golden.Printf(t, "\tchecked: %s", one.claim)
 	}
 }
 
@@ -184,6 +200,9 @@ func or(text, otherwise string) string {
 	return text
 }
 
+// shownLesson is a JavaScript expression for the number of the lesson whose title is displayed.
+const shownLesson = `String(lessons.findIndex(l => l.title === $("title").textContent) + 1)`
+
 // TestOpenLesson: a page opens with a lesson that was asked for, at its moment, and so does each other by its address.
 // The lessons are those of the manual.
 func TestOpenLesson(t *testing.T) {
@@ -202,15 +221,15 @@ func TestOpenLesson(t *testing.T) {
 	}
 	tab := chromium.Open(t)
 	tab.Visit(path, "")
-	const here = `[$("title").textContent, String(page.moment), $("hash").textContent]`
-	if got := chromium.Ask[[]string](tab, here); got[0] != "2. A split vote" || got[1] != "121" {
+	const here = "[" + shownLesson + `, String(page.moment), $("hash").textContent]`
+	if got := chromium.Ask[[]string](tab, here); got[0] != "2" || got[1] != "121" {
 		t.Errorf("the page opens with %q at %s ms, want the second lesson at 121", got[0], got[1])
 	}
 	tab.Visit(path, "#lesson=1")
 	got := chromium.Ask[[]string](tab, here)
 	text := chromium.Ask[string](tab, `$("text").value`)
-	if want := hashOf(t, text, 42); got[0] != "1. An election" || got[2] != want {
-		t.Errorf("the first lesson has the title %q and trace %s, want %s", got[0], got[2], want)
+	if want := hashOf(t, text, 42); got[0] != "1" || got[2] != want {
+		t.Errorf("the page opens with lesson %q and trace %s, want %s", got[0], got[2], want)
 	}
 	manual, err := os.ReadFile(root + "/raft/README.md")
 	if err != nil {
@@ -219,7 +238,7 @@ func TestOpenLesson(t *testing.T) {
 	titles := chromium.Ask[[]string](tab, "lessons.map(l => l.title)")
 	for i, title := range titles[:play.Lessons] {
 		number, _, _ := strings.Cut(title, " ")
-		if !strings.Contains(string(manual), "\n### "+title) || number != fmt.Sprint(i+1, ".") {
+		if !strings.Contains(string(manual), "\n### "+number+" ") || number != fmt.Sprint(i+1, ".") {
 			t.Errorf("the manual has no lesson %q", title)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
@@ -34,15 +35,20 @@ func addressOf(name, text, seed string) string {
 func TestAddressWithAMistake(t *testing.T) {
 	deeptest.Only(t, "each page takes seconds")
 	tab, path := chromium.Open(t), pageOf(t, "default", 1)
-	for _, c := range []struct{ text, seed, says string }{
-		{"of_tomorrow = 5", "1", "unknown key"},
-		{"num_nodes = 3", "4x", "the seed is a number"},
+	for _, c := range []struct {
+		text, seed string
+		line       int // of the error; 0 for the seed
+	}{
+		{"of_tomorrow = 5", "1", 1},
+		{"num_nodes = 3", "4x", 0},
 	} {
 		tab.Visit(path, addressOf("other", c.text, c.seed))
 		said := chromium.Ask[string](tab, `$("now").textContent`)
-		if !strings.HasPrefix(said, "there is no run yet: ") || !strings.Contains(said, c.says) {
+		const reported = `$("now").dataset.status === "no-run" && page.editor.wrong.has(%d)`
+		if !chromium.Ask[bool](tab, fmt.Sprintf(reported, c.line)) {
 			t.Errorf("of %q with seed %q the page says %q", c.text, c.seed, said)
 		}
+		golden.Printf(t, "%s, seed %s\n\t%s", c.text, c.seed, said)
 		chromium.Ask[chromedp.Void](tab, `$("link").click()`)
 		typed(tab, "seed", "7")
 		if got, want := typed(tab, "text", "num_nodes = 3"), hashOf(t, "num_nodes = 3", 7); got != want {
@@ -57,27 +63,32 @@ func TestAddressAstray(t *testing.T) {
 	deeptest.Only(t, "each page takes seconds")
 	tab, path := chromium.Open(t), pageOf(t, "default", 1)
 	whole := addressOf("other", textOf(t, "leader-crash"), "7")
-	const missing, long = "A part of the address is missing", "The scenario in the address is too long"
 	cut := whole[:len(whole)-9]
 	tab.Visit(path, cut)
 	if hash, text := run(tab); text != textOf(t, "default") || hash != hashOf(t, text, 1) {
 		t.Errorf("at an address that was cut the page does not show its own scenario, but\n%.200s", text)
 	}
-	for address, says := range map[string]string{
-		whole: "", "#": "", "#lesson=2": "", "#event=7": "", cut: missing,
-		"#lesson=abc": "There is no lesson “abc”", "#lesson=99": "There is no lesson “99”",
-		"#scenario=leader-crash": "The address names no scenario", "#nam": "The address names no scenario",
-		whole[:strings.Index(whole, "&seed")]: missing, whole[:strings.Index(whole, "text=")]: missing,
-		whole[:strings.Index(whole, "text=")+5]:        missing,
-		addressOf("a", strings.Repeat("\n", 5e6), "1"): long, addressOf("a", strings.Repeat(" ", 1e8), "1"): long,
+	for _, c := range []struct{ address, reason string }{
+		{whole, ""}, {"#", ""}, {"#lesson=2", ""}, {"#event=7", ""},
+		{"#lesson=abc", "no-lesson"}, {"#lesson=99", "no-lesson"},
+		{"#scenario=leader-crash", "no-scenario"}, {"#nam", "no-scenario"},
+		{cut, "truncated"},
+		{whole[:strings.Index(whole, "&seed")], "truncated"},
+		{whole[:strings.Index(whole, "text=")], "truncated"},
+		{whole[:strings.Index(whole, "text=")+5], "truncated"},
+		{addressOf("a", strings.Repeat("\n", 5e6), "1"), "too-long"},
+		{addressOf("a", strings.Repeat(" ", 1e8), "1"), "too-long"},
 	} {
-		said := chromium.Ask[string](tab, fmt.Sprintf(`(async address => {
+		got := chromium.Ask[[]string](tab, fmt.Sprintf(`(async address => {
 			history.replaceState(null, "", address);
 			await addressed();
-			return $("astray").hidden ? "" : $("astray").textContent;
-		})(%q)`, address))
-		if !strings.HasPrefix(said, says) || says == "" && said != "" {
-			t.Errorf("of %.60s, %d letters, the page says %q, want %q", address, len(address), said, says)
+			return $("astray").hidden ? ["", ""] : [$("astray").dataset.reason, $("astray").textContent];
+		})(%q)`, c.address))
+		if got[0] != c.reason {
+			t.Errorf("%.60s (%d bytes): got %q, want reason %q", c.address, len(c.address), got, c.reason)
+		}
+		if c.reason != "" {
+			golden.Printf(t, "%.24s\n\t%s", c.address, got[1])
 		}
 	}
 }
@@ -89,9 +100,10 @@ func TestAddressIsOfTheRun(t *testing.T) {
 	tab.Visit(path, strings.Replace(addressOf("other", "num_nodes = 3", "7"), "at=20", "at=abc", 1))
 	_, before := run(tab)
 	said := chromium.Ask[[]string](tab, `[document.title, $("clock").textContent]`)
-	if said[0] != "other, seed 7, to play with" || strings.Contains(said[1], "NaN") {
+	if !strings.Contains(said[0], "other") || !strings.Contains(said[0], "7") || strings.Contains(said[1], "NaN") {
 		t.Errorf("the page has the title %q, and shows the moment %q", said[0], said[1])
 	}
+	golden.Printf(t, "%s", said[0])
 	typed(tab, "seed", "4x")
 	tab.Press("\r")
 	address := chromium.Ask[string](tab, `page.goToMoment(30), page.draw(), location.hash`)
@@ -115,12 +127,12 @@ func TestLessonBeforeTheFirstRun(t *testing.T) {
 			$("lesson").value = 2;
 			$("lesson").dispatchEvent(new Event("change"));
 			await page.running;
-			done([$("title").textContent, String(page.moment), $("now").textContent]);
+			done([`+shownLesson+`, String(page.moment), $("now").dataset.status || ""]);
 		};
 		look();
 	})`)
-	if said[0] != "2. A split vote" || said[1] != "121" || strings.Contains(said[2], "cannot") {
-		t.Errorf("the page shows %q at %s ms, and says %q", said[0], said[1], said[2])
+	if said[0] != "2" || said[1] != "121" || said[2] == "error" {
+		t.Errorf("the page shows lesson %s at %s ms, with status %q", said[0], said[1], said[2])
 	}
 }
 
@@ -132,10 +144,10 @@ func TestUnmetAndStopped(t *testing.T) {
 	tab := chromium.Open(t)
 	tab.Visit(pageOf(t, "default", 1), "")
 	before := typed(tab, "text", "num_nodes = 3\n[expect]\nmin_leaders = 2")
-	const want = "No check fails, but the scenario expects at least 2 "
-	if said := chromium.Ask[string](tab, `$("violation").innerText`); !strings.HasPrefix(said, want) {
-		t.Errorf("the page says %q, want %q", said, want)
+	if !chromium.Ask[bool](tab, `$("unmet").checkVisibility() && !page.shown.heading.violation`) {
+		t.Error("the page does not show an unmet expectation without a violation")
 	}
+	golden.Printf(t, "%s", chromium.Ask[string](tab, `$("violation").innerText`))
 	chromium.Ask[any](tab, `page.lessons.begin(2), page.running.then(() => 0)`)
 	const endless = "num_nodes = 60\nnum_clients = 1000\nworkload = {requests_per_client = 10_000}"
 	said := chromium.Ask[[]string](tab, `(async text => {
@@ -143,10 +155,10 @@ func TestUnmetAndStopped(t *testing.T) {
 			const servers = document.querySelector("#settings input[type=range]");
 			const shown = () => page.halt.isConnected && servers.ariaValueText === "60";
 			for (let i = 0; i < 3000 && !shown(); i++) await new Promise(done => setTimeout(done, 20));
-			said.push([$("now").textContent, servers.ariaValueText, $("asks").checked, $("teacher").hidden].join());
+			said.push([$("now").dataset.status, servers.ariaValueText, $("asks").checked, $("teacher").hidden].join());
 			page.halt.click();
 			await page.running;
-			said.push($("now").textContent);
+			said.push([$("now").dataset.status, page.resume.isConnected].join());
 		};
 		page.begin({ name: "endless", text, seed: "1" });
 		await stop();
@@ -157,7 +169,7 @@ func TestUnmetAndStopped(t *testing.T) {
 		await page.running;
 		return [...said, $("hash").textContent];
 	})(`+quoted(endless)+`)`)
-	const running, stopped = "running … Stop,60,true,true", "stopped Run"
+	const running, stopped = "running,60,true,true", "stopped,true"
 	if want := []string{running, stopped, running, stopped, before}; !slices.Equal(said, want) {
 		t.Errorf("the page says %q, want %q", said, want)
 	}
@@ -174,11 +186,11 @@ func TestLongScenario(t *testing.T) {
 			t.Errorf("with %d letters the page has trace %s, want %s", len(long), got, want)
 		}
 		said := chromium.Ask[[]string](tab, `new Promise(done => {
-			page.say = words => /link|copied/.test(words) && done([location.hash, words]);
+			page.say = (words, status) => status && done([location.hash, status]);
 			navigator.clipboard.writeText = async text => {};
 			$("link").click();
 		})`)
-		if strings.HasSuffix(said[0], "&text=") != isLong || strings.HasPrefix(said[1], "copied") == isLong {
+		if strings.HasSuffix(said[0], "&text=") != isLong || (said[1] == "copied") == isLong {
 			t.Errorf("with %d letters the address is %.80s, and the page says %q", len(long), said[0], said[1])
 		}
 	}

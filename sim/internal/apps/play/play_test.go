@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/apps/play"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -100,9 +101,10 @@ func TestPageRunsWhatSimRuns(t *testing.T) {
 	}
 	typed(tab, "text", strings.Replace(text, `"crash"`, `"crush"`, 1))
 	said := chromium.Ask[string](tab, `$("mistakes").textContent`)
-	if !strings.Contains(said, `did you mean "crash"?`) {
+	if !strings.Contains(said, `"crash"`) {
 		t.Errorf("of a mistake the page says %q", said)
 	}
+	golden.Printf(t, "%s", said)
 }
 
 // place returns where something of the diagram is in the window. The diagram is t.

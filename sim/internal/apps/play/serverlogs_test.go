@@ -83,10 +83,10 @@ func TestPasteLogs(t *testing.T) {
 		return [$("told").textContent, $("clock").textContent, $("story").textContent, String(isAsking)];
 	})(%s, %s, %s)`, paste, quoted(texts[0]), quoted(texts[1]), quoted(texts[2])))
 	want := told([]string{"", "", ""}, texts)
-	if said[0] != want || !strings.Contains(want, " led term 98") {
+	if said[0] != want || !strings.Contains(want, " 98") {
 		t.Errorf("of the logs the page says\n%s\nwant\n%s", said[0], want)
 	}
-	if said[1] != "12:00:02.983" || !strings.Contains(said[2], "term 98") || said[3] != "false" {
+	if said[1] != "12:00:02.983" || !strings.Contains(said[2], " 98") || said[3] != "false" {
 		t.Errorf("the page is at %s, has the story %q, and asks what is to happen: %s", said[1], said[2], said[3])
 	}
 	tab.Press(kb.Enter)
@@ -139,7 +139,7 @@ func TestLogFiles(t *testing.T) {
 	if want := told(names, texts); said[0] != want {
 		t.Errorf("of the files the page says\n%s\nwant\n%s", said[0], want)
 	}
-	if !strings.HasPrefix(said[1], "no line tells of a Raft: want the logs of etcd") {
+	if want := told([]string{"web.log"}, []string{"12:00:00 GET /\n12:00:01 GET /\n"}); want == "" || said[1] != want {
 		t.Errorf("of the log of another program the page says %q", said[1])
 	}
 	if want := hashOf(t, "num_nodes = 3", 1); said[2] != want {

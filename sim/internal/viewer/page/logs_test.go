@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/viewer/page"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -55,6 +56,7 @@ func openLogs(t *testing.T, l *page.Logs) (tab *chromium.Tab, text string) {
 	}
 	tab = chromium.Open(t)
 	tab.Visit(path, "")
+	cursor(tab) // waits until the page is drawn
 	return tab, chromium.Ask[string](tab, "document.body.innerText")
 }
 
@@ -70,11 +72,16 @@ func TestPageOfLogs(t *testing.T) {
 			t.Errorf("the page does not say %q:\n%s", want, text)
 		}
 	}
-	for _, word := range []string{"seed", "PASS", "the run", "scenario", "n1", "request done"} {
+	for _, word := range []string{"PASS", "n1"} {
 		if strings.Contains(text, word) {
 			t.Errorf("the page says %q:\n%s", word, text)
 		}
 	}
+	const ofRuns = `[...document.querySelectorAll(".verdict, .legend .done")].some(e => e.checkVisibility())`
+	if chromium.Ask[bool](tab, ofRuns) {
+		t.Error("the page shows a verdict or a legend for requests")
+	}
+	golden.Printf(t, "%s", strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == '\n' }), "\n"))
 	wantCursor(tab, 5)
 	const looks = `[...page.run.servers].map(s => s.name + " " + s.look).join()`
 	if got := chromium.Ask[string](tab, looks); got != "etcd-0 leader,etcd-1 ?,etcd-2 ?" {
@@ -87,8 +94,11 @@ func TestPageOfLogsWithAViolation(t *testing.T) {
 	l.Violations = []inspect.Conviction{{
 		Check: "election_safety", Event: 4, TimeNS: 71_003_000_000, Message: "etcd-0 and etcd-1 both lead term 6",
 	}}
-	_, text := openLogs(t, l)
-	if want := "At event 4: etcd-0 and etcd-1 both lead term 6."; !strings.Contains(text, want) {
-		t.Errorf("the page does not say %q:\n%s", want, text)
+	tab, _ := openLogs(t, l)
+	text := chromium.Ask[string](tab, `document.querySelector("section.violation").innerText`)
+	link := chromium.Ask[string](tab, `document.querySelector("section.violation a").hash`)
+	if link != "#event=4" || !strings.Contains(text, l.Violations[0].Message) {
+		t.Errorf("got %q with a link to %s, want the message with a link to event 4", text, link)
 	}
+	golden.Printf(t, "%s", text)
 }

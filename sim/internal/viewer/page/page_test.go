@@ -15,7 +15,9 @@ import (
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -39,10 +41,12 @@ func TestCursor(t *testing.T) {
 	wantCursor(tab, first+1)
 	tab.Press("F")
 	wantCursor(tab, first)
-	line := chromium.Ask[string](tab, `document.querySelector("[aria-current]").textContent`)
-	if !strings.Contains(line, "n1 crashes, leader of term 1") {
-		t.Errorf("after the first fault the story is at %q", line)
+	line := chromium.Ask[[]string](tab, `(line => [line.querySelector("b").textContent, line.className, line.title])(
+		document.querySelector("[aria-current]"))`)
+	if line[0] != "n1" || line[1] != "wrong" {
+		t.Errorf("after the first fault the timeline is at %q, want the crash of n1", line)
 	}
+	golden.Printf(t, "at the first fault: %s %s", line[0], line[2])
 	tab.Do(chromedp.MouseClickXY(1000, 600))
 	event := cursor(tab)
 	if event <= first {
@@ -52,10 +56,11 @@ func TestCursor(t *testing.T) {
 	wantCursor(tab, event)
 	tab.Visit(path, "#event=999999")
 	cursor(tab)
-	if words := chromium.Ask[string](tab, `document.getElementById("now").textContent`); !strings.HasPrefix(words,
-		"event 999999 is not among 1 to ") {
+	words := chromium.Ask[string](tab, `document.getElementById("now").textContent`)
+	if !strings.Contains(words, "999999") {
 		t.Errorf("at an event that there is not the page says %q", words)
 	}
+	golden.Printf(t, "#event=999999: %s", words)
 	tab.Press("?")
 	if !chromium.Ask[bool](tab, `document.getElementById("help").open`) {
 		t.Error("the key ? does not open the help")
@@ -225,10 +230,10 @@ func TestOldBrowser(t *testing.T) {
 	}
 	tab := chromium.Open(t)
 	tab.Do(chromedp.Navigate("file://" + path))
-	const want = "this page wants a browser of 2024 or later"
-	if said := chromium.Ask[string](tab, `document.getElementById("now").textContent`); said != want {
-		t.Errorf("the page says %q, want %q", said, want)
+	if status := chromium.Ask[string](tab, `document.getElementById("now").dataset.status`); status != "old-browser" {
+		t.Errorf("got status %q, want old-browser", status)
 	}
+	golden.Printf(t, "%s", chromium.Ask[string](tab, `document.getElementById("now").textContent`))
 }
 
 // A run that is convicted opens where it went wrong, and says so in words.
@@ -300,7 +305,7 @@ func TestFaultsAreThoseOfTheWorld(t *testing.T) {
 			at := new(lab.Lab).RunUntil(s, 3, lab.AfterEvent(event), nil)
 			var want []string
 			for _, f := range at.World.Faults {
-				want = append(want, f.Text)
+				want = append(want, vocabulary.FaultText(f.Text))
 			}
 			got := chromium.Ask[[]string](tab, fmt.Sprintf(`page.run.faults.all.filter(
 				f => f.event <= %d && f.to > %v).map(f => f.text)`, event, float64(at.World.TimeNS)/1e6))

@@ -5,8 +5,11 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 
 	_ "raftkv/sim/guest/multipaxos"
@@ -25,11 +28,22 @@ func TestWordsOfMultiPaxos(t *testing.T) {
 	path := write(t, view)
 	tab.Visit(path, "")
 	text := chromium.Ask[string](tab, `document.querySelector("main").textContent`)
-	for _, want := range []string{
-		"promises", "how much of the log is\n      chosen", "ballot ", "promise to n1", "key exists or key missing",
-	} {
+	own := vocabulary.Of("multipaxos")
+	for _, want := range []string{own.Term + " ", own.VoteFor + " n1"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in %s", want, text)
 		}
 	}
+	for selector, want := range map[string]string{
+		`[data-word="Votes"]`:          own.Votes,
+		`[data-word="Committed"]`:      own.Committed,
+		`[data-outcome="key exists"]`:  vocabulary.Outcome(record.KeyExists),
+		`[data-outcome="key missing"]`: vocabulary.Outcome(record.KeyMissing),
+	} {
+		if got := chromium.Ask[string](tab, "document.querySelector('"+selector+"').textContent"); got != want {
+			t.Errorf("%s: got %q, want %q", selector, got, want)
+		}
+	}
+	golden.Printf(t, "%s", chromium.Ask[string](tab,
+		`[...document.querySelectorAll(".legend")].map(p => p.textContent.replace(/\s+/g, " ").trim()).join("\n")`))
 }

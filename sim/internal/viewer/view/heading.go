@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
 )
 
@@ -43,7 +44,7 @@ func (v *View) Heading() Heading {
 		Status: string(r.Status), Verdict: verdictOf(r),
 		Numbers: fmt.Sprintf("%s, %s; %s in %v; %v", text.Count(uint64(r.Nodes), "server"),
 			text.Count(uint64(r.Clients), "client"), text.Count(r.Events, "event"),
-			r.Simulated, r.Ending),
+			r.Simulated, vocabulary.Ending(r.Ending)),
 		Part: v.part(), Violation: v.violation(), Unmet: unmet(r),
 		Trace: r.Hash.String(), Words: words.String(),
 	}

@@ -148,9 +148,11 @@ func (v *View) Observe(r *record.Record) {
 	v.records.Observe(&brief)
 }
 
-// briefly leaves out of a record what the browser knows from earlier ones.
+// briefly returns r without the fields that the browser knows from earlier records. The browser
+// only prints Text, so it gets the display text.
 func (v *View) briefly(r *record.Record) record.Record {
 	brief := *r
+	brief.Text = vocabulary.RecordText(r)
 	brief.Key, brief.Value = beginning(r.Key), beginning(r.Value)
 	switch r.Kind {
 	case record.Delivered, record.Lost, record.Retransmitted:
@@ -159,7 +161,7 @@ func (v *View) briefly(r *record.Record) record.Record {
 		}
 		return record.Record{
 			Kind: r.Kind, Event: r.Event, At: r.At,
-			Server: r.Server, Peer: r.Peer, Number: r.Number, Text: r.Text,
+			Server: r.Server, Peer: r.Peer, Number: r.Number, Text: brief.Text,
 		}
 	case record.Applied:
 		brief.Digest, brief.State = 0, 0
@@ -187,10 +189,19 @@ func (v *View) Close() error {
 	return err
 }
 
-// Around returns what the records lack, as JSON: the state of the servers before the first record,
-// the times in which each fault was in force, and the protocol's own words.
+// Around returns, as JSON, the data that the records lack: the state of the servers before the
+// first record, the interval of each fault, the protocol's vocabulary, and the display text for the
+// stored names of outcomes and actions.
 func (v *View) Around() ([]byte, error) {
+	outcomes, actions := map[string]string{}, map[string]string{}
+	for o := range record.OutcomeCount {
+		outcomes[o.String()] = vocabulary.Outcome(o)
+	}
+	for a := record.Action(1); a < record.ActionCount; a++ {
+		actions[a.String()] = vocabulary.Action(a)
+	}
 	return json.Marshal(map[string]any{
 		"servers": v.start, "faults": v.faults, "words": v.own,
+		"outcomes": outcomes, "actions": actions,
 	})
 }

@@ -16,15 +16,17 @@ function actsOnServer({ name, life, role }, at, others) {
     case "paused": return [act("Have it go on", "resume"), act("Crash it", "crash")];
     case "running": return [
       act("Crash it", "crash"), act("Pause it", "pause"), act("Cut all its links", "isolate"),
-      ...others.length > 1 ? [{ words: "Cut its link …", acts: others.map(cut) }] : [],
+      ...others.length > 1 ? [{ words: "Cut its link", acts: others.map(cut) }] : [],
       ...role === "leader" ? [] : [act("Have it stand for election", "stand")],
     ];
   }
   return [];
 }
 
-const areLinksBroken = (run, moment) => run.faults.all.some(({ from, to, text }) =>
-  from <= moment && to > moment && /^(cut|isolate|partition|clog|loss|duplicate|slow_link) /.test(text));
+const linkVerbs = ["cut", "isolate", "partition", "clog", "loss", "duplicate", "slow_link"];
+
+const areLinksBroken = (run, moment) => run.faults.all.some(({ from, to, verb }) =>
+  from <= moment && to > moment && linkVerbs.includes(verb));
 
 // A message is the first of its type on its link since the moment at which it was sent: so a change of what was
 // before leaves it as it is.

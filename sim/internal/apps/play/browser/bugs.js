@@ -32,6 +32,7 @@ class Bugs {
     const { about, rule, case: text, protocol } = this.chosen || {}, [runs] = $("protocol").selectedOptions;
     const [other] = protocol && protocol !== runs?.value ? $("protocol").querySelectorAll(`[value=${protocol}]`) : [];
     $("buggy").hidden = !about && !this.missing;
+    $("buggy").dataset.state = this.missing ? "missing" : other ? "other-protocol" : about ? "active" : "";
     $("buggy").replaceChildren(...this.missing
       ? [`This copy of the page has no bug ${this.missing}.`]
       : other ? [`The bug is in ${other.textContent}, which does not run here.`]

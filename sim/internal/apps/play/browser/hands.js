@@ -23,10 +23,12 @@ function listenToHands(page) {
     undo: () => page.go(-1), redo: () => page.go(1),
     link: async () => {
       await page.running; // until then the address is that of the last run
-      if (!page.shown) return page.say("there is no run yet that a link could lead to");
-      if (!page.shown.packed) return page.say("this scenario is too long for a link: save it, and send the file");
+      if (!page.shown) return page.say("there is no run yet that a link could lead to", "no-run");
+      if (!page.shown.packed) {
+        return page.say("this scenario is too long for a link: save it, and send the file", "too-long");
+      }
       await navigator.clipboard.writeText(location.href);
-      page.say("copied: what follows # is this run, in every copy of this page");
+      page.say("copied: what follows # is this run, in every copy of this page", "copied");
     },
     scenario: () => {
       const { name, text, seed, bug } = page.state;

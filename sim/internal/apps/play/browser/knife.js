@@ -33,11 +33,11 @@ class LinkedRing extends Ring {
 }
 
 // parts reports whether a fault lets nothing through between two servers, in one direction at least.
-function parts({ text, servers }, a, b) {
-  const both = part => [a, b].every(name => part.split(" ").includes(name));
-  if (text.startsWith("isolate ")) return servers.includes(a) || servers.includes(b);
-  if (text.startsWith("cut ")) return both(text);
-  return text.startsWith("partition ") && !text.split("|").some(both);
+function parts({ verb, servers, groups = [] }, a, b) {
+  const together = groups.some(group => group.includes(a) && group.includes(b));
+  if (verb === "isolate") return servers.includes(a) || servers.includes(b);
+  if (verb === "cut") return together;
+  return verb === "partition" && groups.length > 0 && !together;
 }
 
 // cross reports whether the line from a to b crosses that from c to d.

@@ -103,7 +103,7 @@ class Play extends Page {
 
   async runAnew(state) {
     const turn = this.turn = Symbol(), file = { ...state, name: state.name + ".toml" };
-    const slow = setTimeout(() => $("now").replaceChildren("running … ", this.halt), Play.stopAfter);
+    const slow = setTimeout(() => showStatus("running", "running … ", this.halt), Play.stopAfter);
     this.shrinker.forget();
     this.lessons.tell();
     this.simulator.use(this.bugs.number);
@@ -112,12 +112,12 @@ class Play extends Page {
     clearTimeout(slow);
     if (turn !== this.turn) return;
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);
-    if (!answer) return $("now").replaceChildren("stopped ", this.resume);
+    if (!answer) return showStatus("stopped", "stopped ", this.resume);
     this.editor.tell(answer.mistakes);
     if (answer.told) return this.serverLogs.tell(answer, () => turn === this.turn);
     document.body.classList.toggle("empty", !answer.heading && !this.shown);
-    if (!answer.heading) return this.say(this.shown ? "the text has a mistake; this is the last run without one"
-      : `there is no run yet: ${hinted(answer.mistakes[0].text)}`);
+    if (!answer.heading && this.shown) return this.say("the text has a mistake; this is the last run without one");
+    if (!answer.heading) return this.say(`there is no run yet: ${hinted(answer.mistakes[0].text)}`, "no-run");
     this.take({ ...answer, state });
     performance.mark("shown");
     const story = await this.simulator.story(file); // after the picture, since it takes as long

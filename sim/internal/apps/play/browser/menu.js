@@ -19,10 +19,10 @@ class Menu {
   open(x, y, title, acts) {
     if (!acts.length) return;
     this.box.replaceChildren(element("p", { id: "about" }, title), ...acts.map(act => {
-      const button = element("button", { role: "menuitem" }, act.words);
+      const button = element("button", { role: "menuitem" }, act.acts ? act.words + " …" : act.words);
       button.addEventListener("click", () => {
         this.box.hidePopover();
-        if (act.acts) this.open(x, y, act.words.replace(" …", ""), act.acts);
+        if (act.acts) this.open(x, y, act.words, act.acts);
         else this.choose(act);
       });
       return button;

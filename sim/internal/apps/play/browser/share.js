@@ -37,7 +37,8 @@ const addressOf = ({ name, seed, bug, lesson, moment, trace, packed }) => "#" + 
 async function addressed() {
   const said = new URLSearchParams(location.hash.slice(1)), of = key => said.get(key) || "", at = parseFloat(of("at"));
   const [name, seed, bug, lesson, trace] = ["name", "seed", "bug", "lesson", "trace"].map(of);
-  const astray = words => {
+  const astray = (reason, words = "") => {
+    $("astray").dataset.reason = reason;
     $("astray").hidden = !words;
     $("astray").textContent = words && words + ", so another scenario is shown.";
     return {};
@@ -45,13 +46,15 @@ async function addressed() {
   astray("");
   if (!said.has("name") && !said.has("text")) {
     if (!said.size || said.has("event") || lessons[lesson - 1]) return { lesson };
-    return astray(said.has("lesson") ? `There is no lesson “${lesson}”` : "The address names no scenario");
+    if (said.has("lesson")) return astray("no-lesson", `There is no lesson “${lesson}”`);
+    return astray("no-scenario", "The address names no scenario");
   }
   const text = await unpacked(of("text")).catch(() => undefined), isLong = text?.length > longest;
   if (text !== undefined && !isLong) {
     return { name, seed, bug, lesson, trace, text, moment: Number.isFinite(at) ? at : undefined };
   }
-  return astray(isLong ? "The scenario in the address is too long for this page" : "A part of the address is missing");
+  if (isLong) return astray("too-long", "The scenario in the address is too long for this page");
+  return astray("truncated", "A part of the address is missing");
 }
 
 // save has the browser keep a file.

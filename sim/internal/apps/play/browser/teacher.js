@@ -5,7 +5,7 @@ class Lessons {
     this.page = page;
     this.texts = JSON.parse($("texts").textContent);
     const option = ({ title }, i) => element("option", { value: i + 1 }, title);
-    const options = lessons.map(option), isLesson = ({ text }) => /^\d/.test(text);
+    const options = lessons.map(option), isLesson = ({ value }) => "see" in lessons[value - 1];
     $("lesson").append(element("optgroup", { label: "Lessons" }, ...options.filter(isLesson)),
       element("optgroup", { label: "More tasks" }, ...options.filter(o => !isLesson(o))));
     $("lesson").addEventListener("change", () => this.begin($("lesson").value));
@@ -65,9 +65,11 @@ function learned({ learned }, { event }) {
 
 // missed says why a try has not done it.
 function missed({ missed = [] }, answer) {
-  for (const [isSo, words] of missed) {
+  for (const [i, [isSo, words]] of missed.entries()) {
     const found = isSo(answer);
-    if (found) return [element("b", {}, "Not yet: "), words, ...found.event ? [" ", linkTo(found.event, "See where")] : []];
+    if (!found) continue;
+    const link = found.event ? [" ", linkTo(found.event, "See where")] : [];
+    return [element("b", { "data-reason": i + 1 }, "Not yet: "), words, ...link];
   }
   return [];
 }

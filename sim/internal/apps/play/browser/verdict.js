@@ -18,7 +18,7 @@ function tellVerdict({ heading, result }) {
   $("words").textContent = heading.words;
   $("violation").hidden = !violation && !unmet;
   $("wrong").replaceChildren(...violation ? whatWentWrong(violation, harmIn(result)) : [],
-    unmet ? element("p", {}, unmet) : "");
+    unmet ? element("p", { id: "unmet" }, unmet) : "");
   $("small").parentElement.hidden = !violation;
 }
 
@@ -32,6 +32,6 @@ function whatWentWrong({ check, rule, event, message, faults }, harm) {
     element("p", {}, element("b", {}, check), " is violated at event ", linkTo(event), `: ${message}.`),
     element("p", {}, `The rule: ${rule}.`),
     ...faults?.length ? [element("p", {}, `In force then: ${faults.join("; ")}.`)] : [],
-    ...harm ? [element("p", {}, "And so, at event ", linkTo(harm.event), `: ${harm.message}.`)] : [],
+    ...harm ? [element("p", { id: "consequence" }, "And so, at event ", linkTo(harm.event), `: ${harm.message}.`)] : [],
   ];
 }

@@ -2,13 +2,14 @@ package engine
 
 import (
 	"bytes"
+	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"reflect"
-	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -101,9 +102,14 @@ func TestRunsEnd(t *testing.T) {
 	const endless = small +
 		"duration = \"10h\"\nmax_events = 9_000_000_000_000_000_000\nworkload = {requests_per_client = 1_000_000}"
 	answer := new(Engine).Run("endless.toml", endless, "1", new(unread))
-	if h := answer.Heading; h == nil || !strings.Contains(h.Part, "This page ends all runs") {
-		t.Errorf("the heading is %+v, the mistakes are %v", h, answer.Mistakes)
+	if h := answer.Heading; h == nil || h.Status != string(lab.Undecided) {
+		t.Fatalf("the heading is %+v, the mistakes are %v", h, answer.Mistakes)
 	}
+	var result struct{ Events uint64 }
+	if err := json.Unmarshal(answer.Result, &result); err != nil || result.Events != eventsMax {
+		t.Errorf("got %d events and error %v, want %d events", result.Events, err, eventsMax)
+	}
+	golden.Printf(t, "%s", answer.Heading.Part)
 }
 
 // unread are the lines of an answer that nobody reads.

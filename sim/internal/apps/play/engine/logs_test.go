@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
 )
 
@@ -24,13 +25,16 @@ func TestRead(t *testing.T) {
 	var e Engine
 	var events strings.Builder
 	told := e.Read(logs, &events)
-	if told.Mistake != "" || told.Parts[0].Title != "What happened" {
+	if told.Mistake != "" || len(told.Parts) == 0 {
 		t.Fatalf("the answer is %+v", told)
 	}
-	const want = "n2 led term 98 since before the logs begin, until 12:00:02.983"
-	if first := told.Parts[0].Lines[0]; first.At != "12:00:00.587" || !strings.HasPrefix(first.Text, want) {
-		t.Errorf("the answer begins with %+v, want %q", first, want)
+	first := told.Parts[0].Lines[0]
+	for _, want := range []string{"n2", "98", "12:00:02.983"} {
+		if first.At != "12:00:00.587" || !strings.Contains(first.Text, want) {
+			t.Errorf("the answer begins with %+v, want %s at 12:00:00.587", first, want)
+		}
 	}
+	golden.Printf(t, "%s\n%s %s", told.Parts[0].Title, first.At, first.Text)
 	for _, want := range []string{`"kind":"became_leader"`, `"who":"n2"`} {
 		if !strings.Contains(events.String(), want) {
 			t.Errorf("the events have no %s:\n%s", want, &events)
@@ -46,9 +50,10 @@ func TestRead(t *testing.T) {
 func TestReadNothing(t *testing.T) {
 	var e Engine
 	told := e.Read([]Log{{"web.log", strings.NewReader("12:00:00 GET /\n12:00:01 GET /\n")}}, io.Discard)
-	if !strings.HasPrefix(told.Mistake, "no line tells of a Raft") || len(told.Parts) > 0 {
+	if told.Mistake == "" || len(told.Parts) > 0 {
 		t.Errorf("the answer is %+v", told)
 	}
+	golden.Printf(t, "%s", told.Mistake)
 	if c := e.Case(); c.Text != "" || c.Remark == "" {
 		t.Errorf("there is the case %+v", c)
 	}

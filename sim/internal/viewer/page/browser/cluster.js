@@ -112,7 +112,7 @@ class Logs {
     const clashes = decided && decided.term !== entry.entry_term;
     const looks = `entry ${state} term${entry.entry_term % 8} ${clashes ? "clash" : ""}`;
     return `<td class="${looks}" title="${escaped(words)}">` +
-      `<b>${entry.entry_term}</b><small>${escaped(shortly(what))}</small></td>`;
+      `<b>${entry.entry_term}</b><small>${escaped(shortly(this.run, entry))}</small></td>`;
   }
 
   // acceptance is the cell of a value that the server does not know to be chosen, with the ballot in
@@ -122,7 +122,7 @@ class Logs {
     const what = this.run.commands.get(value.digest) || value.entry;
     const words = `slot ${value.index}, accepted in ballot ${value.term}: ${what}`;
     return `<td class="entry open term${value.term % 8}" title="${escaped(words)}">` +
-      `<b>${value.term}</b><small>${escaped(shortly(what))}</small></td>`;
+      `<b>${value.term}</b><small>${escaped(shortly(this.run, value))}</small></td>`;
   }
 }
 
@@ -146,9 +146,9 @@ function row({ names: [first, ...others], look, cells }) {
 
 const escaped = text => text.replace(/[&<>"]/g, c => `&#${c.charCodeAt(0)};`);
 
-// shortly names a command in a few letters: +a for a put, ?a for a get, -a for a delete.
-function shortly(what) {
-  const [action, rest = ""] = what.split(/ (.*)/s);
+// shortly abbreviates a log entry: +a for a put, ?a for a get, -a for a delete.
+function shortly(run, { digest, entry }) {
+  const { action, key = "" } = run.invoked.get(digest) || {};
   const sign = { put: "+", get: "?", delete: "−" }[action];
-  return sign ? sign + rest.split("=")[0].slice(0, 4) : action.slice(0, 4);
+  return sign ? sign + key.slice(0, 4) : (run.actions[action] || entry).slice(0, 4);
 }

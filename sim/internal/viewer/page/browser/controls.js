@@ -153,17 +153,19 @@ function hover(page, event) {
   hint.style.top = event.offsetY + 16 + "px";
 }
 
+const fateLabels = { in_flight: "under way", delivered: "delivered", lost: "lost" };
+
 function describe(run, { message, request, fault }) {
   if (fault) return nameOf(fault) + lengthOf(fault);
   if (message) {
     const { who, what } = sentence(run, message.record);
-    return `${who}: ${what}; ${message.fate} after ${inWords(message.to - message.from)}` +
+    return `${who}: ${what}; ${fateLabels[message.fate]} after ${inWords(message.to - message.from)}` +
       (message.why ? `, for ${message.why}` : "");
   }
   const answer = request.answer ? ` (${request.answer})` : "";
   const effect = request.wrong ? "no order explains it"
     : request.point === undefined ? "it took no effect" : `it took effect at ${inWords(request.point)}`;
-  return `c${request.client}: ${request.words}: ${request.outcome}${answer}, ` +
+  return `c${request.client}: ${request.words}: ${run.outcomes[request.outcome]}${answer}, ` +
     `after ${inWords(request.to - request.from)}; ${effect}`;
 }
 

@@ -2,6 +2,12 @@
 
 const $ = id => document.getElementById(id);
 
+// showStatus replaces the contents of the status line. The status identifies the message independently of its wording.
+function showStatus(status, ...contents) {
+  $("now").dataset.status = status;
+  $("now").replaceChildren(...contents);
+}
+
 class Page {
   constructor() {
     this.story = new Story($("story"), line => this.goToEvent(line.event));
@@ -18,6 +24,7 @@ class Page {
     gutter = Math.min(130, Math.max(46, ...run.names.map(name => 14 + 7.5 * name.length)));
     for (const one of document.querySelectorAll("[data-word]")) one.textContent = run.words[one.dataset.word];
     for (const one of document.querySelectorAll("[data-own]")) one.textContent = run.own(one.dataset.own);
+    for (const one of document.querySelectorAll("[data-outcome]")) one.textContent = run.outcomes[one.dataset.outcome];
     for (const one of document.querySelectorAll("#goal option")) one.hidden = !!run.words.Never?.[one.value];
     for (const list of document.querySelectorAll("select")) {
       if (list.selectedOptions[0]?.hidden) list.value = [...list.options].find(one => !one.hidden).value;
@@ -93,7 +100,7 @@ class Page {
     return violation[0] || first || elections.find(r => r.kind === "became_leader")?.event || records[0].event;
   }
 
-  say(words) { $("now").textContent = words; }
+  say(words, status = "") { showStatus(status, words); }
 
   play(on = !this.playing) {
     this.playing = on;
@@ -163,12 +170,12 @@ class Page {
 // begin opens a page, or says why it cannot be shown.
 async function begin(open) {
   const isNew = "DecompressionStream" in window && CSS.supports("color: light-dark(red, red)");
-  if (!isNew) return $("now").textContent = "this page wants a browser of 2024 or later";
+  if (!isNew) return showStatus("old-browser", "this page wants a browser of 2024 or later");
   try {
     await open();
     document.documentElement.dataset.ready = "true";
   } catch (error) {
-    $("now").textContent = `this page cannot be shown: ${error.message}`;
+    showStatus("error", `this page cannot be shown: ${error.message}`);
     throw error;
   }
 }

@@ -89,7 +89,8 @@ function sentence(run, record) {
     r.index && where + (ofTerm ? ` of ${run.words.Term} ${ofTerm}` : ""), r.term && `in ${run.words.Term} ${r.term}`,
     r.count && r.message === "AppendEntries" && `${r.count} ${r.count === 1 ? run.words.Entry : run.words.Entries}`,
     r.message?.endsWith("Response") && (r.success ? "yes" : "no"),
-    run.commands.get(r.digest), r.outcome, r.peer && !r.message && "with " + r.peer, r.text?.replace(/^, /, ""),
+    run.commands.get(r.digest), run.outcomes[r.outcome], r.peer && !r.message && "with " + r.peer,
+    r.text?.replace(/^, /, ""),
   ];
   const isSaid = r.kind === "printed" && origin || r.kind === "finished" && r.server; // by the text alone
   return { who, kind: isSaid ? "" : r.kind.replaceAll("_", " "), what: fields.filter(Boolean).join(", ") };

@@ -79,8 +79,10 @@ function typeOf(record, isNews) {
 }
 
 class Run {
-  constructor(lines, result, { servers, faults, words }, story) {
+  constructor(lines, result, { servers, faults, words, outcomes, actions }, story) {
     this.words = words; // of the protocol
+    this.outcomes = outcomes; // display text, by stored name
+    this.actions = actions; // display text, by stored name
     this.result = result;
     this.start = servers || []; // what they were before the first record, in a part of a run
     this.records = lines.filter(line => line.kind);
@@ -98,6 +100,7 @@ class Run {
     this.decided = []; // by index, who committed it first, in which event, and of which term
     this.clash = null; // the first commit that is not what was decided
     this.commands = new Map(); // in words, by digest
+    this.invoked = new Map(); // the record of each command's request, by digest
     this.read();
     this.readFaults(faults || []);
     this.readMargins(result.margin || []);
@@ -184,7 +187,7 @@ class Messages {
     const from = this.links[r.server] ||= {}, link = from[r.peer] ||= [];
     link[r.number] = this.run.messages.add({
       from: time(r), to: this.run.end, record: r, type: typeOf(r, this.isNews(r)),
-      fate: "under way", why: "",
+      fate: "in_flight", why: "",
     });
   }
 
@@ -198,7 +201,7 @@ class Messages {
   come(r) {
     let message = this.links[r.server]?.[r.peer]?.[r.number];
     if (!message) return;
-    if (message.fate !== "under way") message = this.run.messages.add({ ...message });
+    if (message.fate !== "in_flight") message = this.run.messages.add({ ...message });
     message.to = time(r);
     message.fate = r.kind;
     message.why = r.text;
@@ -276,8 +279,11 @@ class Requests {
   }
 
   ask(r) {
-    const words = [r.action, r.key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "");
-    if (r.digest) this.run.commands.set(r.digest, words);
+    const words = [this.run.actions[r.action], r.key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "");
+    if (r.digest) {
+      this.run.commands.set(r.digest, words);
+      this.run.invoked.set(r.digest, r);
+    }
     this.byName.set(r.client + "/" + r.operation, this.run.requests.add({
       from: time(r), to: this.run.end, client: r.client, words, record: r,
       outcome: "pending", entries: [],

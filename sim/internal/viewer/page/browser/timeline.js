@@ -317,7 +317,7 @@ class Timeline {
     path.moveTo(x, y);
     path.lineTo(x2, yEnd);
     if (isLost) this.cross(x2, yEnd);
-    else if (message.fate !== "under way" && this.scale.perPixel < 1) this.head(path, x, y, x2, yEnd);
+    else if (message.fate !== "in_flight" && this.scale.perPixel < 1) this.head(path, x, y, x2, yEnd);
     this.drawn.push({ x, y, x2, y2: yEnd, message });
   }
 
@@ -445,7 +445,7 @@ function toLine({ x, y, x2, y2 }, px, py) {
   return Math.hypot(px - x - part * (x2 - x), py - y - part * (y2 - y));
 }
 
-// lookOf tells how a request went.
+// lookOf returns the style for a request's outcome. The cases are the stored names, which are file format.
 function lookOf(request) {
   if (request.wrong) return "wrong";
   switch (request.outcome) {

@@ -1,3 +1,0 @@
-package engine
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update

@@ -1,3 +1,0 @@
-package play_test
-
-import _ "raftkv/sim/internal/testutil/golden" // defines -update
