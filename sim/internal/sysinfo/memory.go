@@ -1,4 +1,4 @@
-// Package sysinfo measures the memory and the processor time of this process, and their limits.
+// Package sysinfo measures the memory and the CPU time of this process, and their limits.
 // Nothing that a run shows depends on that.
 package sysinfo
 

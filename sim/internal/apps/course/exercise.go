@@ -56,7 +56,7 @@ func (d *desk) blame(step int, id, name, rule, question string) {
 	}
 }
 
-// endBlame ends the story of a mistake that was noted in the last input.
+// endBlame ends the transcript of a mistake that was recorded for the last input.
 func (d *desk) endBlame() {
 	if d.blamed != nil && d.blamed.Shown == nil {
 		d.blamed.Shown = folded(d.shown)
