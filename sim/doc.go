@@ -15,7 +15,7 @@
 //
 //	sim/internal/world/scheduler.go    the scheduler: the event loop and dispatch
 //	sim/internal/vtime/queue.go        the event queue; key.go defines the total order of events
-//	sim/internal/random/random.go      the PRNG: a function of seed, identity, ordinal, and purpose
+//	sim/internal/random/random.go      the PRNG, keyed by seed, identity, ordinal, and purpose
 //	sim/internal/world/server/step.go  calls Step; act.go executes the output one action at a time
 //	raft/raft.go                       Node.Step: input in, output out, no I/O
 //

@@ -1,9 +1,6 @@
 // The text of the scenario: comments and headers are told apart, and mistakes are marked where they
 // are.
 
-// hinted leaves out all that could stand there, where one of it is proposed.
-const hinted = text => text.replace(/, want .*, (did you mean )/s, ": $1");
-
 class Editor {
   static most = 3000; // lines of a text that are told apart: it takes a browser long
 
@@ -38,7 +35,7 @@ class Editor {
     if (!mistakes.length && !this.wrong.size) return;
     this.wrong = new Map(mistakes.map(m => [m.line, m]));
     $("mistakes").replaceChildren(...mistakes.map(mistake => {
-      const { line, column } = mistake, text = hinted(mistake.text);
+      const { line, column, text } = mistake;
       if (!line) return element("li", {}, text);
       const button = element("button", {}, element("b", {}, "line " + line), " " + text);
       button.addEventListener("click", () => this.goTo(line, column));
