@@ -2,7 +2,7 @@
 // output and never a user's file.
 //
 // Each kind of file has one fixed marker near its start. The writer emits the constant, and the
-// matching Is function checks the first few kilobytes of an existing file for it. The functions
+// matching Is function checks the start of an existing file for it. The functions
 // also accept files from the releases that had no markers; see released.go. All of them ignore a
 // UTF-8 byte order mark and CRLF line endings.
 //

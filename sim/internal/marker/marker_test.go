@@ -64,8 +64,20 @@ func TestReleasedFiles(t *testing.T) {
 			expectKind(t, file, kind)
 			expectKind(t, rewrap(file), kind)
 			expectKind(t, "# Mine.\n\n"+file, "")
+			if comment := leadingComment.FindString(file); kind == "shrink" {
+				edited := comment + "# edited\n" + file[len(comment):]
+				expectKind(t, edited, "")
+				if !HasReleasedShrinkComment([]byte(edited)) {
+					t.Errorf("%s: protecting the case changes its default expectations", name)
+				}
+			}
 		}
 	}
+}
+
+func TestPorcupinePagesOfOtherProgramsAreKept(t *testing.T) {
+	page := read(t, "testdata/porcupine-page/6593662.html")
+	expectKind(t, strings.Replace(page, "get a: key missing", "get('a') -> ''", 1), "")
 }
 
 // The comment in a new file may be identical to a released one. Deleting the marker must protect it anyway.

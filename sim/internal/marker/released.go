@@ -36,10 +36,13 @@ const (
 	releasedRunPage   = releasedPageStart + `[^<]*,\s+seed\s+\d+` + releasedPageStyle
 	releasedLogsPage  = releasedPageStart + `logs\s+of\s[^<]*` + releasedPageStyle
 
-	// This is the template of the Porcupine library, so it matches the pages of other programs too.
+	// Other programs use the same template of the Porcupine library. Only sim's pages rename the
+	// rows (03e1398) or start with an operation in sim's notation, such as "put a=c1-1: ok".
 	releasedPorcupinePage = `<!doctype html>\s*<html lang="en">\s*<head>\s*` +
 		`<meta charset="UTF-8" />\s*<meta name="viewport" [^>]*/>\s*<title>Porcupine</title>\s*` +
-		`<style>\s*html \{`
+		`<style>\s*html \{(?s:.*)(\? clients\[i\] :|const data = \{"Partitions":\[\{"History":` +
+		`\[\{[^{}]*"Description":"(put \w+=c\d+-\d+|(get|delete) \w+): ` +
+		`(ok|key exists|key missing|unknown|\\"c\d+-\d+\\")")`
 
 	// The first test is a sweep's summary, a step of the course, or a group of failed runs.
 	releasedJUnit = `<\?xml version="1\.0" encoding="UTF-8"\?>\s*<testsuites>\s*` +

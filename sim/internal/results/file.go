@@ -18,12 +18,16 @@ import (
 // Kind is a kind of files. One of a kind may be written over another, and over nothing else. The
 // zero Kind is for callers that have looked at what is there.
 type Kind struct {
-	By string                      // the command that writes them, such as sim shrink
-	Is func(beginning []byte) bool // reports whether a file that begins so is one of them
+	By string                 // the command that writes them, such as sim shrink
+	Is func(head []byte) bool // reports whether a file that starts with head is of this kind
 }
 
-// beginning is how many bytes of a file say of which kind it is.
-const beginning = 4096
+// headSize is the number of bytes that [Kind.Is] receives. It must reach the data of a Porcupine
+// page, which follows about 32 KB of script.
+const headSize = 64 << 10
+
+// blockSize is the number of bytes that [Kind.Try] writes.
+const blockSize = 4096
 
 // Refusal is the error if a path holds something that is not ours to overwrite. It names that, and
 // what to do.
@@ -43,7 +47,7 @@ func (k Kind) Spare(path string) error {
 		return err
 	}
 	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, beginning))
+	data, err := io.ReadAll(io.LimitReader(file, headSize))
 	if err != nil || k.Is(data) {
 		return err
 	}
@@ -62,7 +66,7 @@ func (k Kind) Try(path string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = file.Write(make([]byte, beginning)); err == nil {
+	if _, err = file.Write(make([]byte, blockSize)); err == nil {
 		err = file.named(file.buffer.Flush())
 	}
 	file.Close(errors.New("there is nothing to write yet"))
