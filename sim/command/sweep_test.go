@@ -209,7 +209,7 @@ func TestMissingSeedsAreUndecided(t *testing.T) {
 // TestFailuresAsJSON: what sweeps and merges print in the place of a report is of their own format.
 func TestFailuresAsJSON(t *testing.T) {
 	run := inFolder(t)
-	run("sweep default -seeds 1-3 -jsonl lines")
+	run("sweep default -seeds 1-3 -j 1 -jsonl lines") // one worker, so that seed 1 is the first line
 	// Only files of version 4, which have no checksums, can be forged so easily.
 	old := regexp.MustCompile(`"version":5,"sources":"[^"]*"|,"checksum":"[^"]*"`).ReplaceAllStringFunc(
 		contents(t, "lines"), func(found string) string {
