@@ -59,5 +59,5 @@
 //	10  apps                             one directory per command
 //	11  sim/command, sim/trial           the command line; the API for Go tests
 //
-// README.md in this directory lists every package.
+// The table omits small packages; README.md in this directory lists all of them.
 package main

@@ -1,5 +1,4 @@
-// Package metrics measures a run by its records: how long requests took, and for how long nobody
-// could commit.
+// Package metrics computes the latency and unavailability of a run from its records.
 package metrics
 
 import (

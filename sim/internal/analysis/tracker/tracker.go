@@ -1,6 +1,6 @@
-// Package tracker knows the world of a run by its records alone: [Servers] knows what each server
-// is and whom it can reach, and [Faults] which faults are in force. Stories and pictures go by it.
-// The judges do not: they share no code with what they check.
+// Package tracker reconstructs the state of a run from its records. [Servers] tracks the role and
+// connectivity of each server, and [Faults] tracks the active faults. Timelines and charts use it.
+// The checker does not, because it shares no code with what it checks.
 package tracker
 
 import (

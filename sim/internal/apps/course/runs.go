@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -105,7 +106,7 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	m.Rule = broken.Check.Rule()
 	var told strings.Builder
 	tale := timeline.New(&told, timeline.Options{
-		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: 96,
+		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: text.Width - 4,
 		Protocol: s.Cluster.Server.Protocol,
 	})
 	markPage(newPage)

@@ -39,7 +39,8 @@ func Build(ctx context.Context, root string, b *Bug, folder string) (Program, er
 	}
 	err = build.Run(ctx)
 	if failed, ok := errors.AsType[*gobuild.Error](err); ok {
-		err = fmt.Errorf("%s: it does not build: %w\n%s", b.file(), failed.Err, failed.Stderr)
+		err = fmt.Errorf("cannot build the simulator with %s: %w\n%s", b.file(), failed.Err,
+			failed.Stderr)
 	}
 	return p, err
 }

@@ -18,8 +18,8 @@ import (
 	"raftkv/sim/internal/atomicfile"
 )
 
-// Hunts hunts many bugs. It does not use package batch/campaign, which runs seeds in this process:
-// each part of a hunt is a process of its own, of a program that has the bug.
+// Hunts searches for many bugs. It cannot use package batch/campaign, which runs seeds in this
+// process, because each search runs a separate binary that contains the bug.
 type Hunts struct {
 	Root       string
 	Bugs       []Bug

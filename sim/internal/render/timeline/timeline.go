@@ -1,4 +1,4 @@
-// Package timeline tells people what happened in a run ([Story]), and where it differs from another
+// Package timeline prints the events of a run as text ([Story]) and shows where two runs diverge
 // ([Diff]).
 package timeline
 
