@@ -117,7 +117,7 @@ class Play extends Page {
     if (answer.told) return this.serverLogs.tell(answer, () => turn === this.turn);
     document.body.classList.toggle("empty", !answer.heading && !this.shown);
     if (!answer.heading && this.shown) return this.say("the text has a mistake; this is the last run without one");
-    if (!answer.heading) return this.say(`there is no run yet: ${hinted(answer.mistakes[0].text)}`, "no-run");
+    if (!answer.heading) return this.say(`there is no run yet: ${answer.mistakes[0].text}`, "no-run");
     this.take({ ...answer, state });
     performance.mark("shown");
     const story = await this.simulator.story(file); // after the picture, since it takes as long
