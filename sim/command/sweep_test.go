@@ -414,7 +414,9 @@ func expectResumed(t *testing.T, command string, runs int) {
 		// The report covers only the finished runs. A study shows their seeds in the command that repeats it.
 		name := strings.Fields(command)[0]
 		_, merged, _ := typed("merge " + cut)
-		if stdout == want || name == "sweep" && stdout != merged || name == "study" && !mentions(stdout, "-seeds 1-") {
+		complete := linesOf(cut) == 1+runs // the signal can arrive after the last run
+		if stdout == want && !complete || name == "sweep" && stdout != merged ||
+			name == "study" && !mentions(stdout, "-seeds 1-") {
 			t.Errorf("%v: the report is\n%s", d.with, stdout)
 		}
 		if !mentions(stderr, "sim "+name+" -resume "+cut) {
