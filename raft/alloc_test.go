@@ -9,8 +9,10 @@ import (
 // A simulator runs millions of steps. In the steady state none may allocate if the caller reuses
 // its input and output.
 func TestStep_DoesNotAllocate(t *testing.T) {
+	defer failOnPanic(t)
 	for _, c := range steadySteps(t) {
 		t.Run(c.name, func(t *testing.T) {
+			defer failOnPanic(t)
 			c.step() // the output's slices grow to what they need
 			if got := testing.AllocsPerRun(100, c.step); got != 0 {
 				t.Errorf("%v allocations a step, want none", got)

@@ -2,7 +2,6 @@ package raft_test
 
 import (
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -103,7 +102,7 @@ func TestCorrectCallersPass(t *testing.T) {
 	for seed := range schedules {
 		outcome := runSchedule(uint64(seed), none, flavour(seed)%flavours)
 		if outcome.of != "" {
-			t.Fatalf("seed %d: %s\n%s", seed, outcome.of, outcome.account)
+			failCluster(t, outcome.cluster, inSeed(uint64(seed), errors.New(outcome.of)))
 		}
 		seen.add(outcome.marks)
 	}
@@ -116,25 +115,17 @@ func TestCorrectCallersPass(t *testing.T) {
 // outcome is the result of a schedule: the property that failed, if any, and what happened.
 type outcome struct {
 	of      string
-	account string
+	cluster *cluster
 	marks   marks
 }
 
 // runSchedule runs 800 random events, chosen by the seed.
-func runSchedule(seed uint64, b bug, f flavour) (v outcome) {
+func runSchedule(seed uint64, b bug, f flavour) outcome {
 	random := rand.New(rand.NewPCG(seed, 0))
 	pick := func(_ string, n int) int { return random.IntN(n) }
-	c := clusterOf(pick, f)
-	for _, s := range c.servers {
-		s.bug = b
-	}
-	defer func() {
-		if p := recover(); p != nil { // a core that is lied to may notice
-			v = outcome{of: fmt.Sprint(p), account: c.account.take()}
-		}
-	}()
+	c := recordedCluster(pick, f, b)
 	if err := c.run(800, random, pick); err != nil {
-		return outcome{of: err.Error(), account: c.account.take()}
+		return outcome{of: err.Error(), cluster: c}
 	}
 	return outcome{marks: marksOf(c)}
 }
@@ -142,8 +133,7 @@ func runSchedule(seed uint64, b bug, f flavour) (v outcome) {
 // run runs so many random events.
 func (c *cluster) run(things int, random *rand.Rand, pick chance) error {
 	for range things {
-		err := weighted(random).do(c, pick)
-		if err != nil && !errors.Is(err, errInapplicable) {
+		if err := c.perform(weighted(random), pick); err != nil {
 			return err
 		}
 	}

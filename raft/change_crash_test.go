@@ -25,7 +25,7 @@ func TestChange_SurvivesACrashAtAnyPoint(t *testing.T) {
 			}
 			isOver := c.membership() == raft.Membership{Voters: after}
 			if err := c.survive(victims); err != nil {
-				t.Fatalf("%v crash after %d things: %v\n%s", victims, things, err, c.account.take())
+				failCluster(t, c, fmt.Errorf("%v crash after %d events: %w", victims, things, err))
 			}
 			m := c.membership()
 			if m.IsJoint() || m.Voters != after && (m.Voters != before || isOver) {

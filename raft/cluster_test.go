@@ -25,6 +25,7 @@ type cluster struct {
 	quorums  configurations
 	flavour  flavour
 	account  account
+	schedule schedule // the random actions so far
 }
 
 // envelope is a message in flight.

@@ -21,25 +21,25 @@ func TestLiveness(t *testing.T) {
 	for seed := range uint64(seeds) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		pick := func(_ string, n int) int { return random.IntN(n) }
-		c := clusterOf(pick, flavour(seed)%flavours)
+		c := recordedCluster(pick, flavour(seed)%flavours, none)
 		if err := c.run(300, random, pick); err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
+			failCluster(t, c, inSeed(seed, err))
 		}
 		if err := c.restartAll(); err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
+			failCluster(t, c, inSeed(seed, err))
 		}
 		if c.isCrippled() {
 			crippled++
 			continue
 		}
 		if err := c.recover(pick); err != nil {
-			t.Fatalf("seed %d: %v\n%s", seed, err, c.account.take())
+			failCluster(t, c, inSeed(seed, err))
 		}
 		if err := c.serves(); err != nil {
-			t.Fatalf("seed %d: %v\n%s", seed, err, c.account.take())
+			failCluster(t, c, inSeed(seed, err))
 		}
 		if err := c.addAgain(pick); err != nil {
-			t.Fatalf("seed %d: a server is added again: %v\n%s", seed, err, c.account.take())
+			failCluster(t, c, inSeed(seed, fmt.Errorf("a server is added again: %w", err)))
 		}
 	}
 	if crippled > seeds/10 {

@@ -25,7 +25,7 @@ var servers = rapid.Custom(func(t *rapid.T) []raft.ServerID {
 
 // A ServerSet behaves like a sorted slice.
 func TestServerSet(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkProperty(t, func(t *rapid.T) {
 		ids := servers.Draw(t, "servers")
 		set := raft.SetOf(ids...)
 		if !slices.Equal(members(set), ids) || set.Len() != len(ids) {
@@ -75,7 +75,7 @@ func TestServers(t *testing.T) {
 
 // A set has a majority if more voters are in it than are not. Other servers do not count.
 func TestHasMajority(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkProperty(t, func(t *rapid.T) {
 		voters, some := servers.Draw(t, "voters"), servers.Draw(t, "some")
 		in, out := 0, 0
 		for _, id := range voters {
@@ -94,7 +94,7 @@ func TestHasMajority(t *testing.T) {
 
 // All safety rests on this (§5.2, §5.4.3): any two majorities have a server in common.
 func TestHasMajority_AnyTwoOverlap(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkProperty(t, func(t *rapid.T) {
 		membership := raft.Membership{Voters: raft.SetOf(servers.Draw(t, "voters")...)}
 		a, b := raft.SetOf(servers.Draw(t, "a")...), raft.SetOf(servers.Draw(t, "b")...)
 		both := membership.HasMajority(a) && membership.HasMajority(b)
@@ -123,7 +123,7 @@ func TestMembership_String(t *testing.T) {
 
 // A configuration survives being encoded in an entry.
 func TestMembership_IsTheCommandOfItsEntry(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkProperty(t, func(t *rapid.T) {
 		set := func(label string) raft.ServerSet { return raft.ServerSet(rapid.Uint64().Draw(t, label)) }
 		m := raft.Membership{
 			Voters: set("voters"), Outgoing: set("outgoing"), Learners: set("learners"),

@@ -120,12 +120,16 @@ func TestAppendEntries_5_NeverTakesACommitBack(t *testing.T) {
 func TestAppendEntries_PanicsRatherThanDeleteACommittedEntry(t *testing.T) {
 	s := followerIn(t, 1, 1, 1)
 	s.receives("n2->n1 AppendEntries term=1 prev=2:1 commit=2 entries=[]")
+	m, err := parseMessage("n2->n1 AppendEntries term=2 prev=1:1 commit=2 entries=[2:2 other]")
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer func() {
 		if recover() == nil {
 			t.Error("a committed entry was dropped in silence")
 		}
 	}()
-	s.receives("n2->n1 AppendEntries term=2 prev=1:1 commit=2 entries=[2:2 other]")
+	s.Step(&raft.Input{Type: raft.Receive, Message: &m}, &s.out)
 }
 
 // The response repeats prevLogIndex, and acknowledges only what was compared. Later entries may be
@@ -151,7 +155,7 @@ func TestStep_PanicsAtAnInvalidInput(t *testing.T) {
 					t.Error("an input of type 0 passed")
 				}
 			}()
-			s.happens(in)
+			s.Step(&in, &s.out)
 		})
 	}
 }

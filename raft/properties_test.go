@@ -390,12 +390,11 @@ func limitsOf(pick chance) raft.Options {
 }
 
 // TestProperties runs random events in random order. After every step it checks the invariants of
-// the node, that no message left too early, and Figure 3. (To search further: RAPID_CHECKS=10000 go
-// test -run TestProperties.)
+// the node, that no message left too early, and Figure 3. See sim/docs/testing/properties.md.
 func TestProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkSchedules(t, func(t *rapid.T) {
 		pick := func(label string, n int) int { return rapid.IntRange(0, n-1).Draw(t, label) }
-		c := clusterOf(pick, flavour(pick("flavour", int(flavours))))
+		c := recordedCluster(pick, flavour(pick("flavour", int(flavours))), injectedBug)
 		const rounds = 40 // of some 30 actions each, too few for a story like Figure 8
 		for range rounds {
 			t.Repeat(rapidActions(c, pick))
@@ -410,9 +409,8 @@ func rapidActions(c *cluster, pick chance) map[string]func(*rapid.T) {
 	for _, a := range actions {
 		for range a.weight {
 			all[fmt.Sprintf("%02d %s", len(all)+1, a.name)] = func(t *rapid.T) {
-				err := a.do(c, pick)
-				if err != nil && !errors.Is(err, errInapplicable) {
-					t.Fatalf("%v\n%s", err, c.account.take())
+				if err := c.perform(a, pick); err != nil {
+					t.Fatal(clusterError{err, c})
 				}
 			}
 		}

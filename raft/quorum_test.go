@@ -62,7 +62,7 @@ func committed(matches map[raft.ServerID]raft.Index, voters raft.ServerSet) raft
 func TestCommit_OfOneToSeven(t *testing.T) {
 	for servers := 1; servers <= 7; servers++ {
 		t.Run(fmt.Sprint(servers), func(t *testing.T) {
-			rapid.Check(t, func(t *rapid.T) { commitsWhatMajoritiesHold(t, servers) })
+			checkProperty(t, func(t *rapid.T) { commitsWhatMajoritiesHold(t, servers) })
 		})
 	}
 }
@@ -89,7 +89,7 @@ func commitsWhatMajoritiesHold(t *rapid.T, servers int) {
 
 // In a joint configuration a leader commits only what a majority of each part has (thesis §4.3).
 func TestCommit_InJointConfigurations(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkProperty(t, func(t *rapid.T) {
 		part := func(label string) raft.ServerSet {
 			return raft.SetOf(1) | raft.ServerSet(rapid.IntRange(0, 127).Draw(t, label))<<1
 		}

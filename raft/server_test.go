@@ -54,7 +54,9 @@ func (s *server) step(in raft.Input) error {
 	s.before.CopyFrom(&s.Node)
 	s.heldBefore = len(s.held)
 	s.inspector.Before(&s.Node, &in)
-	s.Node.Step(&in, &s.out)
+	if err := catchPanic(func() error { s.Node.Step(&in, &s.out); return nil }); err != nil {
+		return err
+	}
 	err := raft.CheckStep(&s.before, &s.Node)
 	if err == nil {
 		err = raft.Check(&s.Node)
