@@ -32,6 +32,7 @@ type disk struct {
 	durable     diskState
 	pending     []diskState // oldest first
 	lostThrough uint64      // the last write of a sync that was reported but lost
+	replaced    bool        // the server will start with a new disk, which numbers writes from 1
 }
 
 // diskState has the contents of a disk after a write.
@@ -91,6 +92,17 @@ func (v vote) inWords(own *vocabulary.Vocabulary) string {
 		return own.Say("%v and no %s", v.term, own.Vote)
 	}
 	return own.Say("%v and a %s %v", v.term, own.VoteFor, v.candidate)
+}
+
+// onFault notes the servers that get a new disk. Their next start must still return everything that
+// the old disk had reported as durable.
+func (c *diskChecker) onFault(r *record.Record) {
+	if r.Verb != record.Reinstall {
+		return
+	}
+	for id := r.Servers.Next(raft.None); id != raft.None; id = r.Servers.Next(id) {
+		c.servers[id].disk.replaced = true
+	}
 }
 
 // addWrite adds a new write, and returns what the disk will hold after it. At first that is the

@@ -144,6 +144,7 @@ func (c *Checker) observeOthers(r *record.Record) {
 		c.end.onPanicked(r)
 	case record.FaultBegan:
 		c.view.onFault(r)
+		c.disk.onFault(r)
 		c.read.onFault(r)
 		c.quorum.onFault(r)
 		c.survivor.onFault(r)

@@ -94,6 +94,9 @@ func (c *diskChecker) finishRestart(s *server) prefix {
 		logUnknown: s.logUnknown, snapshotUnknown: s.logUnknown,
 	})
 	d.pending = d.pending[:0]
+	if d.replaced {
+		d.durable.number, d.lostThrough, d.replaced = 0, 0, false
+	}
 	return back
 }
 

@@ -85,6 +85,7 @@ func (c *survivorTracker) choiceOf(s, chosen *server) choice {
 // resumeFrom makes the log of a survivor that of the cluster.
 func (c *survivorTracker) resumeFrom(s *server, log prefix) {
 	s.survives = false
+	s.damage = damage{} // entries that its disk has lost are no longer part of the cluster's log
 	v := &c.survivors[len(c.survivors)-1]
 	committed := c.commitment(c.lastCommitted()).log
 	v.kept = c.keeps(log, committed)

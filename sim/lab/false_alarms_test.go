@@ -1,0 +1,67 @@
+package lab
+
+import (
+	"fmt"
+	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/record"
+)
+
+// After force_new_cluster, the survivor's log is the whole log, whatever its disk had lost before.
+func TestSurvivorWithDamagedLogStartsElections(t *testing.T) {
+	const text = `
+num_nodes = 3
+num_clients = 0
+duration = "6s"
+network.latency = "5.5ms"
+raft.first_leader = "n2"
+fault = [
+	{at = %q, do = %q, node = "n1"},
+	{at = "810ms", do = "restart", node = "n1", for = "28ms", as = "back"},
+	{after = "back", do = "force_new_cluster", node = "n1"},
+	{at = "2s", do = "add_node"},
+	{at = "4s", do = "isolate", node = "n1", for = "700ms"},
+]`
+	var l Lab
+	for _, damage := range [][]any{{"1ms", "lose_write"}, {"500ms", "rot"}} {
+		s, exercised := parse(t, "survivor", fmt.Sprintf(text, damage...)), 0
+		for seed := range uint64(20) {
+			lost, campaigned := false, false
+			r := l.Run(s, seed, func(r *record.Record) {
+				lost = lost || r.Kind == record.LogLost
+				campaigned = campaigned || lost && r.Kind == record.BecameCandidate && r.Server == 1 && r.Term > 3
+			})
+			if r.Status != Pass {
+				t.Errorf("%v, seed %d: %v %+v", damage, seed, r.Status, r.Violation)
+			}
+			if campaigned {
+				exercised++
+			}
+		}
+		if exercised == 0 {
+			t.Errorf("%v: n1 never started an election after losing entries", damage)
+		}
+	}
+}
+
+// A new disk numbers its writes from 1. A reinstall violates durability only if the old disk had synced something.
+func TestReinstallBeforeAndAfterTheFirstSync(t *testing.T) {
+	const text = `
+num_nodes = 3
+raft.first_leader = "n3"
+storage.fsync = "40ms"
+fault = [{when = %q, do = "reinstall", node = "n2"}]`
+	for when, want := range map[string]check.Status{
+		"written n2 #1": check.OK, "persisted n2 #1": check.Violated, "persisted n2 #3": check.Violated,
+	} {
+		var l Lab
+		r := l.Run(parse(t, "reinstall", fmt.Sprintf(text, when)), 1, nil)
+		if got := l.checker.Status(check.Durability); got != want || (r.Status == Pass) != (want == check.OK) {
+			t.Errorf("%s: the run is %v and durability is %v, want %v: %+v", when, r.Status, got, want, r.Violation)
+		}
+		if got := l.checker.Status(check.Monotonic); got != check.OK {
+			t.Errorf("%s: monotonic is %v: %+v", when, got, r.Violations)
+		}
+	}
+}
