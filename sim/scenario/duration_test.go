@@ -39,3 +39,13 @@ func TestDurationsOutOfRange(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultTimesFromZeroRoundTrip(t *testing.T) {
+	const fromZero = `{dist = "uniform", min = "0s", max = "100ms"}`
+	text := "[[fault]]\ndo = \"pause\"\nnode = \"n1\"\nat = " + fromZero + "\nfor = " + fromZero
+	s, err := Parse("zero.toml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectSame(t, Resolved{Scenario: s})
+}

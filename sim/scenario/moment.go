@@ -46,7 +46,9 @@ func orDrawn(
 	}
 	f.Write = func(w *toml.Writer, n *toml.Node, from *fault.Fault) {
 		if d := within(from); d.Kind != 0 {
-			w.Line(f.Name, kindOf(d.Kind == random.Uniform).Write(*d), n)
+			// A range from 0s is valid only for at, but a distribution is valid for both keys.
+			isRange := d.Kind == random.Uniform && (d.Min > 0 || f.Name == "at")
+			w.Line(f.Name, kindOf(isRange).Write(*d), n)
 			return
 		}
 		write(w, n, from)
