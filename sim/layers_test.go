@@ -15,7 +15,7 @@ var layers = [][]string{
 	{"analysis"},
 	{"world", "render"},
 	{"sim/scenario", "inspect"},
-	{"sim/lab"},
+	{"sim/lab", "generator"},
 	{"batch", "viewer"},
 	{"results"},
 	{"apps", "testutil"},

@@ -15,6 +15,7 @@ const (
 	toml      = "github.com/pelletier/go-toml/v2"
 	terminal  = "golang.org/x/term"
 	system    = "golang.org/x/sys"
+	rapid     = "pgregory.net/rapid"
 	devtools  = "github.com/chromedp"
 )
 
@@ -38,8 +39,11 @@ var fences = []fence{
 		"render/timeline", "apps/study", "apps/sweep", "text", "encoding/trace", "apps/zoo", "sim/lab", "sim/record",
 		"sim/scenario", "scenarios", "gobuild"), terminal),
 		"the command has no logic of its own: flags in, exit codes out"},
-	{"sim/trial", ours("batch/campaign", "batch/timelimit",
-		"results", "text", "sim/guest", "sim/guest/wasm", "sim/lab", "sim/scenario"),
+	{"generator", append(ours("raft", "vtime", "world", "world/fault", "world/server", "sim/record", "sim/scenario"),
+		rapid),
+		"it writes scenarios and runs none"},
+	{"sim/trial", append(ours("batch/campaign", "batch/timelimit", "generator",
+		"results", "text", "sim/guest", "sim/guest/wasm", "sim/lab", "sim/scenario"), rapid),
 		"a test gets what the command gives, and nothing to build worlds with"},
 	{"sim/lab", ours("analysis/check", "analysis/cost", "analysis/coverage", "analysis/tracker", "analysis/metrics",
 		"random", "inspect", "render/timeline", "text", "vocabulary", "encoding/trace", "vtime", "world", "sim/guest",

@@ -73,19 +73,8 @@ func TestWhatIsDrawnInAnyWorldIsWrittenDown(t *testing.T) {
 	t.Parallel()
 	var l Lab
 	faults, aimed := 0, 0
-	haunted := func(t *rapid.T) string {
-		text := randomWorld(t)
-		if !strings.Contains(text, "[nemesis]") {
-			text += randomNemesis(t, text)
-		}
-		if rapid.Bool().Draw(t, "ranges") {
-			text = replaceLine(text, "batch_max", "{min = 1, max = 9}")
-			text = replaceLine(text, "inflight_max", "{min = 1, max = 3}")
-			text = strings.Replace(text, "\nloss = ", "\nloss = {min = 0, max = 0.2} # ", 1)
-			text = strings.Replace(text, "\nduplicate = ", "\nduplicate = {min = 0.1, max = 0.3} # ", 1)
-		}
-		return text
-	}
+	draw := generatedScenarios(t)
+	haunted := func(t *rapid.T) string { return withLine(draw(t), `nemesis.every = "10ms..300ms"`) }
 	checkWorlds(t, haunted, func(t *rapid.T, s *scenario.Scenario, seed uint64) {
 		first := l.Run(s, seed, nil)
 		written := l.Drawn(s, seed).TOML()

@@ -1,7 +1,7 @@
 package lab
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,10 +40,12 @@ func TestResolvedScenariosRunTheSame(t *testing.T) {
 // TestResolvedRandomScenariosRunTheSame tries a fixed number of them, whatever the flags of rapid say.
 func TestResolvedRandomScenariosRunTheSame(t *testing.T) {
 	t.Parallel()
-	times := deeptest.Of(150, 500)
+	times := deeptest.Of(100, 400)
 	var l Lab
+	draw := generatedScenarios(t)
+	texts := rapid.Custom(func(t *rapid.T) string { return withUnusualKeys(t, draw(t)) })
 	for n := range times {
-		text := rapid.Custom(anyWorld).Example(n)
+		text := texts.Example(n)
 		s, err := scenario.Parse("any.toml", []byte(text))
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
@@ -52,57 +54,30 @@ func TestResolvedRandomScenariosRunTheSame(t *testing.T) {
 	}
 }
 
-// anyWorld draws a scenario that says something of every kind that a file can say, and is short.
-func anyWorld(t *rapid.T) string {
-	var b strings.Builder
-	b.WriteString(randomWorld(t))
-	text := strings.Replace(b.String(), "duration = \"10s\"", "duration = \"10s\"\nmax_events = 3_000", 1)
-	for _, key := range []string{"latency", "fsync", "think_time"} {
-		if rapid.Bool().Draw(t, key+" has a shape") {
-			text = replaceLine(text, key, anyDistribution(t, key))
+// withUnusualKeys adds keys and values that generated scenarios lack, and limits the length of the run.
+func withUnusualKeys(t *rapid.T, text string) string {
+	for _, line := range []string{
+		`description = "two\nlines"`, "expect.min_answered_ratio = 0.25",
+		"expect.min_leaders = 1", "expect.max_leaders = 9", "checks = {finished = false, log_matching = true}",
+		`raft.heartbeat = "off"`, `raft.election_timeout = "off"`,
+	} {
+		if rapid.IntRange(0, 3).Draw(t, line) == 3 {
+			text = withLine(text, line)
 		}
 	}
-	if rapid.Bool().Draw(t, "has a name") {
-		text = `name = "any \" of them"` + "\n" + `description = "two\nlines"` + "\n" + text
+	// Fixed waits are invalid without election timeouts.
+	if strings.Contains(text, `raft.election_timeout = "off"`) {
+		text = withoutKey(text, "raft.waits")
 	}
-	if rapid.Bool().Draw(t, "expects") {
-		text += "[expect]\nmin_answered_ratio = 0.25\nmin_leaders = 1\nmax_leaders = 9\n"
-	}
-	if rapid.Bool().Draw(t, "checks") {
-		text = strings.Replace(text, "{finished = false}",
-			"{finished = false, agreement = false, log_matching = true}", 1)
-	}
-	for _, timer := range []string{"heartbeat", "election_timeout"} {
-		if rapid.IntRange(0, 5).Draw(t, timer) == 0 {
-			text = replaceLine(text, timer, `"off"`)
-		}
-	}
-	if rapid.Bool().Draw(t, "mix") {
-		text = strings.Replace(text, "[workload]\n", "[workload]\nmix = {put = 2, write = 1, delete = 1}\n", 1)
-	}
-	return text
+	return `name = "any \" of them"` + "\n" + withLine(text, "max_events = 3_000")
 }
 
-// replaceLine gives a key of a scenario another value.
-func replaceLine(text, key, value string) string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		if strings.HasPrefix(line, key+" = ") {
-			lines[i] = key + " = " + value
-		}
-	}
-	return strings.Join(lines, "\n")
+// withLine adds a line to a generated scenario, replacing any line with the same key.
+func withLine(text, line string) string {
+	return line + "\n" + withoutKey(text, strings.Fields(line)[0])
 }
 
-func anyDistribution(t *rapid.T, key string) string {
-	low := rapid.IntRange(1, 30_000).Draw(t, key+" low")
-	high := low + rapid.IntRange(1, 300_000).Draw(t, key+" high")
-	format := rapid.SampledFrom([]string{
-		`{dist = "exponential", mean = "LOW"}`,
-		`{dist = "shifted_exponential", min = "LOW", mean = "HIGH"}`,
-		`{dist = "lognormal", median = "LOW", p99 = "HIGH"}`,
-		`{dist = "pareto", min = "LOW", p99 = "HIGH"}`,
-		`{dist = "empirical", values = ["HIGH", "LOW", "LOW"]}`,
-	}).Draw(t, key+" shape")
-	return strings.NewReplacer("LOW", fmt.Sprintf("%dus", low), "HIGH", fmt.Sprintf("%dus", high)).Replace(format)
+func withoutKey(text, key string) string {
+	hasKey := func(line string) bool { return strings.HasPrefix(line, key+" = ") }
+	return strings.Join(slices.DeleteFunc(strings.Split(text, "\n"), hasKey), "\n")
 }

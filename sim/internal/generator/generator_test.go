@@ -1,0 +1,205 @@
+package generator
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/pelletier/go-toml/v2"
+	"pgregory.net/rapid"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/scenario"
+)
+
+// excluded lists the keys and fault verbs that are never generated. An entry covers the keys below it.
+var excluded = map[string]string{
+	"protocol":             "the caller chooses the implementation",
+	"seed":                 "the caller draws it",
+	"name":                 "it does not affect a run",
+	"description":          "it does not affect a run",
+	"study":                "it does not affect a run",
+	"checks":               "it can only disable checks",
+	"expect":               "a random expectation need not hold; the property makes the assertions",
+	"storage.lie_sync":     "no Raft implementation survives disks that lose synced writes",
+	"storage.unrestricted": "it lets damage destroy a quorum of the disks",
+	"fault.do=revert_disk": "restoring an old copy of a disk is an operator error",
+	"fault.do=stall":       "it needs a line of the implementation's source; guest.stalls chooses lines at random",
+	"fault.at_line":        "only stall has it",
+}
+
+func init() {
+	guest.Register(guest.Protocol{Name: "minimal"})
+	guest.Register(guest.Protocol{Name: "threaded", Threads: true, Follows: []string{"stall"}})
+}
+
+func newGenerator(t *testing.T, settings ...string) *Generator {
+	t.Helper()
+	var set []scenario.Assignment
+	for _, text := range settings {
+		a, err := scenario.ParseAssignment(text, "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		set = append(set, a)
+	}
+	g, err := New(set...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return g
+}
+
+func example(g *Generator, seed int) draft { return rapid.Custom(g.draw).Example(seed) }
+
+// A schema is the part of a JSON Schema that names keys and verbs.
+type schema struct {
+	Properties map[string]*schema
+	Items      *schema
+	AnyOf      []*schema
+	Enum       []any
+}
+
+// addNames adds the dotted name of each key at or below path, and of each value of a key named "do".
+func (s *schema) addNames(names map[string]bool, path string) {
+	for name, child := range s.Properties {
+		name = strings.TrimPrefix(path+"."+name, ".")
+		names[name] = true
+		child.addNames(names, name)
+	}
+	for _, alternative := range s.AnyOf {
+		alternative.addNames(names, path)
+	}
+	if s.Items != nil {
+		s.Items.addNames(names, path)
+	}
+	if strings.HasSuffix(path, ".do") {
+		for _, verb := range s.Enum {
+			names[path+"="+verb.(string)] = true
+		}
+	}
+}
+
+// addUsedNames is like addNames for a decoded TOML value.
+func addUsedNames(names map[string]bool, path string, value any) {
+	switch value := value.(type) {
+	case map[string]any:
+		for name, child := range value {
+			name = strings.TrimPrefix(path+"."+name, ".")
+			names[name] = true
+			addUsedNames(names, name, child)
+		}
+	case []any:
+		for _, element := range value {
+			addUsedNames(names, path, element)
+		}
+	case string:
+		names[path+"="+value] = true
+	}
+}
+
+func isExcluded(name string) bool {
+	for prefix := range excluded {
+		if name == prefix || strings.HasPrefix(name, prefix+".") {
+			return true
+		}
+	}
+	return false
+}
+
+func TestEveryKeyAndVerbIsGenerated(t *testing.T) {
+	var root schema
+	if err := json.Unmarshal(scenario.JSONSchema(), &root); err != nil {
+		t.Fatal(err)
+	}
+	missing, used := map[string]bool{}, map[string]bool{}
+	root.addNames(missing, "")
+	for name := range excluded {
+		if !missing[name] {
+			t.Errorf("%s is excluded, but is not in the schema", name)
+		}
+	}
+	maps.DeleteFunc(missing, func(name string, _ bool) bool { return isExcluded(name) })
+	own, threaded := newGenerator(t), newGenerator(t, "protocol=threaded")
+	for seed := 0; seed < 5000 && len(missing) > 0; seed++ {
+		g := own
+		if missing["guest"] { // only an implementation with threads accepts these keys
+			g = threaded
+		}
+		var document map[string]any
+		if err := toml.Unmarshal([]byte(example(g, seed).text()), &document); err != nil {
+			t.Fatal(err)
+		}
+		addUsedNames(used, "", document)
+		maps.DeleteFunc(missing, func(name string, _ bool) bool { return used[name] })
+	}
+	for _, name := range slices.Sorted(maps.Keys(missing)) {
+		t.Errorf("%s is never generated; generate it, or add it to excluded with a reason", name)
+	}
+	for name := range excluded {
+		if used[name] && name != "expect" { // min_answered_ratio = 0 disables the default expectation
+			t.Errorf("%s is excluded, but is generated", name)
+		}
+	}
+}
+
+func TestSettingsConstrainScenarios(t *testing.T) {
+	minimal := newGenerator(t, "protocol=minimal", "num_nodes=2")
+	leases := newGenerator(t, "raft.reads=lease")
+	faults := 0
+	for seed := range 30 {
+		d := example(minimal, seed)
+		if c := d.scenario.Cluster; c.Servers != 2 || c.Server.Protocol != "minimal" || c.Server.SnapshotEvery != 0 {
+			t.Errorf("seed %d: %d servers run %q:\n%s", seed, c.Servers, c.Server.Protocol, d.text())
+		}
+		for _, f := range d.scenario.Cluster.Faults {
+			if faults++; f.Do.ChangesMembership() {
+				t.Errorf("seed %d: the implementation does not support %v", seed, f.Do)
+			}
+		}
+		if d := example(leases, seed); strings.Contains(d.text(), "clock_jump") || d.scenario.Cluster.MostDrift() >
+			d.scenario.Cluster.Rho {
+			t.Errorf("seed %d: the clocks are unfit for leases:\n%s", seed, d.text())
+		}
+	}
+	if faults < 30 {
+		t.Errorf("30 scenarios have only %d faults", faults)
+	}
+}
+
+func TestOperatorErrors(t *testing.T) {
+	const (
+		force    = `{at = "1s", do = "force_new_cluster", node = "n1"}`
+		openLoop = `workload = {arrivals = {rate = 200}, retry = "10ms", requests_per_client = 40}` + "\n"
+	)
+	g := newGenerator(t)
+	for text, want := range map[string]bool{
+		`raft.reads = "lease"`: false,
+		"raft.reads = \"any\"\nclock.drift = {min = 0, max = 0.1}":                                           true,
+		"raft.reads = \"lease\"\nfault = [{at = \"1s\", do = \"clock_jump\", node = \"n1\", jump = \"1s\"}]": true,
+		`fault = [{at = "1s", do = "clock_jump", node = "n1", jump = "1s"}]`:                                 false,
+		`fault = [` + force + `, {at = "0s", do = "crash", node = "n2"}]`:                                    false,
+		`fault = [` + force + `, {at = "0s", do = "crash", node = "n2", for = "500ms"}]`:                     false,
+		`fault = [` + force + `, {at = "0s", do = "crash", node = "n1", for = "2s"}]`:                        false,
+		`fault = [` + force + `, {at = "0s", do = "crash", node = "n2", for = "2s"}]`:                        true,
+		`fault = [` + force + `, {at = "2s", do = "restart", node = "random"}]`:                              true,
+		`fault = [` + force + `, {when = "written n1 #1", do = "reinstall", node = "n1"}]`:                   true,
+		`fault = [` + force + "]\n[nemesis]":                                                                 true,
+		openLoop + `storage = {fsync = "50ms", fsync_blocks = true}`:                                         true,
+		openLoop + `storage = {fsync = "50ms", fsync_blocks = true, group_commit = true}`:                    false,
+		openLoop + `storage = {fsync = "1ms", fsync_blocks = true}`:                                          false,
+	} {
+		s, err := g.parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := addsOperatorError(g.base.scenario, s); got != want {
+			t.Errorf("addsOperatorError = %v, want %v for\n%s", got, want, text)
+		}
+		if addsOperatorError(s, s) {
+			t.Errorf("an error in the caller's own settings rejects every fragment:\n%s", text)
+		}
+	}
+}

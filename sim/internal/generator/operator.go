@@ -1,0 +1,120 @@
+package generator
+
+import (
+	"slices"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// operatorErrors lists the combinations of valid settings and faults under which a correct Raft
+// implementation can fail a check or fail to recover. Keys and verbs that are always unsafe are
+// never drawn, and the simulator itself keeps a quorum of the disks intact.
+var operatorErrors = []func(*scenario.Scenario) bool{
+	hasShortLeases,
+	hasLeasesAndClockJumps,
+	mayFormSecondCluster,
+	reinstallsSurvivor,
+	overloadsDisks,
+}
+
+// addsOperatorError reports whether s has an operator error that base does not have.
+func addsOperatorError(base, s *scenario.Scenario) bool {
+	return slices.ContainsFunc(operatorErrors, func(has func(*scenario.Scenario) bool) bool {
+		return has(s) && !has(base)
+	})
+}
+
+// hasShortLeases reports whether clocks can drift by more than leases allow for.
+func hasShortLeases(s *scenario.Scenario) bool {
+	warning, _ := s.ShortLeases()
+	return warning != ""
+}
+
+// hasLeasesAndClockJumps reports whether a listed fault makes a clock jump while leases rely on it.
+// A nemesis avoids that by itself.
+func hasLeasesAndClockJumps(s *scenario.Scenario) bool {
+	c := &s.Cluster
+	leases := c.Server.Reads == server.ReadLease || c.Ranges.Reads.Max >= int64(server.ReadLease)
+	return leases && slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
+		return f.Do == record.ClockJump
+	})
+}
+
+// mayFormSecondCluster reports whether a server that force_new_cluster leaves behind can start
+// again. It would still use the old configuration.
+func mayFormSecondCluster(s *scenario.Scenario) bool {
+	c := &s.Cluster
+	for _, forced := range c.Faults {
+		if forced.Do != record.ForceCluster {
+			continue
+		}
+		restarts := func(f fault.Fault) bool {
+			return mayRestartAfter(&f, forced.Node.Servers, forced.At)
+		}
+		if restartsAtRandom(c) || slices.ContainsFunc(c.Faults, restarts) {
+			return true
+		}
+	}
+	return false
+}
+
+// reinstallsSurvivor reports whether the server of a force_new_cluster fault gets an empty disk.
+// Even before the server's first write, that can erase the forced configuration.
+func reinstallsSurvivor(s *scenario.Scenario) bool {
+	var survivors, reinstalled raft.ServerSet
+	for _, f := range s.Cluster.Faults {
+		switch f.Do {
+		case record.ForceCluster:
+			survivors |= f.Node.Servers
+		case record.Reinstall:
+			reinstalled |= f.Node.Servers
+		}
+	}
+	return survivors&reinstalled != 0
+}
+
+// restartsAtRandom reports whether anything but a listed fault can restart a server.
+func restartsAtRandom(c *world.Config) bool {
+	d := &c.Server.Disk
+	return c.Nemesis != nil || d.SyncFailure != 0 || d.Capacity != 0 || len(c.ByHand.Steps) > 0
+}
+
+// mayRestartAfter reports whether f can restart a server other than survivor at or after a time.
+func mayRestartAfter(f *fault.Fault, survivor raft.ServerSet, at vtime.Time) bool {
+	if f.Node.Kind == fault.Named && f.Node.Servers == survivor {
+		return false
+	}
+	mayEndLater := !f.AtMoment() || f.Draws() || f.At.Add(f.For) >= at
+	switch f.Do {
+	case record.Crash, record.PowerLoss:
+		return mayEndLater && (f.For != 0 || f.ForWithin.Kind != 0)
+	case record.Restart, record.Reinstall:
+		return mayEndLater
+	}
+	return f.Do == record.DiskFull || f.Do == record.IOError // a supervisor restarts the server
+}
+
+// overloadsDisks reports whether open-loop clients can retry requests faster than a leader that
+// blocks on a sync for each one can write them. The backlog then sustains itself after all faults
+// have ended, and the run takes millions of events.
+func overloadsDisks(s *scenario.Scenario) bool {
+	c := &s.Cluster
+	if c.Client.Arrivals.Rate == 0 || c.Client.Retry == 0 || c.Server.GroupCommit {
+		return false
+	}
+	blocks, fsync := c.Server.SyncsBlock, c.Server.Disk.Fsync.Usual()
+	for _, own := range c.Own {
+		blocks = blocks || own.SyncsBlock != nil && *own.SyncsBlock
+		if own.Fsync != nil {
+			fsync = max(fsync, own.Fsync.Usual())
+		}
+	}
+	open := min(int64(c.Requests()), int64(c.Clients)*int64(c.Client.LanesMax))
+	return blocks && open*fsync > int64(c.Client.Timeout+c.Client.Retry)
+}
