@@ -72,6 +72,9 @@ var sessionError = regexp.MustCompile(`^(sim|\S+\.\w+(:[0-9]+)*): `)
 // checkSession runs a session of the manual and returns it, rewritten if -update is set.
 func checkSession(t *testing.T, block string) string {
 	t.Helper()
+	if goTestSession.MatchString(block) {
+		return checkGoTestSession(t, block)
+	}
 	command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
 	printed, code := session(t, command)
 	output, excerpt := strings.Join(printed, "\n"), strings.Split(want, "\n")
