@@ -1,11 +1,11 @@
 // Package memdisk stores a server's durable state in memory, for drivers that step a server without
 // a simulated cluster. It has no latency and no faults; world/disk simulates those.
 //
-// The driver decides when a write becomes durable, in which order the parts of an output are
-// written, and whether an output is valid.
+// The driver decides when a write becomes durable.
 package memdisk
 
 import (
+	"fmt"
 	"slices"
 
 	"raftkv/raft"
@@ -74,5 +74,42 @@ func (d *Disk) Install(out *raft.Output) {
 		d.DiscardLog(out.Snapshot.LogState)
 	} else {
 		d.Compact(out.Snapshot.Index)
+	}
+}
+
+// Write performs the writes of an output in the same order as a simulated disk: the hard state, the
+// snapshot, the compaction, and then the entries, which may therefore follow the snapshot. If a
+// write does not fit the log, Write skips the remaining ones and returns an error.
+func (d *Disk) Write(out *raft.Output) error {
+	if out.SaveHardState {
+		d.HardState = out.HardState
+	}
+	if out.InstallSnapshot {
+		if last := d.Last().Index; !out.DiscardLog && out.Snapshot.Index > last {
+			return fmt.Errorf("a snapshot through entry %d keeps a log that ends at entry %d",
+				out.Snapshot.Index, last)
+		}
+		d.Install(out)
+	}
+	last := d.Last().Index
+	if out.CutThrough > last {
+		return fmt.Errorf("CutThrough is %d, but the log ends at entry %d", out.CutThrough, last)
+	}
+	d.Compact(out.CutThrough)
+	if out.SaveFrom == 0 {
+		return nil
+	}
+	if out.SaveFrom <= d.Base.Index || out.SaveFrom > last+1 {
+		return fmt.Errorf("SaveFrom is %d; want %d to %d", out.SaveFrom, d.Base.Index+1, last+1)
+	}
+	d.Save(out.SaveFrom, out.Entries)
+	return nil
+}
+
+// Recover discards the log unless it contains the snapshot's last entry or starts right after it.
+// A crash leaves such a log if the snapshot became durable before the entries that it covers.
+func (d *Disk) Recover() {
+	if s := d.Snapshot.LogState; d.Entry(s.Index).Term != s.Term {
+		d.DiscardLog(s)
 	}
 }

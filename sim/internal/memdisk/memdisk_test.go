@@ -98,3 +98,45 @@ func TestPersisted(t *testing.T) {
 		t.Errorf("Persisted() = %+v, want %+v", in, want)
 	}
 }
+
+func TestWrite(t *testing.T) {
+	snapshot := raft.Snapshot{LogState: raft.LogState{Index: 7, Term: 2}}
+	entries := []raft.Entry{{Term: 3}}
+	for name, test := range map[string]struct {
+		out  raft.Output
+		last raft.Index // 0 if the write is invalid
+	}{
+		"append":                  {raft.Output{SaveFrom: 5, Entries: entries}, 5},
+		"overwrite":               {raft.Output{SaveFrom: 3, Entries: entries}, 3},
+		"gap":                     {raft.Output{SaveFrom: 6, Entries: entries}, 0},
+		"before the log":          {raft.Output{SaveFrom: 2, Entries: entries}, 0},
+		"compaction past the end": {raft.Output{CutThrough: 5}, 0},
+		"snapshot past the end":   {raft.Output{InstallSnapshot: true, Snapshot: snapshot}, 0},
+		"entries after a snapshot": {
+			raft.Output{InstallSnapshot: true, Snapshot: snapshot, DiscardLog: true, SaveFrom: 8, Entries: entries}, 8,
+		},
+	} {
+		var d Disk
+		d.DiscardLog(raft.LogState{Index: 2, Term: 1})
+		d.Save(3, []raft.Entry{{Term: 1}, {Term: 1}})
+		if err := d.Write(&test.out); (err != nil) != (test.last == 0) || err == nil && d.Last().Index != test.last {
+			t.Errorf("%s: Write() = %v, Last() = %v, want index %d", name, err, d.Last(), test.last)
+		}
+	}
+}
+
+func TestRecover(t *testing.T) {
+	for snapshot, want := range map[raft.LogState]raft.LogState{
+		{}:                  {Index: 2, Term: 1},
+		{Index: 1, Term: 1}: {Index: 2, Term: 1},
+		{Index: 1, Term: 2}: {Index: 1, Term: 2},
+		{Index: 3, Term: 1}: {Index: 3, Term: 1},
+	} {
+		var d Disk
+		d.Save(1, []raft.Entry{{Term: 1}, {Term: 1}})
+		d.Snapshot.LogState = snapshot
+		if d.Recover(); d.Last() != want {
+			t.Errorf("with snapshot %v, Last() = %v, want %v", snapshot, d.Last(), want)
+		}
+	}
+}
