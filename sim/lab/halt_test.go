@@ -59,14 +59,16 @@ func randomStep(chance *rand.Rand, w *world.World, arrived []raft.Message) world
 	kinds := []world.StepKind{
 		world.Timeout, world.Timeout, world.Timeout, world.Timeout, world.Crash, world.Sync, world.Sync,
 		world.SyncFirst, world.SyncFirst, world.Put, world.Put, world.Get, world.Snapshot,
-		world.Transfer, world.Change,
+		world.Transfer, world.Change, world.EarlyTimeout, world.Unreachable, world.BeginSnapshot, world.FinishSnapshot,
 	}
 	switch step.Do = kinds[chance.IntN(len(kinds))]; step.Do {
 	case world.Timeout:
 		step.Timer = []raft.Timer{
 			0, raft.HeartbeatTimer, raft.HeartbeatTimer, raft.MinElectionTimer, raft.TransferTimer,
 		}[chance.IntN(5)]
-	case world.Transfer:
+	case world.BeginSnapshot:
+		step.Index = uint64(w.Server(step.Node).Applied()) + chance.Uint64N(2)
+	case world.Transfer, world.Unreachable:
 		step.To = anyServer()
 	case world.Change:
 		step.Voters = w.Started().Without(anyServer()).With(anyServer())

@@ -20,20 +20,26 @@ var stepFields = []toml.Field[world.Step]{
 		func(s *world.Step) *raft.ServerID { return &s.From }),
 	toml.Key("type", "", "deliver: the type of the message", among(messageTypes()...),
 		func(s *world.Step) *raft.MessageType { return &s.Type }),
-	toml.Key("nth", "", "deliver: which of these since the halt; without it, the first",
+	toml.Key("nth", "", "deliver: which of these since the halt; without it, the first. "+
+		"sync_first: how many steps' writes become durable",
 		toml.Optional(toml.Integer[uint64](1, maxCount)),
 		func(s *world.Step) *uint64 { return &s.Nth }),
 	toml.Key("timer", "", "timeout: which timer runs out; without it, the election timer",
 		among([]option[raft.Timer]{
 			{"election", raft.ElectionTimer}, {"minimum", raft.MinElectionTimer},
 			{"heartbeat", raft.HeartbeatTimer}, {"transfer", raft.TransferTimer},
+			{"lease", raft.LeaseTimer},
 		}...), func(s *world.Step) *raft.Timer { return &s.Timer }),
-	toml.Key("to", "", "transfer: the successor", toml.Optional(anyServer(serverName())),
+	toml.Key("to", "", "transfer: the successor. unreachable: the server that is down",
+		toml.Optional(anyServer(serverName())),
 		func(s *world.Step) *raft.ServerID { return &s.To }),
 	toml.Key("voters", "", "change: the new voters", toml.Optional(anyServer(serverGroup)),
 		func(s *world.Step) *raft.ServerSet { return &s.Voters }),
 	toml.Key("learners", "", "change: the new learners", toml.Optional(anyServer(serverGroup)),
 		func(s *world.Step) *raft.ServerSet { return &s.Learners }),
+	toml.Key("index", "", "begin_snapshot: the last entry that the snapshot covers",
+		toml.Optional(toml.Integer[uint64](1, maxCount)),
+		func(s *world.Step) *uint64 { return &s.Index }),
 }
 
 // anyServer lets a value name servers that a nemesis adds, too. The run says if there is none.
@@ -51,6 +57,7 @@ func stepKinds() (kinds []option[world.StepKind]) {
 	for _, k := range []world.StepKind{
 		world.Deliver, world.Timeout, world.Crash, world.Restart, world.Sync, world.SyncFirst,
 		world.Put, world.Get, world.Snapshot, world.Transfer, world.Change,
+		world.EarlyTimeout, world.Unreachable, world.BeginSnapshot, world.FinishSnapshot,
 	} {
 		kinds = append(kinds, option[world.StepKind]{string(k), k})
 	}
@@ -64,7 +71,11 @@ func keysOf(kind world.StepKind) (needs []string, may string) {
 		return []string{"from", "type"}, "nth"
 	case world.Timeout:
 		return nil, "timer"
-	case world.Transfer:
+	case world.SyncFirst:
+		return nil, "nth"
+	case world.BeginSnapshot:
+		return []string{"index"}, ""
+	case world.Transfer, world.Unreachable:
 		return []string{"to"}, ""
 	case world.Change:
 		return []string{"voters"}, "learners"

@@ -227,16 +227,19 @@ func (c cluster) steps(t *rapid.T) fragment {
 func (c cluster) step(t *rapid.T) string {
 	node, other := c.pair(t)
 	do := oneOf(t, "timeout", "deliver", "crash", "restart", "sync", "sync_first", "put", "get",
-		"snapshot", "transfer", "change")
+		"snapshot", "transfer", "change", "early_timeout", "unreachable", "begin_snapshot",
+		"finish_snapshot")
 	lines := []string{fmt.Sprintf("do = %q", do), "node = " + node}
 	switch do {
 	case "timeout":
-		timer := words("election", "minimum", "heartbeat", "transfer")
+		timer := words("election", "minimum", "heartbeat", "transfer", "lease")
 		lines = append(lines, key{"timer", timer}.line(t))
 	case "deliver":
 		lines = append(lines, "from = "+other, key{"type", messageType}.line(t),
 			key{"nth", integer(1, 2)}.line(t))
-	case "transfer":
+	case "begin_snapshot":
+		lines = append(lines, key{"index", integer(1, 3)}.line(t))
+	case "transfer", "unreachable":
 		lines = append(lines, "to = "+other)
 	case "change":
 		lines = append(lines, "voters = ["+node+"]", "learners = ["+other+"]")

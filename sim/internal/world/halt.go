@@ -19,6 +19,7 @@ type Halted struct {
 	// Blocked has, for each sender, to whom faults in force let nothing through.
 	Blocked [raft.MaxServers + 1]raft.ServerSet
 
+	SessionsMax int // the limit of each store
 	Founders    raft.Membership
 	Committed   []raft.Entry // from index 1 on, as far as any server has ever applied them
 	CommittedIn raft.Term    // the term in which the server was that first applied the last one
@@ -51,6 +52,7 @@ type HaltedServer struct {
 	Commit  raft.Index     // as [guest.Start] would have it after a crash
 	Held    []raft.Message // that wait for the disk, in order
 	Applied raft.Index
+	Armed   raft.TimerSet
 }
 
 // HaltAfter runs a world that has just been reset through an event, and halts it. It returns nil if
@@ -113,6 +115,7 @@ func (w *World) copyHalted(memory *server.Memory) *Halted {
 	h := &Halted{
 		Blocked: w.links.blocked, Founders: w.config.Founders(), Damaged: memory.Damaged,
 		Committed: memory.Committed, CommittedIn: memory.CommittedIn, Forced: memory.Forced,
+		SessionsMax: w.config.Server.Store.SessionsMax,
 	}
 	var kept raft.ServerSet
 	w.cluster.each(w.cluster.members&^w.cluster.ruined, func(s *server.Server) {
@@ -121,6 +124,7 @@ func (w *World) copyHalted(memory *server.Memory) *Halted {
 			ID: s.ID(), Down: s.State() == server.Down, Copy: s.CopyOfGuest(),
 			Start: life.Start, Inputs: life.Inputs, Draws: life.Draws,
 			Written: s.Disk().AfterSync(), Behind: s.IsBehind(), Applied: s.Applied(),
+			Armed: s.Armed(),
 		}
 		var starts bool
 		if c.Disk, c.Commit, starts = s.AfterCrash(); c.Down && !starts {

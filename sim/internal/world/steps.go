@@ -29,14 +29,16 @@ type Step struct {
 	Node raft.ServerID
 
 	// Deliver: the Nth message of that type from that server, from 1; 0 is the first too. Those in
-	// [Halted].Messages count first, then those that were sent since.
+	// [Halted].Messages count first, then those that were sent since. SyncFirst: the number of
+	// steps whose writes become durable.
 	From raft.ServerID
 	Type raft.MessageType
 	Nth  uint64
 
 	Timer            raft.Timer     // Timeout; 0 is the election timer
-	To               raft.ServerID  // Transfer
+	To               raft.ServerID  // Transfer, Unreachable
 	Voters, Learners raft.ServerSet // Change
+	Index            uint64         // BeginSnapshot
 }
 
 // StepKind is what a step does, by its name in scenarios.
@@ -55,10 +57,15 @@ const (
 	Snapshot  StepKind = "snapshot"
 	Transfer  StepKind = "transfer"
 	Change    StepKind = "change"
+
+	EarlyTimeout   StepKind = "early_timeout"
+	Unreachable    StepKind = "unreachable"
+	BeginSnapshot  StepKind = "begin_snapshot"
+	FinishSnapshot StepKind = "finish_snapshot"
 )
 
-// stepKey is the key that steps write and read. It is file format and must not change.
-const stepKey = "by-hand"
+// StepKey is the key that steps write and read. It is file format and must not change.
+const StepKey = "by-hand"
 
 // manualStepper takes the steps that [ByHand] lists. It replaces the event loop in a halted world.
 type manualStepper struct {
@@ -147,6 +154,10 @@ func (ms *manualStepper) take(step *Step) {
 		ms.deliver(s, ms.find(step))
 	case Timeout:
 		ms.expire(s, max(step.Timer, raft.ElectionTimer))
+	case EarlyTimeout:
+		s.Expire(raft.ElectionTimer)
+	case Unreachable:
+		s.LearnUnreachable(step.To)
 	case Crash:
 		ms.processes.crash(step.Node)
 		ms.unsynced[step.Node] = nil
@@ -155,13 +166,20 @@ func (ms *manualStepper) take(step *Step) {
 	case Sync:
 		ms.syncAll(s)
 	case SyncFirst:
-		ms.syncFirst(s)
+		ms.syncFirst(s, max(step.Nth, 1))
 	case Put, Get:
 		ms.sendRequest(s, step.Do)
 	case Snapshot:
 		s.Snapshot()
 		ms.driver.execute(s)
 		ms.syncAll(s) // a disk preserves the order of writes, so all earlier ones become durable
+		wasBehind = false
+	case BeginSnapshot:
+		s.BeginSnapshot(raft.Index(step.Index))
+	case FinishSnapshot:
+		s.FinishSnapshot()
+		ms.driver.execute(s)
+		ms.syncAll(s)
 		wasBehind = false
 	case Transfer:
 		s.TransferLeadership(step.To)
@@ -190,14 +208,21 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 		return "the server is down"
 	case !down && step.Do == Restart:
 		return "the server is not down"
-	case !syncs && step.Do != Crash && s.AwaitsDisk():
+	case !syncs && step.Do != Crash && step.Do != BeginSnapshot && s.AwaitsDisk():
 		return "the server does nothing until its disk has synced"
 	case unknown != 0:
 		return "there is no " + unknown.String()
-	case isGuest && (step.Do == Snapshot && !p.CanFollow("snapshot_every") ||
+	case isGuest && ((step.Do == Snapshot || step.Do == BeginSnapshot) &&
+		!p.CanFollow("snapshot_every") || step.Do == Unreachable && !p.Reachability ||
 		step.Do == Transfer && !p.CanFollow(record.TransferLeader.String()) ||
 		step.Do == Change && !p.CanFollow(record.AddNode.String())):
 		return p.Name + " has no such thing"
+	case (step.Do == Snapshot || step.Do == BeginSnapshot) && s.HasBegunSnapshot():
+		return "the server has not finished its previous snapshot"
+	case step.Do == BeginSnapshot && !s.CanBeginSnapshot(raft.Index(step.Index)):
+		return fmt.Sprintf("the server is already past entry %d", step.Index)
+	case step.Do == FinishSnapshot && !s.CanFinishSnapshot():
+		return "the server has no snapshot in progress"
 	case step.Do == Snapshot && !s.CanSnapshot():
 		return "the server has applied nothing that a new snapshot could hold"
 	case step.Do == Deliver && ms.find(step) == nil:
@@ -252,20 +277,20 @@ func (ms *manualStepper) syncThrough(s *server.Server, write uint64) {
 	ms.driver.execute(s)
 }
 
-// syncFirst makes the writes of the oldest unsynced step durable. It then sends every held message
-// whose promise the disk now keeps, whichever step produced it.
-func (ms *manualStepper) syncFirst(s *server.Server) {
+// syncFirst makes the writes of the oldest count unsynced steps durable. It then sends every held
+// message that waited only for those writes or whose promise the disk now keeps.
+func (ms *manualStepper) syncFirst(s *server.Server, count uint64) {
 	unsynced := &ms.unsynced[s.ID()]
-	if len(*unsynced) == 0 {
+	if uint64(len(*unsynced)) < count {
 		ms.syncAll(s)
 		return
 	}
 	held := s.TakeHeld()
-	ms.syncThrough(s, (*unsynced)[0])
-	*unsynced = (*unsynced)[1:]
+	ms.syncThrough(s, (*unsynced)[count-1])
+	*unsynced = (*unsynced)[count:]
 	for i := range held {
-		if m := &held[i].Message; !s.HoldAgain(m) {
-			ms.links.send(m)
+		if m := &held[i]; !s.HoldAgain(m) {
+			ms.links.send(&m.Message)
 		}
 	}
 }
@@ -274,7 +299,7 @@ func (ms *manualStepper) syncFirst(s *server.Server) {
 // overwrites the same key with a new value, so that a get shows which put came last.
 func (ms *manualStepper) sendRequest(s *server.Server, do StepKind) {
 	ms.requests++
-	o := record.Operation{Action: record.Get, Key: stepKey}
+	o := record.Operation{Action: record.Get, Key: StepKey}
 	if do == Put {
 		o.Action, o.Value = record.Write, "x"+strconv.Itoa(int(ms.requests))
 	} else if s.IsArmed(raft.LeaseTimer) {

@@ -124,19 +124,48 @@ func (s *Server) CanSnapshot() bool {
 // Snapshot makes a halted server take a snapshot, which it then has to write.
 func (s *Server) Snapshot() { s.takeSnapshot() }
 
+// CanBeginSnapshot reports whether a new snapshot can still end with the entry at index.
+func (s *Server) CanBeginSnapshot(index raft.Index) bool {
+	return index >= s.applied && index > s.newestSnapshot()
+}
+
+// BeginSnapshot makes a halted server copy its store once it has applied the entry at index. The
+// server does not write the copy before [Server.FinishSnapshot].
+func (s *Server) BeginSnapshot(index raft.Index) { s.snapshot.due, s.snapshot.manual = index, true }
+
+// HasBegunSnapshot reports whether the server is between BeginSnapshot and FinishSnapshot.
+func (s *Server) HasBegunSnapshot() bool { return s.snapshot.manual }
+
+// CanFinishSnapshot reports whether the server has made the copy that BeginSnapshot asked for.
+func (s *Server) CanFinishSnapshot() bool { return s.snapshot.manual && s.snapshot.Index != 0 }
+
+// FinishSnapshot lets the server write that copy.
+func (s *Server) FinishSnapshot() { s.snapshot.manual = false }
+
+// Armed returns the timers for which IsArmed is true.
+func (s *Server) Armed() (set raft.TimerSet) {
+	for timer := raft.Timer(1); timer < raft.TimerCount; timer++ {
+		if s.IsArmed(timer) {
+			set |= 1 << timer
+		}
+	}
+	return set
+}
+
 // TakeHeld removes the messages that wait for the disk, and returns them.
 func (s *Server) TakeHeld() (held []HeldMessage) {
 	held, s.held, s.released = s.Held(), nil, 0
 	return held
 }
 
-// HoldAgain holds such a message again if the disk does not keep its promise yet, and reports
-// whether it does so.
-func (s *Server) HoldAgain(m *raft.Message) bool {
-	holds := s.IsBehind() &&
+// HoldAgain holds such a message again if its write is not durable and the disk does not keep its
+// promise yet, and reports whether it does so.
+func (s *Server) HoldAgain(held *HeldMessage) bool {
+	m := &held.Message
+	holds := held.Write > s.agenda.stable &&
 		(s.guest == nil && !s.node.Keeps(m.Promise()) || s.guest != nil && s.guestHolds(m))
 	if holds {
-		s.held = append(s.held, HeldMessage{Message: *m, Write: s.disk.Issued()})
+		s.held = append(s.held, *held)
 	}
 	return holds
 }

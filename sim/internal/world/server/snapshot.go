@@ -17,12 +17,14 @@ type snapshot struct {
 	buffer        []byte // reused memory
 
 	due raft.Index // the next snapshot is taken after this entry
+
+	manual bool // a step has begun the snapshot, and another must finish it
 }
 
 // forget ends the making of a snapshot: after a crash, or when the node has it.
-func (s *snapshot) forget() { s.Snapshot, s.write = raft.Snapshot{}, 0 }
+func (s *snapshot) forget() { s.Snapshot, s.write, s.manual = raft.Snapshot{}, 0, false }
 
-func (s *snapshot) isUnwritten() bool { return s.Index != 0 && s.write == 0 }
+func (s *snapshot) isUnwritten() bool { return s.Index != 0 && s.write == 0 && !s.manual }
 
 // planSnapshot sets when the next snapshot is due, after one that replaces the entries through an
 // index. All servers take theirs after the same entries, but for programs that decide themselves.
@@ -43,7 +45,7 @@ func (s *snapshot) isDue(applied raft.Index) bool { return applied >= s.due }
 // membership at the last applied entry is known. A server that joins does not know it at first, and
 // a snapshot must contain it.
 func (s *Server) canTakeSnapshot() bool {
-	return s.snapshot.Index == 0 && !s.storeStalled && !s.halted &&
+	return s.snapshot.Index == 0 && !s.storeStalled && (!s.halted || s.snapshot.manual) &&
 		s.appliedMembership() != raft.Membership{}
 }
 
