@@ -14,6 +14,9 @@ const (
 	SnapshotTaken                           // the disk holds a new snapshot (§7): Snapshot
 	ChangeMembership                        // the cluster should change (thesis §4): Membership
 	Unreachable                             // a message found no running server: Target
+
+	// InputTypeCount is one more than the highest type: the length of an array indexed by type.
+	InputTypeCount
 )
 
 // Input is an event at a server. Every input is legal in every state; if the server refuses a

@@ -238,7 +238,7 @@ var fences = []fence{
 		"it tells one guest things, and has the lab run clusters of it"},
 	{"memdisk", ours("raft"),
 		"it only stores data, so the drivers that share it keep independent rules"},
-	{"apps/explore", ours("marker", "raft", "checkname", "memdisk", "watchdog", "world", "text", "sim/guest"),
+	{"apps/explore", ours("marker", "raft", "kv", "checkname", "memdisk", "watchdog", "world", "text", "sim/guest"),
 		"it goes through what the protocol can do without time: of a world it takes one moment"},
 	{"apps/zoo", append(ours("analysis/check", "atomicfile", "stats", "text", "scenarios", "gobuild"), toml),
 		"a bug is text, and the command built with it does the judging: none of it runs here"},

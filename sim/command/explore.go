@@ -55,61 +55,65 @@ type exploreOptions struct {
 
 func (o *exploreOptions) flags() []flagDefinition {
 	return []flagDefinition{
-		{"servers", "N", &o.scope.Servers, "3", `how many servers there are`},
+		{"servers", "N", &o.scope.Servers, "3", `the number of servers`},
 		{"event", "N", &o.event, "",
-			`begin after that event of the run, or after so many commands of the transcript`},
+			`start from the state after event N of the run, or after N commands of the transcript`},
 		{"part", "LABEL", &o.part, "",
-			`begin at the end of the part of a transcript whose comment begins with (LABEL)`},
+			`start from the end of the part of the transcript whose comment begins with (LABEL)`},
 		{"terms", "N", &o.scope.Terms, "2",
-			`no server goes beyond term N; from a moment, beyond N more terms, and there 1`},
+			`the highest term; with a run or transcript, the number of additional terms, which
+			defaults to 1`},
 		{"timeouts", "N", &o.scope.Timeouts, "",
-			`how many election timeouts run out at most, in all; any number if not given`},
+			`allow at most N election timeouts (default unlimited)`},
+		{"early-timeouts", "", &o.scope.EarlyTimeouts, "",
+			`let the election timer fire before the minimum election timer, as it can after a
+			pause`},
 		{"commands", "N", &o.scope.Commands, "1",
-			`how many commands clients ask for, in all; from a moment none`},
+			`allow N client commands; with a run or transcript, none by default`},
 		{"change", "VOTERS", &o.scope, "",
-			`an operator asks once, of any leader at any time, for these voters: n1,n2,n4. Those
-			that are new learn until then. Up to three changes, in any order`},
-		{"crashes", "N", &o.scope.Crashes, "",
-			`how many crashes there are, in all; the server starts again at once`},
-		{"heartbeats", "N", &o.scope.Heartbeats, "", `how often leaders send heartbeats, in all`},
-		{"snapshots", "N", &o.scope.Snapshots, "", `how many snapshots servers take, in all`},
-		{"reads", "N", &o.scope.Reads, "",
-			`how many reads leaders accept, in all, to answer them without an entry`},
-		{"transfers", "N", &o.scope.Transfers, "",
-			`how often leaders are asked to hand over to any other server, in all`},
+			`allow one membership change to these voters, such as n1,n2,n4; new servers start as
+			learners. Repeat the flag for up to three changes, which can occur in any order`},
+		{"crashes", "N", &o.scope.Crashes, "", `allow N crashes, each followed by a restart`},
+		{"heartbeats", "N", &o.scope.Heartbeats, "", `allow N heartbeat timeouts`},
+		{"snapshots", "N", &o.scope.Snapshots, "", `allow N snapshots`},
+		{"snapshot-chunk", "BYTES", &o.scope.SnapshotChunk, "",
+			`send snapshots in chunks of this size; a snapshot has 5 bytes, or 16 if it includes a
+			command (default one chunk)`},
+		{"reads", "N", &o.scope.Reads, "", `allow N ReadIndex reads`},
+		{"transfers", "N", &o.scope.Transfers, "", `allow N leadership transfers`},
+		{"unreachable", "N", &o.scope.Unreachable, "",
+			`allow N reports from the transport that another server is down`},
 		{"inflight", "N", &o.scope.Inflight, "1",
-			`how many requests with entries are on their way to a follower at once`},
-		{"batch", "N", &o.scope.Batch, "1", `how many entries a request has at most`},
-		{"pre-vote", "", &o.scope.PreVote, "",
-			`servers ask whether they could win before they stand for election`},
+			`pipeline up to N AppendEntries requests to each follower`},
+		{"batch", "N", &o.scope.Batch, "1", `batch up to N entries in one request`},
+		{"pre-vote", "", &o.scope.PreVote, "", `enable PreVote`},
 		{"check-quorum", "", &o.scope.CheckQuorum, "",
-			`leaders step down if no majority answers them, and nobody votes against a leader that
-			it hears from`},
-		{"copies", "", &o.scope.Copies, "", `any message may arrive again and again`},
+			`enable CheckQuorum, including leader stickiness`},
+		{"copies", "", &o.scope.Copies, "", `let the network duplicate messages without limit`},
 		{"requests", "N", &o.scope.Requests, "",
-			`how many requests a leader sends each follower at most; with -copies 5 if not given, as
-			leaders answer each copy`},
+			`allow at most N requests from a leader to each follower (default unlimited, or 5 with
+			-copies, because every duplicate can cause another request)`},
 		{"slow-disks", "", &o.scope.SlowDisks, "",
-			`a disk may write later; a crash loses what it has not written`},
+			`make disk writes asynchronous; a crash loses the writes that are not synced`},
 		{"theorems", "", &o.scope.Theorems, "",
-			`check only what Raft promises, and no lemmas; see sim help checks`},
+			`check only Raft's safety properties, not the invariants; see sim help checks`},
 		{"set", "KEY=VALUE", &o.set, "",
-			`protocol=NAME: what the servers run; of a run any value of its scenario. The ballots
-			that servers of MultiPaxos try first are all term 1, and so on`},
+			`protocol=NAME selects the implementation; with a run, override any key of its scenario.
+			For MultiPaxos, every server's first ballot counts as term 1, and so on`},
 		{"o", "FILE", &o.file, "",
-			`write a history that breaks a rule as a scenario, for sim run and the others. It fails
-			until the bug is fixed`},
+			`write the counterexample to FILE as a scenario that fails until the bug is fixed`},
 		{"known", "", &o.known, "",
-			`the scenario says that it fails: it passes until the bug is fixed`},
-		{"budget", "T", &o.budget, "", `end after this time, such as 10m`},
+			`make the scenario of -o expect the violation, so that it passes until the bug is
+			fixed`},
+		{"budget", "T", &o.budget, "", `stop after this duration, such as 10m`},
 		{"resume", "FILE", &o.resume, "",
-			`go on where a search has stopped, if FILE has one; and keep this one there every few
-			minutes, and if it is interrupted, or its time or memory is over`},
+			`continue the search saved in FILE, if any; save a checkpoint there every few minutes
+			and when the search is interrupted or runs out of time or memory`},
 		{"memory", "N", &o.memory, "",
-			`how many megabytes the states may take; if not given 2000, or less where the machine,
-			its container or GOMEMLIMIT has less`},
+			`use at most N megabytes for states (default 2000, or less if the machine, its
+			container, or GOMEMLIMIT allows less)`},
 		{"j", "N", &o.workers, "",
-			`how many cores to use; all if not given. The result does not depend on it`},
+			`use N cores (default all); the result does not depend on N`},
 		{"q", "", &o.quiet, "", `print only the result`},
 	}
 }
@@ -152,17 +156,17 @@ func (o *exploreOptions) run(sh *shell, operands []string) (int, error) {
 	case result.Stuck != "":
 		sh.tell("sim: %s", result.Stuck)
 	case result.Full && o.memoryLimit() == sysinfo.Memory():
-		sh.tell("sim: the search needs more than the %d megabytes of memory that it can have here",
+		sh.tell("sim: the search needs more than the %d MB of memory available",
 			sysinfo.Memory()>>20)
 	case result.Full:
-		sh.tell("sim: the states take more than %d megabytes; -memory allows for more", o.memory)
+		sh.tell("sim: the states need more than %d MB; raise the limit with -memory", o.memory)
 	}
 	switch {
 	case o.quiet:
 	case result.Scenario != nil && o.file == "" && len(result.History) > 0:
-		sh.tell("with -o FILE this history becomes a scenario, to replay and to look at")
+		sh.tell("use -o FILE to save this counterexample as a scenario that you can replay")
 	case !result.Ended && result.Broken == nil && o.resume == "":
-		sh.tell("with -resume FILE a search can go on later where it has stopped")
+		sh.tell("use -resume FILE to save an incomplete search and continue it later")
 	}
 	return code, err
 }
@@ -195,10 +199,10 @@ func (o *exploreOptions) check(sh *shell, operands []string) (err error) {
 		o.scope.Requests = requestsWithCopies
 	}
 	if o.workers < 1 || o.memory < 1 {
-		return errors.New("-j and -memory want more than 0")
+		return errors.New("-j and -memory must be greater than 0")
 	}
 	if o.known && o.file == "" {
-		return errors.New("-known is about the file of -o, want that too")
+		return errors.New("-known requires -o")
 	}
 	err = o.scope.Check()
 	o.scope.Inflight = max(1, o.scope.Inflight) // 0 is as good
@@ -213,12 +217,12 @@ func (o *exploreOptions) announce(sh *shell) {
 	}
 	switch states := o.scope.Size(); {
 	case states >= explore.Countless:
-		sh.tell("%v: far too many states to go through all", &o.scope)
+		sh.tell("%v: far too many states for an exhaustive search", &o.scope)
 	case states > 0:
-		sh.tell("%v: some %s states, by an estimate that may be wrong by a factor of ten",
+		sh.tell("%v: an estimated %s states (within a factor of 10)",
 			&o.scope, text.Grouped(states))
 	default:
-		sh.tell("%v: nobody knows how many states", &o.scope)
+		sh.tell("%v: no estimate of the number of states", &o.scope)
 	}
 }
 
@@ -232,14 +236,14 @@ func (o *exploreOptions) search(sh *shell, stop *stopping) (explore.Result, erro
 				return
 			}
 			progress.show(func(after time.Duration) string {
-				return fmt.Sprintf("%s states, to which up to %d events lead; %s a second",
+				return fmt.Sprintf("%s states, depth %d, %s states/s",
 					text.Grouped(states), depth, rate(states, after))
 			})
 		},
 		Restarted: func(why string) {
 			if !o.quiet {
 				sh.paint("")
-				sh.tell("begins anew, with more states: %s", why)
+				sh.tell("restarting without one state-space reduction: %s", why)
 			}
 		},
 	}
@@ -312,14 +316,14 @@ func (o *exploreOptions) show(sh *shell, r *explore.Result) error {
 	case o.file == "" || len(r.History) == 0:
 		return told
 	case r.Scenario == nil:
-		sh.tell("sim: -o: this transcript writes the disks of its servers, which no scenario " +
-			"can. The events above are all there is")
+		sh.tell("sim: -o: no scenario was written, because the transcript sets disk contents " +
+			"with \"given\", which a scenario cannot do")
 		return told
 	}
 	file, fails := o.judged(r)
 	if !fails {
-		sh.tell("sim: %s shows the events, but no check fails there: what is wrong stays within "+
-			"a server", o.file)
+		sh.tell("sim: %s replays the events, but no check fails in it, because the violation "+
+			"is visible only in a server's internal state", o.file)
 	}
 	err := results.Create(o.file, historyKind, func(w io.Writer) error {
 		_, err := io.WriteString(w, file)
@@ -338,7 +342,7 @@ func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 	file = r.Scenario("")
 	s, err := scenario.Parse("history", []byte(file))
 	if err != nil {
-		panic("sim: the scenario of a history: " + err.Error())
+		panic("sim: invalid scenario for a counterexample: " + err.Error())
 	}
 	seed := uint64(1)
 	if s.Seed != nil {
@@ -360,7 +364,7 @@ func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 	}
 	if name != string(r.Broken.Rule) {
 		lines := strings.SplitAfterN(file, "\n", 3) // the marker, the title, and the rest
-		file = lines[0] + lines[1] + "# In a run the check " + name + " fails.\n" + lines[2]
+		file = lines[0] + lines[1] + "# A replay reports it as " + name + ".\n" + lines[2]
 	}
 	return file, true
 }

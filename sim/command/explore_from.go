@@ -17,8 +17,8 @@ import (
 // cluster that starts.
 func (o *exploreOptions) beginAtStart(sh *shell) error {
 	if o.typed("event") || o.typed("part") {
-		return errors.New("-event and -part are places in a run or a transcript, want for " +
-			"example sim explore chaos@17 -event 400")
+		return errors.New("-event and -part require a run or a transcript, as in " +
+			"sim explore chaos@17 -event 400")
 	}
 	set, err := o.assignments(sh)
 	if err != nil {
@@ -26,7 +26,7 @@ func (o *exploreOptions) beginAtStart(sh *shell) error {
 	}
 	for _, a := range set {
 		if a.Key != "protocol" {
-			return fmt.Errorf("%s: explore has no scenario, want protocol=NAME or nothing; see "+
+			return fmt.Errorf("%s: without a run, -set accepts only protocol=NAME; see "+
 				"sim help explore", text.Word(a.Key+"="+a.Value))
 		}
 	}
@@ -39,10 +39,12 @@ func (o *exploreOptions) beginAtStart(sh *shell) error {
 
 // beginAt has the histories begin at a moment of a run, or of a transcript.
 func (o *exploreOptions) beginAt(sh *shell, name string) error {
-	for _, flag := range []string{"servers", "inflight", "batch", "pre-vote", "check-quorum"} {
+	for _, flag := range []string{
+		"servers", "inflight", "batch", "snapshot-chunk", "pre-vote", "check-quorum",
+	} {
 		if o.typed(flag) {
-			return fmt.Errorf("-%s: the servers and their options are those of %s", flag,
-				text.Word(name))
+			return fmt.Errorf("-%s cannot be used here: %s determines the servers and their "+
+				"options", flag, text.Word(name))
 		}
 	}
 	if !o.given("terms") {
@@ -67,7 +69,7 @@ func (o *exploreOptions) beginAt(sh *shell, name string) error {
 // read begins in a transcript.
 func (o *exploreOptions) read(transcript, name string) error {
 	if len(o.set) > 0 || o.event != 0 && o.part != "" {
-		return errors.New("a transcript takes -event or -part, and no -set")
+		return errors.New("a transcript accepts either -event or -part, and does not accept -set")
 	}
 	from, place := name, explore.Place{Label: strings.Trim(o.part, "()")}
 	if place.Commands = int(min(o.event, 1<<30)); place.Commands > 0 {
@@ -86,32 +88,36 @@ func (o *exploreOptions) halt(sh *shell, name string) error {
 	source := scenarioOptions{setOptions: o.setOptions}
 	s, _, err := source.findRun(sh, name)
 	if err != nil && o.part != "" {
-		return fmt.Errorf("%s is no transcript in testdata/raft here, want the path of its file",
+		return fmt.Errorf("no transcript %s in ./testdata/raft; give the path of its file",
 			text.Word(name))
 	} else if err != nil {
 		return err
 	}
 	if o.event == 0 || o.part != "" {
-		return fmt.Errorf("%s: want -event N, after which the histories begin; sim replay -v has "+
-			"the numbers", text.Word(name))
+		return fmt.Errorf("%s: choose the start state with -event N; sim replay -v prints the "+
+			"event numbers", text.Word(name))
 	}
 	halted, failed, err := new(lab.Lab).Halt(s, *s.Seed, uint64(o.event))
 	if err != nil {
 		return fmt.Errorf("-event %d: %w", o.event, err)
 	}
 	if failed != nil && explore.Rule(failed.Check.String()).IsTheorem() {
-		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one", o.event,
-			failed.Check, failed.Event)
+		return fmt.Errorf("-event %d: %v was already violated at event %d; choose an earlier event",
+			o.event, failed.Check, failed.Event)
 	}
 	if failed != nil && !o.scope.Theorems {
-		return fmt.Errorf("-event %d: %v has failed at event %d, want an earlier one, or "+
-			"-theorems to look for the harm", o.event, failed.Check, failed.Event)
+		return fmt.Errorf("-event %d: %v was already violated at event %d; choose an earlier "+
+			"event, or use -theorems to check only the safety properties",
+			o.event, failed.Check, failed.Event)
 	}
 	if halted.Damaged && !o.scope.Theorems && !o.quiet {
-		sh.tell("a disk was damaged before, so lemmas need not hold: only theorems are checked")
+		sh.tell("a disk was damaged earlier in the run, so the invariants need not hold; " +
+			"checking only the safety properties")
 	}
 	world, err := scenario.Of(slices.DeleteFunc(s.Changed(), func(d scenario.Setting) bool {
-		return d.Table == "[expect]"
+		// A counterexample brings its own steps, and those of the run come after the start state.
+		return d.Table == "[expect]" || d.Table == "[[step]]" || d.Path() == "step" ||
+			strings.HasPrefix(d.Path(), "by_hand_")
 	}))
 	if err != nil {
 		return err

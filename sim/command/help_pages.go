@@ -354,27 +354,25 @@ of them may be undecided. If each write has a value of its own, more wrong answe
     sim explore chaos@17 -event 400 -timeouts 1
     sim explore figure-8-small -part c
 
-goes through all states of a small cluster, with the real code of its servers: any server may stop
-waiting for a leader at any time, and messages arrive late, in any order, or never. Crashes and all
-else happen only if a flag allows them. If no state breaks a rule, that is proved for every such
-history. Otherwise it tells the shortest one that breaks a rule.
+Explore model-checks a small cluster. It runs the servers' real code through every interleaving of
+timeouts, client requests, and message deliveries, including message delay and loss. The flags set
+the scope: crashes, heartbeats, and other events occur only if a flag allows them, and each limit
+applies to the whole cluster. A complete search without a violation is a proof for that scope, and
+the report lists what the scope leaves out. Otherwise explore prints a shortest counterexample.
 
-With a run or a transcript of testdata/raft, all histories begin at a moment of it. Its faults are
-over then: any message may arrive, and a server that is down may start again.
+Given a run or a transcript from testdata/raft, explore starts from one of its states. Active
+faults end there: any message may be delivered, and a server that is down may restart.
 
 {flags}
 
-The numbers grow fast: with one more command or crash there are some seven times as many states,
-and with one more term more than a hundred times. -timeouts keeps them small. sim/proofs.md has the
-scopes that end, and how long they take.
+The state space grows quickly: about 7 times with each command or crash, and more than 100 times
+with each term. Use -timeouts to limit it. sim/proofs.md lists scopes that finish, with CPU times.
 
-A state is not looked at if another one has the same servers and more messages on their way: any of
-them may be lost. The search also makes three assumptions: the names of servers make no difference,
-a message that has no effect now has none later, and what a server holds in memory but does not
-count as its state decides nothing. It tests all three. If one of them is wrong, it reports that,
-and begins again without it.
-
-It exits with 0 if no rule is broken, 1 if one is, and 3 if it did not come to the end.
+The search skips a state if another has the same server states and a superset of its messages in
+flight, since any message may be lost. It also assumes that the servers are symmetric, that a
+message without an effect now has none later, and that a server's behavior depends only on the state
+that it reports. It tests these assumptions as it runs. If one is false, it says so and restarts
+without it.
 `,
 	"course": `    sim course 1 -start mine/raft.go
     sim course 1 mine/raft.go

@@ -57,7 +57,7 @@ func (k *keptSearch) pause(write func(io.Writer) error) {
 		return
 	}
 	if err := k.save(write); err != nil {
-		k.sh.tell("sim: -resume: %v; the search goes on, and will be written later", err)
+		k.sh.tell("sim: -resume: %v; the search continues and will try to save again", err)
 	}
 }
 
@@ -79,7 +79,7 @@ func (k *keptSearch) end(write func(io.Writer) error) error {
 		return nil
 	}
 	if !k.saved.IsZero() {
-		k.sh.tell("sim: %s has the search as it was %v ago", text.Word(k.path),
+		k.sh.tell("sim: %s still contains the checkpoint from %v ago", text.Word(k.path),
 			time.Since(k.saved).Round(time.Second))
 	}
 	return fmt.Errorf("-resume: %w", err)

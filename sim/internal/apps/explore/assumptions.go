@@ -27,9 +27,9 @@ type assumptions struct {
 
 // The reasons for restarting a search, one for each assumption.
 const (
-	revivedMessage = "a message that had no effect has one later"
-	hiddenState    = "what a server does depends on more than its state"
-	asymmetry      = "a server's name makes a difference"
+	revivedMessage = "a message that had no effect can have one later"
+	hiddenState    = "a server's behavior depends on memory that is not part of its reported state"
+	asymmetry      = "the servers are not symmetric"
 )
 
 // other is a server that counts as another one, and holds something else.
@@ -96,7 +96,9 @@ func (s *steps) testOthers() {
 				s.Whole, s.refuted = true, hiddenState
 				return
 			}
-			s.meet(r.to, s.life.server)
+			if !r.exceeds {
+				s.meet(r.to, s.life.server)
+			}
 		}
 	}
 }
@@ -127,8 +129,8 @@ func (s *steps) compareNames(in input) {
 
 // isLike reports whether the same comes of two steps.
 func (t *step) isLike(other *step) bool {
-	return t.to == other.to && t.isMove == other.isMove && slices.Equal(t.sent, other.sent) &&
-		(t.broken == nil) == (other.broken == nil)
+	return t.to == other.to && t.isMove == other.isMove && t.exceeds == other.exceeds &&
+		slices.Equal(t.sent, other.sent) && (t.broken == nil) == (other.broken == nil)
 }
 
 // kind is a class of messages: if one turns out to have an effect later, all of them may. It has

@@ -19,9 +19,6 @@ type core interface {
 	restart(d *disk, out *raft.Output) core
 	// holds reports whether a message of the last step waits for the disk, which may be behind.
 	holds(m *raft.Message, behind bool) bool
-	// hasLiveLeader reports whether the server has heard from its leader lately, and so does not
-	// help another server to lead.
-	hasLiveLeader() bool
 	// appendState appends what decides all that it does, by its own account, and appendMemory all
 	// that it holds.
 	appendState(b []byte) []byte
@@ -47,8 +44,6 @@ func (n *node) restart(d *disk, out *raft.Output) core {
 
 func (n *node) holds(m *raft.Message, behind bool) bool { return !n.Keeps(m.Promise()) }
 
-func (n *node) hasLiveLeader() bool { return n.HasLiveLeader() }
-
 func (n *node) appendState(b []byte) []byte { return n.AppendState(b) }
 
 func (n *node) appendMemory(b []byte) []byte { return guest.AppendMemory(b, &n.Node) }
@@ -62,8 +57,7 @@ type visitor struct {
 	start    *guest.Start
 	draws    []int // that it has drawn in a run; all later ones are 0
 	last     *past
-	waits    bool // the timer runs that says that its leader has been silent for a while
-	hasClock bool // and wakes up by itself
+	hasClock bool // it wakes up by itself
 	isCopy   bool // it is a [guest.Copier]
 }
 
@@ -87,7 +81,6 @@ func visit(
 	start.Heartbeats, start.Stalls = cmp.Or(start.Heartbeats, 10), nil
 	*out = raft.Output{}
 	v := &visitor{protocol: p, scope: scope, start: start, draws: draws, Guest: p.Start(start, out)}
-	v.arm(out)
 	v.check(&raft.Input{}, out)
 	program, isProgram := v.Guest.(guest.Program)
 	if g, ok := v.Guest.(guest.Copier); ok {
@@ -104,21 +97,15 @@ func (v *visitor) ID() raft.ServerID { return v.start.ID }
 
 func (v *visitor) restart(d *disk, out *raft.Output) core {
 	start, recovered := *v.start, d.Disk
-	if s := d.Snapshot.LogState; d.Entry(s.Index).Term != s.Term {
-		recovered.DiscardLog(s) // the snapshot was written before its entries
-	}
+	recovered.Recover()
 	start.Again, start.Disk, start.Commit = true, recovered.Durable, d.commit
 	return visit(v.protocol, v.scope, &start, nil, out)
 }
 
 func (v *visitor) Step(in *raft.Input, out *raft.Output) {
 	v.last = &past{*in, v.last}
-	if in.Type == raft.Timeout && in.Timer == raft.MinElectionTimer {
-		v.waits = false
-	}
 	*out = raft.Output{}
 	v.Guest.Step(in, out)
-	v.arm(out)
 	v.check(in, out)
 }
 
@@ -135,11 +122,6 @@ func (v *visitor) check(in *raft.Input, out *raft.Output) {
 	if why := rules.Broken(in, out, &shown); why != "" {
 		panic(why)
 	}
-}
-
-func (v *visitor) arm(out *raft.Output) {
-	// Without PreVote, nobody asks.
-	v.waits = v.waits || v.scope.PreVote && out.Arm.Has(raft.MinElectionTimer)
 }
 
 func (v *visitor) accepts() bool {
@@ -165,8 +147,8 @@ func (v *visitor) again() core {
 		other.Step(&in, &out)
 	}
 	if !bytes.Equal(v.appendState(nil), other.appendState(nil)) {
-		panic(fmt.Sprintf("guest: %s is no function of its inputs: the same ones lead to "+
-			"another state", v.protocol.Name))
+		panic(fmt.Sprintf("guest: %s is not deterministic: the same inputs led to "+
+			"different states", v.protocol.Name))
 	}
 	return other
 }
@@ -181,8 +163,6 @@ func (v *visitor) holds(m *raft.Message, behind bool) bool {
 	return behind && m.Promise() != raft.Promise{}
 }
 
-func (v *visitor) hasLiveLeader() bool { return v.waits }
-
 func (v *visitor) appendState(b []byte) []byte {
 	if g, ok := v.Guest.(guest.Stateful); ok {
 		return g.AppendState(v.appendStart(b))
@@ -194,10 +174,14 @@ func (v *visitor) appendMemory(b []byte) []byte {
 	return guest.AppendMemory(v.appendStart(b), v.Guest)
 }
 
-// appendStart appends the state that a guest itself may not have: its name, and whether it waits.
-func (v *visitor) appendStart(b []byte) []byte {
-	if v.waits {
-		b = append(b, 1)
+// appendStart appends the server's ID, which the guest itself may not store.
+func (v *visitor) appendStart(b []byte) []byte { return append(b, byte(v.ID())) }
+
+// hasMore reports whether c is a program that needs another step to finish its last output.
+func hasMore(c core) bool {
+	if v, isGuest := c.(*visitor); isGuest {
+		p, isProgram := v.Guest.(guest.Program)
+		return isProgram && p.HasMore()
 	}
-	return append(b, byte(v.ID()))
+	return false
 }

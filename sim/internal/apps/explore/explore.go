@@ -7,7 +7,8 @@
 //
 //	scope.go        the limits of a search: how many servers, terms, crashes
 //	moment.go       where it begins; transcript.go: after some commands of a transcript
-//	server.go       a server with its disk, and what can happen to it
+//	inputs.go       the events that can occur on a server, and those that a scope leaves out
+//	server.go       a server and how it handles them; disk.go, snapshot.go: its storage
 //	rules.go        what must hold in each state; majorities.go: of votes and disks
 //	steps.go        each server, message and step once, so that the code takes few steps
 //	assumptions.go  which messages and servers need not be told apart, and whether that is so

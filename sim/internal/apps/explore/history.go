@@ -13,6 +13,7 @@ type event struct {
 	act           act
 	message       *raft.Message // that arrives; nil for an act
 	number        int           // as in [steps.input]
+	target        raft.ServerID // of transfer or unreachable
 	before, after *server
 	sent          []raft.Message
 }
@@ -31,6 +32,8 @@ func (s *search) history(last *reached) (events []event, broken *Broken) {
 		e := event{act: in.Act, before: s.servers[in.Server].server, after: s.servers[t.to].server}
 		if e.number = int(in.Number); e.act == 0 {
 			e.message = &s.messages[in.Number]
+		} else if e.act == transfer || e.act == unreachable {
+			e.target = s.scope.idAt(e.number)
 		}
 		for _, sent := range t.sent {
 			e.sent = append(e.sent, s.messages[sent])
@@ -57,35 +60,31 @@ func (e *event) String() string {
 // cause describes the event itself.
 func (e *event) cause() string {
 	switch e.act {
-	case timeout:
-		if e.before.Role == raft.Leader {
-			return "counts who has answered it"
-		}
-		return "hears from no leader"
-	case silence:
-		return "has not heard from its leader for a while"
+	case timeout, heartbeat, silence, abort, leaseExpiry:
+		return actInfo[e.act].timer.String() + " timeout"
+	case earlyTimeout:
+		return "early election timeout"
 	case propose:
-		return "is asked to replicate a command"
-	case heartbeat:
-		return "sends heartbeats"
+		return "receives command " + command(e.number)
 	case crash:
-		return "crashes, and starts again"
+		return "crashes and restarts"
 	case snapshot:
-		return "takes a snapshot"
+		return fmt.Sprintf("saves a snapshot through entry %d", e.before.snapshotAt[e.number])
 	case read:
-		return "is asked to read"
+		return "receives a read request"
 	case transfer:
-		return fmt.Sprintf("is asked to hand over to %v", e.after.core.(*node).Transferee())
+		return fmt.Sprintf("is asked to transfer leadership to %v", e.target)
+	case unreachable:
+		return fmt.Sprintf("learns that %v is unreachable", e.target)
 	case change:
-		return "is asked to change the voters"
-	case abort:
-		return "gives up handing over"
+		return "is asked to change the membership"
 	case persist:
-		return "has its writes on disk"
+		return "syncs its disk"
 	case persistFirst:
-		return "has its first writes on disk, and not the later ones"
+		return fmt.Sprintf("syncs %d of %d pending writes", e.number+1, len(e.before.earlier)+1)
 	}
-	return fmt.Sprintf("gets %v's %v of term %d", e.message.From, e.message.Type, e.message.Term)
+	m := e.message
+	return fmt.Sprintf("receives %v from %v (term %d)", m.Type, m.From, m.Term)
 }
 
 // effects lists the changes on the server, and the messages that it sends.
@@ -95,10 +94,10 @@ func (e *event) effects() (all []string) {
 	}
 	was, is := e.before, e.after
 	switch {
-	case is.Role != was.Role && is.Role != raft.Follower:
-		add("is %v in term %d", is.Role, is.CurrentTerm)
+	case is.Role != was.Role:
+		add("becomes %v in term %d", is.Role, is.CurrentTerm)
 	case is.CurrentTerm != was.CurrentTerm:
-		add("is in term %d", is.CurrentTerm)
+		add("moves to term %d", is.CurrentTerm)
 	}
 	if is.VotedFor != was.VotedFor && is.VotedFor != raft.None {
 		add("votes for %v", is.VotedFor)
@@ -107,12 +106,12 @@ func (e *event) effects() (all []string) {
 		add("follows %v", is.Leader)
 	}
 	if !is.extends(&was.shown) || !was.extends(&is.shown) {
-		add("has %s", is.logText())
+		add("now has %s", is.logText())
 	}
 	if m := is.Membership; m != was.Membership && m.IsJoint() {
-		add("needs majorities of %v and of %v", m.Outgoing, m.Voters)
+		add("enters the joint configuration of %v and %v", m.Outgoing, m.Voters)
 	} else if m.Voters != was.Membership.Voters || was.Membership.IsJoint() && !m.IsJoint() {
-		add("takes %v for the voters", m.Voters)
+		add("changes the voters to %v", m.Voters)
 	}
 	if is.Commit.Index > was.Commit.Index {
 		add("commits through entry %d", is.Commit.Index)
@@ -125,7 +124,7 @@ func (e *event) effects() (all []string) {
 		}
 	}
 	if len(all) == 0 {
-		add("nothing changes that others see")
+		add("no visible change")
 	}
 	return all
 }
@@ -144,13 +143,7 @@ func (s *shown) logText() string {
 		}
 		terms = append(terms, text)
 	}
-	text := "entries of terms " + strings.Join(terms, " ")
-	switch len(terms) {
-	case 0:
-		text = "no entries"
-	case 1:
-		text = "an entry of term " + terms[0]
-	}
+	text := "log [" + strings.Join(terms, " ") + "]"
 	if s.First > 1 {
 		return fmt.Sprintf("a snapshot through entry %d and %s", s.Snapshot.Index, text)
 	}

@@ -67,8 +67,8 @@ func (f *fate) due(s *state) (moves []move) {
 	}
 	for i, at := range s.Cluster.Servers[:f.count] {
 		for _, a := range [...]act{persist, persistFirst} {
-			if f.servers[at].canHappen(a) {
-				moves = append(moves, move{Act: a, At: uint8(i)})
+			for to := range f.scope.variants(f.servers[at].server, a) {
+				moves = append(moves, move{Act: a, At: uint8(i), To: uint8(to)})
 			}
 		}
 	}

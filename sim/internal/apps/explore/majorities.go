@@ -15,7 +15,7 @@ func (s *steps) majorityRule(c *cluster) *Broken {
 		voters := s.those(c, func(voter *server) bool { return hasElected(voter, leader) })
 		if leader.Role == raft.Leader && !s.scope.isMajority(voters, leader.electedIn()) {
 			return &Broken{ElectedByMajority, fmt.Sprintf(
-				"%v leads term %d with the votes of no more than %v",
+				"%v is leader in term %d without a majority: at most %v voted for it",
 				leader.ID(), leader.CurrentTerm, voters)}
 		}
 	}
@@ -28,7 +28,7 @@ func (s *steps) majorityRule(c *cluster) *Broken {
 		}
 		if !s.scope.isMajority(disks, counted) {
 			return &Broken{CommitDurable, fmt.Sprintf(
-				"entry %d is committed, and not on the disks of a majority", index)}
+				"entry %d is committed but is not durable on a majority", index)}
 		}
 	}
 	return nil

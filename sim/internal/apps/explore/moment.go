@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/memdisk"
@@ -28,6 +29,7 @@ type moment struct {
 	term          raft.Term        // the highest
 	led           map[raft.Term]raft.ServerID
 	leases        bool
+	store         kv.Options
 
 	// How it came about, for a scenario: in a run, or by events since the servers started. It is
 	// neither if a transcript has written their disks.
@@ -51,7 +53,7 @@ func (l *life) found() *moment {
 
 // begin makes a server that starts for the first time.
 func (l *life) begin(id raft.ServerID, founders raft.Membership, o raft.Options) {
-	l.server = &server{}
+	l.server = &server{snapshots: l.table()}
 	if p, isGuest := guest.Named(l.scope.Protocol); isGuest {
 		start := &guest.Start{ID: id, Founders: founders, Options: o}
 		l.core = visit(&p, l.scope, start, nil, &l.out)
@@ -60,8 +62,17 @@ func (l *life) begin(id raft.ServerID, founders raft.Membership, o raft.Options)
 		own.Init(id, founders, o, &l.out)
 		l.core = &own
 	}
+	l.armed = l.out.Arm & l.scope.timers()
 	l.look()
 	l.lookAtDisk()
+}
+
+// table returns the snapshot table for a new server, which it shares with the previous one.
+func (l *life) table() snapshotTable {
+	if l.server == nil {
+		return snapshotTable{}
+	}
+	return l.snapshots
 }
 
 // starts returns the rule that is broken before any history begins.
@@ -74,7 +85,8 @@ func (s *Scope) starts(goOn func() bool) *Broken {
 	}
 	for _, one := range m.servers {
 		if v, isGuest := one.core.(*visitor); isGuest && v.hasClock {
-			panic(watchdog.Stuck(s.Protocol + " has a clock of its own, and explore has no time"))
+			panic(watchdog.Stuck(s.Protocol + " uses its own clock, but explore does not " +
+				"model time"))
 		}
 	}
 	return m.broken
@@ -84,19 +96,21 @@ func (s *Scope) starts(goOn func() bool) *Broken {
 // what reports call it. If a disk was damaged, lemmas need not hold, and are not checked.
 func (s *Scope) Begin(h *world.Halted, from string, scenario []byte) error {
 	if h.Forced {
-		return fmt.Errorf("%s comes after force_new_cluster, across which Raft promises nothing; "+
-			"want an event before that", from)
+		return fmt.Errorf("%s is after force_new_cluster, which voids Raft's guarantees; "+
+			"choose an earlier event", from)
 	}
 	if len(h.Servers) > placesMax {
-		return fmt.Errorf("%s has %d servers, want %d at most", from, len(h.Servers), placesMax)
+		return fmt.Errorf("%s has %d servers; explore supports at most %d", from, len(h.Servers),
+			placesMax)
 	}
 	if len(h.Messages) > messagesMax/2 {
-		return fmt.Errorf("%s has %d messages under way, want %d at most: a calmer moment", from,
+		return fmt.Errorf("%s has %d messages in flight; choose an event with at most %d", from,
 			len(h.Messages), messagesMax/2)
 	}
 	m := &moment{
 		messages: h.Messages, committed: committed{h.Committed, h.CommittedIn},
 		blocked: h.Blocked, founders: h.Founders, run: string(scenario), led: h.Led,
+		store: kv.Options{SessionsMax: h.SessionsMax},
 	}
 	s.From, s.moment, s.Theorems = from, m, s.Theorems || h.Damaged
 	for i := range h.Servers {
@@ -113,8 +127,8 @@ func (s *Scope) Begin(h *world.Halted, from string, scenario []byte) error {
 		w := memdisk.Disk{Durable: one.Written}
 		if h.Damaged && !one.Down && l.broken == nil && (w.Lacks != l.Lacks ||
 			!l.isAcceptor && max(w.Last().Index, w.Snapshot.Index) != l.Last.Index) {
-			return fmt.Errorf("%s: the disk of %v is damaged, and the server has not noticed yet; "+
-				"want an event before that, or after its next start", from, one.ID)
+			return fmt.Errorf("%s: %v has not yet detected that its disk is damaged; choose an "+
+				"event before the damage or after the server's next restart", from, one.ID)
 		}
 		m.servers = append(m.servers, l.server)
 		if one.Down {
@@ -138,7 +152,11 @@ func (l *life) takeOver(h *world.HaltedServer, past []raft.Entry) {
 	l.server = &server{
 		disk:    disk{memdisk.Disk{Durable: h.Disk}, h.Commit},
 		written: disk{memdisk.Disk{Durable: h.Written}, h.Commit},
-		behind:  h.Behind, held: h.Held, applied: past[:h.Applied:h.Applied], past: past,
+		behind:  h.Behind, applied: past[:h.Applied:h.Applied], armed: h.Armed,
+		past: past, snapshots: l.table(),
+	}
+	for _, m := range h.Held {
+		l.held = append(l.held, heldMessage{m, 1})
 	}
 	if h.Node != nil {
 		l.core = &node{*h.Node}
@@ -146,7 +164,7 @@ func (l *life) takeOver(h *world.HaltedServer, past []raft.Entry) {
 		p, _ := guest.Named(l.scope.Protocol)
 		v := visit(&p, l.scope, &h.Start, h.Draws, &l.out)
 		if l.core = v; h.Copy != nil {
-			v.Guest, v.waits = h.Copy, l.scope.PreVote && h.Copy.View().Leader != raft.None
+			v.Guest = h.Copy
 		}
 		for i := 0; i < len(h.Inputs) && h.Copy == nil && !h.Down; i++ {
 			v.Step(&h.Inputs[i], &l.out)
@@ -157,6 +175,8 @@ func (l *life) takeOver(h *world.HaltedServer, past []raft.Entry) {
 	}
 	l.look()
 	l.lookAtDisk()
+	l.resetSnapshotAt()
+	l.forgetIrrelevant()
 }
 
 // survey finds the highest term, and the voters that there have been.
@@ -215,15 +235,15 @@ func (m *moment) String() string {
 	var parts []string
 	for _, s := range m.servers {
 		if s.core != nil && s.Role == raft.Leader {
-			parts = append(parts, fmt.Sprintf("%v leads term %d", s.ID(), s.CurrentTerm))
+			parts = append(parts, fmt.Sprintf("%v is leader in term %d", s.ID(), s.CurrentTerm))
 		}
 	}
 	if len(parts) == 0 {
-		parts = append(parts, fmt.Sprintf("nobody leads, in term %d", m.term))
+		parts = append(parts, fmt.Sprintf("no leader in term %d", m.term))
 	}
 	if m.down != 0 {
-		parts = append(parts, fmt.Sprintf("%v down, and may start again", m.down))
+		parts = append(parts, fmt.Sprintf("%v down (may restart)", m.down))
 	}
-	return fmt.Sprintf("%s; committed through entry %d; %s under way", strings.Join(parts, "; "),
+	return fmt.Sprintf("%s; commit index %d; %s in flight", strings.Join(parts, "; "),
 		len(m.committed.entries), text.Count(len(m.messages), "message"))
 }

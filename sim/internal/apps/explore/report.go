@@ -19,7 +19,7 @@ func (s *Scope) String() string {
 		what  string
 	}{{s.Timeouts, "timeout"}, {s.Commands, "command"}, {s.Crashes, "crash"},
 		{s.Heartbeats, "heartbeat"}, {s.Snapshots, "snapshot"}, {s.Reads, "read"},
-		{s.Transfers, "transfer"}} {
+		{s.Transfers, "transfer"}, {s.Unreachable, "unreachable report"}} {
 		if c.count > 0 {
 			parts = append(parts, text.Count(c.count, c.what))
 		}
@@ -35,7 +35,7 @@ func (s *Scope) String() string {
 		}
 	}
 	if s.Requests > 0 {
-		parts = append(parts, text.Count(s.Requests, "request")+" to each follower")
+		parts = append(parts, text.Count(s.Requests, "request")+" per follower")
 	}
 	if s.Protocol != "" {
 		parts[0] += " of " + s.Protocol
@@ -43,8 +43,17 @@ func (s *Scope) String() string {
 	if s.Inflight > 1 {
 		parts = append(parts, fmt.Sprintf("%d requests in flight", s.Inflight))
 	}
+	if s.Batch > 1 {
+		parts = append(parts, fmt.Sprintf("%d entries per request", s.Batch))
+	}
+	if s.SnapshotChunk > 0 {
+		parts = append(parts, fmt.Sprintf("%d-byte snapshot chunks", s.SnapshotChunk))
+	}
+	if s.EarlyTimeouts {
+		parts = append(parts, actInfo[earlyTimeout].name)
+	}
 	if s.Theorems {
-		parts = append(parts, "theorems alone")
+		parts = append(parts, "safety properties only")
 	}
 	if s.From != "" {
 		parts[0] = "from " + s.From + ": " + parts[0]
@@ -62,44 +71,37 @@ func (s *Scope) extras() []extra {
 	return []extra{
 		{s.PreVote, "PreVote"},
 		{s.CheckQuorum, "CheckQuorum"},
-		{s.Copies, "messages that arrive twice"},
+		{s.Copies, "duplicated messages"},
 		{s.SlowDisks, "slow disks"},
 	}
 }
 
-// leftOut lists the events and features that no history of the scope has.
-func (s *Scope) leftOut() string {
-	var out []string
-	if s.Theorems {
-		out = append(out, "the lemmas")
-	}
-	for _, e := range append([]extra{
-		{s.Commands > 0, "commands"}, {s.Crashes > 0, "crashes"}, {s.Heartbeats > 0, "heartbeats"},
-		{s.Snapshots > 0, "snapshots"}, {s.Reads > 0, "reads without an entry"},
-		{s.Inflight > 1 || s.From != "", "several requests in flight to a follower"},
-		{s.Batch > 1 || s.From != "", "several entries in a request"},
-		{s.Transfers > 0, "transfers of leadership"},
-		{s.wanted() != 0, "changes of the configuration"},
-		{s.Protocol == "", "what the protocol itself leaves to chance"},
-	}, s.extras()...) {
+// leftOut lists the inputs, features, and checks that the scope excludes.
+func (s *Scope) leftOut() []string {
+	out, fromStart := s.omittedInputs(inputKinds()), s.From == ""
+	fromRun := s.moment != nil && s.moment.run != ""
+	for _, e := range append(s.extras(), []extra{
+		{s.Inflight > 1 || !fromStart, "pipelining"},
+		{s.Batch > 1 || !fromStart, "batching"},
+		{s.Snapshots == 0 || s.SnapshotChunk > 0 || fromRun, "snapshots in several chunks"},
+		{s.Snapshots == 0 || fromRun, "trailing entries"},
+		{s.wanted() == 0, "adding or removing learners"},
+		{!s.SlowDisks, "partially completed writes"},
+		{!fromStart, "limits on proposals and on bytes in flight"},
+		{s.Protocol == "", "the implementation's own random choices"},
+		{!fromRun, "pending client and operator requests, other Raft groups"},
+		{s.Requests == 0, "more than " + text.Count(s.Requests, "request") + " per follower"},
+		{s.Timeouts == 0, "more than " + text.Count(s.Timeouts, "election timeout")},
+		{!s.Theorems, "invariant checks"},
+	}...) {
 		if !e.isIn {
 			out = append(out, e.what)
 		}
 	}
-	if s.moment != nil && s.moment.run != "" {
-		out = append(out, "what clients and operators of the run still want, and other groups")
-	}
-	if s.Requests > 0 {
-		out = append(out, fmt.Sprintf("more than %d requests to a follower", s.Requests))
-	}
-	if s.Timeouts > 0 {
-		out = append(out, "more than "+text.Count(s.Timeouts, "timeout"))
-	}
-	return strings.Join(append(out, "leases", "disks that lose what they held",
-		"whether anything happens in time"), ", ")
+	return append(out, "lease reads", "disk corruption", "liveness")
 }
 
-// Write writes the result for people, in lines of that width.
+// Write writes a report on the result, wrapped to width.
 func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 	var b strings.Builder
 	line := func(label, format string, arguments ...any) {
@@ -108,42 +110,44 @@ func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 	states := text.Grouped(r.States)
 	switch {
 	case r.Broken != nil && len(r.History) == 0:
-		fmt.Fprintf(&b, "%s is broken before anything more happens\n", r.Broken.Rule)
-		line("broken", "%s", r.Broken.Text)
+		fmt.Fprintf(&b, "%s is violated in the start state\n", r.Broken.Rule)
+		line("violation", "%s", r.Broken.Text)
 		if scope.moment != nil && !r.Broken.Rule.IsTheorem() && r.Broken.Rule != NoPanic {
-			line("go on", "it is a lemma: with -theorems the search looks for the harm")
+			line("hint", "this is an invariant; use -theorems to search for a violation of a "+
+				"safety property")
 		}
 		_, err := io.WriteString(w, b.String())
 		return err
 	case r.Broken != nil:
-		fmt.Fprintf(&b, "%s is broken, found after %s states\n", r.Broken.Rule, states)
-		line("broken", "%s", r.Broken.Text)
-		line("shortest", "no history of fewer than %s leads there",
-			text.Count(len(r.History), "event"))
+		fmt.Fprintf(&b, "%s is violated; found after %s states\n", r.Broken.Rule, states)
+		line("violation", "%s", r.Broken.Text)
+		line("depth", "%s; there is no shorter counterexample", text.Count(len(r.History), "event"))
 	case r.Ended:
 		fmt.Fprintf(&b, "no violation in all %s states%s\n", states, r.lacks(scope))
-		line("longest", "no state of the servers takes more than %s to reach",
-			text.Count(r.Depth, "event"))
+		line("depth", "every state is reachable within %s", text.Count(r.Depth, "event"))
 	default:
-		fmt.Fprintf(&b, "undecided: no violation in %s states, and there are more\n", states)
+		fmt.Fprintf(&b, "inconclusive: no violation in %s states, but the search is incomplete\n",
+			states)
 		if r.Depth > 0 {
-			line("so far", "all states to which at most %s lead", text.Count(r.Depth-1, "event"))
+			line("depth", "complete up to %s", text.Count(r.Depth-1, "event"))
 		}
 	}
 	if scope.moment != nil {
-		line("from", "%s: %s", scope.From, scope.moment)
+		line("start", "%s: %s", scope.From, scope.moment)
 	}
 	changed := ""
 	if scope.wanted() != 0 {
-		changed = " and " + text.Count(r.Changed, "change")
+		changed = " and " + text.Count(r.Changed, "membership change")
 	}
 	leaders := "leaders in " + scope.terms(r.Led)
 	if r.Led == 0 && scope.moment != nil {
 		leaders = "no new leader"
 	}
 	line("reached", "%s, %s%s committed", leaders, text.Count(r.Committed, "command"), changed)
-	line("free", "which server waits too long, and when; messages arrive in any order, or never")
-	line("left out", "%s", scope.leftOut())
+	limits := *scope
+	limits.From = "" // the line "start" has it
+	line("scope", "%v; any interleaving of events, and any delay or loss of messages", &limits)
+	line("left out", "%s", strings.Join(scope.leftOut(), ", "))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -160,15 +164,15 @@ func (s *Scope) terms(count int) string {
 func (r *Result) lacks(scope *Scope) string {
 	switch {
 	case r.Led == 0 && scope.moment != nil:
-		return ", in which nobody else is elected"
+		return ", but no new leader is ever elected"
 	case r.Led == 0:
-		return ", in which nobody ever leads"
+		return ", but no leader is ever elected"
 	case r.Led < scope.Terms:
-		return fmt.Sprintf(", in which leaders come in no more than %s", scope.terms(r.Led))
+		return fmt.Sprintf(", but leaders are elected in only %s", scope.terms(r.Led))
 	case r.Changed == 0 && scope.wanted() != 0:
-		return ", in which no change comes to its end"
+		return ", but no membership change completes"
 	case r.Committed < scope.Commands:
-		return fmt.Sprintf(", in which no more than %s committed",
+		return fmt.Sprintf(", but no execution commits more than %s",
 			text.Count(r.Committed, "command"))
 	}
 	return ""

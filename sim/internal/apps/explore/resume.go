@@ -11,8 +11,17 @@ import (
 // A search that has not ended can be written down, to go on later. Of the steps the file has the
 // inputs: taken again in the same order, they lead to the same servers and messages.
 
-// savedFormat is how such a file begins.
-const savedFormat = "raftkv-explore 3\n"
+// ModelVersion identifies the set of executions that a scope stands for. It must be incremented
+// whenever a search gains an input or an order of events, because earlier results then prove less
+// than their scope says.
+const ModelVersion = 4
+
+// savedFormat returns the first line of a saved search.
+func savedFormat() string { return fmt.Sprintf("raftkv-explore %d\n", ModelVersion) }
+
+// errOtherModel is the error for a saved search with a different [ModelVersion].
+var errOtherModel = errors.New("the search was saved by a version of sim that explores " +
+	"different inputs, so it cannot be continued; delete the file to start over")
 
 // IsSaved reports whether a file begins as searches do that were written down, also by earlier
 // versions, which no other can go on with.
@@ -30,7 +39,7 @@ type saved struct {
 
 // save writes a search down.
 func (s *search) save(w io.Writer, program string) error {
-	if _, err := io.WriteString(w, savedFormat); err != nil {
+	if _, err := io.WriteString(w, savedFormat()); err != nil {
 		return err
 	}
 	head := saved{Program: program, Scope: *s.scope, Assumptions: s.assumptions, Depth: s.depth}
@@ -49,23 +58,27 @@ func (s *search) save(w io.Writer, program string) error {
 
 // resume returns the search that was written down.
 func resume(r io.Reader, scope *Scope, program string) (*search, error) {
-	format := make([]byte, len(savedFormat))
+	format := make([]byte, len(savedFormat()))
 	if _, err := io.ReadFull(r, format); err != nil || !IsSaved(format) {
-		return nil, errors.New("it is no search of sim explore")
+		return nil, errors.New("the file is not a search saved by sim explore")
+	}
+	if string(format) != savedFormat() {
+		return nil, errOtherModel
 	}
 	in := gob.NewDecoder(r)
 	var head saved
 	if err := in.Decode(&head); err != nil {
-		return nil, fmt.Errorf("it is damaged: %w", err)
+		return nil, fmt.Errorf("the file is corrupt: %w", err)
 	}
 	if head.Scope.moment = scope.moment; head.Scope != *scope {
-		return nil, fmt.Errorf("it has another scope: %v", &head.Scope)
+		return nil, fmt.Errorf("the saved search has a different scope: %v", &head.Scope)
 	}
-	if head.Program != program || string(format) != savedFormat {
-		return nil, errors.New("it was begun by a program with other sources, whose states differ")
+	if head.Program != program {
+		return nil, errors.New("the search was saved by a binary built from different source " +
+			"code; delete the file to start over")
 	}
 	if !bytes.Equal(head.Moment, scope.moment.state()) {
-		return nil, fmt.Errorf("it was begun when %s was another moment", scope.From)
+		return nil, fmt.Errorf("the state at %s has changed since the search was saved", scope.From)
 	}
 	s := newSearch(scope, head.Assumptions)
 	for _, input := range head.Inputs {
@@ -74,7 +87,7 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	s.depth = head.Depth
 	for i := range s.shards {
 		if err := s.shards[i].read(in); err != nil {
-			return nil, fmt.Errorf("it is damaged: %w", err)
+			return nil, fmt.Errorf("the file is corrupt: %w", err)
 		}
 	}
 	return s, nil

@@ -75,26 +75,28 @@ func (l *life) checkStep() {
 	was, s := &l.was, l.server
 	sameTerm := was.CurrentTerm == s.CurrentTerm
 	if sameTerm && was.Role == raft.Leader && s.Role == raft.Leader && !s.extends(was) {
-		l.breaks(LeaderAppendOnly, "%v leads term %d, and changes what its log held",
+		l.breaks(LeaderAppendOnly, "%v overwrites or deletes entries while leader in term %d",
 			s.ID(), s.CurrentTerm)
 	}
 	if m := l.scope.moment; m != nil && s.Role == raft.Leader {
 		if first := m.led[s.CurrentTerm]; first != raft.None && first != s.ID() {
-			l.breaks(ElectionSafety, "%v and %v both lead term %d", first, s.ID(), s.CurrentTerm)
+			l.breaks(ElectionSafety, "%v and %v are both leaders in term %d", first, s.ID(),
+				s.CurrentTerm)
 		}
 	}
 	if sameTerm && was.VotedFor != raft.None && was.VotedFor != s.VotedFor {
-		l.breaks(VoteOnce, "%v has voted for %v in term %d, and now for %v",
+		l.breaks(VoteOnce, "%v voted for %v in term %d and then changes its vote to %v",
 			s.ID(), was.VotedFor, s.CurrentTerm, s.VotedFor)
 	}
 	if s.CurrentTerm < was.CurrentTerm || s.Commit.Index < was.Commit.Index {
-		l.breaks(Monotonic, "%v was in term %d and had committed %d entries, now term %d and %d",
+		l.breaks(Monotonic, "%v goes from term %d and commit index %d to term %d and "+
+			"commit index %d",
 			s.ID(), was.CurrentTerm, was.Commit.Index, s.CurrentTerm, s.Commit.Index)
 	}
 	if c := s.Commit; c.Index > was.Commit.Index && c.Term != s.CurrentTerm &&
 		s.Role == raft.Leader {
-		l.breaks(CommitOwnTerm, "%v leads term %d, and commits entry %d of term %d by counting",
-			s.ID(), s.CurrentTerm, c.Index, c.Term)
+		l.breaks(CommitOwnTerm, "%v, the leader in term %d, commits entry %d of term %d by "+
+			"counting replicas", s.ID(), s.CurrentTerm, c.Index, c.Term)
 	}
 	if s.Role == raft.Leader && !s.isAcceptor {
 		l.checkChanges()
@@ -119,11 +121,11 @@ func (l *life) checkChanges() {
 		switch {
 		case i <= l.was.Last.Index:
 		case l.Commit.Term != l.CurrentTerm:
-			l.breaks(ChangeInTurn, "%v makes entry %d a configuration, but has committed nothing "+
-				"of term %d yet", l.ID(), i, l.CurrentTerm)
+			l.breaks(ChangeInTurn, "%v appends a configuration at index %d before committing an "+
+				"entry in term %d", l.ID(), i, l.CurrentTerm)
 		case pending != 0:
-			l.breaks(ChangeInTurn, "%v makes entry %d a configuration, but that of entry %d is "+
-				"not committed", l.ID(), i, pending)
+			l.breaks(ChangeInTurn, "%v appends a configuration at index %d before the one at "+
+				"index %d is committed", l.ID(), i, pending)
 		}
 		pending = i
 	}
@@ -138,8 +140,8 @@ func (l *life) checkMembership() {
 	for i := l.Last.Index; i > 0; i-- {
 		if e := l.entry(i); e.Kind == raft.Configuration {
 			if e.Membership() != l.Membership {
-				l.breaks(ValidState, "%v uses one configuration (%v), and its entry %d has "+
-					"another (%v)", l.ID(), l.Membership, i, e.Membership())
+				l.breaks(ValidState, "%v uses configuration (%v), but its latest configuration "+
+					"entry, at index %d, is (%v)", l.ID(), l.Membership, i, e.Membership())
 			}
 			return
 		}
@@ -160,7 +162,7 @@ func (l *life) checkMatches(n *raft.Node, hasLed bool) {
 		}
 		now := n.Progress(id).MatchIndex
 		if now < was || !hasLed && now > 0 && id != n.ID() {
-			l.breaks(Monotonic, "%v has taken %v to have %d entries of its log, and now %d",
+			l.breaks(Monotonic, "%v changes its matchIndex for %v from %d to %d",
 				n.ID(), id, was, now)
 		}
 	}
@@ -175,14 +177,18 @@ func (l *life) checkState() {
 }
 
 // checkRestart compares the server with what its disk has given back. The log of an acceptor is
-// what it has learned, which it may have to learn again.
+// what it has learned, which it may have to learn again. A server may adopt the term of a snapshot
+// that became durable before that term did.
 func (l *life) checkRestart() {
-	d := &l.disk
-	last := max(d.Last().Index, d.Snapshot.Index)
-	if l.HardState != d.HardState || l.shown.Snapshot.Index != d.Snapshot.Index ||
+	d := l.disk
+	d.Recover()
+	last := d.Last().Index
+	adopted := raft.HardState{CurrentTerm: d.Snapshot.Term, Lacks: d.Lacks}
+	hasAdopted := d.CurrentTerm < adopted.CurrentTerm && l.HardState == adopted
+	if l.HardState != d.HardState && !hasAdopted || l.shown.Snapshot.Index != d.Snapshot.Index ||
 		l.Last.Index != last && !l.isAcceptor {
-		l.breaks(Durability, "%v starts again without all that its disk holds: "+
-			"term %d, a vote for %v, %d entries", l.ID(), d.CurrentTerm, d.VotedFor, last)
+		l.breaks(Durability, "%v does not recover the state on its disk: "+
+			"term %d, vote for %v, last index %d", l.ID(), d.CurrentTerm, d.VotedFor, last)
 	}
 	l.checkState()
 }
@@ -195,8 +201,8 @@ func (l *life) checkVerified(m *raft.Message) {
 	}
 	isOfLeader := m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot
 	if isOfLeader && c > l.was.Commit.Index && c > verified {
-		l.breaks(CommitVerified, "%v commits through entry %d, and knows only through entry %d "+
-			"that its log is the leader's", l.ID(), c, verified)
+		l.breaks(CommitVerified, "%v commits through entry %d, but its log is known to match "+
+			"the leader's only through entry %d", l.ID(), c, verified)
 	}
 }
 
@@ -228,13 +234,13 @@ func (l *life) checkPromise(m *raft.Message) {
 	switch d := &l.disk; {
 	case d.CurrentTerm > m.Term:
 	case d.CurrentTerm < m.Term, vote != raft.None && d.VotedFor != vote:
-		l.breaks(Durability, "%v sends a %v of term %d, its disk has term %d and a vote for %v",
+		l.breaks(Durability, "%v sends %v in term %d, but its disk has term %d and a vote for %v",
 			m.From, m.Type, m.Term, d.CurrentTerm, d.VotedFor)
 	case l.isAcceptor && !l.hasAccepted(entry.Index, m.Term):
-		l.breaks(Durability, "%v says that it has accepted slot %d in ballot %d, which its disk "+
-			"does not hold", m.From, entry.Index, m.Term)
+		l.breaks(Durability, "%v acknowledges slot %d in ballot %d before it is durable",
+			m.From, entry.Index, m.Term)
 	case !l.isAcceptor && entry.Index > 0 && l.stored(entry.Index).Term != entry.Term:
-		l.breaks(Durability, "%v acknowledges entry %d of term %d, which its disk does not hold",
+		l.breaks(Durability, "%v acknowledges entry %d of term %d, which is not on its disk",
 			m.From, entry.Index, entry.Term)
 	}
 }
@@ -266,7 +272,7 @@ func hasElected(s, leader *server) bool {
 func pairRule(a, b *server) *Broken {
 	if a.CurrentTerm == b.CurrentTerm && a.Leader != raft.None && b.Leader != raft.None &&
 		a.Leader != b.Leader {
-		return &Broken{ElectionSafety, fmt.Sprintf("%v and %v both lead term %d",
+		return &Broken{ElectionSafety, fmt.Sprintf("%v and %v are both leaders in term %d",
 			min(a.Leader, b.Leader), max(a.Leader, b.Leader), a.CurrentTerm)}
 	}
 	agreed := false // from here on down
@@ -274,7 +280,7 @@ func pairRule(a, b *server) *Broken {
 		agreed = agreed || a.entry(i).Term == b.entry(i).Term
 		if agreed && a.entry(i) != b.entry(i) {
 			return &Broken{LogMatching, fmt.Sprintf(
-				"%v and %v have the same entry at a later index, and differ at %d",
+				"the logs of %v and %v differ at index %d but have the same term there or later",
 				a.ID(), b.ID(), i)}
 		}
 	}
@@ -301,7 +307,7 @@ func (c *committed) rule(s *server) *Broken {
 	both := min(len(s.applied), len(c.entries))
 	if !slices.Equal(s.applied[:both], c.entries[:both]) {
 		return &Broken{StateMachineSafety, fmt.Sprintf(
-			"%v applies other entries than were applied before", s.ID())}
+			"%v applies entries that differ from those applied earlier", s.ID())}
 	}
 	if s.Role != raft.Leader || s.CurrentTerm <= c.term {
 		return nil
@@ -309,7 +315,7 @@ func (c *committed) rule(s *server) *Broken {
 	for i, e := range c.entries {
 		if index := raft.Index(i + 1); s.proposes(index) != e {
 			return &Broken{LeaderCompleteness, fmt.Sprintf(
-				"%v leads term %d without entry %d, which was committed in term %d",
+				"%v is leader in term %d but lacks entry %d, which was committed in term %d",
 				s.ID(), s.CurrentTerm, index, c.term)}
 		}
 	}

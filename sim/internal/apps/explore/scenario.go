@@ -10,6 +10,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/text"
 )
 
 // writer writes a history as the steps of a scenario that goes on by hand.
@@ -19,6 +20,8 @@ type writer struct {
 	sent    []raft.Message // on their way at the beginning, and sent since
 	arrived []int          // the places there of those that have
 	down    raft.ServerSet
+
+	snapshotting raft.ServerSet // servers between begin_snapshot and finish_snapshot
 }
 
 // scenarioOf returns a scenario in which the events of a history happen one after the other. It
@@ -27,8 +30,8 @@ func scenarioOf(scope *Scope, events []event, broken *Broken, check string) stri
 	w := writer{scope: scope}
 	m := cmp.Or(scope.moment, &moment{options: scope.options()})
 	w.WriteString(marker.Header(marker.Explore, fmt.Sprintf(
-		"# The shortest history that breaks %s, found by sim explore.\n# %s.\n",
-		broken.Rule, broken.Text)))
+		"# A shortest counterexample to %s.\n%s",
+		broken.Rule, text.Comment(text.Width, "Violation: "+broken.Text+"."))))
 	byHand := scope.SlowDisks || len(m.events) > 0
 	w.WriteString("by_hand_may_end = true\n")
 	if byHand {
@@ -38,10 +41,12 @@ func scenarioOf(scope *Scope, events []event, broken *Broken, check string) stri
 		w.sent, w.down = slices.Clone(m.messages), m.down
 	}
 	w.WriteString("step = [\n")
-	for i, e := range slices.Concat(m.events, events) {
+	all := slices.Concat(m.events, events)
+	for i, e := range all {
 		if i > 0 && i == len(m.events) {
 			w.WriteString("  # The transcript ends here.\n")
 		}
+		w.beginSnapshots(all, i)
 		w.event(&e)
 		if byHand && !scope.SlowDisks && i >= len(m.events) && e.hasSynced() {
 			w.step("sync", e.before.ID())
@@ -67,6 +72,7 @@ func (w *writer) cluster(o raft.Options) string {
 		{"batch_max", o.BatchMax}, {"inflight_max", o.InflightMax},
 		{"inflight_bytes", o.InflightBytes}, {"proposals_max", o.ProposalsMax},
 		{"pre_vote", o.PreVote}, {"check_quorum", o.CheckQuorum}, {"trailing_entries", "0"},
+		{"snapshot_chunk", o.SnapshotChunk},
 	} {
 		if c.value != 0 && (!isGuest || p.CanFollow(c.key)) {
 			fmt.Fprintf(&b, "%s = %v\n", c.key, c.value)
@@ -91,10 +97,7 @@ func (w *writer) step(do string, id raft.ServerID, more ...string) {
 func (w *writer) event(e *event) {
 	id := e.before.ID()
 	timer := func(name string) { w.step("timeout", id, fmt.Sprintf(", timer = %q", name)) }
-	if w.down.Has(id) {
-		w.step("restart", id)
-		w.down = w.down.Without(id)
-	}
+	w.restart(id)
 	switch e.act {
 	case timeout:
 		w.step("timeout", id)
@@ -104,11 +107,23 @@ func (w *writer) event(e *event) {
 		timer("heartbeat")
 	case abort:
 		timer("transfer")
+	case leaseExpiry:
+		timer("lease")
+	case snapshot:
+		if e.isPlainSnapshot() {
+			w.step("snapshot", id)
+		} else {
+			w.step("finish_snapshot", id)
+		}
+	case persistFirst:
+		w.step("sync_first", id, nthKey(e.number+1))
+	case unreachable:
+		w.step("unreachable", id, fmt.Sprintf(", to = \"%v\"", e.target))
 	case crash:
 		w.step("crash", id)
 		w.step("restart", id)
 	case transfer:
-		w.step("transfer", id, fmt.Sprintf(", to = \"%v\"", w.scope.idAt(e.number)))
+		w.step("transfer", id, fmt.Sprintf(", to = \"%v\"", e.target))
 	case change:
 		wanted := e.before.wants(w.scope.Changes[e.number])
 		w.step("change", id, listOf("voters", wanted.Voters), listOf("learners", wanted.Learners))
@@ -116,11 +131,62 @@ func (w *writer) event(e *event) {
 		w.deliver(e.message)
 	default:
 		w.step(map[act]string{
-			propose: "put", read: "get", snapshot: "snapshot", persist: "sync",
-			persistFirst: "sync_first",
+			propose: "put", read: "get", persist: "sync", earlyTimeout: "early_timeout",
 		}[e.act], id)
 	}
 	w.sent = append(w.sent, e.sent...)
+}
+
+// restart writes a restart if the server was down in the start state and has not run since.
+func (w *writer) restart(id raft.ServerID) {
+	if w.down.Has(id) {
+		w.step("restart", id)
+		w.down = w.down.Without(id)
+	}
+}
+
+// beginSnapshots writes a begin_snapshot step if one must precede events[i]. A server must be told
+// of a snapshot before it applies the entries after the snapshot's last one.
+func (w *writer) beginSnapshots(events []event, i int) {
+	id := events[i].before.ID()
+	if w.snapshotting.Has(id) {
+		if events[i].act == snapshot {
+			w.snapshotting = w.snapshotting.Without(id)
+		}
+		return
+	}
+	for j := i; j < len(events); j++ {
+		next := &events[j]
+		if next.before.ID() != id || next.act != snapshot && next.act != crash {
+			continue
+		}
+		if next.act == crash || next.isPlainSnapshot() {
+			return
+		}
+		index := next.before.snapshotAt[next.number]
+		if j == i || raft.Index(len(events[i].after.applied)) > index {
+			w.restart(id)
+			w.step("begin_snapshot", id, fmt.Sprintf(", index = %d", index))
+			if j > i {
+				w.snapshotting = w.snapshotting.With(id)
+			}
+		}
+		return
+	}
+}
+
+// isPlainSnapshot reports whether a snapshot event covers all applied entries and has no pending
+// writes before it, as the step "snapshot" requires.
+func (e *event) isPlainSnapshot() bool {
+	return !e.before.behind && e.before.snapshotAt[e.number] == raft.Index(len(e.before.applied))
+}
+
+// nthKey returns the key nth of a step, or "" if n is the default.
+func nthKey(n int) string {
+	if n <= 1 {
+		return ""
+	}
+	return fmt.Sprintf(", nth = %d", n)
 }
 
 // hasSynced reports whether the server's disk has written something by the end of the event.
@@ -152,8 +218,5 @@ func (w *writer) deliver(m *raft.Message) {
 	}
 	w.arrived = append(w.arrived, place)
 	more := fmt.Sprintf(", from = \"%v\", type = \"%v\"", m.From, m.Type)
-	if nth > 1 {
-		more += fmt.Sprintf(", nth = %d", nth)
-	}
-	w.step("deliver", m.To, more)
+	w.step("deliver", m.To, more, nthKey(nth))
 }

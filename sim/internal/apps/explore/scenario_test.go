@@ -15,14 +15,17 @@ import (
 
 // A history becomes a scenario in which the same happens, to its last event.
 func TestHistoriesBecomeScenarios(t *testing.T) {
+	states := deeptest.Of[uint64](5_000, 20_000)
 	for _, scope := range append([]Scope{
 		{Servers: 3, Terms: 1, Commands: 1, Crashes: 1},
 		{Servers: 3, Terms: 2, Commands: 1, Snapshots: 1},
 		{Servers: 2, Terms: 2, Commands: 1, Crashes: 1, SlowDisks: true},
+		{Servers: 3, Terms: 1, Snapshots: 1, Heartbeats: 1, SnapshotChunk: 3},
+		{Servers: 2, Terms: 1, Commands: 2, Snapshots: 2, Crashes: 1},
 		{Servers: 2, Terms: 1, Crashes: 1, Changes: changes("n1,n3")},
 		{Protocol: "multipaxos", Servers: 2, Terms: 2, Commands: 1, Crashes: 1},
 	}, smallScopes...) {
-		t.Run(scope.String(), func(t *testing.T) { compareRuns(t, &scope, 20_000, deeptest.Of(100, 1500)) })
+		t.Run(scope.String(), func(t *testing.T) { compareRuns(t, &scope, states, deeptest.Of(100, 1500)) })
 	}
 }
 

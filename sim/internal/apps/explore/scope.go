@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -9,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/text"
@@ -26,14 +26,16 @@ type Scope struct {
 	Servers    int // that vote at the start
 	Terms      int // no server goes beyond this term; from a moment, beyond so many more
 	Timeouts   int // how often a server waits in vain for a leader, in all; 0 is no limit
-	Commands   int // that clients ask leaders to replicate, in all
-	Crashes    int // after each, the server starts again at once
-	Heartbeats int // how often leaders send them, in all
-	Snapshots  int // that servers take, in all
-	Reads      int // that leaders are asked for and answer without an entry, in all
-	Transfers  int // how often leaders are asked to hand over to any other server, in all
+	Commands   int // the number of commands that clients propose
+	Crashes    int // the number of crashes; the server restarts immediately
+	Heartbeats int // the number of heartbeat timeouts
+	Snapshots  int // the number of snapshots that servers take
+	Reads      int // the number of ReadIndex reads
+	Transfers  int // the number of leadership transfers
 
-	// Changes are the voters that an operator wants, each once, of any leader at any time. Servers
+	Unreachable int // the number of [raft.Unreachable] inputs
+
+	// Changes are the voters that an operator wants, each once, of any server at any time. Servers
 	// in them that do not vote at the start are learners until then.
 	Changes [changesMax]raft.ServerSet
 
@@ -42,6 +44,11 @@ type Scope struct {
 	Inflight int
 	Batch    int // how many entries a request has at most; 0 is as good as 1
 	Requests int // that a leader sends each follower; 0 is no limit
+
+	SnapshotChunk int // the maximum size of a chunk in bytes; 0 means the default of package raft
+
+	// EarlyTimeouts lets the election timer fire before the minimum election timer.
+	EarlyTimeouts bool
 
 	PreVote     bool
 	CheckQuorum bool // a leader may notice that it has no majority, and voters keep to theirs
@@ -77,24 +84,28 @@ func (s *Scope) Check() error {
 		{"snapshots", s.Snapshots, 0, countMax},
 		{"reads", s.Reads, 0, countMax},
 		{"transfers", s.Transfers, 0, countMax},
+		{"unreachable", s.Unreachable, 0, countMax},
+		{"snapshot-chunk", s.SnapshotChunk, 0, math.MaxInt32},
 		{"inflight", s.Inflight, 0, countMax},
 		{"batch", s.Batch, 0, countMax},
 		{"requests", s.Requests, 0, math.MaxInt32},
 	} {
 		if (c.value < c.low || c.value > c.high) && (c.name != "servers" || s.moment == nil) {
-			return fmt.Errorf("-%s %d, want %d to %d", c.name, c.value, c.low, c.high)
+			return fmt.Errorf("invalid -%s %d; want %d to %d", c.name, c.value, c.low, c.high)
 		}
 	}
 	switch all, wanted := s.everybody(), s.wanted(); {
 	case s.moment == nil && (all.Len() > ServersMax || all != raft.Servers(all.Len())):
-		return fmt.Errorf("-change: the servers are %v, want n1, n2 and so on, %d at most", all,
-			ServersMax)
+		return fmt.Errorf("-change: the cluster would consist of %v; use at most %d servers, "+
+			"numbered consecutively from n1", all, ServersMax)
 	case s.moment == nil && s.Changes == [changesMax]raft.ServerSet{s.founders().Voters}:
-		return fmt.Errorf("-change: %v vote from the start, want other voters", wanted)
+		return fmt.Errorf("-change: %v are already the voters; name a different set", wanted)
 	case wanted&^all != 0:
-		return fmt.Errorf("-change: the moment has no %v, want some of %v", wanted&^all, all)
+		return fmt.Errorf("-change: the start state does not include %v; choose from %v",
+			wanted&^all, all)
 	case s.moment != nil && s.moment.leases && s.Reads > 0:
-		return errors.New("-reads: these servers have leases, and explore has no time")
+		return errors.New("-reads: these servers use lease reads, which explore cannot check " +
+			"because it does not model time")
 	}
 	return s.checkProtocol()
 }
@@ -103,8 +114,8 @@ func (s *Scope) Check() error {
 func (s *Scope) AddChange(voters string) error {
 	set, free := setOf(voters), slices.Index(s.Changes[:], 0)
 	if set == 0 || free < 0 {
-		return fmt.Errorf("-change %s, want the voters afterwards, such as n1,n2,n4, and %d "+
-			"changes at most", text.Word(voters), changesMax)
+		return fmt.Errorf("invalid -change %s; want the new voters, such as n1,n2,n4, in at "+
+			"most %d changes", text.Word(voters), changesMax)
 	}
 	s.Changes[free] = set
 	return nil
@@ -164,7 +175,10 @@ func (s *Scope) founders() raft.Membership {
 func (s *Scope) checkProtocol() error {
 	p, isGuest := guest.Named(s.Protocol)
 	if isGuest && s.Transfers > 0 {
-		return fmt.Errorf("-transfers: only those of %s can be explored", guest.Own)
+		return fmt.Errorf("-transfers is supported only for protocol %s", guest.Own)
+	}
+	if isGuest && s.Unreachable > 0 && !p.Reachability {
+		return fmt.Errorf("-unreachable: %s does not accept reports of unreachable servers", p.Name)
 	}
 	for _, c := range []struct {
 		flag, word string
@@ -173,6 +187,7 @@ func (s *Scope) checkProtocol() error {
 		{"pre-vote", "pre_vote", s.PreVote},
 		{"check-quorum", "check_quorum", s.CheckQuorum},
 		{"snapshots", "snapshot_every", s.Snapshots > 0},
+		{"snapshot-chunk", "snapshot_chunk", s.SnapshotChunk > 0},
 		{"reads", "read_index", s.Reads > 0},
 		{"change", "remove_node", s.wanted() != 0},
 		{"change", "promote", s.founders().Learners != 0 && s.moment == nil},
@@ -180,7 +195,7 @@ func (s *Scope) checkProtocol() error {
 		{"batch", "batch_max", s.Batch > 1},
 	} {
 		if isGuest && c.isAsked && !p.CanFollow(c.word) {
-			return fmt.Errorf("-%s: %s does not follow %s", c.flag, p.Name, c.word)
+			return fmt.Errorf("-%s: %s does not support %s", c.flag, p.Name, c.word)
 		}
 	}
 	return nil
@@ -189,29 +204,14 @@ func (s *Scope) checkProtocol() error {
 func (s *Scope) options() raft.Options {
 	return raft.Options{
 		BatchMax: max(1, s.Batch), InflightMax: max(1, s.Inflight),
-		PreVote: s.PreVote, CheckQuorum: s.CheckQuorum,
+		PreVote: s.PreVote, CheckQuorum: s.CheckQuorum, SnapshotChunk: s.SnapshotChunk,
 	}
 }
 
-// limit returns how often something may happen, in all.
-func (s *Scope) limit(a act) int {
-	switch a {
-	case timeout:
-		return cmp.Or(s.Timeouts, unlimited)
-	case change:
-		return min(s.wanted().Len(), 1) << changesMax // see [cluster]
-	case propose:
-		return s.Commands
-	case crash:
-		return s.Crashes
-	case heartbeat:
-		return s.Heartbeats
-	case snapshot:
-		return s.Snapshots
-	case read:
-		return s.Reads
-	case transfer:
-		return s.Transfers
+// store returns the options of the servers' key-value stores.
+func (s *Scope) store() kv.Options {
+	if s.moment != nil {
+		return s.moment.store
 	}
-	return unlimited
+	return kv.Options{}
 }

@@ -15,16 +15,30 @@ import (
 type server struct {
 	core
 	shown
-	disk    disk           // what a crash leaves
-	written disk           // what the disk is to hold, which is more if it is slow
-	behind  bool           // the disk has something to write
-	earlier []disk         // what it holds before that, if it writes the first part alone
-	held    []raft.Message // that promise what is written, and wait for the disk
-	applied []raft.Entry   // by the state machine
-	past    []raft.Entry   // that were committed until the moment, the same for all servers
+	disk    disk   // what a crash leaves
+	written disk   // what the disk is to hold, which is more if it is slow
+	behind  bool   // the disk has something to write
+	earlier []disk // what it holds before that, if it writes the first part alone
+	held    []heldMessage
+	applied []raft.Entry  // by the state machine
+	armed   raft.TimerSet // limited to [Scope.timers]
+
+	// snapshotAt lists the indexes at which the server may have begun its next snapshot. It is
+	// empty if the scope has no snapshots.
+	snapshotAt []raft.Index
 
 	reads    []raft.Index // that wait for an answer: how much was committed before each
 	answered uint64       // the last read before them
+
+	// All servers share these.
+	past      []raft.Entry // the entries that are committed in the start state
+	snapshots snapshotTable
+}
+
+// A heldMessage waits until the disk holds what it promises.
+type heldMessage struct {
+	raft.Message
+	writes int // the number of pending writes that must complete first
 }
 
 // shown is the state that a protocol shows of itself.
@@ -38,33 +52,15 @@ type shown struct {
 	open, onDisk []guest.Acceptance
 }
 
-// act is an event on a server other than the arrival of a message.
-type act uint8
-
-const (
-	timeout      act = iota + 1 // it has not heard from a leader for long enough
-	silence                     // it has not for a while: see [raft.MinElectionTimer]
-	propose                     // a client asks the leader to replicate a command
-	heartbeat                   // the leader's heartbeat timer
-	crash                       // it loses what is not on its disk, and starts again
-	persist                     // its disk has written everything
-	persistFirst                // its disk has written what came first, and not what came later
-	snapshot                    // it takes a snapshot of the state machine
-	read                        // a client asks the leader to read without an entry
-	transfer                    // the leader is asked to hand over (thesis §3.10)
-	abort                       // it has tried that for long enough: see [raft.TransferTimer]
-	change                      // the leader is asked for other voters (thesis §4)
-	acts                        // how many there are, and one
-)
-
 // life lets things happen to a server, and notes what comes of it.
 type life struct {
 	*server
 	scope  *Scope
 	out    raft.Output
-	was    shown     // before the last step
-	before raft.Node // the same, if it is no guest
-	later  bool      // what it writes comes after what its disk has still to write
+	was    shown      // before the last step
+	before raft.Node  // the same, if it is no guest
+	later  bool       // what it writes comes after what its disk has still to write
+	read   raft.Index // how many entries were committed before the current read request
 	sent   []raft.Message
 	broken *Broken     // the first rule that a step has broken
 	goOn   func() bool // see [Options]
@@ -120,29 +116,6 @@ func (s *server) acceptor() guest.Acceptor {
 	return nil
 }
 
-// canHappen reports whether something can happen to a server now.
-func (s *server) canHappen(a act) bool {
-	if s.isBlocked() {
-		return a == persist || a == persistFirst || a == crash
-	}
-	switch a {
-	case silence:
-		return s.Role != raft.Leader && s.hasLiveLeader()
-	case propose, heartbeat, read, transfer, change:
-		return s.Role == raft.Leader
-	case abort:
-		own, isOwn := s.core.(*node)
-		return isOwn && own.Transferee() != raft.None
-	case snapshot:
-		return raft.Index(len(s.applied)) > s.Snapshot.Index
-	case persist:
-		return s.behind
-	case persistFirst:
-		return len(s.earlier) > 0
-	}
-	return true
-}
-
 // isBlocked reports whether the server waits for its disk, and does nothing else.
 func (s *server) isBlocked() bool {
 	v, isGuest := s.core.(*visitor)
@@ -152,46 +125,49 @@ func (s *server) isBlocked() bool {
 // happen lets something happen to a copy of a server. A message comes in m, otherwise it is nil.
 // The number is as in [steps.input].
 func (l *life) happen(to *server, a act, m *raft.Message, number int) {
-	l.server = &server{shown: to.shown, disk: to.disk, written: to.written, behind: to.behind,
-		earlier: to.earlier, held: to.held, applied: to.applied, reads: to.reads,
-		answered: to.answered, past: to.past}
+	copied := *to
+	l.server = &copied
 	l.sent, l.broken, l.later = l.sent[:0], nil, to.behind
-	l.core = to.core
-	l.guarded(to.ID(), func() { l.act(to, a, m, number) })
+	l.guarded(to.ID(), func() { l.act(a, m, number) })
+	l.forgetIrrelevant()
 }
 
-// act has happen do what it lets happen.
-func (l *life) act(to *server, a act, m *raft.Message, number int) {
+// forgetIrrelevant clears the parts of the server's state that no event of the scope depends on.
+func (l *life) forgetIrrelevant() {
+	l.armed &= l.scope.timers()
+	if l.scope.Snapshots == 0 {
+		l.snapshotAt = nil
+	}
+}
+
+// act performs an event for happen.
+func (l *life) act(a act, m *raft.Message, number int) {
 	if a != crash {
-		l.core = to.again()
+		l.core = l.again()
 	}
 	switch a {
 	case timeout:
-		if l.hasLiveLeader() && l.Role != raft.Leader {
-			l.step(raft.Input{Type: raft.Timeout, Timer: raft.MinElectionTimer}) // it is shorter
+		if l.awaitsMinElection() {
+			l.expire(raft.MinElectionTimer)
 		}
-		l.step(raft.Input{Type: raft.Timeout, Timer: raft.ElectionTimer})
-	case silence:
-		l.step(raft.Input{Type: raft.Timeout, Timer: raft.MinElectionTimer})
+		l.expire(raft.ElectionTimer)
+	case earlyTimeout, heartbeat, silence, abort, leaseExpiry:
+		l.expire(actInfo[a].timer)
 	case propose:
 		l.step(raft.Input{Type: raft.Propose, Command: command(number)})
-	case heartbeat:
-		l.step(raft.Input{Type: raft.Timeout, Timer: raft.HeartbeatTimer})
 	case crash:
 		l.restart()
 	case persist:
 		l.sync()
 	case persistFirst:
-		l.syncFirst()
+		l.syncFirst(number + 1)
 	case snapshot:
-		l.takeSnapshot()
+		l.takeSnapshot(l.snapshotAt[number])
 	case read:
-		l.reads = append(slices.Clip(l.reads), raft.Index(number))
+		l.read = raft.Index(number)
 		l.step(raft.Input{Type: raft.Read})
-	case transfer:
-		l.step(raft.Input{Type: raft.TransferLeadership, Target: l.scope.idAt(number)})
-	case abort:
-		l.step(raft.Input{Type: raft.Timeout, Timer: raft.TransferTimer})
+	case transfer, unreachable:
+		l.step(raft.Input{Type: actInfo[a].input, Target: l.scope.idAt(number)})
 	case change:
 		wanted := l.wants(l.scope.Changes[number])
 		l.step(raft.Input{Type: raft.ChangeMembership, Membership: wanted})
@@ -202,6 +178,11 @@ func (l *life) act(to *server, a act, m *raft.Message, number int) {
 	for !l.scope.SlowDisks && l.behind {
 		l.sync()
 	}
+}
+
+func (l *life) expire(timer raft.Timer) {
+	l.armed &^= 1 << timer
+	l.step(raft.Input{Type: raft.Timeout, Timer: timer})
 }
 
 // command returns the command of a request. No two requests have the same, and it makes no
@@ -225,31 +206,38 @@ func (l *life) step(in raft.Input) {
 	l.look()
 	l.checkStep()
 	l.write()
+	l.armed |= l.out.Arm
 	for _, m := range l.out.Messages {
 		m.Entries = slices.Clone(m.Entries)
 		if l.holds(&m, l.behind) {
-			l.held, l.behind = append(slices.Clip(l.held), m), true
+			l.held = append(slices.Clip(l.held), heldMessage{m, len(l.earlier) + 1})
+			l.behind = true
 		} else {
 			l.send(m)
 		}
 	}
 	l.answer()
 	if l.out.InstallSnapshot {
-		l.applied = l.entriesOf(&l.out.Snapshot)
+		l.restore(&l.out.Snapshot)
 	}
 	l.apply()
 	l.checkMembership()
+	if hasMore(l.core) {
+		l.step(raft.Input{})
+	}
 }
 
 func (l *life) apply() {
 	for i := raft.Index(len(l.applied)) + 1; i <= l.out.ApplyThrough; i++ {
 		l.applied = append(slices.Clip(l.applied), l.entry(i))
+		l.snapshotAt = append(slices.Clip(l.snapshotAt), i)
 	}
 }
 
 // answer answers reads, and drops the reads of a leader that steps down.
 func (l *life) answer() {
-	if l.out.Reading != 0 { // at a moment it may have taken some already
+	if l.out.Reading != 0 { // it may have accepted other reads before the start state
+		l.reads = append(slices.Clip(l.reads), l.read)
 		l.answered = l.out.Reading - uint64(len(l.reads))
 	}
 	if l.out.DropReads {
@@ -257,8 +245,8 @@ func (l *life) answer() {
 	}
 	for l.answered < l.out.ReadThrough && len(l.reads) > 0 {
 		if committed := l.reads[0]; l.out.ReadIndex < committed {
-			l.breaks(ReadCurrent, "%v answers a read by entry %d, and %d were committed before it",
-				l.ID(), l.out.ReadIndex, committed)
+			l.breaks(ReadCurrent, "%v serves a read at index %d, but entry %d was committed "+
+				"before the read began", l.ID(), l.out.ReadIndex, committed)
 		}
 		l.answered, l.reads = l.answered+1, l.reads[1:]
 	}
@@ -276,23 +264,24 @@ func (l *life) sync() {
 	held := l.held
 	l.held = nil
 	for _, m := range held {
-		l.send(m)
+		l.send(m.Message)
 	}
 	l.learnPersisted()
 }
 
-// syncFirst completes what was written first. Messages that have waited for no more may leave.
-func (l *life) syncFirst() {
-	l.disk, l.earlier = l.earlier[0], l.earlier[1:]
+// syncFirst completes the oldest count writes. It sends the messages that waited only for those,
+// and any others whose promises the disk now keeps.
+func (l *life) syncFirst(count int) {
+	l.disk, l.earlier = l.earlier[count-1], l.earlier[count:]
 	l.lookAtDisk()
 	held := l.held
 	l.held = nil
 	l.learnPersisted()
 	for _, m := range held {
-		if l.holds(&m, true) {
+		if m.writes -= count; m.writes > 0 && l.holds(&m.Message, true) {
 			l.held = append(slices.Clip(l.held), m)
 		} else {
-			l.send(m)
+			l.send(m.Message)
 		}
 	}
 }
@@ -301,13 +290,18 @@ func (l *life) learnPersisted() { l.step(l.disk.Persisted()) }
 
 // restart is a crash and the start after it.
 func (l *life) restart() {
-	l.written, l.behind, l.earlier, l.held = l.disk, false, nil, nil
-	l.reads, l.answered = nil, 0
-	l.applied = l.entriesOf(&l.disk.Snapshot)
+	l.behind, l.earlier, l.held, l.reads, l.answered = false, nil, nil, nil, 0
+	l.restore(&l.disk.Snapshot)
 	l.core = l.core.restart(&l.disk, &l.out)
+	l.armed = l.out.Arm
 	l.look()
 	l.checkRestart()
+	if _, isGuest := l.core.(*visitor); isGuest {
+		l.disk.Recover() // raftkv/raft must request this write itself
+	}
+	l.written = l.disk
 	l.apply()
+	l.resetSnapshotAt()
 }
 
 // entry returns an entry of the log, even if a snapshot has replaced it.
@@ -335,16 +329,18 @@ func (s *server) appendState(b []byte, whole bool) []byte {
 		b = s.earlier[i].appendState(b)
 	}
 	for i := range s.held {
-		b = s.held[i].AppendState(b)
+		b = binary.AppendUvarint(s.held[i].AppendState(b), uint64(s.held[i].writes))
 	}
 	b = appendEntries(b, s.applied)
-	for _, committed := range s.reads {
-		b = binary.AppendUvarint(b, uint64(committed))
+	for _, index := range slices.Concat(s.reads, s.snapshotAt) {
+		b = binary.AppendUvarint(b, uint64(index))
 	}
 	if s.behind {
 		b = append(b, 1)
 	}
-	for _, count := range [...]int{len(s.earlier), len(s.applied), len(s.held), len(s.reads)} {
+	for _, count := range [...]int{
+		len(s.earlier), len(s.applied), len(s.held), len(s.reads), len(s.snapshotAt), int(s.armed),
+	} {
 		b = binary.AppendUvarint(b, uint64(count))
 	}
 	return b

@@ -18,7 +18,8 @@ var elections = [ServersMax + 1]struct{ tenths, percent int }{
 // thing that happens multiplies them by about as much as it does where they were counted. Those are
 // met to a factor of ten.
 func (s *Scope) Size() uint64 {
-	if s.Protocol != "" || s.From != "" || s.Timeouts > 0 || s.wanted() != 0 {
+	if s.Protocol != "" || s.From != "" || s.Timeouts > 0 || s.wanted() != 0 ||
+		s.Unreachable > 0 || s.SnapshotChunk > 0 || s.EarlyTimeouts {
 		return 0
 	}
 	more := 22*(s.Terms-1) + 8*s.Commands + 7*s.Crashes + 15*s.Heartbeats + 6*s.Snapshots +
@@ -27,7 +28,7 @@ func (s *Scope) Size() uint64 {
 		more += 6
 	}
 	if s.PreVote {
-		more += 15 * s.Terms
+		more += 25 + 8*s.Terms
 	}
 	if s.CheckQuorum {
 		more += 14 * s.Terms

@@ -8,8 +8,8 @@ import (
 
 // cluster is a state of the servers, and of what decides what can happen to them.
 type cluster struct {
-	Happened  [acts]uint8 // how often, of each act that the scope limits; of changes, a bit each
-	Committed uint32      // the longest log that any server has ever applied
+	Happened  [counters]uint8 // counts each limited act; for changes, one bit each
+	Committed uint32          // the longest log that any server has ever applied
 	Servers   [placesMax]uint32
 }
 
@@ -26,7 +26,9 @@ const messagesMax = 1<<8 - 1
 type move struct {
 	Act act
 	At  uint8 // the place of the server or of the message in the state
-	To  uint8 // the place of the successor in a transfer; which change is asked for
+	// To selects the variant of the act: the place of the target of transfer or unreachable, or an
+	// index into Scope.Changes, server.snapshotAt, or server.earlier.
+	To uint8
 }
 
 // explorer finds what follows from states. Several may do so at once, as long as none learns.
@@ -49,7 +51,7 @@ func (e *explorer) step(in input) *step {
 }
 
 // input returns the input that a move gives to a server. Its number is the number of a command, the
-// place of a successor, a change or, for a read, how many entries were committed before it.
+// variant of an act or, for a read, how many entries were committed before it.
 func (s *steps) input(from *state, m move) input {
 	c, number := &from.Cluster, int(m.To)
 	switch m.Act {
@@ -71,33 +73,22 @@ func (s *steps) arrival(c *cluster, m uint32) input {
 // moves calls visit for each move that leads from a state to another. A message that changes
 // nothing may as well arrive later, or never.
 func (e *explorer) moves(from *state, visit func(m move, s *step)) {
-	try := func(a act, at, to int) {
-		m := move{a, uint8(at), uint8(to)}
+	try := func(m move) {
 		if s := e.step(e.input(from, m)); s.isMove {
 			visit(m, s)
 		}
 	}
 	for i := range from.Messages {
-		try(0, i, 0)
+		try(move{At: uint8(i)})
 	}
 	for i, server := range from.Cluster.Servers[:e.count] {
-		for _, a := range e.servers[server].can {
-			happened := from.Cluster.Happened[a]
-			switch {
-			case int(happened) >= e.scope.limit(a):
-			case a == transfer:
-				for to := range e.count {
-					try(a, i, to)
-				}
-			case a == change:
-				for k, voters := range e.scope.Changes {
-					if voters != 0 && happened>>k&1 == 0 {
-						try(a, i, k)
-					}
-				}
-			default:
-				try(a, i, 0)
+		for _, m := range e.servers[server].can {
+			happened := from.Cluster.Happened[m.Act.counter()]
+			if m.Act == change && happened>>m.To&1 != 0 || int(happened) >= e.limits[m.Act] {
+				continue
 			}
+			m.At = uint8(i)
+			try(m)
 		}
 	}
 }
@@ -115,8 +106,8 @@ func (e *explorer) after(from *state, m move, s *step) state {
 		}
 	} else if m.Act == change {
 		c.Happened[change] |= 1 << m.To
-	} else if e.scope.limit(m.Act) < unlimited {
-		c.Happened[m.Act]++
+	} else if e.limits[m.Act] < unlimited {
+		c.Happened[m.Act.counter()]++
 	}
 	c.Servers[who] = s.to
 	if applied := e.servers[s.to].applied; s.applies &&

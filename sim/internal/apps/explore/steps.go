@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -13,7 +14,8 @@ import (
 // and logs are numbers: their places here.
 type steps struct {
 	scope     *Scope
-	count     int // of the servers of a cluster
+	limits    [acts]int // caches [Scope.limit]
+	count     int       // of the servers of a cluster
 	servers   []known
 	messages  []raft.Message
 	receivers []uint8    // the place of that of each message
@@ -38,7 +40,7 @@ type steps struct {
 // known is a server that was met.
 type known struct {
 	*server
-	can     []act    // happen to it
+	can     []move   // the acts that can occur on it, without At
 	applied uint32   // what it has applied of the log
 	aliases []uint32 // the server under all names
 }
@@ -56,6 +58,7 @@ type step struct {
 	to      uint32   // the server afterwards
 	sent    []uint32 // messages
 	isMove  bool     // it leads to another state, which is in the scope
+	exceeds bool     // it leads to a term beyond the scope; the result is not recorded
 	isIdle  bool     // nothing has changed, and nothing was sent
 	isDead  bool     // nor will this message ever have an effect: see [assumptions]
 	turns   bool     // messages may be dead that were not before
@@ -73,6 +76,9 @@ func newSteps(scope *Scope, a assumptions) *steps {
 	}
 	if s.NamesMatter {
 		s.names = s.names[:1]
+	}
+	for a := range acts {
+		s.limits[a] = scope.limit(a)
 	}
 	s.life.scope = scope
 	return s
@@ -94,23 +100,14 @@ func (s *steps) server(is *server) uint32 {
 	if isNew {
 		k := known{server: is, applied: s.log(is.applied, is.CurrentTerm)}
 		for a := timeout; a < acts; a++ {
-			if is.canHappen(a) && s.scope.limit(a) > 0 && (a != timeout || s.mayTimeOut(is)) {
-				k.can = append(k.can, a)
+			for to := range s.scope.variants(is, a) {
+				k.can = append(k.can, move{Act: a, To: uint8(to)})
 			}
 		}
 		s.servers = append(s.servers, k)
 		s.meet(at, is)
 	}
 	return at
-}
-
-// mayTimeOut reports whether a server waits an election timeout for others: a leader for answers,
-// if that is in the scope, and any other for a leader, unless its next term is beyond the last.
-func (s *steps) mayTimeOut(is *server) bool {
-	if is.Role == raft.Leader {
-		return s.scope.CheckQuorum
-	}
-	return s.ranks[is.CurrentTerm] < s.scope.Terms
 }
 
 // log returns the place of a log that was applied, by a server in that term.
@@ -155,7 +152,7 @@ func (s *steps) learn(in input) *step {
 		t := s.take(s.servers[as.Server].server, as)
 		s.of[as] = uint32(len(s.taken))
 		s.taken = append(s.taken, t)
-		if i == 0 { // under other names it holds the same
+		if i == 0 && !t.exceeds { // under other names it holds the same
 			s.meet(t.to, s.life.server)
 		}
 	}
@@ -177,7 +174,12 @@ func (s *steps) take(before *server, in input) step {
 	}
 	l := &s.life
 	l.happen(before, in.Act, m, int(in.Number))
-	rank := s.rank(before.CurrentTerm, l.CurrentTerm)
+	if r.exceeds = s.rank(before.CurrentTerm, l.CurrentTerm) > s.scope.Terms; r.exceeds {
+		return r
+	}
+	if actInfo[in.Act].input == raft.Timeout && s.onlyDisarms(before) {
+		l.armed = before.armed
+	}
 	r.to, r.broken = s.server(l.server), l.broken
 	for i := range l.sent {
 		if s.scope.conveys(&l.sent[i]) {
@@ -186,11 +188,22 @@ func (s *steps) take(before *server, in input) step {
 	}
 	r.isIdle = r.to == in.Server && len(r.sent) == 0 && r.broken == nil
 	r.isDead = r.isIdle && m != nil && !s.exact && !s.Revives[kindOf(before, m)]
-	r.isMove = !r.isIdle && rank <= s.scope.Terms && !s.sendsTooMany()
+	r.isMove = !r.isIdle && !s.sendsTooMany()
 	r.turns = before.CurrentTerm != l.CurrentTerm || before.Role != l.Role ||
 		before.disk.CurrentTerm != l.disk.CurrentTerm
 	r.applies = len(l.applied) > len(before.applied)
 	return r
+}
+
+// onlyDisarms reports whether the last step did nothing but disarm timers. Such a step need not be
+// explored: a server whose timers have not fired yet can do everything that the result can.
+func (s *steps) onlyDisarms(before *server) bool {
+	after := *s.life.server
+	if after.armed == before.armed || after.armed&^before.armed != 0 || len(s.life.sent) > 0 {
+		return false
+	}
+	after.armed = before.armed
+	return bytes.Equal(after.appendState(nil, s.Whole), before.appendState(nil, s.Whole))
 }
 
 // sendsTooMany reports whether the last step sends a follower one more request than the scope has.

@@ -52,7 +52,7 @@ func (s *steps) inputAs(in input, names int) input {
 	switch in.Act {
 	case 0:
 		in.Number = s.aliases[in.Number][names]
-	case transfer:
+	case transfer, unreachable:
 		in.Number = uint32(s.names[names][in.Number])
 	}
 	return in

@@ -35,6 +35,13 @@ func (s *Scope) Read(transcript, from string, until Place) error {
 		}
 	}
 	s.SlowDisks = slow
+	for i, one := range p.servers {
+		copied := *one
+		p.server = &copied
+		p.resetSnapshotAt()
+		p.forgetIrrelevant()
+		p.servers[i] = p.server
+	}
 	for _, n := range p.flying {
 		p.messages = append(p.messages, p.numbered[n-1])
 	}
@@ -68,12 +75,12 @@ func commandsOf(transcript string, until Place) (all []line, err error) {
 	}
 	switch isEvent := func(l line) bool { return l.words[0] != "nodes" && l.words[0] != "given" }; {
 	case len(all) == 0 || all[0].words[0] != "nodes":
-		return nil, errors.New("it is no transcript, which begins with nodes")
+		return nil, errors.New(`not a transcript: the first command must be "nodes"`)
 	case found:
 	case until.Label != "":
-		return nil, fmt.Errorf("no comment begins with (%s)", text.Line(until.Label))
+		return nil, fmt.Errorf("no part has the label (%s)", text.Line(until.Label))
 	case until.Commands > len(all):
-		return nil, fmt.Errorf("it has %s", text.Count(len(all), "command"))
+		return nil, fmt.Errorf("the transcript has only %s", text.Count(len(all), "command"))
 	case until.Commands > 0:
 		all = all[:until.Commands]
 	case slices.ContainsFunc(all, isEvent):
@@ -131,7 +138,7 @@ func (p *player) play(command string, a arguments) error {
 	default:
 		named := p.named(a)
 		if named&^p.present != 0 {
-			return fmt.Errorf("there is no %v", named&^p.present)
+			return fmt.Errorf("unknown server %v", named&^p.present)
 		}
 		for id := named.Next(raft.None); id != raft.None; id = named.Next(id) {
 			if err := p.tell(command, id, a); err != nil {
@@ -152,7 +159,8 @@ func (p *player) nodes(a arguments) error {
 		PreVote: preVote, CheckQuorum: checkQuorum,
 	}
 	if n < 1 || n > placesMax || lease || p.scope.Protocol != "" {
-		return fmt.Errorf("want 1 to %d servers of raft, and no leases", placesMax)
+		return fmt.Errorf("explore supports only 1 to %d servers of protocol raft, without leases",
+			placesMax)
 	}
 	all := raft.Servers(n)
 	*p = player{life: life{scope: p.scope}}
@@ -193,7 +201,7 @@ func (p *player) tell(command string, id raft.ServerID, a arguments) error {
 	case command == "timeout" && timer[0] == "minimum":
 		p.let(id, silence, nil)
 	default:
-		return errors.New("explore cannot do that, want a place before it")
+		return errors.New("explore does not support this command; choose an earlier start state")
 	}
 	return nil
 }
@@ -218,7 +226,10 @@ func (p *player) give(s *server, a arguments) {
 // let has something happen to a server.
 func (p *player) let(id raft.ServerID, a act, m *raft.Message) {
 	e := event{act: a, message: m, before: p.servers[id-1]}
-	p.happen(e.before, a, m, 100+len(p.events)) // no command of a search has that number
+	if a == propose {
+		e.number = 100 + len(p.events) // no command of a search has that number
+	}
+	p.happen(e.before, a, m, e.number)
 	e.after, e.sent = p.server, slices.Clone(p.sent)
 	p.servers[id-1], p.events = e.after, append(p.events, e)
 	if p.moment.broken == nil {
@@ -288,7 +299,7 @@ func (p *player) stabilize() error {
 		}
 		p.convey("deliver", nil)
 	}
-	return errors.New("the servers never come to rest")
+	return errors.New("the cluster does not stabilize")
 }
 
 func (s *server) isBehind() bool { return s.behind }

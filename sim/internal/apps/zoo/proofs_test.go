@@ -13,21 +13,23 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 )
 
 // proofsFile has what sim explore has proved, and what it finds with some bugs.
 const proofsFile = root + "/sim/proofs.md"
 
-// A line of its tables: words, the arguments of sim explore, the result, seconds, and the hash of the sources. The
+// A line of its tables: words, the arguments of sim explore, the result, seconds, and the version. The
 // words link to the bugs that are put in.
 var (
-	proofLine = regexp.MustCompile("(?m)^\\| (.*) \\| `(.*)` \\| ?(.*?) \\| ?([\\d,]*) \\| ?(\\w*) \\|$")
+	proofLine = regexp.MustCompile("(?m)^\\| (.*) \\| `(.*)` \\| ?(.*?) \\| ?([\\d,]*) \\| ?([\\w/]*) \\|$")
 	bugLink   = regexp.MustCompile(`zoo/([\w-]+)\.toml\)`)
 )
 
 // quickProof is how many seconds a line may have taken that is always tried again.
-const quickProof = 2
+var quickProof = deeptest.Of(1, 2)
 
 // TestProofs repeats the quick lines. With -all it repeats those that are about other sources of raft/, too, and with
 // -rebaseline it writes down what they say now.
@@ -37,7 +39,8 @@ func TestProofs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sources, programs, tried := hashOfRaft(t), map[string]Program{}, 0
+	model := fmt.Sprint(explore.ModelVersion, "/")
+	sources, programs, tried := model+hashOfRaft(t), map[string]Program{}, 0
 	again := proofLine.ReplaceAllStringFunc(string(page), func(text string) string {
 		line := proofLine.FindStringSubmatch(text)
 		seconds, _ := strconv.Atoi(strings.ReplaceAll(line[4], ",", ""))
@@ -163,14 +166,14 @@ func explored(t *testing.T, p Program, arguments, recorded string) (result strin
 		return fmt.Sprintf("proved: %s states", e.states), e.seconds
 	case e.rule == "":
 		t.Errorf("%s: %+v", arguments, e)
-		return "undecided", e.seconds
+		return "inconclusive", e.seconds
 	}
 	run, _ := p.command(t.Context(), "run", "-json", "-scenario", history).Output()
 	var verdict struct{ Checks map[string]string }
 	if json.Unmarshal(run, &verdict); verdict.Checks[e.rule] != "violated" && e.warnings == "" {
 		t.Errorf("%s: its scenario does not show %s:\n%s", arguments, e.rule, run)
 	}
-	return fmt.Sprintf("%s breaks with event %d", e.rule, e.events), e.seconds
+	return fmt.Sprintf("%s violated at event %d", e.rule, e.events), e.seconds
 }
 
 // sim cause proves what it can. Only a proof reports a number of states.

@@ -353,7 +353,8 @@ var allBugs = sync.OnceValues(func() (c combined, err error) {
 	if combinedFolder, err = os.MkdirTemp("", "zoo-"); err != nil {
 		return c, err
 	}
-	c, err = buildCombined(context.Background(), root, append(bugs, neverLeads, blind), combinedFolder)
+	bugs = append(bugs, neverLeads, blind, deposedAcceptsCommands, deposedSendsHeartbeats)
+	c, err = buildCombined(context.Background(), root, bugs, combinedFolder)
 	if err != nil {
 		err = fmt.Errorf("%w\nRAFTKV_DEEP=1 go test ./sim/internal/apps/zoo -run EveryBugCompiles says which bug it is",
 			err)

@@ -1,0 +1,54 @@
+package explore
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/raft"
+)
+
+// A scope that allows everything delivers every kind of input that package raft defines.
+func TestEveryInputHasAnAct(t *testing.T) {
+	full := Scope{
+		Commands: 1, Crashes: 1, Heartbeats: 1, Snapshots: 1, Reads: 1, Transfers: 1, Unreachable: 1,
+		EarlyTimeouts: true, Changes: changes("n1,n2"),
+	}
+	if omitted := full.omittedInputs(inputKinds()); len(omitted) > 0 {
+		t.Errorf("no act delivers %q", omitted)
+	}
+	future := append(inputKinds(), inputKind{input: raft.InputTypeCount}, inputKind{raft.Timeout, raft.TimerCount})
+	if omitted := full.omittedInputs(future); len(omitted) != 2 {
+		t.Errorf("with a new input type and a new timer, the report lists %q as left out; want both", omitted)
+	}
+}
+
+// The report names every act that a scope excludes.
+func TestExcludedActsAreReported(t *testing.T) {
+	empty := Scope{Servers: 3, Terms: 1}
+	for a := range acts {
+		name := actInfo[a].name
+		if listed := name != "" && slices.Contains(empty.leftOut(), name); listed != (empty.limit(a) == 0) {
+			t.Errorf("act %d has limit %d, listed as left out: %v", a, empty.limit(a), listed)
+		}
+	}
+}
+
+// A snapshot that is durable before the entries that it covers keeps the promises about those entries.
+func TestSnapshotBeforeItsEntries(t *testing.T) {
+	got := Explore(Scope{Servers: 3, Terms: 1, Snapshots: 1, Heartbeats: 1, SlowDisks: true}, Options{})
+	if !got.Ended || got.Broken != nil {
+		t.Errorf("%+v after %q", got.Broken, got.History)
+	}
+}
+
+// The states in a search saved under another model stand for other executions, whichever program saved it.
+func TestSearchOfAnOlderModel(t *testing.T) {
+	for _, format := range []string{"raftkv-explore 1\n", "raftkv-explore 2\n", "raftkv-explore 3\n"} {
+		got := Explore(Scope{Servers: 1, Terms: 1}, Options{Resume: strings.NewReader(format)})
+		if !IsSaved([]byte(format)) || !errors.Is(got.Err, errOtherModel) || got.Ended {
+			t.Errorf("%q: %+v", format, got)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package explore
+
+import (
+	"crypto/sha3"
+	"encoding/binary"
+	"slices"
+
+	"raftkv/kv"
+	"raftkv/raft"
+	"raftkv/sim/internal/world"
+)
+
+// A snapshotTable maps the data of each snapshot taken during a search to the entries that the
+// snapshot covers.
+//
+// The data is a hash of those entries, as long as the snapshot of a simulated server's store would
+// be. A counterexample therefore has the same chunks when it is replayed as a scenario, and data
+// assembled from the wrong chunks is not in the table.
+type snapshotTable map[string][]raft.Entry
+
+// add returns the data of a snapshot that covers entries.
+func (t snapshotTable) add(entries []raft.Entry, o kv.Options) string {
+	hash, data := sha3.NewSHAKE128(), make([]byte, snapshotSize(entries, o))
+	hash.Write(appendEntries(nil, entries))
+	for {
+		hash.Read(data)
+		if other, isUsed := t[string(data)]; !isUsed || slices.Equal(other, entries) {
+			t[string(data)] = entries
+			return string(data)
+		}
+	}
+}
+
+// snapshotSize returns the size of a simulated server's snapshot after it has applied entries.
+func snapshotSize(entries []raft.Entry, o kv.Options) int {
+	var store kv.Store
+	store.Reset(o)
+	for i, e := range entries {
+		if e.Kind != raft.Command {
+			continue
+		}
+		if isCommand(e.Command) {
+			e.Command = kv.Command{Op: kv.Write, Key: world.StepKey, Value: e.Command}.Encode()
+		}
+		store.Apply(uint64(i+1), e.Command)
+	}
+	return len(store.AppendSnapshot(nil))
+}
+
+// appendEntries appends an encoding of entries to b.
+func appendEntries(b []byte, entries []raft.Entry) []byte {
+	for i := range entries {
+		e := &entries[i]
+		b = binary.AppendUvarint(b, uint64(e.Term))
+		b = binary.AppendUvarint(append(b, byte(e.Kind)), uint64(len(e.Command)))
+		b = append(b, e.Command...)
+	}
+	return b
+}
+
+// entriesOf returns the entries that a snapshot covers, or nil if its data is corrupt. A snapshot
+// from before the start state is not in the table.
+func (s *server) entriesOf(snapshot *raft.Snapshot) []raft.Entry {
+	if entries, isKnown := s.snapshots[snapshot.Data]; isKnown {
+		return entries
+	}
+	if snapshot.Index <= raft.Index(len(s.past)) {
+		return s.past[:snapshot.Index:snapshot.Index]
+	}
+	return nil
+}
+
+// restore replaces the state machine with a snapshot.
+func (l *life) restore(s *raft.Snapshot) {
+	if l.applied = l.entriesOf(s); l.applied == nil && s.Index > 0 {
+		l.breaks(NoPanic, "%v cannot restore its snapshot through entry %d: the data is corrupt",
+			l.ID(), s.Index)
+	}
+}
+
+// takeSnapshot completes a snapshot that the server began when it applied the entry at index last.
+// A snapshot is a separate file, so it becomes durable regardless of pending writes.
+func (l *life) takeSnapshot(last raft.Index) {
+	entries := l.applied[:last:last]
+	s := raft.Snapshot{
+		LogState:   raft.LogState{Index: last, Term: entries[last-1].Term},
+		Membership: l.scope.founders(), Data: l.snapshots.add(entries, l.scope.store()),
+	}
+	for i := range entries {
+		if e := &entries[i]; e.Kind == raft.Configuration {
+			s.Membership = e.Membership()
+		}
+	}
+	l.disk.keep(&s)
+	l.written.keep(&s)
+	l.earlier = slices.Clone(l.earlier)
+	for i := range l.earlier {
+		l.earlier[i].keep(&s)
+	}
+	l.step(raft.Input{Type: raft.SnapshotTaken, Snapshot: s})
+	l.resetSnapshotAt()
+}
+
+// resetSnapshotAt lets the next snapshot begin no earlier than the last applied entry.
+func (l *life) resetSnapshotAt() {
+	l.snapshotAt = nil
+	if last := raft.Index(len(l.applied)); last > l.Snapshot.Index {
+		l.snapshotAt = []raft.Index{last}
+	}
+}
+
+// keep stores a snapshot unless the disk has a newer one.
+func (d *disk) keep(s *raft.Snapshot) {
+	if s.Index > d.Snapshot.Index {
+		d.Snapshot = *s
+	}
+}

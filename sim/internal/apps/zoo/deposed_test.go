@@ -1,0 +1,36 @@
+package zoo
+
+import (
+	"strings"
+	"testing"
+)
+
+// These bugs show only if an input reaches a leader after it has stepped down.
+var (
+	deposedAcceptsCommands = Bug{Name: "deposed accepts commands", Changes: []Change{{
+		File:        "raft/replication.go",
+		Text:        "\tcase n.role != Leader:\n\t\tout.Refusal = NotLeader\n",
+		Replacement: "\tcase n.role != Leader && n.followers[n.id].id == None:\n\t\tout.Refusal = NotLeader\n",
+	}}}
+	deposedSendsHeartbeats = Bug{Name: "deposed sends heartbeats", Changes: []Change{{
+		File: "raft/replication.go",
+		Text: "\tif n.role != Leader {\n\t\treturn // it was armed before the leader stepped down\n\t}\n",
+	}}}
+)
+
+// sim explore finds bugs that need a request to a former leader, a timer from an earlier role, or a pre-vote in the
+// last term of the scope, and their counterexamples replay.
+func TestExploreDeliversInputsInEveryRole(t *testing.T) {
+	for _, test := range []struct {
+		program     Program
+		scope, rule string
+	}{
+		{built(t, &deposedAcceptsCommands), "-terms 2 -commands 1", "log_matching"},
+		{built(t, &deposedSendsHeartbeats), "-terms 2 -commands 0 -heartbeats 1", "election_safety"},
+		{builtWith(t, [][]string{{"", "vote-cleared-by-asking"}}), "-terms 1 -commands 0 -pre-vote", "vote_once"},
+	} {
+		if result, _ := explored(t, test.program, test.scope, ""); !strings.HasPrefix(result, test.rule+" ") {
+			t.Errorf("%s: %s, want a violation of %s", test.scope, result, test.rule)
+		}
+	}
+}
