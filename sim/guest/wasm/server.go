@@ -188,7 +188,9 @@ func (s *server) happen(in *raft.Input) {
 		s.next().Reading = s.reads
 		s.call("read_index", firstRead+s.reads)
 	case raft.TransferLeadership:
-		s.call("transfer_leader", uint64(in.Target))
+		if s.exports("transfer_leader") { // server priorities request transfers of any module
+			s.call("transfer_leader", uint64(in.Target))
+		}
 	case raft.ChangeMembership:
 		s.call("change_membership", uint64(in.Membership.Voters), uint64(in.Membership.Learners))
 	case raft.SnapshotTaken:

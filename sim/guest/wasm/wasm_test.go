@@ -299,3 +299,18 @@ func TestDamagedModules(t *testing.T) {
 		load("test.wasm", damaged)
 	}
 }
+
+// A module without transfer_leader keeps leading when another server has a higher priority.
+func TestPriorityWithoutLeadershipTransfer(t *testing.T) {
+	s, err := scenario.Parse("priority.toml", []byte(`protocol = "c/raft.wasm"
+raft.first_leader = "n1"
+server = [{name = "n2", priority = 2}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	asked := false
+	r := new(lab.Lab).Run(s, 1, func(r *record.Record) { asked = asked || r.Kind == record.TransferAsked })
+	if r.Status != lab.Pass || !asked || r.Elections != 1 {
+		t.Errorf("%v with %d elections, transfer requested: %v; %+v", r.Status, r.Elections, asked, r.Violation)
+	}
+}
