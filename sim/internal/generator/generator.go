@@ -5,9 +5,8 @@
 //
 // A scenario is drawn as a list of independent fragments, such as one setting or one fault. A
 // fragment is kept if package scenario accepts it together with the fragments before it, and if it
-// adds no operator error. Thus the generator needs no copy of the rules for valid scenarios or of
-// the features that an implementation supports, and rapid can shrink a scenario by removing any
-// fragment.
+// adds no operator error. Thus the generator needs no copy of the rules for valid scenarios, and
+// rapid can shrink a scenario by removing any fragment.
 package generator
 
 import (

@@ -154,9 +154,10 @@ func TestSettingsConstrainScenarios(t *testing.T) {
 		if c := d.scenario.Cluster; c.Servers != 2 || c.Server.Protocol != "minimal" || c.Server.SnapshotEvery != 0 {
 			t.Errorf("seed %d: %d servers run %q:\n%s", seed, c.Servers, c.Server.Protocol, d.text())
 		}
-		for _, f := range d.scenario.Cluster.Faults {
-			if faults++; f.Do.ChangesMembership() {
-				t.Errorf("seed %d: the implementation does not support %v", seed, f.Do)
+		faults += len(d.scenario.Cluster.Faults)
+		for _, feature := range []string{"_node\"", "transfer_leader\"", "\npre_vote", "\ncheck_quorum", "priority"} {
+			if strings.Contains(d.text(), feature) {
+				t.Errorf("seed %d: the implementation does not support %q:\n%s", seed, feature, d.text())
 			}
 		}
 		if d := example(leases, seed); strings.Contains(d.text(), "clock_jump") || d.scenario.Cluster.MostDrift() >

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftkv/raft"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
@@ -21,6 +22,7 @@ var operatorErrors = []func(*scenario.Scenario) bool{
 	mayFormSecondCluster,
 	reinstallsSurvivor,
 	overloadsDisks,
+	needsMissingFeature,
 }
 
 // addsOperatorError reports whether s has an operator error that base does not have.
@@ -117,4 +119,25 @@ func overloadsDisks(s *scenario.Scenario) bool {
 	}
 	open := min(int64(c.Requests()), int64(c.Clients)*int64(c.Client.LanesMax))
 	return blocks && open*fsync > int64(c.Client.Timeout+c.Client.Retry)
+}
+
+// needsMissingFeature reports whether the options of single servers need a feature that the
+// implementation lacks. Package scenario accepts these, unlike the options of the whole cluster.
+func needsMissingFeature(s *scenario.Scenario) bool {
+	c := &s.Cluster
+	p, isGuest := guest.Named(c.Server.Protocol)
+	if !isGuest {
+		return false
+	}
+	preVote := slices.ContainsFunc(c.Faults, func(f fault.Fault) bool { return f.PreVote != nil })
+	checkQuorum := false
+	priorities := c.Ranges.Priorities || c.FollowClients || c.Ranges.FollowClients != world.Range{}
+	for _, own := range c.Own {
+		preVote = preVote || own.PreVote != nil
+		checkQuorum = checkQuorum || own.CheckQuorum != nil
+		priorities = priorities || own.Priority != nil
+	}
+	return preVote && (p.Uniform || !p.CanFollow("pre_vote")) ||
+		checkQuorum && (p.Uniform || !p.CanFollow("check_quorum")) ||
+		priorities && !p.CanFollow(record.TransferLeader.String())
 }
