@@ -65,3 +65,24 @@ fault = [{when = %q, do = "reinstall", node = "n2"}]`
 		}
 	}
 }
+
+// If the survivor's disk cannot keep the forced configuration, no quorum is left and liveness is waived.
+func TestForceNewClusterOnABadDisk(t *testing.T) {
+	const force = `{at = "500ms", do = "force_new_cluster", node = "n1"}`
+	const down = `{at = "100ms", do = "crash", node = "n1", for = "1s"},`
+	for _, test := range []struct {
+		faults string
+		waived bool
+	}{
+		{down, false},
+		{`{at = "100ms", do = "disk_full", node = "n1"},`, true},
+		{down + `{at = "200ms", do = "lose_disk", node = "n1"},`, true},
+		{down + `{at = "200ms", do = "lose_write", node = "n1"},`, true},
+	} {
+		s := parse(t, "force", "num_nodes = 3\nnum_clients = 0\nduration = \"2s\"\nfault = ["+test.faults+force+"]")
+		r := new(Lab).Run(s, 1, nil)
+		if r.Status != Pass || (len(r.Excused) > 0) != test.waived {
+			t.Errorf("%s: %v %+v, waived: %+v", test.faults, r.Status, r.Violation, r.Excused)
+		}
+	}
+}

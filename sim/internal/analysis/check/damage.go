@@ -44,7 +44,8 @@ func (c *diskChecker) onDamaged(r *record.Record, s *server) {
 func (c *diskChecker) onLogLost(r *record.Record, s *server) {
 	c.exercised[Durability]++
 	told, d := lastOf(r), &s.disk
-	known := told == s.damage.repaired || d.mayHold(func(w *diskState) bool {
+	// A survivor may have lost the entries that the operator wrote, which no record shows.
+	known := s.survives || told == s.damage.repaired || d.mayHold(func(w *diskState) bool {
 		return w.logUnknown || c.usesSlots || told == c.tree.end(w.log)
 	})
 	lacks := s.damage.lostLog

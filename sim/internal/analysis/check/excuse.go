@@ -94,6 +94,9 @@ func (c *livenessChecker) cannotVote(
 	add(c.outOfService, "never to serve again")
 	add(refusing, "without a part of the log that nobody else has")
 	add(failing, "with a disk that fails")
+	if c.forceFailed {
+		add(c.leftBehind&^c.alive, "shut down for a force_new_cluster that failed on a bad disk")
+	}
 	return ids, strings.Join(parts, "; ")
 }
 

@@ -28,9 +28,13 @@ const duringRestart uint64 = 1<<record.Recovered | 1<<record.SnapshotRecovered |
 // gives back.
 func (c *diskChecker) onRestarted(r *record.Record, s *server) {
 	back := vote{term: r.Term, candidate: r.Peer}
-	if !s.survives && !s.disk.mayHold(func(w *diskState) bool { return w.vote == back }) {
+	written := s.disk.mayHold(func(w *diskState) bool { return w.vote == back })
+	if !s.survives && !written {
 		c.fail(Durability, "%v starts with %v, but its disk had said that it held %v",
 			s.id, back, s.disk.durable.vote)
+	}
+	if s.survives && !written && s.damage.cause == "" {
+		c.forceFailed = false // the disk has the operator's write, whatever the server makes of it
 	}
 	c.restarts[s.id] = restart{vote: back, last: r.Index}
 }

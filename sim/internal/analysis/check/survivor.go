@@ -67,7 +67,7 @@ func (c *survivorTracker) onFault(r *record.Record) {
 			return cmp.Compare(b.until, a.until)
 		})
 		c.survivors = append(c.survivors, v)
-		c.forcedIn, c.leftBehind = v.event, v.others
+		c.forcedIn, c.leftBehind, c.forceFailed = v.event, v.others, true
 	}
 }
 
@@ -84,7 +84,7 @@ func (c *survivorTracker) choiceOf(s, chosen *server) choice {
 
 // resumeFrom makes the log of a survivor that of the cluster.
 func (c *survivorTracker) resumeFrom(s *server, log prefix) {
-	s.survives = false
+	s.survives, c.forceFailed = false, false
 	s.damage = damage{} // entries that its disk has lost are no longer part of the cluster's log
 	v := &c.survivors[len(c.survivors)-1]
 	committed := c.commitment(c.lastCommitted()).log

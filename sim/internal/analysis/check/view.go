@@ -57,6 +57,9 @@ type progress struct {
 
 	forcedIn   uint64         // the event in which a survivor last became the whole cluster, or 0
 	leftBehind raft.ServerSet // the other servers at that time
+	// forceFailed is set from force_new_cluster until the survivor's disk shows the forced
+	// configuration. It stays set if that disk was full or damaged.
+	forceFailed bool
 }
 
 // Clocks has the periods that servers measure with their clocks to keep reads current (thesis
