@@ -21,6 +21,7 @@ var operatorErrors = []func(*scenario.Scenario) bool{
 	hasLeasesAndClockJumps,
 	mayFormSecondCluster,
 	reinstallsSurvivor,
+	keepsSessionsAfterForce,
 	overloadsDisks,
 	needsMissingFeature,
 }
@@ -79,6 +80,14 @@ func reinstallsSurvivor(s *scenario.Scenario) bool {
 		}
 	}
 	return survivors&reinstalled != 0
+}
+
+// keepsSessionsAfterForce reports whether clients keep using their sessions after
+// force_new_cluster. A session ID is a log index, so a survivor with a shorter log issues some IDs
+// again, and two clients that share a session receive each other's responses.
+func keepsSessionsAfterForce(s *scenario.Scenario) bool {
+	isForce := func(f fault.Fault) bool { return f.Do == record.ForceCluster }
+	return s.Cluster.Client.Retry != 0 && slices.ContainsFunc(s.Cluster.Faults, isForce)
 }
 
 // restartsAtRandom reports whether anything but a listed fault can restart a server.
