@@ -86,3 +86,18 @@ func TestForceNewClusterOnABadDisk(t *testing.T) {
 		}
 	}
 }
+
+// No record marks the end of a restart from a snapshot without entries. The forced start is a separate one.
+func TestForceNewClusterRightAfterARestartFromASnapshot(t *testing.T) {
+	s := parse(t, "force", `
+num_nodes = 1
+num_clients = 1
+raft = {snapshot_every = 1, trailing_entries = 0}
+fault = [
+	{at = "500ms", do = "crash", node = "n1", for = "10ms"},
+	{at = "520ms", do = "force_new_cluster", node = "n1"},
+]`)
+	if r := new(Lab).Run(s, 1, nil); r.Status != Pass || len(r.Survivors) != 1 {
+		t.Errorf("%v %+v, survivors: %q", r.Status, r.Violation, r.Survivors)
+	}
+}

@@ -143,6 +143,9 @@ func (c *Checker) observeOthers(r *record.Record) {
 	case record.Panicked:
 		c.end.onPanicked(r)
 	case record.FaultBegan:
+		if s := &c.view.servers[r.Server]; s.restarting && r.Verb == record.ForceCluster {
+			c.finishRestart(s) // that restart, from a snapshot alone, preceded the fault
+		}
 		c.view.onFault(r)
 		c.disk.onFault(r)
 		c.read.onFault(r)
