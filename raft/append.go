@@ -9,6 +9,9 @@ func (n *Node) onAppendEntries(m *Message, out *Output) {
 		// Own rule: the term has two leaders, so a disk has lost a vote. Do not lose entries too.
 		return
 	}
+	if n.ignoresEntries(m) {
+		return // see recovery.go
+	}
 	n.follow(m.From, out) // a candidate accepts the winner (§5.2)
 	response := n.send(AppendEntriesResponse, m.From, out)
 	response.PrevLogIndex, response.Number, response.Round = m.PrevLogIndex, m.Number, m.Round

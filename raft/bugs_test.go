@@ -37,17 +37,17 @@ var bugs = []struct {
 	in     flavour
 	first  uint64 // the schedule that is tried first, since it has found the bug
 }{
-	{sendsUnsynced, "messages leave before what they promise is durable", "Leader Completeness", figure2, 3},
-	{reportsUnsynced, "a write is reported before it is durable", "Leader Completeness", figure2, 628},
-	{sendsAfterCrash, "held messages survive the crash of their writes", "Leader Completeness", figure2, 35},
-	{forgetsVote, "a restart loses votedFor", "Election Safety", figure2, 506},
-	{forgetsTerm, "a restart loses currentTerm", "Election Safety", figure2, 0},
+	{sendsUnsynced, "messages leave before what they promise is durable", "Leader Completeness", figure2, 7},
+	{reportsUnsynced, "a write is reported before it is durable", "Leader Completeness", figure2, 696},
+	{sendsAfterCrash, "held messages survive the crash of their writes", "Leader Completeness", figure2, 46},
+	{forgetsVote, "a restart loses votedFor", "Election Safety", figure2, 1263},
+	{forgetsTerm, "a restart loses currentTerm", "Election Safety", figure2, 3},
 	{losesLastEntry, "a restart loses the last entry", "Leader Completeness", figure2, 2},
-	{leasesFromConfirmation, "a lease is timed from its confirmation", "stale read", leases, 305},
-	{keepsLease, "a lease never runs out", "stale read", leases, 11},
-	{forgetsLeader, "the minimum election timer expires at once", "stale read", leases, 8},
-	{startsOwnCluster, "a joining server starts a cluster of its own", "Election Safety", changing, 2},
-	{forgetsMembership, "a snapshot loses its configuration", "Election Safety", changing, 74},
+	{leasesFromConfirmation, "a lease is timed from its confirmation", "stale read", leases, 400},
+	{keepsLease, "a lease never runs out", "stale read", leases, 19},
+	{forgetsLeader, "the minimum election timer expires at once", "stale read", leases, 26},
+	{startsOwnCluster, "a joining server starts a cluster of its own", "Election Safety", changing, 3},
+	{forgetsMembership, "a snapshot loses its configuration", "Election Safety", changing, 242},
 	{forgetsLoss, "a damaged log is taken for all there was", "Leader Completeness", figure2, 2},
 }
 

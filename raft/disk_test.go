@@ -6,12 +6,15 @@ import (
 	"raftkv/raft"
 )
 
-// disk does its writes in order. A crash loses those that are not synced.
+// disk does its writes in order. A crash loses those that are not synced. A snapshot that the server
+// takes is either one of these writes or a separate file, which can become durable at any time.
 type disk struct {
 	durable raft.Durable
 	pending []write // issued and not yet durable, oldest first
 	issued  int     // the number of the last write; the first is 1
 	done    int     // the number of the last write that is durable
+
+	file raft.Snapshot // written to a separate file and not yet durable; zero if there is none
 }
 
 // write is one write: a hard state, entries, a snapshot that the server has taken or received, or
@@ -60,7 +63,7 @@ func (d *disk) sync() write {
 }
 
 func (d *disk) crash() {
-	d.pending = nil
+	d.pending, d.file = nil, raft.Snapshot{}
 	d.done = d.issued
 }
 
@@ -83,17 +86,18 @@ func (d *disk) damage(after raft.Index) {
 
 // on returns what a disk with the given contents holds after the write.
 func (w write) on(durable raft.Durable) raft.Durable {
+	if w.snapshot.Index > durable.Snapshot.Index {
+		durable.Snapshot = w.snapshot
+	}
 	switch {
 	case w.from != 0:
 		kept := durable.Entries[:w.from-1-durable.Base.Index]
 		durable.Entries = append(slices.Clone(kept), w.entries...)
 	case w.discards:
-		durable.Snapshot, durable.Base, durable.Entries = w.snapshot, w.snapshot.LogState, nil
+		durable.Base, durable.Entries = w.snapshot.LogState, nil
 	case w.installs:
-		durable.Snapshot = w.snapshot
 		return cutThrough(durable, w.snapshot.Index)
-	case w.snapshot.Index != 0:
-		durable.Snapshot = w.snapshot
+	case w.snapshot.Index != 0: // the log stays as it is
 	case w.cut != 0:
 		return cutThrough(durable, w.cut)
 	default:
@@ -114,6 +118,13 @@ func termOn(d raft.Durable, index raft.Index) raft.Term {
 		return d.Base.Term
 	}
 	return d.Entries[index-d.Base.Index-1].Term
+}
+
+// leadsUpToSnapshot reports whether the log has the snapshot's last entry or begins after it. If not,
+// a restart discards the log.
+func leadsUpToSnapshot(d raft.Durable) bool {
+	i := d.Snapshot.Index
+	return i < d.Base.Index || i <= lastOn(d) && termOn(d, i) == d.Snapshot.Term
 }
 
 func lastOn(d raft.Durable) raft.Index { return d.Base.Index + raft.Index(len(d.Entries)) }
@@ -163,7 +174,7 @@ func fulfils(d raft.Durable, p raft.Promise) bool {
 	if sameTerm && p.VotedFor != raft.None && d.VotedFor != p.VotedFor {
 		return false
 	}
-	if p.Index < d.Base.Index || p.Index == 0 {
+	if p.Index < max(d.Base.Index, d.Snapshot.Index) || p.Index == 0 || p.LogState == d.Snapshot.LogState {
 		return true // a snapshot has replaced it
 	}
 	return p.Index <= lastOn(d) && termOn(d, p.Index) == p.LogState.Term

@@ -1,6 +1,7 @@
 package raft_test
 
 import (
+	"errors"
 	"testing"
 
 	"raftkv/raft"
@@ -292,4 +293,25 @@ func TestDurability_EntriesBeforeARewriteStayDurable(t *testing.T) {
 	s.receives("n2->n1 AppendEntries term=3 prev=1:1 commit=0 entries=[2:3 a]")
 	s.receives("n2->n1 AppendEntries term=3 prev=1:1 commit=0 entries=[]")
 	s.sends("n1->n2 AppendEntriesResponse term=3 prev=1 accepted match=1:1")
+}
+
+// Entry 1 is of term 1, then of term 2, then of term 1 again, while the disk is behind. The first
+// write says nothing about the restored entry, because the second is about to replace it.
+func TestDurability_ARestoredEntryWaitsForItsOwnWrite(t *testing.T) {
+	s := followerIn(t, 1)
+	s.receives("n2->n1 AppendEntries term=1 prev=0:0 commit=0 entries=[1:1 a]")
+	s.receives("n3->n1 AppendEntries term=2 prev=0:0 commit=0 entries=[1:2 b]")
+	s.receives("n2->n1 AppendEntries term=3 prev=0:0 commit=0 entries=[1:1 a]")
+	for len(s.disk.pending) > 1 {
+		if err := errors.Join(s.sync(1), s.hear()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.receives("n2->n1 AppendEntries term=3 prev=1:1 commit=0 entries=[]")
+	s.sends()
+	s.persists()
+	s.sends(
+		"n1->n2 AppendEntriesResponse term=3 prev=0 accepted match=1:1",
+		"n1->n2 AppendEntriesResponse term=3 prev=1 accepted match=1:1",
+	)
 }

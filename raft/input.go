@@ -21,6 +21,20 @@ const (
 
 // Input is an event at a server. Every input is legal in every state; if the server refuses a
 // request, the output has the reason. The node keeps nothing that an input points to.
+//
+// Inputs may come late and in any order, with these limits:
+//
+//   - Receive: the message is one that a node addressed to this server. It may be duplicated, but
+//     not altered.
+//   - Timeout: arming a timer cancels its earlier expiry, even one that is waiting to be stepped.
+//     Only MinElectionTimer must never expire early.
+//   - Persisted: a report may cover several writes or repeat the last one, but never describes an
+//     older state of the disk than the last one did. It must follow each write eventually, and
+//     precedes any response to the messages that waited for that write.
+//   - SnapshotTaken: the snapshot is durable. It may have become so before writes that were issued
+//     earlier, and a leader's snapshot may have overtaken it. The disk must keep the newer one.
+//   - Unreachable: no message of the target has arrived since it was found to be down, and each
+//     such absence is reported once. Any other report is safe, but delays replication.
 type Input struct {
 	Type        InputType
 	Message     *Message

@@ -21,13 +21,14 @@ type marks struct {
 	rollbacks   int // configurations deleted with their entries (§4.1)
 	departures  int // removed leaders that stepped down (§4.2.2)
 	repairs     int // of damaged logs
+	staleLogs   int // logs on disk that were discarded because a snapshot had overtaken them
 }
 
 func (m *marks) counters() []*int {
 	return []*int{
 		&m.terms, &m.commits, &m.rewrites, &m.lateCommits, &m.heldInVain, &m.preVotes, &m.sticky,
 		&m.deposals, &m.rounds, &m.leases, &m.handovers, &m.pipelined,
-		&m.joints, &m.rollbacks, &m.departures, &m.repairs,
+		&m.joints, &m.rollbacks, &m.departures, &m.repairs, &m.staleLogs,
 	}
 }
 
@@ -56,6 +57,9 @@ func (m *marks) note(s *server) {
 	}
 	if s.before.Hard().Lacks != (raft.Loss{}) && s.Hard().Lacks == (raft.Loss{}) {
 		m.repairs++
+	}
+	if s.out.InstallSnapshot && s.out.Snapshot.Index == s.before.Snapshot().Index {
+		m.staleLogs++
 	}
 	if s.out.SaveFrom != 0 {
 		for i := s.out.SaveFrom; i <= s.before.LastIndex(); i++ {

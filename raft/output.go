@@ -76,6 +76,11 @@ func (r Refusal) String() string {
 // send messages, apply entries, answer clients and start timers. A message may have to wait until
 // the disk holds what it promises: see [Message.Promise] and [Node.Keeps].
 //
+// Writes must become durable in order: those of one output in the order of the fields, and after
+// those of earlier outputs. In particular, a hard state must not overtake entries. They may
+// complete together or one at a time, and a write of entries may complete in parts, from the front.
+// Only a snapshot that the caller takes itself is exempt from this order: see [Input].
+//
 // The next step with the same node or the same output overwrites the slices. Copy the entries and
 // messages that you keep.
 type Output struct {

@@ -51,6 +51,9 @@ var actions = []action{
 	{"cut", 1, cutAny},
 	{"cut links", 1, cutLinksAny},
 	{"heal", 1, heal},
+	{"snapshot file", 2, snapshotFileAny},
+	{"lag", 1, lagAny},
+	{"unreachable", 1, unreachableAny},
 }
 
 // rush is what happens in a working network: all disks sync, and the messages in flight arrive in

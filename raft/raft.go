@@ -30,6 +30,7 @@
 //	membership.go   thesis §4.1          the configuration of the cluster
 //	change.go       thesis §4.2, §4.3    how a cluster changes its configuration
 //	repair.go       own rules            a log that the disk has damaged
+//	recovery.go     own rules            a snapshot that reached the disk before earlier writes
 //
 // A rule that neither the paper nor the thesis has is marked "Own rule". input.go, output.go,
 // options.go and accessors.go are the rest of the API. invariants.go, inspector.go and state.go
@@ -114,6 +115,7 @@ type volatile struct {
 
 	// The extensions of the thesis need the rest.
 
+	owed           owedWrites    // since the restart: see recovery.go
 	heardLeader    bool          // within the minimum election timeout: see stickiness.go
 	learnerAllowed bool          // a learner may start an election: see allowLearner
 	incoming       incoming      // a snapshot that a leader is sending
@@ -141,7 +143,11 @@ func (n *Node) Init(id ServerID, membership Membership, o Options, out *Output) 
 
 // Restart starts n again after a crash: with the settings of Init, the persistent state that was
 // read from the disk, and new volatile state. It copies the entries of durable. The state machine
-// must start from the snapshot, or empty if there is none.
+// must start from the snapshot, or empty if there is none. The output only arms timers.
+//
+// Everything in durable must really be durable: if only the process crashed, sync the files before
+// reading them. No input that was meant for the node before the crash may reach it afterwards,
+// except messages.
 //
 // Own rule: the server may have heard from its leader just before the crash. So it does not help to
 // depose a leader before the minimum election timeout has passed.
@@ -155,11 +161,9 @@ func (n *Node) start(durable Durable, out *Output) {
 	n.HardState = durable.HardState
 	n.snapshot = durable.Snapshot
 	n.log.restore(durable.Base, durable.Entries)
-	if !n.log.has(n.snapshot.LogState) {
-		n.log.restore(n.snapshot.LogState, nil) // the snapshot was written before its entries
-	}
-	n.restoreMembership()
 	n.volatile = n.newVolatile()
+	n.catchUpWithSnapshot()
+	n.restoreMembership()
 	n.role = Follower
 	n.commitIndex = n.snapshot.Index // a snapshot holds only committed entries
 	for id := range n.followers {
@@ -168,7 +172,7 @@ func (n *Node) start(durable Durable, out *Output) {
 			follower.reset(None, 0)
 		}
 	}
-	n.durable = Persistence{HardState: n.HardState, LogState: n.log.last()}
+	n.durable = Persistence{HardState: durable.HardState, LogState: n.log.last()}
 	n.finishRepair(out)
 	out.armRandomized(ElectionTimer)
 }
@@ -211,6 +215,9 @@ func (n *Node) Step(in *Input, out *Output) {
 	}
 	if n.CurrentTerm != currentTerm || n.VotedFor != votedFor || n.Lacks.Highest != lacked {
 		out.saveHardState(n.HardState)
+	}
+	if n.owed != (owedWrites{}) {
+		n.saveOwed(out)
 	}
 }
 
@@ -268,9 +275,13 @@ func (n *Node) onTimeout(timer Timer, out *Output) {
 //
 // The disk may be behind. If its last entry is no longer in the log, that part of the log has been
 // rewritten since, and no more of the log is known to be durable than before.
+//
+// Own rule: the same holds while the disk is in an earlier term. One leader may have replaced the
+// entry and the next restored it, and then a pending write is about to remove it from the disk.
+// Within one term, no entry is both removed and restored.
 func (n *Node) onPersisted(p *Persistence, out *Output) {
 	n.durable.HardState = p.HardState
-	if n.log.has(p.LogState) {
+	if p.CurrentTerm == n.CurrentTerm && n.log.has(p.LogState) {
 		n.durable.LogState = p.LogState
 	}
 	n.finishRepair(out)
@@ -288,7 +299,9 @@ func (n *Node) send(t MessageType, to ServerID, out *Output) *Message {
 }
 
 // Keeps reports whether the disk already holds everything in a promise. If not, the message must
-// wait until every write issued so far is done.
+// wait until every write issued so far is done, including those of the same output. Call Keeps
+// after the step that produced the message and before the next one. A crash discards waiting
+// messages.
 func (n *Node) Keeps(p Promise) bool {
 	return n.durable.HardState.keeps(p) && (p.Index == 0 ||
 		p.Index <= n.durable.Index && n.log.has(p.LogState))

@@ -72,6 +72,10 @@ func (s *server) step(in raft.Input) error {
 
 func (s *server) carryOut() error {
 	s.disk.issue(&s.out)
+	if s.out.SaveFrom != 0 && s.bug == none && !leadsUpToSnapshot(s.disk.durable) &&
+		!leadsUpToSnapshot(s.disk.everything()) {
+		return fmt.Errorf("durability: %v appends to a log that a restart would discard", s.ID())
+	}
 	if s.out.SaveFrom != 0 && s.out.SaveFrom <= s.before.LastIndex() {
 		s.marks.rewrites++
 	}
@@ -131,19 +135,35 @@ func (s *server) apply() error {
 
 // takeSnapshot starts to write a snapshot of the state machine.
 func (s *server) takeSnapshot() error {
-	if len(s.applied) == 0 || raft.Index(len(s.applied)) <= s.Snapshot().Index {
-		return errInapplicable
+	taken, err := s.newSnapshot()
+	if err != nil {
+		return err
 	}
-	taken := raft.Snapshot{
+	s.taken = append(s.taken, taken)
+	s.disk.add(write{snapshot: taken})
+	return nil
+}
+
+// newSnapshot returns a snapshot of the state machine, if that is newer than the node's.
+func (s *server) newSnapshot() (raft.Snapshot, error) {
+	if len(s.applied) == 0 || raft.Index(len(s.applied)) <= s.Snapshot().Index {
+		return raft.Snapshot{}, errInapplicable
+	}
+	return raft.Snapshot{
 		LogState: raft.LogState{
 			Index: raft.Index(len(s.applied)), Term: s.applied[len(s.applied)-1].Term,
 		},
 		Membership: s.MembershipAt(raft.Index(len(s.applied))),
 		Data:       entriesText(1, s.applied),
-	}
-	s.taken = append(s.taken, taken)
-	s.disk.add(write{snapshot: taken})
-	return nil
+	}, nil
+}
+
+// syncSnapshotFile makes the snapshot file durable, ahead of all pending writes, and tells the node.
+func (s *server) syncSnapshotFile() error {
+	d := &s.disk
+	taken := d.file
+	d.durable, d.file = write{snapshot: taken}.on(d.durable), raft.Snapshot{}
+	return s.step(raft.Input{Type: raft.SnapshotTaken, Snapshot: taken})
 }
 
 // restore sets the state machine to a snapshot.

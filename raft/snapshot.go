@@ -174,6 +174,8 @@ func (n *Node) onInstallSnapshotResponse(m *Message, out *Output) {
 	n.confirm(m.From, m.Round, out)
 	follower := &n.followers[m.From]
 	switch {
+	case m.Done && !n.log.agrees(m.MatchIndex, m.MatchTerm):
+		// The follower has a later leader's snapshot: see recovery.go.
 	case m.Done:
 		if m.LastIncluded == follower.snapshot.LogState {
 			follower.probed = false // it may need another snapshot already

@@ -202,7 +202,7 @@ var sizes = []struct {
 	{Scope{Servers: 2, Terms: 2, Commands: 1, Heartbeats: 2}, 7_077},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, Snapshots: 2}, 636},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, Reads: 2}, 2_579},
-	{Scope{Servers: 2, Terms: 2, Commands: 1, SlowDisks: true}, 795},
+	{Scope{Servers: 2, Terms: 2, Commands: 1, SlowDisks: true}, 933},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, PreVote: true}, 3_802},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, CheckQuorum: true}, 1_242},
 	{Scope{Servers: 2, Terms: 3, Commands: 3}, 5_765},
