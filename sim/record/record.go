@@ -92,6 +92,7 @@ const (
 	Applied
 
 	// A server's disk. Number counts the writes of the disk, over all lives.
+	// Success in Written means that the step's remaining entries follow in the next write.
 	Written   // Number; Term, Peer (votedFor), if saved; Index (first entry), Count, if any
 	Persisted // Number (through which), Term, Peer (votedFor), Index, EntryTerm (last entry)
 
@@ -159,7 +160,7 @@ const (
 	SnapshotInstalled
 	SnapshotRecovered // State, Membership: after Restarted and before the entries, what a disk had
 	// What a write does about them; Number is that of the write, as in Written, of which there is
-	// none if it does nothing else.
+	// none if it does nothing else. Number 0 is a separate snapshot file, which is now durable.
 	SnapshotWritten // Number; without Success the log is dropped with it, whole
 	Compacted       // Number, Index: the entries through there are dropped, a snapshot has them
 

@@ -182,6 +182,14 @@ func (w *author) rooms() {
 		w.line("fsync_blocks = true")
 	}
 	d := &c.Server.Disk
+	if w.says("serial_writes") {
+		d.Serial = true
+		w.line("serial_writes = true")
+	}
+	if w.says("snapshot_file") {
+		c.Ranges.SnapshotFile = world.Range{Max: 1}
+		w.line(`snapshot_file = "random"`)
+	}
 	for _, of := range []struct {
 		key    string
 		chance *random.Ratio

@@ -288,6 +288,23 @@ var storageFields = []toml.Field[Scenario]{
 		toml.Optional(toml.Boolean),
 		func(s *Scenario) *bool { return &s.Cluster.Server.GroupCommit }).
 		Called("batch_sync", "batch_fsync"),
+	oneOf("serial_writes", "false",
+		"whether writes complete one at a time, each with its own sync, instead of one sync "+
+			"covering all pending writes", yesOrNo,
+		func(s *Scenario) *bool { return &s.Cluster.Server.Disk.Serial },
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Serial }).
+		SaidIf(func(s *Scenario) bool {
+			return s.Cluster.Server.Disk.Serial || s.Cluster.Ranges.Serial != world.Range{}
+		}),
+	oneOf("snapshot_file", "false",
+		"whether a server writes its snapshots to a separate file, which can become durable "+
+			"before or after the log writes around it", yesOrNo,
+		func(s *Scenario) *bool { return &s.Cluster.Server.Disk.SnapshotFile },
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.SnapshotFile }).
+		SaidIf(func(s *Scenario) bool {
+			return s.Cluster.Server.Disk.SnapshotFile ||
+				s.Cluster.Ranges.SnapshotFile != world.Range{}
+		}),
 	toml.Key("lose_unsynced", "true", "whether a crash loses what is not synced", toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Disk.LoseUnsynced }).
 		Called("lost", "lose"),

@@ -191,6 +191,7 @@ func TestOperatorErrors(t *testing.T) {
 		`fault = [` + force + "]\nworkload.retry = \"20ms\"":                                                 true,
 		openLoop + `storage = {fsync = "50ms", fsync_blocks = true}`:                                         true,
 		openLoop + `storage = {fsync = "50ms", fsync_blocks = true, group_commit = true}`:                    false,
+		openLoop + `storage = {fsync = "50ms", serial_writes = "random"}`:                                    true,
 		openLoop + `storage = {fsync = "1ms", fsync_blocks = true}`:                                          false,
 	} {
 		s, err := g.parse(text)

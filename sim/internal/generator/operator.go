@@ -111,12 +111,13 @@ func mayRestartAfter(f *fault.Fault, survivor raft.ServerSet, at vtime.Time) boo
 	return f.Do == record.DiskFull || f.Do == record.IOError // a supervisor restarts the server
 }
 
-// overloadsDisks reports whether open-loop clients can retry requests faster than a leader that
-// blocks on a sync for each one can write them. The backlog then sustains itself after all faults
+// overloadsDisks reports whether open-loop clients can retry requests faster than a server that
+// needs a sync for each one can write them. The backlog then sustains itself after all faults
 // have ended, and the run takes millions of events.
 func overloadsDisks(s *scenario.Scenario) bool {
 	c := &s.Cluster
-	if c.Client.Arrivals.Rate == 0 || c.Client.Retry == 0 || c.Server.GroupCommit {
+	serial := c.Server.Disk.Serial || c.Ranges.Serial.Max != 0
+	if c.Client.Arrivals.Rate == 0 || c.Client.Retry == 0 || c.Server.GroupCommit && !serial {
 		return false
 	}
 	blocks, fsync := c.Server.SyncsBlock, c.Server.Disk.Fsync.Usual()
@@ -127,7 +128,7 @@ func overloadsDisks(s *scenario.Scenario) bool {
 		}
 	}
 	open := min(int64(c.Requests()), int64(c.Clients)*int64(c.Client.LanesMax))
-	return blocks && open*fsync > int64(c.Client.Timeout+c.Client.Retry)
+	return (blocks || serial) && open*fsync > int64(c.Client.Timeout+c.Client.Retry)
 }
 
 // needsMissingFeature reports whether the options of single servers need a feature that the

@@ -192,6 +192,8 @@ func storageSettings() []setting {
 		set("storage.tail", tail(300)),
 		set("storage.fsync_blocks", boolean),
 		set("storage.group_commit", boolean, "storage.fsync_blocks = true"),
+		set("storage.serial_writes", literals("true", `"random"`)),
+		set("storage.snapshot_file", literals("true", `"random"`)),
 		set("storage.rot", literals("0.1", "0.5")),
 		set("storage.lost_write", rare),
 		set("storage.misdirect", rare),

@@ -68,6 +68,9 @@ type Ranges struct {
 	Torn    Range // of [disk.Config], in parts per billion, as the one below
 	Reorder Range
 
+	Serial       Range // of [disk.Config], where 0 is false, as the one below
+	SnapshotFile Range
+
 	Stale         Range // like Reads, which it replaces in the runs where it draws stale reads
 	FollowClients Range // where 0 is false
 	GiveUp        Range // of [network.Config]
@@ -206,6 +209,8 @@ func (c *Config) Of(seed uint64) Config {
 	disk := &own.Server.Disk
 	draw(c.Ranges.Torn, Range.ends, func(v int64) { disk.Torn = random.Ratio(v) })
 	draw(c.Ranges.Reorder, Range.ends, func(v int64) { disk.Reorder = random.Ratio(v) })
+	draw(c.Ranges.Serial, Range.evenly, func(v int64) { disk.Serial = v != 0 })
+	draw(c.Ranges.SnapshotFile, Range.evenly, func(v int64) { disk.SnapshotFile = v != 0 })
 	own.drawDeployment(seed)
 	own.Ranges = Ranges{}
 	own.Server.Retransmit = link.Retransmit

@@ -76,6 +76,9 @@ func (w *World) onTimer(event vtime.Event) {
 func (w *World) onDisk(event vtime.Event) {
 	s := &w.cluster.servers[event.Source()]
 	s.SyncDone(event.Ordinal())
+	if s.OwesRename() {
+		w.hosts.interrupt(s)
+	}
 	switch {
 	case !s.HasNews():
 	case w.hosts.isFree(s) && !s.SyncsBlock():

@@ -329,6 +329,9 @@ func (in *faultInjector) updateDisk(id raft.ServerID) {
 	}
 	s := &in.cluster.servers[id]
 	s.Disk().SetCondition(condition)
+	if s.OwesRename() {
+		in.hosts.interrupt(s)
+	}
 	if s.HasNews() {
 		in.hosts.catchUp(id)
 	}

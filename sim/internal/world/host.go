@@ -227,8 +227,10 @@ func (h *hosts) scheduleSync(id raft.ServerID, sync uint64, takes vtime.Duration
 func (h *hosts) heal(id raft.ServerID) {
 	s := &h.cluster.servers[id]
 	s.PutClockRight()
-	if sync := s.Disk().Syncing(); sync != 0 {
-		h.scheduleSync(id, sync, vtime.Duration(h.byID[id].config.Disk.Fsync.Usual()))
+	for _, sync := range [...]uint64{s.Disk().Syncing(), s.Disk().SyncingFile()} {
+		if sync != 0 {
+			h.scheduleSync(id, sync, vtime.Duration(h.byID[id].config.Disk.Fsync.Usual()))
+		}
 	}
 	if h.working.Has(id) {
 		h.scheduleStep(id, 0)

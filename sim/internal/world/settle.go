@@ -46,6 +46,7 @@ func (c *Config) settleLimit() vtime.Duration {
 //	for a snapshot, the same for each chunk
 //	the same for the entries that clients' attempts make in the meantime
 //	where syncs block servers, a sync for each entry that clients have asked for
+//	where writes complete one at a time, a sync for each write that there can be
 //
 // It uses the latencies and syncs that only one in a hundred exceeds. A number that each run draws
 // counts as the value that needs the longest time.
@@ -64,7 +65,20 @@ func (c *Config) needs() vtime.Duration {
 	catchingUp := c.replicating(entries) + c.sendingSnapshot(entries)
 	span := asking + electing + catchingUp
 	meanwhile := c.replicating(c.attemptsIn(span) * entriesPerAttempt)
-	return span + meanwhile + c.proposing(c.Duration+span)
+	return span + meanwhile + c.proposing(c.Duration+span) + c.draining(c.Duration+span)
+}
+
+// writesPerEntry is how many writes one entry can cause: a truncation, the entry itself, a
+// snapshot, and a compaction.
+const writesPerEntry = 4
+
+// draining returns how long a serial disk needs for the writes of a span of time, all of which may
+// still be waiting.
+func (c *Config) draining(span vtime.Duration) vtime.Duration {
+	if !c.Server.Disk.Serial && c.Ranges.Serial == (Range{}) {
+		return 0
+	}
+	return upTo(c.entriesBy(span)*writesPerEntry, c.sync())
 }
 
 // attempt returns the least time from one attempt of a client to the next, if the first made an

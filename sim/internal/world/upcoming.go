@@ -106,7 +106,8 @@ func (w *World) upcoming(event vtime.Event) (what Upcoming, matters bool) {
 		return what, true
 	case vtime.ClassDisk:
 		what.Kind, what.Server = SyncEnds, raft.ServerID(event.Source())
-		return what, w.cluster.servers[what.Server].Disk().Syncing() == event.Ordinal()
+		disk := w.cluster.servers[what.Server].Disk()
+		return what, disk.Syncing() == event.Ordinal() || disk.SyncingFile() == event.Ordinal()
 	case vtime.ClassMessage:
 		what.Kind, what.Number = MessageArrives, event.Ordinal()/maxCopies
 		what.Message = w.links.network.Message(event.Handle)

@@ -155,6 +155,16 @@ func (c *logChecker) checkMatch(r *record.Record, s *server) {
 	if log != nil && c.tree.nodes[*log].term == r.EntryTerm || r.Index < leader.log.base {
 		return // the leader has it, or a snapshot that stands for it
 	}
+	if c.isInSnapshot(r, s) {
+		return
+	}
 	c.fail(AppendAgrees, "%v acknowledges %v of %v, but %v, which leads %v, "+
 		"does not hold it", s.id, r.Index, r.EntryTerm, leader.id, r.Term)
+}
+
+// isInSnapshot reports whether the snapshot on the disk of s covers the acknowledged entry. A crash
+// may have lost the term in which that entry was committed. Then s cannot know that it is
+// responding to a deposed leader, which ignores an entry that it does not have.
+func (c *logChecker) isInSnapshot(r *record.Record, s *server) bool {
+	return c.tree.end(c.tree.ancestor(s.disk.durable.snapshot, r.Index)) == lastOf(r)
 }

@@ -41,8 +41,9 @@ type diskState struct {
 	vote                // currentTerm and votedFor
 	log          prefix
 	replacedFrom raft.Index // the first index that the write replaced; 0 if none
+	truncated    bool       // the last write to the log only removed entries
 
-	snapshot prefix     // the log that the snapshot stands for; log begins with it
+	snapshot prefix     // the log that the snapshot stands for; a snapshot file may be ahead of log
 	base     raft.Index // the entries through here are dropped
 
 	logUnknown      bool // log is not known, and not judged
@@ -122,19 +123,19 @@ func (c *diskChecker) addWrite(r *record.Record, s *server) *diskState {
 func (c *diskChecker) onEntriesWritten(r *record.Record, s *server, w *diskState) {
 	if w.logUnknown = !c.canWrite(r, s, w); !w.logUnknown {
 		w.replace(r.Index)
-		w.log = s.tip()
+		w.log, w.truncated = *s.log.at(r.Index + raft.Index(r.Count) - 1), r.Count == 0
 	}
 }
 
-// canWrite checks that a write brings the end of the server's log, and continues what was written
-// before. If not, or if the server's log is not known, the log on disk is not known either. If the
-// log on disk was not known, it is now: it is the server's log.
+// canWrite checks that a write brings the end of the server's log, unless it announces another one,
+// and continues what was written before. If not, or if the server's log is not known, the log on
+// disk is not known either. If the log on disk was not known, it is now: it is the server's log.
 func (c *diskChecker) canWrite(r *record.Record, s *server, w *diskState) bool {
-	last := s.last()
+	last, end := s.last(), r.Index+raft.Index(r.Count)-1
 	switch {
 	case s.logUnknown:
 		return false
-	case r.Index > last+1 || r.Index+raft.Index(r.Count) != last+1:
+	case r.Index > last+1 || end > last || end < last && !r.Success:
 		c.fail(Durability, "%v writes %d entries from %v on, but its log ends with "+
 			"%v", s.id, r.Count, r.Index, last)
 		return false

@@ -60,8 +60,9 @@ const hasCurrentTerm uint64 = 1<<record.TimerFired | 1<<record.BecameFollower |
 
 // checkTerm checks that currentTerm does not fall during a life of the server (§5.1). Across a
 // crash, Durability checks the same for what was on disk; no more than that was promised to anyone.
+// A server whose snapshot has a higher term than its disk must adopt that term as it restarts.
 func (c *electionChecker) checkTerm(r *record.Record, s *server) {
-	if r.Term != s.term || r.Term == 0 {
+	if r.Term != s.term || r.Term == 0 || s.snapshotTerm != 0 {
 		c.checkNewTerm(r, s)
 	} else {
 		c.exercised[Monotonic]++
@@ -76,10 +77,13 @@ func (c *electionChecker) checkNewTerm(r *record.Record, s *server) {
 		return // the term is current once the disk has it: see checkVoteWritten
 	}
 	c.exercised[Monotonic]++
-	if r.Term < s.term {
+	if s.snapshotTerm != 0 && (r.Term < s.snapshotTerm || r.Event != s.restartedIn) {
+		c.fail(Monotonic, "%v restarted in %v, but its snapshot ends with an entry of %v",
+			s.id, s.term, s.snapshotTerm)
+	} else if r.Term < s.term {
 		c.fail(Monotonic, "the term of %v falls from %d to %d", s.id, s.term, r.Term)
 	}
-	s.term = r.Term
+	s.term, s.snapshotTerm = r.Term, 0
 }
 
 // onBecameLeader checks an election and adds it to the view.

@@ -143,8 +143,11 @@ func (c *diskChecker) checkRestored(s *server, back prefix) {
 			s.id, c.tree.end(c.tree.firstMissing(back, kept)))
 		return
 	}
+	// Damage can undo a truncation. If no entry is missing then, the server has no loss to report.
+	undone := s.damage.cause != "" &&
+		d.mayHold(func(w *diskState) bool { return w.truncated && c.tree.begins(back, w.log) })
 	written := d.mayHold(func(w *diskState) bool { return c.tree.begins(w.log, back) }) ||
-		s.damage.reported && c.tree.nodes[back].disks.Has(s.id) // before it was rewritten
+		(s.damage.reported || undone) && c.tree.nodes[back].disks.Has(s.id) // before the rewrite
 	if !written {
 		c.fail(Durability, "%v starts with a log through %v, which it never wrote",
 			s.id, c.tree.end(back))

@@ -36,6 +36,10 @@ func (c *promiseChecker) isOrdinaryAcknowledgement(r *record.Record, s *server) 
 	if n.term != r.EntryTerm || !n.disks.Has(s.id) || s.disk.durable.term < r.Term {
 		return false
 	}
+	// Only a pending write can make the disk's log differ from the server's.
+	if len(s.disk.pending) > 0 && !c.tree.begins(s.disk.durable.log, *own) {
+		return false
+	}
 	c.exercised[AppendAgrees]++
 	c.exercised[Durability]++
 	return true
@@ -71,7 +75,7 @@ func (c *promiseChecker) isDurable(s *server, promised vote) bool {
 
 // checkAcknowledgement checks that a server that accepts entries or a whole snapshot has its term
 // on disk, and the log through the entry that it acknowledges. The log may have been rewritten
-// since, for a later term.
+// since, but only for a later term.
 //
 // Another Raft may forget the term if it acknowledges no entry, and has only heard from the leader.
 // That has the votes of a majority, on disk, so no other can lead its term or an earlier one.
@@ -83,10 +87,23 @@ func (c *promiseChecker) checkAcknowledgement(r *record.Record, s *server) {
 		c.fail(Durability, "%v accepts entries in %v, but its disk holds %v",
 			s.id, r.Term, s.disk.durable.vote)
 	}
-	if r.Index != 0 && !c.unknownDisks.Has(s.id) && !c.wasOnDisk(s, r.Index, r.EntryTerm) {
+	switch {
+	case r.Index == 0 || c.unknownDisks.Has(s.id):
+	case !c.wasOnDisk(s, r.Index, r.EntryTerm):
 		c.fail(Durability, "%v acknowledges %v of %v, but its disk never held it",
 			s.id, r.Index, r.EntryTerm)
+	case s.disk.durable.term == r.Term && c.isReplacedOnDisk(s, r.Index, r.EntryTerm):
+		c.fail(Durability, "%v acknowledges %v of %v in %v, but its disk has replaced that entry "+
+			"and has not written it again yet", s.id, r.Index, r.EntryTerm, r.Term)
 	}
+}
+
+// isReplacedOnDisk reports whether the log of s has the entry, but neither the log nor the snapshot
+// on its disk does.
+func (c *promiseChecker) isReplacedOnDisk(s *server, index raft.Index, term raft.Term) bool {
+	log, d := s.log.find(index), &s.disk.durable
+	return log != nil && c.tree.nodes[*log].term == term && !d.snapshotUnknown &&
+		!c.tree.begins(d.log, *log) && !c.tree.begins(d.snapshot, *log)
 }
 
 // wasOnDisk reports whether the disk of s has ever held the entry.

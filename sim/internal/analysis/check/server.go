@@ -17,6 +17,7 @@ type server struct {
 
 	// A crash clears these fields.
 	term            raft.Term      // currentTerm, as last recorded
+	snapshotTerm    raft.Term      // of the snapshot that it restarted with, if above its disk's
 	leadsTerm       raft.Term      // the term in which it is leader, or 0
 	ledTerm         raft.Term      // the last term in which it was leader
 	committedTerm   raft.Term      // the last term in which it was leader and committed an entry
@@ -55,6 +56,7 @@ func (s *server) begin() {
 // stop clears what does not survive a crash. The log stays until the disk shows what it holds.
 func (s *server) stop() {
 	s.term, s.leadsTerm, s.ledTerm, s.committedTerm, s.promisers = 0, 0, 0, 0, 0
+	s.snapshotTerm = 0
 	s.knew = max(s.knew, s.commit)
 	s.commit, s.applied, s.state = 0, 0, 0
 	s.lastVoteRequest, s.heard = voteRequest{}, leaderNews{}

@@ -31,6 +31,9 @@ func (c *snapshotChecker) onSnapshotRecovered(r *record.Record, s *server) {
 	s.logUnknown = !known
 	s.commit, s.applied, s.state = r.Index, r.Index, r.State
 	c.disk.onSnapshotRecovered(s, log)
+	if !c.anyRaft && r.EntryTerm > s.term {
+		s.snapshotTerm = r.EntryTerm
+	}
 }
 
 // onSnapshotInstalled handles a leader's snapshot, which replaces a server's store and its log
@@ -136,11 +139,18 @@ func (c *snapshotChecker) standsFor(r *record.Record, s *server) (log prefix, kn
 // onSnapshotWritten handles a write that puts a snapshot on disk, with the hard state of the same
 // write, if there is one. It removes a log that does not contain the snapshot's last entry.
 func (c *snapshotChecker) onSnapshotWritten(r *record.Record, s *server) {
+	if r.Number == 0 {
+		c.onSnapshotFile(r, s)
+		return
+	}
 	w := s.disk.newest()
 	if w == &s.disk.durable || w.number != r.Number {
 		w = c.disk.addWrite(r, s)
 	}
-	log, known := c.standsFor(r, s)
+	log, known := c.snapshotLeft(r, s), true // a server may write its own again after a restart
+	if log == empty {
+		log, known = c.standsFor(r, s)
+	}
 	switch {
 	case !known:
 		w.logUnknown, w.snapshotUnknown = true, true
@@ -157,6 +167,26 @@ func (c *snapshotChecker) onSnapshotWritten(r *record.Record, s *server) {
 		w.logUnknown = true
 	}
 	w.snapshot, w.snapshotUnknown = log, false
+}
+
+// onSnapshotFile handles a snapshot that has become durable in a separate file. The disk has it
+// whichever of the pending writes complete, unless one of them brings a newer snapshot.
+func (c *snapshotChecker) onSnapshotFile(r *record.Record, s *server) {
+	d := &s.disk
+	if r.Index <= c.tree.nodes[d.durable.snapshot].index {
+		return // a leader's snapshot has overtaken it
+	}
+	log, known := c.standsFor(r, s)
+	c.tree.noteOnDisk(log, s.id)
+	add := func(w *diskState) {
+		if c.tree.nodes[w.snapshot].index < r.Index {
+			w.snapshot, w.snapshotUnknown = log, !known
+		}
+	}
+	add(&d.durable)
+	for i := range d.pending {
+		add(&d.pending[i])
+	}
 }
 
 // onCompacted checks that entries are dropped from a disk only once it holds a snapshot that stands

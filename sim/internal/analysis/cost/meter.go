@@ -47,6 +47,9 @@ func (m *Meter) Observe(r *record.Record) {
 		m.counts[Entries] += int64(r.Count)
 	case record.SnapshotWritten:
 		m.counts[Writes]++
+		if r.Number == 0 { // a snapshot file has its own sync
+			m.counts[Syncs]++
+		}
 	case record.Persisted:
 		m.counts[Syncs]++
 	case record.Accepted:

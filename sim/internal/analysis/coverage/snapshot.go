@@ -6,7 +6,10 @@ import (
 )
 
 func (d *disk) onSnapshotWritten(r *record.Record) {
-	d.written, d.snapshot = r.Number, r.Number
+	d.snapshot = r.Number
+	if r.Number != 0 { // otherwise it is a snapshot file, and already durable
+		d.written = r.Number
+	}
 	if !r.Success {
 		d.last = r.Index // the log ends there now
 	}

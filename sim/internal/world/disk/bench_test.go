@@ -35,7 +35,7 @@ func BenchmarkRecord(b *testing.B) {
 	for b.Loop() {
 		bytes = r.Append(bytes[:0])
 		places := [2][]byte{boundary.Append(nil), nil}
-		if _, err := journal.Recover(places, func(uint64) []byte { return bytes }); err != nil {
+		if _, err := journal.Recover(places, 0, func(uint64) []byte { return bytes }); err != nil {
 			b.Fatal(err)
 		}
 	}

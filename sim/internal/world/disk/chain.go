@@ -16,6 +16,8 @@ type chain struct {
 	leftover [][]byte       // bytes behind the last write: writes that recovery has dropped
 	first    uint64         // the first write that is needed, as it was last searched
 	searchAt int            // the number of writes at which it is searched again
+
+	superseded raft.Index // the snapshot file replaces the snapshots through this entry
 }
 
 // write is one write, and the state after it.
@@ -154,7 +156,7 @@ func (c *chain) needed(count int) uint64 {
 	snapshot, log := newest, newest
 	for i := newest; i >= 0 && (snapshot == newest || log == newest); i-- {
 		w := &c.writes[i]
-		if snapshot == newest && w.snapshot != nil {
+		if snapshot == newest && w.snapshot != nil && w.snapshot.Index > c.superseded {
 			snapshot = i
 		}
 		if log == newest && w.count > 0 && w.before.Index <= base.Index {

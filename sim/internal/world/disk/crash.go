@@ -15,6 +15,7 @@ func (d *Disk) Crash() {
 		d.loseUnsynced()
 	}
 	d.crashed = true
+	d.file.abandon()
 	// The numbers of lost writes are not used again.
 	d.held, d.stable = d.issued, d.issued
 	d.through, d.overdue, d.failure, d.stray = 0, false, 0, 0
@@ -139,9 +140,18 @@ func (d *Disk) Durable() raft.Durable {
 	return r.Durable
 }
 
-// read reads what is durable. As long as nothing is damaged, it takes the writes as they were
-// issued, instead of turning them into bytes and reading those.
+// read reads what is durable, with the newer of the snapshots in the journal and in the file.
 func (d *Disk) read() (journal.Recovery, error) {
+	r, err := d.readJournal()
+	if err == nil && d.file.durable.Index > r.Snapshot.Index {
+		r.Snapshot = d.file.durable
+	}
+	return r, err
+}
+
+// readJournal reads the durable writes. As long as nothing is damaged, it takes them as they were
+// issued, instead of turning them into bytes and reading those.
+func (d *Disk) readJournal() (journal.Recovery, error) {
 	if len(d.chain.damaged)+len(d.chain.leftover) > 0 || !d.boundaries.areWhole() {
 		return d.readBytes()
 	}
@@ -158,7 +168,7 @@ func (d *Disk) read() (journal.Recovery, error) {
 
 func (d *Disk) readBytes() (journal.Recovery, error) {
 	count := d.chain.through(d.held)
-	return journal.Recover(d.boundaries.read(), func(first uint64) []byte {
+	return journal.Recover(d.boundaries.read(), d.file.durable.Index, func(first uint64) []byte {
 		return slices.Concat(append([][]byte{d.chain.bytes(first, count)}, d.chain.leftover...)...)
 	})
 }

@@ -195,6 +195,7 @@ func (d *Disk) IsDamaged() bool {
 // Wipe makes the disk as if nothing had ever been written to it.
 func (d *Disk) Wipe() {
 	d.chain.reset()
+	d.file = snapshotFile{syncs: d.file.syncs}
 	for i := range d.boundaries.places {
 		d.boundaries.places[i] = place{bytes: []byte{}}
 	}

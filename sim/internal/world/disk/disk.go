@@ -4,15 +4,16 @@
 // A server's state is saved as a chain of numbered writes ([journal.Record]). A write is issued,
 // waits, and becomes durable when a sync that began after it completes. There is one sync at a
 // time. Writes issued in the meantime wait for the next one, so that a busy disk makes many writes
-// durable at once. Each sync ends by writing a boundary, up to which the chain is durable.
+// durable at once, unless [Config].Serial is set. Each sync ends by writing a boundary, up to which
+// the chain is durable.
 //
 // A disk can lie about syncs, and writes can go astray. Then what the disk says, on which its
 // server relies, differs from what it holds, which is there after a crash. On an honest disk they
 // are the same.
 //
 // Start reading at [Disk]. chain.go has the writes, crash.go what a crash leaves of them and how
-// that is read again, damage.go what goes wrong without a crash, and failure.go the errors that a
-// disk reports.
+// that is read again, damage.go what goes wrong without a crash, failure.go the errors that a
+// disk reports, and file.go the snapshots that are stored outside the chain.
 package disk
 
 import (
@@ -31,6 +32,10 @@ type Config struct {
 	Fsync        random.Distribution // how long a sync takes, in nanoseconds
 	Tail         random.LongTail     // on top of it, until the disk has healed
 	LoseUnsynced bool                // a crash loses the writes that no sync has made durable
+	// Serial makes a sync cover only the oldest waiting write, so writes complete one at a time.
+	Serial bool
+	// SnapshotFile stores the server's own snapshots in a file that syncs independently of the log.
+	SnapshotFile bool
 	// LieSync is how many syncs make nothing durable but complete like any other. The next honest
 	// sync makes those writes durable too. Without LoseUnsynced, lies have no effect.
 	LieSync random.Ratio
@@ -76,6 +81,7 @@ type Disk struct {
 	config *Config
 	stream random.Stream
 	chain  chain
+	file   snapshotFile
 
 	issued uint64 // number of the last write issued; over all restarts, like syncs
 	stable uint64 // number of the last write that the disk says is durable
@@ -116,9 +122,9 @@ func (d *Disk) Reset(config *Config, stream random.Stream) {
 // Renew puts an empty disk in the place of a crashed server's. The numbers of syncs go on: one that
 // is under way belongs to the old disk.
 func (d *Disk) Renew() {
-	syncs, rots, slotwise := d.syncs, d.rots, d.slotwise
+	syncs, fileSyncs, rots, slotwise := d.syncs, d.file.syncs, d.rots, d.slotwise
 	d.Reset(d.config, d.stream)
-	d.syncs, d.rots, d.slotwise = syncs, rots, slotwise
+	d.syncs, d.file.syncs, d.rots, d.slotwise = syncs, fileSyncs, rots, slotwise
 }
 
 // Copy returns a copy of the disk, for [Disk.PutBack].
@@ -137,9 +143,9 @@ func (d *Disk) Copy() *Disk {
 // PutBack makes the disk of a crashed server what a crash would have left when the copy was made.
 // The numbers of writes and syncs go on.
 func (d *Disk) PutBack(copy *Disk) {
-	issued, syncs, rots := d.issued, d.syncs, d.rots
+	issued, syncs, fileSyncs, rots := d.issued, d.syncs, d.file.syncs, d.rots
 	*d = *copy
-	d.issued, d.syncs, d.rots = issued, syncs, rots
+	d.issued, d.syncs, d.file.syncs, d.rots = issued, syncs, fileSyncs, rots
 	d.Crash()
 }
 
@@ -218,14 +224,21 @@ func (d *Disk) Issued() uint64 { return d.issued }
 // WantsSync reports whether writes wait for a sync and none is under way.
 func (d *Disk) WantsSync() bool { return d.through == 0 && d.stable < d.issued }
 
-// Sync begins a sync of everything that was issued, and returns how long it takes, and its number.
-// There must be something to sync, and no other sync under way.
+// LastIndex returns the index of the log's last entry after the last write issued.
+func (d *Disk) LastIndex() raft.Index { return d.latest.last.Index }
+
+// Sync begins a sync of everything that was issued, or of the oldest waiting write if the disk is
+// serial. It returns how long the sync takes, and its number. There must be something to sync, and
+// no other sync under way.
 func (d *Disk) Sync() (takes vtime.Duration, number uint64) {
 	if !d.WantsSync() {
 		panic("disk: a sync of nothing, or two at a time")
 	}
 	d.syncs++
 	d.through = d.issued
+	if d.config.Serial {
+		d.through = d.stable + 1
+	}
 	return d.Takes(d.stream.For(d.syncs)), d.syncs
 }
 
@@ -247,6 +260,9 @@ func (d *Disk) Takes(draw random.Occasion) vtime.Duration {
 // unless it has failed, see [Disk.Failure]. A sync that began before a crash has no effect. On a
 // stalled disk, the sync completes when the stall ends.
 func (d *Disk) Completed(sync uint64) {
+	if sync > fileSyncs && sync == d.SyncingFile() {
+		d.file.synced = true
+	}
 	if d.through == 0 || sync != d.syncs {
 		return
 	}
@@ -267,7 +283,7 @@ func (d *Disk) SetCondition(c Condition) {
 }
 
 func (d *Disk) complete() {
-	if d.failsToSync() {
+	if d.failsToSync(d.syncs) {
 		d.failure, d.overdue = SyncFailed, false
 		return
 	}

@@ -37,21 +37,32 @@ func (d *Disk) isFull() bool {
 	return d.condition.Full || d.config.Capacity != 0 && d.exceedsCapacity()
 }
 
-// exceedsCapacity reports whether the last write does not fit. Writes that are no longer needed
-// take no room.
+// exceedsCapacity reports whether the last write does not fit.
 func (d *Disk) exceedsCapacity() bool {
-	count := len(d.chain.writes)
-	d.room -= int64(len(d.chain.bytesOf(count - 1)))
-	if d.room < 0 { // some writes may no longer be needed
-		d.room = int64(d.config.Capacity) - int64(len(d.chain.bytes(d.chain.needed(count), count)))
-	}
-	return d.room < 0
+	return !d.reserve(len(d.chain.bytesOf(len(d.chain.writes) - 1)))
 }
 
-func (d *Disk) failsToSync() bool {
+// reserve accounts for bytes that were just added to the chain or the snapshot file, and reports
+// whether they fit. Writes that are no longer needed take no room.
+func (d *Disk) reserve(bytes int) bool {
+	if d.config.Capacity == 0 {
+		return true
+	}
+	d.room -= int64(bytes)
+	if d.room < 0 { // some writes may no longer be needed
+		used := len(d.file.durable.Data) + len(d.file.temporary.Data)
+		if count := len(d.chain.writes); count > 0 {
+			used += len(d.chain.bytes(d.chain.needed(count), count))
+		}
+		d.room = int64(d.config.Capacity) - int64(used)
+	}
+	return d.room >= 0
+}
+
+func (d *Disk) failsToSync(sync uint64) bool {
 	if d.condition.Failing {
 		return true
 	}
 	fails := d.config.SyncFailure
-	return fails != 0 && !d.condition.Sound && fails.Hit(d.stream.Draw(d.syncs, random.SyncFailure))
+	return fails != 0 && !d.condition.Sound && fails.Hit(d.stream.Draw(sync, random.SyncFailure))
 }

@@ -6,8 +6,11 @@ import (
 	"raftkv/raft"
 )
 
-// Halt forgets the sync that is under way, and ends what faults do to the disk.
-func (d *Disk) Halt() { d.through, d.overdue, d.stray, d.condition = 0, false, 0, Condition{} }
+// Halt forgets the syncs that are under way, and ends what faults do to the disk.
+func (d *Disk) Halt() {
+	d.through, d.overdue, d.stray, d.condition = 0, false, 0, Condition{}
+	d.file.abandon()
+}
 
 // SyncThrough makes the writes through that number durable at once. The disk must be halted.
 func (d *Disk) SyncThrough(write uint64) {

@@ -51,13 +51,14 @@ type Answer struct {
 type agenda struct {
 	stable   uint64 // the last write that the server knows to be durable
 	write    bool
-	messages int // how many of the output's messages are still to be sent
+	split    bool // the first part of the output's entries has been written
+	messages int  // how many of the output's messages are still to be sent
 	answer   Answer
 }
 
 func (a *agenda) begin(out *raft.Output) {
 	a.write = out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || out.CutThrough != 0
-	a.messages = len(out.Messages)
+	a.split, a.messages = false, len(out.Messages)
 }
 
 // Act carries out the server's next action and returns its kind, or 0 if there is nothing to do.
@@ -108,6 +109,8 @@ func (s *Server) act() EffectKind {
 		return s.writeSnapshot()
 	case s.owesEntry():
 		return s.apply()
+	case s.OwesRename():
+		return s.renameSnapshotFile()
 	case s.hasSnapshot():
 		return s.finishSnapshot()
 	case s.hasMore():
@@ -121,7 +124,8 @@ func (s *Server) act() EffectKind {
 func (s *Server) Owes() bool {
 	return s.owesStep() || s.owesRelease() || s.owesRead() || s.disk.WantsSync() && !s.halted ||
 		s.snapshot.isDue(s.applied) && s.canTakeSnapshot() || s.snapshot.isUnwritten() ||
-		s.hasSnapshot() || s.hasMore() || len(s.late) > 0 || s.disk.Failure() != 0
+		s.OwesRename() || s.hasSnapshot() || s.hasMore() || len(s.late) > 0 ||
+		s.disk.Failure() != 0
 }
 
 // StallStore sets whether the store stands still: then nothing is applied to it or read from it,
@@ -158,9 +162,30 @@ func (s *Server) release() EffectKind {
 	return Released
 }
 
+// write issues the next write of the output. Normally there is one for the whole output. On a
+// serial disk, the output of raftkv/raft is split as its contract allows, so that a sync or a crash
+// can come between the hard state, the first half of the entries, and the rest. The first half of a
+// single entry is the truncation before it. A guest's contract promises it a single write.
 func (s *Server) write() EffectKind {
-	s.agenda.write = false
-	out := &s.out
+	out, half := &s.out, len(s.out.Entries)/2
+	switch {
+	case !s.config.Disk.Serial || s.guest != nil || s.dropsStaleLog():
+	case out.SaveHardState && (out.SaveFrom != 0 || out.InstallSnapshot):
+		part := raft.Output{SaveHardState: true, HardState: out.HardState}
+		out.SaveHardState, out.HardState = false, raft.HardState{}
+		return s.issue(&part)
+	case out.SaveFrom != 0 && !s.agenda.split && (half > 0 || out.SaveFrom <= s.disk.LastIndex()):
+		part := raft.Output{SaveFrom: out.SaveFrom, Entries: out.Entries[:half]}
+		out.SaveFrom, out.Entries = out.SaveFrom+raft.Index(half), out.Entries[half:]
+		s.agenda.split = true
+		return s.issue(&part)
+	}
+	s.agenda.write, s.staleLog = false, false
+	return s.issue(out)
+}
+
+// issue issues and records one write.
+func (s *Server) issue(out *raft.Output) EffectKind {
 	number := s.disk.Write(out)
 	if number == 0 {
 		return Failed
@@ -173,6 +198,7 @@ func (s *Server) write() EffectKind {
 		r.Number, r.Term, r.Peer = number, out.HardState.CurrentTerm, out.HardState.VotedFor
 		if s.acceptor == nil {
 			r.Index, r.Count = out.SaveFrom, uint32(len(out.Entries))
+			r.Success = out.SaveFrom != 0 && s.agenda.write
 		}
 		s.close()
 	}

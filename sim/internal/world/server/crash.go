@@ -3,6 +3,7 @@ package server
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
 )
 
@@ -70,6 +71,10 @@ func (s *Server) Restart() (serves bool) {
 		return false
 	}
 	s.state = Running
+	if s.config.Protocol != "" {
+		s.disk.DropStaleLog(&durable.Durable) // raftkv/raft asks for this write itself
+	}
+	s.staleLog = s.config.Protocol == "" && disk.IsStale(&durable.Durable)
 	s.begin(&durable.Durable)
 	if lost := s.Lacks(); lost != (raft.Loss{}) {
 		s.emit(record.Record{
@@ -93,6 +98,9 @@ func (s *Server) Restart() (serves bool) {
 		s.recordAccepted()
 	}
 	s.recordRegained(durable.Lacks)
+	if durable.CurrentTerm < durable.Snapshot.Term && s.seen.term > durable.CurrentTerm {
+		s.emit(record.Record{Kind: record.BecameFollower, Term: s.seen.term})
+	}
 	if s.out.ApplyThrough > s.through {
 		s.through = s.out.ApplyThrough
 		s.emit(record.Record{Kind: record.Committed, Index: s.seen.commit, Term: s.seen.term})

@@ -34,9 +34,12 @@ func (s *Server) PutBack(backup *disk.Disk) {
 // It keeps all of its log, as hashicorp/raft does in RecoverCluster. What it has not heard to be
 // committed may have been, and clients may know. etcd drops that, and so can lose more.
 func (s *Server) GoOnAlone(term raft.Term) {
-	if _, err := s.disk.Recover(); err != nil {
+	recovered, err := s.disk.Recover()
+	if err != nil {
 		return // it will not start
 	}
+	s.disk.DropStaleLog(&recovered.Durable)
+	term = max(term, recovered.Snapshot.Term+1)
 	out := raft.Output{
 		SaveHardState: true, HardState: raft.HardState{CurrentTerm: term},
 		SaveFrom: s.disk.Persistence().Index + 1,

@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
 )
 
@@ -82,7 +83,7 @@ func (s *Server) startFrom(durable *raft.Durable) guest.Start {
 		return start
 	}
 	start.Again, start.Disk, start.Commit = true, *durable, s.commits.durable
-	if kept := &start.Disk; !hasEntry(kept, kept.Snapshot.LogState) {
+	if kept := &start.Disk; disk.IsStale(kept) {
 		// The snapshot was written before its entries.
 		kept.Base, kept.Entries = kept.Snapshot.LogState, nil
 	}
@@ -123,15 +124,6 @@ func (s *Server) canRepair() bool {
 func (s *Server) HearsOfCrashes() bool {
 	p, isGuest := guest.Named(s.config.Protocol)
 	return !isGuest || p.Reachability
-}
-
-// hasEntry reports whether a log has an entry, or begins right after it.
-func hasEntry(d *raft.Durable, e raft.LogState) bool {
-	if e.Index <= d.Base.Index {
-		return e == d.Base
-	}
-	i := e.Index - d.Base.Index
-	return i <= raft.Index(len(d.Entries)) && d.Entries[i-1].Term == e.Term
 }
 
 // commits are the commit indexes that a guest has written down with its writes.
@@ -387,10 +379,13 @@ func (s *Server) Memberships() iter.Seq[raft.Membership] {
 
 // durableMembership returns the newest configuration on disk.
 func (s *Server) durableMembership() raft.Membership {
-	entries := s.disk.Durable().Entries
-	for i := len(entries) - 1; i >= 0; i-- {
-		if entries[i].Kind == raft.Configuration {
-			return entries[i].Membership()
+	durable := s.disk.Durable()
+	if disk.IsStale(&durable) {
+		return s.oldest()
+	}
+	for _, e := range slices.Backward(durable.Entries) {
+		if e.Kind == raft.Configuration {
+			return e.Membership()
 		}
 	}
 	return s.oldest()

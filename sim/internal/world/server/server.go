@@ -75,6 +75,7 @@ type process struct {
 	dismissed []Request     // since the last call of Dismissed
 	reads     []Reading     // requests answered from the store, in order of arrival
 	snapshot  snapshot      // the one that is being taken
+	staleLog  bool          // it restarted with a log that lacks its snapshot's last entry
 }
 
 // State is whether a server runs.

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"raftkv/raft"
+	"raftkv/sim/guest"
 	"raftkv/sim/record"
 )
 
@@ -16,15 +17,31 @@ type snapshot struct {
 	write         uint64 // the write that holds it; 0 before it is written
 	buffer        []byte // reused memory
 
+	// With a snapshot file, write stays 0.
+	file  fileState
+	after uint64 // the write that must be durable before the file is renamed
+
 	due raft.Index // the next snapshot is taken after this entry
 
 	manual bool // a step has begun the snapshot, and another must finish it
 }
 
-// forget ends the making of a snapshot: after a crash, or when the node has it.
-func (s *snapshot) forget() { s.Snapshot, s.write, s.manual = raft.Snapshot{}, 0, false }
+// fileState is the progress of a snapshot file. The zero value means that none was written.
+type fileState uint8
 
-func (s *snapshot) isUnwritten() bool { return s.Index != 0 && s.write == 0 && !s.manual }
+const (
+	fileWritten fileState = iota + 1 // under a temporary name
+	fileDurable
+)
+
+// forget ends the making of a snapshot: after a crash, or when the node has it.
+func (s *snapshot) forget() {
+	s.Snapshot, s.write, s.file, s.manual = raft.Snapshot{}, 0, 0, false
+}
+
+func (s *snapshot) isUnwritten() bool {
+	return s.Index != 0 && s.write == 0 && s.file == 0 && !s.manual
+}
 
 // planSnapshot sets when the next snapshot is due, after one that replaces the entries through an
 // index. All servers take theirs after the same entries, but for programs that decide themselves.
@@ -75,6 +92,9 @@ func (s *Server) lastApplied() raft.LogState {
 
 // writeSnapshot writes the snapshot to the disk.
 func (s *Server) writeSnapshot() EffectKind {
+	if s.config.Disk.SnapshotFile {
+		return s.writeSnapshotFile()
+	}
 	taken := &s.snapshot
 	taken.write = s.disk.WriteSnapshot(taken.Snapshot)
 	if taken.write == 0 {
@@ -88,8 +108,44 @@ func (s *Server) writeSnapshot() EffectKind {
 	return Wrote
 }
 
+// writeSnapshotFile writes the snapshot to a file of its own and begins the sync of that file.
+func (s *Server) writeSnapshotFile() EffectKind {
+	taken := &s.snapshot
+	s.effect.Takes, s.effect.Sync = s.disk.WriteSnapshotFile(taken.Snapshot)
+	if s.effect.Sync == 0 {
+		return Failed
+	}
+	taken.file, taken.after = fileWritten, 0
+	if p, isGuest := guest.Named(s.config.Protocol); isGuest && !p.EarlySnapshots {
+		taken.after = s.disk.Issued()
+	}
+	return SyncBegun
+}
+
+// OwesRename reports whether the server has a synced snapshot file that it may now make durable.
+func (s *Server) OwesRename() bool {
+	return s.disk.FileSynced() && s.snapshot.after <= s.agenda.stable
+}
+
+// renameSnapshotFile makes the synced snapshot file durable.
+func (s *Server) renameSnapshotFile() EffectKind {
+	if !s.disk.RenameSnapshotFile() {
+		return Failed
+	}
+	taken := &s.snapshot
+	taken.file = fileDurable
+	s.emit(record.Record{
+		Kind: record.SnapshotWritten, Success: true,
+		Index: taken.Index, EntryTerm: taken.Snapshot.Term,
+	})
+	return Nothing
+}
+
 // hasSnapshot reports whether the server knows that the disk holds the snapshot.
 func (s *Server) hasSnapshot() bool {
+	if s.snapshot.file != 0 {
+		return s.snapshot.file == fileDurable
+	}
 	return s.snapshot.write != 0 && s.snapshot.write <= s.agenda.stable
 }
 
@@ -100,6 +156,12 @@ func (s *Server) finishSnapshot() EffectKind {
 	s.snapshot.forget()
 	s.planSnapshot(s.newestSnapshot())
 	return Nothing
+}
+
+// dropsStaleLog reports whether the output writes the snapshot that the server restarted with, only
+// to drop the log on disk that does not lead up to it.
+func (s *Server) dropsStaleLog() bool {
+	return s.staleLog && s.out.InstallSnapshot && s.out.Snapshot.Index == s.applied
 }
 
 // install replaces the store by a leader's snapshot. Clients that wait for an entry which the

@@ -262,7 +262,7 @@ func (s *Server) recordChanges() {
 	resigns := before.role == raft.Leader && after.role != raft.Leader &&
 		after.term == before.term && after.commit != before.commit
 	switch {
-	case s.out.InstallSnapshot:
+	case s.out.InstallSnapshot && !s.dropsStaleLog():
 		s.recordRole(before, after)
 		s.install(after.leader)
 	case resigns:

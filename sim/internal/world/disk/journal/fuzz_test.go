@@ -53,8 +53,8 @@ func FuzzRecover(f *testing.F) {
 
 func try(t *testing.T, boundaries [2][]byte, records []byte) {
 	read := func(uint64) []byte { return records }
-	first, err := Recover(boundaries, read)
-	again, twice := Recover(boundaries, read)
+	first, err := Recover(boundaries, 0, read)
+	again, twice := Recover(boundaries, 0, read)
 	if !reflect.DeepEqual(first, again) || err != twice {
 		t.Fatalf("%+v %v, then %+v %v", first, err, again, twice)
 	}

@@ -40,8 +40,11 @@ var ErrNoBoundary = errors.New(stored.NoBoundary)
 
 // Recover reads a journal from its two boundaries and its records. The function chain returns the
 // bytes of the records from a number on; 0 stands for the first of all. Any bytes are allowed.
-// Damaged records are left out. The error is [ErrNoBoundary] or nil.
-func Recover(boundaries [2][]byte, chain func(first uint64) []byte) (Recovery, error) {
+// Damaged records are left out. If the server has a snapshot outside the journal, external is its
+// last index. The error is [ErrNoBoundary] or nil.
+func Recover(
+	boundaries [2][]byte, external raft.Index, chain func(first uint64) []byte,
+) (Recovery, error) {
 	newest, at := Boundary{}, -1
 	for i := range boundaries {
 		b, err := readBoundary(boundaries[i])
@@ -57,7 +60,7 @@ func Recover(boundaries [2][]byte, chain func(first uint64) []byte) (Recovery, e
 	if replay.Through() >= newest.Number {
 		damage = "" // it only concerns what was never promised
 	}
-	if replay.lacksSnapshot() {
+	if replay.lacksSnapshot(external) {
 		replay.Reset()
 	}
 	return Recovery{

@@ -73,7 +73,7 @@ func synced(before, now int) *disk {
 }
 
 func (d *disk) recover() (journal.Recovery, error) {
-	return journal.Recover(d.boundaries, func(uint64) []byte { return slices.Concat(d.records...) })
+	return journal.Recover(d.boundaries, 0, func(uint64) []byte { return slices.Concat(d.records...) })
 }
 
 func (d *disk) mustRecover(t *testing.T) journal.Recovery {
@@ -199,7 +199,7 @@ func TestALossKnowsWhatIsNewer(t *testing.T) {
 		{Number: 2, Previous: 1, HardState: hard, Last: last, Entries: []raft.Entry{entry(3), entry(3)}},
 	}
 	boundary := journal.Boundary{Sequence: 1, First: 1, Number: 2, HardState: hard, Last: last}
-	got, err := journal.Recover([2][]byte{boundary.Append(nil), nil}, func(uint64) []byte {
+	got, err := journal.Recover([2][]byte{boundary.Append(nil), nil}, 0, func(uint64) []byte {
 		return records[0].Append(nil) // the second is lost
 	})
 	if want := (raft.Loss{LogState: last, Highest: 6}); err != nil || got.Lacks != want {

@@ -58,8 +58,10 @@ func (p *Replay) Durable(b *Boundary) raft.Durable {
 }
 
 // lacksSnapshot reports whether the beginning of the log is gone, and the snapshot that replaces it
-// was not read.
-func (p *Replay) lacksSnapshot() bool { return p.durable.Base.Index > p.durable.Snapshot.Index }
+// was neither read nor is the external one, which ends at that index.
+func (p *Replay) lacksSnapshot(external raft.Index) bool {
+	return p.durable.Base.Index > max(p.durable.Snapshot.Index, external)
+}
 
 // End returns the last entry of a log, or the one after which it begins if it is empty.
 func End(log *raft.Durable) raft.LogState {

@@ -1,0 +1,116 @@
+package disk_test
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/world/disk"
+)
+
+// saveFile writes, syncs, and renames a snapshot file.
+func saveFile(t *testing.T, d *disk.Disk, s raft.Snapshot) {
+	t.Helper()
+	_, number := d.WriteSnapshotFile(s)
+	d.Completed(number)
+	if !d.FileSynced() || !d.RenameSnapshotFile() {
+		t.Fatalf("the snapshot file is not durable; failure %v", d.Failure())
+	}
+}
+
+func TestASerialDiskCompletesOneWritePerSync(t *testing.T) {
+	d := newDisk(disk.Config{LoseUnsynced: true, Serial: true})
+	terms := []raft.Term{1, 2, 1}
+	for _, term := range terms {
+		d.Write(entries(1, term))
+	}
+	for _, term := range terms {
+		sync(d)
+		wantTerms(t, d, term)
+	}
+	if d.WantsSync() {
+		t.Error("writes are still pending")
+	}
+}
+
+func TestASnapshotFileOvertakesTheLog(t *testing.T) {
+	d := newDisk(losing)
+	d.Write(entries(1, 1, 1, 1))
+	sync(d)
+	d.Write(hardState(2, raft.None))
+	d.Write(entries(2, 2))
+	begin(d)
+	s := through(2, 2)
+	saveFile(t, d, s)
+	d.Crash()
+	r, err := d.Recover()
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantHardState(t, d, 0, raft.None)
+	wantLog(t, d, s, raft.LogState{}, 1, 1, 1)
+
+	d.DropStaleLog(&r.Durable)
+	wantLog(t, d, s, s.LogState)
+}
+
+// A crash deletes the temporary file, and its sync does not complete that of a later one.
+func TestACrashLosesASnapshotFileBeforeItsRename(t *testing.T) {
+	d := newDisk(losing)
+	_, before := d.WriteSnapshotFile(through(1, 1))
+	d.Completed(before)
+	d.Crash()
+	wantLog(t, d, raft.Snapshot{}, raft.LogState{})
+	d.WriteSnapshotFile(through(2, 1))
+	if d.Completed(before); d.FileSynced() {
+		t.Error("a sync from before the crash completed the new file")
+	}
+}
+
+func TestTheNewerSnapshotIsRecovered(t *testing.T) {
+	d := newDisk(losing)
+	installed := through(5, 2)
+	d.Write(install(installed, true))
+	sync(d)
+	saveFile(t, d, through(2, 1))
+	wantLog(t, d, installed, installed.LogState)
+}
+
+// The journal holds no snapshot, so its compacted log depends on the file, also when it is read
+// from bytes because of a torn write.
+func TestASnapshotFileAllowsCompaction(t *testing.T) {
+	d := newDisk(disk.Config{LoseUnsynced: true, Capacity: 2000})
+	const last = 500
+	for i := raft.Index(1); i <= last; i++ {
+		d.Write(entries(i, 1))
+		saveFile(t, d, through(i, 1))
+		d.Write(&raft.Output{CutThrough: i - 1})
+		sync(d)
+	}
+	d.LetStray(disk.Vanishes)
+	d.Write(entries(last+1, 1))
+	sync(d)
+	wantLog(t, d, through(last, 1), raft.LogState{Index: last - 1, Term: 1}, 1)
+}
+
+func TestFaultsAffectTheSnapshotFile(t *testing.T) {
+	d := newDisk(losing)
+	d.SetCondition(disk.Condition{Stalled: true})
+	_, number := d.WriteSnapshotFile(through(1, 1))
+	if d.Completed(number); d.FileSynced() {
+		t.Error("a sync completed on a stalled disk")
+	}
+	d.SetCondition(disk.Condition{Failing: true})
+	if !d.FileSynced() || d.RenameSnapshotFile() || d.Failure() != disk.SyncFailed {
+		t.Errorf("failure %v, want a failed sync", d.Failure())
+	}
+
+	d = newDisk(disk.Config{Capacity: 1})
+	if _, number := d.WriteSnapshotFile(through(1, 1)); number != 0 || d.Failure() != disk.DiskFull {
+		t.Errorf("sync %d and failure %v, want a full disk", number, d.Failure())
+	}
+
+	d = newDisk(losing)
+	saveFile(t, d, through(1, 1))
+	d.Wipe()
+	wantLog(t, d, raft.Snapshot{}, raft.LogState{})
+}
