@@ -32,8 +32,11 @@ func slotsOnDisk(s *server.Server, all bool) wholeLog {
 
 // addAccepted adds what an acceptor has accepted, and does not know to be chosen.
 func (v *Server) addAccepted(s *server.Server) {
-	disk, accepted := s.SlotsOnDisk(), s.Open()
-	if s.State() == server.Down {
+	disk := s.SlotsOnDisk()
+	var accepted []guest.Acceptance
+	if hasMemory(s) {
+		accepted = s.Open()
+	} else {
 		accepted = slices.Clone(disk.Accepted)
 		accepted = slices.DeleteFunc(accepted, func(a guest.Acceptance) bool {
 			return a.Slot <= disk.Chosen

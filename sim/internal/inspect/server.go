@@ -21,7 +21,7 @@ func serverOf(
 		Timers: []Timer{}, Waiting: []Waiting{}, Store: []Pair{}, Reads: []Read{},
 	}
 	v.addDisk(s, upcoming)
-	if s.State() == server.Down {
+	if !hasMemory(s) {
 		v.remember(s)
 		return v
 	}
@@ -97,10 +97,16 @@ type wholeLog struct {
 	entry      func(raft.Index) raft.Entry
 }
 
-// logOf returns the log of a server; of one that is down, the log on its disk.
+// hasMemory reports whether the server's volatile state can be read. That of a guest cannot after a
+// panic, which may have left its log different from its last view.
+func hasMemory(s *server.Server) bool {
+	return s.State() != server.Down && (s.Node() != nil || !s.Busy())
+}
+
+// logOf returns the log of a server, or the log on its disk if its memory cannot be read.
 func logOf(s *server.Server) wholeLog {
 	switch {
-	case s.State() != server.Down:
+	case hasMemory(s):
 	case s.KeepsSlots():
 		return slotsOnDisk(s, false)
 	default:
