@@ -81,7 +81,7 @@ func deterministic(room string) bool {
 		at("atomicfile"), at("batch/campaign"),
 		at("filelock"), at("apps/against"), at("gobuild"),
 		at("batch/timelimit"), at("results"), at("batch/fingerprint"), at("apps/study"), at("apps/sweep"),
-		at("apps/course"),
+		at("apps/course"), at("apps/replay"),
 		at("apps/zoo"), at("testutil/deeptest"), at("testutil/chromium"),
 		at("testutil/golden"), at("apps/play"), at("apps/play/archive"),
 		at("apps/play/program"), at("watchdog"), at("sysinfo"), onlyEmbed:

@@ -90,7 +90,11 @@ func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int,
 		return exitViolation, err
 	}
 	if first.header.Seed == second.header.Seed && first.header.Digest == second.header.Digest {
-		return exitNondeterministic, err
+		a, knownA := first.program()
+		b, knownB := second.program()
+		if a == b || !knownA || !knownB {
+			return exitNondeterministic, err
+		}
 	}
 	return exitViolation, err
 }

@@ -151,11 +151,14 @@ func (r *records) page() func(io.Writer, export.Focus) error {
 		return nil
 	}
 	return func(w io.Writer, focus export.Focus) error {
-		s, recorded, err := r.run()
+		s, saved, err := r.run()
 		if err != nil {
 			return err
 		}
-		return writePage(w, s, recorded, focus)
+		if saved.dir == "" {
+			saved.Hash = "" // a scenario file stands for its current run
+		}
+		return writePage(w, s, saved.Hash, focus)
 	}
 }
 

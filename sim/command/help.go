@@ -99,14 +99,14 @@ func version(sh *shell, _ []string) (int, error) {
 	}
 	_, err = fmt.Fprintf(sh.stdout,
 		"sim %s, sources %s, %s %s/%s\nfiles: %s %d, %s %d, %s %d, %s %d, %s %d, %s %d, %s %d, "+
-			"%s %d, %s %d, %s %d, %s %d\n",
+			"%s %d, %s %d, %s %d, %s %d\nsimulation version %d\n",
 		revision(), code, runtime.Version(), runtime.GOOS, runtime.GOARCH,
 		trace.Format, trace.Version, trace.HistoryFormat, trace.HistoryVersion,
 		lab.ResultFormat, lab.ResultVersion, inspect.Format, inspect.Version,
 		sweep.Format, sweep.Version, sweep.ReportFormat, sweep.ReportVersion,
 		history.VerdictFormat, history.VerdictVersion, study.Format, study.Version,
 		study.ReportFormat, study.ReportVersion, against.Format, against.FileVersion,
-		against.Kind.ReportFormat, against.Kind.ReportVersion)
+		against.Kind.ReportFormat, against.Kind.ReportVersion, scenario.SimulationVersion)
 	return exitPass, err
 }
 

@@ -64,7 +64,7 @@ func (o *importOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	next += cluster.Next(sh.name(), file)
 	err = sh.create("-o", o.file, importKind, func(w io.Writer) error {
-		_, err := w.Write(cluster.File(notes, next, set))
+		_, err := w.Write(cluster.File(notes, scenario.VersionLine(), next, set))
 		return err
 	})
 	if err == nil && !printed {

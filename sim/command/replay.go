@@ -2,10 +2,15 @@ package command
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 
+	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -44,7 +49,8 @@ func (o *replayOptions) flags() []flagDefinition {
 // A replayer replays a run and compares it with the saved one.
 type replayer struct {
 	*replayOptions
-	recorded string // trace hash of the saved run; "" if there is none
+	saved    savedRun
+	searched replay.Outcome // zero unless a saved failure passed
 }
 
 // run replays a run, optionally stopping at an event.
@@ -56,13 +62,17 @@ func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) 
 	if err := o.checkReplay(sh, stop); err != nil {
 		return exitInvalid, err
 	}
-	s, recorded, err := o.findRun(sh, operands[0])
+	s, saved, err := o.findRun(sh, operands[0])
 	if err != nil {
 		return exitInvalid, err
 	}
 	out := bufio.NewWriter(sh.stdout)
 	defer out.Flush()
-	r := replayer{o, recorded}
+	r := replayer{replayOptions: o, saved: saved}
+	if !o.step && stop == (lab.Stop{}) {
+		r.searched = saved.search(s)
+		s = cmp.Or(r.searched.Failing, s)
+	}
 	if o.step {
 		code, err = r.stepThrough(sh, s, stop, out)
 	} else {
@@ -97,7 +107,7 @@ func (r *replayer) execute(
 	if !r.json {
 		sinks.tell(sh, s, r.storyOptions, out)
 	}
-	walk := new(lab.Lab).Walk(s, *s.Seed, sinks.observe())
+	walk := (&lab.Lab{Thorough: true}).Walk(s, *s.Seed, sinks.observe())
 	if r.breaks {
 		breakBefore(lastEvent(s, stop), walk, &sinks, out)
 	}
@@ -106,17 +116,23 @@ func (r *replayer) execute(
 		return exitOutput, err
 	}
 	if stop == (lab.Stop{}) {
-		return r.conclude(sh, moment.Result, out)
+		return r.conclude(sh, s, moment.Result, out)
 	}
 	err := r.show(&moment, sh.width, out)
 	switch {
-	case moment.Result == nil || err != nil:
+	case err != nil:
 		return exitPass, err
+	case moment.Result == nil:
+		if r.saved.Saved != (scenario.Saved{}) {
+			whole := (&timelimit.Lab{Thorough: true}).Run(s, *s.Seed, nil)
+			r.saved.warnIfChanged(sh, &whole)
+		}
+		return exitPass, nil
 	case r.json:
 		return exitCode(moment.Result.Status), nil
 	}
 	fmt.Fprintln(out) // the run ends there, or before
-	return r.conclude(sh, moment.Result, out)
+	return r.conclude(sh, s, moment.Result, out)
 }
 
 // lastEvent returns the number of the last event before the stop.
@@ -133,10 +149,15 @@ func (r *replayer) show(moment *lab.Moment, width int, out io.Writer) error {
 	return err
 }
 
-// conclude prints the verdict on a run that has ended, and compares it with the one that was kept.
-func (r *replayer) conclude(sh *shell, result *lab.Result, out io.Writer) (int, error) {
-	if r.isOther(sh, r.recorded, result.Hash) {
+// conclude prints the verdict on a run that has ended, and compares it with the saved run.
+func (r *replayer) conclude(
+	sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer,
+) (int, error) {
+	isSimilar := r.searched.Failing != nil
+	if !isSimilar && r.saved.isNondeterministic(sh, s, result) {
 		result.Status = lab.Nondeterministic
+	} else {
+		result.Saved = r.searched.Compare(r.saved.Saved, result)
 	}
 	var err error
 	if r.json {
@@ -144,5 +165,28 @@ func (r *replayer) conclude(sh *shell, result *lab.Result, out io.Writer) (int, 
 	} else {
 		err = r.writeVerdict(sh, result, out)
 	}
+	if isSimilar {
+		r.keepSimilar(sh, s, result, out)
+	}
+	passes := result.Status == lab.Pass && result.Violation == nil
+	stopped := r.until != (lab.Stop{}) || r.event != 0
+	if passes && !stopped && !r.json && r.saved == (savedRun{}) {
+		fmt.Fprint(out, text.Entry(text.FitWidth(sh.width), "note", fmt.Sprintf(
+			"A seed identifies a run only for one implementation and one simulation version (now "+
+				"%d). If this seed failed before, replay the scenario.toml that was saved then.",
+			scenario.SimulationVersion)))
+	}
 	return exitCode(result.Status), err
+}
+
+// keepSimilar saves a failing similar run, which no scenario file of the user reproduces.
+func (r *replayer) keepSimilar(sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer) {
+	dir := filepath.Join("results", fmt.Sprintf("%s-%d-similar", s.Name, result.Seed))
+	if _, err := results.Write(dir, new(lab.Lab).Drawn(s, result.Seed), result, 0); err != nil {
+		sh.tell("sim: cannot save the similar run: %v", err)
+	} else if r.json {
+		sh.tell("saved in %s", text.Word(dir))
+	} else {
+		fmt.Fprintf(out, "  reproduce  %s replay %s\n", sh.name(), operandWord(dir))
+	}
 }

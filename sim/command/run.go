@@ -69,13 +69,14 @@ func (o *runOptions) run(sh *shell, operands []string) (code int, err error) {
 	}
 	out := bufio.NewWriter(sh.stdout)
 	defer out.Flush() // also if the simulator panics
-	code, err = o.execute(sh, s.Scenario, out)
+	code, err = o.execute(sh, s, out)
 	return code, errors.Join(err, out.Flush())
 }
 
 // execute runs the scenario, and prints what was asked for. Errors of writing are reported last:
 // the verdict is printed all the same.
-func (o *runOptions) execute(sh *shell, s *scenario.Scenario, out *bufio.Writer) (int, error) {
+func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Writer) (int, error) {
+	s := file.Scenario
 	seed, fresh := rand.Uint64(), s.Seed == nil
 	if !fresh {
 		seed = *s.Seed
@@ -103,6 +104,9 @@ func (o *runOptions) execute(sh *shell, s *scenario.Scenario, out *bufio.Writer)
 	}
 	begin := time.Now()
 	result := o.runOnceOrTwice(sh, s, seed, sinks.observe())
+	if result.Status != lab.Nondeterministic {
+		result.Saved = result.Compare(file.Saved)
+	}
 	err := sinks.close()
 	wall := time.Since(begin)
 	if errors.As(err, new(interruption)) {

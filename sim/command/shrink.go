@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,11 +10,12 @@ import (
 	"strconv"
 	"time"
 
+	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
@@ -104,7 +106,7 @@ var caseKind = results.Kind{By: "sim shrink", Is: marker.IsShrink}
 func (o *caseOptions) shrink(
 	sh *shell, name string, stop *stopping,
 ) (s *scenario.Scenario, small shrink.Case, from string, err error) {
-	s, recorded, err := o.findRun(sh, name)
+	s, saved, err := o.findRun(sh, name)
 	if err != nil {
 		return nil, small, "", err
 	}
@@ -112,10 +114,7 @@ func (o *caseOptions) shrink(
 		return nil, small, "", fmt.Errorf("%s goes on by hand, want a run without steps: these "+
 			"name events and messages that a smaller case would not have", o.scenario)
 	}
-	if recorded != "" {
-		o.isOther(sh, recorded, new(lab.Lab).Run(s, *s.Seed, nil).Hash)
-	}
-	small, from, err = o.search(sh, s, stop)
+	small, from, err = o.search(sh, s, saved.Saved, stop)
 	return s, small, from, err
 }
 
@@ -133,10 +132,10 @@ func (o *caseOptions) writeCase(sh *shell, small *shrink.Case, from string) erro
 	return err
 }
 
-// search shrinks the run, and returns in words where the case is from. If a run that is expected to
-// fail does not, it looks for a similar one that does.
+// search shrinks the run, and describes where the case is from. If a saved or expected failure no
+// longer occurs, it shrinks a similar run that fails.
 func (o *caseOptions) search(
-	sh *shell, s *scenario.Scenario, stop *stopping,
+	sh *shell, s *scenario.Scenario, saved scenario.Saved, stop *stopping,
 ) (small shrink.Case, from string, err error) {
 	options := shrink.Options{
 		Events: o.events, GoOn: stop.goesOn,
@@ -149,24 +148,29 @@ func (o *caseOptions) search(
 	}
 	text := fmt.Sprintf("%s with seed %d passes all checks, or fails only finished, which "+
 		"has no smaller case: want a run that fails another", o.scenario, *s.Seed)
-	if s.Expect.Result != "fail" {
+	if s.Expect.Result != "fail" && saved.Failure == "" && !saved.Unrecorded {
 		return small, from, errors.New(text)
 	}
-	near, seed, found := shrink.Nearby(s, s.Expect.Check)
-	if !found {
-		return small, from, errors.New(text + "; similar runs pass too: " + whyItPasses(s))
+	saved.Failure = cmp.Or(s.Expect.Check, saved.Failure)
+	result := new(timelimit.Lab).Run(s, *s.Seed, nil)
+	searched := replay.Search(s, saved, &result, replay.Full)
+	if near := searched.Failing; near != nil {
+		sh.tell("sim: the run no longer fails, but a similar run does; shrinking that one")
+		if small, fails = shrink.Shrink(near, *near.Seed, options); fails {
+			return small, from + strconv.FormatUint(*near.Seed, 10), nil
+		}
+		return small, from, errors.New(text)
 	}
-	sh.tell("sim: it has drifted: a run near it fails")
-	small, _ = shrink.Shrink(near, seed, options)
-	return small, from + strconv.FormatUint(seed, 10), nil
+	return small, from, fmt.Errorf("%s; not reproduced in %d similar runs: %s",
+		text, searched.Runs, whyItPasses(s))
 }
 
 // whyItPasses reports whether the bug of a case is fixed, or the case no longer leads to it.
 func whyItPasses(s *scenario.Scenario) string {
 	if lost := shrink.Missing(s, *s.Seed); lost != "" {
-		return "the case no longer leads to its bug, since this does not happen any more: " + lost
+		return "the case may no longer reach its bug, because this does not occur: " + lost
 	}
-	return "the bug is fixed, since all that the case describes still happens, and does no harm"
+	return "every fault and message of the case still occurs, so the bug is probably fixed"
 }
 
 // sizeOf counts the parts of a case, and reports whether chance still decides some of it: a case

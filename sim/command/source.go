@@ -131,33 +131,34 @@ func cutSeed(argument string) (name, seed string, ok bool) {
 	return argument[:at], argument[at+1:], true
 }
 
-// findRun returns the run that name identifies: a results directory, or a scenario with a seed. For
-// a results directory, recorded is the saved trace hash; otherwise it is "".
+// findRun returns the run that name identifies: a results directory, or a scenario with a seed.
 func (o *scenarioOptions) findRun(
 	sh *shell, name string,
-) (run *scenario.Scenario, recorded string, err error) {
+) (run *scenario.Scenario, saved savedRun, err error) {
 	o.scenario = name
 	if isKept(name) {
 		if len(o.set) > 0 || o.seed.origin == fromArguments {
-			return nil, "", fmt.Errorf("a folder of results has its seed and its values; to "+
+			return nil, saved, fmt.Errorf("a folder of results has its seed and its values; to "+
 				"change them run %s", text.Word(filepath.Join(name, results.ScenarioFile)))
 		}
 		folder, err := results.Read(name)
 		if err != nil {
-			return nil, "", err
+			return nil, saved, err
 		}
-		return folder.Scenario.Seeded(folder.Seed), folder.Hash, nil
+		saved = savedRun{Saved: folder.Saved(), dir: name, sources: folder.Sources}
+		return folder.Scenario.Seeded(folder.Seed), saved, nil
 	}
 	resolved, err := o.load(sh)
+	saved.Saved = resolved.Saved
 	switch {
 	case err != nil:
-		return nil, "", err
+		return nil, saved, err
 	case resolved.Seed != nil:
-		return resolved.Scenario, "", nil
+		return resolved.Scenario, saved, nil
 	case shrink.AnySeed(resolved.Scenario):
-		return resolved.Seeded(1), "", nil
+		return resolved.Seeded(1), saved, nil
 	}
-	return nil, "", fmt.Errorf("%s has no seed, want for example %s@42", o.scenario,
+	return nil, saved, fmt.Errorf("%s has no seed, want for example %s@42", o.scenario,
 		text.Word(o.scenario))
 }
 
@@ -177,16 +178,15 @@ type records struct {
 	play   trace.Play
 	file   *os.File // nil for a scenario
 
-	// run returns the scenario to run again, and the hash of the trace that was kept of it, "" for
-	// none. It is nil for a file of records.
-	run func() (s *scenario.Scenario, recorded string, err error)
+	// run returns the scenario to run again. It is nil for a file of records.
+	run func() (*scenario.Scenario, savedRun, error)
 }
 
 // openRecords finds the records that an argument names. Settings of the environment do not count:
 // the command alone decides the run.
 func openRecords(name string, set []scenario.Assignment) (records, error) {
 	r := records{name: name}
-	r.run = func() (*scenario.Scenario, string, error) {
+	r.run = func() (*scenario.Scenario, savedRun, error) {
 		o := scenarioOptions{setOptions: setOptions{set: set}}
 		return o.findRun(new(shell), name)
 	}
@@ -225,22 +225,26 @@ func openRecords(name string, set []scenario.Assignment) (records, error) {
 	return r, nil
 }
 
+// program identifies the code that produced the records. It reports false for a trace file, which
+// does not say.
+func (r *records) program() (sources string, known bool) {
+	if r.run == nil {
+		return "", false
+	}
+	s, saved, err := r.run()
+	switch {
+	case err != nil:
+		return "", false
+	case saved.dir == "":
+		return sourcesOf(s), true
+	}
+	return cmp.Or(saved.sources, fmt.Sprint("version ", saved.Version)), true
+}
+
 func (r *records) close() {
 	if r.file != nil {
 		r.file.Close()
 	}
-}
-
-// isOther reports whether a run has another hash than the one that was kept, "" if none was. The
-// user learns of it too.
-func (o *scenarioOptions) isOther(sh *shell, recorded string, hash trace.Hash) bool {
-	if recorded == "" || recorded == hash.String() {
-		return false
-	}
-	sh.tell("sim: the run that was kept has trace %s: another program made it. "+
-		"Where they part: sim diff %s %s", recorded, operandWord(o.scenario),
-		operandWord(filepath.Join(o.scenario, results.ScenarioFile)))
-	return true
 }
 
 // load reads the scenario that an argument names, as [scenario.Find] does.

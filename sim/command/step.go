@@ -70,8 +70,10 @@ func (r *replayer) stepThrough(
 		p.sights["v"] = append(p.sights["v"], p.whole.Violations[i].Event)
 	}
 	code := exitPass
-	if r.isOther(sh, r.recorded, p.whole.Hash) {
+	if r.saved.isNondeterministic(sh, s, &p.whole) {
 		code = exitNondeterministic
+	} else {
+		r.saved.warnIfChanged(sh, &p.whole)
 	}
 	event := uint64(1)
 	if stop != (lab.Stop{}) {

@@ -16,6 +16,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/scenario"
 )
 
 const goldenFile = "../../testdata/golden/hashes.txt"
@@ -23,9 +24,10 @@ const goldenFile = "../../testdata/golden/hashes.txt"
 // goldenSeeds are the seeds whose hashes are kept, of every built-in scenario.
 var goldenSeeds = []uint64{1, 2, 3, 42, 1<<64 - 1}
 
-// hashes returns a line for each built-in scenario and golden seed.
+// hashes returns the simulation version, followed by a line for each built-in scenario and golden seed.
 func hashes(t testing.TB) string {
 	var b strings.Builder
+	b.WriteString(scenario.VersionLine())
 	var l Lab
 	for _, name := range scenarios.Names() {
 		s := builtIn(t, name)
@@ -37,20 +39,56 @@ func hashes(t testing.TB) string {
 	return b.String()
 }
 
-// TestGoldenHashes: if these change, every recorded seed gives another run. Update them (-update) only with the reason
-// in the commit.
+// A change of a golden hash invalidates the seeds that users have noted, so it requires a new simulation version.
+// Increment it, run the test with -rebaseline, and give the reason in the commit.
 func TestGoldenHashes(t *testing.T) {
 	got := hashes(t)
-	if golden.Rebaseline() {
-		if err := os.WriteFile(goldenFile, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile(goldenFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	compareLines(t, got, string(want))
+	if changed := unversionedChanges(string(want), got); len(changed) > 0 {
+		t.Fatalf("%d hashes changed without a new simulation version; if that is intended, increment "+
+			"scenario.SimulationVersion and rerun with -rebaseline:\n%s", len(changed), strings.Join(changed, "\n"))
+	}
+	if !golden.Rebaseline() {
+		compareLines(t, got, string(want))
+	} else if err := os.WriteFile(goldenFile, []byte(got), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// unversionedChanges returns the lines of after whose hash differs from that in before, unless the simulation version
+// increased. Scenarios may be added and removed within a version.
+func unversionedChanges(before, after string) (changed []string) {
+	var from, to int
+	fmt.Sscanf(before, "simulation_version = %d", &from)
+	fmt.Sscanf(after, "simulation_version = %d", &to)
+	if to > from {
+		return nil
+	}
+	for _, line := range strings.Split(strings.TrimSpace(after), "\n") {
+		run := line[:strings.LastIndexByte(line, ' ')+1]
+		if strings.Contains("\n"+before, "\n"+run) && !strings.Contains("\n"+before, "\n"+line+"\n") {
+			changed = append(changed, line)
+		}
+	}
+	return changed
+}
+
+func TestHashesChangeOnlyWithTheVersion(t *testing.T) {
+	const before = "simulation_version = 3\nchaos 1 aa\nchaos 2 bb\n"
+	for after, want := range map[string]int{
+		before: 0,
+		"simulation_version = 3\nchaos 1 aa\nchaos 2 cc\n": 1,
+		"simulation_version = 3\nchaos 1 aa\nnew 1 cc\n":   0,
+		"simulation_version = 4\nchaos 1 cc\nchaos 2 dd\n": 0,
+		"simulation_version = 2\nchaos 1 aa\nchaos 2 bb\n": 1,
+	} {
+		if got := unversionedChanges(before, after); len(got) != want {
+			t.Errorf("unversionedChanges(%q) = %q, want %d lines", after, got, want)
+		}
+	}
 }
 
 func compareLines(t *testing.T, got, want string) {

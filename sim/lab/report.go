@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 )
 
 // The format of a result in JSON. The version grows with every change that an older program would
@@ -58,6 +59,7 @@ func Failed(status Status, why error) []byte {
 func (r *Result) json(wall int64, why error) []byte {
 	line := jsonResult{
 		Format: ResultFormat, Version: ResultVersion,
+		Simulation: scenario.SimulationVersion, Sources: r.Sources, Saved: r.Saved,
 		Status: r.Status, Unmet: append([]string{}, r.Unmet...), Stuck: r.Stuck,
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
 		Nodes: r.Nodes, Clients: r.Clients, Guest: r.Guest, Ending: r.Ending.String(),
@@ -83,6 +85,12 @@ func (r *Result) json(wall int64, why error) []byte {
 type jsonResult struct {
 	Format  string `json:"format"`  // [ResultFormat]
 	Version int    `json:"version"` // [ResultVersion]
+	// the simulation version; a seed identifies a run only within one version
+	Simulation int `json:"simulation_version"`
+	// the hash of the sources of the simulator and the implementation; only in result.json
+	Sources string `json:"sources,omitempty"`
+	// how a replayed run compares with the saved one; omitted if they are the same
+	Saved *Comparison `json:"saved,omitempty"`
 	// "pass", "violation", "unmet" (an expectation), "undecided", "invalid" (flags or scenario),
 	// "nondeterministic", "internal" (a bug in the simulator)
 	Status Status   `json:"status"`
@@ -211,6 +219,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	b := verdict{width: text.FitWidth(width)}
 	fmt.Fprintf(&b, "%s: %s, seed %d%s\n",
 		strings.ToUpper(string(r.Status)), r.Scenario, r.Seed, r.asExpected())
+	b.comparison(r)
 	for _, v := range r.told() {
 		b.entry("broken", "%v (%v) at %v, event %d: %s",
 			v.Check, v.Check.Kind(), v.At, v.Event, v.Message)

@@ -40,6 +40,10 @@ type Result struct {
 	Clients  uint32
 	Guest    *Guest // nil for raftkv/raft
 
+	// A Lab leaves these two empty. They are for programs that save and replay runs.
+	Sources string      // identifies the code that produced the run
+	Saved   *Comparison // nil unless the run replays a saved one and differs from it
+
 	Status Status
 	Unmet  []string // expectations that the run does not meet, in words
 	Stuck  string   // why the run has no end, in words; then little else is known

@@ -13,6 +13,9 @@ import (
 // next: a key that is not among the [firstKeys] counts only where it does not say its default.
 func (s *Scenario) Digest() uint64 {
 	world := Scenario{Cluster: s.Cluster}
+	if s.impliedSilence {
+		world.Cluster.Network.SilentCrashes = false // the release that saved it had no such key
+	}
 	settings := world.Settings()
 	left := laterDefaults(settings)
 	return record.Digest(string(toml.File(slices.DeleteFunc(settings, func(d Setting) bool {
@@ -66,12 +69,15 @@ var firstKeys = []struct{ header, keys string }{
 	{"[[fault]]", "do at when after node nodes groups link spare_majority by rate drift jump " +
 		"learner for as"},
 	{"[nemesis]", "start stop every lasts kinds max_down swarm"},
-	{"[checks]", "election_safety leader_append_only log_matching leader_completeness " +
-		"state_machine_safety acknowledged agreement linearizability finished no_panic " +
-		"durability monotonic vote_once vote_up_to_date elected_by_majority commit_own_term " +
-		"commit_durable commit_verified append_agrees sessions validity read_current " +
-		"change_in_turn liveness vote_loyal append_goes_on"},
+	{"[checks]", firstChecks},
 	{"[expect]", "result check min_answered_ratio min_leaders max_leaders at_least at_most " +
 		"max_unavailable sometimes"},
 	{"[[message]]", "link type nth do by"},
 }
+
+// firstChecks lists the checks of the first release. The list is file format.
+const firstChecks = "election_safety leader_append_only log_matching leader_completeness " +
+	"state_machine_safety acknowledged agreement linearizability finished no_panic " +
+	"durability monotonic vote_once vote_up_to_date elected_by_majority commit_own_term " +
+	"commit_durable commit_verified append_agrees sessions validity read_current " +
+	"change_in_turn liveness vote_loyal append_goes_on"

@@ -146,5 +146,6 @@ var answered = func() toml.Kind[random.Ratio] {
 // IsShrunk reports whether a file starts with the comment that sim shrink writes or has written in
 // an earlier release.
 func IsShrunk(file []byte) bool {
-	return marker.IsShrink(file) || marker.HasReleasedShrinkComment(file)
+	_, released := marker.ReleasedShrinkCheck(file)
+	return released || marker.IsShrink(file)
 }

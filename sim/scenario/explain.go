@@ -19,11 +19,16 @@ func (s *Scenario) Settings() []Setting {
 }
 
 // Of returns the scenario that a file with those settings is, and defaults for all others.
-func Of(settings []Setting) (*Scenario, error) { return Parse("", toml.File(settings)) }
+func Of(settings []Setting) (*Scenario, error) { return Parse("", versioned(toml.File(settings))) }
+
+// versioned returns the file with the simulation version as its first line.
+func versioned(file []byte) []byte { return append([]byte(VersionLine()), file...) }
 
 // TOML returns the scenario as a file that says everything: with all defaults, and complete without
 // any other file. It is the same scenario when it is read again.
-func (s *Scenario) TOML() []byte { return append(s.moduleRemark(), toml.File(s.Settings())...) }
+func (s *Scenario) TOML() []byte {
+	return append(s.moduleRemark(), versioned(toml.File(s.Settings()))...)
+}
 
 // said is a setting without its place among others of its table.
 type said struct{ table, key, value string }
@@ -55,11 +60,11 @@ func (s *Scenario) Changed(named ...string) []Setting {
 
 // Short returns the scenario as a file that says only what [Scenario.Changed] returns.
 func (s *Scenario) Short(named ...string) []byte {
-	return append(s.moduleRemark(), toml.File(s.Changed(named...))...)
+	return append(s.moduleRemark(), versioned(toml.File(s.Changed(named...)))...)
 }
 
 // Explain returns the scenario as [Scenario.TOML] does, and beside each value where it came from.
-func (r Resolved) Explain() []byte { return toml.Explained(r.written().Settings) }
+func (r Resolved) Explain() []byte { return versioned(toml.Explained(r.written().Settings)) }
 
 // written returns a writer that holds all settings of r with their origins.
 func (r Resolved) written() *toml.Writer {

@@ -52,7 +52,7 @@ max_leaders = 2
 		t.Errorf("settings are missing: %v", origins)
 	}
 	// The keys and values are file format, so -update does not rewrite them.
-	if text := string(got.TOML()); text != explainedTOML {
+	if text := string(got.TOML()); text != VersionLine()+explainedTOML {
 		t.Errorf("got\n%s\nwant\n%s", text, explainedTOML)
 	}
 	expectSame(t, got)

@@ -32,6 +32,9 @@ const MaxBytes = 16 << 20
 // drawnBytes is the most that a fault takes which a nemesis draws.
 const drawnBytes = 1 << 10
 
+// recordedBytes is the most that [Recorded] adds to a file.
+const recordedBytes = 1 << 7
+
 // stallBytes is the most that a stall takes which a run draws.
 const stallBytes = 1 << 8
 
@@ -44,7 +47,8 @@ type Scenario struct {
 	ChecksOff   []string // names of judges switched off
 	Expect      Expect
 
-	tables []string // see Has
+	tables         []string // see Has
+	impliedSilence bool     // SilentCrashes follows from the file's simulation version
 }
 
 // Has reports whether the scenario's file has a table of that name, such as workload: it can have
@@ -146,6 +150,7 @@ type Input struct {
 type Resolved struct {
 	*Scenario
 	Study Study // zero where the file says nothing of one
+	Saved Saved // zero if assignments have made it a different run from the saved one
 	root  *toml.Node
 }
 
@@ -165,14 +170,17 @@ func Read(in Input) (Resolved, error) {
 	if len(in.Data) > MaxBytes {
 		return wrong("the file has more than %d bytes, want at most so many", MaxBytes)
 	}
+	_, shrunk := marker.ReleasedShrinkCheck(in.Data)
 	read := reading{
-		open: in.Open, builtIn: isBuiltIn(&in),
-		shrunk:       marker.HasReleasedShrinkComment(in.Data),
+		open: in.Open, builtIn: isBuiltIn(&in), shrunk: shrunk,
 		measurements: map[origin]*measurement{},
 	}
 	r := toml.Reader{Top: toml.FormOf(schema).Members, Hint: otherShape, Into: &read}
 	root := r.Open(in.Name, in.Data)
 	if root != nil {
+		if !read.builtIn {
+			read.saved = inferSaved(in.Data, root)
+		}
 		// In a file of testdata/zoo it is the bug that the scenario shows: no run depends on it.
 		root.Children = slices.DeleteFunc(root.Children, func(n *toml.Node) bool {
 			return n.Key == "bug"
@@ -189,10 +197,23 @@ func Read(in Input) (Resolved, error) {
 	if err := r.Err(); err != nil {
 		return Resolved{}, err
 	}
-	s := read.scenario
-	if s.Name == "" {
-		s.Name = titleOf(in.Name)
+	s := read.finish(in.Name, root)
+	if much := s.tooMuch(); much != "" {
+		return wrong("%s", much)
 	}
+	if read.saved != (Saved{}) && changesRun(&in, s) {
+		read.saved = Saved{}
+	}
+	return Resolved{s, read.study, read.saved, root}, nil
+}
+
+// finish returns the scenario with the defaults that depend on the whole document.
+func (in *reading) finish(file string, root *toml.Node) *Scenario {
+	s := in.scenario
+	if s.Name == "" {
+		s.Name = titleOf(file)
+	}
+	keepMeaning(s, in.saved, root)
 	if !namesFirstLeader(root) {
 		s.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
 	}
@@ -204,10 +225,7 @@ func Read(in Input) (Resolved, error) {
 			s.tables = append(s.tables, n.Key)
 		}
 	}
-	if much := s.tooMuch(); much != "" {
-		return wrong("%s", much)
-	}
-	return Resolved{s, read.study, root}, nil
+	return s
 }
 
 // namesFirstLeader reports whether a document says which server stands first.
@@ -219,6 +237,7 @@ func namesFirstLeader(root *toml.Node) bool {
 type reading struct {
 	scenario *Scenario
 	study    Study
+	saved    Saved
 	joiners  int                   // how many servers its faults let join
 	named    map[string]*toml.Node // faults, by their names
 	circular map[*toml.Node]bool   // whether a fault comes after itself, where that is known
@@ -267,7 +286,7 @@ func (s *Scenario) tooMuch() string {
 
 // keptBytes is how long the file can be in which a run of the scenario is kept.
 func (s *Scenario) keptBytes() int {
-	bytes := len(s.Seeded(math.MaxUint64).TOML())
+	bytes := len(s.Seeded(math.MaxUint64).TOML()) + recordedBytes
 	if s.Cluster.Nemesis != nil {
 		bytes += fault.DrawnMax * drawnBytes
 	}

@@ -2,33 +2,30 @@ package trial
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
-	"raftkv/sim/guest"
-	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
 const extension = ".toml"
 
-// folder is where the runs are saved that have failed a test: one file each, a scenario with its
-// seed. It is not there before the first one.
+// A folder is the directory that holds the failing runs of one test, each as a scenario with its
+// seed. It is created with the first of them.
 type folder string
 
-// folderOf returns the folder of a test. A sub-test may be called ../x, and has one there all the
-// same.
+// folderOf returns the directory of a test. It is below testdata/trial even if a subtest has a name
+// such as ../x.
 func folderOf(t *testing.T) folder {
 	path := []string{"testdata", "trial"}
 	for part := range strings.FieldsFuncSeq(t.Name(), isSeparator) {
@@ -42,130 +39,86 @@ func folderOf(t *testing.T) folder {
 
 func isSeparator(c rune) bool { return c < utf8.RuneSelf && os.IsPathSeparator(uint8(c)) }
 
-// run runs all that is saved, and reports whether it passes.
+// run replays each saved run in a subtest, and reports whether all of them pass.
 func (f folder) run(t *testing.T) (passed bool) {
 	t.Helper()
 	files, err := os.ReadDir(string(f))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
 	}
+	files = slices.DeleteFunc(files, func(file fs.DirEntry) bool {
+		return !strings.HasSuffix(file.Name(), extension)
+	})
 	passed = true
 	for _, file := range files {
-		name, isScenario := strings.CutSuffix(file.Name(), extension)
-		if !isScenario {
-			continue
-		}
-		passed = t.Run(name, func(t *testing.T) {
+		passed = t.Run(strings.TrimSuffix(file.Name(), extension), func(t *testing.T) {
 			t.Helper()
 			path := filepath.Join(string(f), file.Name())
 			s, err := scenario.Load(path)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if s.Seed == nil {
-				t.Fatalf("%s has no seed, want for example seed = 42", path)
+			switch {
+			case s.Seed == nil && s.Saved.Failure == "":
+				t.Fatalf("%s has no seed; add a line such as seed = 42", path)
+			case s.Seed == nil:
+				s.Scenario = s.Seeded(1) // a shrunk case that does not depend on its seed
 			}
-			judge(t, s.Scenario, path)
+			f.recheck(t, s, path, budgetFor(len(files)))
 		}) && passed
 	}
 	return passed
 }
 
-// save writes a scenario with its seed, and returns the path; "" if that cannot be. Another
-// run of that name stays: it passes by now, and guards against something else.
-func (f folder) save(t *testing.T, s *scenario.Scenario) (path string) {
+// save writes the run r of scenario s to a file and returns its path, or "" after an error. It
+// never overwrites another run of the same name, which may guard against a different bug.
+func (f folder) save(t testing.TB, s *scenario.Scenario, r *lab.Result) (path string) {
 	t.Helper()
-	name, data := fmt.Sprintf("%s-%d", s.Name, *s.Seed), s.TOML()
+	name := fmt.Sprintf("%s-%d", s.Name, r.Seed)
 	path = filepath.Join(string(f), name+extension)
-	for n := 2; holdsOther(path, data); n++ {
+	for n := 2; holdsOther(path, s.Seeded(r.Seed)); n++ {
 		path = filepath.Join(string(f), fmt.Sprintf("%s-%d%s", name, n, extension))
 	}
 	err := os.MkdirAll(string(f), 0o777)
 	if err == nil {
 		err = results.Create(path, results.Kind{}, func(w io.Writer) error {
-			_, err := w.Write(data)
+			_, err := w.Write(r.Record(s))
 			return err
 		})
 	}
 	if err != nil {
-		t.Errorf("the run is not saved: %v", err)
+		t.Errorf("cannot save the run: %v", err)
 		return ""
 	}
 	return path
 }
 
-// holdsOther reports whether there is a file with anything but the data.
-func holdsOther(path string, data []byte) bool {
-	there, err := os.ReadFile(path)
-	return err == nil && !bytes.Equal(there, data)
+// holdsOther reports whether path holds anything other than a run of s, with any outcome.
+func holdsOther(path string, s *scenario.Scenario) bool {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return false
+	}
+	there, err := scenario.Read(scenario.Input{Name: path, Data: data})
+	if err != nil {
+		return true
+	}
+	unedited := scenario.Recorded(s.TOML(), there.Saved.Failure, there.Saved.Hash)
+	return !bytes.Equal(data, unedited)
 }
 
-// caseOf returns the run that has failed as a scenario, with all that it has drawn and its seed.
+// caseOf returns a scenario for a failed run, with its seed and its random choices of settings and
+// faults.
 func caseOf(s *scenario.Scenario, failed *lab.Result) *scenario.Scenario {
 	drawn := s
-	if failed.Stuck == "" { // else it would be so again
+	if failed.Stuck == "" { // a second run would hang too
 		drawn = new(lab.Lab).Drawn(s, failed.Seed)
 	}
 	one := drawn.Seeded(failed.Seed)
 	if failed.Status != lab.Unmet {
-		// A run that panics draws no more faults: if the bug is gone, there are fewer than the
-		// scenario expects of its runs. Only the judges must let it pass.
+		// A run that panics injects no further faults, so after the fix it may fall short of what
+		// the scenario expects. Only the checks apply to it.
 		one.Expect = scenario.Expect{Result: s.Expect.Result}
 	}
 	return one
-}
-
-// judge runs a scenario with its seed, and fails the test if the run does: with the verdict, and
-// how to see it again from the file at path, if it has one. It runs twice, since a change of the
-// protocol may bring chance into it, such as the order of a map.
-func judge(t *testing.T, s *scenario.Scenario, path string) (passed bool) {
-	t.Helper()
-	r, difference := timelimit.Verify(s, *s.Seed, nil)
-	if r.Status == lab.Pass && difference == nil {
-		return true
-	}
-	text, event := "", uint64(0)
-	if difference != nil {
-		text = lab.Describe(difference) + "\n"
-	}
-	if v := r.Violation; v != nil {
-		event = v.Event
-	}
-	t.Error(text + verdict(&r) + advice(path, event, s.Cluster.Server.Protocol))
-	return false
-}
-
-func verdict(r *lab.Result) string {
-	var text strings.Builder
-	_ = r.WriteVerdict(&text, 0) // a text can be written
-	return text.String()
-}
-
-// advice returns the lines to paste for a run that is saved at path, and failed at that event; 0
-// for none. The command needs more modules than the test, and the user's go.mod need not have them:
-// with -mod=mod go adds them. A guest has a program of its own.
-func advice(path string, event uint64, protocol string) string {
-	if path == "" {
-		return ""
-	}
-	name := path
-	if full, err := filepath.Abs(path); err == nil {
-		name = full // to be pasted in any folder of the module
-	}
-	name = text.Word(name)
-	command := "go run -mod=mod raftkv/sim"
-	if module, err := filepath.Abs(protocol); err == nil && guest.IsFile(protocol) {
-		name += " -set " + text.Word("protocol="+module)
-	} else if p, isGuest := guest.Named(protocol); isGuest {
-		command = cmp.Or(p.Command, "SIM")
-	}
-	line := func(label string, arguments ...string) string {
-		return fmt.Sprintf("\n  %-10s %s %s", label, command, strings.Join(arguments, " "))
-	}
-	lines := fmt.Sprintf("  %-10s %s", "saved", path) + line("reproduce", "-scenario", name)
-	if event == 0 {
-		return lines + line("look", "replay", name)
-	}
-	return lines + line("minimise", "shrink", name) +
-		line("look", "replay", name, "-event", fmt.Sprint(event))
 }

@@ -13,22 +13,25 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// search tries a scenario with the seeds, and saves the first run that fails.
+// search runs a scenario with each seed, and saves and reports the first run that fails.
 func search(t *testing.T, s *scenario.Scenario, seeds Range, saved folder) {
 	t.Helper()
 	failed, ran, events := firstFailure(s, seeds, endOf(t))
 	switch {
 	case failed != nil:
 		one := caseOf(s, failed)
-		if judge(t, one, saved.save(t, one)) {
-			t.Errorf("%sThis run passes when it runs again: the code under test keeps something "+
-				"from one run to the next, or leaves something to chance", verdict(failed))
+		path := saved.save(t, one, failed)
+		if again := verify(one); !again.passed() {
+			t.Error(again.report(path, s.Cluster.Server.Protocol))
+			return
 		}
+		t.Errorf("%sThis run passes when it is repeated. The code under test is nondeterministic, "+
+			"or keeps state from one run to the next.", verdict(failed))
 	case ran <= seeds.last-seeds.first:
-		t.Errorf("the time is up after %d seeds of %d, all as expected: want fewer, or a longer "+
+		t.Errorf("out of time after %d of %d seeds, which all passed; use fewer seeds or a longer "+
 			"-timeout", ran, seeds.last-seeds.first+1)
 	default:
-		t.Logf("seeds %d to %d are as expected, in %d events", seeds.first, seeds.last, events)
+		t.Logf("seeds %d to %d passed (%d events)", seeds.first, seeds.last, events)
 	}
 }
 

@@ -1,31 +1,31 @@
-// Package trial puts Raft on trial in a test: these scenarios, these seeds, no violation.
+// Package trial runs simulations from Go tests.
 //
 //	func TestMyRaft(t *testing.T) {
 //		trial.Run(t, trial.Seeds(1, 100), "chaos", "partition", "testdata/mine.toml")
 //	}
 //
-// The Raft under test is raftkv/raft, as the test is built with it. To test a changed copy of this
-// module, name it in your go.mod: replace raftkv => ../copy. Another protocol stands trial by its
-// name, see raftkv/sim/guest:
+// By default the implementation under test is the raftkv/raft that the test is built with. To test
+// a modified copy, add "replace raftkv => ../copy" to your go.mod. To test an implementation that
+// is registered with raftkv/sim/guest, select it by name:
 //
 //	trial.Set("protocol=mine").Run(t, trial.Seeds(1, 100), "chaos")
 //
-// A WebAssembly module does so by its path, such as protocol=my-raft.wasm: see
-// raftkv/sim/guest/wasm.
+// Select a WebAssembly module by its path, as in protocol=my-raft.wasm; see raftkv/sim/guest/wasm.
 //
-// A run that fails is saved below testdata, as a scenario with every value and the seed. From then
-// on it runs before all others: the test fails at once while the bug is there, and if you keep the
-// file with the code, it guards against the bug's return.
+// A failing run is saved below testdata as a complete scenario with its seed, and from then on runs
+// before all others. Commit the file to keep it as a regression test. If it passes after a change
+// to the implementation or the simulator, the test also searches similar runs for the failure,
+// because the change may only have shifted the timing.
 package trial
 
 import (
 	"testing"
 
-	_ "raftkv/sim/guest/wasm" // a module can stand trial
+	_ "raftkv/sim/guest/wasm" // supports WebAssembly modules
 	"raftkv/sim/scenario"
 )
 
-// Range is seeds in a row: see [Seeds].
+// Range is a range of consecutive seeds; see [Seeds].
 type Range struct{ first, last uint64 }
 
 // Seeds returns the seeds from first to last, both included.
@@ -34,10 +34,12 @@ func Seeds(first, last uint64) Range { return Range{first, last} }
 // Run runs each scenario with each of the seeds. A scenario is a file or, if there is none of that
 // name, a built-in one. With -short it runs a tenth of the seeds.
 //
-// Each scenario is a sub-test. It fails with the first seed whose run is not what the scenario
-// expects, which is the same on any number of cores, and saves that run as
-// testdata/trial/<test>/<scenario>-<seed>.toml. The files there run first, each as a sub-test;
-// while one of them fails, no seed is tried.
+// Each scenario is a subtest. It fails with the lowest seed whose run does not pass, and saves that
+// run as testdata/trial/<test>/<scenario>-<seed>.toml. The files there run first, each as a
+// subtest; if one of them fails, no other seed is tried.
+//
+// If a saved failure passes, Run searches similar runs for it. The search is deterministic and
+// simulates at most a million events per file, or fewer if there are more than five files.
 func Run(t *testing.T, seeds Range, scenarios ...string) {
 	t.Helper()
 	Set().Run(t, seeds, scenarios...)
@@ -60,18 +62,18 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 		}
 	}
 	if seeds.last < seeds.first {
-		t.Fatalf("seeds %d to %d are none, want %[2]d to %[1]d", seeds.first, seeds.last)
+		t.Fatalf("empty range of seeds: use trial.Seeds(%[2]d, %[1]d)", seeds.first, seeds.last)
 	}
 	if len(scenarios) == 0 {
-		t.Fatal("there is no scenario to run, want for example chaos")
+		t.Fatal(`no scenario given; pass a file or a built-in name such as "chaos"`)
 	}
-	all := make([]*scenario.Scenario, len(scenarios))
-	for i, name := range scenarios { // report a mistake in the last before the first runs
+	all := make([]scenario.Resolved, len(scenarios))
+	for i, name := range scenarios { // report errors before anything runs
 		found, err := scenario.Find(name, set...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[i] = found.Scenario
+		all[i] = found
 	}
 	saved := folderOf(t)
 	if !saved.run(t) {
@@ -80,10 +82,16 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 	if testing.Short() {
 		seeds.last = seeds.first + (seeds.last-seeds.first)/10
 	}
-	for _, s := range all {
+	for i, s := range all {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Helper()
-			search(t, s, seeds, saved)
+			search(t, s.Scenario, seeds, saved)
+			if !t.Failed() && (s.Saved.Failure != "" || s.Saved.Unrecorded) {
+				if s.Seed == nil {
+					s.Scenario = s.Seeded(seeds.first)
+				}
+				saved.recheck(t, s, scenarios[i], budgetFor(len(all)))
+			}
 		})
 	}
 }

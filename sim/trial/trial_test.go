@@ -346,3 +346,35 @@ func read(t *testing.T, name string) string {
 func TestModule(t *testing.T) {
 	trial.Set("protocol=../guest/wasm/c/raft.wasm").Run(t, trial.Seeds(1, 10), "default")
 }
+
+// A saved failure that passes is not taken for fixed while a similar run fails.
+func TestSimilarRunsOfASavedFailure(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.MkdirAll(filepath.Join(dir, saved), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	const header = "simulation_version = 2\nrecorded_failure = \"durability\"\nseed = 1\n"
+	drifted := filepath.Join(dir, saved, "drifted.toml")
+	write(t, drifted, header+liar)
+	for range 2 { // the second time saves no further file
+		output, passed := somebody(t, dir, "1 1 default")
+		files, _ := filepath.Glob(filepath.Join(dir, saved, "*.toml"))
+		if passed || len(files) != 2 || !slices.Contains(ended(output), "FAIL /drifted") {
+			t.Fatalf("passed = %v with the files %q:\n%s", passed, files, output)
+		}
+	}
+
+	// The same holds for a scenario that the test names.
+	dir = folderWith(t, "drifted.toml", header+liar)
+	if output, passed := somebody(t, dir, "1 1 drifted.toml"); passed {
+		t.Errorf("it passes:\n%s", output)
+	}
+
+	dir = folderWith(t, "fixed.toml", header+"num_nodes = 1\n")
+	output, passed := somebody(t, dir, "1 1 fixed.toml")
+	if !passed {
+		t.Errorf("it fails:\n%s", output)
+	}
+	expect(t, output, " 2000 ")
+	golden.Printf(t, "%s", messages(output, dir))
+}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/guest"
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/scenario"
 )
 
@@ -21,6 +22,9 @@ var excluded = map[string]string{
 	"name":                 "it does not affect a run",
 	"description":          "it does not affect a run",
 	"study":                "it does not affect a run",
+	"simulation_version":   "it describes a saved file",
+	"recorded_failure":     "it describes a saved file",
+	"recorded_hash":        "it describes a saved file",
 	"checks":               "it can only disable checks",
 	"expect":               "a random expectation need not hold; the property makes the assertions",
 	"storage.lie_sync":     "no Raft implementation survives disks that lose synced writes",

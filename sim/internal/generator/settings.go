@@ -166,7 +166,8 @@ func (c cluster) networkSettings() []setting {
 		all = append(all, set("network."+k.name, k.value))
 	}
 	giveUp := either(duration(50, 500), literals(between(`"50ms"`, `"1s"`)))
-	return append(all, set("network.give_up", giveUp), c.linkTable)
+	return append(all, set("network.give_up", giveUp), set("network.silent_crashes", boolean),
+		c.linkTable)
 }
 
 func (c cluster) linkTable(t *rapid.T) fragment {

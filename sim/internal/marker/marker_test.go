@@ -67,7 +67,7 @@ func TestReleasedFiles(t *testing.T) {
 			if comment := leadingComment.FindString(file); kind == "shrink" {
 				edited := comment + "# edited\n" + file[len(comment):]
 				expectKind(t, edited, "")
-				if !HasReleasedShrinkComment([]byte(edited)) {
+				if _, found := ReleasedShrinkCheck([]byte(edited)); !found {
 					t.Errorf("%s: protecting the case changes its default expectations", name)
 				}
 			}
@@ -153,8 +153,7 @@ func TestAnnotatedReleasedCase(t *testing.T) {
 	released := read(t, "testdata/shrink/03e1398-module.toml")
 	comment := leadingComment.FindString(released)
 	file := "\ufeff" + comment + "# I added the crash.\r\n" + released[len(comment):]
-	if IsShrink([]byte(file)) || !HasReleasedShrinkComment([]byte(file)) {
-		t.Errorf("IsShrink, HasReleasedShrinkComment = %v, %v, want false, true",
-			IsShrink([]byte(file)), HasReleasedShrinkComment([]byte(file)))
+	if check, _ := ReleasedShrinkCheck([]byte(file)); IsShrink([]byte(file)) || check != "vote_up_to_date" {
+		t.Errorf("IsShrink, ReleasedShrinkCheck = %v, %q, want false, vote_up_to_date", IsShrink([]byte(file)), check)
 	}
 }

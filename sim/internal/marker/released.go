@@ -9,7 +9,7 @@ import "regexp"
 
 // These patterns are file format. They match a scenario after [unwrap].
 const (
-	shrinkSentence = `This is what \w+ convicts(, a \w+)?\. Shrunk from `
+	shrinkSentence = `This is what (\w+) convicts(, a \w+)?\. Shrunk from `
 
 	// A case without top-level keys has a blank line before its first table.
 	releasedShrink = `# .+\. ` + shrinkSentence + `.+ with seed \w+\.` +
@@ -57,12 +57,16 @@ const (
 		`"name":"process_name","args":\{"name":"servers of `
 )
 
-// HasReleasedShrinkComment reports whether the comment at the start of a scenario contains the
-// sentence that released revisions of sim shrink wrote. Unlike [IsShrink], it accepts a comment
-// that was edited around that sentence, so it must not be used to decide on overwriting.
-func HasReleasedShrinkComment(file []byte) bool {
+// ReleasedShrinkCheck returns the check that a case from a released revision of sim shrink names in
+// its first comment. Unlike [IsShrink], it accepts a comment that was edited around that sentence,
+// so it must not be used to decide on overwriting.
+func ReleasedShrinkCheck(file []byte) (check string, found bool) {
 	// Every scenario that is loaded comes through here.
-	return shrinkComment.MatchString(unwrap(file))
+	match := shrinkComment.FindStringSubmatch(unwrap(file))
+	if match == nil {
+		return "", false
+	}
+	return match[1], true
 }
 
 var shrinkComment = regexp.MustCompile(`^.*` + shrinkSentence)

@@ -12,6 +12,7 @@ package random
 //	5           number               ClientLink  the network between a client and the servers
 //	6           number               Fault       a fault: whom it strikes
 //	7           number               Group       one of the other groups on the same machines
+//	8           number               Similar     a variant of a saved run, before it starts
 //
 // The numbers may never change, nor be used again for something else. Zero is not an identity.
 type Identity uint64
@@ -24,6 +25,7 @@ const (
 	clientLinkRange Identity = 5 << 32
 	faultRange      Identity = 6 << 32
 	groupRange      Identity = 7 << 32
+	similarRange    Identity = 8 << 32
 )
 
 // Nemesis draws the faults of a run.
@@ -46,6 +48,9 @@ func Fault(number uint32) Identity { return faultRange | Identity(number) }
 
 // Group is one of the groups that share the machines of the servers, by its number.
 func Group(number uint32) Identity { return groupRange | Identity(number) }
+
+// Similar is a variant of a saved run, by its number.
+func Similar(number uint32) Identity { return similarRange | Identity(number) }
 
 // Purpose names the decision that a draw is for. Two purposes of one event are as independent as
 // two events.

@@ -25,6 +25,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/text"
@@ -98,6 +99,10 @@ func fill(
 ) (again lab.Result, err error) {
 	saw := record.NewTail(HistoryRequests)
 	header := HeaderOf(s, first.Seed)
+	// The digest must be that of the file, which spells out what an old version only implied.
+	if reread, err := scenario.Parse("", s.TOML()); err == nil {
+		header.Digest = reread.Digest()
+	}
 	view := page.New(s, first, 0)
 	add := func(name string, write func(io.Writer) error) {
 		if err == nil {
@@ -107,7 +112,7 @@ func fill(
 	put := func(name string, data []byte) {
 		add(name, func(w io.Writer) error { _, err := w.Write(data); return err })
 	}
-	put(ScenarioFile, s.Seeded(first.Seed).TOML())
+	put(ScenarioFile, first.Record(s))
 	add(TraceFile, func(w io.Writer) error {
 		records := trace.NewWriter(w, header)
 		if first.Records > TraceRecords {
@@ -123,7 +128,10 @@ func fill(
 	add(HistoryFile, func(w io.Writer) error {
 		return trace.WriteHistory(w, header, saw.Operations(), saw.Omitted())
 	})
-	put(ResultFile, append(first.JSON(wall), '\n'))
+	result := *first
+	result.Saved = nil                                            // it is the saved run from now on
+	result.Sources, _ = fingerprint.Of(s.Cluster.Server.Protocol) // optional
+	put(ResultFile, append(result.JSON(wall), '\n'))
 	add(PageFile, view.Write)
 	for _, p := range view.Pictures() {
 		put(p.Name+".svg", p.SVG)
@@ -214,8 +222,10 @@ type Folder struct {
 	Scenario scenario.Resolved
 	Seed     uint64
 	Hash     string // of its trace, as the result has it
+	Sources  string // identifies the program that saved the run; "" if that is unknown
 
-	name      string     // of the scenario
+	name      string // of the scenario
+	status    lab.Status
 	violation *Violation // nil for none
 }
 
@@ -249,6 +259,18 @@ func Read(dir string) (Folder, error) {
 		return folder, err
 	}
 	return folder, folder.isOf(dir)
+}
+
+// Saved returns the version and the outcome of the run. It takes the outcome from the result,
+// because early releases did not record it in the scenario.
+func (f *Folder) Saved() scenario.Saved {
+	saved := scenario.Saved{Version: f.Scenario.Saved.Version, Hash: f.Hash}
+	if f.violation != nil {
+		saved.Failure = f.violation.Check
+	} else if f.status == lab.Unmet {
+		saved.Failure = scenario.FailureUnmet
+	}
+	return saved
 }
 
 // errChanged is the error for a scenario that no longer belongs to the run beside it.
@@ -289,6 +311,8 @@ func readResult(dir string) (Folder, error) {
 		Version   int        `json:"version"`
 		Scenario  string     `json:"scenario"`
 		Seed      string     `json:"seed"`
+		Status    lab.Status `json:"status"`
+		Sources   string     `json:"sources"`
 		TraceHash string     `json:"trace_hash"`
 		Violation *Violation `json:"violation"`
 	}
@@ -305,7 +329,8 @@ func readResult(dir string) (Folder, error) {
 			path, result.Seed)
 	}
 	return Folder{
-		Seed: seed, Hash: result.TraceHash, name: result.Scenario, violation: result.Violation,
+		Seed: seed, Hash: result.TraceHash, Sources: result.Sources,
+		name: result.Scenario, status: result.Status, violation: result.Violation,
 	}, nil
 }
 

@@ -167,7 +167,7 @@ func (w *World) onRequest(e *clientEvent) {
 	case s.State() != server.Down:
 		s.Propose(e.request)
 		w.execute(s)
-	case w.processes.isPoweredOff(e.server):
+	case w.processes.isSilent(e.server):
 		w.clients.recordMissed(e, stored.LostServerDown)
 	default:
 		w.clients.recordMissed(e, record.ConnectionRefused)

@@ -76,7 +76,7 @@ func (p *processes) crash(id raft.ServerID) {
 	}
 	p.hosts.waiting -= s.HeldCount() // its held messages are lost
 	s.Crash()
-	if !p.isPoweredOff(id) {
+	if !p.isSilent(id) {
 		p.clients.closeConnections(id)
 	}
 	p.network.Disconnect(id)
@@ -180,16 +180,16 @@ func (p *processes) forceNewCluster(id raft.ServerID) {
 	c.committed = c.servers[id].Disk().Persistence().Index // as soon as it becomes leader
 }
 
-// isPoweredOff reports whether a server's machine has no power.
-func (p *processes) isPoweredOff(id raft.ServerID) bool {
-	return p.faults.Held(record.PowerLoss).Has(id)
+// isSilent reports whether a server that is down ignores connections instead of refusing them.
+func (p *processes) isSilent(id raft.ServerID) bool {
+	return p.config.Network.SilentCrashes || p.faults.Held(record.PowerLoss).Has(id)
 }
 
 // reportUnreachable notifies a leader that the receiver of its message with the given number is
 // down, so that it sends less. A leader is notified once for each time that the receiver goes down.
 func (p *processes) reportUnreachable(from, to raft.ServerID, number uint64) {
 	sender, known := &p.cluster.servers[from], &p.unreachable[from]
-	if known.Has(to) || sender.Role() != raft.Leader || p.isPoweredOff(to) ||
+	if known.Has(to) || sender.Role() != raft.Leader || p.isSilent(to) ||
 		!sender.HearsOfCrashes() {
 		return
 	}

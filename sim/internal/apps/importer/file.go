@@ -235,12 +235,13 @@ func (c *Cluster) Next(program, file string) string {
 	return strings.NewReplacer("SIM", program, "FILE", file).Replace(lines)
 }
 
-// File returns the scenario with notes above it, and what to do next below.
-func (c *Cluster) File(notes, next string, set []toml.Assignment) []byte {
+// File returns the scenario with notes above it, and what to do next below. The version is the line
+// that states the simulation version.
+func (c *Cluster) File(notes, version, next string, set []toml.Assignment) []byte {
 	summary, details, _ := strings.Cut(notes, "\n\n")
 	b := []byte(marker.Header(marker.Import, string(commented(summary))))
 	b = append(append(b, commented(details)...), '\n')
-	b = append(b, c.Scenario(set)...)
+	b = append(append(b, version...), c.Scenario(set)...)
 	return append(append(b, '\n'), commented(next)...)
 }
 

@@ -273,7 +273,7 @@ func TestOrigins(t *testing.T) {
 		}
 		s.Table = ""
 		line := toml.Explained([]toml.Setting{s})
-		if file := c.File(c.Notes(nil), "", nil); !bytes.Contains(file, line) {
+		if file := c.File(c.Notes(nil), "", "", nil); !bytes.Contains(file, line) {
 			t.Errorf("want %sin\n%s", line, file)
 		}
 		golden.Printf(t, "%q\n\t%s", test.file, line)
@@ -405,7 +405,7 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file string, system int) {
 		c, err := Read([]File{{"f", []byte(file)}}, Names()[max(0, system)%len(systems)], "")
 		if err == nil {
-			c.File(c.Notes(nil), c.Next("sim", "f.toml"), nil)
+			c.File(c.Notes(nil), "", c.Next("sim", "f.toml"), nil)
 		}
 	})
 }

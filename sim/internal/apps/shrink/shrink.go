@@ -50,8 +50,10 @@ type Case struct {
 	Relies []string
 }
 
-// Lines returns how many lines the case has as a file.
-func (c *Case) Lines() int { return bytes.Count(c.Scenario.Short(c.Relies...), []byte("\n")) }
+// Lines returns the number of lines that the settings of the case take in a file.
+func (c *Case) Lines() int {
+	return bytes.Count(c.Scenario.Short(c.Relies...), []byte("\n")) - 1 // the simulation version
+}
 
 // ExpectFailure has the scenario say that it fails: it passes while it does.
 func (c *Case) ExpectFailure() {
@@ -265,7 +267,8 @@ func (c *Case) TOML(from string, width int) []byte {
 		head += text.Comment(width, "It still leaves something to chance, and needs its seed.")
 		s.Seed = &c.Seed
 	}
-	return append([]byte(marker.Header(marker.Shrink, head)), s.Short(c.Relies...)...)
+	body := scenario.Recorded(s.Short(c.Relies...), c.Violation.Check.String(), "")
+	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }
 
 // kindOf names the kind of rule that a check holds, if it is a rule of the protocol.

@@ -174,40 +174,8 @@ func TestAServerIsLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	removeServer(&s.Cluster, 2)
-	if got := string(s.Short()); got != four {
+	if got := string(s.Short()); got != scenario.VersionLine()+four {
 		t.Errorf("got\n%s\nwant\n%s", got, four)
-	}
-}
-
-// A case that fails no more as it is, since something else takes longer now, is found again nearby; one whose
-// bug is gone is not.
-func TestADriftedCaseIsFoundAgain(t *testing.T) {
-	s, err := scenario.Parse("", []byte(`num_nodes = 2
-num_clients = 1
-duration = "1s"
-settle = "off"
-[raft]
-waits = {n1 = ["200ms"]}
-[network]
-latency = "5ms"
-[storage]
-lie_sync = 1
-[workload]
-requests_per_client = 0
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	near, seed, found := Nearby(s, check.Durability.String())
-	if !found {
-		t.Fatal("nothing was found near a case that fails")
-	}
-	if v := new(lab.Lab).Run(near, seed, nil).Violation; v == nil || v.Check != check.Durability {
-		t.Errorf("what was found nearby is convicted by %+v", v)
-	}
-	s.Cluster.Server.Disk.LieSync = 0
-	if near, seed, found := Nearby(s, check.Durability.String()); found {
-		t.Errorf("with seed %d a correct server is convicted:\n%s", seed, near.Short())
 	}
 }
 

@@ -17,6 +17,9 @@ type Config struct {
 	// before it is dropped; 0 is for ever.
 	GiveUp vtime.Duration
 
+	// SilentCrashes makes every server that is down ignore connections instead of refusing them.
+	SilentCrashes bool
+
 	// Sessions says that clients use sessions. Only then are their messages and the answers
 	// duplicated.
 	Sessions bool

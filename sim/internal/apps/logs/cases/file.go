@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/apps/logs/lines"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
 )
 
 // load is how many requests a second the clients make: enough that a server which hears nothing
@@ -69,6 +70,7 @@ func (s *scene) body() string {
 	length := s.end.Sub(s.start).Truncate(time.Second) + time.Second
 	const clients = 2
 	servers, remark := s.servers()
+	p.WriteString(scenario.VersionLine())
 	p.set("num_nodes", fmt.Sprint(servers), remark)
 	p.set("num_clients", fmt.Sprint(clients), "")
 	p.set("duration", quoted(length), "")

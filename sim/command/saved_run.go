@@ -1,0 +1,72 @@
+package command
+
+import (
+	"path/filepath"
+
+	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/results"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// A savedRun is what a results directory or a scenario file records about an earlier run. It is
+// zero for a hand-written scenario.
+type savedRun struct {
+	scenario.Saved
+	dir     string // the results directory, or ""
+	sources string // identifies the program that wrote dir; "" if that is unknown
+}
+
+// isNondeterministic reports whether the same program gave two results for s. The result r is one
+// of them; the other is the saved run or a second run.
+func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *lab.Result) bool {
+	if saved.Hash == "" || saved.Hash == r.Hash.String() {
+		return false
+	}
+	if saved.sources != "" && saved.sources == sourcesOf(s) {
+		sh.tell("sim: the same program produced trace %s when it saved this run. To find the "+
+			"first difference: %s", saved.Hash, saved.diffCommand(sh))
+		return true
+	}
+	_, difference := timelimit.Verify(s, *s.Seed, nil)
+	if difference != nil {
+		sh.tell("sim: %s", lab.Describe(difference))
+	}
+	return difference != nil
+}
+
+// warnIfChanged tells the user if r is not the saved run, for commands that print no verdict.
+func (saved *savedRun) warnIfChanged(sh *shell, r *lab.Result) {
+	if c := r.Compare(saved.Saved); c != nil && !c.SameTrace {
+		sh.tell("sim: %s", c.Describe(r))
+	}
+}
+
+func (saved *savedRun) diffCommand(sh *shell) string {
+	return sh.name() + " diff " + operandWord(saved.dir) + " " +
+		operandWord(filepath.Join(saved.dir, results.ScenarioFile))
+}
+
+// search looks for the saved failure in similar runs if the run itself no longer shows it.
+func (saved *savedRun) search(s *scenario.Scenario) replay.Outcome {
+	if saved.Failure == "" && !saved.Unrecorded {
+		return replay.Outcome{}
+	}
+	thorough := timelimit.Lab{Thorough: true}
+	r := thorough.Run(s, *s.Seed, nil)
+	if !replay.NeedsSearch(s, saved.Saved, &r) {
+		return replay.Outcome{}
+	}
+	return replay.Search(s, saved.Saved, &r, replay.Full)
+}
+
+// sourcesOf identifies the code that determines the runs of s. It returns "" if it cannot.
+func sourcesOf(s *scenario.Scenario) string {
+	sources, err := fingerprint.Of(s.Cluster.Server.Protocol)
+	if err != nil {
+		return ""
+	}
+	return sources
+}

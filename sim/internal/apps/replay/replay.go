@@ -1,0 +1,141 @@
+// Package replay decides whether a saved failure still occurs.
+//
+// Any change to the simulator or to the implementation can shift the timing of a run, so a saved
+// failure may pass although its bug remains. [Search] looks for the failure in similar runs. It is
+// deterministic: its result depends neither on the number of CPUs nor on the time that it takes.
+package replay
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// A Budget bounds a search, which ends at whichever limit it reaches first.
+type Budget struct {
+	Runs   int
+	Events uint64 // in all runs together; an event of a WebAssembly module counts as 50
+}
+
+// Full is the budget for investigating one saved failure.
+var Full = Budget{Runs: 2000, Events: 5_000_000}
+
+// moduleCost is the cost of an event of a WebAssembly module, in events of a native implementation.
+const moduleCost = 50
+
+// minRunEvents is the lowest limit on the length of a similar run.
+const minRunEvents = 20_000
+
+// NeedsSearch reports whether r, the current result of a saved run, leaves it open whether the
+// saved failure is fixed.
+func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool {
+	switch {
+	case saved.Failure == "" && !saved.Unrecorded, saved.Hash == r.Hash.String():
+		return false
+	case r.Violation != nil, r.Status == lab.Undecided, s.Expect.Result == "fail":
+		return false
+	case s.Cluster.ByHand.After != 0:
+		return false // its steps name the events and messages of one run
+	}
+	return r.Status == lab.Pass || saved.Failure != scenario.FailureUnmet
+}
+
+// Outcome is the result of a search.
+type Outcome struct {
+	Runs    int                // number of similar runs, including the failing one
+	Failing *scenario.Scenario // the first similar run that fails, with its seed; nil if none does
+}
+
+// Compare compares r with the saved run, as [lab.Result.Compare] does, and adds the outcome of the
+// search. If the search found a failing run, r must be its result.
+func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
+	c := r.Compare(saved)
+	if o.Runs == 0 {
+		return c
+	}
+	if c == nil { // a similar run has the saved failure, and the file has no hash
+		c = &lab.Comparison{Version: saved.Version, Failure: saved.Failure, SameFailure: true}
+	}
+	c.SimilarRuns, c.Similar = o.Runs, o.Failing != nil
+	return c
+}
+
+// Search runs variants of a saved run until one fails or the budget is spent. The current result of
+// the saved run is r. A violation of any check counts, because one bug can violate several.
+func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Budget) Outcome {
+	if s.RunsModule() {
+		budget.Events /= moduleCost
+	}
+	variants := newVariants(s, saved, r.Seed)
+	runEvents := min(s.Cluster.MaxEvents, max(minRunEvents, 4*r.Events))
+	var outcome Outcome
+	var events uint64
+	workers := campaign.Options{Workers: runtime.GOMAXPROCS(0)}
+	err := campaign.Run(new(campaign.Lines), workers, campaign.Work[attempt]{
+		To: uint64(budget.Runs),
+		At: func(number uint64) campaign.Place { return campaign.Place{Minor: number} },
+		Label: func(at campaign.Place) string {
+			return fmt.Sprintf("similar run %d of %s", at.Minor+1, s.Name)
+		},
+		Run: func(l *timelimit.Lab, at campaign.Place) attempt {
+			return try(l, variants.at(at.Minor), saved.Failure, runEvents)
+		},
+		Add: func(a attempt) (more bool) {
+			outcome.Runs++
+			outcome.Failing = a.failing
+			events += a.events
+			return a.failing == nil && !a.stuck && events < budget.Events
+		},
+	})
+	if bug := (*campaign.Bug)(nil); errors.As(err, &bug) {
+		panic(fmt.Sprintf("%v\n%s", bug, bug.Stack))
+	}
+	return outcome
+}
+
+// An attempt is the result of one similar run.
+type attempt struct {
+	events  uint64
+	stuck   bool               // a step never returned, which costs seconds in every run
+	failing *scenario.Scenario // nil if the run does not count as a failure
+}
+
+// try runs a variant for at most the given number of events.
+func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
+	limited := *v.scenario
+	limited.Cluster.MaxEvents = events
+	l.Thorough = failure == check.ValidState.String()
+	r := l.Run(&limited, *limited.Seed, nil)
+	a := attempt{events: r.Events, stuck: r.Stuck != ""}
+	if !v.reproduces(failure, &r) {
+		return a
+	}
+	// The user gets the run as a file, so the file must be valid and fail too.
+	if s, err := scenario.Parse("", v.scenario.TOML()); err == nil {
+		thorough := timelimit.Lab{Thorough: true}
+		if again := thorough.Run(s, *s.Seed, nil); v.reproduces(failure, &again) {
+			a.failing = s
+		}
+	}
+	return a
+}
+
+// reproduces reports whether r, the result of the variant, is evidence that the saved failure is
+// not fixed. Outcomes that the variation alone could cause are not.
+func (v *variant) reproduces(failure string, r *lab.Result) bool {
+	switch {
+	case r.Violation == nil:
+		return failure == scenario.FailureUnmet && r.Status == lab.Unmet && v.onlySeed
+	case r.Violation.Check.String() == failure:
+		return true
+	case r.Violation.Check == check.Liveness:
+		return v.onlySeed
+	}
+	return r.Violation.Check != check.Finished
+}

@@ -1,0 +1,117 @@
+package replay
+
+import (
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/scenario"
+)
+
+// A variant is a run that resembles a saved one.
+type variant struct {
+	scenario *scenario.Scenario // with its seed
+	onlySeed bool               // nothing but the seed differs
+}
+
+// variants is the endless sequence of the variants of a saved run.
+type variants struct {
+	saved   *scenario.Scenario // with its seed
+	closest []edit             // tried first
+	fixed   bool               // latency or election timeouts are not random, as in a shrunk case
+}
+
+// An edit changes a copy of the saved scenario.
+type edit func(*scenario.Scenario)
+
+func newVariants(s *scenario.Scenario, saved scenario.Saved, seed uint64) *variants {
+	low, high := s.Cluster.Network.Latency.Bounds()
+	v := &variants{saved: s.Seeded(seed), fixed: low == high || len(s.Cluster.Waits) > 0}
+	if saved.Version == 0 && !s.Cluster.Network.SilentCrashes {
+		// The case may come from a release in which crashes were silent.
+		v.closest = append(v.closest, func(s *scenario.Scenario) {
+			s.Cluster.Network.SilentCrashes = true
+		})
+	}
+	if low == high && low > 0 {
+		for _, percent := range []int64{90, 110, 75, 125, 50, 150, 200} {
+			v.closest = append(v.closest, func(s *scenario.Scenario) {
+				s.Cluster.Network.Latency = random.Constantly(low * percent / 100)
+			})
+		}
+	}
+	for i, e := range s.Cluster.Network.Exceptions {
+		for nth := max(1, e.Nth-min(e.Nth, nearMessages)); nth <= e.Nth+nearMessages; nth++ {
+			if nth != e.Nth && len(v.closest) < closestMax {
+				v.closest = append(v.closest, func(s *scenario.Scenario) {
+					s.Cluster.Network.Exceptions[i].Nth = nth
+				})
+			}
+		}
+	}
+	return v
+}
+
+const (
+	nearMessages = 10  // a [[message]] is moved by up to this many messages
+	closestMax   = 100 // leaves most of the budget to the random variants
+)
+
+// at returns the variant with the given number.
+//
+// Two kinds of variants alternate. A new seed gives an independent run under the same faults.
+// Shifted faults under the saved seed keep the run unchanged up to the first of them, which finds
+// failures that depend on a rare prefix.
+func (v *variants) at(number uint64) variant {
+	s := v.saved.Copy()
+	if number < uint64(len(v.closest)) {
+		v.closest[number](s)
+		return variant{scenario: s}
+	}
+	stream := random.NewStream(*s.Seed, random.Similar(uint32(number)))
+	if number%2 == 1 && shiftFaults(s, stream) {
+		return variant{scenario: s}
+	}
+	s = s.Seeded(*s.Seed + 1 + number)
+	if v.fixed && number%4 != 0 {
+		randomizeTiming(s)
+		return variant{scenario: s}
+	}
+	return variant{scenario: s, onlySeed: true}
+}
+
+// shiftFaults moves the start and the end of a random suffix of the faults, and reports whether
+// that changed any of them.
+func shiftFaults(s *scenario.Scenario, stream random.Stream) (changed bool) {
+	faults := s.Cluster.Faults
+	if len(faults) == 0 {
+		return false
+	}
+	ordinal := uint64(0)
+	below := func(n int64) int64 {
+		ordinal++
+		return int64(stream.Draw(ordinal, random.Setting) % uint64(n))
+	}
+	// Races between messages need small shifts, and races between elections large ones.
+	_, timeout := s.Cluster.Server.ElectionTimeout.Bounds()
+	most := max(timeout>>below(7), int64(vtime.Millisecond))
+	shift := func() int64 { return below(2*most+1) - most }
+	for i := int(below(int64(len(faults)))); i < len(faults); i++ {
+		f := &faults[i]
+		if f.AtMoment() && !f.Draws() && f.At > 0 {
+			f.At = min(max(f.At+vtime.Time(shift()), 1), vtime.Time(s.Cluster.Duration)-1)
+			changed = true
+		}
+		if f.For > 0 {
+			f.For = max(f.For+vtime.Duration(shift()), 1)
+			changed = true
+		}
+	}
+	return changed
+}
+
+// randomizeTiming undoes what shrinking does to make a case independent of its seed.
+func randomizeTiming(s *scenario.Scenario) {
+	if low, high := s.Cluster.Network.Latency.Bounds(); low == high && low > 0 {
+		s.Cluster.Network.Latency = random.UniformBetween(low/2, 2*high)
+	}
+	s.Cluster.Waits = nil
+}

@@ -1,0 +1,141 @@
+package lab
+
+import (
+	"fmt"
+
+	"raftkv/sim/scenario"
+)
+
+// Comparison relates a result to the saved run that it replays.
+type Comparison struct {
+	// the simulation version that saved the run, or 0 if that is unknown
+	Version int `json:"simulation_version"`
+	// the check that the saved run violated, "unmet", "none", or "unknown"
+	Failure string `json:"failure"`
+	// whether the trace hash is the saved one; false if none was saved
+	SameTrace bool `json:"same_trace"`
+	// whether this result has the same failure as the saved run
+	SameFailure bool `json:"same_failure"`
+	// the number of similar runs that were searched because the failure did not recur
+	SimilarRuns int `json:"similar_runs"`
+	// whether this result is that of the last similar run, which fails
+	Similar bool `json:"similar"`
+}
+
+// These values of [Comparison.Failure] are file format.
+const (
+	failureNone    = "none"
+	failureUnknown = "unknown"
+)
+
+// Failure returns the name of the first check that the run violated, [scenario.FailureUnmet] if it
+// only missed an expectation, or "".
+func (r *Result) Failure() string {
+	switch {
+	case r.Violation != nil:
+		return r.Violation.Check.String()
+	case r.Status == Unmet:
+		return scenario.FailureUnmet
+	}
+	return ""
+}
+
+// Record returns the scenario as a file that holds the seed and the outcome of this run.
+func (r *Result) Record(s *scenario.Scenario) []byte {
+	hash := r.Hash.String()
+	if r.Stuck != "" {
+		hash = ""
+	}
+	return scenario.Recorded(s.Seeded(r.Seed).TOML(), r.Failure(), hash)
+}
+
+// Compare compares the result with the saved run that it replays. It returns nil if there is no
+// saved run, or if neither the simulation version, the trace, nor the outcome has changed.
+func (r *Result) Compare(saved scenario.Saved) *Comparison {
+	if saved.Failure == "" && saved.Hash == "" && !saved.Unrecorded {
+		return nil
+	}
+	c := &Comparison{
+		Version: saved.Version, Failure: saved.Failure,
+		SameTrace:   saved.Hash == r.Hash.String(),
+		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(),
+	}
+	switch {
+	case saved.Unrecorded:
+		c.Failure = failureUnknown
+	case saved.Failure == "":
+		c.Failure = failureNone
+	}
+	sameOutcome := !saved.Unrecorded && saved.Failure == r.Failure()
+	if sameOutcome && c.Version == scenario.SimulationVersion && (c.SameTrace || saved.Hash == "") {
+		return nil
+	}
+	return c
+}
+
+// comparison writes the entry about the saved run, if there is one.
+func (b *verdict) comparison(r *Result) {
+	if r.Saved != nil {
+		b.entry("saved run", "%s", r.Saved.Describe(r))
+	}
+}
+
+// Describe reports which version saved the run, and what became of its failure in the result r.
+func (c *Comparison) Describe(r *Result) string {
+	return c.origin() + ". " + c.before() + " " + c.now(r)
+}
+
+func (c *Comparison) origin() string {
+	switch {
+	case c.Version == 0:
+		return "saved by an earlier release"
+	case c.Version != scenario.SimulationVersion:
+		return fmt.Sprintf("saved by simulation version %d; this is version %d",
+			c.Version, scenario.SimulationVersion)
+	case c.Failure == failureUnknown:
+		return "saved by an earlier release"
+	case c.SameTrace:
+		return "the checks or expectations have changed since the run was saved"
+	}
+	return "the implementation or the scenario has changed since the run was saved"
+}
+
+func (c *Comparison) before() string {
+	switch c.Failure {
+	case failureUnknown:
+		return "The file does not record whether the run failed."
+	case failureNone:
+		return "The run did not fail then."
+	case scenario.FailureUnmet:
+		return "The run did not meet its expectations then."
+	}
+	return "The run violated " + c.Failure + " then."
+}
+
+func (c *Comparison) now(r *Result) string {
+	failure := "violates " + r.Failure()
+	if r.Failure() == scenario.FailureUnmet {
+		failure = "does not meet its expectations"
+	}
+	switch {
+	case c.Similar:
+		return fmt.Sprintf("Still fails, with seed %d: the saved run no longer shows the failure, "+
+			"but similar run %d %s.", r.Seed, c.SimilarRuns, failure)
+	case c.SameFailure:
+		return "It still fails in the same way."
+	case c.SimilarRuns == 1:
+		return "Not reproduced in 1 similar run."
+	case c.SimilarRuns > 0:
+		return fmt.Sprintf("Not reproduced in %d similar runs.", c.SimilarRuns)
+	case r.Failure() != "":
+		return "Now it " + failure + "."
+	case c.SameTrace:
+		return "Its trace is unchanged."
+	case c.Failure == failureNone:
+		return "Its trace is different now."
+	case r.Status != Pass:
+		return "Now it is inconclusive."
+	}
+	return `One passing run does not show that a bug is fixed; "sim replay" also searches ` +
+		"similar runs."
+}

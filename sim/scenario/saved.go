@@ -1,0 +1,174 @@
+package scenario
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/marker"
+)
+
+// SimulationVersion identifies the behavior of the simulator and of raftkv/raft. Within one
+// version, a scenario and a seed always produce the same run of a given implementation. The version
+// increases with every change that alters the runs of existing scenarios.
+const SimulationVersion = 3
+
+// The simulation versions of the releases that did not write their version into files.
+const (
+	version6593662 = 1
+	version168b93c = 2 // the last one in which every crash is silent
+	version03e1398 = 3
+)
+
+// FailureUnmet is the [Saved.Failure] of a run that violated no check but did not meet an
+// expectation.
+const FailureUnmet = "unmet"
+
+// Saved describes the origin of a scenario file that the simulator wrote. It is zero for a
+// hand-written file.
+type Saved struct {
+	// Version is the simulation version that wrote the file, or 0 if that is unknown.
+	Version int
+	// Unrecorded reports that the file holds a run from a release that did not record the outcome.
+	Unrecorded bool
+	// Failure is the name of the check that the saved run violated, [FailureUnmet], or "".
+	Failure string
+	// Hash is the trace hash of the saved run, or "".
+	Hash string
+}
+
+// These keys are file format.
+const (
+	versionKey = "simulation_version"
+	failureKey = "recorded_failure"
+	hashKey    = "recorded_hash"
+)
+
+// VersionLine returns the line that every generated scenario must have before its first table.
+// [Scenario.TOML] and [Scenario.Short] include it.
+func VersionLine() string { return fmt.Sprintf("%s = %d\n", versionKey, SimulationVersion) }
+
+// Recorded returns file, which [Scenario.TOML] or [Scenario.Short] produced, with the outcome of
+// its run. The failure and the hash are as in [Saved]; either may be empty.
+func Recorded(file []byte, failure, hash string) []byte {
+	lines := VersionLine()
+	if failure != "" {
+		lines += failureKey + " = " + toml.Quote(failure) + "\n"
+	}
+	if hash != "" {
+		lines += hashKey + " = " + toml.Quote(hash) + "\n"
+	}
+	return []byte(strings.Replace(string(file), VersionLine(), lines, 1))
+}
+
+var (
+	versionField = savedField(versionKey,
+		"the simulation version that wrote the file; with 1 or 2, network.silent_crashes "+
+			"defaults to true",
+		toml.Integer[int](1, math.MaxInt32), func(s *Saved) *int { return &s.Version })
+	failureField = savedField(failureKey,
+		`the check that the saved run violated, or "unmet"; if the run now passes, sim replay `+
+			"and sim/trial search similar runs",
+		toml.Word(append(judgeNames(), FailureUnmet)...),
+		func(s *Saved) *string { return &s.Failure })
+	hashField = savedField(hashKey, "the trace hash of the saved run",
+		traceHash, func(s *Saved) *string { return &s.Hash })
+)
+
+// savedField returns a top-level key that describes the file instead of the scenario. Such a key
+// is not a [Setting].
+func savedField[V any](
+	name, about string, kind toml.Kind[V], place func(*Saved) *V,
+) toml.Field[Scenario] {
+	key := toml.Key(name, "", about, kind, place)
+	return toml.Field[Scenario]{
+		Member: key.Member,
+		Read:   func(r *toml.Reader, n *toml.Node, _ *Scenario) { key.Read(r, n, &of(r).saved) },
+		Write:  func(*toml.Writer, *toml.Node, *Scenario) {},
+	}
+}
+
+const traceHashPattern = "^[0-9a-f]{16}$"
+
+var traceHash = toml.Kind[string]{
+	Form: toml.Form{
+		Want: "a trace hash of 16 hexadecimal digits", Example: `"758c4b1fa999bed8"`,
+		Schema: toml.JSONSchema{"type": "string", "pattern": traceHashPattern},
+	},
+	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
+		hash, _ := n.Value.(string)
+		if valid, _ := regexp.MatchString(traceHashPattern, hash); !valid {
+			return "", r.Refuse(n, "a trace hash of 16 hexadecimal digits")
+		}
+		return hash, true
+	},
+	Write: toml.Quote,
+}
+
+// inferSaved recognizes a file from a release that wrote no simulation version. It must see the
+// document before anything is assigned to it.
+func inferSaved(data []byte, root *toml.Node) Saved {
+	if root.Child(versionKey) != nil || root.Child("bug") != nil {
+		return Saved{} // zoo cases are maintained together with the simulator
+	}
+	if check, isCase := marker.ReleasedShrinkCheck(data); isCase {
+		saved := Saved{Failure: check}
+		// The cases of the two later releases cannot be told apart.
+		if root.Child("expect").Child("min_answered_ratio") == nil {
+			saved.Version = version6593662
+		}
+		return saved
+	}
+	isRun := root.Child("seed") != nil // and not the output of sim explain
+	switch {
+	case !isSpelledOut(root):
+		return Saved{}
+	case root.Child("checks").Child("leader_steps_down") != nil:
+		return Saved{Version: version03e1398, Unrecorded: isRun}
+	case root.Child("protocol") != nil:
+		return Saved{Version: version168b93c, Unrecorded: isRun}
+	}
+	return Saved{Version: version6593662, Unrecorded: isRun}
+}
+
+// isSpelledOut reports whether a document sets the limits of a run and all 26 checks of the first
+// release, as every saved run does.
+func isSpelledOut(root *toml.Node) bool {
+	hasAll := func(table *toml.Node, keys string) bool {
+		return !slices.ContainsFunc(strings.Fields(keys), func(key string) bool {
+			return table.Child(key) == nil
+		})
+	}
+	return hasAll(root, "num_nodes num_clients duration settle heal max_events") &&
+		hasAll(root.Child("checks"), firstChecks)
+}
+
+// keepMeaning gives a scenario from an earlier simulation version the defaults of that version.
+func keepMeaning(s *Scenario, saved Saved, root *toml.Node) {
+	isSet := root.Child("network").Child("silent_crashes") != nil
+	if saved.Version != 0 && saved.Version <= version168b93c && !isSet {
+		s.Cluster.Network.SilentCrashes, s.impliedSilence = true, true
+	}
+}
+
+// changesRun reports whether the assignments turn a saved run into a different one. The file's own
+// seed does not, nor does the protocol: that is how a user names the current build of a module.
+func changesRun(in *Input, s *Scenario) bool {
+	for _, a := range in.Set {
+		if a.Key != "seed" && a.Key != "protocol" {
+			return true
+		}
+	}
+	if !slices.ContainsFunc(in.Set, func(a Assignment) bool { return a.Key == "seed" }) {
+		return false
+	}
+	own := *in
+	own.Set = slices.DeleteFunc(slices.Clone(in.Set), func(a Assignment) bool {
+		return a.Key == "seed"
+	})
+	file, err := Read(own)
+	return err != nil || file.Seed != nil && *file.Seed != *s.Seed
+}

@@ -1,0 +1,48 @@
+package trial
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/scenario"
+)
+
+// The budget for similar runs, in events. It is shared so that a test with many fixed failures
+// stays quick; sim replay searches longer.
+const (
+	eventsPerTest    = 5_000_000
+	maxEventsPerCase = 1_000_000
+	minEventsPerCase = 50_000
+)
+
+// budgetFor returns the budget of each of n saved failures.
+func budgetFor(n int) replay.Budget {
+	budget := replay.Full
+	budget.Events = uint64(min(max(eventsPerTest/n, minEventsPerCase), maxEventsPerCase))
+	if testing.Short() {
+		budget.Runs, budget.Events = budget.Runs/10, budget.Events/10
+	}
+	return budget
+}
+
+// recheck replays the saved run s, which was read from path. If the run once failed and now passes,
+// recheck searches similar runs, and saves and reports the first that fails.
+func (f folder) recheck(t *testing.T, s scenario.Resolved, path string, budget replay.Budget) {
+	t.Helper()
+	r := verify(s.Scenario)
+	var searched replay.Outcome
+	if r.difference == nil && replay.NeedsSearch(s.Scenario, s.Saved, &r.Result) {
+		searched = replay.Search(s.Scenario, s.Saved, &r.Result, budget)
+	}
+	if similar := searched.Failing; similar != nil {
+		r = verify(similar)
+		path = f.save(t, similar, &r.Result)
+	}
+	r.Saved = searched.Compare(s.Saved, &r.Result)
+	switch {
+	case !r.passed():
+		t.Error(r.report(path, s.Cluster.Server.Protocol))
+	case r.Saved != nil:
+		t.Log(r.Saved.Describe(&r.Result))
+	}
+}

@@ -1,0 +1,76 @@
+package trial
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// A verified result is that of a run that was executed twice.
+type verified struct {
+	lab.Result
+	difference *timeline.Difference // nil if both executions were the same
+}
+
+// verify runs a scenario with its seed twice, because the implementation under test may be
+// nondeterministic, for example by iterating over a map.
+func verify(s *scenario.Scenario) verified {
+	r, difference := timelimit.Verify(s, *s.Seed, nil)
+	return verified{r, difference}
+}
+
+func (v *verified) passed() bool { return v.Status == lab.Pass && v.difference == nil }
+
+// report returns the verdict, and the commands that reproduce the run from the file at path.
+func (v *verified) report(path, protocol string) string {
+	report, event := verdict(&v.Result), uint64(0)
+	if v.difference != nil {
+		report = lab.Describe(v.difference) + "\n" + report
+	}
+	if v.Violation != nil {
+		event = v.Violation.Event
+	}
+	return report + advice(path, event, protocol)
+}
+
+func verdict(r *lab.Result) string {
+	var text strings.Builder
+	_ = r.WriteVerdict(&text, 0) // a Builder never fails
+	return text.String()
+}
+
+// advice returns the commands for the run saved at path, whose violation is at the given event, or
+// at 0 if it has none. The user's go.mod may lack modules that sim needs, hence -mod=mod.
+func advice(path string, event uint64, protocol string) string {
+	if path == "" {
+		return ""
+	}
+	name := path
+	if full, err := filepath.Abs(path); err == nil {
+		name = full // works in any directory of the module
+	}
+	name = text.Word(name)
+	command := "go run -mod=mod raftkv/sim"
+	if module, err := filepath.Abs(protocol); err == nil && guest.IsFile(protocol) {
+		name += " -set " + text.Word("protocol="+module)
+	} else if p, isGuest := guest.Named(protocol); isGuest {
+		command = cmp.Or(p.Command, "SIM")
+	}
+	line := func(label string, arguments ...string) string {
+		return fmt.Sprintf("\n  %-10s %s %s", label, command, strings.Join(arguments, " "))
+	}
+	lines := fmt.Sprintf("  %-10s %s", "saved", path) + line("reproduce", "-scenario", name)
+	if event == 0 {
+		return lines + line("inspect", "replay", name)
+	}
+	return lines + line("shrink", "shrink", name) +
+		line("inspect", "replay", name, "-event", fmt.Sprint(event))
+}
