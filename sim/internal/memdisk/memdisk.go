@@ -77,32 +77,30 @@ func (d *Disk) Install(out *raft.Output) {
 	}
 }
 
-// Write performs the writes of an output in the same order as a simulated disk: the hard state, the
-// snapshot, the compaction, and then the entries, which may therefore follow the snapshot. If a
-// write does not fit the log, Write skips the remaining ones and returns an error.
+// Write performs the writes of an output. A snapshot that discards the log is written before the
+// entries, which follow it. Any other compaction comes after them, as on a simulated disk, so it
+// may delete some of them. If a write does not fit the log, Write stops and returns an error.
 func (d *Disk) Write(out *raft.Output) error {
 	if out.SaveHardState {
 		d.HardState = out.HardState
 	}
+	through := out.CutThrough
 	if out.InstallSnapshot {
-		if last := d.Last().Index; !out.DiscardLog && out.Snapshot.Index > last {
-			return fmt.Errorf("a snapshot through entry %d keeps a log that ends at entry %d",
-				out.Snapshot.Index, last)
+		d.Snapshot, through = out.Snapshot, max(through, out.Snapshot.Index)
+		if out.DiscardLog {
+			d.DiscardLog(out.Snapshot.LogState)
 		}
-		d.Install(out)
 	}
-	last := d.Last().Index
-	if out.CutThrough > last {
-		return fmt.Errorf("CutThrough is %d, but the log ends at entry %d", out.CutThrough, last)
+	if from := out.SaveFrom; from != 0 {
+		if low, high := d.Base.Index+1, d.Last().Index+1; from < low || from > high {
+			return fmt.Errorf("SaveFrom is %d; want %d to %d", from, low, high)
+		}
+		d.Save(from, out.Entries)
 	}
-	d.Compact(out.CutThrough)
-	if out.SaveFrom == 0 {
-		return nil
+	if last := d.Last().Index; through > last {
+		return fmt.Errorf("the log is compacted through entry %d but ends at %d", through, last)
 	}
-	if out.SaveFrom <= d.Base.Index || out.SaveFrom > last+1 {
-		return fmt.Errorf("SaveFrom is %d; want %d to %d", out.SaveFrom, d.Base.Index+1, last+1)
-	}
-	d.Save(out.SaveFrom, out.Entries)
+	d.Compact(through)
 	return nil
 }
 

@@ -108,6 +108,7 @@ func TestWrite(t *testing.T) {
 	}{
 		"append":                  {raft.Output{SaveFrom: 5, Entries: entries}, 5},
 		"overwrite":               {raft.Output{SaveFrom: 3, Entries: entries}, 3},
+		"overwrite and compact":   {raft.Output{SaveFrom: 3, Entries: entries, CutThrough: 3}, 3},
 		"gap":                     {raft.Output{SaveFrom: 6, Entries: entries}, 0},
 		"before the log":          {raft.Output{SaveFrom: 2, Entries: entries}, 0},
 		"compaction past the end": {raft.Output{CutThrough: 5}, 0},
