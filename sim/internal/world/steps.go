@@ -178,9 +178,6 @@ func (ms *manualStepper) take(step *Step) {
 		s.BeginSnapshot(raft.Index(step.Index))
 	case FinishSnapshot:
 		s.FinishSnapshot()
-		ms.driver.execute(s)
-		ms.syncAll(s)
-		wasBehind = false
 	case Transfer:
 		s.TransferLeadership(step.To)
 	case Change:
@@ -222,7 +219,7 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 	case step.Do == BeginSnapshot && !s.CanBeginSnapshot(raft.Index(step.Index)):
 		return fmt.Sprintf("the server is already past entry %d", step.Index)
 	case step.Do == FinishSnapshot && !s.CanFinishSnapshot():
-		return "the server has no snapshot in progress"
+		return "the server has no snapshot that is ready to become durable"
 	case step.Do == Snapshot && !s.CanSnapshot():
 		return "the server has applied nothing that a new snapshot could hold"
 	case step.Do == Deliver && ms.find(step) == nil:

@@ -51,6 +51,12 @@ raft.snapshot_chunk = 9
 fault = [
   {do = "crash", node = "n3", at = "80ms", for = "200ms"}, {do = "crash", node = "n1", at = "400ms", for = "9ms"},
 ]`,
+	"snapshot file": `storage.snapshot_file = true
+raft.snapshot_every = 1
+raft.trailing_entries = 0
+fault = [
+  {do = "isolate", node = "n3", at = "80ms", for = "200ms"}, {do = "crash", node = "n2", at = "310ms", for = "9ms"},
+]`,
 	"transfers": `fault = [
   {do = "transfer_leader", node = "n2", at = "120ms"}, {do = "transfer_leader", node = "n3", at = "300ms"},
   {do = "isolate", node = "n3", at = "290ms"},
@@ -59,6 +65,9 @@ fault = [
 fault = [{do = "promote", node = "n3", at = "150ms"}]`,
 	"duplicates": `network.duplicate = 0.2`,
 	"multipaxos": `protocol = "multipaxos"
+storage.snapshot_file = true
+raft.snapshot_every = 2
+raft.trailing_entries = 0
 fault = [
   {do = "isolate", node = "n1", at = "100ms", for = "150ms"}, {do = "crash", node = "n2", at = "400ms", for = "9ms"},
 ]`,
@@ -263,7 +272,7 @@ func (f *follower) take(want move) {
 // compare checks that a server has the same state in both engines, after completing a snapshot if the run did.
 func (f *follower) compare(at int, run *simulated.Server) {
 	if index := run.View().Snapshot.Index; index > f.serverAt(at).Snapshot.Index {
-		f.take(move{snapshot, uint8(at), uint8(slices.Index(f.serverAt(at).snapshotAt, index))})
+		f.take(move{snapshot, uint8(at), uint8(slices.Index(f.serverAt(at).snapshotAt, snapshotPoint{index: index}))})
 	}
 	explored := f.serverAt(at)
 	var own *raft.Node

@@ -69,7 +69,7 @@ func (e *event) cause() string {
 	case crash:
 		return "crashes and restarts"
 	case snapshot:
-		return fmt.Sprintf("saves a snapshot through entry %d", e.before.snapshotAt[e.number])
+		return fmt.Sprintf("saves a snapshot through entry %d", e.snapshotIndex())
 	case read:
 		return "receives a read request"
 	case transfer:
@@ -86,6 +86,9 @@ func (e *event) cause() string {
 	m := e.message
 	return fmt.Sprintf("receives %v from %v (term %d)", m.Type, m.From, m.Term)
 }
+
+// snapshotIndex returns the last index that the snapshot of a snapshot event covers.
+func (e *event) snapshotIndex() raft.Index { return e.before.snapshotAt[e.number].index }
 
 // effects lists the changes on the server, and the messages that it sends.
 func (e *event) effects() (all []string) {

@@ -163,7 +163,7 @@ func (s *server) canHappen(a act) bool {
 	case earlyTimeout:
 		return s.awaitsMinElection()
 	case snapshot:
-		return len(s.snapshotAt) > 0
+		return s.readySnapshots() > 0
 	case persist:
 		return s.behind
 	case persistFirst:
@@ -189,7 +189,7 @@ func (s *Scope) variants(on *server, a act) int {
 	case change:
 		return slices.Index(append(s.Changes[:], 0), 0)
 	case snapshot:
-		return min(len(on.snapshotAt), unlimited)
+		return min(on.readySnapshots(), unlimited)
 	case persistFirst:
 		return min(len(on.earlier), unlimited)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // A scope that allows everything delivers every kind of input that package raft defines.
@@ -37,7 +38,8 @@ func TestExcludedActsAreReported(t *testing.T) {
 
 // A snapshot that is durable before the entries that it covers keeps the promises about those entries.
 func TestSnapshotBeforeItsEntries(t *testing.T) {
-	got := Explore(Scope{Servers: 3, Terms: 1, Snapshots: 1, Heartbeats: 1, SlowDisks: true}, Options{})
+	scope := Scope{Servers: 3, Terms: 1, Snapshots: 1, Heartbeats: 1, SlowDisks: true, Crashes: deeptest.Of(0, 1)}
+	got := Explore(scope, Options{})
 	if !got.Ended || got.Broken != nil {
 		t.Errorf("%+v after %q", got.Broken, got.History)
 	}

@@ -146,7 +146,7 @@ func (w *writer) restart(id raft.ServerID) {
 }
 
 // beginSnapshots writes a begin_snapshot step if one must precede events[i]. A server must be told
-// of a snapshot before it applies the entries after the snapshot's last one.
+// of a snapshot before it applies the snapshot's last entry.
 func (w *writer) beginSnapshots(events []event, i int) {
 	id := events[i].before.ID()
 	if w.snapshotting.Has(id) {
@@ -163,8 +163,8 @@ func (w *writer) beginSnapshots(events []event, i int) {
 		if next.act == crash || next.isPlainSnapshot() {
 			return
 		}
-		index := next.before.snapshotAt[next.number]
-		if j == i || raft.Index(len(events[i].after.applied)) > index {
+		index := next.snapshotIndex()
+		if j == i || raft.Index(len(events[i].after.applied)) >= index {
 			w.restart(id)
 			w.step("begin_snapshot", id, fmt.Sprintf(", index = %d", index))
 			if j > i {
@@ -178,7 +178,7 @@ func (w *writer) beginSnapshots(events []event, i int) {
 // isPlainSnapshot reports whether a snapshot event covers all applied entries and has no pending
 // writes before it, as the step "snapshot" requires.
 func (e *event) isPlainSnapshot() bool {
-	return !e.before.behind && e.before.snapshotAt[e.number] == raft.Index(len(e.before.applied))
+	return !e.before.behind && e.snapshotIndex() == raft.Index(len(e.before.applied))
 }
 
 // nthKey returns the key nth of a step, or "" if n is the default.

@@ -21,7 +21,8 @@ func TestHistoriesBecomeScenarios(t *testing.T) {
 		{Servers: 3, Terms: 2, Commands: 1, Snapshots: 1},
 		{Servers: 2, Terms: 2, Commands: 1, Crashes: 1, SlowDisks: true},
 		{Servers: 3, Terms: 1, Snapshots: 1, Heartbeats: 1, SnapshotChunk: 3},
-		{Servers: 2, Terms: 1, Commands: 2, Snapshots: 2, Crashes: 1},
+		{Servers: 2, Terms: 1, Commands: 2, Snapshots: 2, Crashes: 1, SlowDisks: true},
+		{Protocol: "multipaxos", Servers: 2, Terms: 1, Commands: 1, Snapshots: 1, Crashes: 1, SlowDisks: true},
 		{Servers: 2, Terms: 1, Crashes: 1, Changes: changes("n1,n3")},
 		{Protocol: "multipaxos", Servers: 2, Terms: 2, Commands: 1, Crashes: 1},
 	}, smallScopes...) {

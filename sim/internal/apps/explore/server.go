@@ -23,9 +23,9 @@ type server struct {
 	applied []raft.Entry  // by the state machine
 	armed   raft.TimerSet // limited to [Scope.timers]
 
-	// snapshotAt lists the indexes at which the server may have begun its next snapshot. It is
+	// snapshotAt lists the points at which the server may have begun its next snapshot. It is
 	// empty if the scope has no snapshots.
-	snapshotAt []raft.Index
+	snapshotAt []snapshotPoint
 
 	reads    []raft.Index // that wait for an answer: how much was committed before each
 	answered uint64       // the last read before them
@@ -162,7 +162,7 @@ func (l *life) act(a act, m *raft.Message, number int) {
 	case persistFirst:
 		l.syncFirst(number + 1)
 	case snapshot:
-		l.takeSnapshot(l.snapshotAt[number])
+		l.takeSnapshot(l.snapshotAt[number].index)
 	case read:
 		l.read = raft.Index(number)
 		l.step(raft.Input{Type: raft.Read})
@@ -230,7 +230,7 @@ func (l *life) step(in raft.Input) {
 func (l *life) apply() {
 	for i := raft.Index(len(l.applied)) + 1; i <= l.out.ApplyThrough; i++ {
 		l.applied = append(slices.Clip(l.applied), l.entry(i))
-		l.snapshotAt = append(slices.Clip(l.snapshotAt), i)
+		l.snapshotAt = append(slices.Clip(l.snapshotAt), l.pointAt(i))
 	}
 }
 
@@ -259,6 +259,7 @@ func (l *life) send(m raft.Message) {
 
 // sync completes all that is written, and lets the messages leave that have waited for it.
 func (l *life) sync() {
+	l.unblockSnapshots(len(l.earlier) + 1)
 	l.disk, l.behind, l.earlier = l.written, false, nil
 	l.lookAtDisk()
 	held := l.held
@@ -272,6 +273,7 @@ func (l *life) sync() {
 // syncFirst completes the oldest count writes. It sends the messages that waited only for those,
 // and any others whose promises the disk now keeps.
 func (l *life) syncFirst(count int) {
+	l.unblockSnapshots(count)
 	l.disk, l.earlier = l.earlier[count-1], l.earlier[count:]
 	l.lookAtDisk()
 	held := l.held
@@ -332,8 +334,11 @@ func (s *server) appendState(b []byte, whole bool) []byte {
 		b = binary.AppendUvarint(s.held[i].AppendState(b), uint64(s.held[i].writes))
 	}
 	b = appendEntries(b, s.applied)
-	for _, index := range slices.Concat(s.reads, s.snapshotAt) {
-		b = binary.AppendUvarint(b, uint64(index))
+	for _, committed := range s.reads {
+		b = binary.AppendUvarint(b, uint64(committed))
+	}
+	for _, p := range s.snapshotAt {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(p.index)), uint64(p.writes))
 	}
 	if s.behind {
 		b = append(b, 1)

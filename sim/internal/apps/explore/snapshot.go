@@ -78,8 +78,39 @@ func (l *life) restore(s *raft.Snapshot) {
 	}
 }
 
+// A snapshotPoint is an applied entry at which a server may have begun a snapshot.
+type snapshotPoint struct {
+	index  raft.Index
+	writes int // the number of pending writes that must complete before the snapshot
+}
+
+// pointAt returns the point for a snapshot that begins now. The snapshot of a guest waits for
+// earlier writes unless the guest has EarlySnapshots.
+func (s *server) pointAt(index raft.Index) snapshotPoint {
+	if v, isGuest := s.core.(*visitor); isGuest && s.behind && !v.protocol.EarlySnapshots {
+		return snapshotPoint{index, len(s.earlier) + 1}
+	}
+	return snapshotPoint{index: index}
+}
+
+// unblockSnapshots notes that the oldest count pending writes have completed.
+func (l *life) unblockSnapshots(count int) {
+	l.snapshotAt = slices.Clone(l.snapshotAt)
+	for i := range l.snapshotAt {
+		l.snapshotAt[i].writes = max(0, l.snapshotAt[i].writes-count)
+	}
+}
+
+// readySnapshots returns how many of the first points in snapshotAt wait for no write.
+func (s *server) readySnapshots() (count int) {
+	for count < len(s.snapshotAt) && s.snapshotAt[count].writes == 0 {
+		count++
+	}
+	return count
+}
+
 // takeSnapshot completes a snapshot that the server began when it applied the entry at index last.
-// A snapshot is a separate file, so it becomes durable regardless of pending writes.
+// A snapshot is a separate file, so it can become durable before pending writes.
 func (l *life) takeSnapshot(last raft.Index) {
 	entries := l.applied[:last:last]
 	s := raft.Snapshot{
@@ -105,7 +136,7 @@ func (l *life) takeSnapshot(last raft.Index) {
 func (l *life) resetSnapshotAt() {
 	l.snapshotAt = nil
 	if last := raft.Index(len(l.applied)); last > l.Snapshot.Index {
-		l.snapshotAt = []raft.Index{last}
+		l.snapshotAt = []snapshotPoint{l.pointAt(last)}
 	}
 }
 

@@ -136,11 +136,18 @@ func (s *Server) BeginSnapshot(index raft.Index) { s.snapshot.due, s.snapshot.ma
 // HasBegunSnapshot reports whether the server is between BeginSnapshot and FinishSnapshot.
 func (s *Server) HasBegunSnapshot() bool { return s.snapshot.manual }
 
-// CanFinishSnapshot reports whether the server has made the copy that BeginSnapshot asked for.
-func (s *Server) CanFinishSnapshot() bool { return s.snapshot.manual && s.snapshot.Index != 0 }
+// CanFinishSnapshot reports whether the server has made the copy that BeginSnapshot asked for, and
+// the writes that must precede it are durable.
+func (s *Server) CanFinishSnapshot() bool {
+	return s.snapshot.manual && s.snapshot.Index != 0 && s.snapshot.after <= s.agenda.stable
+}
 
-// FinishSnapshot lets the server write that copy.
-func (s *Server) FinishSnapshot() { s.snapshot.manual = false }
+// FinishSnapshot writes that copy to the snapshot file and syncs the file.
+func (s *Server) FinishSnapshot() {
+	s.writeSnapshotFile()
+	s.snapshot.manual = false
+	s.disk.Completed(s.effect.Sync)
+}
 
 // Armed returns the timers for which IsArmed is true.
 func (s *Server) Armed() (set raft.TimerSet) {

@@ -69,7 +69,10 @@ func (s *Server) canTakeSnapshot() bool {
 // takeSnapshot copies the present state of the store.
 func (s *Server) takeSnapshot() EffectKind {
 	taken := &s.snapshot
-	taken.due = math.MaxUint64
+	taken.due, taken.after = math.MaxUint64, 0
+	if p, isGuest := guest.Named(s.config.Protocol); isGuest && !p.EarlySnapshots {
+		taken.after = s.disk.Issued()
+	}
 	taken.buffer = s.store.AppendSnapshot(taken.buffer[:0])
 	taken.Snapshot = raft.Snapshot{
 		LogState: s.lastApplied(),
@@ -115,10 +118,7 @@ func (s *Server) writeSnapshotFile() EffectKind {
 	if s.effect.Sync == 0 {
 		return Failed
 	}
-	taken.file, taken.after = fileWritten, 0
-	if p, isGuest := guest.Named(s.config.Protocol); isGuest && !p.EarlySnapshots {
-		taken.after = s.disk.Issued()
-	}
+	taken.file = fileWritten
 	return SyncBegun
 }
 
