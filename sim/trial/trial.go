@@ -16,6 +16,8 @@
 // before all others. Commit the file to keep it as a regression test. If it passes after a change
 // to the implementation or the simulator, the test also searches similar runs for the failure,
 // because the change may only have shifted the timing.
+//
+// A [Generator] draws random scenarios for a property test.
 package trial
 
 import (
@@ -54,13 +56,7 @@ func Set(settings ...string) Settings { return settings }
 // Run runs each scenario, with the settings, as [Run] does.
 func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 	t.Helper()
-	set := make([]scenario.Assignment, len(settings))
-	for i, text := range settings {
-		var err error
-		if set[i], err = scenario.ParseAssignment(text, "trial.Set"); err != nil {
-			t.Fatal(err)
-		}
-	}
+	set := settings.parse(t)
 	if seeds.last < seeds.first {
 		t.Fatalf("empty range of seeds: use trial.Seeds(%[2]d, %[1]d)", seeds.first, seeds.last)
 	}

@@ -168,16 +168,18 @@ func (c cluster) forcedCluster(t *rapid.T) fragment {
 }
 
 func nemesis(t *rapid.T) fragment {
+	// An earlier stop removes faults when rapid shrinks. A sum is seldom small before that.
+	stop := 100 * (1 + number(t, 0, 7) + number(t, 0, 7) + number(t, 0, 7))
 	f := fragment{
-		key{"nemesis.every", either(duration(100, 500), distribution(1000))}.line(t),
+		"nemesis.stop = " + milliseconds(stop),
+		key{"nemesis.every", either(duration(50, 300), distribution(600))}.line(t),
 		key{"nemesis.lasts", distribution(1000)}.line(t),
 	}
 	return append(f, someOf(t, 0,
 		key{"nemesis.kinds", nemesisKinds},
 		key{"nemesis.max_down", words("any", "minority")},
 		key{"nemesis.swarm", boolean},
-		key{"nemesis.start", duration(100, 500)},
-		key{"nemesis.stop", words("1s", "1500ms")},
+		key{"nemesis.start", duration(50, 200)},
 	)...)
 }
 

@@ -1,0 +1,164 @@
+package trial
+
+import (
+	"fmt"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/sim/internal/generator"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// A Generator draws and runs random scenarios in a property test that uses [rapid]:
+//
+//	func TestMyProperty(t *testing.T) {
+//		g := trial.NewGenerator(t)
+//		rapid.Check(t, func(t *rapid.T) {
+//			s := g.Draw(t)
+//			r := g.Run(t, s) // fails if the run violates a check
+//			if len(r.LostWrites) > 0 && len(r.Survivors) == 0 {
+//				t.Fatal("writes were lost without force_new_cluster")
+//			}
+//		})
+//	}
+//
+// If the property fails, for any reason, rapid shrinks the scenario. When the test ends, the
+// smallest failing scenario is saved with its seed as testdata/trial/<test>/generated-<seed>.toml.
+//
+// A Generator serves one call of rapid.Check and is not safe for concurrent use.
+type Generator struct {
+	t         *testing.T
+	scenarios *generator.Generator
+	runs      map[string]*verified // by scenario file; shrinking repeats many runs
+	failed    *scenario.Scenario   // from the test case that failed the test
+}
+
+// runsMax limits the cache of runs.
+const runsMax = 256
+
+// seedMax is the largest seed that is drawn. The scenario supplies most of the randomness, and a
+// small seed takes few attempts to shrink.
+const seedMax = 1 << 10
+
+// NewGenerator returns a generator of scenarios for raftkv/raft; see [Settings.NewGenerator].
+func NewGenerator(t *testing.T) *Generator {
+	t.Helper()
+	return Set().NewGenerator(t)
+}
+
+// NewGenerator returns a generator whose scenarios all have the settings. With protocol=NAME, they
+// use only the features that the implementation supports. Invalid settings fail the test.
+//
+// Like [Run], it first replays the scenarios that the test has saved, and ends the test if one of
+// them fails. These replays apply the simulator's checks, but not the assertions of the property.
+func (settings Settings) NewGenerator(t *testing.T) *Generator {
+	t.Helper()
+	scenarios, err := generator.New(settings.parse(t)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !folderOf(t).run(t) {
+		t.FailNow()
+	}
+	g := &Generator{t: t, scenarios: scenarios, runs: map[string]*verified{}}
+	t.Cleanup(g.saveFailure)
+	return g
+}
+
+// parse returns the settings as assignments. It fails the test if one is malformed.
+func (settings Settings) parse(t *testing.T) []scenario.Assignment {
+	t.Helper()
+	set := make([]scenario.Assignment, len(settings))
+	for i, text := range settings {
+		var err error
+		if set[i], err = scenario.ParseAssignment(text, "trial.Set"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return set
+}
+
+// Draw draws a scenario with a seed. The scenario has up to 7 initial servers and 2 seconds of
+// faults. It contains no operator error, so a correct implementation passes it.
+func (g *Generator) Draw(t *rapid.T) *scenario.Scenario {
+	t.Helper()
+	if t.Name() != g.t.Name() {
+		t.Fatalf("the generator belongs to %s; call NewGenerator in %s", g.t.Name(), t.Name())
+	}
+	s, _ := g.scenarios.Draw(t)
+	if s.Seed == nil {
+		s = s.Seeded(rapid.Uint64Range(1, seedMax).Draw(t, "seed"))
+	}
+	g.watch(t, s)
+	return s
+}
+
+// Run runs a scenario with its seed and returns the result, which the caller must not modify. It
+// fails the test case unless the run passes and a second run is identical.
+func (g *Generator) Run(t *rapid.T, s *scenario.Scenario) lab.Result {
+	t.Helper()
+	if s.Seed == nil {
+		t.Fatalf("scenario %s has no seed; set one with its Seeded method", s.Name)
+	}
+	g.watch(t, s)
+	r := g.runCached(s)
+	if !r.passed() {
+		t.Log(r.report("", "")) // rapid would print the message of Fatal twice
+		t.Fatal(summary(r))
+	}
+	return r.Result
+}
+
+// summary describes a failed run in one line.
+func summary(r *verified) string {
+	switch {
+	case r.difference != nil:
+		return "the run is nondeterministic"
+	case r.Violation != nil:
+		return fmt.Sprintf("the run violates %v", r.Violation.Check)
+	}
+	return fmt.Sprintf("the run has status %q", r.Status)
+}
+
+// watch makes s the scenario to save if the test has failed by the end of the test case t. After
+// shrinking, rapid fails the test and then repeats the smallest case. Unlike t.Failed, this also
+// detects a case that panics. Cleanups run in reverse order, so the last scenario of the case wins.
+func (g *Generator) watch(t *rapid.T, s *scenario.Scenario) {
+	s = s.Copy()
+	t.Cleanup(func() {
+		if g.failed == nil && g.t.Failed() {
+			g.failed = s
+		}
+	})
+}
+
+func (g *Generator) runCached(s *scenario.Scenario) *verified {
+	file := string(s.TOML())
+	if r, ok := g.runs[file]; ok {
+		return r
+	}
+	if len(g.runs) == runsMax {
+		clear(g.runs)
+	}
+	r := verify(s)
+	g.runs[file] = &r
+	return &r
+}
+
+// saveFailure saves the scenario that failed the test, if any, and logs how to inspect it.
+func (g *Generator) saveFailure() {
+	g.t.Helper()
+	if g.failed == nil {
+		return
+	}
+	s := caseOf(g.failed, &g.runCached(g.failed).Result)
+	r, event := g.runCached(s), uint64(0)
+	if r.Violation != nil {
+		event = r.Violation.Event
+	}
+	if path := folderOf(g.t).save(g.t, s, &r.Result); path != "" {
+		g.t.Log("smallest failing scenario:\n" + advice(path, event, s.Cluster.Server.Protocol))
+	}
+}

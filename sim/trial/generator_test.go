@@ -1,0 +1,142 @@
+package trial_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+	"raftkv/sim/trial"
+)
+
+// amnesiac is raft/ with a bug: it ignores its disk when it restarts. It supports no optional feature.
+type amnesiac struct{ raft.Node }
+
+func (a *amnesiac) View() guest.View { return guest.ViewOf(&a.Node) }
+
+func init() {
+	guest.Register(guest.Protocol{Name: "amnesiac", Start: func(s *guest.Start, out *raft.Output) guest.Guest {
+		a := new(amnesiac)
+		a.Init(s.ID, s.Founders, s.Options, out)
+		return a
+	}})
+}
+
+const propertyVariable = "RAFTKV_PROPERTY"
+
+// TestUserProperty plays a user's property test. Other tests run it in a child process.
+func TestUserProperty(t *testing.T) {
+	mode, settings := os.Getenv(propertyVariable), trial.Set()
+	switch mode {
+	case "":
+		t.Skip("only other tests run it")
+	case "bug":
+		settings = trial.Set("protocol=amnesiac")
+	case "invalid":
+		settings = trial.Set("num_nodes=0")
+	}
+	g := settings.NewGenerator(t)
+	rapid.Check(t, func(t *rapid.T) {
+		s := g.Draw(t)
+		if mode == "before run" && len(s.Cluster.Faults) > 0 {
+			t.Error("the scenario has a fault")
+		}
+		if t.Failed() {
+			return
+		}
+		switch r := g.Run(t, s); {
+		case mode == "assertion" && r.Struck.Began > 0:
+			t.Fatal("a fault began")
+		case mode == "panic" && r.Struck.Began > 0:
+			panic("a fault began")
+		}
+	})
+	if mode == "unrelated" {
+		t.Error("the test fails outside the property")
+	}
+}
+
+// runUserProperty runs TestUserProperty in dir, where it must fail, and returns its output and the scenarios in dir.
+func runUserProperty(t *testing.T, dir, mode string, flags ...string) (output string, files []string) {
+	t.Helper()
+	cmd := exec.Command(os.Args[0], append(flags, "-test.run=^TestUserProperty$", "-rapid.seed=1")...)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), propertyVariable+"="+mode)
+	text, err := cmd.CombinedOutput()
+	if err == nil {
+		t.Fatalf("the property passes:\n%s", text)
+	}
+	files, err = filepath.Glob(filepath.Join(dir, "testdata", "*", "*", "*.toml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text), files
+}
+
+// savedRun runs the only saved scenario with its seed.
+func savedRun(t *testing.T, output string, files []string) (*scenario.Scenario, lab.Result) {
+	t.Helper()
+	if len(files) != 1 || !strings.Contains(output, " replay "+files[0]) {
+		t.Fatalf("saved %q, want one file and the command that replays it:\n%s", files, output)
+	}
+	s, err := scenario.Load(files[0])
+	if err != nil || s.Seed == nil {
+		t.Fatalf("%s is invalid or has no seed: %v", files[0], err)
+	}
+	return s.Scenario, new(lab.Lab).Run(s.Scenario, *s.Seed, nil)
+}
+
+func TestGeneratorFindsAndShrinksABug(t *testing.T) {
+	dir := t.TempDir()
+	output, files := runUserProperty(t, dir, "bug", "-rapid.checks=100", "-rapid.shrinktime=5m")
+	s, r := savedRun(t, output, files)
+	if r.Status != lab.Violated || r.Violation.Check != check.Durability {
+		t.Errorf("the saved run is %v: %+v", r.Status, r.Violation)
+	}
+	// One crash suffices, but a nemesis may inject a few other faults before it.
+	if c := &s.Cluster; len(c.Faults) > 4 || c.Clients > 1 || len(c.Own)+len(c.Network.Exceptions) > 0 {
+		t.Errorf("the saved scenario is not minimal:\n%s", output)
+	}
+	if _, again := runUserProperty(t, dir, "bug", "-rapid.nofailfile"); !slices.Equal(again, files) {
+		t.Errorf("after a second run the files are %q, want %q", again, files)
+	}
+}
+
+func TestGeneratorSavesTheScenarioOfAFailedAssertion(t *testing.T) {
+	for _, mode := range []string{"assertion", "panic", "before run"} {
+		t.Run(mode, func(t *testing.T) {
+			// Any amount of shrinking leaves a scenario that fails the assertion.
+			output, files := runUserProperty(t, t.TempDir(), mode, "-rapid.checks=100", "-rapid.shrinktime=200ms")
+			s, r := savedRun(t, output, files)
+			if r.Status != lab.Pass || len(s.Cluster.Faults) == 0 || mode != "before run" && r.Struck.Began == 0 {
+				t.Errorf("the saved run is %v with %d faults:\n%s", r.Status, r.Struck.Began, output)
+			}
+		})
+	}
+}
+
+func TestGeneratorSavesNothingUnlessThePropertyFails(t *testing.T) {
+	for _, mode := range []string{"unrelated", "invalid"} {
+		if output, files := runUserProperty(t, t.TempDir(), mode, "-rapid.checks=3"); len(files) > 0 {
+			t.Errorf("%s: saved %q:\n%s", mode, files, output)
+		}
+	}
+}
+
+func TestGeneratorExampleIsDocumented(t *testing.T) {
+	example := read(t, "generator_example_test.go")
+	example = example[strings.Index(example, "func TestMyProperty"):]
+	for _, file := range []string{"generator.go", "../docs/testing/properties.md"} {
+		if !strings.Contains(strings.ReplaceAll(read(t, file), "\n//\t", "\n"), example) {
+			t.Errorf("%s does not contain\n%s", file, example)
+		}
+	}
+}
