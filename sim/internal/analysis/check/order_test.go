@@ -1,6 +1,8 @@
 package check
 
 import (
+	"testing"
+
 	"raftkv/raft"
 	"raftkv/sim/record"
 )
@@ -118,4 +120,22 @@ var orderVerdicts = []verdict{
 		fails: SetOf(Monotonic),
 		first: site{Monotonic, record.BecameFollower, n3},
 	},
+}
+
+// A deposed leader's entry can have a higher term than the committed one that replaced it (Figure 8). Its
+// acknowledgment may still be waiting for the disk when the checker forgets that branch.
+func TestAPrunedBranchMayHaveBeenOnDisk(t *testing.T) {
+	var logs tree
+	logs.reset()
+	first, _ := logs.extend(empty, entry{term: 1}, n1)
+	committed, _ := logs.extend(first, entry{term: 2}, n1)
+	logs.extend(first, entry{term: 3}, n2)
+	logs.extend(committed, entry{term: 4}, n1)
+	logs.prune(committed)
+	if !logs.wasOnDisk(2, 3, n3) {
+		t.Error("an entry of the pruned branch is said never to have been on disk")
+	}
+	if logs.wasOnDisk(3, 4, n3) {
+		t.Error("an entry that the checker remembers is said to have been on disk")
+	}
 }

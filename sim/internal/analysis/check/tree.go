@@ -43,6 +43,9 @@ type tree struct {
 	// nodes of lower terms. Nodes of the same term are in the order in which they appeared.
 	tops  tail[prefix]
 	moved []prefix // where prune has moved each node
+	// prunedTerms are the terms, above the stem's, of the branches that prune has removed. Their
+	// leaders lacked the stem, so no entry of such a term is left.
+	prunedTerms []raft.Term
 
 	// configurations are the first configuration of the cluster, and those that entries brought.
 	configurations []configuration
@@ -67,6 +70,7 @@ type node struct {
 func (t *tree) reset() {
 	t.nodes = append(t.nodes[:0], node{})
 	t.tops.begin(0, empty)
+	t.prunedTerms = t.prunedTerms[:0]
 	t.configurations = append(t.configurations[:0], configuration{})
 }
 
@@ -140,9 +144,10 @@ func (t *tree) noteOnDisk(log prefix, id raft.ServerID) {
 
 // wasOnDisk reports whether a server's disk has held a log that ends with this index and term, or
 // may have. Terms never fall along a log, so a log with a lower term than the stem's is no part of
-// the stem, and may be forgotten. It walks over the higher terms at this index.
+// the stem, and may be forgotten, like one of a pruned branch. It walks over the higher terms at
+// this index.
 func (t *tree) wasOnDisk(index raft.Index, term raft.Term, id raft.ServerID) bool {
-	if t.tops.base > 0 && term < t.nodes[stem].term {
+	if t.tops.base > 0 && (term < t.nodes[stem].term || slices.Contains(t.prunedTerms, term)) {
 		return true
 	}
 	if index > t.tops.last() {
@@ -231,6 +236,7 @@ func (t *tree) prune(log prefix) {
 	root := t.nodes[log]
 	root.parent, root.jump, root.next = empty, empty, empty
 	t.moved[log] = stem
+	t.notePrunedTerms(log)
 	t.tops.begin(root.index, stem)
 	kept := append(t.nodes[:stem], root)
 	for old := log + 1; int(old) < len(t.nodes); old++ {
@@ -244,6 +250,20 @@ func (t *tree) prune(log prefix) {
 	for p := stem + 1; int(p) < len(kept); p++ {
 		kept[p].jump = t.jump(kept[p].parent)
 		t.insertTop(p)
+	}
+}
+
+// notePrunedTerms updates prunedTerms before log becomes the stem.
+func (t *tree) notePrunedTerms(log prefix) {
+	stemTerm := t.nodes[log].term
+	t.prunedTerms = slices.DeleteFunc(t.prunedTerms, func(term raft.Term) bool {
+		return term < stemTerm
+	})
+	for p := range t.nodes {
+		term := t.nodes[p].term
+		if term > stemTerm && !slices.Contains(t.prunedTerms, term) && !t.begins(prefix(p), log) {
+			t.prunedTerms = append(t.prunedTerms, term)
+		}
 	}
 }
 
