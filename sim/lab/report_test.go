@@ -103,6 +103,8 @@ func TestUnmetInWords(t *testing.T) {
 		{crash + "max_unavailable = \"7ms\"", "expect.max_unavailable", "7"},
 		{"raft.reads = \"stale\"\nworkload.requests_per_client = 50\nexpect.max_stale = \"7ns\"",
 			"expect.max_stale", "7"},
+		{"fault = [{at = \"50ms\", do = \"add_node\"}]\nexpect.max_change_time = \"7ms\"",
+			"expect.max_change_time", "7"},
 		{"expect.max_cost = {messages = 7}", "expect.max_cost.messages", "7"},
 	} {
 		r := new(Lab).Run(parse(t, "f", test.text), 1, nil)

@@ -203,6 +203,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		return r
 	}
 	r.checkExpectations(&s.Expect)
+	r.checkChangeTime(s.Expect.MaxChangeTime, l.world.LongestChange())
 	if l.costs != nil {
 		r.checkCosts(s.Expect.MaxCost, l.costs.Counts(int64(r.SentBytes)))
 	}

@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/scenario"
 )
 
@@ -27,7 +28,8 @@ func (r *Result) addUnmet(key, summary, actual string) {
 	r.Unmet = append(r.Unmet, summary+": "+actual)
 }
 
-// checkExpectations records the expectations that the run does not meet, except for cost limits.
+// checkExpectations records the expectations that the run does not meet, except for the limits on
+// costs and on membership changes.
 func (r *Result) checkExpectations(e *scenario.Expect) {
 	switch {
 	case e.Result != "fail" || r.convictedBy(e.Check):
@@ -80,6 +82,15 @@ func (r *Result) checkMarks(e *scenario.Expect) {
 			r.addUnmet("expect.at_most."+m.Mark.String(),
 				fmt.Sprintf("%v at most %s", m.Mark, text.Count(m.Times, "time")), occurred(m.Mark))
 		}
+	}
+}
+
+// checkChangeTime records that the longest membership change exceeds the limit, if there is one.
+func (r *Result) checkChangeTime(limit, longest vtime.Duration) {
+	if limit != 0 && longest > limit {
+		r.addUnmet("expect.max_change_time",
+			fmt.Sprintf("every membership change to be committed within %v", limit),
+			"one was pending for "+text.Span(int64(longest)))
 	}
 }
 

@@ -38,6 +38,11 @@ var expectFields = []toml.Field[Scenario]{
 	toml.Key("max_stale", "",
 		"how old the answers of reads may be, which any server gives with reads = \"stale\"",
 		toml.Optional(positive), func(s *Scenario) *vtime.Duration { return &s.Expect.MaxStale }),
+	toml.Key("max_change_time", "",
+		"the maximum time from the fault that requests a membership change until it is committed; "+
+			"an unfinished change counts until it is abandoned or the run ends",
+		toml.Optional(positive),
+		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxChangeTime }),
 	toml.Parts("min_margin", "",
 		"how many more voters may fail at any moment, at least, whichever they are, while the "+
 			"others can still elect a leader, commit and answer; 0: they always can",

@@ -102,6 +102,9 @@ func (e *Expect) ofOthers(n *toml.Node) {
 		e.MaxStale = 0
 		n.Child("max_stale").Remark = "with raft alone"
 	}
+	if isOwn("max_change_time") {
+		e.MaxChangeTime = 0
+	}
 	if isOwn("max_cost") {
 		e.MaxCost = nil
 	}

@@ -37,6 +37,10 @@ func (w *author) judgement() {
 		e.MaxStale = w.span("max_stale", 1)
 		w.line("max_stale = %q", e.MaxStale)
 	}
+	if w.says("max_change_time") {
+		e.MaxChangeTime = w.span("max_change_time", 1)
+		w.line("max_change_time = %q", e.MaxChangeTime)
+	}
 	if w.says("min_margin") {
 		more := w.int("min_margin", 0, (w.want.Cluster.Identities()-1)/2)
 		e.MinMargin = &more

@@ -71,6 +71,10 @@ type Expect struct {
 	MaxUnavailable vtime.Duration
 	MaxStale       vtime.Duration // how old reads may be that any server answers
 
+	// MaxChangeTime limits the time from the fault that requests a membership change until the
+	// change is committed; 0 for no limit.
+	MaxChangeTime vtime.Duration
+
 	// MinMargin is how many more voters may fail at any moment, at least, whichever they are, while
 	// the others can still elect a leader and commit; nil for any number, and for no majority.
 	MinMargin *int

@@ -25,6 +25,7 @@ type membership struct {
 	abandoned  []change       // changes that were given up
 	leavers    raft.ServerSet // all servers whose removal was ever requested
 	departures int            // the number of removed servers that are still running
+	longest    vtime.Duration // the longest that a completed or abandoned change took
 }
 
 func (m *membership) reset(
@@ -45,6 +46,7 @@ type change struct {
 	leaves raft.ServerID // None if no server leaves
 	learns bool          // the new server stays a learner
 	yields raft.ServerID // the voter that becomes a learner, or None
+	began  vtime.Time    // when it was requested
 }
 
 const (
@@ -96,7 +98,7 @@ func (m *membership) request(i int, targets raft.ServerSet) {
 
 func (m *membership) add(i int, target raft.ServerID) {
 	f := m.faults.Fault(i)
-	ch := change{fault: i, learns: f.Learns}
+	ch := change{fault: i, learns: f.Learns, began: m.recorder.Now()}
 	switch f.Do {
 	case record.AddNode:
 		ch.joins = m.processes.join()
@@ -127,7 +129,7 @@ func (m *membership) abandonConflicting(latest *change) {
 	m.changes = slices.DeleteFunc(m.changes, func(ch change) bool {
 		conflicts := m.leavers.Has(ch.joins) || latest.undoes(&ch)
 		if conflicts {
-			m.abandoned = append(m.abandoned, ch)
+			m.abandon(ch)
 		}
 		return conflicts
 	})
@@ -136,6 +138,11 @@ func (m *membership) abandonConflicting(latest *change) {
 			m.faults.End(ch.fault)
 		}
 	}
+}
+
+func (m *membership) abandon(ch change) {
+	m.abandoned = append(m.abandoned, ch)
+	m.longest = max(m.longest, m.recorder.Now().Sub(ch.began))
 }
 
 // undoes reports whether one of the changes gives the vote that the other takes.
@@ -163,7 +170,7 @@ func (m *membership) advance(leader raft.ServerID, i int) {
 	now := s.Membership()
 	if !m.faults.InForce(i) && !ch.isDone(now) { // the fault has expired
 		m.changes = slices.Delete(m.changes, at, at+1)
-		m.abandoned = append(m.abandoned, ch)
+		m.abandon(ch)
 		m.advance(leader, i) // its next change still counts if it is already done
 		return
 	}
@@ -189,6 +196,7 @@ func (m *membership) advance(leader raft.ServerID, i int) {
 // complete removes a committed change from the list, and ends its fault if it was the last one.
 func (m *membership) complete(at int) {
 	ch := m.changes[at]
+	m.longest = max(m.longest, m.recorder.Now().Sub(ch.began))
 	m.changes = slices.Delete(m.changes, at, at+1)
 	if m.find(ch.fault) >= 0 {
 		m.scheduleAttempt(ch.fault, 0)
@@ -217,6 +225,16 @@ func (m *membership) unfinished() []change {
 	return slices.DeleteFunc(slices.Concat(m.abandoned, m.changes), func(ch change) bool {
 		return m.cluster.leader() != raft.None && ch.isDone(m.cluster.configuration())
 	})
+}
+
+// LongestChange returns the longest time that a membership change has taken, from its request until
+// the operator saw it committed or abandoned it. An outstanding change counts until now.
+func (w *World) LongestChange() vtime.Duration {
+	m := &w.membership
+	if len(m.changes) == 0 {
+		return m.longest
+	}
+	return max(m.longest, m.recorder.Now().Sub(m.changes[0].began)) // the oldest
 }
 
 // Undone returns the leadership transfers and membership changes that faults requested and that did
