@@ -34,13 +34,47 @@ func (n *Node) refusalOf(wanted Membership) Refusal {
 	return 0
 }
 
-// haveCaughtUp reports whether the servers could vote without delaying commits (thesis §4.2.1).
+// catchUp measures how far a learner lags, in rounds of replication (thesis §4.2.1). A round covers
+// the entries that the leader has when it begins. The learner has caught up if it completes a round
+// within an election timeout.
 //
-// Own rule: they must be learners that have everything that was in the log at the last heartbeat
-// but one. The thesis counts rounds of replication instead.
+// Own rule: a node has no clock, so a round begins whenever the leader's election timer expires,
+// not when the previous round is complete. A learner's first round begins when it is added.
+type catchUp struct {
+	target Index // the last entry of the current round
+	keptUp bool  // the learner completed the previous round in time
+}
+
+func (p *progress) hasCaughtUp() bool { return p.keptUp || p.matchIndex >= p.target }
+
+// beginCatchUp begins the first round of new learners. It starts the election timer unless that is
+// already running, for other learners or for checkQuorum.
+func (n *Node) beginCatchUp(learners ServerSet, out *Output) {
+	for id := learners.Next(None); id != None; id = learners.Next(id) {
+		n.followers[id].catchUp = catchUp{target: n.log.lastIndex()}
+	}
+	if learners != 0 && learners == n.membership.Learners && !n.options.CheckQuorum {
+		out.arm(ElectionTimer)
+	}
+}
+
+// nextCatchUpRound ends the current round of every learner and begins the next.
+func (n *Node) nextCatchUpRound(out *Output) {
+	learners := n.membership.Learners
+	for id := learners.Next(None); id != None; id = learners.Next(id) {
+		p := &n.followers[id]
+		p.catchUp = catchUp{target: n.log.lastIndex(), keptUp: p.matchIndex >= p.target}
+	}
+	if learners != 0 {
+		out.arm(ElectionTimer)
+	}
+}
+
+// haveCaughtUp reports whether the servers are learners that could vote without delaying commits
+// for longer than an election timeout (thesis §4.2.1).
 func (n *Node) haveCaughtUp(s ServerSet) bool {
 	for id := s.Next(None); id != None; id = s.Next(id) {
-		if !n.membership.Learners.Has(id) || n.followers[id].matchIndex < n.lastAtHeartbeat[1] {
+		if !n.membership.Learners.Has(id) || !n.followers[id].hasCaughtUp() {
 			return false
 		}
 	}
@@ -54,8 +88,10 @@ func (n *Node) appendMembership(m Membership, out *Output) {
 	for id := added.Next(None); id != None; id = added.Next(id) {
 		n.followers[id].reset(id, next)
 	}
+	newLearners := m.Learners &^ n.membership.Learners
 	n.membership, n.membershipIndex = m, next
 	n.appendAsLeader(Entry{Kind: Configuration, Command: m.Encode()}, out)
+	n.beginCatchUp(newLearners, out)
 	n.confirm(n.id, n.reads.round, out) // the responses so far may be a majority now
 }
 

@@ -1,11 +1,12 @@
 package raft
 
 // onElectionTimeout starts an election: the server has not heard from a leader, or the last
-// election had no winner (§5.2). On a leader the same timer says when to check the quorum. Some
-// servers may not start an election: see mayStartElection in change.go.
+// election had no winner (§5.2). On a leader the same timer says when to check the learners and the
+// quorum. Some servers may not start an election: see mayStartElection in change.go.
 func (n *Node) onElectionTimeout(out *Output) {
 	switch {
 	case n.role == Leader:
+		n.nextCatchUpRound(out)
 		n.checkQuorum(out)
 	case !n.mayStartElection() && !n.learnerAllowed:
 		if n.role != Follower {
@@ -103,7 +104,7 @@ func (n *Node) becomeLeader(out *Output) {
 		n.followers[id].reset(id, n.log.lastIndex()+1)
 	}
 	n.appendAsLeader(Entry{Kind: NoOp}, out)
-	n.lastAtHeartbeat = [2]Index{n.log.lastIndex(), n.log.lastIndex()}
+	n.beginCatchUp(n.membership.Learners, out)
 	n.countOwnLog(out)
 	out.arm(HeartbeatTimer)
 	if n.options.CheckQuorum {

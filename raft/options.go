@@ -26,6 +26,11 @@ type Options struct {
 	// TrailingEntries is how many entries the log keeps although a snapshot replaces them, so that
 	// a follower that is a little behind needs no snapshot.
 	TrailingEntries int
+	// RetainedMax limits how many more entries a leader keeps for a follower that is catching up
+	// from a snapshot; 0 means [DefaultRetainedMax]. A follower that falls further behind needs
+	// another snapshot, so the limit should exceed the number of entries that are appended while
+	// one is sent. The leader frees the entries when it takes its next snapshot.
+	RetainedMax int
 
 	// PreVote makes a server ask whether it could win before it starts an election (thesis §9.6).
 	PreVote bool
@@ -44,18 +49,20 @@ const (
 	DefaultProposalsMax = 10_000
 
 	DefaultSnapshotChunk = 64 << 10
+	DefaultRetainedMax   = 50_000
 )
 
 // resolved returns the options with defaults in place of zeros.
 func (o Options) resolved() Options {
 	if min(o.BatchMax, o.InflightMax, o.InflightBytes, o.ProposalsMax, o.SnapshotChunk,
-		o.TrailingEntries) < 0 {
+		o.TrailingEntries, o.RetainedMax) < 0 {
 		panic(fmt.Sprintf("raft: a limit below 0 in %+v", o))
 	}
 	o.BatchMax = cmp.Or(o.BatchMax, DefaultBatchMax)
 	o.InflightMax = cmp.Or(o.InflightMax, DefaultInflightMax)
 	o.ProposalsMax = cmp.Or(o.ProposalsMax, DefaultProposalsMax)
 	o.SnapshotChunk = cmp.Or(o.SnapshotChunk, DefaultSnapshotChunk)
+	o.RetainedMax = cmp.Or(o.RetainedMax, DefaultRetainedMax)
 	if o.LeaseReads && !o.CheckQuorum {
 		panic("raft: LeaseReads without CheckQuorum: voters could depose a leader during its lease")
 	}

@@ -6,7 +6,7 @@ type Timer uint8
 const (
 	// ElectionTimer runs while a server waits for a leader or for votes (§5.2). Its length is
 	// random; [Output].Draw says when to draw a new one. On a leader it says when to check the
-	// quorum (thesis §6.2).
+	// quorum (thesis §6.2) and whether learners have caught up (thesis §4.2.1).
 	ElectionTimer Timer = iota + 1
 	// HeartbeatTimer runs on a leader. Its length is fixed and much shorter than an election
 	// timeout.

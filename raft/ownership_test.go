@@ -14,8 +14,8 @@ import (
 // (If the second half ever fails, entries are no longer shared, and the comment can promise more.)
 func TestOwnership_ARewrittenLogDoesNotReachACopiedMessage(t *testing.T) {
 	s := leaderIn(t, 2, 1)
-	s.proposes("x") // n2 is still probed: both entries go with the next heartbeat
-	s.timesOut(raft.HeartbeatTimer)
+	s.proposes("x") // n2 is still probed: both entries go when it responds
+	s.receives("n2->n1 AppendEntriesResponse term=2 prev=1 accepted match=1:1")
 	shared := s.out.Messages[0]
 	copied := s.left[0]
 	const before = "n1->n2 AppendEntries term=2 prev=1:1 commit=0 entries=[2:2 noop, 3:2 x]"
@@ -122,7 +122,7 @@ func TestOwnership_ACopiedLeaderLeads(t *testing.T) {
 		s.timesOut(raft.HeartbeatTimer)
 		s.owes(
 			"n1->n2 AppendEntries term=2 prev=2:2 commit=0 entries=[]",
-			"n1->n3 AppendEntries term=2 prev=1:1 commit=0 entries=[2:2 noop]",
+			"n1->n3 AppendEntries term=2 prev=1:1 commit=0 entries=[]",
 		)
 	}
 }

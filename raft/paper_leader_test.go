@@ -21,7 +21,7 @@ func TestLeaders_BeginWithANoOp(t *testing.T) {
 }
 
 // Figure 2, Leaders: repeat during idle periods (§5.2). A follower that is probed gets the
-// unacknowledged entries again.
+// probe again, without its entries.
 func TestLeaders_SendHeartbeats(t *testing.T) {
 	s := leaderIn(t, 2, 1)
 	s.receives("n2->n1 AppendEntriesResponse term=2 prev=1 accepted match=2:2")
@@ -29,7 +29,7 @@ func TestLeaders_SendHeartbeats(t *testing.T) {
 	s.arms("heartbeat")
 	s.owes(
 		"n1->n2 AppendEntries term=2 prev=2:2 commit=0 entries=[]",
-		"n1->n3 AppendEntries term=2 prev=1:1 commit=0 entries=[2:2 noop]",
+		"n1->n3 AppendEntries term=2 prev=1:1 commit=0 entries=[]",
 	)
 }
 
@@ -80,7 +80,7 @@ func TestLeaders_ApplyWhenCommitted(t *testing.T) {
 }
 
 // Figure 2, Leaders: if last log index >= nextIndex, send entries (§5.3). One request has at most
-// BatchMax of them, and requests in flight are not repeated before the next heartbeat.
+// BatchMax of them, and requests in flight are not repeated.
 func TestLeaders_SendABatchAtATime(t *testing.T) {
 	lead := leaderInBatchesOf(t, 2)
 	lead.owes("n1->n2 AppendEntries term=1 prev=0:0 commit=0 entries=[1:1 noop]")
@@ -89,7 +89,7 @@ func TestLeaders_SendABatchAtATime(t *testing.T) {
 		lead.owes()
 	}
 	lead.timesOut(raft.HeartbeatTimer)
-	lead.owes("n1->n2 AppendEntries term=1 prev=0:0 commit=0 entries=[1:1 noop, 2:1 x]")
+	lead.owes("n1->n2 AppendEntries term=1 prev=0:0 commit=0 entries=[]")
 	lead.receives("n2->n1 AppendEntriesResponse term=1 prev=0 accepted match=1:1")
 	lead.owes(
 		"n1->n2 AppendEntries term=1 prev=1:1 commit=0 entries=[2:1 x, 3:1 y]",
@@ -151,7 +151,7 @@ func TestLeaders_IgnoreARefusalThatCameBefore(t *testing.T) {
 	s.timesOut(raft.HeartbeatTimer)
 	s.owes(
 		"n1->n2 AppendEntries term=3 prev=4:3 commit=0 entries=[]",
-		"n1->n3 AppendEntries term=3 prev=3:2 commit=0 entries=[4:3 noop]",
+		"n1->n3 AppendEntries term=3 prev=3:2 commit=0 entries=[]",
 	)
 }
 
@@ -172,8 +172,8 @@ func TestLeaders_NeverGoBackToMatchIndex(t *testing.T) {
 	s.receives("n2->n1 AppendEntriesResponse term=3 prev=0 accepted match=2:1")
 	s.timesOut(raft.HeartbeatTimer)
 	s.owes(
-		"n1->n2 AppendEntries term=3 prev=3:2 commit=0 entries=[4:3 noop]",
-		"n1->n3 AppendEntries term=3 prev=3:2 commit=0 entries=[4:3 noop]",
+		"n1->n2 AppendEntries term=3 prev=3:2 commit=0 entries=[]",
+		"n1->n3 AppendEntries term=3 prev=3:2 commit=0 entries=[]",
 	)
 	s.receives("n2->n1 AppendEntriesResponse term=3 prev=3 refused conflict=1:0")
 	s.owes("n1->n2 AppendEntries term=3 prev=2:1 commit=0 entries=[3:2, 4:3 noop]")
@@ -200,8 +200,8 @@ func TestLeaders_IgnoreARefusalOfAStaleTerm(t *testing.T) {
 	s.doesNothing()
 	s.timesOut(raft.HeartbeatTimer)
 	s.owes(
-		"n1->n2 AppendEntries term=3 prev=2:2 commit=0 entries=[3:3 noop]",
-		"n1->n3 AppendEntries term=3 prev=2:2 commit=0 entries=[3:3 noop]",
+		"n1->n2 AppendEntries term=3 prev=2:2 commit=0 entries=[]",
+		"n1->n3 AppendEntries term=3 prev=2:2 commit=0 entries=[]",
 	)
 }
 

@@ -148,8 +148,8 @@ func TestLease_6_4_1_NeedsACommitOfTheTerm(t *testing.T) {
 	s.timesOut(raft.HeartbeatTimer)
 	s.begins(false)
 	s.owes(
-		"n1->n2 AppendEntries term=2 prev=1:1 commit=0 entries=[2:2 noop]",
-		"n1->n3 AppendEntries term=2 prev=1:1 commit=0 entries=[2:2 noop]",
+		"n1->n2 AppendEntries term=2 prev=1:1 commit=0 entries=[]",
+		"n1->n3 AppendEntries term=2 prev=1:1 commit=0 entries=[]",
 	)
 }
 

@@ -138,8 +138,8 @@ func TestMembership_4_IsRefused(t *testing.T) {
 	s.doesNothing()
 }
 
-// §4.2.1: a new server is a learner until it has the entries from before the last heartbeat but
-// one.
+// §4.2.1: a new server is a learner until it completes a round of replication within an election
+// timeout.
 func TestMembership_4_2_1_CatchesUpBeforeItVotes(t *testing.T) {
 	s := settledLeader(t, raft.Options{})
 	s.isAskedFor("voters=n1,n2,n3,n4")
@@ -155,16 +155,6 @@ func TestMembership_4_2_1_CatchesUpBeforeItVotes(t *testing.T) {
 	s.timesOut(raft.HeartbeatTimer)
 	s.isAskedFor("voters=n1,n2,n3,n4")
 	s.refuses(0)
-
-	late := settledLeader(t, raft.Options{})
-	late.isAskedFor("voters=n1,n2,n3 learners=n4")
-	late.persists()
-	late.acknowledged(2, 4)
-	late.proposes("x")
-	late.timesOut(raft.HeartbeatTimer)
-	late.timesOut(raft.HeartbeatTimer)
-	late.isAskedFor("voters=n1,n2,n3,n4")
-	late.refuses(raft.NotCaughtUp)
 }
 
 // §4.2.1: a learner counts in no majority and cannot become the leader. It needs no joint

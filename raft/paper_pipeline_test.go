@@ -263,8 +263,8 @@ func TestPipeline_10_2_2_AHeartbeatFindsALostRequest(t *testing.T) {
 	s.owes("n1->n2 AppendEntries term=1 prev=1:1 commit=1 entries=[2:1 x, 3:1 y]") // there is no room for z
 }
 
-// What is in flight to a server that is down is lost. It gets one request with each heartbeat, until
-// it responds.
+// What is in flight to a server that is down is lost. It gets one empty request with each heartbeat,
+// and entries when it responds.
 func TestPipeline_10_2_2_AServerThatIsDownIsProbed(t *testing.T) {
 	s := settledLeader(t, raft.Options{})
 	s.proposes("x")
@@ -272,11 +272,29 @@ func TestPipeline_10_2_2_AServerThatIsDownIsProbed(t *testing.T) {
 	s.progresses(2, raft.Progress{NextIndex: 2, MatchIndex: 1})
 	s.proposes("y")
 	s.owes("n1->n3 AppendEntries term=1 prev=2:1 commit=1 entries=[3:1 y]")
-	s.timesOut(raft.HeartbeatTimer)
-	s.sends("n1->n2 AppendEntries term=1 prev=1:1 commit=1 entries=[2:1 x, 3:1 y]",
-		"n1->n3 AppendEntries term=1 prev=1:1 commit=1 entries=[]")
+	for range 3 {
+		s.timesOut(raft.HeartbeatTimer)
+		s.sendsTo(2, "n1->n2 AppendEntries term=1 prev=1:1 commit=1 entries=[]")
+		s.happens(raft.Input{Type: raft.Unreachable, Target: 2})
+	}
+	s.receives("n2->n1 AppendEntriesResponse term=1 prev=1 accepted match=1:1")
+	s.sends("n1->n2 AppendEntries term=1 prev=1:1 commit=1 entries=[2:1 x, 3:1 y]")
 	s.receives("n2->n1 AppendEntriesResponse term=1 prev=1 accepted match=3:1")
 	s.progresses(2, raft.Progress{NextIndex: 4, MatchIndex: 3, Replicating: true})
+}
+
+// The same holds for a server that has never responded to this leader, even if no transport reports
+// it as unreachable.
+func TestPipeline_10_2_2_ASilentServerGetsEntriesOnce(t *testing.T) {
+	s := leaderIn(t, 2, 1)
+	s.sendsTo(2, "n1->n2 AppendEntries term=2 prev=1:1 commit=0 entries=[2:2 noop]")
+	s.proposes("x")
+	for range 3 {
+		s.timesOut(raft.HeartbeatTimer)
+		s.sendsTo(2, "n1->n2 AppendEntries term=2 prev=1:1 commit=0 entries=[]")
+	}
+	s.receives("n2->n1 AppendEntriesResponse term=2 prev=1 refused conflict=1:0")
+	s.sends("n1->n2 AppendEntries term=2 prev=0:0 commit=0 entries=[1:1, 2:2 noop, 3:2 x]")
 }
 
 // Others may hear of it too, or of a server that nobody knows, and do nothing.
@@ -329,13 +347,14 @@ func TestOptions(t *testing.T) {
 	s := startWith(t, 1, raft.Options{PreVote: true}, raft.Durable{})
 	want := raft.Options{
 		BatchMax: raft.DefaultBatchMax, InflightMax: raft.DefaultInflightMax,
-		ProposalsMax: raft.DefaultProposalsMax, SnapshotChunk: raft.DefaultSnapshotChunk, PreVote: true,
+		ProposalsMax: raft.DefaultProposalsMax, SnapshotChunk: raft.DefaultSnapshotChunk,
+		RetainedMax: raft.DefaultRetainedMax, PreVote: true,
 	}
 	if s.Options() != want {
 		t.Errorf("options %+v, want %+v", s.Options(), want)
 	}
 	for _, o := range []raft.Options{
-		{BatchMax: -1}, {InflightMax: -1}, {InflightBytes: -1}, {ProposalsMax: -1},
+		{BatchMax: -1}, {InflightMax: -1}, {InflightBytes: -1}, {ProposalsMax: -1}, {RetainedMax: -1},
 	} {
 		if !panics(func() { startWith(t, 1, o, raft.Durable{}) }) {
 			t.Errorf("Init took %+v", o)

@@ -39,16 +39,28 @@ func TestSnapshot_7_HasOnlyCommittedEntries(t *testing.T) {
 }
 
 // slowFollower returns a leader that has compacted entries that n3 lacks, and has sent n3 the first
-// chunk of a snapshot.
+// chunk of a snapshot. It retains at most two entries for n3.
 func slowFollower(t *testing.T) *subject {
 	t.Helper()
-	s := leaderWith(t, raft.Options{SnapshotChunk: 3}, 1)
+	s := leaderWith(t, raft.Options{SnapshotChunk: 3, RetainedMax: 2}, 1)
 	s.persists()
 	s.receives("n2->n1 AppendEntriesResponse term=1 prev=0 accepted match=1:1")
 	s.saves(1, 1, "abcdefgh")
 	s.timesOut(raft.HeartbeatTimer)
 	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=1:1 voters=n1,n2,n3 offset=0 data=[abc]")
 	return s
+}
+
+// commitsAndSaves makes the leader of term 1 commit entries through index with n2, and take a
+// snapshot of them.
+func (s *subject) commitsAndSaves(index raft.Index, data string) {
+	s.t.Helper()
+	for s.LastIndex() < index {
+		s.proposes("x")
+	}
+	s.persists()
+	s.acknowledged(2)
+	s.saves(index, 1, data)
 }
 
 // sendsTo: the last step sends these messages to one server.
@@ -91,13 +103,10 @@ func TestSnapshot_7_GoesOnWhereTheFollowerIs(t *testing.T) {
 // or messages would double with each round trip.
 func TestSnapshot_7_OneChunkAtATimeAfterAnotherSnapshot(t *testing.T) {
 	s := slowFollower(t)
-	s.proposes("x")
-	s.persists()
-	s.receives("n2->n1 AppendEntriesResponse term=1 prev=1 accepted match=2:1")
-	s.saves(2, 1, "ABCDEFGH")
+	s.commitsAndSaves(4, "ABCDEFGH") // too many entries to retain
 	has := "n3->n1 InstallSnapshotResponse term=1 included=1:1 done match=1:1"
 	s.receives(has)
-	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=2:1 voters=n1,n2,n3 offset=0 data=[ABC]")
+	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=4:1 voters=n1,n2,n3 offset=0 data=[ABC]")
 	for _, again := range []string{has, "n3->n1 AppendEntriesResponse term=1 prev=0 accepted match=1:1"} {
 		s.receives(again)
 		s.sends()
@@ -138,16 +147,13 @@ func TestSnapshot_7_AFollowerThatWasAwayGetsTheNewest(t *testing.T) {
 // follower might never get a complete one. The newer one follows.
 func TestSnapshot_7_ANewerOneWaits(t *testing.T) {
 	s := slowFollower(t)
-	s.proposes("x")
-	s.persists()
-	s.receives("n2->n1 AppendEntriesResponse term=1 prev=1 accepted match=2:1")
-	s.saves(2, 1, "ABCDEFGH")
+	s.commitsAndSaves(4, "ABCDEFGH") // too many entries to retain
 	s.receives("n3->n1 InstallSnapshotResponse term=1 included=1:1 offset=3")
 	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=1:1 voters=n1,n2,n3 offset=3 data=[def]")
 	s.receives("n3->n1 InstallSnapshotResponse term=1 included=1:1 offset=6")
 	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=1:1 voters=n1,n2,n3 offset=6 done data=[gh]")
 	s.receives("n3->n1 InstallSnapshotResponse term=1 included=1:1 offset=0 done match=1:1")
-	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=2:1 voters=n1,n2,n3 offset=0 data=[ABC]")
+	s.sendsTo(3, "n1->n3 InstallSnapshot term=1 included=4:1 voters=n1,n2,n3 offset=0 data=[ABC]")
 	s.receives("n3->n1 InstallSnapshotResponse term=1 included=1:1 offset=6") // a copy
 	s.sendsTo(3)
 }

@@ -204,11 +204,16 @@ func (n *Node) continueRecovery(follower *progress, out *Output) {
 // onUnreachable handles that another server is down, as the caller's transport may notice.
 //
 // Own rule: whatever is in flight to that server is lost. Until it responds, the leader sends it
-// one request with each heartbeat.
+// one empty request with each heartbeat, and retains no entries for it.
 func (n *Node) onUnreachable(id ServerID) {
-	if n.leads(id) && n.followers[id].replicating {
-		n.followers[id].probe(n.followers[id].matchIndex + 1)
-		n.followers[id].probed = true
+	if !n.leads(id) {
+		return
+	}
+	follower := &n.followers[id]
+	follower.keptUp, follower.retaining = false, false
+	if follower.replicating {
+		follower.probe(follower.matchIndex + 1)
+		follower.probed = true
 	}
 }
 

@@ -12,6 +12,7 @@ type progress struct {
 
 	pipeline // requests in flight (thesis §10.2.2): see pipeline.go
 	outgoing // a snapshot in flight (§7): see snapshot.go
+	catchUp  // how far a learner lags (thesis §4.2.1): see change.go
 }
 
 // reset forgets the server's log. The leader first tries whether the logs agree on the entry before

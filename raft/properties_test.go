@@ -389,6 +389,7 @@ func limitsOf(pick chance) raft.Options {
 		ProposalsMax:    one("proposals", 0, 4),
 		SnapshotChunk:   one("chunk", 0, 7, 30),
 		TrailingEntries: one("trailing", 0, 2, 100),
+		RetainedMax:     one("retained", 0, 1, 3),
 	}
 }
 

@@ -122,10 +122,9 @@ type volatile struct {
 	reorder        reorderBuffer // requests that arrived before earlier ones
 
 	// On leaders.
-	lastAtHeartbeat [2]Index  // the last log index at the last heartbeat and at the one before
-	responded       ServerSet // servers heard from since the last checkQuorum
-	reads           reads
-	transferee      ServerID // the server to take over the leadership, or None
+	responded  ServerSet // servers heard from since the last checkQuorum
+	reads      reads
+	transferee ServerID // the server to take over the leadership, or None
 }
 
 // Init makes n the node of server id at its first start, when the disk is empty. It reuses the

@@ -70,5 +70,6 @@ func (n *Node) votingLog() LogState {
 func (n *Node) resetMatch(m *Message, out *Output) {
 	follower := &n.followers[m.From]
 	follower.reset(m.From, m.ConflictIndex)
+	follower.target = n.log.lastIndex() // a learner must catch up again
 	n.sendEntries(follower, out)
 }

@@ -96,7 +96,6 @@ func (n *Node) onHeartbeatTimeout(out *Output) {
 		return // it was armed before the leader stepped down
 	}
 	out.arm(HeartbeatTimer)
-	n.lastAtHeartbeat = [2]Index{n.log.lastIndex(), n.lastAtHeartbeat[0]}
 	if n.options.LeaseReads {
 		n.beginRound(out)
 	}
@@ -107,12 +106,17 @@ func (n *Node) onHeartbeatTimeout(out *Output) {
 }
 
 // heartbeat sends a follower a request that also finds or repeats lost ones.
+//
+// Own rule: it repeats a probe without its entries. The follower may be down for a long time, and
+// an empty request finds out just as well whether the logs agree.
 func (n *Node) heartbeat(follower *progress, out *Output) {
 	switch {
 	case follower.replicating:
 		n.checkInflight(follower, out)
 	case n.awaitsChunk(follower):
 		n.askOffset(follower, out)
+	case follower.probed && !n.needsSnapshot(follower):
+		n.sendAppendEntries(follower, follower.nextIndex-1, nil, out)
 	default:
 		n.sendEntries(follower, out)
 	}

@@ -23,6 +23,8 @@ type outgoing struct {
 	offset       uint64 // how much of it has arrived, as far as is known
 	chunkRequest uint64 // the number of the request with the last chunk
 	unanswered   int    // how often the leader has asked for the offset since then
+
+	retaining bool // the log keeps the entries that the follower needs after it: see retain
 }
 
 // onSnapshotTaken handles a snapshot that the caller has taken of the state machine and written to
@@ -41,11 +43,35 @@ func (n *Node) onSnapshotTaken(s *Snapshot, out *Output) {
 	if n.durable.Index < s.Index {
 		n.durable.LogState = s.LogState // as good as its entries
 	}
-	through := s.Index - min(s.Index, Index(n.options.TrailingEntries))
+	through := n.retain(s.Index - min(s.Index, Index(n.options.TrailingEntries)))
 	if through > n.log.base {
 		n.log.compact(through)
 		out.CutThrough = through
 	}
+}
+
+// retain returns the index through which the log may be compacted, which is at most limit.
+//
+// Own rule: a leader keeps the entries that follow a snapshot that it is sending, and continues to
+// keep what that follower lacks until it is past the limit. Otherwise a follower whose snapshot
+// takes longer to arrive than the next one takes to become due would never get an entry. The leader
+// gives up on a follower that needs more than [Options].RetainedMax entries through the limit.
+func (n *Node) retain(limit Index) Index {
+	if n.role != Leader {
+		return limit
+	}
+	through, others := limit, n.others()
+	for id := others.Next(None); id != None; id = others.Next(id) {
+		follower := &n.followers[id]
+		has := max(follower.snapshot.Index, follower.matchIndex) // once the snapshot has arrived
+		if follower.matchIndex >= limit || has+Index(n.options.RetainedMax) < limit {
+			follower.retaining = false
+		}
+		if follower.retaining && has >= n.log.base {
+			through = min(through, has)
+		}
+	}
+	return through
 }
 
 // needsSnapshot reports whether a follower lacks entries that the log no longer has.
@@ -72,6 +98,7 @@ func (n *Node) sendSnapshot(follower *progress, out *Output) {
 	n.sendChunk(follower, chunk, len(chunk) == len(rest), out)
 	follower.probe(follower.nextIndex)
 	follower.probed, follower.chunkRequest, follower.unanswered = true, follower.requests, 0
+	follower.retaining = true
 }
 
 // awaitsChunk reports whether a chunk of a snapshot is in flight to a follower.

@@ -118,7 +118,7 @@ func (s *stateWriter) reorderBuffer(n *Node) {
 
 // leader writes the fields that only a leader uses. It counts responses only to check its quorum.
 func (s *stateWriter) leader(n *Node) {
-	s.numbers(uint64(n.lastAtHeartbeat[0]), uint64(n.lastAtHeartbeat[1]), uint64(n.transferee))
+	s.numbers(uint64(n.transferee))
 	if n.options.CheckQuorum {
 		s.numbers(uint64(n.responded))
 	}
@@ -133,8 +133,8 @@ func (s *stateWriter) leader(n *Node) {
 
 func (s *stateWriter) progress(p *progress) {
 	s.numbers(uint64(p.id), uint64(p.nextIndex), uint64(p.matchIndex), p.requests,
-		uint64(p.commitSent), p.offset, p.chunkRequest, uint64(p.unanswered))
-	s.flags(p.probed, p.replicating, p.overdue)
+		uint64(p.commitSent), p.offset, p.chunkRequest, uint64(p.unanswered), uint64(p.target))
+	s.flags(p.probed, p.replicating, p.overdue, p.retaining, p.keptUp)
 	s.snapshot(&p.snapshot)
 	s.numbers(uint64(len(p.inflight)), uint64(p.inflightBytes))
 	for _, r := range p.inflight {

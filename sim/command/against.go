@@ -25,7 +25,7 @@ import (
 // What a comparison runs if nobody says it, and for how long at most.
 const (
 	costScenarios = "steady quorum-reads lease-reads little-behind far-behind diverged " +
-		"lan wan chaos"
+		"long-crash lan wan chaos"
 	costSeeds  = "1-200"
 	costBudget = 5 * time.Second
 )

@@ -98,6 +98,8 @@ var unseen = []struct{ scenario, text, why string }{
 	{"old-entries", "[", "likewise, for a wrong follower"},
 	{"fewer-voters", "[workload]", "the votes change without it; it shows that clients go on"},
 	{"stale-leader", "[workload]", "it shows what the wait costs; that others lead shows without it"},
+	{"distant-learner", "[network]", "the latency matters only to a leader that promotes too late"},
+	{"slow-snapshot", "[network]", "the latency matters only to a leader that compacts too early"},
 	{"reads-under-load", "[network]", "likewise, for a leader that begins its rounds anew"},
 	{"large-values", "[n", "bad links and crashes are traps, into which only a wrong leader steps"},
 	{"election-storm", `name = "n1"`, "no mark tells how slow a disk is"},

@@ -331,7 +331,8 @@ func FuzzFile(f *testing.F) {
 // raftkv/raft keeps the limits of the built-in scenarios, with any seed.
 func TestLimitsHold(t *testing.T) {
 	var l lab.Lab
-	for _, name := range strings.Fields("steady quorum-reads lease-reads little-behind far-behind diverged") {
+	const names = "steady quorum-reads lease-reads little-behind far-behind diverged long-crash"
+	for _, name := range strings.Fields(names) {
 		s := with(t, name, guest.Own).Scenario
 		for seed := range uint64(20) {
 			if result := l.Run(s, seed, nil); result.Status != lab.Pass || len(s.Expect.MaxCost) == 0 {

@@ -199,7 +199,7 @@ var sizes = []struct {
 	{Scope{Servers: 2, Terms: 1, Commands: 3}, 38},
 	{Scope{Servers: 2, Terms: 2}, 47},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, Crashes: 2}, 1_278},
-	{Scope{Servers: 2, Terms: 2, Commands: 1, Heartbeats: 2}, 7_077},
+	{Scope{Servers: 2, Terms: 2, Commands: 1, Heartbeats: 2}, 7_802},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, Snapshots: 2}, 636},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, Reads: 2}, 2_579},
 	{Scope{Servers: 2, Terms: 2, Commands: 1, SlowDisks: true}, 933},
@@ -214,7 +214,7 @@ var sizes = []struct {
 	{Scope{Servers: 3, Terms: 1, Commands: 2}, 1_316},
 	{Scope{Servers: 3, Terms: 1, Commands: 3}, 4_738},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, Crashes: 1}, 1_450},
-	{Scope{Servers: 3, Terms: 1, Commands: 1, Heartbeats: 1}, 9_288},
+	{Scope{Servers: 3, Terms: 1, Commands: 1, Heartbeats: 1}, 16_490},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, Snapshots: 1}, 1_232},
 	{Scope{Servers: 3, Terms: 1, Commands: 1, Reads: 1}, 15_334},
 	{Scope{Servers: 3, Terms: 1, SlowDisks: true}, 170},
@@ -236,7 +236,7 @@ var sizes = []struct {
 	{Scope{Servers: 4, Terms: 1}, 103},
 	{Scope{Servers: 4, Terms: 1, Commands: 1}, 2_376},
 	{Scope{Servers: 4, Terms: 1, Crashes: 1}, 375},
-	{Scope{Servers: 4, Terms: 1, Heartbeats: 1}, 3_709},
+	{Scope{Servers: 4, Terms: 1, Heartbeats: 1}, 18_052},
 	{Scope{Servers: 5, Terms: 1}, 696},
 }
 
