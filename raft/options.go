@@ -39,6 +39,7 @@ type Options struct {
 	CheckQuorum bool
 	// LeaseReads lets a leader answer reads without a round of heartbeats while it has a lease
 	// (thesis §6.4.1). It relies on the clocks of all servers, and on CheckQuorum on all of them.
+	// [LeaseTimer] describes what the caller must guarantee.
 	LeaseReads bool
 }
 

@@ -16,7 +16,16 @@ const (
 	// §9.6).
 	MinElectionTimer
 	// LeaseTimer runs for the length of a leader's lease (thesis §6.4.1). The lease counts from the
-	// step that had the timer in [Output].Begin, not from the later one that armed it.
+	// step that had the timer in [Output].Begin, not from the later one that armed it, so it may
+	// already be over when it is armed.
+	//
+	// If no clock runs fast or slow by more than the fraction ρ, a lease may last at most
+	// T × (1-ρ) / (1+ρ), where T is the shortest ElectionTimer or MinElectionTimer of any server.
+	// Use a monotonic clock that keeps running while the process or the machine is suspended.
+	//
+	// The node has a lease until it is told otherwise. So after a read has arrived, the caller must
+	// check the clock and step an expired LeaseTimer before it steps the [Read]. Waiting for the
+	// timer's own event is not enough: the read may overtake it and return stale data.
 	LeaseTimer
 	// TransferTimer runs for an election timeout while a leader hands over (thesis §3.10).
 	TransferTimer

@@ -2,7 +2,8 @@
 // Understandable Consensus Algorithm" (Ongaro and Ousterhout, extended version), with extensions
 // from Ongaro's thesis, "Consensus: Bridging Theory and Practice". It is a state machine without
 // I/O, clock or randomness. The caller says what happened to the server in an [Input], [Node.Step]
-// changes the state, and an [Output] says what the caller must do next.
+// changes the state, and an [Output] says what the caller must do next. The driver example is a
+// complete caller, with timers, a disk, snapshots, and reads.
 //
 // These files are the protocol of the paper. Checking them against Figure 2, in this order, takes
 // about an hour:

@@ -1,0 +1,329 @@
+package raft_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"raftkv/raft"
+)
+
+const (
+	heartbeatInterval  = 50 * time.Millisecond
+	minElectionTimeout = 150 * time.Millisecond
+	maxElectionTimeout = 300 * time.Millisecond
+	// With clocks that drift by at most 1%, a lease may last 150ms * 0.99 / 1.01 = 147ms. See
+	// [raft.LeaseTimer].
+	leaseDuration = 140 * time.Millisecond
+
+	snapshotInterval = 5 // entries
+)
+
+// A driver runs one server. It feeds events to a [raft.Node] and carries out each output.
+//
+// A real program calls handle, write, and read from a single goroutine, which selects on its
+// transport, its clients, and the earliest timer deadline. Here testbed.run plays that part.
+type driver struct {
+	id      raft.ServerID
+	bed     *testbed     // the clock and the network
+	storage raft.Durable // the disk; only this survives a crash
+
+	node raft.Node
+	out  raft.Output
+
+	deadlines       [raft.TimerCount]time.Time // zero if the timer is not running
+	electionTimeout time.Duration
+	leaseBegan      time.Time
+
+	text    string     // the state machine: each command is appended to it
+	applied raft.Index // the last entry in text
+
+	writes []raft.LogState // proposals whose clients are waiting
+	reads  []uint64        // reads whose clients are waiting
+}
+
+// startDriver starts a server from the contents of its disk, which is empty the first time.
+func startDriver(id raft.ServerID, bed *testbed, storage raft.Durable) *driver {
+	d := &driver{id: id, bed: bed, storage: storage}
+	d.node.Init(id, raft.Membership{Voters: raft.Servers(3)},
+		raft.Options{PreVote: true, CheckQuorum: true, LeaseReads: true}, &d.out)
+	if storage.CurrentTerm > 0 {
+		d.node.Restart(storage, &d.out)
+		d.text, d.applied = storage.Snapshot.Data, storage.Snapshot.Index
+	}
+	d.execute()
+	return d
+}
+
+// write proposes a command. The client gets its response when the entry is applied.
+func (d *driver) write(command string) {
+	d.handle(raft.Input{Type: raft.Propose, Command: command})
+}
+
+// read asks for a linearizable read of the state machine.
+func (d *driver) read() { d.handle(raft.Input{Type: raft.Read}) }
+
+// handle processes one event. Expired timers go first: the node has no clock, and would answer a
+// read from a lease that is over.
+func (d *driver) handle(in raft.Input) {
+	d.fireTimers()
+	d.step(in)
+}
+
+func (d *driver) fireTimers() {
+	for timer := raft.ElectionTimer; timer < raft.TimerCount; timer++ {
+		if deadline := d.deadlines[timer]; !deadline.IsZero() && !d.bed.now.Before(deadline) {
+			d.deadlines[timer] = time.Time{}
+			d.step(raft.Input{Type: raft.Timeout, Timer: timer})
+		}
+	}
+}
+
+func (d *driver) step(in raft.Input) {
+	d.node.Step(&in, &d.out)
+	d.execute()
+}
+
+// execute carries out the output, in the order of its fields. It must finish with the output before
+// it steps the node again.
+func (d *driver) execute() {
+	now := d.bed.now // before any message leaves: a lease must not count from later than that
+	wrote := d.save()
+	// save waits for the disk, so every message may leave now. A driver that writes in the
+	// background must hold a message back unless d.node.Keeps(m.Promise()).
+	for _, m := range d.out.Messages {
+		m.Entries = slices.Clone(m.Entries) // the node reuses their memory
+		d.bed.inFlight = append(d.bed.inFlight, m)
+	}
+	d.apply()
+	d.respond()
+	d.armTimers(now)
+
+	if wrote {
+		last := raft.LogState{Index: d.node.LastIndex(), Term: d.node.LastTerm()}
+		d.step(raft.Input{
+			Type:        raft.Persisted,
+			Persistence: raft.Persistence{HardState: d.storage.HardState, LogState: last},
+		})
+	}
+	if d.applied >= d.storage.Snapshot.Index+snapshotInterval {
+		d.takeSnapshot()
+	}
+}
+
+// save updates the disk, and reports whether the node must be told. A real driver makes the writes
+// durable in this order, and calls fsync before it returns.
+func (d *driver) save() bool {
+	out, disk := &d.out, &d.storage
+	if out.SaveHardState {
+		disk.HardState = out.HardState
+	}
+	if out.SaveFrom != 0 {
+		disk.Entries = append(disk.Entries[:out.SaveFrom-disk.Base.Index-1], out.Entries...)
+	}
+	if out.InstallSnapshot {
+		disk.Snapshot = out.Snapshot
+		if out.DiscardLog {
+			disk.Base, disk.Entries = out.Snapshot.LogState, nil
+		}
+		d.compact(out.Snapshot.Index)
+	}
+	d.compact(out.CutThrough)
+	return out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot
+}
+
+// compact deletes the entries through an index from the disk.
+func (d *driver) compact(through raft.Index) {
+	if disk := &d.storage; through > disk.Base.Index {
+		count := through - disk.Base.Index
+		disk.Base = raft.LogState{Index: through, Term: disk.Entries[count-1].Term}
+		disk.Entries = disk.Entries[count:]
+	}
+}
+
+// apply brings the state machine up to date, from the leader's snapshot or from committed entries.
+func (d *driver) apply() {
+	if d.out.InstallSnapshot {
+		d.text, d.applied = d.out.Snapshot.Data, d.out.Snapshot.Index
+		fmt.Printf("%v installs a snapshot: %q\n", d.id, d.text)
+	}
+	for d.applied < d.out.ApplyThrough {
+		d.applied++
+		e := d.node.Entry(d.applied)
+		if e.Kind != raft.Command {
+			continue
+		}
+		d.text += e.Command
+		// The term must match too: another leader may have put its own entry at this index.
+		if slices.Contains(d.writes, raft.LogState{Index: d.applied, Term: e.Term}) {
+			fmt.Printf("%v wrote %q\n", d.id, e.Command)
+		}
+	}
+	// Any other client that waited for these entries times out without learning the outcome.
+	d.writes = slices.DeleteFunc(d.writes, func(w raft.LogState) bool { return w.Index <= d.applied })
+}
+
+// respond keeps track of new requests, and answers refusals and reads.
+func (d *driver) respond() {
+	out := &d.out
+	if out.Refusal != 0 {
+		fmt.Printf("%v rejects a request: %v\n", d.id, out.Refusal)
+	}
+	if out.Proposed.Index != 0 {
+		d.writes = append(d.writes, out.Proposed)
+	}
+	if out.Reading != 0 {
+		d.reads = append(d.reads, out.Reading)
+	}
+	// Every committed entry is applied by now. A driver that applies entries in the background must
+	// wait until it has applied out.ReadIndex.
+	for len(d.reads) > 0 && d.reads[0] <= out.ReadThrough {
+		d.reads = d.reads[1:]
+		fmt.Printf("%v reads %q\n", d.id, d.text)
+	}
+	if out.DropReads {
+		fmt.Printf("%v is no longer the leader and rejects %d read\n", d.id, len(d.reads))
+		d.reads = nil
+	}
+}
+
+// armTimers sets deadlines. Timers are never canceled: the node ignores those it no longer needs.
+func (d *driver) armTimers(now time.Time) {
+	out := &d.out
+	if out.Draw.Has(raft.ElectionTimer) {
+		spread := d.bed.random.Int64N(int64(maxElectionTimeout - minElectionTimeout))
+		d.electionTimeout = minElectionTimeout + time.Duration(spread)
+	}
+	for timer, deadline := range [raft.TimerCount]time.Time{
+		raft.ElectionTimer:    now.Add(d.electionTimeout),
+		raft.HeartbeatTimer:   now.Add(heartbeatInterval),
+		raft.MinElectionTimer: now.Add(minElectionTimeout),
+		raft.LeaseTimer:       d.leaseBegan.Add(leaseDuration), // may already be in the past
+		raft.TransferTimer:    now.Add(d.electionTimeout),
+	} {
+		if out.Arm.Has(raft.Timer(timer)) {
+			d.deadlines[timer] = deadline
+		}
+	}
+	// This comes last because a lease that is armed now counts from the previous Begin.
+	if out.Begin.Has(raft.LeaseTimer) {
+		d.leaseBegan = now
+	}
+}
+
+// takeSnapshot saves the state machine, and then lets the node compact its log. A server that has
+// joined a running cluster must wait with this until MembershipAt is not zero.
+func (d *driver) takeSnapshot() {
+	d.storage.Snapshot = raft.Snapshot{
+		LogState:   raft.LogState{Index: d.applied, Term: d.node.Entry(d.applied).Term},
+		Membership: d.node.MembershipAt(d.applied),
+		Data:       d.text,
+	}
+	fmt.Printf("%v takes a snapshot: %q\n", d.id, d.text)
+	d.step(raft.Input{Type: raft.SnapshotTaken, Snapshot: d.storage.Snapshot})
+}
+
+// A testbed replaces the real clock and network, so that the example always prints the same.
+type testbed struct {
+	now      time.Time
+	random   *rand.Rand
+	inFlight []raft.Message
+	running  [4]*driver // indexed by ID; nil while a server is crashed or paused
+}
+
+// run lets time pass. A message takes 1ms, and is lost if its receiver is not running.
+func (b *testbed) run(duration time.Duration) {
+	for range duration / time.Millisecond {
+		b.now = b.now.Add(time.Millisecond)
+		arrived := b.inFlight
+		b.inFlight = nil
+		for _, m := range arrived {
+			if d := b.running[m.To]; d != nil {
+				d.handle(raft.Input{Type: raft.Receive, Message: &m})
+			}
+		}
+		for _, d := range b.running {
+			if d != nil {
+				d.fireTimers()
+			}
+		}
+	}
+}
+
+// leader runs the cluster until a server has a lease, and returns that server.
+func (b *testbed) leader() *driver {
+	for {
+		b.run(time.Millisecond)
+		for _, d := range b.running {
+			if d != nil && d.node.HasLease() {
+				fmt.Printf("%v is the leader\n", d.id)
+				return d
+			}
+		}
+	}
+}
+
+// This example is a complete driver: it runs the timers, saves and restores the persistent state,
+// takes and installs snapshots, and serves writes and reads. Three servers use it to survive a
+// crash and a paused leader.
+func Example_driver() {
+	bed := &testbed{now: time.Unix(0, 0), random: rand.New(rand.NewPCG(1, 2))}
+	for id := raft.ServerID(1); id <= 3; id++ {
+		bed.running[id] = startDriver(id, bed, raft.Durable{})
+	}
+	leader := bed.leader()
+	leader.write("a")
+	bed.run(time.Second)
+
+	// A follower crashes. It misses entries, which the others replace with a snapshot.
+	crashed := bed.running[leader.id%3+1]
+	bed.running[crashed.id] = nil
+	fmt.Printf("%v crashes\n", crashed.id)
+	for _, command := range []string{"b", "c", "d"} {
+		leader.write(command)
+		bed.run(time.Second)
+	}
+	fmt.Printf("%v restarts\n", crashed.id)
+	bed.running[crashed.id] = startDriver(crashed.id, bed, crashed.storage)
+	bed.run(time.Second)
+
+	// The leader answers a read at once, from its lease. A follower rejects it.
+	leader.read()
+	bed.running[crashed.id].read()
+
+	// The leader's process is paused, and another server takes over.
+	bed.running[leader.id] = nil
+	fmt.Printf("%v is paused\n", leader.id)
+	successor := bed.leader()
+	successor.write("e")
+	bed.run(time.Second)
+
+	// The old leader resumes with a read. If handle did not fire the lease timer first, the read
+	// would miss "e".
+	fmt.Printf("%v resumes\n", leader.id)
+	bed.running[leader.id] = leader
+	leader.read()
+	bed.run(time.Second)
+	successor.read()
+
+	// Output:
+	// n2 is the leader
+	// n2 wrote "a"
+	// n3 crashes
+	// n2 wrote "b"
+	// n2 wrote "c"
+	// n2 wrote "d"
+	// n2 takes a snapshot: "abcd"
+	// n1 takes a snapshot: "abcd"
+	// n3 restarts
+	// n3 installs a snapshot: "abcd"
+	// n2 reads "abcd"
+	// n3 rejects a request: not the leader
+	// n2 is paused
+	// n1 is the leader
+	// n1 wrote "e"
+	// n2 resumes
+	// n2 is no longer the leader and rejects 1 read
+	// n1 reads "abcde"
+}
