@@ -179,6 +179,7 @@ func (c *snapshotChecker) onSnapshotFile(r *record.Record, s *server) {
 	log, known := c.standsFor(r, s)
 	c.tree.noteOnDisk(log, s.id)
 	add := func(w *diskState) {
+		w.logUnknown = w.logUnknown || c.usesSlots // the snapshot makes accepted values a log
 		if c.tree.nodes[w.snapshot].index < r.Index {
 			w.snapshot, w.snapshotUnknown = log, !known
 		}

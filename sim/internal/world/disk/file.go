@@ -64,9 +64,20 @@ func (f *snapshotFile) abandon() { f.temporary, f.synced = raft.Snapshot{}, fals
 // DropStaleLog drops the log of a server that is down if it lacks the last entry of the snapshot.
 // The snapshot file then reached the disk before the log did, and no entry can be appended to that
 // log. The argument is the result of [Disk.Recover].
+//
+// A damaged log of slots may have that entry and still predate the snapshot file, so that its
+// earlier slots do not hold the chosen values. Those slots are dropped, also from recovered.
 func (d *Disk) DropStaleLog(recovered *raft.Durable) {
-	if IsStale(recovered) {
-		d.Amend(&raft.Output{InstallSnapshot: true, Snapshot: recovered.Snapshot, DiscardLog: true})
+	snapshot := recovered.Snapshot
+	out := raft.Output{InstallSnapshot: true, Snapshot: snapshot, DiscardLog: IsStale(recovered)}
+	switch {
+	case out.DiscardLog:
+		d.Amend(&out)
+	case d.slotwise && recovered.Lacks != raft.Loss{} && snapshot.Index == d.file.durable.Index &&
+		recovered.Base.Index < snapshot.Index:
+		d.Amend(&out)
+		recovered.Entries = recovered.Entries[snapshot.Index-recovered.Base.Index:]
+		recovered.Base = snapshot.LogState
 	}
 }
 

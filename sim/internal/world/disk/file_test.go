@@ -114,3 +114,24 @@ func TestFaultsAffectTheSnapshotFile(t *testing.T) {
 	d.Wipe()
 	wantLog(t, d, raft.Snapshot{}, raft.LogState{})
 }
+
+// The lost write had put the chosen value into slot 1, which the snapshot file covers.
+func TestDamagedSlotsBeforeASnapshotFileAreDropped(t *testing.T) {
+	d := newDisk(losing)
+	d.KeepSlots()
+	d.Write(entries(1, 1, 3, 3))
+	d.LetStray(disk.Vanishes)
+	d.Write(entries(1, 2, 3, 3))
+	sync(d)
+	s := through(2, 3)
+	saveFile(t, d, s)
+	d.Crash()
+	r, err := d.Recover()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d.DropStaleLog(&r.Durable); r.Base != s.LogState || len(r.Entries) != 1 {
+		t.Errorf("recovered %d slots after %+v, want 1 after the snapshot", len(r.Entries), r.Base)
+	}
+	wantLog(t, d, s, s.LogState, 3)
+}

@@ -73,6 +73,7 @@ func (s *Server) Restart() (serves bool) {
 	s.state = Running
 	if s.config.Protocol != "" {
 		s.disk.DropStaleLog(&durable.Durable) // raftkv/raft asks for this write itself
+		s.agenda.stable = s.disk.Stable()
 	}
 	s.staleLog = s.config.Protocol == "" && disk.IsStale(&durable.Durable)
 	s.begin(&durable.Durable)
