@@ -43,6 +43,9 @@ func TestProofs(t *testing.T) {
 	sources, programs, tried := model+hashOfRaft(t), map[string]Program{}, 0
 	again := proofLine.ReplaceAllStringFunc(string(page), func(text string) string {
 		line := proofLine.FindStringSubmatch(text)
+		if !strings.HasPrefix(line[5], model) && !golden.Rebaseline() {
+			t.Errorf("%s: version %s is of another model; repeat the search or remove the row", line[2], line[5])
+		}
 		seconds, _ := strconv.Atoi(strings.ReplaceAll(line[4], ",", ""))
 		if seconds > quickProof && (!*everything || line[5] == sources) {
 			return text
