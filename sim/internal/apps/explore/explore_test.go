@@ -228,9 +228,9 @@ var sizes = []struct {
 	{Scope{Servers: 3, Terms: 2, Snapshots: 1}, 25_657},
 	{Scope{Servers: 3, Terms: 2, SlowDisks: true}, 47_339},
 	{Scope{Servers: 3, Terms: 2, Commands: 1}, 74_359},
-	{Scope{Servers: 3, Terms: 2, Commands: 1, Transfers: 1}, 811_084},
-	{Scope{Servers: 3, Terms: 2, Commands: 2}, 555_756},
-	{Scope{Servers: 3, Terms: 2, Commands: 1, Crashes: 1}, 463_350},
+	{Scope{Servers: 3, Terms: 2, Commands: 1, Transfers: 1}, 907_762},
+	{Scope{Servers: 3, Terms: 2, Commands: 2}, 555_704},
+	{Scope{Servers: 3, Terms: 2, Commands: 1, Crashes: 1}, 463_352},
 	{Scope{Servers: 3, Terms: 3}, 982_764},
 
 	{Scope{Servers: 4, Terms: 1}, 103},
