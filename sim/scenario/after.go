@@ -15,11 +15,11 @@ func checkAfter(r *toml.Reader, n, after *toml.Node) {
 		if of(r).strays++; of(r).strays <= MaxMistakes { // later ones are only counted
 			hint = text.DidYouMean(name, otherNames(n))
 		}
-		r.Refuse(after, "the name that another fault has by as%s", hint)
+		r.Reject(after, `no other fault has this name in its "as" key%s`, hint)
 		return
 	}
 	if of(r).isCircular(n) {
-		r.Refuse(after, "a fault that does not come after this one itself")
+		r.Reject(after, `the "after" keys form a cycle, so this fault would never start`)
 	}
 }
 
@@ -67,6 +67,6 @@ func (in *reading) isCircular(n *toml.Node) bool {
 // checkName notes a name that a fault before has.
 func checkName(r *toml.Reader, n *toml.Node) {
 	if first := of(r).named[n.Word("as")]; first != nil && first != n {
-		r.Refuse(n.Child("as"), "a name that no fault before has")
+		r.Reject(n.Child("as"), "an earlier fault already has this name")
 	}
 }

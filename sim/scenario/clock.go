@@ -15,7 +15,7 @@ import (
 
 var clockFields = []toml.Field[Scenario]{
 	toml.Key("drift", `{min = 0, max = 0}`,
-		"how much faster clocks run than time, for each server drawn from min to max", drifts,
+		"clock drift, chosen at random from min to max for each server; 0.01 runs 1% fast", drifts,
 		func(s *Scenario) *world.Drift { return &s.Cluster.Drift }).
 		Called("skew", "rate"),
 	rhoField(),
@@ -23,7 +23,8 @@ var clockFields = []toml.Field[Scenario]{
 
 // rhoField adds a comment to an explained scenario whose leases cannot be relied on.
 func rhoField() toml.Field[Scenario] {
-	f := toml.Key("rho", "0.01", "the drift, either way, that leases allow for (§6.4.1)", rho,
+	f := toml.Key("rho", "0.01",
+		"the maximum clock drift, in either direction, that leader leases assume (§6.4.1)", rho,
 		func(s *Scenario) *int64 { return &s.Cluster.Rho })
 	write := f.Write
 	f.Write = func(w *toml.Writer, n *toml.Node, s *Scenario) {
@@ -41,7 +42,8 @@ func (s *Scenario) ShortLeases() (wrong, rho string) {
 	c := &s.Cluster
 	if most := c.MostDrift(); s.mayLease() && most > c.Rho {
 		rho = fault.DriftText(most)
-		return fmt.Sprintf("clocks drift by up to %s, and leases allow for %s: a read can be stale",
+		return fmt.Sprintf("clocks drift by up to %s, but leases assume at most %s, so reads can "+
+			"be stale",
 			rho, fault.DriftText(c.Rho)), rho
 	}
 	return "", ""
@@ -69,25 +71,25 @@ func driftFrom(least float64) toml.Kind[int64] {
 
 // drifts is {min, max}.
 var drifts = toml.TableOf([]toml.Field[world.Drift]{
-	toml.Needed(toml.Key("min", "", "the slowest", drift,
+	toml.Needed(toml.Key("min", "", "the lowest drift", drift,
 		func(d *world.Drift) *int64 { return &d.Min })),
-	toml.Needed(toml.Key("max", "", "the fastest", drift,
+	toml.Needed(toml.Key("max", "", "the highest drift", drift,
 		func(d *world.Drift) *int64 { return &d.Max })),
 }, func(r *toml.Reader, n *toml.Node, d *world.Drift) bool {
 	return d.Max >= d.Min ||
-		r.Refuse(n.Child("max"), "%s or more, which is min", fault.DriftText(d.Min))
+		r.Refuse(n.Child("max"), "at least min (%s)", fault.DriftText(d.Min))
 })
 
 // jump is how far a clock jumps: a duration, with a minus for backwards.
 var jump = toml.Kind[vtime.Duration]{
-	Form: toml.Form{Want: `a duration such as "2s", or "-2s" for backwards`, Example: `"2s"`,
+	Form: toml.Form{Want: `a duration such as "2s", or "-2s" to jump backward`, Example: `"2s"`,
 		Schema: toml.JSONSchema{"type": "string",
 			"pattern": strings.Replace(durationPattern, "^", "^-?", 1),
 			"not":     toml.JSONSchema{"pattern": "^[^1-9]*$"}}},
 	Read: func(r *toml.Reader, n *toml.Node) (vtime.Duration, bool) {
 		text, isText := n.Value.(string)
 		if !isText {
-			return 0, r.Refuse(n, `a duration such as "2s", or "-2s" for backwards`)
+			return 0, r.Refuse(n, `a duration such as "2s", or "-2s" to jump backward`)
 		}
 		digits, backwards := strings.CutPrefix(text, "-")
 		v, wrong := parseSpan(digits, vtime.Nanosecond)
@@ -96,7 +98,7 @@ var jump = toml.Kind[vtime.Duration]{
 			r.Note(n.ValueAt, "%s: %s", n.Label(), wrong)
 			return 0, false
 		case v == 0:
-			return 0, r.Refuse(n, "more than 0s, or less")
+			return 0, r.Refuse(n, "a nonzero duration")
 		case backwards:
 			v = -v
 		}
@@ -107,30 +109,32 @@ var jump = toml.Kind[vtime.Duration]{
 
 // serverFields are the keys of a [[server]]: what differs on one server.
 var serverFields = []toml.Field[world.Own]{
-	toml.Needed(toml.Key("name", "", "which server", serverName(),
+	toml.Needed(toml.Key("name", "", "the server to configure", serverName(),
 		func(o *world.Own) *raft.ServerID { return &o.Server })).
 		Called("node", "server", "id"),
-	toml.Key("election_timeout", "", "as in [raft]", asElsewhere(minMax(timer)),
+	toml.Key("election_timeout", "", "overrides raft.election_timeout", asElsewhere(minMax(timer)),
 		func(o *world.Own) **random.Distribution { return &o.ElectionTimeout }),
-	toml.Key("fsync", "", "as in [storage]", asElsewhere(dist),
+	toml.Key("fsync", "", "overrides storage.fsync", asElsewhere(dist),
 		func(o *world.Own) **random.Distribution { return &o.Fsync }),
-	toml.Key("tail", "", "of syncs, as in [storage]", asElsewhere(tail),
+	toml.Key("tail", "", "overrides storage.tail", asElsewhere(tail),
 		func(o *world.Own) **random.LongTail { return &o.Tail }),
-	toml.Key("fsync_blocks", "", "as in [storage]", asElsewhere(toml.Boolean),
+	toml.Key("fsync_blocks", "", "overrides storage.fsync_blocks", asElsewhere(toml.Boolean),
 		func(o *world.Own) **bool { return &o.SyncsBlock }),
-	toml.Key("drift", "", "how much faster its clock runs than time", asElsewhere(drift),
+	toml.Key("drift", "", "the server's clock drift; 0.01 runs 1% fast", asElsewhere(drift),
 		func(o *world.Own) **int64 { return &o.Drift }),
-	toml.Key("pre_vote", "", "as in [raft]", asElsewhere(toml.Boolean),
+	toml.Key("pre_vote", "", "overrides raft.pre_vote", asElsewhere(toml.Boolean),
 		func(o *world.Own) **bool { return &o.PreVote }),
-	toml.Key("check_quorum", "", "as in [raft]", asElsewhere(toml.Boolean),
+	toml.Key("check_quorum", "", "overrides raft.check_quorum", asElsewhere(toml.Boolean),
 		func(o *world.Own) **bool { return &o.CheckQuorum }),
 	toml.Key("priority", "",
-		"who should lead: a leader hands over to a server with a higher one. The others have 1; "+
-			"with 0 a server votes, and leads only while nobody else can",
+		"leader priority, 1 by default. A leader transfers leadership to a server with a higher "+
+			"priority. A server with priority 0 is a witness: it votes, but leads only if no "+
+			"other server can",
 		asElsewhere(toml.Integer[int](0, 100)),
 		func(o *world.Own) **int { return &o.Priority }).
 		Called("weight", "witness", "arbiter", "preferred"),
-	toml.Key("learner", "", "has no vote at the start, until somebody promotes it", toml.Boolean,
+	toml.Key("learner", "",
+		"start as a learner, which does not vote until it is promoted", toml.Boolean,
 		func(o *world.Own) *bool { return &o.Learns }).
 		Called("voter", "non_voter", "read_only", "observer").
 		SaidIf(func(o *world.Own) bool { return o.Learns }),
@@ -148,11 +152,12 @@ func checkServer(r *toml.Reader, n *toml.Node, o *world.Own) {
 		}
 		switch {
 		case o.Server == c.FirstLeader && namesFirstLeader(n.Parent.Parent):
-			r.Refuse(n.Child("learner"), "false for the first_leader")
+			r.Reject(n.Child("learner"), "raft.first_leader cannot be a learner")
 		case int(o.Server) > c.Servers:
-			r.Refuse(n.Child("learner"), "it in the [[fault]] that adds the server")
+			r.Reject(n.Child("learner"),
+				"this server joins later; set learner in the [[fault]] that adds it")
 		case learners >= c.Servers:
-			r.Refuse(n.Child("learner"), "a server that votes")
+			r.Reject(n.Child("learner"), "at least one server must be a voter")
 		}
 	}
 	for _, other := range n.Parent.Children {
@@ -160,7 +165,7 @@ func checkServer(r *toml.Reader, n *toml.Node, o *world.Own) {
 			return
 		}
 		if other.Word("name") == o.Server.String() {
-			r.Refuse(n.Child("name"), "a server that no [[server]] before is about")
+			r.Reject(n.Child("name"), "an earlier [[server]] already configures this server")
 			return
 		}
 	}

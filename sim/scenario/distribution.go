@@ -43,7 +43,7 @@ type distribution struct {
 // distributions are the shapes that {dist = "..."} can name.
 var distributions = []distribution{
 	{
-		shape: random.Uniform, about: "every duration from min to max is as likely as the next",
+		shape: random.Uniform, about: "every duration from min to max is equally likely",
 		Kind: named(random.Uniform, notBelow("min", minOf, "max", maxOf),
 			toml.Key("min", "", "", anySpan, minOf), toml.Key("max", "", "", anySpan, maxOf)),
 		make: func(p *params) random.Distribution {
@@ -51,13 +51,13 @@ var distributions = []distribution{
 		},
 	},
 	{
-		shape: random.Exponential, about: "as between independent events",
+		shape: random.Exponential, about: "the time between independent random events",
 		Kind: named(random.Exponential, nil, toml.Key("mean", "", "", positive, meanOf)),
 		make: func(p *params) random.Distribution { return random.ExponentialOf(int64(p.mean)) },
 	},
 	{
 		shape: random.ShiftedExponential,
-		about: "min and, above it, exponential; mean is of the whole",
+		about: "min plus an exponential delay; mean includes min",
 		Kind: named(random.ShiftedExponential, above("min", minOf, "mean", meanOf),
 			toml.Key("min", "", "", anySpan, minOf), toml.Key("mean", "", "", positive, meanOf)),
 		make: func(p *params) random.Distribution {
@@ -65,7 +65,7 @@ var distributions = []distribution{
 		},
 	},
 	{
-		shape: random.Lognormal, about: "as most latencies: a hump and a long tail",
+		shape: random.Lognormal, about: "typical of real latencies: a peak with a long tail",
 		Kind: named(random.Lognormal, above("median", medianOf, "p99", p99Of),
 			toml.Key("median", "", "", positive, medianOf), toml.Key("p99", "", "", positive,
 				p99Of)),
@@ -74,7 +74,7 @@ var distributions = []distribution{
 		},
 	},
 	{
-		shape: random.Pareto, about: "never below min, and a tail longer than any other's",
+		shape: random.Pareto, about: "heavy-tailed, and never below min",
 		Kind: named(random.Pareto, above("min", minOf, "p99", p99Of),
 			toml.Key("min", "", "", positive, minOf), toml.Key("p99", "", "", positive, p99Of)),
 		make: func(p *params) random.Distribution {
@@ -83,7 +83,7 @@ var distributions = []distribution{
 	},
 	{
 		shape: random.Empirical,
-		about: "one of the durations of a file, or of a list of values",
+		about: "samples measured durations, from a file or a list of values",
 		Kind:  empirical(),
 		make: func(p *params) random.Distribution {
 			return random.EmpiricalOf(nanoseconds(p.values))
@@ -110,7 +110,7 @@ func notBelow(low string, lowOf func(*params) *vtime.Duration,
 ) func(*toml.Reader, *toml.Node, *params) bool {
 	return func(r *toml.Reader, n *toml.Node, p *params) bool {
 		return *highOf(p) >= *lowOf(p) ||
-			r.Refuse(n.Child(high), "%s or more, which is %s", *lowOf(p), low)
+			r.Refuse(n.Child(high), "at least %s (%s)", low, *lowOf(p))
 	}
 }
 
@@ -120,15 +120,15 @@ func above(low string, lowOf func(*params) *vtime.Duration,
 ) func(*toml.Reader, *toml.Node, *params) bool {
 	return func(r *toml.Reader, n *toml.Node, p *params) bool {
 		return *highOf(p) > *lowOf(p) ||
-			r.Refuse(n.Child(high), "more than %s, which is %s", *lowOf(p), low)
+			r.Refuse(n.Child(high), "more than %s (%s)", low, *lowOf(p))
 	}
 }
 
 // minMax is {min, max}: any time between the two, equally likely.
 func minMax(each toml.Kind[vtime.Duration]) toml.Kind[random.Distribution] {
 	k := toml.TableOf([]toml.Field[params]{
-		toml.Needed(toml.Key("min", "", "the least", each, minOf)),
-		toml.Needed(toml.Key("max", "", "the greatest", each, maxOf)),
+		toml.Needed(toml.Key("min", "", "the lower bound", each, minOf)),
+		toml.Needed(toml.Key("max", "", "the upper bound", each, maxOf)),
 	}, notBelow("min", minOf, "max", maxOf))
 	k.Want = `a range such as "150ms..300ms"`
 	k.Example = `{min = "150ms", max = "300ms"}`
@@ -192,7 +192,7 @@ func readDistribution(r *toml.Reader, n *toml.Node) (d random.Distribution, ok b
 		return uniform.Read(r, n)
 	}
 	if shape == nil {
-		r.Note(n.ValueAt, "%s has no dist, want dist = %s", n.Label(),
+		r.Note(n.ValueAt, `%s is missing the key "dist"; set it to %s`, n.Label(),
 			text.Either(toml.Quoted(shapeNames())))
 		return d, false
 	}
@@ -240,7 +240,7 @@ func otherShape(key string, members []toml.Member) string {
 	}
 	for _, s := range distributions {
 		if toml.MemberNamed(s.Members, key) != nil {
-			return fmt.Sprintf(", did you mean dist = %q?", s.shape)
+			return fmt.Sprintf(" (did you mean dist = %q?)", s.shape)
 		}
 	}
 	return ""

@@ -20,18 +20,19 @@ func empirical() toml.Kind[params] {
 	k := toml.TableOf([]toml.Field[params]{
 		toml.Needed(toml.Key("dist", "", "", toml.Word(random.Empirical.String()), shapeOf)),
 		toml.Key("file", "",
-			"what ping has printed, a column of a spreadsheet, or a duration a line",
+			"a file of measurements: ping output, CSV, or one duration per line",
 			toml.Optional(toml.Kind[string]{Form: toml.Text.Form, Read: toml.Text.Read}), fileOf),
 		toml.Key("column", "",
-			"which column of the file, where the names of its columns do not tell",
+			"the column to read, if the header does not identify it",
 			column, func(p *params) *latencyfile.Column { return &p.hint.Column }),
-		toml.Key("unit", "", "of the file's numbers, where neither they nor their column say one",
+		toml.Key("unit", "",
+			"the unit of the file's numbers, if neither they nor the header give one",
 			toml.Word("ms", "s", "us", "µs", "ns"),
 			func(p *params) *string { return &p.hint.Unit }),
 		toml.Key("round_trip", "",
-			"whether they are round trips, as ping's: then half of each is taken",
+			"treat the durations as round-trip times, such as ping's, and halve them",
 			toml.Optional(toml.Boolean), func(p *params) *bool { return &p.roundTrip }),
-		toml.Key("values", "", `the durations themselves; "2ms x3" is three times 2ms`,
+		toml.Key("values", "", `the durations, instead of a file; "2ms x3" repeats 2ms three times`,
 			durations, valuesOf),
 	}, oneSource)
 	read := k.Read
@@ -61,22 +62,22 @@ func halves(spans []vtime.Duration) []vtime.Duration {
 func oneSource(r *toml.Reader, n *toml.Node, _ *params) bool {
 	file, values := n.Child("file"), n.Child("values")
 	if file != nil && values != nil {
-		return r.Refuse(file, "either file or values")
+		return r.Reject(file, "cannot use file and values together")
 	}
 	if file == nil && values == nil {
-		r.Note(n.ValueAt, "%s has no file, want for example file = \"rtt.csv\"", n.Label())
+		r.Missing(n, "file", `"rtt.csv"`)
 		return false
 	}
 	for _, key := range []string{"column", "unit"} {
 		if c := n.Child(key); c != nil && file == nil {
-			r.Note(c.At, "%s is of a file, leave it out", key)
+			r.Note(c.At, "%s applies only to a file; remove it", key)
 			return false
 		}
 	}
 	return true
 }
 
-const columnWant = "a column's name, or its number from 1"
+const columnWant = "a column name, or a column number starting at 1"
 
 // column is the name of a column, or its number.
 var column = toml.Kind[latencyfile.Column]{
@@ -116,7 +117,8 @@ type measurement struct {
 func readMeasured(r *toml.Reader, n *toml.Node, p *params) ([]vtime.Duration, bool) {
 	file, path := n.Child("file"), p.file
 	if of(r).open == nil {
-		return nil, r.Refuse(file, "values: no file can be read here")
+		return nil, r.Reject(file,
+			"files cannot be read here; list the durations in values instead")
 	}
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(file.Folder(), path)
@@ -127,9 +129,9 @@ func readMeasured(r *toml.Reader, n *toml.Node, p *params) ([]vtime.Duration, bo
 		data, err := of(r).open(path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			return nil, r.Refuse(file, "a file with durations: there is no %s", path)
+			return nil, r.Reject(file, "%s does not exist", path)
 		case err != nil:
-			r.Note(file.ValueAt, "%s cannot be read: %v", toml.Said(file), err)
+			r.Note(file.ValueAt, "%s: cannot read the file: %v", toml.Said(file), err)
 			return nil, false
 		case len(data) > latencyfile.MaxBytes:
 			return nil, r.Refuse(file, "a file of at most %d MB", latencyfile.MaxBytes>>20)
@@ -170,13 +172,13 @@ func (m *measurement) remark(roundTrip bool) string {
 		what += fmt.Sprintf(", column %q", s.Column)
 	}
 	if s.Rounded {
-		what += ", rounded to three digits"
+		what += ", rounded to three significant digits"
 	}
 	switch {
 	case roundTrip:
-		what += ", half of each"
+		what += ", halved"
 	case s.RoundTrips:
-		what += ", whole round trips: round_trip = true takes half of each"
+		what += "; these are round-trip times, so set round_trip = true to halve them"
 	}
 	return text.Line(what)
 }

@@ -15,28 +15,33 @@ import (
 )
 
 var expectFields = []toml.Field[Scenario]{
-	toml.Key("result", `"pass"`, "whether all checks must pass, or one must fail", toml.Word("pass",
-		"fail"), func(s *Scenario) *string { return &s.Expect.Result }),
-	toml.Key("check", "", "the check that must fail, if result is fail",
+	toml.Key("result", `"pass"`,
+		"the expected result: every check passes, or at least one fails", toml.Word("pass",
+			"fail"), func(s *Scenario) *string { return &s.Expect.Result }),
+	toml.Key("check", "", `the check that must fail, with result = "fail"`,
 		toml.Word(judgeNames()...), func(s *Scenario) *string { return &s.Expect.Check }),
-	toml.Key("min_answered_ratio", `"some"`, "how many of the requests are answered, at least; "+
-		"some: one, if there are any, unless a check must fail", answered,
+	toml.Key("min_answered_ratio", `"some"`, "the minimum fraction of requests that get a "+
+		`response. "some" requires one response, unless there are no requests or result is "fail"`,
+		answered,
 		func(s *Scenario) *random.Ratio { return &s.Expect.MinAnsweredRatio }),
-	toml.Key("min_leaders", "0", "how many elections are won, at least", toml.Integer[int](0,
+	toml.Key("min_leaders", "0", "the minimum number of leaders elected", toml.Integer[int](0,
 		maxCount), func(s *Scenario) *int { return &s.Expect.MinLeaders }),
-	toml.Key("max_leaders", "", "and at most", toml.Optional(toml.Integer[int](1, maxCount)),
+	toml.Key("max_leaders", "",
+		"the maximum number of leaders elected", toml.Optional(toml.Integer[int](1, maxCount)),
 		func(s *Scenario) *int { return &s.Expect.MaxLeaders }),
-	toml.Key("at_least", "", "how often a run must show marks", atLeast,
+	toml.Key("at_least", "",
+		"the minimum number of times that each coverage point is reached", atLeast,
 		func(s *Scenario) *[]MarkTimes { return &s.Expect.AtLeast }),
-	toml.Key("at_most", "", "and how often it may show them at most", atMost,
+	toml.Key("at_most", "",
+		"the maximum number of times that each coverage point is reached", atMost,
 		func(s *Scenario) *[]MarkTimes { return &s.Expect.AtMost }),
 	toml.Key("max_unavailable", "",
-		"the longest time in which clients wait and nobody is answered: outage_ns in a result, "+
-			"which sim help formats explains",
+		"the longest allowed unavailability: a period in which clients have requests outstanding "+
+			"and none completes. JSON results call it outage_ns",
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxUnavailable }),
 	toml.Key("max_stale", "",
-		"how old the answers of reads may be, which any server gives with reads = \"stale\"",
+		`the maximum staleness of a read, with raft.reads = "stale"`,
 		toml.Optional(positive), func(s *Scenario) *vtime.Duration { return &s.Expect.MaxStale }),
 	toml.Key("max_change_time", "",
 		"the maximum time from the fault that requests a membership change until it is committed; "+
@@ -44,15 +49,16 @@ var expectFields = []toml.Field[Scenario]{
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxChangeTime }),
 	toml.Parts("min_margin", "",
-		"how many more voters may fail at any moment, at least, whichever they are, while the "+
-			"others can still elect a leader, commit and answer; 0: they always can",
+		"the minimum fault tolerance: at every moment, the cluster must tolerate the failure of "+
+			"any this many more voters and still elect a leader, commit, and respond. 0 requires "+
+			"only that it never loses its quorum",
 		toml.Integer[int](0, raft.MaxServers/2),
 		func(s *Scenario) int { return *s.Expect.MinMargin },
 		func(s *Scenario, more int) { s.Expect.MinMargin = &more }).
 		SaidIf(func(s *Scenario) bool { return s.Expect.MinMargin != nil }),
-	toml.Key("max_cost", "", "how much a run may cost, by the measures of sim help against",
+	toml.Key("max_cost", "", "upper limits on the metrics that sim help against describes",
 		costLimits(), func(s *Scenario) *[]CostLimit { return &s.Expect.MaxCost }),
-	toml.Key("sometimes", "", "marks of which each must occur in some run of a sweep", marks,
+	toml.Key("sometimes", "", "coverage points that at least one run of a sweep must reach", marks,
 		func(s *Scenario) *[]coverage.Mark { return &s.Expect.Sometimes }),
 }
 
@@ -70,7 +76,7 @@ func costLimits() toml.Kind[[]CostLimit] {
 	k := toml.TableOf(fields, nil)
 	write := k.Write
 	k.Example = `{snapshots = 0, lag = "5ms"}`
-	k.Want = "measures with limits, such as " + k.Example
+	k.Want = "limits on metrics, such as " + k.Example
 	k.Write = func(limits []CostLimit) string { return strings.TrimPrefix(write(limits), "{}") }
 	return k
 }
@@ -94,24 +100,25 @@ func checkExpect(r *toml.Reader, n *toml.Node, s *Scenario) {
 		e.MinAnsweredRatio = 0
 	}
 	if e.Check != "" && e.Result == "pass" {
-		r.Refuse(n.Child("check"), "it only with result = \"fail\"")
+		r.Reject(n.Child("check"), `check requires result = "fail"`)
 	}
 	if off := n.Child("check"); off != nil && e.Check != "" && !s.checked(e.Check) {
-		r.Refuse(off, "a check that is on: [checks] switches it off")
+		r.Reject(off, "this check is disabled in [checks], so it cannot fail")
 	}
 	if e.MaxLeaders != 0 && e.MaxLeaders < e.MinLeaders {
-		r.Refuse(n.Child("max_leaders"), "%d or more, which is min_leaders", e.MinLeaders)
+		r.Refuse(n.Child("max_leaders"), "at least min_leaders (%d)", e.MinLeaders)
 	}
 	all := s.Cluster.Identities()
 	if most := (all - 1) / 2; e.MinMargin != nil && *e.MinMargin > most && all > 0 {
-		r.Refuse(n.Child("min_margin"), "at most %d: if more of %s fail, no majority is left",
+		r.Refuse(n.Child("min_margin"),
+			"at most %d: more failures leave a cluster of %s without a majority",
 			most, text.Count(all, "server"))
 	}
 	for _, least := range e.AtLeast {
 		for _, most := range e.AtMost {
 			if most.Mark == least.Mark && most.Times < least.Times {
 				r.Refuse(n.Child("at_most").Child(most.Mark.String()),
-					"%d or more, which is at_least", least.Times)
+					"a value no lower than in at_least (%d)", least.Times)
 			}
 		}
 	}

@@ -40,7 +40,7 @@ func saidBy(s Setting) said { return said{s.Table, s.Key, s.Value} }
 func (s *Scenario) Changed(named ...string) []Setting {
 	preset, err := Parse("", toml.File(s.guestSetting()))
 	if err != nil {
-		panic("scenario: the defaults are no scenario: " + err.Error())
+		panic("scenario: invalid defaults: " + err.Error())
 	}
 	preset.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
 	usual := map[said]bool{}

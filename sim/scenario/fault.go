@@ -14,61 +14,67 @@ import (
 
 // faultFields are the keys of a [[fault]]. The verb comes first: others depend on it.
 var faultFields = []toml.Field[fault.Fault]{
-	toml.Needed(toml.Key("do", "", "what happens", verbs,
+	toml.Needed(toml.Key("do", "", "the fault verb, which selects the kind of fault", verbs,
 		func(f *fault.Fault) *record.Verb { return &f.Do })).
 		Called("action", "kind", "type", "verb"),
 	atField().
 		Called("time", "start"),
-	toml.Key("when", "", "right after a mark: \"became_leader n2 #1\"", condition,
+	toml.Key("when", "", `start right after a coverage point is reached, as in "became_leader n2 `+
+		`#1"; see sim help when`, condition,
 		func(f *fault.Fault) *coverage.Condition { return &f.When }),
-	toml.Key("after", "", "when the fault of that name is over", toml.Optional(toml.Label),
+	toml.Key("after", "",
+		`start when the fault with this name (its "as" key) ends`, toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.After }),
-	toml.Key("node", "", "the server that it strikes", target,
+	toml.Key("node", "", "the target server", target,
 		func(f *fault.Fault) *fault.Target { return &f.Node }).
 		Called("server", "target"),
 	toml.Key("nodes", "",
-		"several servers that it strikes, all at once; members change one after another", several,
+		"several target servers, affected at the same time; membership changes are made one at a "+
+			"time", several,
 		func(f *fault.Fault) *fault.Target { return &f.Node }).
 		Called("servers", "targets"),
-	toml.Key("groups", "", "servers in no common group cannot reach each other; those in none "+
-		"are one more group",
+	toml.Key("groups", "", "the sides of a partition. Servers can communicate only if they share "+
+		"a group; unlisted servers form one more group",
 		groups, func(f *fault.Fault) *[]raft.ServerSet { return &f.Groups }).
 		Called("partitions", "sides"),
-	toml.Parts("link", "", "which link it strikes: one direction, or both", linkKind,
+	toml.Parts("link", "", "the target link, in one direction or both", linkKind,
 		func(f *fault.Fault) link { return link{f.From, f.To, f.Both} },
 		func(f *fault.Fault, l link) { f.From, f.To, f.Both = l.from, l.to, l.both }).
 		Called("from", "to", "between"),
-	toml.Key("spare_majority", "", "whether it is skipped if no majority would be left running",
+	toml.Key("spare_majority", "", "skip the fault if it would leave less than a majority running",
 		toml.Optional(toml.Boolean), func(f *fault.Fault) *bool { return &f.SpareMajority }),
-	amount(toml.Key("by", "", "how much longer it takes each time", delay,
+	amount(toml.Key("by", "", "the delay added to each message, fsync, or step", delay,
 		func(f *fault.Fault) *random.Distribution { return &f.By })).
 		Called("delay", "extra"),
-	amount(toml.Key("rate", "", "how likely a message is struck", rateOfFault,
+	amount(toml.Key("rate", "", "the probability that a message is affected", rateOfFault,
 		func(f *fault.Fault) *random.Ratio { return &f.Rate })).
 		Called("probability", "chance", "ratio"),
 	amount(toml.Key("drift", "",
-		"how much faster the clock runs: 0.01 is a hundredth, -0.01 slower",
+		"the clock drift: 0.01 runs 1% fast, and -0.01 runs 1% slow",
 		drift, func(f *fault.Fault) *int64 { return &f.Drift })),
-	amount(toml.Key("jump", "", "how far the clock jumps: \"2s\", or backwards, \"-2s\"", jump,
+	amount(toml.Key("jump", "",
+		`the size of the clock jump: "2s" is forward, and "-2s" is backward`, jump,
 		func(f *fault.Fault) *vtime.Duration { return &f.Jump })),
-	amount(toml.Key("at_line", "", "before which line of its program a thread is held",
+	amount(toml.Key("at_line", "", "the source line before which a thread stalls",
 		sourceLine, func(f *fault.Fault) *string { return &f.Line })).
 		Called("line", "statement"),
-	amount(toml.Key("learner", "false", "whether the new server gets no vote", toml.Boolean,
+	amount(toml.Key("learner", "false",
+		"add the server as a learner instead of a voter", toml.Boolean,
 		func(f *fault.Fault) *bool { return &f.Learns })).
 		Called("non_voter"),
-	amount(toml.Key("count", "", "how many new servers join, one after another",
+	amount(toml.Key("count", "", "the number of servers to add, one at a time",
 		toml.Optional(toml.Integer[int](1, raft.MaxServers-1)),
 		func(f *fault.Fault) *int { return &f.Count })),
-	amount(toml.Key("pre_vote", "", "as in [raft], from the server's next start on",
+	amount(toml.Key("pre_vote", "", "overrides raft.pre_vote when the server next starts",
 		asElsewhere(toml.Boolean), func(f *fault.Fault) **bool { return &f.PreVote })),
 	orDrawn(toml.Key("for", "",
-		"after what time it ends; without it, with its counterpart, if it has one, and "+
-			"of servers that join or leave, when that is done",
+		"how long the fault lasts. By default it lasts until the opposite verb (such as restart "+
+			"or heal) ends it; a membership change lasts until it completes",
 		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.For }),
 		positive, delay, func(f *fault.Fault) *random.Distribution { return &f.ForWithin }).
 		Called("duration", "lasts"),
-	toml.Key("as", "", "its name, for others to refer to", toml.Optional(toml.Label),
+	toml.Key("as", "",
+		`a name for the fault, which "after" can refer to`, toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.Name }).
 		Called("name"),
 }
@@ -113,10 +119,10 @@ func checkFault(r *toml.Reader, n *toml.Node, f *fault.Fault) {
 func checkTriggers(r *toml.Reader, n *toml.Node) {
 	said := n.Those("at", "when", "after")
 	if len(said) == 0 && !n.Strange && n.Child("at_line") == nil {
-		r.Note(n.ValueAt, "%s has no at, want for example at = \"2s\"", n.Label())
+		r.Missing(n, "at", `"2s"`)
 	}
 	for i := 1; i < len(said); i++ {
-		r.Note(said[0].At, "%s and %s both say when %s begins, want one of them",
+		r.Note(said[0].At, "cannot use %s and %s together: both set the start of %s",
 			said[0].Key, said[i].Key, n.Label())
 	}
 }
@@ -140,11 +146,11 @@ func checkStrikes(r *toml.Reader, n *toml.Node, v verb) {
 		switch {
 		case c == nil:
 		case !slices.Contains(allowed, name):
-			r.Note(c.At, "%s takes no %s, %s", v.String(), name, v.instead(n))
+			r.Note(c.At, "%s does not accept the key %q; %s", v.String(), name, v.instead(n))
 			wrong = true
 		case !slices.Contains(v.strikes, name):
 		case said != nil:
-			r.Note(c.At, "%s and %s both say what it strikes, want one of them", said.Key, name)
+			r.Note(c.At, "cannot use %s and %s together: both select the target", said.Key, name)
 		default:
 			said = c
 		}
@@ -162,39 +168,36 @@ func checkStrikes(r *toml.Reader, n *toml.Node, v verb) {
 // checkTarget notes a target that is never in the state that the verb ends, and a leader that is to
 // stand for election.
 func checkTarget(r *toml.Reader, n *toml.Node, v verb) {
-	is := map[record.Verb]string{record.Restart: "down", record.Resume: "paused"}[v.does]
+	is := map[record.Verb]string{record.Restart: "crashed", record.Resume: "paused"}[v.does]
 	hint := ""
 	switch {
 	case n.Child("for") != nil:
 		is = ""
 	case v.does == record.Restart:
-		hint = ", and goes down with for = \"1s\""
+		hint = `; to crash a running server and restart it, add for = "1s"`
 	}
 	switch target := n.Word("node"); target {
 	case "leader", "follower", "candidate":
 		if is != "" {
-			r.Refuse(n.Child("node"), "a server such as \"n1\", or \"random\", which is one that "+
-				"is %s: a %s runs%s", is, target, hint)
+			r.Reject(n.Child("node"), `%s needs a %s server, but a %s is running; `+
+				`use a name such as "n1", or "random"%s`, v, is, target, hint)
 		}
 		if v.does == record.Stand && target == "leader" {
-			r.Refuse(n.Child("node"), "a server such as \"n1\", or \"follower\": a leader does "+
-				"not stand for election")
+			r.Reject(n.Child("node"),
+				`a leader cannot start an election; use a name such as "n1", or "follower"`)
 		}
 	}
 }
 
 // lacks notes a key that a fault needs.
-func lacks(r *toml.Reader, n *toml.Node, name string) {
-	r.Note(n.ValueAt, "%s has no %s, want for example %s = %s",
-		n.Label(), name, name, exampleOf(name))
-}
+func lacks(r *toml.Reader, n *toml.Node, name string) { r.Missing(n, name, exampleOf(name)) }
 
 // instead suggests a correction for a key that the verb does not take.
 func (v verb) instead(n *toml.Node) string {
 	if len(v.strikes) == 0 || len(n.Those(v.strikes...)) > 0 {
-		return "leave it out"
+		return "remove it"
 	}
-	return "want for example " + v.strikes[0] + " = " + exampleOf(v.strikes[0])
+	return "use, for example, " + v.strikes[0] + " = " + exampleOf(v.strikes[0])
 }
 
 // anybody are the servers that have no name, but are found when a fault begins.
@@ -205,7 +208,7 @@ var anybody = []fault.Target{
 // target is the server that a fault strikes.
 var target = toml.Kind[fault.Target]{
 	Form: toml.Form{
-		Want:    `a server such as "n1", "leader", "follower", "candidate" or "random"`,
+		Want:    `a server such as "n1", "leader", "follower", "candidate", or "random"`,
 		Example: exampleNode,
 		Schema:  serverSchema(names(anybody)),
 	},
@@ -247,7 +250,7 @@ var delay = toml.Kind[random.Distribution]{
 	Read: func(r *toml.Reader, n *toml.Node) (random.Distribution, bool) {
 		d, ok := dist.Read(r, n)
 		if _, most := d.Bounds(); ok && most == 0 {
-			return d, r.Refuse(n, "more than \"0s\", for example \"100ms\"")
+			return d, r.Refuse(n, `a positive duration such as "100ms"`)
 		}
 		return d, ok
 	},
@@ -280,7 +283,7 @@ func readGroups(r *toml.Reader, n *toml.Node) (list []raft.ServerSet, fine bool)
 	for _, c := range n.Children {
 		group, ok := readGroup(r, c)
 		if ok && !r.Apart && group == everyone {
-			ok = r.Refuse(c, "somebody on the other side")
+			ok = r.Reject(c, "this group contains every server, so nothing is partitioned")
 		}
 		fine = fine && ok
 		list = append(list, group)

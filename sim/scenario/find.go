@@ -43,10 +43,10 @@ func Named(name string) (Input, error) {
 		return Input{Name: path.Base(builtIn) + ".toml", Data: data, Open: OpenFile}, nil
 	}
 	if folder {
-		return Input{}, fmt.Errorf("%s is a folder, want a scenario file", name)
+		return Input{}, fmt.Errorf("%s is a directory, not a scenario file", name)
 	}
-	return Input{}, fmt.Errorf("there is no file %s, and no built-in scenario of that name%s "+
-		"(there are %s)", name, meant(name), strings.Join(builtIns(), ", "))
+	return Input{}, fmt.Errorf("no file or built-in scenario is named %s%s; see sim list",
+		name, meant(name))
 }
 
 func builtIns() []string { return slices.Concat(scenarios.Names(), scenarios.Studies()) }

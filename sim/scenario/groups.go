@@ -8,25 +8,29 @@ import (
 
 // groupsFields say what else runs on the servers' machines.
 var groupsFields = []toml.Field[Scenario]{
-	toml.Key("count", "0", "how many there are besides the one whose servers these are",
+	toml.Key("count", "0",
+		"the number of Raft groups in addition to the one that is simulated in full",
 		toml.Integer[int](0, world.GroupsMax),
 		func(s *Scenario) *int { return &s.Cluster.Groups.Count }).
 		Called("queues", "regions", "ranges", "partitions", "tablets"),
-	toml.Key("step", `"10us"`, "how long a machine takes for one message or timeout of any group",
+	toml.Key("step", `"10us"`,
+		"the CPU time that a machine needs for one message or timeout of any group",
 		anySpan, func(s *Scenario) *vtime.Duration { return &s.Cluster.Groups.Step }).
 		Called("cpu", "processor"),
-	toml.Key("heartbeat", "", "as in [raft]; off for groups that sleep while nobody writes",
+	toml.Key("heartbeat", "",
+		`overrides raft.heartbeat for these groups; "off" lets idle groups sleep`,
 		asElsewhere(toml.OrOff(timer, 0, func(d vtime.Duration) bool { return d == 0 })),
 		func(s *Scenario) **vtime.Duration { return &s.Cluster.Groups.Heartbeat }),
-	toml.Key("writes", "0", "how many entries a second they append, all together",
+	toml.Key("writes", "0", "the total number of entries that the groups append per second",
 		toml.Integer[int](0, 100_000),
 		func(s *Scenario) *int { return &s.Cluster.Groups.Writes }),
-	toml.Key("value_size", "", "how many bytes each of them has, besides the 100 of its message",
+	toml.Key("value_size", "",
+		"the size of each entry in bytes, in addition to 100 bytes of message overhead",
 		toml.Optional(shortBytes),
 		func(s *Scenario) *uint64 { return &s.Cluster.Groups.ValueSize }),
 	toml.Key("one_log", "false",
-		"whether the groups of a machine share a log, so that one sync is for all that waits; "+
-			"else each has its own syncs",
+		"share one log among the groups on a machine, so that one fsync covers all pending "+
+			"writes. Otherwise each group syncs separately",
 		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Groups.OneLog }).
 		Called("shared_log", "wal"),
 }

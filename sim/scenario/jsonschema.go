@@ -11,7 +11,7 @@ import (
 func JSONSchema() []byte {
 	top := toml.FormOf(schema).JSONSchema()
 	top["$schema"] = "https://json-schema.org/draft/2020-12/schema"
-	top["title"] = "Scenario of a Raft cluster"
+	top["title"] = "raftkv scenario"
 	top["$defs"] = toml.JSONSchema{"distribution": distributionSchema()}
 	text, err := json.MarshalIndent(top, "", "  ")
 	if err != nil {

@@ -18,13 +18,14 @@ import (
 // condition is a condition that a fault waits for: a mark, the server or client, and the number of
 // its occurrence.
 var condition = toml.Kind[coverage.Condition]{
-	Form: toml.Form{Want: `such as "leader_elected #2" or "persisted n3 #7"`,
+	Form: toml.Form{Want: `a coverage point, such as "leader_elected #2" or "persisted n3 #7"`,
 		Example: `"leader_elected #2"`,
 		Schema:  toml.JSONSchema{"type": "string", "pattern": coverage.ConditionPattern}},
 	Read: func(r *toml.Reader, n *toml.Node) (coverage.Condition, bool) {
 		said, isText := n.Value.(string)
 		if !isText {
-			return coverage.Condition{}, r.Refuse(n, `for example "leader_elected #2"`)
+			return coverage.Condition{}, r.Refuse(n,
+				`a coverage point, such as "leader_elected #2"`)
 		}
 		c, err := coverage.ParseCondition(said)
 		if wrong := (*coverage.ConditionError)(nil); errors.As(err, &wrong) {
@@ -34,8 +35,8 @@ var condition = toml.Kind[coverage.Condition]{
 		}
 		switch c.What {
 		case coverage.OfKind(record.Finished), coverage.OfKind(record.Panicked):
-			return c, r.Refuse(n, "a mark after which the run goes on, for example "+
-				"\"leader_elected #2\"")
+			return c, r.Reject(n, "the run ends at this coverage point, so no fault can follow "+
+				`it; use another, such as "leader_elected #2"`)
 		}
 		return c, checkSubject(r, n, c)
 	},
@@ -53,11 +54,11 @@ func checkSubject(r *toml.Reader, n *toml.Node, c coverage.Condition) bool {
 	clients := of(r).scenario.Cluster.Clients
 	switch {
 	case c.Server != raft.None && !isServer(r, c.Server):
-		r.Note(n.ValueAt, "%s: %q is no server, want %s",
+		r.Note(n.ValueAt, "%s: unknown server %q; want %s",
 			toml.Said(n), c.Server, text.Either(serverWords(r, nil)))
 		return false
 	case !isClient(r, c.Client):
-		r.Note(n.ValueAt, "%s: there is no client c%d, want %s", toml.Said(n), c.Client,
+		r.Note(n.ValueAt, "%s: unknown client c%d; want %s", toml.Said(n), c.Client,
 			clientWords(clients))
 		return false
 	}
@@ -68,7 +69,7 @@ func checkSubject(r *toml.Reader, n *toml.Node, c coverage.Condition) bool {
 func clientWords(clients uint32) string {
 	switch clients {
 	case 0:
-		return "num_clients = 1 or more"
+		return "num_clients of at least 1"
 	case 1:
 		return "c1"
 	}
@@ -77,18 +78,19 @@ func clientWords(clients uint32) string {
 
 // marks is a list of marks.
 var marks = toml.Kind[[]coverage.Mark]{
-	Form: toml.Form{Want: `a list of marks, such as ["split_vote"]`, Example: `["split_vote"]`,
+	Form: toml.Form{Want: `a list of coverage points, such as ["split_vote"]`,
+		Example: `["split_vote"]`,
 		Schema: toml.JSONSchema{"type": "array", "minItems": 1, "uniqueItems": true,
 			"items": toml.JSONSchema{"enum": coverage.Names(coverage.All())}}},
 	Read: func(r *toml.Reader, n *toml.Node) (list []coverage.Mark, fine bool) {
 		if n.Shape != toml.Array || len(n.Children) == 0 {
-			return nil, r.Refuse(n, `a list of marks, such as ["split_vote"]`)
+			return nil, r.Refuse(n, `a list of coverage points, such as ["split_vote"]`)
 		}
 		fine = true
 		for _, c := range n.Children {
 			m, ok := readMark(r, c)
 			if ok && slices.Contains(list, m) {
-				ok = r.Refuse(c, "each mark once")
+				ok = r.Reject(c, "duplicate coverage point")
 			}
 			list, fine = append(list, m), fine && ok
 		}
@@ -108,19 +110,20 @@ var atLeast, atMost = markTimes(1), markTimes(0)
 func markTimes(least int64) toml.Kind[[]MarkTimes] {
 	times := toml.Integer[uint64](least, maxCount)
 	return toml.Kind[[]MarkTimes]{
-		Form: toml.Form{Want: "marks with how often, such as {all_down = 3}",
+		Form: toml.Form{Want: "a table of coverage points and counts, such as {all_down = 3}",
 			Example: "{all_down = 3}", Schema: toml.JSONSchema{"type": "object", "minProperties": 1,
 				"propertyNames":        toml.JSONSchema{"enum": coverage.Names(coverage.All())},
 				"additionalProperties": times.Schema}},
 		Read: func(r *toml.Reader, n *toml.Node) (list []MarkTimes, fine bool) {
 			if n.Shape != toml.Table || len(n.Children) == 0 {
-				return nil, r.Refuse(n, "marks with how often, such as {all_down = 3}")
+				return nil, r.Refuse(n,
+					"a table of coverage points and counts, such as {all_down = 3}")
 			}
 			fine = true
 			for _, c := range n.Children {
 				m, known := coverage.Named(c.Key)
 				if !known {
-					r.Note(c.At, "there is no mark %q, sim help marks tells them%s",
+					r.Note(c.At, "unknown coverage point %q%s; see sim help marks",
 						toml.Brief(c.Key), text.DidYouMean(c.Key, coverage.Names(coverage.All())))
 				}
 				v, ok := times.Read(r, c)
@@ -146,6 +149,6 @@ func readMark(r *toml.Reader, n *toml.Node) (coverage.Mark, bool) {
 	if m, known := coverage.Named(name); known {
 		return m, true
 	}
-	return 0, r.Refuse(n, "a mark, as sim help marks tells them%s",
+	return 0, r.Reject(n, "unknown coverage point%s; see sim help marks",
 		text.DidYouMean(name, coverage.Names(coverage.All())))
 }

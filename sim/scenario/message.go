@@ -12,19 +12,22 @@ import (
 
 // messageFields are the keys of a [[message]]: they identify a message, and decide its fate.
 var messageFields = []toml.Field[network.Exception]{
-	toml.Needed(toml.Parts("link", "", "its sender and its receiver", wayKind,
+	toml.Needed(toml.Parts("link", "", "the sender and receiver of the message", wayKind,
 		func(e *network.Exception) way { return way{e.From, e.To} },
 		func(e *network.Exception, w way) { e.From, e.To = w.from, w.to })),
-	toml.Key("type", "", "of what type; without it, of any", among(messageTypes()...),
+	toml.Key("type", "", "the message type; by default, any type matches", among(messageTypes()...),
 		func(e *network.Exception) *raft.MessageType { return &e.Type }),
-	toml.Needed(toml.Key("nth", "", "which of them, from 1", toml.Integer[uint64](1, maxCount),
+	toml.Needed(toml.Key("nth", "",
+		"which matching message to affect, counting from 1", toml.Integer[uint64](1, maxCount),
 		func(e *network.Exception) *uint64 { return &e.Nth })),
-	toml.Key("since", "", "when that count begins; without it, with the run",
+	toml.Key("since", "", "the time at which counting starts; by default, the start of the run",
 		toml.Optional(instant), func(e *network.Exception) *vtime.Time { return &e.Since }),
-	toml.Needed(toml.Key("do", "", "what happens to it", among([]option[network.ExceptionKind]{
-		{"drop", network.Drop}, {"delay", network.Delay}, {"copy", network.Copy},
-	}...), func(e *network.Exception) *network.ExceptionKind { return &e.Do })),
-	toml.Key("by", "", "how much later it arrives, or its copy", toml.Optional(positive),
+	toml.Needed(toml.Key("do", "",
+		"what to do with the message", among([]option[network.ExceptionKind]{
+			{"drop", network.Drop}, {"delay", network.Delay}, {"copy", network.Copy},
+		}...), func(e *network.Exception) *network.ExceptionKind { return &e.Do })),
+	toml.Key("by", "",
+		"the extra delay of the message, or of its duplicate", toml.Optional(positive),
 		func(e *network.Exception) *vtime.Duration { return &e.By }),
 }
 
@@ -71,7 +74,8 @@ var wayKind = toml.TableOf([]toml.Field[way]{
 		func(w *way) *network.Party { return &w.to })),
 }, func(r *toml.Reader, n *toml.Node, w *way) bool {
 	if w.from == w.to || w.from.Client != 0 && w.to.Client != 0 {
-		return r.Refuse(n.Child("to"), "another server")
+		return r.Reject(n.Child("to"),
+			"a message must go between two different servers, or between a client and a server")
 	}
 	return true
 })
@@ -95,11 +99,11 @@ var party = toml.Kind[network.Party]{
 func checkMessage(r *toml.Reader, n *toml.Node, e *network.Exception) {
 	switch by := n.Child("by"); {
 	case e.Do == network.Delay && by == nil:
-		r.Note(n.ValueAt, "%s has no by, want for example by = \"100ms\"", n.Label())
+		r.Missing(n, "by", `"100ms"`)
 	case e.Do == network.Drop && by != nil:
-		r.Note(by.At, "drop takes no by, leave it out")
+		r.Note(by.At, `drop does not accept the key "by"; remove it`)
 	}
 	if t := n.Child("type"); t != nil && e.From.Client+e.To.Client != 0 {
-		r.Note(t.At, "messages of clients have no type, leave it out")
+		r.Note(t.At, "client messages have no type; remove this key")
 	}
 }

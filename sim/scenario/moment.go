@@ -10,7 +10,8 @@ import (
 // atField is the moment at which a fault begins, for one that nothing else begins.
 func atField() toml.Field[fault.Fault] {
 	return orDrawn(
-		toml.Key("at", "", "when", instant, func(f *fault.Fault) *vtime.Time { return &f.At }),
+		toml.Key("at", "",
+			"the start time", instant, func(f *fault.Fault) *vtime.Time { return &f.At }),
 		anySpan, dist, func(f *fault.Fault) *random.Distribution { return &f.AtWithin }).
 		SaidIf((*fault.Fault).AtMoment)
 }
@@ -22,7 +23,7 @@ func orDrawn(
 	shaped toml.Kind[random.Distribution], within func(*fault.Fault) *random.Distribution,
 ) toml.Field[fault.Fault] {
 	ends := minMax(end)
-	f.About += `; each run draws its own from "1s..2s" or a distribution`
+	f.About += `. With a range such as "1s..2s" or a distribution, each run samples a value`
 	f.Form.Range = true
 	f.Form.Schema = toml.JSONSchema{"anyOf": []toml.JSONSchema{
 		end.JSONSchema(), ends.JSONSchema(), {"type": "object", "$ref": shaped.Schema["$ref"]},
@@ -63,10 +64,12 @@ func checkMoment(r *toml.Reader, at *toml.Node, f *fault.Fault) {
 	switch drawn := vtime.Duration(latest); {
 	case at == nil || end == 0:
 	case f.At >= vtime.Time(end):
-		r.Refuse(at, "less than duration, which is %s", end)
+		r.Refuse(at, "a time before the end of the run (duration = %s)", end)
 	case drawn >= end && at.Child("max") != nil:
-		r.Refuse(at.Child("max"), "less than duration, which is %s", end)
+		r.Refuse(at.Child("max"), "a time before the end of the run (duration = %s)", end)
 	case drawn >= end:
-		r.Refuse(at, "less than duration, which is %s: it can be %s", end, drawn)
+		r.Refuse(at,
+			"a time before the end of the run (duration = %s), but it can be as late as %s",
+			end, drawn)
 	}
 }

@@ -16,27 +16,28 @@ import (
 
 // nemesisFields are the keys of [nemesis].
 var nemesisFields = []toml.Field[fault.Plan]{
-	toml.Key("start", `"0s"`, "when it begins to draw faults", instant,
+	toml.Key("start", `"0s"`, "when to start injecting faults", instant,
 		func(p *fault.Plan) *vtime.Time { return &p.Start }).
 		Called("begin", "from"),
-	toml.Key("stop", "", "when it draws no more", toml.Optional(instant),
+	toml.Key("stop", "", "when to stop injecting faults", toml.Optional(instant),
 		func(p *fault.Plan) *vtime.Time { return &p.Stop }).
 		Called("end", "until"),
-	toml.Key("every", `{dist = "exponential", mean = "1s"}`, "from one fault to the next", dist,
+	toml.Key("every", `{dist = "exponential", mean = "1s"}`, "the time between faults", dist,
 		func(p *fault.Plan) *random.Distribution { return &p.Every }).
 		Called("interval", "pace"),
-	toml.Key("lasts", `{dist = "uniform", min = "50ms", max = "2s"}`, "how long one is in force",
+	toml.Key("lasts", `{dist = "uniform", min = "50ms", max = "2s"}`, "how long each fault lasts",
 		dist, func(p *fault.Plan) *random.Distribution { return &p.Lasts }).
 		Called("for", "duration", "length"),
-	toml.Key("kinds", "", "how likely each kind is: weights of verbs, and of "+patterns()+
-		"; without it, all alike, but no demote or stall_store", faultWeights,
+	toml.Key("kinds", "", "the relative weights of fault verbs and of the patterns "+patterns()+
+		". By default, all have equal weight, except demote and stall_store, which are off",
+		faultWeights,
 		func(p *fault.Plan) *fault.Weights { return &p.Kinds }).
 		Called("faults", "weights"),
-	toml.Key("max_down", `"minority"`, "how many servers it takes down at once", maxDown,
+	toml.Key("max_down", `"minority"`, "how many servers may be down at once", maxDown,
 		func(p *fault.Plan) *bool { return &p.Majority }),
 	toml.Key("swarm", "false",
-		"whether each seed switches some kinds off, and draws how often the "+
-			"others come", toml.Boolean, func(p *fault.Plan) *bool { return &p.Swarm }),
+		"use swarm testing: each seed disables a random subset of the kinds and randomizes the "+
+			"weights of the rest", toml.Boolean, func(p *fault.Plan) *bool { return &p.Swarm }),
 }
 
 // patterns names the kinds that are no verbs.
@@ -54,7 +55,7 @@ func patterns() string {
 func nemesisField() toml.Field[Scenario] {
 	f := toml.Field[Scenario]{Member: toml.Member{
 		Name: "nemesis", Form: toml.FormOf(nemesisFields),
-		About: fmt.Sprintf("faults drawn from the seed, %d in a run at most", fault.DrawnMax),
+		About: fmt.Sprintf("random fault injection, up to %d faults per run", fault.DrawnMax),
 	}}
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {
 		if n == nil {
@@ -86,13 +87,13 @@ func nemesisField() toml.Field[Scenario] {
 func checkPlan(r *toml.Reader, n *toml.Node, p *fault.Plan) {
 	end := of(r).scenario.Cluster.Duration
 	if start := n.Child("start"); start != nil && end != 0 && p.Start >= vtime.Time(end) {
-		r.Refuse(start, "less than duration, which is %s", end)
+		r.Refuse(start, "a time before the end of the run (duration = %s)", end)
 	}
 	if _, most := p.Every.Bounds(); most == 0 {
-		r.Refuse(n.Child("every"), "more than 0s: faults without a pause leave no run to look at")
+		r.Refuse(n.Child("every"), "a positive duration")
 	}
 	if stop := n.Child("stop"); stop != nil && p.Stop <= p.Start {
-		r.Refuse(stop, "more than start, which is %s", p.Start.Sub(0))
+		r.Refuse(stop, "a time after start (%s)", p.Start.Sub(0))
 	}
 	checkClocks(r, n.Child("kinds"), p)
 }
@@ -113,9 +114,9 @@ func checkClocks(r *toml.Reader, kinds *toml.Node, p *fault.Plan) {
 		p.Kinds = others
 	case kinds == nil:
 	case others == (fault.Weights{}), always && p.Kinds[record.ClockJump] != 0:
-		r.Refuse(kinds, "none but other kinds: where reads rely on leases, no clock jumps")
+		r.Reject(kinds, "clock jumps are not allowed with lease reads; use other kinds of faults")
 	case always && s.Cluster.Rho == 0 && p.Kinds[record.ClockDrift] != 0:
-		r.Refuse(kinds, "no clock_drift, or more than 0 for [clock] rho, which leases allow for")
+		r.Reject(kinds, "clock_drift with lease reads requires a positive clock.rho")
 	}
 }
 
@@ -148,15 +149,16 @@ var faultWeights = toml.Kind[fault.Weights]{
 		for _, c := range n.Children {
 			i := slices.Index(kindNames(), c.Key)
 			if i < 0 {
-				r.Note(c.At, "unknown kind %q, want %s%s", toml.Brief(c.Key),
-					text.Either(kindNames()), text.DidYouMean(c.Key, kindNames()))
+				r.Note(c.At, "unknown fault kind %q%s; valid kinds: %s", toml.Brief(c.Key),
+					text.DidYouMean(c.Key, kindNames()), strings.Join(kindNames(), ", "))
 				ok = false
 				continue
 			}
 			v, fine := weight.Read(r, c)
 			weights[fault.Kinds()[i]], ok = v, ok && fine
 		}
-		return weights, ok && (weights != fault.Weights{} || r.Refuse(n, "a weight above 0"))
+		return weights, ok && (weights != fault.Weights{} ||
+			r.Refuse(n, "at least one positive weight"))
 	},
 	Write: func(weights fault.Weights) string {
 		var texts []string

@@ -12,35 +12,38 @@ import (
 
 var networkFields = []toml.Field[Scenario]{
 	toml.Key("latency", `{dist = "uniform", min = "1ms", max = "10ms"}`,
-		"how long a message takes, one way", dist,
+		"the one-way latency of a message", dist,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Network.Latency }).
 		Called("delay"),
-	toml.Key("tail", `"off"`, "how likely a message is slow, and what that adds to its latency",
+	toml.Key("tail", `"off"`,
+		"tail latency: the probability that a message is slow, and the delay added to it",
 		tail, func(s *Scenario) *random.LongTail { return &s.Cluster.Network.Tail }).
 		Called("slow", "long_tail"),
-	ranged("loss", "0.0", "how likely a message is lost", ratio,
+	ranged("loss", "0.0", "the probability that a message is lost", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Network.Loss },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Loss }).
 		Called("drop", "drop_rate", "loss_rate", "packet_loss"),
 	ranged("duplicate", "0.0",
-		"how likely a message arrives twice; clients' only with a retry", ratio,
+		"the probability that a message is delivered twice. Client messages are duplicated only "+
+			"if workload.retry is set", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Network.Duplicate },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Duplicate }).
 		Called("copies", "duplication", "dup"),
-	toml.Key("bandwidth", `"off"`, "bytes a second of each link, in each direction", bytesOrOff,
+	toml.Key("bandwidth", `"off"`,
+		"the bandwidth of each link in each direction, in bytes per second", bytesOrOff,
 		func(s *Scenario) *uint64 { return &s.Cluster.Network.Bandwidth }).
 		Called("rate", "throughput"),
 	toml.Key("retransmit", `"off"`,
-		"how long until a lost message between servers is sent again; then twice as long, and so "+
-			"on", toml.OrOff(timer, 0, isOff),
+		"the delay before a lost message between servers is retransmitted; it doubles with each "+
+			"attempt", toml.OrOff(timer, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.Retransmit }).
 		Called("rto", "resend", "retransmission", "retransmission_timeout"),
-	toml.Key("fifo", "false", "whether each link delivers in the order of sending, as TCP does",
+	toml.Key("fifo", "false", "deliver the messages on each link in order, as TCP does",
 		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Network.FIFO }).
 		Called("in_order", "ordered", "tcp"),
 	ranged("give_up", "",
-		"how long a message between servers waits for its link, or for a busy server, until it is "+
-			"dropped; else queues grow",
+		"drop a message between servers after it has waited this long for its link or for a busy "+
+			"server. By default, queues are unbounded",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.GiveUp },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.GiveUp }).
@@ -58,33 +61,34 @@ var networkFields = []toml.Field[Scenario]{
 
 // linkFields are the keys of a [[network.link]]: its ends, and what differs between them.
 var linkFields = []toml.Field[network.Difference]{
-	endField("from", "the sender: a server, or all of a region", endForm,
+	endField("from", "the sender: a server, or every server in a region", endForm,
 		func(d *network.Difference) string { return oneWay(d, d.From) }),
-	endField("to", "the receiver", endForm,
+	endField("to", "the receiver: a server, or every server in a region", endForm,
 		func(d *network.Difference) string { return oneWay(d, d.To) }),
-	endField("between", "two servers or regions, both ways; one region twice is within it",
+	endField("between",
+		"two servers or regions, in both directions. Name a region twice for the links within it",
 		betweenForm, bothWays),
-	toml.Key("latency", "", "how long a message takes", asElsewhere(dist),
+	toml.Key("latency", "", "overrides network.latency", asElsewhere(dist),
 		func(d *network.Difference) **random.Distribution { return &d.Latency }).
 		Called("delay"),
-	toml.Key("tail", "", "how likely a message is slow, and what that adds", asElsewhere(tail),
+	toml.Key("tail", "", "overrides network.tail", asElsewhere(tail),
 		func(d *network.Difference) **random.LongTail { return &d.Tail }).
 		Called("slow", "long_tail"),
-	toml.Key("loss", "", "how likely a message is lost", asElsewhere(ratio),
+	toml.Key("loss", "", "overrides network.loss", asElsewhere(ratio),
 		func(d *network.Difference) **random.Ratio { return &d.Loss }).
 		Called("drop", "drop_rate", "loss_rate", "packet_loss"),
-	toml.Key("duplicate", "", "how likely a message arrives twice",
+	toml.Key("duplicate", "", "overrides network.duplicate",
 		asElsewhere(ratio),
 		func(d *network.Difference) **random.Ratio { return &d.Duplicate }).
 		Called("copies", "duplication", "dup"),
-	toml.Key("bandwidth", "", "bytes a second", asElsewhere(bytesOrOff),
+	toml.Key("bandwidth", "", "overrides network.bandwidth", asElsewhere(bytesOrOff),
 		func(d *network.Difference) **uint64 { return &d.Bandwidth }).
 		Called("rate", "throughput"),
-	toml.Key("retransmit", "", "how long until a lost message is sent again",
+	toml.Key("retransmit", "", "overrides network.retransmit",
 		asElsewhere(toml.OrOff(timer, 0, isOff)),
 		func(d *network.Difference) **vtime.Duration { return &d.Retransmit }).
 		Called("rto", "resend", "retransmission", "retransmission_timeout"),
-	toml.Key("fifo", "", "whether it delivers in the order of sending", asElsewhere(toml.Boolean),
+	toml.Key("fifo", "", "overrides network.fifo", asElsewhere(toml.Boolean),
 		func(d *network.Difference) **bool { return &d.FIFO }).
 		Called("in_order", "ordered", "tcp"),
 }
@@ -92,7 +96,7 @@ var linkFields = []toml.Field[network.Difference]{
 // links is [[network.link]]: what differs on some links. A later one goes before an earlier one.
 func links() toml.Field[Scenario] {
 	f := toml.List("network.link",
-		"what differs on one link, or between two regions; the last that says it counts",
+		"overrides for one link, or for the links between two regions; the last match wins",
 		linkFields, checkLink,
 		func(s *Scenario) *[]network.Difference { return &s.Cluster.Network.Differences })
 	f.Name = "link"
@@ -108,9 +112,9 @@ var tail = toml.OrOff(tailTable(), random.LongTail{}, func(t random.LongTail) bo
 
 func tailTable() toml.Kind[random.LongTail] {
 	k := toml.TableOf([]toml.Field[random.LongTail]{
-		toml.Needed(toml.Key("rate", "", "how likely a message or a sync is slow", ratio,
+		toml.Needed(toml.Key("rate", "", "the probability that a message or fsync is slow", ratio,
 			func(t *random.LongTail) *random.Ratio { return &t.Rate })),
-		toml.Needed(toml.Key("by", "", "what that adds to how long it takes", dist,
+		toml.Needed(toml.Key("by", "", "the delay added to a slow one", dist,
 			func(t *random.LongTail) *random.Distribution { return &t.By })),
 	}, nil)
 	k.Want, k.Example = tailExample, tailExample
@@ -204,11 +208,11 @@ func checkLink(r *toml.Reader, n *toml.Node, d *network.Difference) {
 		to, toOK := readEnd(r, ends[1])
 		d.From, d.To, d.Both = from, to, both
 		if fromOK && toOK && from == to && from.Region == "" {
-			r.Refuse(ends[1], "another server than %s", from.Server)
+			r.Refuse(ends[1], "a server other than %s", from.Server)
 		}
 	}
 	if ok && !n.Strange && len(n.Children) == len(n.Those("from", "to", "between")) {
-		r.Note(n.ValueAt, "%s has nothing that differs, want for example latency = \"50ms\"",
+		r.Note(n.ValueAt, `%s overrides nothing; add a setting such as latency = "50ms"`,
 			n.Label())
 	}
 }
@@ -220,8 +224,8 @@ func checkRetransmit(r *toml.Reader, n *toml.Node) {
 	if n == nil || len(r.Mistakes) > 0 || !c.Network.Conflict(raft.Servers(c.Identities())) {
 		return
 	}
-	r.Note(n.ValueAt, "a link has retransmit and fifo = true, want one of them: lost messages are "+
-		"overtaken, as on several connections")
+	r.Note(n.ValueAt, "a link cannot have both retransmit and fifo = true: later messages "+
+		"overtake a retransmitted one, as they would on separate connections")
 }
 
 // judgeEnd notes what is wrong by itself in what names one end of a link, or both.
@@ -253,7 +257,7 @@ func readEnd(r *toml.Reader, n *toml.Node) (e network.End, ok bool) {
 	}
 	allowed := toml.Quoted(regions)
 	if len(regions) == 0 {
-		allowed = []string{"a name from [regions], which has none"}
+		allowed = []string{"a region (none is defined in [regions])"}
 	}
 	return e, r.Refuse(n, "%s%s", text.Either(serverWords(r, allowed)), text.DidYouMean(name,
 		regions))

@@ -1,14 +1,10 @@
 package scenario
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 
-	"raftkv/scenarios"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
@@ -41,17 +37,17 @@ func Never(protocol string, m coverage.Mark) string {
 	why := p.Words.Never[m.String()]
 	for _, a := range abilities {
 		if why == "" && a.first <= m && m <= a.last && !slices.ContainsFunc(a.words, p.CanFollow) {
-			why = "it does not follow " + a.words[0]
+			why = "it does not support " + a.words[0]
 		}
 	}
 	lost := m == coverage.OfKind(record.LogLost) || m == coverage.OfKind(record.LogRegained)
 	if lost && !p.Repairs {
-		why = "a server that has lost a part of its log never starts again"
+		why = "a server that loses part of its log cannot restart"
 	}
 	if why == "" {
 		return ""
 	}
-	return fmt.Sprintf("; with %s that never occurs: %s", p.Name, why)
+	return fmt.Sprintf("; this never occurs with %s: %s", p.Name, why)
 }
 
 // Pointless says why runs of the scenario's protocol do not show what a built-in scenario is there
@@ -62,19 +58,13 @@ func (s *Scenario) Pointless() (why string) {
 	for _, m := range s.Expect.Sometimes {
 		if words := Never(s.Cluster.Server.Protocol, m); words != "" {
 			never++
-			why = cmp.Or(why, fmt.Sprintf("%s: it expects %v%s", s.Name, m, words))
+			why = cmp.Or(why, fmt.Sprintf("%s: the scenario expects %v%s", s.Name, m, words))
 		}
 	}
 	if 3*never <= len(s.Expect.Sometimes) {
 		return ""
 	}
 	return why
-}
-
-// isBuiltIn reports whether a file is that of a built-in scenario, wherever it lies.
-func isBuiltIn(in *Input) bool {
-	file, known := scenarios.Read(strings.TrimSuffix(filepath.Base(in.Name), ".toml"))
-	return known && bytes.Equal(file, in.Data)
 }
 
 // ofOthers leaves out what a built-in scenario expects because raftkv/raft showed it: how many
@@ -100,7 +90,7 @@ func (e *Expect) ofOthers(n *toml.Node) {
 	})
 	if isOwn("max_stale") {
 		e.MaxStale = 0
-		n.Child("max_stale").Remark = "with raft alone"
+		n.Child("max_stale").Remark = "applies only to protocol raft"
 	}
 	if isOwn("max_change_time") {
 		e.MaxChangeTime = 0
@@ -114,7 +104,7 @@ func (e *Expect) ofOthers(n *toml.Node) {
 	}{{"min_leaders", &e.MinLeaders}, {"max_leaders", &e.MaxLeaders}} {
 		if isOwn(bound.key) {
 			*bound.leaders = 0
-			n.Child(bound.key).Remark = "with raft alone"
+			n.Child(bound.key).Remark = "applies only to protocol raft"
 		}
 	}
 }

@@ -55,6 +55,25 @@ func TestAGuestNeedNotCountAsRaftDoes(t *testing.T) {
 	}
 }
 
+// TestReleasedCopyIsBuiltIn checks that a copy of a built-in scenario from a release, whose comments differ from
+// today's, is still exempt from the Raft-specific expectations, and that an edited or renamed copy is not.
+func TestReleasedCopyIsBuiltIn(t *testing.T) {
+	const path = "testdata/released/cold-start.toml"
+	if got := builtInWith(t, path, "protocol=plain").Expect.MinLeaders; got != 0 {
+		t.Errorf("with another protocol, min_leaders = %d, want 0", got)
+	}
+	if got, want := builtInWith(t, path).Digest(), builtInWith(t, "cold-start").Digest(); got != want {
+		t.Errorf("digest = %x, want %x", got, want)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if isBuiltIn(&Input{Name: "wan.toml", Data: data}) || isBuiltIn(&Input{Name: path, Data: append(data, '\n')}) {
+		t.Error("a renamed or edited copy counts as built in")
+	}
+}
+
 // A scenario is not for a protocol that cannot do what it is about.
 func TestSomeScenariosArePointless(t *testing.T) {
 	for _, test := range []struct{ name, mentions string }{

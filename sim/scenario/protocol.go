@@ -35,9 +35,9 @@ var protocol = toml.Kind[string]{
 			p, err := module(n)
 			switch {
 			case errors.Is(err, fs.ErrNotExist):
-				return "", r.Refuse(n, "a WebAssembly module: %v", err)
+				return "", r.Reject(n, "cannot open the WebAssembly module: %v", err)
 			case err != nil:
-				r.Note(n.ValueAt, "%s cannot be a server: %v", toml.Said(n), err)
+				r.Note(n.ValueAt, "%s: cannot load the module: %v", toml.Said(n), err)
 				return "", false
 			}
 			n.Remark = shortSum(&p)
@@ -47,10 +47,10 @@ var protocol = toml.Kind[string]{
 		switch program, isElsewhere := elsewhere(name); {
 		case slices.Contains(known, name):
 		case isElsewhere:
-			return "", r.Refuse(n, "%s: %s is in another program of the source tree, %s",
+			return "", r.Refuse(n, "%s; to use %s, run %s in the source tree",
 				text.Either(toml.Quoted(known)), name, program)
 		default:
-			return "", r.Refuse(n, "%s: this program knows no other%s",
+			return "", r.Refuse(n, "%s%s",
 				text.Either(toml.Quoted(known)), text.DidYouMean(name, known))
 		}
 		if name == guest.Own {
@@ -58,7 +58,7 @@ var protocol = toml.Kind[string]{
 		}
 		p, _ := guest.Named(name)
 		if list, word, likely := misnamed(&p); word != "" {
-			return "", r.Refuse(n, "another name in %s of %s than %q%s", list, name,
+			return "", r.Reject(n, "%s lists an unknown name in %s: %q%s", name, list,
 				word, text.DidYouMean(word, likely))
 		}
 		return name, true
@@ -81,13 +81,13 @@ func module(n *toml.Node) (p guest.Protocol, err error) {
 		}
 		sought = append(sought, path)
 	}
-	return p, missing(strings.Join(slices.Compact(sought), ", and no "))
+	return p, missing(strings.Join(slices.Compact(sought), " or "))
 }
 
 // missing is the error for a module that is not there, with the paths where it was sought.
 type missing string
 
-func (m missing) Error() string { return "there is no " + string(m) }
+func (m missing) Error() string { return "no such file: " + string(m) }
 func (missing) Unwrap() error   { return fs.ErrNotExist }
 
 // protocolOf returns the guest that a document names, if it does.
@@ -216,7 +216,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	if !isGuest {
 		return
 	}
-	origin := "as protocol " + toml.Quote(p.Name) + " has it"
+	origin := "required by protocol " + toml.Quote(p.Name)
 	for _, m := range toml.FormOf(raftFields).Members {
 		if slices.Contains(everyProtocol, m.Name) || p.CanFollow(m.Name) || m.Name == "reads" {
 			continue
@@ -224,11 +224,11 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 		off := withoutIt(&m)
 		said := root.Child("raft").Child(m.Name)
 		if said != nil && !isLeftToChance(said) && plain(said.Text) != plain(off) {
-			r.Refuse(said, "%s, or nothing: %s does not follow it", off, p.Name)
+			r.Reject(said, "%s does not support this key; remove it or set it to %s", p.Name, off)
 			continue
 		}
 		r.Assign(root, []toml.Assignment{{
-			Key: "raft." + m.Name, Value: off, Origin: p.Name + " has no such thing",
+			Key: "raft." + m.Name, Value: off, Origin: "not supported by " + p.Name,
 		}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Unchecked)) {
@@ -244,7 +244,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	if servers := root.Child("server"); servers != nil && !p.CanFollow(record.Promote.String()) {
 		for _, s := range servers.Children {
 			if said := s.Child("learner"); said != nil && said.Value != false {
-				r.Refuse(said, "false, or nothing: %s has no learners", p.Name)
+				r.Reject(said, "%s does not support learners", p.Name)
 			}
 		}
 	}
@@ -255,7 +255,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	for _, f := range faults.Children {
 		verb, known := verbNamed(f.Word("do"))
 		if known && slices.Contains(operations, verb.does) && !p.CanFollow(verb.String()) {
-			r.Refuse(f.Child("do"), "something else: %s has no such thing", p.Name)
+			r.Reject(f.Child("do"), "%s does not support this fault", p.Name)
 		}
 	}
 }
@@ -268,11 +268,13 @@ func fitBlocking(r *toml.Reader, root *toml.Node, origin string) {
 	}
 	for _, place := range places {
 		if said := place.Child("fsync_blocks"); said != nil && said.Value != true {
-			r.Refuse(said, "true, or nothing: such a server waits for its disk")
+			r.Reject(said,
+				"this implementation always blocks during fsync; remove the key or set it to true")
 		}
 	}
 	if said := root.Child("storage").Child("group_commit"); said != nil && said.Value != false {
-		r.Refuse(said, "false, or nothing: such a server takes no step before its disk has synced")
+		r.Reject(said,
+			"this implementation syncs after every step; remove the key or set it to false")
 	}
 	r.Assign(root, []toml.Assignment{{
 		Key: "storage.fsync_blocks", Value: "true", Origin: origin,
@@ -301,7 +303,8 @@ func restrictReads(r *toml.Reader, n *toml.Node, s *Scenario) {
 		s.Cluster.Ranges.Reads.Max = int64(most)
 	}
 	if reads := s.Cluster.Server.Reads; reads > most && reads != server.ReadStale {
-		r.Refuse(n.Child("reads"), "%s: %s can do no more", readWays[most].text(), p.Name)
+		r.Reject(n.Child("reads"), "%s does not support this read mode; use %s",
+			p.Name, readWays[most].text())
 	}
 }
 

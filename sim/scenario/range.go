@@ -15,13 +15,13 @@ func ranged[V ~int | ~int64 | ~uint32](
 	within func(*Scenario) *world.Range,
 ) toml.Field[Scenario] {
 	ends := toml.TableOf([]toml.Field[world.Range]{
-		toml.Needed(toml.Key("min", "", "the least", numbers[int64](k),
+		toml.Needed(toml.Key("min", "", "the lower bound", numbers[int64](k),
 			func(r *world.Range) *int64 { return &r.Min })),
-		toml.Needed(toml.Key("max", "", "the greatest", numbers[int64](k),
+		toml.Needed(toml.Key("max", "", "the upper bound", numbers[int64](k),
 			func(r *world.Range) *int64 { return &r.Max })),
 	}, func(r *toml.Reader, n *toml.Node, v *world.Range) bool {
 		return v.Max >= v.Min ||
-			r.Refuse(n.Child("max"), "%s or more, which is min", k.Write(V(v.Min)))
+			r.Refuse(n.Child("max"), "at least min (%s)", k.Write(V(v.Min)))
 	})
 	f := toml.Key(name, preset, about+rangeAbout, k, place)
 	f.Form.Range = true
@@ -50,8 +50,8 @@ func ranged[V ~int | ~int64 | ~uint32](
 
 // rangeAbout describes how runs draw from a range.
 const (
-	rangeAbout = "; {min, max}" + rangeDraws
-	rangeDraws = ": each run draws its own, either end in a third of the runs each"
+	rangeAbout = ". With {min, max}, each run samples a value"
+	rangeDraws = ": sampled per run; min and max are each used in a third of the runs"
 )
 
 // numbers reads the values of k as numbers of another type.
@@ -100,7 +100,7 @@ func oneOf[V comparable](
 	k := toml.Kind[V]{}
 	k.Want, k.Example = text.Either(texts), texts[0]
 	k.Schema = toml.JSONSchema{"enum": values}
-	f := toml.Key(name, preset, about+`; "random" for each run to draw`, k, place)
+	f := toml.Key(name, preset, about+`. With "random", each run picks a value`, k, place)
 	f.Read = func(r *toml.Reader, n *toml.Node, into *Scenario) {
 		i := slices.Index(values, n.Value)
 		switch {

@@ -15,7 +15,8 @@ import (
 // a [[network.link]] says.
 func regionsField() toml.Field[Scenario] {
 	f := toml.Field[Scenario]{Member: toml.Member{
-		Name: "regions", About: "where servers and clients are: n1 = \"us\", c1 = \"us\"",
+		Name: "regions", About: `the region of each server and client, as in n1 = "us" or c1 = ` +
+			`"us"`,
 		Form: toml.Form{Want: "a table, [regions]", Example: `{n1 = "us"}`,
 			Schema: regionsSchema()},
 	}}
@@ -55,13 +56,13 @@ func readPlaces(r *toml.Reader, n *toml.Node) (places []network.Place) {
 	for _, c := range n.Children {
 		who, known := partyNamed(r, c.Key)
 		if !known {
-			r.Note(c.At, "%q is no server and no client, want %s", toml.Brief(c.Key),
+			r.Note(c.At, "unknown server or client %q; want %s", toml.Brief(c.Key),
 				text.Either(partyWords(r)))
 		}
 		p := network.Place{Server: who.Server, Client: who.Client}
 		region, ok := toml.Label.Read(r, c)
 		if _, server := parseServer(region); ok && server {
-			ok = r.Refuse(c, "a name that is no server's, such as \"us\"")
+			ok = r.Reject(c, `a region cannot be named like a server; use a name such as "us"`)
 		}
 		if p.Region = region; ok {
 			places = append(places, p)

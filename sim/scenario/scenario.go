@@ -172,7 +172,7 @@ func Read(in Input) (Resolved, error) {
 		}}}
 	}
 	if len(in.Data) > MaxBytes {
-		return wrong("the file has more than %d bytes, want at most so many", MaxBytes)
+		return wrong("the file is too large; the limit is %d bytes", MaxBytes)
 	}
 	_, shrunk := marker.ReleasedShrinkCheck(in.Data)
 	read := reading{
@@ -279,11 +279,12 @@ func (s *Scenario) tooMuch() string {
 		others = "stalls"
 	}
 	if own > most && (s.Cluster.Nemesis != nil || s.Cluster.Stalls != world.Stalls{}) {
-		return fmt.Sprintf("%d faults beside %s, want at most %d", own, others, most)
+		return fmt.Sprintf("too many faults (%d) in a scenario with %s; the limit is %d",
+			own, others, most)
 	}
 	if kept := s.keptBytes(); kept > MaxBytes {
-		return fmt.Sprintf("with every value said, and what its run draws, the file may have %d "+
-			"bytes, want at most %d", kept, MaxBytes)
+		return fmt.Sprintf("the scenario is too large to save: with all defaults and random "+
+			"faults written out, it could take %d bytes, and the limit is %d", kept, MaxBytes)
 	}
 	return ""
 }

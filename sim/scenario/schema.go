@@ -22,181 +22,199 @@ import (
 // schema is all that a scenario file can say. Fields are read in this order, so that one can depend
 // on those above it.
 var schema = []toml.Field[Scenario]{
-	toml.Key("num_nodes", "5", "how many servers there are: n1, n2, ...",
+	toml.Key("num_nodes", "5", "the number of servers, named n1, n2, and so on",
 		toml.Integer[int](1, raft.MaxServers),
 		func(s *Scenario) *int { return &s.Cluster.Servers }).
 		Called("nodes", "servers", "num_servers", "replicas", "cluster_size"),
-	toml.Key("num_clients", "3", "how many clients there are: c1, c2, ...", toml.Integer[uint32](0,
-		1000), func(s *Scenario) *uint32 { return &s.Cluster.Clients }).
+	toml.Key("num_clients", "3",
+		"the number of clients, named c1, c2, and so on", toml.Integer[uint32](0,
+			1000), func(s *Scenario) *uint32 { return &s.Cluster.Clients }).
 		Called("clients"),
 	toml.Key("protocol", toml.Quote(guest.Own),
-		"what the servers run: raft, multipaxos, a guest, or a file of WebAssembly",
+		"the implementation that the servers run: raft, multipaxos, another registered "+
+			"implementation, or a WebAssembly file",
 		protocol, func(s *Scenario) *string { return &s.Cluster.Server.Protocol }),
-	toml.Key("name", "", "what verdicts call it; without one, the file's name", title,
+	toml.Key("name", "", "the name shown in verdicts; by default, the file name", title,
 		func(s *Scenario) *string { return &s.Name }),
-	toml.Key("description", "", "what it shows", toml.Text,
+	toml.Key("description", "", "a description of the scenario", toml.Text,
 		func(s *Scenario) *string { return &s.Description }),
-	toml.Key("seed", "", "of all chance; without one, -seed or a fresh one", seed,
+	toml.Key("seed", "",
+		"the random seed; -seed overrides it, and without either a random one is used", seed,
 		func(s *Scenario) **uint64 { return &s.Seed }).
 		Called("random_seed"),
-	toml.Key("duration", `"60s"`, "the virtual time after which a run that is not over heals",
+	toml.Key("duration", `"60s"`,
+		"the simulated time after which an unfinished run heals its faults and starts to settle",
 		positive, func(s *Scenario) *vtime.Duration { return &s.Cluster.Duration }).
 		Called("length", "run_time", "max_time"),
 	toml.Key("until_leader", "",
-		"whether a run ends before that, even without requests: when all faults are over and a "+
-			"leader has held for an election timeout",
+		"end the run early, even without requests, once all faults have ended and a leader has "+
+			"been stable for an election timeout",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.UntilLeader }).
 		Called("until", "stop_when", "ends"),
 	settleField(),
 	toml.Key("heal", `"all"`,
-		"what heals then: all, or a core, a majority that is named or drawn; "+
-			"the rest stays as broken as it is", heal,
+		"which servers heal after duration: all, or only a core, a majority that is listed or "+
+			`chosen at random. Faults outside the core remain. With "random", each run picks `+
+			`"all" or "core"`, heal,
 		func(s *Scenario) *world.Heal { return &s.Cluster.Heal }).
 		Called("core"),
 	toml.Key("max_events", "10_000_000",
-		"a run that needs more, or a million at once, is undecided",
+		"the event limit. A run that exceeds it, or has a million events pending at once, is "+
+			"inconclusive",
 		toml.Integer[uint64](1, math.MaxInt64),
 		func(s *Scenario) *uint64 { return &s.Cluster.MaxEvents }).
 		Called("events"),
 	toml.Key("by_hand_after", "",
-		"the event after which time stops, and only steps happen; with steps and without it, 1",
+		"the event after which manual stepping starts: time stops, and only [[step]] tables "+
+			"advance the run. The default is 1 if there are steps",
 		toml.Optional(toml.Integer[uint64](1, math.MaxInt64)),
 		func(s *Scenario) *uint64 { return &s.Cluster.ByHand.After }),
 	toml.Key("by_hand_syncs", "",
-		"whether only steps sync from then on; else a server syncs after each of its steps",
+		"during manual stepping, sync disks only in sync steps. Otherwise a server syncs after "+
+			"each of its steps",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.ByHand.Syncs }),
 	toml.Key("by_hand_may_end", "",
-		"whether a step that cannot happen just ends the run; else the run is unmet",
+		"end the run normally if a step is impossible. Otherwise that is reported as an "+
+			"expectation not met",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.ByHand.MayEnd }),
 	versionField,
 	failureField,
 	hashField,
-	toml.Section("raft", "the protocol and its timers", raftFields, checkRaft),
+	toml.Section("raft", "Raft options and timers", raftFields, checkRaft),
 	regionsField(),
-	toml.Section("network", "the messages between servers, and to and from clients", networkFields,
+	toml.Section("network",
+		"the network between servers, and between servers and clients", networkFields,
 		nil),
 	toml.Section("storage", "the servers' disks", storageFields, nil),
 	toml.Section("clock", "the servers' clocks", clockFields, nil),
-	toml.List("server", "what differs on one server", serverFields, checkServer,
+	toml.List("server", "overrides for one server", serverFields, checkServer,
 		func(s *Scenario) *[]world.Own { return &s.Cluster.Own }),
-	toml.Section("groups", "other Raft groups, each with a member on all of these machines",
+	toml.Section("groups",
+		"background Raft groups (multi-Raft), each with a member on every machine",
 		groupsFields, checkGroups).
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Groups.Count > 0 }),
 	toml.Section("store", "the key-value store", storeFields, nil),
-	toml.Section("workload", "what the clients ask for", workloadFields, checkWorkload),
-	toml.List("fault", "what goes wrong, on purpose", faultFields, checkFault,
+	toml.Section("workload", "the requests that clients send", workloadFields, checkWorkload),
+	toml.List("fault", "a fault to inject", faultFields, checkFault,
 		func(s *Scenario) *[]fault.Fault { return &s.Cluster.Faults }).
 		Called("faults"),
 	nemesisField(),
-	toml.Section("guest", "the program that the servers run, if it has threads", guestFields, nil).
+	toml.Section("guest", "options for a multithreaded implementation", guestFields, nil).
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Stalls != world.Stalls{} }),
-	toml.Section("checks", "the rules that a run is checked against: each can be switched off",
+	toml.Section("checks", "the checks applied to every run; set one to false to disable it",
 		checkFields(), nil).
 		Called("check", "judges"),
-	toml.Section("expect", "what a run must show to pass", expectFields, checkExpect),
-	toml.List("message", "what happens to a single message between servers",
+	toml.Section("expect", "expectations that a run must meet to pass", expectFields, checkExpect),
+	toml.List("message", "drop, delay, or duplicate one message",
 		messageFields, checkMessage,
 		func(s *Scenario) *[]network.Exception { return &s.Cluster.Network.Exceptions }).
 		Called("messages"),
-	toml.List("step", "what happens next, by hand, when time has stopped", stepFields, checkStep,
+	toml.List("step",
+		"one step of manual stepping, which starts at by_hand_after", stepFields, checkStep,
 		func(s *Scenario) *[]world.Step { return &s.Cluster.ByHand.Steps }).
 		Called("steps"),
 	studyField(),
 }
 
 var raftFields = []toml.Field[Scenario]{
-	toml.Key("heartbeat", `"50ms"`, "from one heartbeat of a leader to the next (§5.2)",
+	toml.Key("heartbeat", `"50ms"`, "the interval between a leader's heartbeats (§5.2)",
 		toml.OrOff(timer, 0, func(d vtime.Duration) bool { return d == 0 }),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Heartbeat }).
 		Called("heartbeat_interval", "heartbeat_timeout"),
 	toml.Key("election_timeout", `{min = "150ms", max = "300ms"}`,
-		"how long a server waits for a leader, or for votes (§5.2)",
+		"how long a server waits for a leader, or for votes, before it starts an election (§5.2)",
 		toml.OrOff(minMax(timer), random.Constantly(0), isNever),
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Server.ElectionTimeout }).
 		Called("election", "election_interval"),
 	toml.Key("candidate_timeout", "",
-		"how long a candidate waits for votes before it stands again, if not as long as for a "+
-			"leader",
+		"how long a candidate waits for votes before it starts another election; by default, "+
+			"election_timeout",
 		toml.Optional(toml.OrOff(minMax(timer), random.Constantly(0), isNever)),
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Server.CandidateTimeout }).
 		Called("candidate", "vote_timeout"),
 	toml.Key("waits", "",
-		"election timeouts that no chance decides: the first ones of each server "+
-			"by name; all others are as random, but the same in each run", waits,
+		"fixed values for the first election timeouts of each listed server. All other timeouts "+
+			"are then pseudorandom, but the same for every seed", waits,
 		func(s *Scenario) *[]world.Waits { return &s.Cluster.Waits }),
 	toml.Key("first_leader", `"n1"`,
-		"the server that stands for election at time 0; by default no witness and no learner",
+		"the server that starts an election at time 0; by default, the first that is neither a "+
+			"witness nor a learner",
 		serverName("none"), func(s *Scenario) *raft.ServerID { return &s.Cluster.FirstLeader }).
 		Called("leader"),
 	toml.Parts("roles", `"fixed"`,
-		`with "random" each run draws witnesses, learners and priorities, for servers that have `+
-			"none in a [[server]] and are not the first leader", toml.Word("fixed", drawn),
+		`with "random", each run assigns witnesses, learners, and priorities at random, except `+
+			"to the first leader and to servers whose role is set in [[server]]",
+		toml.Word("fixed", drawn),
 		func(*Scenario) string { return drawn },
 		func(s *Scenario, v string) { s.Cluster.Ranges.Priorities = v == drawn }).
 		Called("priorities", "witnesses", "learners").
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Ranges.Priorities }),
 	oneOf("follow_clients", "false",
-		"whether the leader's place is in the region that has the most clients in "+
-			"[regions], as if the servers there had priority = 2", yesOrNo,
+		"prefer a leader in the region with the most clients, as if the servers there had "+
+			"priority = 2", yesOrNo,
 		func(s *Scenario) *bool { return &s.Cluster.FollowClients },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.FollowClients }).
 		Called("leader_preferences", "preferred_zone", "lease_preferences").
 		SaidIf((*Scenario).mayFollowClients),
 	ranged("batch_max", preset(raft.DefaultBatchMax),
-		"how many entries one AppendEntries carries",
+		"the maximum number of entries in one AppendEntries message",
 		toml.Integer[int](1, 10_000),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.BatchMax },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.BatchMax }),
 	oneOf("pre_vote", "true",
-		"whether a server asks if it can win an election before it stands (§9.6); "+
-			"drawn, all do, none or some",
+		"enable PreVote: a server checks that it can win before it starts an election (§9.6). If "+
+			"randomized, it is enabled on all, none, or some of the servers",
 		yesOrNo,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Raft.PreVote },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.PreVote }).
 		Called("prevote"),
 	oneOf("check_quorum", "true",
-		"whether a leader steps down without a majority (§6.2), and is not deposed if it has "+
-			"it; drawn, likewise",
+		"enable CheckQuorum: a leader steps down if it does not hear from a majority (§6.2), and "+
+			"is not deposed while it does. If randomized, it is enabled on all, none, or some of "+
+			"the servers",
 		yesOrNo,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Raft.CheckQuorum },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Quorum }).
 		Called("quorum_check"),
 	ranged("inflight_max", preset(raft.DefaultInflightMax),
-		"how many AppendEntries with entries are on their way to one follower at once (§10.2.2)",
+		"the maximum number of non-empty AppendEntries messages in flight to one follower "+
+			"(§10.2.2)",
 		toml.Integer[int](1, 10_000),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightMax },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Inflight }).
 		Called("pipeline", "max_inflight"),
-	ranged("inflight_bytes", "1_000_000", "and how many bytes of commands, apart from the last one",
+	ranged("inflight_bytes", "1_000_000", "the maximum number of command bytes in flight to one "+
+		"follower, not counting the last command",
 		toml.Integer[int](1, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightBytes },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.InflightBytes }),
 	ranged("proposals_max", preset(raft.DefaultProposalsMax),
-		"how many entries can wait to be committed before a leader refuses more",
+		"the maximum number of uncommitted entries; beyond it, the leader rejects proposals",
 		toml.Integer[int](1, maxCount),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.ProposalsMax },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Proposals }).
 		Called("max_proposals", "uncommitted_max"),
-	oneOf("reads", `"log"`, "how a get is answered: as an entry, by the leader alone (§6.4), or "+
-		"by any server at once, which may miss what was written last and is drawn only with "+
-		`"any"`, readWays,
+	oneOf("reads", `"log"`, "how reads are served: through the log, by the leader with ReadIndex "+
+		`or a lease (§6.4), or by any server from its possibly stale state. "any" is like `+
+		`"random", but includes stale reads`, readWays,
 		func(s *Scenario) *server.Reads { return &s.Cluster.Server.Reads },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reads },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Stale }),
 	ranged("snapshot_every", "10_000",
-		"after how many entries a server takes a snapshot, and shortens its log (§7)",
+		"the number of entries after which a server takes a snapshot and compacts its log (§7)",
 		toml.OrOff(toml.Integer[int](1, math.MaxInt32), 0, func(n int) bool { return n == 0 }),
 		func(s *Scenario) *int { return &s.Cluster.Server.SnapshotEvery },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.SnapshotEvery }).
 		Called("snapshot_interval", "snapshot_threshold"),
 	ranged("trailing_entries", "1_000",
-		"how many of the entries that a snapshot stands for the log keeps, for slow followers",
+		"the number of entries that compaction keeps for slow followers, although the snapshot "+
+			"covers them",
 		toml.Integer[int](0, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.TrailingEntries },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Trailing }).
 		Called("trailing_logs", "catch_up_entries"),
 	ranged("snapshot_chunk", preset(raft.DefaultSnapshotChunk),
-		"how many bytes of a snapshot one message carries",
+		"the maximum number of snapshot bytes in one message",
 		toml.Integer[int](1, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.SnapshotChunk },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Chunk }).
@@ -223,7 +241,8 @@ func checkRaft(r *toml.Reader, n *toml.Node, s *Scenario) {
 	checkTimers(r, n, s)
 	checkQuorum(r, n, s)
 	if s.mayFollowClients() && n.Parent.Child("regions") == nil && !r.Apart {
-		r.Refuse(n.Child("follow_clients"), "[regions] too, with the servers and the clients")
+		r.Reject(n.Child("follow_clients"),
+			"follow_clients requires a [regions] table that places the servers and clients")
 	}
 }
 
@@ -239,9 +258,10 @@ func checkQuorum(r *toml.Reader, n *toml.Node, s *Scenario) {
 	switch {
 	case c == nil || c.Value == true:
 	case s.Cluster.Server.Reads == server.ReadLease:
-		r.Refuse(c, `true, as reads = "lease" needs it on every server`)
+		r.Reject(c, `reads = "lease" requires check_quorum on every server`)
 	case c.Value == false && s.mayLease():
-		r.Refuse(c, `true, as reads = "random" draws leases too, which need it on every server`)
+		r.Reject(c,
+			"randomized reads include lease reads, which require check_quorum on every server")
 	}
 }
 
@@ -263,31 +283,32 @@ func checkTimers(r *toml.Reader, n *toml.Node, s *Scenario) {
 	switch said, timeout := n.Child("heartbeat"), n.Child("election_timeout"); {
 	case low > int64(heartbeat) && low >= int64(heartbeat)*int64(p.Heartbeats):
 	case low > int64(heartbeat) && (said != nil || timeout != nil):
-		r.Refuse(cmp.Or(said, timeout), "%d heartbeats or more in the shortest election timeout: "+
-			"%s counts time in them", p.Heartbeats, p.Name)
+		r.Reject(cmp.Or(said, timeout), "%s counts time in heartbeats, and requires a minimum "+
+			"election timeout of at least %d heartbeat intervals", p.Name, p.Heartbeats)
 	case timeout.Child("min") != nil:
-		r.Refuse(timeout.Child("min"), "more than heartbeat, which is %s", heartbeat)
+		r.Refuse(timeout.Child("min"), "more than heartbeat (%s)", heartbeat)
 	case said != nil:
-		r.Refuse(said, "less than election_timeout.min, which is %s", vtime.Duration(low))
+		r.Refuse(said, "less than election_timeout.min (%s)", vtime.Duration(low))
 	}
 }
 
 var storageFields = []toml.Field[Scenario]{
-	toml.Key("fsync", `"1ms"`, "how long a sync takes", dist,
+	toml.Key("fsync", `"1ms"`, "the latency of an fsync", dist,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Server.Disk.Fsync }).
 		Called("sync", "fsync_latency"),
-	toml.Key("tail", `"off"`, "how likely a sync is slow, and what that adds to how long it takes",
+	toml.Key("tail", `"off"`,
+		"tail latency: the probability that an fsync is slow, and the delay added to it",
 		tail, func(s *Scenario) *random.LongTail { return &s.Cluster.Server.Disk.Tail }).
 		Called("slow", "long_tail", "fsync_tail"),
 	toml.Key("fsync_blocks", "false",
-		"whether a server does nothing else until its sync is done, as a "+
-			"single thread that calls fsync; else only what the disk has to hold first waits",
+		"block the whole server during an fsync, as a single-threaded server would. Otherwise "+
+			"only the actions that depend on the write wait for it",
 		toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.SyncsBlock }).
 		Called("blocking", "blocks", "blocking_fsync", "sync_blocks", "wait_for_disk"),
 	toml.Key("group_commit", "",
-		"with fsync_blocks, whether one sync is for all that has arrived during the last; else "+
-			"each request has its own",
+		"with fsync_blocks, let one fsync cover all requests that arrived during the previous "+
+			"one. Otherwise each request has a separate fsync",
 		toml.Optional(toml.Boolean),
 		func(s *Scenario) *bool { return &s.Cluster.Server.GroupCommit }).
 		Called("batch_sync", "batch_fsync"),
@@ -308,43 +329,47 @@ var storageFields = []toml.Field[Scenario]{
 			return s.Cluster.Server.Disk.SnapshotFile ||
 				s.Cluster.Ranges.SnapshotFile != world.Range{}
 		}),
-	toml.Key("lose_unsynced", "true", "whether a crash loses what is not synced", toml.Boolean,
+	toml.Key("lose_unsynced", "true", "lose unsynced writes in a crash", toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Disk.LoseUnsynced }).
 		Called("lost", "lose"),
-	ranged("torn", "0.0", "how often a crash leaves the beginning of what it loses, up to any byte",
+	ranged("torn", "0.0",
+		"the probability of a torn write: a crash keeps a prefix of the unsynced bytes",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.Torn },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Torn }),
-	ranged("reorder", "0.0", "how often else it leaves any of the writes that it loses, whole or "+
-		"in part", ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.Reorder },
+	ranged("reorder", "0.0", "the probability that a crash without a torn write keeps an "+
+		"arbitrary subset of the unsynced writes, whole or in part",
+		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.Reorder },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reorder }),
 	toml.Key("rot", "0.0",
-		"how often a bit has changed of what is durable when a server starts again",
+		"the probability that a bit of durable data has flipped when a server restarts",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.Rot }).
 		Called("bit_rot", "corruption"),
-	toml.Key("lost_write", "0.0", "how likely a write goes nowhere, and seems to be done", ratio,
+	toml.Key("lost_write", "0.0", "the probability that a write is silently lost", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.LoseWrite }),
 	toml.Key("misdirect", "0.0",
-		"how likely a write goes to the place of another, and seems to be done",
+		"the probability that a write silently lands at the location of another write",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.Misdirect }),
 	toml.Key("io_error", "0.0",
-		"how likely a sync fails: the server stops, and starts again after 1s",
+		"the probability that an fsync fails; the server then stops, and restarts after 1s",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.SyncFailure }),
-	toml.Key("lie_sync", "0.0", "how likely a sync makes nothing durable, and says it did", ratio,
+	toml.Key("lie_sync", "0.0",
+		"the probability that an fsync reports success without making anything durable", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.LieSync }).
 		Called("lying_sync", "fsync_lies"),
 	toml.Key("capacity", `"off"`,
-		"how many bytes a disk holds; then writes fail, and the server stops",
+		"the disk size in bytes. On a full disk, writes fail and the server stops",
 		bytesOrOff, func(s *Scenario) *uint64 { return &s.Cluster.Server.Disk.Capacity }),
-	toml.Key("seed", "", "of what disks leave to chance; without one, that of the run", seed,
+	toml.Key("seed", "",
+		"a separate seed for random disk behavior; by default, the run's seed", seed,
 		func(s *Scenario) **uint64 { return &s.Cluster.Server.Disk.Seed }),
 	toml.Key("unrestricted", "false",
-		"whether damage may strike so much that no server could notice, "+
-			"and so many servers that the others are too few", toml.Boolean,
+		"allow disk damage that a server cannot detect, and damage to a majority of the servers",
+		toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Disk.Unrestricted }),
 }
 
 var storeFields = []toml.Field[Scenario]{
-	toml.Key("sessions_max", "1000", "how many clients' sessions there can be at once (§6.3)",
+	toml.Key("sessions_max", "1000", "the maximum number of client sessions (§6.3)",
 		toml.Integer[int](1, maxCount),
 		func(s *Scenario) *int { return &s.Cluster.Server.Store.SessionsMax }).
 		Called("sessions", "max_sessions"),

@@ -12,7 +12,7 @@ import (
 
 // script is [[workload.script]].
 func script() toml.Field[Scenario] {
-	f := toml.List("workload.script", "these requests, instead of random ones",
+	f := toml.List("workload.script", "a scripted request; a script replaces the random workload",
 		scriptFields, checkRequest,
 		func(s *Scenario) *[]client.Scripted { return &s.Cluster.Client.Script })
 	f.Name = "script"
@@ -21,16 +21,18 @@ func script() toml.Field[Scenario] {
 
 // scriptFields are the keys of a [[workload.script]].
 var scriptFields = []toml.Field[client.Scripted]{
-	toml.Needed(toml.Key("at", "", "when, or when its client is done with the one before", instant,
+	toml.Needed(toml.Key("at", "",
+		"when to send the request, or later if the client's previous request is still outstanding",
+		instant,
 		func(s *client.Scripted) *vtime.Time { return &s.At })),
-	toml.Needed(toml.Key("client", "", "the client that asks", clientName,
+	toml.Needed(toml.Key("client", "", "the client that sends the request", clientName,
 		func(s *client.Scripted) *uint32 { return &s.Client })),
-	scriptKey("put", "the key to put", record.Put),
-	scriptKey("write", "the key to overwrite", record.Write),
+	scriptKey("put", "the key to create; a put fails if the key exists", record.Put),
+	scriptKey("write", "the key to create or overwrite", record.Write),
 	valueField(),
-	scriptKey("get", "the key to get", record.Get),
+	scriptKey("get", "the key to read", record.Get),
 	scriptKey("delete", "the key to delete", record.Delete),
-	toml.Key("via", "", "the server to ask first", toml.Optional(serverName()),
+	toml.Key("via", "", "the server to try first", toml.Optional(serverName()),
 		func(s *client.Scripted) *raft.ServerID { return &s.Via }),
 }
 
@@ -48,7 +50,7 @@ func scriptKey(name, about string, action record.Action) toml.Field[client.Scrip
 
 // valueField is the value of a put or a write, which may be empty.
 func valueField() toml.Field[client.Scripted] {
-	f := toml.Key("value", "", "what to put there", toml.Text,
+	f := toml.Key("value", "", "the value of a put or write", toml.Text,
 		func(s *client.Scripted) *string { return &s.Value })
 	f.Write = func(w *toml.Writer, n *toml.Node, s *client.Scripted) {
 		if s.Action.SetsValue() {
@@ -62,13 +64,13 @@ func valueField() toml.Field[client.Scripted] {
 func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 	switch said := n.Those("put", "get", "delete", "write"); {
 	case len(said) == 0:
-		r.Note(n.ValueAt, "%s has no put, get, delete or write, want one of them", n.Label())
+		r.Note(n.ValueAt, "%s has no operation; add put, get, delete, or write", n.Label())
 	case len(said) > 1:
-		r.Note(said[1].At, "%s and %s in one request, want one of them", said[0].Key, said[1].Key)
+		r.Note(said[1].At, "cannot use %s and %s in the same request", said[0].Key, said[1].Key)
 	case s.Action.SetsValue() && n.Child("value") == nil:
-		r.Note(said[0].At, "%s without a value, want for example value = \"x\"", said[0].Key)
+		r.Note(said[0].At, `%s requires a value; add one, for example value = "x"`, said[0].Key)
 	case !s.Action.SetsValue() && n.Child("value") != nil:
-		r.Note(n.Child("value").At, "%s takes no value, leave it out", said[0].Key)
+		r.Note(n.Child("value").At, "%s does not accept a value; remove it", said[0].Key)
 	case len(s.Value) > client.MaxValueSize:
 		r.Refuse(n.Child("value"), "at most %d bytes", client.MaxValueSize)
 	}

@@ -56,7 +56,7 @@ func fitDuration(r *toml.Reader, root *toml.Node) {
 	if latest > 0 {
 		r.Assign(root, []toml.Assignment{{
 			Key: "duration", Value: fmt.Sprintf(`"%ds"`, (latest+vtime.Minute)/vtime.Second+1),
-			Origin: "a minute after the last fault",
+			Origin: "one minute after the last fault",
 		}})
 	}
 }
@@ -145,7 +145,7 @@ func readGroup(r *toml.Reader, n *toml.Node) (group raft.ServerSet, ok bool) {
 	for _, c := range n.Children {
 		id, named := serverName().Read(r, c)
 		if named && group.Has(id) {
-			named = r.Refuse(c, "each server once")
+			named = r.Reject(c, "duplicate server")
 		}
 		ok = ok && named
 		if named {
@@ -203,7 +203,7 @@ func readLink(r *toml.Reader, n *toml.Node) (l link, ok bool) {
 		return l, false
 	}
 	if from == to && r.AsWhole(n) {
-		return l, r.Refuse(ends[1], "another server than %s", from)
+		return l, r.Refuse(ends[1], "a server other than %s", from)
 	}
 	return link{from, to, both}, true
 }
@@ -215,16 +215,16 @@ func linkEnds(r *toml.Reader, n *toml.Node) (ends []*toml.Node, both, ok bool) {
 	case between == nil && (from == nil || to == nil) && (n.Strange || !r.AsWhole(n)):
 		// a key is misspelt, perhaps, or set besides the file
 	case between == nil && from == nil && to == nil:
-		r.Note(n.ValueAt, "%s names no servers, want {from, to} or {between = [\"n1\", \"n2\"]}",
+		r.Note(n.ValueAt, `%s names no servers; add from and to, or between = ["n1", "n2"]`,
 			n.Label())
 	case between == nil && from == nil:
-		r.Note(n.ValueAt, "%s has no from, want {from, to}", n.Label())
+		r.Note(n.ValueAt, `%s has the key "to" but is missing "from"`, n.Label())
 	case between == nil && to == nil:
-		r.Note(n.ValueAt, "%s has no to, want {from, to}", n.Label())
+		r.Note(n.ValueAt, `%s has the key "from" but is missing "to"`, n.Label())
 	case between == nil:
 		return []*toml.Node{from, to}, false, true
 	case from != nil || to != nil:
-		r.Refuse(between, "either from and to, or between")
+		r.Reject(between, "cannot use between together with from or to")
 	default:
 		ends, ok = pair(r, between)
 		return ends, true, ok

@@ -38,8 +38,9 @@ var settle = func() toml.Kind[vtime.Duration] {
 // settleField adds comments to an explained scenario: the time that "auto" stands for, and why a
 // run may fail to settle.
 func settleField() toml.Field[Scenario] {
-	f := toml.Key("settle", `"auto"`, "how long what has healed has for what is left to do; "+
-		"auto: as long as it may take", settle,
+	f := toml.Key("settle", `"auto"`, "the time allowed after healing for the cluster to "+
+		`converge and finish its requests. "auto" derives a bound from the timeouts and latencies`,
+		settle,
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Settle })
 	write := f.Write
 	f.Write = func(w *toml.Writer, n *toml.Node, s *Scenario) {
@@ -49,9 +50,9 @@ func settleField() toml.Field[Scenario] {
 		switch e := s.Cluster.Excuse(); {
 		case s.Cluster.Settle == 0, e.Why == "":
 		case e.Elections:
-			w.Remark("elections that come to nothing are excused: " + e.Why)
+			w.Remark("elections are not required to succeed: " + e.Why)
 		default:
-			w.Remark("liveness is excused: " + e.Why)
+			w.Remark("liveness is not required: " + e.Why)
 		}
 		write(w, n, s)
 	}
@@ -63,14 +64,15 @@ func settleField() toml.Field[Scenario] {
 func checkSettle(r *toml.Reader, root *toml.Node) {
 	c := &of(r).scenario.Cluster
 	if core := root.Child("heal"); core != nil && c.Settle == 0 && c.Heal.Kind != world.HealAll {
-		r.Refuse(core, `it only where settle is not "off": then nothing heals`)
+		r.Reject(core, `heal has no effect with settle = "off", because nothing heals`)
 	}
 	said := root.Child("settle")
 	if said == nil || len(r.Mistakes) > 0 || c.Settle <= 0 {
 		return
 	}
 	if bound := c.SettleBound(); c.Settle < bound {
-		r.Refuse(said, "%s or more, as long as it may take by the timeouts and latencies", bound)
+		r.Refuse(said, "at least %s, the time that a correct cluster may need with these "+
+			"timeouts and latencies", bound)
 	}
 }
 
@@ -78,7 +80,7 @@ var healWords = []string{
 	world.HealAll: "all", world.HealCore: "core", world.HealRandom: "random",
 }
 
-const healWant = `"all", "core", "random" or a majority, such as ["n1", "n2", "n3"]`
+const healWant = `"all", "core", "random", or a majority such as ["n1", "n2", "n3"]`
 
 // heal is a word, or the servers of the core by name.
 var heal = toml.Kind[world.Heal]{
@@ -98,7 +100,7 @@ var heal = toml.Kind[world.Heal]{
 		}
 		core, ok := serverGroup.Read(r, n)
 		if majority := (servers(r)-of(r).joiners)/2 + 1; ok && !r.Apart && core.Len() < majority {
-			return world.Heal{}, r.Refuse(n, "%d servers or more, a majority", majority)
+			return world.Heal{}, r.Refuse(n, "a majority (at least %d servers)", majority)
 		}
 		return world.Heal{Kind: world.HealNamed, Core: core}, ok
 	},

@@ -12,17 +12,17 @@ import (
 )
 
 var guestFields = []toml.Field[Scenario]{
-	toml.Key("stalls", `"off"`, "how often a thread of a server is held before a statement, as "+
-		"when the system gives its processor to others, and for how long", stalls,
+	toml.Key("stalls", `"off"`, "how often and for how long a server's threads stall before a "+
+		"statement, as if the operating system had preempted them", stalls,
 		func(s *Scenario) *world.Stalls { return &s.Cluster.Stalls }),
 }
 
 var stallsFields = []toml.Field[world.Stalls]{
-	toml.Key("every", "1000", "how many statements of a server run from one stall to the next, on "+
-		"average", toml.Integer[uint64](1, maxCount),
+	toml.Key("every", "1000", "the mean number of statements that a server executes between stalls",
+		toml.Integer[uint64](1, maxCount),
 		func(s *world.Stalls) *uint64 { return &s.Every }),
-	toml.Parts("lasts", `{min = "5ms", max = "500ms"}`, "how long one lasts: as likely from 1 to "+
-		"10 ms as from 10 to 100", lengths,
+	toml.Parts("lasts", `{min = "5ms", max = "500ms"}`,
+		"the length of a stall, sampled log-uniformly", lengths,
 		func(s *world.Stalls) random.Distribution {
 			return random.UniformBetween(int64(s.Least), int64(s.Most))
 		},
@@ -78,13 +78,13 @@ var linePattern = regexp.MustCompile(`^[^\s:]+:[1-9][0-9]*$`)
 // sourceLine is a line of a program.
 var sourceLine = toml.Optional(toml.Kind[string]{
 	Form: toml.Form{
-		Want: "a file and a line of it, such as " + exampleLine, Example: exampleLine,
+		Want: "a source location such as " + exampleLine, Example: exampleLine,
 		Schema: toml.JSONSchema{"type": "string", "pattern": linePattern.String()},
 	},
 	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
 		v, _ := n.Value.(string)
 		return v, linePattern.MatchString(v) ||
-			r.Refuse(n, "a file and a line of it, such as %s", exampleLine)
+			r.Refuse(n, "a source location such as %s", exampleLine)
 	},
 	Write: toml.Quote,
 })
@@ -94,18 +94,18 @@ func fitStalls(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	if p.CanFollow(record.Stall.String()) {
 		return
 	}
-	why := "one thread does all in such a server, and pause holds it"
+	why := "this implementation has no threads to stall; use the pause fault instead"
 	if p.Threads {
-		why = p.Name + " has no points before its statements: build it with `go run " +
-			"raftkv/sim/guest/wasm/points`, see sim/guest/wasm/README.md"
+		why = p.Name + " was built without preemption points; build it with `go run " +
+			"raftkv/sim/guest/wasm/points` (see sim/guest/wasm/README.md)"
 	}
 	if said := root.Child("guest").Child("stalls"); said != nil && said.Value != "off" {
-		r.Refuse(said, `"off": %s`, why)
+		r.Reject(said, "%s", why)
 	}
 	if faults := root.Child("fault"); faults != nil {
 		for _, f := range faults.Children {
 			if f.Word("do") == record.Stall.String() {
-				r.Refuse(f.Child("do"), "something else: %s", why)
+				r.Reject(f.Child("do"), "%s", why)
 			}
 		}
 	}

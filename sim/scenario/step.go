@@ -10,34 +10,35 @@ import (
 
 // stepFields are the keys of a [[step]].
 var stepFields = []toml.Field[world.Step]{
-	toml.Needed(toml.Key("do", "", "what happens", among(stepKinds()...),
+	toml.Needed(toml.Key("do", "", "the action to take", among(stepKinds()...),
 		func(s *world.Step) *world.StepKind { return &s.Do })),
-	toml.Needed(toml.Key("node", "", "the server at which it happens",
+	toml.Needed(toml.Key("node", "", "the server that takes the step",
 		anyServer(serverName()),
 		func(s *world.Step) *raft.ServerID { return &s.Node })),
-	toml.Key("from", "", "deliver: the sender of the message",
+	toml.Key("from", "", "for deliver, the sender of the message",
 		toml.Optional(anyServer(serverName())),
 		func(s *world.Step) *raft.ServerID { return &s.From }),
-	toml.Key("type", "", "deliver: the type of the message", among(messageTypes()...),
+	toml.Key("type", "", "for deliver, the message type", among(messageTypes()...),
 		func(s *world.Step) *raft.MessageType { return &s.Type }),
-	toml.Key("nth", "", "deliver: which of these since the halt; without it, the first. "+
-		"sync_first: how many steps' writes become durable",
+	toml.Key("nth", "", "for deliver, which matching message to deliver, counted from the start "+
+		"of manual stepping; by default, the first. For sync_first, the number of steps "+
+		"whose writes become durable",
 		toml.Optional(toml.Integer[uint64](1, maxCount)),
 		func(s *world.Step) *uint64 { return &s.Nth }),
-	toml.Key("timer", "", "timeout: which timer runs out; without it, the election timer",
+	toml.Key("timer", "", "for timeout, the timer that fires; by default, the election timer",
 		among([]option[raft.Timer]{
 			{"election", raft.ElectionTimer}, {"minimum", raft.MinElectionTimer},
 			{"heartbeat", raft.HeartbeatTimer}, {"transfer", raft.TransferTimer},
 			{"lease", raft.LeaseTimer},
 		}...), func(s *world.Step) *raft.Timer { return &s.Timer }),
-	toml.Key("to", "", "transfer: the successor. unreachable: the server that is down",
+	toml.Key("to", "", "for transfer, the new leader; for unreachable, the server that is down",
 		toml.Optional(anyServer(serverName())),
 		func(s *world.Step) *raft.ServerID { return &s.To }),
-	toml.Key("voters", "", "change: the new voters", toml.Optional(anyServer(serverGroup)),
+	toml.Key("voters", "", "for change, the new voters", toml.Optional(anyServer(serverGroup)),
 		func(s *world.Step) *raft.ServerSet { return &s.Voters }),
-	toml.Key("learners", "", "change: the new learners", toml.Optional(anyServer(serverGroup)),
+	toml.Key("learners", "", "for change, the new learners", toml.Optional(anyServer(serverGroup)),
 		func(s *world.Step) *raft.ServerSet { return &s.Learners }),
-	toml.Key("index", "", "begin_snapshot: the last entry that the snapshot covers",
+	toml.Key("index", "", "for begin_snapshot, the last entry that the snapshot covers",
 		toml.Optional(toml.Integer[uint64](1, maxCount)),
 		func(s *world.Step) *uint64 { return &s.Index }),
 }
@@ -92,13 +93,12 @@ func checkStep(r *toml.Reader, n *toml.Node, s *world.Step) {
 	for _, f := range stepFields[2:] {
 		switch said, needed := n.Child(f.Name), slices.Contains(needs, f.Name); {
 		case said == nil && needed:
-			r.Note(n.ValueAt, "%s has no %s, want for example %s = %s", n.Label(), f.Name, f.Name,
-				f.Form.Example)
+			r.Missing(n, f.Name, f.Form.Example)
 		case said != nil && !needed && f.Name != may:
-			r.Note(said.At, "%s takes no %s, leave it out", s.Do, f.Name)
+			r.Note(said.At, "%s does not accept the key %q; remove it", s.Do, f.Name)
 		}
 	}
 	if s.Voters&s.Learners != 0 {
-		r.Refuse(n.Child("learners"), "none of the voters")
+		r.Reject(n.Child("learners"), "a server cannot be both a voter and a learner")
 	}
 }

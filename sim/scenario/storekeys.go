@@ -57,21 +57,23 @@ type zipfParams struct {
 }
 
 var numberedKeys = toml.TableOf([]toml.Field[zipfParams]{
-	toml.Needed(toml.Key("count", "", "how many: k1, k2, ...", toml.Integer[uint32](1,
-		random.MaxRanks), func(p *zipfParams) *uint32 { return &p.count })),
-	toml.Key("dist", `"uniform"`, "how likely each is", toml.Word("uniform", "zipf"),
+	toml.Needed(toml.Key("count", "",
+		"the number of keys, named k1, k2, and so on", toml.Integer[uint32](1,
+			random.MaxRanks), func(p *zipfParams) *uint32 { return &p.count })),
+	toml.Key("dist", `"uniform"`,
+		"the distribution of requests over the keys", toml.Word("uniform", "zipf"),
 		func(p *zipfParams) *string { return &p.dist }),
-	toml.Key("s", "", "of zipf: k10 is asked for 10^s times more rarely than k1",
+	toml.Key("s", "", "the Zipf exponent: k1 is requested 10^s times as often as k10",
 		toml.Optional(toml.Thousandths[uint32](1, random.MaxSkew)),
 		func(p *zipfParams) *uint32 { return &p.skew }),
 }, func(r *toml.Reader, n *toml.Node, p *zipfParams) bool {
 	s := n.Child("s")
 	switch {
 	case p.dist == "zipf" && s == nil:
-		r.Note(n.ValueAt, "%s has no s, want for example s = 1.0", n.Label())
+		r.Missing(n, "s", "1.0")
 		return false
 	case p.dist != "zipf" && s != nil:
-		r.Note(s.At, "s is of dist = \"zipf\", leave it out")
+		r.Note(s.At, `s applies only to dist = "zipf"; remove it`)
 		return false
 	}
 	return true
@@ -94,7 +96,7 @@ func readKeys(r *toml.Reader, n *toml.Node) (list []string, fine bool) {
 		if v == "" || len(v) > longestKey {
 			fine = r.Refuse(c, "a string of 1 to %d bytes", longestKey)
 		} else if seen[v] {
-			fine = r.Refuse(c, "a key that is not in the list before")
+			fine = r.Reject(c, "duplicate key")
 		}
 		seen[v] = true
 		list = append(list, v)

@@ -23,16 +23,19 @@ type Axis struct {
 func (a Axis) String() string { return a.Key + "=" + strings.Join(a.Values, ",") }
 
 var studyFields = []toml.Field[Study]{
-	toml.Key("vary", "", "keys with a list of values each, of which all combinations are tried",
+	toml.Key("vary", "", "a list of values for each key to vary; all combinations are run",
 		axes, func(s *Study) *[]Axis { return &s.Vary }),
-	toml.Key("by", "", "the measure that counts, or two; sim help study lists them", toml.Text,
+	toml.Key("by", "",
+		"the metric to optimize, optionally followed by a tie-breaker; see sim help study",
+		toml.Text,
 		func(s *Study) *string { return &s.By }),
 }
 
 // studyField is [study]. Of the scenario it says nothing, so it is written only with its origins.
 func studyField() toml.Field[Scenario] {
 	f := toml.Field[Scenario]{Member: toml.Member{
-		Name: "study", About: "what sim study compares; no run depends on it",
+		Name: "study", About: "the settings that sim study compares; other commands ignore this " +
+			"table",
 		Form: toml.FormOf(studyFields),
 	}}
 	read := func(r *toml.Reader, n *toml.Node) (s Study) {
@@ -52,7 +55,8 @@ func studyField() toml.Field[Scenario] {
 	return f
 }
 
-const axesWant = `keys with lists of values, such as {"raft.heartbeat" = ["50ms", "100ms"]}`
+const axesWant = `a table of keys and lists of values, such as {"raft.heartbeat" = ["50ms", ` +
+	`"100ms"]}`
 
 // axes is {"raft.heartbeat" = ["50ms", "100ms"], num_nodes = [3, 5]}.
 var axes = toml.Kind[[]Axis]{

@@ -20,7 +20,7 @@ const maxCount = 1_000_000
 // ratio is a probability, and rateOfFault how likely a fault strikes a message: it strikes some.
 var (
 	ratio       = ratioFrom(0, "0 to 1", "0.05", "minimum")
-	rateOfFault = ratioFrom(1, "more than 0, to 1", "0.1", "exclusiveMinimum")
+	rateOfFault = ratioFrom(1, "more than 0 and at most 1", "0.1", "exclusiveMinimum")
 )
 
 func ratioFrom(least random.Ratio, want, example, bound string) toml.Kind[random.Ratio] {
@@ -40,7 +40,7 @@ func ratioFrom(least random.Ratio, want, example, bound string) toml.Kind[random
 
 const (
 	longestTitle = 100
-	titleWant    = "a string of 1 to 100 bytes, printable and without / and \\"
+	titleWant    = `1 to 100 bytes of printable text without / or \`
 )
 
 // title is a text that can be part of a folder's name.
@@ -83,7 +83,7 @@ func titleOf(file string) string {
 // seed is a number of 64 bits. It may be a string, because a TOML integer has a sign.
 var seed = toml.Kind[*uint64]{
 	Form: toml.Form{
-		Want: `a number of 64 bits, such as 42, "42" or "0x2a", or a whole git commit hash`,
+		Want: `a 64-bit number such as 42, "42", or "0x2a", or a full Git commit hash`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
 			{"type": "integer", "minimum": 0},
 			{"type": "string",
@@ -101,7 +101,7 @@ var seed = toml.Kind[*uint64]{
 			}
 		}
 		return nil, r.Refuse(n,
-			`a number of 64 bits, such as 42, "42" or "0x2a", or a whole git commit hash`)
+			`a 64-bit number such as 42, "42", or "0x2a", or a full Git commit hash`)
 	},
 	Write: func(v *uint64) string {
 		if v == nil {
@@ -139,7 +139,7 @@ func span(low vtime.Duration, least string) toml.Kind[vtime.Duration] {
 		k.Schema["not"] = toml.JSONSchema{"pattern": "^[^1-9]*$"}
 	}
 	if low > vtime.Nanosecond {
-		k.Want += ", " + least
+		k.Want += " (" + least + ")"
 	}
 	k.Read = func(r *toml.Reader, n *toml.Node) (vtime.Duration, bool) {
 		s, ok := n.Value.(string)
@@ -181,10 +181,10 @@ func parseSpan(text string, low vtime.Duration) (vtime.Duration, *vtime.Duration
 		wrong.Meant = ""
 	}
 	if joined := strings.ReplaceAll(text, " ", ""); joined != text && fits(joined) {
-		wrong.Wrong, wrong.Want = "has a blank in it", strconv.Quote(joined)
+		wrong.Wrong, wrong.Want = "contains a space", strconv.Quote(joined)
 	}
 	if low > 0 && underflows(text) {
-		wrong.Want = low.String() + " or more"
+		wrong.Want = "at least " + low.String()
 	}
 	return 0, wrong
 }
@@ -223,7 +223,7 @@ var instant = numbers[vtime.Time](anySpan)
 // byteCount is a number of bytes, with or without a unit.
 var byteCount = toml.Kind[uint64]{
 	Form: toml.Form{
-		Want: `a number of bytes such as 4096, "64KB" or "1MB"`, Example: `"1MB"`,
+		Want: `a number of bytes such as 4096, "64KB", or "1MB"`, Example: `"1MB"`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
 			{"type": "integer", "minimum": 1},
 			{"type": "string", "pattern": `^[0-9]+(B|KB|MB|GB)$`},
@@ -231,7 +231,7 @@ var byteCount = toml.Kind[uint64]{
 	},
 	Read: func(r *toml.Reader, n *toml.Node) (uint64, bool) {
 		bytes, ok := bytesOf(n)
-		return bytes, ok || r.Refuse(n, `a number of bytes such as 4096, "64KB" or "1MB"`)
+		return bytes, ok || r.Refuse(n, `a number of bytes such as 4096, "64KB", or "1MB"`)
 	},
 	Write: func(bytes uint64) string { return strconv.FormatUint(bytes, 10) },
 }

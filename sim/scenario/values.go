@@ -78,7 +78,7 @@ func readRepeated(r *toml.Reader, n *toml.Node) (span vtime.Duration, times int,
 	}
 	times, err := strconv.Atoi(count)
 	if err != nil || times < 1 || times > random.MaxValues || count[0] == '+' {
-		return 0, 1, r.Refuse(n, `a duration and how often, from 1 to %d, such as "2ms x3"`,
+		return 0, 1, r.Refuse(n, `a duration and a repeat count from 1 to %d, such as "2ms x3"`,
 			random.MaxValues)
 	}
 	one := *n

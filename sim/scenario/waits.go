@@ -45,7 +45,7 @@ var waits = toml.Kind[[]world.Waits]{
 func waitsOf(r *toml.Reader, n *toml.Node) (w world.Waits, ok bool) {
 	id, known := parseServer(n.Key)
 	if !known || !isServer(r, id) {
-		r.Note(n.At, "%q is no server, want %s", toml.Brief(n.Key), text.Either(serverWords(r,
+		r.Note(n.At, "unknown server %q; want %s", toml.Brief(n.Key), text.Either(serverWords(r,
 			nil)))
 		return w, false
 	}
@@ -74,10 +74,11 @@ func checkWaits(r *toml.Reader, n *toml.Node) {
 			}
 			at := n.Child(w.Server.String())
 			if high == 0 {
-				r.Refuse(at, "none, as election_timeout is \"off\"")
+				r.Reject(at, `waits cannot be set while election_timeout is "off"`)
 				break
 			}
-			r.Refuse(at.Children[i], "%v to %v, as election_timeout has it", vtime.Duration(low),
+			r.Refuse(at.Children[i],
+				"a value within election_timeout (%v to %v)", vtime.Duration(low),
 				vtime.Duration(high))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 var workloadFields = []toml.Field[Scenario]{
-	toml.Parts("keys", `["a", "b", "c", "d", "e"]`, "the store's keys that are asked for", keys,
+	toml.Parts("keys", `["a", "b", "c", "d", "e"]`, "the keys that clients access", keys,
 		func(s *Scenario) keySpace {
 			return keySpace{s.Cluster.Client.Keys, s.Cluster.Client.KeyCount, s.Cluster.Client.Skew}
 		},
@@ -18,48 +18,55 @@ var workloadFields = []toml.Field[Scenario]{
 			c := &s.Cluster.Client
 			c.Keys, c.KeyCount, c.Skew = v.names, v.count, v.skew
 		}),
-	toml.Key("requests_per_client", "5", "how many requests each client makes",
+	toml.Key("requests_per_client", "5", "the number of requests that each client sends",
 		toml.Integer[uint32](0, maxCount),
 		func(s *Scenario) *uint32 { return &s.Cluster.Client.Requests }).
 		SaidIf(func(s *Scenario) bool { return !hasScript(s) }).
 		Called("requests", "ops", "operations", "num_requests"),
-	toml.Key("think_time", `"0s"`, "from an answer to the client's next request", dist,
+	toml.Key("think_time", `"0s"`,
+		"the delay between a response and the client's next request", dist,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ThinkTime }).
 		SaidIf(func(s *Scenario) bool { return closedLoop(s) && !hasScript(s) }).
 		Called("think", "pause", "delay"),
-	toml.Key("arrivals", "", "requests come at this rate a second, whatever is answered", arrivals,
+	toml.Key("arrivals", "",
+		"open-loop load: requests arrive at a fixed mean rate, regardless of responses", arrivals,
 		func(s *Scenario) *client.Arrivals { return &s.Cluster.Client.Arrivals }).
 		Called("arrival", "open_loop", "rate"),
-	toml.Key("lanes_max", "100", "how many requests of a client are open at most, with arrivals",
+	toml.Key("lanes_max", "100",
+		"the maximum number of outstanding requests per client, with arrivals",
 		toml.Integer[uint32](1, 1000),
 		func(s *Scenario) *uint32 { return &s.Cluster.Client.LanesMax }).
 		SaidIf(func(s *Scenario) bool { return !closedLoop(s) }).
 		Called("lanes", "max_open"),
-	toml.Key("timeout", `"1s"`, "how long a client waits for an answer", positive,
+	toml.Key("timeout", `"1s"`, "how long a client waits for a response", positive,
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.Timeout }).
 		Called("request_timeout"),
 	toml.Key("retry", `"off"`,
-		"how long after a timeout or a refusal a client asks again, in a session",
+		"the delay before a client retries a request that timed out or was rejected. Retries use "+
+			"client sessions",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.Retry }).
 		Called("retries", "retry_after", "backoff"),
-	toml.Key("give_up", `"off"`, "how long after it first asked a client asks no more",
+	toml.Key("give_up", `"off"`,
+		"the time after the first attempt at which a client stops retrying",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.GiveUp }).
 		Called("deadline", "max_time"),
-	toml.Key("route", `"leader"`, "whether clients are told the leader, or find it by asking",
+	toml.Key("route", `"leader"`, "how clients find the leader: the simulator tells them "+
+		`("leader"), or they try the servers ("discover")`,
 		route, func(s *Scenario) *client.Route { return &s.Cluster.Client.Route }).
 		Called("routing"),
 	toml.Key("mix", `{put = 1, get = 1, delete = 1}`,
-		"how likely a request is of each kind: weights; a put fails if the key exists, a write "+
-			"overwrites",
+		"the relative weights of the operations. A put fails if the key exists; a write "+
+			"overwrites it",
 		mix, func(s *Scenario) *client.Mix { return &s.Cluster.Client.Mix }).
 		Called("weights", "ratio"),
-	toml.Key("value_size", "", "how many bytes a put writes; without it, as few as are its own",
+	toml.Key("value_size", "",
+		"the size of written values in bytes; by default, just long enough to be unique",
 		valueSize,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ValueSize }).
 		Called("size", "payload"),
-	toml.Key("random_others", "", "whether clients that the script does not name ask at random",
+	toml.Key("random_others", "", "let clients that are not in the script send random requests",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.Client.Others }),
 	script(),
 }
@@ -77,23 +84,25 @@ func closedLoop(s *Scenario) bool { return s.Cluster.Client.Arrivals.Rate == 0 }
 func checkWorkload(r *toml.Reader, n *toml.Node, s *Scenario) {
 	arrivals, think, script := n.Child("arrivals"), n.Child("think_time"), n.Child("script")
 	if arrivals != nil && think != nil {
-		r.Note(arrivals.At, "arrivals and think_time both say when requests come, want one of them")
+		r.Note(arrivals.At,
+			"cannot use arrivals and think_time together: both set the timing of requests")
 	}
 	if others := n.Child("random_others"); others != nil && script == nil {
-		r.Note(others.At, "random_others is for clients beside a script, leave it out")
+		r.Note(others.At, "random_others applies only with [[workload.script]]; remove it")
 	}
 	for _, other := range []string{"requests_per_client", "think_time", "arrivals"} {
 		if c := n.Child(other); c != nil && script != nil && !s.Cluster.Client.Others {
-			r.Note(c.At, "%s and script both say which requests come, want one of them", other)
+			r.Note(c.At, "cannot use %s with a script, which replaces the random workload; "+
+				"remove it or set random_others = true", other)
 		}
 	}
 	if lanes := n.Child("lanes_max"); lanes != nil && arrivals == nil {
-		r.Note(lanes.At, "lanes_max is for requests that come by themselves, want arrivals = "+
-			"{rate = 100} too, or leave it out")
+		r.Note(lanes.At,
+			"lanes_max applies only to open-loop load; remove it or add arrivals = {rate = 100}")
 	}
 	retry, giveUp := n.Child("retry"), n.Child("give_up")
 	if s.Cluster.Client.GiveUp > 0 && (retry == nil || retry.Value == "off") {
-		r.Refuse(giveUp, "\"off\", as retry is")
+		r.Reject(giveUp, "give_up requires retry")
 	}
 }
 
@@ -115,7 +124,7 @@ var mix = toml.WithSchema(toml.JSONSchema{"not": allZero()}, toml.TableOf([]toml
 	toml.Key("write", "", "", toml.Optional(weight),
 		func(m *client.Mix) *uint64 { return &m.Write }),
 }, func(r *toml.Reader, n *toml.Node, m *client.Mix) bool {
-	return *m != (client.Mix{}) || r.Refuse(n, "a weight above 0")
+	return *m != (client.Mix{}) || r.Refuse(n, "at least one positive weight")
 }))
 
 // arrivalParams has the settings of arrivals in a file.
@@ -125,9 +134,10 @@ type arrivalParams struct {
 }
 
 var arrivalTable = toml.TableOf([]toml.Field[arrivalParams]{
-	toml.Key("dist", `"poisson"`, "how they are spaced", toml.Word("poisson", "uniform"),
+	toml.Key("dist", `"poisson"`,
+		"the distribution of the time between requests", toml.Word("poisson", "uniform"),
 		func(p *arrivalParams) *string { return &p.dist }),
-	toml.Needed(toml.Key("rate", "", "how many a second, of all clients",
+	toml.Needed(toml.Key("rate", "", "the total number of requests per second, over all clients",
 		toml.Thousandths[uint64](1, 1_000_000_000),
 		func(p *arrivalParams) *uint64 { return &p.rate })),
 }, nil)
@@ -207,7 +217,7 @@ var sizes = toml.TableOf([]toml.Field[sizeParams]{
 	toml.Needed(toml.Key("min", "", "", shortBytes, func(p *sizeParams) *uint64 { return &p.min })),
 	toml.Needed(toml.Key("max", "", "", shortBytes, func(p *sizeParams) *uint64 { return &p.max })),
 }, func(r *toml.Reader, n *toml.Node, p *sizeParams) bool {
-	return p.max >= p.min || r.Refuse(n.Child("max"), "%d or more, which is min", p.min)
+	return p.max >= p.min || r.Refuse(n.Child("max"), "at least min (%d)", p.min)
 })
 
 // shortBytes is how many bytes a value can have.

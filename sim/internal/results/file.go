@@ -51,8 +51,8 @@ func (k Kind) Spare(path string) error {
 	if err != nil || k.Is(data) {
 		return err
 	}
-	return &Refusal{fmt.Sprintf("there is a file %s, which %s has not written, want another "+
-		"name, or it moved away", text.Word(path), k.By)}
+	return &Refusal{fmt.Sprintf("%s already exists and was not written by %s; move it or choose "+
+		"another name", text.Word(path), k.By)}
 }
 
 // Try returns why a file could not be written, before there is anything to write: a full disk has

@@ -153,7 +153,7 @@ func create(path string, write func(io.Writer) error) error {
 // must be new, empty, or hold nothing but an earlier run of that scenario, as it was kept.
 func Check(dir, scenario string) (err error) {
 	if filepath.Clean(dir) == "." {
-		return &Refusal{"the folder in which this program runs cannot be replaced, want another"}
+		return &Refusal{"cannot replace the current directory; choose another one"}
 	}
 	const attempts = 3 // another may be replacing it
 	for range attempts {
@@ -172,23 +172,25 @@ func check(dir, scenario string) error {
 	if err != nil {
 		return err
 	}
-	const want = "want a new folder, an empty one, or one of results"
+	const want = "choose a new or empty directory, or one that contains a saved run"
 	for _, e := range entries {
 		if !isOurs(e.Name()) {
-			return &Refusal{fmt.Sprintf("%s holds %s, %s", dir, e.Name(), want)}
+			return &Refusal{fmt.Sprintf("%s contains %s, which is not part of a saved run; %s",
+				dir, e.Name(), want)}
 		}
 	}
 	earlier, err := readResult(dir)
 	switch {
 	case err != nil:
-		return &Refusal{fmt.Sprintf("%s holds %s, and no result of a run, %s",
+		return &Refusal{fmt.Sprintf("%s contains %s but is not a saved run; %s",
 			dir, entries[0].Name(), want)}
 	case earlier.name != scenario:
-		return &Refusal{fmt.Sprintf("%s holds a run of %s, want another folder, or it moved away",
+		return &Refusal{fmt.Sprintf("%s contains a run of another scenario, %s; move it or "+
+			"choose another directory",
 			dir, earlier.name)}
 	}
 	if _, err = Read(dir); errors.Is(err, errChanged) {
-		return &Refusal{fmt.Sprintf("%s/%s %v, want another folder, or it moved away",
+		return &Refusal{fmt.Sprintf("%s/%s %v; move the directory or choose another one",
 			dir, ScenarioFile, errChanged)}
 	}
 	return nil
@@ -253,7 +255,7 @@ func Read(dir string) (Folder, error) {
 	path := filepath.Join(dir, ScenarioFile)
 	folder.Scenario, err = scenario.Load(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return folder, fmt.Errorf("%s has no %s, want the folder whole", dir, ScenarioFile)
+		return folder, fmt.Errorf("incomplete saved run: %s has no %s", dir, ScenarioFile)
 	}
 	if err != nil {
 		return folder, err
@@ -274,14 +276,14 @@ func (f *Folder) Saved() scenario.Saved {
 }
 
 // errChanged is the error for a scenario that no longer belongs to the run beside it.
-var errChanged = errors.New("was changed since the run was kept")
+var errChanged = errors.New("was modified after the run was saved")
 
 // isOf reports whether the kept run still is a run of the scenario, as the trace shows.
 func (f *Folder) isOf(dir string) error {
 	path := filepath.Join(dir, TraceFile)
 	file, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("%s has no %s, want the folder whole", dir, TraceFile)
+		return fmt.Errorf("incomplete saved run: %s has no %s", dir, TraceFile)
 	}
 	defer file.Close()
 	reader, err := trace.NewReader(file)
@@ -289,7 +291,8 @@ func (f *Folder) isOf(dir string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if reader.Header().Digest != f.Scenario.Digest() {
-		return fmt.Errorf("%s/%s %w, want it as it was; to run it as it is: sim -scenario %s",
+		return fmt.Errorf("%s/%s %w; undo the change, or run the modified scenario with sim "+
+			"-scenario %s",
 			dir, ScenarioFile, errChanged, text.Word(filepath.Join(dir, ScenarioFile)))
 	}
 	return nil
@@ -300,7 +303,8 @@ func readResult(dir string) (Folder, error) {
 	path := filepath.Join(dir, ResultFile)
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return Folder{}, fmt.Errorf("%s has no %s, want a folder that -out has written",
+		return Folder{}, fmt.Errorf("%s is not a saved run: it has no %s (sim run -out DIR saves "+
+			"a run)",
 			dir, ResultFile)
 	}
 	if err != nil {
@@ -317,15 +321,16 @@ func readResult(dir string) (Folder, error) {
 		Violation *Violation `json:"violation"`
 	}
 	if err := json.Unmarshal(data, &result); err != nil || result.Format != lab.ResultFormat {
-		return Folder{}, fmt.Errorf("%s is no result of a run", path)
+		return Folder{}, fmt.Errorf("%s is not a valid result file", path)
 	}
 	if result.Version > lab.ResultVersion {
-		return Folder{}, fmt.Errorf("%s has version %d of the format, this program knows %d",
+		return Folder{}, fmt.Errorf("%s has format version %d; this version of sim reads up to "+
+			"version %d",
 			path, result.Version, lab.ResultVersion)
 	}
 	seed, ok := scenario.ParseSeed(result.Seed)
 	if !ok {
-		return Folder{}, fmt.Errorf("%s: the seed is %q, want a number of 64 bits",
+		return Folder{}, fmt.Errorf("%s: invalid seed %q: want a 64-bit number",
 			path, result.Seed)
 	}
 	return Folder{

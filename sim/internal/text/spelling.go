@@ -5,13 +5,16 @@ import (
 	"strings"
 )
 
-// Either joins words to "a, b or c".
+// Either joins words as "a or b" or "a, b, or c".
 func Either(words []string) string {
 	if len(words) < 2 {
 		return strings.Join(words, "")
 	}
 	last := len(words) - 1
-	return strings.Join(words[:last], ", ") + " or " + words[last]
+	if last == 1 {
+		return words[0] + " or " + words[1]
+	}
+	return strings.Join(words[:last], ", ") + ", or " + words[last]
 }
 
 // Count returns a number of things in words: "1 run" or "2 runs".
@@ -30,7 +33,7 @@ func Count[N int | uint64](n N, thing string) string {
 // most, as [Nearest] finds it, or "" if it resembles none.
 func DidYouMean(word string, candidates []string) string {
 	if near := Nearest(word, candidates); near != "" {
-		return fmt.Sprintf(", did you mean %q?", near)
+		return fmt.Sprintf(" (did you mean %q?)", near)
 	}
 	return ""
 }

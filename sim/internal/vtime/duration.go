@@ -56,9 +56,9 @@ func (e *DurationError) Error() string { return fmt.Sprintf("%q %s", e.Text, e.R
 func (e *DurationError) Reason() string {
 	want := e.Want
 	if want == "" {
-		want = fmt.Sprintf("for example %q", cmp.Or(e.Meant, "50ms"))
+		want = fmt.Sprintf("a value such as %q", cmp.Or(e.Meant, "50ms"))
 	}
-	return e.Wrong + ", want " + want
+	return e.Wrong + "; want " + want
 }
 
 // ParseDuration reads a span such as "50ms" or "1m30s". A unit is required, for 0 too. A sign is
@@ -76,7 +76,7 @@ func ParseDuration(text string) (Duration, error) {
 		_, why, unknown := strings.Cut(err.Error(), "unknown unit ")
 		if unit, _, _ := strings.Cut(why, " in duration"); unknown {
 			return 0, &DurationError{
-				Text: text, Wrong: "has the unknown unit " + unit, Want: "ns, us, ms, s, m or h",
+				Text: text, Wrong: "has an unknown unit, " + unit, Want: "ns, us, ms, s, m, or h",
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func ParseDuration(text string) (Duration, error) {
 	case err != nil || text == "0" || text[0] == '+':
 		return 0, explain(text)
 	case span == 0 && strings.ContainsAny(text, "123456789"):
-		return 0, &DurationError{Text: text, Wrong: "is less than 1ns", Want: "0s, or 1ns or more"}
+		return 0, &DurationError{Text: text, Wrong: "is less than 1ns", Want: "0s or at least 1ns"}
 	}
 	return Duration(span), nil
 }

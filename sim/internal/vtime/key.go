@@ -57,7 +57,7 @@ type noKey struct {
 }
 
 func (k noKey) Error() string {
-	return fmt.Sprintf("vtime: no key for class %d, source %d, ordinal %d",
+	return fmt.Sprintf("vtime: key out of range: class %d, source %d, ordinal %d",
 		k.class, k.source, k.ordinal)
 }
 

@@ -105,7 +105,8 @@ func (q *Queue) Push(event Event) {
 // Peek, since the new one may come before it, or makes room.
 func (q *Queue) prepare(event Event) {
 	if event.At < q.last {
-		panic(fmt.Sprintf("vtime: event of class %d, source %d at %d ns pushed when it was %d ns",
+		panic(fmt.Sprintf("vtime: event of class %d, source %d scheduled for %d ns, before the "+
+			"current time %d ns",
 			event.Class(), event.Source(), int64(event.At), int64(q.last)))
 	}
 	if q.taken {

@@ -71,7 +71,7 @@ func (t *Timer) Pop(q *Queue, source uint32, handle uint32, now Time) (fired boo
 // schedule sees to it that an event comes out no later than the deadline.
 func (t *Timer) schedule(q *Queue, source uint32, handle uint32) {
 	if t.pending && t.scheduled < q.last {
-		panic(fmt.Sprintf("vtime: the event of timer %d at %d ns never came to Timer.Pop",
+		panic(fmt.Sprintf("vtime: the event of timer %d at %d ns was never passed to Timer.Pop",
 			source, int64(t.scheduled)))
 	}
 	if t.deadline == Never || t.pending && t.scheduled <= t.deadline {

@@ -87,11 +87,11 @@ func (r *reader) enter() (end string) {
 // leave expects the end of the vector or list that was entered, and then of the text.
 func (r *reader) leave(end string) error {
 	if !strings.HasPrefix(r.text, end) {
-		return r.errorf(Unterminated, "%s is missing, the file breaks off", end)
+		return r.errorf(Unterminated, "unexpected end of file: missing %s", end)
 	}
 	r.skip(len(end))
 	if r.skipBlanks(); r.text != "" {
-		return r.errorf(TrailingText, "there is more after the end, which begins with %.1q", r.text)
+		return r.errorf(TrailingText, "unexpected %.1q after the last value", r.text)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (r *reader) leave(end string) error {
 // the next closing bracket, or the end of the text.
 func (r *reader) next(depth int) (v Value, err error) {
 	if depth > depthMax {
-		return v, r.errorf(TooDeep, "there are more than %d brackets in each other", depthMax)
+		return v, r.errorf(TooDeep, "brackets are nested more than %d levels deep", depthMax)
 	}
 	r.skipBlanks()
 	line := r.line
@@ -135,7 +135,7 @@ func (r *reader) next(depth int) (v Value, err error) {
 func (r *reader) some(depth int) (Value, error) {
 	v, err := r.next(depth + 1)
 	if err == nil && v.Kind == 0 {
-		err = r.errorf(MissingValue, "a value is missing")
+		err = r.errorf(MissingValue, "missing value")
 	}
 	return v, err
 }
@@ -154,17 +154,17 @@ func (r *reader) items(kind Kind, open, end string, depth int) (Value, error) {
 		}
 		if kind == Map && len(v.Items)%2 == 0 {
 			if v.hasName(&item) {
-				return v, r.errorf(DuplicateKey, "%.60q is there twice", item.Text)
+				return v, r.errorf(DuplicateKey, "duplicate key %.60q", item.Text)
 			}
 			r.skipColon()
 		}
 		v.Items = append(v.Items, item)
 	}
 	if !strings.HasPrefix(r.text, end) {
-		return v, r.errorf(Unterminated, "%s is missing", end)
+		return v, r.errorf(Unterminated, "missing %s", end)
 	}
 	if kind == Map && len(v.Items)%2 != 0 {
-		return v, r.errorf(MissingValue, "a map has a key without a value")
+		return v, r.errorf(MissingValue, "map key has no value")
 	}
 	r.skip(len(end))
 	return v, nil
@@ -197,7 +197,7 @@ func (r *reader) dispatch(depth int) (Value, error) {
 	case strings.HasPrefix(r.text, "#<"): // an object, by an old printer
 		end := strings.IndexByte(r.text, '>')
 		if end < 0 {
-			return Value{}, r.errorf(Unterminated, "> is missing")
+			return Value{}, r.errorf(Unterminated, "missing >")
 		}
 		return Value{Kind: Word, Text: r.skip(end + 1)}, nil
 	}
@@ -243,7 +243,7 @@ func (r *reader) readString() (Value, error) {
 	for {
 		end := strings.IndexAny(r.text, `"\`)
 		if end < 0 || end+1 == len(r.text) && r.text[end] == '\\' {
-			return v, r.errorf(Unterminated, `a string has no end, want "`)
+			return v, r.errorf(Unterminated, "unterminated string")
 		}
 		part := r.skip(end)
 		if r.skip(1) == `"` {

@@ -73,7 +73,7 @@ func (h *head) column(hint Column) (int, *Mistake) {
 	if len(able) == 0 {
 		able = named
 	}
-	return 0, h.unclear(able, "has several columns that may be meant")
+	return 0, h.unclear(able, "has several columns that could contain the durations")
 }
 
 // canHaveSpans reports whether a column has mostly numbers, and its name does not say that they are
@@ -124,7 +124,7 @@ func (h *head) unclear(columns []int, what string) *Mistake {
 		names = append(names, name)
 	}
 	want := strings.Join(names, " or ")
-	text := fmt.Sprintf("%s, want column = %s beside it", what, want)
+	text := fmt.Sprintf("%s; add column = %s", what, want)
 	return &Mistake{Key: "column", Text: text, Want: want}
 }
 
@@ -148,7 +148,7 @@ func (h *head) unit(column int, hint Hint) (vtime.Duration, *Mistake) {
 	}
 	if said != 0 && hinted != 0 && said != hinted {
 		name := brief(h.name(column))
-		want := fmt.Sprintf("%q, as the name of its column %q says", unitName(said), name)
+		want := fmt.Sprintf("%q, to match the column name %q", unitName(said), name)
 		return 0, &Mistake{Key: "unit", Text: "", Want: want}
 	}
 	return max(said, hinted), nil

@@ -76,7 +76,7 @@ func Read(data []byte, hint Hint) (Sample, []Mistake) {
 		}
 	}
 	if found.tooMany() {
-		text := fmt.Sprintf("more than %d durations, want at most that", random.MaxValues)
+		text := fmt.Sprintf("too many durations; the limit is %d", random.MaxValues)
 		return Sample{}, []Mistake{{Line: 1, Column: 1, Text: text}}
 	}
 	spans, wrong := found.spans()
@@ -102,14 +102,15 @@ const maxLineBytes = 64 << 10
 // notRows returns why a file cannot be rows of measurements: it is no text, or has an endless line.
 func notRows(data []byte, rows string) *Mistake {
 	if text.IsBinary(data) {
-		const want = "a text file; a spreadsheet can save its table as CSV"
-		return &Mistake{Key: "file", Text: "is no text, want " + want, Want: want}
+		const want = "a text file (export a spreadsheet as CSV)"
+		return &Mistake{Key: "file", Text: "is binary; want " + want, Want: want}
 	}
 	number := 0
 	for line := range strings.Lines(rows) {
 		number++
 		if len(line) > maxLineBytes {
-			text := fmt.Sprintf("a line of %d bytes, want at most %d", len(line), maxLineBytes)
+			text := fmt.Sprintf("the line is %d bytes long; the limit is %d",
+				len(line), maxLineBytes)
 			return &Mistake{Line: number, Column: 1, Text: text}
 		}
 	}
@@ -119,9 +120,9 @@ func notRows(data []byte, rows string) *Mistake {
 // none says that a file has no spans.
 func (c *cells) none() string {
 	if c.name != "" {
-		return fmt.Sprintf("no duration in the column %q, want one or more", brief(c.name))
+		return fmt.Sprintf("column %q contains no durations", brief(c.name))
 	}
-	return "no duration in the file, want one or more"
+	return "the file contains no durations"
 }
 
 // different counts the different ones of sorted spans.

@@ -46,8 +46,8 @@ func (c *cells) spans() (spans []vtime.Duration, wrong []Mistake) {
 		spans[i] = span
 	}
 	if bare > 0 && bare == len(c.cells) {
-		return nil, []Mistake{{Key: "unit", Text: `has numbers without a unit, ` +
-			`want for example unit = "ms" beside it, or "s", "us" or "ns"`}}
+		return nil, []Mistake{{Key: "unit", Text: `has numbers without a unit; add unit = "ms", ` +
+			`"s", "us", or "ns"`}}
 	}
 	return spans, wrong
 }
@@ -56,10 +56,10 @@ func (c *cells) spans() (spans []vtime.Duration, wrong []Mistake) {
 func brief(cell string) string { return text.Beginning(cell, 60) }
 
 const (
-	notOne   = `is not a duration, want for example "1.5ms"`
-	noUnit   = `has no unit, want for example "2ms"`
-	tooLong  = "is too long, want at most 146 years"
-	tooShort = "is less than 1ns, want 0s, or 1ns or more"
+	notOne   = `is not a duration; want a value such as "1.5ms"`
+	noUnit   = `has no unit; want a value such as "2ms"`
+	tooLong  = "is too long; want at most 146 years"
+	tooShort = "is less than 1ns; want 0s or at least 1ns"
 )
 
 // span returns the span that a text says, or what is wrong with it, after the text.
@@ -67,7 +67,7 @@ func (c *cells) span(text string, decimal marks) (span vtime.Duration, problem s
 	mark := decimal.of(text)
 	whole, last, _ := strings.Cut(text, ",")
 	if mark == 0 && leadingDigits(whole) == len(whole) {
-		return 0, fmt.Sprintf("may be %s.%s or %[1]s%[2]s, want one of these", whole, last[:3])
+		return 0, fmt.Sprintf("is ambiguous; write %s.%s or %[1]s%[2]s", whole, last[:3])
 	}
 	n, rest, isNumber := parseNumber(text, mark)
 	unit := c.unit

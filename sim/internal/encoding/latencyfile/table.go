@@ -78,7 +78,8 @@ func (c *cells) add(r rows, row []string, column, named int) {
 	if named > 0 && len(row) > named && strings.Join(row[named:], "") != "" {
 		text := ""
 		if len(c.wrong) < toldMax {
-			text = fmt.Sprintf("%d columns, and the header has %d, want decimal commas in quotes",
+			text = fmt.Sprintf("the row has %d columns, but the header has %d; put numbers with "+
+				"decimal commas in quotes",
 				len(row), named)
 		}
 		c.wrong = append(c.wrong, Mistake{Line: line, Column: 1, Text: text})

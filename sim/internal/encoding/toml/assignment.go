@@ -26,7 +26,7 @@ func ParseAssignment(text, flag string) (Assignment, error) {
 	key, value, ok := strings.Cut(text, "=")
 	key = strings.TrimSpace(key)
 	if !ok || key == "" {
-		return Assignment{}, fmt.Errorf("%s %s: want key=value, for example network.loss=0.1",
+		return Assignment{}, fmt.Errorf("invalid %s %s: want key=value, such as network.loss=0.1",
 			flag, strconv.Quote(Brief(text)))
 	}
 	return Assignment{
@@ -82,26 +82,26 @@ func (r *Reader) assign(root *Node, a Assignment, order int) {
 	at := Place{source: &source{name: a.Said, origin: a.Origin, order: order}}
 	path, ok := splitPath(a.Key)
 	if !ok {
-		r.Note(at, "%q is no path of keys, want for example network.loss or fault[0].at",
+		r.Note(at, "invalid key %q: want a path such as network.loss or fault[0].at",
 			Brief(a.Key))
 		return
 	}
 	value := parseValue(at, a.Value)
 	if value == nil {
-		r.Note(at, "the value begins as TOML and is none; around one with quotes, brackets or "+
-			"blanks want single quotes for the shell, such as 'workload.keys=[\"a\", \"b\"]'")
+		r.Note(at, "the value is not valid TOML; if it contains quotes, brackets, or spaces, "+
+			`protect it from the shell with single quotes, as in 'workload.keys=["a", "b"]'`)
 		return
 	}
 	of, fields := root, r.Top
 	last := len(path) - 1
 	for i, step := range path[:last] {
 		if m := MemberNamed(fields, step.Key); m != nil && m.Form.many && path[i+1].Key != "" {
-			r.Note(at, "%s is an array of tables, want for example %s[0].%s",
+			r.Note(at, "%s is an array of tables; add an index, as in %s[0].%s",
 				step.Key, step.Key, path[i+1].Key)
 			return
 		}
 		if of, fields = of.into(at, step, path[i+1], fields); of == nil {
-			r.Note(at, "%s: there is none, elements count from 0", textOf(path[:i+2]))
+			r.Note(at, "%s does not exist (indexes start at 0)", textOf(path[:i+2]))
 			return
 		}
 	}
@@ -111,7 +111,7 @@ func (r *Reader) assign(root *Node, a Assignment, order int) {
 	}
 	value.spread(form)
 	if !of.put(at, path[last], value) {
-		r.Note(at, "%s: there is none, elements count from 0", textOf(path))
+		r.Note(at, "%s does not exist (indexes start at 0)", textOf(path))
 	}
 }
 

@@ -203,8 +203,7 @@ func (d *document) header(e *unstable.Node) *Node {
 
 // twice notes that a key is defined again.
 func (d *document) twice(offset int, c *Node) {
-	d.note(offset, Brief(c.Key)+" is there already, in line "+strconv.Itoa(c.At.line)+
-		", want it once")
+	d.note(offset, Brief(c.Key)+" is already defined on line "+strconv.Itoa(c.At.line))
 }
 
 func (n *Node) adopt(c *Node) *Node {
@@ -300,7 +299,7 @@ func (d *document) scalar(v *unstable.Node, start, end int) any {
 		return date(v.Data)
 	}
 	if err != nil {
-		d.note(start, "the number is too large, want it in quotes")
+		d.note(start, "the number is too large for TOML; put it in quotes")
 		return d.shown[start:end]
 	}
 	return number

@@ -144,8 +144,7 @@ func ReadTable[T any](r *Reader, fields []Field[T], n *Node, into *T) {
 			c = f.fallback
 		}
 		if c == nil && f.needed && n != nil && !n.Strange && r.AsWhole(n) {
-			r.Note(n.ValueAt, "%s has no %s, want for example %s",
-				n.Label(), f.Name, f.Name+" = "+f.Form.Example)
+			r.Missing(n, f.Name, f.Form.Example)
 		}
 		f.Read(r, c, into)
 	}
@@ -205,7 +204,7 @@ func arrayOf[E any](
 			return nil, r.Refuse(n, "%s", k.Want)
 		}
 		if len(n.Children) > TablesMax {
-			return nil, r.Refuse(n, "at most %d of [[%s]]", TablesMax, name)
+			return nil, r.Refuse(n, "at most %d [[%s]] tables", TablesMax, name)
 		}
 		var list []E
 		for _, c := range n.Children {

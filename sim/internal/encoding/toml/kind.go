@@ -24,7 +24,7 @@ func Integer[T int | uint32 | uint64](low, high int64) Kind[T] {
 		v, whole := n.Value.(int64)
 		switch {
 		case !whole:
-			return 0, r.Refuse(n, "a whole number, %s", k.Want)
+			return 0, r.Refuse(n, "an integer (%s)", k.Want)
 		case low <= v && v <= high:
 			return T(v), true
 		}
@@ -163,7 +163,7 @@ func OrOff[V any](k Kind[V], off V, isOff func(V) bool) Kind[V] {
 		case n.Value == "off":
 			return off, true
 		case n.meansOff():
-			return off, r.Refuse(n, "%s, did you mean \"off\"?", either.Want)
+			return off, r.Refuse(n, `%s (did you mean "off"?)`, either.Want)
 		case k.Members != nil && n.Shape != Table, k.Schema["type"] == "string" && n.isNoText():
 			return off, r.Refuse(n, "%s", either.Want)
 		}

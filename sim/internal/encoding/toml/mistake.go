@@ -32,9 +32,9 @@ func (e *Error) Lines() (lines []string) {
 	}
 	if e.More > 0 {
 		last := e.Mistakes[len(e.Mistakes)-1]
-		last.Text = fmt.Sprintf("from here on there are %d more mistakes", e.More)
+		last.Text = fmt.Sprintf("%d more errors not shown", e.More)
 		if e.More == 1 {
-			last.Text = "from here on there is 1 more mistake"
+			last.Text = "1 more error not shown"
 		}
 		lines = append(lines, last.String())
 	}
@@ -99,7 +99,7 @@ func Said(n *Node) string {
 		return n.Label() + " is a table"
 	}
 	if s, ok := n.Value.(string); ok {
-		return n.Label() + " is a string of " + strconv.Itoa(len(s)) + " bytes"
+		return n.Label() + " is a string of " + text.Count(len(s), "byte")
 	}
 	return n.Label() + " is a long number"
 }

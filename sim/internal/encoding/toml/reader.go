@@ -15,7 +15,7 @@ type Reader struct {
 	Top []Member // what a file can say above all headers
 
 	// Hint returns the end of a mistake about an unknown key in a table with those members, such as
-	// `, did you mean "a"?`, or "" if there is nothing to say. It may be nil.
+	// ` (did you mean "a"?)`, or "" if there is nothing to say. It may be nil.
 	Hint func(key string, members []Member) string
 
 	// Into is the value that the document is read into. The schema can look there: whether a value
@@ -100,6 +100,19 @@ func (r *Reader) Refuse(n *Node, format string, args ...any) bool {
 	return false
 }
 
+// Reject reports an error in a value, with a reason that is a complete clause. Like
+// [Reader.Refuse], it always returns false.
+func (r *Reader) Reject(n *Node, format string, args ...any) bool {
+	r.Note(n.ValueAt, "%s: %s", Said(n), fmt.Sprintf(format, args...))
+	return false
+}
+
+// Missing reports that the table n lacks a required key, and suggests a value for it.
+func (r *Reader) Missing(n *Node, key, example string) {
+	r.Note(n.ValueAt, "%s is missing the key %q; add it, for example %s = %s",
+		n.Label(), key, key, example)
+}
+
 // spot is the position of a mistake.
 type spot struct {
 	source       string
@@ -160,8 +173,8 @@ func (r *Reader) Only(n *Node, members []Member) {
 			continue
 		}
 		hints = append(hints, hint)
-		r.Note(c.At, "unknown key %q, want %s%s",
-			Brief(c.Key), text.Either(namesOf(members)), hint)
+		r.Note(c.At, "unknown key %q%s; valid keys: %s",
+			Brief(c.Key), hint, strings.Join(namesOf(members), ", "))
 	}
 }
 
@@ -178,7 +191,7 @@ func namesOf(members []Member) []string {
 func (r *Reader) meant(key string, members []Member) string {
 	for _, m := range members {
 		if m.isCalled(key) {
-			return fmt.Sprintf(", did you mean %q?", m.Name)
+			return fmt.Sprintf(" (did you mean %q?)", m.Name)
 		}
 	}
 	if r.Hint != nil {
@@ -210,27 +223,29 @@ func (r *Reader) elsewhere(is func(m *Member) bool) string {
 	for i := range r.Top {
 		m := &r.Top[i]
 		if is(m) && m.Form.Members == nil {
-			return fmt.Sprintf(", did you mean %q above all headers?", m.Name)
+			return fmt.Sprintf(" (did you mean %q at the top of the file, before any table?)",
+				m.Name)
 		}
 		if is(m) {
-			return fmt.Sprintf(", did you mean the header %s?", m.header())
+			return fmt.Sprintf(" (did you mean the table %s?)", m.Header(m.Name))
 		}
 		for j := range m.Form.Members {
 			switch inner := &m.Form.Members[j]; {
 			case !is(inner):
 			case m.Form.many:
-				return fmt.Sprintf(", did you mean %q below %s?", inner.Name, m.header())
+				return fmt.Sprintf(" (did you mean %q in %s?)", inner.Name, m.Header(m.Name))
 			default:
-				return fmt.Sprintf(", did you mean %q?", m.Name+"."+inner.Name)
+				return fmt.Sprintf(" (did you mean %q?)", m.Name+"."+inner.Name)
 			}
 		}
 	}
 	return ""
 }
 
-func (m *Member) header() string {
+// Header returns the header of the table m, whose dotted name is path: [path] or [[path]].
+func (m *Member) Header(path string) string {
 	if m.Form.many {
-		return "[[" + m.Name + "]]"
+		return "[[" + path + "]]"
 	}
-	return "[" + m.Name + "]"
+	return "[" + path + "]"
 }

@@ -56,12 +56,12 @@ func parseDocument(from *source, data []byte) (*Node, error) {
 // notText reports where a file is not text in UTF-8, if anywhere.
 func notText(data []byte) (offset int, text string) {
 	if bytes.HasPrefix(data, []byte{0xff, 0xfe}) || bytes.HasPrefix(data, []byte{0xfe, 0xff}) {
-		return 0, "the file is UTF-16, want it saved as UTF-8"
+		return 0, "the file is encoded as UTF-16; save it as UTF-8"
 	}
 	for offset < len(data) {
 		c, size := utf8.DecodeRune(data[offset:])
 		if c == utf8.RuneError && size == 1 {
-			return offset, fmt.Sprintf("byte %#x is not UTF-8, want the file saved as UTF-8",
+			return offset, fmt.Sprintf("invalid UTF-8 byte %#x; save the file as UTF-8",
 				data[offset])
 		}
 		offset += size
@@ -102,11 +102,11 @@ func (d *document) mend(message string, offset int) bool {
 	ofKey := strings.Contains(message, "start of key")
 	switch {
 	case strings.Contains(message, "'=' after key") && rest[0] == ':':
-		d.note(offset, ": after the key, want key = value")
+		d.note(offset, `unexpected ":" after the key; TOML uses key = value`)
 		d.text[offset] = '='
 		return true
 	case ofKey && (bytes.HasPrefix(rest, []byte("//")) || rest[0] == ';'):
-		d.note(offset, string(rest[0])+" begins no key, want # before a comment")
+		d.note(offset, fmt.Sprintf("unexpected %q; TOML comments start with #", rest[:1]))
 		d.text[offset] = '#'
 		return true
 	}
@@ -117,7 +117,8 @@ func (d *document) mend(message string, offset int) bool {
 	from, to := d.wordAt(offset)
 	if _, again := d.meant[from]; again || from == to || noWord.MatchString(message) {
 		if c, _ := utf8.DecodeRune(rest); c >= utf8.RuneSelf {
-			message = fmt.Sprintf("%#U cannot stand here", c) // the parser names but its first byte
+			message = fmt.Sprintf("unexpected character %#U",
+				c) // the parser names but its first byte
 		}
 		d.note(offset, message)
 		return false
@@ -138,9 +139,9 @@ var noWord = regexp.MustCompile(`strings? (cannot|not)|escape|quotes at|(after|o
 
 // others are the beginnings of lines in other formats.
 var others = []struct{ beginning, sentence string }{
-	{"```", "a Markdown fence, want only what is between the fences"},
-	{"<<<<<<<", "a merge marker, want one of the two versions"},
-	{"{", "{ begins JSON, want TOML: key = value in a line, without braces around all"},
+	{"```", "unexpected Markdown code fence; remove this line"},
+	{"<<<<<<<", "unexpected merge conflict marker; resolve the conflict"},
+	{"{", "the file looks like JSON; use TOML, with one key = value per line and no outer braces"},
 }
 
 // header is a line that begins a table.
@@ -152,14 +153,14 @@ func (d *document) explain(message string, offset int) string {
 	c, _ := utf8.DecodeRune(rest)
 	switch {
 	case c >= utf8.RuneSelf && (unicode.IsSpace(c) || !unicode.IsPrint(c)):
-		return fmt.Sprintf("%U is a character that nobody sees, leave it out", c)
+		return fmt.Sprintf("invisible character %U; remove it", c)
 	case strings.Contains(message, "have new lines"), strings.Contains(message, "unterminated"):
-		return "the string has no end in its line, want its closing quote"
+		return "unterminated string; add the closing quote"
 	case strings.Contains(message, "end of input"),
 		strings.Contains(message, "start of value") && strings.ContainsRune("\r\n#", c):
-		return "no value, want key = value"
+		return "missing value; write key = value"
 	case header.Match(d.line(offset)):
-		return "a header within a value: an array or a table above it has no end"
+		return "unexpected table header; an array or inline table above it is not closed"
 	case !strings.Contains(message, "start of key"):
 		return ""
 	}
@@ -215,7 +216,7 @@ func meantBy(word string) (value any, replacement, text string) {
 	number, err := strconv.ParseFloat(strings.Replace(word, ",", ".", 1), 64)
 	switch plain := strings.Trim(word, typographic); {
 	case plain != word:
-		return plain, "", `a typographic quotation mark, want " or '`
+		return plain, "", `typographic quotation mark; use " or ' instead`
 	case strings.EqualFold(word, "true"), strings.EqualFold(word, "false"):
 		value, replacement = strings.EqualFold(word, "true"), strings.ToLower(word)
 	case err == nil && strings.Trim(word, "0123456789.,-+") == "":
@@ -225,7 +226,7 @@ func meantBy(word string) (value any, replacement, text string) {
 		}
 	default:
 		replacement = strconv.Quote(Brief(word))
-		return word, replacement, Brief(word) + " has no quotes, want " + replacement
+		return word, replacement, Brief(word) + " must be quoted: write " + replacement
 	}
-	return value, replacement, word + " is no value, want " + replacement
+	return value, replacement, word + " is not a valid TOML value: write " + replacement
 }

@@ -78,7 +78,7 @@ func (l *line) key(name string) []byte {
 
 func (l *line) refuse(text []byte) {
 	if l.mistake == "" {
-		l.mistake = fmt.Sprintf("%s could not be read back", text[len(l.text)+1:])
+		l.mistake = fmt.Sprintf("invalid field %s", text[len(l.text)+1:])
 	}
 }
 
@@ -209,7 +209,7 @@ func parseLine(line []byte, fields []Field) (mistake string) {
 			for _, f := range fields {
 				names = append(names, f.Name)
 			}
-			return fmt.Sprintf("%s is no field%s", quoted(name), text.DidYouMean(name, names))
+			return fmt.Sprintf("unknown field %s%s", quoted(name), text.DidYouMean(name, names))
 		}
 		if mistake := fields[at].parse(value); mistake != "" {
 			return mistake
@@ -244,10 +244,10 @@ func noObject(line []byte) (mistake string) {
 	line = bytes.TrimSpace(line)
 	if !json.Valid(line) {
 		err := json.Unmarshal(line, new(any))
-		return "it is no JSON object: " + text.Clipped(err.Error(), 2*quoteMax)
+		return "invalid JSON: " + text.Clipped(err.Error(), 2*quoteMax)
 	}
 	if line[0] != '{' {
-		return "it is " + typeOf(line) + ", want a JSON object"
+		return "found " + typeOf(line) + ", want a JSON object"
 	}
 	return ""
 }

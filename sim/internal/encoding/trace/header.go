@@ -84,7 +84,7 @@ func (h Header) line(format string, version uint64) *head {
 // and version come first: whatever else is in the header of another version is its own affair.
 func parseHeader(text []byte) (h Header, mistake string) {
 	if mistake := noObject(text); mistake != "" {
-		return h, "it is not the header of a trace: " + mistake
+		return h, "invalid trace header: " + mistake
 	}
 	var line head
 	fields := fieldsOf(&line)
@@ -95,16 +95,17 @@ func parseHeader(text []byte) (h Header, mistake string) {
 	}
 	switch {
 	case line.format == "":
-		return h, fmt.Sprintf("it is not the header of a trace: no format = %q", Format)
+		return h, fmt.Sprintf("invalid trace header: missing format = %q", Format)
 	case line.format != Format:
 		return h, fmt.Sprintf("format = %s, want %q", quoted(line.format), Format)
 	case line.version > Version:
-		return h, fmt.Sprintf("version = %d is newer than this program, which reads %d",
+		return h, fmt.Sprintf("format version %d is too new; this version of sim reads up to "+
+			"version %d",
 			line.version, Version)
 	case mistake != "":
 		return h, mistake
 	case line.version == 0:
-		return h, "version is missing"
+		return h, `missing field "version"`
 	}
 	return line.header()
 }
@@ -134,7 +135,7 @@ func (h *head) readOrigin() (mistake string) {
 		return fmt.Sprintf("began = %s, want a date and time such as 2026-12-21T17:11:56Z",
 			quoted(h.began))
 	case len(h.Origin.Names) != h.Nodes:
-		return fmt.Sprintf("names has %d names, want one for each of %d servers",
+		return fmt.Sprintf("the header lists %d names for %d servers",
 			len(h.Origin.Names), h.Nodes)
 	}
 	return ""

@@ -42,7 +42,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 		if err := t.scanError(); err != nil {
 			return nil, err
 		}
-		return nil, &LineError{1, errors.New("the file is empty, want a trace")}
+		return nil, &LineError{1, errors.New("the trace file is empty")}
 	}
 	header, mistake := parseHeader(t.lines.Bytes())
 	if mistake != "" {
@@ -66,7 +66,7 @@ func (t *Reader) Play(sink record.Sink, gap func(Gap)) error {
 		case err != nil:
 			return err
 		case t.end:
-			return t.wrong("there is more after the end of the trace")
+			return t.wrong("unexpected data after the end of the trace")
 		case t.record.Kind != 0:
 			t.playRecord(sink)
 		case t.mark.skipped != 0:
@@ -74,7 +74,7 @@ func (t *Reader) Play(sink record.Sink, gap func(Gap)) error {
 		case t.mark.end:
 			err = t.playEnd()
 		default:
-			err = t.wrong("kind is missing")
+			err = t.wrong(`missing field "kind"`)
 		}
 		if err != nil {
 			return err
@@ -84,7 +84,7 @@ func (t *Reader) Play(sink record.Sink, gap func(Gap)) error {
 		return err
 	}
 	if !t.end {
-		return t.wrong("the trace is cut short after this line: no line tells its end")
+		return t.wrong("the trace is truncated after this line: the end marker is missing")
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (t *Reader) scanError() error {
 	}
 	t.line++
 	if errors.Is(err, bufio.ErrTooLong) {
-		return t.wrong("it is longer than %d bytes", lineMax)
+		return t.wrong("the line is longer than %d bytes", lineMax)
 	}
 	return t.wrong("%w", err)
 }
@@ -131,7 +131,7 @@ func (e *LineError) Unwrap() error { return e.Err }
 func (t *Reader) parse() error {
 	line := t.lines.Bytes()
 	if len(line) > lineMax {
-		return t.wrong("it is longer than %d bytes", lineMax)
+		return t.wrong("the line is longer than %d bytes", lineMax)
 	}
 	t.record, t.mark = record.Record{}, mark{}
 	if mistake := parseLine(line, t.fields); mistake != "" {
@@ -152,7 +152,7 @@ func (t *Reader) playRecord(sink record.Sink) {
 func (t *Reader) playGap(gap func(Gap)) error {
 	line := &t.mark
 	if line.skipped > math.MaxInt64-t.position {
-		return t.wrong("skipped = %d is more than any run has", line.skipped)
+		return t.wrong("skipped = %d is out of range", line.skipped)
 	}
 	if err := t.checkHash("before", line.before); err != nil {
 		return err
@@ -170,7 +170,7 @@ func (t *Reader) playEnd() error {
 	line := &t.mark
 	t.end = true
 	if line.records != t.position {
-		return t.wrong("records = %d, but there are %d", line.records, t.position)
+		return t.wrong("records = %d, but the trace has %d records", line.records, t.position)
 	}
 	return t.checkHash("hash", line.hash)
 }
@@ -181,8 +181,8 @@ func (t *Reader) checkHash(field string, hash Hash) error {
 		t.hash = hash
 	}
 	if hash != t.hash {
-		return t.wrong("%s = \"%v\" is not the hash of the records before it, \"%v\": "+
-			"the file was changed", field, hash, t.hash)
+		return t.wrong(`%s = "%v" does not match the hash of the preceding records, "%v"; the `+
+			"file was modified", field, hash, t.hash)
 	}
 	return nil
 }

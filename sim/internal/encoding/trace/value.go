@@ -39,12 +39,12 @@ type (
 )
 
 func (v *number) parse(from []byte) string {
-	return parse(from, (*uint64)(v), "a whole number below 2^64")
+	return parse(from, (*uint64)(v), "a non-negative integer below 2^64")
 }
 func (v *count) parse(from []byte) string {
-	return parse(from, (*uint32)(v), "a whole number below 2^32")
+	return parse(from, (*uint32)(v), "a non-negative integer below 2^32")
 }
-func (v *integer) parse(from []byte) string { return parse(from, (*int64)(v), "a whole number") }
+func (v *integer) parse(from []byte) string { return parse(from, (*int64)(v), "an integer") }
 func (v *boolean) parse(from []byte) string { return parse(from, (*bool)(v), "true or false") }
 func (v *words) parse(from []byte) string   { return parse(from, (*string)(v), "a string") }
 
@@ -123,13 +123,13 @@ type enumeration []string
 var (
 	identities = enumerated("server", raft.ServerID(raft.MaxServers))
 
-	kinds    = enumerated("kind of record", record.KindCount-1)
-	messages = enumerated("type of message", raft.MessageTypeCount-1)
-	entries  = enumerated("kind of entry", raft.Configuration)
+	kinds    = enumerated("record kind", record.KindCount-1)
+	messages = enumerated("message type", raft.MessageTypeCount-1)
+	entries  = enumerated("entry kind", raft.Configuration)
 	outcomes = enumerated("outcome", record.OutcomeCount-1)
-	endings  = enumerated("end of a run", record.Stuck)
+	endings  = enumerated("ending", record.Stuck)
 	actions  = enumerated("action", record.ActionCount-1)
-	verbs    = enumerated("verb of a fault", record.VerbCount-1)
+	verbs    = enumerated("fault verb", record.VerbCount-1)
 )
 
 // enumerated returns the enumeration of 1 through last.
@@ -165,7 +165,7 @@ func (v *name) parse(from []byte) (mistake string) {
 func (e enumeration) value(name string) (value uint8, mistake string) {
 	at := slices.Index(e[1:], name)
 	if at < 0 {
-		return 0, fmt.Sprintf("= %s is no %s%s",
+		return 0, fmt.Sprintf("= %s is not a known %s%s",
 			quoted(name), e[0], text.DidYouMean(name, e[1:]))
 	}
 	return uint8(at + 1), ""

@@ -97,10 +97,10 @@ func (l *lines) add(of content) {
 	l.line.text[begin] = '{' // instead of a comma
 	l.line.text = append(l.line.text, "}\n"...)
 	if size := len(l.line.text) - begin - 1; size > lineMax {
-		l.line.mistake = fmt.Sprintf("it has %d bytes, want at most %d", size, lineMax)
+		l.line.mistake = fmt.Sprintf("the line is %d bytes long; the limit is %d", size, lineMax)
 	}
 	if l.line.mistake != "" {
-		l.err = fmt.Errorf("trace: line %d cannot be written: %s", l.count, l.line.mistake)
+		l.err = fmt.Errorf("trace: cannot write line %d: %s", l.count, l.line.mistake)
 		l.line.text = l.line.text[:begin]
 	}
 	if len(l.line.text) >= flushAt {
