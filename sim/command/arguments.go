@@ -52,13 +52,13 @@ func (c *command) parse(sh *shell, args []string) (operands []string, err error)
 		said := word
 		if !hasValue {
 			if value, args, err = f.valueFrom(args); err != nil {
-				return nil, fmt.Errorf("%w, see sim help %s", err, c.name)
+				return nil, fmt.Errorf("%w; see sim help %s", err, c.name)
 			}
 			said += " " + value
 		}
 		origins[name] = fromArguments
 		if err := f.read(said, value, fromArguments); err != nil {
-			return nil, fmt.Errorf("%w, see sim help %s", err, c.name)
+			return nil, fmt.Errorf("%w; see sim help %s", err, c.name)
 		}
 	}
 	return operands, c.readEnvironment(sh, origins)
@@ -73,7 +73,7 @@ func (c *command) readEnvironment(sh *shell, origins map[string]flagOrigin) erro
 		}
 		origins[f.name] = fromEnvironment
 		if err := f.read(variableOf(f.name)+"="+value, value, fromEnvironment); err != nil {
-			return fmt.Errorf("%w, see sim help %s", err, c.name)
+			return fmt.Errorf("%w; see sim help %s", err, c.name)
 		}
 	}
 	return nil
@@ -107,10 +107,10 @@ func flagNamed(command string, all []flagDefinition, name string) (*flagDefiniti
 		return nil, errHelp
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("there is no flag -%s, %s has none", name, command)
+		return nil, fmt.Errorf("unknown flag -%s: sim %s has no flags", name, command)
 	}
 	slices.Sort(names)
-	return nil, fmt.Errorf("there is no flag -%s%s, want %s; see sim help %s",
+	return nil, fmt.Errorf("unknown flag -%s%s; the flags are %s; see sim help %s",
 		name, text.DidYouMean("-"+name, names), strings.Join(names, ", "), command)
 }
 
@@ -144,7 +144,7 @@ func (f *flagDefinition) setDefault() {
 
 // read reads a value into the variable of the flag. The error names the value as it was said.
 func (f *flagDefinition) read(said, value string, origin flagOrigin) (err error) {
-	want := "a whole number such as 10"
+	want := "an integer such as 10"
 	switch v := f.variable.(type) {
 	case *string:
 		*v = value
@@ -164,7 +164,7 @@ func (f *flagDefinition) read(said, value string, origin flagOrigin) (err error)
 		if n, err = strconv.ParseUint(value, 10, 64); n == 0 {
 			err = strconv.ErrRange
 		}
-		*v, want = eventNumber(n), "the number of an event, as the story with -v has them"
+		*v, want = eventNumber(n), "an event number, as printed with -v"
 	case *time.Duration:
 		*v, err = time.ParseDuration(value)
 		want = "a duration such as 10m"
@@ -194,10 +194,10 @@ func (f *flagDefinition) read(said, value string, origin flagOrigin) (err error)
 		*v = append(*v, a)
 		return err
 	default:
-		panic("sim: -" + f.name + " has a variable of another type")
+		panic("sim: -" + f.name + " has an unsupported type")
 	}
 	if err != nil {
-		return fmt.Errorf("%s, want %s", said, want)
+		return fmt.Errorf("invalid %s: want %s", said, want)
 	}
 	return nil
 }

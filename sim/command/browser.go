@@ -18,7 +18,7 @@ func (sh *shell) browse(page string) {
 		path = "/" + path // C:/ and so on
 	}
 	address := (&url.URL{Scheme: "file", Path: path}).String()
-	sh.tell("see %s", address)
+	sh.tell("open %s", address)
 	if !sh.paints {
 		return
 	}

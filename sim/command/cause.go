@@ -19,7 +19,8 @@ func (o *causeOptions) flags() []flagDefinition {
 		o.operandSeedFlag(),
 		o.setFlag(),
 		{"o", "FILE", &o.file, "",
-			`write the case to a file, in place of an earlier one, and tell how to replay it`},
+			`write the minimal scenario to FILE and print the command that replays it; overwrites an
+			earlier one`},
 		o.eventsFlag(),
 		o.budgetFlag(),
 	}
@@ -51,7 +52,7 @@ func (o *causeOptions) tellCauses(
 ) (code int, err error) {
 	causes, _ := cause.Find(small.Scenario, small.Seed, cause.Options{
 		GoOn: stop.goesOn,
-		Tell: func(part string) { sh.tell("tries without: %s", part) },
+		Tell: func(part string) { sh.tell("testing without %s", part) },
 	})
 	out := bufio.NewWriter(sh.stdout)
 	if o.file == "" {

@@ -23,14 +23,14 @@ type checkOptions struct {
 func (o *checkOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"initial", "VALUE", &o.initial, "",
-			`what every key holds before the first request; if not given, it is missing. A string
-			that looks like a number wants quotes of its own: '"1.0"'`},
+			`the initial value of every key (default: keys do not exist). Quote a string that looks
+			like a number: '"1.0"'`},
 		{"nil-unknown", "", &o.nilUnknown, "",
-			`a read of nil tells nothing of the key, as in the register of Jepsen itself; if not
-			given, it found no key, which shows when a value is lost`},
+			`treat a read of nil as an unknown value, as Jepsen's register model does. By default it
+			means that the key does not exist, which reveals lost values`},
 		{"o", "FILE", &o.file, "",
-			`write a page that shows the requests that explain the first such answer, among them who
-			wrote what was read and who overwrote it, and which orders were tried`},
+			`write an HTML report that shows the first non-linearizable response, the related
+			writes, and the orders that were tried`},
 		{"json", "", &o.json, "", `print the verdict as one JSON object`},
 	}
 }
@@ -91,8 +91,8 @@ func readHistory(sh *shell, name string) (*history.History, error) {
 		return nil, err
 	}
 	if len(data) > history.MaxBytes {
-		return nil, fmt.Errorf("%s: it is longer than %d MiB, want a shorter history, or one of "+
-			"fewer keys", text.Word(name), history.MaxBytes>>20)
+		return nil, fmt.Errorf("%s: the history is larger than %d MiB; shorten it or split it by "+
+			"key", text.Word(name), history.MaxBytes>>20)
 	}
 	h, err := history.Read(data)
 	if err != nil {

@@ -3,7 +3,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -41,13 +40,13 @@ func Main() {
 	endOnInterrupt()
 	sh, code := shellOfProcess(), -1
 	watchdog.Full = func(why string) {
-		sh.tell("sim: undecided: %s", why)
+		sh.tell("sim: inconclusive: %s", why)
 		atomicfile.Abandon()
 		os.Exit(exitUndecided)
 	}
 	defer func() {
 		if code < 0 {
-			code = sh.reportBug(os.Args[1:], "the goroutine was ended", debug.Stack())
+			code = sh.reportBug(os.Args[1:], "the main goroutine exited", debug.Stack())
 		}
 		atomicfile.Abandon() // what a bug in the simulator has cut short
 		os.Exit(code)
@@ -57,7 +56,7 @@ func Main() {
 
 // A command is a subcommand of sim. Its help page is in help_pages.go.
 type command struct {
-	task  string // for which it is the first command, "" for none
+	task  string // heading of the group that this command starts in sim help; "" for none
 	name  string
 	takes string // its operands, in the words of [wordsFor]; those in brackets can be left out
 	about string // what help says of it in a line
@@ -68,59 +67,54 @@ type command struct {
 // commands returns all commands, in the order of sim help. Each call allocates new options.
 func commands() []command {
 	return []command{
-		{"Run", "run", "[SCENARIO]",
-			"one run: its story, then the verdict; -view opens a browser", new(runOptions)},
-		{"", "sweep", "[SCENARIO...]", "many seeds, on all cores; merge joins machines",
-			new(sweepOptions)},
+		{"Test", "run", "[SCENARIO]",
+			"run one scenario with one seed (the default command)", new(runOptions)},
+		{"", "sweep", "[SCENARIO...]",
+			"run many seeds in parallel and group the failures", new(sweepOptions)},
 		{"", "merge", "FILE...",
-			"the sweeps or studies of several machines, as one", new(mergeOptions)},
-		{"Numbers", "study", "[SCENARIO...]",
-			"which timeout, how many servers? What does a change cost?", new(studyOptions)},
-		{"", "downtime", "[SCENARIO]",
-			"how many minutes a year does nobody get an answer?", new(downtimeOptions)},
-		{"", "rehearse", "SCENARIO",
-			"which step of a plan is one failure from an outage?", new(rehearseOptions)},
-		{"Failure", "replay", "RUN",
-			"a run again, up to any event; diff finds where two runs part", new(replayOptions)},
-		{"", "shrink", "RUN", "the smallest scenario that fails the same way", new(shrinkOptions)},
-		{"", "cause", "RUN", "which parts a failure needs, and when it was inevitable",
-			new(causeOptions)},
-		{"", "diff", "RUN [RUN]", "the first difference between two runs", new(diffOptions)},
-		{"Show", "play", "[SCENARIO]", "a run that you change in the browser, and watch",
-			new(playOptions)},
+			"combine the results of sharded sweeps or studies", new(mergeOptions)},
+		{"", "explore", "[RUN]", "model-check a small cluster exhaustively", new(exploreOptions)},
+		{"", "check", "HISTORY", "check a client history for linearizability", new(checkOptions)},
+		{"", "zoo", "",
+			"inject known bugs and measure how fast they are detected", withoutFlags(zooList)},
+		{"", "zoo list", "[BUG...]", "list and describe the bugs", withoutFlags(zooList)},
+		{"", "zoo run", "BUG", "show the smallest run that detects a bug", new(zooRunOptions)},
+		{"", "zoo hunt", "[BUG...]", `measure the median number of seeds and the time needed to
+			detect each bug. The last line is the total time to detect every bug once with the
+			strategy "all", counting at most one minute per bug. The exit code is 3 if any search
+			ran out of time`, new(zooHuntOptions)},
+		{"", "zoo shrink", "[BUG...]",
+			"find a minimal scenario that detects each bug", new(zooShrinkOptions)},
+		{"Debug", "replay", "RUN",
+			"replay a run, optionally stopping at an event", new(replayOptions)},
+		{"", "shrink", "RUN", "reduce a failing run to a minimal scenario", new(shrinkOptions)},
+		{"", "cause", "RUN",
+			"find which faults and settings a failure depends on", new(causeOptions)},
+		{"", "diff", "RUN [RUN]", "show where two runs diverge", new(diffOptions)},
 		{"", "export", "FORMAT RUN",
-			"a run as SVG, HTML, Mermaid, Perfetto, ShiViz or Porcupine", new(exportOptions)},
-		{"Scenario", "list", "[WORD...]",
-			"the built-in scenarios; explain shows one with all its values", new(listOptions)},
-		{"", "explain", "[SCENARIO]",
-			"a scenario with all its values, and where each comes from", new(explainOptions)},
-		{"Others", "import", "FILE...",
-			"the settings of etcd, Consul, Kafka and others, as a scenario", new(importOptions)},
+			"convert a run to SVG, HTML, Mermaid, Perfetto, and more", new(exportOptions)},
+		{"Operate", "study", "[SCENARIO...]",
+			"compare settings, or find performance regressions", new(studyOptions)},
+		{"", "rehearse", "SCENARIO",
+			"test a maintenance plan against one more failure", new(rehearseOptions)},
+		{"", "downtime", "[SCENARIO]", "estimate annual downtime", new(downtimeOptions)},
+		{"", "import", "FILE...",
+			"turn an etcd, Consul, or Kafka config into a scenario", new(importOptions)},
 		{"", "read", "FILE...",
-			"the logs of etcd, Consul, Nomad or Vault: what happened?", new(readOptions)},
-		{"", "check", "HISTORY", "the history of any store: is it linearizable?",
-			new(checkOptions)},
-		{"Proof", "explore", "[RUN]",
-			"all that can happen to a small cluster: does any rule break?", new(exploreOptions)},
-		{"Learn", "course", "[STEP] [FILE...]",
-			"write your own Raft, in five steps: what is not yet right?", new(courseOptions)},
-		{"Trust", "zoo", "", "known bugs, put in on purpose, and how soon they are found",
-			withoutFlags(zooList)},
-		{"", "zoo list", "[BUG...]", "the bugs, each with what goes wrong", withoutFlags(zooList)},
-		{"", "zoo run", "BUG", "the smallest run in which the bug is found", new(zooRunOptions)},
-		{"", "zoo hunt", "[BUG...]", `how many seeds half of all hunts need to find each bug, and
-			how much time; the last line is the time to find each of them once, by all, where one
-			that is not found in a minute counts a minute; exit code 3 if some hunts ran out of
-			time`,
-			new(zooHuntOptions)},
-		{"", "zoo shrink", "[BUG...]", "the smallest scenario in which a bug is found",
-			new(zooShrinkOptions)},
-		{"", "version", "", "of this program, and of the files that it writes",
-			withoutFlags(version)},
+			"explain leader changes in etcd, Consul, Nomad, or Vault logs", new(readOptions)},
+		{"Learn", "play", "[SCENARIO]",
+			"edit and run a simulation in the browser", new(playOptions)},
+		{"", "course", "[STEP] [FILE...]",
+			"implement Raft in five graded steps", new(courseOptions)},
+		{"", "list", "[WORD...]", "list the built-in scenarios", new(listOptions)},
+		{"", "explain", "[SCENARIO]",
+			"print a scenario with its defaults filled in", new(explainOptions)},
+		{"", "version", "",
+			"print the version of sim and of its file formats", withoutFlags(version)},
 		{"", "completion", "SHELL",
-			"of commands by the tab key, in bash, zsh and fish", withoutFlags(completion)},
-		{"", "help", "[TOPIC]", "of a command, scenario, checks, marks, formats, completion",
-			withoutFlags(help)},
+			"print a completion script for bash, zsh, or fish", withoutFlags(completion)},
+		{"", "help", "[TOPIC]",
+			"explain a command, topic, scenario key, or check", withoutFlags(help)},
 	}
 }
 
@@ -161,7 +155,7 @@ func sim(sh *shell, args []string) (code int) {
 		switch bug := recover().(type) {
 		case nil:
 		case watchdog.Stuck:
-			sh.tell("sim: undecided: %s", string(bug))
+			sh.tell("sim: inconclusive: %s", string(bug))
 			code = exitUndecided
 		default:
 			said, stack := watchdog.Details(bug)
@@ -190,9 +184,9 @@ func sim(sh *shell, args []string) (code int) {
 	c, rest, found := commandIn(args)
 	if !found {
 		name, _, _ := cutSeed(args[0])
-		sh.tell("sim: %q is no command, no file and no built-in scenario%s; see sim help and "+
-			"sim list", args[0], text.DidYouMean(name, slices.Concat(namesOf(commands()),
-			scenarios.Names(), scenarios.Studies())))
+		sh.tell("sim: %q is not a command, file, or built-in scenario%s; see sim help and sim list",
+			args[0], text.DidYouMean(name, slices.Concat(namesOf(commands()),
+				scenarios.Names(), scenarios.Studies())))
 		return exitInvalid
 	}
 	return c.execute(sh, rest)
@@ -231,13 +225,25 @@ func (c *command) checkOperands(operands []string) error {
 	name, _, _ := strings.Cut(c.name, " ")
 	_, example, _ := strings.Cut(helpPages[name], "    sim "+c.name)
 	example, _, _ = strings.Cut(example, "\n")
-	extra := ""
+	problem := "missing argument"
 	if len(operands) > len(words) {
-		one := operands[len(words)]
-		extra = fmt.Sprintf("; %q is one too many%s", one, text.DidYouMean(one, c.parts()))
+		extra := operands[len(words)]
+		problem = fmt.Sprintf("unexpected argument %q%s", extra, text.DidYouMean(extra, c.parts()))
 	}
-	return fmt.Errorf("%s takes %s, for example sim %[1]s%[3]s; see sim help %[4]s%[5]s", c.name,
-		cmp.Or(c.takes, "only flags"), example, name, extra)
+	return fmt.Errorf("%s; usage: %s, for example sim %s%s; see sim help %s",
+		problem, c.usage(), c.name, example, name)
+}
+
+// usage returns the syntax of the command.
+func (c *command) usage() string {
+	usage := strings.TrimSpace("sim " + c.name + " " + c.takes)
+	if parts := c.parts(); len(parts) > 0 {
+		usage += " [" + strings.Join(parts, "|") + "]"
+	}
+	if len(c.options.flags()) > 0 {
+		usage += " [flags]"
+	}
+	return usage
 }
 
 // parts returns the second words of the commands that begin with the name of this one.
@@ -277,8 +283,9 @@ func isRun(argument string) bool {
 
 // reportBug reports a bug in the simulator itself, with everything that a bug report needs.
 func (sh *shell) reportBug(args []string, bug any, stack []byte) int {
-	sh.tell("sim: a bug in the simulator: %v", bug)
-	sh.tell("sim: please report it with this line and what follows: %s, sim %s",
+	sh.tell("sim: internal error: %v", bug)
+	sh.tell("sim: this is a bug in the simulator; please report it with the stack trace below "+
+		"(version %s, command: sim %s)",
 		revision(), lineOf(args))
 	sh.stderr.Write(stack)
 	c, _, _ := commandIn(args)

@@ -23,7 +23,7 @@ const completionCommand = "__complete"
 func completion(sh *shell, operands []string) (int, error) {
 	script, err := scripts.ReadFile("completion/sim." + operands[0])
 	if err != nil {
-		return exitInvalid, fmt.Errorf("there is no completion for %s, want %s",
+		return exitInvalid, fmt.Errorf("unsupported shell %s: want %s",
 			text.Word(operands[0]), text.Either(shells))
 	}
 	_, err = sh.stdout.Write(script)
@@ -35,7 +35,8 @@ func completion(sh *shell, operands []string) (int, error) {
 // gives the text that an answer will replace, which may be only a part of a word, and the line.
 func complete(sh *shell, args []string) (int, error) {
 	if len(args) < 2 || args[0] == "bash" && len(args) != 3 {
-		return exitOutput, fmt.Errorf("%s is for the scripts of sim completion",
+		return exitOutput, fmt.Errorf("%s is an internal command used by the scripts that sim "+
+			"completion prints",
 			completionCommand)
 	}
 	var b strings.Builder

@@ -27,7 +27,7 @@ type keySchema struct {
 func assignments(typed string) (found []suggestion) {
 	at := new(keySchema)
 	if err := json.Unmarshal(scenario.JSONSchema(), at); err != nil {
-		panic("sim: the schema of scenarios: " + err.Error())
+		panic("sim: invalid scenario schema: " + err.Error())
 	}
 	key, _, valued := strings.Cut(typed, "=")
 	path := strings.Split(key, ".")

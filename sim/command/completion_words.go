@@ -166,7 +166,10 @@ func wordsFor(kind, typed string) []suggestion {
 	case "FORMAT":
 		return words(export.Names()...)
 	case "TOPIC":
-		return words(topics()...)
+		if typed == "" {
+			return words(topics()...) // the full list has hundreds of names
+		}
+		return words(helpNames()...)
 	case "SHELL":
 		return words(shells...)
 	case "BUG":

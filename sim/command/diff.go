@@ -22,7 +22,7 @@ func (o *diffOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.setFlag(),
 		{"against", "VERSION", &o.against, "",
-			`the other run is the same one in that version: see sim help against`},
+			`compare the run with the same run in another version; see sim help against`},
 	}
 }
 
@@ -32,8 +32,8 @@ func (o *diffOptions) run(sh *shell, operands []string) (int, error) {
 		return exitInvalid, err
 	}
 	if (len(operands) == 1) != (o.against != "") {
-		return exitInvalid, errors.New("diff takes two runs, for example sim diff default@1 " +
-			"default@2, or one and -against; see sim help diff")
+		return exitInvalid, errors.New("diff needs two runs, or one run and -against, for " +
+			"example sim diff default@1 default@2; see sim help diff")
 	}
 	if o.against == "" {
 		return sh.diffRuns(operands, operands, o.set)

@@ -31,12 +31,14 @@ func (o *exportOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.setFlag(),
 		{"o", "FILE", &o.file, "-",
-			`write to a file, in place of an earlier export in the same format`},
-		{"event", "N", &o.event, "", `mermaid, svg and html: the part around that event`},
-		{"at", "T", &o.at, "", `mermaid, svg and html: the part around that time, such as 1.3s`},
+			`write to FILE; overwrites an earlier export in the same format`},
+		{"event", "N", &o.event, "",
+			"show the part of the run around event N (mermaid, svg, and html only)"},
+		{"at", "T", &o.at, "",
+			"show the part around time T, such as 1.3s (mermaid, svg, and html only)"},
 		{"from", "T", &o.from, "",
-			`only what happened from this time on; not of porcupine and html`},
-		{"to", "T", &o.to, "", `only what happened until then; not of porcupine and html`},
+			`export only events at or after time T (not for porcupine and html)`},
+		{"to", "T", &o.to, "", "export only events up to time T (not for porcupine and html)"},
 	}
 }
 
@@ -44,7 +46,7 @@ func (o *exportOptions) flags() []flagDefinition {
 func (o *exportOptions) run(sh *shell, operands []string) (int, error) {
 	format, known := export.Named(operands[0])
 	if !known {
-		return exitInvalid, fmt.Errorf("%q is no format%s, want one of %s", operands[0],
+		return exitInvalid, fmt.Errorf("unknown format %q%s; the formats are %s", operands[0],
 			text.DidYouMean(operands[0], export.Names()), strings.Join(export.Names(), ", "))
 	}
 	if err := o.checkPart(format); err != nil {
@@ -103,16 +105,17 @@ func (o *exportOptions) checkPart(format export.Format) error {
 	cut := o.given("from") || o.given("to")
 	switch {
 	case !format.Focused && focused:
-		return fmt.Errorf("-event and -at say which part is shown, and %s has all", format.Name)
+		return fmt.Errorf("-event and -at do not apply to the %s format; use them with mermaid, "+
+			"svg, or html", format.Name)
 	case format.Whole && cut:
-		return fmt.Errorf("-from and -to say which part is written, and %s needs all", format.Name)
+		return fmt.Errorf("-from and -to do not apply to the %s format, which needs the whole run",
+			format.Name)
 	case o.given("event") && o.given("at"):
-		return errors.New("-event and -at both say what is shown, want one of them")
+		return errors.New("cannot use -event and -at together")
 	case focused && cut:
-		return errors.New("-event and -at show what is around them, -from and -to what is " +
-			"between them: want either")
+		return errors.New("cannot use -event or -at together with -from or -to")
 	case o.given("to") && o.to.At < o.from.At:
-		return errors.New("-to is before -from")
+		return errors.New("-to is earlier than -from")
 	}
 	return nil
 }
@@ -183,8 +186,8 @@ func writePage(w io.Writer, s *scenario.Scenario, hash string, focus export.Focu
 	var l lab.Lab
 	result := l.Run(s, *s.Seed, nil)
 	if hash != "" && result.Hash.String() != hash {
-		return errors.New("another program has kept this run, which goes another way here: " +
-			"want that program; or look at the folder's own index.html")
+		return errors.New("this run was saved by another version of sim and replays differently " +
+			"here; export it with that version, or open index.html in the run's directory")
 	}
 	if focus.Event == 0 && focus.At > 0 {
 		focus.Event = l.RunUntil(s, *s.Seed, lab.AfterInstant(focus.At), nil).World.Event

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/text"
@@ -84,8 +85,10 @@ func flagsText(name string) string {
 	var b strings.Builder
 	for _, f := range c.options.flags() {
 		about := f.about
-		if f.usual != "" {
-			about += "; " + f.usual + " if not given"
+		if _, isString := f.variable.(*string); isString && f.usual != "" {
+			about += " (default " + strconv.Quote(f.usual) + ")"
+		} else if f.usual != "" {
+			about += " (default " + f.usual + ")"
 		}
 		label := strings.TrimRight("    -"+f.name+" "+f.value, " ")
 		b.WriteString(text.Hanging(label, 21, text.Width, about))

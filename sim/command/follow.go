@@ -31,7 +31,7 @@ func parseSpeed(text string) (speed, error) {
 const (
 	slowest = 1e-9
 	fastest = 1e6
-	speeds  = "a speed from 1e-09 to 1e+06, such as 0.1 for ten times slower than the run"
+	speeds  = "a speed from 1e-09 to 1e+06, such as 0.1 for a tenth of real time"
 )
 
 // idleMax is the longest wait between two lines: longer ones are cut short.
@@ -75,7 +75,7 @@ func (f *follower) show() {
 // wait waits, not longer than idleMax: then it says so where that can be taken away again.
 func (f *follower) wait(span time.Duration) {
 	if span > idleMax {
-		f.sh.paint("nothing to tell for " + (f.now - f.shown).Round(time.Microsecond).String())
+		f.sh.paint("no output for " + (f.now - f.shown).Round(time.Microsecond).String())
 		defer f.sh.paint("")
 		span = idleMax
 	}

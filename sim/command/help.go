@@ -4,16 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 
+	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/apps/against"
-	"raftkv/sim/internal/apps/formats"
 	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/fingerprint"
@@ -26,67 +28,128 @@ import (
 
 // help is sim help.
 func help(sh *shell, operands []string) (int, error) {
-	topic := strings.Join(operands, "")
-	page, known := pageOn(cmp.Or(topic, "help"))
-	if !known {
-		return exitInvalid, fmt.Errorf("there is no help on %q%s, want one of %s", topic,
-			text.DidYouMean(topic, topics()), strings.Join(topics(), ", "))
+	name := cmp.Or(strings.Join(operands, ""), "help")
+	meanings := helpOn(name)
+	if len(meanings) == 0 {
+		return exitInvalid, fmt.Errorf("unknown help topic %q%s; see sim help topics",
+			name, text.DidYouMean(name, helpNames()))
 	}
-	_, err := io.WriteString(sh.stdout, page)
+	_, err := io.WriteString(sh.stdout, strings.Join(meanings, "\n"))
 	return exitPass, err
 }
 
-// topics returns the names of all pages of help.
-func topics() []string {
-	return append(namesOf(commands()), "against", "scenario", "checks", "marks", "when", "schema",
-		"formats")
-}
-
-func pageOn(topic string) (page string, known bool) {
-	switch topic {
-	case "help":
-		return overview(), true
-	case "scenario":
-		return scenario.Reference(), true
-	case "marks", "when":
-		return coverage.Reference(), true
-	case "checks":
-		return check.Reference(), true
-	case "schema":
-		return string(scenario.JSONSchema()), true
-	case "formats":
-		return formats.Reference(), true
+// helpOn returns one text for each meaning of name: first the page of a command or topic, and then
+// the definitions of the scenario keys, checks, and other terms with that name.
+func helpOn(name string) (meanings []string) {
+	if page, known := pageOn(name); known {
+		meanings = append(meanings, page)
 	}
-	page, known = helpPages[topic]
-	flags := flagsText(topic)
-	if topic == "zoo" {
-		for _, c := range commands() {
-			if name, isPart := strings.CutPrefix(c.name, topic+" "); isPart {
-				label := "    " + name + " " + c.takes
-				flags += "\n" + text.Hanging(label, 21, text.Width, c.about) + flagsText(c.name)
-			}
+	name = strings.Trim(arrayIndex.ReplaceAllString(name, ""), "[]")
+	for _, d := range definitions() {
+		if slices.Contains(d.Names, name) {
+			meanings = append(meanings, d.Text)
 		}
 	}
-	return strings.Replace(page, "{flags}\n", strings.TrimPrefix(flags, "\n"), 1), known
+	return meanings
 }
 
-// overview returns all commands by task, on one screen.
+// arrayIndex matches the index in a path such as fault[0].at or fault.0.at.
+var arrayIndex = regexp.MustCompile(`\[[0-9]+\]|\.[0-9]+\b`)
+
+// helpNames returns every name that sim help explains, sorted.
+func helpNames() []string {
+	names := topics()
+	for _, d := range definitions() {
+		names = append(names, d.Names...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// definitions returns the short help on everything that has no page.
+var definitions = sync.OnceValue(func() []scenario.Definition {
+	all := scenario.Definitions()
+	define := func(name, heading, about, more string) {
+		page := heading + "\n" + text.Hanging("", 4, text.Width, about) + "    " + more + "\n"
+		all = append(all, scenario.Definition{Names: []string{name}, Text: page})
+	}
+	for _, c := range check.Checks() {
+		name := c.String()
+		define(name, "Check "+name, c.Rule(),
+			"To disable it, set checks."+name+" = false. See sim help checks.")
+		last := &all[len(all)-1]
+		last.Names = append(last.Names, "checks."+name)
+	}
+	for _, m := range coverage.All() {
+		define(m.String(), "Coverage point "+m.String(), m.About(),
+			`Use it in [expect] or in a fault's "when" key. See sim help marks.`)
+	}
+	for _, name := range slices.Concat(scenarios.Names(), scenarios.Studies()) {
+		define(name, "Built-in scenario "+name, about(name),
+			"To see its settings, run sim explain "+name+".")
+	}
+	return all
+})
+
+// topics returns the names of all help pages, including those of commands.
+func topics() []string {
+	names := append(namesOf(commands()), "topics", "when")
+	for _, t := range helpTopics() {
+		names = append(names, t.name)
+	}
+	return names
+}
+
+// pageOn returns the help page of a command or topic.
+func pageOn(name string) (page string, known bool) {
+	switch name {
+	case "help":
+		return overview(), true
+	case "topics":
+		return topicsPage(), true
+	case "when":
+		name = "marks"
+	}
+	if c, isCommand := commandNamed(name); isCommand && helpPages[name] != "" {
+		return c.helpPage(), true
+	}
+	for _, t := range helpTopics() {
+		if t.name == name {
+			return t.page(), true
+		}
+	}
+	return "", false
+}
+
+// helpPage returns the usage, description, and flags of the command and its subcommands.
+func (c *command) helpPage() string {
+	flags := "Flags:\n\n" + flagsText(c.name)
+	if parts := c.parts(); len(parts) > 0 {
+		flags = "Subcommands:\n"
+		for _, name := range parts {
+			part, _ := commandNamed(c.name + " " + name)
+			flags += "\n" + text.Hanging("  "+name+" "+part.takes, 21, text.Width, part.about) +
+				flagsText(part.name)
+		}
+	}
+	page := strings.Replace(helpPages[c.name], "{flags}\n", flags, 1)
+	return "Usage: " + c.usage() + "\n\n" + page
+}
+
+// overview returns the commands grouped by task, on one screen.
 func overview() string {
 	var b strings.Builder
-	b.WriteString(`    sim -scenario scenarios/default.toml -seed 42
-runs a Raft cluster in a simulator, tells what happens, and judges it.
+	b.WriteString(`Sim is a deterministic simulator for Raft clusters.
+Usage:  sim <command> [arguments]       Example:  sim -scenario default -seed 42
 
 `)
 	for _, c := range commands() {
-		hidden := []string{"merge", "diff", "explain", "version", "completion"}
-		if strings.Contains(c.name, " ") || slices.Contains(hidden, c.name) {
-			continue // other lines name them
+		hidden := []string{"version", "completion", "help"} // sim help topics lists these
+		if !strings.Contains(c.name, " ") && !slices.Contains(hidden, c.name) {
+			fmt.Fprintf(&b, "%-9s %-9s %s\n", c.task, c.name, c.about)
 		}
-		fmt.Fprintf(&b, "%-9s %-8s %s\n", c.task, c.name, c.about)
 	}
-	b.WriteString(`
-A run is a folder, or SCENARIO@SEED. Flags have variables, SIM_SEED for -seed.
-Exit: 0 as expected, 1 not, 2 misuse, 3 undecided, 4 other run, 70 bug, 74 disk.
+	b.WriteString(`Run "sim help <name>" for a command, key, or check; "sim help topics" for more.
 `)
 	return b.String()
 }
@@ -114,7 +177,7 @@ func version(sh *shell, _ []string) (int, error) {
 func revision() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return "of an unknown revision"
+		return "(unknown revision)"
 	}
 	var commit, changed string
 	for _, s := range info.Settings {
@@ -122,7 +185,7 @@ func revision() string {
 		case s.Key == "vcs.revision":
 			commit = s.Value[:min(len(s.Value), 12)]
 		case s.Key == "vcs.modified" && s.Value == "true":
-			changed = ", with changes"
+			changed = " (modified)"
 		}
 	}
 	if commit == "" {

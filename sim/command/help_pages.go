@@ -9,26 +9,30 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// helpPages has the help for each command. {flags} stands for the descriptions of its flags.
+// helpPages contains the help for each command. A page starts with indented examples, and {flags}
+// is replaced with the descriptions of the flags.
 var helpPages = map[string]string{
 	"run": `    sim run -scenario scenarios/default.toml -seed 42
+    sim leader-crash@7 -view
 
-runs a scenario once. The story goes to stdout, and the verdict comes last.
+Run simulates one scenario with one seed. It prints a timeline of the run, followed by the verdict.
+The word "run" is optional.
 
 {flags}
 `,
 	"sweep": `    sim sweep leader-crash partition -seeds 1-10000
 
-runs scenarios with many seeds, on all cores, and reports the failures, grouped by what they have in
-common, and how much the runs have covered. First it runs a scenario that must fail: if no check
-notices, the sweep counts for nothing. Workers, machines and interruptions do not change the report.
-"all" stands for all built-in scenarios but that one and the studies; with another protocol, for
-those that it can have.
+Sweep runs scenarios with many seeds on all CPUs, groups similar failures, and reports coverage. The
+report does not depend on the number of workers or machines, or on interruptions.
+
+A sweep starts with a self-test, a scenario that must fail. If no check detects that failure, the
+sweep is invalid. The name "all" selects every built-in scenario except the self-test and the
+studies; with another protocol, it selects the scenarios which that protocol supports.
 
 {flags}
 
-The shortest run of each kind of failure runs again, and is kept in results/<scenario>-<seed>. An
-interrupted sweep finishes the seeds that it has started, reports, and exits with 130 or 143.
+The shortest run of each group of failures is saved in results/<scenario>-<seed>. An interrupted
+sweep finishes the seeds that it has started, prints its report, and exits with code 130 or 143.
 `,
 	"study": `    sim study lan
     sim study wan -vary raft.election_timeout=150ms..300ms,500ms..1s -by outage
@@ -36,46 +40,49 @@ interrupted sweep finishes the seeds that it has started, reports, and exits wit
     sim study plan-a.toml plan-b.toml
     sim study chaos lan wan -against main
 
-runs a scenario with several settings, or several scenarios, measures them, and says which one to
-take and what the others cost. All meet the same seeds, as many as it takes. The last scenarios of
-"sim list" know what to compare; others are measured as they are without -vary.
+Study compares several settings of a scenario, or several scenarios. It recommends one and reports
+how much worse the others are. Every setting runs with the same seeds, and seeds are added until the
+result is clear. The studies in "sim list" define the settings to compare. Without -vary, any other
+scenario is measured as it is.
 
 {flags}
 
-The measures of a run:
+Metrics:
 
 ` + study.MeasuresText("    ") + `
-What to know of the numbers:
+Interpreting the results:
 
-    One run is one observation, and a number is the mean of all runs. With ± it has an interval that
-    holds the true mean in 95 of 100 studies (Student's). What happens in fewer runs than there were
-    seeds, none may have shown.
-    Two settings are compared seed by seed: both meet the same chance, so a small difference shows.
-    Among many settings one is ahead by luck. So the more there are, the surer each comparison has
-    to be, until in 95 of 100 studies all of them hold at once (Bonferroni's correction). As long as
-    another setting may be more than 10 % better, the report names no winner.
-    An outage is how long clients had no answer. Of a server whose process has ended they learn
-    at once. For one that is silent (power_loss, pause) they wait out workload.timeout, though there
-    may be a new leader. Downtime leaves that out. If such waiting is more than 10 % of an outage,
-    the report says so, and if that may hide the best setting it names none.
-    A setting with which a check fails, or an expectation of the scenario, is no choice. If one of
-    the first 10 seeds shows that, it is run with no more.
+  - Each run is one sample, and each number is the mean over all runs. The value after ± gives the
+    95% confidence interval (Student's t). An event that is rarer than one in the number of seeds
+    may not have occurred at all.
+  - Settings are compared in pairs of runs with the same seed, which reveals small differences.
+  - The Bonferroni correction keeps the confidence at 95% for all comparisons together. The report
+    names no winner while another setting might be more than 10% better.
+  - The metric outage measures unavailability: clients have requests outstanding and none completes.
+    Clients notice a crashed process immediately. If a server goes silent (power_loss, pause), they
+    wait for workload.timeout even when there is a new leader; the metric downtime excludes this
+    wait. The report says so if the wait is more than 10% of the unavailability, and names no winner
+    if it could hide the best setting.
+  - A setting is rejected if it violates a check or does not meet an expectation of the scenario. If
+    that happens in the first 10 seeds, the setting is not run further.
 
-A file can hold its study. Then "sim study FILE" is enough, and other commands ignore the table:
+A scenario file can define a study, which "sim study FILE" runs and other commands ignore:
 
     [study]
     vary = {"raft.election_timeout" = ["150ms..300ms", "500ms..1s"], num_nodes = [3, 5]}
     by = "outage"
 
-It exits with 0 if there is a setting to take, 1 if not, and 3 if there were too few seeds.
+The exit code is 0 if a setting is acceptable, 1 if none is, and 3 if there were too few seeds.
 `,
 	"rehearse": `    sim rehearse maintenance
     sim rehearse my-plan.toml
 
-carries out a plan, which is a scenario whose faults are its steps: restarts, handovers, changes of
-members. At each step it lets each server fail too, at the worst moment. It names the steps at which
-that is an outage, and what would help. After the failure no other step begins. This plan restarts
-two servers, one after the other:
+Rehearse tests a maintenance plan against one more failure. A plan is a scenario whose faults are
+the planned steps, such as restarts, leadership transfers, and membership changes. During each step,
+rehearse fails each server in turn at the worst moment, and starts no further steps. It reports the
+steps at which that failure makes the cluster unavailable, and suggests improvements.
+
+This plan restarts two servers, one after the other:
 
     num_nodes = 3
     fault = [
@@ -83,13 +90,13 @@ two servers, one after the other:
       {after = "first", do = "restart", node = "n2", for = "20s"},
     ]
 
-Other steps are transfer_leader, add_node, remove_node, replace_node and stall_store.
+Other useful steps are transfer_leader, add_node, remove_node, replace_node, and stall_store.
 
 {flags}
 
-If the scenario has [regions], all servers of one fail at once, too. With each seed another server
-leads at first, unless the file has a first_leader. Clients ask until the plan is over, as often as
-the file says. If [expect] has a min_margin that the plan does not keep, it exits with 1.
+If the scenario has [regions], rehearse also fails each region as a whole. The first leader varies
+with the seed unless the file sets raft.first_leader. Clients send requests at the scenario's rate
+until the plan ends. The exit code is 1 if the plan does not meet expect.min_margin.
 `,
 	"import": `    sim import etcd.yaml -o etcd.toml
     sim import /etc/consul.d -set num_nodes=5
@@ -110,26 +117,28 @@ it, and - for stdin:
 `,
 	"merge": `    sim merge 1.jsonl 2.jsonl 3.jsonl
 
-reports on what the machines of a sweep have written with -jsonl or -resume, as if one machine had
-run it all, and names the missing seeds: while there are any, nothing passes. It does the same for a
-study. All files must be of the same scenarios, and of programs with the same sources (see sim
-version), though these need not be those of this program. If a run is in several files with
-different outcomes, it exits with 4. The flags -marks, -q, -keep and -junit are for sweeps alone.
+Merge combines the files that the shards of a sweep or study wrote with -jsonl or -resume, and
+prints the report that a single machine would have printed. It lists any missing seeds; the result
+cannot be a pass until they have been run.
+
+All files must come from the same scenarios and from binaries built from the same source (see sim
+version). The binary that merges them may be different. The exit code is 4 if the same run has
+different results in two files. The flags -marks, -q, -keep, and -junit apply only to sweeps.
 
 {flags}
 `,
 	"replay": `    sim replay results/latest -event 120
     sim replay chaos@17 -until 1.3s
 
-runs again what a folder of results holds, or a scenario with its seed, tells its story, and
-compares its trace with the one that was kept.
+Replay repeats a run and prints its timeline. RUN is the directory of a saved run, or SCENARIO@SEED.
+For a saved run, replay also verifies that the trace hash is the same.
 
 {flags}
 
-With -step each line of stdin says where to go, or what to show:
+With -step, replay reads these commands from stdin:
 
 ` + stepCommands + `
-To see what servers do in event 120, in the source tree:
+To follow event 120 in a debugger, run this in the source tree:
 
     dlv debug ./sim -- replay results/latest -event 120 -break
     (dlv) continue
@@ -139,29 +148,34 @@ To see what servers do in event 120, in the source tree:
 	"shrink": `    sim shrink results/latest -o case.toml
     sim shrink chaos@7381
 
-looks for the smallest scenario that fails in the same way: by the same check, on the same kind of
-record. It leaves out faults, requests, servers and settings, replaces chance by fixed values, and
-shortens times. The case fails with every seed, or says that it needs its own. Its first comment
-tells what happens, and it contains the defaults that it relies on. If it breaks a rule of the
-protocol and does no harm, a command is offered that finds a case in which harm comes of it.
+Shrink reduces a failing run to a minimal scenario that violates the same check on the same kind of
+trace record. RUN is the directory of a saved run, or SCENARIO@SEED. Shrink removes faults,
+requests, servers, and settings, replaces random values with fixed ones, and shortens durations.
+
+The result either fails with every seed or includes the seed that it needs. It starts with a comment
+that describes the failure, and spells out the defaults that it depends on. If the run violates only
+an internal invariant, shrink also prints a command that looks for the consequences.
 
 {flags}
 
-Interrupted, it prints the smallest case so far. If a case that expects to fail no longer does, it
-looks nearby, and says whether the bug is fixed or shows in another way.
+If interrupted, shrink prints the smallest scenario found so far. If a scenario that is expected to
+fail now passes, shrink tries similar runs to find out whether the bug is fixed or only hidden.
 `,
 	"cause": `    sim cause results/latest
     sim cause chaos@7381
 
-shrinks a run that fails, prints the case, and tries each part of it: does it fail without the part,
-if the part comes earlier or later, on another server? Then it finds the event from which on the
-failure was inevitable, whatever latencies and election timeouts came after. Where a case leaves
-something to chance, 20 seeds are tried: "3 of 20 fail". From where on it fails in every order of
-messages and syncs, that is proved, as by sim explore; for the checks that explore has.
+Cause finds the faults and settings that a failure depends on. RUN is the directory of a saved run,
+or SCENARIO@SEED. Cause shrinks the run, prints the minimal scenario, and then reruns it with each
+part removed, moved earlier or later, or applied to another server. If the scenario is still
+randomized, each variant runs with 20 seeds, and the report says how many failed.
+
+Cause then finds the event after which the failure was inevitable, regardless of later latencies and
+election timeouts. For the checks that sim explore supports, it uses model checking to prove from
+which event on every order of messages and fsyncs fails.
 
 {flags}
 
-Interrupted, it prints what it knows, and what is missing.
+If interrupted, cause prints its results so far and lists what it did not test.
 `,
 	"against": `    sim study -against main
     sim study chaos lan wan -against main -worse 10%
@@ -169,132 +183,138 @@ Interrupted, it prints what it knows, and what is missing.
     sim study -o costs.json -seeds 1-40
     sim study -against costs.json
 
-says what a change costs: it runs the same scenarios with the same seeds in this version and in
-another, and names what has changed beyond chance. The other version is the first that fits of:
+With -against, sim study finds performance regressions. It runs the same scenarios and seeds in the
+current version and in a baseline, and reports the statistically significant differences.
 
-    a protocol  or a module, in the place of the one that the scenario has
-    a revision  of the repository that you are in, with its submodules. It is built: that takes git
-                and go
-    a folder    with the sources of this program. It is built
-    a file      of numbers, as -o writes it. It knows its scenarios and seeds, and no processor time
-    a program   any sim
+Warning: -against runs the code that you give it with your user's rights. A revision, directory, or
+binary is not sandboxed and can do anything that you can. Use only code that you trust.
 
-Among the sources of this program, "this version" is the files as they are now, whichever sim you
-call: they are built, except against a protocol. To compare two programs, call one from elsewhere.
+The baseline is the first of these that the argument matches:
 
-Without scenarios it runs these; what their files would compare is left aside:
+    a protocol   or a WebAssembly module, which replaces the scenario's protocol
+    a revision   of the current Git repository, built with its submodules (requires git and go)
+    a directory  that contains the source of sim, which is built
+    a file       written by -o. It records its scenarios and seeds, but no CPU time
+    a binary     any build of sim
+
+Inside the source tree, the current version is built from the working tree, whichever sim you run,
+unless the baseline is a protocol. To compare two binaries, run one of them outside the source tree.
+
+The default scenarios are listed below. Their [study] tables are ignored.
 
     ` + costScenarios + `
 
-Without -seeds it runs ` + costSeeds + `, or as many as it can in ` + costBudget.String() + `.
-Of the flags in sim help study it has -set, -seeds, -budget, -j, -json, -worse, -by and -o.
+The default seeds are ` + costSeeds + `, or as many as fit in ` + costBudget.String() + `.
+The flags -set, -seeds, -budget, -j, -json, -worse, -by, and -o apply; see sim help study.
 
-The measures:
+Metrics:
 
 ` + against.MeasuresText("    ") + `
-What to know of the numbers:
+Interpreting the results:
 
-    Both versions meet the same chance, and are compared seed by seed. A change is named if its
-    interval does not hold 0; in 95 of 100 reports all intervals are right at once (Student's, with
-    Bonferroni's correction). More seeds show smaller changes, and fewer than 10 none.
-    All measures but processor are of simulated time, and the same on every machine. For processor
-    both versions run side by side, and the whole interval must be beyond 10 %: two programs that do
-    the same can differ by some percent. An interval between 0 and that says "may be under 10 %".
-    Both read what this version's scenario says, and each has its own defaults for the rest. A
-    scenario that the other cannot read is left out, and the report says why.
-    What has changed in the simulator between the two counts as well as what has in the protocol.
+  - The versions are compared in pairs of runs with the same seed. A change is reported if its
+    confidence interval excludes 0. All intervals hold together with 95% confidence (Student's t,
+    Bonferroni correction). More seeds reveal smaller changes; at least 10 are required.
+  - Every metric except processor is measured inside the simulation and is the same on any machine.
+    For processor (CPU time), both versions run side by side. Equivalent binaries can differ by a
+    few percent, so a change counts only if its whole interval is beyond 10%.
+  - Both versions read the current version's scenario files, and each applies its defaults. If the
+    baseline cannot read a scenario, the report skips it and gives the reason.
+  - Changes to the simulator affect the results too, not only changes to the protocol.
 
-It exits with 1 if a run fails a check that passed before, or a measure is worse than -worse allows;
-with 3 if runs differ and there are too few seeds; else with 0.
+The exit code is 1 if a run violates a check that it passed in the baseline or a metric is worse
+than -worse allows, 3 if the runs differ but there are too few seeds, and 0 otherwise.
 `,
 	"diff": `    sim diff default@1 default@2
     sim diff old/trace.jsonl new/trace.jsonl
     sim diff chaos@17 -against main
 
-prints the first record in which two runs differ, with what came before and after. A run is a file
-of records, a folder of results, or a scenario and a seed. It exits with 0 if they are the same,
-with 1 if they differ, and with 4 if they differ although scenario and seed are the same.
+Diff prints the first trace record in which two runs differ, with the records around it. RUN is a
+trace file, the directory of a saved run, or SCENARIO@SEED.
 
 {flags}
+
+The exit code is 0 if the runs are identical, 1 if they differ, and 4 if they differ although they
+have the same scenario and seed.
 `,
 	"downtime": `    sim downtime
     sim downtime -server 4months/4h -restart never
     sim downtime my.toml -set raft.election_timeout=1s..2s
 
-says for how many minutes a year nobody gets an answer from a cluster of 3 or 5 servers in one to
-three zones, what they come from, and what to do about the largest part. The answer names all that
-it assumes, with the flags that change it.
+Downtime estimates how many minutes per year a cluster of 3 or 5 servers in one to three zones is
+unavailable. It breaks the total down by cause and suggests how to reduce the largest part. The
+report lists every assumption, with the flag that changes it.
 
 {flags}
 
-A TIME is a number of years, months, weeks, days, h, min or s. Zones and restarts can have "never"
-in the place of both.
+A TIME is a number followed by years, months, weeks, days, h, min, or s. For -zone and -restart,
+"never" can replace the pair of times.
 
-Servers and zones fail independently of one another, and nobody gets an answer while a majority of
-the servers is away. A formula says how likely that is. How long a failover takes shows in 100 runs:
-the leader crashes while clients ask, and the longest time without an answer counts. The servers,
-their timers and disks, and the network are those of the scenario, or of failover if none is given.
-What else goes wrong in that scenario is left out.
+The model assumes that servers and zones fail independently, and computes the probability that a
+majority of the servers is down. Failover time is measured in 100 simulated runs, as the longest
+unavailability after the leader crashes under load. These runs use the servers, timers, disks, and
+network of SCENARIO (default failover), but not its faults.
 `,
 	"explain": `    sim explain scenarios/leader-crash.toml
 
-prints the scenario with every value it has, as a valid scenario file. Beside each value stands
-where it comes from: default, file and line, -set, or environment.
+Explain prints a scenario as a valid TOML file with all defaults filled in. A comment next to each
+value gives its origin: a default, a file and line, -set, or the environment.
 
 {flags}
 `,
 	"list": `    sim list
     sim list split
 
-prints the built-in scenarios, and what each one shows; then those for sim study, with their
-questions. Words choose those that have them in their name or description.
+List prints the built-in scenarios with their descriptions, grouped by purpose. With arguments, it
+prints only the scenarios whose name or description contains every word.
 
 {flags}
 `,
 	"play": `    sim play leader-crash -seed 42
 
-opens a page with the simulator in it. Click a server's line to crash it there, a message to lose
-it, below the servers to ask as a client; draw a stroke through the ring of servers to cut links.
-All before that moment stays as it was. Each change is a line of the scenario, which can be edited
-too. The page shows at once what becomes of the run, beside the run before the change, with the
-trace hash that sim prints. "Break Raft" puts a known bug into its code, "Make it small" looks for
-the smallest scenario that fails as the run does.
+Play opens the simulator in a browser. Click a server's line to crash the server at that moment, a
+message to drop it, or the area below the servers to send a client request. Drag across the ring of
+servers to cut links. Everything before that moment stays the same.
 
-Paste the logs of real servers into it, or drop their files on it: it says what sim read says, and
-makes a scenario of it. Nothing leaves the browser.
+Each change adds a line to the scenario, which you can also edit directly. The page immediately
+shows the new run next to the previous one, with the same trace hash that sim prints. It can also
+inject a known bug into the Raft implementation and shrink a failing run.
 
-The page is one file that needs no network: mail it, or put it on a site. What follows # in its
-address is the scenario, the seed and the moment, in every copy of the page; #lesson=2 opens a
-lesson. The line protocol = "multipaxos" makes it play MultiPaxos.
+Paste or drop the logs of real servers onto the page to analyze them as sim read does and to turn
+them into a scenario. No data leaves the browser.
+
+The page is a single file that works offline, so you can mail it or host it anywhere. The URL
+fragment (after #) encodes the scenario, seed, and time, and works in any copy of the page;
+#lesson=2 opens a lesson. Add protocol = "multipaxos" to the scenario to run MultiPaxos.
 
 {flags}
 
-In the source tree the page has the code as it stands, compiled by the go tool: change raft/, and
-play with it. Elsewhere it has the code embedded in sim, which needs Go unless sim came from a
-release archive.
+In the source tree, play compiles the working tree, so the page includes your changes to raft/.
+Elsewhere it uses the source embedded in sim, which requires Go unless sim is from a release
+archive.
 `,
 	"export": `    sim export perfetto default@42 -o run.json
     sim export mermaid results/latest
 
-writes a run for other programs. A run is a scenario and a seed, a folder of results, or a file of
-records. The formats:
+Export converts a run for use in other tools. RUN is SCENARIO@SEED, the directory of a saved run, or
+a trace file. FORMAT is one of:
 
-    jsonl            every record; sim help formats describes them
-    perfetto         for ui.perfetto.dev and chrome://tracing: servers, clients and faults as
-                     tracks, roles and requests as spans, messages as arrows
-    shiviz           a log with vector clocks for ShiViz, which draws what each server can have
-                     known; the first line is the expression by which ShiViz reads the others
-    mermaid          a sequence diagram for an issue or a README, in a code block of the language
-                     mermaid: what led to the failure, or how the run begins
-    svg              a diagram of space and time, for slides and papers: the part around a failure,
-                     or the beginning
-    porcupine        a page that shows what clients saw, and in which order it can have happened; of
-                     a long run the first 2000 requests
-    html             the page that -view shows; of a long run 120,000 events. It needs the scenario,
-                     not only records
+    jsonl            every trace record; see sim help formats
+    perfetto         a trace for ui.perfetto.dev and chrome://tracing, with servers, clients, and
+                     faults as tracks, roles and requests as spans, and messages as arrows
+    shiviz           a log with vector clocks for ShiViz, which shows causality between servers. The
+                     first line is the regular expression that ShiViz needs to parse the rest
+    mermaid          a sequence diagram for a mermaid code block in an issue or README. It shows the
+                     events that led to the failure, or the start of a passing run
+    svg              a space-time diagram for slides and papers. It shows the events around the
+                     failure, or the start of a passing run
+    porcupine        an HTML page with the client history and its linearization, limited to the
+                     first 2,000 requests
+    html             the HTML report that -view opens, limited to 120,000 events. It requires a
+                     scenario or saved run, not a trace file
 
-All keep the order in which things happened. Where a format goes by time, events of the same instant
-are a nanosecond apart.
+Every format preserves the order of events. In formats that sort by time, simultaneous events are
+placed one nanosecond apart.
 
 {flags}
 `,
@@ -324,30 +344,33 @@ It exits with 0 if the lines tell of a Raft, and else with 2.
 	"check": `    sim check history.edn
     sim check results/latest
 
-says whether a history is linearizable: whether its requests can have been done one after the other,
-each between its beginning and its end, so that this explains all answers. If not, it names the
-first answer that nothing explains, and what the key can have held then. So you can test any store,
-and a Raft that does not run in the simulator, such as hashicorp/raft: record what your clients ask
-and are told while servers crash. (sim help checks is about what is judged in the simulator.)
+Check tests whether a client history is linearizable: whether the responses are consistent with some
+sequential order in which each request takes effect between its call and its return. If not, it
+reports the first response that no order explains, and the values that the key could have had.
 
-A history is one of these, or the folder with it; - is stdin:
+Use it to test any store, including a Raft implementation that does not run in the simulator, such
+as hashicorp/raft: record your clients' requests and responses while you crash servers. For the
+checks that apply to simulated runs, see sim help checks.
 
-    JSON lines       one request a line, as sim help formats describes them, with an example:
-                     get, write, clear, cas (compare and set), put (fails if the key exists),
-                     delete (fails if it is missing), and for locks acquire and release
-    history.edn      of Jepsen's tests with registers (:read, :write and :cas) and locks (:acquire
-                     and :release), one or many ([key value] in :value), also in JSON. A :read of
-                     nil found nothing. Versions of values, as in the tests of etcd, and fences of
-                     locks are ignored. There is no verdict on transactions, sets, queues,
-                     semaphores, and locks that their holder can acquire again
-    history.jsonl    of a run in the simulator
+HISTORY is a file in one of these formats, a directory that contains one, or - for stdin:
+
+    JSON lines       one request per line; see sim help formats for an example. The operations are
+                     get, write, clear, cas (compare-and-set), put (fails if the key exists), delete
+                     (fails if the key is missing), and acquire and release for locks
+    history.edn      a Jepsen history, in EDN or JSON, of registers (:read, :write, :cas) or locks
+                     (:acquire, :release), with one key or many ([key value] in :value). A :read of
+                     nil means that the key does not exist. Value versions, as in the etcd tests,
+                     and fencing tokens are ignored. Transactions, sets, queues, semaphores, and
+                     reentrant locks are not supported
+    history.jsonl    the history of a saved run
 
 {flags}
 
-It exits with 0 if the history is linearizable, 1 if not, 2 if there is none, and 3 if it is
-undecided: there are too many orders to try them all, or earlier requests are left out. Each key is
-judged alone, so that a thousand keys with a hundred requests each are quick, and one key with all
-of them may be undecided. If each write has a value of its own, more wrong answers show.
+The exit code is 0 if the history is linearizable, 1 if it is not, and 2 if the input is not a valid
+history. It is 3 (inconclusive) if there are too many orders to try or earlier requests are missing.
+
+Each key is checked separately, so 1,000 keys with 100 requests each are fast, while the same
+requests on one key may be inconclusive. Unique values in writes help to detect more violations.
 `,
 	"explore": `    sim explore -servers 3 -terms 2 -commands 1
     sim explore -commands 0 -change n1,n2 -crashes 1
@@ -378,35 +401,40 @@ without it.
     sim course 1 mine/raft.go
     sim course 5 submissions/* -junit grades.xml
 
-judges a Raft that you write yourself, through that step, and tells the first thing that is not yet
-right: the mistake, the few events that show it, the rule of the paper, and a question. It takes a
-file in Go or C, a WebAssembly module, or a folder with one; of several it prints a table. Go is
-built by the go tool, in any directory, and C by clang. Without a step it lists them. Begin with
-sim/course/README.md.
+Course grades a Raft implementation that you write, from step 1 through STEP. It reports the first
+failure: the bug, the few events that show it, the relevant rule of the Raft paper, and a hint.
+Without STEP, it lists the steps. Start with sim/course/README.md.
+
+FILE is a Go or C file, a WebAssembly module, or a directory that contains one. Go is built with the
+go command, in any directory, and C with clang. With several submissions, course prints a table.
+
+Warning: course compiles and runs the code that you give it with your user's rights. Do not rely on
+it as a sandbox. Grade other people's submissions in a container or virtual machine.
 
 {flags}
 
-It exits with 0 if all is right, with 1 if not, and with 2 if the compiler is missing or broken.
+The exit code is 0 if every step passes, 1 if one fails, and 2 if the compiler is missing or broken.
 `,
 	"zoo": `    sim zoo list
     sim zoo run vote-cleared
     sim zoo hunt -runs 20 -seeds 100000 -budget 45m -resume FILE
     sim zoo shrink vote-cleared
 
-puts bugs that Rafts have had into this one, and measures how soon the checks find them. It needs
-Go. Outside a checkout it builds the source embedded in sim.
+The zoo is a collection of bugs from real Raft implementations. This command injects them into
+raftkv and measures how quickly the checks detect them. It requires Go. Outside a checkout,
+it builds the source embedded in sim.
 
 {flags}
 `,
 	"version": `    sim version
 
-prints the revision from which this program was built, a hash of the program, and the versions of
-the files that it writes.
+Version prints the revision that sim was built from, a hash of its source, and the versions of the
+file formats that it writes.
 `,
 	"completion": `    sim completion bash
 
-prints a script for bash, zsh or fish, with which the tab key completes commands, flags, the names
-of scenarios, formats and bugs, keys of -set, and files. To have it in each new shell:
+Completion prints a tab completion script for bash, zsh, or fish. It completes commands, flags,
+scenarios, formats, bugs, keys for -set, and file names. To enable it in every new shell:
 
     bash    echo 'eval "$(sim completion bash)"' >> ~/.bashrc
     zsh     echo 'eval "$(sim completion zsh)"' >> ~/.zshrc

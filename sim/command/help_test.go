@@ -1,10 +1,16 @@
 package command
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/scenario"
 )
 
 // TestOverview checks that sim help fits a narrow terminal and shows the command to start with.
@@ -16,7 +22,7 @@ func TestOverview(t *testing.T) {
 			t.Errorf("%q is wider than %d columns", line, screenColumns)
 		}
 	}
-	if want := "sim -scenario scenarios/default.toml -seed 42"; !mentions(overview(), want) {
+	if want := "sim -scenario default -seed 42"; !mentions(overview(), want) {
 		t.Errorf("sim help does not show %q", want)
 	}
 }
@@ -73,5 +79,145 @@ func TestUnknownWords(t *testing.T) {
 			t.Errorf("sim %s: exit code %d, %swant it to quote %q", words[0], code, stderr, words)
 		}
 		goldenOutput(t, words[0], stderr)
+	}
+}
+
+// schemaNames returns the dotted path of every key in a JSON Schema, including the keys of inline tables.
+func schemaNames(prefix string, k *keySchema) (paths []string) {
+	for name, member := range k.Properties {
+		paths = append(paths, prefix+name)
+		paths = append(paths, schemaNames(prefix+name+".", member)...)
+	}
+	for _, inner := range append(slices.Clone(k.AnyOf), k.Items) {
+		if inner != nil {
+			paths = append(paths, schemaNames(prefix, inner)...)
+		}
+	}
+	return paths
+}
+
+// TestHelpExplainsEveryName looks up every command, scenario key, fault verb, check, and coverage point. It takes
+// the names from the schema and from their packages rather than from the index that sim help uses.
+func TestHelpExplainsEveryName(t *testing.T) {
+	var schema struct {
+		keySchema
+		Defs map[string]*keySchema `json:"$defs"`
+	}
+	if err := json.Unmarshal(scenario.JSONSchema(), &schema); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(name string, headings ...string) {
+		t.Helper()
+		if !slices.ContainsFunc(helpOn(name), func(page string) bool {
+			first, rest, _ := strings.Cut(page, "\n")
+			words := strings.FieldsFunc(first, func(c rune) bool { return strings.ContainsRune(` []{}",`, c) })
+			return strings.TrimSpace(rest) != "" &&
+				slices.ContainsFunc(headings, func(h string) bool { return slices.Contains(words, h) })
+		}) {
+			t.Errorf("sim help %s has no entry whose heading names one of %q", name, headings)
+		}
+	}
+	for _, name := range namesOf(commands()) {
+		if name != "help" {
+			expect(name, name)
+		}
+	}
+	paths := schemaNames("", &schema.keySchema)
+	if len(paths) < 200 {
+		t.Fatalf("found only %d keys in the schema", len(paths))
+	}
+	for _, path := range paths {
+		dot := strings.LastIndex(path, ".")
+		table, key := path[:max(dot, 0)], path[dot+1:]
+		if table == "checks" {
+			expect(path, key)
+			continue
+		}
+		// The entry of a key covers its inline table, and the ranges in that table.
+		if key == "min" || key == "max" {
+			expect(path, path, table, table[:max(strings.LastIndex(table, "."), 0)])
+			continue
+		}
+		expect(path, path, table)
+		expect(key, path, table)
+	}
+	for _, key := range schemaNames("", schema.Defs["distribution"]) {
+		if name := key[strings.LastIndex(key, ".")+1:]; len(helpOn(name)) == 0 {
+			t.Errorf("sim help %s explains nothing", name)
+		}
+	}
+	for _, words := range [][]string{
+		schema.member("fault[0]").member("do").values(),
+		schema.member("step[0]").member("do").values(),
+		schema.member("nemesis").member("kinds").keys(),
+		coverage.Names(coverage.All()),
+	} {
+		if len(words) == 0 {
+			t.Fatal("a list of names is empty")
+		}
+		for _, word := range words {
+			expect(word, word)
+		}
+	}
+	for _, c := range check.Checks() {
+		expect(c.String(), c.String())
+	}
+}
+
+// TestHelpPrintsEveryMeaning checks names that have several meanings, and the alternative spellings of a key.
+func TestHelpPrintsEveryMeaning(t *testing.T) {
+	for name, want := range map[string]int{
+		"heal":         2, // key and verb
+		"check":        2, // command and key
+		"partition":    2, // verb and scenario
+		"read_current": 1,
+		"fault[0].at":  1,
+		"fault.0.at":   1,
+		"[[fault]]":    1,
+	} {
+		code, stdout, _ := typed("help " + name)
+		meanings := helpOn(name)
+		if code != exitPass || len(meanings) != want || stdout != strings.Join(meanings, "\n") {
+			t.Errorf("sim help %s: exit code %d and %d meanings, want 0 and %d:\n%s",
+				name, code, len(meanings), want, stdout)
+		}
+	}
+	if _, stdout, _ := typed("help schema"); !json.Valid([]byte(stdout)) {
+		t.Error("sim help schema prints more than the JSON Schema")
+	}
+}
+
+// TestVerbExamplesAreValid parses the example in the help on each fault verb.
+func TestVerbExamplesAreValid(t *testing.T) {
+	count := 0
+	for _, d := range scenario.Definitions() {
+		_, example, found := strings.Cut(d.Text, "Example: ")
+		if !found || d.Names[0] == "stall" { // stall requires a multithreaded implementation
+			continue
+		}
+		count++
+		example, _, _ = strings.Cut(example, "}]")
+		if _, err := scenario.Parse("example.toml", []byte(example+"}]")); err != nil {
+			t.Errorf("sim help %s: %v", d.Names[0], err)
+		}
+	}
+	if count == 0 {
+		t.Error("found no examples")
+	}
+}
+
+// TestTopics checks that sim help topics lists every topic, and that each has a page.
+func TestTopics(t *testing.T) {
+	for _, topic := range helpTopics() {
+		if page, _ := pageOn(topic.name); page == "" || !mentions(topicsPage(), topic.name) {
+			t.Errorf("the topic %s is empty or not listed", topic.name)
+		}
+	}
+	for _, code := range []int{
+		exitPass, exitViolation, exitInvalid, exitUndecided, exitNondeterministic, exitInternal, exitOutput, exitSignal,
+	} {
+		if !regexp.MustCompile(fmt.Sprintf(`(?m)^ +%d\b`, code)).MatchString(exitCodesPage) {
+			t.Errorf("sim help exit-codes does not list %d", code)
+		}
 	}
 }

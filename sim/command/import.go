@@ -90,7 +90,7 @@ func crashLeader(cluster *importer.Cluster, in scenario.Input) error {
 
 // readSettings reads files, those in folders, and stdin for "-".
 func readSettings(sh *shell, operands []string) (files []importer.File, err error) {
-	names, err := filesOf(operands)
+	names, err := filesOf(operands, "settings")
 	for _, name := range names {
 		file := importer.File{Name: name}
 		if name == "-" {

@@ -32,16 +32,17 @@ type playOptions struct {
 func (o *playOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.scenarioFlag(),
-		{"seed", "N", &o.seed, "", `as in run; otherwise the scenario's own seed, or 1`},
+		{"seed", "N", &o.seed, "",
+			"the random seed, as in sim run (default: the scenario's seed, or 1)"},
 		o.setFlag(),
 		{"bug", "BUG", &o.bug, "",
-			`open with a bug in the page's Raft, any of sim zoo list; without a scenario, in a small
-			one in which the bug does harm. Without Go, an archive has those of the page only`},
+			`inject a bug from sim zoo list. Without a scenario, open a small one that triggers the
+			bug. A release archive without Go offers only the bugs in the page's menu`},
 		{"lesson", "N", &o.lesson, "",
-			`open with a lesson of raft/README.md, 1 to 6: what to see in a run, and a task`},
+			`open lesson N (1 to 6) of raft/README.md, a guided run with an exercise`},
 		{"o", "FILE", &o.file, "",
-			`where to write the page, in place of an earlier one; - prints it. If not given, it is
-			results/<scenario>-play.html`},
+			`write the page to FILE, or to stdout if FILE is -; overwrites an earlier page (default
+			results/<scenario>-play.html)`},
 	}
 }
 
@@ -49,12 +50,14 @@ func (o *playOptions) flags() []flagDefinition {
 func (o *playOptions) run(sh *shell, operands []string) (int, error) {
 	o.useOperand(operands)
 	if o.lesson < 0 || o.lesson > play.Lessons {
-		return exitInvalid, fmt.Errorf("-lesson %d, want 1 to %d, as in raft/README.md", o.lesson,
+		return exitInvalid, fmt.Errorf("invalid -lesson %d: want 1 to %d; raft/README.md lists "+
+			"the lessons", o.lesson,
 			play.Lessons)
 	}
 	alone := len(operands) == 0 && o.bug == "" && len(o.set) == 0 && o.seed.origin == fromDefault
 	if o.lesson > 0 && !alone {
-		return exitInvalid, errors.New("a lesson has a scenario of its own: want -lesson alone")
+		return exitInvalid, errors.New("cannot use -lesson with a scenario, -bug, -set, or " +
+			"-seed: each lesson defines its scenario")
 	}
 	defer gobuild.Release()
 	opens, err := o.toPlay(sh, len(operands) == 0)
@@ -123,7 +126,7 @@ func (o *playOptions) toPlay(sh *shell, alone bool) (opens play.Scenario, err er
 		return opens, err
 	}
 	if p := resolved.Cluster.Server.Protocol; p != "" && p != playsToo {
-		return opens, fmt.Errorf("the page knows Raft and %s, and not %s",
+		return opens, fmt.Errorf("sim play supports only raft and %s, not %s",
 			playsToo, text.Line(p))
 	}
 	opens.Name, opens.Seed, opens.Lesson = resolved.Name, 1, o.lesson
@@ -160,7 +163,7 @@ func playProgram(ctx context.Context, sh *shell, bug string) (play.Program, erro
 			return play.Program{}, err
 		}
 	}
-	sh.paint("compiling the simulator for the browser ...")
+	sh.paint("compiling the simulator for the browser...")
 	defer sh.paint("")
 	return play.Build(ctx, root, bug)
 }

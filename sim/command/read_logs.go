@@ -17,7 +17,7 @@ import (
 // or says nothing of a Raft, is told of in remarks, and does not keep the others from being read.
 func readLogs(sh *shell, operands []string) (log *lines.Log, remarks []string, err error) {
 	var r lines.Reader
-	names, err := filesOf(operands)
+	names, err := filesOf(operands, "logs")
 	for _, name := range names {
 		err := readLog(sh, &r, name)
 		var missing *os.PathError
@@ -41,8 +41,8 @@ func readLogs(sh *shell, operands []string) (log *lines.Log, remarks []string, e
 }
 
 // filesOf returns the files that operands name. Of a folder those are all files in it, but for the
-// hidden ones.
-func filesOf(operands []string) (names []string, err error) {
+// hidden ones. The error for an empty directory names the expected contents.
+func filesOf(operands []string, contents string) (names []string, err error) {
 	for _, name := range operands {
 		info, err := os.Stat(name)
 		if name == "-" || err != nil || !info.IsDir() {
@@ -62,7 +62,8 @@ func filesOf(operands []string) (names []string, err error) {
 			}
 		}
 		if found == len(names) {
-			return nil, fmt.Errorf("%s has no files, want a folder with logs", text.Word(name))
+			return nil, fmt.Errorf("%s contains no files; name a file or directory with %s",
+				text.Word(name), contents)
 		}
 	}
 	return names, nil

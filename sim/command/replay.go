@@ -31,18 +31,19 @@ func (o *replayOptions) flags() []flagDefinition {
 		o.operandSeedFlag(),
 		o.setFlag(),
 		{"until", "T", &o.until, "",
-			`stop at that time, such as 1.3s, and print the state of every server, of the messages
-			on their way, of clients and faults`},
-		{"event", "N", &o.event, "", `stop after that event, and print the state`},
-		{"step", "", &o.step, "", `stop there, or at the first event, and wait for commands`},
+			`stop at time T, such as 1.3s, and print the state of the servers, in-flight messages,
+			clients, and faults`},
+		{"event", "N", &o.event, "", "stop after event N and print the state"},
+		{"step", "", &o.step, "",
+			"step through the run interactively, starting at -event, -until, or the first event"},
 		{"break", "", &o.breaks, "",
-			`call the debugger right before that event, or with -step before each event that you go
-			to. Without a debugger that ends the program: begin as shown below`},
+			`stop in the debugger just before the event, or with -step before each event that you go
+			to. Requires a debugger; see the example below`},
 		o.verboseFlag(),
 		o.quietFlag(),
 		o.followFlag(),
 		{"json", "", &o.json, "",
-			`print the state, or the result if it did not stop, as one JSON object`},
+			`print the state, or the result if the run was not stopped, as one JSON object`},
 	}
 }
 
@@ -85,16 +86,16 @@ func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) 
 func (o *replayOptions) checkReplay(sh *shell, stop lab.Stop) error {
 	switch {
 	case o.given("until") && o.event != 0:
-		return errors.New("-until and -event both say where to stop, want one of them")
+		return errors.New("cannot use -until and -event together")
 	case o.step && o.json:
-		return errors.New("-step is for people, -json for programs: want one of them")
+		return errors.New("cannot use -step and -json together")
 	case o.speed != 0 && (o.step || o.json):
-		return errors.New("-follow tells a story by itself: want neither -step nor -json")
+		return errors.New("cannot use -follow with -step or -json")
 	case o.breaks && !o.step && stop == (lab.Stop{}):
-		return errors.New("-break stops before an event, want to know which: -event 120")
+		return errors.New("-break needs a place to stop; add -event, -until, or -step, for " +
+			"example -event 120")
 	case o.breaks && !isTraced():
-		return errors.New("-break stops in a debugger, and there is none: want " +
-			"dlv debug ./sim -- " + lineOf(sh.args))
+		return errors.New("-break requires a debugger; run dlv debug ./sim -- " + lineOf(sh.args))
 	}
 	return o.checkStory()
 }

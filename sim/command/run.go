@@ -35,16 +35,16 @@ func (o *runOptions) flags() []flagDefinition {
 		o.verboseFlag(),
 		o.quietFlag(),
 		o.followFlag(),
-		{"json", "", &o.json, "", `print one JSON object instead of story and verdict`},
+		{"json", "", &o.json, "", "print one JSON object instead of the timeline and verdict"},
 		{"jsonl-trace", "FILE", &o.trace, "",
-			`write every record to the file, in place of an earlier trace; - prints them instead of
-			the story`},
-		{"verify", "", &o.verify, "", `run twice, and compare record by record`},
+			`write every trace record to FILE, overwriting an earlier trace. If FILE is -, print the
+			records instead of the timeline`},
+		{"verify", "", &o.verify, "",
+			"check determinism: run twice and compare the traces record by record"},
 		{"out", "DIR", &o.dir, "",
-			`keep the run in the folder DIR, in place of an earlier one of the same scenario. A run
-			that fails is always kept, in results/<scenario>-<seed>, and results/latest leads to
-			it`},
-		{"view", "", &o.view, "", `keep the run, and open its index.html in a browser`},
+			`save the run in DIR, overwriting an earlier run of the same scenario. Without -out, a
+			failing run is saved in results/<scenario>-<seed>, and results/latest links to it`},
+		{"view", "", &o.view, "", "save the run and open its HTML report in a browser"},
 	}
 }
 
@@ -52,8 +52,8 @@ func (o *runOptions) flags() []flagDefinition {
 func (o *runOptions) run(sh *shell, operands []string) (code int, err error) {
 	o.useOperand(operands)
 	if (o.verbose || o.speed != 0) && (o.json || o.trace == "-") {
-		return exitInvalid, fmt.Errorf("%s tells a story, and stdout is to hold something else: "+
-			"want no %[1]s, or neither -json nor -jsonl-trace -", o.storyFlag())
+		return exitInvalid, fmt.Errorf("cannot use %s with -json or -jsonl-trace -, which "+
+			"replace the timeline on stdout", o.storyFlag())
 	}
 	if err := o.checkStory(); err != nil {
 		return exitInvalid, err
@@ -164,7 +164,7 @@ func (o *runOptions) keepResults(
 	drawn := new(lab.Lab).Drawn(s, result.Seed)
 	again, err := results.Write(dir, drawn, result, wall.Nanoseconds())
 	if err != nil {
-		err = fmt.Errorf("the results are not kept: %w", err)
+		err = fmt.Errorf("cannot save the run: %w", err)
 		if o.dir != "" || o.view {
 			return err
 		}
@@ -172,12 +172,13 @@ func (o *runOptions) keepResults(
 		return nil
 	}
 	if again.Hash != result.Hash {
-		sh.tell("sim: the same seed gave another run, of trace %v", again.Hash)
+		sh.tell("sim: nondeterministic: a second run with the same seed has trace hash %v",
+			again.Hash)
 		result.Status = lab.Nondeterministic
 	}
 	if o.dir == "" {
 		results.Link(dir)
-		sh.tell("kept in %s", text.Word(dir))
+		sh.tell("saved in %s", text.Word(dir))
 	}
 	if o.view {
 		sh.browse(filepath.Join(dir, results.PageFile))
@@ -190,10 +191,10 @@ func (o *runOptions) keepResults(
 func (sh *shell) advice(words string, event uint64) string {
 	lines := fmt.Sprintf("  reproduce  %s -scenario %s\n", sh.name(), words)
 	if event == 0 {
-		return lines + fmt.Sprintf("  look       %s replay %s\n", sh.name(), words)
+		return lines + fmt.Sprintf("  inspect    %s replay %s\n", sh.name(), words)
 	}
-	return lines + fmt.Sprintf("  minimise   %s shrink %s\n"+
-		"  look       %[1]s replay %[2]s -event %d\n", sh.name(), words, event)
+	return lines + fmt.Sprintf("  shrink     %s shrink %s\n"+
+		"  inspect    %[1]s replay %[2]s -event %d\n", sh.name(), words, event)
 }
 
 func exitCode(status lab.Status) int {

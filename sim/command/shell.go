@@ -98,7 +98,7 @@ func (sh *shell) warnOfVariables() {
 			continue
 		}
 		if near := text.Nearest(name, known); near != "" {
-			sh.tell("sim: %s stands in for no flag, did you mean %s?",
+			sh.tell("sim: ignoring unknown environment variable %s (did you mean %s?)",
 				name, strings.ToUpper(near))
 		}
 	}

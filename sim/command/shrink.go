@@ -29,12 +29,12 @@ type caseOptions struct {
 
 func (o *caseOptions) eventsFlag() flagDefinition {
 	return flagDefinition{"events", "N", &o.events, "100000000",
-		`end after so many events in all runs that are tried; one of a WebAssembly module counts
-		as fifty`}
+		`stop after simulating N events in total. An event in a WebAssembly module counts as 50`}
 }
 
 func (o *caseOptions) budgetFlag() flagDefinition {
-	return flagDefinition{"budget", "T", &o.budget, "", `end after this time, such as 30s`}
+	return flagDefinition{"budget", "T", &o.budget, "",
+		"stop after this much real time, such as 30s"}
 }
 
 // shrinkOptions holds the flags of sim shrink.
@@ -48,9 +48,9 @@ func (o *shrinkOptions) flags() []flagDefinition {
 		o.operandSeedFlag(),
 		o.setFlag(),
 		{"o", "FILE", &o.file, "",
-			`write the case to a file, in place of an earlier one; to stdout if not given`},
+			`write the minimal scenario to FILE, overwriting an earlier one (default stdout)`},
 		{"known", "", &o.known, "",
-			`make the case expect its failure: it passes while the bug is there`},
+			`mark the failure as expected, so that the scenario passes as long as the bug exists`},
 		o.eventsFlag(),
 		o.budgetFlag(),
 	}
@@ -74,11 +74,12 @@ func (o *shrinkOptions) run(sh *shell, operands []string) (int, error) {
 		return exitOutput, err
 	}
 	if caught := stop.caught(); caught != 0 {
-		sh.tell("sim: interrupted: this is the smallest case so far")
+		sh.tell("sim: interrupted; this is the smallest scenario found so far")
 		return exitSignal + int(caught), nil
 	}
 	if harm, found := small.HarmOf(s, *s.Seed); found {
-		sh.tell("to see what harm comes of it: %s shrink %s", sh.name(), o.harmfulRun(s, harm))
+		sh.tell("to see the consequences of this violation, run: %s shrink %s",
+			sh.name(), o.harmfulRun(s, harm))
 	}
 	return exitPass, nil
 }
@@ -111,8 +112,8 @@ func (o *caseOptions) shrink(
 		return nil, small, "", err
 	}
 	if s.Cluster.ByHand.After != 0 {
-		return nil, small, "", fmt.Errorf("%s goes on by hand, want a run without steps: these "+
-			"name events and messages that a smaller case would not have", o.scenario)
+		return nil, small, "", fmt.Errorf("cannot shrink %s: its manual steps refer to events "+
+			"and messages that a smaller scenario would not have", o.scenario)
 	}
 	small, from, err = o.search(sh, s, saved.Saved, stop)
 	return s, small, from, err
@@ -146,10 +147,10 @@ func (o *caseOptions) search(
 	if fails {
 		return small, from + strconv.FormatUint(*s.Seed, 10), nil
 	}
-	text := fmt.Sprintf("%s with seed %d passes all checks, or fails only finished, which "+
-		"has no smaller case: want a run that fails another", o.scenario, *s.Seed)
+	passes := fmt.Errorf("nothing to shrink: %s with seed %d violates no check "+
+		`(a run that fails only "finished" cannot be shrunk)`, o.scenario, *s.Seed)
 	if s.Expect.Result != "fail" && saved.Failure == "" && !saved.Unrecorded {
-		return small, from, errors.New(text)
+		return small, from, passes
 	}
 	saved.Failure = cmp.Or(s.Expect.Check, saved.Failure)
 	result := new(timelimit.Lab).Run(s, *s.Seed, nil)
@@ -159,29 +160,29 @@ func (o *caseOptions) search(
 		if small, fails = shrink.Shrink(near, *near.Seed, options); fails {
 			return small, from + strconv.FormatUint(*near.Seed, 10), nil
 		}
-		return small, from, errors.New(text)
+		return small, from, passes
 	}
-	return small, from, fmt.Errorf("%s; not reproduced in %d similar runs: %s",
-		text, searched.Runs, whyItPasses(s))
+	return small, from, fmt.Errorf("%s no longer fails with seed %d or in %d similar runs; %s",
+		o.scenario, *s.Seed, searched.Runs, whyItPasses(s))
 }
 
 // whyItPasses reports whether the bug of a case is fixed, or the case no longer leads to it.
 func whyItPasses(s *scenario.Scenario) string {
 	if lost := shrink.Missing(s, *s.Seed); lost != "" {
-		return "the case may no longer reach its bug, because this does not occur: " + lost
+		return "the scenario may no longer trigger its bug, because this does not occur: " + lost
 	}
-	return "every fault and message of the case still occurs, so the bug is probably fixed"
+	return "every fault and message of the scenario still occurs, so the bug is probably fixed"
 }
 
 // sizeOf counts the parts of a case, and reports whether chance still decides some of it: a case
 // without chance can be longer than the one before.
 func sizeOf(c *shrink.Case) string {
 	w := &c.Scenario.Cluster
-	size := fmt.Sprintf("a scenario of %d lines: %s, %s, %s", c.Lines(),
+	size := fmt.Sprintf("%s: %s, %s, %s", text.Count(c.Lines(), "line"),
 		text.Count(w.Servers, "server"), text.Count(len(w.Faults), "fault"),
 		text.Count(w.Requests(), "request"))
 	if c.Frozen {
-		return size + "; it says what chance decided, and fails with every seed"
+		return size + "; fails with every seed"
 	}
-	return size + "; chance decides the rest"
+	return size + "; depends on the seed"
 }

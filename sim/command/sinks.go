@@ -25,7 +25,7 @@ type storyOptions struct {
 
 func (o *storyOptions) verboseFlag() flagDefinition {
 	return flagDefinition{"v", "", &o.verbose, "",
-		`print every record, one a line, and which situations were not seen`}
+		`print every trace record, one per line, and the coverage points that were not reached`}
 }
 
 func (o *storyOptions) quietFlag() flagDefinition {
@@ -34,8 +34,8 @@ func (o *storyOptions) quietFlag() flagDefinition {
 
 func (o *storyOptions) followFlag() flagDefinition {
 	return flagDefinition{"follow", "[SPEED]", &o.speed, "",
-		`print each line when its time comes: 1 is real time, 0.1 ten times slower, and 0.01 if
-		there is no SPEED; long silences are cut short`}
+		`print the timeline at the pace of the simulation: 1 is real time, 0.1 is ten times slower
+		(default 0.01). Long idle periods are shortened`}
 }
 
 // storyFlag returns the flag that requested the timeline, for use in an error message.
@@ -49,7 +49,7 @@ func (o *storyOptions) storyFlag() string {
 // checkStory rejects -q in combination with -v or -follow.
 func (o *storyOptions) checkStory() error {
 	if o.quiet && (o.verbose || o.speed != 0) {
-		return fmt.Errorf("%s tells a story, -q none: want one of them", o.storyFlag())
+		return fmt.Errorf("cannot use %s and -q together", o.storyFlag())
 	}
 	return nil
 }

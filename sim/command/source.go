@@ -28,9 +28,9 @@ type setOptions struct {
 
 func (o *setOptions) setFlag() flagDefinition {
 	return flagDefinition{"set", "KEY=VALUE", &o.set, "",
-		`a value that replaces the scenario's: -set network.loss=0.1; can be repeated. SIM_SET
-		may hold several, one a line. A wrong value in the file is an error all the same;
-		whether values fit together is checked after all are set`}
+		`override a scenario key, as in -set network.loss=0.1; can be repeated. SIM_SET can hold
+		several overrides, one per line. An invalid value in the file is an error even if it is
+		overridden; conflicts between keys are checked after all overrides`}
 }
 
 // assignments returns the values that override a scenario file: those in SIM_SET, then those of
@@ -68,18 +68,19 @@ type seedOption struct {
 
 func (o *scenarioOptions) scenarioFlag() flagDefinition {
 	return flagDefinition{"scenario", "NAME", &o.scenario, "default",
-		`a file, or a built-in scenario, also NAME@SEED`}
+		`a scenario file or the name of a built-in scenario, optionally followed by @SEED`}
 }
 
 func (o *scenarioOptions) seedFlag() flagDefinition {
 	return flagDefinition{"seed", "N", &o.seed, "",
-		`a number below 2^64, decimal or 0x..., or a git commit hash; otherwise the scenario's
-		own seed, or a new one, which is printed first`}
+		`the random seed: a 64-bit number, in decimal or hexadecimal (0x...), or a Git commit hash
+		(default: the scenario's seed, or a random one, which is printed first)`}
 }
 
 // operandSeedFlag returns -seed for the commands whose operand names a run.
 func (o *scenarioOptions) operandSeedFlag() flagDefinition {
-	return flagDefinition{"seed", "N", &o.seed, "", `of a scenario, as in run`}
+	return flagDefinition{"seed", "N", &o.seed, "",
+		"the random seed, if RUN is a scenario; see sim help run"}
 }
 
 // useOperand lets an optional operand override -scenario.
@@ -109,7 +110,8 @@ func (o *scenarioOptions) assignmentsWithSeed(sh *shell) ([]scenario.Assignment,
 func (o *scenarioOptions) load(sh *shell) (scenario.Resolved, error) {
 	if name, seed, ok := cutSeed(o.scenario); ok {
 		if o.seed.origin == fromArguments {
-			return scenario.Resolved{}, fmt.Errorf("%s and -seed %s are two seeds, want one",
+			return scenario.Resolved{}, fmt.Errorf("the seed is given twice, in %s and in -seed "+
+				"%s; remove one",
 				text.Line(o.scenario), text.Line(o.seed.value))
 		}
 		o.seed = seedOption{value: seed, origin: fromArguments, operand: text.Word(o.scenario)}
@@ -138,8 +140,8 @@ func (o *scenarioOptions) findRun(
 	o.scenario = name
 	if isKept(name) {
 		if len(o.set) > 0 || o.seed.origin == fromArguments {
-			return nil, saved, fmt.Errorf("a folder of results has its seed and its values; to "+
-				"change them run %s", text.Word(filepath.Join(name, results.ScenarioFile)))
+			return nil, saved, fmt.Errorf("cannot use -seed or -set with a saved run; to change "+
+				"it, run its scenario, %s", text.Word(filepath.Join(name, results.ScenarioFile)))
 		}
 		folder, err := results.Read(name)
 		if err != nil {
@@ -158,7 +160,7 @@ func (o *scenarioOptions) findRun(
 	case shrink.AnySeed(resolved.Scenario):
 		return resolved.Seeded(1), saved, nil
 	}
-	return nil, saved, fmt.Errorf("%s has no seed, want for example %s@42", o.scenario,
+	return nil, saved, fmt.Errorf("%s has no seed; add one, for example %s@42", o.scenario,
 		text.Word(o.scenario))
 }
 
@@ -167,7 +169,7 @@ type recordsOptions struct{ set []scenario.Assignment }
 
 func (o *recordsOptions) setFlag() flagDefinition {
 	return flagDefinition{"set", "KEY=VALUE", &o.set, "",
-		`a value of each scenario, as in run; SIM_SET does not count`}
+		`override a scenario key, as in sim run; SIM_SET is ignored`}
 }
 
 // records are the records of a run that an argument names: a file of records, a folder of results,
@@ -204,8 +206,8 @@ func openRecords(name string, set []scenario.Assignment) (records, error) {
 		return r, err
 	}
 	if len(set) > 0 {
-		return r, fmt.Errorf("%s: %s is a run that is over, want a scenario with its seed, such "+
-			"as default@42", text.Line(set[0].Said), text.Line(name))
+		return r, fmt.Errorf("%s: cannot change %s, which is a recorded run; use a scenario and "+
+			"a seed, such as default@42", text.Line(set[0].Said), text.Line(name))
 	}
 	var err error
 	if r.file, err = os.Open(path); err != nil {
@@ -251,7 +253,7 @@ func (r *records) close() {
 func load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 	s, err := scenario.Find(name, set...)
 	if err != nil && !errors.As(err, new(*scenario.Error)) && results.Is(name) {
-		err = fmt.Errorf("%w; a folder of results runs again by sim replay %s", err,
+		err = fmt.Errorf("%w; to replay a saved run, use sim replay %s", err,
 			operandWord(name))
 	}
 	return s, err

@@ -18,14 +18,14 @@ import (
 )
 
 // stepCommands lists the commands for somebody who steps through a run.
-const stepCommands = `    Enter or n     the next event; n 10 goes ten on
-    b              one event back; b 10 goes ten back
-    g 120, g 1.3s  to that event, or to the last one by then
-    e, E           to the next election, or the one before: a server stands, or wins
-    f, F           to the next fault, or the one before: it begins, or ends
-    v, V           to the next violation, or the one before
-    s, s n2        the state there, or what concerns n2
-    q              the end
+const stepCommands = `    Enter or n     go to the next event; n 10 goes forward 10 events
+    b              go back one event; b 10 goes back 10 events
+    g 120, g 1.3s  go to event 120, or to the last event at or before 1.3s
+    e, E           go to the next or previous election (started or won)
+    f, F           go to the next or previous fault (started or ended)
+    v, V           go to the next or previous violation
+    s, s n2        show the state of the cluster, or only of n2
+    q              quit
 `
 
 // stepper is sim replay -step: a run that somebody goes through at a prompt, in both directions.
@@ -86,7 +86,7 @@ func (r *replayer) stepThrough(
 
 // converse carries out the commands on stdin until q or the end of the input.
 func (p *stepper) converse() error {
-	fmt.Fprintln(p.out, "Enter goes on, ? tells what else there is")
+	fmt.Fprintln(p.out, "Press Enter for the next event, or ? for help.")
 	lines := bufio.NewScanner(p.sh.stdin)
 	for {
 		fmt.Fprintf(p.out, "event %d of %d> ", p.now(), p.whole.Events)
@@ -130,13 +130,13 @@ func (p *stepper) execute(line string) error {
 		if err != nil {
 			stop, err := lab.Until(argument)
 			if err != nil {
-				return fmt.Errorf("%q is no event and no time, want for example 120 or 1.3s",
+				return fmt.Errorf("invalid event or time %q: want a value such as 120 or 1.3s",
 					argument)
 			}
 			event = lastEvent(p.scenario, stop)
 		}
 		if event == 0 || event > last {
-			return fmt.Errorf("there is no event %d, want 1 to %d", event, last)
+			return fmt.Errorf("event %d is out of range: want 1 to %d", event, last)
 		}
 		p.goTo(event)
 		return nil
@@ -144,12 +144,12 @@ func (p *stepper) execute(line string) error {
 	count, err := strconv.ParseUint(cmp.Or(argument, "1"), 10, 64)
 	switch {
 	case command != "" && command != "n" && command != "b":
-		return fmt.Errorf("%q is no command, want Enter, n, b, g, e, f, v, s or q; ? tells what "+
-			"they do", line)
+		return fmt.Errorf("unknown command %q; type ? for help", line)
 	case err != nil || count == 0:
-		return fmt.Errorf("%q is no number of events, want for example 10", argument)
+		return fmt.Errorf("invalid number of events %q: want a positive integer such as 10",
+			argument)
 	case command == "b" && now == 1:
-		return errors.New("this is the first event")
+		return errors.New("already at the first event")
 	case command == "b":
 		p.goTo(now - min(count, now-1))
 	case now == last:
@@ -169,14 +169,14 @@ func (p *stepper) goToSight(letter string) error {
 	if letter != kind {
 		before, _ := slices.BinarySearch(events, p.now())
 		if before == 0 {
-			return fmt.Errorf("there is no %s before this event", what)
+			return fmt.Errorf("no %s before this event", what)
 		}
 		p.goTo(events[before-1])
 		return nil
 	}
 	after, _ := slices.BinarySearch(events, p.now()+1)
 	if after == len(events) {
-		return fmt.Errorf("there is no %s after this event", what)
+		return fmt.Errorf("no %s after this event", what)
 	}
 	p.goTo(events[after])
 	return nil
@@ -220,7 +220,7 @@ func (p *stepper) goTo(event uint64) {
 func (p *stepper) tellEvent() {
 	switch {
 	case len(p.event) == 0 || p.event[0].Event != p.now():
-		fmt.Fprintln(p.out, "nothing is recorded of this event")
+		fmt.Fprintln(p.out, "this event has no trace records")
 	case !p.flags.verbose:
 		var records sinks
 		records.tell(p.sh, p.scenario, storyOptions{verbose: true}, p.out)
@@ -231,8 +231,8 @@ func (p *stepper) tellEvent() {
 	}
 	for i := range p.whole.Violations {
 		if v := &p.whole.Violations[i]; v.Event == p.now() {
-			words := fmt.Sprintf("%v (%v): %s", v.Check, v.Check.Kind(), v.Message)
-			fmt.Fprint(p.out, text.Hanging("broken:", 8, text.Width, words))
+			words := fmt.Sprintf("%v: %s", v.Check, v.Message)
+			fmt.Fprint(p.out, text.Hanging("violation:", 11, text.Width, words))
 		}
 	}
 }
@@ -243,7 +243,8 @@ func (p *stepper) show(server string) error {
 	if server != "" {
 		var known bool
 		if world, known = world.Around(server); !known {
-			return fmt.Errorf("there is no server %q now, want for example n1", server)
+			return fmt.Errorf("no server %q at this point in the run; use a name such as n1",
+				server)
 		}
 	}
 	return world.WriteText(p.out, min(p.sh.width, text.Width))

@@ -39,7 +39,7 @@ func bugsNamed(names []string) (bugs []zoo.Bug, root string, err error) {
 	for _, name := range names {
 		i := slices.Index(all, name)
 		if i < 0 {
-			return nil, "", fmt.Errorf("there is no bug %s%s; see sim zoo list",
+			return nil, "", fmt.Errorf("unknown bug %s%s; see sim zoo list",
 				text.Word(name), text.DidYouMean(name, all))
 		}
 		some = append(some, bugs[i])
@@ -68,7 +68,7 @@ func zooList(sh *shell, names []string) (int, error) {
 	}
 	bugs = slices.DeleteFunc(bugs, harmful)
 	if len(bugs) > 0 {
-		fmt.Fprint(sh.stdout, "\nAgainst a rule, but harmless:\n")
+		fmt.Fprint(sh.stdout, "\nBugs that break a rule of the protocol but are harmless:\n")
 	}
 	for _, b := range bugs {
 		fmt.Fprintf(sh.stdout, "%-32s %s: %s\n", b.Name, b.About, b.Harmless)
@@ -85,9 +85,9 @@ type zooRunOptions struct {
 func (o *zooRunOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"seed", "N", &o.seed, "",
-			`a run of the scenario that the bug's file names, exit code 1 if it is not found
-			there`},
-		{"out", "DIR", &o.dir, "", `keep the results`},
+			`run the bug's scenario with this seed; the exit code is 1 if that run does not detect
+			the bug`},
+		{"out", "DIR", &o.dir, "", "save the run in DIR"},
 	}
 }
 
@@ -95,7 +95,7 @@ func (o *zooRunOptions) flags() []flagDefinition {
 func (o *zooRunOptions) run(sh *shell, names []string) (int, error) {
 	seed, err := strconv.ParseUint(cmp.Or(o.seed, "0"), 10, 64)
 	if err != nil {
-		return exitInvalid, fmt.Errorf("-seed %s, want a number", text.Word(o.seed))
+		return exitInvalid, fmt.Errorf("invalid -seed %s: want a number", text.Word(o.seed))
 	}
 	if o.dir != "" {
 		if o.dir, err = filepath.Abs(o.dir); err != nil { // it is run elsewhere
@@ -160,7 +160,7 @@ func (o *zooRunOptions) showBug(
 	if err != nil && !errors.Is(err, zoo.ErrNotWritten) {
 		return err
 	}
-	_, stdout := fmt.Fprintf(sh.stdout, "%s: %s\nsource: %s\nbreaks: %s\n\n%s\n", b.Name, b.About,
+	_, stdout := fmt.Fprintf(sh.stdout, "%s: %s\nsource: %s\nviolates: %s\n\n%s\n", b.Name, b.About,
 		b.Source, b.Rule, told)
 	return cmp.Or(err, stdout)
 }
@@ -173,17 +173,18 @@ type zooShrinkOptions struct {
 
 func (o *zooShrinkOptions) flags() []flagDefinition {
 	return []flagDefinition{
-		{"out", "DIR", &o.dir, "", `a file for each of several bugs, or of all`},
+		{"out", "DIR", &o.dir, "",
+			"write one scenario file per bug to DIR; required unless exactly one bug is named"},
 		{"j", "N", &o.workers, "",
-			`how many searches at once; as many as there are cores if not given`},
+			`run N searches in parallel (default: the number of CPUs)`},
 	}
 }
 
 // run finds the smallest scenario that detects each bug.
 func (o *zooShrinkOptions) run(sh *shell, names []string) (int, error) {
 	if o.workers < 1 || o.dir == "" && len(names) != 1 {
-		return exitInvalid, errors.New("zoo shrink prints the case of one bug; for more want " +
-			"-out DIR, a folder for their files")
+		return exitInvalid, errors.New("zoo shrink needs exactly one bug or -out DIR, and -j " +
+			"must be at least 1")
 	}
 	defer gobuild.Release()
 	bugs, root, err := bugsToBuild(names)
@@ -246,28 +247,30 @@ type zooHuntOptions struct {
 
 func (o *zooHuntOptions) flags() []flagDefinition {
 	return []flagDefinition{
-		{"runs", "N", &o.hunts.Catches, "20", `a hunt ends when it has found the bug so often`},
-		{"seeds", "N", &o.hunts.Seeds, "100000", `or after so many seeds`},
-		{"budget", "T", &o.budget, "45m", `end after this time, of which each hunt has its share`},
+		{"runs", "N", &o.hunts.Catches, "20",
+			"stop each search after it has detected the bug N times"},
+		{"seeds", "N", &o.hunts.Seeds, "100000", "stop each search after N seeds"},
+		{"budget", "T", &o.budget, "45m", "total time limit, divided among the searches"},
 		{"strategy", "WHERE", &o.strategies, zoo.DefaultStrategies,
-			`where to look: ` + strategiesText() + `or a built-in scenario, or a file in
-			testdata/zoo`},
+			`where to search, separated by commas: ` + strategiesText() + `a built-in scenario; or
+			a file in testdata/zoo`},
 		{"judges", "CHECKS", &o.judge, "named",
-			`which checks count: named, those that the bug's file names; theorem, what Raft
-			promises; clients, linearizability alone`},
+			`which checks count as a detection: named (those listed in the bug's file), theorem
+			(Raft's safety and liveness properties), or clients (only linearizability)`},
 		{"j", "N", &o.workers, "",
-			`how many hunts at once; as many as there are cores if not given`},
+			`run N searches in parallel (default: the number of CPUs)`},
 		{"resume", "FILE", &o.resume, "",
-			`continue the hunts of FILE, and keep there what is found`},
+			`save progress to FILE, and continue from it if it exists`},
 		{"json", "", &o.json, "",
-			`print everything as JSON; caught and need are for named, theorem and clients in turn`},
+			`print the results as JSON. The arrays "caught" and "need" are in the order named,
+			theorem, clients`},
 	}
 }
 
 // strategiesText describes the strategies of sim zoo hunt that are no scenario.
 func strategiesText() (all string) {
 	for _, s := range zoo.Strategies {
-		all += s.Name + ", " + s.About + "; "
+		all += s.Name + " (" + s.About + "); "
 	}
 	return all
 }
@@ -289,7 +292,7 @@ func (o *zooHuntOptions) prepare(names []string) (found zoo.Power, err error) {
 	c := &o.hunts
 	c.Workers = o.workers
 	if c.Catches < 1 || c.Seeds < 1 || c.Workers < 1 || o.budget <= 0 {
-		return found, errors.New("-runs, -seeds, -j and -budget want more than 0")
+		return found, errors.New("-runs, -seeds, -j, and -budget must be positive")
 	}
 	if c.Word, err = zoo.ParseWord(o.judge); err != nil {
 		return found, fmt.Errorf("-judges %w", err)
@@ -333,7 +336,7 @@ func (o *zooHuntOptions) execute(sh *shell, ctx context.Context, found *zoo.Powe
 			fmt.Fprintln(sh.stdout, f.Line(o.hunts.Word))
 		}
 		if len(f.Odd) > 0 {
-			sh.tell("%s: no catch: %s", f.Bug, strings.Join(f.Odd, "; "))
+			sh.tell("%s: not counted as a detection: %s", f.Bug, strings.Join(f.Odd, "; "))
 		}
 		if o.resume == "" {
 			return nil
@@ -354,8 +357,8 @@ func (o *zooHuntOptions) execute(sh *shell, ctx context.Context, found *zoo.Powe
 	case err != nil:
 		return concludeBuild(sh, err)
 	case o.hunts.Missing(found) > 0:
-		sh.tell("sim: %d of %d hunts are not through (*): their time was over, or "+
-			"it was interrupted; with -resume they go on", o.hunts.Missing(found),
+		sh.tell("sim: %d of %d searches (marked *) ran out of time or were interrupted; use "+
+			"-resume to continue them", o.hunts.Missing(found),
 			len(o.hunts.Bugs)*len(o.hunts.Strategies))
 		return exitUndecided
 	}

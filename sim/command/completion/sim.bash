@@ -1,4 +1,4 @@
-# Completes the command sim in bash. What can follow is asked of the program itself.
+# Tab completion for sim in bash. The sim binary computes the candidates.
 _sim() {
 	local word
 	COMPREPLY=()

@@ -1,4 +1,4 @@
-# Completes the command sim in fish. What can follow is asked of the program itself.
+# Tab completion for sim in fish. The sim binary computes the candidates.
 function __sim_words
 	set -l words (commandline -opc)
 	set -l program (string replace -r '^~' -- $HOME $words[1])

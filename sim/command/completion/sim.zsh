@@ -1,9 +1,9 @@
 #compdef sim
-# Completes the command sim in zsh. What can follow is asked of the program itself.
+# Tab completion for sim in zsh. The sim binary computes the candidates.
 _sim() {
 	local line word about
-	local -a whole begun # whole words get a space, those that go on get none
-	local home= # a tilde that compadd would quote
+	local -a whole begun # complete words get a trailing space; prefixes do not
+	local home= # compadd would quote a leading tilde
 	[[ $PREFIX == \~/* ]] && home='~/'
 	for line in "${(@f)$("${(Q)~words[1]}" __complete zsh "${(@Q)words[2,CURRENT-1]}" "${(Q)PREFIX}" 2>/dev/null)}"; do
 		word=${${line%%$'\t'*}#$home} about=${line#*$'\t'}
@@ -17,7 +17,7 @@ _sim() {
 	_describe -t words word whole -- begun -S ''
 }
 if [[ ${funcstack[1]} == _sim ]]; then
-	_sim "$@" # the file is in a folder of fpath
+	_sim "$@" # autoloaded from a directory in fpath
 else
 	(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }
 	compdef _sim sim

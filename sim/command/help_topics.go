@@ -1,0 +1,84 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/apps/formats"
+	"raftkv/sim/scenario"
+)
+
+// A helpTopic is a help page that does not belong to one command.
+type helpTopic struct {
+	name, about string
+	page        func() string
+}
+
+// helpTopics returns the topics in the order of sim help topics.
+func helpTopics() []helpTopic {
+	fixed := func(page string) func() string { return func() string { return page } }
+	return []helpTopic{
+		{"scenario", "the keys and fault verbs of scenario files", scenario.Reference},
+		{"checks", "the properties that every run is checked against", check.Reference},
+		{"marks", `coverage points, and the "when" key of a fault`, coverage.Reference},
+		{"against", "finding performance regressions with sim study -against",
+			fixed(helpPages["against"])},
+		{"formats", "the fields of traces, results, and other JSON output", formats.Reference},
+		{"schema", "the JSON Schema of scenario files, for editors",
+			func() string { return string(scenario.JSONSchema()) }},
+		{"exit-codes", "the meaning of each exit code", fixed(exitCodesPage)},
+		{"environment", "the environment variables that sim reads", fixed(environmentPage)},
+	}
+}
+
+// topicsPage returns the output of sim help topics.
+func topicsPage() string {
+	var b strings.Builder
+	b.WriteString("Run \"sim help <topic>\" for one of these topics:\n\n")
+	for _, t := range helpTopics() {
+		fmt.Fprintf(&b, "    %-12s %s\n", t.name, t.about)
+	}
+	b.WriteString("\nThese commands are not listed in \"sim help\":\n\n")
+	for _, name := range []string{"version", "completion"} {
+		c, _ := commandNamed(name)
+		fmt.Fprintf(&b, "    %-12s %s\n", c.name, c.about)
+	}
+	b.WriteString(`
+"sim help <name>" also explains every name that a scenario can contain:
+
+    sim help raft.pre_vote     a scenario key, with or without its table
+    sim help isolate           a fault verb
+    sim help election_safety   a check
+    sim help split_vote        a coverage point
+    sim help leader-crash      a built-in scenario
+`)
+	return b.String()
+}
+
+const exitCodesPage = `Sim exits with one of these codes:
+
+    0      success: the result is as expected
+    1      a check was violated, or an expectation was not met
+    2      invalid arguments or input
+    3      inconclusive: a limit was reached before there was a result
+    4      nondeterministic: the same scenario and seed produced different runs
+    70     internal error: a bug in the simulator
+    74     the output could not be written
+    128+N  interrupted by signal N, such as 130 for Ctrl-C
+
+Some commands give these codes a more specific meaning; see "sim help <command>".
+`
+
+const environmentPage = `Every flag can also be set with an environment variable.
+Its name is SIM_ followed by the flag's name in uppercase, with underscores for hyphens: SIM_SEED
+sets -seed, and SIM_JSONL_TRACE sets -jsonl-trace. A flag on the command line takes precedence.
+
+These variables are special:
+
+    SIM_SET    overrides of scenario keys, one KEY=VALUE per line. They are applied before those
+               of -set instead of being replaced by them
+    NO_COLOR   if not empty, disables colored output
+    TERM       if "dumb", disables colored output and progress lines
+`

@@ -1,0 +1,167 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"raftkv/scenarios"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
+)
+
+// scenarioGroups is the order of sim list: first the scenarios to start from, and last those that
+// guard against one specific bug. Every built-in scenario must be in exactly one group.
+var scenarioGroups = []struct {
+	title string
+	names string // separated by white space
+}{
+	{`Start here (run one with "sim NAME")`,
+		`default leader-crash partition split-vote chaos`},
+	{`Stress scenarios (run many seeds with "sim sweep NAME")`,
+		`election-storm log-storm disk-storm lease-storm learner-storm membership-storm
+		operator-storm squall`},
+	{"Elections and leadership",
+		`cold-start failover paused-leader poor-log disruptive-server deaf-server mixed-options
+		clock-drift no-timers transfer-under-load witness follow-clients`},
+	{"Network faults",
+		`split-brain bridge one-way-cut even-cluster swizzle flaky-network long-tail wan
+		frozen-core`},
+	{"Slow servers and disks",
+		`slow-disk slow-disk-unblocked disk-stall-leader slow-follower`},
+	{"Disk faults and data loss",
+		`power-loss torn-writes bit-rot misdirect repair fsync-error disk-full lost-disk
+		reinstalled old-backup lost-majority`},
+	{"Clients and reads",
+		`retries overwrites stale-read reads-anywhere lease-drift`},
+	{"Snapshots",
+		`compaction slow-follower-snapshot snapshot-crash`},
+	{"Membership changes",
+		`grow-3-to-5 shrink-5-to-3 replace-all remove-leader fewer-voters read-replicas`},
+	{`Maintenance plans (test one with "sim rehearse NAME")`,
+		`maintenance rolling-restart replace-add-first replace-remove-first move-region
+		defragment defragment-leader upgrade-pre-vote`},
+	{"Scale and overload",
+		`large-cluster large-values bounded-proposals many-queues many-tables late-heartbeats`},
+	{`Tuning studies (run one with "sim study NAME")`,
+		`lan regions satellite size fsync disk pre-vote reads protocols`},
+	{`Published results (reproduce one with "sim study NAME")`,
+		`crashed-leader split-rate wan-elections majority single-server-queue`},
+	{`Performance baselines (compare versions with "sim study NAME -against VERSION")`,
+		`steady quorum-reads lease-reads little-behind far-behind diverged`},
+	{"Self-test and benchmark",
+		`canary bench`},
+	{"Regression cases",
+		`added-again called-in-vain needed-learner damaged-learner transfer-in-a-change
+		stale-leader old-entries reads-in-turn reads-under-load`},
+}
+
+// listOptions holds the flags of sim list.
+type listOptions struct {
+	set   []scenario.Assignment
+	quiet bool
+}
+
+func (o *listOptions) flags() []flagDefinition {
+	return []flagDefinition{
+		{"set", "KEY=VALUE", &o.set, "",
+			`list only the scenarios that accept this override, such as protocol=raft.wasm`},
+		{"q", "", &o.quiet, "",
+			`print only names, ungrouped and without the scenarios for sim study, as in: sim sweep
+			$(sim list -q)`},
+	}
+}
+
+// run lists the built-in scenarios that match words.
+func (o *listOptions) run(sh *shell, words []string) (int, error) {
+	names := scenariosAbout(words, scenarios.Names())
+	studies := scenariosAbout(words, scenarios.Studies())
+	if len(names)+len(studies) == 0 {
+		return exitInvalid, fmt.Errorf("no built-in scenario matches %q; see sim list",
+			strings.Join(words, " "))
+	}
+	names, without := scenariosWith(o.set, names)
+	studies, more := scenariosWith(o.set, studies)
+	if without = append(without, more...); len(names)+len(studies) == 0 {
+		return exitInvalid, fmt.Errorf("no built-in scenario qualifies: %s", without[0])
+	}
+	if !o.quiet {
+		for _, why := range without {
+			sh.tell("skipping %s", why)
+		}
+		all := slices.Concat(names, studies)
+		return exitPass, listScenarios(sh.stdout, all, cmp.Or(sh.width, text.Width))
+	}
+	_, err := fmt.Fprintln(sh.stdout, strings.Join(names, "\n"))
+	return exitPass, err
+}
+
+// scenariosAbout returns the scenarios whose name or description has all of the words.
+func scenariosAbout(words, all []string) (names []string) {
+	for _, name := range all {
+		told := strings.ToLower(name + " " + about(name))
+		missing := func(word string) bool { return !strings.Contains(told, strings.ToLower(word)) }
+		if !slices.ContainsFunc(words, missing) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// scenariosWith returns the built-in scenarios that can have these values, and show with them what
+// they are there for. It says why others cannot.
+func scenariosWith(set []scenario.Assignment, all []string) (names, without []string) {
+	for _, name := range all {
+		s, err := scenario.Find(name, set...)
+		if err != nil {
+			why, _, _ := strings.Cut(err.Error(), "\n")
+			without = append(without, why)
+		} else if why := s.Pointless(); why != "" {
+			without = append(without, why)
+		} else {
+			names = append(names, name)
+		}
+	}
+	return names, without
+}
+
+// listScenarios writes the named scenarios and their descriptions, group by group.
+func listScenarios(w io.Writer, names []string, width int) error {
+	indent := 0
+	for _, name := range names {
+		indent = max(indent, len("  "+name+"  "))
+	}
+	var sections []string
+	for _, g := range scenarioGroups {
+		lines := ""
+		for name := range strings.FieldsSeq(g.names) {
+			if slices.Contains(names, name) {
+				lines += text.Hanging("  "+name, indent, width, about(name))
+			}
+		}
+		if lines != "" {
+			sections = append(sections, g.title+"\n"+lines)
+		}
+	}
+	_, err := io.WriteString(w, strings.Join(sections, "\n"))
+	return err
+}
+
+// about returns the beginning of a built-in scenario's file, which describes it: the sentences that
+// end in the first line, or the first sentence if none does.
+func about(name string) string {
+	data, _ := scenarios.Read(name)
+	first, _, _ := strings.Cut(string(data), "\n")
+	comment, _, _ := strings.Cut(string(data), "\n\n")
+	comment = strings.ReplaceAll(comment, "\n# ", " ")[len("# "):]
+	end := 0
+	for i := range len(comment) {
+		if next := comment[i+1:]; strings.IndexByte(".?!", comment[i]) >= 0 &&
+			(next == "" || next[0] == ' ' || next[0] == '\n') && (end == 0 || i < len(first)) {
+			end = i + 1
+		}
+	}
+	return comment[:end]
+}
