@@ -131,7 +131,11 @@ different results in two files. The flags -marks, -q, -keep, and -junit apply on
     sim replay chaos@17 -until 1.3s
 
 Replay repeats a run and prints its timeline. RUN is the directory of a saved run, or SCENARIO@SEED.
-For a saved run, replay also verifies that the trace hash is the same.
+It can also be a saved or shrunk scenario file.
+
+If a saved run has changed, the verdict says so and names the simulation version that saved it. If a
+saved failure now passes, replay searches up to 2,000 similar runs for it, and saves the first that
+fails in results/NAME-SEED-similar.
 
 {flags}
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 
 	"raftkv/sim/internal/apps/replay"
@@ -74,9 +75,13 @@ func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) 
 		r.searched = saved.search(s)
 		s = cmp.Or(r.searched.Failing, s)
 	}
-	if o.step {
+	switch {
+	case r.searched.Stuck != "":
+		stuck := lab.Stuck(s, *s.Seed, r.searched.Stuck)
+		code, err = r.conclude(sh, s, &stuck, out)
+	case o.step:
 		code, err = r.stepThrough(sh, s, stop, out)
-	} else {
+	default:
 		code, err = r.execute(sh, s, stop, out)
 	}
 	return code, errors.Join(err, out.Flush())
@@ -182,12 +187,20 @@ func (r *replayer) conclude(
 
 // keepSimilar saves a failing similar run, which no scenario file of the user reproduces.
 func (r *replayer) keepSimilar(sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer) {
-	dir := filepath.Join("results", fmt.Sprintf("%s-%d-similar", s.Name, result.Seed))
-	if _, err := results.Write(dir, new(lab.Lab).Drawn(s, result.Seed), result, 0); err != nil {
+	path := filepath.Join("results", fmt.Sprintf("%s-%d-similar", s.Name, result.Seed))
+	var err error
+	if result.Stuck == "" {
+		_, err = results.Write(path, new(lab.Lab).Drawn(s, result.Seed), result, 0)
+	} else if err = os.MkdirAll("results", 0o777); err == nil { // a run that hangs has no trace
+		path += ".toml"
+		err = os.WriteFile(path, result.Record(s), 0o666)
+	}
+	switch {
+	case err != nil:
 		sh.tell("sim: cannot save the similar run: %v", err)
-	} else if r.json {
-		sh.tell("saved in %s", text.Word(dir))
-	} else {
-		fmt.Fprintf(out, "  reproduce  %s replay %s\n", sh.name(), operandWord(dir))
+	case r.json:
+		sh.tell("saved in %s", text.Word(path))
+	default:
+		fmt.Fprintf(out, "  reproduce  %s replay %s\n", sh.name(), operandWord(path))
 	}
 }

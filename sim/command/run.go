@@ -105,7 +105,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 	begin := time.Now()
 	result := o.runOnceOrTwice(sh, s, seed, sinks.observe())
 	if result.Status != lab.Nondeterministic {
-		result.Saved = result.Compare(file.Saved)
+		result.Saved = result.Compare(savedIn(o.scenario, file).Saved)
 	}
 	err := sinks.close()
 	wall := time.Since(begin)

@@ -19,10 +19,24 @@ type savedRun struct {
 	sources string // identifies the program that wrote dir; "" if that is unknown
 }
 
+// savedIn returns what the scenario file at path records. The scenario.toml of an earlier release
+// has no outcome, but the result next to it does.
+func savedIn(path string, file scenario.Resolved) savedRun {
+	saved := file.Saved
+	if saved.Unrecorded && filepath.Base(path) == results.ScenarioFile {
+		dir, err := results.Read(filepath.Dir(path))
+		if err == nil && dir.Seed == *file.Seed {
+			saved = dir.Saved()
+			saved.Overridden = file.Saved.Overridden
+		}
+	}
+	return savedRun{Saved: saved}
+}
+
 // isNondeterministic reports whether the same program gave two results for s. The result r is one
 // of them; the other is the saved run or a second run.
 func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *lab.Result) bool {
-	if saved.Hash == "" || saved.Hash == r.Hash.String() {
+	if saved.Hash == "" || saved.Overridden || saved.Hash == r.Hash.String() {
 		return false
 	}
 	if saved.sources != "" && saved.sources == sourcesOf(s) {
@@ -39,7 +53,7 @@ func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *la
 
 // warnIfChanged tells the user if r is not the saved run, for commands that print no verdict.
 func (saved *savedRun) warnIfChanged(sh *shell, r *lab.Result) {
-	if c := r.Compare(saved.Saved); c != nil && !c.SameTrace {
+	if c := r.Compare(saved.Saved); c != nil && !c.SameTrace && !c.Overridden {
 		sh.tell("sim: %s", c.Describe(r))
 	}
 }
@@ -51,7 +65,7 @@ func (saved *savedRun) diffCommand(sh *shell) string {
 
 // search looks for the saved failure in similar runs if the run itself no longer shows it.
 func (saved *savedRun) search(s *scenario.Scenario) replay.Outcome {
-	if saved.Failure == "" && !saved.Unrecorded {
+	if !saved.MayHaveFailed() {
 		return replay.Outcome{}
 	}
 	thorough := timelimit.Lab{Thorough: true}

@@ -149,12 +149,16 @@ func (o *caseOptions) search(
 	}
 	passes := fmt.Errorf("nothing to shrink: %s with seed %d violates no check "+
 		`(a run that fails only "finished" cannot be shrunk)`, o.scenario, *s.Seed)
-	if s.Expect.Result != "fail" && saved.Failure == "" && !saved.Unrecorded {
+	if s.Expect.Result != "fail" && (!saved.MayHaveFailed() || saved.Overridden) {
 		return small, from, passes
 	}
 	saved.Failure = cmp.Or(s.Expect.Check, saved.Failure)
 	result := new(timelimit.Lab).Run(s, *s.Seed, nil)
 	searched := replay.Search(s, saved, &result, replay.Full)
+	if searched.Stuck != "" {
+		return small, from, fmt.Errorf("the run no longer fails, but a similar run hangs (%s); "+
+			"use sim replay to save that run", searched.Stuck)
+	}
 	if near := searched.Failing; near != nil {
 		sh.tell("sim: the run no longer fails, but a similar run does; shrinking that one")
 		if small, fails = shrink.Shrink(near, *near.Seed, options); fails {

@@ -151,7 +151,7 @@ func (o *scenarioOptions) findRun(
 		return folder.Scenario.Seeded(folder.Seed), saved, nil
 	}
 	resolved, err := o.load(sh)
-	saved.Saved = resolved.Saved
+	saved = savedIn(o.scenario, resolved)
 	switch {
 	case err != nil:
 		return nil, saved, err

@@ -10,7 +10,7 @@ import (
 type Comparison struct {
 	// the simulation version that saved the run, or 0 if that is unknown
 	Version int `json:"simulation_version"`
-	// the check that the saved run violated, "unmet", "none", or "unknown"
+	// the check that the saved run violated, "unmet", "stuck", "none", or "unknown"
 	Failure string `json:"failure"`
 	// whether the trace hash is the saved one; false if none was saved
 	SameTrace bool `json:"same_trace"`
@@ -18,6 +18,10 @@ type Comparison struct {
 	SameFailure bool `json:"same_failure"`
 	// the number of similar runs that were searched because the failure did not recur
 	SimilarRuns int `json:"similar_runs"`
+	// how many of those did not meet the expectations, if that was the saved failure
+	SimilarUnmet int `json:"similar_unmet,omitempty"`
+	// whether -set or -seed made this a different run, so that no similar runs were searched
+	Overridden bool `json:"overridden,omitempty"`
 	// whether this result is that of the last similar run, which fails
 	Similar bool `json:"similar"`
 }
@@ -28,14 +32,16 @@ const (
 	failureUnknown = "unknown"
 )
 
-// Failure returns the name of the first check that the run violated, [scenario.FailureUnmet] if it
-// only missed an expectation, or "".
+// Failure returns the name of the first check that the run violated, [scenario.FailureUnmet],
+// [scenario.FailureStuck], or "".
 func (r *Result) Failure() string {
 	switch {
 	case r.Violation != nil:
 		return r.Violation.Check.String()
 	case r.Status == Unmet:
 		return scenario.FailureUnmet
+	case r.Stuck != "":
+		return scenario.FailureStuck
 	}
 	return ""
 }
@@ -52,11 +58,12 @@ func (r *Result) Record(s *scenario.Scenario) []byte {
 // Compare compares the result with the saved run that it replays. It returns nil if there is no
 // saved run, or if neither the simulation version, the trace, nor the outcome has changed.
 func (r *Result) Compare(saved scenario.Saved) *Comparison {
-	if saved.Failure == "" && saved.Hash == "" && !saved.Unrecorded {
+	if !saved.MayHaveFailed() && saved.Hash == "" ||
+		saved.Overridden && (r.Status != Pass || !saved.MayHaveFailed()) {
 		return nil
 	}
 	c := &Comparison{
-		Version: saved.Version, Failure: saved.Failure,
+		Version: saved.Version, Failure: saved.Failure, Overridden: saved.Overridden,
 		SameTrace:   saved.Hash == r.Hash.String(),
 		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(),
 	}
@@ -87,6 +94,8 @@ func (c *Comparison) Describe(r *Result) string {
 
 func (c *Comparison) origin() string {
 	switch {
+	case c.Overridden:
+		return "another seed or setting makes this a different run from the saved one"
 	case c.Version == 0:
 		return "saved by an earlier release"
 	case c.Version != scenario.SimulationVersion:
@@ -108,27 +117,42 @@ func (c *Comparison) before() string {
 		return "The run did not fail then."
 	case scenario.FailureUnmet:
 		return "The run did not meet its expectations then."
+	case scenario.FailureStuck:
+		return "The run hung then."
 	}
 	return "The run violated " + c.Failure + " then."
 }
 
 func (c *Comparison) now(r *Result) string {
 	failure := "violates " + r.Failure()
-	if r.Failure() == scenario.FailureUnmet {
+	switch r.Failure() {
+	case scenario.FailureUnmet:
 		failure = "does not meet its expectations"
+	case scenario.FailureStuck:
+		failure = "hangs"
 	}
 	switch {
+	case c.Similar && c.Failure == failureUnknown:
+		return fmt.Sprintf("It does not fail now, but similar run %d, with seed %d, %s. If the "+
+			"saved run never failed, add simulation_version = %d to the file to skip this search.",
+			c.SimilarRuns, r.Seed, failure, c.Version)
 	case c.Similar:
 		return fmt.Sprintf("Still fails, with seed %d: the saved run no longer shows the failure, "+
 			"but similar run %d %s.", r.Seed, c.SimilarRuns, failure)
 	case c.SameFailure:
 		return "It still fails in the same way."
+	case c.SimilarUnmet > 0:
+		return fmt.Sprintf("It meets them now, but %d of %d similar runs do not. That is not a "+
+			"failure by itself, because expectations can depend on the seed.",
+			c.SimilarUnmet, c.SimilarRuns)
 	case c.SimilarRuns == 1:
 		return "Not reproduced in 1 similar run."
 	case c.SimilarRuns > 0:
 		return fmt.Sprintf("Not reproduced in %d similar runs.", c.SimilarRuns)
 	case r.Failure() != "":
 		return "Now it " + failure + "."
+	case c.Overridden:
+		return "No similar runs were searched."
 	case c.SameTrace:
 		return "Its trace is unchanged."
 	case c.Failure == failureNone:
@@ -137,5 +161,5 @@ func (c *Comparison) now(r *Result) string {
 		return "Now it is inconclusive."
 	}
 	return `One passing run does not show that a bug is fixed; "sim replay" also searches ` +
-		"similar runs."
+		"similar runs, unless the scenario has manual steps."
 }

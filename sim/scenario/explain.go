@@ -78,6 +78,10 @@ func (r Resolved) written() *toml.Writer {
 // spelling of each value: so other versions of this program read it.
 func (r Resolved) Said() []byte {
 	w := r.written()
+	for i, s := range w.Settings {
+		// Other versions must not drop what only the file's simulation version implies.
+		w.Defaulted[i] = w.Defaulted[i] && s.Path() != "network.silent_crashes"
+	}
 	isSaid, changed := map[string]bool{}, map[said]bool{}
 	for _, s := range r.Changed() {
 		changed[saidBy(s)] = strings.HasPrefix(s.Table, "[[") // there keys stand for one another

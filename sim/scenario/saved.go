@@ -23,9 +23,11 @@ const (
 	version03e1398 = 3
 )
 
-// FailureUnmet is the [Saved.Failure] of a run that violated no check but did not meet an
-// expectation.
-const FailureUnmet = "unmet"
+// These are the values of [Saved.Failure] that are not checks. They are file format.
+const (
+	FailureUnmet = "unmet" // the run did not meet an expectation
+	FailureStuck = "stuck" // a step of the implementation never returned
+)
 
 // Saved describes the origin of a scenario file that the simulator wrote. It is zero for a
 // hand-written file.
@@ -34,11 +36,17 @@ type Saved struct {
 	Version int
 	// Unrecorded reports that the file holds a run from a release that did not record the outcome.
 	Unrecorded bool
-	// Failure is the name of the check that the saved run violated, [FailureUnmet], or "".
+	// Failure is the name of the check that the saved run violated, [FailureUnmet], [FailureStuck],
+	// or "".
 	Failure string
 	// Hash is the trace hash of the saved run, or "".
 	Hash string
+	// Overridden reports that assignments have made the scenario differ from the saved run.
+	Overridden bool
 }
+
+// MayHaveFailed reports whether the file holds a run that failed, or one whose outcome is unknown.
+func (s Saved) MayHaveFailed() bool { return s.Failure != "" || s.Unrecorded }
 
 // These keys are file format.
 const (
@@ -70,9 +78,9 @@ var (
 			"defaults to true",
 		toml.Integer[int](1, math.MaxInt32), func(s *Saved) *int { return &s.Version })
 	failureField = savedField(failureKey,
-		`the check that the saved run violated, or "unmet"; if the run now passes, sim replay `+
-			"and sim/trial search similar runs",
-		toml.Word(append(judgeNames(), FailureUnmet)...),
+		`the check that the saved run violated, "unmet", or "stuck"; if the run now passes, `+
+			"sim replay and sim/trial search similar runs",
+		toml.Word(append(judgeNames(), FailureUnmet, FailureStuck)...),
 		func(s *Saved) *string { return &s.Failure })
 	hashField = savedField(hashKey, "the trace hash of the saved run",
 		traceHash, func(s *Saved) *string { return &s.Hash })
@@ -154,21 +162,22 @@ func keepMeaning(s *Scenario, saved Saved, root *toml.Node) {
 	}
 }
 
-// changesRun reports whether the assignments turn a saved run into a different one. The file's own
-// seed does not, nor does the protocol: that is how a user names the current build of a module.
+// changesRun reports whether the assignments of in, which produced s, turn a saved run into a
+// different one. The protocol does not: that is how a user names the current build of a module.
 func changesRun(in *Input, s *Scenario) bool {
-	for _, a := range in.Set {
-		if a.Key != "seed" && a.Key != "protocol" {
-			return true
-		}
-	}
-	if !slices.ContainsFunc(in.Set, func(a Assignment) bool { return a.Key == "seed" }) {
-		return false
-	}
 	own := *in
 	own.Set = slices.DeleteFunc(slices.Clone(in.Set), func(a Assignment) bool {
-		return a.Key == "seed"
+		return a.Key != "protocol"
 	})
+	if len(own.Set) == len(in.Set) {
+		return false
+	}
 	file, err := Read(own)
-	return err != nil || file.Seed != nil && *file.Seed != *s.Seed
+	if err != nil {
+		return true
+	}
+	if file.Seed == nil {
+		file.Seed = s.Seed // a shrunk case that does not depend on its seed
+	}
+	return !slices.Equal(file.Settings(), s.Settings())
 }

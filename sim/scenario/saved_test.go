@@ -66,6 +66,9 @@ func TestSavedScenariosKeepTheirMeaning(t *testing.T) {
 			t.Errorf("%s: got %+v and silent crashes %v, want %+v and %v",
 				c.name, r.Saved, r.Cluster.Network.SilentCrashes, c.saved, c.silent)
 		}
+		if said := readSaved(t, VersionLine()+string(r.Said())); said.Cluster.Network.SilentCrashes != c.silent {
+			t.Errorf("%s: Said changes the meaning of a crash", c.name)
+		}
 		for _, file := range [][]byte{r.TOML(), r.Short(), r.Explain()} {
 			again := readSaved(t, string(file))
 			if again.Saved != (Saved{Version: SimulationVersion}) || !bytes.Equal(again.TOML(), r.TOML()) {
@@ -79,9 +82,11 @@ func TestRecordedOutcomeBelongsToOneRun(t *testing.T) {
 	want := Saved{Version: SimulationVersion, Failure: "durability", Hash: "0123456789abcdef"}
 	file := string(Recorded(readSaved(t, "seed = 7\n").TOML(), want.Failure, want.Hash))
 	for assignments, kept := range map[string]bool{
-		"": true, "seed=7": true, "protocol=raft": true, "seed=8": false, "network.loss=0.1": false,
+		"": true, "seed=7": true, "protocol=raft": true, "network.loss=0": true,
+		"seed=8": false, "network.loss=0.1": false,
 	} {
-		if got := readSaved(t, file, strings.Fields(assignments)...).Saved; (got == want) != kept {
+		want.Overridden = !kept
+		if got := readSaved(t, file, strings.Fields(assignments)...).Saved; got != want {
 			t.Errorf("with %q: got %+v", assignments, got)
 		}
 	}

@@ -154,7 +154,7 @@ type Input struct {
 type Resolved struct {
 	*Scenario
 	Study Study // zero where the file says nothing of one
-	Saved Saved // zero if assignments have made it a different run from the saved one
+	Saved Saved // zero for a hand-written file
 	root  *toml.Node
 }
 
@@ -205,8 +205,8 @@ func Read(in Input) (Resolved, error) {
 	if much := s.tooMuch(); much != "" {
 		return wrong("%s", much)
 	}
-	if read.saved != (Saved{}) && changesRun(&in, s) {
-		read.saved = Saved{}
+	if read.saved.MayHaveFailed() || read.saved.Hash != "" {
+		read.saved.Overridden = changesRun(&in, s)
 	}
 	return Resolved{s, read.study, read.saved, root}, nil
 }

@@ -82,7 +82,8 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Helper()
 			search(t, s.Scenario, seeds, saved)
-			if !t.Failed() && (s.Saved.Failure != "" || s.Saved.Unrecorded) {
+			if !t.Failed() && s.Saved.MayHaveFailed() {
+				s.Saved.Overridden = false // the settings describe the system under test
 				if s.Seed == nil {
 					s.Scenario = s.Seeded(seeds.first)
 				}

@@ -228,6 +228,7 @@ type Folder struct {
 
 	name      string // of the scenario
 	status    lab.Status
+	version   int        // the simulation version; 0 in the results of early releases
 	violation *Violation // nil for none
 }
 
@@ -290,7 +291,8 @@ func (f *Folder) isOf(dir string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	if reader.Header().Digest != f.Scenario.Digest() {
+	otherVersion := f.version != 0 && f.version != f.Scenario.Saved.Version
+	if otherVersion || reader.Header().Digest != f.Scenario.Digest() {
 		return fmt.Errorf("%s/%s %w; undo the change, or run the modified scenario with sim "+
 			"-scenario %s",
 			dir, ScenarioFile, errChanged, text.Word(filepath.Join(dir, ScenarioFile)))
@@ -311,14 +313,15 @@ func readResult(dir string) (Folder, error) {
 		return Folder{}, err
 	}
 	var result struct {
-		Format    string     `json:"format"`
-		Version   int        `json:"version"`
-		Scenario  string     `json:"scenario"`
-		Seed      string     `json:"seed"`
-		Status    lab.Status `json:"status"`
-		Sources   string     `json:"sources"`
-		TraceHash string     `json:"trace_hash"`
-		Violation *Violation `json:"violation"`
+		Format     string     `json:"format"`
+		Version    int        `json:"version"`
+		Scenario   string     `json:"scenario"`
+		Seed       string     `json:"seed"`
+		Status     lab.Status `json:"status"`
+		Sources    string     `json:"sources"`
+		Simulation int        `json:"simulation_version"`
+		TraceHash  string     `json:"trace_hash"`
+		Violation  *Violation `json:"violation"`
 	}
 	if err := json.Unmarshal(data, &result); err != nil || result.Format != lab.ResultFormat {
 		return Folder{}, fmt.Errorf("%s is not a valid result file", path)
@@ -335,7 +338,8 @@ func readResult(dir string) (Folder, error) {
 	}
 	return Folder{
 		Seed: seed, Hash: result.TraceHash, Sources: result.Sources,
-		name: result.Scenario, status: result.Status, violation: result.Violation,
+		name: result.Scenario, status: result.Status, version: result.Simulation,
+		violation: result.Violation,
 	}, nil
 }
 

@@ -36,7 +36,7 @@ const minRunEvents = 20_000
 // saved failure is fixed.
 func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool {
 	switch {
-	case saved.Failure == "" && !saved.Unrecorded, saved.Hash == r.Hash.String():
+	case !saved.MayHaveFailed(), saved.Overridden, saved.Hash == r.Hash.String():
 		return false
 	case r.Violation != nil, r.Status == lab.Undecided, s.Expect.Result == "fail":
 		return false
@@ -50,6 +50,8 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 type Outcome struct {
 	Runs    int                // number of similar runs, including the failing one
 	Failing *scenario.Scenario // the first similar run that fails, with its seed; nil if none does
+	Stuck   string             // why the failing run never ends; "" if it ends
+	Unmet   int                // similar runs that miss an expectation, if the saved run did
 }
 
 // Compare compares r with the saved run, as [lab.Result.Compare] does, and adds the outcome of the
@@ -62,12 +64,14 @@ func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
 	if c == nil { // a similar run has the saved failure, and the file has no hash
 		c = &lab.Comparison{Version: saved.Version, Failure: saved.Failure, SameFailure: true}
 	}
-	c.SimilarRuns, c.Similar = o.Runs, o.Failing != nil
+	c.SimilarRuns, c.SimilarUnmet, c.Similar = o.Runs, o.Unmet, o.Failing != nil
 	return c
 }
 
 // Search runs variants of a saved run until one fails or the budget is spent. The current result of
-// the saved run is r. A violation of any check counts, because one bug can violate several.
+// the saved run is r. A violation of any check counts, because one bug can violate several, and
+// so does a step that never returns. A missed expectation is only counted, because a correct
+// implementation need not meet it with every seed.
 func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Budget) Outcome {
 	if s.RunsModule() {
 		budget.Events /= moduleCost
@@ -88,9 +92,12 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 		},
 		Add: func(a attempt) (more bool) {
 			outcome.Runs++
-			outcome.Failing = a.failing
+			outcome.Failing, outcome.Stuck = a.failing, a.stuck
+			if a.unmet && saved.Failure == scenario.FailureUnmet {
+				outcome.Unmet++
+			}
 			events += a.events
-			return a.failing == nil && !a.stuck && events < budget.Events
+			return a.failing == nil && events < budget.Events
 		},
 	})
 	if bug := (*campaign.Bug)(nil); errors.As(err, &bug) {
@@ -102,7 +109,8 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 // An attempt is the result of one similar run.
 type attempt struct {
 	events  uint64
-	stuck   bool               // a step never returned, which costs seconds in every run
+	unmet   bool               // it missed an expectation, with only the seed changed
+	stuck   string             // as in [lab.Result]
 	failing *scenario.Scenario // nil if the run does not count as a failure
 }
 
@@ -112,7 +120,11 @@ func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
 	limited.Cluster.MaxEvents = events
 	l.Thorough = failure == check.ValidState.String()
 	r := l.Run(&limited, *limited.Seed, nil)
-	a := attempt{events: r.Events, stuck: r.Stuck != ""}
+	a := attempt{events: r.Events, unmet: r.Status == lab.Unmet && v.onlySeed, stuck: r.Stuck}
+	if a.stuck != "" {
+		a.failing = v.scenario
+		return a
+	}
 	if !v.reproduces(failure, &r) {
 		return a
 	}
@@ -131,7 +143,7 @@ func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
 func (v *variant) reproduces(failure string, r *lab.Result) bool {
 	switch {
 	case r.Violation == nil:
-		return failure == scenario.FailureUnmet && r.Status == lab.Unmet && v.onlySeed
+		return false
 	case r.Violation.Check.String() == failure:
 		return true
 	case r.Violation.Check == check.Liveness:

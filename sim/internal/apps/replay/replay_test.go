@@ -4,9 +4,13 @@ import (
 	"bytes"
 	"runtime"
 	"testing"
+	"time"
 
+	"raftkv/raft"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
+	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -101,6 +105,7 @@ func TestNeedsSearch(t *testing.T) {
 		{"saved pass", scenario.Saved{Version: 2, Hash: "1"}, *pass, false},
 		{"saved failure", scenario.Saved{Failure: "durability"}, *pass, true},
 		{"unknown outcome", scenario.Saved{Unrecorded: true}, *pass, true},
+		{"overridden", scenario.Saved{Failure: "durability", Overridden: true}, *pass, false},
 		{"same trace", scenario.Saved{Failure: "durability", Hash: pass.Hash.String()}, *pass, false},
 		{"still fails", scenario.Saved{Failure: "durability"}, violated, false},
 		{"now only unmet", scenario.Saved{Failure: "durability"}, lab.Result{Status: lab.Unmet}, true},
@@ -129,11 +134,40 @@ func TestVariationAloneIsNoFailure(t *testing.T) {
 		{"liveness", violating(check.Liveness), false, true},
 		{"durability", violating(check.Finished), true, false},
 		{"durability", lab.Result{Status: lab.Unmet}, true, false},
-		{scenario.FailureUnmet, lab.Result{Status: lab.Unmet}, false, false},
-		{scenario.FailureUnmet, lab.Result{Status: lab.Unmet}, true, true},
+		{scenario.FailureUnmet, lab.Result{Status: lab.Unmet}, true, false},
 	} {
 		if got := (&variant{onlySeed: c.onlySeed}).reproduces(c.failure, &c.result); got != c.want {
 			t.Errorf("saved %s, now %s, onlySeed %v: got %v", c.failure, c.result.Failure(), c.onlySeed, got)
 		}
+	}
+}
+
+func TestMissedExpectationsAreOnlyCounted(t *testing.T) {
+	s, r := passing(t, "recorded_failure = \"unmet\"\nnum_nodes = 3\nexpect.max_unavailable = \"40ms\"\n")
+	if got := Search(s.Scenario, s.Saved, r, Budget{Runs: 50, Events: 1e9}); got.Failing != nil || got.Unmet == 0 {
+		t.Errorf("got %+v, want some unmet runs and no failing one", got)
+	}
+}
+
+// hanging is an implementation whose first step never returns.
+type hanging struct{ guest.Guest }
+
+func (hanging) Step(*raft.Input, *raft.Output) { select {} }
+func (hanging) View() guest.View {
+	return guest.View{Role: raft.Follower, First: 1, Membership: raft.Membership{Voters: raft.Servers(3)}}
+}
+
+func init() {
+	watchdog.Limit = 200 * time.Millisecond
+	guest.Register(guest.Protocol{Name: "hanging", Start: func(*guest.Start, *raft.Output) guest.Guest {
+		return hanging{}
+	}})
+}
+
+func TestAHangIsAFailure(t *testing.T) {
+	s, r := passing(t, liar)
+	s.Cluster.Server.Protocol = "hanging"
+	if got := Search(s.Scenario, s.Saved, r, Full); got.Failing == nil || got.Stuck == "" || got.Runs != 1 {
+		t.Errorf("got %+v, want the first run to hang", got)
 	}
 }
