@@ -11,11 +11,11 @@ import (
 // Groups says how the other groups on the servers' machines fared.
 type Groups struct {
 	Count      int `json:"count"`
-	Leaderless int `json:"leaderless"` // how many had no leader at the end
-	// the longest time in which some had none, from the start of the run on
+	Leaderless int `json:"leaderless"` // number with no leader at the end
+	// the longest period in which any group had no leader, including startup
 	Longest   vtime.Duration `json:"longest_ns"`
-	Elections int            `json:"elections"` // how often their members stood for election
-	// of each processor's time, which their heartbeats take while all have a leader
+	Elections int            `json:"elections"` // number of elections started
+	// share of each server's CPU used by heartbeats while all groups have a leader
 	Percent int64 `json:"heartbeats_percent"`
 }
 
@@ -35,14 +35,14 @@ func (g *Groups) inWords() []string {
 	if g == nil {
 		return nil
 	}
-	words := fmt.Sprintf("all %d others have a leader", g.Count)
+	words := fmt.Sprintf("all %d other groups have a leader", g.Count)
 	if g.Leaderless > 0 {
-		words = fmt.Sprintf("%d of %d others have no leader", g.Leaderless, g.Count)
+		words = fmt.Sprintf("%d of %d other groups have no leader", g.Leaderless, g.Count)
 	}
-	words += fmt.Sprintf("; some had none for %s; %s", spanOf(g.Longest),
+	words += fmt.Sprintf("; longest period in which any had no leader: %s; %s", spanOf(g.Longest),
 		text.Count(g.Elections, "election"))
 	if g.Percent > 0 {
-		words += fmt.Sprintf("; heartbeats of all take %d %% of each processor", g.Percent)
+		words += fmt.Sprintf("; heartbeats use %d%% of each server's CPU", g.Percent)
 	}
 	return []string{words}
 }

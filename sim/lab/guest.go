@@ -12,11 +12,12 @@ import (
 
 // Guest is the protocol of a run that is not that of raftkv/raft, and what its verdict leaves out.
 type Guest struct {
-	Protocol string `json:"protocol"` // its name
-	// the hash of its file, if it is a WebAssembly module
-	SHA256    string   `json:"sha256,omitempty"`
-	Without   []string `json:"without"`   // what a scenario can ask for, and it does not follow
-	Unchecked []string `json:"unchecked"` // checks that say nothing about it, as "name: reason"
+	Protocol string `json:"protocol"` // the implementation's name
+	// hash of its file, if it is a WebAssembly module
+	SHA256  string   `json:"sha256,omitempty"`
+	Without []string `json:"without"` // scenario features that it does not support
+	// checks that do not apply to it, as "name: reason"
+	Unchecked []string `json:"unchecked"`
 }
 
 func guestOf(s *scenario.Scenario) *Guest {
@@ -36,7 +37,7 @@ func guestOf(s *scenario.Scenario) *Guest {
 // unchecked says why a check rests for a guest; "" if it does not.
 func unchecked(p *guest.Protocol, c check.Check) string {
 	if c == check.ValidState {
-		return "only raftkv/raft can be looked into"
+		return "it needs the internal state of raftkv/raft"
 	}
 	return p.Unchecked[c.String()]
 }
@@ -56,7 +57,7 @@ func (g *Guest) String() string {
 		words += fmt.Sprintf(" (SHA-256 %.12s)", g.SHA256)
 	}
 	if len(g.Without) > 0 {
-		words += ", without " + strings.Join(g.Without, " ")
+		words += "; unsupported: " + strings.Join(g.Without, " ")
 	}
 	if len(g.Unchecked) > 0 {
 		words += fmt.Sprintf("; not checked: %s", strings.Join(g.Unchecked, "; "))

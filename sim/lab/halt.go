@@ -18,10 +18,10 @@ func (l *Lab) Halt(
 	s *scenario.Scenario, seed, event uint64,
 ) (*world.Halted, *check.Violation, error) {
 	if event == 0 {
-		return nil, nil, errors.New("the first event of a run is 1")
+		return nil, nil, errors.New("event numbers start at 1")
 	}
 	if after := s.Cluster.ByHand.After; after != 0 && event > after {
-		return nil, nil, fmt.Errorf("the run goes on by hand after event %d", after)
+		return nil, nil, fmt.Errorf("the run switches to manual steps after event %d", after)
 	}
 	led := world.Leaders{}
 	l.begin(s, func(r *record.Record) {
@@ -33,7 +33,7 @@ func (l *Lab) Halt(
 	l.torn = true
 	halted := l.world.HaltAfter(event)
 	if halted == nil {
-		return nil, l.checker.First(), fmt.Errorf("the run ends with event %d", l.last.Event)
+		return nil, l.checker.First(), fmt.Errorf("the run ends at event %d", l.last.Event)
 	}
 	halted.Led = led
 	return halted, l.checker.First(), nil
@@ -43,10 +43,10 @@ func (l *Lab) Halt(
 // the other expectations only the verdict counts, because the rest describe a complete run.
 func (l *Lab) checkSteps(e *scenario.Expect, r *Result) {
 	if message := l.world.Unmet(); message != "" {
-		unmet := Expectation{"step", "all steps to happen"}
+		unmet := Expectation{"step", "all steps to run"}
 		if r.Events <= l.halts {
 			unmet = Expectation{
-				"by_hand_after", fmt.Sprintf("the run to go on by hand after event %d", l.halts),
+				"by_hand_after", fmt.Sprintf("manual steps to start after event %d", l.halts),
 			}
 		}
 		r.UnmetExpectations, r.Unmet = append(r.UnmetExpectations, unmet), append(r.Unmet, message)

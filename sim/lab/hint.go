@@ -16,7 +16,7 @@ import (
 
 // Hint says what a run did not try, though its scenario looks as if it should.
 type Hint struct {
-	// one sentence or more; the last one introduces the lines, if there are any
+	// the message; its last sentence introduces the lines in add, if any
 	Says string `json:"says"`
 	Add  string `json:"add"` // lines of TOML for the scenario; "" for none
 
@@ -42,7 +42,7 @@ func (h *Hint) text() (says, lines string) {
 	if h.under == "" {
 		return h.Says, h.Add
 	}
-	return h.intro + " under " + h.under + ":", h.Add[len(h.under)+1:]
+	return h.intro + " to " + h.under + ":", h.Add[len(h.under)+1:]
 }
 
 // hints returns the hints for a run. One that a judge convicts needs none, but for the right way to
@@ -53,7 +53,7 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	if r.answersNothing(&s.Expect) {
 		hints = append(hints, Hint{
-			Says: "no request was answered, so the run shows little. If none need be, write",
+			Says: "No request completed, so this run tests very little. If that is intended, add",
 			Add:  "[expect]\nmin_answered_ratio = 0",
 		})
 	}
@@ -65,7 +65,7 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	if wrong, rho := s.ShortLeases(); wrong != "" {
 		hints = append(hints, Hint{
-			Says: wrong + ", though none was here. To have leases that are short enough, write",
+			Says: wrong + ". This run had no stale read. To make leases short enough, add",
 			Add:  "[clock]\nrho = " + rho,
 		})
 	}
@@ -80,14 +80,15 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 func withoutEffect(s *scenario.Scenario, r *Result) (hints []Hint) {
 	if s.Has("groups") && s.Cluster.Groups.Count == 0 {
 		hints = append(hints, Hint{
-			Says: "there are no other groups, so [groups] has no effect. To have some, write",
-			Add:  "[groups]\ncount = 1000",
+			Says: "[groups] has no effect because its count is 0. To simulate other Raft groups, " +
+				"add",
+			Add: "[groups]\ncount = 1000",
 		})
 	}
 	if s.Expect.MaxStale != 0 && r.Numbers.Stale.Reads == 0 {
 		hints = append(hints, Hint{
-			Says: "no server answered a read from its own store, so max_stale has no effect. " +
-				"To have all do so, write",
+			Says: "max_stale has no effect because no server served a stale read. To let every " +
+				"server serve reads from its local state, add",
 			Add: "[raft]\nreads = \"stale\"",
 		})
 	}
@@ -104,26 +105,26 @@ func (l *Lab) rightWay(s *scenario.Scenario) []Hint {
 		return nil
 	}
 	f := &l.faults[i]
-	h := Hint{Says: fmt.Sprintf("%q takes from %v what was promised to other servers, and no "+
-		"Raft allows that. ", f.Verb, f.Servers)}
+	h := Hint{Says: fmt.Sprintf("%q makes %v forget votes and acknowledged entries, which Raft "+
+		"does not tolerate. ", f.Verb, f.Servers)}
 	behind := l.checker.Behind() & f.Servers
 	if behind != 0 && l.checker.Status(check.Liveness) == check.Violated {
-		h.Says += fmt.Sprintf("That leaves %v behind for good: a leader does not send again what "+
-			"was acknowledged to it. ", behind)
+		h.Says += fmt.Sprintf("As a result, %v can never catch up: a leader does not resend "+
+			"acknowledged entries. ", behind)
 	}
 	goesOn := func(r record.Record) bool {
 		return struckBy(&r, record.ForceCluster) && r.Servers&f.Servers != 0
 	}
 	switch {
 	case slices.ContainsFunc(l.faults[i:], goesOn):
-		h.Says += "If no newer disk is left, there is no better way than this one. To check all " +
-			"but that loss, write"
+		h.Says += "If no newer disk exists, this is the best possible recovery. To accept the " +
+			"loss and check everything else, add"
 		h.Add = "[checks]\ndurability = false"
 	case !l.leavesMajority(f):
-		h.Says += "No majority is left to take in new servers. Go on from the one with the " +
-			`newest disk: do = "force_new_cluster", and then "add_node"`
+		h.Says += "No majority remains to add new servers. Recover from the server with the " +
+			`newest disk: do = "force_new_cluster", then "add_node"`
 	default:
-		h.Says += `The right way is a new server with another name: do = "replace_node"`
+		h.Says += `Instead, replace it with a new server under a new name: do = "replace_node"`
 	}
 	h.fit(s)
 	return []Hint{h}
@@ -168,9 +169,9 @@ func (l *Lab) undone(s *scenario.Scenario, r *Result) *Hint {
 	if len(changes) == 0 {
 		return nil
 	}
-	h := Hint{Says: "a change of the cluster was asked for and never done: " + few(changes)}
+	h := Hint{Says: "A membership change or leadership transfer did not complete: " + few(changes)}
 	if !drawn && all > done {
-		h.Says += ". To have a run fail without it, write"
+		h.Says += ". To make that a failure, add"
 		h.Add = fmt.Sprintf("[expect]\nat_least = {%v = %d}", coverage.ChangeDone, all)
 	}
 	return &h
@@ -186,20 +187,19 @@ func (l *Lab) withoutLoad(s *scenario.Scenario, r *Result) *Hint {
 	var last, until vtime.Time
 	for _, i := range l.demand.idle {
 		f := l.world.Faults().Fault(int(i.number) - 1)
-		faults = append(faults, fmt.Sprintf("#%d %s, at %v", i.number,
-			vocabulary.FaultText(f.String()), i.at.Sub(0)))
+		faults = append(faults, fmt.Sprintf("#%d %s, at %v",
+			i.number, vocabulary.FaultText(f.String()), spanOf(i.at.Sub(0))))
 		last, until = i.at, max(until, i.at.Add(f.For))
 	}
 	if due := l.missedNemesis(s, r); due != vtime.Never {
-		faults = append(faults, fmt.Sprintf("the first of the nemesis, at %v", due.Sub(0)))
+		faults = append(faults, fmt.Sprintf("the first random fault, at %v", spanOf(due.Sub(0))))
 		last, until = max(last, due), max(until, due, busyUntil(s))
 	}
 	if len(faults) == 0 {
 		return nil
 	}
-	says := fmt.Sprintf("no request was open or to come when a fault was due: %s. The last one "+
-		"ended at %v. To have requests open during the faults, write",
-		few(faults), l.demand.end.Sub(0))
+	says := fmt.Sprintf("All requests had finished by %s, so these faults met no load: %s. To "+
+		"keep requests running during the faults, add", spanOf(l.demand.end.Sub(0)), few(faults))
 	return &Hint{Says: says, Add: moreRequests(s, last, until)}
 }
 

@@ -214,7 +214,7 @@ func checksOff(s *scenario.Scenario) check.Set {
 	for _, name := range s.ChecksOff {
 		c, known := check.Named(name)
 		if !known {
-			panic("lab: no check is called " + name)
+			panic("lab: unknown check " + name)
 		}
 		off = off.With(c)
 	}

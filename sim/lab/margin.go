@@ -9,8 +9,9 @@ import (
 
 // jsonMargin is one margin of a run, as tracker.Servers.Margin defines it.
 type jsonMargin struct {
-	From vtime.Time `json:"from_ns"` // since when
-	More int        `json:"more"`    // how many; -1 if the others cannot even now
+	From vtime.Time `json:"from_ns"` // time of the change
+	// further failures tolerated; -1 if quorum is lost or the state machine is stalled
+	More int `json:"more"`
 }
 
 func (r *Result) jsonMargins() (all []jsonMargin) {
@@ -27,12 +28,9 @@ func (r *Result) marginInWords() string {
 	if most < 0 || most == least && !r.Struck.Has {
 		return ""
 	}
-	words := text.Count(most, "more server") + " may fail"
-	if most == 0 {
-		words = "no server may fail"
-	}
+	words := tolerance(most)
 	if most == least {
-		return words + " at any time"
+		return words + " throughout the run"
 	}
 	for more := most - 1; more >= least; more-- {
 		if r.Numbers.Margins.Has(more) {
@@ -48,11 +46,17 @@ func (r *Result) checkMargin(expected *int) {
 	if expected == nil || least >= *expected {
 		return
 	}
-	what := "no standstill"
+	what := "the cluster to be able to make progress"
 	if *expected > 0 {
-		what = fmt.Sprintf("at least %s that may fail", text.Count(*expected, "more server"))
+		what = "the cluster to tolerate " + text.Count(*expected, "more failure")
 	}
-	r.addUnmet("expect.min_margin", what+" at any time", r.marginAt(least))
+	actual := "it had "
+	if least > 0 {
+		actual = "it tolerated "
+	} else if least < 0 {
+		actual = "saw "
+	}
+	r.addUnmet("expect.min_margin", what+" at all times", actual+r.marginAt(least))
 }
 
 // marginAt tells when just so many servers may fail.
@@ -60,9 +64,9 @@ func (r *Result) marginAt(more int) string {
 	what := fmt.Sprintf("only %d", more)
 	switch more {
 	case 0:
-		what = "none"
+		what = tolerance(0)
 	case -1:
-		what = "a standstill"
+		what = r.stoppageInWords()
 	}
 	first, times, sum := "", 0, vtime.Duration(0)
 	end := vtime.Time(0).Add(r.Simulated)
@@ -73,7 +77,7 @@ func (r *Result) marginAt(more int) string {
 		sum += to.Sub(from)
 	}
 	if times > 1 {
-		what += fmt.Sprintf(" for %s in all, first", spanOf(sum))
+		what += fmt.Sprintf(" for %s in total, first", spanOf(sum))
 	}
 	return what + " " + first
 }
@@ -83,7 +87,7 @@ func rangeOf(from, to, end vtime.Time) string {
 	began, ended := momentOf(from), momentOf(to)
 	switch {
 	case to == end:
-		return "from " + began + " on"
+		return "from " + began + " to the end"
 	case began == ended:
 		return "at " + began
 	}
@@ -91,5 +95,24 @@ func rangeOf(from, to, end vtime.Time) string {
 }
 
 func momentOf(at vtime.Time) string {
-	return text.Decimal(int64(at), int64(vtime.Second), 2, true) + " s"
+	return text.Decimal(int64(at), int64(vtime.Second), 2, true) + "s"
+}
+
+// tolerance describes a margin that is not negative.
+func tolerance(more int) string {
+	if more == 0 {
+		return "no fault tolerance"
+	}
+	return "tolerates " + text.Count(more, "more failure")
+}
+
+// stoppageInWords names the reason why the margin was negative.
+func (r *Result) stoppageInWords() string {
+	switch {
+	case !r.stoppage.Stalled:
+		return "quorum lost"
+	case !r.stoppage.QuorumLost:
+		return "state machine stalled"
+	}
+	return "quorum lost or state machine stalled"
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -36,6 +38,40 @@ for = "4s"
 					t.Errorf("%s, %s %s: that began at %v", protocol, do, nodes, from)
 				}
 			}
+		}
+	}
+}
+
+func TestOrdinaryLatencyIsNotUnavailability(t *testing.T) {
+	const script = `workload.script = [
+	{at = "1s", client = "c1", get = "a"}, {at = "2s", client = "c1", get = "a"}, {at = "3s", client = "c1", get = "a"},
+]
+`
+	const fault = script + "[[fault]]\nat = \"1990ms\"\nfor = \"500ms\"\n"
+	for _, test := range []struct {
+		name, scenario string
+		shown          bool
+	}{
+		{"startup", "", true},
+		{"no fault", script, false},
+		{"a follower crashes", fault + "do = \"crash\"\nnode = \"n2\"", false},
+		{"the leader crashes", fault + "do = \"crash\"\nnode = \"n1\"", true},
+		{"the leader's state machine stalls", fault + "do = \"stall_store\"\nnode = \"n1\"", true},
+	} {
+		r := new(Lab).Run(parse(t, "f", test.scenario), 1, nil)
+		got := r.unavailableInWords()
+		if r.Unavailable == 0 || (got != "") != test.shown {
+			t.Errorf("%s: got %q for %v, want shown = %v", test.name, got, r.Unavailable, test.shown)
+		}
+		golden.Printf(t, "%s: %q", test.name, got)
+	}
+}
+
+func TestStalledStateMachineIsNotLostQuorum(t *testing.T) {
+	for do, want := range map[string]metrics.Stoppage{"crash": {QuorumLost: true}, "stall_store": {Stalled: true}} {
+		const text = "num_nodes = 3\nfault = [{at = \"50ms\", do = %q, nodes = [\"n1\", \"n2\"], for = \"100ms\"}]"
+		if r := new(Lab).Run(parse(t, "f", fmt.Sprintf(text, do)), 1, nil); r.stoppage != want {
+			t.Errorf("%s: got %+v, want %+v", do, r.stoppage, want)
 		}
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
-	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -41,7 +40,7 @@ Its main fields are:
     violation   the first violation, or null
     unmet       the expectations that the run did not meet
     ops         the number of requests with each outcome
-    numbers     latency, throughput, and downtime
+    numbers     latency, throughput, and unavailability
 
 Run "sim help formats" for all fields.
 `
@@ -91,81 +90,88 @@ type jsonResult struct {
 	Sources string `json:"sources,omitempty"`
 	// how a replayed run compares with the saved one; omitted if they are the same
 	Saved *Comparison `json:"saved,omitempty"`
-	// "pass", "violation", "unmet" (an expectation), "undecided", "invalid" (flags or scenario),
-	// "nondeterministic", "internal" (a bug in the simulator)
-	Status Status   `json:"status"`
-	Error  string   `json:"error,omitempty"` // why there is no run; only in that case
-	Unmet  []string `json:"unmet"`           // expectations that the run does not meet, in words
-	// why the run has no end, in words: another protocol does not return from a step. Only then;
-	// what follows is empty
-	Stuck     string `json:"stuck,omitempty"`
-	Scenario  string `json:"scenario"`        // its name
-	Seed      string `json:"seed"`            // decimal: JSON numbers may lose digits
-	Nodes     int    `json:"nodes"`           // how many servers there are
-	Clients   uint32 `json:"clients"`         // how many clients there are
-	Guest     *Guest `json:"guest,omitempty"` // only if the protocol is not raftkv/raft
-	Ending    string `json:"ending"`          // why the run ended, in words
-	Events    uint64 `json:"events"`          // how many events of the event loop it had
-	Records   uint64 `json:"records"`         // how many records
-	Messages  uint64 `json:"messages"`        // how many messages servers sent to each other
-	SimNS     int64  `json:"sim_ns"`          // how long it took in virtual time
-	WallNS    int64  `json:"wall_ns"`         // in real time: only this differs each time
-	TraceHash string `json:"trace_hash"`      // the hash of all records: it names the run
-	Elections int    `json:"elections"`       // how many elections were won
-	Ops       Ops    `json:"ops"`             // how many requests had each outcome
-	// the longest time in which nobody was answered: from a request, or from when a client began to
-	// wait for a leader, to the next answer to any client, in virtual time. Requests that fail in
-	// between do not end it, nor do pauses after them. Time in which no client has more to ask does
-	// not count
+	// "pass", "violation", "unmet" (expectation not met), "undecided" (inconclusive), "invalid"
+	// (flags or scenario), "nondeterministic", or "internal" (a simulator bug)
+	Status Status `json:"status"`
+	// why the run could not start; omitted otherwise
+	Error string `json:"error,omitempty"`
+	// descriptions of the expectations that were not met
+	Unmet []string `json:"unmet"`
+	// present only if a step of an implementation did not return; the remaining fields are then
+	// empty
+	Stuck    string `json:"stuck,omitempty"`
+	Scenario string `json:"scenario"` // the scenario's name
+	// a decimal string, because JSON numbers may lose digits
+	Seed    string `json:"seed"`
+	Nodes   int    `json:"nodes"`   // number of servers
+	Clients uint32 `json:"clients"` // number of clients
+	// present only if the implementation is not raftkv/raft
+	Guest    *Guest `json:"guest,omitempty"`
+	Ending   string `json:"ending"`   // why the run ended
+	Events   uint64 `json:"events"`   // number of events processed
+	Records  uint64 `json:"records"`  // number of trace records
+	Messages uint64 `json:"messages"` // number of messages between servers
+	SimNS    int64  `json:"sim_ns"`   // virtual duration of the run
+	// wall-clock duration, the only field that varies between identical runs
+	WallNS int64 `json:"wall_ns"`
+	// hash of all records, which identifies the run
+	TraceHash string `json:"trace_hash"`
+	Elections int    `json:"elections"` // number of elections won
+	Ops       Ops    `json:"ops"`       // number of requests by outcome
+	// the longest unavailability (called outage in field names): a period in which clients had
+	// requests outstanding and none completed. It starts with a request, or when a client begins to
+	// wait for a leader, and ends with the next completed request of any client. Failed requests
+	// and the pauses after them do not end it. Time in which no client has requests left does not
+	// count
 	Outage     int64       `json:"outage_ns"`
-	OutageFrom int64       `json:"outage_from_ns"` // when that time began
-	Numbers    jsonNumbers `json:"numbers"`        // measures of the run
-	// how many more voters could fail, whichever they are, while the others could still elect a
-	// leader and commit: each time that it changed, in virtual time
+	OutageFrom int64       `json:"outage_from_ns"` // start of that period
+	Numbers    jsonNumbers `json:"numbers"`        // metrics of the run
+	// fault tolerance over time: how many more voters, whichever they are, could fail while the
+	// rest can still elect a leader and commit. There is one element per change
 	Margins []jsonMargin `json:"margin,omitempty"`
-	Groups  *Groups      `json:"groups,omitempty"` // the others on the same machines
-	Faults  jsonFaults   `json:"faults"`           // what became of the faults
-	// faults that never began, because what they waited for did not happen, in words
+	// the other Raft groups on the same machines
+	Groups *Groups    `json:"groups,omitempty"`
+	Faults jsonFaults `json:"faults"` // fault injection counts
+	// descriptions of faults that were not injected because their trigger never occurred
 	InVain []string `json:"in_vain"`
-	// the number of faults after which the nemesis had to stop, because a run can have no more;
-	// left out if it did not have to
+	// number of faults after which the nemesis reached the limit for one run; omitted if it did not
 	Spent int `json:"nemesis_spent,omitempty"`
-	// what the run did not try, though the scenario looks as if it should
+	// what the scenario appears to test but this run did not
 	Hints []Hint `json:"hints"`
-	// servers that will never serve again because they cannot trust their disk, each with the
-	// reason, in words
+	// servers that are permanently out of service because their disk is unusable, with the reason
 	Ruined []string `json:"ruined"`
-	// servers that became the whole cluster (force_new_cluster), and the acknowledged writes that
-	// were lost with the others, in words; left out if there are none
+	// servers that formed a new cluster (force_new_cluster), with the acknowledged writes that this
+	// lost; omitted if there are none
 	Survivors []string `json:"survivors,omitempty"`
-	// all of these writes; left out if there are none
+	// all of those lost writes; omitted if there are none
 	LostWrites []check.LostWrite `json:"lost_writes,omitempty"`
-	// each mark with how often it occurred; sim help marks explains them
+	// the count of each coverage point; see sim help marks
 	Marks map[string]uint64 `json:"marks"`
-	// each check with "ok", "violated", "undecided", "excused" or "off"
+	// the status of each check: "ok", "violated", "undecided" (inconclusive), "excused" (not
+	// required), or "off"
 	Checks map[string]string `json:"checks"`
-	// for how many requests linearizability was also checked by a search for an order, not by the
-	// order of the log alone
+	// number of requests checked by a full linearizability search in addition to the log order
 	Searched  uint64         `json:"searched"`
 	Violation *jsonViolation `json:"violation"` // the first violation; null if there is none
-	// the first violation of each check, in the order of their events
+	// the first violation of each check, in event order
 	Violations []inspect.Conviction `json:"violations"`
-	// violations that do not count, because of something that no Raft has to withstand, which the
+	// violations that do not count because Raft is not required to tolerate their cause, which the
 	// message names
 	Excused []inspect.Conviction `json:"excused"`
 }
 
 type jsonFaults struct {
-	Began  int `json:"began"`         // how many faults began
-	Nobody int `json:"struck_nobody"` // how many of these found no server to strike
-	// the servers that faults of the scenario name and did not strike, by which faults and why, in
-	// words; left out if there are none
+	Began  int `json:"began"`         // number of faults injected
+	Nobody int `json:"struck_nobody"` // how many of them affected no server
+	// descriptions of targets that the scenario's faults skipped, with the reason; omitted if there
+	// are none
 	Spared []string `json:"spared,omitempty"`
 }
 
 type jsonViolation struct {
 	inspect.Conviction
-	Faults []inspect.Fault `json:"faults"` // in force then, or stalls that had just ended
+	// faults active at the time, and stalls that had just ended
+	Faults []inspect.Fault `json:"faults"`
 }
 
 func (r *Result) jsonViolation() *jsonViolation {
@@ -221,21 +227,21 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 		strings.ToUpper(string(r.Status)), r.Scenario, r.Seed, r.asExpected())
 	b.comparison(r)
 	for _, v := range r.told() {
-		b.entry("broken", "%v (%v) at %v, event %d: %s",
-			v.Check, v.Check.Kind(), v.At, v.Event, v.Message)
+		b.entry("violation", "%v (%v) at %v, event %d: %s",
+			v.Check, kindOf(v.Check), v.At, v.Event, v.Message)
 	}
 	if r.Where != "" {
-		b.entry("where", "%s", r.Where)
+		b.entry("location", "%s", r.Where)
 	}
 	for i := range r.Faults {
 		b.entry([...]string{"during", ""}[min(i, 1)], "%v", &r.Faults[i])
 	}
 	for i := range r.Excused {
 		v := &r.Excused[i]
-		b.entry("allowed", "%v (%v) at %v: %s", v.Check, v.Check.Kind(), v.At, v.Message)
+		b.entry("not required", "%v (%v) at %v: %s", v.Check, kindOf(v.Check), v.At, v.Message)
 	}
 	for _, words := range r.Unmet {
-		b.entry("expected", "%s", words)
+		b.entry("not met", "expected %s", words)
 	}
 	for i := range r.Hints {
 		b.hint(&r.Hints[i])
@@ -245,45 +251,50 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 		_, err := io.WriteString(w, b.String())
 		return err
 	}
-	b.entry("requests", "%s", r.Ops.inWords())
-	if words := r.latencyInWords(); words != "" {
-		b.entry("latency", "%s", words)
-	}
-	if words := r.staleInWords(); words != "" {
-		b.entry("reads", "%s", words)
-	}
-	if r.Unavailable > 0 {
-		b.entry("outage", "nobody was answered for %s, from %s on%s", spanOf(r.Unavailable),
-			momentOf(r.UnavailableFrom), r.atFirst())
-	}
-	b.entry("elections", "%s", r.electionsInWords())
+	r.writeMetrics(&b)
 	if words := r.marginInWords(); words != "" {
-		b.entry("margin", "%s", words)
+		b.entry("tolerance", "%s", words)
 	}
 	b.entries("groups", r.Groups.inWords())
-	b.entry("run", "%d events, %d messages, %v simulated; %v",
-		r.Events, r.Messages, r.Simulated, vocabulary.Ending(r.Ending))
+	b.entry("simulated", "%s, %s, %s; %s", spanOf(r.Simulated), text.Count(r.Events, "event"),
+		text.Count(r.Messages, "message"), vocabulary.Ending(r.Ending))
 	if r.Struck.Has {
 		b.entry("faults", "%s", r.Struck.inWords())
-		b.entries("spared", r.Spared)
+		b.entries("skipped", r.Spared)
 	}
-	b.entries("survivor", r.Survivors)
+	b.entries("recovery", r.Survivors)
 	if words := r.disksInWords(); words != "" {
 		b.entry("disks", "%s", words)
 	}
 	situations := coverage.Combinations()
-	b.entry("coverage", "%d of %d situations", r.Marks.Seen(situations), len(situations))
+	b.entry("coverage", "%d of %d coverage points", r.Marks.Seen(situations), len(situations))
 	if r.NemesisSpent > 0 {
-		b.entry("nemesis", "drew %d faults, the most for one run, and stopped", r.NemesisSpent)
+		b.entry("nemesis", "stopped after %d faults, the limit for one run", r.NemesisSpent)
 	}
-	b.entries("not begun", r.NeverBegun)
+	b.entries("not injected", r.NeverBegun)
 	b.entry("checks", "%s", r.checksInWords())
 	if r.Guest != nil {
 		b.entry("protocol", "%s", r.Guest)
 	}
-	b.entry("trace", "%v", r.Hash)
+	b.entry("trace hash", "%v", r.Hash)
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// writeMetrics writes the entries on requests and elections.
+func (r *Result) writeMetrics(b *verdict) {
+	b.entry("requests", "%s", r.Ops.inWords())
+	if words := r.latencyInWords(); words != "" {
+		b.entry("latency", "%s", words)
+		b.entry("throughput", "%s", r.throughputInWords())
+	}
+	if words := r.staleInWords(); words != "" {
+		b.entry("stale reads", "%s", words)
+	}
+	if words := r.unavailableInWords(); words != "" {
+		b.entry("unavailable", "%s", words)
+	}
+	b.entry("elections", "%s", r.electionsInWords())
 }
 
 // told returns the violations that a verdict describes: the first one, and those that clients see,
@@ -311,11 +322,11 @@ type verdict struct {
 }
 
 // linesIndent is the column at which a verdict prints commands to paste.
-const linesIndent = text.EntryIndent + 4
+const linesIndent = text.VerdictIndent + 4
 
 // entry writes an entry of a verdict, over as many lines as its words need.
 func (b *verdict) entry(label, format string, args ...any) {
-	b.WriteString(text.Entry(b.width, label, fmt.Sprintf(format, args...)))
+	b.WriteString(text.VerdictEntry(b.width, label, fmt.Sprintf(format, args...)))
 }
 
 // entries writes the first entries of a kind, and counts the others.
@@ -340,19 +351,19 @@ func (b *verdict) hint(h *Hint) {
 // asExpected says so if the scenario wants a run to fail, and it does.
 func (r *Result) asExpected() string {
 	if r.Status == Pass && r.Violation != nil {
-		return ": it fails, as expected"
+		return ": failed as expected"
 	}
 	return ""
 }
 
 // inWords says how many faults began, and how many of them had no effect.
 func (s *Struck) inWords() string {
-	words := fmt.Sprintf("%d began", s.Began)
+	words := fmt.Sprintf("%d injected", s.Began)
 	if s.Nobody > 0 {
-		words += fmt.Sprintf(", %d of them affected no server", s.Nobody)
+		words += fmt.Sprintf(" (%d affected no server)", s.Nobody)
 	}
 	if s.Idle {
-		words += "; the nemesis drew none"
+		words += "; the nemesis injected none"
 	}
 	return words
 }
@@ -363,13 +374,13 @@ func (r *Result) disksInWords() string {
 	for _, ruined := range r.Ruined {
 		server, reason, _ := strings.Cut(ruined, ": ") // the reason is the Text of a record
 		parts = append(parts,
-			fmt.Sprintf("never serves again: %s: %s", server, vocabulary.Reason(reason)))
+			fmt.Sprintf("%s is permanently out of service: %s", server, vocabulary.Reason(reason)))
 	}
 	lost := r.Marks[coverage.OfKind(record.LogLost)]
 	regained := r.Marks[coverage.OfKind(record.LogRegained)]
 	if lost > 0 {
-		parts = append(parts, fmt.Sprintf("servers found part of their log missing %d times, and "+
-			"had all of it again %d times", lost, regained))
+		parts = append(parts, fmt.Sprintf("partial log loss detected %s, repaired %s",
+			text.Count(lost, "time"), text.Count(regained, "time")))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -382,7 +393,7 @@ func (r *Result) WriteMissing(w io.Writer, width int) error {
 		return r.Guest.never(m) != ""
 	})
 	if len(unseen) > 0 {
-		b.entry("not seen", "%s", strings.Join(coverage.Names(unseen), " "))
+		b.entry("not covered", "%s", strings.Join(coverage.Names(unseen), " "))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -398,31 +409,28 @@ func (r *Result) idle() (n int) {
 	return n
 }
 
-// checksInWords groups the checks by their status, and those that are violated by their kind.
+// checksInWords counts the checks that passed and names the others, grouped by status. Violated
+// checks are also grouped by kind.
 func (r *Result) checksInWords() string {
 	var parts []string
-	for status := check.OK; status <= check.Off; status++ {
-		names := r.names(status, 0)
-		switch {
-		case len(names) == 0:
-		case status == check.OK:
-			words := fmt.Sprintf("%d passed", len(names))
-			if idle := r.idle(); idle > 0 {
-				words += fmt.Sprintf(", %d of them had nothing to check", idle)
-			}
-			parts = append(parts, words)
-		case status == check.Excused:
-			parts = append(parts, "allowed: "+strings.Join(names, " "))
-		case status != check.Violated:
-			parts = append(parts, status.String()+": "+strings.Join(names, " "))
+	if passed := len(r.names(check.OK, 0)); passed > 0 {
+		words := fmt.Sprintf("%d passed", passed)
+		if idle := r.idle(); idle > 0 {
+			words += fmt.Sprintf(" (%d not exercised)", idle)
 		}
-		for kind := check.Theorem; status == check.Violated && kind <= check.OfRun; kind++ {
-			if names := r.names(status, kind); len(names) > 0 {
-				parts = append(parts, fmt.Sprintf("%v (%v): %s",
-					status, kind, strings.Join(names, " ")))
-			}
+		parts = append(parts, words)
+	}
+	list := func(label string, status check.Status, kind check.Kind) {
+		if names := r.names(status, kind); len(names) > 0 {
+			parts = append(parts, label+": "+strings.Join(names, " "))
 		}
 	}
+	for kind := check.Theorem; kind <= check.OfRun; kind++ {
+		list("violated ("+vocabulary.CheckKind(kind.String())+")", check.Violated, kind)
+	}
+	list("inconclusive", check.Undecided, 0)
+	list("not required", check.Excused, 0)
+	list("disabled", check.Off, 0)
 	return strings.Join(parts, "; ")
 }
 
@@ -439,14 +447,9 @@ func (r *Result) names(status check.Status, kind check.Kind) []string {
 
 // Describe says in a line where a second run of the same seed went another way.
 func Describe(d *timeline.Difference) string {
-	return "the same seed gave another run: " + d.Sentence("the first run", "the second")
+	return "the same seed produced a different run: " + d.Sentence("the first run",
+		"the second run")
 }
 
-// atFirst says that the outage began before there was a leader, as every run does.
-func (r *Result) atFirst() string {
-	gaps := r.Numbers.Leaderless
-	if len(gaps) > 0 && r.UnavailableFrom < vtime.Time(gaps[0]) {
-		return ", before the first leader"
-	}
-	return ""
-}
+// kindOf returns the display text for the kind of a check.
+func kindOf(c check.Check) string { return vocabulary.CheckKind(c.Kind().String()) }

@@ -3,8 +3,6 @@ package lab
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
@@ -82,6 +80,8 @@ type Result struct {
 	NeverBegun   []string          // in_vain
 	Hints        []Hint
 	Faults       []inspect.Fault // in force when Violation happened, or stalls just before
+
+	stoppage metrics.Stoppage // why the margin was negative
 }
 
 // Verdict is the result of one check.
@@ -108,12 +108,12 @@ func HasFaults(s *scenario.Scenario) bool {
 
 // Ops counts requests by their outcome.
 type Ops struct {
-	Total   int `json:"total"`   // that the scenario has its clients make
-	OK      int `json:"ok"`      // done
-	Error   int `json:"error"`   // answered with an error of the store
-	Refused int `json:"refused"` // definitely not done
-	Unknown int `json:"unknown"` // no answer in time, or one that leaves it open
-	Pending int `json:"pending"` // open or never begun when the run ended
+	Total   int `json:"total"`   // requests that the scenario specifies
+	OK      int `json:"ok"`      // succeeded
+	Error   int `json:"error"`   // completed with "key exists" or "key missing"
+	Refused int `json:"refused"` // rejected; definitely had no effect
+	Unknown int `json:"unknown"` // may or may not have taken effect
+	Pending int `json:"pending"` // outstanding or never sent when the run ended
 }
 
 // Answered returns how many requests the store has answered, its errors included.
@@ -124,31 +124,23 @@ func (o *Ops) inWords() string {
 	if o.Total == 0 {
 		return "none"
 	}
-	answered := strconv.Itoa(o.Answered()) + " answered"
-	switch o.Answered() {
-	case 0:
-		answered = "none answered"
-	case o.Total:
-		answered = "all answered"
+	words := fmt.Sprintf("%d completed", o.Answered())
+	if o.Answered() < o.Total {
+		words = fmt.Sprintf("%d of %d completed", o.Answered(), o.Total)
 	}
 	if o.Error > 0 {
-		answered += fmt.Sprintf(", %d of them with key exists or key missing", o.Error)
+		words += fmt.Sprintf(` (%d ok, %d "key exists" or "key missing")`, o.OK, o.Error)
 	}
-	var others []string
 	for _, other := range []struct {
 		times int
 		what  string
 	}{
-		{o.Refused, "refused"}, {o.Unknown, "of unknown outcome"},
-		{o.Pending, "still open or never made"},
+		{o.Refused, "rejected"}, {o.Unknown, "with unknown outcome"},
+		{o.Pending, "outstanding or never sent"},
 	} {
 		if other.times > 0 {
-			others = append(others, fmt.Sprintf("%d %s", other.times, other.what))
+			words += fmt.Sprintf(", %d %s", other.times, other.what)
 		}
-	}
-	words := fmt.Sprintf("%d: %s", o.Total, answered)
-	if len(others) > 0 {
-		words += "; " + strings.Join(others, ", ")
 	}
 	return words
 }
@@ -176,6 +168,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	}
 	r.Unavailable, r.UnavailableFrom = l.world.Unavailable()
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, l.world.Outages()), l.world.SentBytes()
+	r.stoppage = l.meter.Stoppage()
 	r.Ops.Total = s.Cluster.Requests() + l.world.RequestsByHand()
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown
 	checks := check.Checks()

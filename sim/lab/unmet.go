@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/scenario"
 )
@@ -25,7 +26,7 @@ type Expectation struct {
 // addUnmet records that the run does not meet an expectation, and what it shows instead.
 func (r *Result) addUnmet(key, summary, actual string) {
 	r.UnmetExpectations = append(r.UnmetExpectations, Expectation{key, summary})
-	r.Unmet = append(r.Unmet, summary+": "+actual)
+	r.Unmet = append(r.Unmet, summary+", but "+actual)
 }
 
 // checkExpectations records the expectations that the run does not meet, except for the limits on
@@ -34,32 +35,33 @@ func (r *Result) checkExpectations(e *scenario.Expect) {
 	switch {
 	case e.Result != "fail" || r.convictedBy(e.Check):
 	case e.Check == "":
-		r.addUnmet("expect.result", "a check to fail", "none did")
+		r.addUnmet("expect.result", "a check to fail", "none failed")
 	default:
-		r.addUnmet("expect.check", fmt.Sprintf("the check %s to fail", e.Check), "it did not")
+		r.addUnmet("expect.check", fmt.Sprintf("the %s check to fail", e.Check), "it did not")
 	}
 	if r.answersNothing(e) || !r.answeredAtLeast(e.MinAnsweredRatio) {
-		r.addUnmet("expect.min_answered_ratio", requestsInWords(e.MinAnsweredRatio)+" answered",
+		r.addUnmet("expect.min_answered_ratio", requestsInWords(e.MinAnsweredRatio)+" to complete",
 			r.Ops.answeredInWords())
 	}
 	if e.MaxUnavailable != 0 && r.Unavailable > e.MaxUnavailable {
 		r.addUnmet("expect.max_unavailable",
-			fmt.Sprintf("an answer at least every %v while clients wait", e.MaxUnavailable),
-			fmt.Sprintf("nobody was answered for %v", r.Unavailable))
+			fmt.Sprintf("at most %v of unavailability", e.MaxUnavailable),
+			fmt.Sprintf("the cluster was unavailable for %v",
+				exceeding(r.Unavailable, e.MaxUnavailable)))
 	}
 	if oldest := r.Numbers.Stale.Longest; e.MaxStale != 0 && oldest > e.MaxStale {
-		r.addUnmet("expect.max_stale", fmt.Sprintf("reads that are at most %v old", e.MaxStale),
-			fmt.Sprintf("one was %v old", oldest))
+		r.addUnmet("expect.max_stale", fmt.Sprintf("reads to be at most %v stale", e.MaxStale),
+			fmt.Sprintf("one was %v stale", exceeding(oldest, e.MaxStale)))
 	}
 	if r.Elections < e.MinLeaders {
 		r.addUnmet("expect.min_leaders",
-			fmt.Sprintf("at least %s won", text.Count(e.MinLeaders, "election")),
-			were(r.Elections, ""))
+			fmt.Sprintf("at least %s", text.Count(e.MinLeaders, "leader election")),
+			thereWere(r.Elections))
 	}
 	if e.MaxLeaders != 0 && r.Elections > e.MaxLeaders {
 		r.addUnmet("expect.max_leaders",
-			fmt.Sprintf("at most %s won", text.Count(e.MaxLeaders, "election")),
-			were(r.Elections, ""))
+			fmt.Sprintf("at most %s", text.Count(e.MaxLeaders, "leader election")),
+			thereWere(r.Elections))
 	}
 	r.checkMargin(e.MinMargin)
 	r.checkMarks(e)
@@ -73,14 +75,15 @@ func (r *Result) checkMarks(e *scenario.Expect) {
 	for _, m := range e.AtLeast {
 		if r.Marks[m.Mark] < m.Times {
 			r.addUnmet("expect.at_least."+m.Mark.String(),
-				fmt.Sprintf("%v at least %s", m.Mark, text.Count(m.Times, "time")),
+				fmt.Sprintf("coverage point %v at least %s", m.Mark, text.Count(m.Times, "time")),
 				occurred(m.Mark)+r.Guest.never(m.Mark))
 		}
 	}
 	for _, m := range e.AtMost {
 		if r.Marks[m.Mark] > m.Times {
 			r.addUnmet("expect.at_most."+m.Mark.String(),
-				fmt.Sprintf("%v at most %s", m.Mark, text.Count(m.Times, "time")), occurred(m.Mark))
+				fmt.Sprintf("coverage point %v at most %s", m.Mark, text.Count(m.Times, "time")),
+				occurred(m.Mark))
 		}
 	}
 }
@@ -101,7 +104,7 @@ func (r *Result) checkCosts(limits []scenario.CostLimit, c cost.Counts) {
 		parts := int64(1000)
 		format := func(n int64) string { return text.Decimal(n, 1000, 3, true) }
 		if m.IsTime() {
-			parts, format = 1, text.Span
+			parts, format = 1, vocabulary.Duration[int64]
 		}
 		if per := c[m.Per]; per > 0 {
 			if actual := (parts*c[m.Of] + per - 1) / per; actual > int64(limit.Most) {
@@ -153,24 +156,32 @@ func requestsInWords(ratio random.Ratio) string {
 		return "all requests"
 	}
 	percent := text.Decimal(100*int64(ratio), int64(random.One), 7, true)
-	return fmt.Sprintf("at least %s %% of the requests", percent)
+	return fmt.Sprintf("at least %s%% of requests", percent)
 }
 
 // answeredInWords counts the answered requests.
 func (o *Ops) answeredInWords() string {
 	if o.Total == 0 {
-		return "there were none"
+		return thereWere(0)
 	}
-	return were(o.Answered(), fmt.Sprintf(" of %d", o.Total))
+	return fmt.Sprintf("%d of %d completed", o.Answered(), o.Total)
 }
 
-// were counts things in words: "1 of 3 was", "none was".
-func were(n int, of string) string {
+// thereWere reports a count, such as "there were 2".
+func thereWere(n int) string {
 	switch n {
 	case 0:
-		return "none" + of + " was"
+		return "there were none"
 	case 1:
-		return "1" + of + " was"
+		return "there was 1"
 	}
-	return fmt.Sprintf("%d%s were", n, of)
+	return fmt.Sprintf("there were %d", n)
+}
+
+// exceeding formats a duration that exceeds limit. It is rounded unless that would hide the excess.
+func exceeding(d, limit vtime.Duration) string {
+	if spanOf(d) == spanOf(limit) {
+		return d.String()
+	}
+	return spanOf(d)
 }

@@ -120,7 +120,7 @@ func (u *Uncertain) whereText() string {
 			text += " by " + joined(b.Durable)
 		}
 		if b.Volatile != 0 {
-			text += ", not yet on disk of " + joined(b.Volatile)
+			text += ", not yet synced on " + joined(b.Volatile)
 		}
 		parts = append(parts, text)
 	}

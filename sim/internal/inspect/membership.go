@@ -10,9 +10,9 @@ import (
 // Configuration is the servers of the cluster, and which of them vote (thesis §4).
 type Configuration struct {
 	Voters names `json:"voters"`
-	// of a joint configuration, the old voters, whose majority counts too
+	// in a joint configuration, the old voters, whose majority is also required
 	Outgoing names `json:"outgoing"`
-	Learners names `json:"learners"` // servers that get the log, and do not vote
+	Learners names `json:"learners"` // servers that receive the log but do not vote
 }
 
 func configurationOf(m raft.Membership) Configuration {
@@ -28,21 +28,21 @@ func (c *Configuration) text() string {
 		Voters: raft.ServerSet(c.Voters), Outgoing: raft.ServerSet(c.Outgoing),
 		Learners: raft.ServerSet(c.Learners),
 	}
-	return m.Words(vocabulary.Servers)
+	return vocabulary.Membership(m)
 }
 
 // votesText tells how many of the votes that it needs a server has. In a joint configuration it
 // needs a majority of each part.
 func (v *Server) votesText() string {
 	count := func(voters names) string {
-		return fmt.Sprintf("%d of the %d votes that it needs", (v.Votes & voters).len(),
+		return fmt.Sprintf("%d of %d required votes", (v.Votes & voters).len(),
 			voters.len()/2+1)
 	}
 	c := &v.Configuration
 	if c.Outgoing == 0 {
 		return count(c.Voters)
 	}
-	return fmt.Sprintf("%s of %s, and %s of %s", count(c.Outgoing), joined(c.Outgoing),
+	return fmt.Sprintf("%s from %s and %s from %s", count(c.Outgoing), joined(c.Outgoing),
 		count(c.Voters), joined(c.Voters))
 }
 
@@ -52,7 +52,7 @@ func (s *State) tellConfigurations(p *sheet) {
 	usual := Configuration{Voters: s.names()}
 	known := s.groups(func(a, b *Server) bool { return a.Configuration == b.Configuration })
 	if len(known) > 1 || len(known) == 1 && known[0].first.Configuration != usual {
-		tellGroups(p, "configurations, as servers know them", known, func(v *Server) string {
+		tellGroups(p, "configuration on each server", known, func(v *Server) string {
 			return v.Configuration.text()
 		})
 	}

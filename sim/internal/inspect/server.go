@@ -339,7 +339,7 @@ func messageText(own *vocabulary.Vocabulary, m *raft.Message) string {
 			text += fmt.Sprintf(", %s %d", own.Commit, r.Commit)
 		}
 	case raft.InstallSnapshot:
-		text += own.Say(" from byte %d on, %v", m.Offset, m.Term)
+		text += own.Say(" at offset %d, %v", m.Offset, m.Term)
 	case raft.AppendEntriesResponse, raft.InstallSnapshotResponse:
 		text += own.Say(", %v", m.Term)
 	}

@@ -36,29 +36,31 @@ const (
 // for people. The same moment of the same run gives the same state. The comments beside the fields
 // of these structs describe them to people, too.
 type State struct {
-	Format   string `json:"format"`   // [Format]
-	Version  int    `json:"version"`  // [Version]; it grows when a field changes its meaning
-	Scenario string `json:"scenario"` // its name
-	Seed     string `json:"seed"`     // decimal: it may exceed what JSON numbers keep exactly
-	Event    uint64 `json:"event"`    // the last event that has happened
-	TimeNS   int64  `json:"time_ns"`  // when
-	Ending   string `json:"ending"`   // why the run has ended, in words; "" while it has not
-	// the servers that have healed, and stay well until the end; none before that
+	Format string `json:"format"` // [Format]
+	// [Version]; it increases when a field changes its meaning
+	Version  int    `json:"version"`
+	Scenario string `json:"scenario"` // the scenario's name
+	// a decimal string, because JSON numbers may lose digits
+	Seed   string `json:"seed"`
+	Event  uint64 `json:"event"`   // the last event processed
+	TimeNS int64  `json:"time_ns"` // time of that event
+	Ending string `json:"ending"`  // why the run ended; "" if it has not
+	// the servers that are healed for the rest of the run; empty before healing
 	Healed names `json:"healed"`
 
 	Violation *Conviction `json:"violation"` // the first so far; null if there is none
-	// each with the fields below. A server that is down has the term, vote and log on its disk;
-	// everything else is empty or 0
+	// a server that is down has only the term, vote, and log on its disk; its other fields are
+	// empty or 0
 	Servers []Server `json:"servers"`
-	// the first entries, by index and term, that some running server does not know to be committed,
-	// whole logs considered. A bug can make two entries of one index and term: then both are here
+	// the first entries, by index and term, that some running server does not know to be committed.
+	// If a bug produces two entries with the same index and term, both are listed
 	Uncertain        []Uncertain `json:"uncertain"`
 	UncertainOmitted int         `json:"uncertain_omitted"`
-	Messages         []Message   `json:"messages"` // under way, in the order of arrival
+	Messages         []Message   `json:"messages"` // in flight, in order of arrival
 	MessagesOmitted  int         `json:"messages_omitted"`
 	Clients          []Client    `json:"clients"`
 	ClientsOmitted   int         `json:"clients_omitted"`
-	Faults           []Fault     `json:"faults"` // in force
+	Faults           []Fault     `json:"faults"` // active faults
 	FaultsOmitted    int         `json:"faults_omitted"`
 	Cuts             []Cut       `json:"cuts"` // links that are blocked
 
@@ -70,11 +72,12 @@ func (s *State) words() *vocabulary.Vocabulary { return vocabulary.Of(s.protocol
 
 // Conviction is a verdict of a judge.
 type Conviction struct {
-	Check   string `json:"check"`
-	Kind    string `json:"kind"`    // "theorem", "lemma", or "run": of no protocol
-	Event   uint64 `json:"event"`   // the event that shows it
-	TimeNS  int64  `json:"time_ns"` // when that was
-	Message string `json:"message"` // what is wrong, in words
+	Check string `json:"check"`
+	// "theorem" (safety or liveness property), "lemma" (invariant), or "run" (sanity check)
+	Kind    string `json:"kind"`
+	Event   uint64 `json:"event"`   // the event in which it was detected
+	TimeNS  int64  `json:"time_ns"` // time of that event
+	Message string `json:"message"` // description of the violation
 }
 
 // Position names an entry of a log; zero is before all.
@@ -86,41 +89,42 @@ type Position struct {
 // Server is one server.
 type Server struct {
 	Name name `json:"name"`
-	// "running", "paused", "down", "ruined" (it cannot trust its disk, and never serves again),
-	// "gone" (it has left for good), or "panicked", which ends a run
-	State         string `json:"state"`
-	StartsNS      int64  `json:"starts_ns"` // when it starts again, if a failed disk stopped it
-	Role          string `json:"role"`      // "follower", "pre-candidate", "candidate" or "leader"
-	Term          uint64 `json:"term"`      // currentTerm of Figure 2
-	Vote          string `json:"vote"`      // votedFor of Figure 2
-	Leader        string `json:"leader"`    // of its term, as far as it knows
-	HasLiveLeader bool   `json:"loyal"`     // it grants no pre-vote: it knows of a leader, or leads
+	// "running", "paused", "down", "ruined" (permanently out of service because its disk is
+	// unusable), "gone" (removed), or "panicked", which ends the run
+	State    string `json:"state"`
+	StartsNS int64  `json:"starts_ns"` // when it restarts, if a disk error stopped it
+	Role     string `json:"role"`      // "follower", "pre-candidate", "candidate" or "leader"
+	Term     uint64 `json:"term"`      // currentTerm of Figure 2
+	Vote     string `json:"vote"`      // votedFor of Figure 2
+	Leader   string `json:"leader"`    // the leader of its term, if known
+	// true if it rejects pre-votes because it is the leader or recently heard from one
+	HasLiveLeader bool `json:"loyal"`
 
 	// Deprecated: Use HasLiveLeader, which has the same value.
 	Loyal bool `json:"-"`
 
-	Configuration Configuration `json:"configuration"` // in force, the newest that it has
+	Configuration Configuration `json:"configuration"` // its latest configuration
 	Last          Position      `json:"last"`          // its last entry
 	Commit        uint64        `json:"commit"`        // commitIndex of Figure 2
 	Applied       uint64        `json:"applied"`       // lastApplied of Figure 2
-	// of a candidate; of a leader, those that elected it; of a pre-candidate, those that it would
-	// have
-	Votes names  `json:"votes"`
-	Peers []Peer `json:"peers"` // of a leader, what it knows of each log, its own included
-	Lease bool   `json:"lease"` // of a leader: whether it answers reads at once
-	// of a leader, the last heartbeats by which it makes sure that no other server leads
+	// the votes of a candidate or leader, or the pre-votes of a pre-candidate
+	Votes names `json:"votes"`
+	// a leader's replication progress for each server, including itself
+	Peers []Peer `json:"peers"`
+	Lease bool   `json:"lease"` // true if a leader can serve lease reads
+	// a leader's latest heartbeat round for confirming ReadIndex reads
 	Round        Round    `json:"round"`
-	Reads        []Read   `json:"reads"` // requests that it is to answer from its store
+	Reads        []Read   `json:"reads"` // pending reads that bypass the log
 	ReadsOmitted int      `json:"reads_omitted"`
-	Transferee   string   `json:"transferee"` // the server to which it hands over
+	Transferee   string   `json:"transferee"` // the target of a leadership transfer
 	Snapshot     Position `json:"snapshot"`   // the last entry that its newest snapshot contains
-	Log          []Entry  `json:"log"`        // the end of its log, as far as it is not dropped
-	LogOmitted   int      `json:"log_omitted"`
-	// only in Paxos, whose log has only values that are known to be chosen: the other values that
-	// the server has accepted
+	// the tail of its log, excluding compacted entries
+	Log        []Entry `json:"log"`
+	LogOmitted int     `json:"log_omitted"`
+	// Paxos only: accepted values not known to be chosen, which are not in the log
 	Accepted     []Acceptance `json:"accepted,omitempty"`
 	AcceptedMore int          `json:"accepted_omitted,omitempty"`
-	Disk         Disk         `json:"disk"` // what is durable, and what is on its way there
+	Disk         Disk         `json:"disk"` // durable state and pending writes
 	Held         []Held       `json:"held"` // messages that wait for the disk, in order
 	HeldOmitted  int          `json:"held_omitted"`
 	Timers       []Timer      `json:"timers"`
@@ -148,26 +152,26 @@ type Peer struct {
 	Name  string `json:"name"`
 	Next  uint64 `json:"next"`  // nextIndex of Figure 2
 	Match uint64 `json:"match"` // matchIndex of Figure 2
-	// whether the leader sends entries ahead of acknowledgements; if not, it probes
+	// true if the leader pipelines entries, false if it probes
 	Replicating bool `json:"replicating"`
-	InFlight    int  `json:"in_flight"` // requests with entries on their way
+	InFlight    int  `json:"in_flight"` // unacknowledged requests that carry entries
 }
 
 // Round is the heartbeats by which a leader confirms that it may answer reads.
 type Round struct {
 	Number    uint64 `json:"number"`    // since the leader was elected, from 1
-	Open      bool   `json:"open"`      // it waits for answers
+	Open      bool   `json:"open"`      // true while it awaits responses
 	Commit    uint64 `json:"commit"`    // the leader's commitIndex when the round began
-	Confirmed names  `json:"confirmed"` // by these servers
+	Confirmed names  `json:"confirmed"` // the servers that have responded
 }
 
 // Read is a client's request of which no entry is made.
 type Read struct {
 	Client    string `json:"client"`
 	Operation uint32 `json:"operation"`
-	Number    uint64 `json:"number"`    // of the reads since the server started
-	Confirmed bool   `json:"confirmed"` // its round is over
-	Entry     uint64 `json:"entry"`     // the index that the store must have applied
+	Number    uint64 `json:"number"`    // counts the reads since the server started
+	Confirmed bool   `json:"confirmed"` // true if its round has completed
+	Entry     uint64 `json:"entry"`     // the index that must be applied first
 }
 
 // Entry is one entry of a log.
@@ -175,7 +179,7 @@ type Entry struct {
 	Index   uint64 `json:"index"`
 	Term    uint64 `json:"term"`
 	Kind    string `json:"kind"`    // "noop", "command" or "configuration"
-	Command string `json:"command"` // in words
+	Command string `json:"command"` // description of the command
 }
 
 // Uncertain is an entry that some running server does not know to be committed.
@@ -198,18 +202,19 @@ type InBallot struct {
 
 // Disk has the durable state of a server, and the writes that are not durable yet.
 type Disk struct {
-	Term     uint64   `json:"term"`
-	Vote     string   `json:"vote"`
-	Last     Position `json:"last"`
-	Kept     uint64   `json:"kept"` // through which entry it holds the server's own log
+	Term uint64   `json:"term"`
+	Vote string   `json:"vote"`
+	Last Position `json:"last"`
+	// the index through which the disk matches the server's log
+	Kept     uint64   `json:"kept"`
 	Snapshot Position `json:"snapshot"`
 	Durable  uint64   `json:"durable"` // the number of the last write that is durable
-	Pending  uint64   `json:"pending"` // how many later writes are not
-	SyncNS   int64    `json:"sync_ns"` // when the sync under way is done
-	Blocks   bool     `json:"blocks"`  // a sync is under way, and the server does nothing else
-	// whether it holds something else than was written, without reporting it
+	Pending  uint64   `json:"pending"` // number of later writes
+	SyncNS   int64    `json:"sync_ns"` // when the current sync finishes
+	Blocks   bool     `json:"blocks"`  // true if the server is blocked on that sync
+	// true if the disk is silently corrupted
 	Damaged bool `json:"damaged"`
-	// the last entry of the log before a part of it was lost; 0 and 0 if the server has all of it
+	// the last entry of the log before part of it was lost; 0 and 0 if nothing is missing
 	Lacks Position `json:"lacks"`
 }
 
@@ -225,9 +230,9 @@ type Held struct {
 // Timer is a timer that runs.
 type Timer struct {
 	Name string `json:"name"` // "election", "heartbeat", "minimum election", "lease" or "transfer"
-	// -1 if it has run out and the server, paused or busy, has yet to notice
+	// -1 if it has expired but the server, paused or busy, has not handled it
 	DueNS  int64 `json:"due_ns"`
-	Heeded bool  `json:"heeded"` // whether the server, as it is, does something then
+	Heeded bool  `json:"heeded"` // true if the server acts on it in its current state
 }
 
 // Waiting is a client's request of which a leader has made an entry.
@@ -246,15 +251,15 @@ type Pair struct {
 // Message is a message under way.
 type Message struct {
 	AtNS  int64  `json:"at_ns"` // when it arrives
-	Lost  bool   `json:"lost"`  // it is lost, and is sent again then
-	Waits bool   `json:"waits"` // it has arrived, and the server is paused or busy
+	Lost  bool   `json:"lost"`  // true if it is lost and will be retransmitted then
+	Waits bool   `json:"waits"` // true if it is queued at a paused or busy server
 	From  string `json:"from"`  // a server or a client
 	To    string `json:"to"`    // likewise
-	// as Figure 2 names it, or "Request", "Answer" (of a client's request) or "TransferLeadership"
-	// (of nobody)
+	// the name in Figure 2, "Request" or "Answer" for client traffic, or "TransferLeadership",
+	// which has no sender
 	Type      string `json:"type"`
-	Text      string `json:"text"`   // what it says, in words
-	Number    uint64 `json:"number"` // on its link
+	Text      string `json:"text"`   // description of its contents
+	Number    uint64 `json:"number"` // sequence number on its link
 	Term      uint64 `json:"term"`   // this and the rest only between servers, as in records
 	Index     uint64 `json:"index"`
 	EntryTerm uint64 `json:"entry_term"`
@@ -266,34 +271,34 @@ type Message struct {
 // Client is one client.
 type Client struct {
 	Name   string   `json:"name"`
-	Asks   string   `json:"asks"`    // a server
-	Idle   bool     `json:"idle"`    // it waits to be told a leader
-	Left   uint32   `json:"left"`    // requests still to begin
-	NextNS int64    `json:"next_ns"` // when it asks next
-	Open   *Request `json:"open"`    // the request that it waits for; null if it waits for none
-	// further requests that are open, where requests come whether or not earlier ones are answered
+	Asks   string   `json:"asks"`    // the server that it sends requests to
+	Idle   bool     `json:"idle"`    // true while it waits for a leader
+	Left   uint32   `json:"left"`    // requests not yet started
+	NextNS int64    `json:"next_ns"` // when it sends its next request
+	Open   *Request `json:"open"`    // the outstanding request, or null
+	// further outstanding requests, under open-loop load
 	More        []Request `json:"more"`
 	MoreOmitted int       `json:"more_omitted"`
-	InLine      uint32    `json:"in_line"` // how many of those have come and are not sent yet
+	InLine      uint32    `json:"in_line"` // number of requests queued but not yet sent
 }
 
 // Request is a request without an answer yet.
 type Request struct {
 	Operation uint32 `json:"operation"`
 	Text      string `json:"text"`
-	SinceNS   int64  `json:"since_ns"` // when it was made
-	UntilNS   int64  `json:"until_ns"` // when the client gives it up
-	Asks      string `json:"asks"`     // which server
+	SinceNS   int64  `json:"since_ns"` // when it was first sent
+	UntilNS   int64  `json:"until_ns"` // when it times out
+	Asks      string `json:"asks"`     // the server it was sent to
 	Session   uint64 `json:"session"`  // the index of the entry that opened its session; 0 for none
-	Attempt   uint32 `json:"attempt"`  // how often it was sent
-	Pauses    bool   `json:"pauses"`   // it waits for no answer now, but to be sent again
+	Attempt   uint32 `json:"attempt"`  // number of times it was sent
+	Pauses    bool   `json:"pauses"`   // true while it waits to be retried
 }
 
 // Fault is a fault in force.
 type Fault struct {
 	Number  int    `json:"number"` // in the scenario, from 1
 	Text    string `json:"text"`
-	Struck  names  `json:"struck"` // servers
+	Struck  names  `json:"struck"` // the affected servers
 	SinceNS int64  `json:"since_ns"`
 	UntilNS int64  `json:"until_ns"` // -1: until another fault ends it
 }

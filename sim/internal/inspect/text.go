@@ -39,14 +39,14 @@ func (s *State) tellMoment(p *sheet) {
 	p.words("", fmt.Sprintf("%s, seed %s: after event %d, at %s",
 		vocabulary.Plain(s.Scenario), s.Seed, s.Event, clock(s.TimeNS)))
 	if s.Healed != 0 {
-		p.words("", "healed, and well from now on: "+s.Healed.String())
+		p.words("", "healed for the rest of the run: "+s.Healed.String())
 	}
 	if s.Ending != "" {
 		p.words("", "the run has ended: "+endingText(s.Ending))
 	}
 	if v := s.Violation; v != nil {
-		p.words("broken: ", fmt.Sprintf("%s (%s) at %s, event %d: %s",
-			v.Check, v.Kind, clock(v.TimeNS), v.Event, v.Message))
+		p.words("violation: ", fmt.Sprintf("%s (%s) at %s, event %d: %s",
+			v.Check, vocabulary.CheckKind(v.Kind), clock(v.TimeNS), v.Event, v.Message))
 	}
 }
 
@@ -82,7 +82,7 @@ func (s *State) tellServers(p *sheet) {
 	p.line("")
 	p.records("lllrllrrrr", rows)
 	if absent := s.absent(); absent != 0 {
-		p.words("  ", "gone for good: "+joined(absent))
+		p.words("  ", "removed: "+joined(absent))
 	}
 }
 
@@ -129,15 +129,14 @@ func (s *State) tellLeaders(p *sheet) {
 		p.line("")
 		lease := ""
 		if v.Lease {
-			lease = ", has a lease"
+			lease = ", and holds a lease"
 		}
-		p.words("", s.words().Say("%s leads %v, elected by %s%s; it knows",
+		p.words("", s.words().Say("%s is the leader of %v, elected by %s%s; replication progress:",
 			v.Name, raft.Term(v.Term), joined(v.Votes), lease))
 		for peers := range slices.Chunk(v.Peers, v.peersPerRow(p.width)) {
 			tellPeers(p, peers)
 		}
-		p.words("  ", "(in flight: requests with entries that are not acknowledged; "+
-			"- while it probes)")
+		p.words("  ", "(in flight: unacknowledged requests that carry entries; - means probing)")
 	}
 }
 
@@ -161,7 +160,7 @@ func (p *Peer) inFlight() string {
 }
 
 func tellPeers(p *sheet, peers []Peer) {
-	rows := [][]string{{"  of"}, {"  next"}, {"  match"}, {"  in flight"}}
+	rows := [][]string{{"  peer"}, {"  next"}, {"  match"}, {"  in flight"}}
 	for _, peer := range peers {
 		for i, cell := range []string{
 			peer.Name, decimal(peer.Next), decimal(peer.Match), peer.inFlight(),
@@ -217,7 +216,7 @@ func (s *State) tellTimers(p *sheet) {
 	var parts []string
 	for i, t := range timers {
 		if i == timersMax {
-			parts = append(parts, fmt.Sprintf("%d later", len(timers)-i))
+			parts = append(parts, fmt.Sprintf("%d more", len(timers)-i))
 			break
 		}
 		parts = append(parts, t.text)
@@ -236,7 +235,7 @@ func (s *State) tellStores(p *sheet) {
 		return slices.Equal(a.Store, b.Store) && a.StoreOmitted == b.StoreOmitted
 	})
 	if len(stores) > 0 {
-		tellGroups(p, "stores", stores, (*Server).storeText)
+		tellGroups(p, "state machines", stores, (*Server).storeText)
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *State) tellMessages(p *sheet) {
 		return
 	}
 	p.line("")
-	p.words("", fmt.Sprintf("under way: %s, in the order of arrival", text.Count(count, "message")))
+	p.words("", fmt.Sprintf("in flight: %s, in order of arrival", text.Count(count, "message")))
 	var rows [][]string
 	told := min(len(s.Messages), messagesTold)
 	for i := range told {
@@ -43,14 +43,14 @@ func (s *State) tellMessages(p *sheet) {
 // obstacle names the obstacle that a message would meet if it arrived now; "" for none.
 func (s *State) obstacle(m *Message) string {
 	if m.Waits {
-		return " (arrived, waits)"
+		return " (arrived, queued)"
 	}
 	if m.Lost {
-		return " (lost, is sent again)"
+		return " (lost, will be retransmitted)"
 	}
 	for i := range s.Cuts {
 		if c := &s.Cuts[i]; c.From.String() == m.From && c.To.has(m.To) {
-			return " (the link is cut)"
+			return " (link down)"
 		}
 	}
 	if state := s.stateOf(m.To); state != "" && state != "running" {
@@ -79,24 +79,24 @@ func (s *State) clientText(c *Client) string {
 	case c.Open != nil:
 		return s.waitText(c)
 	case c.Idle:
-		return fmt.Sprintf("waits to be told a leader; %d left", c.Left)
+		return fmt.Sprintf("waits for a leader; %d left", c.Left)
 	case c.Left == 0:
-		return "is done"
+		return "has finished"
 	case s.Healed != 0:
-		return fmt.Sprintf("asks for nothing more; %d left", c.Left)
+		return fmt.Sprintf("sends no more requests; %d left", c.Left)
 	}
-	return fmt.Sprintf("thinks until %s, then asks %s; %d left",
-		clock(c.NextNS), cmp.Or(s.asked(c.Asks), "a leader"), c.Left)
+	return fmt.Sprintf("waits until %s, then sends a request to %s; %d left",
+		clock(c.NextNS), cmp.Or(s.asked(c.Asks), "the leader"), c.Left)
 }
 
 // waitText describes the request that a client waits for, or will make again.
 func (s *State) waitText(c *Client) string {
 	o := c.Open
 	asked := vocabulary.Plain(o.Text)
-	text := fmt.Sprintf("waits for %s: %s, since %s, until %s", s.asked(c.Asks), asked,
+	text := fmt.Sprintf("waits for %s: %s, sent at %s, times out at %s", s.asked(c.Asks), asked,
 		clock(o.SinceNS), clock(o.UntilNS))
 	if o.Pauses {
-		text = fmt.Sprintf("has asked for %s since %s, asks again", asked, clock(o.SinceNS))
+		text = fmt.Sprintf("%s, first sent at %s; retries", asked, clock(o.SinceNS))
 		if !c.Idle {
 			text += " at " + clock(c.NextNS)
 		}
@@ -105,10 +105,10 @@ func (s *State) waitText(c *Client) string {
 		text += fmt.Sprintf(" (attempt %d)", o.Attempt)
 	}
 	if more := len(c.More) + c.MoreOmitted; more > 0 {
-		text += fmt.Sprintf("; has %d more open", more)
+		text += fmt.Sprintf("; %d more outstanding", more)
 	}
 	if c.InLine > 0 {
-		text += fmt.Sprintf(", %d in line", c.InLine)
+		text += fmt.Sprintf(", %d queued", c.InLine)
 	}
 	return text + fmt.Sprintf("; %d left", c.Left)
 }
@@ -136,7 +136,7 @@ func (s *State) tellFaults(p *sheet) {
 		return
 	}
 	p.line("")
-	p.line("faults in force")
+	p.line("active faults")
 	for i := range s.Faults {
 		p.words("  ", s.Faults[i].String())
 	}
@@ -174,7 +174,7 @@ func (s *State) tellCuts(p *sheet) {
 		case back >= 0:
 			arrow = " <-> "
 		}
-		p.words("  lost: ", joined(c.from)+arrow+joined(c.to))
+		p.words("  blocked: ", joined(c.from)+arrow+joined(c.to))
 	}
 }
 

@@ -62,8 +62,8 @@ func (s *State) tellLogs(p *sheet) {
 		}
 	}
 	own := s.words()
-	legend := fmt.Sprintf(own.TermOf, own.Term, own.Entry) + "; | after what the server knows to " +
-		"be " + own.Committed + "; (n) not on its disk"
+	legend := fmt.Sprintf(own.TermOf, own.Term, own.Entry) +
+		"; | follows the last one known to be " + own.Committed + "; (n) not on disk"
 	if slices.ContainsFunc(rows, func(r logRow) bool { return strings.Contains(r.cells, "s") }) {
 		legend += "; s in a snapshot"
 	}
@@ -162,13 +162,14 @@ func (s *State) tellEntries(p *sheet) {
 		return
 	}
 	p.line("")
-	p.line(fmt.Sprintf("%s not known to be %s by all", s.words().Entries, s.words().Committed))
+	p.line(fmt.Sprintf("%s that some servers do not know to be %s",
+		s.words().Entries, s.words().Committed))
 	rows := [][]string{}
 	told := min(len(s.Uncertain), most) // the first: a server that is behind needs them first
 	for _, e := range s.Uncertain[:told] {
 		where := "on " + cmp.Or(joined(e.Durable), "no disk")
 		if e.Volatile != 0 {
-			where += ", not yet on disk of " + joined(e.Volatile)
+			where += ", not yet synced on " + joined(e.Volatile)
 		}
 		if s.acceptors {
 			where = e.whereText()
@@ -181,6 +182,6 @@ func (s *State) tellEntries(p *sheet) {
 	}
 	p.table("l", rows)
 	if more := len(s.Uncertain) - told + s.UncertainOmitted; more > 0 {
-		p.line(fmt.Sprintf("  and %d later ones", more))
+		p.line(fmt.Sprintf("  and %d more", more))
 	}
 }

@@ -21,32 +21,33 @@ func (v *Server) notes(own *vocabulary.Vocabulary) (notes []note) {
 	case !v.inside: // another protocol does not show its votes
 	case v.Role == raft.Candidate.String():
 		add("has %s: %s",
-			v.votesText(), cmp.Or(joined(v.Votes), "its own is not durable yet"))
+			v.votesText(), cmp.Or(joined(v.Votes), "its own vote is not durable yet"))
 	case v.Role == raft.PreCandidate.String():
-		add("would have %s for %v: %s", v.votesText(), raft.Term(v.Term+1), joined(v.Votes))
+		add("is in a pre-vote, with %s for %v: %s",
+			v.votesText(), raft.Term(v.Term+1), joined(v.Votes))
 	}
 	if v.Transferee != "" {
-		add("hands over to %s, and takes no proposals", v.Transferee)
+		add("is transferring leadership to %s and rejects proposals", v.Transferee)
 	}
 	for _, t := range v.Timers {
 		if t.DueNS < 0 {
-			add("its %s timer has run out, and it has yet to notice", t.Name)
+			add("its %s timer has expired but has not been handled yet", t.Name)
 		}
 	}
 	if v.Disk.Pending > 0 {
-		add("%s not durable%s", text.Count(int(v.Disk.Pending), "write"), v.Disk.syncText())
+		add("%s not yet durable%s", text.Count(int(v.Disk.Pending), "write"), v.Disk.syncText())
 	}
 	if v.StartsNS >= 0 {
-		add("has stopped, since its disk failed: it starts again at %s", clock(v.StartsNS))
+		add("stopped after a disk error; restarts at %s", clock(v.StartsNS))
 	}
 	switch {
 	case v.State == ruined:
-		add("never serves again: it cannot trust its disk")
+		add("is permanently out of service: its disk is unusable")
 	case v.Disk.Damaged:
-		add("has a damaged disk, and does not know it")
+		add("has undetected disk corruption")
 	}
 	if lacks := v.Disk.Lacks; lacks != (Position{}) {
-		add("lacks a part of its log, which ended with %v of %v: %s", raft.Index(lacks.Index),
+		add("has lost part of its log, which ended with %v of %v; %s", raft.Index(lacks.Index),
 			raft.Term(lacks.Term), own.Lacking)
 	}
 	for i := 0; i < len(v.Held); {
@@ -54,16 +55,16 @@ func (v *Server) notes(own *vocabulary.Vocabulary) (notes []note) {
 		for ; i < len(v.Held) && v.Held[i].saysLike(&h); i++ {
 			to = to.with(v.Held[i].To)
 		}
-		add("holds until write %d is durable, to %s: %s", h.Write, joined(to), h.Text)
+		add("waits for write %d to be durable, then sends to %s: %s", h.Write, joined(to), h.Text)
 	}
 	if v.HeldOmitted > 0 {
-		add("holds %d more", v.HeldOmitted)
+		add("has %d more messages waiting for the disk", v.HeldOmitted)
 	}
 	if len(v.Waiting) > 0 {
-		add("owes answers: %s", v.waitingText())
+		add("pending responses: %s", v.waitingText())
 	}
 	if len(v.Reads) > 0 {
-		add("is to read for %s", v.readsText())
+		add("pending reads: %s", v.readsText())
 	}
 	return notes
 }
@@ -84,21 +85,21 @@ func (v *Server) readsText() string {
 	case confirmed:
 		return text
 	case !v.inside:
-		return text + "; it has yet to make sure that it still leads"
+		return text + "; it has not confirmed its leadership yet"
 	case v.Round.Open:
 		return fmt.Sprintf("%s; round %d is confirmed by %s", text, v.Round.Number,
 			joined(v.Round.Confirmed))
 	}
-	return text + "; no round has begun, as nothing of its term is committed"
+	return text + "; no confirmation round has started because no entry of its term is committed"
 }
 
 func (d *Disk) syncText() string {
-	text := ", no sync is about to end"
+	text := "; no sync is scheduled to finish"
 	if d.SyncNS >= 0 {
-		text = ", the sync is done at " + clock(d.SyncNS)
+		text = "; the sync finishes at " + clock(d.SyncNS)
 	}
 	if d.Blocks {
-		text += "; it does nothing else meanwhile"
+		text += "; the server is blocked until then"
 	}
 	return text
 }

@@ -32,7 +32,7 @@ func FewerThan(runs uint64) string {
 	const rare = 0.001
 	rate := AtMost(runs)
 	if rate >= rare {
-		return RoundedUp(100*rate, 2) + " %"
+		return RoundedUp(100*rate, 2) + "%"
 	}
 	one, _ := strconv.ParseUint(RoundedDown(1/rate, 2), 10, 64)
 	return "1 in " + text.Grouped(one)

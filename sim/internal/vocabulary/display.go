@@ -44,7 +44,7 @@ func Reason(text string) string {
 		}
 	}
 	if args, ok := scan(text, stored.JournalUnreadable); ok {
-		return fmt.Sprintf("what follows write %s cannot be read: %s", args[0], Reason(args[1]))
+		return fmt.Sprintf("the data after write %s is unreadable: %s", args[0], Reason(args[1]))
 	}
 	return translate(text, journalErrors)
 }
@@ -54,66 +54,66 @@ func Reason(text string) string {
 type translation struct{ stored, display string }
 
 var reasons = []translation{
-	{stored.LostAtRandom, "lost on the way"},
-	{stored.LostLinkCut, "the link is cut"},
-	{stored.LostLinkBusy, "it would wait too long for the link"},
-	{stored.LostServerDown, "the server is down"},
-	{stored.LostInInbox, "it has waited too long for the server"},
-	{stored.LostAtHealing, "it had not left when the link healed"},
+	{stored.LostAtRandom, "packet loss"},
+	{stored.LostLinkCut, "link down"},
+	{stored.LostLinkBusy, "link congested"},
+	{stored.LostServerDown, "server down"},
+	{stored.LostInInbox, "expired in the server's receive queue"},
+	{stored.LostAtHealing, "still queued when the link healed"},
 	{record.ConnectionRefused, "connection refused"},
 	{record.ConnectionClosed, "connection closed"},
 
 	{stored.NotLeader, "not the leader"},
-	{stored.Transferring, "the leader is handing over"},
-	{stored.TooManyProposals, "too many proposals wait to be committed"},
-	{stored.NoSuccessor, "not a voter that could lead instead"},
-	{stored.ChangePending, "the last change of the configuration is not over"},
-	{stored.NothingCommitted, "the leader has committed nothing in its term yet"},
-	{stored.NotCaughtUp, "a new voter has not caught up as a learner"},
-	{stored.NoMembership, "not a configuration that a cluster can have"},
+	{stored.Transferring, "leadership transfer in progress"},
+	{stored.TooManyProposals, "too many uncommitted proposals"},
+	{stored.NoSuccessor, "the target is not another voter"},
+	{stored.ChangePending, "another membership change is in progress"},
+	{stored.NothingCommitted, "the leader has not committed an entry in its term yet"},
+	{stored.NotCaughtUp, "a new voter must first catch up as a learner"},
+	{stored.NoMembership, "invalid configuration"},
 
-	{stored.DiskFull, "its disk is full"},
-	{stored.SyncFailed, "its disk failed to sync"},
-	{stored.SyncLied, "a sync has made nothing durable, and said that it had"},
-	{stored.WriteLost, "a write went nowhere"},
-	{stored.WriteMisdirected, "a write went to the place of another"},
-	{stored.WriteOverwritten, "another write went to the place of this one"},
-	{stored.WriteRotten, "a bit of a write has changed"},
+	{stored.DiskFull, "disk full"},
+	{stored.SyncFailed, "fsync failed"},
+	{stored.SyncLied, "fsync reported success but persisted nothing"},
+	{stored.WriteLost, "lost write"},
+	{stored.WriteMisdirected, "misdirected write"},
+	{stored.WriteOverwritten, "overwritten by a misdirected write"},
+	{stored.WriteRotten, "bit flip in a write"},
 	{stored.NewestBoundaryRotten,
-		"a bit has changed of what says how far the journal went; an older copy is left"},
+		"bit flip in the journal's end marker; an older copy is intact"},
 	{stored.BothBoundariesRotten,
-		"bits have changed in both copies of what says how far the journal went"},
-	{stored.DiskLost, "the disk is gone"},
-	{stored.DamageHidden, "writes are damaged, and so is what would tell of them"},
-	{stored.NoBoundary, "it cannot read how far its journal went"},
-	{stored.LogUnrepairable, "a part of its log is lost, for which it cannot make up"},
-	{stored.WriteTruncated, "a part is missing"},
-	{stored.WriteBadChecksum, "the checksum is wrong"},
-	{stored.WriteMalformed, "the text makes no sense"},
+		"bit flips in both copies of the journal's end marker"},
+	{stored.DiskLost, "disk lost"},
+	{stored.DamageHidden, "writes are corrupt, and so is the metadata that would reveal it"},
+	{stored.NoBoundary, "the journal's end marker is unreadable"},
+	{stored.LogUnrepairable, "part of its log is lost and cannot be recovered"},
+	{stored.WriteTruncated, "truncated record"},
+	{stored.WriteBadChecksum, "checksum mismatch"},
+	{stored.WriteMalformed, "malformed record"},
 }
 
 var journalErrors = []translation{
-	{stored.JournalMisplaced, "write %s stands in the place of another, after write %s"},
-	{stored.JournalEnds, "there is nothing after write %s"},
+	{stored.JournalMisplaced, "found misplaced write %s after write %s"},
+	{stored.JournalEnds, "the journal ends after write %s"},
 }
 
 var healings = []translation{
-	{stored.HealedAll, "all that was wrong is over"},
-	{stored.HealedCoreIsolated, "healthy from now on: %s; cut off, as it is: %s"},
-	{stored.HealedCore, "healthy from now on: %s; as it is: %s"},
+	{stored.HealedAll, "all faults are healed"},
+	{stored.HealedCoreIsolated, "healed: %s; isolated and not healed: %s"},
+	{stored.HealedCore, "healed: %s; not healed: %s"},
 }
 
 var panics = []translation{
-	{stored.GoroutineEnded, "a step of %s did not return: it ended its goroutine, as " +
-		"runtime.Goexit and the FailNow of a test do"},
+	{stored.GoroutineEnded,
+		"a step of %s did not return: its goroutine exited (runtime.Goexit or t.FailNow)"},
 }
 
 // faultClauses lists the clauses of a fault's description from last to first. The first argument of
 // each is the description before the clause.
 var faultClauses = []translation{
-	{"%v" + stored.FaultSpared, "%s: %s spared, for others' disks are damaged"},
-	{"%v" + stored.FaultMissed, "%s: nobody to strike"},
-	{"%v" + stored.FaultOthersOff, "%s (the others are switched off)"},
+	{"%v" + stored.FaultSpared, "%s: skipped %s because other disks are already damaged"},
+	{"%v" + stored.FaultMissed, "%s: no server affected"},
+	{"%v" + stored.FaultOthersOff, "%s (the other servers are shut down)"},
 	{"%v" + stored.FaultAsLearner, "%s as a learner"},
 	{"%v %d" + stored.FaultTimes, "%s %s times"},
 	{"%v" + stored.FaultAt + "%v", "%s at %s"},
@@ -121,7 +121,7 @@ var faultClauses = []translation{
 	{"%v" + stored.FaultBy + "%v" + stored.FaultRange + "%v", "%s by %s to %s"},
 	{"%v" + stored.FaultBy + "%v", "%s by %s"},
 	{"%v" + stored.FaultPreVote + "%v", "%s to set pre_vote = %s"},
-	{"%v " + stored.FaultNoTarget, "%s nobody"},
+	{"%v " + stored.FaultNoTarget, "%s (no target)"},
 }
 
 // FaultText returns the display text for the stored description of a fault, which is the Text of
@@ -203,21 +203,21 @@ const argumentMax = 1 << 10
 func Ending(e record.Ending) string {
 	switch e {
 	case record.Settled:
-		return "nothing is left to do"
+		return "all requests finished"
 	case record.TimeUp:
-		return "the duration is over"
+		return "duration reached"
 	case record.Exhausted:
-		return "max_events is reached"
+		return "max_events reached"
 	case record.Flooded:
-		return "the limit of pending messages and events is reached"
+		return "too many pending messages and events"
 	case record.Broken:
 		return "a server panicked"
 	case record.Mended:
-		return "healed, and nothing is left to do"
+		return "healed and converged"
 	case record.Stuck:
-		return "healed, and the time to settle is over"
+		return "healed, but did not converge in time"
 	}
-	return "it has not ended"
+	return "still running"
 }
 
 // Outcome returns the display text for the outcome of a request.
@@ -230,7 +230,7 @@ func Outcome(o record.Outcome) string {
 	case record.KeyMissing:
 		return "key missing"
 	case record.Rejected:
-		return "refused"
+		return "rejected"
 	case record.Unknown:
 		return "unknown"
 	case record.NoSession:
@@ -262,7 +262,20 @@ func Operation(o *record.Operation) string {
 	case record.Put, record.Write:
 		return request + separator + o.Value
 	case record.CompareAndSet:
-		return request + separator + o.Value + " if it is " + o.Expected
+		return request + separator + o.Value + " if it equals " + o.Expected
 	}
 	return request
+}
+
+// CheckKind returns the display text for the kind of a check, given the name that files store.
+func CheckKind(kind string) string {
+	switch kind {
+	case "theorem":
+		return "correctness property"
+	case "lemma":
+		return "invariant"
+	case "run":
+		return "sanity check"
+	}
+	return kind
 }

@@ -38,7 +38,7 @@ const namesMax = 6
 // Servers lists servers: n1 n3 n4, or n1-n30 n34 if they are many.
 func Servers(set raft.ServerSet) string {
 	if set == 0 {
-		return "nobody"
+		return "no servers"
 	}
 	var parts []string
 	for id := set.Next(raft.None); id != raft.None; id = set.Next(id) {
@@ -68,27 +68,41 @@ func (v *Vocabulary) servers(set raft.ServerSet) string {
 	return strings.Join(named, " ")
 }
 
-// membership returns what [raft.Membership.Words] does, in the words of the protocol.
-func (v *Vocabulary) membership(m raft.Membership) string {
-	clause := func(set raft.ServerSet, verb string) string {
-		if set.Len() < 2 {
-			verb += "s"
+// Membership describes a Raft configuration, such as "voters n1 n2 n3, learner n4".
+func Membership(m raft.Membership) string { return membership(m, "voter") }
+
+// membership is like [Membership], with the protocol's word for a voter.
+func membership(m raft.Membership, voter string) string {
+	clause := func(role string, set raft.ServerSet) string {
+		switch set.Len() {
+		case 0:
+			return "no " + role + "s"
+		case 1:
+			return role + " " + Servers(set)
 		}
-		return Servers(set) + " " + verb
+		return role + "s " + Servers(set)
 	}
-	text := clause(m.Voters, v.Elects)
+	text := clause(voter, m.Voters)
 	if m.IsJoint() {
-		text = fmt.Sprintf("%s and %s %s jointly", Servers(m.Outgoing), Servers(m.Voters), v.Elects)
+		text = "joint, old " + clause(voter, m.Outgoing) + ", new " + text
 	}
 	if m.Learners != 0 {
-		text += ", " + clause(m.Learners, "learn")
+		text += ", " + clause("learner", m.Learners)
 	}
 	return text
 }
 
+// Duration formats nanoseconds for reading, rounded to three digits, such as "22.1ms".
+func Duration[D ~int64](ns D) string {
+	if ns == 0 {
+		return "0s"
+	}
+	return strings.ReplaceAll(text.Span(int64(ns)), " ", "")
+}
+
 // Message returns what a message says, in a few words.
 func (v *Vocabulary) Message(r *record.Record) string {
-	answer := "refused"
+	answer := "rejected"
 	if r.Success {
 		answer = "granted"
 	}
@@ -112,21 +126,21 @@ func (v *Vocabulary) Message(r *record.Record) string {
 	case raft.AppendEntriesResponse:
 		switch {
 		case !r.Success:
-			return v.Say("refused after %v", r.Index)
+			return v.Say("rejected, mismatch at %v", r.Index)
 		case r.Index == 0:
-			return "heartbeat answered"
+			return "heartbeat response"
 		}
 		return v.Say("%s %v", v.Agrees, r.Index)
 	case raft.InstallSnapshot:
 		if r.Success {
-			return fmt.Sprintf("snapshot through %d, %d bytes, the last", r.Index, r.Count)
+			return fmt.Sprintf("snapshot through %d, %d bytes, last chunk", r.Index, r.Count)
 		}
 		return fmt.Sprintf("snapshot through %d, %d bytes", r.Index, r.Count)
 	case raft.InstallSnapshotResponse:
 		if r.Success {
-			return fmt.Sprintf("snapshot through %d is here", r.Index)
+			return fmt.Sprintf("snapshot through %d received", r.Index)
 		}
-		return fmt.Sprintf("snapshot through %d goes on", r.Index)
+		return fmt.Sprintf("snapshot through %d, chunk received", r.Index)
 	}
 	return v.Own(r.Message.String())
 }

@@ -30,9 +30,9 @@ type Vocabulary struct {
 // of a protocol that this program does not know: it may be named in a file.
 func Of(protocol string) *Vocabulary {
 	p, _ := guest.Named(protocol)
-	v := &Vocabulary{Words: orOfRaft(p.Words), StepsDown: "it counts too few answers"}
+	v := &Vocabulary{Words: orOfRaft(p.Words), StepsDown: "it has lost contact with a majority"}
 	if p.Threads { // one of them may have heard of a higher term, or decided it long ago
-		v.StepsDown = "it steps down"
+		v.StepsDown = "the implementation gives no reason"
 	}
 	return v
 }
@@ -112,7 +112,7 @@ func (v *Vocabulary) Say(format string, about ...any) string {
 		case raft.Role:
 			about[i] = v.Own(a.String())
 		case raft.Membership:
-			about[i] = v.membership(a)
+			about[i] = membership(a, v.Voter)
 		}
 	}
 	return fmt.Sprintf(format, about...)

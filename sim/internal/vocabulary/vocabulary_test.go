@@ -91,7 +91,7 @@ func TestThingsAreNamedAsTheProtocolDoes(t *testing.T) {
 			raft.LogState{Index: 7, Term: 2}, raft.Index(7), raft.AppendEntries,
 			raft.Membership{Voters: raft.Servers(2)})
 		wantParts(t, protocol, got, "n1 "+own.Stands, own.Term+" 3", own.Entry+" 7", own.Term+" 2", ", 7, ",
-			own.Own("AppendEntries"), "n1 n2 "+own.Elects)
+			own.Own("AppendEntries"), own.Voter+"s n1 n2")
 	}
 	ofRaft, paxos := vocabulary.Of("raft"), vocabulary.Of("multipaxos")
 	if ofRaft.Term == paxos.Term || ofRaft.Entry == paxos.Entry || ofRaft.Stands == paxos.Stands {

@@ -35,5 +35,5 @@ func Places(caller string) string {
 		}
 		panics = panics || f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit"
 	}
-	return strings.Join(places, ", called at ")
+	return strings.Join(places, ", called from ")
 }

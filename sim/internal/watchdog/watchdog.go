@@ -21,7 +21,7 @@ var Limit = 10 * time.Second
 
 // Full is called with words for it if a guest takes all the memory that there is in one step. Only
 // the end of this process can stop that.
-var Full = func(why string) { panic("guard: " + why) }
+var Full = func(why string) { panic("watchdog: " + why) }
 
 // Stuck is the panic of a call that did not return. It says so in words. The goroutine of the call
 // is left behind, with all that it can reach.
@@ -109,15 +109,15 @@ func (c *Call) wait(what string, goOn func() bool) {
 			continue
 		}
 		if all, _ := sysinfo.Taken(); all > sysinfo.Memory() {
-			Full(fmt.Sprintf("%s takes more than %d megabytes of memory", what,
+			Full(fmt.Sprintf("%s uses more than %d MB of memory", what,
 				sysinfo.Memory()>>20))
 		}
 		why := ""
 		switch {
 		case after >= Limit/10 && goOn != nil && !goOn():
-			why = what + " had not returned when the time was up"
+			why = what + " had not returned when the time limit expired"
 		case had >= Limit:
-			why = fmt.Sprintf("%s takes more than %v", what, Limit)
+			why = fmt.Sprintf("%s did not return within %v", what, Limit)
 		}
 		if why != "" && c.steps.CompareAndSwap(steps, gone) {
 			lost.Add(1)
@@ -154,8 +154,8 @@ const (
 // is nil, the step ended its goroutine, and Said returns a sentence that is for display only.
 func Said(recovered any, who fmt.Stringer) string {
 	if recovered == nil {
-		return fmt.Sprintf("a step of %v did not return: it ended its goroutine, as "+
-			"runtime.Goexit and the FailNow of a test do", who)
+		return fmt.Sprintf("a step of %v did not return: its goroutine exited (runtime.Goexit or "+
+			"t.FailNow)", who)
 	}
 	words := fmt.Sprint(recovered)
 	if len(words) > saidMax {

@@ -17,10 +17,10 @@ type Excuse struct {
 // Excuse returns the reason that the configuration gives, if any.
 func (c *Config) Excuse() Excuse {
 	if c.Server.Heartbeat == 0 {
-		return Excuse{Why: "heartbeats are switched off"}
+		return Excuse{Why: "heartbeats are disabled"}
 	}
 	if c.needs() > SettleMax {
-		return Excuse{Why: fmt.Sprintf("it may need longer than %v", SettleMax)}
+		return Excuse{Why: fmt.Sprintf("convergence may take longer than %v", SettleMax)}
 	}
 	members := raft.Servers(c.Servers)
 	var never raft.ServerSet
@@ -30,7 +30,7 @@ func (c *Config) Excuse() Excuse {
 		}
 	}
 	if never != 0 {
-		return Excuse{Why: "election timeouts are switched off" + only(never, members)}
+		return Excuse{Why: "election timeouts are disabled" + only(never, members)}
 	}
 	why := c.excuseTimeouts(members)
 	if why == "" && c.Server.CandidateTimeout.Kind != 0 {
@@ -46,13 +46,13 @@ func (c *Config) excuseCandidates() string {
 	low, high := c.Server.CandidateTimeout.Bounds()
 	switch least, spread := vtime.Duration(low), vtime.Duration(high-low); {
 	case high == 0:
-		return "a candidate that has not won does not stand again (§5.2)"
+		return "candidates never retry an election (§5.2)"
 	case least < 2*trip:
-		return fmt.Sprintf("a candidate that waits %v stands again before two round trips with "+
-			"their syncs are over, %v (§5.6)", least, 2*trip)
+		return fmt.Sprintf("the candidate timeout of %v is shorter than two round trips "+
+			"including syncs, %v (§5.6)", least, 2*trip)
 	case spread < 2*trip && c.Servers > 1:
-		return fmt.Sprintf("how long candidates wait differs by less than two round trips with "+
-			"their syncs, %v (§5.6)", 2*trip)
+		return fmt.Sprintf("the range of candidate timeouts is narrower than two round trips "+
+			"including syncs, %v (§5.6)", 2*trip)
 	}
 	return ""
 }
@@ -72,19 +72,20 @@ func (c *Config) excuseTimeouts(members raft.ServerSet) string {
 		}
 		switch {
 		case least < 2*trip:
-			return fmt.Sprintf("an election timeout of %v%s is less than two round trips with "+
-				"their syncs, %v (§5.6)", least, only(here, members), 2*trip)
+			return fmt.Sprintf("the election timeout of %v%s is shorter than two round trips "+
+				"including syncs, %v (§5.6)", least, only(here, members), 2*trip)
 		case least < c.Server.Heartbeat+trip:
-			return fmt.Sprintf("an election timeout of %v%s leaves a heartbeat, one each %v, less "+
-				"than a round trip with its sync, %v (§5.6)", least, only(here, members),
+			return fmt.Sprintf("the election timeout of %v%s is shorter than the heartbeat "+
+				"interval, %v, plus a round trip including a sync, %v (§5.6)",
+				least, only(here, members),
 				c.Server.Heartbeat, trip)
 		case spread < 2*trip:
 			narrow = narrow.With(id)
 		}
 	}
 	if c.Servers > 1 && narrow.Len() > c.Servers/2 {
-		return fmt.Sprintf("election timeouts differ%s by less than two round trips with their "+
-			"syncs, %v (§5.6)", only(narrow, members), 2*trip)
+		return fmt.Sprintf("the range of election timeouts%s is narrower than two round trips "+
+			"including syncs, %v (§5.6)", only(narrow, members), 2*trip)
 	}
 	return ""
 }

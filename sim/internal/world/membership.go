@@ -243,7 +243,7 @@ func (w *World) LongestChange() vtime.Duration {
 func (w *World) Undone(voter string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		for _, t := range w.transfers.requested {
-			if !t.succeeded && !yield(t.fault, t.successor.String()+" was to lead") {
+			if !t.succeeded && !yield(t.fault, t.successor.String()+" did not become leader") {
 				return
 			}
 		}
@@ -259,13 +259,13 @@ func (w *World) Undone(voter string) iter.Seq2[int, string] {
 func (ch *change) purpose(voter string) string {
 	switch {
 	case ch.yields != raft.None:
-		return ch.yields.String() + " was to be demoted"
+		return ch.yields.String() + " was not demoted"
 	case ch.joins == raft.None:
-		return ch.leaves.String() + " was to leave"
+		return ch.leaves.String() + " was not removed"
 	case ch.leaves != raft.None:
-		return ch.joins.String() + " was to take the place of " + ch.leaves.String()
+		return ch.joins.String() + " did not replace " + ch.leaves.String()
 	case ch.learns:
-		return ch.joins.String() + " was to join as a learner"
+		return ch.joins.String() + " did not join as a learner"
 	}
-	return ch.joins.String() + " was to be one of the " + voter + "s"
+	return ch.joins.String() + " did not become one of the " + voter + "s"
 }

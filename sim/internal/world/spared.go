@@ -31,10 +31,10 @@ func (w *World) Spared(records []record.Record) (all []string) {
 	for i := range w.config.Faults {
 		f, why := w.faults.Fault(i), ""
 		if w.SeeksThread(i) {
-			why = "struck nobody (no thread came to that line)"
+			why = "affected no server (no thread reached that line)"
 		} else if kept := w.faults.unrestored(); f.Do == record.RevertDisk && kept != 0 {
-			why = fmt.Sprintf("spared %v (the run was over, or healed, before the disk was put "+
-				"back)", kept)
+			why = fmt.Sprintf("skipped %v (the run ended or healed before the disk was reverted)",
+				kept)
 		}
 		if why != "" {
 			all = append(all, describeSpared(i, f, why))
@@ -84,48 +84,49 @@ func spared(f *fault.Fault, struck, disks, gone raft.ServerSet) string {
 	switch {
 	case f.Node.Kind != 0 && f.Node.Kind != fault.Named && struck == 0:
 		if disks == 0 {
-			return fmt.Sprintf("struck nobody (no %v that it can strike)", f.Node)
+			return fmt.Sprintf("affected no server (no eligible %v)", f.Node)
 		}
 		spared, why = disks, unrestricted
 	case left != 0:
-		spared, why = left, "gone from the cluster"
+		spared, why = left, "no longer in the cluster"
 	case spared == 0, struck != 0 && (f.Do == record.Restart || f.Do == record.Resume):
 		return "" // who was not down or paused needed neither
 	case f.Do.DamagesDisk():
 		why = unrestricted
 	case f.SpareMajority:
-		why = "no majority would be left; without spare_majority it strikes all"
+		why = "spare_majority keeps a majority running"
 	default:
 		why = unable(f.Do)
 	}
-	return fmt.Sprintf("spared %v (%s)", spared, why)
+	return fmt.Sprintf("skipped %v (%s)", spared, why)
 }
 
 // unrestricted says why a disk is spared, and how it is not.
-const unrestricted = "others' disks are damaged; [storage] unrestricted = true has it strike all"
+const unrestricted = "other disks are already damaged; set storage.unrestricted = true to allow " +
+	"more"
 
 // unable says in which state a server cannot be struck by what a fault does.
 func unable(do record.Verb) string {
 	switch do {
 	case record.Restart:
-		return "not down, or unable to trust its disk"
+		return "not down, or its disk is unusable"
 	case record.Resume:
 		return "not paused"
 	case record.ClockJump:
 		return "down"
 	case record.ForceCluster:
-		return "unable to trust its disk, asked to leave before, or another has become the whole " +
-			"cluster without it"
+		return "its disk is unusable, its removal was requested, or another server has formed a " +
+			"new cluster without it"
 	case record.Stand:
-		return "leading, not running or without a vote"
+		return "already leader, not running, or not a voter"
 	case record.TransferLeader:
-		return "leading already, or there was no leader"
+		return "already leader, or there was no leader"
 	case record.ReplaceNode:
-		return "no member, or no name is left for a new server"
+		return "not a member, or no server ID is left for a replacement"
 	case record.Promote:
-		return "no learner"
+		return "not a learner"
 	case record.Demote:
-		return "without a vote, or the last that has one"
+		return "not a voter, or the last voter"
 	}
-	return "no member, or the last with a vote"
+	return "not a member, or the last voter"
 }

@@ -130,10 +130,10 @@ func (w *World) Unmet() string {
 	switch {
 	case ms.obstacle != "" && !plan.MayEnd:
 		step := &plan.Steps[ms.done]
-		return fmt.Sprintf("step %d (%s at %v) to happen: %s", ms.done+1, step.Do, step.Node,
+		return fmt.Sprintf("step %d (%s on %v) to run, but %s", ms.done+1, step.Do, step.Node,
 			ms.obstacle)
 	case plan.After != 0 && !w.phase.halted:
-		return fmt.Sprintf("the run to go on by hand after event %d: it ends with event %d",
+		return fmt.Sprintf("manual steps to start after event %d, but the run ended at event %d",
 			plan.After, w.recorder.Event())
 	}
 	return ""
@@ -196,7 +196,7 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 	c := ms.cluster
 	unknown := (step.Voters | step.Learners).With(step.To).Without(raft.None) &^ c.identities
 	if !c.members.Has(step.Node) || c.ruined.Has(step.Node) {
-		return "the server has not joined, or is gone for good"
+		return "the server has not joined or is permanently gone"
 	}
 	s, syncs := &c.servers[step.Node], step.Do == Sync || step.Do == SyncFirst
 	p, isGuest := guest.Named(ms.config.Server.Protocol)
@@ -206,14 +206,14 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 	case !down && step.Do == Restart:
 		return "the server is not down"
 	case !syncs && step.Do != Crash && step.Do != BeginSnapshot && s.AwaitsDisk():
-		return "the server does nothing until its disk has synced"
+		return "the server is blocked on a disk sync"
 	case unknown != 0:
-		return "there is no " + unknown.String()
+		return "there is no server " + unknown.String()
 	case isGuest && ((step.Do == Snapshot || step.Do == BeginSnapshot) &&
 		!p.CanFollow("snapshot_every") || step.Do == Unreachable && !p.Reachability ||
 		step.Do == Transfer && !p.CanFollow(record.TransferLeader.String()) ||
 		step.Do == Change && !p.CanFollow(record.AddNode.String())):
-		return p.Name + " has no such thing"
+		return p.Name + " does not support this step"
 	case (step.Do == Snapshot || step.Do == BeginSnapshot) && s.HasBegunSnapshot():
 		return "the server has not finished its previous snapshot"
 	case step.Do == BeginSnapshot && !s.CanBeginSnapshot(raft.Index(step.Index)):
@@ -221,9 +221,10 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 	case step.Do == FinishSnapshot && !s.CanFinishSnapshot():
 		return "the server has no snapshot that is ready to become durable"
 	case step.Do == Snapshot && !s.CanSnapshot():
-		return "the server has applied nothing that a new snapshot could hold"
+		return "the server has applied no entries since its last snapshot"
 	case step.Do == Deliver && ms.find(step) == nil:
-		return fmt.Sprintf("there is no %v number %d from %v", step.Type, max(step.Nth, 1),
+		return fmt.Sprintf("there is no %v number %d in flight from %v",
+			step.Type, max(step.Nth, 1),
 			step.From)
 	}
 	return ""

@@ -15,7 +15,7 @@ func (c *logChecker) reset(f family) { c.family = f }
 func (c *logChecker) checkAppendOnly(r *record.Record, s *server) {
 	c.exercised[LeaderAppendOnly]++
 	if r.Index > 0 && r.Index <= s.last() {
-		c.fail(LeaderAppendOnly, "%v, which leads %v, rewrites %v", s.id, r.Term, r.Index)
+		c.fail(LeaderAppendOnly, "%v, the leader of %v, overwrites %v", s.id, r.Term, r.Index)
 		s.log.cut(r.Index - 1)
 	}
 }
@@ -25,20 +25,20 @@ func (c *logChecker) onTruncated(r *record.Record, s *server) {
 		return
 	}
 	if r.Index > s.last() {
-		c.fail(LogMatching, "%v keeps its log through %v, but the log ends with %v",
+		c.fail(LogMatching, "%v truncates its log after %v, but the log ends with %v",
 			s.id, r.Index, s.last())
 		s.logUnknown = true
 		return
 	}
 	if r.Index < s.last() && s.leads(r.Term) {
-		c.fail(LeaderAppendOnly, "%v, which leads %v, drops %v",
+		c.fail(LeaderAppendOnly, "%v, the leader of %v, deletes %v from its log",
 			s.id, r.Term, r.Index+1)
 	}
 	if r.Index < s.last() {
 		c.checkDropped(r, s)
 	}
 	if r.Index < s.commit {
-		c.fail(StateMachineSafety, "%v drops %v, but it knows that entries through %d are %s",
+		c.fail(StateMachineSafety, "%v deletes %v, but it knows that entries through %d are %s",
 			s.id, r.Index+1, s.commit, c.own.Committed)
 	}
 	s.log.cut(r.Index)
@@ -82,7 +82,7 @@ func (c *logChecker) canExtend(r *record.Record, s *server) bool {
 		s.logUnknown = true // nothing is known any more of the log before
 		return false
 	}
-	c.fail(LogMatching, "%v writes %v, but its log ends with %v",
+	c.fail(LogMatching, "%v appends %v, but its log ends with %v",
 		s.id, r.Index, s.last())
 	if r.Index == 0 || r.Index > s.last() {
 		s.logUnknown = true
@@ -109,11 +109,11 @@ func (c *logChecker) resumesAtBase(r *record.Record, s *server) bool {
 func (c *logChecker) failLogMatching(s *server, log, first prefix) {
 	a, b := &c.tree.nodes[log], &c.tree.nodes[first]
 	if a.entry != b.entry {
-		c.fail(LogMatching, "%v and %v hold different entries %d of %v",
+		c.fail(LogMatching, "%v and %v have different entries at index %d in the same %v",
 			b.holder, s.id, a.index, a.term)
 		return
 	}
-	c.fail(LogMatching, "%v and %v hold the same %v of %v, but different entries %d",
+	c.fail(LogMatching, "%v and %v both have %v of %v, but their logs differ at index %d",
 		b.holder, s.id, a.index, a.term, c.tree.nodes[c.tree.firstMissing(log, first)].index)
 }
 
@@ -125,7 +125,7 @@ func (c *logChecker) checkAppended(r *record.Record, s *server) {
 	}
 	c.exercised[AppendAgrees]++
 	if !leader.holds(s.tip(), r.Index) {
-		c.fail(AppendAgrees, "%v appends %v, but not from the log of %v, which leads %v",
+		c.fail(AppendAgrees, "%v appends %v, which does not match the log of %v, the leader of %v",
 			s.id, c.tree.end(s.tip()), leader.id, r.Term)
 	}
 }
@@ -139,7 +139,7 @@ func (c *logChecker) checkDropped(r *record.Record, s *server) {
 	}
 	c.exercised[AppendAgrees]++
 	if dropped := *s.log.at(r.Index + 1); leader.holds(dropped, r.Index+1) {
-		c.fail(AppendAgrees, "%v drops %v, but %v, which leads %v, holds it",
+		c.fail(AppendAgrees, "%v deletes %v, although %v, the leader of %v, has it",
 			s.id, c.tree.end(dropped), leader.id, r.Term)
 	}
 }
@@ -158,8 +158,8 @@ func (c *logChecker) checkMatch(r *record.Record, s *server) {
 	if c.isInSnapshot(r, s) {
 		return
 	}
-	c.fail(AppendAgrees, "%v acknowledges %v of %v, but %v, which leads %v, "+
-		"does not hold it", s.id, r.Index, r.EntryTerm, leader.id, r.Term)
+	c.fail(AppendAgrees, "%v acknowledges %v of %v, but %v, the leader of %v, does not have it",
+		s.id, r.Index, r.EntryTerm, leader.id, r.Term)
 }
 
 // isInSnapshot reports whether the snapshot on the disk of s covers the acknowledged entry. A crash

@@ -52,8 +52,8 @@ func (c *commitChecker) failApplyOrder(r *record.Record, s *server, before raft.
 		c.fail(StateMachineSafety, "%v applies %v after %v", s.id, r.Index, before)
 	}
 	if r.Index > s.commit {
-		c.fail(StateMachineSafety, "%v applies %v, but it knows only of %d as %s", s.id, r.Index,
-			s.commit, c.own.Committed)
+		c.fail(StateMachineSafety, "%v applies %v, but it knows only that the log is %s through %d",
+			s.id, r.Index, c.own.Committed, s.commit)
 	}
 }
 
@@ -66,7 +66,7 @@ func (c *commitChecker) checkAppliedEntry(r *record.Record, s *server) {
 		c.fail(StateMachineSafety, "%v applies %v, but its log ends with %v",
 			s.id, r.Index, s.last())
 	default:
-		c.fail(StateMachineSafety, "%v applies an %v of %v that is not %v in its log",
+		c.fail(StateMachineSafety, "%v applies %v of %v, which differs from %v in its log",
 			s.id, r.Index, r.EntryTerm, c.tree.end(*s.log.at(r.Index)))
 	}
 }
@@ -84,13 +84,14 @@ func (c *commitChecker) noteApplied(r *record.Record, s *server) {
 func (c *commitChecker) failApplied(r *record.Record, s *server, first *application) {
 	switch {
 	case first.entry != entryOf(r):
-		c.fail(StateMachineSafety, "%v applies an %v of %v, but %v applied another "+
-			"one, of %v", s.id, r.Index, r.EntryTerm, first.server, first.term)
+		c.fail(StateMachineSafety, "%v applies %v of %v, but %v applied a different one, of %v",
+			s.id, r.Index, r.EntryTerm, first.server, first.term)
 	case first.server != s.id:
-		c.fail(StateMachineSafety, "the stores of %v and %v differ after %v, though the "+
-			"entries do not", first.server, s.id, r.Index)
+		c.fail(StateMachineSafety, "the state machines of %v and %v differ after %v, although "+
+			"they applied the same entries", first.server, s.id, r.Index)
 	default:
-		c.fail(StateMachineSafety, "the store of %v after %v is not what it was in an "+
-			"earlier life", s.id, r.Index)
+		c.fail(StateMachineSafety,
+			"%v's state machine after %v differs from what it was before the restart",
+			s.id, r.Index)
 	}
 }

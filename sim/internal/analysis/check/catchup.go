@@ -90,8 +90,8 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *server) {
 	}
 	c.exercised[AppendGoesOn]++
 	if f.refused != 0 && r.Index >= f.refused && r.Index > f.matchIndex {
-		c.fail(AppendGoesOn, "%v sends %v what follows %v, but %v has refused what "+
-			"follows %v", s.id, r.Peer, r.Index, r.Peer, f.refused)
+		c.fail(AppendGoesOn, "%v does not back up: it sends %v the entries after %v, although %v "+
+			"has rejected the entries after %v", s.id, r.Peer, r.Index, r.Peer, f.refused)
 	}
 	f.prevLogIndex = r.Index
 	switch {
@@ -102,8 +102,8 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *server) {
 		f.delivered, f.responded, f.answered = false, false, false
 	}
 	if f.empty > emptyMax {
-		c.fail(AppendGoesOn, "%v has sent %v %d heartbeats and no entry, but %v has accepted "+
-			"its log through %v only, of %d",
+		c.fail(AppendGoesOn, "%v has sent %v %d heartbeats but no entries, although %v has "+
+			"acknowledged only %v of %d",
 			s.id, r.Peer, f.empty, r.Peer, f.matchIndex, s.last())
 	}
 }

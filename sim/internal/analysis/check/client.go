@@ -85,17 +85,18 @@ func (c *clientChecker) onProposed(r *record.Record) {
 	id, req := idOf(r), c.request(r)
 	req.noteArrival()
 	if req.notDone == record.Rejected {
-		c.fail(Acknowledged, "%v makes %v of %s, which had been told that it never would "+
-			"be done", r.Server, r.Index, c.name(id))
+		c.fail(Acknowledged,
+			"%v appends %v for %s, although the client was told that the request was rejected",
+			r.Server, r.Index, c.name(id))
 	}
 	position := raft.LogState{Index: r.Index, Term: r.EntryTerm}
 	if c.contradicts(req, r) {
-		c.fail(Acknowledged, "%v makes %v of %s, which it had refused",
+		c.fail(Acknowledged, "%v appends %v for %s after rejecting that request",
 			r.Server, r.Index, c.nameAttempt(r))
 	}
 	// A request that is sent once has only one entry.
 	if !req.repeatable && req.lastEntry != (raft.LogState{}) && req.lastEntry != position {
-		c.fail(Acknowledged, "%v makes %v of %s, of which %v had been made",
+		c.fail(Acknowledged, "%v appends %v for %s, which was already appended as %v",
 			r.Server, r.Index, c.name(id), req.lastEntry.Index)
 	}
 	req.proposed = req.proposed.With(r.Server)
@@ -110,7 +111,7 @@ func (c *clientChecker) onRefused(r *record.Record) {
 	req.noteArrival()
 	req.answeredIn = r.Event
 	if c.contradicts(req, r) {
-		c.fail(Acknowledged, "%v refuses %s, but it had made an entry of it",
+		c.fail(Acknowledged, "%v rejects %s after appending it to the log",
 			r.Server, c.nameAttempt(r))
 	}
 	c.session.checkRefusal(r, req)
@@ -182,8 +183,9 @@ func (c *clientChecker) checkRejected(r *record.Record, req *request) {
 	c.exercised[Acknowledged]++
 	id := idOf(r)
 	if by := req.proposed.Next(raft.None); by != raft.None {
-		c.fail(Acknowledged, "c%d is told that its %s never will be done, but %v had made an "+
-			"entry of it", id.client, c.describe(id), by)
+		c.fail(Acknowledged,
+			"c%d is told that its %s was rejected, but %v had appended it to the log",
+			id.client, c.describe(id), by)
 	}
 	req.notDone = r.Outcome
 }
@@ -198,13 +200,13 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 		return
 	}
 	if r.Index == 0 {
-		c.fail(Acknowledged, "c%d is told %v for its %s, but the answer names no entry",
+		c.fail(Acknowledged, "c%d receives %q for its %s, but the response refers to no log entry",
 			r.Client, r.Outcome, c.describe(id))
 		return
 	}
 	if r.Index > c.lastCommitted() {
 		if !c.commitsUnknown {
-			c.fail(Acknowledged, "c%d is told %v for its %s, but its %v of %v is not %s",
+			c.fail(Acknowledged, "c%d receives %q for its %s, but %v of %v is not %s",
 				r.Client, r.Outcome, c.describe(id), r.Index, r.EntryTerm, c.own.Committed)
 		}
 		return
@@ -215,8 +217,9 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 	committed := c.commitment(r.Index)
 	answered := entry{term: r.EntryTerm, kind: raft.Command, digest: r.Digest}
 	if c.tree.nodes[committed.log].entry != answered {
-		c.fail(Acknowledged, "c%d is told %v for its %s, but its %v of %v is not the %v that "+
-			"%v had %s", r.Client, r.Outcome, c.describe(id), r.Index, r.EntryTerm,
+		c.fail(Acknowledged,
+			"c%d receives %q for its %s, but its %v of %v differs from the %v that %v %s",
+			r.Client, r.Outcome, c.describe(id), r.Index, r.EntryTerm,
 			c.tree.end(committed.log), committed.leader, c.own.HasCommitted)
 		return
 	}
@@ -224,7 +227,8 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 	c.session.compareWithReply(r)
 	own, by := req.lastEntry, raft.LogState{Index: r.Index, Term: r.EntryTerm}
 	if !req.repeatable && own != (raft.LogState{}) && own != by {
-		c.fail(Acknowledged, "c%d is told %v for its %s by %v, but its own entry is %d",
+		c.fail(Acknowledged,
+			"c%d receives %q for its %s from %v, but the request was appended at index %d",
 			r.Client, r.Outcome, c.describe(id), r.Index, own.Index)
 	}
 }
@@ -234,8 +238,9 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 func (c *clientChecker) checkReadReturned(r *record.Record, req *request) {
 	told := readingOf(r)
 	if req.answers == 0 || req.answers == 1 && req.lastAnswer != told {
-		c.fail(Acknowledged, "c%d is told %v for its %s, read after %v, but no server "+
-			"has answered that", r.Client, told.reply, c.describe(idOf(r)), r.Index)
+		c.fail(Acknowledged,
+			"c%d receives %v for its %s, read at %v, but no server sent that response",
+			r.Client, told.reply, c.describe(idOf(r)), r.Index)
 	}
 }
 
@@ -267,10 +272,11 @@ func (c *clientChecker) failAcknowledged(s *server, does string, index raft.Inde
 	if from := c.tree.divergence(c.commitment(c.lastCommitted()).log, s.tip()); !s.logUnknown {
 		writes := c.writesThat(func(req *request) bool { return from != 0 && req.doneAt >= from })
 		if len(writes) > 0 {
-			lost = ", without " + c.listed(writes)
+			lost = ", which loses " + c.listed(writes)
 		}
 	}
-	c.fail(Acknowledged, "a client was told the result of %v, but %v %s a different log there%s",
+	c.fail(Acknowledged,
+		"%v was acknowledged to a client, but %v %s a different log at that index%s",
 		c.tree.end(c.commitment(index).log), s.id, does, lost)
 }
 

@@ -92,8 +92,8 @@ func (c *commitChecker) checkLeaderCommit(r *record.Record, s *server) {
 	if c.tree.nodes[last].term == r.Term {
 		s.committedTerm = r.Term
 	} else {
-		c.fail(CommitOwnTerm, "%v, which leads %v, %s through %v", s.id, r.Term, c.own.Commits,
-			c.tree.end(last))
+		c.fail(CommitOwnTerm, "%v, the leader of %v, %s through %v, which is from an earlier %s",
+			s.id, r.Term, c.own.Commits, c.tree.end(last), c.own.Term)
 	}
 	if c.usesSlots {
 		c.paxos.checkLearned(r, s)
@@ -103,7 +103,7 @@ func (c *commitChecker) checkLeaderCommit(r *record.Record, s *server) {
 	// A disk whose log is not known may have held it.
 	disks := c.tree.nodes[last].disks | c.unknownDisks
 	if voters, ok := c.majorityFor(s, disks); !ok {
-		c.fail(CommitDurable, "%v %s %v, but only %d of %d disks have held it", s.id,
+		c.fail(CommitDurable, "%v %s %v, but only %d of %d servers have persisted it", s.id,
 			c.own.Commits, c.tree.end(last), (disks & voters).Len(), voters.Len())
 	}
 }
@@ -139,12 +139,13 @@ func (c *commitChecker) checkFollowerCommit(r *record.Record, s *server) {
 	}
 	told := c.toldBy(r.Term, s)
 	if r.Index > min(told.commit, told.verified) {
-		c.fail(CommitVerified, "%v %s through %v, but its leader told it that %d is %s, and "+
-			"verified its log through %d", s.id, c.own.Commits, r.Index, told.commit,
+		c.fail(CommitVerified, "%v %s through %v, but its leader reported index %d as %s, and "+
+			"their logs are known to match only through %d",
+			s.id, c.own.Commits, r.Index, told.commit,
 			c.own.Committed, told.verified)
 	}
 	if r.Index > c.lastCommitted() && !c.commitsUnknown {
-		c.fail(StateMachineSafety, "%v %s through %v, but no leader has %s beyond %d", s.id,
+		c.fail(StateMachineSafety, "%v %s through %v, but no leader has %s beyond index %d", s.id,
 			c.own.Commits, r.Index, c.own.HasCommitted, c.lastCommitted())
 	}
 }
@@ -154,7 +155,7 @@ func (c *commitChecker) checkCommitIndex(r *record.Record, s *server, from raft.
 	switch {
 	case s.logUnknown:
 	case r.Index < from:
-		c.fail(Monotonic, "the commit index of %v falls from %d to %d",
+		c.fail(Monotonic, "%v's commit index decreases from %d to %d",
 			s.id, from, r.Index)
 	default:
 		c.fail(StateMachineSafety, "%v %s through %v, but its log ends with %v", s.id,
@@ -167,7 +168,7 @@ func (c *commitChecker) checkCommitIndex(r *record.Record, s *server, from raft.
 func (c *commitChecker) failCommitted(s *server, from, through raft.Index) {
 	i := c.firstDifference(s, through)
 	other := c.commitment(i)
-	c.fail(StateMachineSafety, "%v %s %v, but %v had %s %v, a different one", s.id,
+	c.fail(StateMachineSafety, "%v %s %v, but %v %s a different one, %v", s.id,
 		c.own.Commits, c.tree.end(*s.log.at(i)), other.leader, c.own.HasCommitted,
 		c.tree.end(other.log))
 	for i := from + 1; i <= through; i++ {

@@ -50,7 +50,8 @@ func (c *readChecker) checkConfirmed(r *record.Record, req *request) {
 	}
 	voters, ok := c.majorityFor(leader, ids)
 	if !ok && !before(c.tree.membership(leader.tip())) && !c.mayUse(leader, before) {
-		c.fail(ReadCurrent, "%v answers %s from its store, but cannot know that it still led: no "+
-			"majority of %v has confirmed that in time", r.Server, c.name(idOf(r)), voters)
+		c.fail(ReadCurrent, "%v serves %s from its state machine without confirming that it is "+
+			"still leader: no majority of %v has responded recently enough",
+			r.Server, c.name(idOf(r)), voters)
 	}
 }

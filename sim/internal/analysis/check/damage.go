@@ -33,7 +33,7 @@ func (c *diskChecker) onDamaged(r *record.Record, s *server) {
 	}
 	s.disk.lostThrough = r.Number
 	if c.anyDamage && c.silentDamage == "" {
-		c.silentDamage = fmt.Sprintf("the disk of %v was damaged, and could not tell: %s",
+		c.silentDamage = fmt.Sprintf("%v's disk was silently corrupted (%s)",
 			s.id, vocabulary.RecordText(r))
 	}
 }
@@ -56,13 +56,14 @@ func (c *diskChecker) onLogLost(r *record.Record, s *server) {
 	case earlier && told == lacks:
 	case earlier && c.usesSlots && told.Index == lacks.Index: // accepted in another ballot
 	case earlier && !(known && further):
-		c.fail(Durability, "%v says that its log ended with %v, but had said that with %v",
+		c.fail(Durability, "%v reports that its lost log ended with %v, but it earlier reported %v",
 			s.id, told, lacks)
 	case s.damage.cause == "":
-		c.fail(Durability, "%v has lost a part of its log, but nothing has happened to its disk",
+		c.fail(Durability, "%v reports losing part of its log, but its disk had no fault",
 			s.id)
 	case !known:
-		c.fail(Durability, "%v says that its log ended with %v, but its disk had held %v",
+		c.fail(Durability,
+			"%v reports that its lost log ended with %v, but on disk it ended with %v",
 			s.id, told, c.tree.end(d.durable.log))
 	}
 	s.damage.lostLog, s.damage.reported = told, s.damage.cause != ""
@@ -77,7 +78,8 @@ func (c *diskChecker) onLogRegained(r *record.Record, s *server) {
 		lacks.Index < s.log.base || lacks.Index <= s.commit ||
 		lacks.Index <= s.last() && (c.usesSlots || c.tree.end(*s.log.at(lacks.Index)) == lacks)
 	if !ok {
-		c.fail(Durability, "%v says that it has its log again, which ends with %v, but lacks %v",
+		c.fail(Durability,
+			"%v reports that its log is repaired and ends with %v, but it still lacks %v",
 			s.id, lastOf(r), lacks)
 	}
 	s.damage.repaired, s.damage.lostLog, s.damage.highestTerm = lacks, raft.LogState{}, 0
@@ -87,7 +89,7 @@ func (c *diskChecker) onLogRegained(r *record.Record, s *server) {
 func (c *diskChecker) onDistrusted(r *record.Record, s *server) {
 	c.exercised[Durability]++
 	if s.damage.cause == "" {
-		c.fail(Durability, "%v does not trust its disk, but nothing has happened to that: %s",
+		c.fail(Durability, "%v reports a corrupt disk (%s), but its disk had no fault",
 			s.id, vocabulary.RecordText(r))
 	}
 	c.outOfService = c.outOfService.With(s.id)

@@ -136,13 +136,14 @@ func (c *diskChecker) canWrite(r *record.Record, s *server, w *diskState) bool {
 	case s.logUnknown:
 		return false
 	case r.Index > last+1 || end > last || end < last && !r.Success:
-		c.fail(Durability, "%v writes %d entries from %v on, but its log ends with "+
-			"%v", s.id, r.Count, r.Index, last)
+		c.fail(Durability, "%v writes %d entries starting at %v, but its log ends with %v",
+			s.id, r.Count, r.Index, last)
 		return false
 	case r.Index <= s.log.base: // the entries before it are forgotten
 	case !w.logUnknown && !c.tree.begins(w.log, *s.log.at(r.Index - 1)):
-		c.fail(Durability, "%v writes from %v on, but never wrote what its log holds "+
-			"before it", s.id, r.Index)
+		c.fail(Durability,
+			"%v writes entries starting at %v, but never wrote the entries before them",
+			s.id, r.Index)
 		return false
 	}
 	return true
@@ -154,12 +155,12 @@ func (c *diskChecker) canWrite(r *record.Record, s *server, w *diskState) bool {
 func (c *diskChecker) onPersisted(r *record.Record, s *server) (durable bool) {
 	d := &s.disk
 	if r.Number < d.durable.number {
-		c.fail(Monotonic, "the disk of %v holds write %d, after it held write %d",
+		c.fail(Monotonic, "%v's disk reports write %d as durable after write %d",
 			s.id, r.Number, d.durable.number)
 		return false
 	}
 	if last := d.newest().number; r.Number > last {
-		c.fail(Durability, "the disk of %v is said to hold write %d, but write %d is the last",
+		c.fail(Durability, "%v's disk reports write %d as durable, but the last write is %d",
 			s.id, r.Number, last)
 		return false
 	}
@@ -195,12 +196,12 @@ func (c *diskChecker) setDurable(s *server, now *diskState) {
 func (c *diskChecker) checkPersisted(r *record.Record, s *server, d *diskState) {
 	c.exercised[Durability]++
 	if told := (vote{term: r.Term, candidate: r.Peer}); told != d.vote {
-		c.fail(Durability, "the disk of %v is said to hold %v, but %v was written",
+		c.fail(Durability, "%v's disk reports %v as durable, but the server wrote %v",
 			s.id, told, d.vote)
 	}
 	last := &c.tree.nodes[d.log]
 	if (r.Index != last.index || r.EntryTerm != last.term) && !d.logUnknown {
-		c.fail(Durability, "the disk of %v is said to hold a log through %v of %v, "+
-			"but %v is the last that was written", s.id, r.Index, r.EntryTerm, c.tree.end(d.log))
+		c.fail(Durability, "%v's disk reports the log as durable through %v of %v, but the last "+
+			"entry written is %v", s.id, r.Index, r.EntryTerm, c.tree.end(d.log))
 	}
 }

@@ -309,7 +309,7 @@ func (c *Checker) onAcknowledgmentSent(r *record.Record, s *server) {
 func (c *Checker) onAppended(r *record.Record, s *server) {
 	if s.leads(r.Term) && !s.logUnknown {
 		c.log.checkAppendOnly(r, s)
-		c.membership.checkIsVoter(s, "leads on")
+		c.membership.checkIsVoter(s, "continues as leader")
 	}
 	if c.log.extend(r, s) && r.Entry == raft.Configuration {
 		c.onConfigurationAdded(r, s)
@@ -360,7 +360,7 @@ func (c *Checker) onBecameNonLeader(r *record.Record, s *server) {
 		c.election.checkKnownLeader(r, s)
 	case record.BecamePreCandidate:
 		c.transfer.checkSkipsPreVote(s)
-		c.membership.checkIsVoter(s, "asks whether it could win an election")
+		c.membership.checkIsVoter(s, "starts a pre-vote")
 	case record.BecameCandidate:
 		c.promise.onBecameCandidate(r)
 		c.transfer.onBecameCandidate(r)

@@ -81,7 +81,7 @@ func (c *electionChecker) checkNewTerm(r *record.Record, s *server) {
 		c.fail(Monotonic, "%v restarted in %v, but its snapshot ends with an entry of %v",
 			s.id, s.term, s.snapshotTerm)
 	} else if r.Term < s.term {
-		c.fail(Monotonic, "the term of %v falls from %d to %d", s.id, s.term, r.Term)
+		c.fail(Monotonic, "%v's term decreases from %d to %d", s.id, s.term, r.Term)
 	}
 	s.term, s.snapshotTerm = r.Term, 0
 }
@@ -113,10 +113,11 @@ func (c *electionChecker) checkElection(s *server, others []election) {
 		return
 	}
 	if other := others[0]; other.leader != s.id {
-		c.fail(ElectionSafety, "%v and %v both lead %v", other.leader, s.id, other.term)
+		c.fail(ElectionSafety, "%v and %v were both elected leader in %v",
+			other.leader, s.id, other.term)
 		return
 	}
-	c.fail(ElectionSafety, "%v is elected in %v a second time", s.id, s.leadsTerm)
+	c.fail(ElectionSafety, "%v is elected leader twice in %v", s.id, s.leadsTerm)
 }
 
 // checkKnownLeader checks that the server that a follower takes for the leader of its term has been
@@ -132,7 +133,8 @@ func (c *electionChecker) checkKnownLeader(r *record.Record, s *server) {
 			return
 		}
 	}
-	c.fail(ElectionSafety, "%v takes %v for the leader of %v, in which that was not elected",
+	c.fail(ElectionSafety,
+		"%v follows %v as the leader of %v, but that server was not elected in it",
 		s.id, r.Peer, r.Term)
 }
 

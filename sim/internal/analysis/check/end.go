@@ -42,9 +42,8 @@ func (c *endChecker) checkFinished(r *record.Record) {
 	}
 	c.exercised[Finished]++
 	if r.Count > 0 {
-		c.fail(Finished, "%d requests were not made or not answered when the run "+
-			"ended: %s",
-			r.Count, vocabulary.RecordText(r))
+		c.fail(Finished, "the run ended (%s) with %s outstanding or never sent",
+			vocabulary.RecordText(r), text.Count(int(r.Count), "request"))
 	}
 }
 
@@ -58,7 +57,7 @@ func (c *endChecker) checkAgreement(r *record.Record, disagreement string) {
 	}
 	c.undecided = c.undecided.Without(Agreement)
 	if disagreement != "" && (r.Ending == record.Settled || r.Ending == record.Mended) {
-		c.fail(Agreement, "in the end %s", disagreement)
+		c.fail(Agreement, "at the end of the run, %s", disagreement)
 	}
 }
 
@@ -78,8 +77,8 @@ func (c *endChecker) disagreement() string {
 				first.id, first.applied, id, s.applied)
 		}
 		if s.state != first.state {
-			return c.say("the stores of %v and %v differ, though both have applied through "+
-				"%v", first.id, id, s.applied)
+			return c.say("the state machines of %v and %v differ, although both have applied "+
+				"through %v", first.id, id, s.applied)
 		}
 	}
 	if c.commitsUnknown {
@@ -87,8 +86,8 @@ func (c *endChecker) disagreement() string {
 	}
 	c.exercised[Agreement]++
 	if first.applied != c.lastCommitted() {
-		return c.say("all running servers have applied through %v, but %d is %s", first.applied,
-			c.lastCommitted(), c.own.Committed)
+		return c.say("all running servers have applied only through %v, but the log is %s "+
+			"through %d", first.applied, c.own.Committed, c.lastCommitted())
 	}
 	return ""
 }

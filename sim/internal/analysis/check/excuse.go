@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -14,8 +15,9 @@ func (c *livenessChecker) livenessExcuse(now vtime.Time) string {
 		return why
 	}
 	if counted := now.Sub(c.healedAt) - c.uncounted; c.outsideLeaders != 0 && counted < c.bound {
-		return fmt.Sprintf("%v led for %v, outside of what has healed: %v are left, of %v",
-			c.outsideLeaders, c.uncounted, counted, c.bound)
+		return fmt.Sprintf("%v, outside the healed servers, was leader for %v, which left only "+
+			"%v of the %v allowed", c.outsideLeaders, vocabulary.Duration(c.uncounted),
+			vocabulary.Duration(counted), vocabulary.Duration(c.bound))
 	}
 	inVain := c.activity.isLivelock() && c.isRecent(c.activity.lastElection, now) ||
 		c.isRecent(c.activity.lastPreVote, now)
@@ -34,7 +36,7 @@ func (c *livenessChecker) damagedMajority() string {
 		now := c.tree.configuration(log)
 		if unable, why := c.cannotVote(now, best); why != "" {
 			if _, ok := majority(now.Electors()&^unable, now.Membership); !ok {
-				return "there is no majority without those whose disks are damaged: " + why
+				return "disk faults leave no majority: " + why
 			}
 		}
 	}
@@ -91,9 +93,9 @@ func (c *livenessChecker) cannotVote(
 			parts = append(parts, some.String()+" "+what)
 		}
 	}
-	add(c.outOfService, "never to serve again")
-	add(refusing, "without a part of the log that nobody else has")
-	add(failing, "with a disk that fails")
+	add(c.outOfService, "permanently out of service")
+	add(refusing, "missing entries that no other server has")
+	add(failing, "with a failing disk")
 	if c.forceFailed {
 		add(c.leftBehind&^c.alive, "shut down for a force_new_cluster that failed on a bad disk")
 	}

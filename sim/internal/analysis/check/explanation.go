@@ -30,27 +30,27 @@ func wordsOfRun(o *record.Operation) (client, place string) {
 // answers before it can be explained.
 func (w *window) explain(culprit *record.Operation) string {
 	var b strings.Builder
-	b.WriteString("no order of the requests")
+	b.WriteString("no linearization of the requests")
 	if culprit.Key != "" {
 		fmt.Fprintf(&b, " for key %.*q", valueMax, culprit.Key)
 	}
 	fmt.Fprintf(&b, " explains that %s", w.sentence(culprit))
 	if possible := w.possible(culprit); len(possible) > 0 {
-		fmt.Fprintf(&b, "; while it was open, %s", stateIn(possible, culprit))
+		fmt.Fprintf(&b, "; while that request was outstanding, %s", stateIn(possible, culprit))
 	}
 	before, beside := neighbours(culprit, w.requests)
 	if before == nil {
 		before = w.before
 	}
 	if before != nil {
-		fmt.Fprintf(&b, "; before it began, at last %s", w.sentence(before))
+		fmt.Fprintf(&b, "; most recently before it, %s", w.sentence(before))
 	}
 	if len(beside) == 0 {
-		b.WriteString("; nothing ran beside it")
+		b.WriteString("; no other request was concurrent")
 		return b.String()
 	}
 	named := beside[:min(len(beside), namedMax)]
-	separator := "; at the same time, "
+	separator := "; concurrently, "
 	for _, o := range named {
 		b.WriteString(separator + w.sentence(o))
 		separator = ", "
@@ -165,13 +165,13 @@ func (w *window) sentence(o *record.Operation) string {
 func told(o *record.Operation) string {
 	switch {
 	case !returned(o):
-		return "had no known outcome"
+		return "had an unknown outcome"
 	case o.Outcome == record.KeyExists:
-		return "found the key present"
+		return "found that the key exists"
 	case o.Outcome == record.KeyMissing:
-		return "found no key"
+		return "found the key missing"
 	case o.Outcome == record.Differs:
-		return "found another value"
+		return "found a different value"
 	case o.Action == record.Get:
 		return fmt.Sprintf("read %.*q", valueMax, o.Read)
 	}

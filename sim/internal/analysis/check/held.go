@@ -94,8 +94,9 @@ func (c *promiseChecker) checkHeld(r *record.Record, s *server) (waited bool) {
 		l.recreate(r)
 	case r.Message == raft.RequestVote && r.Term == l.candidateTerm:
 	case indexOf(r, l.lost) >= 0:
-		c.fail(Durability, "%v sends %v the %v of %v that waited for its disk in an earlier "+
-			"life", s.id, r.Peer, r.Message, r.Term)
+		c.fail(Durability,
+			"%v sends %v the %v for %v that was still waiting for the disk when it crashed",
+			s.id, r.Peer, r.Message, r.Term)
 	}
 	return false
 }

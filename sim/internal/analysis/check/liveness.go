@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -128,7 +129,8 @@ func (c *livenessChecker) checkSettled(r *record.Record, disagreement string) {
 	if lacks == "" {
 		return
 	}
-	what := fmt.Sprintf("%v after it healed, %s", r.At.Sub(c.healedAt), lacks)
+	what := fmt.Sprintf("%v after the faults healed, %s",
+		vocabulary.Duration(r.At.Sub(c.healedAt)), lacks)
 	if r.Ending == record.Stuck {
 		what += c.stuckReason()
 	}
@@ -160,7 +162,8 @@ func (c *livenessChecker) unfinishedChange() string {
 	if !m.IsJoint() {
 		return ""
 	}
-	return fmt.Sprintf("the change from %v to %v is half done", m.Outgoing, m.Voters)
+	return fmt.Sprintf("the membership change from %v to %v is stuck in joint consensus",
+		m.Outgoing, m.Voters)
 }
 
 // presentLeader returns the running leader with the highest term, or servers[None].
@@ -182,7 +185,7 @@ func (c *livenessChecker) waitingReads() string {
 	if leader.leadsTerm == 0 || c.read.waiting[leader.id] == 0 {
 		return ""
 	}
-	return c.say("%v leads %v, and has not answered %d of the reads that it took",
+	return c.say("%v, the leader of %v, still has not served %d of its pending reads",
 		leader.id, leader.leadsTerm, c.read.waiting[leader.id])
 }
 
@@ -195,15 +198,17 @@ func (c *livenessChecker) missingLeader() string {
 	case leader.leadsTerm != 0 && leader.committedTerm == leader.leadsTerm:
 		return ""
 	case leader.leadsTerm != 0:
-		return c.say("%v leads %v, but has %s nothing of it", leader.id, leader.leadsTerm,
+		return c.say("%v is the leader of %v, but has %s nothing in it",
+			leader.id, leader.leadsTerm,
 			c.own.HasCommitted)
 	case works:
-		return fmt.Sprintf("none of %v leads, but %v does", c.core, outsider)
+		return fmt.Sprintf("the healed servers (%v) have no leader; %v is leader", c.core, outsider)
 	case outsider != raft.None:
-		return fmt.Sprintf("none of %v leads, but %v does, which no majority has answered since %v",
+		return fmt.Sprintf("the healed servers (%v) have no leader; %v is leader but has not "+
+			"heard from a majority since %v",
 			c.core, outsider, c.answeredAt(outsider))
 	}
-	return "nobody leads"
+	return "there is no leader"
 }
 
 // stuckReason says why the cluster does not settle. Endless elections are a livelock. If nothing
@@ -214,18 +219,18 @@ func (c *livenessChecker) stuckReason() string {
 	outsider, _ := c.outsideLeader()
 	switch {
 	case electing && m.isLivelock():
-		return c.say(": a livelock of %d elections, %d of them won, terms %d to %d, with %v "+
-			"as candidates", m.elections, m.won, m.firstTerm, m.lastTerm, m.candidates)
+		return c.say("; livelock: %d elections (%d won) in terms %d to %d, with candidates %v",
+			m.elections, m.won, m.firstTerm, m.lastTerm, m.candidates)
 	case c.isRecent(m.lastCommit, c.at):
-		return c.say(": it is still at work, and has last %s at %v", c.own.HasCommitted,
+		return c.say("; the cluster is still making progress and last %s at %v", c.own.HasCommitted,
 			m.lastCommit)
 	case electing || outsider != raft.None:
 		return ""
 	}
-	text := c.say(": a deadlock, in which nobody has stood for election") + since(m.lastElection) +
-		c.say(" and nothing was %s", c.own.Committed) + since(m.lastCommit)
+	text := c.say("; deadlock: no election has started") + since(m.lastElection) +
+		c.say(" and nothing has been %s", c.own.Committed) + since(m.lastCommit)
 	if c.preCandidates != 0 {
-		text += ", though they ask whether they could win: " + c.preCandidates.String()
+		text += ", despite pre-votes by " + c.preCandidates.String()
 	}
 	return text
 }
@@ -295,7 +300,7 @@ func (c *livenessChecker) missingAnswers() string {
 		parts = append(parts, fmt.Sprintf("%s since %v",
 			c.name(requestID{req.Client, req.Number}), req.InvokedAt))
 	}
-	text := "open are " + strings.Join(parts, ", ")
+	text := "still outstanding: " + strings.Join(parts, ", ")
 	if more := len(open) - namedMax; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}

@@ -114,17 +114,20 @@ func (c *membershipChecker) checkChange(s *server) {
 	to, from := c.tree.configuration(log), c.tree.configuration(c.tree.nodes[log].parent)
 	switch {
 	case s.committedTerm != s.leadsTerm:
-		c.fail(ChangeInTurn, "%v makes %v a configuration, but has %s nothing of %v yet", s.id,
+		c.fail(ChangeInTurn, "%v appends a membership change as %v before it has %s an entry in %v",
+			s.id,
 			c.tree.end(log), c.own.HasCommitted, s.leadsTerm)
 	case from.index > s.commit:
-		c.fail(ChangeInTurn, "%v makes %v a configuration, but that of %v is not %s", s.id,
+		c.fail(ChangeInTurn,
+			"%v appends a membership change as %v, but the previous change, %v, is not %s", s.id,
 			c.tree.end(log), from.index, c.own.Committed)
 	case from.IsJoint() && to.Membership != from.target():
-		c.fail(ChangeInTurn, "%v ends a change with a configuration (%v) that is not the one "+
-			"to which it was on the way (%v)", s.id, to.Membership, from.target())
+		c.fail(ChangeInTurn,
+			"%v leaves joint consensus with configuration (%v) instead of the target (%v)",
+			s.id, to.Membership, from.target())
 	case !overlap(from.Membership, to.Membership):
-		c.fail(ChangeInTurn, "%v leads the cluster from one configuration (%v) to another "+
-			"(%v), and each can decide without the other", s.id, from.Membership, to.Membership)
+		c.fail(ChangeInTurn, "%v changes the configuration from (%v) to (%v), but their "+
+			"majorities need not overlap", s.id, from.Membership, to.Membership)
 	default:
 		c.checkRequestedChange(s, log, from.Membership, to)
 		c.checkCaughtUp(s, log, to.Voters&^from.Electors())
@@ -141,7 +144,7 @@ func (c *membershipChecker) checkRequestedChange(
 		c.threads && isBetween(from, to.Membership, requested) {
 		return
 	}
-	c.fail(ChangeInTurn, "%v makes %v a configuration (%v), but was asked for another (%v)",
+	c.fail(ChangeInTurn, "%v appends %v with configuration (%v), but (%v) was requested",
 		s.id, c.tree.end(log), to.Membership, requested)
 }
 
@@ -164,8 +167,9 @@ func (c *membershipChecker) checkCaughtUp(s *server, log prefix, added raft.Serv
 	began := before + 1 // the leader's first entry
 	held := c.tree.nodes[c.tree.ancestor(log, began)].disks | c.unknownDisks
 	if late := (added &^ held).Next(raft.None); late != raft.None {
-		c.fail(ChangeInTurn, "%v lets %v %s, whose disk has never held %v, with which the "+
-			"leader began", s.id, late, c.own.Elects, began)
+		c.fail(ChangeInTurn,
+			"%v allows %v to %s before that server has persisted %v, the leader's first",
+			s.id, late, c.own.Elects, began)
 	}
 }
 
@@ -197,7 +201,7 @@ func (c *membershipChecker) checkIsVoter(s *server, does string) {
 			return
 		}
 	}
-	c.fail(ChangeInTurn, "%v %s, but is no %s of the cluster: %v", s.id,
+	c.fail(ChangeInTurn, "%v %s, but it is not among the %ss of its configuration (%v)", s.id,
 		does, c.own.Voter, now.Membership)
 }
 

@@ -44,7 +44,7 @@ func (c *command) describe() string {
 func (v *view) listed(writes []*request) string {
 	n := len(writes)
 	if n == 0 {
-		return "no acknowledged write"
+		return "no acknowledged writes"
 	}
 	var names []string
 	for _, req := range writes[:min(n, namedMax)] {

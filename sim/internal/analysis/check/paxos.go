@@ -110,8 +110,9 @@ func (c *paxosChecker) onAccepted(r *record.Record, s *server) {
 	p := &c.slots.proposals[found]
 	c.exercised[AppendAgrees]++
 	if p.value != entryOf(r) {
-		c.fail(AppendAgrees, "%v accepts a value of ballot %d for slot %d in ballot %d, in which "+
-			"that of ballot %d is proposed", s.id, r.EntryTerm, r.Index, r.Term, p.value.term)
+		c.fail(AppendAgrees, "%v accepts a value from ballot %d for slot %d in ballot %d, but "+
+			"the leader proposed the value from ballot %d",
+			s.id, r.EntryTerm, r.Index, r.Term, p.value.term)
 		return
 	}
 	if r.Event == s.restartedIn {
@@ -133,8 +134,8 @@ func (c *paxosChecker) checkProposal(r *record.Record, s *server, p *proposal) {
 		return
 	}
 	if !s.leads(r.Term) {
-		c.fail(AppendAgrees, "%v accepts a value for slot %d in ballot %d, which nobody has "+
-			"proposed", s.id, r.Index, r.Term)
+		c.fail(AppendAgrees, "%v accepts a value for slot %d in ballot %d that was never proposed",
+			s.id, r.Index, r.Term)
 		return
 	}
 	if p.value.term == r.Term {
@@ -148,15 +149,16 @@ func (c *paxosChecker) checkProposal(r *record.Record, s *server, p *proposal) {
 			continue
 		}
 		if accepted.value != p.value {
-			c.fail(LeaderCompleteness, "%v proposes a value of ballot %d for slot %d in ballot "+
-				"%d, but %v has accepted that of ballot %d there, in ballot %d", s.id, p.value.term,
+			c.fail(LeaderCompleteness, "%v proposes a value from ballot %d for slot %d in ballot "+
+				"%d, but %v accepted the value from ballot %d for that slot in ballot %d",
+				s.id, p.value.term,
 				r.Index, r.Term, by.Next(raft.None), accepted.value.term, accepted.ballot)
 		}
 		return
 	}
 	if p.value.term != r.Term {
-		c.fail(LeaderCompleteness, "%v proposes a value of ballot %d for slot %d in ballot %d, "+
-			"but none of those that have promised that has accepted it there", s.id, p.value.term,
+		c.fail(LeaderCompleteness, "%v proposes a value from ballot %d for slot %d in ballot %d, "+
+			"but no acceptor that promised this ballot has accepted it", s.id, p.value.term,
 			r.Index, r.Term)
 	}
 }
@@ -213,8 +215,8 @@ func (c *paxosChecker) checkAcceptanceSent(r *record.Record, s *server) {
 	c.exercised[Durability]++
 	found, _ := c.slots.find(r.Index, r.Term)
 	if p := &c.slots.proposals[found]; p.ballot != r.Term || !p.disks.Has(s.id) {
-		c.fail(Durability, "%v says that it has accepted slot %d in ballot %d, but its disk never "+
-			"held that", s.id, r.Index, r.Term)
+		c.fail(Durability, "%v reports accepting slot %d in ballot %d, but never persisted it",
+			s.id, r.Index, r.Term)
 	}
 }
 
@@ -225,8 +227,9 @@ func (c *paxosChecker) checkLearned(r *record.Record, s *server) {
 		n := &c.tree.nodes[*s.log.at(slot)]
 		value, voters := n.entry, c.tree.membership(n.parent)
 		if most, of, ok := c.accepted(slot, value, voters); !ok {
-			c.fail(CommitDurable, "%v takes the value of ballot %d for chosen in slot %d, but "+
-				"only %d of %d disks hold it from one ballot", s.id, value.term, slot, most, of)
+			c.fail(CommitDurable, "%v treats the value from ballot %d as chosen for slot %d, but "+
+				"only %d of %d acceptors have persisted it in the same ballot",
+				s.id, value.term, slot, most, of)
 		}
 	}
 }
@@ -262,20 +265,22 @@ func (c *paxosChecker) checkProposedChange(s *server) {
 	late := c.lacksFirst(s, p.Voters&^c.tree.membership(s.tip()).Voters)
 	switch {
 	case s.committedTerm != s.leadsTerm:
-		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but no value of its own is "+
-			"chosen yet in ballot %d", s.id, p.index, s.leadsTerm)
+		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d before any value it "+
+			"proposed in ballot %d is chosen", s.id, p.index, s.leadsTerm)
 	case before > s.commit:
-		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but that for slot %d is "+
-			"not chosen yet", s.id, p.index, before)
+		c.fail(ChangeInTurn,
+			"%v proposes a configuration for slot %d, but the one for slot %d is not chosen yet",
+			s.id, p.index, before)
 	case p.index > s.commit+1:
-		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but only the slots through "+
-			"%d are chosen: it could come back when others have followed", s.id, p.index, s.commit)
+		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but slots are chosen only "+
+			"through %d, so it could resurface after later configurations", s.id, p.index, s.commit)
 	case requested != raft.Membership{} && requested != p.Membership:
-		c.fail(ChangeInTurn, "%v proposes a configuration (%v) for slot %d, but was asked for "+
-			"another (%v)", s.id, p.Membership, p.index, requested)
+		c.fail(ChangeInTurn, "%v proposes configuration (%v) for slot %d, but (%v) was requested",
+			s.id, p.Membership, p.index, requested)
 	case late != raft.None:
-		c.fail(ChangeInTurn, "%v lets %v %s, which has never accepted the value of slot %d, "+
-			"with which the leader began", s.id, late, c.own.Elects, state.proposedFrom.Index)
+		c.fail(ChangeInTurn,
+			"%v allows %v to %s before that server has accepted slot %d, the leader's first",
+			s.id, late, c.own.Elects, state.proposedFrom.Index)
 	}
 }
 

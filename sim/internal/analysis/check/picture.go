@@ -158,7 +158,7 @@ func (p *picture) call(o *record.Operation) porcupine.Operation {
 func (p *picture) note(o *record.Operation) {
 	p.notes = append(p.notes, porcupine.Annotation{
 		ClientId: p.row(o), Start: p.moments.of(o.Invoked), End: p.moments.of(o.Returned),
-		Description: p.described(o), Details: "no order shown here has it",
+		Description: p.described(o), Details: "not part of any linearization shown here",
 	})
 }
 
@@ -171,11 +171,11 @@ func (p *picture) remarks(omitted int) (remarks []porcupine.Annotation) {
 	}
 	for _, key := range p.keys() {
 		if s := p.searches[key]; s.steps > s.budget {
-			remark(fmt.Sprintf("key %q: there are too many orders to try them all", key))
+			remark(fmt.Sprintf("key %q: the search exceeded its budget", key))
 		}
 	}
 	if omitted > 0 {
-		remark(fmt.Sprintf("%d other requests are left out", omitted))
+		remark(fmt.Sprintf("%d other requests are omitted", omitted))
 	}
 	return remarks
 }

@@ -80,8 +80,8 @@ func (c *quorumChecker) onHeartbeat(r *record.Record, s *server) {
 	if most := c.perTimeout[s.id]; most != 0 {
 		c.exercised[LeaderStepsDown]++
 		if contact.unanswered > 2*(most+1) {
-			c.fail(LeaderStepsDown, "%v leads %v on, but no majority of %v has answered "+
-				"its last %d heartbeats", s.id, r.Term, voters, contact.unanswered)
+			c.fail(LeaderStepsDown, "%v is still the leader of %v, although no majority of %v "+
+				"has responded to its last %d heartbeats", s.id, r.Term, voters, contact.unanswered)
 		}
 	}
 }

@@ -110,16 +110,16 @@ func (c *readChecker) checkRead(r *record.Record, req *request) {
 	case req.takers.Has(r.Server):
 		c.checkConfirmed(r, req)
 	case req.lateTakers.Has(r.Server):
-		c.fail(ReadCurrent, "%v answers %s from its store, but when it took the request "+
-			"%v had been elected, in %v",
+		c.fail(ReadCurrent, "%v serves %s from its state machine, but %v had already been "+
+			"elected in %v when the request arrived",
 			r.Server, c.name(id), req.rival.candidate, req.rival.term)
 	default:
-		c.fail(ReadCurrent, "%v answers %s from its store, but has not taken it",
+		c.fail(ReadCurrent, "%v serves %s from its state machine, but never accepted that request",
 			r.Server, c.name(id))
 	}
 	if r.Index < req.mustSee && !c.commitsUnknown && !req.stale {
-		c.fail(ReadCurrent, "%v answers %s from its store through %v, but %v had been %s when "+
-			"it took the request", r.Server, c.name(id), r.Index, req.mustSee, c.own.Committed)
+		c.fail(ReadCurrent, "%v serves %s from its state machine at %v, but %v was already %s "+
+			"when the request arrived", r.Server, c.name(id), r.Index, req.mustSee, c.own.Committed)
 	}
 	req.answers++
 	req.lastAnswer = readingOf(r)
@@ -134,8 +134,9 @@ func (c *readChecker) checkStale(r *record.Record, req *request) {
 	held, known := c.valueAt(req, r.Index)
 	_, outcome, value := held.do(record.Get, "")
 	if known && (outcome != r.Outcome || value != r.Value) {
-		c.fail(StateMachineSafety, "%v answers %s from its store through %v with %v, but by the "+
-			"log it has to answer %v", r.Server, c.name(idOf(r)), r.Index, readingOf(r).reply,
+		c.fail(StateMachineSafety,
+			"%v serves %s from its state machine at %v and returns %v, but the log implies %v",
+			r.Server, c.name(idOf(r)), r.Index, readingOf(r).reply,
 			reply{outcome: outcome, value: value})
 	}
 }

@@ -12,16 +12,16 @@ var groups = []struct {
 	kind  Kind
 	about string
 }{
-	{Theorem, "Theorems: what Raft and the store promise"},
-	{Lemma, "Lemmas: rules that every server keeps, from which the theorems follow"},
-	{OfRun, "Of a run: what no protocol promises for every run"},
+	{Theorem, "Safety and liveness properties: what Raft and the key-value store guarantee"},
+	{Lemma, "Invariants: rules for each server, from which the properties follow"},
+	{OfRun, "Sanity checks: expected of a run, but not guaranteed by any protocol"},
 }
 
 // Reference returns all checks with their rules, for people.
 func Reference() string {
 	var b strings.Builder
-	b.WriteString("Every run is checked against these rules. " +
-		"[checks] in a scenario can switch them off.\n")
+	b.WriteString("These checks apply to every run. A scenario can disable them in its [checks] " +
+		"table.\n")
 	for _, g := range groups {
 		fmt.Fprintf(&b, "\n%s\n", g.about)
 		for _, c := range Checks() {

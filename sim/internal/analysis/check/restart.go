@@ -30,7 +30,7 @@ func (c *diskChecker) onRestarted(r *record.Record, s *server) {
 	back := vote{term: r.Term, candidate: r.Peer}
 	written := s.disk.mayHold(func(w *diskState) bool { return w.vote == back })
 	if !s.survives && !written {
-		c.fail(Durability, "%v starts with %v, but its disk had said that it held %v",
+		c.fail(Durability, "%v restarts with %v, but it had persisted %v",
 			s.id, back, s.disk.durable.vote)
 	}
 	if s.survives && !written && s.damage.cause == "" {
@@ -61,7 +61,7 @@ func (c *diskChecker) beginLog(r *record.Record, s *server) {
 	}
 	before := r.Index - 1
 	if before > s.last() {
-		c.fail(Durability, "%v starts with a log from %v on, and %s",
+		c.fail(Durability, "%v restarts with a gap: its log begins at %v, and it has %s",
 			s.id, r.Index, c.snapshotName(c.restarts[s.id].snapshot))
 		s.logUnknown = true
 		return
@@ -139,7 +139,7 @@ func (c *diskChecker) noteReplacedWrites(s *server, back prefix) {
 func (c *diskChecker) checkRestored(s *server, back prefix) {
 	d := &s.disk
 	if kept := c.certainLog(d); !s.damage.reported && !c.tree.begins(back, kept) {
-		c.fail(Durability, "%v starts without %v, which its disk had said that it held",
+		c.fail(Durability, "%v restarts without %v, which it had persisted",
 			s.id, c.tree.end(c.tree.firstMissing(back, kept)))
 		return
 	}
@@ -149,7 +149,7 @@ func (c *diskChecker) checkRestored(s *server, back prefix) {
 	written := d.mayHold(func(w *diskState) bool { return c.tree.begins(w.log, back) }) ||
 		(s.damage.reported || undone) && c.tree.nodes[back].disks.Has(s.id) // before the rewrite
 	if !written {
-		c.fail(Durability, "%v starts with a log through %v, which it never wrote",
+		c.fail(Durability, "%v restarts with a log through %v, which it never wrote",
 			s.id, c.tree.end(back))
 	}
 }
@@ -159,7 +159,7 @@ func (c *diskChecker) checkRestored(s *server, back prefix) {
 func (c *diskChecker) checkSnapshotRestored(s *server) {
 	restored := c.restarts[s.id].snapshot
 	if !s.disk.mayHold(func(w *diskState) bool { return w.snapshot == restored }) {
-		c.fail(Durability, "%v starts with %s, but its disk had said that it held %s",
+		c.fail(Durability, "%v restarts with %s, but it had persisted %s",
 			s.id, c.snapshotName(restored), c.snapshotName(s.disk.durable.snapshot))
 	}
 }

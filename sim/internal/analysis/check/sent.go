@@ -48,7 +48,7 @@ func (c *promiseChecker) isOrdinaryAcknowledgement(r *record.Record, s *server) 
 // checkOwnVoteDurable checks that a candidate's vote for itself is durable when it requests votes.
 func (c *promiseChecker) checkOwnVoteDurable(r *record.Record, s *server) {
 	if !c.isDurable(s, vote{term: r.Term, candidate: s.id}) {
-		c.fail(Durability, "%v asks for %s in %v, but its disk holds %v", s.id, c.own.Votes,
+		c.fail(Durability, "%v requests %s in %v, but it has persisted only %v", s.id, c.own.Votes,
 			r.Term, s.disk.durable.vote)
 	}
 }
@@ -57,7 +57,7 @@ func (c *promiseChecker) checkOwnVoteDurable(r *record.Record, s *server) {
 func (c *promiseChecker) checkVoteDurable(r *record.Record, s *server) {
 	granted := vote{term: r.Term, candidate: r.Peer}
 	if !c.isDurable(s, granted) {
-		c.fail(Durability, "%v %s, but its disk holds %v", s.id,
+		c.fail(Durability, "%v %s, but it has persisted only %v", s.id,
 			c.say(c.own.Grants, r.Peer, r.Term), s.disk.durable.vote)
 	}
 }
@@ -84,13 +84,13 @@ func (c *promiseChecker) checkAcknowledgement(r *record.Record, s *server) {
 		return
 	}
 	if !c.isDurable(s, vote{term: r.Term}) {
-		c.fail(Durability, "%v accepts entries in %v, but its disk holds %v",
+		c.fail(Durability, "%v accepts entries in %v, but it has persisted only %v",
 			s.id, r.Term, s.disk.durable.vote)
 	}
 	switch {
 	case r.Index == 0 || c.unknownDisks.Has(s.id):
 	case !c.wasOnDisk(s, r.Index, r.EntryTerm):
-		c.fail(Durability, "%v acknowledges %v of %v, but its disk never held it",
+		c.fail(Durability, "%v acknowledges %v of %v before persisting it",
 			s.id, r.Index, r.EntryTerm)
 	case s.disk.durable.term == r.Term && c.isReplacedOnDisk(s, r.Index, r.EntryTerm):
 		c.fail(Durability, "%v acknowledges %v of %v in %v, but its disk has replaced that entry "+

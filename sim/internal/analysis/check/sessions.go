@@ -42,7 +42,7 @@ func (c *sessionChecker) applyToModel(
 	c.exercised[Validity]++
 	cmd, known := c.model.commands[e.digest]
 	if !known {
-		c.fail(Validity, "%v is %s, a command that no client has asked for", c.tree.end(log),
+		c.fail(Validity, "%v is %s, but no client sent that command", c.tree.end(log),
 			c.own.Committed)
 		c.model.unknown = true
 	}
@@ -65,8 +65,9 @@ func (c *sessionChecker) noteDone(index raft.Index, term raft.Term, cmd *command
 	c.linearizability.checkEffect(cmd, expected, req)
 	req.doneAt = index
 	if cmd.session != 0 && req.notDone != 0 {
-		c.fail(Sessions, "%v carries out %s, which had been told that it never would "+
-			"be done", index, c.name(cmd.request))
+		c.fail(Sessions,
+			"%v executes %s, although the client was told that the request was rejected",
+			index, c.name(cmd.request))
 	}
 }
 
@@ -83,7 +84,7 @@ func (c *sessionChecker) checkRefusal(r *record.Record, req *request) {
 		return // a thread may have refused it before the election, and says so late
 	}
 	if s.leads(r.Term) && !excused {
-		c.fail(Sessions, "%v refuses %s (%s), but it leads %v",
+		c.fail(Sessions, "%v rejects %s (%s), although it is the leader of %v",
 			r.Server, c.name(idOf(r)), vocabulary.RecordText(r), r.Term)
 	}
 }
@@ -101,7 +102,7 @@ func (c *sessionChecker) checkAppliedOnce(r *record.Record) {
 	c.exercised[Sessions]++
 	req := c.requests.find(cmd.request)
 	if req.appliedAt != 0 {
-		c.fail(Sessions, "%s is carried out twice: as %v, and by %v as %v too",
+		c.fail(Sessions, "%s is executed twice: as %v, and again by %v as %v",
 			c.name(cmd.request), req.appliedAt, r.Server, r.Index)
 		return
 	}
@@ -124,10 +125,11 @@ func (c *sessionChecker) checkApplied(r *record.Record) {
 	case !did.effect && !expected.effect && did == c.requests.find(cmd.request).appliedReply:
 		// the same wrong answer as the first time
 	case did.effect && expected.effect:
-		c.fail(StateMachineSafety, "%v applies %v (%s) and answers %v, but by the log it "+
-			"has to answer %v", r.Server, r.Index, cmd.describe(), did, expected)
+		c.fail(StateMachineSafety, "%v applies %v (%s) and returns %v, but the log implies %v",
+			r.Server, r.Index, cmd.describe(), did, expected)
 	default:
-		c.fail(Sessions, "%v applies %v, %s, and does %s, but by the log it has to do %s",
+		c.fail(Sessions,
+			"%v applies %v, %s, and the request is %s, but the log implies that it is %s",
 			r.Server, r.Index, c.name(cmd.request), did.text(), expected.text())
 	}
 }
@@ -142,7 +144,7 @@ func (c *sessionChecker) onAnswered(r *record.Record, req *request) {
 	c.exercised[Sessions]++
 	answer := reply{outcome: r.Outcome, value: r.Value}
 	if req.sentReply.outcome != 0 && req.sentReply != answer {
-		c.fail(Sessions, "%v answers %v to %s, but has also answered %v",
+		c.fail(Sessions, "%v returns %v for %s, but an earlier response was %v",
 			r.Server, answer, c.name(idOf(r)), req.sentReply)
 	}
 	req.sentReply = answer
@@ -163,7 +165,7 @@ func (c *sessionChecker) compareWithReply(r *record.Record) {
 	if got.outcome.NotDone() || expected.outcome.NotDone() {
 		broken = Sessions
 	}
-	c.fail(broken, "%s is answered %v, but by the log its %v comes to %v%s",
+	c.fail(broken, "%s returns %v, but the log implies that %v returns %v%s",
 		c.name(idOf(r)), got, r.Index, expected, c.because(r, expected))
 }
 
@@ -177,7 +179,7 @@ func (c *sessionChecker) because(r *record.Record, expected reply) string {
 	at, text := r.Index, ""
 	if !expected.effect {
 		at = c.requests.find(cmd.request).doneAt
-		text = c.say(" as it did at %v", at)
+		text = c.say(", as it did at %v", at)
 	}
 	previous := c.commitment(at).previous
 	by := command{action: record.Delete, key: cmd.key}
@@ -185,7 +187,7 @@ func (c *sessionChecker) because(r *record.Record, expected reply) string {
 	case previous.by == 0 && c.requests.first > 0:
 		return text + ": the key was missing" // the entry that deleted it may be forgotten
 	case previous.by == 0:
-		return text + c.say(": no entry before had changed the key")
+		return text + c.say(": no earlier entry had changed the key")
 	case previous.present:
 		by = command{action: record.Put, key: cmd.key, value: previous.value}
 		entry := &c.tree.nodes[c.commitment(previous.by).log].entry
@@ -193,7 +195,7 @@ func (c *sessionChecker) because(r *record.Record, expected reply) string {
 			by.action = record.Write
 		}
 	}
-	return text + c.say(": %v (%s) had left the key so", previous.by, by.describe())
+	return text + c.say(": the key was last changed by %v (%s)", previous.by, by.describe())
 }
 
 // checkNotDone checks that a request that was refused because of its session is not carried out by
@@ -202,8 +204,8 @@ func (c *sessionChecker) checkNotDone(r *record.Record, req *request) {
 	c.exercised[Sessions]++
 	id := idOf(r)
 	if by := max(req.doneAt, req.appliedAt); by != 0 {
-		c.fail(Sessions, "c%d is told that its %s never will be done (%v), but %v has "+
-			"done it", id.client, c.describe(id), r.Outcome, by)
+		c.fail(Sessions, "c%d is told that its %s was rejected (%v), but %v executed it",
+			id.client, c.describe(id), r.Outcome, by)
 	}
 	req.notDone = r.Outcome
 }
@@ -220,9 +222,9 @@ func (r reply) String() string {
 func (r reply) text() string {
 	switch {
 	case r.outcome.NotDone():
-		return "nothing (" + vocabulary.Outcome(r.outcome) + ")"
+		return "rejected (" + vocabulary.Outcome(r.outcome) + ")"
 	case r.effect:
-		return "it (" + r.String() + ")"
+		return "executed (" + r.String() + ")"
 	}
-	return "nothing (done before: " + r.String() + ")"
+	return "skipped as a duplicate (" + r.String() + ")"
 }

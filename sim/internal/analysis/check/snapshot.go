@@ -17,8 +17,9 @@ func (c *snapshotChecker) reset(f family, commit *commitChecker, disk *diskCheck
 // onSnapshotTaken checks that a server takes a snapshot only of what it has applied (§7).
 func (c *snapshotChecker) onSnapshotTaken(r *record.Record, s *server) {
 	if r.Index > s.applied {
-		c.fail(StateMachineSafety, "%v takes a snapshot through %v, but it has applied "+
-			"only %d", s.id, r.Index, s.applied)
+		c.fail(StateMachineSafety,
+			"%v takes a snapshot through %v, but it has applied only through %d",
+			s.id, r.Index, s.applied)
 	}
 	c.checkSnapshot(r, s)
 }
@@ -43,7 +44,7 @@ func (c *snapshotChecker) onSnapshotInstalled(r *record.Record, s *server) {
 	log, known := c.checkSnapshot(r, s)
 	c.exercised[Monotonic]++
 	if r.Index < s.commit {
-		c.fail(Monotonic, "the commit index of %v falls from %d to %d with a snapshot",
+		c.fail(Monotonic, "%v's commit index decreases from %d to %d when it installs a snapshot",
 			s.id, s.commit, r.Index)
 	}
 	if known && !s.logUnknown {
@@ -65,11 +66,12 @@ func (c *snapshotChecker) checkSpared(r *record.Record, s *server, log prefix) {
 	}
 	switch {
 	case r.Success && !held:
-		c.fail(LogMatching, "%v keeps its log after a snapshot through %v, but the log does "+
-			"not hold that", s.id, c.tree.end(log))
+		c.fail(LogMatching, "%v keeps its log after installing a snapshot through %v, but the "+
+			"log does not contain that entry", s.id, c.tree.end(log))
 		s.logUnknown = true
 	case !r.Success && held && r.Index < s.last():
-		c.fail(AppendAgrees, "%v drops %v for a snapshot through %v, but its log holds that too",
+		c.fail(AppendAgrees, "%v discards %v when installing a snapshot through %v, although its "+
+			"log matches the snapshot",
 			s.id, c.tree.end(*s.log.at(r.Index + 1)), c.tree.end(log))
 	}
 }
@@ -88,15 +90,17 @@ func (c *snapshotChecker) checkSnapshot(r *record.Record, s *server) (log prefix
 	}
 	applied := &c.commit.applied
 	if r.Index > applied.last() {
-		c.fail(StateMachineSafety, "%v has a snapshot through %v, which nobody has applied",
+		c.fail(StateMachineSafety, "%v has a snapshot through %v, which no server has applied",
 			s.id, c.tree.end(log))
 	} else if a := applied.at(r.Index); r.Index > applied.base && a.state != r.State {
-		c.fail(StateMachineSafety, "%v has a snapshot through %v with a different store than %v "+
-			"had there", s.id, c.tree.end(log), a.server)
+		c.fail(StateMachineSafety,
+			"%v has a snapshot through %v whose state differs from %v's at that index",
+			s.id, c.tree.end(log), a.server)
 	}
 	if committed := c.tree.membership(log); r.Membership != committed {
-		c.fail(StateMachineSafety, "%v has a snapshot through %v with a different configuration "+
-			"(%v) than there was (%v)", s.id, c.tree.end(log), r.Membership, committed)
+		c.fail(StateMachineSafety,
+			"%v has a snapshot through %v with configuration (%v) instead of (%v)",
+			s.id, c.tree.end(log), r.Membership, committed)
 	}
 	return log, true
 }
@@ -123,8 +127,9 @@ func (c *snapshotChecker) standsFor(r *record.Record, s *server) (log prefix, kn
 		return empty, false
 	}
 	if r.Index > last {
-		c.fail(StateMachineSafety, "%v has a snapshot through %v, but no leader has %s beyond "+
-			"%d", s.id, r.Index, c.own.HasCommitted, last)
+		c.fail(StateMachineSafety,
+			"%v has a snapshot through %v, but no leader has %s beyond index %d",
+			s.id, r.Index, c.own.HasCommitted, last)
 		return empty, false
 	}
 	committed := c.commitment(r.Index)
@@ -162,8 +167,8 @@ func (c *snapshotChecker) onSnapshotWritten(r *record.Record, s *server) {
 		w.replace(1)
 		w.log, w.base, w.logUnknown = log, r.Index, c.usesSlots
 	case !w.logUnknown && !c.tree.begins(w.log, log):
-		c.fail(Durability, "%v writes a snapshot through %v and keeps its log on disk, which "+
-			"does not hold that", s.id, c.tree.end(log))
+		c.fail(Durability, "%v writes a snapshot through %v and keeps an on-disk log that does "+
+			"not contain that entry", s.id, c.tree.end(log))
 		w.logUnknown = true
 	}
 	w.snapshot, w.snapshotUnknown = log, false
@@ -205,7 +210,7 @@ func (c *snapshotChecker) onCompacted(r *record.Record, s *server) {
 	}
 	c.exercised[Durability]++
 	if r.Index > c.tree.nodes[held.snapshot].index {
-		c.fail(Durability, "%v drops the entries through %d from its disk, which holds %s",
+		c.fail(Durability, "%v compacts its on-disk log through %d, but it has persisted %s",
 			s.id, r.Index, c.disk.snapshotName(held.snapshot))
 	}
 }

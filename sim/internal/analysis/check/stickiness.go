@@ -51,7 +51,8 @@ func (c *stickinessChecker) onResponse(r *record.Record, s *server) {
 func (c *stickinessChecker) onMinElectionTimer(s *server) {
 	l := &c.contacts[s.id]
 	if l.hearsLeader && c.keepsToLeader(s) {
-		c.fail(VoteLoyal, "%v forgets that %v leads %v, but has answered it at %v",
+		c.fail(VoteLoyal, "%v forgets too early that %v is the leader of %v; it last responded "+
+			"to that leader at %v",
 			s.id, l.leader, l.leaderTerm, l.answeredAt)
 	}
 	l.hearsLeader = false
@@ -104,7 +105,7 @@ func (c *stickinessChecker) checkPreVote(r *record.Record, s *server) {
 		return // a candidate that wins no later term than the leader's deposes nobody
 	}
 	if c.mustRefuse(s, r.Peer, c.preVoters) {
-		c.failStickiness(r, s, "would give its "+c.own.Vote+" to")
+		c.failStickiness(r, s, "grants a pre-"+c.own.Vote+" to")
 	}
 }
 
@@ -121,11 +122,11 @@ func (c *stickinessChecker) checkVote(r *record.Record, s *server, mustRefuse bo
 func (c *stickinessChecker) failStickiness(r *record.Record, s *server, does string) {
 	l := &c.contacts[s.id]
 	if l.ledThen {
-		c.fail(VoteLoyal, "%v %s %v in %v, but it leads %v itself",
+		c.fail(VoteLoyal, "%v %s %v in %v, although it is the leader of %v",
 			s.id, does, r.Peer, r.Term, l.askedIn)
 		return
 	}
-	c.fail(VoteLoyal, "%v %s %v in %v, but it hears from %v, which leads %v",
+	c.fail(VoteLoyal, "%v %s %v in %v, although it has recently heard from %v, the leader of %v",
 		s.id, does, r.Peer, r.Term, l.leader, l.leaderTerm)
 }
 
@@ -138,7 +139,7 @@ func (c *stickinessChecker) checkRefusedVote(r *record.Record, s *server) {
 	}
 	c.exercised[VoteLoyal]++
 	if c.transfer.terms[r.Peer] == asked.term {
-		c.fail(VoteLoyal, "%v refuses %v its %s in %v although the leader has asked %v to "+
-			"stand", s.id, r.Peer, c.own.Vote, asked.term, r.Peer)
+		c.fail(VoteLoyal, "%v rejects %v's %s request in %v, although the leader is transferring "+
+			"leadership to %v", s.id, r.Peer, c.own.Vote, asked.term, r.Peer)
 	}
 }

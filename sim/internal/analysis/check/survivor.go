@@ -77,7 +77,7 @@ func (c *survivorTracker) choiceOf(s, chosen *server) choice {
 		since := c.stoppedAt[s.id]
 		return choice{id: s.id, until: since, away: fmt.Sprintf(" (down since %v)", since)}
 	case c.blocked[s.id].Has(chosen.id) || c.blocked[chosen.id].Has(s.id):
-		return choice{id: s.id, until: c.at, away: fmt.Sprintf(" (cut off from %v)", chosen.id)}
+		return choice{id: s.id, until: c.at, away: fmt.Sprintf(" (partitioned from %v)", chosen.id)}
 	}
 	return choice{id: s.id, until: vtime.Never}
 }
@@ -150,12 +150,13 @@ func (c *survivorTracker) onBecameLeader(s *server) {
 
 // LostWrite is a write that was acknowledged, and that a survivor did not have.
 type LostWrite struct {
-	Survivor string `json:"survivor"` // the server that became the whole cluster
-	Client   string `json:"client"`   // that was told of the write
-	Request  uint32 `json:"request"`  // its number among those of the client, from 1
+	Survivor string `json:"survivor"` // the server that formed the new cluster
+	Client   string `json:"client"`   // the client that received the acknowledgment
+	Request  uint32 `json:"request"`  // the client's request number, from 1
 	Action   string `json:"action"`   // "put", "write" or "delete"
-	Key      string `json:"key"`      // that it changed
-	Value    string `json:"value"`    // that it wrote, as the story has it; "" for a delete
+	Key      string `json:"key"`      // the key written
+	// the value, as the timeline shows it; "" for a delete
+	Value string `json:"value"`
 }
 
 // losses implements [Checker.Survivors].
@@ -169,10 +170,10 @@ func (c *survivorTracker) losses() (words []string, all []LostWrite) {
 				req.Key, req.Value,
 			})
 		}
-		says := fmt.Sprintf("%v became the whole cluster at %v, and lost %s%s",
+		says := fmt.Sprintf("%v formed a new single-server cluster at %v and lost %s%s",
 			v.id, v.at, c.listed(lost), c.otherChoices(i))
 		if v.rival != raft.None {
-			says += fmt.Sprintf("; %v came back with the old configuration, and leads a second "+
+			says += fmt.Sprintf("; %v returned with the old configuration and leads a second "+
 				"cluster", v.rival)
 		}
 		words = append(words, says)

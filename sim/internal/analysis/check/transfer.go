@@ -45,11 +45,12 @@ func (c *transferChecker) checkSuccessor(r *record.Record, s *server) {
 	votes := func(m raft.Membership) bool { return m.Electors().Has(r.Peer) }
 	switch now := c.tree.membership(s.tip()); {
 	case !votes(now) && !c.mayUse(s, votes):
-		c.fail(TransferCanWin, "%v tells %v to start an election, which is no %s of the "+
-			"cluster: %v", s.id, r.Peer, c.own.Voter, now)
+		c.fail(TransferCanWin,
+			"%v sends TimeoutNow to %v, which is not among the %ss of the configuration (%v)",
+			s.id, r.Peer, c.own.Voter, now)
 	case s.leads(r.Term) && !c.usesSlots && !successor.hasLost(r.Term) &&
 		!successor.holds(s.tip(), s.last()):
-		c.fail(TransferCanWin, "%v tells %v to start an election, which has not got %v yet",
+		c.fail(TransferCanWin, "%v sends TimeoutNow to %v, which does not have %v yet",
 			s.id, r.Peer, s.last())
 	}
 }
@@ -81,8 +82,8 @@ func (c *transferChecker) onBecameCandidate(r *record.Record) {
 // would reject it, because they hear from the leader.
 func (c *transferChecker) checkSkipsPreVote(s *server) {
 	if c.pending.Has(s.id) {
-		c.fail(TransferCanWin, "%v asks whether it could win an election, but its leader has told "+
-			"it to start one", s.id)
+		c.fail(TransferCanWin,
+			"%v starts a pre-vote instead of an election after receiving TimeoutNow", s.id)
 	}
 }
 
@@ -96,8 +97,7 @@ func (c *transferChecker) endTurn(s *server) {
 
 func (c *transferChecker) checkElectionStarted(s *server) {
 	if (c.pending & c.eligible).Has(s.id) && !c.anyRaft {
-		c.fail(TransferCanWin, "%v has not started an election, though its leader has told "+
-			"it to", s.id)
+		c.fail(TransferCanWin, "%v does not start an election after receiving TimeoutNow", s.id)
 	}
 	c.pending = c.pending.Without(s.id)
 }

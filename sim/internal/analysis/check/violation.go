@@ -150,7 +150,7 @@ func (p *reporter) excuse(check Check, what, why string) {
 		return
 	}
 	p.excused = p.excused.With(check)
-	p.excuses = append(p.excuses, p.violation(check, what+"; not required here: "+why))
+	p.excuses = append(p.excuses, p.violation(check, what+"; not required because "+why))
 }
 
 // violation returns a violation at the current record.

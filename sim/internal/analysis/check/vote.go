@@ -64,8 +64,8 @@ func (c *electionChecker) onVoteDelivered(r *record.Record) {
 func (c *electionChecker) onVoteRequestSent(r *record.Record, s *server) {
 	c.voters[s.id].request = voteRequestOf(r)
 	if s.damage.lostLog != (raft.LogState{}) {
-		c.fail(VoteUpToDate, "%v asks for %s in %v without a part of its log, which its disk "+
-			"has lost", s.id, c.own.Votes, r.Term)
+		c.fail(VoteUpToDate, "%v requests %s in %v, although its disk has lost part of its log",
+			s.id, c.own.Votes, r.Term)
 	}
 }
 
@@ -84,7 +84,7 @@ func (c *electionChecker) checkVoteSent(s *server, v vote) {
 		return
 	}
 	if first := sent[i-1]; first.candidate != v.candidate {
-		c.fail(VoteOnce, "%v %s, but has given that %s to %v", s.id,
+		c.fail(VoteOnce, "%v %s, but it has already given that %s to %v", s.id,
 			c.say(c.own.Grants, v.candidate, v.term), c.own.Vote, first.candidate)
 	}
 }
@@ -97,13 +97,14 @@ func (c *electionChecker) checkVoteWritten(s *server, before, now vote) {
 		c.voters[s.id].written = c.voteNow(s, now)
 		c.exercised[Monotonic]++
 		if now.term < before.term {
-			c.fail(Monotonic, "%v writes %v after %v", s.id, now.term, before.term)
+			c.fail(Monotonic, "%v persists %v after %v", s.id, now.term, before.term)
 		}
 		return
 	}
 	c.exercised[VoteOnce]++
 	if now.term == before.term && now != before && before.candidate != raft.None {
-		c.fail(VoteOnce, "%v writes %v, but has given that %s to %v", s.id, now, c.own.Vote,
+		c.fail(VoteOnce, "%v persists %v, but it has already given that %s to %v",
+			s.id, now, c.own.Vote,
 			before.candidate)
 	}
 }
@@ -135,11 +136,11 @@ func (c *electionChecker) checkGrant(r *record.Record, s *server) {
 	candidate := raft.LogState{Index: asked.lastIndex, Term: asked.lastTerm}
 	own, when := given.last, ""
 	if lacks := s.damage.lostLog; lacks != (raft.LogState{}) {
-		own, when = lacks, ", before the disk lost a part of it"
+		own, when = lacks, " (counting entries that its disk lost)"
 	}
 	if !isUpToDate(candidate, own) {
-		c.fail(VoteUpToDate, "%v votes in %v for %v, whose log ends with %v, but its own "+
-			"ends with %v%s", s.id, v.term, v.candidate, candidate, own, when)
+		c.fail(VoteUpToDate, "%v votes in %v for %v, whose log ends with %v, but its own log is "+
+			"more up to date and ends with %v%s", s.id, v.term, v.candidate, candidate, own, when)
 	}
 }
 
@@ -167,7 +168,8 @@ func (c *electionChecker) checkMajority(s *server, term raft.Term) {
 	}
 	s.promisers = ids
 	if voters, ok := c.majorityFor(s, ids); !ok {
-		c.fail(ElectedByMajority, "%v leads %v with the %s of %d of %d servers", s.id, term,
+		c.fail(ElectedByMajority, "%v becomes leader in %v with %s from only %d of %d servers",
+			s.id, term,
 			c.own.Votes, (ids & voters).Len(), voters.Len())
 	}
 }

@@ -58,23 +58,30 @@ type Measure struct {
 // Measures returns all measures, in the order of reports.
 func Measures() []Measure {
 	return []Measure{
-		{"p50", "the median latency", "half of the answers took no longer", P50, Served},
-		{"p99", "the latency of slow answers", "99 % of them took no longer", P99, Served},
-		{"answers", "the number of answers", "in a run; the more the better", Answers, Runs},
-		{"lag", "the lag of followers", "from when the first server applies an entry until " +
-			"another does; the median", Lag, Followed},
-		{"catch_up", "the time to catch up", "the same, for 99 % of them", CatchUp, Followed},
-		{"messages", "messages per answer", "between servers, for each answer", Messages, Answers},
-		{"bytes", "bytes per answer", "in these messages, for each answer", Bytes, Answers},
-		{"resent", "entries sent again", "entries that a leader sends to the same server once " +
-			"more, for each answer", Resent, Answers},
-		{"snapshots", "snapshots sent", "from leaders to followers, in a run", Snapshots, Runs},
-		{"elections", "the number of elections", "that were won, in a run", Elections, Runs},
-		{"leaderless", "the time without a leader", "for how long nobody could commit, in a run",
+		{"p50", "p50 latency", "median latency of completed requests", P50, Served},
+		{"p99", "p99 latency", "99th percentile latency of completed requests", P99, Served},
+		{"answers", "completed requests", "completed requests per run; higher is better",
+			Answers, Runs},
+		{"lag", "follower lag",
+			"median time from the first server applying an entry until another applies it",
+			Lag, Followed},
+		{"catch_up", "catch-up time", "99th percentile of the follower lag", CatchUp, Followed},
+		{"messages", "messages per op", "messages between servers per completed request",
+			Messages, Answers},
+		{"bytes", "bytes per op", "bytes between servers per completed request", Bytes, Answers},
+		{"resent", "resent entries per op",
+			"entries that a leader sends to the same server again, per completed request",
+			Resent, Answers},
+		{"snapshots", "snapshots sent", "snapshots sent from leaders to followers, per run",
+			Snapshots, Runs},
+		{"elections", "leader elections", "elections won per run", Elections, Runs},
+		{"leaderless", "time with no leader", "time per run with no leader that can commit",
 			Leaderless, Runs},
-		{"writes", "writes to disk", "of all servers, for each answer", Writes, Answers},
-		{"syncs", "syncs of disks", "of all servers, for each answer", Syncs, Answers},
-		{"entries", "entries written", "to all disks, for each answer", Entries, Answers},
+		{"writes", "disk writes per op", "disk writes on all servers per completed request",
+			Writes, Answers},
+		{"syncs", "fsyncs per op", "fsyncs on all servers per completed request", Syncs, Answers},
+		{"entries", "entries written per op", "entries written to all disks per completed request",
+			Entries, Answers},
 	}
 }
 

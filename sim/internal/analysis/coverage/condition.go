@@ -70,15 +70,15 @@ func ParseCondition(text string) (Condition, error) {
 	switch {
 	case len(words) == 0:
 		return Condition{}, wrong(badSyntax,
-			`it names nothing, want for example "leader_elected #2"`)
+			`empty condition; want a coverage point, such as "leader_elected #2"`)
 	case len(words) > 2:
-		return Condition{}, wrong(badSyntax, `%q is too much, want for example "persisted n3 #7"`,
-			words[2])
+		return Condition{}, wrong(badSyntax,
+			`unexpected %q; a condition looks like "persisted n3 #7"`, words[2])
 	}
 	c := Condition{Nth: 1}
 	var known bool
 	if c.What, known = Named(words[0]); !known {
-		e := wrong(unknownMark, "there is no mark %q, sim help marks tells them", words[0])
+		e := wrong(unknownMark, "unknown coverage point %q; sim help marks lists them", words[0])
 		e.Word, e.Among = words[0], Names(All())
 		return Condition{}, e
 	}
@@ -89,7 +89,7 @@ func ParseCondition(text string) (Condition, error) {
 	}
 	if numbered {
 		if c.Nth, known = parseNumber(number, NthMax); !known {
-			return Condition{}, wrong(badNumber, "%q is no number in order, want #1 to #%d",
+			return Condition{}, wrong(badNumber, "invalid occurrence number %q; want #1 to #%d",
 				"#"+number, NthMax)
 		}
 	}
@@ -102,16 +102,17 @@ func (c *Condition) parseSubject(word string) error {
 	client, isClient := parseNumber(strings.TrimPrefix(word, "c"), 1<<32-1)
 	switch {
 	case of == nobody:
-		return wrong(extraSubject, "%v concerns nobody, want it without %q", c.What, word)
+		return wrong(extraSubject, "%v does not apply to a server or client; remove %q",
+			c.What, word)
 	case word[0] == 'n' && isServer:
 		c.Server = raft.ServerID(server)
 	case word[0] == 'c' && isClient && of == clients:
 		c.Client = client
 	case of == clients:
-		return wrong(badSubject, "%q is no server and no client, want n1 to n%d, or c1, c2, ...",
+		return wrong(badSubject, "invalid server or client %q; want n1 to n%d, or c1, c2, ...",
 			word, raft.MaxServers)
 	default:
-		return wrong(badSubject, "%q is no server, whom %v concerns, want n1 to n%d",
+		return wrong(badSubject, "invalid server %q for %v; want n1 to n%d",
 			word, c.What, raft.MaxServers)
 	}
 	return nil

@@ -10,36 +10,37 @@ import (
 func Reference() string {
 	var b strings.Builder
 	b.WriteString(grammar)
-	b.WriteString("\nThe kinds of records:\n\n")
+	b.WriteString("\nRecord kinds:\n\n")
 	all := All()
 	kinds := len(all) - len(Combinations())
 	writeTable(&b, all[:kinds])
-	b.WriteString("\nWhat a run is measured by (a verdict with -v names missing ones with *):\n\n")
+	b.WriteString("\nCoverage points counted in the verdict (with -v, it lists any marked * that " +
+		"are missing):\n\n")
 	writeTable(&b, all[kinds:])
 	return b.String()
 }
 
-const grammar = `A mark is something that happens in a run and has a name.
-It is one of the kinds of records, as a file of records names them, or one of their combinations.
-"marks" in a result counts all of them. In a scenario,
+const grammar = `A coverage point, called a mark in scenarios and JSON, names an event in a run.
+It is either a record kind, as it appears in a trace, or a combination of records. The "marks" field
+of a result counts each one. In a scenario,
 
     [expect]
     sometimes = ["split_vote", "truncated"]
 
-wants each of them in some run of a sweep; a single run passes without. And
+requires each listed point to occur in at least one run of a sweep; it does not affect a single run.
+A coverage point can also trigger a fault:
 
     when = "persisted n3 #7"
 
-is when n3 learns for the seventh time that what it wrote is durable: a mark, perhaps whom it
-concerns (a server n1, n2, ... or a client c1, c2, ...), perhaps which in order, from 1. What
-becomes of a message concerns its sender, but one that is delivered concerns the addressee. A fault
-concerns the server that it strikes.
+injects the fault the seventh time that n3 learns that a write is durable. The condition is a
+coverage point, an optional server (n1, n2, ...) or client (c1, c2, ...), and an optional occurrence
+number, starting at 1. For a message, the server is the sender, except that for "delivered" it is
+the receiver. For a fault, it is the affected server.
 
-A fault that waits for a mark strikes in the same instant, before anything else that is owed. A step
-of a server is one: what it is told (a timer_fired, a message delivered, writes persisted) and what
-it makes of that; of several records of one step, the fault comes after the last. What the server
-then carries out (written, sent, applied, answered) it does one by one, and a fault can strike
-between any two.
+A triggered fault is injected at the same virtual time, before any other pending work. A server's
+step is atomic: it consists of one input (timer_fired, delivered, persisted) and the resulting state
+changes, and the fault follows the last record of the step. The server then performs its actions
+(written, sent, applied, answered) one at a time, and a fault can be injected between any two.
 `
 
 func writeTable(b *strings.Builder, marks []Mark) {

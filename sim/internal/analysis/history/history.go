@@ -52,7 +52,7 @@ func Read(data []byte) (*History, error) {
 	var err error
 	switch notation := notationOf(content); {
 	case text.IsBinary(data):
-		err = errors.New("it is no text, want JSON lines, or history.edn of Jepsen")
+		err = errors.New("not a text file; want JSON lines or a Jepsen history.edn")
 	case notation == inJSON && !isJepsens(objectsIn(content)):
 		err = h.readLines(objectsIn(content))
 	case notation == inJSON:
@@ -60,12 +60,13 @@ func Read(data []byte) (*History, error) {
 	case notation == inEDN:
 		err = h.readJepsen(edn.All(content))
 	case strings.Contains(content, ":invoke"):
-		err = errors.New("it looks like history.txt of Jepsen, want the history.edn beside it")
+		err = errors.New("this looks like Jepsen's history.txt; use the history.edn in the same " +
+			"directory")
 	case strings.HasPrefix(strings.TrimSpace(content), "{"):
-		err = fmt.Errorf("line 1: names want double quotes, as in %s", example)
+		err = fmt.Errorf("line 1: field names need double quotes, as in %s", example)
 	default:
-		err = errors.New("line 1: it begins with neither { nor [, want JSON lines, or " +
-			"history.edn of Jepsen; see sim help check")
+		err = errors.New("line 1: does not start with { or [; want JSON lines or a Jepsen " +
+			"history.edn (see sim help check)")
 	}
 	if err == nil {
 		err = h.isWorthJudging()
@@ -145,11 +146,11 @@ func plain(v *edn.Value) string {
 
 func (h *History) isWorthJudging() error {
 	if len(h.Requests) == 0 {
-		return errors.New("there are no requests in it")
+		return errors.New("the history has no requests")
 	}
 	answered := func(o record.Operation) bool { return o.Outcome.Answered() }
 	if !slices.ContainsFunc(h.Requests, answered) {
-		return errors.New("no request in it was answered, so there is nothing to judge")
+		return errors.New("no request in the history completed, so there is nothing to check")
 	}
 	return nil
 }
@@ -181,7 +182,7 @@ func (h *History) words(o *record.Operation) (client, where string) {
 		where = fmt.Sprintf("request %d", o.Number) // of a file in one line
 	}
 	if at.timed {
-		where += fmt.Sprintf(", at %d ns", at.at)
+		where += fmt.Sprintf(", at %dns", at.at)
 	}
 	return client, where
 }

@@ -67,7 +67,8 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []call, err error) {
 		moment++
 		process, event := plain(op.Get("process")), op.Get("type")
 		if process == "" || event == nil {
-			return nil, fmt.Errorf("line %d: want a map with :process, :type, :f and :value",
+			return nil, fmt.Errorf("line %d: invalid operation; want a map with :process, :type, "+
+				":f, and :value",
 				op.Line)
 		}
 		if _, err := strconv.ParseUint(process, 10, 64); err != nil {
@@ -77,11 +78,12 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []call, err error) {
 		outcome := endingOf(event.Text)
 		switch {
 		case event.Text != "invoke" && outcome == 0:
-			return nil, fmt.Errorf("line %d: :type :%.*s, want :invoke, :ok, :fail or :info",
+			return nil, fmt.Errorf("line %d: invalid :type :%.*s; want :invoke, :ok, :fail, or "+
+				":info",
 				op.Line, quoteMax, event.Text)
 		case event.Text == "invoke" && isOpen:
-			return nil, fmt.Errorf("line %d: process %s begins an operation, but has not ended "+
-				"that of line %d", op.Line, process, calls[at].at.asked)
+			return nil, fmt.Errorf("line %d: process %s invokes an operation before completing "+
+				"the one on line %d", op.Line, process, calls[at].at.asked)
 		case event.Text == "invoke":
 			c, err := begin(&op, moment)
 			if err != nil {
@@ -91,7 +93,8 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []call, err error) {
 			open[process] = len(calls)
 			calls = append(calls, c)
 		case !isOpen:
-			return nil, fmt.Errorf("line %d: process %s ends an operation that it has not begun",
+			return nil, fmt.Errorf("line %d: process %s completes an operation that it did not "+
+				"invoke",
 				op.Line, process)
 		default:
 			calls[at].finish(&op, outcome, moment)
@@ -109,11 +112,11 @@ var others = []struct {
 	what  string
 	names []string
 }{
-	{"a transaction, which Elle judges", []string{"txn"}},
-	{"for a set or a counter", []string{"add", "remove"}},
-	{"for a list", []string{"append"}},
-	{"for a queue", []string{"enqueue", "dequeue", "drain", "send", "poll"}},
-	{"for a bank", []string{"transfer"}},
+	{"a transaction (use Elle to check those)", []string{"txn"}},
+	{"a set or counter operation", []string{"add", "remove"}},
+	{"a list operation", []string{"append"}},
+	{"a queue operation", []string{"enqueue", "dequeue", "drain", "send", "poll"}},
+	{"a bank operation", []string{"transfer"}},
 }
 
 // begin reads the map with which an operation begins.
@@ -129,8 +132,8 @@ func begin(op *edn.Value, moment uint64) (call, error) {
 				is = other.what
 			}
 		}
-		return c, fmt.Errorf("line %d: :f :%.*s is %s; only registers and locks are judged, "+
-			"whose operations are :%s", op.Line, quoteMax, c.function, is,
+		return c, fmt.Errorf("line %d: :f :%.*s is %s; only register and lock operations are "+
+			"supported (:%s)", op.Line, quoteMax, c.function, is,
 			strings.Join(functions, ", :"))
 	}
 	if v := op.Get("value"); v != nil {
@@ -227,8 +230,8 @@ func (s shape) readLock(c *call) error {
 	}
 	fence := told.Get("fence")
 	if c.o.Action == record.Acquire && !isNil(fence) && plain(fence) == "0" {
-		return errors.New("an :acquire without a :fence is for a semaphore; only registers and " +
-			"locks are judged")
+		return errors.New("an :acquire with :fence 0 is a semaphore operation; only registers " +
+			"and locks are supported")
 	}
 	return nil
 }
@@ -245,7 +248,8 @@ func (s shape) read(c *call) error {
 		var ok bool
 		var toldKey string
 		if toldKey, told, ok = s.part(&c.told); !ok || toldKey != key {
-			return fmt.Errorf(":value %.*s, want one like that of line %d, %.*s", quoteMax,
+			return fmt.Errorf(":value %.*s does not match the invocation on line %d, %.*s",
+				quoteMax,
 				c.told.String(), c.at.asked, quoteMax, c.asked.String())
 		}
 	}
@@ -262,7 +266,8 @@ func (s shape) read(c *call) error {
 		return nil
 	}
 	if !isNil(asked) && told.String() != asked.String() {
-		return fmt.Errorf(":value %.*s, but line %d asks for %.*s", quoteMax, c.told.String(),
+		return fmt.Errorf(":value %.*s differs from the invocation on line %d, %.*s",
+			quoteMax, c.told.String(),
 			c.at.asked, quoteMax, c.asked.String())
 	}
 	if c.function == "write" {
@@ -274,7 +279,7 @@ func (s shape) read(c *call) error {
 	}
 	to := second(asked)
 	if isNil(to) {
-		return fmt.Errorf(":value %.*s, want [old new], and new not to be nil", quoteMax,
+		return fmt.Errorf("invalid :value %.*s; want [old new], where new is not nil", quoteMax,
 			c.asked.String())
 	}
 	from := &asked.Items[0]

@@ -45,7 +45,7 @@ func (o *object) value(name string) *edn.Value {
 		return nil
 	}
 	if v.Kind != edn.String && v.Kind != edn.Word {
-		o.wrong("%s is no string, number or boolean, want one", name)
+		o.wrong("%s must be a string, number, or boolean", name)
 	}
 	return v
 }
@@ -60,7 +60,7 @@ func (o *object) number(name string) int64 {
 	}
 	n, err := strconv.ParseInt(o.text(name), 10, 64)
 	if err != nil || n < 0 {
-		o.wrong("%s = %s, want a whole number from 0 on", name,
+		o.wrong("invalid %s = %s; want a non-negative integer", name,
 			text.Clipped(o.text(name), quoteMax))
 	}
 	return n
@@ -85,7 +85,8 @@ func oneOf[E interface {
 		}
 		names = append(names, e.String())
 	}
-	o.wrong("%s = %q%s, want %s", name, text.Clipped(word, quoteMax), text.DidYouMean(word, names),
+	o.wrong("invalid %s = %q%s; want %s",
+		name, text.Clipped(word, quoteMax), text.DidYouMean(word, names),
 		text.Either(names))
 	return 0
 }
@@ -110,7 +111,8 @@ func objectsIn(content string) iter.Seq2[edn.Value, error] {
 			}
 		}
 		if end, err := d.Token(); isArray && (err != nil || end != json.Delim(']')) {
-			yield(edn.Value{}, fmt.Errorf("line %d: the array has no end after this object", line))
+			yield(edn.Value{}, fmt.Errorf("line %d: the array is not closed after this object",
+				line))
 		}
 	}
 }
@@ -118,13 +120,13 @@ func objectsIn(content string) iter.Seq2[edn.Value, error] {
 func nextObject(d *json.Decoder, line int) (v edn.Value, err error) {
 	var raw json.RawMessage
 	if err := d.Decode(&raw); errors.Is(err, io.ErrUnexpectedEOF) {
-		return v, fmt.Errorf("line %d: it breaks off in the middle of a JSON object", line)
+		return v, fmt.Errorf("line %d: unexpected end of file in a JSON object", line)
 	} else if err != nil {
-		return v, fmt.Errorf("line %d: it is no JSON object: %s", line,
+		return v, fmt.Errorf("line %d: invalid JSON object: %s", line,
 			text.Clipped(err.Error(), 2*quoteMax))
 	}
 	if v, err = edn.JSON(string(raw), line); err == nil && v.Kind != edn.Map {
-		err = fmt.Errorf("line %d: it is no JSON object", line)
+		err = fmt.Errorf("line %d: not a JSON object", line)
 	}
 	return v, err
 }
@@ -168,12 +170,12 @@ func (h *History) readLines(values iter.Seq2[edn.Value, error]) error {
 	if header == nil {
 		h.sinceTheFirst()
 	} else if n := header.number("operations"); n != int64(len(h.Requests)) {
-		return fmt.Errorf("line %d: operations = %d, but there are %d: the file was changed; "+
-			"without this line it is judged as it is", header.Line, n, len(h.Requests))
+		return fmt.Errorf("line %d: the header says operations = %d, but the file has %d; remove "+
+			"the header to check an edited file", header.Line, n, len(h.Requests))
 	}
 	if !numbered && !timed {
-		return errors.New("some requests lack times, and others numbers of records, want one of " +
-			"them in all")
+		return errors.New("some requests lack timestamps and others lack record numbers; give " +
+			"every request one of the two")
 	} else if !numbered {
 		h.orderByTime()
 	}
@@ -186,11 +188,11 @@ func byInvocation(a, b record.Operation) int { return cmp.Compare(a.Invoked, b.I
 func (h *History) readHeader(o *object) {
 	switch format, version := o.text("format"), o.number("version"); {
 	case format == trace.Format:
-		o.wrong("it is a file of records, want the history, which is beside it in history.jsonl")
+		o.wrong("this is a trace, not a history; use the history.jsonl in the same directory")
 	case format != trace.HistoryFormat:
-		o.wrong("format = %q, want %q", text.Clipped(format, quoteMax), trace.HistoryFormat)
+		o.wrong("invalid format = %q; want %q", text.Clipped(format, quoteMax), trace.HistoryFormat)
 	case version > trace.HistoryVersion:
-		o.wrong("version = %d is newer than this program, which reads %d", version,
+		o.wrong("version = %d is not supported; this binary reads up to version %d", version,
 			trace.HistoryVersion)
 	}
 	h.Omitted = uint64(o.number("omitted"))
@@ -212,19 +214,22 @@ func (h *History) readRequest(line *object) {
 	line.checkNames(o.Action)
 	switch {
 	case o.Action == 0:
-		line.wrong("action is missing, want fields as in %s", example)
+		line.wrong("missing action; a request looks like %s", example)
 	case !line.has("invoked_ns") && !line.has("invoked_record"):
-		line.wrong("invoked_ns is missing, the time of the request, want fields as in %s", example)
+		line.wrong("missing invoked_ns, the start time of the request; a request looks like %s",
+			example)
 	case o.Action == record.Acquire || o.Action == record.Release:
 		o.Value = cmp.Or(o.Value, record.Somebody)
 	case !o.Action.SetsValue() && line.has("value"):
-		line.wrong("value is for what a request sets; what a get has read is in read")
+		line.wrong("the value field is only for requests that write; put the result of a get in " +
+			"the read field")
 	case o.Action.SetsValue() && line.isNull("value"):
-		line.wrong("value = null, want a value; what removes a key is a delete, or a clear")
+		line.wrong("value must not be null; to remove a key, use the action delete or clear")
 	case o.Action != record.Get && o.Read != "":
-		line.wrong("read is for what a get has read")
+		line.wrong("the read field is only for the result of a get")
 	case o.Action == record.CompareAndSet && line.Get("expected") == nil:
-		line.wrong("expected is missing, the value that the key must have; null for none")
+		line.wrong("missing expected, the value that a cas compares with; use null for a missing " +
+			"key")
 	}
 	line.readOutcome(&o)
 	if o.Action == record.CompareAndSet && line.isNull("expected") {
@@ -270,7 +275,7 @@ func (o *object) checkNames(asked record.Action) {
 		name := o.Items[i].Text
 		for _, meant := range matter {
 			if o.Get(meant) == nil && text.IsSlip(name, meant) {
-				o.wrong("%q is no field, did you mean %q?", text.Clipped(name, quoteMax), meant)
+				o.wrong("unknown field %q (did you mean %q?)", text.Clipped(name, quoteMax), meant)
 			}
 		}
 	}
@@ -318,18 +323,18 @@ func (o *object) readOutcome(to *record.Operation) {
 			return
 		}
 	case !returned:
-		o.wrong("returned_ns is missing, the time of the answer in nanoseconds")
+		o.wrong("missing returned_ns, the time of the response in nanoseconds")
 	case failure != "" && !o.has("outcome"):
-		o.wrong("%s, but returned_ns says that there was an answer; leave returned_ns out if "+
-			"nobody knows whether the request was done, or say in outcome how it ended", failure)
+		o.wrong("%s suggests a failure, but returned_ns implies a response; omit returned_ns if "+
+			"the outcome is unknown, or set outcome", failure)
 	case to.Outcome == record.OK && to.Action == record.Get && o.Get("read") == nil &&
 		!o.has("returned_record"): // the simulator leaves out what is empty
-		o.wrong("read is missing, the value that was found: null if there was no key")
+		o.wrong("missing read, the value that the get returned; use null for a missing key")
 	case !slices.Contains(answers[to.Action], to.Outcome):
-		o.wrong("outcome = %q, which no %v has", to.Outcome, to.Action)
+		o.wrong("outcome = %q is not possible for action %v", to.Outcome, to.Action)
 	}
 	if to.ReturnedAt < to.InvokedAt || to.Returned != 0 && to.Returned <= to.Invoked {
-		o.wrong("it returned before it was made")
+		o.wrong("the request returns before it is invoked")
 	}
 	to.Returned = max(to.Returned, 1) // a moment comes later where times order the requests
 }

@@ -41,7 +41,7 @@ type Requests struct {
 	Total    int `json:"total"`
 	Answered int `json:"answered"`
 	NotDone  int `json:"not_done"`
-	Unknown  int `json:"unknown"` // they may have been done
+	Unknown  int `json:"unknown"` // may or may not have taken effect
 }
 
 // Judge returns the verdict on the history. If earlier requests are left out, nobody knows what the
@@ -101,33 +101,35 @@ const toldMax = 5
 func (v *Verdict) Write(w io.Writer, file string, width int) error {
 	var b strings.Builder
 	entry := func(label, format string, args ...any) {
-		b.WriteString(text.Entry(text.FitWidth(width), label, fmt.Sprintf(format, args...)))
+		words := fmt.Sprintf(format, args...)
+		b.WriteString(text.VerdictEntry(text.FitWidth(width), label, words))
 	}
 	in := map[Status]string{
 		Linearizable: "LINEARIZABLE", Violated: "NOT LINEARIZABLE", Undecided: "UNDECIDED",
 	}
 	fmt.Fprintf(&b, "%s: %s\n", in[v.Status], text.Line(file))
 	for i := range v.Unexplained[:min(len(v.Unexplained), toldMax)] {
-		entry("broken", "%s", v.Unexplained[i].Message)
+		entry("violation", "%s", v.Unexplained[i].Message)
 		if hint := v.hint(v.broken[i].Answer); hint != "" {
 			entry("hint", "%s", hint)
 		}
 	}
 	if more := len(v.Unexplained) - toldMax; more > 0 {
-		entry("", "and answers for %s", text.Count(more, "more key"))
+		entry("", "and violations for %s", text.Count(more, "more key"))
 	}
 	if v.Omitted > 0 {
-		entry("undecided", "%s left out, so nobody knows what the keys held",
+		entry("inconclusive", "%s omitted, so the initial values of the keys are unknown",
 			text.Count(v.Omitted, "earlier request")+" "+isOrAre(v.Omitted))
 	}
 	for _, key := range v.Undecided[:min(len(v.Undecided), toldMax)] {
-		entry("undecided", "key %.40q: there are too many orders to try them all", key)
+		entry("inconclusive", "key %.40q: the search exceeded its budget", key)
 	}
 	if more := len(v.Undecided) - toldMax; more > 0 {
 		entry("", "and %s", text.Count(more, "more key"))
 	}
 	r := &v.Requests
-	entry("requests", "%d, of %s for %s: %d answered, %d not done, %d unknown",
+	entry("requests",
+		"%d from %s on %s: %d completed, %d failed without effect, %d with unknown outcome",
 		r.Total, text.Count(v.Clients, "client"), text.Count(v.Keys, "key"),
 		r.Answered, r.NotDone, r.Unknown)
 	_, err := io.WriteString(w, b.String())
@@ -145,19 +147,19 @@ func isOrAre(n uint64) string {
 func (v *Verdict) hint(answer *record.Operation) string {
 	switch {
 	case v.history.isJepsens && answer.Action == record.Get && answer.Outcome == record.KeyMissing:
-		return "for the register of Jepsen itself, a read of nil tells nothing; -nil-unknown " +
-			"judges it like that"
+		return "Jepsen's own register model treats a read of nil as unknown; use -nil-unknown to " +
+			"do the same"
 	case answer.Outcome != record.OK:
 	case answer.Action == record.Acquire && v.hadIt(answer):
-		return "the same client had the lock already; there is no verdict on locks that their " +
-			"holder can acquire again"
+		return "this client already held the lock; reentrant locks are not supported"
 	case answer.Action == record.Put:
-		return "a put fails if the key exists; what overwrites it is a write"
+		return "a put fails if the key exists; use the action write for a request that overwrites"
 	case answer.Action == record.Delete:
-		return "a delete fails if the key is missing; what succeeds all the same is a clear"
+		return "a delete fails if the key is missing; use the action clear for one that always " +
+			"succeeds"
 	case answer.Action == record.Get && !v.everSet(answer.Key, answer.Read):
-		return fmt.Sprintf("no request sets the key to %.40q; if keys held it before the first "+
-			"request, say so with -initial", answer.Read)
+		return fmt.Sprintf("no request sets the key to %.40q; if that is the initial value of "+
+			"keys, pass it with -initial", answer.Read)
 	}
 	return ""
 }
@@ -216,24 +218,25 @@ func verdictOf(status Status) jsonVerdict {
 type jsonVerdict struct {
 	Format  string `json:"format"`  // [VerdictFormat]
 	Version int    `json:"version"` // [VerdictVersion]
-	// "pass" (linearizable), "violation" (not linearizable), "undecided", "invalid" (there is no
-	// history that can be judged)
-	Status   Status   `json:"status"`
-	Error    string   `json:"error,omitempty"` // why there is no verdict; only in that case
-	Requests Requests `json:"requests"`        // how many there are
-	Clients  int      `json:"clients"`         // how many clients made them
-	Keys     int      `json:"keys"`            // how many keys they are for
-	// how many earlier requests the file has left out; then it is undecided
+	// "pass" (linearizable), "violation" (not linearizable), "undecided" (inconclusive), or
+	// "invalid" (the history cannot be checked)
+	Status Status `json:"status"`
+	// why the history is invalid; omitted otherwise
+	Error    string   `json:"error,omitempty"`
+	Requests Requests `json:"requests"` // number of requests by outcome
+	Clients  int      `json:"clients"`  // number of clients
+	Keys     int      `json:"keys"`     // number of keys
+	// number of earlier requests that the file omits; if any, the result is inconclusive
 	Omitted uint64 `json:"omitted"`
-	// the first answer for each key that no order of the requests explains
+	// for each key, the first response that no linearization explains
 	Unexplained []jsonAnswer `json:"unexplained"`
-	// the keys for which there are too many orders to try them all
+	// keys for which the search exceeded its budget
 	Undecided []string `json:"undecided"`
 }
 
 type jsonAnswer struct {
 	Key     string `json:"key"`
 	Client  string `json:"client"`
-	Line    int    `json:"line"`    // of the file
-	Message string `json:"message"` // why no order explains it
+	Line    int    `json:"line"`    // line number in the file
+	Message string `json:"message"` // description of the violation
 }

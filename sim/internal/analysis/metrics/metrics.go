@@ -23,6 +23,7 @@ type Meter struct {
 	leaderless vtime.Time // since when nobody does, unless somebody does
 	gaps       []vtime.Duration
 	margins    tracker.Margins
+	stoppage   Stoppage
 	terms      map[raft.Term]bool // in which somebody stood for election
 
 	latencies   []vtime.Duration
@@ -38,6 +39,7 @@ func (m *Meter) Reset() {
 	m.leader.reset()
 	m.ages.reset()
 	m.leaders.Reset()
+	m.stoppage = Stoppage{}
 	m.leaderless, m.asked, m.first, m.last = 0, false, 0, 0
 	m.gaps, m.latencies, m.margins = m.gaps[:0], m.latencies[:0], m.margins[:0]
 	if m.terms == nil {
@@ -89,6 +91,11 @@ func (m *Meter) settle(now vtime.Time) {
 	}
 	more, soon := m.leaders.Margin()
 	m.margins.Note(changed, more, soon)
+	if more < 0 && m.leaders.Stalled() {
+		m.stoppage.Stalled = true
+	} else if more < 0 {
+		m.stoppage.QuorumLost = true
+	}
 	before, leader := m.leader.leader, m.leaders.Leader()
 	switch {
 	case leader == before:
@@ -101,6 +108,15 @@ func (m *Meter) settle(now vtime.Time) {
 	m.leader.leader = leader
 	m.leader.since(changed)
 }
+
+// Stoppage records why the margin was negative at some point in a run.
+type Stoppage struct {
+	QuorumLost bool
+	Stalled    bool // a quorum existed, but the leader's state machine was stalled
+}
+
+// Stoppage returns the reasons for negative margins. Call it after [Meter.Numbers].
+func (m *Meter) Stoppage() Stoppage { return m.stoppage }
 
 // Numbers are the measures of a run.
 type Numbers struct {

@@ -43,6 +43,13 @@ func (s *Servers) Stands(without raft.ServerSet) (now, soon bool) {
 	return soon, soon
 }
 
+// Stalled reports whether a quorum exists but the leader's state machine is stalled.
+func (s *Servers) Stalled() bool {
+	var room [9]contender
+	all, tries := s.contenders(room[:0], s.able()), triesMax
+	return s.storesAllow(all) < 0 && !canHalt(all, 0, 0, &tries)
+}
+
 // marginOf returns the margin if only these servers can do anything.
 func (s *Servers) marginOf(able raft.ServerSet) int {
 	var room [9]contender // larger clusters allocate

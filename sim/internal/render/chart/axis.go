@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -121,23 +122,23 @@ func timeStep(least vtime.Duration) vtime.Duration {
 }
 
 // tickName returns a moment in the unit that suits the step between moments, and the last of them:
-// "1.5 s", "20 min".
+// "1.5s", "20min".
 func tickName(t, step, end vtime.Duration) string {
 	if t == 0 {
 		return "0"
 	}
-	unit, name := vtime.Nanosecond, " ns"
+	unit, name := vtime.Nanosecond, "ns"
 	switch {
 	case step >= hour:
-		unit, name = hour, " h"
+		unit, name = hour, "h"
 	case step >= vtime.Minute:
-		unit, name = vtime.Minute, " min"
+		unit, name = vtime.Minute, "min"
 	case end >= vtime.Second:
-		unit, name = vtime.Second, " s"
+		unit, name = vtime.Second, "s"
 	case end >= vtime.Millisecond:
-		unit, name = vtime.Millisecond, " ms"
+		unit, name = vtime.Millisecond, "ms"
 	case end >= vtime.Microsecond:
-		unit, name = vtime.Microsecond, " µs"
+		unit, name = vtime.Microsecond, "µs"
 	}
 	return text.Decimal(int64(t), int64(unit), 3, true) + name
 }
@@ -162,8 +163,8 @@ func powerOfTen(n int64) int64 {
 	return power
 }
 
-// inWords returns a span with three digits, and its unit: "20.9 ms".
-func inWords(d vtime.Duration) string { return text.Span(int64(d)) }
+// inWords returns a span with three digits, and its unit: "20.9ms".
+func inWords(d vtime.Duration) string { return vocabulary.Duration(d) }
 
 // logAxis names round spans on a logarithmic scale that holds all from shortest to longest.
 func logAxis(shortest, longest vtime.Duration, from, to place) (scale, []tick) {

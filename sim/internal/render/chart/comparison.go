@@ -104,13 +104,13 @@ func (c *Comparison) legend() []part {
 		untried = untried || s.Untried
 	}
 	if failed {
-		parts = append(parts, part{"unknown", "×", "no choice"})
+		parts = append(parts, part{"unknown", "×", "rejected"})
 	}
 	if impossible {
-		parts = append(parts, part{"quiet", "–", "cannot be"})
+		parts = append(parts, part{"quiet", "–", "invalid"})
 	}
 	if untried {
-		parts = append(parts, part{"quiet", "?", "no run yet"})
+		parts = append(parts, part{"quiet", "?", "not run yet"})
 	}
 	return parts
 }

@@ -225,7 +225,7 @@ func (d *Diagram) words() *vocabulary.Vocabulary {
 // halted names the states in which a server does not run.
 var halted = [...]string{
 	0:              "?", // of a real server, if no line says it
-	tracker.Paused: "paused", tracker.Down: "down", tracker.Ruined: "down", tracker.Gone: "gone",
+	tracker.Paused: "paused", tracker.Down: "down", tracker.Ruined: "down", tracker.Gone: "removed",
 }
 
 // The inks that only this picture has.
@@ -310,7 +310,7 @@ func (d *Diagram) skipWait(until vtime.Time) {
 }
 
 func (d *Diagram) inWords(t *timeline) string {
-	words := fmt.Sprintf("%d servers and %d messages between them, from %s to %s.",
+	words := fmt.Sprintf("%d servers and %d messages, from %s to %s.",
 		d.known.Len(), len(d.messages), t.instant(d.from), t.instant(d.now))
 	if d.Text != "" {
 		words += " " + d.Text
@@ -332,11 +332,11 @@ func (d *Diagram) legend(drawn string) (parts []part) {
 		{"cf-candidate", part{"candidate", "■", own.Own("candidate")}},
 		{"cs-vote", part{"vote", "→", own.Votes}},
 		{"cf-vote cs-paper", part{"vote", "●", "granted"}},
-		{"cf-paper cs-", part{"vote", "○", "refused"}},
+		{"cf-paper cs-", part{"vote", "○", "rejected"}},
 		{"cs-append", part{"append", "→", own.Entries}},
-		{"cs-answer", part{"answer", "→", "answers"}},
+		{"cs-answer", part{"answer", "→", "responses"}},
 		{"cf-answered", part{"answered", "▬", "requests"}},
-		{"cf-unknown", part{"unknown", "▬", "no answer"}},
+		{"cf-unknown", part{"unknown", "▬", "no response"}},
 	} {
 		if strings.Contains(drawn, `class="`+one.class) {
 			parts = append(parts, one.part)

@@ -70,7 +70,7 @@ func labelsOf(svg string) string {
 func TestDiagram(t *testing.T) {
 	whole := draw(t, Diagram{})
 	for _, want := range []string{
-		"a &lt;title&gt;", `class="cf-leader"`, `class="cf-candidate"`, "c1 get &lt;a&gt;", ">200 ms<",
+		"a &lt;title&gt;", `class="cf-leader"`, `class="cf-candidate"`, "c1 get &lt;a&gt;", ">200ms<",
 	} {
 		if !strings.Contains(whole, want) {
 			t.Errorf("no %q in\n%s", want, whole)
@@ -85,7 +85,7 @@ func TestDiagram(t *testing.T) {
 // Around an event: what comes long after it is left out, and the diagram says what is wrong there.
 func TestDiagramOfAPart(t *testing.T) {
 	part := draw(t, Diagram{Event: 21, Text: "it broke"})
-	if strings.Contains(part, ">200 ms<") || !strings.Contains(part, "it broke") ||
+	if strings.Contains(part, ">200ms<") || !strings.Contains(part, "it broke") ||
 		!strings.Contains(part, `class="cs-wrong c-bold" d="M`) {
 		t.Errorf("the part is\n%s", part)
 	}
@@ -145,11 +145,11 @@ func TestDiagramOfASplitVote(t *testing.T) {
 		from, to int64
 		has, not []string
 	}{
-		{0, 0, []string{">100 ms<", ">600 ms<", yes, no, `stroke-dasharray="4 3" d="M`, ">●</tspan> ",
+		{0, 0, []string{">100ms<", ">600ms<", yes, no, `stroke-dasharray="4 3" d="M`, ">●</tspan> ",
 			">○</tspan> "}, []string{">0<", `class="cs-append`, `class="cf-append`}},
-		{90, 130, []string{candidate, term, ">90 ms<", ">130 ms<", yes, no}, []string{">140 ms<", haltedLabel}},
+		{90, 130, []string{candidate, term, ">90ms<", ">130ms<", yes, no}, []string{">140ms<", haltedLabel}},
 		{90, 115, []string{candidate, term}, []string{yes, no}},
-		{400, 0, []string{">400 ms<", ">600 ms<"}, []string{yes, no}},
+		{400, 0, []string{">400ms<", ">600ms<"}, []string{yes, no}},
 	} {
 		svg := d(c.from, c.to)
 		golden.Printf(t, "from %d to %d: %s", c.from, c.to, strings.ReplaceAll(labelsOf(svg), "\n", " | "))

@@ -13,15 +13,15 @@ var marked = []int{500, 900, 990, 999}
 // drawDistribution shows, for each time, the share of answers that took no longer. The axis of
 // shares goes by nines, as the axis of time goes by tens: so the slowest of a thousand can be seen.
 func drawDistribution(o *outcome) Picture {
-	const name, title = "distribution", "Share of requests answered within a time"
+	const name, title = "distribution", "Latency distribution"
 	d := newDrawing(name, title, o.tells(), pictureHeight)
 	if total := int64(len(o.latency)); total == 0 {
-		d.nothing("no request was answered")
+		d.nothing("no request completed")
 		d.heading(title, o.missing())
 	} else {
 		slowest := o.latency.within(1000)
 		o.drawCurve(d, total)
-		all := fmt.Sprintf("%d answers, the slowest after %s", total, inWords(slowest))
+		all := fmt.Sprintf("%d completed, max %s", total, inWords(slowest))
 		d.heading(title, append([]part{{text: all}}, o.missing()...))
 	}
 	return d.picture(name, title, o.distributionCSV())
@@ -30,7 +30,7 @@ func drawDistribution(o *outcome) Picture {
 // missing counts, in words, the requests that are not in the picture because they had no answer.
 func (o *outcome) missing() (parts []part) {
 	if n := o.count[refused] + o.count[unknown]; n > 0 {
-		parts = append(parts, part{text: fmt.Sprintf("%d requests had none", n)})
+		parts = append(parts, part{text: fmt.Sprintf("%d did not complete", n)})
 	}
 	return parts
 }
@@ -42,7 +42,7 @@ func (o *outcome) drawCurve(d *drawing, total int64) {
 	var rows []tick
 	for _, perMille := range marked {
 		if total*int64(1000-perMille) >= 1000 { // else it is the slowest of all, and says nothing
-			rows = append(rows, tick{nines(int64(perMille), 1000), percent(perMille) + " %"})
+			rows = append(rows, tick{nines(int64(perMille), 1000), percent(perMille) + "%"})
 		}
 	}
 	d.rows(shares, rows)
@@ -92,8 +92,8 @@ func (o *outcome) curve(times, shares scale) string {
 func percent(perMille int) string { return text.Decimal(int64(perMille), 10, 1, true) }
 
 var distributionColumns = []string{
-	"percent", // the share
-	"took_ms", // its answers took no longer
+	"percent", // the percentile
+	"took_ms", // the latency at that percentile
 }
 
 // distributionCSV has, for each share of the answers, the time that they did not exceed: by

@@ -16,7 +16,7 @@ const (
 // drawLatency shows how long requests took, by when they were made: each of them, or of too many
 // the median, the 99th percentile and the longest of each moment.
 func drawLatency(t *timeline, o *outcome) Picture {
-	const name, title = "latency", "How long requests took, by when they were made"
+	const name, title = "latency", "Request latency by start time"
 	d := newDrawing(name, title, o.tells(), pictureHeight)
 	t.background(d, frameBottom)
 	if shortest, longest, found := o.bounds(); found {
@@ -28,7 +28,7 @@ func drawLatency(t *timeline, o *outcome) Picture {
 			o.drawEach(d, t, s)
 		}
 	} else {
-		d.nothing("no request was made")
+		d.nothing("no request was sent")
 	}
 	d.columns(t.scale(), timeTicks(nil, 0, t.end), frameBottom)
 	d.heading(title, append(o.legend(), t.legend()...))
@@ -42,10 +42,10 @@ func (d *drawing) nothing(why string) {
 
 // tells summarises the results of the requests in words.
 func (o *outcome) tells() string {
-	text := fmt.Sprintf("%d requests were answered, %d refused, %d had no answer.",
+	text := fmt.Sprintf("Requests: %d completed, %d rejected, %d without a response.",
 		o.count[answered], o.count[refused], o.count[unknown])
 	if o.count[answered] > 0 {
-		text += fmt.Sprintf(" Half of the answers took no longer than %s, 99 %% no longer than %s.",
+		text += fmt.Sprintf(" Latency: p50 %s, p99 %s.",
 			inWords(o.latency.within(500)), inWords(o.latency.within(990)))
 	}
 	return text
@@ -77,17 +77,17 @@ func (o *outcome) bounds() (shortest, longest vtime.Duration, found bool) {
 
 // marks has the sign and the name of requests, by their fate.
 var marks = [fateCount]struct{ ink, class, data, sign, text string }{
-	answered: {"answered", "cs-answered c-dots", "h0", "●", "answered"},
-	refused:  {"refused", "cs-refused c-bold", "m-3 0h6m-3-3v6", "+", "refused"},
-	unknown:  {"unknown", "cs-unknown c-bold", "m-3-3l6 6m0-6l-6 6", "×", "no answer"},
+	answered: {"answered", "cs-answered c-dots", "h0", "●", "completed"},
+	refused:  {"refused", "cs-refused c-bold", "m-3 0h6m-3-3v6", "+", "rejected"},
+	unknown:  {"unknown", "cs-unknown c-bold", "m-3-3l6 6m0-6l-6 6", "×", "no response"},
 }
 
 func (o *outcome) legend() (parts []part) {
 	if o.moments != nil && o.count[answered] > 0 {
 		parts = []part{
-			{"answered", "━", "half of the answers"},
-			{"answered", "─", "99 %"},
-			{"answered", "•", "all"},
+			{"answered", "━", "p50"},
+			{"answered", "─", "p99"},
+			{"answered", "•", "max"},
 		}
 	}
 	for f, mark := range marks {
@@ -157,16 +157,18 @@ func (l *line) to(x, y place) {
 }
 
 var latencyColumns = []string{
-	"invoked_s", // when it was made; of several, when the span begins
-	// how long until its client knew, or until the run ended; of several, half took no longer
+	"invoked_s", // start time of the request, or of the interval in an aggregated row
+	// latency, or time until the run ended; the median in an aggregated row
 	"took_ms",
-	"outcome",  // "answered", "refused" (not done, nor ever will be), "unknown" (no answer in time)
-	"client",   // "c1", "c2", ...; empty in a run with more than 5000 requests, as is the next
+	// "answered" (completed), "refused" (rejected), or "unknown" (no response in time)
+	"outcome",
+	// "c1", "c2", ...; this and number are empty if the run has more than 5000 requests
+	"client",
 	"number",   // the number of the client's request, from 1
-	"to_s",     // when the span ends; of one request the same as invoked_s
-	"requests", // how many the line stands for
-	"p99_ms",   // 99 % of them took no longer
-	"max_ms",   // none of them took longer
+	"to_s",     // end of the interval; equal to invoked_s for a single request
+	"requests", // number of requests in the row
+	"p99_ms",   // 99th percentile latency
+	"max_ms",   // maximum latency
 }
 
 // latencyCSV has a line for each request. If they are too many, it has a line for each moment and

@@ -18,7 +18,7 @@ const (
 // in which nobody could commit. A server's row is interrupted while it is down or paused.
 func drawLeaders(t *timeline, l *leadership) Picture {
 	const name = "leaders"
-	title := "Who led, in which " + t.own.Term
+	title := "Leader by " + t.own.Term
 	shown := l.shown()
 	bottom := frameTop + rowHeight*place(shown.Len()+1)
 	d := newDrawing(name, title, l.tells(t), bottom+pictureHeight-frameBottom)
@@ -53,13 +53,13 @@ func (l *leadership) shown() raft.ServerSet {
 // nobody says what is so where no bar is. Of real servers it is not known who can commit.
 func (l *leadership) nobody(t *timeline) string {
 	if t.own.Origin != nil {
-		return "nobody is known to lead"
+		return "no known leader"
 	}
-	return "nobody can commit"
+	return "no leader"
 }
 
 func (l *leadership) summary(t *timeline) string {
-	nobody := "nobody could commit"
+	nobody := "no leader"
 	if t.own.Origin != nil {
 		nobody = l.nobody(t)
 	}
@@ -70,10 +70,10 @@ func (l *leadership) tells(t *timeline) string {
 	if t.own.Origin != nil {
 		return l.summary(t) + "."
 	}
-	text := t.own.Say("%d times a server was elected, the last time in %v; %s.",
+	text := t.own.Say("Leader elections: %d, the last in %v; %s.",
 		l.elections, l.latest, l.summary(t))
 	if l.elections > 0 {
-		text += fmt.Sprintf(" The last to be elected was %v.", l.last)
+		text += fmt.Sprintf(" The last leader was %v.", l.last)
 	}
 	return text
 }
@@ -112,7 +112,7 @@ func (l *leadership) drawLife(d *drawing, t *timeline, id raft.ServerID, middle 
 func (l *leadership) drawTerms(d *drawing, t *timeline, id raft.ServerID, middle place) {
 	for _, b := range t.bars(of(id, l.led), false) {
 		d.bar("cf-answered", b, middle, func(s span) string {
-			return t.own.Say("%v leads %v", s.server, s.term)
+			return t.own.Say("%v is the leader of %v", s.server, s.term)
 		})
 		if len(b.spans) > 1 {
 			continue
@@ -127,14 +127,14 @@ func (l *leadership) drawTerms(d *drawing, t *timeline, id raft.ServerID, middle
 }
 
 var leadersColumns = []string{
-	// "leads" (a leader that runs and reaches a majority; another line where it does again); "away"
-	// (a server is down, paused, or gone for good); "no leader"; "fault"
+	// "leads" (a running leader that reaches a majority, one row per period), "away" (a server is
+	// down, paused, or removed), "no leader", or "fault"
 	"what",
-	"server", // the server that leads or is away
-	"term",   // of the leader
-	"from_s", // since when
-	"to_s",   // until when; of a fault that strikes once the same moment
-	"fault",  // what it does
+	"server", // the server that is leader or away
+	"term",   // the leader's term
+	"from_s", // start of the period
+	"to_s",   // end of the period; equal to from_s for an instantaneous fault
+	"fault",  // description of the fault
 }
 
 // Values of the column "what". They are file format and must not change.

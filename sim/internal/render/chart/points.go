@@ -22,7 +22,7 @@ func (p *plot) drawPoints() {
 		}
 	}
 	if !slices.ContainsFunc(p.Settings, func(s Setting) bool { return s.Fits }) {
-		p.nothing("no setting can be taken")
+		p.nothing("no setting is acceptable")
 	} else {
 		p.rows(s, ticks)
 	}

@@ -23,7 +23,7 @@ const (
 var fateNames = [fateCount]string{answered: "answered", refused: "refused", unknown: "unknown"}
 
 // fateLabels is the display text for each fate.
-var fateLabels = [fateCount]string{answered: "answered", refused: "refused", unknown: "unknown"}
+var fateLabels = [fateCount]string{answered: "completed", refused: "rejected", unknown: "unknown"}
 
 func fateOf(o record.Outcome) fate {
 	switch {

@@ -62,7 +62,7 @@ func (r *rates) of(i int, fates ...fate) int64 {
 // drawThroughput shows how many requests were answered a second, and below the line how many came
 // back without an answer.
 func drawThroughput(t *timeline, o *outcome) Picture {
-	const name, title = "throughput", "Requests answered a second"
+	const name, title = "throughput", "Throughput in ops/s"
 	d := newDrawing(name, title, o.tellThroughput(t.end), pictureHeight)
 	t.background(d, frameBottom)
 	r := ratesOf(o, t.end)
@@ -79,7 +79,7 @@ func drawThroughput(t *timeline, o *outcome) Picture {
 		d.path("cf-refused", r.area(t, s, -1, refused))
 		d.path("cs-quiet", level(s.at(0), frameLeft, frameRight))
 	} else {
-		d.nothing("no request was answered")
+		d.nothing("no request completed")
 	}
 	d.columns(t.scale(), timeTicks(nil, 0, t.end), frameBottom)
 	d.heading(title+r.inSteps(), append(r.legend(o), t.legend()...))
@@ -88,8 +88,8 @@ func drawThroughput(t *timeline, o *outcome) Picture {
 
 func (o *outcome) tellThroughput(end vtime.Time) string {
 	rate := text.Scaled(uint64(o.count[answered]), 1000*uint64(vtime.Second), uint64(end))
-	return fmt.Sprintf("%d requests were answered in %s, %s a second; %d were refused, "+
-		"%d had no answer.", o.count[answered], inWords(end.Sub(0)),
+	return fmt.Sprintf("%d requests completed in %s (%s ops/s); %d were rejected, and %d had no "+
+		"response.", o.count[answered], inWords(end.Sub(0)),
 		text.Decimal(int64(rate), 1000, 1, true), o.count[refused], o.count[unknown])
 }
 
@@ -98,7 +98,7 @@ func (r *rates) inSteps() string {
 	if len(r.steps) < 2 {
 		return ""
 	}
-	return ", in steps of " + inWords(r.width)
+	return ", per interval of " + inWords(r.width)
 }
 
 func (r *rates) legend(o *outcome) (parts []part) {
@@ -150,12 +150,12 @@ func (r *rates) area(t *timeline, s scale, sign int64, fates ...fate) string {
 }
 
 var throughputColumns = []string{
-	"from_s",         // the step begins
-	"to_s",           // it ends
-	"answered",       // how many requests came back answered then, whenever they were made
-	"refused",        // how many were refused
-	"unknown",        // how many clients gave up
-	"answered_per_s", // how many were answered a second
+	"from_s",         // start of the interval
+	"to_s",           // end of the interval
+	"answered",       // requests completed in the interval
+	"refused",        // requests rejected
+	"unknown",        // requests that clients gave up on
+	"answered_per_s", // throughput in ops/s
 }
 
 func (r *rates) csv() string {

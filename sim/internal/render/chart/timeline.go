@@ -79,7 +79,7 @@ func (t *timeline) instant(at vtime.Time) string {
 	if t.own.Origin != nil {
 		return t.own.Origin.Moment(at)
 	}
-	return text.Decimal(int64(at), int64(vtime.Second), 3, true) + " s"
+	return text.Decimal(int64(at), int64(vtime.Second), 3, true) + "s"
 }
 
 // background draws the faults as bands, and names them.

@@ -51,7 +51,8 @@ func (r *Run) play(sink record.Sink, gap func(trace.Gap)) error {
 	var last vtime.Time
 	err := r.Play(func(one *record.Record) { last = one.At; sink(one) }, gap)
 	if err == nil && last < r.Part.From {
-		err = fmt.Errorf("%s has nothing from %v on, it ends at %v", r.Name, r.Part.From, last)
+		err = fmt.Errorf("%s has no events at or after %v; it ends at %v",
+			r.Name, r.Part.From, last)
 	}
 	return err
 }
@@ -118,8 +119,8 @@ func writeSVG(w io.Writer, run *Run) error {
 
 func writePage(w io.Writer, run *Run) error {
 	if run.Page == nil {
-		return errors.New("a page shows the scenario too, and a file of records has none: " +
-			"want a scenario with a seed, or a folder of results")
+		return errors.New("an HTML report includes the scenario, which a trace file lacks; give " +
+			"a scenario and seed, or the directory of a saved run")
 	}
 	return run.Page(w, run.Focus)
 }

@@ -54,7 +54,7 @@ func writeMermaid(w io.Writer, run *Run) error {
 	}
 	gap := func(g trace.Gap) {
 		steps.end()
-		m.note(place{}, last.At, fmt.Sprintf("%d records are left out", g.Skipped))
+		m.note(place{}, last.At, fmt.Sprintf("%d records omitted", g.Skipped))
 	}
 	if err := run.play(observe, gap); err != nil {
 		return err
@@ -62,9 +62,9 @@ func writeMermaid(w io.Writer, run *Run) error {
 	steps.end()
 	switch {
 	case m.focus.Event > last.Event:
-		return fmt.Errorf("%s has no event %d, the last is %d", run.Name, m.focus.Event, last.Event)
+		return fmt.Errorf("%s has no event %d; the last is %d", run.Name, m.focus.Event, last.Event)
 	case m.focus.At > last.At:
-		return fmt.Errorf("%s has nothing at %v, it ends at %v", run.Name, m.focus.At, last.At)
+		return fmt.Errorf("%s has no events at %v; it ends at %v", run.Name, m.focus.At, last.At)
 	}
 	m.reach()
 	_, err := io.WriteString(w, m.text(&run.Header))
@@ -223,14 +223,14 @@ func (m *mermaid) writeTalk(s *step, f *fact) {
 	case r.Kind == record.Invoked:
 		m.add(s.at, arrowFrom(client, asks, server, request(r)))
 	case r.Kind == record.Retried:
-		m.add(s.at, arrowFrom(client, asks, server, fmt.Sprintf("request %d again", r.Operation)))
+		m.add(s.at, arrowFrom(client, asks, server, fmt.Sprintf("retry request %d", r.Operation)))
 	case r.Kind == record.Refused:
-		m.add(s.at, arrowFrom(server, answers, client, "refused: "+textOf(r)))
+		m.add(s.at, arrowFrom(server, answers, client, "rejected: "+textOf(r)))
 	case r.Kind == record.Missed:
 		m.note(client, s.at, f.words())
 	case r.Kind != record.Returned || r.Outcome == record.Rejected:
 	case r.Outcome == record.Unknown:
-		m.note(client, s.at, fmt.Sprintf("gives up request %d", r.Operation))
+		m.note(client, s.at, fmt.Sprintf("gives up on request %d", r.Operation))
 	default:
 		m.add(s.at, arrowFrom(server, answers, client, answer(r)))
 	}
@@ -263,7 +263,8 @@ func (m *mermaid) add(at vtime.Time, l line) {
 	if idle := at.Sub(m.drawn); idle >= idleMin && m.folded > 0 {
 		folded := m.folded
 		m.folded, m.drawn = 0, at
-		m.add(at, line{idle: true, text: fmt.Sprintf("%s %v later, and %d heartbeats and answers",
+		m.add(at, line{idle: true, text: fmt.Sprintf("%s (%v later; %d heartbeats and responses "+
+			"omitted)",
 			m.own.Origin.Moment(at), vtime.Duration(idle-idle%vtime.Millisecond), folded)})
 	}
 	m.folded, m.drawn = 0, at
@@ -287,7 +288,7 @@ func (m *mermaid) text(h *trace.Header) string {
 	var b strings.Builder
 	b.WriteString("sequenceDiagram\n    " + marker.Mermaid + "\n")
 	// Even in a comment Mermaid obeys what stands between %%{ and }%%.
-	fmt.Fprintf(&b, "    %%%% a part of %s\n", escaped(titleOf(h)))
+	fmt.Fprintf(&b, "    %%%% excerpt from %s\n", escaped(titleOf(h)))
 	var among []place
 	for _, l := range m.lines {
 		among = append(among, l.from)

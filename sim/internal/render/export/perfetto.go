@@ -40,13 +40,13 @@ func writePerfetto(w io.Writer, run *Run) error {
 	steps := steps{tell: p.write, own: p.own, part: run.Part, before: p.state.Observe}
 	gap := func(g trace.Gap) {
 		steps.end()
-		p.conclude(fmt.Sprintf("%d records are left out", g.Skipped))
+		p.conclude(fmt.Sprintf("%d records omitted", g.Skipped))
 	}
 	if err := run.play(steps.observe, gap); err != nil {
 		return err
 	}
 	steps.end()
-	p.conclude(pick(run.Part.To == 0, "the run has ended", "the rest is left out"))
+	p.conclude(pick(run.Part.To == 0, "the run has ended", "the rest is omitted"))
 	for id := range p.servers {
 		if line := &p.servers[id]; line.role != "" {
 			p.events.end(line.track, nil)
@@ -162,9 +162,9 @@ func (p *perfetto) roleOf(s *tracker.Server) string {
 	case tracker.Down:
 		return "down"
 	case tracker.Ruined:
-		return "never serves again"
+		return "out of service"
 	case tracker.Gone:
-		return "gone"
+		return "removed"
 	}
 	if s.Role == 0 {
 		return ""
@@ -245,7 +245,7 @@ func (p *perfetto) conclude(why string) {
 			}
 			if !begun {
 				begun = true
-				p.events.begin(p.line(id).track, "on its way: "+why, nil)
+				p.events.begin(p.line(id).track, "in flight: "+why, nil)
 			}
 			arrow, _ := p.inFlight.receive(n)
 			p.events.arrow(p.servers[id].track, arrowEnds, arrow)

@@ -28,7 +28,7 @@ func writePorcupine(w io.Writer, run *Run) error {
 		return err
 	}
 	if requests == 0 {
-		return fmt.Errorf("%s has no history: its clients ask for nothing", run.Name)
+		return fmt.Errorf("%s has no history: its clients send no requests", run.Name)
 	}
 	history := check.History{Requests: saw.Operations()}
 	return history.Picture(w, requests-len(history.Requests))

@@ -45,11 +45,11 @@ func (f *fact) words() string {
 	r := &f.Record
 	switch r.Kind {
 	case record.Sent:
-		return f.own.Say("sends %v: %s", r.Peer, f.own.Message(r))
+		return f.own.Say("sends to %v: %s", r.Peer, f.own.Message(r))
 	case record.Retransmitted:
-		return f.own.Say("sends %v again: %s", r.Peer, f.own.Message(r))
+		return f.own.Say("retransmits to %v: %s", r.Peer, f.own.Message(r))
 	case record.Delivered:
-		return f.own.Say("hears from %v: %s", r.Server, f.own.Message(r))
+		return f.own.Say("receives from %v: %s", r.Server, f.own.Message(r))
 	case record.Lost:
 		return f.own.Say("lost, %v to %v: %s (%s)",
 			r.Server, r.Peer, f.own.Message(r), textOf(r))
@@ -60,7 +60,7 @@ func (f *fact) words() string {
 	case record.Committed:
 		return f.own.Say("%s through %v", f.own.Commits, r.Index)
 	case record.Truncated:
-		return f.own.Say("drops its log after %v", r.Index)
+		return f.own.Say("truncates its log after %v", r.Index)
 	case record.TimerFired:
 		return raft.Timer(r.Number).String() + " timeout"
 	case record.SnapshotTaken, record.SnapshotInstalled:
@@ -82,22 +82,22 @@ func (f *fact) talk() string {
 	client := place{client: r.Client}
 	switch r.Kind {
 	case record.Invoked:
-		return fmt.Sprintf("asks %v: %s", r.Server, request(r))
+		return fmt.Sprintf("sends to %v: %s", r.Server, request(r))
 	case record.Retried:
-		return fmt.Sprintf("asks %v again", r.Server)
+		return fmt.Sprintf("retries on %v", r.Server)
 	case record.Returned:
-		return fmt.Sprintf("knows of request %d: %s", r.Operation, answer(r))
+		return fmt.Sprintf("request %d returns: %s", r.Operation, answer(r))
 	case record.Missed:
-		return fmt.Sprintf("request %d or its answer is lost: %s", r.Operation, textOf(r))
+		return fmt.Sprintf("request %d or its response is lost: %s", r.Operation, textOf(r))
 	case record.Proposed:
-		return f.own.Say("takes request %d of %v as %v", r.Operation, client, r.Index)
+		return f.own.Say("accepts request %d from %v as %v", r.Operation, client, r.Index)
 	case record.TakenToRead:
-		return fmt.Sprintf("takes request %d of %v, to read", r.Operation, client)
+		return fmt.Sprintf("accepts request %d from %v as a read", r.Operation, client)
 	case record.Refused:
-		return fmt.Sprintf("refuses request %d of %v: %s", r.Operation, client,
+		return fmt.Sprintf("rejects request %d from %v: %s", r.Operation, client,
 			f.own.Refusal(plain(r.Text)))
 	case record.Answered:
-		return fmt.Sprintf("answers request %d of %v: %s", r.Operation, client, answer(r))
+		return fmt.Sprintf("responds to request %d from %v: %s", r.Operation, client, answer(r))
 	}
 	return fallback(r)
 }
@@ -119,21 +119,21 @@ func (f *fact) life() string {
 	case record.Crashed:
 		return "crashes" + pick(r.Text == "", "", ": "+textOf(r))
 	case record.Paused:
-		return "stands still"
+		return "is paused"
 	case record.Stalled:
 		return fmt.Sprintf("stalls at %s for %v", textOf(r), r.Bound)
 	case record.Restarted:
 		return f.own.Say("restarts in %v", r.Term)
 	case record.Resumed:
-		return "goes on"
+		return "resumes"
 	case record.BecameFollower:
-		return f.own.Say("follows in %v", r.Term)
+		return f.own.Say("becomes a follower in %v", r.Term)
 	case record.BecamePreCandidate:
-		return "asks whether it could win " + f.own.Next(r.Term)
+		return "starts a pre-vote for " + f.own.Next(r.Term)
 	case record.BecameCandidate:
 		return f.own.Say("%s in %v", f.own.Stands, r.Term)
 	case record.BecameLeader:
-		return f.own.Say("leads %v", r.Term)
+		return f.own.Say("becomes leader in %v", r.Term)
 	case record.LearnedLeader:
 		return f.own.Say("follows %v in %v", r.Peer, r.Term)
 	case record.Accepted:
@@ -141,7 +141,7 @@ func (f *fact) life() string {
 	case record.FaultBegan:
 		return "fault: " + textOf(r)
 	case record.FaultEnded:
-		return "ends: " + textOf(r)
+		return "fault ends: " + textOf(r)
 	case record.Finished:
 		return "the run ends: " + vocabulary.Ending(r.Ending)
 	}

@@ -98,7 +98,11 @@ func (s *Story) onInvoked(r *record.Record) {
 			asker{operation: r.Operation, attempts: 1, what: what, at: r.At,
 				opens: r.Action == record.OpenSession})
 	}
-	s.tell(ofClient(r.Client, s.say("asks %v: %s", r.Server, what)))
+	line := s.say("sends %s to %v", what, r.Server)
+	if r.Action == record.OpenSession {
+		line = s.say("asks %v for a new session", r.Server)
+	}
+	s.tell(ofClient(r.Client, line))
 }
 
 func (s *Story) onRetried(r *record.Record) {
@@ -106,8 +110,8 @@ func (s *Story) onRetried(r *record.Record) {
 		a.attempts = r.Number
 		a.server, a.missed = raft.None, false
 	}
-	s.tell(ofClient(r.Client, s.say("asks again, now %v: %s (attempt %d)", r.Server,
-		s.what(r), r.Number)))
+	s.tell(ofClient(r.Client, s.say("retries %s on %v (attempt %d)",
+		s.what(r), r.Server, r.Number)))
 }
 
 func (s *Story) onReturned(r *record.Record) {
@@ -128,44 +132,44 @@ func (s *Story) returnText(r *record.Record) string {
 	}
 	switch r.Outcome {
 	case record.Unknown:
-		text := s.say(": no answer from %v%s", r.Server, pick(took == "", "", " in "+took))
+		text := s.say(": no response from %v%s", r.Server, pick(took == "", "", " after "+took))
 		if r.Text != "" {
-			text = s.say(": %v closes the connection", r.Server)
+			text = s.say(": %v closed the connection", r.Server)
 		}
 		if r.Index != 0 {
-			text = s.say(": refused by %v, as its session has ended%s", r.Server,
+			text = s.say(": rejected by %v because the session has expired%s", r.Server,
 				pick(took == "", "", ", after "+took))
 		}
 		return text + "; " + s.fate(record.ClientName(r.Client), s.asker(r))
 	case record.Rejected:
 		if untaken {
-			return s.say(": gives up, as no server has taken it in %s", took)
+			return s.say(": gives up after %s; no server accepted the request", took)
 		}
-		return s.say(": refused by %v", r.Server)
+		return s.say(": rejected by %v", r.Server)
 	case record.NoSession, record.Superseded:
-		return s.say(": refused by %v, %v", r.Server, vocabulary.Outcome(r.Outcome))
+		return s.say(": rejected by %v (%v)", r.Server, vocabulary.Outcome(r.Outcome))
 	}
 	return ": " + s.result(r) + pick(took == "", "", ", after "+took)
 }
 
 // fate tells the end of a request whose client heard no answer, and cannot know it.
 func (s *Story) fate(client string, a *asker) string {
-	unknown := client + " cannot know whether it was done"
+	unknown := client + " cannot tell whether it took effect"
 	if a == nil || a.attempts > 1 {
 		return unknown
 	}
 	index, term := a.entry.Index, a.entry.Term
 	switch committed := s.committedTerm(index); {
 	case a.missed:
-		return client + " cannot know that it never arrived"
+		return client + " cannot tell that the request never arrived"
 	case index > s.committed:
-		return s.say("nobody knows yet whether it will be done, as %s", s.position(index, term))
+		return s.say("it may still take effect as %s", s.position(index, term))
 	case committed == 0:
 		return unknown
 	case committed == term:
-		return s.say("%s cannot know that it was done, %s %v", client, s.words.As, index)
+		return s.say("%s cannot tell that it took effect %s %v", client, s.words.As, index)
 	}
-	return s.say("%s cannot know that it was never done: another is %s %s %v", client,
+	return s.say("%s cannot tell that it had no effect: a different command is %s %s %v", client,
 		s.words.Committed, s.words.As, index)
 }
 
@@ -189,9 +193,9 @@ func (s *Story) result(r *record.Record) string {
 
 // tellMissed tells that a request never arrives.
 func (s *Story) tellMissed(r *record.Record) {
-	text := s.say("%s: never reaches %v (%s)", s.what(r), r.Server, textOf(r))
+	text := s.say("%s: the request to %v is lost (%s)", s.what(r), r.Server, textOf(r))
 	if r.Text == record.ConnectionRefused {
-		text = s.say("%s: %v is down, and refuses the connection", s.what(r), r.Server)
+		text = s.say("%s: connection refused, %v is down", s.what(r), r.Server)
 	}
 	s.tell(ofClient(r.Client, text).wrong())
 	if a := s.asker(r); a != nil {
@@ -201,7 +205,7 @@ func (s *Story) tellMissed(r *record.Record) {
 
 // tellMissedAnswer tells that an answer never arrives.
 func (s *Story) tellMissedAnswer(r *record.Record) {
-	s.tell(ofClient(r.Client, s.say("%s: the answer of %v never arrives (%s)", s.what(r),
+	s.tell(ofClient(r.Client, s.say("%s: the response from %v is lost (%s)", s.what(r),
 		r.Server, textOf(r))).wrong())
 }
 
@@ -244,10 +248,10 @@ func (c *scene) noteAnswer(r *record.Record) {
 // tellRequests: a request is refused; answers are lost.
 func (s *Story) tellRequests(c *scene) {
 	if r := &c.refused; r.Kind != 0 {
-		text := s.say("refuses %s's %s: %s",
+		text := s.say("rejects %s's %s: %s",
 			record.ClientName(r.Client), s.what(r), s.words.Refusal(worded(r.Text)))
 		if r.Peer != raft.None && r.Peer != r.Server {
-			text += s.say("; it follows %v", r.Peer)
+			text += s.say("; redirects to %v", r.Peer)
 		}
 		s.tellOf(c.server, text)
 	}
@@ -278,5 +282,6 @@ func (s *Story) waiting(id raft.ServerID, at span) string {
 	if waiting.count == 0 {
 		return ""
 	}
-	return "; " + waiting.names() + pick(waiting.count == 1, " gets no answer", " get no answer")
+	return "; " + waiting.names() + pick(waiting.count == 1, " gets no response",
+		" get no response")
 }

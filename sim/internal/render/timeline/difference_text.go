@@ -16,17 +16,17 @@ func (d *Difference) Sentence(first, second string) string {
 	which := fmt.Sprintf("record %d", d.Position)
 	if d.Hidden() {
 		if d.Through > d.Position {
-			which = fmt.Sprintf("one of the records %d to %d", d.Position, d.Through)
+			which = fmt.Sprintf("one of records %d to %d", d.Position, d.Through)
 		}
-		return which + " is the first that differs, and a trace leaves it out"
+		return which + " is the first difference, but one trace omits it"
 	}
 	if d.FirstEnds || d.SecondEnds {
 		return d.endSentence(first, second)
 	}
-	differs := fmt.Sprintf("event %d at %s: %s is the first that differs: ", d.Event,
+	differs := fmt.Sprintf("first difference in event %d at %s, %s: ", d.Event,
 		d.Origin.Moment(d.At), which)
 	if d.Unsteady {
-		return fmt.Sprintf("%s%s in %s; %s went another way when it was played again",
+		return fmt.Sprintf("%s%s in %s; %s diverged when it was replayed",
 			differs, d.inWords(&d.Second[0]), second, first)
 	}
 	one, other := d.inWords(&d.First[0]), d.inWords(&d.Second[0])
@@ -46,9 +46,9 @@ func (d *Difference) endSentence(first, second string) string {
 	if d.FirstEnds {
 		ended, other, rest = first, second, d.Second
 	}
-	text := fmt.Sprintf("%s ends after record %d, %s goes on", ended, d.Position-1, other)
+	text := fmt.Sprintf("%s ends after record %d, but %s continues", ended, d.Position-1, other)
 	if d.Unsteady {
-		return text + ", and went another way when it was played again"
+		return text + " and diverged when it was replayed"
 	}
 	return fmt.Sprintf("event %d at %s: %s: %s", d.Event, d.Origin.Moment(d.At), text,
 		d.inWords(&rest[0]))
@@ -63,9 +63,9 @@ func (d *Difference) inWords(r *record.Record) string {
 	case r.Message != 0:
 		words += own.Say(" %v from %v to %v", r.Message, r.Server, r.Peer)
 	case r.Client != 0:
-		words += " of " + record.ClientName(r.Client)
+		words += " for " + record.ClientName(r.Client)
 	case r.Server != raft.None:
-		words += own.Say(" of %v", r.Server)
+		words += own.Say(" on %v", r.Server)
 	}
 	if r.Term != 0 {
 		words += own.Say(" in %v", r.Term)
@@ -105,7 +105,7 @@ func (d *Difference) Write(w io.Writer, first, second string, width int) error {
 	t.head()
 	t.records(" ", d.Common)
 	if d.Hidden() {
-		t.remark(" ", "what differs is left out")
+		t.remark(" ", "the differing records are omitted from a trace")
 		return p.w.Flush()
 	}
 	t.side("-", d.First, d.FirstEnds)
@@ -171,7 +171,7 @@ func (t *table) side(mark string, records []record.Record, ends bool) {
 	case ends:
 		t.remark(mark, "the run has ended")
 	case len(records) == 0:
-		t.remark(mark, "it went another way when it was played again")
+		t.remark(mark, "this run diverged when it was replayed")
 	}
 }
 

@@ -23,34 +23,34 @@ func (s *Story) tellRole(c *scene, server *shadow) {
 }
 
 func (s *Story) tellLeader(c *scene, server *shadow) {
-	leads := s.say("leads %v", server.Term)
+	leads := s.say("becomes leader in %v", server.Term)
 	if server.Votes != 0 { // else their records are left out
-		leads = s.say("has the %s of %s: %s", s.words.Votes,
-			s.counted(server.Votes, s.followed.Membership(c.server)), leads)
+		leads = s.say("%s with %s from %s",
+			leads, s.words.Votes, s.counted(server.Votes, s.followed.Membership(c.server)))
 	}
 	s.tellOf(c.server, leads)
 }
 
 func (s *Story) tellCandidate(c *scene, server *shadow) {
 	isPushed := server.pushed == s.now // another line tells by which fault
-	stands := s.say("%s in %v, %s itself", s.words.Stands, server.Term, s.words.VotesFor)
+	stands := s.say("%s in %v and %s itself", s.words.Stands, server.Term, s.words.VotesFor)
 	switch {
 	case c.again:
 		s.noteAttempt(c.server)
 	case c.delivered.Message == raft.TimeoutNow:
-		s.tellOf(c.server, s.say("is told by %v to take over: %s", c.delivered.Server,
+		s.tellOf(c.server, s.say("receives TimeoutNow from %v: %s", c.delivered.Server,
 			stands))
 	case c.before.Role == raft.PreCandidate:
-		s.tellOf(c.server, s.say("could win with the %s of %s: %s", s.words.Votes,
+		s.tellOf(c.server, s.say("wins the pre-vote with %s: %s",
 			s.counted(c.would, s.followed.Membership(c.server)), stands))
 	case c.before.Role == raft.Candidate:
-		s.tellOf(c.server, s.say("has only %s%s: %s again, in %v",
+		s.tellOf(c.server, s.say("times out with only %s%s: %s in %v",
 			s.votesOf(c.server, c.before.Votes), s.missing(c.server, c.before.Votes),
 			s.words.Stands, server.Term))
 	case c.before.Leader != raft.None && !isPushed:
-		s.tellOf(c.server, s.say("no longer hears from %v: %s", c.before.Leader, stands))
+		s.tellOf(c.server, s.say("times out waiting for leader %v: %s", c.before.Leader, stands))
 	case c.before.Term > 0 && !isPushed:
-		s.tellOf(c.server, "hears from no leader: "+stands)
+		s.tellOf(c.server, "times out without a leader: "+stands)
 	case s.now == 0:
 		s.tellOf(c.server, needNotWait+stands)
 	default:
@@ -64,7 +64,7 @@ func (s *Story) votesOf(id raft.ServerID, votes raft.ServerSet) string {
 	if votes.Without(id) == 0 {
 		return "its own " + s.words.Vote
 	}
-	return s.say("the %s of %s", s.words.Votes, names(votes))
+	return s.say("%s from %s", s.words.Votes, names(votes))
 }
 
 // tellFollower: a server follows. A vote or a refusal that makes it enter a term tells that itself.
@@ -72,13 +72,13 @@ func (s *Story) tellFollower(c *scene, server *shadow) {
 	news := s.whyFollower(c, server)
 	switch {
 	case c.before.Role == raft.Leader:
-		s.tellOf(c.server, s.say("no longer leads %v: %s%s", c.before.Term, news,
+		s.tellOf(c.server, s.say("steps down as leader of %v: %s%s", c.before.Term, news,
 			s.uncommitted(server, c.before.Log.Last)))
 	case c.before.Role == raft.Candidate:
 		s.tellOf(c.server, s.say("is no longer a %v in %v: %s",
 			c.before.Role, c.before.Term, news))
 	case c.before.Role == raft.PreCandidate:
-		s.tellOf(c.server, "stops asking whether it could win: "+news)
+		s.tellOf(c.server, "abandons its pre-vote: "+news)
 	case server.Leader != raft.None && !s.crowd():
 		s.tellOf(c.server, news)
 	}
@@ -87,26 +87,26 @@ func (s *Story) tellFollower(c *scene, server *shadow) {
 func (s *Story) whyFollower(c *scene, server *shadow) string {
 	switch from := c.delivered.Server; {
 	case server.Leader != raft.None:
-		return s.say("follows %v, leader of %v", server.Leader, server.Term)
+		return s.say("follows %v, the leader of %v", server.Leader, server.Term)
 	case c.delivered.Term > server.Term: // a program with threads may step down first
-		return s.say("hears of %v from %v", c.delivered.Term, from)
+		return s.say("sees %v from %v", c.delivered.Term, from)
 	case c.before.Role != raft.Leader && server.Term == c.before.Term && from == raft.None:
-		return s.say("it is no %s, and nobody has asked it again to lead", s.words.Voter)
+		return s.say("it is not a %s, and no server has asked it to lead again", s.words.Voter)
 	case c.before.Role == raft.Leader && server.Term == c.before.Term &&
 		c.timer != raft.ElectionTimer && !s.followed.Membership(c.server).Electors().Has(c.server):
-		return s.say("it is no %s in the configuration that is %s", s.words.Voter,
+		return s.say("it is not a %s in the %s configuration", s.words.Voter,
 			s.words.Committed)
 	case server.Term == c.before.Term && c.before.Role == raft.Leader:
 		return s.words.StepsDown
 	case server.Term == c.before.Term && c.before.Role == raft.PreCandidate &&
 		c.delivered.Message == raft.PreVoteResponse:
-		return s.say("%v would not give it its %s", from, s.words.Vote)
+		return s.say("%v rejected it", from)
 	case server.Term == c.before.Term && server.Vote != raft.None:
 		return s.say("%s %v", s.words.VotesFor, server.Vote)
 	case from != raft.None:
-		return s.say("hears of %v from %v", server.Term, from)
+		return s.say("sees %v from %v", server.Term, from)
 	}
-	return s.say("hears of %v", server.Term)
+	return s.say("sees %v", server.Term)
 }
 
 // uncommitted names the entries that a leader leaves behind without a commit.
@@ -115,7 +115,7 @@ func (s *Story) uncommitted(server *shadow, last raft.Index) string {
 	if left.empty() {
 		return ""
 	}
-	return s.say("; never learned whether %v %s %s", left, left.is(), s.words.Committed)
+	return s.say("; it does not know whether %v %s %s", left, left.is(), s.words.Committed)
 }
 
 // tellVotes: a server asks others for votes, or grants or refuses one.
@@ -142,9 +142,9 @@ func (s *Story) tellAsked(c *scene, server *shadow) {
 	late := ""
 	switch {
 	case server.Role == raft.Leader && server.Term == c.askedIn:
-		late = ", too late: it leads already"
+		late = ", too late: it is already leader"
 	case server.Role != raft.Candidate || server.Term != c.askedIn:
-		late = s.say(" in %v, too late: it is no longer a %v there", c.askedIn, raft.Candidate)
+		late = s.say(" in %v, too late: it is no longer a %v", c.askedIn, raft.Candidate)
 	}
 	votes := s.say(pick(asked.Len() == 1, s.words.ForVote, s.words.ForVotes), s.words.Vote,
 		s.words.Votes)
@@ -177,21 +177,21 @@ func (f *fan) lossText(from *shadow) string {
 	case f.lost == 0:
 		return ""
 	case f.lost == f.to:
-		return ", " + undelivered(f.later) + " (" + reasonText(f.why...) + ")"
+		return ", but the message is " + undelivered(f.later) + " (" + reasonText(f.why...) + ")"
 	case told:
 		return ""
 	}
-	return fmt.Sprintf("; %s to %s (%s)", undelivered(f.later), names(f.lost), reasonText(f.why...))
+	return fmt.Sprintf("; the message to %s is %s (%s)",
+		names(f.lost), undelivered(f.later), reasonText(f.why...))
 }
 
 // undelivered tells that a message is lost. Later says that it is sent again.
-func undelivered(later bool) string { return pick(later, "not delivered yet", "never delivered") }
+func undelivered(later bool) string { return pick(later, "lost and will be retransmitted", "lost") }
 
 // lossText tells that an answer is lost; of a refusal, after its reason.
 func (r *reply) lossText() string {
 	if r.lost != "" && !r.Success {
-		return fmt.Sprintf("; %v %s (%s)", r.Peer,
-			pick(r.later, "does not hear of it yet", "never hears of it"), reasonText(r.lost))
+		return fmt.Sprintf("; the response is %s (%s)", undelivered(r.later), reasonText(r.lost))
 	}
 	return r.inVain()
 }
@@ -201,7 +201,7 @@ func (r *reply) inVain() string {
 	if r.lost == "" {
 		return ""
 	}
-	return ", " + undelivered(r.later) + " (" + reasonText(r.lost) + ")"
+	return ", but the message is " + undelivered(r.later) + " (" + reasonText(r.lost) + ")"
 }
 
 // tellVote: a vote has left, or a refusal.
@@ -213,17 +213,17 @@ func (s *Story) tellVote(c *scene, server *shadow) {
 	}
 	what := s.say(s.words.Grants, vote.Peer, vote.Term)
 	if vote.Count > 0 { // as in Paxos
-		what += ", with what it has accepted in " + text.Count(int(vote.Count), "slot")
+		what += ", reporting accepted values for " + text.Count(int(vote.Count), "slot")
 	}
 	if vote.Term < server.Term {
-		what += s.say(", too late: this is %v", server.Term)
+		what += s.say(", too late: it is now in %v", server.Term)
 	}
 	if !vote.Success {
 		if asked.Message != raft.RequestVote || server.rivals(asked) {
 			return
 		}
 		told.term = asked.Term
-		what = s.say("refuses %v its %s in %v%s", asked.Server, s.words.Vote, asked.Term,
+		what = s.say("rejects %v's %s request for %v%s", asked.Server, s.words.Vote, asked.Term,
 			s.whyNoVote(asked, server))
 	}
 	if server.news(told) {
@@ -243,20 +243,20 @@ func (s *Story) whyNoVote(asked *record.Record, server *shadow) string {
 	lastTerm := server.Log.LastTerm()
 	switch {
 	case asked.Term < server.Term:
-		return s.say(": it is in %v already", server.Term)
+		return s.say(": it is already in %v", server.Term)
 	case server.Role == raft.Leader && asked.Term > server.Term:
-		return s.say(": it leads %v itself", server.Term)
+		return s.say(": it is the leader of %v", server.Term)
 	case server.Role == raft.Leader:
-		return ": it leads that " + s.words.Term + " itself"
+		return ": it is the leader of that " + s.words.Term
 	case server.Vote == asked.Peer && asked.Term == server.Term:
-		return s.say(": it %s itself", s.words.VotesFor)
+		return s.say(": it has given its %s to itself", s.words.Vote)
 	case server.Vote != raft.None && server.Vote != asked.Server && asked.Term == server.Term:
-		return s.say(": it %s %v", s.words.VotesFor, server.Vote)
+		return s.say(": it has given its %s to %v", s.words.Vote, server.Vote)
 	case server.Accepts && asked.Index < server.Log.Base:
-		return ": it has a snapshot in place of what it accepted"
+		return ": it has compacted the accepted values into a snapshot"
 	case !server.Accepts && (asked.EntryTerm < lastTerm ||
 		asked.EntryTerm == lastTerm && asked.Index < server.Log.Last):
-		return s.say(": its own log is more up to date, it ends with %s",
+		return s.say(": its own log is more up to date (ends with %s)",
 			s.position(server.Log.Last, lastTerm))
 	case asked.Term > server.Term || asked.Message == raft.PreVote:
 		return s.becauseOfLeader(server)

@@ -75,7 +75,7 @@ func (s *Story) tellApart(
 		return same
 	}
 	if who != 0 {
-		parts = append(parts, s.say("%d others elsewhere", who.Len()))
+		parts = append(parts, s.say("and %d more", who.Len()))
 	}
 	s.tellAt(at, ofAll("", what+": "+strings.Join(parts, ", ")))
 	return ""
@@ -175,7 +175,7 @@ func (s *Story) flushDisks() {
 	if who == 0 {
 		return
 	}
-	uncommitted := s.words.OnDisk + ", not known to be " + s.words.Committed
+	uncommitted := s.words.OnDisk + ", not yet known to be " + s.words.Committed
 	held := s.tellApart(s.disks.last, who, uncommitted, func(server *shadow) string {
 		return s.held(server, span{s.committed + 1, server.Durable})
 	})

@@ -25,7 +25,7 @@ func (s *Story) tellLife(c *scene) {
 	case record.Crashed:
 		what := "crashes"
 		if c.life.Text != "" {
-			what = "stops, since " + textOf(&c.life)
+			what = "stops: " + textOf(&c.life)
 		}
 		s.tell(s.of(c.server, what+s.atCrash(c)+s.waiting(c.server, span{0, forever})).wrong())
 	case record.Restarted:
@@ -35,11 +35,11 @@ func (s *Story) tellLife(c *scene) {
 		}
 		s.tell(line)
 	case record.Paused:
-		s.tellOf(c.server, "is paused"+s.asLeader(c, ": it leads ")+
-			"; what arrives for it waits")
+		s.tellOf(c.server, "is paused"+s.asLeader(c, " as leader of ")+
+			"; incoming messages are queued")
 	case record.Resumed:
-		s.tellOf(c.server, "goes on"+
-			s.asLeader(c, ", and still takes itself for the leader of "))
+		s.tellOf(c.server, "resumes"+
+			s.asLeader(c, ", still believing it is the leader of "))
 	}
 }
 
@@ -53,12 +53,12 @@ func (s *Story) asLeader(c *scene, words string) string {
 // atCrash reports whether the server was the leader, and which entries it may lose. Only its
 // restart shows what the disk kept.
 func (s *Story) atCrash(c *scene) string {
-	text := s.asLeader(c, ", leader of ")
+	text := s.asLeader(c, " as leader of ")
 	switch risk := (span{c.before.Durable + 1, c.before.Log.Last}); {
 	case c.before.installed > c.before.Durable:
-		text += s.say("; %s may not be on its disk yet", s.takenOver(&c.before))
+		text += s.say("; %s may not be on disk yet", s.takenOver(&c.before))
 	case !risk.empty():
-		text += s.say("; %v may not be on its disk yet", risk)
+		text += s.say("; %v may not be on disk yet", risk)
 	}
 	return text
 }
@@ -85,7 +85,7 @@ func (s *Story) restored(c *scene) string {
 		text += s.say("; %v%s %s lost", lost, s.labelOne(lost, c.lastTerm), lost.is())
 	}
 	if c.before.Term > r.Term {
-		text += s.say("; that it was in %v is forgotten", c.before.Term)
+		text += s.say("; its move to %v was not persisted", c.before.Term)
 	}
 	return text
 }
@@ -98,19 +98,20 @@ func (s *Story) onDisk(r *record.Record) {
 	var what string
 	switch r.Kind {
 	case record.Damaged:
-		what = "has a damaged disk, and does not know it: " + textOf(r)
+		what = "has undetected disk corruption: " + textOf(r)
 		if r.Number != 0 {
 			what += s.say(" (write %d)", r.Number)
 		}
 	case record.LogLost:
-		what = s.say("has lost a part of its log, which ended with %v of %v%s; until it has made "+
-			"up for that, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
+		what = s.say("has lost part of its log, which ended with %v of %v%s; until the log is "+
+			"repaired, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
 			s.words.Lacking)
 	case record.LogRegained:
-		s.tellOf(r.Server, "has restored what its disk had lost")
+		s.tellOf(r.Server, "has recovered the entries that its disk lost")
 		return
 	case record.Distrusted:
-		what = "never serves again, for it may have promised anything: " + textOf(r)
+		what = "is permanently out of service because it cannot tell what it has promised: " +
+			textOf(r)
 	}
 	s.tell(s.of(r.Server, what).wrong())
 }
@@ -155,6 +156,7 @@ func (s *Story) onRun(r *record.Record) {
 	s.endEvent()
 	s.flush()
 	if r.Kind == record.Finished {
+		s.tellLinks()
 		line := ofAll("end", ending(r))
 		if r.Ending == record.Broken || r.Ending == record.Stuck {
 			line = line.wrong()
@@ -163,7 +165,7 @@ func (s *Story) onRun(r *record.Record) {
 		return
 	}
 	if r.Kind == record.Healed {
-		s.tell(ofAll("", s.say("=== %s; %s to settle ===",
+		s.tell(ofAll("", s.say("=== %s; the cluster has %s to converge ===",
 			textOf(r), lasting(r.Bound))))
 		return
 	}
@@ -196,14 +198,14 @@ func ending(r *record.Record) string {
 	case 0:
 		return text
 	case 1:
-		return text + "; 1 request is still open or was never made"
+		return text + "; 1 request is outstanding or was never sent"
 	}
-	return fmt.Sprintf("%s; %d requests are still open or were never made", text, r.Count)
+	return fmt.Sprintf("%s; %d requests are outstanding or were never sent", text, r.Count)
 }
 
 func (s *Story) onGroupsLed(r *record.Record) {
 	s.endEvent()
 	s.flush()
-	s.tell(ofAll("", s.say("=== all %d other groups have a leader, after %s ===",
+	s.tell(ofAll("", s.say("=== all %d other groups have a leader after %s ===",
 		r.Count, lasting(r.Bound))))
 }

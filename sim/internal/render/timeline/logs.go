@@ -71,7 +71,7 @@ func (s *Story) lineOf(r *record.Record, before *tracker.Server) string {
 		return s.whyStands(r, before) + s.pollOf(r)
 	case record.BecameCandidate:
 		if before.Role == raft.Candidate && before.Term == r.Term {
-			return "still " + s.words.Stands + s.in(" in %v", r.Term)
+			return "again " + s.words.Stands + s.in(" in %v", r.Term)
 		}
 		return s.whyStands(r, before) + s.words.Stands + s.in(" in %v", r.Term)
 	case record.BecameLeader:
@@ -81,7 +81,7 @@ func (s *Story) lineOf(r *record.Record, before *tracker.Server) string {
 	case record.Sent:
 		return s.sends(r)
 	case record.TransferAsked:
-		return s.say("hands over to %v", r.Peer)
+		return s.say("transfers leadership to %v", r.Peer)
 	case record.Printed, record.Resumed, record.Panicked:
 		return textOf(r)
 	case record.FaultBegan, record.FaultEnded:
@@ -107,7 +107,7 @@ func (s *Story) ledBy(before *tracker.Server) string {
 	if before.Role != raft.Leader {
 		return ""
 	}
-	return "; it led" + s.in(" %v", before.Term)
+	return "; it was leader" + s.in(" in %v", before.Term)
 }
 
 // whyStands is why a server wants to be elected, as far as it has said so.
@@ -115,13 +115,13 @@ func (s *Story) whyStands(r *record.Record, before *tracker.Server) string {
 	told := s.inEvent(record.Delivered, raft.TimeoutNow)
 	switch others := before.Votes.Without(r.Server); {
 	case told != nil:
-		return s.say("is told by %v to take over: ", told.Server)
+		return s.say("receives TimeoutNow from %v: ", told.Server)
 	case before.Role == raft.Candidate:
 		return s.say("is not elected%s: ", s.in(" in %v", before.Term))
 	case before.Role == raft.PreCandidate && others != 0:
-		return s.say("could win with the %s of %v: ", s.words.Votes, before.Votes)
+		return s.say("wins the pre-vote with %v: ", before.Votes)
 	case cmp.Or(r.Peer, before.Leader) != raft.None:
-		return s.say("no longer hears from %v: ", cmp.Or(r.Peer, before.Leader))
+		return s.say("times out waiting for leader %v: ", cmp.Or(r.Peer, before.Leader))
 	}
 	return ""
 }
@@ -151,9 +151,10 @@ func (s *Story) pollOf(r *record.Record) string {
 	next := pick(r.Term == 0, "an election", s.words.Next(r.Term))
 	first := s.inEvent(record.Sent, raft.PreVote)
 	if first == nil {
-		return "asks whether it could win " + next
+		return "starts a pre-vote for " + next
 	}
-	return s.say("asks %v whether it could win %s%s", s.asked(raft.PreVote), next, s.logEnd(first))
+	return s.say("starts a pre-vote for %s, asking %v%s",
+		next, s.asked(raft.PreVote), s.logEnd(first))
 }
 
 // logEnd tells where the log of a candidate ends, as its request says.
@@ -165,21 +166,21 @@ func (s *Story) logEnd(r *record.Record) string {
 }
 
 func (s *Story) leadsNow(r *record.Record) string {
-	leads := "leads" + s.in(" %v", r.Term) + textOf(r)
+	leads := "becomes leader" + s.in(" in %v", r.Term) + textOf(r)
 	votes := s.servers[r.Server].Votes
 	if votes.Without(r.Server) == 0 {
 		return leads
 	}
-	return s.say("has the %s of %v: %s", s.words.Votes, votes.With(r.Server), leads)
+	return s.say("%s with %s from %v", leads, s.words.Votes, votes.With(r.Server))
 }
 
 // followsNow: a server has another leader, or none.
 func (s *Story) followsNow(r *record.Record, before *tracker.Server) string {
 	why := r.Text
 	if r.Peer != raft.None {
-		why = s.say("follows %v%s", r.Peer, s.in(", leader of %v", r.Term))
+		why = s.say("follows %v%s", r.Peer, s.in(", the leader of %v", r.Term))
 	} else if r.Term > before.Term && why == "" {
-		why = s.say("hears of %v", r.Term)
+		why = s.say("sees %v", r.Term)
 		for i := range s.logs.lines {
 			if m := &s.logs.lines[i]; m.Kind == record.Delivered && m.Term == r.Term {
 				why += s.say(" from %v", m.Server)
@@ -190,7 +191,7 @@ func (s *Story) followsNow(r *record.Record, before *tracker.Server) string {
 	gives := ""
 	switch {
 	case before.Role == raft.Leader || r.Text != "": // only a leader says why
-		gives = "no longer leads" + s.in(" %v", before.Term)
+		gives = "steps down as leader" + s.in(" of %v", before.Term)
 	case before.Role == raft.Candidate && before.Term != 0:
 		gives = s.say("is no longer a %v in %v", before.Role, before.Term)
 	case r.Peer == raft.None || r.Peer == before.Leader && r.Term == before.Term:

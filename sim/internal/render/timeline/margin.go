@@ -31,7 +31,8 @@ func (s *Story) tellMargin() {
 	if m.stale = m.late != 0 && s.now+1 < m.late.Add(s.options.Patience); m.stale {
 		now = soon // unless that lasts
 	} else if m.late != 0 {
-		why = ": " + names(s.followed.Late()) + " must catch up first"
+		why = " until " + names(s.followed.Late()) + pick(s.followed.Late().Len() == 1,
+			" catches up", " catch up")
 	}
 	before, known := m.more, m.known
 	m.more, m.known = now, true
@@ -39,11 +40,14 @@ func (s *Story) tellMargin() {
 		return
 	}
 	switch {
+	case now < 0 && s.followed.Stalled():
+		s.tell(ofAll("", "state machine stalled on the leader: no request can complete").wrong())
 	case now < 0:
-		s.tell(ofAll("", "the cluster is at a standstill"+why).wrong())
+		s.tell(ofAll("", "quorum lost"+why).wrong())
 	case now == 0:
-		s.tell(ofAll("", "the cluster is now one failure from an outage"+why))
+		s.tell(ofAll("", "no fault tolerance"+why+
+			": one more failure makes the cluster unavailable"))
 	default:
-		s.tell(ofAll("", s.say("the cluster can now lose %s", text.Count(now, "server"))))
+		s.tell(ofAll("", s.say("the cluster tolerates %s", text.Count(now, "more failure"))))
 	}
 }

@@ -35,8 +35,8 @@ func (s *Story) counted(set raft.ServerSet, in raft.Membership) string {
 		return names(set)
 	}
 	voters := in.Electors()
-	return names(set&voters) + ", a majority" +
-		pick(s.crowd(), fmt.Sprintf(" of %d", voters.Len()), "")
+	of := pick(s.crowd(), fmt.Sprintf(" of %d", voters.Len()), "")
+	return fmt.Sprintf("a majority%s (%s)", of, names(set&voters))
 }
 
 // missing tells how many votes a server needs that has some of others, and too few, in the
@@ -50,10 +50,10 @@ func (s *Story) missing(id raft.ServerID, votes raft.ServerSet) string {
 		return fmt.Sprintf("%d of %d", voters.Len()/2+1, voters.Len())
 	}
 	if m.IsJoint() {
-		return fmt.Sprintf(", and needs %s old %ss and %s new ones", of(m.Outgoing), s.words.Voter,
+		return fmt.Sprintf(" (needs %s old %ss and %s new ones)", of(m.Outgoing), s.words.Voter,
 			of(m.Voters))
 	}
-	return ", and needs " + of(m.Voters)
+	return " (needs " + of(m.Voters) + ")"
 }
 
 // tellChange: a leader is asked to change the configuration, and does not. That it does shows in
@@ -65,7 +65,7 @@ func (s *Story) tellChange(c *scene, server *shadow) {
 	}
 	told := reaction{to: raft.MessageTypeCount, term: r.Term, index: raft.Index(r.Number)}
 	if server.news(told) {
-		s.tellOf(c.server, s.say("refuses a configuration in which %v: %s", r.Membership,
+		s.tellOf(c.server, s.say("rejects a membership change to (%v): %s", r.Membership,
 			s.words.Refusal(worded(r.Text))))
 	}
 }
@@ -76,5 +76,5 @@ func (s *Story) onRetired(r *record.Record) {
 	s.flush()
 	s.followed.Observe(r) // its letter is gone already
 	s.gone = s.gone.With(r.Server)
-	s.tellOf(r.Server, "is switched off for good")
+	s.tellOf(r.Server, "is shut down permanently")
 }

@@ -9,28 +9,28 @@ import (
 
 // pollText names the servers that a server asks whether it could win the next term (thesis §9.6).
 func (s *Story) pollText(c *scene, server *shadow) string {
-	return s.say("asks %s whether it could win %s%s%s", names(c.polled.reached()),
-		s.words.Next(server.Term), s.endOf(&server.Log), c.polled.lossText(server))
+	return s.say("starts a pre-vote for %s, asking %s%s%s", s.words.Next(server.Term),
+		names(c.polled.reached()), s.endOf(&server.Log), c.polled.lossText(server))
 }
 
 // needNotWait is why a server stands for election as the run begins, and not after a random time.
-const needNotWait = "need not wait (first_leader): "
+const needNotWait = "skips its election timeout (first_leader): "
 
 func (s *Story) tellPreCandidate(c *scene, server *shadow) {
 	why := ""
 	switch {
 	case c.before.Role == raft.Candidate:
-		why = s.say("has only %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
+		why = s.say("times out with only %s in %v%s: ", s.votesOf(c.server, c.before.Votes),
 			c.before.Term, s.missing(c.server, c.before.Votes))
 	case c.before.Role == raft.PreCandidate: // it asked about a term that is over
-		why = s.say("hears of %v from %v: ", server.Term, c.delivered.Server)
+		why = s.say("sees %v from %v: ", server.Term, c.delivered.Server)
 	case s.now == 0:
 		why = needNotWait
 	case server.pushed == s.now: // another line tells by which fault
 	case c.before.Leader != raft.None:
-		why = s.say("no longer hears from %v: ", c.before.Leader)
+		why = s.say("times out waiting for leader %v: ", c.before.Leader)
 	case c.before.Term > 0:
-		why = "hears from no leader: "
+		why = "times out without a leader: "
 	}
 	s.tellOf(c.server, why+s.pollText(c, server))
 }
@@ -54,7 +54,7 @@ func (s *Story) tellPolls(c *scene, server *shadow) {
 		if s.attempts.polls.Has(asked.Server) {
 			s.flushAttempts()
 		}
-		s.tellOf(c.server, s.say("would not give %v its %s in %s%s%s", asked.Server, s.words.Vote,
+		s.tellOf(c.server, s.say("rejects %v's pre-vote for %s%s%s", asked.Server,
 			s.words.Next(asked.Term-1), s.whyNoVote(asked, server), c.poll.lossText()))
 	}
 }
@@ -62,21 +62,21 @@ func (s *Story) tellPolls(c *scene, server *shadow) {
 // pollAgain tells the result for a server that has asked for pre-votes again, and how often it has
 // asked.
 func (s *Story) pollAgain(a *attempts, id raft.ServerID, term raft.Term) string {
-	found := s.say("would get no %s but its own", s.words.Votes)
+	found := "has only its own pre-vote"
 	if would := a.would[id]; would.Without(id) != 0 {
-		found = s.say("would get only the %s of %s", s.words.Votes, names(would))
+		found = s.say("has pre-votes only from %s", names(would))
 	}
-	again := "asks again"
+	again := "retries"
 	if n := a.count[id]; n > 1 {
-		again = fmt.Sprintf("asks again, %d times", n)
+		again = fmt.Sprintf("retries %d times", n)
 	}
-	return s.say("%s in %s%s: %s", found, s.words.Next(term-1), s.missing(id, a.would[id]), again)
+	return s.say("%s for %s%s: %s", found, s.words.Next(term-1), s.missing(id, a.would[id]), again)
 }
 
 // becauseOfLeader says why a server refuses a vote that no other rule forbids (§4.2.3, §9.6).
 func (s *Story) becauseOfLeader(server *shadow) string {
 	if server.Leader == raft.None {
-		return ": a leader may be alive"
+		return ": a leader may still be alive"
 	}
-	return s.say(": it hears of %v, leader of %v", server.Leader, server.Term)
+	return s.say(": it has recently heard from %v, the leader of %v", server.Leader, server.Term)
 }

@@ -24,25 +24,24 @@ func (s *Story) tellReads(c *scene, server *shadow) {
 		if c.sent.to != 0 {
 			server.confirmed = 0
 		}
-		s.tellOf(c.server, fmt.Sprintf("takes %s's %s%s", record.ClientName(r.Client), s.what(r),
+		s.tellOf(c.server, fmt.Sprintf("receives %s's %s%s", record.ClientName(r.Client), s.what(r),
 			s.readText(c, server)))
 	} else if c.read.count > 0 {
 		still := ""
 		if server.confirmed != 0 {
-			still = fmt.Sprintf("hears that %s %s it, ", names(server.confirmed),
-				pick(server.confirmed.Len() == 1, "follows", "follow"))
+			still = fmt.Sprintf("is confirmed as leader by %s, ", names(server.confirmed))
 		}
 		s.tellOf(c.server, still+s.storeText(c))
 		server.confirmed = 0
 	}
 	if c.unread.count > 0 {
-		s.tellOf(c.server, "no longer leads, and does not read for "+c.unread.names())
+		s.tellOf(c.server, "is no longer leader and rejects pending reads from "+c.unread.names())
 	}
 }
 
 // storeText names the clients that a leader answers from its store.
 func (s *Story) storeText(c *scene) string {
-	return s.say("answers %s from its store through %v", c.read.names(), c.readThrough)
+	return s.say("serves %s from its state machine at %v", c.read.names(), c.readThrough)
 }
 
 // readText tells how a leader goes on with a read that it has just taken.
@@ -50,16 +49,16 @@ func (s *Story) readText(c *scene, server *shadow) string {
 	behind := s.committed - min(s.committed, c.readThrough)
 	switch {
 	case c.taken.Success && c.read.count == 0:
-		return ", which waits until its store has something"
+		return ", which waits until the state machine has applied an entry"
 	case c.taken.Success && behind > 0:
-		return ", " + s.storeText(c) + fmt.Sprintf(", %d behind", behind)
+		return ", " + s.storeText(c) + fmt.Sprintf(", %d behind the commit index", behind)
 	case c.read.count > 0:
-		return ", " + s.storeText(c) + pick(s.options.Servers > 1, ", asks nobody", "")
+		return ", " + s.storeText(c) + pick(s.options.Servers > 1, " under its lease", "")
 	case c.sent.to != 0:
-		return fmt.Sprintf(", asks %s whether it still leads%s", names(c.sent.reached()),
+		return fmt.Sprintf(", confirms its leadership with %s%s", names(c.sent.reached()),
 			c.sent.lossText(server))
 	case server.Log.Term(server.Commit) != server.Term:
-		return s.say(", first an entry of %v has to be %s", server.Term, s.words.Committed)
+		return s.say(", which waits until an entry of %v is %s", server.Term, s.words.Committed)
 	}
-	return ", which waits for the next round"
+	return ", which waits for the next heartbeat round"
 }

@@ -65,10 +65,11 @@ func (l *loss) text() string {
 	}
 	if l.count == 1 {
 		return fmt.Sprintf("1 message%s %s (%s)", ends,
-			pick(l.later, "does not arrive yet", "never arrives"), reasonText(l.why))
+			pick(l.later, "is lost and will be retransmitted", "is lost"), reasonText(l.why))
 	}
-	return fmt.Sprintf("%d messages%s %s, since %v (%s)", l.count, ends,
-		pick(l.later, "do not arrive yet", "never arrive"), l.first, reasonText(l.why))
+	return fmt.Sprintf("%d messages%s %s since %v (%s)", l.count, ends,
+		pick(l.later, "have been lost and retransmitted", "have been lost"), l.first,
+		reasonText(l.why))
 }
 
 // attempts folds the candidacies of servers after one of which nobody heard, and what servers ask
@@ -94,7 +95,8 @@ func (s *Story) flushAttempts() {
 		if n := kept.count[id]; n > 1 {
 			times = fmt.Sprintf("%d times, up to", n)
 		}
-		what := s.say("has only its own %s: %s again, %s %v", s.words.Vote, s.words.Stands, times,
+		what := s.say("times out with only its own %s: %s %s %v",
+			s.words.Vote, s.words.Stands, times,
 			s.servers[id].Term)
 		if kept.polls.Has(id) {
 			what = s.pollAgain(&kept, id, s.servers[id].Term+1)
@@ -129,7 +131,7 @@ func (s *Story) flushIdle() {
 	s.idle.who = 0
 	for id := who.Next(raft.None); id != raft.None; id = who.Next(id) {
 		if rounds := s.idle.rounds[id]; rounds >= idleMin {
-			line := s.of(id, s.say("sends heartbeats, %d rounds", rounds))
+			line := s.of(id, s.say("sends %d rounds of heartbeats", rounds))
 			line.roles, line.whoStyle = s.idle.roles, leading // as it was then
 			s.write(s.idle.last, line)
 		}

@@ -26,15 +26,15 @@ func (s *Story) tellLog(c *scene, server *shadow) {
 }
 
 func (s *Story) dropText(c *scene) string {
-	what := s.say("drops %v%s%s", c.dropped, s.terms(c.firstTerm, c.lastTerm),
+	what := s.say("truncates %v%s%s", c.dropped, s.terms(c.firstTerm, c.lastTerm),
 		s.labelOne(c.dropped, c.firstTerm))
-	other := pick(c.dropped.one(), "another", "others")
+	other := pick(c.dropped.one(), "a different entry", "different entries")
 	switch from := &c.delivered; {
 	case from.Server == raft.None:
 	case from.Message == raft.RequestVoteResponse: // a new leader takes over the log of a voter
 		what += s.say(": %v has %s there", from.Server, other)
 	default:
-		what += s.say(": %v, leader of %v, has %s there", from.Server, from.Term, other)
+		what += s.say(": %v, the leader of %v, has %s there", from.Server, from.Term, other)
 	}
 	return what + s.waiting(c.server, span{c.dropped.from, forever})
 }
@@ -69,14 +69,14 @@ func (s *Story) appendText(c *scene) string {
 // entries wait if enough is on its way to all others.
 func (s *Story) sendText(c *scene, server *shadow) string {
 	if c.sent.to == 0 || c.sent.entries().empty() {
-		return pick(s.followed.Membership(c.server).Members().Len() > 1, ", to be sent later", "")
+		return pick(s.followed.Membership(c.server).Members().Len() > 1, ", not sent yet", "")
 	}
 	what, more := c.appended.it(), ""
 	switch sent := c.sent.entries(); {
 	case sent.least < c.appended.to:
-		what, more = s.say("%v", sent.span), " (to some in part)"
+		what, more = s.say("%v", sent.span), " (only part to some)"
 	case sent.differ:
-		more = fmt.Sprintf(" (to some %d-%d)", sent.from, sent.to)
+		more = fmt.Sprintf(" (%d-%d to some)", sent.from, sent.to)
 	case sent.from < c.appended.from:
 		what = s.say("%v", sent.span)
 	}
@@ -100,11 +100,11 @@ func (s *Story) tellCatchUp(c *scene, server *shadow) {
 		return
 	}
 	if c.delivered.Server == raft.None {
-		s.tellOf(c.server, s.say("has %v on its disk", c.appended))
+		s.tellOf(c.server, s.say("has %v on disk", c.appended))
 		return
 	}
 	s.tellOf(c.server, s.say("%s: %s %v from %v",
-		pick(server.behind, "begins to catch up", "catches up"), s.words.Appends, c.appended,
+		pick(server.behind, "starts catching up", "catches up"), s.words.Appends, c.appended,
 		c.delivered.Server))
 }
 
@@ -121,7 +121,7 @@ func (s *Story) tellDurable(c *scene, server *shadow) {
 	}
 	news.from = max(news.from, s.committed+1)
 	s.disks.who = s.disks.who.Without(c.server)
-	s.tellOf(c.server, s.say("has %v %s, tells %v%s", news, s.words.OnDisk, c.ack.Peer,
+	s.tellOf(c.server, s.say("has %v %s and acknowledges to %v%s", news, s.words.OnDisk, c.ack.Peer,
 		c.ack.lossText()))
 }
 
@@ -157,7 +157,7 @@ func (a *answered) text() string {
 	if a.count == 0 {
 		return ""
 	}
-	return ", answers " + a.names()
+	return ", replies to " + a.names()
 }
 
 // names lists the clients, or counts them.
@@ -186,7 +186,7 @@ func (s *Story) tellReplication(c *scene, server *shadow) {
 func (s *Story) tellRefusedEntries(c *scene, server *shadow) {
 	m := &c.delivered
 	told := reaction{to: m.Message, peer: m.Server, term: m.Term, lost: c.ack.lost != ""}
-	why := s.say("%v is over, this is %v", m.Term, server.Term)
+	why := s.say("%v is stale, the current one is %v", m.Term, server.Term)
 	if m.Term >= server.Term {
 		told.index = m.Index
 		server.gap = true
@@ -195,7 +195,7 @@ func (s *Story) tellRefusedEntries(c *scene, server *shadow) {
 	if s.crowd() || !server.news(told) {
 		return
 	}
-	s.tellOf(c.server, s.say("refuses %v's %v: %s%s", m.Server, m.Message, why,
+	s.tellOf(c.server, s.say("rejects %v's %v: %s%s", m.Server, m.Message, why,
 		c.ack.lossText()))
 }
 
@@ -203,10 +203,10 @@ func (s *Story) tellRefusedEntries(c *scene, server *shadow) {
 func (s *Story) whyNoEntries(previous raft.Index, term raft.Term, log *tracker.Log) string {
 	want := s.position(previous, term)
 	if previous > log.Last {
-		return s.say("has no %s, its log %s", want,
+		return s.say("it lacks %s; its log %s", want,
 			pick(log.Last == 0, "is empty", s.say("ends with %v", log.Last)))
 	}
-	return s.say("has no %s, its own is of %v", want, log.Term(previous))
+	return s.say("it lacks %s; its entry at that index is from %v", want, log.Term(previous))
 }
 
 func (s *Story) tellBackOff(c *scene, server *shadow) {
@@ -214,9 +214,9 @@ func (s *Story) tellBackOff(c *scene, server *shadow) {
 		return
 	}
 	again := c.sent.entries()
-	what := s.say("goes back for %v to after %v", c.delivered.Server, again.from-1)
+	what := s.say("backs up %v's nextIndex to %d", c.delivered.Server, again.from)
 	if !again.empty() {
-		what = s.say("goes back for %v: sends %v", c.delivered.Server, again)
+		what = s.say("backs up %v's nextIndex and sends %v", c.delivered.Server, again)
 	}
 	s.tellOf(c.server, what+c.sent.lossText(server))
 }

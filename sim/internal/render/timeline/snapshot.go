@@ -70,9 +70,9 @@ func (s *Story) tellSnapshots(c *scene, server *shadow) {
 	sent.to = server.offers(chunk.Index, &sent)
 	sent.lost &= sent.to
 	if to := names(sent.to); sent.to != 0 {
-		s.tellOf(c.server, s.say("sends %s a snapshot through %v%s, as its log has "+
-			"dropped what %s%s", to, chunk.Index, pick(chunk.Success, "", " in pieces"),
-			pick(sent.to.Len() == 1, to+" lacks", "they lack"), sent.lossText(server)))
+		s.tellOf(c.server, s.say("sends %s a snapshot through %v%s because it has compacted "+
+			"entries that %s%s", to, chunk.Index, pick(chunk.Success, "", " in chunks"),
+			pick(sent.to.Len() == 1, to+" needs", "they need"), sent.lossText(server)))
 	}
 }
 
@@ -81,8 +81,8 @@ func (s *Story) keptText(c *scene, server *shadow) string {
 	after := span{c.snapshots.installed.Index + 1, server.Log.Last}
 	switch {
 	case !c.snapshots.dropped.empty():
-		return s.say(", drops %v, which %s not follow on it", c.snapshots.dropped,
-			pick(c.snapshots.dropped.one(), "does", "do"))
+		return s.say(", discards %v, which %s with it", c.snapshots.dropped,
+			pick(c.snapshots.dropped.one(), "conflicts", "conflict"))
 	case c.snapshots.installed.Success && !after.empty():
 		return s.say(", keeps %v", after)
 	}
@@ -118,7 +118,7 @@ func (s *Story) flushCompactions() {
 	}
 	last := s.compactions.last
 	text := s.tellApart(last, who, "snapshots", func(server *shadow) string {
-		return s.say("through %v, in place of the log through %d", server.cut.snapshot,
+		return s.say("through %v (log compacted through %d)", server.cut.snapshot,
 			server.cut.through)
 	})
 	if text != "" {

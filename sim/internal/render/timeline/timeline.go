@@ -69,6 +69,7 @@ type Story struct {
 
 	followed  tracker.Servers
 	margin    margin
+	links     links
 	servers   [raft.MaxServers + 1]shadow
 	committed raft.Index // the highest that any server knew to be committed
 	scene     scene
@@ -159,7 +160,7 @@ func (s *Story) writeHead() {
 	what := "what"
 	if s.joined == 0 {
 		what += s.say(" (L leader, C %v, P %v, . follower, x down, z paused%s)", raft.Candidate,
-			raft.PreCandidate, pick(s.options.Origin == nil, "", ", ? not known"))
+			raft.PreCandidate, pick(s.options.Origin == nil, "", ", ? unknown"))
 	}
 	s.page.row(row{when: "time", roles: heads, who: "who", what: what})
 }
@@ -177,6 +178,9 @@ func (s *Story) Observe(r *record.Record) {
 	}
 	if r.Event != s.event {
 		s.endEvent()
+		if r.At > s.now || r.Kind != record.FaultBegan && r.Kind != record.FaultEnded {
+			s.tellLinks() // once for all faults of an instant
+		}
 		if r.At > s.now {
 			s.tellMargin()
 		}
@@ -198,7 +202,8 @@ func (s *Story) observe(r *record.Record) {
 		s.tellEnded()
 	}
 	switch r.Kind {
-	case record.Blocked: // the fault says so
+	case record.Blocked:
+		s.links.blocked[r.Server], s.links.changed = r.Servers, true
 	case record.Retransmitted: // its arrival says so
 	case record.Started:
 		s.onStarted(r)
@@ -248,15 +253,15 @@ func (s *Story) tellStarted() {
 	s.started = 0
 	as := "as followers"
 	if learners := s.followed.Membership(who.Next(raft.None)).Learners & who; learners != 0 {
-		as += "; " + names(learners) + pick(learners.Len() > 1, " have", " has") + " no vote yet"
+		as += "; " + names(learners) + pick(learners.Len() > 1, " are learners", " is a learner")
 	}
 	switch {
 	case who.Len() == 1:
-		s.tellOf(who.Next(raft.None), "starts with nothing on disk, as a follower")
+		s.tellOf(who.Next(raft.None), "starts as a follower with an empty disk")
 	case who == s.members():
-		s.tell(ofAll("all", "start with nothing on disk, "+as))
+		s.tell(ofAll("all", "start with empty disks "+as))
 	default:
-		s.tell(ofAll("", names(who)+" start with nothing on disk, "+as))
+		s.tell(ofAll("", names(who)+" start with empty disks "+as))
 	}
 }
 
@@ -270,6 +275,7 @@ func (s *Story) Pause() error {
 // Close tells the remaining folds, and returns the first error of the writer.
 func (s *Story) Close() error {
 	s.endEvent()
+	s.tellLinks()
 	s.tellMargin()
 	s.flush()
 	return s.page.w.Flush()

@@ -12,19 +12,20 @@ func (s *Story) tellTransfer(c *scene, server *shadow) {
 	case r.Kind == 0:
 		s.tellHandOver(c, server)
 	case !r.Success:
-		s.tellOf(c.server, fmt.Sprintf("is asked to hand over to %v, and does not: %s", r.Peer,
+		s.tellOf(c.server, fmt.Sprintf("rejects a leadership transfer to %v: %s", r.Peer,
 			s.words.Refusal(worded(r.Text))))
 	case c.handed.Kind != 0:
 		server.news(c.handOver())
-		s.tellOf(c.server, s.say("is asked to hand over to %v, tells it to take over at once%s",
+		s.tellOf(c.server, s.say("starts a leadership transfer to %v and sends TimeoutNow%s",
 			r.Peer, c.handed.inVain()))
 	default:
-		s.tellOf(c.server, fmt.Sprintf("is asked to hand over to %v, %s", r.Peer,
-			pick(c.before.Successor == r.Peer, "which it is about to do",
-				"waits until that has its whole log")))
+		s.tellOf(c.server, fmt.Sprintf("%s a leadership transfer to %v%s",
+			pick(c.before.Successor == r.Peer, "continues", "starts"), r.Peer,
+			pick(c.before.Successor == r.Peer, "", " and waits for it to catch up")))
 	}
 	if c.timer == raft.TransferTimer && c.before.Successor != raft.None {
-		s.tellOf(c.server, fmt.Sprintf("gives up handing over to %v, which is not elected in time",
+		s.tellOf(c.server, fmt.Sprintf("aborts the leadership transfer to %v, which was not "+
+			"elected in time",
 			c.before.Successor))
 	}
 }
@@ -35,9 +36,9 @@ func (s *Story) tellHandOver(c *scene, server *shadow) {
 	if c.handed.Kind == 0 || !server.news(c.handOver()) {
 		return
 	}
-	log := pick(server.Role == raft.Leader, "has its whole log",
-		"has as much of its log as anybody")
-	s.tellOf(c.server, s.say("sees that %v %s: tells it to take over at once%s",
+	log := pick(server.Role == raft.Leader, "has caught up",
+		"has the most up-to-date log")
+	s.tellOf(c.server, s.say("sees that %v %s: sends TimeoutNow%s",
 		c.handed.Peer, log, c.handed.inVain()))
 }
 

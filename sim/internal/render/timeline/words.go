@@ -86,10 +86,8 @@ func reasonText(causes ...string) string {
 	return worded(strings.Join(shown, ", or "))
 }
 
-// lasting returns a span of time in words, to the microsecond.
-func lasting(span vtime.Duration) string {
-	return worded((span - span%vtime.Microsecond).String())
-}
+// lasting formats a duration, rounded for reading.
+func lasting(span vtime.Duration) string { return worded(vocabulary.Duration(span)) }
 
 // terms names the terms of entries, given the first and the last term. It returns "" for values
 // that an acceptor has accepted, as in Paxos: they are not in its log.

@@ -43,11 +43,11 @@ func (e *Exception) String() string {
 	}
 	switch e.Do {
 	case Drop:
-		return text + "is lost"
+		return text + "is dropped"
 	case Copy:
-		return text + "comes twice"
+		return text + "is duplicated"
 	}
-	return text + "is late by " + e.By.String()
+	return text + "is delayed by " + e.By.String()
 }
 
 // ExceptionKind is the fate of the message.

@@ -1,0 +1,83 @@
+package timeline
+
+import (
+	"fmt"
+	"strings"
+
+	"raftkv/raft"
+)
+
+// links tracks the links that faults block.
+type links struct {
+	blocked linkSet
+	shown   linkSet // as of the last line about them
+	changed bool
+}
+
+// A linkSet holds the destinations of each server's links.
+type linkSet [raft.MaxServers + 1]raft.ServerSet
+
+// tellLinks prints which servers cannot reach which, if that has changed.
+func (s *Story) tellLinks() {
+	l := &s.links
+	if !l.changed {
+		return
+	}
+	l.changed = false
+	var now linkSet
+	members := s.members()
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		now[id] = l.blocked[id] & members
+	}
+	switch now {
+	case l.shown:
+	case linkSet{}:
+		s.tell(ofAll("", "network restored: no links are blocked"))
+	default:
+		s.tell(ofAll("", now.describe()).wrong())
+	}
+	l.shown = now
+}
+
+// describe lists the links that are blocked in both directions, then those blocked in only one.
+func (l *linkSet) describe() string {
+	var mutual, oneWay linkSet
+	for i, blocked := range l {
+		for to := blocked.Next(raft.None); to != raft.None; to = blocked.Next(to) {
+			if l[to].Has(raft.ServerID(i)) {
+				mutual[i] = mutual[i].With(to)
+			} else {
+				oneWay[i] = oneWay[i].With(to)
+			}
+		}
+	}
+	var parts []string
+	for from, to := mutual.take(); from != 0; from, to = mutual.take() {
+		for id := to.Next(raft.None); id != raft.None; id = to.Next(id) {
+			mutual[id] &^= from
+		}
+		if to.Len() < from.Len() {
+			from, to = to, from
+		}
+		parts = append(parts, fmt.Sprintf("%s %s partitioned from %s", names(from),
+			pick(from.Len() == 1, "is", "are"), names(to)))
+	}
+	for from, to := oneWay.take(); from != 0; from, to = oneWay.take() {
+		parts = append(parts, fmt.Sprintf("%s cannot send to %s (one-way)", names(from), names(to)))
+	}
+	if len(parts) > groupsMax {
+		parts = append(parts[:groupsMax], "more links are blocked")
+	}
+	return strings.Join(parts, "; ")
+}
+
+// take removes and returns the links of the first server that has any, together with those of all
+// servers that have the same destinations. Both sets are empty if l is.
+func (l *linkSet) take() (from, to raft.ServerSet) {
+	for i := range l {
+		if l[i] != 0 && (to == 0 || l[i] == to) {
+			from, to, l[i] = from.With(raft.ServerID(i)), l[i], 0
+		}
+	}
+	return from, to
+}
