@@ -25,16 +25,16 @@ type batchOptions struct {
 
 func (o *batchOptions) workersFlag() flagDefinition {
 	return flagDefinition{"j", "N", &o.workers, "",
-		`how many run at once; as many as there are cores if not given`}
+		`number of parallel runs (default: the number of CPU cores)`}
 }
 
 // checkLimits validates -j and -budget.
 func (o *batchOptions) checkLimits() error {
 	switch {
 	case o.workers < 1 || o.workers > campaign.MaxWorkers:
-		return fmt.Errorf("-j %d, want 1 to %d", o.workers, campaign.MaxWorkers)
+		return fmt.Errorf("invalid -j %d; want 1 to %d", o.workers, campaign.MaxWorkers)
 	case o.budget < 0:
-		return fmt.Errorf("-budget %v, want a time to come, for example 10m", o.budget)
+		return fmt.Errorf("invalid -budget %v; want a positive duration, such as 10m", o.budget)
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ type campaignOptions struct {
 
 func (o *campaignOptions) scenarioFlag() flagDefinition {
 	return flagDefinition{"scenario", "NAME", &o.scenario, "",
-		`a file, or a built-in scenario; the same as NAME alone`}
+		`scenario file or built-in scenario; same as the NAME argument`}
 }
 
 // jsonReportFlag returns -json for the commands that report on a sweep or a study.
@@ -58,7 +58,8 @@ func jsonReportFlag(json *bool) flagDefinition {
 }
 
 // errReport is the error for "-" in the place of a file's name.
-var errReport = errors.New("stdout is for the report, want the name of a file")
+var errReport = errors.New("cannot write to standard output, which is used for the report; give " +
+	"a file name")
 
 // checkCampaign validates the flags without reading any file.
 func (o *campaignOptions) checkCampaign() error {
@@ -130,8 +131,8 @@ func (w *campaignRunner) chooseFile(name *string, shard campaign.Shard) error {
 		return nil
 	}
 	if !w.given("shard") {
-		return fmt.Errorf("the folder %s has a file for each shard, want for example "+
-			"-shard 2/7 too", text.Word(*name))
+		return fmt.Errorf("%s is a directory, which holds one file per shard; add -shard, for "+
+			"example -shard 2/7", text.Word(*name))
 	}
 	if err := os.MkdirAll(*name, 0o777); err != nil {
 		return err
@@ -143,7 +144,8 @@ func (w *campaignRunner) chooseFile(name *string, shard campaign.Shard) error {
 // agree returns an error if values are set that a scenario of the file does not have.
 func (w *campaignRunner) agree(scenario string, has, set []string) error {
 	if len(set) > 0 && !slices.Equal(has, set) {
-		return fmt.Errorf("-resume %s: %s has -set %q, want %q", text.Word(w.resume), scenario,
+		return fmt.Errorf("-resume %s: scenario %s was started with -set %q, not %q",
+			text.Word(w.resume), scenario,
 			has, set)
 	}
 	return nil
@@ -171,7 +173,8 @@ func (w *campaignRunner) carryOut(sh *shell, c runnable, lines *campaign.Lines, 
 		sh.tell("sim: %s", note)
 	}
 	if w.unnamed && w.resume != "" {
-		sh.tell("sim: %s has no %s yet, one of default begins", text.Word(w.resume), w.kind.Name)
+		sh.tell("sim: %s contains no %s yet; starting one with the default scenario",
+			text.Word(w.resume), w.kind.Name)
 	}
 	p.start(sh, lines.Known(), w.budget)
 	o := campaign.Options{Workers: w.workers, Stop: stop.Done(), Tell: p.tell}
@@ -198,7 +201,8 @@ func (w *campaignRunner) carryOut(sh *shell, c runnable, lines *campaign.Lines, 
 	if caught := stop.caught(); caught != 0 {
 		on := ""
 		if file := cmp.Or(w.jsonl, w.resume); file != "" {
-			on = fmt.Sprintf("; %s %s -resume %s goes on", sh.name(), w.kind.Name, text.Word(file))
+			on = fmt.Sprintf("; to continue, run %s %s -resume %s",
+				sh.name(), w.kind.Name, text.Word(file))
 		}
 		sh.tell("sim: interrupted%s", on)
 		if code != exitNondeterministic && code != exitOutput && code != exitInternal {

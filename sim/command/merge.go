@@ -25,8 +25,8 @@ type mergeOptions struct {
 func (o *mergeOptions) flags() []flagDefinition {
 	return append([]flagDefinition{
 		{"o", "FILE", &o.file, "",
-			`write all lines to a file, which can be merged or resumed again: sim study -resume FILE
-			-html page.html writes the page of a merged study`},
+			`write the merged lines to FILE, which can be merged again or resumed. For the HTML
+			report of a merged study, run sim study -resume FILE -html report.html`},
 	}, o.reportFlags()...)
 }
 
@@ -65,8 +65,8 @@ func (o *mergeOptions) run(sh *shell, operands []string) (int, error) {
 		return exitInvalid, err
 	}
 	if common := lines.Plan().Shared(); common.Sources != program {
-		sh.tell("sim: these runs are of %s, and this program has sources %s: it does not run "+
-			"failures again, and leaves out what it does not know", common.Code(), program)
+		sh.tell("sim: these runs were made with %s, but this binary has sources %s; failures are "+
+			"not rerun, and unknown checks and coverage points are omitted", common.Code(), program)
 	}
 	for _, note := range lines.Notes {
 		sh.tell("sim: %s", note)
@@ -114,8 +114,8 @@ func (o *mergeOptions) kindOf(files []campaign.Source) (campaign.Kind, error) {
 		return sweep.Kind, nil
 	}
 	if o.marks || o.junit != "" {
-		return sweep.Kind, fmt.Errorf("-marks and -junit are for sweeps, and %s is of a "+
-			"study", text.Word(files[i].Name))
+		return sweep.Kind, fmt.Errorf("-marks and -junit apply only to sweeps, but %s is a study",
+			text.Word(files[i].Name))
 	}
 	return study.Kind, nil
 }
@@ -129,15 +129,15 @@ func (o *mergeOptions) spare(merged []string) error {
 	if slices.ContainsFunc(merged, func(name string) bool { return results.Same(name, o.file) }) {
 		return nil
 	}
-	return fmt.Errorf("-o: there is a file %s, want another name, "+
-		"or it among the files to merge", text.Word(o.file))
+	return fmt.Errorf("-o: %s already exists; choose another name, or include it in the files to "+
+		"merge", text.Word(o.file))
 }
 
 // openAll opens files, which stay open as long as the program runs.
 func openAll(names []string) (files []campaign.Source, err error) {
 	for _, name := range names {
 		if results.Is(name) {
-			return nil, fmt.Errorf("%s is a folder, want its files, as in sim merge %s",
+			return nil, fmt.Errorf("%s is a directory; name its files instead, as in sim merge %s",
 				text.Word(name), text.Word(filepath.Clean(name))+"/*.jsonl")
 		}
 		file, err := campaign.OpenSource(name)

@@ -43,7 +43,7 @@ func (l *progressLine) show(words func(after time.Duration) string) {
 func (l *progressLine) end(count uint64, things string) {
 	l.sh.paint("")
 	if after := time.Since(l.begin); count > 0 {
-		l.sh.tell("took %v, %s %s a second", after.Round(time.Millisecond), rate(count, after),
+		l.sh.tell("took %v (%s %s/s)", after.Round(time.Millisecond), rate(count, after),
 			things)
 	}
 }
@@ -91,18 +91,18 @@ func (p *progress) words(after time.Duration) string {
 	done := p.before + p.ran
 	text := fmt.Sprintf("%d runs", done)
 	if p.planned > 0 {
-		text = fmt.Sprintf("%d of %d", done, p.planned)
+		text = fmt.Sprintf("%d of %d runs", done, p.planned)
 	}
 	if p.ran > 0 {
-		text += fmt.Sprintf(", %s a second%s", rate(p.ran, after), p.left(after))
+		text += fmt.Sprintf(", %s runs/s%s", rate(p.ran, after), p.left(after))
 	}
 	if p.failures == nil {
 		return text
 	}
 	failures := p.failures()
-	text += fmt.Sprintf(", failures: %d", failures)
+	text += fmt.Sprintf(", %d failed", failures)
 	if p.endless && failures >= manyFailures && failures == done {
-		text += fmt.Sprintf("; -max-failures %d would end it", manyFailures)
+		text += fmt.Sprintf("; use -max-failures %d to stop early", manyFailures)
 	}
 	return text
 }

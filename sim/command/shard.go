@@ -29,7 +29,7 @@ func (sh *shell) parseShard(value string) (campaign.Shard, error) {
 	}
 	shard, err := campaign.ParseShard("1" + count)
 	if err != nil {
-		return shard, fmt.Errorf("%q is no shard, want for example auto/7, one of seven", value)
+		return shard, fmt.Errorf("invalid shard %q; want I/N or auto/N, such as auto/7", value)
 	}
 	var names, found []string
 	for _, index := range indexes {
@@ -41,15 +41,16 @@ func (sh *shell) parseShard(value string) (campaign.Shard, error) {
 	}
 	switch {
 	case len(found) == 0:
-		return shard, fmt.Errorf("%s is for a job of an array, which has one of the variables %s; "+
-			"want for example 2%s", value, strings.Join(names, ", "), count)
+		return shard, fmt.Errorf("%s needs a job array, but none of %s is set; give the shard "+
+			"explicitly, such as 2%s", value, strings.Join(names, ", "), count)
 	case len(found) > 1:
-		return shard, fmt.Errorf("%s may mean %s, want for example 2%s", value,
+		return shard, fmt.Errorf("%s is ambiguous: it could use %s; give the shard explicitly, "+
+			"such as 2%s", value,
 			strings.Join(found, " or "), count)
 	case shard.Number == 0:
-		return shard, fmt.Errorf("%s has no shard for %s", value, found[0])
+		return shard, fmt.Errorf("%s: %s does not select a valid shard", value, found[0])
 	}
-	sh.tell("sim: this is shard %v, by %s", shard, found[0])
+	sh.tell("sim: running shard %v, selected by %s", shard, found[0])
 	return shard, nil
 }
 

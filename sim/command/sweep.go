@@ -33,22 +33,23 @@ func (o *sweepOptions) flags() []flagDefinition {
 	return append([]flagDefinition{
 		o.scenarioFlag(),
 		o.setFlag(),
-		{"seeds", "S", &o.seeds, "1-1000", `which seeds: 1-10000, or 7, or 1-100,500-600`},
+		{"seeds", "S", &o.seeds, "1-1000", `seeds to run, such as 7, 1-10000, or 1-100,500-600`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
-			`start no seed after this time, such as 10m; what is missing is undecided`},
+			`start no new run after this time, such as 10m; missing runs make the sweep
+			inconclusive`},
 		{"max-failures", "N", &o.maxFailures, "",
-			`end with the Nth failure, in the order of the scenarios and their seeds`},
+			`stop at the Nth failure, counted in scenario and seed order`},
 		{"shard", "I/N", &o.shard, "1/1",
-			`one machine's part: of every N seeds the Ith. With auto/N the index of this job in its
-			array is the I (Slurm, Kubernetes, GNU parallel)`},
+			`run only the Ith of every N seeds; auto/N takes I from the job array index (Slurm,
+			Kubernetes, GNU parallel)`},
 		{"jsonl", "FILE", &o.jsonl, "",
-			`write a line for each run to a new file; see sim help formats`},
+			`write one JSON line per run to a new file; see sim help formats`},
 		{"resume", "FILE", &o.resume, "",
-			`continue the sweep of FILE: run what is missing there, and add it, or write all to the
-			file of -jsonl; damaged lines are reported and run again. FILE knows the scenarios,
-			seeds and shard. If it is new the sweep begins, so the same command does for every
-			attempt. A folder has a file for each shard`},
+			`continue the sweep recorded in FILE: run the missing seeds and append them, or write
+			all lines to the -jsonl file. Damaged lines are reported and rerun. FILE records the
+			scenarios, seeds, and shard. If FILE does not exist, the sweep starts, so the same
+			command works for every attempt. If FILE is a directory, it holds one file per shard`},
 	}, o.reportFlags()...)
 }
 
@@ -80,7 +81,7 @@ func (o *sweepOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	plan.Canary = release(scenarios.Canary)
 	if !plan.Canary.Convicted() {
-		sh.tell("sim: without a violation this sweep is void: %v", &plan.Canary)
+		sh.tell("sim: self-test %v", &plan.Canary)
 	}
 	return w.execute(sh, sweep.New(plan))
 }
@@ -134,7 +135,8 @@ func (sh *shell) sound(set []scenario.Assignment) []string {
 		return slices.Contains(names, name)
 	})
 	if len(without) > 0 {
-		sh.tell("sim: without %s: %s lacks what they need, as %s list -set %s says of each",
+		sh.tell("sim: skipping %s: %s lacks features that they need; for details, run %s list "+
+			"-set %s",
 			strings.Join(without, " "), protocol, sh.name(), text.Word("protocol="+protocol))
 	}
 	return names
@@ -171,19 +173,21 @@ func (w *sweepRunner) execute(sh *shell, r *sweep.Report) (int, error) {
 
 // sweepReportOptions holds the flags with which sim sweep and sim merge report on a sweep.
 type sweepReportOptions struct {
-	marks, quiet, json bool
-	keep               int
-	junit              string
+	marks, quiet, verbose, json bool
+	keep                        int
+	junit                       string
 }
 
 func (o *sweepReportOptions) reportFlags() []flagDefinition {
 	return []flagDefinition{
 		{"marks", "", &o.marks, "",
-			`a table of all situations, each with its first seed, and those never seen`},
-		{"q", "", &o.quiet, "", `only failures, number of runs and verdict`},
-		{"keep", "N", &o.keep, "20", `how many failures are kept in folders at most`},
+			`list coverage points with the first seed that reached it, and those not reached`},
+		{"v", "", &o.verbose, "",
+			`also print statistics: latency, unavailability, faults, trace hash, and self-test`},
+		{"q", "", &o.quiet, "", `print only the run counts, the verdict, and the failures`},
+		{"keep", "N", &o.keep, "20", `save at most N failing runs under results/`},
 		{"junit", "FILE", &o.junit, "",
-			`write the report for CI systems too, with a test for each kind of failure`},
+			`also write a JUnit XML report, with one test case per group of failures`},
 		jsonReportFlag(&o.json),
 	}
 }
@@ -193,7 +197,7 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 	report.Prove()
 	o.keepFailures(sh, report)
 	as := sweep.TextOptions{
-		Width: sh.width, Marks: o.marks, Quiet: o.quiet, Advice: sh.adviceOn,
+		Width: sh.width, Marks: o.marks, Quiet: o.quiet, Verbose: o.verbose, Advice: sh.adviceOn,
 	}
 	var unwritten, err error
 	if o.junit != "" {
@@ -227,13 +231,13 @@ func (o *sweepReportOptions) keepFailures(sh *shell, report *sweep.Report) {
 		dir := filepath.Join("results", fmt.Sprintf("%s-%d", s.Scenario.Name, g.Least.Seed))
 		drawn := new(lab.Lab).Drawn(s.Scenario, uint64(g.Least.Seed))
 		if _, err := results.Write(dir, drawn, g.Again, 0); err != nil {
-			sh.tell("sim: the results are not kept: %v", err)
+			sh.tell("sim: cannot save the run: %v", err)
 			return true
 		}
 		if kept++; kept == 1 {
 			results.Link(dir)
 		}
-		sh.tell("kept in %s", text.Word(dir))
+		sh.tell("saved in %s", text.Word(dir))
 		return true
 	})
 }

@@ -17,8 +17,8 @@ import (
 type Canary struct {
 	Scenario string   `json:"scenario"`
 	Seed     uint64   `json:"seed,string"`
-	Checks   []string `json:"checks"` // that it violates
-	Silent   []string `json:"silent"` // that it should violate, and does not
+	Checks   []string `json:"checks"` // the checks that it violates
+	Silent   []string `json:"silent"` // checks that it should violate but does not
 	Trace    string   `json:"trace_hash"`
 }
 
@@ -61,18 +61,20 @@ func (c *Canary) Convicted() bool { return len(c.Checks) > 0 }
 
 // String says in a sentence which judges convicted it, and what follows.
 func (c *Canary) String() string {
-	run := fmt.Sprintf("%s with seed %d", c.Scenario, c.Seed)
+	run := fmt.Sprintf("scenario %s, seed %d", c.Scenario, c.Seed)
 	expected := make([]string, 0, len(mustConvict()))
 	for _, must := range mustConvict() {
 		expected = append(expected, must.String())
 	}
 	switch {
 	case !c.Convicted():
-		return fmt.Sprintf("%s must fail, and no judge convicts it, expected %s: what they let "+
-			"pass says nothing", run, strings.Join(expected, ", "))
+		return fmt.Sprintf("FAILED: no check detected the violations that were planted to test "+
+			"the checker (%s; expected %s), so passing runs prove nothing",
+			run, strings.Join(expected, ", "))
 	case len(c.Silent) > 0:
-		return fmt.Sprintf("this code changes the canary: %s is convicted by %s only, expected %s",
+		return fmt.Sprintf("incomplete: with this code, the failure planted to test the checker "+
+			"(%s) triggers only %s; expected %s",
 			run, strings.Join(c.Checks, ", "), strings.Join(expected, ", "))
 	}
-	return fmt.Sprintf("%s is convicted by %s, as it must be", run, strings.Join(c.Checks, ", "))
+	return fmt.Sprintf("ok: the checker detects a planted failure (%s)", run)
 }

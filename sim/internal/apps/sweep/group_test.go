@@ -48,8 +48,13 @@ func reword(l *Line) {
 	}
 }
 
-// removeReasons turns l into a line of an older program.
-func removeReasons(l *Line) { l.Reasons, l.Expected = nil, "" }
+// removeReasons turns l into a line of an older program, which wrote "expected: actual".
+func removeReasons(l *Line) {
+	if l.Status == lab.Unmet {
+		l.Unmet = []string{l.Expected + ": the observed value"}
+	}
+	l.Reasons, l.Expected = nil, ""
+}
 
 // mixedPlan returns a plan whose only scenario is mixed.
 func mixedPlan(t *testing.T, seeds string) *Plan {

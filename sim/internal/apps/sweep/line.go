@@ -20,26 +20,29 @@ import (
 // Line is the result of one run, as a sweep keeps it. Everything in a report comes from lines, so
 // that a file of them gives the report again.
 type Line struct {
-	Scenario string     `json:"scenario"`          // its name
-	Seed     uint64     `json:"seed,string"`       // decimal: JSON numbers may lose digits
-	Status   lab.Status `json:"status"`            // "pass", "violation", "unmet" or "undecided"
-	Trace    hashText   `json:"trace_hash"`        // of all records: names the run
-	Events   uint64     `json:"events"`            // how many events of the event loop it had
-	Records  uint64     `json:"records"`           // how many records
-	Messages uint64     `json:"messages"`          // how many messages servers sent to each other
-	SimNS    int64      `json:"sim_ns"`            // how long it took in virtual time
-	Numbers  *Numbers   `json:"numbers,omitempty"` // lines that older programs have written lack it
+	Scenario string `json:"scenario"` // the scenario's name
+	// a decimal string, because JSON numbers may lose digits
+	Seed   uint64     `json:"seed,string"`
+	Status lab.Status `json:"status"` // "pass", "violation", "unmet" or "undecided"
+	// hash of all records, which identifies the run
+	Trace    hashText `json:"trace_hash"`
+	Events   uint64   `json:"events"`   // number of events processed
+	Records  uint64   `json:"records"`  // number of trace records
+	Messages uint64   `json:"messages"` // number of messages between servers
+	SimNS    int64    `json:"sim_ns"`   // virtual duration of the run
+	// metrics; missing in files from older versions
+	Numbers *Numbers `json:"numbers,omitempty"`
 	// the first violation; null if there is none
 	Violation *Violation `json:"violation"`
 	Violated  []string   `json:"violated"` // all checks that the run violates
-	Idle      []string   `json:"idle"`     // the checks that are on, and had nothing to check in it
-	// the checks whose violations do not count, because of something that no Raft has to withstand
+	Idle      []string   `json:"idle"`     // enabled checks that were not exercised
+	// checks whose violations do not count because Raft is not required to tolerate their cause
 	Excused []string `json:"excused"`
-	// for how many requests linearizability was also checked by a search for an order: where the
-	// log does not explain an answer, and in every 64th seed
+	// number of requests checked by a full linearizability search, which runs if the log order does
+	// not explain a response, and for every 64th seed
 	Searched uint64   `json:"searched"`
-	Unmet    []string `json:"unmet"` // the expectations that the run does not meet, in words
-	// whom faults of the scenario name and did not strike, in words; left out for nobody
+	Unmet    []string `json:"unmet"` // descriptions of the expectations that were not met
+	// descriptions of targets that the scenario's faults skipped; omitted if there are none
 	Spared []string `json:"spared,omitempty"`
 	// why the run is inconclusive; present only if the status is "undecided"
 	Undecided string `json:"undecided,omitempty"`
@@ -52,15 +55,16 @@ type Line struct {
 	// values. Omitted for other statuses and by older programs
 	Expected string `json:"expected,omitempty"`
 
-	Marks map[string]uint64 `json:"marks"` // how often each mark occurred, if it did
-	// three records in a row at a server, as a hash of 16 bits; of 8 patterns one is looked at
+	// the count of each coverage point that occurred
+	Marks map[string]uint64 `json:"marks"`
+	// 16-bit hashes of sequences of three records on a server; 1 in 8 patterns is sampled
 	Patterns []coverage.Pattern `json:"patterns"`
 }
 
 // Violation is the first violation of a run.
 type Violation struct {
 	Check   string `json:"check"`
-	Kind    string `json:"kind"` // of the record that shows it
+	Kind    string `json:"kind"` // kind of the offending record
 	Event   uint64 `json:"event"`
 	TimeNS  int64  `json:"time_ns"`
 	Message string `json:"message"`
@@ -192,10 +196,10 @@ func parseLine(text []byte) (*Line, error) {
 	}
 	l := new(Line)
 	if err := d.Decode(l); err != nil {
-		return l, fmt.Errorf("it is no line of a sweep: %w", err)
+		return l, fmt.Errorf("invalid sweep line: %w", err)
 	}
 	if d.More() {
-		return l, errors.New("it is no line of a sweep: something follows")
+		return l, errors.New("invalid sweep line: unexpected data after the JSON object")
 	}
 	return l, l.check()
 }
@@ -204,11 +208,11 @@ func parseLine(text []byte) (*Line, error) {
 func (l *Line) check() error {
 	switch {
 	case !slices.Contains(ofRuns, l.Status):
-		return fmt.Errorf("its status is %q, want pass, violation, unmet or undecided", l.Status)
+		return fmt.Errorf("invalid status %q; want pass, violation, unmet, or undecided", l.Status)
 	case l.Status == lab.Violated && l.Violation == nil:
-		return errors.New("its status is violation, and there is none")
+		return errors.New("the status is violation, but the line has no violation")
 	case l.Status == lab.Unmet && len(l.Unmet) == 0:
-		return errors.New("its status is unmet, and there is nothing unmet")
+		return errors.New("the status is unmet, but the line lists no unmet expectation")
 	}
 	return nil
 }

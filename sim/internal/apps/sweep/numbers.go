@@ -5,20 +5,22 @@ import (
 
 	"raftkv/sim/internal/stats"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
 )
 
 // Numbers are the measures of a run, as its result has them. A line that an earlier program has
 // written lacks them.
 type Numbers struct {
-	Answered      int   `json:"answered"`          // how many requests were
-	P50           int64 `json:"p50_ns"`            // half of the answers took no longer
-	P99           int64 `json:"p99_ns"`            // 99 % of them took no longer
-	Longest       int64 `json:"longest_ns"`        // the answer that took longest
-	WithoutLeader int64 `json:"without_leader_ns"` // for how long nobody could commit
-	// the longest time in which clients waited and nobody was answered, left out if none waited
+	Answered int   `json:"answered"`   // number of completed requests
+	P50      int64 `json:"p50_ns"`     // median latency
+	P99      int64 `json:"p99_ns"`     // 99th percentile latency
+	Longest  int64 `json:"longest_ns"` // maximum latency
+	// total time with no leader that can commit
+	WithoutLeader int64 `json:"without_leader_ns"`
+	// the longest unavailability; omitted if no client waited
 	Outage    int64  `json:"outage_ns,omitempty"`
-	SentBytes uint64 `json:"sent_bytes"` // between servers
+	SentBytes uint64 `json:"sent_bytes"` // bytes sent between servers
 }
 
 func numbersOf(r *lab.Result) *Numbers {
@@ -70,27 +72,29 @@ func (m *means) add(l *Line) {
 	add("bytes_per_answer", float64(n.SentBytes)/float64(n.Answered))
 }
 
-// numbers writes the means of the measures, and how far they may be from the means of ever more
-// seeds.
+// numbers writes the mean of each metric over all runs, with its 95% confidence interval.
 func (t *sheet) numbers(m *means) {
-	if half := m.sums["p50_ns"]; half != nil {
-		most, all := m.sums["p99_ns"], m.sums["longest_ns"]
+	if p50 := m.sums["p50_ns"]; p50 != nil {
+		p99, longest := m.sums["p99_ns"], m.sums["longest_ns"]
 		messages, bytes := m.sums["messages_per_answer"], m.sums["bytes_per_answer"]
-		t.entry("latency", "half within %s, 99 %% within %s, all within %s; %s messages and %s "+
-			"bytes for each answer%s", span(half), span(most), span(all), short(messages),
-			short(bytes), atMost(half, most, all, messages, bytes))
+		t.entry("latency", "mean per run: p50 %s, p99 %s, max %s%s", span(p50), span(p99),
+			span(longest), atMost(p50, p99, longest))
+		t.entry("traffic", "%s messages and %s bytes per op%s", short(messages), short(bytes),
+			atMost(messages, bytes))
 	}
 	if outage := m.sums["outage_ns"]; outage != nil {
-		t.entry("outage", "nobody was answered for %s in a run%s; at most %s, with seed %d",
-			span(outage), atMost(outage), text.Span(m.worst.lasts), m.worst.seed)
+		t.entry("unavailable", "longest period per run, including startup: mean %s%s, max %s "+
+			"(seed %d)", span(outage), atMost(outage), vocabulary.Duration(m.worst.lasts),
+			m.worst.seed)
 	}
 	if without := m.sums["without_leader_ns"]; without != nil {
-		t.entry("leaderless", "without a working leader for %s in a run%s", span(without),
-			atMost(without))
+		t.entry("no leader", "mean %s per run%s", span(without), atMost(without))
 	}
 }
 
-func span(s *stats.Sum) string { return text.Span(int64(math.Round(s.Estimate(1).Mean))) }
+func span(s *stats.Sum) string {
+	return vocabulary.Duration(int64(math.Round(s.Estimate(1).Mean)))
+}
 
 func short(s *stats.Sum) string {
 	return text.Short(int64(math.Round(s.Estimate(1).Mean*1000)), 1000)
@@ -107,13 +111,14 @@ func atMost(sums ...*stats.Sum) string {
 	if most == 0 || math.IsInf(most, 0) {
 		return ""
 	}
-	return "; ± " + stats.RoundedUp(most, 2) + " %"
+	return " (±" + stats.RoundedUp(most, 2) + "%)"
 }
 
 // jsonMean is the mean of a measure over all runs, with its 95 % interval.
 type jsonMean struct {
-	Mean float64  `json:"mean"`
-	Half *float64 `json:"half"` // of the interval around it at 95 %; null for one run
+	Mean float64 `json:"mean"`
+	// half-width of the 95% confidence interval; null for a single run
+	Half *float64 `json:"half"`
 }
 
 // json returns the means.

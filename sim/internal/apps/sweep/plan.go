@@ -29,21 +29,23 @@ const (
 // same report, whatever machine runs them and however often they are interrupted.
 type Plan struct {
 	campaign.Common
-	MaxFailures uint64    `json:"max_failures"` // the failure with which the sweep ends; 0 for none
-	Canary      Canary    `json:"canary"`       // the run that must fail
-	Subjects    []Subject `json:"scenarios"`
+	// the sweep stops after this many failures; 0 for no limit
+	MaxFailures uint64 `json:"max_failures"`
+	// the self-test: a run that the checker must fail
+	Canary   Canary    `json:"canary"`
+	Subjects []Subject `json:"scenarios"`
 }
 
 // Subject is a scenario to be swept, and how the command line names it. What a report needs of it
 // stands beside its text, which another program may not understand.
 type Subject struct {
 	Name      string   `json:"name"`
-	Hash      string   `json:"hash"`       // of the text
-	Argument  string   `json:"argument"`   // how the command line named it
-	Set       []string `json:"set"`        // what is set besides the file: "key=value"
-	Off       []string `json:"checks_off"` // the checks that the scenario does without
-	Sometimes []string `json:"sometimes"`  // the marks that some run must show
-	Text      string   `json:"text"`       // the whole scenario, as a file has it
+	Hash      string   `json:"hash"`       // hash of the text
+	Argument  string   `json:"argument"`   // its name on the command line
+	Set       []string `json:"set"`        // overrides, as "key=value"
+	Off       []string `json:"checks_off"` // the checks that the scenario disables
+	Sometimes []string `json:"sometimes"`  // coverage points that some run must reach
+	Text      string   `json:"text"`       // the complete scenario in TOML
 
 	Scenario *scenario.Scenario `json:"-"`
 }
@@ -62,7 +64,7 @@ func NewSubject(s *scenario.Scenario, argument string, set []string) Subject {
 // Parse reads the scenarios from their texts.
 func (p *Plan) Parse() error {
 	if len(p.Subjects) == 0 {
-		return errors.New("it has no scenario")
+		return errors.New("it lists no scenario")
 	}
 	for i := range p.Subjects {
 		if err := p.Subjects[i].parse(p.Version); err != nil {
@@ -76,12 +78,13 @@ func (p *Plan) Parse() error {
 // does not understand, the scenario has only what a report needs.
 func (s *Subject) parse(version int) (err error) {
 	if s.Hash != campaign.HashOf(s.Text) {
-		return fmt.Errorf("the text of %s is another one", s.Name)
+		return fmt.Errorf("the text of scenario %s does not match its hash", s.Name)
 	}
 	s.Scenario, err = scenario.Parse(s.Name+".toml", []byte(s.Text))
 	switch {
 	case err == nil && s.Scenario.Name != s.Name:
-		return fmt.Errorf("%s is called %s in its text", s.Name, s.Scenario.Name)
+		return fmt.Errorf("the text of scenario %s has a different name, %s",
+			s.Name, s.Scenario.Name)
 	case version == oldest && err != nil:
 		return err // it has nothing but the text
 	case version == oldest:
@@ -104,7 +107,7 @@ func (p *Plan) Check() error {
 	names := map[string]string{}
 	for _, s := range p.Subjects {
 		if other, twice := names[s.Name]; twice {
-			return fmt.Errorf("%s and %s are both called %q, want another name in one of them",
+			return fmt.Errorf("%s and %s are both named %q; rename one of them",
 				other, s.Argument, s.Name)
 		}
 		names[s.Name] = s.Argument
@@ -154,7 +157,8 @@ func (p *Plan) Place(line []byte) (campaign.Place, error) {
 	}
 	subject := p.subject(l.Scenario)
 	if _, ok := p.own(l.Seed); !ok || subject < 0 {
-		return campaign.Place{}, fmt.Errorf("seed %d of scenario %q is not in its header", l.Seed,
+		return campaign.Place{}, fmt.Errorf("seed %d of scenario %q is not listed in the file's "+
+			"header", l.Seed,
 			l.Scenario)
 	}
 	return campaign.Place{Major: uint64(subject), Minor: l.Seed}, nil

@@ -20,9 +20,9 @@ const (
 type jsonReport struct {
 	Format  string `json:"format"`  // [ReportFormat]
 	Version int    `json:"version"` // [ReportVersion]
-	// the most severe of the scenarios': "pass", "undecided", "unmet", "violation",
-	// "nondeterministic"; while runs are missing nothing passes; "void" if there is no violation
-	// and the canary violates no check
+	// the most severe status of any scenario: "pass", "undecided", "unmet", "violation", or
+	// "nondeterministic". A sweep with missing runs does not pass. The status is "void" if there is
+	// no violation and the self-test failed
 	Status      lab.Status `json:"status"`
 	Sources     string     `json:"sources"` // this and the next five are as in the header
 	Build       string     `json:"build"`
@@ -30,11 +30,12 @@ type jsonReport struct {
 	Seeds       string     `json:"seeds"`
 	Shard       string     `json:"shard"`
 	MaxFailures uint64     `json:"max_failures"`
-	Planned     uint64     `json:"planned"` // how many runs the sweep has
-	Runs        uint64     `json:"runs"`    // how many of them are in the report
-	// whether none is missing before the last failure allowed
-	Complete  bool       `json:"complete"`
-	Failures  uint64     `json:"failures"` // how many runs are violations or unmet
+	Planned     uint64     `json:"planned"` // number of runs planned
+	Runs        uint64     `json:"runs"`    // number of runs in the report
+	// true if no run is missing, up to the last failure that max_failures allows
+	Complete bool `json:"complete"`
+	// number of runs with a violation or an unmet expectation
+	Failures  uint64     `json:"failures"`
 	Scenarios []jsonPart `json:"scenarios"`
 }
 
@@ -47,50 +48,56 @@ type jsonPart struct {
 	Violated  uint64     `json:"violated"`
 	Unmet     uint64     `json:"unmet"`
 	Undecided uint64     `json:"undecided"`
-	Missing   uint64     `json:"missing"` // how many seeds were not run
-	Events    uint64     `json:"events"`  // of all runs together
-	SimNS     int64      `json:"sim_ns"`  // likewise
-	// of the traces of all runs in their order: it names this part of the sweep
+	Missing   uint64     `json:"missing"` // number of seeds not run
+	Events    uint64     `json:"events"`  // total for all runs
+	SimNS     int64      `json:"sim_ns"`  // total for all runs
+	// combined hash of all runs in order, which identifies this part of the sweep
 	Trace hashText `json:"trace_hash"`
-	// without a failure, if some check had something to check: how rare failures are at least, at
-	// 95 %, of all decided runs
+	// upper bound on the failure rate, with 95% confidence, excluding inconclusive runs; present if
+	// no run failed and some check was exercised
 	FewerThan json.Number `json:"fewer_than_per_million,omitempty"`
-	Failing   *jsonRate   `json:"failing_percent,omitempty"` // with failures: of the decided runs
-	// the checks that the scenario does without
-	Off      []string `json:"checks_off"`
-	Idle     []string `json:"checks_idle"` // those on that had nothing to check
-	Searched uint64   `json:"searched"`    // runs that were searched for an order too
-	Spared   uint64   `json:"spared"`      // runs in which a fault spared whom it names
-	// how many runs pass although they violate a check, as that is excused, and which checks
+	// failure rate, excluding inconclusive runs; present if a run failed
+	Failing *jsonRate `json:"failing_percent,omitempty"`
+	// the checks that the scenario disables
+	Off  []string `json:"checks_off"`
+	Idle []string `json:"checks_idle"` // enabled checks that no run exercised
+	// number of runs with a full linearizability search
+	Searched uint64 `json:"searched"`
+	// number of runs in which a fault skipped a target
+	Spared uint64 `json:"spared"`
+	// number of runs that violate a check that was not required; checks_excused lists the checks
 	Excused   uint64              `json:"excused"`
 	ExcusedBy []jsonCount         `json:"checks_excused"`
 	Marks     map[string]jsonMark `json:"marks"`
-	// marks of expect.sometimes that no run showed, when all runs are there
+	// coverage points in expect.sometimes that no run reached, once all runs are complete
 	Lacking []string `json:"lacking"`
-	// the means over all runs of what the lines have, and of messages_per_answer and
+	// the mean over all runs of each metric in the lines, and of messages_per_answer and
 	// bytes_per_answer
 	Numbers map[string]jsonMean `json:"numbers"`
-	NotYet  []string            `json:"not_yet"` // the same marks, while runs are missing
-	// how many some run has shown, of those looked at
+	// like lacking, while runs are still missing
+	NotYet []string `json:"not_yet"`
+	// number of distinct sampled patterns
 	Patterns uint64 `json:"patterns"`
-	// how many only one run has shown: the next run shows about 8 times this, divided by the number
-	// of runs, of new ones
-	Once      uint64      `json:"patterns_seen_once"`
-	Groups    []jsonGroup `json:"groups"`    // failures by what they have in common
-	Ungrouped uint64      `json:"ungrouped"` // how many runs were beyond the number of groups
+	// number of patterns that occurred in only one run. The next run is expected to add 8 times
+	// this number, divided by the number of runs
+	Once   uint64      `json:"patterns_seen_once"`
+	Groups []jsonGroup `json:"groups"` // failures, grouped by signature
+	// number of runs that exceeded the limit on groups
+	Ungrouped uint64 `json:"ungrouped"`
 }
 
 type jsonRate struct {
 	Seen json.Number `json:"seen"`
-	// of all seeds so many fail at least, at 95 % (Wilson's interval),
-	Low    json.Number `json:"low"`
-	High   json.Number `json:"high"`   // and at most
-	Biased bool        `json:"biased"` // too high, since the sweep ended with a failure
+	// lower bound of the 95% confidence interval (Wilson)
+	Low  json.Number `json:"low"`
+	High json.Number `json:"high"` // upper bound
+	// true if overestimated because the sweep stopped at a failure
+	Biased bool `json:"biased"`
 }
 
 type jsonMark struct {
-	Seeds uint64 `json:"seeds"` // that showed it
-	Times uint64 `json:"times"` // in all
+	Seeds uint64 `json:"seeds"` // number of runs that reached it
+	Times uint64 `json:"times"` // total count
 }
 
 type jsonGroup struct {
@@ -101,18 +108,19 @@ type jsonGroup struct {
 	// as in the lines; omitted for violations and for lines of older programs
 	Reasons []string `json:"reasons,omitempty"`
 
-	Count    uint64      `json:"count"`
-	Seeds    []string    `json:"seeds"`    // the first few
-	Violated []jsonCount `json:"violated"` // each check that a run of them violates
+	Count uint64   `json:"count"`
+	Seeds []string `json:"seeds"` // the first few
+	// each check that some run in the group violates
+	Violated []jsonCount `json:"violated"`
 	Shortest *Line       `json:"shortest"` // the line of the run with the fewest events
-	// whether that run was the same when it ran again; a program of other sources does not try
+	// true if a rerun of that seed was identical; a binary with different sources does not rerun it
 	Repeats bool   `json:"repeats"`
-	Advice  string `json:"advice"` // lines to paste
+	Advice  string `json:"advice"` // commands to paste
 }
 
 type jsonCount struct {
 	Check string `json:"check"`
-	Count uint64 `json:"count"` // of such runs
+	Count uint64 `json:"count"` // number of runs
 }
 
 // JSON returns the report as one line of JSON, without its line feed. advice is as in

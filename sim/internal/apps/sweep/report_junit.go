@@ -11,14 +11,14 @@ import (
 
 // WriteJUnit writes the report for CI systems. Something in it fails unless the status is to pass.
 func (r *Report) WriteJUnit(w io.Writer, o TextOptions) error {
-	o.Width, o.Quiet = text.Width, true
+	o.Width, o.Quiet, o.Verbose = text.Width, true, false
 	var suites []junit.Suite
 	for i := range r.parts {
 		suites = append(suites, r.junitSuite(&r.parts[i], o))
 	}
 	if r.Status() == lab.Void {
 		s := junit.Suite{Name: r.plan.Canary.Scenario}
-		addCase(&s, "canary", lab.Void, r.plan.Canary.String(), "")
+		addCase(&s, "canary", lab.Void, "self-test "+r.plan.Canary.String(), "")
 		suites = append(suites, s)
 	}
 	return junit.Write(w, suites)
@@ -41,10 +41,15 @@ func (r *Report) junitSuite(p *part, o TextOptions) junit.Suite {
 	}
 	t := sheet{TextOptions: o}
 	t.runs(r, p)
+	if p.runs > 0 {
+		t.estimate(r, p)
+		t.totals(p)
+	}
 	never, _ := r.lacking(p)
 	switch _, missing := r.missing(p); {
 	case len(never) > 0:
-		addCase(&s, "all seeds", lab.Unmet, "no run shows "+strings.Join(never, " "), t.String())
+		addCase(&s, "all seeds", lab.Unmet, "no run reached the expected coverage points: "+
+			strings.Join(never, " "), t.String())
 	case missing > 0 || p.runs == 0 && r.plan.Count() > 0:
 		addCase(&s, "all seeds", lab.Undecided, text.Count(missing, "seed")+" missing", t.String())
 	case len(s.Cases) == 0:

@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/stats"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -20,7 +21,9 @@ import (
 type TextOptions struct {
 	Width int  // in columns; 0 is 100, which is also the most
 	Marks bool // with a table of the situations that occurred, and those that did not
-	Quiet bool // failures, runs and the verdict alone
+	Quiet bool // only the run counts, the verdict, and the failures
+
+	Verbose bool // with statistics and the result of the self-test; overrides Quiet
 
 	// Advice returns the lines to paste for a run that failed, at that event unless it is 0.
 	Advice func(s *Subject, seed, event uint64) string
@@ -32,22 +35,26 @@ type sheet struct {
 	TextOptions
 }
 
-// WriteText writes the report for people: the findings for each scenario, then the verdict. The
-// same lines give the same text, however many workers, shards and interruptions there were.
+// WriteText writes a summary of each scenario, the verdict, and then the failures, so that a
+// failing sweep ends with the commands that reproduce them. The same lines give the same text,
+// however many workers, shards and interruptions there were.
 func (r *Report) WriteText(w io.Writer, o TextOptions) error {
-	o.Width = text.FitWidth(o.Width)
+	o.Width, o.Quiet = text.FitWidth(o.Width), o.Quiet && !o.Verbose
 	t := sheet{TextOptions: o}
 	for i := range r.parts {
 		t.part(r, &r.parts[i])
 	}
 	t.verdict(r)
+	for i := range r.parts {
+		t.failures(r, &r.parts[i])
+	}
 	_, err := io.WriteString(w, t.String())
 	return err
 }
 
 // entry writes an entry, over as many lines as its words need.
 func (t *sheet) entry(label, format string, args ...any) {
-	t.WriteString(text.Entry(t.Width, label, fmt.Sprintf(format, args...)))
+	t.WriteString(text.VerdictEntry(t.Width, label, fmt.Sprintf(format, args...)))
 }
 
 func (t *sheet) part(r *Report, p *part) {
@@ -56,30 +63,84 @@ func (t *sheet) part(r *Report, p *part) {
 		fmt.Fprintf(t, ", shard %v", r.plan.Shard)
 	}
 	t.WriteString("\n")
-	if p.runs > 0 && !t.Quiet {
-		t.coverage(p)
+	t.runs(r, p)
+	if p.runs > 0 {
+		t.summary(r, p)
 	}
-	for _, g := range p.groups.sorted() {
-		t.group(p, g)
+	t.WriteString("\n")
+}
+
+// summary writes what the runs of a scenario covered and what they imply for other seeds.
+func (t *sheet) summary(r *Report, p *part) {
+	if !t.Quiet {
+		t.coverage(p)
+		t.checks(p)
+	}
+	switch _, notYet := r.lacking(p); {
+	case len(notYet) == 0:
+	case p.isGuest():
+		t.entry("not covered", "%s (expected of raftkv/raft, but not required of other "+
+			"implementations)", strings.Join(notYet, " "))
+	default:
+		t.entry("not covered", "%s (expected in some run; the remaining seeds may cover them)",
+			strings.Join(notYet, " "))
+	}
+	t.estimate(r, p)
+	if t.Verbose {
+		t.statistics(p)
+	}
+}
+
+// statistics writes the entries that only a verbose report has.
+func (t *sheet) statistics(p *part) {
+	t.faults(p)
+	t.numbers(&p.means)
+	t.unseen(p)
+	t.entry("searched", "full linearizability search (Porcupine): %s",
+		text.Count(p.searched, "run"))
+	t.idle(p)
+	t.totals(p)
+}
+
+// faults counts the injected faults, if the scenario has any.
+func (t *sheet) faults(p *part) {
+	if lab.HasFaults(p.subject.Scenario) {
+		began := p.marks[coverage.OfKind(record.FaultBegan).String()]
+		t.entry("faults", "%d injected, in %d of %s", began.times, began.runs,
+			text.Count(p.runs, "run"))
+	}
+}
+
+// idle names the enabled checks that no run exercised.
+func (t *sheet) idle(p *part) {
+	if idle := p.idle(); len(idle) > 0 {
+		t.entry("idle checks", "not exercised in any run: %s", strings.Join(idle, " "))
+	}
+}
+
+// totals writes the size and the hash of all runs together.
+func (t *sheet) totals(p *part) {
+	t.entry("simulated", "%s, %s", vocabulary.Duration(p.simulated), text.Count(p.events, "event"))
+	t.entry("trace hash", "%v (all runs combined)", p.trace)
+}
+
+// failures writes everything that kept a scenario from passing. Entries without a command to
+// paste come first.
+func (t *sheet) failures(r *Report, p *part) {
+	name := text.Line(p.subject.Scenario.Name)
+	if never, _ := r.lacking(p); len(never) > 0 {
+		fmt.Fprintf(t, "\n%s: expectation not met\n", name)
+		t.entry("not covered", "%s (expect.sometimes requires each in at least one run; more "+
+			"seeds may help)", strings.Join(never, " "))
 	}
 	if n := p.groups.others; n > 0 {
-		t.entry("more", "%s fail or are undecided in other ways than these", text.Count(n, "run"))
+		fmt.Fprintf(t, "\n%s: too many groups of failures\n", name)
+		t.entry("not shown", "%s, failed or inconclusive", text.Count(n, "more run"))
 	}
-	never, notYet := r.lacking(p)
-	for _, name := range never {
-		t.entry("expected", "%s in some run: it occurred in none", name)
+	for _, g := range p.groups.sorted() {
+		t.WriteString("\n")
+		t.group(p, g)
 	}
-	switch {
-	case len(notYet) == 0 || p.runs == 0:
-	case p.isGuest():
-		t.entry("not seen", "%s; Raft shows that here, another protocol need not",
-			strings.Join(notYet, " "))
-	default:
-		t.entry("not yet", "seen: %s, expected in some run of the whole sweep",
-			strings.Join(notYet, " "))
-	}
-	t.runs(r, p)
-	t.WriteString("\n")
 }
 
 // isGuest reports whether the servers run another protocol than Raft.
@@ -90,31 +151,28 @@ func (p *part) canShow(m coverage.Mark) bool {
 	return scenario.Never(p.subject.Scenario.Cluster.Server.Protocol, m) == ""
 }
 
-// coverage writes how many situations occurred in the runs, and how likely the next run shows
-// something new.
+// coverage writes how many coverage points the runs reached, and which faults skipped a target.
 func (t *sheet) coverage(p *part) {
 	combinations, kinds := coverage.Combinations(), coverage.Kinds()
 	times := p.times()
-	t.entry("coverage", "%d of %d situations, %d of %d kinds of records",
-		times.Seen(combinations), len(combinations), times.Seen(kinds), len(kinds))
+	words := fmt.Sprintf("%d of %d coverage points", times.Seen(combinations), len(combinations))
+	if t.Verbose {
+		words += fmt.Sprintf(", %d of %d record kinds", times.Seen(kinds), len(kinds))
+	}
+	t.entry("coverage", "%s", words)
 	if t.Marks {
 		t.table(p)
 		never := slices.DeleteFunc(times.Unseen(coverage.All()), func(m coverage.Mark) bool {
 			return !p.canShow(m)
 		})
 		if len(never) > 0 {
-			t.entry("never", "%s", strings.Join(coverage.Names(never), " "))
+			t.entry("not reached", "%s", strings.Join(coverage.Names(never), " "))
 		}
 	}
-	if lab.HasFaults(p.subject.Scenario) {
-		began := p.marks[coverage.OfKind(record.FaultBegan).String()]
-		t.entry("faults", "%d began, in %d of %s", began.times, began.runs,
-			text.Count(p.runs, "seed"))
-	}
 	if p.spared > 0 {
-		t.entry("spared", "somebody in %s: %s", text.Count(p.spared, "seed"), p.sparedBy)
+		t.entry("skipped", "a fault skipped a target in %s; first: %s",
+			text.Count(p.spared, "run"), p.sparedBy)
 	}
-	t.unseen(p)
 }
 
 // fewPatterns is how many patterns must be seen for an estimate of the unseen ones: from fewer it
@@ -126,8 +184,9 @@ func (t *sheet) unseen(p *part) {
 	if p.patterns.seen < fewPatterns {
 		return
 	}
-	t.entry("unseen", "the next seed will show %s new patterns of three records in a row at a "+
-		"server (%d of %d patterns are from one seed only; 1 in %d is looked at)",
+	t.entry("novelty", "one more seed is expected to add %s new patterns (sequences of three "+
+		"records on a server); %d of %d sampled patterns occurred in only one run (sampling 1 in "+
+		"%d)",
 		newPatterns(p.patterns.once, p.runs), p.patterns.once, p.patterns.seen, coverage.Sampled)
 }
 
@@ -137,57 +196,80 @@ func (t *sheet) table(p *part) {
 	for _, m := range coverage.All() {
 		wide = max(wide, len(m.String()))
 	}
-	fmt.Fprintf(t, "             %-*s %9s %12s  %s\n", wide, "", "seeds", "times", "first in seed")
+	fmt.Fprintf(t, "               %-*s %9s %12s  %s\n", wide, "", "seeds", "count", "first seed")
 	for _, m := range coverage.All() {
 		if o := p.marks[m.String()]; o.runs > 0 {
-			fmt.Fprintf(t, "             %-*s %9d %12d  %d\n", wide, m, o.runs, o.times, o.first)
+			fmt.Fprintf(t, "               %-*s %9d %12d  %d\n", wide, m, o.runs, o.times, o.first)
 		}
 	}
 }
 
 // group writes a group of failures: what, how often, with which seed to begin.
 func (t *sheet) group(p *part, g *Group) {
-	t.entry(string(g.Status), "%s: %s, %s", g.title(), text.Count(g.Count, "seed"),
-		seedsOfGroup(g))
-	l := &g.Least
-	if v := l.Violation; v != nil {
-		t.entry("broken", "%s at %v, event %d: %s", v.Check, vtime.Time(v.TimeNS), v.Event,
-			v.Message)
-	}
+	title := map[lab.Status]string{
+		lab.Violated: "violation of ", lab.Unmet: "expectation not met: ",
+		lab.Undecided: "inconclusive: ",
+	}[g.Status] + g.title()
+	t.WriteString(text.Paragraph(t.Width, p.subject.Scenario.Name+": "+title))
+	t.entry("seeds", "%s (%d of %s)", seedsOfGroup(g), g.Count, text.Count(p.runs, "run"))
 	if len(g.violated) > 1 {
 		t.entry("violated", "%s", g.violated.inWords())
 	}
+	l := &g.Least
+	t.shortest(g)
+	if v := l.Violation; v != nil {
+		t.entry("violation", "%s at %v, event %d: %s", v.Check, vtime.Time(v.TimeNS), v.Event,
+			v.Message)
+	}
 	for _, words := range l.Unmet {
-		t.entry("expected", "%s", words)
+		t.entry("not met", "expected %s", words)
 	}
 	if g.Again != nil {
 		for i := range g.Again.Faults {
 			t.entry([...]string{"during", ""}[min(i, 1)], "%v", &g.Again.Faults[i])
 		}
 	}
-	switch {
-	case g.Again == nil:
-		t.entry("shortest", "seed %d, %s", l.Seed, text.Count(l.Events, "event"))
-	case g.Differs():
-		t.entry("shortest", "seed %d, %s; run again it is ANOTHER RUN, of trace %v, not %v: %s",
-			l.Seed, text.Count(l.Events, "event"), g.Again.Hash, l.Trace, g.whyItDiffers())
-	default:
-		t.entry("shortest", "seed %d, %s; run again it is the same, trace %v", l.Seed,
-			text.Count(l.Events, "event"), l.Trace)
-	}
 	if t.Advice != nil {
-		t.WriteString(t.Advice(p.subject, l.Seed, l.event()))
+		t.commands(t.Advice(p.subject, l.Seed, l.event()))
 	}
 }
 
-// whyItDiffers names the likely reason why a run differs when it is run again.
+// commands writes labeled commands, aligned with the entries. They are never wrapped, so that they
+// can be pasted.
+func (t *sheet) commands(lines string) {
+	for line := range strings.Lines(lines) {
+		label, command, ok := strings.Cut(strings.TrimPrefix(line, "  "), "  ")
+		if ok && label != "" {
+			command = strings.TrimLeft(command, " ")
+			line = fmt.Sprintf("%-*s%s", text.VerdictIndent, "  "+label, command)
+		}
+		t.WriteString(line)
+	}
+}
+
+// shortest names the run that the group shows, and reports whether a rerun reproduced it.
+func (t *sheet) shortest(g *Group) {
+	l := &g.Least
+	run := fmt.Sprintf("seed %d, %s", l.Seed, text.Count(l.Events, "event"))
+	switch {
+	case g.Again == nil:
+		t.entry("shortest", "%s", run)
+	case g.Differs():
+		t.entry("shortest", "%s; NOT REPRODUCIBLE: a rerun has trace hash %v, not %v. %s", run,
+			g.Again.Hash, l.Trace, g.whyItDiffers())
+	default:
+		t.entry("shortest", "%s; confirmed by a rerun (trace hash %v)", run, l.Trace)
+	}
+}
+
+// whyItDiffers names the likely reason why a rerun differs.
 func (g *Group) whyItDiffers() string {
 	if g.leaks {
-		return "in new worlds it is always that, so the code under test keeps state over a first " +
-			"start, from the run of an earlier seed"
+		return "Fresh simulations agree with each other, so the code under test keeps state from " +
+			"an earlier seed's run."
 	}
-	return "something here is not deterministic: code that ranges over a map, or uses a clock, " +
-		"goroutines or math/rand?"
+	return "The code is not deterministic. Look for map iteration, wall-clock time, goroutines, " +
+		"or math/rand."
 }
 
 func seedsOfGroup(g *Group) string {
@@ -198,7 +280,7 @@ func seedsOfGroup(g *Group) string {
 	return text
 }
 
-// runs writes how many runs there were, and what follows for other seeds.
+// runs writes how many runs there were, by outcome.
 func (t *sheet) runs(r *Report, p *part) {
 	each := r.plan.each()
 	if gaps, missing := r.missing(p); missing > 0 {
@@ -213,58 +295,52 @@ func (t *sheet) runs(r *Report, p *part) {
 		t.entry("runs", "none")
 		return
 	}
-	t.entry("runs", "%d: %d as expected, %s, %d unmet, %d undecided; %s, %v simulated", p.runs,
-		p.ended[lab.Pass], text.Count(p.ended[lab.Violated], "violation"), p.ended[lab.Unmet],
-		p.ended[lab.Undecided], text.Count(p.events, "event"),
-		vtime.Duration(p.simulated)/vtime.Millisecond*vtime.Millisecond)
-	t.entry("trace", "%v, of all runs", p.trace)
+	words := fmt.Sprintf("%d of %d passed", p.ended[lab.Pass], p.runs)
+	for _, other := range []struct {
+		status lab.Status
+		what   string
+	}{
+		{lab.Violated, "violated a check"}, {lab.Unmet, "did not meet an expectation"},
+		{lab.Undecided, "inconclusive"},
+	} {
+		if n := p.ended[other.status]; n > 0 {
+			words += fmt.Sprintf(", %d %s", n, other.what)
+		}
+	}
+	t.entry("runs", "%s", words)
 	if p.excused > 0 {
-		t.entry("allowed", "%s, %s %%: %s", text.Count(p.excused, "run"),
-			percent(p.excused, p.runs), p.excusedBy.inWords())
+		t.entry("not required", "%s (%s%%) violated a check that did not apply: %s",
+			text.Count(p.excused, "run"), percent(p.excused, p.runs), p.excusedBy.inWords())
 	}
-	if !t.Quiet {
-		t.numbers(&p.means)
-		t.entry("searched", "%s, for an order of all requests that the log has no part in",
-			text.Count(p.searched, "run"))
-		t.checks(p)
-	}
-	t.estimate(r, p)
 }
 
-// checks names the checks that had no part in these runs.
+// checks names the checks that the scenario disables.
 func (t *sheet) checks(p *part) {
 	if off := p.subject.Off; len(off) > 0 {
-		t.entry("off", "%s", strings.Join(off, " "))
-	}
-	if idle := p.idle(); len(idle) > 0 {
-		t.entry("idle", "%s: on, and had nothing to check in any run",
-			strings.Join(idle, " "))
+		t.entry("checks", "disabled: %s", strings.Join(off, " "))
 	}
 }
 
 // estimate writes an estimate of the rate of failures. Undecided runs may have failed or not, and
 // are left out.
 func (t *sheet) estimate(r *Report, p *part) {
-	seeds := text.Count(p.decided(), "seed")
-	if p.ended[lab.Undecided] > 0 {
-		seeds = fmt.Sprintf("%s (%d undecided are left out)",
-			text.Count(p.decided(), "decided seed"), p.ended[lab.Undecided])
+	note := ""
+	if n := p.ended[lab.Undecided]; n > 0 {
+		note = "; excludes " + text.Count(n, "inconclusive run")
 	}
 	switch {
 	case p.failed() > 0:
 		low, high := interval(p.failed(), p.decided())
-		biased := ""
 		if r.cutShort(p) {
-			biased = "; too high, since the sweep ended with a failure"
+			note += "; overestimated because the sweep stopped at a failure"
 		}
-		t.entry("estimate", "%s in %s: %s %%, and %s to %s %% at 95 %%%s",
-			text.Count(p.failed(), "failure"), seeds, percent(p.failed(), p.decided()), low, high,
-			biased)
+		t.entry("failure rate", "%s%% (95%% confidence interval %s%% to %s%%)%s",
+			percent(p.failed(), p.decided()), low, high, note)
 	case !p.judged:
-		t.entry("estimate", "none: no check had anything to check")
+		t.entry("failure rate", "unknown: no check was exercised")
 	case p.decided() > 0:
-		t.entry("estimate", "0 failures in %s: at 95 %% certainty, fewer than %s fail", seeds,
-			stats.FewerThan(p.decided()))
+		t.entry("failure rate", "below %s, with 95%% confidence%s", stats.FewerThan(p.decided()),
+			note)
 	}
 }
 
@@ -290,21 +366,27 @@ func (r *Report) inWords(gaps []stretch, missing uint64) string {
 // verdict writes the verdict on the whole.
 func (t *sheet) verdict(r *Report) {
 	done, planned := r.Done()
-	fmt.Fprintf(t, "%s: %s, %s\n", strings.ToUpper(string(r.Status())),
+	fmt.Fprintf(t, "%s: %s, %s", strings.ToUpper(string(r.Status())),
 		text.Count(uint64(len(r.parts)), "scenario"), text.Count(done, "run"))
+	if r.failures > 0 {
+		fmt.Fprintf(t, ", %d failed", r.failures)
+	}
+	t.WriteString("\n")
 	if r.ended {
-		t.entry("ended", "with failure %d, by -max-failures", r.failures)
+		t.entry("stopped", "after %s (-max-failures)", text.Count(r.failures, "failure"))
 	}
 	switch n := r.missingInAll(); {
 	case n > 0:
-		t.entry("part", "%d of %s are missing: what they show is not known", n,
+		t.entry("incomplete", "missing %d of %s, which may include failures", n,
 			text.Count(planned, "run"))
 	case planned == 0:
-		t.entry("part", "shard %v of seeds %v has no seeds: nothing was run", r.plan.Shard,
+		t.entry("empty", "nothing ran: shard %v contains none of seeds %v", r.plan.Shard,
 			r.plan.Seeds)
 	}
 	if modules := r.plan.Modules(); modules != "" {
 		t.entry("modules", "%s", modules)
 	}
-	t.entry("canary", "%v", &r.plan.Canary)
+	if c := &r.plan.Canary; t.Verbose || !c.Convicted() || len(c.Silent) > 0 {
+		t.entry("self-test", "%v", c)
+	}
 }

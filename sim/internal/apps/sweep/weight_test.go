@@ -33,7 +33,7 @@ func render(t testing.TB, r *Report, o TextOptions) string {
 // words returns the full text report on one line.
 func words(t testing.TB, r *Report) string {
 	t.Helper()
-	return strings.Join(strings.Fields(render(t, r, TextOptions{})), " ")
+	return strings.Join(strings.Fields(render(t, r, TextOptions{Verbose: true})), " ")
 }
 
 // section returns the part of a text report that write produces.
@@ -141,7 +141,7 @@ func TestChecksThatSayNothing(t *testing.T) {
 	if !containsAll(got, "agreement sessions", strings.Join(idle, " ")) {
 		t.Errorf("the report does not name the disabled and the idle checks:\n%s", got)
 	}
-	golden.Printf(t, "%s", section(func(s *sheet) { s.checks(part) }))
+	golden.Printf(t, "%s", section(func(s *sheet) { s.checks(part); s.idle(part) }))
 	if json := string(r.JSON(nil)); !strings.Contains(json, `"checks_off":["agreement","sessions"],"checks_idle":["`) {
 		t.Errorf("the report is %s", json)
 	}
@@ -263,9 +263,10 @@ func TestSituations(t *testing.T) {
 		t.Errorf("the report lists marks by default:\n%s", short)
 	}
 	counts := section(func(s *sheet) { s.coverage(&r.parts[0]) })
+	verbose := section(func(s *sheet) { s.Verbose = true; s.coverage(&r.parts[0]) })
 	want := []string{"1", fmt.Sprint(len(coverage.Combinations())), "1", fmt.Sprint(len(coverage.Kinds()))}
-	if !sameValues(numbersIn(counts), want) {
-		t.Errorf("got %s, want the numbers %s", counts, want)
+	if !sameValues(numbersIn(counts), want[:2]) || !sameValues(numbersIn(verbose), want) {
+		t.Errorf("got %s and, if verbose, %s; want the numbers %s", counts, verbose, want)
 	}
 	if !strings.Contains(render(t, r, TextOptions{}), counts) ||
 		strings.Contains(render(t, r, TextOptions{Quiet: true}), counts) {
@@ -284,7 +285,7 @@ func TestFewPatternsSayLittle(t *testing.T) {
 		r := reported(t, 0, calm, l)
 		got := section(func(s *sheet) { s.unseen(&r.parts[0]) })
 		if seen < fewPatterns && got != "" || seen == fewPatterns && !slices.Contains(numbersIn(got), "240") ||
-			!strings.Contains(render(t, r, TextOptions{}), got) {
+			!strings.Contains(render(t, r, TextOptions{Verbose: true}), got) {
 			t.Errorf("%d patterns: got %q", seen, got)
 		}
 		golden.Printf(t, "%d patterns\n%s", seen, got)
@@ -296,12 +297,12 @@ func TestFaultsOfASweep(t *testing.T) {
 	l := ending(1, lab.Pass)
 	l.Marks = map[string]uint64{"fault_began": 3}
 	with := calm + "[[fault]]\nat = '1ms'\ndo = 'crash'\nnode = 'n2'\n"
-	coverageOf := func(scenario string) string {
+	faultsOf := func(scenario string) string {
 		r := reported(t, 0, scenario, l, ending(2, lab.Pass))
-		return section(func(s *sheet) { s.coverage(&r.parts[0]) })
+		return section(func(s *sheet) { s.faults(&r.parts[0]) })
 	}
-	faults, _ := strings.CutPrefix(coverageOf(with), coverageOf(calm))
-	if !sameValues(numbersIn(faults), []string{"3", "1", "2"}) {
+	faults := faultsOf(with)
+	if faultsOf(calm) != "" || !sameValues(numbersIn(faults), []string{"3", "1", "2"}) {
 		t.Errorf("a scenario with faults adds %q, want 3 faults in 1 of 2 seeds", faults)
 	}
 	golden.Printf(t, "%s", faults)

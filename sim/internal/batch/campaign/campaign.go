@@ -85,15 +85,15 @@ func (p Place) compare(other Place) int {
 type Common struct {
 	Format  string `json:"format"`  // "raftkv-sweep" or "raftkv-study"
 	Version int    `json:"version"` // 5 for a sweep, 1 for a study
-	// a hash of the code that decides what a seed shows, as sim version prints it. Comments, flags
-	// of the compiler, machines and revisions make no difference. If servers are WebAssembly
-	// modules, the name and a hash of each follow. Only files of equal sources mix, and only they
-	// go on with -resume. Any program reports on any file
+	// a hash of the code that determines the result of a seed, as printed by sim version. It does
+	// not depend on comments, compiler flags, the machine, or the revision. For WebAssembly
+	// modules, the name and hash of each follow. Files can be merged or resumed only if their
+	// sources are equal, but any binary can report on any file
 	Sources string `json:"sources"`
-	Build   string `json:"build"` // the revision that the program was built from
-	Seeds   Seeds  `json:"seeds"` // of all machines, such as "1-100,500-600"
-	// "2/7": of every seven of these seeds in ascending order the second; "1/1" for all. The first
-	// 10 seeds of a study are in each shard
+	Build   string `json:"build"` // the revision that the binary was built from
+	Seeds   Seeds  `json:"seeds"` // the seeds of all shards, such as "1-100,500-600"
+	// "2/7" is the second of every seven seeds in ascending order, and "1/1" is all seeds. Every
+	// shard of a study includes its first 10 seeds
 	Shard Shard `json:"shard"`
 }
 
@@ -125,7 +125,7 @@ func (k Kind) Header(p Plan) []byte {
 }
 
 // errEmpty is returned for a file that ends before its header does: nothing was done yet.
-var errEmpty = errors.New("it has no header yet")
+var errEmpty = errors.New("the file has no header yet")
 
 // parseHeader reads the first line of a file, and reports whether its lines have checksums.
 func (k Kind) parseHeader(line []byte) (p Plan, sealed bool, err error) {
@@ -136,11 +136,11 @@ func (k Kind) parseHeader(line []byte) (p Plan, sealed bool, err error) {
 	sealed = c.Version != k.Plain || bytes.Contains(line, []byte(`,"checksum":"`))
 	switch {
 	case c.Format != k.Format:
-		return p, false, fmt.Errorf("it is no file of a %s: format is %q, want %q", k.Name,
+		return p, false, fmt.Errorf("not a %s file: format is %q; want %q", k.Name,
 			c.Format, k.Format)
 	case c.Version < oldest || c.Version > k.Version:
-		return p, false, fmt.Errorf("it has version %d of the format, and this program reads %d "+
-			"to %d", c.Version, oldest, k.Version)
+		return p, false, fmt.Errorf("unsupported format version %d; this binary reads versions "+
+			"%d to %d", c.Version, oldest, k.Version)
 	case wrong == nil && sealed && !IsIntact(line):
 		wrong = errChecksum
 	}
@@ -148,7 +148,7 @@ func (k Kind) parseHeader(line []byte) (p Plan, sealed bool, err error) {
 		wrong = p.Parse()
 	}
 	if wrong != nil {
-		return p, false, fmt.Errorf("its header cannot be read: %w", wrong)
+		return p, false, fmt.Errorf("invalid header: %w", wrong)
 	}
 	return p, sealed, nil
 }
@@ -157,8 +157,8 @@ func (k Kind) parseHeader(line []byte) (p Plan, sealed bool, err error) {
 func goesOn(file, program Plan) error {
 	has, want := file.Shared(), program.Shared()
 	if !has.hasCode(want) {
-		return fmt.Errorf("it is of %s, which alone can go on with it; this program is of %s, and "+
-			"can report on it, with sim merge", has.Code(), want.Code())
+		return fmt.Errorf("the file was written with %s and can be resumed only by that code, "+
+			"but this binary has %s; use sim merge to report on it", has.Code(), want.Code())
 	}
 	return differ(append(file.Traits(), "seeds "+has.Seeds.String(), "shard "+has.Shard.String()),
 		append(program.Traits(), "seeds "+want.Seeds.String(), "shard "+want.Shard.String()))
@@ -168,7 +168,8 @@ func goesOn(file, program Plan) error {
 func belongs(file, others Plan) error {
 	has, want := file.Shared(), others.Shared()
 	if !has.hasCode(want) {
-		return fmt.Errorf("it is of %s, want %s as the files before it: other code, other runs",
+		return fmt.Errorf("the file was written with %s, but the earlier files with %s; runs of "+
+			"different code cannot be merged",
 			has.Code(), want.Code())
 	}
 	return differ(file.Traits(), others.Traits())
@@ -177,7 +178,7 @@ func belongs(file, others Plan) error {
 func differ(has, want []string) error {
 	for i := range min(len(has), len(want)) {
 		if has[i] != want[i] {
-			return fmt.Errorf("it is of %s, want %s", has[i], want[i])
+			return fmt.Errorf("the file has %s; want %s", has[i], want[i])
 		}
 	}
 	return nil

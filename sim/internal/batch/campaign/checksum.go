@@ -9,7 +9,7 @@ import (
 )
 
 // errChecksum is the error for a line that has changed since it was written.
-var errChecksum = errors.New("its checksum is another one")
+var errChecksum = errors.New("checksum mismatch")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

@@ -16,8 +16,8 @@ import (
 // refused.
 func (l *Lines) Open(create, resume string) (err error) {
 	if size := len(l.kind.Header(l.plan)); size > maxLine {
-		return fmt.Errorf("the scenarios have %d bytes, want at most %d where lines are kept: "+
-			"they stand in the first", size, maxLine)
+		return fmt.Errorf("the scenarios total %d bytes, but the header of a results file holds "+
+			"at most %d", size, maxLine)
 	}
 	if create != "" {
 		err = l.create(create, resume)
@@ -46,8 +46,8 @@ func (l *Lines) create(name, resume string) (err error) {
 	if l.Broken == nil {
 		info, err := l.file.Stat()
 		if isFile = err == nil && info.Mode().IsRegular(); isFile && info.Size() > 0 {
-			return fmt.Errorf("-jsonl: there is a file %s, want -resume %[1]s to go on with it, "+
-				"or another name", text.Word(name))
+			return fmt.Errorf("-jsonl: %s already exists; use -resume %[1]s to continue it, or "+
+				"choose another name", text.Word(name))
 		}
 	}
 	if _, err = l.readDone(resume); err == nil && l.Broken == nil {
@@ -97,7 +97,7 @@ func (l *Lines) readDone(name string) (whole int64, err error) {
 // The runs of damaged lines are run again. A file that is empty, or holds only the beginning of the
 // header, has no lines.
 func (l *Lines) Resume(file Source) (whole int64, err error) {
-	p, whole, err := l.read(file, "is run again", func(p Plan) error { return goesOn(p, l.plan) })
+	p, whole, err := l.read(file, "rerun", func(p Plan) error { return goesOn(p, l.plan) })
 	if err == errEmpty {
 		return 0, nil
 	}
@@ -129,10 +129,11 @@ func (k Kind) Lock(name string, how int) (*os.File, error) {
 		return file, err
 	}
 	if errors.Is(filelock.File(file), filelock.Taken) {
-		err = fmt.Errorf("%s is in use by another %s, want to wait for its end, or another name",
+		err = fmt.Errorf("%s is in use by another %s; wait for it to finish, or choose another "+
+			"name",
 			text.Word(name), k.Name)
 	} else if !hasName(file) {
-		err = fmt.Errorf("%s was replaced just now, want the same once more", text.Word(name))
+		err = fmt.Errorf("%s was replaced while it was being opened; try again", text.Word(name))
 	}
 	if err != nil {
 		file.Close()
@@ -148,7 +149,8 @@ func (l *Lines) Close() error {
 		return l.Broken
 	}
 	if l.Broken == nil && !hasName(l.file) {
-		l.Broken = fmt.Errorf("%s was removed or replaced while it was written: its lines are lost",
+		l.Broken = fmt.Errorf("%s was removed or replaced while it was being written; its lines "+
+			"are lost",
 			text.Word(l.file.Name()))
 	}
 	filelock.Release(l.file)

@@ -79,7 +79,7 @@ func (k Kind) header(file Source) (p Plan, sealed bool, size int64, err error) {
 	case err == io.EOF && len(line) < maxLine && bytes.Equal(line[:n], k.start()[:n]):
 		err = errEmpty
 	case err == io.EOF:
-		err = errors.New("it has no header")
+		err = errors.New("the file has no header")
 	}
 	return p, sealed, int64(len(line)), err
 }
@@ -102,7 +102,7 @@ const anyStart = `{"format":"`
 func (k Kind) Merge(files []Source) (*Lines, error) {
 	l := &Lines{kind: k, Merged: true}
 	for _, file := range files {
-		plan, _, err := l.read(file, "does not count", func(p Plan) error {
+		plan, _, err := l.read(file, "ignored", func(p Plan) error {
 			if l.plan == nil {
 				return nil
 			}
@@ -112,7 +112,7 @@ func (k Kind) Merge(files []Source) (*Lines, error) {
 			err = l.join(plan)
 		}
 		if err == errEmpty {
-			l.note(file, "has no %s yet, and does not count", k.Name)
+			l.note(file, "contains no %s yet and is ignored", k.Name)
 			continue
 		}
 		if err != nil {
@@ -120,7 +120,7 @@ func (k Kind) Merge(files []Source) (*Lines, error) {
 		}
 	}
 	if l.plan == nil {
-		return nil, fmt.Errorf("%s: it has no %s yet", files[0].Name, k.Name)
+		return nil, fmt.Errorf("%s contains no %s yet", files[0].Name, k.Name)
 	}
 	return l, l.sort()
 }
@@ -182,11 +182,11 @@ func (l *Lines) read(file Source, so string, check func(Plan) error) (p Plan, wh
 		l.known = append(l.known, lineAt{place, at, int32(size), int32(len(l.files) - 1)})
 	}
 	if len(lines.Bytes()) > 0 {
-		l.note(file, "ends in the middle of a line, which %s", so)
+		l.note(file, "ends with an incomplete line, which is %s", so)
 	}
 	if damaged > 0 {
-		l.note(file, "is damaged in %s, first in line %d: %v; what was there %s",
-			text.Count(uint64(damaged), "line"), first, why, so)
+		l.note(file, "has %s (first at line %d: %v); the affected runs are %s",
+			text.Count(uint64(damaged), "damaged line"), first, why, so)
 	}
 	if err = lines.Err(); err != nil {
 		err = fmt.Errorf("line %d: %w", number, err)
@@ -209,7 +209,8 @@ func endedLines(data []byte, atEnd bool) (size int, line []byte, err error) {
 // placeOf returns the place of a line's run. The error describes the mistake in the line.
 func placeOf(p Plan, sealed bool, line []byte) (Place, error) {
 	if bytes.HasPrefix(line, []byte(anyStart)) {
-		return Place{}, errors.New("another file begins there, want each by itself")
+		return Place{}, errors.New("another file's header starts here; pass the files separately " +
+			"instead of concatenating them")
 	}
 	if sealed && !IsIntact(line) {
 		return Place{}, errChecksum
@@ -225,7 +226,7 @@ type Conflict struct {
 
 // Error says it in a sentence.
 func (c *Conflict) Error() string {
-	return fmt.Sprintf("%s has two outcomes: %s, %s: the same seed gave another run",
+	return fmt.Sprintf("%s is not deterministic: it has two results, %s and %s",
 		c.Run, c.Outcomes[0], c.Outcomes[1])
 }
 
@@ -258,7 +259,7 @@ func (l *Lines) compare(one, other lineAt) error {
 		}
 		var run struct{ Status, Trace_hash string }
 		json.Unmarshal(lines[i], &run)
-		c.Outcomes[i] = fmt.Sprintf("%s with trace %s in %s", run.Status, run.Trace_hash,
+		c.Outcomes[i] = fmt.Sprintf("%s with trace hash %s in %s", run.Status, run.Trace_hash,
 			l.files[at.file].Name)
 	}
 	if bytes.Equal(lines[0], lines[1]) {

@@ -43,11 +43,11 @@ func ParseSeeds(text string) (Seeds, error) {
 			last, ok = scenario.ParseSeed(to)
 		}
 		if !ok {
-			return Seeds{}, fmt.Errorf("%q are no seeds, want for example 1-10000, 7 or "+
-				"1-100,500-600", part)
+			return Seeds{}, fmt.Errorf("invalid seeds %q; want a number or ranges, such as 7, "+
+				"1-10000, or 1-100,500-600", part)
 		}
 		if last < first {
-			return Seeds{}, fmt.Errorf("%s ends before it begins, want %d-%d", part, last, first)
+			return Seeds{}, fmt.Errorf("the range %s is reversed; write %d-%d", part, last, first)
 		}
 		ranges = append(ranges, seedRange{first: first, last: last})
 	}
@@ -70,7 +70,7 @@ func seedsOf(ranges []seedRange) (Seeds, error) {
 	for i := range s.ranges {
 		r := &s.ranges[i]
 		if r.last-r.first >= MaxSeeds-count {
-			return Seeds{}, fmt.Errorf("these are too many seeds, want at most %d",
+			return Seeds{}, fmt.Errorf("too many seeds; the limit is %d",
 				uint64(MaxSeeds))
 		}
 		r.before = count
@@ -174,7 +174,7 @@ func ParseShard(text string) (Shard, error) {
 	n, wrong := strconv.ParseUint(number, 10, 32)
 	c, alsoWrong := strconv.ParseUint(count, 10, 32)
 	if wrong != nil || alsoWrong != nil || n < 1 || n > c {
-		return Shard{}, fmt.Errorf("%q is no shard, want for example 2/7, the second of seven",
+		return Shard{}, fmt.Errorf("invalid shard %q; want I/N with I from 1 to N, such as 2/7",
 			text)
 	}
 	return Shard{n, c}, nil

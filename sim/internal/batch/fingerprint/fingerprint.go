@@ -92,7 +92,7 @@ func nameOf(guests []guest.Protocol, info *debug.BuildInfo) (string, error) {
 	}
 	if !known {
 		if err := hashProgram(h); err != nil {
-			return "", fmt.Errorf("sim: which program is this? %w", err)
+			return "", fmt.Errorf("sim: cannot fingerprint this binary: %w", err)
 		}
 	}
 	return fmt.Sprintf("%.6x", h.Sum(nil)), nil

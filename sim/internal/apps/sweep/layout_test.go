@@ -1,0 +1,46 @@
+package sweep
+
+import (
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/lab"
+)
+
+func TestPassingReportIsShort(t *testing.T) {
+	var runs []Line
+	for seed := range uint64(10) {
+		runs = append(runs, ending(seed+1, lab.Pass))
+	}
+	r := reported(t, 0, calm, runs...)
+	short, verbose := render(t, r, TextOptions{}), render(t, r, TextOptions{Verbose: true})
+	if lines := strings.Split(strings.TrimSpace(short), "\n"); !strings.HasPrefix(lines[len(lines)-1], "PASS:") {
+		t.Errorf("the report does not end with the verdict:\n%s", short)
+	}
+	for _, detail := range []string{r.plan.Canary.String(), r.parts[0].trace.String()} {
+		if strings.Contains(short, detail) || !strings.Contains(verbose, detail) {
+			t.Errorf("want %q only in the verbose report:\n%s\n%s", detail, short, verbose)
+		}
+	}
+	golden.Printf(t, "%s\n%s", short, verbose)
+}
+
+func TestFailingReportEndsWithCommands(t *testing.T) {
+	p := planOf(t, mixedSeeds, 0) // the failing scenario is not the last one
+	r := New(p)
+	sweepAll(t, r, 2)
+	r.Prove()
+	advice := func(s *Subject, _, _ uint64) string { return "  reproduce  sim " + s.Name + "\n" }
+	for _, o := range []TextOptions{{}, {Quiet: true}, {Verbose: true}} {
+		o.Advice = advice
+		got := render(t, r, o)
+		before, after, _ := strings.Cut(got, "\nVIOLATION:")
+		if strings.Contains(before, "sim mixed") || !strings.HasSuffix(after, " sim mixed\n") {
+			t.Errorf("%+v: want the failures last, after the verdict:\n%s", o, got)
+		}
+		if !o.Quiet && !o.Verbose {
+			golden.Printf(t, "%s", got)
+		}
+	}
+}
