@@ -145,8 +145,7 @@ func (w *campaignRunner) chooseFile(name *string, shard campaign.Shard) error {
 func (w *campaignRunner) agree(scenario string, has, set []string) error {
 	if len(set) > 0 && !slices.Equal(has, set) {
 		return fmt.Errorf("-resume %s: scenario %s was started with -set %q, not %q",
-			text.Word(w.resume), scenario,
-			has, set)
+			text.Word(w.resume), scenario, has, set)
 	}
 	return nil
 }

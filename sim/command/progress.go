@@ -43,8 +43,7 @@ func (l *progressLine) show(words func(after time.Duration) string) {
 func (l *progressLine) end(count uint64, things string) {
 	l.sh.paint("")
 	if after := time.Since(l.begin); count > 0 {
-		l.sh.tell("took %v (%s %s/s)", after.Round(time.Millisecond), rate(count, after),
-			things)
+		l.sh.tell("took %v (%s %s/s)", after.Round(time.Millisecond), rate(count, after), things)
 	}
 }
 

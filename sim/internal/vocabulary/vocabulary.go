@@ -72,6 +72,9 @@ func (v *Vocabulary) Refusal(text string) string {
 	return Reason(text)
 }
 
+// PreVote returns the name of one round of PreVote, such as "pre-vote".
+func (v *Vocabulary) PreVote() string { return "pre-" + v.Vote }
+
 // Next returns the term in which a server would stand after this one.
 func (v *Vocabulary) Next(term raft.Term) string {
 	if v.HigherTerm != "" {

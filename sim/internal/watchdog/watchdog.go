@@ -109,8 +109,7 @@ func (c *Call) wait(what string, goOn func() bool) {
 			continue
 		}
 		if all, _ := sysinfo.Taken(); all > sysinfo.Memory() {
-			Full(fmt.Sprintf("%s uses more than %d MB of memory", what,
-				sysinfo.Memory()>>20))
+			Full(fmt.Sprintf("%s uses more than %d MB of memory", what, sysinfo.Memory()>>20))
 		}
 		why := ""
 		switch {

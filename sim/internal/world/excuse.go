@@ -77,8 +77,7 @@ func (c *Config) excuseTimeouts(members raft.ServerSet) string {
 		case least < c.Server.Heartbeat+trip:
 			return fmt.Sprintf("the election timeout of %v%s is shorter than the heartbeat "+
 				"interval, %v, plus a round trip including a sync, %v (§5.6)",
-				least, only(here, members),
-				c.Server.Heartbeat, trip)
+				least, only(here, members), c.Server.Heartbeat, trip)
 		case spread < 2*trip:
 			narrow = narrow.With(id)
 		}

@@ -224,8 +224,7 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 		return "the server has applied no entries since its last snapshot"
 	case step.Do == Deliver && ms.find(step) == nil:
 		return fmt.Sprintf("there is no %v number %d in flight from %v",
-			step.Type, max(step.Nth, 1),
-			step.From)
+			step.Type, max(step.Nth, 1), step.From)
 	}
 	return ""
 }

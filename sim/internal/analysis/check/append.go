@@ -82,8 +82,7 @@ func (c *logChecker) canExtend(r *record.Record, s *server) bool {
 		s.logUnknown = true // nothing is known any more of the log before
 		return false
 	}
-	c.fail(LogMatching, "%v appends %v, but its log ends with %v",
-		s.id, r.Index, s.last())
+	c.fail(LogMatching, "%v appends %v, but its log ends with %v", s.id, r.Index, s.last())
 	if r.Index == 0 || r.Index > s.last() {
 		s.logUnknown = true
 		return false

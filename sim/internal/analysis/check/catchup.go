@@ -103,8 +103,7 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *server) {
 	}
 	if f.empty > emptyMax {
 		c.fail(AppendGoesOn, "%v has sent %v %d heartbeats but no entries, although %v has "+
-			"acknowledged only %v of %d",
-			s.id, r.Peer, f.empty, r.Peer, f.matchIndex, s.last())
+			"acknowledged only %v of %d", s.id, r.Peer, f.empty, r.Peer, f.matchIndex, s.last())
 	}
 }
 

@@ -141,8 +141,7 @@ func (c *commitChecker) checkFollowerCommit(r *record.Record, s *server) {
 	if r.Index > min(told.commit, told.verified) {
 		c.fail(CommitVerified, "%v %s through %v, but its leader reported index %d as %s, and "+
 			"their logs are known to match only through %d",
-			s.id, c.own.Commits, r.Index, told.commit,
-			c.own.Committed, told.verified)
+			s.id, c.own.Commits, r.Index, told.commit, c.own.Committed, told.verified)
 	}
 	if r.Index > c.lastCommitted() && !c.commitsUnknown {
 		c.fail(StateMachineSafety, "%v %s through %v, but no leader has %s beyond index %d", s.id,
@@ -155,8 +154,7 @@ func (c *commitChecker) checkCommitIndex(r *record.Record, s *server, from raft.
 	switch {
 	case s.logUnknown:
 	case r.Index < from:
-		c.fail(Monotonic, "%v's commit index decreases from %d to %d",
-			s.id, from, r.Index)
+		c.fail(Monotonic, "%v's commit index decreases from %d to %d", s.id, from, r.Index)
 	default:
 		c.fail(StateMachineSafety, "%v %s through %v, but its log ends with %v", s.id,
 			c.own.Commits, r.Index, s.last())

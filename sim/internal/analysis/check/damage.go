@@ -59,8 +59,7 @@ func (c *diskChecker) onLogLost(r *record.Record, s *server) {
 		c.fail(Durability, "%v reports that its lost log ended with %v, but it earlier reported %v",
 			s.id, told, lacks)
 	case s.damage.cause == "":
-		c.fail(Durability, "%v reports losing part of its log, but its disk had no fault",
-			s.id)
+		c.fail(Durability, "%v reports losing part of its log, but its disk had no fault", s.id)
 	case !known:
 		c.fail(Durability,
 			"%v reports that its lost log ended with %v, but on disk it ended with %v",

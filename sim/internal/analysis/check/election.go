@@ -78,7 +78,7 @@ func (c *electionChecker) checkNewTerm(r *record.Record, s *server) {
 	}
 	c.exercised[Monotonic]++
 	if s.snapshotTerm != 0 && (r.Term < s.snapshotTerm || r.Event != s.restartedIn) {
-		c.fail(Monotonic, "%v restarted in %v, but its snapshot ends with an entry of %v",
+		c.fail(Monotonic, "%v restarts in %v, but its snapshot ends with an entry of %v",
 			s.id, s.term, s.snapshotTerm)
 	} else if r.Term < s.term {
 		c.fail(Monotonic, "%v's term decreases from %d to %d", s.id, s.term, r.Term)

@@ -199,14 +199,12 @@ func (c *livenessChecker) missingLeader() string {
 		return ""
 	case leader.leadsTerm != 0:
 		return c.say("%v is the leader of %v, but has %s nothing in it",
-			leader.id, leader.leadsTerm,
-			c.own.HasCommitted)
+			leader.id, leader.leadsTerm, c.own.HasCommitted)
 	case works:
 		return fmt.Sprintf("the healed servers (%v) have no leader; %v is leader", c.core, outsider)
 	case outsider != raft.None:
 		return fmt.Sprintf("the healed servers (%v) have no leader; %v is leader but has not "+
-			"heard from a majority since %v",
-			c.core, outsider, c.answeredAt(outsider))
+			"heard from a majority since %v", c.core, outsider, c.answeredAt(outsider))
 	}
 	return "there is no leader"
 }

@@ -115,8 +115,7 @@ func (c *membershipChecker) checkChange(s *server) {
 	switch {
 	case s.committedTerm != s.leadsTerm:
 		c.fail(ChangeInTurn, "%v appends a membership change as %v before it has %s an entry in %v",
-			s.id,
-			c.tree.end(log), c.own.HasCommitted, s.leadsTerm)
+			s.id, c.tree.end(log), c.own.HasCommitted, s.leadsTerm)
 	case from.index > s.commit:
 		c.fail(ChangeInTurn,
 			"%v appends a membership change as %v, but the previous change, %v, is not %s", s.id,

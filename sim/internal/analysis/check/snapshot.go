@@ -71,8 +71,7 @@ func (c *snapshotChecker) checkSpared(r *record.Record, s *server, log prefix) {
 		s.logUnknown = true
 	case !r.Success && held && r.Index < s.last():
 		c.fail(AppendAgrees, "%v discards %v when installing a snapshot through %v, although its "+
-			"log matches the snapshot",
-			s.id, c.tree.end(*s.log.at(r.Index + 1)), c.tree.end(log))
+			"log matches the snapshot", s.id, c.tree.end(*s.log.at(r.Index + 1)), c.tree.end(log))
 	}
 }
 

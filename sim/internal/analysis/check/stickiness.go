@@ -52,8 +52,7 @@ func (c *stickinessChecker) onMinElectionTimer(s *server) {
 	l := &c.contacts[s.id]
 	if l.hearsLeader && c.keepsToLeader(s) {
 		c.fail(VoteLoyal, "%v forgets too early that %v is the leader of %v; it last responded "+
-			"to that leader at %v",
-			s.id, l.leader, l.leaderTerm, l.answeredAt)
+			"to that leader at %v", s.id, l.leader, l.leaderTerm, l.answeredAt)
 	}
 	l.hearsLeader = false
 }
@@ -105,7 +104,7 @@ func (c *stickinessChecker) checkPreVote(r *record.Record, s *server) {
 		return // a candidate that wins no later term than the leader's deposes nobody
 	}
 	if c.mustRefuse(s, r.Peer, c.preVoters) {
-		c.failStickiness(r, s, "grants a pre-"+c.own.Vote+" to")
+		c.failStickiness(r, s, "grants a "+c.own.PreVote()+" to")
 	}
 }
 

@@ -104,8 +104,7 @@ func (c *electionChecker) checkVoteWritten(s *server, before, now vote) {
 	c.exercised[VoteOnce]++
 	if now.term == before.term && now != before && before.candidate != raft.None {
 		c.fail(VoteOnce, "%v persists %v, but it has already given that %s to %v",
-			s.id, now, c.own.Vote,
-			before.candidate)
+			s.id, now, c.own.Vote, before.candidate)
 	}
 }
 
@@ -169,7 +168,6 @@ func (c *electionChecker) checkMajority(s *server, term raft.Term) {
 	s.promisers = ids
 	if voters, ok := c.majorityFor(s, ids); !ok {
 		c.fail(ElectedByMajority, "%v becomes leader in %v with %s from only %d of %d servers",
-			s.id, term,
-			c.own.Votes, (ids & voters).Len(), voters.Len())
+			s.id, term, c.own.Votes, (ids & voters).Len(), voters.Len())
 	}
 }

@@ -68,8 +68,7 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []call, err error) {
 		process, event := plain(op.Get("process")), op.Get("type")
 		if process == "" || event == nil {
 			return nil, fmt.Errorf("line %d: invalid operation; want a map with :process, :type, "+
-				":f, and :value",
-				op.Line)
+				":f, and :value", op.Line)
 		}
 		if _, err := strconv.ParseUint(process, 10, 64); err != nil {
 			continue
@@ -79,8 +78,7 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []call, err error) {
 		switch {
 		case event.Text != "invoke" && outcome == 0:
 			return nil, fmt.Errorf("line %d: invalid :type :%.*s; want :invoke, :ok, :fail, or "+
-				":info",
-				op.Line, quoteMax, event.Text)
+				":info", op.Line, quoteMax, event.Text)
 		case event.Text == "invoke" && isOpen:
 			return nil, fmt.Errorf("line %d: process %s invokes an operation before completing "+
 				"the one on line %d", op.Line, process, calls[at].at.asked)
@@ -94,8 +92,7 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []call, err error) {
 			calls = append(calls, c)
 		case !isOpen:
 			return nil, fmt.Errorf("line %d: process %s completes an operation that it did not "+
-				"invoke",
-				op.Line, process)
+				"invoke", op.Line, process)
 		default:
 			calls[at].finish(&op, outcome, moment)
 			delete(open, process)
@@ -249,8 +246,7 @@ func (s shape) read(c *call) error {
 		var toldKey string
 		if toldKey, told, ok = s.part(&c.told); !ok || toldKey != key {
 			return fmt.Errorf(":value %.*s does not match the invocation on line %d, %.*s",
-				quoteMax,
-				c.told.String(), c.at.asked, quoteMax, c.asked.String())
+				quoteMax, c.told.String(), c.at.asked, quoteMax, c.asked.String())
 		}
 	}
 	c.o.Key = key
@@ -267,8 +263,7 @@ func (s shape) read(c *call) error {
 	}
 	if !isNil(asked) && told.String() != asked.String() {
 		return fmt.Errorf(":value %.*s differs from the invocation on line %d, %.*s",
-			quoteMax, c.told.String(),
-			c.at.asked, quoteMax, c.asked.String())
+			quoteMax, c.told.String(), c.at.asked, quoteMax, c.asked.String())
 	}
 	if c.function == "write" {
 		c.o.Action = record.Clear

@@ -86,8 +86,7 @@ func oneOf[E interface {
 		names = append(names, e.String())
 	}
 	o.wrong("invalid %s = %q%s; want %s",
-		name, text.Clipped(word, quoteMax), text.DidYouMean(word, names),
-		text.Either(names))
+		name, text.Clipped(word, quoteMax), text.DidYouMean(word, names), text.Either(names))
 	return 0
 }
 

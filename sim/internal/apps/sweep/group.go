@@ -155,6 +155,9 @@ func (g *Group) title() string {
 	if g.Status == lab.Undecided {
 		return displayUndecided(g.Signature)
 	}
+	if v := g.Least.Violation; g.Status == lab.Violated {
+		return fmt.Sprintf("%s, detected at a record of kind %s", v.Check, v.Kind)
+	}
 	return g.Signature
 }
 

@@ -158,8 +158,7 @@ func (p *Plan) Place(line []byte) (campaign.Place, error) {
 	subject := p.subject(l.Scenario)
 	if _, ok := p.own(l.Seed); !ok || subject < 0 {
 		return campaign.Place{}, fmt.Errorf("seed %d of scenario %q is not listed in the file's "+
-			"header", l.Seed,
-			l.Scenario)
+			"header", l.Seed, l.Scenario)
 	}
 	return campaign.Place{Major: uint64(subject), Minor: l.Seed}, nil
 }

@@ -169,8 +169,7 @@ func belongs(file, others Plan) error {
 	has, want := file.Shared(), others.Shared()
 	if !has.hasCode(want) {
 		return fmt.Errorf("the file was written with %s, but the earlier files with %s; runs of "+
-			"different code cannot be merged",
-			has.Code(), want.Code())
+			"different code cannot be merged", has.Code(), want.Code())
 	}
 	return differ(file.Traits(), others.Traits())
 }

@@ -130,8 +130,7 @@ func (k Kind) Lock(name string, how int) (*os.File, error) {
 	}
 	if errors.Is(filelock.File(file), filelock.Taken) {
 		err = fmt.Errorf("%s is in use by another %s; wait for it to finish, or choose another "+
-			"name",
-			text.Word(name), k.Name)
+			"name", text.Word(name), k.Name)
 	} else if !hasName(file) {
 		err = fmt.Errorf("%s was replaced while it was being opened; try again", text.Word(name))
 	}
@@ -150,8 +149,7 @@ func (l *Lines) Close() error {
 	}
 	if l.Broken == nil && !hasName(l.file) {
 		l.Broken = fmt.Errorf("%s was removed or replaced while it was being written; its lines "+
-			"are lost",
-			text.Word(l.file.Name()))
+			"are lost", text.Word(l.file.Name()))
 	}
 	filelock.Release(l.file)
 	l.Broken = errors.Join(l.Broken, l.file.Close())

@@ -129,7 +129,7 @@ func (f *fact) life() string {
 	case record.BecameFollower:
 		return f.own.Say("becomes a follower in %v", r.Term)
 	case record.BecamePreCandidate:
-		return "starts a pre-vote for " + f.own.Next(r.Term)
+		return "starts a " + f.own.PreVote() + " for " + f.own.Next(r.Term)
 	case record.BecameCandidate:
 		return f.own.Say("%s in %v", f.own.Stands, r.Term)
 	case record.BecameLeader:

@@ -38,10 +38,9 @@ func (s *Story) tellCandidate(c *scene, server *shadow) {
 	case c.again:
 		s.noteAttempt(c.server)
 	case c.delivered.Message == raft.TimeoutNow:
-		s.tellOf(c.server, s.say("receives TimeoutNow from %v: %s", c.delivered.Server,
-			stands))
+		s.tellOf(c.server, s.say("receives TimeoutNow from %v: %s", c.delivered.Server, stands))
 	case c.before.Role == raft.PreCandidate:
-		s.tellOf(c.server, s.say("wins the pre-vote with %s: %s",
+		s.tellOf(c.server, s.say("wins the %s with %s: %s", s.words.PreVote(),
 			s.counted(c.would, s.followed.Membership(c.server)), stands))
 	case c.before.Role == raft.Candidate:
 		s.tellOf(c.server, s.say("times out with only %s%s: %s in %v",
@@ -78,7 +77,7 @@ func (s *Story) tellFollower(c *scene, server *shadow) {
 		s.tellOf(c.server, s.say("is no longer a %v in %v: %s",
 			c.before.Role, c.before.Term, news))
 	case c.before.Role == raft.PreCandidate:
-		s.tellOf(c.server, "abandons its pre-vote: "+news)
+		s.tellOf(c.server, "abandons its "+s.words.PreVote()+": "+news)
 	case server.Leader != raft.None && !s.crowd():
 		s.tellOf(c.server, news)
 	}
@@ -94,8 +93,7 @@ func (s *Story) whyFollower(c *scene, server *shadow) string {
 		return s.say("it is not a %s, and no server has asked it to lead again", s.words.Voter)
 	case c.before.Role == raft.Leader && server.Term == c.before.Term &&
 		c.timer != raft.ElectionTimer && !s.followed.Membership(c.server).Electors().Has(c.server):
-		return s.say("it is not a %s in the %s configuration", s.words.Voter,
-			s.words.Committed)
+		return s.say("it is not a %s in the %s configuration", s.words.Voter, s.words.Committed)
 	case server.Term == c.before.Term && c.before.Role == raft.Leader:
 		return s.words.StepsDown
 	case server.Term == c.before.Term && c.before.Role == raft.PreCandidate &&

@@ -107,7 +107,7 @@ func (s *Story) onDisk(r *record.Record) {
 			"repaired, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
 			s.words.Lacking)
 	case record.LogRegained:
-		s.tellOf(r.Server, "has recovered the entries that its disk lost")
+		s.tellOf(r.Server, "has recovered what its disk lost")
 		return
 	case record.Distrusted:
 		what = "is permanently out of service because it cannot tell what it has promised: " +

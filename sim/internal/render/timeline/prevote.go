@@ -9,7 +9,7 @@ import (
 
 // pollText names the servers that a server asks whether it could win the next term (thesis §9.6).
 func (s *Story) pollText(c *scene, server *shadow) string {
-	return s.say("starts a pre-vote for %s, asking %s%s%s", s.words.Next(server.Term),
+	return s.say("starts a %s for %s, asking %s%s%s", s.words.PreVote(), s.words.Next(server.Term),
 		names(c.polled.reached()), s.endOf(&server.Log), c.polled.lossText(server))
 }
 
@@ -54,7 +54,7 @@ func (s *Story) tellPolls(c *scene, server *shadow) {
 		if s.attempts.polls.Has(asked.Server) {
 			s.flushAttempts()
 		}
-		s.tellOf(c.server, s.say("rejects %v's pre-vote for %s%s%s", asked.Server,
+		s.tellOf(c.server, s.say("rejects %v's %s for %s%s%s", asked.Server, s.words.PreVote(),
 			s.words.Next(asked.Term-1), s.whyNoVote(asked, server), c.poll.lossText()))
 	}
 }
@@ -62,9 +62,9 @@ func (s *Story) tellPolls(c *scene, server *shadow) {
 // pollAgain tells the result for a server that has asked for pre-votes again, and how often it has
 // asked.
 func (s *Story) pollAgain(a *attempts, id raft.ServerID, term raft.Term) string {
-	found := "has only its own pre-vote"
+	found := "has only its own " + s.words.PreVote()
 	if would := a.would[id]; would.Without(id) != 0 {
-		found = s.say("has pre-votes only from %s", names(would))
+		found = s.say("has %ss only from %s", s.words.PreVote(), names(would))
 	}
 	again := "retries"
 	if n := a.count[id]; n > 1 {

@@ -96,8 +96,7 @@ func (s *Story) flushAttempts() {
 			times = fmt.Sprintf("%d times, up to", n)
 		}
 		what := s.say("times out with only its own %s: %s %s %v",
-			s.words.Vote, s.words.Stands, times,
-			s.servers[id].Term)
+			s.words.Vote, s.words.Stands, times, s.servers[id].Term)
 		if kept.polls.Has(id) {
 			what = s.pollAgain(&kept, id, s.servers[id].Term+1)
 		}

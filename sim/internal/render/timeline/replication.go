@@ -195,8 +195,7 @@ func (s *Story) tellRefusedEntries(c *scene, server *shadow) {
 	if s.crowd() || !server.news(told) {
 		return
 	}
-	s.tellOf(c.server, s.say("rejects %v's %v: %s%s", m.Server, m.Message, why,
-		c.ack.lossText()))
+	s.tellOf(c.server, s.say("rejects %v's %v: %s%s", m.Server, m.Message, why, c.ack.lossText()))
 }
 
 // whyNoEntries finds out what is missing before the new entries (§5.3).

@@ -25,8 +25,7 @@ func (s *Story) tellTransfer(c *scene, server *shadow) {
 	}
 	if c.timer == raft.TransferTimer && c.before.Successor != raft.None {
 		s.tellOf(c.server, fmt.Sprintf("aborts the leadership transfer to %v, which was not "+
-			"elected in time",
-			c.before.Successor))
+			"elected in time", c.before.Successor))
 	}
 }
 
