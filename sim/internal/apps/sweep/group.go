@@ -155,7 +155,7 @@ func (g *Group) title() string {
 	if g.Status == lab.Undecided {
 		return displayUndecided(g.Signature)
 	}
-	if v := g.Least.Violation; g.Status == lab.Violated {
+	if v := g.Least.Violation; g.Status == lab.Violated && v != nil {
 		return fmt.Sprintf("%s, detected at a record of kind %s", v.Check, v.Kind)
 	}
 	return g.Signature
