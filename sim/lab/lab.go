@@ -28,6 +28,10 @@ type Lab struct {
 	Blind bool
 	// Unread names the parts of results that nobody will read: they are not computed.
 	Unread Unread
+	// OnElectionTimer, if not nil, is called for each change of an election timer. These changes
+	// are not records and do not affect the trace hash. A call may precede the delivery of earlier
+	// records to the sink.
+	OnElectionTimer func(TimerChange)
 
 	world    *world.World
 	torn     bool // the world: a server panicked in the middle of a step
@@ -114,12 +118,16 @@ func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 	}
 	l.world.Reset(&s.Cluster, seed, nil)
 	l.world.InspectBy(nil)
+	l.world.WatchElectionTimers(nil)
 }
 
 // resetWorld resets the world and connects it to the observers, which begin must have reset.
 func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
 	l.world.ReadBy(l.observe)
+	if l.OnElectionTimer != nil {
+		l.world.WatchElectionTimers(l.reportTimer)
+	}
 	l.meter.StaleReads = l.world.StaleReads()
 	if !l.Blind {
 		l.world.InspectBy(l.checker.Inspected)

@@ -148,5 +148,20 @@ func (w *World) InspectBy(report func(error)) {
 	}
 }
 
+// WatchElectionTimers calls watch with a server's name when its election timer changes, as
+// described for [server.TimerWatcher]. A nil watch removes the watcher. Call it after Reset.
+func (w *World) WatchElectionTimers(watch func(string, vtime.Time, vtime.Duration)) {
+	for id := range w.cluster.servers {
+		var watcher server.TimerWatcher
+		if watch != nil {
+			name := raft.ServerID(id).String()
+			watcher = func(deadline vtime.Time, timeout vtime.Duration) {
+				watch(name, deadline, timeout)
+			}
+		}
+		w.cluster.servers[id].WatchElectionTimer(watcher)
+	}
+}
+
 // StaleReads reports whether any server answers reads in this run, and may miss what is committed.
 func (w *World) StaleReads() bool { return w.config.Server.Reads == server.ReadStale }

@@ -5,6 +5,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 )
 
@@ -78,6 +79,8 @@ func (s *Server) Halt() {
 	s.config.Disk, s.config.Raft = disk.Config{LoseUnsynced: true}, s.options
 	s.config.SyncsBlock = false
 	s.disk.Halt()
+	s.timers.report(vtime.Never)
+	s.timers.watcher = nil // timers no longer run
 	s.snapshot.forget()
 }
 

@@ -24,6 +24,8 @@ import (
 type Server struct {
 	process
 	node raft.Node // apart from the rest: it is large, and makes itself new
+
+	timerWatcher TimerWatcher // nil for none
 }
 
 type process struct {
@@ -138,6 +140,7 @@ func (s *Server) Start(
 	}
 	s.disk.Reset(&config.Disk, random.NewStream(config.Disk.SeedOr(seed), random.Server(uint8(id))))
 	s.timers.reset(id, config, random.NewStream(waits, random.Server(uint8(id))), queue)
+	s.timers.watcher = s.timerWatcher
 	s.store.Reset(config.Store)
 	s.planSnapshot(0)
 	started := record.Record{Kind: record.Started}

@@ -31,6 +31,24 @@ type timers struct {
 	turned vtime.Time     // when the clock last changed its rate
 	showed vtime.Duration // what it showed then
 	ahead  vtime.Duration // by how much people have set it forward
+
+	watcher TimerWatcher   // nil for none
+	timeout vtime.Duration // the full length of the election timer when it was last reset
+}
+
+// A TimerWatcher is called when a server's election timer is reset, moved, or stopped, but not when
+// it expires. The deadline of a stopped timer is [vtime.Never]. The timeout is the length of the
+// timer at its last reset.
+type TimerWatcher func(deadline vtime.Time, timeout vtime.Duration)
+
+// WatchElectionTimer sets the watcher, which may be nil. It takes effect at [Server.Start].
+func (s *Server) WatchElectionTimer(watcher TimerWatcher) { s.timerWatcher = watcher }
+
+// report passes a new election deadline to the watcher.
+func (t *timers) report(deadline vtime.Time) {
+	if t.watcher != nil {
+		t.watcher(deadline, t.timeout)
+	}
 }
 
 func (t *timers) reset(
@@ -99,6 +117,9 @@ func (t *timers) follow(out *raft.Output, role raft.Role, now vtime.Time) {
 		switch deadline := from.Add(length); {
 		case length == 0:
 		case deadline > now:
+			if timer == raft.ElectionTimer {
+				t.timeout = length
+			}
 			t.armAt(timer, deadline)
 			t.overdue &^= 1 << timer // it ran out during the step that arms it
 		default:
@@ -138,6 +159,9 @@ func (t *timers) drawAsCandidate() vtime.Duration {
 func (t *timers) armAt(timer raft.Timer, deadline vtime.Time) {
 	source := t.source + uint32(timer)
 	t.timers[timer].Arm(t.queue, source, source, deadline)
+	if timer == raft.ElectionTimer {
+		t.report(deadline)
+	}
 }
 
 // expireElection makes the election timer fire now, even where election timeouts are off.
@@ -231,6 +255,7 @@ func (t *timers) stop() {
 		t.timers[i].Disarm()
 	}
 	t.overdue = 0
+	t.report(vtime.Never)
 }
 
 // TimerSource returns the number of a server's timer in the event queue. Timer 0 is not a server's:
