@@ -193,6 +193,7 @@ func writePage(w io.Writer, s *scenario.Scenario, hash string, focus export.Focu
 		focus.Event = l.RunUntil(s, *s.Seed, lab.AfterInstant(focus.At), nil).World.Event
 	}
 	view := page.New(s, &result, focus.Event)
+	l.OnElectionTimer = view.ObserveTimer
 	l.Run(s, *s.Seed, view.Observe)
 	return view.Write(w)
 }

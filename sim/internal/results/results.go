@@ -118,7 +118,8 @@ func fill(
 		if first.Records > TraceRecords {
 			records.LeaveOut(TraceRecords/2+1, first.Records-TraceRecords/2)
 		}
-		again = new(lab.Lab).Run(s, first.Seed, func(r *record.Record) {
+		l := lab.Lab{OnElectionTimer: view.ObserveTimer}
+		again = l.Run(s, first.Seed, func(r *record.Record) {
 			records.Observe(r)
 			saw.Observe(r)
 			view.Observe(r)

@@ -24,19 +24,19 @@ type Bug struct {
 // famous are the bugs that every page has: mistakes that many have made, each with another rule of
 // the paper that it breaks.
 var famous = []struct{ name, words string }{
-	{"vote-lost-at-restart", "votes are forgotten in a crash"},
-	{"half-elects", "half of the votes are enough"},
-	{"longer-log-wins", "votes go to the longer log"},
-	{"previous-term-unchecked", "entries follow on any log"},
-	{"late-append-truncates", "a late message shortens a log"},
-	{"acknowledged-before-sync", "acknowledged before it is on disk"},
-	{"older-term-counted", "Figure 8: old entries count"},
-	{"equal-timeouts", "all servers wait equally long"},
-	{"changed-at-a-stroke", "members change in one step"},
-	{"retry-applied-twice", "a repeated request is done twice"},
-	{"read-without-round", "reads ask no majority"},
-	{"lease-without-end", "a lease never ends"},
-	{"paxos-nothing-adopted", "MultiPaxos: nothing is adopted"},
+	{"vote-lost-at-restart", "votedFor is lost on restart"},
+	{"half-elects", "half of the votes win an election"},
+	{"longer-log-wins", "voters compare only log length"},
+	{"previous-term-unchecked", "prevLogTerm is not checked"},
+	{"late-append-truncates", "stale AppendEntries truncates the log"},
+	{"acknowledged-before-sync", "entries are acknowledged before fsync"},
+	{"older-term-counted", "Figure 8: commits old-term entries"},
+	{"equal-timeouts", "election timeouts are not randomized"},
+	{"changed-at-a-stroke", "membership change skips joint consensus"},
+	{"retry-applied-twice", "a retried request is applied twice"},
+	{"read-without-round", "reads skip the quorum check"},
+	{"lease-without-end", "the leader lease never expires"},
+	{"paxos-nothing-adopted", "MultiPaxos: accepted values are ignored"},
 }
 
 // BugOf returns a bug of the source tree at root, as a page has it.

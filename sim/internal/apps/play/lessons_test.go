@@ -140,21 +140,21 @@ func TestRunsPartAtTheChange(t *testing.T) {
 func TestWhatLessonsSay(t *testing.T) {
 	deeptest.Only(t, "each page takes seconds")
 	said := []struct{ lesson, claim, holds string }{
-		{"1", "The first whose time is up",
+		{"1", "The first server to time out",
 			`!run.faults.all.length && time(happened("became_pre_candidate")({ run })) >= 150`},
-		{"1", "three of five servers have voted", `run.names.length === 5 && elected(run)`},
-		{"2", "n1 and n2 stand at the same moment", `run.elections.slice(0, 2).every((r, i) =>
+		{"1", "three of the five votes", `run.names.length === 5 && elected(run)`},
+		{"2", "n1 and n2 time out at the same instant", `run.elections.slice(0, 2).every((r, i) =>
 			r.kind === "became_candidate" && r.server === "n" + (i + 1) && r.at_ns === run.elections[0].at_ns)`},
 		{"2", "term 1 has no leader", `elected(run) && !elected(run, "", 1)`},
-		{"3", "n3 gives it to n1, and refuses n2", `votes("n1") === "yes" && votes("n2") === "no"`},
-		{"4", "ends with entries that nobody else has", `servers().get("n1").last > 0 && !others("n1").some(
+		{"3", "n3 grants it to n1 and rejects n2", `votes("n1") === "yes" && votes("n2") === "no"`},
+		{"4", "entries that no other server has", `servers().get("n1").last > 0 && !others("n1").some(
 			s => s.entry(servers().get("n1").last)?.entry_term === 1)`},
-		{"4", "n2 was elected, and has another entry in their place", `happened("truncated", "n1")({ run }) &&
+		{"4", "n2 was elected and appended a conflicting entry", `happened("truncated", "n1")({ run }) &&
 			servers().get("n2").entry(happened("truncated", "n1")({ run }).index + 1).entry_term === 2`},
-		{"5", "There are two entries 2", `run.records.filter(r => r.kind === "appended" && r.index === 2)
+		{"5", "Two different entries have index 2", `run.records.filter(r => r.kind === "appended" && r.index === 2)
 			.map(r => r.server + r.entry_term).slice(0, 2).join() === "n11,n32"`},
 		{"5", "n2 votes for n3", `elected(run, "n3", 4) && happened("truncated", "n2")({ run })`},
-		{"6", "n2 leads and has deleted k", `elected(run, "n2") && fails("linearizability")(page.shown)`},
+		{"6", "n2 has become leader and deleted k", `elected(run, "n2") && fails("linearizability")(page.shown)`},
 	}
 	tab := chromium.Open(t)
 	tab.Visit(pageOf(t, "default", 1), "")

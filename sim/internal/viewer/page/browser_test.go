@@ -17,10 +17,18 @@ import (
 // where.
 func pageOf(t testing.TB, name string, seed, event uint64) (path string, result lab.Result) {
 	t.Helper()
-	s := builtIn(t, name)
+	return pageOfScenario(t, builtIn(t, name), seed, event)
+}
+
+// pageOfScenario is like pageOf for any scenario.
+func pageOfScenario(t testing.TB, s *scenario.Scenario, seed, event uint64) (path string, result lab.Result) {
+	t.Helper()
 	result = new(lab.Lab).Run(s, seed, nil)
 	view := page.New(s, &result, event)
-	new(lab.Lab).Run(s, seed, view.Observe)
+	watched := lab.Lab{OnElectionTimer: view.ObserveTimer}
+	if again := watched.Run(s, seed, view.Observe); again.Hash != result.Hash {
+		t.Errorf("watching the timers changes the trace hash from %v to %v", result.Hash, again.Hash)
+	}
 	return write(t, view), result
 }
 

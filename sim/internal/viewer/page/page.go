@@ -46,6 +46,9 @@ func (p *Page) Observe(r *record.Record) {
 	p.chart.Observe(r)
 }
 
+// ObserveTimer takes the next change of an election timer. Use it as [lab.Lab.OnElectionTimer].
+func (p *Page) ObserveTimer(c lab.TimerChange) { p.view.ObserveTimer(c) }
+
 // Pictures returns the pictures for reports that stand under the diagram, of the whole run.
 func (p *Page) Pictures() []chart.Picture { return p.chart.Pictures() }
 

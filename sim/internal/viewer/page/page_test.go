@@ -118,7 +118,7 @@ workload = {requests_per_client = 30, value_size = 300, keys = {count = 100_000}
 	}
 	result := new(lab.Lab).Run(s, 1, nil)
 	view := page.New(s, &result, 0)
-	new(lab.Lab).Run(s, 1, view.Observe)
+	(&lab.Lab{OnElectionTimer: view.ObserveTimer}).Run(s, 1, view.Observe)
 	var file bytes.Buffer
 	if err := view.Write(&file); err != nil {
 		t.Fatal(err)

@@ -39,12 +39,13 @@ func (v *View) Heading() Heading {
 	r := v.result
 	var words strings.Builder
 	_ = r.WriteVerdict(&words, 0) // to memory
+	simulated := strings.ReplaceAll(text.Span(int64(r.Simulated)), " ", "")
 	return Heading{
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
 		Status: string(r.Status), Verdict: verdictOf(r),
-		Numbers: fmt.Sprintf("%s, %s; %s in %v; %v", text.Count(uint64(r.Nodes), "server"),
+		Numbers: fmt.Sprintf("%s, %s; %s in %s; %v", text.Count(uint64(r.Nodes), "server"),
 			text.Count(uint64(r.Clients), "client"), text.Count(r.Events, "event"),
-			r.Simulated, vocabulary.Ending(r.Ending)),
+			simulated, vocabulary.Ending(r.Ending)),
 		Part: v.part(), Violation: v.violation(), Unmet: unmet(r),
 		Trace: r.Hash.String(), Words: words.String(),
 	}
@@ -52,7 +53,7 @@ func (v *View) Heading() Heading {
 
 func verdictOf(r *lab.Result) string {
 	if r.Status == lab.Pass && r.Violation != nil {
-		return "PASS: it fails, as expected"
+		return "PASS: the expected violation occurred"
 	}
 	return strings.ToUpper(string(r.Status))
 }
@@ -63,9 +64,9 @@ func unmet(r *lab.Result) string {
 	case expected == "":
 		return ""
 	case r.Violation == nil:
-		return "No check fails, but the scenario expects " + expected + "."
+		return "Expectation not met: the scenario expects " + expected + ". No check failed."
 	default:
-		return "The scenario expects " + expected + "."
+		return "Expectation not met: the scenario expects " + expected + "."
 	}
 }
 
@@ -74,8 +75,8 @@ func (v *View) part() string {
 	if v.to-v.from+1 >= v.result.Events {
 		return ""
 	}
-	return fmt.Sprintf("Of this long run the page shows events %d to %d; "+
-		"sim export html with -event N shows those around another.", v.from, v.to)
+	return fmt.Sprintf("Showing events %d to %d of this long run. "+
+		"To see the events around event N, use sim export html -event N.", v.from, v.to)
 }
 
 func (v *View) violation() *Violation {
@@ -84,7 +85,7 @@ func (v *View) violation() *Violation {
 		return nil
 	}
 	broken := Violation{
-		Check: strings.ReplaceAll(r.Violation.Check.String(), "_", " "),
+		Check: r.Violation.Check.String(),
 		Rule:  cmp.Or(v.own.Rules[r.Violation.Check.String()], r.Violation.Check.Rule()),
 		Event: r.Violation.Event, Message: r.Violation.Message,
 	}

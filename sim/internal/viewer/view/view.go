@@ -33,6 +33,8 @@ type View struct {
 	from, to uint64 // the events that it shows
 	event    uint64 // the event of the last record
 	start    []inspect.Server
+	blocked  map[string]string    // by sender, the unreachable servers before the first event
+	timers   map[string]*timerLog // by server
 
 	records *trace.Writer   // nil if they are not wanted
 	lines   *json.Encoder   // of the story
@@ -94,7 +96,7 @@ func OfLogs(h trace.Header, event, events, all uint64, records, told io.Writer) 
 func write(
 	h trace.Header, o timeline.Options, from, to uint64, records, told io.Writer,
 ) *View {
-	v := &View{from: from, to: to}
+	v := &View{from: from, to: to, blocked: map[string]string{}, timers: map[string]*timerLog{}}
 	v.own = vocabulary.Of(o.Protocol).From(h.Origin)
 	if records != nil {
 		v.records = trace.NewWriter(records, h)
@@ -141,6 +143,9 @@ func (v *View) Observe(r *record.Record) {
 		v.story.Observe(r)
 	}
 	v.faults.observe(r)
+	if r.Kind == record.Blocked && r.Event < v.from {
+		v.blocked[r.Server.String()] = r.Servers.String()
+	}
 	if v.records == nil || !v.shows(r.Event) {
 		return
 	}
@@ -189,9 +194,9 @@ func (v *View) Close() error {
 	return err
 }
 
-// Around returns, as JSON, the data that the records lack: the state of the servers before the
-// first record, the interval of each fault, the protocol's vocabulary, and the display text for the
-// stored names of outcomes and actions.
+// Around returns, as JSON, the data that the records lack: the state of the servers and links
+// before the first record, the interval of each fault, the election timers, the protocol's
+// vocabulary, and the display text for the stored names of outcomes and actions.
 func (v *View) Around() ([]byte, error) {
 	outcomes, actions := map[string]string{}, map[string]string{}
 	for o := range record.OutcomeCount {
@@ -202,6 +207,6 @@ func (v *View) Around() ([]byte, error) {
 	}
 	return json.Marshal(map[string]any{
 		"servers": v.start, "faults": v.faults, "words": v.own,
-		"outcomes": outcomes, "actions": actions,
+		"outcomes": outcomes, "actions": actions, "blocked": v.blocked, "timers": v.timers,
 	})
 }

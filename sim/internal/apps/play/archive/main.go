@@ -15,7 +15,7 @@ func main() {
 	log.SetFlags(0)
 	log.SetPrefix("archive: ")
 	if len(os.Args) != 2 {
-		log.Fatal("want a folder")
+		log.Fatal("usage: archive DIRECTORY")
 	}
 	program, err := play.Build(context.Background(), ".", "")
 	if err = errors.Join(err, program.Keep(os.Args[1])); err != nil {

@@ -12,12 +12,12 @@ function actsOnServer({ name, life, role }, at, others) {
   const act = (words, verb) => ({ words, lines: faultAt(at, verb, { node: quoted(name) }) });
   const cut = other => ({ words: `to ${other}`, lines: cutAt(at, [name, other]) });
   switch (life) {
-    case "down": return [act("Restart it", "restart")];
-    case "paused": return [act("Have it go on", "resume"), act("Crash it", "crash")];
+    case "down": return [act("Restart", "restart")];
+    case "paused": return [act("Resume", "resume"), act("Crash", "crash")];
     case "running": return [
-      act("Crash it", "crash"), act("Pause it", "pause"), act("Cut all its links", "isolate"),
-      ...others.length > 1 ? [{ words: "Cut its link", acts: others.map(cut) }] : [],
-      ...role === "leader" ? [] : [act("Have it stand for election", "stand")],
+      act("Crash", "crash"), act("Pause", "pause"), act("Isolate (cut all links)", "isolate"),
+      ...others.length > 1 ? [{ words: "Cut one link", acts: others.map(cut) }] : [],
+      ...role === "leader" ? [] : [act("Force an election timeout", "stand")],
     ];
   }
   return [];
@@ -40,8 +40,8 @@ function actsOnMessage(run, { record }) {
     do: quoted(verb), ...more,
   }) });
   return [
-    act("Lose it", "drop"), act("Have it come 100 ms later", "delay", { by: quoted("100ms") }),
-    act("Have it come twice", "copy"),
+    act("Drop", "drop"), act("Delay by 100ms", "delay", { by: quoted("100ms") }),
+    act("Duplicate", "copy"),
   ];
 }
 
@@ -56,7 +56,7 @@ function actsOfClient(values, at, via) {
   const act = (words, request) => ({ words, prepare, lines: block("workload.script", {
     at: quoted(at), client, ...request, ...via && { via: quoted(via) },
   }) });
-  const where = via ? " through " + via : "";
+  const where = via ? " via " + via : "";
   return [
     act(`Put k = v${asked}${where}`, { put: quoted("k"), value: quoted("v" + asked) }),
     act(`Get k${where}`, { get: quoted("k") }), act(`Delete k${where}`, { delete: quoted("k") }),
@@ -67,6 +67,9 @@ const cutAt = (at, [a, b]) => faultAt(at, "cut", { link: `{between = [${quoted(a
 
 // stamp writes a moment as scenarios have it, to the microsecond: an event is before what is done right after it.
 function stamp(moment, rounded = Math.ceil) {
-  const whole = rounded(Math.round(moment * 1e6) / 1000) / 1000;
+  const whole = microseconds(moment, rounded) / 1000;
   return whole < 1000 ? whole + "ms" : Number((whole / 1000).toFixed(6)) + "s";
 }
+
+// microseconds converts a time in milliseconds to whole microseconds.
+const microseconds = (moment, rounded = Math.ceil) => rounded(Math.round(moment * 1e6) / 1000);

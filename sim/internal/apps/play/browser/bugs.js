@@ -34,11 +34,11 @@ class Bugs {
     $("buggy").hidden = !about && !this.missing;
     $("buggy").dataset.state = this.missing ? "missing" : other ? "other-protocol" : about ? "active" : "";
     $("buggy").replaceChildren(...this.missing
-      ? [`This copy of the page has no bug ${this.missing}.`]
-      : other ? [`The bug is in ${other.textContent}, which does not run here.`]
-        : [element("b", {}, `This ${runs?.textContent} has a bug: `), `${about}. `, element("i", {}, rule),
-          heading.violation ? "" : " It does no harm in this run.",
-          this.isAlone ? " It changes more than single functions, so this page has no Raft without it." : ""]);
+      ? [`This page was built without the bug ${this.missing}.`]
+      : other ? [`This bug is in ${other.textContent}, but the scenario uses ${runs?.textContent}.`]
+        : [element("b", {}, `Bug injected into ${runs?.textContent}: `), `${about}. `, element("i", {}, rule),
+          heading.violation ? "" : " No check fails in this run.",
+          this.isAlone ? " This bug is compiled in and cannot be turned off on this page." : ""]);
     $("harm").hidden = !text || Boolean(heading.violation);
   }
 }

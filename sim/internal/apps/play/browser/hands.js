@@ -8,11 +8,15 @@ function stroll(page, by) {
 }
 
 Object.assign(keys, {
-  ",": ["a little earlier", page => stroll(page, -1)],
-  ".": ["a little later", page => stroll(page, 1)],
-  c: ["ask as a client", page => page.askClient(...page.cursor(page.timeline.bottom))],
-  o: ["open logs of real servers, or a scenario", () => $("chosen").click()],
-  m: ["lose, delay or copy a message", page => page.askEvent()],
+  ",": ["move the cursor back slightly", page => stroll(page, -1)],
+  ".": ["move the cursor forward slightly", page => stroll(page, 1)],
+  c: ["send a client request", page => page.askClient(...page.cursor(page.timeline.bottom))],
+  o: ["open server logs or a scenario", () => $("chosen").click()],
+  m: ["drop, delay, or duplicate the current message", page => page.askEvent()],
+  "/": ["search the timeline", page => {
+    if (!$("filter").checkVisibility()) page.lessons.showControls(true);
+    $("filter").focus();
+  }],
 });
 
 // word quotes a name so that a shell reads it as one word, as sim does.
@@ -23,27 +27,28 @@ function listenToHands(page) {
     undo: () => page.go(-1), redo: () => page.go(1),
     link: async () => {
       await page.running; // until then the address is that of the last run
-      if (!page.shown) return page.say("there is no run yet that a link could lead to", "no-run");
+      if (!page.shown) return page.say("There is no run to link to yet.", "no-run");
       if (!page.shown.packed) {
-        return page.say("this scenario is too long for a link: save it, and send the file", "too-long");
+        return page.say("This scenario is too long for a link. Save it and send the file instead.", "too-long");
       }
       await navigator.clipboard.writeText(location.href);
-      page.say("copied: what follows # is this run, in every copy of this page", "copied");
+      page.say("Link copied. The part after # reproduces this run in any copy of this page.", "copied");
     },
     scenario: () => {
       const { name, text, seed, bug } = page.state;
-      const comment = bug && `# Raft has the bug ${bug}: sim play ${word(name + ".toml")} -bug ${bug}\n`;
+      const comment = bug &&
+        `# To run this scenario with the bug injected: sim play ${word(name + ".toml")} -bug ${bug}\n`;
       save(name + ".toml", "text/plain", comment + withValue(text, "", "seed", quoted(seed)));
     },
     picture: async () => {
       await page.running; // the simulator answers one question at a time
-      if (!page.shown) return page.say("there is no run yet to make a picture of");
+      if (!page.shown) return page.say("There is no run to save as SVG yet.");
       const { name, text, seed } = page.shown.state;
       const [svg] = await page.simulator.ask("picture", name, text, seed, String(page.event)) || [];
       if (svg) save(name + ".svg", "image/svg+xml", svg);
     },
   };
-  $("help").querySelector("p").append(" 1 to 9 ask what is to happen to that server, ctrl and z undoes.");
+  $("help").querySelector("p").append(" Keys 1 to 9 open the menu for that server. Ctrl+Z undoes the last edit.");
   for (const [id, act] of Object.entries(buttons)) $(id).addEventListener("click", act);
   addEventListener("keydown", event => listenToKey(page, event));
   addEventListener("hashchange", async () => {

@@ -18,6 +18,7 @@ class Here {
     if (this.names === String(names)) return;
     this.names = String(names);
     $("servers").replaceChildren(...names.map((name, i) =>
-      element("button", { "data-name": name, "aria-haspopup": "menu", title: i < 9 ? `key ${i + 1}` : "" }, name)));
+      element("button", { "data-name": name, "aria-haspopup": "menu", title:
+        `inject a fault at ${name}` + (i < 9 ? ` (${i + 1})` : "") }, name)));
   }
 }

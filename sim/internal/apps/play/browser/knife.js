@@ -1,43 +1,14 @@
 // The cluster at the cursor with its links, through which a stroke can be drawn: it cuts them.
 
 class LinkedRing extends Ring {
-  static most = 9; // servers whose links can be told apart
-
-  constructor(run, root) {
-    super(run, root);
-    const { names } = run;
-    if (names.length > LinkedRing.most) return;
-    this.links = names.flatMap((a, i) => names.slice(i + 1).map(b => [a, b]));
-    this.lines.append(...this.links.map(([a, b]) => {
-      const [[x1, y1], [x2, y2]] = [this.places.get(a), this.places.get(b)];
-      return svg("line", { x1, y1, x2, y2 });
-    }));
-  }
-
-  draw(servers, moment) {
-    super.draw(servers, moment);
-    const now = moment + 0.1; // a fault that was added here is written to a tenth of a millisecond
-    const inForce = this.run.faults.all.filter(({ from, to }) => from <= now && to > moment);
-    (this.links || []).forEach(([a, b], i) =>
-      this.lines.children[i].classList.toggle("broken", inForce.some(fault => parts(fault, a, b))));
-  }
-
   // crossed returns the links that a stroke crosses, and marks them.
   crossed(from, to) {
-    return (this.links || []).filter(([a, b], i) => {
+    return this.links.pairs.filter(([a, b], i) => {
       const cuts = cross(from, to, this.places.get(a), this.places.get(b));
-      this.lines.children[i].classList.toggle("cut", cuts);
+      this.links.lines.children[i].classList.toggle("cut", cuts);
       return cuts;
     });
   }
-}
-
-// parts reports whether a fault lets nothing through between two servers, in one direction at least.
-function parts({ verb, servers, groups = [] }, a, b) {
-  const together = groups.some(group => group.includes(a) && group.includes(b));
-  if (verb === "isolate") return servers.includes(a) || servers.includes(b);
-  if (verb === "cut") return together;
-  return verb === "partition" && groups.length > 0 && !together;
 }
 
 // cross reports whether the line from a to b crosses that from c to d.

@@ -1,7 +1,7 @@
 // The lessons of raft/README.md, and more tasks: each is a run, what to see there, and something that can be
 // brought about in it. The page sees that it is done.
 
-const leaderless = `# Nobody is told to lead.
+const leaderless = `# No initial leader: the first election timer to expire starts an election.
 num_nodes = 5
 num_clients = 3
 
@@ -9,7 +9,7 @@ num_clients = 3
 first_leader = "none"
 `;
 
-const contested = `# n1 and n2 stand in the same term, and n3 decides.
+const contested = `# n1 and n2 are candidates in the same term. n3's vote decides.
 num_nodes = 3
 num_clients = 0
 duration = "1s"
@@ -34,7 +34,7 @@ do = "stand"
 node = "n2"
 `;
 
-const deposed = `# n1 leads, and is cut off. The others elect n2.
+const deposed = `# The leader, n1, is isolated. The others elect n2.
 num_nodes = 5
 num_clients = 2
 settle = "off"
@@ -62,7 +62,7 @@ at = "2s"
 do = "heal"
 `;
 
-const calm = `# n1 leads, and nothing goes wrong.
+const calm = `# n1 is the leader. No faults are injected.
 num_nodes = 5
 
 [raft]
@@ -105,112 +105,120 @@ function isSameBut(key, text, first) {
 }
 const hasLeases = ({ values }) => /^reads = "lease"/m.test(values);
 
-// A lesson has what to see in a run, a task with a hint, and when it is done; what that teaches; and what to
-// say of a try that has not done it: the first words whose condition holds. That can be a record, to be looked at.
+// Each lesson has a description (see), a task, a hint, and a test of whether the task is solved (done). After a correct
+// solution the page shows learned. After a failed attempt it shows the first explanation in missed whose condition
+// holds; a condition may return a record to link to. controls lists the optional controls that the lesson needs.
 const lessons = [
-  { title: "1. An election", name: "election", text: leaderless, seed: "42",
-    see: `At first nobody leads. Each server waits for a random time, here 150 to 300 ms. The first whose time is up
-      asks who would vote for it (PreVote, which the paper does without), then for the votes. It leads when three of
-      five servers have voted for it.`,
-    task: "Have another server take over.",
-    hint: `Nobody votes for another server while it hears from a leader. So crash the leader: click its line.`,
+  { title: "1. Leader election", name: "election", text: leaderless, seed: "42", controls: ["seed"],
+    see: `The cluster starts without a leader. Each server picks a random election timeout between 150ms and 300ms;
+      the purple ramps show the timers running down. The first server to time out runs a pre-vote (an extension to
+      the Raft paper) and then requests votes. It becomes leader with three of the five votes. From then on, each
+      AppendEntries resets the timer of the follower that receives it.`,
+    task: "Make a different server the leader.",
+    hint: `Followers reject candidates while they still hear from a leader. Click the leader's line and crash it.`,
     done: ({ run }) => successor(run),
-    learned: `The others heard no more from their leader, and one of them was the first to stand. Chance decides who
-      that is: each waits for another random time (§5.2). Try other seeds.`,
+    learned: `The heartbeats stopped, so the followers' timers ran down, and one of them timed out and won the
+      election. Timeouts are randomized (§5.2), so the winner depends on the seed. Try other seeds.`,
     missed: [
-      [happened("crashed"), "the leader crashes when there is nothing left to do. Strike earlier."],
-      [askedInVain, "this server asks who would vote for it. Nobody would: all hear from the leader."],
-      [() => true, "one server leads all the time, and nobody has a reason to stand."],
+      [happened("crashed"), "the run ended without electing a different leader. Crash the leader earlier."],
+      [askedInVain, "a server started a pre-vote, but the others rejected it because they still hear from the leader."],
+      [() => true, "the leader keeps resetting the followers' election timers, so no follower starts an election."],
     ] },
-  { title: "2. A split vote", name: "split-vote", seed: "1", at: 121,
-    see: `The scenario has n1 and n2 stand at the same moment, as if both had waited equally long. n3 votes for n1,
-      and n4 for n2: two votes of four are no majority, and term 1 has no leader.`,
-    task: "Give term 1 a leader.",
-    hint: `One of the two must ask too late, or not at all. Crash it before it stands, or lose its message to the
-      server that is near.`,
+  { title: "2. Split vote", name: "split-vote", seed: "1", at: 121, controls: ["message", "zoom"],
+    see: `The scenario makes n1 and n2 time out at the same instant, as if they had picked the same election timeout.
+      n3 votes for n1, and n4 votes for n2. Two of four votes are not a majority, so term 1 has no leader.`,
+    task: "Get a leader elected in term 1.",
+    hint: `One candidate's RequestVote must arrive late or not at all. Crash that server before it times out, or drop
+      its RequestVote to the nearest follower.`,
     done: leads("", 1),
-    learned: `Of four servers three are a majority: one candidate has to reach both others first. Random timeouts
-      see to that most of the time (§5.2).`,
-    missed: [[() => true, `term 1 ends without a leader. Both ask for votes at 101 ms, and what is on its way
-      arrives, whatever becomes of the sender: strike before, or lose a message.`]] },
-  { title: "3. A lost vote", name: "lost-vote", text: contested, seed: "1", bug: "vote-lost-at-restart", at: 302,
-    see: `n1 and n2 both ask n3 for its vote in term 1. n3 gives it to n1, and refuses n2. But in this Raft a
-      server that crashes forgets its vote.`,
-    task: "Have both of them lead term 1.",
-    hint: "Crash n3 when it has voted for n1, and restart it before it hears from n2.",
+    learned: `A majority of four servers is three, so one candidate must reach both followers first. Randomized
+      election timeouts make that likely (§5.2).`,
+    missed: [[() => true, `term 1 still has no leader. Both candidates send RequestVote at 101ms, and a message in
+      flight is delivered even if its sender crashes. Crash a candidate before then, or drop a message.`]] },
+  { title: "3. Lost vote", name: "lost-vote", text: contested, seed: "1", bug: "vote-lost-at-restart", at: 302,
+    controls: ["zoom"],
+    see: `n1 and n2 both request n3's vote in term 1. n3 grants it to n1 and rejects n2. However, this
+      implementation has a bug: a server forgets votedFor when it restarts.`,
+    task: "Make both n1 and n2 leaders in term 1.",
+    hint: "Crash n3 after it votes for n1, and restart it before n2's RequestVote arrives.",
     done: fails("election_safety"),
-    learned: `n3 has voted twice in one term. Its vote was on disk, as Figure 2 wants it, but this Raft does not
-      read it back. Each of two leaders could now commit something else.`,
+    learned: `n3 voted twice in one term. It had persisted votedFor, as Figure 2 requires, but did not read it back
+      on restart. The two leaders could now commit conflicting entries.`,
     missed: [
-      [answer => !happened("crashed", "n3")(answer), "n3 knows that it has voted for n1. What would make it forget?"],
-      [answer => time(happened("crashed", "n3")(answer)) < 302, "n3 had not yet voted for n1: it does so at 302 ms."],
-      [() => true, "n3 has to be there again when what n2 asks arrives, at 351 ms."],
+      [answer => !happened("crashed", "n3")(answer), "n3 remembers that it voted for n1. What would make it forget?"],
+      [answer => time(happened("crashed", "n3")(answer)) < 302, "n3 crashed before it voted for n1 at 302ms."],
+      [() => true, "n3 must be running again when n2's RequestVote arrives at 351ms."],
     ] },
-  { title: "4. Logs that disagree", name: "logs", text: deposed, seed: "1", at: 1990,
-    see: `Look at the logs, below the diagram. n1 is cut off since 1 s, and its log ends with entries that nobody else
-      has. Meanwhile n2 was elected, and has another entry in their place. Press Play: at 2 s the links heal, n1
-      hears of n2, drops those entries, and takes that of n2.`,
-    task: "Have n2 drop entries in the same way.",
-    hint: `Cut all links of n2 at 2.3 s: click its line there. Clients go on asking it, in vain. When another
-      server leads, heal all links: click a line there.`,
+  { title: "4. Conflicting logs", name: "logs", text: deposed, seed: "1", at: 1990, controls: [],
+    see: `Look at the logs below the diagram. n1 has been isolated since 1s, and its log ends with uncommitted entries
+      that no other server has. Meanwhile, n2 was elected and appended a conflicting entry. Press Play: the
+      partition heals at 2s, and n1 steps down, truncates its log, and accepts n2's entry.`,
+    task: "Make n2 truncate its log in the same way.",
+    hint: `Click n2's line at 2.3s and isolate it. Clients keep sending it requests that it cannot commit. After
+      another server becomes leader, click any server's line and heal all links.`,
     done: happened("truncated", "n2"),
-    learned: `A new leader's log replaces what others have beyond it (§5.3). Nothing is lost that was promised: no
-      majority had these entries, so no client was told that they were done.`,
+    learned: `A new leader overwrites conflicting entries in its followers' logs (§5.3). No acknowledged write is
+      lost: these entries never reached a majority, so no client was told that they had succeeded.`,
     missed: [
-      [({ run }) => lastLeader(run) === "n2", `n2 stays the leader, and brings its entries to the others in the
-        end. Cut it off for long enough that they elect another.`],
+      [({ run }) => lastLeader(run) === "n2", `n2 is still the last leader, so its entries are not overwritten.
+        Isolate it until the others elect a new leader.`],
       [({ run }) => areLinksBroken(run, run.end - 1) && elected(run, lastLeader(run)),
-        "n2 has not heard of the new leader. Heal the links."],
-      [() => true, `all that n2 appended had reached a majority, and such entries stay. Clients have to ask n2
-        while it is cut off.`],
+        "n2 has not heard from the new leader. Heal the links."],
+      [() => true, `all of n2's entries reached a majority, so they are kept. A client must send n2 a request while
+        it is isolated.`],
     ] },
-  { title: "5. Figure 8", name: "figure-8", bug: "older-term-counted", seed: "1",
-    see: `There are two entries 2: n1 appended one in term 1, and n3 another in term 2, before it crashed. Now n1
-      leads term 3, has brought its own to n2, and commits it, since two of three servers have it. Then n1 crashes
-      and n3 is back. n2 votes for n3, whose last entry is of a later term, and what was committed is lost: press
-      › beside “violation”.`,
-    task: "Save entry 2 of term 1, in spite of the bug.",
-    hint: `n2 votes for n3 since its own last entry is older. Restart n1 at 900 ms: it leads again, and brings n2
-      an entry of its new term.`,
+  { title: "5. Figure 8", name: "figure-8", bug: "older-term-counted", seed: "1", controls: ["violation", "zoom"],
+    see: `Two different entries have index 2: n1 appended one in term 1, and n3 appended the other in term 2 and
+      crashed. n1, now leader in term 3, replicates its entry to n2 and wrongly commits it because two of three
+      servers have it. Then n1 crashes and n3 restarts. n2 votes for n3, whose last entry has a higher term, and the
+      committed entry is overwritten. Press › next to “violation” to see this.`,
+    task: "Keep entry 2 of term 1 from being overwritten, despite the bug.",
+    hint: `n2 votes for n3 because n3's log is more up-to-date. Restart n1 at 900ms: it becomes leader again and
+      replicates an entry of its new term to n2.`,
     done: entry2Stays,
-    learned: `Once n2 has an entry of a later term than n3, n3 cannot win. That is the rule of §5.4.2: a leader
-      counts only who has entries of its own term, and those before are committed with them. The rule is still
-      broken here, and this time it did no harm.`,
+    learned: `Once n2's last entry has a higher term than n3's, n3 cannot win an election. This is why a leader commits
+      only entries of its current term by counting replicas; earlier entries are committed with them (§5.4.2). The bug
+      still violates that rule, but this time no entry was lost.`,
     missed: [
-      [answer => !fails("commit_own_term")(answer), "n1 no longer commits entry 2, so there is nothing to save."],
-      [({ run }) => elected(run, "n3", 4) || lastLeader(run) === "n3", `n3 still wins, since n2 votes for it. Its
-        last entry is of term 2, and that of n2 of term 1. Who could bring n2 a later one?`],
-      [() => true, "not all servers have entry 2 of term 1 in the end."],
+      [answer => !fails("commit_own_term")(answer), "n1 no longer commits entry 2 too early. Undo your change."],
+      [({ run }) => elected(run, "n3", 4) || lastLeader(run) === "n3", `n3 still wins n2's vote, because n3's last
+        entry is from term 2 and n2's is from term 1. Which server could give n2 an entry from a later term?`],
+      [() => true, "at the end of the run, some server has not committed entry 2 of term 1."],
     ] },
-  { title: "6. A stale read", name: "lease-drift", seed: "1",
-    see: `n1 answers reads by itself, without asking the others. It may do so for a while after a majority has
-      answered it: that is its lease, in which nobody votes for another server. But its clock is slow. It trusts
-      its lease when n2 leads and has deleted k, and tells c2 the old value.`,
-    task: "Change one number in the text, so that leases are safe with these clocks.",
-    hint: "rho, in the section [clock], is how wrong clocks may be. The greater it is, the shorter is a lease.",
+  { title: "6. Stale read", name: "lease-drift", seed: "1", controls: ["editor", "violation"],
+    see: `n1 uses lease reads: after a majority acknowledges a heartbeat, it serves reads locally for as long as its
+      followers will not vote for another server. But n1's clock is slow. It still trusts its lease after n2 has
+      become leader and deleted k, so it returns a stale value to c2.`,
+    task: "Change one number in the scenario to make leases safe with these clocks.",
+    hint: "rho, in the [clock] section, is the clock drift that leases allow for. A larger rho shortens the lease.",
     done: (answer, text, first) => !answer.heading.violation && isSameBut("rho", text, first),
-    learned: `n1 allows for clocks as wrong as these, and ends its lease in time. It then asks the others before
-      it answers c2, and nobody hears it. No answer is better than a wrong one.`,
+    learned: `n1 now allows for this much drift, so its lease expires in time. It must then confirm its leadership
+      with a majority before it responds to c2, and it cannot while it is isolated. The read fails instead of
+      returning a stale value.`,
     missed: [
-      [({ heading }) => heading.violation, `n1 still answers c2 from its store, while n2 leads. Its lease has to
-        end sooner.`],
-      [hasLeases, `no read is stale now, but faults, clocks, links and clients are not yours to choose. Undo that,
-        and leave them as bad as they were.`],
-      [() => true, "there are no leases any more."],
+      [({ heading }) => heading.violation, `n1 still serves c2's read locally while n2 is leader. Its lease must
+        expire sooner.`],
+      [hasLeases, `no read is stale, but you changed the conditions. Undo that: the faults, clock drift, network, and
+        clients must stay as they were.`],
+      [() => true, "you turned off lease reads. Keep them on, and make them safe."],
     ] },
-  { title: "Two leaders", text: calm, task: "Have two leaders at once.",
-    hint: "A leader whose links are cut does not hear of the next one.", done: seen("two_leaders"),
-    learned: "They lead different terms, and the old one can commit nothing: no majority answers it." },
-  { title: "Split votes", text: calm, task: "Split the votes.",
-    hint: `Crash the leader. After 300 ms have two servers stand, both at the same moment.`, done: seen("split_vote"),
-    learned: "Nobody had a majority, and another term had to decide." },
-  { title: "A coup", text: calm, task: "Depose a leader that is well.",
-    hint: "Have another server stand. Why is nothing changed? See pre_vote and check_quorum in [raft].",
+  { title: "Two leaders", text: calm, controls: ["zoom"], task: "Make two servers leaders at the same time.",
+    hint: "An isolated leader does not learn that a new leader was elected.", done: seen("two_leaders"),
+    learned: "The two leaders have different terms. The old one cannot commit anything, because it has no majority." },
+  { title: "Cause a split vote", text: calm, controls: ["zoom"], task: "Make an election end in a split vote.",
+    hint: "Crash the leader. At least 300ms later, force an election timeout on two servers at the same instant.",
+    done: seen("split_vote"),
+    learned: "No candidate won a majority, so the cluster needed another election in a higher term." },
+  { title: "Disruptive server", text: calm, controls: ["editor", "zoom"],
+    task: "Force a healthy leader to step down.",
+    hint: `Force an election timeout on a follower. If nothing changes, look at pre_vote and check_quorum in the [raft]
+      section.`,
     done: ({ result }) => result.marks.leader_deposed > 0 && !result.marks.crashed && !result.marks.paused,
-    learned: `The paper's Raft follows any later term. PreVote and CheckQuorum are there to protect a leader that
-      is well.` },
-  { title: "A lost write", text: calm, task: "Lose a write that was done.",
-    hint: "Raft promises that you cannot, unless disks lie: lie_sync = 1 in [storage]. Then crash them all.",
+    learned: `In basic Raft, a leader steps down whenever it sees a higher term. PreVote and CheckQuorum protect a
+      healthy leader from such disruption.` },
+  { title: "Lost write", text: calm, controls: ["editor", "violation", "zoom"], task: "Lose an acknowledged write.",
+    hint: `Raft prevents this unless a disk reports a successful fsync without persisting the data. Set lie_sync = 1 in
+      the [storage] section, and then crash and restart all servers.`,
     done: fails("acknowledged", "linearizability"),
-    learned: "Raft answers when a majority has an entry on disk. All its promises rest on that." },
+    learned: "Raft acknowledges a write once a majority has it on disk, so its guarantees depend on fsync." },
 ];

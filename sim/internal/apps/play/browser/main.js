@@ -81,7 +81,8 @@ class Play extends Page {
 
   // add writes more lines at the end of the scenario, which may have to be prepared for them.
   add({ lines, prepare = text => text }) {
-    if (this.editor.wrong.size) return this.say("nothing is added while the text has a mistake");
+    if (this.editor.wrong.size) return this.say("Fix the errors in the scenario first.");
+    this.moment = microseconds(this.moment) / 1000; // the time of the new fault, so that its effect is visible
     this.editor.text = prepare(this.editor.text);
     this.editor.add(lines);
     return this.change(false);
@@ -103,21 +104,23 @@ class Play extends Page {
 
   async runAnew(state) {
     const turn = this.turn = Symbol(), file = { ...state, name: state.name + ".toml" };
-    const slow = setTimeout(() => showStatus("running", "running … ", this.halt), Play.stopAfter);
+    const slow = setTimeout(() => showStatus("running", "Running… ", this.halt), Play.stopAfter);
     this.shrinker.forget();
     this.lessons.tell();
     this.simulator.use(this.bugs.number);
     const { logs } = state, asked = logs.length ? this.simulator.read(logs) : this.simulator.run(file);
-    const answer = await asked.catch(error => ({ mistakes: [{ text: `a bug in the simulator: ${error.message}` }] }));
+    const answer = await asked.catch(error =>
+      ({ mistakes: [{ text: `internal error in the simulator: ${error.message}` }] }));
     clearTimeout(slow);
     if (turn !== this.turn) return;
     document.body.classList.toggle("stale", !answer?.heading && !answer?.told);
-    if (!answer) return showStatus("stopped", "stopped ", this.resume);
+    if (!answer) return showStatus("stopped", "Stopped. ", this.resume);
     this.editor.tell(answer.mistakes);
+    if (answer.mistakes.some(m => m.line) && $("text").closest(".folded")) this.lessons.showControls(true);
     if (answer.told) return this.serverLogs.tell(answer, () => turn === this.turn);
     document.body.classList.toggle("empty", !answer.heading && !this.shown);
-    if (!answer.heading && this.shown) return this.say("the text has a mistake; this is the last run without one");
-    if (!answer.heading) return this.say(`there is no run yet: ${answer.mistakes[0].text}`, "no-run");
+    if (!answer.heading && this.shown) return this.say("The scenario has errors. Showing the last valid run.");
+    if (!answer.heading) return this.say(`Cannot run the scenario: ${answer.mistakes[0].text}`, "no-run");
     this.take({ ...answer, state });
     performance.mark("shown");
     const story = await this.simulator.story(file); // after the picture, since it takes as long
@@ -140,7 +143,7 @@ class Play extends Page {
     this.shown = answer;
     this.opening = undefined;
     this.old = shown && shown.heading.trace !== trace ? shown : undefined;
-    document.title = `${scenario}, seed ${seed}, to play with`;
+    document.title = `${scenario}, seed ${seed} - sim play`;
     tellVerdict(answer);
     $("another").hidden = !opening?.trace || opening.trace === trace;
     tellDifferences(this.old && differences(this.old, answer));
@@ -195,7 +198,7 @@ class Play extends Page {
 
   // askClient asks what a client is to ask at the cursor.
   askClient(x, y) {
-    if (this.shown) this.menu.open(x, y, `a client at ${this.at}`, actsOfClient(this.shown.values, this.at));
+    if (this.shown) this.menu.open(x, y, `Client request at ${this.at}`, actsOfClient(this.shown.values, this.at));
   }
 
   // askMessage asks what is to happen to a message, by the record of its sending.
@@ -210,7 +213,7 @@ class Play extends Page {
     const { records } = this.run, { event } = this, about = records.slice(0, this.taken).filter(r => r.event === event);
     const sent = about.map(r => r.sent || r.kind === "sent" && r).find(Boolean);
     if (sent) this.askMessage(sent, ...this.cursor(this.timeline.rows.get(sent.server)));
-    else this.say("this event is about no message: go to another with → or ←");
+    else this.say("The current event has no message. Use ← or → to go to one that does.");
   }
 
   // askAbout asks what is to happen to a server at the cursor.

@@ -19,7 +19,7 @@ class Menu {
   open(x, y, title, acts) {
     if (!acts.length) return;
     this.box.replaceChildren(element("p", { id: "about" }, title), ...acts.map(act => {
-      const button = element("button", { role: "menuitem" }, act.acts ? act.words + " …" : act.words);
+      const button = element("button", { role: "menuitem" }, act.acts ? act.words + "…" : act.words);
       button.addEventListener("click", () => {
         this.box.hidePopover();
         if (act.acts) this.open(x, y, act.words, act.acts);

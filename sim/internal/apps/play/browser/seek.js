@@ -1,9 +1,9 @@
 // The next seed in which something happens, sought in the background.
 
 const goals = {
-  split_vote: "votes are split", two_leaders: "two servers lead at once",
-  leader_deposed: "a leader is deposed", log_truncated: "entries are dropped",
-  request_unknown: "a client gives up", violation: "a check fails",
+  split_vote: "a split vote occurs", two_leaders: "two leaders coexist",
+  leader_deposed: "a leader is deposed", log_truncated: "a log is truncated",
+  request_unknown: "a request has no response", violation: "a check fails",
 };
 
 class Seeker {
@@ -18,7 +18,7 @@ class Seeker {
 
   stop(words) {
     this.seeking = null;
-    $("seek").textContent = "Next seed";
+    $("seek").textContent = "Find a seed";
     $("sought").textContent = words;
   }
 
@@ -30,12 +30,12 @@ class Seeker {
     this.simulator.use(this.page.bugs.number);
     let last = seed, found = "", event = 0;
     for (let tried = 0; !found; tried += Seeker.batch) {
-      $("sought").textContent = `${tried} tried`;
+      $("sought").textContent = `${tried} seeds tried`;
       const answer = await this.simulator.ask("seek", name, text, last, mark, String(Seeker.batch));
       if (seeking !== this.seeking || !answer) return;
-      if (answer[1] === last) return this.stop("the scenario has mistakes");
+      if (answer[1] === last) return this.stop("Fix the errors in the scenario first.");
       [found, last, event] = answer;
-      if (!found && tried >= Seeker.most) return this.stop(`none in ${tried}`);
+      if (!found && tried >= Seeker.most) return this.stop(`Not found in ${tried} seeds.`);
     }
     this.stop("");
     await this.page.setSeed(found);

@@ -65,7 +65,7 @@ class ServerLogs {
     $("lacking").textContent = "";
     $("make").disabled = true; // until it is known which
     $("files").replaceChildren(...logs.map((log, i) => {
-      const name = log.name || "a pasted text", less = element("button", { "aria-label": "without " + name }, "×");
+      const name = log.name || "pasted text", less = element("button", { "aria-label": "Remove " + name }, "×");
       less.addEventListener("click", () => this.page.begin({ ...this.page.state, logs: logs.toSpliced(i, 1) }));
       return element("li", {}, `${name}, ${inBytes(log.size)} `, ...logs.length > 1 ? [less] : []);
     }));
@@ -79,7 +79,7 @@ class ServerLogs {
     document.body.classList.toggle("empty", Boolean(mistake));
     if (mistake) return page.say("");
     page.show(new Run(lines, { violations: [] }, around, lines.filter(line => "who" in line)));
-    document.title = "What happened to " + page.run.names.join(" ");
+    document.title = "Log analysis: " + page.run.names.join(" ");
     page.timeline.scale.show(0, Infinity);
     page.goToEvent(page.remarkable);
     const answer = await page.simulator.ask("case");

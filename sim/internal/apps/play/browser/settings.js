@@ -5,7 +5,7 @@ const milliseconds = text => {
   return number * { ms: 1, s: 1000 }[unit];
 };
 
-const range = (from, to) => to < 1000 ? `${from}–${to} ms` : `${from / 1000}–${to / 1000} s`;
+const range = (from, to) => to < 1000 ? `${from}–${to}ms` : `${from / 1000}–${to / 1000}s`;
 
 const settings = [
   { name: "Servers", key: "num_nodes", min: 1, max: 9, read: Number, write: String, tell: String },
@@ -14,9 +14,9 @@ const settings = [
     tell: (ms, text = "") => range(ms, milliseconds(text.replace(/.*max = /, "")) || 2 * ms) },
   { name: "Latency", section: "network", key: "latency", min: 1, max: 200,
     read: text => /^"|"uniform"/.test(text) ? milliseconds(text.replace(/.*max = /, "")) : NaN,
-    write: ms => `"${Math.ceil(ms / 10)}ms..${ms}ms"`, tell: ms => `up to ${ms} ms` },
-  { name: "Messages lost", section: "network", key: "loss", min: 0, max: 50, read: text => 100 * text,
-    write: part => String(part / 100), tell: part => part + " %" },
+    write: ms => `"${Math.ceil(ms / 10)}ms..${ms}ms"`, tell: ms => `up to ${ms}ms` },
+  { name: "Message loss", section: "network", key: "loss", min: 0, max: 50, read: text => 100 * text,
+    write: part => String(part / 100), tell: part => part + "%" },
 ];
 
 class Settings {
@@ -44,7 +44,7 @@ class Settings {
     $("asks").indeterminate = !/^(true|false)/.test(asks); // chance decides
     for (const { setting, slider, told } of this.rows) {
       const text = valueIn(values, setting.section, setting.key), value = Math.round(setting.read(text) * 10) / 10;
-      slider.ariaValueText = told.textContent = Number.isFinite(value) ? setting.tell(value, text) : "see the text";
+      slider.ariaValueText = told.textContent = Number.isFinite(value) ? setting.tell(value, text) : "custom";
       slider.classList.toggle("unset", !Number.isFinite(value));
       if (document.activeElement !== slider) slider.value = Number.isFinite(value) ? value : setting.min;
     }

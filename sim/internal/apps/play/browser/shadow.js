@@ -64,21 +64,21 @@ class ShadowedTimeline extends Timeline {
 
 // differences tells in words what has become of the run.
 function differences(old, now) {
-  const seconds = ns => (ns / 1e9).toFixed(2) + " s";
+  const duration = ns => roundedDuration(ns / 1e6);
   const leaders = ({ run }) => run.elections.filter(r => r.kind === "became_leader").map(r => r.server).join(" ") ||
     "none";
   return [
     ["verdict", a => a.heading.verdict], ["leaders", leaders],
-    ["nobody could commit for", a => seconds(a.result.numbers.without_leader_ns)],
-    ["nobody was answered for", a => seconds(a.result.outage_ns)],
-    ["requests done", a => `${a.result.ops.ok + a.result.ops.error} of ${a.result.ops.total}`],
-    ["lasts", a => seconds(a.result.sim_ns)],
+    ["no leader for", a => duration(a.result.numbers.without_leader_ns)],
+    ["longest unavailability", a => duration(a.result.outage_ns)],
+    ["requests completed", a => `${a.result.ops.ok + a.result.ops.error} of ${a.result.ops.total}`],
+    ["simulated time", a => duration(a.result.sim_ns)],
   ].map(([what, of]) => [what, of(old), of(now)]).filter(([, a, b]) => a !== b);
 }
 
 // tellDifferences shows them, if there was another run.
 function tellDifferences(list) {
-  if (list?.length === 0) list.push(["other messages, and the same numbers", "", ""]);
+  if (list?.length === 0) list.push(["The trace changed, but the verdict and totals are the same.", "", ""]);
   $("changes").replaceChildren(...(list || []).map(([what, old, now]) => element("div", {},
     element("dt", {}, what), " ", element("dd", {}, element("del", {}, old), " ", element("ins", {}, now)))));
 }

@@ -28,7 +28,7 @@ async function unpacked(letters) {
 }
 
 const addressOf = ({ name, seed, bug, lesson, moment, trace, packed }) => "#" + new URLSearchParams({
-  name, seed, ...bug && { bug }, ...lesson && { lesson }, at: Math.round(moment * 1000) / 1000, trace, text: packed,
+  name, seed, ...bug && { bug }, ...lesson && { lesson }, at: microseconds(moment) / 1000, trace, text: packed,
 });
 
 // addressed returns what the address says: a scenario with what belongs to it, or no more than a lesson, or nothing.
@@ -40,21 +40,21 @@ async function addressed() {
   const astray = (reason, words = "") => {
     $("astray").dataset.reason = reason;
     $("astray").hidden = !words;
-    $("astray").textContent = words && words + ", so another scenario is shown.";
+    $("astray").textContent = words && words + ". Showing this page's own scenario instead.";
     return {};
   };
   astray("");
   if (!said.has("name") && !said.has("text")) {
     if (!said.size || said.has("event") || lessons[lesson - 1]) return { lesson };
     if (said.has("lesson")) return astray("no-lesson", `There is no lesson “${lesson}”`);
-    return astray("no-scenario", "The address names no scenario");
+    return astray("no-scenario", "The link does not contain a scenario");
   }
   const text = await unpacked(of("text")).catch(() => undefined), isLong = text?.length > longest;
   if (text !== undefined && !isLong) {
     return { name, seed, bug, lesson, trace, text, moment: Number.isFinite(at) ? at : undefined };
   }
-  if (isLong) return astray("too-long", "The scenario in the address is too long for this page");
-  return astray("truncated", "A part of the address is missing");
+  if (isLong) return astray("too-long", "The scenario in the link is too long");
+  return astray("truncated", "The link is truncated");
 }
 
 // save has the browser keep a file.

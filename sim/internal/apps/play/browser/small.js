@@ -13,7 +13,7 @@ class Shrinker {
     this.smallest = "";
     this.simulator.heard = (runs, smallest) => {
       if (smallest) this.smallest = smallest;
-      const lines = this.smallest && `, ${this.smallest.trim().split("\n").length} lines so far`;
+      const lines = this.smallest && `; smallest so far: ${this.smallest.trim().split("\n").length} lines`;
       $("shrunk").textContent = `${Number(runs).toLocaleString("en")} runs tried${lines}`;
     };
     $("small").textContent = "Stop";
@@ -27,7 +27,7 @@ class Shrinker {
     const { state } = this.page;
     this.forget();
     if (smallest && smallest.trim() !== state.text.trim()) return this.page.begin({ ...state, text: smallest });
-    $("shrunk").textContent = "no smaller one was found";
+    $("shrunk").textContent = "No smaller failing scenario was found.";
   }
 
   // forget ends a search whose run is no longer there.
@@ -35,7 +35,7 @@ class Shrinker {
     if (!this.shrinking) return;
     this.shrinking = null;
     this.simulator.stop();
-    $("small").textContent = "Make it small";
+    $("small").textContent = "Shrink";
     $("shrunk").textContent = "";
   }
 }

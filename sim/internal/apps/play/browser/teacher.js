@@ -10,6 +10,20 @@ class Lessons {
       element("optgroup", { label: "More tasks" }, ...options.filter(o => !isLesson(o))));
     $("lesson").addEventListener("change", () => this.begin($("lesson").value));
     $("next").addEventListener("click", () => this.begin(Number($("lesson").value) + 1));
+    $("more").addEventListener("click", () => this.showControls(!this.showsAll));
+  }
+
+  // showControls shows all controls, or only those that the current lesson needs. An element with a data-control
+  // attribute is optional; a lesson lists the ones that it needs.
+  showControls(all) {
+    const lesson = lessons[$("lesson").value - 1];
+    this.showsAll = all;
+    document.body.classList.toggle("in-lesson", Boolean(lesson));
+    for (const control of document.querySelectorAll("[data-control]")) {
+      control.classList.toggle("folded", Boolean(lesson) && !all && !lesson.controls.includes(control.dataset.control));
+    }
+    $("more").textContent = all ? "Show fewer controls" : "Show all controls";
+    $("more").ariaExpanded = all;
   }
 
   begin(number) {
@@ -36,6 +50,8 @@ class Lessons {
     $("teacher").hidden = !title;
     if ($("teacher").dataset.title === title) return;
     $("teacher").dataset.title = title;
+    this.showControls(false);
+    $("timers").checked = Boolean(title);
     $("hints").open = false;
     $("title").textContent = title;
     $("see").textContent = see;
@@ -52,7 +68,7 @@ class Lessons {
     if (!lesson) return;
     const { text } = this.page.state, first = this.state(number).text;
     const done = lesson.done(answer, text, first), isTry = text.trim() !== first.trim();
-    $("done").textContent = done ? "✓ done" : "";
+    $("done").textContent = done ? "✓ Solved" : "";
     $("outcome").replaceChildren(...done ? learned(lesson, done) : isTry ? missed(lesson, answer) : []);
     $("next").hidden = !done || lesson === lessons.at(-1);
   }
@@ -60,7 +76,7 @@ class Lessons {
 
 // learned says where a task was done, and what that shows.
 function learned({ learned }, { event }) {
-  return [...event ? [linkTo(event, "See where"), ". "] : [], learned];
+  return [...event ? [linkTo(event, "Go to the event"), ". "] : [], learned];
 }
 
 // missed says why a try has not done it.
@@ -68,7 +84,7 @@ function missed({ missed = [] }, answer) {
   for (const [i, [isSo, words]] of missed.entries()) {
     const found = isSo(answer);
     if (!found) continue;
-    const link = found.event ? [" ", linkTo(found.event, "See where")] : [];
+    const link = found.event ? [" ", linkTo(found.event, "Go to the event")] : [];
     return [element("b", { "data-reason": i + 1 }, "Not yet: "), words, ...link];
   }
   return [];

@@ -29,9 +29,10 @@ const linkTo = (event, words = String(event)) => element("a", { href: "#event=" 
 
 function whatWentWrong({ check, rule, event, message, faults }, harm) {
   return [
-    element("p", {}, element("b", {}, check), " is violated at event ", linkTo(event), `: ${message}.`),
-    element("p", {}, `The rule: ${rule}.`),
-    ...faults?.length ? [element("p", {}, `In force then: ${faults.join("; ")}.`)] : [],
-    ...harm ? [element("p", { id: "consequence" }, "And so, at event ", linkTo(harm.event), `: ${harm.message}.`)] : [],
+    element("p", {}, "Check ", element("b", {}, check), " failed at event ", linkTo(event), `: ${message}.`),
+    element("p", {}, `Rule: ${rule}.`),
+    ...faults?.length ? [element("p", {}, `Active faults: ${faults.join("; ")}.`)] : [],
+    ...harm ? [element("p", { id: "consequence" },
+      "Consequence at event ", linkTo(harm.event), `: ${harm.message}.`)] : [],
   ];
 }

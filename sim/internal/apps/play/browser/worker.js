@@ -25,7 +25,7 @@ onmessage = async ({ data: [program, bug] }) => {
   };
   onmessage = ({ data: [what, ...texts] }) => {
     const answer = self[what](...texts);
-    if (!answer) throw new Error("it has ended; the console says why");
+    if (!answer) throw new Error("the simulator exited; see the browser console");
     postMessage(answer);
     setTimeout(practise);
   };

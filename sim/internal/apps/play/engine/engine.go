@@ -78,8 +78,8 @@ func read(name, text, seed string) (s *scenario.Scenario, number uint64, err err
 	s, err = scenario.Parse(name, []byte(text))
 	number, ok := scenario.ParseSeed(seed)
 	if err == nil && !ok {
-		err = errors.New("the seed is a number of 64 bits, such as 42 or 0x2a, or a git commit " +
-			"hash")
+		err = fmt.Errorf("invalid seed %q; want a 64-bit number, such as 42 or 0x2a, "+
+			"or a Git commit hash", seed)
 	}
 	if err == nil {
 		s.Cluster.MaxEvents = min(s.Cluster.MaxEvents, eventsMax)
@@ -107,7 +107,8 @@ func (e *Engine) run(s *scenario.Scenario, seed uint64, records Lines) Answer {
 	}
 	heading := v.Heading()
 	if result.Status == lab.Undecided && result.Events == eventsMax {
-		heading.Part += " This page ends all runs after so many events; sim does not."
+		heading.Part += fmt.Sprintf(" The browser stops a run after %d events; "+
+			"use the sim command for longer runs.", eventsMax)
 	}
 	return Answer{
 		Mistakes: []Mistake{}, Heading: &heading,
@@ -122,6 +123,8 @@ func (e *Engine) view(
 ) (*view.View, lab.Result) {
 	e.lab.Thorough = true
 	v := view.Begin(s, seed, records, story)
+	e.lab.OnElectionTimer = v.ObserveTimer
+	defer func() { e.lab.OnElectionTimer = nil }()
 	result := e.lab.Run(s, seed, v.Observe)
 	if !v.End(&result) {
 		for _, lines := range []Lines{records, story} {
@@ -130,6 +133,7 @@ func (e *Engine) view(
 			}
 		}
 		v = view.New(s, &result, 0, records, story)
+		e.lab.OnElectionTimer = v.ObserveTimer
 		e.lab.Run(s, seed, v.Observe)
 	}
 	if err := v.Close(); err != nil {

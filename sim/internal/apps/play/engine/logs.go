@@ -79,7 +79,7 @@ type Case struct {
 // hundred times.
 func (e *Engine) Case() Case {
 	if e.cluster == nil {
-		return Case{Remark: "there are no logs"}
+		return Case{Remark: "no logs are loaded"}
 	}
 	lost, err := cases.New(e.cluster, e.answer, e.cluster.Began, e.cluster.Ended)
 	if err != nil {
@@ -89,7 +89,7 @@ func (e *Engine) Case() Case {
 	_ = lost.Write(&text) // to memory
 	c := Case{Text: text.String(), Advice: report.Helps(lost.Advise())}
 	if doubt := lost.Doubt(); doubt != "" {
-		c.Remark = "the scenario may not be the whole story: " + doubt
+		c.Remark = "The scenario may not reproduce the incident exactly: " + doubt
 	}
 	return c
 }

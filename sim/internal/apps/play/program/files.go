@@ -24,7 +24,7 @@ type file struct {
 func (f *file) Read(p []byte) (int, error) {
 	part := js.Global().Call("piece", f.Value, f.at, f.at+len(p))
 	if part.IsNull() {
-		return 0, errors.New("the file cannot be read, or has changed")
+		return 0, errors.New("the file is unreadable or has changed since it was opened")
 	}
 	n := js.CopyBytesToGo(p, part)
 	if f.at += n; n == 0 {

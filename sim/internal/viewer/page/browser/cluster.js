@@ -18,11 +18,12 @@ class Ring {
       const angle = (i / count - 0.25) * 2 * Math.PI, away = 180 - this.radius;
       return [name, [200 + away * Math.cos(angle), 200 + away * Math.sin(angle)]];
     }));
-    this.lines = svg("g", { class: "links" });
+    this.links = new Links(run, this.places, this.radius);
     this.flights = svg("g", {});
     this.servers = new Map([...this.places].map(([name, at]) => [name, this.server(name, at)]));
     this.label = svg("title", {});
-    root.replaceChildren(this.label, this.lines, this.flights, ...[...this.servers.values()].map(s => s.group));
+    const { shading, lines, marks } = this.links, groups = [...this.servers.values()].map(s => s.group);
+    root.replaceChildren(this.label, shading, lines, marks, this.flights, ...groups);
     this.dots = [];
   }
 
@@ -32,23 +33,29 @@ class Ring {
       class: "name", y: size > 20 ? -7 : letters / 3, style: `font-size: ${letters}px`,
     }, name);
     const term = svg("text", { y: 8 }), log = svg("text", { y: 21 });
-    const vote = svg("text", { y: size + 12, class: "gave" });
-    const group = svg("g", { transform: `translate(${x} ${y})` }, circle, named);
+    const vote = svg("text", { y: size + 21, class: "gave" });
+    const timer = svg("circle", {
+      class: "timer", r: size * 1.14, "stroke-width": size * 0.16, pathLength: 1, transform: "rotate(-90)",
+    });
+    const group = svg("g", { transform: `translate(${x} ${y})` }, circle, timer, named);
     if (size > 20) group.append(term, log, vote);
-    return { group, term, log, vote };
+    return { group, term, log, vote, timer };
   }
 
-  draw(servers, moment) {
+  draw(servers, event, moment) {
     const { words } = this.run, texts = [];
     for (const server of servers) {
-      const { group, term, log, vote } = this.servers.get(server.name);
+      const { group, term, log, vote, timer } = this.servers.get(server.name);
       group.setAttribute("class", "server " + server.look);
       term.textContent = server.life === "running" ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
       log.textContent = server.end ? `${server.commit}/${server.end}` : "";
       vote.textContent = server.vote ? `${words.VoteFor} ${server.vote}` : "";
+      const countdown = $("timers").checked && this.run.timers.running(server, event, moment);
+      timer.setAttribute("stroke-dasharray", `${countdown ? fractionLeft(countdown, moment) : 0} 2`);
       texts.push(`${server.name} ${this.run.own(server.look)} in ${words.Term} ${server.term} ${vote.textContent}`);
     }
     this.label.textContent = texts.join(", ");
+    this.links.draw(servers, moment);
     this.drawFlights(moment);
   }
 
@@ -87,7 +94,7 @@ class Logs {
         ...[...s.accepted].map(([slot, { term }]) => [slot, term])]);
     if (key === this.key) return;
     this.key = key;
-    const head = ["log", ...indexes].map(text => `<th scope="col">${text}</th>`).join("");
+    const head = [this.run.words.Entry, ...indexes].map(text => `<th scope="col">${text}</th>`).join("");
     const rows = all.map(server => ({
       names: [server.name], look: server.look, cells: this.cells(server, indexes),
     }));
@@ -97,17 +104,18 @@ class Logs {
   cells(server, indexes) {
     const behind = server.end < indexes[0] && server.end;
     if (!behind) return indexes.map(index => this.cell(server, index)).join("");
-    return `<td class="behind" colspan="${indexes.length}">ends with ${this.run.words.Entry} ${server.end}</td>`;
+    return `<td class="behind" colspan="${indexes.length}">log ends at ${this.run.words.Entry} ${server.end}</td>`;
   }
 
   cell(server, index) {
-    if (index <= server.start) return `<td class="snapshot" title="in the snapshot">·</td>`;
+    if (index <= server.start) return `<td class="snapshot" title="compacted into a snapshot">·</td>`;
     const entry = server.entry(index);
     if (!entry) return this.acceptance(server.accepted.get(index));
     const state = index <= server.applied ? "applied" : index <= server.commit ? "committed" : "open";
     const what = this.run.commands.get(entry.digest) || entry.entry;
     const { Entry, Term, Committed } = this.run.words;
-    const words = `${Entry} ${index} of ${Term} ${entry.entry_term}, ${state === "committed" ? Committed : state}: ${what}`;
+    const status = { applied: "applied", committed: Committed, open: `not known to be ${Committed}` }[state];
+    const words = `${Entry} ${index}, ${Term} ${entry.entry_term}, ${status}: ${what}`;
     const decided = state !== "open" && this.run.decided[index]; // not there if a part of a run begins later
     const clashes = decided && decided.term !== entry.entry_term;
     const looks = `entry ${state} term${entry.entry_term % 8} ${clashes ? "clash" : ""}`;

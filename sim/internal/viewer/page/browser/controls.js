@@ -13,12 +13,13 @@ const keys = {
   V: ["previous violation", page => page.jump("violation", -1)],
   "+": ["zoom in", page => zoom(page, 0.5)],
   "-": ["zoom out", page => zoom(page, 2)],
-  0: ["the whole run", page => zoom(page, Infinity)],
-  h: ["show or fold heartbeats", () => $("heartbeats").click()],
-  Home: ["the beginning", page => page.goToEvent(page.run.records[0].event)],
-  End: ["the end", page => page.goToEvent(page.run.records.at(-1).event)],
-  "/": ["search the story", () => $("filter").focus()],
-  "?": ["this help", () => $("help").showModal()],
+  0: ["show the whole run", page => zoom(page, Infinity)],
+  h: ["show or hide heartbeats", () => $("heartbeats").click()],
+  t: ["show or hide election timers", () => $("timers").click()],
+  Home: ["first event", page => page.goToEvent(page.run.records[0].event)],
+  End: ["last event", page => page.goToEvent(page.run.records.at(-1).event)],
+  "/": ["search the timeline", () => $("filter").focus()],
+  "?": ["show keyboard shortcuts", () => $("help").showModal()],
 };
 
 const keyNames = { " ": "space", ArrowRight: "→", ArrowLeft: "←" };
@@ -33,7 +34,10 @@ function zoom(page, factor) {
 // listen has the page follow its reader.
 function listen(page) {
   for (const part of [listenToKeys, listenToButtons, listenToDiagram, listenToOverview]) part(page);
-  addEventListener("resize", () => page.changed());
+  addEventListener("resize", () => {
+    $("now").style.minHeight = "";
+    page.changed();
+  });
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
     colours.clear();
     page.changed();
@@ -76,10 +80,7 @@ function listenToButtons(page) {
     button.title = `${words} (${keyNames[button.dataset.key] || button.dataset.key})`;
     button.addEventListener("click", () => act(page));
   }
-  $("heartbeats").addEventListener("change", event => {
-    page.timeline.heartbeats = event.target.checked;
-    page.changed();
-  });
+  for (const id of ["heartbeats", "timers"]) $(id).addEventListener("change", () => page.changed());
   $("filter").addEventListener("input", event => {
     page.story.filter(event.target.value);
     page.changed();
@@ -153,20 +154,21 @@ function hover(page, event) {
   hint.style.top = event.offsetY + 16 + "px";
 }
 
-const fateLabels = { in_flight: "under way", delivered: "delivered", lost: "lost" };
-
-function describe(run, { message, request, fault }) {
+// describe returns the tooltip for a shape in the diagram.
+function describe(run, { message, request, fault, timer }) {
+  if (timer) return describeTimer(timer);
   if (fault) return nameOf(fault) + lengthOf(fault);
   if (message) {
-    const { who, what } = sentence(run, message.record);
-    return `${who}: ${what}; ${fateLabels[message.fate]} after ${inWords(message.to - message.from)}` +
-      (message.why ? `, for ${message.why}` : "");
+    const { who, what } = sentence(run, message.record), took = message.to - message.from;
+    const fate = message.fate === "in_flight" ? "still in flight at the end"
+      : message.fate + (took ? " after " + roundedDuration(took) : "");
+    return `${who}: ${what}; ${fate}` + (message.why ? ` (${message.why})` : "");
   }
   const answer = request.answer ? ` (${request.answer})` : "";
-  const effect = request.wrong ? "no order explains it"
-    : request.point === undefined ? "it took no effect" : `it took effect at ${inWords(request.point)}`;
-  return `c${request.client}: ${request.words}: ${run.outcomes[request.outcome]}${answer}, ` +
-    `after ${inWords(request.to - request.from)}; ${effect}`;
+  const effect = request.wrong ? "not linearizable"
+    : request.point === undefined ? "did not take effect" : `took effect at ${inWords(request.point)}`;
+  return `c${request.client} ${request.words}: ${run.outcomes[request.outcome]}${answer} ` +
+    `after ${roundedDuration(request.to - request.from)}; ${effect}`;
 }
 
 function listenToOverview(page) {

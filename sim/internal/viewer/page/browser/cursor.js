@@ -6,6 +6,7 @@ const $ = id => document.getElementById(id);
 function showStatus(status, ...contents) {
   $("now").dataset.status = status;
   $("now").replaceChildren(...contents);
+  $("now").style.minHeight = $("now").offsetHeight + "px"; // never shrink, so that the views below stay in place
 }
 
 class Page {
@@ -21,7 +22,7 @@ class Page {
   show(run) {
     this.run = run;
     origin = readOrigin(run.words.Origin);
-    gutter = Math.min(130, Math.max(46, ...run.names.map(name => 14 + 7.5 * name.length)));
+    gutter = Math.min(180, Math.max(64, ...run.names.map(name => 14 + 8 * name.length)));
     for (const one of document.querySelectorAll("[data-word]")) one.textContent = run.words[one.dataset.word];
     for (const one of document.querySelectorAll("[data-own]")) one.textContent = run.own(one.dataset.own);
     for (const one of document.querySelectorAll("[data-outcome]")) one.textContent = run.outcomes[one.dataset.outcome];
@@ -29,7 +30,9 @@ class Page {
     for (const list of document.querySelectorAll("select")) {
       if (list.selectedOptions[0]?.hidden) list.value = [...list.options].find(one => !one.hidden).value;
     }
-    $("filter").placeholder = `search the story: ${run.names[2] || "n3"} ` + run.words.Vote;
+    $("filter").placeholder = `Search the timeline, such as “${run.names[2] || "n3"} ${run.words.Vote}”`;
+    $("timers").parentElement.hidden = run.timers.isEmpty;
+    $("now").style.minHeight = "";
     this.timeline = this.diagramOf(run);
     this.overview = new Overview(run, $("overview"));
     this.ring = this.ringOf(run);
@@ -52,7 +55,7 @@ class Page {
   goToEvent(event) {
     const { records } = this.run, first = records[0].event, last = records.at(-1).event;
     if (event < first || event > last) {
-      this.missing = `event ${event} is not among ${first} to ${last}: `;
+      this.missing = `Event ${event} is out of range (${first} to ${last}). Showing the nearest event: `;
       this.told = 0;
     }
     this.taken = Math.max(1, this.run.takenThrough(event));
@@ -81,7 +84,7 @@ class Page {
   jump(kind, by) {
     const next = this.stop(kind, by);
     if (next) this.goToEvent(next);
-    else this.say(`no ${by > 0 ? "later" : "earlier"} ${kind}`);
+    else this.say(`No ${by > 0 ? "later" : "earlier"} ${kind}.`);
   }
 
   // stop returns the event of the next or the previous stop of a kind, if there is one.
@@ -135,9 +138,10 @@ class Page {
   draw() {
     const begin = performance.now(), { run } = this;
     run.servers.goTo(this.taken);
+    document.body.classList.toggle("with-timers", $("timers").checked && !run.timers.isEmpty);
     this.timeline.draw(this.moment);
     this.overview.draw(this.moment, this.timeline.scale);
-    this.ring.draw(run.servers, this.moment);
+    this.ring.draw(run.servers, this.event, this.moment);
     this.logs.draw(run.servers);
     this.story.goTo(this.event);
     this.tell();
@@ -149,9 +153,9 @@ class Page {
     $("clock").textContent = momentInWords(this.moment);
     if (document.activeElement !== $("event")) $("event").value = event;
     const { left, hidden } = this.timeline;
-    const more = [left && `${left} messages`, hidden && `${hidden} requests`].filter(Boolean);
+    const more = [left && counted(left, "message"), hidden && counted(hidden, "request")].filter(Boolean);
     allowButtons(this);
-    $("left").textContent = more.length ? `${more.join(" and ")} more: zoom in` : "";
+    $("left").textContent = more.length ? `${more.join(" and ")} not shown; zoom in` : "";
     if (event === this.told) return;
     this.told = event;
     const records = run.records.slice(before(run.records, r => r.event < event), this.taken);
@@ -170,12 +174,12 @@ class Page {
 // begin opens a page, or says why it cannot be shown.
 async function begin(open) {
   const isNew = "DecompressionStream" in window && CSS.supports("color: light-dark(red, red)");
-  if (!isNew) return showStatus("old-browser", "this page wants a browser of 2024 or later");
+  if (!isNew) return showStatus("old-browser", "This page requires a browser released in 2024 or later.");
   try {
     await open();
     document.documentElement.dataset.ready = "true";
   } catch (error) {
-    showStatus("error", `this page cannot be shown: ${error.message}`);
+    showStatus("error", `Cannot display this page: ${error.message}`);
     throw error;
   }
 }

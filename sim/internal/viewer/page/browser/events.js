@@ -1,13 +1,16 @@
 // What happened, in words: the story, and the records of the event at the cursor.
 
-// Story is the lines of the story. Of the long list only what is in sight is there.
+// Story is the timeline. It can have many thousands of lines, so only the visible ones are in the document. Lines wrap
+// and differ in height; the list therefore scrolls by whole lines, and the scroll position selects the first one.
 class Story {
-  static height = 24; // of a line, in pixels
+  static pitch = 24; // pixels of scrolling per line, and the minimum height of a line
+  static context = 4; // lines shown before the current one after a jump
 
   constructor(list, choose) {
     this.list = list;
     this.choose = choose;
-    this.rows = list.appendChild(document.createElement("ol"));
+    this.track = list.appendChild(document.createElement("div"));
+    this.rows = this.track.appendChild(document.createElement("ol"));
     list.addEventListener("scroll", () => this.draw());
     this.rows.addEventListener("click", event => {
       const row = event.target.closest("li");
@@ -25,7 +28,7 @@ class Story {
   show(lines) {
     this.shown = lines;
     this.current = null;
-    this.rows.style.height = lines.length * Story.height + "px";
+    this.width = null; // goTo measures the lines
   }
 
   filter(words) {
@@ -38,15 +41,33 @@ class Story {
 
   // goTo marks the last line that is told by an event, and brings it into sight.
   goTo(event) {
-    const current = before(this.shown, line => line.event <= event) - 1;
-    if (current === this.current) return;
+    const current = before(this.shown, line => line.event <= event) - 1, { list } = this;
+    if (current === this.current && list.offsetWidth === this.width) return;
+    const top = this.top;
+    if (list.offsetWidth !== this.width) this.measure();
     this.current = current;
-    const top = Math.max(0, current) * Story.height, height = this.list.clientHeight;
-    if (top < this.list.scrollTop || top > this.list.scrollTop + height - 2 * Story.height) {
-      this.list.scrollTop = top - Story.height * Math.floor(height / 2 / Story.height); // whole lines
+    const wanted = Math.max(0, current), isVisible = first => wanted >= first && wanted < first + this.render(first);
+    let first = Math.min(top, this.lastTop);
+    if (!isVisible(first)) {
+      first = Math.min(Math.max(0, wanted - Story.context), this.lastTop);
+      while (!isVisible(first) && first < wanted) first++;
     }
-    this.draw();
+    list.scrollTop = first * Story.pitch;
   }
+
+  // top is the index of the first visible line.
+  get top() { return Math.round(this.list.scrollTop / Story.pitch); }
+
+  // measure sets the scroll range so that it ends with the last line in view.
+  measure() {
+    const { length } = this.shown;
+    this.width = this.list.offsetWidth;
+    this.lastTop = Math.max(0, length - this.capacity);
+    while (this.lastTop + this.render(this.lastTop) < length) this.lastTop++;
+    this.track.style.height = this.lastTop * Story.pitch + this.list.clientHeight + "px";
+  }
+
+  get capacity() { return Math.max(1, Math.floor(this.list.clientHeight / Story.pitch)); }
 
   // step goes on to a line beside the present one.
   step(by) {
@@ -60,45 +81,137 @@ class Story {
     return line?.event === event ? line : undefined;
   }
 
-  draw() {
-    const { scrollTop, clientHeight } = this.list, beyond = 5; // rows more than are in sight
-    const first = Math.max(0, Math.floor(scrollTop / Story.height) - beyond);
-    const last = first + Math.ceil(clientHeight / Story.height) + 2 * beyond;
-    const rows = this.shown.slice(first, last).map((line, i) => this.row(line, first + i));
-    this.rows.innerHTML = rows.join("");
+  draw() { this.render(this.top); }
+
+  // render shows as many whole lines as fit, starting at the given index, and returns their number.
+  render(first) {
+    const { rows } = this;
+    const lines = this.shown.slice(first, first + this.capacity);
+    rows.innerHTML = lines.map((line, i) => this.row(line, first + i)).join("");
+    const bottom = rows.getBoundingClientRect().top + this.list.clientHeight + 0.5;
+    const overflowing = [...rows.children].slice(1).filter(row => row.getBoundingClientRect().bottom > bottom);
+    for (const row of overflowing) row.remove();
+    return rows.children.length;
   }
 
   row(line, i) {
     const here = i === this.current ? ' aria-current="true"' : "", wrong = line.wrong ? "wrong" : "";
-    const at = `value="${i + 1}" style="top:${i * Story.height}px"`;
-    return `<li ${at}${here} class="${wrong}" title="${escaped(line.what)}">` +
-      `<time>${momentInWords(line.at_ns / 1e6)}</time><b>${escaped(line.who)}</b> ${escaped(line.what)}</li>`;
+    return `<li value="${i + 1}"${here} class="${wrong}" title="${escaped(line.what)}">` +
+      `<time>${momentInWords(line.at_ns / 1e6)}</time>` +
+      `<span><b>${escaped(line.who)}</b> ${escaped(line.what)}</span></li>`;
   }
 }
 
-// sentence tells a record: what it is, between whom, and the fields that it has.
+// timerNames is indexed by raft.Timer.
+const timerNames = ["", "election", "heartbeat", "minimum election", "lease", "leadership transfer"];
+
+// phrasesOf returns the parts from which the description of a record is built. A part is "" if the record lacks it.
+function phrasesOf(run, r) {
+  const { Entry, Term } = run.words;
+  const entryTerm = r.entry_term || r.kind === "committed" && run.servers.all.get(r.server).entry(r.index)?.entry_term;
+  const entry = r.index ? `${Entry} ${r.index}` + (entryTerm ? ` (${Term} ${entryTerm})` : "") : "";
+  const term = r.term ? `${Term} ${r.term}` : "";
+  return {
+    entry, term, through: entry && "through " + entry, inTerm: term && "in " + term,
+    request: r.client ? `request ${r.operation} of c${r.client}` : "",
+    command: run.commands.get(r.digest), outcome: run.outcomes[r.outcome],
+    vote: r.peer && `${run.words.VoteFor} ${r.peer}`,
+  };
+}
+
+// describeMessage returns the type and the fields of a message.
+function describeMessage(run, r, { entry, term, through }) {
+  const { Entry, Entries } = run.words;
+  const lastEntry = [entry && "last " + entry], vote = [r.success ? "granted" : "rejected"];
+  const count = r.count ? `${r.count} ${r.count === 1 ? Entry : Entries}` : "heartbeat";
+  const fields = {
+    RequestVote: lastEntry, PreVote: lastEntry, RequestVoteResponse: vote, PreVoteResponse: vote,
+    AppendEntries: [r.count && entry ? `${count} after ${entry}` : count],
+    AppendEntriesResponse: [r.success ? `accepted ${through}`.trim() : "rejected" + (entry && " at " + entry)],
+    InstallSnapshot: [through], InstallSnapshotResponse: [through, r.success ? "complete" : "incomplete"],
+  };
+  return [run.own(r.message), term, ...fields[r.message] || []];
+}
+
+// recordForms maps a kind of record to its verb and details. Each function gets the phrases, the record, and the run.
+// A kind that is not listed is shown by its name.
+const recordForms = {
+  restarted: p => ["restarted", p.inTerm, p.vote, p.entry && "last " + p.entry],
+  recovered: p => ["read from disk", p.entry, p.command],
+  timer_fired: (p, r) => [`${timerNames[r.number] ?? ""} timer expired`.trim(), p.inTerm],
+  became_follower: (p, r) => ["became follower", [r.peer && "of " + r.peer, p.inTerm].filter(Boolean).join(" ")],
+  became_pre_candidate: p => ["started a pre-vote", p.inTerm],
+  became_candidate: (p, r, run) => ["became " + run.own("candidate"), p.inTerm],
+  became_leader: p => ["became leader", p.inTerm],
+  learned_leader: (p, r) => ["learned", `that ${r.peer} is leader ${p.inTerm}`],
+  truncated: p => ["truncated its log", p.entry ? "after " + p.entry : "completely"],
+  appended: (p, r) => ["appended", p.entry, p.command || r.entry],
+  accepted: (p, r) => ["accepted", `a value for slot ${r.index} ${p.inTerm}`, p.command],
+  committed: (p, r, { words }) => [`advanced its ${words.Commit} index`, "to " + p.entry],
+  applied: (p, r) => ["applied", p.entry, p.command || r.entry],
+  written: (p, r, { words }) => ["wrote to disk", p.term, p.vote,
+    r.count > 1 ? `${words.Entries} ${r.index}-${r.index + r.count - 1}` : p.entry],
+  persisted: p => ["synced its disk", p.through],
+  invoked: p => ["was sent", p.request, p.command],
+  retried: (p, r) => ["was sent", p.request, `attempt ${r.number}`],
+  proposed: p => ["proposed", `${p.request} as ${p.entry}`, p.command],
+  taken_to_read: p => ["started a read", "for " + p.request, p.command],
+  refused: (p, r) => ["rejected", p.request, r.peer && "redirecting to " + r.peer],
+  answered: p => ["responded", "to " + p.request, p.outcome],
+  missed: p => ["lost", `${p.request} or its response`],
+  returned: (p, r) => ["finished", `request ${r.operation}`, p.command, p.outcome],
+  transfer_asked: (p, r) => [r.success ? "started" : "rejected",
+    "a leadership transfer" + (r.peer ? " to " + r.peer : "")],
+  change_asked: (p, r) => [r.success ? "accepted" : "rejected", "a membership change",
+    r.voters && "voters " + r.voters],
+  snapshot_taken: p => ["took a snapshot", p.through],
+  snapshot_installed: (p, r) => ["installed a snapshot", p.through, r.peer && "from " + r.peer],
+  snapshot_recovered: p => ["read a snapshot from disk", p.through],
+  snapshot_written: p => ["wrote a snapshot to disk", p.through],
+  compacted: p => ["compacted its log", p.through],
+  retired: () => ["was shut down permanently"],
+  damaged: () => ["disk corrupted"],
+  log_lost: p => ["lost part of its log", p.entry && "which ended at " + p.entry],
+  log_regained: p => ["recovered its lost entries", p.through],
+  distrusted: () => ["cannot restart from its disk"],
+  blocked: (p, r) => r.servers ? ["cannot reach", r.servers] : ["can reach", "all servers again"],
+  unreachable: (p, r) => ["learned", `that ${r.peer} is down`],
+  stalled: () => ["thread stalled"],
+  groups_led: () => ["all other Raft groups have a leader again"],
+  fault_began: () => ["fault injected:"],
+  fault_ended: () => ["fault ended:"],
+  healed: () => ["recovery phase began:"],
+  printed: () => [origin ? "" : "printed"],
+  finished: (p, r) => [!r.server ? origin ? "" : "run ended:" : r.text ? "" : "has no further log lines"],
+};
+
+// sentence describes a record: who is the server or link, kind is the verb, and what is the details.
 function sentence(run, record) {
-  const r = { ...record.sent, ...record };
-  const of = r.client ? `c${r.client}'s request ${r.operation}` : "";
-  const who = r.peer && r.message ? `${r.server} → ${r.peer}` : r.server || "";
-  const entry = r.kind === "committed" && run.servers.all.get(r.server).entry(r.index);
-  const ofTerm = r.entry_term || entry && entry.entry_term;
-  const where = r.message ? "after " + r.index : (entry ? "through " : "") + `${run.words.Entry} ${r.index}`;
-  const fields = [
-    r.message && run.own(r.message), of,
-    r.index && where + (ofTerm ? ` of ${run.words.Term} ${ofTerm}` : ""), r.term && `in ${run.words.Term} ${r.term}`,
-    r.count && r.message === "AppendEntries" && `${r.count} ${r.count === 1 ? run.words.Entry : run.words.Entries}`,
-    r.message?.endsWith("Response") && (r.success ? "yes" : "no"),
-    run.commands.get(r.digest), run.outcomes[r.outcome], r.peer && !r.message && "with " + r.peer,
-    r.text?.replace(/^, /, ""),
-  ];
-  const isSaid = r.kind === "printed" && origin || r.kind === "finished" && r.server; // by the text alone
-  return { who, kind: isSaid ? "" : r.kind.replaceAll("_", " "), what: fields.filter(Boolean).join(", ") };
+  const r = { ...record.sent, ...record }, phrases = phrasesOf(run, r);
+  const name = r.kind === "held" ? "waiting for disk sync" : r.kind.replaceAll("_", " ");
+  const [kind, ...details] = r.message ? [name, ...describeMessage(run, r, phrases)]
+    : recordForms[r.kind]?.(phrases, r, run) || [name];
+  const server = r.verb ? "" : r.server || ""; // the text of a fault names its targets
+  const who = r.kind === "returned" ? "c" + r.client : r.peer && r.message ? `${server} → ${r.peer}` : server;
+  const fields = details.filter(Boolean).join(", "), text = r.text?.replace(/^, /, "").trim();
+  return { who, kind, what: [fields, text].filter(Boolean).join(r.kind.startsWith("became") ? ", " : ": ") };
+}
+
+// mergeBlocked combines the records of servers that cannot reach the same peers, such as one side of a partition.
+function mergeBlocked(records) {
+  const merged = new Map();
+  return records.flatMap(record => {
+    if (record.kind !== "blocked") return [record];
+    const first = merged.get(record.servers);
+    if (first) first.server += " " + record.server;
+    else merged.set(record.servers, { ...record });
+    return first ? [] : [merged.get(record.servers)];
+  });
 }
 
 function writeEvent(run, list, records) {
-  list.innerHTML = records.slice(0, 60).map(record => {
+  list.innerHTML = mergeBlocked(records).slice(0, 60).map(record => {
     const { who, kind, what } = sentence(run, record);
-    return `<li><b>${who}</b> <i>${kind}</i> ${escaped(what)}</li>`;
+    return `<li data-kind="${record.kind}"><b>${escaped(who)}</b> <i>${kind}</i> ${escaped(what)}</li>`;
   }).join("");
 }

@@ -18,7 +18,7 @@ function tellClash(run) {
   if (!clash || !$("clash")) return;
   const { server, index, term, record: { event } } = clash.first;
   const { Committed, Entry, Term } = run.words;
-  $("clash").innerHTML = `${server} had ${Committed} ${Entry} ${index} of ${Term} ${term} at event ` +
+  $("clash").innerHTML = `Earlier, ${Entry} ${index} (${Term} ${term}) was ${Committed} on ${server} at event ` +
     `<a href="#event=${event}">${event}</a>.`;
 }
 

@@ -79,12 +79,13 @@ function typeOf(record, isNews) {
 }
 
 class Run {
-  constructor(lines, result, { servers, faults, words, outcomes, actions }, story) {
+  constructor(lines, result, { servers, faults, words, outcomes, actions, blocked, timers }, story) {
     this.words = words; // of the protocol
     this.outcomes = outcomes; // display text, by stored name
     this.actions = actions; // display text, by stored name
     this.result = result;
-    this.start = servers || []; // what they were before the first record, in a part of a run
+    // The state of the servers before the first record, if only a part of the run is shown.
+    this.start = (servers || []).map(state => ({ ...state, blocked: namesIn(blocked[state.name]) }));
     this.records = lines.filter(line => line.kind);
     if (words.Origin) this.rename([...this.records, ...faults || []]);
     this.names = words.Origin?.Names || this.namesOfServers();
@@ -102,6 +103,7 @@ class Run {
     this.commands = new Map(); // in words, by digest
     this.invoked = new Map(); // the record of each command's request, by digest
     this.read();
+    this.timers = new ElectionTimers(this, timers);
     this.readFaults(faults || []);
     this.readMargins(result.margin || []);
     this.tell(story);
@@ -248,11 +250,11 @@ class Looks {
     this.committed = Math.max(this.committed, r.index);
   }
 
-  look({ name, look, term }, now) {
+  look({ name, look, role, term }, now) {
     const latest = this.latest.get(name);
     if (latest && latest.look === look && latest.term === term) return;
     if (latest) latest.to = now;
-    this.latest.set(name, this.run.looks.get(name).add({ from: now, to: this.run.end, look, term }));
+    this.latest.set(name, this.run.looks.get(name).add({ from: now, to: this.run.end, look, role, term }));
   }
 
   end() { for (const spans of this.run.looks.values()) spans.close(); }

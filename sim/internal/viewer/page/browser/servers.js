@@ -14,12 +14,13 @@ class Server {
     this.accepted = new Map(); // in Paxos, by slot: what it does not know to be chosen
     this.commit = 0;
     this.applied = 0;
+    this.blocked = []; // the servers to which faults block its messages
   }
 
   // begin makes it what a state of the world says that it was, for a part of a run.
   begin(state) {
-    const { role, term, vote, leader, commit, applied } = state;
-    Object.assign(this, { role, term, vote, leader, commit, applied });
+    const { role, term, vote, leader, commit, applied, blocked } = state;
+    Object.assign(this, { role, term, vote, leader, commit, applied, blocked });
     this.life = state.state === "ruined" ? "down" : state.state;
     this.start = state.last.index - state.log.length;
     const recorded = e => ({ index: e.index, entry_term: e.term, entry: e.command || e.kind, term: e.ballot });
@@ -112,7 +113,11 @@ const changes = {
   written: (s, r) => { if (r.peer && r.term === s.term) s.vote = r.peer; },
   committed: (s, r) => { s.commit = r.index; },
   applied: (s, r) => { s.applied = r.index; },
+  blocked: (s, r) => { s.blocked = namesIn(r.servers); },
 };
+
+// namesIn splits a set of servers as a record stores it.
+const namesIn = (servers = "") => servers.split(" ").filter(Boolean);
 
 Server.prototype.append = function (record) {
   this.keepThrough(record.index - 1);

@@ -12,10 +12,10 @@ function colour(name) {
 const colours = new Map();
 const probe = document.body.appendChild(document.createElement("i"));
 
-let gutter = 46; // for the names at the left
+let gutter = 64; // for the names at the left
 const arrowsApart = 0.8; // pixels, on average; of more than that only some are drawn, evenly
 const lanesMax = 42; // of requests, and of faults
-const marginHeight = 14;
+const marginHeight = 14, commitHeight = 16, violationHeight = 14;
 const roomForFaults = 85, roomForRequests = 170; // with more lanes than fit, these become thin
 
 // Scale is which stretch of time is shown, and where.
@@ -58,8 +58,16 @@ class Scale {
 function inWords(moment, precision = 0.001, longest = moment) {
   const [value, unit] = longest >= 1000 ? [moment / 1000, "s"] : [moment, "ms"];
   const step = unit === "s" ? precision / 1000 : precision;
-  return value.toFixed(Math.min(6, Math.max(0, Math.ceil(-Math.log10(step) - 1e-9)))) + " " + unit;
+  return value.toFixed(Math.min(6, Math.max(0, Math.ceil(-Math.log10(step) - 1e-9)))) + unit;
 }
+
+// roundedDuration formats a duration with three significant digits.
+function roundedDuration(ms) {
+  const [value, unit] = ms >= 999.5 ? [ms / 1000, "s"] : [ms, "ms"];
+  return Number(value.toPrecision(3)) + unit;
+}
+
+const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 // origin is when real servers began, by the clock; null for a run.
 let origin = null;
@@ -126,13 +134,15 @@ class Timeline {
     this.run = run;
     this.canvas = canvas;
     this.scale = new Scale(run);
-    this.heartbeats = false;
     this.faults = new Lanes(run.faults.all, 22, roomForFaults);
     this.rowHeight = Math.max(16, Math.min(46, 330 / run.names.length));
     this.margin = this.faults.bottom + 3;
     this.top = this.margin + (run.margins.all.length ? marginHeight + 6 : 3);
     this.bottom = this.top + run.names.length * this.rowHeight;
-    this.requests = new Lanes(run.requests.all, this.bottom + 10, roomForRequests);
+    // Commit indexes and violations have rows below the servers, where no message is drawn.
+    this.violationsTop = this.bottom + (run.commits.length ? commitHeight : 0);
+    const requestsTop = this.violationsTop + (run.result.violations.length ? violationHeight : 0) + 4;
+    this.requests = new Lanes(run.requests.all, requestsTop, roomForRequests);
     this.height = this.requests.bottom + 4;
     this.rows = new Map(run.names.map((name, i) => [name, this.top + (i + 0.5) * this.rowHeight]));
   }
@@ -142,7 +152,8 @@ class Timeline {
     this.scale.width = this.canvas.clientWidth;
     if (!this.scale.width) return; // nobody sees it
     const { from, to, width } = this.scale;
-    const key = [from, to, width, window.devicePixelRatio, this.heartbeats, colour("paper")].join();
+    [this.heartbeats, this.timers] = [$("heartbeats").checked, $("timers").checked];
+    const key = [from, to, width, window.devicePixelRatio, this.heartbeats, this.timers, colour("paper")].join();
     if (key !== this.key) {
       this.pen = prepare(this.canvas, this.height);
       this.drawDiagram();
@@ -161,8 +172,10 @@ class Timeline {
     this.pen.clip();
     this.drawFaults();
     this.drawMargins();
+    if (this.timers) this.drawTimers();
     this.drawLives();
     this.drawMessages();
+    if (this.timers) this.drawExpiries();
     for (const words of this.looks) this.text(...words);
     this.drawCommits();
     this.drawRequests();
@@ -179,19 +192,20 @@ class Timeline {
     this.pen.stroke();
   }
 
-  // text writes into a box as much as fits, on a ground of its own if there is something behind it.
-  text(text, x, y, width, name, ground = "") {
-    if (width < 16) return;
-    while (text && this.pen.measureText(text).width > width) {
-      text = text.slice(0, -2).trimEnd() + (text.length > 3 ? "…" : "");
-      if (text.length <= 2) return;
-    }
+  // text writes the first of the given labels that fits entirely, or none. If ground is set, it fills the background
+  // first. It returns the width of the label, or 0.
+  text(labels, x, y, width, name, ground = "") {
+    const { pen } = this, room = Math.min(width, this.scale.width - x);
+    const text = room >= 6 && [labels].flat().find(label => pen.measureText(label).width <= room);
+    if (!text) return 0;
+    const used = pen.measureText(text).width;
     if (ground) {
-      this.pen.fillStyle = colour(ground);
-      this.pen.fillRect(x - 3, y - 6, this.pen.measureText(text).width + 6, 12);
+      pen.fillStyle = colour(ground);
+      pen.fillRect(x - 3, y - 6, used + 6, 12);
     }
-    this.pen.fillStyle = colour(name);
-    this.pen.fillText(text, x, y);
+    pen.fillStyle = colour(name);
+    pen.fillText(text, x, y);
+    return used;
   }
 
   // box is where a span is, as far as it is in sight.
@@ -214,11 +228,12 @@ class Timeline {
 
   drawNames() {
     this.pen.font = "600 12px system-ui, sans-serif";
-    for (const [name, y] of this.rows) this.text(name, 8, y, gutter, "ink");
+    for (const [name, y] of this.rows) this.text([name, name.slice(0, 12) + "…"], 4, y, gutter - 4, "ink");
     this.pen.font = "11px system-ui, sans-serif";
-    if (!this.requests.isEmpty) this.text("clients", 4, this.bottom + 17, gutter, "soft");
-    if (!this.faults.isEmpty) this.text("faults", 8, 29, gutter, "soft");
-    if (this.run.margins.all.length) this.text("margin", 4, this.margin + marginHeight / 2, gutter, "soft");
+    if (!this.requests.isEmpty) this.text("clients", 4, this.requests.top + 7, gutter, "soft");
+    if (this.run.commits.length) this.text(this.run.words.Commit, 4, this.bottom + commitHeight / 2, gutter, "soft");
+    if (!this.faults.isEmpty) this.text("faults", 4, 29, gutter, "soft");
+    if (this.run.margins.all.length) this.text("tolerance", 4, this.margin + marginHeight / 2, gutter, "soft");
   }
 
   drawFaults() {
@@ -233,8 +248,9 @@ class Timeline {
       if (!fault.servers.length) this.pen.fillRect(x, this.top, width, this.bottom - this.top);
       this.pen.fillStyle = colour("fault");
       this.pen.fillRect(x, y, width, thick);
-      const free = (ends[fault.lane] ?? Infinity) - x, room = fault.to > fault.from ? width : Math.min(free, 126);
-      if (thick > 11) this.text(nameOf(fault), x + 4, y + thick / 2 + 0.5, room - 6, "on-fault");
+      const room = fault.to > fault.from ? width : (ends[fault.lane] ?? Infinity) - x;
+      const labels = [nameOf(fault), [fault.verb, ...fault.servers].join(" "), fault.verb];
+      if (thick > 11) this.text(labels, x + 4, y + thick / 2 + 0.5, room - 6, "on-fault");
       ends[fault.lane] = x;
       this.drawn.push({ x, y, x2: x + width, y2: y + thick, fault });
     }
@@ -244,11 +260,68 @@ class Timeline {
   drawMargins() {
     this.run.margins.during(this.scale.from, this.scale.to, span => {
       const [x, width] = this.box(span), look = span.more < 0 ? "wrong" : span.more ? "enough" : "risk";
-      const words = span.more < 0 ? "standstill" : span.more ? `${span.more} more may fail` : "none may fail";
       this.pen.fillStyle = colour(look);
       this.pen.fillRect(x, this.margin, Math.max(1, width - 1), marginHeight);
-      this.text(words, x + 4, this.margin + marginHeight / 2 + 0.5, width - 8, "on-" + look);
+      this.text(this.toleranceLabels(span), x + 4, this.margin + marginHeight / 2 + 0.5, width - 8, "on-" + look);
     });
+  }
+
+  toleranceLabels({ from, to, more }) {
+    if (more > 0) return [`tolerates ${counted(more, "more failure")}`, `tolerates ${more}`, String(more)];
+    if (more === 0) return ["no fault tolerance", "0"];
+    const stalled = this.run.faults.all.some(f => f.verb === "stall_store" && f.from < to && f.to > from);
+    return stalled ? ["quorum lost or state machine stalled", "cannot serve"] : ["quorum lost"];
+  }
+
+  // timerBand returns the heights at which a server's election timer is empty and full.
+  timerBand(y) {
+    const empty = y - Math.min(7, this.rowHeight * 0.3);
+    return [empty, empty - this.rowHeight * 0.4];
+  }
+
+  // drawTimers draws each election timer as a sawtooth above its server. The height is the part of the timeout that
+  // remains: it falls as time passes and jumps back up at each reset.
+  drawTimers() {
+    const { pen, scale } = this, area = new Path2D(), edge = new Path2D();
+    this.expiries = [];
+    for (const [name, y] of this.rows) {
+      const [empty, full] = this.timerBand(y);
+      let last = null, right = -Infinity, timeout = 0, labelEnd = 0;
+      this.run.timers.countdowns(name).during(scale.from, scale.to, timer => {
+        const { change } = timer, from = Math.max(timer.from, scale.from), to = Math.min(timer.to, scale.to);
+        const isJoined = last?.to === timer.from, x = isJoined ? right : scale.x(from), x2 = scale.x(to);
+        last = timer;
+        if (to === change.deadline) this.expiries.push({ x: x2, y: empty, timer });
+        else if (isJoined && x2 - x < 0.5) return; // the next countdown covers this one
+        const [y1, y2] = [from, to].map(t => empty + (full - empty) * fractionLeft(change, t));
+        edge[isJoined ? "lineTo" : "moveTo"](x, y1);
+        edge.lineTo(x2, y2);
+        area.moveTo(x, y);
+        for (const corner of [[x, y1], [x2, y2], [x2, y]]) area.lineTo(...corner);
+        right = x2;
+        this.drawn.push({ x, y: full, x2, y2: empty, timer });
+        if (change.timeout === timeout || x < labelEnd || this.rowHeight < 36 || x2 - x < 60) return;
+        const label = `timeout ${roundedDuration(change.timeout)}`;
+        this.looks.push([label, x + 8, empty - 4, x2 - x - 12, "timer", "timer-ground"]);
+        [timeout, labelEnd] = [change.timeout, x + 90];
+      });
+    }
+    pen.fillStyle = colour("timer-area");
+    pen.fill(area);
+    pen.strokeStyle = colour("timer");
+    pen.stroke(edge);
+  }
+
+  // drawExpiries draws a diamond where an election timer expires.
+  drawExpiries() {
+    const { pen } = this, size = Math.min(5, this.rowHeight / 5);
+    pen.fillStyle = colour("timer");
+    pen.strokeStyle = colour("paper");
+    for (const { x, y } of this.expiries) {
+      const diamond = new Path2D(`M${x - size} ${y}l${size} ${-size}l${size} ${size}l${-size} ${size}z`);
+      pen.fill(diamond);
+      pen.stroke(diamond);
+    }
   }
 
   drawLives() {
@@ -273,8 +346,8 @@ class Timeline {
     const halted = span.look === "down" || span.look === "paused";
     this.pen.fillStyle = halted ? hatch(this.pen, span.look) : colour(span.look);
     this.pen.fillRect(x, y, width, height);
-    const text = halted || span.look !== "leader" ? span.look
-      : origin && !span.term ? "leader" : `leader of ${this.run.words.Term} ${span.term}`;
+    const role = this.run.own(span.look), hasTerm = span.term && ["leader", "candidate"].includes(span.look);
+    const text = hasTerm ? [`${role} in ${this.run.words.Term} ${span.term}`, role] : role;
     const [inside, ground] = halted ? ["soft", "halted"] : ["on-" + span.look, span.look];
     if (height > 11 && width > 26 && span.look !== "follower") {
       this.looks.push([text, x + 5, y + height / 2 + 0.5, width - 8, inside, ground]);
@@ -333,9 +406,9 @@ class Timeline {
     this.line(x - 4, y + 4, x + 4, y - 4, "wrong");
   }
 
-  // A commit is a mark under the line of the server that knew of it first.
+  // drawCommits draws a tick under the server that first committed an entry, and the index in the commit row.
   drawCommits() {
-    let right = -9;
+    let right = -9, labelEnd = 0;
     const commits = this.run.commits, first = before(commits, r => time(r) < this.scale.from);
     for (let i = first; i < commits.length && time(commits[i]) <= this.scale.to; i++) {
       const x = this.scale.x(time(commits[i])), y = this.rows.get(commits[i].server);
@@ -343,8 +416,12 @@ class Timeline {
       const half = Math.min(7, this.rowHeight * 0.3);
       this.pen.fillStyle = colour("commit");
       this.pen.fillRect(x - 1, y + half, 2, 5);
-      if (x - right > 26) this.text(String(commits[i].index), x + 3, y + half + 6, 40, "soft");
       right = x;
+      if (x < labelEnd) continue;
+      const width = this.text(String(commits[i].index), x + 3, this.bottom + commitHeight / 2, Infinity, "commit");
+      if (!width) continue;
+      this.pen.fillRect(x - 1, this.bottom + 3, 2, commitHeight - 6);
+      labelEnd = x + width + 9;
     }
   }
 
@@ -363,7 +440,8 @@ class Timeline {
       this.pen.fillRect(x, y, Math.max(1, width - 1), thick);
       this.pen.strokeStyle = colour(outlines[look]);
       if (width > 3) this.pen.strokeRect(x + 0.5, y + 0.5, width - 2, thick - 1);
-      const words = `c${request.client} ${request.words}`;
+      const client = "c" + request.client, action = `${client} ${this.run.actions[request.record.action]}`;
+      const words = [`${client} ${request.words}`, `${action} ${request.record.key ?? ""}`.trim(), action, client];
       const ground = look === "unknown" && "halted"; // that is hatched
       if (thick > 11) this.text(words, x + 4, y + thick / 2 + 0.5, width - 8, "on-" + look, ground);
       if (request.point !== undefined && width > 4) this.drawEffect(request, x + width, y + thick);
@@ -390,7 +468,7 @@ class Timeline {
   // What a commit contradicts is marked too: that is often where it went wrong.
   drawViolations() {
     const { result, clash } = this.run;
-    const broken = check => check === "no_panic" ? "panic" : check.replaceAll("_", " ");
+    const broken = check => check === "no_panic" ? "panic" : "violation: " + check;
     const marks = result.violations.map(v => [v.time_ns / 1e6, broken(v.check)]);
     if (clash) marks.push([time(clash.first.record), `${this.run.words.Commits} ${this.run.words.Entry} ${clash.first.index}`]);
     let right = 0;
@@ -401,7 +479,7 @@ class Timeline {
       this.pen.lineWidth = 1;
       const left = x + width + 8 > this.scale.width ? x - width - 4 : x + 4;
       if (x < gutter || left < right) continue;
-      this.text(name, left, this.bottom + 3, 200, "wrong");
+      this.text(name, left, this.violationsTop + violationHeight / 2, Infinity, "wrong");
       right = left + width + 6;
     }
   }
@@ -416,7 +494,8 @@ class Timeline {
   under(x, y) {
     let nearest = null, least = 6;
     for (const shape of this.drawn) {
-      const distance = shape.message ? toLine(shape, x, y) : toBox(shape, x, y);
+      // A timer is a background: a message that crosses it takes precedence.
+      const distance = shape.message ? toLine(shape, x, y) : toBox(shape, x, y) + (shape.timer ? 5 : 0);
       if (distance < least) [nearest, least] = [shape, distance];
     }
     return nearest;
@@ -431,8 +510,8 @@ function nameOf({ text, servers }) {
 
 // lengthOf tells how long a fault lasted, also beyond the part of the run that is shown.
 function lengthOf({ from_ns: from, to_ns: to }) {
-  if (to < 0) return ", until the run ended";
-  return to > from ? `, for ${inWords((to - from) / 1e6)}` : "";
+  if (to < 0) return ", until the end of the run";
+  return to > from ? `, for ${roundedDuration((to - from) / 1e6)}` : "";
 }
 
 function toBox({ x, y, x2, y2 }, px, py) {
@@ -512,6 +591,6 @@ class Overview {
     pen.fillRect(scale.x(shown.to), 0, scale.width, 30);
     bar(moment, moment, 0, 30, colour("ink"));
     pen.fillStyle = colour("soft");
-    pen.fillText("all", 14, 15);
+    pen.fillText("overview", 4, 15);
   }
 }

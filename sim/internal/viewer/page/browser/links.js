@@ -1,0 +1,89 @@
+// The links between the servers in the ring: which are blocked, and how they partition the cluster.
+
+class Links {
+  static most = 9; // with more servers, only the blocked links within a group are drawn
+  static listed = 4; // the number of blocked links that the caption names
+  static marked = 200; // the number of blocked links that are drawn in a large cluster
+
+  constructor(run, places, radius) {
+    Object.assign(this, { run, places, radius });
+    const { names } = run;
+    this.pairs = names.length > Links.most ? [] : pairsOf(names);
+    this.shading = svg("g", { class: "groups" });
+    this.lines = svg("g", { class: "links" }, ...this.pairs.map(pair => this.line(pair)));
+    this.marks = svg("g", { class: "links" });
+  }
+
+  line([a, b], attributes = {}) {
+    const [[x1, y1], [x2, y2]] = [this.places.get(a), this.places.get(b)];
+    return svg("line", { x1, y1, x2, y2, "data-link": `${a} ${b}`, ...attributes });
+  }
+
+  // blockedAt returns the unreachable peers of each server. The logs of real servers have only faults to go by.
+  blockedAt(servers, moment) {
+    if (!this.run.words.Origin) return servers.map(server => server.blocked);
+    const active = this.run.faults.all.filter(({ from, to }) => from <= moment && to > moment);
+    const isCut = (a, b) => a !== b && active.some(({ verb, servers, groups = [] }) => verb === "isolate"
+      ? servers.includes(a) || servers.includes(b) : groups.some(group => group.includes(a) && group.includes(b)));
+    return servers.map(({ name }) => this.run.names.filter(other => isCut(name, other)));
+  }
+
+  draw(servers, moment) {
+    const present = [...servers].filter(s => s.life !== "absent" && s.life !== "gone");
+    const names = present.map(s => s.name), lists = this.blockedAt(present, moment);
+    const key = names + ";" + lists.join(";");
+    if (key === this.key) return;
+    this.key = key;
+    const blocked = new Map(names.map((name, i) => [name, new Set(lists[i])]));
+    const blocks = (a, b) => blocked.get(a).has(b), isBroken = ([a, b]) => blocks(a, b) || blocks(b, a);
+    this.pairs.forEach((pair, i) => {
+      const exists = pair.every(name => blocked.has(name));
+      this.lines.children[i].setAttribute("class", !exists ? "absent" : isBroken(pair) ? "broken" : "");
+    });
+    const groups = components(names, (a, b) => !blocks(a, b) || !blocks(b, a));
+    const within = groups.flatMap(pairsOf).filter(isBroken).map(([a, b]) =>
+      blocks(a, b) ? { ends: [a, b], isOneWay: !blocks(b, a) } : { ends: [b, a], isOneWay: true });
+    this.shading.replaceChildren(...groups.length > 1 ? groups.map((group, i) => this.shade(group, i)) : []);
+    this.marks.replaceChildren(...within.slice(0, Links.marked).flatMap(({ ends, isOneWay }) => [
+      ...this.pairs.length ? [] : [this.line(ends, { class: "broken" })], ...isOneWay ? [this.arrow(ends)] : [],
+    ]));
+    $("partition").textContent = this.caption(groups, within);
+  }
+
+  // shade returns the background of one side of a partition.
+  shade(group, i) {
+    const points = group.map(name => this.places.get(name).join(" "));
+    const d = this.pairs.length ? `M${points.join("L")}Z` : points.map(point => `M${point}Z`).join("");
+    const width = 2 * this.radius + Math.min(26, this.radius);
+    return svg("path", { d, class: "term" + (i % 7 + 1), "stroke-width": width, "data-servers": group.join(" ") });
+  }
+
+  // arrow returns an arrowhead that points in the blocked direction of a link.
+  arrow([from, to]) {
+    const [[x1, y1], [x2, y2]] = [this.places.get(from), this.places.get(to)];
+    const angle = Math.atan2(y2 - y1, x2 - x1) * 180 / Math.PI;
+    const transform = `translate(${(x1 + x2) / 2} ${(y1 + y2) / 2}) rotate(${angle})`;
+    return svg("path", { d: "M-8 -7L8 0L-8 7Z", transform, "data-link": `${from} ${to}` });
+  }
+
+  caption(groups, within) {
+    const sides = this.pairs.length ? groups.map(group => group.join(" ")).join(" | ") : `${groups.length} groups`;
+    const links = within.length > Links.listed ? `${within.length} links`
+      : within.map(({ ends, isOneWay }) => ends.join(isOneWay ? " → " : " ↔ ")).join(", ");
+    return [groups.length > 1 && `Partition: ${sides}`, links && `Blocked: ${links}`].filter(Boolean).join(". ");
+  }
+}
+
+const pairsOf = names => names.flatMap((a, i) => names.slice(i + 1).map(b => [a, b]));
+
+// components returns the connected components of a graph, each in the order of names.
+function components(names, isConnected) {
+  const groups = [];
+  for (let rest = names; rest.length;) {
+    const group = new Set([rest[0]]);
+    for (const a of group) for (const b of rest) if (isConnected(a, b)) group.add(b);
+    groups.push(rest.filter(name => group.has(name)));
+    rest = rest.filter(name => !group.has(name));
+  }
+  return groups;
+}

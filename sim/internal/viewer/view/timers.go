@@ -1,0 +1,36 @@
+package view
+
+import "raftkv/sim/lab"
+
+// A timerRow is one change of an election timer: the event, its time, the time that remains (-1 if
+// the timer is stopped), and the full timeout. Times are in nanoseconds.
+type timerRow [4]int64
+
+// A timerLog lists the changes of one server's election timer. Each row is stored as the difference
+// from the previous one, because a follower resets its timer for nearly every message and small
+// numbers keep the page small. The browser decodes it in timers.js.
+type timerLog struct {
+	Deltas []timerRow `json:"deltas"`
+	last   timerRow
+}
+
+// ObserveTimer takes the next change of an election timer. Use it as [lab.Lab.OnElectionTimer].
+func (v *View) ObserveTimer(c lab.TimerChange) {
+	if c.Event > v.to || v.records == nil {
+		return
+	}
+	log := v.timers[c.Server]
+	if log == nil || c.Event < v.from { // only the last change before the first event matters
+		log = new(timerLog)
+		v.timers[c.Server] = log
+	}
+	row := timerRow{int64(c.Event), int64(c.At), -1, int64(c.Timeout)}
+	if !c.Stopped {
+		row[2] = int64(c.Deadline.Sub(c.At))
+	}
+	var delta timerRow
+	for i := range row {
+		delta[i] = row[i] - log.last[i]
+	}
+	log.Deltas, log.last = append(log.Deltas, delta), row
+}
