@@ -177,7 +177,7 @@ func (r *replayer) conclude(
 	passes := result.Status == lab.Pass && result.Violation == nil
 	stopped := r.until != (lab.Stop{}) || r.event != 0
 	if passes && !stopped && !r.json && r.saved == (savedRun{}) {
-		fmt.Fprint(out, text.Entry(text.FitWidth(sh.width), "note", fmt.Sprintf(
+		fmt.Fprint(out, text.VerdictEntry(text.FitWidth(sh.width), "note", fmt.Sprintf(
 			"A seed identifies a run only for one implementation and one simulation version (now "+
 				"%d). If this seed failed before, replay the scenario.toml that was saved then.",
 			scenario.SimulationVersion)))
@@ -201,6 +201,6 @@ func (r *replayer) keepSimilar(sh *shell, s *scenario.Scenario, result *lab.Resu
 	case r.json:
 		sh.tell("saved in %s", text.Word(path))
 	default:
-		fmt.Fprintf(out, "  reproduce  %s replay %s\n", sh.name(), operandWord(path))
+		fmt.Fprintf(out, "  reproduce    %s replay %s\n", sh.name(), operandWord(path))
 	}
 }

@@ -189,12 +189,12 @@ func (o *runOptions) keepResults(
 // advice returns the lines to paste for the run that the words name, which failed at that event; 0
 // for none.
 func (sh *shell) advice(words string, event uint64) string {
-	lines := fmt.Sprintf("  reproduce  %s -scenario %s\n", sh.name(), words)
+	lines := fmt.Sprintf("  reproduce    %s -scenario %s\n", sh.name(), words)
 	if event == 0 {
-		return lines + fmt.Sprintf("  inspect    %s replay %s\n", sh.name(), words)
+		return lines + fmt.Sprintf("  inspect      %s replay %s\n", sh.name(), words)
 	}
-	return lines + fmt.Sprintf("  shrink     %s shrink %s\n"+
-		"  inspect    %[1]s replay %[2]s -event %d\n", sh.name(), words, event)
+	return lines + fmt.Sprintf("  shrink       %s shrink %s\n"+
+		"  inspect      %[1]s replay %[2]s -event %d\n", sh.name(), words, event)
 }
 
 func exitCode(status lab.Status) int {

@@ -80,6 +80,14 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 	return c
 }
 
+// versionNote names the simulation version for a run that fails, whose seed users will pass on.
+func (r *Result) versionNote() string {
+	if r.Status == Pass {
+		return ""
+	}
+	return fmt.Sprintf(" (simulation version %d)", scenario.SimulationVersion)
+}
+
 // comparison writes the entry about the saved run, if there is one.
 func (b *verdict) comparison(r *Result) {
 	if r.Saved != nil {

@@ -276,7 +276,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	if r.Guest != nil {
 		b.entry("protocol", "%s", r.Guest)
 	}
-	b.entry("trace hash", "%v", r.Hash)
+	b.entry("trace hash", "%v%s", r.Hash, r.versionNote())
 	_, err := io.WriteString(w, b.String())
 	return err
 }

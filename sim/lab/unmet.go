@@ -93,7 +93,7 @@ func (r *Result) checkChangeTime(limit, longest vtime.Duration) {
 	if limit != 0 && longest > limit {
 		r.addUnmet("expect.max_change_time",
 			fmt.Sprintf("every membership change to be committed within %v", limit),
-			"one was pending for "+text.Span(int64(longest)))
+			"one was pending for "+vocabulary.Duration(longest))
 	}
 }
 

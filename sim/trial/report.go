@@ -65,9 +65,9 @@ func advice(path string, event uint64, protocol string) string {
 		command = cmp.Or(p.Command, "SIM")
 	}
 	line := func(label string, arguments ...string) string {
-		return fmt.Sprintf("\n  %-10s %s %s", label, command, strings.Join(arguments, " "))
+		return fmt.Sprintf("\n  %-12s %s %s", label, command, strings.Join(arguments, " "))
 	}
-	lines := fmt.Sprintf("  %-10s %s", "saved", path) + line("reproduce", "-scenario", name)
+	lines := fmt.Sprintf("  %-12s %s", "saved", path) + line("reproduce", "-scenario", name)
 	if event == 0 {
 		return lines + line("inspect", "replay", name)
 	}

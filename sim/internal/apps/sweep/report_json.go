@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/stats"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
 )
 
 // The format of a report in JSON. The version grows with every change that an older program would
@@ -20,6 +21,8 @@ const (
 type jsonReport struct {
 	Format  string `json:"format"`  // [ReportFormat]
 	Version int    `json:"version"` // [ReportVersion]
+	// the simulation version of the binary that wrote the report
+	Simulation int `json:"simulation_version"`
 	// the most severe status of any scenario: "pass", "undecided", "unmet", "violation", or
 	// "nondeterministic". A sweep with missing runs does not pass. The status is "void" if there is
 	// no violation and the self-test failed
@@ -129,7 +132,8 @@ func (r *Report) JSON(advice func(s *Subject, seed, event uint64) string) []byte
 	done, planned := r.Done()
 	line := jsonReport{
 		Format: ReportFormat, Version: ReportVersion, Status: r.Status(),
-		Sources: r.plan.Sources, Build: r.plan.Build, Canary: r.plan.Canary,
+		Simulation: scenario.SimulationVersion,
+		Sources:    r.plan.Sources, Build: r.plan.Build, Canary: r.plan.Canary,
 		Seeds: r.plan.Seeds.String(), Shard: r.plan.Shard.String(),
 		MaxFailures: r.plan.MaxFailures, Planned: planned, Runs: done, Complete: r.Complete(),
 		Failures: r.failures,

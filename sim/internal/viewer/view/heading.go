@@ -39,7 +39,7 @@ func (v *View) Heading() Heading {
 	r := v.result
 	var words strings.Builder
 	_ = r.WriteVerdict(&words, 0) // to memory
-	simulated := strings.ReplaceAll(text.Span(int64(r.Simulated)), " ", "")
+	simulated := vocabulary.Duration(r.Simulated)
 	return Heading{
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
 		Status: string(r.Status), Verdict: verdictOf(r),
