@@ -351,7 +351,7 @@ func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 	thorough := timelimit.Lab{Thorough: true}
 	result := thorough.Run(s, seed, nil)
 	if result.Violation == nil {
-		return file, false
+		return asSavedRun(file, s, ""), false
 	}
 	name := result.Violation.Check.String()
 	for _, v := range result.Violations {
@@ -366,5 +366,20 @@ func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 		lines := strings.SplitAfterN(file, "\n", 3) // the marker, the title, and the rest
 		file = lines[0] + lines[1] + "# A replay reports it as " + name + ".\n" + lines[2]
 	}
-	return file, true
+	return asSavedRun(file, s, result.Failure()), true
+}
+
+// asSavedRun adds the simulation version, a seed, and the failure to the counterexample s. One that
+// continues a run already has the first two.
+func asSavedRun(file string, s *scenario.Scenario, failure string) string {
+	lines := "\n"
+	if !strings.Contains(file, scenario.VersionLine()) {
+		lines += scenario.VersionLine()
+	}
+	if s.Seed == nil {
+		lines += "seed = 1\n"
+	}
+	const firstKey = "by_hand_may_end = "
+	file = strings.Replace(file, "\n"+firstKey, lines+firstKey, 1)
+	return string(scenario.Recorded([]byte(file), failure, ""))
 }

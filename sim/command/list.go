@@ -37,9 +37,10 @@ var scenarioGroups = []struct {
 	{"Clients and reads",
 		`retries overwrites stale-read reads-anywhere lease-drift`},
 	{"Snapshots",
-		`compaction slow-follower-snapshot snapshot-crash`},
+		`compaction slow-follower-snapshot slow-snapshot snapshot-crash`},
 	{"Membership changes",
-		`grow-3-to-5 shrink-5-to-3 replace-all remove-leader fewer-voters read-replicas`},
+		`grow-3-to-5 shrink-5-to-3 replace-all remove-leader fewer-voters read-replicas
+		distant-learner`},
 	{`Maintenance plans (test one with "sim rehearse NAME")`,
 		`maintenance rolling-restart replace-add-first replace-remove-first move-region
 		defragment defragment-leader upgrade-pre-vote`},
@@ -50,7 +51,7 @@ var scenarioGroups = []struct {
 	{`Published results (reproduce one with "sim study NAME")`,
 		`crashed-leader split-rate wan-elections majority single-server-queue`},
 	{`Performance baselines (compare versions with "sim study NAME -against VERSION")`,
-		`steady quorum-reads lease-reads little-behind far-behind diverged`},
+		`steady quorum-reads lease-reads little-behind far-behind diverged long-crash`},
 	{"Self-test and benchmark",
 		`canary bench`},
 	{"Regression cases",
