@@ -161,7 +161,7 @@ func wordsFor(kind, typed string) []suggestion {
 		return append(words(guest.Names()...), files(typed, "")...)
 	case "SYSTEM":
 		return words(importer.Names()...)
-	case "MEASURE":
+	case "METRIC":
 		return words(study.MeasureNames()...)
 	case "FORMAT":
 		return words(export.Names()...)

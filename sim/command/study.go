@@ -38,45 +38,44 @@ func (o *studyOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.scenarioFlag(),
 		{"set", "KEY=VALUE", &o.set, "",
-			`as in run, for all settings. Of what the file's own study compares, values of the same
-			key are left out, and those that do not fit`},
+			`override a scenario key in all settings, as in sim run. If the scenario's study
+			varies that key, it no longer does; values that conflict with it are skipped`},
 		{"vary", "KEY=A,B,C", &o.vary, "",
-			`values to compare; any key of a scenario, as in -set. Given several times, all
-			combinations are tried. Commas within brackets and quotes belong to a value`},
-		{"by", "MEASURE", &o.by, "",
-			`what counts: see below; outage if not given, and for several files with faults the
-			first of standstill, marginless and outage in which they differ. With a second one, as
-			in outage,messages, that decides between settings that are about as good; else the
-			elections do`},
+			`compare these values of a scenario key. Repeat the flag to test all combinations.
+			Commas inside brackets or quotes are part of a value`},
+		{"by", "METRIC", &o.by, "",
+			`compare by this metric (default outage; for several scenarios with faults, the first
+			of standstill, marginless, and downtime in which they differ). A second metric, as
+			in outage,messages, breaks near ties (default elections)`},
 		{"against", "VERSION", &o.against, "",
-			`compare no settings, but this version with another: a revision, a folder, a program, a
-			protocol, a module, or a file of -o. See sim help against`},
+			`compare the current version with a baseline instead of comparing settings: a
+			revision, directory, binary, protocol, module, or file from -o. See sim help against`},
 		{"worse", "PERCENT", &o.worse, "",
-			`with -against, exit with 1 if a measure is worse by more than this, such as 10%; -by
-			says which measures count, if not all`},
+			`with -against, exit with code 1 if a metric is worse by more than this, such as 10%.
+			Use -by to apply the limit to only some metrics`},
 		{"o", "FILE", &o.file, "",
-			`keep what the runs cost, for a later -against FILE: in the other version, or without
-			-against in this one`},
+			`save the metrics for a later -against FILE: those of the baseline, or without
+			-against, those of the current version`},
 		{"seeds", "S", &o.seeds, "",
-			`which seeds, as in sweep. If not given, there are as many as it takes for the measure
-			that counts to be known within 5 %, and for one setting to win`},
+			`run these seeds, as in sim sweep (default: as many as needed to measure the metric to
+			within 5% and find the best setting)`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
-			`begin no run after this time, such as 1m; 10s if neither this nor -seeds is given. How
-			close the numbers came is in the table`},
+			`start no run after this duration, such as 1m (default 10s without -seeds). The table
+			shows the precision reached`},
 		{"shard", "I/N", &o.shard, "1/1",
-			`with -seeds, one machine's part of them, as in sweep. The first 10, which say which
-			settings fail, are in each part. sim merge reports on all`},
+			`with -seeds, run only shard I of N, as in sim sweep. Every shard runs the first 10
+			seeds, which identify the failing settings. Combine the results with sim merge`},
 		{"resume", "FILE", &o.resume, "",
-			`as in sweep: write a line for each run to FILE, and run only what is missing there.
-			FILE knows the other flags, but for -by, -budget and -j`},
+			`record each run in FILE and skip the runs that it already contains, as in sim sweep.
+			FILE records all flags except -by, -budget, and -j`},
 		{"html", "FILE", &o.html, "",
-			`write a page too, to show to others: the answer, a plot and the numbers. Point at a
-			setting, or go there with the tab key, to see its runs`},
-		{"svg", "FILE", &o.svg, "", `write the plot alone, for a slide or a paper`},
+			`also write an HTML report with the recommendation, a chart, and the table. Hover over
+			a setting, or select it with the Tab key, to see its runs`},
+		{"svg", "FILE", &o.svg, "", `write only the chart, as SVG`},
 		{"csv", "FILE", &o.csv, "",
-			`write a line for each seed and setting. These three replace earlier files of their
-			kind, and no others`},
+			`write a CSV row for each seed and setting. The flags -html, -svg, and -csv overwrite
+			only files that the same flag wrote`},
 		jsonReportFlag(&o.json),
 	}
 }
@@ -151,8 +150,7 @@ func (w *studyRunner) plan(sh *shell) (p study.Plan, err error) {
 		p.Enough = p.Enough && begun.Enough
 	}
 	if p.Enough && p.Shard != campaign.Whole {
-		return p, errors.New("-shard: only given seeds can be shared out, want them with " +
-			"-seeds")
+		return p, errors.New("-shard requires -seeds")
 	}
 	if p.Enough {
 		w.budget = cmp.Or(w.budget, studyBudget)
@@ -197,8 +195,8 @@ func (w *studyRunner) compare(sh *shell, p *study.Plan, set []scenario.Assignmen
 	}
 	for _, a := range p.Axes {
 		if a.Key == "seed" {
-			return errors.New("-vary seed: all settings are run with the same seeds, " +
-				"want these with -seeds")
+			return errors.New("cannot use -vary seed, because all settings run with the same " +
+				"seeds; use -seeds")
 		}
 	}
 	if p.Cells, err = study.Grid(p.Axes); err != nil {
@@ -296,8 +294,8 @@ func (w *studyRunner) misfit(err error) error {
 		return err
 	}
 	invalid.Mistakes[0].Source = assignment
-	return fmt.Errorf("none of the values that the study of %s compares fits, want others "+
-		"with -vary. The first: %v", text.Word(w.scenario), invalid)
+	return fmt.Errorf("none of the values in the study of %s is valid with these settings; "+
+		"choose others with -vary. First error: %v", text.Word(w.scenario), invalid)
 }
 
 // own returns the axes in the scenario's file, without the keys that are set. The values that are
@@ -314,7 +312,7 @@ func (w *studyRunner) own(sh *shell, set []scenario.Assignment) (axes []study.Ax
 			axes = append(axes, a)
 			continue
 		}
-		sh.tell("sim: -set says what %s is: the values that the study of %s compares are left out",
+		sh.tell("sim: -set overrides %s, so the study of %s does not vary it",
 			a.Key, text.Word(w.scenario))
 	}
 	return axes, err

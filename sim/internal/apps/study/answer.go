@@ -22,9 +22,9 @@ func (r *Report) lacking() string {
 	const few = 8
 	ranges := strings.Split(seeds.String(), ",")
 	if len(ranges) > few {
-		ranges = append(ranges[:few], "and more")
+		ranges = append(ranges[:few], "...")
 	}
-	return fmt.Sprintf("%d of %s are missing: %s. What they show is not known. So far: ", missing,
+	return fmt.Sprintf("%d of %s are missing: %s. The result is incomplete. So far: ", missing,
 		text.Count(all, "seed"), strings.Join(ranges, ", "))
 }
 
@@ -39,21 +39,38 @@ func (r *Report) sentences() []string {
 	value := r.value(r.choice, r.By)
 	switch {
 	case len(r.Rows) == 1:
-		return []string{strings.TrimSpace(fmt.Sprintf("The mean %s is %s. %s", r.By.head, value,
+		return []string{strings.TrimSpace(fmt.Sprintf("The mean %s is %s. %s", r.By.noun, value,
 			r.ownTimeInWords()))}
 	case r.allTheSame():
-		return []string{fmt.Sprintf("It makes no difference: with each seed, all settings come to "+
-			"the same by %s.", r.By.head)}
+		return []string{fmt.Sprintf("No difference: with each seed, all settings have the same %s.",
+			r.By.noun)}
 	}
-	sentences := []string{fmt.Sprintf("Take %s: %s.", r.setting(r.choice), r.measured())}
+	sentences := []string{fmt.Sprintf("Recommended: %s (%s).", r.setting(r.choice), r.measured())}
 	if r.choice != r.best {
 		then := r.then()
-		sentences = append(sentences, fmt.Sprintf("%s was ahead, but has %s: %s, and not %s.",
-			r.label(r.best), then.worseWords(), r.value(r.best, then), r.value(r.choice, then)))
+		sentences = append(sentences, fmt.Sprintf("The mean is slightly better for %s, but its "+
+			"%s is worse: %s instead of %s.", r.label(r.best), then.noun, r.value(r.best, then),
+			r.value(r.choice, then)))
 	}
-	sentences = append(sentences, r.rivals(), r.sides(), r.price(), r.ownTimeInWords(), r.safety(),
-		r.refused())
+	sentences = append(sentences, r.betterButRejected(), r.rivals(), r.sides(), r.price(),
+		r.ownTimeInWords(), r.safety(), r.refused())
 	return slices.DeleteFunc(sentences, func(s string) bool { return s == "" })
+}
+
+// betterButRejected explains why the settings with a better mean than the recommended one were not
+// chosen. It returns "" if none of them was rejected.
+func (r *Report) betterButRejected() string {
+	var labels []string
+	for i := range r.Rows {
+		if r.Rows[i].failed > 0 && r.By.worse(r.mean(r.choice), r.mean(i)) {
+			labels = append(labels, r.label(i))
+		}
+	}
+	if len(labels) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Rejected despite a better mean: %s (the table gives the reason).",
+		named(labels, "and"))
 }
 
 // measured says what the choice comes to by the measure that counts.
@@ -61,23 +78,23 @@ func (r *Report) measured() string {
 	if words := r.By.noneWords(); words != "" && r.mean(r.choice) == 0 {
 		return words
 	}
-	return r.By.head + " " + r.value(r.choice, r.By)
+	return r.By.noun + " " + r.value(r.choice, r.By)
 }
 
 // undecided says why there is no winner, and which settings may be the one.
 func (r *Report) undecided() []string {
-	const want = "Want more seeds, or more time with -budget."
+	const want = "Run more seeds, or allow more time with -budget."
 	if len(r.runs) < 2 {
-		return []string{"So few runs say nothing of the next.", want}
+		return []string{"Inconclusive: too few runs.", want}
 	}
 	var labels []string
 	for _, i := range r.open() {
 		labels = append(labels, r.label(i))
 	}
 	return []string{
-		"There is no winner yet.",
-		fmt.Sprintf("%s is ahead, with %s %s, but %s may be more than %.0f %% better.",
-			r.label(r.choice), r.By.head, r.value(r.choice, r.By), named(labels, "or"), 100*little),
+		"Inconclusive: no setting is clearly the best yet.",
+		fmt.Sprintf("The best so far is %s (%s %s), but %s may be more than %.0f%% better.",
+			r.label(r.choice), r.By.noun, r.value(r.choice, r.By), named(labels, "or"), 100*little),
 		want,
 	}
 }
@@ -88,7 +105,8 @@ func (r *Report) safety() string {
 		return ""
 	}
 	ran := r.Rows[r.choice].ran
-	return fmt.Sprintf("None of %d runs failed: at 95 %% certainty, fewer than %s do.", ran,
+	return fmt.Sprintf("The recommended setting passed all %d runs, so its failure rate is below "+
+		"%s with 95%% confidence.", ran,
 		stats.FewerThan(uint64(ran)))
 }
 
@@ -97,15 +115,15 @@ func (r *Report) nothing() string {
 	lacks := func(row Row) bool { return row.failed == 0 && row.lacks }
 	switch {
 	case r.best >= 0:
-		return fmt.Sprintf("The %s does not say which setting is best. %s", r.By.head,
+		return fmt.Sprintf("Comparing by %s does not show which setting is best. %s", r.By.noun,
 			r.ownTimeInWords())
 	case slices.ContainsFunc(r.Rows, lacks):
-		return fmt.Sprintf("There is no %s to compare, as %s: want another measure "+
-			"with -by, such as %s.", r.By.head, r.By.lackWords(), elections)
+		return fmt.Sprintf("Cannot compare by %s because %s. Choose another metric with -by, "+
+			"such as %s.", r.By.noun, r.By.lackWords(), elections)
 	case len(r.Rows) == 1:
-		return "There is no answer: what the scenario expects does not hold."
+		return "No result: the scenario failed with at least one seed."
 	}
-	return "There is nothing to take: no setting does with all seeds what the scenario expects."
+	return "No recommendation: every setting is invalid or failed with at least one seed."
 }
 
 // allTheSame reports whether all cells can be taken, and no seed shows a difference between them.
@@ -148,7 +166,12 @@ func named(labels []string, last string) string {
 	if end == 0 {
 		return labels[0]
 	}
-	return strings.Join(labels[:end], ", ") + " " + last + " " + labels[end]
+	if end > 1 {
+		last = ", " + last
+	} else {
+		last = " " + last
+	}
+	return strings.Join(labels[:end], ", ") + last + " " + labels[end]
 }
 
 // rivals names the settings that are as good, and the ones that may be better.
@@ -166,15 +189,15 @@ func (r *Report) rivals() string {
 	}
 	words := ""
 	if len(good) > 0 {
-		words = fmt.Sprintf("No more than %.0f %% from the best: %s.", 100*little,
+		words = fmt.Sprintf("Within %.0f%% of the best: %s.", 100*little,
 			named(good, "and"))
 	}
 	if len(open) > 0 {
-		words += fmt.Sprintf(" Not enough seeds to tell whether it is better than %s.",
+		words += fmt.Sprintf(" More seeds are needed to tell it apart from %s.",
 			named(open, "or"))
 	}
 	if words == "" {
-		return "No other that was tried is as good."
+		return "No other setting is as good."
 	}
 	return strings.TrimSpace(words)
 }
@@ -187,13 +210,13 @@ func (r *Report) sides() string {
 		if r.Rows[side.cell].fits() {
 			words = append(words, name+" is "+r.against(side.cell, r.best))
 		} else {
-			words = append(words, name+" fails")
+			words = append(words, name+" was rejected")
 		}
 	}
 	if len(words) == 0 {
 		return ""
 	}
-	return strings.Join(words, ", ") + "." + r.edge()
+	return "Nearest alternatives: " + strings.Join(words, "; ") + "." + r.edge()
 }
 
 // areAmounts reports whether there is more or less of what the values of an axis say.
@@ -218,7 +241,7 @@ func (r *Report) edge() string {
 	for k, a := range r.Axes {
 		place := placeOf(r.Axes, r.choice, k)
 		if len(a.Values) > 2 && inOrder(a.Values) && (place == 0 || place == len(a.Values)-1) {
-			return fmt.Sprintf(" Nothing beyond %s was tried.", r.valueOf(k, place))
+			return fmt.Sprintf(" Values beyond %s were not tested.", r.valueOf(k, place))
 		}
 	}
 	return ""
@@ -233,9 +256,9 @@ func (r *Report) price() string {
 		measure, words string
 		matters        func(mean float64) float64 // how much is worth a word
 	}{
-		{elections, "But it has more elections",
+		{elections, "it has more elections",
 			func(mean float64) float64 { return little * mean }},
-		{"answered", "But it answers fewer requests", func(float64) float64 { return little }},
+		{"answered", "it completes fewer requests", func(float64) float64 { return little }},
 	} {
 		m, _ := MeasureNamed(other.measure)
 		if m == r.By {
@@ -243,8 +266,8 @@ func (r *Report) price() string {
 		}
 		i := r.bestBy(m)
 		if r.loss(r.choice, i, m).Low() > other.matters(r.Rows[i].Estimates[m.index()].Mean) {
-			words = append(words, fmt.Sprintf("%s: %s, and %s %s.", other.words,
-				r.value(r.choice, m), r.label(i), r.value(i, m)))
+			words = append(words, fmt.Sprintf("Trade-off: %s (%s, compared with %s for %s).",
+				other.words, r.value(r.choice, m), r.value(i, m), r.label(i)))
 		}
 	}
 	return strings.Join(words, " ")

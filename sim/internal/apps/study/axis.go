@@ -21,12 +21,12 @@ func ParseAxis(text string) (Axis, error) {
 	key, list, ok := strings.Cut(text, "=")
 	a := Axis{Key: strings.TrimSpace(key)}
 	if !ok || a.Key == "" {
-		return a, fmt.Errorf("%q has no values, want for example num_nodes=3,5", text)
+		return a, fmt.Errorf("%q has no values; want KEY=A,B, such as num_nodes=3,5", text)
 	}
 	values, err := split(list)
 	for _, value := range values {
 		if value = strings.TrimSpace(value); value == "" {
-			return a, fmt.Errorf("%q has an empty value, want for example num_nodes=3,5", text)
+			return a, fmt.Errorf("%q has an empty value; want KEY=A,B, such as num_nodes=3,5", text)
 		}
 		a.Values = append(a.Values, value)
 	}
@@ -62,8 +62,8 @@ func split(list string) (values []string, err error) {
 }
 
 func errUnpaired(list string) error {
-	return fmt.Errorf("%q has a bracket or a quote without its other half; the shell leaves them "+
-		"alone within single quotes", list)
+	return fmt.Errorf("%q has an unmatched bracket or quote; put the argument in single quotes "+
+		"to protect it from the shell", list)
 }
 
 // Grid returns all combinations of the values of the axes, the last axis varying fastest: one empty
@@ -73,11 +73,11 @@ func Grid(axes []Axis) (cells []Cell, err error) {
 	for i, a := range axes {
 		for _, earlier := range axes[:i] {
 			if earlier.Key == a.Key {
-				return nil, fmt.Errorf("%s varies twice, want all its values in one list", a.Key)
+				return nil, fmt.Errorf("%s is given twice; put all its values in one list", a.Key)
 			}
 		}
 		if len(cells)*len(a.Values) > MaxCells {
-			return nil, fmt.Errorf("there are more than %d combinations, want fewer values",
+			return nil, fmt.Errorf("more than %d combinations; use fewer values",
 				MaxCells)
 		}
 		var next []Cell
@@ -126,7 +126,7 @@ func Load(axes []Axis, cells []Cell, load func(set []scenario.Assignment) (*scen
 		}
 	}
 	if len(cells) == 0 {
-		return errors.New("there is nothing to compare")
+		return errors.New("no settings to compare")
 	}
 	return nil
 }

@@ -14,7 +14,8 @@ import (
 // Measure is a number that each run has. Some runs may lack it: then it is not a number.
 type Measure struct {
 	Name  string // as -by and files have it
-	head  string // of a column
+	head  string // the column heading
+	noun  string // the name in sentences
 	about string
 	unit  unit
 	more  bool // the more the better
@@ -36,7 +37,8 @@ const Usual = "outage"
 
 // measures are the measures of a study, in the order of its columns.
 var measures = []Measure{
-	{"outage", "outage", "the longest time in which clients waited and nobody was answered",
+	{"outage", "unavailable", "unavailability",
+		"longest period with requests outstanding and none completed",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			if r.Ops.Total == 0 {
@@ -44,19 +46,22 @@ var measures = []Measure{
 			}
 			return float64(r.Unavailable)
 		}},
-	{"p99", "p99", "99 % of the answers took no longer", nanoseconds, false, false,
+	{"p99", "p99", "p99 latency", "99th percentile latency of completed requests",
+		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ofAnswers(r, float64(r.Numbers.Latency.P99)) }},
-	{"p50", "p50", "half of the answers took no longer", nanoseconds, false, false,
+	{"p50", "p50", "p50 latency", "median latency of completed requests", nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ofAnswers(r, float64(r.Numbers.Latency.P50)) }},
-	{"longest", "longest", "the answer that took longest", nanoseconds, false, false,
+	{"longest", "max", "max latency", "highest latency of a completed request",
+		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ofAnswers(r, float64(r.Numbers.Latency.Longest)) }},
-	{"leaderless", "leaderless", "for how long nobody could commit, in all",
+	{"leaderless", "no leader", "time with no leader", "total time with no leader that can commit",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			all, _ := r.Numbers.WithoutLeader()
 			return float64(all)
 		}},
-	{"failover", "failover", "the longest time from one leader to the next, without the first one",
+	{"failover", "failover", "failover time",
+		"longest time with no leader, not counting the first election",
 		nanoseconds, false, true,
 		func(r *lab.Result) float64 {
 			if len(r.Numbers.Leaderless) < 2 {
@@ -64,45 +69,52 @@ var measures = []Measure{
 			}
 			return float64(slices.Max(r.Numbers.Leaderless[1:]))
 		}},
-	{"elections", "elections", "how many were won; the first leader's is one", plain, false, false,
+	{"elections", "elections", "number of elections", "elections won, including the first",
+		plain, false, false,
 		func(r *lab.Result) float64 { return float64(r.Elections) }},
-	{"split", "split", "in how many of the terms with an election nobody won it",
+	{"split", "split votes", "split vote rate", "percentage of elections that had no winner",
 		percent, false, false,
 		func(r *lab.Result) float64 {
 			return 100 * (1 - float64(r.Elections)/float64(r.Numbers.Stood))
 		}},
-	{"answered", "answered", "how many of all requests got an answer", percent, true, false,
+	{"answered", "done", "completion rate", "percentage of requests that completed",
+		percent, true, false,
 		func(r *lab.Result) float64 {
 			return 100 * float64(r.Ops.Answered()) / float64(r.Ops.Total)
 		}},
-	{"throughput", "answers/s", "answers a second, from the first request to the last answer",
+	{"throughput", "ops/s", "throughput",
+		"completed requests per second, from the first request to the last response",
 		plain, true, false,
 		func(r *lab.Result) float64 {
 			return ofAnswers(r, 1e9*float64(r.Numbers.Answered)/float64(r.Numbers.Span))
 		}},
-	{"messages", "messages", "between servers, for each answer", plain, false, false,
+	{"messages", "messages/op", "number of messages per op",
+		"messages between servers per completed request", plain, false, false,
 		func(r *lab.Result) float64 {
 			return ofAnswers(r, float64(r.Messages)/float64(r.Numbers.Answered))
 		}},
-	{"bytes", "bytes", "in these messages, for each answer", plain, false, false,
+	{"bytes", "bytes/op", "number of bytes per op", "bytes between servers per completed request",
+		plain, false, false,
 		func(r *lab.Result) float64 {
 			return ofAnswers(r, float64(r.SentBytes)/float64(r.Numbers.Answered))
 		}},
-	{"downtime", "downtime", "the longest outage, without the time in which a leader was " +
-		"there and nobody asked it", nanoseconds, false, false,
+	{"downtime", "net unavailable", "net unavailability",
+		"longest unavailability, minus the time that a working leader sat idle",
+		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			if r.Ops.Total == 0 {
 				return math.NaN()
 			}
 			return float64(r.Numbers.Downtime)
 		}},
-	{"standstill", "standstill", "for how long nobody could be answered, even if nothing " +
-		"else failed", nanoseconds, false, false,
+	{"standstill", "quorum lost", "time without a quorum",
+		"total time with the quorum lost or the state machine stalled", nanoseconds, false, false,
 		func(r *lab.Result) float64 { return float64(marginWithin(r, -1)) }},
-	{"marginless", "marginless", "for how long one more failure would have been an outage, or " +
-		"there was one", nanoseconds, false, false,
+	{"marginless", "no tolerance", "time without fault tolerance",
+		"total time in which the cluster could not tolerate one more failure",
+		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return float64(marginWithin(r, 0)) }},
-	{"staleness", "staleness", "the age of the oldest answer, with reads = \"stale\"",
+	{"staleness", "staleness", "staleness", "age of the stalest read, with reads = \"stale\"",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			if r.Numbers.Stale.Reads == 0 {
@@ -110,7 +122,8 @@ var measures = []Measure{
 			}
 			return float64(r.Numbers.Stale.Longest)
 		}},
-	{"recovery", "recovery", "the longest time until all other groups had a leader",
+	{"recovery", "recovery", "recovery time",
+		"longest time until all other Raft groups had a leader",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			if r.Groups == nil || r.Groups.Leaderless > 0 {
@@ -142,7 +155,7 @@ func ofAnswers(r *lab.Result, value float64) float64 {
 func MeasureNamed(name string) (*Measure, error) {
 	i := slices.IndexFunc(measures, func(m Measure) bool { return m.Name == name })
 	if i < 0 {
-		return nil, fmt.Errorf("%q is no measure%s, want %s", name,
+		return nil, fmt.Errorf("unknown metric %q%s; want %s", name,
 			text.DidYouMean(name, MeasureNames()), text.Either(MeasureNames()))
 	}
 	return &measures[i], nil
@@ -175,24 +188,21 @@ func MeasuresText(indent string) string {
 	return b.String()
 }
 
-// worseWords says that there is a worse value of a measure.
-func (m *Measure) worseWords() string {
-	switch {
-	case m.more:
-		return "fewer " + m.head
-	case m.unit == plain:
-		return "more " + m.head
+// definition explains a column, and gives the name for -by if the heading differs from it.
+func (m *Measure) definition() string {
+	if m.head == m.Name {
+		return m.about
 	}
-	return "a longer " + m.head
+	return fmt.Sprintf("%s (-by %s)", m.about, m.Name)
 }
 
 // noneWords says that a run was without that for good; "" if no sentence does.
 func (m *Measure) noneWords() string {
 	switch m.Name {
 	case "standstill":
-		return "it is never at a standstill"
+		return "the quorum is never lost"
 	case "marginless":
-		return "one more server may fail at any time"
+		return "it always tolerates one more failure"
 	}
 	return ""
 }
@@ -203,11 +213,11 @@ func (m *Measure) lackWords() string {
 	case "failover":
 		return "no leader was replaced"
 	case "staleness":
-		return `no read was answered with reads = "stale"`
+		return `no read completed with reads = "stale"`
 	case "recovery":
-		return "there are no other groups, or some had no leader in the end"
+		return "there are no other Raft groups, or some ended with no leader"
 	}
-	return "nothing was answered"
+	return "no request completed"
 }
 
 func (m *Measure) index() int {

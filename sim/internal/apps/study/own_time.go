@@ -66,9 +66,9 @@ func (r *Report) ownTimeInWords() string {
 	}
 	with, s := "", r.scaleOf(r.By)
 	if len(r.Rows) > 1 {
-		with = " with " + r.label(most)
+		with = " of " + r.label(most)
 	}
-	return fmt.Sprintf("Of the %s%s, %s %s are the clients' own: a leader was there, and nobody "+
-		"asked it. Compare with -by %s, which leaves such times out.", r.By.head, with,
+	return fmt.Sprintf("The %s%s includes %s %s in which a leader was available but no client "+
+		"sent it a request. Use -by %s to exclude that time.", r.By.noun, with,
 		s.text(stats.Estimate{Mean: own}, false), s.name, downtime)
 }

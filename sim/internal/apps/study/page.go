@@ -25,14 +25,16 @@ type page struct {
 }
 
 type pageTable struct {
-	Names int // how many columns name the row
-	Head  []string
-	Rows  []pageRow
+	Names   int // how many columns name the row
+	Verdict int // index of the column that compares a row with the best
+	Head    []string
+	Rows    []pageRow
 }
 
 type pageRow struct {
-	Taken bool
-	Cells []string
+	Taken  bool
+	Cells  []string
+	Reason string // why the setting was rejected, or ""
 }
 
 // term is a word of the table, explained.
@@ -51,7 +53,7 @@ func (r *Report) WriteHTML(w io.Writer, o TextOptions) error {
 	for i := range p.Flaws {
 		p.Flaws[i].Why = text.Line(p.Flaws[i].Why)
 	}
-	p.Title = p.Question + " " + p.Scenario
+	p.Title = p.Question + ": " + p.Scenario
 	var all []*Measure
 	for i := range measures {
 		has := func(row Row) bool { return row.ran > 0 && !math.IsNaN(row.Estimates[i].Mean) }
@@ -59,7 +61,7 @@ func (r *Report) WriteHTML(w io.Writer, o TextOptions) error {
 			continue
 		}
 		all = append(all, &measures[i])
-		p.Terms = append(p.Terms, term{measures[i].head, measures[i].about})
+		p.Terms = append(p.Terms, term{measures[i].head, measures[i].definition()})
 	}
 	if r.Done() > 0 {
 		p.Picture = template.HTML(r.picture().SVG())
@@ -80,8 +82,9 @@ func (r *Report) pageTable(columns []*Measure, intervals int) *pageTable {
 		}
 	}
 	t := &pageTable{Names: max(1, len(r.Axes)), Head: rows[0]}
+	t.Verdict = t.Names + 1
 	for i, cells := range rows[1:] {
-		t.Rows = append(t.Rows, pageRow{r.takes(i), cells})
+		t.Rows = append(t.Rows, pageRow{r.takes(i), cells, text.Line(r.rejection(i))})
 	}
 	return t
 }

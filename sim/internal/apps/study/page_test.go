@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/lab"
 )
 
 // pageOf returns the page of a study whose runs are drawn.
@@ -100,4 +102,31 @@ func TestOrder(t *testing.T) {
 	if got := briefly(long); !reflect.DeepEqual(got, []string{"5ms", "7ms"}) {
 		t.Errorf("briefly they are %q", got)
 	}
+}
+
+// The row of a rejected setting contains the reason, in the text and in the HTML report.
+func TestReasonInTheRow(t *testing.T) {
+	page, r := pageOf(t, func(s *Study) {
+		try := s.try
+		s.try = func(w *timelimit.Lab, cell int, seed uint64) run {
+			one := try(w, cell, seed)
+			if cell == 0 { // the fastest
+				one.Status, one.Wrong = lab.Unmet, "REASON"
+			}
+			return one
+		}
+	})
+	for i, row := range regexp.MustCompile(`<tr.*</tr>`).FindAllString(page, 4)[1:] {
+		if strings.Contains(row, "REASON") != (i == 0) {
+			t.Errorf("row %d of the HTML report is %s", i, row)
+		}
+	}
+	var b strings.Builder
+	if err := r.WriteText(&b, TextOptions{Advice: func(*Cell, uint64, uint64) string { return "" }}); err != nil {
+		t.Fatal(err)
+	}
+	if !regexp.MustCompile(`(?m)^a .*\n .*REASON\nb `).MatchString(b.String()) {
+		t.Errorf("the reason is not in the first row:\n%s", &b)
+	}
+	golden.Printf(t, "%s", r.Answer())
 }

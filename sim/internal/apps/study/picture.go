@@ -34,7 +34,7 @@ func (m *Measure) whole(value float64) int64 {
 func (r *Report) picture() *chart.Comparison {
 	s := r.scaleOf(r.By)
 	c := &chart.Comparison{
-		Title: text.Line(r.Name) + ": " + r.By.head, One: int64(s.unit), Unit: s.name,
+		Title: text.Line(r.Name) + ": " + r.By.noun, One: int64(s.unit), Unit: s.name,
 		About: text.Count(r.Done(), "seed"),
 	}
 	if s.name != "" {
@@ -47,7 +47,7 @@ func (r *Report) picture() *chart.Comparison {
 		c.About += " each"
 	}
 	if r.Done() > 1 && len(r.Axes) < 2 {
-		c.About += ", intervals at 95 %"
+		c.About += ", 95% confidence intervals"
 	}
 	var names []string
 	for _, a := range r.Axes {
@@ -76,6 +76,9 @@ func (r *Report) drawn(cell int) chart.Setting {
 	one.Untried = !one.Impossible && row.ran == 0
 	if len(r.Rows) > 1 && r.Done() > 0 {
 		one.Verdict = r.verdict(cell)
+		if row.failed > 0 {
+			one.Verdict += fmt.Sprintf(", %d of %s failed", row.failed, text.Count(row.ran, "seed"))
+		}
 	}
 	if one.Fits = row.fits() && row.ran > 0; !one.Fits {
 		return one
@@ -160,14 +163,14 @@ func briefly(values []string) []string {
 	return brief
 }
 
-// question returns the question that the study answers.
+// question returns the title of the HTML report.
 func (r *Report) question() string {
 	if len(r.Rows) == 1 {
-		return fmt.Sprintf("What to expect of %s?", text.Line(r.Name))
+		return "Measurements"
 	}
 	var names []string
 	for _, a := range r.Axes {
 		names = append(names, shortKey(a.Key))
 	}
-	return fmt.Sprintf("Which %s?", named(names, "and"))
+	return fmt.Sprintf("Comparison by %s", named(names, "and"))
 }

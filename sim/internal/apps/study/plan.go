@@ -70,7 +70,7 @@ func (p *Plan) Parse() error {
 		return err
 	}
 	if len(cells) != len(p.Cells) {
-		return fmt.Errorf("it has %d settings, want %d", len(p.Cells), len(cells))
+		return fmt.Errorf("the file has %d settings; want %d", len(p.Cells), len(cells))
 	}
 	for i := range p.Cells {
 		c := &p.Cells[i]
@@ -97,12 +97,12 @@ func (p *Plan) Protocols() (all []string) {
 // Traits returns what is the same in all files of a study. The measure that counts and the words on
 // the command line may differ.
 func (p *Plan) Traits() []string {
-	axes, seeds, texts := "no -vary", "given seeds", ""
+	axes, seeds, texts := "no -vary", "a fixed list of seeds", ""
 	for i, a := range p.Axes {
 		axes = [...]string{"", axes + " "}[min(i, 1)] + "-vary " + a.String()
 	}
 	if p.Enough {
-		seeds = "as many seeds as it takes"
+		seeds = "an automatic number of seeds"
 	}
 	for _, c := range p.Cells {
 		texts += c.Text
@@ -142,7 +142,7 @@ type run struct {
 func parseRun(line []byte) (*run, error) {
 	r := new(run)
 	if err := json.Unmarshal(line, r); err != nil {
-		return r, fmt.Errorf("it is no line of a study: %w", err)
+		return r, fmt.Errorf("not a study result: %w", err)
 	}
 	return r, nil
 }
@@ -159,13 +159,13 @@ func (p *Plan) Place(line []byte) (at campaign.Place, err error) {
 	}
 	switch statuses := []lab.Status{lab.Pass, lab.Violated, lab.Unmet, lab.Undecided}; {
 	case !ok:
-		return at, fmt.Errorf("seed %d is not in its header", r.Seed)
+		return at, fmt.Errorf("seed %d is not listed in the file's header", r.Seed)
 	case r.Cell < 0 || r.Cell >= len(p.Cells) || p.Cells[r.Cell].Scenario == nil:
-		return at, fmt.Errorf("setting %d is not in its header", r.Cell)
+		return at, fmt.Errorf("setting %d is not listed in the file's header", r.Cell)
 	case !slices.Contains(statuses, r.Status) || (r.Status == lab.Pass) != (r.Wrong == ""):
-		return at, fmt.Errorf("its status is %q, and what is wrong %q", r.Status, r.Wrong)
+		return at, fmt.Errorf("status %q does not match the failure %q", r.Status, r.Wrong)
 	case len(r.Measures) == 0:
-		return at, errors.New("it has no measures")
+		return at, errors.New("the result has no metrics")
 	}
 	return campaign.Place{Major: r.Seed, Minor: uint64(r.Cell)}, nil
 }

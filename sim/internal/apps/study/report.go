@@ -37,7 +37,7 @@ func (r *Report) WriteText(w io.Writer, o TextOptions) error {
 	if r.Done() > 0 {
 		b.WriteString("\n")
 		align, rows := r.numbers(r.columns(), withIntervals)
-		writeColumns(&b, align, rows)
+		r.writeTable(&b, align, rows)
 		r.writeLegend(&b)
 		for _, f := range r.flaws(o) {
 			b.WriteString("\n" + text.Paragraph(text.Width, f.Why) + f.Advice)
@@ -45,7 +45,7 @@ func (r *Report) WriteText(w io.Writer, o TextOptions) error {
 	}
 	b.WriteString("\n" + text.Paragraph(text.Width, r.Answer()))
 	if r.Done() > 0 && r.lacking() == "" {
-		fmt.Fprintf(&b, "\nThe same again: %s\n", o.Again)
+		fmt.Fprintf(&b, "\nTo reproduce: %s\n", o.Again)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -103,7 +103,7 @@ func (r *Report) table(columns []*Measure, intervals int) (align string, rows []
 		scales[k] = r.scaleOf(m)
 		head = append(head, m.headIn(scales[k]))
 		if k == 0 {
-			head, align = append(head, "against the best"), align+"l"
+			head, align = append(head, "vs. best"), align+"l"
 		}
 	}
 	rows = [][]string{head}
@@ -127,16 +127,35 @@ func (r *Report) table(columns []*Measure, intervals int) (align string, rows []
 // headIn returns the name of a column of a measure, with its unit.
 func (m *Measure) headIn(s scale) string { return strings.TrimSuffix(m.head+", "+s.name, ", ") }
 
-func writeColumns(b *strings.Builder, align string, table [][]string) {
-	for _, line := range text.Columns(align, table) {
+// writeTable writes the table. The row of a rejected setting continues on a second line with the
+// reason, which is too long for a column.
+func (r *Report) writeTable(b *strings.Builder, align string, table [][]string) {
+	for i, line := range text.Columns(align, table) {
 		b.WriteString(text.Line(line) + "\n")
+		if i > 0 && r.rejection(i-1) != "" {
+			b.WriteString(text.Hanging("", 4, text.Width, r.rejection(i-1)))
+		}
 	}
+}
+
+// maxReason limits the reason in a row, in bytes. The full text follows the table.
+const maxReason = 160
+
+// rejection says how often a setting failed and why, for its row in the table. It returns "" if
+// the setting never failed or the table does not compare settings.
+func (r *Report) rejection(cell int) string {
+	if len(r.Rows) == 1 || r.Rows[cell].failed == 0 { // the rows of a single setting are metrics
+		return ""
+	}
+	row := &r.Rows[cell]
+	return fmt.Sprintf("%d of %s failed: %s", row.failed, text.Count(row.ran, "seed"),
+		text.Beginning(r.runs[row.first][cell].Wrong, maxReason))
 }
 
 // spread returns the numbers of the only cell, a row for each measure: how they differ between
 // seeds, and with which seed to see the worst.
 func (r *Report) spread(columns []*Measure) (align string, rows [][]string) {
-	rows = [][]string{{"", "mean", "half within", "9 of 10 within", "worst", "with seed"}}
+	rows = [][]string{{"", "mean", "p50", "p90", "worst", "worst seed"}}
 	for _, m := range columns {
 		s, k := r.scaleOf(m), m.index()
 		line := []string{m.headIn(s), s.text(r.Rows[0].Estimates[k], true)}
@@ -178,21 +197,26 @@ func (r *Report) fromBest(cell int, m *Measure) (seeds []int) {
 // writeLegend explains the columns.
 func (r *Report) writeLegend(b *strings.Builder) {
 	b.WriteString("\n")
+	indent := 12
 	for _, m := range r.columns() {
-		b.WriteString(text.Hanging(m.head, 12, text.Width, m.about))
+		indent = max(indent, len(m.head)+2)
+	}
+	define := func(term, definition string) {
+		b.WriteString(text.Hanging(term, indent, text.Width, definition))
+	}
+	for _, m := range r.columns() {
+		define(m.head, m.definition())
 	}
 	if r.Done() > 1 {
-		b.WriteString(text.Hanging("±",
-			12, text.Width, "how far the mean of these seeds can be from "+
-				"that of ever more seeds, with 95 % certainty"))
+		define("±", "95% confidence interval of the mean")
 	}
 	for i, only := range r.apart() {
 		if only != "" {
-			b.WriteString(text.Hanging("only in", 12, text.Width, r.Arguments()[i]+": "+only))
+			define("only in", r.Arguments()[i]+": "+only)
 		}
 	}
 	if modules := r.Modules(); modules != "" {
-		b.WriteString(text.Hanging("modules", 12, text.Width, modules))
+		define("modules", modules)
 	}
 }
 
@@ -200,15 +224,15 @@ func (r *Report) writeLegend(b *strings.Builder) {
 func (r *Report) verdict(cell int) string {
 	switch row := &r.Rows[cell]; {
 	case row.Scenario == nil:
-		return "cannot be"
+		return "invalid"
 	case row.failed > 0:
-		return fmt.Sprintf("fails: %d of %d", row.failed, row.ran)
+		return "rejected"
 	case row.lacks:
-		return "no " + r.By.head
+		return "not measured"
 	case cell == r.best && len(r.mayBeBest()) == 1:
 		return "best"
 	case cell == r.best:
-		return "ahead"
+		return "best so far"
 	}
 	return r.against(cell, r.best)
 }
@@ -218,12 +242,12 @@ func (r *Report) verdict(cell int) string {
 func (r *Report) against(cell, other int) string {
 	loss, base := r.loss(cell, other, r.By), math.Abs(r.Rows[other].Estimates[r.By.index()].Mean)
 	if loss == (stats.Estimate{}) {
-		return "the same"
+		return "same"
 	}
 	if math.IsInf(loss.Half, 0) {
 		return "unknown"
 	}
-	show, unit := func(x float64) string { return outwards(100 * x / base) }, " %"
+	show, unit := func(x float64) string { return outwards(100 * x / base) }, "%"
 	if base == 0 {
 		s := r.scaleOf(r.By)
 		show = func(x float64) string { return outwards(x / s.unit) }
@@ -326,11 +350,14 @@ func (r *Report) flaws(o TextOptions) (all []flaw) {
 		switch {
 		case row.Scenario == nil && !said[row.Wrong]:
 			said[row.Wrong] = true
-			all = append(all, flaw{Why: label + " cannot be: " + r.mistake(row)})
+			all = append(all, flaw{Why: "Invalid setting " + label + ": " + r.mistake(row)})
 		case row.failed > 0:
 			one, seed := &r.runs[row.first][i], r.seed(row.first)
-			why := fmt.Sprintf("%s is no choice: it fails with %s. With seed %d: %s", label,
-				text.Count(row.failed, "seed"), seed, one.Wrong)
+			why := fmt.Sprintf("%d of %s failed. Seed %d: %s", row.failed,
+				text.Count(row.ran, "seed"), seed, one.Wrong)
+			if label != "" {
+				why = "Rejected " + label + ": " + why
+			}
 			all = append(all, flaw{why, o.Advice(row.Cell, seed, one.Event)})
 		}
 	}

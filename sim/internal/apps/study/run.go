@@ -153,9 +153,9 @@ func wrongIn(r *lab.Result) (words string, event uint64) {
 	case r.Status == lab.Violated:
 		return r.Violation.Check.String() + ": " + r.Violation.Message, r.Violation.Event
 	case len(r.Unmet) > 0:
-		return "the scenario expects " + r.Unmet[0], 0
+		return "expected " + r.Unmet[0], 0
 	case r.Stuck != "":
 		return r.Stuck, 0
 	}
-	return "it needs more events or time than a run may have", 0
+	return "the run exceeded its event or time limit", 0
 }

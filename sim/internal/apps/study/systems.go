@@ -69,14 +69,14 @@ func (r *Report) refused() string {
 		if ok {
 			continue
 		}
-		words = append(words, fmt.Sprintf("%s %v to %v", s.name, least, s.most))
+		words = append(words, fmt.Sprintf("%v to %v for %s", least, s.most, s.name))
 		if best := r.bestFor(s); best >= 0 {
-			words[len(words)-1] += fmt.Sprintf(" (best here: %s)", r.label(best))
+			words[len(words)-1] += fmt.Sprintf(" (best setting in that range: %s)", r.label(best))
 		}
 	}
 	if len(words) == 0 {
 		return ""
 	}
-	return "Some systems refuse this election timeout. They take: " +
-		strings.Join(words, ", ") + "."
+	return "Some systems do not accept this election timeout. Valid ranges: " +
+		strings.Join(words, "; ") + "."
 }
