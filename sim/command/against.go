@@ -82,7 +82,7 @@ func runAgainst(sh *shell, o *studyOptions, operands []string) (int, error) {
 	if c.Before == nil {
 		for _, s := range c.Scenarios {
 			if s.Refused != "" {
-				c.tell("sim: %s is left out: %s", s.Argument, s.Refused)
+				c.tell("sim: skipped %s: %s", s.Argument, s.Refused)
 			}
 		}
 		return exitPass, err
@@ -95,7 +95,7 @@ func runAgainst(sh *shell, o *studyOptions, operands []string) (int, error) {
 // one, and the script would then pass without comparing anything.
 func (o *flagOrigins) checkNotEmpty(flag, value string) error {
 	if o.typed(flag) && value == "" {
-		return fmt.Errorf("-%s is empty, see sim help against", flag)
+		return fmt.Errorf("-%s is empty; see sim help against", flag)
 	}
 	return nil
 }
@@ -104,8 +104,8 @@ func (o *flagOrigins) checkNotEmpty(flag, value string) error {
 func (c *comparing) check() (err error) {
 	for _, flag := range []string{"vary", "shard", "resume", "html", "svg", "csv"} {
 		if c.studyOptions.typed(flag) {
-			return fmt.Errorf("-%s is for settings, and -against and -o are for versions: want "+
-				"one kind", flag)
+			return fmt.Errorf("-%s applies only to comparing settings and cannot be combined "+
+				"with -against or -o", flag)
 		}
 	}
 	if c.file == "-" && c.against != "" {
@@ -114,8 +114,11 @@ func (c *comparing) check() (err error) {
 	if c.worse != "" {
 		percent, hasSign := strings.CutSuffix(c.worse, "%")
 		c.limit, err = strconv.ParseFloat(strings.TrimSpace(percent), 64)
-		if c.limit /= 100; err != nil || !hasSign || !(c.limit >= 0) || c.against == "" {
-			return fmt.Errorf("-worse %s, want for example -against main -worse 10%%",
+		if c.against == "" {
+			return fmt.Errorf("-worse %s requires -against", text.Word(c.worse))
+		}
+		if c.limit /= 100; err != nil || !hasSign || !(c.limit >= 0) {
+			return fmt.Errorf("invalid -worse %s; want a percentage, such as 10%%",
 				text.Word(c.worse))
 		}
 	}
@@ -123,7 +126,7 @@ func (c *comparing) check() (err error) {
 	c.measures = strings.FieldsFunc(c.by, func(r rune) bool { return r == ',' || r == ' ' })
 	for _, name := range c.measures {
 		if !slices.Contains(known, name) {
-			return fmt.Errorf("-by: %q is no measure of costs%s, want %s", name,
+			return fmt.Errorf("-by: unknown metric %q%s; want %s", name,
 				text.DidYouMean(name, known), text.Either(known))
 		}
 	}
@@ -228,8 +231,8 @@ func (c *versionPair) scenarioOf(
 	case c.Before.Protocol != "":
 		_, both.Before, err = saidBy(name, set, c.Before.Protocol)
 	case c.Before.IsRevision() && s.RunsModule():
-		err = fmt.Errorf("-against %s: both would run the same module, want the file of the "+
-			"earlier one, as in -against old.wasm", text.Word(c.other))
+		err = fmt.Errorf("-against %s: both versions would run the same module; pass the earlier "+
+			"module instead, as in -against old.wasm", text.Word(c.other))
 	}
 	return both, err
 }
@@ -330,11 +333,12 @@ func (c *versionPair) traces(
 	name, said, _ := cutSeed(run)
 	seed, isSeed := scenario.ParseSeed(said)
 	if !isSeed {
-		return "", "", fmt.Errorf("%s: -against wants a scenario with its seed, such as chaos@17",
+		return "", "", fmt.Errorf("%s: -against requires SCENARIO@SEED, such as chaos@17",
 			text.Line(run))
 	}
 	if err = c.find(ctx, f); err == nil && c.Before.Kept != nil {
-		err = fmt.Errorf("-against %s: it has numbers, and no runs", text.Word(c.other))
+		err = fmt.Errorf("-against %s: the file contains only metrics, not the traces that sim "+
+			"diff compares", text.Word(c.other))
 	}
 	if err != nil {
 		return "", "", err

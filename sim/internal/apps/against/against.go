@@ -128,7 +128,7 @@ func (c *Comparison) Run(ctx context.Context, o Options) error {
 	workers.Wait()
 	if c.Seeds = c.Seeds.First(done); ctx.Err() == nil && len(c.compared()) == 0 {
 		first := c.Scenarios[0]
-		return fmt.Errorf("%s cannot be compared with %s", first.Argument, first.Refused)
+		return fmt.Errorf("cannot compare %s with %s", first.Argument, first.Refused)
 	}
 	return context.Cause(ctx)
 }

@@ -74,7 +74,7 @@ func (f *Finder) overlay(ctx context.Context, top, commit string, replace map[st
 	for _, found := range submodules.FindAllStringSubmatch(string(tree), -1) {
 		if was, name := found[1], found[2]; slices.Contains(names, name) {
 			if err := f.overlay(ctx, filepath.Join(top, name), was, replace); err != nil {
-				return fmt.Errorf("it needs the submodule %s at %.8s: %w", name, was, err)
+				return fmt.Errorf("cannot read submodule %s at commit %.8s: %w", name, was, err)
 			}
 		}
 	}
@@ -114,8 +114,9 @@ func (f *Finder) build(
 ) (string, error) {
 	module := f.moduleIn(folder)
 	if module == "" {
-		return "", fmt.Errorf("%s has no go.mod of the module %s, which this program is of",
-			text.Line(folder), f.Module)
+		return "",
+			fmt.Errorf("%s contains no go.mod for module %s, from which this binary was built",
+				text.Line(folder), f.Module)
 	}
 	to, err := os.MkdirTemp(f.Scratch, "")
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 
 // processor is the one measure that is no count: how long the machine takes. Of stands for a time.
 var processor = cost.Measure{
-	Name: "processor", Words: "processor time per event", Of: cost.P50,
-	About: "processor time for an event, of the protocol and the simulator together",
+	Name: "processor", Words: "CPU time per event", Of: cost.P50,
+	About: "CPU time per event, for the protocol and the simulator together",
 }
 
 func measures() []cost.Measure { return append(cost.Measures(), processor) }

@@ -121,7 +121,8 @@ func (v *Version) open(name string) error {
 	defer file.Close()
 	data, err := io.ReadAll(io.LimitReader(file, fileMax+1))
 	if len(data) > fileMax {
-		return fmt.Errorf("it has more than %d megabytes, want a file of numbers", fileMax>>20)
+		return fmt.Errorf("the file is larger than %d MB, too large for a baseline from sim "+
+			"study -o", fileMax>>20)
 	}
 	if err == nil {
 		v.Kept, err = parse([]byte(text.OfFile(data)))
@@ -137,15 +138,16 @@ func parse(data []byte) (*File, error) {
 	wrong := json.NewDecoder(bytes.NewReader(data)).Decode(f)
 	switch {
 	case f.Format != Format && (f.Format != "" || wrong == nil):
-		return nil, fmt.Errorf("its format is %q, want %q, as sim study -o writes it",
+		return nil, fmt.Errorf("the file has format %q; want %q, which sim study -o writes",
 			text.Beginning(f.Format, 40), Format)
 	case f.Version > FileVersion:
-		return nil, fmt.Errorf("it has version %d of the format, and this program reads %d",
+		return nil, fmt.Errorf("the file has format version %d, but this binary supports only up "+
+			"to version %d",
 			f.Version, FileVersion)
 	case wrong != nil:
-		return nil, fmt.Errorf("its numbers cannot be read: %w", wrong)
+		return nil, fmt.Errorf("invalid baseline file: %w", wrong)
 	case len(f.Scenarios) == 0 || f.Seeds.Count() == 0:
-		return nil, errors.New("it has no runs")
+		return nil, errors.New("the baseline file contains no runs")
 	}
 	for i := range f.Scenarios {
 		if err := f.Scenarios[i].read(f.Counts); err != nil {
@@ -181,8 +183,8 @@ func (f *File) batch(j job) (batch, error) {
 			return k.batch(j.seeds)
 		}
 	}
-	return batch{}, errors.New("it has no runs of this scenario as it is now; sim study -o " +
-		"writes a new file")
+	return batch{}, errors.New("the baseline has no runs of this scenario with its current " +
+		"settings; write a new baseline with sim study -o")
 }
 
 var moduleLine = regexp.MustCompile(`(?m)^protocol = .*\.wasm".*$`)
@@ -205,7 +207,7 @@ func (k *Kept) batch(seeds campaign.Seeds) (b batch, err error) {
 	for place := range seeds.Count() {
 		run, has := k.runs[seeds.At(place)]
 		if !has {
-			return b, fmt.Errorf("it has no run with seed %d", seeds.At(place))
+			return b, fmt.Errorf("the baseline has no run with seed %d", seeds.At(place))
 		}
 		b.runs = append(b.runs, run)
 	}

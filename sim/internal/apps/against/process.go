@@ -78,7 +78,7 @@ func Answer(args []string, from io.Reader, to io.Writer) error {
 		return json.NewEncoder(to).Encode(description{Format, trace.Version})
 	}
 	if len(args) < 2 {
-		return errors.New("want seeds, and a version of traces")
+		return errors.New("missing arguments; want seeds and a trace format version")
 	}
 	seeds, err1 := campaign.ParseSeeds(args[0])
 	traces, err2 := strconv.Atoi(args[1])

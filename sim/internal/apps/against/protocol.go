@@ -7,6 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
@@ -68,7 +71,7 @@ func (v *Version) reason(scenario, stdout, stderr []byte) error {
 type unsupported string
 
 // Error implements the error interface.
-func (u unsupported) Error() string { return "it does not know " + string(u) }
+func (u unsupported) Error() string { return "this version does not support " + string(u) }
 
 // keyPattern matches TOML that starts with a key or with the name of a table.
 var keyPattern = regexp.MustCompile(`^([\w-]+)\s*(=|\]+$|\.[a-z])`)
@@ -101,12 +104,35 @@ func (v *Version) introduceLegacy(ctx context.Context) error {
 	output, _, err := v.execute(ctx, nil, "version")
 	found := regexp.MustCompile(legacyTraces).FindSubmatch(output)
 	if found == nil {
-		return fmt.Errorf("it is no sim, and no file of numbers: %w",
-			cmp.Or(err, errors.New("it names no version of traces")))
+		return notBaseline(v.program, err)
 	}
 	v.traces, _ = strconv.Atoi(string(found[1]))
 	v.counts, v.legacy = bytes.Contains(output, []byte(Format)), true
 	return nil
+}
+
+// errNotBaseline reports a file that -against can neither read nor run.
+var errNotBaseline = errors.New("not a baseline file from sim study -o, and not a sim binary")
+
+// notBaseline explains why the file at path is unusable, given the error from running it, if any.
+func notBaseline(path string, err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		file, err := os.Open(path)
+		if err != nil {
+			return err // it may be a baseline file that the user cannot read
+		}
+		file.Close()
+		return fmt.Errorf("%w (the file is not executable)", errNotBaseline)
+	}
+	_, noPath := errors.AsType[*fs.PathError](err)
+	_, noExec := errors.AsType[*exec.Error](err)
+	switch {
+	case noPath || noExec:
+		return fmt.Errorf("%w (this system cannot execute the file)", errNotBaseline)
+	case err != nil:
+		return fmt.Errorf("%w (its version command failed: %v)", errNotBaseline, err)
+	}
+	return fmt.Errorf("%w (its version command reports no trace format)", errNotBaseline)
 }
 
 // legacyReason returns the first error in a scenario, without its position in a temporary file and

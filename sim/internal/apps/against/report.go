@@ -23,17 +23,18 @@ type Commands struct {
 // WriteText writes the report for people: each scenario, and then all in a few sentences.
 func (r *Report) WriteText(w io.Writer, paste Commands) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s against %s, %s each\n", r.Now.Name, r.Before.title(),
+	fmt.Fprintf(&b, "Comparing %s with baseline %s, %s per scenario\n", r.Now.Name,
+		r.Before.title(),
 		text.Count(r.Seeds.Count(), "seed"))
 	for i := range r.Parts {
 		r.Parts[i].write(&b, paste)
 	}
 	for _, s := range r.Scenarios {
 		if s.Refused != "" {
-			b.WriteString("\n" + text.Paragraph(text.Width, s.Argument+" is left out. "+s.Refused))
+			b.WriteString("\n" + text.Paragraph(text.Width, "Skipped "+s.Argument+". "+s.Refused))
 		}
 	}
-	fmt.Fprintf(&b, "\n%s  again      %s\n", text.Paragraph(text.Width, r.Answer()), paste.Again)
+	fmt.Fprintf(&b, "\n%s  reproduce  %s\n", text.Paragraph(text.Width, r.Answer()), paste.Again)
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -47,20 +48,21 @@ func (v *Version) title() string {
 }
 
 func (p *Part) write(b *strings.Builder, paste Commands) {
-	differ := "each run costs exactly the same"
+	differ := "the simulated metrics are identical in every run"
 	if p.Differ > 0 {
-		differ = fmt.Sprintf("the costs differ in %d of %d runs", p.Differ, len(p.runs(now)))
+		differ = fmt.Sprintf("the metrics differ in %d of %d runs", p.Differ, len(p.runs(now)))
 	}
 	fmt.Fprintf(b, "\n%s: %s\n", text.Line(p.Argument), differ)
-	rows, rest := [][]string{{"", "before", "now", "change", ""}}, []string{}
+	rows, rest := [][]string{{"", "baseline", "current", "change", ""}}, []string{}
 	for _, c := range p.Changes {
 		switch {
 		case c.Shown:
 			rows = append(rows, []string{"  " + c.Name, c.value(c.Before), c.value(c.Now),
 				c.change(), [...]string{"better", "worse"}[count1(c.IsWorse())]})
 		case c.Name == processor.Name && math.Abs(c.Now-c.Before) > c.Half:
-			rest = append(rest, strings.ReplaceAll(fmt.Sprintf("%s %s (may be under %g %%)", c.Name,
-				c.change(), 100*unsteady), " ", tie))
+			rest = append(rest,
+				strings.ReplaceAll(fmt.Sprintf("%s %s (may be below the %g%% threshold)", c.Name,
+					c.change(), 100*unsteady), " ", tie))
 		case c.Now != c.Before:
 			rest = append(rest, strings.ReplaceAll(c.Name+" "+c.change(), " ", tie))
 		}
@@ -72,17 +74,17 @@ func (p *Part) write(b *strings.Builder, paste Commands) {
 		b.WriteString(strings.ReplaceAll(text.Entry(text.Width, label, words), tie, " "))
 	}
 	if len(rest) > 0 {
-		line("by chance", strings.Join(rest, ", "))
+		line("noise", "not statistically significant: "+strings.Join(rest, ", "))
 	}
 	if c, differs := p.telling(); differs {
-		line("most", fmt.Sprintf("by %s, with %s", c.Name, seedsInWords(c.Seeds)))
+		line("largest", fmt.Sprintf("difference in %s: %s", c.Name, seedsInWords(c.Seeds)))
 		if diff := paste.Diff(p.Scenario, c.Seeds[0]); diff != "" {
-			fmt.Fprintf(b, "  look       %s\n", diff)
+			fmt.Fprintf(b, "  inspect    %s\n", diff)
 		}
 	}
 	if len(p.Broken) > 0 {
 		first := p.Broken[0]
-		line("fails", fmt.Sprintf("%s that passed before; the first: %s",
+		line("failed", fmt.Sprintf("%s that passed in the baseline; first failure: %s",
 			text.Count(len(p.Broken), "run"), first.Failed))
 		fmt.Fprintf(b, "  reproduce  %s\n", paste.Run(p.Scenario, first.Seed))
 	}
@@ -103,10 +105,11 @@ func seedsInWords(seeds []uint64) string {
 	if len(seeds) > 1 {
 		words += "s"
 	}
+	var numbers []string
 	for _, seed := range seeds {
-		words += " " + strconv.FormatUint(seed, 10)
+		numbers = append(numbers, strconv.FormatUint(seed, 10))
 	}
-	return words
+	return words + " " + strings.Join(numbers, ", ")
 }
 
 // value returns a value of the measure with three digits.
@@ -134,7 +137,7 @@ func (c *Change) amount() string {
 	difference := math.Abs(c.Now - c.Before)
 	words, unit := c.value, ""
 	if c.Before != 0 {
-		unit = " %"
+		unit = "%"
 		percent := 100 / c.Before
 		digits := count1(c.Half*percent < 1 || max(difference, c.Half)*percent < 10)
 		words = func(v float64) string { return strconv.FormatFloat(v*percent, 'f', digits, 64) }
@@ -154,36 +157,39 @@ func (r *Report) Answer() string {
 		}
 	}
 	if len(left) > 0 {
-		all = append(all, "Not compared: "+strings.Join(left, ", ")+". In the rest:")
+		all = append(all, "Skipped "+strings.Join(left, ", ")+". Results for the other scenarios:")
 	}
 	worse, better := r.inWords((*Change).IsWorse), r.inWords(func(c *Change) bool {
 		return c.Shown && !c.IsWorse()
 	})
 	switch status := r.Status(); {
 	case status == Violated:
-		all = append(all, "Runs fail that passed before, so their costs say little.")
+		all = append(all,
+			"Some runs that passed in the baseline now fail, so the metrics are not comparable.")
 	case status == Undecided:
-		all = append(all, fmt.Sprintf("Runs differ, and it takes %d seeds to say more.", seedsMin))
+		all = append(all, fmt.Sprintf("Inconclusive: the runs differ, but a comparison requires "+
+			"at least %d seeds.", seedsMin))
 	case status == Same && !slices.ContainsFunc(r.Parts, func(p Part) bool { return p.Differ > 0 }):
-		all = append(all, "Nothing has changed.")
+		all = append(all, "No change.")
 	case status == Same:
-		all = append(all, "Runs differ, but nothing has changed beyond chance.")
+		all = append(all, "The runs differ, but no change is statistically significant.")
 	}
 	if worse != "" {
-		all = append(all, "Worse: "+worse+".")
+		all = append(all, "Regressions: "+worse+".")
 	}
 	if better != "" {
-		all = append(all, "Better: "+better+".")
+		all = append(all, "Improvements: "+better+".")
 	}
-	limit := fmt.Sprintf("limit of %g %%", float32(100*r.Limit))
+	limit := fmt.Sprintf("%g%% limit", float32(100*r.Limit))
 	switch over := r.over(); {
 	case len(over) > 0:
 		all = append(all, "Over the "+limit+": "+strings.Join(over, ", ")+".")
 	case math.IsInf(r.Limit, 0) || worse == "":
 	case len(r.By) > 0:
-		all = append(all, "The "+limit+" is kept; it is only for "+strings.Join(r.By, ", ")+".")
+		all = append(all, "The "+limit+" is not exceeded; it applies only to "+strings.Join(r.By,
+			", ")+".")
 	default:
-		all = append(all, "That is within the "+limit+".")
+		all = append(all, "All regressions are within the "+limit+".")
 	}
 	return strings.Join(all, " ")
 }
@@ -213,7 +219,7 @@ func (r *Report) inWords(is func(*Change) bool) string {
 	var words []string
 	for i, f := range all {
 		if i == namedMax && len(all) > namedMax+1 {
-			words = append(words, fmt.Sprintf("%d more, by less", len(all)-i))
+			words = append(words, fmt.Sprintf("%d smaller changes", len(all)-i))
 			break
 		}
 		one := fmt.Sprintf("%s by %s in %s", f.Words, f.amount(), f.in[0])

@@ -51,7 +51,7 @@ type Finder struct {
 func (f *Finder) Own() (*Version, error) {
 	program, err := os.Executable()
 	return &Version{
-		Name: "this program", program: program, traces: trace.Version, counts: true,
+		Name: "this binary", program: program, traces: trace.Version, counts: true,
 		scratch: f.Scratch,
 	}, err
 }
@@ -72,10 +72,13 @@ func (f *Finder) Find(ctx context.Context, name string) (*Version, error) {
 	case v.Revision != "":
 		v.program, err = f.buildRevision(ctx, name, v.Revision)
 	case missing != nil:
-		return nil, fmt.Errorf("there is no such revision, folder or file, and the protocols are "+
-			"%s%s", strings.Join(guest.Names(), ", "), text.DidYouMean(name, guest.Names()))
+		return nil, fmt.Errorf("no such revision, directory, file, or protocol%[2]s; the "+
+			"protocols are %[1]s", strings.Join(guest.Names(), ", "), text.DidYouMean(name,
+			guest.Names()))
 	case info.IsDir():
 		v.program, err = f.build(ctx, name, name, nil)
+	case !info.Mode().IsRegular(): // reading a pipe or a device could block
+		return nil, fmt.Errorf("%w (it is not a regular file)", errNotBaseline)
 	case isKept(name):
 		return v, v.open(name)
 	default:
@@ -105,7 +108,8 @@ func (f *Finder) Current(ctx context.Context, other *Version) (*Version, error) 
 		return v, nil
 	}
 	if gobuild.CheckInstalled() != nil {
-		f.Tell("sim: there is no go to build the working tree, so changes to it do not count")
+		f.Tell("sim: go is not installed, so the comparison uses this binary instead of the " +
+			"working tree")
 		return v, nil
 	}
 	v.Name = WorkingTree

@@ -91,11 +91,10 @@ func TestRevisions(t *testing.T) {
 	}
 	for _, name := range []string{"older", "../../../library", "main.go"} {
 		_, err := f.Find(t.Context(), name)
-		isProgram := errors.As(err, new(*fs.PathError)) || errors.As(err, new(*exec.Error))
-		if isProgram != (name == "main.go") {
+		if errors.Is(err, errNotBaseline) != (name == "main.go") {
 			t.Errorf("%s: %v; only a file may be taken for a program", name, err)
 		}
-		if name != "main.go" { // that error has an absolute path
+		if name != "main.go" { // that error depends on the operating system
 			golden.Error(t, name, err)
 		}
 	}
@@ -138,5 +137,33 @@ func TestWhatIsSaid(t *testing.T) {
 		"[nemesis]\nstart = \"0s\"\n"
 	if err != nil || string(s.Said()) != want {
 		t.Errorf("%v; it says\n%s", err, s.Said())
+	}
+}
+
+// A file that is neither a baseline file nor a sim binary is reported as such, however running it fails.
+func TestUnusableBaselines(t *testing.T) {
+	t.Chdir(t.TempDir())
+	names := []string{os.DevNull}
+	for _, file := range []struct {
+		name, text string
+		mode       fs.FileMode
+	}{
+		{"notes.txt", "some notes\n", 0o644},
+		{"empty", "", 0o644},
+		{"executable.txt", "some notes\n", 0o755},
+		{"silent.sh", "#!/bin/sh\n", 0o755},
+		{"failing.sh", "#!/bin/sh\nexit 9\n", 0o755},
+	} {
+		if err := os.WriteFile(file.name, []byte(file.text), file.mode); err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, file.name)
+	}
+	f := Finder{Scratch: t.TempDir(), Tell: t.Logf}
+	for _, name := range names {
+		_, err := f.Find(t.Context(), name)
+		if !errors.Is(err, errNotBaseline) || errors.As(err, new(*fs.PathError)) {
+			t.Errorf("%s: got %v, want errNotBaseline without the error from exec", name, err)
+		}
 	}
 }
