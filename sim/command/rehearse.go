@@ -26,11 +26,11 @@ func (o *rehearseOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.setFlag(),
 		{"seeds", "S", &o.seeds, "",
-			`which seeds, as in sweep; as many as it takes if not given, for some seconds`},
+			`run these seeds, as in sim sweep (default: up to 10, fewer for long plans)`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
-			`begin no run after this time, such as 1m; 8s if neither this nor -seeds is given`},
-		{"v", "", &o.verbose, "", `print the command for each cell of the table`},
+			`start no run after this duration, such as 1m (default 8s without -seeds)`},
+		{"v", "", &o.verbose, "", `print the command that reproduces each cell of the table`},
 	}
 }
 

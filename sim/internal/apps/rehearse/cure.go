@@ -64,7 +64,8 @@ func (r *Rehearsal) FindCures(o campaign.Options) error {
 func (r *Rehearsal) possibleCures(worst trial, o *outcome) (all []cure) {
 	step := worst.step
 	handsOver := cure{
-		kind: cureHandOver, words: "hand over to another leader first", change: handOver(step),
+		kind: cureHandOver, words: "transfer leadership to another server first",
+		change: handOver(step),
 	}
 	switch isStep := step != none && step < len(r.steps); {
 	case !worst.outage && worst.kind() == alone && isStep && o.outage > vtime.Second:
@@ -73,11 +74,11 @@ func (r *Rehearsal) possibleCures(worst trial, o *outcome) (all []cure) {
 		return nil
 	case isStep:
 		for to := step + 1; r.isChange(to) && !happens(r.fault(step)); to++ {
-			words := fmt.Sprintf("take it only after step %d", to+1)
+			words := fmt.Sprintf("postpone this step until after step %d", to+1)
 			all = append(all, cure{kind: curePostpone, words: words, change: postpone(step, to)})
 		}
 		all = append(all, cure{kind: cureWait, change: wait, isPlan: true,
-			words: "wait before each step until all servers are back and have caught up"})
+			words: "wait before each step until all servers are up and have caught up"})
 		if dead := r.dead(step); dead != 0 {
 			words := fmt.Sprintf("replace %v first", dead)
 			all = append(all, cure{kind: cureReplace, words: words, change: replace(step, dead)})
@@ -85,7 +86,7 @@ func (r *Rehearsal) possibleCures(worst trial, o *outcome) (all []cure) {
 		all = append(all, handsOver)
 	}
 	if more := r.larger(); more != 0 {
-		words := fmt.Sprintf("have %d servers", more)
+		words := fmt.Sprintf("use %d servers", more)
 		all = append(all, cure{kind: cureGrow, isPlan: true, words: words,
 			change: func(p *Rehearsal, _ []begun, _ uint64, _ *timelimit.Lab) {
 				p.plan.Cluster.Servers = more

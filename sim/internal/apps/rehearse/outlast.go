@@ -19,7 +19,7 @@ func Outlast(plans []*scenario.Scenario) (set []string) {
 		if s.Cluster.Clients == 0 {
 			return nil
 		}
-		r := Rehearsal{plan: s.Copy(), leads: true, victims: []victim{{name: "nobody"}}}
+		r := Rehearsal{plan: s.Copy(), leads: true, victims: []victim{{name: "none"}}}
 		r.plan.Cluster.Nemesis, r.plan.Cluster.Settle = nil, 0
 		over = max(over, r.survey(1, new(timelimit.Lab)).over)
 		asked = min(asked, lastRequest(s))

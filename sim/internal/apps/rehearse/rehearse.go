@@ -73,7 +73,7 @@ type way struct {
 
 // A lost disk counts as a lost machine: a server that lacks a part of its log never serves again.
 var ways = []way{
-	{record.PowerLoss, 0, "loses its machine"},
+	{record.PowerLoss, 0, "fails permanently"},
 	{record.Crash, vtime.Second, "crashes"},
 }
 
@@ -90,15 +90,15 @@ func New(s scenario.Resolved) (*Rehearsal, error) {
 	}
 	if len(r.steps) == 0 {
 		const restart = `do = "restart", at = "2s", node = "n1", for = "1s"`
-		return nil, errors.New("the plan has no steps, want some [[fault]], such as " + restart +
-			"; without for, it starts what is down")
+		return nil, errors.New("the plan has no steps; add a [[fault]] such as " + restart +
+			" (a restart without \"for\" only starts a server that is down)")
 	}
 	r.findVictims()
 	switch {
 	case len(r.steps) > mostSteps:
-		return nil, fmt.Errorf("the plan has %d steps, want at most %d", len(r.steps), mostSteps)
+		return nil, fmt.Errorf("the plan has %d steps; the limit is %d", len(r.steps), mostSteps)
 	case len(r.victims)-1 > mostVictims:
-		return nil, fmt.Errorf("%d servers and regions can fail, want at most %d",
+		return nil, fmt.Errorf("the plan has %d servers and regions that can fail; the limit is %d",
 			len(r.victims)-1, mostVictims)
 	}
 	return r, nil
@@ -107,7 +107,7 @@ func New(s scenario.Resolved) (*Rehearsal, error) {
 // findVictims lists the servers that the plan can have at some time, and the regions that have
 // several of them, but not all.
 func (r *Rehearsal) findVictims() {
-	r.victims = []victim{{name: "nobody"}}
+	r.victims = []victim{{name: "none"}}
 	servers := raft.Servers(r.plan.Cluster.Identities())
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
 		r.victims = append(r.victims, victim{id.String(), raft.SetOf(id)})

@@ -24,17 +24,19 @@ type TextOptions struct {
 }
 
 // about explains the table.
-const about = "For how many seconds nobody can be answered, at most, if a server fails when that " +
-	"is worst, after a step has begun and before the next. Its machine is gone for good, or its " +
-	"process crashes, and is back after a second. An exclamation mark: too few are left for a " +
-	"majority. With - there is no such server or step, or no time was left."
+const about = "Each cell is the longest unavailability, in seconds, if that column's server or " +
+	"region fails at the worst moment between the start of the step and the next step. In the " +
+	"column \"none\", nothing else fails. A server either fails permanently or crashes and " +
+	"restarts after 1s. \"!\" marks a lost quorum, a stalled state machine, or a violation. " +
+	"\"-\" means that the server or step does not exist at that point, or that the time budget " +
+	"ran out."
 
 // WriteText writes the answer, the table, and the commands that replay what it shows.
 func (r *Rehearsal) WriteText(w io.Writer, o TextOptions) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, %s", text.Line(r.plan.Name), text.Count(len(r.surveys), "seed"))
 	if r.hurried {
-		b.WriteString("; not all was measured: a longer -budget has more")
+		b.WriteString("; incomplete, increase -budget to measure every case")
 	}
 	b.WriteString("\n\n" + text.Paragraph(text.Width, r.Answer()) + "\n")
 	for _, line := range text.Columns("rlr", r.table()) {
@@ -42,7 +44,7 @@ func (r *Rehearsal) WriteText(w io.Writer, o TextOptions) error {
 	}
 	b.WriteString("\n" + text.Paragraph(text.Width, about) + "\n")
 	r.writeReplays(&b, o)
-	fmt.Fprintf(&b, "\nThe same again: %s\n", o.Again(r.seeds.String()))
+	fmt.Fprintf(&b, "\nTo reproduce: %s\n", o.Again(r.seeds.String()))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -78,11 +80,11 @@ func (r *Rehearsal) Answer() string {
 	switch o := &r.worst[worst]; {
 	case r.isBad(worst) || o.run == nil:
 	case o.forGood || r.isBad(r.worstOf(alone.has)):
-		said = append(said, "No step makes it worse if something fails.")
+		said = append(said, "No step makes an additional failure worse.")
 	default:
-		said = append(said, fmt.Sprintf("No step is one failure from an outage: whatever else "+
-			"fails, a majority is left, and nobody can be answered for %s at most.%s",
-			o.words(), r.usual(r.trials[worst].victim)))
+		said = append(said, fmt.Sprintf("Every step tolerates one more failure: a quorum "+
+			"remains, and the cluster is unavailable for at most %s.%s", o.words(),
+			r.usual(r.trials[worst].victim)))
 	}
 	return strings.Join(append(said, tips...), " ")
 }
@@ -106,16 +108,17 @@ func (r *Rehearsal) effectOf(i int) (begins, strikes bool) {
 func (r *Rehearsal) inVain() (said []string) {
 	for i, f := range r.plan.Cluster.Faults {
 		begins, strikes := r.effectOf(i)
-		why := "never begins"
+		why := "it never starts"
 		switch {
 		case begins && f.Do == record.Restart:
-			why = `finds nobody who is down (with for = "20s" it would take a server down so long)`
+			why = `the server is not down (add for = "20s" to stop it for 20s)`
 		case begins:
-			why = "finds nobody to strike"
+			why = "it matches no server"
 		}
 		if !strikes {
 			what := vocabulary.FaultText(f.String())
-			said = append(said, "Nothing comes of "+what+", "+f.Begins()+": it "+why+".")
+			said = append(said, fmt.Sprintf("The fault %q has no effect: %s.", what+", "+f.Begins(),
+				why))
 		}
 	}
 	return said
@@ -125,22 +128,22 @@ func (r *Rehearsal) inVain() (said []string) {
 func (r *Rehearsal) outage(worst int) string {
 	t, o := r.trials[worst], &r.worst[worst]
 	if o.wrong != "" {
-		said := fmt.Sprintf("If %s, a rule is broken, with seed %d: %s.",
+		said := fmt.Sprintf("If %s, seed %d violates %s.",
 			r.describe(t), o.seed, o.wrong)
 		for step := range r.steps {
 			if r.fault(step).Do == record.Reinstall {
-				return said + " A server that is reinstalled forgets what it has promised: it " +
-					"needs another name, as replace_node gives it."
+				return said + " A reinstalled server loses its term, vote, and log, so it must " +
+					"rejoin under a new ID; use replace_node."
 			}
 		}
 		return said
 	}
-	unanswered := "nobody can be answered again"
+	unanswered := "the cluster is permanently unavailable"
 	if !o.forGood {
-		unanswered = "nobody can be answered for " + o.words()
+		unanswered = "the cluster is unavailable for " + o.words()
 	}
 	if t.kind() == always {
-		return fmt.Sprintf("With the plan or without it, if %s, %s.", r.describe(t), unanswered)
+		return fmt.Sprintf("Even without the plan, if %s, %s.", r.describe(t), unanswered)
 	}
 	var steps []string
 	isAfter := false
@@ -149,34 +152,36 @@ func (r *Rehearsal) outage(worst int) string {
 			steps = append(steps, strconv.Itoa(step+1))
 		}
 	}
-	where := "The end of the plan is"
+	where := "After the plan"
 	switch last := len(steps) - 1; {
-	case last > 0:
-		where = "Steps " + strings.Join(steps[:last], ", ") + " and " + steps[last] + " are"
+	case last > 1:
+		where = "During steps " + strings.Join(steps[:last], ", ") + ", and " + steps[last]
+	case last == 1:
+		where = "During steps " + steps[0] + " and " + steps[1]
 	case last == 0:
-		where = "Step " + steps[0] + " is"
+		where = "During step " + steps[0]
 	}
 	if !t.outage {
-		return fmt.Sprintf("Step %d takes the leader down: %s.", t.step+1, unanswered)
+		return fmt.Sprintf("Step %d takes down the leader, and %s.", t.step+1, unanswered)
 	}
 	if t.kind() == alone {
-		return fmt.Sprintf("%s an outage even if nothing else fails: %s.", where, unanswered)
+		return fmt.Sprintf("%s, %s even if nothing else fails.", where, unanswered)
 	}
-	what := where + " one failure from an outage"
 	if isAfter && len(steps) > 0 {
-		what += ", and so it stays"
+		where += " and after the plan"
 	}
-	return fmt.Sprintf("%s. The worst: if %s, %s.%s",
-		what, r.describe(t), unanswered, r.usual(t.victim))
+	return fmt.Sprintf("%s, the cluster cannot tolerate one more failure. Worst case: if %s, %s.%s",
+		where, r.describe(t), unanswered, r.usual(t.victim))
 }
 
 // says tells what helps, and what is left then of the worst outage.
 func (c *cure) says(step int) string {
 	where := ""
 	if !c.isPlan || !c.whole {
-		where = fmt.Sprintf(" at step %d", step+1)
+		where = fmt.Sprintf(" for step %d", step+1)
 	}
-	return fmt.Sprintf("What helps%s: %s, and it is %s.", where, c.words, c.left.words())
+	return fmt.Sprintf("Recommendation%s: %s, which reduces the unavailability to %s.", where,
+		c.words, c.left.words())
 }
 
 // usual returns a sentence about the baseline of a victim, or "" if it has none.
@@ -185,7 +190,7 @@ func (r *Rehearsal) usual(victim int) string {
 	if d == 0 {
 		return ""
 	}
-	return " Without the plan it is " + seconds(d) + " s."
+	return " Without the plan, such a failure causes " + seconds(d) + "s of unavailability."
 }
 
 // baseline returns how long the cluster is unavailable if a victim fails without the plan. For a
@@ -205,7 +210,7 @@ func (r *Rehearsal) baseline(victim int) (longest vtime.Duration) {
 func (r *Rehearsal) describe(t trial) string {
 	what := r.victims[t.victim].name + " " + ways[t.way].words
 	if several := r.victims[t.victim].servers.Len(); several > 1 {
-		what = fmt.Sprintf("region %s loses all its machines", r.victims[t.victim].name)
+		what = fmt.Sprintf("region %s fails permanently", r.victims[t.victim].name)
 	}
 	if t.victim == nobody {
 		what = "nothing else fails"
@@ -216,18 +221,18 @@ func (r *Rehearsal) describe(t trial) string {
 	case len(r.steps):
 		return what + " after the plan"
 	}
-	return fmt.Sprintf("%s after step %d has begun", what, t.step+1)
+	return fmt.Sprintf("%s during step %d", what, t.step+1)
 }
 
 // words says how long an outage is.
 func (o *outcome) words() string {
 	switch {
 	case o.wrong != "":
-		return "wrong"
+		return "violation"
 	case o.forGood:
-		return "for good"
+		return "permanent"
 	}
-	return seconds(o.outage) + " s"
+	return seconds(o.outage) + "s"
 }
 
 func seconds(d vtime.Duration) string {
@@ -289,7 +294,7 @@ func (r *Rehearsal) writeReplays(b *strings.Builder, to TextOptions) {
 			write(r.describe(r.trials[worst]), &r.worst[worst])
 		}
 		if c, ok := r.cures[worst]; ok {
-			write("the same, if you "+c.words, &c.left)
+			write("the same case if you "+c.words, &c.left)
 		}
 	}
 	for i, t := range r.trials {
