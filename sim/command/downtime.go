@@ -18,15 +18,15 @@ type downtimeOptions struct {
 func (o *downtimeOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"server", "TIME/TIME", &o.rates.Server, "4months/1h",
-			`how often each server fails, and for how long it is away: until it has caught up. One
-			that is cut off is away too`},
+			`mean time between failures of a server, and time until it has recovered and caught
+			up. A partitioned server counts as failed`},
 		{"zone", "TIME/TIME", &o.rates.Zone, "10years/4h",
-			`how often each zone fails or is cut off, and for how long`},
+			`mean time between failures or partitions of a zone, and their duration`},
 		{"restart", "TIME/TIME", &o.rates.Restart, "1week/5min",
-			`how often each server restarts as planned, one after another, and for how long`},
+			`interval between planned rolling restarts, and how long each server is down`},
 		{"shared", "PERCENT", &o.rates.Shared, "0%",
-			`how many of the failures of servers hit all of them at once, such as a bad release`},
-		{"set", "KEY=VALUE", &o.set, "", `a value of the scenario, as in run`},
+			`percentage of server failures that affect all servers at once, such as a bad release`},
+		{"set", "KEY=VALUE", &o.set, "", `override a scenario key, as in sim run`},
 	}
 }
 
@@ -54,7 +54,7 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	measured := downtime.Measured(s.Scenario)
 	if asEtcd {
-		measured += ", as by default in etcd"
+		measured += " (the etcd default)"
 	}
 	return exitPass, downtime.NewReport(o.rates, measured).Write(sh.stdout)
 }

@@ -92,7 +92,20 @@ func (r *Rates) Of(zones []int) Downtime {
 	d.Leaders = new(big.Rat).Add(d.Failed, times(r.Restart.rounds(), perRound(sum(zones))))
 	d.Minutes[Failovers] = times(d.Leaders, big.NewRat(int64(r.Failover), int64(vtime.Minute)))
 	d.Minutes[Shared] = minutes(times(big.NewRat(int64(r.Shared), 100), r.Server.share()))
+	d.limitToYear()
 	return d
+}
+
+// limitToYear caps each part at what the earlier parts leave of a year. Restarts, failovers, and
+// shared failures are estimated as if they never overlapped, which holds only while they are rare.
+func (d *Downtime) limitToYear() {
+	left := minutes(certain())
+	for part := range parts {
+		if d.Minutes[part].Cmp(left) > 0 {
+			d.Minutes[part] = left
+		}
+		left = minus(left, d.Minutes[part])
+	}
 }
 
 // perRound returns how many leaders are lost on average while n servers restart one after another:

@@ -165,3 +165,28 @@ func TestShared(t *testing.T) {
 		t.Errorf("%s minutes, and the largest part is %d", got, d.largest())
 	}
 }
+
+// No rates yield a negative part, or more downtime than a year has minutes.
+func TestDowntimeFitsInAYear(t *testing.T) {
+	intervals := rapid.Custom(func(t *rapid.T) Interval {
+		every := rapid.Int64Range(2, 100).Draw(t, "every")
+		lasts := rapid.Int64Range(1, every-1).Draw(t, "lasts")
+		return Interval{vtime.Duration(every) * vtime.Second, vtime.Duration(lasts) * vtime.Second}
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		r := Rates{
+			Server: intervals.Draw(t, "server"), Zone: intervals.Draw(t, "zone"), Restart: intervals.Draw(t, "restart"),
+			Failover: vtime.Duration(rapid.Int64Range(0, 60).Draw(t, "failover")) * vtime.Second,
+			Shared:   Percent(rapid.IntRange(0, 100).Draw(t, "shared")),
+		}
+		d := r.Of(rapid.SampledFrom(layouts).Draw(t, "layout"))
+		for part, minutes := range d.Minutes {
+			if minutes.Sign() < 0 {
+				t.Fatalf("part %d is %s minutes", part, minutes.FloatString(0))
+			}
+		}
+		if d.Total().Cmp(big.NewRat(525_960, 1)) > 0 {
+			t.Fatalf("the total is %s minutes", d.Total().FloatString(0))
+		}
+	})
+}

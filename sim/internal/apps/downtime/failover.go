@@ -1,6 +1,7 @@
 package downtime
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -44,7 +45,9 @@ func Crash(s *scenario.Scenario) (set []scenario.Assignment) {
 // Measured says in which runs [Failover] measures.
 func Measured(s *scenario.Scenario) string {
 	shortest, longest := s.Cluster.Server.ElectionTimeout.Bounds()
-	return fmt.Sprintf("%d crashes of the leader in %s, whose election timeout is %s to %s", Runs,
+	return fmt.Sprintf("%d simulated leader crashes in scenario %s, with an election timeout of "+
+		"%s to %s",
+		Runs,
 		text.Word(s.Name), text.Span(shortest), text.Span(longest))
 }
 
@@ -52,12 +55,23 @@ func Measured(s *scenario.Scenario) string {
 // a run, on average over all runs of the scenario in which there was a next leader. The error says
 // why there is no such time.
 func Failover(s *scenario.Scenario) (vtime.Duration, error) {
+	if s.Cluster.Servers < 3 { // the runs would measure the restart of the old leader
+		return 0, fmt.Errorf("num_nodes is %d, but a failover requires at least 3 servers",
+			s.Cluster.Servers)
+	}
+	if s.Cluster.Clients == 0 {
+		return 0, errors.New("num_clients is 0, but failover time is measured by clients; set " +
+			"num_clients to at least 1")
+	}
 	world := lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
-	all, replaced := vtime.Duration(0), 0
+	all, injected, replaced := vtime.Duration(0), 0, 0
 	for seed := range uint64(Runs) {
 		run := world.Run(s, seed+1, nil)
+		if len(run.NeverBegun) == 0 {
+			injected++
+		}
 		if run.Violation != nil {
-			return 0, fmt.Errorf("%s breaks a rule when its leader crashes, with seed %d: %s",
+			return 0, fmt.Errorf("%s violates a check when its leader crashes (seed %d): %s",
 				text.Word(s.Name), seed+1, run.Violation.Message)
 		}
 		if run.Elections > 1 {
@@ -66,8 +80,20 @@ func Failover(s *scenario.Scenario) (vtime.Duration, error) {
 		}
 	}
 	if 2*replaced < Runs {
-		return 0, fmt.Errorf("%s has another leader after a crash in %d of %d runs, want a "+
-			"cluster in which that is usual", text.Word(s.Name), replaced, Runs)
+		return 0, fmt.Errorf("cannot measure the failover time of %s: %s", text.Word(s.Name),
+			whyNoFailover(injected, replaced))
 	}
 	return all / vtime.Duration(replaced), nil
+}
+
+// whyNoFailover names the keys that prevent a failover, given in how many runs a fault was injected
+// and in how many the leader was replaced.
+func whyNoFailover(injected, replaced int) string {
+	if 2*injected < Runs {
+		return fmt.Sprintf("%d of %d runs ended before the leader crash, which is injected after "+
+			"150 requests; check num_clients, workload.requests_per_client, and duration",
+			Runs-injected, Runs)
+	}
+	return fmt.Sprintf("only %d of %d runs elected a new leader after the crash; check "+
+		"raft.election_timeout and that another server can become leader", replaced, Runs)
 }

@@ -67,11 +67,11 @@ func (i Interval) rounds() *big.Rat {
 // Check returns an error if servers never fail, or have no time to restart one after another.
 func (r *Rates) Check() error {
 	if r.Server.Every == 0 {
-		return fmt.Errorf("-server never: %s", wanted)
+		return fmt.Errorf("-server cannot be \"never\"; %s", wanted)
 	}
 	if most := r.Restart.Every / 5; r.Restart.Lasts > most {
-		return fmt.Errorf("-restart %v: five servers cannot restart one after another in that "+
-			"time, want at most %s for each", r.Restart, text.Span(int64(most)))
+		return fmt.Errorf("-restart %v: five servers cannot restart one after another within the "+
+			"interval; each restart can take at most %s", r.Restart, text.Span(int64(most)))
 	}
 	return nil
 }
@@ -85,54 +85,80 @@ var units = []struct {
 	{[]string{"month", "months"}, month},
 	{[]string{"week", "weeks", "w"}, 7 * day},
 	{[]string{"day", "days", "d"}, day},
-	{[]string{"h"}, hour},
-	{[]string{"min", "m"}, vtime.Minute},
-	{[]string{"s"}, vtime.Second},
+	{[]string{"h", "hour", "hours"}, hour},
+	{[]string{"min", "m", "minute", "minutes"}, vtime.Minute},
+	{[]string{"s", "second", "seconds"}, vtime.Second},
+	{[]string{"ms"}, vtime.Millisecond},
+	{[]string{"us", "µs"}, vtime.Microsecond},
+	{[]string{"ns"}, 1},
 }
 
-var written = regexp.MustCompile(`^([0-9]{1,9}) ?([a-z]+)$`)
+// term matches a number and its unit at the start of a duration, such as "1h" in "1h30m".
+var term = regexp.MustCompile(`^\s*([0-9]+(?:\.[0-9]*)?|\.[0-9]+)\s*(\pL+)\s*`)
 
 // longest is how long a span may be: a hundred years.
 const longest = 100 * year
 
-const wanted = "want how often and for how long, such as 4months/1h"
+const wanted = "want INTERVAL/DURATION, such as 4months/1h"
 
 // ParseInterval reads how often something happens and for how long, such as "4months/1h", or
 // "never".
 func ParseInterval(word string) (i Interval, err error) {
-	if word == "never" {
+	if strings.TrimSpace(word) == "never" {
 		return i, nil
 	}
 	every, lasts, both := strings.Cut(word, "/")
 	if !both {
-		return i, fmt.Errorf("%q has no /, %s", word, wanted)
+		return i, fmt.Errorf("missing / in %q; %s", word, wanted)
 	}
 	if i.Every, err = parseSpan(every); err == nil {
 		i.Lasts, err = parseSpan(lasts)
 	}
 	if err == nil && i.Lasts >= i.Every {
-		err = fmt.Errorf("%q lasts until the next time, want a shorter time after the /", word)
+		err = fmt.Errorf("in %q, the duration after the / must be shorter than the interval "+
+			"before it", word)
 	}
 	return i, err
 }
 
+// parseSpan parses a sum of terms, such as "1h30m" or "1.5 days". It accepts the duration syntax of
+// scenarios, longer units, and spaces.
 func parseSpan(word string) (vtime.Duration, error) {
-	parts := written.FindStringSubmatch(word)
-	if parts == nil {
-		return 0, fmt.Errorf("%q is no time, %s", word, wanted)
+	word = strings.TrimSpace(word)
+	total := new(big.Rat)
+	for rest := word; ; {
+		parts := term.FindStringSubmatch(rest)
+		if parts == nil {
+			return 0, fmt.Errorf("invalid duration %q; want a number and a unit, such as 4months "+
+				"or 1h30m", word)
+		}
+		unit := unitNamed(parts[2])
+		if unit == 0 {
+			return 0,
+				fmt.Errorf("unknown unit in %q; want years, months, weeks, days, h, min, or s",
+					word)
+		}
+		n, _ := new(big.Rat).SetString(parts[1]) // term matches only valid numbers
+		total.Add(total, times(n, big.NewRat(int64(unit), 1)))
+		if rest = rest[len(parts[0]):]; rest == "" {
+			break
+		}
 	}
-	n, _ := strconv.ParseInt(parts[1], 10, 64)
+	if total.Cmp(big.NewRat(int64(vtime.Second), 1)) < 0 ||
+		total.Cmp(big.NewRat(int64(longest), 1)) > 0 {
+		return 0, fmt.Errorf("duration %q is out of range; want 1s to 100years", word)
+	}
+	return vtime.Duration(new(big.Int).Quo(total.Num(), total.Denom()).Int64()), nil
+}
+
+// unitNamed returns the length of a unit, or 0 if there is no such unit.
+func unitNamed(name string) vtime.Duration {
 	for _, unit := range units {
-		if !slices.Contains(unit.names, parts[2]) {
-			continue
+		if slices.Contains(unit.names, name) {
+			return unit.span
 		}
-		if n == 0 || n > int64(longest/unit.span) {
-			return 0, fmt.Errorf("%q is too short or too long, want 1s to 100years", word)
-		}
-		return vtime.Duration(n) * unit.span, nil
 	}
-	return 0, fmt.Errorf("%q has an unknown unit, want years, months, weeks, days, h, min or s",
-		word)
+	return 0
 }
 
 // String returns the interval in the syntax of [ParseInterval].
@@ -156,7 +182,7 @@ func formatSpan(d vtime.Duration) string {
 // plural. The unit is "" if d is not a whole number of seconds.
 func inUnits(d vtime.Duration) (n int, unit string) {
 	for _, u := range units {
-		if d%u.span != 0 {
+		if d%u.span != 0 || u.span < vtime.Second {
 			continue
 		}
 		n = int(d / u.span)
@@ -172,7 +198,7 @@ func inUnits(d vtime.Duration) (n int, unit string) {
 func ParsePercent(word string) (Percent, error) {
 	n, err := strconv.ParseUint(strings.TrimSuffix(word, "%"), 10, 8)
 	if err != nil || n > 100 {
-		return 0, fmt.Errorf("%q is no share, want 0%% to 100%%", word)
+		return 0, fmt.Errorf("invalid percentage %q; want a whole number from 0%% to 100%%", word)
 	}
 	return Percent(n), nil
 }

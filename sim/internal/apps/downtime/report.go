@@ -39,7 +39,7 @@ func (r *Report) Write(w io.Writer) error {
 	table := r.table()
 	align := "l" + strings.Repeat("r", len(table[0])-2) + "l"
 	b.WriteString(text.Table(align, table))
-	b.WriteString(r.advice() + "\nAssumed, each with the flag that changes it:\n")
+	b.WriteString(r.advice() + "\nAssumptions, and the flags that change them:\n")
 	for _, a := range r.assumed() {
 		b.WriteString(text.Hanging("  "+a.flag, 26, text.Width, a.words))
 	}
@@ -50,15 +50,16 @@ func (r *Report) Write(w io.Writer) error {
 
 // names are the parts, as heads of columns and in sentences.
 var names = [parts]struct{ head, words string }{
-	{"servers", "servers that fail"}, {"zones", "zones that fail"},
-	{"restarts", "servers that fail while another restarts"}, {"failovers", "failovers"},
-	{"shared", "failures that hit all servers"},
+	{"servers", "server failures"}, {"zones", "zone failures"},
+	{"restarts", "server failures during planned restarts"}, {"failovers", "failovers"},
+	{"shared", "failures that affect all servers"},
 }
 
 // limits says what the figures do not hold.
-const limits = `Apart from that, failures are taken as independent. Real ones often are not: a
-release or a setting that hits all servers at once is likely to cost more than all of this. The
-minutes are a mean over many years. Most years have none of the long outages in the last column.`
+const limits = `The model treats all other failures as independent. Real failures are often
+correlated: a bad release or configuration that reaches every server is likely to cause more
+downtime than everything above. The figures are long-run averages; with typical failure rates, most
+years have none of the quorum losses in the last column.`
 
 // saves reports whether the ith cluster saves something that counts against another: a tenth, and
 // more than what has a figure.
@@ -67,9 +68,9 @@ func (r *Report) saves(i, other int) bool {
 	return saved.Cmp(little()) >= 0 && saved.Cmp(times(all, little())) > 0
 }
 
-// answer names the cluster with the least downtime. More servers have to save something, and more
-// zones must not cost anything.
-func (r *Report) answer() string {
+// best returns the layout with the least downtime. More servers must save a significant amount,
+// and more zones must not add any.
+func (r *Report) best() int {
 	best := 0
 	for i := range r.rows {
 		more := sum(layouts[i]) > sum(layouts[best])
@@ -77,25 +78,43 @@ func (r *Report) answer() string {
 			best = i
 		}
 	}
-	d, verdict := &r.rows[best], "do best"
-	for i := range r.rows {
-		if r.rows[i].Total().Cmp(d.Total()) < 0 && sum(layouts[i]) > sum(layouts[best]) {
-			verdict = "are enough"
-		}
-	}
-	minutes := figure(d.Total())
+	return best
+}
+
+// recommends reports whether the best layout is available for at least 99% of the year. Below
+// that, the failure rates are the problem, and no layout is recommended.
+func (r *Report) recommends() bool {
+	return r.rows[r.best()].Total().Cmp(minutes(big.NewRat(1, 100))) <= 0
+}
+
+// answer returns the summary at the top of the report.
+func (r *Report) answer() string {
+	best := r.best()
+	d := &r.rows[best]
+	total := figure(d.Total())
 	if isLittle(d.Total()) {
-		minutes = "less than " + little().FloatString(1)
+		total = "less than " + little().FloatString(1)
 	}
-	words := fmt.Sprintf("%s %s: nobody gets an answer for %s minutes a year",
-		r.called(best), verdict, minutes)
+	estimate := total + " minutes per year"
 	if part := d.largest(); part < parts {
 		if most := figure(d.Minutes[part]); most != figure(d.Total()) {
-			words += ", " + most + " of them"
+			estimate += ", " + most + " of them"
 		}
-		words += " because of " + names[part].words
+		estimate += " due to " + names[part].words
 	}
-	return words + "."
+	if !r.recommends() {
+		percent := new(big.Rat).Quo(d.Total(), minutes(big.NewRat(1, 100)))
+		return fmt.Sprintf("No recommendation: at these failure rates, a cluster of %s is "+
+			"unavailable %s%% of the time, and no other layout is much better. Estimated "+
+			"downtime: %s.", r.called(best), short(percent), estimate)
+	}
+	summary := fmt.Sprintf("Recommended: %s. Estimated downtime: %s.", r.called(best), estimate)
+	for i := range r.rows {
+		if r.rows[i].Total().Cmp(d.Total()) < 0 && sum(layouts[i]) > sum(layouts[best]) {
+			return summary + " More servers would save little."
+		}
+	}
+	return summary
 }
 
 // called returns the name of a cluster, without its zones where they make no difference.
@@ -118,11 +137,11 @@ func (r *Report) table() [][]string {
 	if r.Rates.Shared == 0 {
 		shown = Shared
 	}
-	head := []string{"minutes a year", "in all"}
+	head := []string{"minutes per year", "total"}
 	for part := range shown {
 		head = append(head, names[part].head)
 	}
-	rows := [][]string{append(head, "failures leave no majority")}
+	rows := [][]string{append(head, "quorum lost to failures")}
 	for i := range r.rows {
 		d := &r.rows[i]
 		row, largest := []string{label(layouts[i]), figure(d.Total())}, d.largest()
@@ -182,13 +201,13 @@ func (d *Downtime) often() string {
 	case lasts.Cmp(certain()) < 0:
 		lasts, unit = times(lasts, big.NewRat(60, 1)), "s"
 	}
-	when := "once in " + short(years) + " years"
+	when := "every " + short(years) + " years"
 	if short(years) == "1" {
 		when = "once a year"
 	} else if years.Cmp(certain()) < 0 {
 		when = short(d.Losses) + " times a year"
 	}
-	return fmt.Sprintf("%s for %s %s", when, short(lasts), unit)
+	return fmt.Sprintf("%s, for %s %s", when, short(lasts), unit)
 }
 
 // advice says what to do about each part that is the largest of a cluster.
@@ -205,29 +224,30 @@ func (r *Report) advice() string {
 	if b.Len() == 0 {
 		return ""
 	}
-	return "\n* The largest part. What to do about it:\n" + b.String()
+	return "\n* The largest cause in the row. To reduce it:\n" + b.String()
 }
 
 // against says what to do about a part that is the largest of the ith cluster.
 func (r *Report) against(part Part, i int) string {
 	switch {
 	case part == Servers:
-		return "Repair servers sooner: half the time leaves a quarter of these minutes with 3 " +
-			"servers, and an eighth with 5."
+		return "Repair servers faster. If failures are rare, halving the repair time divides " +
+			"this downtime by 4 with 3 servers and by 8 with 5."
 	case part == Zones && len(layouts[i]) < 3:
-		return "Put the servers into 3 zones, so that none of them holds a majority."
+		return "Spread the servers over 3 zones, so that no zone holds a majority."
 	case part == Zones:
-		return "Put 5 servers into 5 zones: any two may be away."
+		return "Spread 5 servers over 5 zones, which tolerates the loss of any two zones."
 	case part == Restarts:
 		return "Restart a server only while all others are up and have caught up."
 	case part == Shared:
-		return "Give a new release or setting to one server first, and wait before the others " +
-			"get it."
+		return "Roll out a new release or configuration to one server first, and wait before " +
+			"updating the others."
 	case r.Rates.Restart.Every == 0:
-		return "Shorten the election timeout: sim study lan finds the shortest that is safe."
+		return "Shorten the election timeout; \"sim study lan\" finds the shortest safe value."
 	}
-	return fmt.Sprintf("Hand over the leadership before a restart: of %s failovers a year %s are "+
-		"left. Or shorten the election timeout: sim study lan finds the shortest that is safe.",
+	return fmt.Sprintf("Transfer leadership before each restart, which reduces failovers from %s "+
+		"to %s per year. Or shorten the election timeout; \"sim study lan\" finds the shortest "+
+		"safe value.",
 		short(r.rows[i].Leaders), short(r.rows[i].Failed))
 }
 
@@ -236,23 +256,24 @@ type assumption struct{ flag, words string }
 
 func (r *Report) assumed() []assumption {
 	x := &r.Rates
-	shared := fmt.Sprintf("%d %% of the failures of servers hit all at once", x.Shared)
+	shared := fmt.Sprintf("%d%% of server failures affect all servers at once", x.Shared)
 	if x.Shared == 0 {
 		one := Rates{Server: x.Server, Shared: 1}
-		shared = fmt.Sprintf("No failure hits all at once. If 1 %% did, that would add %s minutes",
+		shared = fmt.Sprintf("No failure affects all servers. If 1%% did, it would add %s minutes",
 			figure(one.Of(layouts[0]).Minutes[Shared]))
 	}
-	zone, restart := "Zones never fail", "No server restarts as planned"
+	zone, restart := "Zones never fail", "No planned restarts"
 	if x.Zone.Every != 0 {
 		zone = fmt.Sprintf("A zone fails every %s, for %s", x.Zone.every(), spanOf(x.Zone.Lasts))
 	}
 	if x.Restart.Every != 0 {
-		restart = fmt.Sprintf("Each server restarts every %s, one after another, for %s",
+		restart = fmt.Sprintf("Rolling restart every %s; each server is down for %s",
 			x.Restart.every(), spanOf(x.Restart.Lasts))
 	}
 	return []assumption{
-		{"-server " + x.Server.String(), fmt.Sprintf("A server fails every %s, and has caught up "+
-			"again after %s", x.Server.every(), spanOf(x.Server.Lasts))},
+		{"-server " + x.Server.String(),
+			fmt.Sprintf("A server fails every %s and takes %s to recover and catch up",
+				x.Server.every(), spanOf(x.Server.Lasts))},
 		{"-zone " + x.Zone.String(), zone},
 		{"-restart " + x.Restart.String(), restart},
 		{"-shared " + strconv.Itoa(int(x.Shared)) + "%", shared},
