@@ -31,36 +31,38 @@ type courseOptions struct {
 func (o *courseOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"start", "FILE", &o.start, "",
-			`write the program with which the step begins, to a new file: raft.go or raft.c. It has
-			a solution of the steps before`},
+			`write the starter code for STEP to a new file, such as raft.go or raft.c. It includes
+			the solution of the earlier steps`},
 		{"set", "KEY=VALUE", &o.set, "",
-			`protocol=NAME, for another Raft of this program than "mine"`},
+			`with protocol=NAME, grade that implementation in this binary instead of "mine"`},
 		{"o", "FILE", &o.file, "",
-			`if a run of a cluster fails, write its smallest case as a scenario`},
+			`if a simulated cluster fails, write the minimal failing scenario to FILE`},
 		{"junit", "FILE", &o.junit, "",
-			`write the verdicts for CI systems too, with a test for each step`},
+			`also write a JUnit report, with one test per step`},
 		{"json", "", &o.json, "", `print each verdict as a line of JSON`},
 		{"j", "N", &o.workers, "",
-			`how many are judged at once; as many as there are cores if not given`},
+			`grade N submissions in parallel (default: the number of CPUs)`},
 	}
 }
 
 // run lists the steps of the course, writes starter code, or grades submissions.
 func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 	if len(operands) == 0 && o.start == "" {
-		_, err := fmt.Fprintf(sh.stdout, "%s\n%s course 1 -start raft.go writes the program with "+
-			"which it begins.\n", course.List(), sh.name())
+		_, err := fmt.Fprintf(sh.stdout,
+			"%s\nTo get the starter code, run: %s course 1 -start raft.go\n", course.List(),
+			sh.name())
 		return exitPass, err
 	}
 	step, _ := strconv.Atoi(append(operands, "")[0])
 	if step < 1 || step > len(course.Steps) {
-		return exitInvalid, fmt.Errorf("want a step first, 1 to %d", len(course.Steps))
+		return exitInvalid, fmt.Errorf("the first argument must be a step from 1 to %d",
+			len(course.Steps))
 	}
 	if o.start != "" {
 		return startStep(sh, o.start, step)
 	}
 	if o.file != "" && len(operands) > 2 {
-		return exitInvalid, errors.New("-o keeps the case of one submission, and here are several")
+		return exitInvalid, errors.New("-o requires a single submission")
 	}
 	if code, err := try("-junit", o.junit, junitKind); err != nil {
 		return code, err
@@ -90,7 +92,8 @@ func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 // startStep writes the program with which a step begins, and never over a file.
 func startStep(sh *shell, path string, step int) (int, error) {
 	if course.Solution(filepath.Ext(path)) == nil {
-		return exitInvalid, fmt.Errorf("-start %s, want raft.go or raft.c", text.Word(path))
+		return exitInvalid, fmt.Errorf("invalid -start %s; want a file name that ends in .go or .c",
+			text.Word(path))
 	}
 	program, err := course.Start(filepath.Ext(path), step)
 	if err != nil {
@@ -100,8 +103,9 @@ func startStep(sh *shell, path string, step int) (int, error) {
 		return exitOutput, fmt.Errorf("-start: %w", err)
 	}
 	if err = writeNew(path, program); errors.Is(err, os.ErrExist) {
-		return exitInvalid, fmt.Errorf("-start: %s is there, want a new file: your work stays",
-			text.Word(path))
+		return exitInvalid,
+			fmt.Errorf("-start: %s already exists and is never overwritten; choose a new file name",
+				text.Word(path))
 	}
 	if err == nil && filepath.Ext(path) == ".c" {
 		err = writeNew(filepath.Join(filepath.Dir(path), "sim.h"), guest.Header())
@@ -110,7 +114,8 @@ func startStep(sh *shell, path string, step int) (int, error) {
 		return exitOutput, fmt.Errorf("-start: %w", err)
 	}
 	s := course.Steps[step-1]
-	sh.tell("%s lacks step %d, %s: see each TODO. Read %s.", text.Word(path), step, s.Title,
+	sh.tell("Wrote %s. To complete step %d, %s, fill in each TODO. Read %s.", text.Word(path), step,
+		s.Title,
 		s.Paper)
 	return exitPass, nil
 }
@@ -131,14 +136,14 @@ func judgeAll(
 	if len(paths) == 0 {
 		name := course.Mine()
 		if len(o.set) > 1 || len(o.set) == 1 && o.set[0].Key != "protocol" {
-			return nil, errors.New("-set: want protocol=NAME and nothing else")
+			return nil, errors.New("-set: sim course accepts only protocol=NAME")
 		} else if len(o.set) == 1 {
 			name = o.set[0].Value
 		}
 		p, known := guest.Named(name)
 		if !known {
-			return nil, fmt.Errorf("this program has no guest %s, want your file too: %s course "+
-				"%d raft.go", text.Word(name), sh.name(), step)
+			return nil, fmt.Errorf("this binary has no implementation named %s; pass your file, "+
+				"as in: %s course %d raft.go", text.Word(name), sh.name(), step)
 		}
 		return []course.Verdict{course.Judge(&p, step)}, nil
 	}
@@ -170,7 +175,7 @@ func gradeFiles(
 		if verdicts[i], err = course.Grade(ctx, paths[i], step, printed); err != nil {
 			abort(err)
 		} else if len(paths) > 1 {
-			sh.paint(fmt.Sprintf("%d of %d are judged", judged.Add(1), len(paths)))
+			sh.paint(fmt.Sprintf("graded %d of %d", judged.Add(1), len(paths)))
 		}
 	})
 	sh.paint("")
@@ -207,10 +212,10 @@ func tellVerdicts(sh *shell, o *courseOptions, verdicts []course.Verdict) (err e
 func keepCase(sh *shell, o *courseOptions, v *course.Verdict) error {
 	switch found := v.Mistake.Scenario != ""; {
 	case !found && o.file != "":
-		sh.tell("-o: nothing is written, since no run of a cluster is shown")
+		sh.tell("-o: no scenario written, because the failure is not from a simulated cluster")
 		return nil
 	case found && o.file == "" && !o.json:
-		sh.tell("with -o FILE this run becomes a scenario, to replay and to look at")
+		sh.tell("use -o FILE to save this run as a scenario that you can replay and view")
 		return nil
 	case o.file == "":
 		return nil
@@ -221,7 +226,7 @@ func keepCase(sh *shell, o *courseOptions, v *course.Verdict) error {
 	})
 	if err == nil && o.file != "-" {
 		replay := course.ReplayCommand(context.Background(), v.Name, sh.name())
-		sh.tell("to look at it: %s %s -view", replay, text.Word(o.file))
+		sh.tell("view: %s %s -view", replay, text.Word(o.file))
 	}
 	return err
 }

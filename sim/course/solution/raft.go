@@ -1,8 +1,9 @@
-// [solution] This is the finished Raft of the course. If you are taking it, do not read on.
-// [solution] sim course -start makes the program of each step of it: see ../teaching.md.
+// [solution] This is the course's solution. If you are taking the course, stop reading here.
+// [solution] sim course -start generates each step's starter code from it; see ../teaching.md.
 // [solution]
-// Your Raft. The simulator calls start when a server starts, and Step for all that happens to it.
-// There are no goroutines, clocks or files: a step says in out what must be done.
+// This is your Raft implementation. The simulator calls start when a server starts, and Step for
+// every event. There are no goroutines, clocks, or files: Step records in out what the simulator
+// must do.
 package main
 
 import (
@@ -14,7 +15,7 @@ import (
 func init() {
 	guest.Register(guest.Protocol{
 		Name: "mine", Start: start,
-		// [step 5] say that this Raft follows "snapshot_every".
+		// [step 5] enable snapshots by listing "snapshot_every" in Follows.
 		Follows: []string{"snapshot_every"},
 		// [end]
 	})
@@ -27,19 +28,19 @@ type server struct {
 	others []raft.ServerID
 	voters raft.Membership
 
-	// Persistent state. log[0] stands for what comes before the first entry.
+	// Persistent state. log[0] is a placeholder for the entry before the first one.
 	currentTerm raft.Term
 	votedFor    raft.ServerID
 	log         []raft.Entry
-	snapshot    raft.Snapshot // it replaces the entries through snapshot.Index; none until step 5
+	snapshot    raft.Snapshot // replaces the entries through snapshot.Index; unused until step 5
 
 	// Volatile state.
 	role        raft.Role
-	leader      raft.ServerID // of currentTerm, or raft.None
+	leader      raft.ServerID // the leader in currentTerm, or raft.None
 	commitIndex raft.Index
-	votes       raft.ServerSet // of a candidate: raft.SetOf(id), votes.With(id), votes.Len()
+	votes       raft.ServerSet // votes received: raft.SetOf(id), votes.With(id), votes.Len()
 
-	// Of a leader, for each server, itself included.
+	// Leader state, indexed by server ID. It includes the leader itself.
 	nextIndex  [raft.MaxServers + 1]raft.Index
 	matchIndex [raft.MaxServers + 1]raft.Index
 }
@@ -52,32 +53,32 @@ func start(from *guest.Start, out *raft.Output) guest.Guest {
 			s.others = append(s.others, id)
 		}
 	}
-	// [step 3] from.Disk has what earlier steps have saved.
+	// [step 3] restore the persistent state from from.Disk.
 	s.currentTerm, s.votedFor = from.Disk.CurrentTerm, from.Disk.VotedFor
 	s.log = append(s.log, from.Disk.Entries...)
 	// [end]
-	// [step 5] from.Disk has a Snapshot, too. Its Entries begin after Base, which may be earlier.
+	// [step 5] restore from.Disk.Snapshot. Entries start after Base, which may be earlier.
 	s.snapshot.LogState = from.Disk.Base
 	s.cut(from.Disk.Snapshot)
 	s.commitIndex = s.snapshot.Index
 	// [end]
-	// [step 1] what does a server wait for?
+	// [step 1] start the timer that a new follower needs.
 	waitForLeader(out)
 	// [end]
 	return s
 }
 
-// waitForLeader restarts the election timer with a new random length. A timer runs out once, and
-// cannot be stopped.
+// waitForLeader resets the election timer to a new random timeout. A timer fires once and cannot be
+// stopped.
 func waitForLeader(out *raft.Output) {
 	out.Arm |= 1 << raft.ElectionTimer
 	out.Draw |= 1 << raft.ElectionTimer
 }
 
-// waitForHeartbeat restarts the heartbeat timer.
+// waitForHeartbeat resets the heartbeat timer.
 func waitForHeartbeat(out *raft.Output) { out.Arm |= 1 << raft.HeartbeatTimer }
 
-// send sends a message in the server's name and term.
+// send fills in the sender, recipient, and current term of m, and sends it.
 func (s *server) send(to raft.ServerID, out *raft.Output, m raft.Message) {
 	m.From, m.To, m.Term = s.id, to, s.currentTerm
 	out.Messages = append(out.Messages, m)
@@ -85,23 +86,23 @@ func (s *server) send(to raft.ServerID, out *raft.Output, m raft.Message) {
 
 func (s *server) lastIndex() raft.Index { return s.snapshot.Index + raft.Index(len(s.log)-1) }
 
-// Entry returns an entry of the log; of the one before the first, its term.
+// Entry returns a log entry. For the entry before the first one, only the term is set.
 func (s *server) Entry(i raft.Index) raft.Entry { return s.log[i-s.snapshot.Index] }
 
 // after returns the entries after an index.
 func (s *server) after(i raft.Index) []raft.Entry { return s.log[i-s.snapshot.Index+1:] }
 
-// save puts entries into the log, and onto the disk, in place of all from that index on. A step can
-// do that once.
+// save replaces the log from an index onward with entries, in memory and on disk. Call it at most
+// once per step.
 func (s *server) save(from raft.Index, entries []raft.Entry, out *raft.Output) {
 	kept := from - s.snapshot.Index
 	s.log = append(s.log[:kept:kept], entries...)
 	out.SaveFrom, out.Entries = from, entries
 }
 
-// Step is called for everything that happens to the server.
+// Step handles one event.
 func (s *server) Step(in *raft.Input, out *raft.Output) {
-	// [step 3] out.SaveHardState and out.HardState write to the disk. Messages wait for it.
+	// [step 3] persist with out.SaveHardState and out.HardState. Messages wait for the write.
 	saved := raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor}
 	defer func() {
 		if now := (raft.HardState{CurrentTerm: s.currentTerm, VotedFor: s.votedFor}); now != saved {
@@ -121,10 +122,10 @@ func (s *server) Step(in *raft.Input, out *raft.Output) {
 	case raft.SnapshotTaken:
 		s.snapshotTaken(in.Snapshot, out)
 	}
-	out.ApplyThrough = s.commitIndex // the simulator applies each entry once, and answers clients
+	out.ApplyThrough = s.commitIndex // the simulator applies entries and responds to clients
 }
 
-// timeout is called when raft.ElectionTimer or raft.HeartbeatTimer has run out.
+// timeout is called when raft.ElectionTimer or raft.HeartbeatTimer fires.
 func (s *server) timeout(t raft.Timer, out *raft.Output) {
 	// [step 1] Figure 2, Rules for Servers. A heartbeat is a raft.AppendEntries without entries.
 	switch {
@@ -140,7 +141,7 @@ func (s *server) timeout(t raft.Timer, out *raft.Output) {
 // receive is called when a message arrives: m.Type is raft.RequestVote, raft.AppendEntries,
 // raft.InstallSnapshot, or the response to one of them, such as raft.RequestVoteResponse.
 func (s *server) receive(m *raft.Message, out *raft.Output) {
-	// [step 1] Figure 2: the rule for all servers, RequestVote, and the term of AppendEntries.
+	// [step 1] Figure 2: the rules for all servers, RequestVote, and the AppendEntries term check.
 	if m.Term > s.currentTerm {
 		if s.role == raft.Leader {
 			waitForLeader(out)
@@ -159,11 +160,11 @@ func (s *server) receive(m *raft.Message, out *raft.Output) {
 	case m.Type == raft.AppendEntries:
 		s.follow(m.From, out)
 		s.appendEntries(m, out)
-	// [step 2] the leader hears how its AppendEntries went.
+	// [step 2] handle AppendEntries responses on the leader.
 	case m.Type == raft.AppendEntriesResponse && current && s.role == raft.Leader:
 		s.appended(m)
 	// [end]
-	// [step 5] Figure 13, in one chunk. The response says Done, MatchIndex and MatchTerm.
+	// [step 5] Figure 13, with a single chunk. Respond with Done, MatchIndex, and MatchTerm.
 	case m.Type == raft.InstallSnapshot && !current:
 		s.send(m.From, out, raft.Message{Type: raft.InstallSnapshotResponse})
 	case m.Type == raft.InstallSnapshot:
@@ -184,7 +185,7 @@ func (s *server) stand(out *raft.Output) {
 	s.role, s.leader, s.votedFor, s.votes = raft.Candidate, raft.None, s.id, raft.SetOf(s.id)
 	waitForLeader(out)
 	m := raft.Message{Type: raft.RequestVote}
-	// [step 4] voters need to know how far the log goes (§5.4.1).
+	// [step 4] send the index and term of the last entry (§5.4.1).
 	m.LastLogIndex, m.LastLogTerm = s.lastIndex(), s.Entry(s.lastIndex()).Term
 	// [end]
 	for _, id := range s.others {
@@ -194,7 +195,7 @@ func (s *server) stand(out *raft.Output) {
 
 func (s *server) requestVote(m *raft.Message, out *raft.Output) {
 	granted := m.Term == s.currentTerm && (s.votedFor == raft.None || s.votedFor == m.From)
-	// [step 4] not every log may lead (§5.4.1).
+	// [step 4] apply the election restriction (§5.4.1).
 	last := s.Entry(s.lastIndex()).Term
 	granted = granted &&
 		(m.LastLogTerm > last || m.LastLogTerm == last && m.LastLogIndex >= s.lastIndex())
@@ -208,18 +209,18 @@ func (s *server) requestVote(m *raft.Message, out *raft.Output) {
 
 func (s *server) isMajority(n int) bool { return 2*n > len(s.others)+1 }
 
-// count counts a vote, and makes the candidate the leader if that is enough.
+// count records a vote, and makes the candidate the leader once it has a majority.
 func (s *server) count(voter raft.ServerID, out *raft.Output) {
 	if s.votes = s.votes.With(voter); !s.isMajority(s.votes.Len()) {
 		return
 	}
 	s.role, s.leader = raft.Leader, s.id
-	// [step 2] Figure 2, volatile state on leaders.
+	// [step 2] initialize the volatile state on leaders (Figure 2).
 	for id := range s.nextIndex {
 		s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0
 	}
 	// [end]
-	// [step 4] how does a leader get entries of earlier terms committed? See §8, and raft.NoOp.
+	// [step 4] optimization: append a raft.NoOp entry to commit entries from earlier terms (§8).
 	s.save(s.lastIndex()+1, []raft.Entry{{Term: s.currentTerm, Kind: raft.NoOp}}, out)
 	// [end]
 	s.sendToAll(out)
@@ -231,11 +232,11 @@ func (s *server) follow(leader raft.ServerID, out *raft.Output) {
 	waitForLeader(out)
 }
 
-// sendToAll sends each follower what it may lack, or an empty heartbeat.
+// sendToAll sends each follower the entries that it may be missing, or an empty heartbeat.
 func (s *server) sendToAll(out *raft.Output) {
 	for _, id := range s.others {
 		m := raft.Message{Type: raft.AppendEntries}
-		// [step 5] what a follower needs may be gone: LastIncluded, Membership, Data, Done.
+		// [step 5] send compacted entries as a snapshot: LastIncluded, Membership, Data, Done.
 		if s.nextIndex[id] <= s.snapshot.Index {
 			s.send(id, out, raft.Message{
 				Type: raft.InstallSnapshot, LastIncluded: s.snapshot.LogState,
@@ -244,7 +245,7 @@ func (s *server) sendToAll(out *raft.Output) {
 			continue
 		}
 		// [end]
-		// [step 2] a request has PrevLogIndex, PrevLogTerm, Entries and LeaderCommit.
+		// [step 2] set PrevLogIndex, PrevLogTerm, Entries, and LeaderCommit.
 		m.PrevLogIndex = s.nextIndex[id] - 1
 		m.PrevLogTerm, m.Entries = s.Entry(m.PrevLogIndex).Term, s.after(m.PrevLogIndex)
 		m.LeaderCommit = s.commitIndex
@@ -253,25 +254,25 @@ func (s *server) sendToAll(out *raft.Output) {
 	}
 }
 
-// appendEntries is the receiver of AppendEntries in Figure 2, after the terms are compared.
+// appendEntries implements the AppendEntries receiver of Figure 2, after the term check.
 func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 	answer := raft.Message{Type: raft.AppendEntriesResponse, PrevLogIndex: m.PrevLogIndex}
-	// [step 2] Success says that the logs are the same through MatchIndex, of MatchTerm.
+	// [step 2] Success means that the logs match through MatchIndex, whose term is MatchTerm.
 	if m.PrevLogIndex > s.lastIndex() {
-		// [step 4] ConflictIndex tells the leader where to go on (the end of §5.3).
+		// [step 4] optimization: set ConflictIndex to where the leader should retry (end of §5.3).
 		answer.ConflictIndex = s.lastIndex() + 1
 		// [end]
 		s.send(m.From, out, answer)
 		return
 	}
 	previous, entries := m.PrevLogIndex, m.Entries
-	// [step 5] a request may begin within the snapshot.
+	// [step 5] a request may start inside the snapshot.
 	if previous < s.snapshot.Index {
 		entries = entries[min(len(entries), int(s.snapshot.Index-previous)):]
 		previous = s.snapshot.Index
 	}
 	// [end]
-	// [step 4] there may be another entry at PrevLogIndex: see ConflictTerm and ConflictIndex.
+	// [step 4] the entry at PrevLogIndex may have another term; see ConflictTerm and ConflictIndex.
 	if term := s.Entry(previous).Term; previous == m.PrevLogIndex && term != m.PrevLogTerm {
 		for previous > s.commitIndex+1 && s.Entry(previous-1).Term == term {
 			previous--
@@ -302,10 +303,10 @@ func (s *server) appendEntries(m *raft.Message, out *raft.Output) {
 
 // [end]
 
-// propose is called when a client wants a command in the log, as an entry of the kind raft.Command.
-// Its answer is out.Proposed, where the entry stands, or out.Refusal.
+// propose is called when a client submits a command, to be appended as an entry of kind
+// raft.Command. It sets either out.Proposed, to the entry's index and term, or out.Refusal.
 func (s *server) propose(command string, out *raft.Output) {
-	// [step 2] a leader takes a command: Figure 2, Leaders.
+	// [step 2] accept the command if this server is the leader (Figure 2, Leaders).
 	if s.role == raft.Leader {
 		e := raft.Entry{Term: s.currentTerm, Kind: raft.Command, Command: command}
 		s.save(s.lastIndex()+1, []raft.Entry{e}, out)
@@ -326,18 +327,18 @@ func (s *server) appended(m *raft.Message) {
 		return
 	}
 	next := m.PrevLogIndex
-	// [step 4] to back up by one entry for each round trip is slow.
+	// [step 4] optimization: move nextIndex back by more than one entry per round trip.
 	next = min(next, m.ConflictIndex)
 	// [end]
 	s.nextIndex[m.From] = max(s.matchIndex[m.From]+1, min(next, s.nextIndex[m.From]))
 }
 
-// matches notes that a server has the log through an index, and commits what a majority has.
+// matches records that a server has the log through an index, and advances commitIndex.
 func (s *server) matches(id raft.ServerID, index raft.Index) {
 	s.matchIndex[id] = max(s.matchIndex[id], index)
 	s.nextIndex[id] = s.matchIndex[id] + 1
 	for n := s.lastIndex(); n > s.commitIndex; n-- {
-		// [step 4] which entries may a leader commit by counting? See Figure 8.
+		// [step 4] which entries may a leader commit by counting replicas? See Figure 8.
 		if s.Entry(n).Term != s.currentTerm {
 			return
 		}
@@ -356,18 +357,18 @@ func (s *server) matches(id raft.ServerID, index raft.Index) {
 
 // [end]
 
-// persisted is called when the disk has written something. It holds the log through that entry.
+// persisted is called when a disk write completes. The log is durable through the given entry.
 func (s *server) persisted(last raft.LogState) {
-	// [step 3] from when on does a leader count itself?
+	// [step 3] when may the leader count itself toward a majority?
 	if s.role == raft.Leader && last.Term == s.currentTerm {
 		s.matches(s.id, last.Index)
 	}
 	// [end]
 }
 
-// snapshotTaken is called when the disk has a new snapshot of the store.
+// snapshotTaken is called when a new snapshot of the state machine is on disk.
 func (s *server) snapshotTaken(snapshot raft.Snapshot, out *raft.Output) {
-	// [step 5] out.CutThrough lets the disk drop entries. Yours are in s.log.
+	// [step 5] compact s.log, and set out.CutThrough to compact the log on disk.
 	if snapshot.Index > s.snapshot.Index {
 		s.cut(snapshot)
 		out.CutThrough = snapshot.Index
@@ -375,15 +376,15 @@ func (s *server) snapshotTaken(snapshot raft.Snapshot, out *raft.Output) {
 	// [end]
 }
 
-// [step 5] out.InstallSnapshot, out.Snapshot and out.DiscardLog put one from the leader in place.
+// [step 5] install a leader's snapshot with out.InstallSnapshot, out.Snapshot, and out.DiscardLog.
 
-// cut replaces the entries through the last one of a snapshot, which the log has.
+// cut compacts the log through the snapshot's last entry, which must be in the log.
 func (s *server) cut(snapshot raft.Snapshot) {
 	s.log = append([]raft.Entry{{Term: snapshot.Term}}, s.after(snapshot.Index)...)
 	s.snapshot = snapshot
 }
 
-// installSnapshot is the receiver in Figure 13.
+// installSnapshot implements the InstallSnapshot receiver of Figure 13.
 func (s *server) installSnapshot(m *raft.Message, out *raft.Output) {
 	if last := m.LastIncluded; last.Index > s.commitIndex {
 		out.InstallSnapshot = true
@@ -403,11 +404,11 @@ func (s *server) installSnapshot(m *raft.Message, out *raft.Output) {
 
 // [end]
 
-// View shows the server to the simulator.
+// View reports the server's state to the simulator.
 func (s *server) View() guest.View {
 	at := func(i raft.Index) raft.LogState {
 		if i < s.snapshot.Index || i > s.lastIndex() {
-			return raft.LogState{Index: i} // a mistake, which the course will name
+			return raft.LogState{Index: i} // a bug, which sim course reports
 		}
 		return raft.LogState{Index: i, Term: s.Entry(i).Term}
 	}

@@ -1,33 +1,33 @@
-// [solution] This is the finished Raft of the course. If you are taking it, do not read on.
-// [solution] sim course -start makes the program of each step of it: see ../../teaching.md.
+// [solution] This is the course's solution. If you are taking the course, stop reading here.
+// [solution] sim course -start generates each step's starter code from it; see ../../teaching.md.
 // [solution]
-// Your Raft. The simulator calls start when a server starts, and receive, timeout, propose,
-// persisted and snapshot_taken for all that happens to it. There are no threads, clocks or files:
-// the functions of sim.h say what must be done. There is no libc either: see keep and say.
+// This is your Raft implementation. The simulator calls start when a server starts, and receive,
+// timeout, propose, persisted, and snapshot_taken for its events. There are no threads, clocks, or
+// files: call the functions in sim.h to act. There is no libc either; see keep and say.
 //
-// sim course compiles this file itself. For the other commands, make a module of it:
+// sim course compiles this file for you. For other commands, build a WebAssembly module:
 //
 //	clang --target=wasm32 -mbulk-memory -g -nostdlib -Wl,--no-entry -o raft.wasm raft.c
 #include "sim.h"
 
 typedef uint64_t u64;
 
-// A set of servers is a number: server s is the bit 1ull << s.
+// A set of servers is a bit mask: server s is the bit 1ull << s.
 static u64 id, others;
 
-// Persistent state. log[0] stands for what comes before the first entry: read it with entry().
+// Persistent state. log[0] is a placeholder for the entry before the first. Read with entry().
 static u64 current_term, voted_for;
 static struct sim_entry *log;
 static u64 last_index;
-static struct sim_snapshot snapshot; // it replaces entries through its index; none until step 5
+static struct sim_snapshot snapshot; // replaces entries through its index; unused until step 5
 
 // Volatile state.
 static enum sim_role role = SIM_FOLLOWER;
-static u64 leader; // of current_term, or 0
+static u64 leader; // the leader in current_term, or 0
 static u64 commit_index;
-static u64 votes; // of a candidate: a set of servers
+static u64 votes; // the set of servers that voted for this candidate
 
-// Of a leader, for each server, itself included.
+// Leader state, indexed by server ID. It includes the leader itself.
 enum { SERVERS = 64 };
 static u64 next_index[SERVERS], match_index[SERVERS];
 
@@ -37,13 +37,13 @@ static u64 next_index[SERVERS], match_index[SERVERS];
 static u64 min(u64 a, u64 b) { return a < b ? a : b; }
 static u64 max(u64 a, u64 b) { return a > b ? a : b; }
 
-// size_of returns how many servers a set has.
+// size_of returns the number of servers in a set.
 static int size_of(u64 set) { return __builtin_popcountll(set); }
 
 __attribute__((import_module("wasi_snapshot_preview1"), import_name("fd_write")))
 int fd_write(int file, const struct sim_text *texts, int count, uint32_t *written);
 
-// say prints a line of words and a number, for you: it stands where a mistake is shown.
+// say prints a string and a number for debugging. The output appears in failure reports.
 void say(const char *words, u64 number) {
 	char digits[22], *at = digits + sizeof digits;
 	uint32_t size = 0, written;
@@ -54,7 +54,7 @@ void say(const char *words, u64 number) {
 	fd_write(1, (struct sim_text[]){{words, size}, {at, digits + sizeof digits - at}}, 2, &written);
 }
 
-// keep returns memory that stays, filled with zeros.
+// keep allocates zeroed memory that is never freed.
 static void *keep(u64 size) {
 	static char *at, *end;
 	size = (size + 7) & ~7ull;
@@ -67,15 +67,15 @@ static void *keep(u64 size) {
 	return at - size;
 }
 
-// copy returns a text that stays. What the simulator hands over is gone when the function returns.
+// copy returns a permanent copy. Data from the simulator is valid only during the current call.
 static struct sim_text copy(struct sim_text text) {
 	char *at = keep(text.size);
 	__builtin_memcpy(at, text.at, text.size);
 	return (struct sim_text){at, text.size};
 }
 
-// entry returns an entry of the log; of the one before the first, its term. A trap in here, in
-// after or in put means that the log has no such index.
+// entry returns a log entry. For the entry before the first one, only the term is set. A trap in
+// entry, after, or put means that the index is not in the log.
 static struct sim_entry entry(u64 index) {
 	if (index < snapshot.index || index > last_index) __builtin_trap();
 	return log[index - snapshot.index];
@@ -87,8 +87,8 @@ static struct sim_entries after(u64 index) {
 	return (struct sim_entries){&log[index - snapshot.index + 1], last_index - index};
 }
 
-// put puts copies of entries into the log, in place of all from that index on. It writes no disk.
-// It knows how much room log has: to shorten the log, move its entries, and leave log where it is.
+// put replaces the log from an index onward with copies of entries, in memory only. It tracks the
+// capacity of log, so to compact the log, move the entries and do not change the pointer.
 static void put(u64 from, const struct sim_entry *entries, u64 count) {
 	static u64 room;
 	if (from <= snapshot.index || from > last_index + 1) __builtin_trap();
@@ -106,33 +106,33 @@ static void put(u64 from, const struct sim_entry *entries, u64 count) {
 	last_index = from + count - 1;
 }
 
-// save puts entries into the log, and onto the disk, in place of all from that index on.
+// save replaces the log from an index onward with entries, in memory and on disk.
 static void save(u64 from, const struct sim_entry *entries, u64 count) {
 	put(from, entries, count);
 	sim_save_log(from, entries, count);
 }
 
-// send sends a message in the server's name and term.
+// send fills in the sender, recipient, and current term of a message, and sends it.
 static void send(u64 to, struct sim_message m) {
 	m.from = id, m.to = to, m.term = current_term;
 	sim_send(&m);
 }
 
-// wait_for_leader restarts the election timer with a new random length. A timer runs out once, and
-// cannot be stopped.
+// wait_for_leader resets the election timer to a new random timeout. A timer fires once and cannot
+// be stopped.
 static void wait_for_leader(void) { sim_arm(SIM_ELECTION); }
 
-// wait_for_heartbeat restarts the heartbeat timer.
+// wait_for_heartbeat resets the heartbeat timer.
 static void wait_for_heartbeat(void) { sim_arm(SIM_HEARTBEAT); }
 
 // [step 3]
-static u64 saved_term, saved_vote; // what the disk has of current_term and voted_for
+static u64 saved_term, saved_vote; // current_term and voted_for as last saved
 // [end]
 
-// done ends everything that happens to the server, and shows the server to the simulator, which
-// applies each committed entry once, and answers clients.
+// done must be called at the end of every event. It reports the server's state to the simulator,
+// which applies each committed entry once and responds to clients.
 static void done(void) {
-	// [step 3] sim_save_vote puts current_term and voted_for on disk. Messages wait for it.
+	// [step 3] persist current_term and voted_for with sim_save_vote. Messages wait for the write.
 	if (current_term != saved_term || voted_for != saved_vote) {
 		saved_term = current_term, saved_vote = voted_for;
 		sim_save_vote(current_term, voted_for);
@@ -143,9 +143,9 @@ static void done(void) {
 
 // Your own functions go here, before those that call them.
 
-// [step 5] sim_install puts a snapshot from the leader in place. Keep its data with copy.
+// [step 5] install a leader's snapshot with sim_install. Use copy to keep its data.
 
-// cut replaces the entries through the last one of a snapshot, which the log has.
+// cut compacts the log through the snapshot's last entry, which must be in the log.
 static void cut(const struct sim_snapshot *newer) {
 	struct sim_entries rest = after(newer->index);
 	__builtin_memmove(&log[1], rest.at, rest.count * sizeof *log);
@@ -154,7 +154,7 @@ static void cut(const struct sim_snapshot *newer) {
 	snapshot.data = copy(newer->data);
 }
 
-// install_snapshot is the receiver in Figure 13.
+// install_snapshot implements the InstallSnapshot receiver of Figure 13.
 static void install_snapshot(const struct sim_message *m) {
 	u64 index = m->last_included_index, term = m->last_included_term;
 	if (index > commit_index) {
@@ -178,11 +178,11 @@ static void install_snapshot(const struct sim_message *m) {
 
 static int is_majority(int n) { return 2 * n > size_of(others) + 1; }
 
-// send_to_all sends each follower what it may lack, or an empty heartbeat.
+// send_to_all sends each follower the entries that it may be missing, or an empty heartbeat.
 static void send_to_all(void) {
 	EACH_OTHER(s) {
 		struct sim_message m = {.type = SIM_APPEND_ENTRIES};
-		// [step 5] entries may be gone: last_included_index and _term, membership, data, done.
+		// [step 5] send the snapshot: last_included_index and _term, membership, data, done.
 		if (next_index[s] <= snapshot.index) {
 			send(s, (struct sim_message){
 				.type = SIM_INSTALL_SNAPSHOT,
@@ -192,7 +192,7 @@ static void send_to_all(void) {
 			continue;
 		}
 		// [end]
-		// [step 2] a request has prev_log_index, prev_log_term, entries and leader_commit.
+		// [step 2] set prev_log_index, prev_log_term, entries, and leader_commit.
 		m.prev_log_index = next_index[s] - 1;
 		m.prev_log_term = entry(m.prev_log_index).term, m.entries = after(m.prev_log_index);
 		m.leader_commit = commit_index;
@@ -207,7 +207,7 @@ static void stand(void) {
 	role = SIM_CANDIDATE, leader = 0, voted_for = id, votes = 1ull << id;
 	wait_for_leader();
 	struct sim_message m = {.type = SIM_REQUEST_VOTE};
-	// [step 4] voters need to know how far the log goes (§5.4.1).
+	// [step 4] send the index and term of the last entry (§5.4.1).
 	m.last_log_index = last_index, m.last_log_term = entry(last_index).term;
 	// [end]
 	EACH_OTHER(s) send(s, m);
@@ -215,7 +215,7 @@ static void stand(void) {
 
 static void request_vote(const struct sim_message *m) {
 	int granted = m->term == current_term && (!voted_for || voted_for == m->from);
-	// [step 4] not every log may lead (§5.4.1).
+	// [step 4] apply the election restriction (§5.4.1).
 	u64 last = entry(last_index).term;
 	granted = granted &&
 		(m->last_log_term > last || (m->last_log_term == last && m->last_log_index >= last_index));
@@ -227,15 +227,15 @@ static void request_vote(const struct sim_message *m) {
 	send(m->from, (struct sim_message){.type = SIM_REQUEST_VOTE_RESPONSE, .vote_granted = granted});
 }
 
-// count counts a vote, and makes the candidate the leader if that is enough.
+// count records a vote, and makes the candidate the leader once it has a majority.
 static void count(u64 voter) {
 	votes |= 1ull << voter;
 	if (!is_majority(size_of(votes))) return;
 	role = SIM_LEADER, leader = id;
-	// [step 2] Figure 2, volatile state on leaders.
+	// [step 2] initialize the volatile state on leaders (Figure 2).
 	for (int s = 0; s < SERVERS; s++) next_index[s] = last_index + 1, match_index[s] = 0;
 	// [end]
-	// [step 4] how does a leader get entries of earlier terms committed? See §8, and SIM_NO_OP.
+	// [step 4] optimization: append a SIM_NO_OP entry to commit entries from earlier terms (§8).
 	save(last_index + 1, &(struct sim_entry){.term = current_term, .kind = SIM_NO_OP}, 1);
 	// [end]
 	send_to_all();
@@ -247,14 +247,14 @@ static void follow(u64 server) {
 	wait_for_leader();
 }
 
-// append_entries is the receiver of AppendEntries in Figure 2, after the terms are compared.
+// append_entries implements the AppendEntries receiver of Figure 2, after the term check.
 static void append_entries(const struct sim_message *m) {
 	struct sim_message answer = {
 		.type = SIM_APPEND_ENTRIES_RESPONSE, .prev_log_index = m->prev_log_index,
 	};
-	// [step 2] success says that the logs are the same through match_index, of match_term.
+	// [step 2] success means that the logs match through match_index, whose term is match_term.
 	if (m->prev_log_index > last_index) {
-		// [step 4] conflict_index tells the leader where to go on (the end of §5.3).
+		// [step 4] optimization: set conflict_index to where the leader should retry (end of §5.3).
 		answer.conflict_index = last_index + 1;
 		// [end]
 		send(m->from, answer);
@@ -262,14 +262,14 @@ static void append_entries(const struct sim_message *m) {
 	}
 	u64 previous = m->prev_log_index;
 	struct sim_entries entries = m->entries;
-	// [step 5] a request may begin within the snapshot.
+	// [step 5] a request may start inside the snapshot.
 	if (previous < snapshot.index) {
 		u64 known = min(entries.count, snapshot.index - previous);
 		entries.at += known, entries.count -= known;
 		previous = snapshot.index;
 	}
 	// [end]
-	// [step 4] there may be another entry at prev_log_index: see conflict_term, conflict_index.
+	// [step 4] the term at prev_log_index may differ; see conflict_term and conflict_index.
 	u64 term = entry(previous).term;
 	if (previous == m->prev_log_index && term != m->prev_log_term) {
 		while (previous > commit_index + 1 && entry(previous - 1).term == term) previous--;
@@ -301,12 +301,12 @@ static void append_entries(const struct sim_message *m) {
 
 // [step 2]
 
-// matches notes that a server has the log through an index, and commits what a majority has.
+// matches records that a server has the log through an index, and advances commit_index.
 static void matches(u64 server, u64 index) {
 	match_index[server] = max(match_index[server], index);
 	next_index[server] = match_index[server] + 1;
 	for (u64 n = last_index; n > commit_index; n--) {
-		// [step 4] which entries may a leader commit by counting? See Figure 8.
+		// [step 4] which entries may a leader commit by counting replicas? See Figure 8.
 		if (entry(n).term != current_term) return;
 		// [end]
 		int have = match_index[id] >= n;
@@ -321,7 +321,7 @@ static void appended(const struct sim_message *m) {
 		return;
 	}
 	u64 next = m->prev_log_index;
-	// [step 4] to back up by one entry for each round trip is slow.
+	// [step 4] optimization: move next_index back by more than one entry per round trip.
 	next = min(next, m->conflict_index);
 	// [end]
 	next_index[m->from] = max(match_index[m->from] + 1, min(next, next_index[m->from]));
@@ -329,16 +329,16 @@ static void appended(const struct sim_message *m) {
 
 // [end]
 
-// What the simulator calls.
+// The simulator calls the functions below.
 
 // start starts a server, for the first time or after a crash.
 void start(const struct sim_start *from) {
 	id = from->id, others = from->founders.voters & ~(1ull << id);
 	put(1, 0, 0); // an empty log
-	// [step 5] from->snapshot is on the disk too. from->log follows base_index, maybe earlier.
+	// [step 5] restore from->snapshot. from->log starts after base_index, which may be earlier.
 	snapshot.index = last_index = from->base_index;
 	// [end]
-	// [step 3] from has what the disk holds: current_term, voted_for and log. See put.
+	// [step 3] restore current_term, voted_for, and log from the argument from. See put.
 	current_term = saved_term = from->current_term, voted_for = saved_vote = from->voted_for;
 	put(last_index + 1, from->log.at, from->log.count);
 	// [end]
@@ -346,13 +346,13 @@ void start(const struct sim_start *from) {
 	cut(&from->snapshot);
 	commit_index = snapshot.index;
 	// [end]
-	// [step 1] what does a server wait for?
+	// [step 1] start the timer that a new follower needs.
 	wait_for_leader();
 	// [end]
 	done();
 }
 
-// timeout is called when SIM_ELECTION or SIM_HEARTBEAT has run out.
+// timeout is called when SIM_ELECTION or SIM_HEARTBEAT fires.
 void timeout(enum sim_timer timer) {
 	// [step 1] Figure 2, Rules for Servers. A heartbeat is an empty SIM_APPEND_ENTRIES.
 	if (timer == SIM_HEARTBEAT && role == SIM_LEADER) {
@@ -368,7 +368,7 @@ void timeout(enum sim_timer timer) {
 // receive is called when a message arrives: m->type is SIM_REQUEST_VOTE, SIM_APPEND_ENTRIES,
 // SIM_INSTALL_SNAPSHOT, or the response to one of them, such as SIM_REQUEST_VOTE_RESPONSE.
 void receive(const struct sim_message *m) {
-	// [step 1] Figure 2: the rule for all servers, RequestVote, and the term of AppendEntries.
+	// [step 1] Figure 2: the rules for all servers, RequestVote, and the AppendEntries term check.
 	if (m->term > current_term) {
 		if (role == SIM_LEADER) wait_for_leader();
 		current_term = m->term, voted_for = 0, leader = 0, role = SIM_FOLLOWER;
@@ -389,12 +389,12 @@ void receive(const struct sim_message *m) {
 			send(m->from, (struct sim_message){.type = SIM_APPEND_ENTRIES_RESPONSE});
 		}
 		break;
-	// [step 2] the leader hears how its AppendEntries went.
+	// [step 2] handle AppendEntries responses on the leader.
 	case SIM_APPEND_ENTRIES_RESPONSE:
 		if (current && role == SIM_LEADER) appended(m);
 		break;
 	// [end]
-	// [step 5] Figure 13, in one chunk. The response says done, match_index and match_term.
+	// [step 5] Figure 13, with a single chunk. Respond with done, match_index, and match_term.
 	case SIM_INSTALL_SNAPSHOT:
 		if (current) {
 			follow(m->from);
@@ -412,10 +412,10 @@ void receive(const struct sim_message *m) {
 	done();
 }
 
-// propose is called when a client wants a command in the log, as an entry of the kind SIM_COMMAND.
-// Its answer is sim_accept, with where the entry stands, or sim_refuse.
+// propose is called when a client submits a command, to be appended as an entry of kind
+// SIM_COMMAND. It calls either sim_accept, with the entry's index and term, or sim_refuse.
 void propose(u64 request, const char *command, uint32_t size) {
-	// [step 2] a leader takes a command: Figure 2, Leaders.
+	// [step 2] accept the command if this server is the leader (Figure 2, Leaders).
 	if (role == SIM_LEADER) {
 		save(last_index + 1, &(struct sim_entry){current_term, SIM_COMMAND, {command, size}}, 1);
 		sim_accept(request, last_index, current_term);
@@ -429,18 +429,18 @@ void propose(u64 request, const char *command, uint32_t size) {
 	done();
 }
 
-// persisted is called when the disk has written something. It holds the log through the entry
-// index, which is of that term.
+// persisted is called when a disk write completes. The log is durable through the entry with the
+// given index and term.
 void persisted(u64 index, u64 term, u64 disk_term, u64 disk_vote) {
-	// [step 3] from when on does a leader count itself?
+	// [step 3] when may the leader count itself toward a majority?
 	if (role == SIM_LEADER && term == current_term) matches(id, index);
 	// [end]
 	done();
 }
 
-// snapshot_taken is called when the disk has a new snapshot of the store: not before step 5.
+// snapshot_taken is called when a new snapshot of the state machine is on disk (from step 5).
 void snapshot_taken(const struct sim_snapshot *taken) {
-	// [step 5] sim_cut_log lets the disk drop entries. Yours are in log.
+	// [step 5] compact log, and call sim_cut_log to compact the log on disk.
 	if (taken->index > snapshot.index) {
 		cut(taken);
 		sim_cut_log(taken->index);

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	ruleOfConflicts = "Figure 2, AppendEntries: an entry with another term than the leader's is " +
-		"deleted, and all that follow it."
-	ruleOfUpToDate = "§5.4.1: a vote goes only to a log that is at least as up-to-date. The " +
-		"term of the last entry decides; if that is the same, the length."
-	ruleOfBackingUp = "§5.3, at its end: a refusal says from where on the leader should try, so " +
-		"that it takes a round trip for each term and not for each entry."
-	ruleOfNoOp      = "§8: a leader begins its term with an entry that does nothing."
-	questionOfEqual = "If all logs are the same, who can lead?"
+	ruleOfConflicts = "Figure 2, AppendEntries: if an entry has a different term than the " +
+		"leader's entry at the same index, delete it and all entries after it."
+	ruleOfUpToDate = "§5.4.1: vote only for a candidate whose log is at least as up-to-date as " +
+		"yours. Compare the terms of the last entries first, then the lengths."
+	ruleOfBackingUp = "End of §5.3: a rejection can tell the leader where to retry, so that " +
+		"repairing a log takes one round trip per term instead of one per entry."
+	ruleOfNoOp      = "§8: a new leader appends a no-op entry at the start of its term."
+	questionOfEqual = "If all logs are identical, which server can be elected?"
 )
 
 func conflicts(d *desk) {
@@ -33,35 +33,37 @@ func conflicts(d *desk) {
 }
 
 func comparing(d *desk) {
-	d.exercise("prev-term-unchecked", "prevLogTerm is not compared", ruleOfPrevious,
-		"n1 has an entry 2. Is it the leader's?",
+	d.exercise("prev-term-unchecked", "the follower does not check prevLogTerm", ruleOfPrevious,
+		"n1 has an entry at index 2. Is it the same entry as the leader's?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(3, log{1, 2, 3}, 2, 0).Success
 		})
-	d.exercise("higher-prev-term-matches", "a term above prevLogTerm is taken for a match",
+	d.exercise("higher-prev-term-matches", "a term higher than prevLogTerm is treated as a match",
 		ruleOfPrevious,
-		"The entry of n1 is of a later term than the leader's. Is it the same entry?",
+		"n1's entry has a higher term than the leader's. Can they be the same entry?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
 			return !d.entries(3, log{1, 1, 3}, 2, 0).Success
 		})
-	d.exercise("heartbeat-term-unchecked", "heartbeats skip the comparison of prevLogTerm",
-		ruleOfPrevious, "n1 has an entry 2. What does success tell the leader about it?",
+	d.exercise("heartbeat-term-unchecked", "heartbeats skip the prevLogTerm check",
+		ruleOfPrevious, "n1 has an entry at index 2. What does the leader conclude about it from "+
+			"a successful response?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(2, log{1, 2}, 2, 0).Success
 		})
-	d.exercise("rejection-commits", "a request that is refused commits entries", ruleOfLeaderCommit,
-		"The leader has committed its own entry 2. Is that the one that n1 has?",
+	d.exercise("rejection-commits", "a rejected AppendEntries advances commitIndex",
+		ruleOfLeaderCommit,
+		"The leader has committed its own entry 2. Is n1's entry 2 the same entry?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 2, 2)
 			return d.commit() == 0
 		})
 	d.exercise("wrong-term-compared",
-		"prevLogTerm is compared with another term than that of the entry", ruleOfPrevious,
-		"What is the term of entry 1 of n1?",
+		"prevLogTerm is compared with the wrong term", ruleOfPrevious,
+		"What is the term of n1's entry 1?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
 			return d.entries(3, log{1, 3}, 1, 0).Success
@@ -69,44 +71,49 @@ func comparing(d *desk) {
 }
 
 func repairing(d *desk) {
-	d.exercise("conflict-kept", "a conflicting entry is kept", ruleOfConflicts,
-		"Which entry 2 does the leader think that n1 has now?",
+	d.exercise("conflict-kept", "the follower keeps a conflicting entry", ruleOfConflicts,
+		"Which entry does the leader now believe that n1 has at index 2?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 1, 0)
 			return d.has(2, 1, 2)
 		})
-	d.exercise("newer-conflict-kept", "a conflicting entry is kept if its term is later",
-		ruleOfConflicts, "The leader of term 3 was elected without this entry. Whose log counts?",
+	d.exercise("newer-conflict-kept",
+		"the follower keeps a conflicting entry that has a higher term",
+		ruleOfConflicts,
+		"The leader of term 3 was elected without this entry. Whose log takes precedence?",
 		func() bool {
 			d.entries(2, log{1, 2}, 0, 0)
 			d.entries(3, log{1, 1, 3}, 1, 0)
 			return d.has(3, 1, 1, 3)
 		})
-	d.exercise("false-conflict", "an entry that agrees is taken for a conflict", ruleOfConflicts,
-		"With which term do you compare that of entry 1: the entry's in the request, or another?",
+	d.exercise("false-conflict", "a matching entry is treated as a conflict", ruleOfConflicts,
+		"Do you compare the term of entry 1 with the term of that entry in the request, or with "+
+			"another term?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 0, 0)
 			return d.has(2, 1, 1)
 		})
-	d.exercise("conflict-suffix-kept", "entries after a conflict are kept", ruleOfConflicts,
+	d.exercise("conflict-suffix-kept", "the follower keeps the entries after a conflict",
+		ruleOfConflicts,
 		"Did any leader ever have this log?",
 		func() bool {
 			d.entries(1, log{1, 1, 1}, 0, 0)
 			d.entries(2, log{1, 2}, 1, 0)
 			return d.has(2, 1, 2)
 		})
-	d.exercise("conflict-misplaced", "a conflict is missed or misplaced if entries before it agree",
+	d.exercise("conflict-misplaced",
+		"a conflict that follows matching entries is missed or found at the wrong index",
 		ruleOfConflicts,
-		"Which is the first entry of the request that differs, and which come before it?",
+		"Which entry of the request is the first that differs from n1's log?",
 		func() bool {
 			d.entries(1, log{1, 1, 1, 1}, 0, 0)
 			d.entries(2, log{1, 1, 2}, 0, 0)
 			return d.has(3, 1, 1, 2)
 		})
 	d.exercise("heartbeat-truncates", "a new leader's heartbeat deletes entries", ruleOfAppending,
-		"Does this request say anything against entry 2?",
+		"Does anything in this request conflict with entry 2?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 1, 0)
@@ -116,20 +123,23 @@ func repairing(d *desk) {
 
 // vouching is about a follower whose log goes further than it is compared.
 func vouching(d *desk) {
-	d.exercise("old-terms-not-committed", "a follower does not commit entries of earlier terms",
+	d.exercise("old-terms-not-committed", "the follower does not commit entries from earlier terms",
 		ruleOfLeaderCommit,
-		"Whom does §5.4.2 restrict: the one who counts, or the one who is told?",
+		"Does §5.4.2 restrict the leader, which counts replicas, or the follower, which receives "+
+			"leaderCommit?",
 		func() bool { d.entries(2, log{1, 2}, 0, 1); return d.commit() == 1 })
-	d.exercise("unmatched-committed", "a follower commits entries that were not compared",
+	d.exercise("unmatched-committed",
+		"the follower commits entries that it has not matched with the leader's log",
 		ruleOfLeaderCommit,
-		"The leader has committed its own entry 2. Is that the one that n1 has?",
+		"The leader has committed its own entry 2. Is n1's entry 2 the same entry?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 1, 2)
 			return d.commit() <= 1
 		})
-	d.exercise("unmatched-acked", "a follower vouches for entries that were not compared",
-		ruleOfMatch, "Through which entry does n1 know that its log is this leader's?",
+	d.exercise("unmatched-acked",
+		"the follower acknowledges entries that it has not matched with the leader's log",
+		ruleOfMatch, "Up to which index does n1 know that its log matches this leader's?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return d.entries(2, log{1}, 1, 0).MatchIndex == 1
@@ -142,46 +152,57 @@ func restricting(d *desk) {
 		return d.ask(3, 5, candidate...)
 	}
 	stands := func() raft.Message { d.entries(3, log{1, 1, 2}, 0, 1); d.timeout(); return d.to(2) }
-	const rule = "Figure 2, RequestVote: lastLogIndex and lastLogTerm are those of the " +
-		"candidate's last entry."
+	const rule = "Figure 2, RequestVote: lastLogIndex and lastLogTerm identify the candidate's " +
+		"last entry."
 	d.exercise("wrong-last-log-index",
 		"lastLogIndex is not the index of the candidate's last entry", rule,
-		"What do the voters compare their logs with?",
+		"What do voters compare their own logs with?",
 		func() bool { return stands().LastLogIndex == 3 })
 	d.exercise("wrong-last-log-term", "lastLogTerm is not the term of the candidate's last entry",
-		rule, "What do the voters compare their logs with?",
+		rule, "What do voters compare their own logs with?",
 		func() bool { return stands().LastLogTerm == 2 })
-	d.exercise("shorter-log-granted", "a shorter log gets the vote", ruleOfUpToDate,
-		"Entry 3 may be committed. What becomes of it if n3 leads?",
-		func() bool { return !asked(1, 2) })
-	d.exercise("length-beats-term", "the longer log gets the vote, whatever its terms",
+	d.exercise("shorter-log-granted", "a candidate with a shorter log gets the vote",
 		ruleOfUpToDate,
-		"Which of these entries can be committed: those of term 1, or those of term 2?",
+		"Entry 3 may be committed. What happens to it if n3 becomes leader?",
+		func() bool { return !asked(1, 2) })
+	d.exercise("length-beats-term",
+		"a candidate with a longer log gets the vote despite a lower last term",
+		ruleOfUpToDate,
+		"Which entries might be committed: those of term 1 or those of term 2?",
 		func() bool { return !asked(1, 1, 1, 1) })
-	d.exercise("equal-log-denied", "an equal log gets no vote", ruleOfUpToDate,
+	d.exercise("equal-log-denied", "a candidate with an identical log is denied the vote",
+		ruleOfUpToDate,
 		questionOfEqual,
 		func() bool { return asked(1, 2, 2) })
-	d.exercise("longer-log-denied", "a longer log gets no vote", ruleOfUpToDate,
-		"Which entry of n1 would be lost if n3 leads?",
+	d.exercise("longer-log-denied", "a candidate with a longer log is denied the vote",
+		ruleOfUpToDate,
+		"Would any of n1's entries be lost if n3 became leader?",
 		func() bool { return asked(1, 2, 2, 2) })
-	d.exercise("newer-log-denied", "a shorter log of a later term gets no vote", ruleOfUpToDate,
-		"The leader of term 4 was elected without entries 2 and 3 of n1. Can they be committed?",
+	d.exercise("newer-log-denied",
+		"a candidate with a shorter log but a higher last term is denied the vote", ruleOfUpToDate,
+		"The leader of term 4 was elected without n1's entries 2 and 3. Can they have been "+
+			"committed?",
 		func() bool { return asked(1, 4) })
-	d.exercise("stale-log-resets-timer", "a candidate with a poor log restarts the timer",
-		ruleOfTimers, "n3 cannot win, and asks in each new term. When does n1 get to stand?",
+	d.exercise("stale-log-resets-timer",
+		"a candidate with an outdated log resets the election timer",
+		ruleOfTimers, "n3 cannot win, but requests votes in every new term. When does n1 get to "+
+			"start an election?",
 		func() bool { asked(1); return !d.waits() })
-	d.exercise("denied-term-ignored", "the term of a refused candidate is ignored", ruleOfTerms,
-		"Does that rule depend on the vote?",
+	d.exercise("denied-term-ignored", "the higher term of a rejected candidate is ignored",
+		ruleOfTerms,
+		"Does that rule depend on whether the vote is granted?",
 		func() bool { asked(1); return d.term() == 5 })
-	d.exercise("denial-uses-vote", "a refused candidate uses up the vote", ruleOfVotes,
-		"For whom has n1 voted in this term?",
+	d.exercise("denial-uses-vote", "rejecting a candidate uses up the vote", ruleOfVotes,
+		"Has n1 voted for any server in this term?",
 		func() bool { asked(1); return d.ask(2, 5, 1, 2, 2) })
 }
 
 func inheriting(d *desk) {
-	d.exercise("figure-8", "Figure 8: an entry of an earlier term is committed by counting",
-		"Figure 2, Leaders, and §5.4.2: counting commits only an entry of the leader's own term.",
-		"n3 may have an entry 1 of term 2. Could it still get the vote of n2?",
+	d.exercise("figure-8",
+		"the leader commits an entry from an earlier term by counting replicas (Figure 8)",
+		"Figure 2, Leaders, and §5.4.2: a leader commits by counting replicas only if the entry "+
+			"is from its current term.",
+		"n3 may have an entry of term 2 at index 1. Could it still get n2's vote?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			d.ask(3, 2)
@@ -194,9 +215,10 @@ func inheriting(d *desk) {
 			return d.committed() != 1 // a leader may go by what it has sent, and so commit more
 		})
 	d.exercise("old-entry-blocks-commit",
-		"an entry of an earlier term stops the commit of those after it",
-		"§5.4.2: when an entry of the leader's term is committed, so are all before it.",
-		"Which is the highest entry that a majority has, and what is its term?",
+		"an entry from an earlier term prevents later entries from committing",
+		"§5.4.2: committing an entry from the leader's current term also commits all entries "+
+			"before it.",
+		"Which is the last entry that a majority has, and what is its term?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.elect()
@@ -204,16 +226,20 @@ func inheriting(d *desk) {
 			d.catchUp(2)
 			return d.committed() == d.last()
 		})
-	d.exercise("old-entries-wait", "entries of earlier terms wait for the next client", ruleOfNoOp,
-		"The client of entry 1 waits. What would commit it?",
+	const noOp = "a new leader appends a no-op entry"
+	d.optimization(noOp, "old-entries-wait",
+		"entries from earlier terms are not committed until the next client request", ruleOfNoOp,
+		"The client of entry 1 is waiting. What would commit that entry without a new request?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			d.elect()
 			d.catchUp(2)
 			return d.committed() > 0
 		})
-	d.exercise("missing-no-op", "a leader does not always begin its term with an entry", ruleOfNoOp,
-		"A follower may have more entries than n1. What would ever replace them?",
+	d.optimization(noOp, "missing-no-op", "the leader does not always append a no-op entry",
+		ruleOfNoOp,
+		"A follower may have more entries than n1. What would replace them if no client sends a "+
+			"request?",
 		func() bool { d.elect(); return d.last() > 0 })
 }
 
@@ -230,14 +256,15 @@ func returning(d *desk) {
 		d.elect()
 	}
 	d.exercise("next-index-not-reset", "nextIndex is kept from an earlier term",
-		"Figure 2, State: nextIndex is set again after each election.",
-		"The log of n1 has become shorter. What does it send to n2?",
+		"Figure 2, State: nextIndex is reinitialized after each election.",
+		"n1's log has become shorter. What does it send to n2?",
 		func() bool { overruled(5); return d.to(2).PrevLogIndex <= d.last() })
 	d.exercise("match-index-not-reset", "matchIndex is kept from an earlier term", ruleOfMatch,
-		"Others have led since. What does n1 know of the log of n2 now?",
+		"Another server has been leader in the meantime. What does n1 know about n2's log now?",
 		func() bool { overruled(5); d.catchUp(3); return d.committed() == 0 })
-	d.exercise("stale-synced-index", "what the disk had before the log was cut still counts",
-		ruleOfStoring, "The disk once had an entry at this index. Does it have this one?",
+	d.exercise("stale-synced-index",
+		"the leader counts entries as persisted that were since truncated",
+		ruleOfStoring, "The disk once had an entry at this index. Does it have the current one?",
 		func() bool {
 			overruled(3)
 			d.slow()
@@ -249,22 +276,26 @@ func returning(d *desk) {
 func backingUp(d *desk) {
 	long := slices.Concat(log{1}, slices.Repeat(log{2}, 20))
 	other := slices.Concat(log{1}, slices.Repeat(log{3}, 20))
-	d.exercise("no-log-end-hint", "a refusal does not say where the log ends", ruleOfBackingUp,
-		"How often would the leader have to try without that?",
+	d.optimization("a rejection reports where the follower's log ends", "no-log-end-hint",
+		"a rejection does not report where the log ends", ruleOfBackingUp,
+		"Without ConflictIndex, how many round trips does the leader need?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			a := d.entries(2, long, 20, 0)
 			return a.ConflictIndex == 1 || a.ConflictIndex == 2
 		})
-	d.exercise("no-conflict-term-hint", "a refusal does not skip the conflicting term",
-		ruleOfBackingUp, "Is it worth trying the other entries of that term one by one?",
+	d.optimization("a rejection skips all entries of the conflicting term",
+		"no-conflict-term-hint", "a rejection does not skip the conflicting term", ruleOfBackingUp,
+		"Does the leader need to try the other entries of that term one by one?",
 		func() bool {
 			d.entries(2, long, 0, 0)
 			a := d.entries(3, other, 20, 0)
 			return a.ConflictIndex == 1 || a.ConflictIndex == 2
 		})
-	d.exercise("hint-search-overruns", "the search for the first entry of a term runs off the log",
-		ruleOfBackingUp, "All entries of n1 have the conflicting term. Where does the search end?",
+	d.exercise("hint-search-overruns",
+		"the search for the first entry of a term runs past the start of the log",
+		ruleOfBackingUp,
+		"All of n1's entries have the conflicting term. Where does the search stop?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return d.entries(2, log{2, 2}, 2, 0).ConflictIndex <= 2
@@ -274,8 +305,9 @@ func backingUp(d *desk) {
 		figure7[:9], figure7[:4], append(figure7[:10:10], 6), append(figure7[:10:10], 7, 7),
 		{1, 1, 1, 4, 4, 4, 4}, {1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}, {2, 2},
 	} {
-		d.exercise("backoff-fails", "a leader does not find where the logs agree", ruleOfBackingUp,
-			fmt.Sprintf("n2 has the log %v. What is its nextIndex after each refusal?", l),
+		d.exercise("backoff-fails", "the leader never finds the index at which the logs match",
+			ruleOfBackingUp,
+			fmt.Sprintf("n2 has the log %v. What is its nextIndex after each rejection?", l),
 			func() bool {
 				d.entries(7, figure7, 0, 0)
 				d.elect()
@@ -283,8 +315,9 @@ func backingUp(d *desk) {
 			})
 	}
 	for _, l := range []log{long, {1}} {
-		d.exercise("slow-backoff", "a leader backs up one entry at a time", ruleOfBackingUp,
-			"What does each refusal tell n1?",
+		d.optimization("the leader moves nextIndex back by more than one entry per rejection",
+			"slow-backoff", "the leader decrements nextIndex by one per rejection", ruleOfBackingUp,
+			"What does the ConflictIndex in each rejection tell n1?",
 			func() bool {
 				d.entries(3, other, 0, 0)
 				d.elect()

@@ -28,10 +28,10 @@ type Step struct {
 // Steps are the parts of the course, in their order. The scenarios of each have its number in front
 // of their names.
 var Steps = []Step{
-	{"election", "§5.1, §5.2; Figure 2 without what it says of logs", election},
-	{"log", "§5.3 as far as Figure 6; Figure 2, AppendEntries and Leaders", replication},
-	{"what must be on disk", "Figure 2, Persistent state", persistence},
-	{"a log that disagrees", "the rest of §5.3, §5.4, §8; Figures 7 and 8", conflicts},
+	{"leader election", "§5.1, §5.2; Figure 2 except the parts about logs", election},
+	{"log replication", "§5.3 up to Figure 6; Figure 2, AppendEntries and Leaders", replication},
+	{"persistence", "Figure 2, Persistent state", persistence},
+	{"log conflicts", "the rest of §5.3, §5.4, §8; Figures 7 and 8", conflicts},
 	{"snapshots", "§7; Figure 13", snapshots},
 }
 
@@ -61,6 +61,10 @@ type Mistake struct {
 	Question string   `json:"question,omitempty"`
 	Shown    []string `json:"shown"`              // what has happened, line by line
 	Scenario string   `json:"scenario,omitempty"` // the smallest case, if a run has shown it
+
+	// Optimization reports that this is not a bug: the step asks for something that Raft does not
+	// need for correctness.
+	Optimization bool `json:"optimization,omitempty"`
 }
 
 // Judge judges the steps through the one asked for: their exercises, and the runs of those whose

@@ -147,7 +147,14 @@ func TestMistakesAreNamed(t *testing.T) {
 		if p.id == "invalid-output" && v.Mistake.Name != entryWithoutKind() {
 			t.Errorf("the invalid output is reported as %q, want %q", v.Mistake.Name, entryWithoutKind())
 		}
+		optimization := p.id == "old-entries-wait" || p.id == "slow-backoff"
+		if v.Mistake.Optimization != optimization {
+			t.Errorf("%s: Optimization = %v, want %v", p.id, v.Mistake.Optimization, optimization)
+		}
 		golden.Printf(t, "%s: %s", p.id, v.Mistake.title())
+		if p.id == "old-entries-wait" || strings.HasPrefix(p.replacement, "if m.LeaderCommit > ") {
+			golden.Printf(t, "%s", v.Text(100))
+		}
 	}
 	for passed, v := range verdicts[len(planted):] {
 		if v.Passed != passed {

@@ -15,6 +15,7 @@ type desk struct {
 	step     int   // whose exercises are tried
 	past     *past // what n1 has behind it when an exercise begins; nil for nothing
 	passed   int
+	panicked bool // whether n1 panicked in the last exercise
 	mistake  *Mistake
 	table
 }
@@ -57,7 +58,7 @@ func (d *desk) end() {
 func (d *desk) start(servers int) {
 	d.end()
 	d.table = table{servers: servers, peers: [...]peer{2: {id: 2}, 3: {id: 3}}}
-	d.show("n1 starts, one of %d servers", servers)
+	d.show("n1 starts in a cluster of %d servers", servers)
 	if d.boot(); d.past != nil {
 		d.past.live(d)
 		v := d.View()
@@ -67,7 +68,7 @@ func (d *desk) start(servers int) {
 
 // crash starts the server again with what its disk holds.
 func (d *desk) crash() {
-	d.show("n1 crashes, and starts with %s", diskOf(&d.disk))
+	d.show("n1 crashes and restarts with %s", diskOf(&d.disk))
 	d.end()
 	d.boot()
 	d.show("  is %s", d.state())
@@ -108,7 +109,7 @@ func (d *desk) give(words string, in raft.Input) {
 		d.shown = slices.Insert(d.shown, first, "  is "+now)
 	}
 	if d.waits() {
-		d.show("  restarts its election timer")
+		d.show("  resets its election timer")
 	}
 	if len(d.shown) == first {
 		d.show("  sends nothing")
@@ -148,11 +149,12 @@ func (d *desk) carryOut(in *raft.Input, out *raft.Output) {
 	for _, a := range answers {
 		if a.Proposed.Term != 0 {
 			d.proposed = a.Proposed
-			d.show("  tells the client: entry %d of term %d", a.Proposed.Index, a.Proposed.Term)
+			d.show("  accepts the request as entry %d of term %d", a.Proposed.Index,
+				a.Proposed.Term)
 		}
 		if a.Refusal != 0 {
 			d.refusal = a.Refusal
-			d.show("  refuses the client")
+			d.show("  rejects the request")
 		}
 	}
 	rules := guest.Rules{ID: 1, Founders: d.members(), Servers: d.servers, Later: isProgram}

@@ -12,7 +12,7 @@ func (d *desk) write(out *raft.Output) {
 	w := &d.written
 	if out.SaveHardState {
 		if w.HardState != out.HardState && d.step >= 3 {
-			d.show("  saves term %d and a vote for %v", out.HardState.CurrentTerm,
+			d.show("  saves currentTerm=%d votedFor=%v", out.HardState.CurrentTerm,
 				out.HardState.VotedFor)
 		}
 		w.HardState = out.HardState
@@ -25,10 +25,12 @@ func (d *desk) write(out *raft.Output) {
 	if out.SaveFrom != 0 {
 		if out.SaveFrom <= w.Base.Index || out.SaveFrom > w.Last().Index+1 {
 			d.giveUp("save-out-of-range",
-				fmt.Sprintf("entry %d is saved, but has no place on the disk", out.SaveFrom),
-				"Is the one before it there? Of two saves in one step, only the last counts.")
+				fmt.Sprintf("entry %d is saved at an index that does not continue the log on disk",
+					out.SaveFrom),
+				"Is the preceding entry on disk? If a step saves entries twice, only the last "+
+					"save takes effect.")
 		}
-		d.show("  saves %s from entry %d on", termsOf(out.Entries), out.SaveFrom)
+		d.show("  saves %s starting at index %d", termsOf(out.Entries), out.SaveFrom)
 		w.Save(out.SaveFrom, out.Entries)
 		d.savedFrom = out.SaveFrom
 	}
@@ -50,8 +52,8 @@ func (d *desk) writeSnapshot(out *raft.Output) {
 // compactDisk deletes the entries through an index, which the snapshot on the disk must cover.
 func (d *desk) compactDisk(through raft.Index) {
 	if through > d.written.Snapshot.Index {
-		d.giveUp("compaction-uncovered", "the disk is told to drop entries that no snapshot covers",
-			"Where does the snapshot end?")
+		d.giveUp("compaction-uncovered", "the log is compacted beyond the end of the snapshot",
+			"At which index does the snapshot end?")
 	}
 	d.requireLogThrough(through)
 	d.written.Compact(through)
@@ -60,7 +62,8 @@ func (d *desk) compactDisk(through raft.Index) {
 // requireLogThrough ends the exercise if the log on the disk ends before index i.
 func (d *desk) requireLogThrough(i raft.Index) {
 	if i > d.written.Last().Index {
-		d.giveUp("log-before-snapshot", "the disk keeps a log that ends before the snapshot",
+		d.giveUp("log-before-snapshot",
+			"the log on disk is kept although it ends before the snapshot",
 			"When must the whole log be discarded?")
 	}
 }
@@ -70,10 +73,10 @@ func (d *desk) sync() {
 	d.disk = d.written
 	for syncs := 0; d.writes; syncs++ { // it may write again when it hears of it
 		if syncs == 10 {
-			d.show("  writes to its disk each time that it hears of a write")
-			d.blame(3, "endless-writes", "the disk is written without end",
-				"Figure 2, State: what has changed is saved.",
-				"The end of a write is a step, too. What has changed in it?")
+			d.show("  starts another write each time a write completes")
+			d.blame(3, "endless-writes", "the server writes to disk in an endless loop",
+				"Figure 2, State: persistent state needs to be saved only when it changes.",
+				"The completion of a write is also a step. Did anything change in that step?")
 			return
 		}
 		d.writes, d.disk = false, d.written
@@ -84,6 +87,6 @@ func (d *desk) sync() {
 
 // slow has the disk sync only when it is told to.
 func (d *desk) slow() {
-	d.show("n1's disk is slow: what is saved from here on is not yet on it")
+	d.show("n1's disk becomes slow: writes from now on are not yet durable")
 	d.isSlow = true
 }

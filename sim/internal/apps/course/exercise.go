@@ -17,6 +17,7 @@ func (d *desk) exercise(id, name, rule, question string, isRight func() bool) {
 	}
 	markPage(newPage)
 	right, panicked := d.try(func() bool { d.start(3); return isRight() })
+	d.panicked = panicked
 	switch d.endBlame(); {
 	case d.blamed != nil && (!right || d.blamed.Step <= d.step):
 		d.mistake = d.blamed
@@ -25,17 +26,30 @@ func (d *desk) exercise(id, name, rule, question string, isRight func() bool) {
 			id, name, question = idOf(id, d.past.id), name+", "+d.past.when, d.past.question
 		}
 		if panicked {
-			id, name = idOf(id, "panic"), "a panic, perhaps because "+name
+			id, name = idOf(id, "panic"), "the server panics, possibly because "+name
 		}
 		if panicked && d.step == 1 { // no rule of this step is about an index
-			id, name = "panic", "a panic"
-			rule, question = "", "What does the code at that place expect?"
+			id, name = "panic", "the server panics"
+			rule, question = "", "What does the code at that position assume?"
 		}
 		d.mistake = &Mistake{
 			ID: id, Name: name, Rule: rule, Question: question, Shown: folded(d.shown),
 		}
 	case d.past == nil:
 		d.passed++
+	}
+}
+
+// optimization is like exercise, for behavior that a correct Raft may lack. If the server lacks it,
+// the verdict says that the step asks for what wanted describes. A panic is still a bug, and so is
+// a failure that occurs only with a past, because that server does implement the optimization.
+func (d *desk) optimization(wanted, id, name, rule, question string, isRight func() bool) {
+	if d.mistake != nil {
+		return
+	}
+	d.exercise(id, name, rule, question, isRight)
+	if m := d.mistake; m != nil && m != d.blamed && !d.panicked && d.past == nil {
+		m.Optimization, m.Name = true, "the step asks for an optimization: "+wanted
 	}
 }
 
@@ -66,8 +80,8 @@ func (d *desk) endBlame() {
 // giveUp ends an exercise because the simulator cannot execute an output.
 func (d *desk) giveUp(id, why, question string) {
 	if d.blamed == nil { // or that is the cause
-		d.blame(d.step, id, why, "", cmp.Or(question, "The course's page has a table of how "+
-			"your server is called. Which of its lines is about this?"))
+		d.blame(d.step, id, why, "", cmp.Or(question, "See \"How your server is called\" in "+
+			"sim/course/README.md. Which row of its table covers this?"))
 	}
 	panic(givenUp{})
 }
@@ -123,19 +137,19 @@ func (d *desk) notePanic(value any) {
 	case kind == "log-not-saved" && d.savedFrom == 0:
 		d.blameUnsaved()
 	case d.step == 1 && d.asked > 1 && d.gotVote:
-		d.blame(2, "new-leader-panics", "a panic when a new leader first looks at its log",
+		d.blame(2, "new-leader-panics", "a new leader panics when it first reads its log",
 			"Figure 2, State: after each election, nextIndex is the leader's last index + 1. "+
-				"prevLogIndex is the one before it.",
-			"The log may be empty. Which index is asked for, and where does that come from?")
+				"prevLogIndex is nextIndex - 1.",
+			"The log may be empty. Which index does your code read, and where does it come from?")
 	}
 }
 
 func (d *desk) blameUntold() {
-	d.blame(d.step, "state-not-reported", "a function returns without done()", "",
-		"How does the simulator learn what the server is now?")
+	d.blame(d.step, "state-not-reported", "a function returns without calling done()", "",
+		"How does the simulator learn the server's new state?")
 }
 
-const questionOfLoops = "Nothing else happens during a step. Which loop or recursion does not end?"
+const questionOfLoops = "Nothing else can happen during a step. Which loop or recursion never ends?"
 
 func (d *desk) blameEndless() {
 	d.blame(d.step, "endless-step", "a step does not return", "", questionOfLoops)

@@ -12,7 +12,7 @@ import (
 
 // Table returns a line for each verdict.
 func Table(verdicts []Verdict) string {
-	rows, passed := [][]string{{"", "steps", "exercises", "first mistake"}}, 0
+	rows, passed := [][]string{{"", "steps", "exercises", "first failure"}}, 0
 	for _, v := range verdicts {
 		mistake := ""
 		if v.Mistake != nil {
@@ -26,7 +26,7 @@ func Table(verdicts []Verdict) string {
 		})
 	}
 	return strings.Join(text.Columns("l", rows), "\n") +
-		fmt.Sprintf("\n\n%d of %d pass\n", passed, len(verdicts))
+		fmt.Sprintf("\n\n%d of %d passed\n", passed, len(verdicts))
 }
 
 func (v *Verdict) summary() string {
@@ -48,7 +48,8 @@ func WriteJUnit(w io.Writer, verdicts []Verdict) error {
 				name := cmp.Or(v.Before, v.Mistake).Name
 				c.Failure = &junit.Problem{Message: name, Text: v.Text(text.Width)}
 			} else if i > v.Passed {
-				c.Failure = &junit.Problem{Message: fmt.Sprintf("step %d comes first", v.Passed+1)}
+				c.Failure = &junit.Problem{Message: fmt.Sprintf("step %d must pass first",
+					v.Passed+1)}
 			}
 			suite.Cases = append(suite.Cases, c)
 		}

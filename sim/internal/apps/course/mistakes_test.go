@@ -66,6 +66,8 @@ var planted = []struct {
 	{2, "late-request-truncates", "isNew := at > s.lastIndex()", "isNew := true"},
 	{2, "commit-beyond-log", "min(m.LeaderCommit, last))", "m.LeaderCommit)"},
 	{2, "commit-decreases", "max(s.commitIndex, min(m.LeaderCommit, last))", "min(m.LeaderCommit, last)"},
+	{2, "commit-decreases", "s.commitIndex = max(s.commitIndex, min(m.LeaderCommit, last))", // Figure 2, literally
+		"if m.LeaderCommit > s.commitIndex { s.commitIndex = min(m.LeaderCommit, last) }"},
 	{2, "ack-covers-later-entries", "if m.Success {\ns.matches(m.From, m.MatchIndex)",
 		"if m.Success {\ns.matches(m.From, s.lastIndex())"},
 	{2, "match-index-decreases", "max(s.matchIndex[id], index)", "index"},
@@ -104,6 +106,7 @@ var planted = []struct {
 	{4, "match-index-not-reset", "s.lastIndex()+1, 0", "s.lastIndex()+1, s.matchIndex[id]"},
 	{4, "stale-synced-index", "s.nextIndex[id], s.matchIndex[id] = s.lastIndex()+1, 0",
 		"if s.nextIndex[id] = s.lastIndex() + 1; id != int(s.id) { s.matchIndex[id] = 0 }"},
+	{4, "old-entries-wait", "s.save(s.lastIndex()+1, []raft.Entry{{Term: s.currentTerm, Kind: raft.NoOp}}, out)", ""},
 	{4, "slow-backoff", "next = min(next, m.ConflictIndex)", ""},
 
 	{5, "snapshot-term-lost", "[]raft.Entry{{Term: snapshot.Term}}", "[]raft.Entry{{}}"},

@@ -15,30 +15,33 @@ type past struct {
 }
 
 const (
-	questionOfRoles = "A fresh follower passes this exercise. What differs here: the role, the " +
-		"term, the log?"
-	questionOfIndexes = "n1 passes this exercise without a snapshot. Does your code mix up the " +
-		"index of an entry with its place in the log, or miss what the snapshot stands for?"
+	questionOfRoles = "A newly started follower passes this exercise. What is different here: " +
+		"the role, the term, or the log?"
+	questionOfIndexes = "n1 passes this exercise without a snapshot. Does your code confuse an " +
+		"entry's index with its position in the array, or overlook the entries that the snapshot " +
+		"replaces?"
 )
 
 var (
-	asCandidate = past{"candidate", "if n1 is a candidate", questionOfRoles, (*desk).timeout}
-	asLeader    = past{"leader", "if n1 leads", questionOfRoles, (*desk).elect}
+	asCandidate = past{"candidate", "when n1 is a candidate", questionOfRoles, (*desk).timeout}
+	asLeader    = past{"leader", "when n1 is the leader", questionOfRoles, (*desk).elect}
 	deposed     = past{
-		"deposed", "if n1 has led before",
-		"A fresh server passes this exercise. What is left of the earlier term?",
+		"deposed", "when n1 is a former leader",
+		"A newly started server passes this exercise. Which state is left over from the earlier " +
+			"term?",
 		func(d *desk) { d.elect(); d.depose(2) },
 	}
 	restarted = past{
 		"restarted", "after a restart",
-		"A fresh server passes this exercise. What differs after a start with entries on the disk?",
+		"A newly started server passes this exercise. What is different after a restart with " +
+			"entries on disk?",
 		func(d *desk) { d.entries(1, log{1, 1}, 0, 0); d.crash() },
 	}
-	compacted = past{"compacted", "if n1 has a snapshot", questionOfIndexes, func(d *desk) {
+	compacted = past{"compacted", "when n1 has a snapshot", questionOfIndexes, func(d *desk) {
 		d.compact(slices.Repeat(log{2}, 10), 10)
 	}}
 	installed = past{
-		"installed", "if n1 has installed a snapshot", questionOfIndexes,
+		"installed", "when n1 has installed a snapshot", questionOfIndexes,
 		func(d *desk) { d.install(2, 10, 2) },
 	}
 	recovered = past{

@@ -10,12 +10,12 @@ import (
 // What the other servers, the timers and the clients do to n1, and what can be asked about it.
 
 func (d *desk) timeout() {
-	d.give("n1's election timer runs out",
+	d.give("n1's election timer fires",
 		raft.Input{Type: raft.Timeout, Timer: raft.ElectionTimer})
 }
 
 func (d *desk) heartbeat() {
-	d.give("n1's heartbeat timer runs out",
+	d.give("n1's heartbeat timer fires",
 		raft.Input{Type: raft.Timeout, Timer: raft.HeartbeatTimer})
 }
 
@@ -23,7 +23,7 @@ func (d *desk) heartbeat() {
 const command = "put a 1"
 
 func (d *desk) propose() {
-	d.give("a client gives n1 a command", raft.Input{Type: raft.Propose, Command: command})
+	d.give("a client sends n1 a command", raft.Input{Type: raft.Propose, Command: command})
 }
 
 // get delivers a message, and returns the answer to its sender; a zero one if there is none.
@@ -32,7 +32,7 @@ func (d *desk) get(from raft.ServerID, term raft.Term, m raft.Message) raft.Mess
 	if m = d.toServer(m); m.Type == raft.InstallSnapshot {
 		m.Membership, m.Data, m.Done = d.members(), d.snapshotOf(m.LastIncluded).Data, true
 	}
-	d.give(fmt.Sprintf("n1 gets %v's %s", from, describe(&m)),
+	d.give(fmt.Sprintf("n1 receives from %v: %s", from, describe(&m)),
 		raft.Input{Type: raft.Receive, Message: &m})
 	return d.to(from)
 }
@@ -203,8 +203,8 @@ func (d *desk) reaches(p peer) bool {
 func (d *desk) catchUp(id raft.ServerID) raft.Message {
 	last, same := d.talk(&d.peers[id], 12+2*int(d.last()))
 	if !same {
-		d.blame(2, "no-catch-up", "a follower never gets the whole log", ruleOfNext,
-			fmt.Sprintf("What does %v lack, and what does n1 make of its answers?", id))
+		d.blame(2, "no-catch-up", "a follower never receives the whole log", ruleOfNext,
+			fmt.Sprintf("Which entries is %v missing, and how does n1 handle its responses?", id))
 	}
 	return last
 }

@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	ruleOfSaving = "Figure 2, State: currentTerm, votedFor and the log are on the disk before a " +
-		"server answers."
-	ruleOfRestarts = "Figure 2, State: currentTerm, votedFor and the log outlive a crash."
+	ruleOfSaving = "Figure 2, State: currentTerm, votedFor, and the log must be on stable " +
+		"storage before the server responds."
+	ruleOfRestarts = "Figure 2, State: currentTerm, votedFor, and the log survive a crash."
 )
 
 func persistence(d *desk) {
@@ -27,7 +27,7 @@ func persistence(d *desk) {
 
 func restarting(d *desk) {
 	d.exercise("term-not-saved", "a new term is not saved", ruleOfSaving,
-		"n1 has the term from a response. After a crash, which leaders would it obey?",
+		"n1 learned this term from a response. Which leaders would it accept after a crash?",
 		func() bool {
 			d.elect()
 			d.depose(2)
@@ -35,39 +35,40 @@ func restarting(d *desk) {
 			return d.disk.CurrentTerm == 2
 		})
 	d.exercise("vote-not-saved", "a vote is not saved", ruleOfSaving,
-		"The term has stayed the same. What has changed, and who could ask after a crash?",
+		"The term has not changed. What has changed, and which server could request the vote "+
+			"after a crash?",
 		func() bool { d.depose(1); return d.ask(3, 1) && d.disk.VotedFor == 3 })
-	d.exercise("term-not-restored", "the term is forgotten at a restart",
-		ruleOfRestarts, "What does the disk hold?",
+	d.exercise("term-not-restored", "currentTerm is not restored after a restart",
+		ruleOfRestarts, "What is on the disk?",
 		func() bool { d.entries(2, nil, 0, 0); d.crash(); return d.term() >= 2 })
 	for _, role := range []raft.Role{raft.Follower, raft.Candidate, raft.Leader} {
 		d.exercise("restart-not-follower",
-			"a server does not start as a follower of the term on its disk",
-			"§5.2: a server that starts is a follower. Its role is not on the disk.",
-			"What did n1 know before the crash that it no longer knows?",
+			"the server does not restart as a follower in its saved term",
+			"§5.2: a server always starts as a follower. Its role is not persisted.",
+			"Which of n1's state was lost in the crash?",
 			func() bool { d.become(role); d.crash(); return d.is(raft.Follower) && d.term() == 2 })
 	}
-	d.exercise("restart-no-timer", "the election timer is not started at a restart",
-		"§5.2: a follower that hears nothing begins an election.",
+	d.exercise("restart-no-timer", "the election timer is not started after a restart",
+		"§5.2: a follower that does not hear from a leader starts an election.",
 		"What happens if all servers crash?",
 		func() bool { d.entries(2, nil, 0, 0); d.crash(); return d.waits() })
-	d.exercise("vote-not-restored", "the vote is forgotten at a restart", ruleOfRestarts,
-		"How many votes has n1 given in this term?",
+	d.exercise("vote-not-restored", "votedFor is not restored after a restart", ruleOfRestarts,
+		"How many votes has n1 cast in this term?",
 		func() bool { d.ask(2, 1); d.crash(); return !d.ask(3, 1) })
 	withLog := func() { d.entries(2, log{1, 1, 2}, 0, 0); d.crash() }
-	d.exercise("log-not-restored", "the log is forgotten at a restart", ruleOfRestarts,
-		"The leader counts on n1 for these entries. Where are they?",
+	d.exercise("log-not-restored", "the log is not restored after a restart", ruleOfRestarts,
+		"The leader relies on n1 to store these entries. Where are they?",
 		func() bool { withLog(); return d.last() > 0 })
 	d.exercise("restart-changes-log", "a restart changes the log", ruleOfRestarts,
-		"What is the index of the first entry on the disk, and what comes before it in your log?",
+		"What is the index of the first entry on disk, and what precedes it in your log?",
 		func() bool { withLog(); return d.has(3, 1, 1, 2) })
-	d.exercise("restart-commits-log", "all is taken for committed at a restart",
-		"Figure 2, State: commitIndex begins with 0.",
-		"Who has said that these entries are committed?",
+	d.exercise("restart-commits-log", "the whole log is treated as committed after a restart",
+		"Figure 2, State: commitIndex is initialized to 0.",
+		"Has any leader told n1 that these entries are committed?",
 		func() bool { withLog(); return d.commit() == 0 })
 	d.exercise("follower-handles-response",
-		"a follower acts on responses that were meant for a leader", ruleOfLeaders,
-		"The term is the same as before the crash. What is n1 now?",
+		"a follower handles AppendEntries responses", ruleOfLeaders,
+		"The term is the same as before the crash. What is n1's role now?",
 		func() bool {
 			d.lead(3)
 			m := d.request(2)
@@ -84,7 +85,7 @@ func syncing(d *desk) {
 	if d.protocol.Blocks {
 		return
 	}
-	d.exercise("leader-counts-unsynced", "a leader counts itself before its disk has the entry",
+	d.exercise("leader-counts-unsynced", "the leader counts itself before the entry is on its disk",
 		ruleOfStoring, "If n1 crashes now, how many disks have the entry?",
 		func() bool {
 			d.elect()
@@ -92,15 +93,16 @@ func syncing(d *desk) {
 			d.propose()
 			return !d.reaches(peer{id: 2}) || d.committed() < d.last()
 		})
-	d.exercise("sync-covers-whole-log", "one write of the disk counts for the whole log",
-		ruleOfStoring, "Through which entry has the disk written?",
+	d.exercise("sync-covers-whole-log",
+		"one completed write is treated as persisting the whole log",
+		ruleOfStoring, "Up to which index is the log durable?",
 		func() bool {
 			d.elect()
 			d.slow()
 			d.propose()
 			first, last := d.written.Persisted(), d.last()
 			d.propose()
-			d.give(fmt.Sprintf("n1's disk has written through entry %d", last), first)
+			d.give(fmt.Sprintf("n1's disk has persisted the log through entry %d", last), first)
 			return !d.reaches(peer{id: 2}) || d.committed() < d.last()
 		})
 }

@@ -46,12 +46,17 @@ var ofCrash = regexp.MustCompile(`(?m)^fatal error: .*|^main\.(\(\*?\w+\)\.)?\w+
 
 // Grade is like [Submit], but returns an error instead of a verdict if the submission cannot be
 // built because of this machine, for example because Go is not installed.
-//
 // The messages of a compiler do not show whose fault a failure is, so Grade builds a program that
 // is known to be correct. If that works, it tries the submission again, because the first failure
 // may have been transient.
+//
+// Every submission runs in its own process, so that one that exhausts memory fails alone. For a
+// module, that process is the running binary, which must therefore be the sim command.
 func Grade(ctx context.Context, path string, asked int, output io.Writer) (Verdict, error) {
-	v := Submit(ctx, path, asked, output)
+	if os.Getenv(paged) != "" { // this is that process
+		return Submit(ctx, path, asked, output), nil
+	}
+	v := submit(ctx, path, asked, output, (*Verdict).runModuleInChild)
 	if v.Mistake == nil || v.Mistake.Step > 0 {
 		return v, nil
 	}
@@ -59,7 +64,7 @@ func Grade(ctx context.Context, path string, asked int, output io.Writer) (Verdi
 		return Verdict{}, fmt.Errorf("%s was not graded, because this machine cannot build a "+
 			"correct submission either: %w", text.Word(path), err)
 	}
-	return Submit(ctx, path, asked, output), nil
+	return submit(ctx, path, asked, output, (*Verdict).runModuleInChild), nil
 }
 
 // controlProgram is the source code of a minimal Go submission.
@@ -87,7 +92,8 @@ func checkToolchain(ctx context.Context, path string) error {
 			return err
 		}
 		var control Verdict // no step is asked for, so the module is only compiled and loaded
-		if control.runC(ctx, []string{source + ".c"}, dir, io.Discard); control.Mistake != nil {
+		control.runC(ctx, []string{source + ".c"}, dir, io.Discard, (*Verdict).runModule)
+		if control.Mistake != nil {
 			return errors.New(strings.Join(control.Mistake.Shown, "; "))
 		}
 	}
@@ -105,10 +111,10 @@ func buildFailure(err error) *Mistake {
 	if failed, ok := errors.AsType[*gobuild.Error](err); ok && failed.Stderr != "" {
 		lines := strings.Split(failed.Stderr, "\n")
 		lines = lines[:min(len(lines), linesOfStory)]
-		return &Mistake{ID: "build-failed", Name: "it does not build", Shown: lines}
+		return &Mistake{ID: "build-failed", Name: "the build failed", Shown: lines}
 	}
 	lines := lastLines(err.Error())
-	return &Mistake{ID: "cannot-build", Name: "it cannot be built here", Shown: lines}
+	return &Mistake{ID: "cannot-build", Name: "cannot build on this machine", Shown: lines}
 }
 
 // ReplayCommand is like [Replayer], but the command also works outside a checkout.
@@ -134,10 +140,35 @@ func (v *Verdict) runProgram(ctx context.Context, sources []string, dir string, 
 	if warnings != "" {
 		fmt.Fprintln(out, warnings)
 	}
+	v.runChild(ctx, child{program: program}, out)
+}
+
+// runModuleInChild is like [Verdict.runModule], but loads and runs the module in a child process.
+func (v *Verdict) runModuleInChild(ctx context.Context, path string) {
+	self, err := os.Executable()
+	if err != nil {
+		v.runModule(ctx, path)
+		return
+	}
+	if strings.HasPrefix(path, "-") { // it would be read as a flag
+		path = "." + string(filepath.Separator) + path
+	}
+	v.runChild(ctx, child{program: self, module: path}, io.Discard)
+}
+
+// A child is a process that grades one submission and prints the verdict as JSON.
+type child struct {
+	program string // a Go submission, or the sim command
+	module  string // the module for the sim command to grade; "" for a Go submission
+}
+
+// runChild grades a submission in a child process. If the process ends without a verdict, it tries
+// the earlier steps, so that the submission gets credit for those that pass.
+func (v *Verdict) runChild(ctx context.Context, c child, out io.Writer) {
 	var ended *Mistake // of the lowest step at which the program gave no verdict
 	asked := v.Asked
 	for step := asked; step > 0; step-- {
-		got, printed, hasVerdict := judgeItself(ctx, program, step)
+		got, printed, hasVerdict := c.grade(ctx, step)
 		if !hasVerdict {
 			ended = got.Mistake
 			continue
@@ -153,27 +184,50 @@ func (v *Verdict) runProgram(ctx context.Context, sources []string, dir string, 
 	}
 }
 
-// judgeItself runs a program, and returns its verdict and what it has printed on the way to its
-// mistake. If it ends without one, as by a stack that overflows, that is the mistake.
-func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte, bool) {
-	ctx, cancel := context.WithTimeout(ctx, programMax)
-	defer cancel()
+// command returns the process that grades the steps through step.
+func (c child) command(ctx context.Context, step int) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, c.program, "course", strconv.Itoa(step), "-json")
+	if c.module == "" {
+		cmd.Dir = filepath.Dir(c.program)
+	} else {
+		cmd.Args = append(cmd.Args, c.module)
+		cmd.Args[0] = "sim"
+	}
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		return strings.HasPrefix(variable, "SIM_") // these set flags, such as -junit
+	})
+	cmd.Env, cmd.WaitDelay = append(cmd.Env, paged+"=1"), time.Second
+	return cmd
+}
+
+// grade runs the child and returns its verdict, its output before the failure, and whether it gave
+// a verdict. If it did not, as after a stack overflow, the result describes how it ended.
+func (c child) grade(ctx context.Context, step int) (Verdict, []byte, bool) {
+	if c.module == "" { // the simulator limits each step of a module
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, programMax)
+		defer cancel()
+	}
 	var printed pages
-	run := exec.CommandContext(ctx, program, "course", strconv.Itoa(step), "-json")
-	run.Dir, run.Stdout, run.Stderr = filepath.Dir(program), &printed, &printed
-	run.Env, run.WaitDelay = append(os.Environ(), paged+"=1"), time.Second
-	run.Run() // the verdict says more than the exit code
+	run := c.command(ctx, step)
+	run.Stdout, run.Stderr = &printed, &printed
+	err := run.Run() // the verdict says more than the exit code
 	var v Verdict
 	at := max(0, bytes.LastIndex(printed.last, []byte(`{"name":"`)))
 	switch said := fmt.Sprintf("%s\n%v", printed.last, run.ProcessState); {
 	case ctx.Err() != nil:
 		v.Mistake = &Mistake{
-			ID: "timeout", Step: step, Name: "it takes more than a minute", Shown: []string{},
-			Question: "A step has no clock to wait for. Does your code sleep, or print very much?",
+			ID: "timeout", Step: step, Name: "grading took more than a minute", Shown: []string{},
+			Question: "A step never needs to wait for real time. Does your code sleep, or print " +
+				"a lot of output?",
 		}
+	case run.ProcessState == nil && c.module != "":
+		v.Mistake = &Mistake{ID: "cannot-run", Name: "cannot start the grading process",
+			Shown: lastLines(err.Error())}
 	case run.ProcessState == nil:
 		v.Mistake = &Mistake{
-			ID: "not-a-program", Name: "it is not a program: is its package main?",
+			ID:    "not-a-program",
+			Name:  "the build produced no executable; is the package named main?",
 			Shown: []string{},
 		}
 	case json.Unmarshal(printed.last[at:], &v) != nil || !v.fits(step):
@@ -181,9 +235,11 @@ func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte
 			said = strings.Join(ofCrash.FindAllString(said[at:], 5), "\n")
 		}
 		v.Mistake = &Mistake{
-			ID: "no-verdict", Step: step, Name: "it ends without a verdict", Shown: lastLines(said),
-			Question: "Does your code end the program, or call itself without end? Use panic, " +
-				"and you see what has led to it.",
+			ID: "no-verdict", Step: step, Name: "the process ended without a verdict",
+			Shown: lastLines(said),
+			Question: "Does your code run out of memory, recurse forever, or exit the process? " +
+				"To stop on an error, panic instead: the report then shows the events that led " +
+				"to it.",
 		}
 	case printed.isKept:
 		return v, printed.kept, true
@@ -197,6 +253,9 @@ func judgeItself(ctx context.Context, program string, step int) (Verdict, []byte
 func (v *Verdict) fits(asked int) bool {
 	if v.Mistake == nil {
 		return v.Asked == asked && v.Passed == asked
+	}
+	if v.Mistake.Step == 0 { // a module that cannot be loaded
+		return v.Asked == asked && v.Passed == 0
 	}
 	return v.Asked == asked && 0 <= v.Passed && v.Passed < v.Mistake.Step && v.Mistake.Step <= asked
 }

@@ -8,22 +8,27 @@ import (
 )
 
 const (
-	ruleOfPrevious = "Figure 2, AppendEntries: false, unless the log has an entry at " +
-		"prevLogIndex whose term is prevLogTerm."
-	ruleOfLeaderCommit = "Figure 2, AppendEntries: a leaderCommit above commitIndex raises " +
-		"that, but not beyond the last entry of the request."
-	ruleOfCommit = "Figure 2, Leaders: an entry is committed when matchIndex has reached it for " +
-		"a majority."
-	ruleOfMatch = "Figure 2, State: matchIndex is the highest entry that a server is known to " +
-		"have. It begins with 0, and only grows."
-	ruleOfNext = "Figure 2, Leaders: each follower gets the entries from its nextIndex on. " +
-		"Success moves that on, and a refusal back."
-	ruleOfGrowing     = "Figure 2, State: commitIndex only grows."
-	questionOfGrowing = "Can an entry cease to be committed? A request may be late, and its " +
-		"entries may end before its leaderCommit."
-	ruleOfFloor     = "Figure 2, State: nextIndex names an entry, and the first of those is 1."
-	ruleOfAppending = "Figure 2, AppendEntries: what the log lacks is appended. Entries are " +
-		"deleted only if one conflicts with a new one."
+	ruleOfPrevious = "Figure 2, AppendEntries: reject the request unless the log has an " +
+		"entry at prevLogIndex with term prevLogTerm."
+	ruleOfLeaderCommit = "Figure 2, AppendEntries: if leaderCommit is higher than commitIndex, " +
+		"raise commitIndex to it, but not past the request's last entry (prevLogIndex if it has " +
+		"no entries)."
+	ruleOfCommit = "Figure 2, Leaders: an entry is committed once the matchIndex of a " +
+		"majority has reached it."
+	ruleOfMatch = "Figure 2, State: matchIndex is the highest index known to be " +
+		"replicated on a server. It starts at 0 and only increases."
+	ruleOfNext = "Figure 2, Leaders: send each follower the entries starting at its " +
+		"nextIndex. Advance nextIndex on success, and move it back on a rejection."
+	ruleOfGrowing = "Figure 2, State: commitIndex only increases. Figure 2's own rule for " +
+		"followers violates this if you implement it literally: setting commitIndex to " +
+		"min(leaderCommit, index of last new entry) lowers it when the request's entries end " +
+		"before commitIndex. That is a flaw in the figure."
+	questionOfGrowing = "A request can be delayed, and its entries can end before its " +
+		"leaderCommit. Keep the larger of the old and the new commitIndex."
+	ruleOfFloor = "Figure 2, State: nextIndex is the index of an entry, and indexes start " +
+		"at 1."
+	ruleOfAppending = "Figure 2, AppendEntries: append the entries that are not yet in the " +
+		"log. Delete entries only if one conflicts with a new entry."
 )
 
 func replication(d *desk) {
@@ -39,98 +44,117 @@ func replication(d *desk) {
 }
 
 func appending(d *desk) {
-	d.exercise("no-append", "entries are not appended", ruleOfAppending,
-		"What does the leader want, and what does it hear of it?",
+	d.exercise("no-append", "the follower does not append entries", ruleOfAppending,
+		"What does the leader ask n1 to do, and what does n1 respond?",
 		func() bool {
 			if !d.entries(1, log{1, 1}, 0, 0).Success && d.last() == 0 && d.past == nil {
-				d.blame(2, "first-entries-rejected", "the first entries are refused",
-					ruleOfPrevious, "What comes before entry 1, in every log?")
+				d.blame(2, "first-entries-rejected",
+					"the follower rejects the first entries of the log",
+					ruleOfPrevious, "What precedes entry 1 in every log?")
 			}
 			return d.to(3).Success && d.has(2, 1, 1)
 		})
-	d.exercise("wrong-match-index", "success does not say how far the logs match", ruleOfMatch,
-		"What does MatchIndex of the response tell the leader?",
+	d.exercise("wrong-match-index", "a successful response has the wrong MatchIndex", ruleOfMatch,
+		"What does the leader learn from MatchIndex in the response?",
 		func() bool { return d.entries(1, log{1, 1}, 0, 0).MatchIndex == 2 })
 	d.exercise("prev-index-unchecked", "prevLogIndex is not checked against the end of the log",
 		ruleOfPrevious,
-		"At which index does the leader have this entry, and what does n1 have before that?",
+		"At which index does this entry belong, and does n1 have the entries before it?",
 		func() bool { return !d.entries(1, log{1, 1, 1}, 2, 0).Success && d.last() == 0 })
-	d.exercise("heartbeat-unchecked", "heartbeats skip the check of the log", ruleOfPrevious,
-		"What does success tell the leader about the log of n1?",
+	d.exercise("heartbeat-unchecked", "heartbeats skip the log consistency check", ruleOfPrevious,
+		"What does the leader conclude about n1's log from a successful response?",
 		func() bool { return !d.entries(1, log{1, 1}, 2, 0).Success })
-	d.exercise("rejection-no-prev-index", "a refusal does not repeat prevLogIndex", ruleOfNext,
-		"Responses come late and twice. How does the leader know which request is refused?",
+	d.exercise("rejection-no-prev-index", "a rejection does not include the request's prevLogIndex",
+		ruleOfNext,
+		"Responses can arrive late or twice. How does the leader know which request was rejected?",
 		func() bool { return d.entries(1, log{1, 1, 1}, 2, 0).PrevLogIndex == 2 })
-	d.exercise("log-end-off-by-one", "the end of the log is missed by one", ruleOfPrevious,
-		"Which is the last index that n1 has?",
+	d.exercise("log-end-off-by-one", "the check for the end of the log is off by one",
+		ruleOfPrevious,
+		"What is the last index in n1's log?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			return d.entries(1, log{1, 1, 1}, 2, 0).MatchIndex <= 1 && d.last() == 1
 		})
-	d.exercise("no-append-at-end", "entries that follow the log are not appended to it",
+	d.exercise("no-append-at-end",
+		"entries that directly follow the end of the log are not appended",
 		ruleOfPrevious,
-		"Does n1 have the entry at prevLogIndex, and where does the new one belong?",
+		"Does n1 have the entry at prevLogIndex? At which index does the new entry belong?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			return d.entries(1, log{1, 1}, 1, 0).Success && d.has(2, 1, 1)
 		})
 	for _, l := range []log{{1, 1, 1}, {1, 1}} {
-		d.exercise("wrong-match-index", "success does not say how far the logs match", ruleOfMatch,
-			"Where does the request begin, and so which is the last entry that it shows to be the "+
-				"leader's?",
+		d.exercise("wrong-match-index", "a successful response has the wrong MatchIndex",
+			ruleOfMatch,
+			"Given prevLogIndex and the number of entries, up to which index does this request "+
+				"prove that the logs match?",
 			func() bool {
 				d.entries(1, log{1, 1}, 0, 0)
 				return int(d.entries(1, l, 2, 0).MatchIndex) == len(l)
 			})
 	}
-	d.exercise("mismatch-keeps-timer", "a leader with another log does not restart the timer",
-		ruleOfTimers, "n1 lacks entries. Does that make n3 less of a leader?",
+	d.exercise("mismatch-keeps-timer",
+		"AppendEntries that fails the consistency check does not reset the election timer",
+		ruleOfTimers, "n1 is missing entries. Is n3 still the current leader?",
 		func() bool { d.entries(1, nil, 0, 0); d.entries(1, log{1, 1}, 2, 0); return d.waits() })
+	appendingAgain(d)
+}
+
+// appendingAgain covers requests that repeat entries that the follower already has.
+func appendingAgain(d *desk) {
 	twice := func(first, second log, after raft.Index) (accepts bool) {
 		d.entries(1, first, 0, 0)
 		return d.entries(1, second, after, 0).Success
 	}
-	d.exercise("duplicate-append", "a request that comes twice is appended twice", ruleOfAppending,
-		"Where does the request say that these entries belong?",
+	d.exercise("duplicate-append", "the entries of a duplicate request are appended twice",
+		ruleOfAppending,
+		"At which index does the request place these entries?",
 		func() bool { twice(log{1}, log{1}, 0); return d.has(1, 1) })
-	d.exercise("late-request-truncates", "a late request cuts the log", ruleOfAppending,
-		"What has n1 told the leader about entry 2?",
+	d.exercise("late-request-truncates", "a delayed request truncates the log", ruleOfAppending,
+		"n1 has already acknowledged entry 2. What does the leader now assume?",
 		func() bool { twice(log{1, 1}, log{1}, 0); return d.has(2, 1, 1) })
-	d.exercise("late-heartbeat-truncates", "a late heartbeat cuts the log", ruleOfAppending,
-		"What has n1 told the leader about entry 2?",
+	d.exercise("late-heartbeat-truncates", "a delayed heartbeat truncates the log", ruleOfAppending,
+		"n1 has already acknowledged entry 2. What does the leader now assume?",
 		func() bool { twice(log{1, 1}, log{1}, 1); return d.has(2, 1, 1) })
 	d.exercise("overlap-mishandled",
-		"a request that overlaps the log is refused, or not all appended", ruleOfAppending,
-		"The leader has missed an answer. Which of these entries are new to n1?",
+		"a request that overlaps the log is rejected or only partly appended", ruleOfAppending,
+		"The leader missed a response. Which of these entries are new to n1?",
 		func() bool { return twice(log{1, 1}, log{1, 1, 1, 1}, 1) && d.has(4, 1, 1, 1, 1) })
-	d.exercise("entries-rewritten", "entries that the log has are deleted and written again",
+	d.exercise("entries-rewritten", "entries that are already in the log are deleted and rewritten",
 		ruleOfAppending,
-		"n1 has told the leader that it has entry 2. What if it crashes between the two?",
+		"n1 has acknowledged entry 2. What happens if it crashes between the deletion and the "+
+			"write?",
 		func() bool { twice(log{1, 1}, log{1, 1, 1}, 1); return d.indexOf(d.savedFrom) == 3 })
 }
 
 // learning is about a follower's commitIndex.
 func learning(d *desk) {
-	d.exercise("follower-commits-early", "a follower commits what the leader has not",
-		ruleOfLeaderCommit, "Who else has these entries?",
+	d.exercise("follower-commits-early",
+		"the follower commits entries that the leader has not committed",
+		ruleOfLeaderCommit, "Does n1 know that a majority has these entries?",
 		func() bool { d.entries(1, log{1, 1}, 0, 0); return d.commit() == 0 })
-	d.exercise("heartbeat-no-commit", "a follower does not commit at a heartbeat",
+	d.exercise("heartbeat-no-commit", "the follower ignores leaderCommit in a heartbeat",
 		ruleOfLeaderCommit,
-		"When may a follower apply an entry, and how far does a request without entries reach?",
+		"When may a follower apply an entry? Up to which index does a request without entries "+
+			"prove that the logs match?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(1, log{1, 1}, 2, 1)
 			return d.commit() >= 1 && d.indexOf(d.applied) >= 1
 		})
-	d.exercise("commit-beyond-log", "a follower commits what it does not have", ruleOfLeaderCommit,
+	d.exercise("commit-beyond-log", "the follower commits entries that it does not have",
+		ruleOfLeaderCommit,
 		"The leader has committed three entries. Which of them can n1 apply?",
 		func() bool { d.entries(1, log{1}, 0, 3); return d.commit() <= 1 })
-	d.exercise("commit-beyond-leader", "a follower commits beyond leaderCommit", ruleOfLeaderCommit,
-		"How far has the leader committed?",
-		func() bool { d.entries(1, log{1, 1, 1}, 0, 2); return d.commit() <= 2 })
-	d.exercise("commit-before-append", "a follower does not commit the entries that have just come",
+	d.exercise("commit-beyond-leader", "the follower commits beyond leaderCommit",
 		ruleOfLeaderCommit,
-		"Which is the last entry of the request, and which comes first: to append or to commit?",
+		"Up to which index has the leader committed?",
+		func() bool { d.entries(1, log{1, 1, 1}, 0, 2); return d.commit() <= 2 })
+	d.exercise("commit-before-append",
+		"the follower does not commit entries that arrive in the same request",
+		ruleOfLeaderCommit,
+		"What is the index of the request's last entry? Do you append before you update "+
+			"commitIndex?",
 		func() bool { d.entries(1, log{1, 1, 1}, 0, 2); return d.commit() == 2 })
 }
 
@@ -147,12 +171,13 @@ func (d *desk) hasCommitted(index raft.Index) bool {
 func proposing(d *desk) {
 	for _, role := range []raft.Role{raft.Follower, raft.Candidate} {
 		d.exercise(idOf("non-leader-accepts", role),
-			fmt.Sprintf("a %v takes commands", role), "§5.1: clients talk to the leader.",
-			"Who would replicate this entry, and what does the client hear?",
+			fmt.Sprintf("a %v accepts client commands", role),
+			"§5.1: only the leader handles client requests.",
+			"Which server would replicate this entry, and what should the client be told?",
 			func() bool { d.become(role); d.propose(); return d.last() == 0 && d.refusal != 0 })
 	}
 	const rule = "Figure 2, Leaders: a client's command is appended to the log, with currentTerm."
-	d.exercise("command-not-logged", "a command does not get into the leader's log", rule,
+	d.exercise("command-not-logged", "the leader does not append a command to its log", rule,
 		"Where is the command now, and what are the term and kind of its entry?",
 		func() bool {
 			d.elect()
@@ -165,8 +190,10 @@ func proposing(d *desk) {
 			e := d.Entry(d.View().Last.Index)
 			return e.Kind == raft.Command && e.Command == command
 		})
-	d.exercise("wrong-proposed-index", "the client is not told where its command stands", rule,
-		"By which index and term does the simulator know the entry when it is applied?",
+	d.exercise("wrong-proposed-index", "the leader reports the wrong index or term for a command",
+		rule,
+		"The simulator matches an applied entry to its request by index and term. Which values "+
+			"did you report?",
 		func() bool {
 			d.elect()
 			d.propose()
@@ -175,17 +202,19 @@ func proposing(d *desk) {
 }
 
 func replicating(d *desk) {
-	d.exercise("leader-commits-alone", "a leader commits what nobody else has", ruleOfCommit,
-		"Who has answered, and with what does each matchIndex begin?",
+	d.exercise("leader-commits-alone", "the leader commits an entry that no follower has",
+		ruleOfCommit,
+		"Has any follower responded? What is the initial value of matchIndex?",
 		func() bool { d.lead(3); return d.committed() == 0 })
 	d.exercise("no-replication", "a command is not replicated", ruleOfNext,
-		"How does n2 get the entry?",
+		"How does the entry get to n2?",
 		func() bool { d.elect(); d.propose(); return d.reaches(peer{id: 2}) })
-	d.exercise("no-retransmission", "entries that got lost are not sent again", ruleOfNext,
-		"No more clients come. What does n2 lack, and which request could bring it?",
+	d.exercise("no-retransmission", "lost entries are not resent", ruleOfNext,
+		"No more client requests arrive. Which entries is n2 missing, and which message could "+
+			"carry them?",
 		func() bool { d.elect(); d.propose(); d.heartbeat(); return d.reaches(peer{id: 2}) })
-	d.exercise("endless-retransmission", "entries are sent again for ever", ruleOfNext,
-		"What does n2 still lack, and so what is its nextIndex?",
+	d.exercise("endless-retransmission", "acknowledged entries are resent forever", ruleOfNext,
+		"Is n2 still missing any entries? What should its nextIndex be?",
 		func() bool {
 			d.elect()
 			d.propose()
@@ -193,8 +222,8 @@ func replicating(d *desk) {
 			d.heartbeat()
 			return len(d.to(2).Entries) == 0
 		})
-	d.exercise("request-loop", "each response sets off another request", ruleOfHeartbeats,
-		"n2 has all, and knows it. When does this exchange end?",
+	d.exercise("request-loop", "every response triggers another request", ruleOfHeartbeats,
+		"n2 has the whole log and knows the commit index. When does this exchange end?",
 		func() bool {
 			d.lead(3)
 			d.catchUp(2)
@@ -209,12 +238,13 @@ func replicating(d *desk) {
 
 // retrying is about followers that refuse.
 func retrying(d *desk) {
-	d.exercise("wrong-initial-next-index", "nextIndex does not begin after the leader's log",
+	d.exercise("wrong-initial-next-index",
+		"nextIndex is not initialized to the end of the leader's log",
 		"Figure 2, State: after each election, nextIndex is the leader's last index + 1.",
-		"Most followers have all that n1 has. What do they get?",
+		"Most followers already have all of n1's entries. What does n1 send them?",
 		func() bool { d.entries(1, log{1, 1}, 0, 0); d.elect(); return d.to(2).PrevLogIndex >= 2 })
-	d.exercise("rejection-as-success", "a refusal counts as success", ruleOfNext,
-		"What does the response say, and what does n3 have?",
+	d.exercise("rejection-as-success", "a rejection is treated as a success", ruleOfNext,
+		"What is the value of success in the response, and which entries does n3 have?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.elect()
@@ -222,17 +252,19 @@ func retrying(d *desk) {
 			d.talk(&peer{id: 3}, 1)
 			return d.committed() == 0
 		})
-	d.exercise("no-backoff", "a leader does not back up, or its matchIndex does not begin with 0",
+	d.exercise("no-backoff",
+		"the leader does not move nextIndex back, or does not initialize matchIndex to 0",
 		ruleOfNext,
-		"Why does n3 refuse, and what would it accept? What keeps its nextIndex from going back?",
+		"Why does n3 reject the request, and which request would it accept? What keeps its "+
+			"nextIndex from decreasing?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.elect()
 			d.propose()
 			return d.reaches(peer{id: 3})
 		})
-	d.exercise("next-index-below-one", "refusals take nextIndex below 1", ruleOfFloor,
-		"It is the same refusal each time. How far back can n1 go?",
+	d.exercise("next-index-below-one", "rejections move nextIndex below 1", ruleOfFloor,
+		"These are duplicates of one rejection. How far back can nextIndex go?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			d.elect()
@@ -243,17 +275,18 @@ func retrying(d *desk) {
 			return d.reaches(p)
 		})
 	d.exercise("stale-rejection-backoff",
-		"the refusal of a request of an earlier term takes nextIndex to 0", ruleOfFloor,
-		"n3 has refused an old request for its term, and has not looked at its log. What does "+
-			"that response say of where to go on?",
+		"the rejection of a request from an earlier term sets nextIndex to 0", ruleOfFloor,
+		"n3 rejected an old request because of its term, without checking its log. Does that "+
+			"response say anything about where to retry?",
 		func() bool {
 			d.become(raft.Leader)
 			d.depose(2)
 			d.propose()
 			return d.reaches(peer{id: 3})
 		})
-	d.exercise("deposed-handles-response", "a deposed leader acts on a response", ruleOfLeaders,
-		"This answers a request of term 1. What is n1 now?",
+	d.exercise("deposed-handles-response", "a deposed leader handles an AppendEntries response",
+		ruleOfLeaders,
+		"This is the response to a request from term 1. What is n1's role now?",
 		func() bool {
 			d.elect()
 			d.propose()
@@ -281,12 +314,13 @@ func (d *desk) lead(servers int) {
 
 func committing(d *desk) {
 	for _, servers := range []int{5, 4} {
-		d.exercise("minority-commits", "a leader commits without a majority", ruleOfCommit,
+		d.exercise("minority-commits", "the leader commits without a majority", ruleOfCommit,
 			fmt.Sprintf("How many of the %d servers have this entry?", servers),
 			func() bool { d.lead(servers); d.catchUp(2); return d.committed() == 0 })
 	}
-	d.exercise("quorum-too-large", "a leader does not count itself, or wants more than a majority",
-		ruleOfCommit, "Who has the entry after the answer of n2, the leader included?",
+	d.exercise("quorum-too-large",
+		"the leader does not count itself, or requires more than a majority",
+		ruleOfCommit, "After n2's response, which servers have the entry, including the leader?",
 		func() bool {
 			d.lead(3)
 			if d.catchUp(2); d.committed() > 0 {
@@ -295,8 +329,9 @@ func committing(d *desk) {
 			d.catchUp(3)
 			return d.committed() == 0 // the next exercise has a name for that
 		})
-	d.exercise("partial-commit", "a leader does not commit all that a majority has", ruleOfCommit,
-		"Who has the last entry, and when does n1 look at that?",
+	d.exercise("partial-commit", "the leader does not commit every entry that a majority has",
+		ruleOfCommit,
+		"Which servers have the last entry, and when does n1 check that?",
 		func() bool {
 			d.lead(3)
 			d.propose()
@@ -305,8 +340,8 @@ func committing(d *desk) {
 			return d.committed() == d.last() && d.indexOf(d.applied) == d.last()
 		})
 	d.exercise("exact-match-only",
-		"a server that has later entries does not count for earlier ones", ruleOfCommit,
-		"Who has the entry that n3 has answered?",
+		"a follower with later entries is not counted for earlier ones", ruleOfCommit,
+		"Which servers have the entry that n3 acknowledged?",
 		func() bool {
 			d.lead(5)
 			first := d.catchUp(3).MatchIndex
@@ -314,8 +349,9 @@ func committing(d *desk) {
 			d.catchUp(2)
 			return d.committed() == first
 		})
-	d.exercise("leader-commit-not-sent", "followers do not learn what is committed",
-		"Figure 2, AppendEntries: leaderCommit.", "When can n2 apply the entry?",
+	d.exercise("leader-commit-not-sent", "the leader does not send its commitIndex to followers",
+		"Figure 2, AppendEntries: leaderCommit is the leader's commitIndex.",
+		"When can n2 apply the entry?",
 		func() bool {
 			d.lead(3)
 			d.catchUp(2)
@@ -323,7 +359,7 @@ func committing(d *desk) {
 			d.heartbeat()
 			return d.to(2).LeaderCommit == d.last()
 		})
-	d.exercise("commit-decreases", "commitIndex goes back", ruleOfGrowing, questionOfGrowing,
+	d.exercise("commit-decreases", "commitIndex decreases", ruleOfGrowing, questionOfGrowing,
 		func() bool {
 			d.entries(1, log{1, 1, 1}, 0, 2)
 			d.entries(1, log{1}, 1, 1)
@@ -333,8 +369,9 @@ func committing(d *desk) {
 }
 
 func matching(d *desk) {
-	d.exercise("ack-covers-later-entries", "an answer counts for entries that came later",
-		ruleOfMatch, "Which entries were in the request that n2 has answered?",
+	d.exercise("ack-covers-later-entries",
+		"a response is counted for entries that were appended after the request",
+		ruleOfMatch, "Which entries were in the request that n2 responded to?",
 		func() bool {
 			d.lead(3)
 			m, p := d.request(2), peer{id: 2}
@@ -342,8 +379,8 @@ func matching(d *desk) {
 			d.get(2, 1, p.answer(&m))
 			return d.committed() < d.last()
 		})
-	d.exercise("duplicate-ack", "an answer that comes twice counts twice", ruleOfMatch,
-		"Do you count responses, or what each server has?",
+	d.exercise("duplicate-ack", "a duplicate response is counted twice", ruleOfMatch,
+		"Do you count responses, or track which entries each server has?",
 		func() bool {
 			d.lead(5)
 			d.get(2, 1, d.catchUp(2))
@@ -351,11 +388,11 @@ func matching(d *desk) {
 			d.catchUp(3)
 			return d.committed() < d.last()
 		})
-	d.exercise("duplicate-ack", "an answer that comes twice counts twice", ruleOfMatch,
-		"Do you count responses, or servers?",
+	d.exercise("duplicate-ack", "a duplicate response is counted twice", ruleOfMatch,
+		"Do you count responses or servers?",
 		func() bool { d.lead(5); d.get(2, 1, d.catchUp(2)); return d.committed() == 0 })
-	d.exercise("match-index-decreases", "a late answer takes matchIndex back", ruleOfMatch,
-		"Answers may overtake each other. What has n2 said of the last entry?",
+	d.exercise("match-index-decreases", "a delayed response decreases matchIndex", ruleOfMatch,
+		"Responses can be reordered. Has n2 already acknowledged the last entry?",
 		func() bool {
 			d.lead(5)
 			early := d.catchUp(2)
@@ -365,8 +402,9 @@ func matching(d *desk) {
 			d.catchUp(3)
 			return d.committed() == d.last()
 		})
-	d.exercise("late-vote-reelects", "a late vote makes a leader begin its term again", ruleOfMatch,
-		"n1 leads already. What has it known of n2 before this vote?",
+	d.exercise("late-vote-reelects", "a delayed vote makes the leader reinitialize its state",
+		ruleOfMatch,
+		"n1 is already the leader. What did it know about n2's log before this vote arrived?",
 		func() bool {
 			d.lead(5)
 			d.catchUp(2)
@@ -374,8 +412,8 @@ func matching(d *desk) {
 			d.catchUp(3)
 			return d.committed() == d.last()
 		})
-	d.exercise("stale-ack-counted", "an answer of an earlier term counts", ruleOfMatch,
-		"n1 leads again, but to which request is this the answer?",
+	d.exercise("stale-ack-counted", "a response from an earlier term is counted", ruleOfMatch,
+		"n1 is the leader again, but which request does this response belong to?",
 		func() bool {
 			d.elect()
 			d.depose(2)

@@ -20,7 +20,7 @@ func List() string {
 func (v *Verdict) Text(width int) string {
 	var b strings.Builder
 	for i, s := range Steps[:v.Passed] {
-		fmt.Fprintf(&b, "step %d, %s: right\n", i+1, s.Title)
+		fmt.Fprintf(&b, "step %d, %s: passed\n", i+1, s.Title)
 	}
 	m := v.Mistake
 	if m == nil {
@@ -28,23 +28,33 @@ func (v *Verdict) Text(width int) string {
 			text.Count(v.Runs, "run"))
 		if v.Passed < len(Steps) {
 			next := Steps[v.Passed]
-			fmt.Fprintf(&b, "Next is step %d, %s. Read %s.\n", v.Passed+1, next.Title, next.Paper)
+			fmt.Fprintf(&b, "Next: step %d, %s. Read %s.\n", v.Passed+1, next.Title, next.Paper)
 			for _, hint := range hints(v.Name, v.Passed+1) {
 				b.WriteString(text.Hanging("  TODO", 8, width, hint))
 			}
 		}
 		return b.String()
 	}
-	fmt.Fprintf(&b, "step %d, %s: not yet\n\n", v.Passed+1, Steps[v.Passed].Title)
+	fmt.Fprintf(&b, "step %d, %s: not passed\n\n", v.Passed+1, Steps[v.Passed].Title)
 	line := func(label, words string) {
 		if words != "" {
 			b.WriteString(text.Hanging(label, 10, width, words))
 		}
 	}
-	line("mistake", m.title())
+	switch {
+	case m.Optimization:
+		line("missing", m.title())
+		line("note", "This is not a bug. Raft is correct without this optimization, but the step "+
+			"does not pass until you add it.")
+	case m.Step == 0:
+		line("error", m.title())
+	default:
+		line("bug", m.title())
+	}
 	if v.Before != nil {
-		line("also", fmt.Sprintf("%s, perhaps because of this. To see that run, ask for step %d.",
-			v.Before.title(), v.Before.Step))
+		line("also",
+			fmt.Sprintf("%s, possibly for the same reason. To see that run, grade step %d.",
+				v.Before.title(), v.Before.Step))
 	}
 	b.WriteString("\n")
 	for _, shown := range m.Shown {
@@ -52,7 +62,7 @@ func (v *Verdict) Text(width int) string {
 	}
 	b.WriteString("\n")
 	line("rule", m.Rule)
-	line("question", m.Question)
+	line("hint", m.Question)
 	if m.Step > 0 {
 		line("read", Steps[m.Step-1].Paper)
 	}

@@ -45,7 +45,8 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 		})
 		if err != nil {
 			return &Mistake{
-				ID: "invalid-scenario", Name: "a scenario is refused",
+				ID:    "invalid-scenario",
+				Name:  "cannot run the step's scenario with this implementation",
 				Shown: strings.Split(err.Error(), "\n"),
 			}
 		}
@@ -66,15 +67,15 @@ func (v *Verdict) run(protocol *guest.Protocol, step int) *Mistake {
 
 // mistakeOf returns the mistake of a failed run, without details.
 func mistakeOf(r *lab.Result) *Mistake {
-	id, name := "run-failed", "a cluster does not do its work"
+	id, name := "run-failed", "a simulated cluster does not meet the scenario's expectations"
 	switch {
 	case r.Violation != nil:
 		id = idOf("violation", r.Violation.Check)
-		name = fmt.Sprintf("a cluster breaks %v", r.Violation.Check)
+		name = fmt.Sprintf("a simulated cluster violates %v", r.Violation.Check)
 	case r.Stuck != "":
 		id, name = "endless-step", "a step does not return"
 	case r.Ending == record.Exhausted:
-		id, name = "endless-messages", "messages breed without end"
+		id, name = "endless-messages", "the servers exchange messages in an endless loop"
 	}
 	return &Mistake{ID: id, Name: name, Shown: []string{}}
 }
@@ -85,13 +86,14 @@ func failure(s *scenario.Scenario, r *lab.Result) *Mistake {
 	s.Seed = &r.Seed
 	m := mistakeOf(r)
 	m.Scenario = string(s.Short())
-	m.Question = "The exercises through this step do not show this mistake. Which server is the " +
-		"first to do what Figure 2 does not say?"
+	m.Question = "No exercise up to this step identifies this bug. Which server is the first to " +
+		"deviate from Figure 2?"
 	if r.Violation == nil {
 		if r.Stuck != "" {
 			m.Question = questionOfLoops
 		} else if r.Ending == record.Exhausted {
-			m.Question = "Which answer makes a server send a request that gets the same answer?"
+			m.Question = "Which response makes a server send a request that gets the same " +
+				"response again?"
 		}
 		m.Shown = []string{fmt.Sprintf("%s: %s after %d events. %s%s", from, r.Status, r.Events,
 			r.Stuck, strings.Join(r.Unmet, "; "))}

@@ -22,6 +22,14 @@ const buildMax = 10 * time.Minute
 // these. Warnings, and what a Go program prints on the way to its mistake, go to output. A
 // submission that cannot be judged has that for its mistake.
 func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdict {
+	return submit(ctx, path, asked, output, (*Verdict).runModule)
+}
+
+// A moduleRunner grades the module at path and stores the result in v.
+type moduleRunner func(v *Verdict, ctx context.Context, path string)
+
+func submit(ctx context.Context, path string, asked int, output io.Writer,
+	run moduleRunner) Verdict {
 	v := Verdict{Asked: asked}
 	folder, err := os.MkdirTemp("", "sim-course-")
 	defer os.RemoveAll(folder)
@@ -29,22 +37,22 @@ func Submit(ctx context.Context, path string, asked int, output io.Writer) Verdi
 	switch {
 	case err != nil:
 		v.Mistake = &Mistake{
-			ID: "cannot-build", Name: "it cannot be built here", Shown: lastLines(err.Error()),
+			ID: "cannot-build", Name: "cannot build on this machine", Shown: lastLines(err.Error()),
 		}
 	case len(inGo) > 0:
 		v.runProgram(ctx, inGo, folder, output)
 	case len(inC) > 0: // a module beside it may be old
-		v.runC(ctx, inC, folder, output)
+		v.runC(ctx, inC, folder, output, run)
 	case len(modules) == 1:
-		v.runModule(modules[0])
+		run(&v, ctx, modules[0])
 	case len(modules) > 1:
 		v.Mistake = &Mistake{
-			ID: "several-modules", Name: "it has several .wasm files", Shown: modules,
+			ID: "several-modules", Name: "more than one .wasm file", Shown: modules,
 		}
 	default:
-		v.Mistake = &Mistake{ID: "no-source", Name: "it has no .go, .c or .wasm file"}
+		v.Mistake = &Mistake{ID: "no-source", Name: "no .go, .c, or .wasm file"}
 		v.Mistake.Shown = []string{
-			"Extensions are in lower case. Tests, and folders within the folder, are left out.",
+			"File extensions must be lowercase. Test files and subdirectories are ignored.",
 		}
 	}
 	v.Name = path
@@ -85,21 +93,22 @@ func (v *Verdict) build(
 	switch lines := strings.Split(strings.TrimSpace(string(said)), "\n"); {
 	case len(said) == 0 && err != nil:
 		v.Mistake = &Mistake{
-			ID: "cannot-build", Name: "it cannot be built here", Shown: lastLines(err.Error()),
+			ID: "cannot-build", Name: "cannot build on this machine", Shown: lastLines(err.Error()),
 		}
 	case err != nil:
 		lines = lines[:min(len(lines), linesOfStory)]
-		v.Mistake = &Mistake{ID: "build-failed", Name: "it does not build", Shown: lines}
+		v.Mistake = &Mistake{ID: "build-failed", Name: "the build failed", Shown: lines}
 	default:
 		warnings.Write(said)
 	}
 	return err == nil
 }
 
-func (v *Verdict) runModule(path string) {
+func (v *Verdict) runModule(_ context.Context, path string) {
 	if p, err := guest.File(filepath.ToSlash(path)); err != nil {
 		v.Mistake = &Mistake{
-			ID: "invalid-module", Name: "it is not a module", Shown: lastLines(err.Error()),
+			ID: "invalid-module", Name: "cannot load the WebAssembly module",
+			Shown: lastLines(err.Error()),
 		}
 	} else {
 		*v = Judge(&p, v.Asked)
@@ -115,14 +124,16 @@ var clang = []string{
 func moduleOf(sources []string) string { return strings.TrimSuffix(sources[0], ".c") + ".wasm" }
 
 // runC compiles a module and judges it. A case names the student's own module in its place.
-func (v *Verdict) runC(ctx context.Context, sources []string, folder string, out io.Writer) {
+func (v *Verdict) runC(
+	ctx context.Context, sources []string, folder string, out io.Writer, run moduleRunner,
+) {
 	module := filepath.Join(folder, "raft.wasm")
 	os.WriteFile(filepath.Join(folder, "sim.h"), guest.Header(), 0o666) // or clang complains
 	line := append(slices.Clone(clang), "-I", folder, "-o", module)
 	if !v.build(ctx, line, sources, folder, out) {
 		return
 	}
-	if v.runModule(module); v.Mistake != nil {
+	if run(v, ctx, module); v.Mistake != nil {
 		quoted := func(path string) string { return strconv.Quote(filepath.ToSlash(path)) }
 		v.Mistake.Scenario = strings.ReplaceAll(v.Mistake.Scenario, quoted(module),
 			quoted(moduleOf(sources)))

@@ -19,9 +19,9 @@ func (d *desk) watch(in *raft.Input, was *guest.View) {
 	d.watchLog(got, was, &is)
 	if response := responses[got.Type]; response != 0 && !slices.ContainsFunc(d.sent,
 		func(m raft.Message) bool { return m.Type == response && m.To == got.From }) {
-		d.blame(1, idOf("no-response", got.Type), fmt.Sprintf("%v gets no answer", got.Type),
-			"Figure 2: each request has a response, also one that is refused or brings a new term.",
-			fmt.Sprintf("Which way through your code ends without the %v?", response))
+		d.blame(1, idOf("no-response", got.Type), fmt.Sprintf("%v gets no response", got.Type),
+			"Figure 2: every request gets a response, even if it is rejected or has a higher term.",
+			fmt.Sprintf("Which path through your code returns without sending %v?", response))
 	}
 	d.watchDisk(was, &is)
 }
@@ -44,26 +44,27 @@ func (d *desk) watchTerm(in *raft.Input, got *raft.Message, was, is *guest.View)
 	switch {
 	case is.CurrentTerm < was.CurrentTerm:
 		d.blame(1, "term-decreases",
-			"the term goes back", "Figure 2, State: currentTerm only grows.",
-			"Which terms does a server take over, and which does it refuse?")
+			"currentTerm decreases", "Figure 2, State: currentTerm only increases.",
+			"Which terms should a server adopt, and which should it reject?")
 	case is.CurrentTerm > highest:
-		d.blame(1, "term-jumps", "the term grows without an election",
-			"Figure 2: a term grows by one when the election timer runs out, or to that of a "+
-				"message.",
-			"Which of the two has happened here?")
+		d.blame(1, "term-jumps", "currentTerm increases without an election",
+			"Figure 2: currentTerm increases by one when the election timer fires, or to the "+
+				"higher term of a message.",
+			"Did either of those happen here?")
 	case is.Role != raft.Follower:
 	case was.Role != raft.Follower && isSame && !leads(got, is.CurrentTerm):
 		d.blame(1, idOf("needless-step-down", was.Role),
-			fmt.Sprintf("a %v steps down without a later term", was.Role),
-			"Figure 4: it takes a later term, or for a candidate the leader of its own.",
-			"Is the term of this message above that of n1?")
+			fmt.Sprintf("a %v steps down without seeing a higher term", was.Role),
+			"Figure 4: a server steps down only on a higher term or, if it is a candidate, on a "+
+				"message from the leader of its term.",
+			"Is the term of this message higher than n1's?")
 	case got.Type != 0 && got.Term < is.CurrentTerm: // see ignoring
 	case is.Leader == raft.None, isSame && is.Leader == was.Leader && was.Role == raft.Follower:
 	case !leads(got, is.CurrentTerm) || is.Leader != got.From:
-		d.show("  takes %v for the leader", is.Leader)
-		d.blame(1, "wrong-leader", "the wrong server is taken for the leader",
-			"§5.2: a follower knows the leader of its term by that leader's AppendEntries.",
-			fmt.Sprintf("What does n1 know of who leads term %d?", is.CurrentTerm))
+		d.show("  considers %v the leader", is.Leader)
+		d.blame(1, "wrong-leader", "the wrong server is recorded as the leader",
+			"§5.2: a follower learns the leader of its term from that leader's AppendEntries.",
+			fmt.Sprintf("Does n1 know yet which server is the leader in term %d?", is.CurrentTerm))
 	}
 }
 
@@ -71,17 +72,18 @@ func (d *desk) watchLog(got *raft.Message, was, is *guest.View) {
 	last, isKnown := d.termAt(was.Last.Index)
 	switch {
 	case is.Commit.Index < was.Commit.Index && got.Type != raft.InstallSnapshot:
-		d.blame(2, "commit-decreases", "commitIndex goes back", ruleOfGrowing, questionOfGrowing)
+		d.blame(2, "commit-decreases", "commitIndex decreases", ruleOfGrowing, questionOfGrowing)
 	case d.applied > max(is.Commit.Index, is.Snapshot.Index, d.installed):
 		d.show("  applies the log through entry %d", d.applied)
 		d.blame(2, "applied-uncommitted", "entries are applied before they are committed",
-			"Figure 2, All Servers: lastApplied follows commitIndex.",
-			"What becomes of the store if another leader replaces this entry?")
+			"Figure 2, All Servers: apply entries only up to commitIndex.",
+			"What happens to the state machine if another leader overwrites this entry?")
 	case leads(got, is.CurrentTerm), is.Snapshot != was.Snapshot:
 	case is.Last.Index < was.Last.Index || isKnown && last != was.Last.Term:
 		d.blame(2, "needless-truncation", "entries are deleted or replaced without a conflict",
-			"Figure 3, Leader Append-Only, and §5.3: only a request of the leader deletes entries.",
-			"Who may be counting on n1 for the entries that it had?")
+			"Figure 3, Leader Append-Only, and §5.3: entries are deleted only when they conflict "+
+				"with a request from the leader.",
+			"Which server may be relying on n1 to store those entries?")
 	}
 }
 
@@ -91,14 +93,15 @@ func (d *desk) watchMessage(m *raft.Message, is *guest.View) {
 		d.blameUntold()
 	case m.Term != is.CurrentTerm && m.Term != 0:
 		d.blame(1, "wrong-message-term", "a message does not carry the current term",
-			"Figure 2: each request and each response has currentTerm.",
-			"Which comes first in your code: the new term, or the message?")
+			"Figure 2: every request and response carries currentTerm.",
+			"Does your code update the term before it builds the message?")
 	case leads(m, m.Term) && is.Role != raft.Leader: // the exercises have names for that
 	case m.Type == raft.InstallSnapshot && d.written.Snapshot.Index == 0:
-		d.blame(2, "next-index-zero", "nextIndex is 0, or a snapshot is sent that nobody has taken",
+		d.blame(2, "next-index-zero",
+			"nextIndex is 0, or the leader sends a snapshot that does not exist",
 			ruleOfFloor,
-			"Where was this follower's nextIndex set last? A refusal may come twice, and one for "+
-				"an earlier term has no ConflictIndex.")
+			"Where was this follower's nextIndex last set? A rejection can arrive twice, and a "+
+				"rejection for a stale term has no ConflictIndex.")
 	case m.Type == raft.AppendEntries:
 		d.watchEntries(m, is)
 	case m.Type == raft.InstallSnapshot:
@@ -108,7 +111,7 @@ func (d *desk) watchMessage(m *raft.Message, is *guest.View) {
 	case m.Success || m.Done:
 		if term, isKnown := d.termAt(m.MatchIndex); isKnown && term != m.MatchTerm {
 			d.blame(2, "wrong-match-term", "MatchTerm is not the term of the entry at MatchIndex",
-				"§5.3: an index and a term together name an entry, and all before it.",
+				"§5.3: an index and a term together identify an entry and all entries before it.",
 				fmt.Sprintf("What is the term of entry %d?", m.MatchIndex))
 		}
 	}
@@ -116,31 +119,35 @@ func (d *desk) watchMessage(m *raft.Message, is *guest.View) {
 
 // watchEntries checks that a request is a true excerpt of the log.
 func (d *desk) watchEntries(m *raft.Message, is *guest.View) {
-	const rule = "Figure 2, AppendEntries: the entries begin at nextIndex. prevLogIndex and " +
-		"prevLogTerm are those of the entry before them."
+	const rule = "Figure 2, AppendEntries: the entries start at nextIndex, and prevLogIndex and " +
+		"prevLogTerm identify the entry before them."
 	previous, isKnown := d.termAt(m.PrevLogIndex)
 	end := m.PrevLogIndex + raft.Index(len(m.Entries))
 	switch {
 	case m.PrevLogIndex > is.Last.Index:
-		d.blame(2, "prev-index-beyond-log", "prevLogIndex lies beyond the leader's log", rule,
-			"Where was this follower's nextIndex set last, and between which bounds must it stay?")
+		d.blame(2, "prev-index-beyond-log", "prevLogIndex is past the end of the leader's log",
+			rule,
+			"Where was this follower's nextIndex last set, and what is its valid range?")
 	case end > is.Last.Index:
-		d.blame(2, "entries-beyond-log", "a request has entries beyond the end of the leader's log",
-			rule, "At which index will the follower put each of them, and has n1 saved it there?")
+		d.blame(2, "entries-beyond-log",
+			"a request contains entries past the end of the leader's log",
+			rule, "At which index will the follower store each entry, and has n1 saved it at "+
+				"that index?")
 	case len(m.Entries) > 0 && (m.PrevLogIndex+1 < is.First ||
 		!slices.Equal(m.Entries, d.between(m.PrevLogIndex+1, end))):
-		d.blame(2, "wrong-entries", "a request has other entries than those after prevLogIndex",
+		d.blame(2, "wrong-entries", "the entries in a request are not the ones after prevLogIndex",
 			rule,
-			"At which index will the follower put the first one, and what is there in n1? In C: "+
-				"is the command a copy?")
+			"At which index will the follower store the first entry, and what does n1 have "+
+				"there? In C, did you copy the command?")
 	case isKnown && previous != m.PrevLogTerm:
 		d.blame(2, "wrong-prev-term", "prevLogTerm is not the term of the entry at prevLogIndex",
-			rule, fmt.Sprintf("What is the term of entry %d, and what will the follower compare?",
+			rule, fmt.Sprintf("What is the term of entry %d, and what will the follower compare "+
+				"it with?",
 				m.PrevLogIndex))
 	case m.LeaderCommit > is.Commit.Index:
-		d.blame(2, "leader-commit-too-high", "leaderCommit is more than the leader has committed",
+		d.blame(2, "leader-commit-too-high", "leaderCommit is higher than the leader's commitIndex",
 			"Figure 2, AppendEntries: leaderCommit is the leader's commitIndex.",
-			"What will the follower apply?")
+			"Which entries will the follower apply?")
 	}
 }
 
@@ -157,14 +164,14 @@ func (d *desk) watchSnapshot(use snapshotUse, s *raft.Snapshot) {
 	var id, flaw string
 	switch {
 	case s.Index == 0:
-		id, flaw = "no-index", "without its last entry"
+		id, flaw = "no-index", "without the index of its last entry"
 	case s.Data == "":
 		id, flaw = "no-data", "without its data"
 	case s.Data != d.snapshotOf(s.LogState).Data:
 		d.show("  with the data %.40q", s.Data)
-		id, flaw = "wrong-data", "whose data is not that of its last entry"
+		id, flaw = "wrong-data", "with data that does not match its last index and term"
 	case s.Membership != d.members():
-		id, flaw = "no-members", "without its members"
+		id, flaw = "no-members", "without its membership"
 	default:
 		return
 	}
@@ -173,10 +180,10 @@ func (d *desk) watchSnapshot(use snapshotUse, s *raft.Snapshot) {
 		name = "a snapshot is installed " + flaw
 	}
 	d.blame(5, idOf("invalid-snapshot", use, id), name,
-		"§7: a snapshot is the store after an entry, with the index and term of that entry and "+
-			"the members then.",
-		"Where does n1 keep that, whether the snapshot is its own, a leader's or from its disk? "+
-			"In C: is the data a copy?")
+		"§7: a snapshot contains the state machine as of one entry, that entry's index and term, "+
+			"and the membership at that point.",
+		"Does n1 keep all of that for its own snapshots, for those from a leader, and for those "+
+			"restored from disk? In C, did you copy the data?")
 }
 
 // watchDisk checks that the disk has got the log, and from step 3 on all that messages promise.
@@ -192,28 +199,28 @@ func (d *desk) watchDisk(was, is *guest.View) {
 		case d.step < 3:
 		case m.Type == raft.RequestVote && w.VotedFor != 1:
 			id, name = "self-vote-not-saved", "a candidate's own vote is not saved"
-			question = "For whom could n1 vote in this term after a crash?"
+			question = "Could n1 vote for another server in this term after a crash?"
 		case w.CurrentTerm != is.CurrentTerm:
 			id, name = "term-not-saved", "a new term is not saved"
-			question = "After a crash, which leaders would n1 obey?"
+			question = "Which leaders would n1 accept after a crash?"
 		case m.VoteGranted && w.VotedFor != m.To:
 			id, name = "vote-not-saved", "a vote is not saved"
-			question = "Who could ask for it again after a crash?"
+			question = "Could another candidate get this vote after a crash?"
 		case w.VotedFor != is.VotedFor && w.VotedFor != raft.None:
-			id, name = "stale-vote-saved", "the disk keeps the vote of an earlier term"
-			question = "What was saved, and when?"
+			id, name = "stale-vote-saved", "the disk still has votedFor from an earlier term"
+			question = "Do you save votedFor after you clear it for the new term?"
 		}
 	}
 	if id != "" {
-		d.show("  has given its disk %s", diskOf(w))
+		d.show("  has saved %s", diskOf(w))
 		d.blame(3, id, name, ruleOfSaving, question)
 	}
 }
 
 func (d *desk) blameUnsaved() {
-	d.show("  has given its disk %s", logOf(d.written.Base.Index, d.written.Entries))
-	d.blame(2, "log-not-saved", "the log is changed, but not saved", ruleOfSaving,
-		"The simulator knows a log by what is saved. Does this change go through save?")
+	d.show("  has saved %s", logOf(d.written.Base.Index, d.written.Entries))
+	d.blame(2, "log-not-saved", "the log is changed but not saved", ruleOfSaving,
+		"The simulator sees only the entries that you save. Does this change go through save?")
 }
 
 // between returns the entries of n1's log from one index through another.

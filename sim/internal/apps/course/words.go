@@ -41,7 +41,7 @@ func folded(lines []string) (short []string) {
 			continue
 		}
 		short = append(append(short, lines[at:at+size]...),
-			fmt.Sprintf("(the last %s: %d times in all)", text.Count(size, "line"), times))
+			fmt.Sprintf("(the last %s occurred %d times)", text.Count(size, "line"), times))
 		at += size * times
 	}
 	return short
@@ -55,9 +55,9 @@ func (d *desk) state() string {
 }
 
 func diskOf(disk *memdisk.Disk) string {
-	words := fmt.Sprintf("term %d, a vote for %v, ", disk.CurrentTerm, disk.VotedFor)
+	words := fmt.Sprintf("currentTerm=%d, votedFor=%v, ", disk.CurrentTerm, disk.VotedFor)
 	if disk.Snapshot.Index > disk.Base.Index {
-		return words + fmt.Sprintf("a snapshot through entry %d, and from entry %d on %s",
+		return words + fmt.Sprintf("a snapshot through entry %d, and, starting at index %d, %s",
 			disk.Snapshot.Index, disk.Base.Index+1, logOf(0, disk.Entries))
 	}
 	return words + logOf(disk.Base.Index, disk.Entries)
