@@ -106,12 +106,12 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 	c := Causes{Message: first.Message, Event: first.Event, At: first.At}
 	c.Parts = f.parts(s)
 	if f.over {
-		c.Missing = "what else it takes, and from when on it was inevitable"
+		c.Missing = "test the remaining parts or find when the failure became inevitable"
 		return c, true
 	}
 	c.Turns = f.turns(s, first.Event)
 	if f.over {
-		c.Turns, c.Missing = nil, "from when on it was inevitable"
+		c.Turns, c.Missing = nil, "find when the failure became inevitable"
 		return c, true
 	}
 	event, _, sure := c.Inevitable()

@@ -31,10 +31,10 @@ func (o Outcome) String() string {
 	case o.Otherwise == 0:
 		return "passes"
 	default:
-		return fmt.Sprintf("fails otherwise (%v)", o.By)
+		return fmt.Sprintf("fails differently (%v)", o.By)
 	}
 	if o.Otherwise > 0 {
-		text += fmt.Sprintf(", %d otherwise (%v)", o.Otherwise, o.By)
+		text += fmt.Sprintf(", %d differently (%v)", o.Otherwise, o.By)
 	}
 	return text
 }

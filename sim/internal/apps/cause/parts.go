@@ -60,7 +60,7 @@ func (f *finder) own(s *scenario.Scenario, i int) Part {
 			differs = append(differs, d.Key+" = "+d.Value)
 		}
 	}
-	p := f.part(s.Cluster.Own[i].Server.String() + " has " + strings.Join(differs, ", "))
+	p := f.part(s.Cluster.Own[i].Server.String() + " with " + strings.Join(differs, ", "))
 	p.Without = f.try(change(s, func(s *scenario.Scenario) {
 		s.Cluster.Own = slices.Delete(s.Cluster.Own, i, i+1)
 	}))
@@ -92,7 +92,7 @@ func (f *finder) fault(s *scenario.Scenario, i int) Part {
 func (f *finder) length(s *scenario.Scenario, i int) Part {
 	lasts := s.Cluster.Faults[i].For
 	set := func(s *scenario.Scenario, lasts vtime.Duration) { s.Cluster.Faults[i].For = lasts }
-	p := f.part("  which ends after " + lasts.String())
+	p := f.part("  its end, after " + lasts.String())
 	p.Without = f.try(change(s, func(s *scenario.Scenario) { set(s, 0) }))
 	f.move(&p, s, lasts, func(s *scenario.Scenario, lasts vtime.Duration) { set(s, max(1, lasts)) })
 	return p
@@ -136,20 +136,20 @@ func (f *finder) request(s *scenario.Scenario, i int) Part {
 }
 
 func requestText(r *client.Scripted) string {
-	asks := fmt.Sprintf("c%d asks", r.Client)
+	to := ""
 	if r.Via != raft.None {
-		asks += " " + r.Via.String()
+		to = " to " + r.Via.String()
 	}
-	return fmt.Sprintf("%s at %v: %s", asks, vtime.Duration(r.At),
-		vocabulary.Request(r.Action, r.Key, r.Value))
+	return fmt.Sprintf("c%d sends %s%s at %v", r.Client,
+		vocabulary.Request(r.Action, r.Key, r.Value), to, vtime.Duration(r.At))
 }
 
 // wait tries the case with random election timeouts of one server, several times.
 func (f *finder) wait(s *scenario.Scenario, i int) Part {
 	w := &s.Cluster.Waits[i]
-	p := f.part(fmt.Sprintf("%v waits %v for a leader", w.Server, w.Spans[0]))
+	p := f.part(fmt.Sprintf("%v has election timeout %v", w.Server, w.Spans[0]))
 	if len(w.Spans) > 1 {
-		p.What = fmt.Sprintf("%v waits %v for a leader", w.Server, w.Spans)
+		p.What = fmt.Sprintf("%v has election timeouts %v", w.Server, w.Spans)
 	}
 	for seed := range uint64(Tries) {
 		drawn := change(s, func(s *scenario.Scenario) {

@@ -14,7 +14,7 @@ import (
 func (c *Causes) Write(to io.Writer, width int) error {
 	var b strings.Builder
 	b.WriteString(text.Paragraph(width, c.Message+"."))
-	rows := [][]string{{"", "without it", "fails if moved by", "on another"}}
+	rows := [][]string{{"", "if removed", "still fails if moved", "on another server"}}
 	for i := range c.Parts {
 		rows = append(rows, c.Parts[i].row())
 	}
@@ -64,7 +64,7 @@ func span(sign string, d vtime.Duration) string {
 // sentence summarizes the causes.
 func (c *Causes) sentence() string {
 	if c.Missing != "" {
-		return "There was no time to find out " + c.Missing + "."
+		return "Stopped before there was time to " + c.Missing + "."
 	}
 	needed := 0
 	for i := range c.Parts {
@@ -72,27 +72,27 @@ func (c *Causes) sentence() string {
 			needed++
 		}
 	}
-	words := fmt.Sprintf("It takes %d of these %d.", needed, len(c.Parts))
+	words := fmt.Sprintf("The failure requires %d of these %d parts.", needed, len(c.Parts))
 	event, at, sure := c.Inevitable()
 	switch {
 	case !sure:
-		return words + " With other latencies and election timeouts it could have gone well " +
-			"until the end."
+		return words + " It was never inevitable: other latencies and election timeouts could " +
+			"have avoided it until the last event."
 	case event == 0:
-		return words + fmt.Sprintf(" With them it cannot go well: of %d runs with other latencies "+
-			"and election timeouts from the beginning on, all fail.", Tries)
+		return words + fmt.Sprintf(" With them, it is inevitable from the start: all %d runs "+
+			"with other latencies and election timeouts fail.", Tries)
 	case event == c.Proof.Event:
-		return words + " " + c.Proof.sentence() + " What happened then:"
+		return words + " " + c.Proof.sentence() + " That event:"
 	}
-	return words + fmt.Sprintf(" With what was still to come of them, it was inevitable from "+
-		"event %d on, at %v: of %d runs that go on from there with other latencies and election "+
-		"timeouts, all fail. What happened then:", event, at, Tries)
+	return words + fmt.Sprintf(" Given the faults and requests still to come, it was inevitable "+
+		"from event %d, at %v: all %d runs that continue from there with other latencies and "+
+		"election timeouts fail. That event:", event, at, Tries)
 }
 
 func (p *Proof) sentence() string {
-	return fmt.Sprintf("It is proved inevitable from event %d on, at %v: it fails in whatever "+
-		"order messages arrive and disks sync (%s), unless a timeout, a request or a fault comes "+
-		"first.", p.Event, p.At, text.Count(p.States, "state"))
+	return fmt.Sprintf("Model checking proves the failure inevitable from event %d, at %v: it "+
+		"occurs in every order of message deliveries and fsyncs (%s), unless a timeout, request, "+
+		"or fault comes first.", p.Event, p.At, text.Count(p.States, "state"))
 }
 
 // Inevitable returns the event after which all runs fail that go on with other chance, from there

@@ -259,12 +259,13 @@ func (h *search) cut() {
 // comment tells, in lines of at most width columns, what happens, and where the case is from.
 func (c *Case) TOML(from string, width int) []byte {
 	head := text.Comment(width, c.Violation.Message+".")
-	head += text.Comment(width, fmt.Sprintf("This is what %v convicts%s. Shrunk from %s.",
+	head += text.Comment(width, fmt.Sprintf("Violates %v%s. Shrunk from %s.",
 		c.Violation.Check, kindOf(c.Violation.Check), from))
 	s := *c.Scenario
 	s.Expect.MinAnsweredRatio = 0 // it is about the judge, and says so
 	if !c.Frozen {
-		head += text.Comment(width, "It still leaves something to chance, and needs its seed.")
+		head += text.Comment(width,
+			"The scenario is still randomized, so it includes the seed that fails.")
 		s.Seed = &c.Seed
 	}
 	body := scenario.Recorded(s.Short(c.Relies...), c.Violation.Check.String(), "")
@@ -276,5 +277,8 @@ func kindOf(c check.Check) string {
 	if c.Kind() == check.OfRun {
 		return ""
 	}
-	return ", a " + c.Kind().String()
+	if c.Kind() == check.Theorem {
+		return ", a correctness property"
+	}
+	return ", an invariant"
 }

@@ -86,7 +86,7 @@ type sources map[string]string
 
 // bug returns all of them as one.
 func (s sources) bug(root string) (Bug, error) {
-	all := Bug{Name: "all of them"}
+	all := Bug{Name: "combined bugs"}
 	numbered := map[string]bool{}
 	for _, file := range slices.Sorted(maps.Keys(s)) {
 		original, err := readSource(root, file)
@@ -118,7 +118,7 @@ func (s sources) with(root string, changed map[string]string, number int) (sourc
 		}
 		was, is := functionsOf(original), functionsOf(text)
 		if was.rest != is.rest {
-			return s, fmt.Errorf("%s differs in more than what functions do", file)
+			return s, fmt.Errorf("%s has changes outside function bodies", file)
 		}
 		if all[file] == "" {
 			all[file] = original

@@ -80,7 +80,7 @@ func ParseWord(name string) (Word, error) {
 			return w, nil
 		}
 	}
-	return 0, fmt.Errorf("%q, want named, theorem or clients", name)
+	return 0, fmt.Errorf("invalid value %q; want named, theorem, or clients", name)
 }
 
 // Trail is how far a hunt has come.
@@ -275,7 +275,7 @@ func (p Program) runPart(
 	for _, scenario := range scenarios {
 		file, known := scenarioFile(p.root, scenario)
 		if !known {
-			return part{}, fmt.Errorf("zoo: there is no scenario %s", scenario)
+			return part{}, fmt.Errorf("zoo: unknown scenario %s", scenario)
 		}
 		arguments = append(arguments, file)
 	}
@@ -327,9 +327,9 @@ func whyOdd(ctx context.Context, output []byte) (string, error) {
 	var report struct{ Status, Error string }
 	switch {
 	case ctx.Err() != nil:
-		return fmt.Sprintf("it came to no end within %v", partTimeout), nil
+		return fmt.Sprintf("timed out after %v", partTimeout), nil
 	case json.Unmarshal(output, &report) != nil || report.Error == "":
-		return "the program ended without a verdict", nil
+		return "the process ended without a verdict", nil
 	case report.Status == "invalid":
 		return "", errors.New(report.Error)
 	}
@@ -359,7 +359,7 @@ func scenarioFile(root, name string) (string, bool) {
 const SeekMax = 10_000
 
 // ErrNotCaught is wrapped by errors for a bug that none of the judges it names convicts.
-var ErrNotCaught = errors.New("not caught")
+var ErrNotCaught = errors.New("not detected")
 
 // ErrNotWritten is wrapped by errors for a file or folder that could not be written. Its contents
 // are returned all the same.
@@ -382,7 +382,8 @@ func (b *Bug) Seek(ctx context.Context, p Program, first, seeds uint64) (seed ui
 			return 0, ctx.Err()
 		}
 		return 0, fmt.Errorf("%s: %w with seeds %d to %d of %s: %s", b.file(), ErrNotCaught, first,
-			first+seeds-1, b.Scenario, cmp.Or(strings.Join(t.Odd, "; "), "no check fails"))
+			first+seeds-1, b.Scenario, cmp.Or(strings.Join(t.Odd, "no check failed"),
+				"no check fails"))
 	}
 	return t.First, nil
 }

@@ -100,10 +100,10 @@ func (all *Hunts) adopt(p *Power) error {
 	case len(p.Hunts) == 0:
 		*p = want
 	case p.Code != want.Code:
-		return errors.New("these hunts were in other code: want a new file")
+		return errors.New("the file has results for different source code; use a new file")
 	case p.Judges != want.Judges || p.Catches != want.Catches || p.Seeds != want.Seeds:
-		return fmt.Errorf("these hunts were with -judges %s -runs %d -seeds %d: want the same, or "+
-			"a new file", p.Judges, p.Catches, p.Seeds)
+		return fmt.Errorf("the file was written with -judges %s -runs %d -seeds %d; use the same "+
+			"flags or a new file", p.Judges, p.Catches, p.Seeds)
 	}
 	return nil
 }

@@ -61,11 +61,11 @@ const (
 
 // Strategies describes the strategies that are more than one scenario's name.
 var Strategies = []struct{ Name, About string }{
-	{Own, "the scenario that the bug's file names"},
-	{Storms, "six short built-in ones in turn"},
-	{All, "for somebody who knows nothing of the bug: storms, and now and then a few seeds of " +
-		"each built-in one, until it is found once"},
-	{Others, "those made for other bugs, in turn"},
+	{Own, "the scenario named in the bug's file"},
+	{Storms, "six short built-in stress scenarios, in rotation"},
+	{All, "the stress scenarios, and occasionally a few seeds of every other built-in scenario, " +
+		"until the first detection; assumes nothing about the bug"},
+	{Others, "the scenarios written for other bugs, in rotation"},
 }
 
 // ParseStrategies returns the strategies that are named, with commas between them; for "" those of
@@ -78,8 +78,10 @@ func ParseStrategies(root, names string) ([]string, error) {
 	strategies := strings.Split(cmp.Or(names, DefaultStrategies), ",")
 	for _, name := range strategies {
 		if _, known := scenarioFile(root, name); !known && !slices.Contains(special, name) {
-			return nil, fmt.Errorf("%q, want %s, a built-in scenario, or a file in %s", name,
-				strings.Join(special, ", "), Folder)
+			return nil,
+				fmt.Errorf("invalid strategy %q; want %s, a built-in scenario, or a file in %s",
+					name,
+					strings.Join(special, ", "), Folder)
 		}
 	}
 	return strategies, nil
@@ -134,7 +136,8 @@ func ReadPower(file string) (p Power, err error) {
 		return p, fmt.Errorf("%s: %w", file, err)
 	}
 	if p.Format != PowerFormat || p.Version != PowerVersion {
-		return p, fmt.Errorf("%s: it is %s, version %d, want %s, version %d", file, p.Format,
+		return p, fmt.Errorf("%s: the file has format %s, version %d; want %s, version %d", file,
+			p.Format,
 			p.Version, PowerFormat, PowerVersion)
 	}
 	return p, nil

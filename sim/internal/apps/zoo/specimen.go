@@ -63,8 +63,8 @@ const specimenEvents = "50000000"
 
 func (b *Bug) specimen(ctx context.Context, root string) (s Specimen, err error) {
 	if b.Expects() {
-		return s, fmt.Errorf("%s: no check finds it, so there is nothing to shrink: see what %s "+
-			"expects", b.file(), b.Scenario)
+		return s, fmt.Errorf("%s: nothing to shrink, because no check detects this bug; it only "+
+			"fails an expectation of %s", b.file(), b.Scenario)
 	}
 	bench, err := atomicfile.NewFolder(os.TempDir())
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 
 // FindingHeader stands above findings, a line each. Seeds, events and time are enough for half of
 // all hunts; the seeds have their 90 % interval.
-const FindingHeader = "bug                              strategy    caught  of seeds   " +
-	"half need (90 %)             events      time  convicted by"
+const FindingHeader = "bug                              strategy  detected      runs   median " +
+	"runs (90% CI)         events  CPU time  detected by"
 
 // Line returns the finding as a line, by that word.
 func (f *Finding) Line(w Word) string {
@@ -77,8 +77,8 @@ func (p *Power) Sum() string {
 	if found+missed == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: %v of processor time to find each of %d bugs once; %d not found, "+
-		"which count %v each: %v in all", All, round(took), found, missed, unforeseenMax,
+	return fmt.Sprintf("%s: %v of CPU time to detect each of %d bugs once; %d not detected, "+
+		"counted as %v each; %v in total", All, round(took), found, missed, unforeseenMax,
 		(took + time.Duration(missed)*unforeseenMax).Round(time.Second/10))
 }
 

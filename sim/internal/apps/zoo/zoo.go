@@ -83,7 +83,7 @@ const extension = ".toml"
 func Read(root string) (bugs []Bug, err error) {
 	files, _ := fs.Glob(os.DirFS(root), Folder+"/*"+extension)
 	if len(files) == 0 {
-		return nil, fmt.Errorf("zoo: %s has no bugs, want the top of the source tree", root)
+		return nil, fmt.Errorf("zoo: no bugs found in %s; want the root of the source tree", root)
 	}
 	for _, file := range files {
 		b, wrong := read(filepath.Join(root, file))
@@ -96,7 +96,8 @@ func Read(root string) (bugs []Bug, err error) {
 	return bugs, err
 }
 
-var errIncomplete = errors.New("want judges and [[bug.change]] below [bug]")
+var errIncomplete = errors.New("the [bug] table must set judges and have at least one " +
+	"[[bug.change]]")
 
 func read(file string) (b Bug, err error) {
 	b.Name = strings.TrimSuffix(filepath.Base(file), extension)
@@ -134,17 +135,17 @@ func (b *Bug) apply(root string) (map[string]string, error) {
 		if !known {
 			data, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(c.File)))
 			if err != nil {
-				return nil, fmt.Errorf("change %d: there is no file %s", i+1, c.File)
+				return nil, fmt.Errorf("change %d: file %s does not exist", i+1, c.File)
 			}
 			text = string(data)
 		}
 		switch n := strings.Count(text, c.Text); {
 		case n == 0:
-			return nil, fmt.Errorf("change %d: its text does not stand in %s; if the source was "+
-				"changed, take the text anew from there, with its tabs", i+1, c.File)
+			return nil, fmt.Errorf("change %d: text not found in %s; if the source has changed, "+
+				"copy the text from it again, including tabs", i+1, c.File)
 		case n > 1:
-			return nil, fmt.Errorf("change %d: its text stands %d times in %s, want it once: take "+
-				"more of the lines around it", i+1, n, c.File)
+			return nil, fmt.Errorf("change %d: text occurs %d times in %s; include more "+
+				"surrounding lines to make it unique", i+1, n, c.File)
 		}
 		changed[c.File] = strings.Replace(text, c.Text, c.Replacement, 1)
 	}
