@@ -21,7 +21,7 @@ var registered struct {
 // before all protocols are known.
 func Register(p Protocol) {
 	if _, known := Named(p.Name); known || p.Name == Own || p.Name == "" {
-		panic(fmt.Sprintf("guest: a protocol is called %q already", p.Name))
+		panic(fmt.Sprintf("guest: protocol name %q is empty or already registered", p.Name))
 	}
 	registered.protocols = append(registered.protocols, p)
 }
@@ -36,7 +36,8 @@ func IsFile(name string) bool { return strings.HasSuffix(name, ".wasm") }
 // File returns the protocol in a file.
 func File(path string) (Protocol, error) {
 	if registered.open == nil {
-		return Protocol{}, errors.New("this program does not import raftkv/sim/guest/wasm")
+		return Protocol{}, errors.New("cannot load WebAssembly modules: this binary does not " +
+			"import raftkv/sim/guest/wasm")
 	}
 	return registered.open(path)
 }

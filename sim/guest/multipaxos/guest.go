@@ -23,11 +23,12 @@ func init() {
 			"add_node", "remove_node", "replace_node", "promote", "demote",
 		},
 		Unchecked: map[string]string{
-			checkname.VoteUpToDate: "who lacks something can lead: it learns that from " +
-				"the others",
-			checkname.CommitOwnTerm:  "an adopted value is chosen in the new ballot",
-			checkname.CommitVerified: "a server that restarts knows from its disk what is chosen",
-			checkname.AppendGoesOn:   "it knows how followers of Raft answer",
+			checkname.VoteUpToDate: "a server with missing values can become leader, and " +
+				"learns them from the acceptors",
+			checkname.CommitOwnTerm: "an adopted value is chosen in the new ballot",
+			checkname.CommitVerified: "a restarted server reads from its disk which values are " +
+				"chosen",
+			checkname.AppendGoesOn: "the check assumes the responses of Raft followers",
 		},
 		Words: words(),
 	})

@@ -17,20 +17,20 @@ func words() guest.Words {
 		VoteFor: "promise to", VotesFor: "gives its promise to", Grants: "promises %v %v",
 		Elects:  "accept",
 		ForVote: "to %[1]s it too", ForVotes: "to %[1]s it too",
-		LogEnds: "it knows what is chosen through %[1]v",
-		Poll:    "would you promise %s?", Would: "would promise %s",
-		WouldNo: "would not promise %s",
-		Stands:  "tries to lead", HigherTerm: "a higher ballot",
+		LogEnds: "it knows the chosen values through %[1]v",
+		Poll:    "pre-vote, %s", Would: "pre-vote granted, %s",
+		WouldNo: "pre-vote rejected, %s",
+		Stands:  "starts phase 1", HigherTerm: "a higher ballot",
 		Proposes: "proposes", As: "for", Appends: "learns", Agrees: "accepted",
 		Sends: "asks %[2]s to accept %[1]s", Holds: "accepted by", OnDisk: "accepted",
-		WithEarlier:  ", and so is what it has adopted, %[2]v",
-		HasCommitted: "learned", Log: "what is chosen",
+		WithEarlier:  ", along with the adopted %[2]v",
+		HasCommitted: "learned", Log: "the chosen values",
 		LogThrough: "values accepted through %v",
 		Commits:    "learns", Decides: "chosen", Commit: "chosen", Committed: "chosen",
-		Lacking: "it does not lead",
+		Lacking: "it does not try to become leader",
 
 		Names: map[string]string{
-			"candidate": "proposer", "pre-candidate": "asks first",
+			"candidate": "proposer", "pre-candidate": "pre-proposer",
 
 			"RequestVote": "prepare", "RequestVoteResponse": "promise",
 			"AppendEntries": "accept", "AppendEntriesResponse": "accepted",
@@ -40,11 +40,11 @@ func words() guest.Words {
 			"commit": "chosen", "voters": "acceptors",
 		},
 		Refusals: map[raft.Refusal]string{
-			raft.TooManyProposals: "too many values wait to be chosen",
-			raft.NothingCommitted: "no value of its own is chosen yet",
-			raft.NoSuccessor:      "no acceptor that could lead",
+			raft.TooManyProposals: "too many values are waiting to be chosen",
+			raft.NothingCommitted: "no value has been chosen in the leader's ballot yet",
+			raft.NoSuccessor:      "the target is not another acceptor",
 			raft.NotCaughtUp:      "a new acceptor has not caught up",
-			raft.ChangePending:    "the last change is not over",
+			raft.ChangePending:    "another membership change is in progress",
 		},
 		Rules: rules(),
 		Never: map[string]string{
@@ -52,10 +52,10 @@ func words() guest.Words {
 			"vote_refused_older_log": noOlder,
 			"truncated":              noLog, "log_truncated": noLog, "truncated_several": noLog,
 			"truncated_old_leader": noLog,
-			"append_refused":       "a slot can be empty while later ones are not",
+			"append_refused":       "a slot can be empty while later slots are filled",
 			"change_begun":         noJoint, "change_rolled_back": noJoint,
 			"elected_jointly":  noJoint,
-			"read_under_lease": "its leaders have no leases",
+			"read_under_lease": "MultiPaxos leaders have no leases",
 		},
 	}
 }
@@ -64,36 +64,37 @@ func words() guest.Words {
 func rules() map[string]string {
 	return map[string]string{
 		checkname.ElectionSafety:   "a ballot has at most one leader",
-		checkname.LeaderAppendOnly: "a server never changes what it knows to be chosen",
-		checkname.LogMatching:      "in a slot, all servers learn the same value",
-		checkname.LeaderCompleteness: "a leader proposes what may have been chosen in " +
-			"lower ballots",
+		checkname.LeaderAppendOnly: "a server never changes a value that it knows is chosen",
+		checkname.LogMatching:      "all servers learn the same value for a slot",
+		checkname.LeaderCompleteness: "a leader proposes every value that may have been chosen " +
+			"in a lower ballot",
 		checkname.StateMachineSafety: "all servers learn and apply the same values, " +
 			"slot by slot",
-		checkname.Acknowledged: "what is chosen agrees with what clients were told",
-		checkname.Durability: "what a server promises or accepts is on its disk before it " +
-			"says so",
-		checkname.Monotonic: "a server never goes back to a lower ballot, or forgets what is " +
-			"chosen",
-		checkname.VoteOnce:          "a ballot is promised to one server",
+		checkname.Acknowledged: "the chosen values agree with the responses to clients",
+		checkname.Durability: "promises and accepted values are on disk before the server " +
+			"reports them",
+		checkname.Monotonic: "a server never returns to a lower ballot or forgets a " +
+			"chosen value",
+		checkname.VoteOnce:          "a ballot is promised to only one server",
 		checkname.ElectedByMajority: "a leader has the promises of a majority",
-		checkname.CommitDurable: "a value is chosen when a majority has it on disk, accepted in " +
-			"one ballot",
-		checkname.AppendAgrees: "a server accepts only what the leader of the ballot has " +
+		checkname.CommitDurable: "a value is chosen once a majority has durably accepted it " +
+			"in one ballot",
+		checkname.AppendAgrees: "a server accepts only values that the ballot's leader " +
 			"proposed",
-		checkname.Validity:     "only commands of clients are chosen",
-		checkname.ReadCurrent:  "a read without a slot sees all that is chosen",
-		checkname.ChangeInTurn: "configurations follow one another safely",
+		checkname.Validity:     "only client commands are chosen",
+		checkname.ReadCurrent:  "a read that uses no slot sees every chosen value",
+		checkname.ChangeInTurn: "membership changes take effect in a safe order",
 		checkname.VoteLoyal:    "a server that hears from a leader does not depose it",
-		checkname.LeaderStepsDown: "a leader that no majority answers gives up its ballot, with " +
-			"`check_quorum`",
-		checkname.TransferCanWin: "a leader hands over to a server that has a vote, and that " +
-			"one does not ask first",
+		checkname.LeaderStepsDown: "with `check_quorum`, a leader steps down if it loses " +
+			"contact with a majority",
+		checkname.TransferCanWin: "leadership is transferred only to an acceptor, which skips " +
+			"the pre-vote",
 	}
 }
 
 const (
-	noOlder = "who lacks something can lead: it learns that from the others"
-	noLog   = "a server drops nothing: the value of a higher ballot replaces another"
-	noJoint = "a configuration that is chosen in a slot holds from the next one on"
+	noOlder = "a server with missing values can become leader, and learns them from the acceptors"
+	noLog   = "servers never truncate; a value from a higher ballot overwrites the old one"
+	noJoint = "there is no joint consensus; a configuration takes effect in the slot after it is " +
+		"chosen"
 )

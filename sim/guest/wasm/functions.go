@@ -31,21 +31,23 @@ var (
 func (p *program) fit() error {
 	functions := p.code.ExportedFunctions()
 	if functions["_start"] != nil {
-		return errors.New("it is a program with a main function, want a library: see README.md")
+		return errors.New("the module is a command with a main function; build it as a library " +
+			"(see sim/guest/wasm/README.md)")
 	}
 	for _, name := range required {
 		switch {
 		case functions[name] != nil:
 		case name == "room":
-			return errors.New(`it has no function "room": in C, #include "sim.h" adds it; for ` +
-				"other languages see README.md")
+			return errors.New(`the module does not export "room"; in C, #include "sim.h" ` +
+				"defines it (for other languages, see sim/guest/wasm/README.md)")
 		default:
-			return fmt.Errorf("it has no function %q, which you write: see sim.h", name)
+			return fmt.Errorf("the module does not export the required function %q; see sim.h",
+				name)
 		}
 	}
 	for name, f := range functions {
 		if want, known := exported[name]; known && typeOf(f) != want {
-			return fmt.Errorf("its function %s has the type (%s), want (%s): see sim.h", name,
+			return fmt.Errorf("exported function %s has type (%s); want (%s), as in sim.h", name,
 				typeOf(f), want)
 		}
 	}
@@ -53,15 +55,16 @@ func (p *program) fit() error {
 		from, name, _ := f.Import()
 		switch want := imported[name]; {
 		case functionNamed(from, name) == nil:
-			return fmt.Errorf("it imports %s.%s, and the simulator has no such function: see sim.h",
+			return fmt.Errorf("the module imports %s.%s, which the simulator does not provide; "+
+				"see sim.h",
 				from, name)
 		case from == "sim" && typeOf(f) != want:
-			return fmt.Errorf("it imports %s with the type (%s), want (%s): see sim.h", name,
+			return fmt.Errorf("imported function %s has type (%s); want (%s), as in sim.h", name,
 				typeOf(f), want)
 		}
 	}
 	if len(p.code.ImportedMemories()) > 0 {
-		return errors.New("it imports its memory, want one of its own")
+		return errors.New("the module imports its memory; it must define its own")
 	}
 	return nil
 }

@@ -42,9 +42,9 @@ func load(path string, code []byte) (*program, error) {
 	var err error
 	if p.runtime, p.code, err = compile(path, code); err != nil {
 		if strings.Contains(err.Error(), "invalid byte for limits: 0x4") {
-			return nil, errors.New("it is made for wasm64, want wasm32")
+			return nil, errors.New("the module is built for wasm64; want wasm32")
 		}
-		return nil, fmt.Errorf("it is no valid module: %w", err)
+		return nil, fmt.Errorf("invalid WebAssembly module: %w", err)
 	}
 	if err := p.fit(); err != nil {
 		return nil, err
@@ -60,11 +60,12 @@ func load(path string, code []byte) (*program, error) {
 func headed(code []byte) error {
 	switch {
 	case len(code) > 1 && string(code[:2]) == "\x1f\x8b":
-		return errors.New("it is compressed with gzip")
+		return errors.New("the file is compressed with gzip; decompress it first")
 	case len(code) < 8 || string(code[:4]) != "\x00asm":
-		return errors.New("it is no WebAssembly module")
+		return errors.New("not a WebAssembly module")
 	case code[4] != 1 || code[6] != 0:
-		return errors.New("it is a WebAssembly component, want a module: wasip1, not wasip2")
+		return errors.New("the file is a WebAssembly component, not a module; build for wasip1 " +
+			"instead of wasip2")
 	}
 	return nil
 }
@@ -120,7 +121,7 @@ const roomMin = 32 << 10
 func (p *program) warmUp() (err error) {
 	defer func() {
 		if value := recover(); value != nil {
-			err = fmt.Errorf("it does not start: %v", value)
+			err = fmt.Errorf("the module failed to initialize: %v", value)
 		}
 	}()
 	i, err := p.instantiate()
@@ -149,7 +150,7 @@ func (p *program) instantiate() (*instance, error) {
 	}
 	i.turns, _ = i.module.ExportedGlobal(turnsName).(api.MutableGlobal)
 	if i.memory = i.module.Memory(); i.memory == nil {
-		return nil, errors.New("it has no memory")
+		return nil, errors.New("the module defines no memory")
 	}
 	return i, nil
 }

@@ -46,9 +46,10 @@ func open(path string) (guest.Protocol, error) {
 	case err != nil:
 		return guest.Protocol{}, err
 	case !info.Mode().IsRegular():
-		return guest.Protocol{}, errors.New("it is no file")
+		return guest.Protocol{}, errors.New("not a regular file")
 	case info.Size() > fileMax:
-		return guest.Protocol{}, fmt.Errorf("it has %d MB, want at most %d", info.Size()>>20,
+		return guest.Protocol{}, fmt.Errorf("the module is %d MB; the limit is %d MB",
+			info.Size()>>20,
 			fileMax>>20)
 	}
 	code, err := os.ReadFile(path)
@@ -103,6 +104,7 @@ func (p *program) unchecked() map[string]string {
 		return nil
 	}
 	return map[string]string{
-		checkname.LeaderStepsDown: "it counts heartbeats, and threads have timers of their own",
+		checkname.LeaderStepsDown: "the check counts heartbeats, but a threaded implementation " +
+			"runs its own timers",
 	}
 }

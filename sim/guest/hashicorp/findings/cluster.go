@@ -32,7 +32,7 @@ type server struct {
 func newCluster(n network) (n1, n2, n3 *server, end func()) {
 	n1, n2, n3 = newServer("n1", n), newServer("n2", n), newServer("n3", n)
 	hangs := time.AfterFunc(time.Minute, func() {
-		panic("the next step has not come in a minute, as it does with v1.7.2 of the library")
+		panic("timed out after a minute waiting for a step that occurs with hashicorp/raft v1.7.2")
 	})
 	return n1, n2, n3, func() {
 		hangs.Stop()
@@ -85,7 +85,7 @@ func (s *server) lead() {
 	s.waits(s.config.LeaderLeaseTimeout) // the shortest that the library allows
 	for !<-s.LeaderCh() {                // it may have led before
 	}
-	fmt.Printf("%s leads term %d.\n", s.name, s.CurrentTerm())
+	fmt.Printf("%s is leader in term %d.\n", s.name, s.CurrentTerm())
 }
 
 // succeed has a server lead in the place of one that is cut off. The third server votes for it
@@ -103,7 +103,7 @@ func (s *server) confirm(command string) {
 		err = s.Apply([]byte(command), 0).Error()
 	}
 	must(err)
-	fmt.Printf("%s confirms %s.\n", s.name, command)
+	fmt.Printf("%s acknowledges %s.\n", s.name, command)
 }
 
 // await returns when the servers have applied a command.

@@ -6,17 +6,17 @@ package main
 func Example_fallenTerm() {
 	fallenTerm()
 	// Output:
-	// n2 leads term 2.
-	// n2 confirms x=2.
-	// n2 is cut off. n1 asks whether it can stand for election, and n3 refuses.
-	// A heartbeat of n2 reaches n1, which is about to write term 2 to its disk.
-	// n3 leads term 3.
+	// n2 is leader in term 2.
+	// n2 acknowledges x=2.
+	// n2 is partitioned. n1 starts a pre-vote, and n3 rejects it.
+	// A heartbeat from n2 reaches n1, which is about to write term 2 to its disk.
+	// n3 is leader in term 3.
 	// n1 has voted for it, and is in term 3.
 	// n1 writes term 2 to its disk, and is in term 2.
-	// n3 is cut off, and n2 is connected to n1.
-	// n2 confirms y=2.
-	// All are connected.
-	// n3 confirms z=3.
+	// n3 is partitioned, and n2 is connected to n1.
+	// n2 acknowledges y=2.
+	// The partition heals.
+	// n3 acknowledges z=3.
 	// n1 has applied x=2, y=2, z=3.
 	// n2 has applied x=2, y=2, z=3.
 	// n3 has applied x=2, z=3.
@@ -25,19 +25,19 @@ func Example_fallenTerm() {
 func Example_halfVote() {
 	halfVote()
 	// Output:
-	// n1 leads term 2.
+	// n1 is leader in term 2.
 	// n2 has voted for it.
-	// n1 confirms x=1.
-	// n1 hands over to n3, and votes for it. n3 leads term 3.
-	// n3 confirms x=2.
-	// n3 is asked to hand over to n1. The message to n1 is late.
+	// n1 acknowledges x=1.
+	// n1 transfers leadership to n3, and votes for it. n3 is leader in term 3.
+	// n3 acknowledges x=2.
+	// n3 starts a leadership transfer to n1. The message to n1 is delayed.
 	// n3 answers: failed to make TimeoutNow RPC to n1: no answer in time.
 	// n1 no longer hears from n3.
-	// n3 confirms y=3.
-	// n3 was cut off for a while, and stands again, in term 4.
-	// n2 writes the term of its vote for n3, and fails to write the name.
-	// The message reaches n1. With the vote of n2, it leads term 4.
-	// n1 confirms z=1.
+	// n3 acknowledges y=3.
+	// n3 was briefly partitioned and starts another election, in term 4.
+	// n2 writes the term of its vote for n3, but fails to write the candidate's name.
+	// The message reaches n1. With the vote of n2, it is leader in term 4.
+	// n1 acknowledges z=1.
 	// n1 has applied x=1, x=2, z=1.
 	// n2 has applied x=1, x=2, y=3, z=1.
 	// n3 has applied x=1, x=2, y=3, z=1.
@@ -46,57 +46,57 @@ func Example_halfVote() {
 func Example_lateTerm() {
 	lateTerm()
 	// Output:
-	// n1 leads term 2.
-	// n1 confirms x=1.
-	// n1 is asked to remove n3. It writes that to its log file first, which takes long.
-	// n1 is cut off.
-	// n3 leads term 3.
-	// n3 confirms x=3.
-	// n1 is connected again. A heartbeat of n3 takes it to term 3.
-	// The line is written. n1 answers: leadership lost while committing log.
-	// n3 confirms y=3.
-	// To n1, these are the servers: n1 n2
-	// To n2, these are the servers: n1 n2 n3
-	// To n3, these are the servers: n1 n2 n3
+	// n1 is leader in term 2.
+	// n1 acknowledges x=1.
+	// n1 is asked to remove n3. It first logs a message about that, and the write blocks.
+	// n1 is partitioned.
+	// n3 is leader in term 3.
+	// n3 acknowledges x=3.
+	// n1 reconnects. A heartbeat from n3 moves it to term 3.
+	// The write completes. n1 responds: leadership lost while committing log.
+	// n3 acknowledges y=3.
+	// Membership according to n1: n1 n2
+	// Membership according to n2: n1 n2 n3
+	// Membership according to n3: n1 n2 n3
 }
 
 func Example_learnerConfirms() {
 	learnerConfirms()
 	// Output:
-	// n1 leads term 2.
-	// n4 joins, without a vote.
-	// n1 confirms x=1.
-	// n1 hands over to n2, and is cut off with n4.
-	// n2 leads term 3.
-	// n2 confirms x=2.
-	// n1 verifies that it leads. It has applied x=1.
+	// n1 is leader in term 2.
+	// n4 joins as a non-voter.
+	// n1 acknowledges x=1.
+	// n1 transfers leadership to n2, and is partitioned together with n4.
+	// n2 is leader in term 3.
+	// n2 acknowledges x=2.
+	// VerifyLeader succeeds on n1. It has applied x=1.
 }
 
 func Example_oldLeader() {
 	oldLeader()
 	// Output:
-	// n2 leads term 2.
-	// n2 confirms x=2.
-	// n2 hands over to n1, which is about to write term 3 to its disk.
-	// A heartbeat of n2 reaches n1.
-	// n1 is cut off, and n2 leads on.
-	// n2 confirms y=2.
-	// n2 fails, and n1 is connected again.
-	// n1 and n3 have refused each other five times. To n1, n2 leads.
+	// n2 is leader in term 2.
+	// n2 acknowledges x=2.
+	// n2 transfers leadership to n1, which is about to write term 3 to its disk.
+	// A heartbeat from n2 reaches n1.
+	// n1 is partitioned, and n2 remains leader.
+	// n2 acknowledges y=2.
+	// n2 fails, and n1 reconnects.
+	// n1 and n3 have denied each other their votes five times. n1 considers n2 the leader.
 }
 
 func Example_oldLog() {
 	oldLog()
 	// Output:
-	// n1 leads term 2.
-	// n1 confirms x=1.
-	// n1 is cut off, and asked for y=1. It answers: leadership lost while committing log.
-	// n3 leads term 3.
-	// n3 confirms x=3.
-	// 11,000 entries later, n3 takes a snapshot, and drops the beginning of its log.
-	// n1 is connected again, gets the snapshot, and leads.
-	// n4 joins. n1 sends it entries. It has yet to send the snapshot when it hands over to n2.
-	// n2 confirms z=2.
+	// n1 is leader in term 2.
+	// n1 acknowledges x=1.
+	// n1 is partitioned and receives the write y=1. It responds: leadership lost while committing log.
+	// n3 is leader in term 3.
+	// n3 acknowledges x=3.
+	// 11,000 entries later, n3 takes a snapshot and compacts its log.
+	// n1 reconnects, installs the snapshot, and becomes leader.
+	// n4 joins. n1 sends it entries. Before it sends the snapshot, it transfers leadership to n2.
+	// n2 acknowledges z=2.
 	// n2 has applied x=1, x=3, z=2.
 	// n3 has applied x=1, x=3, z=2.
 	// n4 has applied x=1, y=1, z=2.
@@ -105,13 +105,13 @@ func Example_oldLog() {
 func Example_oldVotes() {
 	oldVotes()
 	// Output:
-	// n1 stands for election in term 2. The votes for it are late.
-	// n3 leads term 3.
-	// n3 confirms x=3.
-	// A heartbeat of n3 takes n1 to term 3.
-	// The votes reach n1. It leads term 3 too.
-	// n1 confirms x=1.
-	// n1 confirms y=1.
+	// n1 starts an election in term 2. Its votes are delayed.
+	// n3 is leader in term 3.
+	// n3 acknowledges x=3.
+	// A heartbeat from n3 moves n1 to term 3.
+	// The votes reach n1. It is leader in term 3 too.
+	// n1 acknowledges x=1.
+	// n1 acknowledges y=1.
 	// n1 has applied x=1, y=1.
 	// n2 has applied x=3, y=1.
 	// n3 has applied x=3, y=1.
@@ -120,15 +120,15 @@ func Example_oldVotes() {
 func Example_staleEntry() {
 	staleEntry()
 	// Output:
-	// n1 leads term 2.
-	// n1 confirms x=1.
-	// n1 is cut off, and asked for y=1. It answers: leadership lost while committing log.
-	// n3 leads term 3.
+	// n1 is leader in term 2.
+	// n1 acknowledges x=1.
+	// n1 is partitioned and receives the write y=1. It responds: leadership lost while committing log.
+	// n3 is leader in term 3.
 	// The disk of n3 is slow.
-	// n3 does not reach n1, and waits ever longer before it tries again.
-	// n1 is connected again, and the disk works.
-	// n3 confirms x=3.
-	// n3 confirms z=3.
+	// n3 cannot reach n1, and backs off exponentially.
+	// n1 reconnects, and the disk works.
+	// n3 acknowledges x=3.
+	// n3 acknowledges z=3.
 	// n1 has applied x=1, y=1, x=3, z=3.
 	// n2 has applied x=1, x=3, z=3.
 	// n3 has applied x=1, x=3, z=3.

@@ -44,11 +44,11 @@ func fallenTerm() {
 	n2Alone.Store(true)
 	n1.waits(timeout)
 	<-n1.refused
-	fmt.Println("n2 is cut off. n1 asks whether it can stand for election, and n3 refuses.")
+	fmt.Println("n2 is partitioned. n1 starts a pre-vote, and n3 rejects it.")
 	disk.slow.Store(true)
 	close(beats)
 	<-disk.begins
-	fmt.Println("A heartbeat of n2 reaches n1, which is about to write term 2 to its disk.")
+	fmt.Println("A heartbeat from n2 reaches n1, which is about to write term 2 to its disk.")
 	n3.lead()
 	fmt.Printf("n1 has voted for it, and is in term %d.\n", n1.CurrentTerm())
 	n3Alone.Store(true)
@@ -56,12 +56,12 @@ func fallenTerm() {
 	<-answered
 	fmt.Printf("n1 writes term 2 to its disk, and is in term %d.\n", n1.CurrentTerm())
 	close(late)
-	fmt.Println("n3 is cut off, and n2 is connected to n1.")
+	fmt.Println("n3 is partitioned, and n2 is connected to n1.")
 	n2.confirm("y=2")
 	await("y=2", n1, n2)
 	n2Alone.Store(false)
 	n3Alone.Store(false)
-	fmt.Println("All are connected.")
+	fmt.Println("The partition heals.")
 	n3.confirm("z=3")
 	compare("z=3", n1, n2, n3)
 }

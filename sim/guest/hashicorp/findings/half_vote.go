@@ -42,11 +42,12 @@ func halfVote() {
 	n1.LeadershipTransferToServer("n3", n3.LocalAddr())
 	<-n3.LeaderCh()
 	n1.waits(time.Hour)
-	fmt.Printf("n1 hands over to n3, and votes for it. n3 leads term %d.\n", n3.CurrentTerm())
+	fmt.Printf("n1 transfers leadership to n3, and votes for it. n3 is leader in term %d.\n",
+		n3.CurrentTerm())
 	n3.confirm("x=2")
 	await("x=2", n1, n2, n3)
 	refused := n3.LeadershipTransferToServer("n1", n1.LocalAddr())
-	fmt.Println("n3 is asked to hand over to n1. The message to n1 is late.")
+	fmt.Println("n3 starts a leadership transfer to n1. The message to n1 is delayed.")
 	fmt.Printf("n3 answers: %v.\n", refused.Error())
 	n1Cut.Store(true)
 	fmt.Println("n1 no longer hears from n3.")
@@ -59,12 +60,13 @@ func halfVote() {
 	n3Cut.Store(false)
 	n3.waits(timeout)
 	<-disk.failed
-	fmt.Println("n3 was cut off for a while, and stands again, in term 4.")
-	fmt.Println("n2 writes the term of its vote for n3, and fails to write the name.")
+	fmt.Println("n3 was briefly partitioned and starts another election, in term 4.")
+	fmt.Println("n2 writes the term of its vote for n3, but fails to write the candidate's name.")
 	close(late)
 	for !<-n1.LeaderCh() { // it has led before
 	}
-	fmt.Printf("The message reaches n1. With the vote of n2, it leads term %d.\n", n1.CurrentTerm())
+	fmt.Printf("The message reaches n1. With the vote of n2, it is leader in term %d.\n",
+		n1.CurrentTerm())
 	n1.confirm("z=1")
 	compare("z=1", n1, n2, n3)
 }

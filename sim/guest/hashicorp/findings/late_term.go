@@ -31,20 +31,21 @@ func lateTerm() {
 	await("x=1", n1, n2, n3)
 	removed := n1.RemoveServer("n3", 0, 0)
 	<-file.begins
-	fmt.Println("n1 is asked to remove n3. It writes that to its log file first, which takes long.")
+	fmt.Println("n1 is asked to remove n3. It first logs a message about that, and the write " +
+		"blocks.")
 	cut.Store(true)
-	fmt.Println("n1 is cut off.")
+	fmt.Println("n1 is partitioned.")
 	n3.succeed(n2)
 	n3.confirm("x=3")
 	cut.Store(false)
 	<-heard
-	fmt.Printf("n1 is connected again. A heartbeat of n3 takes it to term %d.\n", n1.CurrentTerm())
+	fmt.Printf("n1 reconnects. A heartbeat from n3 moves it to term %d.\n", n1.CurrentTerm())
 	close(file.ends)
-	fmt.Printf("The line is written. n1 answers: %v.\n", removed.Error())
+	fmt.Printf("The write completes. n1 responds: %v.\n", removed.Error())
 	n3.confirm("y=3")
 	await("y=3", n1, n2, n3)
 	for _, s := range []*server{n1, n2, n3} {
-		fmt.Printf("To %s, these are the servers:", s.name)
+		fmt.Printf("Membership according to %s:", s.name)
 		for _, member := range s.GetConfiguration().Configuration().Servers {
 			fmt.Print(" ", member.ID)
 		}

@@ -31,7 +31,7 @@ func main() {
 			return
 		}
 	}
-	fmt.Fprintln(os.Stderr, "Name one of these findings:")
+	fmt.Fprintln(os.Stderr, "Specify one of these findings:")
 	for _, f := range findings {
 		fmt.Fprintln(os.Stderr, "  "+f.name)
 	}

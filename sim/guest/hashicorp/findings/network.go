@@ -72,7 +72,10 @@ func (w *wire) InstallSnapshot(
 	to raft.ServerID, at raft.ServerAddress,
 	q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
-	return w.call(to, q, a, func() error { return w.NetworkTransport.InstallSnapshot(to, at, q, a, data) })
+	return w.call(to, q, a, func() error {
+		return w.NetworkTransport.InstallSnapshot(to, at, q, a,
+			data)
+	})
 }
 
 // AppendEntriesPipeline has the library send one request after the other, so that all pass call.

@@ -27,19 +27,19 @@ func oldLeader() {
 	disk.slow.Store(true)
 	n2.LeadershipTransferToServer(n1.name, n1.LocalAddr())
 	<-disk.begins
-	fmt.Println("n2 hands over to n1, which is about to write term 3 to its disk.")
+	fmt.Println("n2 transfers leadership to n1, which is about to write term 3 to its disk.")
 	for n1.leader() != "n2" {
 		time.Sleep(time.Millisecond)
 	}
-	fmt.Println("A heartbeat of n2 reaches n1.")
+	fmt.Println("A heartbeat from n2 reaches n1.")
 	cut.Store(true)
 	close(disk.ends)
-	fmt.Println("n1 is cut off, and n2 leads on.")
+	fmt.Println("n1 is partitioned, and n2 remains leader.")
 	n2.confirm("y=2")
 	await("y=2", n2, n3)
 	must(n2.Shutdown().Error())
 	cut.Store(false)
-	fmt.Println("n2 fails, and n1 is connected again.")
+	fmt.Println("n2 fails, and n1 reconnects.")
 	for _, s := range []*server{n1, n3} {
 		c := s.ReloadableConfig()
 		c.HeartbeatTimeout, c.ElectionTimeout = timeout, timeout
@@ -49,7 +49,8 @@ func oldLeader() {
 		<-n1.refused
 		<-n3.refused
 	}
-	fmt.Printf("n1 and n3 have refused each other five times. To n1, %s leads.\n", n1.leader())
+	fmt.Printf("n1 and n3 have denied each other their votes five times. n1 considers %s the "+
+		"leader.\n", n1.leader())
 }
 
 func (s *server) leader() raft.ServerID {

@@ -34,14 +34,14 @@ func oldVotes() {
 	n1.waits(timeout)
 	<-voted
 	<-voted
-	fmt.Printf("n1 stands for election in term %d. The votes for it are late.\n", n1.CurrentTerm())
+	fmt.Printf("n1 starts an election in term %d. Its votes are delayed.\n", n1.CurrentTerm())
 	n3.lead()
 	n3.confirm("x=3")
 	<-heard
-	fmt.Printf("A heartbeat of n3 takes n1 to term %d.\n", n1.CurrentTerm())
+	fmt.Printf("A heartbeat from n3 moves n1 to term %d.\n", n1.CurrentTerm())
 	close(late)
 	<-n1.LeaderCh()
-	fmt.Printf("The votes reach n1. It leads term %d too.\n", n1.CurrentTerm())
+	fmt.Printf("The votes reach n1. It is leader in term %d too.\n", n1.CurrentTerm())
 	n1.confirm("x=1")
 	n1.confirm("y=1")
 	compare("y=1", n1, n2, n3)

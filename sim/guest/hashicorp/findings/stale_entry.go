@@ -36,17 +36,17 @@ func staleEntry() {
 	await("x=1", n1, n2, n3)
 	cut.Store(true)
 	refused := n1.Apply([]byte("y=1"), 0)
-	fmt.Printf("n1 is cut off, and asked for y=1. It answers: %v.\n", refused.Error())
+	fmt.Printf("n1 is partitioned and receives the write y=1. It responds: %v.\n", refused.Error())
 	n3.succeed(n2)
 	fmt.Println("The disk of n3 is slow.")
-	fmt.Println("n3 does not reach n1, and waits ever longer before it tries again.")
+	fmt.Println("n3 cannot reach n1, and backs off exponentially.")
 	for range 9 {
 		<-failed
 	}
 	cut.Store(false)
 	time.Sleep(300 * time.Millisecond) // of the 1,280 that it waits now
 	close(disk.works)
-	fmt.Println("n1 is connected again, and the disk works.")
+	fmt.Println("n1 reconnects, and the disk works.")
 	n3.confirm("x=3")
 	n3.confirm("z=3")
 	compare("z=3", n1, n2, n3)

@@ -32,7 +32,7 @@ func runTool(tool string, arguments []string) error {
 func (p *pointed) compile(arguments []string) ([]string, error) {
 	output := slices.Index(arguments, "-o")
 	if output < 0 || output+1 == len(arguments) {
-		return nil, fmt.Errorf("the compiler is called without -o: %q", arguments)
+		return nil, fmt.Errorf("the compiler was called without -o: %q", arguments)
 	}
 	// The go command removes that folder, and keeps its name out of what is compiled.
 	folder := filepath.Join(filepath.Dir(arguments[output+1]), "points")

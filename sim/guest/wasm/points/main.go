@@ -19,13 +19,14 @@ import (
 	"strings"
 )
 
-const usage = `Builds a Go program as a module for the simulator, with a point before each statement
-of chosen packages: there a scenario can hold the goroutine for a while.
+const usage = `Points builds a Go program as a WebAssembly module for the simulator. It inserts a
+preemption point before each statement of the given packages, where a scenario can
+stall the goroutine.
 
   points -in PACKAGES [-o FILE] [PROGRAM]
 
-PACKAGES are import paths or patterns, with commas between them. PROGRAM is the folder or import
-path of the program, or "." if left out. FILE is named after it if left out: "my-raft.wasm".
+PACKAGES is a comma-separated list of import paths or patterns. PROGRAM is the directory or import
+path of the program (default "."). FILE defaults to the program's name, such as "my-raft.wasm".
 `
 
 // asTool is the first argument when the go command calls this program in place of a tool.
@@ -72,7 +73,8 @@ func build(program string, in []string, to string) error {
 		return err
 	}
 	if !slices.Contains(parts, author) {
-		return fmt.Errorf("%s does not import %s, and so is no server", program, author)
+		return fmt.Errorf("%s is not a server for the simulator: it does not import %s", program,
+			author)
 	}
 	pointed, err := choose(parts, in)
 	if err != nil {
@@ -104,7 +106,8 @@ func build(program string, in []string, to string) error {
 // Errors that choose wraps.
 var (
 	errNotImported  = errors.New("the program does not import")
-	errUsedByPoints = errors.New("cannot have points, as a point uses it")
+	errUsedByPoints = errors.New("cannot be instrumented, because the preemption points depend " +
+		"on it")
 )
 
 // choose returns the parts of a program that match the patterns and can have points. Package time
