@@ -47,7 +47,7 @@ func (r *Report) picture() *chart.Comparison {
 		c.About += " each"
 	}
 	if r.Done() > 1 && len(r.Axes) < 2 {
-		c.About += ", 95% confidence intervals"
+		c.About += ", with 95% CI"
 	}
 	var names []string
 	for _, a := range r.Axes {
