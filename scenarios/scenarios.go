@@ -35,7 +35,8 @@ const Canary = "canary"
 // soon, each made for another part of Raft, and the last for all of it at once.
 func Storms() []string {
 	return []string{
-		"disk-storm", "election-storm", "learner-storm", "lease-storm", "log-storm", "squall",
+		"disk-storm", "election-storm", "learner-storm", "lease-storm", "log-storm",
+		"rewrite-storm", "squall",
 	}
 }
 

@@ -28,7 +28,7 @@ func TestNames(t *testing.T) {
 		"one-way-cut", "operator-storm", "overwrites", "partition",
 		"paused-leader", "poor-log", "power-loss", "read-replicas", "reads-anywhere",
 		"reads-in-turn", "reads-under-load", "reinstalled", "remove-leader", "repair",
-		"replace-add-first", "replace-all", "replace-remove-first", "retries",
+		"replace-add-first", "replace-all", "replace-remove-first", "retries", "rewrite-storm",
 		"rolling-restart", "shrink-5-to-3", "slow-disk-unblocked", "slow-disk",
 		"slow-follower-snapshot", "slow-follower", "slow-snapshot", "snapshot-crash",
 		"split-brain", "split-vote", "squall", "stale-leader",

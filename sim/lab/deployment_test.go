@@ -22,7 +22,11 @@ func TestStormsBearAnyDeployment(t *testing.T) {
 	t.Parallel()
 	var l Lab
 	for _, name := range append(scenarios.Storms(), "chaos", "membership-storm") {
-		s := with(t, name, deployed...)
+		settings := deployed
+		if name == "rewrite-storm" { // it turns off check_quorum, which leases need
+			settings = append([]string{`raft.check_quorum = "random"`}, deployed...)
+		}
+		s := with(t, name, settings...)
 		for seed := range deeptest.Of[uint64](5, 20) {
 			if r := l.Run(s, seed, nil); r.Status != Pass {
 				t.Errorf("%s, seed %d: %v: %v", name, seed, r.Status, r.Violation)

@@ -12,6 +12,7 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 
@@ -41,12 +42,14 @@ func (w *wrapped) View() guest.View { return guest.ViewOf(&w.Node) }
 
 func (w *wrapped) Holds(m *raft.Message) bool { return !w.Keeps(m.Promise()) }
 
-// What a scenario does to raftkv/raft it does to a guest too: the records are the same, one by one.
+// What a scenario does to raftkv/raft it does to a guest too: the records are the same, one by one. The exceptions
+// are serial writes and snapshot files, where a guest gets stronger guarantees.
 func TestAGuestHasTheSameRuns(t *testing.T) {
 	var l Lab
 	for _, name := range scenarios.Names() {
 		t.Run(name, func(t *testing.T) {
 			s := builtIn(t, name)
+			s.Cluster.Ranges.Serial, s.Cluster.Ranges.SnapshotFile = world.Range{}, world.Range{}
 			own := l.Run(s, 42, nil)
 			s.Cluster.Server.Protocol = "wrapped"
 			if as := l.Run(s, 42, nil); as.Hash != own.Hash {

@@ -59,16 +59,28 @@ func TestTicks(t *testing.T) {
 	trial.Set("protocol=watched").Run(t, trial.Seeds(1, 5), "election-storm", "squall")
 }
 
+// plainDiskKeys turn off the disk behaviors that stress scenarios randomize. The seeds below were found without them.
+var plainDiskKeys = []string{"storage.serial_writes", "storage.snapshot_file"}
+
+// plainDisks returns the settings for etcd on such disks, followed by more.
+func plainDisks(more ...string) trial.Settings {
+	settings := trial.Set("protocol=etcd")
+	for _, key := range plainDiskKeys {
+		settings = append(settings, key+"=false")
+	}
+	return append(settings, more...)
+}
+
 // The servers that heal have a majority in each configuration that somebody has in its log, though etcd uses it later.
 func TestWhoHealsCanDecide(t *testing.T) {
-	trial.Set("protocol=etcd").Run(t, trial.Seeds(737, 737), "squall")
-	trial.Set("protocol=etcd").Run(t, trial.Seeds(1188, 1188), "log-storm")
-	trial.Set("protocol=etcd", "raft.pre_vote=true").Run(t, trial.Seeds(20008, 20008), "chaos")
+	plainDisks().Run(t, trial.Seeds(737, 737), "squall")
+	plainDisks().Run(t, trial.Seeds(1188, 1188), "log-storm")
+	plainDisks("raft.pre_vote=true").Run(t, trial.Seeds(20008, 20008), "chaos")
 }
 
 // A read is confirmed by the voters before a change, and answered when the leader has applied that and begun the next.
 func TestReadsInAChange(t *testing.T) {
-	trial.Set("protocol=etcd").Run(t, trial.Seeds(743, 743), "squall")
+	plainDisks().Run(t, trial.Seeds(743, 743), "squall")
 }
 
 // A lease is read under only where a leader's ticks are as long as its followers take them to be.
@@ -95,7 +107,13 @@ func TestRunsOfThePage(t *testing.T) {
 		{"lease-storm", 44, "etcd-lease", "leader_steps_down"},
 		{"lease-storm", 154, "etcd-lease", "vote_loyal"},
 	} {
-		s, err := scenario.Find(run.name, scenario.Assignment{Key: "protocol", Value: run.protocol})
+		set := []scenario.Assignment{{Key: "protocol", Value: run.protocol}}
+		if run.name == "squall" {
+			for _, key := range plainDiskKeys {
+				set = append(set, scenario.Assignment{Key: key, Value: "false"})
+			}
+		}
+		s, err := scenario.Find(run.name, set...)
 		if err != nil {
 			t.Fatal(err)
 		}

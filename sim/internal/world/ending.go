@@ -52,6 +52,9 @@ func (w *World) settled() bool {
 	if w.config.UntilLeader && !(w.faults.allBegun() && w.leaderWatch.isStable(w.faults.revision)) {
 		return false
 	}
+	if leader := w.cluster.leader(); leader != raft.None && w.cluster.isCommitting(leader) {
+		return false
+	}
 	return w.groups.Leaderless() == 0 && w.cluster.haveApplied(w.cluster.configured())
 }
 
@@ -68,5 +71,13 @@ func (w *World) converged() bool {
 	if leader == raft.None || !c.haveApplied(core) {
 		return false
 	}
-	return c.servers[leader].HasCommitted() && !c.servers[leader].IsReading()
+	s := &c.servers[leader]
+	return s.HasCommitted() && !s.IsReading() && !c.isCommitting(leader)
+}
+
+// isCommitting reports whether a leader has entries that it has yet to commit. Until it has
+// committed one of its own term, it cannot commit those of earlier terms (§5.4.2).
+func (c *cluster) isCommitting(leader raft.ServerID) bool {
+	s := &c.servers[leader]
+	return s.HasCommitted() && s.LastIndex() > c.committed
 }

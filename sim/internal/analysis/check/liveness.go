@@ -107,7 +107,7 @@ func (c *livenessChecker) noteActivity(r *record.Record) {
 }
 
 // checkSettled checks that the healed servers settle within the bound: they have a leader that has
-// committed an entry of its term, every request is answered or given up, no read waits at the
+// committed its whole log, every request is answered or given up, no read waits at the
 // leader, and all servers are up to date. A run that settles without a second phase has done all
 // that it could.
 func (c *livenessChecker) checkSettled(r *record.Record, disagreement string) {
@@ -146,7 +146,7 @@ func (c *livenessChecker) missing(disagreement string) string {
 	var parts []string
 	for _, part := range []string{
 		c.missingLeader(), c.missingAnswers(), c.waitingReads(), disagreement,
-		c.unfinishedChange(),
+		c.unfinishedChange(), c.uncommitted(),
 	} {
 		if part != "" {
 			parts = append(parts, part)
@@ -164,6 +164,17 @@ func (c *livenessChecker) unfinishedChange() string {
 	}
 	return fmt.Sprintf("the membership change from %v to %v is stuck in joint consensus",
 		m.Outgoing, m.Voters)
+}
+
+// uncommitted describes the first entry that the leader could have committed and has not. It
+// matters even if its client has given up: no later entry can commit before it.
+func (c *livenessChecker) uncommitted() string {
+	l := c.presentLeader()
+	if l.leadsTerm == 0 || l.committedTerm != l.leadsTerm || l.logUnknown || c.commitsUnknown ||
+		l.last() <= c.lastCommitted() {
+		return ""
+	}
+	return fmt.Sprintf("%v has not committed entry %d", l.id, c.lastCommitted()+1)
 }
 
 // presentLeader returns the running leader with the highest term, or servers[None].

@@ -62,7 +62,7 @@ const (
 // Strategies describes the strategies that are more than one scenario's name.
 var Strategies = []struct{ Name, About string }{
 	{Own, "the scenario named in the bug's file"},
-	{Storms, "six short built-in stress scenarios, in rotation"},
+	{Storms, "seven short built-in stress scenarios, in rotation"},
 	{All, "the stress scenarios, and occasionally a few seeds of every other built-in scenario, " +
 		"until the first detection; assumes nothing about the bug"},
 	{Others, "the scenarios written for other bugs, in rotation"},

@@ -131,6 +131,7 @@ func TestWhatRulesAreFor(t *testing.T) {
 		"disk-behind-a-rewritten-log", "entries-behind-the-disk", "joint-commits-by-union", "leader-would-vote",
 		"leaver-counts-itself", "newer-configuration-forgotten", "pre-vote-for-the-asking",
 		"replaced-log-still-durable", "snapshot-is-no-news", "vote-and-term-apart", "whole-again-unnoticed",
+		"restored-entry-counts-as-durable", "snapshot-before-term", "stale-log-behind-snapshot",
 	}
 	bugs, power := known(t)
 	for _, b := range bugs {

@@ -318,6 +318,9 @@ func (s *Server) Term() raft.Term { return s.seen.term }
 // CommitIndex returns the highest index that the server knows to be committed.
 func (s *Server) CommitIndex() raft.Index { return s.seen.commit }
 
+// LastIndex returns the index of the last entry in the server's log.
+func (s *Server) LastIndex() raft.Index { return s.seen.last }
+
 // HasCommitted reports whether the last committed entry is of the server's current term.
 func (s *Server) HasCommitted() bool {
 	if s.guest != nil {
