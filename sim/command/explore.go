@@ -66,8 +66,8 @@ func (o *exploreOptions) flags() []flagDefinition {
 		{"timeouts", "N", &o.scope.Timeouts, "",
 			`allow at most N election timeouts (default unlimited)`},
 		{"early-timeouts", "", &o.scope.EarlyTimeouts, "",
-			`let the election timer fire before the minimum election timer, as it can after a
-			pause`},
+			`let a server's election timer fire before its timer for the minimum election
+			timeout, as can happen after a pause`},
 		{"commands", "N", &o.scope.Commands, "1",
 			`allow N client commands; with a run or transcript, none by default`},
 		{"change", "VOTERS", &o.scope, "",

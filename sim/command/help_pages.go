@@ -53,8 +53,8 @@ Metrics:
 Interpreting the results:
 
   - Each run is one sample, and each number is the mean over all runs. The value after ± gives the
-    95% confidence interval (Student's t). An event that is rarer than one in the number of seeds
-    may not have occurred at all.
+    95% confidence interval (Student's t). With N seeds, an event that occurs in fewer than 1 in
+    N runs may be missed.
   - Settings are compared in pairs of runs with the same seed, which reveals small differences.
   - The Bonferroni correction keeps the confidence at 95% for all comparisons together. The report
     names no winner while another setting might be more than 10% better.
@@ -174,8 +174,8 @@ part removed, moved earlier or later, or applied to another server. If the scena
 randomized, each variant runs with 20 seeds, and the report says how many failed.
 
 Cause then finds the event after which the failure was inevitable, regardless of later latencies and
-election timeouts. For the checks that sim explore supports, it uses model checking to prove from
-which event on every order of messages and fsyncs fails.
+election timeouts. For the checks that sim explore supports, it uses model checking to find an event
+after which the run provably fails in every order of message deliveries and fsyncs.
 
 {flags}
 

@@ -64,8 +64,9 @@ func (o *studyOptions) flags() []flagDefinition {
 			`start no run after this duration, such as 1m (default 10s without -seeds). The table
 			shows the precision reached`},
 		{"shard", "I/N", &o.shard, "1/1",
-			`with -seeds, run only shard I of N, as in sim sweep. Every shard runs the first 10
-			seeds, which identify the failing settings. Combine the results with sim merge`},
+			`with -seeds, run only shard I of N, as in sim sweep. Every shard also runs the first
+			10 seeds, so that all shards drop the same failing settings. Combine the results with
+			sim merge`},
 		{"resume", "FILE", &o.resume, "",
 			`record each run in FILE and skip the runs that it already contains, as in sim sweep.
 			FILE records all flags except -by, -budget, and -j`},

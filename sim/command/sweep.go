@@ -181,7 +181,7 @@ type sweepReportOptions struct {
 func (o *sweepReportOptions) reportFlags() []flagDefinition {
 	return []flagDefinition{
 		{"marks", "", &o.marks, "",
-			`list coverage points with the first seed that reached it, and those not reached`},
+			`list each coverage point with the first seed that reached it, and those not reached`},
 		{"v", "", &o.verbose, "",
 			`also print statistics: latency, unavailability, faults, trace hash, and self-test`},
 		{"q", "", &o.quiet, "", `print only the run counts, the verdict, and the failures`},
