@@ -147,9 +147,9 @@ func requestText(r *client.Scripted) string {
 // wait tries the case with random election timeouts of one server, several times.
 func (f *finder) wait(s *scenario.Scenario, i int) Part {
 	w := &s.Cluster.Waits[i]
-	p := f.part(fmt.Sprintf("%v has election timeout %v", w.Server, w.Spans[0]))
+	p := f.part(fmt.Sprintf("%v's election timeout of %v", w.Server, w.Spans[0]))
 	if len(w.Spans) > 1 {
-		p.What = fmt.Sprintf("%v has election timeouts %v", w.Server, w.Spans)
+		p.What = fmt.Sprintf("%v's election timeouts %v", w.Server, w.Spans)
 	}
 	for seed := range uint64(Tries) {
 		drawn := change(s, func(s *scenario.Scenario) {
