@@ -156,7 +156,7 @@ func (g *Group) title() string {
 		return displayUndecided(g.Signature)
 	}
 	if v := g.Least.Violation; g.Status == lab.Violated && v != nil {
-		return fmt.Sprintf("%s, detected at a record of kind %s", v.Check, v.Kind)
+		return fmt.Sprintf("%s, detected at a \"%s\" trace record", v.Check, v.Kind)
 	}
 	return g.Signature
 }

@@ -83,7 +83,7 @@ func (s *Subject) parse(version int) (err error) {
 	s.Scenario, err = scenario.Parse(s.Name+".toml", []byte(s.Text))
 	switch {
 	case err == nil && s.Scenario.Name != s.Name:
-		return fmt.Errorf("the text of scenario %s has a different name, %s",
+		return fmt.Errorf("scenario %s is named %s in its recorded TOML",
 			s.Name, s.Scenario.Name)
 	case version == oldest && err != nil:
 		return err // it has nothing but the text
