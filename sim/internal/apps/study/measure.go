@@ -99,7 +99,7 @@ var measures = []Measure{
 			return ofAnswers(r, float64(r.SentBytes)/float64(r.Numbers.Answered))
 		}},
 	{"downtime", "net unavailable", "net unavailability",
-		"longest unavailability, minus the time that a working leader sat idle",
+		"longest unavailability, excluding time when the leader was ready but got no request",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			if r.Ops.Total == 0 {
