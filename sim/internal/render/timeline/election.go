@@ -247,9 +247,9 @@ func (s *Story) whyNoVote(asked *record.Record, server *shadow) string {
 	case server.Role == raft.Leader:
 		return ": it is the leader of that " + s.words.Term
 	case server.Vote == asked.Peer && asked.Term == server.Term:
-		return s.say(": it has given its %s to itself", s.words.Vote)
+		return s.say(": it has already given its %s to itself", s.words.Vote)
 	case server.Vote != raft.None && server.Vote != asked.Server && asked.Term == server.Term:
-		return s.say(": it has given its %s to %v", s.words.Vote, server.Vote)
+		return s.say(": it has already given its %s to %v", s.words.Vote, server.Vote)
 	case server.Accepts && asked.Index < server.Log.Base:
 		return ": it has compacted the accepted values into a snapshot"
 	case !server.Accepts && (asked.EntryTerm < lastTerm ||

@@ -110,7 +110,7 @@ func (s *Story) onDisk(r *record.Record) {
 		s.tellOf(r.Server, "has recovered what its disk lost")
 		return
 	case record.Distrusted:
-		what = "is permanently out of service because it cannot tell what it has promised: " +
+		what = "is permanently out of service because its persistent state may be lost: " +
 			textOf(r)
 	}
 	s.tell(s.of(r.Server, what).wrong())

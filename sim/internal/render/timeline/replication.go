@@ -121,7 +121,7 @@ func (s *Story) tellDurable(c *scene, server *shadow) {
 	}
 	news.from = max(news.from, s.committed+1)
 	s.disks.who = s.disks.who.Without(c.server)
-	s.tellOf(c.server, s.say("has %v %s and acknowledges to %v%s", news, s.words.OnDisk, c.ack.Peer,
+	s.tellOf(c.server, s.say("has %v %s and sends %v an ack%s", news, s.words.OnDisk, c.ack.Peer,
 		c.ack.lossText()))
 }
 
@@ -186,7 +186,7 @@ func (s *Story) tellReplication(c *scene, server *shadow) {
 func (s *Story) tellRefusedEntries(c *scene, server *shadow) {
 	m := &c.delivered
 	told := reaction{to: m.Message, peer: m.Server, term: m.Term, lost: c.ack.lost != ""}
-	why := s.say("%v is stale, the current one is %v", m.Term, server.Term)
+	why := s.say("%v is stale; it is already in %v", m.Term, server.Term)
 	if m.Term >= server.Term {
 		told.index = m.Index
 		server.gap = true
