@@ -22,7 +22,7 @@ var scenarioGroups = []struct {
 		`default leader-crash partition split-vote chaos`},
 	{`Stress scenarios (run many seeds with "sim sweep NAME")`,
 		`election-storm log-storm disk-storm lease-storm learner-storm membership-storm
-		operator-storm squall`},
+		operator-storm rewrite-storm squall`},
 	{"Elections and leadership",
 		`cold-start failover paused-leader poor-log disruptive-server deaf-server mixed-options
 		clock-drift no-timers transfer-under-load witness follow-clients`},
