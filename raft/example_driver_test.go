@@ -48,7 +48,7 @@ func startDriver(id raft.ServerID, bed *testbed, storage raft.Durable) *driver {
 	d := &driver{id: id, bed: bed, storage: storage}
 	d.node.Init(id, raft.Membership{Voters: raft.Servers(3)},
 		raft.Options{PreVote: true, CheckQuorum: true, LeaseReads: true}, &d.out)
-	if storage.CurrentTerm > 0 {
+	if storage.CurrentTerm > 0 || storage.Snapshot.Index > 0 {
 		d.node.Restart(storage, &d.out)
 		d.text, d.applied = storage.Snapshot.Data, storage.Snapshot.Index
 	}
@@ -71,6 +71,8 @@ func (d *driver) handle(in raft.Input) {
 	d.step(in)
 }
 
+// fireTimers steps the expired timers. A real driver needs a clock that keeps running while the
+// machine is suspended, which the monotonic clock of time.Now does not on Linux.
 func (d *driver) fireTimers() {
 	for timer := raft.ElectionTimer; timer < raft.TimerCount; timer++ {
 		if deadline := d.deadlines[timer]; !deadline.IsZero() && !d.bed.now.Before(deadline) {
@@ -101,7 +103,10 @@ func (d *driver) execute() {
 	d.armTimers(now)
 
 	if wrote {
-		last := raft.LogState{Index: d.node.LastIndex(), Term: d.node.LastTerm()}
+		last := d.storage.Base // report what the disk holds, which may be less than the node has
+		if n := len(d.storage.Entries); n > 0 {
+			last = raft.LogState{Index: last.Index + raft.Index(n), Term: d.storage.Entries[n-1].Term}
+		}
 		d.step(raft.Input{
 			Type:        raft.Persisted,
 			Persistence: raft.Persistence{HardState: d.storage.HardState, LogState: last},

@@ -27,7 +27,8 @@ const (
 //   - Receive: the message is one that a node addressed to this server. It may be duplicated, but
 //     not altered.
 //   - Timeout: arming a timer cancels its earlier expiry, even one that is waiting to be stepped.
-//     Only MinElectionTimer must never expire early.
+//     MinElectionTimer must never expire early. With LeaseReads neither may ElectionTimer, and an
+//     expired LeaseTimer must be stepped before a Read.
 //   - Persisted: a report may cover several writes or repeat the last one, but never describes an
 //     older state of the disk than the last one did. It must follow each write eventually, and
 //     precedes any response to the messages that waited for that write.

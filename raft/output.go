@@ -86,8 +86,10 @@ func (r Refusal) String() string {
 // the disk holds what it promises: see [Message.Promise] and [Node.Keeps].
 //
 // Writes must become durable in order: those of one output in the order of the fields, and after
-// those of earlier outputs. In particular, a hard state must not overtake entries. They may
-// complete together or one at a time, and a write of entries may complete in parts, from the front.
+// those of earlier outputs. In particular, a hard state must not overtake the entries of an earlier
+// output, even if the two are kept in separate files. Writes may complete together or one at a
+// time, and a write of entries may complete in parts, from the front.
+//
 // Only a snapshot that the caller takes itself is exempt from this order: see [Input].
 //
 // The next step with the same node or the same output overwrites the slices. Copy the entries and
@@ -104,7 +106,8 @@ type Output struct {
 
 	// If InstallSnapshot is true, Snapshot must replace the state of the state machine and be
 	// written to the disk (§7). The same write deletes the entries that the snapshot replaces, or
-	// with DiscardLog the whole log.
+	// with DiscardLog the whole log. The first step after [Node.Restart] may name the snapshot that
+	// the disk already holds; the log must be discarded all the same.
 	InstallSnapshot bool
 	Snapshot        Snapshot
 	DiscardLog      bool

@@ -204,7 +204,8 @@ func (n *Node) continueRecovery(follower *progress, out *Output) {
 // onUnreachable handles that another server is down, as the caller's transport may notice.
 //
 // Own rule: whatever is in flight to that server is lost. Until it responds, the leader sends it
-// one empty request with each heartbeat, and retains no entries for it.
+// one empty request with each heartbeat, and releases the entries that it retained for it. If it
+// later sends the server a snapshot, it retains entries again, up to [Options].RetainedMax.
 func (n *Node) onUnreachable(id ServerID) {
 	if !n.leads(id) {
 		return
