@@ -76,6 +76,15 @@ func (s *Scope) extras() []extra {
 	}
 }
 
+// chunksLeftOut says which snapshot transfers may be missing from the search. A snapshot that fits
+// into one chunk is never split.
+func (s *Scope) chunksLeftOut() string {
+	if s.SnapshotChunk == 0 && s.From == "" {
+		return "snapshots in several chunks"
+	}
+	return "splitting a snapshot that fits into one chunk"
+}
+
 // leftOut lists the inputs, features, and checks that the scope excludes.
 func (s *Scope) leftOut() []string {
 	out, fromStart := s.omittedInputs(inputKinds()), s.From == ""
@@ -83,7 +92,7 @@ func (s *Scope) leftOut() []string {
 	for _, e := range append(s.extras(), []extra{
 		{s.Inflight > 1 || !fromStart, "pipelining"},
 		{s.Batch > 1 || !fromStart, "batching"},
-		{s.Snapshots == 0 || s.SnapshotChunk > 0 || fromRun, "snapshots in several chunks"},
+		{s.Snapshots == 0 || s.SnapshotChunk == 1 && !fromRun, s.chunksLeftOut()},
 		{s.Snapshots == 0 || fromRun, "trailing entries"},
 		{s.wanted() == 0, "adding or removing learners"},
 		{!s.SlowDisks, "partially completed writes"},
