@@ -238,7 +238,7 @@ var fences = []fence{
 	{"sim/course", nil, "the course is files; the package only makes them part of the binary"},
 	{"sim/course/solution", ours("raft", "sim/command", "sim/guest"), "it has what any student has"},
 	{"apps/course", ours("encoding/junit", "raft", "apps/shrink", "batch/timelimit", "watchdog", "render/timeline",
-		"memdisk", "text", "sim/course", "sim/guest", "sim/lab", "sim/record", "sim/scenario", "gobuild"),
+		"memdisk", "text", "vocabulary", "sim/course", "sim/guest", "sim/lab", "sim/record", "sim/scenario", "gobuild"),
 		"it tells one guest things, and has the lab run clusters of it"},
 	{"memdisk", ours("raft"),
 		"it only stores data, so the drivers that share it keep independent rules"},

@@ -25,7 +25,7 @@ func RecordText(r *record.Record) string {
 	case record.Healed:
 		return translate(r.Text, healings)
 	case record.Panicked:
-		return translate(r.Text, panics)
+		return PanicText(r.Text)
 	case record.Finished:
 		if r.Text == r.Ending.String() {
 			return Ending(r.Ending)

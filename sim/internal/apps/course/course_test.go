@@ -19,6 +19,7 @@ import (
 	_ "raftkv/sim/guest/wasm"
 	"raftkv/sim/internal/encoding/junit"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vocabulary"
 )
 
 const root = "../../../.."
@@ -119,7 +120,7 @@ func shows(v *Verdict, fragments ...string) bool {
 // entryWithoutKind returns the message of [guest.Rules] for a first entry that has no kind.
 func entryWithoutKind() string {
 	out := raft.Output{SaveFrom: 1, Entries: []raft.Entry{{Term: 1}}}
-	return new(guest.Rules).Broken(new(raft.Input), &out, new(guest.View))
+	return vocabulary.PanicText(new(guest.Rules).Broken(new(raft.Input), &out, new(guest.View)))
 }
 
 // Each planted bug is attributed to the right mistake and step. The starting program of each step passes exactly the

@@ -6,6 +6,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/memdisk"
+	"raftkv/sim/internal/vocabulary"
 )
 
 // desk has one server, n1, with its disk. The exercises play all others.
@@ -159,7 +160,7 @@ func (d *desk) carryOut(in *raft.Input, out *raft.Output) {
 	}
 	rules := guest.Rules{ID: 1, Founders: d.members(), Servers: d.servers, Later: isProgram}
 	if why := rules.Broken(in, out, &view); why != "" {
-		d.giveUp("invalid-output", why, "")
+		d.giveUp("invalid-output", vocabulary.PanicText(why), "")
 	}
 	d.armed, d.draw, d.running = d.armed|out.Arm, d.draw|out.Draw, d.running|out.Arm
 	d.applied = max(d.applied, out.ApplyThrough)

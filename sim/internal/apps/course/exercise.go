@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/watchdog"
 )
 
@@ -121,7 +122,7 @@ func (d *desk) try(isRight func() bool) (right, hasPanicked bool) {
 // Package wasm classifies the bugs of a module with a Kind method on the panic value.
 func (d *desk) notePanic(value any) {
 	d.showPrinted()
-	d.show("  panics: %s", watchdog.Said(value, raft.ServerID(1)))
+	d.show("  panics: %s", vocabulary.PanicText(watchdog.Said(value, raft.ServerID(1))))
 	if places := watchdog.Places("raftkv/sim/internal/apps/course"); places != "" {
 		d.show("    at %s", places)
 	}
