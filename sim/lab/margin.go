@@ -32,6 +32,9 @@ func (r *Result) marginInWords() string {
 	if most == least {
 		return words + " throughout the run"
 	}
+	if most > 0 {
+		words += " at best"
+	}
 	for more := most - 1; more >= least; more-- {
 		if r.Numbers.Margins.Has(more) {
 			words += "; " + r.marginAt(more)
@@ -61,7 +64,7 @@ func (r *Result) checkMargin(expected *int) {
 
 // marginAt tells when just so many servers may fail.
 func (r *Result) marginAt(more int) string {
-	what := fmt.Sprintf("only %d", more)
+	what := "only " + text.Count(more, "more failure")
 	switch more {
 	case 0:
 		what = tolerance(0)
@@ -77,7 +80,7 @@ func (r *Result) marginAt(more int) string {
 		sum += to.Sub(from)
 	}
 	if times > 1 {
-		what += fmt.Sprintf(" for %s in total, first", spanOf(sum))
+		what += fmt.Sprintf(" during %d periods totaling %s, the first", times, spanOf(sum))
 	}
 	return what + " " + first
 }

@@ -49,9 +49,9 @@ var expectFields = []toml.Field[Scenario]{
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxChangeTime }),
 	toml.Parts("min_margin", "",
-		"the minimum fault tolerance: at every moment, the cluster must tolerate the failure of "+
-			"any this many more voters and still elect a leader, commit, and respond. 0 requires "+
-			"only that it never loses its quorum",
+		"the minimum fault tolerance: at every moment, the cluster must be able to lose this many "+
+			"more voters, whichever they are, and still elect a leader, commit, and respond. 0 "+
+			"requires only that it never loses its quorum",
 		toml.Integer[int](0, raft.MaxServers/2),
 		func(s *Scenario) int { return *s.Expect.MinMargin },
 		func(s *Scenario, more int) { s.Expect.MinMargin = &more }).

@@ -49,6 +49,11 @@ func Reason(text string) string {
 	return translate(text, journalErrors)
 }
 
+// IsDiskLoss reports whether r records the loss of a whole disk, as opposed to its corruption.
+func IsDiskLoss(r *record.Record) bool {
+	return r.Kind == record.Damaged && r.Text == stored.DiskLost
+}
+
 // A translation pairs a stored string with its display text. If the stored string is a format, the
 // display text is a format with a %s for each of its arguments.
 type translation struct{ stored, display string }
@@ -271,7 +276,7 @@ func Operation(o *record.Operation) string {
 func CheckKind(kind string) string {
 	switch kind {
 	case "theorem":
-		return "correctness property"
+		return "safety or liveness property"
 	case "lemma":
 		return "invariant"
 	case "run":

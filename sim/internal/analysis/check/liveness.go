@@ -212,10 +212,11 @@ func (c *livenessChecker) missingLeader() string {
 		return c.say("%v is the leader of %v, but has %s nothing in it",
 			leader.id, leader.leadsTerm, c.own.HasCommitted)
 	case works:
-		return fmt.Sprintf("the healed servers (%v) have no leader; %v is leader", c.core, outsider)
+		return fmt.Sprintf("the leader, %v, is not one of the healed servers (%v)", outsider,
+			c.core)
 	case outsider != raft.None:
-		return fmt.Sprintf("the healed servers (%v) have no leader; %v is leader but has not "+
-			"heard from a majority since %v", c.core, outsider, c.answeredAt(outsider))
+		return fmt.Sprintf("the leader, %v, is not one of the healed servers (%v) and has not "+
+			"heard from a majority since %v", outsider, c.core, c.answeredAt(outsider))
 	}
 	return "there is no leader"
 }

@@ -278,7 +278,7 @@ func kindOf(c check.Check) string {
 		return ""
 	}
 	if c.Kind() == check.Theorem {
-		return ", a correctness property"
+		return ", a safety or liveness property"
 	}
 	return ", an invariant"
 }

@@ -182,9 +182,9 @@ func (r *Report) rivals() string {
 		switch {
 		case i == r.choice || i == r.best:
 		case r.isAsGood(i):
-			good = append(good, r.label(i))
+			good = append(good, r.setting(i))
 		case slices.Contains(maybe, i):
-			open = append(open, r.label(i))
+			open = append(open, r.setting(i))
 		}
 	}
 	words := ""
@@ -193,7 +193,7 @@ func (r *Report) rivals() string {
 			named(good, "and"))
 	}
 	if len(open) > 0 {
-		words += fmt.Sprintf(" More seeds are needed to tell it apart from %s.",
+		words += fmt.Sprintf(" More seeds are needed to tell whether %s is better.",
 			named(open, "or"))
 	}
 	if words == "" {

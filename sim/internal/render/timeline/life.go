@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -99,6 +100,9 @@ func (s *Story) onDisk(r *record.Record) {
 	switch r.Kind {
 	case record.Damaged:
 		what = "has undetected disk corruption: " + textOf(r)
+		if vocabulary.IsDiskLoss(r) {
+			what = "loses all data on its disk"
+		}
 		if r.Number != 0 {
 			what += s.say(" (write %d)", r.Number)
 		}
