@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -126,7 +127,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 			fmt.Fprint(out, sh.advice(o.words(seed), event))
 		}
 		if wrong = errors.Join(wrong, out.Flush()); wrong == nil {
-			sh.tell("took %v", wall.Round(time.Microsecond))
+			sh.tell("took %s", vocabulary.Duration(wall))
 		}
 		err = errors.Join(err, wrong)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 )
 
 const namedMax = 4 // how many changes of a kind a sentence names
@@ -115,7 +116,7 @@ func seedsInWords(seeds []uint64) string {
 // value returns a value of the measure with three digits.
 func (c *Change) value(v float64) string {
 	if c.IsTime() {
-		return text.Span(int64(math.Round(v)))
+		return vocabulary.Duration(int64(math.Round(v)))
 	}
 	if v > 0 && v < 0.1 {
 		return strconv.FormatFloat(v, 'f', 1-int(math.Floor(math.Log10(v))), 64)

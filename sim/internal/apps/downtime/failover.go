@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -48,7 +49,7 @@ func Measured(s *scenario.Scenario) string {
 	return fmt.Sprintf("%d simulated leader crashes in scenario %s, with an election timeout of "+
 		"%s to %s",
 		Runs,
-		text.Word(s.Name), text.Span(shortest), text.Span(longest))
+		text.Word(s.Name), vocabulary.Duration(shortest), vocabulary.Duration(longest))
 }
 
 // Failover returns for how long clients get no answer when the leader crashes: the longest time in

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -71,7 +71,7 @@ func (r *Rates) Check() error {
 	}
 	if most := r.Restart.Every / 5; r.Restart.Lasts > most {
 		return fmt.Errorf("-restart %v: five servers cannot restart one after another within the "+
-			"interval; each restart can take at most %s", r.Restart, text.Span(int64(most)))
+			"interval; each restart can take at most %s", r.Restart, vocabulary.Duration(most))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -207,7 +208,7 @@ func (d *Downtime) often() string {
 	} else if years.Cmp(certain()) < 0 {
 		when = short(d.Losses) + " times a year"
 	}
-	return fmt.Sprintf("%s, for %s %s", when, short(lasts), unit)
+	return fmt.Sprintf("%s, for %s%s", when, short(lasts), unit)
 }
 
 // advice says what to do about each part that is the largest of a cluster.
@@ -278,11 +279,11 @@ func (r *Report) assumed() []assumption {
 		{"-restart " + x.Restart.String(), restart},
 		{"-shared " + strconv.Itoa(int(x.Shared)) + "%", shared},
 		{"SCENARIO, -set", fmt.Sprintf("A failover takes %s, the mean of %s",
-			text.Span(int64(x.Failover)), r.Measured)},
+			vocabulary.Duration(x.Failover), r.Measured)},
 	}
 }
 
-// every formats the period of i to follow the word "every", as in "every week" and "every 1 h".
+// every formats the period of i to follow the word "every", as in "every week" and "every 1h".
 func (i Interval) every() string {
 	if n, unit := inUnits(i.Every); n == 1 && i.Every >= day {
 		return unit
@@ -294,7 +295,10 @@ func (i Interval) every() string {
 func spanOf(d vtime.Duration) string {
 	n, unit := inUnits(d)
 	if unit == "" {
-		return text.Span(int64(d))
+		return vocabulary.Duration(d)
+	}
+	if d%day != 0 { // the unit is a symbol
+		return fmt.Sprintf("%d%s", n, unit)
 	}
 	return fmt.Sprintf("%d %s", n, unit)
 }

@@ -190,7 +190,8 @@ func (r *Rehearsal) usual(victim int) string {
 	if d == 0 {
 		return ""
 	}
-	return " Without the plan, such a failure causes " + seconds(d) + "s of unavailability."
+	return " Without the plan, such a failure causes " + vocabulary.Duration(d) +
+		" of unavailability."
 }
 
 // baseline returns how long the cluster is unavailable if a victim fails without the plan. For a
@@ -232,7 +233,7 @@ func (o *outcome) words() string {
 	case o.forGood:
 		return "permanent"
 	}
-	return seconds(o.outage) + "s"
+	return vocabulary.Duration(o.outage)
 }
 
 func seconds(d vtime.Duration) string {

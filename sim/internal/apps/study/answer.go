@@ -151,7 +151,7 @@ func (r *Report) setting(cell int) string {
 // value returns the mean of a measure with its interval and its unit.
 func (r *Report) value(cell int, m *Measure) string {
 	s := r.scaleOf(m)
-	return strings.TrimSpace(s.text(r.Rows[cell].Estimates[m.index()], m == r.By) + " " + s.name)
+	return s.withUnit(r.Rows[cell].Estimates[m.index()], m == r.By)
 }
 
 // namedMost is how many settings a sentence names; the table shows all.

@@ -68,7 +68,7 @@ func (r *Report) ownTimeInWords() string {
 	if len(r.Rows) > 1 {
 		with = " of " + r.label(most)
 	}
-	return fmt.Sprintf("The %s%s includes %s %s in which a leader was available but no client "+
+	return fmt.Sprintf("The %s%s includes %s in which a leader was available but no client "+
 		"sent it a request. Use -by %s to exclude that time.", r.By.noun, with,
-		s.text(stats.Estimate{Mean: own}, false), s.name, downtime)
+		s.withUnit(stats.Estimate{Mean: own}, false), downtime)
 }

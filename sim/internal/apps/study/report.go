@@ -251,7 +251,7 @@ func (r *Report) against(cell, other int) string {
 	if base == 0 {
 		s := r.scaleOf(r.By)
 		show = func(x float64) string { return outwards(x / s.unit) }
-		unit = strings.TrimRight(" "+s.name, " ")
+		unit = s.name
 	}
 	switch low, high := loss.Low(), loss.High(); {
 	case low > 0:
@@ -326,6 +326,14 @@ func (s scale) text(e stats.Estimate, interval bool) string {
 		return fmt.Sprintf("%.*f", min(digits, decimals(mean, 3)), mean)
 	}
 	return fmt.Sprintf("%.*f ± %.*f", digits, mean, digits, half)
+}
+
+// withUnit is like text, but appends the unit, as in "20.9ms" or "172.0ms ± 7.8ms".
+func (s scale) withUnit(e stats.Estimate, interval bool) string {
+	if math.IsNaN(e.Mean) {
+		return s.text(e, interval)
+	}
+	return strings.Replace(s.text(e, interval), " ±", s.name+" ±", 1) + s.name
 }
 
 // decimals returns how many digits behind the point show so many of a number.
