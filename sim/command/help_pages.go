@@ -63,6 +63,8 @@ Interpreting the results:
     wait for workload.timeout even when there is a new leader; the metric downtime excludes this
     wait. The report says so if the wait is more than 10% of the unavailability, and names no winner
     if it could hide the best setting.
+  - The metric downtime is measured in each run, and reports label it "net unavailable". It is
+    unrelated to the command sim downtime, which estimates a yearly total.
   - A setting is rejected if it violates a check or does not meet an expectation of the scenario. If
     that happens in the first 10 seeds, the setting is not run further.
 

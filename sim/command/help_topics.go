@@ -46,12 +46,13 @@ func topicsPage() string {
 		fmt.Fprintf(&b, "    %-12s %s\n", c.name, c.about)
 	}
 	b.WriteString(`
-"sim help <name>" also explains every name that a scenario can contain:
+"sim help <name>" also explains every name that a scenario or a study can contain:
 
     sim help raft.pre_vote     a scenario key, with or without its table
     sim help isolate           a fault verb
     sim help election_safety   a check
     sim help split_vote        a coverage point
+    sim help outage            a metric of sim study
     sim help leader-crash      a built-in scenario
 `)
 	return b.String()

@@ -44,8 +44,9 @@ func (o *studyOptions) flags() []flagDefinition {
 			`compare these values of a scenario key. Repeat the flag to test all combinations.
 			Commas inside brackets or quotes are part of a value`},
 		{"by", "METRIC", &o.by, "",
-			`compare by this metric (default outage; for several scenarios with faults, the first
-			of standstill, marginless, and downtime in which they differ). A second metric, as
+			`compare by this metric (default outage; for several scenarios with faults, the first of
+			the metrics standstill, marginless, and downtime in which they differ). A second metric,
+			as
 			in outage,messages, breaks near ties (default elections)`},
 		{"against", "VERSION", &o.against, "",
 			`compare the current version with a baseline instead of comparing settings: a

@@ -188,6 +188,19 @@ func MeasuresText(indent string) string {
 	return b.String()
 }
 
+// Help returns the description of the metric for sim help.
+func (m *Measure) Help() string {
+	help := "The " + m.about + "."
+	if m.head != m.Name {
+		help += fmt.Sprintf(" Reports label it %q.", m.head)
+	}
+	if m.Name == downtime {
+		help += " It is measured in each run and is unrelated to the command sim downtime, which " +
+			"estimates a yearly total."
+	}
+	return help
+}
+
 // definition explains a column, and gives the name for -by if the heading differs from it.
 func (m *Measure) definition() string {
 	if m.head == m.Name {

@@ -69,6 +69,7 @@ func (r *Report) ownTimeInWords() string {
 		with = " of " + r.label(most)
 	}
 	return fmt.Sprintf("The %s%s includes %s in which a leader was available but no client "+
-		"sent it a request. Use -by %s to exclude that time.", r.By.noun, with,
+		"sent it a request. To exclude that time, compare by net unavailability (-by "+
+		"%s).", r.By.noun, with,
 		s.withUnit(stats.Estimate{Mean: own}, false), downtime)
 }
