@@ -231,8 +231,9 @@ func (c *versionPair) scenarioOf(
 	case c.Before.Protocol != "":
 		_, both.Before, err = saidBy(name, set, c.Before.Protocol)
 	case c.Before.IsRevision() && s.RunsModule():
-		err = fmt.Errorf("-against %s: both versions would run the same module; pass the earlier "+
-			"module instead, as in -against old.wasm", text.Word(c.other))
+		err = fmt.Errorf("-against %s: the baseline and the current version would run the same "+
+			"WebAssembly module; pass the earlier module instead, as in -against old.wasm",
+			text.Word(c.other))
 	}
 	return both, err
 }

@@ -59,7 +59,8 @@ func (o *exploreOptions) flags() []flagDefinition {
 		{"event", "N", &o.event, "",
 			`start from the state after event N of the run, or after N commands of the transcript`},
 		{"part", "LABEL", &o.part, "",
-			`start from the end of the part of the transcript whose comment begins with (LABEL)`},
+			`start from the state after a section of the transcript: the one whose comment begins
+			with (LABEL)`},
 		{"terms", "N", &o.scope.Terms, "2",
 			`the highest term; with a run or transcript, the number of additional terms, which
 			defaults to 1`},
@@ -243,7 +244,7 @@ func (o *exploreOptions) search(sh *shell, stop *stopping) (explore.Result, erro
 		Restarted: func(why string) {
 			if !o.quiet {
 				sh.paint("")
-				sh.tell("restarting without one state-space reduction: %s", why)
+				sh.tell("restarting with one of the state-space reductions disabled: %s", why)
 			}
 		},
 	}

@@ -173,7 +173,8 @@ func (o *caseOptions) search(
 // whyItPasses reports whether the bug of a case is fixed, or the case no longer leads to it.
 func whyItPasses(s *scenario.Scenario) string {
 	if lost := shrink.Missing(s, *s.Seed); lost != "" {
-		return "the scenario may no longer trigger its bug, because this does not occur: " + lost
+		return "the scenario may no longer trigger its bug, because this part of it no longer " +
+			"occurs: " + lost
 	}
 	return "every fault and message of the scenario still occurs, so the bug is probably fixed"
 }

@@ -38,8 +38,8 @@ func (o *studyOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.scenarioFlag(),
 		{"set", "KEY=VALUE", &o.set, "",
-			`override a scenario key in all settings, as in sim run. If the scenario's study
-			varies that key, it no longer does; values that conflict with it are skipped`},
+			`override a scenario key in all settings, as in sim run. If the scenario's study varies
+			that key, the override takes precedence. Settings that conflict with it are skipped`},
 		{"vary", "KEY=A,B,C", &o.vary, "",
 			`compare these values of a scenario key. Repeat the flag to test all combinations.
 			Commas inside brackets or quotes are part of a value`},

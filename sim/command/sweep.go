@@ -41,8 +41,8 @@ func (o *sweepOptions) flags() []flagDefinition {
 		{"max-failures", "N", &o.maxFailures, "",
 			`stop at the Nth failure, counted in scenario and seed order`},
 		{"shard", "I/N", &o.shard, "1/1",
-			`run only the Ith of every N seeds; auto/N takes I from the job array index (Slurm,
-			Kubernetes, GNU parallel)`},
+			`split the seeds into N shards and run only shard I; auto/N takes I from the job array
+			index (Slurm, Kubernetes, GNU parallel)`},
 		{"jsonl", "FILE", &o.jsonl, "",
 			`write one JSON line per run to a new file; see sim help formats`},
 		{"resume", "FILE", &o.resume, "",

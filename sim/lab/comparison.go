@@ -122,9 +122,9 @@ func (c *Comparison) before() string {
 	case failureUnknown:
 		return "The file does not record whether the run failed."
 	case failureNone:
-		return "The run did not fail then."
+		return "The run did not fail when it was saved."
 	case scenario.FailureUnmet:
-		return "The run did not meet its expectations then."
+		return "The run did not meet its expectations when it was saved."
 	case scenario.FailureStuck:
 		return "The run hung then."
 	}

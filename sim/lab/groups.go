@@ -39,7 +39,7 @@ func (g *Groups) inWords() []string {
 	if g.Leaderless > 0 {
 		words = fmt.Sprintf("%d of %d other groups have no leader", g.Leaderless, g.Count)
 	}
-	words += fmt.Sprintf("; longest period in which any had no leader: %s; %s", spanOf(g.Longest),
+	words += fmt.Sprintf("; longest time that a group had no leader: %s; %s", spanOf(g.Longest),
 		text.Count(g.Elections, "election"))
 	if g.Percent > 0 {
 		words += fmt.Sprintf("; heartbeats use %d%% of each server's CPU", g.Percent)

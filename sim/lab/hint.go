@@ -198,8 +198,9 @@ func (l *Lab) withoutLoad(s *scenario.Scenario, r *Result) *Hint {
 	if len(faults) == 0 {
 		return nil
 	}
-	says := fmt.Sprintf("All requests had finished by %s, so these faults met no load: %s. To "+
-		"keep requests running during the faults, add", spanOf(l.demand.end.Sub(0)), few(faults))
+	says := fmt.Sprintf("All requests had finished by %s, so these faults hit an idle cluster: "+
+		"%s. To keep requests running during the faults, add",
+		spanOf(l.demand.end.Sub(0)), few(faults))
 	return &Hint{Says: says, Add: moreRequests(s, last, until)}
 }
 

@@ -52,8 +52,8 @@ var networkFields = []toml.Field[Scenario]{
 			return s.Cluster.Network.GiveUp != 0 || s.Cluster.Ranges.GiveUp != world.Range{}
 		}),
 	toml.Key("silent_crashes", "false",
-		"whether a server that is down never responds, as after power_loss, instead of refusing "+
-			"connections", toml.Boolean,
+		"make a crashed server silent, as after power_loss. Otherwise it refuses connections",
+		toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Network.SilentCrashes }).
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Network.SilentCrashes }),
 	links(),

@@ -62,7 +62,7 @@ func readPlaces(r *toml.Reader, n *toml.Node) (places []network.Place) {
 		p := network.Place{Server: who.Server, Client: who.Client}
 		region, ok := toml.Label.Read(r, c)
 		if _, server := parseServer(region); ok && server {
-			ok = r.Reject(c, `a region cannot be named like a server; use a name such as "us"`)
+			ok = r.Reject(c, `a region cannot have a server's name; use a name such as "us"`)
 		}
 		if p.Region = region; ok {
 			places = append(places, p)

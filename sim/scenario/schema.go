@@ -43,7 +43,8 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) **uint64 { return &s.Seed }).
 		Called("random_seed"),
 	toml.Key("duration", `"60s"`,
-		"the simulated time after which an unfinished run heals its faults and starts to settle",
+		"the simulated time after which faults heal and the cluster must converge, unless "+
+			"the run has already finished",
 		positive, func(s *Scenario) *vtime.Duration { return &s.Cluster.Duration }).
 		Called("length", "run_time", "max_time"),
 	toml.Key("until_leader", "",
@@ -53,9 +54,9 @@ var schema = []toml.Field[Scenario]{
 		Called("until", "stop_when", "ends"),
 	settleField(),
 	toml.Key("heal", `"all"`,
-		"which servers heal after duration: all, or only a core, a majority that is listed or "+
-			`chosen at random. Faults outside the core remain. With "random", each run picks `+
-			`"all" or "core"`, heal,
+		"which servers heal after duration: all of them, or only a majority (the core), which "+
+			`you can list or have chosen at random. Faults on the other servers remain. With `+
+			`"random", each run picks "all" or "core"`, heal,
 		func(s *Scenario) *world.Heal { return &s.Cluster.Heal }).
 		Called("core"),
 	toml.Key("max_events", "10_000_000",

@@ -22,7 +22,8 @@ func script() toml.Field[Scenario] {
 // scriptFields are the keys of a [[workload.script]].
 var scriptFields = []toml.Field[client.Scripted]{
 	toml.Needed(toml.Key("at", "",
-		"when to send the request, or later if the client's previous request is still outstanding",
+		"when to send the request. If the client's previous request is still outstanding, this "+
+			"one waits for it",
 		instant,
 		func(s *client.Scripted) *vtime.Time { return &s.At })),
 	toml.Needed(toml.Key("client", "", "the client that sends the request", clientName,

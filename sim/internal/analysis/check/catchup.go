@@ -90,8 +90,8 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *server) {
 	}
 	c.exercised[AppendGoesOn]++
 	if f.refused != 0 && r.Index >= f.refused && r.Index > f.matchIndex {
-		c.fail(AppendGoesOn, "%v does not back up: it sends %v the entries after %v, although %v "+
-			"has rejected the entries after %v", s.id, r.Peer, r.Index, r.Peer, f.refused)
+		c.fail(AppendGoesOn, "%v does not backtrack: it sends %v the entries after %v, although "+
+			"%v has rejected the entries after %v", s.id, r.Peer, r.Index, r.Peer, f.refused)
 	}
 	f.prevLogIndex = r.Index
 	switch {

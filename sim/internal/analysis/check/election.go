@@ -134,7 +134,7 @@ func (c *electionChecker) checkKnownLeader(r *record.Record, s *server) {
 		}
 	}
 	c.fail(ElectionSafety,
-		"%v follows %v as the leader of %v, but that server was not elected in it",
+		"%v follows %v as the leader of %v, but that server did not win that election",
 		s.id, r.Peer, r.Term)
 }
 

@@ -73,7 +73,7 @@ func (c *endChecker) disagreement() string {
 		c.exercised[Agreement]++
 		s := &c.servers[id]
 		if s.applied != first.applied {
-			return c.say("%v has applied through %v, but %v through %v",
+			return c.say("%v has applied through %v, but %v has applied through %v",
 				first.id, first.applied, id, s.applied)
 		}
 		if s.state != first.state {

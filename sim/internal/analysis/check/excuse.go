@@ -15,8 +15,9 @@ func (c *livenessChecker) livenessExcuse(now vtime.Time) string {
 		return why
 	}
 	if counted := now.Sub(c.healedAt) - c.uncounted; c.outsideLeaders != 0 && counted < c.bound {
-		return fmt.Sprintf("%v, outside the healed servers, was leader for %v, which left only "+
-			"%v of the %v allowed", c.outsideLeaders, vocabulary.Duration(c.uncounted),
+		return fmt.Sprintf("%v, which was not healed, stayed leader for %v, which left the "+
+			"healed servers only %v of the %v allowed for recovery",
+			c.outsideLeaders, vocabulary.Duration(c.uncounted),
 			vocabulary.Duration(counted), vocabulary.Duration(c.bound))
 	}
 	inVain := c.activity.isLivelock() && c.isRecent(c.activity.lastElection, now) ||

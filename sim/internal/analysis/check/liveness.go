@@ -209,7 +209,7 @@ func (c *livenessChecker) missingLeader() string {
 	case leader.leadsTerm != 0 && leader.committedTerm == leader.leadsTerm:
 		return ""
 	case leader.leadsTerm != 0:
-		return c.say("%v is the leader of %v, but has %s nothing in it",
+		return c.say("%v is the leader of %v, but has %s nothing since its election",
 			leader.id, leader.leadsTerm, c.own.HasCommitted)
 	case works:
 		return fmt.Sprintf("the leader, %v, is not one of the healed servers (%v)", outsider,

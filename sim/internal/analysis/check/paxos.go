@@ -279,7 +279,8 @@ func (c *paxosChecker) checkProposedChange(s *server) {
 			s.id, p.Membership, p.index, requested)
 	case late != raft.None:
 		c.fail(ChangeInTurn,
-			"%v allows %v to %s before that server has accepted slot %d, the leader's first",
+			"%v allows %v to %s before that server has accepted slot %d, the first one that this "+
+				"leader proposed",
 			s.id, late, c.own.Elects, state.proposedFrom.Index)
 	}
 }

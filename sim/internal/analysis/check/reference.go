@@ -13,7 +13,7 @@ var groups = []struct {
 	about string
 }{
 	{Theorem, "Safety and liveness properties: what Raft and the key-value store guarantee"},
-	{Lemma, "Invariants: rules for each server, from which the properties follow"},
+	{Lemma, "Invariants: per-server rules that together imply the properties above"},
 	{OfRun, "Sanity checks: expected of a run, but not guaranteed by any protocol"},
 }
 

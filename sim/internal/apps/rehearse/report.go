@@ -295,7 +295,7 @@ func (r *Rehearsal) writeReplays(b *strings.Builder, to TextOptions) {
 			write(r.describe(r.trials[worst]), &r.worst[worst])
 		}
 		if c, ok := r.cures[worst]; ok {
-			write("the same case if you "+c.words, &c.left)
+			write("the same failure, if you "+c.words, &c.left)
 		}
 	}
 	for i, t := range r.trials {

@@ -49,7 +49,7 @@ func (r *Report) sentences() []string {
 	if r.choice != r.best {
 		then := r.then()
 		sentences = append(sentences, fmt.Sprintf("The mean is slightly better for %s, but its "+
-			"%s is worse: %s instead of %s.", r.label(r.best), then.noun, r.value(r.best, then),
+			"%s is worse: %s instead of %s.", r.setting(r.best), then.noun, r.value(r.best, then),
 			r.value(r.choice, then)))
 	}
 	sentences = append(sentences, r.betterButRejected(), r.rivals(), r.sides(), r.price(),
@@ -63,7 +63,7 @@ func (r *Report) betterButRejected() string {
 	var labels []string
 	for i := range r.Rows {
 		if r.Rows[i].failed > 0 && r.By.worse(r.mean(r.choice), r.mean(i)) {
-			labels = append(labels, r.label(i))
+			labels = append(labels, r.setting(i))
 		}
 	}
 	if len(labels) == 0 {

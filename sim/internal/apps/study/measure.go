@@ -190,7 +190,7 @@ func MeasuresText(indent string) string {
 
 // Help returns the description of the metric for sim help.
 func (m *Measure) Help() string {
-	help := "The " + m.about + "."
+	help := strings.ToUpper(m.about[:1]) + m.about[1:] + "."
 	if m.head != m.Name {
 		help += fmt.Sprintf(" Reports label it %q.", m.head)
 	}

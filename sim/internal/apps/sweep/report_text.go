@@ -265,8 +265,8 @@ func (t *sheet) shortest(g *Group) {
 // whyItDiffers names the likely reason why a rerun differs.
 func (g *Group) whyItDiffers() string {
 	if g.leaks {
-		return "Fresh simulations agree with each other, so the code under test keeps state from " +
-			"an earlier seed's run."
+		return "Reruns of this seed agree with each other, so the code under test must have kept " +
+			"state from an earlier seed's run."
 	}
 	return "The code is not deterministic. Look for map iteration, wall-clock time, goroutines, " +
 		"or math/rand."

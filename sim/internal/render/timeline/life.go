@@ -86,7 +86,7 @@ func (s *Story) restored(c *scene) string {
 		text += s.say("; %v%s %s lost", lost, s.labelOne(lost, c.lastTerm), lost.is())
 	}
 	if c.before.Term > r.Term {
-		text += s.say("; its move to %v was not persisted", c.before.Term)
+		text += s.say("; it had not yet persisted %v", c.before.Term)
 	}
 	return text
 }
