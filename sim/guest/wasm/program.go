@@ -11,6 +11,8 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"raftkv/sim/internal/vocabulary"
 )
 
 // program is a module that has been compiled, for all servers of all runs.
@@ -121,7 +123,8 @@ const roomMin = 32 << 10
 func (p *program) warmUp() (err error) {
 	defer func() {
 		if value := recover(); value != nil {
-			err = fmt.Errorf("the module failed to initialize: %v", value)
+			err = fmt.Errorf("the module failed to initialize: %s",
+				vocabulary.PanicText(fmt.Sprint(value)))
 		}
 	}()
 	i, err := p.instantiate()

@@ -89,7 +89,8 @@ func TestPanicTextTranslatesEveryMessage(t *testing.T) {
 
 func TestPanicTextMatchesTheSources(t *testing.T) {
 	var sources []string
-	for _, dir := range []string{"guest", "guest/wasm", "guest/wasm/layout", "internal/world/server", "internal/world/disk"} {
+	dirs := []string{"guest", "guest/wasm", "guest/wasm/layout", "internal/world/server", "internal/world/disk"}
+	for _, dir := range dirs {
 		sources = append(sources, sentencesIn(t, dir+"/*.go", false)...)
 	}
 	all := strings.Join(sources, "\n")
