@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 )
 
 // String returns the limits of the scope, as in "3 servers, 2 terms, 1 command, 1 crash".
@@ -120,7 +121,7 @@ func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 	switch {
 	case r.Broken != nil && len(r.History) == 0:
 		fmt.Fprintf(&b, "%s is violated in the start state\n", r.Broken.Rule)
-		line("violation", "%s", r.Broken.Text)
+		line("violation", "%s", vocabulary.PanicText(r.Broken.Text))
 		if scope.moment != nil && !r.Broken.Rule.IsTheorem() && r.Broken.Rule != NoPanic {
 			line("hint", "this is an invariant; use -theorems to search for a violation of a "+
 				"safety property")
@@ -129,7 +130,7 @@ func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 		return err
 	case r.Broken != nil:
 		fmt.Fprintf(&b, "%s is violated; found after %s states\n", r.Broken.Rule, states)
-		line("violation", "%s", r.Broken.Text)
+		line("violation", "%s", vocabulary.PanicText(r.Broken.Text))
 		line("depth", "%s; there is no shorter counterexample", text.Count(len(r.History), "event"))
 	case r.Ended:
 		fmt.Fprintf(&b, "no violation in all %s states%s\n", states, r.lacks(scope))
