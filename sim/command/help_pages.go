@@ -42,8 +42,8 @@ sweep finishes the seeds that it has started, prints its report, and exits with 
 
 Study compares several settings of a scenario, or several scenarios. It recommends one and reports
 how much worse the others are. Every setting runs with the same seeds, and seeds are added until the
-result is clear. The studies in "sim list" define the settings to compare. Without -vary, any other
-scenario is measured as it is.
+result is clear. The studies in "sim list" define the settings to compare. For any other scenario,
+list the settings with -vary; without it, the scenario is only measured.
 
 {flags}
 
@@ -57,12 +57,12 @@ Interpreting the results:
     N runs may be missed.
   - Settings are compared in pairs of runs with the same seed, which reveals small differences.
   - The Bonferroni correction keeps the confidence at 95% for all comparisons together. The report
-    names no winner while another setting might be more than 10% better.
+    recommends no setting as long as another one might be more than 10% better.
   - The metric outage measures unavailability: clients have requests outstanding and none completes.
     Clients notice a crashed process immediately. If a server goes silent (power_loss, pause), they
     wait for workload.timeout even when there is a new leader; the metric downtime excludes this
-    wait. The report says so if the wait is more than 10% of the unavailability, and names no winner
-    if it could hide the best setting.
+    wait. The report warns if the wait is more than 10% of the unavailability, and makes no
+    recommendation if the wait could hide which setting is best.
   - The metric downtime is measured in each run, and reports label it "net unavailable". It is
     unrelated to the command sim downtime, which estimates a yearly total.
   - A setting is rejected if it violates a check or does not meet an expectation of the scenario. If
@@ -81,8 +81,8 @@ The exit code is 0 if a setting is acceptable, 1 if none is, and 3 if there were
 
 Rehearse tests a maintenance plan against one more failure. A plan is a scenario whose faults are
 the planned steps, such as restarts, leadership transfers, and membership changes. During each step,
-rehearse fails each server in turn at the worst moment, and starts no further steps. It reports the
-steps at which that failure makes the cluster unavailable, and suggests improvements.
+rehearse makes each server in turn fail at the worst moment, and halts the plan there. It reports
+the steps at which that failure makes the cluster unavailable, and suggests improvements.
 
 This plan restarts two servers, one after the other:
 
@@ -135,9 +135,9 @@ different results in two files. The flags -marks, -q, -keep, and -junit apply on
 Replay repeats a run and prints its timeline. RUN is the directory of a saved run, or SCENARIO@SEED.
 It can also be a saved or shrunk scenario file.
 
-If a saved run has changed, the verdict says so and names the simulation version that saved it. If a
-saved failure now passes, replay searches up to 2,000 similar runs for it, and saves the first that
-fails in results/NAME-SEED-similar.
+If the replay differs from the saved run, the verdict says so and names the simulation version that
+saved the run. If a run that failed now passes, replay searches up to 2,000 similar runs for the
+same failure, and saves the first that fails in results/NAME-SEED-similar.
 
 {flags}
 
@@ -160,7 +160,7 @@ requests, servers, and settings, replaces random values with fixed ones, and sho
 
 The result either fails with every seed or includes the seed that it needs. It starts with a comment
 that describes the failure, and spells out the defaults that it depends on. If the run violates only
-an internal invariant, shrink also prints a command that looks for the consequences.
+an internal invariant, shrink also prints a command that searches for the consequences of the bug.
 
 {flags}
 
@@ -195,7 +195,7 @@ current version and in a baseline, and reports the statistically significant dif
 Warning: -against runs the code that you give it with your user's rights. A revision, directory, or
 binary is not sandboxed and can do anything that you can. Use only code that you trust.
 
-The baseline is the first of these that the argument matches:
+The argument of -against names the baseline. It is interpreted as the first of these that matches:
 
     a protocol   or a WebAssembly module, which replaces the scenario's protocol
     a revision   of the current Git repository, built with its submodules (requires git and go)
@@ -203,8 +203,9 @@ The baseline is the first of these that the argument matches:
     a file       written by -o. It records its scenarios and seeds, but no CPU time
     a binary     any build of sim
 
-Inside the source tree, the current version is built from the working tree, whichever sim you run,
-unless the baseline is a protocol. To compare two binaries, run one of them outside the source tree.
+Inside the source tree, the current version is a fresh build of the working tree, not the sim binary
+that you run (unless the baseline is a protocol). To compare two binaries, run one of them outside
+the source tree.
 
 The default scenarios are listed below. Their [study] tables are ignored.
 
@@ -219,8 +220,9 @@ Metrics:
 Interpreting the results:
 
   - The versions are compared in pairs of runs with the same seed. A change is reported if its
-    confidence interval excludes 0. All intervals hold together with 95% confidence (Student's t,
-    Bonferroni correction). More seeds reveal smaller changes; at least 10 are required.
+    confidence interval excludes 0. The 95% confidence applies to all intervals jointly
+    (Student's t, Bonferroni correction). More seeds reveal smaller changes; at least 10 are
+    required.
   - Every metric except processor is measured inside the simulation and is the same on any machine.
     For processor (CPU time), both versions run side by side. Equivalent binaries can differ by a
     few percent, so a change counts only if its whole interval is beyond 10%.
@@ -296,7 +298,7 @@ fragment (after #) encodes the scenario, seed, and time, and works in any copy o
 {flags}
 
 In the source tree, play compiles the working tree, so the page includes your changes to raft/.
-Elsewhere it uses the source embedded in sim, which requires Go unless sim is from a release
+Elsewhere it compiles the source embedded in sim. This requires Go, unless sim is from a release
 archive.
 `,
 	"export": `    sim export perfetto default@42 -o run.json
@@ -397,11 +399,11 @@ faults end there: any message may be delivered, and a server that is down may re
 The state space grows quickly: about 7 times with each command or crash, and more than 100 times
 with each term. Use -timeouts to limit it. sim/proofs.md lists scopes that finish, with CPU times.
 
-The search skips a state if another has the same server states and a superset of its messages in
-flight, since any message may be lost. It also assumes that the servers are symmetric, that a
-message without an effect now has none later, and that a server's behavior depends only on the state
-that it reports. It tests these assumptions as it runs. If one is false, it says so and restarts
-without it.
+Because any message may be lost, the search skips a state that differs from another only by having
+fewer messages in flight. It also assumes that the servers are symmetric, that a message that has no
+effect now will have none later, and that a server's behavior depends only on the state that it
+reports. The search tests these assumptions as it runs. If one is false, the search reports it and
+restarts without that assumption.
 `,
 	"course": `    sim course 1 -start mine/raft.go
     sim course 1 mine/raft.go

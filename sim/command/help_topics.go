@@ -78,8 +78,8 @@ sets -seed, and SIM_JSONL_TRACE sets -jsonl-trace. A flag on the command line ta
 
 These variables are special:
 
-    SIM_SET    overrides of scenario keys, one KEY=VALUE per line. They are applied before those
-               of -set instead of being replaced by them
+    SIM_SET    overrides of scenario keys, one KEY=VALUE per line. A -set flag does not replace
+               this variable: SIM_SET is applied first, and then -set
     NO_COLOR   if not empty, disables colored output
     TERM       if "dumb", disables colored output and progress lines
 `
