@@ -88,8 +88,8 @@ func repairing(d *desk) {
 			return d.has(3, 1, 1, 3)
 		})
 	d.exercise("false-conflict", "a matching entry is treated as a conflict", ruleOfConflicts,
-		"Do you compare the term of entry 1 with the term of that entry in the request, or with "+
-			"another term?",
+		"Which term do you compare n1's entry 1 with? Is it the term of the request's entry at "+
+			"the same index?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 0, 0)
@@ -263,7 +263,7 @@ func returning(d *desk) {
 		"Another server has been leader in the meantime. What does n1 know about n2's log now?",
 		func() bool { overruled(5); d.catchUp(3); return d.committed() == 0 })
 	d.exercise("stale-synced-index",
-		"the leader counts entries as persisted that were since truncated",
+		"the leader treats new entries as persisted because the entries they replaced were on disk",
 		ruleOfStoring, "The disk once had an entry at this index. Does it have the current one?",
 		func() bool {
 			overruled(3)

@@ -25,7 +25,7 @@ func (d *desk) write(out *raft.Output) {
 	if out.SaveFrom != 0 {
 		if out.SaveFrom <= w.Base.Index || out.SaveFrom > w.Last().Index+1 {
 			d.giveUp("save-out-of-range",
-				fmt.Sprintf("entry %d is saved at an index that does not continue the log on disk",
+				fmt.Sprintf("saved entry %d is not contiguous with the log on disk",
 					out.SaveFrom),
 				"Is the preceding entry on disk? If a step saves entries twice, only the last "+
 					"save takes effect.")

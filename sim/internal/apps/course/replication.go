@@ -340,7 +340,8 @@ func committing(d *desk) {
 			return d.committed() == d.last() && d.indexOf(d.applied) == d.last()
 		})
 	d.exercise("exact-match-only",
-		"a follower with later entries is not counted for earlier ones", ruleOfCommit,
+		"a follower counts as a replica only of the entry at its matchIndex, not of earlier ones",
+		ruleOfCommit,
 		"Which servers have the entry that n3 acknowledged?",
 		func() bool {
 			d.lead(5)
@@ -370,7 +371,7 @@ func committing(d *desk) {
 
 func matching(d *desk) {
 	d.exercise("ack-covers-later-entries",
-		"a response is counted for entries that were appended after the request",
+		"a response is treated as acknowledging entries appended after the request was sent",
 		ruleOfMatch, "Which entries were in the request that n2 responded to?",
 		func() bool {
 			d.lead(3)

@@ -302,8 +302,8 @@ func acknowledging(d *desk, lead func()) {
 		return p.answer(&sent)
 	}
 	d.exercise("snapshot-ack-covers-log",
-		"an InstallSnapshot response is counted for the leader's whole log", ruleOfMatch,
-		"Which entries does the snapshot cover?",
+		"an InstallSnapshot response is treated as acknowledging the leader's whole log",
+		ruleOfMatch, "Which entries does the snapshot cover?",
 		func() bool {
 			lead()
 			a := answered(&peer{id: 3})
@@ -311,7 +311,7 @@ func acknowledging(d *desk, lead func()) {
 			return d.committed() <= max(2, a.MatchIndex)
 		})
 	d.exercise("ack-covers-later-snapshot",
-		"an InstallSnapshot response is counted for a newer snapshot",
+		"an InstallSnapshot response is treated as acknowledging a newer snapshot",
 		ruleOfMatch, "Which snapshot did n3 acknowledge, and what does it need next?",
 		func() bool {
 			lead()
