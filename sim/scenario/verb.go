@@ -47,7 +47,8 @@ var verbTable = []verb{
 		"freeze suspend sigstop"},
 	{record.Resume, onNode, nil, nil, "a paused server continues", "continue unfreeze"},
 	{record.Partition, []string{"groups"}, nil, nil,
-		"drop all messages between groups; a server in two groups bridges them", "split bridge"},
+		"drop all messages between groups of servers; a server listed in two groups can reach both",
+		"split bridge"},
 	{record.Isolate, onNode, nil, nil, "drop all messages to and from the server", "disconnect"},
 	{record.Cut, []string{"link"}, nil, nil, "drop all messages on a link", "sever"},
 	{record.Heal, nil, nil, nil, "end all network faults", "repair reconnect"},
@@ -77,7 +78,8 @@ var verbTable = []verb{
 	{record.IOError, onNode, nil, nil,
 		"fsyncs fail, so the server stops; it restarts after 1s", "eio fsync_error"},
 	{record.Rot, onNode, nil, nil,
-		"a bit flips on the server's disk, and is read at the next restart", "bit_rot corrupt"},
+		"a bit flips on the server's disk; the server reads the corrupt data at its next restart",
+		"bit_rot corrupt"},
 	{record.LoseWrite, onNode, nil, nil,
 		"the server's next write is silently lost", "lost_write phantom_write"},
 	{record.Misdirect, onNode, nil, nil,
@@ -90,8 +92,8 @@ var verbTable = []verb{
 			"server forgets its vote and the entries that it acknowledged",
 		"wipe reset format new_disk"},
 	{record.RevertDisk, onNode, []string{"for"}, nil,
-		"the server's disk is backed up, and restored when the fault ends, like a VM snapshot. " +
-			"This is unsafe in Raft",
+		"when the fault ends, the server's disk is rolled back to its state at the start of the " +
+			"fault, like restoring a VM snapshot. This is unsafe in Raft",
 		"restore_backup restore rollback roll_back vm_snapshot"},
 	{record.Stand, onNode, nil, nil,
 		"the server starts an election now (a pre-vote, with pre_vote). It has no effect on a " +

@@ -33,7 +33,7 @@ var workloadFields = []toml.Field[Scenario]{
 		func(s *Scenario) *client.Arrivals { return &s.Cluster.Client.Arrivals }).
 		Called("arrival", "open_loop", "rate"),
 	toml.Key("lanes_max", "100",
-		"the maximum number of outstanding requests per client, with arrivals",
+		"the maximum number of outstanding requests per client under open-loop load (arrivals)",
 		toml.Integer[uint32](1, 1000),
 		func(s *Scenario) *uint32 { return &s.Cluster.Client.LanesMax }).
 		SaidIf(func(s *Scenario) bool { return !closedLoop(s) }).
@@ -48,7 +48,7 @@ var workloadFields = []toml.Field[Scenario]{
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.Retry }).
 		Called("retries", "retry_after", "backoff"),
 	toml.Key("give_up", `"off"`,
-		"the time after the first attempt at which a client stops retrying",
+		"how long a client keeps retrying, measured from the first attempt",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.GiveUp }).
 		Called("deadline", "max_time"),

@@ -25,7 +25,8 @@ func init() {
 		Unchecked: map[string]string{
 			checkname.VoteUpToDate: "a server with missing values can become leader, and " +
 				"learns them from the acceptors",
-			checkname.CommitOwnTerm: "an adopted value is chosen in the new ballot",
+			checkname.CommitOwnTerm: "a new leader proposes values from earlier ballots again " +
+				"in its own ballot",
 			checkname.CommitVerified: "a restarted server reads from its disk which values are " +
 				"chosen",
 			checkname.AppendGoesOn: "the check assumes the responses of Raft followers",

@@ -42,7 +42,7 @@ func words() guest.Words {
 		Refusals: map[raft.Refusal]string{
 			raft.TooManyProposals: "too many values are waiting to be chosen",
 			raft.NothingCommitted: "no value has been chosen in the leader's ballot yet",
-			raft.NoSuccessor:      "the target is not another acceptor",
+			raft.NoSuccessor:      "the target is the leader itself or is not an acceptor",
 			raft.NotCaughtUp:      "a new acceptor has not caught up",
 			raft.ChangePending:    "another membership change is in progress",
 		},

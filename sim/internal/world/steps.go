@@ -219,7 +219,7 @@ func (ms *manualStepper) obstacleTo(step *Step) string {
 	case step.Do == BeginSnapshot && !s.CanBeginSnapshot(raft.Index(step.Index)):
 		return fmt.Sprintf("the server is already past entry %d", step.Index)
 	case step.Do == FinishSnapshot && !s.CanFinishSnapshot():
-		return "the server has no snapshot that is ready to become durable"
+		return "the server has no snapshot in progress that is ready to finish"
 	case step.Do == Snapshot && !s.CanSnapshot():
 		return "the server has applied no entries since its last snapshot"
 	case step.Do == Deliver && ms.find(step) == nil:

@@ -123,8 +123,8 @@ func (r *Result) Write(w io.Writer, scope *Scope, width int) error {
 		fmt.Fprintf(&b, "%s is violated in the start state\n", r.Broken.Rule)
 		line("violation", "%s", vocabulary.PanicText(r.Broken.Text))
 		if scope.moment != nil && !r.Broken.Rule.IsTheorem() && r.Broken.Rule != NoPanic {
-			line("hint", "this is an invariant; use -theorems to search for a violation of a "+
-				"safety property")
+			line("hint", "this check is an internal invariant; use -theorems to search for a "+
+				"violation of a safety property")
 		}
 		_, err := io.WriteString(w, b.String())
 		return err

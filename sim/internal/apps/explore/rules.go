@@ -280,7 +280,8 @@ func pairRule(a, b *server) *Broken {
 		agreed = agreed || a.entry(i).Term == b.entry(i).Term
 		if agreed && a.entry(i) != b.entry(i) {
 			return &Broken{LogMatching, fmt.Sprintf(
-				"the logs of %v and %v differ at index %d but have the same term there or later",
+				"the logs of %v and %v differ at index %d, although their terms match at that "+
+					"index or a later one",
 				a.ID(), b.ID(), i)}
 		}
 	}

@@ -25,7 +25,7 @@ type Bug struct {
 // the paper that it breaks.
 var famous = []struct{ name, words string }{
 	{"vote-lost-at-restart", "votedFor is lost on restart"},
-	{"half-elects", "half of the votes win an election"},
+	{"half-elects", "a candidate wins with only half of the votes"},
 	{"longer-log-wins", "voters compare only log length"},
 	{"previous-term-unchecked", "prevLogTerm is not checked"},
 	{"late-append-truncates", "stale AppendEntries truncates the log"},

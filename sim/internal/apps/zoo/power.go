@@ -63,8 +63,8 @@ const (
 var Strategies = []struct{ Name, About string }{
 	{Own, "the scenario named in the bug's file"},
 	{Storms, "seven short built-in stress scenarios, in rotation"},
-	{All, "the stress scenarios, and occasionally a few seeds of every other built-in scenario, " +
-		"until the first detection; assumes nothing about the bug"},
+	{All, "the stress scenarios, interleaved with a few seeds of every other built-in scenario, " +
+		"until the bug is detected; uses no knowledge of the bug"},
 	{Others, "the scenarios written for other bugs, in rotation"},
 }
 
