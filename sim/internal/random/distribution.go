@@ -81,13 +81,13 @@ const MaxValues = 1_000_000
 // [MaxValues], and for a value below 0 or above [MaxNumber].
 func EmpiricalOf(values []int64) Distribution {
 	if len(values) == 0 || len(values) > MaxValues {
-		panic(fmt.Sprintf("choice: empirical of %d values", len(values)))
+		panic(fmt.Sprintf("random: invalid empirical distribution: %d values", len(values)))
 	}
 	sorted := slices.Clone(values)
 	slices.Sort(sorted)
 	least, greatest := sorted[0], sorted[len(sorted)-1]
 	if least < 0 || greatest > MaxNumber {
-		panic(fmt.Sprintf("choice: empirical of values from %d to %d", least, greatest))
+		panic(fmt.Sprintf("random: invalid empirical distribution: range %d to %d", least, greatest))
 	}
 	return Distribution{Kind: Empirical, Min: least, Max: greatest, sample: &sample{sorted}}
 }

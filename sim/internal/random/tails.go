@@ -23,7 +23,7 @@ const MaxNumber int64 = 1 << 62
 // off by less than 0.04 %, and their mean by less than 0.01 %.
 func ExponentialOf(mean int64) Distribution {
 	if mean < 1 || mean > MaxNumber {
-		panic(fmt.Sprintf("choice: exponential with mean %d", mean))
+		panic(fmt.Sprintf("random: invalid exponential distribution: mean %d", mean))
 	}
 	return tailed(Distribution{Kind: Exponential, Mean: mean}, exponential(0, mean))
 }
@@ -36,7 +36,7 @@ func ExponentialOf(mean int64) Distribution {
 // are off by less than 0.04 %, and their mean by less than 0.01 %.
 func ShiftedExponentialOf(min, mean int64) Distribution {
 	if min < 0 || mean <= min || mean > MaxNumber {
-		panic(fmt.Sprintf("choice: shifted exponential with min %d and mean %d", min, mean))
+		panic(fmt.Sprintf("random: invalid shifted exponential: min %d, mean %d", min, mean))
 	}
 	return tailed(Distribution{Kind: ShiftedExponential, Mean: mean}, exponential(min, mean))
 }
@@ -51,7 +51,7 @@ func ShiftedExponentialOf(min, mean int64) Distribution {
 // hundred times.
 func LognormalOf(median, p99 int64) Distribution {
 	if median < 1 || p99 <= median || p99 > MaxNumber {
-		panic(fmt.Sprintf("choice: lognormal with median %d and p99 %d", median, p99))
+		panic(fmt.Sprintf("random: invalid lognormal distribution: median %d, p99 %d", median, p99))
 	}
 	ratio := log2(uint64(p99)) - log2(uint64(median))
 	table := tabulate(func(at place) int64 {
@@ -74,7 +74,7 @@ func LognormalOf(median, p99 int64) Distribution {
 // of 1 or more would make their mean infinite, and of 1/2 or more the variance.
 func ParetoOf(min, p99 int64) Distribution {
 	if min < 1 || p99 <= min || p99 > MaxNumber {
-		panic(fmt.Sprintf("choice: pareto with min %d and p99 %d", min, p99))
+		panic(fmt.Sprintf("random: invalid Pareto distribution: min %d, p99 %d", min, p99))
 	}
 	ratio := log2(uint64(p99)) - log2(uint64(min))
 	surpriseAt99 := uint64(log2(100))

@@ -28,7 +28,7 @@ const weightOfFirst = 1 << 44
 // a skew above [MaxSkew].
 func ZipfOf(count, skew uint32) *Zipf {
 	if count == 0 || count > MaxRanks || skew > MaxSkew {
-		panic(fmt.Sprintf("choice: zipf of %d ranks, skew %d/1000", count, skew))
+		panic(fmt.Sprintf("random: invalid Zipf distribution: %d ranks, skew %d/1000", count, skew))
 	}
 	z := &Zipf{skew: skew, sums: make([]uint64, count)}
 	var sum uint64

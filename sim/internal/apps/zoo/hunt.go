@@ -55,7 +55,7 @@ func (h *Hunt) next(after uint64) (scenarios []string, rest Stage) {
 		}
 		return s.Scenarios[after%n:], s
 	}
-	panic("zoo: the last stage of a hunt has an end")
+	panic("zoo: the last stage of a search must be unbounded")
 }
 
 // Word names the judges that count. How much longer a hunt takes without some of them shows their
