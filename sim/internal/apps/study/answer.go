@@ -202,11 +202,20 @@ func (r *Report) rivals() string {
 	return strings.TrimSpace(words)
 }
 
+// withKey prefixes a label that is a bare number with its key, so that it does not read as a count
+// in a sentence. Only a study of one key has such labels.
+func (r *Report) withKey(label string) string {
+	if len(r.Axes) != 1 || r.Axes[0].Key == Files || strings.Trim(label, "0123456789.") != "" {
+		return label
+	}
+	return shortKey(r.Axes[0].Key) + " " + label
+}
+
 // sides names, for each direction in which one value changes, the first setting that is worse.
 func (r *Report) sides() string {
 	var words []string
 	for _, side := range r.limits(r.choice) {
-		name := r.valueOf(side.axis, side.value)
+		name := r.withKey(r.valueOf(side.axis, side.value))
 		if r.Rows[side.cell].fits() {
 			words = append(words, name+" is "+r.against(side.cell, r.best))
 		} else {

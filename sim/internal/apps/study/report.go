@@ -364,7 +364,7 @@ func (r *Report) flaws(o TextOptions) (all []flaw) {
 			why := fmt.Sprintf("%d of %s failed. Seed %d: %s", row.failed,
 				text.Count(row.ran, "seed"), seed, one.Wrong)
 			if label != "" {
-				why = "Rejected " + label + ": " + why
+				why = "Rejected " + r.withKey(label) + ": " + why
 			}
 			all = append(all, flaw{why, o.Advice(row.Cell, seed, one.Event)})
 		}
