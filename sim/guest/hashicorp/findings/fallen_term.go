@@ -50,7 +50,7 @@ func fallenTerm() {
 	<-disk.begins
 	fmt.Println("A heartbeat from n2 reaches n1, which is about to write term 2 to its disk.")
 	n3.lead()
-	fmt.Printf("n1 has voted for n3, and is in term %d.\n", n1.CurrentTerm())
+	fmt.Printf("n1 has voted for it, and is in term %d.\n", n1.CurrentTerm())
 	n3Alone.Store(true)
 	close(disk.ends)
 	<-answered

@@ -65,7 +65,7 @@ func halfVote() {
 	close(late)
 	for !<-n1.LeaderCh() { // it has led before
 	}
-	fmt.Printf("The delayed message reaches n1. With n2's vote, n1 is leader in term %d.\n",
+	fmt.Printf("The message reaches n1. With the vote of n2, it is leader in term %d.\n",
 		n1.CurrentTerm())
 	n1.confirm("z=1")
 	compare("z=1", n1, n2, n3)

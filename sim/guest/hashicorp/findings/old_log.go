@@ -45,8 +45,8 @@ func oldLog() {
 	n4.run()
 	must(n1.AddVoter(n4.name, n4.LocalAddr(), 0, 0).Error())
 	<-offered
-	fmt.Println("n4 joins. n1 sends entries to n4, but transfers leadership to n2 before " +
-		"sending the snapshot.")
+	fmt.Println("n4 joins. n1 sends it entries. Before it sends the snapshot, it transfers " +
+		"leadership to n2.")
 	n1.handOver(n2)
 	n2.confirm("z=2")
 	compare("z=2", n2, n3, n4)

@@ -34,8 +34,7 @@ func oldVotes() {
 	n1.waits(timeout)
 	<-voted
 	<-voted
-	fmt.Printf("n1 starts an election in term %d. The votes for n1 are delayed.\n",
-		n1.CurrentTerm())
+	fmt.Printf("n1 starts an election in term %d. Its votes are delayed.\n", n1.CurrentTerm())
 	n3.lead()
 	n3.confirm("x=3")
 	<-heard

@@ -46,7 +46,7 @@ func staleEntry() {
 	cut.Store(false)
 	time.Sleep(300 * time.Millisecond) // of the 1,280 that it waits now
 	close(disk.works)
-	fmt.Println("n1 reconnects, and n3's disk recovers.")
+	fmt.Println("n1 reconnects, and the disk works.")
 	n3.confirm("x=3")
 	n3.confirm("z=3")
 	compare("z=3", n1, n2, n3)
