@@ -87,7 +87,7 @@ func EmpiricalOf(values []int64) Distribution {
 	slices.Sort(sorted)
 	least, greatest := sorted[0], sorted[len(sorted)-1]
 	if least < 0 || greatest > MaxNumber {
-		panic(fmt.Sprintf("random: invalid empirical distribution: range %d to %d", least, greatest))
+		panic(fmt.Sprintf("random: invalid empirical values: range %d to %d", least, greatest))
 	}
 	return Distribution{Kind: Empirical, Min: least, Max: greatest, sample: &sample{sorted}}
 }
