@@ -160,7 +160,8 @@ const lessons = [
     learned: `A new leader overwrites conflicting entries in its followers' logs (§5.3). No acknowledged write is
       lost: these entries never reached a majority, so no client was told that they had succeeded.`,
     missed: [
-      [({ run }) => lastLeader(run) === "n2", `n2 is still the most recent leader, so its entries are not overwritten.
+      [({ run }) => lastLeader(run) === "n2", `n2 is still the most recent leader, so its
+        entries are not overwritten.
         Isolate it until the others elect a new leader.`],
       [({ run }) => areLinksBroken(run, run.end - 1) && elected(run, lastLeader(run)),
         "n2 has not heard from the new leader. Heal the links."],
@@ -193,7 +194,8 @@ const lessons = [
     hint: "rho, in the [clock] section, is the clock drift that leases allow for. A larger rho shortens the lease.",
     done: (answer, text, first) => !answer.heading.violation && isSameBut("rho", text, first),
     learned: `n1 now allows for this much drift, so its lease expires in time. It must then confirm its leadership
-      with a majority before it responds to c2, which it cannot do while it is isolated. The read fails instead of
+      with a majority before it responds to c2, which it cannot do while it is isolated.
+      The read fails instead of
       returning a stale value.`,
     missed: [
       [({ heading }) => heading.violation, `n1 still serves c2's read locally while n2 is leader. Its lease must
