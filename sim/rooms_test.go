@@ -66,7 +66,7 @@ var fences = []fence{
 		"both sides of the door read it: it knows numbers and memory, no engine and no world"},
 	{"sim/guest/wasm/server", ours("raft", "sim/guest", "sim/guest/wasm/layout"),
 		"it is part of programs inside modules, and of no simulator"},
-	{"sim/guest/wasm", append(ours("raft", "checkname", "vocabulary", "sim/guest", "sim/guest/wasm/layout"),
+	{"sim/guest/wasm", append(ours("raft", "checkname", "sim/guest", "sim/guest/wasm/layout"),
 		"github.com/tetratelabs/wazero", "github.com/tetratelabs/wazero/api"),
 		"it is the door to modules: the words of the contract, and no world"},
 	{"sim/guest/wasm/points", nil,

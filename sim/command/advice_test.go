@@ -93,7 +93,11 @@ func TestAdviceStartsEtcd(t *testing.T) {
 func TestPatienceIsNoSetting(t *testing.T) {
 	advice := func(study, timeout string) string {
 		var stdout bytes.Buffer
-		line := "study " + study + " -seeds 1-20 -json -set workload.timeout=" + timeout
+		seeds := "1-20"
+		if study == "satellite" {
+			seeds = "1-100" // one setting is rejected because it fails in 3% of the runs
+		}
+		line := "study " + study + " -seeds " + seeds + " -json -set workload.timeout=" + timeout
 		sim(&shell{stdout: &stdout, stderr: io.Discard}, strings.Fields(line))
 		var report struct {
 			Take     *int

@@ -18,8 +18,8 @@ func words() guest.Words {
 		Elects:  "accept",
 		ForVote: "to %[1]s it too", ForVotes: "to %[1]s it too",
 		LogEnds: "it knows the chosen values through %[1]v",
-		Poll:    "pre-vote, %s", Would: "pre-vote granted, %s",
-		WouldNo: "pre-vote rejected, %s",
+		Poll:    "probe for %s", Would: "probe granted, %s",
+		WouldNo: "probe rejected, %s",
 		Stands:  "starts phase 1", HigherTerm: "a higher ballot",
 		Proposes: "proposes", As: "for", Appends: "learns", Agrees: "accepted",
 		Sends: "asks %[2]s to accept %[1]s", Holds: "accepted by", OnDisk: "accepted",
@@ -88,7 +88,7 @@ func rules() map[string]string {
 		checkname.LeaderStepsDown: "with `check_quorum`, a leader steps down if it loses " +
 			"contact with a majority",
 		checkname.TransferCanWin: "leadership is transferred only to an acceptor, which skips " +
-			"the pre-vote",
+			"the probe",
 	}
 }
 

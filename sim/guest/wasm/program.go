@@ -11,8 +11,6 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
-
-	"raftkv/sim/internal/vocabulary"
 )
 
 // program is a module that has been compiled, for all servers of all runs.
@@ -123,8 +121,7 @@ const roomMin = 32 << 10
 func (p *program) warmUp() (err error) {
 	defer func() {
 		if value := recover(); value != nil {
-			err = fmt.Errorf("the module failed to initialize: %s",
-				vocabulary.PanicText(fmt.Sprint(value)))
+			err = fmt.Errorf("the module failed to initialize: %v", value)
 		}
 	}()
 	i, err := p.instantiate()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -297,7 +298,7 @@ func spanOf(d vtime.Duration) string {
 	if unit == "" {
 		return vocabulary.Duration(d)
 	}
-	if d%day != 0 { // the unit is a symbol
+	if slices.Contains([]string{"h", "min", "s"}, unit) {
 		return fmt.Sprintf("%d%s", n, unit)
 	}
 	return fmt.Sprintf("%d %s", n, unit)

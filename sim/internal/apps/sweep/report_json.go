@@ -21,13 +21,12 @@ const (
 type jsonReport struct {
 	Format  string `json:"format"`  // [ReportFormat]
 	Version int    `json:"version"` // [ReportVersion]
-	// the simulation version of the binary that wrote the report
-	Simulation int `json:"simulation_version"`
 	// the most severe status of any scenario: "pass", "undecided", "unmet", "violation", or
 	// "nondeterministic". A sweep with missing runs does not pass. The status is "void" if there is
 	// no violation and the self-test failed
 	Status      lab.Status `json:"status"`
-	Sources     string     `json:"sources"` // this and the next five are as in the header
+	Simulation  int        `json:"simulation_version"` // of the binary that wrote the report
+	Sources     string     `json:"sources"`            // this and the next five are as in the header
 	Build       string     `json:"build"`
 	Canary      Canary     `json:"canary"`
 	Seeds       string     `json:"seeds"`
