@@ -105,6 +105,13 @@ var unseen = []struct{ scenario, text, why string }{
 	{"election-storm", `name = "n1"`, "no mark tells how slow a disk is"},
 	{"log-storm", `name = "n1"`, "likewise"},
 	{"squall", `name = "n1"`, "likewise"},
+	{"rewrite-storm", "[", "all of it matters only to a follower that trusts a stale write"},
+	{"election-storm", "[storage]", "no mark shows the order in which writes complete"},
+	{"learner-storm", "[storage]", "likewise"},
+	{"lease-storm", "[storage]", "likewise"},
+	{"log-storm", "[storage]", "likewise"},
+	{"membership-storm", "[storage]", "likewise"},
+	{"disk-storm", "[network]", "its nemesis loses messages too"},
 	{"chaos", "rot = 0.02", "its nemesis damages disks too"},
 	{"canary", `do = "stand"`, "with it all judges convict every seed; a test of sweeps looks at that"},
 }

@@ -104,7 +104,8 @@ func TestMakeItSmall(t *testing.T) {
 		t.Errorf("got check and consequence %s, want %strue; the page says %q", got, rule, wrong)
 	}
 	golden.Printf(t, "%s", wrong)
-	if !strings.HasPrefix(still, rule) || strings.Count(small, "\n") > 25 {
+	const recordedLines = 2 // the simulation version and the failure
+	if !strings.HasPrefix(still, rule) || strings.Count(small, "\n")-recordedLines > 25 {
 		t.Errorf("after the search the page says %q, with the scenario\n%s", still, small)
 	}
 	if undone != large {
