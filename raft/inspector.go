@@ -74,11 +74,11 @@ func (i *Inspector) check(n *Node, out *Output) error {
 		from = last + 1
 	}
 	if from > last+1 || out.SaveFrom == 0 && n.log.lastIndex() != last {
-		return fmt.Errorf("the log ended with entry %d, now with %d, and is saved from %d on",
+		return fmt.Errorf("the last index changed from %d to %d, which does not match SaveFrom %d",
 			last, n.log.lastIndex(), out.SaveFrom)
 	}
 	if kept := keptThrough(before, n); from <= kept {
-		return fmt.Errorf("entry %d was replaced, and all through %d must stay", from, kept)
+		return fmt.Errorf("entry %d was replaced, but entries through %d must be kept", from, kept)
 	}
 	if err := checkLog(n, from); err != nil {
 		return err

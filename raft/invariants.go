@@ -36,7 +36,8 @@ func checkDamage(n *Node) error {
 		return nil
 	}
 	if n.role != Follower || n.Lacks.Highest > n.CurrentTerm || n.Lacks.Term > n.Lacks.Highest {
-		return fmt.Errorf("a %v lacks part of its log, which ended with entry %d of term %d",
+		return fmt.Errorf("a %v has lost its log through entry %d of term %d; want a follower of "+
+			"that term or a later one",
 			n.role, n.Lacks.Index, n.Lacks.Term)
 	}
 	return nil
@@ -46,17 +47,18 @@ func checkDamage(n *Node) error {
 func checkLog(n *Node, from Index) error {
 	base := n.log.base
 	if n.snapshot.Index < base || n.commitIndex < n.snapshot.Index {
-		return fmt.Errorf("the log begins after entry %d, the snapshot ends at %d, "+
-			"commitIndex is %d", base, n.snapshot.Index, n.commitIndex)
+		return fmt.Errorf("log base %d, snapshot index %d, and commitIndex %d are not in "+
+			"ascending order", base, n.snapshot.Index, n.commitIndex)
 	}
 	for i := from; i <= n.log.lastIndex(); i++ {
 		if n.log.term(i) < n.log.term(i-1) {
-			return fmt.Errorf("entry %d has term %d, its predecessor %d",
+			return fmt.Errorf("entry %d has term %d, which is below its predecessor's term %d",
 				i, n.log.term(i), n.log.term(i-1))
 		}
 	}
 	if n.log.lastTerm() > n.CurrentTerm {
-		return fmt.Errorf("the last entry is of term %d", n.log.lastTerm())
+		return fmt.Errorf("the last entry has term %d, which is above currentTerm",
+			n.log.lastTerm())
 	}
 	if n.commitIndex > n.log.lastIndex() {
 		return fmt.Errorf("commitIndex %d is beyond the last entry, %d",
@@ -70,7 +72,7 @@ func checkLog(n *Node, from Index) error {
 func checkMembership(n *Node) error {
 	newest, since := n.membershipAt(n.log.lastIndex())
 	if newest != n.membership || since != max(n.membershipIndex, n.snapshot.Index) {
-		return fmt.Errorf("the node uses configuration %+v of entry %d, the log has %+v of %d",
+		return fmt.Errorf("the node uses configuration %+v (entry %d), but the log has %+v (%d)",
 			n.membership, n.membershipIndex, newest, since)
 	}
 	previous, pending := n.MembershipAt(n.snapshot.Index), 0
@@ -80,7 +82,7 @@ func checkMembership(n *Node) error {
 		}
 		next := n.log.at(i).Membership()
 		if !next.mayFollow(previous) {
-			return fmt.Errorf("configuration %+v of entry %d follows %+v", next, i, previous)
+			return fmt.Errorf("configuration %+v in entry %d cannot follow %+v", next, i, previous)
 		}
 		previous = next
 		if i > n.commitIndex {
@@ -88,7 +90,7 @@ func checkMembership(n *Node) error {
 		}
 	}
 	if n.role == Leader && n.hasCommitted() && pending > 1 {
-		return fmt.Errorf("a leader makes %d configuration changes at once", pending)
+		return fmt.Errorf("the leader has %d uncommitted configuration changes", pending)
 	}
 	return nil
 }
@@ -108,15 +110,15 @@ func (m Membership) mayFollow(previous Membership) bool {
 
 func checkDurable(n *Node) error {
 	if n.durable.CurrentTerm > n.CurrentTerm {
-		return fmt.Errorf("the disk holds term %d", n.durable.CurrentTerm)
+		return fmt.Errorf("the disk holds term %d, above currentTerm", n.durable.CurrentTerm)
 	}
 	sameTerm := n.durable.CurrentTerm == n.CurrentTerm
 	if sameTerm && n.durable.VotedFor != None && n.durable.VotedFor != n.VotedFor {
-		return fmt.Errorf("voted for %v, the disk says %v", n.VotedFor, n.durable.VotedFor)
+		return fmt.Errorf("votedFor is %v, but the disk has %v", n.VotedFor, n.durable.VotedFor)
 	}
 	nothing := n.durable.LogState == LogState{} // or only what a snapshot has replaced
 	if !nothing && !n.log.has(n.durable.LogState) {
-		return fmt.Errorf("the disk holds entry %d of term %d, the log does not",
+		return fmt.Errorf("entry %d of term %d counts as durable, but is not in the log",
 			n.durable.Index, n.durable.LogState.Term)
 	}
 	return nil
@@ -126,26 +128,30 @@ func checkRole(n *Node) error {
 	switch n.role {
 	case Candidate:
 		if n.VotedFor != n.id || n.leader != None {
-			return fmt.Errorf("a candidate voted for %v and knows leader %v", n.VotedFor, n.leader)
+			return fmt.Errorf("a candidate has votedFor %v and leader %v; want itself and none",
+				n.VotedFor, n.leader)
 		}
 		if n.membership.HasMajority(n.votes) {
-			return fmt.Errorf("a candidate has a majority of votes")
+			return fmt.Errorf("a candidate has a majority of votes but has not become leader")
 		}
 	case PreCandidate:
 		if n.leader != None || n.membership.HasMajority(n.votes) {
-			return fmt.Errorf("a pre-candidate knows leader %v and has %d votes",
+			return fmt.Errorf(
+				"a pre-candidate has leader %v and %d votes; want none and a minority",
 				n.leader, n.votes.Len())
 		}
 	case Leader:
 		if n.VotedFor != n.id || n.leader != n.id {
-			return fmt.Errorf("a leader voted for %v and knows leader %v", n.VotedFor, n.leader)
+			return fmt.Errorf("a leader has votedFor %v and leader %v; want itself for both",
+				n.VotedFor, n.leader)
 		}
 		if n.log.lastTerm() != n.CurrentTerm {
-			return fmt.Errorf("a leader's last entry is of term %d", n.log.lastTerm())
+			return fmt.Errorf("a leader's last entry has the earlier term %d", n.log.lastTerm())
 		}
 		isOver := n.hasCommitted() && n.membershipIndex <= n.commitIndex
 		if !n.mayStartElection() && (isOver || !n.membership.Learners.Has(n.id)) {
-			return fmt.Errorf("a leader could not be elected")
+			return fmt.Errorf(
+				"the server is leader, but its configuration does not allow it to lead")
 		}
 	}
 	return nil
@@ -165,20 +171,24 @@ func checkProgress(n *Node, followers ServerSet) error {
 
 func (p *progress) check(last Index, o *Options) error {
 	if p.matchIndex >= p.nextIndex || p.nextIndex > last+1 {
-		return fmt.Errorf("match %d, next %d, last entry %d", p.matchIndex, p.nextIndex, last)
+		return fmt.Errorf("matchIndex %d, nextIndex %d, last index %d; want match < next <= last+1",
+			p.matchIndex, p.nextIndex, last)
 	}
 	if len(p.inflight) > 0 && !p.replicating || len(p.inflight) > o.InflightMax {
-		return fmt.Errorf("%d requests in flight, replicating: %v", len(p.inflight), p.replicating)
+		return fmt.Errorf("%d requests in flight exceed the window (replicating: %v)",
+			len(p.inflight), p.replicating)
 	}
 	bytes, arrived := 0, p.matchIndex
 	for _, f := range p.inflight {
 		if f.last <= arrived {
-			return fmt.Errorf("entry %d in flight after %d", f.last, arrived)
+			return fmt.Errorf("entry %d is in flight, but does not follow entry %d",
+				f.last, arrived)
 		}
 		bytes, arrived = bytes+f.bytes, f.last
 	}
 	if bytes != p.inflightBytes || len(p.inflight) > 0 && arrived != p.nextIndex-1 {
-		return fmt.Errorf("%d of %d bytes in flight through entry %d, next %d",
+		return fmt.Errorf("the in-flight requests have %d bytes (counted as %d) and end at entry "+
+			"%d (nextIndex is %d)",
 			bytes, p.inflightBytes, arrived, p.nextIndex)
 	}
 	return nil
@@ -188,14 +198,15 @@ func (p *progress) check(last Index, o *Options) error {
 func checkReads(n *Node) error {
 	r := &n.reads
 	if r.answered > r.accepted || r.open && r.index > n.commitIndex {
-		return fmt.Errorf("read %d of %d answered, a round at %d of %d committed",
+		return fmt.Errorf("inconsistent reads: %d answered, %d accepted; read index %d, "+
+			"commitIndex %d",
 			r.answered, r.accepted, r.index, n.commitIndex)
 	}
 	if !n.HasLease() {
 		return nil
 	}
 	if r.noMoreLeases || !n.options.LeaseReads || !n.hasCommitted() {
-		return fmt.Errorf("a lease that the leader must not have")
+		return fmt.Errorf("the leader holds a lease while leases are not allowed")
 	}
 	return nil
 }
@@ -214,15 +225,17 @@ func CheckStep(before, after *Node) error {
 
 func checkTermStep(before, after *Node) error {
 	if after.CurrentTerm < before.CurrentTerm {
-		return fmt.Errorf("currentTerm went back")
+		return fmt.Errorf("currentTerm decreased")
 	}
 	sameTerm := after.CurrentTerm == before.CurrentTerm
 	if sameTerm && before.VotedFor != None && before.VotedFor != after.VotedFor {
-		return fmt.Errorf("the vote went from %v to %v", before.VotedFor, after.VotedFor)
+		return fmt.Errorf("votedFor changed from %v to %v within a term",
+			before.VotedFor, after.VotedFor)
 	}
 	// A server may forget its leader, but follows no other one in the same term.
 	if sameTerm && before.leader != None && after.leader != None && before.leader != after.leader {
-		return fmt.Errorf("the leader went from %v to %v", before.leader, after.leader)
+		return fmt.Errorf("the leader changed from %v to %v within a term",
+			before.leader, after.leader)
 	}
 	return nil
 }
@@ -232,7 +245,8 @@ func checkRoleStep(before, after *Node) error {
 		return nil
 	}
 	if before.role == Leader && (after.role != Follower || after.leader != None) {
-		return fmt.Errorf("a leader became a %v of %v", after.role, after.leader)
+		return fmt.Errorf("a leader became a %v with leader %v in the same term",
+			after.role, after.leader)
 	}
 	if before.role != Candidate && (after.role == Candidate || after.role == Leader) {
 		return fmt.Errorf("a %v became a %v without an election", before.role, after.role)
@@ -246,7 +260,8 @@ func checkLogStep(before, after *Node) error {
 	}
 	kept := keptThrough(before, after)
 	if after.log.lastIndex() < kept {
-		return fmt.Errorf("the log ends at %d, before entry %d", after.log.lastIndex(), kept)
+		return fmt.Errorf("the log was truncated to entry %d, but must keep entry %d",
+			after.log.lastIndex(), kept)
 	}
 	for i := max(before.log.base, after.log.base) + 1; i <= kept; i++ {
 		if *after.log.at(i) != *before.log.at(i) {
@@ -258,7 +273,8 @@ func checkLogStep(before, after *Node) error {
 
 func checkCommitStep(before, after *Node) error {
 	if after.commitIndex < before.commitIndex {
-		return fmt.Errorf("commitIndex went from %d to %d", before.commitIndex, after.commitIndex)
+		return fmt.Errorf("invalid change of commitIndex from %d to %d",
+			before.commitIndex, after.commitIndex)
 	}
 	return nil
 }

@@ -57,7 +57,8 @@ func (o *exploreOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"servers", "N", &o.scope.Servers, "3", `the number of servers`},
 		{"event", "N", &o.event, "",
-			`start from the state after event N of the run, or after N commands of the transcript`},
+			`start from the state after event N of a run (for a transcript, after its first N
+			commands)`},
 		{"part", "LABEL", &o.part, "",
 			`start from the state after a section of the transcript: the one whose comment begins
 			with (LABEL)`},
@@ -160,7 +161,7 @@ func (o *exploreOptions) run(sh *shell, operands []string) (int, error) {
 		sh.tell("sim: the search needs more than the %d MB of memory available",
 			sysinfo.Memory()>>20)
 	case result.Full:
-		sh.tell("sim: the states need more than %d MB; raise the limit with -memory", o.memory)
+		sh.tell("sim: the search exceeded its limit of %d MB; raise it with -memory", o.memory)
 	}
 	switch {
 	case o.quiet:

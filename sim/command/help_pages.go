@@ -223,15 +223,16 @@ Interpreting the results:
     confidence interval excludes 0. The 95% confidence applies to all intervals jointly
     (Student's t, Bonferroni correction). More seeds reveal smaller changes; at least 10 are
     required.
-  - Every metric except processor is measured inside the simulation and is the same on any machine.
-    For processor (CPU time), both versions run side by side. Equivalent binaries can differ by a
-    few percent, so a change counts only if its whole interval is beyond 10%.
+  - Every metric except CPU time ("processor") is measured inside the simulation and is the same on
+    any machine. To measure CPU time, both versions run side by side. Equivalent binaries can differ
+    by a few percent, so a change counts only if its whole confidence interval is beyond 10%.
   - Both versions read the current version's scenario files, and each applies its defaults. If the
     baseline cannot read a scenario, the report skips it and gives the reason.
   - Changes to the simulator affect the results too, not only changes to the protocol.
 
-The exit code is 1 if a run violates a check that it passed in the baseline or a metric is worse
-than -worse allows, 3 if the runs differ but there are too few seeds, and 0 otherwise.
+The exit code is 1 for a regression: a run that passed in the baseline violates a check, or a metric
+exceeds the -worse threshold. It is 3 if the runs differ but there are too few seeds, and 0
+otherwise.
 `,
 	"diff": `    sim diff default@1 default@2
     sim diff old/trace.jsonl new/trace.jsonl
@@ -243,7 +244,7 @@ trace file, the directory of a saved run, or SCENARIO@SEED.
 {flags}
 
 The exit code is 0 if the runs are identical, 1 if they differ, and 4 if they differ although they
-have the same scenario and seed.
+have the same scenario and seed and are not known to come from different programs.
 `,
 	"downtime": `    sim downtime
     sim downtime -server 4months/4h -restart never

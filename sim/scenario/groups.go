@@ -18,7 +18,7 @@ var groupsFields = []toml.Field[Scenario]{
 		anySpan, func(s *Scenario) *vtime.Duration { return &s.Cluster.Groups.Step }).
 		Called("cpu", "processor"),
 	toml.Key("heartbeat", "",
-		`overrides raft.heartbeat for these groups; "off" lets idle groups sleep`,
+		`the heartbeat interval of the additional groups; with "off", idle groups send none`,
 		asElsewhere(toml.OrOff(timer, 0, func(d vtime.Duration) bool { return d == 0 })),
 		func(s *Scenario) **vtime.Duration { return &s.Cluster.Groups.Heartbeat }),
 	toml.Key("writes", "0", "the total number of entries that the groups append per second",

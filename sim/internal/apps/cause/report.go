@@ -79,8 +79,8 @@ func (c *Causes) sentence() string {
 		return words + " It was never inevitable: other latencies and election timeouts could " +
 			"have avoided it until the last event."
 	case event == 0:
-		return words + fmt.Sprintf(" In this scenario, it is inevitable from the start: all %d "+
-			"runs with other latencies and election timeouts fail.", Tries)
+		return words + fmt.Sprintf(" The failure is inevitable from the start: all %d "+
+			"reruns with resampled latencies and election timeouts fail.", Tries)
 	case event == c.Proof.Event:
 		return words + " " + c.Proof.sentence() + " That event:"
 	}

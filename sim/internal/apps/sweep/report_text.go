@@ -184,10 +184,10 @@ func (t *sheet) unseen(p *part) {
 	if p.patterns.seen < fewPatterns {
 		return
 	}
-	t.entry("novelty", "one more seed is expected to add %s new patterns (sequences of three "+
-		"records on a server); %d of %d sampled patterns occurred in only one run (sampling 1 in "+
-		"%d)",
-		newPatterns(p.patterns.once, p.runs), p.patterns.once, p.patterns.seen, coverage.Sampled)
+	t.entry("novelty", "another seed would add %s new patterns. A pattern is a sequence of "+
+		"three trace records on one server. The estimate samples 1 in %d patterns, and %d of "+
+		"those %d occurred in only one run",
+		newPatterns(p.patterns.once, p.runs), coverage.Sampled, p.patterns.once, p.patterns.seen)
 }
 
 // table writes in how many runs each mark occurred, how often in all, and in which seed first.

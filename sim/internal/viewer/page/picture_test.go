@@ -28,12 +28,13 @@ func TestPictures(t *testing.T) {
 
 		height int64 // of the part of the page, in pixels
 	}{
-		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", 910},
+		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", 935},
 		{"figure-8", "zoo run older-term-counted", "raft/README.md", 1000},
 	} {
 		path := "testdata/pictures/" + picture.name + ".png"
 		if golden.Rebaseline() {
-			take(t, root+path, picture.command, picture.height)
+			// The subtests are parallel, so a picture is complete only after the test returns.
+			t.Run(picture.name, func(t *testing.T) { take(t, root+path, picture.command, picture.height) })
 		}
 		info, err := os.Stat(root + path)
 		if err != nil {
