@@ -157,7 +157,8 @@ func (c *logChecker) checkMatch(r *record.Record, s *server) {
 	if c.isInSnapshot(r, s) {
 		return
 	}
-	c.fail(AppendAgrees, "%v acknowledges %v of %v, but %v, the leader of %v, does not have it",
+	c.fail(AppendAgrees, "%v acknowledges %v of %v, but %v, the leader of %v, does not have "+
+		"that entry",
 		s.id, r.Index, r.EntryTerm, leader.id, r.Term)
 }
 

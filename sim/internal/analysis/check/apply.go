@@ -52,7 +52,8 @@ func (c *commitChecker) failApplyOrder(r *record.Record, s *server, before raft.
 		c.fail(StateMachineSafety, "%v applies %v after %v", s.id, r.Index, before)
 	}
 	if r.Index > s.commit {
-		c.fail(StateMachineSafety, "%v applies %v, but it knows only that the log is %s through %d",
+		c.fail(StateMachineSafety, "%v applies %v, but as far as it knows, the log is %s only "+
+			"through %d",
 			s.id, r.Index, c.own.Committed, s.commit)
 	}
 }
@@ -84,7 +85,8 @@ func (c *commitChecker) noteApplied(r *record.Record, s *server) {
 func (c *commitChecker) failApplied(r *record.Record, s *server, first *application) {
 	switch {
 	case first.entry != entryOf(r):
-		c.fail(StateMachineSafety, "%v applies %v of %v, but %v applied a different one, of %v",
+		c.fail(StateMachineSafety, "%v applies %v of %v, but %v applied something else at "+
+			"that position, from %v",
 			s.id, r.Index, r.EntryTerm, first.server, first.term)
 	case first.server != s.id:
 		c.fail(StateMachineSafety, "the state machines of %v and %v differ after %v, although "+

@@ -102,8 +102,9 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *server) {
 		f.delivered, f.responded, f.answered = false, false, false
 	}
 	if f.empty > emptyMax {
-		c.fail(AppendGoesOn, "%v has sent %v %d heartbeats but no entries, although %v has "+
-			"acknowledged only %v of %d", s.id, r.Peer, f.empty, r.Peer, f.matchIndex, s.last())
+		c.fail(AppendGoesOn, "%v has sent %v a series of %d heartbeats but no entries, although "+
+			"%v has acknowledged only %v of %d",
+			s.id, r.Peer, f.empty, r.Peer, f.matchIndex, s.last())
 	}
 }
 

@@ -51,8 +51,8 @@ var rules = [checkCount]struct{ name, text string }{
 	LeaderAppendOnly: {checkname.LeaderAppendOnly,
 		"a leader never overwrites or deletes entries in its log (§5.3)"},
 	LogMatching: {checkname.LogMatching,
-		"if two logs have an entry with the same index and term, they are identical up to that " +
-			"entry (§5.3)"},
+		"if two logs have an entry with the same index and term, the logs are identical up to " +
+			"that entry (§5.3)"},
 	LeaderCompleteness: {checkname.LeaderCompleteness,
 		"a leader's log has all entries committed in earlier terms (§5.4)"},
 	StateMachineSafety: {checkname.StateMachineSafety,
@@ -64,7 +64,8 @@ var rules = [checkCount]struct{ name, text string }{
 	Linearizability: {checkname.Linearizability,
 		"the client history is linearizable (§8)"},
 	Finished: {checkname.Finished,
-		"every request finishes, unless the run has a healing phase"},
+		"every request finishes (in a run with a healing phase, the liveness check applies " +
+			"instead)"},
 	NoPanic: {checkname.NoPanic,
 		"no server panics"},
 	Durability: {checkname.Durability,
@@ -80,14 +81,14 @@ var rules = [checkCount]struct{ name, text string }{
 	ElectedByMajority: {checkname.ElectedByMajority,
 		"a leader is elected by a majority (§5.2)"},
 	CommitOwnTerm: {checkname.CommitOwnTerm,
-		"a leader commits by counting replicas only for entries of its own term (§5.4.2)"},
+		"a leader never commits an entry from an earlier term by counting replicas (§5.4.2)"},
 	CommitDurable: {checkname.CommitDurable,
 		"a leader commits only entries that a majority has persisted (§5.3)"},
 	CommitVerified: {checkname.CommitVerified,
 		"a follower commits only entries known to match the leader's log (§5.3)"},
 	AppendAgrees: {checkname.AppendAgrees,
-		"a follower appends, deletes, and acknowledges entries only in agreement with its " +
-			"leader's log (§5.3)"},
+		"a follower appends and acknowledges only entries that its leader has, and never deletes " +
+			"such entries (§5.3)"},
 	Sessions: {checkname.Sessions,
 		"a retried request takes effect at most once, and no request is rejected without cause " +
 			"(thesis §6.3)"},

@@ -218,7 +218,8 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 	answered := entry{term: r.EntryTerm, kind: raft.Command, digest: r.Digest}
 	if c.tree.nodes[committed.log].entry != answered {
 		c.fail(Acknowledged,
-			"c%d receives %q for its %s, but its %v of %v differs from the %v that %v %s",
+			"c%d receives %q for its %s, but that request's %v of %v differs from the %v "+
+				"that %v %s",
 			r.Client, r.Outcome, c.describe(id), r.Index, r.EntryTerm,
 			c.tree.end(committed.log), committed.leader, c.own.HasCommitted)
 		return
@@ -228,7 +229,8 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 	own, by := req.lastEntry, raft.LogState{Index: r.Index, Term: r.EntryTerm}
 	if !req.repeatable && own != (raft.LogState{}) && own != by {
 		c.fail(Acknowledged,
-			"c%d receives %q for its %s from %v, but the request was appended at index %d",
+			"c%d receives %q for its %s as the result of %v, but the request was appended at "+
+				"index %d",
 			r.Client, r.Outcome, c.describe(id), r.Index, own.Index)
 	}
 }
@@ -239,7 +241,7 @@ func (c *clientChecker) checkReadReturned(r *record.Record, req *request) {
 	told := readingOf(r)
 	if req.answers == 0 || req.answers == 1 && req.lastAnswer != told {
 		c.fail(Acknowledged,
-			"c%d receives %v for its %s, read at %v, but no server sent that response",
+			"c%d receives %v for its %s (served at %v), but no server sent that response",
 			r.Client, told.reply, c.describe(idOf(r)), r.Index)
 	}
 }

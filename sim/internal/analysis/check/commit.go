@@ -139,8 +139,8 @@ func (c *commitChecker) checkFollowerCommit(r *record.Record, s *server) {
 	}
 	told := c.toldBy(r.Term, s)
 	if r.Index > min(told.commit, told.verified) {
-		c.fail(CommitVerified, "%v %s through %v, but its leader reported index %d as %s, and "+
-			"their logs are known to match only through %d",
+		c.fail(CommitVerified, "%v %s through %v, beyond what it can verify: its leader reported "+
+			"index %d as %s, and their logs are known to match through %d",
 			s.id, c.own.Commits, r.Index, told.commit, c.own.Committed, told.verified)
 	}
 	if r.Index > c.lastCommitted() && !c.commitsUnknown {

@@ -56,13 +56,15 @@ func (c *diskChecker) onLogLost(r *record.Record, s *server) {
 	case earlier && told == lacks:
 	case earlier && c.usesSlots && told.Index == lacks.Index: // accepted in another ballot
 	case earlier && !(known && further):
-		c.fail(Durability, "%v reports that its lost log ended with %v, but it earlier reported %v",
+		c.fail(Durability, "%v reports that its log ended with %v before the data loss, but it "+
+			"earlier reported %v",
 			s.id, told, lacks)
 	case s.damage.cause == "":
 		c.fail(Durability, "%v reports losing part of its log, but its disk had no fault", s.id)
 	case !known:
 		c.fail(Durability,
-			"%v reports that its lost log ended with %v, but on disk it ended with %v",
+			"%v reports that its log ended with %v before the data loss, but the log on disk "+
+				"ended with %v",
 			s.id, told, c.tree.end(d.durable.log))
 	}
 	s.damage.lostLog, s.damage.reported = told, s.damage.cause != ""

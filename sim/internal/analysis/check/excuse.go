@@ -15,8 +15,8 @@ func (c *livenessChecker) livenessExcuse(now vtime.Time) string {
 		return why
 	}
 	if counted := now.Sub(c.healedAt) - c.uncounted; c.outsideLeaders != 0 && counted < c.bound {
-		return fmt.Sprintf("%v, which was not healed, stayed leader for %v, which left the "+
-			"healed servers only %v of the %v allowed for recovery",
+		return fmt.Sprintf("%v stayed leader for %v without being healed, so the healed servers "+
+			"had only %v of the %v allowed for recovery",
 			c.outsideLeaders, vocabulary.Duration(c.uncounted),
 			vocabulary.Duration(counted), vocabulary.Duration(c.bound))
 	}
@@ -98,7 +98,8 @@ func (c *livenessChecker) cannotVote(
 	add(refusing, "missing entries that no other server has")
 	add(failing, "with a failing disk")
 	if c.forceFailed {
-		add(c.leftBehind&^c.alive, "shut down for a force_new_cluster that failed on a bad disk")
+		add(c.leftBehind&^c.alive, "shut down for a force_new_cluster that then failed because "+
+			"of a disk fault")
 	}
 	return ids, strings.Join(parts, "; ")
 }

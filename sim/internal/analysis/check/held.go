@@ -95,7 +95,8 @@ func (c *promiseChecker) checkHeld(r *record.Record, s *server) (waited bool) {
 	case r.Message == raft.RequestVote && r.Term == l.candidateTerm:
 	case indexOf(r, l.lost) >= 0:
 		c.fail(Durability,
-			"%v sends %v the %v for %v that was still waiting for the disk when it crashed",
+			"%v sends %v the %v for %v, but the server crashed while that message was waiting "+
+				"for a disk sync",
 			s.id, r.Peer, r.Message, r.Term)
 	}
 	return false

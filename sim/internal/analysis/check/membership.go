@@ -167,8 +167,8 @@ func (c *membershipChecker) checkCaughtUp(s *server, log prefix, added raft.Serv
 	held := c.tree.nodes[c.tree.ancestor(log, began)].disks | c.unknownDisks
 	if late := (added &^ held).Next(raft.None); late != raft.None {
 		c.fail(ChangeInTurn,
-			"%v allows %v to %s before that server has persisted %v, the first one that this "+
-				"leader appended",
+			"%v allows %v to %s before that server has persisted %v, the first one that the "+
+				"leader appended after its election",
 			s.id, late, c.own.Elects, began)
 	}
 }

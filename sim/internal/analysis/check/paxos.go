@@ -110,8 +110,8 @@ func (c *paxosChecker) onAccepted(r *record.Record, s *server) {
 	p := &c.slots.proposals[found]
 	c.exercised[AppendAgrees]++
 	if p.value != entryOf(r) {
-		c.fail(AppendAgrees, "%v accepts a value from ballot %d for slot %d in ballot %d, but "+
-			"the leader proposed the value from ballot %d",
+		c.fail(AppendAgrees, "%v accepts a value (originally from ballot %d) for slot %d in "+
+			"ballot %d, but the leader proposed a different value (originally from ballot %d)",
 			s.id, r.EntryTerm, r.Index, r.Term, p.value.term)
 		return
 	}
@@ -134,7 +134,8 @@ func (c *paxosChecker) checkProposal(r *record.Record, s *server, p *proposal) {
 		return
 	}
 	if !s.leads(r.Term) {
-		c.fail(AppendAgrees, "%v accepts a value for slot %d in ballot %d that was never proposed",
+		c.fail(AppendAgrees, "%v accepts a value for slot %d in ballot %d, but that value was "+
+			"never proposed",
 			s.id, r.Index, r.Term)
 		return
 	}
@@ -149,16 +150,18 @@ func (c *paxosChecker) checkProposal(r *record.Record, s *server, p *proposal) {
 			continue
 		}
 		if accepted.value != p.value {
-			c.fail(LeaderCompleteness, "%v proposes a value from ballot %d for slot %d in ballot "+
-				"%d, but %v accepted the value from ballot %d for that slot in ballot %d",
+			c.fail(LeaderCompleteness, "%v proposes a value (originally from ballot %d) for slot "+
+				"%d in ballot %d, but %v accepted a different value (originally from ballot %d) "+
+				"for that slot in ballot %d",
 				s.id, p.value.term,
 				r.Index, r.Term, by.Next(raft.None), accepted.value.term, accepted.ballot)
 		}
 		return
 	}
 	if p.value.term != r.Term {
-		c.fail(LeaderCompleteness, "%v proposes a value from ballot %d for slot %d in ballot %d, "+
-			"but no acceptor that promised this ballot has accepted it", s.id, p.value.term,
+		c.fail(LeaderCompleteness, "%v proposes a value (originally from ballot %d) for slot %d "+
+			"in ballot %d, but no acceptor that promised the new ballot has accepted that value",
+			s.id, p.value.term,
 			r.Index, r.Term)
 	}
 }
@@ -272,15 +275,16 @@ func (c *paxosChecker) checkProposedChange(s *server) {
 			"%v proposes a configuration for slot %d, but the one for slot %d is not chosen yet",
 			s.id, p.index, before)
 	case p.index > s.commit+1:
-		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but slots are chosen only "+
-			"through %d, so it could resurface after later configurations", s.id, p.index, s.commit)
+		c.fail(ChangeInTurn, "%v proposes a configuration for slot %d, but values are chosen "+
+			"only through slot %d; this configuration could resurface after later ones",
+			s.id, p.index, s.commit)
 	case requested != raft.Membership{} && requested != p.Membership:
 		c.fail(ChangeInTurn, "%v proposes configuration (%v) for slot %d, but (%v) was requested",
 			s.id, p.Membership, p.index, requested)
 	case late != raft.None:
 		c.fail(ChangeInTurn,
-			"%v allows %v to %s before that server has accepted slot %d, the first one that this "+
-				"leader proposed",
+			"%v allows %v to %s before that server has accepted slot %d, the first slot for "+
+				"which this leader proposed a value",
 			s.id, late, c.own.Elects, state.proposedFrom.Index)
 	}
 }

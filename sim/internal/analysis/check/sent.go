@@ -93,8 +93,8 @@ func (c *promiseChecker) checkAcknowledgement(r *record.Record, s *server) {
 		c.fail(Durability, "%v acknowledges %v of %v before persisting it",
 			s.id, r.Index, r.EntryTerm)
 	case s.disk.durable.term == r.Term && c.isReplacedOnDisk(s, r.Index, r.EntryTerm):
-		c.fail(Durability, "%v acknowledges %v of %v in %v, but that entry was overwritten on "+
-			"its disk and has not been persisted again", s.id, r.Index, r.EntryTerm, r.Term)
+		c.fail(Durability, "%v acknowledges %v of %v while in %v, but that entry was overwritten "+
+			"on its disk and has not been persisted again", s.id, r.Index, r.EntryTerm, r.Term)
 	}
 }
 

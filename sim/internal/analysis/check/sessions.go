@@ -129,7 +129,7 @@ func (c *sessionChecker) checkApplied(r *record.Record) {
 			r.Server, r.Index, cmd.describe(), did, expected)
 	default:
 		c.fail(Sessions,
-			"%v applies %v, %s, and the request is %s, but the log implies that it is %s",
+			"%v applies %v (%s): the request is %s, but the log implies that it is %s",
 			r.Server, r.Index, c.name(cmd.request), did.text(), expected.text())
 	}
 }

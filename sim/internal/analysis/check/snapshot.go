@@ -93,7 +93,8 @@ func (c *snapshotChecker) checkSnapshot(r *record.Record, s *server) (log prefix
 			s.id, c.tree.end(log))
 	} else if a := applied.at(r.Index); r.Index > applied.base && a.state != r.State {
 		c.fail(StateMachineSafety,
-			"%v has a snapshot through %v whose state differs from %v's at that index",
+			"%v has a snapshot through %v, but the state in it differs from %v's state at "+
+				"that index",
 			s.id, c.tree.end(log), a.server)
 	}
 	if committed := c.tree.membership(log); r.Membership != committed {

@@ -138,8 +138,9 @@ func (c *electionChecker) checkGrant(r *record.Record, s *server) {
 		own, when = lacks, " (counting entries that its disk lost)"
 	}
 	if !isUpToDate(candidate, own) {
-		c.fail(VoteUpToDate, "%v votes in %v for %v, whose log ends with %v, but its own log is "+
-			"more up to date and ends with %v%s", s.id, v.term, v.candidate, candidate, own, when)
+		c.fail(VoteUpToDate, "%v votes in %v for %v, whose log ends with %v, but the voter's own "+
+			"log is more up to date and ends with %v%s",
+			s.id, v.term, v.candidate, candidate, own, when)
 	}
 }
 

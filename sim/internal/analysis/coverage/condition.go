@@ -78,7 +78,8 @@ func ParseCondition(text string) (Condition, error) {
 	c := Condition{Nth: 1}
 	var known bool
 	if c.What, known = Named(words[0]); !known {
-		e := wrong(unknownMark, "unknown coverage point %q; sim help marks lists them", words[0])
+		e := wrong(unknownMark, "unknown coverage point %q; run sim help marks for a list",
+			words[0])
 		e.Word, e.Among = words[0], Names(All())
 		return Condition{}, e
 	}

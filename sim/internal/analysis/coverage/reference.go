@@ -14,8 +14,8 @@ func Reference() string {
 	all := All()
 	kinds := len(all) - len(Combinations())
 	writeTable(&b, all[:kinds])
-	b.WriteString("\nCoverage points counted in the verdict (with -v, it lists any marked * that " +
-		"are missing):\n\n")
+	b.WriteString("\nCoverage points counted in the verdict (-v lists the points marked * that " +
+		"were not reached):\n\n")
 	writeTable(&b, all[kinds:])
 	return b.String()
 }

@@ -245,7 +245,8 @@ func (s shape) read(c *call) error {
 		var ok bool
 		var toldKey string
 		if toldKey, told, ok = s.part(&c.told); !ok || toldKey != key {
-			return fmt.Errorf(":value %.*s does not match the invocation on line %d, %.*s",
+			return fmt.Errorf(":value %.*s does not match the invocation on line %d, whose "+
+				":value is %.*s",
 				quoteMax, c.told.String(), c.at.asked, quoteMax, c.asked.String())
 		}
 	}
@@ -262,7 +263,8 @@ func (s shape) read(c *call) error {
 		return nil
 	}
 	if !isNil(asked) && told.String() != asked.String() {
-		return fmt.Errorf(":value %.*s differs from the invocation on line %d, %.*s",
+		return fmt.Errorf(":value %.*s differs from the invocation on line %d, whose "+
+			":value is %.*s",
 			quoteMax, c.told.String(), c.at.asked, quoteMax, c.asked.String())
 	}
 	if c.function == "write" {

@@ -173,8 +173,8 @@ func (h *History) readLines(values iter.Seq2[edn.Value, error]) error {
 			"the header to check an edited file", header.Line, n, len(h.Requests))
 	}
 	if !numbered && !timed {
-		return errors.New("some requests lack timestamps and others lack record numbers; give " +
-			"every request one of the two")
+		return errors.New("some requests lack timestamps and others lack record numbers; use " +
+			"timestamps for all requests, or record numbers for all")
 	} else if !numbered {
 		h.orderByTime()
 	}
@@ -213,7 +213,7 @@ func (h *History) readRequest(line *object) {
 	line.checkNames(o.Action)
 	switch {
 	case o.Action == 0:
-		line.wrong("missing action; a request looks like %s", example)
+		line.wrong("the action field is missing; a request looks like %s", example)
 	case !line.has("invoked_ns") && !line.has("invoked_record"):
 		line.wrong("missing invoked_ns, the start time of the request; a request looks like %s",
 			example)
@@ -227,8 +227,8 @@ func (h *History) readRequest(line *object) {
 	case o.Action != record.Get && o.Read != "":
 		line.wrong("the read field is only for the result of a get")
 	case o.Action == record.CompareAndSet && line.Get("expected") == nil:
-		line.wrong("missing expected, the value that a cas compares with; use null for a missing " +
-			"key")
+		line.wrong("a cas needs the \"expected\" field, the value to compare with; use null for " +
+			"a missing key")
 	}
 	line.readOutcome(&o)
 	if o.Action == record.CompareAndSet && line.isNull("expected") {
@@ -328,7 +328,8 @@ func (o *object) readOutcome(to *record.Operation) {
 			"the outcome is unknown, or set outcome", failure)
 	case to.Outcome == record.OK && to.Action == record.Get && o.Get("read") == nil &&
 		!o.has("returned_record"): // the simulator leaves out what is empty
-		o.wrong("missing read, the value that the get returned; use null for a missing key")
+		o.wrong("a get needs the \"read\" field, the value that it returned; use null for a " +
+			"missing key")
 	case !slices.Contains(answers[to.Action], to.Outcome):
 		o.wrong("outcome = %q is not possible for action %v", to.Outcome, to.Action)
 	}

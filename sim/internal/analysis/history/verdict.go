@@ -155,11 +155,11 @@ func (v *Verdict) hint(answer *record.Operation) string {
 	case answer.Action == record.Put:
 		return "a put fails if the key exists; use the action write for a request that overwrites"
 	case answer.Action == record.Delete:
-		return "a delete fails if the key is missing; use the action clear for one that always " +
-			"succeeds"
+		return "a delete fails if the key is missing; use the action clear for a delete that " +
+			"always succeeds"
 	case answer.Action == record.Get && !v.everSet(answer.Key, answer.Read):
-		return fmt.Sprintf("no request sets the key to %.40q; if that is the initial value of "+
-			"keys, pass it with -initial", answer.Read)
+		return fmt.Sprintf("no request sets the key to %.40q; if every key starts with that "+
+			"value, pass the value with -initial", answer.Read)
 	}
 	return ""
 }
