@@ -172,7 +172,7 @@ func (w *campaignRunner) carryOut(sh *shell, c runnable, lines *campaign.Lines, 
 		sh.tell("sim: %s", note)
 	}
 	if w.unnamed && w.resume != "" {
-		sh.tell("sim: %s contains no %s yet; starting one with the default scenario",
+		sh.tell("sim: %s contains no %s yet; starting a new one with the default scenario",
 			text.Word(w.resume), w.kind.Name)
 	}
 	p.start(sh, lines.Known(), w.budget)

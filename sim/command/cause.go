@@ -19,8 +19,8 @@ func (o *causeOptions) flags() []flagDefinition {
 		o.operandSeedFlag(),
 		o.setFlag(),
 		{"o", "FILE", &o.file, "",
-			`write the minimal scenario to FILE and print the command that replays it; overwrites an
-			earlier one`},
+			`write the minimal scenario to FILE, overwriting an earlier one, and print the command
+			that replays it`},
 		o.eventsFlag(),
 		o.budgetFlag(),
 	}

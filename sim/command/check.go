@@ -26,8 +26,8 @@ func (o *checkOptions) flags() []flagDefinition {
 			`the initial value of every key (default: keys do not exist). Quote a string that looks
 			like a number: '"1.0"'`},
 		{"nil-unknown", "", &o.nilUnknown, "",
-			`treat a read of nil as an unknown value, as Jepsen's register model does. By default it
-			means that the key does not exist, which reveals lost values`},
+			`treat a read of nil as an unknown value, as Jepsen's register model does. By default,
+			nil means that the key does not exist, so lost writes can be detected`},
 		{"o", "FILE", &o.file, "",
 			`write an HTML report that shows the first non-linearizable response, the related
 			writes, and the orders that were tried`},

@@ -81,7 +81,7 @@ func commands() []command {
 		{"", "zoo run", "BUG", "show the smallest run that detects a bug", new(zooRunOptions)},
 		{"", "zoo hunt", "[BUG...]", `measure the median number of seeds and the time needed to
 			detect each bug. The last line is the total time to detect every bug once with the
-			strategy "all", counting at most one minute per bug. The exit code is 3 if any search
+			strategy "all"; each bug counts for at most one minute. The exit code is 3 if any search
 			ran out of time`, new(zooHuntOptions)},
 		{"", "zoo shrink", "[BUG...]",
 			"find a minimal scenario that detects each bug", new(zooShrinkOptions)},

@@ -34,7 +34,8 @@ func (o *courseOptions) flags() []flagDefinition {
 			`write the starter code for STEP to a new file, such as raft.go or raft.c. It includes
 			the solution of the earlier steps`},
 		{"set", "KEY=VALUE", &o.set, "",
-			`with protocol=NAME, grade that implementation in this binary instead of "mine"`},
+			`with protocol=NAME, grade the implementation NAME that is compiled into this binary
+			(default "mine")`},
 		{"o", "FILE", &o.file, "",
 			`if a simulated cluster fails, write the minimal failing scenario to FILE`},
 		{"junit", "FILE", &o.junit, "",
@@ -114,9 +115,8 @@ func startStep(sh *shell, path string, step int) (int, error) {
 		return exitOutput, fmt.Errorf("-start: %w", err)
 	}
 	s := course.Steps[step-1]
-	sh.tell("Wrote %s. To complete step %d, %s, fill in each TODO. Read %s.", text.Word(path), step,
-		s.Title,
-		s.Paper)
+	sh.tell("Wrote %s. To complete step %d (%s), fill in each TODO. Read %s.", text.Word(path),
+		step, s.Title, s.Paper)
 	return exitPass, nil
 }
 

@@ -18,10 +18,11 @@ type downtimeOptions struct {
 func (o *downtimeOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"server", "TIME/TIME", &o.rates.Server, "4months/1h",
-			`mean time between failures of a server, and time until it has recovered and caught
+			`mean time between failures of a server, and the time that it takes to recover and catch
 			up. A partitioned server counts as failed`},
 		{"zone", "TIME/TIME", &o.rates.Zone, "10years/4h",
-			`mean time between failures or partitions of a zone, and their duration`},
+			`mean time between failures of a zone, and how long each failure lasts. A partitioned
+			zone counts as failed`},
 		{"restart", "TIME/TIME", &o.rates.Restart, "1week/5min",
 			`interval between planned rolling restarts, and how long each server is down`},
 		{"shared", "PERCENT", &o.rates.Shared, "0%",

@@ -60,18 +60,17 @@ func (o *exploreOptions) flags() []flagDefinition {
 			`start from the state after event N of a run (for a transcript, after its first N
 			commands)`},
 		{"part", "LABEL", &o.part, "",
-			`start from the state after a section of the transcript: the one whose comment begins
-			with (LABEL)`},
+			`start from the state after the transcript section whose comment begins with (LABEL)`},
 		{"terms", "N", &o.scope.Terms, "2",
-			`the highest term; with a run or transcript, the number of additional terms, which
-			defaults to 1`},
+			`allow terms up to N. When starting from a run or transcript, allow N more terms (1 by
+			default)`},
 		{"timeouts", "N", &o.scope.Timeouts, "",
 			`allow at most N election timeouts (default unlimited)`},
 		{"early-timeouts", "", &o.scope.EarlyTimeouts, "",
-			`let a server's election timer fire before its timer for the minimum election
-			timeout, as can happen after a pause`},
+			`let a server's election timer fire before its separate timer for the minimum election
+			timeout has fired, as can happen after a pause`},
 		{"commands", "N", &o.scope.Commands, "1",
-			`allow N client commands; with a run or transcript, none by default`},
+			`allow N client commands (none by default when starting from a run or transcript)`},
 		{"change", "VOTERS", &o.scope, "",
 			`allow one membership change to these voters, such as n1,n2,n4; new servers start as
 			learners. Repeat the flag for up to three changes, which can occur in any order`},
@@ -93,24 +92,25 @@ func (o *exploreOptions) flags() []flagDefinition {
 			`enable CheckQuorum, including leader stickiness`},
 		{"copies", "", &o.scope.Copies, "", `let the network duplicate messages without limit`},
 		{"requests", "N", &o.scope.Requests, "",
-			`allow at most N requests from a leader to each follower (default unlimited, or 5 with
-			-copies, because every duplicate can cause another request)`},
+			`allow at most N requests from a leader to each follower (default unlimited). With
+			-copies the default is 5, because every duplicate can cause another request`},
 		{"slow-disks", "", &o.scope.SlowDisks, "",
 			`make disk writes asynchronous; a crash loses the writes that are not synced`},
 		{"theorems", "", &o.scope.Theorems, "",
 			`check only Raft's safety properties, not the invariants; see sim help checks`},
 		{"set", "KEY=VALUE", &o.set, "",
-			`protocol=NAME selects the implementation; with a run, override any key of its scenario.
-			For MultiPaxos, every server's first ballot counts as term 1, and so on`},
+			`select the implementation with protocol=NAME. When starting from a run, you can
+			override any scenario key. For MultiPaxos, each server's first ballot counts as term 1,
+			its second as term 2, and so on`},
 		{"o", "FILE", &o.file, "",
 			`write the counterexample to FILE as a scenario that fails until the bug is fixed`},
 		{"known", "", &o.known, "",
-			`make the scenario of -o expect the violation, so that it passes until the bug is
-			fixed`},
+			`mark the violation as expected in the scenario that -o writes, so that the scenario
+			passes until the bug is fixed`},
 		{"budget", "T", &o.budget, "", `stop after this duration, such as 10m`},
 		{"resume", "FILE", &o.resume, "",
-			`continue the search saved in FILE, if any; save a checkpoint there every few minutes
-			and when the search is interrupted or runs out of time or memory`},
+			`save checkpoints to FILE, and continue from it if it exists. A checkpoint is saved
+			every few minutes and when the search is interrupted or runs out of time or memory`},
 		{"memory", "N", &o.memory, "",
 			`use at most N megabytes for states (default 2000, or less if the machine, its
 			container, or GOMEMLIMIT allows less)`},
@@ -319,12 +319,12 @@ func (o *exploreOptions) show(sh *shell, r *explore.Result) error {
 		return told
 	case r.Scenario == nil:
 		sh.tell("sim: -o: no scenario was written, because the transcript sets disk contents " +
-			"with \"given\", which a scenario cannot do")
+			"with \"given\", and scenarios have no equivalent")
 		return told
 	}
 	file, fails := o.judged(r)
 	if !fails {
-		sh.tell("sim: %s replays the events, but no check fails in it, because the violation "+
+		sh.tell("sim: %s replays the counterexample but fails no check, because the violation "+
 			"is visible only in a server's internal state", o.file)
 	}
 	err := results.Create(o.file, historyKind, func(w io.Writer) error {
@@ -366,7 +366,8 @@ func (o *exploreOptions) judged(r *explore.Result) (file string, fails bool) {
 	}
 	if name != string(r.Broken.Rule) {
 		lines := strings.SplitAfterN(file, "\n", 3) // the marker, the title, and the rest
-		file = lines[0] + lines[1] + "# A replay reports it as " + name + ".\n" + lines[2]
+		file = lines[0] + lines[1] + "# A replay reports this violation as " + name + ".\n" +
+			lines[2]
 	}
 	return asSavedRun(file, s, result.Failure()), true
 }

@@ -69,7 +69,7 @@ func (o *exploreOptions) beginAt(sh *shell, name string) error {
 // read begins in a transcript.
 func (o *exploreOptions) read(transcript, name string) error {
 	if len(o.set) > 0 || o.event != 0 && o.part != "" {
-		return errors.New("a transcript accepts either -event or -part, and does not accept -set")
+		return errors.New("with a transcript, you cannot use -set or combine -event with -part")
 	}
 	from, place := name, explore.Place{Label: strings.Trim(o.part, "()")}
 	if place.Commands = int(min(o.event, 1<<30)); place.Commands > 0 {

@@ -37,8 +37,9 @@ func (o *exportOptions) flags() []flagDefinition {
 		{"at", "T", &o.at, "",
 			"show the part around time T, such as 1.3s (mermaid, svg, and html only)"},
 		{"from", "T", &o.from, "",
-			`export only events at or after time T (not for porcupine and html)`},
-		{"to", "T", &o.to, "", "export only events up to time T (not for porcupine and html)"},
+			`export only events at or after time T (all formats except porcupine and html)`},
+		{"to", "T", &o.to, "",
+			"export only events up to time T (all formats except porcupine and html)"},
 	}
 }
 

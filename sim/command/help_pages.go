@@ -27,7 +27,7 @@ report does not depend on the number of workers or machines, or on interruptions
 
 A sweep starts with a self-test, a scenario that must fail. If no check detects that failure, the
 sweep is invalid. The name "all" selects every built-in scenario except the self-test and the
-studies; with another protocol, it selects the scenarios which that protocol supports.
+studies; with another protocol, it selects only those that the protocol supports.
 
 {flags}
 
@@ -136,7 +136,7 @@ Replay repeats a run and prints its timeline. RUN is the directory of a saved ru
 It can also be a saved or shrunk scenario file.
 
 If the replay differs from the saved run, the verdict says so and names the simulation version that
-saved the run. If a run that failed now passes, replay searches up to 2,000 similar runs for the
+saved the run. If a previously failing run passes, replay searches up to 2,000 similar runs for the
 same failure, and saves the first that fails in results/NAME-SEED-similar.
 
 {flags}
@@ -243,8 +243,8 @@ trace file, the directory of a saved run, or SCENARIO@SEED.
 
 {flags}
 
-The exit code is 0 if the runs are identical, 1 if they differ, and 4 if they differ although they
-have the same scenario and seed and are not known to come from different programs.
+The exit code is 0 if the runs are identical and 1 if they differ. If runs with the same scenario
+and seed differ, it is 4 (nondeterministic), unless they are known to come from different programs.
 `,
 	"downtime": `    sim downtime
     sim downtime -server 4months/4h -restart never
@@ -281,9 +281,9 @@ prints only the scenarios whose name or description contains every word.
 `,
 	"play": `    sim play leader-crash -seed 42
 
-Play opens the simulator in a browser. Click a server's line to crash the server at that moment, a
-message to drop it, or the area below the servers to send a client request. Drag across the ring of
-servers to cut links. Everything before that moment stays the same.
+Play opens the simulator in a browser. Click a server's line to crash the server at that moment.
+Click a message to drop it, or click below the servers to send a client request. Drag across the
+ring of servers to cut links. The run stays the same up to the moment of your change.
 
 Each change adds a line to the scenario, which you can also edit directly. The page immediately
 shows the new run next to the previous one, with the same trace hash that sim prints. It can also
@@ -299,8 +299,8 @@ fragment (after #) encodes the scenario, seed, and time, and works in any copy o
 {flags}
 
 In the source tree, play compiles the working tree, so the page includes your changes to raft/.
-Elsewhere it compiles the source embedded in sim. This requires Go, unless sim is from a release
-archive.
+Elsewhere it compiles the source embedded in sim. Compiling requires Go, but the sim in a release
+archive works without it.
 `,
 	"export": `    sim export perfetto default@42 -o run.json
     sim export mermaid results/latest
@@ -376,7 +376,8 @@ HISTORY is a file in one of these formats, a directory that contains one, or - f
 {flags}
 
 The exit code is 0 if the history is linearizable, 1 if it is not, and 2 if the input is not a valid
-history. It is 3 (inconclusive) if there are too many orders to try or earlier requests are missing.
+history. It is 3 (inconclusive) if there are too many orders to try, or if the history lacks earlier
+requests.
 
 Each key is checked separately, so 1,000 keys with 100 requests each are fast, while the same
 requests on one key may be inconclusive. Unique values in writes help to detect more violations.
@@ -392,13 +393,13 @@ the scope: crashes, heartbeats, and other events occur only if a flag allows the
 applies to the whole cluster. A complete search without a violation is a proof for that scope, and
 the report lists what the scope leaves out. Otherwise explore prints a shortest counterexample.
 
-Given a run or a transcript from testdata/raft, explore starts from one of its states. Active
-faults end there: any message may be delivered, and a server that is down may restart.
+Given a run or a transcript from testdata/raft, explore starts from one of its states. Faults that
+are active in that state end: any message may be delivered, and a server that is down may restart.
 
 {flags}
 
-The state space grows quickly: about 7 times with each command or crash, and more than 100 times
-with each term. Use -timeouts to limit it. sim/proofs.md lists scopes that finish, with CPU times.
+Each command or crash multiplies the number of states by about 7, and each term by more than 100.
+Use -timeouts to limit the growth. sim/proofs.md lists scopes that finish, with their CPU times.
 
 Because any message may be lost, the search skips a state that differs from another only by having
 fewer messages in flight. It also assumes that the servers are symmetric, that a message that has no
@@ -410,12 +411,13 @@ restarts without that assumption.
     sim course 1 mine/raft.go
     sim course 5 submissions/* -junit grades.xml
 
-Course grades a Raft implementation that you write, from step 1 through STEP. It reports the first
-failure: the bug, the few events that show it, the relevant rule of the Raft paper, and a hint.
+Course grades a Raft implementation that you write, from step 1 through STEP. For the first failure,
+it reports the bug, the few events that show it, the relevant rule of the Raft paper, and a hint.
 Without STEP, it lists the steps. Start with sim/course/README.md.
 
-FILE is a Go or C file, a WebAssembly module, or a directory that contains one. Go is built with the
-go command, in any directory, and C with clang. With several submissions, course prints a table.
+FILE is a Go or C file, a WebAssembly module, or a directory that contains one. Go files can be in
+any directory and are built with the go command; C files are built with clang. With several
+submissions, course prints a table.
 
 Warning: course compiles and runs the code that you give it with your user's rights. Do not rely on
 it as a sandbox. Grade other people's submissions in a container or virtual machine.

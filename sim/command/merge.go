@@ -25,7 +25,7 @@ type mergeOptions struct {
 func (o *mergeOptions) flags() []flagDefinition {
 	return append([]flagDefinition{
 		{"o", "FILE", &o.file, "",
-			`write the merged lines to FILE, which can be merged again or resumed. For the HTML
+			`write the merged results to FILE, which can be merged again or resumed. For the HTML
 			report of a merged study, run sim study -resume FILE -html report.html`},
 	}, o.reportFlags()...)
 }
@@ -65,8 +65,9 @@ func (o *mergeOptions) run(sh *shell, operands []string) (int, error) {
 		return exitInvalid, err
 	}
 	if common := lines.Plan().Shared(); common.Sources != program {
-		sh.tell("sim: these runs were made with %s, but this binary has sources %s; failures are "+
-			"not rerun, and unknown checks and coverage points are omitted", common.Code(), program)
+		sh.tell("sim: these runs were made with %s, but this binary has sources %s. Failing "+
+			"runs are not repeated, and the report omits checks and coverage points that this "+
+			"binary does not have", common.Code(), program)
 	}
 	for _, note := range lines.Notes {
 		sh.tell("sim: %s", note)

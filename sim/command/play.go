@@ -36,8 +36,9 @@ func (o *playOptions) flags() []flagDefinition {
 			"the random seed, as in sim run (default: the scenario's seed, or 1)"},
 		o.setFlag(),
 		{"bug", "BUG", &o.bug, "",
-			`inject a bug from sim zoo list. Without a scenario, open a small one that triggers the
-			bug. A release archive without Go offers only the bugs in the page's menu`},
+			`inject a bug from sim zoo list. If no scenario is given, open a small one that triggers
+			the bug. If Go is not installed, a release build offers only the bugs in the page's
+			menu`},
 		{"lesson", "N", &o.lesson, "",
 			`open lesson N (1 to 6) of raft/README.md, a guided run with an exercise`},
 		{"o", "FILE", &o.file, "",

@@ -29,7 +29,7 @@ func (o *rehearseOptions) flags() []flagDefinition {
 			`run these seeds, as in sim sweep (default: up to 10, fewer for long plans)`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
-			`start no run after this duration, such as 1m (default 8s without -seeds)`},
+			`stop starting new runs after this duration, such as 1m (default 8s without -seeds)`},
 		{"v", "", &o.verbose, "", `print the command that reproduces each cell of the table`},
 	}
 }

@@ -38,8 +38,8 @@ func (o *replayOptions) flags() []flagDefinition {
 		{"step", "", &o.step, "",
 			"step through the run interactively, starting at -event, -until, or the first event"},
 		{"break", "", &o.breaks, "",
-			`stop in the debugger just before the event, or with -step before each event that you go
-			to. Requires a debugger; see the example below`},
+			`stop in the debugger just before the selected event. With -step, stop before each event
+			that you step to. Requires a debugger; see the example below`},
 		o.verboseFlag(),
 		o.quietFlag(),
 		o.followFlag(),
@@ -178,8 +178,9 @@ func (r *replayer) conclude(
 	stopped := r.until != (lab.Stop{}) || r.event != 0
 	if passes && !stopped && !r.json && r.saved == (savedRun{}) {
 		fmt.Fprint(out, text.VerdictEntry(text.FitWidth(sh.width), "note", fmt.Sprintf(
-			"A seed identifies a run only for one implementation and one simulation version (now "+
-				"%d). If this seed failed before, replay the scenario.toml that was saved then.",
+			"A seed reproduces a run only with the same implementation and simulation version "+
+				"(currently %d). If this seed failed before, replay the scenario.toml saved from "+
+				"that failure.",
 			scenario.SimulationVersion)))
 	}
 	return exitCode(result.Status), err

@@ -53,8 +53,8 @@ func (o *runOptions) flags() []flagDefinition {
 func (o *runOptions) run(sh *shell, operands []string) (code int, err error) {
 	o.useOperand(operands)
 	if (o.verbose || o.speed != 0) && (o.json || o.trace == "-") {
-		return exitInvalid, fmt.Errorf("cannot use %s with -json or -jsonl-trace -, which "+
-			"replace the timeline on stdout", o.storyFlag())
+		return exitInvalid, fmt.Errorf("cannot use %s with -json or -jsonl-trace -, because "+
+			"their output replaces the timeline on stdout", o.storyFlag())
 	}
 	if err := o.checkStory(); err != nil {
 		return exitInvalid, err

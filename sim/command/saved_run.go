@@ -40,8 +40,8 @@ func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *la
 		return false
 	}
 	if saved.sources != "" && saved.sources == sourcesOf(s) {
-		sh.tell("sim: the same program produced trace %s when it saved this run. To find the "+
-			"first difference: %s", saved.Hash, saved.diffCommand(sh))
+		sh.tell("sim: the same program produced a different trace (%s) when it saved this run. "+
+			"To find the first difference: %s", saved.Hash, saved.diffCommand(sh))
 		return true
 	}
 	_, difference := timelimit.Verify(s, *s.Seed, nil)

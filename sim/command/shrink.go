@@ -29,7 +29,8 @@ type caseOptions struct {
 
 func (o *caseOptions) eventsFlag() flagDefinition {
 	return flagDefinition{"events", "N", &o.events, "100000000",
-		`stop after simulating N events in total. An event in a WebAssembly module counts as 50`}
+		`stop after simulating N events in total. Each event in a WebAssembly module counts as 50
+		events`}
 }
 
 func (o *caseOptions) budgetFlag() flagDefinition {
@@ -148,7 +149,7 @@ func (o *caseOptions) search(
 		return small, from + strconv.FormatUint(*s.Seed, 10), nil
 	}
 	passes := fmt.Errorf("nothing to shrink: %s with seed %d violates no check "+
-		`(a run that fails only "finished" cannot be shrunk)`, o.scenario, *s.Seed)
+		`(a run that fails only the "finished" check cannot be shrunk)`, o.scenario, *s.Seed)
 	if s.Expect.Result != "fail" && (!saved.MayHaveFailed() || saved.Overridden) {
 		return small, from, passes
 	}

@@ -29,8 +29,8 @@ type setOptions struct {
 func (o *setOptions) setFlag() flagDefinition {
 	return flagDefinition{"set", "KEY=VALUE", &o.set, "",
 		`override a scenario key, as in -set network.loss=0.1; can be repeated. SIM_SET can hold
-		several overrides, one per line. An invalid value in the file is an error even if it is
-		overridden; conflicts between keys are checked after all overrides`}
+		several overrides, one per line. An invalid value in the scenario file is an error even if
+		you override it. Conflicts between keys are checked after all overrides are applied`}
 }
 
 // assignments returns the values that override a scenario file: those in SIM_SET, then those of
@@ -141,7 +141,8 @@ func (o *scenarioOptions) findRun(
 	if isKept(name) {
 		if len(o.set) > 0 || o.seed.origin == fromArguments {
 			return nil, saved, fmt.Errorf("cannot use -seed or -set with a saved run; to change "+
-				"it, run its scenario, %s", text.Word(filepath.Join(name, results.ScenarioFile)))
+				"the run, use its scenario file: %s",
+				text.Word(filepath.Join(name, results.ScenarioFile)))
 		}
 		folder, err := results.Read(name)
 		if err != nil {

@@ -44,26 +44,26 @@ func (o *studyOptions) flags() []flagDefinition {
 			`compare these values of a scenario key. Repeat the flag to test all combinations.
 			Commas inside brackets or quotes are part of a value`},
 		{"by", "METRIC", &o.by, "",
-			`compare by this metric (default outage; for several scenarios with faults, the first of
-			the metrics standstill, marginless, and downtime in which they differ). A second metric,
-			as
-			in outage,messages, breaks near ties (default elections)`},
+			`compare by this metric (default outage). For several scenarios with faults, the default
+			is the first metric that differs between them: standstill, marginless, or downtime. To
+			break near ties, add a second metric, as in outage,messages (default elections)`},
 		{"against", "VERSION", &o.against, "",
-			`compare the current version with a baseline instead of comparing settings: a
-			revision, directory, binary, protocol, module, or file from -o. See sim help against`},
+			`compare the current version with a baseline instead of comparing settings. VERSION is a
+			revision, directory, binary, protocol, module, or file written by -o. See sim help
+			against`},
 		{"worse", "PERCENT", &o.worse, "",
-			`with -against, exit with code 1 if a metric is worse by more than this, such as 10%.
-			Use -by to apply the limit to only some metrics`},
+			`with -against, exit with code 1 if a metric regresses by more than PERCENT, such as
+			10%. Use -by to apply the limit to only some metrics`},
 		{"o", "FILE", &o.file, "",
-			`save the metrics for a later -against FILE: those of the baseline, or without
-			-against, those of the current version`},
+			`save metrics to FILE for later use with -against FILE. With -against, save the
+			baseline's metrics; otherwise save the current version's`},
 		{"seeds", "S", &o.seeds, "",
 			`run these seeds, as in sim sweep (default: as many as needed to measure the metric to
 			within 5% and find the best setting)`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
-			`start no run after this duration, such as 1m (default 10s without -seeds). The table
-			shows the precision reached`},
+			`stop starting new runs after this duration, such as 1m (default 10s without -seeds).
+			The table shows the precision reached`},
 		{"shard", "I/N", &o.shard, "1/1",
 			`with -seeds, run only shard I of N, as in sim sweep. Every shard also runs the first
 			10 seeds, so that all shards drop the same failing settings. Combine the results with

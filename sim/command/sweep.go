@@ -36,8 +36,8 @@ func (o *sweepOptions) flags() []flagDefinition {
 		{"seeds", "S", &o.seeds, "1-1000", `seeds to run, such as 7, 1-10000, or 1-100,500-600`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
-			`start no new run after this time, such as 10m; missing runs make the sweep
-			inconclusive`},
+			`stop starting new runs after this duration, such as 10m. If any seeds are left, the
+			sweep is inconclusive`},
 		{"max-failures", "N", &o.maxFailures, "",
 			`stop at the Nth failure, counted in scenario and seed order`},
 		{"shard", "I/N", &o.shard, "1/1",
@@ -46,10 +46,11 @@ func (o *sweepOptions) flags() []flagDefinition {
 		{"jsonl", "FILE", &o.jsonl, "",
 			`write one JSON line per run to a new file; see sim help formats`},
 		{"resume", "FILE", &o.resume, "",
-			`continue the sweep recorded in FILE: run the missing seeds and append them, or write
-			all lines to the -jsonl file. Damaged lines are reported and rerun. FILE records the
-			scenarios, seeds, and shard. If FILE does not exist, the sweep starts, so the same
-			command works for every attempt. If FILE is a directory, it holds one file per shard`},
+			`continue the sweep recorded in FILE: run the missing seeds and append their results.
+			With -jsonl, write the old and new results to that file instead. Damaged lines are
+			reported and their seeds are rerun. FILE records the scenarios, seeds, and shard. If
+			FILE does not exist, a new sweep starts, so the same command works for every attempt. If
+			FILE is a directory, it holds one file per shard`},
 	}, o.reportFlags()...)
 }
 

@@ -262,8 +262,8 @@ func (o *zooHuntOptions) flags() []flagDefinition {
 		{"resume", "FILE", &o.resume, "",
 			`save progress to FILE, and continue from it if it exists`},
 		{"json", "", &o.json, "",
-			`print the results as JSON. The arrays "caught" and "need" are in the order named,
-			theorem, clients`},
+			`print the results as JSON. The arrays "caught" and "need" have one element for each
+			value of -judges, in this order: named, theorem, clients`},
 	}
 }
 

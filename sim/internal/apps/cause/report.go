@@ -76,17 +76,17 @@ func (c *Causes) sentence() string {
 	event, at, sure := c.Inevitable()
 	switch {
 	case !sure:
-		return words + " It was never inevitable: other latencies and election timeouts could " +
-			"have avoided it until the last event."
+		return words + " The failure was never inevitable: until the last event, different " +
+			"latencies and election timeouts could have prevented it."
 	case event == 0:
 		return words + fmt.Sprintf(" The failure is inevitable from the start: all %d "+
 			"reruns with resampled latencies and election timeouts fail.", Tries)
 	case event == c.Proof.Event:
 		return words + " " + c.Proof.sentence() + " That event:"
 	}
-	return words + fmt.Sprintf(" Given the faults and requests still to come, it was inevitable "+
-		"from event %d, at %v: all %d runs that continue from there with other latencies and "+
-		"election timeouts fail. That event:", event, at, Tries)
+	return words + fmt.Sprintf(" Given the remaining faults and requests, the failure was "+
+		"inevitable from event %d, at %v: all %d reruns from that event with resampled latencies "+
+		"and election timeouts fail. That event:", event, at, Tries)
 }
 
 func (p *Proof) sentence() string {

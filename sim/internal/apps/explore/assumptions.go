@@ -27,7 +27,7 @@ type assumptions struct {
 
 // The reasons for restarting a search, one for each assumption.
 const (
-	revivedMessage = "a message that had no effect can have one later"
+	revivedMessage = "a message that had no effect at first can have an effect later"
 	hiddenState    = "a server's behavior depends on memory that is not part of its reported state"
 	asymmetry      = "the servers are not symmetric"
 )

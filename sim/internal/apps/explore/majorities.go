@@ -15,7 +15,7 @@ func (s *steps) majorityRule(c *cluster) *Broken {
 		voters := s.those(c, func(voter *server) bool { return hasElected(voter, leader) })
 		if leader.Role == raft.Leader && !s.scope.isMajority(voters, leader.electedIn()) {
 			return &Broken{ElectedByMajority, fmt.Sprintf(
-				"%v is leader in term %d without a majority: at most %v voted for it",
+				"%v is leader in term %d without a majority: only %v can have voted for it",
 				leader.ID(), leader.CurrentTerm, voters)}
 		}
 	}

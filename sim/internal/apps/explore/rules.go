@@ -90,7 +90,7 @@ func (l *life) checkStep() {
 	}
 	if s.CurrentTerm < was.CurrentTerm || s.Commit.Index < was.Commit.Index {
 		l.breaks(Monotonic, "%v goes from term %d and commit index %d to term %d and "+
-			"commit index %d",
+			"commit index %d, but neither may decrease",
 			s.ID(), was.CurrentTerm, was.Commit.Index, s.CurrentTerm, s.Commit.Index)
 	}
 	if c := s.Commit; c.Index > was.Commit.Index && c.Term != s.CurrentTerm &&
@@ -162,7 +162,8 @@ func (l *life) checkMatches(n *raft.Node, hasLed bool) {
 		}
 		now := n.Progress(id).MatchIndex
 		if now < was || !hasLed && now > 0 && id != n.ID() {
-			l.breaks(Monotonic, "%v changes its matchIndex for %v from %d to %d",
+			l.breaks(Monotonic, "%v changes its matchIndex for %v from %d to %d, but matchIndex "+
+				"must start at 0 and never decrease",
 				n.ID(), id, was, now)
 		}
 	}
@@ -237,10 +238,11 @@ func (l *life) checkPromise(m *raft.Message) {
 		l.breaks(Durability, "%v sends %v in term %d, but its disk has term %d and a vote for %v",
 			m.From, m.Type, m.Term, d.CurrentTerm, d.VotedFor)
 	case l.isAcceptor && !l.hasAccepted(entry.Index, m.Term):
-		l.breaks(Durability, "%v acknowledges slot %d in ballot %d before it is durable",
+		l.breaks(Durability, "%v acknowledges slot %d in ballot %d before the value is durable",
 			m.From, entry.Index, m.Term)
 	case !l.isAcceptor && entry.Index > 0 && l.stored(entry.Index).Term != entry.Term:
-		l.breaks(Durability, "%v acknowledges entry %d of term %d, which is not on its disk",
+		l.breaks(Durability, "%v acknowledges entry %d of term %d, but that entry is not on "+
+			"its disk",
 			m.From, entry.Index, entry.Term)
 	}
 }
@@ -280,8 +282,8 @@ func pairRule(a, b *server) *Broken {
 		agreed = agreed || a.entry(i).Term == b.entry(i).Term
 		if agreed && a.entry(i) != b.entry(i) {
 			return &Broken{LogMatching, fmt.Sprintf(
-				"the logs of %v and %v differ at index %d, although their terms match at that "+
-					"index or a later one",
+				"the logs of %v and %v differ at index %d, although they have entries with the "+
+					"same term at that index or a later one",
 				a.ID(), b.ID(), i)}
 		}
 	}

@@ -265,7 +265,7 @@ func (c *Case) TOML(from string, width int) []byte {
 	s.Expect.MinAnsweredRatio = 0 // it is about the judge, and says so
 	if !c.Frozen {
 		head += text.Comment(width,
-			"The scenario is still randomized, so it includes the seed that fails.")
+			"The scenario is still randomized, so it includes a seed that reproduces the failure.")
 		s.Seed = &c.Seed
 	}
 	body := scenario.Recorded(s.Short(c.Relies...), c.Violation.Check.String(), "")

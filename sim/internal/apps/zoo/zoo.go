@@ -96,8 +96,8 @@ func Read(root string) (bugs []Bug, err error) {
 	return bugs, err
 }
 
-var errIncomplete = errors.New("the [bug] table must set judges and have at least one " +
-	"[[bug.change]]")
+var errIncomplete = errors.New("the [bug] table must set the judges key and have at least " +
+	"one [[bug.change]]")
 
 func read(file string) (b Bug, err error) {
 	b.Name = strings.TrimSuffix(filepath.Base(file), extension)
