@@ -103,7 +103,7 @@ func (c *Comparison) Describe(r *Result) string {
 func (c *Comparison) origin() string {
 	switch {
 	case c.Overridden:
-		return "another seed or setting makes this a different run from the saved one"
+		return "this run differs from the saved run because the seed or a setting was overridden"
 	case c.Version == 0:
 		return "saved by an earlier release"
 	case c.Version != scenario.SimulationVersion:
@@ -145,13 +145,13 @@ func (c *Comparison) now(r *Result) string {
 			"saved run never failed, add simulation_version = %d to the file to skip this search.",
 			c.SimilarRuns, r.Seed, failure, c.Version)
 	case c.Similar:
-		return fmt.Sprintf("Still fails, with seed %d: the saved run no longer shows the failure, "+
-			"but similar run %d %s.", r.Seed, c.SimilarRuns, failure)
+		return fmt.Sprintf("Still fails, with seed %d. The saved run no longer shows "+
+			"the failure, but similar run %d %s.", r.Seed, c.SimilarRuns, failure)
 	case c.SameFailure:
 		return "It still fails in the same way."
 	case c.SimilarUnmet > 0:
-		return fmt.Sprintf("It meets them now, but %d of %d similar runs do not. That is not a "+
-			"failure by itself, because expectations can depend on the seed.",
+		return fmt.Sprintf("The run now meets its expectations, but %d of %d similar runs do not. "+
+			"That is not a failure by itself, because the outcome can depend on the seed.",
 			c.SimilarUnmet, c.SimilarRuns)
 	case c.SimilarRuns == 1:
 		return "Not reproduced in 1 similar run."

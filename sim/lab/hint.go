@@ -65,8 +65,9 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	}
 	if wrong, rho := s.ShortLeases(); wrong != "" {
 		hints = append(hints, Hint{
-			Says: wrong + ". This run had no stale read. To make leases short enough, add",
-			Add:  "[clock]\nrho = " + rho,
+			Says: wrong + ". This run had no stale read. To make leases safe for this " +
+				"much drift, add",
+			Add: "[clock]\nrho = " + rho,
 		})
 	}
 	hints = append(hints, withoutEffect(s, r)...)
@@ -171,7 +172,7 @@ func (l *Lab) undone(s *scenario.Scenario, r *Result) *Hint {
 	}
 	h := Hint{Says: "A membership change or leadership transfer did not complete: " + few(changes)}
 	if !drawn && all > done {
-		h.Says += ". To make that a failure, add"
+		h.Says += ". To fail the run on an incomplete membership change, add"
 		h.Add = fmt.Sprintf("[expect]\nat_least = {%v = %d}", coverage.ChangeDone, all)
 	}
 	return &h

@@ -109,7 +109,7 @@ func (r *Result) staleInWords() string {
 	words := fmt.Sprintf("%d served; staleness p50 %s, max %s", n.Reads, spanOf(n.P50),
 		spanOf(n.Longest))
 	if n.Back > 0 {
-		words += fmt.Sprintf("; %d returned an older value than the client had already seen",
+		words += fmt.Sprintf("; %d returned a value older than one the client had already seen",
 			n.Back)
 	}
 	return words

@@ -85,7 +85,7 @@ func (settings Settings) parse(t *testing.T) []scenario.Assignment {
 func (g *Generator) Draw(t *rapid.T) *scenario.Scenario {
 	t.Helper()
 	if t.Name() != g.t.Name() {
-		t.Fatalf("the generator belongs to %s; call NewGenerator in %s", g.t.Name(), t.Name())
+		t.Fatalf("the generator was created in %s; call NewGenerator in %s", g.t.Name(), t.Name())
 	}
 	s, _ := g.scenarios.Draw(t)
 	if s.Seed == nil {

@@ -28,8 +28,8 @@ func search(t *testing.T, s *scenario.Scenario, seeds Range, saved folder) {
 		t.Errorf("%sThis run passes when it is repeated. The code under test is nondeterministic, "+
 			"or keeps state from one run to the next.", verdict(failed))
 	case ran <= seeds.last-seeds.first:
-		t.Errorf("out of time after %d of %d seeds, which all passed; use fewer seeds or a longer "+
-			"-timeout", ran, seeds.last-seeds.first+1)
+		t.Errorf("out of time after running %d of %d seeds, with no failures; use fewer seeds "+
+			"or a longer -timeout", ran, seeds.last-seeds.first+1)
 	default:
 		t.Logf("seeds %d to %d passed (%d events)", seeds.first, seeds.last, events)
 	}

@@ -25,11 +25,11 @@ func init() {
 		Unchecked: map[string]string{
 			checkname.VoteUpToDate: "a server with missing values can become leader, and " +
 				"learns them from the acceptors",
-			checkname.CommitOwnTerm: "a new leader proposes values from earlier ballots again " +
-				"in its own ballot",
+			checkname.CommitOwnTerm: "a new leader uses its own ballot to re-propose " +
+				"values from earlier ballots",
 			checkname.CommitVerified: "a restarted server reads from its disk which values are " +
 				"chosen",
-			checkname.AppendGoesOn: "the check assumes the responses of Raft followers",
+			checkname.AppendGoesOn: "the check relies on Raft-specific responses",
 		},
 		Words: words(),
 	})

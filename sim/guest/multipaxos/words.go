@@ -87,8 +87,8 @@ func rules() map[string]string {
 		checkname.VoteLoyal:    "a server that hears from a leader does not depose it",
 		checkname.LeaderStepsDown: "with `check_quorum`, a leader steps down if it loses " +
 			"contact with a majority",
-		checkname.TransferCanWin: "leadership is transferred only to an acceptor, which skips " +
-			"the probe",
+		checkname.TransferCanWin: "leadership is transferred only to an acceptor, and the " +
+			"target skips the probe",
 	}
 }
 

@@ -23,7 +23,7 @@ func (v *Server) notes(own *vocabulary.Vocabulary) (notes []note) {
 		add("has %s: %s",
 			v.votesText(), cmp.Or(joined(v.Votes), "its own vote is not durable yet"))
 	case v.Role == raft.PreCandidate.String():
-		add("is in a pre-vote, with %s for %v: %s",
+		add("is running a pre-vote and has %s for %v: %s",
 			v.votesText(), raft.Term(v.Term+1), joined(v.Votes))
 	}
 	if v.Transferee != "" {
@@ -47,8 +47,8 @@ func (v *Server) notes(own *vocabulary.Vocabulary) (notes []note) {
 		add("has undetected disk corruption")
 	}
 	if lacks := v.Disk.Lacks; lacks != (Position{}) {
-		add("has lost part of its log, which ended with %v of %v; %s", raft.Index(lacks.Index),
-			raft.Term(lacks.Term), own.Lacking)
+		add("has lost part of its log (the full log ended with %v of %v); %s",
+			raft.Index(lacks.Index), raft.Term(lacks.Term), own.Lacking)
 	}
 	for i := 0; i < len(v.Held); {
 		h, to := v.Held[i], names(0)

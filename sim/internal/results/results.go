@@ -154,7 +154,7 @@ func create(path string, write func(io.Writer) error) error {
 // must be new, empty, or hold nothing but an earlier run of that scenario, as it was kept.
 func Check(dir, scenario string) (err error) {
 	if filepath.Clean(dir) == "." {
-		return &Refusal{"cannot replace the current directory; choose another one"}
+		return &Refusal{"cannot overwrite the working directory; choose another"}
 	}
 	const attempts = 3 // another may be replacing it
 	for range attempts {

@@ -89,7 +89,7 @@ var reasons = []translation{
 	{stored.BothBoundariesRotten,
 		"bit flips in both copies of the journal's end marker"},
 	{stored.DiskLost, "disk lost"},
-	{stored.DamageHidden, "writes are corrupt, and so is the metadata that would reveal it"},
+	{stored.DamageHidden, "undetectable corruption of both writes and their metadata"},
 	{stored.NoBoundary, "the journal's end marker is unreadable"},
 	{stored.LogUnrepairable, "part of its log is lost and cannot be recovered"},
 	{stored.WriteTruncated, "truncated record"},

@@ -93,8 +93,8 @@ var misuses = []translation{
 	{"its commit index is %d, and its log ends with entry %d",
 		"the server reported commit index %s, but its saved log ends at index %s"},
 	{"it saves entries from %d on, and its log has entries %d to %d",
-		"the server saved entries starting at index %s, which is neither in its log (entries " +
-			"%s to %s) nor directly after it"},
+		"the server saved entries starting at index %s, but that index is neither in its log " +
+			"(entries %s to %s) nor directly after the last entry"},
 	{"it saves entries from %d on, after entry %d",
 		"the server left a gap in its log: it saved entries starting at index %s, but its " +
 			"previous write ended at index %s"},
@@ -103,17 +103,17 @@ var misuses = []translation{
 	{"it drops entries through %d, and its snapshot ends with entry %d",
 		"the server compacted its log through index %s, but its snapshot ends at index %s"},
 	{"it installs a snapshot through entry %d and keeps its log, which begins with entry %d",
-		"the server left a gap: it installed a snapshot that ends at index %s and kept its " +
-			"log, which begins at index %s"},
+		"the server left a gap: it installed a snapshot that ends at index %s, but kept a log " +
+			"that begins at index %s"},
 	{"it answers read %d, and there is no such", "the server completed a read with unknown ID %s"},
 	{"it refuses a read, but read_index has returned",
-		"the server rejected a read too late: it can do so only before read_index returns"},
+		"the server rejected a read too late: reads must be rejected before read_index returns"},
 	{"it answers request %d, and has got %d",
-		"the server responded to request %s, but has received only %s so far"},
+		"the server responded to request %s, but its count of received requests is only %s"},
 	{"it answers request %d twice", "the server responded to request %s twice"},
 	{"it arms timer %d, and there is no such", "the server started a timer with invalid ID %s"},
 	{"it does something before it has started",
-		"the module called the simulator before the simulator called its start function"},
+		"the module called the simulator before the module's start function was called"},
 	{"it does not return: it has sent %d messages",
 		"probable infinite loop: the server sent %s messages in one step"},
 	{"it does not return: its loops have made a billion turns",
@@ -139,7 +139,8 @@ var misuses = []translation{
 	{"server: %v waits to send a %v, and nothing is written",
 		"%s delayed its %s until a disk write completes, but has not written anything"},
 	{"disk: an output has the log go on after entry %d, but it ends with %d",
-		"the server wrote entries after index %s, which is not in its on-disk log (last index %s)"},
+		"the server wrote entries after index %s, but that index is not in its on-disk log " +
+			"(last index %s)"},
 	{"disk: a sync of nothing, or two at a time",
 		"the simulator started an fsync with no pending writes, or during another fsync"},
 }

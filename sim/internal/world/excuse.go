@@ -48,11 +48,11 @@ func (c *Config) excuseCandidates() string {
 	case high == 0:
 		return "candidates never retry an election (§5.2)"
 	case least < 2*trip:
-		return fmt.Sprintf("the candidate timeout of %v is shorter than two round trips "+
-			"including syncs, %v (§5.6)", least, 2*trip)
+		return fmt.Sprintf("the candidate timeout of %v is shorter than the %v needed for two "+
+			"round trips with disk syncs (§5.6)", least, 2*trip)
 	case spread < 2*trip && c.Servers > 1:
-		return fmt.Sprintf("the range of candidate timeouts is narrower than two round trips "+
-			"including syncs, %v (§5.6)", 2*trip)
+		return fmt.Sprintf("the range of candidate timeouts is narrower than the %v needed for "+
+			"two round trips with disk syncs (§5.6)", 2*trip)
 	}
 	return ""
 }
@@ -72,19 +72,19 @@ func (c *Config) excuseTimeouts(members raft.ServerSet) string {
 		}
 		switch {
 		case least < 2*trip:
-			return fmt.Sprintf("the election timeout of %v%s is shorter than two round trips "+
-				"including syncs, %v (§5.6)", least, only(here, members), 2*trip)
+			return fmt.Sprintf("the election timeout of %v%s is shorter than the %v needed for "+
+				"two round trips with disk syncs (§5.6)", least, only(here, members), 2*trip)
 		case least < c.Server.Heartbeat+trip:
 			return fmt.Sprintf("the election timeout of %v%s is shorter than the heartbeat "+
-				"interval, %v, plus a round trip including a sync, %v (§5.6)",
+				"interval (%v) plus the %v needed for a round trip with a disk sync (§5.6)",
 				least, only(here, members), c.Server.Heartbeat, trip)
 		case spread < 2*trip:
 			narrow = narrow.With(id)
 		}
 	}
 	if c.Servers > 1 && narrow.Len() > c.Servers/2 {
-		return fmt.Sprintf("the range of election timeouts%s is narrower than two round trips "+
-			"including syncs, %v (§5.6)", only(narrow, members), 2*trip)
+		return fmt.Sprintf("the range of election timeouts%s is narrower than the %v needed for "+
+			"two round trips with disk syncs (§5.6)", only(narrow, members), 2*trip)
 	}
 	return ""
 }

@@ -102,7 +102,8 @@ func spared(f *fault.Fault, struck, disks, gone raft.ServerSet) string {
 }
 
 // unrestricted says why a disk is spared, and how it is not.
-const unrestricted = "other disks are already damaged; [storage] unrestricted = true allows more"
+const unrestricted = "other disks are already damaged; set [storage] unrestricted = true to " +
+	"damage more disks"
 
 // unable says in which state a server cannot be struck by what a fault does.
 func unable(do record.Verb) string {

@@ -157,8 +157,8 @@ func (k Kind) parseHeader(line []byte) (p Plan, sealed bool, err error) {
 func goesOn(file, program Plan) error {
 	has, want := file.Shared(), program.Shared()
 	if !has.hasCode(want) {
-		return fmt.Errorf("the file was written with %s and can be resumed only by that code, "+
-			"but this binary has %s; use sim merge to report on it", has.Code(), want.Code())
+		return fmt.Errorf("cannot resume a file written by different code: the file has %s, "+
+			"but this binary has %s; use sim merge to report on the file", has.Code(), want.Code())
 	}
 	return differ(append(file.Traits(), "seeds "+has.Seeds.String(), "shard "+has.Shard.String()),
 		append(program.Traits(), "seeds "+want.Seeds.String(), "shard "+want.Shard.String()))
@@ -168,8 +168,8 @@ func goesOn(file, program Plan) error {
 func belongs(file, others Plan) error {
 	has, want := file.Shared(), others.Shared()
 	if !has.hasCode(want) {
-		return fmt.Errorf("the file was written with %s, but the earlier files with %s; runs of "+
-			"different code cannot be merged", has.Code(), want.Code())
+		return fmt.Errorf("the file was written with %s, but the earlier files were written "+
+			"with %s; runs of different code cannot be merged", has.Code(), want.Code())
 	}
 	return differ(file.Traits(), others.Traits())
 }

@@ -119,8 +119,8 @@ func writeSVG(w io.Writer, run *Run) error {
 
 func writePage(w io.Writer, run *Run) error {
 	if run.Page == nil {
-		return errors.New("an HTML report includes the scenario, which a trace file lacks; give " +
-			"a scenario and seed, or the directory of a saved run")
+		return errors.New("an HTML report needs the scenario, but a trace file does " +
+			"not contain it; give a scenario and seed, or the directory of a saved run")
 	}
 	return run.Page(w, run.Focus)
 }

@@ -105,7 +105,7 @@ func (d *Difference) Write(w io.Writer, first, second string, width int) error {
 	t.head()
 	t.records(" ", d.Common)
 	if d.Hidden() {
-		t.remark(" ", "the differing records are omitted from a trace")
+		t.remark(" ", "at least one trace omits the differing records")
 		return p.w.Flush()
 	}
 	t.side("-", d.First, d.FirstEnds)

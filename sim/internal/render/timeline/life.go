@@ -107,11 +107,11 @@ func (s *Story) onDisk(r *record.Record) {
 			what += s.say(" (write %d)", r.Number)
 		}
 	case record.LogLost:
-		what = s.say("has lost part of its log, which ended with %v of %v%s; until the log is "+
-			"repaired, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
+		what = s.say("has lost part of its log (the full log ended with %v of %v)%s; until "+
+			"the log is repaired, %s", r.Index, r.EntryTerm, pick(r.Text == "", "", ": "+textOf(r)),
 			s.words.Lacking)
 	case record.LogRegained:
-		s.tellOf(r.Server, "has recovered what its disk lost")
+		s.tellOf(r.Server, "has recovered the lost part of its log")
 		return
 	case record.Distrusted:
 		what = "is permanently out of service because its persistent state may be lost: " +

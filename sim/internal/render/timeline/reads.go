@@ -49,7 +49,7 @@ func (s *Story) readText(c *scene, server *shadow) string {
 	behind := s.committed - min(s.committed, c.readThrough)
 	switch {
 	case c.taken.Success && c.read.count == 0:
-		return ", which waits until the state machine has applied something"
+		return ", which waits because the state machine has not applied anything yet"
 	case c.taken.Success && behind > 0:
 		return ", " + s.storeText(c) + fmt.Sprintf(", %d behind the commit index", behind)
 	case c.read.count > 0:
@@ -58,7 +58,7 @@ func (s *Story) readText(c *scene, server *shadow) string {
 		return fmt.Sprintf(", confirms its leadership with %s%s", names(c.sent.reached()),
 			c.sent.lossText(server))
 	case server.Log.Term(server.Commit) != server.Term:
-		return s.say(", which waits until something from %v is %s", server.Term, s.words.Committed)
+		return s.say(", which waits until a proposal from %v is %s", server.Term, s.words.Committed)
 	}
 	return ", which waits for the next heartbeat round"
 }

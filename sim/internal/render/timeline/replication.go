@@ -34,7 +34,7 @@ func (s *Story) dropText(c *scene) string {
 	case from.Message == raft.RequestVoteResponse: // a new leader takes over the log of a voter
 		what += s.say(": %v has %s there", from.Server, other)
 	default:
-		what += s.say(": %v, the leader of %v, has %s there", from.Server, from.Term, other)
+		what += s.say(": %v (the leader of %v) has %s there", from.Server, from.Term, other)
 	}
 	return what + s.waiting(c.server, span{c.dropped.from, forever})
 }

@@ -70,8 +70,9 @@ func (s *Story) tellSnapshots(c *scene, server *shadow) {
 	sent.to = server.offers(chunk.Index, &sent)
 	sent.lost &= sent.to
 	if to := names(sent.to); sent.to != 0 {
-		s.tellOf(c.server, s.say("sends %s a snapshot through %v%s because it has "+
-			"compacted what %s%s", to, chunk.Index, pick(chunk.Success, "", " in chunks"),
+		s.tellOf(c.server, s.say("sends %s a snapshot through %v%s because it has already "+
+			"compacted the part of the log that %s%s", to, chunk.Index,
+			pick(chunk.Success, "", " in chunks"),
 			pick(sent.to.Len() == 1, to+" needs", "they need"), sent.lossText(server)))
 	}
 }

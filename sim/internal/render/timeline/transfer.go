@@ -24,7 +24,7 @@ func (s *Story) tellTransfer(c *scene, server *shadow) {
 			pick(c.before.Successor == r.Peer, "", " and waits for it to catch up")))
 	}
 	if c.timer == raft.TransferTimer && c.before.Successor != raft.None {
-		s.tellOf(c.server, fmt.Sprintf("aborts the leadership transfer to %v, which was not "+
+		s.tellOf(c.server, fmt.Sprintf("aborts the leadership transfer because %v was not "+
 			"elected in time", c.before.Successor))
 	}
 }
