@@ -14,7 +14,7 @@ import (
 // processor is the one measure that is no count: how long the machine takes. Of stands for a time.
 var processor = cost.Measure{
 	Name: "processor", Words: "CPU time per event", Of: cost.P50,
-	About: "CPU time per event, for the protocol and the simulator together",
+	About: "combined CPU time of the protocol and the simulator per event",
 }
 
 func measures() []cost.Measure { return append(cost.Measures(), processor) }

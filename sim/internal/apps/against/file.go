@@ -162,8 +162,8 @@ func (k *Kept) read(names []string) error {
 	k.runs = make(map[uint64]Run)
 	for _, l := range k.Lines {
 		if len(l.Counts) != len(names) {
-			return fmt.Errorf("seed %d of %s has %d counts, want %d", l.Seed, text.Line(k.Argument),
-				len(l.Counts), len(names))
+			return fmt.Errorf("seed %d of %s has %d metric values; want %d", l.Seed,
+				text.Line(k.Argument), len(l.Counts), len(names))
 		}
 		run := Run{l.Seed, l.Failed, lost()}
 		for i, name := range cost.CountNames() {

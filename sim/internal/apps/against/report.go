@@ -49,7 +49,7 @@ func (v *Version) title() string {
 }
 
 func (p *Part) write(b *strings.Builder, paste Commands) {
-	differ := "the simulated metrics are identical in every run"
+	differ := "the simulated metrics match the baseline in every run"
 	if p.Differ > 0 {
 		differ = fmt.Sprintf("the metrics differ in %d of %d runs", p.Differ, len(p.runs(now)))
 	}

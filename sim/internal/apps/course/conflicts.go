@@ -47,8 +47,8 @@ func comparing(d *desk) {
 			return !d.entries(3, log{1, 1, 3}, 2, 0).Success
 		})
 	d.exercise("heartbeat-term-unchecked", "heartbeats skip the prevLogTerm check",
-		ruleOfPrevious, "n1 has an entry at index 2. What does the leader conclude about it from "+
-			"a successful response?",
+		ruleOfPrevious, "n1 has an entry at index 2. What would a successful response tell the "+
+			"leader about that entry?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			return !d.entries(2, log{1, 2}, 2, 0).Success
@@ -88,8 +88,8 @@ func repairing(d *desk) {
 			return d.has(3, 1, 1, 3)
 		})
 	d.exercise("false-conflict", "a matching entry is treated as a conflict", ruleOfConflicts,
-		"Which term do you compare n1's entry 1 with? Is it the term of the request's entry at "+
-			"the same index?",
+		"Do you compare the term of n1's entry 1 with the term of the request's entry at the "+
+			"same index?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
 			d.entries(2, log{1}, 0, 0)
@@ -184,13 +184,13 @@ func restricting(d *desk) {
 			"committed?",
 		func() bool { return asked(1, 4) })
 	d.exercise("stale-log-resets-timer",
-		"a candidate with an outdated log resets the election timer",
+		"the voter resets its election timer for a candidate with an outdated log",
 		ruleOfTimers, "n3 cannot win, but requests votes in every new term. When does n1 get to "+
 			"start an election?",
 		func() bool { asked(1); return !d.waits() })
 	d.exercise("denied-term-ignored", "the higher term of a rejected candidate is ignored",
 		ruleOfTerms,
-		"Does that rule depend on whether the vote is granted?",
+		"Does adopting a higher term depend on whether the vote is granted?",
 		func() bool { asked(1); return d.term() == 5 })
 	d.exercise("denial-uses-vote", "rejecting a candidate uses up the vote", ruleOfVotes,
 		"Has n1 voted for any server in this term?",
@@ -202,7 +202,7 @@ func inheriting(d *desk) {
 		"the leader commits an entry from an earlier term by counting replicas (Figure 8)",
 		"Figure 2, Leaders, and §5.4.2: a leader commits by counting replicas only if the entry "+
 			"is from its current term.",
-		"n3 may have an entry of term 2 at index 1. Could it still get n2's vote?",
+		"n3 may have an entry of term 2 at index 1. Could n3 still get n2's vote?",
 		func() bool {
 			d.entries(1, log{1}, 0, 0)
 			d.ask(3, 2)
@@ -238,8 +238,8 @@ func inheriting(d *desk) {
 		})
 	d.optimization(noOp, "missing-no-op", "the leader does not always append a no-op entry",
 		ruleOfNoOp,
-		"A follower may have more entries than n1. What would replace them if no client sends a "+
-			"request?",
+		"A follower may have more entries than n1. What would replace the extra entries if no "+
+			"client sends a request?",
 		func() bool { d.elect(); return d.last() > 0 })
 }
 
@@ -257,14 +257,15 @@ func returning(d *desk) {
 	}
 	d.exercise("next-index-not-reset", "nextIndex is kept from an earlier term",
 		"Figure 2, State: nextIndex is reinitialized after each election.",
-		"n1's log has become shorter. What does it send to n2?",
+		"n1's log has become shorter. What does n1 send to n2?",
 		func() bool { overruled(5); return d.to(2).PrevLogIndex <= d.last() })
 	d.exercise("match-index-not-reset", "matchIndex is kept from an earlier term", ruleOfMatch,
 		"Another server has been leader in the meantime. What does n1 know about n2's log now?",
 		func() bool { overruled(5); d.catchUp(3); return d.committed() == 0 })
 	d.exercise("stale-synced-index",
 		"the leader treats new entries as persisted because the entries they replaced were on disk",
-		ruleOfStoring, "The disk once had an entry at this index. Does it have the current one?",
+		ruleOfStoring, "The disk once had an entry at this index. Does the disk have the new "+
+			"entry?",
 		func() bool {
 			overruled(3)
 			d.slow()

@@ -55,11 +55,11 @@ func standing(d *desk) {
 		})
 	d.exercise("candidate-no-timer", "the candidate does not reset its election timer",
 		ruleOfStanding,
-		"What happens if its RequestVote messages are lost?",
+		"What happens if the candidate's RequestVote messages are lost?",
 		func() bool { d.timeout(); return d.waits() })
 	d.exercise("fixed-timeout", "election timeouts are not randomized",
 		"§5.2: choose a new random timeout for each election.",
-		"Two candidates split the vote. What prevents them from splitting it again?",
+		"Two candidates split the vote. What prevents them from splitting the next vote too?",
 		func() bool { d.timeout(); return d.draw.Has(raft.ElectionTimer) })
 	d.exercise("no-second-election", "the candidate does not start a second election",
 		"Figure 2, Candidates: if the election timer fires, start a new election.",
@@ -140,7 +140,7 @@ func heeding(d *desk, types ...raft.MessageType) {
 		d.exercise("deposed-no-timer", "a deposed leader has no election timer running",
 			"§5.2: a follower that does not hear from a leader starts an election.",
 			"n1's election timer fired while it was leader. What happens if no new leader "+
-				"contacts it?",
+				"contacts n1?",
 			func() bool {
 				d.elect()
 				d.timeout()
@@ -207,7 +207,8 @@ func voting(d *desk) {
 		"Figure 2, RequestVote: the vote is granted if votedFor is null or candidateId.",
 		"What happens if the first response was lost?",
 		func() bool { d.ask(2, 1); return d.ask(2, 1) })
-	d.exercise("denial-replaces-vote", "a rejected candidate overwrites votedFor", ruleOfVotes,
+	d.exercise("denial-replaces-vote",
+		"the voter overwrites votedFor when it rejects a candidate", ruleOfVotes,
 		"Which server has n1 voted for?",
 		func() bool { d.ask(2, 1); d.ask(3, 1); return !d.ask(3, 1) })
 	d.exercise("vote-outlives-term", "votedFor is not cleared in a new term",

@@ -45,7 +45,7 @@ func restarting(d *desk) {
 		d.exercise("restart-not-follower",
 			"the server does not restart as a follower in its saved term",
 			"§5.2: a server always starts as a follower. Its role is not persisted.",
-			"Which of n1's state was lost in the crash?",
+			"Which parts of n1's state were lost in the crash?",
 			func() bool { d.become(role); d.crash(); return d.is(raft.Follower) && d.term() == 2 })
 	}
 	d.exercise("restart-no-timer", "the election timer is not started after a restart",
@@ -57,7 +57,7 @@ func restarting(d *desk) {
 		func() bool { d.ask(2, 1); d.crash(); return !d.ask(3, 1) })
 	withLog := func() { d.entries(2, log{1, 1, 2}, 0, 0); d.crash() }
 	d.exercise("log-not-restored", "the log is not restored after a restart", ruleOfRestarts,
-		"The leader relies on n1 to store these entries. Where are they?",
+		"The leader relies on n1 to store these entries. Where are they after the restart?",
 		func() bool { withLog(); return d.last() > 0 })
 	d.exercise("restart-changes-log", "a restart changes the log", ruleOfRestarts,
 		"What is the index of the first entry on disk, and what precedes it in your log?",

@@ -21,10 +21,10 @@ const (
 		"nextIndex. Advance nextIndex on success, and move it back on a rejection."
 	ruleOfGrowing = "Figure 2, State: commitIndex only increases. Figure 2's own rule for " +
 		"followers violates this if you implement it literally: setting commitIndex to " +
-		"min(leaderCommit, index of last new entry) lowers it when the request's entries end " +
-		"before commitIndex. That is a flaw in the figure."
-	questionOfGrowing = "A request can be delayed, and its entries can end before its " +
-		"leaderCommit. Keep the larger of the old and the new commitIndex."
+		"min(leaderCommit, index of last new entry) lowers commitIndex when the request's " +
+		"entries end before commitIndex. That is a flaw in the figure."
+	questionOfGrowing = "A request can be delayed, and its last entry can have a lower index " +
+		"than its leaderCommit. Keep the larger of the old and the new commitIndex."
 	ruleOfFloor = "Figure 2, State: nextIndex is the index of an entry, and indexes start " +
 		"at 1."
 	ruleOfAppending = "Figure 2, AppendEntries: append the entries that are not yet in the " +
@@ -122,7 +122,7 @@ func appendingAgain(d *desk) {
 		func() bool { return twice(log{1, 1}, log{1, 1, 1, 1}, 1) && d.has(4, 1, 1, 1, 1) })
 	d.exercise("entries-rewritten", "entries that are already in the log are deleted and rewritten",
 		ruleOfAppending,
-		"n1 has acknowledged entry 2. What happens if it crashes between the deletion and the "+
+		"n1 has acknowledged entry 2. What happens if n1 crashes between the deletion and the "+
 			"write?",
 		func() bool { twice(log{1, 1}, log{1, 1, 1}, 1); return d.indexOf(d.savedFrom) == 3 })
 }
@@ -255,7 +255,7 @@ func retrying(d *desk) {
 	d.exercise("no-backoff",
 		"the leader does not move nextIndex back, or does not initialize matchIndex to 0",
 		ruleOfNext,
-		"Why does n3 reject the request, and which request would it accept? What keeps its "+
+		"Why does n3 reject the request, and which request would n3 accept? What keeps n3's "+
 			"nextIndex from decreasing?",
 		func() bool {
 			d.entries(1, log{1, 1}, 0, 0)
@@ -276,8 +276,8 @@ func retrying(d *desk) {
 		})
 	d.exercise("stale-rejection-backoff",
 		"the rejection of a request from an earlier term sets nextIndex to 0", ruleOfFloor,
-		"n3 rejected an old request because of its term, without checking its log. Does that "+
-			"response say anything about where to retry?",
+		"n3 rejected an old request because of its stale term, without checking the log. Does "+
+			"that response say anything about where to retry?",
 		func() bool {
 			d.become(raft.Leader)
 			d.depose(2)
@@ -340,7 +340,7 @@ func committing(d *desk) {
 			return d.committed() == d.last() && d.indexOf(d.applied) == d.last()
 		})
 	d.exercise("exact-match-only",
-		"a follower counts as a replica only of the entry at its matchIndex, not of earlier ones",
+		"the leader counts a follower for the entry at its matchIndex, but not for earlier entries",
 		ruleOfCommit,
 		"Which servers have the entry that n3 acknowledged?",
 		func() bool {

@@ -80,8 +80,8 @@ func compacting(d *desk) {
 		func() bool { d.compact(long, kept+2); return d.indexOf(d.written.Base.Index) >= 2 })
 	d.exercise("memory-not-compacted",
 		"the log in memory is not compacted at the snapshot's last index", rule,
-		"Which entries does the snapshot cover? The next entry is committed, but is it in the "+
-			"snapshot?",
+		"Which entries does the snapshot cover? The entry after them is committed, but is it in "+
+			"the snapshot?",
 		func() bool {
 			d.entries(2, long, 0, kept+3)
 			d.snapshot(kept+2, 2)
@@ -104,8 +104,8 @@ func compacting(d *desk) {
 			"a request that starts before the end of the snapshot is mishandled",
 			"§7 and Figure 2: the entries that a snapshot covers are committed, so they match "+
 				"every leader's log.",
-			"This request was delayed. Where is its entry 1 now, and which of its entries come "+
-				"after the snapshot?",
+			"This request was delayed. Where is entry 1 now, and which of the request's entries "+
+				"come after the snapshot?",
 			func() bool {
 				d.compact(log{1, 1, 2}, 2)
 				d.entries(2, late, 0, 1)
@@ -166,12 +166,12 @@ func installing(d *desk) {
 	const rule = "Figure 13: the snapshot replaces the state machine and the entries that it " +
 		"covers."
 	d.exercise("snapshot-not-installed", "the follower does not install a snapshot",
-		rule, "How does the simulator receive the new state machine contents?",
+		rule, "How does your code pass the snapshot's data to the simulator?",
 		func() bool { d.install(2, 5, 2); return d.indexOf(d.installed) == 5 })
 	for _, l := range []log{nil, {1, 1, 2, 2}} {
 		d.exercise("install-wrong-log-start",
 			"the log does not start right after an installed snapshot", rule,
-			"Does n1 have the snapshot's last entry? At which index does its next entry belong?",
+			"Does n1 have the snapshot's last entry? At which index does n1's next entry belong?",
 			func() bool {
 				d.entries(2, l, 0, 0)
 				d.install(2, 5, 2)
@@ -188,7 +188,7 @@ func installing(d *desk) {
 		func() bool { a := d.install(2, 5, 2); return a.Done && a.MatchIndex == 5 })
 	d.exercise("install-keeps-timer", "InstallSnapshot does not reset the election timer",
 		"§7: each snapshot chunk shows that the leader is alive.",
-		"n1 receives nothing else during the transfer. What will it do?",
+		"n1 receives nothing else during the transfer. What happens when its election timer fires?",
 		func() bool { d.entries(2, nil, 0, 0); d.install(2, 5, 2); return d.waits() })
 	d.exercise("winner-snapshot-ignored",
 		"the candidate ignores InstallSnapshot from the leader of its term",
@@ -312,7 +312,7 @@ func acknowledging(d *desk, lead func()) {
 		})
 	d.exercise("ack-covers-later-snapshot",
 		"an InstallSnapshot response is treated as acknowledging a newer snapshot",
-		ruleOfMatch, "Which snapshot did n3 acknowledge, and what does it need next?",
+		ruleOfMatch, "Which snapshot did n3 acknowledge, and what does n3 need next?",
 		func() bool {
 			lead()
 			d.catchUp(2)

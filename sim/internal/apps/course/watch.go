@@ -20,7 +20,8 @@ func (d *desk) watch(in *raft.Input, was *guest.View) {
 	if response := responses[got.Type]; response != 0 && !slices.ContainsFunc(d.sent,
 		func(m raft.Message) bool { return m.Type == response && m.To == got.From }) {
 		d.blame(1, idOf("no-response", got.Type), fmt.Sprintf("%v gets no response", got.Type),
-			"Figure 2: every request gets a response, even if it is rejected or has a higher term.",
+			"Figure 2: every request gets a response, even if the request is rejected or has a "+
+				"higher term.",
 			fmt.Sprintf("Which path through your code returns without sending %v?", response))
 	}
 	d.watchDisk(was, &is)
@@ -48,15 +49,15 @@ func (d *desk) watchTerm(in *raft.Input, got *raft.Message, was, is *guest.View)
 			"Which terms should a server adopt, and which should it reject?")
 	case is.CurrentTerm > highest:
 		d.blame(1, "term-jumps", "currentTerm increases without an election",
-			"Figure 2: currentTerm increases by one when the election timer fires, or to the "+
-				"higher term of a message.",
+			"Figure 2: currentTerm changes only when the election timer fires (it increases by "+
+				"one) or when a message has a higher term.",
 			"Did either of those happen here?")
 	case is.Role != raft.Follower:
 	case was.Role != raft.Follower && isSame && !leads(got, is.CurrentTerm):
 		d.blame(1, idOf("needless-step-down", was.Role),
 			fmt.Sprintf("a %v steps down without seeing a higher term", was.Role),
-			"Figure 4: a server steps down only on a higher term or, if it is a candidate, on a "+
-				"message from the leader of its term.",
+			"Figure 4: a leader steps down only on a higher term. A candidate also steps down on "+
+				"a message from the leader of its term.",
 			"Is the term of this message higher than n1's?")
 	case got.Type != 0 && got.Term < is.CurrentTerm: // see ignoring
 	case is.Leader == raft.None, isSame && is.Leader == was.Leader && was.Role == raft.Follower:
@@ -137,8 +138,8 @@ func (d *desk) watchEntries(m *raft.Message, is *guest.View) {
 		!slices.Equal(m.Entries, d.between(m.PrevLogIndex+1, end))):
 		d.blame(2, "wrong-entries", "the entries in a request are not the ones after prevLogIndex",
 			rule,
-			"At which index will the follower store the first entry, and what does n1 have "+
-				"there? In C, did you copy the command?")
+			"At which index will the follower store the first entry, and which entry does n1 "+
+				"have at that index? In C, did you copy the command?")
 	case isKnown && previous != m.PrevLogTerm:
 		d.blame(2, "wrong-prev-term", "prevLogTerm is not the term of the entry at prevLogIndex",
 			rule, fmt.Sprintf("What is the term of entry %d, and what will the follower compare "+

@@ -91,8 +91,8 @@ func Failover(s *scenario.Scenario) (vtime.Duration, error) {
 // and in how many the leader was replaced.
 func whyNoFailover(injected, replaced int) string {
 	if 2*injected < Runs {
-		return fmt.Sprintf("%d of %d runs ended before the leader crash, which is injected after "+
-			"150 requests; check num_clients, workload.requests_per_client, and duration",
+		return fmt.Sprintf("%d of %d runs ended before the leader was due to crash (after 150 "+
+			"requests); check num_clients, workload.requests_per_client, and duration",
 			Runs-injected, Runs)
 	}
 	return fmt.Sprintf("only %d of %d runs elected a new leader after the crash; check "+

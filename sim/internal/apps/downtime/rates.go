@@ -115,8 +115,8 @@ func ParseInterval(word string) (i Interval, err error) {
 		i.Lasts, err = parseSpan(lasts)
 	}
 	if err == nil && i.Lasts >= i.Every {
-		err = fmt.Errorf("in %q, the duration after the / must be shorter than the interval "+
-			"before it", word)
+		err = fmt.Errorf("in %q, the duration (after the slash) must be shorter than the "+
+			"interval (before the slash)", word)
 	}
 	return i, err
 }

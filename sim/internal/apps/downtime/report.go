@@ -234,11 +234,12 @@ func (r *Report) against(part Part, i int) string {
 	switch {
 	case part == Servers:
 		return "Repair servers faster. If failures are rare, halving the repair time divides " +
-			"this downtime by 4 with 3 servers and by 8 with 5."
+			"this downtime by 4 for a 3-server cluster and by 8 for a 5-server cluster."
 	case part == Zones && len(layouts[i]) < 3:
 		return "Spread the servers over 3 zones, so that no zone holds a majority."
 	case part == Zones:
-		return "Spread 5 servers over 5 zones, which tolerates the loss of any two zones."
+		return "Spread 5 servers over 5 zones, so that the cluster tolerates the loss of any two " +
+			"zones."
 	case part == Restarts:
 		return "Restart a server only while all others are up and have caught up."
 	case part == Shared:
@@ -247,9 +248,9 @@ func (r *Report) against(part Part, i int) string {
 	case r.Rates.Restart.Every == 0:
 		return "Shorten the election timeout; \"sim study lan\" finds the shortest safe value."
 	}
-	return fmt.Sprintf("Transfer leadership before each restart, which reduces failovers from %s "+
-		"to %s per year. Or shorten the election timeout; \"sim study lan\" finds the shortest "+
-		"safe value.",
+	return fmt.Sprintf("Transfer leadership before each restart to reduce failovers from %s to "+
+		"%s per year. Or shorten the election timeout; \"sim study lan\" finds the shortest safe "+
+		"value.",
 		short(r.rows[i].Leaders), short(r.rows[i].Failed))
 }
 
@@ -261,12 +262,14 @@ func (r *Report) assumed() []assumption {
 	shared := fmt.Sprintf("%d%% of server failures affect all servers at once", x.Shared)
 	if x.Shared == 0 {
 		one := Rates{Server: x.Server, Shared: 1}
-		shared = fmt.Sprintf("No failure affects all servers. If 1%% did, it would add %s minutes",
+		shared = fmt.Sprintf("No failure affects all servers. If 1%% did, they would add %s "+
+			"minutes per year",
 			figure(one.Of(layouts[0]).Minutes[Shared]))
 	}
 	zone, restart := "Zones never fail", "No planned restarts"
 	if x.Zone.Every != 0 {
-		zone = fmt.Sprintf("A zone fails every %s, for %s", x.Zone.every(), spanOf(x.Zone.Lasts))
+		zone = fmt.Sprintf("A zone fails every %s and is down for %s",
+			x.Zone.every(), spanOf(x.Zone.Lasts))
 	}
 	if x.Restart.Every != 0 {
 		restart = fmt.Sprintf("Rolling restart every %s; each server is down for %s",

@@ -80,7 +80,7 @@ func (r *Rehearsal) Answer() string {
 	switch o := &r.worst[worst]; {
 	case r.isBad(worst) || o.run == nil:
 	case o.forGood || r.isBad(r.worstOf(alone.has)):
-		said = append(said, "No step makes an additional failure worse.")
+		said = append(said, "No step worsens the impact of an additional failure.")
 	default:
 		said = append(said, fmt.Sprintf("Every step tolerates one more failure: a quorum "+
 			"remains, and the cluster is unavailable for at most %s.%s", o.words(),
@@ -180,7 +180,7 @@ func (c *cure) says(step int) string {
 	if !c.isPlan || !c.whole {
 		where = fmt.Sprintf(" for step %d", step+1)
 	}
-	return fmt.Sprintf("Recommendation%s: %s, which reduces the unavailability to %s.", where,
+	return fmt.Sprintf("Recommendation%s: %s. This reduces the unavailability to %s.", where,
 		c.words, c.left.words())
 }
 

@@ -48,8 +48,9 @@ func (r *Report) sentences() []string {
 	sentences := []string{fmt.Sprintf("Recommended: %s (%s).", r.setting(r.choice), r.measured())}
 	if r.choice != r.best {
 		then := r.then()
-		sentences = append(sentences, fmt.Sprintf("The mean is slightly better for %s, but its "+
-			"%s is worse: %s instead of %s.", r.setting(r.best), then.noun, r.value(r.best, then),
+		sentences = append(sentences, fmt.Sprintf("The setting %s has a slightly better mean, "+
+			"but its %s is worse: %s instead of %s.",
+			r.setting(r.best), then.noun, r.value(r.best, then),
 			r.value(r.choice, then)))
 	}
 	sentences = append(sentences, r.betterButRejected(), r.rivals(), r.sides(), r.price(),

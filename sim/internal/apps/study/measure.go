@@ -54,7 +54,8 @@ var measures = []Measure{
 	{"longest", "max", "max latency", "highest latency of a completed request",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 { return ofAnswers(r, float64(r.Numbers.Latency.Longest)) }},
-	{"leaderless", "no leader", "time with no leader", "total time with no leader that can commit",
+	{"leaderless", "no leader", "time with no leader",
+		"total time during which no leader could commit",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			all, _ := r.Numbers.WithoutLeader()
@@ -123,7 +124,7 @@ var measures = []Measure{
 			return float64(r.Numbers.Stale.Longest)
 		}},
 	{"recovery", "recovery", "recovery time",
-		"longest time until all other Raft groups had a leader",
+		"longest period in which at least one of the other Raft groups had no leader",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			if r.Groups == nil || r.Groups.Leaderless > 0 {
@@ -215,7 +216,7 @@ func (m *Measure) noneWords() string {
 	case "standstill":
 		return "the quorum is never lost"
 	case "marginless":
-		return "it always tolerates one more failure"
+		return "the cluster always tolerates one more failure"
 	}
 	return ""
 }

@@ -163,7 +163,8 @@ func (p *Plan) Place(line []byte) (at campaign.Place, err error) {
 	case r.Cell < 0 || r.Cell >= len(p.Cells) || p.Cells[r.Cell].Scenario == nil:
 		return at, fmt.Errorf("setting %d is not listed in the file's header", r.Cell)
 	case !slices.Contains(statuses, r.Status) || (r.Status == lab.Pass) != (r.Wrong == ""):
-		return at, fmt.Errorf("status %q does not match the failure %q", r.Status, r.Wrong)
+		return at, fmt.Errorf("status %q is invalid or contradicts the recorded failure %q",
+			r.Status, r.Wrong)
 	case len(r.Measures) == 0:
 		return at, errors.New("the result has no metrics")
 	}

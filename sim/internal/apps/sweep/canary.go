@@ -72,8 +72,8 @@ func (c *Canary) String() string {
 			"the checker (%s; expected %s), so passing runs prove nothing",
 			run, strings.Join(expected, ", "))
 	case len(c.Silent) > 0:
-		return fmt.Sprintf("incomplete: with this code, the failure planted to test the checker "+
-			"(%s) triggers only %s; expected %s",
+		return fmt.Sprintf("incomplete: the failure planted to test the checker (%s) triggers "+
+			"only %s with this implementation; it should trigger %s",
 			run, strings.Join(c.Checks, ", "), strings.Join(expected, ", "))
 	}
 	return fmt.Sprintf("ok: the checker detects a planted failure (%s)", run)

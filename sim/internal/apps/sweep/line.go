@@ -210,9 +210,9 @@ func (l *Line) check() error {
 	case !slices.Contains(ofRuns, l.Status):
 		return fmt.Errorf("invalid status %q; want pass, violation, unmet, or undecided", l.Status)
 	case l.Status == lab.Violated && l.Violation == nil:
-		return errors.New("the status is violation, but the line has no violation")
+		return errors.New("the status is \"violation\", but the line has no violation")
 	case l.Status == lab.Unmet && len(l.Unmet) == 0:
-		return errors.New("the status is unmet, but the line lists no unmet expectation")
+		return errors.New("the status is \"unmet\", but the line lists no unmet expectation")
 	}
 	return nil
 }

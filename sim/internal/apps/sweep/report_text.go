@@ -82,7 +82,8 @@ func (t *sheet) summary(r *Report, p *part) {
 		t.entry("not covered", "%s (expected of raftkv/raft, but not required of other "+
 			"implementations)", strings.Join(notYet, " "))
 	default:
-		t.entry("not covered", "%s (expected in some run; the remaining seeds may cover them)",
+		t.entry("not covered", "%s (each is required in at least one run; the remaining seeds "+
+			"may cover them)",
 			strings.Join(notYet, " "))
 	}
 	t.estimate(r, p)
@@ -130,8 +131,8 @@ func (t *sheet) failures(r *Report, p *part) {
 	name := text.Line(p.subject.Scenario.Name)
 	if never, _ := r.lacking(p); len(never) > 0 {
 		fmt.Fprintf(t, "\n%s: expectation not met\n", name)
-		t.entry("not covered", "%s (expect.sometimes requires each in at least one run; more "+
-			"seeds may help)", strings.Join(never, " "))
+		t.entry("not covered", "%s (expect.sometimes requires at least one run to reach each "+
+			"point; more seeds may help)", strings.Join(never, " "))
 	}
 	if n := p.groups.others; n > 0 {
 		fmt.Fprintf(t, "\n%s: too many groups of failures\n", name)
@@ -170,7 +171,7 @@ func (t *sheet) coverage(p *part) {
 		}
 	}
 	if p.spared > 0 {
-		t.entry("skipped", "a fault skipped a target in %s; first: %s",
+		t.entry("skipped", "a fault skipped one of its targets in %s; first case: %s",
 			text.Count(p.spared, "run"), p.sparedBy)
 	}
 }
@@ -184,9 +185,9 @@ func (t *sheet) unseen(p *part) {
 	if p.patterns.seen < fewPatterns {
 		return
 	}
-	t.entry("novelty", "another seed would add %s new patterns. A pattern is a sequence of "+
-		"three trace records on one server. The estimate samples 1 in %d patterns, and %d of "+
-		"those %d occurred in only one run",
+	t.entry("novelty", "another seed would add %s new patterns. A pattern is a sequence of three "+
+		"trace records on one server. The estimate samples 1 in %d patterns; %d of the %d "+
+		"sampled patterns occurred in only one run",
 		newPatterns(p.patterns.once, p.runs), coverage.Sampled, p.patterns.once, p.patterns.seen)
 }
 
@@ -377,7 +378,7 @@ func (t *sheet) verdict(r *Report) {
 	}
 	switch n := r.missingInAll(); {
 	case n > 0:
-		t.entry("incomplete", "missing %d of %s, which may include failures", n,
+		t.entry("incomplete", "missing %d of %s; the missing runs may include failures", n,
 			text.Count(planned, "run"))
 	case planned == 0:
 		t.entry("empty", "nothing ran: shard %v contains none of seeds %v", r.plan.Shard,
