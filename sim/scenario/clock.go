@@ -128,8 +128,8 @@ var serverFields = []toml.Field[world.Own]{
 		func(o *world.Own) **bool { return &o.CheckQuorum }),
 	toml.Key("priority", "",
 		"leader priority, 1 by default. A leader transfers leadership to a server with a higher "+
-			"priority. A server with priority 0 is a witness: it votes, but leads only if no "+
-			"other server can",
+			"priority. A server with priority 0 is a witness: it votes, but becomes leader only "+
+			"if no other server can",
 		asElsewhere(toml.Integer[int](0, 100)),
 		func(o *world.Own) **int { return &o.Priority }).
 		Called("weight", "witness", "arbiter", "preferred"),

@@ -23,16 +23,17 @@ func empirical() toml.Kind[params] {
 			"a file of measurements: ping output, CSV, or one duration per line",
 			toml.Optional(toml.Kind[string]{Form: toml.Text.Form, Read: toml.Text.Read}), fileOf),
 		toml.Key("column", "",
-			"the column to read, if the header does not identify it",
+			"the column to read, if the header does not show which one holds the durations",
 			column, func(p *params) *latencyfile.Column { return &p.hint.Column }),
 		toml.Key("unit", "",
-			"the unit of the file's numbers, if neither they nor the header give one",
+			"the unit of the numbers in the file, if the file does not specify one",
 			toml.Word("ms", "s", "us", "µs", "ns"),
 			func(p *params) *string { return &p.hint.Unit }),
 		toml.Key("round_trip", "",
 			"treat the durations as round-trip times, such as ping's, and halve them",
 			toml.Optional(toml.Boolean), func(p *params) *bool { return &p.roundTrip }),
-		toml.Key("values", "", `the durations, instead of a file; "2ms x3" repeats 2ms three times`,
+		toml.Key("values", "", `an inline list of durations, as an alternative to file; "2ms x3" `+
+			"repeats 2ms three times",
 			durations, valuesOf),
 	}, oneSource)
 	read := k.Read

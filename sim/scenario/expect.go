@@ -21,7 +21,8 @@ var expectFields = []toml.Field[Scenario]{
 	toml.Key("check", "", `the check that must fail, with result = "fail"`,
 		toml.Word(judgeNames()...), func(s *Scenario) *string { return &s.Expect.Check }),
 	toml.Key("min_answered_ratio", `"some"`, "the minimum fraction of requests that get a "+
-		`response. "some" requires one response, unless there are no requests or result is "fail"`,
+		`response. "some" requires at least one response; it requires none if there are no `+
+		`requests or result is "fail"`,
 		answered,
 		func(s *Scenario) *random.Ratio { return &s.Expect.MinAnsweredRatio }),
 	toml.Key("min_leaders", "0", "the minimum number of leaders elected", toml.Integer[int](0,
@@ -37,26 +38,26 @@ var expectFields = []toml.Field[Scenario]{
 		func(s *Scenario) *[]MarkTimes { return &s.Expect.AtMost }),
 	toml.Key("max_unavailable", "",
 		"the longest allowed unavailability: a period in which clients have requests outstanding "+
-			"and none completes. JSON results call it outage_ns",
+			"and none completes. In JSON results, the field is outage_ns",
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxUnavailable }),
 	toml.Key("max_stale", "",
 		`the maximum staleness of a read, with raft.reads = "stale"`,
 		toml.Optional(positive), func(s *Scenario) *vtime.Duration { return &s.Expect.MaxStale }),
 	toml.Key("max_change_time", "",
-		"the maximum time from the fault that requests a membership change until it is committed; "+
-			"an unfinished change counts until it is abandoned or the run ends",
+		"the maximum time from requesting a membership change to committing it. An unfinished "+
+			"change is timed until it is abandoned or the run ends",
 		toml.Optional(positive),
 		func(s *Scenario) *vtime.Duration { return &s.Expect.MaxChangeTime }),
 	toml.Parts("min_margin", "",
-		"the minimum fault tolerance: at every moment, the cluster must be able to lose this many "+
-			"more voters, whichever they are, and still elect a leader, commit, and respond. 0 "+
-			"requires only that it never loses its quorum",
+		"the minimum fault tolerance: at every moment, the cluster must be able to elect a "+
+			"leader, commit, and respond after losing any set of this many more voters. A value "+
+			"of 0 requires only that quorum is never lost",
 		toml.Integer[int](0, raft.MaxServers/2),
 		func(s *Scenario) int { return *s.Expect.MinMargin },
 		func(s *Scenario, more int) { s.Expect.MinMargin = &more }).
 		SaidIf(func(s *Scenario) bool { return s.Expect.MinMargin != nil }),
-	toml.Key("max_cost", "", "upper limits on the metrics that sim help against describes",
+	toml.Key("max_cost", "", "upper limits on cost metrics; for the metrics, see sim help against",
 		costLimits(), func(s *Scenario) *[]CostLimit { return &s.Expect.MaxCost }),
 	toml.Key("sometimes", "", "coverage points that at least one run of a sweep must reach", marks,
 		func(s *Scenario) *[]coverage.Mark { return &s.Expect.Sometimes }),

@@ -69,7 +69,7 @@ var faultFields = []toml.Field[fault.Fault]{
 		asElsewhere(toml.Boolean), func(f *fault.Fault) **bool { return &f.PreVote })),
 	orDrawn(toml.Key("for", "",
 		"how long the fault lasts. By default it lasts until the opposite verb (such as restart "+
-			"or heal) ends it; a membership change lasts until it completes",
+			"or heal) ends it. A membership change lasts until it completes",
 		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.For }),
 		positive, delay, func(f *fault.Fault) *random.Distribution { return &f.ForWithin }).
 		Called("duration", "lasts"),
@@ -179,7 +179,7 @@ func checkTarget(r *toml.Reader, n *toml.Node, v verb) {
 	switch target := n.Word("node"); target {
 	case "leader", "follower", "candidate":
 		if is != "" {
-			r.Reject(n.Child("node"), `%s needs a %s server, but a %s is running; `+
+			r.Reject(n.Child("node"), "%s needs a %s server, but a %s is by definition running; "+
 				`use a name such as "n1", or "random"%s`, v, is, target, hint)
 		}
 		if v.does == record.Stand && target == "leader" {

@@ -9,7 +9,7 @@ import (
 // groupsFields say what else runs on the servers' machines.
 var groupsFields = []toml.Field[Scenario]{
 	toml.Key("count", "0",
-		"the number of Raft groups in addition to the one that is simulated in full",
+		"the number of background Raft groups, not counting the fully simulated main group",
 		toml.Integer[int](0, world.GroupsMax),
 		func(s *Scenario) *int { return &s.Cluster.Groups.Count }).
 		Called("queues", "regions", "ranges", "partitions", "tablets"),
@@ -18,7 +18,7 @@ var groupsFields = []toml.Field[Scenario]{
 		anySpan, func(s *Scenario) *vtime.Duration { return &s.Cluster.Groups.Step }).
 		Called("cpu", "processor"),
 	toml.Key("heartbeat", "",
-		`the heartbeat interval of the additional groups; with "off", idle groups send none`,
+		`the heartbeat interval of the background groups; with "off", idle groups send none`,
 		asElsewhere(toml.OrOff(timer, 0, func(d vtime.Duration) bool { return d == 0 })),
 		func(s *Scenario) **vtime.Duration { return &s.Cluster.Groups.Heartbeat }),
 	toml.Key("writes", "0", "the total number of entries that the groups append per second",

@@ -69,7 +69,8 @@ func checkMoment(r *toml.Reader, at *toml.Node, f *fault.Fault) {
 		r.Refuse(at.Child("max"), "a time before the end of the run (duration = %s)", end)
 	case drawn >= end:
 		r.Refuse(at,
-			"a time before the end of the run (duration = %s), but it can be as late as %s",
+			"a time before the end of the run (duration = %s); the sampled time can be as late "+
+				"as %s",
 			end, drawn)
 	}
 }

@@ -29,7 +29,7 @@ var nemesisFields = []toml.Field[fault.Plan]{
 		dist, func(p *fault.Plan) *random.Distribution { return &p.Lasts }).
 		Called("for", "duration", "length"),
 	toml.Key("kinds", "", "the relative weights of fault verbs and of the patterns "+patterns()+
-		". By default, all have equal weight, except demote and stall_store, which are off",
+		". By default, demote and stall_store are off, and all others have equal weight",
 		faultWeights,
 		func(p *fault.Plan) *fault.Weights { return &p.Kinds }).
 		Called("faults", "weights"),

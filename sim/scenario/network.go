@@ -34,8 +34,8 @@ var networkFields = []toml.Field[Scenario]{
 		func(s *Scenario) *uint64 { return &s.Cluster.Network.Bandwidth }).
 		Called("rate", "throughput"),
 	toml.Key("retransmit", `"off"`,
-		"the delay before a lost message between servers is retransmitted; it doubles with each "+
-			"attempt", toml.OrOff(timer, 0, isOff),
+		"the delay before a lost message between servers is retransmitted; the delay doubles "+
+			"with each attempt", toml.OrOff(timer, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Network.Retransmit }).
 		Called("rto", "resend", "retransmission", "retransmission_timeout"),
 	toml.Key("fifo", "false", "deliver the messages on each link in order, as TCP does",
@@ -52,7 +52,8 @@ var networkFields = []toml.Field[Scenario]{
 			return s.Cluster.Network.GiveUp != 0 || s.Cluster.Ranges.GiveUp != world.Range{}
 		}),
 	toml.Key("silent_crashes", "false",
-		"make a crashed server silent, as after power_loss. Otherwise it refuses connections",
+		"make a crashed server drop requests silently, as after power_loss. If false, a crashed "+
+			"server refuses connections",
 		toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Network.SilentCrashes }).
 		SaidIf(func(s *Scenario) bool { return s.Cluster.Network.SilentCrashes }),
@@ -114,7 +115,7 @@ func tailTable() toml.Kind[random.LongTail] {
 	k := toml.TableOf([]toml.Field[random.LongTail]{
 		toml.Needed(toml.Key("rate", "", "the probability that a message or fsync is slow", ratio,
 			func(t *random.LongTail) *random.Ratio { return &t.Rate })),
-		toml.Needed(toml.Key("by", "", "the delay added to a slow one", dist,
+		toml.Needed(toml.Key("by", "", "the delay added to a slow message or fsync", dist,
 			func(t *random.LongTail) *random.Distribution { return &t.By })),
 	}, nil)
 	k.Want, k.Example = tailExample, tailExample

@@ -75,14 +75,15 @@ var stepActions = []struct {
 	{world.Crash, "crash the server"},
 	{world.Restart, "restart the crashed server"},
 	{world.Sync, "make all of the server's pending writes durable"},
-	{world.SyncFirst, "make the writes of only the server's oldest unsynced steps durable"},
+	{world.SyncFirst, "sync only the writes of the server's oldest unsynced steps"},
 	{world.Put, "send a put request to the server"},
 	{world.Get, "send a get request to the server"},
 	{world.Snapshot, "make the server take a snapshot"},
 	{world.Transfer, "ask the server to transfer leadership"},
 	{world.Change, "ask the server to change the membership"},
-	{world.EarlyTimeout, "fire the server's election timer before its minimum election timer"},
-	{world.Unreachable, "report to the server that another server is down"},
+	{world.EarlyTimeout, "fire the server's election timer before the minimum election timeout " +
+		"has elapsed"},
+	{world.Unreachable, "notify the server that a peer is down"},
 	{world.BeginSnapshot, "start a snapshot in the background"},
 	{world.FinishSnapshot, "complete the snapshot that begin_snapshot started"},
 }

@@ -74,12 +74,12 @@ func Recorded(file []byte, failure, hash string) []byte {
 
 var (
 	versionField = savedField(versionKey,
-		"the simulation version that wrote the file; with 1 or 2, network.silent_crashes "+
-			"defaults to true",
+		"the simulation version that wrote the file. For versions 1 and 2, "+
+			"network.silent_crashes defaults to true",
 		toml.Integer[int](1, math.MaxInt32), func(s *Saved) *int { return &s.Version })
 	failureField = savedField(failureKey,
-		`the check that the saved run violated, "unmet", or "stuck"; if the run now passes, `+
-			"sim replay and sim/trial search similar runs",
+		`how the saved run failed: the name of a check, "unmet", or "stuck". If the run now `+
+			"passes, sim replay and sim/trial look for the failure in similar runs",
 		toml.Word(append(judgeNames(), FailureUnmet, FailureStuck)...),
 		func(s *Saved) *string { return &s.Failure })
 	hashField = savedField(hashKey, "the trace hash of the saved run",

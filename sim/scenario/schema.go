@@ -43,8 +43,8 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) **uint64 { return &s.Seed }).
 		Called("random_seed"),
 	toml.Key("duration", `"60s"`,
-		"the simulated time after which faults heal and the cluster must converge, unless "+
-			"the run has already finished",
+		"the simulated time at which faults heal if the run has not finished yet; the cluster "+
+			"must then converge",
 		positive, func(s *Scenario) *vtime.Duration { return &s.Cluster.Duration }).
 		Called("length", "run_time", "max_time"),
 	toml.Key("until_leader", "",
@@ -54,9 +54,9 @@ var schema = []toml.Field[Scenario]{
 		Called("until", "stop_when", "ends"),
 	settleField(),
 	toml.Key("heal", `"all"`,
-		"which servers heal after duration: all of them, or only a majority (the core), which "+
-			`you can list or have chosen at random. Faults on the other servers remain. With `+
-			`"random", each run picks "all" or "core"`, heal,
+		`which servers heal once duration has elapsed: "all", a random majority ("core"), or a `+
+			`majority that you list. Faults on the other servers remain. With "random", each run `+
+			`picks "all" or "core"`, heal,
 		func(s *Scenario) *world.Heal { return &s.Cluster.Heal }).
 		Called("core"),
 	toml.Key("max_events", "10_000_000",
@@ -71,12 +71,12 @@ var schema = []toml.Field[Scenario]{
 		toml.Optional(toml.Integer[uint64](1, math.MaxInt64)),
 		func(s *Scenario) *uint64 { return &s.Cluster.ByHand.After }),
 	toml.Key("by_hand_syncs", "",
-		"during manual stepping, sync disks only in sync steps. Otherwise a server syncs after "+
-			"each of its steps",
+		"during manual stepping, sync a disk only when a [[step]] requests it. If false, a "+
+			"server syncs after each of its steps",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.ByHand.Syncs }),
 	toml.Key("by_hand_may_end", "",
-		"end the run normally if a step is impossible. Otherwise that is reported as an "+
-			"expectation not met",
+		"end the run normally if a step is impossible. If false, an impossible step is reported "+
+			"as an expectation not met",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.ByHand.MayEnd }),
 	versionField,
 	failureField,
@@ -111,7 +111,7 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) *[]network.Exception { return &s.Cluster.Network.Exceptions }).
 		Called("messages"),
 	toml.List("step",
-		"one step of manual stepping, which starts at by_hand_after", stepFields, checkStep,
+		"one manual step; manual stepping starts at by_hand_after", stepFields, checkStep,
 		func(s *Scenario) *[]world.Step { return &s.Cluster.ByHand.Steps }).
 		Called("steps"),
 	studyField(),
@@ -138,13 +138,13 @@ var raftFields = []toml.Field[Scenario]{
 			"are then pseudorandom, but the same for every seed", waits,
 		func(s *Scenario) *[]world.Waits { return &s.Cluster.Waits }),
 	toml.Key("first_leader", `"n1"`,
-		"the server that starts an election at time 0; by default, the first that is neither a "+
-			"witness nor a learner",
+		"the server that starts an election at time 0; by default, the first server that is "+
+			"neither a witness nor a learner",
 		serverName("none"), func(s *Scenario) *raft.ServerID { return &s.Cluster.FirstLeader }).
 		Called("leader"),
 	toml.Parts("roles", `"fixed"`,
-		`with "random", each run assigns witnesses, learners, and priorities at random, except `+
-			"to the first leader and to servers whose role is set in [[server]]",
+		`with "random", each run assigns witnesses, learners, and priorities at random. The `+
+			"first leader and servers whose role is set in [[server]] keep their roles",
 		toml.Word("fixed", drawn),
 		func(*Scenario) string { return drawn },
 		func(s *Scenario, v string) { s.Cluster.Ranges.Priorities = v == drawn }).
@@ -164,15 +164,15 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.BatchMax }),
 	oneOf("pre_vote", "true",
 		"enable PreVote: a server checks that it can win before it starts an election (§9.6). If "+
-			"randomized, it is enabled on all, none, or some of the servers",
+			"randomized, PreVote is enabled on all, none, or some of the servers",
 		yesOrNo,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Raft.PreVote },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.PreVote }).
 		Called("prevote"),
 	oneOf("check_quorum", "true",
 		"enable CheckQuorum: a leader steps down if it does not hear from a majority (§6.2), and "+
-			"is not deposed while it does. If randomized, it is enabled on all, none, or some of "+
-			"the servers",
+			"is not deposed while a majority responds. If randomized, CheckQuorum is enabled on "+
+			"all, none, or some of the servers",
 		yesOrNo,
 		func(s *Scenario) *bool { return &s.Cluster.Server.Raft.CheckQuorum },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Quorum }).
@@ -208,8 +208,7 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.SnapshotEvery }).
 		Called("snapshot_interval", "snapshot_threshold"),
 	ranged("trailing_entries", "1_000",
-		"the number of entries that compaction keeps for slow followers, although the snapshot "+
-			"covers them",
+		"the number of entries before the snapshot point that compaction keeps for slow followers",
 		toml.Integer[int](0, math.MaxInt32),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.TrailingEntries },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Trailing }).
@@ -303,7 +302,7 @@ var storageFields = []toml.Field[Scenario]{
 		Called("slow", "long_tail", "fsync_tail"),
 	toml.Key("fsync_blocks", "false",
 		"block the whole server during an fsync, as a single-threaded server would. Otherwise "+
-			"only the actions that depend on the write wait for it",
+			"only the actions that depend on the write wait for the fsync",
 		toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Server.SyncsBlock }).
 		Called("blocking", "blocks", "blocking_fsync", "sync_blocks", "wait_for_disk"),
@@ -342,7 +341,7 @@ var storageFields = []toml.Field[Scenario]{
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Disk.Reorder },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Reorder }),
 	toml.Key("rot", "0.0",
-		"the probability that a bit of durable data has flipped when a server restarts",
+		"the probability that a restarting server finds a flipped bit in its durable data",
 		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Damage.Rot }).
 		Called("bit_rot", "corruption"),
 	toml.Key("lost_write", "0.0", "the probability that a write is silently lost", ratio,

@@ -23,7 +23,7 @@ func script() toml.Field[Scenario] {
 var scriptFields = []toml.Field[client.Scripted]{
 	toml.Needed(toml.Key("at", "",
 		"when to send the request. If the client's previous request is still outstanding, this "+
-			"one waits for it",
+			"one is sent when that request finishes",
 		instant,
 		func(s *client.Scripted) *vtime.Time { return &s.At })),
 	toml.Needed(toml.Key("client", "", "the client that sends the request", clientName,

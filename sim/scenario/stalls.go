@@ -12,8 +12,8 @@ import (
 )
 
 var guestFields = []toml.Field[Scenario]{
-	toml.Key("stalls", `"off"`, "how often and for how long a server's threads stall before a "+
-		"statement, as if the operating system had preempted them", stalls,
+	toml.Key("stalls", `"off"`, "how often and for how long a server's threads stall between "+
+		"statements, as if the operating system had preempted them", stalls,
 		func(s *Scenario) *world.Stalls { return &s.Cluster.Stalls }),
 }
 

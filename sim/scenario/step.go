@@ -21,8 +21,8 @@ var stepFields = []toml.Field[world.Step]{
 	toml.Key("type", "", "for deliver, the message type", among(messageTypes()...),
 		func(s *world.Step) *raft.MessageType { return &s.Type }),
 	toml.Key("nth", "", "for deliver, which matching message to deliver, counted from the start "+
-		"of manual stepping; by default, the first. For sync_first, how many of the oldest "+
-		"unsynced steps have their writes made durable",
+		"of manual stepping; by default, the first. For sync_first, the number of unsynced steps "+
+		"to make durable, oldest first",
 		toml.Optional(toml.Integer[uint64](1, maxCount)),
 		func(s *world.Step) *uint64 { return &s.Nth }),
 	toml.Key("timer", "", "for timeout, the timer that fires; by default, the election timer",

@@ -96,8 +96,8 @@ var verbTable = []verb{
 			"fault, like restoring a VM snapshot. This is unsafe in Raft",
 		"restore_backup restore rollback roll_back vm_snapshot"},
 	{record.Stand, onNode, nil, nil,
-		"the server starts an election now (a pre-vote, with pre_vote). It has no effect on a " +
-			"leader, a learner, or a crashed or paused server",
+		"the server starts an election now, or a pre-vote if pre_vote is set. The fault has no " +
+			"effect on a leader, a learner, or a crashed or paused server",
 		"elect election campaign candidate timeout"},
 	{record.TransferLeader, []string{"node"}, nil, nil,
 		"the leader transfers leadership to the given server, or by default to any eligible one",
@@ -105,7 +105,7 @@ var verbTable = []verb{
 	{record.AddNode, nil, nil, []string{"learner", "count"},
 		"add a server with the next unused name, up to n63", "join grow"},
 	{record.RemoveNode, onNode, nil, nil,
-		"remove a server, unless it is the last voter, and shut it down", "leave shrink"},
+		"remove a server and shut it down; the last voter is never removed", "leave shrink"},
 	{record.ReplaceNode, onNode, nil, nil,
 		"replace a server with a new one", "swap"},
 	{record.Promote, onNode, nil, nil, "promote a learner to a voter", ""},
@@ -113,8 +113,8 @@ var verbTable = []verb{
 		"demote a voter to a learner, unless it is the last voter", ""},
 	{record.ForceCluster, []string{"node"}, nil, nil,
 		"force a server to become a one-server cluster with its entire log, to recover from the " +
-			"permanent loss of a majority. The other servers shut down; if restarted, they form " +
-			"a second cluster",
+			"permanent loss of a majority. The other servers shut down; if they are restarted, " +
+			"they form a second cluster",
 		"peers_json recover_cluster unsafe_recovery unsafe_recover"},
 }
 

@@ -66,7 +66,8 @@ var workloadFields = []toml.Field[Scenario]{
 		valueSize,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ValueSize }).
 		Called("size", "payload"),
-	toml.Key("random_others", "", "let clients that are not in the script send random requests",
+	toml.Key("random_others", "", "send random requests from the clients that the script does "+
+		"not use",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.Client.Others }),
 	script(),
 }
