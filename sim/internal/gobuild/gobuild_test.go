@@ -17,11 +17,11 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 )
 
-// The embedded go.mod omits the modules that only tests import. In a workspace the go command loads every requirement,
-// so a build would have to download modules that go install did not.
+// The embedded go.mod omits the modules that only tests and sim/trial import. In a workspace the go command loads every
+// requirement, so a build would have to download modules that go install did not.
 func TestModuleFilesAreCurrent(t *testing.T) {
 	const format = "{{with .Module}}{{.Path}}{{end}}"
-	used, _, err := command{}.run(t.Context(), "list", "-deps", "-f", format, "raftkv/sim", "raftkv/sim/trial")
+	used, _, err := command{}.run(t.Context(), "list", "-deps", "-f", format, "raftkv/sim")
 	if err != nil {
 		t.Fatal(err)
 	}

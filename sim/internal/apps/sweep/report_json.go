@@ -25,7 +25,7 @@ type jsonReport struct {
 	// "nondeterministic". A sweep with missing runs does not pass. The status is "void" if there is
 	// no violation and the self-test failed
 	Status      lab.Status `json:"status"`
-	Simulation  int        `json:"simulation_version"` // of the binary that wrote the report
+	Simulation  int        `json:"simulation_version"` // of the reporting binary
 	Sources     string     `json:"sources"`            // this and the next five are as in the header
 	Build       string     `json:"build"`
 	Canary      Canary     `json:"canary"`
