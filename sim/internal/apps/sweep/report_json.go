@@ -26,7 +26,7 @@ type jsonReport struct {
 	// no violation and the self-test failed
 	Status      lab.Status `json:"status"`
 	Simulation  int        `json:"simulation_version"` // of the reporting binary
-	Sources     string     `json:"sources"`            // this and the next five are as in the header
+	Sources     string     `json:"sources"`            // this and the next five: as in the header
 	Build       string     `json:"build"`
 	Canary      Canary     `json:"canary"`
 	Seeds       string     `json:"seeds"`
