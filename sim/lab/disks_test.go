@@ -102,3 +102,26 @@ retry = "50ms"
 	}
 	golden.Printf(t, "%s", little.Excused[0].Message)
 }
+
+// A healed majority with a full disk cannot make progress, whatever the disks of the other servers hold.
+func TestAFullDiskInTheCoreIsExcused(t *testing.T) {
+	s := parse(t, "full", `num_nodes = 3
+duration = "2s"
+heal = "core"
+storage.capacity = "4KB"
+workload = {requests_per_client = 60, retry = "10ms", timeout = "50ms"}
+expect.min_answered_ratio = 0
+`)
+	var l Lab
+	excused := 0
+	for seed := range uint64(20) {
+		r := l.Run(s, seed, nil)
+		if r.Violation != nil {
+			t.Errorf("seed %d: %s", seed, r.Violation.Message)
+		}
+		excused += len(r.Excused)
+	}
+	if excused == 0 {
+		t.Error("no run filled the disks")
+	}
+}

@@ -36,12 +36,24 @@ func (c *livenessChecker) damagedMajority() string {
 	for _, log := range []prefix{c.commitment(c.lastCommitted()).log, best} {
 		now := c.tree.configuration(log)
 		if unable, why := c.cannotVote(now, best); why != "" {
-			if _, ok := majority(now.Electors()&^unable, now.Membership); !ok {
+			if _, ok := majority(now.Electors()&^unable&^c.outOfReach(), now.Membership); !ok {
 				return "disk faults leave no majority: " + why
 			}
 		}
 	}
 	return ""
+}
+
+// outOfReach returns the servers that were not healed and cannot help the healed ones, because they
+// are down or cut off.
+func (c *livenessChecker) outOfReach() raft.ServerSet {
+	if !c.healed {
+		return 0
+	}
+	if c.isolated {
+		return c.started &^ c.core
+	}
+	return c.started &^ c.core &^ c.alive
 }
 
 // bestLog returns the log of the most up-to-date server that could lead. In Paxos, a server sends a
