@@ -29,9 +29,6 @@ var Full = Budget{Runs: 2000, Events: 5_000_000}
 // moduleCost is the cost of an event of a WebAssembly module, in events of a native implementation.
 const moduleCost = 50
 
-// minRunEvents is the lowest limit on the length of a similar run.
-const minRunEvents = 20_000
-
 // NeedsSearch reports whether r, the current result of a saved run, leaves it open whether the
 // saved failure is fixed.
 func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool {
@@ -77,7 +74,8 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 		budget.Events /= moduleCost
 	}
 	variants := newVariants(s, saved, r.Seed)
-	runEvents := min(s.Cluster.MaxEvents, max(minRunEvents, 4*r.Events))
+	// One run may use the whole budget: a liveness failure takes far longer than a passing run.
+	runEvents := min(s.Cluster.MaxEvents, max(budget.Events, 4*r.Events))
 	var outcome Outcome
 	var events uint64
 	workers := campaign.Options{Workers: runtime.GOMAXPROCS(0)}
