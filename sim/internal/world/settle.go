@@ -68,7 +68,7 @@ func (c *Config) needs() vtime.Duration {
 	return span + meanwhile + c.proposing(c.Duration+span) + c.draining(c.Duration+span)
 }
 
-// writesPerEntry is how many writes one entry can cause: a truncation, the entry itself, a
+// writesPerEntry is the most writes that one entry can cause: a truncation, the entry itself, a
 // snapshot, and a compaction.
 const writesPerEntry = 4
 

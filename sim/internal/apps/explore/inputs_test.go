@@ -37,6 +37,7 @@ func TestExcludedActsAreReported(t *testing.T) {
 }
 
 // A snapshot that is durable before the entries that it covers keeps the promises about those entries.
+// This guards against a false alarm of the search. The tests of raft cover the restart from such a snapshot.
 func TestSnapshotBeforeItsEntries(t *testing.T) {
 	scope := Scope{Servers: 3, Terms: 1, Snapshots: 1, Heartbeats: 1, SlowDisks: true, Crashes: deeptest.Of(0, 1)}
 	got := Explore(scope, Options{})

@@ -111,7 +111,7 @@ func (s *Server) writeSnapshot() EffectKind {
 	return Wrote
 }
 
-// writeSnapshotFile writes the snapshot to a file of its own and begins the sync of that file.
+// writeSnapshotFile writes the snapshot to a separate file and starts to sync it.
 func (s *Server) writeSnapshotFile() EffectKind {
 	taken := &s.snapshot
 	s.effect.Takes, s.effect.Sync = s.disk.WriteSnapshotFile(taken.Snapshot)
