@@ -87,8 +87,21 @@ func checkSource(fset *token.FileSet, imports types.Importer, p compiledPackage)
 		}
 		files = append(files, f)
 	}
-	config := types.Config{Importer: imports, IgnoreFuncBodies: true}
+	config := types.Config{Importer: withoutThreads{imports}, IgnoreFuncBodies: true}
 	return config.Check(p.ImportPath, fset, files, nil)
+}
+
+// withoutThreads imports package threads as an empty package. That package has no export data on the host, and only
+// function bodies refer to it.
+type withoutThreads struct{ types.Importer }
+
+func (w withoutThreads) Import(path string) (*types.Package, error) {
+	if path != module+"sim/guest/wasm/internal/threads" {
+		return w.Importer.Import(path)
+	}
+	pkg := types.NewPackage(path, "threads")
+	pkg.MarkComplete()
+	return pkg, nil
 }
 
 // An apiWalker collects the features of packages and of the types that they refer to.

@@ -37,7 +37,12 @@ func guestOf(s *scenario.Scenario) *Guest {
 
 // uncheckedReason returns the reason why check c does not apply to the guest, or "" if it applies.
 func uncheckedReason(p *guest.Protocol, c check.Check) string {
-	if c == check.ValidState {
+	switch {
+	case p.Boot != nil && c.NeedsLog():
+		return "a black box does not show its log, votes, or messages"
+	case p.Boot != nil && c == check.ElectionSafety && !p.Roles:
+		return "this black box does not report its role and term"
+	case c == check.ValidState:
 		return "it needs the internal state of raftkv/raft"
 	}
 	return p.Unchecked[c.String()]

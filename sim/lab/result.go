@@ -181,6 +181,9 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	for _, c := range checks {
 		r.Checks = append(r.Checks, Verdict{c, l.checker.Status(c), l.checker.Exercised(c)})
 	}
+	if l.checker.Status(check.Assertion) == check.Violated {
+		r.Checks = append(r.Checks, Verdict{check.Assertion, check.Violated, 1})
+	}
 	r.NemesisSpent, r.Groups = l.world.NemesisLimit(), l.groupsOf(s)
 	drawn := l.world.Faults().Len() - len(s.Cluster.Faults)
 	began := int(marks[coverage.OfKind(record.FaultBegan)])

@@ -60,6 +60,7 @@ var kinds = [KindCount]struct{ name, about string }{
 	Stalled:       {"stalled", "a server's thread stalls before a statement"},
 	Retransmitted: {"retransmitted", "a lost message is retransmitted"},
 	GroupsLed:     {"groups_led", "all other Raft groups have a leader again"},
+	Submitted:     {"submitted", "a black box receives a command"},
 }
 
 // String returns the kind's name in trace files, such as "became_leader".

@@ -142,7 +142,7 @@ const (
 	Returned
 
 	// Panics, faults, and the end of the run.
-	Panicked // Server, Text
+	Panicked // Server, Text, Key (the name of a failed assertion, if any)
 	// In FaultBegan, Success reports that the fault found a target. Servers holds the targets, and
 	// Server is set if there is only one. If Bound is 0, the fault lasts until something else ends
 	// it.
@@ -229,6 +229,22 @@ const (
 
 	// GroupsLed records that every background Raft group has a leader again.
 	GroupsLed // Count (number of groups), Bound (time during which some had no leader)
+
+	// Submitted records that a black box receives a command. Number counts the submissions of the
+	// run. Client is 0 for a probe, which is a command that tests liveness after healing.
+	//
+	// A run of black boxes has Success set in its Started records. Its logs and messages are
+	// opaque, so terms are 0 unless the servers report them, EntryTerm and Message are always 0,
+	// and some kinds use other fields:
+	//
+	//	Sent, Lost, Delivered  Key (the message's name), Count (bytes)
+	//	Written                Key (the file), Count (bytes), Success (the file is replaced)
+	//	Crashed                Count (writes that are lost)
+	//	Restarted              Count (bytes on disk)
+	//	Applied                Number, Client, and Operation of the submission; Text marks a probe
+	//	                       or a duplicate; if Number is 0, Value holds the unknown command
+	//	SnapshotInstalled      Text and Count (bytes) if the data is not a snapshot
+	Submitted // Client, Operation, Number, Digest
 
 	// KindCount is one more than the highest kind: the length of an array indexed by Kind.
 	KindCount
@@ -396,6 +412,8 @@ func (r *Record) SetMessage(m *raft.Message) {
 	r.Server, r.Peer, r.Term, r.Message = m.From, m.To, m.Term, m.Type
 	r.Count, r.Commit = uint32(len(m.Entries)), m.LeaderCommit
 	switch m.Type {
+	case 0:
+		r.setOpaque(m)
 	case raft.RequestVote, raft.PreVote:
 		r.Index, r.EntryTerm = m.LastLogIndex, m.LastLogTerm
 	case raft.RequestVoteResponse, raft.PreVoteResponse:

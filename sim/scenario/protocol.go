@@ -247,6 +247,9 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 		}
 		off := disabledValue(&m)
 		node := root.Child("raft").Child(m.Name)
+		if m.Name == "snapshot_chunk" && node != nil && !isRandomized(node) && passesChunk(&p) {
+			continue
+		}
 		if node != nil && !isRandomized(node) &&
 			stripUnderscores(node.Text) != stripUnderscores(off) {
 			r.Reject(node, "%s does not support this key; remove it or set it to %s", p.Name, off)
@@ -262,6 +265,9 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 				Key: "checks." + name, Value: "true", Origin: "not checked with " + p.Name,
 			}})
 		}
+	}
+	if p.Boot != nil {
+		fitBlackBox(r, root, &p)
 	}
 	if p.Blocks {
 		fitBlocking(r, root, origin)
@@ -279,10 +285,16 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	}
 	for _, f := range faults.Children {
 		verb, known := verbNamed(f.StringAt("do"))
-		if known && slices.Contains(operations, verb.id) && !p.CanFollow(verb.String()) {
+		if known && !supportsFault(&p, verb.id) {
 			r.Reject(f.Child("do"), "%s does not support this fault", p.Name)
 		}
 	}
+}
+
+// passesChunk reports whether a protocol accepts snapshot_chunk as advice, which it may ignore.
+// That holds for modules and black boxes that take snapshots.
+func passesChunk(p *guest.Protocol) bool {
+	return (p.Sum != "" || p.Boot != nil) && p.CanFollow("snapshot_every")
 }
 
 // fitBlocking enables fsync_blocks for a guest that always blocks during fsync, and rejects
@@ -344,8 +356,8 @@ func restrictRoles(s *Scenario) {
 // restrictKinds removes the faults that the protocol does not support from the nemesis.
 func (s *Scenario) restrictKinds(plan *fault.Plan) {
 	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
-	for _, verb := range operations {
-		if isGuest && !p.CanFollow(verb.String()) {
+	for _, verb := range record.Verbs() {
+		if isGuest && !supportsFault(&p, verb) {
 			plan.Kinds[verb] = 0
 		}
 	}

@@ -100,8 +100,11 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) *[]fault.Fault { return &s.Cluster.Faults }).
 		WithAliases("faults"),
 	nemesisField(),
-	toml.Section("guest", "options for a multithreaded implementation", guestFields, nil).
-		WriteIf(func(s *Scenario) bool { return s.Cluster.Stalls != world.Stalls{} }),
+	toml.Section("guest", "options for other implementations", guestFields, nil).
+		WriteIf(func(s *Scenario) bool {
+			c := &s.Cluster
+			return c.Stalls != world.Stalls{} || len(c.Server.Settings)+len(c.Server.Env) > 0
+		}),
 	toml.Section("checks", "the checks applied to every run; set one to false to disable it",
 		checkFields(), nil).
 		WithAliases("check", "judges"),

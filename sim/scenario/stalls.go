@@ -15,6 +15,11 @@ var guestFields = []toml.Field[Scenario]{
 	toml.Key("stalls", `"off"`, "how often and for how long a server's threads stall between "+
 		"statements, as if the operating system had preempted them", stalls,
 		func(s *Scenario) *world.Stalls { return &s.Cluster.Stalls }),
+	toml.Key("settings", "", "values that the implementation can read by name; the simulator "+
+		"passes them as text", settings,
+		func(s *Scenario) *[]guest.Setting { return &s.Cluster.Server.Settings }),
+	toml.Key("env", "", "the environment variables of a WebAssembly module", settings,
+		func(s *Scenario) *[]guest.Setting { return &s.Cluster.Server.Env }),
 }
 
 var stallsFields = []toml.Field[world.Stalls]{

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
@@ -16,6 +17,9 @@ var (
 		"propose": "i64 i32 i32", "persisted": "i64 i64 i64 i64", "read_index": "i64",
 		"transfer_leader": "i32", "change_membership": "i64 i64", "snapshot_taken": "i32",
 		"inner_state": "",
+
+		"on_boot": "i32", "on_message": "i32 i32 i32", "on_submit": "i64 i32 i32",
+		"on_timer": "i32", "on_lost": "i32 i32 i32", "on_synced": "", "on_stuck": "",
 	}
 	imported = map[string]string{
 		"send": "i32", "save_vote": "i64 i64", "save_log": "i64 i32 i32",
@@ -23,9 +27,35 @@ var (
 		"arm":   "i32", "accept": "i64 i64 i64", "refuse": "i64 i32", "read": "i64 i64",
 		"cut_log": "i64", "install": "i32 i32", "take_snapshot": "", "inner": "i32 i32",
 		"stall": "i32 i32 i32 i32 -> i64",
+
+		"transmit": "i32 i32 i32 i32 i32", "set_timer": "i32 i64", "load": "i32 i32 -> i32",
+		"append": "i32 i32 i32 i32", "replace": "i32 i32 i32 i32", "sync": "", "begin_sync": "",
+		"applied": "i64 i32 i32", "reject": "i64", "get_snapshot": "-> i32", "restore": "i32 i32",
+		"report_role": "i32 i64",
+
+		"now": "-> i64", "random": "-> i32", "setting": "i32 i32 -> i32", "result": "i32",
+		"print": "i32 i32", "fail": "i32 i32 i32 i32",
 	}
-	required = []string{"room", "start", "receive", "timeout", "propose"}
+	requiredTyped    = []string{"room", "start", "receive", "timeout", "propose"}
+	requiredBlackBox = []string{"room", "on_boot", "on_message", "on_submit"}
 )
+
+// interfaceVersion is the newest version of sim.h. A module declares its version N by exporting a
+// function named interface_N; a module without one has version 1. Each version only adds to the
+// previous one.
+const interfaceVersion = 2
+
+// checkVersion returns an error if the module needs a newer simulator.
+func (p *program) checkVersion() error {
+	for name := range p.code.ExportedFunctions() {
+		digits, declares := strings.CutPrefix(name, "interface_")
+		if version, _ := strconv.Atoi(digits); declares && version > interfaceVersion {
+			return fmt.Errorf("the module was built for a newer version of sim.h; this simulator "+
+				"supports versions 1 to %d", interfaceVersion)
+		}
+	}
+	return nil
+}
 
 // checkInterface checks the module's exports and imports against sim.h.
 func (p *program) checkInterface() error {
@@ -33,6 +63,13 @@ func (p *program) checkInterface() error {
 	if functions["_start"] != nil {
 		return errors.New("the module is a command with a main function; build it as a library " +
 			"(see sim/docs/testing/webassembly.md)")
+	}
+	if err := p.checkVersion(); err != nil {
+		return err
+	}
+	required := requiredTyped
+	if p.isBlackBox() || functions["start"] == nil && functions["on_message"] != nil {
+		required = requiredBlackBox
 	}
 	for _, name := range required {
 		switch {

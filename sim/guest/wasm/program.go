@@ -11,18 +11,27 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"raftkv/sim/guest"
 )
 
-// A program is a compiled module. It is shared by all servers in all runs.
+// A program is a compiled and initialized module. It is shared by all servers in all runs.
 type program struct {
-	runtime wazero.Runtime
-	code    wazero.CompiledModule
-	globals int
-	threads bool
+	*compiled
+	environ string // the environment variables, each as "name=value\x00"
 	image   image
 
 	mu   sync.Mutex
 	idle map[uint32][]*instance // unused instances, keyed by memory size
+}
+
+// compiled is the part of a program that does not depend on its environment.
+type compiled struct {
+	runtime  wazero.Runtime
+	code     wazero.CompiledModule
+	globals  int
+	threads  bool
+	variants sync.Map // see [program.withEnv]
 }
 
 // An image is the state of a module after initialization.
@@ -38,7 +47,7 @@ func load(path string, code []byte) (*program, error) {
 		return nil, err
 	}
 	code, globals := exportGlobals(code)
-	p := &program{globals: globals}
+	p := &program{compiled: &compiled{globals: globals}}
 	var err error
 	if p.runtime, p.code, err = compile(path, code); err != nil {
 		if strings.Contains(err.Error(), "invalid byte for limits: 0x4") {
@@ -209,6 +218,7 @@ type instance struct {
 	broken     bool      // a call has failed
 	argBuffer  [2]uint64 // address and size of the last argument buffer
 	inner      []byte    // the data last passed to sim_inner
+	result     string    // the data that the module has yet to fetch; see setResult
 
 	now, clockOffset int64 // monotonic time and wall clock offset; see [guest.Program]
 	wake             int64 // time of the module's next timer, or 0 if there is none
@@ -252,6 +262,9 @@ func (i *instance) call(function string, arguments ...uint64) uint64 {
 	}
 	if err := f.CallWithStack(i.ctx, i.stack[:]); err != nil {
 		i.broken = true
+		if failure, ok := errors.AsType[guest.Failure](err); ok {
+			panic(failure)
+		}
 		panic(i.bugOf(err))
 	}
 	if function == "room" {

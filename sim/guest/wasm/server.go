@@ -15,6 +15,8 @@ type moduleServer struct {
 	*instance
 	id       raft.ServerID
 	founders raft.Membership
+	settings []guest.Setting
+	box      *blackBox // nil unless the module is a black box
 
 	requests uint64 // number of proposals since the start
 	reads    uint64
@@ -61,15 +63,21 @@ type state struct {
 	commit raft.Index
 }
 
-// startServer starts a server from its persistent state.
-func startServer(p *program, start *guest.Start, out *raft.Output) guest.Guest {
+// newServer returns a server with a fresh instance, which has not been called yet.
+func newServer(p *program, start *guest.Start) *moduleServer {
 	s := &moduleServer{
 		instance: p.acquire(p.image.size()), open: map[uint64]bool{},
-		id: start.ID, founders: start.Founders, stalls: start.Stalls,
+		id: start.ID, founders: start.Founders, stalls: start.Stalls, settings: start.Settings,
 	}
 	s.server, s.output, s.omitted, s.wake, s.idle = s, nil, 0, 0, false
 	s.SetClock(start.Now, start.Ahead)
 	s.random = start.Random
+	return s
+}
+
+// startServer starts a server from its persistent state.
+func startServer(p *program, start *guest.Start, out *raft.Output) guest.Guest {
+	s := newServer(p.withEnv(start.Env), start)
 	disk := &start.Disk
 	s.saved, s.base = disk.HardState, disk.Base
 	s.view = guest.View{

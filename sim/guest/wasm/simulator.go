@@ -56,11 +56,18 @@ func simImport(name string) hostFunction {
 	case "stall":
 		impl = stall
 	default:
-		return nil
+		if f := sharedImport(name); f != nil {
+			return f
+		}
+		return blackBoxImport(name)
 	}
 	return func(i *instance, stack []uint64) {
 		if i.server == nil {
 			panic("it does something before it has started")
+		}
+		if i.server.box != nil && name != "stall" {
+			panic(fmt.Sprintf("sim_%s belongs to the typed level of sim.h; a module that defines "+
+				"sim_on_boot must use the black-box functions", name))
 		}
 		impl(i.server, stack)
 	}

@@ -22,10 +22,14 @@ func functionNamed(from, name string) hostFunction {
 		return nil
 	}
 	switch name {
-	case "args_get", "environ_get", "fd_close", "fd_fdstat_set_flags", "sched_yield":
+	case "args_get", "fd_close", "fd_fdstat_set_flags", "sched_yield":
 		return succeed
-	case "args_sizes_get", "environ_sizes_get":
+	case "args_sizes_get":
 		return emptySizes
+	case "environ_sizes_get":
+		return environSizes
+	case "environ_get":
+		return environGet
 	case "fd_prestat_get", "fd_prestat_dir_name":
 		return func(_ *instance, stack []uint64) { stack[0] = errnoBadFile }
 	case "clock_res_get":
@@ -70,7 +74,7 @@ func unsupported(_ *instance, stack []uint64) {
 	}
 }
 
-// emptySizes implements args_sizes_get and environ_sizes_get. Both lists are empty.
+// emptySizes implements args_sizes_get. A module has no arguments.
 func emptySizes(i *instance, stack []uint64) {
 	i.put32(stack[0], 0)
 	i.put32(stack[1], 0)
@@ -141,15 +145,20 @@ func fdWrite(i *instance, stack []uint64) {
 	for n := range stack[2] {
 		pair := i.slice(stack[1]+8*n, 8)
 		at, size := binary.LittleEndian.Uint32(pair), binary.LittleEndian.Uint32(pair[4:])
-		i.output = append(i.output, layout.Part(i.bytes(), 0, at, size)...)
+		i.print(layout.Part(i.bytes(), 0, at, size))
 		written += size
 	}
+	i.put32(stack[3], written)
+	stack[0] = 0
+}
+
+// print appends text to the instance's output.
+func (i *instance) print(text []byte) {
+	i.output = append(i.output, text...)
 	if more := len(i.output) - outputMax; more > 0 {
 		i.output = append(i.output[:0], i.output[more:]...)
 		i.omitted += more
 	}
-	i.put32(stack[3], written)
-	stack[0] = 0
 }
 
 func exit(_ *instance, stack []uint64) {

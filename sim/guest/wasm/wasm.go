@@ -8,7 +8,8 @@
 // initialized instance.
 //
 // Start reading at server.go, which translates the simulator's inputs to calls into the module.
-// simulator.go and wasi.go implement the module's imports.
+// simulator.go and wasi.go implement the module's imports. blackbox.go does both jobs for a module
+// that uses the black-box level of the interface.
 package wasm
 
 import (
@@ -65,8 +66,14 @@ func open(path string) (guest.Protocol, error) {
 	if err != nil {
 		return guest.Protocol{}, err
 	}
+	sum := fmt.Sprintf("%x", sha256.Sum256(code))
+	if p.isBlackBox() {
+		protocol := p.blackBoxProtocol()
+		protocol.Sum = sum
+		return protocol, nil
+	}
 	return guest.Protocol{
-		Sum: fmt.Sprintf("%x", sha256.Sum256(code)),
+		Sum: sum,
 		Start: func(start *guest.Start, out *raft.Output) guest.Guest {
 			return startServer(p, start, out)
 		},

@@ -64,7 +64,7 @@ func (m module) code() []byte {
 		}
 		imports = append(imports, named(from)+named(name)+"\x00"+add(signature))
 	}
-	for i, name := range required {
+	for i, name := range requiredTyped {
 		functions = append(functions, add(exported[name]))
 		exports = append(exports, named(name)+"\x00"+string(rune(len(m.imports)+i)))
 		body := m.bodies[name]

@@ -35,4 +35,5 @@ const (
 	ValidState         = "valid_state"
 	LeaderStepsDown    = "leader_steps_down"
 	TransferCanWin     = "transfer_can_win"
+	Assertion          = "assertion"
 )

@@ -148,3 +148,10 @@ const (
 // runtime.Goexit. Its format argument is the server's ID. It is file format and must not change.
 const GoroutineEnded = "a step of %v did not return: it ended its goroutine, as " +
 	"runtime.Goexit and the FailNow of a test do"
+
+// The texts of a black box's Applied and SnapshotInstalled records.
+const (
+	Probe        = "probe"
+	Duplicate    = "duplicate"
+	NotASnapshot = "not a snapshot"
+)

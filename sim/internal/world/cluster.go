@@ -15,6 +15,9 @@ type cluster struct {
 	nextID     raft.ServerID   // the ID of the next server that joins
 	ruined     raft.ServerSet  // servers that cannot restart because their disk is untrustworthy
 	committed  raft.Index      // the highest commit index of any server so far
+
+	blackBoxes  bool // the servers are black boxes
+	submissions server.Submissions
 }
 
 func (c *cluster) reset(config *Config) {
@@ -22,12 +25,14 @@ func (c *cluster) reset(config *Config) {
 	*c = cluster{
 		config: config, servers: c.servers, identities: raft.Servers(count),
 		members: raft.Servers(config.Servers), nextID: raft.ServerID(config.Servers + 1),
+		blackBoxes: config.Server.IsBlackBox(),
 	}
 	for len(c.servers) <= count {
 		c.servers = append(c.servers, server.Server{})
 	}
 	for id := range c.servers {
 		c.servers[id].SetHistory(nil)
+		c.servers[id].SetSubmissions(&c.submissions)
 	}
 }
 

@@ -102,7 +102,7 @@ func (w *World) onClientEvent(event vtime.Event) {
 	case ChangeRequested: // addressed to the current leader
 		e.server = w.cluster.leader()
 		id = e.server
-	case RequestArrives, TransferRequested, peerUnreachable:
+	case RequestArrives, TransferRequested, peerUnreachable, probeArrives:
 		id = e.server
 	}
 	s := &w.cluster.servers[id]
@@ -145,13 +145,15 @@ func (w *World) dispatchClientEvent(e *clientEvent) {
 		w.faults.onSupervisorRestart(e.server)
 	case peerUnreachable:
 		w.onUnreachable(e.server, e.peer)
+	case probeArrives:
+		w.onProbe(e.server)
 	}
 }
 
 // isStale reports whether e is obsolete and must be ignored. A request in flight is never stale.
 func (w *World) isStale(e *clientEvent) bool {
 	switch e.kind {
-	case RequestArrives, TransferRequested, ServerShutsDown, ServerRestarts:
+	case RequestArrives, TransferRequested, ServerShutsDown, ServerRestarts, probeArrives:
 		return false
 	case peerUnreachable:
 		return !w.processes.isStillUnreachable(e.server, e.peer)

@@ -26,6 +26,9 @@ func (w *World) endOrStop(lastEvent uint64, lastInstant vtime.Time) record.Endin
 	w.recorder.Advance(w.phase.end)
 	w.recorder.Next()
 	if w.phase.healed {
+		if w.cluster.blackBoxes {
+			w.describeStuck()
+		}
 		return record.Stuck
 	}
 	return record.TimeUp
@@ -67,6 +70,9 @@ func (w *World) settled() bool {
 //   - Every healed server that is running has applied all committed entries.
 func (w *World) converged() bool {
 	c := &w.cluster
+	if c.blackBoxes {
+		return w.clients.open == 0 && c.haveProbed(w.phase.core)
+	}
 	if w.clients.open > 0 || c.committed == 0 || c.isChanging() {
 		return false
 	}

@@ -1,9 +1,11 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
 
 	"raftkv/raft"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world/server"
@@ -40,11 +42,17 @@ func (w *World) guard(run func()) {
 func (w *World) finish() {
 	defer w.recorder.Flush()
 	if id := w.cluster.busy(); id != raft.None {
-		message := fmt.Sprintf(stored.GoroutineEnded, id)
-		if recovered := recover(); recovered != nil {
-			message = watchdog.PanicMessage(recovered, id)
+		r := record.Record{
+			Kind: record.Panicked, Server: id, Text: fmt.Sprintf(stored.GoroutineEnded, id),
 		}
-		w.recorder.Emit(record.Record{Kind: record.Panicked, Server: id, Text: message})
+		recovered := recover()
+		if recovered != nil {
+			r.Text = watchdog.PanicMessage(recovered, id)
+		}
+		if failure, ok := recovered.(guest.Failure); ok {
+			r.Key = server.ShortName(cmp.Or(failure.Name, "unnamed"))
+		}
+		w.recorder.Emit(r)
 		w.recorder.Flush() // now, while a reader can still inspect the stack
 		w.ending = record.Broken
 		w.guarded.AllowGoexit()

@@ -66,6 +66,9 @@ func (w *World) heal() {
 		Text: w.phase.healedText(members),
 	})
 	w.faults.heal(core)
+	if w.cluster.blackBoxes {
+		w.startProbes()
+	}
 }
 
 // coreOf returns the members that heal: all of them, or those that h names. In every configuration

@@ -16,6 +16,7 @@ import (
 type links struct {
 	*environment
 	network network.Network
+	cluster *cluster
 
 	conditions   []network.LinkCondition // the conditions that the active faults require
 	blocked      fault.Links             // the links that faults block, as last recorded
@@ -26,10 +27,10 @@ type links struct {
 	sentBytes    uint64
 }
 
-func (l *links) reset(env *environment) {
+func (l *links) reset(env *environment, c *cluster) {
 	config := env.config.Network
 	config.Sessions = env.config.Client.Retry > 0
-	l.environment = env
+	l.environment, l.cluster = env, c
 	l.network.Reset(config, l.seed, raft.Servers(l.config.Identities()), l.config.Clients)
 	l.conditions, l.clogged, l.parked = l.conditions[:0], emptied(l.clogged, inboxKept), nil
 	l.blocked, l.sentBytes = fault.Links{}, 0

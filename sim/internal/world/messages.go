@@ -84,6 +84,9 @@ func (l *links) recordLost(m *raft.Message, number uint64, cause string, retry v
 	r.SetMessage(m)
 	r.Number, r.Text, r.Bound = number, cause, retry
 	l.recorder.Close()
+	if retry == 0 && l.cluster.blackBoxes {
+		l.cluster.servers[m.From].NotifyLost(m)
+	}
 }
 
 // parkedMessage is a message in flight in a halted world. It is delivered only when a manual step

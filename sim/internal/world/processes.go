@@ -55,6 +55,7 @@ func (p *processes) reset(env *environment, deps processDeps) {
 // start starts a server for the first time.
 func (p *processes) start(id raft.ServerID, m raft.Membership) {
 	p.cluster.servers[id].Start(id, m, &p.hosts.byID[id].config, p.seed, &p.queue, &p.recorder)
+	p.hosts.interrupt(&p.cluster.servers[id])
 }
 
 // join starts a server with a new ID and returns the ID. The server is not yet a member of any

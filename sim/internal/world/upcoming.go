@@ -51,6 +51,7 @@ const (
 	ServerRestarts                            // Server: a server restarts after a disk error
 
 	peerUnreachable // a leader learns of a crashed peer; omitted by Upcoming
+	probeArrives    // a black box receives a probe; omitted by Upcoming
 	deadlineExpires // a client abandons a request; reported as RequestTimesOut
 )
 
@@ -134,7 +135,7 @@ func (w *World) upcomingOfClient(u Upcoming, e *clientEvent) (_ Upcoming, ok boo
 		return u, w.faults.IsActive(e.fault)
 	case ServerRestarts:
 		return u, w.processes.willRestart(e.server, u.At)
-	case peerUnreachable:
+	case peerUnreachable, probeArrives:
 		return u, false
 	}
 	return u, !w.isStale(e)

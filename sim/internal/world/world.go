@@ -110,7 +110,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.clientEvents.reset(env)
 	w.preferences.reset(env, &w.cluster, &w.clientEvents)
 	w.hosts.reset(env, &w.cluster, &w.groups, w.preferences.witnesses)
-	w.links.reset(env)
+	w.links.reset(env, &w.cluster)
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		groupEnv{w}, &w.queue)
 	w.clients.reset(env, &w.cluster, &w.links.network, &w.clientEvents)

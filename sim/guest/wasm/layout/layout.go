@@ -190,7 +190,7 @@ func (s *Snapshot) walk(v *codec) {
 // Start is a struct sim_start.
 type Start guest.Start
 
-func (s *Start) words() int { return 23 }
+func (s *Start) words() int { return 24 }
 
 func (s *Start) rest() int {
 	return padded(len(s.Disk.Snapshot.Data)) + Size(Entries(s.Disk.Entries))
@@ -213,6 +213,26 @@ func (s *Start) walk(v *codec) {
 	count(v, &s.SnapshotEvery)
 	count(v, &s.Options.TrailingEntries)
 	long(v, &s.Retransmit)
+	count(v, &s.Options.SnapshotChunk)
+}
+
+// Boot is a struct sim_boot. It can only be written.
+type Boot guest.Start
+
+func (b *Boot) words() int { return 9 }
+func (b *Boot) rest() int  { return 0 }
+
+func (b *Boot) walk(v *codec) {
+	servers := b.Founders.Voters.Len()
+	short(v, &b.ID)
+	count(v, &servers)
+	flag(v, &b.Again)
+	long(v, &b.MinElection)
+	long(v, &b.MaxElection)
+	long(v, &b.Heartbeat)
+	count(v, &b.SnapshotEvery)
+	count(v, &b.Options.TrailingEntries)
+	count(v, &b.Options.SnapshotChunk)
 }
 
 // Message is a struct sim_message.

@@ -64,8 +64,13 @@ func exit(err error) {
 	os.Exit(1)
 }
 
-// serverPackage is the package that a program must import to run in the simulator.
-const serverPackage = "raftkv/sim/guest/wasm/server"
+// A program must import one of the first two packages to run in the simulator. Both import the
+// third.
+const (
+	blackBoxPackage = "raftkv/sim/guest/wasm/blackbox"
+	serverPackage   = "raftkv/sim/guest/wasm/server"
+	threadsPackage  = "raftkv/sim/guest/wasm/internal/threads"
+)
 
 // build runs go build on a program, instrumenting the packages that match the patterns.
 func build(program string, in []string, to string) error {
@@ -73,9 +78,9 @@ func build(program string, in []string, to string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(packages, serverPackage) {
-		return fmt.Errorf("%s is not a server for the simulator: it does not import %s", program,
-			serverPackage)
+	if !slices.Contains(packages, threadsPackage) {
+		return fmt.Errorf("%s is not a server for the simulator: it imports neither %s nor %s",
+			program, blackBoxPackage, serverPackage)
 	}
 	chosenPaths, err := choose(packages, in)
 	if err != nil {
@@ -119,7 +124,7 @@ func choose(packages, patterns []string) (chosen []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	excluded = append(excluded, serverPackage)
+	excluded = append(excluded, blackBoxPackage, serverPackage, threadsPackage)
 	for _, pattern := range patterns {
 		pattern = strings.TrimSpace(pattern)
 		named, err := list(pattern)

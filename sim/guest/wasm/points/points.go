@@ -97,7 +97,7 @@ func isNosplit(f *ast.FuncDecl) bool {
 }
 
 // supportFile returns the source of the support file that is added to the package. The file refers
-// to two variables of package server through go:linkname, so the package need not import server.
+// to two variables of package threads through go:linkname, so the package need not import it.
 func (p *instrumenter) supportFile() []byte {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, supportText, p.name)
@@ -120,10 +120,10 @@ type sim__line struct {
 	last int64
 }
 
-//go:linkname sim__count raftkv/sim/guest/wasm/server.count
+//go:linkname sim__count raftkv/sim/guest/wasm/internal/threads.count
 var sim__count struct{ left, now int64 }
 
-//go:linkname sim__hold raftkv/sim/guest/wasm/server.hold
+//go:linkname sim__hold raftkv/sim/guest/wasm/internal/threads.hold
 var sim__hold func(*sim__line)
 
 func sim__point(s *sim__line) {

@@ -2,7 +2,10 @@
 
 package server
 
-import "raftkv/raft"
+import (
+	"raftkv/raft"
+	"raftkv/sim/guest/wasm/internal/threads"
+)
 
 // Ask implements the exports of sim.h that can reject a request synchronously: read_index,
 // transfer_leader, and change_membership. For the last two, request is 0. Ask calls f on its own
@@ -10,12 +13,11 @@ import "raftkv/raft"
 // reports it to the simulator; a later refusal is discarded.
 func Ask(request uint64, f func() raft.Refusal) {
 	asking := true
-	spawn(func() {
+	threads.Run(func() {
 		if why := f(); why != 0 && asking {
 			refuse(request, uint32(why))
 		}
 	})
-	settle()
 	asking = false
 }
 

@@ -8,13 +8,16 @@
 //
 // All goroutines run on one thread. The simulation, and with it the clock of package time, advances
 // only when all of them are blocked.
+//
+// The program shows the simulator its messages and its log. Package
+// [raftkv/sim/guest/wasm/blackbox] needs less adapter code, but detects only harm that has been
+// done.
 package server
 
 import (
-	"unsafe"
-
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/guest/wasm/internal/threads"
 	"raftkv/sim/guest/wasm/layout"
 )
 
@@ -98,17 +101,14 @@ func refuse(request uint64, why uint32)
 // reported is the state last reported to the simulator.
 var reported State
 
-// inStateCall is true during a call to Server.State.
-var inStateCall bool
-
 // reportState reports the server's state to the simulator if it has changed.
 func reportState() {
 	if server == nil {
 		return // the server is still starting
 	}
-	inStateCall = true
+	threads.MayStall = false
 	now := server.State()
-	inStateCall = false
+	threads.MayStall = true
 	if now != reported {
 		reported = now
 		state(uint32(now.Role), uint64(now.Term), uint64(now.Leader), uint64(now.Commit))
@@ -126,9 +126,7 @@ func put(s layout.Struct) (at uint32) {
 	if len(out) == 0 {
 		return 0
 	}
-	at = address(out)
+	at = threads.Address(out)
 	layout.Write(out, at, at, s)
 	return at
 }
-
-func address(b []byte) uint32 { return uint32(uintptr(unsafe.Pointer(&b[0]))) }

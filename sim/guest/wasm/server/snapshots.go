@@ -4,6 +4,7 @@ package server
 
 import (
 	"raftkv/raft"
+	"raftkv/sim/guest/wasm/internal/threads"
 	"raftkv/sim/guest/wasm/layout"
 )
 
@@ -35,7 +36,7 @@ func SnapshotTaken(at uint32) {
 	case snapshotCh <- s:
 	default: // the program has abandoned the snapshot
 	}
-	settle()
+	threads.Settle()
 }
 
 // InstallSnapshot installs a snapshot from the leader and blocks until it is durable. The snapshot

@@ -41,6 +41,10 @@ const (
 	LeaderStepsDown
 	TransferCanWin
 
+	// Assertion is violated if an implementation fails an assertion of its own. It is not one of
+	// the [Checks], because the simulator does not evaluate it and it cannot be disabled.
+	Assertion
+
 	checkCount
 )
 
@@ -113,6 +117,7 @@ var rules = [checkCount]struct{ name, text string }{
 	TransferCanWin: {checkname.TransferCanWin,
 		"the target of a leadership transfer is an up-to-date voter and starts an election " +
 			"immediately (thesis §3.10)"},
+	Assertion: {checkname.Assertion, "the implementation's own assertions hold"},
 }
 
 // String returns the name that identifies the check in scenarios and results. These names never
@@ -165,7 +170,7 @@ func (c Check) Kind() Kind {
 		CommitOwnTerm, CommitDurable, CommitVerified, AppendAgrees, ReadCurrent, ChangeInTurn,
 		VoteLoyal, AppendGoesOn, ValidState, LeaderStepsDown, TransferCanWin:
 		return Invariant
-	case Agreement, Finished, NoPanic:
+	case Agreement, Finished, NoPanic, Assertion:
 		return SanityCheck
 	}
 	return Property
@@ -174,7 +179,7 @@ func (c Check) Kind() Kind {
 // Checks returns all checks in their fixed order, in a new slice.
 func Checks() []Check {
 	checks := make([]Check, 0, checkCount-1)
-	for c := Check(1); c < checkCount; c++ {
+	for c := Check(1); c < Assertion; c++ {
 		checks = append(checks, c)
 	}
 	return checks

@@ -35,6 +35,7 @@ type Checker struct {
 	liveness        livenessChecker
 	end             endChecker
 	survivor        survivorTracker
+	blackBox        blackBoxChecker
 }
 
 // A family gives access to the shared view and reporter. It is embedded in every type that
@@ -70,6 +71,7 @@ func (c *Checker) Reset(off Set) {
 	c.survivor.reset(f, &c.commit, &c.linearizability)
 	c.liveness.reset(f, &c.quorum, &c.read)
 	c.end.reset(f)
+	c.blackBox.reset(f, &c.session, &c.linearizability, &c.liveness)
 }
 
 // SetProtocol selects the protocol whose vocabulary is used in violation messages. Call it after

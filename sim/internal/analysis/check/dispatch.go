@@ -21,6 +21,10 @@ func (c *Checker) Observe(r *record.Record) {
 		return // there is no such server
 	}
 	if c.view.slowPath {
+		if c.view.blackBox {
+			c.observeBlackBox(r)
+			return
+		}
 		if c.view.requests.isForgotten(r) {
 			c.read.countWaiting(r)
 			return
@@ -79,6 +83,10 @@ func (c *Checker) Observe(r *record.Record) {
 func (c *Checker) observeServer(r *record.Record, s *serverView) {
 	switch r.Kind {
 	case record.Started, record.Restarted:
+		if r.Success {
+			c.beginBlackBoxes(r)
+			return
+		}
 		c.onRestarted(r, s)
 	case record.Crashed, record.Retired:
 		c.onStopped(r, s)

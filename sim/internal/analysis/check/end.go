@@ -19,6 +19,15 @@ func (c *endChecker) reset(f family) { c.family = f }
 func (c *endChecker) onStarted() { c.exercised[NoPanic]++ }
 
 func (c *endChecker) onPanicked(r *record.Record) {
+	if r.Key != "" {
+		c.fail(Assertion, "%v fails the assertion %s: %s", r.Server, r.Key, text.Line(r.Text))
+		for i := range c.violations {
+			if v := &c.violations[i]; v.Check == Assertion {
+				v.Assertion = r.Key
+			}
+		}
+		return
+	}
 	c.fail(NoPanic, "%v panicked: %s", r.Server, text.Line(vocabulary.RecordText(r)))
 }
 

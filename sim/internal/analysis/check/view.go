@@ -40,7 +40,8 @@ type options struct {
 // progress holds the fields of a view that are reset to zero for each run.
 type progress struct {
 	records   uint64 // the number of records so far
-	slowPath  bool   // a request was evicted, or the cluster has healed
+	slowPath  bool   // a request was evicted, the cluster has healed, or blackBox is set
+	blackBox  bool   // the servers are black boxes; see [blackBoxChecker]
 	usesSlots bool   // a server has accepted a value for a slot, as in Paxos
 
 	// commitsUnknown is set once a leader has committed entries that the checker does not know.

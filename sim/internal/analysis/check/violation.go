@@ -22,12 +22,15 @@ type Violation struct {
 	Record record.Kind // kind of the offending record; Finished if detected at the end of the run
 	// Message is one sentence without a final period, written for readers who know the protocol.
 	Message string
+	// Assertion is the name of the failed assertion if Check is [Assertion].
+	Assertion string
 }
 
 // IsLike reports whether v and other are violations of the same check at the same kind of record.
-// For panics, the messages must also be equal apart from numbers.
+// For panics, the messages must also be equal apart from numbers. For assertions, the names must be
+// equal.
 func (v *Violation) IsLike(other *Violation) bool {
-	return v.Check == other.Check && v.Record == other.Record &&
+	return v.Check == other.Check && v.Record == other.Record && v.Assertion == other.Assertion &&
 		(v.Check != NoPanic || withoutNumbers(v.Message) == withoutNumbers(other.Message))
 }
 

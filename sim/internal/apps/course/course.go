@@ -78,6 +78,12 @@ type Failure struct {
 // each step whose exercises passed. If both an exercise and a run fail, it reports the exercise,
 // which is more likely to identify the cause.
 func Evaluate(protocol *guest.Protocol, asked int) Verdict {
+	if protocol.Boot != nil {
+		return Verdict{UpTo: asked, Failure: &Failure{
+			ID: "invalid-module", Name: "the implementation is a black box",
+			Lines: []string{"The exercises need the typed level of the interface."},
+		}}
+	}
 	v := Exercise(protocol, asked)
 	if v.Failure != nil {
 		markPage(keptPage)

@@ -175,6 +175,10 @@ func (s *Scope) founders() raft.Membership {
 // checkProtocol returns an error if the scope needs a feature that its protocol lacks.
 func (s *Scope) checkProtocol() error {
 	p, isGuest := guest.Named(s.Protocol)
+	if p.Boot != nil {
+		return fmt.Errorf("%s is a black box; model checking needs its messages and its log, "+
+			"which the typed level of the interface provides", p.Name)
+	}
 	if isGuest && s.Transfers > 0 {
 		return fmt.Errorf("-transfers is supported only for protocol %s", guest.Own)
 	}

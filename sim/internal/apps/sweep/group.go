@@ -106,7 +106,7 @@ func (n checkCounts) add(names []string) {
 // does not know.
 func (n checkCounts) list() []jsonCount {
 	list := []jsonCount{}
-	for _, c := range check.Checks() {
+	for _, c := range append(check.Checks(), check.Assertion) {
 		if runs := n[c.String()]; runs > 0 {
 			list = append(list, jsonCount{c.String(), runs})
 		}
@@ -131,6 +131,8 @@ const violationSignature = "%s at %s"
 // inconclusive.
 func signatureOf(l *Line) string {
 	switch {
+	case l.Status == lab.Violated && l.Violation.Assertion != "":
+		return l.Violation.Check + " " + l.Violation.Assertion
 	case l.Status == lab.Violated:
 		return fmt.Sprintf(violationSignature, l.Violation.Check, l.Violation.Kind)
 	case l.Status != lab.Unmet:

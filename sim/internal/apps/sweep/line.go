@@ -72,6 +72,8 @@ type Violation struct {
 	Event   uint64 `json:"event"`   // number of the event at which it was detected
 	TimeNS  int64  `json:"time_ns"` // virtual time of that event
 	Message string `json:"message"` // description of the violation
+	// name of the implementation's own assertion, if the check is "assertion"
+	Assertion string `json:"assertion,omitempty"`
 }
 
 // maxMessage is the maximum length of a violation message in bytes. A panic in the code under test
@@ -108,7 +110,7 @@ func lineOf(r *lab.Result) *Line {
 	if v := r.Violation; v != nil {
 		l.Violation = &Violation{
 			Check: v.Check.String(), Kind: v.Record.String(), Event: v.Event, TimeNS: int64(v.At),
-			Message: v.Message,
+			Message: v.Message, Assertion: v.Assertion,
 		}
 		if len(v.Message) > maxMessage {
 			l.Violation.Message = text.TruncateASCII(v.Message, maxMessage)

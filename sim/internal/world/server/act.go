@@ -95,6 +95,8 @@ func (s *Server) Effect() *Effect { return &s.effect }
 func (s *Server) act() EffectKind {
 	a := &s.pending
 	switch {
+	case s.box != nil:
+		return s.box.act()
 	case s.disk.Failure() != 0:
 		return Failed
 	case s.canRelease():
@@ -131,6 +133,9 @@ func (s *Server) act() EffectKind {
 
 // HasPendingActions reports whether the server has any pending action.
 func (s *Server) HasPendingActions() bool {
+	if s.box != nil {
+		return s.box.hasActions()
+	}
 	return s.stepPending() || s.canRelease() || s.hasReadyRead() ||
 		s.disk.WantsSync() && !s.halted ||
 		s.snapshot.isDue(s.applied) && s.canTakeSnapshot() || s.snapshot.isUnwritten() ||

@@ -3,6 +3,7 @@ package server
 import (
 	"raftkv/kv"
 	"raftkv/raft"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
@@ -16,6 +17,8 @@ type Config struct {
 	// Servers is the maximum number of servers in the run. A guest may not send messages to a
 	// higher server ID.
 	Servers int
+	// Settings and Env are passed to a guest unchanged.
+	Settings, Env []guest.Setting
 
 	// Heartbeat is the leader's heartbeat interval. Zero disables heartbeats.
 	Heartbeat vtime.Duration
@@ -70,6 +73,12 @@ type Config struct {
 	Raft  raft.Options
 	Store kv.Options
 	Disk  disk.Config
+}
+
+// IsBlackBox reports whether the servers run a [guest.BlackBox].
+func (c *Config) IsBlackBox() bool {
+	p, _ := guest.Named(c.Protocol)
+	return p.Boot != nil
 }
 
 // TimerModel selects when the timers of raftkv/raft expire.

@@ -51,6 +51,9 @@ func (s *Server) stop(kind record.Kind) {
 	s.state = Down
 	s.timers.stop()
 	s.CloseProgram()
+	if s.box != nil {
+		r.Count = uint32(s.boxState.files.Crash(&s.disk, s.boxState.boots))
+	}
 	s.disk.Crash()
 	s.clearVolatile()
 	s.emit(r)
@@ -62,6 +65,11 @@ func (s *Server) stop(kind record.Kind) {
 func (s *Server) Restart() (ok bool) {
 	s.busy = true
 	durable, err := s.disk.Recover()
+	if s.box != nil {
+		s.restartBox()
+		s.busy = false
+		return true
+	}
 	s.recordDamage()
 	if err == nil && durable.Lacks != (raft.Loss{}) && !s.canRepair() {
 		err = errLogLost

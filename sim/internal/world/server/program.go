@@ -20,6 +20,9 @@ const WakeTimer = raft.TimerCount
 
 // armWakeTimer arms the [WakeTimer] for the time at which the program next needs to run.
 func (s *Server) armWakeTimer() {
+	if s.box != nil && s.state != Down {
+		s.box.armWake()
+	}
 	if s.program == nil {
 		return
 	}
@@ -131,6 +134,9 @@ func (s *Server) unwritten(stable uint64) uint64 {
 func (s *Server) CloseProgram() {
 	if s.program != nil {
 		s.program.Close()
+	}
+	if s.box != nil {
+		s.box.close()
 	}
 	s.program = nil
 	s.requests, s.lateAnswers, s.results = s.requests[:0], s.lateAnswers[:0], s.results[:0]

@@ -28,6 +28,9 @@ import (
 func (s *Server) startProtocol(durable *raft.Durable) {
 	p, isGuest := guest.Named(s.config.Protocol)
 	switch {
+	case p.Boot != nil:
+		s.startBox(&p)
+		return
 	case isGuest:
 		s.startGuest(&p, durable)
 	case durable == nil:
@@ -77,7 +80,7 @@ func (s *Server) guestStart(durable *raft.Durable) guest.Start {
 		ID: s.id, Founders: s.founders, Options: s.config.Raft,
 		MinElection: int64(s.config.MinElection), MaxElection: int64(longest),
 		Heartbeat: int64(s.config.Heartbeat), SnapshotEvery: s.config.SnapshotEvery,
-		Retransmit: int64(s.config.Retransmit),
+		Retransmit: int64(s.config.Retransmit), Settings: s.config.Settings, Env: s.config.Env,
 	}
 	start.Now, start.Ahead = s.timers.clocks(s.recorder.Now())
 	if s.config.Heartbeat > 0 {
@@ -336,6 +339,9 @@ func (s *Server) LastIndex() raft.Index { return s.recorded.last }
 
 // HasCommitted reports whether the last committed entry is from the server's current term.
 func (s *Server) HasCommitted() bool {
+	if s.box != nil {
+		return true // the terms of its entries are unknown
+	}
 	if s.guest != nil {
 		return s.guestView.Commit.Term == s.guestView.CurrentTerm
 	}

@@ -11,7 +11,7 @@
 // Start reading at [Server]. step.go handles events, protocol.go calls the protocol, act.go
 // executes its output, crash.go implements crash and restart, snapshot.go takes and installs
 // snapshots, halt.go supports manual stepping after virtual time has stopped, and inspect.go
-// provides read-only accessors.
+// provides read-only accessors. A black box takes a separate path, which starts in blackbox.go.
 package server
 
 import (
@@ -31,6 +31,7 @@ type Server struct {
 	node raft.Node // kept outside the process struct: it is large and resets itself
 
 	timerWatcher TimerWatcher // may be nil
+	submissions  *Submissions // used only by a black box
 }
 
 type process struct {
@@ -50,12 +51,14 @@ type process struct {
 	history *History // nil in ordinary runs
 
 	drawCount uint64 // random numbers drawn by the guest, across restarts
+	boxState  boxState
 
 	// The remaining fields are volatile state, like the node. A restart overwrites the node and its
 	// output.
 	guest        guest.Guest    // runs instead of the node if not nil
 	acceptor     guest.Acceptor // the guest, if it implements Acceptor
 	program      guest.Program  // the guest, if it implements Program
+	box          *box           // the guest, if it is a black box
 	requests     []Request      // requests given to the program since it started
 	lateAnswers  []Answer       // the program's responses that are not yet sent
 	results      []appliedEntry // results of the most recently applied entries
@@ -151,7 +154,7 @@ func (s *Server) Start(
 	s.timers.watcher = s.timerWatcher
 	s.store.Reset(config.Store)
 	s.scheduleSnapshot(0)
-	started := record.Record{Kind: record.Started}
+	started := record.Record{Kind: record.Started, Success: config.IsBlackBox()}
 	started.Membership.Learners = members.Learners & raft.SetOf(id)
 	s.emit(started)
 	s.busy = true

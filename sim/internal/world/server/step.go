@@ -47,6 +47,10 @@ func (s *Server) Fire(timer raft.Timer) {
 
 // Propose delivers a client's request to the server.
 func (s *Server) Propose(r Request) {
+	if s.box != nil {
+		s.box.submit(r)
+		return
+	}
 	if s.config.Reads != ReadLog && kv.IsGet(r.Command) {
 		if s.config.Reads == ReadStale {
 			s.readStale(r)
@@ -145,12 +149,15 @@ func (s *Server) SyncDone(number uint64) {
 	s.busy = false
 }
 
-// SyncsBlock reports whether a sync blocks the whole server; see [Config].SyncsBlock.
-func (s *Server) SyncsBlock() bool { return s.config.SyncsBlock }
+// SyncsBlock reports whether a sync blocks the whole server; see [Config].SyncsBlock and
+// [guest.Host.Sync].
+func (s *Server) SyncsBlock() bool {
+	return s.config.SyncsBlock || s.box != nil && s.box.barrier != 0
+}
 
 // IsBlocked reports whether the server is blocked until the current sync completes or fails.
 func (s *Server) IsBlocked() bool {
-	return s.config.SyncsBlock && s.disk.Syncing() != 0 && s.disk.Failure() == 0
+	return s.SyncsBlock() && s.disk.Syncing() != 0 && s.disk.Failure() == 0
 }
 
 // HasDiskUpdate reports whether a running server has yet to be notified of a completed sync or a
@@ -160,9 +167,10 @@ func (s *Server) HasDiskUpdate() bool {
 }
 
 // NotifyPersisted notifies the protocol of the state that is now durable. It does nothing if the
-// disk has failed, because the server's next action is then to stop.
+// disk has failed, because the server's next action is then to stop. A black box
+// is notified by [Server.Act] instead.
 func (s *Server) NotifyPersisted() {
-	if s.disk.Failure() != 0 {
+	if s.disk.Failure() != 0 || s.box != nil {
 		return
 	}
 	s.recordDamage()
@@ -188,6 +196,10 @@ func (s *Server) NotifyPersisted() {
 // step runs one step of the protocol on s.in, records the resulting state changes, and queues the
 // actions that the output requires.
 func (s *Server) step() {
+	if s.box != nil {
+		s.box.step()
+		return
+	}
 	s.busy = true
 	if s.stepPending() {
 		panic("server: a step before all was carried out that the last one owed")

@@ -1,6 +1,6 @@
 //go:build wasip1
 
-package server
+package threads
 
 import (
 	"time"
@@ -24,16 +24,19 @@ type line struct {
 	last int64 // the time at which the line last ran
 }
 
+// MayStall reports that the current goroutine may stall. It is false until the server has started,
+// and while the module is running code that must not block.
+var MayStall bool
+
 // hold is called by a preemption point when count.left runs out.
 var hold = stallIfNeeded
 
-// stallIfNeeded asks the simulator whether the goroutine must stall, and sleeps if so. It does
-// nothing during startup or a call to Server.State. It must not grow the stack, because the query
-// alone must not affect the program's behavior.
+// stallIfNeeded asks the simulator whether the goroutine must stall, and sleeps if so. It must not
+// grow the stack, because the query alone must not affect the program's behavior.
 //
 //go:nosplit
 func stallIfNeeded(s *line) {
-	if server == nil || inStateCall {
+	if !MayStall {
 		return
 	}
 	again := uint32(0)

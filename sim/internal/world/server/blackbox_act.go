@@ -1,0 +1,159 @@
+package server
+
+import (
+	"cmp"
+
+	"raftkv/kv"
+	"raftkv/raft"
+	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/record"
+)
+
+// An action is a queued call of a black box.
+type action struct {
+	kind   actionKind
+	to     raft.ServerID
+	role   raft.Role
+	data   string
+	write  disk.FileWrite
+	record record.Record
+	result kv.Result
+	err    error
+}
+
+type actionKind uint8
+
+// The kinds of actions, each with the fields that it uses.
+const (
+	recordAction    actionKind = iota + 1 // record
+	sendAction                            // to, data
+	writeAction                           // write
+	syncAction                            // no fields
+	beginSyncAction                       // no fields
+	applyAction                           // record, result
+	rejectAction                          // record.Number
+	restoreAction                         // record
+	roleAction                            // role, record
+	panicAction                           // err
+)
+
+// act is [Server.act] for a black box.
+func (b *box) act() EffectKind {
+	switch {
+	case b.disk.Failure() != 0:
+		return Failed
+	case b.disk.Stable() > b.pending.stable:
+		b.persist()
+		return Nothing
+	case b.disk.WantsSync():
+		return b.sync()
+	case b.pending.answer.Outcome != 0:
+		return b.answer()
+	case b.barrier != 0:
+		return 0
+	case b.next < len(b.queue):
+		b.next++
+		return b.run(&b.queue[b.next-1])
+	case b.hasSynced():
+		b.syncs = b.syncs[1:]
+		b.call(b.impl.Synced)
+		return Nothing
+	}
+	return 0
+}
+
+// hasActions is [Server.HasPendingActions] for a black box.
+func (b *box) hasActions() bool {
+	return b.disk.Failure() != 0 || b.disk.Stable() > b.pending.stable || b.disk.WantsSync() ||
+		b.pending.answer.Outcome != 0 || b.barrier != 0 || b.next < len(b.queue) || b.hasSynced()
+}
+
+// hasSynced reports whether the oldest unfinished BeginSync has completed.
+func (b *box) hasSynced() bool { return len(b.syncs) > 0 && b.syncs[0] <= b.pending.stable }
+
+// persist handles a completed sync.
+func (b *box) persist() {
+	b.pending.stable = b.disk.Stable()
+	b.boxState.files.Persist(&b.disk)
+	if b.barrier <= b.pending.stable {
+		b.barrier = 0
+	}
+	b.emit(record.Record{Kind: record.Persisted, Number: b.pending.stable})
+}
+
+// run executes one action.
+func (b *box) run(a *action) EffectKind {
+	switch a.kind {
+	case sendAction:
+		b.message = raft.Message{From: b.id, To: a.to, Data: a.data, Round: b.boxState.boots}
+		b.effect.Message = &b.message
+		return Sent
+	case writeAction:
+		b.boxState.files.Issue(a.write)
+		b.emit(record.Record{
+			Kind: record.Written, Number: b.disk.Issued() + 1, Key: ShortName(a.write.File),
+			Count: uint32(len(a.write.Data)), Success: a.write.Replace,
+		})
+	case syncAction, beginSyncAction:
+		return b.requestSync(a.kind)
+	case applyAction:
+		b.apply(a)
+	case rejectAction:
+		if sub := b.submissions.at(a.record.Number); b.awaitsResponse(sub) {
+			sub.finished, b.pending.answer = true, b.refusal(sub.request, raft.NotLeader)
+		}
+	case restoreAction:
+		b.setApplied(a.record.Index)
+		b.emit(a.record)
+	case roleAction:
+		b.recorded.role, b.recorded.term = a.role, a.record.Term
+		b.guestView.Role, b.guestView.CurrentTerm = a.role, a.record.Term
+		b.emit(a.record)
+	case recordAction:
+		b.emit(a.record)
+	case panicAction:
+		panic(a.err)
+	}
+	return Nothing
+}
+
+// requestSync issues a write that stands for all file writes so far; see [disk.Files].
+func (b *box) requestSync(kind actionKind) EffectKind {
+	write := b.disk.Write(&raft.Output{})
+	if write == 0 {
+		return Failed
+	}
+	b.boxState.files.Cover(write)
+	if kind == syncAction {
+		b.barrier = write
+	} else {
+		b.syncs = append(b.syncs, write)
+	}
+	return Nothing
+}
+
+// apply records an applied command, and queues the response if this server received its request.
+func (b *box) apply(a *action) {
+	r := &a.record
+	r.Term = b.recorded.term
+	b.setApplied(max(b.applied, r.Index))
+	b.emit(*r)
+	switch sub := b.submissions.at(r.Number); {
+	case sub == nil:
+	case sub.isProbe():
+		b.submissions.Probed = min(cmp.Or(b.submissions.Probed, r.Index), r.Index)
+	case a.result.Status != 0 && b.awaitsResponse(sub):
+		sub.finished = true
+		b.pending.answer = answerTo(sub.request, raft.LogState{Index: r.Index}, a.result)
+	}
+}
+
+// awaitsResponse reports whether a client is waiting for this incarnation to respond to sub.
+func (b *box) awaitsResponse(sub *submission) bool {
+	return !sub.isProbe() && !sub.finished && sub.server == b.id && sub.boot == b.boxState.boots
+}
+
+// setApplied sets the last applied index, which is all that is known of the commit index.
+func (b *box) setApplied(index raft.Index) {
+	b.applied, b.recorded.commit, b.guestView.Commit.Index = index, index, index
+}

@@ -1,0 +1,24 @@
+package record
+
+import (
+	"strings"
+
+	"raftkv/raft"
+)
+
+// The message of a black box is opaque: its Type is 0, and its Data holds a display name and the
+// payload. The name must not contain a newline.
+
+// JoinOpaque returns the Data of an opaque message.
+func JoinOpaque(name, payload string) string { return name + "\n" + payload }
+
+// SplitOpaque returns the display name and the payload of an opaque message.
+func SplitOpaque(m *raft.Message) (name, payload string) {
+	name, payload, _ = strings.Cut(m.Data, "\n")
+	return name, payload
+}
+
+func (r *Record) setOpaque(m *raft.Message) {
+	name, payload := SplitOpaque(m)
+	r.Key, r.Count = name, uint32(len(payload))
+}

@@ -1,0 +1,69 @@
+package scenario
+
+import (
+	"slices"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/record"
+)
+
+// needsInsight lists the faults that cannot be injected into a black box, because they need its
+// election timer, its log, or its cooperation in recovering from disk damage.
+var needsInsight = []record.Verb{
+	record.LoseDisk, record.Rot, record.LoseWrite, record.Misdirect, record.Stand,
+	record.StallStore, record.Reinstall, record.RevertDisk,
+}
+
+// supportsFault reports whether a fault can be injected into the servers of a guest.
+func supportsFault(p *guest.Protocol, verb record.Verb) bool {
+	if slices.Contains(operations, verb) {
+		return p.CanFollow(verb.String())
+	}
+	return p.Boot == nil || !slices.Contains(needsInsight, verb)
+}
+
+// fitBlackBox adapts a document to a black box, and rejects what cannot be simulated with one.
+func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
+	set := func(key, value, origin string) {
+		r.Assign(root, []toml.Assignment{{Key: key, Value: value, Origin: origin}})
+	}
+	set("raft.first_leader", `"none"`, "a black box runs its own election timer")
+	for _, key := range []string{"rot", "lost_write", "misdirect", "lie_sync", "capacity"} {
+		if n := root.Child("storage").Child(key); n != nil && !isZero(n) {
+			r.Reject(n, "%s is a black box, whose disk cannot be damaged or filled", p.Name)
+		}
+	}
+	for _, key := range []string{"heartbeat", "election_timeout"} {
+		if n := root.Child("raft").Child(key); n != nil && n.Value == "off" {
+			r.Reject(n, "%s is a black box, whose timers cannot be disabled", p.Name)
+		}
+	}
+	for _, n := range root.ChildrenNamed("step", "by_hand_after") {
+		r.Errorf(n.At, "%s is a black box, which cannot be stepped manually", p.Name)
+	}
+	switch reads := root.Child("raft").Child("reads"); {
+	case reads == nil:
+	case reads.Value == "any":
+		set("raft.reads", `"log"`, "a black box serves reads through its log")
+	case reads.Value == "stale":
+		r.Reject(reads, `%s is a black box, which serves reads through its log; use "log"`, p.Name)
+	}
+	if p.Roles {
+		return
+	}
+	if n := root.Child("until_leader"); n != nil && n.Value == true {
+		r.Reject(n, "%s does not report its role, so the leader is unknown", p.Name)
+	}
+	const origin = "clients must find the leader of a black box that reports no roles"
+	set("workload.route", `"discover"`, origin)
+	if root.Child("workload").Child("retry") == nil {
+		set("workload.retry", `"20ms"`, origin)
+	}
+}
+
+// isZero reports whether n is a rate of 0 or "off".
+func isZero(n *toml.Node) bool {
+	number, isNumber := n.Number()
+	return isNumber && number == 0 || n.Value == "off"
+}
