@@ -29,8 +29,14 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 		r.Assign(root, []toml.Assignment{{Key: key, Value: value, Origin: origin}})
 	}
 	set("raft.first_leader", `"none"`, "a black box runs its own election timer")
+	// A stress scenario remains useful without some of its random faults and options.
+	isOptional := func(n *toml.Node) bool { return root.Child("nemesis") != nil && n.At.InFile() }
 	for _, key := range []string{"rot", "lost_write", "misdirect", "lie_sync", "capacity"} {
-		if n := root.Child("storage").Child(key); n != nil && !isZero(n) {
+		switch n := root.Child("storage").Child(key); {
+		case n == nil || isZero(n):
+		case isOptional(n) && key != "lie_sync" && key != "capacity":
+			set("storage."+key, "0.0", "the disk of a black box is never damaged")
+		default:
 			r.Reject(n, "%s is a black box, whose disk cannot be damaged or filled", p.Name)
 		}
 	}
@@ -44,7 +50,7 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	}
 	switch reads := root.Child("raft").Child("reads"); {
 	case reads == nil:
-	case reads.Value == "any":
+	case reads.Value == "any", reads.Value == "read_index" && isOptional(reads):
 		set("raft.reads", `"log"`, "a black box serves reads through its log")
 	case reads.Value == "stale":
 		r.Reject(reads, `%s is a black box, which serves reads through its log; use "log"`, p.Name)

@@ -26,6 +26,8 @@ var excluded = map[string]string{
 	"simulation_version":   "it describes a saved file",
 	"recorded_failure":     "it describes a saved file",
 	"recorded_hash":        "it describes a saved file",
+	"guest.settings":       "only the implementation interprets it",
+	"guest.env":            "only the implementation interprets it",
 	"checks":               "it can only disable checks",
 	"expect":               "a random expectation need not hold; the property makes the assertions",
 	"storage.lie_sync":     "no Raft implementation survives disks that lose synced writes",
