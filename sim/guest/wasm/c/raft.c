@@ -1,4 +1,4 @@
-// A minimal Raft that implements only Figure 2 of the paper; see sim/docs/testing/webassembly.md.
+// A minimal Raft that implements only Figure 2 of the paper; see sim/docs/testing/typed-modules.md.
 //
 //	clang --target=wasm32 -mbulk-memory -O2 -nostdlib -Wl,--no-entry -o raft.wasm raft.c
 #include "sim.h"
