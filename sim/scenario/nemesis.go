@@ -54,7 +54,7 @@ func patterns() string {
 
 // nemesisField returns the [nemesis] table. A scenario without the table has no nemesis.
 func nemesisField() toml.Field[Scenario] {
-	f := toml.Field[Scenario]{Member: toml.Member{
+	f := toml.Field[Scenario]{Member: &toml.Member{
 		Name: "nemesis", Form: toml.FormOf(nemesisFields),
 		About: fmt.Sprintf("random fault injection, up to %d faults per run", fault.DrawnMax),
 	}}

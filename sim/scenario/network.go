@@ -168,7 +168,7 @@ func endField(
 	name, about string, f toml.Form, text func(*network.Difference) string,
 ) toml.Field[network.Difference] {
 	return toml.Field[network.Difference]{
-		Member: toml.Member{Name: name, About: about, Form: f},
+		Member: &toml.Member{Name: name, About: about, Form: f},
 		Read: func(r *toml.Reader, n *toml.Node, _ *network.Difference) {
 			if n != nil && !r.ShouldCrossCheck(n.Parent) {
 				checkEnd(r, n)

@@ -14,7 +14,7 @@ import (
 // regionsField returns the [regions] table, which assigns servers and clients to named regions. A
 // [[network.link]] configures the network between two regions.
 func regionsField() toml.Field[Scenario] {
-	f := toml.Field[Scenario]{Member: toml.Member{
+	f := toml.Field[Scenario]{Member: &toml.Member{
 		Name: "regions", About: `the region of each server and client, as in n1 = "us" or c1 = ` +
 			`"us"`,
 		Form: toml.Form{Want: "a table, [regions]", Example: `{n1 = "us"}`,

@@ -102,7 +102,7 @@ const valuesWant = "a table of values and lists of overrides, such as " + values
 // studyField returns the field for the [study] table. The table is not part of the scenario, so it
 // is written only when the original document is available, as in sim explain.
 func studyField() toml.Field[Scenario] {
-	f := toml.Field[Scenario]{Member: toml.Member{
+	f := toml.Field[Scenario]{Member: &toml.Member{
 		Name: "study", About: "the settings that sim study compares; other commands ignore this " +
 			"table",
 		Form: toml.FormOf(studyFields),

@@ -224,8 +224,8 @@ func (n *Node) descend(at Position, s, next pathStep, members []Member) (*Node, 
 	if known != nil {
 		members = known.Form.Members
 	}
-	if c == nil && known != nil && known.Default != "" && known.parseDefault().Shape != Scalar {
-		c = known.parseDefault()
+	if c == nil && known != nil && known.Default != "" && parseDefault(known).Shape != Scalar {
+		c = parseDefault(known)
 		c.setPosition(at)
 		n.put(at, s, c)
 	}

@@ -15,6 +15,16 @@ type Member struct {
 	Form     Form
 }
 
+//go:noinline
+func newMember(name, preset, about string, form *Form) *Member {
+	m := &Member{Name: name, Default: preset, About: about, Form: *form}
+	m.defaultNode = parseDefault(m)
+	return m
+}
+
+//go:noinline
+func cloneMember(m *Member) *Member { return new(*m) }
+
 // A Form describes the values that a [ValueKind] accepts.
 type Form struct {
 	Want    string     // description for error messages
@@ -28,9 +38,13 @@ type Form struct {
 	Range bool
 }
 
-// A Field is a key of a table that is decoded into a T.
+// A Field is a key of a table that is decoded into a T. Copies of a Field share its Member.
+//
+// The compiler generates this package's generic functions, their closures, and every method of
+// Field and Member again for each combination of types in a schema. To limit the compile time, a
+// Field is small, has few methods, and is constructed by functions that are not inlined.
 type Field[T any] struct {
-	Member
+	*Member
 	// Read decodes n into a T. If the file omits the key, n is the default, or nil if there is no
 	// default.
 	Read func(r *Reader, n *Node, into *T)
@@ -50,48 +64,77 @@ type ValueKind[V any] struct {
 
 // Key returns a Field that stores its value in one field of a T, given a function that returns the
 // address of that field.
+//
+//go:noinline
 func Key[T, V any](name, preset, about string, k ValueKind[V], field func(*T) *V) Field[T] {
-	return Parts(name, preset, about, k,
-		func(from *T) V { return *field(from) }, func(into *T, v V) { *field(into) = v })
+	// Calling Parts would double the number of closures that each instantiation compiles.
+	read, write := k.Read, k.Write
+	return Field[T]{
+		Member: newMember(name, preset, about, &k.Form),
+		Read: func(r *Reader, n *Node, into *T) {
+			if n == nil {
+				return
+			}
+			if v, ok := read(r, n); ok {
+				*field(into) = v
+			}
+		},
+		Write: func(w *Writer, n *Node, from *T) { w.lineIfSet(name, write(*field(from)), n) },
+	}
 }
 
 // Parts returns a Field that is accessed through get and set, for a value that spans several fields
 // of a T.
+//
+//go:noinline
 func Parts[T, V any](
 	name, preset, about string, k ValueKind[V], get func(from *T) V, set func(into *T, v V),
 ) Field[T] {
-	f := Field[T]{Member: Member{Name: name, Default: preset, About: about, Form: k.Form}}
-	f.defaultNode = f.parseDefault()
+	f := Field[T]{Member: newMember(name, preset, about, &k.Form)}
+	read, write := k.Read, k.Write
 	f.Read = func(r *Reader, n *Node, into *T) {
 		if n == nil {
 			return
 		}
-		if v, ok := k.Read(r, n); ok {
+		if v, ok := read(r, n); ok {
 			set(into, v)
 		}
 	}
-	f.Write = func(w *Writer, n *Node, from *T) {
-		if text := k.Write(get(from)); text != "" {
-			w.Line(name, text, n)
-		}
-	}
+	f.Write = func(w *Writer, n *Node, from *T) { w.lineIfSet(name, write(get(from)), n) }
 	return f
 }
 
+// lineIfSet is like Line, but omits the key if the value is "".
+//
+//go:noinline
+func (w *Writer) lineIfSet(key, value string, n *Node) {
+	if value != "" {
+		w.Line(key, value, n)
+	}
+}
+
 // Required returns f marked as required.
+//
+//go:noinline
 func Required[T any](f Field[T]) Field[T] {
+	f.Member = cloneMember(f.Member)
 	f.required = true
 	return f
 }
 
 // WithAliases returns f with other common names for its key. An alias is not a valid key; using one
 // produces an error that suggests the real name.
+//
+//go:noinline
 func (f Field[T]) WithAliases(aliases ...string) Field[T] {
+	f.Member = cloneMember(f.Member)
 	f.aliases = aliases
 	return f
 }
 
 // WriteIf returns a copy of f that is written only for values that satisfy the predicate.
+//
+//go:noinline
 func (f Field[T]) WriteIf(is func(*T) bool) Field[T] {
 	write := f.Write
 	f.Write = func(w *Writer, n *Node, from *T) {
@@ -108,7 +151,7 @@ func (f Field[T]) WriteIf(is func(*T) bool) Field[T] {
 func Section[T any](
 	name, about string, fields []Field[T], check func(r *Reader, n *Node, in *T),
 ) Field[T] {
-	f := Field[T]{Member: Member{Name: name, About: about, Form: FormOf(fields)}}
+	f := Field[T]{Member: &Member{Name: name, About: about, Form: FormOf(fields)}}
 	f.Read = func(r *Reader, n *Node, into *T) {
 		if n != nil && n.Shape != Table {
 			r.Refuse(n, "a table, [%s]", name)
@@ -127,10 +170,12 @@ func Section[T any](
 }
 
 // FormOf returns the Form of a table with the given fields.
+//
+//go:noinline
 func FormOf[T any](fields []Field[T]) Form {
 	f := Form{Want: "a table"}
 	for _, g := range fields {
-		f.Members = append(f.Members, g.Member)
+		f.Members = append(f.Members, *g.Member)
 	}
 	return f
 }
@@ -156,7 +201,7 @@ func ReadTable[T any](r *Reader, fields []Field[T], n *Node, into *T) {
 }
 
 // parseDefault returns the parsed default of m, or nil if it has none.
-func (m *Member) parseDefault() *Node {
+func parseDefault(m *Member) *Node {
 	if m.Default == "" {
 		return nil
 	}

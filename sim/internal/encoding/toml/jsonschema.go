@@ -13,7 +13,7 @@ func (f Form) JSONSchema() JSONSchema {
 	properties := JSONSchema{}
 	var required []string
 	for _, m := range f.Members {
-		properties[m.Name] = m.jsonSchema()
+		properties[m.Name] = memberSchema(&m)
 		if m.required {
 			required = append(required, m.Name)
 		}
@@ -46,14 +46,14 @@ func ObjectSchema(properties JSONSchema, required ...string) JSONSchema {
 	return object
 }
 
-// jsonSchema returns the schema of the member's values, with its description and default.
-func (m Member) jsonSchema() JSONSchema {
+// memberSchema returns the schema of m's values, with its description and default.
+func memberSchema(m *Member) JSONSchema {
 	s := maps.Clone(m.Form.JSONSchema())
 	if m.About != "" {
 		s["description"] = m.About
 	}
 	if m.Default != "" {
-		s["default"] = m.parseDefault().jsonValue()
+		s["default"] = parseDefault(m).jsonValue()
 	}
 	return s
 }
