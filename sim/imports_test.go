@@ -96,7 +96,7 @@ var importRules = []importRule{
 	{"apps/importer/source", ours("apps/importer/syntax"),
 		"it knows how servers are deployed, and nothing about Raft or scenarios"},
 	{"apps/importer/syntax", []string{toml, "go.yaml.in/yaml/v4", "github.com/hashicorp/hcl",
-		"github.com/magiconair/properties"},
+		"github.com/rickar/props"},
 		"it is the only user of these parsers, which keeps them out of the browser build"},
 	{"sim/internal", nil,
 		"it only embeds source files"},

@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/hashicorp/hcl/hcl/ast"
 	"github.com/hashicorp/hcl/hcl/parser"
-	"github.com/magiconair/properties"
 	"github.com/pelletier/go-toml/v2/unstable"
+	"github.com/rickar/props"
 )
 
 func parseJSON(src string) (*Node, *Error) {
@@ -144,32 +145,51 @@ func convertTOML(n *Node, from *unstable.Node, lines *lineCounter) {
 	}
 }
 
-// parseProperties passes one logical line at a time to the parser, which reports no positions.
+// parseProperties joins continued lines and passes one logical line at a time to the parser, which
+// reports no positions.
 func parseProperties(root *Node, src string) *Error {
-	loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
 	var logical strings.Builder
 	number, start := 0, 0
-	for line := range strings.Lines(src + "\n\n") {
+	for line := range strings.SplitSeq(strings.ReplaceAll(src, "\r", "\n")+"\n", "\n") {
 		number++
-		trimmed := strings.TrimSpace(line)
+		line = strings.TrimLeft(line, " \t\f")
 		if logical.Len() == 0 {
-			if start = number; trimmed == "" || trimmed[0] == '#' || trimmed[0] == '!' {
+			if start = number; line == "" || line[0] == '#' || line[0] == '!' {
 				continue
 			}
 		}
-		logical.WriteString(line)
-		if backslashes := len(line) - 1 - len(strings.TrimRight(line, "\\\n")); backslashes%2 == 1 {
+		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
+			logical.WriteString(line[:len(line)-1])
 			continue
 		}
-		parsed, err := loader.LoadBytes([]byte(logical.String()))
-		if err != nil {
-			return errorAt(start, "%s", strings.TrimPrefix(err.Error(), "properties: Line 1: "))
-		}
-		for _, key := range parsed.Keys() {
-			value, _ := parsed.Get(key)
-			root.add(&Node{Kind: Scalar, Key: key, Value: strings.TrimSpace(value), Line: start})
+		logical.WriteString(line)
+		if err := addProperty(root, logical.String(), start); err != nil {
+			return err
 		}
 		logical.Reset()
+	}
+	return nil
+}
+
+// validEscapes matches a line in which every \u is followed by four hexadecimal digits. Java
+// rejects other lines, but the parser would substitute U+FFFD.
+var validEscapes = regexp.MustCompile(`^(?:[^\\]|\\[^u]|\\u[[:xdigit:]]{4})*$`)
+
+// addProperty adds the property on a logical line to root.
+func addProperty(root *Node, line string, number int) *Error {
+	if !validEscapes.MatchString(line) {
+		return errorAt(number, `invalid \u escape; want four hexadecimal digits`)
+	}
+	if strings.IndexAny(line, "=:") == 0 {
+		return nil // the key is empty, so it names no setting
+	}
+	parsed, err := props.Read(strings.NewReader(line + "\n"))
+	if err != nil {
+		return errorAt(number, "%v", err)
+	}
+	for _, key := range parsed.Names() {
+		value, _ := parsed.Get(key)
+		root.add(&Node{Kind: Scalar, Key: key, Value: strings.TrimSpace(value), Line: number})
 	}
 	return nil
 }
