@@ -1,13 +1,11 @@
 package against
 
 import (
-	"archive/tar"
 	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -63,8 +61,7 @@ func (f *Finder) overlay(ctx context.Context, top, commit string, replace map[st
 		"--ignore-submodules=none", "-z", commit, "--")
 	added, err2 := git(ctx, top, "ls-files", "--others", "--exclude-standard", "-z")
 	tree, err3 := git(ctx, top, "ls-tree", "-r", "-z", commit)
-	files, err4 := git(ctx, top, "archive", "--format=tar", commit)
-	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+	if err := cmp.Or(err1, err2, err3); err != nil {
 		return err
 	}
 	names := strings.Split(string(changed)+string(added), "\x00")
@@ -80,29 +77,44 @@ func (f *Finder) overlay(ctx context.Context, top, commit string, replace map[st
 			}
 		}
 	}
-	return f.extract(files, top, replace)
+	return f.extract(ctx, top, commit, string(tree), replace)
 }
 
-// extract copies the files that are keys of replace from a tar archive to the scratch directory,
-// and stores the path of each copy in replace.
-func (f *Finder) extract(files []byte, top string, replace map[string]string) error {
-	to, err := os.MkdirTemp(f.Scratch, "")
-	for archive, n := tar.NewReader(bytes.NewReader(files)), 0; err == nil; n++ {
-		var header *tar.Header
-		if header, err = archive.Next(); err != nil {
-			break
-		}
-		path := filepath.Join(top, header.Name)
-		if _, differs := replace[path]; differs && header.Typeflag == tar.TypeReg {
-			replace[path] = filepath.Join(to, fmt.Sprintf("%d-%s", n, filepath.Base(path)))
-			data, readErr := io.ReadAll(archive)
-			err = cmp.Or(readErr, os.WriteFile(replace[path], data, 0o666))
+var regularFiles = regexp.MustCompile(`(?:^|\x00)100\d+ blob \w+\t([^\x00]+)`)
+
+// extract copies the files of commit that are keys of replace to the scratch directory, and stores
+// the path of each copy in replace. The argument tree is the output of git ls-tree for commit.
+func (f *Finder) extract(
+	ctx context.Context, top, commit, tree string, replace map[string]string,
+) error {
+	dir, err := os.MkdirTemp(f.Scratch, "")
+	if err == nil {
+		dir, err = filepath.Abs(dir)
+	}
+	if err != nil {
+		return err
+	}
+	var names strings.Builder
+	for _, found := range regularFiles.FindAllStringSubmatch(tree, -1) {
+		path := filepath.Join(top, found[1])
+		if _, differs := replace[path]; differs {
+			replace[path] = filepath.Join(dir, "files", found[1])
+			names.WriteString(found[1] + "\x00")
 		}
 	}
-	if err == io.EOF {
-		return nil
+	// A temporary index leaves the repository's own index unchanged.
+	for _, args := range [][]string{
+		{"read-tree", commit},
+		{"checkout-index", "--stdin", "-z", "--prefix=" + filepath.ToSlash(dir) + "/files/"},
+	} {
+		cmd := gitCommand(ctx, top, args...)
+		cmd.Env = append(cmd.Environ(), "GIT_INDEX_FILE="+filepath.Join(dir, "index"))
+		cmd.Stdin = strings.NewReader(names.String())
+		if _, err := gitOutput(cmd); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 func isDir(path string) bool {
@@ -168,11 +180,20 @@ func (f *Finder) isModule(dir string) bool {
 
 // git runs git in dir and returns its output.
 func git(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	return gitOutput(gitCommand(ctx, dir, args...))
+}
+
+func gitCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir = dir
+	return cmd
+}
+
+// gitOutput runs a git command and returns its output. An error includes git's message.
+func gitOutput(cmd *exec.Cmd) ([]byte, error) {
 	out, err := cmd.Output()
 	if exitErr := (*exec.ExitError)(nil); errors.As(err, &exitErr) {
-		err = fmt.Errorf("git %s: %s", args[0], firstLines(exitErr.Stderr))
+		err = fmt.Errorf("git %s: %s", cmd.Args[1], firstLines(exitErr.Stderr))
 	}
 	return out, err
 }
