@@ -2,6 +2,7 @@ package explore
 
 import (
 	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -56,5 +57,27 @@ func TestSearchOfAnOlderModel(t *testing.T) {
 		if !IsSaved([]byte(format)) || !errors.Is(got.Err, errOtherModel) || got.Done {
 			t.Errorf("%q: %+v", format, got)
 		}
+	}
+}
+
+// TestUnreadableSearch checks that a truncated file is rejected, and that a file in the earlier
+// encoding is attributed to another binary.
+func TestUnreadableSearch(t *testing.T) {
+	scope, saved, calls := Scope{Servers: 2, Terms: 1, Commands: 1}, new(strings.Builder), 0
+	Explore(scope, Options{
+		Continue: func() bool { calls++; return calls < 4 },
+		Save:     func(write func(io.Writer) error) error { return write(saved) },
+	})
+	if _, err := resume(strings.NewReader(saved.String()), &scope, ""); err != nil {
+		t.Fatal(err)
+	}
+	for n := saved.Len() - 1; n >= 0; n -= 17 {
+		if _, err := resume(strings.NewReader(saved.String()[:n]), &scope, ""); err == nil {
+			t.Errorf("resumed from %d of %d bytes", n, saved.Len())
+		}
+	}
+	earlier := savedFormat() + "f\x7f\x03\x01\x01\x0bsavedHeader"
+	if _, err := resume(strings.NewReader(earlier), &scope, ""); !errors.Is(err, errOtherProgram) {
+		t.Errorf("got %v, want %v", err, errOtherProgram)
 	}
 }

@@ -1,8 +1,9 @@
 package explore
 
 import (
+	"bufio"
 	"bytes"
-	"encoding/gob"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,9 @@ import (
 
 // An unfinished search can be saved and resumed later. For the step table, the file stores only the
 // inputs: replaying them in the same order rebuilds the same servers and messages.
+//
+// The file consists of the format line, a [savedHeader] as one line of JSON, and the shards in the
+// binary format of shardfile.go.
 
 // ModelVersion identifies the set of executions that a scope represents. Increment it whenever the
 // search starts to cover a new input or a new order of events, because earlier results did not
@@ -23,6 +27,10 @@ func savedFormat() string { return fmt.Sprintf("raftkv-explore %d\n", ModelVersi
 var errOtherModel = errors.New("the search was saved by a version of sim that explores " +
 	"different inputs, so it cannot be continued; delete the file to start over")
 
+// errOtherProgram is the error for a search that another binary saved.
+var errOtherProgram = errors.New("the search was saved by a binary built from different source " +
+	"code; delete the file to start over")
+
 // IsSaved reports whether file starts with the header of a saved search. It also accepts the
 // headers of earlier versions, although those searches cannot be resumed.
 func IsSaved(file []byte) bool { return bytes.HasPrefix(file, []byte("raftkv-explore ")) }
@@ -31,6 +39,7 @@ func IsSaved(file []byte) bool { return bytes.HasPrefix(file, []byte("raftkv-exp
 type savedHeader struct {
 	Program     string // identifies the binary; another binary may take different steps
 	Scope       Scope
+	From        []byte // Scope.From, which may not be valid UTF-8
 	Moment      []byte
 	Assumptions assumptions
 	Inputs      []input
@@ -45,17 +54,16 @@ func (s *search) save(w io.Writer, program string) error {
 	head := savedHeader{
 		Program: program, Scope: *s.scope, Assumptions: s.assumptions, Depth: s.depth,
 	}
-	head.Moment = s.scope.start.state()
+	head.From, head.Moment = []byte(s.scope.From), s.scope.start.state()
 	for i := range s.taken {
 		head.Inputs = append(head.Inputs, s.taken[i].input)
 	}
-	out := gob.NewEncoder(w)
-	err := out.Encode(head)
+	out := bufio.NewWriter(w)
+	err := json.NewEncoder(out).Encode(head)
 	for i := range s.shards {
-		h := &s.shards[i]
-		err = errors.Join(err, out.Encode(h.expanded), out.Encode(h.level), out.Encode(h.states))
+		s.shards[i].write(out)
 	}
-	return err
+	return errors.Join(err, out.Flush())
 }
 
 // resume reads a saved search from r.
@@ -67,17 +75,23 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	if string(format) != savedFormat() {
 		return nil, errOtherModel
 	}
-	in := gob.NewDecoder(r)
+	in := bufio.NewReader(r)
+	line, err := in.ReadBytes('\n')
+	if len(line) > 0 && line[0] != '{' {
+		return nil, errOtherProgram // earlier binaries used encoding/gob
+	}
 	var head savedHeader
-	if err := in.Decode(&head); err != nil {
+	if err == nil {
+		err = json.Unmarshal(line, &head)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("the file is corrupt: %w", err)
 	}
-	if head.Scope.start = scope.start; head.Scope != *scope {
+	if head.Scope.From, head.Scope.start = string(head.From), scope.start; head.Scope != *scope {
 		return nil, fmt.Errorf("the saved search has a different scope: %v", &head.Scope)
 	}
 	if head.Program != program {
-		return nil, errors.New("the search was saved by a binary built from different source " +
-			"code; delete the file to start over")
+		return nil, errOtherProgram
 	}
 	if !bytes.Equal(head.Moment, scope.start.state()) {
 		return nil, fmt.Errorf("the state at %s has changed since the search was saved", scope.From)
@@ -95,15 +109,13 @@ func resume(r io.Reader, scope *Scope, program string) (*search, error) {
 	return s, nil
 }
 
-// read decodes the states of a shard.
-func (h *shard) read(in *gob.Decoder) error {
-	h.states, h.uncovered, h.maximal = nil, 0, map[cluster][]uint32{}
-	err := errors.Join(in.Decode(&h.expanded), in.Decode(&h.level), in.Decode(&h.states))
-	for i := range h.states {
-		if !h.states[i].Covered {
-			h.uncovered++
-		}
-		h.cover(i)
-	}
+// MarshalText implements [encoding.TextMarshaler], so that c can be the key of a JSON object.
+func (c messageClass) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "%d %t %d %d", c.Type, c.Says, c.Term, c.Role), nil
+}
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (c *messageClass) UnmarshalText(text []byte) error {
+	_, err := fmt.Sscan(string(text), &c.Type, &c.Says, &c.Term, &c.Role)
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"compress/gzip"
 	"context"
 	"embed"
-	"encoding/gob"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -17,7 +17,7 @@ import (
 
 // A Program is the simulator compiled for a browser.
 type Program struct {
-	Packed  []byte // gzip-compressed WebAssembly
+	Packed  []byte `json:"-"` // gzip-compressed WebAssembly
 	Support string // wasm_exec.js from the same Go version
 	Bugs    []Bug  // bugs that can be injected
 }
@@ -27,22 +27,33 @@ type Program struct {
 //go:embed archived
 var archived embed.FS
 
-const archivedFile = "program.gob"
+// archivedFile holds a Program as one line of JSON, followed by the bytes of Packed.
+const archivedFile = "program.bin"
 
 // Archived returns the prebuilt Program embedded in this binary and reports whether there is one.
 func Archived() (p Program, ok bool) {
 	data, err := archived.ReadFile("archived/" + archivedFile)
 	if err == nil {
-		err = gob.NewDecoder(bytes.NewReader(data)).Decode(&p)
+		p, err = decodeProgram(data)
 	}
 	return p, err == nil
 }
 
+func decodeProgram(data []byte) (Program, error) {
+	header, packed, _ := bytes.Cut(data, []byte("\n"))
+	p := Program{Packed: packed}
+	err := json.Unmarshal(header, &p)
+	return p, err
+}
+
 // Save writes p to a file in dir. The file has the name and format that [Archived] expects.
 func (p *Program) Save(dir string) error {
-	var data bytes.Buffer
-	err := gob.NewEncoder(&data).Encode(p)
-	return errors.Join(err, os.WriteFile(filepath.Join(dir, archivedFile), data.Bytes(), 0o666))
+	header, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	data := append(append(header, '\n'), p.Packed...)
+	return os.WriteFile(filepath.Join(dir, archivedFile), data, 0o666)
 }
 
 // programDir is the directory of the WebAssembly main package, relative to the repository root.
