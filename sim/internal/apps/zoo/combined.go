@@ -3,9 +3,6 @@ package zoo
 import (
 	"context"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"maps"
 	"os"
 	"path/filepath"
@@ -154,37 +151,4 @@ func addBodies(text string, before, after []funcBody, number int) string {
 			text[begin:])
 	}
 	return text
-}
-
-// A splitFile is a source file split into its function bodies, in order, and the remaining text.
-type splitFile struct {
-	bodies []funcBody
-	rest   string
-}
-
-type funcBody struct {
-	text    string // including the braces
-	begin   int    // offset in the file
-	results bool   // the function has results
-}
-
-func splitFunctions(source string) (f splitFile) {
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, "", source, parser.SkipObjectResolution)
-	if err != nil {
-		return splitFile{rest: source} // leave syntax errors to the compiler
-	}
-	offset := func(p token.Pos) int { return files.File(p).Offset(p) }
-	end := 0
-	for _, d := range file.Decls {
-		if function, ok := d.(*ast.FuncDecl); ok && function.Body != nil {
-			begin := offset(function.Body.Pos())
-			f.rest += source[end:begin]
-			end = offset(function.Body.End())
-			results := function.Type.Results != nil
-			f.bodies = append(f.bodies, funcBody{source[begin:end], begin, results})
-		}
-	}
-	f.rest += source[end:]
-	return f
 }
