@@ -266,7 +266,7 @@ var importRules = []importRule{
 	{"apps/explore", ours("marker", "raft", "kv", "checkname", "memdisk", "watchdog", "world", "text", "sim/guest",
 		"vocabulary"),
 		"it explores the protocol's states without a clock, and takes only a start state from a simulation"},
-	{"apps/zoo", append(ours("analysis/check", "atomicfile", "stats", "text", "scenarios", "gobuild"), toml),
+	{"apps/zoo", ours("analysis/check", "atomicfile", "stats", "text", "scenarios", "gobuild", "encoding/toml"),
 		"a bug is a source patch that a separately built binary checks, so none of it runs here"},
 }
 

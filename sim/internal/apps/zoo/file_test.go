@@ -76,11 +76,13 @@ func TestABugIsRead(t *testing.T) {
 // TestMistakes checks that the error for an invalid bug file names the file and the problem.
 func TestMistakes(t *testing.T) {
 	for name, c := range map[string]struct{ from, to, mentions string }{
-		"an unknown key":        {"judges", "judge", "judge = "},
-		"one of a change":       {"replacement", "replace", "replace = "},
-		"a value of other type": {`rule = "§5.2"`, `rule = 5.2`, "Bug.Rule"},
-		"no change":             {validBug[strings.Index(validBug, "[[bug.change"):], "", ""},
-		"no bug":                {"[bug]", "[expect]", ""},
+		"an unknown key":         {"judges", "judge", `"judge"`},
+		"one of a change":        {"replacement", "replace", `"replace"`},
+		"a value of other type":  {`rule = "§5.2"`, `rule = 5.2`, "rule = 5.2"},
+		"a check without a list": {`["vote_once", "election_safety"]`, `"vote_once"`, "want an array"},
+		"a syntax error":         {`text = "42"`, `text = "42`, "bug.toml:13:"},
+		"no change":              {validBug[strings.Index(validBug, "[[bug.change"):], "", ""},
+		"no bug":                 {"[bug]", "[expect]", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Read(newTree(t, strings.Replace(validBug, c.from, c.to, 1)))

@@ -10,9 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/pelletier/go-toml/v2"
-
 	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/encoding/toml"
 )
 
 // A Specimen is a minimal scenario that detects a bug.
@@ -24,13 +23,14 @@ type Specimen struct {
 // Keys returns the keys that the specimen's file sets at the top level or directly in a table, such
 // as raft.heartbeat.
 func (s Specimen) Keys() (keys []string) {
-	var top map[string]any
-	toml.Unmarshal([]byte(s.Text), &top) // the simulator wrote the text, so it is valid
-	for name, value := range top {
-		keys = append(keys, name)
-		table, _ := value.(map[string]any)
-		for key := range table {
-			keys = append(keys, name+"."+key)
+	var r toml.Reader
+	root := r.Open(s.Bug, []byte(s.Text)) // the simulator wrote the text, so it is valid
+	for _, top := range root.Children {
+		keys = append(keys, top.Key)
+		if top.Shape == toml.Table {
+			for _, n := range top.Children {
+				keys = append(keys, top.Key+"."+n.Key)
+			}
 		}
 	}
 	return keys

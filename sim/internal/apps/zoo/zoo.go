@@ -12,8 +12,10 @@
 // Start reading at [Bug]:
 //
 //	zoo.go        reading and applying a bug's file
+//	file.go       decoding the [bug] table of a bug's file
 //	build.go      building a binary with one bug
 //	combined.go   building a binary with many bugs, of which each run selects one
+//	split.go      finding the function bodies in a source file
 //	search.go     running seeds until a check fails
 //	benchmark.go  searching for many bugs
 //	results.go    the results: how quickly each bug is detected
@@ -29,15 +31,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/pelletier/go-toml/v2"
 )
 
 // A Bug is a defect that can be injected into the source code. Its file is a minimal scenario that
 // exposes the bug, followed by a [bug] table that does not affect the run.
 type Bug struct {
-	Name string `toml:"-"`
-	Case string `toml:"-"` // the scenario, without the [bug] table
+	Name string
+	Case string // the scenario, without the [bug] table
 
 	About  string // one-sentence description, without a period
 	Source string // where the bug has occurred
@@ -47,12 +47,12 @@ type Bug struct {
 	Harmless string
 	Judges   []string // checks of which at least one must fail, or [expectation]
 	Scenario string   // scenario to search in: a built-in name or a file in [Dir]
-	Changes  []Change `toml:"change"`
+	Changes  []Change
 
 	// ShrunkFrom names the scenario from which Case was shrunk. It is set only if that differs from
 	// Scenario. Such a scenario keeps running past the first violation of Rule, until the bug
 	// causes visible harm.
-	ShrunkFrom string `toml:"shrunk_from"`
+	ShrunkFrom string
 
 	table string // text of the [bug] table
 }
@@ -99,29 +99,6 @@ func Read(root string) (bugs []Bug, err error) {
 		bugs = append(bugs, b)
 	}
 	return bugs, err
-}
-
-var errIncomplete = errors.New("the [bug] table must set the judges key and have at least " +
-	"one [[bug.change]]")
-
-func read(file string) (b Bug, err error) {
-	b.Name = strings.TrimSuffix(filepath.Base(file), extension)
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return b, err
-	}
-	const header = "\n[bug]\n"
-	b.Case, b.table, _ = strings.Cut(string(text), header)
-	b.table = header + b.table
-	decoder := toml.NewDecoder(strings.NewReader(b.table)).DisallowUnknownFields()
-	err = decoder.Decode(&struct{ Bug *Bug }{&b})
-	if unknown := (*toml.StrictMissingError)(nil); errors.As(err, &unknown) {
-		return b, errors.New(unknown.String()) // String lists the unknown keys
-	}
-	if err == nil && (len(b.Judges) == 0 || len(b.Changes) == 0) {
-		err = errIncomplete
-	}
-	return b, err
 }
 
 // isInGuest reports whether the bug changes only guests, the implementations other than
