@@ -32,13 +32,14 @@ type Event struct {
 // A Queue has no size limit. Package world enforces [MaxPending], because it can end the run and
 // also knows about the pending work outside the queue.
 type Queue struct {
-	ring      ring  // events within ringTicks ticks of the last event popped
-	heap      heap  // all other events
-	stored    int   // number of events in the ring and the heap
-	next      Event // earliest event, if Peek has removed it from the ring or heap
-	peeked    bool  // whether next holds such an event
-	last      Time  // time of the last event popped; no pending event is earlier
-	tickShift uint8 // a tick lasts 1<<(tickBits+tickShift) nanoseconds
+	ring      ring   // events within ringTicks ticks of the last event popped
+	heap      heap   // all other events
+	count     int    // number of pending events, including a peeked one
+	next      Event  // earliest event, if it has been removed from the ring or heap
+	peeked    bool   // whether next holds such an event
+	last      Time   // time of the last event popped; no pending event is earlier
+	lastTick  uint64 // the tick of last
+	tickShift uint8  // a tick lasts 1<<(tickBits+tickShift) nanoseconds
 }
 
 // A tick is the interval of time that one list of the ring covers. With tickBits, the shortest tick
@@ -57,6 +58,7 @@ func (q *Queue) SetHorizon(ahead Duration) {
 	for q.tickShift = 0; q.tickShift < maxTickShift && q.tickOf(Time(ahead)) >= ringTicks; {
 		q.tickShift++
 	}
+	q.lastTick = q.tickOf(q.last)
 }
 
 // MaxPending limits the pending work in one simulation. Pending work is the number of queued
@@ -70,12 +72,7 @@ const MaxPending = 1_000_000
 const maxRetained = 1 << 16
 
 // Len returns the number of pending events.
-func (q *Queue) Len() int {
-	if q.peeked {
-		return q.stored + 1
-	}
-	return q.stored
-}
+func (q *Queue) Len() int { return q.count }
 
 // Reset empties q for a new run. It keeps the allocated memory unless the capacity exceeds
 // maxRetained. Timers that were armed in q must be set to their zero value too.
@@ -85,7 +82,7 @@ func (q *Queue) Reset() {
 	}
 	q.heap = q.heap[:0]
 	q.ring.reset()
-	q.peeked, q.stored, q.last = false, 0, 0
+	q.peeked, q.count, q.last, q.lastTick = false, 0, 0, 0
 }
 
 // Push adds an event. It panics if the event's time is negative or earlier than that of the last
@@ -93,10 +90,11 @@ func (q *Queue) Reset() {
 // regardless of its class.
 func (q *Queue) Push(event Event) {
 	if event.At < q.last || q.peeked || q.ring.free == 0 {
-		q.prepare(event)
+		q.pushSlow(event)
+		return
 	}
-	q.stored++
-	if tick := q.tickOf(event.At); tick-q.tickOf(q.last) < ringTicks {
+	q.count++
+	if tick := q.tickOf(event.At); tick-q.lastTick < ringTicks {
 		if link := q.ring.findLink(tick, event.Key); link != nil {
 			q.ring.put(tick, link, event)
 			return
@@ -105,10 +103,10 @@ func (q *Queue) Push(event Event) {
 	q.heap.push(event)
 }
 
-// prepare is the slow path of Push. It panics if event is in the past. If Peek has removed an
-// event, prepare puts it back, because the new event may precede it. Finally, it ensures that the
-// ring has a free slot.
-func (q *Queue) prepare(event Event) {
+// pushSlow is the slow path of Push. It panics if event is in the past. If Peek has removed an
+// event, pushSlow puts it back, because the new event may precede it. It also ensures that the ring
+// has a free slot.
+func (q *Queue) pushSlow(event Event) {
 	if event.At < q.last {
 		panic(fmt.Sprintf("vtime: event of class %d, source %d scheduled for %d ns, before the "+
 			"current time %d ns",
@@ -116,48 +114,49 @@ func (q *Queue) prepare(event Event) {
 	}
 	if q.peeked {
 		q.peeked = false
+		q.count--
 		q.Push(q.next)
 	}
 	if q.ring.free == 0 {
 		q.ring.grow()
 	}
+	q.Push(event)
 }
 
 // Peek returns the earliest event without removing it. The boolean is false if the queue is empty.
 func (q *Queue) Peek() (first Event, ok bool) {
-	if !q.peeked {
-		q.peeked = q.take()
-	}
-	return q.next, q.peeked
+	first, _ = q.PopUntil(-1) // no event has a negative time
+	return first, q.peeked
 }
 
 // Pop removes and returns the earliest event. The boolean is false if the queue is empty.
-func (q *Queue) Pop() (first Event, ok bool) {
-	ok = q.peeked || q.take()
-	q.peeked = false
-	q.last = q.next.At
-	return q.next, ok
-}
+func (q *Queue) Pop() (first Event, ok bool) { return q.PopUntil(Never) }
 
-// take moves the earliest event from the ring or the heap to q.next, and reports whether there was
-// one. If both are empty, it sets q.next to an empty event at the current time, so that Pop needs
-// no special case.
-func (q *Queue) take() (ok bool) {
-	if q.stored == 0 {
-		q.next = Event{Key: Key{At: q.last}}
-		return false
-	}
-	q.stored--
-	if q.ring.nonEmpty != 0 {
-		list, first := q.ring.first(q.tickOf(q.last))
-		if len(q.heap) == 0 || !q.heap[0].Before(first.Key) {
-			q.next = first.Event
-			q.ring.drop(list, first)
-			return true
+// PopUntil is like Pop, but leaves the event in the queue and returns false if the event is later
+// than limit.
+func (q *Queue) PopUntil(limit Time) (first Event, ok bool) {
+	switch {
+	case q.count == 0:
+		return Event{Key: Key{At: q.last}}, false
+	case q.peeked:
+		first, q.peeked = q.next, false
+	case q.ring.nonEmpty == 0:
+		first = q.heap.pop()
+	default:
+		if list, s := q.ring.first(q.lastTick); len(q.heap) == 0 || !q.heap[0].Before(s.Key) {
+			first = s.Event
+			q.ring.drop(list, s)
+		} else {
+			first = q.heap.pop()
 		}
 	}
-	q.next = q.heap.pop()
-	return true
+	if first.At > limit {
+		q.next, q.peeked = first, true
+		return first, false
+	}
+	q.count--
+	q.last, q.lastTick = first.At, q.tickOf(first.At)
+	return first, true
 }
 
 // Pending returns all pending events in order, in a new slice, without removing them. It sorts the

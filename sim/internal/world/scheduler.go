@@ -49,17 +49,13 @@ func (w *World) eventLoop(lastEvent uint64, lastInstant vtime.Time) record.Endin
 			return ending
 		}
 		horizon := w.horizon(lastInstant)
-		for {
-			event, _ := w.queue.Pop()
+		for event, ok := w.queue.Pop(); ok; event, ok = w.queue.PopUntil(horizon) {
 			w.recorder.Advance(event.At)
 			w.dispatch(event)
 
 			// Most events leave no work for betweenEvents, so the next one follows directly.
 			if w.pending() > w.pendingMax || w.hasUrgentTasks() || w.clients.requestsLeft <= 0 ||
 				w.recorder.Event() >= eventsMax {
-				break
-			}
-			if next, ok := w.queue.Peek(); !ok || next.At > horizon {
 				break
 			}
 		}
