@@ -53,6 +53,9 @@ func (m *Meter) Observe(r *record.Record) {
 	if m.StaleReads {
 		m.stale.observe(r)
 	}
+	if m.leaders.ObserveProgress(r) {
+		return
+	}
 	switch r.Kind {
 	case record.Invoked, record.Returned, record.Retried, record.Refused, record.Missed,
 		record.Crashed:
@@ -67,7 +70,7 @@ func (m *Meter) Observe(r *record.Record) {
 	case tracker.AffectsLeader(r) || m.leaders.CatchesUp(r):
 		m.settle(r.At)
 		m.leaders.Observe(r)
-	case r.Kind == record.Appended || r.Kind == record.Recovered || r.Kind == record.Committed:
+	case r.Kind == record.Recovered:
 		m.leaders.Observe(r)
 	}
 }

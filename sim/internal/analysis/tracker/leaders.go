@@ -58,6 +58,24 @@ func (l *Leaders) Observe(r *record.Record) {
 	}
 }
 
+// ObserveProgress is a fast path for [Leaders.Observe]. If r is an Appended or Committed record
+// that cannot change the leader or the margin, ObserveProgress processes it and returns true.
+// Otherwise it does nothing. It must not be used with FromLogFiles.
+func (l *Leaders) ObserveProgress(r *record.Record) bool {
+	if r.Server > raft.MaxServers {
+		return false
+	}
+	switch s := &l.all[r.Server]; {
+	case r.Kind == record.Committed:
+		s.Commit, l.committed = r.Index, max(l.committed, r.Index)
+	case r.Kind == record.Appended && r.Entry != raft.Configuration && !l.CatchesUp(r):
+		s.Log.grow(r.Index, r.EntryTerm)
+	default:
+		return false
+	}
+	return true
+}
+
 // Margin returns the result of [Servers.Margin], which it caches until a record may change it.
 func (l *Leaders) Margin() (more, soon int) {
 	if !l.marginValid {
