@@ -41,7 +41,9 @@ type serverView struct {
 
 // reset makes s a server that has not started and has an empty disk.
 func (s *serverView) reset(id raft.ServerID) {
-	*s = serverView{id: id, log: s.log, disk: diskView{pending: s.disk.pending[:0]}}
+	log, pending := s.log, s.disk.pending[:0]
+	*s = serverView{} // clears in place, whereas a literal with fields would be built and copied
+	s.id, s.log, s.disk.pending = id, log, pending
 	s.log.reset(0, emptyLog)
 }
 
