@@ -53,9 +53,9 @@ func Header() []byte {
 
 // Named returns the protocol with the given name, and reports whether it exists.
 func Named(name string) (p Protocol, known bool) {
-	for _, p := range registered.protocols {
-		if p.Name == name {
-			return p, true
+	for i := range registered.protocols {
+		if p := &registered.protocols[i]; p.Name == name {
+			return *p, true
 		}
 	}
 	if IsFile(name) {
