@@ -47,6 +47,7 @@ type Lab struct {
 	hash        trace.Hash
 	load        loadTracker
 	meter       metrics.Meter
+	unmetered   uint64          // bit set of the record kinds that the meter does not need
 	costs       *cost.Meter     // nil unless the scenario sets expect.max_cost
 	retired     []string        // permanently failed servers, each with the reason
 	faults      []record.Record // records that start or end faults
@@ -63,6 +64,8 @@ type Unread struct {
 	// records. The patterns and marks are still computed if the scenario sets expect.at_least or
 	// expect.at_most.
 	Marks bool
+	// Patterns skips [Result.Patterns], but not the marks.
+	Patterns bool
 	// Until excludes unavailability before this time from [Result.Numbers].
 	Until vtime.Time
 }
@@ -137,7 +140,10 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	if l.OnElectionTimer != nil {
 		l.world.WatchElectionTimers(l.reportTimer)
 	}
-	l.meter.StaleReads = l.world.StaleReads()
+	l.meter.StaleReads, l.unmetered = l.world.StaleReads(), frequentKinds
+	if l.meter.StaleReads {
+		l.unmetered = 0
+	}
 	if !l.Blind {
 		l.world.ReportInvariants(l.checker.RecordInspection)
 	}
@@ -171,29 +177,40 @@ func (l *Lab) observe(records []record.Record) {
 	if l.manualAfter != 0 && records[0].Event > l.manualAfter { // a batch never spans the halt
 		l.checker.ExpectNoQuorum() // manual steps ignore timeouts
 	}
+	if l.sink == nil {
+		l.analyze(records)
+	} else {
+		for i := range records {
+			l.sink(&records[i])
+			l.analyze(records[i : i+1])
+		}
+	}
+	if !l.Unread.Hash {
+		for i := range records {
+			l.hash = l.hash.Add(&records[i])
+		}
+	}
+	if !l.singleMarks && !l.Unread.Patterns {
+		l.patterns.Observe(records)
+	}
+	l.last = records[len(records)-1]
+}
+
+// analyze passes records to the checker, the coverage counters, and the meter.
+func (l *Lab) analyze(records []record.Record) {
 	for i := range records {
 		r := &records[i]
-		if l.sink != nil {
-			l.sink(r)
-		}
-		if !l.Unread.Hash {
-			l.hash = l.hash.Add(r)
-		}
 		l.checker.Observe(r)
 		if l.singleMarks {
 			l.marks.CountStateless(r)
 		} else {
 			l.marks.Count(r)
-			l.patterns.Observe(r)
 		}
-		if frequentKinds>>(r.Kind%64)&1 == 0 {
+		if l.unmetered>>(r.Kind%64)&1 == 0 {
 			l.meter.Observe(r)
 			l.note(r)
-		} else if l.meter.StaleReads {
-			l.meter.Observe(r)
 		}
 	}
-	l.last = records[len(records)-1]
 }
 
 // frequentKinds is a bit set of the most common record kinds. Records of these kinds carry no

@@ -13,7 +13,7 @@ type Pattern uint16
 // Sampled is the sampling ratio: a fixed subset of 1/Sampled of all patterns is tracked. Sampling
 // saves file size rather than time. The result file of a sweep lists the patterns of each run, and
 // listing all of them would make its lines two to six times as long.
-const Sampled = 8
+const Sampled = 8 // must be a power of two
 
 // Patterns collects the sampled patterns of a run. The zero value is ready to use.
 type Patterns struct {
@@ -31,19 +31,22 @@ func (p *Patterns) Reset() {
 	p.list = p.list[:0]
 }
 
-// Observe processes the next record of the run.
-func (p *Patterns) Observe(r *record.Record) {
-	current, at := symbol(r), r.Server
-	if record.Kind(current) == record.Delivered { // see [ServerOf]
-		at = r.Peer
-	}
-	before := &p.recent[at%(raft.MaxServers+1)]
-	// The high bits of a multiplicative hash are the best mixed.
-	const a, b, c = 0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9, 0x94d049bb133111eb
-	hash := uint64(current)*a + uint64(before[0])*b + uint64(before[1])*c
-	before[0], before[1] = current, before[0]
-	if hash>>45%Sampled == 0 {
-		p.add(Pattern(hash >> 48))
+// Observe processes the next records of the run.
+func (p *Patterns) Observe(records []record.Record) {
+	for i := range records {
+		r := &records[i]
+		current, at := symbol(r), r.Server
+		if record.Kind(current) == record.Delivered { // see [ServerOf]
+			at = r.Peer
+		}
+		before := &p.recent[at%(raft.MaxServers+1)]
+		// The high bits of a multiplicative hash are the best mixed.
+		const a, b, c = 0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9, 0x94d049bb133111eb
+		hash := uint64(current)*a + uint64(before[0])*b + uint64(before[1])*c
+		before[0], before[1] = current, before[0]
+		if hash&((Sampled-1)<<45) == 0 {
+			p.add(Pattern(hash >> 48))
+		}
 	}
 }
 

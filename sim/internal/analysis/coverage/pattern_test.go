@@ -17,10 +17,10 @@ func everyPattern(kinds ...record.Kind) (all []coverage.Pattern) {
 		for message := range 16 {
 			p.Reset()
 			for i, kind := range kinds {
-				p.Observe(&record.Record{
+				p.Observe([]record.Record{{
 					Kind: kind, Server: 1, Message: raft.MessageType(message), Outcome: record.Outcome(outcome),
 					Index: raft.Index(i),
-				})
+				}})
 			}
 			all = append(all, p.List()...)
 		}
@@ -53,12 +53,12 @@ func TestPatternsAreOfAServer(t *testing.T) {
 		r := record.Record{
 			Kind: record.Kind(1 + i*i*i%29), Server: 1, Message: raft.MessageType(i % 5), Success: i%7 == 0,
 		}
-		alone.Observe(&r)
-		among.Observe(&r)
+		alone.Observe([]record.Record{r})
+		among.Observe([]record.Record{r})
 		r.Server = 2
 		r.Kind = record.Invoked
 		r.Message, r.Success = 0, false
-		among.Observe(&r)
+		among.Observe([]record.Record{r})
 	}
 	if len(alone.List()) < 3 {
 		t.Fatalf("only %d patterns", len(alone.List()))
