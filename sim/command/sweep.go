@@ -84,7 +84,9 @@ func (o *sweepOptions) run(sh *shell, operands []string) (int, error) {
 	if !plan.Canary.Detected() {
 		sh.tell("sim: self-test %v", &plan.Canary)
 	}
-	return w.execute(sh, sweep.New(plan))
+	report := sweep.New(plan)
+	report.Brief = !o.verbose && !o.json && o.jsonl == "" && o.resume == ""
+	return w.execute(sh, report)
 }
 
 // plan returns the plan of the sweep. Settings not given as flags come from the -resume file.

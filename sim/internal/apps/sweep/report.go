@@ -16,6 +16,11 @@ import (
 // size does not depend on the number of seeds. Use [New] to create one.
 type Report struct {
 	campaign.Lines
+
+	// Brief lets Run skip trace hashes and coverage patterns until a run fails, which saves a tenth
+	// of the work. It must be false for a results file, a JSON report, or a verbose report.
+	Brief bool
+
 	plan         Plan
 	scenarios    []scenarioReport // one per scenario
 	done         uint64           // number of runs added by Run, in plan order

@@ -1,6 +1,8 @@
 package sweep
 
 import (
+	"sync/atomic"
+
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/lab"
@@ -13,11 +15,22 @@ func (r *Report) Run(o campaign.Options) error {
 	if r.limitReached {
 		return nil
 	}
+	var failed atomic.Bool
 	return campaign.Run(&r.Lines, o, campaign.Work[*Line]{
 		From: r.done, To: r.plan.Count(), At: r.plan.at, Label: r.plan.Label,
 		Read: parseLine,
 		Run: func(sim *timelimit.Lab, at campaign.Position) *Line {
-			result := run(sim, r.plan.Subjects[at.Major].Scenario, at.Minor)
+			s, seed := r.plan.Subjects[at.Major].Scenario, at.Minor
+			// Guests are always hashed, because they are the likely source of nondeterminism.
+			brief := r.Brief && !failed.Load() && s.Cluster.Server.Protocol == ""
+			sim.Unread = lab.Unread{Hash: brief, Patterns: brief}
+			result := run(sim, s, seed)
+			if brief && result.Status != lab.Pass { // Report.Rerun compares complete results
+				failed.Store(true)
+				sim.Unread = lab.Unread{}
+				again := run(sim, s, seed)
+				result.Hash, result.Patterns = again.Hash, again.Patterns
+			}
 			return lineOf(&result)
 		},
 		Add: func(l *Line) bool {

@@ -479,3 +479,25 @@ func TestDamagedHeaders(t *testing.T) {
 		}
 	}
 }
+
+// TestBriefChangesNoText checks that skipping hashes and patterns affects neither the text report
+// nor the confirmation of failures. Each sweep starts at another seed, so that each kind of failure
+// is the first one in some sweep.
+func TestBriefChangesNoText(t *testing.T) {
+	for first := 1; first <= 20; first++ {
+		var texts [2]strings.Builder
+		for i, brief := range []bool{false, true} {
+			r := New(planOf(t, fmt.Sprintf("%d-%d", first, first+3), 0))
+			r.Brief = brief
+			err := r.Run(campaign.Options{Workers: 1})
+			r.Rerun()
+			advice := func(*Subject, uint64, uint64) string { return "" }
+			if err = errors.Join(err, r.WriteText(&texts[i], TextOptions{Advice: advice})); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if texts[0].String() != texts[1].String() {
+			t.Errorf("brief report:\n%s\nfull report:\n%s", &texts[1], &texts[0])
+		}
+	}
+}
