@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ var settings = toml.ValueKind[[]guest.Setting]{
 			s, valid := settingOf(r, c)
 			all, ok = append(all, s), ok && valid
 		}
-		slices.SortFunc(all, func(a, b guest.Setting) int { return strings.Compare(a.Name, b.Name) })
+		slices.SortFunc(all, func(a, b guest.Setting) int { return cmp.Compare(a.Name, b.Name) })
 		return all, ok
 	},
 	Write: func(all []guest.Setting) string {

@@ -47,6 +47,9 @@ type appliedCommand struct {
 	state      uint64    // digest of the store after the command
 }
 
+// maxSkipped is the most indexes that a server can plausibly skip at once.
+const maxSkipped = 1 << 20
+
 // opaqueTerm stands in for the unknown terms of entries. It never appears in messages.
 const opaqueTerm raft.Term = 1
 
@@ -126,17 +129,22 @@ func (c *blackBoxChecker) onApplied(r *record.Record, s *serverView) {
 		return
 	}
 	s.applied, s.state = r.Index, r.State
-	for i := before + 1; i < r.Index && int(i) < len(c.log); i++ {
+	for i := before + 1; i < r.Index && i <= c.lastCommitted(); i++ {
 		c.compare(i, &appliedCommand{server: s.id, skipped: true})
 	}
 	this := appliedCommand{
 		server: s.id, submission: r.Number, digest: r.Digest, request: idOf(r), state: r.State,
 	}
-	if int(r.Index) < len(c.log) {
+	if r.Index <= c.lastCommitted() {
 		c.compare(r.Index, &this)
 		return
 	}
-	for int(r.Index) > len(c.log) {
+	if r.Index-c.lastCommitted() > maxSkipped {
+		c.fail(StateMachineSafety, "%v applies index %d, far beyond the last applied index, %d",
+			s.id, r.Index, c.lastCommitted())
+		return
+	}
+	for r.Index > c.lastCommitted()+1 {
 		skipped := appliedCommand{server: s.id, skipped: true, state: c.log[len(c.log)-1].state}
 		c.commit(&skipped, raft.NoOp)
 	}
@@ -221,7 +229,7 @@ func (c *blackBoxChecker) onRestored(r *record.Record, s *serverView) {
 	case r.Text == stored.NotASnapshot:
 		c.fail(StateMachineSafety, "%v restores its state machine from %d bytes that are not a "+
 			"complete, unchanged snapshot", s.id, r.Count)
-	case r.Index != 0 && int(r.Index) < len(c.log) && c.log[r.Index].state != r.State:
+	case r.Index != 0 && r.Index <= c.lastCommitted() && c.log[r.Index].state != r.State:
 		c.fail(StateMachineSafety, "%v restores a snapshot through index %d that differs from "+
 			"%v's state at that index", s.id, r.Index, c.log[r.Index].server)
 	}
@@ -244,7 +252,7 @@ func (c *blackBoxChecker) onReturned(returned *record.Record) {
 				r.Client, c.describe(idOf(&r)), by)
 		}
 		req.rejectedWith = r.Outcome
-	case r.Outcome == record.Unknown || r.Index == 0 || int(r.Index) >= len(c.log):
+	case r.Outcome == record.Unknown || r.Index == 0 || r.Index > c.lastCommitted():
 	case c.log[r.Index].request != idOf(&r):
 		c.fail(Acknowledged, "%s is acknowledged as index %d, but %v applied something else there",
 			c.name(idOf(&r)), r.Index, c.log[r.Index].server)

@@ -83,7 +83,7 @@ func (c *Checker) Observe(r *record.Record) {
 func (c *Checker) observeServer(r *record.Record, s *serverView) {
 	switch r.Kind {
 	case record.Started, record.Restarted:
-		if r.Success {
+		if r.Success && c.view.records == 1 {
 			c.beginBlackBoxes(r)
 			return
 		}

@@ -49,7 +49,7 @@ func randomRecords(random *rand.Rand, count int) []record.Record {
 		}
 		r := &records[i]
 		if i == 0 {
-			r.Kind, r.Server = record.Started, n1 // start with at least one server
+			r.Kind, r.Server, r.Success = record.Started, n1, false // start with one server, not a black box
 		} else if random.IntN(2) == 0 {
 			r.Kind = frequentKinds[random.IntN(len(frequentKinds))]
 		}
@@ -249,5 +249,24 @@ func BenchmarkFinish(b *testing.B) {
 		checker.Reset(clientsOnly)
 		observe(&checker, records)
 		checker.Finish()
+	}
+}
+
+// TestTornStreamsOfBlackBoxes checks that the checker for black boxes accepts any stream of records.
+func TestTornStreamsOfBlackBoxes(t *testing.T) {
+	var seen Set
+	for seed := range uint64(500) {
+		records := randomRecords(rand.New(rand.NewPCG(seed, 0)), 200)
+		records[0] = record.Record{Kind: record.Started, Server: n1, Success: true, Event: 1}
+		var checker Checker
+		checker.Reset(0)
+		observe(&checker, records)
+		checker.Finish()
+		seen |= failedChecks(&checker)
+	}
+	for _, c := range Checks() {
+		if c.NeedsLog() && seen.Has(c) || c == StateMachineSafety && !seen.Has(c) {
+			t.Errorf("%v: violated = %v", c, seen.Has(c))
+		}
 	}
 }
