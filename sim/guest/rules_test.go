@@ -39,11 +39,11 @@ func TestRules(t *testing.T) {
 		{"no sender", "RequestVote", func(_ *raft.Input, out *raft.Output, _ *View) {
 			out.Messages[0].From = raft.None
 		}},
-		{"wrong sender", "RequestVote n2", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].From = 2 }},
+		{"wrong sender", "RequestVote 2", func(_ *raft.Input, out *raft.Output, _ *View) { out.Messages[0].From = 2 }},
 		{"no receiver", "RequestVote", func(_ *raft.Input, out *raft.Output, _ *View) {
 			out.Messages[0].To = raft.None
 		}},
-		{"unknown receiver", "AppendEntries n6", func(_ *raft.Input, out *raft.Output, _ *View) {
+		{"unknown receiver", "AppendEntries 6", func(_ *raft.Input, out *raft.Output, _ *View) {
 			out.Messages[1].To = 6
 		}},
 		{"message without a term", "RequestVote", func(_ *raft.Input, out *raft.Output, _ *View) {
@@ -103,8 +103,8 @@ func TestRulesForMessagesOfPrograms(t *testing.T) {
 		{"previous entry without a term", "AppendEntries 6", func(out *raft.Output) {
 			out.Messages[1].PrevLogIndex, out.Messages[1].Entries = 6, out.Entries
 		}},
-		{"matching entry without a term", "AppendEntriesResponse 6", func(out *raft.Output) {
-			out.Messages[1].Type, out.Messages[1].MatchIndex = raft.AppendEntriesResponse, 6
+		{"snapshot without a term", "InstallSnapshot 6", func(out *raft.Output) {
+			out.Messages[1].Type, out.Messages[1].LastIncluded.Index = raft.InstallSnapshot, 6
 		}},
 		{"snapshot without a last entry", "InstallSnapshot", func(out *raft.Output) {
 			out.Messages[1].Type = raft.InstallSnapshot
@@ -129,5 +129,29 @@ func TestRulesForMessagesOfPrograms(t *testing.T) {
 		}
 		program := Rules{ID: 1, Servers: 5, Later: true}
 		seen.check(t, test.name, program.Broken(&in, &out, &view), test.mentions)
+	}
+}
+
+// termPerIndex is a guest whose entry at index i has term 10*i.
+type termPerIndex struct{ Guest }
+
+func (termPerIndex) Entry(i raft.Index) raft.Entry { return raft.Entry{Term: raft.Term(10 * i)} }
+
+func TestFillMatchTerms(t *testing.T) {
+	view := View{First: 4, Last: raft.LogState{Index: 5, Term: 50}, Snapshot: raft.LogState{Index: 3, Term: 30}}
+	for _, c := range []struct {
+		index       raft.Index
+		given, want raft.Term
+		success     bool
+	}{
+		{2, 0, 0, true}, {3, 0, 30, true}, {4, 0, 40, true}, {5, 0, 50, true}, {6, 0, 0, true},
+		{5, 7, 7, true}, {5, 0, 0, false},
+	} {
+		out := raft.Output{Messages: []raft.Message{
+			{Type: raft.AppendEntriesResponse, Term: 9, Success: c.success, MatchIndex: c.index, MatchTerm: c.given},
+		}}
+		if FillMatchTerms(termPerIndex{}, &view, &out); out.Messages[0].MatchTerm != c.want {
+			t.Errorf("%+v: got term %d", c, out.Messages[0].MatchTerm)
+		}
 	}
 }

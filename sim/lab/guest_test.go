@@ -68,8 +68,8 @@ func TestAVerdictNamesItsGuest(t *testing.T) {
 	r := new(Lab).Run(s, 1, nil)
 	off := []string{"append_goes_on", "valid_state"}
 	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"snapshot_chunk"}) ||
-		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off, 0), off) {
-		t.Errorf("got %+v, with the checks %q off", *g, r.names(check.Off, 0))
+		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off), off) {
+		t.Errorf("got %+v, with the checks %q off", *g, r.names(check.Off))
 	}
 	verdict := verdictOf(t, &r)
 	for _, want := range append(off, "wrapped", "snapshot_chunk", "it has no heartbeats") {

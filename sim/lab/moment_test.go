@@ -48,7 +48,7 @@ func TestAConvictionIsPartOfTheMoment(t *testing.T) {
 	}
 	want := inspect.Conviction{
 		Check: "finished", Kind: "run", Event: m.Violation.Event, TimeNS: 2e9,
-		Message: m.Violation.Message,
+		Message: m.Violation.Message, Category: "sanity",
 	}
 	if got := m.World.Violation; got == nil || *got != want {
 		t.Errorf("the state has %+v, want %+v", got, want)

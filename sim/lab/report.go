@@ -201,6 +201,7 @@ func encodeViolation(v *check.Violation) *inspect.Conviction {
 	return &inspect.Conviction{
 		Check: v.Check.String(), Kind: v.Check.Kind().String(),
 		Event: v.Event, TimeNS: int64(v.At), Message: v.Message,
+		Category: string(v.Category()), Section: v.Section(),
 	}
 }
 
@@ -230,7 +231,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	b.comparison(r)
 	for _, v := range r.reportedViolations() {
 		b.entry("violation", "%v (%v) at %v, event %d: %s",
-			v.Check, kindOf(v.Check), v.At, v.Event, v.Message)
+			v.Check, categoryOf(&v), v.At, v.Event, v.Message)
 	}
 	if r.Where != "" {
 		b.entry("location", "%s", r.Where)
@@ -240,7 +241,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	}
 	for i := range r.Excused {
 		v := &r.Excused[i]
-		b.entry("not required", "%v (%v) at %v: %s", v.Check, kindOf(v.Check), v.At, v.Message)
+		b.entry("not required", "%v (%v) at %v: %s", v.Check, categoryOf(v), v.At, v.Message)
 	}
 	for _, msg := range r.Unmet {
 		b.entry("not met", "expected %s", msg)
@@ -416,33 +417,50 @@ func (r *Result) unexercised() (n int) {
 // status. Violated checks are also grouped by kind.
 func (r *Result) checksText() string {
 	var parts []string
-	if passed := len(r.names(check.OK, 0)); passed > 0 {
+	if passed := len(r.names(check.OK)); passed > 0 {
 		msg := fmt.Sprintf("%d passed", passed)
 		if idle := r.unexercised(); idle > 0 {
 			msg += fmt.Sprintf(" (%d not exercised)", idle)
 		}
 		parts = append(parts, msg)
 	}
-	list := func(label string, status check.Status, kind check.Kind) {
-		if names := r.names(status, kind); len(names) > 0 {
+	list := func(label string, names []string) {
+		if len(names) > 0 {
 			parts = append(parts, label+": "+strings.Join(names, " "))
 		}
 	}
-	for kind := check.Property; kind <= check.SanityCheck; kind++ {
-		list("violated ("+vocabulary.CheckKind(kind.String())+")", check.Violated, kind)
+	for _, c := range []check.Category{
+		check.Safety, check.Progress, check.Rule, check.Contract, check.Sanity,
+	} {
+		list("violated ("+vocabulary.Category(string(c), "")+")", r.violatedIn(c))
 	}
-	list("inconclusive", check.Undecided, 0)
-	list("not required", check.Excused, 0)
-	list("disabled", check.Off, 0)
+	list("inconclusive", r.names(check.Undecided))
+	list("not required", r.names(check.Excused))
+	list("disabled", r.names(check.Off))
 	return strings.Join(parts, "; ")
 }
 
-// names returns the names of the checks with the given status and kind. A kind of 0 matches every
-// check.
-func (r *Result) names(status check.Status, kind check.Kind) []string {
+// violatedIn returns the names of the checks whose first violation has the given category.
+func (r *Result) violatedIn(category check.Category) (names []string) {
+	for _, c := range r.Checks {
+		first := check.Violation{Check: c.Check}
+		for _, v := range r.Violations {
+			if v.Check == c.Check {
+				first = v
+			}
+		}
+		if c.Status == check.Violated && first.Category() == category {
+			names = append(names, c.Check.String())
+		}
+	}
+	return names
+}
+
+// names returns the names of the checks with the given status.
+func (r *Result) names(status check.Status) []string {
 	var names []string
 	for _, v := range r.Checks {
-		if v.Status == status && (kind == 0 || v.Check.Kind() == kind) {
+		if v.Status == status {
 			names = append(names, v.Check.String())
 		}
 	}
@@ -456,5 +474,7 @@ func Describe(d *timeline.Difference) string {
 		"the second run")
 }
 
-// kindOf returns the display text for the kind of a check.
-func kindOf(c check.Check) string { return vocabulary.CheckKind(c.Kind().String()) }
+// categoryOf returns the display text for the category of a violation, with its section.
+func categoryOf(v *check.Violation) string {
+	return vocabulary.Category(string(v.Category()), v.Section())
+}

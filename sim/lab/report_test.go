@@ -39,10 +39,10 @@ func TestAVerdictSaysWhatSpoke(t *testing.T) {
 			t.Errorf("the verdict contains %q: %v, want %v", message, !want, want)
 		}
 	}
-	for kind, want := range map[check.Kind]string{
-		check.Property: "election_safety", check.Invariant: "vote_once commit_durable", check.SanityCheck: "finished",
+	for kind, want := range map[check.Category]string{
+		check.Safety: "election_safety", check.Rule: "vote_once commit_durable", check.Sanity: "finished",
 	} {
-		if got := strings.Join(r.names(check.Violated, kind), " "); got != want || !strings.Contains(oneLine, want) {
+		if got := strings.Join(r.violatedIn(kind), " "); got != want || !strings.Contains(oneLine, want) {
 			t.Errorf("%v: got %q, want %q in the verdict", kind, got, want)
 		}
 	}

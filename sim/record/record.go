@@ -142,6 +142,7 @@ const (
 	Returned
 
 	// Panics, faults, and the end of the run.
+	// In Panicked, Success reports that the server broke the adapter contract.
 	Panicked // Server, Text, Key (the name of a failed assertion, if any)
 	// In FaultBegan, Success reports that the fault found a target. Servers holds the targets, and
 	// Server is set if there is only one. If Bound is 0, the fault lasts until something else ends

@@ -36,6 +36,8 @@ type moduleServer struct {
 	pending   []uint64 // for each output that is not yet durable, the number of its last write
 	unwritten uint64   // number of those outputs that the disk is still writing
 
+	startWrites uint64 // number of writes issued by start
+
 	stalls      guest.Stalls // nil if the run stalls no threads
 	counterAddr uint32       // address of the module's statement counter, or 0 if not yet known
 }
@@ -90,6 +92,7 @@ func startServer(p *program, start *guest.Start, out *raft.Output) guest.Guest {
 	s.replaceEntries(disk.Base.Index+1, disk.Entries)
 	s.updateView()
 	s.callWith("start", (*layout.Start)(start))
+	s.startWrites = s.writes
 	s.emitStep(out)
 	if p.threads {
 		return threaded{s}
@@ -138,10 +141,12 @@ func (s *moduleServer) View() guest.View { return s.view }
 func (s *moduleServer) Entry(index raft.Index) raft.Entry { return s.log[index-s.base.Index-1] }
 
 // threaded is a server whose module has its own threads. They block on disk writes, so the
-// simulator holds none of its messages.
+// simulator holds its messages only for the writes of start, which cannot block.
 type threaded struct{ *moduleServer }
 
-func (threaded) Holds(*raft.Message) bool { return false }
+func (s threaded) Holds(*raft.Message) bool {
+	return len(s.pending) > 0 && s.pending[0] <= s.startWrites
+}
 
 // TakesSnapshot implements [guest.Snapshotter].
 func (s threaded) TakesSnapshot() bool { return s.takesSnapshot }
@@ -283,24 +288,26 @@ func (s *moduleServer) emitStep(out *raft.Output) {
 	now, led := next.state, s.view.Role == raft.Leader
 	s.view.Role, s.view.Leader, s.view.HardState = now.role, now.leader, s.saved
 	if !s.threads && out.SaveHardState && now.term < s.saved.CurrentTerm {
-		message := fmt.Sprintf("it saves term %d, but is in term %d by sim_state: call that "+
-			"before each function returns", s.saved.CurrentTerm, now.term)
-		panic(moduleBug{stateNotReported, message})
+		panic(breach("sim_state must be called before each exported function returns, but it last "+
+			"reported term %d, and sim_save_vote has saved term %d", now.term, s.saved.CurrentTerm).
+			withKind(stateNotReported))
 	}
 	if now.term != s.saved.CurrentTerm {
 		s.view.HardState = raft.HardState{CurrentTerm: now.term}
 	}
 	if now.commit > s.view.Commit.Index {
-		out.ApplyThrough, s.view.Commit.Index = now.commit, now.commit
+		out.ApplyThrough = now.commit
 	}
+	// A decrease is left for the checks to report. A module need not count a snapshot as committed.
+	s.view.Commit.Index = max(now.commit, s.view.Snapshot.Index)
 	out.DropReads = led && now.role != raft.Leader
 	s.steps = slices.Delete(s.steps, 0, 1)
 	s.updateView()
 	for _, a := range s.answers {
 		if !s.threads && a.Proposed.Index > s.end() {
-			panic(moduleBug{logNotSaved, fmt.Sprintf(
-				"it accepts a request as entry %d, and its log ends with entry %d",
-				a.Proposed.Index, s.end())})
+			panic(breach("sim_save_log must save the entry passed to sim_accept, but that is "+
+				"entry %d, and the saved log ends at index %d", a.Proposed.Index, s.end()).
+				withKind(logNotSaved))
 		}
 	}
 }
@@ -309,8 +316,8 @@ func (s *moduleServer) emitStep(out *raft.Output) {
 func (s *moduleServer) updateView() {
 	v, end := &s.view, s.end()
 	if v.Commit.Index > end {
-		panic(fmt.Sprintf("its commit index is %d, and its log ends with entry %d",
-			v.Commit.Index, end))
+		panic(breach("the commit index passed to sim_state must not exceed the log saved with "+
+			"sim_save_log, but is %d when the log ends at index %d", v.Commit.Index, end))
 	}
 	v.First, v.Last, v.Commit = s.base.Index+1, s.at(end), s.at(v.Commit.Index)
 	v.Membership, v.Changing = s.founders, false
@@ -334,8 +341,8 @@ func (s *moduleServer) at(index raft.Index) raft.LogState {
 func (s *moduleServer) replaceEntries(from raft.Index, entries []raft.Entry) {
 	first := s.base.Index + 1
 	if from < first || from > s.end()+1 {
-		panic(fmt.Sprintf("it saves entries from %d on, and its log has entries %d to %d", from,
-			first, s.end()))
+		panic(breach("the index passed to sim_save_log must be in the log or directly after it, "+
+			"from %d to %d, but is %d", first, s.end()+1, from))
 	}
 	s.log = append(s.log[:from-first:from-first], entries...)
 	s.changes = slices.DeleteFunc(s.changes, func(c configEntry) bool { return c.index >= from })
@@ -349,8 +356,8 @@ func (s *moduleServer) replaceEntries(from raft.Index, entries []raft.Entry) {
 // compact compacts the mirrored log through an index.
 func (s *moduleServer) compact(through raft.Index) {
 	if through > s.view.Snapshot.Index {
-		panic(fmt.Sprintf("it drops entries through %d, and its snapshot ends with entry %d",
-			through, s.view.Snapshot.Index))
+		panic(breach("the index passed to sim_cut_log must be covered by a snapshot, but is %d "+
+			"when the latest snapshot ends at index %d", through, s.view.Snapshot.Index))
 	}
 	if through > s.base.Index {
 		cut := s.at(through)
@@ -365,8 +372,9 @@ func (s *moduleServer) install(snapshot *raft.Snapshot, discardLog bool) {
 	case discardLog || snapshot.Index > s.end():
 		s.log = nil
 	case snapshot.Index < s.base.Index:
-		panic(fmt.Sprintf("it installs a snapshot through entry %d and keeps its log, which "+
-			"begins with entry %d", snapshot.Index, s.base.Index+1))
+		panic(breach("sim_install must discard a log that does not follow the snapshot, but the "+
+			"snapshot ends at index %d, and the kept log begins at index %d",
+			snapshot.Index, s.base.Index+1))
 	default:
 		s.log = slices.Clone(s.log[snapshot.Index-s.base.Index:])
 	}

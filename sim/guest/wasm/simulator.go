@@ -34,7 +34,7 @@ func simImport(name string) hostFunction {
 		impl = func(s *moduleServer, stack []uint64) {
 			out := s.currentStep()
 			if stack[0] <= firstRead {
-				panic(fmt.Sprintf("it answers read %d, and there is no such", stack[0]))
+				panic(breach("sim_read must be passed an ID from read_index, but got %d", stack[0]))
 			}
 			through := stack[0] - firstRead
 			if through > out.ReadThrough { // ignore reads that are already confirmed
@@ -63,10 +63,10 @@ func simImport(name string) hostFunction {
 	}
 	return func(i *instance, stack []uint64) {
 		if i.server == nil {
-			panic("it does something before it has started")
+			panic(breach("sim_%s must not be called before start, as from a constructor", name))
 		}
 		if i.server.box != nil && name != "stall" {
-			panic(fmt.Sprintf("sim_%s belongs to the typed level of sim.h; a module that defines "+
+			panic(breach("sim_%s belongs to the typed level of sim.h; a module that defines "+
 				"sim_on_boot must use the black-box functions", name))
 		}
 		impl(i.server, stack)
@@ -83,7 +83,8 @@ func arm(s *moduleServer, stack []uint64) {
 	switch timer {
 	case raft.ElectionTimer, raft.HeartbeatTimer, raft.MinElectionTimer:
 	default:
-		panic(fmt.Sprintf("it arms timer %d, and there is no such", stack[0]))
+		panic(breach("sim_arm must be passed SIM_ELECTION, SIM_HEARTBEAT, or SIM_MIN_ELECTION, "+
+			"but got %d", stack[0]))
 	}
 	out := s.currentStep()
 	out.Arm |= 1 << timer
@@ -108,7 +109,7 @@ func send(s *moduleServer, stack []uint64) {
 	out := s.currentStep()
 	if len(out.Messages) == messagesMax {
 		message := fmt.Sprintf("it does not return: it has sent %d messages", messagesMax)
-		panic(moduleBug{endlessStep, message})
+		panic(moduleBug{kind: endlessStep, message: message})
 	}
 	out.Messages = append(out.Messages, raft.Message{})
 	s.read(stack[0], (*layout.Message)(&out.Messages[len(out.Messages)-1]))
@@ -132,7 +133,8 @@ func saveVote(s *moduleServer, stack []uint64) {
 
 func saveLog(s *moduleServer, stack []uint64) {
 	if stack[2] > uint64(len(s.bytes())) {
-		panic(fmt.Sprintf("it saves %d entries, more than its memory can have", stack[2]))
+		panic(breach("sim_save_log must be passed the number of entries, but got %d, more than "+
+			"fit in the module's memory", stack[2]))
 	}
 	from, saved := raft.Index(stack[0]), make([]raft.Entry, stack[2])
 	s.read(stack[1], layout.Entries(saved))
@@ -143,8 +145,8 @@ func saveLog(s *moduleServer, stack []uint64) {
 	case from <= out.SaveFrom+raft.Index(len(out.Entries)):
 		out.Entries = append(out.Entries[:from-out.SaveFrom], saved...)
 	default:
-		panic(fmt.Sprintf("it saves entries from %d on, after entry %d", from,
-			out.SaveFrom+raft.Index(len(out.Entries))-1))
+		panic(breach("sim_save_log must not leave a gap, but got index %d when the log ends at "+
+			"index %d", from, out.SaveFrom+raft.Index(len(out.Entries))-1))
 	}
 }
 
@@ -168,7 +170,7 @@ func refuse(s *moduleServer, stack []uint64) {
 	case request == firstRead+out.Reading:
 		out.Reading, out.Refusal = 0, refusal
 	default:
-		panic("it refuses a read, but read_index has returned")
+		panic(breach("sim_refuse must be called for a read before its read_index call returns"))
 	}
 }
 
@@ -176,11 +178,13 @@ func refuse(s *moduleServer, stack []uint64) {
 func (s *moduleServer) answer(a guest.Answer) {
 	switch {
 	case a.Request > s.requests:
-		panic(fmt.Sprintf("it answers request %d, and has got %d", a.Request, s.requests))
+		panic(breach("sim_accept and sim_refuse must be passed a request from propose, but got %d "+
+			"when the last request is %d", a.Request, s.requests))
 	case !s.open[a.Request]:
-		panic(fmt.Sprintf("it answers request %d twice", a.Request))
+		panic(breach("sim_accept or sim_refuse must be called only once for each request, but "+
+			"request %d already has a response", a.Request))
 	case a.Refusal == 0 && a.Proposed.Term == 0:
-		panic("it accepts a request as an entry without a term")
+		panic(breach("sim_accept must be passed the term of the new entry, but got 0"))
 	}
 	delete(s.open, a.Request)
 	step := s.currentStep()

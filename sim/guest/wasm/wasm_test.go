@@ -145,7 +145,7 @@ func TestMistakesOfModules(t *testing.T) {
 			bodies:  map[string]string{"propose": "\x42\x81\x80\x80\x80\x10" + refusal + call0}}},
 		{"output before a trap", "hi; unreachable", module{
 			imports: []string{"fd_write"}, bodies: map[string]string{"propose": printing("\x03") + "\x00"}}},
-		{"gap in the log", "9 1 0", module{
+		{"gap in the log", "9 1", module{
 			imports: []string{"save_log"},
 			bodies:  map[string]string{"propose": "\x42\x09\x41\x00\x41\x00" + call0}}},
 	} {

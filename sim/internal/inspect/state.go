@@ -86,6 +86,10 @@ type Conviction struct {
 	Event   uint64 `json:"event"`   // the event in which the violation was detected
 	TimeNS  int64  `json:"time_ns"` // the time of that event
 	Message string `json:"message"` // a description of the violation
+	// "safety", "liveness", "invariant", "contract" (a breach of the adapter contract), or "sanity"
+	Category string `json:"category,omitempty"`
+	// the section of the Raft paper or thesis that states the rule; omitted if there is none
+	Section string `json:"section,omitempty"`
 }
 
 // Position identifies a log entry by index and term. The zero Position precedes all entries.

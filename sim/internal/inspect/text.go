@@ -47,7 +47,8 @@ func (s *State) writeHeader(p *printer) {
 	}
 	if v := s.Violation; v != nil {
 		p.wrap("violation: ", fmt.Sprintf("%s (%s) at %s, event %d: %s",
-			v.Check, vocabulary.CheckKind(v.Kind), formatTime(v.TimeNS), v.Event, v.Message))
+			v.Check, vocabulary.Category(cmp.Or(v.Category, v.Kind), v.Section),
+			formatTime(v.TimeNS), v.Event, v.Message))
 	}
 }
 

@@ -286,3 +286,21 @@ func CheckKind(kind string) string {
 	}
 	return kind
 }
+
+// Category returns the display text for the category of a violation and the section of the Raft
+// paper or thesis that states its rule, which may be empty. Older files have only the kind of the
+// check, which may be passed instead of the category.
+func Category(category, section string) string {
+	switch category {
+	case "safety", "liveness":
+		category += " property"
+	case "contract":
+		category = "breach of the adapter contract"
+	case "sanity":
+		category = "sanity check"
+	}
+	if section == "" {
+		return CheckKind(category)
+	}
+	return category + ", Raft " + section
+}

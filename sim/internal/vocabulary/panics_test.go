@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -31,6 +32,11 @@ func literal(n ast.Node) (string, bool) {
 func sentencesIn(t *testing.T, pattern string, onlyPanics bool) (all []string) {
 	paths, _ := filepath.Glob("../../" + pattern)
 	collect := func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok {
+			if name, _ := call.Fun.(*ast.Ident); name != nil && name.Name == "breach" {
+				return false // its message is displayed as it is
+			}
+		}
 		s, ok := literal(n)
 		if ok && strings.Contains(s, " ") {
 			all = append(all, s)
@@ -67,10 +73,9 @@ func sentencesIn(t *testing.T, pattern string, onlyPanics bool) (all []string) {
 }
 
 func TestPanicTextTranslatesEveryMessage(t *testing.T) {
-	formats := sentencesIn(t, "guest/rules.go", false)
-	formats = append(formats, sentencesIn(t, "guest/wasm/*.go", true)...)
+	formats := sentencesIn(t, "guest/wasm/*.go", true)
 	formats = append(formats, sentencesIn(t, "guest/wasm/layout/*.go", true)...)
-	for _, m := range misuses {
+	for _, m := range slices.Concat(misuses, formerMisuses) {
 		formats = append(formats, m.stored)
 	}
 	for _, format := range formats {

@@ -3,6 +3,7 @@ package world
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
@@ -68,21 +69,39 @@ func (w *World) settled() bool {
 //   - A healed leader has committed an entry of its term and answered all its reads.
 //   - No request or membership change is in progress.
 //   - Every healed server that is running has applied all committed entries.
+//
+// A leader that appends no entry of its own cannot commit earlier ones (§5.4.2). If nothing waits
+// for those entries, the servers need to apply only what that leader knows to be committed.
 func (w *World) converged() bool {
 	c := &w.cluster
 	if c.blackBoxes {
 		return w.clients.open == 0 && c.haveProbed(w.phase.core)
 	}
-	if w.clients.open > 0 || c.committed == 0 || c.isChanging() {
+	if w.clients.open > 0 {
 		return false
 	}
 	core := w.phase.core & c.configured()
 	leader := c.leaderAmong(core)
-	if leader == raft.None || !c.haveApplied(core) {
+	if leader == raft.None || c.servers[leader].HasPendingReads() {
 		return false
 	}
 	s := &c.servers[leader]
-	return s.HasCommitted() && !s.HasPendingReads() && !c.isCommitting(leader)
+	if s.IsIdleLeader() {
+		return !s.Membership().IsJoint() && c.haveAppliedThrough(core, s.CommitIndex())
+	}
+	return c.committed != 0 && !c.isChanging() && c.haveApplied(core) && s.HasCommitted() &&
+		!c.isCommitting(leader)
+}
+
+// haveAppliedThrough reports whether each of the servers that is running has applied the entry at
+// index.
+func (c *cluster) haveAppliedThrough(servers raft.ServerSet, index raft.Index) bool {
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		if s := &c.servers[id]; s.State() == server.Running && s.Applied() < index {
+			return false
+		}
+	}
+	return true
 }
 
 // isCommitting reports whether a leader has entries that it has yet to commit. Until it has

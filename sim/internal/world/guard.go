@@ -49,6 +49,9 @@ func (w *World) finish() {
 		if recovered != nil {
 			r.Text = watchdog.PanicMessage(recovered, id)
 		}
+		if cause, ok := recovered.(interface{ BreaksContract() bool }); ok {
+			r.Success = cause.BreaksContract()
+		}
 		if failure, ok := recovered.(guest.Failure); ok {
 			r.Key = server.ShortName(cmp.Or(failure.Name, "unnamed"))
 		}

@@ -47,7 +47,8 @@ func (l *leaderWatch) isStable(revision uint64) bool {
 	return now.Sub(l.since) >= l.config.longestElection()
 }
 
-// canCommit reports whether a leader has committed an entry of its term and can reach a majority.
+// canCommit reports whether a leader can reach a majority and has committed an entry of its term,
+// unless it appends none.
 func (l *leaderWatch) canCommit(leader raft.ServerID) bool {
 	servers := l.cluster.servers
 	membership := servers[leader].Membership()
@@ -58,5 +59,6 @@ func (l *leaderWatch) canCommit(leader raft.ServerID) bool {
 			reached = reached.With(id)
 		}
 	}
-	return servers[leader].HasCommitted() && membership.HasMajority(reached)
+	ready := servers[leader].HasCommitted() || servers[leader].IsIdleLeader()
+	return ready && membership.HasMajority(reached)
 }

@@ -58,11 +58,18 @@ func (p *processes) start(id raft.ServerID, m raft.Membership) {
 	p.hosts.interrupt(&p.cluster.servers[id])
 }
 
+// finishStart schedules the actions that a server took during its first start.
+func (p *processes) finishStart(s *server.Server) {
+	s.FinishStart()
+	p.hosts.interrupt(s)
+}
+
 // join starts a server with a new ID and returns the ID. The server is not yet a member of any
 // configuration.
 func (p *processes) join() raft.ServerID {
 	id := p.cluster.add()
 	p.start(id, raft.Membership{})
+	p.finishStart(&p.cluster.servers[id])
 	p.startedAt[id] = p.recorder.Now()
 	p.groups.Start(id, p.recorder.Now())
 	return id
@@ -106,7 +113,7 @@ func (p *processes) restart(id raft.ServerID) {
 		p.unreachable[other] = p.unreachable[other].Without(id)
 	}
 	p.groups.Start(id, p.recorder.Now())
-	p.hosts.interrupt(s) // a guest may have entries to apply at once
+	p.hosts.interrupt(s) // a guest may have acted while it started
 }
 
 // setState crashes, restarts, pauses, or resumes a server to bring it into the given state.

@@ -99,6 +99,7 @@ func (w *World) start() {
 		w.faults.updateProcessor(id)
 		w.groups.Start(id, 0)
 	}
+	c.each(c.members, w.processes.finishStart)
 	if first := w.config.FirstLeader; first != raft.None {
 		c.servers[first].ExpireElectionTimer()
 	}

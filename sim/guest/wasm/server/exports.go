@@ -22,12 +22,15 @@ var (
 	waiting     = map[uint64]chan struct{}{}
 )
 
-// awaitWrite blocks until the write that was just issued is durable.
+// awaitWrite blocks until the write that was just issued is durable. The start function cannot
+// block, so for its writes the simulator holds the server's messages instead.
 func awaitWrite() {
 	writes++
 	done := make(chan struct{})
 	waiting[writes] = done
-	<-done
+	if server != nil {
+		<-done
+	}
 }
 
 func read(at uint32, into layout.Struct) {

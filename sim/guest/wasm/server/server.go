@@ -44,7 +44,8 @@ type State struct {
 	Commit raft.Index
 }
 
-// Run registers the function that starts the server from its persistent state.
+// Run registers the function that starts the server from its persistent state. That function must
+// not block. Its writes return at once, and the server's messages wait until they are durable.
 func Run(start func(*guest.Start) Server) { startServer = start }
 
 // Send sends a message. The simulator's checks inspect its fields, except for Data, which only the

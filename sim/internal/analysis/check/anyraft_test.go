@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -66,6 +67,7 @@ func TestHabits(t *testing.T) {
 		var checker Checker
 		checker.Reset(noClients)
 		checker.AllowAnyRaft(false)
+		checker.ExpectClocks(Clocks{MinElection: vtime.Second})
 		checker.ExpectStickiness(raft.SetOf(n3), raft.SetOf(n3))
 		observe(&checker, records)
 		return &checker

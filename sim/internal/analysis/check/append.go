@@ -65,10 +65,32 @@ func (c *logChecker) extend(r *record.Record, s *serverView) (added bool) {
 		return true
 	}
 	c.exercised[LogMatching]++
-	if first != log {
+	if first != log && !c.wasLostUnseen(first, log) {
 		c.failLogMatching(s, log, first)
 	}
 	return true
+}
+
+// wasLostUnseen reports whether first, which has the same last index and term as log, never left
+// the memory of a server that was alone in its cluster. After a crash, that server may lead the
+// same term again (see [view.isSoleVoter]) and reuse the index.
+func (c *logChecker) wasLostUnseen(first, log prefix) bool {
+	n := &c.tree.nodes[first]
+	return c.isOtherRaft() && n.disks == 0 && n.firstHolder == c.tree.nodes[log].firstHolder &&
+		c.tree.membership(first).Members() == raft.SetOf(n.firstHolder)
+}
+
+// noteOrigin records whether an appended entry is a bootstrap entry: one that a server writes to an
+// empty disk on its own, typically the initial configuration (thesis §4.4).
+func (c *logChecker) noteOrigin(r *record.Record, s *serverView) {
+	onItsOwn := r.Event == s.restartedIn ||
+		s.fromLeader.term == 0 && s.ledTerm == 0 && c.leaderOf(r.Term) == nil
+	if c.isOtherRaft() && onItsOwn && s.disk.durable.log == emptyLog &&
+		r.Index <= s.bootstrapped+1 {
+		s.bootstrapped = r.Index
+	} else {
+		s.bootstrapped = min(s.bootstrapped, r.Index-1)
+	}
 }
 
 // canExtend is the slow path of extend, and reports whether extend should still append the entry in
@@ -147,6 +169,13 @@ func (c *logChecker) checkDropped(r *record.Record, s *serverView) {
 
 // checkMatch checks that every entry a follower acknowledges is in the log of that term's leader.
 func (c *logChecker) checkMatch(r *record.Record, s *serverView) {
+	if c.lacksMatchTerm(r) {
+		if r.Index > s.last() && !s.logUnknown {
+			c.fail(AppendAgrees, "%v acknowledges %v, but its log ends with %v",
+				s.id, r.Index, s.last())
+		}
+		return
+	}
 	leader := c.leaderOf(r.Term)
 	if leader == nil || leader == s || r.Index == 0 || c.usesSlots {
 		return
@@ -162,6 +191,12 @@ func (c *logChecker) checkMatch(r *record.Record, s *serverView) {
 	c.fail(AppendAgrees, "%v acknowledges %v of %v, but %v, the leader of %v, does not have "+
 		"that entry",
 		s.id, r.Index, r.EntryTerm, leader.id, r.Term)
+}
+
+// lacksMatchTerm reports whether r acknowledges an entry without its term. The simulator fills in a
+// missing term from the sender's log, so that entry has been compacted or does not exist.
+func (v *view) lacksMatchTerm(r *record.Record) bool {
+	return r.EntryTerm == 0 && r.Index != 0 && v.isOtherRaft()
 }
 
 // isInSnapshot reports whether the snapshot on the disk of s covers the acknowledged entry. A crash

@@ -37,6 +37,10 @@ type followerProgress struct {
 	// answered is set once the leader has received that response or a later one. The next heartbeat
 	// is counted only then.
 	answered bool
+
+	// These fields are used only for other Raft implementations; see tolerateProbes.
+	lastProbe    raft.Index // like prevLogIndex, but ignoring heartbeats that cite no entry
+	snapshotSent bool       // a snapshot was sent, and the follower has acknowledged nothing since
 }
 
 // A rejection identifies a server's most recent AppendEntries rejection due to a log mismatch.
@@ -85,7 +89,7 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *serverView) {
 	}
 	f := &c.followers[r.Peer]
 	if r.Message == raft.InstallSnapshot {
-		f.prevLogIndex, f.emptyHeartbeats = 0, 0
+		f.prevLogIndex, f.emptyHeartbeats, f.snapshotSent = 0, 0, true
 		return
 	}
 	// The sending thread or the responding thread may be stalled.
@@ -94,6 +98,9 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *serverView) {
 		return
 	}
 	c.exercised[AppendGoesOn]++
+	if c.isOtherRaft() {
+		f.tolerateProbes(r)
+	}
 	if f.rejected != 0 && r.Index >= f.rejected && r.Index > f.matchIndex {
 		c.fail(AppendGoesOn, "%v does not backtrack: it sends %v the entries after %v, although "+
 			"%v has rejected the entries after %v", s.id, r.Peer, r.Index, r.Peer, f.rejected)
@@ -110,6 +117,19 @@ func (c *catchUpChecker) onRequestSent(r *record.Record, s *serverView) {
 		c.fail(AppendGoesOn, "%v has sent %v a series of %d heartbeats but no entries, although "+
 			"%v has acknowledged only %v of %d",
 			s.id, r.Peer, f.emptyHeartbeats, r.Peer, f.matchIndex, s.last())
+	}
+}
+
+// tolerateProbes restarts the counts of rejections and empty heartbeats if the request in r shows
+// that the leader is working on the follower's log. A leader may search for the last matching entry
+// with empty requests. While it waits for a snapshot to arrive, it may cite any entry.
+func (f *followerProgress) tolerateProbes(r *record.Record) {
+	cites := r.Index > 0 || r.Count > 0
+	if f.snapshotSent || cites && r.Index < f.lastProbe {
+		f.rejected, f.rejections, f.emptyHeartbeats = 0, 0, 0
+	}
+	if cites {
+		f.lastProbe = r.Index
 	}
 }
 
@@ -160,6 +180,7 @@ func (c *catchUpChecker) onResponseDelivered(r *record.Record) {
 	f.answered = f.answered || f.responded && r.Number >= f.response
 	switch {
 	case r.Success:
+		f.snapshotSent = f.snapshotSent && r.Index <= f.matchIndex
 		f.matchIndex, f.rejected = max(f.matchIndex, r.Index), 0
 	case r.Message == raft.AppendEntriesResponse &&
 		r.Index == f.prevLogIndex && r.Index > f.matchIndex &&
@@ -168,14 +189,14 @@ func (c *catchUpChecker) onResponseDelivered(r *record.Record) {
 	}
 }
 
-// noteRejected records that a follower rejected the entries after prevLogIndex. A multithreaded
-// leader may have timed out waiting for the response, so it may repeat the same request up to
-// maxEmptyHeartbeats times.
+// noteRejected records that a follower rejected the entries after prevLogIndex. The leader of
+// another implementation may disregard a response, for example after a timeout, so it may repeat
+// the same request up to maxEmptyHeartbeats times.
 func (c *catchUpChecker) noteRejected(f *followerProgress, prevLogIndex raft.Index) {
 	if f.lastRejected != prevLogIndex {
 		f.lastRejected, f.rejections = prevLogIndex, 0
 	}
-	if f.rejections++; !c.threads || f.rejections > maxEmptyHeartbeats {
+	if f.rejections++; !c.isOtherRaft() || f.rejections > maxEmptyHeartbeats {
 		f.rejected = prevLogIndex
 	}
 }

@@ -58,13 +58,20 @@ func (c *commitChecker) onCommitted(r *record.Record, s *serverView) {
 		late.Term = s.ledTerm
 		r, leads = &late, true
 	}
-	if leads {
+	// Bootstrap entries need no leader, but must agree with all other commits like any entry.
+	bootstraps := r.Index <= s.bootstrapped && r.Index != 0
+	switch {
+	case bootstraps:
+		if leads && c.tree.last(*s.log.at(r.Index)).Term == r.Term {
+			s.committedTerm = r.Term
+		}
+	case leads:
 		c.checkLeaderCommit(r, s)
 		c.election.checkLaterLeaders(leaderCommit{
 			index: r.Index, log: *s.log.at(r.Index), term: r.Term, leader: s.id,
 		})
-	} else {
-		c.checkFollowerCommit(r, s)
+	default:
+		c.checkFollowerCommit(r, s, from)
 	}
 	// If the last entries are the same, so are all entries before them.
 	if through := min(r.Index, c.lastCommitted()); through > 0 {
@@ -73,7 +80,7 @@ func (c *commitChecker) onCommitted(r *record.Record, s *serverView) {
 			c.failCommitted(s, from, through)
 		}
 	}
-	for i := c.lastCommitted() + 1; leads && i <= r.Index; i++ {
+	for i := c.lastCommitted() + 1; (leads || bootstraps) && i <= r.Index; i++ {
 		log := *s.log.at(i)
 		expected, previous := c.session.applyToModel(i, log)
 		c.committed.add(commitment{
@@ -89,7 +96,7 @@ func (c *commitChecker) checkLeaderCommit(r *record.Record, s *serverView) {
 	c.exercised[CommitOwnTerm]++
 	if c.tree.nodes[last].term == r.Term {
 		s.committedTerm = r.Term
-	} else {
+	} else if !c.isOnEveryVoter(s, last) {
 		c.fail(CommitOwnTerm, "%v, the leader of %v, %s through %v, which is from an earlier %s",
 			s.id, r.Term, c.vocab.Commits, c.tree.last(last), c.vocab.Term)
 	}
@@ -104,6 +111,12 @@ func (c *commitChecker) checkLeaderCommit(r *record.Record, s *serverView) {
 		c.fail(CommitDurable, "%v %s %v, but only %d of %d servers have persisted it", s.id,
 			c.vocab.Commits, c.tree.last(last), (disks & voters).Len(), voters.Len())
 	}
+}
+
+// isOnEveryVoter reports whether all voters of another Raft implementation have persisted log. No
+// leader can then be elected without it, so it is safe to commit in any term (§5.4.2).
+func (c *commitChecker) isOnEveryVoter(s *serverView, log prefix) bool {
+	return c.isOtherRaft() && c.tree.membership(s.tip()).Electors()&^c.tree.nodes[log].disks == 0
 }
 
 // commitsAsLeader reports whether s is committing an entry on its own authority: the entry is from
@@ -131,13 +144,16 @@ func (c *commitChecker) leaderInfoIn(term raft.Term, s *serverView) (info leader
 // leaderCommit or the last index at which the follower's log is known to match the leader's. Some
 // leader must also have committed that far.
 //
-// Implementations other than raftkv/raft may combine the information of several requests, and may
-// persist their commit index across a crash.
-func (c *commitChecker) checkFollowerCommit(r *record.Record, s *serverView) {
+// Implementations other than raftkv/raft may combine the information of several requests, may act
+// on it in a later term, and may persist their commit index across a crash.
+func (c *commitChecker) checkFollowerCommit(r *record.Record, s *serverView, from raft.Index) {
 	c.exercised[CommitVerified]++
-	if c.anyRaft && r.Event == s.restartedIn && r.Index <= s.priorCommit ||
-		c.threads && r.Index <= s.fromLeader.pastTermsCommit {
-		return // recovered from disk, or a thread is finishing a commit from an earlier term
+	// Without threads, a module need not report its recovered commit index before its first step.
+	isFirst := from <= max(s.log.base, s.bootstrapped, c.tree.nodes[s.disk.durable.snapshot].index)
+	recovers := r.Event == s.restartedIn || c.isOtherRaft() && !c.threads && isFirst
+	if c.anyRaft && recovers && r.Index <= s.priorCommit ||
+		c.isOtherRaft() && r.Index <= s.fromLeader.commitBefore(r.Term) {
+		return // recovered from disk, or allowed by the leader of an earlier term
 	}
 	info := c.leaderInfoIn(r.Term, s)
 	if r.Index > min(info.commit, info.verified) {

@@ -169,7 +169,7 @@ func (c *Checker) observeOthers(r *record.Record) {
 }
 
 // onDelivered records a message that a server has received, so that the resulting records can be
-// checked. A server responds to a request before it does anything else.
+// checked. A server of raftkv/raft responds to a request before it does anything else.
 func (c *Checker) onDelivered(r *record.Record) {
 	if r.Peer == raft.None || r.Peer > raft.MaxServers {
 		return
@@ -181,6 +181,9 @@ func (c *Checker) onDelivered(r *record.Record) {
 	case raft.AppendEntries:
 		s.owed = owedResponse{raft.AppendEntriesResponse, r.Server}
 		s.fromLeader.add(r, r.Commit, r.Index+raft.Index(r.Count))
+		if r.Term < s.term && r.Term == s.fromLeader.term && c.view.isOtherRaft() {
+			s.fromLeader.reject() // whenever it responds, it must reject this term
+		}
 		c.catchUp.onRequestDelivered(r)
 		c.membership.onLeaderRequest(r, s)
 	case raft.AppendEntriesResponse, raft.InstallSnapshotResponse:
@@ -228,6 +231,8 @@ func (c *Checker) onHeld(r *record.Record, s *serverView) {
 	if s.owed.matches(r) {
 		c.onOwedResponse(r, s)
 		s.owed = owedResponse{}
+	} else if c.view.isOtherRaft() && s.respondsToLeader(r) {
+		c.read.onResponse(r, s) // the server deferred its response
 	}
 	c.promise.onHeld(r, s)
 	switch {
@@ -256,9 +261,14 @@ func (c *Checker) onSent(r *record.Record, s *serverView) {
 	waited := c.promise.hasHeld(s) && c.promise.checkHeld(r, s)
 	if isOwed && !waited {
 		s.owed = owedResponse{}
+	} else if c.view.isOtherRaft() && !waited && s.respondsToLeader(r) {
+		c.read.onResponse(r, s) // the server deferred its response
 	}
 	switch {
 	case r.Message == raft.AppendEntries, r.Message == raft.InstallSnapshot:
+		if r.Term != s.ledTerm && c.view.isOtherRaft() {
+			c.election.checkActsAsLeader(r, s)
+		}
 		c.catchUp.onRequestSent(r, s)
 	case r.Message == raft.RequestVote:
 		c.onVoteRequestSent(r, s)
@@ -323,6 +333,9 @@ func (c *Checker) onAppended(r *record.Record, s *serverView) {
 	if c.log.extend(r, s) && r.Entry == raft.Configuration {
 		c.onConfigurationAdded(r, s)
 	}
+	if c.view.anyRaft {
+		c.log.noteOrigin(r, s)
+	}
 	c.log.checkAppended(r, s)
 }
 
@@ -380,6 +393,7 @@ func (c *Checker) onBecameNonLeader(r *record.Record, s *serverView) {
 
 func (c *Checker) onBecameLeader(r *record.Record, s *serverView) {
 	s.leadsTerm, s.ledTerm, s.electedAt = r.Term, r.Term, r.At
+	s.lastAtElection = s.last()
 	c.election.onBecameLeader(r, s)
 	c.transfer.onBecameLeader(s)
 	c.quorum.onBecameLeader(s)

@@ -107,8 +107,8 @@ func (c *electionChecker) onBecameLeader(r *record.Record, s *serverView) {
 	}
 }
 
-// checkElection checks Election Safety. It also rejects a server that wins the same term twice,
-// because each election starts a new term and the term survives crashes.
+// checkElection checks Election Safety. Two incarnations of a server count as two leaders, because
+// the second may have lost entries that the first has sent. A sole voter is exempt.
 func (c *electionChecker) checkElection(s *serverView, others []election) {
 	c.exercised[ElectionSafety]++
 	if len(others) == 0 {
@@ -119,25 +119,44 @@ func (c *electionChecker) checkElection(s *serverView, others []election) {
 			other.leader, s.id, other.term)
 		return
 	}
-	c.fail(ElectionSafety, "%v is elected leader twice in %v", s.id, s.leadsTerm)
+	if !c.isSoleVoter(s) {
+		c.fail(ElectionSafety, "%v is elected leader twice in %v", s.id, s.leadsTerm)
+	}
 }
 
 // checkKnownLeader checks that a follower's presumed leader was actually elected in the follower's
-// term.
+// term. Raft uses that leader only to redirect clients, so in another implementation it may be
+// stale, and checkActsAsLeader applies instead.
 func (c *electionChecker) checkKnownLeader(r *record.Record, s *serverView) {
-	if r.Peer == raft.None {
+	if r.Peer == raft.None || c.isOtherRaft() {
 		return
 	}
-	c.exercised[ElectionSafety]++
+	c.exercised[ElectedByMajority]++
 	first, after := c.electionsIn(r.Term)
 	for _, e := range c.elections[first:after] {
 		if e.leader == r.Peer {
 			return
 		}
 	}
-	c.fail(ElectionSafety,
+	c.fail(ElectedByMajority,
 		"%v follows %v as the leader of %v, but that server did not win that election",
 		s.id, r.Peer, r.Term)
+}
+
+// checkActsAsLeader checks that a server sends a leader's request only in a term that it has won,
+// whatever role it reports.
+func (c *electionChecker) checkActsAsLeader(r *record.Record, s *serverView) {
+	first, after := c.electionsIn(r.Term)
+	won := c.elections[first:after]
+	switch {
+	case slices.ContainsFunc(won, func(e election) bool { return e.leader == s.id }):
+	case len(won) > 0:
+		c.fail(ElectionSafety, "%v acts as the leader of %v and sends %v to %v, but %v was "+
+			"elected in that term", s.id, r.Term, r.Message, r.Peer, won[0].leader)
+	default:
+		c.fail(ElectedByMajority, "%v acts as the leader of %v and sends %v to %v, but has not "+
+			"won that election", s.id, r.Term, r.Message, r.Peer)
+	}
 }
 
 // checkLaterLeaders checks Leader Completeness when a leader commits. Every leader already elected

@@ -28,6 +28,10 @@ func (c *endChecker) onPanicked(r *record.Record) {
 		}
 		return
 	}
+	if r.Success {
+		c.failAs(Contract, NoPanic, "%v: %s", r.Server, text.Line(r.Text))
+		return
+	}
 	c.fail(NoPanic, "%v panicked: %s", r.Server, text.Line(vocabulary.RecordText(r)))
 }
 
@@ -81,6 +85,9 @@ func (c *endChecker) disagreement() string {
 	if first.id == raft.None {
 		return ""
 	}
+	if leader := c.currentLeader(); c.healed && c.isIdleLeader(leader) {
+		return c.lagBehind(leader, running)
+	}
 	for id := running.Next(first.id); id != raft.None; id = running.Next(id) {
 		c.exercised[Agreement]++
 		s := &c.servers[id]
@@ -100,6 +107,19 @@ func (c *endChecker) disagreement() string {
 	if first.applied != c.lastCommitted() {
 		return c.format("all running servers have applied only through %v, but the log is %s "+
 			"through %d", first.applied, c.vocab.Committed, c.lastCommitted())
+	}
+	return ""
+}
+
+// lagBehind describes a server that has not applied what an idle leader knows to be committed, or
+// returns "". The leader cannot tell its followers more until it has an entry to commit (§5.4.2).
+func (c *endChecker) lagBehind(leader *serverView, servers raft.ServerSet) string {
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		c.exercised[Agreement]++
+		if s := &c.servers[id]; s.applied < leader.commit {
+			return c.format("%v has applied through %v, but its leader, %v, has committed %v",
+				id, s.applied, leader.id, leader.commit)
+		}
 	}
 	return ""
 }

@@ -98,6 +98,7 @@ func (c *promiseChecker) checkHeld(r *record.Record, s *serverView) (waited bool
 	case s.owed.matches(r):
 		l.recreate(r)
 	case r.Message == raft.RequestVote && r.Term == l.candidateTerm:
+	case c.isOtherRaft() && s.fromLeader.from == r.Peer: // a deferred response to a new request
 	case indexOf(r, l.lost) >= 0:
 		c.fail(Durability,
 			"%v sends %v the %v for %v, but the server crashed while that message was waiting "+

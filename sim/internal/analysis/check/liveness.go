@@ -174,18 +174,18 @@ func (c *livenessChecker) unfinishedChange() string {
 func (c *livenessChecker) uncommitted() string {
 	l := c.currentLeader()
 	if l.leadsTerm == 0 || l.committedTerm != l.leadsTerm || l.logUnknown || c.commitsUnknown ||
-		l.last() <= c.lastCommitted() {
+		l.last() <= c.lastCommitted() || c.isIdleLeader(l) {
 		return ""
 	}
 	return fmt.Sprintf("%v has not committed entry %d", l.id, c.lastCommitted()+1)
 }
 
 // currentLeader returns the running leader with the highest term, or servers[None].
-func (c *livenessChecker) currentLeader() *serverView {
-	leader := &c.servers[raft.None]
-	running := c.running()
+func (v *view) currentLeader() *serverView {
+	leader := &v.servers[raft.None]
+	running := v.running()
 	for id := running.Next(raft.None); id != raft.None; id = running.Next(id) {
-		if s := &c.servers[id]; s.leadsTerm > leader.leadsTerm {
+		if s := &v.servers[id]; s.leadsTerm > leader.leadsTerm {
 			leader = s
 		}
 	}
@@ -203,13 +203,13 @@ func (c *livenessChecker) waitingReads() string {
 		leader.id, leader.leadsTerm, c.read.waiting[leader.id])
 }
 
-// missingLeader returns "" if a healed leader has committed an entry of its term. Otherwise it
-// describes the problem.
+// missingLeader returns "" if a healed leader has committed an entry of its term, or has had none
+// to commit. Otherwise it describes the problem.
 func (c *livenessChecker) missingLeader() string {
 	leader := c.currentLeader()
 	outsider, hasQuorum := c.outsideLeader()
 	switch {
-	case leader.leadsTerm != 0 && leader.committedTerm == leader.leadsTerm:
+	case leader.leadsTerm != 0 && leader.committedTerm == leader.leadsTerm, c.isIdleLeader(leader):
 		return ""
 	case leader.leadsTerm != 0:
 		return c.format("%v is the leader of %v, but has %s nothing since its election",

@@ -34,11 +34,11 @@ func (c *membershipChecker) forgetLogs() {
 	}
 }
 
-// onRequested records the target configuration of a membership change request. For Paxos and for
-// multithreaded servers, it ignores rejected requests, because such a server may still propose an
-// earlier, accepted change after rejecting a later one.
+// onRequested records the target configuration of a membership change request. For
+// implementations other than raftkv/raft, it ignores rejected requests, because such a server may
+// still propose an earlier, accepted change after rejecting a later one.
 func (c *membershipChecker) onRequested(r *record.Record) {
-	if r.Success || !c.usesSlots && !c.threads {
+	if r.Success || !c.usesSlots && !c.anyRaft {
 		c.members[r.Server].requested = r.Membership
 	}
 }
@@ -107,7 +107,8 @@ func majority(ids raft.ServerSet, in raft.Membership) (voters raft.ServerSet, ok
 // checkChange checks a configuration that a leader has appended:
 //
 //   - The leader must have committed both an entry of its own term and the previous change (thesis
-//     §4.1 and its erratum).
+//     §4.1 and its erratum). The erratum concerns only changes of voters without joint consensus,
+//     so other Raft implementations need no entry of their own term for other changes.
 //   - The majorities of the old and new configurations must overlap.
 //   - A joint configuration must be followed by its target, even under a different leader (§4.3).
 //
@@ -121,8 +122,9 @@ func (c *membershipChecker) checkChange(s *serverView) {
 	}
 	c.exercised[ChangeInTurn]++
 	to, from := c.tree.configuration(log), c.tree.configuration(c.tree.nodes[log].parent)
+	direct := !from.IsJoint() && !to.IsJoint() && from.Voters != to.Voters
 	switch {
-	case s.committedTerm != s.leadsTerm:
+	case s.committedTerm != s.leadsTerm && (direct || !c.isOtherRaft()):
 		c.fail(ChangeInTurn, "%v appends a membership change as %v before it has %s an entry in %v",
 			s.id, c.tree.last(log), c.vocab.HasCommitted, s.leadsTerm)
 	case from.index > s.commit:
@@ -153,7 +155,7 @@ func (c *membershipChecker) checkRequestedChange(
 ) {
 	requested := c.members[s.id].requested
 	if from.IsJoint() || requested == (raft.Membership{}) || to.target() == requested ||
-		c.threads && isBetween(from, to.Membership, requested) {
+		c.isOtherRaft() && isBetween(from, to.Membership, requested) {
 		return
 	}
 	c.fail(ChangeInTurn, "%v appends %v with configuration (%v), but (%v) was requested",
@@ -162,17 +164,21 @@ func (c *membershipChecker) checkRequestedChange(
 
 // isBetween reports whether m is an intermediate step in a change from membership first to
 // membership last. That is the case if every difference between first and m is also a difference
-// between first and last. Such steps occur because a multithreaded implementation may change one
-// server at a time.
+// between first and last. Such steps occur because another implementation may change one server at
+// a time.
 func isBetween(first, m, last raft.Membership) bool {
 	return (m.Voters^first.Voters)&^(last.Voters^first.Voters) == 0 &&
 		(m.Learners^first.Learners)&^(last.Learners^first.Learners) == 0
 }
 
 // checkCaughtUp checks that a new server becomes a voter only after it has caught up, since commits
-// could otherwise stall (thesis §4.2.1). Each implementation may define "caught up" in its own way,
-// but the server must at least have persisted the leader's first entry of the term.
+// could otherwise stall (thesis §4.2.1). The server must at least have persisted the leader's
+// first entry of the term. Safety does not depend on this, and other Raft implementations may leave
+// it to the operator.
 func (c *membershipChecker) checkCaughtUp(s *serverView, log prefix, added raft.ServerSet) {
+	if c.isOtherRaft() {
+		return
+	}
 	first, _ := c.electionsIn(s.leadsTerm)
 	before := c.tree.nodes[c.elections[first].log].index
 	if base := c.tree.heads.base; base != 0 && before <= base {

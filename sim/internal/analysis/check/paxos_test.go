@@ -134,9 +134,6 @@ func TestPaxosVerdicts(t *testing.T) {
 				s.reportsLog(record.LogLost, n1, 2, 203)
 				s.reportsLog(record.LogLost, n1, 1, 202)
 			}},
-		{"a follower takes the owner of a ballot for its leader", ElectionSafety,
-			func(s *script) { s.learnsLeader(n2, n1, 101) },
-			func(s *script) { s.learnsLeader(n2, n3, 101) }},
 		{"a leader proposes a configuration when a value of its own is chosen", ChangeInTurn,
 			func(s *script) { s.choosesSlot1(); s.proposesConfiguration(n1, 2, 101, two) },
 			func(s *script) { s.proposesConfiguration(n1, 2, 101, two) }},
@@ -306,5 +303,23 @@ func accepted(id raft.ServerID) record.Record {
 	return record.Record{
 		Kind: record.Sent, Server: id, Peer: n1, Term: 101,
 		Message: raft.AppendEntriesResponse, Success: true, Index: 1,
+	}
+}
+
+// TestPaxosKnownLeader checks that a follower takes only the owner of a ballot for its leader.
+func TestPaxosKnownLeader(t *testing.T) {
+	for leader, want := range map[raft.ServerID]Status{n1: OK, n3: Violated} {
+		var checker Checker
+		checker.Reset(noClients)
+		checker.AllowAnyRaft(false)
+		observe(&checker, build(func(s *script) {
+			s.starts(n1, n2, n3)
+			s.winsElection(n1, 101, 0, 0, n2, n3)
+			s.add(entryRecord(record.Accepted, n1, 1, 101, ""))
+			s.learnsLeader(n2, leader, 101)
+		}))
+		if got := checker.Status(ElectedByMajority); got != want {
+			t.Errorf("following %v is %v, want %v", leader, got, want)
+		}
 	}
 }

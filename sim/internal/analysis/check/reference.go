@@ -7,15 +7,35 @@ import (
 	"raftkv/sim/internal/text"
 )
 
-// groups lists the kinds of checks and their headings, in the order of the help text.
+// groups lists the categories of checks and their headings, in the order of the help text.
 var groups = []struct {
-	kind  Kind
-	about string
+	category Category
+	about    string
 }{
-	{Property, "Safety and liveness properties: what Raft and the key-value store guarantee"},
-	{Invariant, "Invariants: per-server rules that together imply the properties above"},
-	{SanityCheck, "Sanity checks: expected of a run, but not guaranteed by any protocol"},
+	{Safety, "Safety properties: what Raft and the key-value store guarantee under all faults"},
+	{Progress, "Liveness properties: what they guarantee once the faults have healed"},
+	{Rule, "Invariants: per-server rules that together imply the properties above"},
+	{Sanity, "Sanity checks: expected of a run, but not guaranteed by any protocol"},
 }
+
+// notes follows the list of checks in the help text.
+const notes = `
+Each violation is labeled with its category and, if the Raft paper or thesis states the rule, with
+the section. In JSON, "category" is "safety", "liveness", "invariant", "sanity", or "contract".
+A "contract" violation is a breach of the adapter contract: an implementation misused the
+simulator's interface. It is reported under no_panic, and its message says what to change. A leader
+that rejects a request without cause is reported under sessions, in the category "liveness".
+
+Other Raft implementations are held only to what Raft requires. Unlike raft/, they may:
+  - append no entry when they become leader, and so commit nothing until a request arrives
+  - write bootstrap entries to an empty disk, and treat them as committed
+  - keep a stale leader hint, and reject requests for reasons of their own
+  - as the only voter, become leader without an election or a new term
+  - commit an entry from an earlier term once every voter has persisted it
+  - probe with empty requests, repeat a rejected request up to 20 times, and respond late
+  - advance the commit index late, or recover it from disk
+  - make a server a voter before it has caught up
+`
 
 // Reference returns the help text that lists all checks and their rules.
 func Reference() string {
@@ -25,10 +45,10 @@ func Reference() string {
 	for _, g := range groups {
 		fmt.Fprintf(&b, "\n%s\n", g.about)
 		for _, c := range Checks() {
-			if c.Kind() == g.kind {
+			if c.category() == g.category {
 				b.WriteString(text.Hanging("  "+c.String(), 24, text.Width, c.Rule()))
 			}
 		}
 	}
-	return b.String()
+	return b.String() + notes
 }

@@ -90,7 +90,7 @@ func (c *promiseChecker) checkAcknowledgment(r *record.Record, s *serverView) {
 			s.id, r.Term, s.disk.durable.vote)
 	}
 	switch {
-	case r.Index == 0 || c.unknownDisks.Has(s.id):
+	case r.Index == 0 || c.unknownDisks.Has(s.id) || c.lacksMatchTerm(r):
 	case !c.wasOnDisk(s, r.Index, r.EntryTerm):
 		c.fail(Durability, "%v acknowledges %v of %v before persisting it",
 			s.id, r.Index, r.EntryTerm)

@@ -22,6 +22,7 @@ type serverView struct {
 	ledTerm         raft.Term      // the last term in which it was leader
 	committedTerm   raft.Term      // the last term in which it was leader and committed an entry
 	electedBy       raft.ServerSet // servers whose votes elected it
+	lastAtElection  raft.Index     // its last index when it last became leader
 	commit          raft.Index
 	applied         raft.Index
 	state           uint64      // digest of the store at the applied index
@@ -37,6 +38,8 @@ type serverView struct {
 	restartedIn uint64     // event in which it last started
 	restarting  bool       // it is still recovering state from its disk
 	isSurvivor  bool       // it is about to force a new cluster; see [survivor]
+
+	bootstrapped raft.Index // number of bootstrap entries in its log; see [logChecker.noteOrigin]
 }
 
 // reset makes s a server that has not started and has an empty disk.
@@ -128,11 +131,7 @@ type leaderInfo struct {
 // noteRequest records the term and arrival time of a leader's request.
 func (n *leaderInfo) noteRequest(r *record.Record) {
 	if r.Term > n.term {
-		all := n.cumulative()
-		*n = leaderInfo{
-			from: r.Server, term: r.Term,
-			pastTermsCommit: max(n.pastTermsCommit, min(all.commit, all.verified)),
-		}
+		*n = leaderInfo{from: r.Server, term: r.Term, pastTermsCommit: n.commitBefore(r.Term)}
 	}
 	n.requestTerm, n.requestAt = r.Term, r.At
 }
@@ -159,4 +158,14 @@ func (n leaderInfo) cumulative() leaderInfo {
 	n.commit = max(n.commit, n.earlierCommit)
 	n.verified = max(n.verified, n.earlierVerified)
 	return n
+}
+
+// commitBefore returns the highest index that leaders of terms before term allowed the server to
+// commit.
+func (n leaderInfo) commitBefore(term raft.Term) raft.Index {
+	if n.term >= term {
+		return n.pastTermsCommit
+	}
+	all := n.cumulative()
+	return max(n.pastTermsCommit, min(all.commit, all.verified))
 }

@@ -78,7 +78,8 @@ func (c *sessionChecker) noteExecuted(
 
 // checkRejection checks that a leader does not reject a request without cause. It may reject
 // requests after it was asked to transfer leadership (thesis §3.10), or while too many entries are
-// uncommitted.
+// uncommitted. The leader of another Raft implementation may give any reason except that it is not
+// the leader, and even that one until its first entry is committed.
 func (c *sessionChecker) checkRejection(r *record.Record, req *request) {
 	c.exercised[Sessions]++
 	s := &c.servers[r.Server]
@@ -88,8 +89,12 @@ func (c *sessionChecker) checkRejection(r *record.Record, req *request) {
 	if c.threads && req.Invoked != 0 && req.InvokedAt <= s.electedAt {
 		return // a thread may be late to report a rejection from before the election
 	}
+	if c.isOtherRaft() {
+		starting := s.committedTerm != s.leadsTerm && !c.isIdleLeader(s)
+		excused = starting || r.Text != "" && r.Text != stored.NotLeader
+	}
 	if s.leads(r.Term) && !excused {
-		c.fail(Sessions, "%v rejects %s (%s), although it is the leader of %v",
+		c.failAs(Progress, Sessions, "%v rejects %s (%s), although it is the leader of %v",
 			r.Server, c.name(idOf(r)), vocabulary.RecordText(r), r.Term)
 	}
 }

@@ -27,6 +27,8 @@ type leaderContact struct {
 
 	askedIn   raft.Term // the server's term when it last received a vote or pre-vote request
 	wasLeader bool      // whether it was leader in that term
+
+	usesTimer bool // its minimum election timer has fired at least once
 }
 
 func (c *stickinessChecker) reset(f family, transfer *transferChecker) {
@@ -56,7 +58,7 @@ func (c *stickinessChecker) onMinElectionTimer(s *serverView) {
 		c.fail(VoteLoyal, "%v forgets too early that %v is the leader of %v; it last responded "+
 			"to that leader at %v", s.id, l.leader, l.leaderTerm, l.answeredAt)
 	}
-	l.hearsLeader = false
+	l.hearsLeader, l.usesTimer = false, true
 }
 
 func (c *stickinessChecker) onElectionTimer(s *serverView) {
@@ -86,10 +88,22 @@ func (c *stickinessChecker) mustReject(
 	if !sticky.Has(s.id) || l.leader == candidate || !l.hearsLeader && !c.mustRememberLeader(s) {
 		return false
 	}
+	if c.mayHaveTimedOut(s) {
+		return false
+	}
 	if c.usesSlots && !c.tree.membership(s.tip()).Electors().Has(l.leader) {
 		return false // that leader has left the cluster and only reports values already chosen
 	}
 	return !c.anyRaft || c.leases || l.askedIn == l.leaderTerm
+}
+
+// mayHaveTimedOut reports whether s may have given up on its leader without a record showing it.
+// Another Raft implementation may count ticks instead of using the minimum election timer. Ticks
+// are coarse, so it must remember its leader for only half of that timeout.
+func (c *stickinessChecker) mayHaveTimedOut(s *serverView) bool {
+	l := &c.contacts[s.id]
+	return c.isOtherRaft() && !c.threads && !c.leases && !l.usesTimer &&
+		(!c.goodClocks.Has(s.id) || c.at.Sub(l.answeredAt) >= c.clocks.MinElection/2)
 }
 
 // mustRememberLeader reports whether s last responded to a leader less than the minimum election

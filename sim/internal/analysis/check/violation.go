@@ -24,6 +24,8 @@ type Violation struct {
 	Message string
 	// Assertion is the name of the failed assertion if Check is [Assertion].
 	Assertion string
+
+	category Category // overrides the category of Check if not empty
 }
 
 // IsLike reports whether v and other are violations of the same check at the same kind of record.
@@ -147,6 +149,17 @@ func (p *reporter) fail(check Check, format string, arguments ...any) {
 	slices.SortStableFunc(p.violations, func(a, b Violation) int {
 		return cmp.Compare(a.Event, b.Event)
 	})
+}
+
+// failAs is like fail, for a condition whose category differs from that of its check.
+func (p *reporter) failAs(category Category, check Check, format string, arguments ...any) {
+	isFirst := !p.violated.Has(check)
+	p.fail(check, format, arguments...)
+	for i := range p.violations {
+		if v := &p.violations[i]; isFirst && v.Check == check {
+			v.category = category
+		}
+	}
 }
 
 // excuse records a violation that does not fail the run, together with the reason.

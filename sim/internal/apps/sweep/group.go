@@ -127,12 +127,14 @@ const violationSignature = "%s at %s"
 
 // signatureOf returns the name for a new group whose first run is l. For a violation, the name
 // consists of the check and the kind of the offending trace record, because one bug nearly always
-// produces the same pair. For other runs, it describes the unmet expectations or why the run is
-// inconclusive.
+// produces the same pair. Breaches of the adapter contract are kept apart from other panics. For
+// other runs, the name describes the unmet expectations or why the run is inconclusive.
 func signatureOf(l *Line) string {
 	switch {
 	case l.Status == lab.Violated && l.Violation.Assertion != "":
 		return l.Violation.Check + " " + l.Violation.Assertion
+	case l.Status == lab.Violated && l.Violation.Category == string(check.Contract):
+		return fmt.Sprintf(violationSignature, l.Violation.Check, check.Contract)
 	case l.Status == lab.Violated:
 		return fmt.Sprintf(violationSignature, l.Violation.Check, l.Violation.Kind)
 	case l.Status != lab.Unmet:
@@ -160,7 +162,11 @@ func (g *Group) title() string {
 		return displayUndecided(g.Signature)
 	}
 	if v := g.Shortest.Violation; g.Status == lab.Violated && v != nil {
-		return fmt.Sprintf("%s, detected at a \"%s\" trace record", v.Check, v.Kind)
+		name := v.Check
+		if v.Category != "" { // lines from older versions have none
+			name += " (" + vocabulary.Category(v.Category, v.Section) + ")"
+		}
+		return fmt.Sprintf("%s, detected at a \"%s\" trace record", name, v.Kind)
 	}
 	return g.Signature
 }

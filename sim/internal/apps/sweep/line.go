@@ -74,6 +74,10 @@ type Violation struct {
 	Message string `json:"message"` // description of the violation
 	// name of the implementation's own assertion, if the check is "assertion"
 	Assertion string `json:"assertion,omitempty"`
+	// "safety", "liveness", "invariant", "contract" (a breach of the adapter contract), or "sanity"
+	Category string `json:"category,omitempty"`
+	// section of the Raft paper or thesis that states the rule; omitted if there is none
+	Section string `json:"section,omitempty"`
 }
 
 // maxMessage is the maximum length of a violation message in bytes. A panic in the code under test
@@ -111,6 +115,7 @@ func lineOf(r *lab.Result) *Line {
 		l.Violation = &Violation{
 			Check: v.Check.String(), Kind: v.Record.String(), Event: v.Event, TimeNS: int64(v.At),
 			Message: v.Message, Assertion: v.Assertion,
+			Category: string(v.Category()), Section: v.Section(),
 		}
 		if len(v.Message) > maxMessage {
 			l.Violation.Message = text.TruncateASCII(v.Message, maxMessage)

@@ -93,29 +93,21 @@ func (s *Server) Restart() (ok bool) {
 	}
 	s.emit(record.Record{
 		Kind: record.Restarted, Term: durable.CurrentTerm, Peer: durable.VotedFor,
-		Index: s.lastOnDisk(),
+		Index: s.lastOnDisk(&durable.Durable),
 	})
 	if snapshot := &durable.Snapshot; snapshot.Index != 0 {
 		s.restore(snapshot)
 		s.emit(s.snapshotRecord(record.SnapshotRecovered, snapshot))
 	}
-	for i := s.firstIndex(); i <= s.recorded.last; i++ {
-		e := s.Entry(i)
-		s.openRecord(record.Recovered).SetEntry(i, &e)
-		s.closeRecord()
-	}
+	s.recordRecovered(&durable.Durable)
 	if s.acceptor != nil {
 		s.recordAccepted()
 	}
 	s.recordRegained(durable.Lacks)
-	if durable.CurrentTerm < durable.Snapshot.Term && s.recorded.term > durable.CurrentTerm {
+	if s.guest != nil {
+		s.finishGuestRestart(&durable.Durable)
+	} else if durable.CurrentTerm < durable.Snapshot.Term && s.recorded.term > durable.CurrentTerm {
 		s.emit(record.Record{Kind: record.BecameFollower, Term: s.recorded.term})
-	}
-	if s.out.ApplyThrough > s.applyThrough {
-		s.applyThrough = s.out.ApplyThrough
-		s.emit(record.Record{
-			Kind: record.Committed, Index: s.recorded.commit, Term: s.recorded.term,
-		})
 	}
 	s.timers.applyOutput(&s.out, s.recorded.role, s.recorder.Now())
 	s.startHashicorpTimers()

@@ -184,13 +184,25 @@ func (s *Server) updateGuestView() {
 	s.watchdogCall.Step()
 	s.recordPrinted()
 	if violation := s.rules.Broken(&s.in, &s.out, &s.guestView); violation != "" {
-		panic(violation)
+		panic(contractError(violation))
 	}
+	guest.FillMatchTerms(s.guest, &s.guestView, &s.out)
 }
+
+// A contractError is the value of a panic caused by a guest that violates [guest.Rules].
+type contractError string
+
+func (e contractError) Error() string { return string(e) }
+
+// BreaksContract distinguishes the panic from a failed assertion in the guest's own code.
+func (contractError) BreaksContract() bool { return true }
 
 // lastOnDisk returns the index of the last entry recovered from the disk. For a [guest.Acceptor],
 // it returns the highest recovered slot.
-func (s *Server) lastOnDisk() raft.Index {
+func (s *Server) lastOnDisk(durable *raft.Durable) raft.Index {
+	if s.startWritesLog() {
+		return lastIndexOf(durable)
+	}
 	last := s.recorded.last
 	if s.acceptor != nil {
 		for _, a := range s.acceptor.Accepted() {
@@ -346,6 +358,24 @@ func (s *Server) HasCommitted() bool {
 		return s.guestView.Commit.Term == s.guestView.CurrentTerm
 	}
 	return s.node.CommitTerm() == s.node.Term()
+}
+
+// IsIdleLeader reports whether the server is a leader that has appended no entry, although it was
+// elected at least an election timeout ago. Figure 2 does not require a no-op entry, so another
+// Raft implementation may stay in that state until it receives a request.
+func (s *Server) IsIdleLeader() bool {
+	if s.guest == nil || s.acceptor != nil || s.box != nil || s.recorded.role != raft.Leader {
+		return false
+	}
+	_, longest := s.config.ElectionTimeout.Bounds()
+	return s.recorded.last == s.elected.last &&
+		s.recorder.Now().Sub(s.elected.at) >= vtime.Duration(longest)
+}
+
+// An election is the time at which a server became leader, and its last index before then.
+type election struct {
+	at   vtime.Time
+	last raft.Index
 }
 
 // Membership returns the membership that the server currently uses.

@@ -114,7 +114,7 @@ func TestAGuestKeepsToTheRules(t *testing.T) {
 	defer func() {
 		s := r.server
 		want := s.rules.Broken(&s.in, &s.out, &s.guestView)
-		if got := recover(); got != want || want == "" || !s.Busy() {
+		if got := recover(); got != contractError(want) || want == "" || !s.Busy() {
 			t.Errorf("the server ends with %v, want %q", got, want)
 		}
 		golden.Printf(t, "a request that is neither proposed nor rejected\n\t%s", want)

@@ -9,9 +9,10 @@
 // through package guest.
 //
 // Start reading at [Server]. step.go handles events, protocol.go calls the protocol, act.go
-// executes its output, crash.go implements crash and restart, snapshot.go takes and installs
-// snapshots, halt.go supports manual stepping after virtual time has stopped, and inspect.go
-// provides read-only accessors. A black box takes a separate path, which starts in blackbox.go.
+// executes its output, crash.go implements crash and restart, start.go executes what a guest does
+// while it starts, snapshot.go takes and installs snapshots, halt.go supports manual stepping after
+// virtual time has stopped, and inspect.go provides read-only accessors. A black box takes a
+// separate path, which starts in blackbox.go.
 package server
 
 import (
@@ -70,6 +71,7 @@ type process struct {
 	in           raft.Input     // reused; only the fields for in.Type are valid
 	out          raft.Output
 	recorded     protocolState // protocol state as last recorded
+	elected      election      // valid while the server is leader
 	busy         bool          // see [Server.Busy]
 	inspection   *inspection   // checks the node's steps; may be nil
 	store        kv.Store
@@ -130,7 +132,7 @@ type HeldMessage struct {
 
 // Start initializes s for its first boot in a run with the given seed. It keeps nothing from
 // earlier runs except allocated memory. Start clears the volatile state itself, so that a bug in
-// crash handling cannot affect the next run.
+// crash handling cannot affect the next run. The caller must then call [Server.FinishStart].
 func (s *Server) Start(
 	id raft.ServerID, members raft.Membership, config *Config, seed uint64,
 	queue *vtime.Queue, recorder *record.Recorder,

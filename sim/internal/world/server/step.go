@@ -337,12 +337,12 @@ func (s *Server) recordRole(before, after *protocolState) {
 	newTerm := after.term != before.term
 	kind, leader := record.Kind(0), raft.None
 	switch {
-	case newTerm && after.role == raft.Candidate:
+	case after.role == raft.Candidate && (newTerm || before.role != raft.Candidate):
 		kind = record.BecameCandidate
 	case after.role == raft.PreCandidate && (newTerm || before.role != raft.PreCandidate):
 		kind = record.BecamePreCandidate
-	case after.role == raft.Leader && before.role != raft.Leader:
-		kind = record.BecameLeader
+	case after.role == raft.Leader && (newTerm || before.role != raft.Leader):
+		kind, s.elected = record.BecameLeader, election{s.recorder.Now(), before.last}
 	case newTerm || after.role != before.role:
 		kind, leader = record.BecameFollower, after.leader
 	case after.leader != before.leader:
