@@ -58,6 +58,7 @@ func (c *detachedServer) Copy() guest.Guest {
 func (c *detachedServer) Step(in *raft.Input, out *raft.Output) {
 	c.attach(c)
 	i := c.instance
+	defer func() { c.instance = nil }() // after a trap, too: the instance is not part of the state
 	c.moduleServer.Step(in, out)
 	c.detach()
 	i.addToPool(i)

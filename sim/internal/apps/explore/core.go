@@ -126,6 +126,20 @@ func (v *guestAdapter) check(in *raft.Input, out *raft.Output) {
 	if why := rules.Broken(in, out, &shown); why != "" {
 		panic(why)
 	}
+	guest.FillMatchTerms(v.Guest, &shown, out)
+}
+
+// isOtherRaft reports whether s runs a Raft implementation other than package raft. It is held only
+// to what the paper and the thesis require.
+func (s *serverState) isOtherRaft() bool {
+	_, isGuest := s.core.(*guestAdapter)
+	return isGuest && !s.isAcceptor
+}
+
+// isSoleVoter reports whether s runs another Raft implementation and is the only voter. It then
+// needs no election to lead, and no entry of its own term to commit.
+func (s *serverState) isSoleVoter() bool {
+	return s.isOtherRaft() && s.Membership.Electors() == raft.SetOf(s.ID())
 }
 
 func (v *guestAdapter) accepts() bool {

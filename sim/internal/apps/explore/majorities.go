@@ -16,7 +16,8 @@ func (s *stepTable) majorityRule(c *cluster) *Violation {
 		voters := s.serversWhere(c, func(voter *serverState) bool {
 			return hasElected(voter, leader)
 		})
-		if leader.Role == raft.Leader && !s.scope.isMajority(voters, leader.electedIn()) {
+		if leader.Role == raft.Leader && !leader.isSoleVoter() &&
+			!s.scope.isMajority(voters, leader.electedIn()) {
 			return &Violation{ElectedByMajority, fmt.Sprintf(
 				"%v is leader in term %d without a majority: only %v can have voted for it",
 				leader.ID(), leader.CurrentTerm, voters)}
@@ -24,6 +25,9 @@ func (s *stepTable) majorityRule(c *cluster) *Violation {
 	}
 	for i, entry := range s.committed[c.Committed].entries {
 		index := raft.Index(i + 1)
+		if i < s.bootstrapped {
+			continue // a server that loses this entry writes it again
+		}
 		disks := s.serversWhere(c, func(srv *serverState) bool {
 			return srv.stored(index) == entry
 		})

@@ -97,7 +97,7 @@ func (l *stepper) checkStep() {
 			s.ID(), old.CurrentTerm, old.Commit.Index, s.CurrentTerm, s.Commit.Index)
 	}
 	if c := s.Commit; c.Index > old.Commit.Index && c.Term != s.CurrentTerm &&
-		s.Role == raft.Leader {
+		s.Role == raft.Leader && !s.isSoleVoter() {
 		l.violate(CommitOwnTerm, "%v, the leader in term %d, commits entry %d of term %d by "+
 			"counting replicas", s.ID(), s.CurrentTerm, c.Index, c.Term)
 	}
@@ -181,12 +181,12 @@ func (l *stepper) checkState() {
 	}
 }
 
-// checkRestart checks that a restarted server has recovered the state on its disk. There are two
-// exceptions. First, a Paxos acceptor may recover a shorter log, because it can learn the chosen
-// values again. Second, a server may adopt the term of its snapshot if the snapshot became durable
-// before the term did.
+// checkRestart checks that a restarted server has recovered the state on its disk, apart from what
+// it wrote while starting. There are two exceptions. First, a Paxos acceptor may recover a shorter
+// log, because it can learn the chosen values again. Second, a server may adopt the term of its
+// snapshot if the snapshot became durable before the term did.
 func (l *stepper) checkRestart() {
-	d := l.disk
+	d := l.written
 	d.Recover()
 	last := d.Last().Index
 	adopted := raft.HardState{CurrentTerm: d.Snapshot.Term, Lacks: d.Lacks}
@@ -248,6 +248,10 @@ func (l *stepper) checkPromise(m *raft.Message) {
 	case l.isAcceptor && !l.hasAccepted(entry.Index, m.Term):
 		l.violate(Durability, "%v acknowledges slot %d in ballot %d before the value is durable",
 			m.From, entry.Index, m.Term)
+	case entry.Term == 0 && entry.Index <= d.Snapshot.Index: // see [guest.FillMatchTerms]
+	case entry.Term == 0 && entry.Index > l.Last.Index && !l.isAcceptor:
+		l.violate(Durability, "%v acknowledges entry %d, but its log ends with entry %d",
+			m.From, entry.Index, l.Last.Index)
 	case !l.isAcceptor && entry.Index > 0 && l.stored(entry.Index).Term != entry.Term:
 		l.violate(Durability, "%v acknowledges entry %d of term %d, but that entry is not on "+
 			"its disk",
@@ -279,12 +283,24 @@ func hasElected(s, leader *serverState) bool {
 		d.CurrentTerm == leader.CurrentTerm && d.VotedFor == leader.ID()
 }
 
+// knownLeader returns the server that s knows to be the leader of its term, or None. The follower
+// of another Raft implementation may report a stale leader.
+func (s *serverState) knownLeader() raft.ServerID {
+	switch {
+	case !s.isOtherRaft():
+		return s.Leader
+	case s.Role == raft.Leader:
+		return s.ID()
+	}
+	return raft.None
+}
+
 // pairRule checks the rules that relate two servers and returns the violation, or nil.
 func pairRule(a, b *serverState) *Violation {
-	if a.CurrentTerm == b.CurrentTerm && a.Leader != raft.None && b.Leader != raft.None &&
-		a.Leader != b.Leader {
+	x, y := a.knownLeader(), b.knownLeader()
+	if a.CurrentTerm == b.CurrentTerm && x != raft.None && y != raft.None && x != y {
 		return &Violation{ElectionSafety, fmt.Sprintf("%v and %v are both leaders in term %d",
-			min(a.Leader, b.Leader), max(a.Leader, b.Leader), a.CurrentTerm)}
+			min(x, y), max(x, y), a.CurrentTerm)}
 	}
 	agreed := false // the logs have the same term at index i or a later one
 	for i := min(a.Last.Index, b.Last.Index); i > 0; i-- {

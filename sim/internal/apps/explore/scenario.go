@@ -41,6 +41,9 @@ func scenarioOf(scope *Scope, events []event, violation *Violation, check string
 		w.sent, w.down = slices.Clone(m.messages), m.down
 	}
 	w.WriteString("step = [\n")
+	if scope.start == nil && scope.Protocol != "" {
+		w.begin()
+	}
 	all := slices.Concat(m.events, events)
 	for i, e := range all {
 		if i > 0 && i == len(m.events) {
@@ -57,6 +60,15 @@ func scenarioOf(scope *Scope, events []event, violation *Violation, check string
 		fmt.Fprintf(&w, "\n[expect]\nresult = \"fail\"\ncheck = %q\n", check)
 	}
 	return w.String()
+}
+
+// begin accounts for the writes and messages of guests at their first start.
+func (w *scenarioWriter) begin() {
+	m := (&stepper{scope: w.scope}).newCluster()
+	w.sent = m.messages
+	for id := m.synced.Next(raft.None); id != raft.None; id = m.synced.Next(id) {
+		w.step("sync", id)
+	}
 }
 
 // cluster returns the scenario settings for a new cluster without clients or faults.

@@ -78,6 +78,10 @@ func (s *stepTable) first() (first state) {
 	m := s.scope.start
 	if m == nil {
 		m = s.stepper.newCluster()
+		for _, server := range m.servers { // a guest may start in a term above 0
+			s.ranks[server.CurrentTerm] = 0
+			s.bootstrapped = max(s.bootstrapped, len(server.log))
+		}
 	}
 	for i, server := range m.servers {
 		first.Cluster.Servers[i] = s.internServer(server)

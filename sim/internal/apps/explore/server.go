@@ -178,6 +178,11 @@ func (l *stepper) perform(a action, m *raft.Message, number int) {
 		l.step(raft.Input{Type: raft.Receive, Message: m})
 		l.checkVerified(m)
 	}
+	l.syncUnlessSlow()
+}
+
+// syncUnlessSlow completes all pending writes, unless the scope makes syncs separate events.
+func (l *stepper) syncUnlessSlow() {
 	for !l.scope.SlowDisks && l.behind {
 		l.sync()
 	}
@@ -210,6 +215,11 @@ func (l *stepper) step(in raft.Input) {
 	l.updateView()
 	l.checkStep()
 	l.write()
+	l.act()
+}
+
+// act executes all of the last output but its write.
+func (l *stepper) act() {
 	l.armed |= l.out.Arm
 	for _, m := range l.out.Messages {
 		m.Entries = slices.Clone(m.Entries)
@@ -302,12 +312,17 @@ func (l *stepper) restart() {
 	l.core = l.core.restart(&l.disk, &l.out)
 	l.armed = l.out.Arm
 	l.updateView()
-	l.checkRestart()
 	if _, isGuest := l.core.(*guestAdapter); isGuest {
 		l.disk.Recover() // only for guests; package raft must request this write
+		l.written, l.queueWrite = l.disk, false
+		l.write()
+		l.checkRestart()
+		l.act()
+	} else {
+		l.written = l.disk
+		l.checkRestart()
+		l.apply()
 	}
-	l.written = l.disk
-	l.apply()
 	l.resetSnapshotAt()
 }
 

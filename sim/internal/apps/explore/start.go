@@ -24,6 +24,7 @@ type startState struct {
 	committed committedLog
 
 	present, down raft.ServerSet
+	synced        raft.ServerSet                      // synced the writes of a first start
 	blocked       [raft.MaxServers + 1]raft.ServerSet // indexed by sender; see [Inevitable]
 	founders      raft.Membership
 	voters        []raft.ServerSet // voters of every configuration so far
@@ -47,27 +48,54 @@ type startState struct {
 // newCluster returns a start state in which all servers start for the first time.
 func (l *stepper) newCluster() *startState {
 	m := &startState{present: l.scope.allServers(), founders: l.scope.founders()}
+	l.sent, l.queueWrite = nil, false
 	for id := m.present.Next(raft.None); id != raft.None; id = m.present.Next(id) {
-		l.guarded(id, func() { l.startServer(id, m.founders, l.scope.options()) })
+		l.guarded(id, func() {
+			l.startServer(id, m.founders, l.scope.options())
+			if l.behind && !l.scope.SlowDisks {
+				m.synced = m.synced.With(id)
+			}
+			l.syncUnlessSlow()
+		})
 		m.servers = append(m.servers, l.serverState)
+		if len(l.applied) > len(m.committed.entries) {
+			m.committed = committedLog{l.applied, l.CurrentTerm}
+		}
 	}
+	m.messages, l.sent = l.sent, nil
 	return m
 }
+
+// The timeouts that a guest is told, in nanoseconds. The search does not model time, but a guest
+// may compute with them. They are the defaults of a scenario, which replays counterexamples.
+const (
+	minElection       = 150_000_000
+	maxElection       = 300_000_000
+	heartbeatInterval = 50_000_000
+)
 
 // startServer creates a server that starts for the first time and makes it the current server.
 func (l *stepper) startServer(id raft.ServerID, founders raft.Membership, o raft.Options) {
 	l.serverState = &serverState{snapshots: l.table()}
 	if p, isGuest := guest.Named(l.scope.Protocol); isGuest {
-		start := &guest.Start{ID: id, Founders: founders, Options: o}
+		start := &guest.Start{
+			ID: id, Founders: founders, Options: o,
+			MinElection: minElection, MaxElection: maxElection, Heartbeat: heartbeatInterval,
+		}
 		l.core = startGuest(&p, l.scope, start, nil, &l.out)
 	} else {
 		var native node
 		native.Init(id, founders, o, &l.out)
 		l.core = &native
 	}
-	l.armed = l.out.Arm & l.scope.timers()
+	l.armed = l.out.Arm
 	l.updateView()
 	l.updateOnDisk()
+	if _, isGuest := l.core.(*guestAdapter); isGuest {
+		l.write()
+		l.act()
+	}
+	l.forgetIrrelevant()
 }
 
 // table returns the snapshot table for a new server. All servers share one table.
@@ -179,6 +207,7 @@ func (l *stepper) importServer(h *world.HaltedServer, past []raft.Entry) {
 	}
 	if h.Down {
 		l.restart()
+		l.syncUnlessSlow()
 	}
 	l.updateView()
 	l.updateOnDisk()

@@ -29,6 +29,8 @@ type stepTable struct {
 	ranks     map[raft.Term]int
 	renamings []renaming // each step is executed under all of these
 
+	bootstrapped int // number of entries that guests write at their first start
+
 	assumptions
 	exact          bool // each message arrives exactly once, and none is dead; see [Inevitable]
 	merged         []mergedServer
