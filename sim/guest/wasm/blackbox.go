@@ -2,7 +2,6 @@ package wasm
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
 	"raftkv/raft"
@@ -85,7 +84,7 @@ func (b *blackBox) callIfExported(function, need string, arguments ...uint64) {
 	if b.calls[function] != nil || b.exports(function) {
 		b.enter(func() { b.call(function, arguments...) })
 	} else if need != "" {
-		panic(fmt.Errorf("the module calls sim_%s, so it must define sim_%s", need, function))
+		panic(breach("the module calls sim_%s, so it must define sim_%s", need, function))
 	}
 }
 
@@ -160,7 +159,7 @@ func blackBoxImport(name string) hostFunction {
 	}
 	return func(i *instance, stack []uint64) {
 		if i.server == nil || i.server.box == nil {
-			panic(fmt.Errorf("sim_%s may be called only by a black box, after sim_on_boot has "+
+			panic(breach("sim_%s may be called only by a black box, after sim_on_boot has "+
 				"begun", name))
 		}
 		i.server.box.flushOutput()
@@ -206,7 +205,7 @@ const absent = 1<<32 - 1
 
 func setting(i *instance, stack []uint64) {
 	if i.server == nil {
-		panic(fmt.Errorf("sim_setting may be called only after the server has begun to start"))
+		panic(breach("sim_setting may be called only after the server has begun to start"))
 	}
 	name, all := i.name(stack[0], stack[1]), i.server.settings
 	stack[0] = absent

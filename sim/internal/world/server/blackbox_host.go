@@ -30,7 +30,7 @@ const (
 )
 
 // misuse reports a call that breaks the contract of [guest.Host].
-func misuse(format string, args ...any) { panic(fmt.Errorf(format, args...)) }
+func misuse(format string, args ...any) { panic(contractError(fmt.Sprintf(format, args...))) }
 
 func (b *box) enqueue(a action) {
 	if b.next == len(b.queue) {
