@@ -37,3 +37,12 @@ const (
 	TransferCanWin     = "transfer_can_win"
 	Assertion          = "assertion"
 )
+
+// Failure returns the name under which saved runs record a violation of the named check. The name
+// of a failed assertion, if any, follows the name of the check after a space.
+func Failure(check, assertion string) string {
+	if assertion == "" {
+		return check
+	}
+	return check + " " + assertion
+}

@@ -28,10 +28,12 @@ import (
 
 	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/viewer/page"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -208,6 +210,7 @@ func HeaderOf(s *scenario.Scenario, seed uint64) trace.Header {
 	return trace.Header{
 		Scenario: s.Name, Seed: seed, Nodes: s.Cluster.Servers, Clients: s.Cluster.Clients,
 		Digest: s.Digest(), Protocol: s.Cluster.Server.Protocol,
+		Level: vocabulary.LevelOf(s.Cluster.Server.Protocol),
 	}
 }
 
@@ -245,6 +248,8 @@ type Violation struct {
 	Event   uint64     `json:"event"`
 	At      vtime.Time `json:"time_ns"` // virtual time of the event
 	Message string     `json:"message"`
+
+	Assertion string `json:"assertion"` // name of the failed assertion, or ""
 }
 
 // ViolationIn returns the first violation of the run saved in dir, or nil if there is none.
@@ -275,7 +280,7 @@ func Read(dir string) (SavedRun, error) {
 func (f *SavedRun) Saved() scenario.Saved {
 	saved := scenario.Saved{Version: f.Scenario.Saved.Version, Hash: f.Hash}
 	if f.violation != nil {
-		saved.Failure = f.violation.Check
+		saved.Failure = checkname.Failure(f.violation.Check, f.violation.Assertion)
 	} else if f.status == lab.Unmet {
 		saved.Failure = scenario.FailureUnmet
 	}

@@ -22,6 +22,8 @@ func RecordText(r *record.Record) string {
 		record.ChangeAsked, record.Crashed, record.Retired, record.Damaged, record.LogLost,
 		record.Distrusted:
 		return Reason(r.Text)
+	case record.Applied, record.SnapshotInstalled, record.SnapshotRecovered:
+		return translate(r.Text, blackBoxNotes)
 	case record.Healed:
 		return translate(r.Text, healings)
 	case record.Panicked:
@@ -101,6 +103,12 @@ var reasons = []translation{
 var journalErrors = []translation{
 	{stored.JournalMisplaced, "found misplaced write %s after write %s"},
 	{stored.JournalEnds, "the journal ends after write %s"},
+}
+
+var blackBoxNotes = []translation{
+	{stored.Probe, "liveness probe"},
+	{stored.Duplicate, "a duplicate that has no effect"},
+	{stored.NotASnapshot, "invalid data"},
 }
 
 var healings = []translation{

@@ -107,6 +107,8 @@ func (v *Vocabulary) Message(r *record.Record) string {
 		answer = "granted"
 	}
 	switch r.Message {
+	case 0:
+		return MessageName(r.Key) + ", " + Bytes(r.Count)
 	case raft.PreVote:
 		return fmt.Sprintf(v.Poll, v.NextTerm(r.Term-1))
 	case raft.RequestVote:

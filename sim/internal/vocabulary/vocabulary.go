@@ -3,6 +3,7 @@
 //
 // Start reading at [Vocabulary]. The other files are:
 //
+//	blackbox.go the terminology for black boxes
 //	display.go  display text for the strings stored in records
 //	format.go   formatting of servers, requests, and messages
 //	panics.go   display text for misuses of the guest interface
@@ -27,6 +28,8 @@ type Vocabulary struct {
 	StepsDown string
 	// Origin holds the names and start time of real servers. See [Vocabulary.WithOrigin].
 	Origin *record.Origin `json:",omitempty"`
+	// Level specifies what is known of the servers. See [Vocabulary.WithLevel].
+	Level stored.Level `json:",omitempty"`
 }
 
 // Of returns the vocabulary of the named protocol. Words that the protocol does not define default
@@ -42,7 +45,7 @@ func Of(protocol string) *Vocabulary {
 	if p.Threads {
 		v.StepsDown = "the implementation gives no reason"
 	}
-	return v
+	return v.WithLevel(levelOf(&p))
 }
 
 // WithOrigin returns a copy of v that uses the real server names in origin. If origin is nil, it
@@ -74,6 +77,9 @@ func (v *Vocabulary) DisplayName(name string) string {
 // Refusal returns the display text for the stored Text of a rejection, in the protocol's own
 // wording if it has one. An unknown string is returned unchanged.
 func (v *Vocabulary) Refusal(text string) string {
+	if v.Level.IsBlackBox() && text != "" {
+		return "no reason given"
+	}
 	for refusal := raft.NotLeader; refusal <= raft.NoMembership; refusal++ {
 		if own := v.Refusals[refusal]; own != "" && stored.Refusal(refusal) == text {
 			return own

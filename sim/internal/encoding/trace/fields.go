@@ -113,13 +113,13 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the number of entries in a message or write, or of bytes in a snapshot chunk. When a server
 	// accepts or rejects a request, the number of the network duplicate (0 for the original). For
 	// "returned", the number of copies of the request still in flight. For "finished", the number
-	// of unfinished requests
+	// of unfinished requests. For a black box, a size in bytes, or the writes that a crash loses
 	l.field("count", r.Count != 0, (*count)(&r.Count))
 	l.field("commit", r.Commit != 0, (*number)(&r.Commit)) // the leaderCommit of a message
 	// depends on the kind: the vote was granted, the entries were accepted, the snapshot is
-	// complete, the log keeps the entries after a snapshot, a request in a session was executed
-	// (not deduplicated or rejected), the fault found a target, a leadership transfer or membership
-	// change was accepted, or the unhealed servers are isolated
+	// complete, the log keeps the entries after a snapshot, a request in a session was executed,
+	// the fault found a target, a leadership transfer or membership change was accepted, the
+	// unhealed servers are isolated, the server is a black box, or a write replaces a file
 	l.field("success", r.Success, (*boolean)(&r.Success))
 	l.field("client", r.Client != 0, (*count)(&r.Client)) // the client's number, from 1
 	// the client's request number, starting at 1; opening a session counts as a request
@@ -131,13 +131,13 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the requested operation: "put", "get", "delete", "write", or "open session"
 	l.name("action", r.Action != 0, (*uint8)(&r.Action), actions)
 	l.name("verb", r.Verb != 0, (*uint8)(&r.Verb), verbs) // a fault's type, such as "crash"
-	l.field("key", r.Key != "", (*jsonString)(&r.Key))    // the key of a request
+	l.field("key", r.Key != "", (*jsonString)(&r.Key))    // a key, assertion, message, or file
 	// the value written or read. A value of more than 65536 bytes is abbreviated to a prefix, its
 	// length, and its hash, as in "c1-1... (4194304 bytes, 0123456789abcdef)"
 	l.field("value", r.Value != "", (*jsonString)(&r.Value))
 	// depends on the kind: the number of a disk write, fault, timer, or attempt; the sequence
 	// number of a message on its link, of a request in its session, or of a read since the server
-	// started; or the reason code of a rejection
+	// started; the reason code of a rejection; or the number of a command submitted to a black box
 	l.field("number", r.Number != 0, (*number)(&r.Number))
 	l.field("digest", r.Digest != 0, (*digest)(&r.Digest)) // a command's hash, in hexadecimal
 	// the hash of a server's store after it applied an entry, or of the store in a snapshot, as

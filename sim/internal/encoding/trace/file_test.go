@@ -255,7 +255,7 @@ func TestReaderSaysWhatIsWrong(t *testing.T) {
 		{"another file", `{"a":1}`, 1, "raftkv-trace"},
 		{"an array", `[1]`, 1, ""},
 		{"another format", `{"format":"raftkv-history","version":1}`, 1, "raftkv-history raftkv-trace"},
-		{"a newer version", `{"format":"raftkv-trace","version":4,"seed":7}`, 1, "4 3"},
+		{"a newer version", `{"format":"raftkv-trace","version":5,"seed":7}`, 1, "5 4"},
 		{"no version", `{"format":"raftkv-trace"}`, 1, ""},
 		{"a seed that lost bits", strings.Replace(first, `"1"`, `1`, 1), 1, "seed"},
 		{"no seed", strings.Replace(first, `"1"`, `"x"`, 1), 1, `"x"`},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -19,6 +20,10 @@ const (
 	Version        = 3 // version 3 added abbreviated values; version 2 changed the hash
 	HistoryFormat  = "raftkv-history"
 	HistoryVersion = 1
+
+	// BlackBoxVersion is the version of a trace of black boxes, whose records give new meanings to
+	// some fields. Other traces keep [Version], so that older programs can still read them.
+	BlackBoxVersion = 4
 )
 
 // A Header identifies a run. It is the first line of a trace or history file.
@@ -29,6 +34,7 @@ type Header struct {
 	Clients  uint32 // number of clients
 	Digest   uint64 // digest of the scenario; 0 if unknown
 	Protocol string // "" for raftkv/raft, or if unknown
+	Level    stored.Level
 	// Origin is set only if the records come from real servers' log files. Such records have no
 	// seed.
 	Origin *record.Origin
@@ -51,7 +57,8 @@ type headerLine struct {
 func (h *headerLine) list(l *lineBuilder) {
 	// "raftkv-trace" or "raftkv-history"
 	l.field("format", true, (*jsonString)(&h.format))
-	// [Version] for a trace, [HistoryVersion] for a history
+	// [Version] for a trace, [BlackBoxVersion] for a trace of black boxes, [HistoryVersion] for a
+	// history
 	l.field("version", true, (*number)(&h.version))
 	// the scenario's name
 	l.field("scenario", true, (*jsonString)(&h.Scenario))
@@ -66,6 +73,8 @@ func (h *headerLine) list(l *lineBuilder) {
 	l.field("digest", h.Digest != 0, (*digest)(&h.Digest))
 	// the implementation that the servers run; omitted for the built-in Raft
 	l.field("protocol", h.Protocol != "", (*jsonString)(&h.Protocol))
+	// "black_box" or "black_box_with_roles" if the servers are black boxes; only in a trace
+	l.field("level", h.Level != "" && h.format != HistoryFormat, (*jsonString)(&h.Level))
 	// the real names of n1, n2, ...; present only if the records come from real servers' log files
 	l.field("names", h.names != "", (*jsonString)(&h.names))
 	// the date and time at which at_ns is 0; present only with names
@@ -104,10 +113,10 @@ func parseHeader(text []byte) (h Header, problem string) {
 		return h, fmt.Sprintf("invalid trace header: missing format = %q", Format)
 	case line.format != Format:
 		return h, fmt.Sprintf("format = %s, want %q", quoted(line.format), Format)
-	case line.version > Version:
+	case line.version > BlackBoxVersion:
 		return h, fmt.Sprintf("format version %d is too new; this version of sim reads up to "+
 			"version %d",
-			line.version, Version)
+			line.version, BlackBoxVersion)
 	case problem != "":
 		return h, problem
 	case line.version == 0:
@@ -123,6 +132,10 @@ func (h *headerLine) header() (_ Header, problem string) {
 		return Header{}, fmt.Sprintf("seed = %s, want a decimal number below 2^64", quoted(h.seed))
 	case h.nodes < 1 || h.nodes > raft.MaxServers:
 		return Header{}, fmt.Sprintf("nodes = %d, want 1 to %d", h.nodes, raft.MaxServers)
+	case h.Level != stored.Typed && h.Level != stored.BlackBox &&
+		h.Level != stored.BlackBoxWithRoles:
+		return Header{}, fmt.Sprintf("level = %s, want %q or %q", quoted(string(h.Level)),
+			stored.BlackBox, stored.BlackBoxWithRoles)
 	}
 	h.Seed, h.Nodes, h.legacyHash = seed, int(h.nodes), h.version < 2
 	return h.Header, h.readOrigin()

@@ -22,7 +22,11 @@ type Writer struct {
 func NewWriter(w io.Writer, h Header) *Writer {
 	buf := make([]byte, 0, flushAt+flushAt/8)
 	t := &Writer{lines: lineWriter{w: w, line: lineBuilder{text: buf}}}
-	t.lines.add(h.line(Format, Version))
+	version := uint64(Version)
+	if h.Level.IsBlackBox() {
+		version = BlackBoxVersion
+	}
+	t.lines.add(h.line(Format, version))
 	return t
 }
 
