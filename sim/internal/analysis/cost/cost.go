@@ -33,6 +33,18 @@ const (
 	numCounts
 )
 
+// IsVisibleInBlackBox reports whether the counter can be derived from the records of black boxes,
+// given whether they report their roles.
+func (c Count) IsVisibleInBlackBox(roles bool) bool {
+	switch c {
+	case Resent, Snapshots, Entries:
+		return false
+	case Elections, Leaderless:
+		return roles
+	}
+	return true
+}
+
 // Counts holds the counters of a run, indexed by [Count].
 type Counts [numCounts]int64
 

@@ -14,6 +14,9 @@ type Meter struct {
 	end     vtime.Time
 	isPaxos bool // servers accept individual values, as in Paxos, and replicate no log
 
+	isBlackBox bool
+	hasRoles   bool // some server has reported a role
+
 	// sent is indexed by sender and receiver.
 	sent [raft.MaxServers + 1][raft.MaxServers + 1]sentRange
 
@@ -56,8 +59,14 @@ func (m *Meter) Observe(r *record.Record) {
 		m.counts[Syncs]++
 	case record.Accepted:
 		m.isPaxos = true
+	case record.Started:
+		m.isBlackBox = r.Success
+		m.metrics.Observe(r)
 	case record.BecameLeader:
 		m.counts[Elections]++
+		fallthrough
+	case record.BecameFollower, record.BecamePreCandidate, record.BecameCandidate:
+		m.hasRoles = true
 		fallthrough
 	default:
 		m.metrics.Observe(r)
@@ -107,6 +116,11 @@ func (m *Meter) Counts(bytes int64) Counts {
 	c[P50], c[P99] = int64(n.Latency.P50), int64(n.Latency.P99)
 	if m.isPaxos {
 		c[Resent], c[Entries] = Unknown, Unknown
+	}
+	for count := range numCounts {
+		if m.isBlackBox && !count.IsVisibleInBlackBox(m.hasRoles) {
+			c[count] = Unknown
+		}
 	}
 	if len(m.lags) > 0 {
 		lags := metrics.LatencyOf(m.lags)

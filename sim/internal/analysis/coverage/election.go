@@ -16,6 +16,7 @@ func (w *Watch) setRole(r *record.Record, s *serverView, role raft.Role) {
 }
 
 func (w *Watch) onFollower(r *record.Record, s *serverView) {
+	w.hasRoles = true
 	switch {
 	case s.role == raft.Candidate:
 		w.mark(CandidateYielded)
@@ -45,6 +46,7 @@ func (w *Watch) onSteppedDown(r *record.Record, s *serverView) {
 }
 
 func (w *Watch) onCandidate(r *record.Record, s *serverView) {
+	w.hasRoles = true
 	if s.role == raft.PreCandidate {
 		w.mark(PreVoteWon)
 	}
@@ -75,6 +77,7 @@ func (w *Watch) wasSplit(term raft.Term) bool {
 }
 
 func (w *Watch) onLeader(r *record.Record, s *serverView) {
+	w.hasRoles = true
 	w.mark(LeaderElected)
 	if w.configurationOf(s).IsJoint() {
 		w.mark(ElectedJointly)

@@ -80,7 +80,7 @@ func (w *Watch) onTimerFired(r *record.Record, s *serverView) {
 
 func (w *Watch) onCrashed(r *record.Record, s *serverView) {
 	inPause := s.paused // syncs that finish during a pause are not recorded
-	if s.disk.written > s.disk.persisted && !inPause {
+	if s.disk.written > s.disk.persisted && !inPause || w.blackBox && r.Count > 0 {
 		w.mark(CrashUnsynced)
 	}
 	if s.disk.snapshot > s.disk.persisted && !inPause {
@@ -111,7 +111,7 @@ func (w *Watch) hasMajority() bool {
 }
 
 func (w *Watch) onStarted(r *record.Record, s *serverView) {
-	s.role = raft.Follower
+	s.role, w.blackBox = raft.Follower, r.Success
 	w.members, w.up = w.members.With(r.Server), w.up.With(r.Server)
 	if s.joined = r.Event > 1; !s.joined {
 		learners := r.Membership.Learners
@@ -138,6 +138,9 @@ func (w *Watch) onRestarted(r *record.Record, s *serverView) {
 		w.mark(RestartedUnsynced)
 	}
 	s.disk = diskView{written: s.disk.written, persisted: s.disk.written, durable: r.Index}
+	if w.blackBox {
+		s.disk = diskView{} // the numbers of lost writes are used again
+	}
 }
 
 func (w *Watch) onRetired(r *record.Record, s *serverView) {

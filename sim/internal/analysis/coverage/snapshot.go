@@ -16,6 +16,9 @@ func (d *diskView) onSnapshotWritten(r *record.Record) {
 }
 
 func (w *Watch) onSnapshotRecovered(r *record.Record, s *serverView) {
+	if w.blackBox {
+		return // the snapshot has no configuration, and the log is unknown
+	}
 	s.commit = r.Index
 	if s.last.Index == r.Index {
 		s.last.Term = r.EntryTerm // no later entry provides the term
@@ -24,6 +27,9 @@ func (w *Watch) onSnapshotRecovered(r *record.Record, s *serverView) {
 }
 
 func (w *Watch) onSnapshotInstalled(r *record.Record, s *serverView) {
+	if w.blackBox {
+		return // the snapshot has no configuration, and the log is unknown
+	}
 	s.disk.snapshot = unwritten
 	w.updateLagging(s)
 	follows := s.last.Index > r.Index

@@ -30,6 +30,9 @@ type Watch struct {
 	committed     raft.Index    // highest commit index of any server
 	lastDelivered delivery
 	unreached     unreached
+
+	blackBox bool // the servers are black boxes
+	hasRoles bool // some server has reported a role
 }
 
 // A serverView is the state of a server, reconstructed from records.
@@ -70,6 +73,7 @@ func (w *Watch) Reset() {
 	w.known, w.members, w.up, w.leaders = 0, 0, 0, 0
 	w.initialMembership, w.lastElected, w.leaderTerm, w.committed = raft.Membership{}, 0, 0, 0
 	w.lastDelivered, w.unreached = delivery{}, unreached{}
+	w.blackBox, w.hasRoles = false, false
 }
 
 // Counts returns the number of occurrences of each mark so far. The result is valid until the next
@@ -169,6 +173,7 @@ func (w *Watch) observe(r *record.Record, s *serverView) {
 	case record.BecameFollower:
 		w.onFollower(r, s)
 	case record.BecamePreCandidate:
+		w.hasRoles = true
 		w.setRole(r, s, raft.PreCandidate)
 	case record.BecameCandidate:
 		w.onCandidate(r, s)
@@ -220,6 +225,9 @@ func (w *Watch) observeStore(r *record.Record, s *serverView) {
 
 // mark counts an occurrence of m at the current record.
 func (w *Watch) mark(m Mark) {
+	if w.blackBox && !w.shows(m) {
+		return
+	}
 	w.current[m/64] |= 1 << (m % 64)
 	w.counts[m]++
 }

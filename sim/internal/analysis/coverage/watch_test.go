@@ -58,17 +58,20 @@ func randomRecords(seed uint64, count int) []record.Record {
 // frequentKinds lists kinds that are generated more often because some marks need several of them.
 var frequentKinds = []record.Kind{
 	record.Sent, record.Sent, record.Lost, record.Delivered, record.Delivered, record.BecameLeader,
-	record.Appended, record.FaultBegan,
+	record.Appended, record.FaultBegan, record.TakenToRead, record.Answered,
 }
 
 // TestTornStreamsDoNoHarm feeds arbitrary records to a Watch. The record kinds must be counted
 // correctly, and each mark must occur only with the kind listed in the table.
 func TestTornStreamsDoNoHarm(t *testing.T) {
 	var all Counts
-	for seed := range uint64(2000) {
+	for seed := range uint64(2200) {
 		var w Watch
 		var kinds, marks Counts
 		for _, r := range randomRecords(seed, 300) {
+			if r.Kind == record.Started {
+				r.Success = seed >= 2000 // the last streams come from black boxes
+			}
 			w.Observe(&r)
 			set := w.Current()
 			if r.Kind > 0 && r.Kind < record.KindCount {

@@ -18,6 +18,8 @@ type Meter struct {
 	// StaleReads indicates that any server may serve reads from its local store.
 	StaleReads bool
 	Since      vtime.Time // unavailability before this time is ignored
+	// NoRoles indicates that the servers are black boxes that do not report their roles.
+	NoRoles bool
 
 	leaders    tracker.Leaders
 	leaderless vtime.Time // start of the current period with no leader, if any
@@ -94,12 +96,8 @@ func (m *Meter) settle(now vtime.Time) {
 	if !fresh {
 		return
 	}
-	more, soon := m.leaders.Margin()
-	m.margins.Note(changed, more, soon)
-	if more < 0 && m.leaders.Stalled() {
-		m.stoppage.Stalled = true
-	} else if more < 0 {
-		m.stoppage.QuorumLost = true
+	if !m.leaders.BlackBox { // the margin depends on the logs
+		m.noteMargin(changed)
 	}
 	before, leader := m.idle.leader, m.leaders.Leader()
 	switch {
@@ -112,6 +110,16 @@ func (m *Meter) settle(now vtime.Time) {
 	}
 	m.idle.leader = leader
 	m.idle.markReady(changed)
+}
+
+func (m *Meter) noteMargin(at vtime.Time) {
+	more, soon := m.leaders.Margin()
+	m.margins.Note(at, more, soon)
+	if more < 0 && m.leaders.Stalled() {
+		m.stoppage.Stalled = true
+	} else if more < 0 {
+		m.stoppage.QuorumLost = true
+	}
 }
 
 // Stoppage records why the cluster was unable to serve requests at some point in a run. At such
@@ -129,11 +137,11 @@ func (m *Meter) Stoppage() Stoppage { return m.stoppage }
 type Numbers struct {
 	// Leaderless lists the lengths of the periods in which no server could commit, as defined by
 	// [tracker.Servers.CanCommit]. The first period starts with the run. Each ends when there is a
-	// leader or the run ends.
+	// leader or the run ends. The list is empty if roles are unknown.
 	Leaderless []vtime.Duration
-	Margins    tracker.Margins
-	Stood      int     // number of terms in which an election started
-	Latency    Latency // latency of the completed requests
+	Margins    tracker.Margins // empty for black boxes
+	Stood      int             // number of terms in which an election started
+	Latency    Latency         // latency of the completed requests
 	Stale      Stale
 
 	Answered int
@@ -164,7 +172,7 @@ func (m *Meter) Numbers(now vtime.Time, outages iter.Seq2[vtime.Time, vtime.Time
 			}
 		}),
 	}
-	if m.idle.leader == raft.None && now > m.leaderless {
+	if m.idle.leader == raft.None && now > m.leaderless && !m.NoRoles {
 		n.Leaderless = append(n.Leaderless, now.Sub(max(m.leaderless, m.Since)))
 	}
 	if n.Answered == 0 {

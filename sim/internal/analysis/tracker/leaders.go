@@ -25,7 +25,7 @@ func (l *Leaders) Reset() {
 	}
 	l.Founders, l.learners, l.leaderTerm, l.committed = 0, 0, 0, 0
 	l.diskFaults.active, l.storeFaults.active = l.diskFaults.active[:0], l.storeFaults.active[:0]
-	l.Known, l.changed, l.nextUnreported, l.marginValid = 0, 0, 0, false
+	l.Known, l.changed, l.nextUnreported, l.marginValid, l.BlackBox = 0, 0, 0, false, false
 }
 
 // AffectsLeader reports whether r can change the leader or the margin (see [Servers.Margin]). These

@@ -87,6 +87,21 @@ func (s *ServerState) observe(r *record.Record) {
 	}
 }
 
+// observeBlackBox is like observe, but infers nothing that a black box does not report.
+func (s *ServerState) observeBlackBox(r *record.Record) {
+	switch r.Kind {
+	case record.Restarted:
+		*s = ServerState{State: Running}
+	case record.SnapshotInstalled, record.SnapshotRecovered:
+		s.Applied = r.Index
+	case record.Crashed, record.Retired, record.Paused, record.Resumed, record.Applied,
+		record.BecameFollower, record.BecamePreCandidate, record.BecameCandidate,
+		record.BecameLeader:
+		s.observe(r)
+		s.Vote, s.Votes = raft.None, 0
+	}
+}
+
 // endIncarnation discards the server's volatile state.
 func (s *ServerState) endIncarnation(state State) {
 	s.State, s.Role, s.Leader, s.Votes = state, 0, raft.None, 0

@@ -19,6 +19,9 @@ type Servers struct {
 	// FromLogFiles indicates that the records come from real servers' log files, which contain no
 	// information on connectivity.
 	FromLogFiles bool
+	// BlackBox indicates that the servers are black boxes. Their logs, votes, and commit indexes
+	// stay zero, and a server's role is 0 until the server reports one. A Started record sets it.
+	BlackBox bool
 
 	leaderTerm  raft.Term // highest term that has had a leader
 	all         [raft.MaxServers + 1]ServerState
@@ -111,6 +114,9 @@ func (s *Servers) Observe(r *record.Record) {
 			s.learners |= r.Membership.Learners
 		}
 		s.all[r.Server] = ServerState{State: Running, Role: raft.Follower}
+		if s.BlackBox = r.Success; s.BlackBox {
+			s.all[r.Server].Role = 0
+		}
 		s.markReturned(raft.SetOf(r.Server))
 	case record.Delivered:
 		s.all[r.Peer].onResponse(r)
@@ -123,7 +129,11 @@ func (s *Servers) Observe(r *record.Record) {
 			s.storeFaults.Observe(r)
 		}
 	default:
-		s.all[r.Server].observe(r)
+		if s.BlackBox {
+			s.all[r.Server].observeBlackBox(r)
+		} else {
+			s.all[r.Server].observe(r)
+		}
 		switch r.Kind {
 		case record.BecameLeader:
 			if r.Term > s.leaderTerm {

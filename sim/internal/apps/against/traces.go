@@ -129,6 +129,8 @@ func (s *byteCounter) observe(r *record.Record) {
 			s.bytes = cost.Unknown
 		}
 		s.entries[entryKey{r.Server, r.Index}] = entryBytes + length
+	case r.Kind == record.Started && r.Success:
+		s.bytes = cost.Unknown // the records of black boxes omit the sizes of message headers
 	case r.Kind == record.Accepted:
 		s.bytes = cost.Unknown // Paxos messages carry no log entries
 	case r.Kind == record.Sent && r.Message == raft.AppendEntries:
