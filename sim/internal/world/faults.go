@@ -283,6 +283,7 @@ func (in *faultInjector) view() fault.View {
 			view.Down = view.Down.With(id)
 		case s.State() == server.Paused:
 			view.Paused = view.Paused.With(id)
+		case s.IsBlackBox() && c.config.Server.HidesRoles():
 		case s.Role() == raft.Follower:
 			view.Follows = view.Follows.With(id)
 		case s.Role() == raft.Candidate, s.Role() == raft.PreCandidate:

@@ -25,7 +25,12 @@ func (w *World) SkippedTargets(records []record.Record) (all []string) {
 		}
 		index := int(r.Number) - 1
 		f := w.faults.Fault(index)
-		if why := sparedReason(f, r.Servers, w.faults.disksSparedBy(index), gone); why != "" {
+		why := sparedReason(f, r.Servers, w.faults.disksSparedBy(index), gone)
+		if w.config.Server.HidesRoles() && f.Node.IsRole() {
+			why = fmt.Sprintf("affected no server (the implementation reports no roles, so no "+
+				"server is known to be a %v)", f.Node)
+		}
+		if why != "" {
 			all = append(all, describeSpared(index, f, why))
 		}
 	}

@@ -57,6 +57,31 @@ func (f *Files) Size() (count, bytes int) {
 	return len(f.current), bytes
 }
 
+// A FileInfo describes a file.
+type FileInfo struct {
+	Name     string
+	Size     int // bytes, as the running server reads them
+	Durable  int // bytes that are known to survive a crash
+	Unsynced int // number of issued writes that are not durable
+}
+
+// List describes the files in order of creation.
+func (f *Files) List() (all []FileInfo) {
+	for i, current := range f.current {
+		info := FileInfo{Name: current.name, Size: len(current.data)}
+		if i < len(f.durable) { // writes become durable in order, so the positions agree
+			info.Durable = len(f.durable[i].data)
+		}
+		for j := range f.unsynced {
+			if f.unsynced[j].File == current.name {
+				info.Unsynced++
+			}
+		}
+		all = append(all, info)
+	}
+	return all
+}
+
 // Stage makes a write visible to Read. The caller must pass it to Issue later.
 func (f *Files) Stage(w FileWrite) { f.current = w.apply(f.current) }
 

@@ -29,6 +29,11 @@ const (
 // On returns a target that names the given servers.
 func On(ids ...raft.ServerID) Target { return Target{Kind: Named, Servers: raft.SetOf(ids...)} }
 
+// IsRole reports whether t selects a server by its role.
+func (t Target) IsRole() bool {
+	return t.Kind == Leader || t.Kind == Follower || t.Kind == Candidate
+}
+
 // String formats t as in scenario files. Records store the result, so it must not change.
 func (t Target) String() string {
 	switch t.Kind {

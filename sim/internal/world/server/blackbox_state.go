@@ -1,0 +1,21 @@
+package server
+
+import (
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/world/disk"
+)
+
+// HidesRoles reports whether the server is a black box that does not report its role.
+func (c *Config) HidesRoles() bool {
+	p, _ := guest.Named(c.Protocol)
+	return p.Boot != nil && !p.Roles
+}
+
+// Files describes the files of a black box.
+func (s *Server) Files() []disk.FileInfo { return s.boxState.files.List() }
+
+// DelayedCalls returns the number of calls that a black box has made after a blocking sync that has
+// not completed, and reports whether there is such a sync.
+func (s *Server) DelayedCalls() (calls int, syncing bool) {
+	return len(s.box.queue) - s.box.next, s.box.barrier != 0
+}
