@@ -82,6 +82,9 @@ func (sh *shell) diffRuns(runs, names []string, set []scenario.Assignment) (int,
 	if first.header.Protocol == second.header.Protocol {
 		difference.Protocol = first.header.Protocol
 	}
+	if first.header.Level == second.header.Level {
+		difference.Level = first.header.Level
+	}
 	if reflect.DeepEqual(first.header.Origin, second.header.Origin) {
 		difference.Origin = first.header.Origin
 	}

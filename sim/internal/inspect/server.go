@@ -21,6 +21,10 @@ func serverOf(
 		Timers: []Timer{}, Waiting: []Waiting{}, Store: []Pair{}, Reads: []Read{},
 	}
 	v.addDisk(s, upcoming)
+	if s.IsBlackBox() {
+		v.addBlackBox(s, vocab)
+		return v
+	}
 	if !hasMemory(s) {
 		v.fillFromDisk(s)
 		return v
@@ -328,6 +332,9 @@ func commandText(encoded string) string {
 func messageText(vocab *vocabulary.Vocabulary, m *raft.Message) string {
 	r := record.OfMessage(record.Sent, m)
 	text := vocab.Message(&r)
+	if m.Type == 0 {
+		return text // the message of a black box
+	}
 	last := position(raft.LogState{Index: r.Index, Term: r.EntryTerm})
 	hasTerm := last.Term != 0 // the term is 0 at the start of a log and for Paxos slots
 	switch m.Type {

@@ -53,6 +53,11 @@ type State struct {
 	// the servers that are healed (free of faults) for the rest of the run; empty before healing
 	Healed names `json:"healed"`
 
+	// "black_box" or "black_box_with_roles" if the servers are black boxes; omitted otherwise. All
+	// fields about logs, votes, commit indexes, and timers are then empty or 0 because they are
+	// unknown. With "black_box", so are roles and terms
+	Level string `json:"level,omitempty"`
+
 	// the first violation so far; null if there is none
 	Violation *Conviction `json:"violation"`
 	// the state of each server; for a server that is down, the term, vote, log, and snapshot come
@@ -81,6 +86,8 @@ func (s *State) vocab() *vocabulary.Vocabulary { return vocabulary.Of(s.protocol
 // Conviction describes a violation detected by a checker.
 type Conviction struct {
 	Check string `json:"check"` // the name of the check that failed
+	// the name of the implementation's own assertion, if the check is "assertion"
+	Assertion string `json:"assertion,omitempty"`
 	// "theorem" (safety or liveness property), "lemma" (invariant), or "run" (sanity check)
 	Kind    string `json:"kind"`
 	Event   uint64 `json:"event"`   // the event in which the violation was detected
@@ -149,6 +156,10 @@ type Server struct {
 	WaitingOmitted int       `json:"waiting_omitted"`
 	Store          []Pair    `json:"store"` // the key-value pairs, sorted by key
 	StoreOmitted   int       `json:"store_omitted"`
+	// black boxes only: the files, in order of creation
+	Files []File `json:"files,omitempty"`
+	// black boxes only: the number of calls that take effect when a blocking sync completes
+	Delayed int `json:"delayed_calls,omitempty"`
 
 	isNative    bool         // the server runs raftkv/raft; guests do not expose Votes
 	allAccepted []Acceptance // Accepted without the length limit
@@ -301,6 +312,8 @@ type Message struct {
 	Commit  uint64 `json:"commit"` // leaderCommit in Figure 2
 	// true if a vote is granted, entries are accepted, or a snapshot is complete
 	Success bool `json:"success"`
+	// the size of a black box's message, whose type is the name that the black box gave it
+	Bytes uint32 `json:"bytes,omitempty"`
 }
 
 // Client is the state of one client.

@@ -21,11 +21,15 @@ import (
 func (s *State) WriteText(w io.Writer, width int) error {
 	p := newPrinter(width)
 	s.writeHeader(&p)
-	s.writeServers(&p)
-	s.writeConfigurations(&p)
-	s.writeLogs(&p)
-	s.writeEntries(&p)
-	s.writeLeaders(&p)
+	if s.Level != "" {
+		s.writeBlackBoxes(&p)
+	} else {
+		s.writeServers(&p)
+		s.writeConfigurations(&p)
+		s.writeLogs(&p)
+		s.writeEntries(&p)
+		s.writeLeaders(&p)
+	}
 	s.writeNotes(&p)
 	s.writeTimers(&p)
 	s.writeStores(&p)
@@ -253,7 +257,7 @@ type serverGroup struct {
 func (s *State) groups(equal func(a, b *Server) bool) (all []serverGroup) {
 	for i := range s.Servers {
 		v := &s.Servers[i]
-		if v.Role == "" {
+		if v.Role == "" && (s.Level == "" || !v.isUp()) {
 			continue
 		}
 		g := findOrAppend(&all, serverGroup{first: v},

@@ -29,7 +29,7 @@ func (s *State) writeMessages(p *printer) {
 	for i := range shown {
 		m := &s.Messages[i]
 		what := text.TruncateASCII(m.Text, messageMax)
-		if m.Term == 0 { // a client request or response
+		if m.Term == 0 && m.Number == 0 { // a client request or response
 			what = m.Type + ", " + what
 		}
 		rows = append(rows, []string{

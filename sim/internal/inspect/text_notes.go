@@ -34,7 +34,9 @@ func (v *Server) notes(vocab *vocabulary.Vocabulary) (notes []note) {
 			add("its %s timer has expired but has not been handled yet", t.Name)
 		}
 	}
-	if v.Disk.Pending > 0 {
+	if v.Disk.Pending > 0 && vocab.Level.IsBlackBox() {
+		add("%s", v.blackBoxSyncText())
+	} else if v.Disk.Pending > 0 {
 		add("%s not yet durable%s", text.Count(int(v.Disk.Pending), "write"), v.Disk.syncText())
 	}
 	if v.StartsNS >= 0 {

@@ -25,6 +25,7 @@ func Of(w *world.World, config *world.Config) State {
 		Clients: []Client{}, Cuts: []Cut{},
 		protocol: config.Server.Protocol,
 	}
+	state.Level = string(state.vocab().Level)
 	upcoming := w.Upcoming()
 	members := w.Started()
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
@@ -218,6 +219,9 @@ func (s *State) messageOf(u *world.Upcoming) Message {
 		m.Number, m.Term = u.Number, uint64(r.Term)
 		m.Index, m.EntryTerm = uint64(r.Index), uint64(r.EntryTerm)
 		m.Entries, m.Commit, m.Success = r.Count, uint64(r.Commit), r.Success
+		if vocabulary.IsOpaque(&r) {
+			m.Type, m.Entries, m.Bytes = r.Key, 0, r.Count
+		}
 	}
 	return m
 }

@@ -2,9 +2,11 @@ package chart
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -72,6 +74,8 @@ func (d *Diagram) send(r *record.Record) {
 // because it carries no new information.
 func (d *Diagram) colorOf(r *record.Record) string {
 	switch r.Message {
+	case 0:
+		return d.colorOfKind(vocabulary.MessageKind(r.Key))
 	case raft.AppendEntries:
 		if r.Count == 0 {
 			return ""
@@ -88,6 +92,31 @@ func (d *Diagram) colorOf(r *record.Record) string {
 		return "snapshot"
 	}
 	return "vote"
+}
+
+// kindColors holds the colors of the messages of black boxes. The first kinds to appear get one
+// each, and all others share the last.
+var kindColors = []string{"vote", "snapshot", "append", "answer"}
+
+func (d *Diagram) colorOfKind(kind string) string {
+	if !slices.Contains(d.kinds, kind) && len(d.kinds) <= len(kindColors) {
+		d.kinds = append(d.kinds, kind)
+	}
+	if i := slices.Index(d.kinds, kind); i >= 0 && i < len(kindColors) {
+		return kindColors[i]
+	}
+	return kindColors[len(kindColors)-1]
+}
+
+// kindsLegend returns a legend item for each color of the messages of black boxes.
+func (d *Diagram) kindsLegend() (items []legendItem) {
+	for i, kind := range d.kinds[:min(len(d.kinds), len(kindColors))] {
+		items = append(items, legendItem{kindColors[i], "→", kind})
+	}
+	if len(d.kinds) > len(kindColors) {
+		items[len(items)-1].text += " and others"
+	}
+	return items
 }
 
 func (d *Diagram) arrive(r *record.Record) {

@@ -8,6 +8,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -27,6 +28,7 @@ type Diagram struct {
 	// Protocol is the servers' protocol, which selects the terminology.
 	Protocol string
 	Origin   *record.Origin // set for real servers' logs; nil for a simulated run
+	Level    stored.Level   // needed only for black boxes whose protocol is not registered
 
 	servers  tracker.Servers
 	known    raft.ServerSet
@@ -37,6 +39,7 @@ type Diagram struct {
 
 	lastResponse [raft.MaxServers + 1]string
 	lost         map[[2]raft.ServerID]int // consecutive losses on each link
+	kinds        []string                 // message kinds of black boxes, in order of appearance
 	requests     []*requestBar
 	open         map[uint64]*requestBar
 	faults       faults
@@ -72,6 +75,9 @@ type rolePeriod struct {
 	color    string    // "" if the server is not running
 	term     raft.Term // set for a leader or candidate
 }
+
+// running replaces the role of a black box that has not reported one.
+const running = "running"
 
 // A requestBar is a client request in the diagram.
 type requestBar struct {
@@ -118,6 +124,7 @@ func (d *Diagram) advance(r *record.Record) {
 	if d.inFlight == nil {
 		d.inFlight, d.open = make(map[messageID]*arrow), make(map[uint64]*requestBar)
 		d.lost = make(map[[2]raft.ServerID]int)
+		d.servers.BlackBox = d.vocab().Level.IsBlackBox()
 		d.initRange()
 	}
 	if d.reached {
@@ -190,7 +197,9 @@ func (d *Diagram) updatePeriod(id raft.ServerID) {
 	s := d.servers.Server(id)
 	now := rolePeriod{server: id, from: d.now, state: s.State}
 	if s.State == tracker.Running {
-		now.color = s.Role.String()
+		if now.color = s.Role.String(); s.Role == 0 && d.servers.BlackBox {
+			now.color = running
+		}
 		if s.Role == raft.Leader || s.Role == raft.Candidate {
 			now.term = s.Term
 		}
@@ -222,7 +231,7 @@ func (d *Diagram) periodLabel(period rolePeriod) string {
 }
 
 func (d *Diagram) vocab() *vocabulary.Vocabulary {
-	return vocabulary.Of(d.Protocol).WithOrigin(d.Origin)
+	return vocabulary.Of(d.Protocol).WithOrigin(d.Origin).WithLevel(d.Level)
 }
 
 // haltedNames holds the labels of the states in which a server is not running.
@@ -329,6 +338,7 @@ func (d *Diagram) legend(drawn string) (parts []legendItem) {
 		return []legendItem{{"wrong", "│", d.Text}}
 	}
 	vocab := d.vocab()
+	parts = d.kindsLegend()
 	for _, item := range []struct {
 		class string
 		legendItem
@@ -343,7 +353,8 @@ func (d *Diagram) legend(drawn string) (parts []legendItem) {
 		{"cf-answered", legendItem{"answered", "▬", "requests"}},
 		{"cf-unknown", legendItem{"unknown", "▬", "no response"}},
 	} {
-		if strings.Contains(drawn, `class="`+item.class) {
+		isTypedArrow := strings.HasPrefix(item.class, "cs-")
+		if strings.Contains(drawn, `class="`+item.class) && !(isTypedArrow && d.servers.BlackBox) {
 			parts = append(parts, item.legendItem)
 		}
 	}
@@ -377,7 +388,7 @@ func (d *Diagram) drawServers(
 			lanes[period.server]
 		color := "ink" // text color
 		switch period.color {
-		case raft.Follower.String():
+		case raft.Follower.String(), running:
 			out.box("cf-follower", left, middle-20, right, middle+20, text)
 			continue
 		case "":

@@ -19,6 +19,9 @@ const (
 // is down or paused.
 func drawLeaders(t *timeline, l *leadership) Picture {
 	const name = "leaders"
+	if !t.vocab.Level.HasRoles() {
+		return drawRunning(name, t, l)
+	}
 	title := "Leader by " + t.vocab.Term
 	shown := l.shown()
 	bottom := frameTop + rowHeight*coord(shown.Len()+1)
@@ -37,6 +40,30 @@ func drawLeaders(t *timeline, l *leadership) Picture {
 	}
 	d.xAxis(t.scale(), timeTicks(t.vocab.Origin, 0, t.end), bottom)
 	d.heading(title, append([]legendItem{{"unknown", "■", l.summary(t)}}, t.legend()...))
+	return d.picture(name, title, l.csv(t))
+}
+
+// drawRunning replaces the leader chart for black boxes that report no roles. It shows only when
+// each server was running.
+func drawRunning(name string, t *timeline, l *leadership) Picture {
+	const title, note = "Running servers", "the implementation reports no roles"
+	shown := l.state.Known
+	for shown.Len() > rowsMax {
+		shown = shown.Without(shown.Nth(rowsMax))
+	}
+	bottom := frameTop + rowHeight*coord(shown.Len())
+	d := newDrawing(name, title, "The leader is unknown because "+note+".",
+		bottom+pictureHeight-frameBottom)
+	t.background(d, bottom)
+	middle := frameTop + rowHeight/2
+	for id := shown.Next(raft.None); id != raft.None; id = shown.Next(id) {
+		d.text("cf-quiet c-end", frameLeft-60, middle+45, serverName(t.vocab, id))
+		l.drawUptime(d, t, id, middle)
+		middle += rowHeight
+	}
+	d.xAxis(t.scale(), timeTicks(t.vocab.Origin, 0, t.end), bottom)
+	d.heading(title, append([]legendItem{{text: note}}, t.legend()...))
+	l.leaderless = nil
 	return d.picture(name, title, l.csv(t))
 }
 

@@ -44,6 +44,9 @@ func pick(first bool, yes, no string) string {
 // describe formats the action as a phrase whose subject is its actor.
 func (f *action) describe() string {
 	r := &f.Record
+	if what := f.describeBlackBox(); what != "" {
+		return what
+	}
 	switch r.Kind {
 	case record.Sent:
 		return f.vocab.Sprintf("sends to %v: %s", r.Peer, f.vocab.Message(r))
@@ -75,6 +78,40 @@ func (f *action) describe() string {
 		return text
 	}
 	return fallback(r)
+}
+
+// describeBlackBox formats an action whose meaning is specific to black boxes. It returns "" for
+// other actions.
+func (f *action) describeBlackBox() string {
+	if !f.vocab.Level.IsBlackBox() {
+		return ""
+	}
+	r, request := &f.Record, fmt.Sprintf("request %d", f.Operation)
+	switch r.Kind {
+	case record.Submitted:
+		return "receives " + vocabulary.Submission(r, request)
+	case record.Applied:
+		return vocabulary.Application(r, request)
+	case record.Refused:
+		return fmt.Sprintf("rejects %s from %v", request, actor{client: r.Client})
+	case record.Written:
+		return fmt.Sprintf(pick(r.Success, "replaces %[2]s with %[1]s", "appends %s to %s"),
+			vocabulary.Bytes(r.Count), vocabulary.FileName(r.Key))
+	case record.Persisted:
+		return "completes a sync"
+	case record.SnapshotInstalled, record.SnapshotRecovered:
+		return vocabulary.Restoration(r)
+	case record.Restarted:
+		return "restarts with " + vocabulary.Bytes(r.Count) + " on disk"
+	case record.Printed:
+		return "prints: " + textOf(r)
+	case record.Crashed:
+		if r.Count > 0 {
+			return "crashes and loses " + text.Count(uint64(r.Count), "unsynced write") +
+				pick(r.Text == "", "", ": "+textOf(r))
+		}
+	}
+	return ""
 }
 
 // describeClientTraffic formats an action that involves a client and a server.
@@ -145,6 +182,10 @@ func (f *action) describeStateChange() string {
 		return "fault: " + textOf(r)
 	case record.FaultEnded:
 		return "fault ends: " + textOf(r)
+	case record.Panicked:
+		if r.Key != "" {
+			return vocabulary.Panic(r, textOf(r))
+		}
 	case record.Finished:
 		return "the run ends: " + vocabulary.Ending(r.Ending)
 	}

@@ -14,6 +14,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/render/chart"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -30,6 +31,10 @@ type Run struct {
 	// Page writes the run's HTML report. It is nil if only the records are available, because the
 	// report also needs the scenario.
 	Page func(w io.Writer, focus Focus) error
+}
+
+func (r *Run) vocab() *vocabulary.Vocabulary {
+	return vocabulary.Of(r.Header.Protocol).WithOrigin(r.Header.Origin).WithLevel(r.Header.Level)
 }
 
 // Focus selects the point in a run on which an excerpt is centered. It selects the event numbered
@@ -113,7 +118,7 @@ func writeSVG(w io.Writer, run *Run) error {
 	d := chart.Diagram{
 		Event: run.Focus.Event, At: run.Focus.At, Text: run.Focus.Text,
 		From: run.Part.From, To: run.Part.To, Protocol: run.Header.Protocol,
-		Origin: run.Header.Origin,
+		Origin: run.Header.Origin, Level: run.Header.Level,
 	}
 	if err := run.play(d.Observe, func(trace.Gap) {}); err != nil {
 		return err

@@ -47,7 +47,8 @@ func writeMermaid(w io.Writer, run *Run) error {
 	if m.part.To != 0 {
 		m.linesLeft = math.MaxInt // the time range limits the diagram instead
 	}
-	m.vocab = vocabulary.Of(run.Header.Protocol).WithOrigin(run.Header.Origin)
+	m.vocab = run.vocab()
+	m.servers.BlackBox = m.vocab.Level.IsBlackBox()
 	steps := stepBuilder{emit: m.write, vocab: m.vocab, part: m.part, before: m.servers.Observe}
 	var last record.Record
 	observe := func(r *record.Record) {
@@ -86,12 +87,14 @@ type mermaid struct {
 	links   map[[2]raft.ServerID]linkHistory // last messages drawn on each link
 	omitted int                              // messages omitted since the last line
 	drawn   vtime.Time                       // time of the last line
+	applied raft.Index                       // highest index that a black box has applied
 }
 
 // linkHistory holds the last messages that the diagram has shown on a link.
 type linkHistory struct {
 	matched raft.LogState // last entry known to match in both logs
 	lost    string        // text of the last lost message
+	opaque  string        // text of the last delivered message of a black box
 }
 
 // A diagramLine is an arrow between two actors, or a note over one actor or all actors.
@@ -132,12 +135,14 @@ func (m *mermaid) write(s *step) {
 				continue
 			}
 			m.writeMessage(s, f)
-		case f.Client != 0:
+		case f.Client != 0 && f.Kind != record.Applied:
 			m.writeClientTraffic(s, f)
 		case m.deservesNote(s, f):
 			m.note(s.actor, s.at, f.describe())
 		}
-		m.servers.Observe(&f.Record)
+		if m.servers.Observe(&f.Record); f.Kind == record.Applied {
+			m.applied = max(m.applied, f.Index)
+		}
 	}
 }
 
@@ -188,11 +193,18 @@ func (m *mermaid) writeMessage(s *step, f *action) {
 //   - a response that repeats what the diagram already shows
 //   - a vote that arrives after the election
 //   - a repeated loss of the same message
+//   - a message of a black box that has the name and size of the previous one on its link
 func (m *mermaid) isRoutine(r *record.Record) bool {
 	link := [2]raft.ServerID{r.Server, r.Peer}
 	known := m.links[link]
 	defer func() { m.links[link] = known }()
 	switch r.Message {
+	case 0:
+		if r.Kind != record.Lost {
+			before := known.opaque
+			known.opaque, known.lost = m.vocab.Message(r), ""
+			return known.opaque == before
+		}
 	case raft.AppendEntries:
 		if r.Count == 0 {
 			return true
@@ -230,6 +242,8 @@ func (m *mermaid) writeClientTraffic(s *step, f *action) {
 	case r.Kind == record.Retried:
 		m.add(s.at,
 			arrowFrom(client, requestArrow, server, fmt.Sprintf("retry request %d", r.Operation)))
+	case r.Kind == record.Refused && m.servers.BlackBox:
+		m.add(s.at, arrowFrom(server, responseArrow, client, "rejected"))
 	case r.Kind == record.Refused:
 		m.add(s.at, arrowFrom(server, responseArrow, client, "rejected: "+textOf(r)))
 	case r.Kind == record.Missed:
@@ -253,8 +267,10 @@ func (m *mermaid) deservesNote(s *step, f *action) bool {
 		return role == raft.Leader
 	case record.BecameFollower:
 		return role == raft.Leader || role == raft.Candidate
+	case record.Applied: // the first application stands in for the commit of a black box
+		return m.servers.BlackBox && (f.Index > m.applied || s.event == m.focus.Event)
 	case record.Sent, record.Retransmitted, record.TimerFired, record.Appended, record.Accepted,
-		record.Applied, record.LearnedLeader:
+		record.LearnedLeader, record.Written, record.Persisted, record.Submitted:
 		return false
 	}
 	return true
@@ -271,8 +287,9 @@ func (m *mermaid) add(at vtime.Time, l diagramLine) {
 		omitted := m.omitted
 		m.omitted, m.drawn = 0, at
 		m.add(at, diagramLine{idle: true, text: fmt.Sprintf(
-			"%s (%v later; %d heartbeats and responses omitted)",
-			m.vocab.Origin.Moment(at), vtime.Duration(idle-idle%vtime.Millisecond), omitted)})
+			"%s (%v later; %d %s omitted)",
+			m.vocab.Origin.Moment(at), vtime.Duration(idle-idle%vtime.Millisecond), omitted,
+			pick(m.servers.BlackBox, "routine messages", "heartbeats and responses"))})
 	}
 	m.omitted, m.drawn = 0, at
 	if m.hasFocus() && !m.reached && m.part == (Part{}) {

@@ -37,7 +37,8 @@ func writePerfetto(w io.Writer, run *Run) error {
 	p.events.nameProcess(serverProcess, "servers of "+titleOf(&run.Header))
 	p.events.nameProcess(faultProcess, "faults")
 	p.events.nameProcess(clientProcess, "clients")
-	p.vocab = vocabulary.Of(run.Header.Protocol).WithOrigin(run.Header.Origin)
+	p.vocab = run.vocab()
+	p.state.BlackBox = p.vocab.Level.IsBlackBox()
 	steps := stepBuilder{emit: p.write, vocab: p.vocab, part: run.Part, before: p.state.Observe}
 	gap := func(g trace.Gap) {
 		steps.flush()
@@ -166,6 +167,9 @@ func (p *perfetto) roleOf(s *tracker.ServerState) string {
 		return "out of service"
 	case tracker.Gone:
 		return "removed"
+	}
+	if s.Role == 0 && s.State == tracker.Running && p.state.BlackBox {
+		return "running"
 	}
 	if s.Role == 0 {
 		return ""

@@ -22,7 +22,7 @@ func writeShiViz(w io.Writer, run *Run) error {
 		inFlight: inFlight[vectorClock]{},
 	}
 	fmt.Fprintf(s.w, "%s\n\n", marker.ShiViz)
-	s.vocab = vocabulary.Of(run.Header.Protocol).WithOrigin(run.Header.Origin)
+	s.vocab = run.vocab()
 	steps := stepBuilder{emit: s.write, vocab: s.vocab, part: run.Part}
 	if err := run.play(steps.observe, nil); err != nil {
 		return err
@@ -116,7 +116,7 @@ func receivedID(r *record.Record) messageID {
 	switch r.Kind {
 	case record.Delivered:
 		return messageOf(r)
-	case record.Proposed, record.TakenToRead, record.Refused:
+	case record.Proposed, record.TakenToRead, record.Refused, record.Submitted:
 		return requestOf(r)
 	case record.Returned:
 		if r.Outcome != record.Unknown {

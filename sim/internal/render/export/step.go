@@ -39,7 +39,8 @@ type action struct {
 	vocab *vocabulary.Vocabulary
 }
 
-// A step holds everything that one actor does in one event, except disk activity.
+// A step holds everything that one actor does in one event, except disk activity. For a black box,
+// whose log is not visible, it includes disk activity.
 type step struct {
 	actor
 	event   uint64
@@ -65,7 +66,10 @@ func (s *stepBuilder) observe(r *record.Record) {
 		}
 		return
 	}
-	if isDiskActivity(r.Kind) || r.Kind == record.Blocked || r.Verb == record.Stall {
+	if isDiskActivity(r.Kind) && !s.vocab.Level.IsBlackBox() {
+		return
+	}
+	if r.Kind == record.Blocked || r.Verb == record.Stall {
 		return // redundant with the fault's record or the server's Stalled record
 	}
 	at := s.actorOf(r)
@@ -122,7 +126,8 @@ func (s *stepBuilder) add(r *record.Record) {
 			last.Kind, last.Text = record.Lost, r.Text
 			return
 		}
-		mergeable := r.Kind == record.Appended || r.Kind == record.Applied
+		mergeable := r.Kind == record.Appended ||
+			r.Kind == record.Applied && !s.vocab.Level.IsBlackBox()
 		if mergeable && r.Kind == last.Kind && r.Index == last.last+1 {
 			last.last = r.Index
 			return

@@ -251,8 +251,10 @@ func (c *step) noteResponse(r *record.Record) {
 // printRequests prints the step's rejected request and its lost requests and responses.
 func (s *Printer) printRequests(c *step) {
 	if r := &c.refused; r.Kind != 0 {
-		text := s.sprintf("rejects %s's %s: %s",
-			record.ClientName(r.Client), s.requestText(r), s.vocab.Refusal(toASCII(r.Text)))
+		text := s.sprintf("rejects %s's %s", record.ClientName(r.Client), s.requestText(r))
+		if !s.cluster.BlackBox { // a black box gives no reason
+			text += ": " + s.vocab.Refusal(toASCII(r.Text))
+		}
 		if r.Peer != raft.None && r.Peer != r.Server {
 			text += s.sprintf("; redirects to %v", r.Peer)
 		}

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -63,6 +64,8 @@ func (d *Difference) summarize(r *record.Record) string {
 	switch {
 	case r.Message != 0:
 		desc += vocab.Sprintf(" %v from %v to %v", r.Message, r.Server, r.Peer)
+	case vocabulary.IsOpaque(r) && vocab.Level.IsBlackBox():
+		desc += vocab.Sprintf(" %s from %v to %v", vocabulary.MessageName(r.Key), r.Server, r.Peer)
 	case r.Client != 0:
 		desc += " for " + record.ClientName(r.Client)
 	case r.Server != raft.None:
@@ -71,18 +74,23 @@ func (d *Difference) summarize(r *record.Record) string {
 	if r.Term != 0 {
 		desc += vocab.Sprintf(" in %v", r.Term)
 	}
-	if r.Text != "" {
+	if r.Text != "" && fieldNameIn(vocab, r, "text") != "" {
 		desc += ", " + text.TruncateASCII(vocabulary.RecordText(r), quoteMax)
 	}
 	return desc
 }
 
 func (d *Difference) vocab() *vocabulary.Vocabulary {
-	return vocabulary.Of(d.Protocol).WithOrigin(d.Origin)
+	return vocabulary.Of(d.Protocol).WithOrigin(d.Origin).WithLevel(d.Level)
 }
 
-// fieldName returns the protocol's name for a record field.
-func (d *Difference) fieldName(field string) string { return d.vocab().DisplayName(field) }
+// fieldName returns the protocol's name for a field of the differing records.
+func (d *Difference) fieldName(field string) string {
+	if len(d.First) > 0 && len(d.Second) > 0 && d.First[0].Kind == d.Second[0].Kind {
+		return cmp.Or(fieldNameIn(d.vocab(), &d.First[0], field), field)
+	}
+	return d.vocab().DisplayName(field)
+}
 
 // nameMax is the maximum printed length of a run's name, in bytes.
 const nameMax = 128

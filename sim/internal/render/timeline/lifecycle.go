@@ -161,6 +161,9 @@ func (s *Printer) printEndedFaults() {
 func (s *Printer) onRun(r *record.Record) {
 	s.endEvent()
 	s.flush()
+	if r.Kind != record.FaultBegan {
+		s.flushTraffic()
+	}
 	if r.Kind == record.Finished {
 		s.printLinks()
 		line := clusterRow("end", endingText(r))
@@ -191,7 +194,7 @@ func (s *Printer) onRun(r *record.Record) {
 func (s *Printer) onPanicked(r *record.Record) {
 	s.endEvent()
 	s.flush()
-	line := clusterRow("", "panics: "+textOf(r))
+	line := clusterRow("", vocabulary.Panic(r, textOf(r)))
 	if r.Server != raft.None {
 		line.who, line.whoStyle = r.Server.String(), styleAlert
 	}

@@ -19,7 +19,7 @@ type margin struct {
 // ignores states that last for no virtual time.
 func (s *Printer) printMargin() {
 	m := &s.margin
-	if !m.stale || s.options.Origin != nil {
+	if !m.stale || s.options.Origin != nil || s.cluster.BlackBox {
 		return
 	}
 	now, soon := s.cluster.Margin()

@@ -145,6 +145,9 @@ func (s *Printer) flushIdle() {
 // line is printed.
 func (s *Printer) flushRepeats() {
 	s.flushIdle()
+	if t := &s.box.traffic; t.pending && s.now.Sub(t.since) > repeatsDelay && !s.box.probed {
+		s.flushTraffic()
+	}
 	if s.losses.count != 0 && s.now.Sub(s.losses.since) > repeatsDelay {
 		s.flushLosses()
 	}

@@ -147,6 +147,11 @@ func (s *Printer) closeStep() {
 
 // printStep prints the effects of a step in causal order.
 func (s *Printer) printStep(c *step, server *serverView) {
+	if s.cluster.BlackBox {
+		s.printNewMessages(c.server)
+		s.printRequests(c)
+		return
+	}
 	s.printLifecycle(c)
 	s.printRole(c, server)
 	// If the commit caused the append, as when leaving joint consensus, print the commit first.

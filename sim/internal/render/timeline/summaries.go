@@ -31,6 +31,7 @@ func (f *summary) note(id raft.ServerID, at vtime.Time) {
 
 // flush prints all pending summaries.
 func (s *Printer) flush() {
+	s.flushBlackBoxes()
 	s.flushApplies()
 	s.flushDisks()
 	s.flushCompactions()
@@ -42,6 +43,10 @@ func (s *Printer) flush() {
 
 // flushStale prints the summaries that have been pending for too long.
 func (s *Printer) flushStale() {
+	if s.cluster.BlackBox {
+		s.flushStaleBlackBoxes()
+		return
+	}
 	if s.applies.servers != 0 && s.now.Sub(s.applies.since) > appliesDelay {
 		s.flushApplies()
 	}
@@ -85,13 +90,18 @@ func (s *Printer) printGroups(
 
 // hasRow returns a row that says that the servers have something, such as "n1 n2 have ...".
 func (s *Printer) hasRow(servers raft.ServerSet, what string) row {
+	return s.pluralRow(servers, "has "+what, "have "+what)
+}
+
+// pluralRow returns a row whose subject is a set of servers, in the singular or the plural.
+func (s *Printer) pluralRow(servers raft.ServerSet, singular, plural string) row {
 	switch {
 	case servers == s.members():
-		return clusterRow("all", "have "+what)
+		return clusterRow("all", plural)
 	case servers.Len() == 1:
-		return s.serverRow(servers.Next(raft.None), "has "+what)
+		return s.serverRow(servers.Next(raft.None), singular)
 	}
-	return clusterRow("", names(servers)+" have "+what)
+	return clusterRow("", names(servers)+" "+plural)
 }
 
 // appliesDelay postpones the summary of applied entries, so that it can include more servers.

@@ -8,6 +8,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -60,6 +61,7 @@ type Line struct {
 //	step.go                   collects the records of a step
 //	summaries.go, repeats.go  defer and summarize lines
 //	columns.go, color.go      lay out the lines
+//	blackbox.go, traffic.go   handle records from black boxes
 //	logs.go                   handles records from real servers' logs
 //
 // Most other files format the lines for one part of Raft or for the clients.
@@ -96,6 +98,7 @@ type Printer struct {
 	idle        idle
 
 	logs realLogs // used only for real servers' logs
+	box  boxes    // used only for black boxes
 }
 
 // largeClusterMin is the cluster size at which the timeline stops naming every server. It then
@@ -119,8 +122,9 @@ func remember[K comparable](m map[K]string, key K, what string) {
 // New returns a [Printer] that writes to w. Output stops at the first write error, which Close
 // returns.
 func New(w io.Writer, o Options) *Printer {
-	s := &Printer{options: o, vocab: vocabulary.Of(o.Protocol).WithOrigin(o.Origin)}
-	s.cluster.Founders = s.initialMembers()
+	s := &Printer{options: o}
+	s.vocab = vocabulary.Of(o.Protocol).WithOrigin(o.Origin)
+	s.cluster.Founders, s.cluster.BlackBox = s.initialMembers(), s.vocab.Level.IsBlackBox()
 	s.commands, s.entries = make(map[uint64]string), make(map[raft.LogState]string)
 	who := max(
 		len("all"), len(raft.ServerID(o.Servers).String()), len(record.ClientName(o.Clients)),
@@ -163,7 +167,9 @@ func (s *Printer) writeHead() {
 		heads += string('0' + rune(id%10))
 	}
 	what := "what"
-	if s.joined == 0 {
+	if !s.vocab.Level.HasRoles() {
+		what += " (. running, x down, z paused)"
+	} else if s.joined == 0 {
 		what += s.sprintf(" (L leader, C %v, P %v, . follower, x down, z paused%s)", raft.Candidate,
 			raft.PreCandidate, pick(s.options.Origin == nil, "", ", ? unknown"))
 	}
@@ -174,6 +180,9 @@ func (s *Printer) isLarge() bool { return s.options.Servers >= largeClusterMin }
 
 // Observe processes the next record of the run. It is a [record.Sink].
 func (s *Printer) Observe(r *record.Record) {
+	if r.Kind == record.Started && r.Success && !s.vocab.Level.IsBlackBox() {
+		s.vocab = s.vocab.WithLevel(stored.BlackBoxWithRoles) // the protocol is not registered
+	}
 	if s.options.Verbose {
 		s.writeRecord(r)
 		return
@@ -205,6 +214,9 @@ func (s *Printer) observe(r *record.Record) {
 	}
 	if r.Kind != record.FaultEnded {
 		s.printEndedFaults()
+	}
+	if s.cluster.BlackBox && s.observeBlackBox(r) {
+		return
 	}
 	switch r.Kind {
 	case record.Blocked:
@@ -261,6 +273,8 @@ func (s *Printer) printStarted() {
 		as += "; " + names(learners) + pick(learners.Len() > 1, " are learners", " is a learner")
 	}
 	switch {
+	case s.cluster.BlackBox:
+		s.print(s.pluralRow(servers, "starts with an empty disk", "start with empty disks"))
 	case servers.Len() == 1:
 		s.printServer(servers.Next(raft.None), "starts as a follower with an empty disk")
 	case servers == s.members():
@@ -283,6 +297,7 @@ func (s *Printer) Close() error {
 	s.printLinks()
 	s.printMargin()
 	s.flush()
+	s.flushTraffic()
 	return s.out.w.Flush()
 }
 

@@ -64,7 +64,8 @@ func formatRecord(r *record.Record, vocab *vocabulary.Vocabulary) (string, style
 	b.WriteString(strings.Repeat(" ", max(0, kindWidth-len(kind))))
 	for _, f := range trace.Fields(r)[columnFields:] {
 		value := valueIn(vocab, r, f.Name, f.String())
-		if value == "" {
+		name := fieldNameIn(vocab, r, f.Name)
+		if value == "" || name == "" {
 			continue
 		}
 		if limit := quotedMax(f.Name); limit > 0 {
@@ -75,7 +76,7 @@ func formatRecord(r *record.Record, vocab *vocabulary.Vocabulary) (string, style
 		}
 		b.WriteString(" ")
 		from := b.Len()
-		b.WriteString(vocab.DisplayName(f.Name) + "=" + value)
+		b.WriteString(name + "=" + value)
 		if f.Name == "server" {
 			server = styledRange{from: from, to: b.Len()}
 		}
