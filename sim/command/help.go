@@ -82,6 +82,11 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 		last := &all[len(all)-1]
 		last.Names = append(last.Names, "checks."+name)
 	}
+	define(check.Assertion.String(), "Check "+check.Assertion.String(), check.Assertion.Rule()+
+		". An implementation fails a named assertion with sim_fail in C, or by "+
+		"panicking with a guest.Failure in Go. The run ends there, and sweeps group such runs by "+
+		"the name. This check cannot be disabled",
+		`To expect a failure, set expect.check = "assertion" and expect.assertion = "NAME".`)
 	for _, m := range coverage.All() {
 		define(m.String(), "Coverage point "+m.String(), m.About(),
 			`Use it in [expect] or in a fault's "when" key. See sim help marks.`)

@@ -3,6 +3,7 @@ package lab
 import (
 	"fmt"
 
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/scenario"
 )
 
@@ -10,7 +11,8 @@ import (
 type Comparison struct {
 	// the simulation version that saved the run, or 0 if that is unknown
 	Version int `json:"simulation_version"`
-	// the check that the saved run violated, "unmet", "stuck", "none", or "unknown"
+	// the check that the saved run violated, "assertion NAME", "unmet", "stuck", "none", or
+	// "unknown"
 	Failure string `json:"failure"`
 	// whether the trace hash equals the saved one; false if no hash was saved
 	SameTrace bool `json:"same_trace"`
@@ -33,11 +35,11 @@ const (
 )
 
 // Failure returns the name of the first check that the run violated, [scenario.FailureUnmet],
-// [scenario.FailureStuck], or "".
+// [scenario.FailureStuck], or "". For a failed assertion, a space and the assertion's name follow.
 func (r *Result) Failure() string {
 	switch {
 	case r.Violation != nil:
-		return r.Violation.Check.String()
+		return checkname.Failure(r.Violation.Check.String(), r.Violation.Assertion)
 	case r.Status == Unmet:
 		return scenario.FailureUnmet
 	case r.Stuck != "":

@@ -2,11 +2,14 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/scenario"
 )
 
@@ -19,7 +22,12 @@ type Guest struct {
 	Without []string `json:"without"` // scenario features that it does not support
 	// checks that do not apply to it, as "name: reason"
 	Unchecked []string `json:"unchecked"`
+	// "black_box" or "black_box_with_roles" if the implementation is a black box; omitted otherwise
+	Level string `json:"level,omitempty"`
 }
+
+// GuestOf describes the guest of a scenario. It returns nil for raftkv/raft.
+func GuestOf(s *scenario.Scenario) *Guest { return guestOf(s) }
 
 func guestOf(s *scenario.Scenario) *Guest {
 	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
@@ -27,6 +35,7 @@ func guestOf(s *scenario.Scenario) *Guest {
 		return nil
 	}
 	g := &Guest{Protocol: p.Name, SHA256: p.Sum, Without: s.Without(), Unchecked: []string{}}
+	g.Level = string(vocabulary.LevelOf(p.Name))
 	for _, c := range check.Checks() {
 		if reason := uncheckedReason(&p, c); reason != "" {
 			g.Unchecked = append(g.Unchecked, c.String()+": "+reason)
@@ -57,11 +66,66 @@ func (g *Guest) unreachableReason(m coverage.Mark) string {
 	return scenario.Never(g.Protocol, m)
 }
 
-// String returns the guest's name, its unsupported features, and the checks that were skipped.
+// hiddenTrigger returns the reason why a black box never shows the coverage point that triggers a
+// fault, in the format of [scenario.Never]. It returns "" for other guests and if m is 0.
+func (g *Guest) hiddenTrigger(m coverage.Mark) string {
+	if m == 0 || !g.IsBlackBox() {
+		return ""
+	}
+	return g.unreachableReason(m)
+}
+
+// IsBlackBox reports whether the guest hides its log, votes, and messages. g may be nil.
+func (g *Guest) IsBlackBox() bool { return g != nil && stored.Level(g.Level).IsBlackBox() }
+
+// HasRoles reports whether the roles of the servers, and therefore elections, are known. g may be
+// nil.
+func (g *Guest) HasRoles() bool { return g == nil || stored.Level(g.Level).HasRoles() }
+
+// NotApplicable returns a line for each reason why checks cannot apply to a black box, with the
+// names of those checks. It returns nil for other guests, and if g is nil.
+func (g *Guest) NotApplicable() (lines []string) {
+	if !g.IsBlackBox() {
+		return nil
+	}
+	var reasons []string
+	for _, unchecked := range g.Unchecked {
+		name, reason, _ := strings.Cut(unchecked, ": ")
+		i := slices.Index(reasons, reason)
+		if i < 0 {
+			i, reasons, lines = len(lines), append(reasons, reason), append(lines, reason+":")
+		}
+		lines[i] += " " + name
+	}
+	return lines
+}
+
+// cannotApply reports whether g is a black box to which the named check cannot apply.
+func (g *Guest) cannotApply(name string) bool {
+	return g.IsBlackBox() && slices.ContainsFunc(g.Unchecked, func(unchecked string) bool {
+		return strings.HasPrefix(unchecked, name+": ")
+	})
+}
+
+// countable returns the coverage points against which a run is measured.
+func (g *Guest) countable() []coverage.Mark {
+	return slices.DeleteFunc(coverage.Combinations(), func(m coverage.Mark) bool {
+		return g.IsBlackBox() && g.unreachableReason(m) != ""
+	})
+}
+
+// String returns the guest's name, its unsupported features, and the checks that were skipped. For
+// a black box, it returns the name and the level; see [Guest.NotApplicable].
 func (g *Guest) String() string {
 	summary := g.Protocol
 	if g.SHA256 != "" {
 		summary += fmt.Sprintf(" (SHA-256 %.12s)", g.SHA256)
+	}
+	switch {
+	case !g.HasRoles():
+		return summary + ", a black box that reports no roles"
+	case g.IsBlackBox():
+		return summary + ", a black box"
 	}
 	if len(g.Without) > 0 {
 		summary += "; unsupported: " + strings.Join(g.Without, " ")

@@ -21,6 +21,10 @@ func (l *Lab) Halt(
 	if event == 0 {
 		return nil, nil, errors.New("event numbers start at 1")
 	}
+	if s.Cluster.Server.IsBlackBox() {
+		return nil, nil, fmt.Errorf("%s is a black box, whose state cannot be copied or stepped "+
+			"manually", s.Cluster.Server.Protocol)
+	}
 	if after := s.Cluster.ByHand.After; after != 0 && event > after {
 		return nil, nil, fmt.Errorf("the run switches to manual steps after event %d", after)
 	}
@@ -53,5 +57,5 @@ func (l *Lab) checkSteps(e *scenario.Expect, r *Result) {
 		}
 		r.UnmetExpectations, r.Unmet = append(r.UnmetExpectations, unmet), append(r.Unmet, message)
 	}
-	r.checkExpectations(&scenario.Expect{Result: e.Result, Check: e.Check})
+	r.checkExpectations(&scenario.Expect{Result: e.Result, Check: e.Check, Assertion: e.Assertion})
 }

@@ -16,6 +16,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
@@ -51,6 +52,7 @@ type Lab struct {
 	costs       *cost.Meter     // nil unless the scenario sets expect.max_cost
 	retired     []string        // permanently failed servers, each with the reason
 	faults      []record.Record // records that start or end faults
+	printed     []record.Record // the Printed records of the last event that had any
 	last        record.Record   // the most recent record
 	sink        record.Sink     // the caller's sink, or nil
 	manualAfter uint64          // event after which manual steps begin, or 0
@@ -106,10 +108,11 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.checker.ExcuseLiveness(excuse.Why, excuse.Elections)
 	l.marks.Reset()
 	l.patterns.Reset()
-	l.hash, l.retired, l.faults = 0, nil, l.faults[:0]
+	l.hash, l.retired, l.faults, l.printed = 0, nil, l.faults[:0], l.printed[:0]
 	l.load.reset(&s.Cluster)
 	l.meter.Reset()
 	l.meter.Patience, l.meter.Since = s.Cluster.Patience(), l.Unread.Until
+	l.meter.NoRoles = !vocabulary.LevelOf(s.Cluster.Server.Protocol).HasRoles()
 	if l.sink, l.costs = sink, nil; len(s.Expect.MaxCost) > 0 {
 		l.costs = new(cost.Meter)
 		l.costs.Reset()
@@ -228,6 +231,8 @@ func (l *Lab) note(r *record.Record) {
 		l.faults = append(l.faults, *r)
 	case record.FaultEnded, record.Healed, record.Retired:
 		l.faults = append(l.faults, *r)
+	case record.Printed:
+		l.notePrinted(r)
 	case record.Distrusted:
 		l.retired = append(l.retired, r.Server.String()+": "+r.Text)
 	}

@@ -12,8 +12,8 @@ import (
 type jsonNumbers struct {
 	// length of each period with no leader that can commit, including startup
 	Leaderless []vtime.Duration `json:"leaderless_ns"`
-	// the sum of those periods
-	WithoutLeader vtime.Duration `json:"without_leader_ns"`
+	// the sum of those periods; null for a black box that reports no roles
+	WithoutLeader *vtime.Duration `json:"without_leader_ns"`
 
 	P50     vtime.Duration `json:"p50_ns"`     // median latency of completed requests
 	P99     vtime.Duration `json:"p99_ns"`     // 99th percentile latency
@@ -68,6 +68,14 @@ func (r *Result) opsPerSecond() decimal {
 	return decimal(1000 * int64(n.Answered) * int64(vtime.Millisecond) / max(1, int64(n.Span)/1000))
 }
 
+// ifRoles returns a pointer to value, or nil if the servers of r do not report their roles.
+func ifRoles[T any](r *Result, value T) *T {
+	if !r.Guest.HasRoles() {
+		return nil
+	}
+	return &value
+}
+
 func (r *Result) jsonNumbers() jsonNumbers {
 	n := &r.Numbers
 	all, _ := n.WithoutLeader()
@@ -76,7 +84,7 @@ func (r *Result) jsonNumbers() jsonNumbers {
 		stale = (*jsonStale)(&n.Stale)
 	}
 	return jsonNumbers{
-		Leaderless: append([]vtime.Duration{}, n.Leaderless...), WithoutLeader: all,
+		Leaderless: append([]vtime.Duration{}, n.Leaderless...), WithoutLeader: ifRoles(r, all),
 		P50: n.Latency.P50, P99: n.Latency.P99, Longest: n.Latency.Longest,
 		Answers:  r.opsPerSecond(),
 		Messages: r.perOp(r.Messages), Bytes: r.perOp(r.SentBytes),

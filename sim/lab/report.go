@@ -65,11 +65,12 @@ func (r *Result) json(wall int64, err error) []byte {
 		Nodes: r.Nodes, Clients: r.Clients, Guest: r.Guest, Ending: r.Ending.String(),
 		Events: r.Events, Records: r.Records, Messages: r.Messages,
 		SimNS: int64(r.Simulated), WallNS: wall,
-		TraceHash: r.Hash.String(), Elections: r.Elections, Ops: r.Ops, Marks: r.marks(),
+		TraceHash: r.Hash.String(), Elections: ifRoles(r, r.Elections),
+		Ops: r.Ops, Marks: r.marks(),
 		Outage: int64(r.Unavailable), OutageFrom: int64(r.UnavailableFrom),
 		Numbers: r.jsonNumbers(), Margins: r.jsonMargins(),
 		Groups: r.Groups, Faults: jsonFaults{r.Struck.Began, r.Struck.Nobody, r.Spared},
-		InVain: append([]string{}, r.NeverBegun...), Spent: r.NemesisSpent,
+		InVain: append([]string{}, r.NeverBegun...), Spent: r.NemesisSpent, Printed: r.Printed,
 		Hints:  append([]Hint{}, r.Hints...),
 		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors, LostWrites: r.LostWrites,
 		Checks: r.statuses(), Searched: r.Searched, Violation: r.jsonViolation(),
@@ -118,8 +119,9 @@ type jsonResult struct {
 	WallNS int64 `json:"wall_ns"`
 	// hash of all records, which identifies the run
 	TraceHash string `json:"trace_hash"`
-	Elections int    `json:"elections"` // number of elections won
-	Ops       Ops    `json:"ops"`       // number of requests by outcome
+	// number of elections won; null for a black box that reports no roles
+	Elections *int `json:"elections"`
+	Ops       Ops  `json:"ops"` // number of requests by outcome
 	// the longest unavailability (called outage in field names): a period in which clients had
 	// requests outstanding and none completed. It starts with a request, or when a client begins to
 	// wait for a leader, and ends with the next completed request of any client. Failed requests
@@ -129,7 +131,8 @@ type jsonResult struct {
 	OutageFrom int64       `json:"outage_from_ns"` // start time of that period
 	Numbers    jsonNumbers `json:"numbers"`        // metrics of the run
 	// fault tolerance over time: the number of additional voter failures after which the cluster
-	// could still elect a leader and commit, in the worst case. There is one element per change
+	// could still elect a leader and commit, in the worst case. There is one element per change.
+	// It is omitted for black boxes
 	Margins []jsonMargin `json:"margin,omitempty"`
 	// the other Raft groups on the same machines
 	Groups *Groups    `json:"groups,omitempty"`
@@ -140,6 +143,8 @@ type jsonResult struct {
 	Spent int `json:"nemesis_spent,omitempty"`
 	// warnings that the run did not exercise something that the scenario appears to test
 	Hints []Hint `json:"hints"`
+	// what black boxes printed at the end of a run that did not converge; omitted if nothing
+	Printed []Printout `json:"printed,omitempty"`
 	// servers that are permanently out of service because their disk is unusable, with the reason
 	Ruined []string `json:"ruined"`
 	// descriptions of the servers that formed a new cluster (force_new_cluster) and of the
@@ -199,7 +204,7 @@ func encodeViolation(v *check.Violation) *inspect.Conviction {
 		return nil
 	}
 	return &inspect.Conviction{
-		Check: v.Check.String(), Kind: v.Check.Kind().String(),
+		Check: v.Check.String(), Kind: v.Check.Kind().String(), Assertion: v.Assertion,
 		Event: v.Event, TimeNS: int64(v.At), Message: v.Message,
 		Category: string(v.Category()), Section: v.Section(),
 	}
@@ -246,6 +251,9 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	for _, msg := range r.Unmet {
 		b.entry("not met", "expected %s", msg)
 	}
+	for i := range r.Printed {
+		b.WriteString(r.Printed[i].Entries(b.width))
+	}
 	for i := range r.Hints {
 		b.hint(&r.Hints[i])
 	}
@@ -270,13 +278,14 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	if msg := r.disksText(); msg != "" {
 		b.entry("disks", "%s", msg)
 	}
-	points := coverage.Combinations()
+	points := r.Guest.countable()
 	b.entry("coverage", "%d of %d coverage points", r.Marks.Seen(points), len(points))
 	if r.NemesisSpent > 0 {
 		b.entry("nemesis", "stopped after %d faults, the limit for one run", r.NemesisSpent)
 	}
 	b.entries("not injected", r.NeverBegun)
 	b.entry("checks", "%s", r.checksText())
+	b.entries("not checked", r.Guest.NotApplicable())
 	if r.Guest != nil {
 		b.entry("protocol", "%s", r.Guest)
 	}
@@ -298,7 +307,9 @@ func (r *Result) writeMetrics(b *verdictWriter) {
 	if msg := r.unavailableText(); msg != "" {
 		b.entry("unavailable", "%s", msg)
 	}
-	b.entry("elections", "%s", r.electionsText())
+	if r.Guest.HasRoles() {
+		b.entry("elections", "%s", r.electionsText())
+	}
 }
 
 // reportedViolations returns the violations to list in a verdict. These are the first violation and
@@ -436,7 +447,7 @@ func (r *Result) checksText() string {
 	}
 	list("inconclusive", r.names(check.Undecided))
 	list("not required", r.names(check.Excused))
-	list("disabled", r.names(check.Off))
+	list("disabled", slices.DeleteFunc(r.names(check.Off), r.Guest.cannotApply))
 	return strings.Join(parts, "; ")
 }
 

@@ -79,6 +79,7 @@ type Result struct {
 	LostWrites   []check.LostWrite // acknowledged writes that force_new_cluster lost
 	NeverBegun   []string          // faults whose trigger never occurred
 	Hints        []Hint
+	Printed      []Printout      // why black boxes did not converge, in their own words
 	Faults       []inspect.Fault // faults active at Violation, and stalls that had just ended
 
 	// Unapplied describes each fault of the scenario that skipped a target, did not complete, or
@@ -191,9 +192,11 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Has: HasFaults(s), Began: began, Nobody: began - countEffectiveFaults(marks),
 		Idle: s.Cluster.Nemesis != nil && drawn == 0, First: l.firstFault(),
 	}
-	r.Spared, r.NeverBegun, r.Ruined = l.world.SkippedTargets(l.faults), l.neverBegun(), l.retired
+	r.Spared, r.Ruined = l.world.SkippedTargets(l.faults), l.retired
+	r.NeverBegun = l.neverBegun(r.Guest)
 	r.Unapplied = l.unapplied(s, &r)
 	r.Survivors, r.LostWrites = l.checker.Survivors()
+	r.Printed = l.finalPrintouts(ending)
 	if r.Violation != nil {
 		// List thread stalls that ended shortly before the violation. The race that a stall exposes
 		// appears when the thread resumes, or one message or sync later.
@@ -235,13 +238,14 @@ func countEffectiveFaults(marks *coverage.Counts) (faults int) {
 }
 
 // neverBegun returns descriptions of the faults that were never injected.
-func (l *Lab) neverBegun() (faults []string) {
+func (l *Lab) neverBegun(g *Guest) (faults []string) {
 	timeline := l.world.Faults()
 	for i := range timeline.Len() {
 		f := timeline.Fault(i)
 		if !timeline.Begun(i) && !l.world.IsStallPending(i) {
 			name := vocabulary.FaultText(f.String())
-			faults = append(faults, fmt.Sprintf("#%d %s, %s", i+1, name, f.Begins()))
+			faults = append(faults, fmt.Sprintf("#%d %s, %s%s", i+1, name, f.Begins(),
+				g.hiddenTrigger(f.When.What)))
 		}
 	}
 	return faults

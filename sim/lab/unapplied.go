@@ -28,7 +28,7 @@ func (l *Lab) unapplied(s *scenario.Scenario, r *Result) (all []string) {
 	}
 	for i := range s.Cluster.Faults {
 		if !timeline.Begun(i) && !l.world.IsStallPending(i) {
-			add(i, "never started")
+			add(i, "never started"+r.Guest.hiddenTrigger(timeline.Fault(i).When.What))
 		}
 	}
 	return all

@@ -33,6 +33,12 @@ func (r *Result) addUnmet(key, summary, actual string) {
 // costs and on membership changes.
 func (r *Result) checkExpectations(e *scenario.Expect) {
 	switch {
+	case e.Assertion != "" && r.failedAssertion() != e.Assertion:
+		actual := "it did not"
+		if other := r.failedAssertion(); other != "" {
+			actual = "the assertion " + other + " failed"
+		}
+		r.addUnmet("expect.assertion", "the assertion "+e.Assertion+" to fail", actual)
 	case e.Result != "fail" || r.violated(e.Check):
 	case e.Check == "":
 		r.addUnmet("expect.result", "a check to fail", "none failed")
@@ -129,6 +135,16 @@ func (r *Result) violated(name string) bool {
 		}
 	}
 	return false
+}
+
+// failedAssertion returns the name of the implementation's assertion that failed, or "".
+func (r *Result) failedAssertion() string {
+	for i := range r.Violations {
+		if name := r.Violations[i].Assertion; name != "" {
+			return name
+		}
+	}
+	return ""
 }
 
 // noneCompleted reports whether no request completed although the scenario expects at least one to.

@@ -7,6 +7,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/random"
@@ -19,7 +20,11 @@ var expectFields = []toml.Field[Scenario]{
 		"the expected result: every check passes, or at least one fails", toml.Enum("pass",
 			"fail"), func(s *Scenario) *string { return &s.Expect.Result }),
 	toml.Key("check", "", `the check that must fail, with result = "fail"`,
-		toml.Enum(checkNames()...), func(s *Scenario) *string { return &s.Expect.Check }),
+		toml.Enum(append(checkNames(), checkname.Assertion)...),
+		func(s *Scenario) *string { return &s.Expect.Check }),
+	toml.Key("assertion", "", `the name of the implementation's own assertion that must fail, `+
+		`with check = "assertion"`,
+		assertionName, func(s *Scenario) *string { return &s.Expect.Assertion }),
 	toml.Key("min_answered_ratio", `"some"`, "the minimum fraction of requests that get a "+
 		`response. "some" requires at least one response; it requires none if there are no `+
 		`requests or result is "fail"`,
@@ -106,6 +111,9 @@ func checkExpect(r *toml.Reader, n *toml.Node, s *Scenario) {
 	if e.Check != "" && e.Result == "pass" {
 		r.Reject(n.Child("check"), `check requires result = "fail"`)
 	}
+	if e.Assertion != "" && e.Check != checkname.Assertion {
+		r.Reject(n.Child("assertion"), `assertion requires result = "fail" and check = "assertion"`)
+	}
 	if off := n.Child("check"); off != nil && e.Check != "" && !s.checked(e.Check) {
 		r.Reject(off, "this check is disabled in [checks], so it cannot fail")
 	}
@@ -129,6 +137,25 @@ func checkExpect(r *toml.Reader, n *toml.Node, s *Scenario) {
 	if stateOf(r).builtIn && s.Cluster.Server.Protocol != "" {
 		e.dropRaftSpecific(n)
 	}
+	fitExpectToBlackBox(r, n, s)
+}
+
+// assertionName parses the name of an assertion, which the implementation chooses freely.
+var assertionName = toml.ValueKind[string]{
+	Form: toml.Form{
+		Want: "the name of an assertion", Example: `"log_gap"`,
+		Schema: toml.JSONSchema{"type": "string", "minLength": 1},
+	},
+	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
+		name, _ := n.Value.(string)
+		return name, name != "" || r.Refuse(n, "the name of an assertion")
+	},
+	Write: func(name string) string {
+		if name == "" {
+			return ""
+		}
+		return toml.Quote(name)
+	},
 }
 
 // SomeAnswered is the default of [Expect.MinAnsweredRatio]. It is the smallest positive ratio, and

@@ -44,7 +44,9 @@ func (s *Scenario) Changed(named ...string) []Setting {
 	if err != nil {
 		panic("scenario: invalid defaults: " + err.Error())
 	}
-	defaults.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
+	if !s.Cluster.Server.IsBlackBox() { // a black box never has a first leader
+		defaults.Cluster.FirstLeader = s.Cluster.Eligible().Next(raft.None)
+	}
 	isDefault := map[settingID]bool{}
 	for _, d := range defaults.Settings() {
 		isDefault[idOf(d)] = true

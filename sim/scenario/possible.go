@@ -32,9 +32,17 @@ var featureMarks = []struct {
 // reach m.
 func Never(protocol string, m coverage.Mark) string {
 	p, isGuest := guest.Named(protocol)
-	if !isGuest {
+	switch {
+	case !isGuest:
 		return ""
+	case p.Boot != nil:
+		return neverClause(&p, hiddenByBlackBox(&p, m))
 	}
+	return neverClause(&p, missingFeature(&p, m))
+}
+
+// missingFeature returns the reason why the features of p cannot lead to m, or "" if they can.
+func missingFeature(p *guest.Protocol, m coverage.Mark) string {
 	why := p.Words.Never[m.String()]
 	for _, a := range featureMarks {
 		if why == "" && a.first <= m && m <= a.last && !slices.ContainsFunc(a.words, p.CanFollow) {
@@ -45,6 +53,11 @@ func Never(protocol string, m coverage.Mark) string {
 	if lost && !p.Repairs {
 		why = "a server that loses part of its log cannot restart"
 	}
+	return why
+}
+
+// neverClause formats a result of [Never].
+func neverClause(p *guest.Protocol, why string) string {
 	if why == "" {
 		return ""
 	}
@@ -54,11 +67,13 @@ func Never(protocol string, m coverage.Mark) string {
 // Pointless returns the reason why a built-in scenario is not worth running with its protocol, or
 // "" if it is worth running. A scenario is not worth running if more than a third of the coverage
 // points that it expects are unreachable for the protocol. General stress scenarios stay below that
-// threshold.
+// threshold. Points that a black box merely does not show do not count, because the scenario's
+// faults still test it.
 func (s *Scenario) Pointless() (why string) {
+	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
 	never := 0
 	for _, m := range s.Expect.Sometimes {
-		if words := Never(s.Cluster.Server.Protocol, m); words != "" {
+		if words := neverClause(&p, missingFeature(&p, m)); isGuest && words != "" {
 			never++
 			why = cmp.Or(why, fmt.Sprintf("%s: the scenario expects %v%s", s.Name, m, words))
 		}

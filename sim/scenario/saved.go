@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
 )
@@ -37,7 +38,7 @@ type Saved struct {
 	// Unrecorded reports that the file holds a run from a release that did not record the outcome.
 	Unrecorded bool
 	// Failure is the name of the check that the saved run violated, [FailureUnmet], [FailureStuck],
-	// or "".
+	// or "". For a failed assertion, a space and the assertion's name follow.
 	Failure string
 	// Hash is the trace hash of the saved run, or "".
 	Hash string
@@ -78,13 +79,30 @@ var (
 			"network.silent_crashes defaults to true",
 		toml.Integer[int](1, math.MaxInt32), func(s *Saved) *int { return &s.Version })
 	failureField = savedField(failureKey,
-		`how the saved run failed: the name of a check, "unmet", or "stuck". If the run now `+
-			"passes, sim replay and sim/trial look for the failure in similar runs",
-		toml.Enum(append(checkNames(), FailureUnmet, FailureStuck)...),
+		`how the saved run failed: the name of a check, "assertion NAME", "unmet", or "stuck". `+
+			"If the run now passes, sim replay and sim/trial look for the failure in similar runs",
+		failureName(),
 		func(s *Saved) *string { return &s.Failure })
 	hashField = savedField(hashKey, "the trace hash of the saved run",
 		traceHash, func(s *Saved) *string { return &s.Hash })
 )
+
+// failureName returns the parser for [Saved.Failure].
+func failureName() toml.ValueKind[string] {
+	const prefix = checkname.Assertion + " "
+	known := toml.Enum(append(checkNames(), checkname.Assertion, FailureUnmet, FailureStuck)...)
+	k := known
+	k.Schema = toml.JSONSchema{
+		"anyOf": []toml.JSONSchema{known.JSONSchema(), {"type": "string", "pattern": "^" + prefix}},
+	}
+	k.Read = func(r *toml.Reader, n *toml.Node) (string, bool) {
+		if name, _ := n.Value.(string); strings.HasPrefix(name, prefix) {
+			return name, true
+		}
+		return known.Read(r, n)
+	}
+	return k
+}
 
 // savedField returns a top-level key that describes the file instead of the scenario. Such a key
 // is not a [Setting].

@@ -62,6 +62,8 @@ func (s *Scenario) Has(table string) bool { return slices.Contains(s.tables, tab
 type Expect struct {
 	Result string // "pass", or "fail" if a check must be violated
 	Check  string // the check that must be violated if Result is "fail"; "" for any
+	// Assertion is the name of the assertion that must fail if Check is "assertion"; "" for any.
+	Assertion string
 
 	// MinAnsweredRatio is the minimum fraction of requests that must get a response. The default,
 	// [SomeAnswered], requires one response, unless the run has no requests or is expected to fail.

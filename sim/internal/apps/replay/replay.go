@@ -146,7 +146,7 @@ func (v *variant) reproduces(failure string, r *lab.Result) bool {
 	switch {
 	case r.Violation == nil:
 		return false
-	case r.Violation.Check.String() == failure:
+	case r.Failure() == failure, r.Violation.Check.String() == failure:
 		return true
 	case r.Violation.Check == check.Liveness:
 		return v.onlySeed

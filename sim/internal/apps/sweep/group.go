@@ -158,6 +158,9 @@ func legacySignature(unmet []string) string {
 
 // title returns the display name of g.
 func (g *Group) title() string {
+	if v := g.Shortest.Violation; g.Status == lab.Violated && v != nil && v.Assertion != "" {
+		return "the assertion " + text.Line(v.Assertion)
+	}
 	if g.Status == lab.Undecided {
 		return displayUndecided(g.Signature)
 	}

@@ -15,7 +15,7 @@ type Numbers struct {
 	P50      int64 `json:"p50_ns"`     // median latency
 	P99      int64 `json:"p99_ns"`     // 99th percentile latency
 	Longest  int64 `json:"longest_ns"` // maximum latency
-	// total time without a leader that can commit entries
+	// total time without a leader that can commit entries; -1 if the servers report no roles
 	WithoutLeader int64 `json:"without_leader_ns"`
 	// longest period of unavailability; omitted if no client waited
 	Outage    int64  `json:"outage_ns,omitempty"`
@@ -25,6 +25,9 @@ type Numbers struct {
 func numbersOf(r *lab.Result) *Numbers {
 	latency := &r.Numbers.Latency
 	without, _ := r.Numbers.WithoutLeader()
+	if !r.Guest.HasRoles() {
+		without = -1
+	}
 	return &Numbers{
 		Answered: r.Numbers.Answered, P50: int64(latency.P50), P99: int64(latency.P99),
 		Longest: int64(latency.Longest), WithoutLeader: int64(without),
@@ -54,7 +57,9 @@ func (m *means) add(l *Line) {
 		}
 		m.sums[name].Add(value)
 	}
-	add("without_leader_ns", float64(n.WithoutLeader))
+	if n.WithoutLeader >= 0 {
+		add("without_leader_ns", float64(n.WithoutLeader))
+	}
 	if n.Outage > 0 { // 0 if no client waited or an older version wrote the line
 		add("outage_ns", float64(n.Outage))
 	}

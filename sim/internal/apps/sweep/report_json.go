@@ -72,6 +72,8 @@ type jsonPart struct {
 	// checks that the scenario disables
 	Off  []string `json:"checks_off"`
 	Idle []string `json:"checks_idle"` // enabled checks that no run exercised
+	// checks that cannot apply to the implementation under test, as "name: reason"
+	Unchecked []string `json:"unchecked,omitempty"`
 	// number of runs with a full linearizability search
 	Searched uint64 `json:"searched"`
 	// number of runs in which a fault skipped a target
@@ -176,7 +178,7 @@ func (r *Report) jsonPart(
 		Patterns: p.patterns.seen, Once: p.patterns.once, Groups: []jsonGroup{},
 		Ungrouped: p.groups.ungrouped, Off: p.subject.Off, Idle: p.idle(), Searched: p.searched,
 		Spared: p.spared, Excused: p.excused, ExcusedBy: p.excusedBy.list(),
-		Unapplied: p.unapplied.OrNil(),
+		Unapplied: p.unapplied.OrNil(), Unchecked: p.unchecked(),
 	}
 	switch {
 	case p.failed() > 0:
@@ -212,4 +214,12 @@ func (p *scenarioReport) jsonGroup(
 		j.Advice = advice(p.subject, g.Shortest.Seed, g.Shortest.event())
 	}
 	return j
+}
+
+// unchecked returns the checks that cannot apply to the scenario's guest, each with the reason.
+func (p *scenarioReport) unchecked() []string {
+	if g := lab.GuestOf(p.subject.Scenario); g != nil {
+		return g.Unchecked
+	}
+	return nil
 }

@@ -156,6 +156,11 @@ func (p *scenarioReport) canReach(m coverage.Mark) bool {
 // coverage writes how many coverage points the runs reached, and which faults were not applied.
 func (t *textWriter) coverage(p *scenarioReport) {
 	combinations, kinds := coverage.Combinations(), coverage.Kinds()
+	if lab.GuestOf(p.subject.Scenario).IsBlackBox() {
+		hidden := func(m coverage.Mark) bool { return !p.canReach(m) }
+		combinations = slices.DeleteFunc(combinations, hidden)
+		kinds = slices.DeleteFunc(kinds, hidden)
+	}
 	times := p.markCounts()
 	line := fmt.Sprintf("%d of %d coverage points", times.Seen(combinations), len(combinations))
 	if t.Verbose {
@@ -229,6 +234,9 @@ func (t *textWriter) group(p *scenarioReport, g *Group) {
 	if g.Rerun != nil {
 		for i := range g.Rerun.Faults {
 			t.entry([...]string{"during", ""}[min(i, 1)], "%v", &g.Rerun.Faults[i])
+		}
+		for i := range g.Rerun.Printed {
+			t.WriteString(g.Rerun.Printed[i].Entries(t.Width))
 		}
 	}
 	if t.Advice != nil {
@@ -366,6 +374,20 @@ func (r *Report) formatGaps(gaps []seedRange, missing uint64) string {
 	return strings.Join(parts, ", ")
 }
 
+// notApplicable writes the checks that cannot apply to the black boxes of the sweep, once for all
+// scenarios.
+func (t *textWriter) notApplicable(r *Report) {
+	var lines []string
+	for i := range r.scenarios {
+		for _, line := range lab.GuestOf(r.scenarios[i].subject.Scenario).NotApplicable() {
+			if !slices.Contains(lines, line) {
+				t.entry([...]string{"not checked", ""}[min(len(lines), 1)], "%s", line)
+				lines = append(lines, line)
+			}
+		}
+	}
+}
+
 // verdict writes the verdict of the whole sweep.
 func (t *textWriter) verdict(r *Report) {
 	done, planned := r.Done()
@@ -389,6 +411,7 @@ func (t *textWriter) verdict(r *Report) {
 	if modules := r.plan.Modules(); modules != "" {
 		t.entry("modules", "%s", modules)
 	}
+	t.notApplicable(r)
 	if c := &r.plan.Canary; t.Verbose || !c.Detected() || len(c.Missed) > 0 {
 		t.entry("self-test", "%v", c)
 	}

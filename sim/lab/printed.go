@@ -1,0 +1,69 @@
+package lab
+
+import (
+	"slices"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
+)
+
+// Printout holds the lines that black boxes printed at the end of a run that did not converge, to
+// explain what they were waiting for.
+type Printout struct {
+	Servers string   `json:"servers"` // the servers that printed these lines, such as "n1 n3"
+	Lines   []string `json:"lines"`   // the lines, without line endings
+}
+
+// notePrinted saves a Printed record, and discards those of earlier events.
+func (l *Lab) notePrinted(r *record.Record) {
+	if len(l.printed) > 0 && l.printed[0].Event != r.Event {
+		l.printed = l.printed[:0]
+	}
+	l.printed = append(l.printed, *r)
+}
+
+// finalPrintouts returns what the servers printed when the run ended without converging. Servers
+// that printed the same lines share a Printout.
+func (l *Lab) finalPrintouts(ending record.Ending) (all []Printout) {
+	if ending != record.Stuck || len(l.printed) == 0 || l.printed[0].Event != l.last.Event {
+		return nil
+	}
+	var lines [raft.MaxServers + 1][]string
+	for i := range l.printed {
+		r := &l.printed[i]
+		lines[r.Server] = append(lines[r.Server], r.Text)
+	}
+	var groups []raft.ServerSet // parallel to all
+	for id, own := range lines {
+		if len(own) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(all, func(p Printout) bool { return slices.Equal(p.Lines, own) })
+		if i < 0 {
+			i, all, groups = len(all), append(all, Printout{Lines: own}), append(groups, 0)
+		}
+		groups[i] = groups[i].With(raft.ServerID(id))
+		all[i].Servers = vocabulary.Servers(groups[i])
+	}
+	return all
+}
+
+// Limits on the printed lines in a verdict. The timeline and the JSON result contain all lines.
+const (
+	printedLinesMax = 20
+	printedBytesMax = 400
+)
+
+// Entries formats p as entries of a verdict, wrapped to the given width.
+func (p *Printout) Entries(width int) string {
+	entries := text.VerdictEntry(width, "printed", "by "+p.Servers+" at the end of the run:")
+	for _, line := range p.Lines[:min(len(p.Lines), printedLinesMax)] {
+		entries += text.VerdictEntry(width, "", "> "+text.TruncateASCII(line, printedBytesMax))
+	}
+	if more := len(p.Lines) - printedLinesMax; more > 0 {
+		entries += text.VerdictEntry(width, "", "and "+text.Count(more, "more line"))
+	}
+	return entries
+}
