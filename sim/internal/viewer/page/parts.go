@@ -25,7 +25,7 @@ var shared = Parts{
 	Files: files(), Page: "views.html", Styles: []string{"page.css"},
 	Scripts: []string{
 		"servers.js", "run.js", "timers.js", "timeline.js", "links.js", "cluster.js", "events.js",
-		"controls.js", "cursor.js",
+		"blackbox.js", "controls.js", "cursor.js",
 	},
 }
 

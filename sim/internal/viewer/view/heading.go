@@ -86,7 +86,7 @@ func (v *View) violation() *Violation {
 		return nil
 	}
 	violation := Violation{
-		Check: r.Violation.Check.String(),
+		Check: r.Failure(),
 		Rule:  cmp.Or(v.vocab.Rules[r.Violation.Check.String()], r.Violation.Check.Rule()),
 		Event: r.Violation.Event, Message: r.Violation.Message,
 	}

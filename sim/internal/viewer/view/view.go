@@ -87,6 +87,7 @@ func begin(
 ) *View {
 	h := trace.Header{
 		Scenario: s.Name, Seed: seed, Nodes: s.Cluster.Servers, Clients: s.Cluster.Clients,
+		Level: vocabulary.LevelOf(s.Cluster.Server.Protocol),
 	}
 	return newView(h, timeline.Options{
 		Protocol: s.Cluster.Server.Protocol, LagGrace: s.Cluster.Patience(),
@@ -179,6 +180,10 @@ func (v *View) compactRecord(r *record.Record) record.Record {
 		}
 	case record.Applied:
 		brief.Digest, brief.State = 0, 0
+	case record.Refused:
+		if v.vocab.Level.IsBlackBox() {
+			brief.Text = "" // a black box gives no reason
+		}
 	}
 	return brief
 }

@@ -49,10 +49,13 @@ class Ring {
       group.setAttribute("class", "server " + server.look);
       term.textContent = server.life === "running" ? `${words.Term} ${server.term || (words.Origin ? "?" : 0)}` : server.life;
       log.textContent = server.end ? `${server.commit}/${server.end}` : "";
+      if (words.Level) log.textContent = server.applied || "";
+      if (words.Level && server.look === "running") term.textContent = "";
       vote.textContent = server.vote ? `${words.VoteFor} ${server.vote}` : "";
       const countdown = $("timers").checked && this.run.timers.running(server, event, moment);
       timer.setAttribute("stroke-dasharray", `${countdown ? fractionLeft(countdown, moment) : 0} 2`);
-      texts.push(`${server.name} ${this.run.own(server.look)} in ${words.Term} ${server.term} ${vote.textContent}`);
+      const inTerm = words.Level && !server.term ? "" : ` in ${words.Term} ${server.term} ${vote.textContent}`;
+      texts.push(`${server.name} ${this.run.own(server.look)}${inTerm}`);
     }
     this.label.textContent = texts.join(", ");
     this.links.draw(servers, moment);

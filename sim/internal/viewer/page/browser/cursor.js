@@ -31,12 +31,13 @@ class Page {
       if (list.selectedOptions[0]?.hidden) list.value = [...list.options].find(one => !one.hidden).value;
     }
     $("filter").placeholder = `Search the timeline, such as “${run.names[2] || "n3"} ${run.words.Vote}”`;
+    fitPage(run);
     $("timers").parentElement.hidden = run.timers.isEmpty;
     $("now").style.minHeight = "";
     this.timeline = this.diagramOf(run);
     this.overview = new Overview(run, $("overview"));
     this.ring = this.ringOf(run);
-    this.logs = new Logs(run, $("logs"));
+    this.logs = new (run.words.Level ? AppliedCommands : Logs)(run, $("logs"));
     this.story.tell(run.story);
     $("event").max = run.records.at(-1).event;
     this.stops = {

@@ -181,6 +181,7 @@ const recordForms = {
   fault_began: () => ["fault injected:"],
   fault_ended: () => ["fault ended:"],
   healed: () => ["recovery phase began:"],
+  panicked: (p, r) => r.key ? ["failed the assertion", r.key] : ["panicked"],
   printed: () => [origin ? "" : "printed"],
   finished: (p, r) => [!r.server ? origin ? "" : "run ended:" : r.text ? "" : "has no further log lines"],
 };
@@ -189,11 +190,12 @@ const recordForms = {
 function sentence(run, record) {
   const r = { ...record.sent, ...record }, phrases = phrasesOf(run, r);
   const name = r.kind === "held" ? "waiting for disk sync" : r.kind.replaceAll("_", " ");
+  const form = run.words.Level && blackBoxForms[r.kind] || recordForms[r.kind], opaque = isOpaque(run, r);
   const [kind, ...details] = r.message ? [name, ...describeMessage(run, r, phrases)]
-    : recordForms[r.kind]?.(phrases, r, run) || [name];
+    : opaque ? [name, r.key || "message", bytesOf(r)] : form?.(phrases, r, run) || [name];
   const server = r.verb ? "" : r.server || ""; // the text of a fault names its targets
-  const who = r.kind === "returned" ? "c" + r.client : r.peer && r.message ? `${server} → ${r.peer}` : server;
-  const fields = details.filter(Boolean).join(", "), text = r.text?.replace(/^, /, "").trim();
+  const who = r.kind === "returned" ? "c" + r.client : r.peer && (r.message || opaque) ? `${server} → ${r.peer}` : server;
+  const fields = details.filter(Boolean).join(", "), text = r.kind === "applied" && !r.client ? "" : r.text?.replace(/^, /, "").trim();
   return { who, kind, what: [fields, text].filter(Boolean).join(r.kind.startsWith("became") ? ", " : ": ") };
 }
 

@@ -100,6 +100,8 @@ class Run {
     this.clash = null; // first commit that contradicts decided
     this.commands = new Map(); // display text by digest
     this.invoked = new Map(); // "invoked" record by command digest
+    this.invokedBy = new Map(); // "invoked" record by client and request number
+    this.kinds = new MessageKinds();
     this.read();
     this.timers = new ElectionTimers(this, timers);
     this.readFaults(faults || []);
@@ -117,6 +119,9 @@ class Run {
 
   // own returns the protocol's own name for a role or a message.
   own(name) { return this.words.Names?.[name] ?? name; }
+
+  // requestOf returns the "invoked" record of the request that r concerns, if the page includes it.
+  requestOf(r) { return this.invokedBy.get(r.client + "/" + r.operation); }
 
   readFaults(faults) {
     for (const fault of faults) {
@@ -154,7 +159,8 @@ class Run {
   }
 
   read() {
-    this.servers = new Servers(this.records, this.names, this.start, this.words.Origin && "?");
+    this.servers = new Servers(this.records, this.names, this.start, this.words.Origin && "?",
+      this.words.Level ? blackBoxChanges : changes);
     const readers = [new Messages(this), new Requests(this), new Looks(this)];
     for (const record of this.records) {
       const changed = this.servers.take();
@@ -186,7 +192,8 @@ class Messages {
     if (!r.number) return; // real logs do not record delivery
     const from = this.links[r.server] ||= {}, link = from[r.peer] ||= [];
     link[r.number] = this.run.messages.add({
-      from: time(r), to: this.run.end, record: r, type: typeOf(r, this.isNews(r)),
+      from: time(r), to: this.run.end, record: r,
+      type: this.run.words.Level ? this.run.kinds.colorOf(r.key) : typeOf(r, this.isNews(r)),
       fate: "in_flight", why: "",
     });
   }
@@ -273,12 +280,18 @@ class Requests {
   take(r) {
     const request = r.client && this.byName.get(r.client + "/" + r.operation);
     if (r.kind === "invoked") this.ask(r);
-    else if (r.kind === "applied") this.applied[r.index] ||= r;
+    else if (r.kind === "applied") this.apply(r, request);
     else if (r.kind === "proposed" && request) request.entries.push(r);
     else if (r.kind === "returned" && request) this.answer(request, r);
   }
 
+  apply(r, request) {
+    this.applied[r.index] ||= r;
+    if (request && this.run.words.Level) request.entries.push(r); // a black box shows no proposals
+  }
+
   ask(r) {
+    this.run.invokedBy.set(r.client + "/" + r.operation, r);
     const words = [this.run.actions[r.action], r.key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "");
     if (r.digest) {
       this.run.commands.set(r.digest, words);
@@ -295,7 +308,7 @@ class Requests {
     request.outcome = r.outcome;
     request.answer = r.value;
     request.wrong = this.convicted.has(r.event);
-    if (r.index && !r.entry_term) request.saw = r.index;
+    if (r.index && !r.entry_term && !this.run.words.Level) request.saw = r.index;
   }
 
   effect(request) {

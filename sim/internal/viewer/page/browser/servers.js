@@ -130,10 +130,15 @@ Server.prototype.append = function (record) {
 class Servers {
   static stride = 4096; // records between checkpoints
 
-  constructor(records, names, start, life) {
+  constructor(records, names, start, life, effects = changes) {
     this.records = records;
+    this.effects = effects;
     this.all = new Map(names.map(name => [name, new Server(name, life)]));
     for (const state of start) this.all.get(state.name).begin(state);
+    for (const server of effects === changes ? [] : this) { // black boxes
+      server.role ||= "running";
+      server.start = server.applied;
+    }
     this.taken = 0; // number of records applied
     this.kept = [this.copies()];
   }
@@ -143,7 +148,7 @@ class Servers {
   // take applies the next record and returns the changed server, if any.
   take() {
     const record = this.records[this.taken++];
-    const change = changes[record.kind];
+    const change = this.effects[record.kind];
     const server = change && this.all.get(record.server);
     if (server) change(server, record);
     if (this.taken === this.kept.length * Servers.stride) this.kept.push(this.copies());

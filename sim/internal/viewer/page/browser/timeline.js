@@ -338,17 +338,18 @@ class Timeline {
 
   drawLife(span, x, y, width, height) {
     if (["absent", "gone", "?"].includes(span.look)) return;
-    if (span.look === "follower") { // a thin line without a label
+    const isPlain = span.look === "follower" || span.look === "running";
+    if (isPlain) { // a thin line without a label
       y += height / 2 - 2;
       height = 4;
     }
     const halted = span.look === "down" || span.look === "paused";
-    this.pen.fillStyle = halted ? hatch(this.pen, span.look) : colour(span.look);
+    this.pen.fillStyle = halted ? hatch(this.pen, span.look) : colour(isPlain ? "follower" : span.look);
     this.pen.fillRect(x, y, width, height);
     const role = this.run.own(span.look), hasTerm = span.term && ["leader", "candidate"].includes(span.look);
     const text = hasTerm ? [`${role} in ${this.run.words.Term} ${span.term}`, role] : role;
     const [inside, ground] = halted ? ["soft", "halted"] : ["on-" + span.look, span.look];
-    if (height > 11 && width > 26 && span.look !== "follower") {
+    if (height > 11 && width > 26 && !isPlain) {
       this.looks.push([text, x + 5, y + height / 2 + 0.5, width - 8, inside, ground]);
     }
   }
@@ -467,8 +468,9 @@ class Timeline {
   // drawViolations also marks a contradicted commit, which is often the root cause.
   drawViolations() {
     const { result, clash } = this.run;
-    const broken = check => check === "no_panic" ? "panic" : "violation: " + check;
-    const marks = result.violations.map(v => [v.time_ns / 1e6, broken(v.check)]);
+    const broken = ({ check, assertion }) =>
+      assertion ? "assertion: " + assertion : check === "no_panic" ? "panic" : "violation: " + check;
+    const marks = result.violations.map(v => [v.time_ns / 1e6, broken(v)]);
     if (clash) marks.push([time(clash.first.record), `${this.run.words.Commits} ${this.run.words.Entry} ${clash.first.index}`]);
     let right = 0;
     for (const [moment, name] of marks.sort((a, b) => a[0] - b[0])) {
