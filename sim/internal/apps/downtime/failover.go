@@ -107,6 +107,10 @@ func measure(s *scenario.Scenario) (mean vtime.Duration, unapplied caveat.Unappl
 		return 0, unapplied, fmt.Errorf("num_nodes is %d, but a failover requires at least 3 "+
 			"servers", s.Cluster.Servers)
 	}
+	if s.Cluster.Server.HidesRoles() {
+		return 0, unapplied, fmt.Errorf("%s does not report its role, so its leader cannot be "+
+			"crashed to measure a failover", s.Cluster.Server.Protocol)
+	}
 	if s.Cluster.Clients == 0 {
 		return 0, unapplied, errors.New("num_clients is 0, but failover time is measured by " +
 			"clients; set num_clients to at least 1")

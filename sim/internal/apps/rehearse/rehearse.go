@@ -89,6 +89,11 @@ var failureModes = []failureMode{
 
 // New returns a rehearsal of the plan s. It fails if the plan has no steps or is too large.
 func New(s scenario.Resolved) (*Rehearsal, error) {
+	if s.Cluster.Server.IsBlackBox() {
+		return nil, fmt.Errorf("%s is a black box; a rehearsal measures fault tolerance, which "+
+			"depends on the logs that only the typed level of the interface shows",
+			s.Cluster.Server.Protocol)
+	}
 	r := &Rehearsal{
 		plan: s.Copy(), fileParts: s.Parts(), fixedLeader: s.Says("raft", "first_leader"),
 	}

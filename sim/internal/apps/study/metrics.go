@@ -59,7 +59,7 @@ var allMetrics = []Metric{
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
 			all, _ := r.Numbers.WithoutLeader()
-			return float64(all)
+			return ifKnown(r.Guest.HasRoles(), float64(all))
 		}},
 	{"failover", "failover", "failover time",
 		"longest time with no leader, not counting the first election",
@@ -72,7 +72,7 @@ var allMetrics = []Metric{
 		}},
 	{"elections", "elections", "number of elections", "elections won, including the first",
 		plain, false, false,
-		func(r *lab.Result) float64 { return float64(r.Elections) }},
+		func(r *lab.Result) float64 { return ifKnown(r.Guest.HasRoles(), float64(r.Elections)) }},
 	{"split", "split votes", "split vote rate", "percentage of elections that had no winner",
 		percent, false, false,
 		func(r *lab.Result) float64 {
@@ -106,15 +106,19 @@ var allMetrics = []Metric{
 			if r.Ops.Total == 0 {
 				return math.NaN()
 			}
-			return float64(r.Numbers.Downtime)
+			return ifKnown(r.Guest.HasRoles(), float64(r.Numbers.Downtime))
 		}},
 	{"standstill", "quorum lost", "time without a quorum",
 		"total time with the quorum lost or the state machine stalled", nanoseconds, false, false,
-		func(r *lab.Result) float64 { return float64(timeWithMargin(r, -1)) }},
+		func(r *lab.Result) float64 {
+			return ifKnown(!r.Guest.IsBlackBox(), float64(timeWithMargin(r, -1)))
+		}},
 	{"marginless", "no tolerance", "time without fault tolerance",
 		"total time in which the cluster could not tolerate one more failure",
 		nanoseconds, false, false,
-		func(r *lab.Result) float64 { return float64(timeWithMargin(r, 0)) }},
+		func(r *lab.Result) float64 {
+			return ifKnown(!r.Guest.IsBlackBox(), float64(timeWithMargin(r, 0)))
+		}},
 	{"staleness", "staleness", "staleness", "age of the stalest read, with reads = \"stale\"",
 		nanoseconds, false, false,
 		func(r *lab.Result) float64 {
@@ -144,6 +148,31 @@ func timeWithMargin(r *lab.Result, most int) (all vtime.Duration) {
 		}
 	}
 	return all
+}
+
+// ifKnown returns value if the records of a run show it, and NaN otherwise.
+func ifKnown(known bool, value float64) float64 {
+	if !known {
+		return math.NaN()
+	}
+	return value
+}
+
+// checkKnown returns an error if the guest does not show the metric.
+func (m *Metric) checkKnown(g *lab.Guest) error {
+	switch m.Name {
+	case "standstill", "marginless":
+		if g.IsBlackBox() {
+			return fmt.Errorf("cannot compare by %s: %s is a black box, whose fault tolerance is "+
+				"unknown", m.Name, g.Protocol)
+		}
+	case "leaderless", "failover", "elections", "split", "downtime":
+		if !g.HasRoles() {
+			return fmt.Errorf("cannot compare by %s: %s does not report its role", m.Name,
+				g.Protocol)
+		}
+	}
+	return nil
 }
 
 // ifCompleted returns value if any request in the run completed, and NaN otherwise.

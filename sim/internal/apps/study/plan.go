@@ -61,8 +61,25 @@ type Cell struct {
 // "outage" or "outage,messages".
 func (p *Plan) CompareBy(names string) (err error) {
 	p.Measures = names
-	p.By, p.Then, err = parseMetrics(names)
+	if p.By, p.Then, err = parseMetrics(names); err != nil {
+		return err
+	}
+	if err = p.checkKnown(p.By); err == nil && p.Then != nil {
+		err = p.checkKnown(p.Then)
+	}
 	return err
+}
+
+// checkKnown returns an error if some cell runs a black box that does not show the metric.
+func (p *Plan) checkKnown(m *Metric) error {
+	for _, c := range p.Cells {
+		if c.Scenario != nil && c.Scenario.Cluster.Server.IsBlackBox() {
+			if err := m.checkKnown(lab.GuestOf(c.Scenario)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // Parse parses the scenario of each cell. If another version of sim wrote a scenario that this

@@ -2,6 +2,7 @@ package study
 
 import (
 	"math"
+	"slices"
 
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/lab"
@@ -37,7 +38,8 @@ const trialSeeds = 3
 // planMetrics on which the plans differ, and uses the next metric as the tie-breaker.
 func (p *Plan) DefaultBy() string {
 	plans := p.Plans()
-	if len(plans) == 0 {
+	isBlackBox := func(s *scenario.Scenario) bool { return s.Cluster.Server.IsBlackBox() }
+	if len(plans) == 0 || slices.ContainsFunc(plans, isBlackBox) { // fault tolerance is unknown
 		return DefaultMetric
 	}
 	for i, name := range planMetrics[:len(planMetrics)-1] {

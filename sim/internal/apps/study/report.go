@@ -73,7 +73,7 @@ func (r *Report) columns() []*Metric {
 	}
 	named := len(columns)
 	for _, name := range extraColumns {
-		if m, _ := MetricNamed(name); !slices.Contains(columns, m) {
+		if m, _ := MetricNamed(name); !slices.Contains(columns, m) && r.checkKnown(m) == nil {
 			columns = append(columns, m)
 		}
 	}
@@ -83,7 +83,7 @@ func (r *Report) columns() []*Metric {
 		named++
 	}
 	if more := len(r.Axes) + len(columns) - maxColumns; more > 0 {
-		columns = slices.Delete(columns, named, named+more)
+		columns = slices.Delete(columns, min(named, len(columns)), min(named+more, len(columns)))
 	}
 	return columns
 }
