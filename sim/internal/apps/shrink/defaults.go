@@ -11,7 +11,10 @@ import (
 // halving or doubling its value makes the failure disappear. The shrunk scenario sets these values
 // explicitly, so that it still fails after the defaults change.
 func (h *shrinker) pinDefaults() {
-	changed := h.best.Scenario.Changed()
+	if h.best.Scenario.Cluster.Server.IsBlackBox() {
+		h.best.Pinned = slices.Clone(blackBoxTimeouts)
+	}
+	changed := h.best.Scenario.Changed(h.best.Pinned...)
 	for _, d := range h.best.Scenario.Settings() {
 		if strings.HasPrefix(d.Table, "[[") || slices.Contains(changed, d) {
 			continue

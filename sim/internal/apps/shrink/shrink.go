@@ -12,6 +12,7 @@
 //	few.go       reducing a case to one or two well-timed faults
 //	freeze.go    making the random choices of a run explicit; recorder.go collects them
 //	round.go     shortening and rounding times
+//	blackbox.go  the settings that the case of a black box keeps
 //	chain.go     replacing fault times with event triggers
 //	defaults.go  finding the defaults that a case depends on
 package shrink
@@ -21,6 +22,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
@@ -62,6 +64,7 @@ func (c *Case) Lines() int {
 func (c *Case) ExpectFailure() {
 	s := *c.Scenario
 	s.Expect = scenario.Expect{Result: "fail", Check: c.Violation.Check.String()}
+	s.Expect.Assertion = c.Violation.Assertion
 	c.Scenario = &s
 }
 
@@ -81,8 +84,8 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 		seed, first = h.earliestFailure(s, seed, first)
 	}
 	h.best = Case{
-		Scenario: plain(h.lab.Drawn(s, seed)), Seed: seed, Events: first.Events,
-		Violation: *first.Violation,
+		Scenario: withFixedBound(plain(h.lab.Drawn(s, seed)), first.Check),
+		Seed:     seed, Events: first.Events, Violation: *first.Violation,
 	}
 	h.first = h.best
 	h.truncate()
@@ -207,6 +210,9 @@ func (h *shrinker) runStrategy(a strategy) {
 		}
 	}
 	h.updateSmallest()
+	if h.best.Scenario.Cluster.Server.IsBlackBox() {
+		return // a black box samples its own timeouts, so its run cannot be frozen
+	}
 	h.fixLatency()
 	randomized := h.best
 	for run := range uint64(runsPerStrategy) {
@@ -258,7 +264,9 @@ func (h *shrinker) truncate() {
 	}
 	s := *h.best.Scenario
 	if end := v.At.Sub(0) + vtime.Millisecond; end < s.Cluster.Duration {
-		s.Cluster.Duration, s.Cluster.Settle = end, 0
+		if s.Cluster.Duration = end; !s.Cluster.Server.IsBlackBox() {
+			s.Cluster.Settle = 0
+		}
 		s.Cluster.Faults = faultsBefore(s.Cluster.Faults, vtime.Time(end))
 		h.try(&s)
 	}
@@ -278,7 +286,8 @@ func (c *Case) TOML(from string, width int) []byte {
 			"The scenario is still randomized, so it includes a seed that reproduces the failure.")
 		s.Seed = &c.Seed
 	}
-	body := scenario.Recorded(s.Short(c.Pinned...), c.Violation.Check.String(), "")
+	failure := checkname.Failure(c.Violation.Check.String(), c.Violation.Assertion)
+	body := scenario.Recorded(s.Short(c.Pinned...), failure, "")
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }
 

@@ -119,6 +119,9 @@ func (h *shrinker) eventLimit() uint64 {
 // run runs s within the event limit and returns the result. If s fails in a different way than the
 // case being shrunk, the result has no violation.
 func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
+	if !h.isFair(s) {
+		return lab.Conviction{}
+	}
 	result := h.lab.Convict(s, seed, h.eventLimit())
 	h.spent += result.Events
 	h.stopped = h.stopped || h.spent > h.options.Events ||
