@@ -25,6 +25,15 @@ func supportsFault(p *guest.Protocol, verb record.Verb) bool {
 	return p.Boot == nil || !slices.Contains(needsInsight, verb)
 }
 
+// unseenKinds returns the value of [fault.Plan].Unseen for a black box.
+func unseenKinds(p *guest.Protocol) uint64 {
+	const ofLog = 1<<record.Held | 1<<record.Appended | 1<<record.Truncated | 1<<record.Committed
+	if p.Roles {
+		return ofLog
+	}
+	return ofLog | 1<<record.BecameCandidate | 1<<record.BecameLeader
+}
+
 // fitBlackBox adapts a document to a black box, and rejects what cannot be simulated with one.
 func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	set := func(key, value, origin string) {

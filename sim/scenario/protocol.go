@@ -361,4 +361,7 @@ func (s *Scenario) restrictKinds(plan *fault.Plan) {
 			plan.Kinds[verb] = 0
 		}
 	}
+	if p.Boot != nil {
+		plan.Unseen = unseenKinds(&p)
+	}
 }

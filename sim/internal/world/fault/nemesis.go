@@ -30,6 +30,10 @@ type Plan struct {
 	// generates no clock jumps, and no drift larger than Rho parts per billion.
 	Leases bool
 	Rho    int64
+
+	// Unseen lists the kinds of records that the servers never produce, and that therefore cannot
+	// trigger a crash. Bit k stands for record.Kind(k).
+	Unseen uint64
 }
 
 // Joins reports whether the nemesis may add servers.
@@ -292,6 +296,9 @@ func (d *sampler) crashTrigger(id raft.ServerID) coverage.Condition {
 		}
 	}
 	kind := crashTriggers[d.below(uint64(len(crashTriggers)))]
+	for d.plan.Unseen>>kind&1 == 1 {
+		kind = crashTriggers[d.below(uint64(len(crashTriggers)))]
+	}
 	return coverage.Condition{
 		What: coverage.OfKind(kind), Server: id, Nth: d.Seen(kind, id) + 1 + uint32(d.below(3)),
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"runtime"
 	"slices"
 
 	"raftkv/raft"
@@ -95,7 +94,7 @@ func (b *box) call(f func()) {
 	defer func() {
 		switch value := recover().(type) {
 		case nil:
-		case runtime.Error:
+		case interface{ RuntimeError() }: // keep the stack, which shows where a Go guest failed
 			panic(value)
 		case error:
 			b.queue = append(b.queue, action{kind: panicAction, err: value})
