@@ -323,3 +323,32 @@ func TestProbesTestLiveness(t *testing.T) {
 	}
 	wantPrinted(t, trace, "21000ms n2 waits")
 }
+
+// TestProbesFollowRecovery checks that a generous time limit does not delay the probes, and that a
+// stuck cluster is not flooded with them.
+func TestProbesFollowRecovery(t *testing.T) {
+	const text = "num_nodes = 2\nnum_clients = 0\nduration = \"1s\"\nsettle = \"600s\"\n" +
+		"[raft]\nelection_timeout = \"150ms..300ms\"\n"
+	late := with(primary(nil), func(s *script) {
+		submit := s.submit
+		s.submit = func(b *scripted, request uint64, command string) {
+			if now, _ := b.Host.Now(); now >= 1500*ms {
+				submit(b, request, command)
+			}
+		}
+	})
+	r, trace := runScript(t, late, text)
+	if end := trace[len(trace)-1].At.Sub(0); r.Ending != record.Mended || end > 2*vtime.Second {
+		t.Errorf("a cluster that recovers at 1.5s ends with %v at %v", r.Ending, end)
+	}
+	_, trace = runScript(t, script{}, text)
+	probes := 0
+	for _, r := range trace {
+		if r.Kind == record.Submitted && r.Server == 1 {
+			probes++
+		}
+	}
+	if probes < 8 || probes > 64 {
+		t.Errorf("a stuck server receives %d probes, want 8 to 64", probes)
+	}
+}

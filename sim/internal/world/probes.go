@@ -7,7 +7,7 @@ import (
 )
 
 // The logs of black boxes are not visible, so a healed cluster of them must demonstrate progress.
-// Each healed server receives a probe at regular intervals; see [server.Server.Probe]. The cluster
+// Each healed server receives probes at growing intervals; see [server.Server.Probe]. The cluster
 // has converged once all healed servers have applied a probe.
 
 // startProbes sends the first probe to each healed server.
@@ -26,11 +26,13 @@ func (w *World) onProbe(id raft.ServerID) {
 	}
 }
 
-// probeInterval returns about one election timeout. It keeps the number of probes within the time
-// limit for convergence between 8 and 64.
+// probeInterval returns the time until a server's next probe. It starts at one election timeout, so
+// that the run ends soon after the cluster has recovered. It then grows with the time since
+// healing, so that a stuck cluster receives few probes, but at least 8 within the time limit.
 func (w *World) probeInterval() vtime.Duration {
-	limit := w.config.settleLimit()
-	return max(min(w.config.longestElection(), limit/8), limit/64, 1)
+	waited := w.recorder.Now().Sub(w.phase.healedAt)
+	interval := max(w.config.longestElection(), waited/4)
+	return max(min(interval, w.config.settleLimit()/8), 1)
 }
 
 // haveProbed reports whether each of the servers that is running has applied a probe.
