@@ -352,3 +352,31 @@ func TestProbesFollowRecovery(t *testing.T) {
 		t.Errorf("a stuck server receives %d probes, want 8 to 64", probes)
 	}
 }
+
+// TestShortTimeoutsExcuseOnlyElections runs clusters that apply nothing, with an election timeout
+// that is too short for the network. That can explain failing elections, but not a stuck leader.
+func TestShortTimeoutsExcuseOnlyElections(t *testing.T) {
+	const text = "num_nodes = 2\nnum_clients = 0\nduration = \"1s\"\nsettle = \"60s\"\n" +
+		"[raft]\nelection_timeout = \"150ms..300ms\"\n[network]\nlatency = \"100ms\"\n"
+	elect := func(b *scripted, _ uint64) {
+		now, _ := b.Host.Now()
+		b.ReportRole(raft.Leader, raft.Term(now/ms)+raft.Term(b.ID))
+		b.SetTimer(0, 200*ms)
+	}
+	for _, c := range []struct {
+		name   string
+		stuck  bool
+		script script
+	}{
+		{"stable leader", true, with(primary(nil), func(s *script) { s.submit = nil })},
+		{"changing leaders", false, script{roles: true, alarm: elect, boot: func(b *scripted) { elect(b, 0) }}},
+		{"no leader", false, script{roles: true}},
+		{"no roles", false, script{}},
+	} {
+		r, _ := runScript(t, c.script, text)
+		if stuck := r.Violation != nil && r.Violation.Check.String() == "liveness"; stuck != c.stuck ||
+			!stuck && r.Status != lab.Pass {
+			t.Errorf("%s: %s %+v, want a violation of liveness: %v", c.name, r.Status, r.Violation, c.stuck)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -35,6 +36,8 @@ type blackBoxChecker struct {
 
 	log    []appliedCommand // by index; log[0] is unused
 	probed raft.Index       // the lowest index that holds a probe, or 0
+
+	lastRole vtime.Time // when a healed server last changed its role or term, or 0
 }
 
 // An appliedCommand is the first thing that any server did at an index.
@@ -104,7 +107,9 @@ func (c *blackBoxChecker) onRole(r *record.Record, s *serverView) {
 		c.fail(Monotonic, "%v's term decreases from %d to %d", s.id, s.term, r.Term)
 	}
 	s.term, s.leadsTerm = r.Term, 0
-	c.liveness.noteActivity(r)
+	if c.healed && c.core.Has(s.id) {
+		c.lastRole = r.At
+	}
 	if r.Kind != record.BecameLeader {
 		return
 	}
@@ -314,13 +319,21 @@ func (c *blackBoxChecker) checkLive(r *record.Record, behind string) {
 	}
 	message := fmt.Sprintf("%v after the faults healed, %s",
 		vocabulary.Duration(r.At.Sub(c.liveness.healedAt)), unmet)
-	if reason := c.liveness.reason; reason != "" {
+	if reason := c.liveness.reason; reason != "" && !c.outlastsExcuse(r.At) {
 		c.excuse(Liveness, message, reason)
 	} else if reason := c.liveness.damagedMajority(); reason != "" {
 		c.excuse(Liveness, message, reason)
 	} else {
 		c.fail(Liveness, "%s", message)
 	}
+}
+
+// outlastsExcuse reports whether the reason to waive liveness concerns only elections, and yet the
+// healed servers have had a stable leader for the second half of the time since healing. A black
+// box need not report its elections, so their absence alone proves nothing.
+func (c *blackBoxChecker) outlastsExcuse(now vtime.Time) bool {
+	return c.liveness.onlyElections && c.liveness.currentLeader().leadsTerm != 0 &&
+		!c.liveness.isRecent(c.lastRole, now)
 }
 
 // leadership returns a message suffix that describes the reported roles, or "" if no server has
