@@ -9,6 +9,9 @@
 // All goroutines run on one thread. The simulation, and with it the clock of package time, advances
 // only when all of them are blocked.
 //
+// Random numbers depend only on the run's seed. For unique IDs, use crypto/rand or math/rand. The
+// top-level functions of math/rand/v2 give all servers the same sequence, at different offsets.
+//
 // The simulator sees only the commands that the program applies and, optionally, its role and term.
 // Package [raftkv/sim/guest/wasm/server] shows it more, so that it can detect bugs earlier. A
 // program uses one of the two packages.

@@ -34,6 +34,7 @@ func onBoot(at unsafe.Pointer) {
 	}
 	b := *(*boot)(at)
 	threads.Start()
+	seedRandom()
 	threads.MayStall = true
 	threads.Run(func() {
 		server = startServer(&Config{

@@ -1,0 +1,24 @@
+package wasm_test
+
+import (
+	"testing"
+
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+)
+
+func TestGoServersGenerateDifferentIDs(t *testing.T) {
+	t.Setenv("GOOS", "wasip1")
+	t.Setenv("GOARCH", "wasm")
+	module := buildModule(t, "testdata/ids", []string{"go"}, "go", "build", "-trimpath", "-buildmode=c-shared", "-o")
+	s := withModule(t, "default", module, "num_nodes=3", "duration=100ms", "settle=off")
+	compared := 0
+	r := new(lab.Lab).Run(s, 1, func(r *record.Record) {
+		if r.Kind == record.Printed && r.Text == "unique" {
+			compared++
+		}
+	})
+	if compared != 3 {
+		t.Errorf("%d of 3 servers found their IDs unique; violation %+v", compared, r.Violation)
+	}
+}
