@@ -1,11 +1,9 @@
 package wasm
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"fmt"
-	"os"
-	"path/filepath"
+	"errors"
 
 	"github.com/tetratelabs/wazero"
 )
@@ -18,23 +16,27 @@ const memoryMax = 256 << 20 >> 16
 const cacheThreshold = 1 << 20
 
 // compile compiles a module to machine code. For a large module, it caches the result in the user's
-// cache directory. The cache keeps one version per path, because modules are rebuilt often.
+// cache directory.
 func compile(path string, code []byte) (wazero.Runtime, wazero.CompiledModule, error) {
 	config := wazero.NewRuntimeConfig().WithMemoryLimitPages(memoryMax)
-	if instrumented, ok := withYieldPoints(code); ok {
-		code = instrumented
-	} else {
-		config = config.WithCloseOnContextDone(true)
-	}
-	if len(code) > cacheThreshold {
-		if cache := cacheFor(path, code); cache != nil {
-			r, compiled, err := compileWith(config.WithCompilationCache(cache), code)
-			if err == nil {
-				return r, compiled, nil
-			}
+	instrumented, ok := withYieldPoints(code)
+	if ok && len(code) > cacheThreshold {
+		r, compiled, err := compileCached(config, cacheDir(path, instrumented), instrumented)
+		if err == nil {
+			return r, compiled, nil
 		}
 	}
-	return compileWith(config, code)
+	err := errors.New("cannot decode its instructions")
+	if ok {
+		var r wazero.Runtime
+		var compiled wazero.CompiledModule
+		if r, compiled, err = compileWith(config, instrumented); err == nil {
+			return r, compiled, nil
+		}
+	}
+	// Prefer the error for the original module, whose indexes and offsets the user can look up.
+	_, _, original := compileWith(config, code)
+	return nil, nil, cmp.Or(original, err)
 }
 
 func compileWith(
@@ -44,25 +46,4 @@ func compileWith(
 	r := wazero.NewRuntimeWithConfig(ctx, config)
 	compiled, err := r.CompileModule(ctx, code)
 	return r, compiled, err
-}
-
-// cacheFor returns the compilation cache for a module, or nil if the cache is unavailable.
-func cacheFor(path string, code []byte) wazero.CompilationCache {
-	user, err := os.UserCacheDir()
-	if err != nil {
-		return nil
-	}
-	if full, err := filepath.Abs(path); err == nil {
-		path = full
-	}
-	pathDir := filepath.Join(user, "raftkv", fmt.Sprintf("%.8x", sha256.Sum256([]byte(path))))
-	codeDir := filepath.Join(pathDir, fmt.Sprintf("%.8x", sha256.Sum256(code)))
-	if _, err := os.Stat(codeDir); err != nil {
-		os.RemoveAll(pathDir) // remove the code of earlier builds
-	}
-	cache, err := wazero.NewCompilationCacheWithDir(codeDir)
-	if err != nil {
-		return nil
-	}
-	return cache
 }

@@ -171,6 +171,9 @@ func (i *instance) explain(err error) string {
 			}
 			continue
 		}
+		if strings.HasPrefix(line, "\t... ") {
+			break // wazero omitted the remaining frames
+		}
 		name, _, _ := strings.Cut(strings.TrimLeft(line, "\t."), "(")
 		if strings.HasPrefix(name, "runtime.") || strings.HasPrefix(name, "wasi_snapshot") {
 			continue // skip the Go runtime's frames for blocking and exiting

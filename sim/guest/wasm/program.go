@@ -97,7 +97,11 @@ func (p *program) defineImports(ctx context.Context) error {
 	hosts := map[string]wazero.HostModuleBuilder{}
 	for _, f := range p.code.ImportedFunctions() {
 		from, name, _ := f.Import()
-		impl := functionNamed(from, name)
+		impl, units := functionNamed(from, name), importUnits(from, name)
+		if want, known := wasiTypes[name]; known && from != "sim" && typeOf(f) != want {
+			return fmt.Errorf("imported function %s has type (%s); want (%s), as in WASI preview 1",
+				name, typeOf(f), want)
+		}
 		if hosts[from] == nil {
 			hosts[from] = p.runtime.NewHostModuleBuilder(from)
 		}
@@ -109,7 +113,9 @@ func (p *program) defineImports(ctx context.Context) error {
 						stack[i] = uint64(uint32(stack[i])) // the upper 32 bits are undefined
 					}
 				}
-				impl(ctx.Value(callerKey{}).(*instance), stack)
+				caller := ctx.Value(callerKey{}).(*instance)
+				caller.charge(units(stack))
+				impl(caller, stack)
 			}), parameters, f.ResultTypes()).Export(name)
 	}
 	for _, from := range slices.Sorted(maps.Keys(hosts)) {
@@ -118,6 +124,26 @@ func (p *program) defineImports(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// importUnits returns a function that estimates the work of a call to an import from its arguments.
+// The unit is that of [iterationsMax].
+func importUnits(from, name string) func(stack []uint64) uint64 {
+	switch {
+	case from != "sim", name == "stall":
+		return func([]uint64) uint64 { return 64 }
+	case name == "save_log":
+		return func(stack []uint64) uint64 { return 512 + 64*min(stack[2], 1<<20) }
+	}
+	return func([]uint64) uint64 { return 512 }
+}
+
+// charge counts work that the simulator does for the current call, and ends the call at the limit.
+func (i *instance) charge(units uint64) {
+	if i.hostWork += units; i.hostWork >= iterationsMax {
+		i.iterations.Set(iterationsMax)
+		panic("work limit") // explain replaces the text
+	}
 }
 
 // callerKey is the context key for the calling instance.
@@ -157,9 +183,13 @@ func (p *program) instantiate() (*instance, error) {
 	if i.module, err = p.runtime.InstantiateModule(i.ctx, p.code, config); err != nil {
 		return nil, fmt.Errorf("it cannot be loaded: %w", err)
 	}
-	i.iterations, _ = i.module.ExportedGlobal(iterationsName).(api.MutableGlobal)
+	i.iterations = i.module.ExportedGlobal(iterationsName).(api.MutableGlobal)
+	i.fuel = i.module.ExportedGlobal(fuelName).(api.MutableGlobal)
 	if i.memory = i.module.Memory(); i.memory == nil {
 		return nil, errors.New("the module defines no memory")
+	}
+	if p.exports(startName) {
+		i.call(startName)
 	}
 	return i, nil
 }
@@ -208,7 +238,9 @@ type instance struct {
 	*program
 	module     api.Module
 	memory     api.Memory
-	iterations api.MutableGlobal // loop iterations in the current call; nil without yield points
+	iterations api.MutableGlobal // the module's work in the current call; see [iterationsMax]
+	fuel       api.MutableGlobal // the work left until the module next yields
+	hostWork   uint64            // the simulator's work in the current call
 	ctx        context.Context
 	calls      map[string]api.Function
 	server     *moduleServer
@@ -256,19 +288,29 @@ func (i *instance) call(function string, arguments ...uint64) uint64 {
 		i.calls[function] = f
 	}
 	copy(i.stack[:], arguments)
-	i.sleeps = 0
-	if i.iterations != nil {
-		i.iterations.Set(0)
-	}
+	i.sleeps, i.hostWork = 0, 0
+	i.iterations.Set(0)
+	i.fuel.Set(fuelMax)
 	if err := f.CallWithStack(i.ctx, i.stack[:]); err != nil {
 		i.broken = true
 		if failure, ok := errors.AsType[guest.Failure](err); ok {
 			panic(failure)
 		}
-		panic(i.bugOf(err))
+		panic(i.bugOf(i.withoutRefuel(err)))
 	}
 	if function == "room" {
 		i.argBuffer = [2]uint64{i.stack[0], arguments[0]}
 	}
 	return i.stack[0]
+}
+
+// withoutRefuel removes the function that the loader added from the stack trace in err.
+func (i *instance) withoutRefuel(err error) error {
+	if !i.hitLoopLimit() || i.hostWork >= iterationsMax {
+		return err
+	}
+	const header = "\nwasm stack trace:\n"
+	reason, stack, _ := strings.Cut(err.Error(), header)
+	_, stack, _ = strings.Cut(stack, "\n")
+	return errors.New(reason + header + stack)
 }

@@ -3,6 +3,8 @@ package wasm
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
+	"strings"
 
 	"raftkv/sim/guest/wasm/layout"
 )
@@ -22,8 +24,10 @@ func functionNamed(from, name string) hostFunction {
 		return nil
 	}
 	switch name {
-	case "args_get", "fd_close", "fd_fdstat_set_flags", "sched_yield":
+	case "args_get", "sched_yield":
 		return succeed
+	case "fd_close", "fd_fdstat_set_flags": // the descriptor stays open and keeps its flags
+		return withFile(succeed)
 	case "args_sizes_get":
 		return emptySizes
 	case "environ_sizes_get":
@@ -37,9 +41,9 @@ func functionNamed(from, name string) hostFunction {
 	case "clock_time_get":
 		return clockTime
 	case "fd_fdstat_get":
-		return fdStat
+		return withFile(fdStat)
 	case "fd_read":
-		return readEvents
+		return fdRead
 	case "fd_write":
 		return fdWrite
 	case "poll_oneoff":
@@ -49,13 +53,31 @@ func functionNamed(from, name string) hostFunction {
 	case "random_get":
 		return random
 	}
+	if kind, _, _ := strings.Cut(name, "_"); kind == "fd" || kind == "sock" || kind == "path" {
+		if name != "path_symlink" { // its first argument is not a descriptor
+			return withFile(unsupported)
+		}
+	}
 	return unsupported
+}
+
+// wasiTypes lists the types of the WASI functions that are implemented.
+var wasiTypes = map[string]string{
+	"args_get": "i32 i32 -> i32", "args_sizes_get": "i32 i32 -> i32",
+	"environ_get": "i32 i32 -> i32", "environ_sizes_get": "i32 i32 -> i32",
+	"clock_res_get": "i32 i32 -> i32", "clock_time_get": "i32 i64 i32 -> i32",
+	"fd_close": "i32 -> i32", "fd_fdstat_get": "i32 i32 -> i32",
+	"fd_fdstat_set_flags": "i32 i32 -> i32", "fd_prestat_get": "i32 i32 -> i32",
+	"fd_prestat_dir_name": "i32 i32 i32 -> i32", "fd_read": "i32 i32 i32 i32 -> i32",
+	"fd_write": "i32 i32 i32 i32 -> i32", "poll_oneoff": "i32 i32 i32 i32 -> i32",
+	"proc_exit": "i32", "random_get": "i32 i32 -> i32", "sched_yield": "-> i32",
 }
 
 // WASI error numbers.
 const (
 	errnoAgain        = 6
 	errnoBadFile      = 8
+	errnoInvalid      = 28
 	errnoNotSupported = 52
 )
 
@@ -64,7 +86,51 @@ const (
 	terminal    = 2
 	stream      = 6
 	nonblocking = 4
+	hangup      = 1
 )
+
+// WASI rights.
+const (
+	rightRead  = 1 << 1
+	rightWrite = 1 << 6
+	rightPoll  = 1 << 27
+)
+
+// WASI clocks. The others are the monotonic clock and two that measure CPU time. All three return
+// the simulated time.
+const (
+	realtimeClock = 0
+	clockCount    = 4
+)
+
+// The standard file descriptors. Standard input is empty.
+const (
+	stdin = iota
+	stdout
+	stderr
+)
+
+// rights returns the rights of a file descriptor, or 0 if it is not open.
+func (i *instance) rights(fd uint64) uint64 {
+	switch {
+	case fd == stdin, fd == eventsFile && i.threads:
+		return rightRead | rightPoll
+	case fd == stdout, fd == stderr:
+		return rightWrite | rightPoll
+	}
+	return 0
+}
+
+// withFile returns a function that calls f if the first argument is an open file descriptor.
+func withFile(f hostFunction) hostFunction {
+	return func(i *instance, stack []uint64) {
+		if len(stack) > 0 && i.rights(stack[0]) == 0 {
+			stack[0] = errnoBadFile
+			return
+		}
+		f(i, stack)
+	}
+}
 
 func succeed(_ *instance, stack []uint64) { stack[0] = 0 }
 
@@ -98,6 +164,10 @@ func (i *instance) slice(at, size uint64) []byte {
 }
 
 func resolution(i *instance, stack []uint64) {
+	if stack[0] >= clockCount {
+		stack[0] = errnoInvalid
+		return
+	}
 	i.put64(stack[1], 1)
 	stack[0] = 0
 }
@@ -107,16 +177,26 @@ func resolution(i *instance, stack []uint64) {
 const wallClockStart = 1_700_000_000_000_000_000
 
 func clockTime(i *instance, stack []uint64) {
-	now := i.now
-	if uint32(stack[0]) == 0 { // CLOCK_REALTIME
-		now += wallClockStart + i.clockOffset
+	if stack[0] >= clockCount {
+		stack[0] = errnoInvalid
+		return
 	}
-	i.put64(stack[2], uint64(now))
+	i.put64(stack[2], i.timeOf(stack[0]))
 	stack[0] = 0
 }
 
+// timeOf returns the current time of a clock.
+func (i *instance) timeOf(clock uint64) uint64 {
+	if clock == realtimeClock {
+		return uint64(i.now + wallClockStart + i.clockOffset)
+	}
+	return uint64(i.now)
+}
+
 func random(i *instance, stack []uint64) {
-	for buf := i.slice(stack[0], stack[1]); len(buf) > 0; buf = buf[1:] {
+	buf := i.slice(stack[0], stack[1])
+	i.charge(16 * uint64(len(buf)))
+	for ; len(buf) > 0; buf = buf[1:] {
 		buf[0] = byte(i.random(256))
 	}
 	stack[0] = 0
@@ -128,11 +208,12 @@ func fdStat(i *instance, stack []uint64) {
 	stat := i.slice(stack[1], 24)
 	clear(stat)
 	switch stat[0] = stream; uint32(stack[0]) {
-	case 1, 2:
+	case stdout, stderr:
 		stat[0] = terminal
 	case eventsFile:
 		stat[2] = nonblocking
 	}
+	binary.LittleEndian.PutUint64(stat[8:], i.rights(stack[0]))
 	stack[0] = 0
 }
 
@@ -141,12 +222,15 @@ const outputMax = 4096
 
 // fdWrite implements fd_write. It keeps the end of the output for the trace and for error messages.
 func fdWrite(i *instance, stack []uint64) {
+	if i.rights(stack[0])&rightWrite == 0 {
+		stack[0] = errnoBadFile
+		return
+	}
 	var written uint32
 	for n := range stack[2] {
-		pair := i.slice(stack[1]+8*n, 8)
-		at, size := binary.LittleEndian.Uint32(pair), binary.LittleEndian.Uint32(pair[4:])
-		i.print(layout.Part(i.bytes(), 0, at, size))
-		written += size
+		text := i.ioVector(stack[1], n)
+		written += uint32(len(text))
+		i.print(text)
 	}
 	i.put32(stack[3], written)
 	stack[0] = 0
@@ -154,10 +238,33 @@ func fdWrite(i *instance, stack []uint64) {
 
 // print appends text to the instance's output.
 func (i *instance) print(text []byte) {
+	if more := len(text) - outputMax; more > 0 {
+		text, i.omitted = text[more:], i.omitted+more
+	}
 	i.output = append(i.output, text...)
 	if more := len(i.output) - outputMax; more > 0 {
 		i.output = append(i.output[:0], i.output[more:]...)
 		i.omitted += more
+	}
+}
+
+// ioVector returns the nth buffer of the iovec array at an address.
+func (i *instance) ioVector(at, n uint64) []byte {
+	i.charge(128)
+	pair := i.slice(at+8*n, 8)
+	return layout.Part(i.bytes(), 0, binary.LittleEndian.Uint32(pair),
+		binary.LittleEndian.Uint32(pair[4:]))
+}
+
+func fdRead(i *instance, stack []uint64) {
+	switch {
+	case i.rights(stack[0])&rightRead == 0:
+		stack[0] = errnoBadFile
+	case stack[0] == eventsFile:
+		readEvents(i, stack)
+	default:
+		i.put32(stack[3], 0) // end of file
+		stack[0] = 0
 	}
 }
 
@@ -173,18 +280,17 @@ func exit(_ *instance, stack []uint64) {
 const eventsFile = 3
 
 func readEvents(i *instance, stack []uint64) {
-	if uint32(stack[0]) != eventsFile {
-		stack[0] = errnoBadFile
-		return
-	}
 	if !i.idle {
 		stack[0] = errnoAgain
 		return
 	}
-	i.idle = false
-	pair := i.slice(stack[1], 4)
-	layout.Part(i.bytes(), 0, binary.LittleEndian.Uint32(pair), 1)[0] = 0
-	i.put32(stack[3], 1)
+	var read uint32
+	for n := uint64(0); n < stack[2] && i.idle; n++ {
+		if buf := i.ioVector(stack[1], n); len(buf) > 0 {
+			buf[0], read, i.idle = 0, 1, false
+		}
+	}
+	i.put32(stack[3], read)
 	stack[0] = 0
 }
 
@@ -194,6 +300,7 @@ const (
 	eventSize        = 32
 	clockEvent       = 0
 	readEvent        = 1
+	writeEvent       = 2
 )
 
 // sleepsMax is the maximum number of sleeps in one call into a module. Sleeping does not advance
@@ -201,48 +308,84 @@ const (
 // message.
 const sleepsMax = 1000
 
+// A subscription is an element of poll_oneoff's first argument.
+type subscription []byte
+
+func (s subscription) kind() byte { return s[8] }
+
+// target returns the clock or the file descriptor.
+func (s subscription) target() uint64 { return uint64(binary.LittleEndian.Uint32(s[16:])) }
+
+// remaining returns the time until a clock subscription is due, or 0 if it is due.
+func (i *instance) remaining(s subscription) uint64 {
+	timeout := binary.LittleEndian.Uint64(s[24:])
+	if s[40]&1 != 0 { // the timeout is an absolute time
+		timeout -= min(timeout, i.timeOf(s.target()))
+	}
+	return timeout
+}
+
+// poll implements poll_oneoff. It returns the events that have occurred. If there are none, all of
+// the module's threads are blocked.
 func poll(i *instance, stack []uint64) {
 	in, out, count := stack[0], stack[1], stack[2]
-	var wake int64
-	sleeps, waits := true, -1
+	stack[0] = errnoInvalid
+	var events uint32
+	report := func(s subscription, errno, flags byte) {
+		event := [eventSize]byte{8: errno, 10: s.kind(), 24: flags}
+		copy(event[:8], s) // userdata
+		copy(i.slice(out+uint64(events)*eventSize, eventSize), event[:])
+		events++
+	}
+	var timer, waiter subscription // the earliest clock, and the read of eventsFile
 	for n := range count {
-		s := i.slice(in+n*subscriptionSize, subscriptionSize)
-		switch s[8] {
-		case clockEvent:
-			after := int64(binary.LittleEndian.Uint64(s[24:]))
-			if s[40]&1 != 0 { // the timeout is an absolute time
-				if after -= i.now; binary.LittleEndian.Uint32(s[16:]) == 0 {
-					after -= wallClockStart + i.clockOffset
-				}
+		i.charge(32)
+		s := subscription(i.slice(in+n*subscriptionSize, subscriptionSize))
+		switch kind := s.kind(); {
+		case kind > writeEvent, kind == clockEvent && s.target() >= clockCount:
+			return
+		case kind == clockEvent && i.remaining(s) == 0:
+			report(s, 0, 0)
+		case kind == clockEvent:
+			if timer == nil || i.remaining(s) < i.remaining(timer) {
+				timer = s
 			}
-			if after <= 0 {
-				sleeps = false
-			} else if at := i.now + after; at > 0 && (wake == 0 || at < wake) {
-				wake = at
-			}
-		case readEvent:
-			if binary.LittleEndian.Uint32(s[16:]) == eventsFile {
-				waits = int(n)
-			}
+		case kind == readEvent && i.rights(s.target())&rightRead == 0,
+			kind == writeEvent && i.rights(s.target())&rightWrite == 0:
+			report(s, errnoBadFile, 0)
+		case s.target() == eventsFile:
+			waiter = s
+		case s.target() == stdin:
+			report(s, 0, hangup)
+		default:
+			report(s, 0, 0)
 		}
 	}
-	happened := uint32(0)
-	if sleeps && waits < 0 {
-		i.sleeps++
-		switch {
-		case !i.threads:
-			panic("it waits in a step, which must return")
-		case i.sleeps > sleepsMax:
-			panic("its State waits, perhaps for a lock, and must return at once")
+	switch {
+	case count == 0:
+		return
+	case events > 0:
+	case waiter != nil:
+		i.wake, i.idle = 0, true
+		if timer != nil && i.remaining(timer) <= uint64(math.MaxInt64-i.now) {
+			i.wake = i.now + int64(i.remaining(timer))
 		}
-	} else if sleeps {
-		i.wake, i.idle = wake, true
-		event := i.slice(out, eventSize)
-		clear(event)
-		copy(event, i.slice(in+uint64(waits)*subscriptionSize, 8))
-		event[10] = readEvent
-		happened = 1
+		report(waiter, 0, 0)
+	default:
+		i.sleep()
+		report(timer, 0, 0)
 	}
-	i.put32(stack[3], happened)
+	i.put32(stack[3], events)
 	stack[0] = 0
+}
+
+// sleep ends the call unless the module may sleep.
+func (i *instance) sleep() {
+	i.sleeps++
+	switch {
+	case !i.threads:
+		panic("it waits in a step, which must return")
+	case i.sleeps > sleepsMax:
+		panic("its State waits, perhaps for a lock, and must return at once")
+	}
 }

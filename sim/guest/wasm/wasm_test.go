@@ -59,8 +59,8 @@ func (m module) code() []byte {
 	}
 	for _, name := range m.imports {
 		from, signature := "sim", imported[name]
-		if name == "fd_write" {
-			from, signature = "wasi_snapshot_preview1", "i32 i32 i32 i32 -> i32"
+		if wasiType, isWASI := wasiTypes[name]; isWASI {
+			from, signature = "wasi_snapshot_preview1", wasiType
 		}
 		imports = append(imports, named(from)+named(name)+"\x00"+add(signature))
 	}
@@ -228,7 +228,7 @@ func TestPrints(t *testing.T) {
 }
 
 // TestLoopsCanBeInterrupted checks that a module in an infinite loop does not block garbage
-// collection, with either yield points or wazero's own checks.
+// collection, with or without DWARF.
 func TestLoopsCanBeInterrupted(t *testing.T) {
 	for _, more := range []string{"", "\x00\x0d\x0b.debug_line\x00"} {
 		// loop, i32.const 0, i32.load, i32.eqz, br_if 0, end
