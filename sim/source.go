@@ -21,6 +21,7 @@ import (
 //go:embed guest/multipaxos/*[^_]????.go guest/multipaxos/*[^t].go
 //go:embed guest/wasm/*[^_]????.go guest/wasm/*[^t].go guest/wasm/layout/*[^_]????.go
 //go:embed guest/wasm/blackbox/*[^_]????.go
+//go:embed guest/wasm/internal/optimizer/*[^_]????.go guest/wasm/internal/optimizer/emit.go
 //go:embed guest/wasm/internal/threads/*[^_]????.go
 //go:embed command/completion
 //go:embed course/runs/*.toml course/solution/raft.go course/solution/c/raft.c

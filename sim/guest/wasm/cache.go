@@ -1,9 +1,11 @@
 package wasm
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,7 +20,7 @@ import (
 // entry, a subdirectory, per module. The modification time of an entry is the time of its last use.
 // Processes share the cache without a lock: one that loses its entry compiles the module again.
 
-// cacheMax is the size limit of the compilation cache in bytes. A Go module takes 20 to 40 MB.
+// cacheMax is the size limit of the compilation cache in bytes. A Go module takes 10 to 40 MB.
 const cacheMax = 256 << 20
 
 // cacheDir returns the directory of a module's cache entry, or "" if the user has no cache
@@ -32,7 +34,7 @@ func cacheDir(path string, code []byte) string {
 	return filepath.Join(user, "raftkv", "modules", name)
 }
 
-// compileCached is like [compileWith], but reads or writes the cache entry in dir.
+// compileCached rewrites and compiles a module, using the cache entry in dir.
 func compileCached(
 	config wazero.RuntimeConfig, dir string, code []byte,
 ) (wazero.Runtime, wazero.CompiledModule, error) {
@@ -44,13 +46,42 @@ func compileCached(
 		return nil, nil, err
 	}
 	os.Chtimes(dir, time.Time{}, time.Now())
-	r, compiled, err := compileWith(config.WithCompilationCache(cache), code)
+	var r wazero.Runtime
+	var compiled wazero.CompiledModule
+	if code, err = rewriteCached(dir, code); err == nil {
+		r, compiled, err = compileWith(config.WithCompilationCache(cache), code)
+	}
 	if err != nil {
 		os.RemoveAll(dir) // the entry may be damaged
 		return nil, nil, err
 	}
 	trimCache(dir, cacheMax)
 	return r, compiled, nil
+}
+
+// rewriteCached is like [rewrite], but keeps the result in the cache entry in dir. Only the binary
+// that wrote the result uses it, because another one may rewrite modules differently.
+func rewriteCached(dir string, code []byte) ([]byte, error) {
+	self, _ := os.Executable()
+	info, err := os.Stat(self)
+	if err != nil {
+		return rewrite(code)
+	}
+	// The file starts with a checksum of the binary's identity and the rest of the file.
+	identity := fmt.Sprint(self, info.Size(), info.ModTime().UnixNano())
+	header := func(code []byte) []byte {
+		sum := sha256.Sum256(fmt.Append(nil, identity, crc32.ChecksumIEEE(code)))
+		return sum[:]
+	}
+	file := filepath.Join(dir, "rewritten")
+	if data, _ := os.ReadFile(file); len(data) > sha256.Size &&
+		bytes.Equal(data[:sha256.Size], header(data[sha256.Size:])) {
+		return data[sha256.Size:], nil
+	}
+	if code, err = rewrite(code); err == nil {
+		os.WriteFile(file, append(header(code), code...), 0o600) // checked when it is read
+	}
+	return code, err
 }
 
 // trimCache removes the least recently used entries until the cache fits in limit bytes. It never

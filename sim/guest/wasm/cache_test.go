@@ -1,6 +1,7 @@
 package wasm
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,9 +45,7 @@ func TestTrimCache(t *testing.T) {
 
 // TestCache checks that copies of a module share an entry, and that a damaged entry is replaced.
 func TestCache(t *testing.T) {
-	for _, name := range []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"} {
-		t.Setenv(name, t.TempDir())
-	}
+	useTemporaryCache(t)
 	code := appendSection(example(t), customSection, append(appendName(nil, "pad"), make([]byte, cacheThreshold)...))
 	loadFrom := func(path string) (cached []string) {
 		t.Helper()
@@ -70,5 +69,29 @@ func TestCache(t *testing.T) {
 	loadFrom("a/raft.wasm")
 	if data, err := os.ReadFile(cached[0]); err != nil || strings.HasPrefix(string(data), "damaged") {
 		t.Errorf("the damaged entry was not replaced: %v", err)
+	}
+}
+
+// TestRewriteCached checks that a damaged copy of the rewritten module is not used.
+func TestRewriteCached(t *testing.T) {
+	dir, code := t.TempDir(), example(t)
+	want, err := rewriteCached(dir, code)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := rewriteCached(dir, module{}.code()); !bytes.Equal(got, want) {
+		t.Error("the cached copy is not used")
+	}
+	file := filepath.Join(dir, "rewritten")
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[len(data)/2] ^= 1
+	if err := os.WriteFile(file, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := rewriteCached(dir, code); !bytes.Equal(got, want) {
+		t.Error("the damaged copy is used")
 	}
 }

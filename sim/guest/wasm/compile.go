@@ -19,24 +19,32 @@ const cacheThreshold = 1 << 20
 // cache directory.
 func compile(path string, code []byte) (wazero.Runtime, wazero.CompiledModule, error) {
 	config := wazero.NewRuntimeConfig().WithMemoryLimitPages(memoryMax)
-	instrumented, ok := withYieldPoints(code)
-	if ok && len(code) > cacheThreshold {
-		r, compiled, err := compileCached(config, cacheDir(path, instrumented), instrumented)
-		if err == nil {
+	if len(code) > cacheThreshold {
+		if r, compiled, err := compileCached(config, cacheDir(path, code), code); err == nil {
 			return r, compiled, nil
 		}
 	}
-	err := errors.New("cannot decode its instructions")
-	if ok {
+	rewritten, err := rewrite(code)
+	if err == nil {
 		var r wazero.Runtime
 		var compiled wazero.CompiledModule
-		if r, compiled, err = compileWith(config, instrumented); err == nil {
+		if r, compiled, err = compileWith(config, rewritten); err == nil {
 			return r, compiled, nil
 		}
 	}
 	// Prefer the error for the original module, whose indexes and offsets the user can look up.
 	_, _, original := compileWith(config, code)
 	return nil, nil, cmp.Or(original, err)
+}
+
+// rewrite returns the module in the form in which it runs.
+func rewrite(code []byte) ([]byte, error) {
+	code, _ = optimize(code)
+	code, ok := withYieldPoints(code)
+	if !ok {
+		return nil, errors.New("cannot decode its instructions")
+	}
+	return code, nil
 }
 
 func compileWith(

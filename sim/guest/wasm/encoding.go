@@ -3,6 +3,8 @@ package wasm
 import (
 	"encoding/binary"
 	"slices"
+
+	"raftkv/sim/guest/wasm/internal/optimizer"
 )
 
 // This file splits a module into sections and encodes instructions. The format is specified at
@@ -10,15 +12,17 @@ import (
 
 // Section IDs, in file order.
 const (
-	customSection   = 0 // may occur anywhere
-	typeSection     = 1
-	importSection   = 2
-	functionSection = 3
-	memorySection   = 5
-	globalSection   = 6
-	exportSection   = 7
-	startSection    = 8
-	codeSection     = 10
+	customSection    = 0 // may occur anywhere
+	typeSection      = 1
+	importSection    = 2
+	functionSection  = 3
+	memorySection    = 5
+	globalSection    = 6
+	exportSection    = 7
+	startSection     = 8
+	dataCountSection = 12
+	codeSection      = 10
+	dataSection      = 11
 )
 
 // Kinds of imports and exports.
@@ -44,14 +48,19 @@ const (
 	opIf           = 0x04
 	opEnd          = 0x0b
 	opBrTable      = 0x0e
+	opReturn       = 0x0f
 	opCall         = 0x10
 	opCallIndirect = 0x11
 	opDrop         = 0x1a
+	opSelect       = 0x1b
+	opLocalGet     = 0x20
 	opGlobalGet    = 0x23
 	opGlobalSet    = 0x24
+	opI64Store     = 0x37
 	opMemoryGrow   = 0x40
 	opI32Const     = 0x41
 	opI64Const     = 0x42
+	opI32GeU       = 0x4f
 	opI64LtS       = 0x53
 	opI64GeS       = 0x59
 	opI32ShrU      = 0x76
@@ -105,6 +114,48 @@ func (l sectionList) body(id byte) []byte {
 func (l sectionList) count(id byte) uint64 {
 	count, _ := binary.Uvarint(l.body(id))
 	return count
+}
+
+// each calls read for each item of the vector that a section holds, and reports whether the section
+// is well formed.
+func (l sectionList) each(id byte, read func(*reader)) (ok bool) {
+	r := reader{rest: l.body(id)}
+	for count := r.number(); count > 0 && !r.failed; count-- {
+		read(&r)
+	}
+	return l.body(id) == nil || !r.failed && len(r.rest) == 0
+}
+
+// signatures returns the function types of the type section.
+func (l sectionList) signatures() (types []optimizer.Signature) {
+	l.each(typeSection, func(r *reader) {
+		r.skip(1)
+		types = append(types, optimizer.Signature{Params: r.valueTypes(), Results: r.valueTypes()})
+	})
+	return types
+}
+
+// valueTypes skips a vector of value types and returns its length.
+func (r *reader) valueTypes() (length int) {
+	for count := r.number(); count > 0 && !r.failed; count-- {
+		if t := r.take(1)[0]; t == 0x63 || t == 0x64 { // a reference, followed by its heap type
+			r.skip(1)
+		}
+		length++
+	}
+	return length
+}
+
+// parameters returns the number of parameters of each function that is not imported. It omits
+// functions whose type does not exist.
+func (l sectionList) parameters() (counts []int) {
+	types := l.signatures()
+	l.each(functionSection, func(r *reader) {
+		if t := r.number(); t < uint64(len(types)) {
+			counts = append(counts, types[t].Params)
+		}
+	})
+	return counts
 }
 
 // set replaces the body of a section, or inserts the section if the module has none.

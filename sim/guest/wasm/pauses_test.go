@@ -53,6 +53,9 @@ func TestEndlessCalls(t *testing.T) {
 		{"recursion in start", "$3",
 			module{bodies: map[string]string{"timeout": twice("\x10\x03"), "start": timeout60}}.code()},
 		{"indirect recursion", "$3", indirect},
+		{"tail calls", "$3", module{bodies: map[string]string{ // f(n) { if (n) return f(n-1); }
+			"timeout": padding + "\x20\x00\x04\x40\x20\x00\x41\x01\x6b\x10\x03\x0f\x0b",
+			"start":   forever("\x41\xff\x07\x10\x03")}}.code()},
 		{"SIMD", "$4", inPropose(forever(padding + "\xfd\x0c" + strings.Repeat("\x03", 16) + "\x1a"))},
 		{"memory.fill", "$4", inPropose(forever("\x41\x00\x41\x00" + size + "\xfc\x0b\x00"))},
 		{"an import of sim.h", "sim.arm, called by $5", inPropose(forever("\x41\x01\x10\x00"), "arm")},
@@ -202,10 +205,14 @@ func FuzzYieldPoints(f *testing.F) {
 		{customSection, appendLineTable(appendName(nil, ".debug_line"), nil)},
 	}
 	f.Add(lines.join(module{}.code())[8:])
+	const producers = "\x09producers\x01\x08language\x01\x02Go\x06" + optimizedGo
+	const data = "\x02\x00\x41\x01\x0b\x01a\x00\x41\x05\x0b\x01b"
+	withData := withSection(module{imports: []string{"clock_time_get"}}.code(), dataSection, data)
+	f.Add(appendSection(withData, customSection, []byte(producers))[8:])
 	f.Fuzz(func(t *testing.T, sections []byte) {
 		code := append([]byte("\x00asm\x01\x00\x00\x00"), sections...)
 		exportGlobals(code)
-		if changed, ok := withYieldPoints(code); ok {
+		if changed, err := rewrite(code); err == nil {
 			if _, ok := splitSections(changed); !ok {
 				t.Error("the result is malformed")
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
 
 	"raftkv/sim/guest"
 )
@@ -31,6 +32,7 @@ type compiled struct {
 	code     wazero.CompiledModule
 	globals  int
 	threads  bool
+	exported map[string]api.FunctionDefinition
 	variants sync.Map // see [program.withEnv]
 }
 
@@ -55,6 +57,7 @@ func load(path string, code []byte) (*program, error) {
 		}
 		return nil, fmt.Errorf("invalid WebAssembly module: %w", err)
 	}
+	p.exported = p.code.ExportedFunctions()
 	if err := p.checkInterface(); err != nil {
 		return nil, err
 	}
@@ -80,7 +83,7 @@ func checkHeader(code []byte) error {
 }
 
 func (p *program) exports(function string) bool {
-	_, known := p.code.ExportedFunctions()[function]
+	_, known := p.exported[function]
 	return known
 }
 
@@ -180,11 +183,16 @@ func (p *program) instantiate() (*instance, error) {
 	i.ctx = context.WithValue(context.Background(), callerKey{}, i)
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions()
 	var err error
-	if i.module, err = p.runtime.InstantiateModule(i.ctx, p.code, config); err != nil {
+	ctx := experimental.WithMemoryAllocator(i.ctx, experimental.MemoryAllocatorFunc(
+		func(_, _ uint64) experimental.LinearMemory { return &i.buffer }))
+	if i.module, err = p.runtime.InstantiateModule(ctx, p.code, config); err != nil {
 		return nil, fmt.Errorf("it cannot be loaded: %w", err)
 	}
 	i.iterations = i.module.ExportedGlobal(iterationsName).(api.MutableGlobal)
 	i.fuel = i.module.ExportedGlobal(fuelName).(api.MutableGlobal)
+	for id := range i.clocks {
+		i.clocks[id].global, _ = i.module.ExportedGlobal(clockName(uint64(id))).(api.MutableGlobal)
+	}
 	if i.memory = i.module.Memory(); i.memory == nil {
 		return nil, errors.New("the module defines no memory")
 	}
@@ -216,10 +224,10 @@ func (p *program) acquire(size uint32) *instance {
 }
 
 // release returns an instance to the pool. It closes the instance instead if a call has failed or
-// the memory has grown, because memory cannot shrink and a module can observe its size.
+// the memory cannot shrink, because a module can observe its size.
 func (p *program) release(i *instance) {
 	i.server = nil
-	if i.broken || i.memory.Size() != p.image.size() {
+	if i.broken || !i.shrink() {
 		i.module.Close(i.ctx)
 		return
 	}
@@ -238,6 +246,7 @@ type instance struct {
 	*program
 	module     api.Module
 	memory     api.Memory
+	buffer     buffer
 	iterations api.MutableGlobal // the module's work in the current call; see [iterationsMax]
 	fuel       api.MutableGlobal // the work left until the module next yields
 	hostWork   uint64            // the simulator's work in the current call
@@ -253,6 +262,7 @@ type instance struct {
 	result     string    // the data that the module has yet to fetch; see setResult
 
 	now, clockOffset int64 // monotonic time and wall clock offset; see [guest.Program]
+	clocks           [clockGlobals]localClock
 	wake             int64 // time of the module's next timer, or 0 if there is none
 	idle             bool  // all of the module's threads are blocked
 	sleeps           int   // number of sleeps in the current call
@@ -291,6 +301,7 @@ func (i *instance) call(function string, arguments ...uint64) uint64 {
 	i.sleeps, i.hostWork = 0, 0
 	i.iterations.Set(0)
 	i.fuel.Set(fuelMax)
+	i.setLocalClocks()
 	if err := f.CallWithStack(i.ctx, i.stack[:]); err != nil {
 		i.broken = true
 		if failure, ok := errors.AsType[guest.Failure](err); ok {

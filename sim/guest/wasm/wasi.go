@@ -160,7 +160,9 @@ func (i *instance) put64(at, value uint64) {
 }
 
 func (i *instance) slice(at, size uint64) []byte {
-	return layout.Part(i.bytes(), 0, uint32(at), uint32(size))
+	part := layout.Part(i.bytes(), 0, uint32(at), uint32(size))
+	i.hostWork += uint64(len(part)) / 4 // the next call to charge checks the limit
+	return part
 }
 
 func resolution(i *instance, stack []uint64) {

@@ -1,0 +1,114 @@
+package wasm
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"raftkv/sim/guest/wasm/internal/optimizer"
+)
+
+// optimizedGo is the release of Go whose calling convention the optimizer has been checked against,
+// as it appears in the producers section. Modules from other releases run unoptimized.
+const optimizedGo = "go1.26"
+
+// isOptimizable reports whether the module was built by [optimizedGo].
+func (l sectionList) isOptimizable() bool {
+	return slices.ContainsFunc(l, func(s rawSection) bool {
+		name, contents := s.custom()
+		_, version, found := bytes.Cut(contents, []byte("\x08language\x01\x02Go"))
+		return name == "producers" && found && len(version) > 0 &&
+			bytes.HasPrefix(version[1:], []byte(optimizedGo))
+	})
+}
+
+// optimize returns a module that behaves like code but runs faster. It also returns the number of
+// functions that it has changed.
+func optimize(code []byte) (changed []byte, functions int) {
+	sections, ok := splitSections(code)
+	if !ok || !sections.isOptimizable() {
+		return code, 0
+	}
+	m, clock, ok := sections.goModule()
+	if !ok {
+		return code, 0
+	}
+	functions = optimizer.Optimize(m)
+	if clock >= 0 {
+		m.Bodies = sections.addLocalClock(m.Bodies, uint64(clock), uint64(m.Functions[clock]),
+			uint64(len(m.Functions)))
+	}
+	section := binary.AppendUvarint(nil, uint64(len(m.Bodies)))
+	for _, body := range m.Bodies {
+		section = append(binary.AppendUvarint(section, uint64(len(body))), body...)
+	}
+	sections.set(codeSection, section)
+	sections.mergeData(m.Memory)
+	return sections.join(code[:8]), functions
+}
+
+// goModule returns the module's functions, and the index of the import clock_time_get or -1. It
+// fails if the module is malformed or imports anything but functions.
+func (l sectionList) goModule() (m *optimizer.Module, clock int, ok bool) {
+	m, clock = &optimizer.Module{Types: l.signatures(), Names: l.functionNames()}, -1
+	addFunction := func(r *reader) {
+		t := r.number()
+		m.Functions, r.failed = append(m.Functions, int(t)), r.failed || t >= uint64(len(m.Types))
+	}
+	ok = l.each(importSection, func(r *reader) {
+		from, name := string(r.take(int(r.number()))), string(r.take(int(r.number())))
+		if from == "wasi_snapshot_preview1" && name == "clock_time_get" {
+			clock = len(m.Functions)
+		}
+		r.failed = r.number() != exportFunction || r.failed
+		addFunction(r)
+	})
+	ok = ok && l.each(functionSection, addFunction) && l.each(memorySection, func(r *reader) {
+		hasMaximum := r.number() & 1
+		m.Memory = int64(min(r.number(), memoryMax)) << 16
+		r.skip(hasMaximum)
+	}) && l.each(codeSection, func(r *reader) {
+		m.Bodies = append(m.Bodies, r.take(int(r.number())))
+	})
+	return m, clock, ok && uint64(len(m.Bodies)) == l.count(functionSection)
+}
+
+// mergeData replaces the data segments with a single one, if they all have constant addresses below
+// size. Go's linker emits up to 100,000 segments to save space, and wazero spends tens of
+// milliseconds on them for each instance.
+func (l *sectionList) mergeData(size int64) {
+	var memory []byte
+	ok := l.body(dataCountSection) == nil && l.body(dataSection) != nil
+	complete := l.each(dataSection, func(r *reader) {
+		ok = ok && string(r.take(2)) == "\x00\x41" // active, at an i32.const
+		text := r.rest
+		at := r.number()
+		ok = ok && !r.failed && text[len(text)-len(r.rest)-1]&0x40 == 0 && r.take(1)[0] == opEnd
+		data := r.take(int(r.number()))
+		if ok = ok && at < 1<<31 && int64(at)+int64(len(data)) <= size; ok {
+			memory = append(memory, make([]byte, max(0, int(at)+len(data)-len(memory)))...)
+			copy(memory[at:], data)
+		}
+	})
+	if ok && complete {
+		segment := assembly{1, 0}.i32(0).with(opEnd, uint64(len(memory)))
+		l.set(dataSection, append(segment, memory...))
+	}
+}
+
+// functionNames returns the names in a name section that starts with the names of functions.
+func (l sectionList) functionNames() map[int]string {
+	const functionNames = 1 // the ID of the subsection
+	names := map[int]string{}
+	for _, s := range l {
+		name, contents := s.custom()
+		if r := (reader{rest: contents}); name == "name" && r.number() == functionNames {
+			r.skip(1) // size
+			for count := r.number(); count > 0 && !r.failed; count-- {
+				index := int(r.number())
+				names[index] = string(r.take(int(r.number())))
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,110 @@
+package wasm
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+)
+
+// useTemporaryCache keeps the modules of a test out of the user's cache directory.
+func useTemporaryCache(t *testing.T) {
+	for _, name := range []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"} {
+		t.Setenv(name, t.TempDir())
+	}
+}
+
+func buildExercises(t *testing.T) []byte {
+	path := filepath.Join(t.TempDir(), "exercise.wasm")
+	build := exec.Command("go", "build", "-buildmode=c-shared", "-o", path, "./testdata/exercise")
+	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	code, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return code
+}
+
+// TestOptimize checks that a Go module computes the right results, and that its memory is the same,
+// byte for byte, with and without optimization.
+func TestOptimize(t *testing.T) {
+	code := buildExercises(t)
+	useTemporaryCache(t)
+	sections, _ := splitSections(code)
+	if !sections.isOptimizable() {
+		t.Fatalf("modules built by %s are not optimized; run this test with optimizedGo changed", runtime.Version())
+	}
+	if _, changed := optimize(code); uint64(changed) < sections.count(codeSection)*9/10 {
+		t.Errorf("%d of %d functions are optimized, want 90%%", changed, sections.count(codeSection))
+	}
+	anonymous := slices.DeleteFunc(sections, func(s rawSection) bool {
+		name, _ := s.custom()
+		return name == "producers"
+	})
+	var servers []*moduleServer
+	for _, code := range [][]byte{code, anonymous.join(code[:8])} {
+		p, err := load("exercise.wasm", code)
+		if err != nil {
+			t.Fatal(err)
+		}
+		servers = append(servers, start(p))
+	}
+	results := []string{
+		"60", "36", "50005000", "200007", "86", "true", "186", "onefour", "-3 -1 -4 249 true true 7 -3.5 false",
+		"abab", "10s 1700003610",
+	}
+	for n, want := range results {
+		for _, s := range servers {
+			s.SetClock(int64(n)*int64(time.Second), int64(time.Hour))
+			if s.call("timeout", uint64(n)); string(s.output) != want {
+				t.Errorf("exercise %d prints %q, want %q", n, s.output, want)
+			}
+			s.Printed()
+		}
+		if !bytes.Equal(servers[0].bytes(), servers[1].bytes()) {
+			t.Fatalf("the memories differ after exercise %d", n)
+		}
+	}
+	defer func() {
+		if bug, _ := recover().(moduleBug); bug.kind != endlessStep {
+			t.Errorf("got %q, want an endless step", bug.message)
+		}
+	}()
+	servers[0].call("timeout", uint64(len(results)))
+}
+
+// TestGrownInstanceIsReused checks that a reused instance shows no trace of earlier growth.
+func TestGrownInstanceIsReused(t *testing.T) {
+	const pageTwo = "\x41\x80\x80\x04"
+	p, err := load("test.wasm", module{bodies: map[string]string{
+		"timeout": "\x41\x01\x40\x00\x1a",       // grow by one page
+		"propose": pageTwo + "\x28\x02\x00\x1a", // load
+	}}.code())
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := start(p)
+	for range 2 {
+		first.call("timeout", 0)
+		if value, ok := first.memory.ReadUint32Le(1 << 16); value != 0 || !ok {
+			t.Errorf("the new page holds %d (%v), want 0", value, ok)
+		}
+		first.memory.WriteUint32Le(0, 7)
+		first.memory.WriteUint32Le(1<<16, 7)
+		first.Close()
+		if s := start(p); s.instance != first.instance || len(s.bytes()) != 1<<16 || s.bytes()[0] != 0 {
+			t.Fatal("the next server does not start in the same instance with the initial memory")
+		}
+	}
+	first.Close()
+	if bug := bugIn(p); bug.message == "" {
+		t.Error("a load from the former second page succeeds")
+	}
+}
