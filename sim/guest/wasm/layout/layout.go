@@ -55,25 +55,27 @@ type codec struct {
 	memory []byte
 	base   uint32
 	writes bool
-	left   []byte // the remaining bytes of the current struct
+	next   int    // the index in memory of the next word
 	end    uint32 // the address at which to write the next pointed-to data
 }
 
 func (v *codec) walk(at uint32, s Struct) {
-	outer := v.left
-	v.left = Part(v.memory, v.base, at, uint32(s.words()*wordSize))
+	Part(v.memory, v.base, at, uint32(s.words()*wordSize)) // check the bounds
+	outer := v.next
+	v.next = int(at - v.base)
 	s.walk(v)
-	v.left = outer
+	v.next = outer
 }
 
 // word reads or writes the next word.
 func (v *codec) word(value *uint64) {
+	word := (*[wordSize]byte)(v.memory[v.next:])
+	v.next += wordSize
 	if v.writes {
-		binary.LittleEndian.PutUint64(v.left, *value)
+		binary.LittleEndian.PutUint64(word[:], *value)
 	} else {
-		*value = binary.LittleEndian.Uint64(v.left)
+		*value = binary.LittleEndian.Uint64(word[:])
 	}
-	v.left = v.left[wordSize:]
 }
 
 func long[T ~uint64 | ~int64](v *codec, value *T) {

@@ -17,8 +17,9 @@ var (
 	// OnIdle, if not nil, is called whenever all goroutines have blocked.
 	OnIdle func()
 
-	events = os.NewFile(3, "events")
-	idle   []chan func() // the work channels of idle goroutines
+	events, _ = os.NewFile(3, "events").SyscallConn()
+	waited    bool          // see afterWaiting
+	idle      []chan func() // the work channels of idle goroutines
 )
 
 // Start prepares the module to run a server. All servers start with the same PRNG state, so each
@@ -37,16 +38,22 @@ func Run(f func()) {
 	Settle()
 }
 
-// Settle waits until all other goroutines are blocked. It waits by reading from a file, which the
-// simulator makes readable only when every goroutine is blocked.
+// Settle waits until all other goroutines are blocked. It waits for a file to become readable,
+// which the simulator reports only when every goroutine is blocked.
 func Settle() {
-	var b [1]byte
-	if _, err := events.Read(b[:]); err != nil {
+	waited = false
+	if err := events.Read(afterWaiting); err != nil {
 		panic(err)
 	}
 	if OnIdle != nil {
 		OnIdle()
 	}
+}
+
+// afterWaiting makes [syscall.RawConn.Read] wait exactly once.
+func afterWaiting(uintptr) (done bool) {
+	done, waited = waited, true
+	return done
 }
 
 // spawn runs f on another goroutine. It reuses idle goroutines, whose stacks have already grown.
@@ -68,12 +75,18 @@ func spawn(f func()) {
 	work <- f
 }
 
-// init grows the heap in advance. Each server starts from a copy of the initialized memory, so none
-// of them has to grow it again.
-func init() {
-	room := make([]byte, 3<<20)
-	runtime.KeepAlive(room)
-	runtime.GC()
+// init makes goroutines start with larger stacks, because growing a stack is slow. The runtime
+// starts them with the average size that it saw in the last garbage collection.
+func init() { withLargeFrame(runtime.GC) }
+
+// withLargeFrame calls f with enough of the stack in use to raise the average of the runtime's own
+// few goroutines to several kilobytes.
+//
+//go:noinline
+func withLargeFrame(f func()) {
+	var frame [32 << 10]byte
+	f()
+	runtime.KeepAlive(&frame)
 }
 
 // Address returns the address of a buffer that is not empty.
