@@ -130,6 +130,8 @@ const stackOverflow = "stack overflow"
 // bugOf returns the bug that made a call into the module fail with err.
 func (i *instance) bugOf(err error) moduleBug {
 	bug, _ := errors.AsType[moduleBug](err) // a host function may have panicked
+	var misuse interface{ BreaksContract() bool } // or the host of a black box
+	bug.contract = errors.As(err, &misuse) && misuse.BreaksContract()
 	bug.message = i.explain(err)
 	if i.hitLoopLimit() || strings.Contains(err.Error()+string(i.output), stackOverflow) {
 		bug.kind = endlessStep
@@ -141,6 +143,9 @@ func (i *instance) hitLoopLimit() bool {
 	return i.iterations != nil && i.iterations.Get() >= iterationsMax
 }
 
+// outOfFuel describes a call that exceeds its limit of work. The text is hashed; do not change it.
+const outOfFuel = "it does not return: its loops have made a billion turns"
+
 // explain formats a failed call as one line: the module's last output, which often gives the
 // reason, followed by wazero's error and stack trace.
 func (i *instance) explain(err error) string {
@@ -150,7 +155,7 @@ func (i *instance) explain(err error) string {
 		reason = "it traps: " + trap
 	}
 	if i.hitLoopLimit() {
-		reason = "it does not return: its loops have made a billion turns"
+		reason = outOfFuel
 	}
 	if pages := i.memory.Size() >> 16; pages > memoryMax/2 {
 		reason += fmt.Sprintf(", with %d of at most %d MB of memory in use", pages>>4, memoryMax>>4)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -38,8 +39,11 @@ func TestOptimize(t *testing.T) {
 	code := buildExercises(t)
 	useTemporaryCache(t)
 	sections, _ := splitSections(code)
+	if !strings.HasPrefix(runtime.Version(), optimizedGo) {
+		t.Skipf("modules built by %s are not optimized; run this test with optimizedGo changed", runtime.Version())
+	}
 	if !sections.isOptimizable() {
-		t.Fatalf("modules built by %s are not optimized; run this test with optimizedGo changed", runtime.Version())
+		t.Fatal("the module is not recognized as built by " + optimizedGo)
 	}
 	if _, changed := optimize(code); uint64(changed) < sections.count(codeSection)*9/10 {
 		t.Errorf("%d of %d functions are optimized, want 90%%", changed, sections.count(codeSection))

@@ -159,7 +159,9 @@ const argBufferMin = 32 << 10
 func (p *program) warmUp() (err error) {
 	defer func() {
 		if value := recover(); value != nil {
-			err = fmt.Errorf("the module failed to initialize: %v", value)
+			message := strings.Replace(fmt.Sprint(value), outOfFuel, "probable infinite loop or "+
+				"recursion: it did a billion units of work", 1)
+			err = errors.New("the module failed to initialize: " + message)
 		}
 	}()
 	i, err := p.instantiate()

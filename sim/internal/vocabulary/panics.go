@@ -45,7 +45,7 @@ var misuses = []translation{
 	{"it does not return: it has sent %d messages",
 		"probable infinite loop: the server sent %s messages in one step"},
 	{"it does not return: its loops have made a billion turns",
-		"probable infinite loop: the server ran a billion loop iterations in one step"},
+		"probable infinite loop or recursion: the server did a billion units of work in one step"},
 	{"it traps: %v", "WebAssembly trap: %s"},
 	{"it has ended itself, with exit code %d", "the module exited with code %s"},
 	{"it waits in a step, which must return",
