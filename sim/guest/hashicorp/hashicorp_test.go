@@ -42,12 +42,15 @@ func TestInTheSimulator(t *testing.T) {
 }
 
 // races returns the stress scenario that stalls goroutines, set up to run the library.
-func races(t *testing.T) *scenario.Scenario {
+func races(t *testing.T) *scenario.Scenario { return withLibrary(t, "../wasm/races.toml") }
+
+// withLibrary returns the scenario in the given file, set up to run the library.
+func withLibrary(t *testing.T, file string) *scenario.Scenario {
 	protocol, err := scenario.ParseAssignment("protocol="+module(t), "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := scenario.Load("../wasm/races.toml", protocol)
+	s, err := scenario.Load(file, protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,4 +92,18 @@ func TestRaces(t *testing.T) {
 		}
 	}
 	t.Error("no seed found a violation; with v1.7.2, about one in ten does")
+}
+
+// TestFailovers checks that frequent leader changes with random stalls make a follower commit a
+// stale entry.
+func TestFailovers(t *testing.T) {
+	s := withLibrary(t, "../wasm/failovers.toml")
+	var l lab.Lab
+	for seed := range uint64(400) {
+		if v := l.Run(s, seed, nil).Violation; v != nil && v.Check.String() == "commit_durable" {
+			t.Log(seed, v)
+			return
+		}
+	}
+	t.Error("no seed violates commit_durable")
 }
