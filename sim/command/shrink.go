@@ -143,9 +143,12 @@ func (o *caseOptions) writeCase(sh *shell, small *shrink.Case, from string) erro
 func (o *caseOptions) search(
 	sh *shell, s *scenario.Scenario, saved scenario.Saved, stop *stopContext,
 ) (small shrink.Case, from string, err error) {
+	status := shrinkProgress{progressLine: newProgressLine(sh)}
+	defer sh.paint("")
 	options := shrink.Options{
-		Events: o.events, Continue: stop.active,
-		Progress: func(c *shrink.Case) { sh.tell("%s", sizeOf(c)) },
+		Events:   o.events,
+		Continue: func() bool { status.runDone(); return stop.active() },
+		Progress: status.foundSmaller,
 	}
 	from = o.scenario + " with seed "
 	small, fails := shrink.Shrink(s, *s.Seed, options)
@@ -165,6 +168,7 @@ func (o *caseOptions) search(
 			"use sim replay to save that run", searched.Stuck)
 	}
 	if near := searched.Failing; near != nil {
+		sh.paint("")
 		sh.tell("sim: the run no longer fails, but a similar run does; shrinking that one")
 		if small, fails = shrink.Shrink(near, *near.Seed, options); fails {
 			return small, from + strconv.FormatUint(*near.Seed, 10), nil
@@ -173,6 +177,27 @@ func (o *caseOptions) search(
 	}
 	return small, from, fmt.Errorf("%s no longer fails with seed %d or in %d similar runs; %s",
 		o.scenario, *s.Seed, searched.Runs, whyItPasses(s))
+}
+
+// A shrinkProgress prints a line for each smaller case. On a terminal, it also shows a status line
+// in between.
+type shrinkProgress struct {
+	progressLine
+	runs int
+}
+
+func (p *shrinkProgress) runDone() {
+	if p.runs++; p.sh.canPaint {
+		p.show(func(after time.Duration) string {
+			return fmt.Sprintf("shrinking: %s in %v; press Ctrl-C to keep the smallest case so far",
+				text.Count(p.runs, "run"), after.Round(time.Second))
+		})
+	}
+}
+
+func (p *shrinkProgress) foundSmaller(c *shrink.Case) {
+	p.sh.paint("")
+	p.sh.tell("%s", sizeOf(c))
 }
 
 // whyItPasses explains why a case passes: either its bug is fixed or the case no longer triggers
