@@ -251,7 +251,7 @@ var importRules = []importRule{
 		"a study compares the results from package lab, independent of how they were produced"},
 	{"apps/shrink", ours("marker", "raft", "analysis/check", "analysis/coverage", "random", "text", "vtime",
 		"world", "world/client", "world/fault", "world/network", "sim/lab", "sim/record",
-		"checkname", "stored", "vocabulary", "sim/scenario"),
+		"checkname", "stored", "vocabulary", "sim/guest", "sim/scenario"),
 		"it simplifies scenarios and observes their runs only through package lab"},
 	{"apps/cause", ours("raft", "apps/explore", "analysis/check", "analysis/coverage", "render/timeline", "text",
 		"vocabulary", "vtime", "world/client", "world/fault", "world/network", "sim/lab",

@@ -26,6 +26,18 @@ func withFixedBound(s *scenario.Scenario, violated check.Check) *scenario.Scenar
 	return s
 }
 
+// restoreBlackBox copies the settings that a black box needs from old to c. It does nothing for
+// other implementations.
+func restoreBlackBox(c, old *world.Config) {
+	if !c.Server.IsBlackBox() {
+		return
+	}
+	to, from := &c.Server, &old.Server
+	c.Settle, to.Settings, to.Env = old.Settle, from.Settings, from.Env
+	to.Heartbeat, to.ElectionTimeout = from.Heartbeat, from.ElectionTimeout
+	to.CandidateTimeout = from.CandidateTimeout
+}
+
 // isFair reports whether the candidate s treats a black box as well as the original case did. It
 // returns true for other implementations.
 func (h *shrinker) isFair(s *scenario.Scenario) bool {

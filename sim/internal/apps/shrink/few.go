@@ -1,8 +1,6 @@
 package shrink
 
 import (
-	"slices"
-
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
@@ -50,38 +48,6 @@ func (h *shrinker) withFew() bool {
 
 // fewMax is the maximum number of faults for which withFew tries all pairs.
 const fewMax = 6
-
-// withOneStall tries to keep just one of the scenario's stall faults. A stall delays a thread at a
-// line of code. A race needs only one delayed thread, but each stall changes the rest of the run,
-// so stalls are hard to remove one at a time.
-//
-// Each stall is tried twice. The first time it is the only fault, and delays the first thread to
-// reach its line. The second time it is combined with all faults that are not stalls.
-func (h *shrinker) withOneStall() bool {
-	var stalls, others []fault.Fault
-	for _, f := range h.best.Scenario.Cluster.Faults {
-		if f.Do == record.Stall {
-			stalls = append(stalls, f)
-		} else {
-			others = append(others, f)
-		}
-	}
-	for i, f := range slices.Backward(stalls) {
-		first := f
-		first.At, first.When, first.After = 0, coverage.Condition{}, ""
-		switch {
-		case i+stallsTried < len(stalls):
-			return false
-		case len(stalls)+len(others) > 1 && h.tryFaults(true, first),
-			len(stalls) > 1 && h.tryFaults(true, append(slices.Clone(others), f)...):
-			return true
-		}
-	}
-	return false
-}
-
-// stallsTried is the number of stalls that withOneStall tries, starting from the last.
-const stallsTried = 20
 
 func (h *shrinker) withOne(faults []fault.Fault, keepRequests bool) bool {
 	for _, f := range faults {

@@ -30,11 +30,14 @@ func (c *Case) HarmOf(s *scenario.Scenario, seed uint64) (Harm, bool) {
 	if harmful || c.Violation.Check.Kind() != check.Invariant {
 		return Harm{}, false
 	}
-	spent := uint64(0)
+	spent, budget := uint64(0), uint64(harmEvents)
+	if s.RunsModule() {
+		budget /= moduleCost
+	}
 	for other := range uint64(harmSeeds) {
 		if off, found, events := harmIn(&l, s, seed); found {
 			return Harm{seed, off}, true
-		} else if spent += events; spent > harmEvents {
+		} else if spent += events; spent > budget {
 			break
 		}
 		seed = other

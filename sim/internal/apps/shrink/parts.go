@@ -62,6 +62,7 @@ func removeElements[E any](h *shrinker, list func(*world.Config) *[]E) (found bo
 // removeSettings tries to reset settings to their defaults, in the same order as removeElements.
 func (h *shrinker) removeSettings() (found bool) {
 	o := outlineOf(&h.best)
+	o.keepDuration = h.threads
 	settings := o.settings
 	for size := len(settings); size > 0; size /= 2 {
 		for end := len(settings); end > 0; end -= size {
@@ -106,6 +107,8 @@ func (h *shrinker) smallerNumbers() (found bool) {
 type outline struct {
 	settings []scenario.Setting
 	whole    bool // the settings include the lists
+
+	keepDuration bool // the duration never reverts to its default, which would make runs longer
 }
 
 // longLines is the number of lines from which a scenario counts as long; see [outline].
@@ -135,6 +138,9 @@ func (o *outline) read(settings []scenario.Setting, c *Case) *scenario.Scenario 
 		return nil // the failure would be in a different implementation
 	}
 	next.Servers, next.Clients = old.Servers, old.Clients
+	if o.keepDuration {
+		next.Duration = old.Duration
+	}
 	if next.Clients > 0 {
 		next.Client.Requests = old.Client.Requests
 	}

@@ -14,6 +14,10 @@
 //	round.go     shortening and rounding times
 //	blackbox.go  the settings that the case of a black box keeps
 //	chain.go     replacing fault times with event triggers
+//	threads.go   the search for implementations with threads, whose runs cannot be frozen
+//	variant.go   the candidates of that search
+//	history.go   finding the faults near the violation
+//	steps.go     identifying a stall by the context in which it begins
 //	defaults.go  finding the defaults that a case depends on
 package shrink
 
@@ -21,6 +25,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/marker"
@@ -80,14 +85,19 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 	if first.Violation == nil || first.Check == check.Finished {
 		return Case{}, false
 	}
-	if first.Event > shortEvents {
+	p, _ := guest.Named(s.Cluster.Server.Protocol)
+	if first.Event > shortEvents && !p.Threads {
 		seed, first = h.earliestFailure(s, seed, first)
 	}
 	h.best = Case{
 		Scenario: withFixedBound(plain(h.lab.Drawn(s, seed)), first.Check),
 		Seed:     seed, Events: first.Events, Violation: *first.Violation,
 	}
-	h.first = h.best
+	h.first, h.smallest = h.best, h.best
+	if h.threads = p.Threads && !AnySeed(h.best.Scenario); h.threads {
+		h.shrinkThreaded()
+		return h.best, true
+	}
 	h.truncate()
 	h.best.Frozen = AnySeed(h.best.Scenario)
 	h.first, h.smallest = h.best, h.best
@@ -200,7 +210,6 @@ func (h *shrinker) isDone() bool {
 func (h *shrinker) runStrategy(a strategy) {
 	h.best, h.seedEvents = h.first, a.events
 	for _, h.seeds = range a.seeds {
-		h.withOneStall()
 		h.removeParts()
 		if h.module {
 			h.updateSmallest()

@@ -23,6 +23,7 @@ type shrinker struct {
 	seedEvents uint64 // event limit for all seeds of one candidate
 	spent      uint64 // total number of events simulated
 	module     bool   // the servers are WebAssembly modules
+	threads    bool   // the servers have their own threads and timers; see threads.go
 	stopped    bool
 }
 
@@ -123,13 +124,18 @@ func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
 		return lab.Conviction{}
 	}
 	result := h.lab.Convict(s, seed, h.eventLimit())
-	h.spent += result.Events
-	h.stopped = h.stopped || h.spent > h.options.Events ||
-		h.options.Continue != nil && !h.options.Continue()
+	h.spend(result.Events)
 	if v := result.Violation; v != nil && !v.IsLike(&h.best.Violation) {
 		result.Violation = nil
 	}
 	return result
+}
+
+// spend accounts for a run, and stops the search if the budget is spent or the caller asks for it.
+func (h *shrinker) spend(events uint64) {
+	h.spent += events
+	h.stopped = h.stopped || h.spent > h.options.Events ||
+		h.options.Continue != nil && !h.options.Continue()
 }
 
 // AnySeed reports whether s is frozen, meaning that its run is the same with every seed.
