@@ -181,6 +181,9 @@ func (c *Checker) onDelivered(r *record.Record) {
 	case raft.AppendEntries:
 		s.owed = owedResponse{raft.AppendEntriesResponse, r.Server}
 		s.fromLeader.add(r, r.Commit, r.Index+raft.Index(r.Count))
+		if r.Term < s.fromLeader.term {
+			c.view.onOvertakenRequest(r, s)
+		}
 		if r.Term < s.term && r.Term == s.fromLeader.term && c.view.isOtherRaft() {
 			s.fromLeader.reject() // whenever it responds, it must reject this term
 		}

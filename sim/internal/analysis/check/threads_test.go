@@ -131,6 +131,21 @@ func (s *script) commitsAfterNewLeader(commit raft.Index) {
 	s.commits(2, n3)
 }
 
+// commitsOvertaken is like commitsAfterNewLeader, but the request of n2 arrives first. n3 is still in term 1 when
+// the request of n1 arrives.
+func (s *script) commitsOvertaken(commit raft.Index) {
+	s.bootstrap()
+	s.persistsEntry(2, 1, "x", n1, n2, n3)
+	s.commits(2, n1)
+	s.winsElection(n2, 2, 2, 1, n1)
+	request := record.Record{Kind: record.Delivered, Message: raft.AppendEntries, Server: n2, Peer: n3, Term: 2}
+	s.add(request)
+	request.Server, request.Term, request.Index, request.EntryTerm, request.Commit = n1, 1, 2, 1, commit
+	s.add(request)
+	s.follows(n3, 2)
+	s.commits(2, n3)
+}
+
 // countsLate makes the servers in ids persist x. Then n1 hears from n2, the leader of term 2, and
 // only afterward commits x.
 func (s *script) countsLate(ids ...raft.ServerID) {
@@ -254,6 +269,13 @@ var threadCases = []twinCase{
 		name:  "a follower commits what an earlier leader has told it, when it has heard the next",
 		good:  func(s *script) { s.commitsAfterNewLeader(2) },
 		bad:   func(s *script) { s.commitsAfterNewLeader(1) },
+		fails: SetOf(CommitVerified),
+		first: site{CommitVerified, record.Committed, n3},
+	},
+	{
+		name:  "a follower commits what an earlier leader tells it before it adopts the next term",
+		good:  func(s *script) { s.commitsOvertaken(2) },
+		bad:   func(s *script) { s.commitsOvertaken(1) },
 		fails: SetOf(CommitVerified),
 		first: site{CommitVerified, record.Committed, n3},
 	},

@@ -150,6 +150,17 @@ func (v *view) onSnapshotDelivered(r *record.Record, s *serverView) {
 	}
 }
 
+// onOvertakenRequest handles an AppendEntries request that arrives after one of a higher term. A
+// multithreaded server may still accept it, if it has not adopted the higher term yet.
+func (v *view) onOvertakenRequest(r *record.Record, s *serverView) {
+	previous := s.log.find(r.Index)
+	if v.threads && r.Term >= s.term && previous != nil &&
+		v.tree.nodes[*previous].term == r.EntryTerm {
+		allowed := min(r.Commit, r.Index+raft.Index(r.Count))
+		s.fromLeader.pastTermsCommit = max(s.fromLeader.pastTermsCommit, allowed)
+	}
+}
+
 // onRejection records that s rejected its leader's last request, which therefore does not show that
 // their logs match.
 //
