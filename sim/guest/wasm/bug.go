@@ -1,5 +1,7 @@
 package wasm
 
+import "bytes"
+
 import "fmt"
 
 // A moduleBug is the value of a panic caused by a bug in a module. Its message is stored in the
@@ -37,3 +39,17 @@ func (b moduleBug) Kind() string { return b.kind }
 // BreaksContract reports whether the module misused the interface in sim.h, as opposed to trapping
 // or looping in its own code.
 func (b moduleBug) BreaksContract() bool { return b.contract }
+
+// keepFatalError shortens output that contains a fatal error of Go's runtime. The runtime prints
+// the cause first and then the stacks of all goroutines, so the end of its output says little.
+func keepFatalError(output []byte) []byte {
+	const size = outputMax / 2 // as much as a failure's message shows
+	if len(output) <= size {
+		return output
+	}
+	at := bytes.Index(output, []byte("fatal error: "))
+	if at < 0 {
+		return output
+	}
+	return output[:min(len(output), at+size)]
+}

@@ -243,7 +243,7 @@ func (i *instance) print(text []byte) {
 	if more := len(text) - outputMax; more > 0 {
 		text, i.omitted = text[more:], i.omitted+more
 	}
-	i.output = append(i.output, text...)
+	i.output = keepFatalError(append(i.output, text...))
 	if more := len(i.output) - outputMax; more > 0 {
 		i.output = append(i.output[:0], i.output[more:]...)
 		i.omitted += more
