@@ -5,7 +5,7 @@
 //	go run raftkv/sim/guest/wasm/points -in github.com/hashicorp/raft -o raft.wasm .
 //
 // The source files are not modified. The command runs go build with itself as -toolexec, and passes
-// instrumented copies to the compiler.
+// instrumented copies to the compiler. A file with the line "//points:off" gets no points.
 package main
 
 import (

@@ -28,6 +28,9 @@ func (p *instrumenter) add(path string, text []byte) ([]byte, error) {
 		return nil, err
 	}
 	p.name = file.Name.Name
+	if bytes.Contains(text, []byte("\n//points:off\n")) {
+		file.Decls = nil
+	}
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "//line %s:1\n", path)
 	written := 0
