@@ -51,7 +51,7 @@ func describeStack(stack []uintptr) string {
 	var calls []string
 	for frames := runtime.CallersFrames(stack); len(calls) < framesMax; {
 		frame, more := frames.Next()
-		if !isLibrary(frame.Function) {
+		if !isLibrary(frame.Function) && !strings.HasPrefix(path.Base(frame.File), "sim__") {
 			calls = append(calls, fmt.Sprintf("%s (%s:%d)", path.Base(frame.Function),
 				path.Base(frame.File), frame.Line))
 		} else if len(calls) == 0 {
