@@ -4,17 +4,19 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // Own is the protocol name of raftkv/raft, the built-in implementation, which is not a guest.
 const Own = "raft"
 
-// registered holds the protocols in order of registration, and the function that loads a protocol
-// from a file.
+// registered holds the protocols in order of registration, and the functions that load a protocol
+// from a file or a directory.
 var registered struct {
 	protocols []Protocol
 	open      func(path string) (Protocol, error)
+	build     func(dir string) (module string, err error)
 }
 
 // Register makes a protocol available under its name. Call it from an init function, because all
@@ -30,16 +32,39 @@ func Register(p Protocol) {
 // its path. For a given path, open must always return the same protocol.
 func RegisterFiles(open func(path string) (Protocol, error)) { registered.open = open }
 
-// IsFile reports whether a protocol name is the path of a WebAssembly module.
-func IsFile(name string) bool { return strings.HasSuffix(name, ".wasm") }
+// RegisterDirectories sets the function that compiles the source code in a directory and returns
+// the path of the WebAssembly module. For a given directory, build must always return the same
+// module.
+func RegisterDirectories(build func(dir string) (module string, err error)) {
+	registered.build = build
+}
 
-// File loads the protocol in the WebAssembly module at path.
+// IsFile reports whether a protocol name is the path of a WebAssembly module, or of a directory
+// that is compiled to one. The path of a directory must be "." or "..", or contain a separator.
+func IsFile(name string) bool {
+	if strings.HasSuffix(name, ".wasm") {
+		return true
+	}
+	return (name == "." || name == ".." || strings.ContainsAny(name, `/\`)) &&
+		!slices.Contains(Names(), name)
+}
+
+// File loads the protocol at path; see [IsFile].
 func File(path string) (Protocol, error) {
 	if registered.open == nil {
 		return Protocol{}, errors.New("cannot load WebAssembly modules: this binary does not " +
 			"import raftkv/sim/guest/wasm")
 	}
-	return registered.open(path)
+	if registered.build == nil || strings.HasSuffix(path, ".wasm") {
+		return registered.open(path)
+	}
+	module, err := registered.build(path)
+	if err != nil {
+		return Protocol{}, err
+	}
+	p, err := registered.open(module)
+	p.Name = path
+	return p, err
 }
 
 //go:embed wasm/c/sim.h

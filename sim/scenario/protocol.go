@@ -66,9 +66,10 @@ var protocol = toml.ValueKind[string]{
 	Write: func(name string) string { return toml.Quote(cmp.Or(name, guest.Own)) },
 }
 
-// loadModule loads the WebAssembly module that a scenario names. It looks first in the scenario's
-// directory, and then in the working directory, because saved scenarios contain paths relative to
-// the working directory. The protocol's name is the path at which the module was found.
+// loadModule loads the WebAssembly module or the source directory that a scenario names. It looks
+// first in the scenario's directory, and then in the working directory, because saved scenarios
+// contain paths relative to the working directory. The protocol's name is the path at which the
+// module was found.
 func loadModule(n *toml.Node) (p guest.Protocol, err error) {
 	name, tried := n.Value.(string), []string{}
 	for _, dir := range []string{n.Dir(), "."} {
@@ -76,7 +77,9 @@ func loadModule(n *toml.Node) (p guest.Protocol, err error) {
 		if !filepath.IsAbs(name) {
 			path = filepath.Join(dir, name)
 		}
-		path = filepath.ToSlash(path)
+		if path = filepath.ToSlash(path); !guest.IsFile(path) {
+			path = "./" + path // a directory such as raft must not look like a registered name
+		}
 		if p, err = guest.File(path); !errors.Is(err, fs.ErrNotExist) {
 			return p, err
 		}
