@@ -80,7 +80,8 @@ const onlyEmbed = "scenarios"
 func deterministic(pkg string) bool {
 	switch pkg {
 	case "sim", "sim/command", "sim/trial", "sim/guest/wasm", "sim/guest/wasm/points", "sim/guest/wasm/server",
-		"sim/guest/wasm/blackbox", "sim/guest/wasm/internal/threads",
+		"sim/guest/wasm/blackbox", "sim/guest/wasm/internal/threads", "sim/guest/wasm/internal/mitlab",
+		"sim/guest/wasm/internal/mitlab/gob", packagePath("apps/course/labbuild"), packagePath("apps/course/labprep"),
 		packagePath("atomicfile"), packagePath("batch/campaign"), packagePath("filelock"),
 		packagePath("apps/against"), packagePath("gobuild"), packagePath("batch/timelimit"), packagePath("results"),
 		packagePath("batch/fingerprint"), packagePath("apps/study"), packagePath("apps/sweep"),

@@ -26,6 +26,7 @@ type courseOptions struct {
 	set          []scenario.Assignment
 	json         bool
 	workers      int
+	seeds        int
 }
 
 func (o *courseOptions) flags() []flagDefinition {
@@ -35,7 +36,10 @@ func (o *courseOptions) flags() []flagDefinition {
 			the solution of the earlier steps`},
 		{"set", "KEY=VALUE", &o.set, "",
 			`with protocol=NAME, grade the implementation NAME that is compiled into this binary
-			(default "mine")`},
+			(default "mine"). For a solution of the MIT lab, override a key of every scenario, as
+			in guest.env.DEBUG=1`},
+		{"rounds", "N", &o.seeds, strconv.Itoa(course.LabSeeds),
+			`for a solution of the MIT lab, run each scenario with seeds 1 to N`},
 		{"o", "FILE", &o.file, "",
 			`if a simulated cluster fails, write the minimal failing scenario to FILE`},
 		{"junit", "FILE", &o.junit, "",
@@ -54,15 +58,14 @@ func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 			sh.name())
 		return exitPass, err
 	}
-	step, _ := strconv.Atoi(append(operands, "")[0])
-	if step < 1 || step > len(course.Steps) {
-		return exitInvalid, fmt.Errorf("the first argument must be a step from 1 to %d",
-			len(course.Steps))
+	step, paths, err := o.parseOperands(operands)
+	if err != nil {
+		return exitInvalid, err
 	}
 	if o.start != "" {
 		return startStep(sh, o.start, step)
 	}
-	if o.file != "" && len(operands) > 2 {
+	if o.file != "" && len(paths) > 1 {
 		return exitInvalid, errors.New("-o requires a single submission")
 	}
 	if code, err := try("-junit", o.junit, junitKind); err != nil {
@@ -74,7 +77,7 @@ func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 	stop := newStopContext(0)
 	defer stop.release()
 	defer gobuild.Release()
-	verdicts, err := gradeAll(sh, o, stop, step, operands[1:])
+	verdicts, err := gradeAll(sh, o, stop, step, paths)
 	switch {
 	case stop.caught() != 0:
 		return exitSignal + int(stop.caught()), nil
@@ -88,6 +91,32 @@ func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 		return exitViolation, err
 	}
 	return exitPass, err
+}
+
+// parseOperands returns the last step to grade and the submissions. For solutions of the MIT lab,
+// the step is optional, and may be the name of a part.
+func (o *courseOptions) parseOperands(operands []string) (step int, paths []string, err error) {
+	first := append(operands, "")[0]
+	step, _ = strconv.Atoi(first)
+	switch part := course.LabPart(first); {
+	case step >= 1 && step <= len(course.Steps):
+		return step, operands[1:], nil
+	case o.start != "":
+	case part > 0 && len(operands) > 1 && !course.IsLab(first):
+		if !slices.ContainsFunc(operands[1:], course.IsLab) {
+			return 0, nil, fmt.Errorf("%s is a part of the MIT lab, but %s is not a solution of it",
+				first, text.ShellQuote(operands[1]))
+		}
+		return part, operands[1:], nil
+	case slices.ContainsFunc(operands, course.IsLab):
+		return len(course.LabParts), operands, nil
+	}
+	if info, err := os.Stat(first); err == nil && info.IsDir() {
+		return 0, nil, fmt.Errorf("%s is not a solution of the MIT lab, because it has no func "+
+			"Make(peers []*labrpc.ClientEnd, ...); for other submissions, name a step first",
+			text.ShellQuote(first))
+	}
+	return 0, nil, fmt.Errorf("the first argument must be a step from 1 to %d", len(course.Steps))
 }
 
 // startStep writes the starter code for a step. It never overwrites a file.
@@ -154,13 +183,13 @@ func gradeAll(
 			return nil, err
 		}
 	}
-	return gradeFiles(sh, stop, max(1, o.workers), step, paths)
+	return gradeFiles(sh, o, stop, step, paths)
 }
 
 // gradeFiles grades submissions in parallel. If a build fails because of this machine rather than
 // the submission, gradeFiles returns no verdicts, so that the failure is not recorded as a grade.
 func gradeFiles(
-	sh *shell, stop *stopContext, workers, step int, paths []string,
+	sh *shell, o *courseOptions, stop *stopContext, step int, paths []string,
 ) ([]course.Verdict, error) {
 	verdicts, printed := make([]course.Verdict, len(paths)), io.Discard
 	if len(paths) == 1 {
@@ -169,12 +198,21 @@ func gradeFiles(
 	ctx, abort := context.WithCancelCause(stop)
 	defer abort(nil)
 	var graded atomic.Int64
-	parallelFor(workers)(len(paths), func(i int) {
+	parallelFor(max(1, o.workers))(len(paths), func(i int) {
 		if ctx.Err() != nil {
 			return
 		}
 		var err error
-		if verdicts[i], err = course.Grade(ctx, paths[i], step, printed); err != nil {
+		switch lab := (course.LabOptions{Seeds: o.seeds, Set: o.set}); {
+		case !course.IsLab(paths[i]):
+			verdicts[i], err = course.Grade(ctx, paths[i], step, printed)
+		case len(paths) == 1:
+			lab.Progress = sh.paint
+			verdicts[i], err = course.GradeLab(ctx, paths[i], step, lab)
+		default:
+			verdicts[i], err = course.GradeLabInChild(ctx, paths[i], step, lab)
+		}
+		if err != nil {
 			abort(err)
 		} else if len(paths) > 1 {
 			sh.paint(fmt.Sprintf("graded %d of %d", graded.Add(1), len(paths)))
@@ -217,6 +255,12 @@ func saveCase(sh *shell, o *courseOptions, v *course.Verdict) error {
 	case !found && o.file != "":
 		sh.tell("-o: no scenario written, because the failure is not from a simulated cluster")
 		return nil
+	case found && o.file == "" && !o.json && v.Lab != nil:
+		if file, err := course.SaveLabFailure(v); err == nil {
+			sh.tell("view: %s run %s -view", sh.name(), text.ShellQuote(file))
+			return nil
+		}
+		fallthrough
 	case found && o.file == "" && !o.json:
 		sh.tell("use -o FILE to save this run as a scenario that you can replay and view")
 		return nil
@@ -228,7 +272,10 @@ func saveCase(sh *shell, o *courseOptions, v *course.Verdict) error {
 		return err
 	})
 	if err == nil && o.file != "-" {
-		replay := course.ReplayCommand(context.Background(), v.Name, sh.name())
+		replay := sh.name() + " run"
+		if v.Lab == nil {
+			replay = course.ReplayCommand(context.Background(), v.Name, sh.name())
+		}
 		sh.tell("view: %s %s -view", replay, text.ShellQuote(o.file))
 	}
 	return err

@@ -418,6 +418,7 @@ restarts without that assumption.
 	"course": `    sim course 1 -start mine/raft.go
     sim course 1 mine/raft.go
     sim course 5 submissions/* -junit grades.xml
+    sim course 6.5840/src/raft1
 
 Course grades a Raft implementation that you write, from step 1 through STEP. For the first failure,
 it reports the bug, the few events that show it, the relevant rule of the Raft paper, and a hint.
@@ -427,8 +428,13 @@ FILE is a Go or C file, a WebAssembly module, or a directory that contains one. 
 any directory and are built with the go command; C files are built with clang. With several
 submissions, course prints a table.
 
-Warning: course compiles and runs the code that you give it with your user's rights. Do not rely on
-it as a sandbox. Grade other people's submissions in a container or virtual machine.
+FILE can also be the directory of a solution of the MIT 6.5840 (6.824) Raft lab. STEP is then
+optional, and names the last part to test: election, log, persistence, or snapshots. See
+sim/docs/learning/mit-labs.md.
+
+Warning: course compiles and runs the code that you give it with your user's rights. Only modules,
+C files, and lab solutions run in a WebAssembly sandbox, and their compilers do not. Grade other
+people's submissions in a container or virtual machine.
 
 {flags}
 

@@ -18,9 +18,21 @@
 //	submission.go   building and grading a file or directory
 //	program.go      Go submissions and grading in a child process
 //	report.go       text output; grades.go has tables and JUnit output
+//
+// The package also grades solutions of the Raft lab of MIT 6.5840; start reading at [GradeLab]:
+//
+//	lab.go          the parts and the search
+//	lab_faults.go   finding out which faults a failure needs
+//	lab_classes.go  the classes of bugs
+//	lab_explain.go  the report
+//	lab_child.go    grading in a child process
 package course
 
-import "raftkv/sim/guest"
+import (
+	"fmt"
+
+	"raftkv/sim/guest"
+)
 
 // A Step is one part of the course.
 type Step struct {
@@ -53,6 +65,18 @@ type Verdict struct {
 
 	Exercises int `json:"exercises"` // number of exercises passed
 	Runs      int `json:"runs"`      // number of cluster runs passed
+
+	// Lab is set for a solution of the MIT lab. The steps are then [LabParts].
+	Lab    *LabInfo `json:"lab,omitempty"`
+	module string   // the compiled lab solution
+}
+
+// stepName returns the number and title of a step, or of a part of the lab.
+func (v *Verdict) stepName(step int) string {
+	if v.Lab != nil {
+		return fmt.Sprintf("part %s, %s", partLetter(step), LabParts[step-1].Title)
+	}
+	return fmt.Sprintf("step %d, %s", step, Steps[step-1].Title)
 }
 
 // A Failure is the first bug found in a submission, or the reason why it could not be graded.
@@ -72,6 +96,14 @@ type Failure struct {
 	// Optimization is true if the failure is not a bug: the step requires an optimization that Raft
 	// does not need for correctness.
 	Optimization bool `json:"optimization,omitempty"`
+
+	// The remaining fields are only for solutions of the MIT lab.
+
+	Unwritten    bool        `json:"unwritten,omitempty"`    // not a bug: the part is missing
+	Inconclusive bool        `json:"inconclusive,omitempty"` // the run could not be checked
+	Paper        string      `json:"paper,omitempty"`        // sections of the paper to read
+	Run          string      `json:"run,omitempty"`          // the scenario's name and the seed
+	Faults       *FaultModel `json:"faults,omitempty"`
 }
 
 // Evaluate grades steps 1 through asked. It runs the exercises first, and then the cluster runs of

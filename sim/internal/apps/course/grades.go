@@ -20,9 +20,12 @@ func Table(verdicts []Verdict) string {
 		} else {
 			passed++
 		}
+		exercises := fmt.Sprint(v.Exercises)
+		if v.Lab != nil {
+			exercises = "-"
+		}
 		rows = append(rows, []string{
-			text.Line(v.Name), fmt.Sprintf("%d of %d", v.Passed, v.UpTo), fmt.Sprint(v.Exercises),
-			failure,
+			text.Line(v.Name), fmt.Sprintf("%d of %d", v.Passed, v.UpTo), exercises, failure,
 		})
 	}
 	return strings.Join(text.Columns("l", rows), "\n") +
@@ -30,6 +33,9 @@ func Table(verdicts []Verdict) string {
 }
 
 func (v *Verdict) summary() string {
+	if v.Lab != nil && v.Failure.Step > 0 {
+		return fmt.Sprintf("%s (%s)", text.Line(v.Failure.Name), v.stepName(v.Failure.Step))
+	}
 	if v.Earlier != nil {
 		return v.Earlier.title() + "; " + v.Failure.title()
 	}
@@ -42,14 +48,14 @@ func WriteJUnit(w io.Writer, verdicts []Verdict) error {
 	var suites []junit.Suite
 	for _, v := range verdicts {
 		suite := junit.Suite{Name: v.Name}
-		for i, s := range Steps[:v.UpTo] {
-			c := junit.Case{Name: fmt.Sprintf("step %d, %s", i+1, s.Title)}
+		for i := range v.UpTo {
+			c := junit.Case{Name: v.stepName(i + 1)}
 			if i == v.Passed {
 				name := cmp.Or(v.Earlier, v.Failure).Name
 				c.Failure = &junit.Problem{Message: name, Text: v.Text(text.Width)}
 			} else if i > v.Passed {
-				c.Failure = &junit.Problem{Message: fmt.Sprintf("step %d must pass first",
-					v.Passed+1)}
+				step, _, _ := strings.Cut(v.stepName(v.Passed+1), ",")
+				c.Failure = &junit.Problem{Message: step + " must pass first"}
 			}
 			suite.Cases = append(suite.Cases, c)
 		}

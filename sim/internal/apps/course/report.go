@@ -18,6 +18,9 @@ func List() string {
 
 // Text formats the verdict for the student, wrapped to about width columns.
 func (v *Verdict) Text(width int) string {
+	if v.Lab != nil {
+		return v.labText(width)
+	}
 	var b strings.Builder
 	for i, s := range Steps[:v.Passed] {
 		fmt.Fprintf(&b, "step %d, %s: passed\n", i+1, s.Title)

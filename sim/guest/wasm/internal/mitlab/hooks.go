@@ -1,0 +1,66 @@
+//go:build wasip1
+
+package mitlab
+
+import (
+	"io/fs"
+	"os"
+	"time"
+)
+
+// Simulated time passes only while all goroutines are blocked, so a loop that polls without
+// sleeping would never see a change. On a real machine it merely wastes a CPU. A Loop detects such
+// a loop and makes it sleep, as the operating system might.
+const (
+	loopSample = 64   // iterations between readings of the clock
+	busySample = 4    // the same, once the loop is known to be busy
+	busyAfter  = 2048 // consecutive fast iterations that make a loop busy
+
+	fastIteration = 200 * time.Microsecond
+	busySleep     = 5 * time.Millisecond
+)
+
+// A Loop is the state of one execution of a for statement that has at most a condition.
+type Loop struct {
+	count, fast int32 // iterations since the last sample; consecutive fast iterations
+	sampled     int64 // time of the last sample
+}
+
+// Next returns the state after one more iteration.
+func (l Loop) Next() Loop {
+	isBusy := l.fast >= busyAfter
+	if l.count++; l.count < busySample || l.count < loopSample && !isBusy || self == nil {
+		return l
+	}
+	isFast := time.Now().UnixNano()-l.sampled < int64(l.count)*int64(fastIteration)
+	switch {
+	case isBusy && isFast:
+		time.Sleep(busySleep)
+	case isFast:
+		l.fast += l.count
+	case !isBusy:
+		l.fast = 0
+	}
+	l.count, l.sampled = 0, time.Now().UnixNano()
+	return l
+}
+
+// A module has no file system. These functions replace those of package os, so that a solution that
+// opens a log file writes to the simulator's trace instead.
+
+// Create replaces [os.Create].
+func Create(name string) (*os.File, error) { return os.NewFile(1, name), nil }
+
+// OpenFile replaces [os.OpenFile].
+func OpenFile(name string, flag int, _ fs.FileMode) (*os.File, error) {
+	if flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE) == 0 {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+	}
+	return Create(name)
+}
+
+// Mkdir replaces [os.Mkdir] and [os.MkdirAll].
+func Mkdir(string, fs.FileMode) error { return nil }
+
+// Remove replaces [os.Remove] and [os.RemoveAll].
+func Remove(string) error { return nil }

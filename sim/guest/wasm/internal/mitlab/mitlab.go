@@ -1,0 +1,157 @@
+//go:build wasip1
+
+// Package mitlab runs a solution of the Raft lab of MIT 6.5840 (formerly 6.824) as a black box. It
+// takes the place of the lab's tester and uses only the API that the tester uses.
+//
+// The labprep command copies the solution and inserts calls to this package. The copy cannot import
+// an internal package, so the build moves this directory one level up.
+//
+//	mitlab.go     starting a server, and reporting its role
+//	rpc.go        ClientEnd.Call and the dispatch of requests
+//	persister.go  saving the contents of the solution's Persister
+//	service.go    calling Start and Snapshot, and reading applyCh
+//	memory.go     what the tester remembers across a restart
+//	votes.go      detecting a second vote in one term
+//	hooks.go      busy loops and log files
+package mitlab
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"time"
+
+	"raftkv/sim/guest/wasm/blackbox"
+)
+
+// A Lab describes a solution and the tests of its year.
+type Lab struct {
+	Make          any // the solution's func Make
+	MakePersister any // the solution's func MakePersister
+	Raft          any // a nil pointer to the type that has the RPC handlers, or nil
+
+	Snapshots   bool // the tests call Snapshot (since 2021)
+	CondInstall bool // the tests call CondInstallSnapshot (2021 and 2022)
+	// Strict reports that the snapshot tests restore the persister's snapshot at each start and
+	// reject repeated entries (since 2022).
+	Strict bool
+}
+
+// solution is the part of the API that all years share.
+type solution interface {
+	GetState() (term int, isLeader bool)
+	Start(command any) (index, term int, isLeader bool)
+}
+
+// A server is one incarnation of a solution.
+type server struct {
+	me     int // index in peers
+	raft   solution
+	made   chan struct{} // closed when Make has returned
+	random *rand.Rand    // separate from the PRNG that the solution uses
+	healed bool          // the faults have ended, so the server adds no delays of its own
+
+	isLeader bool          // the last result of GetState
+	poll     chan struct{} // requests a call of GetState
+
+	network network
+	disk    disk
+	service service
+	votes   ballot
+}
+
+var (
+	lab  Lab
+	self *server // nil during initialization
+)
+
+// Run registers the solution. It must be called from an init function.
+func Run(l Lab) {
+	lab = l
+	if l.Raft != nil {
+		prepareMessages(reflect.TypeOf(l.Raft))
+	}
+	prepareService(reflect.TypeOf(l.Make).In(3).Elem())
+	blackbox.Run(start)
+}
+
+func start(config *blackbox.Config) blackbox.Server {
+	s := &server{
+		me: config.ID - 1, made: make(chan struct{}), poll: make(chan struct{}, 1),
+		random: rand.New(rand.NewPCG(uint64(hostRandom()), uint64(hostRandom()))),
+	}
+	self = s
+	if !config.Restarted {
+		// In the lab, all servers share the package's variables. Here each has a copy, so a PRNG in
+		// such a variable gives all of them the same timeouts. The delay breaks that symmetry.
+		time.Sleep(s.between(time.Microsecond, 30*time.Millisecond))
+	}
+	if value, ok := blackbox.Setting("calm_after"); ok { // for a scenario that has no probes
+		at, err := time.ParseDuration(value)
+		if err != nil {
+			fail("api", "guest.settings.calm_after: %v", err)
+		}
+		time.AfterFunc(at-time.Duration(hostNow()), func() { s.healed = true })
+	}
+	maker := reflect.ValueOf(lab.Make)
+	peers := s.network.connect(maker.Type().In(0), config.Servers)
+	persister := s.disk.load()
+	s.votes.load()
+	s.service.restart(config.SnapshotEvery, s.disk.snapshot)
+	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, applyMsg.typ), 0)
+	go s.service.read(applyCh)
+	made := maker.Call([]reflect.Value{peers, reflect.ValueOf(s.me), persister, applyCh})[0]
+	var ok bool
+	if s.raft, ok = made.Interface().(solution); !ok {
+		fail("api", "Make returns %v, which lacks the lab's GetState or Start method", made.Type())
+	}
+	close(s.made)
+	go s.reportRoles()
+	s.pollRole()
+	return s
+}
+
+// pollRole requests a call of GetState. That method may wait for a lock that the current goroutine
+// holds, so another goroutine calls it.
+func (s *server) pollRole() {
+	select {
+	case s.poll <- struct{}{}:
+	default:
+	}
+}
+
+func (s *server) reportRoles() {
+	lastTerm := 0
+	for range s.poll {
+		term, isLeader := s.raft.GetState()
+		if term == lastTerm && isLeader == s.isLeader || term < 0 {
+			continue
+		}
+		lastTerm, s.isLeader = term, isLeader
+		role := blackbox.Follower
+		if isLeader && term > 0 {
+			role = blackbox.Leader
+		}
+		blackbox.ReportRole(role, uint64(term))
+	}
+}
+
+// between returns a random duration in [low, high).
+func (s *server) between(low, high time.Duration) time.Duration {
+	return low + time.Duration(s.random.Int64N(int64(high-low)))
+}
+
+// enabled reports whether the scenario sets a key of guest.settings to true.
+func enabled(name string) bool {
+	value, _ := blackbox.Setting(name)
+	return value == "true"
+}
+
+// fail ends the run. Package course explains each name to the student.
+func fail(name, format string, args ...any) { blackbox.Fail(name, fmt.Sprintf(format, args...)) }
+
+//go:wasmimport sim random
+func hostRandom() uint32
+
+//go:wasmimport sim now
+func hostNow() int64

@@ -1,0 +1,251 @@
+//go:build wasip1
+
+package mitlab
+
+import (
+	"bytes"
+	"os"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftkv/sim/guest/wasm/blackbox"
+	"raftkv/sim/guest/wasm/internal/mitlab/gob"
+)
+
+// applyMsg locates the fields of the solution's ApplyMsg type. A missing field has a nil index.
+var applyMsg struct {
+	typ                                                  reflect.Type
+	commandValid, command, commandIndex                  []int
+	snapshotValid, snapshot, snapshotTerm, snapshotIndex []int
+}
+
+func prepareService(t reflect.Type) {
+	index := func(name string) []int {
+		f, _ := t.FieldByName(name)
+		return f.Index
+	}
+	m := &applyMsg
+	m.typ = t
+	m.commandValid, m.command = index("CommandValid"), index("Command")
+	m.commandIndex = index("CommandIndex")
+	m.snapshotValid, m.snapshot = index("SnapshotValid"), index("Snapshot")
+	m.snapshotTerm, m.snapshotIndex = index("SnapshotTerm"), index("SnapshotIndex")
+}
+
+// A delivery identifies a message on applyCh.
+type delivery struct {
+	isSnapshot bool
+	index      int
+}
+
+// identify reports false for a message that the tester ignores.
+func identify(m reflect.Value) (d delivery, ok bool) {
+	isSet := func(field []int) bool { return field != nil && m.FieldByIndex(field).Bool() }
+	switch {
+	case self.service.every > 0 && isSet(applyMsg.snapshotValid):
+		return delivery{true, int(m.FieldByIndex(applyMsg.snapshotIndex).Int())}, true
+	case isSet(applyMsg.commandValid):
+		return delivery{false, int(m.FieldByIndex(applyMsg.commandIndex).Int())}, true
+	}
+	return d, false
+}
+
+// Sent records that the statement at a source position is about to send a value on a channel.
+func Sent[T any](value T, position string) T {
+	if self != nil && reflect.TypeFor[T]() == applyMsg.typ {
+		if d, ok := identify(reflect.ValueOf(value)); ok {
+			self.service.senders[d] = position
+		}
+	}
+	return value
+}
+
+// service does what the lab's tester does with Start and applyCh.
+type service struct {
+	every int  // entries between snapshots; 0 for none
+	slow  bool // the service sometimes pauses between messages
+
+	applied   int     // index of the last applied entry
+	before    int     // if the last message was a snapshot, the index before it; otherwise -1
+	memory    *memory // nil if entries must arrive exactly once
+	promised  map[string]int
+	appliedAt map[string]int
+	senders   map[delivery]string // source positions of messages that have not been received
+}
+
+func (v *service) restart(every int, snapshot []byte) {
+	*v = service{
+		slow: enabled("slow_service"), before: -1, promised: map[string]int{},
+		appliedAt: map[string]int{}, senders: map[delivery]string{},
+	}
+	if lab.Snapshots {
+		v.every = every
+	}
+	if v.every == 0 || !lab.Strict {
+		v.memory = loadMemory()
+	} else if len(snapshot) > 0 {
+		v.restore(snapshot, "the Persister")
+	}
+}
+
+// Submit implements [blackbox.Server]. It never rejects a request, because the lab's tests do not
+// require that a command is dropped if Start returns false.
+func (s *server) Submit(_ uint64, data []byte) {
+	command := string(data)
+	if strings.HasSuffix(command, " probe") {
+		s.healed = true
+	}
+	index, _, isLeader := s.raft.Start(command)
+	if isLeader != s.isLeader {
+		s.pollRole()
+	}
+	if isLeader {
+		s.service.promised[command] = index
+		s.service.checkPromise(command)
+	}
+}
+
+func (v *service) checkPromise(command string) {
+	promised, started := v.promised[command]
+	if at := v.appliedAt[command]; started && at != 0 && at != promised {
+		fail("start-index", "Start returned index %d for %q, but applyCh delivers it as index %d",
+			promised, command, at)
+	}
+}
+
+// read receives from applyCh forever.
+func (v *service) read(applyCh reflect.Value) {
+	if applyMsg.commandValid == nil || applyMsg.command == nil || applyMsg.commandIndex == nil {
+		fail("api", "ApplyMsg lacks the lab's CommandValid, Command, or CommandIndex field")
+	}
+	if v.every > 0 {
+		<-self.made // the methods for snapshots need the result of Make
+	}
+	for {
+		if v.slow && !self.healed && self.random.IntN(10) == 0 {
+			time.Sleep(self.between(time.Millisecond, 400*time.Millisecond))
+		}
+		m, open := applyCh.Recv()
+		if !open {
+			return
+		}
+		if d, ok := identify(m); ok && d.isSnapshot {
+			v.log(d, "")
+			v.install(d.index, m)
+		} else if ok {
+			// A command that is not a string is the solution's own, such as a no-op.
+			command, _ := m.FieldByIndex(applyMsg.command).Interface().(string)
+			if !strings.HasPrefix(command, "#") {
+				command = ""
+			}
+			v.log(d, command)
+			v.apply(d.index, command)
+		}
+	}
+}
+
+// log prints a message that has arrived on applyCh. Package course knows the prefix.
+func (v *service) log(d delivery, command string) {
+	line := "applyCh: entry " + strconv.Itoa(d.index)
+	switch {
+	case d.isSnapshot:
+		line = "applyCh: snapshot through " + strconv.Itoa(d.index)
+	case command == "":
+		line += " (not from Start)"
+	default:
+		line += " (" + command + ")"
+	}
+	if position := v.senders[d]; position != "" {
+		line += ", sent at " + position
+	}
+	os.Stdout.WriteString(line + "\n")
+}
+
+func (v *service) apply(index int, command string) {
+	if v.memory != nil {
+		if v.memory.add(index, command); index <= v.applied {
+			return
+		}
+		if v.memory.replay(v.applied, index-1) {
+			v.applied = index - 1
+		}
+	}
+	if index != v.applied+1 {
+		v.failOrder(index)
+	}
+	v.applied, v.before = index, -1
+	if command != "" {
+		blackbox.Applied(uint64(index), []byte(command))
+		if v.appliedAt[command] == 0 {
+			v.appliedAt[command] = index
+			v.checkPromise(command)
+		}
+	}
+	if v.every > 0 && (index+1)%v.every == 0 {
+		v.takeSnapshot()
+	}
+}
+
+func (v *service) failOrder(index int) {
+	switch {
+	case v.before > v.applied && index > v.applied:
+		fail("stale-snapshot", "applyCh delivers entry %d after a snapshot took the service back "+
+			"from index %d to %d", index, v.before, v.applied)
+	case v.before >= 0:
+		fail("snapshot-order", "applyCh delivers entry %d after a snapshot through index %d", index,
+			v.applied)
+	}
+	fail("apply-order", "applyCh delivers entry %d, but the service expects entry %d", index,
+		v.applied+1)
+}
+
+// takeSnapshot calls Snapshot from the goroutine that reads applyCh, as the tester does. Like the
+// tester's, the snapshot starts with its gob-encoded index.
+func (v *service) takeSnapshot() {
+	raft, ok := self.raft.(interface{ Snapshot(int, []byte) })
+	if !ok {
+		fail("api", "the Raft type lacks the lab's Snapshot method")
+	}
+	var snapshot bytes.Buffer
+	gob.NewEncoder(&snapshot).Encode(v.applied)
+	state := blackbox.Snapshot()
+	snapshot.Write(state)
+	if v.memory != nil {
+		v.memory.addState(v.applied, state)
+	}
+	raft.Snapshot(v.applied, snapshot.Bytes())
+}
+
+// install handles a snapshot on applyCh. The tester lets a snapshot take the service back, provided
+// that the later entries are delivered again.
+func (v *service) install(index int, m reflect.Value) {
+	snapshot := m.FieldByIndex(applyMsg.snapshot).Bytes()
+	raft, ok := self.raft.(interface{ CondInstallSnapshot(int, int, []byte) bool })
+	term := int(m.FieldByIndex(applyMsg.snapshotTerm).Int())
+	if ok && lab.CondInstall && !raft.CondInstallSnapshot(term, index, snapshot) {
+		return
+	}
+	before := max(v.before, v.applied)
+	state := v.restore(snapshot, "applyCh")
+	if v.applied != index {
+		fail("snapshot-data", "applyCh delivers a snapshot with SnapshotIndex %d, but its data is "+
+			"the snapshot through index %d", index, v.applied)
+	}
+	if v.before = before; v.memory != nil {
+		v.memory.reset(index, state)
+	}
+}
+
+// restore restores the state machine from a snapshot, and returns the simulator's part of it.
+func (v *service) restore(snapshot []byte, source string) (state []byte) {
+	r := bytes.NewReader(snapshot)
+	if v.applied = 0; gob.NewDecoder(r).Decode(&v.applied) != nil {
+		fail("snapshot-data", "%s has a snapshot of %d bytes that the service never passed to "+
+			"Snapshot", source, len(snapshot))
+	}
+	state = snapshot[len(snapshot)-r.Len():]
+	blackbox.Restore(state)
+	return state
+}

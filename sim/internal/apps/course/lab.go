@@ -1,0 +1,282 @@
+package course
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	files "raftkv/sim/course"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/apps/course/labbuild"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// LabParts lists the parts of the Raft lab of MIT 6.5840 (formerly 6.824). They take the place of
+// [Steps] for a solution of that lab.
+var LabParts = []Step{
+	{Title: "election", Paper: "§5.1, §5.2; Figure 2"},
+	{Title: "log", Paper: "§5.3, §5.4; Figures 2, 7, and 8"},
+	{Title: "persistence", Paper: "Figure 2, Persistent state"},
+	{Title: "snapshots", Paper: "§7; Figure 13"},
+}
+
+// The numbers of the lab's parts.
+const (
+	partElection = iota + 1
+	partLog
+	partPersistence
+	partSnapshots
+)
+
+// LabPart returns the number of the part with a title, such as "log", or with the lab's own name,
+// such as "B" or "3B". It returns 0 if there is no such part.
+func LabPart(name string) int {
+	for i, part := range LabParts {
+		letter := partLetter(i + 1)
+		if name == part.Title ||
+			slices.Contains([]string{letter, "2" + letter, "3" + letter}, strings.ToUpper(name)) {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// IsLab reports whether path holds a solution of the lab.
+func IsLab(path string) bool {
+	_, ok := labbuild.Find(path)
+	return ok
+}
+
+// LabInfo describes the lab that a solution was written for.
+type LabInfo struct {
+	Year string `json:"year"` // such as "2023 or 2024"; "" if the build failed
+	// Inferred reports that the lab's test files are missing, so that Year comes from the solution.
+	Inferred bool `json:"inferred,omitempty"`
+}
+
+// LabOptions controls the grading of a lab solution.
+type LabOptions struct {
+	Seeds    int                   // seeds per scenario with random faults; 0 for [LabSeeds]
+	Set      []scenario.Assignment // applied to every scenario
+	Progress func(status string)   // may be nil
+}
+
+// LabSeeds is the default number of seeds per scenario.
+const LabSeeds = 40
+
+// eventsPerSeed limits the search to this many events, times the number of seeds. A typical
+// solution needs less. One that polls or sends very often gets fewer runs.
+const eventsPerSeed = 50_000
+
+// A labScenario is a file in the directory mit.
+type labScenario struct {
+	part   int
+	name   string
+	extras []*extra // the faults in it that the lab's tests never inject
+}
+
+// labSearch lists the scenarios with random faults. Those that find the most bugs come first.
+var labSearch = []labScenario{
+	{partSnapshots, "lagging", []*extra{slowService, stalls, lateRequests, frequentSnapshots}},
+	{partPersistence, "crashes", []*extra{stalls, lateRequests}},
+	{partElection, "elections", []*extra{stalls}},
+	{partLog, "conflicts", []*extra{stalls, lateRequests}},
+	{partSnapshots, "crashes", []*extra{stalls, lateRequests, frequentSnapshots}},
+	{partPersistence, "votes", []*extra{lateRequests}},
+}
+
+// A labGrader grades one solution.
+type labGrader struct {
+	LabOptions
+	ctx      context.Context
+	build    *labbuild.Lab
+	protocol string
+
+	simulator timelimit.Lab
+	verdict   Verdict
+	events    uint64
+	err       error // ends the grading
+}
+
+// A labRun identifies a run.
+type labRun struct {
+	labScenario
+	servers int
+	seed    uint64
+	without []*extra
+}
+
+// GradeLab grades parts 1 through asked of the solution at path. It returns an error instead of a
+// verdict if the machine cannot build any solution, or if o.Set is invalid.
+func GradeLab(ctx context.Context, path string, asked int, o LabOptions) (Verdict, error) {
+	o.Seeds = cmp.Or(o.Seeds, LabSeeds)
+	g := labGrader{LabOptions: o, ctx: ctx}
+	g.verdict = Verdict{Name: path, UpTo: min(asked, len(LabParts)), Lab: new(LabInfo)}
+	if g.load(path) {
+		g.grade()
+	}
+	return g.verdict, cmp.Or(g.err, ctx.Err())
+}
+
+func (g *labGrader) progress(format string, args ...any) {
+	if g.Progress != nil {
+		g.Progress(fmt.Sprintf(format, args...))
+	}
+}
+
+// load builds and loads the solution, and reports whether it succeeded.
+func (g *labGrader) load(path string) bool {
+	g.progress("building %s; the first build can take a minute", path)
+	dir, _ := labbuild.Find(path)
+	if dir, g.err = filepath.Abs(dir); g.err != nil {
+		return false
+	}
+	g.protocol = filepath.ToSlash(dir)
+	g.build, g.err = labbuild.Build(g.ctx, g.protocol)
+	if failed, ok := errors.AsType[*labbuild.SourceError](g.err); ok {
+		lines := strings.Split(failed.Output, "\n")
+		lines, g.err = lines[:min(len(lines), maxShownLines)], nil
+		g.verdict.Failure = &Failure{ID: "build-failed", Name: "the build failed", Lines: lines}
+		return false
+	} else if g.err != nil {
+		return false
+	}
+	g.verdict.module = g.build.Module
+	*g.verdict.Lab = LabInfo{Year: g.build.Year, Inferred: !g.build.HasTests}
+	if !g.build.Snapshots {
+		g.verdict.UpTo = min(g.verdict.UpTo, partPersistence)
+	}
+	if _, err := guest.File(g.protocol); err != nil {
+		g.verdict.Failure = &Failure{
+			ID: "invalid-module", Name: "the solution failed before Make was called",
+			Lines: lastLines(strings.ReplaceAll(err.Error(), "; ", "\n")),
+		}
+	}
+	return g.verdict.Failure == nil
+}
+
+// grade runs a basic scenario for each part, and then searches with random faults. After a failure
+// it continues with the earlier parts, so that it reports the first part that has a bug.
+func (g *labGrader) grade() {
+	v := &g.verdict
+	v.Passed = v.UpTo
+	var failed *labRun
+	var result lab.Result // of failed
+	for part := 1; part <= v.Passed && g.isActive(); part++ {
+		g.progress("part %s, %s: basic scenario", partLetter(part), LabParts[part-1].Title)
+		run := labRun{labScenario: labScenario{part: part, name: "basic"}, servers: 3, seed: 1}
+		if r, reason := g.runBasic(run); reason != "" {
+			v.Passed, v.Failure = part-1, &Failure{
+				ID: "not-written", Step: part, Name: "not written yet: " + reason,
+				Lines: []string{}, Unwritten: true,
+			}
+		} else if isFailure(&r) {
+			v.Passed, failed, result = part-1, &run, r
+		} else {
+			v.Runs++
+		}
+	}
+	for seed := 1; seed <= g.Seeds && g.events < eventsPerSeed*uint64(g.Seeds); seed++ {
+		if failed != nil && seed > (g.Seeds+1)/2 {
+			break // do not keep the student waiting for the report
+		}
+		for _, s := range labSearch {
+			if s.part > v.Passed || !g.isActive() {
+				continue
+			}
+			g.progress("seed %d of %d, %d runs passed", seed, g.Seeds, v.Runs)
+			run := labRun{labScenario: s, servers: serversFor(seed), seed: uint64(seed)}
+			if r := g.run(run, nil); isFailure(&r) {
+				v.Passed, failed, result = s.part-1, &run, r
+			} else {
+				v.Runs++
+			}
+		}
+	}
+	if failed != nil && g.isActive() {
+		v.Failure = g.explain(*failed, &result)
+	}
+}
+
+func (g *labGrader) isActive() bool { return g.err == nil && g.ctx.Err() == nil }
+
+// serversFor returns the size of the cluster. Most bugs show faster with three servers.
+func serversFor(seed int) int {
+	if seed%4 == 0 {
+		return 5
+	}
+	return 3
+}
+
+// persisterFile is the file in which package mitlab saves the contents of the Persister.
+const persisterFile = "persister"
+
+// runBasic runs the basic scenario of a part. If the part is not written, it returns the evidence.
+func (g *labGrader) runBasic(run labRun) (r lab.Result, unwritten string) {
+	if run.part == partSnapshots && !g.build.Compacts {
+		return r, "the Snapshot method is empty"
+	}
+	var saves, applies bool
+	r = g.run(run, func(r *record.Record) {
+		saves = saves || r.Kind == record.Written && r.Key == persisterFile
+		applies = applies || r.Kind == record.Applied
+	})
+	switch crashed := r.Ending == record.Broken || hitsLimit(&r); {
+	case run.part == partElection && r.Messages == 0 && !crashed:
+		return r, "no server sends an RPC"
+	case run.part == partLog && !applies && !g.build.Applies && !crashed:
+		return r, "nothing is sent on applyCh"
+	case run.part == partPersistence && !saves:
+		return r, "nothing is saved in the Persister"
+	}
+	return r, ""
+}
+
+// isFailure reports whether a run shows a problem of the solution. An inconclusive linearizability
+// search does not.
+func isFailure(r *lab.Result) bool {
+	return r.Status == lab.Violated || r.Status == lab.Unmet || hitsLimit(r)
+}
+
+func hitsLimit(r *lab.Result) bool {
+	return r.Stuck != "" || r.Ending == record.Exhausted || r.Ending == record.Flooded
+}
+
+func (g *labGrader) run(run labRun, sink record.Sink) lab.Result {
+	s := g.scenario(run)
+	if s == nil || !g.isActive() {
+		return lab.Result{}
+	}
+	r := g.simulator.Run(s, run.seed, sink)
+	g.events += r.Events
+	return r
+}
+
+// scenario returns the scenario of a run. If it is invalid, it sets g.err and returns nil.
+func (g *labGrader) scenario(run labRun) *scenario.Scenario {
+	name := fmt.Sprintf("%d-%s.toml", run.part, run.name)
+	data, _ := files.Files.ReadFile("mit/" + name)
+	set := []scenario.Assignment{
+		{Key: "protocol", Value: strconv.Quote(g.protocol)},
+		{Key: "num_nodes", Value: strconv.Itoa(run.servers)},
+	}
+	for _, e := range run.without {
+		set = append(set, e.off)
+	}
+	s, err := scenario.Read(scenario.Input{Name: name, Data: data, Set: append(set, g.Set...)})
+	if err != nil {
+		g.err = err
+		return nil
+	}
+	return s.Scenario
+}
+
+func partLetter(part int) string { return string(rune('A' + part - 1)) }

@@ -1,0 +1,116 @@
+package course
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/lab"
+)
+
+// A bugClass explains a failure of a lab solution. It points to the cause, but gives no fix.
+type bugClass struct{ name, rule, question, paper string }
+
+const (
+	orderRule = "applyCh must deliver each committed entry in index order. After a snapshot " +
+		"through index N, the next entry is N+1."
+	progressRule = "Once all servers are up and connected, every server must apply new commands."
+)
+
+// bugClasses maps the IDs of failures to their explanations.
+var bugClasses = map[string]bugClass{
+	"apply-order": {"entries reach applyCh out of order", orderRule,
+		"Which goroutines send on applyCh, and what keeps one from overtaking another? What else " +
+			"changes lastApplied?", "Figure 2, All Servers"},
+	"snapshot-order": {"snapshots and entries reach applyCh out of order", orderRule,
+		"Which statements send entries and snapshots on applyCh? Can one message overtake " +
+			"another, and does lastApplied always match what the service has received?",
+		"§7; Figure 13; Figure 2, All Servers"},
+	"stale-snapshot": {"an old snapshot takes the service back, and later entries are not repeated",
+		orderRule, "Can a snapshot reach applyCh after entries that it does not cover?",
+		"§7; Figure 13"},
+	"snapshot-data": {"a snapshot does not match its index",
+		"A snapshot must reach the service unchanged, with the index that it was taken at.",
+		"Are a snapshot and its last included index always read, sent, and saved together?",
+		"§7; Figure 13"},
+	"start-index": {"Start returns the wrong index",
+		"If a command is committed, it must appear at the index that Start returned.",
+		"Can the log change between appending the command and computing its index? Can a " +
+			"follower store an entry at another index than the leader did?", "§5.3"},
+	"two-votes": {"a server votes twice in one term",
+		"A server votes for at most one candidate per term, even across a restart.",
+		"What can make this server forget its vote while its term stays the same?",
+		"§5.2; Figure 2, Persistent state and RequestVote RPC"},
+	"two-leaders": {"two servers are leader in the same term",
+		"Election Safety: at most one leader can be elected in a given term.",
+		"In which terms were the winners' votes cast? Can a server vote twice? Does GetState " +
+			"return a term and a role from the same instant?", "§5.2; Figure 3"},
+	"term-decreases": {"a server's term decreases", "currentTerm increases monotonically.",
+		"Which assignments to the term use a value that may be out of date?", "§5.1; Figure 2"},
+	"divergence": {"different commands are applied at the same index",
+		"State Machine Safety: if a server has applied an entry at an index, no server ever " +
+			"applies a different entry there.",
+		"Was the first of the two entries really committed? If it was, how did a later leader " +
+			"come to lack it, or a follower come to apply something else?",
+		"§5.3, §5.4; Figures 3 and 8"},
+	"no-leader": {"no stable leader is elected",
+		"Once all servers are connected, one must become leader and remain so.",
+		"Do elections start, do they collect votes, and do heartbeats prevent new ones?", "§5.2"},
+	"deadlock": {"a server is deadlocked", progressRule,
+		"What does each blocked goroutine hold, and what is it waiting for? The service calls " +
+			"Snapshot from the goroutine that reads applyCh.", "§7; the lab's advice on locking"},
+	"no-progress": {"a server never catches up, or the cluster never commits", progressRule,
+		"Is there a stable leader? If so, what does it send to each follower, and what does it " +
+			"learn from the reply?", "§5.3; Figure 2, Leaders"},
+	"panic": {"the solution panics, exits, or never blocks", "",
+		"Which assumption of the failing line does this run break? A request or a reply can be " +
+			"arbitrarily old when it arrives.", ""},
+	"api": {"the solution does not fit the lab's API", "", "", ""},
+	"limit": {"a run exceeds the simulator's limits", "",
+		"Does each reply trigger more than one new request, or does a loop barely sleep?", ""},
+}
+
+// symptomOf returns the ID of a failure, as far as the result shows it.
+func symptomOf(r *lab.Result) string {
+	switch {
+	case r.Violation == nil && hitsLimit(r):
+		return "limit"
+	case r.Violation == nil:
+		return "no-leader"
+	}
+	switch v := r.Violation; v.Check {
+	case check.Assertion:
+		alias := map[string]string{
+			"apply-changed": "divergence", "rpc": "api", "snapshot-order": "apply-order",
+		}
+		return cmp.Or(alias[v.Assertion], v.Assertion)
+	case check.ElectionSafety:
+		return "two-leaders"
+	case check.Monotonic:
+		return "term-decreases"
+	case check.NoPanic:
+		return "panic"
+	case check.Finished:
+		return "no-leader"
+	case check.Liveness, check.Agreement:
+		return "no-progress"
+	}
+	return "divergence"
+}
+
+// classOf returns the ID of a failure in a scenario of the given part.
+func classOf(r *lab.Result, part int, blocked []string) string {
+	waitsForLock := func(line string) bool {
+		return strings.Contains(line, "goroutines are blocked in sync.") &&
+			strings.Contains(line, "Lock")
+	}
+	switch id := symptomOf(r); {
+	case id == "apply-order" && part == partSnapshots:
+		return "snapshot-order"
+	case id == "no-progress" && slices.ContainsFunc(blocked, waitsForLock):
+		return "deadlock"
+	default:
+		return id
+	}
+}

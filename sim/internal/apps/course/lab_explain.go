@@ -1,0 +1,253 @@
+package course
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+)
+
+// Limits on the parts of a report.
+const (
+	shownEvents     = 25
+	shownDeliveries = 6
+	shownStalls     = 4
+	// stallWindow is how long before a failure a stall may have ended to be listed.
+	stallWindow = 200 * vtime.Millisecond
+)
+
+// applyPrefix starts the line that package mitlab prints for each message on applyCh.
+const applyPrefix = "applyCh: "
+
+// A labHistory collects the records that a student can relate to the solution.
+type labHistory struct {
+	events []record.Record
+	last   record.Record // the last record that can be the cause of a violation
+	end    vtime.Time
+
+	isolated map[uint64]raft.ServerID // the target of each active isolate fault
+}
+
+// observeFault records a fault only if it disconnects or reconnects a server. Faults may overlap.
+func (h *labHistory) observeFault(r record.Record) {
+	if r.Kind == record.FaultEnded {
+		r.Server = h.isolated[r.Number]
+		delete(h.isolated, r.Number)
+	}
+	if r.Verb != record.Isolate || r.Server == raft.None {
+		return
+	}
+	if !slices.Contains(slices.Collect(maps.Values(h.isolated)), r.Server) {
+		h.events = append(h.events, r)
+	}
+	if r.Kind == record.FaultBegan {
+		h.isolated[r.Number] = r.Server
+	}
+}
+
+func (h *labHistory) observe(r *record.Record) {
+	switch h.end = r.At; r.Kind {
+	case record.Applied, record.SnapshotInstalled, record.SnapshotRecovered, record.Panicked:
+		h.last = *r
+	case record.BecameLeader, record.BecameFollower:
+		h.last = *r
+		fallthrough
+	case record.Printed, record.Stalled, record.Crashed, record.Restarted, record.Healed,
+		record.SnapshotTaken:
+		h.events = append(h.events, *r)
+	case record.FaultBegan, record.FaultEnded:
+		h.observeFault(*r)
+	}
+}
+
+// describeEvent returns the text for a record in a [labHistory].
+func describeEvent(r *record.Record) string {
+	switch r.Kind {
+	case record.Printed:
+		return r.Text
+	case record.Stalled:
+		return "a goroutine stalls for " + vocabulary.Duration(r.Bound) + " before " + r.Text
+	case record.Crashed:
+		return "crashes"
+	case record.Restarted:
+		return "restarts"
+	case record.BecameLeader:
+		return fmt.Sprintf("GetState: leader in term %d", r.Term)
+	case record.BecameFollower:
+		return fmt.Sprintf("GetState: not leader, term %d", r.Term)
+	case record.SnapshotTaken:
+		return fmt.Sprintf("the service calls Snapshot(%d)", r.Index)
+	case record.Healed:
+		return "all servers are up and connected from now on"
+	case record.FaultBegan:
+		return "is disconnected"
+	}
+	return "is reconnected"
+}
+
+// section returns a title and the last limit events that match, or nil if none does.
+func (h *labHistory) section(title string, limit int, matches func(*record.Record) bool) []string {
+	var lines []string
+	for i := len(h.events) - 1; i >= 0 && len(lines) < limit; i-- {
+		if r := &h.events[i]; matches(r) {
+			server := "  "
+			if r.Server != raft.None {
+				server = r.Server.String()
+			}
+			seconds := text.Decimal(int64(r.At), int64(vtime.Second), 3, false)
+			lines = append(lines, fmt.Sprintf("%8ss %s  %s", seconds, server, describeEvent(r)))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	slices.Reverse(lines)
+	return append([]string{"", title}, lines...)
+}
+
+// explain describes the failure of a run.
+func (g *labGrader) explain(run labRun, first *lab.Result) *Failure {
+	run, model := g.mildest(run, first)
+	h := labHistory{isolated: map[uint64]raft.ServerID{}}
+	r := g.run(run, h.observe)
+	s := g.scenario(run)
+	if !g.isActive() {
+		return nil
+	}
+	lines, blocked := h.describe(&r)
+	id := classOf(&r, run.part, blocked)
+	class := bugClasses[id]
+	s.Seed = &run.seed
+	return &Failure{
+		ID: id, Step: run.part, Name: class.name, Rule: class.rule, Question: class.question,
+		Paper: class.paper, Lines: lines, Scenario: string(s.Short()), Faults: model,
+		Run:          fmt.Sprintf("%s with %d servers, seed %d", r.Scenario, r.Nodes, run.seed),
+		Inconclusive: id == "limit" || id == "api",
+	}
+}
+
+// describe returns the lines of a report, and those among them that list blocked goroutines.
+func (h *labHistory) describe(r *lab.Result) (lines, blocked []string) {
+	server := h.last.Server
+	switch symptom := symptomOf(r); {
+	case symptom == "no-leader":
+		lines = []string{fmt.Sprintf("After %s, no leader has lasted for a second; %s won.",
+			vocabulary.Duration(r.Simulated), text.Count(r.Elections, "election"))}
+	case r.Violation == nil:
+		lines = []string{fmt.Sprintf("The run ended after %d events. %s", r.Events, r.Stuck)}
+	default:
+		lines = messageLines(r.Violation)
+		h.events = slices.DeleteFunc(h.events, func(e record.Record) bool {
+			return e.Event > r.Violation.Event
+		})
+		if r.Violation.Record != record.Finished {
+			break
+		}
+		for n := len(h.events); n > 0 && h.events[n-1].Event == r.Violation.Event; n-- {
+			e := h.events[n-1] // the servers that lag describe their goroutines in the last event
+			blocked = slices.Insert(blocked, 0, fmt.Sprintf("  %v: %s", e.Server, e.Text))
+			server, h.events = e.Server, h.events[:n-1]
+		}
+	}
+	if len(blocked) > 0 {
+		lines = append(append(lines, "", "Goroutines at the end of the run:"), blocked...)
+	}
+	lines = append(lines, h.section(fmt.Sprintf("Last messages on the applyCh of %v:", server),
+		shownDeliveries, func(e *record.Record) bool {
+			return e.Server == server && strings.HasPrefix(e.Text, applyPrefix)
+		})...)
+	lines = append(lines, h.section(fmt.Sprintf("Recent stalls on %v:", server), shownStalls,
+		func(e *record.Record) bool {
+			return e.Server == server && e.Kind == record.Stalled &&
+				e.At.Add(e.Bound+stallWindow) >= h.end
+		})...)
+	all := func(*record.Record) bool { return true }
+	return append(lines, h.section("Last events (n1 is peers[0]):", shownEvents, all)...), blocked
+}
+
+// ownFrame matches the lines of a stack trace that belong to the simulator.
+var ownFrame = regexp.MustCompile(
+	`^\s*(created by )?(reflect[./]|runtime[./]|raftkv/)|^goroutine \d|^$`)
+
+// traceNoise matches the name of the copy's module, offsets in machine code, and the simulator's
+// functions in a list of callers.
+var traceNoise = regexp.MustCompile(`lab@v0\.0\.0/| \+0x.*|, called by (reflect\.|raftkv_)[^,)]*`)
+
+// messageLines returns the message of a violation, with one line for each line of a stack trace.
+func messageLines(v *check.Violation) []string {
+	message := strings.Replace(v.Message, " fails the assertion "+v.Assertion+":", ":", 1)
+	lines := strings.Split(strings.NewReplacer("; ", "\n", `\t`, "  ").Replace(message), "\n")
+	lines = slices.DeleteFunc(lines, ownFrame.MatchString)
+	for i := range lines {
+		lines[i] = traceNoise.ReplaceAllString(lines[i], "")
+	}
+	return lines[:min(len(lines), maxShownLines)]
+}
+
+// SaveLabFailure writes the failing scenario of a lab solution to the user's cache directory, next
+// to the compiled solution, and returns the file's path.
+func SaveLabFailure(v *Verdict) (string, error) {
+	file := filepath.Join(filepath.Dir(v.module), "failure.toml")
+	return file, os.WriteFile(file, []byte(v.Failure.Scenario), 0o666)
+}
+
+// labText is [Verdict.Text] for a lab solution.
+func (v *Verdict) labText(width int) string {
+	var b strings.Builder
+	if v.Lab.Inferred {
+		fmt.Fprintf(&b, "MIT lab of %s, judging by the solution; its test files are missing\n",
+			v.Lab.Year)
+	} else if v.Lab.Year != "" {
+		fmt.Fprintf(&b, "MIT lab of %s\n", v.Lab.Year)
+	}
+	for i := range v.Passed {
+		fmt.Fprintf(&b, "%s: passed\n", v.stepName(i+1))
+	}
+	line := func(label, s string) {
+		if s != "" {
+			b.WriteString(text.Hanging(label, 10, width, s))
+		}
+	}
+	m := v.Failure
+	switch {
+	case m == nil:
+		fmt.Fprintf(&b, "\nPASS: %s. This is no proof: use -rounds to search longer, and run the "+
+			"lab's tests too.\n", text.Count(v.Runs, "run"))
+		return b.String()
+	case m.Unwritten:
+		fmt.Fprintf(&b, "%s: %s\n", v.stepName(m.Step), m.Name)
+		return b.String()
+	case m.Step > 0:
+		fmt.Fprintf(&b, "%s: not passed\n\n", v.stepName(m.Step))
+	}
+	if m.Step == 0 || m.Inconclusive {
+		line("error", m.Name)
+	} else {
+		line("bug", m.Name)
+	}
+	b.WriteString("\n")
+	for _, shown := range m.Lines {
+		shown = text.Line(strings.ReplaceAll(shown, "\t", "    "))
+		b.WriteString(strings.TrimRight("    "+shown, " ") + "\n")
+	}
+	b.WriteString("\n")
+	line("rule", m.Rule)
+	line("hint", m.Question)
+	line("read", m.Paper)
+	if m.Faults != nil {
+		line("faults", m.Faults.Text)
+	}
+	line("run", m.Run)
+	return b.String()
+}

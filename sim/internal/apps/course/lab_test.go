@@ -1,0 +1,138 @@
+package course
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+const labSolution = "testdata/mit/raft"
+
+func gradeLab(t *testing.T, dir, bug string, asked, seeds int) Verdict {
+	t.Helper()
+	needs(t, "go")
+	v, err := GradeLab(t.Context(), dir, asked, LabOptions{Seeds: seeds, Set: []scenario.Assignment{
+		{Key: "guest.env.BUG", Value: `"` + bug + `"`}, {Key: "guest.env.DEBUG", Value: "1"},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestCorrectLabPasses(t *testing.T) {
+	for _, variant := range []string{"", "busy-loop"} {
+		seeds := 1
+		if variant == "" {
+			seeds = deeptest.Of(1, 8)
+		}
+		v := gradeLab(t, labSolution, variant, len(Steps), seeds)
+		if v.Failure != nil || v.Passed != len(LabParts) || v.Runs != len(LabParts)+seeds*len(labSearch) {
+			t.Errorf("variant %q:\n%s", variant, v.Text(text.Width))
+		}
+	}
+}
+
+func TestUnwrittenLabParts(t *testing.T) {
+	for bug, part := range map[string]int{"no-election": partElection, "no-persistence": partPersistence} {
+		v := gradeLab(t, labSolution, bug, len(LabParts), 1)
+		if v.Failure == nil || !v.Failure.Unwritten || v.Failure.Step != part || v.Passed != part-1 {
+			t.Errorf("%s:\n%s", bug, v.Text(text.Width))
+		}
+	}
+	if v := gradeLab(t, labSolution, "no-persistence", partLog, 1); v.Failure != nil {
+		t.Errorf("parts A and B need no persistence:\n%s", v.Text(text.Width))
+	}
+}
+
+func TestPlantedLabBugs(t *testing.T) {
+	for _, c := range []struct {
+		bug, id string
+		part    int
+		shown   string
+		isQuick bool
+	}{
+		{"vote-not-saved", "two-votes", partPersistence, "starts an election", true},
+		{"two-senders", "snapshot-order", partSnapshots, "sent at raft.go:", false},
+		{"send-under-lock", "deadlock", partSnapshots, "a channel send at raft.(*Raft).InstallSnapshot", false},
+		{"stale-snapshot", "stale-snapshot", partSnapshots, "applyCh: snapshot through", false},
+		{"stuck-hint", "no-progress", partLog, "after the faults healed", false},
+		{"stale-votes", "two-leaders", partElection, "GetState: leader", false},
+		{"endless-memory", "panic", partElection, "memory", false},
+	} {
+		t.Run(c.bug, func(t *testing.T) {
+			if needs(t, "go"); !c.isQuick {
+				deeptest.Only(t, "the search takes several seconds")
+			}
+			g := labGrader{ctx: t.Context(), LabOptions: LabOptions{Seeds: 1, Set: []scenario.Assignment{
+				{Key: "guest.env.BUG", Value: c.bug}, {Key: "guest.env.DEBUG", Value: "1"},
+			}}}
+			if g.verdict.Lab = new(LabInfo); !g.load(labSolution) {
+				t.Fatal(g.err, g.verdict.Failure)
+			}
+			m := findInPart(t, &g, c.part)
+			if shown := strings.Join(m.Lines, "\n"); m.ID != c.id || !strings.Contains(shown, c.shown) {
+				t.Errorf("got %s, want %s with %q:\n%s", m.ID, c.id, c.shown, shown)
+			}
+			s, err := scenario.Read(scenario.Input{Name: "failure.toml", Data: []byte(m.Scenario)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := new(lab.Lab).Run(s.Scenario, *s.Scenario.Seed, nil); r.Status != lab.Violated {
+				t.Errorf("the reported scenario ends with %s", r.Status)
+			}
+		})
+	}
+}
+
+// findInPart runs the default search of one part, and explains the first failure.
+func findInPart(t *testing.T, g *labGrader, part int) *Failure {
+	for seed := 1; seed <= LabSeeds; seed++ {
+		for _, s := range labSearch {
+			if s.part != part {
+				continue
+			}
+			run := labRun{labScenario: s, servers: serversFor(seed), seed: uint64(seed)}
+			if r := g.run(run, nil); isFailure(&r) {
+				return g.explain(run, &r)
+			}
+		}
+	}
+	t.Fatalf("no run fails; error: %v", g.err)
+	return nil
+}
+
+func TestLabThatDoesNotCompile(t *testing.T) {
+	source, err := os.ReadFile(labSolution + "/raft.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	file := write(t, filepath.Join(dir, "raft.go"), strings.Replace(string(source), "100 * time", "missing * time", 1))
+	v := gradeLab(t, dir, "", len(LabParts), 1)
+	if v.Failure == nil || v.Failure.ID != "build-failed" || !strings.HasPrefix(v.Failure.Lines[0], file+":24") {
+		t.Errorf("want the compiler's message about %s:24:\n%s", file, v.Text(text.Width))
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) != 1 {
+		t.Errorf("the build wrote into the solution's directory: %v", entries)
+	}
+	var report bytes.Buffer
+	if WriteJUnit(&report, []Verdict{v}); strings.Count(report.String(), "<failure") != len(LabParts) {
+		t.Errorf("want one failure per part:\n%s", &report)
+	}
+}
+
+func TestLabPart(t *testing.T) {
+	for name, want := range map[string]int{"election": 1, "b": 2, "2C": 3, "3d": 4, "4A": 0, "": 0, "E": 0} {
+		if got := LabPart(name); got != want {
+			t.Errorf("LabPart(%q) = %d, want %d", name, got, want)
+		}
+	}
+}

@@ -1,0 +1,234 @@
+// Package labbuild compiles a solution of the Raft lab of MIT 6.5840 (formerly 6.824) to a
+// WebAssembly module. In a program that imports this package, the directory of a solution can be
+// used as a protocol name.
+//
+// A build never writes to the solution's directory. It assembles a temporary module from the
+// simulator's packages for modules and from a copy of the solution, which the labprep command
+// makes. The points command then compiles that module.
+//
+//	labbuild.go  the steps of a build
+//	find.go      recognizing a solution
+//	cache.go     the cache of tools and modules
+package labbuild
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/gobuild"
+)
+
+func init() {
+	guest.RegisterDirectories(func(dir string) (string, error) {
+		l, err := Build(context.Background(), dir)
+		if err != nil {
+			return "", err
+		}
+		return l.Module, nil
+	})
+}
+
+// A Lab is a compiled solution. The fields after Module are the output of labprep.
+type Lab struct {
+	Module string // path of the WebAssembly module, in a directory of its own
+
+	Year      string // the years whose tests the solution has, such as "2023 or 2024"
+	HasTests  bool   // Year comes from the tests, not from the solution's methods
+	Snapshots bool   // the lab of that year has a part on snapshots
+
+	Applies   bool              // the solution creates an ApplyMsg somewhere
+	Compacts  bool              // the Snapshot method has a body
+	Package   string            // import path of package raft in the copy
+	Dirs      map[string]string // the original directory of each copied package
+	Downloads []string          // imported packages that are in other modules
+}
+
+// A SourceError reports that a solution cannot be built. Other errors are faults of the machine.
+type SourceError struct{ Output string }
+
+// Error returns the messages of the compiler.
+func (e *SourceError) Error() string { return e.Output }
+
+// buildTimeout is the time limit for a build.
+const buildTimeout = 10 * time.Minute
+
+// built maps directories to their results, so that a process ignores later changes to a solution.
+var built sync.Map
+
+// Build returns the compiled solution in or below dir; see [Find].
+func Build(ctx context.Context, dir string) (*Lab, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	once, ok := built.Load(dir)
+	if !ok {
+		once, _ = built.LoadOrStore(dir, sync.OnceValues(func() (*Lab, error) {
+			ctx, cancel := context.WithTimeout(ctx, buildTimeout)
+			defer cancel()
+			return build(ctx, dir)
+		}))
+	}
+	return once.(func() (*Lab, error))()
+}
+
+func build(ctx context.Context, dir string) (*Lab, error) {
+	if _, err := os.Stat(dir); err != nil {
+		return nil, err
+	}
+	raft, ok := Find(dir)
+	if !ok {
+		return nil, errors.New("want a .wasm file, or the directory of a solution of the MIT " +
+			"6.5840 Raft lab, with func Make")
+	}
+	work, err := os.MkdirTemp("", "sim-lab-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	b := builder{ctx: ctx, root: filepath.Join(work, "raftkv"), work: work}
+	if err := b.prepareTools(); err != nil {
+		return nil, err
+	}
+	l := new(Lab)
+	out, err := b.run("labprep", raft, b.root)
+	if err == nil {
+		err = json.Unmarshal(out, l)
+	}
+	if err != nil {
+		return nil, err
+	}
+	entry, err := cached(b.root, b.version, func(into string) error { return b.compile(l, into) })
+	l.Module = filepath.Join(entry, moduleName)
+	return l, err
+}
+
+const moduleName = "raft.wasm"
+
+// A builder holds the state of one build.
+type builder struct {
+	ctx     context.Context
+	work    string // temporary directory
+	root    string // the module in work
+	goroot  string
+	version string // of Go
+	tools   string // directory of the executables
+}
+
+// The packages that a build needs. They import only each other and the standard library, so a build
+// downloads nothing.
+const (
+	harnessDir = "sim/guest/wasm/internal/mitlab"
+	labprepDir = "sim/internal/apps/course/labprep"
+	pointsDir  = "sim/guest/wasm/points"
+)
+
+var sourceDirs = []string{
+	harnessDir, harnessDir + "/gob", labprepDir, pointsDir, "sim/guest/wasm/blackbox",
+	"sim/guest/wasm/internal/threads",
+}
+
+// prepareTools writes the simulator's packages to b.root, and compiles the tools if necessary.
+func (b *builder) prepareTools() error {
+	files, err := gobuild.Sources(b.ctx, sourceDirs...)
+	if err != nil {
+		return err
+	}
+	files["go.mod"] = []byte("module raftkv\ngo 1.26.0\n")
+	public := strings.NewReplacer(harnessDir, "sim/guest/wasm/mitlab") // the solution imports it
+	for name, text := range files {
+		name = filepath.Join(b.root, filepath.FromSlash(public.Replace(name)))
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(name), 0o777),
+			os.WriteFile(name, []byte(public.Replace(string(text))), 0o666))
+	}
+	if err != nil {
+		return err
+	}
+	env, err := gobuild.Go(b.ctx, b.root, b.env(), "env", "GOVERSION", "GOROOT")
+	if err != nil {
+		return err
+	}
+	b.version, b.goroot, _ = strings.Cut(env, "\n")
+	b.tools, err = cached(b.root, b.version, func(into string) error {
+		_, err := gobuild.Go(b.ctx, b.root, b.env(), "build", "-ldflags=-s -w", "-o",
+			into+string(filepath.Separator), "./"+labprepDir, "./"+pointsDir)
+		return err
+	})
+	return err
+}
+
+// env overrides the Go settings for the user's own projects.
+func (b *builder) env() []string {
+	return []string{
+		"GOWORK=off", "GO111MODULE=on", "CGO_ENABLED=0", "GOTMPDIR=" + b.work,
+		"GOFLAGS=-trimpath -mod=mod -buildvcs=false",
+	}
+}
+
+// run runs a tool and returns its output. If the tool reports an error, run returns a
+// [*SourceError].
+func (b *builder) run(tool string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(b.ctx, filepath.Join(b.tools, tool), args...)
+	cmd.Dir, cmd.WaitDelay = b.root, time.Second
+	cmd.Env = append(cmd.Environ(), b.env()...)
+	if tool == path.Base(labprepDir) {
+		cmd.Env = append(cmd.Env, "GOROOT="+b.goroot)
+	}
+	var diagnostics bytes.Buffer
+	cmd.Stderr = &diagnostics
+	out, err := cmd.Output()
+	switch _, exited := errors.AsType[*exec.ExitError](err); {
+	case b.ctx.Err() != nil:
+		return nil, b.ctx.Err()
+	case exited && diagnostics.Len() > 0:
+		return nil, &SourceError{strings.TrimSpace(diagnostics.String())}
+	}
+	return out, err
+}
+
+// compile writes the module to a directory.
+func (b *builder) compile(l *Lab, into string) error {
+	_, err := b.run("points", "-in", l.Package, "-o", filepath.Join(into, moduleName), "./main")
+	failed, ok := errors.AsType[*SourceError](err)
+	if !ok {
+		return err
+	}
+	// The output does not show whether the machine or the solution is at fault, so build the
+	// simulator's own package as a control.
+	env := append(b.env(), "GOOS=wasip1", "GOARCH=wasm")
+	os.WriteFile(filepath.Join(b.root, "go.mod"), []byte("module raftkv\ngo 1.26.0\n"), 0o666)
+	if _, err := gobuild.Go(b.ctx, b.root, env, "build", "./sim/guest/wasm/mitlab"); err != nil {
+		return err
+	}
+	failed.Output = l.originalPaths(failed.Output)
+	if len(l.Downloads) > 0 {
+		failed.Output += fmt.Sprintf("\nThe solution imports %s. Packages from other modules must "+
+			"be in the module cache or downloadable, and must support GOOS=wasip1.",
+			strings.Join(slices.Compact(slices.Sorted(slices.Values(l.Downloads))), ", "))
+	}
+	return failed
+}
+
+// originalPaths rewrites the compiler's messages to refer to the student's files.
+func (l *Lab) originalPaths(output string) string {
+	output = regexp.MustCompile(`(?m)^# .*\n`).ReplaceAllString(output, "")
+	for _, copied := range slices.Sorted(maps.Keys(l.Dirs)) {
+		position := regexp.MustCompile(`\S*\blab(@v0\.0\.0)?[/\\]` + path.Base(copied) + `[/\\]`)
+		output = position.ReplaceAllLiteralString(output, l.Dirs[copied]+string(filepath.Separator))
+	}
+	return output
+}

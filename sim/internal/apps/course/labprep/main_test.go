@@ -1,0 +1,158 @@
+package main
+
+import (
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
+)
+
+const solution = `package raft
+import "LABRPC"
+type Raft struct{}
+func (rf *Raft) Snapshot(index int, data []byte) {}
+func Make(peers []*labrpc.ClientEnd, me int, p *Persister, ch chan int) *Raft { return nil }
+`
+
+// prepareFiles runs labprep on src/raft, and returns the files that it writes.
+func prepareFiles(t *testing.T, files map[string]string) (*report, map[string]string, error) {
+	t.Helper()
+	root, err := exec.Command("go", "env", "GOROOT").Output()
+	if err != nil {
+		t.Skip("cannot run the go command:", err)
+	}
+	t.Setenv("GOROOT", strings.TrimSpace(string(root)))
+	in, out := t.TempDir(), t.TempDir()
+	for name, text := range files {
+		name = filepath.Join(in, "src", name)
+		os.MkdirAll(filepath.Dir(name), 0o777)
+		if err := os.WriteFile(name, []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := prepare(filepath.Join(in, "src", "raft"), out)
+	written := map[string]string{}
+	fs.WalkDir(os.DirFS(out), ".", func(name string, _ fs.DirEntry, _ error) error {
+		text, _ := os.ReadFile(filepath.Join(out, name))
+		if written[name] = string(text); strings.HasSuffix(name, ".go") {
+			if _, err := parser.ParseFile(token.NewFileSet(), name, text, 0); err != nil {
+				t.Errorf("%v\n%s", err, text)
+			}
+		}
+		return nil
+	})
+	return r, written, err
+}
+
+func TestYear(t *testing.T) {
+	for calls, want := range map[string]string{
+		"start1":                                 "2020 or earlier",
+		"start1 applierSnap CondInstallSnapshot": "2021",
+		"start1 applierSnap ingestSnap CondInstallSnapshot": "2022",
+		"start1 applierSnap ingestSnap":                     "2023 or 2024",
+	} {
+		r, _, err := prepareFiles(t, map[string]string{
+			"raft/raft.go": strings.Replace(solution, "LABRPC", "../labrpc", 1),
+			"raft/config.go": "package raft\n// ingestSnap CondInstallSnapshot\nfunc f() {" +
+				strings.ReplaceAll(calls, " ", "();") + "()}",
+		})
+		if err != nil || r.Year != want || !r.HasTests || r.Compacts {
+			t.Errorf("%s: got %+v, %v; want year %s", calls, r, err, want)
+		}
+	}
+}
+
+func TestLayouts(t *testing.T) {
+	for _, c := range []struct{ goMod, path, language string }{
+		{"", "../labrpc", "1.26.0"},
+		{"", "labrpc", "1.26.0"},
+		{"", "6.824/labrpc", "1.26.0"},
+		{"", "github.com/someone/mit/src/labrpc", "1.26.0"},
+		{"module 6.824\ngo 1.15\n", "6.824/labrpc", "1.21"},
+		{"module example.com/mit\r\n\r\ngo 1.22\r\nrequire example.com/unused v1.0.0\r\n",
+			"example.com/mit/labrpc", "1.26.0"},
+	} {
+		files := map[string]string{
+			"raft/raft.go":     strings.Replace(solution, "LABRPC", c.path, 1),
+			"labrpc/labrpc.go": "package labrpc\ntype ClientEnd struct{ Added int }\nfunc (*ClientEnd) Call() {}",
+		}
+		if c.goMod != "" {
+			files["go.mod"] = c.goMod
+		}
+		_, out, err := prepareFiles(t, files)
+		if err != nil || !strings.Contains(out["lab/raft/raft.go"], `"lab/labrpc"`) ||
+			!strings.Contains(out["lab/labrpc/labrpc.go"], "Added") ||
+			out["lab/go.mod"] != "module lab\ngo "+c.language+"\n" {
+			t.Errorf("%+v: got %v, %q", c, err, out)
+		}
+	}
+}
+
+func TestEdits(t *testing.T) {
+	const own = `package raft
+import ("os"; tester "m/tester1")
+func work(applyCh chan int, m int) {
+	os.Create("log")
+	tester.Annotate(ApplyMsg{})
+again:
+	for{ continue again }
+	for helper(m) > 0 {
+		applyCh <- m
+		applyCh <- 1
+	}
+}
+var last int`
+	r, out, err := prepareFiles(t, map[string]string{
+		"go.mod":       "module m",
+		"raft/raft.go": strings.Replace(solution, "LABRPC", "m/labrpc", 1),
+		"raft/own.go":  own,
+		"raft/config.go": "package raft\nimport \"testing\"\nimport (\n\"fmt\"\n\"math/big\"\n)\n" +
+			"func helper(int) int { return len(fmt.Sprint()) }\nfunc unused(*testing.T, big.Int) {}",
+		"tester1/t.go": "package tester\nimport \"example.com/porcupine\"\ntype Persister struct{ b []byte }\n" +
+			"func (p *Persister) Save(b []byte) { p.b = b }\nfunc Annotate(string) int { porcupine.F()\nreturn 1 }",
+	})
+	if err != nil || !r.Applies || len(r.Downloads) > 0 {
+		t.Fatalf("got %+v, %v", r, err)
+	}
+	for _, c := range []struct {
+		file, text string
+		count      int
+	}{
+		{"raft/own.go", "sim__.Create(", 1}, {"raft/own.go", "sim__loop.Next()", 2},
+		{"raft/own.go", "sim__.Sent(", 1}, {"raft/own.go", `"own.go:9"`, 1},
+		{"raft/config.go", "helper", 1}, {"raft/config.go", `"fmt"`, 1},
+		{"raft/config.go", "testing", 0}, {"raft/config.go", "big", 0},
+		{"tester1/t.go", "porcupine", 0}, {"tester1/t.go", "defer sim__.Saved()", 1},
+		{"tester1/t.go", "\n//points:off\n", 1},
+	} {
+		if text := out["lab/"+c.file]; strings.Count(text, c.text) != c.count {
+			t.Errorf("want %q %d times in:\n%s", c.text, c.count, text)
+		}
+	}
+	if before, _, _ := strings.Cut(out["lab/raft/own.go"], "var last"); strings.Count(before, "\n") != 12 {
+		t.Errorf("the line numbers have changed:\n%s", before)
+	}
+}
+
+func TestErrors(t *testing.T) {
+	raft := strings.Replace(solution, "LABRPC", "../labrpc", 1)
+	for want, files := range map[string]map[string]string{
+		"raft.go:6":  {"raft/raft.go": raft + "func ("},
+		`"../gone"`:  {"raft/raft.go": raft, "raft/x.go": "package raft\nimport \"../gone\""},
+		"func Make(": {"raft/raft.go": "package raft\nfunc Make() {}"},
+		"CallSoon": {
+			"raft/raft.go":     raft + "func f(e *labrpc.ClientEnd) { e.CallSoon() }",
+			"labrpc/labrpc.go": "package labrpc\nfunc (e *ClientEnd) CallSoon() { e.ch <- 1 }",
+		},
+	} {
+		if _, _, err := prepareFiles(t, files); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %s", err, want)
+		}
+	}
+}

@@ -1,0 +1,153 @@
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A rewriter inserts calls to package mitlab into a file, which imports it as sim__.
+type rewriter struct {
+	*file
+	pkg     *pkg
+	applies bool // the file creates an ApplyMsg
+}
+
+// rewrite edits a file, and reports whether it creates an ApplyMsg.
+func rewrite(p *pkg, f *file) (applies bool) {
+	r, before := rewriter{file: f, pkg: p}, len(f.edits)
+	for _, d := range f.syntax.Decls {
+		switch d, isFunction := d.(*ast.FuncDecl); {
+		case !isFunction || d.Body == nil || f.isRemoved(d):
+		case receiverOf(d) == "ClientEnd" && d.Name.Name == "Call":
+			f.insert(d.Name.Pos(), "sim__") // keep the method, so that its imports remain in use
+			f.suffix += callMethod
+		case changesPersister(d):
+			f.insert(d.Body.Lbrace+1, "defer sim__.Saved();")
+		}
+		if p.name != "labrpc" && p.name != "labgob" && !f.isRemoved(d) {
+			ast.Inspect(d, r.visit)
+		}
+	}
+	if len(f.edits) > before {
+		f.insert(f.syntax.Name.End(), fmt.Sprintf("; import sim__ %q", harness))
+	}
+	if f.declares("Persister") {
+		f.suffix += "//points:off\n" // a save is atomic
+	}
+	return r.applies
+}
+
+// callMethod replaces ClientEnd.Call. Its file name keeps it out of lists of blocked goroutines.
+const callMethod = `//line sim__labrpc.go:1
+func (e *ClientEnd) Call(method string, args, reply any) bool {
+	return sim__.Call(e, method, args, reply)
+}
+`
+
+// changesPersister reports whether a function may assign to a field of a Persister.
+func changesPersister(d *ast.FuncDecl) (changes bool) {
+	isMethod := receiverOf(d) == "Persister"
+	ast.Inspect(d.Body, func(n ast.Node) bool {
+		if s, ok := n.(*ast.AssignStmt); ok {
+			for _, left := range s.Lhs {
+				if field, ok := left.(*ast.SelectorExpr); ok {
+					owner, _ := field.X.(*ast.SelectorExpr)
+					changes = changes || isMethod || owner != nil && owner.Sel.Name == "persister"
+				}
+			}
+		}
+		return true
+	})
+	return changes && !strings.HasPrefix(d.Name.Name, "Read") ||
+		isMethod && strings.HasPrefix(d.Name.Name, "Save")
+}
+
+// fileFunctions maps functions of package os to their replacements.
+var fileFunctions = map[string]string{
+	"Create": "Create", "OpenFile": "OpenFile", "Mkdir": "Mkdir", "MkdirAll": "Mkdir",
+	"Remove": "Remove", "RemoveAll": "Remove",
+}
+
+var aboutApplying = regexp.MustCompile(`(?i)appl|commit|msg`)
+
+func (r *rewriter) visit(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.ForStmt:
+		header := r.text[r.offset(n.For):r.offset(n.Body.Lbrace)]
+		if n.Init == nil && n.Post == nil && !strings.Contains(header, ";") {
+			end := n.Body.Lbrace
+			if n.Cond != nil {
+				end = n.Cond.End()
+			}
+			r.insert(n.For+3, " sim__loop := (sim__.Loop{}); ")
+			r.insert(end, "; sim__loop = sim__loop.Next() ")
+		}
+	case *ast.SendStmt:
+		if aboutApplying.MatchString(r.source(n)) && r.isTyped(n.Value) {
+			line := r.positions.PositionFor(n.Pos(), false).Line
+			r.insert(n.Value.Pos(), "sim__.Sent(")
+			r.insert(n.Value.End(), fmt.Sprintf(", %q)", fmt.Sprint(r.name, ":", line)))
+		}
+	case *ast.CompositeLit:
+		r.applies = r.applies || n.Type != nil && strings.HasSuffix(r.source(n.Type), "ApplyMsg")
+	case *ast.SelectorExpr:
+		r.applies = r.applies || n.Sel.Name == "CommandValid"
+		id, _ := n.X.(*ast.Ident)
+		if to := fileFunctions[n.Sel.Name]; to != "" && id != nil && id.Obj == nil &&
+			r.importNamed(id.Name) == `"os"` {
+			r.replace(n, "sim__."+to)
+			r.suffix += "var _ " + id.Name + ".File\n"
+		}
+	}
+	return true
+}
+
+// isTyped reports whether an expression certainly has a type of its own. An untyped constant would
+// get a different type as the argument of a generic function.
+func (r *rewriter) isTyped(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.CompositeLit, *ast.StarExpr, *ast.IndexExpr, *ast.TypeAssertExpr:
+		return true
+	case *ast.CallExpr:
+		id, _ := e.Fun.(*ast.Ident)
+		return id == nil || id.Name != "min" && id.Name != "max"
+	case *ast.Ident:
+		return e.Obj != nil && e.Obj.Kind == ast.Var
+	case *ast.SelectorExpr:
+		return r.isTyped(e.X)
+	}
+	return false
+}
+
+// checkLabrpc returns an error if the solution calls a method that the student has added to
+// ClientEnd and that bypasses Call. Such a method would wait forever for the lab's network.
+func (l *loader) checkLabrpc() error {
+	for _, p := range l.packages {
+		for _, f := range p.files {
+			for _, d := range f.syntax.Decls {
+				d, ok := d.(*ast.FuncDecl)
+				if ok && receiverOf(d) == "ClientEnd" && d.Name.Name != "Call" &&
+					strings.Contains(f.source(d), ".ch <-") && l.packages[0].selects(d.Name.Name) {
+					return fmt.Errorf("%v: the simulator replaces only ClientEnd.Call, but %s "+
+						"sends requests without it", f.positions.Position(d.Pos()), d.Name.Name)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// selects reports whether the package uses a field or method with the given name.
+func (p *pkg) selects(name string) bool {
+	return slices.ContainsFunc(p.files, func(f *file) (found bool) {
+		ast.Inspect(f.syntax, func(n ast.Node) bool {
+			s, ok := n.(*ast.SelectorExpr)
+			found = found || ok && s.Sel.Name == name && !f.isRemoved(s)
+			return true
+		})
+		return found
+	})
+}
