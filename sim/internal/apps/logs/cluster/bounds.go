@@ -3,7 +3,6 @@ package cluster
 import (
 	"math"
 	"slices"
-	"sort"
 	"time"
 
 	"raftkv/raft"
@@ -41,7 +40,7 @@ func (b bounds) with(exchanges []exchange) bounds {
 		narrower[i] = slices.Clone(b[i])
 	}
 	for _, t := range exchanges {
-		from, to := t.sent.segment, t.received.segment
+		from, to := t.sent.Server-1, t.received.Server-1
 		likely := min(max(0, -b[to][from]), b[from][to])
 		if apart := t.received.to.Sub(t.sent.from); apart >= likely {
 			narrower[from][to] = min(narrower[from][to], apart)
@@ -53,29 +52,21 @@ func (b bounds) with(exchanges []exchange) bounds {
 	return narrower
 }
 
-// A segment is the entries [from, to) of a server's log, during which its clock did not jump.
-type segment struct {
-	server, from, to int
-	clock            Clock
-}
-
-// bounds[i][j] is the most by which the clock of segment j can be ahead of that of segment i.
+// bounds[i][j] is the most by which the clock of server j+1 can be ahead of that of server i+1.
 type bounds [][]time.Duration
 
 const unbounded = time.Duration(math.MaxInt64 / 4) // so that sums do not overflow
 
-// boundsOf returns the bounds that the exchanges imply, ignoring the entries for which out is true.
-func boundsOf(exchanges []exchange, parts int, out func(*entry) bool) bounds {
-	b := make(bounds, parts)
+// boundsOf returns the bounds that the exchanges imply.
+func boundsOf(exchanges []exchange, servers int) bounds {
+	b := make(bounds, servers)
 	for i := range b {
-		b[i] = slices.Repeat([]time.Duration{unbounded}, parts)
+		b[i] = slices.Repeat([]time.Duration{unbounded}, servers)
 		b[i][i] = 0
 	}
 	for _, t := range exchanges {
-		if out == nil || !out(t.sent) && !out(t.received) {
-			most := &b[t.sent.segment][t.received.segment]
-			*most = min(*most, max(t.received.to.Sub(t.sent.from), -unbounded))
-		}
+		most := &b[t.sent.Server-1][t.received.Server-1]
+		*most = min(*most, max(t.received.to.Sub(t.sent.from), -unbounded))
 	}
 	return b
 }
@@ -122,78 +113,4 @@ func (b bounds) narrow() bool {
 		}
 	}
 	return true
-}
-
-// findStep returns the segment without which the others are consistent, and the index of the entry
-// at which its clock jumped.
-func findStep(exchanges []exchange, logs []serverLog, parts []segment) (which, at int) {
-	found := false
-	for i, p := range parts {
-		agrees := func(to int) bool {
-			return boundsOf(exchanges, len(parts), func(m *entry) bool {
-				return m.segment == i && m.index >= to
-			}).reconcile()
-		}
-		if !agrees(p.from) {
-			continue
-		}
-		last := p.from + sort.Search(p.to-p.from, func(n int) bool {
-			return !agrees(p.from + n + 1)
-		})
-		place, back := logs[p.server].likeliestStep(max(p.from,
-			lastExchangeBefore(exchanges, i, last)), last)
-		if !found || back {
-			which, at, found = i, place, true
-		}
-		if back {
-			break // only a backward step shows which of two clocks jumped
-		}
-	}
-	if !found {
-		return findStep(firstConflict(exchanges, len(parts)), logs, parts)
-	}
-	return which, at
-}
-
-// firstConflict returns the exchanges among the shortest prefix of the segments that is
-// inconsistent. It isolates one jump if there are several.
-func firstConflict(exchanges []exchange, parts int) []exchange {
-	for last := range parts {
-		first := slices.DeleteFunc(slices.Clone(exchanges), func(t exchange) bool {
-			return t.sent.segment > last || t.received.segment > last
-		})
-		if !boundsOf(first, parts, nil).reconcile() {
-			return first
-		}
-	}
-	panic("cluster: all clocks agree, and one is to have jumped")
-}
-
-// lastExchangeBefore returns the index of the last entry of a segment that precedes place and is
-// part of an exchange.
-func lastExchangeBefore(exchanges []exchange, part, place int) (last int) {
-	for _, t := range exchanges {
-		for _, m := range [...]*entry{t.sent, t.received} {
-			if m.segment == part && m.index < place {
-				last = max(last, m.index)
-			}
-		}
-	}
-	return last
-}
-
-// likeliestStep returns the index in (first, last] at which timestamps go backward, or else the one
-// after the longest gap.
-func (l serverLog) likeliestStep(first, last int) (at int, back bool) {
-	at, widest := last, time.Duration(-1)
-	for i := first + 1; i <= last; i++ {
-		apart := l[i].from.Sub(l[i-1].from)
-		if apart < -drift {
-			return i, true
-		}
-		if apart > widest {
-			at, widest = i, apart
-		}
-	}
-	return at, false
 }

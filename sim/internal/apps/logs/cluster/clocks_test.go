@@ -97,8 +97,8 @@ func TestMostAgree(t *testing.T) {
 	}
 }
 
-// TestSteps checks that a clock jump is detected and that only later times are corrected.
-func TestSteps(t *testing.T) {
+// TestJumps checks that a clock jump is reported and that no time is changed because of it.
+func TestJumps(t *testing.T) {
 	for _, by := range []time.Duration{-30 * time.Second, 30 * time.Second, 2 * time.Hour} {
 		log := logsOf(t, "etcd-3.6")
 		at := time.Date(2026, 12, 21, 17, 12, 10, 0, time.UTC)
@@ -107,31 +107,10 @@ func TestSteps(t *testing.T) {
 				f.At = f.At.Add(by)
 			}
 		}
-		clocks := clocksOf(t, log)
-		m1 := clocks[0]
-		if len(m1.Steps) != 1 || m1.Offset != 0 || len(clocks[1].Steps)+len(clocks[2].Steps) > 0 {
-			t.Fatalf("%v: %+v", by, clocks)
+		c, err := cluster.New(log)
+		if err != nil || !c.ClocksInconsistent || c.Servers[0].Clock.Offset != 0 {
+			t.Errorf("%v: got %+v, %v; want inconsistent and uncorrected clocks", by, c.Servers, err)
 		}
-		if step := m1.Steps[0]; (step.By-by).Abs() > step.Uncertainty || step.At.Before(at) ||
-			step.At.After(at.Add(10*time.Second)) {
-			t.Errorf("%v: %+v", by, step)
-		}
-	}
-}
-
-// TestAllJump checks that all clocks can jump, as on machines without a real-time clock.
-func TestAllJump(t *testing.T) {
-	log := logsOf(t, "etcd-3.6")
-	at := time.Date(2026, 12, 21, 17, 12, 10, 0, time.UTC)
-	jumps := map[string]time.Duration{"m1.log": 2 * time.Hour, "m2.log": -40 * time.Second}
-	for i := range log.Facts {
-		if f := &log.Facts[i]; f.At.After(at) {
-			f.At = f.At.Add(jumps[log.Streams[f.Stream].File])
-		}
-	}
-	clocks := clocksOf(t, log)
-	if len(clocks[0].Steps) != 1 || len(clocks[1].Steps) != 1 || len(clocks[2].Steps) != 0 {
-		t.Errorf("%+v", clocks)
 	}
 }
 
@@ -154,21 +133,33 @@ func TestDates(t *testing.T) {
 			}
 		}
 		for i, clock := range clocksOf(t, log) {
-			if clock.Offset != 0 || clock.Zone != 0 || len(clock.Steps) > 0 {
+			if clock.Offset != 0 || clock.Zone != 0 {
 				t.Errorf("%+v: m%d %+v", test, i+1, clock)
 			}
 		}
 	}
 }
 
-// TestOwnOrder checks that a server's lines keep their order when daylight saving time ends, and
-// that logs without a year can span the new year.
+// TestOwnOrder checks that a server's lines keep their order when daylight saving time ends.
 func TestOwnOrder(t *testing.T) {
+	c, err := cluster.New(textOf(t, `2026-10-25 02:59:50.1 I | raft: 1a became leader at term 5
+2026-10-25 02:00:10.1 W | raft: 1a stepped down to follower since quorum is not active
+2026-10-25 02:00:12.1 I | raft: 1a became leader at term 6
+2026-10-25 02:00:14.1 W | raft: 1a stepped down to follower since quorum is not active
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	byLine := func(a, b cluster.Event) int { return a.Line - b.Line }
+	if !c.ClocksInconsistent || !slices.IsSortedFunc(c.Events, byLine) {
+		t.Errorf("got %+v, want the order of the lines and inconsistent clocks", c.Events)
+	}
+}
+
+// TestNewYear checks that logs without a year can span the new year.
+func TestNewYear(t *testing.T) {
 	for _, texts := range [][]string{
-		{`2026-10-25 02:59:50.100000 I | raft: aaaaaaaaaaaaaaa1 became leader at term 5
-2026-10-25 02:00:10.100000 W | raft: aaaaaaaaaaaaaaa1 stepped down to follower since quorum is not active
-2026-10-25 02:00:12.100000 I | raft: aaaaaaaaaaaaaaa1 became leader at term 6
-`}, {`Dec 31 23:59:50 h1 etcd[1]: raft.node: aaaaaaaaaaaaaaa1 elected leader aaaaaaaaaaaaaaa1 at term 5
+		{`Dec 31 23:59:50 h1 etcd[1]: raft.node: aaaaaaaaaaaaaaa1 elected leader aaaaaaaaaaaaaaa1 at term 5
 Jan  1 00:00:12 h1 etcd[1]: aaaaaaaaaaaaaaa1 became leader at term 6
 `, `Jan  1 00:00:12 h2 etcd[1]: raft.node: bbbbbbbbbbbbbbb2 elected leader aaaaaaaaaaaaaaa1 at term 6
 `},
@@ -211,7 +202,7 @@ func TestInconsistentClocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range c.Servers {
-		if clock := c.Servers[i].Clock; !c.ClocksInconsistent || clock.Offset != 0 || clock.Steps != nil {
+		if clock := c.Servers[i].Clock; !c.ClocksInconsistent || clock.Offset != 0 {
 			t.Errorf("torn: %t, %+v", c.ClocksInconsistent, clock)
 		}
 	}

@@ -26,8 +26,8 @@ type Cluster struct {
 	// Recreated is when the cluster was bootstrapped again from empty disks, or zero. Earlier
 	// events are dropped.
 	Recreated time.Time
-	// ClocksInconsistent reports that no clock offsets put every message's receipt after its
-	// sending. Only time zones are corrected then.
+	// ClocksInconsistent reports that timestamps go backward, or that no clock offsets put every
+	// message's receipt after its sending. Only time zones are corrected then.
 	ClocksInconsistent bool
 
 	streams []streamIndex
@@ -54,14 +54,6 @@ type Clock struct {
 	// Uncertainty bounds the error of Offset. It is 0 if messages give at most a one-sided bound.
 	Uncertainty time.Duration
 	Messages    int // the number of messages compared
-	Steps       []Step
-}
-
-// A Step is a jump of a clock. Later times are corrected for it.
-type Step struct {
-	At          time.Time     // on the reference clock
-	By          time.Duration // negative for a backward jump
-	Uncertainty time.Duration // 0 if By is a lower bound
 }
 
 // An Event is a fact with its servers resolved and its times on the reference clock.
@@ -91,7 +83,7 @@ func New(log *lines.Log) (*Cluster, error) {
 		return nil, errors.New("the input is empty")
 	}
 	if len(log.Facts) == 0 {
-		found := "no Raft log lines found"
+		found := "no line was recognized as a Raft event, an error, or a warning"
 		if log.Other != "" {
 			found = "the lines come from " + log.Other
 		}

@@ -81,10 +81,12 @@ func nearestPeriod(at, to time.Time, period time.Duration) int {
 	return 0
 }
 
-// commonUTCOffset returns the UTC offset of all streams, or 0 if they differ.
+// commonUTCOffset returns the UTC offset of all streams that have times, or 0 if they differ.
 func commonUTCOffset(log *lines.Log) time.Duration {
-	first := log.Streams[0].UTCOffset
-	if slices.ContainsFunc(log.Streams, func(s lines.Stream) bool { return s.UTCOffset != first }) {
+	isDated := func(s lines.Stream) bool { return s.UTCOffset != 0 || s.Last != nil }
+	first := log.Streams[max(0, slices.IndexFunc(log.Streams, isDated))].UTCOffset
+	differs := func(s lines.Stream) bool { return isDated(s) && s.UTCOffset != first }
+	if slices.ContainsFunc(log.Streams, differs) {
 		return 0
 	}
 	return first

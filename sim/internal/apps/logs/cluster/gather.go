@@ -19,8 +19,6 @@ type entry struct {
 	from, to time.Time
 	cause    *entry // an entry of another server that must have happened first
 	placed   bool
-
-	segment, index int // its clock segment, and its index in the log
 }
 
 // gather groups the facts by writer and returns the log of each server.

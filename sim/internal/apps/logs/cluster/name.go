@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -29,19 +30,23 @@ func (c *Cluster) name(log *lines.Log, d *directory) {
 			}
 		}
 	}
+	file := log.Streams[0].File
 	for i := range c.Servers {
-		if c.Servers[i].Name == "" {
-			c.Servers[i].Name = short(d.servers[i])
+		s := &c.Servers[i]
+		if s.Name = cmp.Or(s.Name, short(d.servers[i])); s.Name != short(file) {
+			continue
+		} else if len(log.Streams) == 1 {
+			s.Name = Unnamed
+		} else if log.Streams[len(log.Streams)-1].File == file {
+			s.Name = "an unidentified server" // it may be one of the others
 		}
-	}
-	if first := &c.Servers[0]; len(log.Streams) == 1 && first.Name == short(log.Streams[0].File) {
-		first.Name = Unnamed
 	}
 }
 
 // short returns name without its directory or URL scheme.
 func short(name string) string {
 	if _, address, found := strings.Cut(name, "://"); found {
+		address, _, _ = strings.Cut(address, " ") // the first of several URLs
 		return strings.TrimRight(address, "/")
 	}
 	return path.Base(strings.ReplaceAll(name, `\\`, "/"))

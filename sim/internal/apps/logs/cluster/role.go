@@ -11,32 +11,21 @@ import (
 // joinLeaders identifies servers by what the logs say about leaders.
 func (d *directory) joinLeaders(log *lines.Log) {
 	d.joinByLocalAddress(log)
-	elected := make([]string, len(log.Streams))  // the last announced leader
 	led := make([]*lines.Fact, len(log.Streams)) // the writer's own election
 	for i := range log.Facts {
-		f := &log.Facts[i]
-		name := elected[f.Stream]
-		switch f.Kind {
+		switch f := &log.Facts[i]; f.Kind {
 		case lines.LeaderAnnounced:
 			// An announcement right after the writer's own election names the writer.
 			l := led[f.Stream]
 			isOwn := l != nil && f.At.Sub(l.At) <= time.Second && !isAddress(f.Leader)
-			if elected[f.Stream] = f.Leader; isOwn && !d.hasAddress(f.Leader) {
+			if isOwn && !d.hasAddress(f.Leader) {
 				d.join(d.writers[i], f.Leader)
 				d.nickname[f.Leader] = f.Leader
 			}
-		case lines.LeaderLost:
-			// Consul logs a leader's name when it is elected, and its address when it is lost.
-			if name != "" && !isAddress(name) && isAddress(f.Leader) && !d.hasAddress(name) {
-				d.join(f.Leader, name)
-				d.nickname[name] = name
-			}
-			elected[f.Stream] = ""
-		case lines.BecameFollower, lines.BecameCandidate, lines.BecameLeader:
-			elected[f.Stream], led[f.Stream] = "", nil
-			if f.Kind == lines.BecameLeader {
-				led[f.Stream] = f
-			}
+		case lines.BecameFollower, lines.BecameCandidate:
+			led[f.Stream] = nil
+		case lines.BecameLeader:
+			led[f.Stream] = f
 		}
 	}
 }

@@ -26,10 +26,10 @@ func TestOneServer(t *testing.T) {
 		text, name string
 		servers    int
 	}{
-		{contact + refuses, "", 3},           // symptoms do not identify a leader
-		{refuses, "", 3},                     // any follower logs this
-		{contact + follows + refuses, "", 3}, // it was leader, and later a follower
-		{follows + elected + lost, "one", 2},
+		{contact + refuses, "", 3},                  // symptoms do not identify a leader
+		{refuses, "", 3},                            // any follower logs this
+		{contact + follows + refuses, "", 3},        // it was leader, and later a follower
+		{follows + elected + lost, "", 3},           // gossip may be stale
 		{follows + elected + follows + lost, "", 3}, // there may have been another leader
 	} {
 		c, err := cluster.New(textOf(t, test.text))

@@ -44,7 +44,7 @@ func (c *Cluster) correctZones(logs []serverLog) {
 			waiting = append(waiting, i)
 		}
 	}
-	known, zones := make(map[occurrence]time.Time), tally{}
+	known, zones := make(map[occurrence]time.Time), []time.Duration{}
 	for len(waiting) > 0 {
 		next := slices.IndexFunc(waiting, func(i int) bool {
 			return slices.ContainsFunc(seen[i], func(s observation) bool {
@@ -57,14 +57,14 @@ func (c *Cluster) correctZones(logs []serverLog) {
 		waiting = slices.Delete(waiting, next, next+1)
 		zone := zoneOf(seen[i], known)
 		c.Servers[i].Clock.Zone = zone
-		zones.add(zone)
+		zones = append(zones, zone)
 		for _, s := range seen[i] {
 			if _, before := known[s.what]; !before {
 				known[s.what] = s.at.Add(-zone)
 			}
 		}
 	}
-	usual, _ := zones.mode()
+	usual, _ := mode(zones)
 	for i := range logs {
 		if len(seen[i]) > 0 {
 			c.Servers[i].Clock.Zone -= usual
@@ -76,45 +76,34 @@ func (c *Cluster) correctZones(logs []serverLog) {
 // zoneOf returns the time zone difference between a server's observations and the known ones, or 0.
 // A server that was down notices things late, so at least two and a majority must agree.
 func zoneOf(seen []observation, known map[occurrence]time.Time) time.Duration {
-	var zones tally
+	var zones []time.Duration
 	both := 0
 	for _, s := range seen {
 		if other, too := known[s.what]; too {
 			both++
 			if zone, rest := zoneIn(s.at.Sub(other)); rest < zoneSlack {
-				zones.add(zone)
+				zones = append(zones, zone)
 			}
 		}
 	}
-	if zone, times := zones.mode(); times >= 2 && 2*times > both {
+	if zone, times := mode(zones); times >= 2 && 2*times > both {
 		return zone
 	}
 	return 0
 }
 
-// A tally counts equal durations.
-type tally struct {
-	values []time.Duration
-	counts []int
-}
-
-func (t *tally) add(apart time.Duration) {
-	i := slices.Index(t.values, apart)
-	if i < 0 {
-		i = len(t.values)
-		t.values, t.counts = append(t.values, apart), append(t.counts, 0)
-	}
-	t.counts[i]++
-}
-
 // mode returns the first of the most frequent durations, and its count.
-func (t *tally) mode() (apart time.Duration, times int) {
-	for i, n := range t.counts {
-		if n > times {
-			apart, times = t.values[i], n
+func mode(all []time.Duration) (most time.Duration, times int) {
+	counts := make(map[time.Duration]int)
+	for _, d := range all {
+		counts[d]++
+	}
+	for _, d := range all {
+		if counts[d] > times {
+			most, times = d, counts[d]
 		}
 	}
-	return apart, times
+	return most, times
 }
 
 // observations returns what a server noticed as it happened. Logs start at different times, so a

@@ -79,7 +79,7 @@ func (a *analyzer) trackProcess(s *serverState, e *Event) {
 			a.Restarts = append(a.Restarts, e)
 		}
 		s.started, s.stop, s.links, s.forced = e, nil, nil, false
-		s.closed, s.refused = nil, nil
+		s.closed, s.refused, s.moved = nil, nil, false
 	default:
 		if s.stop != nil && e.At.Sub(s.stop.At) > lines.MaxShutdown {
 			a.Changes, s.stop = append(a.Changes, s.stop), nil // the log lacks the start
@@ -184,6 +184,9 @@ func (a *analyzer) noteFailure(s *serverState, e *Event) {
 	if e.Text != "" && !closed && !strings.Contains(e.Text, "pipe") || a.isStale(s, e) {
 		s.closed, s.refused = nil, nil
 	}
+	if s.moved {
+		return // it may still listen on its old address
+	}
 	if closed && s.closed == nil {
 		s.closed = e
 	}
@@ -244,7 +247,10 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 		if s.joining = false; s.config != nil {
 			a.setMembership(Membership{Event: s.config})
 		}
-	case lines.MemberRemoved:
+	case lines.MemberRemoved, lines.MemberMoved:
+		if e.Kind == lines.MemberMoved && e.Peer != raft.None {
+			a.servers[e.Peer].moved = true
+		}
 		if !s.joining || s.forced {
 			a.Changes = append(a.Changes, e)
 		}

@@ -46,6 +46,7 @@ type Campaign struct {
 	Open        bool      // it had not ended when the logs did
 	// Ignored is a line in which a follower ignores the candidate because it still has a leader.
 	Ignored *Event
+	Lost    *Event // the latest rejection after which it became a follower
 	Behind  *Event // the latest line in which a voter has a longer log than the candidate
 
 	previous *Event // Last before the latest election
@@ -86,6 +87,7 @@ type serverState struct {
 	// Since its latest line, closed is the first time that a peer saw it close or refuse a
 	// connection, and refused the last time that a peer saw it refuse one.
 	closed, refused *Event
+	moved           bool // its peer URL was changed after its last start
 	downtimes       []*Downtime
 	links           []*Link // to the peers that it cannot reach
 	// joining is set from a start of etcd until it has caught up. Meanwhile it replays old
@@ -175,8 +177,13 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 			c.Elections, c.previous = c.Elections+max(e.Count, 1), c.Last
 		}
 		c.Last = e
-	case lines.VoteIgnored, lines.VoteRejected:
-		a.noteRejection(s, e)
+	case lines.VoteRequested, lines.RejectionReceived:
+		if s.role == 0 && e.Self != "" { // the log starts during an election
+			c := a.campaignOf(e.Server, e)
+			c.Elections, c.Open = 1, true
+		}
+	case lines.VoteIgnored, lines.VoteRejected, lines.VoteGranted:
+		a.noteRequest(s, e)
 	case lines.BecameLeader:
 		if c := s.campaign; c != nil {
 			c.Elections, c.Last = max(c.Elections-1, 0), c.previous
@@ -188,18 +195,22 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 	case lines.BecameFollower:
 		if e.Term == 0 { // hashicorp/raft logs nothing more when it finds a leader
 			s.endCampaign()
+		} else if s.campaign != nil && s.last != nil && s.last.Kind == lines.RejectionReceived {
+			s.campaign.Lost = s.last
 		}
 	case lines.LeaderSeen, lines.Started, lines.Restored, lines.Stopping, lines.Exited:
 		s.endCampaign()
 	}
 }
 
-func (a *analyzer) noteRejection(s *serverState, e *Event) {
-	if e.Peer == raft.None || e.Peer == e.Server {
+// noteRequest handles a vote request that the writer received.
+func (a *analyzer) noteRequest(s *serverState, e *Event) {
+	if e.Peer == raft.None || e.Peer == e.Server ||
+		e.Kind == lines.VoteGranted && e.Message == raft.PreVote {
 		return
 	}
 	c := a.servers[e.Peer].campaign
-	if c == nil && a.Cluster.Server(e.Peer).HasLog {
+	if c == nil && a.servers[e.Peer].role != 0 {
 		return // a delayed request
 	}
 	if c = a.campaignOf(e.Peer, e); c.Elections == 0 {

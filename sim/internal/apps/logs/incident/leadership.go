@@ -184,7 +184,7 @@ func (a *analyzer) onLeaderLost(s *serverState, e *Event) {
 	} else if l == nil || l.Leader != e.Leader {
 		l = a.believed(e.Leader, s.leftTerm, e)
 	}
-	if l != nil && e.Leader != e.Server {
+	if l != nil && e.Leader != e.Server && s.stop == nil { // a leaving server gets no heartbeats
 		l.regain(e.Server)
 		l.lost = append(l.lost, e)
 		candidate := s.role == lines.BecameCandidate || s.role == lines.BecamePreCandidate

@@ -83,10 +83,10 @@ func (a *analyzer) findCause(l *Leadership) {
 		l.Cause, l.End = Unheard, l.lost[0]
 	}
 	t := l.Transfer
-	if t != nil && (l.End == nil || l.End.At.Sub(t.At) > maxTransfer ||
+	if t != nil && (cmp.Or(l.End, &Event{At: a.To}).At.Sub(t.At) > maxTransfer ||
 		l.Cause == HigherTerm && l.End.Peer != raft.None && l.End.Peer != t.Peer) {
 		l.Transfer = nil
-	} else if t != nil && (l.Cause == HigherTerm || l.Cause == SteppedDown || l.Cause == Replaced) {
+	} else if t != nil && slices.Contains([]Cause{HigherTerm, SteppedDown, Replaced}, l.Cause) {
 		l.Cause = Transferred
 	}
 }

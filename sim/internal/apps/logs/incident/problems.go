@@ -61,7 +61,7 @@ var topics = []Topic{
 	{"disk error", "", []string{"input/output error", "read-only file system"}},
 	{"out of memory", "", []string{"out of memory", "cannot allocate memory", "oom-kill"}},
 	{"out of file descriptors", "", []string{"too many open files"}},
-	{"slow fsync", "", []string{"slow fdatasync", "sync duration of"}},
+	{"slow fsync", "", []string{"slow fdatasync", "expected less than"}},
 	{"clock drift", "", []string{"clock drift", "clock difference"}},
 }
 
@@ -72,8 +72,7 @@ var symptoms = []string{
 	"leader changed", "leadership lost", "not the leader", "lost tcp", "lost the tcp",
 	"became inactive", "unhealthy", "health check", "failed to contact", "rejecting",
 	"has newer term", "appendentries rejected", "failed to get previous log", "buffer is full",
-	"quorum is not active",
-	"request stats", "failed to find local node",
+	"quorum is not active", "request stats", "failed to find local node", "is closing",
 	"readindex", "read index", "overloaded", "heartbeat on time", "clearing log suffix",
 }
 
@@ -89,7 +88,9 @@ func (p *Problem) classify() {
 			return
 		}
 	}
-	p.Symptom = p.Level < lines.Fatal && slices.ContainsFunc(symptoms, contains)
+	cut := strings.Count(text, " ") < 2
+	p.Symptom = p.Level < lines.Fatal &&
+		(p.Level == lines.Info || cut || slices.ContainsFunc(symptoms, contains))
 }
 
 // SameTopic reports whether p and q have a topic, and the same one.
@@ -97,7 +98,7 @@ func (p *Problem) SameTopic(q *Problem) bool {
 	return p.Topic != nil && q.Topic != nil && p.Topic.Name == q.Topic.Name
 }
 
-// rank orders problems: fatal errors, then those with a topic, then others, then symptoms.
+// rank orders problems: fatal errors, those with a topic, others, symptoms, INFO lines.
 func (p *Problem) rank() int {
 	switch {
 	case p.Level == lines.Fatal:
@@ -106,8 +107,10 @@ func (p *Problem) rank() int {
 		return 1
 	case !p.Symptom:
 		return 2
+	case p.Level > lines.Info:
+		return 3
 	}
-	return 3
+	return 4
 }
 
 // noteDiskErrors records the servers on which p is a disk error that lasts until the logs end.

@@ -40,6 +40,10 @@ func (a *analyzer) trackLeaderless(s *serverState, e *Event) {
 		if s.leading == nil && (e.Kind != lines.NoLeader || !a.etcd || s.following == nil) {
 			p.extend(e)
 		}
+	case lines.VoteGranted:
+		if a.etcd && e.Message == raft.RequestVote {
+			p.extend(e)
+		}
 	case lines.Started, lines.Restored:
 		if *p = (Period{}); e.Kind == lines.Restored && e.Self != "" {
 			p.extend(e)
@@ -106,6 +110,9 @@ func (a *analyzer) isCurrent(p Period) bool {
 // isBroken reports whether nothing suggests that a link has recovered or no longer matters.
 func (a *analyzer) isBroken(l *Link) bool {
 	last := l.Last.Last()
+	if l.Reason == "" && l.First == l.Last && l.First.Count == 0 && l.First.Took == 0 {
+		return false // etcd also logs a peer as inactive when it closes the connection itself
+	}
 	if started := a.servers[l.To].started; started != nil && started.At.After(last) {
 		return false
 	}
@@ -121,7 +128,7 @@ func (a *analyzer) isBroken(l *Link) bool {
 func (a *analyzer) isConfirmed(l *Leadership) bool {
 	unreachable := slices.ContainsFunc(a.State.Links,
 		func(k *Link) bool { return k.To == l.Leader })
-	if len(l.lost) > 0 || unreachable {
+	if len(l.lost) > 0 || unreachable || l.Transfer != nil {
 		return false
 	}
 	for id := range a.servers {

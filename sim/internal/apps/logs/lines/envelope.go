@@ -12,17 +12,12 @@ func wrapped(text []byte, at int) bool {
 	front := text[:at]
 	return bytes.Contains(front, []byte(`{\`)) || bytes.IndexByte(front, '&') >= 0 ||
 		bytes.IndexByte(text, escape) >= 0 || bytes.Contains(text, []byte(`=\"`)) ||
-		bytes.Contains(text, []byte("=&")) || isDockerJSON(text) || isCSVCell(front)
+		bytes.Contains(text, []byte("=&")) || isDockerJSON(text)
 }
 
 const escape = 0x1b
 
 func isDockerJSON(text []byte) bool { return bytes.HasPrefix(text, []byte(`{"log":"`)) }
-
-// isCSVCell reports whether the quotation marks are doubled as in CSV.
-func isCSVCell(front []byte) bool {
-	return bytes.HasPrefix(front, []byte(`"`)) || bytes.Contains(front, []byte(`{""`))
-}
 
 // unwrap removes one layer of encoding and returns the result in plain. The slices may overlap,
 // since decoding never lengthens the text.
@@ -33,9 +28,6 @@ func unwrap(text, plain []byte) []byte {
 	case bytes.Contains(text, []byte("&quot;")) || bytes.Contains(text, []byte("&#")):
 		return []byte(strings.NewReplacer("&quot;", `"`, "&#34;", `"`, "&#39;", "'", "&#x27;", "'",
 			"&lt;", "<", "&gt;", ">", "&amp;", "&").Replace(string(text)))
-	case isCSVCell(text):
-		text = bytes.TrimSuffix(bytes.TrimPrefix(text, []byte(`"`)), []byte(`"`))
-		return bytes.ReplaceAll(text, []byte(`""`), []byte(`"`))
 	}
 	return unescape(text, plain[:0])
 }

@@ -60,14 +60,15 @@ var envelopes = []struct {
 	{"", each("  17  %[1]s%.0[2]s", "")},
 	{"host1", each("%[1]s\thost1%.0[2]s", "")},
 	{"", each("\x1b[33m%[1]s\x1b[0m%.0[2]s", "")},
-	{"host1", each("%[2]s host1 etcd[100]: %[1]s", time.Stamp)},                          // journald, short
-	{"host1", each("%[2]s host1 etcd[100]: %[1]s", "2006-01-02T15:04:05-0700")},          // short-iso
-	{"host1", each("%[2]s host1 etcd[100]: %[1]s", time.StampMicro)},                     // short-precise
-	{"host1", each("<30>%[2]s host1 etcd: %[1]s", time.Stamp)},                           // RFC 3164
-	{"host1", each("<30>1 %[2]s host1 etcd 100 - - %[1]s", time.RFC3339Nano)},            // RFC 5424
-	{"", each("%[2]s stderr F %[1]s", time.RFC3339Nano)},                                 // CRI
-	{"", each("%[2]s %[1]s", time.RFC3339Nano)},                                          // kubectl --timestamps
-	{"etcd-0", each("[pod/etcd-0/etcd] %[2]s %[1]s", time.RFC3339Nano)},                  // and --prefix
+	{"host1", each("%[2]s host1 etcd[100]: %[1]s", time.Stamp)},                 // journald, short
+	{"host1", each("%[2]s host1 etcd[100]: %[1]s", "2006-01-02T15:04:05-0700")}, // short-iso
+	{"host1", each("%[2]s host1 etcd[100]: %[1]s", time.StampMicro)},            // short-precise
+	{"host1", each("<30>%[2]s host1 etcd: %[1]s", time.Stamp)},                  // RFC 3164
+	{"host1", each("<30>1 %[2]s host1 etcd 100 - - %[1]s", time.RFC3339Nano)},   // RFC 5424
+	{"", each("%[2]s stderr F %[1]s", time.RFC3339Nano)},                        // CRI
+	{"", each("%[2]s %[1]s", time.RFC3339Nano)},                                 // kubectl --timestamps
+	{"etcd-0", each("[pod/etcd-0/etcd] %[2]s %[1]s", time.RFC3339Nano)},         // and --prefix
+	{"pod1", each("<pod1> etcd %[1]s%.0[2]s", "")},
 	{"etcd-0", each("etcd-0 etcd %[1]s%.0[2]s", "")},                                     // stern
 	{"etcd1_1", each("\x1b[36metcd1_1  |\x1b[0m %[1]s%.0[2]s", "")},                      // docker compose
 	{"etcd1", each("%[2]s etcd1 | %[1]s", time.TimeOnly)},                                // goreman

@@ -105,6 +105,8 @@ var etcdJSONPatterns = []pattern{
 		"added-peer-peer-urls={text}", 0},
 	{PeerAddress, "recovered/added member from store | local-member-id={self} " +
 		"recovered-remote-peer-id={peer} recovered-remote-peer-urls={text}", 0},
+	{MemberMoved, "updated member | updated-remote-peer-id={peer} updated-remote-peer-urls={text}",
+		0},
 	{MemberRemoved, "removed member | removed-remote-peer-id={peer}", 0},
 	{NotMember, "request sent was ignored by remote peer due to cluster ID mismatch | " +
 		"remote-peer-id={peer} local-member-id={self} remote-peer-cluster-id={text}", 0},
@@ -161,6 +163,7 @@ var etcdTextPatterns = []pattern{
 	{Published, "published {named}", 0},
 	{PeerAddress, "added member {peer} [{text}] to cluster", 0},
 	{PeerAddress, "added local member {peer} [{text}] to cluster", 0},
+	{MemberMoved, "updated member {peer} [{text}] in cluster", 0},
 	{MemberRemoved, "removed member {peer} from cluster", 0},
 	{NotMember, "request sent was ignored (cluster ID mismatch: peer[{peer}]={text},", 0},
 	{NotMember, "request sent was ignored (cluster ID mismatch: remote[{peer}]={text},", 0},

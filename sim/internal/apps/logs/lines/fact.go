@@ -116,7 +116,7 @@ const (
 	// Process life cycle.
 	Started   Kind = iota + 1 // Self, Settings
 	Restored                  // Self, Term, OwnLast, Voters: the Raft node loaded its state
-	Stopping                  // Text (a signal): a shutdown was requested
+	Stopping                  // Text (a signal, or Leave): a shutdown was requested
 	Exited                    // Text: the process hit a fatal error
 	ForcedNew                 // Self: etcd was started with --force-new-cluster
 
@@ -158,6 +158,7 @@ const (
 	PeerAddress   // Peer, Text (an address or name of Peer)
 	Configuration // Self, Voters
 	MemberRemoved // Peer; without Peer, the leader removed itself
+	MemberMoved   // Peer, Text (its new peer URL)
 	NotMember     // Peer, Text (a cluster ID): Peer was removed or is in another cluster
 
 	// Storage.

@@ -107,6 +107,8 @@ var productPatterns = []pattern{
 	{Stopping, "agent: Caught | signal={word}", 0},
 	{Stopping, `"@message":"Caught" | signal={word}`, 0},
 	{Stopping, "Gracefully shutting down agent", 0},
+	{Stopping, "server starting leave => " + Leave, 0},
+	{Stopping, "Requesting shutdown", 0},
 	{Started, "LeaderLeaseTimeout:{lease},", 0}, // Vault's other timeouts are longer at startup
 	{Stopping, "Vault shutdown triggered", 0},
 	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite, like the next

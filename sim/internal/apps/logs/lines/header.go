@@ -41,6 +41,9 @@ func (h *header) name() []byte {
 			return host
 		}
 	}
+	if at, ok := nextClock(lead); ok { // a date in another language
+		lead = lead[at.end:]
+	}
 	name, rest := firstName(lead), lead
 	for words := 0; len(rest) > 0; words++ {
 		if _, rest = nextWord(rest); words > 5 {
@@ -97,7 +100,8 @@ func nextWord(s []byte) (word, rest []byte) {
 // number, time, level, weekday, or module.
 func isName(word []byte) bool {
 	isCutDate := bytes.HasSuffix(word, []byte("T")) && len(bytes.Trim(word, "0123456789-T")) == 0
-	if isCutDate || clockAt(word, 0) || bytes.IndexByte(word, '=') >= 0 {
+	isProcess := bytes.HasSuffix(word, []byte("]:")) && digits(between(word, "[", "]"))
+	if isCutDate || isProcess || clockAt(word, 0) || bytes.IndexByte(word, '=') >= 0 {
 		return false
 	}
 	letters := bytes.ContainsFunc(word, func(r rune) bool { return r < 0x80 && isLetter(byte(r)) })
@@ -110,7 +114,7 @@ func isName(word []byte) bool {
 		"i", "w", "e", "d", "n", "c", "am", "pm", "metastore":
 		return false
 	}
-	return word[0] != '<' && word[0] != '"' && word[0] != '{'
+	return (word[0] != '<' || word[len(word)-1] == '>') && word[0] != '"' && word[0] != '{'
 }
 
 // nameIn returns the name in a word: [pod/etcd-0/etcd], (m1), n1.log:17:
@@ -118,7 +122,7 @@ func nameIn(word []byte) []byte {
 	if pod, ok := bytes.CutPrefix(word, []byte("[pod/")); ok {
 		word, _, _ = bytes.Cut(pod, []byte("/"))
 	}
-	word = bytes.Trim(word, "[]()|\",")
+	word = bytes.Trim(word, "[]()<>|\",")
 	name, _, _ := bytes.Cut(word, []byte(":"))
 	return name
 }

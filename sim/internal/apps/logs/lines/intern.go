@@ -62,7 +62,7 @@ func (n *interner) addAddress(id string, address []byte) {
 }
 
 // addAddresses records the addresses in "[{Suffrage:Voter ID:n1 Address:10.0.0.1:8300} ...]" and
-// returns the IDs of the voters, or nil if the list is cut off.
+// returns the IDs of the voters, or nil if the list is cut off or garbled.
 func (n *interner) addAddresses(servers []byte) (voters []string) {
 	for {
 		suffrage, rest, found := bytes.Cut(servers, []byte(" ID:"))
@@ -71,6 +71,9 @@ func (n *interner) addAddresses(servers []byte) (voters []string) {
 		}
 		id, rest, _ := bytes.Cut(rest, []byte(" Address:"))
 		address, rest, _ := bytes.Cut(rest, []byte("}"))
+		if bytes.ContainsAny(id, " {") || bytes.ContainsAny(address, " {") {
+			return nil
+		}
 		n.addAddress(n.intern(id), address)
 		if bytes.HasSuffix(suffrage, []byte(":Voter")) {
 			voters = append(voters, n.intern(id))

@@ -27,7 +27,15 @@ const maxPrefix = 240
 // levelOf returns the level of a record and the offset at which the text after the level begins.
 func levelOf(text []byte) (level Level, begin int) {
 	if rest, ok := bytes.CutPrefix(text, []byte(`{"level":"`)); ok {
-		return levelNamed(firstLetters(rest)), len(text) - len(rest)
+		if word := firstLetters(rest); bytes.HasPrefix(rest[len(word):], []byte(`","ts"`)) {
+			return levelNamed(word), len(text) - len(rest)
+		}
+	}
+	// A collector's own level says little about the line that it wraps.
+	if at := payloadIn(text); at > 0 {
+		if level, begin = levelOf(stringAt(text[at-1:])); level != 0 && level != Unleveled {
+			return level, at + begin
+		}
 	}
 	for i, c := range text[:min(len(text), maxPrefix)] {
 		if !endsOrStartsLevel[c] {
@@ -40,6 +48,19 @@ func levelOf(text []byte) (level Level, begin int) {
 	return guessLevel(text)
 }
 
+// payloadIn returns the offset of the line that a log collector has wrapped in JSON, or 0.
+func payloadIn(text []byte) int {
+	if !bytes.HasPrefix(text, []byte(`{"`)) || bytes.HasPrefix(text, []byte(`{"@level"`)) {
+		return 0
+	}
+	for _, key := range [...]string{"log", "msg", "message", "MESSAGE", "textPayload", "line"} {
+		if i := bytes.Index(text, []byte(`"`+key+`":"`)); i >= 0 {
+			return i + len(key) + len(`"":"`)
+		}
+	}
+	return 0
+}
+
 var endsOrStartsLevel = [256]bool{'[': true, '\t': true, '|': true, ':': true, '=': true}
 
 // levelAt returns the level that is adjacent to the punctuation at text[i], if there is one.
@@ -48,8 +69,9 @@ func levelAt(text []byte, i int) (level Level, begin int) {
 	switch c := text[i]; {
 	case c == '[' || c == '\t': // "[WARN]" in hclog, "\twarn\t" in zap's console format
 		word := firstLetters(after)
-		if len(word) < len(after) && (after[len(word)] == ']' || after[len(word)] == '\t') {
-			return levelNamed(word), i + len(word) + 2
+		rest := bytes.TrimPrefix(after[len(word):], []byte(" ")) // old versions of Vault pad it
+		if len(rest) > 0 && (rest[0] == ']' || rest[0] == '\t') {
+			return levelNamed(word), len(text) - len(rest) + 1
 		}
 	case c == '|': // " W | " in capnslog
 		if i >= 3 && text[i-1] == ' ' && text[i-3] == ' ' {
@@ -108,14 +130,24 @@ func guessLevel(text []byte) (level Level, begin int) {
 		}
 	}
 	message := bytes.TrimLeft(text[begin:min(len(text), begin+maxKey)], " =>")
+	has := func(phrase string) bool { return bytes.Contains(message, []byte(phrase)) }
 	switch {
 	case isCrash(message):
 		return Fatal, begin
 	case bytes.HasPrefix(message, []byte("Error ")), bytes.HasPrefix(message, []byte("Error: ")),
-		dated && hasFailureWord(message):
+		(dated || hasModule(message)) && hasFailureWord(message), has(": Failed to "),
+		has(": failed to "), has(` error="`), has(`"error":"`):
 		return Unleveled, begin
 	}
 	return 0, begin
+}
+
+// hasModule reports whether one of the first words of s is like "raft:", which prose rarely has.
+func hasModule(s []byte) bool {
+	before, _, found := bytes.Cut(s, []byte(": "))
+	word := before[bytes.LastIndexAny(before, " .")+1:]
+	return found && len(bytes.Fields(before)) < 4 && len(word) > 0 && word[0] >= 'a' &&
+		len(firstLetters(word)) == len(word)
 }
 
 // isCrash reports whether s starts a crash report of the Go runtime, such as "SIGABRT: abort".
@@ -132,7 +164,8 @@ func hasFailureWord(s []byte) bool {
 		case "error", "Error", "failed", "Failed", "failure", "cannot", "could", "unable", "Unable",
 			"timed", "timeout", "too", "exceeded", "expected", "mismatch", "rejected", "refused",
 			"denied", "corrupt", "corrupted", "invalid", "killed", "Killed", "alarm", "unhealthy",
-			"bind", "such", "space", "unreachable", "unexpected", "missing", "dropped":
+			"bind", "such", "space", "unreachable", "unexpected", "missing", "dropped",
+			"bad", "conflicting", "Aborting", "exited", "Caught":
 			return true
 		}
 		s = s[min(len(word)+1, len(s)):]

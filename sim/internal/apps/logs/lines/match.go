@@ -25,7 +25,7 @@ func (f *matcher) read(text []byte, at int, fact *Fact, names *interner) (begin,
 		}
 		end += len(part.words)
 	}
-	found := len(f.keys) == 0
+	found := len(f.keys) == 0 || f.kind == BecameCandidate // even a cut-off one counts
 	for i := range f.keys {
 		value, ok := valueOf(text, end, f.keys[i].name)
 		found = found || ok

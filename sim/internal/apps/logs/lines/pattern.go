@@ -2,7 +2,6 @@ package lines
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"raftkv/raft"
@@ -81,40 +80,6 @@ const (
 	fieldVoters // Voters, from the decimal "6699 15437"
 )
 
-// fieldNames are the names of the fields in patterns.
-var fieldNames = []string{
-	fieldAny:       "",
-	fieldSelf:      "self",
-	fieldNode:      "node",
-	fieldPeer:      "peer",
-	fieldVoter:     "voter",
-	fieldAddress:   "address",
-	fieldLeader:    "leader",
-	fieldMessage:   "message",
-	fieldTerm:      "term",
-	fieldNextTerm:  "planned",
-	fieldOldTerm:   "was",
-	fieldOwnTerm:   "own.term",
-	fieldOwnIndex:  "own.index",
-	fieldPeerTerm:  "theirs.term",
-	fieldPeerIndex: "theirs.index",
-	fieldTook:      "took",
-	fieldName:      "name",
-	fieldHeartbeat: "heartbeat",
-	fieldElection:  "election",
-	fieldLease:     "lease",
-	fieldPreVote:   "prevote",
-	fieldVersion:   "version",
-	fieldMembers:   "members",
-	fieldWord:      "word",
-	fieldText:      "text",
-	fieldReason:    "reason",
-	fieldNamed:     "named",
-	fieldServers:   "servers",
-	fieldIDs:       "ids",
-	fieldVoters:    "voters",
-}
-
 // compile parses a pattern. It panics if the pattern is invalid.
 func (w *pattern) compile() matcher {
 	f := matcher{kind: w.kind, message: w.message}
@@ -162,11 +127,20 @@ func (w *pattern) split(said string) (places []field, words []string) {
 }
 
 func (w *pattern) field(name string) field {
-	i := slices.Index(fieldNames[fieldAny:], name)
-	if i < 0 {
+	fields := map[string]field{
+		"": fieldAny, "self": fieldSelf, "node": fieldNode, "peer": fieldPeer, "voter": fieldVoter,
+		"address": fieldAddress, "leader": fieldLeader, "message": fieldMessage, "took": fieldTook,
+		"term": fieldTerm, "planned": fieldNextTerm, "was": fieldOldTerm, "own.term": fieldOwnTerm,
+		"own.index": fieldOwnIndex, "theirs.term": fieldPeerTerm, "theirs.index": fieldPeerIndex,
+		"name": fieldName, "heartbeat": fieldHeartbeat, "election": fieldElection,
+		"lease": fieldLease, "prevote": fieldPreVote, "version": fieldVersion,
+		"members": fieldMembers, "word": fieldWord, "text": fieldText, "reason": fieldReason,
+		"named": fieldNamed, "servers": fieldServers, "ids": fieldIDs, "voters": fieldVoters,
+	}
+	if fields[name] == 0 {
 		panic(fmt.Sprintf("lines: %q has an unknown field %q", w.text, name))
 	}
-	return fieldAny + field(i)
+	return fields[name]
 }
 
 // A patternSet holds the compiled patterns.
@@ -174,6 +148,7 @@ type patternSet struct {
 	matchers []matcher
 	anchors  *finder
 	harmless *finder
+	failures *finder
 }
 
 func compilePatterns() *patternSet {
@@ -187,6 +162,6 @@ func compilePatterns() *patternSet {
 			v.matchers, anchors = append(v.matchers, f), append(anchors, f.anchor)
 		}
 	}
-	v.anchors, v.harmless = newFinder(anchors), newFinder(harmless)
+	v.anchors, v.harmless, v.failures = newFinder(anchors), newFinder(harmless), newFinder(failures)
 	return v
 }

@@ -13,6 +13,10 @@ func (f *Fact) Quote() (quote string, fields []string) {
 	text, _, _ = bytes.Cut(text, []byte(`","stream":"std`)) // the rest of Docker's envelope
 	_, level := levelOf(text)
 	message, cause, begin, end := messageIn(text, level)
+	if at := payloadIn(text); at > 0 && at <= level && end == begin {
+		message = text[level:max(level, at+len(stringAt(text[at-1:])))]
+		message = unescape(message, nil)
+	}
 	quote = string(bytes.TrimLeft(message, " \t\"]"))
 	if len(cause) > 0 {
 		quote += ` error="` + string(cause) + `"`
@@ -29,8 +33,7 @@ func (f *Fact) Quote() (quote string, fields []string) {
 		}
 		rest = value[n:]
 	}
-	// encoding/json escapes these characters.
-	escapes := strings.NewReplacer(`\u003e`, ">", `\u003c`, "<", `\u0026`, "&")
+	escapes := strings.NewReplacer(`\u003e`, ">", `\u003c`, "<", `\u0026`, "&") // encoding/json's
 	return strings.Map(visible, strings.Join(strings.Fields(escapes.Replace(quote)), " ")), fields
 }
 

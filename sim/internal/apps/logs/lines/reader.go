@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"unicode/utf8"
 )
 
 const (
 	// bufferSize is the size of the read buffer.
-	bufferSize = 256 << 10
+	bufferSize = 1 << 20
 	// maxRecord is the maximum length of a multiline record.
 	maxRecord = 64 << 10
 	// minWrapWidth is the least width at which lines count as wrapped by a terminal.
@@ -31,6 +32,7 @@ type Reader struct {
 	other    string
 	warnings warningTable
 	header   headerCache
+	flood    floodGate
 	groups   []string
 
 	// The state of the current file.
@@ -39,12 +41,15 @@ type Reader struct {
 	line      int // the first line of the current record
 	newline   byte
 	widest    int    // the length of the longest line so far
+	wrapped   int    // the width at which lines are known to be wrapped
 	joined    []byte // the buffer for a multiline record
 	unwrapped []byte // the buffer for a decoded record
 	latest    *stream
 	heading   string  // the server named by the last heading
 	prose     bool    // text without a timestamp has followed the last blank line
 	previous  []byte  // the previous record, while it is in the buffer
+	rest      []byte  // the buffer from the current record on
+	before    []byte  // the buffer before the current record, if that is the last of its file
 	undated   *stream // a stream whose last facts take the next timestamp, or nil
 }
 
@@ -55,17 +60,19 @@ func (r *Reader) Read(name string, from io.Reader) error {
 		r.patterns = compilePatterns()
 	}
 	if r.buffer == nil {
+		n := len(r.patterns.matchers)
 		r.buffer = make([]byte, bufferSize)
+		r.flood = floodGate{repeats: make([]int, n), last: make([]int, n)}
 	}
 	r.file, r.first, r.line, r.newline, r.widest = name, len(r.streams), 1, '\n', 0
 	r.latest, r.undated, r.heading, r.names.addresses = nil, nil, "", nil
-	r.header.stream, r.prose = nil, false
+	r.header.stream, r.prose, r.flood.skipped = nil, false, 0
 
 	in, err := decode(from)
 	for n := 0; err == nil; {
 		var more int
 		more, err = in.Read(r.buffer[n:])
-		if n += more; n >= bufferSize/2 || err != nil {
+		if n += more; n > bufferSize-utf8.UTFMax || err != nil {
 			n = copy(r.buffer, r.consume(r.buffer[:n], err != nil))
 		}
 	}
@@ -106,18 +113,22 @@ func lastRecord(line []byte) int {
 
 // read parses the complete records in text and returns their length.
 func (r *Reader) read(text []byte, last bool) (done int) {
-	for r.previous = nil; done < len(text); {
-		record, size := r.next(text[done:], last)
+	clear(r.flood.last)
+	for r.previous, r.flood.evicted = nil, r.warnings.evicted; done < len(text); {
+		r.rest = text[done:]
+		record, size := r.next(r.rest, last)
 		if size == 0 {
 			break
 		}
-		if r.prose || len(bytes.Trim(r.previous, " `")) == 0 {
+		if r.before = nil; last && size >= len(r.rest)-len("\n```\n") {
+			r.before = text[:done]
+		}
+		if r.prose || isBlank(r.previous) {
 			r.noteHeading(record)
 		}
 		r.dateUndated(record)
-		r.record(record)
-		if last && len(record) > 0 &&
-			(isServerLine(record) || len(bytes.TrimSpace(text[done+size:])) == 0) {
+		r.record(bytes.TrimRight(record, "`"))
+		if last && len(record) > 0 && len(text)-done-size < keptTail {
 			r.noteLastLine(record)
 		}
 		r.previous = record
@@ -129,19 +140,35 @@ func (r *Reader) read(text []byte, last bool) (done int) {
 	return done
 }
 
-// noteHeading starts a new stream at a heading, or if time goes back after a line of prose. Both
-// separate pasted excerpts, which may come from different servers.
+func isBlank(line []byte) bool {
+	return len(line) < minWrapWidth && len(bytes.Trim(line, " `")) == 0
+}
+
+// noteHeading starts a new stream at a heading or a sentence, or if time goes back after other
+// text. All separate pasted excerpts, which may come from different servers.
 func (r *Reader) noteHeading(record []byte) {
 	name := heading(record)
 	at, dated := firstTimestamp(record)
 	if s := r.latest; dated && r.prose && s != nil && s.later >= s.earlier &&
-		(at.at.Before(s.last.at) || s.Last != nil && at.at.Before(s.Last.At)) {
+		(at.at.Before(s.last.at) || s.Last != nil && at.at.Before(s.Last.At)) ||
+		!dated && name == nil && len(r.streams) > r.first && isSentence(record) {
 		name = fmt.Append(nil, Excerpt, len(r.streams)+1)
 	}
 	r.prose = !dated && (r.prose || len(bytes.Trim(record, " `.")) > 0 && record[0] != '{')
-	if name != nil && (dated || len(bytes.Trim(r.previous, " `")) == 0) {
+	if name != nil && (dated || isBlank(r.previous)) {
 		r.heading, r.latest, r.header.stream = r.names.intern(name), nil, nil
 	}
+}
+
+// isSentence reports whether a line looks like a remark by the person who pasted a log.
+func isSentence(line []byte) bool {
+	if !bytes.HasPrefix(line, []byte(" ")) { // startup banners are indented
+		line = bytes.TrimLeft(line, "#*> ")
+	}
+	level, _ := levelOf(line)
+	has := func(s string) bool { return bytes.Contains(line, []byte(s)) }
+	return level == 0 && has(" ") && isLetter(line[0]) && !bytes.ContainsAny(line, "={") &&
+		!has("goroutine ") && !has("created by ") && !has("(0x") // as in a stack trace
 }
 
 // next returns the first record of text and its size including line endings.
@@ -224,8 +251,22 @@ func (r *Reader) continues(record, line, more []byte) bool {
 	}
 	wide := len(line) == r.widest && len(line) >= minWrapWidth
 	own := bytes.HasPrefix(more, []byte("==> ")) || isCrash(more) ||
-		bytes.HasPrefix(more, []byte("..."))
-	return len(more) > 0 && wide && !own && startsRecord(record, false)
+		bytes.HasPrefix(more, []byte("...")) ||
+		bytes.HasPrefix(record, more[:min(len(more), 8)]) && len(more) > 2 // a cut-off record
+	level, _ := levelOf(record) // a warning is quoted, so joining it needs more evidence
+	return len(more) > 0 && wide && !own && startsRecord(record, false) &&
+		(r.isWrapped() || level <= Unleveled)
+}
+
+// isWrapped reports whether a second line is as long as the longest, which suggests a terminal.
+func (r *Reader) isWrapped() bool {
+	_, others, _ := bytes.Cut(r.rest[:min(len(r.rest), 16*r.widest)], []byte{r.newline})
+	for line := range bytes.Lines(others) {
+		if len(bytes.TrimRight(line, "\r\n")) == r.widest {
+			r.wrapped = r.widest
+		}
+	}
+	return r.wrapped == r.widest
 }
 
 // stream returns the named stream of the current file, creating it if needed.

@@ -22,6 +22,9 @@ func (r *Reader) record(text []byte) {
 	}
 	anchors := r.patterns.anchors
 	at := anchors.find(text, messageStart(text))
+	if at >= 0 && r.skips(text[at:]) {
+		at = -1
+	}
 	for layer := 0; at >= 0 && layer < maxLayers && wrapped(text, at); layer++ {
 		text = unwrap(text, r.unwrapped)
 		r.unwrapped = text
@@ -82,7 +85,7 @@ func (r *Reader) match(text []byte, at int) {
 			fact := Fact{Line: r.line}
 			begin, end := r.patterns.matchers[w].read(text, at, &fact, &r.names)
 			switch {
-			case end < 0 || fact.isRoutine():
+			case end < 0 || fact.isRoutine() || end == len(text) && r.isCutOff(text):
 			case fact.Kind == 0:
 				r.other = cmp.Or(r.other, fact.Text)
 			default:
@@ -93,6 +96,15 @@ func (r *Reader) match(text []byte, at int) {
 	}
 }
 
+// isCutOff reports whether a record ends its file within a word, judging by an earlier line in
+// which its last two words go on. Its last field, such as an address or a term, is then wrong.
+func (r *Reader) isCutOff(record []byte) bool {
+	tail := record[max(0, bytes.LastIndexByte(record[:max(0, bytes.LastIndexByte(record, ' '))],
+		' ')):]
+	i := bytes.LastIndex(r.before, tail)
+	return i >= 0 && i+len(tail) < len(r.before) && fieldPeer.has(r.before[i+len(tail)])
+}
+
 // isRoutine reports whether a line matches a pattern but has no such meaning: the writer closed the
 // connection itself, or the signal does not stop the process.
 func (f *Fact) isRoutine() bool {
@@ -100,10 +112,13 @@ func (f *Fact) isRoutine() bool {
 	case PeerUnreachable, ConnectionLost:
 		return strings.HasSuffix(f.Text, "canceled")
 	case Stopping:
-		return f.Text != "" && Signal(f.Text) == ""
+		return f.Text != "" && f.Text != Leave && Signal(f.Text) == ""
 	}
 	return false
 }
+
+// Leave is the Text of a Stopping fact if a Consul or Nomad server leaves its cluster.
+const Leave = "leave"
 
 // Signal returns the name of a signal that stops a server, given its Go string or number, or "".
 func Signal(logged string) string {
@@ -132,19 +147,36 @@ func (r *Reader) streamOf(text []byte, begin, end int) (*stream, timestamp) {
 	return s, at
 }
 
-// noteLastLine extends a stream to a record near the end of the file. A server's line long after it
-// stopped becomes a fact, since it shows that the server is running again.
+// noteLastLine extends a stream to a record near the end of the file. A server's line becomes a
+// fact if it shows a restart: it comes long after a stop, or from another process.
 func (r *Reader) noteLastLine(text []byte) {
 	_, level := levelOf(text)
 	_, _, begin, end := messageIn(text, level)
-	if s, at := r.streamOf(text, begin, end); at.resolution > 0 && at.end < len(text) {
+	if s, at := r.streamOf(text, begin, end); at.resolution > 0 && at.end < len(text) &&
+		(s.Last == nil || !at.at.Before(s.Last.At) || at.at.Year() != s.Last.At.Year()) {
 		s.Last = &Fact{Kind: Warning, Line: r.line}
 		s.Last.setTime(at)
 		if !s.stopped.IsZero() && at.at.Sub(s.stopped) > MaxShutdown && isServerLine(text) {
 			s.add(s.Last)
 		}
+		if p := processIn(text); s.process != nil && !bytes.Equal(p, s.process) &&
+			s.exitAt(r.line) == nil &&
+			bytes.HasPrefix(p, s.process[:bytes.IndexByte(s.process, '[')+1]) {
+			started := *s.Last
+			started.Kind, s.process = Started, nil
+			s.add(&started)
+		}
 		s.Last.Text = string(text[:min(len(text), maxHeader)])
 	}
+}
+
+// processIn returns the program and process ID in a syslog header, such as "etcd[12", or nil.
+func processIn(text []byte) []byte {
+	header, _, found := bytes.Cut(text[:min(len(text), maxHeader)], []byte("]: "))
+	if i := bytes.LastIndexByte(header, '['); !found || i < 1 || !digits(header[i+1:]) {
+		return nil
+	}
+	return header[bytes.LastIndexByte(header, ' ')+1:]
 }
 
 func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
@@ -155,12 +187,11 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	}
 	s, at := r.streamOf(text, begin, end)
 	fact.setTime(at)
-	if raft := r.names.intern(groupIn(text, begin)); raft != "" &&
+	s.process = bytes.Clone(processIn(text[:begin]))
+	channel, _ := keyed(text[begin:], []byte("channel")) // a Raft group in Hyperledger Fabric
+	if raft := r.names.intern(channel); raft != "" &&
 		len(r.groups) < maxStreams && !slices.Contains(r.groups, raft) {
 		r.groups = append(r.groups, raft)
-	}
-	if _, is := keyed(text[end:], []byte(swarmKey)); is {
-		r.other = Swarm
 	}
 	if r.latest = s; at.resolution == 0 {
 		r.inferTime(fact, s)
@@ -170,6 +201,9 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 			local: fact.local, Peer: found.Name, Text: found.Address})
 	}
 	r.names.found = r.names.found[:0]
+	if r.flood.count(fact.Kind); s.warning.line < r.flood.skipped {
+		s.warning.level, s.prior = 0, nil // it may not be the latest
+	}
 	s.add(fact)
 	s.trim(capacity / len(r.streams))
 }
@@ -201,17 +235,6 @@ func (r *Reader) dateUndated(record []byte) {
 
 func firstTimestamp(record []byte) (timestamp, bool) {
 	return nextTimestamp(record[:min(len(record), 2*maxHeader)], 0)
-}
-
-// groupIn returns the Raft group of a record whose message starts at text[begin:], or nil.
-func groupIn(text []byte, begin int) []byte {
-	if channel, ok := keyed(text[begin:], []byte("channel")); ok {
-		return channel // Hyperledger Fabric
-	}
-	if n := between(text[:begin], ",r", "/"); digits(n) {
-		return n // CockroachDB: [n1,s1,r7/2:/Table/11]
-	}
-	return nil
 }
 
 // timeAndHost returns the timestamp and host of a record whose message is text[begin:end].

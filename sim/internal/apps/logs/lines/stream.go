@@ -21,6 +21,7 @@ type stream struct {
 	later, earlier int
 	last           timestamp
 	stopped        time.Time     // the time of the last stop, unless a later fact shows it running
+	process        []byte        // the process that logged the last fact, or nil
 	syslogOffset   time.Duration // how far syslog's timestamps are ahead of the server's
 
 	// The latest warning that is not harmless. prior caches it as a fact.
@@ -157,7 +158,7 @@ func (k Kind) isMilestone() bool {
 	switch k {
 	case Started, Restored, Stopping, Exited, ForcedNew, BecameLeader, LeaderSeen, LeaderLost,
 		QuorumLost, TransferStarted, TransferReceived, Configuration, MemberRemoved, PeerActive,
-		SnapshotRestored, AlarmDisarmed:
+		MemberMoved, SnapshotRestored, AlarmDisarmed:
 		return true
 	}
 	return false

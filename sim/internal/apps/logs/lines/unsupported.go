@@ -3,9 +3,6 @@ package lines
 // Swarm is the value of [Log.Other] for Docker Swarm, which uses etcd's Raft library.
 const Swarm = "Docker Swarm"
 
-// swarmKey is a key that appears in Docker Swarm's log lines and never in etcd's.
-const swarmKey = "node.id"
-
 // unsupportedPatterns identify programs whose logs are often mistaken for supported ones. They
 // yield no facts.
 var unsupportedPatterns = []pattern{
@@ -19,6 +16,7 @@ var unsupportedPatterns = []pattern{
 	{0, " NuRaft: => ClickHouse Keeper", 0},
 	{0, "io.atomix.raft => Zeebe", 0},
 	{0, "raft - [group_id: => Redpanda", 0},
+	{0, " node.id= => " + Swarm, 0},
 	{0, "daemon-k8s-dqlite => dqlite", 0},
 	{0, "Leader Election: Cluster leadership => Docker's classic Swarm", 0},
 	{0, " the leader with the lock => Patroni", 0},

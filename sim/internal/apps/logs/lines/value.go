@@ -36,7 +36,7 @@ func (f *Fact) put(field field, value []byte, names *interner) bool {
 		f.Leader = names.intern(value)
 		return true
 	case fieldMessage:
-		f.Message = messageNamed(string(value))
+		f.Message = messageType(value)
 		return true
 	case fieldTook:
 		f.Took = duration(value)
@@ -129,27 +129,14 @@ func (s *Settings) put(field field, value []byte) {
 	}
 }
 
-// messageNamed returns the message type with the given name in etcd's Raft library.
-func messageNamed(name string) raft.MessageType {
-	switch name {
-	case "MsgVote":
-		return raft.RequestVote
-	case "MsgVoteResp":
-		return raft.RequestVoteResponse
-	case "MsgPreVote":
-		return raft.PreVote
-	case "MsgPreVoteResp":
-		return raft.PreVoteResponse
-	case "MsgApp", "MsgHeartbeat":
-		return raft.AppendEntries
-	case "MsgAppResp", "MsgHeartbeatResp":
-		return raft.AppendEntriesResponse
-	case "MsgSnap":
-		return raft.InstallSnapshot
-	case "MsgTimeoutNow":
-		return raft.TimeoutNow
-	}
-	return 0
+// messageType returns the type of a message, given its name in etcd's Raft library.
+func messageType(name []byte) raft.MessageType {
+	return map[string]raft.MessageType{
+		"MsgVote": raft.RequestVote, "MsgVoteResp": raft.RequestVoteResponse,
+		"MsgPreVote": raft.PreVote, "MsgPreVoteResp": raft.PreVoteResponse,
+		"MsgApp": raft.AppendEntries, "MsgAppResp": raft.AppendEntriesResponse,
+		"MsgHeartbeat": raft.AppendEntries, "MsgHeartbeatResp": raft.AppendEntriesResponse,
+		"MsgSnap": raft.InstallSnapshot, "MsgTimeoutNow": raft.TimeoutNow}[string(name)]
 }
 
 // isID reports whether s is an etcd member ID.

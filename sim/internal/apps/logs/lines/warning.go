@@ -19,7 +19,7 @@ type WarningGroup struct {
 // harmless lists warnings that healthy servers log at startup, at shutdown, or when they reconnect.
 var harmless = []string{
 	"simple token is not cryptographically signed", "Running http and grpc server on single port",
-	"Failed to detect schema version", "failed to update storage version",
+	"Failed to detect schema version", "failed to update storage version", "detect default host",
 	"check file permission", "is already initialized as",
 	"has been already initialized", "no data-dir provided", "'data-dir' was empty",
 	"it isn't recommended to use default name", "is deprecated", "be deprecated", "Deprecated",
@@ -28,6 +28,14 @@ var harmless = []string{
 	"secure grpc server due to error", "failed to find remote peer in cluster",
 	"failed to find member", "using fallback address", "bootstrap_expect > 0",
 	"no `api_addr` value specified", "mTLS is not configured", "] rejected Msg", "] rejected vote",
+}
+
+// failures are phrases for which a line is reported even at level INFO. etcd 3.3 logs rejected
+// TLS connections at that level, for example.
+var failures = []string{
+	"failed to", "Failed to", " failed:", "unable to", "Unable to", " cannot ", "could not",
+	`(error "`, ` error="`, `"error":"`, " mismatch", " failed ", " failed,", "timed out",
+	"EventMemberLeave", "EventMemberFailed",
 }
 
 // serverMarkers identify a line as written by a supported server, as opposed to a client of one.
@@ -91,6 +99,7 @@ type warningTable struct {
 	tags    []uint64
 	weights []int32
 	evicted int
+	level   Level // of the last group that was added
 }
 
 // add counts a line in its group, and returns the group's slot.
@@ -106,7 +115,7 @@ func (t *warningTable) add(key uint64, s *stream, level Level) *slot {
 		weights := t.weights[set : set+tableWays]
 		i = set + slices.Index(weights, slices.Min(weights))
 		t.evicted += t.slots[i].count
-		t.tags[i], t.slots[i].count = tag, 0
+		t.tags[i], t.slots[i].count, t.level = tag, 0, level
 	}
 	group := &t.slots[i]
 	group.key, group.stream = key, s
@@ -125,10 +134,11 @@ func (r *Reader) warn(text []byte) {
 		level, header = levelOf(text)
 	}
 	exit := r.latest.exitAt(r.line)
-	if level == 0 && exit != nil {
+	if level <= Info && exit != nil {
 		level = Unleveled
 	}
-	if level <= Info {
+	if level == 0 || level == Info && r.patterns.failures.find(text, header) < 0 ||
+		exit == nil && r.skipsWarning(level) {
 		return
 	}
 	for layer := 0; !cached && layer < maxLayers && (isDockerJSON(text) ||
@@ -138,6 +148,10 @@ func (r *Reader) warn(text []byte) {
 		_, header = levelOf(text)
 	}
 	message, cause, begin, end := messageIn(text, header)
+	if len(message) == 0 || end == begin && text[len(text)-1] != '}' &&
+		(text[0] == '{' || bytes.HasPrefix(message, []byte(`","`))) {
+		return // the line is cut off before its message
+	}
 	s, at := r.header.stream, timestamp{}
 	if level == Fatal || !cached && !r.header.matches(text, header) {
 		if s, at = r.streamOf(text, begin, end); at.resolution > 0 {
@@ -149,15 +163,11 @@ func (r *Reader) warn(text []byte) {
 	group := r.warnings.add(hashWords(hashWords(uint64(level), message), cause), s, level)
 	if group.count == 1 {
 		group.first.set(r.line, level, text, at)
-		group.harmless = false
+		group.harmless = level < Fatal && r.patterns.harmless.find(message, 0) >= 0
 	} else {
 		group.last.set(r.line, level, text, at)
 	}
-	// Once most lines start a new group, only those that recur are worth the search.
-	if group.count == 2 || group.count == 1 && r.warnings.evicted < tableSets*tableWays {
-		group.harmless = level < Fatal && r.patterns.harmless.find(message, 0) >= 0
-	}
-	if group.harmless {
+	if group.harmless || level == Info {
 		return
 	}
 	s.warning.set(r.line, level, text, at)
@@ -204,7 +214,7 @@ func (c *headerCache) matches(text []byte, size int) bool {
 // endsWith reports whether a fatal line was written by the stream's server. A system log also has
 // the fatal lines of other programs.
 func (s *stream) endsWith(line []byte) bool {
-	unprefixed := bytes.HasPrefix(line, []byte(`{"level"`)) || isCrash(line)
+	unprefixed := bytes.HasPrefix(line, []byte(`{"level"`)) || isCrash(line[payloadIn(line):])
 	return unprefixed && len(s.facts) > 0 || isServerLine(line)
 }
 

@@ -28,6 +28,10 @@ func TestWarningsInEachFormat(t *testing.T) {
 		{"Feb 03 04:05:06 n1 etcd[1]: panic: %s", Fatal},
 		{"2021-02-03T04:05:06Z [ERROR] core: join failed:\n  error=\n  | * %s", Error},
 		{"2021-02-03T04:05:06Z [INFO]  core: no error: %s [WARN]", 0},
+		{`{"level":"info","time":"2021-02-03T04:05:06Z","log":{"msg":"panic: %s"}}`, Fatal},
+		{`{"severity":"ERROR","textPayload":"2021/02/03 04:05:06 [WARN] raft: %s","zone":"b"}`, Warn},
+		{`{"level":"error","time":"2021-02-03T04:05:06Z","message":"[INFO] raft: %s"}`, 0},
+		{`2021-02-03 04:05:06.000 I | embed: rejected connection (error "%s")`, Info},
 		{"It failed because %s.", 0},
 	} {
 		line := fmt.Sprintf(test.format, want) + "\n"

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -26,15 +25,13 @@ func (w *writer) errors() []Error {
 		e := Error{Level: p.Level.String(), Text: quote(p.First.Fact, maxErrorQuote),
 			Count: p.Count, Servers: w.sources(p), First: w.citationIn(p.First.File, p.First.Event),
 			Last: w.citationIn(p.Last.File, p.Last.Event)}
-		e.heading = fmt.Sprintf("%s on %s", text.Count(p.Count, levelNoun(p.Level)),
-			list(e.Servers))
+		e.heading = text.Count(p.Count, levelNoun(p.Level)) + on(e.Servers)
 		if cluster.HasTime(p.First.At) {
 			e.heading += ", " + w.when(p.First.Event)
 		}
 		if cluster.HasTime(p.First.At) && w.c.FormatTime(p.Last.At) != w.c.FormatTime(p.First.At) {
 			e.heading += " to " + w.c.FormatTime(p.Last.At)
 		}
-		e.changed = changedFields(p)
 		if p.Topic != nil {
 			e.Topic, e.meaning = p.Topic.Name, p.Topic.Meaning
 		}
@@ -43,28 +40,9 @@ func (w *writer) errors() []Error {
 	return all
 }
 
-// changedFields returns the fields of a problem's last line that differ from its first.
-func changedFields(p *incident.Problem) string {
-	const limit = 80
-	_, first := p.First.Quote()
-	_, last := p.Last.Quote()
-	changed := ""
-	for _, field := range last {
-		if !slices.Contains(first, field) && len(changed)+len(field) < limit {
-			changed += " " + field
-		}
-	}
-	return changed
-}
-
 func levelNoun(level lines.Level) string {
-	switch level {
-	case lines.Fatal:
-		return "fatal error"
-	case lines.Unleveled:
-		return "line"
-	}
-	return level.String()
+	return cmp.Or(map[lines.Level]string{lines.Fatal: "fatal error", lines.Unleveled: "line",
+		lines.Info: "informational line"}[level], level.String())
 }
 
 // sources names the servers that logged a problem, or the hosts or files if the server is unknown.
@@ -81,12 +59,28 @@ func (w *writer) sources(p *incident.Problem) (names []string) {
 	return names
 }
 
+// on returns " on" and the sources, or "" for a log that names no server and may mix several.
+func on(sources []string) string {
+	if sources[0] == cluster.Unnamed {
+		return ""
+	}
+	return " on " + list(sources)
+}
+
 // omitted returns the number of facts that were dropped to bound memory.
 func (w *writer) omitted() (n int) {
 	for i := range w.c.Log.Streams {
 		n += w.c.Log.Streams[i].Omitted
 	}
 	return n
+}
+
+// atLeast returns the words that precede a count of events.
+func (w *writer) atLeast() string {
+	if w.omitted() > 0 {
+		return "at least "
+	}
+	return ""
 }
 
 // notes describes the limits of the input and the corrections that were applied to it.
@@ -111,7 +105,7 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 		}
 	}
 	if w.c.ClocksInconsistent {
-		add(w.say("The clocks could not be reconciled, so the order of events is uncertain"))
+		add(w.say("Some timestamps are out of order, so the order of events is uncertain"))
 	}
 	if at := w.c.Recreated; !at.IsZero() {
 		add(w.say("Terms start over at %v, so the cluster was recreated", at).infer().
@@ -131,11 +125,12 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 		add(w.say("The counts and times of errors cover the whole logs, not only -from to -to"))
 	}
 	if n := w.omitted(); n > 0 {
-		add(w.say("To bound memory, %d older events were dropped. The timeline is incomplete", n))
+		add(w.say("To bound memory and time, %d events were dropped. The timeline is incomplete",
+			n))
 	}
 	if n := w.c.Log.Evicted; n > 0 {
-		add(w.say("To bound memory, %d lines with rare messages were dropped. Counts are "+
-			"lower bounds, and a message may have first appeared earlier", n))
+		add(w.say("To bound memory and time, %d warnings were dropped. Counts are lower bounds, "+
+			"and a message may also have appeared earlier or later", n))
 	}
 	if w.Hidden > 0 {
 		add(w.say("Not shown: %s of kinds that healthy servers log too",
@@ -153,10 +148,6 @@ func (w *writer) clockNotes(id raft.ServerID) (all []*sentence) {
 	if clock.Offset.Abs() >= time.Millisecond {
 		all = append(all, w.say("Judging by %s, the clock of %v was %s", text.Count(clock.Messages,
 			"message"), id, offset(clock.Offset, clock.Uncertainty)).infer())
-	}
-	for _, step := range clock.Steps {
-		all = append(all, w.say("At about %v, the timestamps of %v jump %s", step.At, id,
-			offset(step.By, step.Uncertainty)).infer())
 	}
 	for _, s := range all {
 		s.add(". Its times are corrected in this report")

@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/testutil/golden"
@@ -23,6 +24,23 @@ func TestPastes(t *testing.T) {
 Feb  3 04:05:06 n1 etcd: 1a1a1a1a1a1a1a1a became candidate at term 8
 Feb  3 04:05:07 n1 etcd: rejected a peer: bad certificate
 `, "no_leader\nunknown TLS error", "--02-03T04:05:07.000", []string{"n1"}, 0},
+		{"a date in another language", `
+févr. 03 04:05:06 n1 k3s[1]: {"level":"warn","ts":"2021-02-03T04:05:06.000Z","msg":"the teapot is empty"}
+`, "unknown", "2021-02-03T04:05:06.000", []string{"n1"}, 0},
+		{"a term that is cut off", `
+2021-02-03 04:05:06.000 I | raft: 1a became candidate at term 81
+2021-02-03 04:05:07.000 I | raft: 1a became leader at term 8`,
+			"leader 1a 81\nled 1a 81 to end", "2021-02-03T04:05:07.000", nil, 0},
+		{"a stack trace with blank lines", `
+2021-02-03 04:05:06.000 I | raft: 1a1a1a1a1a1a1a1a became follower at term 8
+
+created by example.com/tea.Brew
+
+2021-02-03 04:05:07.000 C | etcdmain: the teapot is empty
+`, "unknown\ndown 1a1a1a1a 04:05:07.000 to end", "2021-02-03T04:05:07.000", []string{"1a1a1a1a"}, 0},
+		{"a padded level", `
+n1 2021/02/03 04:05:06 [WARN ] core: the teapot is empty
+`, "unknown", "2021-02-03T04:05:06.000", []string{"n1"}, 0},
 		{"a system error without a level", `
 Feb 03 04:05:06 n1 etcd[1]: open /srv/peer.key: no such file or directory
 `, "unknown", "--02-03T04:05:06.000", []string{"n1"}, 0},
@@ -46,12 +64,12 @@ And on the other machine I see this:
 2021-02-03 04:05:07.000 C | etcdmain: the flux capacitor is missing
 `, "leader 1a1a1a1a 8\nled 1a1a1a1a 8 to end\ndown excerpt-2 04:05:07.000 to end", "2021-02-03T04:05:09.000",
 			[]string{"excerpt-2"}, 0},
-		{"time advances after prose", `
+		{"a sentence separates excerpts", `
 2021-02-03 04:05:06.000 I | raft: 1a1a1a1a1a1a1a1a became follower at term 8
 
 And a little later:
 2021-02-03 04:05:07.000 C | etcdmain: the flux capacitor is missing
-`, "unknown\ndown 1a1a1a1a 04:05:07.000 to end", "2021-02-03T04:05:07.000", []string{"1a1a1a1a"}, 0},
+`, "unknown\ndown excerpt-2 04:05:07.000 to end", "2021-02-03T04:05:07.000", []string{"excerpt-2"}, 0},
 		{"systemd, in another time zone, reports that the leader was killed", `
 Feb 03 12:05:06 n1 etcd[1]: {"level":"info","ts":"2021-02-03T04:05:06.000Z","msg":"1a became leader at term 8"}
 Feb 03 12:05:09 n1 systemd[1]: etcd.service: Failed with result 'oom-kill'.
@@ -84,4 +102,44 @@ func TestCandidateWithoutLog(t *testing.T) {
 		t.Errorf("got the timeline %+v, want one entry that cites line 1", r.Timeline)
 	}
 	golden.Printf(t, "%s", render(r))
+}
+
+// TestSummaryEvidence checks which lines the summary cites.
+func TestSummaryEvidence(t *testing.T) {
+	const elected = "n1 2021-02-03 04:05:06.000 I | raft: 1a1a1a1a1a1a1a1a became leader at term 8\n"
+	const later = "n1 2021-02-03 04:05:20.000 I | etcdserver: saved snapshot at index 7\n"
+	for _, test := range []struct {
+		name, log string
+		want      []int
+	}{
+		{"a single warning", elected + "n1 2021-02-03 04:05:09.000 W | mvcc: the flux is low\n" + later, []int{1}},
+		{"an error", elected + "n1 2021-02-03 04:05:09.000 E | mvcc: the flux is gone\n" + later, []int{1, 2}},
+		{"a failed probe of a server that runs", elected +
+			"n1 2021-02-03 04:05:09.000 W | rafthttp: health check for peer 2b2b2b2b2b2b2b2b failed\n" +
+			"n2 2021-02-03 04:05:11.000 I | raft: 2b2b2b2b2b2b2b2b elected leader 1a1a1a1a1a1a1a1a at term 8\n" +
+			later + strings.Replace(later, "n1", "n2", 1), []int{1}},
+		{"a changed peer URL", elected +
+			"n1 2021-02-03 04:05:09.000 N | membership: updated member 2b [http://b:1] in cluster 9e\n", []int{1, 2}},
+	} {
+		var got []int
+		for _, s := range New(readText(t, test.log)).Summary {
+			for _, c := range s.Evidence {
+				got = append(got, c.Line)
+			}
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: the summary cites lines %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+// A log can start after the line in which its server became a candidate.
+func TestElectionWithoutStart(t *testing.T) {
+	in := readText(t, `
+2021-02-03 04:05:06.000 I | raft: 1a received MsgVoteResp rejection from 2b at term 8
+2021-02-03 04:05:06.000 I | raft: 1a became follower at term 8
+`)
+	if c := in.Campaigns; len(c) != 1 || c[0].Elections != 1 || c[0].Lost == nil || len(New(in).Timeline) != 1 {
+		t.Errorf("got the campaigns %+v, want one lost election in the timeline", c)
+	}
 }

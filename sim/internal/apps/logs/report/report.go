@@ -66,7 +66,7 @@ type State struct {
 
 // An Error is a group of errors or warnings.
 type Error struct {
-	Level   string   `json:"level"`   // "fatal", "error", "warning", or "unknown"
+	Level   string   `json:"level"`   // "fatal", "error", "warning", "info", or "unknown"
 	Text    string   `json:"text"`    // the message of the first line
 	Topic   string   `json:"topic"`   // a common name such as "disk full", or ""
 	Count   int      `json:"count"`   // in the whole logs, regardless of -from and -to
@@ -75,7 +75,6 @@ type Error struct {
 	Last    Citation `json:"last"`    // the last line
 
 	heading, meaning string
-	changed          string // the fields that differ in the last line
 }
 
 // A Leadership is the time during which one server was leader in one term.

@@ -249,6 +249,32 @@ n2 2021-02-03 04:05:07.000 I | raft: 2b became leader at term 2
 {"@level":"info","@message":"cluster leadership acquired","@timestamp":"2021-02-03T04:05:06.000Z"}
 {"@level":"info","@message":"Caught","@module":"agent","@timestamp":"2021-02-03T04:05:07.000Z","signal":15}
 `, "unknown\nled this server 0 to 04:05:07.000 stopped\ndown this server 04:05:07.000 to end"},
+	{"a leaving follower has not lost its leader", `
+2021/02/03 04:05:06 [INFO] consul: server starting leave
+2021/02/03 04:05:16 [WARN] raft: Heartbeat timeout from "10.0.0.1:8300" reached, starting election
+2021/02/03 04:05:16 [INFO] raft: Node at 10.0.0.2:8300 [Candidate] entering Candidate state in term 5
+`, "last_known_leader 10.0.0.1:8300 0\nled 10.0.0.1:8300 0 to end\ndown 10.0.0.2:8300 04:05:16 to end"},
+	{"a server with a new peer URL may still run at its old one", `
+2021-02-03 04:05:06.000 N | etcdserver/membership: updated member 2b [http://10.0.0.9:2380] in cluster 9e
+2021-02-03 04:05:09.000 W | rafthttp: health check for peer 2b could not connect: connection refused
+`, "unknown"},
+	{"a transfer without a result", `
+2021-02-03 04:05:07.000 I | raft: 2b [term 2] received MsgTimeoutNow from 1a and starts an election to get leadership.
+`, "last_known_leader 1a 2\nled 1a 2 to end"},
+	{"another process ID shows a restart", `
+Feb 03 04:05:06 n1 etcd[7]: 1a1a1a1a1a1a1a1a became leader at term 8
+Feb 03 04:09:00 n1 etcd[9]: the flux capacitor is charging
+`, "unknown\nled n1 8 to 04:09:00 restarted"},
+	{"elections in a voter's log", `
+2021-02-03 04:05:06 I | raft: 1a1a1a1a1a1a1a1a [logterm: 4, index: 9, vote: 0] cast MsgVote for ` +
+		`2b2b2b2b2b2b2b2b [logterm: 4, index: 9] at term 5
+2021-02-03 04:05:08 I | raft: 1a1a1a1a1a1a1a1a [logterm: 4, index: 9, vote: 0] cast MsgVote for ` +
+		`2b2b2b2b2b2b2b2b [logterm: 4, index: 9] at term 6
+`, "no_leader"},
+	{"a garbled list of voters", `
+2021/02/03 04:05:06 [INFO] raft: Initial configuration (index=1): [{Suffrage:Voter ID:a Address :a:1} ` +
+		`{Suffrage:Voter ID:b Address:b:1}]
+`, "unknown"},
 	{"a higher term without timestamps", `
 [ERR] raft: peer 10.0.0.2:8300 has newer term, stopping replication
 [INFO] raft: Node at 10.0.0.1:8300 [Follower] entering Follower state

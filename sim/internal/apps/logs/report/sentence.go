@@ -152,6 +152,7 @@ func (s *sentence) done() Statement {
 	if !strings.HasSuffix(s.Text, ".") {
 		s.Text += "."
 	}
+	s.Text = strings.NewReplacer(", as late as --:--:--", "", " at --:--:--", "").Replace(s.Text)
 	s.Text = strings.TrimPrefix(strings.ReplaceAll(". "+s.Text, ". "+cluster.Unnamed,
 		". This server"), ". ")
 	return s.Statement

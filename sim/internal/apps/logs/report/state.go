@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -66,7 +65,7 @@ func (s *sentence) period(p incident.Period) *sentence {
 	} else if s.w.c.FormatTime(last.At) == s.w.c.FormatTime(p.First.At) {
 		return s.add(" at %v", p.First)
 	}
-	return s.add(" from %v to at least %v", p.First, last)
+	return s.add(" at %v and as late as %v", p.First, last)
 }
 
 // leaderState appends a clause about the leader at the end of the logs.
@@ -77,12 +76,9 @@ func (s *sentence) leaderState() *sentence {
 		return s.add("%v is leader", l.Leader).inTerm(l.Term).cite(l.Start)
 	case l != nil:
 		s.add("%v is the last known leader", l.Leader).inTerm(l.Term).cite(l.Start)
-		if e := state.Announced; e != nil && e.Leader != l.Leader && e.At.After(l.Start.At) {
-			s.add(", but gossip announced %v at %v", e.Leader, e)
-		}
-		return s
+		return s.transfer(l, ", and").gossip(l.Leader, l.Start.At)
 	case len(state.Leaderless) == 0 && len(s.w.Leaderships) == 0:
-		return s.lead("the leader is unknown: no line about roles names one")
+		return s.lead("the leader is unknown").gossip(raft.None, time.Time{})
 	case len(state.Leaderless) == 0:
 		last := s.w.Leaderships[len(s.w.Leaderships)-1]
 		return s.lead("the leader after %v is unknown", last.End)
@@ -104,12 +100,14 @@ func (s *sentence) leaderState() *sentence {
 			return s.lead("the logs show no leader since %v", from)
 		}
 	}
-	verb := "have"
-	if servers.Len() == 1 {
-		verb = "has"
-	}
-	if s.add("%v %s had no leader since %v", servers, verb, since); len(s.w.Leaderships) == 0 {
-		s.add(" or earlier")
+	return s.add("%v had no leader at %v, and none is known since", servers, since)
+}
+
+// gossip appends the last announcement of a leader, if it follows since and names another server.
+func (s *sentence) gossip(leader raft.ServerID, since time.Time) *sentence {
+	e := s.w.State.Announced
+	if e != nil && e.Leader != leader && (since.IsZero() || e.At.After(since)) {
+		s.add(", but gossip announced %v at %v", e.Leader, e)
 	}
 	return s
 }
@@ -124,8 +122,8 @@ func (s *sentence) lead(format string, args ...any) *sentence {
 
 func (w *writer) stillDown(d *incident.Downtime) *sentence {
 	if d.Stop == nil {
-		return w.say("%v has been down since %v or earlier", d.Server, d.From).infer().
-			downEvidence(d)
+		return w.say("%v has been down or not listening since %v or earlier", d.Server, d.From).
+			infer().downEvidence(d)
 	}
 	return w.say("%v ", d.Server).stop(d.Stop).
 		add(" at %v, and its log shows no successful restart", d.Stop)
@@ -178,12 +176,12 @@ func (w *writer) quorum() *sentence {
 		return unknown
 	case down != 0:
 		return s.add("Voters: ").count(m, down.Len(), "up").infer()
-	case unreachable&m.Voters != 0 || len(w.State.Leaderless) > 0:
-		return s.add("Quorum is %d of %d voters; how many are up is unknown", m.Quorum(), m.Size).
-			cite(m.Event)
 	}
-	return s.add("Quorum is %d of %d voters; none is known to be down", m.Quorum(), m.Size).
-		cite(m.Event)
+	s.add("The last logged configuration has %s", voters(m)).cite(m.Event)
+	if unreachable&m.Voters != 0 || len(w.State.Leaderless) > 0 {
+		return s.add("; how many are up is unknown")
+	}
+	return s.add("; none is known to be down")
 }
 
 func (w *writer) unwritable() *sentence {
@@ -220,12 +218,16 @@ func (w *writer) summary() []Statement {
 	case len(w.Problems) == 0:
 		return []Statement{headline}
 	}
-	switch p := &w.Problems[0]; {
-	case p.Level == lines.Fatal || p.Topic != nil ||
-		len(w.Leaderships) == 0 && len(w.State.Leaderless) == 0:
+	// A warning that was logged once or twice and is long past is rarely the incident.
+	p, l := &w.Problems[0], w.State.Leader
+	serious := p.Level >= lines.Error || p.Count > 2 ||
+		len(w.State.Leaderless) > 0 && !p.Last.At.Before(w.State.Leaderless[0].First.At)
+	switch {
+	case p.Level == lines.Fatal || p.Topic != nil,
+		len(w.Leaderships)+len(w.State.Leaderless) == 0 &&
+			(serious || w.To.Sub(p.Last.At) < 5*time.Second):
 		return []Statement{w.problem(p).done(), headline}
-	case len(w.leaderships()) == 0 || !p.Symptom && p.Count > 1 && w.mainLoss() == nil &&
-		len(w.State.Down) == 0:
+	case serious && !p.Symptom && (l == nil || p.Last.At.Sub(l.Start.At) > time.Second):
 		return []Statement{headline, w.problem(p).done()}
 	}
 	return []Statement{headline}
@@ -244,9 +246,9 @@ func (w *writer) headline() *sentence {
 		s = w.outage(*o).add("; ")
 	} else if l := w.mainLoss(); l != nil {
 		if losses > 1 {
-			s.add("Leadership was lost %d times; most recently, ", losses)
+			s.add("Leadership was lost %s%d times; most recently, ", w.atLeast(), losses)
 		}
-		s.loss(l).add(" at %v", l.End).stalls(l, " while %s")
+		s.loss(l).add(" at %v", l.End).stalls(l, " while %s").transfer(l, ";")
 		if l.Cause == incident.QuorumLost {
 			s.votersLeft(l, ", with %d of %d voters reachable (quorum is %d)")
 		}
@@ -258,12 +260,14 @@ func (w *writer) headline() *sentence {
 	if s.leaderState(); w.mainOutage() != nil {
 		return s
 	}
-	s.restarts()
+	s.restarts().lastChange()
 	for _, d := range w.State.Down {
-		if l := w.mainLoss(); l == nil || l.Down != d {
-			if s.add("; %v is down", d.Server).cite(cmp.Or(d.Stop, d.From)); d.Stop == nil {
-				s.infer()
-			}
+		switch l := w.mainLoss(); {
+		case l != nil && l.Down == d:
+		case d.Stop != nil:
+			s.add("; %v ", d.Server).stop(d.Stop).add(" at %v", d.Stop)
+		default:
+			s.add("; %v is down or not listening", d.Server).cite(d.From).infer()
 		}
 	}
 	return s.failedLinks()
@@ -284,14 +288,28 @@ func (s *sentence) restarts() *sentence {
 	return s
 }
 
+// lastChange appends the last removal of a member or change of its address.
+func (s *sentence) lastChange() *sentence {
+	for _, e := range slices.Backward(s.w.Changes) {
+		if (e.Kind == lines.MemberRemoved && e.Peer != raft.None || e.Kind == lines.MemberMoved) &&
+			!e.At.Before(s.w.From) {
+			return s.add("; %s at %v", s.w.change(e).Text, e)
+		}
+	}
+	return s
+}
+
 // failedLinks appends the peers that one server cannot reach, preferring the view of the leader,
-// or else of the server whose log ends last.
+// or else of the server whose log ends last. Probes report old failures after a peer has recovered,
+// so with a working leader it omits the peers whose logs continue.
 func (s *sentence) failedLinks() *sentence {
-	links := s.w.State.Links
+	links := slices.DeleteFunc(slices.Clone(s.w.State.Links), func(l *incident.Link) bool {
+		return s.w.State.Confirmed && s.w.c.Server(l.To).To.After(l.First.At)
+	})
 	if len(links) == 0 {
 		return s
 	}
-	from, peers := links[0].From, raft.ServerSet(0)
+	from, peers, last := links[0].From, raft.ServerSet(0), (*cluster.Event)(nil)
 	for _, link := range links {
 		if l := s.w.State.Leader; l != nil && link.From == l.Leader ||
 			l == nil && s.w.c.Server(link.From).To.After(s.w.c.Server(from).To) {
@@ -301,10 +319,12 @@ func (s *sentence) failedLinks() *sentence {
 	for _, link := range links {
 		if link.From == from {
 			peers = peers.With(link.To)
-			s.cite(link.First)
+			if s.cite(link.First); last == nil || link.Last.Last().After(last.At) {
+				last = lastLine(link.Last)
+			}
 		}
 	}
-	return s.add("; %v failed to reach %v", from, peers)
+	return s.add("; %v failed to reach %v, as late as %v", from, peers, last)
 }
 
 func (w *writer) mainLoss() *incident.Leadership {
@@ -344,11 +364,10 @@ func (w *writer) problem(p *incident.Problem) *sentence {
 	if p.Topic != nil {
 		s.add("%s: ", strings.ToUpper(p.Topic.Name[:1])+p.Topic.Name[1:])
 	}
-	s.add("%s logged ", list(w.sources(p)))
 	if p.Level == lines.Fatal {
-		s.add("the fatal error ")
+		s.lead("the fatal error ")
 	}
-	s.add("%s", quoted(p.First.Fact))
+	s.add("%s was logged%s", quoted(p.First.Fact), on(w.sources(p)))
 	s.Evidence = append(s.Evidence, w.citationIn(p.First.File, p.First.Event))
 	if !cluster.HasTime(p.First.At) {
 		return s
@@ -359,6 +378,9 @@ func (w *writer) problem(p *incident.Problem) *sentence {
 			other.Last.At.After(last.At) {
 			last = other.Last
 		}
+	}
+	if len(w.sources(p)) > 1 {
+		s.add(", first")
 	}
 	if s.add(" at %s", w.when(p.First.Event)); last.At.Sub(p.First.At) < time.Second {
 		return s

@@ -90,9 +90,6 @@ func (r *Report) errorLines() (all []Line) {
 		if e.meaning != "" && (i == 0 || r.Errors[i-1].Topic != e.Topic) {
 			heading += ". " + e.meaning
 		}
-		if e.changed != "" {
-			e.Text += " (last line:" + e.changed + ")"
-		}
 		all = append(all, Line{Text: heading + cited(e.First, e.Last), Quote: e.Text})
 	}
 	if n := len(r.Errors) - len(all); n > 0 {

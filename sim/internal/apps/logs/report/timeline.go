@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"raftkv/raft"
@@ -88,7 +89,7 @@ func (s *sentence) loss(l *incident.Leadership) *sentence {
 	case incident.Stopped, incident.Exited:
 		s.stop(e)
 	case incident.Crashed:
-		s.add("was found to be down").infer()
+		s.add("was found to be down or not listening").infer()
 	case incident.Restarted:
 		s.add("restarted without logging a step-down")
 	case incident.Transferred:
@@ -115,12 +116,22 @@ func (s *sentence) loss(l *incident.Leadership) *sentence {
 	return s.cite(l.Transfer)
 }
 
+// transfer appends the leadership transfer that l's leader started, unless its loss mentions it.
+func (s *sentence) transfer(l *incident.Leadership, conjunction string) *sentence {
+	if t := l.Transfer; t != nil && l.Cause != incident.Transferred {
+		s.add("%s it started a leadership transfer to %v at %v", conjunction, t.Peer, t)
+	}
+	return s
+}
+
 // stop appends the predicate for a Stopping or Exited event.
 func (s *sentence) stop(e *cluster.Event) *sentence {
 	if s.cite(e); e.Kind == lines.Exited {
 		return s.add("stopped with an error")
 	} else if signal := lines.Signal(e.Text); signal != "" {
 		return s.add("received %s", signal)
+	} else if e.Text == lines.Leave {
+		return s.add("began to leave the cluster")
 	}
 	return s.add("began to shut down")
 }
@@ -143,9 +154,7 @@ func (w *writer) lossInFull(l *incident.Leadership) *sentence {
 	if l.Cause == incident.Crashed {
 		s.downEvidence(l.Down)
 	}
-	if l.Cause == incident.Stopped && l.Transfer != nil {
-		s.add(" and started a leadership transfer to %v", l.Transfer.Peer)
-	}
+	s.transfer(l, ";")
 	if t := l.Timeout; t != nil && l.Disruptor == nil && (l.Own == nil || t.At.Before(l.Own.At)) {
 		s.add(". %v timed out waiting for it at %v", t.Server, t)
 	}
@@ -219,33 +228,46 @@ func (s *sentence) gap(l *incident.Leadership, the string) *sentence {
 func (w *writer) campaign(c *incident.Campaign) *sentence {
 	var s *sentence
 	switch {
+	case c.Elections == 0 && isVote(c.First) && isVote(c.Last) && c.Last.Term > c.First.Term:
+		s = w.say("%v requested votes in term %v, and again in term %v at %v", c.Server,
+			c.First.Term, c.Last.Term, c.Last)
 	case c.Elections == 0 && cmp.Or(c.Ignored, c.Behind) != nil:
 		s = w.say("%v requested votes", c.Server)
-	case c.Elections == 1 && c.Open && c.Term != 0:
-		s = w.say("%v started an election in term %v; no result is logged", c.Server, c.Term)
-	case c.Elections > 1 || c.Elections == 1 && (c.Open || c.Ignored != nil):
-		s = w.say("%v started %s without winning", c.Server, text.Count(c.Elections, "election"))
+	case c.Elections > 1 || c.Elections == 1 && (c.Open || cmp.Or(c.Ignored, c.Lost) != nil):
+		s = w.say("%v started %s%s", c.Server, w.atLeast(), text.Count(c.Elections, "election"))
 		if c.Elections > 1 {
-			s.add(", the last at %v", lastLine(c.Last))
+			s.add(" by %v", lastLine(c.Last))
 		}
+		if c.Last.Kind == lines.BecameCandidate && c.Last.Count == 0 && c.Last.Term != 0 {
+			s.add(" (term %v)", c.Last.Term)
+		}
+		s.add(", with no win logged")
 	default:
 		return nil
+	}
+	if e := c.Lost; e != nil {
+		s.add(". It became a follower after %v rejected it", e.Peer).cite(e)
 	}
 	if e := c.Ignored; e != nil {
 		s.add(". %v still had a leader and rejected it", e.Server).cite(e)
 	}
 	if e := c.Behind; e != nil {
-		s.add(". %v's log was %d entries behind %v's", c.Server,
-			e.OwnLast.Index-e.PeerLast.Index, e.Server).cite(e)
+		s.add(". %v's log ended at index %d, behind %v's at %d", c.Server, e.PeerLast.Index,
+			e.Server, e.OwnLast.Index).cite(e)
 	}
 	return s
+}
+
+// isVote reports whether a voter's line states the term of the candidate.
+func isVote(e *cluster.Event) bool {
+	return e.Message == raft.RequestVote && e.Kind != lines.VoteIgnored && e.Term != 0
 }
 
 func (w *writer) down(d *incident.Downtime) *sentence {
 	if d.Stop != nil {
 		return w.say("%v ", d.Server).stop(d.Stop)
 	}
-	return w.say("%v was found to be down", d.Server).infer().downEvidence(d)
+	return w.say("%v was down or not listening", d.Server).infer().downEvidence(d)
 }
 
 // downEvidence appends the lines from which a downtime is inferred.
@@ -302,11 +324,15 @@ func (s *sentence) count(m *incident.Membership, missing int, state string) *sen
 	return s
 }
 
+func voters(m *incident.Membership) string {
+	return fmt.Sprintf("%s (quorum is %d)", text.Count(m.Size, "voter"), m.Quorum())
+}
+
 func (w *writer) membership(i int) *sentence {
 	m := &w.Memberships[i]
-	s := w.say("The cluster now has %s; quorum is %d", text.Count(m.Size, "voter"), m.Quorum())
+	s := w.say("%v logged a configuration with %s", m.Event.Server, voters(m))
 	if e := m.Added; e != nil {
-		s.add(". %v was added", e.Peer).cite(e)
+		s.add(". It adds %v", e.Peer).cite(e)
 		if !w.Reached.Has(e.Peer) && !w.c.Server(e.Peer).HasLog {
 			s.add(", and no line shows that it was ever reached")
 		}
@@ -317,7 +343,8 @@ func (w *writer) membership(i int) *sentence {
 // isRepeat reports whether a change is one that another server has just logged.
 func (w *writer) isRepeat(i int) bool {
 	e := w.Changes[i]
-	if i == 0 || e.Kind != lines.MemberRemoved && e.Kind != lines.LeaderAnnounced {
+	if i == 0 || e.Kind != lines.MemberRemoved && e.Kind != lines.MemberMoved &&
+		e.Kind != lines.LeaderAnnounced {
 		return false
 	}
 	previous := w.Changes[i-1]
@@ -333,6 +360,8 @@ func (w *writer) change(e *cluster.Event) *sentence {
 	case lines.MemberRemoved:
 		return w.say("%v applied the removal of %v from the cluster", e.Server,
 			cmp.Or(e.Peer, e.Server))
+	case lines.MemberMoved:
+		return w.say("%v applied a change of %v's peer URL to %s", e.Server, e.Peer, e.Text)
 	case lines.AlarmRaised:
 		return w.say("%v reported the %s alarm", e.Server, e.Text)
 	case lines.QuotaExceeded:
