@@ -185,10 +185,11 @@ func TestEveryMarkOccursInSomeRun(t *testing.T) {
 		r := l.Run(parse(t, name, text), 1, nil)
 		all.Add(&r.Marks)
 	}
-	// In these runs, no server panics, prints, has threads, shares its machine, or runs Paxos.
+	// In these runs, no server panics, prints, has threads, shares its machine, runs Paxos, or is a black box.
 	others := []coverage.Mark{
 		coverage.OfKind(record.Panicked), coverage.OfKind(record.Printed), coverage.OfKind(record.Accepted),
 		coverage.OfKind(record.Stalled), coverage.OfFault(record.Stall), coverage.OfKind(record.GroupsLed),
+		coverage.OfKind(record.Submitted),
 	}
 	for _, m := range all.Unseen(coverage.All()) {
 		if rare[m] == "" && !slices.Contains(others, m) {

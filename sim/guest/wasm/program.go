@@ -145,7 +145,7 @@ func importUnits(from, name string) func(stack []uint64) uint64 {
 func (i *instance) charge(units uint64) {
 	if i.hostWork += units; i.hostWork >= iterationsMax {
 		i.iterations.Set(iterationsMax)
-		panic("work limit") // explain replaces the text
+		panic(outOfFuel)
 	}
 }
 
@@ -159,9 +159,9 @@ const argBufferMin = 32 << 10
 func (p *program) warmUp() (err error) {
 	defer func() {
 		if value := recover(); value != nil {
-			message := strings.Replace(fmt.Sprint(value), outOfFuel, "probable infinite loop or "+
+			reason := strings.Replace(fmt.Sprint(value), outOfFuel, "probable infinite loop or "+
 				"recursion: it did a billion units of work", 1)
-			err = errors.New("the module failed to initialize: " + message)
+			err = errors.New("the module failed to initialize: " + reason)
 		}
 	}()
 	i, err := p.instantiate()

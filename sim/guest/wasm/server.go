@@ -17,6 +17,7 @@ type moduleServer struct {
 	founders raft.Membership
 	settings []guest.Setting
 	box      *blackBox // nil unless the module is a black box
+	closed   bool
 
 	requests uint64 // number of proposals since the start
 	reads    uint64
@@ -134,7 +135,14 @@ func (s *moduleServer) Printed() string {
 	return output
 }
 
-func (s *moduleServer) Close() { s.release(s.instance) }
+// Close releases the instance. Later calls do nothing, because the instance may by then belong to
+// another server.
+func (s *moduleServer) Close() {
+	if !s.closed {
+		s.closed = true
+		s.release(s.instance)
+	}
+}
 
 func (s *moduleServer) View() guest.View { return s.view }
 

@@ -319,3 +319,20 @@ server = [{name = "n2", priority = 2}]`))
 		t.Errorf("%v with %d elections, transfer requested: %v; %+v", r.Status, r.Elections, asked, r.Violation)
 	}
 }
+
+// TestCloseTwice checks that two servers never share an instance.
+func TestCloseTwice(t *testing.T) {
+	protocol, err := open("c/raft.wasm")
+	if err != nil {
+		t.Fatal(err)
+	}
+	boot := func() *moduleServer {
+		return protocol.Start(&guest.Start{ID: 1}, new(raft.Output)).(*moduleServer)
+	}
+	s := boot()
+	s.Close()
+	s.Close()
+	if a, b := boot(), boot(); a.instance == b.instance {
+		t.Error("two servers have the same instance")
+	}
+}

@@ -36,6 +36,9 @@ var pinned = map[string]string{
 	"NothingCommitted":     "the leader has committed nothing in its term yet",
 	"NotCaughtUp":          "a new voter has not caught up as a learner",
 	"NoMembership":         "not a configuration that a cluster can have",
+	"Probe":                "probe",
+	"Duplicate":            "duplicate",
+	"NotASnapshot":         "not a snapshot",
 	"Unhealthy":            "too few voters are healthy",
 	"DiskFull":             "its disk is full",
 	"SyncFailed":           "its disk failed to sync",
@@ -164,7 +167,7 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 			finished retried taken_to_read became_pre_candidate transfer_asked healed snapshot_taken
 			snapshot_installed snapshot_recovered snapshot_written compacted change_asked retired damaged
 			log_lost log_regained distrusted blocked accepted unreachable printed stalled retransmitted
-			groups_led`)},
+			groups_led submitted`)},
 		{names(1, raft.MessageTypeCount-1), strings.Fields(`RequestVote RequestVoteResponse AppendEntries
 			AppendEntriesResponse PreVote PreVoteResponse TimeoutNow InstallSnapshot InstallSnapshotResponse`)},
 		{names(1, raft.Configuration), []string{"noop", "command", "configuration"}},

@@ -141,6 +141,10 @@ func (c *electionChecker) checkKnownLeader(r *record.Record, s *serverView) {
 	c.fail(ElectedByMajority,
 		"%v follows %v as the leader of %v, but that server did not win that election",
 		s.id, r.Peer, r.Term)
+	if first < after { // raftkv/raft follows only a server that has sent it a leader's request
+		c.fail(ElectionSafety, "%v acts as the leader of %v, but %v was elected in that term",
+			r.Peer, r.Term, c.elections[first].leader)
+	}
 }
 
 // checkActsAsLeader checks that a server sends a leader's request only in a term that it has won,

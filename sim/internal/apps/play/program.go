@@ -107,6 +107,10 @@ var coldPackages = []string{
 	"raftkv/sim/internal/apps/logs/incident", "raftkv/sim/internal/apps/logs/cases",
 	"raftkv/sim/internal/apps/logs/cluster", "github.com/pelletier/...", "regexp/...",
 	"encoding/csv", "raftkv/sim/internal/apps/logs/report",
+	"raftkv/sim/internal/render/...", "raftkv/sim/internal/viewer/...",
+	"raftkv/sim/internal/inspect", "raftkv/sim/internal/vocabulary", "raftkv/sim/internal/text",
+	"raftkv/sim/internal/apps/play/...", "raftkv/sim/internal/apps/logs/records",
+	"raftkv/sim/internal/encoding/trace", "raftkv/sim/lab",
 }
 
 // build compiles the Program in workDir, injecting bug unless it is nil.
