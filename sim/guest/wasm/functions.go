@@ -129,7 +129,7 @@ const stackOverflow = "stack overflow"
 
 // bugOf returns the bug that made a call into the module fail with err.
 func (i *instance) bugOf(err error) moduleBug {
-	bug, _ := errors.AsType[moduleBug](err) // a host function may have panicked
+	bug, _ := errors.AsType[moduleBug](err)       // a host function may have panicked
 	var misuse interface{ BreaksContract() bool } // or the host of a black box
 	bug.contract = errors.As(err, &misuse) && misuse.BreaksContract()
 	bug.message = i.explain(err)
