@@ -308,6 +308,20 @@ func TestChecksOfBlackBoxes(t *testing.T) {
 	}
 }
 
+// TestProbeAtALostIndexIsProgress checks that a server that loses its log violates safety, but not
+// liveness, if it then applies a probe at an index that another command had.
+func TestProbeAtALostIndexIsProgress(t *testing.T) {
+	r, _ := runScript(t, script{submit: func(b *scripted, _ uint64, command string) { b.applyNext(command) }},
+		"num_nodes = 1\nnum_clients = 1\nduration = \"1s\"\n"+strings.Replace(crashOnce, "100ms", "500ms", 1))
+	var failed []string
+	for _, v := range r.Violations {
+		failed = append(failed, v.Check.String())
+	}
+	if !slices.Contains(failed, "state_machine_safety") || slices.Contains(failed, "liveness") {
+		t.Errorf("the run violates %v, want state_machine_safety but not liveness", failed)
+	}
+}
+
 // TestProbesTestLiveness checks a cluster whose clients never send a request. It passes only if it
 // applies a probe after healing, and otherwise describes itself.
 func TestProbesTestLiveness(t *testing.T) {

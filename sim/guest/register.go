@@ -39,23 +39,26 @@ func RegisterDirectories(build func(dir string) (module string, err error)) {
 	registered.build = build
 }
 
-// IsFile reports whether a protocol name is the path of a WebAssembly module, or of a directory
+// IsFile reports whether a protocol name is the path of a WebAssembly module.
+func IsFile(name string) bool { return strings.HasSuffix(name, ".wasm") }
+
+// IsPath reports whether a protocol name is the path of a WebAssembly module, or of a directory
 // that is compiled to one. The path of a directory must be "." or "..", or contain a separator.
-func IsFile(name string) bool {
-	if strings.HasSuffix(name, ".wasm") {
+func IsPath(name string) bool {
+	if IsFile(name) {
 		return true
 	}
 	return (name == "." || name == ".." || strings.ContainsAny(name, `/\`)) &&
 		!slices.Contains(Names(), name)
 }
 
-// File loads the protocol at path; see [IsFile].
+// File loads the protocol at path; see [IsPath].
 func File(path string) (Protocol, error) {
 	if registered.open == nil {
 		return Protocol{}, errors.New("cannot load WebAssembly modules: this binary does not " +
 			"import raftkv/sim/guest/wasm")
 	}
-	if registered.build == nil || strings.HasSuffix(path, ".wasm") {
+	if registered.build == nil || IsFile(path) {
 		return registered.open(path)
 	}
 	module, err := registered.build(path)
@@ -83,7 +86,7 @@ func Named(name string) (p Protocol, known bool) {
 			return *p, true
 		}
 	}
-	if IsFile(name) {
+	if IsPath(name) {
 		p, err := File(name)
 		return p, err == nil
 	}

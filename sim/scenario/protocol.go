@@ -28,7 +28,7 @@ var protocol = toml.ValueKind[string]{
 	},
 	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
 		name, _ := n.Value.(string)
-		if guest.IsFile(name) {
+		if guest.IsPath(name) {
 			if r.SkipCrossChecks {
 				return "", true // an assignment may be correcting the path
 			}
@@ -77,7 +77,7 @@ func loadModule(n *toml.Node) (p guest.Protocol, err error) {
 		if !filepath.IsAbs(name) {
 			path = filepath.Join(dir, name)
 		}
-		if path = filepath.ToSlash(path); !guest.IsFile(path) {
+		if path = filepath.ToSlash(path); !guest.IsPath(path) {
 			path = "./" + path // a directory such as raft must not look like a registered name
 		}
 		if p, err = guest.File(path); !errors.Is(err, fs.ErrNotExist) {
@@ -97,7 +97,7 @@ func (missingModuleError) Unwrap() error   { return fs.ErrNotExist }
 // protocolOf returns the guest protocol that a document selects, if any.
 func protocolOf(root *toml.Node) (p guest.Protocol, isGuest bool) {
 	name := root.StringAt("protocol")
-	if guest.IsFile(name) {
+	if guest.IsPath(name) {
 		p, err := loadModule(root.Child("protocol"))
 		return p, err == nil
 	}

@@ -60,7 +60,7 @@ func debugCommands(path string, event uint64, protocol string) string {
 	}
 	name = text.ShellQuote(name)
 	command := "go run -mod=mod raftkv/sim"
-	if module, err := filepath.Abs(protocol); err == nil && guest.IsFile(protocol) {
+	if module, err := filepath.Abs(protocol); err == nil && guest.IsPath(protocol) {
 		name += " -set " + text.ShellQuote("protocol="+module)
 	} else if p, isGuest := guest.Named(protocol); isGuest {
 		command = cmp.Or(p.Command, "SIM")

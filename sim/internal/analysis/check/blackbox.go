@@ -134,6 +134,9 @@ func (c *blackBoxChecker) onApplied(r *record.Record, s *serverView) {
 		return
 	}
 	s.applied, s.state = r.Index, r.State
+	if r.Text == stored.Probe && (c.probed == 0 || r.Index < c.probed) {
+		c.probed = r.Index
+	}
 	for i := before + 1; i < r.Index && i <= c.lastCommitted(); i++ {
 		c.compare(i, &appliedCommand{server: s.id, skipped: true})
 	}
@@ -202,8 +205,6 @@ func (c *blackBoxChecker) checkOrigin(r *record.Record) {
 		c.fail(Validity, "%v applies %q at index %d, but no client sent that command; a server "+
 			"must report commands unchanged, and must not report entries of its own",
 			r.Server, r.Value, r.Index)
-	case r.Text == stored.Probe && c.probed == 0:
-		c.probed = r.Index
 	case r.Entry == raft.Command:
 		req := c.request(r)
 		if req.rejectedWith == record.Rejected {

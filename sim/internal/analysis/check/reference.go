@@ -40,8 +40,9 @@ Other Raft implementations are held only to what Raft requires. Unlike raft/, th
 // Reference returns the help text that lists all checks and their rules.
 func Reference() string {
 	var b strings.Builder
-	b.WriteString("These checks apply to every run. A scenario can disable them in its [checks] " +
-		"table.\n")
+	b.WriteString("A run is subject to these checks. Its verdict lists those that cannot apply " +
+		"to the implementation.\nA scenario can disable checks in its [checks] table. For an " +
+		"implementation's own assertions, see\n\"sim help assertion\".\n")
 	for _, g := range groups {
 		fmt.Fprintf(&b, "\n%s\n", g.about)
 		for _, c := range Checks() {

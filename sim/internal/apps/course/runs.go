@@ -34,7 +34,7 @@ const (
 func (v *Verdict) run(protocol *guest.Protocol, step int) *Failure {
 	names, _ := fs.Glob(files.Files, fmt.Sprintf("runs/%d-*.toml", step))
 	count := uint64(seeds)
-	if guest.IsFile(protocol.Name) {
+	if guest.IsPath(protocol.Name) {
 		count = moduleSeeds
 	}
 	var l timelimit.Lab

@@ -287,7 +287,7 @@ func (h *shrinker) truncate() {
 func (c *Case) TOML(from string, width int) []byte {
 	head := text.Comment(width, c.Violation.Message+".")
 	head += text.Comment(width, fmt.Sprintf("Violates %v%s. Shrunk from %s.",
-		c.Violation.Check, kindOf(c.Violation.Check), from))
+		c.Violation.Check, kindOf(&c.Violation), from))
 	s := *c.Scenario
 	s.Expect.MinAnsweredRatio = 0 // the case tests the violated check, not availability
 	if !c.Frozen {
@@ -300,14 +300,18 @@ func (c *Case) TOML(from string, width int) []byte {
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }
 
-// kindOf describes the kind of protocol property that c checks, as a clause for use in a sentence.
-// It returns "" if c does not check a protocol property.
-func kindOf(c check.Check) string {
-	if c.Kind() == check.SanityCheck {
-		return ""
+// kindOf describes the category of a violation, as a clause for use in a sentence. It returns ""
+// for a sanity check.
+func kindOf(v *check.Violation) string {
+	switch v.Category() {
+	case check.Safety:
+		return ", a safety property"
+	case check.Progress:
+		return ", a liveness property"
+	case check.Rule:
+		return ", an invariant"
+	case check.Contract:
+		return ", by breaking the adapter contract"
 	}
-	if c.Kind() == check.Property {
-		return ", a safety or liveness property"
-	}
-	return ", an invariant"
+	return ""
 }

@@ -26,17 +26,6 @@ type block struct {
 	failure bool   // the block handles the failure of a nil check or of a stack check
 }
 
-// successors returns the blocks that can follow b.
-func (b *block) successors() []*block {
-	switch {
-	case b.taken != nil:
-		return []*block{b.taken, b.next}
-	case b.next != nil:
-		return []*block{b.next}
-	}
-	return nil
-}
-
 // call returns the call with which b ends if the function can resume after it, in b.next.
 func (b *block) call() (call instruction, ok bool) {
 	if b.taken == nil || !b.taken.cold || b.taken.failure {
