@@ -106,7 +106,7 @@ func commands() []command {
 		{"", "import", "FILE...",
 			"turn an etcd, Consul, or Kafka config into a scenario", new(importOptions)},
 		{"", "read", "FILE...",
-			"summarize an incident from etcd, Consul, Nomad, or Vault logs", new(readOptions)},
+			"report an incident in etcd, Consul, Nomad, or Vault logs", new(readOptions)},
 		{"Learn", "play", "[SCENARIO]",
 			"edit and run a simulation in the browser", new(playOptions)},
 		{"", "course", "[STEP] [FILE...]",

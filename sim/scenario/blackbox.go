@@ -48,7 +48,7 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 		case isOptional(n) && key != "lie_sync" && key != "capacity":
 			set("storage."+key, "0.0", "the disk of a black box is never damaged")
 		default:
-			r.Reject(n, "%s is a black box, whose disk has no random damage and no size limit", p.Name)
+			r.Reject(n, "%s is a black box, whose disk has no damage or size limit", p.Name)
 		}
 	}
 	for _, key := range []string{"heartbeat", "election_timeout"} {

@@ -103,9 +103,11 @@ func TestGrownInstanceIsReused(t *testing.T) {
 		first.memory.WriteUint32Le(0, 7)
 		first.memory.WriteUint32Le(1<<16, 7)
 		first.Close()
-		if s := start(p); s.instance != first.instance || len(s.bytes()) != 1<<16 || s.bytes()[0] != 0 {
+		s := start(p)
+		if s.instance != first.instance || len(s.bytes()) != 1<<16 || s.bytes()[0] != 0 {
 			t.Fatal("the next server does not start in the same instance with the initial memory")
 		}
+		first = s
 	}
 	first.Close()
 	if bug := bugIn(p); bug.message == "" {

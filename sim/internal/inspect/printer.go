@@ -48,9 +48,9 @@ func (s *printer) more(count int) {
 	}
 }
 
-// printable returns r if it is printable ASCII or a section sign, and '?' otherwise.
+// printable returns r if it is printable ASCII, and '?' otherwise.
 func printable(r rune) rune {
-	if (r < ' ' || r > '~') && r != '§' {
+	if r < ' ' || r > '~' {
 		return '?'
 	}
 	return r
