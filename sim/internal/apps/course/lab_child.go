@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// GradeLabInChild is like [GradeLab], but runs in a process of its own, so that the memory of one
+// GradeLabInChild is like [GradeLab], but runs in a separate process, so that the memory of one
 // submission affects no other. The running binary must be the sim command.
 func GradeLabInChild(ctx context.Context, path string, asked int, o LabOptions) (Verdict, error) {
 	self, err := os.Executable()

@@ -26,8 +26,8 @@ type submission struct {
 	boot     uint64        // its incarnation at that time
 	finished bool          // that server has responded
 
-	// index is where the command was first applied, or 0. A library that forwards commands can
-	// append one twice if the network duplicates it. Only the first entry takes effect.
+	// index is the first index at which the command was applied, or 0. A library that forwards
+	// commands can append one twice if the network duplicates it. Only the first entry counts.
 	index raft.Index
 }
 

@@ -49,7 +49,7 @@ type server struct {
 	raft   solution
 	made   chan struct{} // closed when Make has returned
 	random *rand.Rand    // separate from the PRNG that the solution uses
-	healed bool          // the faults have ended, so the server adds no delays of its own
+	healed bool          // the faults have ended, so the server adds no extra delays
 
 	isLeader bool          // the last result of GetState
 	poll     chan struct{} // requests a call of GetState

@@ -96,8 +96,8 @@ func (r *Reader) match(text []byte, at int) {
 	}
 }
 
-// isCutOff reports whether a record ends its file within a word, judging by an earlier line in
-// which its last two words go on. Its last field, such as an address or a term, is then wrong.
+// isCutOff reports whether a file's last record appears truncated, because an earlier line has a
+// longer form of its last two words. Its last field, such as an address or a term, is then wrong.
 func (r *Reader) isCutOff(record []byte) bool {
 	tail := record[max(0, bytes.LastIndexByte(record[:max(0, bytes.LastIndexByte(record, ' '))],
 		' ')):]
