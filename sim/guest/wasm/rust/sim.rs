@@ -1,7 +1,7 @@
 //! Rust bindings for the black-box level of sim.h; see sim/docs/testing/webassembly.md.
 //!
 //! Copy this file into a crate of type cdylib, implement [`Server`], and name your type in
-//! [`server!`]. Build for wasm32-unknown-unknown or wasm32-wasip1 with Rust 1.85 or later.
+//! [`server!`]. The bindings are tested with Rust 1.96, edition 2024, and wasm32-unknown-unknown.
 #![allow(dead_code)]
 
 use std::time::Duration;
