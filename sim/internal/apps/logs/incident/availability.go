@@ -11,7 +11,7 @@ import (
 	"raftkv/sim/internal/apps/logs/lines"
 )
 
-// A Downtime is a period in which a server's process was not running.
+// A Downtime is a period in which a server's process or its Raft node was not running.
 type Downtime struct {
 	Server raft.ServerID
 	// Stop is the server's own Stopping or Exited line. If it is nil, the downtime is inferred: a
@@ -69,7 +69,8 @@ func (a *analyzer) trackProcess(s *serverState, e *Event) {
 		// People often quote a log's last line above the log, so a restart needs a later line.
 		unordered := s.stop != nil && s.stop.Gaps != e.Gaps &&
 			!a.Cluster.Server(e.Server).To.After(s.stop.At)
-		if s.restored = e.Kind == lines.Restored; starting || unordered && e.Text == "" {
+		if s.restored = e.Kind == lines.Restored; starting ||
+			unordered && (e.Text == "" || e.Text == lines.RaftStart) {
 			break
 		}
 		if s.stop != nil || s.closed != nil && s.last != nil && !a.isStale(s, e) &&

@@ -126,7 +126,7 @@ const (
 	// Process life cycle.
 	Started   Kind = iota + 1 // Self, Settings
 	Restored                  // Self, Term, OwnLast, Voters: the Raft node loaded its state
-	Stopping                  // Text (a signal, or Leave): a shutdown was requested
+	Stopping                  // Text (a signal, Leave, or Seal): a shutdown was requested
 	Exited                    // Text: the process hit a fatal error
 	ForcedNew                 // Self: etcd was started with --force-new-cluster
 

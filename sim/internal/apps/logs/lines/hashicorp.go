@@ -5,7 +5,7 @@ import "raftkv/raft"
 // hashicorpPatterns are the messages of hashicorp/raft since 1.2.0. It logs most votes only at
 // level DEBUG.
 var hashicorpPatterns = []pattern{
-	{Restored, "initial configuration | servers={servers}", 0},
+	{Restored, "initial configuration | servers={servers} => " + RaftStart, 0},
 	{BecameFollower, "entering follower state | follower={node} leader={leader} " +
 		"leader-address={leader}", 0},
 	{LeaderLost, "heartbeat timeout reached, starting election | last-leader={leader} " +
@@ -66,7 +66,7 @@ var hashicorpPatterns = []pattern{
 var oldHashicorpPatterns = []pattern{
 	{BecameFollower, "Node at {node} [Follower] entering Follower state (Leader: \"{leader}\")", 0},
 	{BecameFollower, "Node at {node} [Follower] entering Follower state", 0},
-	{Restored, "Initial configuration (index={}): {servers}", 0},
+	{Restored, "Initial configuration (index={}): {servers} => " + RaftStart, 0},
 	{ElectionTimeout, "Heartbeat timeout reached, starting election", 0},
 	{LeaderLost, "Heartbeat timeout from \"{leader}\" reached, starting election", 0},
 	{BecameCandidate, "Node at {node} [Candidate] entering Candidate state in term {term}", 0},
@@ -111,7 +111,8 @@ var productPatterns = []pattern{
 	{Stopping, "Gracefully shutting down agent", 0},
 	{Stopping, "server starting leave => " + Leave, 0},
 	{Stopping, "Requesting shutdown", 0},
-	{Started, "LeaderLeaseTimeout:{lease},", 0}, // Vault's other timeouts are longer at startup
+	{Started, "LeaderLeaseTimeout:{lease}, => " + RaftStart, 0}, // Vault's other timeouts vary
+	{Stopping, "marked as sealed => " + Seal, 0},
 	{Stopping, "Vault shutdown triggered", 0},
 	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite, like the next
 	{Stopping, "received signal \"{word}\", shutting down", 0},

@@ -116,15 +116,19 @@ func (f *Fact) isRoutine() bool {
 	case TransferStarted:
 		return f.Peer == "<nil>"
 	case Stopping:
-		return f.Text != "" && f.Text != Leave && Signal(f.Text) == ""
+		return f.Text != "" && f.Text != Leave && f.Text != Seal && Signal(f.Text) == ""
 	}
 	return false
 }
 
-// Leave is the Text of a Stopping fact if a Consul or Nomad server leaves its cluster. NewProcess
-// is the Text of a Started fact if the line shows only that the process ID has changed, and
-// FailedStart if it also shows an exit.
-const Leave, NewProcess, FailedStart = "leave", "new process", "failed start"
+// Values of Text that qualify a stop or a start.
+const (
+	Leave       = "leave"        // a Consul or Nomad server leaves its cluster
+	Seal        = "seal"         // Vault stops Raft, but its process may keep running
+	RaftStart   = "raft start"   // Raft started, possibly in a process that was already running
+	NewProcess  = "new process"  // the line shows only that the process ID has changed
+	FailedStart = "failed start" // the line also shows an exit
+)
 
 // Signal returns the name of a signal that stops a server, given its Go string or number, or "".
 func Signal(logged string) string {

@@ -55,28 +55,22 @@ func (p *Records) findInferred() []inferredRecord {
 // exactly that time, because the next line may state it.
 func (p *player) emitInferred(until time.Time) {
 	for ; p.passed < len(p.inferred); p.passed++ {
-		m := &p.inferred[p.passed]
+		m := p.inferred[p.passed]
 		if m.at.After(until) || m.Kind == record.Finished && m.at.Equal(until) {
 			return
 		}
-		p.emitUnlessLogged(m)
+		state := p.state.Server(m.Server)
+		leads := state.Role == raft.Leader && state.Term == m.Term
+		if m.Kind == record.BecameLeader && (leads || state.Term > m.Term && m.Term != 0) ||
+			m.Kind == record.Finished && (!leads || state.State != tracker.Running) {
+			continue // a line has already stated it
+		}
+		if !m.at.Equal(p.last) {
+			p.begin(m.at)
+		}
+		if p.line, p.last = nil, m.at; m.Kind == record.Finished {
+			m.Term = 0 // the term only identified the leadership
+		}
+		p.emit(m.Record)
 	}
-}
-
-func (p *player) emitUnlessLogged(m *inferredRecord) {
-	state := p.state.Server(m.Server)
-	leads := state.Role == raft.Leader && state.Term == m.Term
-	if m.Kind == record.BecameLeader && (leads || state.Term > m.Term && m.Term != 0) ||
-		m.Kind == record.Finished && (!leads || state.State != tracker.Running) {
-		return
-	}
-	if !m.at.Equal(p.last) {
-		p.begin(m.at)
-	}
-	p.line, p.last = nil, m.at
-	r := m.Record
-	if r.Kind == record.Finished {
-		r.Term = 0 // the term only identified the leadership
-	}
-	p.emit(r)
 }

@@ -291,7 +291,10 @@ func (w *writer) headline() *sentence {
 // restarts appends the servers that logged another start in the period of interest, and the signal
 // that last stopped each.
 func (s *sentence) restarts() *sentence {
-	servers, names := raft.ServerSet(0), []string{}
+	servers, names, verb := raft.ServerSet(0), []string{}, ""
+	if l := s.w.mainLoss(); l != nil && slices.Contains(s.w.State.Down, l.Down) {
+		servers = servers.With(l.Leader) // its restarts precede the stop that was just described
+	}
 	for _, e := range slices.Backward(s.w.Restarts) {
 		if e.At.Before(s.w.From) || servers.Has(e.Server) {
 			continue
@@ -303,10 +306,12 @@ func (s *sentence) restarts() *sentence {
 				s.cite(d.Stop)
 			}
 		}
-		s.cite(e)
+		if s.cite(e); verb == "" || e.Text == lines.RaftStart { // true of a new process too
+			verb = restarted(e)
+		}
 	}
-	if servers != 0 {
-		s.add("; %s restarted", text.JoinAnd(names))
+	if verb != "" {
+		s.add("; %s %s", text.JoinAnd(names), verb)
 	}
 	return s
 }

@@ -47,11 +47,15 @@ func (w *writer) timeline() []Statement {
 		add(c.First, w.campaign(c))
 	}
 	for _, d := range w.Downtimes {
-		if e := cmp.Or(d.Stop, d.From); !explained[e] {
-			add(e, w.down(d))
+		if d.Stop != nil && !explained[d.Stop] {
+			add(d.Stop, w.say("%v ", d.Server).stop(d.Stop))
+		} else if d.Stop == nil && !explained[d.From] {
+			add(d.From, w.say("%v was down or not listening", d.Server).infer().downEvidence(d))
 		}
-		if d.To != nil {
-			add(d.To, w.back(d))
+		if d.To != nil && d.To.Server == d.Server {
+			add(d.To, w.say("%v %s", d.Server, restarted(d.To)))
+		} else if d.To != nil {
+			add(d.To, w.say("%v was in contact with %v", d.To.Server, d.Server))
 		}
 	}
 	for i := range w.Memberships {
@@ -112,7 +116,7 @@ func (s *sentence) loss(l *incident.Leadership) *sentence {
 	case incident.Crashed:
 		s.add("was found to be down or not listening").infer()
 	case incident.Restarted:
-		s.add("restarted")
+		s.add("%s", restarted(e))
 	case incident.Transferred:
 		s.add("started a leadership transfer to %v and lost leadership", l.Transfer.Peer)
 	case incident.Removed:
@@ -159,10 +163,14 @@ func (s *sentence) stop(e *cluster.Event) *sentence {
 		return s.add("stopped with an error")
 	} else if signal := lines.Signal(e.Text); signal != "" {
 		return s.add("received %s", signal)
-	} else if e.Text == lines.Leave {
-		return s.add("began to leave the cluster")
 	}
-	return s.add("began to shut down")
+	other := map[string]string{lines.Leave: "began to leave the cluster", lines.Seal: "was sealed"}
+	return s.add("%s", cmp.Or(other[e.Text], "began to shut down"))
+}
+
+// restarted returns the predicate for a start that is not a server's first.
+func restarted(e *cluster.Event) string {
+	return cmp.Or(map[string]string{lines.RaftStart: "restarted Raft"}[e.Text], "restarted")
 }
 
 // stalls appends the leader's delays as one clause each.
@@ -194,7 +202,7 @@ func (w *writer) lossInFull(l *incident.Leadership) *sentence {
 	if l.Cause == incident.Replaced && l.Own != nil {
 		switch l.Own.Kind {
 		case lines.Started, lines.Restored:
-			s.add(". %v restarted at %v", l.Leader, l.Own)
+			s.add(". %v %s at %v", l.Leader, restarted(l.Own), l.Own)
 		case lines.QuorumLost:
 			s.add(". %v found no quorum and stepped down at %v", l.Leader, l.Own)
 		case lines.HigherTerm, lines.BecameFollower:
@@ -302,32 +310,18 @@ func isVote(e *cluster.Event) bool {
 	return e.Message == raft.RequestVote && e.Kind != lines.VoteIgnored && e.Term != 0
 }
 
-func (w *writer) down(d *incident.Downtime) *sentence {
-	if d.Stop != nil {
-		return w.say("%v ", d.Server).stop(d.Stop)
-	}
-	return w.say("%v was down or not listening", d.Server).infer().downEvidence(d)
-}
-
 // downEvidence appends the lines from which a downtime is inferred.
 func (s *sentence) downEvidence(d *incident.Downtime) *sentence {
 	s.add(": %v's connection to it failed (%s)", d.From.Server, d.From.Text).cite(d.From)
 	switch {
 	case d.Refused == nil:
-		s.add(", and it restarted at %v", d.To)
+		s.add(", and it %s at %v", restarted(d.To), d.To)
 	case s.w.when(lastLine(d.Refused)) != s.w.when(d.From):
 		s.add(", and a connection was refused at %v", lastLine(d.Refused))
 	default:
 		s.cite(d.Refused)
 	}
 	return s
-}
-
-func (w *writer) back(d *incident.Downtime) *sentence {
-	if d.To.Server == d.Server {
-		return w.say("%v started again", d.Server)
-	}
-	return w.say("%v was in contact with %v", d.To.Server, d.Server)
 }
 
 func (w *writer) outage(o incident.Outage) *sentence {
@@ -420,8 +414,9 @@ func (s *sentence) change(e *cluster.Event) *sentence {
 		return s.add("Gossip announced %v as the new leader; such announcements can be stale",
 			e.Leader)
 	}
-	verb := map[bool]string{false: "started", true: "had restarted by this time"}
-	return s.add("%v %s", e.Server, verb[e.Text == lines.NewProcess])
+	verb := map[string]string{lines.RaftStart: "started Raft",
+		lines.NewProcess: "had restarted by this time"}
+	return s.add("%v %s", e.Server, cmp.Or(verb[e.Text], "started"))
 }
 
 func (w *writer) forced(e *cluster.Event) *sentence {
