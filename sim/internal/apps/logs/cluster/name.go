@@ -64,7 +64,9 @@ func short(name string) string {
 func (d *directory) nicknames() []string {
 	names := make([]string, len(d.servers))
 	for _, name := range d.known {
-		names[d.id(name)-1] = cmp.Or(d.nickname[name], names[d.id(name)-1])
+		if nick := d.nickname[name]; nick != "" && (len(nick) != 36 || !isID(nick)) { // not a UUID
+			names[d.id(name)-1] = nick
+		}
 	}
 	return names
 }

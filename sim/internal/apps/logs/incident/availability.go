@@ -69,8 +69,8 @@ func (a *analyzer) trackProcess(s *serverState, e *Event) {
 		// People often quote a log's last line above the log, so a restart needs a later line.
 		unordered := s.stop != nil && s.stop.Gaps != e.Gaps &&
 			!a.Cluster.Server(e.Server).To.After(s.stop.At)
-		if s.restored = e.Kind == lines.Restored; starting ||
-			unordered && (e.Text == "" || e.Text == lines.RaftStart) {
+		s.restored = map[lines.Kind]*Event{lines.Restored: e}[e.Kind]
+		if starting || unordered && (e.Text == "" || e.Text == lines.RaftStart) {
 			break
 		}
 		if s.stop != nil || s.closed != nil && s.last != nil && !a.isStale(s, e) &&
@@ -100,7 +100,7 @@ const maxSkew = 100 * time.Millisecond
 // isStarting reports whether e continues the start that s has already logged. A program logs that
 // it starts, possibly twice, then that its Raft node has loaded its state, and possibly a failure.
 func (s *serverState) isStarting(e *Event) bool {
-	if s.started.Kind != lines.Started || s.restored {
+	if s.started.Kind != lines.Started || s.restored != nil {
 		return e.Text == lines.FailedStart && e.At.Sub(s.started.At) < time.Second
 	}
 	return e.Kind == lines.Restored || e.Settings.Version == "" || s.started.Settings.Version == ""
@@ -276,6 +276,8 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 		if n := len(a.Memberships); n > 0 && a.etcd && a.Memberships[n-1].Event == s.last &&
 			s.last.Voters.Has(e.Peer) {
 			a.Memberships[n-1].Added = e
+		} else if a.etcd && s.started != nil && !s.joining && s.config == nil {
+			a.Changes = append(a.Changes, e) // etcd 3.3 and earlier log no list of the voters
 		}
 	case lines.Published:
 		if s.joining = false; s.config != nil {

@@ -27,7 +27,7 @@ type Incident struct {
 	Downtimes   []*Downtime
 	Outages     []Outage
 	Memberships []Membership
-	// Changes holds the restarts, member removals, alarms, and leader announcements.
+	// Changes holds the starts, membership changes, alarms, and leader announcements.
 	Changes  []*Event
 	Restarts []*Event       // the starts that follow earlier lines of the same server
 	Forced   *Event         // the latest start with --force-new-cluster, or nil
@@ -83,7 +83,7 @@ type serverState struct {
 	campaign           *Campaign
 
 	started  *Event
-	restored bool   // its Raft node has loaded its state since started
+	restored *Event // the line since started in which its Raft node loaded its state
 	stop     *Event // Stopping or Exited, until it starts again
 	// Since its latest line, closed is the first time that a peer saw it close or refuse a
 	// connection, and refused the last time that a peer saw it refuse one.
@@ -151,11 +151,16 @@ func (a *analyzer) observe(e *Event) {
 	a.trackProcess(s, e)
 	a.trackLinks(s, e)
 	a.trackMembership(s, e)
-	a.trackAlarms(e)
 	switch e.Kind {
+	case lines.AlarmRaised, lines.AlarmDisarmed, lines.QuotaExceeded:
+		a.trackAlarms(e)
 	case lines.Started, lines.Restored:
 		s.role, s.term = lines.BecameFollower, e.Term
 	case lines.BecameFollower, lines.BecamePreCandidate, lines.BecameCandidate, lines.BecameLeader:
+		if e.Kind == lines.BecameLeader && len(a.Cluster.Log.Streams) == 1 && s.restored != nil &&
+			len(a.Leaderships) == 1 && len(a.Restarts)+len(a.Changes) == 0 {
+			a.Changes = append(a.Changes, s.restored) // the start explains the first election
+		}
 		s.role, s.term = e.Kind, max(s.term, e.Term)
 	case lines.SlowFsync, lines.LateHeartbeat:
 		if e.Count == 0 {
@@ -257,15 +262,10 @@ func (s *serverState) endCampaign() {
 }
 
 func (a *analyzer) trackAlarms(e *Event) {
-	name := e.Text
-	switch e.Kind {
-	case lines.QuotaExceeded:
+	name, alarms := e.Text, &a.State.Alarms
+	if e.Kind == lines.QuotaExceeded {
 		name = "NOSPACE"
-	case lines.AlarmRaised, lines.AlarmDisarmed:
-	default:
-		return
 	}
-	alarms := &a.State.Alarms
 	i := slices.IndexFunc(*alarms, func(x Alarm) bool { return x.Name == name })
 	switch active := i >= 0; {
 	case e.Kind == lines.AlarmDisarmed:

@@ -61,10 +61,9 @@ func (a *analyzer) trackLeaderless(s *serverState, e *Event) {
 
 func (a *analyzer) findState() {
 	state := &a.State
-	state.Members = a.MembershipAt(a.To)
-	if state.Members != nil && state.Members.Event != nil && a.Forced != nil &&
-		a.Forced.At.After(state.Members.Event.At) && state.Members.Size > 1 {
-		state.Members = nil
+	if m := a.MembershipAt(a.To); m == nil || m.Event == nil || m.Size <= 1 || a.Forced == nil ||
+		!a.Forced.At.After(m.Event.At) {
+		state.Members = m // otherwise --force-new-cluster has replaced it
 	}
 	for _, d := range a.Downtimes {
 		if d.To == nil || d.To.At.After(a.To) {
@@ -100,11 +99,8 @@ func (a *analyzer) findState() {
 // isCurrent reports whether a condition still held when its writer's log ended. etcd logs the end
 // of a condition; hashicorp/raft only stops repeating it.
 func (a *analyzer) isCurrent(p Period) bool {
-	end := a.Cluster.Server(p.Last.Server).To
-	if a.To.Before(end) {
-		end = a.To
-	}
-	return a.etcd || end.Sub(p.Last.Last()) <= maxSilence
+	last := p.Last.Last()
+	return a.etcd || min(a.To.Sub(last), a.Cluster.Server(p.Last.Server).To.Sub(last)) <= maxSilence
 }
 
 // isBroken reports whether nothing suggests that a link has recovered or no longer matters.

@@ -111,6 +111,7 @@ var productPatterns = []pattern{
 	{Stopping, "Gracefully shutting down agent", 0},
 	{Stopping, "server starting leave => " + Leave, 0},
 	{Stopping, "Requesting shutdown", 0},
+	{Started, `LeaderLeaseTimeout:{lease}, LocalID:{}"{name}{}", => ` + RaftStart, 0},
 	{Started, "LeaderLeaseTimeout:{lease}, => " + RaftStart, 0}, // Vault's other timeouts vary
 	{Stopping, "marked as sealed => " + Seal, 0},
 	{Stopping, "Vault shutdown triggered", 0},

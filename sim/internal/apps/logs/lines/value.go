@@ -137,11 +137,10 @@ func isID(s []byte) bool {
 // nodeIn returns the address in "Node at 10.0.0.1:8300 [Leader]".
 func nodeIn(value []byte) []byte {
 	value, _ = bytes.CutPrefix(value, []byte("Node at "))
-	address, _, _ := bytes.Cut(value, []byte(" "))
-	if len(address) > 0 && address[0] == '{' {
-		return nil // hclog writes {} for a value that it cannot encode
+	if address, _, _ := bytes.Cut(value, []byte(" ")); !bytes.HasPrefix(address, []byte("{")) {
+		return address
 	}
-	return address
+	return nil // hclog writes {} for a value that it cannot encode
 }
 
 // voterIn parses "{Voter id address}" or its JSON form. Any other value is an ID.

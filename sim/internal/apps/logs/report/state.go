@@ -38,7 +38,7 @@ func (w *writer) state() State {
 		if s := w.say("").stillDown(d); d.Stop == nil {
 			add(s.downEvidence(d))
 		} else {
-			add(s.add(", and no later start was recognized"))
+			add(s.add(", and no later start of Raft was recognized"))
 		}
 	}
 	for _, link := range w.State.Links {
@@ -132,12 +132,12 @@ func (s *sentence) stillDown(d *incident.Downtime) *sentence {
 	if w := s.w; w.c.Partial || w.when(last) == w.when(d.From) || w.duration(d.From, last) == "" {
 		return s.add("%v was down or not listening at about %v", d.Server, last).infer()
 	}
-	return s.add("%v was down or not listening from about %v to at least %v", d.Server, d.From,
+	return s.add("%v was down or not listening at least from about %v to %v", d.Server, d.From,
 		last).infer()
 }
 
 func (w *writer) unreachable(id raft.ServerID) *sentence {
-	s, separator := w.say("%v may be unreachable: communication with it failed", id), ""
+	s, separator := w.say("Unreachable or rejected: communication with %v failed", id), ""
 	for _, link := range w.State.Links {
 		if link.To != id {
 			continue
@@ -316,11 +316,11 @@ func (s *sentence) restarts() *sentence {
 	return s
 }
 
-// lastChange appends the last removal of a member or change of its address.
+// lastChange appends the last addition or removal of a member, or change of its address.
 func (s *sentence) lastChange() *sentence {
 	for _, e := range slices.Backward(s.w.Changes) {
-		if (e.Kind == lines.MemberRemoved && e.Peer != raft.None || e.Kind == lines.MemberMoved) &&
-			!e.At.Before(s.w.From) {
+		if (e.Kind == lines.MemberRemoved && e.Peer != raft.None || e.Kind == lines.MemberMoved ||
+			e.Kind == lines.PeerAddress) && !e.At.Before(s.w.From) {
 			return s.add("; ").change(e).add(" at %v", e)
 		}
 	}
@@ -383,13 +383,12 @@ func (w *writer) mainOutage() (longest *incident.Outage) {
 // problem quotes p, or the earliest problem with the same topic and rank.
 func (w *writer) problem(p *incident.Problem) *sentence {
 	last := p.Last
-	for i := range w.Problems {
-		other := &w.Problems[i]
-		if p.SameTopic(other) && other.Last.At.After(last.At) {
+	for _, other := range w.Problems {
+		if p.SameTopic(&other) && other.Last.At.After(last.At) {
 			last = other.Last
 		}
-		if p.Level < lines.Fatal && p.SameTopic(other) && other.First.At.Before(p.First.At) {
-			p = other
+		if p.Level < lines.Fatal && p.SameTopic(&other) && other.First.At.Before(p.First.At) {
+			p = &other
 		}
 	}
 	s := w.say("")

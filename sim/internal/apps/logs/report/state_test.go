@@ -279,34 +279,3 @@ func TestLastLineWithoutTime(t *testing.T) {
 		t.Errorf("got lines %d to %d, want 2 to 3", got.First.Line, got.Last.Line)
 	}
 }
-
-// TestRaftRestartsInProcess checks that a seal and an unseal of Vault are not reported as the stop
-// and the start of a process.
-func TestRaftRestartsInProcess(t *testing.T) {
-	const (
-		at      = "2021-02-03T04:05:0"
-		elected = at + `1Z [INFO] storage.raft: entering leader state: leader="Node at n1:8201 [Leader]"` + "\n"
-		sealed  = at + "3Z [INFO] core: marked as sealed\n"
-	)
-	for _, start := range []string{
-		`5Z [INFO] storage.raft: initial configuration: index=1 servers="[{Suffrage:Voter ID:n1 Address:n1:8201}]"`,
-		`5Z [INFO] storage.raft: creating Raft: config="&raft.Config{LeaderLeaseTimeout:2500000000, LocalID:n1}"`,
-	} {
-		start = at + start + "\n"
-		for log, want := range map[string]string{
-			elected + start:          "n1, the leader, restarted Raft at 04:05:05",
-			elected + sealed + start: "n1, the leader, was sealed at 04:05:03",
-			elected + "==> Vault shutdown triggered\n" + sealed + start: "n1, the leader, began to shut down",
-		} {
-			got := strings.Join(strings.Fields(render(New(readText(t, log)))), " ")
-			if !strings.Contains(got, want) || strings.Count(got, "restarted") != strings.Count(got, "restarted Raft") {
-				t.Errorf("the report lacks %q or claims that a process restarted:\n%s", want, got)
-			}
-		}
-	}
-	early := strings.ReplaceAll(elected, at+"1", at+"0") +
-		at + "0Z [INFO] raft: Initial configuration (index=1): [{Suffrage:Voter ID:n1 Address:n1:8201}]\n"
-	if got := New(readText(t, early+early+elected+sealed)).Summary[0].Text; strings.Contains(got, "restarted") {
-		t.Errorf("the summary suggests that the sealed server is back: %s", got)
-	}
-}

@@ -200,13 +200,11 @@ func (w *writer) lossInFull(l *incident.Leadership) *sentence {
 	}
 	s.stalls(l, ". The leader stalled: %s")
 	if l.Cause == incident.Replaced && l.Own != nil {
-		switch l.Own.Kind {
-		case lines.Started, lines.Restored:
-			s.add(". %v %s at %v", l.Leader, restarted(l.Own), l.Own)
-		case lines.QuorumLost:
-			s.add(". %v found no quorum and stepped down at %v", l.Leader, l.Own)
-		case lines.HigherTerm, lines.BecameFollower:
-			s.add(". %v became a follower at %v", l.Leader, l.Own)
+		did := map[lines.Kind]string{lines.QuorumLost: "found no quorum and stepped down",
+			lines.Started: restarted(l.Own), lines.Restored: restarted(l.Own),
+			lines.HigherTerm: "became a follower", lines.BecameFollower: "became a follower"}
+		if did[l.Own.Kind] != "" {
+			s.add(". %v %s at %v", l.Leader, did[l.Own.Kind], l.Own)
 		}
 	}
 	if l.Cause == incident.QuorumLost && len(l.Unreached) > 0 {
@@ -266,7 +264,7 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 	s, one, many := w.say(""), "an election", "elections"
 	if c.PreVote && c.Term == 0 {
 		one, many = "a pre-vote", "pre-votes"
-	} else if c.PreVote {
+	} else if c.PreVote || !w.c.IsEtcd() { // hashicorp/raft logs both alike
 		one, many = "an election or pre-vote", "elections or pre-votes"
 	}
 	switch {
@@ -281,8 +279,8 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 		} else {
 			s.add("at least %d %s, including one at %v", c.Elections, many, lastLine(c.Last))
 		}
-		if c.Last.Kind == lines.BecameCandidate && c.Last.Count == 0 {
-			s.inTerm(c.Last.Term)
+		if c.Last.Kind == lines.BecameCandidate && c.Last.Count == 0 && c.Last.Term != 0 {
+			s.add(" for term %v", c.Last.Term)
 		}
 		if c.Open {
 			s.add("; no win was recognized")
@@ -380,7 +378,8 @@ func (w *writer) membership(i int) *sentence {
 
 // isRepeat reports whether a change is one that another server has just logged.
 func (w *writer) isRepeat(i int) bool {
-	shared := []lines.Kind{lines.MemberRemoved, lines.MemberMoved, lines.LeaderAnnounced}
+	shared := []lines.Kind{lines.MemberRemoved, lines.MemberMoved, lines.PeerAddress,
+		lines.LeaderAnnounced}
 	e, previous := w.Changes[i], w.Changes[max(i-1, 0)]
 	return i > 0 && slices.Contains(shared, e.Kind) && previous.Kind == e.Kind &&
 		previous.Peer == e.Peer && previous.Leader == e.Leader
@@ -396,6 +395,8 @@ func (s *sentence) change(e *cluster.Event) *sentence {
 	case lines.MemberRemoved:
 		return s.add("%v applied the removal of %v from the cluster", e.Server,
 			cmp.Or(e.Peer, e.Server))
+	case lines.PeerAddress:
+		return s.add("%v applied the addition of %v to the cluster", e.Server, e.Peer)
 	case lines.MemberMoved:
 		return s.add("%v applied a change of %v's peer URL to %s", e.Server, e.Peer, e.Text)
 	case lines.Published:

@@ -1,0 +1,73 @@
+package report
+
+import (
+	"strings"
+	"testing"
+)
+
+// unwrapped returns the report on a log as one line.
+func unwrapped(t *testing.T, log string) string {
+	return strings.Join(strings.Fields(render(New(readText(t, log)))), " ")
+}
+
+// TestRaftRestartsInProcess checks that a seal and an unseal of Vault are not reported as the stop
+// and the start of a process.
+func TestRaftRestartsInProcess(t *testing.T) {
+	const (
+		at      = "2021-02-03T04:05:0"
+		elected = at + `1Z [INFO] storage.raft: entering leader state: leader="Node at n1:8201 [Leader]"` + "\n"
+		sealed  = at + "3Z [INFO] core: marked as sealed\n"
+	)
+	for _, start := range []string{
+		`5Z [INFO] storage.raft: initial configuration: index=1 servers="[{Suffrage:Voter ID:n1 Address:n1:8201}]"`,
+		`5Z [INFO] storage.raft: creating Raft: config="&raft.Config{LeaderLeaseTimeout:2500000000, LocalID:n1}"`,
+	} {
+		start = at + start + "\n"
+		for log, want := range map[string]string{
+			elected + start:          "n1, the leader, restarted Raft at 04:05:05",
+			elected + sealed + start: "n1, the leader, was sealed at 04:05:03",
+			elected + "==> Vault shutdown triggered\n" + sealed + start: "n1, the leader, began to shut down",
+		} {
+			got := unwrapped(t, log)
+			if !strings.Contains(got, want) || strings.Count(got, "restarted") != strings.Count(got, "restarted Raft") {
+				t.Errorf("the report lacks %q or claims that a process restarted:\n%s", want, got)
+			}
+		}
+	}
+	early := strings.ReplaceAll(elected, at+"1", at+"0") +
+		at + "0Z [INFO] raft: Initial configuration (index=1): [{Suffrage:Voter ID:n1 Address:n1:8201}]\n"
+	if got := New(readText(t, early+early+elected+sealed)).Summary[0].Text; strings.Contains(got, "restarted") {
+		t.Errorf("the summary suggests that the sealed server is back: %s", got)
+	}
+}
+
+// TestStartsAndMembers checks which starts and membership changes the report mentions, and how it
+// names a server of Vault.
+func TestStartsAndMembers(t *testing.T) {
+	const (
+		at      = "2021-02-03 04:05:0"
+		started = at + "1.000 I | etcdmain: etcd Version: 3.2.21\n" +
+			at + "1.100 I | raft: newRaft 1a [peers: [], term: 7, commit: 9, applied: 0, lastindex: 9, lastterm: 7]\n"
+		added   = "etcdserver/membership: added member 2b2b2b2b2b2b2b2b [http://n2:2380] to cluster 9f\n"
+		serving = at + "2.000 I | raft: 1a became leader at term 8\n" +
+			at + "2.100 I | etcdserver: published {Name:n1 ClientURLs:[http://n1:2379]} to cluster 9f\n"
+	)
+	vault := func(id string) string {
+		return `2021-02-03T04:05:01Z [INFO] storage.raft: creating Raft: config="&raft.Config{` +
+			`LeaderLeaseTimeout:2500000000, LocalID:\"` + id + `\", NotifyCh:nil}"` + "\n" +
+			`2021-02-03T04:05:02Z [INFO] storage.raft: election won: term=2 tally=1` + "\n"
+	}
+	for _, test := range []struct{ name, log, want, wantNot string }{
+		{"a start explains the first election", started + serving, "04:05:01.100 n1 started.", "restarted"},
+		{"an addition", started + serving + at + "5.000 I | " + added,
+			"n1 applied the addition of n2 to the cluster at 04:05:05.000", "Voters"},
+		{"a replayed addition", started + at + "1.200 I | " + added + serving, "n1 is leader", "addition"},
+		{"an addition that may be replayed", serving + at + "5.000 I | " + added, "n1 is leader", "addition"},
+		{"a node ID", vault("blue"), "blue became leader", "this server"},
+		{"a random node ID", vault("870204de-2ae4-6a6c-30a9-b7b5dd4dd90d"), "became leader", "870204de-"},
+	} {
+		if got := unwrapped(t, test.log); !strings.Contains(got, test.want) || strings.Contains(got, test.wantNot) {
+			t.Errorf("%s: want %q and not %q in\n%s", test.name, test.want, test.wantNot, got)
+		}
+	}
+}
