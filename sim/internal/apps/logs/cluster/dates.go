@@ -43,13 +43,12 @@ func datesOf(log *lines.Log) dates {
 	lacks, ends := make(dates, len(log.Streams)), make([]time.Time, len(log.Streams))
 	var latest time.Time
 	for i := range log.Facts {
-		if f := &log.Facts[i]; f.Resolution > 0 {
-			if !HasYear(f.At) {
-				ends[f.Stream] = f.At
-			}
-			if latest.IsZero() || f.At.After(latest) {
-				latest = f.At
-			}
+		f := &log.Facts[i]
+		if f.Resolution > 0 && !HasYear(f.At) {
+			ends[f.Stream] = f.At
+		}
+		if f.Resolution > 0 && (latest.IsZero() || f.At.After(latest)) {
+			latest = f.At
 		}
 	}
 	if !HasYear(latest) {

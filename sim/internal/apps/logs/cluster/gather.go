@@ -54,14 +54,12 @@ func (c *Cluster) gather(log *lines.Log, servers *directory, d dates) []serverLo
 }
 
 func (s *Server) observe(log serverLog) {
-	if len(log) == 0 {
-		return
+	for i, m := range log {
+		s.HasLog, s.From, s.Settings = true, log[0].from, cmp.Or(m.Settings, s.Settings)
+		if i == 0 || m.from.After(s.To) {
+			s.To = m.from
+		}
 	}
-	s.HasLog, s.From = true, log[0].from
-	for i := range log {
-		s.Settings = cmp.Or(log[i].Settings, s.Settings)
-	}
-	s.To = slices.MaxFunc(log, func(a, b entry) int { return a.from.Compare(b.from) }).from
 }
 
 // inOrder sorts the rotated files and pasted parts of one server's log by time, and drops the

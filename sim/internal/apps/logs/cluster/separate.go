@@ -68,16 +68,14 @@ func (e *UnrelatedError) Error() string {
 
 // isSeparate reports whether two groups are different clusters.
 func (g *group) isSeparate(other *group) bool {
-	if g.mixed && other.mixed {
+	switch {
+	case g.mixed && other.mixed:
 		return false
-	}
-	if g.program != 0 && other.program != 0 && g.program != other.program {
+	case g.program != 0 && other.program != 0 && g.program != other.program:
 		return true
-	}
-	if len(g.ids) == 0 || len(other.ids) == 0 || slices.ContainsFunc(g.ids, other.names) {
+	case len(g.ids) == 0 || len(other.ids) == 0 || slices.ContainsFunc(g.ids, other.names):
 		return false // an ID may be truncated or missing
-	}
-	if len(g.ids) >= minDisjoint && len(other.ids) >= minDisjoint {
+	case len(g.ids) >= minDisjoint && len(other.ids) >= minDisjoint:
 		return true
 	}
 	return !g.from.IsZero() && !other.from.IsZero() &&
@@ -127,9 +125,12 @@ func groupsOf(log *lines.Log, d dates) []group {
 			}
 		}
 	}
-	for i := range all {
-		if r := root(i); r != i {
-			all[r].join(&all[i])
+	for i, other := range all {
+		if g := &all[root(i)]; root(i) != i {
+			g.streams, g.ids = append(g.streams, other.streams...), append(g.ids, other.ids...)
+			g.program, g.mixed = max(g.program, other.program), g.mixed || other.mixed
+			g.extend(other.from)
+			g.extend(other.to)
 		}
 	}
 	return slices.DeleteFunc(all, func(g group) bool { return root(g.streams[0]) != g.streams[0] })
@@ -157,15 +158,6 @@ func (g *group) observe(f *lines.Fact) {
 			g.program = etcdRaft
 		}
 	}
-}
-
-func (g *group) join(other *group) {
-	g.streams = append(g.streams, other.streams...)
-	g.ids = append(g.ids, other.ids...)
-	g.program = max(g.program, other.program)
-	g.mixed = g.mixed || other.mixed
-	g.extend(other.from)
-	g.extend(other.to)
 }
 
 // places returns the files of a group, or its hosts if all streams are in one file.

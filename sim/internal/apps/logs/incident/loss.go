@@ -183,10 +183,9 @@ func (a *analyzer) findDisruptor(l *Leadership) {
 	if l.Next != nil && l.Next.Term != 0 && l.Next.Term <= e.Term {
 		return // the higher term has a leader, so a majority had given up on l
 	}
-	for _, lost := range l.lost {
-		if lost.Server != e.Peer && lost.At.Before(e.At) {
-			return
-		}
+	isEarlier := func(lost *Event) bool { return lost.Server != e.Peer && lost.At.Before(e.At) }
+	if slices.ContainsFunc(l.lost, isEarlier) {
+		return
 	}
 	after, _ := slices.BinarySearchFunc(a.Campaigns, e.At, func(c *Campaign, t time.Time) int {
 		return c.First.At.Compare(t)

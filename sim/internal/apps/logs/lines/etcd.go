@@ -17,7 +17,7 @@ const (
 // etcdRaftPatterns are the messages of etcd's Raft library, which are unchanged since 3.1.
 var etcdRaftPatterns = []pattern{
 	{Restored, "newRaft {self} [peers: [{ids}], term: {term}, commit: {}, applied: {}, " +
-		"lastindex: {own.index}, lastterm: {own.term}]", 0},
+		"lastindex: {own.index}, lastterm: {own.term}] => " + RaftStart, 0},
 	{ElectionTimeout, "{self} is starting a new election at term {term}", 0},
 	{BecameFollower, "{self} became follower at term {term}", 0},
 	{BecamePreCandidate, "{self} became pre-candidate at term {term}", 0},

@@ -52,7 +52,7 @@ type Fact struct {
 	Level     Level // set for Warning only
 	local     bool  // At is in the stream's time zone, not yet in UTC
 	clockOnly bool  // At has no date
-	// Undated reports that At is the time of the previous line, and so only a lower bound.
+	// Undated reports that At is the time of an earlier event, and so only a lower bound.
 	Undated bool
 
 	Stream int // the index in Log.Streams; -1 for a warning in a stream without facts

@@ -59,11 +59,3 @@ func (r *Reader) skipsWarning(level Level) bool {
 	}
 	return skips
 }
-
-// count records a parsed fact.
-func (g *floodGate) count(kind Kind) {
-	if g.facts++; kind.isMilestone() {
-		g.milestones++
-		clear(g.repeats)
-	}
-}

@@ -114,6 +114,7 @@ var productPatterns = []pattern{
 	{Started, `LeaderLeaseTimeout:{lease}, LocalID:{}"{name}{}", => ` + RaftStart, 0},
 	{Started, "LeaderLeaseTimeout:{lease}, => " + RaftStart, 0}, // Vault's other timeouts vary
 	{Stopping, "marked as sealed => " + Seal, 0},
+	{Stopping, "core: vault is sealed => " + Seal, 0},
 	{Stopping, "Vault shutdown triggered", 0},
 	{Stopping, "store closed with node ID {}, listening on {node}", 0}, // rqlite, like the next
 	{Stopping, "received signal \"{word}\", shutting down", 0},

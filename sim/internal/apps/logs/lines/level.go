@@ -1,9 +1,6 @@
 package lines
 
-import (
-	"bytes"
-	"slices"
-)
+import "bytes"
 
 // A Level is the severity of a line.
 type Level uint8
@@ -154,7 +151,8 @@ func guessLevel(text []byte) (level Level, begin int) {
 	switch {
 	case isCrash(message):
 		return Fatal, begin
-	case bytes.HasPrefix(message, []byte("Error ")), slices.ContainsFunc(errorPhrases, has),
+	case bytes.HasPrefix(message, []byte("Error ")), bytes.HasPrefix(message, []byte("| * ")),
+		errorPhrases.find(message, 0) >= 0, has(": bad "),
 		bytes.EqualFold(firstLetters(message), []byte("error")) && (has(": ") || has(", ")),
 		(dated || hasModule(message) || processIn(text) != nil ||
 			bytes.HasPrefix(text, []byte("==> "))) && hasFailureWord(message):
@@ -163,12 +161,12 @@ func guessLevel(text []byte) (level Level, begin int) {
 	return 0, begin
 }
 
-// errorPhrases are common in the errors of Go programs, and rare in prose.
-var errorPhrases = []string{": permission denied", ": no such ", ": no space left", ": x509: ",
+// errorPhrases finds phrases that are common in the errors of Go programs, and rare in prose.
+var errorPhrases = *newFinder([]string{": permission denied", ": no such ", ": no space left",
 	": connection refused", ": address already in use", ": too many open files", ": i/o timeout",
 	": no route to host", ": network is unreachable", ": connection reset", ": input/output error",
-	"flag provided but not defined", `" for flag -`, "unknown flag: ", "[signal SIG",
-	": Failed to ", ": failed to ", ` error="`, `"error":"`, `(error "`, ": panic ", ": bad "}
+	"flag provided but not defined", `" for flag -`, "unknown flag: ", "[signal SIG", ": x509: ",
+	": Failed to ", ": failed to ", ` error="`, `"error":"`, `(error "`, ": panic "})
 
 // hasModule reports whether one of the first words of s is like "raft:", which prose rarely has.
 func hasModule(s []byte) bool {

@@ -89,7 +89,7 @@ func describeAll(facts []Fact) []string {
 // raftLines are messages of etcd's Raft library, without a header.
 var raftLines = []struct{ line, want string }{
 	{"newRaft 1a [peers: [1a,2b], term: 7, commit: 5, applied: 0, lastindex: 9, lastterm: 6]",
-		"Restored Self:1a Term:7 OwnLast:9/6 Voters:[1a 2b]"},
+		"Restored Self:1a Term:7 OwnLast:9/6 Text:raft start Voters:[1a 2b]"},
 	{"1a is starting a new election at term 7", "ElectionTimeout Self:1a Term:7"},
 	{"1a became follower at term 7", "BecameFollower Self:1a Term:7"},
 	{"1a became pre-candidate at term 7", "BecamePreCandidate Self:1a Term:7"},

@@ -36,6 +36,7 @@ type Reader struct {
 	other       string
 	warnings    warningTable
 	header      headerCache
+	spare       headerCache // the one that header has replaced
 	flood       floodGate
 	groups      []string
 	omitted     int // the facts dropped so far
@@ -74,8 +75,8 @@ func (r *Reader) Read(name string, from io.Reader) error {
 		r.buffer = make([]byte, bufferSize)
 		r.flood = floodGate{repeats: make([]int, n), last: make([]int, n)}
 	}
-	r.file, r.first, r.line, r.newline, r.widest = name, len(r.streams), 1, '\n', 0
-	r.latest, r.undated, r.heading, r.header.stream, r.prose = nil, nil, "", nil, false
+	r.file, r.first, r.line, r.newline, r.widest, r.prose = name, len(r.streams), 1, '\n', 0, false
+	r.latest, r.undated, r.header.stream, r.spare.stream, r.heading = nil, nil, nil, nil, ""
 	r.names.known, r.names.addresses, r.flood.skipped = map[string]string{}, map[string]string{}, 0
 
 	in, err := decode(from)
@@ -191,7 +192,8 @@ func (r *Reader) noteHeading(record []byte) {
 		if string(name) == r.heading {
 			r.gaps++
 		}
-		r.heading, r.latest, r.header.stream, r.undated = r.names.intern(name), nil, nil, nil
+		r.heading, r.latest, r.undated = r.names.intern(name), nil, nil
+		r.header.stream, r.spare.stream = nil, nil
 	}
 }
 

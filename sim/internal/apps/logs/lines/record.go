@@ -219,7 +219,11 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 			local: fact.local, Peer: found.Name, Text: found.Address})
 	}
 	r.names.found = r.names.found[:0]
-	if r.flood.count(fact.Kind); s.warning.line < r.flood.skipped {
+	if r.flood.facts++; fact.Kind.isMilestone() {
+		r.flood.milestones++
+		clear(r.flood.repeats)
+	}
+	if s.warning.line < r.flood.skipped {
 		s.warning.level, s.prior = 0, nil // it may not be the latest
 	}
 	s.add(fact)
@@ -252,6 +256,7 @@ func (r *Reader) dateUndated(record []byte) {
 	if at, ok := firstTimestamp(record); ok {
 		for i := len(r.undated.facts) - 1; i >= 0 && r.undated.facts[i].Resolution == 0; i-- {
 			r.undated.facts[i].setTime(at)
+			r.undated.facts[i].Undated = r.undated.facts[i].Kind == Exited // buffered lines follow
 		}
 		r.undated = nil
 	}

@@ -151,11 +151,10 @@ func voterIn(value []byte) (id, address []byte) {
 	if id = between(value, `"ID":"`, `"`); len(id) > 0 {
 		return id, between(value, `"Address":"`, `"`)
 	}
-	words := bytes.Fields(bytes.Trim(value, "{}"))
-	if len(words) != 3 {
-		return nil, nil
+	if words := bytes.Fields(bytes.Trim(value, "{}")); len(words) == 3 {
+		return words[1], words[2]
 	}
-	return words[1], words[2]
+	return nil, nil
 }
 
 func (f *Fact) addVoter(id []byte, names *interner) {

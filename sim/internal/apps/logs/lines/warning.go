@@ -142,7 +142,7 @@ func (r *Reader) warn(text []byte) {
 		level, header = levelOf(text)
 	}
 	exit := r.latest.exitAt(r.line)
-	if level <= Info && exit != nil {
+	if level <= Info && exit != nil || level == 0 && r.precedesExit(text) {
 		level = Unleveled
 	}
 	if level == 0 || level == Info && r.patterns.failures.find(text, header) < 0 ||
@@ -159,6 +159,9 @@ func (r *Reader) warn(text []byte) {
 	if !bytes.ContainsFunc(message, unicode.IsLetter) || end == begin && text[len(text)-1] != '}' &&
 		(text[0] == '{' || bytes.HasPrefix(message[len(firstLetters(message)):], []byte(`","`))) {
 		return // the line is cut off before its message
+	}
+	if !cached && !r.header.matches(text, header) { // errors and warnings often alternate
+		r.header, r.spare = r.spare, r.header
 	}
 	s, at := r.header.stream, timestamp{}
 	if level == Fatal || !cached && !r.header.matches(text, header) {
@@ -189,7 +192,18 @@ func (r *Reader) warn(text []byte) {
 	}
 }
 
-// A headerCache remembers the stream of the last warning. A record that starts with the same bytes,
+// precedesExit reports whether systemd logs next that the server that wrote text has failed.
+// Journald strips the level from the fatal errors of etcd 3.3 and earlier.
+func (r *Reader) precedesExit(text []byte) bool {
+	_, rest, _ := bytes.Cut(r.rest, []byte{r.newline})
+	if next, _ := r.cut(rest, true); bytes.HasSuffix(next, []byte("status=1/FAILURE")) {
+		program, _, _ := bytes.Cut(processIn(text), []byte("["))
+		return isServerLine(text) && bytes.Contains(next, []byte(" "+string(program)+".service: "))
+	}
+	return false
+}
+
+// A headerCache remembers the stream of a recent warning. A record that starts with the same bytes,
 // apart from its timestamps, belongs to the same stream.
 type headerCache struct {
 	stream     *stream // nil if the cache is empty

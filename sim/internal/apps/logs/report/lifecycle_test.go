@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -58,7 +59,7 @@ func TestStartsAndMembers(t *testing.T) {
 			`2021-02-03T04:05:02Z [INFO] storage.raft: election won: term=2 tally=1` + "\n"
 	}
 	for _, test := range []struct{ name, log, want, wantNot string }{
-		{"a start explains the first election", started + serving, "04:05:01.100 n1 started.", "restarted"},
+		{"a start explains the first election", started + serving, "04:05:01.100 n1 started Raft.", "restarted"},
 		{"an addition", started + serving + at + "5.000 I | " + added,
 			"n1 applied the addition of n2 to the cluster at 04:05:05.000", "Voters"},
 		{"a replayed addition", started + at + "1.200 I | " + added + serving, "n1 is leader", "addition"},
@@ -68,6 +69,34 @@ func TestStartsAndMembers(t *testing.T) {
 	} {
 		if got := unwrapped(t, test.log); !strings.Contains(got, test.want) || strings.Contains(got, test.wantNot) {
 			t.Errorf("%s: want %q and not %q in\n%s", test.name, test.want, test.wantNot, got)
+		}
+	}
+}
+
+// TestLastWords checks the lines without a level or a time that explain why a server stopped.
+func TestLastWords(t *testing.T) {
+	const (
+		etcd  = "Feb 03 04:05:06 h1 etcd[9]: "
+		vault = "Feb 03 04:05:06 h1 vault[9]: "
+		start = etcd + "etcd Version: 3.2.21\n" + etcd + "the teapot is empty\n"
+		exit  = "Feb 03 04:05:06 h1 systemd[1]: %s.service: Main process exited, code=exited, status=1/FAILURE\n"
+	)
+	for _, test := range []struct {
+		name, log, phrase string
+		want              bool
+	}{
+		{"the line before an exit", start + fmt.Sprintf(exit, "etcd"), "`the teapot is empty` appears", true},
+		{"the exit of another service", start + fmt.Sprintf(exit, "kubelet"), "teapot", false},
+		{"the detail of an error", vault + "2021-02-03T04:05:06.000Z [ERROR] core: failed to join\n" +
+			vault + "| * the teapot is empty\n", "teapot", true},
+		{"the end of a seal", vault + "2021-02-03T04:05:06.000Z [INFO]  core: vault is sealed\n",
+			"h1 was sealed at 04:05:06.000", true},
+		{"a failed start before buffered lines", "==> Error starting agent: no teapot\n" +
+			"    2021-02-03T04:05:06.000Z [WARN]  agent: the first buffered line\n",
+			"stopped with an error at 04:05:06.000 or later", true},
+	} {
+		if got := unwrapped(t, test.log); strings.Contains(got, test.phrase) != test.want {
+			t.Errorf("%s: the report has %q: %v, want %v\n%s", test.name, test.phrase, !test.want, test.want, got)
 		}
 	}
 }

@@ -267,6 +267,9 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 	} else if c.PreVote || !w.c.IsEtcd() { // hashicorp/raft logs both alike
 		one, many = "an election or pre-vote", "elections or pre-votes"
 	}
+	isVote := func(e *cluster.Event) bool { // a voter's line that states the candidate's term
+		return e.Message == raft.RequestVote && e.Kind != lines.VoteIgnored && e.Term != 0
+	}
 	switch {
 	case c.Elections == 0 && isVote(c.First) && isVote(c.Last) && c.Last.Term > c.First.Term:
 		s.add("%v had requested votes in term %v, and again in term %v at %v", c.Server,
@@ -301,11 +304,6 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 			e.PeerLast.Index, e.Server, e.OwnLast.Index)
 	}
 	return s
-}
-
-// isVote reports whether a voter's line states the term of the candidate.
-func isVote(e *cluster.Event) bool {
-	return e.Message == raft.RequestVote && e.Kind != lines.VoteIgnored && e.Term != 0
 }
 
 // downEvidence appends the lines from which a downtime is inferred.
