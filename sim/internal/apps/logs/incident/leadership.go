@@ -345,8 +345,10 @@ func (a *analyzer) add(leader raft.ServerID, term raft.Term, e *Event) *Leadersh
 		at--
 	}
 	a.Leaderships = slices.Insert(a.Leaderships, at, l)
-	if s := &a.servers[leader]; !a.Cluster.Server(leader).HasLog {
-		s.endCampaign()
+	if s, own := &a.servers[leader], a.Cluster.Server(leader); !own.HasLog ||
+		e.Server != leader && term >= max(s.term, 1) && own.To.Sub(e.At) < e.Resolution {
+		s.endCampaign() // its own log, if there is one, ends before the win
+		s.leaderless = Period{}
 	}
 	return l
 }

@@ -74,6 +74,8 @@ func BenchmarkRead(b *testing.B) {
 		log  []byte
 	}{
 		{"busy", busy(size)},
+		{"routine-text", distinct(size, "%s [INFO]  agent.server: member %s joined %s: partition=%s dc=%s")},
+		{"routine-unleveled", distinct(size, "%s host1 etcd[812]: store.index: compact %s %s %s %s")},
 		{"distinct-json", distinct(size, distinctJSON)},
 		{"distinct-text", distinct(size, text)},
 		{"distinct-journald", distinct(size, "Feb 03 04:05:06 host1 consul[812]: "+text)},

@@ -51,9 +51,11 @@ func levelOf(text []byte) (level Level, begin int) {
 
 // payloadIn returns the offset of the line that a collector has wrapped in JSON or logfmt, or 0.
 func payloadIn(text []byte) int {
-	_, rest, _ := bytes.Cut(text[:min(len(text), maxPrefix)], []byte(` msg="`))
-	if len(rest) > 0 && (rest[0] == '2' || rest[0] == '{') { // it starts with a year, or is JSON
-		return min(len(text), maxPrefix) - len(rest)
+	if head := text[:min(len(text), maxPrefix)]; bytes.IndexByte(head, '"') >= 0 {
+		_, rest, _ := bytes.Cut(head, []byte(` msg="`))
+		if len(rest) > 0 && (rest[0] == '2' || rest[0] == '{') { // a year, or JSON
+			return len(head) - len(rest)
+		}
 	}
 	if !bytes.HasPrefix(text, []byte(`{"`)) || bytes.HasPrefix(text, []byte(`{"@level"`)) {
 		return 0

@@ -24,7 +24,7 @@ type WarningGroup struct {
 var harmless = []string{
 	"simple token is not cryptographically signed", "Running http and grpc server on single port",
 	"Failed to detect schema version", "failed to update storage version", "detect default host",
-	"check file permission", "is already initialized as",
+	"check file permission", "is already initialized as", "lost+found", "stopping listening for",
 	"has been already initialized", "no data-dir provided", "'data-dir' was empty",
 	"it isn't recommended to use default name", "is deprecated", "be deprecated", "Deprecated",
 	"closed TCP streaming", "closed an existing TCP streaming", "established TCP streaming",

@@ -100,3 +100,15 @@ func TestLastWords(t *testing.T) {
 		}
 	}
 }
+
+// TestWinInAnotherLog checks a candidate whose log ends before it wins.
+func TestWinInAnotherLog(t *testing.T) {
+	const candidate = "n1 | 2021/02/03 04:05:06 INFO: 1a became candidate at term 4\n"
+	for term, won := range map[int]bool{4: true, 3: false} {
+		voter := fmt.Sprintf("n2 | 2021/02/03 04:05:06 INFO: 2b elected leader 1a at term %d\n", term)
+		got := unwrapped(t, candidate+voter)
+		if strings.Contains(got, "no win") == won || strings.Contains(got, "n1 had no leader") == won {
+			t.Errorf("with a leader in term %d, the report is\n%s", term, got)
+		}
+	}
+}
