@@ -121,8 +121,9 @@ func (a *analyzer) addDowntime(id raft.ServerID, to *Event) {
 
 // trackLinks follows the writer's connections to its peers.
 func (a *analyzer) trackLinks(s *serverState, e *Event) {
-	if e.Kind == lines.LeaderSeen {
+	if e.Kind == lines.LeaderSeen && e.Leader != raft.None {
 		s.reconnect(e.Leader, e)
+		a.Reached = a.Reached.With(e.Leader)
 	}
 	if e.Peer == raft.None || e.Peer == e.Server {
 		return

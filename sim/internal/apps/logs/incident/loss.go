@@ -69,7 +69,7 @@ func (a *analyzer) findCause(l *Leadership) {
 		}
 		break
 	}
-	if l.End == nil && ordered && a.allLost(l) {
+	if l.End == nil && ordered && len(l.lost) > 0 && a.allLost(l) {
 		l.Cause, l.End = Unheard, l.lost[0]
 	}
 	t := l.Transfer
@@ -102,12 +102,9 @@ func (a *analyzer) hasRival(l *Leadership) bool {
 	return slices.ContainsFunc(a.recent(), rival)
 }
 
-// allLost reports whether a follower has lost l's leader, and neither the leader's log nor that of
-// a remaining follower continues past that point.
+// allLost reports whether neither the leader's log nor that of a remaining follower continues past
+// the point at which the first follower lost l's leader.
 func (a *analyzer) allLost(l *Leadership) bool {
-	if len(l.lost) == 0 {
-		return false
-	}
 	for i := range a.Cluster.Servers {
 		id := raft.ServerID(i + 1)
 		s := &a.servers[id]

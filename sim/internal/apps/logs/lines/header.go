@@ -44,7 +44,9 @@ func (h *header) name() []byte {
 	if at, ok := nextClock(lead); ok { // a date in another language
 		lead = lead[at.end:]
 	}
-	if bytes.Count(lead, []byte("]")) > bytes.Count(lead, []byte("[")) {
+	n := len(bytes.TrimSuffix(lead, []byte("raft")))
+	if bytes.Count(lead, []byte("]")) > bytes.Count(lead, []byte("[")) ||
+		n > 0 && (isLetter(lead[n-1]) || isDigit(lead[n-1]) || lead[n-1] == '!') {
 		return nil // the end of a rewrapped line
 	}
 	name, rest := firstName(lead), lead
@@ -93,8 +95,8 @@ func trailingName(text []byte, end int) []byte {
 
 // firstName returns the first word in s that can be a name and precedes any JSON object.
 func firstName(s []byte) []byte {
-	if object := bytes.IndexByte(s, '{'); object >= 0 {
-		s = s[:object]
+	if s, _, _ = bytes.Cut(s, []byte("{")); bytes.HasSuffix(bytes.Trim(s, " "), []byte(`","`)) {
+		s = bytes.Join(bytes.Split(bytes.Trim(s, `" ,`), []byte(`","`)), []byte(" ")) // CSV
 	}
 	for word, rest := nextWord(s); len(word) > 0; word, rest = nextWord(rest) {
 		if isName(word) {

@@ -29,7 +29,8 @@ func (w *writer) errors() []Error {
 		e.Servers, _ = w.sources(p.Sources...)
 		e.heading = text.Count(p.Count, levelNouns[p.Level]) + w.on(p.Sources...)
 		from, to := ", ", " to "
-		if w.c.ClocksInconsistent && p.Count > 1 { // other lines may be earlier or later
+		swapped := p.Count > 2 && len(p.Sources) == 1 && p.First.Line > p.Last.Line
+		if w.c.ClocksInconsistent && p.Count > 1 || swapped { // other lines may be earlier or later
 			from, to = ", including at ", " and "
 		}
 		if first, last := p.First.Event, p.Last.Event; isDated(first) {

@@ -112,3 +112,16 @@ func TestWinInAnotherLog(t *testing.T) {
 		}
 	}
 }
+
+// TestTextBeforeTimestamp checks which text before a timestamp names a host.
+func TestTextBeforeTimestamp(t *testing.T) {
+	const warning = "2021/02/03 04:05:06 [WARN] raft: the teapot is empty"
+	for log, want := range map[string]string{
+		`"n1","  ` + warning + "\"\n" + `"n2","  ` + warning + "\"\n":      "2 warnings on n1 and n2,",
+		"1a2b at term 10" + warning + "\n1a2b at term 11" + warning + "\n": "2 warnings, 04:05:06",
+	} {
+		if got := unwrapped(t, log); !strings.Contains(got, want) {
+			t.Errorf("for\n%swant %q in\n%s", log, want, got)
+		}
+	}
+}

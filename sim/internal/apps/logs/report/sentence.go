@@ -60,10 +60,9 @@ func (w *writer) citationIn(file string, e *cluster.Event) Citation {
 
 // when formats the time of an event as precisely as its line states it, or else the line number.
 func (w *writer) when(e *cluster.Event) string {
-	switch {
-	case !isDated(e):
+	if !isDated(e) {
 		return fmt.Sprint("line ", e.Line)
-	case e.Undated:
+	} else if e.Undated {
 		return w.clock(e) + " or later"
 	}
 	return w.clock(e)
@@ -72,11 +71,10 @@ func (w *writer) when(e *cluster.Event) string {
 func isDated(e *cluster.Event) bool { return e.Resolution > 0 && cluster.HasTime(e.At) }
 
 func (w *writer) clock(e *cluster.Event) string {
+	formatted := w.c.FormatTime(e.At)
 	if !isDated(e) {
 		return w.c.FormatTime(time.Time{})
-	}
-	formatted := w.c.FormatTime(e.At)
-	if e.Resolution >= time.Second {
+	} else if e.Resolution >= time.Second {
 		formatted, _, _ = strings.Cut(formatted, ".")
 	}
 	return formatted
