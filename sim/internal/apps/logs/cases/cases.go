@@ -163,24 +163,18 @@ func (c *Case) findFaults() {
 			f.till = d.To.At
 		}
 		if l.Transfer != nil && d == l.Down { // leave time for the transfer
-			f.at = later(f.at, l.Transfer.At.Add(c.heartbeat))
+			f.at = latest(f.at, l.Transfer.At.Add(c.heartbeat))
 		}
 		over := d.To != nil && d.To.At.Before(l.End.At.Add(-c.maxWait()))
 		if d == l.Down || !over && !f.at.After(l.End.At.Add(c.maxWait())) {
 			add(f)
 		}
 	}
-	if l.Cause == incident.QuorumLost && 2*(c.size-len(c.faults)) <= c.size {
-		c.explained = true
-	}
+	tooFewUp := 2*(c.size-len(c.faults)) <= c.size
+	c.explained = c.explained || l.Cause == incident.QuorumLost && tooFewUp
 }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 // fitWindow chooses the start and end of the scenario, and clips long faults to it.
 func (c *Case) fitWindow() {
@@ -191,16 +185,14 @@ func (c *Case) fitWindow() {
 		if f.at.Before(lost.Add(-reach)) {
 			f.at, f.comment = lost.Add(-reach), f.comment+" This began earlier than simulated."
 		}
-		if f.at.Before(c.start) {
-			c.start = f.at
-		}
+		c.start = slices.MinFunc([]time.Time{c.start, f.at}, time.Time.Compare)
 		if f.till.After(lost.Add(reach)) {
 			f.till = time.Time{}
 		}
 		if f.at.After(lost.Add(reach)) {
 			f.at = lost.Add(reach)
 		}
-		c.end = later(c.end, later(f.at, f.till))
+		c.end = latest(c.end, f.at, f.till)
 	}
 	slices.SortStableFunc(c.faults, func(a, b fault) int { return a.at.Compare(b.at) })
 	c.start = c.start.Add(-c.maxWait()).Truncate(time.Second)

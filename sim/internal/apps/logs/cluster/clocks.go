@@ -145,8 +145,7 @@ func (b bounds) clocks() []Clock {
 		}
 		placed[first] = true
 		for i := range b {
-			tied := b[first][i] < unbounded || b[i][first] < unbounded
-			if i != first && tied && !placed[i] {
+			if tied := min(b[first][i], b[i][first]) < unbounded; tied && !placed[i] {
 				clocks[i], placed[i] = clockWithin(-b[i][first], b[first][i]), true
 			}
 		}

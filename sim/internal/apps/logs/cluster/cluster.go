@@ -77,10 +77,7 @@ type Event struct {
 
 // Last returns the time of the last line that was merged into e.
 func (e *Event) Last() time.Time {
-	if e.Until.After(e.At) {
-		return e.Until
-	}
-	return e.At
+	return slices.MaxFunc([]time.Time{e.At, e.Until}, time.Time.Compare)
 }
 
 // New returns the cluster that a log describes.

@@ -277,8 +277,15 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 		if n := len(a.Memberships); n > 0 && a.etcd && a.Memberships[n-1].Event == s.last &&
 			s.last.Voters.Has(e.Peer) {
 			a.Memberships[n-1].Added = e
-		} else if a.etcd && s.started != nil && !s.joining && s.config == nil {
+		} else if a.etcd && s.started != nil && !s.joining && e.Message != raft.InstallSnapshot &&
+			(s.config == nil || s.config.Kind == lines.Restored) {
 			a.Changes = append(a.Changes, e) // etcd 3.3 and earlier log no list of the voters
+		}
+	case lines.BecameCandidate, lines.BecamePreCandidate:
+		// Only voters campaign. hashicorp/raft does not log the changes that a follower receives.
+		if m := a.MembershipAt(e.At); m != nil && m.Event == s.config && !m.Changed && !a.etcd &&
+			!m.Voters.Has(e.Server) && !a.Cluster.Server(e.Server).Nameless {
+			a.Memberships = a.Memberships[:len(a.Memberships)-1]
 		}
 	case lines.Published:
 		if s.joining = false; s.config != nil {

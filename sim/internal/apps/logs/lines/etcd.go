@@ -108,7 +108,7 @@ var etcdJSONPatterns = []pattern{
 	{PeerAddress, "added member | local-member-id={self} added-peer-id={peer} " +
 		"added-peer-peer-urls={text}", 0},
 	{PeerAddress, "recovered/added member from store | local-member-id={self} " +
-		"recovered-remote-peer-id={peer} recovered-remote-peer-urls={text}", 0},
+		"recovered-remote-peer-id={peer} recovered-remote-peer-urls={text}", raft.InstallSnapshot},
 	{MemberMoved, "updated member | updated-remote-peer-id={peer} updated-remote-peer-urls={text}",
 		0},
 	{MemberRemoved, "removed member | removed-remote-peer-id={peer}", 0},
@@ -165,6 +165,7 @@ var etcdTextPatterns = []pattern{
 	{ConnectionLost, "lost the TCP streaming connection with peer {peer}", 0},
 
 	{Published, "published {named}", 0},
+	{PeerAddress, "added member {peer} [{text}] to cluster {} from store", raft.InstallSnapshot},
 	{PeerAddress, "added member {peer} [{text}] to cluster", 0},
 	{PeerAddress, "added local member {peer} [{text}] to cluster", 0},
 	{MemberMoved, "updated member {peer} [{text}] in cluster", 0},

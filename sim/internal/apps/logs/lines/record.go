@@ -183,8 +183,7 @@ func (r *Reader) noteLastLine(text []byte) {
 			s.add(s.Last)
 		}
 		if p := processIn(text); s.process != nil && !bytes.Equal(p, s.process) &&
-			s.exitAt(r.line) == nil &&
-			bytes.HasPrefix(p, s.process[:bytes.IndexByte(s.process, '[')+1]) {
+			s.exitAt(r.line) == nil && s.isProgram(p) {
 			started := *s.Last
 			started.Kind, started.Text, s.process = Started, NewProcess, nil
 			s.add(&started)
@@ -202,10 +201,19 @@ func processIn(text []byte) []byte {
 	return header[bytes.LastIndexByte(header, ' ')+1:]
 }
 
+// isProgram reports whether a process may run the program that wrote the stream's last fact.
+func (s *stream) isProgram(process []byte) bool {
+	return bytes.HasPrefix(process, s.process[:bytes.IndexByte(s.process, '[')+1])
+}
+
 func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	s, at := r.streamOf(text, begin, end)
 	fact.setTime(at)
-	s.process = bytes.Clone(processIn(text[:begin]))
+	process := processIn(text[:begin])
+	if fact.Kind == Stopping && process != nil && !s.isProgram(process) {
+		return // another program on the same host, such as a Vault that stores its data in Consul
+	}
+	s.process = bytes.Clone(process)
 	channel, _ := keyed(text[begin:], []byte("channel")) // a Raft group in Hyperledger Fabric
 	if raft := r.names.intern(channel); raft != "" &&
 		len(r.groups) < maxStreams && !slices.Contains(r.groups, raft) {
@@ -254,9 +262,11 @@ func (r *Reader) previousTime() (timestamp, bool) {
 // dateUndated gives the time of a record to the facts that wait for one.
 func (r *Reader) dateUndated(record []byte) {
 	if at, ok := firstTimestamp(record); ok {
-		for i := len(r.undated.facts) - 1; i >= 0 && r.undated.facts[i].Resolution == 0; i-- {
-			r.undated.facts[i].setTime(at)
-			r.undated.facts[i].Undated = r.undated.facts[i].Kind == Exited // buffered lines follow
+		facts := r.undated.facts // an exit precedes its own buffered lines, or another process
+		for i := len(facts) - 1; i >= 0 && facts[i].Resolution == 0 &&
+			(facts[i].Kind != Exited || i == len(facts)-1); i-- {
+			facts[i].setTime(at)
+			facts[i].Undated = facts[i].Kind == Exited
 		}
 		r.undated = nil
 	}

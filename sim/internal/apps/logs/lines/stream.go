@@ -150,12 +150,8 @@ func (s *stream) exitAt(line int) *Fact {
 
 // isRepetitive reports whether servers repeat lines of this kind for as long as a problem lasts.
 func (k Kind) isRepetitive() bool {
-	switch k {
-	case SlowFsync, LateHeartbeat, PeerUnreachable, ConnectionLost, NoLeader, NotMember,
-		QuotaExceeded, LowerTerm:
-		return true
-	}
-	return false
+	return slices.Contains([]Kind{SlowFsync, LateHeartbeat, PeerUnreachable, ConnectionLost,
+		NoLeader, NotMember, QuotaExceeded, LowerTerm}, k)
 }
 
 // isStall reports whether f measures a single delay that could have cost a leader its leadership.
@@ -165,13 +161,9 @@ func (f *Fact) isStall() bool {
 
 // isMilestone reports whether the kind changes the leader, the members, or their availability.
 func (k Kind) isMilestone() bool {
-	switch k {
-	case Started, Restored, Stopping, Exited, ForcedNew, BecameLeader, LeaderSeen, LeaderLost,
-		QuorumLost, TransferStarted, TransferReceived, Configuration, MemberRemoved, PeerActive,
-		MemberMoved, SnapshotRestored, AlarmDisarmed:
-		return true
-	}
-	return false
+	return slices.Contains([]Kind{Started, Restored, Stopping, Exited, ForcedNew, BecameLeader,
+		LeaderSeen, LeaderLost, QuorumLost, TransferStarted, TransferReceived, Configuration,
+		MemberRemoved, PeerActive, MemberMoved, SnapshotRestored, AlarmDisarmed}, k)
 }
 
 // isEssential reports whether dropping a fact of this kind could falsify the leadership timeline.
@@ -224,15 +216,14 @@ func (s *stream) summarize() {
 		message                  raft.MessageType
 	}
 	sums, n := map[same]int{}, 0
-	for i := range middle {
-		f := &middle[i]
+	for _, f := range middle {
 		key := same{f.Kind, f.Self, f.Peer, f.Leader, f.Text, f.Message}
 		if at, ok := sums[key]; ok {
-			middle[at].absorb(f)
-			continue
+			middle[at].absorb(&f)
+		} else {
+			sums[key], middle[n] = n, f
+			n++
 		}
-		sums[key], middle[n] = n, *f
-		n++
 	}
 	begin := s.milestone + keptAtEnds
 	s.facts = slices.Delete(s.facts, begin+n, begin+len(middle))

@@ -125,3 +125,38 @@ func TestTextBeforeTimestamp(t *testing.T) {
 		}
 	}
 }
+
+// TestUnrelatedLines checks lines that resemble a stop, an addition, or a list of the voters.
+func TestUnrelatedLines(t *testing.T) {
+	const (
+		day, hclog = "Feb 03 04:05:06 ", "2021-02-03T04:05:0"
+		old        = "2021-02-03 04:05:0"
+		exit       = " systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE\n"
+	)
+	for _, test := range []struct{ name, log, want, wantNot string }{
+		{"Vault on the host of Consul",
+			day + "h1 consul[7]: " + hclog + "1Z [INFO] agent.server: cluster leadership acquired\n" +
+				day + "h1 vault[9]: " + hclog + "6Z [INFO] core: marked as sealed\n", "h1 is leader", "sealed"},
+		{"the members of a snapshot",
+			old + "1.000 I | etcdmain: etcd Version: 3.3.15\n" +
+				old + "2.000 I | etcdserver: published {Name:n1 ClientURLs:[http://n1:2379]} to cluster 9f\n" +
+				old + "5.000 I | membership: added member 2b2b2b2b2b2b2b2b [http://n2:2380] to cluster 9f from store\n",
+			"Summary", "addition"},
+		{"the exit of another host",
+			day + "h1 etcd[9]: etcd Version: 3.2.21\n" + day + "h1 etcd[9]: the teapot is full\n" + day + "h2" + exit,
+			"status=1", "teapot"},
+		{"an error about lost+found",
+			hclog + "1Z [ERROR] raft: failed to open lost+found: permission denied\n", "lost+found", "Not shown"},
+		{"a failed start before another start",
+			"==> Error starting agent: no teapot\n==> Starting Consul agent...\n" +
+				hclog + "6Z [WARN]  agent: the first line\n", "stopped with an error", "may be later"},
+		{"the voters that a server loaded before it joined",
+			hclog + `1Z [INFO] raft: initial configuration: servers="[{Suffrage:Voter ID:n1 Address:n1:1}]"` + "\n" +
+				hclog + `5Z [INFO] raft: entering candidate state: node="Node at n2:1 [Candidate]" term=4` + "\n",
+			"Quorum is unknown", "1 voter"},
+	} {
+		if got := unwrapped(t, test.log); !strings.Contains(got, test.want) || strings.Contains(got, test.wantNot) {
+			t.Errorf("%s: want %q and not %q in\n%s", test.name, test.want, test.wantNot, got)
+		}
+	}
+}
