@@ -210,8 +210,8 @@ func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
 	s, at := r.streamOf(text, begin, end)
 	fact.setTime(at)
 	process := processIn(text[:begin])
-	if fact.Kind == Stopping && process != nil && !s.isProgram(process) {
-		return // another program on the same host, such as a Vault that stores its data in Consul
+	if fact.Kind == Stopping && !s.isProgram(process) && bytes.HasPrefix(process, []byte("vault")) {
+		return // the Raft node is that of another program on the same host, such as Consul
 	}
 	s.process = bytes.Clone(process)
 	channel, _ := keyed(text[begin:], []byte("channel")) // a Raft group in Hyperledger Fabric

@@ -137,6 +137,11 @@ func TestUnrelatedLines(t *testing.T) {
 		{"Vault on the host of Consul",
 			day + "h1 consul[7]: " + hclog + "1Z [INFO] agent.server: cluster leadership acquired\n" +
 				day + "h1 vault[9]: " + hclog + "6Z [INFO] core: marked as sealed\n", "h1 is leader", "sealed"},
+		{"an error of Vault before Consul stops",
+			day + "h1 consul[7]: " + hclog + "1Z [INFO] agent.server: cluster leadership acquired\n" +
+				day + "h1 vault[9]: " + hclog + "2Z [WARN] storage.consul: No cluster leader\n" +
+				day + "h1 consul[7]: " + hclog + "5Z [INFO] agent: Caught: signal=terminated\n",
+			"received SIGTERM", "h1 is leader"},
 		{"the members of a snapshot",
 			old + "1.000 I | etcdmain: etcd Version: 3.3.15\n" +
 				old + "2.000 I | etcdserver: published {Name:n1 ClientURLs:[http://n1:2379]} to cluster 9f\n" +
