@@ -35,9 +35,9 @@ func TestRaftRestartsInProcess(t *testing.T) {
 			}
 		}
 	}
-	early := strings.ReplaceAll(elected, at+"1", at+"0") +
-		at + "0Z [INFO] raft: Initial configuration (index=1): [{Suffrage:Voter ID:n1 Address:n1:8201}]\n"
-	if got := New(readText(t, early+early+elected+sealed)).Summary[0].Text; strings.Contains(got, "restarted") {
+	const loaded = "0Z [INFO] raft: Initial configuration (index=1): [{Suffrage:Voter ID:n1 Address:n1:8201}]\n"
+	restartedBefore := "2021-02-03T04:04:0" + loaded + at + loaded + elected + sealed
+	if got := New(readText(t, restartedBefore)).Summary[0].Text; strings.Contains(got, "restarted") {
 		t.Errorf("the summary suggests that the sealed server is back: %s", got)
 	}
 }
@@ -62,6 +62,13 @@ func TestStartsAndMembers(t *testing.T) {
 		{"a start explains the first election", started + serving, "04:05:01.100 n1 started Raft.", "restarted"},
 		{"an addition", started + serving + at + "5.000 I | " + added,
 			"n1 applied the addition of n2 to the cluster at 04:05:05.000", "Voters"},
+		{"an addition after a start from a snapshot",
+			strings.Replace(started, "peers: []", "peers: [1a]", 1) + serving + at + "5.000 I | " + added,
+			"n1 applied the addition of n2", "restarted"},
+		{"the addition of a known leader",
+			at + "1.000 I | raft: 1a elected leader 2b2b2b2b2b2b2b2b at term 8\n" +
+				at + "5.000 I | raft: 1a switched to configuration voters=(26 3110627432037296939)\n" +
+				at + "5.000 I | " + added, "It adds n2.", "not known to have been reached"},
 		{"a replayed addition", started + at + "1.200 I | " + added + serving, "n1 is leader", "addition"},
 		{"an addition that may be replayed", serving + at + "5.000 I | " + added, "n1 is leader", "addition"},
 		{"a node ID", vault("blue"), "blue became leader", "this server"},
@@ -146,7 +153,7 @@ func TestUnrelatedLines(t *testing.T) {
 			old + "1.000 I | etcdmain: etcd Version: 3.3.15\n" +
 				old + "2.000 I | etcdserver: published {Name:n1 ClientURLs:[http://n1:2379]} to cluster 9f\n" +
 				old + "5.000 I | membership: added member 2b2b2b2b2b2b2b2b [http://n2:2380] to cluster 9f from store\n",
-			"Summary", "addition"},
+			"The leader is unknown", "addition"},
 		{"the exit of another host",
 			day + "h1 etcd[9]: etcd Version: 3.2.21\n" + day + "h1 etcd[9]: the teapot is full\n" + day + "h2" + exit,
 			"status=1", "teapot"},
@@ -162,6 +169,23 @@ func TestUnrelatedLines(t *testing.T) {
 	} {
 		if got := unwrapped(t, test.log); !strings.Contains(got, test.want) || strings.Contains(got, test.wantNot) {
 			t.Errorf("%s: want %q and not %q in\n%s", test.name, test.want, test.wantNot, got)
+		}
+	}
+}
+
+// TestSourceAndTimesOfWarnings checks warnings whose order or headers could mislead.
+func TestSourceAndTimesOfWarnings(t *testing.T) {
+	line := func(millis int, rest string) string {
+		return fmt.Sprintf("2021-02-03T04:05:06.%03dZ %s\n", millis, rest)
+	}
+	const warning, failure = "[WARN] raft: the teapot is empty", "[ERROR] raft: the kettle is cold"
+	both := line(1, warning) + line(2, failure)
+	for log, want := range map[string]string{
+		line(5, warning) + line(9, warning) + line(1, warning): "3 warnings, including at",
+		"**node-1**\n" + both + "\n**node-2**\n" + both:        "2 warnings on node-1 and node-2",
+	} {
+		if got := unwrapped(t, log); !strings.Contains(got, want) {
+			t.Errorf("for\n%swant %q in\n%s", log, want, got)
 		}
 	}
 }
