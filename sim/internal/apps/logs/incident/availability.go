@@ -69,7 +69,9 @@ func (a *analyzer) trackProcess(s *serverState, e *Event) {
 		// People often quote a log's last line above the log, so a restart needs a later line.
 		unordered := s.stop != nil && s.stop.Gaps != e.Gaps &&
 			!a.Cluster.Server(e.Server).To.After(s.stop.At)
-		s.restored = map[lines.Kind]*Event{lines.Restored: e}[e.Kind]
+		if s.restored = nil; e.Kind == lines.Restored {
+			s.restored = e
+		}
 		if starting || unordered && (e.Text == "" || e.Text == lines.RaftStart) {
 			break
 		}
@@ -279,14 +281,14 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 			a.Memberships[n-1].Added = e
 		} else if a.etcd && s.started != nil && !s.joining && e.Message != raft.InstallSnapshot &&
 			(s.config == nil || s.config.Kind == lines.Restored) {
-			a.Changes = append(a.Changes, e) // etcd 3.3 and earlier log no list of the voters
+			a.Changes = append(a.Changes, e) // etcd 3.3 and earlier log no new list of the voters
 		}
 	case lines.BecameCandidate, lines.BecamePreCandidate:
 		// Only voters campaign. hashicorp/raft does not log the changes that a follower receives.
-		if m := a.MembershipAt(e.At); m != nil && m.Event == s.config && !m.Changed && !a.etcd &&
-			!m.Voters.Has(e.Server) && !a.Cluster.Server(e.Server).Nameless {
-			a.Memberships = a.Memberships[:len(a.Memberships)-1]
-		}
+		a.Memberships = slices.DeleteFunc(a.Memberships, func(m Membership) bool {
+			return m.Event == s.config && !m.Changed && !a.etcd && !m.Voters.Has(e.Server) &&
+				!a.Cluster.Server(e.Server).Nameless
+		})
 	case lines.Published:
 		if s.joining = false; s.config != nil {
 			a.setMembership(Membership{Event: s.config})

@@ -83,7 +83,7 @@ type serverState struct {
 	campaign           *Campaign
 
 	started  *Event
-	restored *Event // the line since started in which its Raft node loaded its state
+	restored *Event // the Restored line of its latest start, or nil
 	stop     *Event // Stopping or Exited, until it starts again
 	// Since its latest line, closed is the first time that a peer saw it close or refuse a
 	// connection, and refused the last time that a peer saw it refuse one.

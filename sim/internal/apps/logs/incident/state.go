@@ -61,9 +61,10 @@ func (a *analyzer) trackLeaderless(s *serverState, e *Event) {
 
 func (a *analyzer) findState() {
 	state := &a.State
-	if m := a.MembershipAt(a.To); m == nil || m.Event == nil || m.Size <= 1 || a.Forced == nil ||
-		!a.Forced.At.After(m.Event.At) {
-		state.Members = m // otherwise --force-new-cluster has replaced it
+	state.Members = a.MembershipAt(a.To)
+	if m := state.Members; m != nil && m.Event != nil && m.Size > 1 && a.Forced != nil &&
+		a.Forced.At.After(m.Event.At) {
+		state.Members = nil // --force-new-cluster has replaced it
 	}
 	for _, d := range a.Downtimes {
 		if d.To == nil || d.To.At.After(a.To) {

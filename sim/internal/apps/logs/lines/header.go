@@ -49,12 +49,10 @@ func (h *header) name() []byte {
 		n > 0 && (isLetter(lead[n-1]) || isDigit(lead[n-1]) || lead[n-1] == '!') {
 		return nil // the end of a rewrapped line
 	}
-	name, rest := firstName(lead), lead
-	for words := 0; len(rest) > 0; words++ {
-		if _, rest = nextWord(rest); words > 5 {
-			return nil // prose, not a prefix
-		}
+	if len(bytes.Fields(lead)) > 5 {
+		return nil // prose, not a prefix
 	}
+	name := firstName(lead)
 	if len(name) > 0 && !bytes.ContainsAny(name, "0123456789.") && !bytes.ContainsAny(lead, "|:/") {
 		return append([]byte(Excerpt), name...) // it may be a module or a word of a sentence
 	}

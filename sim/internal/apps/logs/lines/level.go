@@ -163,7 +163,7 @@ func guessLevel(text []byte) (level Level, begin int) {
 	return 0, begin
 }
 
-// errorPhrases finds phrases that are common in the errors of Go programs, and rare in prose.
+// errorPhrases is a read-only table of phrases that are common in Go errors, and rare in prose.
 var errorPhrases = *newFinder([]string{": permission denied", ": no such ", ": no space left",
 	": connection refused", ": address already in use", ": too many open files", ": i/o timeout",
 	": no route to host", ": network is unreachable", ": connection reset", ": input/output error",

@@ -36,7 +36,7 @@ type Reader struct {
 	other       string
 	warnings    warningTable
 	header      headerCache
-	spare       headerCache // the one that header has replaced
+	spare       headerCache // the previous value of header
 	flood       floodGate
 	groups      []string
 	omitted     int // the facts dropped so far

@@ -201,7 +201,7 @@ func processIn(text []byte) []byte {
 	return header[bytes.LastIndexByte(header, ' ')+1:]
 }
 
-// isProgram reports whether a process may run the program that wrote the stream's last fact.
+// isProgram reports whether process has the name of the last fact's process, if that is known.
 func (s *stream) isProgram(process []byte) bool {
 	return bytes.HasPrefix(process, s.process[:bytes.IndexByte(s.process, '[')+1])
 }
@@ -262,7 +262,7 @@ func (r *Reader) previousTime() (timestamp, bool) {
 // dateUndated gives the time of a record to the facts that wait for one.
 func (r *Reader) dateUndated(record []byte) {
 	if at, ok := firstTimestamp(record); ok {
-		facts := r.undated.facts // an exit precedes its own buffered lines, or another process
+		facts := r.undated.facts // an exit gets no time from the lines of a later start
 		for i := len(facts) - 1; i >= 0 && facts[i].Resolution == 0 &&
 			(facts[i].Kind != Exited || i == len(facts)-1); i-- {
 			facts[i].setTime(at)

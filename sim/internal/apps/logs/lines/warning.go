@@ -24,14 +24,14 @@ type WarningGroup struct {
 // harmless lists warnings that healthy servers log at startup, at shutdown, or when they reconnect.
 var harmless = []string{
 	"simple token is not cryptographically signed", "Running http and grpc server on single port",
-	"it isn't recommended to use default name", "failed to update storage version", "is deprecated",
-	"closed an existing TCP streaming", "Failed to detect schema version", "mTLS is not configured",
-	"secure grpc server due to error", "no `api_addr` value specified", "is already initialized as",
-	"has been already initialized", "invalid file/dir lost+found", "established TCP streaming",
-	"forgot to set Type=notify", "stopping listening for", "check file permission", "be deprecated",
-	"stopped TCP streaming", "started stream writer", "stopped stream reader", "] rejected vote",
-	"no data-dir provided", "'data-dir' was empty", "closed TCP streaming", "bootstrap_expect > 0",
-	"detect default host", "] rejected Msg", "Deprecated",
+	"Failed to detect schema version", "failed to update storage version", "detect default host",
+	"check file permission", "is already initialized as", "invalid file/dir lost+found",
+	"has been already initialized", "no data-dir provided", "'data-dir' was empty",
+	"it isn't recommended to use default name", "is deprecated", "be deprecated", "Deprecated",
+	"closed TCP streaming", "closed an existing TCP streaming", "established TCP streaming",
+	"stopped TCP streaming", "started stream writer", "stopped stream reader", "stopping listening",
+	"secure grpc server due to error", "bootstrap_expect > 0", "forgot to set Type=notify",
+	"no `api_addr` value specified", "mTLS is not configured", "] rejected Msg", "] rejected vote",
 }
 
 // failures are phrases for which a line is reported even at level INFO. etcd 3.3 logs rejected
@@ -194,7 +194,7 @@ func (r *Reader) warn(text []byte) {
 }
 
 // precedesExit reports whether systemd logs next that the server that wrote text has failed.
-// Journald strips the level from the fatal errors of etcd 3.3 and earlier.
+// etcd 3.3 and earlier send the level to journald as a priority, which journalctl does not print.
 func (r *Reader) precedesExit(text []byte) bool {
 	_, rest, _ := bytes.Cut(r.rest, []byte{r.newline})
 	if next, _ := r.cut(rest, true); bytes.HasSuffix(next, []byte("status=1/FAILURE")) {

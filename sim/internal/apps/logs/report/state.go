@@ -306,7 +306,7 @@ func (s *sentence) restarts() *sentence {
 				s.cite(d.Stop)
 			}
 		}
-		if s.cite(e); verb == "" || e.Text == lines.RaftStart { // true of a new process too
+		if s.cite(e); verb == "" || e.Text == lines.RaftStart { // use the weakest claim
 			verb = restarted(e)
 		}
 	}

@@ -170,7 +170,7 @@ func (s *sentence) stop(e *cluster.Event) *sentence {
 
 // restarted returns the predicate for a start that is not a server's first.
 func restarted(e *cluster.Event) string {
-	return cmp.Or(map[string]string{lines.RaftStart: "restarted Raft"}[e.Text], "restarted")
+	return map[bool]string{false: "restarted", true: "restarted Raft"}[e.Text == lines.RaftStart]
 }
 
 // stalls appends the leader's delays as one clause each.
@@ -264,7 +264,7 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 	s, one, many := w.say(""), "an election", "elections"
 	if c.PreVote && c.Term == 0 {
 		one, many = "a pre-vote", "pre-votes"
-	} else if c.PreVote || !w.c.IsEtcd() { // hashicorp/raft logs both alike
+	} else if c.PreVote || !w.c.IsEtcd() { // hashicorp/raft logs a pre-vote like an election
 		one, many = "an election or pre-vote", "elections or pre-votes"
 	}
 	isVote := func(e *cluster.Event) bool { // a voter's line that states the candidate's term
