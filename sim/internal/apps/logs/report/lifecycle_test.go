@@ -35,7 +35,7 @@ func TestRaftRestartsInProcess(t *testing.T) {
 			}
 		}
 	}
-	const loaded = "0Z [INFO] raft: Initial configuration (index=1): [{Suffrage:Voter ID:n1 Address:n1:8201}]\n"
+	const loaded = "0Z [INFO] raft: Initial configuration (index=0): []\n" // no voters, so no outage
 	restartedBefore := "2021-02-03T04:04:0" + loaded + at + loaded + elected + sealed
 	if got := New(readText(t, restartedBefore)).Summary[0].Text; strings.Contains(got, "restarted") {
 		t.Errorf("the summary suggests that the sealed server is back: %s", got)
