@@ -48,7 +48,8 @@ type Host interface {
 	Append(file, data string)
 	Replace(file, data string)
 	// Sync makes all earlier writes durable, like a blocking fsync. It returns at once, but later
-	// calls take effect, and further events arrive, only after the sync has completed.
+	// calls take effect, and further events arrive, only after the sync has completed. If all
+	// earlier writes are already durable, the sync takes no time.
 	Sync()
 	// BeginSync starts to make all earlier writes durable while the server keeps running. The
 	// completion is reported by [BlackBox.Synced].

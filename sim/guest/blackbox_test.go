@@ -149,6 +149,67 @@ func TestSyncBlocksAndBeginSyncDoesNot(t *testing.T) {
 	}
 }
 
+func TestSyncWaitsOnlyForUnsyncedWrites(t *testing.T) {
+	// The letters stand for a write, a Sync, a BeginSync, and printing "after".
+	run := func(b *scripted, calls string) {
+		for _, call := range calls {
+			map[rune]func(){
+				'w': func() { b.Append("log", "a") }, 'S': b.Sync, 'B': b.BeginSync, 'p': func() { b.Print("after") },
+			}[call]()
+		}
+	}
+	for _, c := range []struct {
+		atBoot, at3ms string
+		want          []string
+	}{
+		{"Sp", "", []string{"0ms after"}},
+		{"Bp", "", []string{"0ms after", "0ms synced"}},
+		{"wSSSp", "", []string{"10ms after"}},
+		{"wSBp", "", []string{"10ms after", "10ms synced"}},
+		{"wSwSp", "", []string{"20ms after"}},
+		{"w", "Sp", []string{"13ms after"}},
+		{"wB", "Sp", []string{"10ms after", "10ms synced"}},
+		{"wB", "Bp", []string{"3ms after", "10ms synced", "10ms synced"}},
+		{"wB", "wSp", []string{"20ms after", "20ms synced"}},
+		{"wB", "wBB", []string{"10ms synced", "20ms synced", "20ms synced"}},
+	} {
+		t.Run(c.atBoot+"-"+c.at3ms, func(t *testing.T) {
+			_, trace := runScript(t, script{
+				boot: func(b *scripted) {
+					b.SetTimer(0, 3*ms)
+					run(b, c.atBoot)
+				},
+				alarm:  func(b *scripted, _ uint64) { run(b, c.at3ms) },
+				synced: func(b *scripted) { b.Print("synced") },
+			}, "num_nodes = 1\n"+idle+"[storage]\nfsync = \"10ms\"")
+			wantPrinted(t, trace, c.want...)
+		})
+	}
+}
+
+func TestSyncAfterCrashDoesNotWaitForLostWrites(t *testing.T) {
+	_, trace := runScript(t, script{boot: func(b *scripted) {
+		if !b.Again {
+			b.Append("log", "a")
+		}
+		b.Sync()
+		b.Print(b.Load("log") + ".")
+	}}, "num_nodes = 1\n"+idle+"[storage]\nfsync = \"150ms\"\ntorn = 0\nreorder = 0\n"+crashOnce)
+	wantPrinted(t, trace, "200ms .")
+}
+
+func TestLoopOfEmptySyncsLetsTimeAdvance(t *testing.T) {
+	_, trace := runScript(t, script{
+		boot: func(b *scripted) {
+			b.SetTimer(0, 500*ms)
+			b.BeginSync()
+		},
+		synced: func(b *scripted) { b.BeginSync() },
+		alarm:  func(b *scripted, _ uint64) { b.Print("timer") },
+	}, "num_nodes = 1\n"+idle+"[storage]\nfsync = \"10ms\"")
+	wantPrinted(t, trace, "500ms timer")
+}
+
 func TestTimersCanBeResetAndCanceled(t *testing.T) {
 	_, trace := runScript(t, script{
 		boot: func(b *scripted) {

@@ -88,6 +88,11 @@ func (f *Files) Stage(w FileWrite) { f.current = w.apply(f.current) }
 // Issue hands the oldest staged write to the disk.
 func (f *Files) Issue(w FileWrite) { f.unsynced = append(f.unsynced, w) }
 
+// HasUncovered reports whether a write has been issued since the last call of Cover.
+func (f *Files) HasUncovered() bool {
+	return len(f.unsynced) > 0 && f.unsynced[len(f.unsynced)-1].covered == 0
+}
+
 // Cover records that the issued writes become durable with the given write of the Disk.
 func (f *Files) Cover(write uint64) {
 	for i := len(f.unsynced) - 1; i >= 0 && f.unsynced[i].covered == 0; i-- {

@@ -34,6 +34,8 @@ type box struct {
 	syncs   []uint64       // for each unfinished BeginSync, the write that it waits for
 	barrier uint64         // the write that a blocking Sync waits for, or 0
 
+	instantSyncs int // BeginSync calls that needed no disk since the server was last idle
+
 	message raft.Message // the message of the last action
 	booting bool         // the black box is starting
 }

@@ -59,6 +59,7 @@ func (b *box) act() EffectKind {
 		b.call(b.impl.Synced)
 		return Nothing
 	}
+	b.instantSyncs = 0
 	return 0
 }
 
@@ -117,17 +118,32 @@ func (b *box) run(a *action) EffectKind {
 	return Nothing
 }
 
-// requestSync issues a write that stands for all file writes so far; see [disk.Files].
+// instantSyncsMax is the number of BeginSync calls that may complete instantly in response to one
+// event. Further ones go to the disk. Otherwise a black box that begins a sync whenever the last
+// one completes would keep virtual time from advancing.
+const instantSyncsMax = 100
+
+// requestSync makes the black box wait for the disk write that stands for all file writes so far;
+// see [disk.Files]. If an earlier sync covers them, it waits only for that sync, which may have
+// completed already.
 func (b *box) requestSync(kind actionKind) EffectKind {
-	write := b.disk.Write(&raft.Output{})
-	if write == 0 {
-		return Failed
+	files := &b.boxState.files
+	if files.HasUncovered() || b.instantSyncs >= instantSyncsMax {
+		write := b.disk.Write(&raft.Output{})
+		if write == 0 {
+			return Failed
+		}
+		files.Cover(write)
+		b.instantSyncs = 0
 	}
-	b.boxState.files.Cover(write)
-	if kind == syncAction {
-		b.barrier = write
-	} else {
-		b.syncs = append(b.syncs, write)
+	switch {
+	case kind == beginSyncAction:
+		b.syncs = append(b.syncs, b.disk.Issued())
+		if !b.HasUnsyncedWrites() {
+			b.instantSyncs++
+		}
+	case b.HasUnsyncedWrites():
+		b.barrier = b.disk.Issued()
 	}
 	return Nothing
 }
