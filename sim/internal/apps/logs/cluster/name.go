@@ -151,8 +151,9 @@ func labels(addresses []string) []string {
 	for i, address := range names {
 		host, _, _ := strings.Cut(address, ":")
 		label, _, _ := strings.Cut(host, ".")
-		if names[i] = label; label == "localhost" || strings.Trim(label, "0123456789[") == "" {
-			names[i] = "" // an IP address
+		isIP := strings.HasPrefix(label, "[") || strings.Trim(label, "0123456789") == ""
+		if names[i] = label; isIP || label == "localhost" {
+			names[i] = ""
 		}
 	}
 	return names

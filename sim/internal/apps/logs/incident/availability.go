@@ -327,7 +327,6 @@ func (a *analyzer) assumeMembership() {
 		return
 	}
 	const minVoters = 3 // fewer names are more likely an incomplete list
-	isRemoval := func(e *Event) bool { return e.Kind == lines.MemberRemoved }
 	// In hashicorp/raft a server has several names, which the lines may not connect.
 	allLogged := !slices.ContainsFunc(a.Cluster.Servers,
 		func(s cluster.Server) bool { return !s.HasLog || s.Nameless })

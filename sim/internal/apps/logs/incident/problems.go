@@ -18,7 +18,8 @@ type Problem struct {
 	First, Last Occurrence
 	Sources     []Occurrence // the last one in each stream
 	Topic       *Topic       // nil if the message belongs to none
-	// Symptom reports that the message accompanies most incidents and identifies none.
+	// Symptom reports that the message accompanies most incidents and identifies none, or is the
+	// expected result of a membership change.
 	Symptom bool
 	// Cut reports that the only occurrence is the last line of a log, and looks truncated.
 	Cut       bool
@@ -37,6 +38,8 @@ type Topic struct {
 	phrases       []string
 }
 
+const memberRemoved = "member removed"
+
 // topics only label and rank problems. A message that matches none is reported all the same.
 var topics = []Topic{
 	{"disk full", "", []string{"no space left on device", "disk quota exceeded"}},
@@ -52,8 +55,7 @@ var topics = []Topic{
 	{"member already bootstrapped", "This usually means that a member has lost its data. " +
 		"Restore the data directory, or remove the member and add it again.",
 		[]string{"has already been bootstrapped"}},
-	{"member removed", "", []string{"permanently removed", "it was removed",
-		"from removed member"}},
+	{memberRemoved, "", []string{"permanently removed", "it was removed", "from removed member"}},
 	{"data corruption or loss", "",
 		[]string{"corrupted", "corrupt cluster", "data inconsistency", "crc mismatch"}},
 	{"disk error or read-only disk", "", []string{"input/output error", "read-only file system"}},
@@ -92,6 +94,18 @@ func (p *Problem) classify() {
 		slices.ContainsFunc(symptoms, contains) && !contains(" --")) // a flag is misconfigured
 }
 
+// followsRemoval reports whether p is a warning about a peer that an operator has removed. Such a
+// peer keeps sending messages until it learns of its removal.
+func (a *analyzer) followsRemoval(p *Problem) bool {
+	if p.Topic == nil || p.Topic.Name != memberRemoved || p.Level >= lines.Error {
+		return false
+	}
+	isOwnRemoval := strings.Contains(p.First.Text, "permanently removed")
+	return !isOwnRemoval && a.Forced == nil && slices.ContainsFunc(a.Changes, isRemoval)
+}
+
+func isRemoval(e *Event) bool { return e.Kind == lines.MemberRemoved }
+
 // findCut sets p.Cut if p's message is very short, has an open quotation or bracket, or is the
 // start of another message apart from numbers.
 func (a *analyzer) findCut(p *Problem) {
@@ -116,22 +130,24 @@ func (p *Problem) SameTopic(q *Problem) bool {
 	return p.Topic != nil && q.Topic != nil && p.Topic.Name == q.Topic.Name
 }
 
-// rank orders problems: fatal errors, those with a topic, others, symptoms, INFO lines, and
-// truncated lines.
+// rank orders problems: fatal errors, those with a topic, other errors, other warnings, symptoms,
+// INFO lines, and truncated lines.
 func (p *Problem) rank() int {
 	switch {
 	case p.Level == lines.Fatal:
 		return 0
-	case p.Topic != nil:
+	case p.Topic != nil && !p.Symptom:
 		return 1
 	case p.redundant:
-		return 5
-	case !p.Symptom:
+		return 6
+	case !p.Symptom && p.Level == lines.Error:
 		return 2
-	case p.Level > lines.Info:
+	case !p.Symptom:
 		return 3
+	case p.Level > lines.Info:
+		return 4
 	}
-	return 4
+	return 5
 }
 
 // noteDiskErrors records the servers on which p is a disk error that lasts until the logs end.
@@ -192,6 +208,7 @@ func (a *analyzer) findProblems() {
 			p.Symptom = p.Symptom && c.End.Sub(p.Last.At) <= time.Second
 			a.findCut(p)
 		}
+		p.Symptom = p.Symptom || a.followsRemoval(p)
 	}
 	slices.SortStableFunc(a.Problems, func(x, y Problem) int {
 		if x.Level == lines.Fatal && y.Level == lines.Fatal {

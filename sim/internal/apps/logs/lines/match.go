@@ -48,7 +48,7 @@ func (f field) first(s, words []byte) []byte {
 	n := 0
 	switch {
 	case f != fieldAny && f < fieldText && f != fieldVoter:
-		for n < len(s) && f.has(s[n]) {
+		for n = ipv6Length(s); n < len(s) && f.has(s[n]); {
 			n++
 		}
 		if n > 0 && len(words) > 0 && s[n-1] == words[0] {
@@ -73,7 +73,27 @@ func (f field) last(s []byte) []byte {
 	for n > 0 && f.has(s[n-1]) {
 		n--
 	}
+	if bytes.HasSuffix(s[:n], []byte("]")) && bytes.HasPrefix(s[n:], []byte(":")) {
+		if host := bytes.LastIndexByte(s[:n], '['); host >= 0 && ipv6Length(s[host:]) > 0 {
+			return s[host:]
+		}
+	}
 	return s[n:]
+}
+
+// ipv6Length returns the length of the bracketed IPv6 address that s starts with, such as [::1] or
+// [fe80::1%eth0], or 0.
+func ipv6Length(s []byte) int {
+	if !bytes.HasPrefix(s, []byte("[")) {
+		return 0
+	}
+	host, _, closed := bytes.Cut(s[1:], []byte("]"))
+	address, _, _ := bytes.Cut(host, []byte("%"))
+	isHex := len(bytes.Trim(address, "0123456789abcdefABCDEF:.")) == 0
+	if !closed || !isHex || bytes.Count(address, []byte(":")) < 2 {
+		return 0
+	}
+	return len(host) + len("[]")
 }
 
 // has reports whether a value of the field can contain c.
@@ -118,7 +138,9 @@ func keyed(s, key []byte) ([]byte, bool) {
 // valueIn returns the string, first list element, or other value that s starts with. It reports
 // false if the value is unterminated.
 func valueIn(s []byte) ([]byte, bool) {
-	s, _ = bytes.CutPrefix(s, []byte("["))
+	if ipv6Length(s) == 0 {
+		s = bytes.TrimPrefix(s, []byte("["))
+	}
 	if len(s) > 0 && s[0] == '"' {
 		if end := bytes.IndexByte(s[1:], '"'); end >= 0 && s[end] != '\\' {
 			return s[1 : end+1], true

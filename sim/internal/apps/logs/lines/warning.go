@@ -104,7 +104,7 @@ type slot struct {
 type warningTable struct {
 	slots []slot
 	// The tag and weight of each slot are kept apart from it, so that a search touches little
-	// memory. The weight orders slots for eviction: by count, with fatal lines above all others.
+	// memory. The weight orders slots for eviction: fatal lines, then errors, then by count.
 	tags    []uint64
 	weights []int32
 	evicted int
@@ -129,7 +129,11 @@ func (t *warningTable) add(key uint64, s *stream, level Level) *slot {
 	group := &t.slots[i]
 	group.key, group.stream = key, s
 	group.count++
-	if t.weights[i] = int32(min(group.count, 1<<24)<<3) + int32(level); level == Fatal {
+	t.weights[i] = int32(min(group.count, 1<<24)<<3) + int32(level)
+	switch level {
+	case Error:
+		t.weights[i] += 1 << 28
+	case Fatal:
 		t.weights[i] = 1 << 30
 	}
 	return group

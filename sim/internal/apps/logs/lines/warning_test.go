@@ -98,3 +98,14 @@ func TestEviction(t *testing.T) {
 		t.Errorf("got %d groups for %d lines, starting with %+v", len(log.Warnings), total, log.Warnings[:2])
 	}
 }
+
+// Warnings that repeat do not evict an error that was logged once.
+func TestEvictionKeepsError(t *testing.T) {
+	log := []byte(plain + "E | wal: the teapot is empty\n")
+	for line := range bytes.Lines(distinct(2<<20, distinctJSON)) {
+		log = append(append(log, line...), line...)
+	}
+	if got := read(t, string(log)); got.Evicted == 0 || got.Warnings[0].First.Level != Error {
+		t.Errorf("%d lines were evicted, and the first group is %+v; want the error", got.Evicted, got.Warnings[0])
+	}
+}

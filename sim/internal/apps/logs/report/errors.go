@@ -25,7 +25,7 @@ func (w *writer) errors() []Error {
 	for _, p := range w.Problems {
 		e := Error{Level: p.Level.String(), Text: quote(p.First.Fact, maxErrorQuote),
 			Count: p.Count, First: w.citationIn(p.First.File, p.First.Event),
-			Last: w.citationIn(p.Last.File, p.Last.Event)}
+			Last: w.citationIn(p.Last.File, p.Last.Event), symptom: p.Symptom}
 		e.Servers, _ = w.sources(p.Sources...)
 		e.heading = text.Count(p.Count, levelNouns[p.Level]) + w.on(p.Sources...)
 		from, to := ", ", " to "

@@ -77,6 +77,7 @@ type Error struct {
 	Last    Citation `json:"last"`    // the last line
 
 	heading, meaning string
+	symptom          bool
 }
 
 // A Leadership is the time during which one server was leader in one term.

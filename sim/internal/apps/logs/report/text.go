@@ -8,6 +8,7 @@ import (
 
 	"raftkv/sim/internal/apps/logs/cases"
 	"raftkv/sim/internal/apps/logs/incident"
+	"raftkv/sim/internal/apps/logs/lines"
 	"raftkv/sim/internal/text"
 )
 
@@ -27,7 +28,7 @@ type Line struct {
 
 // The limits of the text. The JSON has everything.
 const (
-	maxErrors    = 5 // in addition to fatal errors and the most frequent message
+	maxErrors    = 5 // see errorLines
 	maxFatal     = 50
 	maxTimeline  = 40
 	maxCitations = 8
@@ -69,17 +70,26 @@ func cited(evidence ...Citation) string {
 	return " [" + strings.Join(places, ", ") + "]"
 }
 
+// errorLines lists the fatal errors, the first few other messages, and the most frequent one. It
+// counts the messages of level error separately, so that warnings displace only errors that are
+// symptoms, and never the first.
 func (r *Report) errorLines() (all []Line) {
 	if len(r.Errors) == 0 {
 		return []Line{{Text: "No unusual errors or warnings were recognized."}}
 	}
 	most := slices.MaxFunc(r.Errors, func(a, b Error) int { return a.Count - b.Count }).First
-	others := 0
+	fatal, errors := 0, 0
 	for i, e := range r.Errors {
-		if e.Level != "fatal" {
-			others++
+		fits := i-fatal < maxErrors
+		switch e.Level {
+		case lines.Fatal.String():
+			fatal++
+			fits = fatal <= maxFatal
+		case lines.Error.String():
+			errors++
+			fits = fits || errors == 1 || errors <= maxErrors && !e.symptom
 		}
-		if (others > maxErrors || others == 0 && i >= maxFatal) && e.First != most {
+		if !fits && e.First != most {
 			continue
 		}
 		heading := e.heading

@@ -30,6 +30,7 @@ func TestTruncatedLastLine(t *testing.T) {
 		"etcdserver: published {Name:infra1 ClientURLs:[]}":            {"infra1"},
 		"consul: New leader elected: node-12":                          {"node-12"},
 		"raft: failed to contact: server-id=10.0.0.12:8300 time=1.5s":  {"10.0.0.12:8300"},
+		"raft: failed to contact: server-id=[fd00::2]:8300 time=1.5s":  {"[fd00::2]:8300"},
 		"rafthttp: lost the TCP streaming connection with peer 1a2b3c": {"1a2b3c"},
 	} {
 		if got := serverNames(t, first+at+message+"\n"+first); !slices.Equal(got, want) {
@@ -122,6 +123,30 @@ func TestReportedLines(t *testing.T) {
 		got := New(readText(t, line+"\n")).Errors
 		if len(got) != 1 || got[0].Level != want || !strings.Contains(got[0].First.Time, "T04:05:06") {
 			t.Errorf("%q gives %+v, want one line of level %s at 04:05:06", line, got, want)
+		}
+	}
+}
+
+// TestIPv6Addresses checks that a bracketed address is read and printed whole, wherever a line has it.
+func TestIPv6Addresses(t *testing.T) {
+	for _, address := range []string{"[::]:8201", "[fd00::2]:8300", "[2001:db8::2]:8300", "[fe80::2%eth0]:8300"} {
+		for _, message := range []string{
+			`failed to heartbeat to: peer=ADDRESS error=EOF`,
+			`failed to heartbeat to: peer="ADDRESS" error=EOF`,
+			`["failed to heartbeat to"] [peer=ADDRESS] [error=EOF]`,
+			`heartbeat timeout reached, starting election: last-leader-addr=ADDRESS last-leader-id=`,
+			`entering leader state: leader="Node at ADDRESS [Leader]"`,
+			`Failed to contact ADDRESS in 500ms`,
+			`Failed to heartbeat to ADDRESS: EOF`,
+			`Failed to AppendEntries to {Voter ADDRESS ADDRESS}: EOF`,
+			`Heartbeat timeout from "ADDRESS" reached, starting election`,
+			`Rejecting vote request from ADDRESS since we have a leader: ADDRESS`,
+			`peer ADDRESS has newer term, stopping replication`,
+		} {
+			line := "2021-02-03T04:05:06Z [WARN] raft: " + strings.ReplaceAll(message, "ADDRESS", address) + "\n"
+			if got := serverNames(t, line); !slices.Equal(got, []string{address}) {
+				t.Errorf("%snames %q, want %q", line, got, address)
+			}
 		}
 	}
 }
