@@ -16,7 +16,7 @@
 //	sim/internal/world/scheduler.go    the scheduler: the event loop and dispatch
 //	sim/internal/vtime/queue.go        the event queue; key.go defines the total order of events
 //	sim/internal/random/random.go      the PRNG, keyed by seed, identity, ordinal, and purpose
-//	sim/internal/world/server/step.go  calls Step; act.go executes the output one action at a time
+//	sim/internal/world/server/step.go  steps a driver; act.go executes its output action by action
 //	raft/raft.go                       Node.Step: input in, output out, no I/O
 //
 // # The path of a request

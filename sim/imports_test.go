@@ -124,7 +124,7 @@ var importRules = []importRule{
 		"sim/record"),
 		"the simulation is independent of its checkers and of the scenario file format"},
 	{"world/server", ours("raft", "kv", "stored", "watchdog", "random", "vtime", "world/disk", "sim/guest",
-		"sim/record", "text"),
+		"world/disk/journal", "sim/record", "text"),
 		"a server consists of a protocol, a store, and a disk, and communicates only through messages"},
 	{"world/disk", ours("raft", "stored", "random", "vtime", "world/disk/journal"),
 		"the disk only stores data and is independent of the server"},

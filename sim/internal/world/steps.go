@@ -255,11 +255,7 @@ func (ms *manualStepper) deliver(s *server.Server, m *parkedMessage) {
 
 // expire fires a timer of s. The minimum election timer always fires before the election timer.
 func (ms *manualStepper) expire(s *server.Server, timer raft.Timer) {
-	waits := s.IsArmed(raft.MinElectionTimer)
-	if node := s.Node(); node != nil {
-		waits = node.HasLiveLeader()
-	}
-	if timer == raft.ElectionTimer && waits && s.Role() != raft.Leader {
+	if timer == raft.ElectionTimer && s.HasLiveLeader() && s.Role() != raft.Leader {
 		ms.expire(s, raft.MinElectionTimer)
 	}
 	s.Expire(timer)

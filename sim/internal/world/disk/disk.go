@@ -229,6 +229,9 @@ func (d *Disk) issue(w *write, entries []raft.Entry) uint64 {
 // write as data loss.
 func (d *Disk) KeepSlots() { d.slotwise = true }
 
+// KeepsSlots reports whether [Disk.KeepSlots] has been called.
+func (d *Disk) KeepsSlots() bool { return d.slotwise }
+
 // Issued returns the number of the last write issued.
 func (d *Disk) Issued() uint64 { return d.issued }
 

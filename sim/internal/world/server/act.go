@@ -45,7 +45,7 @@ type Answer struct {
 	Reason   raft.Refusal  // reason for a rejection
 }
 
-// pendingActions tracks the actions that the server has yet to execute. [Server.act] executes them
+// pendingActions tracks the actions that the server has yet to execute. [Server.Act] executes them
 // in this order:
 //
 //   - release held messages whose state is now durable
@@ -66,15 +66,19 @@ type pendingActions struct {
 }
 
 func (a *pendingActions) begin(out *raft.Output) {
-	a.write = out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || out.CutThrough != 0
-	a.split, a.messages = false, len(out.Messages)
+	a.write, a.split, a.messages = hasWrite(out), false, len(out.Messages)
+}
+
+// hasWrite reports whether out requires a write to the disk.
+func hasWrite(out *raft.Output) bool {
+	return out.SaveHardState || out.SaveFrom != 0 || out.InstallSnapshot || out.CutThrough != 0
 }
 
 // Act executes the server's next action and returns the kind of its effect, or 0 if there is
 // nothing to do. [Server.Effect] returns the details.
 func (s *Server) Act() EffectKind {
 	s.busy = true
-	kind := s.act()
+	kind := s.driver.act()
 	s.busy = false
 	return kind
 }
@@ -92,11 +96,10 @@ func (s *Server) DefersSync() bool { return s.deferSync }
 // until its next action.
 func (s *Server) Effect() *Effect { return &s.effect }
 
-func (s *Server) act() EffectKind {
+// executeOutput executes the next of the [pendingActions].
+func (s *Server) executeOutput() EffectKind {
 	a := &s.pending
 	switch {
-	case s.box != nil:
-		return s.box.act()
 	case s.disk.Failure() != 0:
 		return Failed
 	case s.canRelease():
@@ -109,13 +112,13 @@ func (s *Server) act() EffectKind {
 		return s.send()
 	case a.answer.Outcome != 0:
 		return s.answer()
+	case len(s.answers) > 0:
+		s.effect.Answer, s.answers = s.answers[0], s.answers[1:]
+		return s.recordAnswer()
 	case s.onlyApplies():
 		if s.canApply() {
 			return s.apply()
 		}
-	case len(s.lateAnswers) > 0:
-		s.effect.Answer, s.lateAnswers = s.lateAnswers[0], s.lateAnswers[1:]
-		return s.recordAnswer()
 	case s.hasReadyRead():
 		return s.answerRead()
 	case s.snapshot.isDue(s.applied) && s.canTakeSnapshot():
@@ -128,29 +131,26 @@ func (s *Server) act() EffectKind {
 		return s.renameSnapshotFile()
 	case s.snapshotDurable():
 		return s.finishSnapshot()
-	case s.hasMore():
-		s.stepWithoutInput()
-		return Nothing
 	}
 	return 0
 }
 
-// onlyApplies reports whether the server has no guest, no reads, and no snapshot to take or finish.
-// Applying entries is then the only action that can follow the output of a step.
+// onlyApplies reports whether the server has no reads, and no snapshot to take or finish. Applying
+// entries is then the only action that can follow the output of a step.
 func (s *Server) onlyApplies() bool {
-	return s.guest == nil && len(s.reads) == 0 && s.snapshot.Index == 0 &&
-		!s.snapshot.isDue(s.applied) && !s.disk.FileSynced()
+	return len(s.reads) == 0 && s.snapshot.Index == 0 && !s.snapshot.isDue(s.applied) &&
+		!s.disk.FileSynced()
 }
 
 // HasPendingActions reports whether the server has any pending action.
-func (s *Server) HasPendingActions() bool {
-	if s.box != nil {
-		return s.box.hasActions()
-	}
+func (s *Server) HasPendingActions() bool { return s.driver.hasActions() }
+
+// hasOutput reports whether executeOutput has an action to execute or a deferred sync.
+func (s *Server) hasOutput() bool {
 	return s.stepPending() || s.canRelease() || s.hasReadyRead() ||
 		s.disk.WantsSync() && !s.halted ||
 		s.snapshot.isDue(s.applied) && s.canTakeSnapshot() || s.snapshot.isUnwritten() ||
-		s.CanRenameSnapshot() || s.snapshotDurable() || s.hasMore() || len(s.lateAnswers) > 0 ||
+		s.CanRenameSnapshot() || s.snapshotDurable() || len(s.answers) > 0 ||
 		s.disk.Failure() != 0
 }
 
@@ -192,14 +192,14 @@ func (s *Server) release() EffectKind {
 
 // write issues the next write of the output. Normally one write covers the whole output.
 //
-// If the disk completes writes one at a time ([disk.Config].Serial), an output of raftkv/raft is
-// split into three writes, so that a sync or a crash can fall between them: the hard state, the
-// first half of the entries, and the rest. If there is only one entry, the second write just
-// truncates the log. A guest's output is never split, because guests are guaranteed a single write.
+// If the disk completes writes one at a time ([disk.Config].Serial) and the driver allows it, the
+// output is split into three writes, so that a sync or a crash can fall between them: the hard
+// state, the first half of the entries, and the rest. If there is only one entry, the second write
+// just truncates the log.
 func (s *Server) write() EffectKind {
 	out, half := &s.out, len(s.out.Entries)/2
 	switch {
-	case !s.config.Disk.Serial || s.guest != nil || s.dropsStaleLog():
+	case !s.config.Disk.Serial || !s.traits.splitsWrites || s.dropsStaleLog():
 	case out.SaveHardState && (out.SaveFrom != 0 || out.InstallSnapshot):
 		part := raft.Output{SaveHardState: true, HardState: out.HardState}
 		out.SaveHardState, out.HardState = false, raft.HardState{}
@@ -220,13 +220,10 @@ func (s *Server) issue(out *raft.Output) EffectKind {
 	if number == 0 {
 		return Failed
 	}
-	if s.guest != nil {
-		s.commits.written(number, s.guestView.Commit.Index)
-	}
 	if out.SaveHardState || out.SaveFrom != 0 {
 		r := s.openRecord(record.Written)
 		r.Number, r.Term, r.Peer = number, out.HardState.CurrentTerm, out.HardState.VotedFor
-		if s.acceptor == nil {
+		if !s.disk.KeepsSlots() {
 			r.Index, r.Count = out.SaveFrom, uint32(len(out.Entries))
 			r.Success = out.SaveFrom != 0 && s.pending.write
 		}
@@ -258,7 +255,7 @@ func (s *Server) send() EffectKind {
 	messages := s.out.Messages
 	m := &messages[len(messages)-s.pending.messages]
 	s.pending.messages--
-	if s.guest == nil && s.node.Keeps(m.Promise()) || s.guest != nil && !s.guestHolds(m) {
+	if !s.driver.holds(m) {
 		s.effect.Message = m
 		return Sent
 	}
@@ -287,6 +284,12 @@ func (s *Server) hold(m *raft.Message, write uint64) {
 	s.closeRecord()
 }
 
+// appliedEntry is the position of an applied entry and the result of its command.
+type appliedEntry struct {
+	raft.LogState
+	result kv.Result
+}
+
 func (s *Server) apply() EffectKind {
 	s.applied++
 	e := s.Entry(s.applied)
@@ -307,21 +310,22 @@ func (s *Server) apply() EffectKind {
 		r.Success = !result.Repeated && !result.Refused()
 	}
 	s.closeRecord()
-	if s.program != nil && e.Kind == raft.Command {
-		s.saveResult(raft.LogState{Index: s.applied, Term: e.Term}, result)
+	position := raft.LogState{Index: s.applied, Term: e.Term}
+	if e.Kind == raft.Command {
+		s.lastCommand = appliedEntry{position, result}
 	}
 	if len(s.waiting) > 0 {
-		s.answerProposal(raft.LogState{Index: s.applied, Term: e.Term}, result)
+		s.answerProposal(position, result)
 	}
 	return Nothing
 }
 
-// answerProposal queues the response to the proposal whose entry was just applied, if any. With
-// raftkv/raft, only the first waiting proposal can match. For a guest, all waiting proposals are
-// searched, because a guest may assign a log position to a proposal and later abandon it.
+// answerProposal queues the response to the proposal whose entry was just applied, if any. It
+// searches all waiting proposals only if the protocol may assign a log position to a proposal and
+// later abandon it.
 func (s *Server) answerProposal(applied raft.LogState, result kv.Result) {
 	at := 0
-	if s.guest != nil {
+	if !s.traits.keepsPositions {
 		at = slices.IndexFunc(s.waiting, func(p Proposal) bool { return p.Position == applied })
 	}
 	if at < 0 || s.waiting[at].Position != applied {

@@ -5,20 +5,20 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/disk/journal"
 	"raftkv/sim/record"
 )
 
-// A box runs one incarnation of a [guest.BlackBox]. It passes events to the black box and queues
-// the calls that the black box makes (blackbox_host.go). [Server.Act] then executes them one at a
-// time (blackbox_act.go).
-//
-// A box also implements [guest.Guest], as a server with an empty log, so that the accessors of
-// [Server] need no special case.
+// A box is the driver of a [guest.BlackBox]. It passes events to the black box and queues the calls
+// that the black box makes (blackbox_host.go). [Server.Act] then executes them one at a time
+// (blackbox_act.go).
 type box struct {
 	*Server
-	impl   guest.BlackBox
-	losses bool // the black box wants to learn of lost messages
+	protocol *guest.Protocol
+
+	// The remaining fields belong to one incarnation.
+	impl     guest.BlackBox
+	lastView guest.View // as of the last action; the log appears empty
 
 	queue  []action // actions that are not yet executed start at queue[next]
 	next   int
@@ -29,21 +29,14 @@ type box struct {
 	role raft.Role
 	term raft.Term
 
-	alarms  []alarm        // the timers that are set, in order of setting
-	lost    []raft.Message // lost messages that the black box has not been told about
-	syncs   []uint64       // for each unfinished BeginSync, the write that it waits for
-	barrier uint64         // the write that a blocking Sync waits for, or 0
+	alarms []alarm        // the timers that are set, in order of setting
+	lost   []raft.Message // lost messages that the black box has not been told about
+	syncs  []uint64       // for each unfinished BeginSync, the write that it waits for
 
 	instantSyncs int // BeginSync calls that needed no disk since the server was last idle
 
 	message raft.Message // the message of the last action
 	booting bool         // the black box is starting
-}
-
-// boxState is the state of a black box's server that survives a crash.
-type boxState struct {
-	files disk.Files
-	boots uint64 // the number of incarnations so far
 }
 
 type alarm struct {
@@ -56,32 +49,29 @@ type alarm struct {
 func (s *Server) SetSubmissions(l *Submissions) { s.submissions = l }
 
 // IsBlackBox reports whether the server runs a [guest.BlackBox].
-func (s *Server) IsBlackBox() bool { return s.box != nil }
+func (s *Server) IsBlackBox() bool {
+	_, ok := s.driver.(*box)
+	return ok
+}
 
-// startBox starts a black box, for the first time or after a crash.
-func (s *Server) startBox(p *guest.Protocol) {
-	s.boxState.boots++
-	b := &box{Server: s, losses: p.Losses, role: raft.Follower, booting: true}
-	s.box, s.guest = b, b
-	s.guestView = guest.View{Role: raft.Follower, First: 1, Membership: s.founders}
-	s.recorded = protocolState{role: raft.Follower}
-	s.clearOutput()
-	start := s.guestStart(nil)
-	start.Again, start.Random, start.Stalls = s.boxState.boots > 1, s.draw, s.stalls
-	b.call(func() { b.impl = p.Boot(&start, b) })
+func (b *box) boot(recovered *journal.Recovery) {
+	if recovered != nil {
+		_, size := b.files.Size()
+		b.emit(record.Record{Kind: record.Restarted, Count: uint32(size)})
+	}
+	*b = box{Server: b.Server, protocol: b.protocol, role: raft.Follower, booting: true}
+	b.lastView = guest.View{Role: raft.Follower, First: 1, Membership: b.founders}
+	b.recorded = protocolState{role: raft.Follower}
+	b.clearOutput()
+	start := b.guestStart()
+	start.Again = recovered != nil
+	b.call(func() { b.impl = b.protocol.Boot(&start, b) })
 	b.booting = false
 }
 
-// restartBox restarts a black box after a crash.
-func (s *Server) restartBox() {
-	s.state = Running
-	_, size := s.boxState.files.Size()
-	s.emit(record.Record{Kind: record.Restarted, Count: uint32(size)})
-	p, _ := guest.Named(s.config.Protocol)
-	s.startBox(&p)
-}
+// finishBoot does nothing, because the calls that the black box made at boot are already queued.
+func (*box) finishBoot(*journal.Recovery) {}
 
-// close terminates the black box.
 func (b *box) close() {
 	if b.impl != nil {
 		b.impl.Close()
@@ -109,9 +99,7 @@ func (b *box) call(f func()) {
 	b.armWake()
 }
 
-// step passes the server's current input to the black box.
-func (b *box) step() {
-	b.busy = true
+func (b *box) handleInput() {
 	switch b.in.Type {
 	case raft.Receive:
 		_, data := record.SplitOpaque(b.in.Message)
@@ -119,8 +107,10 @@ func (b *box) step() {
 	case 0:
 		b.call(b.wake)
 	}
-	b.busy = false
 }
+
+// handleSync does nothing, because a completed sync is one of the black box's actions.
+func (*box) handleSync() {}
 
 // wake reports the oldest lost message or, if there is none, fires the earliest expired timer.
 func (b *box) wake() {
@@ -161,9 +151,9 @@ func (b *box) armWake() {
 	b.timers.wakeAt(at, b.recorder.Now())
 }
 
-// submit passes a client's request to the black box. The zero Request is a probe.
-func (b *box) submit(r Request) {
-	number, text := b.submissions.add(r, b.id, b.boxState.boots)
+// handleRequest passes a client's request to the black box. The zero Request is a probe.
+func (b *box) handleRequest(r Request) {
+	number, text := b.submissions.add(r, b.id, b.boots)
 	b.emit(record.Record{
 		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
 		Digest: record.Digest(r.Command),
@@ -176,12 +166,12 @@ func (b *box) submit(r Request) {
 // Probe submits a command that has no effect on the store to a black box. A healed cluster shows
 // that it is live by applying a probe. Raft does not require a new leader to commit anything on its
 // own, so without a new command the cluster might never apply the old ones.
-func (s *Server) Probe() { s.box.submit(Request{}) }
+func (s *Server) Probe() { s.driver.(*box).handleRequest(Request{}) }
 
 // NotifyLost tells a black box that the network has dropped its message m, provided that it asked
 // for such notifications and has not crashed since it sent m.
 func (s *Server) NotifyLost(m *raft.Message) {
-	if b := s.box; b.losses && s.state != Down && m.Round == s.boxState.boots {
+	if b := s.driver.(*box); b.protocol.Losses && s.state != Down && m.Round == s.boots {
 		b.lost = append(b.lost, *m)
 		b.armWake()
 	}
@@ -189,7 +179,7 @@ func (s *Server) NotifyLost(m *raft.Message) {
 
 // Describe records a black box's description of what it is waiting for.
 func (s *Server) Describe() {
-	b := s.box
+	b := s.driver.(*box)
 	if slices.ContainsFunc(b.queue[b.next:], func(a action) bool { return a.kind == panicAction }) {
 		return // the black box has failed, and must not be called again
 	}
@@ -205,11 +195,11 @@ func (s *Server) Describe() {
 	b.queue = nil
 }
 
-// Step implements [guest.Guest]. The server calls step instead.
-func (b *box) Step(*raft.Input, *raft.Output) { panic("server: a black box has no step function") }
+func (b *box) view() *guest.View { return &b.lastView }
 
-// View implements [guest.Guest].
-func (b *box) View() guest.View { return b.guestView }
+// A black box shows neither its log nor its membership, and orders its own messages and syncs.
 
-// Entry implements [guest.Guest]. The log of a black box is not visible.
-func (b *box) Entry(raft.Index) raft.Entry { return raft.Entry{} }
+func (*box) entry(raft.Index) raft.Entry          { return raft.Entry{} }
+func (*box) holds(*raft.Message) bool             { return false }
+func (b *box) appliedMembership() raft.Membership { return b.founders }
+func (*box) futureMemberships() []raft.Membership { return nil }

@@ -37,7 +37,6 @@ const (
 	panicAction                           // err
 )
 
-// act is [Server.act] for a black box.
 func (b *box) act() EffectKind {
 	switch {
 	case b.disk.Failure() != 0:
@@ -63,7 +62,6 @@ func (b *box) act() EffectKind {
 	return 0
 }
 
-// hasActions is [Server.HasPendingActions] for a black box.
 func (b *box) hasActions() bool {
 	return b.disk.Failure() != 0 || b.disk.Stable() > b.pending.stable || b.disk.WantsSync() ||
 		b.pending.answer.Outcome != 0 || b.barrier != 0 || b.next < len(b.queue) || b.hasSynced()
@@ -75,7 +73,7 @@ func (b *box) hasSynced() bool { return len(b.syncs) > 0 && b.syncs[0] <= b.pend
 // persist handles a completed sync.
 func (b *box) persist() {
 	b.pending.stable = b.disk.Stable()
-	b.boxState.files.Persist(&b.disk)
+	b.files.Persist(&b.disk)
 	if b.barrier <= b.pending.stable {
 		b.barrier = 0
 	}
@@ -86,11 +84,11 @@ func (b *box) persist() {
 func (b *box) run(a *action) EffectKind {
 	switch a.kind {
 	case sendAction:
-		b.message = raft.Message{From: b.id, To: a.to, Data: a.data, Round: b.boxState.boots}
+		b.message = raft.Message{From: b.id, To: a.to, Data: a.data, Round: b.boots}
 		b.effect.Message = &b.message
 		return Sent
 	case writeAction:
-		b.boxState.files.Issue(a.write)
+		b.files.Issue(a.write)
 		b.emit(record.Record{
 			Kind: record.Written, Number: b.disk.Issued() + 1, Key: ShortName(a.write.File),
 			Count: uint32(len(a.write.Data)), Success: a.write.Replace,
@@ -108,7 +106,8 @@ func (b *box) run(a *action) EffectKind {
 		b.emit(a.record)
 	case roleAction:
 		b.recorded.role, b.recorded.term = a.role, a.record.Term
-		b.guestView.Role, b.guestView.CurrentTerm = a.role, a.record.Term
+		b.lastView.Role, b.lastView.CurrentTerm = a.role, a.record.Term
+		b.lastView.Commit.Term = a.record.Term // unknown, so assume that the leader has committed
 		b.emit(a.record)
 	case recordAction:
 		b.emit(a.record)
@@ -127,13 +126,12 @@ const instantSyncsMax = 100
 // see [disk.Files]. If an earlier sync covers them, it waits only for that sync, which may have
 // completed already.
 func (b *box) requestSync(kind actionKind) EffectKind {
-	files := &b.boxState.files
-	if files.HasUncovered() || b.instantSyncs >= instantSyncsMax {
+	if b.files.HasUncovered() || b.instantSyncs >= instantSyncsMax {
 		write := b.disk.Write(&raft.Output{})
 		if write == 0 {
 			return Failed
 		}
-		files.Cover(write)
+		b.files.Cover(write)
 		b.instantSyncs = 0
 	}
 	switch {
@@ -166,10 +164,10 @@ func (b *box) apply(a *action) {
 
 // awaitsResponse reports whether a client is waiting for this incarnation to respond to sub.
 func (b *box) awaitsResponse(sub *submission) bool {
-	return !sub.isProbe() && !sub.finished && sub.server == b.id && sub.boot == b.boxState.boots
+	return !sub.isProbe() && !sub.finished && sub.server == b.id && sub.boot == b.boots
 }
 
 // setApplied sets the last applied index, which is all that is known of the commit index.
 func (b *box) setApplied(index raft.Index) {
-	b.applied, b.recorded.commit, b.guestView.Commit.Index = index, index, index
+	b.applied, b.recorded.commit, b.lastView.Commit.Index = index, index, index
 }

@@ -72,7 +72,7 @@ func (b *box) Send(to raft.ServerID, name, data string) {
 }
 
 // Load implements [guest.Host].
-func (b *box) Load(file string) string { return b.boxState.files.Read(file) }
+func (b *box) Load(file string) string { return b.files.Read(file) }
 
 // Append implements [guest.Host].
 func (b *box) Append(file, data string) { b.stage(disk.FileWrite{File: file, Data: data}) }
@@ -86,8 +86,8 @@ func (b *box) stage(w disk.FileWrite) {
 	if len(w.File) > nameMax {
 		misuse("a file name has %d bytes; use at most %d", len(w.File), nameMax)
 	}
-	b.boxState.files.Stage(w)
-	if count, size := b.boxState.files.Size(); count > filesMax || size > fileSizeMax {
+	b.files.Stage(w)
+	if count, size := b.files.Size(); count > filesMax || size > fileSizeMax {
 		misuse("the server has %d files with %d MB; the limits are %d files and %d MB",
 			count, size>>20, filesMax, fileSizeMax>>20)
 	}

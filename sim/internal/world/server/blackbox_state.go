@@ -12,10 +12,11 @@ func (c *Config) HidesRoles() bool {
 }
 
 // Files describes the files of a black box.
-func (s *Server) Files() []disk.FileInfo { return s.boxState.files.List() }
+func (s *Server) Files() []disk.FileInfo { return s.files.List() }
 
 // DelayedCalls returns the number of calls that a black box has made after a blocking sync that has
 // not completed, and reports whether there is such a sync.
 func (s *Server) DelayedCalls() (calls int, syncing bool) {
-	return len(s.box.queue) - s.box.next, s.box.barrier != 0
+	b := s.driver.(*box)
+	return len(b.queue) - b.next, s.barrier != 0
 }

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"errors"
+
 	"raftkv/raft"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/world/disk/journal"
 	"raftkv/sim/record"
 )
 
@@ -51,27 +54,23 @@ func (s *Server) stop(kind record.Kind) {
 	s.state = Down
 	s.timers.stop()
 	s.CloseProgram()
-	if s.box != nil {
-		r.Count = uint32(s.boxState.files.Crash(&s.disk, s.boxState.boots))
-	}
+	r.Count = uint32(s.files.Crash(&s.disk, s.boots))
 	s.disk.Crash()
 	s.clearVolatile()
 	s.emit(r)
 }
+
+// errLogLost is the restart error of a server that has lost part of its log and cannot repair it.
+var errLogLost = errors.New(stored.LogUnrepairable)
 
 // Restart restarts the server from its disk and reports whether it succeeded. It fails if the disk
 // cannot be trusted. The server must then stay down permanently, because it cannot know what it has
 // promised.
 func (s *Server) Restart() (ok bool) {
 	s.busy = true
-	durable, err := s.disk.Recover()
-	if s.box != nil {
-		s.restartBox()
-		s.busy = false
-		return true
-	}
+	recovered, err := s.disk.Recover()
 	s.recordDamage()
-	if err == nil && durable.Lacks != (raft.Loss{}) && !s.canRepair() {
+	if err == nil && recovered.Lacks != (raft.Loss{}) && !s.traits.repairs {
 		err = errLogLost
 	}
 	if err != nil {
@@ -80,39 +79,38 @@ func (s *Server) Restart() (ok bool) {
 		return false
 	}
 	s.state = Running
-	if s.config.Protocol != "" {
-		s.disk.DropStaleLog(&durable.Durable) // raftkv/raft requests this write itself
-		s.pending.stable = s.disk.Stable()
-	}
-	s.staleLog = s.config.Protocol == "" && disk.IsStale(&durable.Durable)
-	s.startProtocol(&durable.Durable)
+	s.boots++
+	s.driver.boot(&recovered)
+	s.driver.finishBoot(&recovered)
+	s.startTimers()
+	s.busy = false
+	return true
+}
+
+// recordRestarted records a restart, and restores the store from the recovered snapshot. The
+// argument last is the highest index that the protocol has recovered.
+func (s *Server) recordRestarted(recovered *journal.Recovery, last raft.Index) {
 	if lost := s.LogLoss(); lost != (raft.Loss{}) {
 		s.emit(record.Record{
-			Kind: record.LogLost, Index: lost.Index, EntryTerm: lost.Term, Text: durable.Damage,
+			Kind: record.LogLost, Index: lost.Index, EntryTerm: lost.Term, Text: recovered.Damage,
 		})
 	}
 	s.emit(record.Record{
-		Kind: record.Restarted, Term: durable.CurrentTerm, Peer: durable.VotedFor,
-		Index: s.lastOnDisk(&durable.Durable),
+		Kind: record.Restarted, Term: recovered.CurrentTerm, Peer: recovered.VotedFor, Index: last,
 	})
-	if snapshot := &durable.Snapshot; snapshot.Index != 0 {
+	if snapshot := &recovered.Snapshot; snapshot.Index != 0 {
 		s.restore(snapshot)
 		s.emit(s.snapshotRecord(record.SnapshotRecovered, snapshot))
 	}
-	s.recordRecovered(&durable.Durable)
-	if s.acceptor != nil {
-		s.recordAccepted()
+}
+
+// recordRecovered records the entries from first to last as recovered from the disk.
+func (s *Server) recordRecovered(first, last raft.Index, entry func(raft.Index) raft.Entry) {
+	for i := first; i <= last; i++ {
+		e := entry(i)
+		s.openRecord(record.Recovered).SetEntry(i, &e)
+		s.closeRecord()
 	}
-	s.recordRegained(durable.Lacks)
-	if s.guest != nil {
-		s.finishGuestRestart(&durable.Durable)
-	} else if durable.CurrentTerm < durable.Snapshot.Term && s.recorded.term > durable.CurrentTerm {
-		s.emit(record.Record{Kind: record.BecameFollower, Term: s.recorded.term})
-	}
-	s.timers.applyOutput(&s.out, s.recorded.role, s.recorder.Now())
-	s.startHashicorpTimers()
-	s.busy = false
-	return true
 }
 
 // Pause suspends the server but not its disk. The caller must queue incoming messages until

@@ -99,7 +99,7 @@ func (s *Server) recordNextDamage() {
 // log.
 func (s *Server) recordRegained(lost raft.Loss) {
 	if lost != (raft.Loss{}) && s.LogLoss() == (raft.Loss{}) {
-		last := s.lastEntry()
+		last := s.driver.view().Last
 		s.emit(record.Record{
 			Kind: record.LogRegained, Index: last.Index, EntryTerm: last.Term,
 		})

@@ -13,7 +13,7 @@ import (
 
 // hasEtcdTimers reports whether the server runs with [EtcdTimers].
 func (s *Server) hasEtcdTimers() bool {
-	return s.config.Timers == EtcdTimers && s.guest == nil && !s.halted &&
+	return s.traits.timerModel == EtcdTimers && !s.halted &&
 		s.timers.lastDrawn > 0 && s.config.Heartbeat > 0
 }
 

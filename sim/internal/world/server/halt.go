@@ -93,25 +93,16 @@ func (s *Server) Halt() {
 func (s *Server) HasUnsyncedWrites() bool { return s.disk.Issued() > s.pending.stable }
 
 // AwaitsDisk reports whether a halted server runs a guest that is blocked until its next sync.
-func (s *Server) AwaitsDisk() bool {
-	p, _ := guest.Named(s.config.Protocol)
-	return p.Blocks && s.HasUnsyncedWrites()
-}
+func (s *Server) AwaitsDisk() bool { return s.traits.blocks && s.HasUnsyncedWrites() }
 
 // AfterCrash returns the state and commit index that the server would recover if it crashed now. It
 // also reports whether the server could restart.
 func (s *Server) AfterCrash() (_ raft.Durable, commit raft.Index, starts bool) {
 	d, err := s.disk.AfterCrash()
-	return d, s.commits.durable, err == nil && (d.Lacks == raft.Loss{} || s.canRepair())
-}
-
-// CopyOfGuest returns a copy of the guest, or nil if the guest cannot be copied or the server is
-// down.
-func (s *Server) CopyOfGuest() guest.Guest {
-	if g, ok := s.guest.(guest.Copier); ok && s.state != Down {
-		return g.Copy()
+	if g := s.asGuest(); g != nil {
+		commit = g.commits.durable
 	}
-	return nil
+	return d, commit, err == nil && (d.Lacks == raft.Loss{} || s.traits.repairs)
 }
 
 // Expire fires a timer of a halted server, whether or not the timer is armed.
@@ -128,7 +119,7 @@ func (s *Server) IsArmed(timer raft.Timer) bool {
 // CanSnapshot reports whether the server has applied an entry since its last snapshot and knows the
 // membership at its last applied entry.
 func (s *Server) CanSnapshot() bool {
-	return s.applied > s.newestSnapshot() && s.appliedMembership() != raft.Membership{}
+	return s.applied > s.newestSnapshot() && s.driver.appliedMembership() != raft.Membership{}
 }
 
 // Snapshot makes a halted server take a snapshot. Writing the snapshot becomes a pending action.
@@ -181,9 +172,7 @@ func (s *Server) TakeHeld() (held []HeldMessage) {
 // disk. It does nothing and returns false if the message need not wait, because its write or the
 // state it depends on is already durable.
 func (s *Server) HoldAgain(held *HeldMessage) bool {
-	m := &held.Message
-	holds := held.Write > s.pending.stable &&
-		(s.guest == nil && !s.node.Keeps(m.Promise()) || s.guest != nil && s.guestHolds(m))
+	holds := held.Write > s.pending.stable && s.driver.holds(&held.Message)
 	if holds {
 		s.held = append(s.held, *held)
 	}

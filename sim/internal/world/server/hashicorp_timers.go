@@ -37,8 +37,7 @@ type hashicorpTimers struct {
 
 // hasHashicorpTimers reports whether the server runs with [HashicorpTimers].
 func (s *Server) hasHashicorpTimers() bool {
-	return s.config.Timers == HashicorpTimers && s.guest == nil && !s.halted &&
-		s.timers.lastDrawn > 0
+	return s.traits.timerModel == HashicorpTimers && !s.halted && s.timers.lastDrawn > 0
 }
 
 // startHashicorpTimers begins to poll after a start or restart. The first poll is the election
@@ -100,7 +99,7 @@ func (s *Server) watchesLease() bool {
 // noteContacts updates lastContact if the last step received a response. Winning an election counts
 // as contact with every server, and adding a server counts as contact with that server.
 func (s *Server) noteContacts() {
-	h, members := &s.timers.hashicorp, s.node.Membership().Members()
+	h, members := &s.timers.hashicorp, s.Membership().Members()
 	heard := members &^ h.tracked
 	if m := s.in.Message; s.in.Type == raft.Receive && m.Term == s.recorded.term &&
 		(m.Type == raft.AppendEntriesResponse || m.Type == raft.InstallSnapshotResponse) {
@@ -115,7 +114,7 @@ func (s *Server) noteContacts() {
 // leaseLeft returns the time until the leader must step down unless it gets more responses. The
 // result is 0 if that time has come.
 func (s *Server) leaseLeft() (left vtime.Duration) {
-	h, membership := &s.timers.hashicorp, s.node.Membership()
+	h, membership := &s.timers.hashicorp, s.Membership()
 	local, lease := s.timers.monotonic(s.recorder.Now()), HashicorpLease(s.config.MinElection)
 	h.lastContact[s.id] = local
 	voters := membership.Electors()

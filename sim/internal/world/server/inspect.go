@@ -15,15 +15,6 @@ func (s *Server) ID() raft.ServerID { return s.id }
 // State returns the server's current state.
 func (s *Server) State() State { return s.state }
 
-// Node returns the server's Raft node, or nil if the server runs a guest. The caller must not
-// modify the node.
-func (s *Server) Node() *raft.Node {
-	if s.guest != nil {
-		return nil
-	}
-	return &s.node
-}
-
 // Applied returns the index of the last entry that the store has applied.
 func (s *Server) Applied() raft.Index { return s.applied }
 

@@ -1,138 +1,162 @@
 package server
 
 import (
+	"math"
 	"slices"
 	"strings"
 
-	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/disk/journal"
 	"raftkv/sim/record"
 )
 
-// This file supports guests that are complete programs with their own threads and timers; see
-// [guest.Program].
+// programDriver runs a guest that is a [guest.Program], with its own threads and timers. It wraps
+// the guest's other driver from one start until the program is closed.
+type programDriver struct {
+	driver
+	guest   *guestDriver
+	program guest.Program
 
-// WakeTimer fires when a [guest.Program] needs to run even though no input has arrived. Its
-// expiration is not recorded, because the program's resulting actions produce their own records.
-const WakeTimer = raft.TimerCount
-
-// armWakeTimer arms the [WakeTimer] for the time at which the program next needs to run.
-func (s *Server) armWakeTimer() {
-	if s.box != nil && s.state != Down {
-		s.box.armWake()
-	}
-	if s.program == nil {
-		return
-	}
-	s.timers.wakeAt(s.program.Wake(), s.recorder.Now())
+	requests []Request      // requests given to the program since it started
+	results  []appliedEntry // results of the most recently applied entries
 }
 
-// stepWithoutInput steps the program without an input.
-func (s *Server) stepWithoutInput() {
-	s.in.Type = 0
-	s.step()
+func newProgramDriver(g *guestDriver, wrapped driver, p guest.Program) *programDriver {
+	d := &programDriver{driver: wrapped, guest: g, program: p}
+	g.rules.Later, g.afterCall = true, d.afterCall
+	if _, g.traits.decidesSnapshots = p.(guest.Snapshotter); g.traits.decidesSnapshots {
+		g.snapshot.due = math.MaxUint64
+	}
+	return d
 }
 
-// Statement is a statement that one of the program's threads is about to execute.
-type Statement = guest.Statement
+// unwrapProgram returns the driver that d wraps if d is a programDriver, and otherwise d.
+func unwrapProgram(d driver) driver {
+	if p, ok := d.(*programDriver); ok {
+		return p.driver
+	}
+	return d
+}
 
-// SetStalls sets the hook that decides where the program's threads stall. It takes effect when the
-// program next starts. If stalls is nil, the threads never stall.
-func (s *Server) SetStalls(stalls guest.Stalls) { s.stalls = stalls }
+func (d *programDriver) finishBoot(recovered *journal.Recovery) {
+	d.driver.finishBoot(recovered)
+	d.handleOutput()
+}
 
-// LocalDuration returns how far the server's clock advances during the virtual duration d.
-func (s *Server) LocalDuration(d vtime.Duration) vtime.Duration { return s.timers.clock.toLocal(d) }
-
-// recordPrinted records the lines that the program printed during its last step.
-func (s *Server) recordPrinted() {
-	if s.program == nil {
+func (d *programDriver) close() {
+	if d.program == nil {
 		return
 	}
-	for line := range strings.Lines(s.program.Printed()) {
+	g := d.guest
+	d.program.Close()
+	d.program = nil
+	g.driver, g.afterCall, g.traits.decidesSnapshots = d.driver, nil, false
+	g.answers = g.answers[:0]
+}
+
+func (d *programDriver) handleInput() {
+	s := d.guest.Server
+	if s.in.Type == raft.Persisted {
+		d.program.Unwritten(s.unwritten())
+	}
+	d.program.SetClock(s.timers.clocks(s.recorder.Now()))
+	d.driver.handleInput()
+	d.handleOutput()
+}
+
+// afterCall records the lines that the program has printed, and arms the [WakeTimer] for the time
+// at which the program next needs to run.
+func (d *programDriver) afterCall() {
+	s := d.guest.Server
+	for line := range strings.Lines(d.program.Printed()) {
 		s.emit(record.Record{Kind: record.Printed, Text: strings.TrimRight(line, "\r\n")})
 	}
+	s.timers.wakeAt(d.program.Wake(), s.recorder.Now())
 }
 
-func (s *Server) hasMore() bool { return s.program != nil && s.program.HasMore() }
-
-// ProposalCounts counts the requests that a server passed to its program in a run, and the
-// program's responses.
-type ProposalCounts struct{ Submitted, Accepted, Refused int }
-
-// ProposalCounts returns the server's counts, which are zero unless it runs a [guest.Program].
-func (s *Server) ProposalCounts() ProposalCounts { return s.proposals }
-
-// submitToProgram passes a request to the program, and saves it so that a later response can be
+// handleRequest passes a request to the program, and saves it so that a later response can be
 // matched to it.
-func (s *Server) submitToProgram(r Request) {
-	s.requests = append(s.requests, r)
-	s.proposals.Submitted++
+func (d *programDriver) handleRequest(r Request) {
+	s := d.guest.Server
+	if s.bypassesLog(&r) {
+		s.read(r)
+		return
+	}
+	d.requests = append(d.requests, r)
+	d.guest.proposals.Submitted++
+	s.in.Type, s.in.Command = raft.Propose, r.Command
 	s.step()
 }
 
-// maxResults limits how many results of applied entries are kept while the program has yet to match
-// those entries to requests.
-const maxResults = 1024
-
-// appliedEntry is the position of an applied entry and the result of its command.
-type appliedEntry struct {
-	raft.LogState
-	result kv.Result
-}
-
-// handleProgramOutput processes the responses in the program's last output, and schedules a
-// snapshot if the program requests one.
-func (s *Server) handleProgramOutput() {
-	if p, decides := s.program.(guest.Snapshotter); decides && p.TakesSnapshot() {
-		s.snapshot.due = s.applyThrough
+// handleOutput processes the responses in the program's last output, and schedules a snapshot if
+// the program requests one.
+func (d *programDriver) handleOutput() {
+	s, counts := d.guest.Server, &d.guest.proposals
+	if p, decides := d.program.(guest.Snapshotter); decides && p.TakesSnapshot() {
+		s.snapshot.due = max(s.applyThrough, s.out.ApplyThrough)
 	}
-	for _, a := range s.program.Answers() {
-		r := s.requests[a.Request-1]
-		switch at := s.resultOf(a.Proposed); {
-		case a.Refusal != 0:
-			s.proposals.Refused++
-			s.lateAnswers = append(s.lateAnswers, s.refusal(r, a.Refusal))
-		case at != nil:
-			s.proposals.Accepted++
-			s.recordProposed(&r, a.Proposed)
-			s.lateAnswers = append(s.lateAnswers, answerTo(r, a.Proposed, at.result))
-		default:
-			s.proposals.Accepted++
-			s.recordProposed(&r, a.Proposed)
+	for _, a := range d.program.Answers() {
+		r := d.requests[a.Request-1]
+		if a.Refusal != 0 {
+			counts.Refused++
+			s.answers = append(s.answers, s.refusal(r, a.Refusal))
+			continue
+		}
+		counts.Accepted++
+		s.recordProposed(&r, a.Proposed)
+		if at := d.resultOf(a.Proposed); at != nil {
+			s.answers = append(s.answers, answerTo(r, a.Proposed, at.result))
+		} else {
 			s.waiting = append(s.waiting, Proposal{Request: r, Position: a.Proposed})
 		}
 	}
 }
 
-// saveResult saves the result of an applied entry for later, when the program reports which request
-// the entry belongs to.
-func (s *Server) saveResult(entry raft.LogState, result kv.Result) {
-	if len(s.results) == maxResults {
-		s.results = slices.Delete(s.results, 0, maxResults/2)
+// act executes the next action of the last output. Once there is none, it collects the actions that
+// did not fit in that output.
+func (d *programDriver) act() EffectKind {
+	s := d.guest.Server
+	s.lastCommand.Index = 0
+	kind := d.driver.act()
+	if s.lastCommand.Index != 0 {
+		d.saveResult(s.lastCommand)
 	}
-	s.results = append(s.results, appliedEntry{entry, result})
+	if kind == 0 && d.program.HasMore() {
+		s.stepWithoutInput()
+		return Nothing
+	}
+	return kind
 }
 
-func (s *Server) resultOf(entry raft.LogState) *appliedEntry {
-	for i := len(s.results) - 1; i >= 0; i-- {
-		if s.results[i].LogState == entry {
-			return &s.results[i]
+func (d *programDriver) hasActions() bool { return d.driver.hasActions() || d.program.HasMore() }
+
+// maxResults limits how many results of applied entries are kept while the program has yet to match
+// those entries to requests.
+const maxResults = 1024
+
+// saveResult saves the result of an applied entry for later, when the program reports which request
+// the entry belongs to.
+func (d *programDriver) saveResult(e appliedEntry) {
+	if len(d.results) == maxResults {
+		d.results = slices.Delete(d.results, 0, maxResults/2)
+	}
+	d.results = append(d.results, e)
+}
+
+func (d *programDriver) resultOf(entry raft.LogState) *appliedEntry {
+	for i := len(d.results) - 1; i >= 0; i-- {
+		if d.results[i].LogState == entry {
+			return &d.results[i]
 		}
 	}
 	return nil
 }
 
-// decidesSnapshots reports whether the program chooses when to take snapshots.
-func (s *Server) decidesSnapshots() bool {
-	_, decides := s.program.(guest.Snapshotter)
-	return decides
-}
-
 // unwritten returns the number of the program's writes that are not yet durable. It excludes a
 // snapshot write, which the server issues on its own.
-func (s *Server) unwritten(stable uint64) uint64 {
+func (s *Server) unwritten() uint64 {
+	stable := s.disk.Stable()
 	count := s.disk.Issued() - stable
 	if s.snapshot.write > stable {
 		count--
@@ -140,15 +164,14 @@ func (s *Server) unwritten(stable uint64) uint64 {
 	return count
 }
 
-// CloseProgram closes the guest if it is a program. It is called when the server stops or the run
-// ends. The guest's last view remains available.
-func (s *Server) CloseProgram() {
-	if s.program != nil {
-		s.program.Close()
+// ProposalCounts counts the requests that a server passed to its program in a run, and the
+// program's responses.
+type ProposalCounts struct{ Submitted, Accepted, Refused int }
+
+// ProposalCounts returns the server's counts, which are zero unless it runs a [guest.Program].
+func (s *Server) ProposalCounts() ProposalCounts {
+	if d := s.asGuest(); d != nil {
+		return d.proposals
 	}
-	if s.box != nil {
-		s.box.close()
-	}
-	s.program = nil
-	s.requests, s.lateAnswers, s.results = s.requests[:0], s.lateAnswers[:0], s.results[:0]
+	return ProposalCounts{}
 }

@@ -112,8 +112,8 @@ func TestAGuestKeepsToTheRules(t *testing.T) {
 	config.Protocol = "ticker"
 	r := newHarnessWith(t, config)
 	defer func() {
-		s := r.server
-		want := s.rules.Broken(&s.in, &s.out, &s.guestView)
+		s := r.server.asGuest()
+		want := s.rules.Broken(&s.in, &s.out, s.view())
 		if got := recover(); got != contractError(want) || want == "" || !s.Busy() {
 			t.Errorf("the server ends with %v, want %q", got, want)
 		}

@@ -3,6 +3,7 @@ package server
 import (
 	"slices"
 
+	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/record"
 )
@@ -15,6 +16,20 @@ type PendingRead struct {
 	Confirmed bool
 	Index     raft.Index // once confirmed, the index that the store must reach first
 	Dropped   bool       // the node lost leadership before confirming the read
+}
+
+// bypassesLog reports whether r is a read that the server serves without appending an entry.
+func (s *Server) bypassesLog(r *Request) bool {
+	return s.config.Reads != ReadLog && kv.IsGet(r.Command)
+}
+
+// read queues a read that bypasses the log.
+func (s *Server) read(r Request) {
+	if s.config.Reads == ReadStale {
+		s.readStale(r)
+	} else {
+		s.beginRead(r)
+	}
 }
 
 // readStale queues a possibly stale read of the local store. The read waits until the store has

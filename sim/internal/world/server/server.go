@@ -6,13 +6,11 @@
 // server between any two actions.
 //
 // The protocol is either raftkv/raft or a guest, which is another implementation that is plugged in
-// through package guest.
+// through package guest. The server reaches it only through a driver; see driver.go.
 //
-// Start reading at [Server]. step.go handles events, protocol.go calls the protocol, act.go
-// executes its output, crash.go implements crash and restart, start.go executes what a guest does
-// while it starts, snapshot.go takes and installs snapshots, halt.go supports manual stepping after
-// virtual time has stopped, and inspect.go provides read-only accessors. A black box takes a
-// separate path, which starts in blackbox.go.
+// Start reading at [Server]. step.go handles events, act.go executes the output, crash.go
+// implements crash and restart, snapshot.go takes and installs snapshots, halt.go supports manual
+// stepping after virtual time has stopped, and inspect.go provides read-only accessors.
 package server
 
 import (
@@ -33,12 +31,16 @@ type Server struct {
 	// These parts are kept outside the process struct because they are large and reset themselves.
 	disk   disk.Disk
 	timers timers
-	node   raft.Node
 	out    raft.Output // the output of the last step
 	store  kv.Store
 
-	timerWatcher TimerWatcher // may be nil
-	submissions  *Submissions // used only by a black box
+	// These fields are set by the caller and kept from run to run. Each may be nil.
+	timerWatcher     TimerWatcher
+	reportInvariants func(error)
+	watchdogCall     *watchdog.Call // detects a guest step that never returns
+	stalls           guest.Stalls   // where a guest's threads stall
+	history          *History
+	submissions      *Submissions
 }
 
 type process struct {
@@ -47,42 +49,30 @@ type process struct {
 	config   *Config
 	recorder *record.Recorder
 
-	state State
+	driver driver
+	traits traits
 
-	options      raft.Options // options that the node was last started with
+	state        State
+	boots        uint64       // number of incarnations so far
+	files        disk.Files   // the disk's contents, if the protocol has its own format
+	options      raft.Options // options that the protocol was last started with
 	storeStalled bool         // see [Server.StallStore]
+	halted       bool         // see [Server.Halt]
+	drawCount    uint64       // random numbers drawn by the protocol, across restarts
 
-	halted  bool     // see [Server.Halt]
-	history *History // nil in ordinary runs
-
-	drawCount uint64 // random numbers drawn by the guest, across restarts
-	boxState  boxState
-	proposals ProposalCounts
-
-	// The remaining fields are volatile state, like the node, its output, and the store. A restart
-	// overwrites the node and its output.
-	guest        guest.Guest     // runs instead of the node if not nil
-	acceptor     guest.Acceptor  // the guest, if it implements Acceptor
-	program      guest.Program   // the guest, if it implements Program
-	box          *box            // the guest, if it is a black box
-	requests     []Request       // requests given to the program since it started
-	lateAnswers  []Answer        // the program's responses that are not yet sent
-	results      []appliedEntry  // results of the most recently applied entries
-	guestView    guest.View      // the guest's view after its last step
-	rules        guest.Rules     // validates the guest's steps
-	watchdogCall *watchdog.Call  // detects a guest step that never returns
-	stalls       guest.Stalls    // where the program's threads stall; may be nil
-	commits      savedCommits    // commit indexes saved with the guest's writes
+	// The remaining fields are volatile state, like the output and the store.
 	in           raft.Input      // reused; only the fields for in.Type are valid
 	recorded     protocolState   // protocol state as last recorded
 	elected      election        // valid while the server is leader
 	busy         bool            // see [Server.Busy]
-	inspection   *inspection     // checks the node's steps; may be nil
 	applied      raft.Index      // lastApplied in Figure 2
-	members      raft.Membership // a guest's membership as of applied; zero if unknown
+	members      raft.Membership // membership as of applied; zero if unknown
 	changeTarget raft.Membership // target of the last accepted membership change
 	applyThrough raft.Index      // index through which entries are to be applied
 	pending      pendingActions
+	answers      []Answer      // responses to send after pending.answer
+	lastCommand  appliedEntry  // the most recently applied command
+	barrier      uint64        // the write that blocks the whole process until it is durable, or 0
 	deferSync    bool          // the next sync waits for more writes
 	effect       Effect        // effect of the last action
 	held         []HeldMessage // messages waiting for the disk, in write order
@@ -145,14 +135,15 @@ func (s *Server) Start(
 		timerSeed = 0
 	}
 	s.CloseProgram()
+	previous := s.driver
 	s.process = process{
 		id: id, founders: members, members: members, config: config, recorder: recorder,
-		state: Running, inspection: s.inspection,
-		watchdogCall: s.watchdogCall, stalls: s.stalls, history: s.history,
+		state: Running, boots: 1,
 		held: resetHeld(s.held), waiting: s.waiting[:0], reads: s.reads[:0],
 		abandoned: s.abandoned[:0],
 		snapshot:  snapshot{buffer: s.snapshot.buffer},
 	}
+	s.driver = s.newDriver(previous)
 	s.disk.Reset(&config.Disk, random.NewStream(config.Disk.SeedOr(seed), random.Server(uint8(id))))
 	s.timers.reset(id, config, random.NewStream(timerSeed, random.Server(uint8(id))), queue)
 	s.timers.watcher = s.timerWatcher
@@ -162,18 +153,34 @@ func (s *Server) Start(
 	started.Membership.Learners = members.Learners & raft.SetOf(id)
 	s.emit(started)
 	s.busy = true
-	s.startProtocol(nil)
-	s.timers.applyOutput(&s.out, s.recorded.role, recorder.Now())
-	s.startHashicorpTimers()
+	s.driver.boot(nil)
+	s.startTimers()
 	s.busy = false
+}
+
+// FinishStart records the state in which the protocol left its first start, and queues its actions.
+// It is separate from [Server.Start] so that all founders have started before any of them acts.
+func (s *Server) FinishStart() {
+	s.busy = true
+	s.driver.finishBoot(nil)
+	s.busy = false
+}
+
+// startTimers arms the timers that the protocol has requested while it started.
+func (s *Server) startTimers() {
+	s.timers.applyOutput(&s.out, s.recorded.role, s.recorder.Now())
+	s.startHashicorpTimers()
 }
 
 // SetDrift sets the drift of the server's clock in parts per billion. The clock runs faster than
 // virtual time if drift is positive, and slower if it is negative.
 func (s *Server) SetDrift(drift int64) {
 	s.timers.setDrift(drift, s.recorder.Now())
-	s.armWakeTimer()
+	s.timers.wakeAt(s.timers.wakeLocal, s.recorder.Now())
 }
+
+// LocalDuration returns how far the server's clock advances during the virtual duration d.
+func (s *Server) LocalDuration(d vtime.Duration) vtime.Duration { return s.timers.clock.toLocal(d) }
 
 // JumpClock moves the server's clock forward by the given duration, or backward if the duration is
 // negative. Running timers fire that much earlier or later.

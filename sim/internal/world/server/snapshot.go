@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"raftkv/raft"
-	"raftkv/sim/guest"
 	"raftkv/sim/record"
 )
 
@@ -46,7 +45,7 @@ func (s *snapshot) isUnwritten() bool {
 // scheduleSnapshot schedules the next snapshot, given the last index of the previous one. All
 // servers take their snapshots at the same indexes, unless the guest decides when to take them.
 func (s *Server) scheduleSnapshot(after raft.Index) {
-	if s.decidesSnapshots() {
+	if s.traits.decidesSnapshots {
 		return
 	}
 	s.snapshot.due = math.MaxUint64
@@ -63,20 +62,20 @@ func (s *snapshot) isDue(applied raft.Index) bool { return applied >= s.due }
 // server that has just joined does not know yet.
 func (s *Server) canTakeSnapshot() bool {
 	return s.snapshot.Index == 0 && !s.storeStalled && (!s.halted || s.snapshot.manual) &&
-		s.appliedMembership() != raft.Membership{}
+		s.driver.appliedMembership() != raft.Membership{}
 }
 
 // takeSnapshot copies the current state of the store.
 func (s *Server) takeSnapshot() EffectKind {
 	taken := &s.snapshot
 	taken.due, taken.renameAfter = math.MaxUint64, 0
-	if p, isGuest := guest.Named(s.config.Protocol); isGuest && !p.EarlySnapshots {
+	if !s.traits.earlySnapshots {
 		taken.renameAfter = s.disk.Issued()
 	}
 	taken.buffer = s.store.AppendSnapshot(taken.buffer[:0])
 	taken.Snapshot = raft.Snapshot{
 		LogState: s.lastApplied(),
-		Data:     string(taken.buffer), Membership: s.appliedMembership(),
+		Data:     string(taken.buffer), Membership: s.driver.appliedMembership(),
 	}
 	event := s.snapshotRecord(record.SnapshotTaken, &taken.Snapshot)
 	event.Term = s.recorded.term
@@ -88,8 +87,8 @@ func (s *Server) takeSnapshot() EffectKind {
 // compacted, the term comes from the previous snapshot. This happens when a program takes two
 // snapshots at the same index.
 func (s *Server) lastApplied() raft.LogState {
-	if s.guest != nil && s.guestView.Snapshot.Index == s.applied {
-		return s.guestView.Snapshot
+	if previous := s.driver.view().Snapshot; previous.Index == s.applied {
+		return previous
 	}
 	return raft.LogState{Index: s.applied, Term: s.Entry(s.applied).Term}
 }
@@ -179,7 +178,7 @@ func (s *Server) install(from raft.ServerID) {
 	s.restore(installed)
 	event := s.snapshotRecord(record.SnapshotInstalled, installed)
 	event.Term, event.Peer = s.recorded.term, from
-	event.Success = !s.out.DiscardLog && s.acceptor == nil
+	event.Success = !s.out.DiscardLog && !s.disk.KeepsSlots()
 	s.emit(event)
 }
 

@@ -3,7 +3,6 @@ package server
 import (
 	"slices"
 
-	"raftkv/kv"
 	"raftkv/raft"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
@@ -45,25 +44,22 @@ func (s *Server) Fire(timer raft.Timer) {
 	s.step()
 }
 
+// stepWithoutInput steps the protocol without an input.
+func (s *Server) stepWithoutInput() {
+	s.in.Type = 0
+	s.step()
+}
+
 // Propose delivers a client's request to the server.
-func (s *Server) Propose(r Request) {
-	if s.box != nil {
-		s.box.submit(r)
-		return
-	}
-	if s.config.Reads != ReadLog && kv.IsGet(r.Command) {
-		if s.config.Reads == ReadStale {
-			s.readStale(r)
-		} else {
-			s.beginRead(r)
-		}
+func (s *Server) Propose(r Request) { s.driver.handleRequest(r) }
+
+// propose passes a request to a protocol that accepts or rejects it in the same step.
+func (s *Server) propose(r Request) {
+	if s.bypassesLog(&r) {
+		s.read(r)
 		return
 	}
 	s.in.Type, s.in.Command = raft.Propose, r.Command
-	if s.program != nil {
-		s.submitToProgram(r)
-		return
-	}
 	s.step()
 	if s.out.Proposed == (raft.LogState{}) {
 		s.pending.answer = s.refusal(r, s.out.Refusal)
@@ -151,9 +147,7 @@ func (s *Server) SyncDone(number uint64) {
 
 // SyncsBlock reports whether a sync blocks the whole server; see [Config].SyncsBlock and
 // [guest.Host.Sync].
-func (s *Server) SyncsBlock() bool {
-	return s.config.SyncsBlock || s.box != nil && s.box.barrier != 0
-}
+func (s *Server) SyncsBlock() bool { return s.config.SyncsBlock || s.barrier != 0 }
 
 // IsBlocked reports whether the server is blocked until the current sync completes or fails.
 func (s *Server) IsBlocked() bool {
@@ -167,27 +161,24 @@ func (s *Server) HasDiskUpdate() bool {
 }
 
 // NotifyPersisted notifies the protocol of the state that is now durable. It does nothing if the
-// disk has failed, because the server's next action is then to stop. A black box
-// is notified by [Server.Act] instead.
+// disk has failed, because the server's next action is then to stop.
 func (s *Server) NotifyPersisted() {
-	if s.disk.Failure() != 0 || s.box != nil {
-		return
+	if s.disk.Failure() == 0 {
+		s.driver.handleSync()
 	}
+}
+
+// stepPersisted records a completed sync and passes it to the protocol.
+func (s *Server) stepPersisted() {
 	s.recordDamage()
-	s.busy = true
 	stable := s.disk.Stable()
-	s.commits.persisted(stable)
 	s.in.Type, s.in.Persistence = raft.Persisted, s.disk.Persistence()
-	s.busy = false
 	p := &s.in.Persistence
 	r := s.openRecord(record.Persisted)
 	r.Number, r.Term, r.Peer = stable, p.CurrentTerm, p.VotedFor
 	r.Index, r.EntryTerm = p.Index, p.LogState.Term
 	s.closeRecord()
 	lost := s.LogLoss()
-	if s.program != nil {
-		s.program.Unwritten(s.unwritten(stable))
-	}
 	s.step()
 	s.recordRegained(lost)
 	s.pending.stable = stable
@@ -196,29 +187,12 @@ func (s *Server) NotifyPersisted() {
 // step runs one step of the protocol on s.in, records the resulting state changes, and queues the
 // actions that the output requires.
 func (s *Server) step() {
-	if s.box != nil {
-		s.box.step()
-		return
-	}
 	s.busy = true
 	if s.stepPending() {
 		panic("server: a step before all was carried out that the last one owed")
 	}
 	out, wasLeader := &s.out, s.recorded.role == raft.Leader
-	if s.guest != nil {
-		if changed := s.stepGuest(); changed || out.SaveFrom != 0 {
-			s.recordChanges()
-		}
-	} else {
-		if s.inspection != nil {
-			s.stepInspected()
-		} else {
-			s.node.Step(&s.in, out)
-		}
-		if out.SaveFrom != 0 || !s.recorded.matches(&s.node) {
-			s.recordChanges()
-		}
-	}
+	s.driver.handleInput()
 	if out.Arm|out.Draw|out.Begin != 0 {
 		if out.Draw != 0 && !wasLeader && s.recorded.role == raft.Follower {
 			s.timers.drawAsFollower(out)
@@ -238,41 +212,9 @@ func (s *Server) step() {
 	}
 	s.pending.begin(out)
 	s.busy = false
-	if s.program != nil {
-		s.handleProgramOutput()
-	}
 }
 
-// stepInspected steps the node under the inspector, and passes the inspector's result to the
-// callback.
-func (s *Server) stepInspected() {
-	s.inspection.Before(&s.node, &s.in)
-	s.node.Step(&s.in, &s.out)
-	err := s.inspection.After(&s.node, &s.out)
-	s.busy = false
-	s.inspection.report(err)
-	s.busy = true
-}
-
-// inspection checks a node's invariants at each step and passes the result to a callback.
-type inspection struct {
-	raft.Inspector
-	report func(error)
-}
-
-// SetInvariantReporter enables invariant checks on every further step of the server's node, even
-// after a restart or in a later run. The server calls report after each step with the violation, or
-// with nil if there is none. Passing a nil function disables the checks.
-func (s *Server) SetInvariantReporter(report func(error)) {
-	switch {
-	case report == nil:
-		s.inspection = nil
-	case s.inspection == nil:
-		s.inspection = &inspection{report: report}
-	default:
-		s.inspection.report = report
-	}
-}
+func (s *Server) clearOutput() { s.out = raft.Output{Messages: s.out.Messages[:0]} }
 
 // protocolState is the part of a protocol's state whose changes are recorded.
 type protocolState struct {
@@ -283,28 +225,19 @@ type protocolState struct {
 	commit raft.Index
 }
 
-// matches reports whether the state of n equals v.
-func (v *protocolState) matches(n *raft.Node) bool {
-	return v.commit == n.CommitIndex() && v.last == n.LastIndex() && v.term == n.Term() &&
-		v.role == n.Role() && v.leader == n.Leader()
-}
-
-// recordChanges records the state changes of the last step, causes before effects. A role change
-// normally precedes the log changes that it causes. The exception is a leader that steps down
-// because it has committed its own removal (thesis §4.2.2).
-func (s *Server) recordChanges() {
+// recordChanges records the changes of the last step, which led to the current state, causes before
+// effects. A role change normally precedes the log changes that it causes.
+func (s *Server) recordChanges(current protocolState) {
 	previous := s.recorded
-	s.recorded = s.currentState()
+	s.recorded = current
 	before, after := &previous, &s.recorded
-	stepsDown := before.role == raft.Leader && after.role != raft.Leader &&
-		after.term == before.term && after.commit != before.commit
 	switch {
 	case s.out.InstallSnapshot && !s.dropsStaleLog():
 		s.recordRole(before, after)
 		s.install(after.leader)
 	case after.role == before.role && after.term == before.term && after.leader == before.leader:
 		s.recordLog(before, after)
-	case stepsDown:
+	case commitsOwnRemoval(before, after):
 		s.recordLog(before, after)
 		s.recordRole(before, after)
 	case before.role != raft.Leader && after.role == raft.Leader &&
@@ -316,12 +249,16 @@ func (s *Server) recordChanges() {
 	}
 }
 
+// commitsOwnRemoval reports whether a leader steps down because it has committed its own removal
+// (thesis §4.2.2).
+func commitsOwnRemoval(before, after *protocolState) bool {
+	stepsDown := before.role == raft.Leader && after.role != raft.Leader
+	return stepsDown && after.term == before.term && after.commit != before.commit
+}
+
 // inheritedCount returns the number of entries from earlier terms that a new leader appends in the
 // last output. In some protocols, a leader receives such entries from its voters.
 func (s *Server) inheritedCount(term raft.Term) (count int) {
-	if s.acceptor != nil {
-		return 0
-	}
 	for count < len(s.out.Entries) && s.out.Entries[count].Term < term {
 		count++
 	}
@@ -360,9 +297,7 @@ func (s *Server) recordRole(before, after *protocolState) {
 }
 
 func (s *Server) recordLog(before, after *protocolState) {
-	if s.acceptor != nil {
-		s.recordLearned(before, after)
-	} else if s.out.SaveFrom != 0 || len(s.out.Entries) > 0 {
+	if s.out.SaveFrom != 0 || len(s.out.Entries) > 0 {
 		s.recordTruncated(before, after)
 		s.recordAppended(0, len(s.out.Entries))
 	}

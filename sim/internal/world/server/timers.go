@@ -28,6 +28,7 @@ type timers struct {
 	clock          clock
 
 	wake          vtime.Timer    // see [WakeTimer]
+	wakeLocal     int64          // the last argument of wakeAt
 	driftSetAt    vtime.Time     // time of the last change of drift
 	driftSetLocal vtime.Duration // monotonic clock reading at that time
 	wallOffset    vtime.Duration // sum of all clock jumps
@@ -37,6 +38,10 @@ type timers struct {
 	watcher TimerWatcher   // may be nil
 	timeout vtime.Duration // the full length of the election timer when it was last reset
 }
+
+// WakeTimer fires when a program or a black box needs to run even though no input has arrived. Its
+// expiration is not recorded, because the resulting actions produce their own records.
+const WakeTimer = raft.TimerCount
 
 // A TimerWatcher is called when a server's election timer is reset, moved, or stopped, but not when
 // it expires. The deadline of a stopped timer is [vtime.Never]. The timeout is the length of the
@@ -261,7 +266,7 @@ func (t *timers) clocks(now vtime.Time) (monotonic, wallOffset int64) {
 // wakeAt arms the [WakeTimer] to fire when the monotonic clock reaches the given reading. A reading
 // of 0 disarms the timer.
 func (t *timers) wakeAt(local int64, now vtime.Time) {
-	if local == 0 {
+	if t.wakeLocal = local; local == 0 {
 		t.wake.Disarm()
 		return
 	}
@@ -272,7 +277,7 @@ func (t *timers) wakeAt(local int64, now vtime.Time) {
 func (t *timers) wakeSource() uint32 { return wakeSources + t.source/uint32(raft.TimerCount) }
 
 func (t *timers) stop() {
-	t.wake.Disarm()
+	t.wakeAt(0, 0)
 	for i := range t.timers {
 		t.timers[i].Disarm()
 	}

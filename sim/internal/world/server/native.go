@@ -1,0 +1,146 @@
+package server
+
+import (
+	"raftkv/raft"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/disk/journal"
+	"raftkv/sim/record"
+)
+
+// nativeDriver runs raftkv/raft. No other code in this package uses a [raft.Node].
+type nativeDriver struct {
+	outputDriver
+	node      raft.Node
+	inspector raft.Inspector // used only if the server has an invariant reporter
+	lastView  guest.View     // the result of view
+}
+
+func newNativeDriver(s *Server, previous driver) *nativeDriver {
+	s.traits = traits{
+		timerModel: s.config.Timers, splitsWrites: true, keepsPositions: true,
+		repairs: true, reachability: true, earlySnapshots: true,
+	}
+	d, ok := previous.(*nativeDriver)
+	if !ok {
+		d = new(nativeDriver)
+	}
+	d.Server = s
+	return d
+}
+
+// Node returns the server's Raft node, or nil if the server runs a guest. The caller must not
+// modify the node.
+func (s *Server) Node() *raft.Node {
+	if d, ok := s.driver.(*nativeDriver); ok {
+		return &d.node
+	}
+	return nil
+}
+
+// HasLiveLeader reports whether a halted server that is not the leader still believes in a leader
+// (thesis §4.2.3). For a guest, it reports whether the minimum election timer is running.
+func (s *Server) HasLiveLeader() bool {
+	if node := s.Node(); node != nil {
+		return node.HasLiveLeader()
+	}
+	return s.IsArmed(raft.MinElectionTimer)
+}
+
+// SetInvariantReporter enables invariant checks on every further step of the server's node, even
+// after a restart or in a later run. The server calls report after each step with the violation, or
+// with nil if there is none. Passing a nil function disables the checks.
+func (s *Server) SetInvariantReporter(report func(error)) {
+	if d, ok := s.driver.(*nativeDriver); ok && s.reportInvariants == nil {
+		d.inspector = raft.Inspector{} // it has missed steps
+	}
+	s.reportInvariants = report
+}
+
+func (d *nativeDriver) boot(recovered *journal.Recovery) {
+	if recovered == nil || d.options != d.config.Raft {
+		d.options = d.config.Raft
+		d.node.Init(d.id, d.founders, d.options, &d.out)
+	}
+	if recovered != nil {
+		d.staleLog = disk.IsStale(&recovered.Durable) // the node requests the write that drops it
+		d.node.Restart(recovered.Durable, &d.out)
+	}
+	d.recorded = d.currentState()
+}
+
+func (d *nativeDriver) finishBoot(recovered *journal.Recovery) {
+	if recovered == nil {
+		return
+	}
+	d.recordRestarted(recovered, d.recorded.last)
+	d.recordRecovered(d.node.FirstIndex(), d.recorded.last, d.entry)
+	d.recordRegained(recovered.Lacks)
+	if term := recovered.CurrentTerm; term < recovered.Snapshot.Term && term < d.recorded.term {
+		d.emit(record.Record{Kind: record.BecameFollower, Term: d.recorded.term})
+	}
+}
+
+func (*nativeDriver) close() {}
+
+func (d *nativeDriver) handleInput() {
+	s := d.Server
+	if s.reportInvariants != nil {
+		d.stepInspected()
+	} else {
+		d.node.Step(&s.in, &s.out)
+	}
+	if s.out.SaveFrom != 0 || !s.recorded.matches(&d.node) {
+		s.recordChanges(d.currentState())
+	}
+}
+
+// stepInspected steps the node under the inspector, and reports the inspector's result.
+func (d *nativeDriver) stepInspected() {
+	d.inspector.Before(&d.node, &d.in)
+	d.node.Step(&d.in, &d.out)
+	err := d.inspector.After(&d.node, &d.out)
+	d.busy = false
+	d.reportInvariants(err)
+	d.busy = true
+}
+
+func (d *nativeDriver) currentState() protocolState {
+	n := &d.node
+	return protocolState{n.Role(), n.Leader(), n.Term(), n.LastIndex(), n.CommitIndex()}
+}
+
+// matches reports whether the state of n equals v.
+func (v *protocolState) matches(n *raft.Node) bool {
+	return v.commit == n.CommitIndex() && v.last == n.LastIndex() && v.term == n.Term() &&
+		v.role == n.Role() && v.leader == n.Leader()
+}
+
+// view is like [guest.ViewOf], but does not panic if an injected bug has moved the commit index
+// outside the log. The checkers report that bug.
+func (d *nativeDriver) view() *guest.View {
+	n, v := &d.node, &d.lastView
+	v.Role, v.Leader, v.HardState = n.Role(), n.Leader(), n.Hard()
+	v.First, v.Snapshot = n.FirstIndex(), n.Snapshot().LogState
+	v.Last = raft.LogState{Index: n.LastIndex(), Term: n.LastTerm()}
+	v.Commit = raft.LogState{Index: n.CommitIndex()}
+	if v.First-1 <= v.Commit.Index && v.Commit.Index <= v.Last.Index {
+		v.Commit.Term = n.CommitTerm()
+	}
+	v.Membership, v.Changing = n.Membership(), n.IsChanging()
+	return v
+}
+
+func (d *nativeDriver) entry(i raft.Index) raft.Entry { return d.node.Entry(i) }
+
+func (d *nativeDriver) holds(m *raft.Message) bool { return !d.node.Keeps(m.Promise()) }
+
+func (d *nativeDriver) appliedMembership() raft.Membership { return d.node.MembershipAt(d.applied) }
+
+// futureMemberships returns the membership that a server that is down will restart with.
+func (d *nativeDriver) futureMemberships() []raft.Membership {
+	if d.state != Down {
+		return nil
+	}
+	return []raft.Membership{d.durableMembership()}
+}
