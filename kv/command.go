@@ -16,11 +16,23 @@ const (
 	Delete Op = 3 // remove Key; fails if it is missing
 	Noop   Op = 4 // do nothing
 
-	// OpenSession opens a session, whose ID is the index of the command's log entry (thesis §6.3).
+	// OpenSession opens a session (thesis §6.3). Its ID is the index of the command's log entry
+	// plus [Result].SessionBase, which is 0 unless the log has a RebaseSessions.
 	OpenSession Op = 5
 
 	Write Op = 6 // set Key to Value, whether or not the key exists
+
+	// RebaseSessions raises the base of later session IDs to SessionBase. Open sessions stay open.
+	//
+	// A recovery that can lose committed entries, such as forcing a new cluster or restoring a
+	// backup, must append this command before the cluster serves clients. Otherwise the indexes of
+	// the lost entries are used again, and two clients can get the same session. The base must be
+	// at least every ID that was ever issued. The Unix time in nanoseconds is such a number.
+	RebaseSessions Op = 7
 )
+
+// MaxSessionBase limits the base of session IDs, so that adding an index does not overflow.
+const MaxSessionBase uint64 = 1 << 63
 
 // MaxKey limits the length of a key in bytes. A key may be empty.
 const MaxKey = 1 << 10
@@ -35,26 +47,29 @@ func (op Op) String() string {
 	}
 	return [...]string{
 		Put: "put", Get: "get", Delete: "delete", Noop: "noop", OpenSession: "open session",
-		Write: "write",
+		Write: "write", RebaseSessions: "rebase sessions",
 	}[op]
 }
 
-func (op Op) known() bool    { return op >= Put && op <= Write }
+func (op Op) known() bool    { return op >= Put && op <= RebaseSessions }
 func (op Op) hasKey() bool   { return op.hasValue() || op == Get || op == Delete }
 func (op Op) hasValue() bool { return op == Put || op == Write }
 
 // Command is one request to the store. It is valid if Op is one of the operations, Key is at most
-// MaxKey bytes and empty for Noop and OpenSession, and Value is at most MaxValue bytes and empty
-// for all but Put and Write. Key and Value may be any bytes, not only UTF-8.
+// MaxKey bytes and empty for Noop, OpenSession and RebaseSessions, and Value is at most MaxValue
+// bytes and empty for all but Put and Write. Key and Value may be any bytes, not only UTF-8.
 //
 // Session and Sequence are both 0 or both set. If they are set, the command must have a key, and is
-// request number Sequence of the session that the entry at index Session opened.
+// request number Sequence of the session whose ID is Session. SessionBase is at most
+// MaxSessionBase, and 0 for all but RebaseSessions.
 type Command struct {
 	Op       Op
 	Key      string
 	Value    string
 	Session  uint64
 	Sequence uint64
+
+	SessionBase uint64
 }
 
 // An encoded command is
@@ -65,6 +80,7 @@ type Command struct {
 //	sequence  uvarint                 (formatSession)
 //	key       uvarint length, bytes   (put, get, delete, write)
 //	value     uvarint length, bytes   (put, write)
+//	base      uvarint                 (rebase sessions)
 //
 // and nothing else. A field that an operation does not use is left out, so every command has only
 // one encoding. A later encoding gets another format byte, and old logs can still be decoded.
@@ -109,6 +125,9 @@ func (c Command) EncodeTo(b *strings.Builder) {
 	if c.Op.hasValue() {
 		writeField(b, c.Value)
 	}
+	if c.Op == RebaseSessions {
+		writeNumber(b, c.SessionBase)
+	}
 }
 
 // invalid returns the rule of Command that c breaks, or "" if c is valid.
@@ -126,6 +145,10 @@ func (c Command) invalid() string {
 		return c.Op.String() + " in a session, without a sequence number"
 	case c.Session == 0 && c.Sequence != 0:
 		return c.Op.String() + " with a sequence number, but in no session"
+	case c.SessionBase != 0 && c.Op != RebaseSessions:
+		return c.Op.String() + " with a session base"
+	case c.SessionBase > MaxSessionBase:
+		return fmt.Sprintf("session base %d, want at most %d", c.SessionBase, MaxSessionBase)
 	case len(c.Key) > MaxKey:
 		return fmt.Sprintf("key of %d bytes, want at most %d", len(c.Key), MaxKey)
 	case len(c.Value) > MaxValue:
@@ -194,6 +217,14 @@ func (c *Command) decode(encoded string) error {
 	if c.Op.hasValue() {
 		if c.Value, rest, reason = cutField(rest, MaxValue); reason != "" {
 			return malformed("value of %v: %s", c.Op, reason)
+		}
+	}
+	if c.Op == RebaseSessions {
+		if c.SessionBase, rest, reason = cutUvarint(rest); reason != "" {
+			return malformed("base of %v: number %s", c.Op, reason)
+		}
+		if reason = c.invalid(); reason != "" {
+			return malformed("%s", reason)
 		}
 	}
 	if rest != "" {

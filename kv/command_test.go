@@ -24,6 +24,7 @@ var goldenEncodings = []struct {
 	{kv.Command{Op: kv.Delete, Key: "a\x00\xff"}, "\x01\x03\x03a\x00\xff"},
 	{kv.Command{Op: kv.Noop}, "\x01\x04"},
 	{kv.Command{Op: kv.OpenSession}, "\x01\x05"},
+	{kv.Command{Op: kv.RebaseSessions, SessionBase: 300}, "\x01\x07\xac\x02"},
 	{
 		kv.Command{Op: kv.Put, Key: "a", Value: "1", Session: 7, Sequence: 1},
 		"\x02\x01\x07\x01\x01a\x011",
@@ -52,13 +53,18 @@ func TestGoldenEncodings(t *testing.T) {
 
 // malformed lists one input for each reason why Decode can fail.
 var malformed = []string{
-	"",                         // 0 bytes, want a format and an operation
-	"\x01",                     // 1 bytes, want a format and an operation
-	"\x00\x04",                 // format 0, want 1 or 2
-	"\x03\x04",                 // format 3, want 1 or 2
-	"\x01\x00",                 // Op(0) is no operation
-	"\x01\x07",                 // Op(7) is no operation
-	"\x02\x07",                 // Op(7) is no operation
+	"",                     // 0 bytes, want a format and an operation
+	"\x01",                 // 1 bytes, want a format and an operation
+	"\x00\x04",             // format 0, want 1 or 2
+	"\x03\x04",             // format 3, want 1 or 2
+	"\x01\x00",             // Op(0) is no operation
+	"\x01\x08",             // Op(8) is no operation
+	"\x02\x08",             // Op(8) is no operation
+	"\x01\x07",             // no base
+	"\x02\x07\x01\x01\x05", // a rebase in a session
+
+	"\x01\x07\x81\x80\x80\x80\x80\x80\x80\x80\x80\x01", // the base exceeds MaxSessionBase
+
 	"\x02\x04",                 // session of noop: number is cut off
 	"\x02\x05\x01\x01",         // open session in a session
 	"\x02\x02",                 // session of get: number is cut off
@@ -123,7 +129,9 @@ func TestEncodePanicsOnInvalidCommands(t *testing.T) {
 	var messages strings.Builder
 	for _, c := range []kv.Command{
 		{},
-		{Op: kv.Write + 1},
+		{Op: kv.RebaseSessions + 1},
+		{Op: kv.Noop, SessionBase: 1},
+		{Op: kv.RebaseSessions, SessionBase: kv.MaxSessionBase + 1},
 		{Op: kv.Noop, Session: 1, Sequence: 1},
 		{Op: kv.OpenSession, Session: 1, Sequence: 1},
 		{Op: kv.Get, Session: 1},
@@ -260,7 +268,7 @@ func FuzzDecode(f *testing.F) {
 func TestOpNames(t *testing.T) {
 	names := map[kv.Op]string{
 		0: "Op(0)", kv.Put: "put", kv.Get: "get", kv.Delete: "delete", kv.Noop: "noop",
-		kv.OpenSession: "open session", kv.Write: "write", 7: "Op(7)",
+		kv.OpenSession: "open session", kv.Write: "write", kv.RebaseSessions: "rebase sessions", 8: "Op(8)",
 	}
 	for op, want := range names {
 		if op.String() != want {

@@ -34,6 +34,9 @@ func digestSession(c *session) uint64 {
 	return mix(hashField(h, c.result.Value))
 }
 
+// digestBase returns the contribution of the sessions' base to the digest. It is 0 for the base 0.
+func digestBase(base uint64) uint64 { return mix(base) }
+
 // updateDigest updates the store's digest after the session c has changed.
 func (s *Store) updateDigest(c *session) {
 	s.digest -= c.digest

@@ -6,20 +6,24 @@ package kv
 // A client has one outstanding request per session, so only the last one can be retried. A lower
 // sequence number is a delayed duplicate, which the client no longer waits for.
 //
+// The position of a log entry is its index plus the base at that point in the log. Positions are
+// never used twice, even if indexes are: see [RebaseSessions].
+//
 // Invariant: slots[0] is not a session, but the sentinel of a doubly linked list of all sessions:
 // later leads from the least recently used to the most recently used, and earlier leads back.
 // slotOf[slots[i].id] == i for every session, and there are at most max of them.
 type sessions struct {
 	max    int // 0 means DefaultSessionsMax
+	base   uint64
 	slotOf map[uint64]int
 	slots  []session
 }
 
 type session struct {
-	id       uint64 // index of the entry that opened the session
+	id       uint64 // position of the entry that opened the session
 	sequence uint64 // sequence number of the last request; 0 before the first
 	result   Result // result of the last request
-	used     uint64 // index of the last entry that opened or used the session
+	used     uint64 // position of the last entry that opened or used the session
 	digest   uint64 // the session's contribution to the store's digest
 
 	earlier, later int // neighboring slots in the LRU list
@@ -37,6 +41,14 @@ func (t *sessions) capacity() int {
 		return DefaultSessionsMax
 	}
 	return t.max
+}
+
+// rebase raises the base of positions. It never lowers it, since IDs would then repeat.
+func (s *Store) rebase(base uint64) {
+	if t := &s.sessions; base > t.base {
+		s.digest += digestBase(base) - digestBase(t.base)
+		t.base = base
+	}
 }
 
 // open opens a session and makes it the most recently used. If the table is full, open evicts the
@@ -93,7 +105,7 @@ func (t *sessions) link(slot int) {
 // applyInSession applies a command unless its session has already seen it. If the session does not
 // exist, it rejects the command, because the session may have been evicted after the command was
 // applied.
-func (s *Store) applyInSession(index uint64, c *Command) Result {
+func (s *Store) applyInSession(position uint64, c *Command) Result {
 	t := &s.sessions
 	slot, known := t.slotOf[c.Session]
 	if !known {
@@ -102,7 +114,7 @@ func (s *Store) applyInSession(index uint64, c *Command) Result {
 	t.unlink(slot)
 	t.link(slot)
 	sess := &t.slots[slot]
-	sess.used = index
+	sess.used = position
 	result := Result{Status: Superseded}
 	switch {
 	case c.Sequence == sess.sequence:

@@ -340,3 +340,41 @@ func BenchmarkSessions(b *testing.B) {
 		})
 	}
 }
+
+func rebase(base uint64) string { return kv.Command{Op: kv.RebaseSessions, SessionBase: base}.Encode() }
+
+// Session 3 was opened in a part of the log that a recovery has lost. Another client then opens a
+// session with an entry at the same index.
+func TestRebaseKeepsSessionIDsUnique(t *testing.T) {
+	var s kv.Store
+	got := replay(&s, openSession, rebase(100), openSession,
+		putIn(3, 1, "lost", "v"), putIn(103, 1, "new", "v"), putIn(1, 1, "kept", "v"),
+		rebase(50), openSession)
+	ok, opened := kv.Result{Status: kv.OK}, kv.Result{Status: kv.OK, SessionBase: 100}
+	if want := []kv.Result{ok, ok, opened, {Status: kv.NoSession}, ok, ok, ok, opened}; !slices.Equal(got, want) {
+		t.Errorf("results %+v, want %+v", got, want)
+	}
+	if keys := s.Keys(); !slices.Equal(keys, []string{"kept", "new"}) {
+		t.Errorf("keys %q, want kept and new", keys)
+	}
+
+	var restored kv.Store
+	if err := restored.Restore(snapshot(&s)); err != nil || restored.Digest() != s.Digest() {
+		t.Fatalf("restored store has digest %x, want %x; error %v", restored.Digest(), s.Digest(), err)
+	}
+	if got := restored.Apply(9, openSession); got != opened {
+		t.Errorf("after Restore: %+v, want %+v", got, opened)
+	}
+}
+
+func TestTheSessionBaseIsPartOfTheState(t *testing.T) {
+	var s kv.Store
+	replay(&s, rebase(5))
+	if got, want := snapshot(&s), "\x02\x05\xe8\x07\x00\x00"; got != want || s.Digest() == 0 {
+		t.Errorf("snapshot %q with digest %x, want %q and not 0", got, s.Digest(), want)
+	}
+	s.Reset(kv.Options{})
+	if got := s.Apply(1, openSession); got.SessionBase != 0 {
+		t.Errorf("base %d after Reset, want 0", got.SessionBase)
+	}
+}

@@ -9,7 +9,8 @@ import (
 
 // A snapshot is
 //
-//	format    number   snapshotFormat
+//	format    number   snapshotPlain, or snapshotRebased if the base of session IDs is not 0
+//	base      number   (snapshotRebased)
 //	room      number   SessionsMax, 1 or more
 //	pairs     number   then, in ascending order of the keys, for each
 //	  key       field
@@ -25,7 +26,10 @@ import (
 // and then the bytes. Values that follow from others are left out, so every store has only one
 // snapshot: a session without a request was last used when it was opened, and only OK has a value.
 // A later encoding gets another format.
-const snapshotFormat = 1
+const (
+	snapshotPlain   = 1
+	snapshotRebased = 2
+)
 
 // ErrMalformedSnapshot is wrapped by every error of Restore.
 var ErrMalformedSnapshot = errors.New("kv: malformed snapshot")
@@ -38,7 +42,12 @@ var ErrMalformedSnapshot = errors.New("kv: malformed snapshot")
 // Equal stores have equal snapshots, whichever commands led to them, on every platform. Restore
 // takes the snapshot as a string.
 func (s *Store) AppendSnapshot(buf []byte) []byte {
-	buf = binary.AppendUvarint(buf, snapshotFormat)
+	if s.sessions.base == 0 {
+		buf = binary.AppendUvarint(buf, snapshotPlain)
+	} else {
+		buf = binary.AppendUvarint(buf, snapshotRebased)
+		buf = binary.AppendUvarint(buf, s.sessions.base)
+	}
 	buf = binary.AppendUvarint(buf, uint64(s.sessions.capacity()))
 	buf = binary.AppendUvarint(buf, uint64(len(s.values)))
 	for _, key := range s.Keys() {
@@ -98,8 +107,12 @@ func (s *Store) Restore(snapshot string) error {
 }
 
 func (s *Store) restore(r *snapshotReader) {
-	if format := r.number("format"); format != snapshotFormat {
-		r.fail("format %d, want %d", format, snapshotFormat)
+	switch format := r.number("format"); format {
+	case snapshotPlain:
+	case snapshotRebased:
+		s.restoreBase(r)
+	default:
+		r.fail("format %d, want %d or %d", format, snapshotPlain, snapshotRebased)
 	}
 	capacity := r.number("room for sessions")
 	if capacity == 0 || capacity > math.MaxInt {
@@ -112,6 +125,14 @@ func (s *Store) restore(r *snapshotReader) {
 		r.begin()
 		r.fail("%d bytes after the end", len(r.rest))
 	}
+}
+
+func (s *Store) restoreBase(r *snapshotReader) {
+	base := r.number("session base")
+	if base == 0 || base > MaxSessionBase {
+		r.fail("session base %d, want 1 to %d", base, MaxSessionBase)
+	}
+	s.rebase(base)
 }
 
 // restorePairs reads the keys and values. It does not preallocate, because the count in the

@@ -71,8 +71,10 @@ var malformedSnapshots = []struct {
 	offset   int // position of the error
 }{
 	{"", 0},                                                  // format is cut off
-	{"\x00\x01\x00\x00", 0},                                  // format 0, want 1
-	{"\x02\x01\x00\x00", 0},                                  // format 2, want 1
+	{"\x00\x01\x00\x00", 0},                                  // format 0, want 1 or 2
+	{"\x03\x01\x00\x00", 0},                                  // format 3, want 1 or 2
+	{"\x02\x00\x01\x00\x00", 1},                              // session base 0
+	{"\x02" + huge + "\x01\x00\x00", 1},                      // session base 18446744073709551615
 	{"\x81\x00\x01\x00\x00", 0},                              // format is not in its shortest form
 	{"\x01", 1},                                              // room for sessions is cut off
 	{"\x01\x00\x00\x00", 1},                                  // room for 0 sessions

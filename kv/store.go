@@ -51,10 +51,14 @@ func (s Status) String() string {
 //
 // Repeated reports that the command had already been applied in its session. It was not applied
 // again, and the other fields hold the original result.
+//
+// SessionBase is set by OpenSession. The new session's ID is SessionBase plus the entry's index.
 type Result struct {
 	Status   Status
 	Value    string
 	Repeated bool
+
+	SessionBase uint64
 }
 
 // Refused reports whether the command was not applied because of its session.
@@ -82,8 +86,8 @@ func (r Result) Err() error {
 // Store holds one server's keys and values and its client sessions. The zero value is an empty
 // store with the zero Options. Copies of a Store share its content, so pass a pointer.
 //
-// Invariant: digest is the sum of digestPair(key, value) over all values, and of the digests of all
-// sessions, modulo 2^64.
+// Invariant: digest is the sum of digestPair(key, value) over all values, of the digests of all
+// sessions, and of the digest of their base, modulo 2^64.
 type Store struct {
 	// Keys and values are substrings of the commands that put them, or of the snapshot that Restore
 	// read. A key and its value come from the same command, so little else is kept in memory.
@@ -111,10 +115,13 @@ func (s *Store) Apply(index uint64, encoded string) Result {
 	case c.decode(encoded) != nil:
 		return Result{Status: Malformed}
 	case c.Op == OpenSession:
-		s.open(index)
+		s.open(s.sessions.base + index)
+		return Result{Status: OK, SessionBase: s.sessions.base}
+	case c.Op == RebaseSessions:
+		s.rebase(c.SessionBase)
 		return Result{Status: OK}
 	case c.Session != 0:
-		return s.applyInSession(index, &c)
+		return s.applyInSession(s.sessions.base+index, &c)
 	}
 	return s.execute(&c)
 }
