@@ -156,6 +156,29 @@ func TestRetain_Ends(t *testing.T) {
 	})
 }
 
+// Heartbeats to a follower that is down start a snapshot, but the leader retains entries for that
+// snapshot only after the follower has responded.
+func TestRetain_NothingWhileTheFollowerIsDown(t *testing.T) {
+	s := slowFollower(t)
+	s.happens(raft.Input{Type: raft.Unreachable, Target: 3})
+	s.commitsAndSaves(3, "ab")
+	s.logStartsAt(4, 3)
+
+	s = settledLeader(t, raft.Options{})
+	s.happens(raft.Input{Type: raft.Unreachable, Target: 3})
+	for index := raft.Index(2); index < 6; index++ {
+		s.commitsAndSaves(index, "ab")
+		s.logStartsAt(index+1, index)
+		s.timesOut(raft.HeartbeatTimer)
+	}
+	s.happens(raft.Input{Type: raft.Receive, Message: &raft.Message{
+		Type: raft.InstallSnapshotResponse, From: 3, To: 1, Term: 1, Number: 100,
+		LastIncluded: raft.LogState{Index: 2, Term: 1},
+	}})
+	s.commitsAndSaves(6, "ab")
+	s.logStartsAt(6, 0)
+}
+
 // logStartsAt checks the first index of the log, and the CutThrough of the last step.
 func (s *subject) logStartsAt(first, cut raft.Index) {
 	s.t.Helper()

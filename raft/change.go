@@ -84,12 +84,16 @@ func (n *Node) haveCaughtUp(s ServerSet) bool {
 }
 
 // appendMembership appends a configuration to the log. It takes effect at once (thesis §4.1).
+//
+// Own rule: new servers count as having responded until the next checkQuorum, which may come before
+// any response can.
 func (n *Node) appendMembership(m Membership, out *Output) {
 	next := n.log.lastIndex() + 1
 	added := m.Members() &^ n.membership.Members()
 	for id := added.Next(None); id != None; id = added.Next(id) {
 		n.followers[id].reset(id, next)
 	}
+	n.responded |= added
 	newLearners := m.Learners &^ n.membership.Learners
 	n.membership, n.membershipIndex = m, next
 	n.appendAsLeader(Entry{Kind: Configuration, Command: m.Encode()}, out)

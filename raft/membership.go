@@ -28,9 +28,8 @@ func (id ServerID) String() string {
 // ServerSet is a set of servers, one bit each. The zero value is the empty set.
 type ServerSet uint64
 
-// bit returns the server's bit. An identity is always below 64; the remainder only saves the
-// compiler a check.
-func (id ServerID) bit() ServerSet { return 1 << (id % 64) }
+// bit returns the server's bit. An identity above MaxServers has none, so it is in no set.
+func (id ServerID) bit() ServerSet { return 1 << id }
 
 // Servers returns the set of n1 to the given count, which must not exceed [MaxServers].
 func Servers(count int) ServerSet {

@@ -29,7 +29,8 @@ type Options struct {
 	// RetainedMax limits how many more entries a leader keeps for a follower that is catching up
 	// from a snapshot; 0 means [DefaultRetainedMax]. A follower that falls further behind needs
 	// another snapshot, so the limit should exceed the number of entries that are appended while
-	// one is sent. The leader frees the entries when it takes its next snapshot.
+	// one is sent. The leader frees the entries when it takes its next snapshot. It keeps none for
+	// a follower that is [Unreachable], but cannot tell a silent follower from a slow one.
 	RetainedMax int
 
 	// PreVote makes a server ask whether it could win before it starts an election (thesis §9.6).

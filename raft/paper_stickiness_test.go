@@ -182,3 +182,20 @@ func TestLeaders_6_2_ASingleServerIsAMajority(t *testing.T) {
 	s.timesOut(raft.ElectionTimer)
 	s.changesToNothingBut("election")
 }
+
+// New voters have a whole election timeout to respond before the leader misses them.
+func TestLeaders_6_2_WaitForNewVoters(t *testing.T) {
+	s := startWith(t, 1, checkQuorum, raft.Durable{})
+	s.timesOut(raft.ElectionTimer)
+	s.persists()
+	s.persists()
+	s.happens(raft.Input{
+		Type: raft.ChangeMembership, SkipCatchUp: true, Membership: raft.Membership{Voters: raft.Servers(3)},
+	})
+	s.refuses(0)
+	for _, want := range []raft.Role{raft.Leader, raft.Follower} {
+		if s.timesOut(raft.ElectionTimer); s.Role() != want {
+			t.Fatalf("role = %v, want %v", s.Role(), want)
+		}
+	}
+}

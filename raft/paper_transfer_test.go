@@ -185,3 +185,17 @@ func TestTransfer_3_10_VotersDoNotProtectTheirLeader(t *testing.T) {
 	voted.receives("n2->n1 RequestVote term=3 last=9:2 transfer")
 	voted.owes("n1->n2 RequestVoteResponse term=3 refused")
 }
+
+// An identity above MaxServers is not mistaken for a member of the cluster.
+func TestLeaders_IgnoreIdentitiesOutOfRange(t *testing.T) {
+	s := settledLeader(t, raft.Options{})
+	for id := raft.ServerID(raft.MaxServers + 1); id != raft.None; id++ {
+		s.handsOverTo(id)
+		s.refuses(raft.NoSuccessor)
+		s.happens(raft.Input{Type: raft.Unreachable, Target: id})
+		s.doesNothing()
+		if p := s.Progress(id); p != (raft.Progress{}) || raft.SetOf(id) != 0 {
+			t.Errorf("%v has progress %+v and the set %v, want neither", id, p, raft.SetOf(id))
+		}
+	}
+}

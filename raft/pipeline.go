@@ -204,14 +204,13 @@ func (n *Node) continueRecovery(follower *progress, out *Output) {
 // onUnreachable handles that another server is down, as the caller's transport may notice.
 //
 // Own rule: whatever is in flight to that server is lost. Until it responds, the leader sends it
-// one empty request with each heartbeat, and releases the entries that it retained for it. If it
-// later sends the server a snapshot, it retains entries again, up to [Options].RetainedMax.
+// one empty request with each heartbeat, and retains no entries for it.
 func (n *Node) onUnreachable(id ServerID) {
 	if !n.leads(id) {
 		return
 	}
 	follower := &n.followers[id]
-	follower.keptUp, follower.retaining = false, false
+	follower.keptUp, follower.retaining, follower.down = false, false, true
 	if follower.replicating {
 		follower.probe(follower.matchIndex + 1)
 		follower.probed = true

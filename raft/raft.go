@@ -123,7 +123,7 @@ type volatile struct {
 	reorder        reorderBuffer // requests that arrived before earlier ones
 
 	// On leaders.
-	responded  ServerSet // servers heard from since the last checkQuorum
+	responded  ServerSet // servers heard from, or added, since the last checkQuorum
 	reads      reads
 	transferee ServerID // the server to take over the leadership, or None
 }

@@ -126,12 +126,18 @@ func (n *Node) heartbeat(follower *progress, out *Output) {
 // other server mean nothing.
 func (n *Node) leads(id ServerID) bool { return n.role == Leader && n.others().Has(id) }
 
+// noteResponse records that a follower is running and accepts the leader's term.
+func (n *Node) noteResponse(m *Message, out *Output) {
+	n.followers[m.From].down = false
+	n.responded = n.responded.With(m.From)
+	n.confirm(m.From, m.Round, out)
+}
+
 func (n *Node) onAppendEntriesResponse(m *Message, out *Output) {
 	if !n.leads(m.From) {
 		return
 	}
-	n.responded = n.responded.With(m.From)
-	n.confirm(m.From, m.Round, out)
+	n.noteResponse(m, out)
 	if !m.Success {
 		n.backOff(m, out)
 		return

@@ -25,6 +25,7 @@ type outgoing struct {
 	unanswered   int    // how often the leader has asked for the offset since then
 
 	retaining bool // the log keeps the entries that the follower needs after it: see retain
+	down      bool // reported unreachable, and no response has arrived since
 }
 
 // onSnapshotTaken handles a snapshot that the caller has taken of the state machine and written to
@@ -56,6 +57,7 @@ func (n *Node) onSnapshotTaken(s *Snapshot, out *Output) {
 // keep what that follower lacks until it is past the limit. Otherwise a follower whose snapshot
 // takes longer to arrive than the next one takes to become due would never get an entry. The leader
 // gives up on a follower that needs more than [Options].RetainedMax entries through the limit.
+// It keeps nothing for one that is down, which gets the newest snapshot when it returns.
 func (n *Node) retain(limit Index) Index {
 	if n.role != Leader {
 		return limit
@@ -67,7 +69,7 @@ func (n *Node) retain(limit Index) Index {
 		if follower.matchIndex >= limit || has+Index(n.options.RetainedMax) < limit {
 			follower.retaining = false
 		}
-		if follower.retaining && has >= n.log.base {
+		if follower.retaining && !follower.down && has >= n.log.base {
 			through = min(through, has)
 		}
 	}
@@ -197,8 +199,7 @@ func (n *Node) onInstallSnapshotResponse(m *Message, out *Output) {
 	if !n.leads(m.From) {
 		return
 	}
-	n.responded = n.responded.With(m.From)
-	n.confirm(m.From, m.Round, out)
+	n.noteResponse(m, out)
 	follower := &n.followers[m.From]
 	switch {
 	case m.Done && !n.log.agrees(m.MatchIndex, m.MatchTerm):

@@ -134,7 +134,7 @@ func (s *stateWriter) leader(n *Node) {
 func (s *stateWriter) progress(p *progress) {
 	s.numbers(uint64(p.id), uint64(p.nextIndex), uint64(p.matchIndex), p.requests,
 		uint64(p.commitSent), p.offset, p.chunkRequest, uint64(p.unanswered), uint64(p.target))
-	s.flags(p.probed, p.replicating, p.overdue, p.retaining, p.keptUp)
+	s.flags(p.probed, p.replicating, p.overdue, p.retaining, p.keptUp, p.down)
 	s.snapshot(&p.snapshot)
 	s.numbers(uint64(len(p.inflight)), uint64(p.inflightBytes))
 	for _, r := range p.inflight {
