@@ -76,3 +76,27 @@ func TestStalledStateMachineIsNotLostQuorum(t *testing.T) {
 		}
 	}
 }
+
+// TestIdleTimeIsNotUnavailability checks that a pause after a failed request counts as
+// unavailability only if the cluster has no leader during all of it.
+func TestIdleTimeIsNotUnavailability(t *testing.T) {
+	const text = `
+num_nodes = 3
+num_clients = 1
+workload.script = [{at = "1s", client = "c1", put = "k", value = "v"}, {at = "20s", client = "c1", get = "k"}]
+fault = [{at = "1005ms", do = "crash", %s}]`
+	for crash, want := range map[string][2]vtime.Duration{
+		`node = "leader", for = "100ms"`:            {1, 50 * vtime.Millisecond},
+		`nodes = ["n1", "n2", "n3"], for = "15s"`:   {1, 50 * vtime.Millisecond},
+		`nodes = ["n1", "n2", "n3"], for = "19.5s"`: {19500 * vtime.Millisecond, 21 * vtime.Second},
+	} {
+		for seed := range uint64(3) {
+			var l Lab
+			r := l.Run(parse(t, "idle", fmt.Sprintf(text, crash)), seed, nil)
+			if r.Unavailable < want[0] || r.Unavailable > want[1] || r.Numbers.Downtime > r.Unavailable {
+				t.Errorf("%s, seed %d: unavailable for %v (net %v), want %v to %v",
+					crash, seed, r.Unavailable, r.Numbers.Downtime, want[0], want[1])
+			}
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -172,8 +173,9 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Violation: l.checker.First(), Violations: l.checker.Violations(),
 		Excused: l.checker.Excuses(), Searched: l.checker.Searched(),
 	}
-	r.Unavailable, r.UnavailableFrom = l.world.LongestOutage()
-	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, l.world.Outages()), l.world.SentBytes()
+	outages := l.world.Outages(l.meter.LackedLeader)
+	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
+	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
 	r.stoppage = l.meter.Stoppage()
 	r.Ops.Total = s.Cluster.Requests() + l.world.ManualRequests()
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown

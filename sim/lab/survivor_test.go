@@ -210,3 +210,40 @@ fault = [
 	}
 	golden.Printf(t, "%s\n%s", n5.Survivors[0], n4.Survivors[0])
 }
+
+// TestSessionIDsAreUniqueAcrossRecoveries forces a new cluster from a server that lacks the entries
+// that opened the clients' sessions, and later from another such server.
+func TestSessionIDsAreUniqueAcrossRecoveries(t *testing.T) {
+	s := parse(t, "sessions", `
+num_nodes = 5
+num_clients = 8
+raft.snapshot_every = 10
+workload = {requests_per_client = 8, think_time = {dist = "exponential", mean = "1s"}, retry = "100ms"}
+expect.min_answered_ratio = 0
+fault = [
+	{at = "0s", do = "crash", nodes = ["n4", "n5"]},
+	{at = "2s", do = "force_new_cluster", node = "n4"},
+	{at = "2s", do = "add_node", count = 2},
+	{at = "3s", do = "crash", node = "n6"},
+	{at = "5s", do = "force_new_cluster", node = "n6"},
+]`)
+	var l Lab
+	for seed := range deeptest.Of[uint64](20, 200) {
+		owners, rejected := map[uint64]uint32{}, 0
+		r := l.Run(s, seed, func(r *record.Record) {
+			switch {
+			case r.Kind == record.Returned && r.Outcome == record.NoSession:
+				rejected++
+			case r.Kind == record.Invoked && r.Index != 0:
+				if owner := owners[uint64(r.Index)]; owner != 0 && owner != r.Client {
+					t.Errorf("seed %d: c%d and c%d share session %d", seed, owner, r.Client, r.Index)
+				}
+				owners[uint64(r.Index)] = r.Client
+			}
+		})
+		if r.Status != Pass || len(r.Survivors) != 2 || rejected == 0 {
+			t.Errorf("seed %d: %v %+v after %d recoveries, %d requests rejected for their session",
+				seed, r.Status, r.Violation, len(r.Survivors), rejected)
+		}
+	}
+}

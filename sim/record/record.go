@@ -138,7 +138,7 @@ const (
 	// Digest, Outcome, Value, and, for OpenSession, Action. Count is the number of deliveries of
 	// the request that may still reach a server; each of them will produce a Proposed, Refused,
 	// TakenToRead, or Missed record. Text is ConnectionClosed if the server cannot respond because
-	// it crashed or lost the entry.
+	// it crashed or lost the entry. For OpenSession, Number is the session's ID minus Index.
 	Returned
 
 	// Panics, faults, and the end of the run.
@@ -146,7 +146,8 @@ const (
 	Panicked // Server, Text, Key (the name of a failed assertion, if any)
 	// In FaultBegan, Success reports that the fault found a target. Servers holds the targets, and
 	// Server is set if there is only one. If Bound is 0, the fault lasts until something else ends
-	// it.
+	// it. If clients use sessions, ForceCluster appends a command that raises the base of session
+	// IDs; Index is that base, and Digest identifies the command.
 	FaultBegan // Number (fault number, from 1), Verb, Server, Servers, Bound, Success, Text
 	// FaultEnded records that a fault has no remaining effect. This happens when its duration
 	// elapses, another fault or the healing phase undoes it, or its last target is gone. Every
@@ -267,7 +268,7 @@ const (
 	Put Action = iota + 1
 	Get
 	Delete
-	OpenSession   // opens a session, whose ID is the index of the request's entry; has no key
+	OpenSession   // opens a session, whose ID is a base plus its entry's index; has no key
 	Write         // sets the key's value, whether or not the key exists
 	Clear         // removes the key, whether or not it exists
 	CompareAndSet // sets the key's value if it has the expected value

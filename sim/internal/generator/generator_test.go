@@ -196,7 +196,7 @@ func TestOperatorErrors(t *testing.T) {
 		`fault = [` + force + `, {at = "2s", do = "restart", node = "random"}]`:                              true,
 		`fault = [` + force + `, {when = "written n1 #1", do = "reinstall", node = "n1"}]`:                   true,
 		`fault = [` + force + "]\n[nemesis]":                                                                 true,
-		`fault = [` + force + "]\nworkload.retry = \"20ms\"":                                                 true,
+		`fault = [` + force + "]\nworkload.retry = \"20ms\"":                                                 false,
 		openLoop + `storage = {fsync = "50ms", fsync_blocks = true}`:                                         true,
 		openLoop + `storage = {fsync = "50ms", fsync_blocks = true, group_commit = true}`:                    false,
 		openLoop + `storage = {fsync = "50ms", serial_writes = "random"}`:                                    true,

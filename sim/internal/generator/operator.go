@@ -22,7 +22,6 @@ var operatorErrors = []func(*scenario.Scenario) bool{
 	hasLeasesAndClockJumps,
 	mayFormSecondCluster,
 	reinstallsSurvivor,
-	keepsSessionsAfterForce,
 	overloadsDisks,
 	needsMissingFeature,
 }
@@ -82,15 +81,6 @@ func reinstallsSurvivor(s *scenario.Scenario) bool {
 		}
 	}
 	return survivors&reinstalled != 0
-}
-
-// keepsSessionsAfterForce reports whether clients keep using their sessions after
-// force_new_cluster. That is unsafe because a session ID is a log index. A surviving server with a
-// shorter log reissues some IDs, and two clients with the same ID then receive each other's
-// responses.
-func keepsSessionsAfterForce(s *scenario.Scenario) bool {
-	isForce := func(f fault.Fault) bool { return f.Do == record.ForceCluster }
-	return s.Cluster.Client.Retry != 0 && slices.ContainsFunc(s.Cluster.Faults, isForce)
 }
 
 // restartsAtRandom reports whether a server can restart other than through a fault listed in the

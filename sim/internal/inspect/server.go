@@ -322,6 +322,8 @@ func commandText(encoded string) string {
 		return c.Op.String() + " " + c.Key + "=" + c.Value
 	case c.Op == kv.OpenSession:
 		return vocabulary.Request(record.OpenSession, "", "")
+	case c.Op == kv.RebaseSessions:
+		return fmt.Sprintf("%v to %d", c.Op, c.SessionBase)
 	case c.Op == kv.Noop:
 		return c.Op.String()
 	}

@@ -337,7 +337,7 @@ type Request struct {
 	SinceNS   int64  `json:"since_ns"`  // when the request was first sent
 	UntilNS   int64  `json:"until_ns"`  // when it times out
 	Asks      string `json:"asks"`      // the server to which it was sent
-	// the index of the entry that opened the client's session; 0 if there is no session
+	// the ID of the client's session; 0 if there is no session
 	Session uint64 `json:"session"`
 	Attempt uint32 `json:"attempt"` // the number of times it has been sent
 	Pauses  bool   `json:"pauses"`  // true while the client backs off before a retry

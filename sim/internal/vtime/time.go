@@ -57,3 +57,6 @@ func (t Time) AppendTo(text []byte) []byte {
 	}
 	return append(text, 's')
 }
+
+// A Span is the interval between two times.
+type Span struct{ From, To Time }

@@ -18,9 +18,10 @@ type clientEvent struct {
 	request server.Request // identifies the client and lane; Operation is 0 before it begins
 
 	// The result for the client: the server's response, or Unknown after a timeout.
-	outcome  record.Outcome
-	value    string
-	position raft.LogState
+	outcome     record.Outcome
+	value       string
+	position    raft.LogState
+	sessionBase raft.Index
 
 	peer  raft.ServerID // the leader hint of a rejection, a transfer target, or a crashed peer
 	fault int           // for ChangeRequested, the index of the requesting fault in the timeline

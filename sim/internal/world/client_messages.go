@@ -45,6 +45,7 @@ func (cs *clients) sendResponse(from raft.ServerID, a *server.Answer) {
 	cs.transmit(&clientEvent{
 		kind: ResponseArrives, server: from, request: a.Request,
 		outcome: a.Outcome, value: a.Value, position: a.Position, peer: a.Leader,
+		sessionBase: a.SessionBase,
 	})
 }
 

@@ -21,13 +21,13 @@ type clients struct {
 	requestsLeft int             // requests that are open or have not begun
 	open         int             // open requests, including those that open sessions
 	leaderless   int             // lanes that wait for a leader
-	outages      outages
+	waits        waits
 }
 
 func (cs *clients) reset(env *environment, c *cluster, n *network.Network, events *clientEvents) {
 	*cs = clients{
 		environment: env, cluster: c, network: n, events: events, byNumber: cs.byNumber,
-		requestsLeft: env.config.Requests(), outages: outages{ended: cs.outages.ended[:0]},
+		requestsLeft: env.config.Requests(), waits: waits{ended: cs.waits.ended[:0]},
 	}
 	for len(cs.byNumber) <= int(cs.config.Clients) {
 		cs.byNumber = append(cs.byNumber, client.Client{})
@@ -201,9 +201,9 @@ func (cs *clients) endRequest(e *clientEvent) {
 	}
 	opens, operation := l.Request().OpensSession(), l.Open()
 	if !opens && e.outcome.Answered() {
-		cs.outages.end(cs.recorder.Now())
+		cs.waits.end(cs.recorder.Now())
 	}
-	l.End(e.outcome, e.position.Index)
+	l.End(e.outcome, e.sessionBase+e.position.Index)
 	cs.open--
 	r := cs.recorder.Open(record.Returned)
 	r.Client, r.Operation, r.Server = number, operation, e.server
@@ -214,7 +214,7 @@ func (cs *clients) endRequest(e *clientEvent) {
 		r.Text = record.ConnectionClosed
 	}
 	if opens {
-		r.Action = record.OpenSession
+		r.Action, r.Number = record.OpenSession, uint64(e.sessionBase)
 	}
 	cs.recorder.Close()
 	if opens {
@@ -266,5 +266,5 @@ func (cs *clients) isStale(e *clientEvent) bool {
 // called before a client starts or stops waiting. After the cluster heals, no new request begins,
 // so a lane without an open request does not count as waiting.
 func (cs *clients) updateOutage() {
-	cs.outages.update(cs.recorder.Now(), cs.open > 0 || cs.leaderless > 0 && !cs.phase.healed)
+	cs.waits.update(cs.recorder.Now(), cs.open > 0 || cs.leaderless > 0 && !cs.phase.healed)
 }

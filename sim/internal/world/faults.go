@@ -215,6 +215,9 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 		r.Text += stored.FaultMissed
 	case f.Do == record.ForceCluster:
 		r.Text += stored.FaultOthersOff
+		if base, command := in.processes.nextSessionBase(); base != 0 {
+			r.Index, r.Digest = raft.Index(base), record.Digest(command)
+		}
 	}
 	in.recorder.Emit(r)
 	if missed {

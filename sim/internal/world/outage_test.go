@@ -9,12 +9,17 @@ import (
 	"raftkv/sim/record"
 )
 
-// outageOf runs a world and returns its records and the duration of its longest outage.
+// These functions stand for a cluster that never has a leader, and for one that always has.
+func leaderless(from, to vtime.Time) bool { return true }
+func led(from, to vtime.Time) bool        { return false }
+
+// outageOf runs a world and returns its records and the duration of its longest outage, including
+// all pauses between failed requests.
 func outageOf(t *testing.T, config *Config, seed uint64) (trace, vtime.Duration) {
 	t.Helper()
 	var c World
 	records, _ := runIn(t, &c, config, seed)
-	longest, _ := c.LongestOutage()
+	longest, _ := LongestOutage(c.Outages(leaderless))
 	return records, longest
 }
 
@@ -101,11 +106,13 @@ func TestOutagesMatchTheRecords(t *testing.T) {
 			on(record.Crash, 3, 700*ms, vtime.Second)))
 		var c World
 		records, _ := runIn(t, &c, config, seed)
-		got, since := c.LongestOutage()
-		if want, began := records.outage(); got != want || since != began {
-			t.Fatalf("seed %d: %v from %v on, the records tell of %v from %v on", seed, got, since, want, began)
+		for _, lackedLeader := range []func(from, to vtime.Time) bool{leaderless, led} {
+			got, since := LongestOutage(c.Outages(lackedLeader))
+			if want, began := records.outage(lackedLeader); got != want || since != began {
+				t.Fatalf("seed %d: %v from %v, want %v from %v", seed, got, since, want, began)
+			}
+			longest = max(longest, got)
 		}
-		longest = max(longest, got)
 	}
 	if longest < 300*ms {
 		t.Errorf("no run is without an answer for longer than %v", longest)
@@ -114,7 +121,7 @@ func TestOutagesMatchTheRecords(t *testing.T) {
 
 // outage computes the longest outage by brute force. It compares each interval between records with
 // all requests.
-func (s trace) outage() (longest vtime.Duration, began vtime.Time) {
+func (s trace) outage(lackedLeader func(from, to vtime.Time) bool) (longest vtime.Duration, began vtime.Time) {
 	type request struct{ client, number uint32 }
 	from, to := map[request]vtime.Time{}, map[request]vtime.Time{}
 	bounds := []vtime.Time{0}
@@ -133,17 +140,21 @@ func (s trace) outage() (longest vtime.Duration, began vtime.Time) {
 		}
 	}
 	since := vtime.Never // the start of the first request after the last response
+	idle := vtime.Duration(0)
 	for i, begin := range bounds[:len(bounds)-1] {
 		end, open := bounds[i+1], false
 		for r := range from {
 			open = open || from[r] <= begin && end <= to[r]
 		}
 		if answered[begin] {
-			since = vtime.Never
+			since, idle = vtime.Never, 0
+		}
+		if !open && since != vtime.Never && !lackedLeader(begin, end) {
+			idle += end.Sub(begin)
 		}
 		if open {
 			since = min(since, begin)
-			if lasts := end.Sub(since); lasts > longest {
+			if lasts := end.Sub(since) - idle; lasts > longest {
 				longest, began = lasts, since
 			}
 		}

@@ -3,6 +3,7 @@ package world
 import (
 	"raftkv/raft"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/groups"
@@ -22,6 +23,7 @@ type processes struct {
 	stopped     raft.ServerSet // stopped by a disk error, and not yet restarted
 	leftBehind  raft.ServerSet // excluded from the cluster by forceNewCluster
 	switchedOff raft.ServerSet // the servers in leftBehind that were running and now stay down
+	sessionBase uint64         // the base of session IDs that the last forceNewCluster wrote
 
 	// unreachable holds, for each server, the set of peers that it has been told are down since it
 	// last started.
@@ -194,8 +196,24 @@ func (p *processes) forceNewCluster(id raft.ServerID) {
 		highest = max(highest, s.Disk().Persistence().CurrentTerm)
 	})
 	p.leftBehind, p.switchedOff = c.members.Without(id), p.switchedOff.Without(id)
-	c.servers[id].ForceNewCluster(highest + 1)
+	base, rebase := p.nextSessionBase()
+	p.sessionBase = base
+	c.servers[id].ForceNewCluster(highest+1, rebase)
 	c.committed = c.servers[id].Disk().Persistence().Index // committed as soon as it is leader
+}
+
+// sessionBaseStep separates the session IDs of successive forced clusters. It exceeds the number of
+// entries that a run can hold.
+const sessionBaseStep = 1_000_000_000
+
+// nextSessionBase returns the base of session IDs for the next forced cluster, and the command that
+// sets it. It returns zero values if clients use no sessions.
+func (p *processes) nextSessionBase() (base uint64, command string) {
+	if !p.config.Client.UsesSessions() {
+		return 0, ""
+	}
+	base = p.sessionBase + sessionBaseStep
+	return base, client.RebaseCommand(base)
 }
 
 // connected returns the other running servers that can exchange messages with the given one.

@@ -13,6 +13,7 @@ type model struct {
 	commands map[uint64]command
 	cells    map[string]versionedCell // by key
 	sessions map[raft.Index]session
+	base     raft.Index // a session's ID minus the index of the entry that opens it
 
 	// max is the maximum number of open sessions. If it is 0, sessions never expire.
 	max      int
@@ -30,14 +31,15 @@ type versionedCell struct {
 	index raft.Index
 }
 
-// A command is an operation that a client requested.
+// A command is an operation that a client requested, or one that raises the base of session IDs.
 type command struct {
 	request    requestID // last request with this command; the only one if in a session
 	action     record.Action
 	key, value string
 	session    raft.Index // 0 if not in a session
 	sequence   uint64
-	requests   uint32 // number of retained requests with this command
+	base       raft.Index // the new base of session IDs; 0 for a client's command
+	requests   uint32     // number of retained requests with this command
 }
 
 // A session holds the sequence number and the result of the last request in an open session.
@@ -69,7 +71,7 @@ func (m *model) reset() {
 	clear(m.commands)
 	clear(m.cells)
 	clear(m.sessions)
-	m.max, m.uses, m.usesDone, m.unknown = 0, m.uses[:0], 0, false
+	m.base, m.max, m.uses, m.usesDone, m.unknown = 0, 0, m.uses[:0], 0, false
 }
 
 // addCommand records a request for the command with the given digest.
@@ -93,6 +95,9 @@ func (m *model) forget(digest uint64) {
 // was executed, the previous state of its key.
 func (m *model) apply(index raft.Index, c *command) (expected reply, previous versionedCell) {
 	switch {
+	case c.base != 0:
+		m.base = max(m.base, c.base)
+		return reply{}, versionedCell{}
 	case c.action == record.OpenSession:
 		m.open(index)
 		return reply{outcome: record.OK, effect: true}, versionedCell{}
@@ -143,7 +148,7 @@ func (m *model) open(index raft.Index) {
 			ended = true
 		}
 	}
-	m.use(index, session{}, index)
+	m.use(m.base+index, session{}, index)
 }
 
 func (m *model) use(id raft.Index, s session, at raft.Index) {

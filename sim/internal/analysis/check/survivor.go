@@ -69,6 +69,9 @@ func (c *survivorTracker) onFault(r *record.Record) {
 		})
 		c.survivors = append(c.survivors, v)
 		c.forcedIn, c.leftBehind, c.forceFailed = v.event, v.others, true
+		if r.Digest != 0 {
+			c.model.addCommand(r.Digest, command{base: r.Index})
+		}
 	}
 }
 
@@ -135,7 +138,7 @@ func (c *survivorTracker) forgetLost(kept raft.Index) {
 func (m *model) replay(t *logTree, committed *offsetList[commitment]) {
 	clear(m.cells)
 	clear(m.sessions)
-	m.uses, m.usesDone = m.uses[:0], 0
+	m.base, m.uses, m.usesDone = 0, m.uses[:0], 0
 	for i := range committed.items {
 		e := &t.nodes[committed.items[i].log]
 		if c, known := m.commands[e.digest]; known && e.kind == raft.Command {

@@ -108,7 +108,7 @@ func (m *Meter) onApplied(r *record.Record) {
 // Counts returns the counters of the finished run. Records do not include message sizes, so the
 // caller passes the total number of bytes sent, or [Unknown].
 func (m *Meter) Counts(bytes int64) Counts {
-	n := m.metrics.Numbers(m.end, func(func(from, to vtime.Time) bool) {})
+	n := m.metrics.Numbers(m.end, func(func([]vtime.Span) bool) {})
 	leaderless, _ := n.WithoutLeader()
 	c := m.counts
 	c[Runs], c[Bytes], c[Leaderless] = 1, bytes, int64(leaderless)

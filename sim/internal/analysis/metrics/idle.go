@@ -134,26 +134,27 @@ func (a *idleMeter) abandon(last attempt) {
 // downtime returns the length of the longest outage, after subtracting the leader's idle period
 // from each outage. It ignores the time before since.
 func (a *idleMeter) downtime(
-	outages iter.Seq2[vtime.Time, vtime.Time], since vtime.Time,
+	outages iter.Seq[[]vtime.Span], since vtime.Time,
 ) (longest vtime.Duration) {
 	rest := a.periods
-	for from, to := range outages {
-		if to < since {
-			continue
-		}
-		from = max(from, since)
-		for len(rest) > 0 && rest[0].answered < to {
+	for outage := range outages {
+		for len(rest) > 0 && rest[0].answered < outage[len(outage)-1].To {
 			rest = rest[1:]
 		}
 		idle := idlePeriod{}
 		switch {
-		case len(rest) > 0 && rest[0].answered == to:
+		case len(rest) > 0:
 			idle = rest[0]
-		case a.leader != raft.None && a.readySince < to && a.readySince >= from:
-			// No response ended this outage.
-			idle = idlePeriod{from: a.readySince, to: min(a.firstRequest, to)}
+		case a.leader != raft.None: // the last leader may not have responded yet
+			idle = idlePeriod{from: a.readySince, to: a.firstRequest}
 		}
-		longest = max(longest, to.Sub(from)-max(0, idle.to.Sub(max(idle.from, from))))
+		lasts := vtime.Duration(0)
+		for _, span := range outage {
+			from := max(span.From, since)
+			overlap := min(idle.to, span.To).Sub(max(idle.from, from))
+			lasts += max(0, span.To.Sub(from)) - max(0, overlap)
+		}
+		longest = max(longest, lasts)
 	}
 	return longest
 }

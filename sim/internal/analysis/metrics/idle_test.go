@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"testing"
 
 	"raftkv/raft"
@@ -40,6 +41,9 @@ func TestDowntime(t *testing.T) {
 		{"it leads again, but has forgotten", []record.Record{request(100, record.Invoked, 1, 1), crash,
 			at(200, newRecord(record.Restarted, 1, 1)), at(300, newRecord(record.BecameLeader, 1, 2)),
 			request(800, record.Retried, 1, 1), respond(900, 1, 1)}, 300 * ms},
+		{"the client gives up, and asks the new leader later", []record.Record{request(100, record.Invoked, 1, 1),
+			crash, leads, request(900, record.Returned, 1, 1), request(950, record.Invoked, 2, 2),
+			respond(960, 2, 2)}, 200 * ms},
 		{"nobody asks it at all", []record.Record{request(100, record.Invoked, 1, 1), crash, leads}, 200 * ms},
 	} {
 		var m Meter
@@ -49,7 +53,7 @@ func TestDowntime(t *testing.T) {
 		for i := range test.records {
 			m.Observe(&test.records[i])
 		}
-		outage := func(yield func(from, to vtime.Time) bool) { yield(vtime.Time(100*ms), vtime.Time(900*ms)) }
+		outage := slices.Values([][]vtime.Span{{{From: vtime.Time(100 * ms), To: vtime.Time(900 * ms)}}})
 		if got := m.Numbers(vtime.Time(1000*ms), outage).Downtime; got != test.want {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
 		}

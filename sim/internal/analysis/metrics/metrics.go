@@ -4,6 +4,7 @@ package metrics
 import (
 	"iter"
 	"slices"
+	"sort"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/tracker"
@@ -22,8 +23,8 @@ type Meter struct {
 	NoRoles bool
 
 	leaders    tracker.Leaders
-	leaderless vtime.Time // start of the current period with no leader, if any
-	gaps       []vtime.Duration
+	leaderless vtime.Time   // start of the current period with no leader, if any
+	gaps       []vtime.Span // the earlier periods with no leader, in order
 	margins    tracker.Margins
 	stoppage   Stoppage
 	terms      map[raft.Term]bool // terms in which an election started
@@ -106,8 +107,8 @@ func (m *Meter) settle(now vtime.Time) {
 	switch {
 	case leader == before:
 		return
-	case before == raft.None && changed >= m.Since:
-		m.gaps = append(m.gaps, changed.Sub(max(m.leaderless, m.Since)))
+	case before == raft.None:
+		m.gaps = append(m.gaps, vtime.Span{From: m.leaderless, To: changed})
 	case leader == raft.None:
 		m.leaderless = changed
 	}
@@ -123,6 +124,20 @@ func (m *Meter) noteMargin(at vtime.Time) {
 	} else if more < 0 {
 		m.stoppage.QuorumLost = true
 	}
+}
+
+// LackedLeader reports whether it is known that no server could commit at any time between from and
+// to. Call it after the last record.
+func (m *Meter) LackedLeader(from, to vtime.Time) bool {
+	if m.NoRoles {
+		return false
+	}
+	m.settle(vtime.Never)
+	i := sort.Search(len(m.gaps), func(i int) bool { return m.gaps[i].To >= to })
+	if i < len(m.gaps) {
+		return m.gaps[i].From <= from
+	}
+	return m.idle.leader == raft.None && m.leaderless <= from
 }
 
 // Stoppage records why the cluster was unable to serve requests at some point in a run. At such
@@ -159,14 +174,19 @@ type Numbers struct {
 type Latency struct{ P50, P99, Longest vtime.Duration }
 
 // Numbers returns the metrics of a run that ended at time now. The iterator outages yields the
-// periods in which requests were outstanding and none completed. The caller must supply these
-// periods, because a client that waits for a leader emits no record.
-func (m *Meter) Numbers(now vtime.Time, outages iter.Seq2[vtime.Time, vtime.Time]) Numbers {
+// spans of each period in which requests were outstanding and none completed. The caller must
+// supply these periods, because a client that waits for a leader emits no record.
+func (m *Meter) Numbers(now vtime.Time, outages iter.Seq[[]vtime.Span]) Numbers {
 	m.settle(vtime.Never)
 	n := Numbers{
-		Leaderless: slices.Clone(m.gaps), Margins: m.margins.Settled(m.Patience, now),
-		Stood: len(m.terms), Answered: len(m.latencies),
+		Margins: m.margins.Settled(m.Patience, now),
+		Stood:   len(m.terms), Answered: len(m.latencies),
 		Stale: m.stale.summary(), Downtime: m.idle.downtime(outages, m.Since),
+	}
+	for _, gap := range m.gaps {
+		if gap.To >= m.Since {
+			n.Leaderless = append(n.Leaderless, gap.To.Sub(max(gap.From, m.Since)))
+		}
 	}
 	if m.idle.leader == raft.None && now > m.leaderless && !m.NoRoles {
 		n.Leaderless = append(n.Leaderless, now.Sub(max(m.leaderless, m.Since)))

@@ -54,6 +54,14 @@ func TestTimeWithoutALeader(t *testing.T) {
 		if want := []vtime.Duration{10 * ms, 30 * ms, 30 * ms, 40 * ms}; !slices.Equal(got, want) {
 			t.Errorf("nobody could commit for %v, want %v", got, want)
 		}
+		for span, want := range map[[2]vtime.Duration]bool{
+			{0, 10}: true, {50, 80}: true, {110, 120}: true, {160, 200}: true,
+			{20, 30}: false, {49, 80}: false, {50, 81}: false, {60, 110}: false, {159, 200}: false,
+		} {
+			if got := m.LackedLeader(vtime.Time(span[0]*ms), vtime.Time(span[1]*ms)); got != want {
+				t.Errorf("LackedLeader(%dms, %dms) = %v, want %v", span[0], span[1], got, want)
+			}
+		}
 	}
 }
 
@@ -125,4 +133,4 @@ func TestTermsWithAnElection(t *testing.T) {
 }
 
 // noOutage is an empty sequence of outages.
-func noOutage(func(from, to vtime.Time) bool) {}
+func noOutage(func([]vtime.Span) bool) {}

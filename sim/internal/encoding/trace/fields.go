@@ -104,8 +104,8 @@ func (r *recordLine) list(l *lineBuilder) {
 	// "RequestVoteResponse", "AppendEntries", "AppendEntriesResponse", "PreVote",
 	// "PreVoteResponse", "TimeoutNow", "InstallSnapshot", or "InstallSnapshotResponse"
 	l.name("message", r.Message != 0, (*uint8)(&r.Message), messages)
-	// the index of the log entry involved, starting at 1. For a request, the index of the entry
-	// that opened its session. For a read that bypassed the log, the last applied index
+	// the index of the log entry involved, starting at 1. For a request, its session ID; for a read
+	// that bypassed the log, the last applied index; for force_new_cluster, the base of session IDs
 	l.field("index", r.Index != 0, (*number)(&r.Index))
 	// the term of that entry; omitted for a read that bypassed the log
 	l.field("entry_term", r.EntryTerm != 0, (*number)(&r.EntryTerm))
@@ -135,9 +135,9 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the value written or read. A value of more than 65536 bytes is abbreviated to a prefix, its
 	// length, and its hash, as in "c1-1... (4194304 bytes, 0123456789abcdef)"
 	l.field("value", r.Value != "", (*jsonString)(&r.Value))
-	// depends on the kind: the number of a disk write, fault, timer, or attempt; the sequence
-	// number of a message on its link, of a request in its session, or of a read since the server
-	// started; the reason code of a rejection; or the number of a command submitted to a black box
+	// depends on the kind: the number of a disk write, fault, timer, attempt, or black-box command;
+	// the sequence number of a message on its link, of a request in its session, or of a read since
+	// the server started; the reason code of a rejection; or a new session's ID minus index
 	l.field("number", r.Number != 0, (*number)(&r.Number))
 	l.field("digest", r.Digest != 0, (*digest)(&r.Digest)) // a command's hash, in hexadecimal
 	// the hash of a server's store after it applied an entry, or of the store in a snapshot, as

@@ -189,7 +189,7 @@ func (s *Printer) committedTerm(index raft.Index) raft.Term {
 
 func (s *Printer) resultText(r *record.Record) string {
 	if a := s.findRequest(r); r.Outcome == record.OK && a != nil && a.opens {
-		return s.sprintf("session %d", r.Index)
+		return s.sprintf("session %d", uint64(r.Index)+r.Number)
 	}
 	return vocabulary.Response(r.Outcome, r.Value)
 }

@@ -159,6 +159,9 @@ func (s *Printer) printEndedFaults() {
 
 // onRun prints the start of a fault, the healing of the cluster, or the end of the run.
 func (s *Printer) onRun(r *record.Record) {
+	if r.Verb == record.ForceCluster && r.Digest != 0 {
+		remember(s.commands, r.Digest, s.sprintf("rebase sessions to %d", r.Index))
+	}
 	s.endEvent()
 	s.flush()
 	if r.Kind != record.FaultBegan {

@@ -70,7 +70,7 @@ func (c *Client) Reset(number uint32, config *Config, seed uint64) {
 type Request struct {
 	Operation record.Operation
 	Command   string     // the operation, encoded for the store
-	Session   raft.Index // the index of the entry that opened the session; 0 for none
+	Session   raft.Index // the ID of the session; 0 for none
 	Sequence  uint64     // the sequence number within the session, starting at 1
 }
 
@@ -137,7 +137,7 @@ func (c *Client) Begin(l *Lane) *Request {
 	}
 	c.numbered++
 	l.request = Request{Operation: record.Operation{Client: c.number, Number: c.numbered}}
-	if c.config.usesSessions() && l.session == 0 {
+	if c.config.UsesSessions() && l.session == 0 {
 		l.request.Operation.Action = record.OpenSession
 		l.request.Command = kv.Command{Op: kv.OpenSession}.Encode()
 	} else {
@@ -158,7 +158,7 @@ func (c *Client) buildRequest(l *Lane) {
 	} else {
 		c.sampleOperation(o)
 	}
-	if c.config.usesSessions() {
+	if c.config.UsesSessions() {
 		l.sequence++
 		l.request.Session, l.request.Sequence = l.session, l.sequence
 	}
@@ -238,6 +238,11 @@ func (c *Client) encode(r *Request) string {
 // CommandOf returns the command for an operation outside any session.
 func CommandOf(o *record.Operation) string { return commandOf(o).Encode() }
 
+// RebaseCommand returns the command with which an operator raises the base of session IDs.
+func RebaseCommand(base uint64) string {
+	return kv.Command{Op: kv.RebaseSessions, SessionBase: base}.Encode()
+}
+
 func commandOf(o *record.Operation) kv.Command {
 	command := kv.Command{Key: o.Key, Value: o.Value}
 	switch o.Action {
@@ -294,5 +299,5 @@ func (c *Client) ChooseServer(l *Lane, servers raft.ServerSet) {
 // isAboutToBegin reports whether the lane's next attempt begins a workload request, as opposed to
 // retrying one or opening a session.
 func (c *Client) isAboutToBegin(l *Lane) bool {
-	return l.Open() == 0 && (l.session != 0 || !c.config.usesSessions())
+	return l.Open() == 0 && (l.session != 0 || !c.config.UsesSessions())
 }

@@ -107,6 +107,6 @@ func (c *Config) isScripted(number uint32) bool {
 	return len(c.Script) > 0 && (!c.Others || slices.ContainsFunc(c.Script, named))
 }
 
-// usesSessions reports whether requests are sent in sessions, which prevent a retried request from
+// UsesSessions reports whether requests are sent in sessions, which prevent a retried request from
 // being executed twice.
-func (c *Config) usesSessions() bool { return c.Retry > 0 }
+func (c *Config) UsesSessions() bool { return c.Retry > 0 }

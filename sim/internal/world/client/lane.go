@@ -139,11 +139,10 @@ func (l *Lane) GiveUp() record.Outcome {
 	return record.Unknown
 }
 
-// End ends the open request. Entry is the index of the log entry that produced the outcome. If the
-// request opened a session, that index is the session's ID.
-func (l *Lane) End(outcome record.Outcome, entry raft.Index) {
+// End ends the open request. If the request opened a session, session is its ID.
+func (l *Lane) End(outcome record.Outcome, session raft.Index) {
 	if l.request.OpensSession() && outcome == record.OK {
-		l.session, l.sequence = entry, 0
+		l.session, l.sequence = session, 0
 	}
 	l.attempt = 0
 	if l.anyServer {

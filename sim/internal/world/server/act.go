@@ -43,6 +43,8 @@ type Answer struct {
 	Position raft.LogState // the applied entry; zero for a rejection
 	Leader   raft.ServerID // leader hint of a rejection, or None
 	Reason   raft.Refusal  // reason for a rejection
+
+	SessionBase raft.Index // for a request that opened a session: its ID minus Position.Index
 }
 
 // pendingActions tracks the actions that the server has yet to execute. [Server.Act] executes them
@@ -339,6 +341,7 @@ func (s *Server) answerProposal(applied raft.LogState, result kv.Result) {
 func answerTo(r Request, applied raft.LogState, result kv.Result) Answer {
 	return Answer{
 		Request: r, Outcome: outcomeOf(result.Status), Value: result.Value, Position: applied,
+		SessionBase: raft.Index(result.SessionBase),
 	}
 }
 

@@ -31,12 +31,12 @@ func (s *Server) RestoreDisk(backup *disk.Disk) {
 
 // ForceNewCluster forces a server that is down to form a single-server cluster. It appends the
 // membership change to the log on disk in the given term. No server may ever have been leader in
-// that term.
+// that term. If command is not empty, it precedes the change, so that no disk has only the change.
 //
 // The server keeps its whole log, as with RecoverCluster in hashicorp/raft. Entries past its commit
 // index may in fact have been committed and acknowledged to clients. etcd discards those entries,
 // and so can lose more data.
-func (s *Server) ForceNewCluster(term raft.Term) {
+func (s *Server) ForceNewCluster(term raft.Term, command string) {
 	recovered, err := s.disk.Recover()
 	if err != nil {
 		return // the server cannot restart anyway
@@ -46,6 +46,11 @@ func (s *Server) ForceNewCluster(term raft.Term) {
 	out := raft.Output{
 		SaveHardState: true, HardState: raft.HardState{CurrentTerm: term},
 		SaveFrom: s.disk.Persistence().Index + 1,
+	}
+	if command != "" {
+		out.Entries = append(out.Entries, raft.Entry{
+			Term: term, Kind: raft.Command, Command: command,
+		})
 	}
 	for _, m := range transitionsTo(raft.SetOf(s.id), s.durableMembership()) {
 		out.Entries = append(out.Entries, raft.Entry{
