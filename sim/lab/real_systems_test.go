@@ -221,3 +221,81 @@ func TestStrictReconfigCheck(t *testing.T) {
 		})
 	}
 }
+
+// TestAddRequires checks etcd's two rules for adding a member while voters are down.
+func TestAddRequires(t *testing.T) {
+	for _, c := range []struct {
+		servers        int
+		down, requires string
+		accepted       bool
+	}{
+		{5, `["n5"]`, "all", false},
+		{5, `["n5"]`, "quorum", true},
+		{5, `["n4", "n5"]`, "quorum", false},
+		{4, `["n4"]`, "quorum", true},
+		{3, `["n3"]`, "quorum", false},
+	} {
+		text := fmt.Sprintf(`num_nodes = %d
+			duration = "2s"
+			raft = {join_as = "voter", strict_reconfig_check = true, add_requires = %q}
+			fault = [{at = "500ms", do = "crash", nodes = %s}, {at = "1s", do = "add_node"}]`,
+			c.servers, c.requires, c.down) + steadyLoad
+		if requests, _ := recordsOf(t, text, 1, record.ChangeAsked); requests[0].Success != c.accepted {
+			t.Errorf("%+v: got accepted = %v", c, requests[0].Success)
+		}
+	}
+}
+
+// TestJoinDelay checks when a new server starts, and that a voter counts toward the quorum before
+// it has started.
+func TestJoinDelay(t *testing.T) {
+	const (
+		add   = `{at = "1s", do = "add_node"}`
+		crash = `, {at = "2s", do = "crash", node = "n3"}`
+		never = vtime.Duration(-1)
+	)
+	for _, c := range []struct {
+		name, joinAs, duration, faults string
+		starts, unavailable            vtime.Duration // in whole seconds
+	}{
+		{"voter", "voter", "20s", add, 5, 0},
+		{"voter and a crash", "voter", "20s", add + crash, 5, 3},
+		{"learner and a crash", "learner", "20s", add + crash, 5, 0},
+		{"replacement waits", "voter", "20s", `{at = "1s", do = "replace_node", node = "n2"}` + crash, 5, 3},
+		{"healing starts it", "voter", "3s", add, 3, 0},
+		{"removed first", "voter", "20s", add + `, {at = "2s", do = "remove_node", node = "n4"}`, never, 0},
+	} {
+		text := fmt.Sprintf(`num_nodes = 3
+			duration = %q
+			raft = {join_as = %q, join_delay = "4s"}
+			fault = [%s]`, c.duration, c.joinAs, c.faults) + steadyLoad
+		started, r := recordsOf(t, text, 1, record.Started)
+		starts := never
+		if len(started) == 4 {
+			starts = started[3].At.Sub(0) / vtime.Second
+		}
+		if starts != c.starts || r.Unavailable/vtime.Second != c.unavailable {
+			t.Errorf("%s: n4 starts in second %d with %v unavailable, want %d and %ds",
+				c.name, starts, r.Unavailable, c.starts, c.unavailable)
+		}
+	}
+}
+
+// TestRemovedLeader checks that removing the leader costs an election timeout only if the leader
+// does not transfer its leadership, and that requested transfers work either way.
+func TestRemovedLeader(t *testing.T) {
+	const remove = `{at = "3s", do = "remove_node", node = "n1"}`
+	for _, c := range []struct {
+		removed, faults string
+		failsOver       bool
+	}{
+		{"transfers", remove, false},
+		{"steps_down", remove, true},
+		{"steps_down", `{at = "2s", do = "transfer_leader", node = "n2"}, ` + remove, false},
+	} {
+		text := fmt.Sprintf("raft.removed_leader = %q\nfault = [%s]", c.removed, c.faults) + etcdTimers + steadyLoad
+		if _, r := recordsOf(t, text, 1); (r.Unavailable > 800*vtime.Millisecond) != c.failsOver {
+			t.Errorf("%+v: %v unavailable", c, r.Unavailable)
+		}
+	}
+}

@@ -248,6 +248,23 @@ var raftFields = []toml.Field[Scenario]{
 			"connected for 5s, and remove no running voter unless a quorum of the others has",
 		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.StrictReconfig }).
 		WriteIf(func(s *Scenario) bool { return s.Cluster.StrictReconfig }),
+	toml.Key("add_requires", `"all"`,
+		"the voters that strict_reconfig_check requires for adding a server: all of them, or a "+
+			"quorum of the larger cluster, as in etcd since 3.5.30 and 3.6.11",
+		enum([]option[bool]{{"all", false}, {"quorum", true}}...),
+		func(s *Scenario) *bool { return &s.Cluster.AddWithQuorum }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.AddWithQuorum }),
+	toml.Key("join_delay", `"0s"`,
+		"the time from when the leader accepts a new member until that server starts, as between "+
+			"etcdctl member add and starting etcd",
+		anyDuration, func(s *Scenario) *vtime.Duration { return &s.Cluster.JoinDelay }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.JoinDelay != 0 }),
+	toml.Key("removed_leader", `"transfers"`,
+		"whether a leader that is removed from the cluster transfers leadership, or only steps "+
+			"down, as in etcd, so that a failover follows",
+		enum([]option[bool]{{"transfers", false}, {"steps_down", true}}...),
+		func(s *Scenario) *bool { return &s.Cluster.SkipRemovalTransfer }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.SkipRemovalTransfer }),
 }
 
 // defaultText formats a default value of raftkv/raft as a TOML integer. Scenarios thereby follow

@@ -108,6 +108,9 @@ func (c cluster) raftSettings() []setting {
 		c.gracefulShutdown,
 		set("raft.join_as", words("voter", "learner")),
 		set("raft.strict_reconfig_check", boolean),
+		set("raft.add_requires", words("quorum", "all")),
+		set("raft.join_delay", duration(tick, 800)),
+		set("raft.removed_leader", words("steps_down", "transfers")),
 		set("raft.roles", words("random", "fixed")),
 		func(t *rapid.T) fragment {
 			return set("raft.follow_clients", literals("true", `"random"`), c.regions(t))(t)

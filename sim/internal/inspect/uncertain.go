@@ -19,15 +19,14 @@ type entryVariant struct {
 // State.
 func (s *State) addUncertain(w *world.World, members raft.ServerSet) {
 	longest := uint64(0)
-	logs := make([]fullLog, len(s.Servers)) // parallel to s.Servers
-	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
-		log := logOf(w.Server(id))
-		logs[id-1] = log
-		longest = max(longest, uint64(log.last), s.Servers[id-1].lastAccepted())
+	logs := make([]fullLog, len(s.Servers)) // parallel to s.Servers, like members
+	for j := range logs {
+		logs[j] = logOf(w.Server(members.Nth(j)))
+		longest = max(longest, uint64(logs[j].last), s.Servers[j].lastAccepted())
 	}
 	for i := min(s.minCommit(), longest) + 1; i <= longest; i++ {
 		var at []Uncertain
-		for _, r := range s.variantsAt(raft.Index(i), logs) {
+		for _, r := range s.variantsAt(raft.Index(i), members, logs) {
 			at = append(at, Uncertain{
 				Entry:   entryOf(raft.Index(i), r.entry),
 				Durable: names(r.durable), Volatile: names(r.volatile),
@@ -42,20 +41,25 @@ func (s *State) addUncertain(w *world.World, members raft.ServerSet) {
 
 // variantsAt returns the distinct entries at index i, ordered by term. A server whose snapshot
 // covers i counts as having the committed entry.
-func (s *State) variantsAt(i raft.Index, logs []fullLog) (variants []entryVariant) {
-	var inSnapshot raft.ServerSet
+func (s *State) variantsAt(
+	i raft.Index, members raft.ServerSet, logs []fullLog,
+) (variants []entryVariant) {
+	var inSnapshot, knowsCommitted raft.ServerSet
 	for j, log := range logs {
+		id := members.Nth(j)
+		if s.Servers[j].Commit >= uint64(i) {
+			knowsCommitted = knowsCommitted.With(id)
+		}
 		if log.last < i {
 			continue
 		}
 		if i <= log.base {
-			inSnapshot = inSnapshot.With(raft.ServerID(j + 1))
+			inSnapshot = inSnapshot.With(id)
 			continue
 		}
 		e := log.entry(i)
 		r := findOrAppend(&variants, entryVariant{entry: e},
 			func(r entryVariant) bool { return r.entry == e })
-		id := raft.ServerID(j + 1)
 		if s.Servers[j].isDurable(uint64(i)) {
 			r.durable = r.durable.With(id)
 		} else {
@@ -63,7 +67,7 @@ func (s *State) variantsAt(i raft.Index, logs []fullLog) (variants []entryVarian
 		}
 	}
 	for at := range variants {
-		if r := &variants[at]; s.knowsCommitted(r.durable|r.volatile, uint64(i)) {
+		if r := &variants[at]; (r.durable|r.volatile)&knowsCommitted != 0 {
 			r.durable |= inSnapshot
 		}
 	}
@@ -71,16 +75,6 @@ func (s *State) variantsAt(i raft.Index, logs []fullLog) (variants []entryVarian
 		return cmp.Compare(a.entry.Term, b.entry.Term)
 	})
 	return variants
-}
-
-// knowsCommitted reports whether any of the servers has a commit index of at least index.
-func (s *State) knowsCommitted(servers raft.ServerSet, index uint64) bool {
-	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		if s.Servers[id-1].Commit >= index {
-			return true
-		}
-	}
-	return false
 }
 
 // minCommit returns the lowest commit index of the running servers, or the maximum uint64 if no

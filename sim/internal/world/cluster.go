@@ -12,6 +12,8 @@ type cluster struct {
 	servers    []server.Server // indexed by ID; index 0 is unused
 	identities raft.ServerSet  // all servers that can exist during the run
 	members    raft.ServerSet  // the servers that exist now, running or not
+	unstarted  raft.ServerSet  // the servers that have an ID but have never run
+	reserved   raft.ServerSet  // those of them that are still to be started
 	nextID     raft.ServerID   // the ID of the next server that joins
 	ruined     raft.ServerSet  // servers that cannot restart because their disk is untrustworthy
 	committed  raft.Index      // the highest commit index of any server so far
@@ -36,11 +38,12 @@ func (c *cluster) reset(config *Config) {
 	}
 }
 
-// add adds a member with a new ID and returns the ID. The caller must start the server.
-func (c *cluster) add() raft.ServerID {
+// reserve returns the ID of a new server, which is down until [processes.join] starts it.
+func (c *cluster) reserve() raft.ServerID {
 	id := c.nextID
 	c.nextID++
-	c.members = c.members.With(id)
+	c.unstarted, c.reserved = c.unstarted.With(id), c.reserved.With(id)
+	c.servers[id].Reserve()
 	return id
 }
 

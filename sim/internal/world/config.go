@@ -121,6 +121,14 @@ type Config struct {
 	GracefulShutdown bool
 	// StrictReconfig makes a leader reject the membership changes that etcd rejects by default.
 	StrictReconfig bool
+	// AddWithQuorum relaxes StrictReconfig: a server may join while voters are down, provided that
+	// the healthy voters are a quorum of the larger cluster.
+	AddWithQuorum bool
+	// JoinDelay is the time from when a leader accepts a new member until its server starts. If it
+	// is 0, the server starts before the change is requested.
+	JoinDelay vtime.Duration
+	// SkipRemovalTransfer makes a removed leader step down without transferring its leadership.
+	SkipRemovalTransfer bool
 
 	Ranges Ranges
 	Damage Damage

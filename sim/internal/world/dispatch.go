@@ -143,6 +143,8 @@ func (w *World) dispatchClientEvent(e *clientEvent) {
 		w.transfers.onRequest(e.server, e.peer)
 	case ServerShutsDown:
 		w.membership.retire(e.server)
+	case serverJoins:
+		w.membership.onJoinDelay(e.server)
 	case ServerRestarts:
 		w.faults.onSupervisorRestart(e.server)
 	case peerUnreachable:
@@ -159,6 +161,8 @@ func (w *World) isStale(e *clientEvent) bool {
 		return false
 	case peerUnreachable:
 		return !w.processes.isStillUnreachable(e.server, e.peer)
+	case serverJoins:
+		return !w.cluster.reserved.Has(e.server)
 	}
 	return w.clients.isStale(e)
 }

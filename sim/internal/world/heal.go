@@ -52,6 +52,7 @@ func (h Heal) resolve(stream random.Stream, members, joiners raft.ServerSet) Hea
 // fault begins or expires.
 func (w *World) heal() {
 	w.damage.cancelPending()
+	w.processes.joinAll()
 	members := w.cluster.members
 	core := w.config.Heal.coreOf(&w.cluster, members&^w.processes.leftBehind)
 	now, limit := w.recorder.Now(), w.config.settleLimit()

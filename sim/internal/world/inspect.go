@@ -12,7 +12,9 @@ import (
 func (w *World) Server(id raft.ServerID) *server.Server { return &w.cluster.servers[id] }
 
 // Started returns the servers that have ever started.
-func (w *World) Started() raft.ServerSet { return raft.Servers(int(w.cluster.nextID) - 1) }
+func (w *World) Started() raft.ServerSet {
+	return raft.Servers(int(w.cluster.nextID)-1) &^ w.cluster.unstarted
+}
 
 // Voters returns the voters in the leader's configuration.
 func (w *World) Voters() raft.ServerSet { return w.cluster.configuration().Voters }

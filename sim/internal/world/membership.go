@@ -111,9 +111,9 @@ func (m *membership) add(i int, target raft.ServerID) {
 	ch.asVoter = m.config.Server.JoinAsVoter && !f.Learns && f.Do != record.Promote
 	switch f.Do {
 	case record.AddNode:
-		ch.joins = m.processes.join()
+		ch.joins = m.newServer()
 	case record.ReplaceNode:
-		ch.joins, ch.leaves = m.processes.join(), target
+		ch.joins, ch.leaves = m.newServer(), target
 	case record.RemoveNode:
 		ch.leaves = target
 	case record.Promote:
@@ -124,6 +124,21 @@ func (m *membership) add(i int, target raft.ServerID) {
 	m.leavers = m.leavers.With(ch.leaves).Without(raft.None)
 	m.changes = append(m.changes, ch)
 	m.abandonConflicting(&ch)
+}
+
+// newServer returns the ID of a new server. Without a [Config.JoinDelay], it starts the server.
+func (m *membership) newServer() raft.ServerID {
+	id := m.cluster.reserve()
+	if m.config.JoinDelay == 0 {
+		m.processes.join(id)
+	}
+	return id
+}
+
+// onJoinDelay starts a new server whose [Config.JoinDelay] has passed.
+func (m *membership) onJoinDelay(id raft.ServerID) {
+	m.processes.join(id)
+	m.driver.applyFaults()
 }
 
 // find returns the index of the first outstanding change of the i-th fault, or -1.
@@ -185,7 +200,11 @@ func (m *membership) advance(leader raft.ServerID, i int) {
 		m.advance(leader, i) // the fault's next change may already be done
 		return
 	}
-	next, healthy := ch.next(current), m.cluster.members&^m.cluster.damaged()
+	if (m.cluster.reserved & current.Members()).Has(ch.joins) { // wait for the server to start
+		m.scheduleAttempt(i, changeRetryDelay)
+		return
+	}
+	next, healthy := ch.next(current), (m.cluster.members|m.cluster.reserved)&^m.cluster.damaged()
 	if m.phase.healed {
 		healthy &= m.phase.core
 	}
@@ -203,6 +222,10 @@ func (m *membership) advance(leader raft.ServerID, i int) {
 		return
 	}
 	accepted := s.ChangeMembership(next)
+	if accepted && m.cluster.reserved.Has(ch.joins) {
+		// If a new leader has to accept the change again, the later event is stale.
+		m.events.schedule(&clientEvent{kind: serverJoins, server: ch.joins}, m.config.JoinDelay)
+	}
 	m.driver.execute(s)
 	if !accepted || next != current {
 		m.scheduleAttempt(i, changeRetryDelay)
@@ -231,8 +254,9 @@ func (m *membership) complete(at int) {
 // retire shuts down a removed server permanently.
 func (m *membership) retire(id raft.ServerID) {
 	m.departures--
+	m.cluster.reserved = m.cluster.reserved.Without(id)
 	if !m.cluster.members.Has(id) {
-		return // an earlier change has already removed it
+		return // it never started, or an earlier change has already removed it
 	}
 	m.processes.retire(id)
 	m.faults.Retire(id)

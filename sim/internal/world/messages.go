@@ -18,6 +18,9 @@ const maxCopies = 2
 
 // send passes a message to the network and schedules its deliveries, unless it is lost.
 func (l *links) send(m *raft.Message) {
+	if m.Type == raft.TimeoutNow && l.skipsTransfer(m.From) {
+		return
+	}
 	bytes := messageBytes(m)
 	l.sentBytes += bytes
 	env := l.environment // loaded once: this is the hottest path
@@ -49,6 +52,14 @@ func (l *links) send(m *raft.Message) {
 		key = vtime.MakeKey(now.Add(fate.CopyDelay), vtime.ClassMessage, source, number*maxCopies+1)
 		env.queue.Push(vtime.Event{Key: key, Handle: handle})
 	}
+}
+
+// skipsTransfer reports whether a server has stepped down because it was removed, and must leave
+// the others to their election timeouts; see [Config.SkipRemovalTransfer].
+func (l *links) skipsTransfer(id raft.ServerID) bool {
+	s := &l.cluster.servers[id]
+	return l.config.SkipRemovalTransfer && s.Role() != raft.Leader &&
+		!s.Membership().Electors().Has(id)
 }
 
 // intercept retransmits, drops, or delays an arriving message if the state of its link requires it,

@@ -66,15 +66,22 @@ func (p *processes) finishStart(s *server.Server) {
 	p.hosts.interrupt(s)
 }
 
-// join starts a server with a new ID and returns the ID. The server is not yet a member of any
-// configuration.
-func (p *processes) join() raft.ServerID {
-	id := p.cluster.add()
+// join starts a reserved server, which knows no configuration yet.
+func (p *processes) join(id raft.ServerID) {
+	c := p.cluster
+	c.unstarted, c.reserved = c.unstarted.Without(id), c.reserved.Without(id)
+	c.members = c.members.With(id)
 	p.start(id, raft.Membership{})
 	p.finishStart(&p.cluster.servers[id])
 	p.startedAt[id] = p.recorder.Now()
 	p.groups.Start(id, p.recorder.Now())
-	return id
+}
+
+// joinAll starts all reserved servers.
+func (p *processes) joinAll() {
+	for p.cluster.reserved != 0 {
+		p.join(p.cluster.reserved.Next(raft.None))
+	}
 }
 
 // retire permanently removes a server and its disk.

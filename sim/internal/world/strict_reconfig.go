@@ -10,8 +10,9 @@ const healthInterval = 5 * vtime.Second
 
 // failsStrictCheck reports whether etcd's strict reconfiguration check rejects a change from one
 // configuration to the next (mayAddMember and mayRemoveMember in etcdserver/server.go of v3.6.4).
-// No server may join unless all voters are healthy. A connected voter may leave only if a quorum of
-// the other voters is healthy.
+// No server may join unless all voters are healthy or, with [Config.AddWithQuorum], enough for a
+// quorum after it has joined (v3.6.11). A connected voter may leave only if a quorum of the other
+// voters is healthy.
 func (m *membership) failsStrictCheck(leader raft.ServerID, from, to raft.Membership) bool {
 	if !m.config.StrictReconfig {
 		return false
@@ -26,7 +27,11 @@ func (m *membership) failsStrictCheck(leader raft.ServerID, from, to raft.Member
 		}
 	}
 	if to.Members()&^from.Members() != 0 {
-		return from.Voters&^healthy != 0
+		required := from.Voters.Len()
+		if m.config.AddWithQuorum {
+			required = min(required, (required+1)/2+1) // a single server may always add a second
+		}
+		return (from.Voters & healthy).Len() < required
 	}
 	leavers := from.Voters &^ to.Members()
 	quorum := (from.Voters.Len()-1)/2 + 1

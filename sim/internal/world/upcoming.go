@@ -53,6 +53,7 @@ const (
 	peerUnreachable // a leader learns of a crashed peer; omitted by Upcoming
 	probeArrives    // a black box receives a probe; omitted by Upcoming
 	deadlineExpires // a client abandons a request; reported as RequestTimesOut
+	serverJoins     // a new server starts after Config.JoinDelay; omitted by Upcoming
 )
 
 // Upcoming returns the pending events. Events queued at servers and links come first, followed by
@@ -136,7 +137,7 @@ func (w *World) upcomingOfClient(u Upcoming, e *clientEvent) (_ Upcoming, ok boo
 		return u, w.faults.IsActive(e.fault)
 	case ServerRestarts:
 		return u, w.processes.willRestart(e.server, u.At)
-	case peerUnreachable, probeArrives:
+	case peerUnreachable, probeArrives, serverJoins:
 		return u, false
 	}
 	return u, !w.isStale(e)

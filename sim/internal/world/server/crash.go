@@ -45,6 +45,10 @@ func (s *Server) Retire() {
 	s.disk.Reset(&s.config.Disk, random.Stream{})
 }
 
+// Reserve makes a server that has not started yet appear to be down, so that messages to it are
+// lost. The caller may then call only [Server.State] and [Server.Start].
+func (s *Server) Reserve() { s.state = Down }
+
 func (s *Server) stop(kind record.Kind) {
 	s.busy = true
 	r := record.Record{Kind: kind}
