@@ -127,7 +127,7 @@ func TestImport(t *testing.T) {
 }
 
 // TestImportProcedures checks that graceful shutdown and strict reconfiguration checking are
-// enabled only for imported etcd clusters, and that a flag can disable the latter.
+// enabled for etcd but not for Consul, and that a flag can disable the latter.
 func TestImportProcedures(t *testing.T) {
 	for file, want := range map[string][2]bool{
 		"etcd --name a": {true, true},

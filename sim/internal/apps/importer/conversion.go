@@ -21,8 +21,7 @@ type conversion struct {
 	deployment deployment
 	trial      string // if not "", the value that replaces the timer setting
 
-	version       string // "" if unknown
-	versionOrigin string
+	release
 	newestVersion string // the newest version that the conversion has distinguished
 
 	servers     toml.Setting // num_nodes
@@ -41,6 +40,13 @@ type conversion struct {
 	blockedFor vtime.Duration
 }
 
+// A release is what is known about the version of a server. All fields are "" if it is unknown.
+type release struct {
+	version       string // as -version gives it, or the major and minor version of an image
+	exactVersion  string // with the patch version, if that is known
+	versionOrigin string
+}
+
 // An assumption is an input of the prediction that no file provides.
 type assumption struct {
 	key, value string // a scenario key, or "version", or "" if no flag changes it
@@ -50,36 +56,41 @@ type assumption struct {
 // newConversion returns a conversion that has not run yet.
 func (in *input) newConversion(s system, sources []*source.Source, d deployment) *conversion {
 	c := &conversion{system: s, input: in, sources: sources, deployment: d}
-	if c.version, c.versionOrigin = in.release, "-version"; c.version != "" {
+	if in.versionFlag != "" {
+		c.release = release{in.versionFlag, in.versionFlag, "-version"}
 		return c
 	}
 	for _, s := range sources {
-		if s.Image != nil && versionOf(s.Image.Value) != "" {
-			c.version = versionOf(s.Image.Value)
-			c.versionOrigin = "the image tag (" + c.where(s.Image.Position) + ")"
+		if s.Image == nil {
+			continue
+		}
+		if version, patch := versionOf(s.Image.Value); version != "" {
+			origin := "the image tag (" + c.where(s.Image.Position) + ")"
+			c.release = release{version, version + patch, origin}
 		}
 	}
 	return c
 }
 
-var tagVersion = regexp.MustCompile(`^(?:.*-kafka-|2\.1\d-)?v?(\d+)\.(\d+)`)
+var tagVersion = regexp.MustCompile(`^(?:.*-kafka-|2\.1\d-)?v?(\d+)\.(\d+)(\.\d+)?`)
 
-// versionOf returns the major and minor version in the tag of an image, or "".
-func versionOf(image string) string {
+// versionOf returns the major and minor version in the tag of an image, such as "3.5", and the
+// suffix for its patch version, such as ".9". Either is "" if it is unknown.
+func versionOf(image string) (version, patch string) {
 	name, tag := source.SplitImage(image)
 	m := tagVersion.FindStringSubmatch(tag)
 	if m == nil {
-		return ""
+		return "", ""
 	}
 	if strings.HasPrefix(name, "cp-") || name == "confluent-local" {
 		// Confluent Platform 7.x contains Kafka 3.x, and 8.x contains 4.x.
 		major, _ := strconv.Atoi(m[1])
 		if major < 7 {
-			return "2"
+			return "2", ""
 		}
-		m[1] = strconv.Itoa(major - 4)
+		return strconv.Itoa(major-4) + "." + m[2], ""
 	}
-	return m[1] + "." + m[2]
+	return m[1] + "." + m[2], m[3]
 }
 
 // label returns the title of the system and its version, if that is known.
@@ -175,6 +186,16 @@ func (c *conversion) setMessages(key string, v value) {
 // setPreVote enables PreVote if the system has at least the given version.
 func (c *conversion) setPreVote(since string) {
 	c.set("pre_vote", c.since(since), "enabled by default since "+c.title+" "+since)
+}
+
+// setGracefulShutdown states that a leader transfers leadership when it is stopped.
+func (c *conversion) setGracefulShutdown() {
+	c.set("graceful_shutdown", true, "a leader transfers leadership on SIGTERM")
+}
+
+// setRemovalFailover states that a leader does not transfer leadership when it is removed.
+func (c *conversion) setRemovalFailover() {
+	c.set("removed_leader", "steps_down", "removing the leader causes a failover")
 }
 
 // setForServer adds a key for one server. Servers are counted from 0.

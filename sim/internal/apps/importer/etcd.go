@@ -13,9 +13,16 @@ func etcd(c *conversion) {
 	if c.roleOf() == clientRole {
 		c.rejectCluster("this is an etcd proxy, which does not run Raft")
 	}
-	election := c.get("election-timeout etcd_election_timeout", milliseconds, "1000")
-	heartbeat := c.get("heartbeat-interval etcd_heartbeat_interval", milliseconds, "100")
+	defaults := c.etcdDefaults()
+	get := func(names, defaultText string) value {
+		return defaults.attribute(c.get(names, milliseconds, defaultText))
+	}
+	election := get("election-timeout etcd_election_timeout", defaults.election)
+	heartbeat := get("heartbeat-interval etcd_heartbeat_interval", defaults.heartbeat)
 	c.setEtcdTimers(heartbeat, election)
+	if defaults.distribution != "" {
+		c.timerValues = "1000 2500 5000 10000"
+	}
 	c.blockedFor = 5*second + 2*election.duration()
 	if c.lookup("pre-vote") != nil {
 		c.setValue("pre_vote", c.get("pre-vote", boolean, "true"))
@@ -24,6 +31,8 @@ func etcd(c *conversion) {
 	}
 	if c.since("3.6") {
 		c.set("snapshot_every", 100, "fixed since etcd 3.6, regardless of snapshot-count")
+	} else if defaults.distribution == source.K3s {
+		c.setValue("snapshot_every", defaults.attribute(c.getNonzero("snapshot-count", "10000")))
 	} else {
 		c.setValue("snapshot_every", c.getNonzero("snapshot-count", "100000"))
 	}
@@ -36,10 +45,72 @@ func etcd(c *conversion) {
 		"starts. The scenario omits this; the lost-majority scenario shows the effect.")
 	c.setEtcdLog(c.getNonzero("snapshot-catchup-entries experimental-snapshot-catchup-entries "+
 		"experimental-snapshot-catch-up-entries", "5000"))
-	c.set("graceful_shutdown", true, "a leader transfers leadership on SIGTERM")
-	c.set("join_as", "voter", "as etcdctl member add does without --learner")
-	c.setValue("strict_reconfig_check", c.get("strict-reconfig-check", boolean, "true"))
+	c.setEtcdProcedures(defaults.distribution)
 	c.countInitialCluster("initial-cluster", state)
+}
+
+// etcdDefaults holds the timers that etcd has if no file sets them, in milliseconds.
+type etcdDefaults struct {
+	distribution        source.Distribution // "" for etcd's own defaults
+	heartbeat, election string
+}
+
+// etcdDefaults returns the defaults of the program that starts etcd. See pkg/etcd/etcd.go in K3s,
+// and cluster/defaults.go in RKE.
+func (c *conversion) etcdDefaults() etcdDefaults {
+	for _, s := range c.sources {
+		if s.Distribution != "" {
+			return etcdDefaults{s.Distribution, "500", "5000"}
+		}
+	}
+	return etcdDefaults{"", "100", "1000"}
+}
+
+// attribute names the distribution as the origin of v, if v is one of its defaults.
+func (d etcdDefaults) attribute(v value) value {
+	if v.setting == nil && d.distribution != "" {
+		v.origin = v.subject + " (" + string(d.distribution) + " default)"
+	}
+	return v
+}
+
+// setEtcdProcedures sets how servers stop, join, and leave.
+func (c *conversion) setEtcdProcedures(distribution source.Distribution) {
+	c.setGracefulShutdown()
+	c.setRemovalFailover()
+	if distribution == source.K3s {
+		c.set("join_as", "learner", "K3s and RKE2 add a learner and promote it")
+	} else {
+		c.set("join_as", "voter", "as etcdctl member add does without --learner")
+	}
+	c.set("join_delay", 15*second, "assumed: from adding a member to starting it")
+	strict := c.get("strict-reconfig-check", boolean, "true")
+	if c.setValue("strict_reconfig_check", strict); !strict.isTrue() {
+		return
+	}
+	if c.addsWithQuorum() {
+		c.set("add_requires", "quorum", "since etcd 3.5.30 and 3.6.11")
+	} else {
+		c.set("add_requires", "all", "before etcd 3.5.30 and 3.6.11")
+	}
+}
+
+// addsWithQuorum reports whether etcd accepts a new member while a voter is down. If the patch
+// version matters and is unknown, it assumes the newest.
+func (c *conversion) addsWithQuorum() bool {
+	first := "3.6.11"
+	if c.version == "" {
+		return c.since(first)
+	}
+	if isOlder(c.version, "3.6") {
+		first = "3.5.30"
+	}
+	if c.exactVersion == "3.5" || c.exactVersion == "3.6" {
+		c.assumptions = append(c.assumptions,
+			assumption{"version", first, "The version is " + first + " or later."})
+		return true
+	}
+	return !isOlder(c.exactVersion, first)
 }
 
 // applyConfigFile drops flags and variables if --config-file is set, as etcd does. It returns the

@@ -22,6 +22,7 @@ func (c *conversion) setHashicorpTimers(heartbeat, election value) {
 	c.set("reads", "lease", "by default, the leader serves reads locally")
 	c.setFixed("batch_max", 64)
 	c.setFixed("inflight_max", 2)
+	c.setRemovalFailover()
 }
 
 // setMultiplier sets both timeouts to a multiple of one second.
@@ -130,6 +131,9 @@ func rqlite(c *conversion) {
 	every := c.get("--raft-snap", integer(1, maxCount), "8192")
 	c.setValue("snapshot_every", every)
 	c.set("trailing_entries", every.number()*5/4, "1.25 times raft-snap")
+	if stepDown := c.get("--raft-shutdown-stepdown", boolean, "true"); c.since("7.12") {
+		c.setValue("graceful_shutdown", stepDown)
+	}
 	c.setLearner("--raft-non-voter")
 	c.countExpected("--bootstrap-expect")
 }

@@ -71,19 +71,20 @@ type input struct {
 	files   []source.File
 	lines   [][]string // by file
 	skipped []string   // a warning for each file that was left out
-	release string     // the value of -version, or ""
+
+	versionFlag string // the value of -version, or ""
 
 	located map[source.Setting]source.Position // the cache of locate
 	read    map[mention]bool                   // the settings that a lookup has returned
 	values  map[[2]string]bool                 // their normalized keys and values
 }
 
-var versionFlag = regexp.MustCompile(`^v?[0-9]+(\.[0-9]+)*$`)
+var versionSyntax = regexp.MustCompile(`^v?[0-9]+(\.[0-9]+)*$`)
 
 // Read imports a configuration. The system and its version are "" unless the user gave them. Syntax
 // errors, and settings with which the system would not start, are returned as a [toml.Error].
 func Read(files []File, system, version string) (*Cluster, error) {
-	if version != "" && !versionFlag.MatchString(version) {
+	if version != "" && !versionSyntax.MatchString(version) {
 		return nil, fmt.Errorf("invalid -version %s, want a number such as 3.5",
 			text.ShellQuote(version))
 	}
@@ -92,8 +93,8 @@ func Read(files []File, system, version string) (*Cluster, error) {
 			text.DidYouMean(system, Names()), strings.Join(Names(), ", "))
 	}
 	in := &input{
-		release: strings.TrimPrefix(version, "v"),
-		located: map[source.Setting]source.Position{}, read: map[mention]bool{},
+		versionFlag: strings.TrimPrefix(version, "v"),
+		located:     map[source.Setting]source.Position{}, read: map[mention]bool{},
 		values: map[[2]string]bool{},
 	}
 	if err := in.parse(files, system); err != nil {

@@ -125,6 +125,19 @@ func statefulSet(replicas int, container string) string {
 		"      volumes: [{configMap: {name: m}}]\n      containers:\n      - %s\n", replicas, container)
 }
 
+// vaultCompose returns three services with the given volume, and a file for each. The files have
+// the same base name.
+func vaultCompose(volume string) string {
+	compose, configs := "-- d/compose.yaml --\nservices:", ""
+	for i, name := range []string{"a", "b", "c"} {
+		compose += fmt.Sprintf("\n  %s: {image: 'vault:1.17', command: server -config=/c/v.hcl, volumes: [%q]}",
+			name, fmt.Sprintf(volume, name))
+		configs += fmt.Sprintf("\n-- d/%s/v.hcl --\nstorage \"raft\" {\n node_id = %[1]q\n"+
+			" performance_multiplier = %d\n}", name, []int{5, 1, 5}[i])
+	}
+	return compose + configs
+}
+
 const configMap = "---\nkind: ConfigMap\nmetadata: {name: m}\ndata:\n"
 
 const topology = `server_configs:
@@ -181,6 +194,14 @@ var clusters = []struct{ want, text string }{
 	{"NATS 1? 4s..9s", "config:\n  jetstream: {enabled: true}\n  cluster: {enabled: false, replicas: 3}"},
 	{"NATS 3? 4s..9s", "config:\n  jetstream: {enabled: true}\n  cluster: {enabled: true, replicas: 3}"},
 
+	// Some distributions of Kubernetes have their own defaults.
+	{"etcd 3? 4.5s..9.5s", "cluster-init: true\netcd-arg: [quota-backend-bytes=4294967296]"},
+	{"etcd 3? 4.75s..9.75s", "etcd-arg: [heartbeat-interval=250]"},
+	{"etcd 3? 4.75s..9.75s", "etcd-arg: heartbeat-interval=250"},
+	{"etcd 3? 4.75s..9.75s", "rke2 server --etcd-arg heartbeat-interval=250"},
+	{"etcd 3? 2.5s..5.5s", "services:\n  etcd:\n    extra_args: {election-timeout: 3000}"},
+	{"etcd 3? 900ms..1.9s", "cluster:\n  etcd:\n    extraArgs: {quota-backend-bytes: 1}"},
+
 	// Cluster API and TiUP.
 	{"etcd 5 1.9s..3.9s", "kind: KubeadmControlPlane\nspec:\n  replicas: 5\n  kubeadmConfigSpec:\n" +
 		"    clusterConfiguration: {etcd: {local: {extraArgs: {election-timeout: '2000'}}}}"},
@@ -223,6 +244,10 @@ var clusters = []struct{ want, text string }{
 		"-- b.hcl --\nserver = true\nbootstrap_expect = 3\n-- client.hcl --\nserver = false"},
 	{"etcd 3? 900ms..1.9s", "[Service]\nExecStart=etcd --election-timeout=5000\nExecStart=\nExecStart=etcd"},
 
+	{"Vault 1.17 3? 5s..10s n2.election_timeout=1s..2s", vaultCompose("./%s:/c")},
+	{"Vault 1.17 3? 5s..10s n2.election_timeout=1s..2s", vaultCompose("./%s/v.hcl:/c/v.hcl")},
+	{"Vault 1.17 3? 5s..10s n2.election_timeout=1s..2s", vaultCompose("/elsewhere/%s:/c")},
+
 	// Servers can differ.
 	{"etcd 3? 900ms..1.9s n3.election_timeout=4.9s..9.9s",
 		"-- a --\nelection-timeout: 1000\n-- b --\nelection-timeout: 1000\n-- c --\nelection-timeout: 5000"},
@@ -256,6 +281,48 @@ func TestClusters(t *testing.T) {
 			t.Errorf("%v in\n%s", err, test.text)
 		} else if got := describe(c); got != want {
 			t.Errorf("got %s, want %s from\n%s", got, want, test.text)
+		}
+	}
+}
+
+// TestProcedures checks how the servers of each system and version stop, join, and leave.
+func TestProcedures(t *testing.T) {
+	const mongod = "mongod --replSet r"
+	for _, test := range []struct{ text, version, key, want string }{
+		{"etcd --name a", "", "removed_leader", "steps_down"},
+		{"consul agent -server", "", "removed_leader", "steps_down"},
+		{"etcd --name a", "", "join_delay", "15s"},
+		{"etcd --name a", "", "join_as", "voter"},
+		{"etcd-arg: [name=a]", "", "join_as", "learner"},
+		{"etcd-arg: [name=a]", "3.5", "snapshot_every", "10000"},
+		{"etcd --name a", "", "add_requires", "quorum"},
+		{"etcd --name a", "3.4.45", "add_requires", "all"},
+		{"etcd --name a", "3.5.29", "add_requires", "all"},
+		{"etcd --name a", "3.5.30", "add_requires", "quorum"},
+		{"etcd --name a", "3.5", "add_requires", "quorum"},
+		{"etcd --name a", "3.6.10", "add_requires", "all"},
+		{"etcd --name a", "3.6.11", "add_requires", "quorum"},
+		{"etcd --name a", "3.6", "add_requires", "quorum"},
+		{"etcd --name a", "3.7", "add_requires", "quorum"},
+		{"docker run etcd:v3.6.4", "", "add_requires", "all"},
+		{"docker run etcd:3.5.30-0", "", "add_requires", "quorum"},
+		{"etcd --strict-reconfig-check=false", "", "add_requires", ""},
+		{"jetstream {}", "", "graceful_shutdown", "true"},
+		{"rqlited data", "", "graceful_shutdown", "true"},
+		{"rqlited data", "7.11", "graceful_shutdown", ""},
+		{"rqlited -raft-shutdown-stepdown=false data", "", "graceful_shutdown", "false"},
+		{mongod, "", "graceful_shutdown", "true"},
+		{mongod, "3.4", "graceful_shutdown", ""},
+		{mongod + " --setParameter enableElectionHandoff=false", "", "graceful_shutdown", "false"},
+		{"replication: {replSetName: r}\nsetParameter: {enableElectionHandoff: false}", "",
+			"graceful_shutdown", "false"},
+	} {
+		c, err := Read(archive(test.text), "", test.version)
+		if err != nil {
+			t.Fatalf("%v in\n%s", err, test.text)
+		}
+		if got := strings.Trim(c.raftSetting(test.key).Value, `"`); got != test.want || len(c.warnings) > 0 {
+			t.Errorf("%+v: got %q with warnings %q", test, got, c.warnings)
 		}
 	}
 }

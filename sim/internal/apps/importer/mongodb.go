@@ -43,6 +43,10 @@ func mongodb(c *conversion) {
 	v := c.get(setting("electionTimeoutMillis"), milliseconds, "10000")
 	c.set("election_timeout", between(v.duration(), vtime.Scaled(v.duration(), 23, 20)), v.origin)
 	c.set("snapshot_every", "off", "the oplog is limited by size")
+	handoff := c.get("setParameter.enableElectionHandoff --enableElectionHandoff", boolean, "true")
+	if c.since("4.0") {
+		c.setValue("graceful_shutdown", handoff)
+	}
 	for _, s := range c.sources {
 		if s.IsValues && source.IsStandalone(s.Documents[0].Root) {
 			c.rejectCluster("these values select a standalone MongoDB, which holds no elections")

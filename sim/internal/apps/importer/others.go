@@ -125,6 +125,7 @@ func nats(c *conversion) {
 	c.setFixed("pre_vote", false)
 	c.setFixed("batch_max", 512)
 	c.setFixed("snapshot_every", 65_536)
+	c.setGracefulShutdown()
 	c.countReplicas("num_replicas config.num_replicas", "stream")
 }
 

@@ -81,7 +81,7 @@ func (c *Cluster) study() []toml.Setting {
 	var trials []*conversion
 	for _, trial := range strings.Fields(c.timerValues) {
 		other := c.newConversion(c.system, c.sources, c.deployment)
-		other.trial, other.version = trial, c.version
+		other.trial, other.release = trial, c.release
 		other.convert(other)
 		isSame := func(t *conversion) bool {
 			return t.raftSetting("election_timeout").Value ==

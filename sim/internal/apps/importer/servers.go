@@ -3,6 +3,7 @@ package importer
 import (
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,6 +49,9 @@ func (in *input) convertCluster(s system, sources []*source.Source) *conversion 
 	var all []*conversion
 	for _, one := range instances {
 		c := in.newConversion(s, one.sources, d)
+		if one.process == nil { // one of the containers presumably reads these files
+			c.release = whole.release
+		}
 		if c.convert(c); len(c.errors) > 0 {
 			return c
 		}
@@ -130,7 +134,11 @@ func (c *conversion) attach(all []instance, files []*source.Source) (unclaimed [
 	for _, s := range files {
 		claimed := false
 		for i := range all {
-			if !references[i][s.Name] || c.isAmbiguous(s) {
+			isReferenced := references[i][s.Name]
+			if c.isAmbiguous(s) {
+				isReferenced = c.hasPathTo(all[i].process, s)
+			}
+			if !isReferenced {
 				continue
 			}
 			// A container's own environment overrides files, unlike that of a unit.
@@ -176,6 +184,18 @@ func (c *conversion) instances() []instance {
 func (c *conversion) isAmbiguous(s *source.Source) bool {
 	return slices.ContainsFunc(c.sources, func(other *source.Source) bool {
 		return other.Name == s.Name && other.File != s.File
+	})
+}
+
+// hasPathTo reports whether a process mounts or includes a file, or the directory that contains it,
+// by a path relative to the file that defines the process.
+func (c *conversion) hasPathTo(process, file *source.Source) bool {
+	base := path.Dir(filepath.ToSlash(c.files[process.File].Name))
+	name := path.Clean(filepath.ToSlash(c.files[file.File].Name))
+	paths := slices.Concat(process.Mounts, process.Includes)
+	return slices.ContainsFunc(paths, func(s source.Setting) bool {
+		target := path.Join(base, s.Value)
+		return target == name || target == path.Dir(name)
 	})
 }
 

@@ -208,6 +208,12 @@ func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
 		return false
 	}
 	s := &Source{Position: o.at(root.Line), Program: "etcd", IsProcess: true}
+	switch {
+	case root.Get("etcd-arg") != nil:
+		s.Distribution = K3s
+	case root.Get("services.etcd.extra_args") != nil:
+		s.Distribution = RKE
+	}
 	if tag := root.Get("etcd.local.imageTag"); tag != nil {
 		s.Image = &Setting{Position: o.at(tag.Line), Key: tag.Key, Value: "etcd:" + tag.Value}
 	}
@@ -220,7 +226,9 @@ func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
 // {name, value}.
 func (r *Reader) addExtraArguments(s *Source, flags *syntax.Node, o origin) {
 	var args []argument
-	if flags.Is(syntax.Scalar) {
+	if flags.Is(syntax.Scalar) && flags.Key == "etcd-arg" { // one flag, without dashes
+		args = []argument{{Position: o.at(flags.Line), text: dashed(flags.Value)}}
+	} else if flags.Is(syntax.Scalar) {
 		args = r.newShell().split(flags.Value, o.inside(flags))
 	}
 	for _, item := range flags.Items() {

@@ -19,6 +19,9 @@ var (
 	flagWord     = regexp.MustCompile(`(?s)^(?:--?|–|—)([A-Za-z][\w.-]*)(=(.*))?$`)
 	onlyVariable = regexp.MustCompile(`^(\$\w+|\$\{.*\}|\$\(.*\)|\{\{.*\}\})$`)
 
+	// takesSetting matches the flags of Kafka, Redpanda, and MongoDB whose value is KEY=VALUE.
+	takesSetting = regexp.MustCompile(`^(override|set|setParameter)$`)
+
 	// notServer matches the first arguments with which a binary starts no server.
 	notServer = regexp.MustCompile(`^(grpc-proxy|gateway|--?(version|help|h|v))$`)
 
@@ -126,9 +129,8 @@ func (r *Reader) addFlags(s *Source, args []argument) {
 				flag.Value = args[i+1].text
 			}
 		}
-		// Kafka's --override and Redpanda's --set take a key of the configuration file.
 		key, value, ok := strings.Cut(flag.Value, "=")
-		if ok && (m[1] == "override" || m[1] == "set") {
+		if ok && takesSetting.MatchString(flag.Key) {
 			flag = Setting{a.Position, InFlags, key, value, false}
 		}
 		s.Settings = append(s.Settings, flag)
@@ -144,7 +146,7 @@ func (sh *shell) startK3s(s *Source, args []argument) *Source {
 			sh.reader.addFlags(s, []argument{{Position: flag.Position, text: dashed(flag.Value)}})
 		}
 	}
-	if s.Program = "etcd"; len(s.Settings) == 0 {
+	if s.Program, s.Distribution = "etcd", K3s; len(s.Settings) == 0 {
 		return nil
 	}
 	return s

@@ -48,6 +48,10 @@ type Source struct {
 	Name    string // the name by which others refer to it: a base name, or a ConfigMap
 	Program string // the program that its image, binary, or kind names; "" if none is known
 
+	// Distribution is the Kubernetes distribution that starts this etcd with its own defaults, or
+	// "".
+	Distribution Distribution
+
 	Settings  []Setting // the environment and flags
 	Documents []Document
 
@@ -68,6 +72,16 @@ type Source struct {
 	Includes []Setting // the names of the files and objects that its environment comes from
 	Unknown  []Setting // the arguments that are unresolved variables, and may contain flags
 }
+
+// A Distribution is the name of a Kubernetes distribution.
+type Distribution string
+
+// These distributions change the defaults of etcd. RKE2 shares its etcd code and its configuration
+// format with K3s.
+const (
+	K3s Distribution = "K3s and RKE2"
+	RKE Distribution = "RKE"
+)
 
 // A Document is a parsed configuration file, which may be embedded in another.
 type Document struct {
