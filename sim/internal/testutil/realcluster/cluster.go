@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// clientTimeout is the timeout of every request.
+// clientTimeout is the timeout of every request except membership changes.
 const clientTimeout = 250 * time.Millisecond
 
 // A cluster is a set of server processes.
@@ -26,7 +26,7 @@ type cluster struct {
 	dir      string
 	basePort int
 	client   http.Client
-	servers  [numServers]*exec.Cmd // nil before the server starts and after it has exited
+	servers  [numServers + 1]*exec.Cmd // nil before the server starts and after it has exited
 }
 
 // startCluster starts all servers. The caller must close the cluster.
@@ -44,8 +44,8 @@ func startCluster(s setup, basePort int) (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{setup: s, dir: dir, basePort: basePort}
-	c.client = http.Client{Timeout: clientTimeout, Transport: &http.Transport{}} // without a proxy
-	for i := range c.servers {
+	c.client = http.Client{Transport: &http.Transport{}} // without a proxy
+	for i := range numServers {
 		if err := c.start(i); err != nil {
 			c.close()
 			return nil, err
@@ -114,8 +114,15 @@ func (c *cluster) lastOutput() string {
 
 // send sends a request to a server and returns the body of a successful response.
 func (c *cluster) send(server int, r request) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
+	defer cancel()
+	return c.sendContext(ctx, server, r)
+}
+
+// sendContext is like send, but waits for the response until ctx ends.
+func (c *cluster) sendContext(ctx context.Context, server int, r request) ([]byte, error) {
 	url := "http://" + address(server, c.basePort, 0) + r.path
-	request, err := http.NewRequest(r.method, url, strings.NewReader(r.body))
+	request, err := http.NewRequestWithContext(ctx, r.method, url, strings.NewReader(r.body))
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,12 @@
 // their data in the temporary directory. It sends 50 writes per second to the servers in turn, each
 // with a 250ms timeout, and reports the longest gap between two acknowledged writes.
 //
-// The setups are etcd, etcd-2500ms, consul, and consul-1. The events are kill, stop, and term,
-// which send that signal to the leader, and rolling, which restarts each server with SIGTERM.
+// The setups are etcd, etcd-2500ms, etcd-3000ms, consul, and consul-1. The events are:
+//
+//	kill, stop, term  send that signal to the leader
+//	rolling           restart each server with SIGTERM
+//	remove            remove the leader from the cluster (etcd only)
+//	add               add a voter, kill a follower, and start the new server after 15s (etcd only)
 package main
 
 import (
@@ -32,7 +36,7 @@ import (
 var (
 	trials   = flag.Int("trials", 20, "number of trials for each event")
 	parallel = flag.Int("parallel", 1, "number of clusters that run at the same time")
-	basePort = flag.Int("port", 24000, "first TCP and UDP port; each cluster uses 10")
+	basePort = flag.Int("port", 24000, "first TCP and UDP port; each cluster uses 12")
 )
 
 func main() {
@@ -41,11 +45,14 @@ func main() {
 	s, known := setupNamed(flag.Arg(0))
 	if !known || flag.NArg() < 2 || *trials < 1 || *parallel < 1 {
 		log.Fatal("usage: realcluster [-trials N] [-parallel N] [-port N] " +
-			"etcd|etcd-2500ms|consul|consul-1 kill|stop|term|rolling...")
+			"etcd|etcd-2500ms|etcd-3000ms|consul|consul-1 kill|stop|term|rolling|remove|add...")
 	}
 	for _, name := range flag.Args()[1:] {
 		if events[name] == nil {
-			log.Fatalf("unknown event %q, want kill, stop, term, or rolling", name)
+			log.Fatalf("unknown event %q, want kill, stop, term, rolling, remove, or add", name)
+		}
+		if changesMembership(name) && s.system != &etcd {
+			log.Fatalf("the event %s requires etcd", name)
 		}
 	}
 	// After a signal, the trials stop their servers before the program exits.

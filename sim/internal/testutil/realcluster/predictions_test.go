@@ -23,7 +23,7 @@ const validationFile = "../../../docs/validation.md"
 // resultRow matches a row of the table in validationFile. A row holds this program's measurement
 // and the simulator's prediction.
 var resultRow = regexp.MustCompile(
-	`(?m)^(\| ([\w-]+) \| (kill|stop|term|rolling) \| \d+ \| ([\d.]+) \(.*\) \|) ?([\d.]*) \|$`)
+	`(?m)^(\| ([\w-]+) \| (\w+) \| \d+ \| ([\d.]+) \(.*\) \|) ?([\d.]*) \|$`)
 
 // faults maps each event to the faults that simulate it. The faults begin after about three seconds
 // of load.
@@ -34,6 +34,8 @@ var faults = map[string]string{
 	"rolling": `[{at = "1s", do = "restart", node = "n1", for = "1s"},
 		{at = "3s", do = "restart", node = "n2", for = "1s"},
 		{at = "5s", do = "restart", node = "n3", for = "1s"}]`,
+	"remove": `[{when = "returned #150", do = "remove_node", node = "leader"}]`,
+	"add":    `[{at = "3s", do = "add_node"}, {at = "3020ms", do = "crash", node = "follower"}]`,
 }
 
 // versions holds the versions of the servers that were measured.

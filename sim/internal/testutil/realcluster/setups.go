@@ -11,8 +11,9 @@ import (
 
 const (
 	numServers      = 3
-	portsPerServer  = 3 // for clients, for Raft, and for gossip
-	portsPerCluster = 10
+	newServer       = numServers // the index of the server that the add event starts
+	portsPerServer  = 3          // for clients, for Raft, and for gossip
+	portsPerCluster = (numServers + 1) * portsPerServer
 )
 
 // A setup is a system with its timer settings.
@@ -27,6 +28,7 @@ var setups = []setup{
 	{"etcd", &etcd, "", time.Second},
 	{"etcd-2500ms", &etcd, "heartbeat-interval: 250\nelection-timeout: 2500\npre-vote: true\n",
 		2500 * time.Millisecond},
+	{"etcd-3000ms", &etcd, "heartbeat-interval: 300\nelection-timeout: 3000\n", 3 * time.Second},
 	{"consul", &consul, "", 5 * time.Second},
 	{"consul-1", &consul, "performance { raft_multiplier = 1 }\n", time.Second},
 }
@@ -68,8 +70,12 @@ var etcd = system{
 
 func etcdConfig(server, basePort int, dataDir string) string {
 	var members []string
-	for i := range numServers {
+	for i := range max(numServers, server+1) {
 		members = append(members, fmt.Sprintf("s%d=http://%s", i, address(i, basePort, 1)))
+	}
+	state := "new"
+	if server == newServer {
+		state = "existing"
 	}
 	return fmt.Sprintf(`name: s%d
 data-dir: %q
@@ -78,9 +84,10 @@ advertise-client-urls: http://%[3]s
 listen-peer-urls: http://%[4]s
 initial-advertise-peer-urls: http://%[4]s
 initial-cluster: %[5]s
+initial-cluster-state: %[6]s
 enable-grpc-gateway: true
 `, server, dataDir, address(server, basePort, 0), address(server, basePort, 1),
-		strings.Join(members, ","))
+		strings.Join(members, ","), state)
 }
 
 var consul = system{

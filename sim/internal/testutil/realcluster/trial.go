@@ -30,6 +30,8 @@ var events = map[string]event{
 		return c.terminate(ctx, leader, syscall.SIGTERM)
 	},
 	"rolling": rollingRestart,
+	"remove":  removeLeader,
+	"add":     addServer,
 }
 
 // rollingRestart restarts each server in turn, and waits for it to serve again.
@@ -64,7 +66,7 @@ func runTrial(ctx context.Context, s setup, e event, basePort int) (gap time.Dur
 		return 0, fmt.Errorf("%w\n%s", err, c.lastOutput())
 	}
 	// The servers' timers start in phase at the first election, and need time to drift apart.
-	sleep(ctx, 2*s.timeout+rand.N(2*s.timeout))
+	sleep(ctx, max(healthInterval, 2*s.timeout)+rand.N(2*s.timeout))
 	leader, err := c.awaitLeader(ctx)
 	if err != nil {
 		return 0, err
