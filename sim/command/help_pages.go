@@ -67,6 +67,8 @@ Interpreting the results:
     unrelated to the command sim downtime, which estimates a yearly total.
   - A setting is rejected if it violates a check or does not meet an expectation of the scenario. If
     that happens in the first 10 seeds, the setting is not run further.
+  - A study of an imported scenario does not recommend its shortest election timeout unless the
+    scenario has pauses that could depose a leader. The report says how to add them.
   - The report names any fault that skipped a target, did not complete, or never started. A setting
     is not recommended if that happens in most of its runs, unless it happens in all settings of one
     scenario.

@@ -137,6 +137,11 @@ func TestAnswers(t *testing.T) {
 		ended = `{at = "1s", do = "crash", node = "n1"}, {at = "2s", do = "transfer_leader", as = "h"},` +
 			`{after = "h", do = "restart", node = "n1"}`
 		gone  = `{at = "1s", do = "crash", node = "n1"}, {at = "4s", do = "restart", node = "n2"}`
+		etcd  = "\nraft = {join_as = \"voter\", join_delay = \"3s\"}"
+		add   = `{at = "1s", do = "add_node", as = "a"}, {after = "a", do = "remove_node", node = "n3"}`
+		slow  = "\nraft = {heartbeat = \"500ms\", election_timeout = \"5s..6s\"}"
+		hasty = `{at = "1s", do = "crash", node = "n1", for = "1s", as = "a"}, ` +
+			`{after = "a", do = "crash", node = "n2", for = "1s"}`
 		zones = "\nregions = {n1 = \"a\", n2 = \"a\", n3 = \"a\", n4 = \"b\", n5 = \"b\"}"
 	)
 	for _, test := range []struct {
@@ -165,6 +170,17 @@ func TestAnswers(t *testing.T) {
 			func(r *Rehearsal, f *finding) bool {
 				return !f.outage && !f.permanent && f.violation == "" && f.run != nil && !findingOf(r, planOnly).outage
 			}},
+		{"add a voter that starts late", "3" + etcd, add, extraFailure, func(_ *Rehearsal, f *finding) bool {
+			return f.isAt(1) && f.seconds() == 3 && f.remedy.kind == remedyLearner && f.remedy.fixesAll &&
+				f.remedy.shortens(&f.outcome)
+		}},
+		{"remove before a late voter", "3" + etcd, remove, extraFailure, func(r *Rehearsal, f *finding) bool {
+			return f.isAt(1, 2) && f.remedy.kind == remedyPostpone && f.remedy.fixesAll &&
+				slices.Contains(r.settings(&f.remedy.residual), "raft.join_as=learner")
+		}},
+		{"restarts during a slow election", "3" + slow, hasty, extraFailure, func(r *Rehearsal, f *finding) bool {
+			return f.growsTo(5) && !f.remedy.shortens(&f.outcome) && slices.Equal(r.hastySteps(), []int{1})
+		}},
 		{"replace two", "5", dead, extraFailure, func(_ *Rehearsal, f *finding) bool { return f.isAt(2, 3) }},
 		{"stalled leader", "3", `{at = "1s", do = "stall_store", node = "leader", for = "2s"}`, planOnly,
 			func(_ *Rehearsal, f *finding) bool { return f.step == 1 && f.remedy.kind == remedyTransfer }},

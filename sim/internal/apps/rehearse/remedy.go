@@ -38,6 +38,7 @@ const (
 	remedyWait                           // let all servers catch up before each step
 	remedyReplace                        // replace failed servers before the step
 	remedyGrow                           // use a larger cluster
+	remedyLearner                        // add servers as learners instead of as voters
 )
 
 // A variant applies a remedy to the plan p. The argument runs records what each fault of the
@@ -79,10 +80,12 @@ func (r *Rehearsal) candidates(worst trial, o *outcome) (all []remedy) {
 	case !worst.outage:
 		return nil
 	case isStep:
-		for to := step + 1; r.changesMembership(to) && !isPermanent(r.fault(step)); to++ {
-			advice := fmt.Sprintf("postpone this step until after step %d", to+1)
+		if r.addsVoter(step) {
 			all = append(all,
-				remedy{kind: remedyPostpone, advice: advice, change: postpone(step, to)})
+				remedy{kind: remedyLearner, advice: learnerAdvice, change: joinAsLearner})
+		}
+		for to := step + 1; r.changesMembership(to) && !isPermanent(r.fault(step)); to++ {
+			all = append(all, r.postponement(step, to))
 		}
 		all = append(all, remedy{kind: remedyWait, change: waitForCatchUp, isPlan: true,
 			advice: "wait before each step until all servers are up and have caught up"})
@@ -124,6 +127,38 @@ func (r *Rehearsal) nextSize() int {
 // changesMembership reports whether step exists and is a membership change.
 func (r *Rehearsal) changesMembership(step int) bool {
 	return step < len(r.steps) && r.fault(step).Do.ChangesMembership()
+}
+
+// addsVoter reports whether a step adds a server that votes at once.
+func (r *Rehearsal) addsVoter(step int) bool {
+	f := r.fault(step)
+	return r.plan.Cluster.Server.JoinAsVoter && f.Joiners() > 0 && !f.Learns
+}
+
+const learnerAdvice = "add the new server as a learner, and promote it once it has caught up"
+
+// joinAsLearner is a variant in which a new server votes only after it has caught up.
+func joinAsLearner(p *Rehearsal, _ []faultRun, _ uint64, _ *timelimit.Lab) {
+	p.plan.Cluster.Server.JoinAsVoter = false
+}
+
+// postponement returns the remedy that moves a step after the step at index after. If that step
+// adds a voter that starts late, reordering alone would leave the cluster without fault tolerance,
+// so the remedy also adds the server as a learner.
+func (r *Rehearsal) postponement(step, after int) remedy {
+	reorder := postpone(step, after)
+	c := remedy{
+		kind: remedyPostpone, change: reorder,
+		advice: fmt.Sprintf("postpone this step until after step %d", after+1),
+	}
+	if r.addsVoter(after) && r.plan.Cluster.JoinDelay > 0 {
+		c.advice += ", " + learnerAdvice
+		c.change = func(p *Rehearsal, runs []faultRun, seed uint64, world *timelimit.Lab) {
+			reorder(p, runs, seed, world)
+			joinAsLearner(p, runs, seed, world)
+		}
+	}
+	return c
 }
 
 // isPermanent reports whether f takes a server down permanently or damages its disk. Such a step

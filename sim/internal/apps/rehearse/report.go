@@ -75,9 +75,10 @@ func (r *Rehearsal) Summary() string {
 		}
 		switch c, helps := r.remedies[worst]; {
 		case helps && r.isBad(worst):
-			sentences = append(sentences, c.recommendation(r.trials[worst].step))
+			sentences = append(sentences, c.recommendation(r.trials[worst].step, &r.worst[worst]))
 		case helps:
-			tips = append(tips, r.describeOutage(worst), c.recommendation(r.trials[worst].step))
+			tips = append(tips, r.describeOutage(worst),
+				c.recommendation(r.trials[worst].step, &r.worst[worst]))
 		}
 		if r.worst[worst].violation != "" {
 			return strings.Join(sentences, " ") // a violation outweighs all other findings
@@ -121,8 +122,39 @@ func (r *Rehearsal) unapplied() *caveat.Unapplied {
 	return &u
 }
 
+// hastySteps returns the steps that, with at least one seed, restart a server before the cluster
+// has elected a new leader.
+func (r *Rehearsal) hastySteps() (steps []int) {
+	for step, i := range r.steps {
+		f := r.fault(step)
+		isRestart := f.Planned || f.Do == record.Crash && f.For > 0
+		isElecting := func(w *survey) bool { return w.faults[i].electing }
+		if isRestart && slices.ContainsFunc(r.surveys, isElecting) {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// listSteps returns a phrase such as "steps 1 and 2". There must be at least one step.
+func listSteps(steps []int) string {
+	var numbers []string
+	for _, step := range steps {
+		numbers = append(numbers, strconv.Itoa(step+1))
+	}
+	switch last := len(numbers) - 1; last {
+	case 0:
+		return "step " + numbers[0]
+	case 1:
+		return "steps " + numbers[0] + " and " + numbers[1]
+	default:
+		return "steps " + strings.Join(numbers[:last], ", ") + ", and " + numbers[last]
+	}
+}
+
 // warnings returns the warnings that apply to the whole report. There is one each for an
-// interrupted rehearsal, a plan that was not carried out in full, and an unmet expectation.
+// interrupted rehearsal, a plan that was not carried out in full, a plan that does not wait for
+// elections, and an unmet expectation.
 func (r *Rehearsal) warnings() (sentences []string) {
 	if r.incomplete {
 		sentences = append(sentences, "Incomplete: the rehearsal was stopped early, so outages "+
@@ -140,6 +172,10 @@ func (r *Rehearsal) warnings() (sentences []string) {
 				`To restart a running server, add a duration such as for = "20s".`)
 			break
 		}
+	}
+	if steps := r.hastySteps(); len(steps) > 0 {
+		sentences = append(sentences, "The plan stops a server during an election in "+
+			listSteps(steps)+"; wait for a leader before each step.")
 	}
 	if r.Fails() {
 		sentences = append(sentences, fmt.Sprintf("The plan does not meet expect.min_margin = %d.",
@@ -172,21 +208,16 @@ func (r *Rehearsal) describeOutage(worst int) string {
 	if t.kind() == withoutPlan {
 		return fmt.Sprintf("Even without the plan, if %s, %s.", r.describe(t), impact)
 	}
-	var steps []string
+	var steps []int
 	isAfter := false
 	for _, step := range r.outages(t.kind()) {
 		if isAfter = step == len(r.steps); !isAfter {
-			steps = append(steps, strconv.Itoa(step+1))
+			steps = append(steps, step)
 		}
 	}
 	where := "After the plan"
-	switch last := len(steps) - 1; {
-	case last > 1:
-		where = "During steps " + strings.Join(steps[:last], ", ") + ", and " + steps[last]
-	case last == 1:
-		where = "During steps " + steps[0] + " and " + steps[1]
-	case last == 0:
-		where = "During step " + steps[0]
+	if len(steps) > 0 {
+		where = "During " + listSteps(steps)
 	}
 	if !t.outage {
 		return fmt.Sprintf("Step %d takes down the leader, and %s.", t.step+1, impact)
@@ -201,14 +232,24 @@ func (r *Rehearsal) describeOutage(worst int) string {
 		where, r.describe(t), impact, r.baselineNote(t.victim))
 }
 
-// recommendation describes the remedy and the unavailability that remains with it.
-func (c *remedy) recommendation(step int) string {
+// shortens reports whether the unavailability with the remedy is clearly shorter than was, the
+// outcome without it. Both are maxima of a few random failovers, so a small difference is noise.
+func (c *remedy) shortens(was *outcome) bool {
+	return was.permanent || 4*c.residual.outage < 3*was.outage
+}
+
+// recommendation describes the remedy and the unavailability that remains with it. The argument was
+// is the outcome without the remedy.
+func (c *remedy) recommendation(step int, was *outcome) string {
 	where := ""
 	if !c.isPlan || !c.fixesAll {
 		where = fmt.Sprintf(" for step %d", step+1)
 	}
-	return fmt.Sprintf("Recommendation%s: %s. This reduces the unavailability to %s.", where,
-		c.advice, c.residual.format())
+	effect := "This preserves the quorum, but the cluster is still unavailable for"
+	if c.shortens(was) {
+		effect = "This reduces the unavailability to"
+	}
+	return fmt.Sprintf("Recommendation%s: %s. %s %s.", where, c.advice, effect, c.residual.format())
 }
 
 // baselineNote returns a sentence that states the result of [Rehearsal.baseline] for a victim, or
@@ -353,6 +394,9 @@ func (r *Rehearsal) settings(o *outcome) (set []string) {
 	c := &o.run.Cluster
 	set = append(set, fmt.Sprintf("num_nodes=%d", c.Servers),
 		fmt.Sprintf("duration=%ds", c.Duration/vtime.Second))
+	if r.plan.Cluster.Server.JoinAsVoter && !c.Server.JoinAsVoter {
+		set = append(set, "raft.join_as=learner") // Parts omits a default
+	}
 	var faults []string
 	for _, part := range o.run.Parts() {
 		key, value, _ := strings.Cut(part, " = ")

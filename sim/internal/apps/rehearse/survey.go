@@ -22,6 +22,7 @@ type faultRun struct {
 	targets   raft.ServerSet
 	hitLeader bool // the leader was among the targets
 	effective bool // it affected a server or a link
+	electing  bool // it started during a failover, while a quorum was electing a leader
 }
 
 // A survey holds the observations from one run of the plan with no additional failure.
@@ -231,7 +232,19 @@ func (w *survey) begin(r *record.Record) faultRun {
 	for id := r.Servers.Next(raft.None); id != raft.None; id = r.Servers.Next(id) {
 		b.hitLeader = b.hitLeader || w.servers.CanCommit(id)
 	}
+	b.electing = w.isFailingOver()
 	return b
+}
+
+// isFailingOver reports whether the cluster has lost its leader and has a quorum to elect another.
+func (w *survey) isFailingOver() bool {
+	for id := w.known.Next(raft.None); id != raft.None; id = w.known.Next(id) {
+		if w.servers.CanCommit(id) {
+			return false
+		}
+	}
+	_, hasQuorum := w.servers.Tolerates(0)
+	return hasQuorum && w.committed > 0
 }
 
 // hasCaughtUp reports whether a server is running, is free of faults, and has all committed
@@ -269,7 +282,7 @@ func lengthOf(s *scenario.Scenario) (length vtime.Duration) {
 		if begins := max(f.At.Sub(0), vtime.Duration(at)); begins > length {
 			length = begins
 		}
-		length += vtime.Duration(lasts)
+		length += vtime.Duration(lasts) + vtime.Duration(f.Joiners())*s.Cluster.JoinDelay
 	}
 	return length + s.Cluster.Patience() + 2*vtime.Second
 }

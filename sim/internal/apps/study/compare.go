@@ -258,7 +258,7 @@ func (r *Report) statusSoFar() Status {
 	switch {
 	case len(r.runs) < 2:
 		return Undecided
-	case r.best < 0, r.isConfounded():
+	case r.best < 0, r.isConfounded(), r.lacksPauses():
 		return None
 	case len(r.contenders()) > 0:
 		return Undecided

@@ -148,6 +148,8 @@ func (r *Report) failureBound() string {
 func (r *Report) noResultReason() string {
 	unmeasured := func(row Row) bool { return row.failed == 0 && row.unmeasured }
 	switch {
+	case r.lacksPauses():
+		return r.pauseRequest()
 	case r.best >= 0:
 		return fmt.Sprintf("Comparing by %s does not show which setting is best. %s", r.By.noun,
 			r.clientDelayNote())

@@ -104,7 +104,7 @@ func (r *Report) assumptions() []caveat.Assumption {
 	}
 	s := r.Rows[r.choice].Scenario
 	all := []caveat.Assumption{caveat.Clients(s), caveat.Network(s)}
-	if s.Cluster.Nemesis == nil {
+	if !caveat.HasPauses(s) {
 		all = append(all, caveat.Assumption{Key: "nemesis", Text: "Servers never pause, which " +
 			"favors short timeouts. On a busy host or disk, a pause can depose a healthy leader"})
 	}

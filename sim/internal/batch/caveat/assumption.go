@@ -74,6 +74,15 @@ func Clients(s *scenario.Scenario) Assumption {
 		"client with a longer timeout can wait longer", vocabulary.Duration(c.Timeout), then)}
 }
 
+// HasPauses reports whether s may delay the heartbeats of a leader that is still running.
+func HasPauses(s *scenario.Scenario) bool {
+	delays := func(f fault.Fault) bool {
+		isRequest := f.Do.ChangesMembership() || f.Do == record.TransferLeader
+		return f.Do.Lasts() && !f.Do.TakesDown() && !isRequest
+	}
+	return s.Cluster.Nemesis != nil || slices.ContainsFunc(s.Cluster.Faults, delays)
+}
+
 // Shutdown describes whether a leader in s transfers leadership before a planned stop.
 func Shutdown(s *scenario.Scenario) Assumption {
 	about := "A leader exits without transferring leadership, so its restart causes a failover. " +
@@ -101,13 +110,47 @@ func Procedures(s *scenario.Scenario) (all []Assumption) {
 		}
 		all = append(all, Assumption{"raft.join_as", about})
 	}
+	isDelayRelevant := c.Server.JoinAsVoter || c.JoinDelay > 0
+	if isDelayRelevant && has(func(f fault.Fault) bool { return f.Joiners() > 0 }) {
+		all = append(all, joinDelay(s))
+	}
 	if has(func(f fault.Fault) bool { return f.Do.ChangesMembership() }) {
-		about := "The leader accepts a membership change even if servers are down"
-		if c.StrictReconfig {
-			about = "The leader rejects a new server while a voter is down, and a removal that " +
-				"would lose the quorum"
-		}
-		all = append(all, Assumption{"raft.strict_reconfig_check", about})
+		all = append(all, reconfigCheck(s))
+	}
+	if has(func(f fault.Fault) bool {
+		return f.Do == record.RemoveNode || f.Do == record.ReplaceNode
+	}) {
+		all = append(all, removedLeader(s))
 	}
 	return all
+}
+
+func joinDelay(s *scenario.Scenario) Assumption {
+	about := "A new server is already running when it is added. Set this to the time that it " +
+		"takes to start one"
+	if d := s.Cluster.JoinDelay; d > 0 {
+		about = "A new server starts " + vocabulary.Duration(d) + " after it is added"
+	}
+	return Assumption{"raft.join_delay", about}
+}
+
+func reconfigCheck(s *scenario.Scenario) Assumption {
+	about := "The leader accepts a membership change even if servers are down"
+	switch c := &s.Cluster; {
+	case c.StrictReconfig && c.AddWithQuorum:
+		about = "The leader rejects an addition or removal that would lose the quorum"
+	case c.StrictReconfig:
+		about = "The leader rejects a new server while a voter is down, and a removal that " +
+			"would lose the quorum"
+	}
+	return Assumption{"raft.strict_reconfig_check", about}
+}
+
+func removedLeader(s *scenario.Scenario) Assumption {
+	about := `A leader that is removed transfers leadership. Set this to "steps_down" if its ` +
+		"removal causes a failover"
+	if s.Cluster.SkipRemovalTransfer {
+		about = "A leader that is removed does not transfer leadership, so a failover follows"
+	}
+	return Assumption{"raft.removed_leader", about}
 }

@@ -34,6 +34,7 @@ func TestProcedures(t *testing.T) {
 		{`do = "crash", node = "n1", planned = true`, []string{"raft.graceful_shutdown"}},
 		{`do = "add_node"`, []string{"raft.join_as", "raft.strict_reconfig_check"}},
 		{`do = "add_node", learner = true`, []string{"raft.strict_reconfig_check"}},
+		{`do = "remove_node", node = "n1"`, []string{"raft.strict_reconfig_check", "raft.removed_leader"}},
 	} {
 		s, err := scenario.Parse("plan.toml", []byte(`fault = [{at = "1s", `+test.step+`}]`))
 		if err != nil {
