@@ -359,7 +359,6 @@ func TestTheWriterRefusesWhatCannotBeRead(t *testing.T) {
 		{record.Record{Kind: record.Sent, Server: 64}, `"server":64`},
 		{record.Record{Kind: record.Sent, Servers: 1}, `"servers":""`},
 		{record.Record{Kind: record.Sent, Outcome: 9}, `"outcome":9`},
-		{record.Record{Kind: record.Sent, Text: "\xff"}, `"text":"\ufffd"`},
 		{record.Record{Kind: record.Sent, Text: strings.Repeat("x", 1<<20)}, "1048576"},
 	} {
 		w := trace.NewWriter(new(bytes.Buffer), header)
@@ -439,10 +438,13 @@ func TestHistoryFile(t *testing.T) {
 			t.Errorf("%s is no JSON", line)
 		}
 	}
-	bad := []record.Operation{{Client: 3, Number: 4, Action: record.Put, Key: "\xff"}}
-	err := trace.WriteHistory(&text, header, bad, 0)
-	wantData(t, err, " 2", `"key":"\ufffd"`)
-	golden.Error(t, "a key that is not UTF-8", err)
+	binary := []record.Operation{{Client: 3, Number: 4, Action: record.Put, Key: "\xff"}}
+	if err := trace.WriteHistory(&text, header, binary, 0); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(text.String(), `"key":"\udcff"`) {
+		t.Errorf("the byte 0xff is not escaped in %s", &text)
+	}
 }
 
 func BenchmarkWriter(b *testing.B) {

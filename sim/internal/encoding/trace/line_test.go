@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"pgregory.net/rapid"
 
@@ -20,7 +21,7 @@ func trickyStrings() *rapid.Generator[string] {
 	pieces := rapid.SampledFrom([]string{
 		"a", " ", "~", "/", "'", "<", ">", "&", `"`, `\`, `\u0041`, "\x00", "\b", "\t", "\n", "\f", "\r",
 		"\x1f", "\x7f", "\u0080", "é", "\u2028", "\u2029", "\ufeff", "\ufffd", "\U0001f600",
-		"\xff", "\xc3", "\xed\xa0\x80",
+		"\xff", "\xc3", "\xed\xa0\x80", `\udc80`, "\U0001f4a9", "\U000e00ff",
 	})
 	return rapid.Map(rapid.SliceOfN(pieces, 0, 8), func(text []string) string {
 		return strings.Join(text, "")
@@ -76,6 +77,20 @@ func TestALineIsJSON(t *testing.T) {
 		rec.Value = valid(trickyStrings().Draw(r, "hostile value"))
 		rec.Text = valid(trickyStrings().Draw(r, "hostile text"))
 		checkJSON(t, lineOf(t, rec))
+	})
+}
+
+// TestAnyBytesAreReadBack checks that a line is valid UTF-8 and JSON, and preserves any string.
+func TestAnyBytesAreReadBack(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		want := record.Record{Kind: record.Printed, Server: 1, Text: trickyStrings().Draw(r, "text")}
+		if line := lineOf(t, want); !utf8.ValidString(line) || !json.Valid([]byte(line)) {
+			r.Fatalf("%q is not JSON", line)
+		}
+		got, err := read(written(t, []record.Record{want}, 0, 0))
+		if err != nil || got.records[0].Text != want.Text {
+			r.Fatalf("got %+v, %v; want the text %q", got.records, err, want.Text)
+		}
 	})
 }
 

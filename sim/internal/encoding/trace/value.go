@@ -29,13 +29,12 @@ type value interface {
 }
 
 type (
-	number     uint64
-	count      uint32
-	integer    int64
-	boolean    bool
-	jsonString string
-	digest     uint64
-	servers    raft.ServerSet
+	number  uint64
+	count   uint32
+	integer int64
+	boolean bool
+	digest  uint64
+	servers raft.ServerSet
 )
 
 func (v *number) parse(from []byte) string {
@@ -44,9 +43,8 @@ func (v *number) parse(from []byte) string {
 func (v *count) parse(from []byte) string {
 	return parse(from, (*uint32)(v), "a non-negative integer below 2^32")
 }
-func (v *integer) parse(from []byte) string    { return parse(from, (*int64)(v), "an integer") }
-func (v *boolean) parse(from []byte) string    { return parse(from, (*bool)(v), "true or false") }
-func (v *jsonString) parse(from []byte) string { return parse(from, (*string)(v), "a string") }
+func (v *integer) parse(from []byte) string { return parse(from, (*int64)(v), "an integer") }
+func (v *boolean) parse(from []byte) string { return parse(from, (*bool)(v), "true or false") }
 
 func (v *number) appendJSON(to []byte) ([]byte, bool) {
 	return strconv.AppendUint(to, uint64(*v), 10), true
@@ -59,15 +57,6 @@ func (v *integer) appendJSON(to []byte) ([]byte, bool) {
 }
 func (v *boolean) appendJSON(to []byte) ([]byte, bool) {
 	return strconv.AppendBool(to, bool(*v)), true
-}
-
-func (v *jsonString) appendJSON(to []byte) ([]byte, bool) {
-	for _, c := range []byte(*v) {
-		if c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return append(to, encoded(string(*v))...), utf8.ValidString(string(*v))
-		}
-	}
-	return appendQuoted(to, string(*v)), true
 }
 
 func (v *digest) appendJSON(to []byte) ([]byte, bool) {
@@ -210,18 +199,6 @@ func typeOf(json []byte) string {
 		return string(json)
 	}
 	return "a number"
-}
-
-// appendQuoted appends s in quotes. The string must not need escaping.
-func appendQuoted(to []byte, s string) []byte { return append(append(append(to, '"'), s...), '"') }
-
-// encoded returns s as a JSON string.
-func encoded(s string) []byte {
-	var data strings.Builder
-	enc := json.NewEncoder(&data)
-	enc.SetEscapeHTML(false) // traces are not embedded in HTML
-	enc.Encode(s)            // cannot fail for a string and a strings.Builder
-	return text.EscapeJSON([]byte(strings.TrimSuffix(data.String(), "\n")))
 }
 
 // quoteMax is the maximum number of bytes of input quoted in an error message.
