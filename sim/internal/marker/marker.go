@@ -75,6 +75,12 @@ func IsImport(head []byte) bool { return isScenario(head, Import, releasedImport
 // IsRead reports whether head is the start of a scenario from sim read.
 func IsRead(head []byte) bool { return isScenario(head, Read, releasedRead) }
 
+// IsModuleComment reports whether a comment is the one that identifies a WebAssembly module in a
+// saved scenario. It is the only comment that such a scenario gets from sim.
+func IsModuleComment(comment string) bool {
+	return matches([]byte(comment), `# .+ was the file with SHA-256 \w+\.\s*$`)
+}
+
 // IsRunPage reports whether head is the start of the HTML report on a run.
 func IsRunPage(head []byte) bool { return isPage(head, RunPage) || matches(head, releasedRunPage) }
 

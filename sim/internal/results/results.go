@@ -29,7 +29,9 @@ import (
 	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/viewer/page"
@@ -198,11 +200,20 @@ func check(dir, scenario string) error {
 			"choose another directory",
 			dir, earlier.name)}
 	}
-	if _, err = Read(dir); errors.Is(err, errChanged) {
+	if _, err = Read(dir); errors.Is(err, errChanged) || isAnnotated(dir) {
 		return &OverwriteError{fmt.Sprintf("%s/%s %v; move the directory or choose another one",
 			dir, ScenarioFile, errChanged)}
 	}
 	return nil
+}
+
+// isAnnotated reports whether the user has added a comment to the scenario in dir. The digest of a
+// scenario does not cover comments.
+func isAnnotated(dir string) bool {
+	data, _ := os.ReadFile(filepath.Join(dir, ScenarioFile))
+	return slices.ContainsFunc(toml.Comments(text.Decode(data)), func(comment string) bool {
+		return !marker.IsModuleComment(comment)
+	})
 }
 
 // HeaderOf returns the header for the trace and history files of a run.

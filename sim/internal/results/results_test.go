@@ -136,6 +136,38 @@ func TestNothingOfOthersIsTouched(t *testing.T) {
 	}
 }
 
+func TestCommentsInASavedScenarioAreKept(t *testing.T) {
+	s := parse(t, "[[fault]]\ndo = \"crash\"\nnode = \"n1\"\nwhen = \"answered #2\"")
+	result := new(lab.Lab).Run(s, 1, nil)
+	for _, c := range []struct {
+		old, new string
+		isKept   bool
+	}{
+		{"\n", "\r\n", false},
+		{"", "# a.wasm was the file with SHA-256 5ae6c3e98d91.\n", false},
+		{"", "# mine\n", true},
+		{"", "\ufeff# mine\n", true},
+		{"\n", " # mine\n", true},
+		{"[raft]", "[raft] # mine", true},
+		{"= {", "= { # mine\n", true},
+	} {
+		dir := t.TempDir()
+		if _, err := Write(dir, s, &result, 1); err != nil {
+			t.Fatal(err)
+		}
+		file := filepath.Join(dir, ScenarioFile)
+		data, _ := os.ReadFile(file)
+		edited := strings.Replace(string(data), c.old, c.new, 1)
+		if err := os.WriteFile(file, []byte(edited), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		_, err := Write(dir, s, &result, 1)
+		if data, _ = os.ReadFile(file); (string(data) == edited) != c.isKept || (err != nil) != c.isKept {
+			t.Errorf("%q: got %v, want kept = %v", c.new, err, c.isKept)
+		}
+	}
+}
+
 func TestWhatIsOurs(t *testing.T) {
 	for name, want := range map[string]bool{
 		ResultFile: true, "latency.svg": true, "latency.csv": true, "latency": false, "thesis.svg": false,
@@ -171,10 +203,14 @@ func TestAFolderIsWholeOrNot(t *testing.T) {
 	s := parse(t, "")
 	want := runAndSave(t, dir, s, 1)
 	broken := *s
-	broken.Cluster.Client.Keys = []string{"\xff"} // invalid UTF-8 cannot be written to a trace
+	broken.Name = strings.Repeat("k", 1<<20) // too long for a line of a trace
+	renamed := strings.Replace(read(t, dir, ResultFile), `"kept"`, `"`+broken.Name+`"`, 1)
+	if err := os.WriteFile(filepath.Join(dir, ResultFile), []byte(renamed), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	result := new(lab.Lab).Run(&broken, 2, nil)
-	if _, err := Write(dir, &broken, &result, 1); err == nil {
-		t.Fatal("what cannot be written was written")
+	if _, err := Write(dir, &broken, &result, 1); err == nil || !strings.Contains(err.Error(), "1048576") {
+		t.Fatalf("got %.200v, want an error for the length of a line", err)
 	}
 	if folder, err := Read(dir); err != nil || folder.Hash != want.Hash.String() {
 		t.Errorf("the run that was kept is gone: %v", err)
@@ -280,6 +316,9 @@ func TestMessagesAreNotPartOfASavedRun(t *testing.T) {
 	if _, err := Write(dir, s, &want, 1); err != nil {
 		t.Fatal(err)
 	}
+	if err := Check(dir, s.Name); err != nil {
+		t.Errorf("the directory cannot be replaced: %v", err)
+	}
 	commented := "# " + other + "\n" + read(t, dir, ScenarioFile)
 	if err := os.WriteFile(filepath.Join(dir, ScenarioFile), []byte(commented), 0o600); err != nil {
 		t.Fatal(err)
@@ -294,8 +333,5 @@ func TestMessagesAreNotPartOfASavedRun(t *testing.T) {
 	}
 	if v, err := ViolationIn(dir); err != nil || v.Check != "finished" || v.Message != other {
 		t.Errorf("ViolationIn = %+v, %v", v, err)
-	}
-	if err := Check(dir, s.Name); err != nil {
-		t.Errorf("the directory cannot be replaced: %v", err)
 	}
 }

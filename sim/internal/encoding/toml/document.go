@@ -341,3 +341,21 @@ func (n *Node) StringAt(key string) string {
 	}
 	return ""
 }
+
+// Comments returns the comments in a file, up to its first syntax error.
+func Comments(file string) (comments []string) {
+	var visit func(n *unstable.Node)
+	visit = func(n *unstable.Node) {
+		for ; n.Valid(); n = n.Next() {
+			if n.Kind == unstable.Comment {
+				comments = append(comments, string(n.Data))
+			}
+			visit(n.Child())
+		}
+	}
+	p := unstable.Parser{KeepComments: true}
+	for p.Reset([]byte(file)); p.NextExpression(); {
+		visit(p.Expression())
+	}
+	return comments
+}
