@@ -208,11 +208,17 @@ func (c *versionStudy) plan(names []string) error {
 	anyLoaded := false
 	for _, name := range names {
 		s, loadErr := c.loadScenario(name, set)
-		if err, anyLoaded = cmp.Or(err, loadErr), anyLoaded || loadErr == nil; loadErr != nil {
+		if loadErr != nil {
 			why, _, _ := strings.Cut(loadErr.Error(), "\n")
 			s = &against.Scenario{Argument: name, Rejected: text.Truncate(why, 200)}
 		}
-		c.Scenarios = append(c.Scenarios, s)
+		if c.Before != nil && c.Before.File != nil {
+			s = c.Before.File.Recall(s, c.Set)
+		}
+		if s.Rejected != "" {
+			err = cmp.Or(err, loadErr)
+		}
+		c.Scenarios, anyLoaded = append(c.Scenarios, s), anyLoaded || s.Rejected == ""
 	}
 	if !named && anyLoaded {
 		return nil // another protocol may not support every default scenario

@@ -240,3 +240,30 @@ func TestReleasedPrograms(t *testing.T) {
 		},
 	})
 }
+
+// TestReleasedBaselines compares with the files that sim study -seeds 1-10 -o wrote in each release.
+// All scenarios must run, although chaos has changed, unless their recorded text is invalid.
+func TestReleasedBaselines(t *testing.T) {
+	for _, c := range []struct {
+		release, old, new string
+		ran               int
+	}{{"03e1398", "", "", 9}, {"b7dc625", "", "", 10}, {"03e1398", `name = \"lan\"`, "no_such_key = 1", 8}} {
+		stored := contents(t, filepath.Join(repository(t), "testdata/released/costs", c.release+".json"))
+		file := filepath.Join(t.TempDir(), "costs.json")
+		if err := os.WriteFile(file, []byte(strings.Replace(stored, c.old, c.new, 1)), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		var stdout, stderr strings.Builder
+		sh := &shell{stdout: &stdout, stderr: &stderr, program: "go run ./sim"}
+		code := sim(sh, []string{"study", "-against", file, "-json"})
+		type part struct {
+			Skipped string `json:"left_out"`
+		}
+		var report struct{ Scenarios []part }
+		json.Unmarshal([]byte(stdout.String()), &report)
+		ran := slices.DeleteFunc(report.Scenarios, func(s part) bool { return s.Skipped != "" })
+		if code != exitPass || len(ran) != c.ran {
+			t.Errorf("%+v: exit code %d, and %d scenarios ran: %s", c, code, len(ran), &stderr)
+		}
+	}
+}

@@ -47,6 +47,9 @@ type Scenario struct {
 	Before, Now []byte
 	Fails       bool   // the scenario expects a check to fail
 	Rejected    string // why the baseline cannot run it, or ""
+	// IsRecorded reports that Before and Now come from a baseline file, because the scenario named
+	// Argument has changed or is gone.
+	IsRecorded bool
 
 	batches []*[2]batch // in seed order
 	// ctx is canceled when the baseline rejects the scenario. Canceling it also kills the child

@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"raftkv/sim/internal/analysis/cost"
@@ -190,6 +191,42 @@ func (f *File) batch(j job) (batch, error) {
 	}
 	return batch{}, errors.New("the baseline has no runs of this scenario with its current " +
 		"settings; write a new baseline with sim study -o")
+}
+
+// Recall returns the scenario to compare with the runs in f. That is s if f has recorded it, or has
+// other overrides than set. If the scenario of that name has changed since, or no longer loads, it
+// is the scenario as it was recorded.
+func (f *File) Recall(s *Scenario, set []string) *Scenario {
+	i := slices.Index(f.Arguments(), s.Argument)
+	if i < 0 || !slices.Equal(withoutModule(set), withoutModule(f.Set)) {
+		return s
+	}
+	recorded := []byte(f.Scenarios[i].Text)
+	if sameScenario(recorded, s.Now) {
+		return s
+	}
+	if module := moduleLine.Find(s.Now); module != nil {
+		recorded = moduleLine.ReplaceAllLiteral(recorded, module)
+	} else if s.Now == nil && moduleLine.Match(recorded) {
+		return s // the recorded module is not the one to test
+	}
+	parsed, err := scenario.Parse("", recorded)
+	if err != nil {
+		why, _, _ := strings.Cut(err.Error(), "\n")
+		why = "The recorded scenario is invalid: " + text.Truncate(why, 200)
+		return &Scenario{Argument: s.Argument, Rejected: why}
+	}
+	return &Scenario{
+		Argument: s.Argument, Before: recorded, Now: recorded, IsRecorded: true,
+		Fails: parsed.Expect.Result == "fail",
+	}
+}
+
+// withoutModule returns the overrides, except one that selects a WebAssembly module.
+func withoutModule(set []string) []string {
+	return slices.DeleteFunc(slices.Clone(set), func(one string) bool {
+		return strings.HasPrefix(one, "protocol=") && strings.Contains(one, ".wasm")
+	})
 }
 
 var moduleLine = regexp.MustCompile(`(?m)^protocol = .*\.wasm".*$`)

@@ -33,6 +33,9 @@ func (r *Report) WriteText(w io.Writer, paste Commands) error {
 	for _, s := range r.Scenarios {
 		if s.Rejected != "" {
 			b.WriteString("\n" + text.Paragraph(text.Width, "Skipped "+s.Argument+". "+s.Rejected))
+		} else if s.IsRecorded {
+			b.WriteString("\n" + text.Paragraph(text.Width, s.Argument+" has changed since the "+
+				"baseline was saved, so it ran as the baseline file records it."))
 		}
 	}
 	fmt.Fprintf(&b, "\n%s  reproduce  %s\n",
@@ -83,7 +86,7 @@ func (p *Part) write(b *strings.Builder, paste Commands) {
 	}
 	if c, differs := p.topChange(); differs {
 		line("largest", fmt.Sprintf("difference in %s: %s", c.Name, formatSeeds(c.Seeds)))
-		if diff := paste.Diff(p.Scenario, c.Seeds[0]); diff != "" {
+		if diff := paste.Diff(p.Scenario, c.Seeds[0]); diff != "" && !p.Scenario.IsRecorded {
 			fmt.Fprintf(b, "  inspect    %s\n", diff)
 		}
 	}
@@ -91,7 +94,12 @@ func (p *Part) write(b *strings.Builder, paste Commands) {
 		first := p.NewFailures[0]
 		line("failed", fmt.Sprintf("%s that passed in the baseline; first failure: %s",
 			text.Count(len(p.NewFailures), "run"), first.Failed))
-		fmt.Fprintf(b, "  reproduce  %s\n", paste.Run(p.Scenario, first.Seed))
+		if p.Scenario.IsRecorded {
+			line("reproduce", fmt.Sprintf("run seed %d of the scenario's text in the baseline file",
+				first.Seed))
+		} else {
+			fmt.Fprintf(b, "  reproduce  %s\n", paste.Run(p.Scenario, first.Seed))
+		}
 	}
 }
 
