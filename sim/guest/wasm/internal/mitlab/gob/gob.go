@@ -112,7 +112,7 @@ func codecOf(t reflect.Type) *codec {
 // the value needs descriptions beyond those of its static type. That happens if an interface holds
 // a composite type.
 func (c *codec) encode(data []byte, value reflect.Value) (_ []byte, ok bool) {
-	if c.encoder == nil || c.busy {
+	if c.encoder == nil || c.busy || !isStatic(value, 0) {
 		return data, false
 	}
 	c.out.Reset()

@@ -3,6 +3,7 @@ package gob
 import (
 	"bytes"
 	"encoding/gob"
+	"errors"
 	"reflect"
 	"testing"
 
@@ -23,10 +24,13 @@ type (
 	own struct{ Inner any }
 )
 
-func init() { Register(own{}) }
+func init() {
+	Register(own{})
+	Register(entry{})
+}
 
 func drawValue(t *rapid.T) any {
-	commands := []any{nil, "put", 7, []int{1}, own{}, own{own{"x"}}}
+	commands := []any{nil, "put", 7, []int{1}, own{}, own{own{"x"}}, entry{1, 2}, entry{1, own{"a"}}}
 	log := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) entry {
 		return entry{rapid.IntRange(0, 300).Draw(t, "term"), rapid.SampledFrom(commands).Draw(t, "command")}
 	}), 0, 3).Draw(t, "log")
@@ -51,6 +55,21 @@ func TestEncoderMatchesGob(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestInterfaceInInterface encodes a value in which gob describes a type in the middle of a message.
+func TestInterfaceInInterface(t *testing.T) {
+	clear(codecs)
+	value := []entry{{1, entry{1, own{"a"}}}}
+	for i := range 2 {
+		var got, want bytes.Buffer
+		if err := errors.Join(NewEncoder(&got).Encode(value), gob.NewEncoder(&want).Encode(value)); err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Equal(got.Bytes(), want.Bytes()) {
+			t.Errorf("stream %d: got\n%q\nwant\n%q", i, &got, &want)
+		}
+	}
 }
 
 func TestMessagesMatchGob(t *testing.T) {
