@@ -182,6 +182,10 @@ func (w *apiWalker) format(t types.Type) string {
 		return "map[" + w.format(t.Key()) + "]" + w.format(t.Elem())
 	case *types.Chan:
 		w.format(t.Elem())
+	case *types.Interface:
+		if t.Empty() {
+			return "any" // releases of Go print this type differently
+		}
 	case *types.Signature:
 		return w.formatSignature(t)
 	case *types.Struct:

@@ -103,6 +103,9 @@ func objectsIn(content string) iter.Seq2[edn.Value, error] {
 		for d.More() {
 			rest := content[d.InputOffset():]
 			begins := len(content) - len(strings.TrimLeft(rest, " \t\r\n,"))
+			if begins == len(content) {
+				break // some releases of Go report more input in an array that is not closed
+			}
 			line += strings.Count(content[counted:begins], "\n")
 			counted = begins
 			if v, err := nextObject(d, line); !yield(v, err) || err != nil {

@@ -68,7 +68,8 @@ func wholePageOf(t testing.TB, name string, seed uint64) (path string) {
 }
 
 // pageMax is the maximum size of a page in bytes. Pages must be small enough to send by email.
-const pageMax = 4_200_000
+// The size varies by several percent with the release of Go.
+const pageMax = 5_000_000
 
 func textOf(t testing.TB, name string) string {
 	t.Helper()

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -33,6 +34,7 @@ func Rebaseline() bool { return *rebaseline }
 // File compares got with the contents of the named file. With -update it writes the file instead.
 func File(t testing.TB, name, got string) {
 	t.Helper()
+	got = withoutForeignWording(got)
 	want, err := os.ReadFile(name)
 	switch {
 	case err == nil && string(want) == got:
@@ -44,6 +46,12 @@ func File(t testing.TB, name, got string) {
 		t.Errorf("%s: %s\n%s", name, firstDifference(got, string(want)), updateHint)
 	}
 }
+
+// jsonError matches a message of ours that ends with one of package json.
+var jsonError = regexp.MustCompile(`(invalid JSON|invalid JSON object|invalid baseline file): .*`)
+
+// withoutForeignWording removes the messages of package json, which vary with the release of Go.
+func withoutForeignWording(s string) string { return jsonError.ReplaceAllString(s, "$1: ...") }
 
 const updateHint = "If the change is intended, run this test with -update and review the diff."
 
