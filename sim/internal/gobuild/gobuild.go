@@ -6,7 +6,7 @@
 //
 //	gobuild.go  runs the go command
 //	find.go     chooses the source to build
-//	cache.go    unpacks the embedded source
+//	unpack.go   unpacks the embedded source
 //	sources.go  supports builds that assemble a separate module
 package gobuild
 

@@ -9,10 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"raftkv/sim/internal/testutil/golden"
 )
@@ -250,71 +248,24 @@ func TestUnusableCache(t *testing.T) {
 	}
 }
 
-func TestConcurrentWritersAndRepair(t *testing.T) {
-	cache, files := t.TempDir(), map[string][]byte{}
-	for i := range 40 {
-		files[fmt.Sprintf("%d/%d.go", i%5, i)] = []byte(strings.Repeat("x", 1000*i))
-	}
-	unpack := func() string {
-		root, err := writeCopy(cache, files)
-		for name, data := range files {
-			if err != nil || !hasContents(filepath.Join(root, name), data) {
-				t.Errorf("%s is wrong: %v", name, err)
-			}
+func TestEachSourceHasItsOwnCopy(t *testing.T) {
+	setUp(t)
+	roots := map[string]bool{}
+	for _, origin := range []string{"a", "b", "a"} {
+		Register(Tree{Dir: "raft", Files: fstest.MapFS{"raft.go": {Data: []byte(originFile(origin))}}})
+		root, err := Unpack()
+		if err != nil || !hasContents(filepath.Join(root, "raft", "raft.go"), []byte(originFile(origin))) {
+			t.Errorf("source %s is not unpacked: %v", origin, err)
 		}
-		return root
+		roots[root] = true
+		Release()
 	}
-	var writers sync.WaitGroup
-	for range 8 {
-		writers.Go(func() { unpack() })
-	}
-	writers.Wait()
-	root := unpack()
-	os.RemoveAll(filepath.Join(root, "1"))
-	write(t, root, map[string]string{"2/2.go": "edited"})
-	unpack()
-	if entries, _ := os.ReadDir(cache); len(entries) != 1 {
-		t.Errorf("the cache contains %v, want one copy", entries)
-	}
-	if files["2/2.go"] = []byte("new"); unpack() == root {
-		t.Error("other contents have the same directory")
+	if len(roots) != 2 {
+		t.Errorf("the copies are %v, want two", roots)
 	}
 }
 
-func TestPrune(t *testing.T) {
-	const recent, old = time.Minute, 2 * gracePeriod
-	for _, test := range []struct {
-		ages []time.Duration // ages of the other copies, newest first
-		kept int
-	}{
-		{[]time.Duration{old, old + time.Hour, old + 2*time.Hour, old + 3*time.Hour}, copiesMax - 1},
-		{[]time.Duration{recent, recent, recent, recent, old}, 4},
-	} {
-		t.Run(fmt.Sprint(test.ages), func(t *testing.T) {
-			_, cache := setUp(t)
-			cache = filepath.Join(cache, "raftkv", "source")
-			create := func(name string, age time.Duration) string {
-				write(t, filepath.Join(cache, name), map[string]string{"file": ""})
-				os.Chtimes(filepath.Join(cache, name), time.Time{}, time.Now().Add(-age))
-				return name
-			}
-			create(draftPrefix+"abandoned", old)
-			want := []string{create(draftPrefix+"active", recent), create("notes", old)}
-			for i, age := range test.ages {
-				if name := create(fmt.Sprintf("%016x", i), age); i < test.kept {
-					want = append(want, name)
-				}
-			}
-			root, err := Unpack()
-			want = slices.Sorted(slices.Values(append(want, filepath.Base(root))))
-			var got []string
-			entries, _ := os.ReadDir(cache)
-			for _, entry := range entries {
-				got = append(got, entry.Name())
-			}
-			if err != nil || !slices.Equal(got, want) {
-				t.Errorf("%v; the cache contains %q, want %q", err, got, want)
-			}
-		})
-	}
+func hasContents(file string, want []byte) bool {
+	got, err := os.ReadFile(file)
+	return err == nil && slices.Equal(got, want)
 }

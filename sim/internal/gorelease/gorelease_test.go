@@ -1,0 +1,31 @@
+package gorelease
+
+import (
+	"runtime"
+	"strings"
+	"testing"
+
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
+)
+
+func TestThisReleaseIsListed(t *testing.T) {
+	if !IsTested(runtime.Version()) {
+		t.Errorf("%s is not a tested release; follow the checklist in sim/docs/internals.md", runtime.Version())
+	}
+}
+
+func TestWarnsOncePerRelease(t *testing.T) {
+	warned.Clear()
+	for _, c := range []struct {
+		version string
+		lines   int
+	}{
+		{"go1.26.8", 0}, {"go1.27rc1", 0}, {"go1.27.3-X:nodwarf5", 0}, {"", 0},
+		{"go1.99.0", 1}, {"devel go1.99-8f2e1c0", 0}, {"go1.260", 1}, {"go1.24.1", 1},
+	} {
+		var out strings.Builder
+		if warn(&out, c.version); strings.Count(out.String(), "\n") != c.lines {
+			t.Errorf("%q: got %q, want %d lines", c.version, &out, c.lines)
+		}
+	}
+}
