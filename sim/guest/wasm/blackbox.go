@@ -42,7 +42,9 @@ func (p *program) blackBoxProtocol() guest.Protocol {
 func bootBlackBox(p *program, start *guest.Start, host guest.Host) guest.BlackBox {
 	b := &blackBox{newServer(p, start), host}
 	b.box = b
-	b.enter(func() { b.callWith("on_boot", (*layout.Boot)(start)) })
+	b.start(func() {
+		b.enter(func() { b.callWith("on_boot", (*layout.Boot)(start)) })
+	})
 	return b
 }
 

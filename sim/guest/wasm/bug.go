@@ -103,7 +103,7 @@ func (i *instance) explain(err error) string {
 	if pages := i.memory.Size() >> 16; pages > memoryMax/2 {
 		reason += fmt.Sprintf(", with %d of at most %d MB of memory in use", pages>>4, memoryMax>>4)
 	}
-	tail := i.output[max(0, len(i.output)-outputMax/2):]
+	tail := lastBytes(i.output, outputMax/2)
 	if output := strings.TrimSpace(string(tail)); output != "" {
 		reason = strings.ReplaceAll(output, "\n", "; ") + "; " + reason
 	}

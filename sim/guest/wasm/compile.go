@@ -17,10 +17,10 @@ const cacheThreshold = 1 << 20
 
 // compile compiles a module to machine code. For a large module, it caches the result in the user's
 // cache directory.
-func compile(path string, code []byte) (wazero.Runtime, wazero.CompiledModule, error) {
+func compile(code []byte) (wazero.Runtime, wazero.CompiledModule, error) {
 	config := wazero.NewRuntimeConfig().WithMemoryLimitPages(memoryMax)
 	if len(code) > cacheThreshold {
-		if r, compiled, err := compileCached(config, cacheDir(path, code), code); err == nil {
+		if r, compiled, err := compileCached(config, code); err == nil {
 			return r, compiled, nil
 		}
 	}
@@ -39,11 +39,11 @@ func compile(path string, code []byte) (wazero.Runtime, wazero.CompiledModule, e
 
 // rewrite returns the module in the form in which it runs.
 func rewrite(code []byte) ([]byte, error) {
-	code, _ = optimize(code)
-	code, ok := withYieldPoints(code)
+	code, ok := withYieldPoints(adaptGo(code))
 	if !ok {
 		return nil, errors.New("cannot decode its instructions")
 	}
+	code, _ = optimize(code) // last, so that it does not affect how much work a call counts
 	return code, nil
 }
 

@@ -3,48 +3,65 @@ package wasm
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 
 	"raftkv/sim/guest/wasm/internal/optimizer"
+	"raftkv/sim/internal/gorelease"
 )
 
-// optimizedGo is the release of Go whose calling convention the optimizer has been checked against,
-// as it appears in the producers section. Modules from other releases run unoptimized.
-const optimizedGo = "go1.26"
-
-// isOptimizable reports whether the module was built by [optimizedGo].
-func (l sectionList) isOptimizable() bool {
-	return slices.ContainsFunc(l, func(s rawSection) bool {
+// goVersion returns the version of Go that built the module, or "" if Go did not build it.
+func (l sectionList) goVersion() string {
+	for _, s := range l {
 		name, contents := s.custom()
-		_, version, found := bytes.Cut(contents, []byte("\x08language\x01\x02Go"))
-		return name == "producers" && found && len(version) > 0 &&
-			bytes.HasPrefix(version[1:], []byte(optimizedGo))
-	})
+		_, rest, found := bytes.Cut(contents, []byte("\x08language\x01\x02Go"))
+		if r := (reader{rest: rest}); name == "producers" && found {
+			return string(r.take(int(r.number())))
+		}
+	}
+	return ""
 }
 
-// optimize returns a module that behaves like code but runs faster. It also returns the number of
-// functions that it has changed.
-func optimize(code []byte) (changed []byte, functions int) {
+// adaptGo returns a module that starts and reads the clock faster than code, if Go built that. It
+// makes no assumption about the release.
+func adaptGo(code []byte) []byte {
 	sections, ok := splitSections(code)
-	if !ok || !sections.isOptimizable() {
-		return code, 0
+	if !ok || sections.goVersion() == "" {
+		return code
 	}
 	m, clock, ok := sections.goModule()
+	if !ok {
+		return code
+	}
+	if clock >= 0 {
+		sections.setBodies(sections.addLocalClock(m.Bodies, uint64(clock),
+			uint64(m.Functions[clock]), uint64(len(m.Functions))))
+	}
+	sections.mergeData(m.Memory)
+	return sections.join(code[:8])
+}
+
+// optimize returns a module that behaves like code but runs faster, if a tested release of Go built
+// that. It also returns the number of functions that it has changed.
+func optimize(code []byte) (changed []byte, functions int) {
+	sections, ok := splitSections(code)
+	if !ok || !gorelease.IsTested(sections.goVersion()) {
+		return code, 0
+	}
+	m, _, ok := sections.goModule()
 	if !ok {
 		return code, 0
 	}
 	functions = optimizer.Optimize(m)
-	if clock >= 0 {
-		m.Bodies = sections.addLocalClock(m.Bodies, uint64(clock), uint64(m.Functions[clock]),
-			uint64(len(m.Functions)))
-	}
-	section := binary.AppendUvarint(nil, uint64(len(m.Bodies)))
-	for _, body := range m.Bodies {
+	sections.setBodies(m.Bodies)
+	return sections.join(code[:8]), functions
+}
+
+// setBodies replaces the code section.
+func (l *sectionList) setBodies(bodies [][]byte) {
+	section := binary.AppendUvarint(nil, uint64(len(bodies)))
+	for _, body := range bodies {
 		section = append(binary.AppendUvarint(section, uint64(len(body))), body...)
 	}
-	sections.set(codeSection, section)
-	sections.mergeData(m.Memory)
-	return sections.join(code[:8]), functions
+	l.set(codeSection, section)
 }
 
 // goModule returns the module's functions, and the index of the import clock_time_get or -1. It

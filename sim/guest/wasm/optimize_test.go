@@ -5,9 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
-	"strings"
+	"regexp"
 	"testing"
 	"time"
 
@@ -36,29 +34,30 @@ func buildExercises(t *testing.T) []byte {
 	return code
 }
 
-// TestOptimize checks that a Go module computes the right results, and that its memory is the same,
-// byte for byte, with and without optimization.
+// TestOptimize checks that a Go module computes the right results, and that its memory and the work
+// that it counts are exactly the same with and without optimization.
 func TestOptimize(t *testing.T) {
-	deeptest.Only(t, "it compiles a Go module")
 	code := buildExercises(t)
 	useTemporaryCache(t)
 	sections, _ := splitSections(code)
-	if !strings.HasPrefix(runtime.Version(), optimizedGo) {
-		t.Skipf("modules built by %s are not optimized; run this test with optimizedGo changed", runtime.Version())
+	metered, _ := withYieldPoints(adaptGo(code))
+	if _, changed := optimize(metered); uint64(changed) < sections.count(codeSection)*9/10 {
+		t.Fatalf("%d of %d functions from %s are optimized, want 90%%; see the checklist in sim/docs/internals.md",
+			changed, sections.count(codeSection), sections.goVersion())
 	}
-	if !sections.isOptimizable() {
-		t.Fatal("the module is not recognized as built by " + optimizedGo)
+	deeptest.Only(t, "the module is compiled to machine code twice")
+	for i, s := range sections {
+		if name, _ := s.custom(); name == "producers" {
+			sections[i].body = regexp.MustCompile(`go1\.\d\d`).ReplaceAll(s.body, []byte("go1.99"))
+		}
 	}
-	if _, changed := optimize(code); uint64(changed) < sections.count(codeSection)*9/10 {
-		t.Errorf("%d of %d functions are optimized, want 90%%", changed, sections.count(codeSection))
+	untested := sections.join(code[:8])
+	if _, changed := optimize(untested); changed != 0 {
+		t.Errorf("%d functions from an untested release are optimized", changed)
 	}
-	anonymous := slices.DeleteFunc(sections, func(s rawSection) bool {
-		name, _ := s.custom()
-		return name == "producers"
-	})
 	var servers []*moduleServer
-	for _, code := range [][]byte{code, anonymous.join(code[:8])} {
-		p, err := load("exercise.wasm", code)
+	for _, code := range [][]byte{code, untested} {
+		p, err := load(code)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,19 +78,29 @@ func TestOptimize(t *testing.T) {
 		if !bytes.Equal(servers[0].bytes(), servers[1].bytes()) {
 			t.Fatalf("the memories differ after exercise %d", n)
 		}
-	}
-	defer func() {
-		if bug, _ := recover().(moduleBug); bug.kind != endlessStep {
-			t.Errorf("got %q, want an endless step", bug.message)
+		if a, b := workOf(servers[0]), workOf(servers[1]); a != b || a == 0 {
+			t.Errorf("exercise %d counts %d units of work, and %d without optimization", n, a, b)
 		}
-	}()
-	servers[0].call("timeout", uint64(len(results)))
+	}
+	var bugs [2]moduleBug
+	for i, s := range servers {
+		func() {
+			defer func() { bugs[i], _ = recover().(moduleBug) }()
+			s.call("timeout", uint64(len(results)))
+		}()
+	}
+	if bugs[0].kind != endlessStep || bugs[0] != bugs[1] {
+		t.Errorf("got %+v, want the same endless step twice", bugs)
+	}
 }
+
+// workOf returns the work of a server's last call.
+func workOf(s *moduleServer) uint64 { return s.iterations.Get() + fuelMax - s.fuel.Get() + s.hostWork }
 
 // TestGrownInstanceIsReused checks that a reused instance shows no trace of earlier growth.
 func TestGrownInstanceIsReused(t *testing.T) {
 	const pageTwo = "\x41\x80\x80\x04"
-	p, err := load("test.wasm", module{bodies: map[string]string{
+	p, err := load(module{bodies: map[string]string{
 		"timeout": "\x41\x01\x40\x00\x1a",       // grow by one page
 		"propose": pageTwo + "\x28\x02\x00\x1a", // load
 	}}.code())

@@ -36,6 +36,7 @@ const (
 type meter struct {
 	imports   uint64 // number of imported functions
 	hasMemory bool
+	isGo      bool // the module is built by Go; see gopoints.go
 	// The indexes of the added globals, and of the added function and its type.
 	work, fuel, scratch uint64
 	refuel, refuelType  uint64
@@ -52,7 +53,7 @@ func withYieldPoints(code []byte) (changed []byte, ok bool) {
 	if !ok || sections.body(codeSection) == nil {
 		return code, ok
 	}
-	m := meter{hasMemory: sections.count(memorySection) > 0}
+	m := meter{hasMemory: sections.count(memorySection) > 0, isGo: sections.goVersion() != ""}
 	if m.imports, m.work, ok = countImports(sections.body(importSection)); !ok {
 		return nil, false
 	}
@@ -123,6 +124,7 @@ func (m *meter) instrumentCode(r *reader) []byte {
 		functions = append(functions, m.scan(&f, at))
 		r.failed = r.failed || f.failed
 	}
+	resolveGoCalls(functions)
 	if r.failed = r.failed || len(r.rest) > 0 || len(functions) != len(m.parameters); r.failed {
 		return nil
 	}
@@ -162,11 +164,14 @@ type scannedFunction struct {
 
 	calls     bool     // the function makes an indirect call, or continues after a direct call
 	tailCalls []uint64 // the other functions that it calls, as indexes in the code section
+
+	// Only a [goScanner] sets these fields.
+	directCalls, rareCalls []uint64
+	neverReturns           bool
 }
 
 // needsFirstPoint reports whether the function needs a yield point at its start. It does not if
-// it makes only tail calls, to functions that either have that point or call nothing. This covers
-// the many small Go functions whose only calls are to panic or to grow the stack.
+// it makes only tail calls, to functions that either have that point or call nothing.
 func (f *scannedFunction) needsFirstPoint(all []scannedFunction) bool {
 	return f.calls || slices.ContainsFunc(f.tailCalls, func(i uint64) bool {
 		return i >= uint64(len(all)) || !all[i].calls && len(all[i].tailCalls) > 0
@@ -185,6 +190,11 @@ type point struct {
 // accounts for the code of its loop or function, except for inner loops and for the cases of a
 // br_table, of which only one runs.
 func (m *meter) scan(r *reader, at int) scannedFunction {
+	if m.isGo {
+		if f, ok := m.scanGo(r.rest, at); ok {
+			return f
+		}
+	}
 	f := scannedFunction{body: r.rest, at: at}
 	for locals := r.number(); locals > 0 && !r.failed; locals-- {
 		r.skip(2) // count and type

@@ -61,7 +61,7 @@ func TestEndlessCalls(t *testing.T) {
 		{"an import of sim.h", "sim.arm, called by $5", inPropose(forever("\x41\x01\x10\x00"), "arm")},
 		{"random_get", "$5", inPropose(forever("\x41\x00"+size+"\x10\x00\x1a"), "random_get")},
 	} {
-		p, err := load("test.wasm", c.code)
+		p, err := load(c.code)
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 			continue
@@ -77,7 +77,7 @@ func TestLimitIsPerCall(t *testing.T) {
 	// do { ... } while (--timer), with 60% of the limit.
 	count := string(assembly{}.i32(iterationsMax / pointUnits * 6 / 10))
 	body := count + "\x21\x00\x03\x40" + padding + "\x20\x00\x41\x01\x6b\x22\x00\x0d\x00\x0b"
-	p, err := load("test.wasm", module{bodies: map[string]string{"timeout": body}}.code())
+	p, err := load(module{bodies: map[string]string{"timeout": body}}.code())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func withStartFunction(m module, body string) []byte {
 // TestStartSection checks that a start function runs once, can use WASI, and has the work limit.
 func TestStartSection(t *testing.T) {
 	const increment = "\x41\x00\x41\x00\x28\x02\x00\x41\x01\x6a\x36\x02\x00" // of the word at address 0
-	p, err := load("test.wasm", withStartFunction(module{imports: []string{"fd_write"}}, printing("\x03")+increment))
+	p, err := load(withStartFunction(module{imports: []string{"fd_write"}}, printing("\x03")+increment))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestStartSection(t *testing.T) {
 			t.Errorf("the start function ran %d times, want 1", runs)
 		}
 	}
-	_, err = load("test.wasm", withStartFunction(module{}, forever(padding)))
+	_, err = load(withStartFunction(module{}, forever(padding)))
 	if err == nil || !strings.HasSuffix(err.Error(), ", in $5") || !strings.Contains(err.Error(), "billion") {
 		t.Errorf("got %v, want the work limit in the start function", err)
 	}
@@ -179,7 +179,7 @@ func TestLineNumbers(t *testing.T) {
 		return fmt.Sprintf("%s at debug.c:%d:", function, line+1)
 	}
 	for _, flags := range []string{"-gdwarf-4", "-gdwarf-5 -O2"} {
-		p, err := load("test.wasm", buildDebugSource(t, flags))
+		p, err := load(buildDebugSource(t, flags))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -190,7 +190,7 @@ func TestLineNumbers(t *testing.T) {
 			}
 		}
 	}
-	_, err := load("test.wasm", buildDebugSource(t, "-g -DCONSTRUCTOR"))
+	_, err := load(buildDebugSource(t, "-g -DCONSTRUCTOR"))
 	if want := at("initialize", "spin"); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an endless loop in %s", err, want)
 	}
@@ -205,7 +205,7 @@ func FuzzYieldPoints(f *testing.F) {
 		{customSection, appendLineTable(appendName(nil, ".debug_line"), nil)},
 	}
 	f.Add(lines.join(module{}.code())[8:])
-	const producers = "\x09producers\x01\x08language\x01\x02Go\x06" + optimizedGo
+	const producers = "\x09producers\x01\x08language\x01\x02Go\x06go1.26"
 	const data = "\x02\x00\x41\x01\x0b\x01a\x00\x41\x05\x0b\x01b"
 	withData := withSection(module{imports: []string{"clock_time_get"}}.code(), dataSection, data)
 	f.Add(appendSection(withData, customSection, []byte(producers))[8:])

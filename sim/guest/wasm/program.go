@@ -14,6 +14,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/gorelease"
 )
 
 // A program is a compiled and initialized module. It is shared by all servers in all runs.
@@ -44,14 +45,17 @@ type image struct {
 
 func (g *image) size() uint32 { return uint32(len(g.memory)) }
 
-func load(path string, code []byte) (*program, error) {
+func load(code []byte) (*program, error) {
 	if err := checkHeader(code); err != nil {
 		return nil, err
+	}
+	if sections, ok := splitSections(code); ok {
+		gorelease.Warn(sections.goVersion())
 	}
 	code, globals := exportGlobals(code)
 	p := &program{compiled: &compiled{globals: globals}}
 	var err error
-	if p.runtime, p.code, err = compile(path, code); err != nil {
+	if p.runtime, p.code, err = compile(code); err != nil {
 		if strings.Contains(err.Error(), "invalid byte for limits: 0x4") {
 			return nil, errors.New("the module is built for wasm64; want wasm32")
 		}

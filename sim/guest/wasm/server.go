@@ -78,6 +78,19 @@ func newServer(p *program, start *guest.Start) *moduleServer {
 	return s
 }
 
+// start calls f, which starts the module. If f panics, the simulator does not receive the server
+// and cannot close it, so start does.
+func (s *moduleServer) start(f func()) {
+	started := false
+	defer func() {
+		if !started {
+			s.Close()
+		}
+	}()
+	f()
+	started = true
+}
+
 // startServer starts a server from its persistent state.
 func startServer(p *program, start *guest.Start, out *raft.Output) guest.Guest {
 	s := newServer(p.withEnv(start.Env), start)
@@ -90,11 +103,13 @@ func startServer(p *program, start *guest.Start, out *raft.Output) guest.Guest {
 	if disk.Snapshot.Index != 0 {
 		s.founders = disk.Snapshot.Membership
 	}
-	s.replaceEntries(disk.Base.Index+1, disk.Entries)
-	s.updateView()
-	s.callWith("start", (*layout.Start)(start))
-	s.startWrites = s.writes
-	s.emitStep(out)
+	s.start(func() {
+		s.replaceEntries(disk.Base.Index+1, disk.Entries)
+		s.updateView()
+		s.callWith("start", (*layout.Start)(start))
+		s.startWrites = s.writes
+		s.emitStep(out)
+	})
 	if p.threads {
 		return threaded{s}
 	}

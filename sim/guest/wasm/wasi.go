@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"unicode/utf8"
 
 	"raftkv/sim/guest/wasm/layout"
 )
@@ -240,14 +241,22 @@ func fdWrite(i *instance, stack []uint64) {
 
 // print appends text to the instance's output.
 func (i *instance) print(text []byte) {
-	if more := len(text) - outputMax; more > 0 {
-		text, i.omitted = text[more:], i.omitted+more
+	kept := lastBytes(text, outputMax)
+	all := keepFatalError(append(i.output, kept...))
+	i.output = append(all[:0], lastBytes(all, outputMax)...)
+	i.omitted += len(text) - len(kept) + len(all) - len(i.output)
+}
+
+// lastBytes returns at most size bytes from the end of text, without splitting a character.
+func lastBytes(text []byte, size int) []byte {
+	if len(text) <= size {
+		return text
 	}
-	i.output = keepFatalError(append(i.output, text...))
-	if more := len(i.output) - outputMax; more > 0 {
-		i.output = append(i.output[:0], i.output[more:]...)
-		i.omitted += more
+	text = text[len(text)-size:]
+	for n := 1; n < utf8.UTFMax && !utf8.RuneStart(text[0]); n++ {
+		text = text[1:]
 	}
+	return text
 }
 
 // ioVector returns the nth buffer of the iovec array at an address.

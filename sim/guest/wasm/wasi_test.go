@@ -16,7 +16,7 @@ const (
 
 // startedAt1000 returns an instance whose monotonic clock reads 1000.
 func startedAt1000(t *testing.T) *instance {
-	p, err := load("test.wasm", module{}.code())
+	p, err := load(module{}.code())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func TestPoll(t *testing.T) {
 // TestWASITypes checks that load rejects a WASI function that is imported with the wrong type.
 func TestWASITypes(t *testing.T) {
 	code := strings.Replace(string(module{imports: []string{"fd_close"}}.code()), "fd_close", "fd_write", 1)
-	if _, err := load("test.wasm", []byte(code)); err == nil || !strings.Contains(err.Error(), "fd_write") {
+	if _, err := load([]byte(code)); err == nil || !strings.Contains(err.Error(), "fd_write") {
 		t.Errorf("got %v, want an error that names fd_write", err)
 	}
 }

@@ -62,7 +62,7 @@ func open(path string) (guest.Protocol, error) {
 	if err != nil {
 		return guest.Protocol{}, err
 	}
-	p, err := load(path, code)
+	p, err := load(code)
 	if err != nil {
 		return guest.Protocol{}, err
 	}

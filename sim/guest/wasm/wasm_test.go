@@ -150,7 +150,7 @@ func TestMistakesOfModules(t *testing.T) {
 			imports: []string{"save_log"},
 			bodies:  map[string]string{"propose": "\x42\x09\x41\x00\x41\x00" + call0}}},
 	} {
-		p, err := load("test.wasm", c.code())
+		p, err := load(c.code())
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 			continue
@@ -190,7 +190,7 @@ func printing(size string) string {
 
 // TestPrintsMuch checks that only the end of a step's output is kept if the output is too long.
 func TestPrintsMuch(t *testing.T) {
-	p, err := load("test.wasm", module{
+	p, err := load(module{
 		imports: []string{"fd_write"}, bodies: map[string]string{"timeout": printing("\x88\x27")}}.code())
 	if err != nil {
 		t.Fatal(err)
@@ -199,6 +199,40 @@ func TestPrintsMuch(t *testing.T) {
 	s.Step(&raft.Input{Type: raft.Timeout, Timer: raft.ElectionTimer}, new(raft.Output))
 	if output := s.Printed(); !strings.HasPrefix(output, "(904 bytes left out) \x00") {
 		t.Errorf("of 5000 bytes it says %.40q", output)
+	}
+}
+
+func TestLongOutputIsCutBetweenCharacters(t *testing.T) {
+	for chunk := 1; chunk <= 2000; chunk *= 2000 {
+		var i instance
+		for range 2000 / chunk {
+			i.print([]byte(strings.Repeat("节", chunk)))
+		}
+		if want := strings.Repeat("节", outputMax/3); string(i.output) != want || i.omitted != 6000-len(want) {
+			t.Errorf("chunks of %d: kept %.9q..., and omitted %d bytes", chunk, i.output, i.omitted)
+		}
+	}
+}
+
+// TestFailedStartFreesTheInstance covers both levels of the interface.
+func TestFailedStartFreesTheInstance(t *testing.T) {
+	for level, boot := range map[string]func(*program){
+		"typed":     func(p *program) { start(p) },
+		"black box": func(p *program) { bootBlackBox(p, new(guest.Start), nil) }, // panics for lack of a host
+	} {
+		p, err := load(module{bodies: map[string]string{"start": "\x00"}}.code())
+		if err != nil {
+			t.Fatal(err)
+		}
+		used := p.idle[p.image.size()][0]
+		func() {
+			defer func() { recover() }()
+			boot(p)
+			t.Errorf("%s: the server starts", level)
+		}()
+		if !used.module.IsClosed() && len(p.idle[p.image.size()]) == 0 {
+			t.Errorf("%s: the instance is neither closed nor in the pool", level)
+		}
 	}
 }
 
@@ -235,7 +269,7 @@ func TestLoopsCanBeInterrupted(t *testing.T) {
 		// loop, i32.const 0, i32.load, i32.eqz, br_if 0, end
 		loops := module{bodies: map[string]string{
 			"propose": "\x03\x40\x41\x00\x28\x02\x00\x45\x0d\x00\x0b"}}
-		p, err := load("test.wasm", append(loops.code(), more...))
+		p, err := load(append(loops.code(), more...))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -264,7 +298,7 @@ func example(t *testing.T) []byte {
 // TestFilesThatAreNoServers checks that load rejects invalid files and gives the reason.
 func TestFilesThatAreNoServers(t *testing.T) {
 	good := string(module{}.code())
-	_, notWasmErr := load("test.wasm", nil)
+	_, notWasmErr := load(nil)
 	for _, c := range []struct {
 		name, code, mentions string
 		isNotWasm            bool // the error is the generic one for a file that is not a module
@@ -280,7 +314,7 @@ func TestFilesThatAreNoServers(t *testing.T) {
 			"i64 i32", false},
 		{"64-bit memory", strings.Replace(good, "\x00\x01\x07", "\x04\x01\x07", 1), "wasm64", false},
 	} {
-		_, err := load("test.wasm", []byte(c.code))
+		_, err := load([]byte(c.code))
 		if err == nil || (err.Error() == notWasmErr.Error()) != c.isNotWasm {
 			t.Errorf("%s: got %v; for an empty file %v", c.name, err, notWasmErr)
 			continue
@@ -294,14 +328,14 @@ func TestDamagedModules(t *testing.T) {
 	code := example(t)
 	stride := deeptest.Of(61, 7) // skip offsets to save time
 	for size := 0; size < len(code); size += stride {
-		if _, err := load("test.wasm", code[:size]); err == nil && size < len(code)/2 {
+		if _, err := load(code[:size]); err == nil && size < len(code)/2 {
 			t.Fatalf("%d of %d bytes are a module", size, len(code))
 		}
 	}
 	for at := 0; at < len(code); at += stride {
 		damaged := bytes.Clone(code)
 		damaged[at] ^= byte(1 + at%255)
-		load("test.wasm", damaged)
+		load(damaged)
 	}
 }
 

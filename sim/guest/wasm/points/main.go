@@ -5,7 +5,8 @@
 //	go run raftkv/sim/guest/wasm/points -in github.com/hashicorp/raft -o raft.wasm .
 //
 // The source files are not modified. The command runs go build with itself as -toolexec, and passes
-// instrumented copies to the compiler. A file with the line "//points:off" gets no points.
+// instrumented copies to the compiler. A file with the line "//points:off" gets no points, and
+// neither does a function whose body starts with "{/*points:off*/".
 package main
 
 import (

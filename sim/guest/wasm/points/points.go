@@ -18,6 +18,9 @@ type instrumenter struct {
 	prefix string   // prepended to each position
 }
 
+// bodyOff starts the body of a function that gets no points.
+const bodyOff = "{/*points:off*/"
+
 // add returns the source of a file with a preemption point before each statement. It preserves line
 // numbers.
 func (p *instrumenter) add(path string, text []byte) ([]byte, error) {
@@ -34,6 +37,11 @@ func (p *instrumenter) add(path string, text []byte) ([]byte, error) {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "//line %s:1\n", path)
 	written := 0
+	file.Decls = slices.DeleteFunc(file.Decls, func(d ast.Decl) bool {
+		f, ok := d.(*ast.FuncDecl)
+		return ok && f.Body != nil &&
+			bytes.HasPrefix(text[files.PositionFor(f.Body.Lbrace, false).Offset:], []byte(bodyOff))
+	})
 	for _, s := range statementsOf(file) {
 		at := files.PositionFor(s, false)
 		out.Write(text[written:at.Offset])

@@ -47,6 +47,7 @@ func (m *Module) emit(f *function) []byte {
 		e.limits[baseFrame] -= e.lowestSP
 	}
 	e.checked.bounds = map[base]int64{}
+	e.ops(f.preamble...)
 	e.prologue()
 	e.open(opBlock, e.trap)
 	e.items(items, false)

@@ -4,10 +4,11 @@ import "slices"
 
 // A function is the control flow graph of a Go function.
 type function struct {
-	locals  []byte // the types of the locals, starting with the parameter
-	entries []entry
-	frame   int64 // the size of the frame, which exists at all entries but the first
-	returns bool  // the function has a return instruction
+	preamble []instruction // the yield point that precedes Go's code, if any
+	locals   []byte        // the types of the locals, starting with the parameter
+	entries  []entry
+	frame    int64 // the size of the frame, which exists at all entries but the first
+	returns  bool  // the function has a return instruction
 }
 
 // An entry is a block at which a function starts if its parameter is from low to high. The first

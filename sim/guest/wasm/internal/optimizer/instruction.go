@@ -48,9 +48,11 @@ const (
 	opI32GeU       opcode = 0x4f
 	opI64Eqz       opcode = 0x50
 	opI64Eq        opcode = 0x51
+	opI64LtS       opcode = 0x53
 	opI32Add       opcode = 0x6a
 	opI32Sub       opcode = 0x6b
 	opI64Add       opcode = 0x7c
+	opI64Sub       opcode = 0x7d
 	opI32Wrap      opcode = 0xa7
 	opI64ExtendU   opcode = 0xad
 	opLastNumeric  opcode = 0xc4

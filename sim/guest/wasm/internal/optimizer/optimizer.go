@@ -1,6 +1,7 @@
 // Package optimizer rewrites the functions of a WebAssembly module built by Go so that wazero
 // generates faster code for them. The rewritten module computes the same results and writes the
-// same bytes to its memory, so a run has the same trace with and without the optimizer.
+// same values to its memory and globals. That includes the loader's count of work, so a run has the
+// same trace with and without the optimizer.
 //
 // Go compiles each function to a loop around a br_table, so that a goroutine can resume in the
 // middle of it. Every jump goes through that table. wazero then checks the bounds of almost every

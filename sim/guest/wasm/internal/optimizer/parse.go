@@ -49,6 +49,7 @@ func (m *Module) parse(index int, body []byte) *function {
 	p := parser{Module: m, rest: code, table: table}
 	p.locals = locals
 	p.unwind = &block{code: []instruction{op(opI32Const, 1), op(opReturn, 0)}, cold: true}
+	p.parsePreamble()
 	if !p.parseFrame() {
 		return nil
 	}
@@ -87,6 +88,15 @@ func (p *parser) accept(pattern ...instruction) []instruction {
 
 func (p *parser) acceptReloadSP() bool {
 	return p.accept(op(opGlobalGet, globalSP), op(opLocalSet, localSP)) != nil
+}
+
+// parsePreamble consumes the yield point that the loader may have put at the function's start.
+func (p *parser) parsePreamble() {
+	p.preamble = p.accept(
+		op(opGlobalGet, anything), op(opI64Const, anything), op(opI64Sub, 0),
+		op(opGlobalSet, anything), op(opGlobalGet, anything), op(opI64Const, 0), op(opI64LtS, 0),
+		op(opIf, 0), op(opCall, anything), op(opLocalGet, localPC), op(opCall, anything),
+		op(opReturn, 0), op(opEnd, 0))
 }
 
 // parseFrame removes the code around the segments from p.rest.
