@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -99,6 +100,9 @@ func (o *courseOptions) run(sh *shell, operands []string) (int, error) {
 		return exitInvalid, err
 	}
 	err = printVerdicts(sh, o, verdicts)
+	if slices.ContainsFunc(verdicts, func(v course.Verdict) bool { return !v.IsGraded() }) {
+		return exitInvalid, err
+	}
 	if slices.ContainsFunc(verdicts, func(v course.Verdict) bool { return v.Failure != nil }) {
 		return exitViolation, err
 	}
@@ -122,7 +126,7 @@ func (o *courseOptions) parseOperands(operands []string) (step int, paths []stri
 		o.labsOnly = true
 		return part, operands[1:], nil
 	case slices.ContainsFunc(operands, course.IsLab):
-		if _, err := os.Stat(first); errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Lstat(first); errors.Is(err, os.ErrNotExist) {
 			return 0, nil, fmt.Errorf("%s is neither a submission nor a part of the MIT lab; the "+
 				"parts are election, log, persistence, and snapshots", text.ShellQuote(first))
 		}
@@ -196,53 +200,71 @@ func gradeAll(
 		return []course.Verdict{course.Evaluate(&p, step)}, nil
 	}
 	for _, path := range paths {
-		if _, err := os.Stat(path); err != nil {
+		_, linkErr := os.Readlink(path) // in a class, a broken link fails only its own submission
+		if _, err := os.Stat(path); err != nil && (linkErr != nil || len(paths) == 1) {
 			return nil, err
 		}
 	}
 	return gradeFiles(sh, o, stop, step, paths)
 }
 
-// gradeFiles grades submissions in parallel. If a build fails because of this machine rather than
-// the submission, gradeFiles returns no verdicts, so that the failure is not recorded as a grade.
+// gradeFiles grades submissions in parallel. An error stays with its submission, which gets no
+// grade. If no submission can be graded, as when the machine is at fault, gradeFiles returns only
+// the first error.
 func gradeFiles(
 	sh *shell, o *courseOptions, stop *stopContext, step int, paths []string,
 ) ([]course.Verdict, error) {
-	verdicts, printed := make([]course.Verdict, len(paths)), io.Discard
-	if len(paths) == 1 {
-		printed = sh.stderr
-	}
-	ctx, abort := context.WithCancelCause(stop)
-	defer abort(nil)
+	verdicts, errs := make([]course.Verdict, len(paths)), make([]error, len(paths))
 	var graded atomic.Int64
 	parallelFor(max(1, o.workers))(len(paths), func(i int) {
-		if ctx.Err() != nil {
-			return
+		if errs[i] = stop.Err(); errs[i] == nil {
+			verdicts[i], errs[i] = gradeFile(stop, sh, o, step, paths[i], paths)
 		}
-		var err error
-		lab := course.LabOptions{Seeds: o.seeds, Set: o.set}
-		switch isLab := course.IsLab(paths[i]); {
-		case !isLab && !o.labsOnly:
-			verdicts[i], err = course.Grade(ctx, paths[i], step, printed)
-		case !isLab: // report it as missing, because Grade would run it outside the sandbox
-			verdicts[i], err = course.GradeLab(ctx, paths[i], step, lab)
-		case len(paths) == 1:
-			lab.Progress = sh.paint
-			verdicts[i], err = course.GradeLab(ctx, paths[i], step, lab)
-		default:
-			verdicts[i], err = course.GradeLabInChild(ctx, paths[i], step, lab)
-		}
-		if err != nil {
-			abort(err)
-		} else if len(paths) > 1 {
+		if len(paths) > 1 {
 			sh.paint(fmt.Sprintf("graded %d of %d", graded.Add(1), len(paths)))
 		}
 	})
 	sh.paint("")
-	if err := context.Cause(ctx); err != nil {
-		return nil, err
+	if stop.Err() != nil || !slices.Contains(errs, nil) {
+		return nil, cmp.Or(context.Cause(stop), errs[0])
+	}
+	for i, err := range errs {
+		if err != nil {
+			verdicts[i] = o.ofItsKind(course.NotGraded(paths[i], step, err))
+			sh.tell("sim: %s: %s", text.ShellQuote(paths[i]), text.Line(err.Error()))
+		}
 	}
 	return verdicts, nil
+}
+
+// gradeFile grades one of the submissions of a class.
+func gradeFile(
+	ctx context.Context, sh *shell, o *courseOptions, step int, path string, class []string,
+) (course.Verdict, error) {
+	if v, found := course.FindLink(path, class, step); found {
+		return o.ofItsKind(v), nil
+	}
+	lab := course.LabOptions{Seeds: o.seeds, Set: o.set}
+	switch isLab := course.IsLab(path); {
+	case !isLab && o.labsOnly: // report it as missing: Grade would run it outside the sandbox
+		return course.GradeLab(ctx, path, step, lab)
+	case !isLab && len(class) == 1:
+		return course.Grade(ctx, path, step, sh.stderr)
+	case !isLab:
+		return course.Grade(ctx, path, step, io.Discard)
+	case len(class) == 1:
+		lab.Progress = sh.paint
+		return course.GradeLab(ctx, path, step, lab)
+	}
+	return course.GradeLabInChild(ctx, path, step, lab)
+}
+
+// ofItsKind adapts the verdict for a submission that was not run, if that is a solution of the lab.
+func (o *courseOptions) ofItsKind(v course.Verdict) course.Verdict {
+	if o.labsOnly || course.IsLab(v.Name) {
+		return v.ForLab()
+	}
+	return v
 }
 
 // printVerdicts prints a single verdict in full or several as a table, and writes the -junit and -o

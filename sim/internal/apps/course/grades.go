@@ -10,6 +10,25 @@ import (
 	"raftkv/sim/internal/text"
 )
 
+// notGraded is the ID of the failure that [NotGraded] reports.
+const notGraded = "not-graded"
+
+// NotGraded returns the verdict for one of several submissions whose grading ended with an error.
+func NotGraded(path string, asked int, err error) Verdict {
+	return Verdict{Name: path, UpTo: asked, Failure: &Failure{
+		ID: notGraded, Name: "not graded, because of an error", Lines: lastLines(err.Error()),
+	}}
+}
+
+// ForLab returns the result of [NotGraded] or [FindLink] as the verdict for a solution of the lab.
+func (v Verdict) ForLab() Verdict {
+	v.Lab, v.UpTo = new(LabInfo), min(v.UpTo, len(LabParts))
+	return v
+}
+
+// IsGraded reports whether v is a grade, as opposed to a result of [NotGraded].
+func (v *Verdict) IsGraded() bool { return v.Failure == nil || v.Failure.ID != notGraded }
+
 // Table formats the verdicts as a table with one row per submission.
 func Table(verdicts []Verdict) string {
 	rows, passed := [][]string{{"", "steps", "exercises", "first failure"}}, 0
@@ -50,7 +69,9 @@ func WriteJUnit(w io.Writer, verdicts []Verdict) error {
 		suite := junit.Suite{Name: v.Name}
 		for i := range v.UpTo {
 			c := junit.Case{Name: v.stepName(i + 1)}
-			if i == v.Passed {
+			if !v.IsGraded() {
+				c.Error = &junit.Problem{Message: v.Failure.Name, Text: v.Text(text.Width)}
+			} else if i == v.Passed {
 				name := cmp.Or(v.Earlier, v.Failure).Name
 				c.Failure = &junit.Problem{Message: name, Text: v.Text(text.Width)}
 			} else if i > v.Passed {

@@ -170,6 +170,10 @@ func (g *labGrader) load(path string) bool {
 	g.build, g.err = labbuild.Build(g.ctx, g.protocol)
 	if g.build != nil {
 		*g.verdict.Lab = LabInfo{Year: g.build.Year, Inferred: !g.build.HasTests}
+		if g.verdict.Failure = findBorrowed(path, g.build.Files); g.verdict.Failure != nil {
+			g.err = nil
+			return false
+		}
 	}
 	if failed, ok := errors.AsType[*labbuild.SourceError](g.err); ok {
 		lines := strings.Split(failed.Output, "\n")
@@ -184,6 +188,7 @@ func (g *labGrader) load(path string) bool {
 		g.verdict.UpTo = min(g.verdict.UpTo, partPersistence)
 	}
 	if _, err := guest.File(g.protocol); err != nil {
+		g.err = g.build.Control(g.ctx)
 		g.verdict.Failure = &Failure{
 			ID: "invalid-module", Name: "the solution failed before Make was called",
 			Lines: lastLines(strings.ReplaceAll(err.Error(), "; ", "\n")),

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"raftkv/sim/internal/apps/course/labbuild"
 )
 
 // GradeLabInChild is like [GradeLab], but runs in a separate process, so that the memory of one
@@ -20,6 +22,7 @@ func GradeLabInChild(ctx context.Context, path string, asked int, o LabOptions) 
 	if err = errors.Join(err, absErr); err != nil {
 		return Verdict{}, err
 	}
+	labbuild.WarnOfRelease(ctx)
 	cmd := child{program: self, module: abs}.command(ctx, asked)
 	cmd.Args = append(cmd.Args, "-rounds", strconv.Itoa(o.Seeds))
 	for _, a := range o.Set {

@@ -8,11 +8,13 @@
 //
 //	labbuild.go  the steps of a build
 //	find.go      recognizing a solution
+//	control.go   deciding whether a solution is at fault
 //	cache.go     the cache of tools and modules
 package labbuild
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,7 +25,6 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +32,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/gorelease"
 )
 
 func init() {
@@ -59,6 +61,9 @@ type Lab struct {
 	Downloads []string          // imported packages that are in other modules
 	// Guessed lists the functions with added parameters, which get zero values.
 	Guessed []string
+	Files   []string // the paths of the source files
+	// GoVersion is the minor version of Go in the solution's go.mod, or 0.
+	GoVersion int
 }
 
 // A SourceError reports that a solution cannot be built. Other errors are faults of the machine.
@@ -88,7 +93,11 @@ func Build(ctx context.Context, dir string) (*Lab, error) {
 		once, _ = built.LoadOrStore(dir, sync.OnceValues(func() (*Lab, error) {
 			ctx, cancel := context.WithTimeoutCause(ctx, buildTimeout, errTimeout)
 			defer cancel()
-			return build(ctx, dir)
+			l, err := build(ctx, dir)
+			if _, failed := errors.AsType[*SourceError](err); failed && ctx.Err() == nil {
+				err = cmp.Or(cmp.Or(l, new(Lab)).Control(ctx), err)
+			}
+			return l, err
 		}))
 	}
 	return once.(func() (*Lab, error))()
@@ -120,7 +129,7 @@ func build(ctx context.Context, dir string) (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
-	entry, err := cached(b.root, b.version, []string{moduleName}, func(into string) error {
+	entry, err := cached(b.root, b.version, func(into string) error {
 		return b.compile(l, into)
 	})
 	l.Module = filepath.Join(entry, moduleName)
@@ -128,6 +137,13 @@ func build(ctx context.Context, dir string) (*Lab, error) {
 }
 
 const moduleName = "raft.wasm"
+
+// WarnOfRelease tells the user if the go command is of a release that is not tested. [Build] does
+// that too, but the user does not see the output of a child process.
+func WarnOfRelease(ctx context.Context) {
+	version, _ := gobuild.Go(ctx, os.TempDir(), []string{"GOWORK=off"}, "env", "GOVERSION")
+	gorelease.Warn(version)
+}
 
 // A builder holds the state of one build.
 type builder struct {
@@ -158,14 +174,12 @@ func (b *builder) prepareTools() error {
 	if err != nil {
 		return err
 	}
-	files["go.mod"] = []byte("module raftkv\ngo 1.26.0\n")
 	public := strings.NewReplacer(harnessDir, "sim/guest/wasm/mitlab") // the solution imports it
+	moved := map[string][]byte{"go.mod": []byte("module raftkv\ngo 1.26.0\n")}
 	for name, text := range files {
-		name = filepath.Join(b.root, filepath.FromSlash(public.Replace(name)))
-		err = errors.Join(err, os.MkdirAll(filepath.Dir(name), 0o777),
-			os.WriteFile(name, []byte(public.Replace(string(text))), 0o666))
+		moved[public.Replace(name)] = []byte(public.Replace(string(text)))
 	}
-	if err != nil {
+	if err := gobuild.WriteFiles(b.root, moved); err != nil {
 		return err
 	}
 	env, err := gobuild.Go(b.ctx, b.root, b.env(), "env", "GOVERSION", "GOROOT")
@@ -173,11 +187,8 @@ func (b *builder) prepareTools() error {
 		return err
 	}
 	b.version, b.goroot, _ = strings.Cut(env, "\n")
-	tools := []string{"labprep", "points"}
-	if runtime.GOOS == "windows" {
-		tools = []string{"labprep.exe", "points.exe"}
-	}
-	b.tools, err = cached(b.root, b.version, tools, func(into string) error {
+	gorelease.Warn(b.version)
+	b.tools, err = cached(b.root, b.version, func(into string) error {
 		_, err := gobuild.Go(b.ctx, b.root, b.env(), "build", "-ldflags=-s -w", "-o",
 			into+string(filepath.Separator), "./"+labprepDir, "./"+pointsDir)
 		return err
@@ -221,13 +232,6 @@ func (b *builder) compile(l *Lab, into string) error {
 	_, err := b.run("points", "-in", l.Package, "-o", filepath.Join(into, moduleName), "./main")
 	failed, ok := errors.AsType[*SourceError](err)
 	if !ok || b.ctx.Err() != nil {
-		return err
-	}
-	// The output does not show whether the machine or the solution is at fault, so build the
-	// simulator's own package as a control.
-	env := append(b.env(), "GOOS=wasip1", "GOARCH=wasm")
-	os.WriteFile(filepath.Join(b.root, "go.mod"), []byte("module raftkv\ngo 1.26.0\n"), 0o666)
-	if _, err := gobuild.Go(b.ctx, b.root, env, "build", "./sim/guest/wasm/mitlab"); err != nil {
 		return err
 	}
 	isForeign := aboutModules.MatchString(failed.Output)

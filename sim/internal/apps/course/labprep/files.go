@@ -76,6 +76,8 @@ func (l *loader) readFiles(p *pkg) error {
 			return err
 		}
 		text := constraint.ReplaceAllString(strings.TrimPrefix(string(data), "\ufeff"), "// ")
+		text = strings.ReplaceAll(text, "points:off", "points:on ") // a solution cannot opt out
+		l.read = append(l.read, name)
 		switch f, err := parse(name, text); {
 		case f.isTest && err == nil:
 			tests = append(tests, f)

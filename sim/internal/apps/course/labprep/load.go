@@ -39,6 +39,7 @@ type loader struct {
 
 	packages []*pkg
 	external []string
+	read     []string // the paths of the source files
 	size     int64
 }
 

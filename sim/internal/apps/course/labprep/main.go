@@ -25,6 +25,7 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/build"
 	"maps"
 	"os"
 	"path/filepath"
@@ -48,6 +49,9 @@ type report struct {
 	Downloads []string          // imported packages that are in other modules
 	// Guessed lists the functions with added parameters, which get zero values.
 	Guessed []string
+	Files   []string // the paths of the source files
+	// GoVersion is the minor version of Go in the solution's go.mod, or 0.
+	GoVersion int
 
 	condInstall, strict bool
 }
@@ -80,6 +84,7 @@ func prepare(dir, output string) (*report, error) {
 		return nil, err
 	}
 	r := &report{Package: raft.path, Dirs: map[string]string{}, Downloads: l.external}
+	r.Files, r.GoVersion = l.read, l.goVersion()
 	r.detectYear(raft)
 	r.Appends = !ignoresParameters(raft.function("*", "Start"), 0)
 	r.Compacts = !ignoresParameters(raft.function("*", "Snapshot"), 1)
@@ -152,11 +157,10 @@ func (r *report) detectYear(raft *pkg) {
 	}
 }
 
-// mainText is the main package. Seeding the global PRNG has no effect, because in the lab all
-// servers share one PRNG and thus get different values even from a constant seed.
-const mainText = `//go:debug asynctimerchan=%d
-//go:debug randseednop=1
-package main
+// mainText is the main package. Its module requires a version of Go in which seeding the global
+// PRNG has no effect. In the lab, all servers share one PRNG and thus get different values even
+// from a constant seed.
+const mainText = `package main
 
 import (
 	persister %q
@@ -176,7 +180,7 @@ func main() {}
 `
 
 func (r *report) mainFile(l *loader, raft *pkg) string {
-	persister, handlers, oldTimers := raft, "nil", 0
+	persister, handlers := raft, "nil"
 	for _, p := range l.packages {
 		if p.declares("MakePersister") && !raft.declares("MakePersister") {
 			persister = p
@@ -185,11 +189,20 @@ func (r *report) mainFile(l *loader, raft *pkg) string {
 	if raft.declares("Raft") {
 		handlers = "(*raft.Raft)(nil)"
 	}
-	if l.goVersion() < 23 {
-		oldTimers = 1
-	}
-	return fmt.Sprintf(mainText, oldTimers, persister.path, raft.path, harness, handlers,
+	return l.timerDirective() + fmt.Sprintf(mainText, persister.path, raft.path, harness, handlers,
 		r.Snapshots, r.condInstall, r.strict, raft.argumentsText())
+}
+
+// toolchain is the minor version of the Go release that compiles both labprep and the solution.
+var toolchain = len(build.Default.ReleaseTags)
+
+// timerDirective returns the line that selects the timers which go test gives the solution, if they
+// are not the default. Go 1.23 made timer channels unbuffered, and Go 1.27 removed the old ones.
+func (l *loader) timerDirective() string {
+	if l.goVersion() < 23 && toolchain < 27 {
+		return "//go:debug asynctimerchan=1\n"
+	}
+	return ""
 }
 
 var (
@@ -213,7 +226,7 @@ func (l *loader) moduleFiles() map[string]string {
 	// version is unknown, the new scope is the safer guess.
 	language, requires, sums := "1.21", "", []byte(nil)
 	if l.goVersion() >= 22 || l.goMod == "" {
-		language = "1.26.0"
+		language = fmt.Sprintf("1.%d.0", toolchain)
 	}
 	if len(l.external) > 0 {
 		for _, m := range requirement.FindAllStringSubmatch(l.goMod, -1) {
@@ -221,7 +234,8 @@ func (l *loader) moduleFiles() map[string]string {
 		}
 		sums, _ = os.ReadFile(filepath.Join(l.root, "go.sum"))
 	}
-	root := "module raftkv\ngo 1.26.0\nrequire lab v0.0.0\nreplace lab => ./lab\n"
+	root := fmt.Sprintf("module raftkv\ngo 1.%d.0\n", toolchain) +
+		"require lab v0.0.0\nreplace lab => ./lab\n"
 	for _, module := range slices.Sorted(maps.Keys(portableVersions)) {
 		if slices.Contains(l.external, module) || strings.Contains(requires+string(sums), module) {
 			root += "require " + module + " " + portableVersions[module] + "\n"

@@ -3,10 +3,12 @@ package main
 import (
 	"go/parser"
 	"go/token"
+	"go/version"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -80,14 +82,15 @@ func TestOwnFileWithTesterName(t *testing.T) {
 }
 
 func TestLayouts(t *testing.T) {
+	latest := version.Lang(runtime.Version())[len("go"):] + ".0"
 	for _, c := range []struct{ goMod, path, language string }{
-		{"", "../labrpc", "1.26.0"},
-		{"", "labrpc", "1.26.0"},
-		{"", "6.824/labrpc", "1.26.0"},
-		{"", "github.com/someone/mit/src/labrpc", "1.26.0"},
+		{"", "../labrpc", latest},
+		{"", "labrpc", latest},
+		{"", "6.824/labrpc", latest},
+		{"", "github.com/someone/mit/src/labrpc", latest},
 		{"module 6.824\ngo 1.15\n", "6.824/labrpc", "1.21"},
 		{"module example.com/mit\r\n\r\ngo 1.22\r\nrequire example.com/unused v1.0.0\r\n",
-			"example.com/mit/labrpc", "1.26.0"},
+			"example.com/mit/labrpc", latest},
 	} {
 		files := map[string]string{
 			"raft/raft.go":     strings.Replace(solution, "LABRPC", c.path, 1),
@@ -140,7 +143,7 @@ var last int`
 		{"raft/config.go", "helper", 1}, {"raft/config.go", `"fmt"`, 1},
 		{"raft/config.go", "testing", 0}, {"raft/config.go", "big", 0},
 		{"tester1/t.go", "porcupine", 0}, {"tester1/t.go", "defer sim__.Saved()", 1},
-		{"tester1/t.go", "\n//points:off\n", 1},
+		{"tester1/t.go", "{/*points:off*/", 1},
 	} {
 		if text := out["lab/"+c.file]; strings.Count(text, c.text) != c.count {
 			t.Errorf("want %q %d times in:\n%s", c.text, c.count, text)
@@ -148,6 +151,44 @@ var last int`
 	}
 	if before, _, _ := strings.Cut(out["lab/raft/own.go"], "var last"); strings.Count(before, "\n") != 12 {
 		t.Errorf("the line numbers have changed:\n%s", before)
+	}
+}
+
+func TestOldTimers(t *testing.T) {
+	defer func(real int) { toolchain = real }(toolchain)
+	for _, c := range []struct {
+		goMod     string
+		toolchain int
+		want      bool
+	}{{"go 1.22", 26, true}, {"", 26, true}, {"go 1.23", 26, false}, {"go 1.22", 27, false}} {
+		toolchain = c.toolchain
+		if got := (&loader{goMod: c.goMod}).timerDirective(); (got != "") != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestOnlyThePersisterIsAtomic(t *testing.T) {
+	_, out, err := prepareFiles(t, map[string]string{
+		"raft/raft.go": strings.Replace(solution, "LABRPC", "../labrpc", 1) + `
+//points:off
+type Persister struct{ b []byte }
+func MakePersister() *Persister { return nil }
+func (p *Persister) Save(b []byte) { p.b = clone(b) }
+func clone(b []byte) []byte { return b }
+func other() {/*points:off*/}`,
+	})
+	var got []string
+	for line := range strings.Lines(out["lab/raft/raft.go"]) {
+		if name, _, _ := strings.Cut(line, "{"); strings.Contains(line, "points:off") {
+			got = append(got, name)
+		}
+	}
+	want := []string{
+		"func MakePersister() *Persister ", "func (p *Persister) Save(b []byte) ", "func clone(b []byte) []byte ",
+	}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
 

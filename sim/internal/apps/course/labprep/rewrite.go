@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"go/ast"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -17,6 +18,9 @@ type rewriter struct {
 // rewrite edits a file, and reports whether it creates an ApplyMsg.
 func rewrite(p *pkg, f *file) (applies bool) {
 	r := rewriter{file: f, pkg: p}
+	for _, d := range f.persisterFunctions() {
+		f.insert(d.Body.Lbrace+1, "/*points:off*/") // a save is atomic
+	}
 	for _, d := range f.syntax.Decls {
 		switch d, isFunction := d.(*ast.FuncDecl); {
 		case !isFunction || d.Body == nil || f.isRemoved(d):
@@ -34,10 +38,31 @@ func rewrite(p *pkg, f *file) (applies bool) {
 	// Every file imports package mitlab, so that it is initialized first.
 	f.insert(f.syntax.Name.End(), fmt.Sprintf("; import sim__ %q", harness))
 	f.suffix += "var _ sim__.Loop\n"
-	if f.declares("Persister") {
-		f.suffix += "//points:off\n" // a save is atomic
-	}
 	return r.applies
+}
+
+// persisterFunctions returns the file's methods of Persister, its MakePersister, and the functions
+// in the file that those call.
+func (f *file) persisterFunctions() (found []*ast.FuncDecl) {
+	add := func(d *ast.FuncDecl) {
+		if d.Body != nil && !f.isRemoved(d) && !slices.Contains(found, d) {
+			found = append(found, d)
+		}
+	}
+	for _, d := range f.syntax.Decls {
+		d, ok := d.(*ast.FuncDecl)
+		if ok && (receiverOf(d) == "Persister" || d.Name.Name == "MakePersister") {
+			add(d)
+		}
+	}
+	for i := 0; i < len(found); i++ {
+		for n := range ast.Preorder(found[i].Body) {
+			if id, ok := n.(*ast.Ident); ok && id.Obj != nil && id.Obj.Kind == ast.Fun {
+				add(id.Obj.Decl.(*ast.FuncDecl))
+			}
+		}
+	}
+	return found
 }
 
 // changesPersister reports whether a function may assign to a field of a Persister.
