@@ -27,7 +27,7 @@ var vagueNames = []string{"util", "utils", "common", "helper", "helpers", "types
 
 // topLevel lists the files and directories that are allowed in the repository root.
 var topLevel = []string{
-	".ci", ".gitattributes", ".gitignore", "README.md", "go.mod", "go.sum",
+	".ci", ".gitattributes", ".github", ".gitignore", "README.md", "go.mod", "go.sum",
 	"kv", "raft", "scenarios", "sim", "testdata",
 }
 

@@ -1,17 +1,14 @@
 package lab
 
 import (
-	"errors"
 	"fmt"
 	"math/rand"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"raftkv/scenarios"
@@ -172,41 +169,6 @@ func TestDeterministicInOtherProcesses(t *testing.T) {
 		_, rest, _ := strings.Cut(string(out), "hashes:\n")
 		got, _, _ := strings.Cut(rest, ":end")
 		compareLines(t, got, want)
-	}
-}
-
-// TestDeterministicOnAnotherPlatform compares trace hashes with those of a 386 build, which runs
-// natively on amd64 if the kernel allows it. It runs only with RAFTKV_DEEP. For other
-// architectures, .ci/run checks the golden hashes in an emulator.
-func TestDeterministicOnAnotherPlatform(t *testing.T) {
-	t.Parallel()
-	if !deeptest.Deep {
-		t.Skip("it builds all of the command anew")
-	}
-	if runtime.GOARCH != "amd64" || runtime.GOOS != "linux" {
-		t.Skip("386 does not run here")
-	}
-	binary := filepath.Join(t.TempDir(), "sim")
-	build := exec.Command("go", "build", "-o", binary, "..")
-	build.Env = append(os.Environ(), "GOARCH=386", "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	if err := exec.Command(binary, "version").Run(); errors.Is(err, syscall.ENOEXEC) {
-		t.Skipf("386 does not run here: %v", err)
-	}
-	var l Lab
-	for _, name := range scenarios.Names() {
-		for _, seed := range goldenSeeds[:2] {
-			want := goldenRun(&l, builtIn(t, name), seed).hash
-			out, err := exec.Command(binary, "-json", "-scenario", name, "-seed", fmt.Sprint(seed)).Output()
-			if err != nil {
-				t.Errorf("%s, seed %d: %v", name, seed, err)
-			}
-			if !strings.Contains(string(out), fmt.Sprintf(`"trace_hash":"%v"`, want)) {
-				t.Errorf("%s, seed %d: want %v, got %s", name, seed, want, out)
-			}
-		}
 	}
 }
 

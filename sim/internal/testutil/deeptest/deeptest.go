@@ -1,5 +1,5 @@
 // Package deeptest selects between quick and thorough testing. By default, the whole test suite
-// takes a few minutes. If the environment variable RAFTKV_DEEP is set, as in .ci/run, many tests
+// takes a few minutes. If the environment variable RAFTKV_DEEP is set, as in .ci/deep, many tests
 // use more seeds, longer runs, or more cases.
 package deeptest
 
