@@ -24,7 +24,7 @@ import (
 //go:embed guest/wasm/internal/optimizer/*[^_]????.go guest/wasm/internal/optimizer/emit.go
 //go:embed guest/wasm/internal/threads/*[^_]????.go
 //go:embed guest/wasm/internal/mitlab/*[^_]????.go guest/wasm/internal/mitlab/rpc.go
-//go:embed guest/wasm/internal/mitlab/gob/gob.go guest/wasm/internal/mitlab/gob/message.go
+//go:embed guest/wasm/internal/mitlab/gob/*[^_]????.go guest/wasm/internal/mitlab/gob/gob.go
 //go:embed guest/wasm/points/*[^_]????.go guest/wasm/points/main.go
 //go:embed command/completion
 //go:embed course/runs/*.toml course/mit/*.toml course/solution/raft.go course/solution/c/raft.c
