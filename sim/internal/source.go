@@ -35,6 +35,7 @@ var Fingerprinted = []string{
 	"encoding/latencyfile",
 	"encoding/toml",
 	"encoding/trace",
+	"faultverb",
 	"inspect",
 	"marker",
 	"random",

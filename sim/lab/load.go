@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
@@ -40,6 +41,4 @@ func (d *loadTracker) observe(r *record.Record) {
 }
 
 // endsOthers reports whether the verb only ends other faults.
-func endsOthers(v record.Verb) bool {
-	return v == record.Restart || v == record.Resume || v == record.Heal
-}
+func endsOthers(v record.Verb) bool { return faultverb.Of(v).Span == faultverb.Ending }

@@ -1,28 +1,23 @@
 package scenario
 
 import (
-	"slices"
-
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/record"
 )
 
-// needsInsight lists the faults that cannot be injected into a black box, because they need its
-// election timer, its log, or its cooperation in recovering from disk damage.
-var needsInsight = []record.Verb{
-	record.LoseDisk, record.Rot, record.LoseWrite, record.Misdirect, record.Stand,
-	record.StallStore, record.Reinstall, record.RevertDisk,
-}
-
 // supportsFault reports whether a fault can be injected into the servers of a guest.
 func supportsFault(p *guest.Protocol, verb record.Verb) bool {
-	if slices.Contains(operations, verb) {
+	switch faultverb.Of(verb).Support {
+	case faultverb.Declared:
 		return p.CanFollow(verb.String())
+	case faultverb.NoBlackBox:
+		return p.Boot == nil
 	}
-	return p.Boot == nil || !slices.Contains(needsInsight, verb)
+	return true // fitStalls handles faultverb.Threads
 }
 
 // unseenKinds returns the value of [fault.Plan].Unseen for a black box.

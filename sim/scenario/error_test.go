@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/testutil/golden"
 )
 
@@ -162,8 +163,8 @@ func TestSuggestions(t *testing.T) {
 		_, err := Parse("f", []byte(test.data))
 		checkMistake(t, test.data, err, test.at, test.want)
 	}
-	for _, v := range verbTable {
-		for synonym := range strings.FieldsSeq(v.synonyms) {
+	for _, v := range faultverb.Rows() {
+		for _, synonym := range v.Synonyms {
 			checkMentions(t, synonym, suggestVerb(synonym), strconv.Quote(v.String()))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
@@ -86,8 +87,7 @@ var faultFields = []toml.Field[fault.Fault]{
 // verbParam restricts the field f, so that it is written only for faults whose verb accepts it.
 func verbParam(f toml.Field[fault.Fault]) toml.Field[fault.Fault] {
 	return f.WriteIf(func(from *fault.Fault) bool {
-		v, _ := verbNamed(from.Do.String())
-		return slices.Contains(v.params(), f.Name)
+		return slices.Contains(faultverb.Of(from.Do).Params(), f.Name)
 	})
 }
 
@@ -101,7 +101,7 @@ func checkFault(r *toml.Reader, n *toml.Node, f *fault.Fault) {
 		return
 	}
 	name, _ := do.Value.(string)
-	if v, known := verbNamed(name); known {
+	if v, known := faultverb.Named(name); known {
 		checkVerbKeys(r, n, v)
 		checkTarget(r, n, v)
 	}
@@ -135,12 +135,12 @@ func checkTriggers(r *toml.Reader, n *toml.Node) {
 }
 
 // checkVerbKeys reports keys that the verb does not accept, and required keys that are missing.
-func checkVerbKeys(r *toml.Reader, n *toml.Node, v verb) {
-	allowed := append(v.params(), v.targets...)
-	if v.id.Lasts() || v.id == record.Restart {
+func checkVerbKeys(r *toml.Reader, n *toml.Node, v faultverb.Row) {
+	do, allowed := record.Verb(v.Number), append(v.Params(), v.Targets...)
+	if do.Lasts() || do == record.Restart {
 		allowed = append(allowed, "for")
 	}
-	if v.id.TakesDown() || v.id == record.Pause {
+	if do.TakesDown() || do == record.Pause {
 		allowed = append(allowed, "spare_majority")
 	}
 	var present *toml.Node
@@ -153,9 +153,9 @@ func checkVerbKeys(r *toml.Reader, n *toml.Node, v verb) {
 		switch {
 		case c == nil:
 		case !slices.Contains(allowed, name):
-			r.Errorf(c.At, "%s does not accept the key %q; %s", v.String(), name, v.suggestion(n))
+			r.Errorf(c.At, "%s does not accept the key %q; %s", v, name, suggestKey(n, v))
 			invalid = true
-		case !slices.Contains(v.targets, name):
+		case !slices.Contains(v.Targets, name):
 		case present != nil:
 			r.Errorf(c.At, "cannot use %s and %s together: both select the target", present.Key,
 				name)
@@ -163,10 +163,10 @@ func checkVerbKeys(r *toml.Reader, n *toml.Node, v verb) {
 			present = c
 		}
 	}
-	if present == nil && !invalid && len(v.targets) > 0 && v.id != record.TransferLeader {
-		reportMissing(r, n, v.targets[0])
+	if present == nil && !invalid && len(v.Targets) > 0 && do != record.TransferLeader {
+		reportMissing(r, n, v.Targets[0])
 	}
-	for _, name := range v.required {
+	for _, name := range v.Required {
 		if n.Child(name) == nil && !invalid {
 			reportMissing(r, n, name)
 		}
@@ -175,13 +175,14 @@ func checkVerbKeys(r *toml.Reader, n *toml.Node, v verb) {
 
 // checkTarget rejects a target that the fault's verb can never apply to. "restart" and "resume"
 // cannot target a running server. "stand" (start an election) cannot target the leader.
-func checkTarget(r *toml.Reader, n *toml.Node, v verb) {
-	state := map[record.Verb]string{record.Restart: "crashed", record.Resume: "paused"}[v.id]
+func checkTarget(r *toml.Reader, n *toml.Node, v faultverb.Row) {
+	do := record.Verb(v.Number)
+	state := map[record.Verb]string{record.Restart: "crashed", record.Resume: "paused"}[do]
 	hint := ""
 	switch {
 	case n.Child("for") != nil:
 		state = ""
-	case v.id == record.Restart:
+	case do == record.Restart:
 		hint = `; to crash a running server and restart it, add for = "1s"`
 	}
 	switch target := n.StringAt("node"); target {
@@ -190,7 +191,7 @@ func checkTarget(r *toml.Reader, n *toml.Node, v verb) {
 			r.Reject(n.Child("node"), "%s needs a %s server, but a %s is by definition running; "+
 				`use a name such as "n1", or "random"%s`, v, state, target, hint)
 		}
-		if v.id == record.Stand && target == "leader" {
+		if do == record.Stand && target == "leader" {
 			r.Reject(n.Child("node"),
 				`a leader cannot start an election; use a name such as "n1", or "follower"`)
 		}
@@ -202,12 +203,12 @@ func reportMissing(r *toml.Reader, n *toml.Node, name string) {
 	r.Missing(n, name, exampleOf(name))
 }
 
-// suggestion returns a correction for a key that the verb does not accept.
-func (v verb) suggestion(n *toml.Node) string {
-	if len(v.targets) == 0 || len(n.ChildrenNamed(v.targets...)) > 0 {
+// suggestKey returns a correction for a key that the verb does not accept.
+func suggestKey(n *toml.Node, v faultverb.Row) string {
+	if len(v.Targets) == 0 || len(n.ChildrenNamed(v.Targets...)) > 0 {
 		return "remove it"
 	}
-	return "use, for example, " + v.targets[0] + " = " + exampleOf(v.targets[0])
+	return "use, for example, " + v.Targets[0] + " = " + exampleOf(v.Targets[0])
 }
 
 // dynamicTargets are the targets that are resolved to a server when the fault starts.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
@@ -127,13 +128,13 @@ var maxDown = enum(option[bool]{"minority", false}, option[bool]{"any", true})
 
 func kindNames() []string { return names(fault.Kinds()) }
 
-// defaultWeights returns equal weights for all fault kinds except two that are disabled: demote,
-// which operators rarely use, and stall_store, which only delays responses.
+// defaultWeights returns equal weights for all fault kinds except those that must be requested.
 func defaultWeights() (weights fault.Weights) {
 	for _, k := range fault.Kinds() {
-		weights[k] = 1
+		if faultverb.Of(k).Nemesis != faultverb.OnRequest {
+			weights[k] = 1
+		}
 	}
-	weights[record.Demote], weights[record.StallStore] = 0, 0
 	return weights
 }
 

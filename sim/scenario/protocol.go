@@ -12,6 +12,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
@@ -183,8 +184,10 @@ func optionalFeatures() (words []string) {
 	for _, mode := range readModes[server.ReadIndex:server.ReadStale] {
 		words = append(words, mode.literal.(string))
 	}
-	for _, verb := range operations {
-		words = append(words, verb.String())
+	for _, verb := range faultverb.Rows() {
+		if verb.Support == faultverb.Declared {
+			words = append(words, verb.Name)
+		}
 	}
 	return words
 }
@@ -225,12 +228,6 @@ func disabledValue(m *toml.Member) string {
 		return `"off"`
 	}
 	return m.Default
-}
-
-// operations are the fault verbs that need support from the protocol.
-var operations = []record.Verb{
-	record.TransferLeader, record.AddNode, record.RemoveNode, record.ReplaceNode, record.Promote,
-	record.Demote, record.ForceCluster,
 }
 
 // fitProtocol disables the features that the document's guest protocol does not support. It reports
@@ -288,8 +285,8 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 		return
 	}
 	for _, f := range faults.Children {
-		verb, known := verbNamed(f.StringAt("do"))
-		if known && !supportsFault(&p, verb.id) {
+		verb, known := faultverb.Named(f.StringAt("do"))
+		if known && !supportsFault(&p, record.Verb(verb.Number)) {
 			r.Reject(f.Child("do"), "%s does not support this fault", p.Name)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
@@ -19,15 +20,15 @@ import (
 func (w *fileBuilder) fault(number int) {
 	verbs := slices.DeleteFunc(record.Verbs(), func(v record.Verb) bool { return v == record.Stall })
 	f := fault.Fault{Do: rapid.SampledFrom(verbs).Draw(w.t, "do")} // raft/ has no threads to stall
-	verb, _ := verbNamed(f.Do.String())
+	verb := faultverb.Of(f.Do)
 	alone := w.want.Cluster.Servers == 1
-	if alone && (f.Do == record.Partition || slices.Contains(verb.targets, "link")) {
+	if alone && (f.Do == record.Partition || slices.Contains(verb.Targets, "link")) {
 		f.Do = record.Heal // the cluster has no other server
-		verb, _ = verbNamed("heal")
+		verb = faultverb.Of(f.Do)
 	}
 	w.line("[[fault]]\ndo = %q", f.Do)
 	w.trigger(&f, number)
-	if f.Do.Lasts() && (slices.Contains(verb.required, "for") || w.include("for")) {
+	if f.Do.Lasts() && (slices.Contains(verb.Required, "for") || w.include("for")) {
 		f.For = w.duration("for", 1)
 		w.line("for = %q", f.For)
 	} else if f.Do.Lasts() && w.include("for, drawn") {
@@ -39,7 +40,7 @@ func (w *fileBuilder) fault(number int) {
 	case f.Do == record.Heal, f.Do == record.AddNode:
 	case f.Do == record.Partition:
 		w.groups(&f)
-	case slices.Contains(verb.targets, "link") && (w.include("link") || f.Do == record.Cut):
+	case slices.Contains(verb.Targets, "link") && (w.include("link") || f.Do == record.Cut):
 		w.link(&f)
 	default:
 		w.target(&f, verb)
@@ -70,9 +71,9 @@ func (w *fileBuilder) trigger(f *fault.Fault, number int) {
 	w.line("as = %q", f.Name)
 }
 
-func (w *fileBuilder) target(f *fault.Fault, verb verb) {
+func (w *fileBuilder) target(f *fault.Fault, verb faultverb.Row) {
 	f.Node = fault.On(w.server("node"))
-	if slices.Contains(verb.targets, "nodes") && w.include("nodes") {
+	if slices.Contains(verb.Targets, "nodes") && w.include("nodes") {
 		f.Node.Servers |= raft.SetOf(w.server("another"))
 		w.line("nodes = %s", groupText(f.Node.Servers))
 		return
@@ -122,11 +123,11 @@ func (w *fileBuilder) link(f *fault.Fault) {
 	}
 }
 
-func (w *fileBuilder) amounts(f *fault.Fault, verb verb) {
+func (w *fileBuilder) amounts(f *fault.Fault, verb faultverb.Row) {
 	if f.Do == record.SlowLink {
 		f.Rate = random.One
 	}
-	for _, name := range verb.params() {
+	for _, name := range verb.Params() {
 		switch {
 		case name == "for": // already written
 		case name == "by":
@@ -153,7 +154,7 @@ func (w *fileBuilder) amounts(f *fault.Fault, verb verb) {
 		case name == "jump":
 			f.Jump = w.duration("jump", 1) * vtime.Duration(1-2*rapid.IntRange(0, 1).Draw(w.t, "back"))
 			w.line("jump = %q", f.Jump)
-		case slices.Contains(verb.required, name) || w.include("rate"):
+		case slices.Contains(verb.Required, name) || w.include("rate"):
 			f.Rate = random.Ratio(rapid.Uint32Range(1, uint32(random.One)).Draw(w.t, "rate"))
 			w.line("rate = %v", f.Rate)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
@@ -28,8 +29,8 @@ paper or to Ongaro's dissertation. Run "sim help <name>" for a single key or ver
 `)
 	b.Table("", "Top-level keys (before any table)", toml.FormOf(schema).Members)
 	b.WriteString("\nFault verbs (the \"do\" key of [[fault]])\n")
-	for _, v := range verbTable {
-		b.Entry(v.String(), v.about)
+	for _, v := range faultverb.Rows() {
+		b.Entry(v.String(), v.About)
 	}
 	b.WriteString("\nFault patterns (only in nemesis.kinds)\n")
 	for _, p := range faultPatterns {
@@ -102,8 +103,8 @@ type Definition struct {
 // distributions of scenario files. It omits the keys of [checks], which are the names of checks.
 func Definitions() []Definition {
 	all := keyDefinitions("", toml.FormOf(schema).Members)
-	for _, v := range verbTable {
-		all = append(all, v.definition())
+	for _, v := range faultverb.Rows() {
+		all = append(all, verbDefinition(v))
 	}
 	for _, p := range faultPatterns {
 		name := p.kind.String()
@@ -200,16 +201,16 @@ func inlineKeys(prefix string, s toml.JSONSchema) (names, lines []string) {
 	return names, lines
 }
 
-// definition returns the description of the verb and an example of a fault that uses it.
-func (v verb) definition() Definition {
+// verbDefinition returns the description of the verb and an example of a fault that uses it.
+func verbDefinition(v faultverb.Row) Definition {
 	example := `Example: fault = [{at = "1s", do = ` + toml.Quote(v.String())
-	for _, key := range slices.Concat(v.targets[:min(len(v.targets), 1)], v.required) {
+	for _, key := range slices.Concat(v.Targets[:min(len(v.Targets), 1)], v.Required) {
 		example += ", " + key + " = " + exampleOf(key)
 	}
 	keys := ""
-	if all := slices.Concat(v.targets, v.params()); len(all) > 0 {
+	if all := slices.Concat(v.Targets, v.Params()); len(all) > 0 {
 		keys = "Keys: " + strings.Join(all, ", ") +
 			". For the keys of all faults, see sim help fault"
 	}
-	return define([]string{v.String()}, "Fault verb "+v.String(), v.about, example+"}]", keys)
+	return define([]string{v.String()}, "Fault verb "+v.String(), v.About, example+"}]", keys)
 }

@@ -411,14 +411,6 @@ func TestFaultsStayInOrder(t *testing.T) {
 	}
 }
 
-func TestEveryVerbHasItsName(t *testing.T) {
-	for _, v := range record.Verbs() {
-		if row, known := verbNamed(v.String()); !known || row.id != v {
-			t.Errorf("the table of verbs does not have %v", v)
-		}
-	}
-}
-
 func TestName(t *testing.T) {
 	for file, want := range map[string]string{
 		"": "scenario", ".toml": "scenario", "/": "-", `back\slash.toml`: "back-slash",

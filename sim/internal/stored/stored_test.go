@@ -155,7 +155,7 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 		{names(1, record.ActionCount-1), []string{
 			"put", "get", "delete", "open session", "write", "clear", "cas", "acquire", "release",
 		}},
-		{names(1, record.VerbCount-1), strings.Fields(`
+		{names(1, record.RevertDisk), strings.Fields(`
 			crash pause partition isolate cut restart resume heal slow_link clog loss duplicate slow_disk
 			stall_disk slow_cpu clock_drift clock_jump transfer_leader add_node remove_node replace_node promote
 			disk_full io_error lose_disk rot lose_write misdirect stand demote power_loss stall stall_store

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -12,7 +13,6 @@ import (
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
-	"raftkv/sim/record"
 )
 
 // Drift is a range of clock drifts, in parts per billion faster than true time. Each server's drift
@@ -369,11 +369,7 @@ func (c *Config) Requests() int {
 // reverting a disk, or reinstalling a server.
 func (c *Config) LosesHistory() bool {
 	return slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
-		switch f.Do {
-		case record.ForceCluster, record.RevertDisk, record.Reinstall:
-			return true
-		}
-		return false
+		return faultverb.Of(f.Do).Safety == faultverb.Unsafe
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
@@ -381,5 +382,5 @@ func TestNoTwoEventsHaveOneKey(t *testing.T) {
 // and reverting its disk, because Raft does not allow votes and entries to be discarded. It also
 // omits forcing a new cluster, which can result in two clusters.
 var toleratedVerbs = slices.DeleteFunc(record.Verbs(), func(v record.Verb) bool {
-	return v == record.Reinstall || v == record.RevertDisk || v == record.ForceCluster
+	return faultverb.Of(v).Safety == faultverb.Unsafe
 })

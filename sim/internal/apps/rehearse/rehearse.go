@@ -33,6 +33,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
@@ -167,6 +168,4 @@ func (r *Rehearsal) name(step int) string {
 func (r *Rehearsal) fault(step int) *fault.Fault { return &r.plan.Cluster.Faults[r.steps[step]] }
 
 // isRecovery reports whether f only ends the effect of other faults.
-func isRecovery(f *fault.Fault) bool {
-	return f.Do == record.Restart || f.Do == record.Resume || f.Do == record.Heal
-}
+func isRecovery(f *fault.Fault) bool { return faultverb.Of(f.Do).Span == faultverb.Ending }

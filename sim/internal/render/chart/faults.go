@@ -2,6 +2,7 @@ package chart
 
 import (
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -24,7 +25,7 @@ func (f *faults) observe(r *record.Record) {
 				f.finished = append(f.finished, spanOf(&fault, r.At))
 			}
 		}
-	case r.Verb == record.Heal || r.Verb == record.Restart || r.Verb == record.Resume:
+	case faultverb.Of(r.Verb).Span == faultverb.Ending:
 		// This record only ends earlier faults, so it is not drawn as a fault itself.
 	case r.Success && !r.Lasts():
 		once := tracker.Fault{Verb: r.Verb, Text: r.Text, Since: r.At}

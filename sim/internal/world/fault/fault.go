@@ -4,11 +4,13 @@
 package fault
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
@@ -119,39 +121,45 @@ func (f *Fault) String() string {
 	if f.PreVote != nil {
 		text += stored.FaultPreVote + strconv.FormatBool(*f.PreVote)
 	}
-	switch f.Do {
-	case record.SlowLink:
-		text += stored.FaultBy + rangeText(&f.By, stored.FaultRange)
-		if f.Rate != random.One {
-			text += stored.FaultAt + f.Rate.String()
-		}
-	case record.SlowDisk, record.SlowCPU:
-		text += stored.FaultBy + rangeText(&f.By, stored.FaultRange)
-	case record.Loss, record.Duplicate:
-		text += stored.FaultAt + f.Rate.String()
-	case record.ClockDrift:
-		text += stored.FaultBy + DriftText(f.Drift)
-	case record.ClockJump:
-		text += stored.FaultBy + f.Jump.String()
-	case record.Stall:
-		text += stored.FaultAt + f.Line
-	case record.AddNode:
-		if f.Count > 1 {
-			text += " " + strconv.Itoa(f.Count) + stored.FaultTimes
-		}
-		if f.Learns {
-			text += stored.FaultAsLearner
-		}
+	verb := faultverb.Of(f.Do)
+	for _, key := range verb.Required {
+		text += f.amountText(key)
+	}
+	if slices.Contains(verb.Optional, "rate") && f.Rate != random.One {
+		text += f.amountText("rate")
+	}
+	if f.Do == record.AddNode && f.Count > 1 {
+		text += " " + strconv.Itoa(f.Count) + stored.FaultTimes
+	}
+	if f.Do == record.AddNode && f.Learns {
+		text += stored.FaultAsLearner
 	}
 	return text
 }
 
+// amountText formats the parameter of f that has the given key in a scenario.
+func (f *Fault) amountText(key string) string {
+	switch key {
+	case "by":
+		return stored.FaultBy + rangeText(&f.By, stored.FaultRange)
+	case "rate":
+		return stored.FaultAt + f.Rate.String()
+	case "drift":
+		return stored.FaultBy + DriftText(f.Drift)
+	case "jump":
+		return stored.FaultBy + f.Jump.String()
+	case "at_line":
+		return stored.FaultAt + f.Line
+	}
+	return ""
+}
+
 // targetText formats the target of f with a leading space, or returns "" if f has no target.
 func (f *Fault) targetText() string {
-	switch {
+	switch verb := faultverb.Of(f.Do); {
 	case f.Do == record.Partition:
 		return " " + groupsText(f.Groups)
-	case f.Do == record.Heal, f.Do == record.AddNode:
+	case verb.Number != 0 && len(verb.Targets) == 0:
 		return ""
 	case f.From != raft.None && f.Both:
 		return " " + f.From.String() + stored.FaultBothWays + f.To.String()

@@ -82,7 +82,7 @@ func TestFaultsInWords(t *testing.T) {
 
 func TestVerbsHaveNamesAndCounterparts(t *testing.T) {
 	var names, lasting []string
-	for _, verb := range record.Verbs() {
+	for _, verb := range record.Verbs()[:record.RevertDisk] { // the table's golden file covers later verbs
 		names = append(names, verb.String())
 		if verb.Lasts() {
 			lasting = append(lasting, verb.String())

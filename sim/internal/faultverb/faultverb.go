@@ -1,0 +1,272 @@
+// Package faultverb is the table of the fault verbs. It holds every decision about a verb, but not
+// its behavior, which is in package world. sim/docs/internals.md explains how to add a verb.
+package faultverb
+
+import (
+	"slices"
+	"strings"
+)
+
+// The numbers of the verbs, which are untyped so that they can be used as a record.Verb. New verbs
+// are added at the end, because trace hashes include the numbers.
+const (
+	Crash = iota + 1
+	Pause
+	Partition
+	Isolate
+	Cut
+	Restart
+	Resume
+	Heal
+	SlowLink
+	Clog
+	Loss
+	Duplicate
+	SlowDisk
+	StallDisk
+	SlowCPU
+	ClockDrift
+	ClockJump
+	TransferLeader
+	AddNode
+	RemoveNode
+	ReplaceNode
+	Promote
+	DiskFull
+	IOError
+	LoseDisk
+	Rot
+	LoseWrite
+	Misdirect
+	Stand
+	Demote
+	PowerLoss
+	Stall
+	StallStore
+	Reinstall
+	ForceCluster
+	RevertDisk
+
+	// Count is one more than the highest number.
+	Count
+)
+
+// A Row describes a verb. No field has a default: the zero value of each is invalid.
+type Row struct {
+	Number uint8
+	Name   string // part of the file format of scenarios and traces
+
+	Span    Span
+	Effect  Effect
+	Safety  Safety
+	Nemesis Nemesis
+	Support Support
+
+	Targets  []string // keys that select the target; one is required, unless the list is empty
+	Required []string // required parameters
+	Optional []string // optional parameters
+
+	About    string   // the description in the reference
+	Synonyms []string // for suggestions
+}
+
+// A Span says how long a fault is active.
+type Span uint8
+
+// The spans.
+const (
+	Lasting Span = iota + 1 // until it expires or is undone, as restart undoes crash
+	Instant                 // it takes effect once
+	Ending                  // it only ends other faults
+)
+
+// An Effect says what a fault damages or changes. The simulator treats all faults with the same
+// effect alike.
+type Effect uint8
+
+// The effects.
+const (
+	Process    Effect = iota + 1 // a server goes down and loses all state that is not durable
+	Links                        // messages in flight
+	Data                         // data that is or should be durable, on a minority of the disks
+	Membership                   // a membership change (thesis §4)
+	Other                        // none of these
+)
+
+// Safety says whether Raft tolerates a fault.
+type Safety uint8
+
+// The degrees of safety.
+const (
+	Safe   Safety = iota + 1
+	Unsafe        // it discards durable state on purpose, so acknowledged writes can be lost
+)
+
+// Nemesis says when the nemesis generates a fault.
+type Nemesis uint8
+
+// The choices for the nemesis.
+const (
+	Always    Nemesis = iota + 1 // unless the scenario's nemesis.kinds omits it
+	OnRequest                    // only if nemesis.kinds lists it
+	Never
+)
+
+// Support says which implementations a fault can be injected into.
+type Support uint8
+
+// The levels of support.
+const (
+	AnyDriver  Support = iota + 1
+	NoBlackBox         // it needs the election timer, the log, or recovery from disk damage
+	Declared           // raftkv/raft, and the guests that list the verb in Protocol.Follows
+	Threads            // the guests that can stall their threads
+)
+
+var (
+	none   = list("")
+	onNode = list("node nodes")
+	onLink = list("link node nodes")
+)
+
+func list(words string) []string { return strings.Fields(words) }
+
+// rows lists the verbs in the order of the reference. The literals have no field names, so that the
+// compiler rejects a row that omits a field.
+var rows = []Row{
+	{Crash, "crash", Lasting, Process, Safe, Always, AnyDriver,
+		onNode, none, list("planned pre_vote"),
+		"the server's process exits: unsynced writes are lost, and connections are refused",
+		list("kill stop die")},
+	// The nemesis injects power_loss through the pattern of the same name.
+	{PowerLoss, "power_loss", Lasting, Process, Safe, Never, AnyDriver,
+		onNode, none, list("pre_vote"),
+		"the server's machine loses power: like crash, but clients get no error and must time " +
+			"out", list("power_off outage blackout")},
+	{Restart, "restart", Ending, Other, Safe, Never, AnyDriver, onNode, none, list("pre_vote"),
+		`a crashed server restarts from its disk. With "for", a running server stops and ` +
+			"restarts after that time; the stop is a crash unless raft.graceful_shutdown is set",
+		list("start reboot recover")},
+	{Pause, "pause", Lasting, Other, Safe, Always, AnyDriver, onNode, none, none,
+		"the server freezes, as with SIGSTOP; incoming messages queue up",
+		list("freeze suspend sigstop")},
+	{Resume, "resume", Ending, Other, Safe, Never, AnyDriver, onNode, none, none,
+		"a paused server continues", list("continue unfreeze")},
+	{Partition, "partition", Lasting, Links, Safe, Always, AnyDriver, list("groups"), none, none,
+		"drop all messages between groups of servers; a server listed in two groups can reach " +
+			"both", list("split bridge")},
+	{Isolate, "isolate", Lasting, Links, Safe, Always, AnyDriver, onNode, none, none,
+		"drop all messages to and from the server", list("disconnect")},
+	{Cut, "cut", Lasting, Links, Safe, Always, AnyDriver, list("link"), none, none,
+		"drop all messages on a link", list("sever")},
+	{Heal, "heal", Ending, Other, Safe, Never, AnyDriver, none, none, none,
+		"end all network faults", list("repair reconnect")},
+	{SlowLink, "slow_link", Lasting, Links, Safe, Always, AnyDriver,
+		onLink, list("by"), list("rate"),
+		"delay messages", list("delay latency")},
+	{Clog, "clog", Lasting, Links, Safe, Always, AnyDriver, onLink, none, none,
+		"hold messages until the fault ends, and then deliver them", list("block")},
+	{Loss, "loss", Lasting, Links, Safe, Always, AnyDriver, onLink, list("rate"), none,
+		"drop messages at random", list("drop lose")},
+	{Duplicate, "duplicate", Lasting, Links, Safe, Always, AnyDriver, onLink, list("rate"), none,
+		"deliver messages twice, at random", list("copy")},
+	{SlowDisk, "slow_disk", Lasting, Other, Safe, Always, AnyDriver, onNode, list("by"), none,
+		"add latency to each fsync", none},
+	{StallDisk, "stall_disk", Lasting, Other, Safe, Always, AnyDriver, onNode, none, none,
+		"no fsync completes until the fault ends", none},
+	{StallStore, "stall_store", Lasting, Other, Safe, OnRequest, NoBlackBox, onNode, none, none,
+		"the state machine stops applying entries and serving reads while Raft keeps running, " +
+			"as during etcd defragmentation", list("defrag defragment compact stall_apply")},
+	{SlowCPU, "slow_cpu", Lasting, Other, Safe, Always, AnyDriver, onNode, list("by"), none,
+		"add processing time to each step of the server", none},
+	{ClockDrift, "clock_drift", Lasting, Other, Safe, Always, AnyDriver,
+		onNode, list("drift"), none,
+		"the server's clock runs fast or slow", none},
+	{ClockJump, "clock_jump", Instant, Other, Safe, Always, AnyDriver, onNode, list("jump"), none,
+		"the server's clock jumps forward or backward", list("clock_skew")},
+	// Package world chooses the random stalls, because it tracks the threads.
+	{Stall, "stall", Lasting, Other, Safe, Never, Threads, list("node"), list("at_line"), none,
+		"the first thread to reach a source line stalls there, while the other threads continue",
+		list("preempt hold stall_thread")},
+	{DiskFull, "disk_full", Lasting, Other, Safe, Always, AnyDriver, onNode, none, none,
+		"writes fail, so the server stops; it restarts after 1s", list("enospc full_disk")},
+	{IOError, "io_error", Lasting, Other, Safe, Always, AnyDriver, onNode, none, none,
+		"fsyncs fail, so the server stops; it restarts after 1s", list("eio fsync_error")},
+	{Rot, "rot", Instant, Data, Safe, Always, NoBlackBox, onNode, none, none,
+		"a bit flips on the server's disk; the server reads the corrupt data at its next " +
+			"restart", list("bit_rot corrupt")},
+	{LoseWrite, "lose_write", Instant, Data, Safe, Always, NoBlackBox, onNode, none, none,
+		"the server's next write is silently lost", list("lost_write phantom_write")},
+	{Misdirect, "misdirect", Instant, Data, Safe, Always, NoBlackBox, onNode, none, none,
+		"the server's next write silently lands at the location of another write",
+		list("misdirected_write")},
+	{LoseDisk, "lose_disk", Instant, Data, Safe, Always, NoBlackBox, onNode, none, none,
+		"the server loses its disk and never serves again", list("wipe_disk")},
+	{Reinstall, "reinstall", Instant, Other, Unsafe, Never, NoBlackBox, onNode, none, none,
+		"the server restarts with an empty disk and the same ID. This is unsafe in Raft: the " +
+			"server forgets its vote and the entries that it acknowledged",
+		list("wipe reset format new_disk")},
+	{RevertDisk, "revert_disk", Lasting, Other, Unsafe, Never, NoBlackBox,
+		onNode, list("for"), none,
+		"when the fault ends, the server's disk is rolled back to its state at the start of " +
+			"the fault, like restoring a VM snapshot. This is unsafe in Raft",
+		list("restore_backup restore rollback roll_back vm_snapshot")},
+	{Stand, "stand", Instant, Other, Safe, Never, NoBlackBox, onNode, none, none,
+		"the server starts an election now, or a pre-vote if pre_vote is set. The fault has no " +
+			"effect on a leader, a learner, or a crashed or paused server",
+		list("elect election campaign candidate timeout")},
+	{TransferLeader, "transfer_leader", Instant, Other, Safe, Always, Declared,
+		list("node"), none, none,
+		"the leader transfers leadership to the given server, or by default to any eligible one",
+		list("transfer transfer_leadership")},
+	{AddNode, "add_node", Lasting, Membership, Safe, Always, Declared,
+		none, none, list("learner count"),
+		"add a server with the next unused name, up to n63", list("join grow")},
+	{RemoveNode, "remove_node", Lasting, Membership, Safe, Always, Declared, onNode, none, none,
+		"remove a server and shut it down; the last voter is never removed", list("leave shrink")},
+	{ReplaceNode, "replace_node", Lasting, Membership, Safe, Always, Declared, onNode, none, none,
+		"replace a server with a new one", list("swap")},
+	{Promote, "promote", Lasting, Membership, Safe, Always, Declared, onNode, none, none,
+		"promote a learner to a voter", none},
+	{Demote, "demote", Lasting, Membership, Safe, OnRequest, Declared, onNode, none, none,
+		"demote a voter to a learner, unless it is the last voter", none},
+	{ForceCluster, "force_new_cluster", Instant, Other, Unsafe, Never, Declared,
+		list("node"), none, none,
+		"force a server to become a one-server cluster with its entire log, to recover from " +
+			"the permanent loss of a majority. The other servers shut down; if they are " +
+			"restarted, they form a second cluster",
+		list("peers_json recover_cluster unsafe_recovery unsafe_recover")},
+}
+
+// positions holds the position in rows of each verb, plus 1.
+var positions = func() (at [Count]int) {
+	for i, row := range rows {
+		at[row.Number] = i + 1
+	}
+	return at
+}()
+
+// Rows returns all rows in the order of the reference. The caller must not modify their lists.
+func Rows() []Row { return slices.Clone(rows) }
+
+// Of returns the row of a verb, or the zero Row if there is no such verb.
+func Of[Verb ~uint8](v Verb) Row {
+	if v >= Count || positions[v] == 0 {
+		return Row{}
+	}
+	return rows[positions[v]-1]
+}
+
+// Named returns the row of the verb with the given name, and reports whether it exists.
+func Named(name string) (Row, bool) {
+	if i := slices.IndexFunc(rows, func(r Row) bool { return r.Name == name }); i >= 0 {
+		return rows[i], true
+	}
+	return Row{}, false
+}
+
+// String returns the name of the verb.
+func (r Row) String() string { return r.Name }
+
+// Params returns the required and the optional parameters of the verb, in a new slice.
+func (r Row) Params() []string { return slices.Concat(r.Required, r.Optional) }
