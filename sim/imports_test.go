@@ -40,7 +40,7 @@ var importRules = []importRule{
 		"sim/scenario", "scenarios", "gobuild", "apps/replay"), terminal),
 		"the command only parses flags, calls other packages, and returns exit codes"},
 	{"generator", append(ours("raft", "vtime", "world", "world/fault", "world/server", "sim/guest", "sim/record",
-		"sim/scenario"), rapid),
+		"faultverb", "sim/scenario"), rapid),
 		"it generates scenarios but does not run them"},
 	{"sim/trial", append(ours("batch/campaign", "batch/timelimit", "generator", "apps/replay", "render/timeline",
 		"results", "text", "sim/guest", "sim/guest/wasm", "sim/lab", "sim/scenario"), rapid),

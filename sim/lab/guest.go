@@ -49,9 +49,9 @@ func uncheckedReason(p *guest.Protocol, c check.Check) string {
 	switch {
 	case p.Boot != nil && c.NeedsLog():
 		return "a black box does not show its log, votes, or messages"
-	case p.Boot != nil && c == check.ElectionSafety && !p.Roles:
+	case p.Boot != nil && check.Needs(c) == check.Roles && !p.Roles:
 		return "this black box does not report its role and term"
-	case c == check.ValidState:
+	case check.Needs(c) == check.Internals:
 		return "only raftkv/raft shows its internal state"
 	}
 	return p.Unchecked[c.String()]

@@ -89,8 +89,7 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 		off = off.With(check.ValidState)
 	}
 	if l.manualAfter = s.Cluster.ByHand.After; l.manualAfter != 0 {
-		// These checks need the cluster to settle, which does not happen with manual steps.
-		off |= check.SetOf(check.Agreement, check.Finished, check.Liveness)
+		off |= check.NeedSettling() // the cluster does not settle with manual steps
 	}
 	l.checker.Reset(off)
 	l.checker.SetProtocol(s.Cluster.Server.Protocol)

@@ -11,17 +11,6 @@ import (
 	"raftkv/sim/record"
 )
 
-// NeedsLog reports whether the check reads logs, votes, or the fields of messages. Such a check
-// cannot apply to a black box.
-func (c Check) NeedsLog() bool {
-	switch c {
-	case ElectionSafety, StateMachineSafety, Acknowledged, Agreement, Linearizability, Finished,
-		NoPanic, Monotonic, Sessions, Validity, Liveness, Assertion:
-		return false
-	}
-	return true
-}
-
 // A blackBoxChecker checks a run of black boxes, whose records show only the commands that they
 // apply and perhaps their roles. The first server to apply an index defines the committed entry
 // there, and an index that it skips holds an entry of the implementation's own.

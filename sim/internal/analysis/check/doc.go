@@ -6,8 +6,8 @@
 //
 // Start with [Checker] in checker.go and [Checker.Observe] in dispatch.go, which passes each record
 // to the families of checks that it concerns. A family is a type with its own state. All families
-// use one view of the cluster (view.go) and report through one reporter (violation.go). check.go
-// lists the checks.
+// use one view of the cluster (view.go) and report through one reporter (violation.go). table.go
+// has one row for each check.
 //
 //	electionChecker         election.go, vote.go    Election Safety, Leader Completeness
 //	stickinessChecker       stickiness.go           followers do not depose a live leader
@@ -41,6 +41,5 @@
 // one that the checker has discarded to bound its memory. An excused violation is reported but does
 // not fail the run, because no implementation could have avoided it.
 //
-// To add a check, name it in package checkname and in check.go, implement it in a family, and test
-// it with a correct and a faulty record sequence, as in invariants_test.go.
+// sim/docs/internals.md explains how to add a check.
 package check

@@ -233,7 +233,7 @@ func TestCategories(t *testing.T) {
 		}
 	}
 	for _, c := range Checks() {
-		if c.Kind() == Invariant && c != ValidState && sections[c] == "" {
+		if c.Kind() == Invariant && c != ValidState && table[c].section == noSection {
 			t.Errorf("the invariant %v cites no section", c)
 		}
 	}

@@ -46,7 +46,7 @@ func Reference() string {
 	for _, g := range groups {
 		fmt.Fprintf(&b, "\n%s\n", g.about)
 		for _, c := range Checks() {
-			if c.category() == g.category {
+			if table[c].category == g.category {
 				b.WriteString(text.Hanging("  "+c.String(), 24, text.Width, c.Rule()))
 			}
 		}

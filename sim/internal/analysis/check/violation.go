@@ -106,7 +106,7 @@ type recordPosition struct {
 func (p *reporter) reset(off Set) {
 	*p = reporter{
 		off: off, vocab: p.vocab, protocol: p.protocol,
-		undecided: SetOf(Agreement, Linearizability, Finished, Liveness), // until the run ends
+		undecided: checksWith(func(r row) bool { return r.decided != duringRun }),
 	}
 	p.setProtocol("")
 }
@@ -190,20 +190,12 @@ func (p *reporter) format(format string, arguments ...any) string {
 }
 
 // followsFromDamage reports whether silent data loss on a disk can explain a violation of check.
-//
-// Data loss can directly break the invariants that rely on durable state, and can make servers
-// disagree about the leader and the committed entries. It explains a wrong response, wrong store
-// contents, a lack of progress, or a panic only if the servers have already disagreed. For example,
-// a server panics if it must replace an entry that it knows to be committed.
 func (p *reporter) followsFromDamage(check Check) bool {
-	disagreement := SetOf(ElectionSafety, LogMatching, LeaderCompleteness, StateMachineSafety)
-	switch check {
-	case Durability, VoteOnce, VoteUpToDate, ElectedByMajority, CommitDurable, AppendAgrees,
-		ChangeInTurn, ValidState, TransferCanWin:
+	switch table[check].onLoss {
+	case excusedByLoss, diverges:
 		return p.silentDamage != ""
-	case Acknowledged, Agreement, Linearizability, Sessions, ReadCurrent, Finished, Liveness,
-		NoPanic:
-		return p.excused&disagreement != 0
+	case excusedIfDiverged:
+		return p.excused&checksWith(func(r row) bool { return r.onLoss == diverges }) != 0
 	}
-	return p.silentDamage != "" && disagreement.Has(check)
+	return false
 }

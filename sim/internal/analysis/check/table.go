@@ -1,0 +1,195 @@
+package check
+
+import "raftkv/sim/internal/checkname"
+
+// The checks, in the order in which reports list them.
+const (
+	ElectionSafety Check = iota + 1
+	LeaderAppendOnly
+	LogMatching
+	LeaderCompleteness
+	StateMachineSafety
+	Acknowledged
+	Agreement
+	Linearizability
+	Finished
+	NoPanic
+	Durability
+	Monotonic
+	VoteOnce
+	VoteUpToDate
+	ElectedByMajority
+	CommitOwnTerm
+	CommitDurable
+	CommitVerified
+	AppendAgrees
+	Sessions
+	Validity
+	ReadCurrent
+	ChangeInTurn
+	Liveness
+	VoteLoyal
+	AppendGoesOn
+	ValidState
+	LeaderStepsDown
+	TransferCanWin
+
+	// Assertion is violated if an implementation fails an assertion of its own. It is not one of
+	// the [Checks], because the simulator does not evaluate it and it cannot be disabled.
+	Assertion
+
+	checkCount
+)
+
+// A row holds every decision about a check. No field has a default: the zero value of each is
+// invalid.
+type row struct {
+	name     string
+	category Category
+	section  string // the place in the Raft paper or thesis that states the check, or noSection
+	needs    Evidence
+	decided  decision
+	onLoss   lossPolicy
+	text     string // what the check requires
+}
+
+const noSection = "none"
+
+// Evidence is what an implementation must show for a check to apply. Each value includes the
+// previous ones.
+type Evidence uint8
+
+// The levels of evidence.
+const (
+	Outcomes  Evidence = iota + 1 // applied commands and responses, which every black box shows
+	Roles                         // roles and terms
+	Logs                          // logs, votes, and the fields of messages
+	Internals                     // the in-memory state, which only raftkv/raft shows
+)
+
+// A decision says when a check is decided. Until then, its status is [Undecided].
+type decision uint8
+
+const (
+	duringRun   decision = iota + 1 // at each record
+	atEnd                           // when the run ends
+	onceSettled                     // when the run ends, if the cluster has had time to settle
+)
+
+// A lossPolicy says whether silent data loss on a disk excuses a violation of a check.
+//
+// Data loss can directly break the invariants that rely on durable state, and can make servers
+// disagree about the leader and the committed entries. It explains a wrong response, wrong store
+// contents, a lack of progress, or a panic only if the servers have already disagreed. For example,
+// a server panics if it must replace an entry that it knows to be committed.
+type lossPolicy uint8
+
+const (
+	neverExcused      lossPolicy = iota + 1
+	excusedByLoss                // the check relies on durable state
+	diverges                     // like excusedByLoss, and a violation means that servers disagree
+	excusedIfDiverged            // only after an excused violation of a check that diverges
+)
+
+// table has one row for each check. The literals have no field names, so that the compiler rejects
+// a row that omits a field.
+var table = [checkCount]row{
+	ElectionSafety: {checkname.ElectionSafety, Safety, "§5.2", Roles, duringRun, diverges,
+		"at most one leader is elected per term (§5.2)"},
+	LeaderAppendOnly: {checkname.LeaderAppendOnly, Safety, "§5.3", Logs, duringRun, neverExcused,
+		"a leader never overwrites or deletes entries in its log (§5.3)"},
+	LogMatching: {checkname.LogMatching, Safety, "§5.3", Logs, duringRun, diverges,
+		"if two logs have an entry with the same index and term, the logs are identical up to " +
+			"that entry (§5.3)"},
+	LeaderCompleteness: {checkname.LeaderCompleteness, Safety, "§5.4", Logs, duringRun, diverges,
+		"a leader's log has all entries committed in earlier terms (§5.4)"},
+	StateMachineSafety: {checkname.StateMachineSafety, Safety, "§5.4.3",
+		Outcomes, duringRun, diverges,
+		"all servers commit and apply the same entries, in order (§5.4.3)"},
+	Acknowledged: {checkname.Acknowledged, Safety, noSection,
+		Outcomes, duringRun, excusedIfDiverged,
+		"every response to a client agrees with the committed log"},
+	Agreement: {checkname.Agreement, Sanity, noSection, Outcomes, onceSettled, excusedIfDiverged,
+		"at the end of a run, all running servers have the same state"},
+	Linearizability: {checkname.Linearizability, Safety, "§8", Outcomes, atEnd, excusedIfDiverged,
+		"the client history is linearizable (§8)"},
+	Finished: {checkname.Finished, Sanity, noSection, Outcomes, onceSettled, excusedIfDiverged,
+		"every request finishes (in a run with a healing phase, the liveness check applies " +
+			"instead)"},
+	NoPanic: {checkname.NoPanic, Sanity, noSection, Outcomes, duringRun, excusedIfDiverged,
+		"no server panics"},
+	Durability: {checkname.Durability, Rule, "Figure 2", Logs, duringRun, excusedByLoss,
+		"a server persists its term, vote, and entries before it sends a message that depends on " +
+			"them (Figure 2)"},
+	Monotonic: {checkname.Monotonic, Rule, "Figure 2", Outcomes, duringRun, neverExcused,
+		"the term, commit index, and applied index never decrease (Figure 2)"},
+	VoteOnce: {checkname.VoteOnce, Rule, "§5.2", Logs, duringRun, excusedByLoss,
+		"a server votes for at most one candidate per term (§5.2)"},
+	VoteUpToDate: {checkname.VoteUpToDate, Rule, "§5.4.1", Logs, duringRun, excusedByLoss,
+		"a server votes only for a candidate whose log is at least as up to date as its own " +
+			"(§5.4.1)"},
+	ElectedByMajority: {checkname.ElectedByMajority, Rule, "§5.2", Logs, duringRun, excusedByLoss,
+		"a leader is elected by a majority (§5.2)"},
+	CommitOwnTerm: {checkname.CommitOwnTerm, Rule, "§5.4.2", Logs, duringRun, neverExcused,
+		"a leader never commits an entry from an earlier term by counting replicas (§5.4.2)"},
+	CommitDurable: {checkname.CommitDurable, Rule, "§5.3", Logs, duringRun, excusedByLoss,
+		"a leader commits only entries that a majority has persisted (§5.3)"},
+	CommitVerified: {checkname.CommitVerified, Rule, "§5.3", Logs, duringRun, neverExcused,
+		"a follower commits only entries known to match the leader's log (§5.3)"},
+	AppendAgrees: {checkname.AppendAgrees, Rule, "§5.3", Logs, duringRun, excusedByLoss,
+		"a follower appends and acknowledges only entries that its leader has, and never deletes " +
+			"such entries (§5.3)"},
+	Sessions: {checkname.Sessions, Safety, "thesis §6.3", Outcomes, duringRun, excusedIfDiverged,
+		"a retried request takes effect at most once, and no request is rejected without cause " +
+			"(thesis §6.3)"},
+	Validity: {checkname.Validity, Safety, noSection, Outcomes, duringRun, neverExcused,
+		"every committed command was sent by a client"},
+	ReadCurrent: {checkname.ReadCurrent, Rule, "thesis §6.4", Logs, duringRun, excusedIfDiverged,
+		"a ReadIndex or lease read sees all entries committed before it began (thesis §6.4)"},
+	ChangeInTurn: {checkname.ChangeInTurn, Rule, "thesis §4", Logs, duringRun, excusedByLoss,
+		"membership changes happen one at a time, with overlapping majorities (thesis §4)"},
+	Liveness: {checkname.Liveness, Progress, noSection, Outcomes, onceSettled, excusedIfDiverged,
+		"after faults heal, the cluster elects a leader, serves requests, and converges in time"},
+	VoteLoyal: {checkname.VoteLoyal, Rule, "thesis §4.2.3", Logs, duringRun, neverExcused,
+		"a server that has recently heard from a leader does not help depose it (leader " +
+			"stickiness, thesis §4.2.3)"},
+	AppendGoesOn: {checkname.AppendGoesOn, Rule, "§5.3", Logs, duringRun, neverExcused,
+		"a leader keeps sending each follower its missing entries (§5.3)"},
+	ValidState: {checkname.ValidState, Rule, noSection, Internals, duringRun, excusedByLoss,
+		"a server's in-memory state is consistent after every step"},
+	LeaderStepsDown: {checkname.LeaderStepsDown, Rule, "thesis §6.2", Logs, duringRun, neverExcused,
+		"a leader that loses contact with a majority steps down (CheckQuorum, thesis §6.2)"},
+	TransferCanWin: {checkname.TransferCanWin, Rule, "thesis §3.10", Logs, duringRun, excusedByLoss,
+		"the target of a leadership transfer is an up-to-date voter and starts an election " +
+			"immediately (thesis §3.10)"},
+	Assertion: {checkname.Assertion, Sanity, noSection, Outcomes, duringRun, neverExcused,
+		"the implementation's own assertions hold"},
+}
+
+// row returns the row of c, or the zero row if there is no such check.
+func (c Check) row() row {
+	if c >= checkCount {
+		return row{}
+	}
+	return table[c]
+}
+
+// checksWith returns the set of the checks whose rows satisfy f.
+func checksWith(f func(row) bool) (s Set) {
+	for c := Check(1); c < checkCount; c++ {
+		if f(table[c]) {
+			s = s.With(c)
+		}
+	}
+	return s
+}
+
+// Needs returns what an implementation must show for c to apply.
+func Needs(c Check) Evidence { return c.row().needs }
+
+// NeedsLog reports whether the check reads logs, votes, or the fields of messages. Such a check
+// cannot apply to a black box.
+func (c Check) NeedsLog() bool { return Needs(c) >= Logs }
+
+// NeedSettling returns the checks that apply only if the cluster has time to settle.
+func NeedSettling() Set { return checksWith(func(r row) bool { return r.decided == onceSettled }) }
