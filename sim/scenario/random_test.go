@@ -11,6 +11,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
@@ -450,14 +451,14 @@ func (w *fileBuilder) nemesis() {
 	w.want.Cluster.Nemesis = plan
 }
 
-// kinds writes random weights of fault kinds, or omits the key. By default, all kinds except demote
-// and stall_store have equal weight.
+// kinds writes random weights of fault kinds, or omits the key. By default, all kinds except
+// those that must be requested have equal weight.
 func (w *fileBuilder) kinds(plan *fault.Plan) {
 	said := w.include("kinds")
 	var weights []string
 	for i, k := range fault.Kinds() {
 		may := w.mayDraw(k)
-		if plan.Kinds[k] = 0; may && k != fault.Kind(record.Demote) && k != fault.Kind(record.StallStore) {
+		if plan.Kinds[k] = 0; may && faultverb.Of(k).Nemesis != faultverb.OnRequest {
 			plan.Kinds[k] = 1
 		}
 		if !said {
