@@ -130,7 +130,9 @@ func (c *conversion) countListed(names, form string, nameOf func(item string) st
 		}
 	}
 	reason := first + " contains a variable or template expression."
-	if len(members) == 0 || isUnresolved && (len(members) == 1 || c.deployment.replicas != nil) {
+	// An unresolved list may stand for more members than it shows.
+	isDeploymentBetter := len(members) == 1 || c.deployment.replicas != nil
+	if len(members) == 0 || isUnresolved && isDeploymentBetter {
 		c.countDeployed(reason)
 		return false
 	}

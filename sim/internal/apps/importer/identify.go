@@ -77,7 +77,7 @@ func (in *input) isConfirmed(name string) bool {
 	})
 	sys.marks = strings.Join(strong, " ") + " " + confirming
 	return slices.ContainsFunc(in.reader.Sources, func(s *source.Source) bool {
-		return s.Program == name || s.Program == "" && sys.isMarked(s)
+		return s.Program == name || sys.isMarked(s)
 	})
 }
 
@@ -158,9 +158,10 @@ func (in *input) sourcesOf(sys system, matches [][]string) (sources []*source.So
 	}
 	ours, referenced := referencesOf(sources), referencesOf(all)
 	for i, s := range in.reader.Sources {
-		isOurs := slices.Contains(matches[i], sys.name)
+		isOurs := slices.Contains(matches[i], sys.name) ||
+			slices.Contains(matches[i], sys.companion)
 		isNeutral := len(matches[i]) == 0 && (ours[s.Name] || !referenced[s.Name])
-		if !s.IsProcess && (isOurs || isNeutral || slices.Contains(matches[i], sys.companion)) {
+		if !s.IsProcess && (isOurs || isNeutral) {
 			sources = append(sources, s)
 		}
 	}

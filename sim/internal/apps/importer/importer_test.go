@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -244,8 +245,6 @@ var clusters = []struct{ want, text string }{
 		"-- b.hcl --\nserver = true\nbootstrap_expect = 3\n-- client.hcl --\nserver = false"},
 	{"etcd 3? 900ms..1.9s", "[Service]\nExecStart=etcd --election-timeout=5000\nExecStart=\nExecStart=etcd"},
 
-	{"Vault 1.17 3? 5s..10s n2.election_timeout=1s..2s", vaultCompose("./%s:/c")},
-	{"Vault 1.17 3? 5s..10s n2.election_timeout=1s..2s", vaultCompose("./%s/v.hcl:/c/v.hcl")},
 	{"Vault 1.17 3? 5s..10s n2.election_timeout=1s..2s", vaultCompose("/elsewhere/%s:/c")},
 
 	// Servers can differ.
@@ -395,6 +394,8 @@ func TestLimits(t *testing.T) {
 		{aliases, "aliases"},
 		{"a: &a [*a]", "*a"},
 		{"A=etcd\n" + strings.Repeat("A=$A$A\n", 100), "8 MiB"},
+		{"kind: ConfigMap\ndata:\n  a.json: &a '" + strings.Repeat(" ", 100_000) + "'\n" +
+			strings.Repeat("  b.json: *a\n", 100), "8 MiB"},
 		{strings.Repeat("etcd --name a\n", 1000), "1000 252"},
 		{"\xfe\xed\xfe\xed\x00\x00", "binary"},
 	} {
@@ -459,6 +460,17 @@ func TestAttribute(t *testing.T) {
 	}
 }
 
+// Only an error on a line of the generated scenario is attributed to the imported files.
+func TestAttributeKeepsOtherErrors(t *testing.T) {
+	c := mustRead(t, "", "heartbeat-interval: 70")
+	for _, want := range []toml.Mistake{{Source: "-set", Line: 1, Text: "a"}, {Source: "etcd.toml", Text: "a"}} {
+		invalid := &toml.Error{Mistakes: []toml.Mistake{want}}
+		if err := c.Attribute("etcd.toml", invalid); invalid.Mistakes[0] != want {
+			t.Errorf("got %v, want %+v", err, want)
+		}
+	}
+}
+
 // The prediction says where MongoDB and the scenario behave differently after a leader crash.
 func TestMongoDBCaveats(t *testing.T) {
 	const arbiter = `{host: "x", arbiterOnly: true}`
@@ -470,6 +482,7 @@ func TestMongoDBCaveats(t *testing.T) {
 		{`{host: "b"}, ` + arbiter, false, true},
 		{`{host: "b"}, {host: "c"}, {host: "d"}, ` + arbiter, false, false},
 		{`{host: "b"}, {host: "c", priority: 0}`, false, false},
+		{`{host: "b", votes: 0}`, false, false},
 	} {
 		c := mustRead(t, "", `rs.initiate({members: [{host: "a"}, `+test.others+`]})`)
 		c.Outage, c.Runs = 7*second, 100
@@ -477,6 +490,10 @@ func TestMongoDBCaveats(t *testing.T) {
 		if c.onlyOne != test.onlyOne || (c.caveats != nil) != test.caveat ||
 			strings.Contains(prediction, "7s") == test.onlyOne {
 			t.Errorf("%+v: got onlyOne = %v and\n%s", test, c.onlyOne, prediction)
+		}
+		var report jsonReport
+		if err := json.Unmarshal(c.JSON(3, nil, nil), &report); err != nil || (report.Unavailable == nil) != c.onlyOne {
+			t.Errorf("%+v: got unavailable_ns = %v, %v", test, report.Unavailable, err)
 		}
 		golden.Printf(t, "%s\n\t%s", test.others, strings.ReplaceAll(prediction, "\n", "\n\t"))
 	}

@@ -105,9 +105,11 @@ func (sys *system) settingsIn(s *source.Source, name string) (found []source.Set
 		}
 	}
 	for _, setting := range s.Settings {
-		inFlags := setting.Place == source.InFlags
-		if inFlags && isFlag && setting.Key == flag ||
-			!inFlags && isVariable && slices.Contains(variables, setting.Key) {
+		matches := isVariable && slices.Contains(variables, setting.Key)
+		if setting.Place == source.InFlags {
+			matches = isFlag && setting.Key == flag
+		}
+		if matches {
 			found = append(found, setting)
 		}
 	}

@@ -116,7 +116,7 @@ func sameName(a, b string) bool {
 
 // priority can be a fraction. It is parsed as a number of seconds, to avoid floating point.
 var priority = valueType{"a number from 0 to 1000", func(text string) any {
-	if n, err := vtime.ParseDuration(text + "s"); err == nil && 0 <= n && n <= 1000*second {
+	if n, err := vtime.ParseDuration(text + "s"); err == nil && n <= 1000*second {
 		return n
 	}
 	return nil

@@ -9,10 +9,13 @@ import (
 	"raftkv/sim/internal/apps/importer/syntax"
 )
 
+// unconfirmed is the caveat of a configuration that may not run Raft.
+const unconfirmed = "The files do not confirm that it elects a leader."
+
 // assumeRaft records an assumption without which the system does not run Raft at all.
 func (c *conversion) assumeRaft(reason string) {
 	c.assumptions = append(c.assumptions, assumption{reason: reason})
-	c.caveats = append(c.caveats, "The files do not confirm that it elects a leader.")
+	c.caveats = append(c.caveats, unconfirmed)
 }
 
 // requireServer rejects a client agent.
@@ -21,14 +24,20 @@ func (c *conversion) requireServer() {
 	case role == clientRole:
 		c.rejectCluster("this is a client agent of " + c.title + ", which does not run Raft; " +
 			"import the configuration of a server")
-	case role == unknownRole && c.section("retry_join") != nil &&
-		c.find("server "+c.timer) == nil && len(c.missingConfigs()) == 0:
+	case role == unknownRole && c.onlyJoins():
 		c.rejectCluster("no file enables server mode, so this is a client agent, which does " +
 			"not run Raft; import all files of a server")
 	case role == unknownRole:
 		c.assumeRaft("The agent is a server. No file " +
 			"enables server mode, and a client agent does not run Raft.")
 	}
+}
+
+// onlyJoins reports whether the files are complete, join a cluster, and have no setting of a
+// server.
+func (c *conversion) onlyJoins() bool {
+	return c.section("retry_join") != nil && c.find("server "+c.timer) == nil &&
+		len(c.missingConfigs()) == 0
 }
 
 // roleBy returns the role that a boolean setting states.

@@ -40,10 +40,12 @@ func (sh *shell) start(args []argument) *Source {
 		name, rest := path.Base(a.text), args[i+1:]
 		isPath := strings.HasPrefix(a.text, "/") && len(rest) > 0 && isFlag(rest[0])
 		p := sh.reader.program(func(p Program) bool { return slices.Contains(p.Binaries, name) })
+		isServer := p.Name != "" && startsServer(p, rest)
+		isOperand := i > 0 && takesOperand.MatchString(args[i-1].text)
 		switch {
 		case wrapped && syntax.IsAssignment(a.text):
 			prefix = append(prefix, assignmentOf(a))
-		case (wrapped || isPath) && p.Name != "" && startsServer(p, rest):
+		case (wrapped || isPath) && isServer:
 			s.Program = p.Name
 			return sh.finish(s, prefix, rest)
 		case i == 0 && isFlag(a): // a bare list of flags
@@ -54,7 +56,7 @@ func (sh *shell) start(args []argument) *Source {
 			return sh.startContainer(rest)
 		case wrapped && shellName.MatchString(name) && sh.runShell(rest):
 			return nil
-		case wrapped && !isFlag(a) && (i == 0 || !takesOperand.MatchString(args[i-1].text)):
+		case wrapped && !isFlag(a) && !isOperand:
 			wrapped = wrapper.MatchString(name) || name == "--"
 		}
 	}

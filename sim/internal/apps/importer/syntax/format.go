@@ -3,6 +3,7 @@ package syntax
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -41,8 +42,7 @@ type File struct {
 
 // IsPatternMatched reports whether anything but a parser of the format was used to read f.
 func (f *File) IsPatternMatched() bool {
-	return f.Template || f.Format == Shell || f.Format == Systemd || f.Format == NATS ||
-		f.Format == Mongo
+	return f.Template || slices.Contains([]Format{Shell, Systemd, NATS, Mongo}, f.Format)
 }
 
 // Parse parses src. The format follows from the extension of name or, failing that, from src.

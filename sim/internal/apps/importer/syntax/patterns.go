@@ -16,7 +16,7 @@ func parseUnit(src string) ([]Command, *Error) {
 	for line := range strings.Lines(src) {
 		line = strings.TrimRight(line, " \t\n")
 		if start := strings.TrimSpace(line); start != "" && (start[0] == '#' || start[0] == ';') {
-			if continued && keep {
+			if continued {
 				script.WriteString(`\`)
 			}
 			script.WriteString("\n")

@@ -133,7 +133,7 @@ func tokenLength(s string, depth int) int {
 		opener, closer = 2, "}"
 	case strings.HasPrefix(s, "$("):
 		opener, closer = 2, ")"
-	case s[0] == '(' && depth > 0:
+	case s[0] == '(':
 		closer = ")"
 	case s[0] != '"' && s[0] != '\'' && s[0] != '`':
 		return 1

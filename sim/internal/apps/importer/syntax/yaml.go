@@ -108,7 +108,7 @@ func (c *yamlConverter) convertMap(n *Node, y *yaml.Node, depth int) {
 	}
 	for _, from := range merged {
 		for _, child := range from.Children {
-			if c.err == nil && !seen[child.Key] {
+			if !seen[child.Key] {
 				seen[n.add(child).Key] = true
 			}
 		}
