@@ -17,26 +17,28 @@ func (n *Node) CopyFrom(other *Node) {
 	}
 }
 
+// Keeps reports whether the disk already holds everything in a promise. If not, the message must
+// wait until every write issued so far is done, including those of the same output. Call Keeps
+// after the step that produced the message and before the next one. A crash discards waiting
+// messages.
+func (n *Node) Keeps(p Promise) bool {
+	return keeps(&n.durable.HardState, p) && (p.Index == 0 ||
+		p.Index <= n.durable.Index && n.log.has(p.LogState))
+}
+
+// keeps reports whether a server that has h on disk cannot break a promise. A later term keeps the
+// promises of all earlier terms.
+func keeps(h *HardState, p Promise) bool {
+	return h.CurrentTerm > p.CurrentTerm || h.CurrentTerm == p.CurrentTerm &&
+		(p.VotedFor == None || p.VotedFor == h.VotedFor)
+}
+
 // ID returns the identity of the node's server.
 func (n *Node) ID() ServerID { return n.id }
 
 // Membership returns the configuration that the node uses (thesis §4.1): the newest in its log,
 // committed or not, else the one in the snapshot, else the one given to Init.
 func (n *Node) Membership() Membership { return n.membership }
-
-// MembershipAt returns the configuration after the entry at index, which a snapshot through that
-// entry must contain. The index must be between the last entry of the current snapshot and
-// LastIndex.
-func (n *Node) MembershipAt(index Index) Membership {
-	membership, _ := n.membershipAt(index)
-	return membership
-}
-
-// IsChanging reports whether a configuration change is under way: the newest configuration is not
-// committed yet, or is a joint one (thesis §4.3).
-func (n *Node) IsChanging() bool {
-	return n.membership.IsJoint() || n.membershipIndex > n.commitIndex
-}
 
 // Options returns the node's options, with zeros replaced by defaults.
 func (n *Node) Options() Options { return n.options }
@@ -73,7 +75,7 @@ type Progress struct {
 
 // Progress returns the leader's view of a server's log, or zero if n is not its leader.
 func (n *Node) Progress(id ServerID) Progress {
-	if n.role != Leader || id != n.id && !n.leads(id) {
+	if n.role != Leader || id != n.id && !(*node)(n).leads(id) {
 		return Progress{}
 	}
 	f := &n.followers[id]

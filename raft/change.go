@@ -3,7 +3,7 @@ package raft
 // onChangeMembership starts to change the cluster's configuration (thesis §4.3). If the voters stay
 // the same, one entry does it. Otherwise the leader first appends a joint configuration of the old
 // and the new voters, and completeChange appends the new one later.
-func (n *Node) onChangeMembership(in *Input, out *Output) {
+func (n *node) onChangeMembership(in *Input, out *output) {
 	wanted := in.Membership
 	out.Refusal = n.refusalOf(in)
 	if out.Refusal != 0 || wanted == n.membership {
@@ -17,14 +17,14 @@ func (n *Node) onChangeMembership(in *Input, out *Output) {
 }
 
 // refusalOf returns why a change cannot start now, or 0.
-func (n *Node) refusalOf(in *Input) Refusal {
+func (n *node) refusalOf(in *Input) Refusal {
 	wanted := in.Membership
 	switch {
 	case n.role != Leader:
 		return NotLeader
 	case n.transferee != None:
 		return Transferring
-	case !wanted.isPossible():
+	case !isPossible(wanted):
 		return NoMembership
 	case !n.hasCommitted():
 		return NothingCommitted // an earlier change may not be over (thesis §4.1 and its erratum)
@@ -34,6 +34,16 @@ func (n *Node) refusalOf(in *Input) Refusal {
 		return NotCaughtUp
 	}
 	return 0
+}
+
+// IsChanging implements [Node.IsChanging].
+func (n *node) IsChanging() bool {
+	return n.membership.IsJoint() || n.membershipIndex > n.commitIndex
+}
+
+// isPossible reports whether a cluster may change to a configuration.
+func isPossible(m Membership) bool {
+	return m.Voters != 0 && m.Voters&m.Learners == 0 && !m.IsJoint() && !m.Members().Has(None)
 }
 
 // catchUp measures how far a learner lags, in rounds of replication (thesis §4.2.1). A round covers
@@ -51,7 +61,7 @@ func (p *progress) hasCaughtUp() bool { return p.keptUp || p.matchIndex >= p.tar
 
 // beginCatchUp begins the first round of new learners. It starts the election timer unless that is
 // already running, for other learners or for checkQuorum.
-func (n *Node) beginCatchUp(learners ServerSet, out *Output) {
+func (n *node) beginCatchUp(learners ServerSet, out *output) {
 	for id := learners.Next(None); id != None; id = learners.Next(id) {
 		n.followers[id].catchUp = catchUp{target: n.log.lastIndex()}
 	}
@@ -61,7 +71,7 @@ func (n *Node) beginCatchUp(learners ServerSet, out *Output) {
 }
 
 // nextCatchUpRound ends the current round of every learner and begins the next.
-func (n *Node) nextCatchUpRound(out *Output) {
+func (n *node) nextCatchUpRound(out *output) {
 	learners := n.membership.Learners
 	for id := learners.Next(None); id != None; id = learners.Next(id) {
 		p := &n.followers[id]
@@ -74,7 +84,7 @@ func (n *Node) nextCatchUpRound(out *Output) {
 
 // haveCaughtUp reports whether the servers are learners that could vote without delaying commits
 // for longer than an election timeout (thesis §4.2.1).
-func (n *Node) haveCaughtUp(s ServerSet) bool {
+func (n *node) haveCaughtUp(s ServerSet) bool {
 	for id := s.Next(None); id != None; id = s.Next(id) {
 		if !n.membership.Learners.Has(id) || !n.followers[id].hasCaughtUp() {
 			return false
@@ -87,7 +97,7 @@ func (n *Node) haveCaughtUp(s ServerSet) bool {
 //
 // Own rule: new servers count as having responded until the next checkQuorum, which may come before
 // any response can.
-func (n *Node) appendMembership(m Membership, out *Output) {
+func (n *node) appendMembership(m Membership, out *output) {
 	next := n.log.lastIndex() + 1
 	added := m.Members() &^ n.membership.Members()
 	for id := added.Next(None); id != None; id = added.Next(id) {
@@ -106,7 +116,7 @@ func (n *Node) appendMembership(m Membership, out *Output) {
 //
 // Own rule: during a leadership transfer it leaves this to the successor, which could not be
 // elected if other servers had an entry that it lacks.
-func (n *Node) completeChange(out *Output) {
+func (n *node) completeChange(out *output) {
 	isDue := n.membership.IsJoint() && n.membershipIndex <= n.commitIndex
 	if isDue && n.role == Leader && n.transferee == None && n.hasCommitted() {
 		n.appendMembership(Membership{
@@ -119,7 +129,7 @@ func (n *Node) completeChange(out *Output) {
 // removed (thesis §4.2.2), or it is a learner that had to lead (see allowLearner). Until then it
 // leads on, since no other server may be able to. Its successor starts an election at once instead
 // of waiting for a timeout (thesis §3.10).
-func (n *Node) leaveCluster(out *Output) {
+func (n *node) leaveCluster(out *output) {
 	if n.membershipIndex <= n.commitIndex && !n.membership.Electors().Has(n.id) {
 		n.send(TimeoutNow, n.successor(), out)
 		n.stepDown(None, out)
@@ -128,7 +138,7 @@ func (n *Node) leaveCluster(out *Output) {
 
 // successor returns the target of a leadership transfer, if there is one, else the voter that has
 // most of the log.
-func (n *Node) successor() ServerID {
+func (n *node) successor() ServerID {
 	if n.transferee != None {
 		return n.transferee
 	}
@@ -145,7 +155,7 @@ func (n *Node) successor() ServerID {
 // that was a voter before the newest configuration, until that is committed: no other server may
 // have it, and so none may be electable (thesis §4.2.2, Figure 4.6). A server whose disk has lost
 // part of its log may not.
-func (n *Node) mayStartElection() bool {
+func (n *node) mayStartElection() bool {
 	if n.isDamaged() {
 		return false
 	}
@@ -158,7 +168,7 @@ func (n *Node) mayStartElection() bool {
 // Own rule: a learner may start one election if a candidate with an older log asks for its vote.
 // That candidate has a configuration in which the learner is a voter. It may need the learner's
 // vote for a majority, but the learner has to refuse. The thesis lets only voters start elections.
-func (n *Node) allowLearner(m *Message, out *Output) {
+func (n *node) allowLearner(m *Message, out *output) {
 	isLearner := n.membership.Learners.Has(n.id) && n.role != Leader && !n.isDamaged()
 	if isLearner && !n.learnerAllowed && !n.isUpToDate(m) {
 		n.learnerAllowed = true
@@ -173,14 +183,14 @@ func (n *Node) allowLearner(m *Message, out *Output) {
 // know it as a voter send it no requests, so at its next chance they would be in a later term
 // again. If the voter is in the very term that the learner asked about, another server may be about
 // to win, and the learner waits.
-func (n *Node) mustAskAgain(m *Message) bool {
+func (n *node) mustAskAgain(m *Message) bool {
 	return n.role == PreCandidate && !n.mayStartElection() &&
 		m.Type == PreVoteResponse && m.Term > n.CurrentTerm+1
 }
 
 // adoptMembership puts the last configuration among the entries from first on into effect, if there
 // is one. A server uses the newest configuration in its log, committed or not (thesis §4.1).
-func (n *Node) adoptMembership(first Index) {
+func (n *node) adoptMembership(first Index) {
 	for i := first; i <= n.log.lastIndex(); i++ {
 		if e := n.log.at(i); e.Kind == Configuration {
 			n.membership, n.membershipIndex = e.Membership(), i
@@ -189,13 +199,19 @@ func (n *Node) adoptMembership(first Index) {
 }
 
 // restoreMembership finds the newest configuration again, after the log has lost entries.
-func (n *Node) restoreMembership() {
+func (n *node) restoreMembership() {
 	n.membership, n.membershipIndex = n.membershipAt(n.log.lastIndex())
+}
+
+// MembershipAt implements [Node.MembershipAt].
+func (n *node) MembershipAt(index Index) Membership {
+	membership, _ := n.membershipAt(index)
+	return membership
 }
 
 // membershipAt returns the configuration after the entry at index, and the entry that it comes
 // from. The index must not be before the last entry of the snapshot.
-func (n *Node) membershipAt(index Index) (Membership, Index) {
+func (n *node) membershipAt(index Index) (Membership, Index) {
 	for i := index; i > n.snapshot.Index; i-- {
 		if e := n.log.at(i); e.Kind == Configuration {
 			return e.Membership(), i

@@ -2,40 +2,6 @@ package raft
 
 import "sort"
 
-// Term is the number of a term (§5.1): 1, 2, ... Each term has at most one leader. 0 is none.
-type Term uint64
-
-// Index is a position in the log. The first entry has index 1. 0 is none.
-type Index uint64
-
-// EntryKind is the kind of a log entry.
-type EntryKind uint8
-
-// The kinds of entries.
-const (
-	// NoOp is the first entry of each leader (§8). The state machine ignores it.
-	NoOp EntryKind = iota + 1
-	// Command is a command for the state machine.
-	Command
-	// Configuration changes the servers of the cluster (thesis §4.1): see [Entry.Membership].
-	Configuration
-)
-
-// String returns the kind's name in lower case.
-func (k EntryKind) String() string {
-	return nameOf(k, "EntryKind", []string{
-		NoOp: "noop", Command: "command", Configuration: "configuration",
-	})
-}
-
-// Entry is one entry of the log: a command for the state machine and the term in which a leader
-// received it (Figure 2). Its index is its position in the log. Entries never change.
-type Entry struct {
-	Term    Term
-	Kind    EntryKind
-	Command string
-}
-
 // log is the log of Figure 2. A snapshot may have replaced its first entries (§7): base is the
 // index of the last one replaced, or 0. entries[0] stands for that entry and has only its term; the
 // entry at index i is entries[i-base]. So term works from base to lastIndex, and the term at index
@@ -79,7 +45,9 @@ func (l *log) has(e LogState) bool {
 // agrees reports whether the log is the same through index i as the log of the current leader,
 // which has an entry of term t there. Entries that a snapshot has replaced always are: they are
 // committed, and so in the log of every later leader (Leader Completeness).
-func (l *log) agrees(i Index, t Term) bool { return i < l.base || l.has(LogState{i, t}) }
+func (l *log) agrees(i Index, t Term) bool {
+	return i < l.base || l.has(LogState{Index: i, Term: t})
+}
 
 // after returns the entries that follow index i >= base, at most limit. They belong to the log.
 func (l *log) after(i Index, limit int) []Entry {

@@ -9,7 +9,7 @@
 // about an hour:
 //
 //	raft.go         Figure 2      the state, and all that can happen to a server: [Node.Step]
-//	message.go      Figure 2      arguments and results of the RPCs, and which state they promise
+//	api/message.go  Figure 2      arguments and results of the RPCs, and which state they promise
 //	terms.go        §5.1          a higher term makes any server a follower
 //	election.go     §5.2, §5.4.1  elections, and which candidates can win
 //	log.go          §5.3          the log
@@ -28,46 +28,17 @@
 //	reorder.go      thesis §10.2.2       requests that arrive early
 //	reads.go        thesis §6.4          reads without a log entry, and leases
 //	transfer.go     thesis §3.10         leadership transfer
-//	membership.go   thesis §4.1          the configuration of the cluster
-//	change.go       thesis §4.2, §4.3    how a cluster changes its configuration
+//	change.go       thesis §4            how a cluster changes its configuration
 //	repair.go       own rules            a log that the disk has damaged
 //	recovery.go     own rules            a snapshot that reached the disk before earlier writes
 //
-// A rule that neither the paper nor the thesis has is marked "Own rule". input.go, output.go,
-// options.go and accessors.go are the rest of the API. invariants.go, inspector.go and state.go
-// check and compare nodes, for tests.
+// A rule that neither the paper nor the thesis has is marked "Own rule". node.go and
+// accessors.go have the methods of a [Node]. The other exported types, such as [Input], [Output],
+// [Options] and [Membership], are defined and documented in [raftkv/raft/api], and api.go has their
+// aliases. invariants.go, inspector.go and state.go check and compare nodes, for tests.
 package raft
 
 import "fmt"
-
-// Role is a server's role in its current term (§5.1).
-type Role uint8
-
-// The roles of §5.1, and PreCandidate, which asks whether it could win an election (thesis §9.6).
-const (
-	Follower Role = iota + 1
-	Candidate
-	Leader
-	PreCandidate
-)
-
-// String returns the role's name in lower case.
-func (r Role) String() string {
-	return nameOf(r, "Role", []string{
-		Follower:     "follower",
-		Candidate:    "candidate",
-		Leader:       "leader",
-		PreCandidate: "pre-candidate",
-	})
-}
-
-// nameOf returns the name of a value, or for example Role(9) if it has none.
-func nameOf[T ~uint8](value T, typeName string, names []string) string {
-	if value == 0 || int(value) >= len(names) {
-		return fmt.Sprintf("%s(%d)", typeName, uint8(value))
-	}
-	return names[value]
-}
 
 // Node is the Raft state of one server: "State" in Figure 2. It has three parts, which differ in
 // what a crash does to them: settings are given again at every start, persistent state is read from
@@ -84,6 +55,10 @@ type Node struct {
 	// disk. The elements mean nothing while the server is not a leader.
 	followers [MaxServers + 1]progress
 }
+
+// node is a [Node] with the rules of the protocol as its methods. They are kept off the exported
+// type so that editing one does not recompile every package that uses a Node: see node.go.
+type node Node
 
 type settings struct {
 	id                ServerID
@@ -128,35 +103,25 @@ type volatile struct {
 	transferee ServerID // the server to take over the leadership, or None
 }
 
-// Init makes n the node of server id at its first start, when the disk is empty. It reuses the
-// memory that n has. The output arms the first election timer.
-//
-// All servers of a new cluster are given its first configuration. A server that joins a cluster
-// later is given none: it responds to every server, and learns the configuration from the leader.
-func (n *Node) Init(id ServerID, membership Membership, o Options, out *Output) {
+// init implements [Node.Init].
+func (n *node) init(id ServerID, membership Membership, o Options, out *output) {
 	if id == None || id > MaxServers {
 		panic(fmt.Sprintf("raft: server identity %d, want 1 to %d", id, MaxServers))
 	}
-	n.settings = settings{id: id, initialMembership: membership, options: o.resolved()}
+	n.settings = settings{id: id, initialMembership: membership, options: resolved(o)}
 	n.start(Durable{}, out)
 }
 
-// Restart starts n again after a crash: with the settings of Init, the persistent state that was
-// read from the disk, and new volatile state. It copies the entries of durable. The state machine
-// must start from the snapshot, or empty if there is none. The output only arms timers.
-//
-// Everything in durable must really be durable: if only the process crashed, sync the files before
-// reading them. No input that was meant for the node before the crash may reach it afterwards,
-// except messages.
+// restart implements [Node.Restart].
 //
 // Own rule: the server may have heard from its leader just before the crash. So it does not help to
 // depose a leader before the minimum election timeout has passed.
-func (n *Node) Restart(durable Durable, out *Output) {
+func (n *node) restart(durable Durable, out *output) {
 	n.start(durable, out)
 	n.noteLeader(out)
 }
 
-func (n *Node) start(durable Durable, out *Output) {
+func (n *node) start(durable Durable, out *output) {
 	out.reset()
 	n.HardState = durable.HardState
 	n.snapshot = durable.Snapshot
@@ -178,17 +143,15 @@ func (n *Node) start(durable Durable, out *Output) {
 }
 
 // newVolatile returns empty volatile state that reuses the memory of the old.
-func (n *Node) newVolatile() volatile {
+func (n *node) newVolatile() volatile {
 	return volatile{
 		incoming: incoming{data: n.incoming.data[:0]},
 		reorder:  reorderBuffer{requests: n.reorder.requests[:0]},
 	}
 }
 
-// Step is the only way to change a node's state. After the event in, it lists in out what the
-// caller must do, in order. Every input is legal in every state. Whatever out points to belongs to
-// the node and is valid until the next Step.
-func (n *Node) Step(in *Input, out *Output) {
+// step implements [Node.Step]: it lists all that can happen to a server.
+func (n *node) step(in *Input, out *output) {
 	out.reset()
 	currentTerm, votedFor, lacked := n.CurrentTerm, n.VotedFor, n.Lacks.Highest
 	switch in.Type {
@@ -221,7 +184,7 @@ func (n *Node) Step(in *Input, out *Output) {
 	}
 }
 
-func (n *Node) receive(m *Message, out *Output) {
+func (n *node) receive(m *Message, out *output) {
 	if m.Term > n.CurrentTerm && !n.ignoresTerm(m) {
 		n.adoptTerm(m, out)
 	}
@@ -253,7 +216,7 @@ func (n *Node) receive(m *Message, out *Output) {
 	}
 }
 
-func (n *Node) onTimeout(timer Timer, out *Output) {
+func (n *node) onTimeout(timer Timer, out *output) {
 	switch timer {
 	case ElectionTimer:
 		n.onElectionTimeout(out)
@@ -279,7 +242,7 @@ func (n *Node) onTimeout(timer Timer, out *Output) {
 // Own rule: the same holds while the disk is in an earlier term. One leader may have replaced the
 // entry and the next restored it, and then a pending write is about to remove it from the disk.
 // Within one term, no entry is both removed and restored.
-func (n *Node) onPersisted(p *Persistence, out *Output) {
+func (n *node) onPersisted(p *Persistence, out *output) {
 	n.durable.HardState = p.HardState
 	if p.CurrentTerm == n.CurrentTerm && n.log.has(p.LogState) {
 		n.durable.LogState = p.LogState
@@ -291,21 +254,12 @@ func (n *Node) onPersisted(p *Persistence, out *Output) {
 
 // send adds a message of the current term to the output. The caller fills in the other fields
 // before it sends the next message.
-func (n *Node) send(t MessageType, to ServerID, out *Output) *Message {
+func (n *node) send(t MessageType, to ServerID, out *output) *Message {
 	out.Messages = append(out.Messages, Message{})
 	m := &out.Messages[len(out.Messages)-1]
 	m.Type, m.From, m.To, m.Term = t, n.id, to, n.CurrentTerm
 	return m
 }
 
-// Keeps reports whether the disk already holds everything in a promise. If not, the message must
-// wait until every write issued so far is done, including those of the same output. Call Keeps
-// after the step that produced the message and before the next one. A crash discards waiting
-// messages.
-func (n *Node) Keeps(p Promise) bool {
-	return n.durable.HardState.keeps(p) && (p.Index == 0 ||
-		p.Index <= n.durable.Index && n.log.has(p.LogState))
-}
-
 // others returns the other servers of the cluster.
-func (n *Node) others() ServerSet { return n.membership.Members().Without(n.id) }
+func (n *node) others() ServerSet { return n.membership.Members().Without(n.id) }

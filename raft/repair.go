@@ -22,27 +22,12 @@ package raft
 // "Protocol-Aware Recovery for Consensus-Based Storage" (Alagappan and others, FAST 2018) explains
 // why a server with a damaged log must not help to lose committed entries.
 
-// Loss describes the entries that a disk has lost, by the last entry that the log had.
-type Loss struct {
-	LogState
-	// Highest is the highest term among the entries that were lost and those that were left. It is
-	// 0 if nothing is lost.
-	Highest Term
-}
-
-// IsBehind reports whether a log that ends with entry last makes up for the loss: last has a higher
-// term than all entries that were lost or left, or the same term as the last one lost and no lower
-// index.
-func (l *Loss) IsBehind(last LogState) bool {
-	return last.Term > l.Highest || last.Term == l.Term && last.Index >= l.Index
-}
-
 // isDamaged reports whether the log still lacks entries that the disk has lost.
-func (n *Node) isDamaged() bool { return n.Lacks.Highest != 0 }
+func (n *node) isDamaged() bool { return n.Lacks.Highest != 0 }
 
 // finishRepair ends the repair when the log on disk is as good as before the loss. It restarts the
 // election timer, which may have expired without effect.
-func (n *Node) finishRepair(out *Output) {
+func (n *node) finishRepair(out *output) {
 	if n.isDamaged() && n.isRepairedBy(n.durable.LogState) {
 		n.Lacks = Loss{}
 		out.arm(ElectionTimer)
@@ -50,7 +35,7 @@ func (n *Node) finishRepair(out *Output) {
 }
 
 // isRepairedBy reports whether the log through entry last is as good as it was before the loss.
-func (n *Node) isRepairedBy(last LogState) bool {
+func (n *node) isRepairedBy(last LogState) bool {
 	hasLast := last.Index >= n.Lacks.Index && n.log.agrees(n.Lacks.Index, n.Lacks.Term)
 	return hasLast || n.Lacks.IsBehind(last)
 }
@@ -59,7 +44,7 @@ func (n *Node) isRepairedBy(last LogState) bool {
 // before the loss, until the present one is as good. It does not wait for the disk, since the
 // leader may count the new entries as soon as they are durable, and the vote is not granted before
 // that.
-func (n *Node) votingLog() LogState {
+func (n *node) votingLog() LogState {
 	if last := n.log.last(); !n.isDamaged() || n.isRepairedBy(last) {
 		return last
 	}
@@ -67,7 +52,7 @@ func (n *Node) votingLog() LogState {
 }
 
 // resetMatch starts again with a follower whose disk has lost entries.
-func (n *Node) resetMatch(m *Message, out *Output) {
+func (n *node) resetMatch(m *Message, out *output) {
 	follower := &n.followers[m.From]
 	follower.reset(m.From, m.ConflictIndex)
 	follower.target = n.log.lastIndex() // a learner must catch up again

@@ -380,12 +380,16 @@ func newPanicError(value any) *panicError {
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
 	for more := true; more && len(p.where) < 3; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); strings.HasPrefix(frame.Function, "raftkv/raft.") {
+		if frame, more = frames.Next(); isInRaft(frame.Function) {
 			name := strings.TrimPrefix(path.Ext(frame.Function), ".")
 			p.where = append(p.where, fmt.Sprintf("%s at %s:%d", name, path.Base(frame.File), frame.Line))
 		}
 	}
 	return p
+}
+
+func isInRaft(function string) bool {
+	return strings.HasPrefix(function, "raftkv/raft.") || strings.HasPrefix(function, "raftkv/raft/api.")
 }
 
 // clusterError is the argument with which a property over schedules calls Fatal.
@@ -435,7 +439,7 @@ func checkSchedules(t *testing.T, property func(*rapid.T)) {
 var (
 	rapidSeed     = regexp.MustCompile(`-rapid\.seed=\d+`)
 	rapidFailFile = regexp.MustCompile(`-rapid\.failfile=".*"`)
-	raftFrame     = regexp.MustCompile(`(\w+\.go:\d+) in raftkv/raft\.`)
+	raftFrame     = regexp.MustCompile(`(\w+\.go:\d+) in raftkv/raft(?:/api)?\.`)
 )
 
 // replayFlags returns the flags that reproduce the failure in rapid's message. It prefers the seed,

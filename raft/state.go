@@ -28,24 +28,6 @@ func (n *Node) AppendState(b []byte) []byte {
 	return s.b
 }
 
-// AppendState appends all fields of the message to b, as bytes.
-func (m *Message) AppendState(b []byte) []byte {
-	s := stateWriter{b}
-	s.numbers(uint64(m.Type), uint64(m.From), uint64(m.To), uint64(m.Term))
-	s.flags(m.Transfer, m.VoteGranted, m.Success, m.Lacks, m.Done)
-	s.logState(LogState{Index: m.LastLogIndex, Term: m.LastLogTerm})
-	s.logState(LogState{Index: m.PrevLogIndex, Term: m.PrevLogTerm})
-	s.entries(m.Entries)
-	s.numbers(uint64(m.LeaderCommit), m.Number, m.Round)
-	s.logState(LogState{Index: m.MatchIndex, Term: m.MatchTerm})
-	s.logState(LogState{Index: m.ConflictIndex, Term: m.ConflictTerm})
-	s.logState(m.LastIncluded)
-	s.membership(m.Membership)
-	s.numbers(m.Offset)
-	s.text(m.Data)
-	return s.b
-}
-
 // stateWriter appends parts of a state to b. A part of variable length begins with its length, so
 // that no two states have the same bytes.
 type stateWriter struct{ b []byte }

@@ -1,6 +1,6 @@
 package guest
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // A BlackBox is one server's instance of an implementation that keeps its messages, log, and disk
 // format to itself. It exists from the server's start until its next crash. The simulator passes it

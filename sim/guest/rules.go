@@ -3,7 +3,7 @@ package guest
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // Rules validates each step of a guest against the contract of the [Guest] interface, so that a bug

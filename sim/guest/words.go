@@ -1,6 +1,6 @@
 package guest
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // Words holds a protocol's terminology for timelines, verdicts, and other human-readable output. An
 // empty field defaults to the Raft wording, which the examples show.

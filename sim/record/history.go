@@ -3,7 +3,7 @@ package record
 import (
 	"strconv"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 )
 

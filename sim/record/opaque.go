@@ -3,7 +3,7 @@ package record
 import (
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // The message of a black box is opaque: its Type is 0, and its Data holds a display name and the

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 )
 

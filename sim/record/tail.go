@@ -1,7 +1,7 @@
 package record
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A Tail builds the client history of a run from its records, and keeps only the most recent

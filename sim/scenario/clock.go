@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"

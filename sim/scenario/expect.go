@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/checkname"

@@ -3,7 +3,7 @@ package scenario
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"

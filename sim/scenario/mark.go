@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"

@@ -3,7 +3,7 @@ package scenario
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"

@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/text"

@@ -15,7 +15,7 @@ import (
 	"os"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/latencyfile"
 	"raftkv/sim/internal/encoding/toml"

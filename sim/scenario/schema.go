@@ -6,7 +6,7 @@ import (
 	"math"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/toml"

@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"

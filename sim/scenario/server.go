@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"

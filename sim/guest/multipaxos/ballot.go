@@ -1,6 +1,6 @@
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // A Ballot numbers an attempt to become leader. It combines a round with the ID of the proposer, so
 // no two servers use the same ballot. The zero value means no ballot.

@@ -3,7 +3,7 @@ package multipaxos
 import (
 	"embed"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/checkname"
 )

@@ -1,6 +1,6 @@
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // A configuration is chosen like any other value, and governs the slots after its own. The leader
 // does not send values for those slots until the configuration is chosen.

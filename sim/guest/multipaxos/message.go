@@ -3,7 +3,7 @@ package multipaxos
 import (
 	"encoding/binary"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // The message kinds. The first four are p1a, p1b, p2a, and p2b in the paper. Each kind is sent as

@@ -26,7 +26,7 @@
 // The package examples show both phases, message by message.
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // A Slot numbers an instance of Paxos, starting at 1. One value is chosen in each slot.
 type Slot = raft.Index

@@ -3,7 +3,7 @@ package multipaxos
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 const (

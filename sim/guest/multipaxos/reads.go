@@ -1,6 +1,6 @@
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // reads holds the read requests that a leader serves from its state machine without using a slot.
 // The leader must first confirm that it has not been replaced, so a majority must acknowledge a

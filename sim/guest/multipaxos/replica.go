@@ -1,6 +1,6 @@
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // replica tracks which slots the server knows to be chosen. The values themselves are in
 // acceptor.pvalues.

@@ -1,6 +1,6 @@
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // onSnapshotTaken compacts the slots that a new snapshot covers, except for the last
 // TrailingEntries of them.

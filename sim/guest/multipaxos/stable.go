@@ -1,6 +1,6 @@
 package multipaxos
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // Any server may try to become leader at any time, and the highest ballot wins. But each attempt
 // deposes the current leader, so two scenario settings prevent needless attempts:

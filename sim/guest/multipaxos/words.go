@@ -1,7 +1,7 @@
 package multipaxos
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/checkname"
 )

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 )
 

@@ -3,7 +3,7 @@ package wasm
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/guest/wasm/layout"
 )

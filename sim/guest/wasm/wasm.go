@@ -20,7 +20,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/checkname"
 )

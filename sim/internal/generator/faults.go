@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )

@@ -3,7 +3,7 @@ package generator
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"

@@ -3,7 +3,7 @@ package inspect
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vocabulary"
 )
 

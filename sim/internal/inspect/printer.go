@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 )

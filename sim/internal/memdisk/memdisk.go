@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A Disk holds a hard state, a snapshot, and a log. The zero value is an empty disk.

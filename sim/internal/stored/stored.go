@@ -16,7 +16,7 @@ package stored
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // Causes of message loss, in Lost and Missed records. They are file format and must not change.

@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"maps"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"

@@ -1,7 +1,7 @@
 package world
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

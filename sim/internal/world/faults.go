@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/watchdog"

@@ -1,6 +1,6 @@
 package world
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // Reseed derives all further randomness from a new seed. It also randomizes what the configuration
 // had fixed: constant latencies vary, election timeouts are sampled, and per-message exceptions no

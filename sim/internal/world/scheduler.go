@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -3,7 +3,7 @@ package world
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"

@@ -39,7 +39,7 @@
 package world
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world/groups"

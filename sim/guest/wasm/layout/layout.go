@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 )
 

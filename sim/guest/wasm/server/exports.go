@@ -5,7 +5,7 @@ package server
 import (
 	"math/rand"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/guest/wasm/internal/threads"
 	"raftkv/sim/guest/wasm/layout"

@@ -15,7 +15,7 @@
 package server
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/guest/wasm/internal/threads"
 	"raftkv/sim/guest/wasm/layout"

@@ -3,7 +3,7 @@ package check
 import (
 	"math"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 
@@ -162,7 +162,7 @@ func (c *Checker) divert(r *record.Record) bool {
 	return true
 }
 
-// RecordInspection records the result of a server's self-check (see [raft.Inspector]). A non-nil
+// RecordInspection records the result of a server's self-check (see raft.Inspector). A non-nil
 // err violates ValidState and is attributed to the last record.
 func (c *Checker) RecordInspection(err error) { c.end.checkInspection(err) }
 

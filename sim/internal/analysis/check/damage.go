@@ -3,7 +3,7 @@ package check
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )

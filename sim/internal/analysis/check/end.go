@@ -3,7 +3,7 @@ package check
 import (
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"

@@ -1,6 +1,6 @@
 package check
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // horizon returns the lowest index that the checker still needs. Every server, including those that
 // are down, has compacted its on-disk log through that index. A server that has no snapshot yet

@@ -1,6 +1,6 @@
 package check
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // An offsetList is a list indexed by log index that omits the items before its base. For an index
 // below the base, at returns the item at the base, because the same snapshot covers both. An

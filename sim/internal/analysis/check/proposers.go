@@ -1,6 +1,6 @@
 package check
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // proposers maps the index and term of each uncommitted entry to the client request that it
 // carries. It covers only requests sent without a client session.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

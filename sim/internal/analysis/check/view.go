@@ -3,7 +3,7 @@ package check
 import (
 	"sort"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -1,7 +1,7 @@
 package cost
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

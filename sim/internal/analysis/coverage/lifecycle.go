@@ -3,7 +3,7 @@ package coverage
 import (
 	"math"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/record"
 )

@@ -10,7 +10,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

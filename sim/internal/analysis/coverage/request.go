@@ -1,7 +1,7 @@
 package coverage
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"

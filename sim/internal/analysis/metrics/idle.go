@@ -3,7 +3,7 @@ package metrics
 import (
 	"iter"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

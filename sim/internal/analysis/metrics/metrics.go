@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/encoding/trace"

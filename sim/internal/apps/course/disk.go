@@ -3,7 +3,7 @@ package course
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // write applies out to d.written, where it is not yet durable. It aborts the exercise if out is

@@ -3,7 +3,7 @@ package course
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // These rules from Figure 2 are cited by several exercises.

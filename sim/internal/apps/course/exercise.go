@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/watchdog"
 )

@@ -3,7 +3,7 @@ package course
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/memdisk"
 	"raftkv/sim/internal/vocabulary"

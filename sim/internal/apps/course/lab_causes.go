@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

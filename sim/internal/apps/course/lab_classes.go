@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/lab"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // This file contains the inputs that peers, timers, and clients send to n1, the server under test.

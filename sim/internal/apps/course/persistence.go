@@ -3,7 +3,7 @@ package course
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 const (

@@ -3,7 +3,7 @@ package course
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A prelude is a sequence of events that a server goes through before an exercise starts. Code that

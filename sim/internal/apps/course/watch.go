@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 )
 

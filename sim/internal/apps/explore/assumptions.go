@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // assumptions tracks three assumptions that reduce the number of states. They are tested during the

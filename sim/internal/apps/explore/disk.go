@@ -3,7 +3,7 @@ package explore
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/memdisk"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // An event is one step of an execution.

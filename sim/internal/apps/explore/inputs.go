@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // An action is a kind of event on a server. The zero action is the delivery of a message.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // majorityRule checks the quorum invariants: every leader was elected by a majority, and every

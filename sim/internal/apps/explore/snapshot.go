@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/world"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/memdisk"
 	"raftkv/sim/internal/text"

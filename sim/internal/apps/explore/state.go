@@ -3,7 +3,7 @@ package explore
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A cluster is a state without its messages: the servers, the committed log, and the counts of

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A stepTable interns every server state, message, and log that a search encounters, and memoizes

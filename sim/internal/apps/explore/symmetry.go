@@ -3,7 +3,7 @@ package explore
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A renaming is a permutation of the servers: it maps each position in a cluster to a new one. By

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/importer/source"
 	"raftkv/sim/internal/apps/importer/syntax"
 )

@@ -30,7 +30,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/faultverb"

@@ -3,7 +3,7 @@ package rehearse
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/random"

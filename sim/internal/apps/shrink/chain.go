@@ -3,7 +3,7 @@ package shrink
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/record"

@@ -3,7 +3,7 @@ package shrink
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"

@@ -61,8 +61,9 @@ func buildCombined(
 }
 
 // coldPackages lists the packages that a combined binary compiles without optimization, because
-// they use little CPU time in a search. All of them depend on package raft, so they must be
-// recompiled anyway. Any other package must not be listed, since it is already in the build cache.
+// they use little CPU time in a search. All of them depend on raft/api, which some bugs change, so
+// they must be recompiled anyway. Any other package must not be listed, since it is already in the
+// build cache.
 var coldPackages = []string{
 	"raftkv/sim/command",
 	"raftkv/sim/guest/wasm",

@@ -156,8 +156,8 @@ func TestColdPackagesDependOnRaft(t *testing.T) {
 		t.Fatalf("go list: %v", err)
 	}
 	for line := range strings.Lines(string(out)) {
-		if paths := strings.Fields(line); !slices.Contains(paths, "raftkv/raft") {
-			t.Errorf("%s does not depend on raftkv/raft", paths[0])
+		if paths := strings.Fields(line); !slices.Contains(paths, "raftkv/raft/api") {
+			t.Errorf("%s does not depend on raftkv/raft/api", paths[0])
 		}
 	}
 }

@@ -100,7 +100,7 @@ func TestMistakes(t *testing.T) {
 
 // dirsUnderTest lists the directories of the code under test. A bug anywhere else would be a bug in
 // the simulator or the checkers, and detecting it would validate nothing.
-var dirsUnderTest = []string{"raft", "kv", "sim/internal/world/server", "sim/internal/world/disk",
+var dirsUnderTest = []string{"raft", "raft/api", "kv", "sim/internal/world/server", "sim/internal/world/disk",
 	"sim/internal/world/disk/journal", "sim/internal/world/client", "sim/guest/multipaxos"}
 
 // prose matches a string of several words, or the text of a comment.

@@ -19,12 +19,12 @@ import (
 
 // mutated lists the files to mutate: all code that determines a server's behavior.
 var mutated = []string{
-	"raft/*.go", "kv/*.go", "sim/internal/world/server/*.go", "sim/internal/world/disk/*.go",
+	"raft/*.go", "raft/api/*.go", "kv/*.go", "sim/internal/world/server/*.go", "sim/internal/world/disk/*.go",
 	"sim/internal/world/disk/journal/*.go",
 }
 
 // unmutated lists the files and functions to skip, because they only inspect or copy state.
-var unmutated = []string{"raft/invariants.go", "raft/inspector.go", "raft/state.go",
+var unmutated = []string{"raft/invariants.go", "raft/inspector.go", "raft/state.go", "raft/api/state.go",
 	"sim/internal/world/server/inspect.go", "String", "Words", "CopyFrom"}
 
 // A mutant is a single change to the source.

@@ -87,14 +87,15 @@ func isBreak(r rune) bool { return r == ' ' || r == ':' }
 // skips source.go, which only embeds the others.
 func hashOfRaft(t *testing.T) string {
 	files, _ := filepath.Glob(root + "/raft/*.go")
+	types, _ := filepath.Glob(root + "/raft/api/*.go")
 	sum := sha256.New()
-	for _, file := range files {
+	for _, file := range append(files, types...) {
 		if !strings.HasSuffix(file, "_test.go") && filepath.Base(file) != "source.go" {
-			text, err := readSource(root, "raft/"+filepath.Base(file))
+			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			sum.Write([]byte(text))
+			sum.Write(text)
 		}
 	}
 	return fmt.Sprintf("%x", sum.Sum(nil)[:4])

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math/bits"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"

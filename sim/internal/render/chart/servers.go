@@ -1,7 +1,7 @@
 package chart
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 )
 

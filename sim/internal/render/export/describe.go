@@ -3,7 +3,7 @@ package export
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/vocabulary"

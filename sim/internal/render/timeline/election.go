@@ -3,7 +3,7 @@ package timeline
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"

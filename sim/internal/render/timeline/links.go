@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // links tracks the links that faults block.

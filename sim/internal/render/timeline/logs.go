@@ -3,7 +3,7 @@ package timeline
 import (
 	"cmp"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/record"
 )

@@ -3,7 +3,7 @@ package timeline
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -1,7 +1,7 @@
 package timeline
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

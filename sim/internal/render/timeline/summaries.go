@@ -3,7 +3,7 @@ package timeline
 import (
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

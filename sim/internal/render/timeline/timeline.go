@@ -6,7 +6,7 @@ import (
 	"io"
 	"math"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"

@@ -3,7 +3,7 @@ package timeline
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // printTransfer prints that a leader starts, rejects, or aborts a leadership transfer (thesis

@@ -6,7 +6,7 @@ import (
 	"html/template"
 	"io"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"

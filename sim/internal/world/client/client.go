@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

@@ -1,7 +1,7 @@
 package client
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

@@ -3,7 +3,7 @@ package disk
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/world/disk/journal"
 )
 

@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 )

@@ -19,7 +19,7 @@ package disk
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"

@@ -1,7 +1,7 @@
 package disk
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 )
 

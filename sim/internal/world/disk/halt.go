@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // Halt prepares the disk for manual stepping. It cancels the syncs in progress and clears all

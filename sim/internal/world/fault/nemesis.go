@@ -3,7 +3,7 @@ package fault
 import (
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"

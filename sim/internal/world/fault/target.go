@@ -1,7 +1,7 @@
 package fault
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"

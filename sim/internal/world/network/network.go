@@ -14,7 +14,7 @@ package network
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"

@@ -1,6 +1,6 @@
 package network
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // assignProfiles assigns a profile (a set of link parameters) to every server and client link,
 // applying the overrides in [Config].Differences.

@@ -3,7 +3,7 @@ package network
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 )
 

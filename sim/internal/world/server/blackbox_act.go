@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
 )

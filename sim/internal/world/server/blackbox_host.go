@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/disk"

@@ -3,7 +3,7 @@ package server
 import (
 	"errors"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/world/disk/journal"

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
 )

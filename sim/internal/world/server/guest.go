@@ -1,7 +1,7 @@
 package server
 
 import (
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"

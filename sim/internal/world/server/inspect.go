@@ -4,7 +4,7 @@ import (
 	"math/bits"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 )

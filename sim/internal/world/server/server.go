@@ -15,7 +15,7 @@ package server
 
 import (
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"

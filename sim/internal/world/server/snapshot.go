@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/record"
 )
 

@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // Submissions lists the commands that were submitted to the black boxes of one run. A black box

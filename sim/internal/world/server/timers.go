@@ -3,7 +3,7 @@ package server
 import (
 	"math/bits"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/incident"
 	"raftkv/sim/internal/apps/logs/lines"

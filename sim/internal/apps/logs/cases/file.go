@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/lines"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"

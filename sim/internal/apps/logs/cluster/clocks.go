@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // correctClocks estimates the offset of each clock and corrects all times. It does not try to

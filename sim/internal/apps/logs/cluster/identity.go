@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/lines"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/lines"
 )
 

@@ -3,7 +3,7 @@ package incident
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/lines"
 )
 

@@ -1,6 +1,6 @@
 package lines
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // Probe is the Message of a fact about etcd's health checks, which are not Raft messages.
 const Probe = raft.MessageTypeCount

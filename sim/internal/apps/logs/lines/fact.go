@@ -8,7 +8,7 @@ package lines
 import (
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // Log is the parsed content of a set of files.

@@ -1,6 +1,6 @@
 package lines
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // hashicorpPatterns are the messages of hashicorp/raft since 1.2.0. It logs most votes only at
 // level DEBUG.

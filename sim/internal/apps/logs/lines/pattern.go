@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A pattern describes one log message. Its text is literal, with a field of the fact in each pair

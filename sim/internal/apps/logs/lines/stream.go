@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A stream collects the facts of a Stream in line order, merging repeated lines.

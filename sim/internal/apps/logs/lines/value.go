@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // put stores a value in a field of f. It reports whether the value is valid.

@@ -3,7 +3,7 @@ package records
 import (
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/lines"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/apps/logs/incident"
 	"raftkv/sim/record"

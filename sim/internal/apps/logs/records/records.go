@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/apps/logs/cluster"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/incident"
 	"raftkv/sim/internal/apps/logs/lines"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/incident"
 	"raftkv/sim/internal/apps/logs/lines"

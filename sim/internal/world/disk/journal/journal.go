@@ -24,7 +24,7 @@ import (
 	"errors"
 	"fmt"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/stored"
 )
 

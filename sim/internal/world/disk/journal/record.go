@@ -5,7 +5,7 @@ import (
 	"errors"
 	"hash/crc32"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/stored"
 )
 

@@ -1,6 +1,6 @@
 package journal
 
-import "raftkv/raft"
+import raft "raftkv/raft/api"
 
 // Replay rebuilds a server's state by applying records in order. The zero value is ready to use.
 type Replay struct {

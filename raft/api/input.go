@@ -57,14 +57,7 @@ type HardState struct {
 	CurrentTerm Term
 	VotedFor    ServerID // None if the server has not voted in CurrentTerm
 
-	Lacks Loss // entries that the disk has lost, if any: see repair.go
-}
-
-// keeps reports whether a server that has h on disk cannot break a promise. A later term keeps the
-// promises of all earlier terms.
-func (h *HardState) keeps(p Promise) bool {
-	return h.CurrentTerm > p.CurrentTerm || h.CurrentTerm == p.CurrentTerm &&
-		(p.VotedFor == None || p.VotedFor == h.VotedFor)
+	Lacks Loss // entries that the disk has lost, if any: see ../repair.go
 }
 
 // LogState identifies an entry, and with it the whole log through that entry (§5.3, Log Matching).

@@ -79,7 +79,7 @@ type Message struct {
 
 	// AppendEntriesResponse, accepted: the sender's log matches the leader's through the entry at
 	// MatchIndex, of MatchTerm, and is durable. If requests arrive out of order, that is less or
-	// more than the request had: see reorder.go.
+	// more than the request had: see ../reorder.go.
 	MatchIndex Index
 	MatchTerm  Term
 

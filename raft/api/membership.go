@@ -142,11 +142,6 @@ func (m Membership) Words(list func(ServerSet) string) string {
 	return text
 }
 
-// isPossible reports whether a cluster may change to this configuration.
-func (m Membership) isPossible() bool {
-	return m.Voters != 0 && m.Voters&m.Learners == 0 && !m.IsJoint() && !m.Members().Has(None)
-}
-
 // membershipSize is the length of an encoded configuration: three sets.
 const membershipSize = 3 * 8
 
