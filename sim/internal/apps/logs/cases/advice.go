@@ -28,8 +28,7 @@ type Advice struct {
 // it saves at least half of the time without a leader with 95% confidence. Otherwise, or if c is
 // nil, Advise returns nil.
 func (c *Case) Advise() *Advice {
-	if c == nil || c.loss.Disruptor == nil || c.preVote != lines.Off ||
-		c.in.Cluster.Log.Other == lines.Swarm {
+	if c == nil || !c.lacksPreVote() {
 		return nil
 	}
 	fixed := *c
@@ -55,6 +54,13 @@ func (c *Case) Advise() *Advice {
 		}
 	}
 	return a
+}
+
+// lacksPreVote reports whether a server without PreVote deposed the leader. Docker Swarm is exempt
+// because it has no such setting.
+func (c *Case) lacksPreVote() bool {
+	return c.loss.Disruptor != nil && c.preVote == lines.Off &&
+		c.in.Cluster.Log.Other != lines.Swarm
 }
 
 // simulate returns the nanoseconds without a leader for each seed, or nil if a run fails.

@@ -75,7 +75,8 @@ func chooseLoss(in *incident.Incident) (best *incident.Leadership) {
 		return 1
 	}
 	for _, l := range in.Leaderships {
-		if l.End != nil && !l.End.At.Before(in.From) && (best == nil || rank(l) >= rank(best)) {
+		lostInPeriod := l.End != nil && !l.End.At.Before(in.From)
+		if lostInPeriod && (best == nil || rank(l) >= rank(best)) {
 			best = l
 		}
 	}
@@ -85,8 +86,7 @@ func chooseLoss(in *incident.Incident) (best *incident.Leadership) {
 func (c *Case) findMembers() {
 	voters := raft.Servers(len(c.in.Cluster.Servers))
 	c.size = 3 // logs that name two servers more likely lack the third
-	if m := c.in.MembershipAt(c.loss.End.At); m != nil && m.Event != nil &&
-		m.Voters.Has(c.loss.Leader) {
+	if m := c.in.MembershipAt(c.loss.End.At); m.IsListed() && m.Voters.Has(c.loss.Leader) {
 		voters, c.size, c.counted = m.Voters, m.Size, true
 	}
 	for id := voters.Next(raft.None); id != raft.None; id = voters.Next(id) {

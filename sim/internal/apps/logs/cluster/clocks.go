@@ -35,11 +35,13 @@ const (
 func (c *Cluster) HasDisjointLogs() bool {
 	return slices.ContainsFunc(c.Servers, func(a Server) bool {
 		return slices.ContainsFunc(c.Servers, func(b Server) bool {
-			apart := a.From.Sub(b.To)
-			return a.HasLog && b.HasLog && apart > 2*zoneStep && apart < 2*maxZone
+			return a.HasLog && b.HasLog && couldBeZones(a.From.Sub(b.To))
 		})
 	})
 }
+
+// couldBeZones reports whether a difference of time zones could account for a gap between logs.
+func couldBeZones(gap time.Duration) bool { return gap > 2*zoneStep && gap < 2*maxZone }
 
 // split moves the part of the clock's offset that is a time zone difference to Zone.
 func (c *Clock) split() {
@@ -156,19 +158,22 @@ func (b bounds) clocks() []Clock {
 func (b bounds) agreeing(with int) (n int) {
 	for i := range b {
 		least, most := -b[i][with], b[with][i]
-		if least > -unbounded && most < unbounded && least <= drift && most >= -drift {
+		if isBounded(least, most) && least <= drift && most >= -drift {
 			n++
 		}
 	}
 	return n
 }
 
+// isBounded reports whether messages limit an offset on both sides.
+func isBounded(least, most time.Duration) bool { return least > -unbounded && most < unbounded }
+
 // clockWithin returns a clock whose offset is in [least, most], and is 0 if possible.
 func clockWithin(least, most time.Duration) Clock {
-	switch {
-	case least <= 0 && most >= 0 && (least == -unbounded || most == unbounded):
+	switch canBeZero := least <= 0 && most >= 0; {
+	case canBeZero && !isBounded(least, most):
 		return Clock{}
-	case least <= 0 && most >= 0:
+	case canBeZero:
 		return Clock{Uncertainty: max(-least, most, 1)}
 	case least == -unbounded:
 		return Clock{Offset: most}

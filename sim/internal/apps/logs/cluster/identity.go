@@ -31,8 +31,7 @@ func identify(log *lines.Log) *directory {
 	for i := range log.Facts {
 		f := &log.Facts[i]
 		d.add(f.Peer, f.Leader)
-		if f.Settings != nil && !d.ambiguous[i] &&
-			(log.Unconfirmed == "" || f.Settings.Name != log.Unconfirmed) {
+		if f.Settings != nil && !d.ambiguous[i] && !isUnconfirmed(log, f.Settings.Name) {
 			d.nickname[d.writers[i]] = cmp.Or(d.nickname[d.writers[i]], f.Settings.Name)
 			for _, m := range f.Settings.Members {
 				d.nickname[m.Address] = m.Name
@@ -56,6 +55,11 @@ func identify(log *lines.Log) *directory {
 	}
 	d.findAmbiguous(log) // some writers have turned out to be the same
 	return d
+}
+
+// isUnconfirmed reports whether name may have been cut off by the end of a file.
+func isUnconfirmed(log *lines.Log, name string) bool {
+	return name != "" && name == log.Unconfirmed
 }
 
 // findWriters finds the writer of each fact. A line that names none belongs to the previous writer
@@ -96,9 +100,8 @@ func (d *directory) findAmbiguous(log *lines.Log) {
 		f := &log.Facts[i]
 		differs := next.Self != "" && next.Stream == f.Stream &&
 			d.find(next.Self) != d.find(d.writers[i])
-		ownPeer := isID(f.Peer) && f.Peer == d.writers[i] &&
-			(f.Kind == lines.PeerActive || f.Kind == lines.PeerUnreachable)
-		if ownPeer || differs && f.Self != "" && !restarts && f.At.Sub(next.At) <= drift {
+		interleaves := f.Self != "" && !restarts && f.At.Sub(next.At) <= drift
+		if isOwnPeer(f, d.writers[i]) || differs && interleaves {
 			mixed[f.Stream] = true
 		}
 		if f.Self != "" {
@@ -112,12 +115,20 @@ func (d *directory) findAmbiguous(log *lines.Log) {
 			timeout = nil
 		}
 		changes := f.Kind == lines.Configuration || f.Kind == lines.MemberRemoved
-		d.ambiguous[i] = differs || changes && timeout != nil && timeout.Stream == f.Stream
+		asFollower := timeout != nil && timeout.Stream == f.Stream
+		d.ambiguous[i] = differs || changes && asFollower
 	}
 	for i := range log.Facts {
 		f := &log.Facts[i]
 		d.ambiguous[i] = f.Self == "" && (d.ambiguous[i] || mixed[f.Stream])
 	}
+}
+
+// isOwnPeer reports whether f is about a connection to its supposed writer, which shows that
+// another server wrote it.
+func isOwnPeer(f *lines.Fact, writer string) bool {
+	isConnection := f.Kind == lines.PeerActive || f.Kind == lines.PeerUnreachable
+	return isConnection && f.Peer == writer && isID(writer)
 }
 
 // isAddress reports whether name is an address or an ID, which are unique. Member names, such as
@@ -207,9 +218,12 @@ func (d *directory) joinLeaders(log *lines.Log) {
 // isOfHost reports whether name is host, possibly with a suffix: n1.dc1, or n1v if host ends in a
 // digit.
 func isOfHost(name, host string) bool {
-	rest, begins := strings.CutPrefix(name, host)
+	suffix, begins := strings.CutPrefix(name, host)
+	if !begins || suffix == "" {
+		return begins
+	}
 	numbered := strings.ContainsAny(host[len(host)-1:], "0123456789") && !isID(name)
-	return begins && (rest == "" || rest[0] == '.' || numbered && rest[0] >= 'a')
+	return suffix[0] == '.' || numbered && suffix[0] >= 'a'
 }
 
 // several is the writer of a stream that has more than one.
@@ -252,10 +266,12 @@ func (d *directory) joinByElimination(log *lines.Log) {
 			short = short.without(d.writers[i : i+1])
 		}
 	}
+	if log.Partial || len(short) > 0 {
+		return
+	}
 	for range d.anonymous {
 		free, logged := d.unclaimed()
-		if len(free) != len(d.anonymous) || len(logged) < minDisjoint || log.Partial ||
-			len(short) > 0 {
+		if len(free) != len(d.anonymous) || len(logged) < minDisjoint {
 			return
 		}
 		at := slices.IndexFunc(d.anonymous, func(place string) bool {

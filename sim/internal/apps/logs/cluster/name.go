@@ -32,8 +32,8 @@ func (c *Cluster) name(log *lines.Log, d *directory) {
 		isOther := func(name string) bool { return d.find(name) != d.servers[i] }
 		s.IDs = slices.DeleteFunc(slices.Clone(d.known), isOther)
 		at := slices.Index(d.writers, s.IDs[0])
-		s.Nameless = len(s.IDs) == 1 && at >= 0 && log.Facts[at].Self == "" &&
-			slices.Contains(d.anonymous, s.IDs[0])
+		isPlace := at >= 0 && log.Facts[at].Self == "" && slices.Contains(d.anonymous, s.IDs[0])
+		s.Nameless = isPlace && len(s.IDs) == 1
 		switch {
 		case s.Name != "":
 		case !s.Nameless:
@@ -64,12 +64,14 @@ func short(name string) string {
 func (d *directory) nicknames() []string {
 	names := make([]string, len(d.servers))
 	for _, name := range d.known {
-		if nick := d.nickname[name]; nick != "" && (len(nick) != 36 || !isID(nick)) { // not a UUID
+		if nick := d.nickname[name]; nick != "" && !isUUID(nick) {
 			names[d.id(name)-1] = nick
 		}
 	}
 	return names
 }
+
+func isUUID(name string) bool { return len(name) == 36 && isID(name) }
 
 // places returns the host and the file of each server's lines, or "" if there are several.
 func (d *directory) places(log *lines.Log) (hosts, files []string) {
@@ -108,8 +110,9 @@ func distinctParts(files []string) []string {
 				return len(other) > 0 && (at >= len(other) || other[at] != words[at])
 			})
 		}
+		extendsName := func(at int) bool { return differs(at) && !isID(words[at]) }
 		from, to := 0, 0
-		for ; to < len(words) && (from == to || differs(to) && !isID(words[to])); to++ {
+		for ; to < len(words) && (from == to || extendsName(to)); to++ {
 			if !differs(to) {
 				from++
 			}

@@ -41,20 +41,25 @@ func (m *entry) resolution() time.Duration {
 // nextServer returns the server whose next event comes first, skipping events that wait for their
 // cause unless all do. It returns -1 if no events are left.
 func nextServer(logs []serverLog, next []int) int {
-	first, waits := -1, true
+	first := -1
 	for i, log := range logs {
 		if next[i] == len(log) {
 			continue
 		}
-		if m := &log[next[i]]; first < 0 || waits && !m.waits() ||
-			waits == m.waits() && m.before(&logs[first][next[first]]) {
-			first, waits = i, m.waits()
+		if first < 0 || log[next[i]].goesBefore(&logs[first][next[first]]) {
+			first = i
 		}
 	}
 	return first
 }
 
-func (m *entry) before(o *entry) bool { return m.from.Add(m.setBack - o.setBack).Before(o.from) }
+// goesBefore reports whether m should be placed before o, an entry of another server.
+func (m *entry) goesBefore(o *entry) bool {
+	if m.waits() != o.waits() {
+		return o.waits()
+	}
+	return m.from.Add(m.setBack - o.setBack).Before(o.from)
+}
 
 // waits reports whether m has a cause that is not yet placed and that the clocks do not rule out.
 func (m *entry) waits() bool {
@@ -86,7 +91,7 @@ func link(logs []serverLog) {
 	for _, log := range logs {
 		for i := range log {
 			m, key := &log[i], log[i].receives()
-			if key.what == 0 || key.term == 0 || m.Peer == m.Server || m.Count > 0 {
+			if key.what == 0 || key.term == 0 || m.Peer == m.Server {
 				continue
 			}
 			if other := arrived[key]; other != nil && other.Kind == m.Kind && key.to != raft.None {

@@ -42,10 +42,16 @@ func (c *Cluster) indexStreams() {
 			first, last := c.Resolve(&g.First), c.Resolve(&g.Last)
 			c.extend(first)
 			c.extend(last)
-			c.ClocksInconsistent = c.ClocksInconsistent || HasTime(last.At) &&
-				first.At.Sub(last.At) > drift && !c.Log.Streams[last.Stream].Reversed
+			if goesBack(first, last) && !c.Log.Streams[last.Stream].Reversed {
+				c.ClocksInconsistent = true
+			}
 		}
 	}
+}
+
+// goesBack reports whether a later line has a time that is clearly before that of an earlier one.
+func goesBack(earlier, later *Event) bool {
+	return HasTime(later.At) && earlier.At.Sub(later.At) > drift
 }
 
 func (c *Cluster) extend(e *Event) {

@@ -78,8 +78,12 @@ func (g *group) isSeparate(other *group) bool {
 	case len(g.ids) >= minDisjoint && len(other.ids) >= minDisjoint:
 		return true
 	}
-	return !g.from.IsZero() && !other.from.IsZero() &&
-		(g.from.Sub(other.to) > maxSeparation || other.from.Sub(g.to) > maxSeparation)
+	return g.endsLongBefore(other) || other.endsLongBefore(g)
+}
+
+// endsLongBefore reports whether no time zones could make g overlap a later group.
+func (g *group) endsLongBefore(later *group) bool {
+	return !g.from.IsZero() && later.from.Sub(g.to) > maxSeparation
 }
 
 // names reports whether the group has an ID or a prefix of it.
@@ -154,7 +158,7 @@ func (g *group) observe(f *lines.Fact) {
 	case lines.BecameFollower, lines.BecameCandidate, lines.BecameLeader:
 		if strings.Contains(f.Self, ":") {
 			g.program = hashicorpRaft
-		} else if isID(f.Self) && !strings.Contains(f.Self, "-") {
+		} else if isID(f.Self) {
 			g.program = etcdRaft
 		}
 	}
@@ -179,7 +183,7 @@ func hostsWithSameID(log *lines.Log) nameSet {
 	hosts := make(map[string]nameSet)
 	for i := range log.Facts {
 		number, host := log.Facts[i].Self, log.Streams[log.Facts[i].Stream].Name
-		if host == "" || number == "" || isID(number) || strings.Trim(number, "0123456789") != "" {
+		if host == "" || !isSmallID(number) {
 			continue
 		}
 		if hosts[number] = hosts[number].with(host); len(hosts[number]) > 1 {
@@ -187,6 +191,11 @@ func hostsWithSameID(log *lines.Log) nameSet {
 		}
 	}
 	return nil
+}
+
+// isSmallID reports whether name is a server's number within a group, rather than a unique ID.
+func isSmallID(name string) bool {
+	return name != "" && !isID(name) && strings.Trim(name, "0123456789") == ""
 }
 
 // list joins the first few names with sep.
@@ -213,7 +222,7 @@ func (c *Cluster) dropOldCluster(logs []serverLog) {
 			continue
 		}
 		at := log.since(c.Recreated)
-		joins := at < len(log) && (at > 0 && log[at].IsStart() || log[0].from.After(oldEnd))
+		joins := at < len(log) && log.isFreshAt(at, oldEnd)
 		if starts[i] = at; !joins && (at < len(log) || log[at-1].from.After(c.Recreated)) {
 			c.Recreated = time.Time{} // this server stays in the old cluster
 		}
@@ -223,30 +232,41 @@ func (c *Cluster) dropOldCluster(logs []serverLog) {
 	}
 }
 
+// isFreshAt reports whether the server restarts at l[at], or has no line from before oldEnd.
+func (l serverLog) isFreshAt(at int, oldEnd time.Time) bool {
+	return at > 0 && l[at].IsStart() || l[0].from.After(oldEnd)
+}
+
 // lastRecreation returns the index of the last start after which a term got a leader again, or 0. A
 // server that merely lost its disk learns the current term instead.
 func (l serverLog) lastRecreation() (at int) {
 	start, led := 0, raft.Term(0)
 	for i := range l {
 		m, previous := &l[i], &l[max(i-1, 0)]
+		inOrder := !m.from.Before(previous.from) // otherwise an older log was appended
 		switch {
 		case m.Kind == lines.Restored && m.Term >= max(led, 1):
 			start = 0 // it has kept its state
 		case m.Kind == lines.Restored && start > 0 && l[start].Kind == lines.Started:
-		case m.IsStart() && !m.from.Before(previous.from): // otherwise an older log was appended
+		case m.IsStart() && inOrder:
 			start = i
 		case m.Term > 0 && (m.Kind == lines.BecameLeader || m.Kind == lines.LeaderSeen):
-			if start == 0 && m.Kind == lines.BecameLeader && !m.from.Before(previous.from) &&
-				m.Term < led {
+			winsOldTerm := m.Kind == lines.BecameLeader && m.Term < led
+			if start == 0 && winsOldTerm && inOrder {
 				start = i // the log omits the start
 			}
-			if start > 0 && (m.Term < led || m.Term == led && m.Kind == lines.BecameLeader) {
+			if start > 0 && m.reusesTerm(led) {
 				at, led = start, 0
 			}
 			start, led = 0, max(led, m.Term)
 		}
 	}
 	return at
+}
+
+// reusesTerm reports whether m shows a new leader in a term up to led, which has had one.
+func (m *entry) reusesTerm(led raft.Term) bool {
+	return m.Term < led || m.Term == led && m.Kind == lines.BecameLeader
 }
 
 // since returns the index of the start that is nearest to the creation of a cluster. Without one

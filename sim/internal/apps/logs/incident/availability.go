@@ -22,6 +22,8 @@ type Downtime struct {
 	Refused *Event // the last refused connection, or nil
 }
 
+func (d *Downtime) isOverAt(at time.Time) bool { return d.To != nil && !d.To.At.After(at) }
+
 // A Link is a period in which one server could not reach another.
 type Link struct {
 	From, To raft.ServerID
@@ -38,6 +40,9 @@ type Membership struct {
 	Changed bool
 	Added   *Event // the line about the new member that follows Event, or nil
 }
+
+// IsListed reports whether a line lists the voters. m may be nil.
+func (m *Membership) IsListed() bool { return m != nil && m.Event != nil }
 
 // Quorum returns the size of a majority.
 func (m *Membership) Quorum() int { return m.Size/2 + 1 }
@@ -65,27 +70,7 @@ func (a *analyzer) trackProcess(s *serverState, e *Event) {
 	case lines.Stopping, lines.Exited:
 		s.stop = cmp.Or(s.stop, e) // a later fatal error may be from a failed restart
 	case lines.Started, lines.Restored:
-		starting := s.stop == nil && s.started != nil && s.isStarting(e)
-		// People often quote a log's last line above the log, so a restart needs a later line.
-		unordered := s.stop != nil && s.stop.Gaps != e.Gaps &&
-			!a.Cluster.Server(e.Server).To.After(s.stop.At)
-		if s.restored = nil; e.Kind == lines.Restored {
-			s.restored = e
-		}
-		if starting || unordered && (e.Text == "" || e.Text == lines.RaftStart) {
-			break
-		}
-		if s.stop != nil || s.closed != nil && s.last != nil && !a.isStale(s, e) &&
-			(a.etcd || s.refused != nil) {
-			a.addDowntime(e.Server, e)
-		} else if s.last != nil && s.last.Kind != lines.PeerAddress {
-			a.Changes = append(a.Changes, e)
-		}
-		if s.started != nil || s.stop != nil {
-			a.Restarts = append(a.Restarts, e)
-		}
-		s.started, s.stop, s.links, s.forced = e, nil, nil, false
-		s.closed, s.refused, s.moved = nil, nil, false
+		a.onStart(s, e)
 	default:
 		if s.stop != nil && e.At.Sub(s.stop.At) > lines.MaxShutdown {
 			a.Changes, s.stop = append(a.Changes, s.stop), nil // the log lacks the start
@@ -94,6 +79,49 @@ func (a *analyzer) trackProcess(s *serverState, e *Event) {
 	if s.closed != nil && e.At.Sub(s.closed.At) > maxSkew {
 		s.closed, s.refused = nil, nil
 	}
+}
+
+func (a *analyzer) onStart(s *serverState, e *Event) {
+	continues := s.stop == nil && s.started != nil && s.isStarting(e)
+	if s.restored = nil; e.Kind == lines.Restored {
+		s.restored = e
+	}
+	if continues || a.mayPrecedeStop(s, e) {
+		return
+	}
+	if s.stop != nil || a.wasSeenDown(s, e) {
+		a.addDowntime(e.Server, e)
+	} else if s.last != nil && s.last.Kind != lines.PeerAddress {
+		a.Changes = append(a.Changes, e)
+	}
+	if s.started != nil || s.stop != nil {
+		a.Restarts = append(a.Restarts, e)
+	}
+	s.started, s.stop, s.links, s.forced = e, nil, nil, false
+	s.closed, s.refused, s.moved = nil, nil, false
+}
+
+// mayPrecedeStop reports whether a start may belong to the process that has already logged its
+// stop. People often quote a log's last line above the log, so a restart needs a later line.
+func (a *analyzer) mayPrecedeStop(s *serverState, start *Event) bool {
+	if start.Text != "" && start.Text != lines.RaftStart {
+		return false // the line itself shows another process
+	}
+	return s.stop != nil && s.stop.Gaps != start.Gaps &&
+		!a.Cluster.Server(start.Server).To.After(s.stop.At)
+}
+
+// wasSeenDown reports whether the peers' connections show that s was down before a start.
+func (a *analyzer) wasSeenDown(s *serverState, start *Event) bool {
+	if s.closed == nil || s.last == nil {
+		return false
+	}
+	return a.etcd || a.isRefusing(s, start)
+}
+
+// isRefusing reports whether s has refused a connection, and cannot have recovered before e.
+func (a *analyzer) isRefusing(s *serverState, e *Event) bool {
+	return s.refused != nil && !a.isStale(s, e)
 }
 
 // maxSkew is how much later than a peer's notice of its death a server's last line may be.
@@ -164,8 +192,10 @@ func (a *analyzer) trackLinks(s *serverState, e *Event) {
 // timeout is that of an earlier request, and etcd logs the result of a probe up to 5s later.
 func (a *analyzer) precedesContact(e *Event, contact time.Time) bool {
 	age := e.Last().Sub(contact)
-	return age < time.Second && strings.Contains(e.Text, "timeout") ||
-		age < 5*time.Second && e.Message == lines.Probe
+	if e.Message == lines.Probe {
+		return age < 5*time.Second
+	}
+	return age < time.Second && strings.Contains(e.Text, "timeout")
 }
 
 func (s *serverState) reconnect(peer raft.ServerID, e *Event) {
@@ -187,8 +217,7 @@ func (a *analyzer) noteAlive(id raft.ServerID, e *Event) {
 		s.stop = nil
 	case s.closed == nil, e.Kind != lines.PeerActive && e.At.Sub(s.closed.At) <= maxSkew:
 		return // the message may have been in flight
-	case s.stop == nil && s.refused != nil && !a.isStale(s, e) &&
-		logEnd.Sub(s.closed.At) <= maxSkew:
+	case s.stop == nil && a.isRefusing(s, e) && logEnd.Sub(s.closed.At) <= maxSkew:
 		a.addDowntime(id, e)
 	}
 	s.closed, s.refused = nil, nil
@@ -198,8 +227,8 @@ func (a *analyzer) noteAlive(id raft.ServerID, e *Event) {
 func (a *analyzer) failsWithin(d time.Duration, id raft.ServerID, e *Event) bool {
 	later := a.Cluster.Events[e.Order:min(len(a.Cluster.Events), e.Order+maxLookBack)]
 	return slices.ContainsFunc(later, func(x Event) bool {
-		return x.Kind == lines.PeerUnreachable && x.Peer == id && x.Message != lines.Probe &&
-			x.At.Sub(e.At) < d
+		failsNow := x.Kind == lines.PeerUnreachable && x.Message != lines.Probe
+		return failsNow && x.Peer == id && x.At.Sub(e.At) < d
 	})
 }
 
@@ -209,7 +238,8 @@ func (a *analyzer) noteFailure(s *serverState, e *Event) {
 	refused := strings.Contains(e.Text, "refused")
 	closed := refused || strings.HasSuffix(e.Text, "EOF") ||
 		strings.Contains(e.Text, "reset by peer")
-	if e.Text != "" && !closed && !strings.Contains(e.Text, "pipe") || a.isStale(s, e) {
+	mayBeRunning := e.Text != "" && !closed && !strings.Contains(e.Text, "pipe")
+	if mayBeRunning || a.isStale(s, e) {
 		s.closed, s.refused = nil, nil
 	}
 	if s.moved {
@@ -238,11 +268,9 @@ func (a *analyzer) finishDowntimes() {
 	for i := range a.Cluster.Servers {
 		id := raft.ServerID(i + 1)
 		s := &a.servers[id]
-		silent := s.refused != nil && a.To.Sub(s.refused.Last()) <= maxSilence &&
-			(!a.Cluster.Server(id).To.After(s.closed.At.Add(maxSkew)) || a.To.Before(a.Cluster.End))
-		if s.stop != nil || silent {
+		if s.stop != nil || a.refusesUntilEnd(id) {
 			a.addDowntime(id, nil)
-		} else if s.closed != nil && a.etcd && s.next != nil && s.next.IsStart() {
+		} else if s.closed != nil && a.etcd && s.startsNext() {
 			a.addDowntime(id, s.next) // the restart is after the period of interest
 		}
 	}
@@ -251,13 +279,27 @@ func (a *analyzer) finishDowntimes() {
 	})
 }
 
+// refusesUntilEnd reports whether a server was refusing connections at the end of the period of
+// interest, and its own log does not contradict that.
+func (a *analyzer) refusesUntilEnd(id raft.ServerID) bool {
+	s := &a.servers[id]
+	if s.refused == nil || a.To.Sub(s.refused.Last()) > maxSilence {
+		return false
+	}
+	logContinues := a.Cluster.Server(id).To.After(s.closed.At.Add(maxSkew))
+	return !logContinues || a.To.Before(a.Cluster.End)
+}
+
+// startsNext reports whether the server's first line after the period of interest is a start.
+func (s *serverState) startsNext() bool { return s.next != nil && s.next.IsStart() }
+
 func (a *analyzer) trackMembership(s *serverState, e *Event) {
 	switch e.Kind {
 	case lines.Started, lines.Restored:
 		if s.joining = a.etcd; len(e.Fact.Voters) > 0 {
 			s.config = e
 			// A starting server may have missed a change.
-			if n := len(a.Memberships); !s.joining && (n == 0 || !a.Memberships[n-1].Changed) {
+			if m := a.lastMembership(); !s.joining && (m == nil || !m.Changed) {
 				a.setMembership(Membership{Event: e})
 			}
 		}
@@ -265,36 +307,32 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 		s.forced, a.Forced = true, e
 		a.Changes = append(a.Changes, e)
 	case lines.Configuration:
-		if old := s.config; old != nil && e.Self != "" && !s.joining &&
-			e.At.Sub(old.At) < maxSkew && cmp.Or(s.leading, s.following) == nil &&
-			len(e.Fact.Voters) != len(old.Fact.Voters) {
-			a.Memberships, s.joining = slices.DeleteFunc(a.Memberships, func(m Membership) bool {
-				return m.Event == old || len(a.Leaderships) == 0 && m.Event.Server == e.Server
-			}), true // the log lacks the start after which these changes were replayed
+		if !s.joining && s.isReplay(e) { // the log lacks the start
+			s.joining = true
+			a.Memberships = slices.DeleteFunc(a.Memberships, func(m Membership) bool {
+				return m.Event == s.config || len(a.Leaderships) == 0 && m.Event.Server == e.Server
+			})
 		}
 		if s.config = e; !s.joining {
 			a.setMembership(Membership{Event: e, Changed: true})
 		}
 	case lines.PeerAddress:
-		if n := len(a.Memberships); n > 0 && a.etcd && a.Memberships[n-1].Event == s.last &&
-			s.last.Voters.Has(e.Peer) {
-			a.Memberships[n-1].Added = e
-		} else if a.etcd && s.started != nil && !s.joining && e.Message != raft.InstallSnapshot &&
-			(s.config == nil || s.config.Kind == lines.Restored) {
-			a.Changes = append(a.Changes, e) // etcd 3.3 and earlier log no new list of the voters
+		if a.etcd {
+			a.onMemberAdded(s, e)
 		}
 	case lines.BecameCandidate, lines.BecamePreCandidate:
 		// Only voters campaign. hashicorp/raft does not log the changes that a follower receives.
-		a.Memberships = slices.DeleteFunc(a.Memberships, func(m Membership) bool {
-			return m.Event == s.config && !m.Changed && !a.etcd && !m.Voters.Has(e.Server) &&
-				!a.Cluster.Server(e.Server).Nameless
-		})
+		if !a.etcd && !a.Cluster.Server(e.Server).Nameless {
+			a.Memberships = slices.DeleteFunc(a.Memberships, func(m Membership) bool {
+				return m.Event == s.config && !m.Changed && !m.Voters.Has(e.Server)
+			})
+		}
 	case lines.Published:
 		if s.joining = false; s.config != nil {
 			a.setMembership(Membership{Event: s.config})
 		}
 	case lines.MemberRemoved, lines.MemberMoved:
-		if e.Kind == lines.MemberMoved && e.Peer != raft.None {
+		if e.Kind == lines.MemberMoved {
 			a.servers[e.Peer].moved = true
 		}
 		if !s.joining || s.forced {
@@ -303,27 +341,62 @@ func (a *analyzer) trackMembership(s *serverState, e *Event) {
 	}
 }
 
+// isReplay reports whether a configuration of etcd is an old one that it applies again after a
+// start. It then adds or removes voters in quick succession, before it knows a leader.
+func (s *serverState) isReplay(e *Event) bool {
+	if s.config == nil || e.Self == "" || cmp.Or(s.leading, s.following) != nil {
+		return false
+	}
+	return e.At.Sub(s.config.At) < maxSkew && len(e.Fact.Voters) != len(s.config.Fact.Voters)
+}
+
+// onMemberAdded handles a line in which etcd lists a member with its address.
+func (a *analyzer) onMemberAdded(s *serverState, e *Event) {
+	if m := a.lastMembership(); m != nil && m.Event == s.last && s.last.Voters.Has(e.Peer) {
+		m.Added = e
+		return
+	}
+	isNew := s.started != nil && !s.joining && e.Message != raft.InstallSnapshot
+	listsVoters := s.config != nil && s.config.Kind != lines.Restored // since etcd 3.4
+	if isNew && !listsVoters {
+		a.Changes = append(a.Changes, e)
+	}
+}
+
+// lastMembership returns the latest membership so far, or nil.
+func (a *analyzer) lastMembership() *Membership {
+	if len(a.Memberships) == 0 {
+		return nil
+	}
+	return &a.Memberships[len(a.Memberships)-1]
+}
+
 // setMembership records m unless it repeats the current membership.
 func (a *analyzer) setMembership(m Membership) {
 	m.Voters, m.Size = m.Event.Voters, len(m.Event.Fact.Voters)
-	if n := len(a.Memberships); m.Size == 0 ||
-		n > 0 && a.Memberships[n-1].Voters == m.Voters && a.Memberships[n-1].Size == m.Size {
-		return
+	last := a.lastMembership()
+	repeats := last != nil && last.Voters == m.Voters && last.Size == m.Size
+	if m.Size > 0 && !repeats {
+		a.Memberships = append(a.Memberships, m)
 	}
-	a.Memberships = append(a.Memberships, m)
 }
 
 // assumeMembership supplies the voters that a starting server loaded, if it then found no leader.
 // If no line lists the voters, it assumes all servers that the logs name.
 func (a *analyzer) assumeMembership() {
+	if a.Forced != nil {
+		return
+	}
+	last := a.lastLeadership()
+	leaderResigned := last != nil && last.Own != nil
 	for i := range a.servers {
-		s, n := &a.servers[i], len(a.Leaderships)
-		if s.joining && s.config != nil && s.campaign != nil && a.Forced == nil &&
-			(len(a.Memberships) == 0 || n > 0 && a.Leaderships[n-1].Own != nil) {
+		s := &a.servers[i]
+		campaignsSinceStart := s.joining && s.config != nil && s.campaign != nil
+		if campaignsSinceStart && (len(a.Memberships) == 0 || leaderResigned) {
 			a.setMembership(Membership{Event: s.config})
 		}
 	}
-	if len(a.Memberships) > 0 || a.Forced != nil {
+	if len(a.Memberships) > 0 {
 		return
 	}
 	const minVoters = 3 // fewer names are more likely an incomplete list
@@ -347,7 +420,7 @@ func (a *analyzer) findOutages() {
 	for _, d := range a.Downtimes {
 		m := a.MembershipAt(d.From.At)
 		down = slices.DeleteFunc(append(down, d), func(x *Downtime) bool {
-			return m == nil || !m.Voters.Has(x.Server) || x.To != nil && !x.To.At.After(d.From.At)
+			return m == nil || !m.Voters.Has(x.Server) || x.isOverAt(d.From.At)
 		})
 		if m == nil || m.Size-len(down) >= m.Quorum() {
 			continue

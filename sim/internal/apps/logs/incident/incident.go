@@ -157,8 +157,7 @@ func (a *analyzer) observe(e *Event) {
 	case lines.Started, lines.Restored:
 		s.role, s.term = lines.BecameFollower, e.Term
 	case lines.BecameFollower, lines.BecamePreCandidate, lines.BecameCandidate, lines.BecameLeader:
-		if e.Kind == lines.BecameLeader && len(a.Cluster.Log.Streams) == 1 && s.restored != nil &&
-			len(a.Leaderships) == 1 && len(a.Restarts)+len(a.Changes) == 0 {
+		if e.Kind == lines.BecameLeader && s.restored != nil && a.hasOnlyOneElection() {
 			a.Changes = append(a.Changes, s.restored) // the start explains the first election
 		}
 		s.role, s.term = e.Kind, max(s.term, e.Term)
@@ -176,12 +175,17 @@ func (a *analyzer) observe(e *Event) {
 	s.last = e
 }
 
+// hasOnlyOneElection reports whether there is one log, with nothing but one leadership so far.
+func (a *analyzer) hasOnlyOneElection() bool {
+	return len(a.Cluster.Log.Streams) == 1 && len(a.Leaderships) == 1 &&
+		len(a.Restarts)+len(a.Changes) == 0
+}
+
 // trackCampaign counts the elections that a server starts until it wins or finds a leader.
 func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 	switch e.Kind {
 	case lines.BecamePreCandidate, lines.BecameCandidate:
-		if s.last != nil && s.last.Kind == e.Kind && s.last.Term == e.Term &&
-			e.At.Sub(s.last.At) < maxSkew {
+		if s.last != nil && isDuplicate(s.last, e) {
 			return // syslog and standard error both have the line
 		}
 		c := a.campaignOf(e.Server, e)
@@ -225,10 +229,15 @@ func (a *analyzer) trackCampaign(s *serverState, e *Event) {
 	}
 }
 
+// isDuplicate reports whether e is a second copy of the line before it.
+func isDuplicate(previous, e *Event) bool {
+	return previous.Kind == e.Kind && previous.Term == e.Term && e.At.Sub(previous.At) < maxSkew
+}
+
 // noteRequest handles a vote request that the writer received.
 func (a *analyzer) noteRequest(s *serverState, e *Event) {
-	if e.Peer == raft.None || e.Peer == e.Server ||
-		e.Kind == lines.VoteGranted && e.Message == raft.PreVote {
+	grantsPreVote := e.Kind == lines.VoteGranted && e.Message == raft.PreVote
+	if e.Peer == raft.None || e.Peer == e.Server || grantsPreVote {
 		return
 	}
 	c := a.servers[e.Peer].campaign

@@ -91,7 +91,7 @@ func (a *analyzer) trackLeadership(s *serverState, e *Event) {
 	case lines.LeaderLost:
 		a.onLeaderLost(s, e)
 	case lines.ElectionTimeout, lines.TransferReceived:
-		if s.leftTerm = cmp.Or(s.leftTerm, e.Term); e.Peer == raft.None || e.Term == 0 {
+		if s.leftTerm = cmp.Or(s.leftTerm, e.Term); e.Peer == raft.None {
 			break
 		}
 		if l := a.believed(e.Peer, e.Term, e); l.Transfer == nil {
@@ -113,22 +113,20 @@ func (a *analyzer) trackLeadership(s *serverState, e *Event) {
 			s.leading.Stop = e
 		}
 	case lines.MemberRemoved:
-		if e.Peer == raft.None && e.Self == "" {
+		if e.Peer == raft.None {
 			a.ownLeadership(s, 0, e)
 			s.resign(e)
 		}
 	case lines.Started, lines.Restored:
 		s.following, s.leftTerm = nil, 0
 		s.resign(e)
-		// etcd logs that it is a follower just before it logs that it has started.
 		for _, l := range a.recent() {
-			if e.Self != "" && l.Own != nil && l.Own == s.last && l.Own == s.stepDown &&
-				l.Own.Kind == lines.BecameFollower && e.At.Sub(l.Own.At) <= time.Second {
+			if l.Own != nil && l.Own == s.last && isPartOfStart(l.Own, e) {
 				l.Own = e
 			}
 		}
 	case lines.LowerTerm:
-		if e.Message == raft.AppendEntries && e.Peer != raft.None && e.OldTerm != 0 {
+		if e.Message == raft.AppendEntries {
 			a.believed(e.Peer, e.OldTerm, e)
 		}
 	case lines.Exited, lines.BecameCandidate, lines.BecamePreCandidate:
@@ -136,13 +134,19 @@ func (a *analyzer) trackLeadership(s *serverState, e *Event) {
 	}
 }
 
+// isPartOfStart reports whether the line before a start belongs to it. etcd logs that it is a
+// follower just before it logs that it has started.
+func isPartOfStart(previous, start *Event) bool {
+	return start.Self != "" && previous.Kind == lines.BecameFollower &&
+		start.At.Sub(previous.At) <= time.Second
+}
+
 func (a *analyzer) onElected(s *serverState, e *Event) {
-	l := s.leading
-	if e.Self == "" && e.Term == 0 && s.hasLed && s.role != lines.BecameCandidate &&
-		(l != nil || s.last == nil || e.At.Sub(s.last.At) < maxDelay) {
-		return // Consul and Nomad repeat the news, possibly after the step-down
+	if s.repeatsElection(e) {
+		return
 	}
-	if l != nil && l.Term != 0 && e.Term != 0 && l.Term != e.Term {
+	l := s.leading
+	if l != nil && termsDiffer(l.Term, e.Term) {
 		l = nil
 	}
 	if l == nil || !l.Elected() && l.Term == 0 {
@@ -158,6 +162,19 @@ func (a *analyzer) onElected(s *serverState, e *Event) {
 	s.leading, s.following, s.hasLed, s.leftTerm = l, nil, true, 0
 }
 
+// repeatsElection reports whether e is the notice that Consul and Nomad log after an election. It
+// can come as late as after the step-down.
+func (s *serverState) repeatsElection(e *Event) bool {
+	isNotice := e.Self == "" && e.Term == 0
+	if !isNotice || !s.hasLed || s.role == lines.BecameCandidate {
+		return false
+	}
+	return s.leading != nil || e.At.Sub(s.last.At) < maxDelay
+}
+
+// termsDiffer reports whether two terms are known and different.
+func termsDiffer(x, y raft.Term) bool { return x != 0 && y != 0 && x != y }
+
 func (a *analyzer) onLeaderSeen(s *serverState, e *Event) {
 	if e.Peer == e.Server { // "changed leader from" itself
 		a.hadLed(s, e)
@@ -165,21 +182,31 @@ func (a *analyzer) onLeaderSeen(s *serverState, e *Event) {
 		a.believed(e.Peer, s.leftTerm, e)
 	}
 	s.leftTerm = 0
-	// Old versions of etcd name the sender of any message with a higher term as the leader.
-	if d := s.stepDown; d != nil && d.Kind == lines.HigherTerm && d.Term == e.Term &&
-		d.Peer == e.Leader && d.Message != raft.AppendEntries &&
-		e.At.Sub(d.At) < time.Millisecond &&
-		d.Message != raft.RequestVote && a.find(e.Leader, e.Term) == nil {
+	if s.namesMereSender(e) && a.find(e.Leader, e.Term) == nil {
 		s.following = nil
 		return
 	}
-	follows := s.stepDown != nil && s.stepDown.Term == e.Term && e.Term != 0
-	if e.Leader == raft.None || e.Leader == e.Server && (s.leading != nil || follows) {
-		return // a server never leads a term that it entered as a follower
+	// A server never leads a term that it entered as a follower.
+	follows := s.stepDown != nil && s.stepDown.Term == e.Term
+	addsNothing := e.Leader == e.Server && (s.leading != nil || follows)
+	if e.Leader == raft.None || addsNothing {
+		return
 	}
 	if s.following = a.believed(e.Leader, e.Term, e); s.following != nil {
 		s.following.regain(e.Server)
 	}
+}
+
+// namesMereSender reports whether the leader that e names may only have sent the message that made
+// s step down. Old versions of etcd take the sender of most messages with a higher term for the
+// leader.
+func (s *serverState) namesMereSender(e *Event) bool {
+	d := s.stepDown
+	if d == nil || d.Kind != lines.HigherTerm {
+		return false
+	}
+	sameStep := d.Term == e.Term && d.Peer == e.Leader && e.At.Sub(d.At) < time.Millisecond
+	return sameStep && d.Message != raft.AppendEntries && d.Message != raft.RequestVote
 }
 
 func (a *analyzer) onLeaderLost(s *serverState, e *Event) {
@@ -201,14 +228,14 @@ func (a *analyzer) onLeaderLost(s *serverState, e *Event) {
 }
 
 func (a *analyzer) onStepDown(s *serverState, e *Event) {
-	continues := e.Kind == lines.BecameFollower && s.last != nil && s.last == s.stepDown &&
-		s.last.Kind != lines.BecameFollower
+	continues := e.Kind == lines.BecameFollower && s.justGaveReason()
 	if !continues {
 		s.stepDown = e
 	}
+	isEtcdQuorumLoss := e.Kind == lines.QuorumLost && e.Self != ""
+	repeats := s.last != nil && s.last.Kind == e.Kind
 	switch {
-	case e.Kind == lines.QuorumLost && s.leading == nil && e.Self != "" &&
-		(s.last == nil || s.last.Kind != e.Kind):
+	case isEtcdQuorumLoss && s.leading == nil && !repeats:
 		s.leading, s.hasLed = a.add(e.Server, 0, e), true
 	case e.Kind == lines.QuorumLost,
 		e.Kind == lines.HigherTerm && e.Self == "" && e.Message == raft.AppendEntriesResponse:
@@ -232,6 +259,11 @@ func (a *analyzer) onStepDown(s *serverState, e *Event) {
 	if e.Kind == lines.BecameFollower && e.Leader != raft.None && e.Leader != e.Server {
 		s.following = a.believed(e.Leader, 0, e)
 	}
+}
+
+// justGaveReason reports whether the server's latest line is the reason for a step-down.
+func (s *serverState) justGaveReason() bool {
+	return s.last != nil && s.last == s.stepDown && s.last.Kind != lines.BecameFollower
 }
 
 // hadLed handles a line that shows, after the step-down, that its writer was the leader.
@@ -280,24 +312,25 @@ func (a *analyzer) believed(leader raft.ServerID, term raft.Term, e *Event) *Lea
 	}
 	s := &a.servers[leader]
 	for i, l := range slices.Backward(a.recent()) {
+		if l.Leader != leader {
+			continue
+		}
 		isLast := i == len(a.recent())-1
-		left := slices.ContainsFunc(l.lost, func(x *Event) bool { return x.Server == e.Server })
 		endsThen := len(l.lost) > 0 && l.lost[0].Term == term+1 // a late message names its term
-		switch {
-		case l.Leader == leader && (isLast || endsThen) && l.Own == nil && a.canHave(l, term):
+		mayContinue := (isLast || endsThen) && l.Own == nil
+		if mayContinue && a.canHave(l, term) {
 			l.Term = term
 			return l
-		case l.Leader == leader && term == 0 && (isLast || !left || s.role != 0):
+		}
+		// A server that has already lost this leader may have found it again in a later term.
+		left := slices.ContainsFunc(l.lost, func(x *Event) bool { return x.Server == e.Server })
+		mayLeadAgain := !isLast && left && s.role == 0
+		if term == 0 && !mayLeadAgain {
 			return l
 		}
 	}
-	if n := len(a.Leaderships); term == 0 && s.role != 0 {
+	if term == 0 && (s.role != 0 || a.hasLeaderAt(e)) {
 		return nil
-	} else if term == 0 && n > 0 {
-		if l := a.Leaderships[n-1]; l.Own == nil && l.Elected() && (e.Term == 0 &&
-			e.At.Sub(l.Start.At) < maxDelay || a.Cluster.Server(l.Leader).To.After(e.At)) {
-			return nil
-		}
 	}
 	l := a.add(leader, term, e)
 	if s.role == 0 {
@@ -306,15 +339,38 @@ func (a *analyzer) believed(leader raft.ServerID, term raft.Term, e *Event) *Lea
 	return l
 }
 
+// hasLeaderAt reports whether the last elected leader was still in office at e. Its own log may
+// show that. A line without a term may also just be late.
+func (a *analyzer) hasLeaderAt(e *Event) bool {
+	l := a.lastLeadership()
+	if l == nil || !l.isInOffice() {
+		return false
+	}
+	isLate := e.Term == 0 && e.At.Sub(l.Start.At) < maxDelay
+	return isLate || a.Cluster.Server(l.Leader).To.After(e.At)
+}
+
+// isInOffice reports whether the leader has logged its election and nothing that ends l.
+func (l *Leadership) isInOffice() bool { return l.Own == nil && l.Elected() }
+
 // canHave reports whether l's term is unknown and could be the given one: no other leadership has
 // it, and l was not first seen to be lost in an earlier term.
 func (a *analyzer) canHave(l *Leadership, term raft.Term) bool {
 	taken := slices.ContainsFunc(a.recent(), func(x *Leadership) bool { return x.Term == term })
-	return l.Term == 0 && !taken && (l.Start.Term == 0 || term <= l.Start.Term)
+	lostEarlier := l.Start.Term != 0 && l.Start.Term < term
+	return l.Term == 0 && !taken && !lostEarlier
 }
 
 func (a *analyzer) recent() []*Leadership {
 	return a.Leaderships[max(0, len(a.Leaderships)-maxLookBack):]
+}
+
+// lastLeadership returns the latest leadership so far, or nil.
+func (a *analyzer) lastLeadership() *Leadership {
+	if len(a.Leaderships) == 0 {
+		return nil
+	}
+	return a.Leaderships[len(a.Leaderships)-1]
 }
 
 // find returns the leadership of a server in a known term, or nil.
@@ -333,22 +389,43 @@ func (a *analyzer) add(leader raft.ServerID, term raft.Term, e *Event) *Leadersh
 	l, at := &Leadership{Leader: leader, Term: term, Start: e}, len(a.Leaderships)
 	started := a.servers[e.Server].started
 	for _, other := range slices.Backward(a.recent()) {
-		// A leader that is first seen as it is lost precedes the leader of that line's term, and
-		// any leader that is still in office.
-		stale := term == 0 && !l.Elected() && (e.Term != 0 && other.Term >= e.Term ||
-			e.Server == leader && other.Own == nil && other.Elected() &&
-				!a.Cluster.Server(other.Leader).To.Before(e.At))
-		if !stale && (term == 0 || other.Term <= term) ||
-			started != nil && started.At.After(other.Start.At) {
+		if !a.precedes(l, other) || started != nil && started.At.After(other.Start.At) {
 			break
 		}
 		at--
 	}
 	a.Leaderships = slices.Insert(a.Leaderships, at, l)
-	if s, own := &a.servers[leader], a.Cluster.Server(leader); !own.HasLog ||
-		e.Server != leader && term >= max(s.term, 1) && own.To.Sub(e.At) < e.Resolution {
-		s.endCampaign() // its own log, if there is one, ends before the win
+	if a.isWinUnlogged(l) {
+		s := &a.servers[leader]
+		s.endCampaign()
 		s.leaderless = Period{}
 	}
 	return l
+}
+
+// precedes reports whether a new leadership l is earlier than a known one. A leader that is first
+// seen as it is lost precedes the leader of that line's term, and any leader still in office.
+func (a *analyzer) precedes(l, other *Leadership) bool {
+	if l.Term != 0 {
+		return l.Term < other.Term
+	}
+	if l.Elected() {
+		return false
+	}
+	e := l.Start
+	if e.Term != 0 && other.Term >= e.Term {
+		return true
+	}
+	return e.Server == l.Leader && other.isInOffice() &&
+		!a.Cluster.Server(other.Leader).To.Before(e.At)
+}
+
+// isWinUnlogged reports whether the log of a new leader is missing, or ends before its election.
+func (a *analyzer) isWinUnlogged(l *Leadership) bool {
+	e, own := l.Start, a.Cluster.Server(l.Leader)
+	if !own.HasLog {
+		return true
+	}
+	isCurrentTerm := l.Term >= max(a.servers[l.Leader].term, 1)
+	return e.Server != l.Leader && isCurrentTerm && own.To.Sub(e.At) < e.Resolution
 }

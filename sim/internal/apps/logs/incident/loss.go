@@ -35,8 +35,7 @@ const maxDelay = 10 * time.Second
 // leader's own line wins.
 func (a *analyzer) findCause(l *Leadership) {
 	consider := func(cause Cause, e *Event) {
-		if e != nil && (l.End == nil || !e.At.Add(max(e.Resolution, 1)).After(l.End.At) &&
-			(!a.Cluster.ClocksInconsistent || e.Order < l.End.Order)) {
+		if e != nil && (l.End == nil || a.isCertainlyBefore(e, l.End)) {
 			l.Cause, l.End = cause, e
 		}
 	}
@@ -53,47 +52,81 @@ func (a *analyzer) findCause(l *Leadership) {
 	if l.Next != nil && ordered {
 		consider(Replaced, l.Next.Start)
 	}
+	a.findDowntime(l)
+	if l.End == nil && ordered && a.allLost(l) {
+		l.Cause, l.End = Unheard, l.lost[0]
+	}
+	switch {
+	case l.Transfer == nil:
+	case a.transferFailed(l):
+		l.Transfer = nil
+	case l.Cause == HigherTerm, l.Cause == SteppedDown, l.Cause == Replaced:
+		l.Cause = Transferred
+	}
+}
+
+// isCertainlyBefore reports whether x precedes y despite coarse timestamps and jumping clocks.
+func (a *analyzer) isCertainlyBefore(x, y *Event) bool {
+	return !x.At.Add(max(x.Resolution, 1)).After(y.At) &&
+		(!a.Cluster.ClocksInconsistent || x.Order < y.Order)
+}
+
+// findDowntime checks whether the leader's next downtime is what ended l.
+func (a *analyzer) findDowntime(l *Leadership) {
 	for _, d := range a.servers[l.Leader].downtimes {
-		if d.From.At.Before(l.Start.At) && (l.Elected() || d.To != nil &&
-			!d.To.At.After(l.Start.At)) {
+		if l.startsAfter(d) {
 			continue
 		}
-		// A failed connection that is as old as the next election explains it.
-		first := l.End == nil || !d.From.At.After(l.End.At) ||
-			l.Cause == Replaced && d.From.At.Sub(l.End.At) < l.End.Resolution
+		first := l.End == nil || l.lastsUntil(d.From)
 		if first || l.Stop != nil && d.Stop == l.Stop {
 			l.Down = d
 		}
 		if first && d.Stop == nil {
 			l.Cause, l.End = Crashed, d.From
 		}
-		break
+		return
 	}
-	if l.End == nil && ordered && len(l.lost) > 0 && a.allLost(l) {
-		l.Cause, l.End = Unheard, l.lost[0]
-	}
+}
+
+// startsAfter reports whether l began after a downtime of its leader. If the election is not
+// logged, a line may name a leader that is already down.
+func (l *Leadership) startsAfter(d *Downtime) bool {
+	return d.From.At.Before(l.Start.At) && (l.Elected() || d.isOverAt(l.Start.At))
+}
+
+// lastsUntil reports whether l had not ended before a failure. A failure that is as old as the next
+// election explains that election.
+func (l *Leadership) lastsUntil(failure *Event) bool {
+	return !failure.At.After(l.End.At) ||
+		l.Cause == Replaced && failure.At.Sub(l.End.At) < l.End.Resolution
+}
+
+// transferFailed reports whether l outlasted its transfer, or was ended by another server than the
+// transfer's target.
+func (a *analyzer) transferFailed(l *Leadership) bool {
 	t := l.Transfer
-	if t != nil && (cmp.Or(l.End, &Event{At: a.To}).At.Sub(t.At) > maxDelay ||
-		l.Cause == HigherTerm && l.End.Peer != raft.None && l.End.Peer != t.Peer) {
-		l.Transfer = nil
-	} else if t != nil && slices.Contains([]Cause{HigherTerm, SteppedDown, Replaced}, l.Cause) {
-		l.Cause = Transferred
+	if cmp.Or(l.End, &Event{At: a.To}).At.Sub(t.At) > maxDelay {
+		return true
 	}
+	return l.Cause == HigherTerm && l.End.Peer != raft.None && l.End.Peer != t.Peer
 }
 
 // follows reports whether next is certainly a later leadership than l. Without terms, a nameless
 // leader may be the same one under another name, and one that is seen only as it ends may be stale.
 func (a *analyzer) follows(l, next *Leadership) bool {
 	c := a.Cluster
-	if l.Term != 0 && next.Term != 0 { // a lower term is that of a restored or a second cluster
-		return next.Term > l.Term && !a.hasRival(l) ||
-			next.Term < l.Term && next.Elected() && !c.Server(l.Leader).To.After(next.Start.At)
+	if l.Term != 0 && next.Term != 0 {
+		if next.Term < l.Term { // that of a restored or a second cluster
+			return next.Elected() && !c.Server(l.Leader).To.After(next.Start.At)
+		}
+		return next.Term > l.Term && !a.hasRival(l)
 	}
 	nameless := c.Server(l.Leader).Nameless || c.Server(next.Leader).Nameless
 	if next.Elected() {
 		return !nameless || !c.Partial
 	}
-	return !nameless && (next.Term != 0 || next.Own != next.Start || !l.Elected())
+	mayBeStale := next.Term == 0 && next.Own == next.Start && l.Elected()
+	return !nameless && !mayBeStale
 }
 
 // hasRival reports whether another leader has l's term, which suggests a second cluster.
@@ -102,19 +135,24 @@ func (a *analyzer) hasRival(l *Leadership) bool {
 	return slices.ContainsFunc(a.recent(), rival)
 }
 
-// allLost reports whether neither the leader's log nor that of a remaining follower continues past
-// the point at which the first follower lost l's leader.
+// allLost reports whether a follower lost l's leader, and neither the leader's log nor that of a
+// remaining follower continues past that point.
 func (a *analyzer) allLost(l *Leadership) bool {
+	if len(l.lost) == 0 {
+		return false
+	}
 	for i := range a.Cluster.Servers {
 		id := raft.ServerID(i + 1)
-		s := &a.servers[id]
-		if (id == l.Leader || s.following == l && s.stop == nil) &&
-			!a.Cluster.Server(id).To.Before(l.lost[0].At) {
+		wouldKnow := id == l.Leader || a.servers[id].isFollowing(l)
+		if wouldKnow && !a.Cluster.Server(id).To.Before(l.lost[0].At) {
 			return false
 		}
 	}
 	return true
 }
+
+// isFollowing reports whether the server is running and follows l's leader.
+func (s *serverState) isFollowing(l *Leadership) bool { return s.following == l && s.stop == nil }
 
 func (a *analyzer) findWarning(l *Leadership) {
 	var w *Event
@@ -128,12 +166,16 @@ func (a *analyzer) findWarning(l *Leadership) {
 	case l.Cause == Exited:
 		l.Warning = w
 	case w.Server != l.Leader:
-	case l.Elected() && (w.Stream == l.Start.Stream && w.Line < l.Start.Line ||
-		w.At.Before(l.Start.At)):
+	case l.Elected() && isLoggedBefore(w, l.Start):
 	case (l.Cause == Crashed || l.Own == nil) && w.At.Sub(l.End.At) > maxSkew: // a later process
 	default:
 		l.Warning = w
 	}
+}
+
+// isLoggedBefore reports whether x precedes y by its position or by its time.
+func isLoggedBefore(x, y *Event) bool {
+	return x.Stream == y.Stream && x.Line < y.Line || x.At.Before(y.At)
 }
 
 // lastWarning returns the last warning in a server's log, or nil.
@@ -162,19 +204,29 @@ func (a *analyzer) findStalls(l *Leadership) {
 	first, _ := slices.BinarySearchFunc(a.stalls, onset.Add(-slack),
 		func(e *Event, t time.Time) int { return e.At.Compare(t) })
 	for _, e := range a.stalls[first:min(len(a.stalls), first+maxLookBack)] {
-		began := e.At.Add(-e.Took)
+		spansLoss := e.Took > slack && e.At.Add(-e.Took).Before(onset.Add(slack))
 		seen := slices.ContainsFunc(l.Stalls, func(x *Event) bool { return x.Kind == e.Kind })
-		if e.Server == l.Leader && !seen && began.Before(onset.Add(slack)) && e.Took > slack &&
-			e.Resolution > 0 && !e.Undated && (!l.Elected() || !began.Before(l.Start.At)) {
+		if spansLoss && !seen && l.includes(e) {
 			l.Stalls = append(l.Stalls, e)
 		}
 	}
 }
 
+// includes reports whether a stall is the leader's, has a known time, and began after its election.
+func (l *Leadership) includes(stall *Event) bool {
+	if stall.Server != l.Leader || stall.Resolution == 0 || stall.Undated {
+		return false
+	}
+	return !l.Elected() || !stall.At.Add(-stall.Took).Before(l.Start.At)
+}
+
 func (a *analyzer) findDisruptor(l *Leadership) {
 	e := l.End
-	if l.Cause != HigherTerm || len(l.Stalls) > 0 || e.Message != raft.AppendEntriesResponse ||
-		len(l.timeouts) == 0 || a.Cluster.Partial && e.Term == 0 {
+	deposedByFollower := l.Cause == HigherTerm && e.Message == raft.AppendEntriesResponse
+	if !deposedByFollower || l.Timeout == nil || len(l.Stalls) > 0 {
+		return
+	}
+	if a.Cluster.Partial && e.Term == 0 {
 		return
 	}
 	if l.Next != nil && l.Next.Term != 0 && l.Next.Term <= e.Term {
@@ -189,8 +241,8 @@ func (a *analyzer) findDisruptor(l *Leadership) {
 	})
 	for _, c := range slices.Backward(a.Campaigns[max(0, after-maxLookBack):after]) {
 		if c.Server == e.Peer {
-			if l.Timeout.Server == e.Peer && c.Term > l.Term &&
-				(c.Term >= e.Term || c.Ignored != nil) {
+			explainsTerm := c.Term > l.Term && (c.Term >= e.Term || c.Ignored != nil)
+			if l.Timeout.Server == e.Peer && explainsTerm {
 				l.Disruptor = c
 			}
 			return

@@ -90,8 +90,10 @@ func (p *Problem) classify() {
 			return
 		}
 	}
-	p.Symptom = p.Level < lines.Fatal && (p.Level == lines.Info || strings.Count(text, " ") < 2 ||
-		slices.ContainsFunc(symptoms, contains) && !contains(" --")) // a flag is misconfigured
+	saysLittle := p.Level == lines.Info || strings.Count(text, " ") < 2
+	namesFlag := contains(" --") // such as a timeout that is misconfigured
+	isGeneric := slices.ContainsFunc(symptoms, contains) && !namesFlag
+	p.Symptom = p.Level < lines.Fatal && (saysLittle || isGeneric)
 }
 
 // followsRemoval reports whether p is a warning about a peer that an operator has removed. Such a
@@ -119,7 +121,8 @@ func (a *analyzer) findCut(p *Problem) {
 		rest, starts := strings.CutPrefix(letters(&other), own)
 		return starts && rest != ""
 	})
-	p.Cut = p.redundant || n(" ") < 4 || (n(`"`)-n(`\"`))%2 == 1 || n("(")+n("[") > n(")")+n("]")
+	isOpen := (n(`"`)-n(`\"`))%2 == 1 || n("(")+n("[") > n(")")+n("]")
+	p.Cut = p.redundant || n(" ") < 4 || isOpen
 	if line := p.First.Text; strings.Contains(line, `{"`) {
 		p.Cut = strings.Count(line, "{") > strings.Count(line, "}")
 	}
@@ -157,12 +160,16 @@ func (a *analyzer) noteDiskErrors(p *Problem) {
 	}
 	for _, s := range p.Sources {
 		e, state := s.Event, &a.State
-		if e.Server != raft.None && !state.Unwritable.Has(e.Server) && !e.At.After(a.To) &&
-			a.To.Sub(e.At) <= maxSilence && !a.ElectedBetween(e, nil) {
+		if e.Server != raft.None && !state.Unwritable.Has(e.Server) && a.lastsUntilEnd(e) {
 			state.Unwritable = state.Unwritable.With(e.Server)
 			state.DiskErrors = append(state.DiskErrors, e)
 		}
 	}
+}
+
+// lastsUntilEnd reports whether an error is recent, and no election has succeeded since.
+func (a *analyzer) lastsUntilEnd(e *Event) bool {
+	return !e.At.After(a.To) && a.To.Sub(e.At) <= maxSilence && !a.ElectedBetween(e, nil)
 }
 
 // findProblems merges the warning groups of all streams that overlap the period of interest.
@@ -175,8 +182,7 @@ func (a *analyzer) findProblems() {
 		if last.At.Before(first.At) && cluster.HasTime(last.At) {
 			first, last = last, first
 		}
-		if cluster.HasTime(first.At) && (a.From.After(c.Start) && last.At.Before(a.From) ||
-			a.To.Before(c.End) && first.At.After(a.To)) {
+		if cluster.HasTime(first.At) && a.excludes(first.At, last.At) {
 			continue
 		}
 		if g.Harmless {
@@ -202,8 +208,7 @@ func (a *analyzer) findProblems() {
 		p := &a.Problems[i]
 		p.classify()
 		a.noteDiskErrors(p)
-		if p.Count == 1 && p.Last.Stream >= 0 && p.Level < lines.Fatal &&
-			c.Log.Streams[p.Last.Stream].LastLine == p.Last.Line {
+		if p.Count == 1 && p.Level < lines.Fatal && a.isLastLine(p.Last.Event) {
 			// If a log ends before the others, its last line may say why.
 			p.Symptom = p.Symptom && c.End.Sub(p.Last.At) <= time.Second
 			a.findCut(p)
@@ -217,4 +222,16 @@ func (a *analyzer) findProblems() {
 		return cmp.Or(x.rank()-y.rank(), y.Count-x.Count, int(y.Level)-int(x.Level),
 			x.First.At.Compare(y.First.At))
 	})
+}
+
+// excludes reports whether the period of interest was narrowed so that it omits the given one.
+func (a *analyzer) excludes(from, to time.Time) bool {
+	tooEarly := a.From.After(a.Cluster.Start) && to.Before(a.From)
+	tooLate := a.To.Before(a.Cluster.End) && from.After(a.To)
+	return tooEarly || tooLate
+}
+
+// isLastLine reports whether e ends its stream.
+func (a *analyzer) isLastLine(e *Event) bool {
+	return e.Stream >= 0 && a.Cluster.Log.Streams[e.Stream].LastLine == e.Line
 }

@@ -38,7 +38,8 @@ func (a *analyzer) trackLeaderless(s *serverState, e *Event) {
 		if !a.etcd && p.Last != nil && e.At.Sub(p.Last.Last()) > maxSilence {
 			*p = Period{} // hashicorp/raft does not log that a follower has found a leader
 		}
-		if s.leading == nil && (e.Kind != lines.NoLeader || !a.etcd || s.following == nil) {
+		isStale := e.Kind == lines.NoLeader && a.etcd && s.following != nil
+		if s.leading == nil && !isStale {
 			p.extend(e)
 		}
 	case lines.VoteGranted:
@@ -62,20 +63,16 @@ func (a *analyzer) trackLeaderless(s *serverState, e *Event) {
 func (a *analyzer) findState() {
 	state := &a.State
 	state.Members = a.MembershipAt(a.To)
-	if m := state.Members; m != nil && m.Event != nil && m.Size > 1 && a.Forced != nil &&
-		a.Forced.At.After(m.Event.At) {
-		state.Members = nil // --force-new-cluster has replaced it
+	if m := state.Members; m.IsListed() && a.forcedSince(m) {
+		state.Members = nil
 	}
 	for _, d := range a.Downtimes {
-		if d.To == nil || d.To.At.After(a.To) {
+		if !d.isOverAt(a.To) {
 			state.Down, state.DownSet = append(state.Down, d), state.DownSet.With(d.Server)
 		}
 	}
-	var last *Leadership
-	if n := len(a.Leaderships); n > 0 {
-		if last = a.Leaderships[n-1]; last.Cause == NotLost {
-			state.Leader = last
-		}
+	if last := a.lastLeadership(); last != nil && last.Cause == NotLost {
+		state.Leader = last
 	}
 	for i := range a.Cluster.Servers {
 		id := raft.ServerID(i + 1)
@@ -83,9 +80,7 @@ func (a *analyzer) findState() {
 		if state.DownSet.Has(id) {
 			continue
 		}
-		if p := s.leaderless; p.First != nil && a.isCurrent(p) &&
-			(last == nil || !p.Last.Last().Before(last.Start.At)) &&
-			(a.etcd || state.Leader == nil || p.Last.Kind != lines.QuorumLost) {
+		if p := s.leaderless; p.First != nil && a.isCurrent(p) && !a.foundLeaderSince(p) {
 			state.Leaderless = append(state.Leaderless, p)
 		}
 		for _, link := range s.links {
@@ -95,6 +90,20 @@ func (a *analyzer) findState() {
 		}
 	}
 	state.Confirmed = state.Leader != nil && a.isConfirmed(state.Leader)
+}
+
+// forcedSince reports whether --force-new-cluster has replaced a listed membership.
+func (a *analyzer) forcedSince(m *Membership) bool {
+	return m.Size > 1 && a.Forced != nil && a.Forced.At.After(m.Event.At)
+}
+
+// foundLeaderSince reports whether a server probably follows a leader after a period without one.
+// In hashicorp/raft, a leader that has lost its quorum does not log its successor.
+func (a *analyzer) foundLeaderSince(p Period) bool {
+	if last := a.lastLeadership(); last != nil && p.Last.Last().Before(last.Start.At) {
+		return true
+	}
+	return !a.etcd && a.State.Leader != nil && p.Last.Kind == lines.QuorumLost
 }
 
 // isCurrent reports whether a condition still held when its writer's log ended. etcd logs the end
@@ -107,7 +116,8 @@ func (a *analyzer) isCurrent(p Period) bool {
 // isBroken reports whether nothing suggests that a link has recovered or no longer matters.
 func (a *analyzer) isBroken(l *Link) bool {
 	last := l.Last.Last()
-	if l.Cause == nil && l.First == l.Last && l.First.Count == 0 && l.First.Took == 0 {
+	loggedOnce := l.First == l.Last && l.First.Count == 0
+	if loggedOnce && l.Cause == nil && l.First.Took == 0 {
 		return false // etcd also logs a peer as inactive when it closes the connection itself
 	}
 	if started := a.servers[l.To].started; started != nil && started.At.After(last) {
@@ -122,33 +132,43 @@ func (a *analyzer) isBroken(l *Link) bool {
 	return !stale && a.isCurrent(l.Period)
 }
 
+// isConfirmed reports whether a follower's log or the leader's own shows that l lasts to the end.
 func (a *analyzer) isConfirmed(l *Leadership) bool {
-	unreachable := slices.ContainsFunc(a.State.Links,
-		func(k *Link) bool { return k.To == l.Leader })
-	next := a.servers[l.Leader].next // if that is a start, it may already be down
-	if len(l.lost) > 0 || unreachable || a.hasRival(l) || l.Transfer != nil || a.Cluster.Partial ||
-		next != nil && next.IsStart() {
+	if a.Cluster.Partial || a.isInDoubt(l) {
 		return false
 	}
 	for id := range a.servers {
 		if l.Term != 0 && a.servers[id].term > l.Term {
 			return false
 		}
-		if a.etcd && a.servers[id].following == l && a.servers[id].stop == nil &&
-			a.servers[id].leaderless.First == nil &&
-			!a.Cluster.Server(raft.ServerID(id)).To.Before(a.To) {
+		if a.etcd && a.followsUntilEnd(raft.ServerID(id), l) {
 			return true
 		}
 	}
-	return a.servers[l.Leader].leading == l && a.Cluster.Server(l.Leader).HasLog &&
-		(a.HasAllLogs() || a.To.Sub(a.Cluster.Server(l.Leader).To) < maxSkew)
+	own := a.Cluster.Server(l.Leader)
+	wouldShowLoss := a.HasAllLogs() || a.To.Sub(own.To) < maxSkew
+	return a.servers[l.Leader].leading == l && own.HasLog && wouldShowLoss
+}
+
+// isInDoubt reports whether some line suggests that l has ended or is about to.
+func (a *analyzer) isInDoubt(l *Leadership) bool {
+	unreachable := slices.ContainsFunc(a.State.Links,
+		func(k *Link) bool { return k.To == l.Leader })
+	mayBeDown := len(l.lost) > 0 || unreachable || a.servers[l.Leader].startsNext()
+	return mayBeDown || a.hasRival(l) || l.Transfer != nil
+}
+
+// followsUntilEnd reports whether a server's log reaches the end, and shows it following l.
+func (a *analyzer) followsUntilEnd(id raft.ServerID, l *Leadership) bool {
+	s := &a.servers[id]
+	return s.isFollowing(l) && s.leaderless.First == nil && !a.Cluster.Server(id).To.Before(a.To)
 }
 
 // HasAllLogs reports whether the voters are known and the log of each was read in full.
 func (in *Incident) HasAllLogs() bool {
 	m := in.State.Members
-	return m != nil && m.Event != nil && m.Voters.Len() == m.Size && in.MissingLogs() == 0 &&
-		!in.Cluster.Partial
+	allNamed := m.IsListed() && m.Voters.Len() == m.Size
+	return allNamed && in.MissingLogs() == 0 && !in.Cluster.Partial
 }
 
 // MissingLogs returns the voters to which no log could be attributed.

@@ -57,9 +57,10 @@ func decode(from io.Reader) (io.Reader, error) {
 // JSON, with HTML entities, or with terminal colors.
 func wrapped(text []byte, at int) bool {
 	front := text[:at]
-	return bytes.Contains(front, []byte(`level\`)) || bytes.IndexByte(front, '&') >= 0 ||
-		bytes.IndexByte(text, escape) >= 0 || bytes.Contains(text, []byte(`=\"`)) ||
-		bytes.Contains(text, []byte("=&")) || isDockerJSON(text)
+	isEscaped := isDockerJSON(text) || bytes.Contains(front, []byte(`level\`)) ||
+		bytes.Contains(text, []byte(`=\"`))
+	hasEntities := bytes.IndexByte(front, '&') >= 0 || bytes.Contains(text, []byte("=&"))
+	return isEscaped || hasEntities || bytes.IndexByte(text, escape) >= 0
 }
 
 func isDockerJSON(text []byte) bool { return bytes.HasPrefix(text, []byte(`{"log":"`)) }

@@ -29,8 +29,12 @@ func (r *Reader) skips(text []byte) bool {
 	i := r.patterns.anchors.match(text, 0)
 	m := &r.patterns.matchers[i]
 	milestone := m.kind.isMilestone()
-	if g.repeats[i]++; m.kind == 0 || milestone && g.milestones < capacity ||
-		!milestone && g.repeats[i] <= keptRepeats {
+	g.repeats[i]++
+	isRare := g.repeats[i] <= keptRepeats
+	if milestone {
+		isRare = g.milestones < capacity
+	}
+	if m.kind == 0 || isRare {
 		return false
 	}
 	if g.last[i] == 0 {
@@ -52,10 +56,10 @@ func (r *Reader) skips(text []byte) bool {
 // Both ends of each buffer are kept, as are the lines of other levels.
 func (r *Reader) skipsWarning(level Level) bool {
 	t := &r.warnings
-	skips := t.evicted > max(minFlood, r.flood.evicted+tableSets) && level == t.level &&
-		level < Fatal && len(r.rest) > keptTail
-	if skips {
-		t.evicted, r.flood.skipped = t.evicted+1, r.line
+	inFlood := t.evicted > max(minFlood, r.flood.evicted+tableSets) && len(r.rest) > keptTail
+	if !inFlood || level != t.level || level == Fatal {
+		return false
 	}
-	return skips
+	t.evicted, r.flood.skipped = t.evicted+1, r.line
+	return true
 }

@@ -14,7 +14,7 @@ func hashWords(h uint64, s []byte) uint64 {
 	done := 0
 	for i := nextSymbol(s, 0); i < len(s); i = nextSymbol(s, i+1) {
 		c, start := s[i], i
-		if !isDigit(c) && c != '/' && c != '=' && (c != '"' || i == 0 || s[i-1] > ' ') {
+		if !marksVariable(s, i) {
 			continue
 		}
 		for start > done && s[start-1] > ' ' {
@@ -24,14 +24,22 @@ func hashWords(h uint64, s []byte) uint64 {
 			continue
 		}
 		for h = hashText(h, s[done:start]); i < len(s) && s[i] > ' '; i++ {
-			if s[i] == '"' && (i == start || s[i-1] == '=') &&
-				!bytes.Contains(stringAt(s[i:]), []byte(": ")) {
+			opensString := s[i] == '"' && (i == start || s[i-1] == '=')
+			if opensString && !bytes.Contains(stringAt(s[i:]), []byte(": ")) {
 				i += len(stringAt(s[i:])) + 1
 			}
 		}
 		done = min(i, len(s))
 	}
 	return hashText(h, s[done:])
+}
+
+// marksVariable reports whether s[i] shows that its word is a number, path, field, or quotation.
+func marksVariable(s []byte, i int) bool {
+	if s[i] == '"' {
+		return i > 0 && s[i-1] <= ' '
+	}
+	return isDigit(s[i]) || s[i] == '/' || s[i] == '='
 }
 
 // nextSymbol returns the first offset from i of a byte between '!' and '@', or len(s).
@@ -62,6 +70,9 @@ func hashText(h uint64, s []byte) uint64 {
 }
 
 func isMessageKey(key []byte) bool {
-	k := bytes.TrimPrefix(key, []byte("["))
-	return string(k) == "msg" || string(k) == "error" || string(k) == "err" || string(k) == "reason"
+	switch string(bytes.TrimPrefix(key, []byte("["))) {
+	case "msg", "error", "err", "reason":
+		return true
+	}
+	return false
 }

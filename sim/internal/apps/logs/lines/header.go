@@ -1,6 +1,10 @@
 package lines
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
 
 // A header is the text before a record's message. It has one or more timestamps, of which the last
 // is the program's own. At most a host and a program lie between two of them.
@@ -37,17 +41,15 @@ func (h *header) name() []byte {
 		program, _ := nextWord(rest)
 		syslog := bytes.HasPrefix(lead, []byte("<")) ||
 			len(program) > 2 && program[len(program)-1] == ':'
-		if syslog && isName(host) && host[0] != '[' && host[len(host)-1] != ':' {
+		if syslog && isSyslogHost(host) {
 			return host
 		}
 	}
 	if at, ok := nextClock(lead); ok { // a date in another language
 		lead = lead[at.end:]
 	}
-	n := len(bytes.TrimSuffix(lead, []byte("raft")))
-	if bytes.Count(lead, []byte("]")) > bytes.Count(lead, []byte("[")) ||
-		n > 0 && (isLetter(lead[n-1]) || isDigit(lead[n-1]) || lead[n-1] == '!') {
-		return nil // the end of a rewrapped line
+	if endsRewrappedLine(lead) {
+		return nil
 	}
 	if len(bytes.Fields(lead)) > 5 {
 		return nil // prose, not a prefix
@@ -59,14 +61,30 @@ func (h *header) name() []byte {
 	return name
 }
 
+// isSyslogHost reports whether the word after a timestamp can be a host, as opposed to a bracketed
+// tag or a module.
+func isSyslogHost(word []byte) bool {
+	return isName(word) && word[0] != '[' && word[len(word)-1] != ':'
+}
+
+// endsRewrappedLine reports whether the text before a timestamp is the end of the previous record:
+// it closes a bracket that it did not open, or nothing separates it from the timestamp.
+func endsRewrappedLine(lead []byte) bool {
+	if bytes.Count(lead, []byte("]")) > bytes.Count(lead, []byte("[")) {
+		return true
+	}
+	n := len(bytes.TrimSuffix(lead, []byte("raft")))
+	return n > 0 && (isAlphanumeric(lead[n-1]) || lead[n-1] == '!')
+}
+
 // cutColumn splits a prefix such as "n1 | ", "[pod/n1/etcd] ", or "n1 " before "[WARN]" from a
 // record. Such a prefix names the host even if no timestamp follows. If there is none, name is nil.
 func cutColumn(text []byte) (name, rest []byte) {
 	word, rest := nextWord(text[:min(len(text), maxHeader)])
 	after, barred := bytes.CutPrefix(bytes.TrimLeft(rest, " "), []byte("|"))
 	leveled := bytes.HasPrefix(after, []byte("[")) && levelNamed(firstLetters(after[1:])) != 0
-	if (barred || leveled && heading(word) != nil) && isName(word) ||
-		bytes.HasPrefix(word, []byte("[pod/")) {
+	isColumn := barred || leveled && heading(word) != nil
+	if isColumn && isName(word) || bytes.HasPrefix(word, []byte("[pod/")) {
 		return nameIn(word), bytes.TrimLeft(text[min(len(text), maxHeader)-len(after):], " ")
 	}
 	return nil, text
@@ -118,21 +136,38 @@ func nextWord(s []byte) (word, rest []byte) {
 // isName reports whether a word in a header can be a name, as opposed to a quotation mark, line
 // number, time, level, weekday, or module.
 func isName(word []byte) bool {
-	isCutDate := bytes.HasSuffix(word, []byte("T")) && len(bytes.Trim(word, "0123456789-T")) == 0
-	isProcess := bytes.HasSuffix(word, []byte("]:")) && digits(between(word, "[", "]"))
-	has := func(s string) bool { return bytes.Contains(word, []byte(s)) }
-	if isCutDate || isProcess || clockAt(word, 0) || has("=") || has(".go:") || has(`":`) {
+	if isTimeOrProcess(word) || isFieldOrSource(word) {
 		return false
 	}
-	letters := bytes.ContainsFunc(word, func(r rune) bool { return r < 0x80 && isLetter(byte(r)) })
 	switch string(bytes.ToLower(bytes.Trim(word, "[]():|"))) {
 	case "raft", "stdout", "stderr", "f", "p", "mon", "tue", "wed", "thu", "fri", "sat", "sun",
 		"trace", "debug", "info", "notice", "warn", "warning", "err", "error", "fatal", "panic",
 		"i", "w", "e", "d", "n", "c", "am", "pm", "metastore":
 		return false
 	}
-	return (letters || bytes.Count(word, []byte(".")) == 3) && // as in 10.0.0.1
-		(word[0] != '<' || word[len(word)-1] == '>') && word[0] != '"' && word[0] != '{'
+	isIP := bytes.Count(word, []byte(".")) == 3
+	return (slices.ContainsFunc(word, isLetter) || isIP) && !opensValue(word)
+}
+
+// isTimeOrProcess reports whether word is a time, the end of a date, or like "etcd[12]:".
+func isTimeOrProcess(word []byte) bool {
+	isCutDate := bytes.HasSuffix(word, []byte("T")) && len(bytes.Trim(word, "0123456789-T")) == 0
+	isProcess := bytes.HasSuffix(word, []byte("]:")) && digits(between(word, "[", "]"))
+	return isCutDate || isProcess || clockAt(word, 0)
+}
+
+// isFieldOrSource reports whether word is a field of logfmt or JSON, or a position in Go source.
+func isFieldOrSource(word []byte) bool {
+	has := func(s string) bool { return bytes.Contains(word, []byte(s)) }
+	return has("=") || has(`":`) || has(".go:")
+}
+
+// opensValue reports whether word starts a string, an object, or a tag that it does not end.
+func opensValue(word []byte) bool {
+	if word[0] == '<' {
+		return word[len(word)-1] != '>'
+	}
+	return word[0] == '"' || word[0] == '{'
 }
 
 // nameIn returns the name in a word: [pod/etcd-0/etcd], (m1), n1.log:17:
@@ -158,12 +193,15 @@ func heading(line []byte) []byte {
 	}
 	name := bytes.TrimSuffix(bytes.Trim(line, " *#=<>:-[]`"), []byte(".log"))
 	word, number, _ := bytes.Cut(name, []byte(" "))
-	isPlain := !bytes.ContainsFunc(word, func(r rune) bool {
-		return r >= 0x80 || r == ':' || r != '/' && !fieldPeer.has(byte(r))
-	})
-	if !isPlain || len(word) == 0 || !isLetter(word[0]) ||
-		!digits(number) && (len(number) > 0 || !bytes.ContainsAny(word, "0123456789")) {
+	isNumbered := digits(number) || len(number) == 0 && bytes.ContainsAny(word, "0123456789")
+	if !isNumbered || !isHostOrPath(word) {
 		return nil
 	}
 	return bytes.ReplaceAll(name[bytes.LastIndexByte(name, '/')+1:], []byte(" "), []byte("-"))
+}
+
+// isHostOrPath reports whether word is like "node-1" or "logs/n3".
+func isHostOrPath(word []byte) bool {
+	isOther := func(c byte) bool { return !isAlphanumeric(c) && strings.IndexByte("./-_", c) < 0 }
+	return len(firstLetters(word)) > 0 && !slices.ContainsFunc(word, isOther)
 }

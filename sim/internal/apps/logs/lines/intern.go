@@ -46,8 +46,8 @@ func visible(r rune) rune {
 
 // addAddress records a server's address if it is new.
 func (n *interner) addAddress(id string, address []byte) {
-	if id == "" || len(address) == 0 || n.addresses[id] == string(address) ||
-		len(n.addresses) == maxInterned {
+	isNew := len(address) > 0 && n.addresses[id] != string(address)
+	if id == "" || !isNew || len(n.addresses) == maxInterned {
 		return
 	}
 	n.addresses[id] = n.intern(address)

@@ -149,18 +149,31 @@ func guessLevel(text []byte) (level Level, begin int) {
 		begin += own.end // the first timestamp was a collector's
 	}
 	message := bytes.TrimLeft(text[begin:min(len(text), begin+maxKey)], " =>*")
-	has := func(phrase string) bool { return bytes.Contains(message, []byte(phrase)) }
 	switch {
 	case isCrash(message):
 		return Fatal, begin
-	case bytes.HasPrefix(message, []byte("Error ")), bytes.HasPrefix(message, []byte("| * ")),
-		errorPhrases.find(message, 0) >= 0, has(": bad "),
-		bytes.EqualFold(firstLetters(message), []byte("error")) && (has(": ") || has(", ")),
-		(dated || hasModule(message) || processIn(text) != nil ||
-			bytes.HasPrefix(text, []byte("==> "))) && hasFailureWord(message):
+	case isErrorMessage(message),
+		(dated || isProgramOutput(text, message)) && hasFailureWord(message):
 		return Unleveled, begin
 	}
 	return 0, begin
+}
+
+// isErrorMessage reports whether message has a form that errors have and prose does not.
+func isErrorMessage(message []byte) bool {
+	has := func(phrase string) bool { return bytes.Contains(message, []byte(phrase)) }
+	if bytes.HasPrefix(message, []byte("Error ")) || bytes.HasPrefix(message, []byte("| * ")) {
+		return true
+	}
+	if errorPhrases.find(message, 0) >= 0 || has(": bad ") {
+		return true
+	}
+	return bytes.EqualFold(firstLetters(message), []byte("error")) && (has(": ") || has(", "))
+}
+
+// isProgramOutput reports whether a program, rather than a person, wrote a record without a time.
+func isProgramOutput(text, message []byte) bool {
+	return hasModule(message) || processIn(text) != nil || bytes.HasPrefix(text, []byte("==> "))
 }
 
 // errorPhrases is a read-only table of phrases that are common in Go errors, and rare in prose.
@@ -174,15 +187,16 @@ var errorPhrases = *newFinder([]string{": permission denied", ": no such ", ": n
 func hasModule(s []byte) bool {
 	before, _, found := bytes.Cut(s, []byte(": "))
 	word := before[bytes.LastIndexAny(before, " .")+1:]
-	return found && len(bytes.Fields(before)) < 4 && len(word) > 0 && word[0] >= 'a' &&
-		len(firstLetters(word)) == len(word)
+	isModule := len(word) > 0 && word[0] >= 'a' && len(firstLetters(word)) == len(word)
+	return found && isModule && len(bytes.Fields(before)) < 4
 }
 
 // isCrash reports whether s starts a crash report of the Go runtime, such as "SIGABRT: abort".
 func isCrash(s []byte) bool {
-	return bytes.HasPrefix(s, []byte("panic: ")) || bytes.HasPrefix(s, []byte("fatal error: ")) ||
-		bytes.HasPrefix(s, []byte("SIG")) &&
-			bytes.HasPrefix(s[len(firstLetters(s)):], []byte(": "))
+	if bytes.HasPrefix(s, []byte("SIG")) {
+		return bytes.HasPrefix(s[len(firstLetters(s)):], []byte(": "))
+	}
+	return bytes.HasPrefix(s, []byte("panic: ")) || bytes.HasPrefix(s, []byte("fatal error: "))
 }
 
 func hasFailureWord(message []byte) bool {

@@ -67,15 +67,15 @@ func (f field) first(s, words []byte) []byte {
 // last returns the value of the field that s ends with.
 func (f field) last(s []byte) []byte {
 	n := len(s)
-	if f == fieldVoter && n > 0 && s[n-1] == '}' {
+	if f == fieldVoter && bytes.HasSuffix(s, []byte("}")) {
 		return s[max(0, bytes.LastIndexByte(s, '{')):]
 	}
 	for n > 0 && f.has(s[n-1]) {
 		n--
 	}
-	if bytes.HasSuffix(s[:n], []byte("]")) && bytes.HasPrefix(s[n:], []byte(":")) {
-		if host := bytes.LastIndexByte(s[:n], '['); host >= 0 && ipv6Length(s[host:]) > 0 {
-			return s[host:]
+	if bytes.HasSuffix(s[:n], []byte("]")) {
+		if host := s[max(0, bytes.LastIndexByte(s[:n], '[')):]; ipv6Length(host) > 0 {
+			return host
 		}
 	}
 	return s[n:]
@@ -103,11 +103,11 @@ func (f field) has(c byte) bool {
 		fieldPeerIndex:
 		return isDigit(c)
 	case fieldTook, fieldHeartbeat, fieldElection, fieldLease:
-		return isDigit(c) || isLetter(c) || c == '.' || c >= 0x80 // µs
+		return isAlphanumeric(c) || c == '.' || c >= 0x80 // µs
 	case fieldMembers, fieldNode:
 		return c > ' ' && c != '"'
 	}
-	return isDigit(c) || isLetter(c) || c == '.' || c == ':' || c == '-' || c == '_'
+	return isAlphanumeric(c) || c == '.' || c == ':' || c == '-' || c == '_'
 }
 
 // keyed finds key=value, "key":"value", or [key=value].
@@ -125,7 +125,7 @@ func keyed(s, key []byte) ([]byte, bool) {
 		switch {
 		case before == '"' && bytes.HasPrefix(s, []byte(`":`)):
 			return valueIn(bytes.TrimLeft(s[2:], " "))
-		case (before == ' ' || before == '[') && len(s) > 0 && s[0] == '=':
+		case (before == ' ' || before == '[') && bytes.HasPrefix(s, []byte("=")):
 			value, ended := valueIn(s[1:])
 			if before == '[' {
 				value = bytes.TrimSuffix(value, []byte("]"))

@@ -145,8 +145,7 @@ func (r *Reader) read(text []byte, last bool) (done int) {
 		if r.before = nil; last && size >= len(r.rest)-len("\n```\n") {
 			r.before = text[:done]
 		}
-		likely := len(record) < maxHeader || record[len(record)-1] == ':' // to be a remark
-		if r.prose || isBlank(r.previous) || likely && !startsRecord(r.rest, false) {
+		if r.prose || isBlank(r.previous) || r.mayBeRemark(record) {
 			r.noteHeading(record)
 		}
 		if r.undated != nil {
@@ -165,6 +164,11 @@ func (r *Reader) read(text []byte, last bool) (done int) {
 	return done
 }
 
+// mayBeRemark is a quick test that rules out most records before noteHeading looks at them.
+func (r *Reader) mayBeRemark(record []byte) bool {
+	return (len(record) < maxHeader || record[len(record)-1] == ':') && !startsRecord(r.rest, false)
+}
+
 func isBlank(line []byte) bool {
 	return len(line) < minWrapWidth && len(bytes.Trim(line, " `")) == 0
 }
@@ -174,20 +178,17 @@ func isBlank(line []byte) bool {
 func (r *Reader) noteHeading(record []byte) {
 	name := heading(record)
 	at, dated := firstTimestamp(record)
-	// Other text that directly follows a record is probably the rest of it.
-	apart := isBlank(r.previous) || markup.Match(record) ||
-		!r.prose && bytes.HasSuffix(bytes.TrimRight(record, " *`"), []byte(":"))
-	opensBlock := (r.latest != nil || !r.prose) && bytes.HasPrefix(record, []byte("```"))
-	if s, soon := r.latest, at.at.Add(time.Second); dated && r.prose && s != nil &&
-		s.later >= s.earlier && soon.Before(cmp.Or(s.Last, &Fact{At: s.last.at}).At) ||
-		!dated && apart && name == nil && len(r.streams) > r.first &&
-			(isSentence(record) || opensBlock) {
+	apart := r.standsApart(record)
+	isRemark := !dated && apart && name == nil
+	goesBack := dated && r.prose && r.latest.endsAfter(at)
+	if goesBack || isRemark && r.startsExcerpt(record) {
 		name, r.gaps = fmt.Append(nil, Excerpt, len(r.streams)+1), r.gaps+1
 	}
 	if len(record) < minWrapWidth && ellipsis.Match(record) {
 		r.gaps++
 	}
-	r.prose = !dated && (r.prose || len(bytes.Trim(record, " `")) > 0 && record[0] != '{')
+	isText := len(bytes.Trim(record, " `")) > 0 && record[0] != '{'
+	r.prose = !dated && (r.prose || isText)
 	if name != nil && (dated || apart) {
 		if string(name) == r.heading {
 			r.gaps++
@@ -195,6 +196,26 @@ func (r *Reader) noteHeading(record []byte) {
 		r.heading, r.latest, r.undated = r.names.intern(name), nil, nil
 		r.header.stream, r.spare.stream = nil, nil
 	}
+}
+
+// standsApart reports whether a line is set off from the record before it. Other text that directly
+// follows a record is probably the rest of it.
+func (r *Reader) standsApart(line []byte) bool {
+	introduces := !r.prose && bytes.HasSuffix(bytes.TrimRight(line, " *`"), []byte(":"))
+	return isBlank(r.previous) || markup.Match(line) || introduces
+}
+
+// startsExcerpt reports whether a line that stands apart introduces a further excerpt of the file.
+func (r *Reader) startsExcerpt(line []byte) bool {
+	opensBlock := (r.latest != nil || !r.prose) && bytes.HasPrefix(line, []byte("```"))
+	return len(r.streams) > r.first && (opensBlock || isSentence(line))
+}
+
+// endsAfter reports whether a stream in ascending order has passed a time by more than a second.
+// s may be nil.
+func (s *stream) endsAfter(at timestamp) bool {
+	return s != nil && s.later >= s.earlier &&
+		at.at.Add(time.Second).Before(cmp.Or(s.Last, &Fact{At: s.last.at}).At)
 }
 
 var (
@@ -213,9 +234,13 @@ func isSentence(line []byte) bool {
 	has := func(s string) bool { return bytes.Contains(line, []byte(s)) }
 	first, _ := utf8.DecodeRune(line)
 	words := has(" ") || first >= utf8.RuneSelf || bytes.HasSuffix(line, []byte(":"))
-	return level == 0 && words && unicode.IsLetter(first) && !bytes.ContainsAny(line, "={") &&
-		!has("goroutine ") && !has("created by ") && !has("0x") && !has("runtime stack") &&
-		!has("Administrative Namespace") // Vault's banner
+	isProse := words && unicode.IsLetter(first) && !slices.ContainsFunc(programText, has)
+	return level == 0 && isProse
+}
+
+// programText occurs in fields, stack traces, and Vault's banner, and hardly ever in a remark.
+var programText = []string{
+	"=", "{", "goroutine ", "created by ", "0x", "runtime stack", "Administrative Namespace",
 }
 
 // next returns the first record of text and its size including line endings.
@@ -277,7 +302,8 @@ func startsRecord(text []byte, within bool) bool {
 	}
 	if within {
 		at, ok := nextTimestamp(text, 0)
-		return ok && at.begin == 0 && at.end < len(text) && text[at.end] != '"'
+		isUnquoted := at.end < len(text) && text[at.end] != '"'
+		return ok && at.begin == 0 && isUnquoted
 	}
 	for i := 0; ; i++ {
 		n := bytes.IndexByte(text[i:], ':')
@@ -299,18 +325,34 @@ func (r *Reader) continues(record, line, more []byte) bool {
 	if isErrorDetail(more) {
 		return true
 	}
-	if len(line) != r.widest || len(line) < minWrapWidth || len(more) == 0 {
+	fillsWidth := len(line) == r.widest && len(line) >= minWrapWidth
+	if !fillsWidth || len(more) == 0 || isOwnLine(record, more) {
 		return false
 	}
-	host, _ := cutColumn(more)
-	own := host != nil || bytes.HasPrefix(more, []byte("==> ")) || isCrash(more) ||
-		bytes.HasPrefix(more, []byte("  ")) ||
-		ellipsis.Match(more) || markup.Match(more) || more[len(more)-1] == ':' || more[0] == '`' ||
-		bytes.HasPrefix(record, more[:min(len(more), 8)]) && len(more) > 2 // a cut-off record
-	level, _ := levelOf(record) // a warning is quoted, so joining it needs more evidence
+	return startsRecord(record, false) && (r.isWrapped() || looksUnfinished(record, line, more))
+}
+
+// isOwnLine reports whether the line after record has a form that the rest of a record would not.
+func isOwnLine(record, line []byte) bool {
+	host, _ := cutColumn(line)
+	isBanner := bytes.HasPrefix(line, []byte("==> ")) || bytes.HasPrefix(line, []byte("  "))
+	isOutput := host != nil || isBanner || isCrash(line)
+	isCutRecord := len(line) > 2 && bytes.HasPrefix(record, line[:min(len(line), 8)])
+	return isOutput || isCutRecord || isPasteMarkup(line)
+}
+
+// isPasteMarkup reports whether a line is an ellipsis, a heading, a label, or a code fence.
+func isPasteMarkup(line []byte) bool {
+	isLabelOrFence := line[len(line)-1] == ':' || line[0] == '`'
+	return isLabelOrFence || ellipsis.Match(line) || markup.Match(line)
+}
+
+// looksUnfinished reports whether record, which ends with line, probably goes on with more. A
+// warning is quoted in the report, so joining it needs more evidence.
+func looksUnfinished(record, line, more []byte) bool {
+	level, _ := levelOf(record)
 	midSentence := more[0] >= 'a' && !hasModule(more) && level < Fatal
-	return !own && startsRecord(record, false) &&
-		(r.isWrapped() || (level <= Info || midSentence) && line[len(line)-1] != '=')
+	return (level <= Info || midSentence) && line[len(line)-1] != '='
 }
 
 // isWrapped reports whether a second line is as long as the longest, which suggests a terminal.
@@ -342,8 +384,8 @@ func (r *Reader) stream(name string) *stream {
 // isErrorDetail reports whether a line is part of a multiline error in hclog's text format.
 func isErrorDetail(line []byte) bool {
 	detail := bytes.TrimLeft(line, " \t")
-	return len(detail) < len(line) && (bytes.HasPrefix(detail, []byte("* ")) ||
-		bytes.HasPrefix(detail, []byte("| ")) || string(detail) == "error=")
+	isItem := bytes.HasPrefix(detail, []byte("* ")) || bytes.HasPrefix(detail, []byte("| "))
+	return len(detail) < len(line) && (isItem || string(detail) == "error=")
 }
 
 // Log returns everything read so far.

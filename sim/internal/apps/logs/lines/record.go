@@ -111,14 +111,19 @@ func (r *Reader) match(text []byte, at int) {
 func (f *Fact) isRoutine() bool {
 	switch f.Kind {
 	case PeerUnreachable, ConnectionLost:
-		return strings.HasSuffix(f.Text, "canceled") || f.Text == "connection closed" ||
-			f.Text == "transport shutdown" || f.Text == "use of closed network connection"
+		return strings.HasSuffix(f.Text, "canceled") || slices.Contains(closedLocally, f.Text)
 	case TransferStarted:
 		return f.Peer == "<nil>"
 	case Stopping:
-		return f.Text != "" && f.Text != Leave && f.Text != Seal && Signal(f.Text) == ""
+		namesSignal := f.Text != "" && f.Text != Leave && f.Text != Seal
+		return namesSignal && Signal(f.Text) == ""
 	}
 	return false
+}
+
+// closedLocally lists the errors of a connection that the writer itself has closed.
+var closedLocally = []string{
+	"connection closed", "transport shutdown", "use of closed network connection",
 }
 
 // Values of Text that qualify a stop or a start.
@@ -182,8 +187,7 @@ func (r *Reader) noteLastLine(text []byte) {
 		if !s.stopped.IsZero() && at.at.Sub(s.stopped) > MaxShutdown && isServerLine(text) {
 			s.add(s.Last)
 		}
-		if p := processIn(text); s.process != nil && !bytes.Equal(p, s.process) &&
-			s.exitAt(r.line) == nil && s.isProgram(p) {
+		if s.isNewProcess(processIn(text)) && s.exitAt(r.line) == nil {
 			started := *s.Last
 			started.Kind, started.Text, s.process = Started, NewProcess, nil
 			s.add(&started)
@@ -204,6 +208,11 @@ func processIn(text []byte) []byte {
 // isProgram reports whether process has the name of the last fact's process, if that is known.
 func (s *stream) isProgram(process []byte) bool {
 	return bytes.HasPrefix(process, s.process[:bytes.IndexByte(s.process, '[')+1])
+}
+
+// isNewProcess reports whether process runs the program of the last fact under another process ID.
+func (s *stream) isNewProcess(process []byte) bool {
+	return s.process != nil && !bytes.Equal(process, s.process) && s.isProgram(process)
 }
 
 func (r *Reader) add(text []byte, begin, end int, fact *Fact) {
@@ -262,9 +271,11 @@ func (r *Reader) previousTime() (timestamp, bool) {
 // dateUndated gives the time of a record to the facts that wait for one.
 func (r *Reader) dateUndated(record []byte) {
 	if at, ok := firstTimestamp(record); ok {
-		facts := r.undated.facts // an exit gets no time from the lines of a later start
-		for i := len(facts) - 1; i >= 0 && facts[i].Resolution == 0 &&
-			(facts[i].Kind != Exited || i == len(facts)-1); i-- {
+		facts := r.undated.facts
+		for i := len(facts) - 1; i >= 0 && facts[i].Resolution == 0; i-- {
+			if facts[i].Kind == Exited && i < len(facts)-1 {
+				break // an exit gets no time from the lines of a later start
+			}
 			facts[i].setTime(at)
 			facts[i].Undated = facts[i].Kind == Exited
 		}

@@ -124,8 +124,9 @@ func (s *stream) countOrder(f *Fact) {
 // clocks go back an hour on a night in spring or fall.
 func EndsDST(before, after time.Time) bool {
 	back := before.Sub(after)
-	return back > time.Minute && back <= time.Hour && after.Hour() < 4 &&
-		before.Hour() == after.Hour() && slices.Contains([]time.Month{3, 4, 10, 11}, after.Month())
+	repeatsHour := back > time.Minute && back <= time.Hour && before.Hour() == after.Hour()
+	return repeatsHour && after.Hour() < 4 &&
+		slices.Contains([]time.Month{3, 4, 10, 11}, after.Month())
 }
 
 // priorWarning returns the stream's latest warning, or nil.
@@ -168,8 +169,8 @@ func (k Kind) isMilestone() bool {
 
 // isEssential reports whether dropping a fact of this kind could falsify the leadership timeline.
 func (k Kind) isEssential() bool {
-	return k.isMilestone() || k == BecameFollower || k == HigherTerm || k == Published ||
-		k == PeerAddress || k == AlarmRaised
+	return k.isMilestone() ||
+		slices.Contains([]Kind{BecameFollower, HigherTerm, Published, PeerAddress, AlarmRaised}, k)
 }
 
 // mergeRepeat merges f into a recent equal fact if only repetitive facts lie between them.
@@ -246,16 +247,15 @@ func (s *stream) mergeContinuation(f *Fact) bool {
 	case f.Kind != last.Kind:
 		return false
 	case f.Kind == Started:
-		apart := f.Resolution > 0 && last.Resolution > 0 && f.At.Sub(last.At).Abs() > retryWindow
-		if apart || last.Self != "" && f.Self != "" || !last.Settings.add(f.Settings) {
+		apart := bothSet(f.Resolution, last.Resolution) && f.At.Sub(last.At).Abs() > retryWindow
+		if apart || bothSet(last.Self, f.Self) || !last.Settings.add(f.Settings) {
 			return false // another start
 		}
 		last.Self += f.Self
 		return true
 	case f.Kind == Stopping || f.Kind == Exited:
 		return f.Resolution == 0 || f.At.Sub(last.At) <= mergeWindow
-	case f.Kind == BecameLeader && (last.Self == "" || f.Self == "") &&
-		(last.Term == 0 || f.Term == 0):
+	case f.Kind == BecameLeader && !bothSet(last.Self, f.Self) && !bothSet(last.Term, f.Term):
 		last.Self, last.Term = last.Self+f.Self, last.Term+f.Term
 		return true
 	}
@@ -265,8 +265,9 @@ func (s *stream) mergeContinuation(f *Fact) bool {
 // add merges the settings of another line of the same start. It reports false if o repeats a
 // setting, and so belongs to another start.
 func (s *Settings) add(o *Settings) bool {
-	if s.Version != "" && o.Version != "" || s.Heartbeat > 0 && o.Heartbeat > 0 ||
-		s.Election > 0 && o.Election > 0 || s.Name != o.Name && s.Name != "" && o.Name != "" {
+	repeats := bothSet(s.Version, o.Version) || bothSet(s.Heartbeat, o.Heartbeat) ||
+		bothSet(s.Election, o.Election)
+	if repeats || bothSet(s.Name, o.Name) && s.Name != o.Name {
 		return false
 	}
 	s.Name, s.Version = max(s.Name, o.Name), s.Version+o.Version
@@ -276,6 +277,12 @@ func (s *Settings) add(o *Settings) bool {
 		s.Members = o.Members
 	}
 	return true
+}
+
+// bothSet reports whether neither value is zero.
+func bothSet[T comparable](x, y T) bool {
+	var zero T
+	return x != zero && y != zero
 }
 
 // toUTC converts the times of a line without a time zone, in a stream whose other lines have one.
@@ -337,16 +344,24 @@ func complete(facts []Fact) {
 		case f.Kind == BecameCandidate:
 			f.Self, f.Message = candidate.Self, 0
 			candidate = f
-		case f.Kind == BecameLeader && f.Term == 0 && candidate.Self == f.Self &&
-			candidate.Gaps == f.Gaps:
+		case f.Kind == BecameLeader && f.Term == 0 && f.isWinOf(candidate):
 			f.Term = candidate.Term
 		case f.Kind == PeerAddress && f.Text == "":
 			f.Text = candidate.Self
-		case f.Message == raft.PreVote && f.Self == "" && f.Kind != VoteIgnored &&
-			f.Kind != VoteRejected:
+		case f.Self == "" && f.isOwnPreVote():
 			candidate.markPreVote()
 		}
 	}
+}
+
+// isWinOf reports whether an election ends the given candidacy, with no lines missing between them.
+func (f *Fact) isWinOf(candidacy *Fact) bool {
+	return f.Self == candidacy.Self && f.Gaps == candidacy.Gaps
+}
+
+// isOwnPreVote reports whether f is about a pre-vote of its writer, rather than of a peer.
+func (f *Fact) isOwnPreVote() bool {
+	return f.Message == raft.PreVote && f.Kind != VoteIgnored && f.Kind != VoteRejected
 }
 
 // markPreVote turns a candidacy into a pre-vote, which hashicorp/raft logs in the same way.

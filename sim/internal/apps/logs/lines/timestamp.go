@@ -47,9 +47,26 @@ func nextClock(s []byte) (timestamp, bool) {
 
 // clockAt reports whether s has a time of day at i.
 func clockAt(s []byte, i int) bool {
-	return i >= 0 && i+8 <= len(s) && s[i+2] == ':' && s[i+5] == ':' &&
-		digits(s[i:i+2]) && digits(s[i+3:i+5]) && digits(s[i+6:i+8]) &&
-		string(s[i:i+2]) < "24" && s[i+3] < '6' && s[i+6] < '6'
+	if i < 0 || i+8 > len(s) {
+		return false
+	}
+	return s[i+2] == ':' && s[i+5] == ':' && isTimeOfDay(s[i:i+8])
+}
+
+// isTimeOfDay reports whether the three numbers of a text like "15:04:05" are valid.
+func isTimeOfDay(s []byte) bool {
+	return twoDigits(s, 0) < 24 && twoDigits(s, 3) < 60 && twoDigits(s, 6) < 60
+}
+
+// notDigits is greater than any number of two digits.
+const notDigits = 100
+
+// twoDigits returns the number at s[i:i+2], or notDigits.
+func twoDigits(s []byte, i int) int {
+	if i+2 > len(s) || !isDigit(s[i]) || !isDigit(s[i+1]) {
+		return notDigits
+	}
+	return int(s[i]-'0')*10 + int(s[i+1]-'0')
 }
 
 // timestampAt parses the timestamp whose time of day is at i.
@@ -65,7 +82,7 @@ func timestampAt(s []byte, i int) (timestamp, bool) {
 
 // timeOf parses the time of day and zone at i, on the given date.
 func timeOf(year, month, day int, s []byte, i int) timestamp {
-	hour, minute, second := smallNumber(s[i:i+2]), smallNumber(s[i+3:i+5]), smallNumber(s[i+6:i+8])
+	hour, minute, second := twoDigits(s, i), twoDigits(s, i+3), twoDigits(s, i+6)
 	nanos, grain, end := fraction(s, i+8)
 	offset, after := zone(s, end)
 	at := time.Date(year, time.Month(month), day, hour, minute, second, nanos, time.UTC)
@@ -75,25 +92,36 @@ func timeOf(year, month, day int, s []byte, i int) timestamp {
 // dateBefore parses the date that ends just before i. month is 0 if there is none or if it is
 // ambiguous, like 03/04/2021.
 func dateBefore(s []byte, i int) (year, month, day, begin int) {
-	if i--; i < 4 || s[i] != ' ' && s[i] != 'T' && s[i] != '\t' {
+	if i--; i < 4 || !endsDate(s[i]) {
 		return 0, 0, 0, 0
 	}
-	if d := i - len("2006-01-02"); d >= 0 && s[d+4] == s[d+7] && (s[d+4] == '-' || s[d+4] == '/') &&
-		digits(s[d:d+4]) && digits(s[d+5:d+7]) && digits(s[d+8:i]) {
-		return smallNumber(s[d : d+4]), smallNumber(s[d+5 : d+7]), smallNumber(s[d+8 : i]), d
+	if d := i - len("2006-01-02"); d >= 0 && isNumericDate(s[d:i]) {
+		return smallNumber(s[d : d+4]), twoDigits(s, d+5), twoDigits(s, d+8), d
 	}
-	if d := i - len("I0102"); d >= 0 && digits(s[d+1:i]) && s[d] >= 'A' && s[d] <= 'Z' {
-		return 0, smallNumber(s[d+1 : d+3]), smallNumber(s[d+3 : i]), d // klog
+	if d := i - len("I0102"); d >= 0 && isKlogDate(s[d:i]) {
+		return 0, twoDigits(s, d+1), twoDigits(s, d+3), d
 	}
 	return namedDate(s, i)
 }
+
+// endsDate reports whether c can separate a date from a time.
+func endsDate(c byte) bool { return c == ' ' || c == 'T' || c == '\t' }
+
+// isNumericDate reports whether ten bytes start like 2006-01-02 or 2006/01/02.
+func isNumericDate(s []byte) bool {
+	isSeparated := s[4] == s[7] && (s[4] == '-' || s[4] == '/')
+	return isSeparated && digits(s[:4])
+}
+
+// isKlogDate reports whether five bytes are a level, month, and day, as in I0102.
+func isKlogDate(s []byte) bool { return s[0] >= 'A' && s[0] <= 'Z' && digits(s[1:]) }
 
 // namedDate parses a date with a month name that ends just before i, such as "Feb 3", "3 Feb 2021",
 // "February 3rd 2021", or Kibana's "Feb 3, 2021 @".
 func namedDate(s []byte, i int) (year, month, day, begin int) {
 	for begin = i; month == 0 || day == 0; {
 		end := len(bytes.TrimRight(s[:begin], " ,@"))
-		for begin = end; begin > 0 && (isDigit(s[begin-1]) || isLetter(s[begin-1])); {
+		for begin = end; begin > 0 && isAlphanumeric(s[begin-1]); {
 			begin--
 		}
 		word, n := s[begin:end], 0
@@ -124,7 +152,8 @@ func monthNamed(s []byte) int {
 
 func fraction(s []byte, i int) (nanos int, grain time.Duration, end int) {
 	grain = time.Second
-	if i+1 >= len(s) || s[i] != '.' && s[i] != ',' || !digits(s[i+1:i+2]) {
+	precedesDigit := i+1 < len(s) && isDigit(s[i+1])
+	if !precedesDigit || s[i] != '.' && s[i] != ',' {
 		return 0, grain, i
 	}
 	for i++; i < len(s) && isDigit(s[i]); i++ {
@@ -142,19 +171,20 @@ func zone(s []byte, i int) (time.Duration, int) {
 		return 0, i + 1
 	}
 	at := len(s) - len(bytes.TrimPrefix(s[i:], []byte(" ")))
-	if at+5 > len(s) || s[at] != '+' && s[at] != '-' || !digits(s[at+1:at+3]) {
+	hours := twoDigits(s, at+1)
+	if hours == notDigits || s[at] != '+' && s[at] != '-' {
 		return 0, i
 	}
-	minutes := len(s) - len(bytes.TrimPrefix(s[at+3:], []byte(":")))
-	if minutes+2 > len(s) || !digits(s[minutes:minutes+2]) {
+	end := len(s) - len(bytes.TrimPrefix(s[at+3:], []byte(":"))) + 2
+	minutes := twoDigits(s, end-2)
+	if minutes == notDigits {
 		return 0, i
 	}
-	offset := time.Duration(number(s[at+1:at+3]))*time.Hour +
-		time.Duration(number(s[minutes:minutes+2]))*time.Minute
+	offset := time.Duration(hours)*time.Hour + time.Duration(minutes)*time.Minute
 	if s[at] == '-' {
 		offset = -offset
 	}
-	return offset, minutes + 2
+	return offset, end
 }
 
 // epoch parses Unix time: zap's "ts":1609459200.123, or journald's microseconds.
@@ -185,6 +215,8 @@ func epoch(s []byte) (timestamp, bool) {
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
+
+func isAlphanumeric(c byte) bool { return isDigit(c) || isLetter(c) }
 
 func digits(s []byte) bool {
 	for _, c := range s {

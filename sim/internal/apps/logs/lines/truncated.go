@@ -10,11 +10,15 @@ import (
 // noteUnconfirmed records a name of f that ends the file and appears in no earlier line. It may be
 // truncated, unless it has the length of an etcd ID or a port number.
 func (r *Reader) noteUnconfirmed(record []byte, f *Fact) {
+	if r.before == nil {
+		return
+	}
 	separates := func(c rune) bool { return !fieldPeer.has(byte(c)) }
 	for _, name := range []string{f.Peer, f.Leader, f.Text, cmp.Or(f.Settings, &Settings{}).Name} {
 		_, port, _ := strings.Cut(name[ipv6Length([]byte(name)):], ":")
 		whole := len(port) >= len("2380") || len(name) == 16 && isID([]byte(name))
-		if r.before != nil && name != "" && !whole && bytes.HasSuffix(record, []byte(name)) &&
+		endsFile := name != "" && bytes.HasSuffix(record, []byte(name))
+		if endsFile && !whole &&
 			!slices.Contains(strings.FieldsFunc(string(r.before), separates), name) {
 			r.unconfirmed = name
 		}
@@ -25,14 +29,19 @@ func (r *Reader) noteUnconfirmed(record []byte, f *Fact) {
 // match is record[begin:end].
 func (r *Reader) isCutOff(record []byte, begin, end int, f *Fact) bool {
 	if r.before == nil { // an undated first line among dated ones has lost its start
-		return r.line == 1 && begin == 0 && f.Self != "" && r.neighborPrefix() >= 0
+		startsFile := r.line == 1 && begin == 0
+		return startsFile && f.Self != "" && r.neighborPrefix() >= 0
 	}
-	// The last field is truncated if an earlier line has a longer form of the last two words.
+	return end == len(record) && fieldPeer.has(record[end-1]) && hasLongerForm(r.before, record)
+}
+
+// hasLongerForm reports whether the last two words of record occur in earlier lines, most recently
+// with a longer second word.
+func hasLongerForm(earlier, record []byte) bool {
 	space := bytes.LastIndexByte(record[:max(0, bytes.LastIndexByte(record, ' '))], ' ')
 	tail := record[max(0, space):]
-	i := bytes.LastIndex(r.before, tail)
-	return end == len(record) && fieldPeer.has(record[end-1]) && i >= 0 &&
-		i+len(tail) < len(r.before) && fieldPeer.has(r.before[i+len(tail)])
+	i := bytes.LastIndex(earlier, tail)
+	return i >= 0 && len(fieldPeer.first(earlier[i+len(tail):], nil)) > 0
 }
 
 // isStray reports whether a new name before the current line's timestamp is a fragment rather than
@@ -46,8 +55,9 @@ func (r *Reader) isStray(name []byte) bool {
 	own, n := prefixLength(r.rest), r.neighborPrefix()
 	before, _, found := bytes.Cut(r.rest[:max(own, 0)], name)
 	again := slices.Concat([]byte{r.newline}, before, name)
-	return found && (n == 0 || n > 0 && n != own && r.line == 1) &&
-		!bytes.Contains(r.rest[:min(len(r.rest), 8*maxSample)], again)
+	isCutPrefix := r.line == 1 && n > 0 && n != own
+	isOdd := n == 0 || isCutPrefix
+	return found && isOdd && !bytes.Contains(r.rest[:min(len(r.rest), 8*maxSample)], again)
 }
 
 // neighborPrefix returns the prefixLength of the previous line, or else of the next.

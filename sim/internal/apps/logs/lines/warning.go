@@ -147,22 +147,21 @@ func (r *Reader) warn(text []byte) {
 		level, header = levelOf(text)
 	}
 	exit := r.latest.exitAt(r.line)
-	if level <= Info && exit != nil || level == 0 && r.precedesExit(text) {
+	isExit := level <= Info && exit != nil
+	if isExit || level == 0 && r.precedesExit(text) {
 		level = Unleveled
 	}
-	if level == 0 || level == Info && r.patterns.failures.find(text, header) < 0 ||
-		exit == nil && r.skipsWarning(level) {
+	isRoutine := level == 0 || level == Info && r.patterns.failures.find(text, header) < 0
+	if isRoutine || exit == nil && r.skipsWarning(level) {
 		return
 	}
-	for layer := 0; !cached && layer < maxLayers && (isDockerJSON(text) ||
-		bytes.Contains(text[:header], []byte(`{\`))); layer++ {
+	for layer := 0; !cached && layer < maxLayers && hasEscapedHeader(text, header); layer++ {
 		r.unwrapped = unwrap(text, r.unwrapped)
 		text = r.unwrapped
 		_, header = levelOf(text)
 	}
 	message, cause, begin, end := messageIn(text, header)
-	if !bytes.ContainsFunc(message, unicode.IsLetter) || end == begin && text[len(text)-1] != '}' &&
-		(text[0] == '{' || bytes.HasPrefix(message[len(firstLetters(message)):], []byte(`","`))) {
+	if !bytes.ContainsFunc(message, unicode.IsLetter) || end == begin && isCutJSON(text, message) {
 		return // the line is cut off before its message
 	}
 	if !cached && !r.header.matches(text, header) { // errors and warnings often alternate
@@ -195,6 +194,17 @@ func (r *Reader) warn(text []byte) {
 		s.add(&f)
 		r.omitted += s.trim(capacity / len(r.streams))
 	}
+}
+
+// hasEscapedHeader reports whether a record is a string inside another, up to its level.
+func hasEscapedHeader(text []byte, header int) bool {
+	return isDockerJSON(text) || bytes.Contains(text[:header], []byte(`{\`))
+}
+
+// isCutJSON reports whether a record, of which rest follows the level, is an unterminated object.
+func isCutJSON(text, rest []byte) bool {
+	return text[len(text)-1] != '}' &&
+		(text[0] == '{' || bytes.HasPrefix(rest[len(firstLetters(rest)):], []byte(`","`)))
 }
 
 // precedesExit reports whether systemd logs next that the server that wrote text has failed.
@@ -236,8 +246,10 @@ func (c *headerCache) matches(text []byte, size int) bool {
 	equal := func(from, to int) bool {
 		return from >= to || bytes.Equal(text[from:to], c.text[from:to])
 	}
-	return c.stream != nil && size == len(c.text) && size <= len(text) && equal(0, c.first.begin) &&
-		equal(c.first.end, c.own.begin) && equal(c.own.end, size)
+	if c.stream == nil || size != len(c.text) || size > len(text) {
+		return false
+	}
+	return equal(0, c.first.begin) && equal(c.first.end, c.own.begin) && equal(c.own.end, size)
 }
 
 // endsWith reports whether a fatal line was written by the stream's server. A system log also has
@@ -337,7 +349,8 @@ func (f *Fact) Quote() (quote string, fields []string) {
 		d := json.NewDecoder(bytes.NewReader(value))
 		err := d.Decode(new(json.RawMessage))
 		n := int(d.InputOffset())
-		if !ok || !isField || err != nil || bytes.IndexAny(value[n:], ",}") != 0 {
+		isWhole := err == nil && bytes.IndexAny(value[n:], ",}") == 0
+		if !ok || !isField || !isWhole {
 			break // the value may be cut off or redacted
 		}
 		if !slices.Contains(unquotedFields, string(name)) && name[0] != '@' {

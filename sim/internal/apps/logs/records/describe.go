@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"fmt"
 
 	raft "raftkv/raft/api"
@@ -19,8 +20,8 @@ func (p *player) describe(i int, e *cluster.Event) string {
 	case lines.VoteRejected, lines.VoteIgnored:
 		return p.describeRejection(e, peer)
 	case lines.ElectionTimeout:
-		next := p.cluster.Events[p.next[i]].Kind
-		if p.next[i] == 0 || next != lines.BecamePreCandidate && next != lines.BecameCandidate {
+		next := p.nextKind(i)
+		if next != lines.BecamePreCandidate && next != lines.BecameCandidate {
 			return "reaches its election timeout"
 		}
 	case lines.SlowFsync:
@@ -67,14 +68,14 @@ func because(reason string) string {
 func (p *player) describeRejection(e *cluster.Event, peer string) string {
 	request := map[bool]string{false: "vote", true: "pre-vote"}[e.Message == raft.PreVote]
 	what := "rejects the " + request + " request of " + peer
-	ahead := e.OwnLast.Term > e.PeerLast.Term ||
-		e.OwnLast.Term == e.PeerLast.Term && e.OwnLast.Index > e.PeerLast.Index
+	ahead := cmp.Or(cmp.Compare(e.OwnLast.Term, e.PeerLast.Term),
+		cmp.Compare(e.OwnLast.Index, e.PeerLast.Index)) > 0
 	leader := e.Leader
 	if e.Kind == lines.VoteIgnored {
 		leader = p.leaderOf(e)
 	}
 	switch {
-	case leader == e.Server && leader != raft.None:
+	case leader == e.Server:
 		return what + ": it is the leader"
 	case leader != raft.None:
 		return what + ": it follows " + p.origin.Name(leader)

@@ -41,7 +41,7 @@ func (p *player) event(first int) {
 		p.done[i], p.line = true, e
 		p.convert(i, e)
 		next := int(p.next[i])
-		if next == 0 || p.done[next] {
+		if next == 0 {
 			return
 		}
 		following := &p.cluster.Events[next]
@@ -147,8 +147,8 @@ func (p *player) lostLeader(i int, e *cluster.Event) raft.ServerID {
 // start emits a server's start. If the state that it loaded is logged next, start waits for that.
 func (p *player) start(i int, e *cluster.Event) {
 	const maxStartup = 10 * time.Second // from a program's start to that of its Raft node
-	if e.Kind == lines.Started && (p.following(i, lines.Restored, maxStartup) != nil ||
-		p.next[i] != 0 && p.cluster.Events[p.next[i]].Kind == lines.Restored) {
+	if e.Kind == lines.Started &&
+		(p.nextKind(i) == lines.Restored || p.following(i, lines.Restored, maxStartup) != nil) {
 		return
 	}
 	r := record.Record{Kind: record.Started, Server: e.Server}
@@ -159,6 +159,14 @@ func (p *player) start(i int, e *cluster.Event) {
 		r.Kind, r.Term, r.Index = record.Restarted, e.Term, e.OwnLast.Index
 	}
 	p.emit(r)
+}
+
+// nextKind returns the kind of the server's next event after event i, or 0.
+func (p *player) nextKind(i int) lines.Kind {
+	if p.next[i] == 0 {
+		return 0
+	}
+	return p.cluster.Events[p.next[i]].Kind
 }
 
 // following returns the server's next event of a kind within a duration after event i, or nil.
@@ -188,8 +196,9 @@ func (p *player) votes(i int) bool {
 
 func (p *player) follow(e *cluster.Event) {
 	is := p.state.Server(e.Server)
-	if e.Leader == e.Server || e.Term == 0 && e.Leader == raft.None && is.Role == 0 {
-		return // its own election has a line, or the line has no content
+	saysNothing := e.Term == 0 && e.Leader == raft.None && is.Role == 0
+	if saysNothing || e.Leader == e.Server { // its own election has a line
+		return
 	}
 	if e.Leader == is.Leader && e.Term == is.Term && is.Role == raft.Follower {
 		return
@@ -207,7 +216,7 @@ func (p *player) follow(e *cluster.Event) {
 
 // leaderOf returns the leader of a server that ignores a vote request, or None.
 func (p *player) leaderOf(e *cluster.Event) raft.ServerID {
-	if led := p.leaderships[e.Term]; e.Leader == raft.None && e.Term != 0 && led != nil {
+	if led := p.leaderships[e.Term]; e.Term != 0 && led != nil {
 		return led.Leader
 	}
 	return e.Leader
@@ -257,10 +266,6 @@ func (p *player) vote(i int, e *cluster.Event) {
 	}
 	if k := e.Kind; k == lines.VoteRequested || k == lines.VoteGranted || k == lines.VoteRejected {
 		p.emit(sent)
-	}
-	if is := p.state.Server(e.Server); e.Kind == lines.VoteGranted &&
-		e.Message == raft.RequestVote && is.Term == term {
-		is.Vote = e.Peer
 	}
 }
 

@@ -59,11 +59,8 @@ func (p *player) emitInferred(until time.Time) {
 		if m.at.After(until) || m.Kind == record.Finished && m.at.Equal(until) {
 			return
 		}
-		state := p.state.Server(m.Server)
-		leads := state.Role == raft.Leader && state.Term == m.Term
-		if m.Kind == record.BecameLeader && (leads || state.Term > m.Term && m.Term != 0) ||
-			m.Kind == record.Finished && (!leads || state.State != tracker.Running) {
-			continue // a line has already stated it
+		if p.isOutdated(&m.Record) {
+			continue
 		}
 		if !m.at.Equal(p.last) {
 			p.begin(m.at)
@@ -73,4 +70,17 @@ func (p *player) emitInferred(until time.Time) {
 		}
 		p.emit(m.Record)
 	}
+}
+
+// isOutdated reports whether a line has already stated or superseded an inferred record.
+func (p *player) isOutdated(r *record.Record) bool {
+	state := p.state.Server(r.Server)
+	leads := state.Role == raft.Leader && state.Term == r.Term
+	switch r.Kind {
+	case record.BecameLeader:
+		return leads || r.Term != 0 && state.Term > r.Term
+	case record.Finished:
+		return !leads || state.State != tracker.Running
+	}
+	return false
 }

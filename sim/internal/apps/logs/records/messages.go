@@ -40,7 +40,7 @@ func match(events []cluster.Event) messages {
 			continue
 		}
 		sent := inFlight[in] - 1
-		if sent < 0 || e.Server == e.Peer || !fits(&events[sent], e) {
+		if sent < 0 || !fits(&events[sent], e) {
 			continue
 		}
 		delete(inFlight, in)

@@ -75,7 +75,10 @@ func (w *writer) sources(all ...incident.Occurrence) (names []string, known bool
 		} else if name == "" || excerpt {
 			name = cmp.Or(text.Line(w.files[o.File]), "the pasted text")
 		}
-		known = known && !excerpt && (o.Host != "" || len(w.files) > 1 && o.Server != raft.None)
+		hasOwnFile := len(w.files) > 1 && o.Server != raft.None
+		if excerpt || o.Host == "" && !hasOwnFile {
+			known = false
+		}
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -103,10 +106,8 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 	for _, note := range aboutFiles {
 		add(w.say("%s", note))
 	}
-	for i, l := range w.Leaderships {
-		if n := l.Next; n != nil && l.Term != 0 && n.Term == l.Term && l.Elected() && n.Elected() &&
-			n.Leader != l.Leader && i < maxTimeline && !w.c.Server(l.Leader).Nameless &&
-			!w.c.Server(n.Leader).Nameless {
+	for _, l := range w.Leaderships[:min(len(w.Leaderships), maxTimeline)] {
+		if n := l.Next; n != nil && w.wonSameTerm(l, n) {
 			add(w.say("Both %v and %v became leader in term %v. Either the logs come from "+
 				"different clusters, or a server lost its state",
 				l.Leader, n.Leader, l.Term).cite(l.Start, n.Start))
@@ -150,6 +151,15 @@ func (w *writer) notes(aboutFiles []string) []Statement {
 	addIf(w.Hidden > 0, "Not shown: %s that healthy servers log too",
 		text.Count(w.Hidden, "message"))
 	return all
+}
+
+// wonSameTerm reports whether two servers that are certainly different won one term.
+func (w *writer) wonSameTerm(x, y *incident.Leadership) bool {
+	isCertain := func(l *incident.Leadership) bool {
+		return l.Term != 0 && l.Elected() && !w.c.Server(l.Leader).Nameless
+	}
+	areRivals := x.Term == y.Term && x.Leader != y.Leader
+	return areRivals && isCertain(x) && isCertain(y)
 }
 
 func (w *writer) clockNotes(id raft.ServerID) (all []Statement) {

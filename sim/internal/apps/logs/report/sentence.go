@@ -70,6 +70,9 @@ func (w *writer) when(e *cluster.Event) string {
 
 func isDated(e *cluster.Event) bool { return e.Resolution > 0 && cluster.HasTime(e.At) }
 
+// hasOwnTime reports whether e's time is that of its own timestamp, rather than a lower bound.
+func hasOwnTime(e *cluster.Event) bool { return isDated(e) && !e.Undated }
+
 func (w *writer) clock(e *cluster.Event) string {
 	formatted := w.c.FormatTime(e.At)
 	if !isDated(e) {
@@ -167,8 +170,9 @@ func (s *sentence) done() Statement {
 func (w *writer) duration(from, to *cluster.Event) string {
 	d := to.At.Sub(from.At)
 	switch {
-	case !isDated(from) || !isDated(to) || from.Undated || to.Undated || d >= time.Hour ||
-		w.c.ClocksInconsistent:
+	case !hasOwnTime(from) || !hasOwnTime(to):
+		return ""
+	case d >= time.Hour || w.c.ClocksInconsistent:
 		return ""
 	case d >= 100*time.Second:
 		return d.Round(time.Second).String()

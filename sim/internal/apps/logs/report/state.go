@@ -47,7 +47,7 @@ func (w *writer) state() State {
 			add(w.unreachable(link.To))
 		}
 	}
-	if m := w.State.Members; m != nil && m.Event != nil {
+	if m := w.State.Members; m.IsListed() {
 		state.Voters = m.Size
 	}
 	add(w.quorum())
@@ -101,9 +101,8 @@ func (s *sentence) leaderState() *sentence {
 		return s.add("the current leader is unknown")
 	}
 	complete := s.w.c.IsEtcd() && !s.w.c.Partial // etcd logs every new leader on every server
-	if all := s.w.Leaderships; complete && len(state.Leaderless) > 1 && len(all) > 0 &&
-		all[len(all)-1].VacantFrom() != nil {
-		return s.add("the cluster has had no known leader since %v", all[len(all)-1].VacantFrom())
+	if since := s.w.vacantFrom(); since != nil && complete && len(state.Leaderless) > 1 {
+		return s.add("the cluster has had no known leader since %v", since)
 	}
 	p := slices.MaxFunc(state.Leaderless, func(a, b incident.Period) int {
 		return a.Last.Last().Compare(b.Last.Last())
@@ -114,10 +113,21 @@ func (s *sentence) leaderState() *sentence {
 	return s
 }
 
+// vacantFrom returns the line from which the last leader had certainly stopped leading, or nil.
+func (w *writer) vacantFrom() *cluster.Event {
+	if len(w.Leaderships) == 0 {
+		return nil
+	}
+	return w.Leaderships[len(w.Leaderships)-1].VacantFrom()
+}
+
 // gossip appends the last announcement of a leader, if it follows since and names another server.
 func (s *sentence) gossip(leader raft.ServerID, since time.Time) *sentence {
 	e := s.w.State.Announced
-	if e != nil && e.Leader != leader && (since.IsZero() || e.At.After(since)) {
+	if e == nil || e.Leader == leader {
+		return s
+	}
+	if since.IsZero() || e.At.After(since) {
 		s.add(", but gossip announced %v at %v", e.Leader, e)
 	}
 	return s
@@ -234,32 +244,34 @@ func (w *writer) summary() []Statement {
 	case main < 0:
 		return []Statement{headline}
 	}
-	// A warning that was logged once or twice and is long past is rarely the incident.
 	p, l := &w.Problems[main], w.State.Leader
-	serious := p.Level >= lines.Error || p.Count > 2 ||
-		len(w.State.Leaderless) > 0 && !p.Last.At.Before(w.State.Leaderless[0].First.At)
+	serious := w.isSerious(p)
+	outlastsElection := l == nil || p.Last.At.Sub(l.Start.At) > time.Second
 	switch {
 	case p.Level == lines.Fatal || p.Topic != nil,
 		len(w.Leaderships)+len(w.State.Leaderless) == 0 && (serious || w.State.Announced == nil):
 		return []Statement{w.problem(p).done(), headline}
-	case serious && !p.Symptom && (l == nil || p.Last.At.Sub(l.Start.At) > time.Second):
+	case serious && !p.Symptom && outlastsElection:
 		return []Statement{headline, w.problem(p).done()}
 	}
 	return []Statement{headline}
 }
 
+// isSerious reports whether p could be the incident. A warning that was logged once or twice, and
+// not while a leader is missing, rarely is.
+func (w *writer) isSerious(p *incident.Problem) bool {
+	leaderless := w.State.Leaderless
+	whileLeaderless := len(leaderless) > 0 && !p.Last.At.Before(leaderless[0].First.At)
+	return p.Level >= lines.Error || p.Count > 2 || whileLeaderless
+}
+
 // headline describes the main outage or loss of leadership, and the state at the end.
 func (w *writer) headline() *sentence {
-	s, losses, term := w.say(""), 0, raft.Term(0)
-	for _, l := range w.leaderships() { // only elections and terms tell leaderships apart
-		if l.End != nil && (losses == 0 || l.Elected() || term != 0 && l.Term > term) {
-			losses, term = losses+1, l.Term
-		}
-	}
+	s := w.say("")
 	if o := w.mainOutage(); o != nil {
 		s = w.outage(*o).add("; ")
 	} else if l := w.mainLoss(); l != nil {
-		if losses > 1 {
+		if losses := w.countLosses(); losses > 1 {
 			s.add("Leadership was lost at least %d times; ", losses)
 		}
 		preposition := map[bool]string{true: "at", false: "by"}[w.showsLoss(l)]
@@ -286,6 +298,19 @@ func (w *writer) headline() *sentence {
 		}
 	}
 	return s.failedLinks()
+}
+
+// countLosses returns a lower bound on the losses of leadership in the period of interest. Only
+// elections and terms tell leaderships apart.
+func (w *writer) countLosses() (losses int) {
+	var term raft.Term
+	for _, l := range w.leaderships() {
+		isDistinct := l.Elected() || term != 0 && l.Term > term
+		if l.End != nil && (losses == 0 || isDistinct) {
+			losses, term = losses+1, l.Term
+		}
+	}
+	return losses
 }
 
 // restarts appends the servers that logged another start in the period of interest, and the signal
@@ -319,12 +344,20 @@ func (s *sentence) restarts() *sentence {
 // lastChange appends the last addition or removal of a member, or change of its address.
 func (s *sentence) lastChange() *sentence {
 	for _, e := range slices.Backward(s.w.Changes) {
-		if (e.Kind == lines.MemberRemoved && e.Peer != raft.None || e.Kind == lines.MemberMoved ||
-			e.Kind == lines.PeerAddress) && !e.At.Before(s.w.From) {
+		if changesMember(e) && !e.At.Before(s.w.From) {
 			return s.add("; ").change(e).add(" at %v", e)
 		}
 	}
 	return s
+}
+
+// changesMember reports whether e adds, removes, or moves a peer. A leader's removal of itself is
+// reported as its loss of leadership.
+func changesMember(e *cluster.Event) bool {
+	if e.Kind == lines.MemberRemoved {
+		return e.Peer != raft.None
+	}
+	return e.Kind == lines.MemberMoved || e.Kind == lines.PeerAddress
 }
 
 // failedLinks appends the peers that one server cannot reach, preferring the view of the leader,
@@ -339,8 +372,7 @@ func (s *sentence) failedLinks() *sentence {
 	}
 	from, peers := links[0].From, raft.ServerSet(0)
 	for _, link := range links {
-		if l := s.w.State.Leader; l != nil && link.From == l.Leader ||
-			l == nil && s.w.c.Server(link.From).To.After(s.w.c.Server(from).To) {
+		if s.w.knowsBetter(link.From, from) {
 			from = link.From
 		}
 	}
@@ -353,12 +385,21 @@ func (s *sentence) failedLinks() *sentence {
 	return s.add("; %v failed to communicate with %v", from, peers)
 }
 
+// knowsBetter reports whether a server's view of its peers is preferable to another's.
+func (w *writer) knowsBetter(id, other raft.ServerID) bool {
+	if l := w.State.Leader; l != nil {
+		return id == l.Leader
+	}
+	return w.c.Server(id).To.After(w.c.Server(other).To)
+}
+
 // mainLoss returns the last loss of leadership, or nil. It prefers one for lack of a quorum to a
 // later one that has a successor.
 func (w *writer) mainLoss() (main *incident.Leadership) {
 	for _, l := range w.leaderships() {
-		if l.End != nil && (main == nil || main.Cause != incident.QuorumLost || l.Next == nil ||
-			l.Cause == incident.QuorumLost) {
+		isRoutine := l.Next != nil && l.Cause != incident.QuorumLost
+		keepsMain := isRoutine && main != nil && main.Cause == incident.QuorumLost
+		if l.End != nil && !keepsMain {
 			main = l
 		}
 	}

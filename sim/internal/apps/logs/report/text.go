@@ -87,7 +87,8 @@ func (r *Report) errorLines() (all []Line) {
 			fits = fatal <= maxFatal
 		case lines.Error.String():
 			errors++
-			fits = fits || errors == 1 || errors <= maxErrors && !e.symptom
+			reserved := errors == 1 || errors <= maxErrors && !e.symptom
+			fits = fits || reserved
 		}
 		if !fits && e.First != most {
 			continue

@@ -31,8 +31,7 @@ func (w *writer) timeline() []Statement {
 	explained := map[*cluster.Event]bool{} // by the loss of a leadership
 	for _, l := range w.Leaderships {
 		add(l.Start, w.start(l))
-		if n := len(all); n > 1 && l.Elected() && !l.Start.At.Before(w.From) &&
-			all[n-2].since-all[n-1].since < l.Start.Resolution {
+		if n := len(all); n > 1 && l.Elected() && all[n-2].since-all[n-1].since < l.Start.Resolution {
 			all[n-1].since = max(all[n-1].since, all[n-2].since) // keep it after the previous loss
 		}
 		if l.End != nil {
@@ -104,7 +103,7 @@ func (s *sentence) loss(l *incident.Leadership) *sentence {
 		return s.add("%v stopped following the leader %v", l.End.Server, l.Leader).cite(l.Transfer)
 	}
 	role := "the leader"
-	if s.w.c.Partial && l.End.Term == 0 || l.End.Undated || !isDated(l.End) && l.End.Term == 0 {
+	if s.w.mayHaveEndedEarlier(l) {
 		role = "last seen as leader"
 	}
 	if s.add("%v, %s", l.Leader, role).inTerm(l.Term).add(", "); !s.w.showsLoss(l) {
@@ -136,6 +135,13 @@ func (s *sentence) loss(l *incident.Leadership) *sentence {
 	return s.cite(l.Transfer)
 }
 
+// mayHaveEndedEarlier reports whether missing lines or timestamps leave open whether the server was
+// still leader at l.End.
+func (w *writer) mayHaveEndedEarlier(l *incident.Leadership) bool {
+	lacksContext := w.c.Partial || !isDated(l.End)
+	return l.End.Undated || lacksContext && l.End.Term == 0
+}
+
 // showsLoss reports whether l.End is the event that ended l, rather than a later sign of its end.
 // etcd logs a reason before every step-down.
 func (w *writer) showsLoss(l *incident.Leadership) bool {
@@ -143,8 +149,10 @@ func (w *writer) showsLoss(l *incident.Leadership) bool {
 	case incident.Replaced:
 		return w.isNextKnown(l) && l.Next.Leader != l.Leader
 	case incident.SteppedDown:
-		return l.End.Kind == lines.LeaderLost && l.End.Self == "" ||
-			l.End.Kind == lines.BecameFollower && l.End.Term == 0 && !w.c.Partial
+		if l.End.Kind == lines.LeaderLost {
+			return l.End.Self == ""
+		}
+		return l.End.Kind == lines.BecameFollower && l.End.Term == 0 && !w.c.Partial
 	}
 	return true
 }
@@ -192,7 +200,7 @@ func (w *writer) lossInFull(l *incident.Leadership) *sentence {
 		s.downEvidence(l.Down)
 	}
 	s.transfer(l, ";")
-	if t := l.Timeout; t != nil && l.Disruptor == nil && (l.Own == nil || t.At.Before(l.Own.At)) {
+	if t := l.Timeout; l.Disruptor == nil && timedOutFirst(l) {
 		// etcd's line is the same after a leadership transfer.
 		did := map[bool]string{true: "timed out waiting for it at",
 			false: "started to campaign at about"}
@@ -217,6 +225,11 @@ func (w *writer) lossInFull(l *incident.Leadership) *sentence {
 	return s.gap(l, ". ")
 }
 
+// timedOutFirst reports whether a follower timed out before the leader logged the end of l.
+func timedOutFirst(l *incident.Leadership) bool {
+	return l.Timeout != nil && (l.Own == nil || l.Timeout.At.Before(l.Own.At))
+}
+
 func quoted(warning *lines.Fact) string { return "`" + quote(warning, maxInlineQuote) + "`" }
 
 // unreached returns the peers that a leader had failed to reach when it stepped down.
@@ -230,7 +243,7 @@ func (s *sentence) unreached(l *incident.Leadership) (peers raft.ServerSet) {
 
 // votersLeft appends how many voters a leader could still reach, if that was less than a quorum.
 func (s *sentence) votersLeft(l *incident.Leadership, format string) {
-	if m := s.w.MembershipAt(l.End.At); m != nil && m.Event != nil && m.Voters.Has(l.Leader) {
+	if m := s.w.MembershipAt(l.End.At); m.IsListed() && m.Voters.Has(l.Leader) {
 		if left := m.Size - (s.unreached(l) & m.Voters).Len(); left < m.Quorum() {
 			s.add(format, left, m.Size, m.Quorum()).cite(m.Event).infer()
 			if e := m.Added; e != nil && s.unreached(l).Has(e.Peer) {
@@ -242,22 +255,31 @@ func (s *sentence) votersLeft(l *incident.Leadership, format string) {
 
 // isNextKnown reports whether the logs show the election of l's direct successor.
 func (w *writer) isNextKnown(l *incident.Leadership) bool {
-	return l.Next.Elected() && (l.Term != 0 && l.Next.Term == l.Term+1 || w.HasAllLogs())
+	isNextTerm := l.Term != 0 && l.Next.Term == l.Term+1
+	return l.Next.Elected() && (isNextTerm || w.HasAllLogs())
 }
 
 // gap appends a separator and the time until the next election, if the logs show it.
 func (s *sentence) gap(l *incident.Leadership, separator string) *sentence {
 	from, next, w := l.VacantFrom(), l.Next, s.w
-	if from == nil || next == nil || !next.Start.At.After(from.At) || !w.isNextKnown(l) ||
-		w.c.Log.Omitted > 0 && next.Term != l.Term+1 ||
-		l.Cause == incident.Crashed && !w.c.IsEtcd() { // followers notice only in an election
+	if from == nil || next == nil || !w.showsGap(l) {
 		return s
 	}
 	length := w.duration(from, next.Start)
-	if length == "" || from != l.End || l.Cause == incident.Restarted || !w.showsLoss(l) {
+	startIsKnown := from == l.End && l.Cause != incident.Restarted && w.showsLoss(l)
+	if length == "" || !startIsKnown {
 		return s.add("%sthe next election was won at %v", separator, next.Start)
 	}
 	return s.add("%sthe next election was won %s later", separator, length).cite(next.Start)
+}
+
+// showsGap reports whether the logs show a time without a leader between l and its successor.
+func (w *writer) showsGap(l *incident.Leadership) bool {
+	if l.Cause == incident.Crashed && !w.c.IsEtcd() {
+		return false // followers notice only in an election
+	}
+	mayHaveDropped := w.c.Log.Omitted > 0 && l.Next.Term != l.Term+1
+	return w.isNextKnown(l) && !mayHaveDropped && l.Next.Start.At.After(l.VacantFrom().At)
 }
 
 func (w *writer) campaign(c *incident.Campaign) *sentence {
@@ -267,16 +289,14 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 	} else if c.PreVote || !w.c.IsEtcd() { // hashicorp/raft logs a pre-vote like an election
 		one, many = "an election or pre-vote", "elections or pre-votes"
 	}
-	isVote := func(e *cluster.Event) bool { // a voter's line that states the candidate's term
-		return e.Message == raft.RequestVote && e.Kind != lines.VoteIgnored && e.Term != 0
-	}
+	unsuccessful := c.Open || cmp.Or(c.Ignored, c.Lost) != nil
 	switch {
-	case c.Elections == 0 && isVote(c.First) && isVote(c.Last) && c.Last.Term > c.First.Term:
+	case c.Elections == 0 && requestedInSeveralTerms(c):
 		s.add("%v had requested votes in term %v, and again in term %v at %v", c.Server,
 			c.First.Term, c.Last.Term, c.Last)
 	case c.Elections == 0 && cmp.Or(c.Ignored, c.Behind) != nil:
 		s.add("%v had campaigned", c.Server)
-	case c.Elections > 1 || c.Elections == 1 && (c.Open || cmp.Or(c.Ignored, c.Lost) != nil):
+	case c.Elections > 1 || c.Elections == 1 && unsuccessful:
 		if s.add("%v started ", c.Server); c.Elections == 1 {
 			s.add("%s", one)
 		} else {
@@ -304,6 +324,14 @@ func (w *writer) campaign(c *incident.Campaign) *sentence {
 			e.PeerLast.Index, e.Server, e.OwnLast.Index)
 	}
 	return s
+}
+
+// requestedInSeveralTerms reports whether voters logged requests of c in more than one term.
+func requestedInSeveralTerms(c *incident.Campaign) bool {
+	statesTerm := func(e *cluster.Event) bool { // the candidate's
+		return e.Message == raft.RequestVote && e.Kind != lines.VoteIgnored && e.Term != 0
+	}
+	return statesTerm(c.First) && statesTerm(c.Last) && c.Last.Term > c.First.Term
 }
 
 // downEvidence appends the lines from which a downtime is inferred.
@@ -379,8 +407,8 @@ func (w *writer) isRepeat(i int) bool {
 	shared := []lines.Kind{lines.MemberRemoved, lines.MemberMoved, lines.PeerAddress,
 		lines.LeaderAnnounced}
 	e, previous := w.Changes[i], w.Changes[max(i-1, 0)]
-	return i > 0 && slices.Contains(shared, e.Kind) && previous.Kind == e.Kind &&
-		previous.Peer == e.Peer && previous.Leader == e.Leader
+	same := previous.Kind == e.Kind && previous.Peer == e.Peer && previous.Leader == e.Leader
+	return i > 0 && same && slices.Contains(shared, e.Kind)
 }
 
 // change appends the clause for one of the incident's Changes. It returns nil if e adds nothing.
