@@ -62,75 +62,6 @@ func isUnconfirmed(log *lines.Log, name string) bool {
 	return name != "" && name == log.Unconfirmed
 }
 
-// findWriters finds the writer of each fact. A line that names none belongs to the previous writer
-// in its stream, or else the first. If a stream names no writer, its host or file stands for one.
-func (d *directory) findWriters(log *lines.Log) {
-	d.writers = make([]string, len(log.Facts))
-	first := make([]string, len(log.Streams))
-	for i := range log.Facts {
-		if f := &log.Facts[i]; first[f.Stream] == "" {
-			first[f.Stream] = f.Self
-		}
-	}
-	last := slices.Clone(first)
-	for i := range log.Facts {
-		f := &log.Facts[i]
-		if f.Self != "" {
-			last[f.Stream] = f.Self
-		}
-		if last[f.Stream] == "" {
-			s := &log.Streams[f.Stream]
-			last[f.Stream] = cmp.Or(s.Name, s.File)
-			d.anonymous = append(d.anonymous, last[f.Stream])
-		}
-		d.writers[i] = last[f.Stream]
-	}
-}
-
-// findAmbiguous marks the facts that do not name their writer, and either lie between the facts of
-// two different writers or are in a stream that interleaves the lines of several.
-func (d *directory) findAmbiguous(log *lines.Log) {
-	d.ambiguous = make([]bool, len(log.Facts))
-	mixed := make([]bool, len(log.Streams))
-	// next is the next fact that names its writer. restarts reports a start of a server or of a log
-	// up to that fact, which explains a change of writer.
-	next, restarts := &lines.Fact{}, false
-	var timeout *lines.Fact // a later timeout of a follower, with no change of role before it
-	for i := len(log.Facts) - 1; i >= 0; i-- {
-		f := &log.Facts[i]
-		differs := next.Self != "" && next.Stream == f.Stream &&
-			d.find(next.Self) != d.find(d.writers[i])
-		interleaves := f.Self != "" && !restarts && f.At.Sub(next.At) <= drift
-		if isOwnPeer(f, d.writers[i]) || differs && interleaves {
-			mixed[f.Stream] = true
-		}
-		if f.Self != "" {
-			next, restarts = f, false
-		}
-		restarts = restarts || f.IsStart()
-		// In hashicorp/raft a leader logs membership changes, and its step-down before any timeout.
-		if f.Kind == lines.LeaderLost && f.Self == "" && f.Leader != "" {
-			timeout = f
-		} else if f.Self != "" || f.Kind == lines.BecameFollower || restarts {
-			timeout = nil
-		}
-		changes := f.Kind == lines.Configuration || f.Kind == lines.MemberRemoved
-		asFollower := timeout != nil && timeout.Stream == f.Stream
-		d.ambiguous[i] = differs || changes && asFollower
-	}
-	for i := range log.Facts {
-		f := &log.Facts[i]
-		d.ambiguous[i] = f.Self == "" && (d.ambiguous[i] || mixed[f.Stream])
-	}
-}
-
-// isOwnPeer reports whether f is about a connection to its supposed writer, which shows that
-// another server wrote it.
-func isOwnPeer(f *lines.Fact, writer string) bool {
-	isConnection := f.Kind == lines.PeerActive || f.Kind == lines.PeerUnreachable
-	return isConnection && f.Peer == writer && isID(writer)
-}
-
 // isAddress reports whether name is an address or an ID, which are unique. Member names, such as
 // etcd's "default", are not.
 func isAddress(name string) bool { return strings.Contains(name, ":") || isID(name) }
@@ -255,39 +186,6 @@ func (d *directory) id(name string) raft.ServerID {
 	return raft.ServerID(slices.Index(d.servers, d.find(name)) + 1)
 }
 
-// joinByElimination identifies the writers of anonymous logs, such as hashicorp/raft's JSON. A
-// server logs about its peers, so the one server that its log omits is the writer. This is valid
-// only if there is a log for every server, and none is a short excerpt without a start.
-func (d *directory) joinByElimination(log *lines.Log) {
-	const longestExcerpt = 500 // lines
-	names, short := d.namesIn(log), nameSet(d.anonymous)
-	for i := range log.Facts {
-		if f := &log.Facts[i]; f.Kind == lines.Restored || f.Line > longestExcerpt {
-			short = short.without(d.writers[i : i+1])
-		}
-	}
-	if log.Partial || len(short) > 0 {
-		return
-	}
-	for range d.anonymous {
-		free, logged := d.unclaimed()
-		if len(free) != len(d.anonymous) || len(logged) < minDisjoint {
-			return
-		}
-		at := slices.IndexFunc(d.anonymous, func(place string) bool {
-			own := free.without(names[place])
-			if len(own) == 1 {
-				d.join(own[0], place)
-			}
-			return len(own) == 1
-		})
-		if at < 0 {
-			return
-		}
-		d.anonymous = slices.Delete(d.anonymous, at, at+1)
-	}
-}
-
 // A nameSet is a list of distinct names.
 type nameSet []string
 
@@ -301,35 +199,4 @@ func (s nameSet) with(name string) nameSet {
 func (s nameSet) without(others nameSet) nameSet {
 	isOther := func(name string) bool { return slices.Contains(others, name) }
 	return slices.DeleteFunc(slices.Clone(s), isOther)
-}
-
-// namesIn returns the peers that each anonymous log mentions.
-func (d *directory) namesIn(log *lines.Log) map[string]nameSet {
-	names := make(map[string]nameSet)
-	for i := range log.Facts {
-		f, place := &log.Facts[i], d.writers[i]
-		mayBeOwn := f.Kind == lines.GrantReceived || f.Kind == lines.PeerAddress ||
-			f.Kind == lines.MemberRemoved // the peer can be the writer itself
-		if !slices.Contains(d.anonymous, place) || mayBeOwn {
-			continue
-		}
-		if f.Peer != "" {
-			names[place] = names[place].with(d.find(f.Peer))
-		}
-		if f.Leader != "" && (f.Kind == lines.LeaderLost || f.Kind == lines.BecameFollower) {
-			names[place] = names[place].with(d.find(f.Leader))
-		}
-	}
-	return names
-}
-
-// unclaimed divides the known servers into those without a log and those with one.
-func (d *directory) unclaimed() (free, logged nameSet) {
-	for _, writer := range d.writers {
-		logged = logged.with(d.find(writer))
-	}
-	for _, name := range d.known {
-		free = free.with(d.find(name))
-	}
-	return free.without(logged), logged
 }

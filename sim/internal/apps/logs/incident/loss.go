@@ -9,6 +9,25 @@ import (
 	"raftkv/sim/internal/apps/logs/lines"
 )
 
+// A Cause is the way in which a leadership ended.
+type Cause string
+
+// The causes. Their values appear in JSON.
+const (
+	NotLost     Cause = ""
+	Stopped     Cause = "stopped"      // a shutdown was requested
+	Exited      Cause = "exited"       // the leader logged a fatal error
+	Crashed     Cause = "down"         // inferred from the peers' connections
+	Restarted   Cause = "restarted"    // the leader started again; when it ended is unknown
+	Transferred Cause = "transferred"  // the leader transferred leadership
+	Removed     Cause = "removed"      // the leader was removed from the cluster
+	QuorumLost  Cause = "quorum_lost"  // no quorum responded to the leader
+	HigherTerm  Cause = "higher_term"  // the leader saw a higher term
+	SteppedDown Cause = "stepped_down" // the leader changed its role and logged no more than that
+	Replaced    Cause = "replaced"     // another leader appears first
+	Unheard     Cause = "unheard"      // every follower with a log lost the leader
+)
+
 // finishLeaderships determines how each leadership ended.
 func (a *analyzer) finishLeaderships() {
 	for i, l := range a.Leaderships {

@@ -6,6 +6,7 @@
 package lines
 
 import (
+	"slices"
 	"time"
 
 	raft "raftkv/raft/api"
@@ -182,3 +183,37 @@ const (
 	// server was running.
 	Warning
 )
+
+// isRepetitive reports whether servers repeat lines of this kind for as long as a problem lasts.
+func (k Kind) isRepetitive() bool {
+	return slices.Contains([]Kind{SlowFsync, LateHeartbeat, PeerUnreachable, ConnectionLost,
+		NoLeader, NotMember, QuotaExceeded, LowerTerm}, k)
+}
+
+// isMilestone reports whether the kind changes the leader, the members, or their availability.
+func (k Kind) isMilestone() bool {
+	return slices.Contains([]Kind{Started, Restored, Stopping, Exited, ForcedNew, BecameLeader,
+		LeaderSeen, LeaderLost, QuorumLost, TransferStarted, TransferReceived, Configuration,
+		MemberRemoved, PeerActive, MemberMoved, SnapshotRestored, AlarmDisarmed}, k)
+}
+
+// isEssential reports whether dropping a fact of this kind could falsify the leadership timeline.
+func (k Kind) isEssential() bool {
+	return k.isMilestone() ||
+		slices.Contains([]Kind{BecameFollower, HigherTerm, Published, PeerAddress, AlarmRaised}, k)
+}
+
+// Values of Text that qualify a stop or a start.
+const (
+	Leave       = "leave"        // a Consul or Nomad server leaves its cluster
+	Seal        = "seal"         // Vault stops Raft, but its process may keep running
+	RaftStart   = "raft start"   // Raft started, possibly in a process that was already running
+	NewProcess  = "new process"  // the line shows only that the process ID has changed
+	FailedStart = "failed start" // the line also shows an exit
+)
+
+// Signal returns the name of a signal that stops a server, given its Go string or number, or "".
+func Signal(logged string) string {
+	return map[string]string{"terminated": "SIGTERM", "15": "SIGTERM", "interrupt": "SIGINT",
+		"2": "SIGINT", "quit": "SIGQUIT"}[logged]
+}

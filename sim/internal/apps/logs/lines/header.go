@@ -3,7 +3,6 @@ package lines
 import (
 	"bytes"
 	"slices"
-	"strings"
 )
 
 // A header is the text before a record's message. It has one or more timestamps, of which the last
@@ -182,26 +181,4 @@ func nameIn(word []byte) []byte {
 		return name // partly redacted
 	}
 	return bytes.Trim(name, "[]()<>|\",")
-}
-
-// heading returns the name in a line that introduces a pasted log, such as **node-1**, "Server 2:",
-// or "==> n3.log <==". It returns nil for any other line.
-func heading(line []byte) []byte {
-	const longest = 48
-	if len(line) > longest {
-		return nil
-	}
-	name := bytes.TrimSuffix(bytes.Trim(line, " *#=<>:-[]`"), []byte(".log"))
-	word, number, _ := bytes.Cut(name, []byte(" "))
-	isNumbered := digits(number) || len(number) == 0 && bytes.ContainsAny(word, "0123456789")
-	if !isNumbered || !isHostOrPath(word) {
-		return nil
-	}
-	return bytes.ReplaceAll(name[bytes.LastIndexByte(name, '/')+1:], []byte(" "), []byte("-"))
-}
-
-// isHostOrPath reports whether word is like "node-1" or "logs/n3".
-func isHostOrPath(word []byte) bool {
-	isOther := func(c byte) bool { return !isAlphanumeric(c) && strings.IndexByte("./-_", c) < 0 }
-	return len(firstLetters(word)) > 0 && !slices.ContainsFunc(word, isOther)
 }

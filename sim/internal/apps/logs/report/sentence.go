@@ -202,3 +202,5 @@ func quote(warning *lines.Fact, limit int) string {
 	}
 	return message
 }
+
+func quoted(warning *lines.Fact) string { return "`" + quote(warning, maxInlineQuote) + "`" }

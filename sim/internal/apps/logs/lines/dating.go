@@ -1,0 +1,111 @@
+package lines
+
+import (
+	"bytes"
+	"time"
+)
+
+// All time zones are a multiple of zones apart.
+const zones = 15 * time.Minute
+
+func (f *Fact) setTime(at timestamp) {
+	f.At, f.Resolution, f.local, f.clockOnly = at.at, at.resolution, at.local, at.clockOnly
+}
+
+// inferTime dates a fact whose line has no timestamp. A program announces a start or a signal just
+// before it acts, so those take the next line's time. Others, such as a panic, take the previous
+// line's.
+func (r *Reader) inferTime(fact *Fact, s *stream) {
+	if fact.Kind == Started || fact.Kind == Stopping {
+		r.undated = s
+	} else if at, ok := r.previousTime(); ok {
+		fact.setTime(at)
+		fact.Undated = true
+	}
+}
+
+// previousTime returns the timestamp of the previous line, unless another host wrote it.
+func (r *Reader) previousTime() (timestamp, bool) {
+	before, _ := cutColumn(r.previous)
+	if host, _ := cutColumn(r.rest); !bytes.Equal(host, before) {
+		return timestamp{}, false
+	}
+	return firstTimestamp(r.previous)
+}
+
+// dateUndated gives the time of a record to the facts that wait for one.
+func (r *Reader) dateUndated(record []byte) {
+	if at, ok := firstTimestamp(record); ok {
+		facts := r.undated.facts
+		for i := len(facts) - 1; i >= 0 && facts[i].Resolution == 0; i-- {
+			if facts[i].Kind == Exited && i < len(facts)-1 {
+				break // an exit gets no time from the lines of a later start
+			}
+			facts[i].setTime(at)
+			facts[i].Undated = facts[i].Kind == Exited
+		}
+		r.undated = nil
+	}
+}
+
+func firstTimestamp(record []byte) (timestamp, bool) {
+	at, ok := nextTimestamp(record[:min(len(record), 2*maxHeader)], 0)
+	if front := record[:at.begin]; bytes.HasSuffix(front, []byte(", built ")) ||
+		bytes.Contains(front, []byte("Build Date: ")) { // in a startup banner
+		return timestamp{}, false
+	}
+	return at, ok
+}
+
+// timeAndHost returns the timestamp and host of a record whose message is text[begin:end].
+func timeAndHost(text []byte, begin, end int) (timestamp, []byte) {
+	h, ok := headerOf(text[:begin])
+	if !ok {
+		return fallbackTime(text, begin, end)
+	}
+	outer := h.first
+	if isDockerJSON(text) {
+		outer, _ = nextTimestamp(text, end)
+	}
+	if year := h.own.at.Year(); h.first.at.Year() == 0 && year != 0 {
+		lead := h.first.at.AddDate(year, 0, 0).Sub(h.own.at).Round(zones)
+		if lead.Abs() <= 14*time.Hour {
+			h.own.syslogOffset = lead
+		}
+	}
+	return h.own.refined(outer), h.name()
+}
+
+// fallbackTime returns the time of a record that has no dated timestamp before its message.
+func fallbackTime(text []byte, begin, end int) (timestamp, []byte) {
+	// A prefix may precede a JSON record whose timestamp follows its message.
+	object := max(0, bytes.Index(text[:begin], []byte(`{"`)))
+	h := header{front: text[:object], first: timestamp{begin: object, end: object}}
+	if at, ok := epoch(text); ok {
+		return at, h.name()
+	}
+	if at, ok := nextTimestamp(text, end); ok {
+		return at, h.name()
+	}
+	if at, ok := nextClock(text[:begin]); ok {
+		h = header{front: text[:begin], first: at, own: at}
+		return at, h.name()
+	}
+	return timestamp{}, nil
+}
+
+// refined adds to a whole-second timestamp the fraction of another on the same line, which was
+// written slightly later and may be in another time zone.
+func (s timestamp) refined(by timestamp) timestamp {
+	if s.resolution < time.Second || by.resolution >= time.Second || by.resolution == 0 {
+		return s
+	}
+	later := by.at.Sub(s.at) % zones
+	if later < 0 {
+		later += zones
+	}
+	if later < time.Second {
+		s.at, s.resolution = s.at.Add(later), by.resolution
+	}
+	return s
+}
