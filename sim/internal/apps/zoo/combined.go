@@ -6,9 +6,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // Combine merges several bugs into one Bug, so that a single binary can exhibit any of them. The
@@ -135,6 +135,9 @@ const (
 	numberOfBug = "\nvar bugNumber, _ = bugNumbers.Atoi(bugPath.Base(bugPath.Dir(bugOS.Args[0])))\n"
 )
 
+// packageClause matches a Go file through its package clause.
+var packageClause = regexp.MustCompile(`(?ms)\A.*?^package \w+\n`)
+
 // sources maps file paths, relative to the root, to contents that include several bugs.
 type sources map[string]string
 
@@ -150,8 +153,7 @@ func (s sources) bug(root string) (Bug, error) {
 		text := s[file]
 		if dir := filepath.Dir(file); !numbered[dir] {
 			numbered[dir] = true
-			clause := "\npackage " + filepath.Base(dir) + "\n"
-			text = strings.Replace("\n"+text, clause, clause+importsOfNumber, 1) + numberOfBug
+			text = packageClause.ReplaceAllString(text, "${0}"+importsOfNumber) + numberOfBug
 		}
 		all.Changes = append(all.Changes, Change{file, original, text})
 	}
