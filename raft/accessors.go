@@ -22,13 +22,13 @@ func (n *Node) CopyFrom(other *Node) {
 // after the step that produced the message and before the next one. A crash discards waiting
 // messages.
 func (n *Node) Keeps(p Promise) bool {
-	return keeps(&n.durable.HardState, p) && (p.Index == 0 ||
+	return keeps(n.durable.HardState, p) && (p.Index == 0 ||
 		p.Index <= n.durable.Index && n.log.has(p.LogState))
 }
 
 // keeps reports whether a server that has h on disk cannot break a promise. A later term keeps the
 // promises of all earlier terms.
-func keeps(h *HardState, p Promise) bool {
+func keeps(h HardState, p Promise) bool {
 	return h.CurrentTerm > p.CurrentTerm || h.CurrentTerm == p.CurrentTerm &&
 		(p.VotedFor == None || p.VotedFor == h.VotedFor)
 }
