@@ -51,6 +51,7 @@ type versionStudy struct {
 
 // runAgainst implements sim study with -against or -o.
 func runAgainst(sh *shell, o *studyOptions, operands []string) (int, error) {
+	sh.noteSingleSeed(o.seeds)
 	c := versionStudy{versionPair: versionPair{sh: sh, baseline: o.against}, studyOptions: o}
 	c.limit = math.Inf(1)
 	if err := c.check(); err != nil {

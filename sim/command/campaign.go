@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -88,7 +89,7 @@ func (w *campaignRunner) commonPlan(
 	if c.Sources, err = fingerprint.Name(); err != nil {
 		return c, nil, err
 	}
-	if c.Seeds, err = campaign.ParseSeeds(w.seeds); err != nil {
+	if c.Seeds, err = sh.parseSeeds(w.seeds); err != nil {
 		return c, nil, fmt.Errorf("-seeds: %w", err)
 	}
 	if c.Shard, err = sh.parseShard(w.shard); err != nil {
@@ -122,6 +123,20 @@ func (w *campaignRunner) commonPlan(
 		c.Shard = resumed.Shared().Shard
 	}
 	return c, resumed, nil
+}
+
+// parseSeeds parses the value of -seeds.
+func (sh *shell) parseSeeds(value string) (campaign.Seeds, error) {
+	sh.noteSingleSeed(value)
+	return campaign.ParseSeeds(value)
+}
+
+// noteSingleSeed prints a note if the value of -seeds is one number, which the user may have meant
+// as a count. For 1, the two meanings agree.
+func (sh *shell) noteSingleSeed(value string) {
+	if n, err := strconv.ParseUint(value, 10, 64); err == nil && n > 1 {
+		sh.tell("sim: -seeds %d runs only seed %[1]d; to run %[1]d seeds, use -seeds 1-%[1]d", n)
+	}
 }
 
 // chooseFile replaces a directory name with the name of the shard's file in that directory, so that

@@ -23,6 +23,7 @@ func (o *causeOptions) flags() []flagDefinition {
 			that replays it`},
 		o.eventsFlag(),
 		o.budgetFlag(),
+		o.quietFlag(),
 	}
 }
 
@@ -51,10 +52,11 @@ func (o *causeOptions) run(sh *shell, operands []string) (int, error) {
 func (o *causeOptions) printCauses(
 	sh *shell, small *shrink.Case, stop *stopContext,
 ) (code int, err error) {
-	causes, _ := cause.Find(small.Scenario, small.Seed, cause.Options{
-		Continue: stop.active,
-		Progress: func(part string) { sh.tell("testing without %s", part) },
-	})
+	options := cause.Options{Continue: stop.active}
+	if !o.quiet {
+		options.Progress = func(part string) { sh.tell("testing without %s", part) }
+	}
+	causes, _ := cause.Find(small.Scenario, small.Seed, options)
 	out := bufio.NewWriter(sh.stdout)
 	if o.file == "" {
 		fmt.Fprintln(out) // separates the report from the scenario

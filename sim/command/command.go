@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/apps/against"
 	"raftkv/sim/internal/apps/downtime"
+	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/apps/importer"
 	"raftkv/sim/internal/apps/rehearse"
 	"raftkv/sim/internal/apps/study"
@@ -280,6 +281,10 @@ func (c *command) jsonErrorFunc() func(lab.Status, error) []byte {
 	case "downtime":
 		return campaign.Kind{
 			ReportFormat: downtime.ReportFormat, ReportVersion: downtime.ReportVersion,
+		}.ErrorReport
+	case "explore":
+		return campaign.Kind{
+			ReportFormat: explore.Format, ReportVersion: explore.Version,
 		}.ErrorReport
 	case "check":
 		return func(_ lab.Status, err error) []byte { return history.InvalidJSON(err) }

@@ -48,6 +48,7 @@ type exploreOptions struct {
 	part, resume string
 	file         string // -o
 	known, quiet bool
+	json         bool
 	budget       time.Duration // 0 means no limit
 	memory       uint64        // megabytes
 	workers      int
@@ -117,6 +118,7 @@ func (o *exploreOptions) flags() []flagDefinition {
 		{"j", "N", &o.workers, "",
 			`use N cores (default all); the result does not depend on N`},
 		{"q", "", &o.quiet, "", `print only the result`},
+		jsonReportFlag(&o.json),
 	}
 }
 
@@ -140,11 +142,15 @@ func (o *exploreOptions) run(sh *shell, operands []string) (int, error) {
 	if err != nil {
 		return exitInvalid, err
 	}
-	if result.States == 0 && result.Stuck != "" { // no states were explored, so there is no report
+	if result.States == 0 && result.Stuck != "" && !o.json { // there is nothing to report
 		sh.tell("sim: %s", result.Stuck)
 		return exitUndecided, nil
 	}
-	err = result.Write(sh.stdout, &o.scope, text.FitWidth(sh.width))
+	if o.json {
+		_, err = fmt.Fprintf(sh.stdout, "%s\n", result.JSON(&o.scope))
+	} else {
+		err = result.Write(sh.stdout, &o.scope, text.FitWidth(sh.width))
+	}
 	code := exitUndecided
 	switch {
 	case result.Violation != nil:
@@ -311,9 +317,13 @@ func parallelFor(workers int) func(n int, do func(i int)) {
 
 // printCounterexample prints the events of a counterexample and, with -o, saves it as a scenario.
 func (o *exploreOptions) printCounterexample(sh *shell, r *explore.Result) error {
+	out := io.Writer(sh.stdout)
+	if o.json {
+		out = io.Discard // the JSON report lists the events
+	}
 	var printErr error
 	for i, event := range r.History {
-		_, err := fmt.Fprintf(sh.stdout, "%4d  %s\n", i+1, event)
+		_, err := fmt.Fprintf(out, "%4d  %s\n", i+1, event)
 		printErr = errors.Join(printErr, err)
 	}
 	switch {
@@ -334,7 +344,7 @@ func (o *exploreOptions) printCounterexample(sh *shell, r *explore.Result) error
 		return err
 	})
 	if err == nil {
-		_, err = fmt.Fprintf(sh.stdout, "\nreplay %s -scenario %s\n", sh.name(),
+		_, err = fmt.Fprintf(out, "\nreplay %s -scenario %s\n", sh.name(),
 			text.ShellQuote(o.file))
 	}
 	return errors.Join(printErr, err)

@@ -125,7 +125,7 @@ func (o *rehearseOptions) loadPlan(
 func (o *rehearseOptions) run(sh *shell, operands []string) (code int, err error) {
 	var seeds campaign.Seeds
 	if o.seeds != "" {
-		if seeds, err = campaign.ParseSeeds(o.seeds); err != nil {
+		if seeds, err = sh.parseSeeds(o.seeds); err != nil {
 			return exitInvalid, fmt.Errorf("-seeds: %w", err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -25,6 +26,7 @@ type replayOptions struct {
 	until              lab.Stop
 	event              eventNumber
 	step, breaks, json bool
+	view               bool
 }
 
 func (o *replayOptions) flags() []flagDefinition {
@@ -45,6 +47,9 @@ func (o *replayOptions) flags() []flagDefinition {
 		o.followFlag(),
 		{"json", "", &o.json, "",
 			`print the state, or the result if the run was not stopped, as one JSON object`},
+		{"view", "", &o.view, "",
+			`write the run's HTML report to results/<scenario>-<seed>.html and open it in a browser,
+			at the event that -event or -until selects`},
 	}
 }
 
@@ -86,7 +91,30 @@ func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) 
 	default:
 		code, err = r.execute(sh, s, stop, out)
 	}
-	return code, errors.Join(err, out.Flush())
+	if err = errors.Join(err, out.Flush()); err == nil && o.view && r.searched.Stuck == "" {
+		err = openReport(sh, s, stop)
+	}
+	return code, err
+}
+
+// openReport writes the HTML report of a run and opens it at stop. It does not save the run in a
+// results directory, because that might overwrite the run being replayed.
+func openReport(sh *shell, s *scenario.Scenario, stop lab.Stop) error {
+	var focus export.Focus
+	if stop != (lab.Stop{}) {
+		focus.Event = lastEvent(s, stop)
+	}
+	path := filepath.Join("results", fmt.Sprintf("%s-%d.html", s.Name, *s.Seed))
+	if err := os.MkdirAll("results", 0o777); err != nil {
+		return fmt.Errorf("-view: %w", err)
+	}
+	html, _ := export.Lookup("html")
+	write := func(w io.Writer) error { return writePage(w, s, "", focus) }
+	if err := sh.create("-view", path, kindOf(html), write); err != nil {
+		return err
+	}
+	sh.browse(path)
+	return nil
 }
 
 // checkReplay rejects invalid combinations of flags.
@@ -94,6 +122,8 @@ func (o *replayOptions) checkReplay(sh *shell, stop lab.Stop) error {
 	switch {
 	case o.given("until") && o.event != 0:
 		return errors.New("cannot use -until and -event together")
+	case o.step && o.view:
+		return errors.New("cannot use -step and -view together")
 	case o.step && o.json:
 		return errors.New("cannot use -step and -json together")
 	case o.speed != 0 && (o.step || o.json):

@@ -26,6 +26,11 @@ type caseOptions struct {
 	file   string // -o
 	events uint64
 	budget time.Duration
+	quiet  bool
+}
+
+func (o *caseOptions) quietFlag() flagDefinition {
+	return flagDefinition{"q", "", &o.quiet, "", "do not print progress or suggestions"}
 }
 
 func (o *caseOptions) eventsFlag() flagDefinition {
@@ -55,6 +60,7 @@ func (o *shrinkOptions) flags() []flagDefinition {
 			`mark the failure as expected, so that the scenario passes as long as the bug exists`},
 		o.eventsFlag(),
 		o.budgetFlag(),
+		o.quietFlag(),
 	}
 }
 
@@ -78,6 +84,9 @@ func (o *shrinkOptions) run(sh *shell, operands []string) (int, error) {
 	if caught := stop.caught(); caught != 0 {
 		sh.tell("sim: interrupted; this is the smallest scenario found so far")
 		return exitSignal + int(caught), nil
+	}
+	if o.quiet {
+		return exitPass, nil
 	}
 	if harm, found := small.HarmOf(s, *s.Seed); found {
 		sh.tell("to see the consequences of this violation, run: %s shrink %s",
@@ -149,6 +158,9 @@ func (o *caseOptions) search(
 		Events:   o.events,
 		Continue: func() bool { status.runDone(); return stop.active() },
 		Progress: status.foundSmaller,
+	}
+	if o.quiet {
+		options.Continue, options.Progress = stop.active, nil
 	}
 	from = o.scenario + " with seed "
 	small, fails := shrink.Shrink(s, *s.Seed, options)

@@ -34,7 +34,8 @@ func (o *sweepOptions) flags() []flagDefinition {
 	return append([]flagDefinition{
 		o.scenarioFlag(),
 		o.setFlag(),
-		{"seeds", "S", &o.seeds, "1-1000", `seeds to run, such as 7, 1-10000, or 1-100,500-600`},
+		{"seeds", "S", &o.seeds, "1-1000",
+			`seeds to run, such as 1-10000 or 1-100,500-600. A single number is a seed, not a count`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
 			`stop starting new runs after this duration, such as 10m. If any seeds are left, the
@@ -193,7 +194,8 @@ func (o *sweepReportOptions) reportFlags() []flagDefinition {
 		{"marks", "", &o.marks, "",
 			`list each coverage point with the first seed that reached it, and those not reached`},
 		{"v", "", &o.verbose, "",
-			`also print statistics: latency, unavailability, faults, trace hash, and self-test`},
+			`print a summary of every scenario, with statistics: latency, unavailability, faults,
+			trace hash, and self-test`},
 		{"q", "", &o.quiet, "", `print only the run counts, the verdict, and the failures`},
 		{"keep", "N", &o.keep, "20", `save at most N failing runs under results/`},
 		{"junit", "FILE", &o.junit, "",

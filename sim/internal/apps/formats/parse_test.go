@@ -11,7 +11,7 @@ import (
 
 // packages lists the directories, relative to sim/internal, that declare file formats.
 var packages = []string{
-	"apps/course", "apps/downtime", "apps/rehearse", "batch/caveat",
+	"apps/course", "apps/downtime", "apps/explore", "apps/rehearse", "batch/caveat",
 	"../lab", "analysis/check", "analysis/history", "apps/against", "apps/study", "apps/sweep", "batch/campaign",
 	"apps/importer", "apps/logs/report", "encoding/trace", "inspect", "render/chart",
 }

@@ -42,8 +42,12 @@ type textWriter struct {
 func (r *Report) WriteText(w io.Writer, o TextOptions) error {
 	o.Width, o.Quiet = text.FitWidth(o.Width), o.Quiet && !o.Verbose
 	t := textWriter{TextOptions: o}
-	for i := range r.scenarios {
-		t.scenario(r, &r.scenarios[i])
+	if t.combines(r) {
+		t.combined(r)
+	} else {
+		for i := range r.scenarios {
+			t.scenario(r, &r.scenarios[i])
+		}
 	}
 	t.verdict(r)
 	for i := range r.scenarios {
