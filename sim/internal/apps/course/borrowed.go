@@ -45,7 +45,7 @@ func FindLink(path string, class []string, asked int) (v Verdict, found bool) {
 		isLinked := func(file string) bool {
 			return !contains(own, realPath(file)) && contains(theirs, realPath(file))
 		}
-		if theirs == own && linksTo(path, other) {
+		if linksTo(path, other) {
 			v.Failure = borrowed(path, other)
 		} else if i := slices.IndexFunc(files, isLinked); i >= 0 {
 			v.Failure = borrowed(files[i], other)
@@ -55,18 +55,27 @@ func FindLink(path string, class []string, asked int) (v Verdict, found bool) {
 	return v, v.Failure != nil
 }
 
-// linksTo reports whether path is a name for other only because of a symbolic link in path.
+// linksTo reports whether path leads to other, or to a directory above or below other, only because
+// of a symbolic link in path. Such a link leads from the branch of path into that of other.
 func linksTo(path, other string) bool {
-	for path != other && realPath(path) == realPath(other) {
-		if isLink(path) && !isLink(other) {
-			return true
-		}
-		if filepath.Dir(path) == path {
-			break
-		}
-		path, other = filepath.Dir(path), filepath.Dir(other)
+	own, theirs := realPath(path), realPath(other)
+	if !contains(own, theirs) && !contains(theirs, own) {
+		return false
 	}
-	return false
+	from, to := branch(path, other), branch(other, path)
+	escapes := !contains(realPath(from), own) || isLink(from) && !isLink(to)
+	return escapes && contains(realPath(to), own)
+}
+
+// branch returns the outermost directory of path that does not contain other, or else path itself.
+// It does not follow symbolic links.
+func branch(path, other string) string {
+	path, _ = filepath.Abs(path)
+	other, _ = filepath.Abs(other)
+	for dir := filepath.Dir(path); dir != path && !contains(dir, other); dir = filepath.Dir(dir) {
+		path = dir
+	}
+	return path
 }
 
 func isLink(path string) bool {
