@@ -34,11 +34,13 @@ func (r *Row) minTimeout() int64 {
 	return shortest
 }
 
-// pauseRequest asks for the longest pause of a server, and says how to add it to the study.
+// pauseRequest asks for the longest pause of a server, and says how to add it to the study. The
+// interval is short, so that pauses occur before the crash. It is not round, because pauses that
+// last a multiple of it follow each other without a gap, and act as one longer pause.
 func (r *Report) pauseRequest() string {
 	request := "No recommendation: servers never pause in this scenario, so the shortest " +
 		"election timeout always wins. Measure the longest pause of your servers, such as 300ms, " +
-		`and add: -set 'nemesis={kinds={pause=1},every="1s",lasts="300ms"}' ` +
+		`and add: -set 'nemesis={kinds={pause=1},every="970ms",lasts="300ms"}' ` +
 		"-set expect.max_leaders=2."
 	if r.System == "etcd" {
 		const roundTrips = 10

@@ -20,6 +20,8 @@ func TestPausesAreRequired(t *testing.T) {
 	}{
 		{"only a crash", "etcd", crash, [2]int{1, 2}, None},
 		{"random pauses", "etcd", `nemesis = {kinds = {pause = 1}}`, [2]int{1, 2}, Answered},
+		{"random crashes", "etcd", `nemesis = {kinds = {crash = 1, power_loss = 1}}`, [2]int{1, 2}, None},
+		{"all random faults", "etcd", `nemesis = {}`, [2]int{1, 2}, Answered},
 		{"one pause", "etcd", pause, [2]int{1, 2}, Answered},
 		{"the longer timeout is better", "etcd", crash, [2]int{2, 1}, Answered},
 		{"the timeout does not vary", "etcd", crash, [2]int{1, 1}, Answered},

@@ -76,11 +76,21 @@ func Clients(s *scenario.Scenario) Assumption {
 
 // HasPauses reports whether s may delay the heartbeats of a leader that is still running.
 func HasPauses(s *scenario.Scenario) bool {
-	delays := func(f fault.Fault) bool {
-		isRequest := f.Do.ChangesMembership() || f.Do == record.TransferLeader
-		return f.Do.Lasts() && !f.Do.TakesDown() && !isRequest
+	plan := s.Cluster.Nemesis
+	isGenerated := func(k fault.Kind) bool { return plan.Kinds[k] > 0 && delaysHeartbeats(k) }
+	isListed := func(f fault.Fault) bool { return delaysHeartbeats(fault.Kind(f.Do)) }
+	return plan != nil && slices.ContainsFunc(fault.Kinds(), isGenerated) ||
+		slices.ContainsFunc(s.Cluster.Faults, isListed)
+}
+
+// delaysHeartbeats reports whether a kind of fault may delay the heartbeats of a running leader.
+func delaysHeartbeats(k fault.Kind) bool {
+	if k >= fault.Bridge {
+		return k == fault.Bridge || k == fault.Swizzle
 	}
-	return s.Cluster.Nemesis != nil || slices.ContainsFunc(s.Cluster.Faults, delays)
+	verb := record.Verb(k)
+	isRequest := verb.ChangesMembership() || verb == record.TransferLeader
+	return verb.Lasts() && !verb.TakesDown() && !isRequest
 }
 
 // Shutdown describes whether a leader in s transfers leadership before a planned stop.
