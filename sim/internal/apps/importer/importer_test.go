@@ -197,6 +197,11 @@ var clusters = []struct{ want, text string }{
 
 	// Some distributions of Kubernetes have their own defaults.
 	{"etcd 3? 4.5s..9.5s", "cluster-init: true\netcd-arg: [quota-backend-bytes=4294967296]"},
+	{"etcd 3? 4.5s..9.5s", "cluster-init: true\ntoken: x"},
+	{"etcd 3? 4.5s..9.5s", "token: x\netcd-snapshot-retention: 5"},
+	{"etcd 3? 4.5s..9.5s", "token: x\netcd-arg: []"},
+	{"etcd 3? 4.5s..9.5s", "nodes:\n  - {address: a, role: [controlplane, etcd]}"},
+	{"etcd 3? 4.75s..9.75s", "cluster-init: true\netcd-arg+: [heartbeat-interval=250]"},
 	{"etcd 3? 4.75s..9.75s", "etcd-arg: [heartbeat-interval=250]"},
 	{"etcd 3? 4.75s..9.75s", "etcd-arg: heartbeat-interval=250"},
 	{"etcd 3? 4.75s..9.75s", "rke2 server --etcd-arg heartbeat-interval=250"},

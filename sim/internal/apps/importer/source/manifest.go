@@ -203,16 +203,13 @@ func (r *Reader) readCompose(root *syntax.Node, o origin) {
 // It reports whether root is one of these.
 func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
 	flags := root.Get("etcd.local.extraArgs", "cluster.etcd.extraArgs", "services.etcd.extra_args",
-		"etcd-arg")
-	if flags == nil && root.Get("etcd.local") == nil {
+		"etcd-arg", "etcd-arg+")
+	distribution := distributionOf(root)
+	if flags == nil && root.Get("etcd.local") == nil && distribution == "" {
 		return false
 	}
-	s := &Source{Position: o.at(root.Line), Program: "etcd", IsProcess: true}
-	switch {
-	case root.Get("etcd-arg") != nil:
-		s.Distribution = K3s
-	case root.Get("services.etcd.extra_args") != nil:
-		s.Distribution = RKE
+	s := &Source{
+		Position: o.at(root.Line), Program: "etcd", IsProcess: true, Distribution: distribution,
 	}
 	if tag := root.Get("etcd.local.imageTag"); tag != nil {
 		s.Image = &Setting{Position: o.at(tag.Line), Key: tag.Key, Value: "etcd:" + tag.Value}
@@ -222,11 +219,33 @@ func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
 	return true
 }
 
+// k3sEtcdKey matches the keys with which K3s and RKE2 configure their etcd.
+var k3sEtcdKey = regexp.MustCompile(
+	`^etcd-(arg\+?|snapshot-(schedule-cron|retention|dir)|s3|expose-metrics|disable-snapshots)$`)
+
+// distributionOf returns the distribution whose configuration is root, or "". Most such files pass
+// no flag to etcd.
+func distributionOf(root *syntax.Node) Distribution {
+	isK3sKey := func(n *syntax.Node) bool { return k3sEtcdKey.MatchString(n.Key) }
+	isEtcd := func(role *syntax.Node) bool { return role.Value == "etcd" }
+	isRKENode := func(n *syntax.Node) bool {
+		return n.Get("address") != nil && slices.ContainsFunc(n.Get("role").Items(), isEtcd)
+	}
+	switch {
+	case root.Get("cluster-init").Text() == "true", slices.ContainsFunc(root.Items(), isK3sKey):
+		return K3s
+	case root.Get("services.etcd.extra_args") != nil,
+		slices.ContainsFunc(root.Get("nodes").Items(), isRKENode):
+		return RKE
+	}
+	return ""
+}
+
 // addExtraArguments adds flags that are given as a string, a map, a list of words, or a list of
 // {name, value}.
 func (r *Reader) addExtraArguments(s *Source, flags *syntax.Node, o origin) {
 	var args []argument
-	if flags.Is(syntax.Scalar) && flags.Key == "etcd-arg" { // one flag, without dashes
+	if flags.Is(syntax.Scalar) && s.Distribution == K3s { // one flag, without dashes
 		args = []argument{{Position: o.at(flags.Line), text: dashed(flags.Value)}}
 	} else if flags.Is(syntax.Scalar) {
 		args = r.newShell().split(flags.Value, o.inside(flags))
@@ -238,7 +257,7 @@ func (r *Reader) addExtraArguments(s *Source, flags *syntax.Node, o origin) {
 			a.text = dashed(item.Key) + "=" + item.Value
 		case name != nil:
 			a.Position, a.text = o.at(name.Line), dashed(name.Value)+"="+item.Get("value").Text()
-		case flags.Key == "etcd-arg":
+		case s.Distribution == K3s:
 			a.text = dashed(item.Value)
 		}
 		args = append(args, a)
