@@ -159,7 +159,12 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 		if p.Threads {
 			l.checker.AllowThreads()
 		}
+	} else {
+		var limits check.LogLimits
+		limits.Uncommitted, limits.Trailing, limits.Retained = l.world.LogLimits()
+		l.checker.ExpectLogLimits(limits)
 	}
+	l.checker.ExpectProgress(l.world.ProgressBound())
 	if minElection, lease, known := l.world.ClockBounds(); known {
 		l.checker.ExpectClocks(check.Clocks{MinElection: minElection, Lease: lease})
 	}

@@ -215,8 +215,9 @@ const (
 	Accepted
 
 	// Unreachable records that a leader's message found Peer down. It is not repeated until Peer
-	// has restarted.
-	Unreachable // Peer, Term
+	// has restarted. If Success is set, the report has no such cause and may be false, and Server
+	// need not be a leader.
+	Unreachable // Peer, Term, Success
 
 	// Printed holds one line of output from an implementation, or a short summary of a line in a
 	// real server's log. It is only displayed, never interpreted.

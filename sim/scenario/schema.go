@@ -94,6 +94,8 @@ var schema = []toml.Field[Scenario]{
 		"background Raft groups (multi-Raft), each with a member on every machine",
 		groupsFields, checkGroups).
 		WriteIf(func(s *Scenario) bool { return s.Cluster.Groups.Count > 0 }),
+	toml.Section("caller", "unusual but legal behavior of the program that runs a Raft node",
+		callerFields, checkCaller).WriteIf(hasCaller),
 	toml.Section("store", "the key-value store", storeFields, nil),
 	toml.Section("workload", "the requests that clients send", workloadFields, checkWorkload),
 	toml.List("fault", "a fault to inject", faultFields, checkFault,
@@ -199,7 +201,7 @@ var raftFields = []toml.Field[Scenario]{
 		WithAliases("pipeline", "max_inflight"),
 	ranged("inflight_bytes", "1_000_000", "the maximum number of command bytes in flight to one "+
 		"follower, not counting the last command",
-		toml.Integer[int](1, math.MaxInt32),
+		toml.OrOff(toml.Integer[int](1, math.MaxInt32), 0, func(n int) bool { return n == 0 }),
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.InflightBytes },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.InflightBytes }),
 	ranged("proposals_max", defaultText(raft.DefaultProposalsMax),
@@ -226,6 +228,16 @@ var raftFields = []toml.Field[Scenario]{
 		func(s *Scenario) *int { return &s.Cluster.Server.Raft.TrailingEntries },
 		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Trailing }).
 		WithAliases("trailing_logs", "catch_up_entries"),
+	ranged("retained_max", defaultText(raft.DefaultRetainedMax),
+		"the maximum number of further entries that a leader keeps for a follower that is "+
+			"catching up from a snapshot",
+		toml.Integer[int](1, math.MaxInt32),
+		func(s *Scenario) *int { return &s.Cluster.Server.Raft.RetainedMax },
+		func(s *Scenario) *world.Range { return &s.Cluster.Ranges.Retained }).
+		WriteIf(func(s *Scenario) bool {
+			return s.Cluster.Server.Raft.RetainedMax != 0 ||
+				s.Cluster.Ranges.Retained != world.Range{}
+		}),
 	ranged("snapshot_chunk", defaultText(raft.DefaultSnapshotChunk),
 		"the maximum number of snapshot bytes in one message",
 		toml.Integer[int](1, math.MaxInt32),
@@ -283,6 +295,9 @@ func isNever(d random.Distribution) bool { return d.Kind == random.Constant }
 
 // checkRaft reports conflicts between the timers and options in [raft].
 func checkRaft(r *toml.Reader, n *toml.Node, s *Scenario) {
+	if o := &s.Cluster.Server.Raft; o.RetainedMax == raft.DefaultRetainedMax {
+		o.RetainedMax = 0 // means the same, and is omitted when the scenario is written
+	}
 	restrictReads(r, n, s)
 	restrictRoles(s)
 	checkTimers(r, n, s)
@@ -435,7 +450,8 @@ func names[V fmt.Stringer](list []V) []string {
 	return all
 }
 
-// checkFields returns a Boolean field for each check.
+// checkFields returns a Boolean field for each check. Those after TransferCanWin are written only
+// if they are disabled, because stored sweeps and studies identify a scenario by its text.
 func checkFields() []toml.Field[Scenario] {
 	var fields []toml.Field[Scenario]
 	for _, c := range check.Checks() {
@@ -446,6 +462,9 @@ func checkFields() []toml.Field[Scenario] {
 				if !on {
 					s.ChecksOff = append(s.ChecksOff, name)
 				}
+			}).
+			WriteIf(func(s *Scenario) bool {
+				return c <= check.TransferCanWin || !s.checked(name)
 			}))
 	}
 	return fields

@@ -22,8 +22,7 @@ var keys = toml.ValueKind[keySpace]{
 		Want: keysWant, Example: `["a", "b"]`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
 			{"type": "array", "minItems": 1, "uniqueItems": true,
-				"items": toml.JSONSchema{"type": "string", "minLength": 1,
-					"maxLength": longestKey}},
+				"items": toml.JSONSchema{"type": "string", "maxLength": longestKey}},
 			toml.SchemaOf(numberedKeys.Form),
 		}},
 	},
@@ -92,9 +91,9 @@ func readKeys(r *toml.Reader, n *toml.Node) (list []string, valid bool) {
 	seen := map[string]bool{}
 	valid = true
 	for _, c := range n.Children {
-		v, _ := c.Value.(string)
-		if v == "" || len(v) > longestKey {
-			valid = r.Refuse(c, "a string of 1 to %d bytes", longestKey)
+		v, isString := c.Value.(string)
+		if !isString || len(v) > longestKey {
+			valid = r.Refuse(c, "a string of at most %d bytes", longestKey)
 		} else if seen[v] {
 			valid = r.Reject(c, "duplicate key")
 		}

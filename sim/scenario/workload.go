@@ -66,6 +66,15 @@ var workloadFields = []toml.Field[Scenario]{
 		valueSize,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ValueSize }).
 		WithAliases("size", "payload"),
+	toml.Key("empty_values", "0.0", "the probability that a written value is empty", ratio,
+		func(s *Scenario) *random.Ratio { return &s.Cluster.Client.EmptyValues }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.EmptyValues != 0 }),
+	toml.Key("after_heal", "0",
+		"keep sending the remaining requests after the cluster heals, until this many more have "+
+			"been answered. The healed servers must keep committing meanwhile",
+		toml.Integer[uint32](0, maxCount),
+		func(s *Scenario) *uint32 { return &s.Cluster.Client.AfterHeal }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.AfterHeal != 0 }),
 	toml.Key("random_others", "", "send random requests from the clients that the script does "+
 		"not use",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.Client.Others }),

@@ -125,4 +125,12 @@ const (
 	TickPhase      Purpose = 78 // phase of a server's ticks, with etcd's timers
 
 	Deployment Purpose = 90 // randomized deployment options; see world.Ranges
+
+	SpuriousWait   Purpose = 100 // time until the next spurious input
+	SpuriousServer Purpose = 101 // the server that receives it
+	SpuriousDetail Purpose = 102 // the peer or timer that it names
+	SnapshotDelay  Purpose = 103 // entries by which a snapshot is late
+	SkipCompaction Purpose = 104 // whether a disk keeps compacted entries
+	LimitFactor    Purpose = 105 // the factor by which a server's limit differs
+	EmptyValue     Purpose = 106 // whether a value is empty
 )

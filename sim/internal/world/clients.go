@@ -22,6 +22,11 @@ type clients struct {
 	open         int             // open requests, including those that open sessions
 	leaderless   int             // lanes that wait for a leader
 	waits        waits
+
+	// After healing, clients begin requests until they have had answersLeft more answers, but not
+	// after loadEnd.
+	answersLeft uint32
+	loadEnd     vtime.Time
 }
 
 func (cs *clients) reset(env *environment, c *cluster, n *network.Network, events *clientEvents) {
@@ -36,6 +41,17 @@ func (cs *clients) reset(env *environment, c *cluster, n *network.Network, event
 	for number := range cs.byNumber {
 		cs.byNumber[number].Reset(uint32(number), &cs.config.Client, cs.seed)
 	}
+}
+
+// continueLoad is called when the cluster heals.
+func (cs *clients) continueLoad() {
+	cs.answersLeft = cs.config.Client.AfterHeal
+	cs.loadEnd = cs.recorder.Now().Add(cs.config.loadTime())
+}
+
+// haveStopped reports whether the clients begin no more requests, because the cluster has healed.
+func (cs *clients) haveStopped() bool {
+	return cs.phase.healed && (cs.answersLeft == 0 || cs.recorder.Now() >= cs.loadEnd)
 }
 
 // lane returns the lane that sent r.
@@ -94,7 +110,7 @@ func (cs *clients) onArrival(number uint32) {
 func (cs *clients) continueLane(number, lane uint32) {
 	c := &cs.byNumber[number]
 	switch {
-	case cs.phase.healed: // no new requests after the cluster heals
+	case cs.haveStopped():
 	case !c.IsOpenLoop():
 		cs.scheduleNext(number, lane)
 	case c.Queued() > 0:
@@ -110,8 +126,8 @@ func (cs *clients) continueLane(number, lane uint32) {
 func (cs *clients) issueRequest(number, lane uint32) {
 	c := &cs.byNumber[number]
 	l := &c.Lanes[lane]
-	if l.Open() == 0 && cs.phase.healed {
-		return // no new requests after the cluster heals
+	if l.Open() == 0 && cs.haveStopped() {
+		return
 	}
 	if l.Open() == 0 && cs.config.Client.Route != client.Discover {
 		cs.redirect(l)
@@ -202,6 +218,7 @@ func (cs *clients) endRequest(e *clientEvent) {
 	opens, operation := l.Request().OpensSession(), l.Open()
 	if !opens && e.outcome.Answered() {
 		cs.waits.end(cs.recorder.Now())
+		cs.answersLeft -= min(cs.answersLeft, 1)
 	}
 	l.End(e.outcome, e.sessionBase+e.position.Index)
 	cs.open--
@@ -246,7 +263,7 @@ func (cs *clients) wakeLeaderless() {
 // isStale reports whether e is addressed to a client that is no longer waiting for e.
 func (cs *clients) isStale(e *clientEvent) bool {
 	if e.kind == RequestDue {
-		return cs.phase.healed
+		return cs.haveStopped()
 	}
 	r := &e.request
 	l := cs.lane(r)
@@ -257,14 +274,14 @@ func (cs *clients) isStale(e *clientEvent) bool {
 		return l.Open() != r.Operation
 	}
 	if r.Operation == 0 {
-		return cs.phase.healed // the lane would begin another request
+		return cs.haveStopped() // the lane would begin another request
 	}
 	return !l.IsBackingOff(r.Operation)
 }
 
 // updateOutage updates the measurement of unavailability through the current time. It must be
-// called before a client starts or stops waiting. After the cluster heals, no new request begins,
-// so a lane without an open request does not count as waiting.
+// called before a client starts or stops waiting. Once the clients have stopped,
+// a lane without an open request does not count as waiting.
 func (cs *clients) updateOutage() {
-	cs.waits.update(cs.recorder.Now(), cs.open > 0 || cs.leaderless > 0 && !cs.phase.healed)
+	cs.waits.update(cs.recorder.Now(), cs.open > 0 || cs.leaderless > 0 && !cs.haveStopped())
 }

@@ -63,6 +63,7 @@ type Ranges struct {
 
 	SnapshotEvery Range // [server.Config].SnapshotEvery
 	Trailing      Range // [raft.Options].TrailingEntries
+	Retained      Range // [raft.Options].RetainedMax
 	Chunk         Range // [raft.Options].SnapshotChunk
 
 	Torn    Range // [disk.Config].Torn; this and Reorder are in parts per billion
@@ -230,6 +231,7 @@ func (c *Config) Of(seed uint64) Config {
 	draw(c.Ranges.Reorder, Range.biased, func(v int64) { disk.Reorder = random.Ratio(v) })
 	draw(c.Ranges.Serial, Range.uniform, func(v int64) { disk.Serial = v != 0 })
 	draw(c.Ranges.SnapshotFile, Range.uniform, func(v int64) { disk.SnapshotFile = v != 0 })
+	draw(c.Ranges.Retained, Range.biased, func(v int64) { options.RetainedMax = int(v) })
 	cfg.drawDeployment(seed)
 	cfg.Ranges = Ranges{}
 	cfg.Server.Retransmit = link.Retransmit

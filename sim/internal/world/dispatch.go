@@ -118,9 +118,12 @@ func (w *World) onClientEvent(event vtime.Event) {
 // runClientEvent handles a client event unless it is stale, and releases its slot.
 func (w *World) runClientEvent(event vtime.Event) {
 	e := w.clientEvents.at(event.Handle)
-	if e.kind == ChangeRequested {
+	switch {
+	case e.kind == ChangeRequested:
 		w.membership.advance(e.server, e.fault)
-	} else if !w.isStale(e) {
+	case e.kind >= falseUnreachable:
+		w.onSpuriousInput(e.kind)
+	case !w.isStale(e):
 		w.recorder.Next()
 		w.dispatchClientEvent(e)
 	}

@@ -67,7 +67,7 @@ func (w *World) settled() bool {
 // converged reports whether the second phase has reached its goal:
 //
 //   - A healed leader has committed an entry of its term and answered all its reads.
-//   - No request or membership change is in progress.
+//   - No request or membership change is in progress, and clients begin no more requests.
 //   - Every healed server that is running has applied all committed entries.
 //
 // A leader that appends no entry of its own cannot commit earlier ones (§5.4.2). If nothing waits
@@ -77,7 +77,7 @@ func (w *World) converged() bool {
 	if c.blackBoxes {
 		return w.clients.open == 0 && c.haveProbed(w.phase.core)
 	}
-	if w.clients.open > 0 {
+	if w.clients.open > 0 || w.clients.requestsLeft > 0 && !w.clients.haveStopped() {
 		return false
 	}
 	core := w.phase.core & c.configured()

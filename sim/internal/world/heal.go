@@ -48,8 +48,8 @@ func (h Heal) resolve(stream random.Stream, members, joiners raft.ServerSet) Hea
 	return Heal{Kind: HealNamed, Core: core | joiners}
 }
 
-// heal begins the second phase as part of the current event. From now on no request begins, and no
-// fault begins or expires.
+// heal begins the second phase as part of the current event. From now on no fault begins or
+// expires, and requests begin only as [client.Config].AfterHeal allows.
 func (w *World) heal() {
 	w.damage.cancelPending()
 	w.processes.joinAll()
@@ -61,6 +61,7 @@ func (w *World) heal() {
 		healed: true, end: now.Add(limit), healedAt: now, core: core,
 		isolated: core != members && w.config.allowsDisruption(), accounted: now, slack: limit,
 	}
+	w.clients.continueLoad()
 	w.faults.nemesis.stop(w.seed)
 	w.recorder.Emit(record.Record{
 		Kind: record.Healed, Servers: core, Success: w.phase.isolated, Bound: limit,

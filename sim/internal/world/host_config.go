@@ -1,6 +1,8 @@
 package world
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	raft "raftkv/raft/api"
@@ -19,6 +21,9 @@ func (h *hosts) configure(witnesses raft.ServerSet) {
 		m.config = h.config.Server
 		m.config.Servers = all.Len()
 		m.drift = random.Between(draw, h.config.Drift.Min, h.config.Drift.Max)
+		if m.config.Caller.MixedLimits {
+			mixLimits(&m.config.Raft, random.NewStream(h.seed, random.Server(uint8(id))))
+		}
 		if witnesses.Has(id) {
 			m.config.Reluctance = h.config.longestElection()
 		}
@@ -36,6 +41,16 @@ func (h *hosts) configure(witnesses raft.ServerSet) {
 	}
 	h.configureLeases()
 	h.configureFixedTimeouts()
+}
+
+// mixLimits multiplies the limits on a server's requests by random factors. No limit decreases, so
+// [Config.SettleBound] still holds.
+func mixLimits(o *raft.Options, stream random.Stream) {
+	const factorMax = 4
+	for i, limit := range []*int{&o.BatchMax, &o.InflightMax, &o.InflightBytes, &o.SnapshotChunk} {
+		factor := random.Between(stream.Draw(uint64(i)+1, random.LimitFactor), 1, factorMax)
+		*limit = int(min(int64(*limit)*factor, math.MaxInt32))
+	}
 }
 
 // override sets *value to *own unless own is nil.
@@ -119,7 +134,8 @@ func (w *World) QuorumChecks() (heartbeats [raft.MaxServers + 1]uint64) {
 	for id := all.Next(raft.None); id != raft.None; id = all.Next(id) {
 		config := &w.hosts.byID[id].config
 		_, high := config.ElectionTimeout.Bounds()
-		if high == 0 || config.Heartbeat == 0 || !config.Raft.CheckQuorum {
+		if high == 0 || config.Heartbeat == 0 || !config.Raft.CheckQuorum ||
+			config.Caller.EarlyTimeouts != 0 { // early heartbeats do not measure time
 			continue
 		}
 		longest := vtime.Duration(high)
@@ -129,6 +145,17 @@ func (w *World) QuorumChecks() (heartbeats [raft.MaxServers + 1]uint64) {
 		heartbeats[id] = uint64((longest + config.Heartbeat - 1) / config.Heartbeat)
 	}
 	return heartbeats
+}
+
+// LogLimits returns the options that bound the log of raftkv/raft in this run. The result retained
+// is 0 if the records do not show every compaction, or if manual steps take the snapshots.
+func (w *World) LogLimits() (uncommitted, trailing, retained raft.Index) {
+	c := &w.config.Server
+	if c.Caller.SkipCompaction == 0 && w.config.ByHand.After == 0 {
+		retained = raft.Index(cmp.Or(c.Raft.RetainedMax, raft.DefaultRetainedMax))
+	}
+	uncommitted = raft.Index(cmp.Or(c.Raft.ProposalsMax, raft.DefaultProposalsMax))
+	return uncommitted, raft.Index(c.Raft.TrailingEntries), retained
 }
 
 // ClockBounds returns two bounds, measured in true time rather than by any server's clock. The

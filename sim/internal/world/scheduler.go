@@ -104,6 +104,7 @@ func (w *World) start() {
 		c.servers[first].ExpireElectionTimer()
 	}
 	w.clients.start()
+	w.spurious.start()
 }
 
 // betweenEvents does all work that precedes the next event in the queue: it runs urgent tasks, lets

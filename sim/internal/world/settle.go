@@ -48,6 +48,7 @@ func (c *Config) settleLimit() vtime.Duration {
 //   - the time to replicate the entries that retries add in the meantime
 //   - a sync for each proposed entry, if syncs block servers
 //   - a sync for each possible write, if writes complete one at a time
+//   - the time for which clients keep sending requests, if they do; see [Config.loadTime]
 //
 // It uses the p99 of network latency and sync time, and the worst case of each randomized setting.
 func (c *Config) SettleBound() vtime.Duration { return min(c.uncappedBound(), SettleMax) }
@@ -55,6 +56,16 @@ func (c *Config) SettleBound() vtime.Duration { return min(c.uncappedBound(), Se
 // uncappedBound is like SettleBound, but may exceed SettleMax. A result above SettleMax is not
 // exact.
 func (c *Config) uncappedBound() vtime.Duration {
+	load := c.loadTime()
+	if load == 0 {
+		return c.recoveryTime(c.Duration)
+	}
+	return load + c.queueTime(uint64(c.Requests())) + c.recoveryTime(c.Duration+load)
+}
+
+// recoveryTime returns the time that a healed cluster needs to converge, if clients have begun
+// requests for the given time.
+func (c *Config) recoveryTime(loaded vtime.Duration) vtime.Duration {
 	attempts := uint64(settleAttempts)
 	if c.Client.Route == client.Discover {
 		attempts += searchAttempts
@@ -62,11 +73,11 @@ func (c *Config) uncappedBound() vtime.Duration {
 	requests := cappedProduct(attempts, c.attemptInterval())
 	elections := cappedProduct(settleElections, c.longestElection()) +
 		cappedProduct(settleElections, c.Network.RoundTrip())
-	entries := c.entriesBy(c.Duration)
+	entries := c.entriesBy(loaded)
 	catchUp := c.replicationTime(entries) + c.snapshotTime(entries)
 	total := requests + elections + catchUp
 	meanwhile := c.replicationTime(c.attemptsIn(total) * entriesPerAttempt)
-	return total + meanwhile + c.proposalTime(c.Duration+total) + c.drainTime(c.Duration+total)
+	return total + meanwhile + c.proposalTime(loaded+total) + c.drainTime(loaded+total)
 }
 
 // writesPerEntry is the maximum number of writes that one entry causes: a truncation, the entry

@@ -54,6 +54,11 @@ const (
 	probeArrives    // a black box receives a probe; omitted by Upcoming
 	deadlineExpires // a client abandons a request; reported as RequestTimesOut
 	serverJoins     // a new server starts after Config.JoinDelay; omitted by Upcoming
+
+	// The spurious inputs, which Upcoming omits.
+	falseUnreachable
+	repeatedPersisted
+	earlyTimeout
 )
 
 // Upcoming returns the pending events. Events queued at servers and links come first, followed by
@@ -137,7 +142,8 @@ func (w *World) upcomingOfClient(u Upcoming, e *clientEvent) (_ Upcoming, ok boo
 		return u, w.faults.IsActive(e.fault)
 	case ServerRestarts:
 		return u, w.processes.willRestart(e.server, u.At)
-	case peerUnreachable, probeArrives, serverJoins:
+	case peerUnreachable, probeArrives, serverJoins,
+		falseUnreachable, repeatedPersisted, earlyTimeout:
 		return u, false
 	}
 	return u, !w.isStale(e)

@@ -14,7 +14,7 @@
 //	execute.go    executing a server's output, one action at a time
 //	ending.go     the conditions that end a run
 //	guard.go      panics and hangs in a server's code
-//	heal.go       the second phase, in which servers heal (settle.go bounds its length)
+//	heal.go       the second phase, in which servers heal (settle.go and load.go bound it)
 //	halt.go       stopping time, for manual stepping and model checking
 //	inspect.go    read access to a stopped world (upcoming.go lists its pending events)
 //
@@ -32,6 +32,7 @@
 //	transfers      transfers.go      leadership transfers that faults request
 //	preferences    preference.go     leadership transfers to servers of higher priority
 //	faultInjector  faults.go         fault injection, with nemesis.go, stalls.go, and shutdown.go
+//	spuriousInputs spurious.go       legal inputs that have no cause
 //	leaderWatch    leadership.go     detection of a stable leader
 //	manualStepper  steps.go          the steps that a scenario lists for a halted world
 //
@@ -70,6 +71,7 @@ type World struct {
 	transfers    transfers
 	preferences  preferences
 	faults       faultInjector
+	spurious     spuriousInputs
 	leaderWatch  leaderWatch
 	manual       manualStepper
 }
@@ -126,6 +128,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 		damage: &w.damage, processes: &w.processes, membership: &w.membership,
 		transfers: &w.transfers, witnesses: w.preferences.witnesses,
 	})
+	w.spurious.reset(env, &w.clientEvents)
 	w.leaderWatch.reset(env, &w.cluster, &w.links.blocked)
 	w.manual.reset(env, &w.cluster, &w.links, &w.processes, w)
 }

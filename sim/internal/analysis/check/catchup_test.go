@@ -113,7 +113,7 @@ var catchUpCases = []twinCase{
 			s.writesEntries(n3, 3, 1)
 			s.heartbeats(n1, n3, 2*maxEmptyHeartbeats)
 		},
-		bad: func(s *script) { s.followerLags(3); s.heartbeats(n1, n3, 2*maxEmptyHeartbeats) },
+		bad: func(s *script) { s.followerLags(3); s.heartbeats(n1, n3, maxEmptyHeartbeats+1) },
 
 		fails: SetOf(AppendGoesOn),
 		first: site{AppendGoesOn, record.Sent, n1},

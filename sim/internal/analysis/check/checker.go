@@ -4,6 +4,7 @@ import (
 	"math"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -34,6 +35,9 @@ type Checker struct {
 	read            readChecker
 	linearizability linearizabilityChecker
 	liveness        livenessChecker
+	progress        progressChecker
+	idle            idleChecker
+	logSize         logSizeChecker
 	end             endChecker
 	survivor        survivorTracker
 	blackBox        blackBoxChecker
@@ -71,6 +75,9 @@ func (c *Checker) Reset(off Set) {
 	c.snapshot.reset(f, &c.commit, &c.disk)
 	c.survivor.reset(f, &c.commit, &c.linearizability)
 	c.liveness.reset(f, &c.quorum, &c.read)
+	c.progress.reset(f, &c.liveness)
+	c.idle.reset(f, &c.catchUp)
+	c.logSize.reset(f)
 	c.end.reset(f)
 	c.blackBox.reset(f, &c.session, &c.linearizability, &c.liveness)
 }
@@ -110,6 +117,14 @@ func (c *Checker) ExpectQuorum(heartbeats [raft.MaxServers + 1]uint64) {
 
 // ExpectNoQuorum cancels ExpectQuorum for the rest of the run.
 func (c *Checker) ExpectNoQuorum() { clear(c.quorum.perTimeout[:]) }
+
+// ExpectProgress requires the healed servers to keep committing under load. The argument is the
+// time within which they must recover, or 0 if nothing is required. Call it after Reset.
+func (c *Checker) ExpectProgress(bound vtime.Duration) { c.progress.bound = bound }
+
+// ExpectLogLimits requires every log to stay within the limits. Call it after Reset; by default
+// there are none.
+func (c *Checker) ExpectLogLimits(limits LogLimits) { c.logSize.limits = limits }
 
 // ExpectStickiness requires leader stickiness. While they hear from a leader, the servers in
 // preVoters must reject pre-vote requests (thesis §9.6), and those in voters must reject vote

@@ -15,11 +15,13 @@
 //	quorumChecker           quorum.go               a leader without a quorum steps down
 //	logChecker              append.go               Log Matching, Leader Append-Only
 //	catchUpChecker          catchup.go              leaders send the entries that followers lack
+//	idleChecker             idle.go                 followers catch up without new requests
 //	commitChecker           commit.go, apply.go     commit rules, State Machine Safety
 //	diskChecker             disk.go, restart.go,    writes, syncs, and recovery
 //	                        damage.go
 //	promiseChecker          sent.go, held.go        what a message promises is durable
 //	snapshotChecker         snapshot.go             snapshots and compaction
+//	logSizeChecker          logsize.go              logs stay within their limits
 //	membershipChecker       membership.go           membership changes
 //	paxosChecker            paxos.go                the rules that differ for Paxos
 //	clientChecker           client.go               responses agree with the log
@@ -28,6 +30,7 @@
 //	linearizabilityChecker  keys.go,                each key's history is linearizable
 //	                        linearizability.go
 //	livenessChecker         liveness.go, excuse.go  the cluster converges after it heals
+//	progressChecker         progress.go             the healed servers keep committing
 //	endChecker              end.go                  panics, and the state at the end of the run
 //	survivorTracker         survivor.go             writes lost by forcing a new cluster
 //	blackBoxChecker         blackbox.go             what applies if logs and messages are opaque

@@ -96,6 +96,7 @@ func TestTornStreamsDoNoHarm(t *testing.T) {
 		var checker Checker
 		checker.Reset(0)
 		checker.ExpectStickiness(raft.SetOf(n1, n2, n3), raft.SetOf(n1, n2, n3))
+		checker.ExpectLogLimits(LogLimits{Uncommitted: 1, Retained: 1})
 		observe(&checker, records)
 		checker.Finish()
 		seen |= failedChecks(&checker)
@@ -112,9 +113,9 @@ func TestTornStreamsDoNoHarm(t *testing.T) {
 			}
 		}
 	}
-	// Random records cannot violate these checks. AppendGoesOn and LeaderStepsDown need a long
-	// exchange of messages, and ValidState does not depend on records.
-	others := SetOf(AppendGoesOn, LeaderStepsDown, ValidState)
+	// Random records cannot violate these checks. The first four need a long exchange of messages
+	// or requests, and ValidState does not depend on records.
+	others := SetOf(AppendGoesOn, LeaderStepsDown, IdleRepair, KeepsCommitting, ValidState)
 	if want := SetOf(Checks()...) &^ others; seen&^others != want {
 		t.Errorf("failed %b, want %b: the streams are too tame", seen, want)
 	}

@@ -33,6 +33,9 @@ const (
 	ValidState
 	LeaderStepsDown
 	TransferCanWin
+	KeepsCommitting
+	IdleRepair
+	LogBounded
 
 	// Assertion is violated if an implementation fails an assertion of its own. It is not one of
 	// the [Checks], because the simulator does not evaluate it and it cannot be disabled.
@@ -162,6 +165,13 @@ var table = [checkCount]row{
 	TransferCanWin: {checkname.TransferCanWin, Rule, "thesis §3.10", Logs, duringRun, excusedByLoss,
 		"the target of a leadership transfer is an up-to-date voter and starts an election " +
 			"immediately (thesis §3.10)"},
+	KeepsCommitting: {"keeps_committing", Progress, noSection, Logs, duringRun, excusedIfDiverged,
+		"the healed servers keep committing under load, even if the others remain faulty (see " +
+			"workload.after_heal)"},
+	IdleRepair: {"idle_repair", Rule, "§5.3", Logs, duringRun, excusedByLoss,
+		"a leader brings each follower that responds up to date, even without new requests (§5.3)"},
+	LogBounded: {"log_bounded", Rule, "§7", Internals, duringRun, excusedByLoss,
+		"a log stays within proposals_max, trailing_entries, and retained_max (§7)"},
 	Assertion: {checkname.Assertion, Sanity, noSection, Outcomes, duringRun, neverExcused,
 		"the implementation's own assertions hold"},
 }

@@ -215,6 +215,16 @@ func endingText(r *record.Record) string {
 	return fmt.Sprintf("%s; %d requests are outstanding or were never sent", text, r.Count)
 }
 
+// onUnreachable prints a report that has no cause. The others follow from a crash.
+func (s *Printer) onUnreachable(r *record.Record) {
+	if r.Success {
+		s.endEvent()
+		s.flush()
+		s.printServer(r.Server, s.sprintf("is told that %v is unreachable", r.Peer))
+	}
+	s.openStep(r.Server)
+}
+
 func (s *Printer) onGroupsLed(r *record.Record) {
 	s.endEvent()
 	s.flush()

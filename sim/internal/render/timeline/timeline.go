@@ -236,6 +236,8 @@ func (s *Printer) observe(r *record.Record) {
 		s.stalls = append(s.stalls, *r)
 	case record.Retired:
 		s.onRetired(r)
+	case record.Unreachable:
+		s.onUnreachable(r)
 	case record.Panicked:
 		s.onPanicked(r)
 	case record.Damaged, record.LogLost, record.LogRegained, record.Distrusted:

@@ -205,6 +205,10 @@ const dots = "................................................................"
 // value returns a value that no other request writes, so that a read identifies the write that it
 // observed. The value is padded with dots to its sampled size.
 func (c *Client) value(number uint32) string {
+	rate := c.config.EmptyValues
+	if rate != 0 && rate.Hit(c.stream.Draw(uint64(c.begun), random.EmptyValue)) {
+		return ""
+	}
 	const longest = len("c4294967295-4294967295")
 	size := int(c.config.ValueSize.Draw(c.stream.Draw(uint64(c.begun), random.ValueSize)))
 	from := c.reserve(max(size, longest))

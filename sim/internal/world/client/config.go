@@ -24,6 +24,12 @@ type Config struct {
 	Timeout   vtime.Duration      // how long a client waits for a response
 	Mix       Mix
 	ValueSize random.Distribution // in bytes; a value is never shorter than its unique prefix
+	// EmptyValues is the probability that a value is empty instead.
+	EmptyValues random.Ratio
+
+	// AfterHeal makes clients send their remaining requests after the cluster heals, until that
+	// many more have been answered.
+	AfterHeal uint32
 
 	// Arrivals makes the load open-loop if its Rate is nonzero: requests are issued regardless of
 	// responses, and ThinkTime is ignored. A client has at most LanesMax open requests and queues

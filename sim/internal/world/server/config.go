@@ -70,6 +70,8 @@ type Config struct {
 	// writes. GroupCommit applies only with SyncsBlock.
 	GroupCommit bool
 
+	Caller Caller
+
 	Raft  raft.Options
 	Store kv.Options
 	Disk  disk.Config

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"slices"
+
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/world/disk"
@@ -13,6 +15,7 @@ type nativeDriver struct {
 	outputDriver
 	node      raft.Node
 	inspector raft.Inspector // used only if the server has an invariant reporter
+	buffer    raft.Message   // see [Caller].ReuseBuffers
 	lastView  guest.View     // the result of view
 }
 
@@ -64,9 +67,17 @@ func (d *nativeDriver) boot(recovered *journal.Recovery) {
 	}
 	if recovered != nil {
 		d.staleLog = disk.IsStale(&recovered.Durable) // the node requests the write that drops it
-		d.node.Restart(recovered.Durable, &d.out)
+		d.restart(recovered.Durable)
 	}
 	d.recorded = d.currentState()
+}
+
+func (d *nativeDriver) restart(durable raft.Durable) {
+	if d.config.Caller.ReuseBuffers {
+		durable.Entries = slices.Clone(durable.Entries)
+		defer clear(durable.Entries)
+	}
+	d.node.Restart(durable, &d.out)
 }
 
 func (d *nativeDriver) finishBoot(recovered *journal.Recovery) {
@@ -85,14 +96,32 @@ func (*nativeDriver) close() {}
 
 func (d *nativeDriver) handleInput() {
 	s := d.Server
-	if s.reportInvariants != nil {
+	switch {
+	case s.config.Caller.ReuseBuffers && s.in.Type == raft.Receive:
+		d.stepFromBuffer()
+	case s.reportInvariants != nil:
 		d.stepInspected()
-	} else {
+	default:
 		d.node.Step(&s.in, &s.out)
 	}
 	if s.out.SaveFrom != 0 || !s.recorded.matches(&d.node) {
 		s.recordChanges(d.currentState())
 	}
+}
+
+// stepFromBuffer steps the node with a copy of the message, and then erases the copy.
+func (d *nativeDriver) stepFromBuffer() {
+	m := d.in.Message
+	entries := append(d.buffer.Entries[:0], m.Entries...)
+	d.buffer = *m
+	d.buffer.Entries, d.in.Message = entries, &d.buffer
+	if d.reportInvariants != nil {
+		d.stepInspected()
+	} else {
+		d.node.Step(&d.in, &d.out)
+	}
+	clear(entries)
+	d.buffer, d.in.Message = raft.Message{Entries: entries}, m
 }
 
 // stepInspected steps the node under the inspector, and reports the inspector's result.

@@ -58,6 +58,7 @@ type process struct {
 	options      raft.Options // options that the protocol was last started with
 	storeStalled bool         // see [Server.StallStore]
 	halted       bool         // see [Server.Halt]
+	persistedIn  uint64       // the incarnation that last received a report from its disk
 	drawCount    uint64       // random numbers drawn by the protocol, across restarts
 
 	// The remaining fields are volatile state, like the output and the store.

@@ -43,14 +43,15 @@ func (s *snapshot) isUnwritten() bool {
 }
 
 // scheduleSnapshot schedules the next snapshot, given the last index of the previous one. All
-// servers take their snapshots at the same indexes, unless the guest decides when to take them.
+// servers take their snapshots at the same indexes, unless the guest decides when to take them or
+// they are staggered.
 func (s *Server) scheduleSnapshot(after raft.Index) {
 	if s.traits.decidesSnapshots {
 		return
 	}
 	s.snapshot.due = math.MaxUint64
 	if every := s.config.SnapshotEvery; every != 0 {
-		s.snapshot.due = after + raft.Index(every)
+		s.snapshot.due = after + raft.Index(every) + s.snapshotDelay(after)
 	}
 }
 
@@ -72,7 +73,7 @@ func (s *Server) takeSnapshot() EffectKind {
 	if !s.traits.earlySnapshots {
 		taken.renameAfter = s.disk.Issued()
 	}
-	taken.buffer = s.store.AppendSnapshot(taken.buffer[:0])
+	taken.buffer = s.encodeStore(taken.buffer[:0])
 	taken.Snapshot = raft.Snapshot{
 		LogState: s.lastApplied(),
 		Data:     string(taken.buffer), Membership: s.driver.appliedMembership(),
@@ -154,6 +155,10 @@ func (s *Server) snapshotDurable() bool {
 func (s *Server) finishSnapshot() EffectKind {
 	s.in.Type, s.in.Snapshot = raft.SnapshotTaken, s.snapshot.Snapshot
 	s.step()
+	if out := &s.out; out.CutThrough != 0 && s.skipsCompaction(out.CutThrough) {
+		out.CutThrough = 0
+		s.pending.begin(out)
+	}
 	s.snapshot.clear()
 	s.scheduleSnapshot(s.newestSnapshot())
 	return Nothing
@@ -184,7 +189,7 @@ func (s *Server) install(from raft.ServerID) {
 
 // restore replaces the contents of the store with a snapshot.
 func (s *Server) restore(from *raft.Snapshot) {
-	if err := s.store.Restore(from.Data); err != nil {
+	if err := s.decodeStore(from.Data); err != nil {
 		panic(fmt.Sprintf("server: %v cannot restore its store: %v", s.id, err))
 	}
 	s.applied, s.applyThrough, s.members = from.Index, from.Index, from.Membership

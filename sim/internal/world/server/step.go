@@ -172,6 +172,7 @@ func (s *Server) NotifyPersisted() {
 func (s *Server) stepPersisted() {
 	s.recordDamage()
 	stable := s.disk.Stable()
+	s.persistedIn = s.boots
 	s.in.Type, s.in.Persistence = raft.Persisted, s.disk.Persistence()
 	p := &s.in.Persistence
 	r := s.openRecord(record.Persisted)

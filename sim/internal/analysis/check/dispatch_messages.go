@@ -1,0 +1,178 @@
+package check
+
+import (
+	raft "raftkv/raft/api"
+	"raftkv/sim/record"
+)
+
+// This file dispatches the records of messages between servers.
+
+// ObserveDelivered is a faster [Checker.Observe] for a Delivered record. It notes the message that
+// r.Peer has received, so that the resulting records can be checked. A server of raftkv/raft
+// responds to a request before it does anything else.
+func (c *Checker) ObserveDelivered(r *record.Record) {
+	if c.advance(r) && c.divert(r) {
+		return
+	}
+	if r.Peer == raft.None || r.Peer > raft.MaxServers {
+		return
+	}
+	if c.idle.lagging != 0 {
+		c.idle.onMessage(r)
+	}
+	s := &c.view.servers[r.Peer]
+	c.transfer.onNextInput(s)
+	s.owed = owedResponse{}
+	switch r.Message {
+	case raft.AppendEntries:
+		s.owed = owedResponse{raft.AppendEntriesResponse, r.Server}
+		s.fromLeader.add(r, r.Commit, r.Index+raft.Index(r.Count))
+		if r.Term < s.fromLeader.term {
+			c.view.onOvertakenRequest(r, s)
+		}
+		if r.Term < s.term && r.Term == s.fromLeader.term && c.view.isOtherRaft() {
+			s.fromLeader.reject() // whenever it responds, it must reject this term
+		}
+		c.catchUp.onRequestDelivered(r)
+		c.membership.onLeaderRequest(r, s)
+	case raft.AppendEntriesResponse, raft.InstallSnapshotResponse:
+		c.catchUp.onResponseDelivered(r)
+		c.quorum.onResponse(r, s)
+	case raft.TimeoutNow:
+		c.transfer.onTimeoutNow(r, s)
+	case raft.InstallSnapshot:
+		s.owed = owedResponse{raft.InstallSnapshotResponse, r.Server}
+		c.view.onSnapshotDelivered(r, s)
+		c.membership.onLeaderRequest(r, s)
+	case raft.PreVote:
+		s.owed = owedResponse{raft.PreVoteResponse, r.Server}
+		c.stickiness.onVoteRequest(s)
+		c.membership.onVoteRequest(r, s)
+	case raft.RequestVote:
+		s.owed = owedResponse{raft.RequestVoteResponse, r.Server}
+		s.lastVoteRequest = voteRequestOf(r)
+		c.stickiness.onVoteRequest(s)
+		c.membership.onVoteRequest(r, s)
+	case raft.RequestVoteResponse:
+		c.election.onVoteDelivered(r)
+	}
+}
+
+// onHeld dispatches a message that is held until a disk sync completes. The message is checked when
+// it is created, because the server's log may change before the message is sent.
+func (c *Checker) onHeld(r *record.Record, s *serverView) {
+	if s.owed.matches(r) {
+		c.onOwedResponse(r, s)
+		s.owed = owedResponse{}
+	} else if c.view.isOtherRaft() && s.respondsToLeader(r) {
+		c.read.onResponse(r, s) // the server deferred its response
+	}
+	c.promise.onHeld(r, s)
+	switch {
+	case !r.Success:
+		if r.Message == raft.RequestVoteResponse {
+			c.stickiness.checkRejectedVote(r, s)
+		}
+	case r.Message == raft.RequestVoteResponse:
+		c.election.checkGrant(r, s)
+	case r.Message == raft.PreVoteResponse:
+		c.stickiness.checkPreVote(r, s)
+	case r.Message == raft.AppendEntriesResponse, r.Message == raft.InstallSnapshotResponse:
+		c.log.checkMatch(r, s)
+	}
+}
+
+// ObserveSent is a faster [Checker.Observe] for a Sent record. A pre-vote response or vote
+// rejection that was held for a disk sync has already been checked by onHeld.
+func (c *Checker) ObserveSent(r *record.Record) {
+	if c.advance(r) && c.divert(r) {
+		return
+	}
+	if r.Server == raft.None {
+		return
+	}
+	s := c.view.server(r.Server)
+	if s.restarting {
+		c.finishRestart(s)
+	}
+	if c.idle.lagging != 0 {
+		c.idle.onMessage(r)
+	}
+	if r.Message == raft.AppendEntries || r.Message == raft.InstallSnapshot {
+		if c.promise.hasHeld(s) {
+			c.promise.checkHeld(r, s)
+		}
+		if r.Term != s.ledTerm && c.view.isOtherRaft() {
+			c.election.checkActsAsLeader(r, s)
+		}
+		c.catchUp.onRequestSent(r, s)
+		return
+	}
+	isOwed := s.owed.matches(r)
+	if isOwed {
+		c.onOwedResponse(r, s)
+	} else if c.view.threads && s.respondsToLeader(r) { // one thread may lag behind another
+		c.read.onResponse(r, s)
+	}
+	waited := c.promise.hasHeld(s) && c.promise.checkHeld(r, s)
+	if isOwed && !waited {
+		s.owed = owedResponse{}
+	} else if c.view.isOtherRaft() && !waited && s.respondsToLeader(r) {
+		c.read.onResponse(r, s) // the server deferred its response
+	}
+	switch {
+	case r.Success &&
+		(r.Message == raft.AppendEntriesResponse || r.Message == raft.InstallSnapshotResponse):
+		c.catchUp.onResponseSent(r)
+		if !c.promise.isOrdinaryAcknowledgment(r, s) {
+			c.onAcknowledgmentSent(r, s)
+		}
+	case r.Message == raft.RequestVote:
+		c.onVoteRequestSent(r, s)
+	case r.Message == raft.TimeoutNow:
+		c.transfer.checkSuccessor(r, s)
+	case !r.Success:
+		if r.Message == raft.AppendEntriesResponse {
+			c.catchUp.onRejectionSent(r, s)
+		} else if r.Message == raft.RequestVoteResponse && !waited {
+			c.stickiness.checkRejectedVote(r, s)
+		}
+	case r.Message == raft.RequestVoteResponse:
+		c.election.checkGrant(r, s)
+		c.promise.checkVoteDurable(r, s)
+		c.election.checkVoteSent(s, vote{term: r.Term, candidate: r.Peer})
+	case r.Message == raft.PreVoteResponse && !waited:
+		c.stickiness.checkPreVote(r, s)
+	}
+}
+
+// onOwedResponse dispatches the response of s to the last request that it received. It handles only
+// responses to the leader of the current term.
+func (c *Checker) onOwedResponse(r *record.Record, s *serverView) {
+	if !s.respondsToLeader(r) {
+		return
+	}
+	c.read.onResponse(r, s)
+	c.stickiness.onResponse(r, s)
+	if !r.Success {
+		c.view.onRejection(r, s)
+	}
+}
+
+func (c *Checker) onVoteRequestSent(r *record.Record, s *serverView) {
+	c.election.onVoteRequestSent(r, s)
+	if c.view.threads {
+		return // the candidate's own vote is checked when it becomes leader
+	}
+	c.promise.checkOwnVoteDurable(r, s)
+	c.election.checkVoteSent(s, vote{term: r.Term, candidate: s.id})
+}
+
+func (c *Checker) onAcknowledgmentSent(r *record.Record, s *serverView) {
+	if c.view.usesSlots {
+		c.paxos.checkAcceptanceSent(r, s)
+		return
+	}
+	c.log.checkMatch(r, s)
+	c.promise.checkAcknowledgment(r, s)
+}

@@ -1,0 +1,79 @@
+package scenario
+
+import (
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+)
+
+// callerFields are the keys of [caller]. Each makes the simulator use a freedom that the
+// documentation of raftkv/raft gives its caller.
+var callerFields = []toml.Field[Scenario]{
+	toml.Key("false_unreachable", `"off"`,
+		"the mean time between reports that a server is unreachable, which go to any server and "+
+			"may be false, late, or repeated", interval,
+		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Caller.FalseUnreachable }),
+	toml.Key("repeat_persisted", `"off"`,
+		"the mean time between repetitions of a disk's last report of what is durable", interval,
+		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Caller.RepeatPersisted }),
+	toml.Key("early_timeouts", `"off"`,
+		"the mean time between attempts to expire a random timer early. The timers on which "+
+			"leases and leader stickiness depend are exempt", interval,
+		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Caller.EarlyTimeouts }),
+	toml.Key("distinct_snapshots", "false",
+		"encode the same state differently on each server, and after each restart", toml.Boolean,
+		func(s *Scenario) *bool { return &s.Cluster.Server.Caller.DistinctSnapshots }),
+	toml.Key("staggered_snapshots", "false",
+		"take each snapshot after a random one to two times snapshot_every entries, so that the "+
+			"servers' snapshots end at different indexes", toml.Boolean,
+		func(s *Scenario) *bool { return &s.Cluster.Server.Caller.StaggeredSnapshots }),
+	toml.Key("skip_compaction", "0.0",
+		"the probability that a disk keeps the entries that a new snapshot allows it to delete",
+		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Caller.SkipCompaction }),
+	toml.Key("reuse_buffers", "false",
+		"overwrite each message and each recovered log as soon as the node has read it",
+		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Server.Caller.ReuseBuffers }),
+	toml.Key("mixed_limits", "false",
+		"multiply each server's batch_max, inflight_max, inflight_bytes, and snapshot_chunk by "+
+			"random factors from 1 to 4", toml.Boolean,
+		func(s *Scenario) *bool { return &s.Cluster.Server.Caller.MixedLimits }),
+}
+
+// interval parses the mean time between spurious inputs.
+var interval = toml.OrOff(timer, 0, isOff)
+
+// checkCaller rejects the keys of [caller] that the scenario's guest does not support.
+func checkCaller(r *toml.Reader, n *toml.Node, s *Scenario) {
+	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
+	if !isGuest {
+		return
+	}
+	const ownContract = "only the contract of raftkv/raft allows this"
+	c := &s.Cluster.Server.Caller
+	hasSnapshots := p.CanFollow("snapshot_every") && p.Boot == nil
+	for _, key := range []struct {
+		name     string
+		rejected bool
+		why      string
+	}{
+		{"false_unreachable", c.FalseUnreachable != 0 && !p.Reachability,
+			"it accepts no reports of unreachable servers"},
+		{"repeat_persisted", c.RepeatPersisted != 0, ownContract},
+		{"early_timeouts", c.EarlyTimeouts != 0, ownContract},
+		{"distinct_snapshots", c.DistinctSnapshots && !hasSnapshots,
+			"it is a black box or takes no snapshots"},
+		{"staggered_snapshots", c.StaggeredSnapshots && (!hasSnapshots || p.Sum != ""),
+			"the simulator does not schedule its snapshots"},
+		{"skip_compaction", c.SkipCompaction != 0, ownContract},
+		{"reuse_buffers", c.ReuseBuffers, ownContract},
+		{"mixed_limits", c.MixedLimits, ownContract},
+	} {
+		if key.rejected {
+			r.Reject(n.Child(key.name), "%s does not support this key: %s", p.Name, key.why)
+		}
+	}
+}
+
+func hasCaller(s *Scenario) bool { return s.Cluster.Server.Caller != server.Caller{} }
