@@ -334,7 +334,17 @@ func (s *Server) answerProposal(applied raft.LogState, result kv.Result) {
 		return
 	}
 	s.pending.answer = answerTo(s.waiting[at].Request, applied, result)
-	s.waiting = slices.Delete(s.waiting, at, at+1)
+	s.waiting = removeAt(s.waiting, at)
+}
+
+// removeAt removes the i-th element of a queue. Removing the first takes constant time. A short
+// queue is moved instead, so that it keeps its capacity and appending does not allocate.
+func removeAt[E any](queue []E, i int) []E {
+	const short = 64
+	if i == 0 && len(queue) > short {
+		return queue[1:]
+	}
+	return slices.Delete(queue, i, i+1)
 }
 
 // answerTo returns the response to a request whose entry was applied with the given result.

@@ -30,7 +30,7 @@ func (s *Server) clearVolatile() {
 	s.pending = pendingActions{stable: s.disk.Stable()}
 	s.held, s.released = resetHeld(s.held), 0
 	s.waiting = s.waiting[:0]
-	s.reads = s.reads[:0]
+	s.reads, s.droppedReads = s.reads[:0], 0
 	s.snapshot.clear()
 	s.scheduleSnapshot(0)
 	s.busy = false

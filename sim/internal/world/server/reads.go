@@ -2,6 +2,7 @@ package server
 
 import (
 	"slices"
+	"sort"
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
@@ -59,16 +60,25 @@ func (s *Server) beginRead(r Request) {
 	s.confirmReads() // a lease read is confirmed immediately
 }
 
-// confirmReads marks the reads that the last step confirmed or dropped.
+// confirmReads marks the reads that the last step confirmed or dropped. It visits no others,
+// because a leader that cannot commit accumulates reads without limit.
 func (s *Server) confirmReads() {
-	for i := range s.reads {
-		r := &s.reads[i]
-		switch {
-		case r.Confirmed:
+	if s.out.ReadThrough == 0 && !s.out.DropReads {
+		return
+	}
+	// Reads are decided in order.
+	first := sort.Search(len(s.reads), func(i int) bool {
+		return !s.reads[i].Confirmed && !s.reads[i].Dropped
+	})
+	for i := first; i < len(s.reads); i++ {
+		switch r := &s.reads[i]; {
 		case r.Number <= s.out.ReadThrough:
 			r.Confirmed, r.Index = true, s.out.ReadIndex
 		case s.out.DropReads:
 			r.Dropped = true
+			s.droppedReads++
+		default:
+			return
 		}
 	}
 }
@@ -81,6 +91,9 @@ func (s *Server) hasReadyRead() bool { return len(s.reads) > 0 && s.nextReadyRea
 // need the store, so it can then overtake earlier reads.
 func (s *Server) nextReadyRead() int {
 	if s.storeStalled {
+		if s.droppedReads == 0 {
+			return -1
+		}
 		return slices.IndexFunc(s.reads, func(r PendingRead) bool { return r.Dropped })
 	}
 	if r := &s.reads[0]; r.Dropped || r.Confirmed && r.Index <= s.applied {
@@ -97,8 +110,9 @@ func (s *Server) HasPendingReads() bool { return len(s.reads) > 0 }
 func (s *Server) answerRead() EffectKind {
 	due := s.nextReadyRead()
 	r := s.reads[due]
-	s.reads = slices.Delete(s.reads, due, due+1)
+	s.reads = removeAt(s.reads, due)
 	if r.Dropped {
+		s.droppedReads--
 		s.effect.Answer = s.refusal(r.Request, raft.NotLeader)
 		return s.recordAnswer()
 	}

@@ -81,6 +81,7 @@ type process struct {
 	waiting      []Proposal    // proposals not yet applied, in log order
 	abandoned    []Request     // requests abandoned since the last TakeAbandoned
 	reads        []PendingRead // pending reads that bypass the log, oldest first
+	droppedReads int           // number of those that are dropped
 	snapshot     snapshot      // snapshot in progress
 	staleLog     bool          // the recovered log lacks the snapshot's last entry
 }
