@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"raftkv/sim/internal/apps/logs/cluster"
 	"raftkv/sim/internal/apps/logs/incident"
@@ -85,4 +86,99 @@ func TestCases(t *testing.T) {
 		}
 		golden.Printf(t, "%s", &file)
 	}
+}
+
+// TestNoAdvice checks the cases in which PreVote is not recommended although a server deposed the leader.
+func TestNoAdvice(t *testing.T) {
+	for name, change := range map[string]func(c *Case){
+		"Docker Swarm":        func(c *Case) { c.in.Cluster.Log.Other = lines.Swarm },
+		"an invalid scenario": func(c *Case) { c.size = -1 },
+		"the server used PreVote, unlike the leader": func(c *Case) {
+			c.in.Cluster.Server(c.loss.Leader).Settings = &lines.Settings{PreVote: lines.Off}
+			c.loss.Disruptor.PreVote = true
+			c.findSettings()
+		},
+	} {
+		c := caseOf(t, recorded+"deposed/*.log")
+		if change(c); c.Advise() != nil {
+			t.Errorf("%s: got advice, want none", name)
+		}
+	}
+	if (*Case)(nil).Advise() != nil {
+		t.Error("got advice without a case")
+	}
+}
+
+// TestImplausibleSettings checks that logged timeouts are replaced if a scenario could not use them.
+func TestImplausibleSettings(t *testing.T) {
+	for _, s := range []lines.Settings{{Election: time.Hour}, {Election: time.Second, Heartbeat: time.Second}} {
+		c := caseOf(t, recorded+"deposed/*.log")
+		c.in.Cluster.Server(c.loss.Leader).Settings = &s
+		if c.findSettings(); c.election != time.Second || c.heartbeat != 100*time.Millisecond {
+			t.Errorf("%+v: got %v and %v, want 1s and 100ms", s, c.election, c.heartbeat)
+		}
+	}
+}
+
+// TestLeaderOutsideVoters checks that a list of voters without the leader does not determine the servers.
+func TestLeaderOutsideVoters(t *testing.T) {
+	c := caseOf(t, recorded+"deposed/*.log")
+	c.in.Memberships = []incident.Membership{{Event: c.loss.Start, Size: 1}}
+	c.members = nil
+	if c.findMembers(); c.counted || c.node(c.loss.Leader) == 0 {
+		t.Errorf("got the members %v, want all servers", c.members)
+	}
+}
+
+// TestOtherServersFaults checks that a transfer does not delay the stop of a follower, and that a server that is
+// not a voter has no fault.
+func TestOtherServersFaults(t *testing.T) {
+	in := incidentOf(t, `
+n1 | 2021-02-03 04:05:00.000 I | raft: 1 switched to configuration voters=(1 2 3)
+n3 | 2021-02-03 04:05:00.000 I | raft: 3 elected leader 1 at term 2
+n3 | 2021-02-03 04:05:01.000 N | pkg/osutil: received terminated signal, shutting down...
+n4 | 2021-02-03 04:05:02.000 N | pkg/osutil: received terminated signal, shutting down...
+n1 | 2021-02-03 04:05:05.000 I | raft: 1 [term 2] starts to transfer leadership to 2
+n2 | 2021-02-03 04:05:06.000 I | raft: 2 became leader at term 3
+n2 | 2021-02-03 04:05:09.000 I | rafthttp: peer 1 became active
+`)
+	c, err := New(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f := c.faults; len(f) != 2 || f[0].do != "crash" || f[0].at.Second() != 1 {
+		t.Errorf("got the faults %+v, want the crash of n3 at 04:05:01 and the transfer", f)
+	}
+	if _, err := New(incident.Analyze(in.Cluster, in.To, in.To)); err == nil {
+		t.Error("got a case for a period after the loss")
+	}
+}
+
+// TestFaultsNearTheLoss checks that a case has the last loss, and only the downtimes that are close to it.
+func TestFaultsNearTheLoss(t *testing.T) {
+	const stop = "N | pkg/osutil: received terminated signal, shutting down..."
+	c, err := New(incidentOf(t, `
+n3 | 2021-02-03 04:05:00.000 `+stop+`
+n3 | 2021-02-03 04:05:01.000 I | etcdmain: etcd Version: 3.4.23
+n1 | 2021-02-03 04:05:02.000 I | raft: 1 became leader at term 2
+n2 | 2021-02-03 04:05:10.000 I | raft: 2 became leader at term 3
+n1 | 2021-02-03 04:05:20.000 I | raft: 1 became leader at term 4
+n3 | 2021-02-03 04:05:50.000 `+stop+"\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.loss.Term != 3 || len(c.faults) != 0 || c.explained {
+		t.Errorf("got the loss of term %d with the faults %+v, want term 3 and none", c.loss.Term, c.faults)
+	}
+}
+
+func incidentOf(t *testing.T, log string) *incident.Incident {
+	t.Helper()
+	var r lines.Reader
+	_ = r.Read("a.log", strings.NewReader(log)) // reads from memory
+	c, err := cluster.New(r.Log())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return incident.Analyze(c, c.Start, c.End)
 }

@@ -262,3 +262,22 @@ func TestWholeSeconds(t *testing.T) {
 		t.Error("nobody asks for a vote")
 	}
 }
+
+// TestParseTime checks that a time of day refers to its first occurrence in the logs.
+func TestParseTime(t *testing.T) {
+	c, err := cluster.New(textOf(t, `2021-02-03 22:00:00 I | raft: 1a became leader at term 2
+2021-02-04 23:30:00 I | raft: 1a became leader at term 3
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, day := range map[string]int{"23:00": 3, "01:00": 4} {
+		if got, err := c.ParseTime(text); err != nil || got.Day() != day {
+			t.Errorf("ParseTime(%q) = %v, %v; want February %d", text, got, err, day)
+		}
+	}
+	c.End = c.Start.Add(time.Minute)
+	if got, _ := c.ParseTime("21:00"); got.Day() != 3 {
+		t.Errorf("got %v for a time before the logs, want February 3", got)
+	}
+}

@@ -131,7 +131,7 @@ func (d *directory) joinLeaders(log *lines.Log) {
 			// An announcement right after the writer's own election names the writer, unless that
 			// name already has an address.
 			l := led[f.Stream]
-			isOwn := l != nil && f.At.Sub(l.At) <= time.Second && !isAddress(f.Leader)
+			isOwn := l != nil && f.At.Sub(l.At) <= time.Second
 			if isOwn && !slices.ContainsFunc(d.known, func(other string) bool {
 				return isAddress(other) && d.find(other) == d.find(f.Leader)
 			}) {

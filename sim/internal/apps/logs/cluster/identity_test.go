@@ -50,6 +50,9 @@ func TestOneServer(t *testing.T) {
 func TestFiles(t *testing.T) {
 	for _, test := range []struct{ files, want [2]string }{
 		{[2]string{"m1_9a8b7c6d5e4f3a2b/0.log", "m2_1122334455667788/0.log.gz"}, [2]string{"m1", "m2"}},
+		{[2]string{"m1-east.log", "m2-east.log"}, [2]string{"m1", "m2"}},
+		{[2]string{"m.old.log", "m.log"}, [2]string{"old", "20000000"}},
+		{[2]string{"a.x.log", "b.y.log"}, [2]string{"etcd-a.x.log", "etcd-b.y.log"}},
 		{[2]string{"10-0-1.log", "10-0-2.log"}, [2]string{"etcd-10-0-1.log", "etcd-10-0-2.log"}},
 	} {
 		var r lines.Reader
@@ -87,7 +90,11 @@ func TestLabels(t *testing.T) {
 // TestElimination checks that anonymous logs are matched to the addresses that they omit, unless they are excerpts.
 func TestElimination(t *testing.T) {
 	const header = "2021-02-03T04:05:06.000Z [INFO] raft: "
-	for start, want := range map[string]int{header + "initial configuration: index=0 servers=[]\n": 3, "": 6} {
+	for start, want := range map[string]int{
+		header + "initial configuration: index=0 servers=[]\n": 3,
+		strings.Repeat(header+"a routine line\n", 500):         3,
+		"": 6,
+	} {
 		var r lines.Reader
 		for i := range 3 {
 			log := start

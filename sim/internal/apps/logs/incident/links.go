@@ -19,7 +19,7 @@ type Link struct {
 
 // trackLinks follows the writer's connections to its peers.
 func (a *analyzer) trackLinks(s *serverState, e *Event) {
-	if e.Kind == lines.LeaderSeen && e.Leader != raft.None {
+	if e.Kind == lines.LeaderSeen {
 		s.reconnect(e.Leader, e)
 		a.Reached = a.Reached.With(e.Leader)
 	}

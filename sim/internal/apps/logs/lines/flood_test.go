@@ -90,3 +90,32 @@ func TestFloodOfDistinctWarnings(t *testing.T) {
 		t.Errorf("the stop cites line %d, want %d or none", prior.Line, stop)
 	}
 }
+
+// TestFloodExceptions checks the lines that are read even in a flood.
+func TestFloodExceptions(t *testing.T) {
+	const fact = "sync duration of 1.5s, expected less than 1s"
+	for _, test := range []struct {
+		name, line string
+		latest     *stream
+		skips      bool
+	}{
+		{"a repeated fact", fact, &stream{}, true},
+		{"the first fact of a file", fact, nil, false},
+		{"many records on one line", strings.Repeat(fact, 50), &stream{}, false},
+		{"a sign of another program", "org.apache.kafka.raft", &stream{}, false},
+	} {
+		n := len(known.matchers)
+		r := Reader{patterns: known, latest: test.latest, rest: []byte(strings.Repeat(test.line, keptTail/4))}
+		r.flood = floodGate{facts: minFlood, repeats: slices.Repeat([]int{keptRepeats}, n), last: make([]int, n)}
+		line := []byte(test.line)
+		if got := r.skips(line[known.anchors.find(line, 0):]); got != test.skips {
+			t.Errorf("%s: skipped: %v, want %v", test.name, got, test.skips)
+		}
+	}
+	for level, want := range map[Level]bool{Warn: true, Fatal: false} {
+		r := Reader{warnings: warningTable{evicted: 2 * minFlood, level: level}, rest: make([]byte, 2*keptTail)}
+		if got := r.skipsWarning(level); got != want {
+			t.Errorf("a line of level %s is skipped: %v, want %v", level, got, want)
+		}
+	}
+}

@@ -210,12 +210,32 @@ func TestStamps(t *testing.T) {
 		{"02/03/2021 04:05:06", "0000-01-01 04:05:06"}, // ambiguous
 		{"2021-13-03 04:05:06", "0000-01-01 04:05:06"},
 		{"2021-02-03 24:05:06", "0001-01-01 00:00:00"}, // invalid
+		{"2021-02-03 04:60:06", "0001-01-01 00:00:00"},
+		{"2021-02-03 04:05:60", "0001-01-01 00:00:00"},
+		{"2021-02-03 04:0x:06", "0001-01-01 00:00:00"},
+		{"2021-02-00 04:05:06", "0000-01-01 04:05:06"},
+		{"2021-02-32 04:05:06", "0000-01-01 04:05:06"},
+		{"yyyy-02-03 04:05:06", "0000-01-01 04:05:06"},
+		{"2021-02-03_04:05:06", "0000-01-01 04:05:06"},
+		{"3 March 04:05:06", "0000-03-03 04:05:06"},
+		{"n0203 04:05:06", "0000-01-01 04:05:06"},
+		{"2021-02-03\t04:05:06", "2021-02-03 04:05:06"},
+		{"2021-02-03 04:05:06 -12 cups", "2021-02-03 04:05:06"},
 		{"", "0001-01-01 00:00:00"},
 	} {
 		facts := read(t, test.stamp+" 1a became leader at term 2\"\n").Facts
 		if got := facts[0].At.Format("2006-01-02 15:04:05.999999999"); got != test.want {
 			t.Errorf("%s is %s, want %s", test.stamp, got, test.want)
 		}
+	}
+}
+
+// TestTimestampsDoNotOverlap checks that the end of one timestamp is not read as the date of the next.
+func TestTimestampsDoNotOverlap(t *testing.T) {
+	line := []byte("Feb 3 04:05:06 Mar 07:08:09")
+	first, _ := nextTimestamp(line, 0)
+	if second, ok := nextTimestamp(line, first.end); ok {
+		t.Errorf("got a second timestamp %v", second.at)
 	}
 }
 

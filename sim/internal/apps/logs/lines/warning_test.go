@@ -3,6 +3,7 @@ package lines
 import (
 	"bytes"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -64,12 +65,19 @@ func TestGrouping(t *testing.T) {
 		{`request "key:\"a b\"" took 1s`, `request "key:\"c\"" took 20ms`, true},
 		{`failed: peer="{Voter oak}" name=oak`, `failed: peer="{Voter elm}" name=elm`, true},
 		{`failed: error="disk is full"`, `failed: error="disk is gone"`, false},
+		{`failed: reason="disk is full"`, `failed: reason="disk is gone"`, false},
 		{"open /var/oak failed", "open /srv/elm failed", true},
 	} {
 		groups := read(t, hclog+"[WARN] "+test.one+"\n"+hclog+"[WARN] "+test.other+"\n").Warnings
 		if len(groups) == 1 != test.same {
 			t.Errorf("%q and %q form %d groups", test.one, test.other, len(groups))
 		}
+	}
+}
+
+func TestMessageStartsWithQuotation(t *testing.T) {
+	if got := read(t, hclog+`[WARN]"tea" is gone`+"\n").Warnings; len(got) != 1 {
+		t.Errorf("got %d groups, want 1", len(got))
 	}
 }
 
@@ -107,5 +115,34 @@ func TestEvictionKeepsError(t *testing.T) {
 	}
 	if got := read(t, string(log)); got.Evicted == 0 || got.Warnings[0].First.Level != Error {
 		t.Errorf("%d lines were evicted, and the first group is %+v; want the error", got.Evicted, got.Warnings[0])
+	}
+}
+
+// TestQuoteOfDamagedRecord checks that a quote has only whole fields, and that a bare header is no warning.
+func TestQuoteOfDamagedRecord(t *testing.T) {
+	const header = `{"level":"warn","ts":"2021-02-03T04:05:06Z","msg":"no tea"`
+	for line, want := range map[string]string{
+		header + `,"cups":2}`:                    "no tea cups=2",
+		header + `,"cups":2x}`:                   "no tea",
+		header + `,"cups":,}`:                    "no tea",
+		header + `cups":2}`:                      "no tea",
+		`n1 | {"level":"warn","ts":"2021-02-03T`: "",
+		"msg=" + strconv.Quote(header+"}"):       "no tea",
+	} {
+		got := ""
+		for _, g := range read(t, line+"\n").Warnings {
+			quote, fields := g.First.Quote()
+			got += strings.Join(append([]string{quote}, fields...), " ")
+		}
+		if got != want {
+			t.Errorf("%s\nis quoted as %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestWarningsWithTrailingHosts(t *testing.T) {
+	const warning = plain + "W | wal: slow\t"
+	if g := read(t, warning+"n1\n"+warning+"n2\n").Warnings; len(g) != 2 || g[1].Host != "n2" {
+		t.Errorf("got %+v, want a group for each host", g)
 	}
 }
