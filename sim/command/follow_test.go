@@ -48,7 +48,8 @@ func TestFollowedStoryIsTheStory(t *testing.T) {
 	for _, run := range []string{
 		"-scenario default -seed 42", "-scenario leader-crash -seed 3", "-scenario chaos -seed 7",
 		"-scenario large-cluster -seed 1", "-scenario compaction -seed 2", "-scenario default -seed 1 -v",
-		"-scenario flaky-network -seed 5 -verify", "replay canary -seed 1", "replay default -seed 1 -event 90",
+		"-scenario flaky-network -seed 5 -verify", "replay canary -seed 1 -full", "replay lease-drift -seed 1",
+		"replay default -seed 1 -event 90",
 	} {
 		plain, slowly := follow(shell{}, run), follow(shell{}, run+" -follow")
 		if slowly.text != plain.text || slowly.code != plain.code {

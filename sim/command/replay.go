@@ -44,6 +44,7 @@ func (o *replayOptions) flags() []flagDefinition {
 			that you step to. Requires a debugger; see the example below`},
 		o.verboseFlag(),
 		o.quietFlag(),
+		o.fullFlag(),
 		o.followFlag(),
 		{"json", "", &o.json, "",
 			`print the state, or the result if the run was not stopped, as one JSON object`},
@@ -142,14 +143,25 @@ func (r *replayer) execute(
 	sh *shell, s *scenario.Scenario, stop lab.Stop, out *bufio.Writer,
 ) (int, error) {
 	var sinks sinks
-	if !r.json {
+	if !r.json && r.breaks {
 		sinks.addTimeline(sh, s, r.timelineOptions, out)
+	} else if !r.json {
+		flags := r.timelineOptions
+		flags.full = flags.full || stop != (lab.Stop{}) // the user has chosen where it ends
+		sinks.addMarkedTimeline(sh, s, *s.Seed, flags, out)
+		defer sinks.held.release() // even if the simulator panics
 	}
-	walk := (&lab.Lab{Thorough: true}).Walk(s, *s.Seed, sinks.observe())
+	thorough := lab.Lab{Thorough: true}
+	sinks.watch(thorough.HasViolation)
+	walk := thorough.Walk(s, *s.Seed, sinks.observe())
 	if r.breaks {
 		breakBefore(lastEvent(s, stop), walk, &sinks, out)
 	}
 	moment := walk.To(stop)
+	sinks.markFailure(s, resultSoFar(&moment, *s.Seed), stop)
+	if stop != (lab.Stop{}) {
+		sinks.evidence = "" // the state at the stop follows instead
+	}
 	if err := sinks.close(); err != nil {
 		return exitOutput, err
 	}
@@ -171,6 +183,18 @@ func (r *replayer) execute(
 	}
 	fmt.Fprintln(out) // the run ended at or before the stop, so a verdict follows
 	return r.conclude(sh, s, moment.Result, out)
+}
+
+// resultSoFar returns the result of a run or, if the run has only stopped, its first violation.
+func resultSoFar(moment *lab.Moment, seed uint64) *lab.Result {
+	if moment.Result != nil {
+		return moment.Result
+	}
+	result := &lab.Result{Seed: seed, Violation: moment.Violation}
+	if moment.Violation != nil {
+		result.Violations = append(result.Violations, *moment.Violation)
+	}
+	return result
 }
 
 // lastEvent returns the number of the last event before the stop.
@@ -201,7 +225,7 @@ func (r *replayer) conclude(
 	if r.json {
 		_, err = fmt.Fprintf(out, "%s\n", result.JSON(0))
 	} else {
-		err = r.writeVerdict(sh, result, out)
+		err = r.writeVerdict(sh, s, result, out)
 	}
 	if isSimilar {
 		r.saveSimilar(sh, s, result, out)

@@ -15,7 +15,6 @@ import (
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
-	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -35,6 +34,7 @@ func (o *runOptions) flags() []flagDefinition {
 		o.setFlag(),
 		o.verboseFlag(),
 		o.quietFlag(),
+		o.fullFlag(),
 		o.followFlag(),
 		{"json", "", &o.json, "", "print one JSON object instead of the timeline and verdict"},
 		{"jsonl-trace", "FILE", &o.trace, "",
@@ -101,15 +101,17 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 		fmt.Fprintf(line, "%s -scenario %s\n\n", sh.name(), o.runArgs(seed))
 	}
 	if hasTimeline {
-		sinks.addTimeline(sh, s, o.timelineOptions, out)
+		sinks.addMarkedTimeline(sh, s, seed, o.timelineOptions, out)
+		defer sinks.held.release() // even if the simulator panics
 	}
 	begin := time.Now()
-	result := o.runOnceOrTwice(sh, s, seed, sinks.observe())
+	result := o.runOnceOrTwice(sh, s, seed, &sinks)
 	if result.Status != lab.Nondeterministic {
 		result.Saved = result.Compare(savedIn(o.scenario, file).Saved)
 	}
-	err := sinks.close()
 	wall := time.Since(begin)
+	sinks.markFailure(s, &result, lab.Stop{})
+	err := sinks.close()
 	if errors.As(err, new(interruption)) {
 		return exitOutput, err
 	}
@@ -118,7 +120,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 		_, printErr := fmt.Fprintf(out, "%s\n", result.JSON(wall.Nanoseconds()))
 		err = errors.Join(err, printErr)
 	} else if hasTimeline {
-		printErr := o.writeVerdict(sh, &result, out)
+		printErr := o.writeVerdict(sh, s, &result, out)
 		if result.Status != lab.Pass && result.Status != lab.Undecided {
 			var event uint64
 			if v := result.Violation; v != nil {
@@ -135,10 +137,12 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 }
 
 func (o *runOptions) runOnceOrTwice(
-	sh *shell, s *scenario.Scenario, seed uint64, sink record.Sink,
+	sh *shell, s *scenario.Scenario, seed uint64, sinks *sinks,
 ) lab.Result {
+	sink := sinks.observe()
 	if !o.verify {
 		thorough := timelimit.Lab{Thorough: true}
+		sinks.watch(thorough.HasViolation)
 		return thorough.Run(s, seed, sink)
 	}
 	result, difference := timelimit.Verify(s, seed, sink)

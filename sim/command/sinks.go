@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/viewer/view"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -20,6 +21,7 @@ import (
 // timelineOptions holds the flags that control how sim run and sim replay print the timeline.
 type timelineOptions struct {
 	verbose, quiet bool
+	full           bool
 	speed          speed // -follow
 }
 
@@ -30,6 +32,12 @@ func (o *timelineOptions) verboseFlag() flagDefinition {
 
 func (o *timelineOptions) quietFlag() flagDefinition {
 	return flagDefinition{"q", "", &o.quiet, "", `print only the verdict`}
+}
+
+func (o *timelineOptions) fullFlag() flagDefinition {
+	return flagDefinition{"full", "", &o.full, "",
+		`print the whole timeline of a failing run, which otherwise ends soon after the first
+		violation and omits the repetitions of a cluster that does not converge`}
 }
 
 func (o *timelineOptions) followFlag() flagDefinition {
@@ -55,7 +63,10 @@ func (o *timelineOptions) checkTimeline() error {
 }
 
 // writeVerdict writes the verdict and, with -v, the coverage points that the run did not reach.
-func (o *timelineOptions) writeVerdict(sh *shell, result *lab.Result, out io.Writer) error {
+func (o *timelineOptions) writeVerdict(
+	sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer,
+) error {
+	result.Explain(s)
 	err := result.WriteVerdict(out, sh.width)
 	if o.verbose {
 		err = errors.Join(err, result.WriteMissing(out, sh.width))
@@ -70,28 +81,57 @@ type sinks struct {
 	follower *follower     // nil without -follow
 	records  *trace.Writer
 	file     *results.File // nil unless the trace goes to a file
+
+	// These fields are for the timeline of a failing run; see failure.go.
+	held     *heldText // nil if the timeline is printed as it is produced
+	evidence string    // printed after the timeline
+	flags    timelineOptions
+	shell    *shell
 }
 
-// addTimeline adds a timeline that is printed to out, unless -q is set.
-func (k *sinks) addTimeline(sh *shell, s *scenario.Scenario, o timelineOptions, out *bufio.Writer) {
-	if o.quiet {
-		return
-	}
-	width := sh.width
+// timelineFor returns the options for the timeline of a run of s. The result may be nil.
+func (o *timelineOptions) timelineFor(
+	sh *shell, s *scenario.Scenario, result *lab.Result,
+) timeline.Options {
+	t := view.TimelineOptions(s, result)
+	t.Verbose, t.Width, t.Color, t.OmitRest = o.verbose, sh.width, sh.colour, true
 	if !o.verbose {
-		width = min(width, text.Width)
+		t.Width = min(t.Width, text.Width)
 	}
-	k.out = out
-	page := io.Writer(out)
-	if o.speed != 0 {
+	if !o.full {
+		t.CutNote = "the run continues; -full prints the rest of the timeline"
+	}
+	return t
+}
+
+// addTimeline adds a timeline that is printed to out as the run proceeds, unless -q is set. It does
+// not mark violations.
+func (k *sinks) addTimeline(sh *shell, s *scenario.Scenario, o timelineOptions, out *bufio.Writer) {
+	if !o.quiet {
+		k.out, k.timeline = out, timeline.New(out, o.timelineFor(sh, s, nil))
+	}
+}
+
+// addMarkedTimeline is like addTimeline, but the timeline marks violations unless -v is set. The
+// caller must call [sinks.markFailure] after the run.
+func (k *sinks) addMarkedTimeline(
+	sh *shell, s *scenario.Scenario, seed uint64, o timelineOptions, out *bufio.Writer,
+) {
+	k.out, k.flags, k.shell = out, o, sh
+	switch {
+	case o.speed != 0:
+		result := foresee(s, seed)
 		k.follower = newFollower(sh, o.speed, out)
-		page = &k.follower.text
+		k.timeline = timeline.New(&k.follower.text, o.timelineFor(sh, s, result))
+		if !o.verbose {
+			k.evidence = result.Evidence(sh.width)
+		}
+	case o.quiet || o.verbose:
+		k.addTimeline(sh, s, o, out)
+	default:
+		k.held = &heldText{out: out}
+		k.timeline = timeline.New(k.held, o.timelineFor(sh, s, nil))
 	}
-	k.timeline = timeline.New(page, timeline.Options{
-		Servers: s.Cluster.Servers, Clients: s.Cluster.Clients, Verbose: o.verbose,
-		Protocol: s.Cluster.Server.Protocol,
-		Width:    width, Color: sh.colour, LagGrace: s.Cluster.Patience(),
-	})
 }
 
 // addTrace adds a trace that is written to path, or to stdout if path is "-".
@@ -145,11 +185,14 @@ func (k *sinks) pause() {
 // close finishes the timeline and the trace, and returns the errors of both.
 func (k *sinks) close() (err error) {
 	if k.timeline != nil {
-		err = k.timeline.Close()
+		err = errors.Join(k.timeline.Close(), k.held.release())
 		if k.follower != nil {
 			err = errors.Join(err, k.follower.close())
 		}
 		fmt.Fprintln(k.out)
+		if k.evidence != "" {
+			fmt.Fprintln(k.out, k.evidence)
+		}
 	}
 	if k.records == nil {
 		return err

@@ -35,6 +35,9 @@ func (l *Lab) ConvictAnew(s *scenario.Scenario, seed, event, newSeed, maxEvents 
 	return l.runToViolation(event, maxEvents)
 }
 
+// HasViolation reports whether the current run has violated a check so far. A sink may call it.
+func (l *Lab) HasViolation() bool { return l.checker.First() != nil }
+
 func (l *Lab) runToViolation(at, maxEvents uint64) Conviction {
 	for {
 		at = min(at+pollInterval, maxEvents)

@@ -238,6 +238,9 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 		b.entry("violation", "%v (%v) at %v, event %d: %s",
 			v.Check, categoryOf(&v), v.At, v.Event, v.Message)
 	}
+	if difference := r.StoreDifference(); difference != "" {
+		b.entry("stores", "%s", difference)
+	}
 	if r.Where != "" {
 		b.entry("location", "%s", r.Where)
 	}
@@ -248,7 +251,7 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 		v := &r.Excused[i]
 		b.entry("not required", "%v (%v) at %v: %s", v.Check, categoryOf(v), v.At, v.Message)
 	}
-	for _, msg := range r.Unmet {
+	for _, msg := range r.ReportedUnmet() {
 		b.entry("not met", "expected %s", msg)
 	}
 	for i := range r.Printed {
@@ -283,7 +286,9 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	if r.NemesisSpent > 0 {
 		b.entry("nemesis", "stopped after %d faults, the limit for one run", r.NemesisSpent)
 	}
-	b.entries("not injected", r.NeverBegun)
+	if !r.isAborted() {
+		b.entries("not injected", r.NeverBegun)
+	}
 	b.entry("checks", "%s", r.checksText())
 	if r.Guest.IsBlackBox() { // for other guests, the next entry lists them
 		b.entries("not checked", r.Guest.NotApplicable())
@@ -447,7 +452,9 @@ func (r *Result) checksText() string {
 	} {
 		list("violated ("+vocabulary.Category(string(c), "")+")", r.violatedIn(c))
 	}
-	list("inconclusive", r.names(check.Undecided))
+	if !r.isAborted() {
+		list("inconclusive", r.names(check.Undecided))
+	}
 	list("not required", r.names(check.Excused))
 	list("disabled", slices.DeleteFunc(r.names(check.Off), r.Guest.cannotApply))
 	return strings.Join(parts, "; ")

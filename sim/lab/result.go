@@ -88,6 +88,8 @@ type Result struct {
 	Unapplied []string
 
 	stoppage metrics.Stoppage // why the cluster could not make progress, if it ever stopped
+
+	explanation *explanation // nil until [Result.Explain] succeeds
 }
 
 // Verdict is the result of one check.

@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -204,4 +205,17 @@ func exceeding(d, limit vtime.Duration) string {
 		return d.String()
 	}
 	return formatDuration(d)
+}
+
+// isAborted reports whether the run failed and ended early because a server panicked. What the rest
+// of the run would have done is then missing, and not worth reporting.
+func (r *Result) isAborted() bool { return r.Status == Violated && r.Ending == record.Broken }
+
+// ReportedUnmet returns the unmet expectations that a verdict lists. There are none if the run
+// failed with a panic, because it had no chance to meet them.
+func (r *Result) ReportedUnmet() []string {
+	if r.isAborted() {
+		return nil
+	}
+	return r.Unmet
 }

@@ -91,8 +91,20 @@ func (v *Server) readsText() string {
 	case v.Round.Open:
 		return fmt.Sprintf("%s; round %d is confirmed by %s", text, v.Round.Number,
 			joined(v.Round.Confirmed))
+	case !v.lacksCommitInTerm():
+		return text + "; no confirmation round is in progress"
 	}
 	return text + "; no confirmation round has started because no entry of its term is committed"
+}
+
+// lacksCommitInTerm reports whether v is known to have committed no entry of its current term.
+func (v *Server) lacksCommitInTerm() bool {
+	for _, e := range v.Log {
+		if e.Index == v.Commit {
+			return e.Term < v.Term
+		}
+	}
+	return v.Commit == v.Snapshot.Index && v.Snapshot.Term < v.Term
 }
 
 func (d *Disk) syncText() string {

@@ -221,7 +221,7 @@ func (c *livenessChecker) missingLeader() string {
 		return fmt.Sprintf("the leader, %v, is not one of the healed servers (%v) and has not "+
 			"heard from a majority since %v", outsider, c.core, c.answeredAt(outsider))
 	}
-	return "there is no leader"
+	return "there is no leader" + c.configurations()
 }
 
 // stuckReason returns a message suffix that explains why the cluster has not converged. Repeated

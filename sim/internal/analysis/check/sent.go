@@ -48,9 +48,9 @@ func (c *promiseChecker) isOrdinaryAcknowledgment(r *record.Record, s *serverVie
 
 // checkOwnVoteDurable checks that a candidate's vote for itself is durable when it requests votes.
 func (c *promiseChecker) checkOwnVoteDurable(r *record.Record, s *serverView) {
-	if !c.isDurable(s, vote{term: r.Term, candidate: s.id}) {
-		c.fail(Durability, "%v requests %s in %v, but it has persisted only %v",
-			s.id, c.vocab.Votes, r.Term, s.disk.durable.vote)
+	if own := (vote{term: r.Term, candidate: s.id}); !c.isDurable(s, own) {
+		c.fail(Durability, "%v requests %s in %v, but it has persisted only %v%s",
+			s.id, c.vocab.Votes, r.Term, s.disk.durable.vote, c.pendingVote(s, own))
 	}
 }
 
@@ -58,8 +58,9 @@ func (c *promiseChecker) checkOwnVoteDurable(r *record.Record, s *serverView) {
 func (c *promiseChecker) checkVoteDurable(r *record.Record, s *serverView) {
 	granted := vote{term: r.Term, candidate: r.Peer}
 	if !c.isDurable(s, granted) {
-		c.fail(Durability, "%v %s, but it has persisted only %v", s.id,
-			c.format(c.vocab.Grants, r.Peer, r.Term), s.disk.durable.vote)
+		c.fail(Durability, "%v %s, but it has persisted only %v%s", s.id,
+			c.format(c.vocab.Grants, r.Peer, r.Term), s.disk.durable.vote,
+			c.pendingVote(s, granted))
 	}
 }
 
@@ -86,14 +87,14 @@ func (c *promiseChecker) checkAcknowledgment(r *record.Record, s *serverView) {
 		return
 	}
 	if !c.isDurable(s, vote{term: r.Term}) {
-		c.fail(Durability, "%v accepts entries in %v, but it has persisted only %v",
-			s.id, r.Term, s.disk.durable.vote)
+		c.fail(Durability, "%v accepts entries in %v, but it has persisted only %v%s",
+			s.id, r.Term, s.disk.durable.vote, c.pendingVote(s, vote{term: r.Term}))
 	}
 	switch {
 	case r.Index == 0 || c.unknownDisks.Has(s.id) || c.lacksMatchTerm(r):
 	case !c.wasOnDisk(s, r.Index, r.EntryTerm):
-		c.fail(Durability, "%v acknowledges %v of %v before persisting it",
-			s.id, r.Index, r.EntryTerm)
+		c.fail(Durability, "%v acknowledges %v of %v before persisting it%s",
+			s.id, r.Index, r.EntryTerm, c.pendingEntry(s, r.Index))
 	case s.disk.durable.term == r.Term && c.isReplacedOnDisk(s, r.Index, r.EntryTerm):
 		c.fail(Durability, "%v acknowledges %v of %v while in %v, but that entry was overwritten "+
 			"on its disk and has not been persisted again", s.id, r.Index, r.EntryTerm, r.Term)

@@ -16,6 +16,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/viewer/view"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -29,7 +30,7 @@ type Causes struct {
 	At       vtime.Time
 	Parts    []Part
 	Branches []Branch // sorted by event
-	Timeline string   // timeline of the event that made the failure inevitable, or ""
+	Timeline string   // timeline of the event that made the failure inevitable; "" if it is routine
 	Proof    Proof
 
 	// Missing describes the steps that were skipped for lack of time. It is "" if the analysis is
@@ -121,9 +122,7 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 		c.Proof = f.proof(s, event)
 	}
 	if event > 0 {
-		if c.Timeline = f.timelineOf(s, event, false); c.Timeline == "" { // a low-level event
-			c.Timeline = f.timelineOf(s, event, true)
-		}
+		c.Timeline = f.timelineOf(s, event)
 	}
 	return c, true
 }
@@ -139,18 +138,34 @@ func (f *finder) faultStarts(s *scenario.Scenario) []vtime.Time {
 	return began
 }
 
-// timelineOf returns the timeline of a single event.
-func (f *finder) timelineOf(s *scenario.Scenario, event uint64, verbose bool) string {
+// timelineOf returns the timeline of a single event, or "" if the event is routine. A routine event
+// is no cause: it is merely the last one whose random latencies matter.
+func (f *finder) timelineOf(s *scenario.Scenario, event uint64) string {
 	var b strings.Builder
-	printer := timeline.New(&b, timeline.Options{
-		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: text.Width,
-		Verbose: verbose, Protocol: s.Cluster.Server.Protocol,
+	o := view.TimelineOptions(s, nil)
+	o.Servers, o.Width = s.Cluster.Identities(), text.Width
+	printer, isRoutine := timeline.New(&b, o), true
+	walk := f.lab.Walk(s, f.seed, func(r *record.Record) {
+		printer.Observe(r)
+		isRoutine = isRoutine && (r.Event != event || !isDecisive(r.Kind))
 	})
-	walk := f.lab.Walk(s, f.seed, printer.Observe)
 	walk.Before(event)
 	printer.Pause()
 	before := b.Len()
 	walk.To(lab.AfterEvent(event))
 	printer.Pause()
+	if isRoutine {
+		return ""
+	}
 	return b.String()[before:]
+}
+
+// isDecisive reports whether records of a kind can change the course of a run.
+func isDecisive(k record.Kind) bool {
+	switch k {
+	case record.FaultBegan, record.FaultEnded, record.Crashed, record.Restarted, record.Invoked,
+		record.BecamePreCandidate, record.BecameCandidate, record.BecameLeader, record.Truncated:
+		return true
+	}
+	return false
 }

@@ -160,9 +160,12 @@ func TestInevitable(t *testing.T) {
 	if causes.Proof.Event == event {
 		t.Errorf("event %d has a proof, want only sampled runs", event)
 	}
+	if causes.Timeline != "" {
+		t.Errorf("the report presents a routine event as a cause:\n%s", causes.Timeline)
+	}
 	text := report(t, &causes)
 	first := &causes.Parts[0]
-	for _, want := range []string{first.Description, first.Without.String(), at.String(), causes.Timeline} {
+	for _, want := range []string{first.Description, first.Without.String(), at.String()} {
 		if want == "" || !strings.Contains(text, want) {
 			t.Errorf("the report lacks %q:\n%s", want, text)
 		}

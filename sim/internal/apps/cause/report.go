@@ -25,7 +25,8 @@ func (c *Causes) Write(w io.Writer, width int) error {
 	if c.Timeline != "" {
 		b.WriteString("\n" + c.Timeline)
 	}
-	if event, _, _ := c.Inevitable(); c.Proof.Event > event {
+	if event, _, _ := c.Inevitable(); c.Proof.Event > event ||
+		c.Proof.Event > 0 && c.Timeline == "" {
 		b.WriteString("\n" + text.Paragraph(width, c.Proof.sentence()))
 	}
 	_, err := io.WriteString(w, b.String())
@@ -80,6 +81,10 @@ func (c *Causes) sentence() string {
 	case event == 0:
 		return summary + fmt.Sprintf(" The failure is inevitable from the start: all %d "+
 			"reruns with resampled latencies and election timeouts fail.", Tries)
+	case c.Timeline == "":
+		return summary + fmt.Sprintf(" It also depends on the latencies and election timeouts "+
+			"sampled through event %d, at %v. Later ones do not matter: all %d reruns that "+
+			"resample them fail.", event, at, Tries)
 	case event == c.Proof.Event:
 		return summary + " " + c.Proof.sentence() + " That event:"
 	}

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/viewer/view"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -110,6 +111,7 @@ func explainFailure(s *scenario.Scenario, r *lab.Result) *Failure {
 	m.Rule = violation.Check.Rule()
 	var buf strings.Builder
 	printer := timeline.New(&buf, timeline.Options{
+		Rules:   view.TimelineOptions(s, nil).Rules,
 		Servers: s.Cluster.Identities(), Clients: s.Cluster.Clients, Width: text.Width - 4,
 		Protocol: s.Cluster.Server.Protocol,
 	})

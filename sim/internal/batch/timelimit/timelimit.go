@@ -47,6 +47,9 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Resul
 	return result
 }
 
+// HasViolation is like [lab.Lab.HasViolation].
+func (l *Lab) HasViolation() bool { return l.lab != nil && l.lab.HasViolation() }
+
 // Verify is like [lab.Verify], but returns status [lab.Undecided] if the guest hangs.
 func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (
 	first lab.Result, difference *timeline.Difference,

@@ -44,6 +44,7 @@ func (p *columnWriter) begin(w io.Writer, width int, color bool, who int) {
 type row struct {
 	when, roles, who, what string
 	whoStyle, whatStyle    style
+	isCut                  bool // see [Line.Cut]
 }
 
 // alert returns r marked as reporting a failure.

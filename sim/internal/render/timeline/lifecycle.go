@@ -169,6 +169,7 @@ func (s *Printer) onRun(r *record.Record) {
 	}
 	if r.Kind == record.Finished {
 		s.printLinks()
+		s.markViolations()
 		line := clusterRow("end", endingText(r))
 		if r.Ending == record.Broken || r.Ending == record.Stuck {
 			line = line.alert()
@@ -177,6 +178,7 @@ func (s *Printer) onRun(r *record.Record) {
 		return
 	}
 	if r.Kind == record.Healed {
+		s.marks.healed = true
 		s.print(clusterRow("", s.sprintf("=== %s; the cluster has %s to converge ===",
 			textOf(r), formatDuration(r.Bound))))
 		return

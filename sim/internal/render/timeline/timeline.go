@@ -29,6 +29,15 @@ type Options struct {
 	// From and To limit the timeline to a time range. If To is 0, the range has no end.
 	From, To vtime.Time
 
+	// Rules are the scenario's rules for single messages.
+	Rules []MessageRule
+	// Violations are the violations to mark, in event order.
+	Violations []Violation
+	// CutNote, if not empty, is printed soon after the first violation. If OmitRest is set, the
+	// timeline ends there.
+	CutNote  string
+	OmitRest bool
+
 	// Width is the maximum line width; longer lines wrap. A nonzero Width below 48 is treated as
 	// 48. Zero means 100 unless Verbose is set. In that case it means no limit, so that programs
 	// can read one record per line.
@@ -49,6 +58,7 @@ type Line struct {
 	Who   string     `json:"who"`
 	What  string     `json:"what"`
 	Alert bool       `json:"wrong,omitempty"` // the line reports a fault or failure
+	Cut   bool       `json:"cut,omitempty"`   // the line is [Options.CutNote]
 }
 
 // Printer prints the timeline of a run, with a line for each notable event that gives its time and
@@ -60,6 +70,7 @@ type Line struct {
 //
 //	step.go                   collects the records of a step
 //	summaries.go, repeats.go  defer and summarize lines
+//	rules.go, violations.go   mark message rules and violations
 //	columns.go, color.go      lay out the lines
 //	blackbox.go, traffic.go   handle records from black boxes
 //	logs.go                   handles records from real servers' logs
@@ -97,6 +108,9 @@ type Printer struct {
 	losses      losses
 	idle        idle
 
+	rules rules
+	marks marks
+
 	logs realLogs // used only for real servers' logs
 	box  boxes    // used only for black boxes
 }
@@ -133,7 +147,7 @@ func New(w io.Writer, o Options) *Printer {
 		who, s.logs.known = max(len("who"), widest(o.Origin.Names)), make(map[string]recurring)
 	}
 	s.out.begin(w, o.width(), o.Color, who)
-	s.out.origin = o.Origin
+	s.out.origin, s.rules.matched = o.Origin, make([]uint64, len(o.Rules))
 	s.clients = make([][]trackedRequest, min(o.Clients, clientsMax)+1)
 	for id := range s.servers {
 		s.servers[id].ServerState = s.cluster.Server(raft.ServerID(id))
@@ -190,8 +204,17 @@ func (s *Printer) Observe(r *record.Record) {
 	if r.Server > raft.MaxServers || r.Peer > raft.MaxServers {
 		return // invalid server ID
 	}
+	if s.hasEnded() {
+		return
+	}
 	if r.Event != s.event {
 		s.endEvent()
+		s.markViolations()
+		if s.isCutBefore(r) {
+			if s.cutBefore(r); s.hasEnded() {
+				return
+			}
+		}
 		if r.At > s.now || r.Kind != record.FaultBegan && r.Kind != record.FaultEnded {
 			s.printLinks() // once for all simultaneous faults
 		}
@@ -204,6 +227,9 @@ func (s *Printer) Observe(r *record.Record) {
 	if s.options.Origin != nil {
 		s.gatherLine(r)
 		return
+	}
+	if len(s.options.Rules) > 0 {
+		s.observeRules(r)
 	}
 	s.observe(r)
 }
@@ -264,6 +290,7 @@ func (s *Printer) endEvent() {
 		s.printStarted()
 	}
 	s.printStalls()
+	s.printRules()
 	s.flushAppliesIfDone()
 }
 
@@ -295,11 +322,14 @@ func (s *Printer) Pause() error {
 
 // Close prints the pending summaries and returns the first write error.
 func (s *Printer) Close() error {
-	s.endEvent()
-	s.printLinks()
-	s.printMargin()
-	s.flush()
-	s.flushTraffic()
+	if !s.hasEnded() {
+		s.endEvent()
+		s.markViolations()
+		s.printLinks()
+		s.printMargin()
+		s.flush()
+		s.flushTraffic()
+	}
 	return s.out.w.Flush()
 }
 
@@ -314,14 +344,17 @@ func (s *Printer) printAt(at vtime.Time, r row) {
 }
 
 func (s *Printer) write(at vtime.Time, r row) {
-	if at < s.options.From || s.options.To != 0 && at > s.options.To {
+	if at < s.options.From || s.options.To != 0 && at > s.options.To || s.omitsStalled(at) {
 		return
 	}
 	s.out.write(at, r)
+	s.marks.lines++
 	if s.options.OnLine == nil {
 		return
 	}
-	line := Line{At: s.out.lastAt, Who: r.who, What: r.what, Alert: r.whatStyle == styleAlert}
+	line := Line{
+		At: s.out.lastAt, Who: r.who, What: r.what, Alert: r.whatStyle == styleAlert, Cut: r.isCut,
+	}
 	if at == s.now {
 		line.Event = s.event
 	}

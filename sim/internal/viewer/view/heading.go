@@ -27,11 +27,13 @@ type Heading struct {
 
 // Violation describes the first violation in a run.
 type Violation struct {
-	Check   string   `json:"check"`
-	Rule    string   `json:"rule"`
-	Event   uint64   `json:"event"`
-	Message string   `json:"message"`
-	Faults  []string `json:"faults"`
+	Check    string   `json:"check"`
+	Rule     string   `json:"rule"`
+	Event    uint64   `json:"event"`
+	Message  string   `json:"message"`
+	Faults   []string `json:"faults"`
+	Stores   string   `json:"stores,omitempty"`   // see [lab.Result.StoreDifference]
+	Evidence string   `json:"evidence,omitempty"` // see [lab.Result.Evidence]
 }
 
 // Heading returns the heading of the run.
@@ -60,7 +62,7 @@ func verdictOf(r *lab.Result) string {
 
 // unmet describes the expectations that r does not meet, or returns "" if there are none.
 func unmet(r *lab.Result) string {
-	switch expected := strings.Join(r.Unmet, "; "); {
+	switch expected := strings.Join(r.ReportedUnmet(), "; "); {
 	case expected == "":
 		return ""
 	case r.Violation == nil:
@@ -89,6 +91,7 @@ func (v *View) violation() *Violation {
 		Check: r.Failure(),
 		Rule:  cmp.Or(v.vocab.Rules[r.Violation.Check.String()], r.Violation.Check.Rule()),
 		Event: r.Violation.Event, Message: r.Violation.Message,
+		Stores: r.StoreDifference(), Evidence: r.Evidence(0),
 	}
 	for i := range r.Faults {
 		violation.Faults = append(violation.Faults, r.Faults[i].String())

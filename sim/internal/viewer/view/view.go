@@ -58,7 +58,12 @@ func New(
 		event = notableEvent(result)
 	}
 	from, to := eventRange(result, event)
-	v := begin(s, result.Seed, from, to, records, timelineOut)
+	explained := *result // the caller's result stays as it is
+	result = &explained
+	result.Explain(s)
+	o := TimelineOptions(s, result)
+	o.CutNote = "the run continues; select this line to show the rest of the timeline"
+	v := newView(headerOf(s, result.Seed), o, from, to, records, timelineOut)
 	v.result = result
 	if from > 1 {
 		before := new(lab.Lab).RunUntil(s, result.Seed, lab.AfterEvent(from-1), nil)
@@ -70,28 +75,25 @@ func New(
 // Begin is like [New] for a run whose result is not yet known. The view includes the start of the
 // run. The caller must call [View.End] after the run.
 func Begin(s *scenario.Scenario, seed uint64, records, timelineOut io.Writer) *View {
-	return begin(s, seed, 1, eventsMax, records, timelineOut)
+	o := TimelineOptions(s, nil)
+	return newView(headerOf(s, seed), o, 1, eventsMax, records, timelineOut)
 }
 
-// End sets the result of a view created by [Begin]. It reports whether the view includes the same
-// events that [New] would have selected. For a long run, the two selections may differ.
+// End sets the result of a view created by [Begin]. It reports whether the view is the same as the
+// one that [New] would have produced. It is not if the run has violations to mark, and it may not
+// be if the run is long.
 func (v *View) End(result *lab.Result) bool {
 	v.result = result
 	from, to := eventRange(result, notableEvent(result))
 	v.to = min(v.to, result.Events)
-	return from == v.from && to == v.to
+	return from == v.from && to == v.to && result.Violation == nil
 }
 
-func begin(
-	s *scenario.Scenario, seed, from, to uint64, records, timelineOut io.Writer,
-) *View {
-	h := trace.Header{
+func headerOf(s *scenario.Scenario, seed uint64) trace.Header {
+	return trace.Header{
 		Scenario: s.Name, Seed: seed, Nodes: s.Cluster.Servers, Clients: s.Cluster.Clients,
 		Level: vocabulary.LevelOf(s.Cluster.Server.Protocol),
 	}
-	return newView(h, timeline.Options{
-		Protocol: s.Cluster.Server.Protocol, LagGrace: s.Cluster.Patience(),
-	}, from, to, records, timelineOut)
 }
 
 // OfLogs returns a view for records derived from real servers' logs. The parameters events and all

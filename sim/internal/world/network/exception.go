@@ -42,14 +42,22 @@ func (e *Exception) String() string {
 	if e.Since != 0 {
 		text += fmt.Sprintf("since %v ", e.Since)
 	}
+	return text + e.Effect()
+}
+
+// Effect describes what the exception does to its message, as in "is dropped".
+func (e *Exception) Effect() string {
 	switch e.Do {
 	case Drop:
-		return text + "is dropped"
+		return "is dropped"
 	case Copy:
-		return text + "is duplicated"
+		return "is duplicated"
 	}
-	return text + "is delayed by " + e.By.String()
+	return "is delayed by " + e.By.String()
 }
+
+// Delays reports whether the exception delays its message.
+func (e *Exception) Delays() bool { return e.Do == Delay }
 
 // ExceptionKind is the action that an [Exception] applies to its message.
 type ExceptionKind uint8

@@ -114,8 +114,8 @@ func (e *Engine) run(s *scenario.Scenario, seed uint64, records Lines) Answer {
 	}
 }
 
-// view runs s and returns its view. A long run may be executed twice, because its result determines
-// which events are shown. If records or timeline is nil, that output is skipped.
+// view runs s and returns its view. A long or failing run is executed twice, because its result
+// determines what is shown. If records or timeline is nil, that output is skipped.
 func (e *Engine) view(
 	s *scenario.Scenario, seed uint64, records, timeline Lines,
 ) (*view.View, lab.Result) {

@@ -18,9 +18,12 @@ class Story {
     });
   }
 
-  // tell sets the lines of the timeline.
+  // tell sets the lines of the timeline. The timeline of a failing run ends at the line marked as cut, until the user
+  // filters it or goes to a later event.
   tell(lines) {
-    this.lines = lines;
+    const cut = lines.findIndex(line => line.cut);
+    this.lines = lines.filter(line => !line.cut);
+    this.brief = cut < 0 ? null : lines.slice(0, cut + 1);
     this.filter($("filter").value);
   }
 
@@ -33,7 +36,7 @@ class Story {
 
   filter(words) {
     const parts = words.toLowerCase().split(/\s+/).filter(Boolean);
-    this.show(this.lines.filter(line => {
+    this.show((!parts.length && this.brief || this.lines).filter(line => {
       const text = (line.who + " " + line.what).toLowerCase();
       return parts.every(part => text.includes(part));
     }));
@@ -41,6 +44,7 @@ class Story {
 
   // goTo highlights and scrolls to the last line at or before an event.
   goTo(event) {
+    if (this.brief && event >= this.brief.at(-1).event) this.tell(this.lines);
     const current = before(this.shown, line => line.event <= event) - 1, { list } = this;
     if (current === this.current && list.offsetWidth === this.width) return;
     const top = this.top;

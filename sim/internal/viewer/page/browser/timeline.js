@@ -54,11 +54,13 @@ class Scale {
   }
 }
 
-// inWords formats a time at the given precision, in seconds if longest is at least 1s.
+// inWords formats a time at the given precision, in seconds if longest is at least 1s. Like the terminal, it
+// truncates.
 function inWords(moment, precision = 0.001, longest = moment) {
   const [value, unit] = longest >= 1000 ? [moment / 1000, "s"] : [moment, "ms"];
   const step = unit === "s" ? precision / 1000 : precision;
-  return value.toFixed(Math.min(6, Math.max(0, Math.ceil(-Math.log10(step) - 1e-9)))) + unit;
+  const digits = Math.min(6, Math.max(0, Math.ceil(-Math.log10(step) - 1e-9))), floatError = 1e-4;
+  return (Math.floor(value * 10 ** digits + floatError) / 10 ** digits).toFixed(digits) + unit;
 }
 
 // roundedDuration formats a duration with three significant digits.

@@ -1,0 +1,92 @@
+package command
+
+import (
+	"bytes"
+	"io"
+
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// A timeline can mark violations only if they are known beforehand, and some are found only at the
+// end of a run. So that a passing run is simulated only once, its timeline is held back until the
+// result is known. A failing run is simulated again, and its new timeline replaces the first.
+
+// heldMax is the maximum number of bytes that are held back.
+const heldMax = 1 << 20
+
+// A heldText holds text back until it is released or exceeds heldMax.
+type heldText struct {
+	out      io.Writer
+	text     bytes.Buffer
+	released bool
+
+	// isFailing, if not nil, reports whether the run has already violated a check. Its timeline will
+	// then be replaced, so text beyond heldMax is discarded.
+	isFailing func() bool
+}
+
+func (h *heldText) Write(p []byte) (int, error) {
+	if !h.released && h.text.Len()+len(p) <= heldMax {
+		return h.text.Write(p)
+	}
+	if !h.released && h.isFailing != nil && h.isFailing() {
+		return len(p), nil
+	}
+	if err := h.release(); err != nil {
+		return 0, err
+	}
+	return h.out.Write(p)
+}
+
+// release writes the text that is held back, if any. h may be nil.
+func (h *heldText) release() error {
+	if h == nil {
+		return nil
+	}
+	h.released = true
+	_, err := h.text.WriteTo(h.out)
+	return err
+}
+
+// watch tells the sinks how to find out whether the current run has violated a check.
+func (k *sinks) watch(isFailing func() bool) {
+	if k.held != nil {
+		k.held.isFailing = isFailing
+	}
+}
+
+// markFailure replaces the timeline that is held back with one that marks the violations in result.
+// The run ended or stopped at stop.
+func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.Stop) {
+	if k.held == nil || result.Violation == nil {
+		return
+	}
+	_ = k.timeline.Close() // sinks.close reports the error
+	result.Explain(s)
+	o := k.flags.timelineFor(k.shell, s, result)
+	var marked bytes.Buffer
+	if k.held.released {
+		const lead = 200 * vtime.Millisecond
+		o.From, o.CutNote = result.Violation.At.Add(-lead), "the rest of the run is shown above"
+		marked.WriteString("\nThe timeline again, from shortly before the first violation:\n")
+	}
+	printer := timeline.New(&marked, o)
+	again := new(lab.Lab).RunUntil(s, result.Seed, stop, printer.Observe).Result
+	_ = printer.Close() // writes to memory
+	if stop == (lab.Stop{}) && again.Hash != result.Hash {
+		return // the run is nondeterministic, and the verdict is about the first one
+	}
+	k.held.text, k.evidence = marked, result.Evidence(k.shell.width)
+}
+
+// foresee returns the result of a run whose timeline will be paced by -follow, and therefore cannot
+// be held back.
+func foresee(s *scenario.Scenario, seed uint64) *lab.Result {
+	result := (&timelimit.Lab{Thorough: true}).Run(s, seed, nil)
+	result.Explain(s)
+	return &result
+}

@@ -1,0 +1,173 @@
+package timeline
+
+import (
+	"fmt"
+	"strings"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
+)
+
+// Actions describes the records of one step of one server: its input, and then what it wrote and
+// sent, in order. Unlike a timeline, it does not omit routine actions. It does omit changes of role
+// and the like, which a comparison of the server's states shows better.
+func Actions(vocab *vocabulary.Vocabulary, records []record.Record) (actions []string) {
+	for i := 0; i < len(records); i++ {
+		r := &records[i]
+		peers, last := raft.SetOf(r.Peer), r.Index
+		for ; i+1 < len(records) && isSameAction(r, &records[i+1]); i++ {
+			peers, last = peers.With(records[i+1].Peer), records[i+1].Index
+		}
+		if text := actionText(vocab, r, peers, indexRange{r.Index, last}); text != "" {
+			actions = append(actions, text)
+		}
+	}
+	return actions
+}
+
+// isSameAction reports whether next continues the action that begins with r: the same message to
+// another server, or another entry of the same term.
+func isSameAction(r, next *record.Record) bool {
+	switch r.Kind {
+	case record.Sent, record.Held:
+		other := *next
+		other.Peer, other.Number = r.Peer, r.Number
+		return other == *r && next.Peer != r.Peer
+	case record.Appended:
+		return next.Kind == r.Kind && next.EntryTerm == r.EntryTerm
+	}
+	return false
+}
+
+func actionText(
+	v *vocabulary.Vocabulary, r *record.Record, peers raft.ServerSet, entries indexRange,
+) string {
+	switch r.Kind {
+	case record.Delivered:
+		return fmt.Sprintf("receives %s from %v", messageText(v, r), r.Server)
+	case record.Sent:
+		return fmt.Sprintf("sends %s to %s", messageText(v, r), names(peers))
+	case record.Held:
+		return fmt.Sprintf("holds %s for %s until write %d is durable", messageText(v, r),
+			names(peers), r.Number)
+	case record.TimerFired:
+		return fmt.Sprintf("its %v timer fires", raft.Timer(r.Number))
+	case record.Appended:
+		return v.Sprintf("appends %v of %v", entries, r.EntryTerm)
+	case record.Accepted:
+		return v.Sprintf("accepts %v in %v", r.Index, r.Term)
+	case record.Truncated:
+		return v.Sprintf("truncates its log after %v", r.Index)
+	case record.Written:
+		return fmt.Sprintf("issues write %d (%s)", r.Number, writeText(v, r))
+	case record.Persisted:
+		return fmt.Sprintf("learns that write %d is durable", r.Number)
+	case record.Unreachable:
+		return fmt.Sprintf("learns that %v is down", r.Peer)
+	case record.TransferAsked:
+		return fmt.Sprintf("is asked to transfer leadership to %v%s", r.Peer, rejection(v, r))
+	case record.ChangeAsked:
+		return v.Sprintf("is asked for the configuration (%v)%s", r.Membership, rejection(v, r))
+	case record.Crashed:
+		return "crashes"
+	case record.Restarted:
+		return "restarts"
+	case record.Resumed:
+		return "resumes"
+	case record.LogLost:
+		return v.Sprintf("finds that its log, which ended with %v, is incomplete", r.Index)
+	case record.Panicked:
+		return "panics"
+	}
+	return requestActionText(v, r) + snapshotActionText(v, r)
+}
+
+func rejection(v *vocabulary.Vocabulary, r *record.Record) string {
+	return pick(r.Success, "", " and rejects it: "+toASCII(v.Refusal(r.Text)))
+}
+
+func requestActionText(v *vocabulary.Vocabulary, r *record.Record) string {
+	switch r.Kind {
+	case record.Proposed:
+		return v.Sprintf("accepts %s as %v", requestText(r), r.Index)
+	case record.TakenToRead:
+		return fmt.Sprintf("accepts %s as a read", requestText(r))
+	case record.Refused:
+		return fmt.Sprintf("rejects %s (%s)", requestText(r), toASCII(v.Refusal(r.Text)))
+	case record.Answered:
+		return v.Sprintf("responds to %s with %s, as of %v", requestText(r),
+			vocabulary.Response(r.Outcome, r.Value), r.Index)
+	}
+	return ""
+}
+
+func snapshotActionText(v *vocabulary.Vocabulary, r *record.Record) string {
+	last := raft.LogState{Index: r.Index, Term: r.EntryTerm}
+	switch r.Kind {
+	case record.SnapshotTaken:
+		return v.Sprintf("takes a snapshot through %v with (%v)", last, r.Membership)
+	case record.SnapshotInstalled:
+		return v.Sprintf("installs a snapshot through %v and %s its log", last,
+			pick(r.Success, "keeps", "discards"))
+	case record.SnapshotRecovered:
+		return v.Sprintf("loads a snapshot through %v", last)
+	case record.SnapshotWritten:
+		if r.Number == 0 {
+			return v.Sprintf("learns that its snapshot through %v is durable", r.Index)
+		}
+		return v.Sprintf("issues write %d (a snapshot through %v)", r.Number, r.Index)
+	case record.Compacted:
+		return v.Sprintf("compacts its log on disk through %v", r.Index)
+	}
+	return ""
+}
+
+func requestText(r *record.Record) string {
+	return fmt.Sprintf("%s's request %d", record.ClientName(r.Client), r.Operation)
+}
+
+// writeText describes the contents of a write.
+func writeText(v *vocabulary.Vocabulary, r *record.Record) string {
+	var parts []string
+	if r.Term != 0 && r.Peer == raft.None {
+		parts = append(parts, v.Sprintf("%v, no %s", r.Term, v.Vote))
+	} else if r.Term != 0 {
+		parts = append(parts, v.Sprintf("%v, %s %v", r.Term, v.VoteFor, r.Peer))
+	}
+	if r.Count > 0 {
+		entries := indexRange{r.Index, r.Index + raft.Index(r.Count) - 1}
+		parts = append(parts, v.Sprintf("%v", entries))
+	}
+	return pick(len(parts) == 0, "no entries", strings.Join(parts, ", "))
+}
+
+// messageText describes a message with all fields that its record has. A position in a log is
+// written as index/term.
+func messageText(v *vocabulary.Vocabulary, r *record.Record) string {
+	if r.Message == 0 {
+		return vocabulary.MessageName(r.Key)
+	}
+	at := fmt.Sprintf("%d/%d", r.Index, r.EntryTerm)
+	if r.EntryTerm == 0 {
+		at = fmt.Sprintf("%d", r.Index)
+	}
+	fields := ""
+	switch r.Message {
+	case raft.RequestVote, raft.PreVote:
+		fields = ", last " + at
+	case raft.RequestVoteResponse, raft.PreVoteResponse:
+		fields = pick(r.Success, ", granted", ", rejected")
+	case raft.AppendEntries:
+		entries := indexRange{r.Index + 1, r.Index + raft.Index(r.Count)}
+		fields = fmt.Sprintf(", prev %s, %s, %s %d", at,
+			pick(r.Count == 0, "no "+v.Entries, v.Sprintf("%v", entries)), v.Commit, r.Commit)
+	case raft.AppendEntriesResponse:
+		fields = pick(r.Success, ", match ", ", rejects prev ") + at
+	case raft.InstallSnapshot:
+		fields = fmt.Sprintf(", through %s, %d bytes%s", at, r.Count, pick(r.Success, ", done", ""))
+	case raft.InstallSnapshotResponse:
+		fields = pick(r.Success, ", done, match ", ", incomplete, through ") + at
+	}
+	return v.Sprintf("%s(%v%s)", v.DisplayName(r.Message.String()), r.Term, fields)
+}

@@ -1,0 +1,99 @@
+package timeline
+
+import (
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A MessageRule is a [[message]] table of a scenario: it drops, delays, or duplicates one message.
+// No record shows that a rule applied, so the timeline counts the messages as the network does.
+type MessageRule struct {
+	From, To Party
+	Type     raft.MessageType // 0 matches any type
+	Nth      uint64           // selects the Nth matching message, starting at 1
+	Since    vtime.Time       // time at which counting starts
+	Effect   string           // such as "is dropped"
+	Delays   bool             // the message arrives late
+}
+
+// A Party is a server or a client.
+type Party struct {
+	Server raft.ServerID
+	Client uint32
+}
+
+// rules is the progress of a timeline through [Options.Rules].
+type rules struct {
+	matched []uint64        // for each rule, the number of matching messages so far
+	delayed []record.Record // the Sent records of the delayed messages in flight
+	pending []row           // lines for the current event
+}
+
+// observeRules notes whether r is about a message that a rule selects.
+func (s *Printer) observeRules(r *record.Record) {
+	server, client := Party{Server: r.Server}, Party{Client: r.Client}
+	switch r.Kind {
+	case record.Sent:
+		s.matchRules(r, server, Party{Server: r.Peer})
+	case record.Invoked, record.Retried:
+		s.matchRules(r, client, server)
+	case record.Answered, record.Refused:
+		s.matchRules(r, server, client)
+	case record.Delivered:
+		s.noteLateArrival(r)
+	}
+}
+
+func (s *Printer) matchRules(r *record.Record, from, to Party) {
+	for i := range s.options.Rules {
+		rule := &s.options.Rules[i]
+		if rule.From != from || rule.To != to || r.At < rule.Since ||
+			rule.Type != 0 && rule.Type != r.Message {
+			continue
+		}
+		if s.rules.matched[i]++; s.rules.matched[i] != rule.Nth {
+			continue
+		}
+		what := s.sprintf("=== message rule %d: %s %s ===", i+1, s.ruleSubject(r), rule.Effect)
+		s.rules.pending = append(s.rules.pending, clusterRow("", what).alert())
+		if rule.Delays && r.Kind == record.Sent {
+			s.rules.delayed = append(s.rules.delayed, *r)
+		}
+	}
+}
+
+// ruleSubject describes the message that is sent in r.
+func (s *Printer) ruleSubject(r *record.Record) string {
+	switch r.Kind {
+	case record.Sent:
+		return s.sprintf("%v's %s to %v", r.Server, messageText(s.vocab, r), r.Peer)
+	case record.Invoked, record.Retried:
+		return s.sprintf("%s to %v", requestText(r), r.Server)
+	}
+	return s.sprintf("%v's response to %s", r.Server, requestText(r))
+}
+
+// noteLateArrival prints the delivery r if a rule delayed its message.
+func (s *Printer) noteLateArrival(r *record.Record) {
+	i := slices.IndexFunc(s.rules.delayed, func(sent record.Record) bool {
+		return sent.Server == r.Server && sent.Peer == r.Peer && sent.Number == r.Number
+	})
+	if i < 0 {
+		return
+	}
+	sentAt := s.rules.delayed[i].At
+	s.rules.delayed = slices.Delete(s.rules.delayed, i, i+1)
+	s.printServer(r.Peer, s.sprintf("receives the delayed %s that %v sent at %v",
+		messageText(s.vocab, r), r.Server, sentAt))
+}
+
+// printRules prints the rules that applied in the current event.
+func (s *Printer) printRules() {
+	for _, line := range s.rules.pending {
+		s.print(line)
+	}
+	s.rules.pending = s.rules.pending[:0]
+}
