@@ -14,6 +14,7 @@ func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
 		return s
 	}
 	l.resetUnobserved(s, seed)
+	l.world.AbandonIf(func() bool { return true }) // nothing is drawn after healing
 	ending := l.world.Run()
 	drawn := *s
 	drawn.Cluster = l.world.ResolvedConfig()

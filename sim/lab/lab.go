@@ -7,6 +7,8 @@
 package lab
 
 import (
+	"slices"
+
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/cost"
@@ -139,6 +141,7 @@ func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
 	l.world.AddReader(l.observe)
+	l.world.AbandonIf(l.hasFailed)
 	if l.OnElectionTimer != nil {
 		l.world.WatchElectionTimers(l.reportTimer)
 	}
@@ -168,6 +171,14 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	if minElection, lease, known := l.world.ClockBounds(); known {
 		l.checker.ExpectClocks(check.Clocks{MinElection: minElection, Lease: lease})
 	}
+}
+
+// hasFailed reports whether a check has been violated so far. It ignores [check.ValidState], so
+// that [Lab.Blind] does not change a run.
+func (l *Lab) hasFailed() bool {
+	return slices.ContainsFunc(l.checker.Violations(), func(v check.Violation) bool {
+		return v.Check != check.ValidState
+	})
 }
 
 func (l *Lab) finish(s *scenario.Scenario, seed uint64, ending record.Ending) Result {

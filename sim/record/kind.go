@@ -55,7 +55,7 @@ var kinds = [KindCount]struct{ name, about string }{
 		"a server finds its disk unusable and stays down permanently"},
 	Blocked:       {"blocked", "a fault blocks or unblocks a server's outgoing links"},
 	Accepted:      {"accepted", "a server accepts a value in a slot (Paxos)"},
-	Unreachable:   {"unreachable", "a leader learns that another server is down"},
+	Unreachable:   {"unreachable", "a server is told that another server is down"},
 	Printed:       {"printed", "an implementation prints a line"},
 	Stalled:       {"stalled", "a server's thread stalls before a statement"},
 	Retransmitted: {"retransmitted", "a lost message is retransmitted"},

@@ -360,6 +360,7 @@ const (
 	Broken                      // a node panicked
 	Mended                      // the cluster converged after healing
 	Stuck                       // the cluster did not converge in time after healing
+	Abandoned                   // a check was violated, and the cluster was slow to converge after healing
 )
 
 // endingNames are part of the file format and must not change: they are hashed as the Text of a
@@ -373,6 +374,7 @@ var endingNames = [...]string{
 	Broken:    "a server panicked",
 	Mended:    "healed, and nothing is left to do",
 	Stuck:     "healed, and the time to settle is over",
+	Abandoned: "abandoned after a violation",
 }
 
 // String returns the name under which files store the ending.
@@ -383,9 +385,11 @@ func (e Ending) String() string {
 	return endingNames[e]
 }
 
-// CutShort reports whether the run was aborted by a limit or a panic. Events that are missing from
-// such a run might still have occurred.
-func (e Ending) CutShort() bool { return e == Exhausted || e == Flooded || e == Broken }
+// CutShort reports whether the run was aborted by a limit, a panic, or a violation. Events that are
+// missing from such a run might still have occurred.
+func (e Ending) CutShort() bool {
+	return e == Exhausted || e == Flooded || e == Broken || e == Abandoned
+}
 
 // OfEntry returns a record of the given kind that describes a log entry.
 func OfEntry(kind Kind, index raft.Index, e raft.Entry) Record {

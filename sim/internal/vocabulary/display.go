@@ -231,6 +231,8 @@ func Ending(e record.Ending) string {
 		return "healed and converged"
 	case record.Stuck:
 		return "healed, but did not converge in time"
+	case record.Abandoned:
+		return "stopped early after the violation"
 	}
 	return "still running"
 }

@@ -35,15 +35,33 @@ func (w *World) endOrStop(lastEvent uint64, lastInstant vtime.Time) record.Endin
 	return record.TimeUp
 }
 
-// goalReached returns the ending of the run if the current phase has reached its goal, or else 0.
+// goalReached returns the ending of the run if the current phase has reached its goal or need not
+// reach it, or else 0.
 func (w *World) goalReached() record.Ending {
 	switch {
 	case w.phase.healed && w.converged():
 		return record.Mended
 	case !w.phase.healed && w.clients.requestsLeft == 0 && w.settled():
 		return record.Settled
+	case w.phase.healed && w.recorder.Event() >= w.phase.nextPoll && w.isAbandoned():
+		return record.Abandoned
 	}
 	return 0
+}
+
+// eventsPerPoll is how often the second phase looks for a failure. Most clusters converge in far
+// fewer events, so their runs do not depend on the checks.
+const eventsPerPoll = 20_000
+
+// isAbandoned reports whether the run has failed. A faulty cluster often never converges, and would
+// otherwise run to the end of the phase, which can take a thousand times as long as a normal run.
+func (w *World) isAbandoned() bool {
+	w.phase.nextPoll += eventsPerPoll
+	if w.hasFailed == nil {
+		return false
+	}
+	w.recorder.Flush()
+	return w.hasFailed()
 }
 
 // settled reports whether the run can end without a healing phase, given that all requests are

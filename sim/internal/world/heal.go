@@ -60,6 +60,7 @@ func (w *World) heal() {
 	w.phase = phase{
 		healed: true, end: now.Add(limit), healedAt: now, core: core,
 		isolated: core != members && w.config.allowsDisruption(), accounted: now, slack: limit,
+		nextPoll: w.recorder.Event() + eventsPerPoll,
 	}
 	w.clients.continueLoad()
 	w.faults.nemesis.stop(w.seed)

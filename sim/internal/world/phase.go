@@ -21,6 +21,7 @@ type phase struct {
 	core      raft.ServerSet // the servers that have healed
 	isolated  bool           // no message passes between the core and the other servers
 	accounted vtime.Time     // time up to which [phase.extend] has accounted
+	nextPoll  uint64         // the event after which [World.isAbandoned] next looks for a failure
 	slack     vtime.Duration // how much further the phase can be extended
 }
 

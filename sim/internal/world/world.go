@@ -57,6 +57,7 @@ type World struct {
 	environment
 	ending     record.Ending  // 0 until the run has ended
 	guarded    *watchdog.Call // detects a guest that hangs; nil for the built-in Raft
+	hasFailed  func() bool    // see [World.AbandonIf]
 	pendingMax int            // [vtime.MaxPending], except in tests
 
 	cluster      cluster
@@ -103,7 +104,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.config, w.seed = config.Of(seed), seed
 	w.config.Client.ReadsAnywhere = w.StaleReads()
 	w.phase = phase{end: vtime.Time(w.config.Duration)}
-	w.ending, w.pendingMax = 0, vtime.MaxPending
+	w.ending, w.pendingMax, w.hasFailed = 0, vtime.MaxPending, nil
 	w.queue.Reset()
 
 	env, timeline := &w.environment, &w.faults.Timeline
@@ -136,6 +137,10 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 // AddReader adds reader as a consumer of the run's records. Call it after Reset. Buffered records
 // are flushed to the reader when [World.RunUntil] returns.
 func (w *World) AddReader(reader record.Reader) { w.recorder.ReadBy(reader) }
+
+// AbandonIf ends a second phase that takes many events, once hasFailed reports that the run has
+// already failed. All records are flushed before each call. Call AbandonIf after Reset.
+func (w *World) AbandonIf(hasFailed func() bool) { w.hasFailed = hasFailed }
 
 // ReportInvariants makes each server check the invariants of package raft after every step and pass
 // the result to report. A nil report disables the checks. Call ReportInvariants after Reset.

@@ -1,0 +1,148 @@
+package lab
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// laggard is a scenario in which n3 needs a snapshot, and n2 restarts.
+const laggard = `
+num_nodes = 3
+duration = "2s"
+raft.snapshot_every = 10
+raft.trailing_entries = 0
+raft.snapshot_chunk = 8
+raft.batch_max = 1
+workload.requests_per_client = 40
+workload.think_time = "20ms"
+fault = [
+	{at = "0s", do = "isolate", node = "n3", for = "300ms"},
+	{at = "900ms", do = "crash", node = "n2", for = "100ms"},
+]
+`
+
+// TestCallerKeysChangeACorrectRun checks that each key has an effect, which raftkv/raft tolerates.
+// Reusing buffers must have none.
+func TestCallerKeysChangeACorrectRun(t *testing.T) {
+	var l Lab
+	plain := l.Run(parse(t, "plain", laggard), 1, nil)
+	for _, c := range []check.Check{check.IdleRepair, check.LogBounded} {
+		if l.checker.Exercised(c) == 0 {
+			t.Errorf("%v is not exercised", c)
+		}
+	}
+	for line, changes := range map[string]bool{
+		`caller.false_unreachable = "10ms"`: true,
+		`caller.repeat_persisted = "10ms"`:  true,
+		`caller.early_timeouts = "10ms"`:    true,
+		`caller.distinct_snapshots = true`:  true,
+		`caller.staggered_snapshots = true`: true,
+		`caller.skip_compaction = 0.5`:      true,
+		`caller.mixed_limits = true`:        true,
+		`raft.retained_max = 1`:             true,
+		`workload.empty_values = 0.5`:       true,
+		`workload.keys = [""]`:              true,
+		`caller.reuse_buffers = true`:       false,
+		`raft.inflight_bytes = "off"`:       false,
+		`raft.retained_max = 50_000`:        false,
+	} {
+		s := parse(t, "key", laggard+line)
+		r := l.Run(s, 1, nil)
+		if r.Status != Pass || (r.Hash != plain.Hash) != changes {
+			t.Errorf("%s: %v, hash %v (plain: %v), violation %+v", line, r.Status, r.Hash, plain.Hash, r.Violation)
+		}
+		if again := l.Run(parse(t, "written", string(s.TOML())), 1, nil); again.Hash != r.Hash {
+			t.Errorf("%s: the written scenario has another run", line)
+		}
+	}
+}
+
+func TestFalseReportsReachFollowersUntilHealing(t *testing.T) {
+	s := parse(t, "reports", "duration = \"1s\"\nnum_clients = 0\ncaller.false_unreachable = \"5ms\"")
+	aboutLeader, aboutSelf, healed := 0, 0, false
+	new(Lab).Run(s, 1, func(r *record.Record) {
+		healed = healed || r.Kind == record.Healed
+		switch {
+		case r.Kind != record.Unreachable:
+		case healed || !r.Success:
+			t.Errorf("unexpected report %+v", r)
+		case r.Peer == r.Server:
+			aboutSelf++
+		case r.Peer == 1:
+			aboutLeader++
+		}
+	})
+	if aboutLeader == 0 || aboutSelf == 0 {
+		t.Errorf("%d reports about the leader and %d about the receiver, want some of each", aboutLeader, aboutSelf)
+	}
+}
+
+func TestGuestsRejectUnsupportedCallerKeys(t *testing.T) {
+	for line, supported := range map[string]bool{
+		`caller.false_unreachable = "10ms"`: false,
+		`caller.repeat_persisted = "10ms"`:  false,
+		`caller.early_timeouts = "10ms"`:    false,
+		`caller.skip_compaction = 0.5`:      false,
+		`caller.reuse_buffers = true`:       false,
+		`caller.mixed_limits = true`:        false,
+		`raft.retained_max = 1`:             false,
+		`caller.reuse_buffers = false`:      true,
+		`caller.distinct_snapshots = true`:  true,
+		`caller.staggered_snapshots = true`: true,
+		`workload.after_heal = 5`:           true,
+	} {
+		_, err := scenario.Parse("guest.toml", []byte("protocol = \"multipaxos\"\n"+line))
+		if (err == nil) != supported {
+			t.Errorf("%s: error %v, want support: %v", line, err, supported)
+		}
+	}
+}
+
+// TestLoadContinuesAfterHealing also checks that a long healing phase is not abandoned if no check
+// has failed.
+func TestLoadContinuesAfterHealing(t *testing.T) {
+	const wanted, clients = 3000, 3
+	s := parse(t, "load", `
+num_nodes = 3
+duration = "100ms"
+heal = ["n1", "n2"]
+workload = {requests_per_client = 2000, after_heal = 3000}
+fault = [{at = "0s", do = "crash", node = "n3"}]
+expect.min_answered_ratio = 0`)
+	var l Lab
+	answered, healed := 0, false
+	r := l.Run(s, 1, func(r *record.Record) {
+		healed = healed || r.Kind == record.Healed
+		if healed && r.Kind == record.Returned && r.Outcome.Answered() {
+			answered++
+		}
+	})
+	if answered < wanted || answered >= wanted+clients {
+		t.Errorf("%d responses after healing, want %d and those in flight", answered, wanted)
+	}
+	if r.Status != Pass || r.Ending != record.Mended || r.Events < 25_000 ||
+		l.checker.Exercised(check.KeepsCommitting) == 0 {
+		t.Errorf("%v and %v after %d events: %+v", r.Status, r.Ending, r.Events, r.Violation)
+	}
+}
+
+// TestAFailedRunIsAbandoned reinstalls a follower, which violates durability and prevents
+// convergence.
+func TestAFailedRunIsAbandoned(t *testing.T) {
+	s := parse(t, "abandoned", `
+num_nodes = 3
+duration = "2s"
+settle = "1h"
+fault = [{at = "1s", do = "reinstall", node = "n2"}]`)
+	r := new(Lab).Run(s, 1, nil)
+	if r.Status != Violated || r.Ending != record.Abandoned || r.Events > 25_000 {
+		t.Errorf("%v and %v after %d events: %+v", r.Status, r.Ending, r.Events, r.Violation)
+	}
+	blind := Lab{Blind: true}
+	if other := blind.Run(s, 1, func(*record.Record) {}); other.Hash != r.Hash {
+		t.Errorf("hash %v with a sink and without inspection, want %v", other.Hash, r.Hash)
+	}
+}
