@@ -82,7 +82,7 @@ func TestFalseReportsReachFollowersUntilHealing(t *testing.T) {
 
 func TestGuestsRejectUnsupportedCallerKeys(t *testing.T) {
 	for line, supported := range map[string]bool{
-		`caller.false_unreachable = "10ms"`: false,
+		`caller.false_unreachable = "10ms"`: true,
 		`caller.repeat_persisted = "10ms"`:  false,
 		`caller.early_timeouts = "10ms"`:    false,
 		`caller.skip_compaction = 0.5`:      false,
@@ -94,7 +94,7 @@ func TestGuestsRejectUnsupportedCallerKeys(t *testing.T) {
 		`caller.staggered_snapshots = true`: true,
 		`workload.after_heal = 5`:           true,
 	} {
-		_, err := scenario.Parse("guest.toml", []byte("protocol = \"multipaxos\"\n"+line))
+		_, err := scenario.Parse("guest.toml", []byte("protocol = \"wrapped\"\n"+line))
 		if (err == nil) != supported {
 			t.Errorf("%s: error %v, want support: %v", line, err, supported)
 		}

@@ -66,8 +66,8 @@ func TestAGuestHasTheSameRuns(t *testing.T) {
 func TestAVerdictNamesItsGuest(t *testing.T) {
 	s := parse(t, "f", `protocol = "wrapped"`)
 	r := new(Lab).Run(s, 1, nil)
-	off := []string{"append_goes_on", "valid_state"}
-	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"snapshot_chunk"}) ||
+	off := []string{"append_goes_on", "valid_state", "log_bounded"}
+	if g := r.Guest; g.Protocol != "wrapped" || !slices.Equal(g.Without, []string{"retained_max", "snapshot_chunk"}) ||
 		len(g.Unchecked) != len(off) || !slices.Equal(r.names(check.Off), off) {
 		t.Errorf("got %+v, with the checks %q off", *g, r.names(check.Off))
 	}
