@@ -75,11 +75,12 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 		marked.WriteString("\nThe timeline again, from shortly before the first violation:\n")
 	}
 	printer := timeline.New(&marked, o)
-	again := new(lab.Lab).RunUntil(s, result.Seed, stop, printer.Observe).Result
-	_ = printer.Close() // writes to memory
-	if stop == (lab.Stop{}) && again.Hash != result.Hash {
+	if stop != (lab.Stop{}) {
+		new(lab.Lab).RunUntil(s, result.Seed, stop, printer.Observe)
+	} else if new(timelimit.Lab).Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one
 	}
+	_ = printer.Close() // writes to memory
 	k.held.text, k.evidence = marked, result.Evidence(k.shell.width)
 }
 

@@ -81,6 +81,7 @@ func zooList(sh *shell, names []string) (int, error) {
 type zooRunOptions struct {
 	seed string
 	dir  string // -out
+	full bool
 }
 
 func (o *zooRunOptions) flags() []flagDefinition {
@@ -89,6 +90,8 @@ func (o *zooRunOptions) flags() []flagDefinition {
 			`run the bug's scenario with this seed; the exit code is 1 if that run does not detect
 			the bug`},
 		{"out", "DIR", &o.dir, "", "save the run in DIR"},
+		{"full", "", &o.full, "",
+			"print the whole timeline, with the consequences of the violation"},
 	}
 }
 
@@ -158,7 +161,8 @@ func (o *zooRunOptions) showBug(
 	if err != nil {
 		return err
 	}
-	output, err := p.Show(ctx, scenario, strconv.FormatUint(caught, 10), o.dir)
+	output, err := p.Show(ctx, scenario, strconv.FormatUint(caught, 10), o.dir,
+		"-full="+strconv.FormatBool(o.full))
 	if err != nil && !errors.Is(err, zoo.ErrNotWritten) {
 		return err
 	}

@@ -24,11 +24,14 @@ type explanation struct {
 
 // Explain repeats the run of s that produced r, up to its first violation, and adds what led to the
 // violation to [Result.Cause], [Result.Evidence], and [Result.WriteVerdict]. It does nothing if
-// there is no violation, the servers are black boxes, or the run is not reproducible.
+// there is no violation, the servers are black boxes, the run is not reproducible, or the
+// servers' state cannot be read.
 func (r *Result) Explain(s *scenario.Scenario) {
 	if r.Violation == nil || r.explanation != nil || GuestOf(s).IsBlackBox() {
 		return
 	}
+	// Reading the state of a faulty implementation can panic. That must not cost the verdict.
+	defer func() { _ = recover() }()
 	log, stores := stepLog{violation: r.Violation}, storeComparison{}
 	w := new(world.World)
 	w.Reset(&s.Cluster, r.Seed, func(rec *record.Record) {
@@ -55,6 +58,9 @@ func (r *Result) Explain(s *scenario.Scenario) {
 func (e *explanation) describeSteps(w *world.World, s *scenario.Scenario) {
 	var ending record.Ending
 	stateAfter := func(event uint64) inspect.State {
+		if event == 0 {
+			return inspect.State{} // the servers have not started, so they have no state
+		}
 		if ending == 0 && w.Event() < event {
 			ending = w.RunUntil(AfterEvent(event))
 		}

@@ -402,12 +402,15 @@ func (b *Bug) Seek(ctx context.Context, p Program, first, seeds uint64) (seed ui
 // Show runs a scenario with a seed, given in the syntax of -seed, and returns the output. The
 // scenario is a built-in name, a file in [Dir], or an absolute path. If results is not empty, Show
 // saves the run in that directory, which must be an absolute path. If saving fails, Show returns
-// the output and an error that wraps [ErrNotWritten].
-func (p Program) Show(ctx context.Context, scenario, seed, results string) (string, error) {
+// the output and an error that wraps [ErrNotWritten]. The flags are passed to sim run.
+func (p Program) Show(
+	ctx context.Context, scenario, seed, results string, flags ...string,
+) (string, error) {
 	if file, known := scenarioFile(p.root, scenario); known {
 		scenario = file
 	}
-	run := p.command(ctx, "run", "-scenario", scenario, "-seed", seed, "-out", results)
+	args := []string{"run", "-scenario", scenario, "-seed", seed, "-out", results}
+	run := p.command(ctx, append(args, flags...)...)
 	output, err := run.Output()
 	if failed := (*exec.ExitError)(nil); errors.As(err, &failed) {
 		err = ctx.Err() // a failing run is expected, and its output explains it
