@@ -360,7 +360,7 @@ const (
 	Broken                      // a node panicked
 	Mended                      // the cluster converged after healing
 	Stuck                       // the cluster did not converge in time after healing
-	Abandoned                   // a check was violated, and the cluster was slow to converge after healing
+	Abandoned                   // a check was violated, and the healing phase was long
 )
 
 // endingNames are part of the file format and must not change: they are hashed as the Text of a
