@@ -118,6 +118,11 @@ var conversions = []struct{ name, log, want string }{
 		n2 05.0 2b elected leader 1a at term 4
 		n2 09.0 2b became candidate at term 5`,
 		"became_leader n1 t2; became_leader n1 t4; learned_leader n2 n1 t4; became_candidate n2 t5"},
+	{"a leader that is inferred twice with no end between", `
+		n2 01.0 Heartbeat timeout from "a:1" reached, starting election
+		n3 20.0 peer b:1 has newer term, stopping replication
+		n2 30.0 Heartbeat timeout from "a:1" reached, starting election`,
+		"became_leader a; delivered b n3"},
 	{"a candidate gives up", `
 		n1 01.0 Node at a:1 [Candidate] entering Candidate state in term 3
 		n1 02.0 Node at a:1 [Follower] entering Follower state`,

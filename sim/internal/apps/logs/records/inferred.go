@@ -75,11 +75,11 @@ func (p *player) emitInferred(until time.Time) {
 // isOutdated reports whether a line has already stated or superseded an inferred record.
 func (p *player) isOutdated(r *record.Record) bool {
 	state := p.state.Server(r.Server)
+	leads := state.Role == raft.Leader && state.Term == r.Term
 	switch r.Kind {
 	case record.BecameLeader:
-		return r.Term != 0 && state.Term > r.Term
+		return leads || r.Term != 0 && state.Term > r.Term
 	case record.Finished:
-		leads := state.Role == raft.Leader && state.Term == r.Term
 		return !leads || state.State != tracker.Running
 	}
 	return false
