@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/timeline"
@@ -62,11 +63,13 @@ func (o *timelineOptions) checkTimeline() error {
 	return nil
 }
 
-// writeVerdict writes the verdict and, with -v, the coverage points that the run did not reach.
+// writeVerdict writes the verdict on a run of s and, with -v, the coverage points that the run did
+// not reach.
 func (o *timelineOptions) writeVerdict(
 	sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer,
 ) error {
 	result.Explain(s)
+	course.Diagnose(s, result, sh.width)
 	err := result.WriteVerdict(out, sh.width)
 	if o.verbose {
 		err = errors.Join(err, result.WriteMissing(out, sh.width))

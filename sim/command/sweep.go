@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
@@ -35,7 +36,8 @@ func (o *sweepOptions) flags() []flagDefinition {
 		o.scenarioFlag(),
 		o.setFlag(),
 		{"seeds", "S", &o.seeds, "1-1000",
-			`seeds to run, such as 1-10000 or 1-100,500-600. A single number is a seed, not a count`},
+			`seeds to run, such as 1-10000 or 1-100,500-600. A single number is a seed,
+			not a count`},
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
 			`stop starting new runs after this duration, such as 10m. If any seeds are left, the
@@ -207,6 +209,12 @@ func (o *sweepReportOptions) reportFlags() []flagDefinition {
 // conclude reruns and saves the failures, prints the report, and returns the exit code.
 func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 	report.Rerun()
+	report.EachFailure(func(s *sweep.Subject, g *sweep.Group) bool {
+		if !o.json && g.Rerun != nil && !g.Differs() {
+			course.Diagnose(s.Scenario, g.Rerun, sh.width)
+		}
+		return true
+	})
 	o.saveFailures(sh, report)
 	as := sweep.TextOptions{
 		Width: sh.width, Marks: o.marks, Quiet: o.quiet, Verbose: o.verbose, Advice: sh.adviceOn,

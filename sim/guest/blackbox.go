@@ -73,6 +73,16 @@ type Host interface {
 	Print(text string)
 }
 
+// A Describer decodes the messages of a black box for the report of a failure. It is used only
+// after a run, and belongs to no server.
+type Describer interface {
+	// Describe returns the fields of a message that was passed to [Host.Send], as one line of text.
+	// It returns "" if they are unknown.
+	Describe(name, data string) string
+	// Close releases the Describer.
+	Close()
+}
+
 // A Setting is a named value that a scenario passes to an implementation. The simulator does not
 // interpret it.
 type Setting struct{ Name, Value string }

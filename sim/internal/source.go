@@ -25,6 +25,7 @@ var Fingerprinted = []string{
 	"analysis/coverage",
 	"analysis/metrics",
 	"analysis/tracker",
+	"analysis/traffic",
 	"apps/study",
 	"apps/sweep",
 	"batch/campaign",

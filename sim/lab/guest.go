@@ -78,14 +78,21 @@ func (g *Guest) hiddenTrigger(m coverage.Mark) string {
 // IsBlackBox reports whether the guest hides its log, votes, and messages. g may be nil.
 func (g *Guest) IsBlackBox() bool { return g != nil && stored.Level(g.Level).IsBlackBox() }
 
+// IsMITLab reports whether the guest is a solution of the MIT lab, the only kind of guest that is
+// named by a directory. g may be nil.
+func (g *Guest) IsMITLab() bool {
+	return g.IsBlackBox() && guest.IsPath(g.Protocol) && !guest.IsFile(g.Protocol)
+}
+
 // HasRoles reports whether the roles of the servers, and therefore elections, are known. g may be
 // nil.
 func (g *Guest) HasRoles() bool { return g == nil || stored.Level(g.Level).HasRoles() }
 
 // NotApplicable returns a line for each reason why checks cannot apply to the guest, with the
-// names of those checks. It returns nil if g is nil.
+// names of those checks. It returns nil if g is nil, and for a solution of the MIT lab, whose
+// author cannot make more checks apply.
 func (g *Guest) NotApplicable() (lines []string) {
-	if g == nil {
+	if g == nil || g.IsMITLab() {
 		return nil
 	}
 	var reasons []string

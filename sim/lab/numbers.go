@@ -173,3 +173,21 @@ func (r *Result) electionsText() string {
 func formatDuration(d vtime.Duration) string { return vocabulary.Duration(d) }
 
 func formatShort(d decimal) string { return text.Short(int64(d), 1000) }
+
+// writeMetrics writes the entries on requests and elections.
+func (r *Result) writeMetrics(b *verdictWriter) {
+	b.entry("requests", "%s", r.Ops.summary())
+	if msg := r.latencyText(); msg != "" {
+		b.entry("latency", "%s", msg)
+		b.entry("throughput", "%s", r.throughputText())
+	}
+	if msg := r.staleText(); msg != "" {
+		b.entry("stale reads", "%s", msg)
+	}
+	if msg := r.unavailableText(); msg != "" {
+		b.entry("unavailable", "%s", msg)
+	}
+	if r.Guest.HasRoles() {
+		b.entry("elections", "%s", r.electionsText())
+	}
+}

@@ -234,6 +234,24 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	fmt.Fprintf(&b, "%s: %s, seed %d%s\n",
 		strings.ToUpper(string(r.Status)), r.Scenario, r.Seed, r.asExpected())
 	b.comparison(r)
+	if r.Guest.IsMITLab() && r.Diagnosis != "" {
+		b.WriteString("\n" + r.Diagnosis + "\n")
+		b.entry("trace hash", "%v%s", r.Hash, r.versionNote())
+		_, err := io.WriteString(w, b.String())
+		return err
+	}
+	r.writeFailure(&b)
+	if r.Stuck != "" {
+		b.entry("stuck", "%s", r.Stuck)
+	} else {
+		r.writeSummary(&b)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// writeFailure writes the entries that say what went wrong.
+func (r *Result) writeFailure(b *verdictWriter) {
 	for _, v := range r.reportedViolations() {
 		b.entry("violation", "%v (%v) at %v, event %d: %s",
 			v.Check, categoryOf(&v), v.At, v.Event, v.Message)
@@ -257,15 +275,15 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 	for i := range r.Printed {
 		b.WriteString(r.Printed[i].Entries(b.width))
 	}
+	b.WriteString(r.Diagnosis)
 	for i := range r.Hints {
 		b.hint(&r.Hints[i])
 	}
-	if r.Stuck != "" {
-		b.entry("stuck", "%s", r.Stuck)
-		_, err := io.WriteString(w, b.String())
-		return err
-	}
-	r.writeMetrics(&b)
+}
+
+// writeSummary writes the entries that describe any run that has ended.
+func (r *Result) writeSummary(b *verdictWriter) {
+	r.writeMetrics(b)
 	if msg := r.marginText(); msg != "" {
 		b.entry("tolerance", "%s", msg)
 	}
@@ -297,26 +315,6 @@ func (r *Result) WriteVerdict(w io.Writer, width int) error {
 		b.entry("protocol", "%s", r.Guest)
 	}
 	b.entry("trace hash", "%v%s", r.Hash, r.versionNote())
-	_, err := io.WriteString(w, b.String())
-	return err
-}
-
-// writeMetrics writes the entries on requests and elections.
-func (r *Result) writeMetrics(b *verdictWriter) {
-	b.entry("requests", "%s", r.Ops.summary())
-	if msg := r.latencyText(); msg != "" {
-		b.entry("latency", "%s", msg)
-		b.entry("throughput", "%s", r.throughputText())
-	}
-	if msg := r.staleText(); msg != "" {
-		b.entry("stale reads", "%s", msg)
-	}
-	if msg := r.unavailableText(); msg != "" {
-		b.entry("unavailable", "%s", msg)
-	}
-	if r.Guest.HasRoles() {
-		b.entry("elections", "%s", r.electionsText())
-	}
 }
 
 // reportedViolations returns the violations to list in a verdict. These are the first violation and

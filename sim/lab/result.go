@@ -87,6 +87,10 @@ type Result struct {
 	// never started. A run with such a fault did not test what its scenario describes.
 	Unapplied []string
 
+	// Diagnosis holds the lines of the verdict that explain a failure; see [Result.Diagnose]. For a
+	// solution of the MIT lab, they replace most of the verdict.
+	Diagnosis string
+
 	stoppage metrics.Stoppage // why the cluster could not make progress, if it ever stopped
 
 	explanation *explanation // nil until [Result.Explain] succeeds
@@ -282,5 +286,6 @@ func status(e *scenario.Expect, r *Result) Status {
 
 func (r *Result) undecided() bool {
 	return r.Ending == record.Exhausted || r.Ending == record.Flooded ||
+		r.Ending == record.Stormed ||
 		slices.ContainsFunc(r.Checks, func(v Verdict) bool { return v.Status == check.Undecided })
 }

@@ -156,7 +156,8 @@ const (
 	FaultEnded // Number, Verb, Text
 	// Finished sets Ending, Count (requests that are pending or unsent), and Text (reason). If
 	// Server is set, only that server's records end, not the run. This happens at the end of a real
-	// server's log file; see [Origin].
+	// server's log file; see [Origin]. After a message storm, Servers holds the sender, Peer is the
+	// receiver, Number counts the messages, and Bound is the duration of the storm.
 	Finished
 
 	// More client requests. New kinds are added at the end, because trace hashes include the
@@ -361,6 +362,7 @@ const (
 	Mended                      // the cluster converged after healing
 	Stuck                       // the cluster did not converge in time after healing
 	Abandoned                   // a check was violated, and the healing phase was long
+	Stormed                     // one link carried a message storm
 )
 
 // endingNames are part of the file format and must not change: they are hashed as the Text of a
@@ -375,6 +377,7 @@ var endingNames = [...]string{
 	Mended:    "healed, and nothing is left to do",
 	Stuck:     "healed, and the time to settle is over",
 	Abandoned: "abandoned after a violation",
+	Stormed:   "a message storm",
 }
 
 // String returns the name under which files store the ending.
@@ -388,7 +391,7 @@ func (e Ending) String() string {
 // CutShort reports whether the run was aborted by a limit, a panic, or a violation. Events that are
 // missing from such a run might still have occurred.
 func (e Ending) CutShort() bool {
-	return e == Exhausted || e == Flooded || e == Broken || e == Abandoned
+	return e == Exhausted || e == Flooded || e == Broken || e == Abandoned || e == Stormed
 }
 
 // OfEntry returns a record of the given kind that describes a log entry.

@@ -24,6 +24,9 @@ type verifiedResult struct {
 // nondeterministic, for example by iterating over a map.
 func verify(s *scenario.Scenario) verifiedResult {
 	r, difference := timelimit.Verify(s, *s.Seed, nil)
+	if r.Status != lab.Pass && difference == nil {
+		r.Diagnose(s, 0)
+	}
 	return verifiedResult{r, difference}
 }
 

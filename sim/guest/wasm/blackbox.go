@@ -30,6 +30,11 @@ func (p *program) blackBoxProtocol() guest.Protocol {
 		},
 		Threads: p.threads, Roles: p.imports("report_role"), Losses: p.exports("on_lost"),
 	}
+	if p.exports("on_describe") {
+		protocol.NewDescriber = func(env []guest.Setting) guest.Describer {
+			return &describer{program: p.withEnv(env)}
+		}
+	}
 	if p.imports("stall") {
 		protocol.Follows = append(protocol.Follows, "stall")
 	}

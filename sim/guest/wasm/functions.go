@@ -19,6 +19,7 @@ var (
 
 		"on_boot": "i32", "on_message": "i32 i32 i32", "on_submit": "i64 i32 i32",
 		"on_timer": "i32", "on_lost": "i32 i32 i32", "on_synced": "", "on_stuck": "",
+		"on_describe": "i32 i32 i32 i32",
 	}
 	imported = map[string]string{
 		"send": "i32", "save_vote": "i64 i64", "save_log": "i64 i32 i32",

@@ -82,7 +82,7 @@ func TestPeerTableWraps(t *testing.T) {
 }
 
 func TestEndingText(t *testing.T) {
-	for e := record.Settled; e <= record.Abandoned; e++ {
+	for e := record.Settled; e <= record.Stormed; e++ {
 		if got, want := endingText(e.String()), vocabulary.Ending(e); got != want {
 			t.Errorf("endingText(%q) = %q, want %q", e, got, want)
 		}

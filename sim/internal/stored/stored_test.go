@@ -143,11 +143,11 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 	long := strings.Repeat("x", record.WholeMax+1)
 	cas := record.Operation{Action: record.CompareAndSet, Key: "k", Value: "new", Expected: "old"}
 	for _, c := range []struct{ got, want []string }{
-		{names(0, record.Abandoned), []string{
+		{names(0, record.Stormed), []string{
 			"it has not ended", "nothing is left to do", "the duration is over", "max_events is reached",
 			"the limit of pending messages and events is reached", "a server panicked",
 			"healed, and nothing is left to do", "healed, and the time to settle is over",
-			"abandoned after a violation",
+			"abandoned after a violation", "a message storm",
 		}},
 		{names(0, record.OutcomeCount-1), []string{
 			"pending", "ok", "key exists", "key missing", "refused", "unknown", "no such session", "superseded",

@@ -225,6 +225,8 @@ func Ending(e record.Ending) string {
 		return "max_events reached"
 	case record.Flooded:
 		return "too many pending messages and events"
+	case record.Stormed:
+		return "message storm"
 	case record.Broken:
 		return "a server's code failed"
 	case record.Mended:

@@ -128,7 +128,7 @@ func TestDisplayTextsAreDistinct(t *testing.T) {
 	for _, r := range reasons {
 		add(r.stored, Reason(r.stored))
 	}
-	for e := range record.Abandoned + 1 {
+	for e := range record.Stormed + 1 {
 		add(e.String(), Ending(e))
 		if got := RecordText(&record.Record{Kind: record.Finished, Ending: e, Text: e.String()}); got != Ending(e) {
 			t.Errorf("%v: RecordText = %q, want %q", e, got, Ending(e))

@@ -12,6 +12,7 @@ import (
 func (cs *clients) sendRequest(number, lane uint32) {
 	e := cs.attempt(number, lane)
 	e.kind = RequestArrives
+	cs.attempts++
 	copies := cs.transmit(&e)
 	l := &cs.byNumber[number].Lanes[lane]
 	l.InFlight += uint32(copies)

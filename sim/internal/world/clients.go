@@ -21,6 +21,7 @@ type clients struct {
 	requestsLeft int             // requests that are open or have not begun
 	open         int             // open requests, including those that open sessions
 	leaderless   int             // lanes that wait for a leader
+	attempts     uint64          // requests sent so far, including retries
 	waits        waits
 
 	// After healing, clients begin requests until they have had answersLeft more answers, but not

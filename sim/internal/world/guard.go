@@ -61,9 +61,14 @@ func (w *World) finish() {
 		w.guarded.AllowGoexit()
 	}
 	if w.ending != 0 {
-		w.recorder.Emit(record.Record{
+		r := record.Record{
 			Kind: record.Finished, Ending: w.ending, Count: uint32(w.clients.requestsLeft),
 			Text: w.ending.String(),
-		})
+		}
+		if b := &w.storm; w.ending == record.Stormed {
+			r.Servers, r.Peer = raft.SetOf(b.from), b.to
+			r.Number, r.Bound = b.messages, w.Now().Sub(b.began)
+		}
+		w.recorder.Emit(r)
 	}
 }

@@ -17,6 +17,8 @@ type links struct {
 	*environment
 	network network.Network
 	cluster *cluster
+	driver  driver
+	watch   func(m *raft.Message, number uint64) // may be nil
 
 	conditions   []network.LinkCondition // the conditions that the active faults require
 	blocked      fault.Links             // the links that faults block, as last recorded
@@ -27,10 +29,10 @@ type links struct {
 	sentBytes    uint64
 }
 
-func (l *links) reset(env *environment, c *cluster) {
+func (l *links) reset(env *environment, c *cluster, d driver) {
 	config := env.config.Network
 	config.Sessions = env.config.Client.Retry > 0
-	l.environment, l.cluster = env, c
+	l.environment, l.cluster, l.driver, l.watch = env, c, d, nil
 	l.network.Reset(config, l.seed, raft.Servers(l.config.Identities()), l.config.Clients)
 	l.conditions, l.clogged, l.parked = l.conditions[:0], emptied(l.clogged, inboxKept), nil
 	l.blocked, l.sentBytes = fault.Links{}, 0

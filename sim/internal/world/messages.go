@@ -30,6 +30,12 @@ func (l *links) send(m *raft.Message) {
 		from, to := network.Party{Server: m.From}, network.Party{Server: m.To}
 		fate = l.network.ApplyExceptions(from, to, m.Type, now, fate)
 	}
+	if l.watch != nil {
+		l.watch(m, number)
+	}
+	if number%stormInterval == 0 {
+		l.driver.checkStorm(m, number)
+	}
 	r := env.recorder.Open(record.Sent)
 	r.SetMessage(m)
 	r.Number = number

@@ -46,10 +46,13 @@ func (c *cluster) haveProbed(servers raft.ServerSet) bool {
 	return probed != 0
 }
 
-// describeStuck asks each healed black box that has not applied a probe what it is waiting for.
+// describeStuck asks each healed black box that has not applied a probe what it is waiting for. It
+// also asks the leader, which may be the reason why a follower is behind.
 func (w *World) describeStuck() {
+	leader := w.cluster.leaderAmong(w.phase.core)
 	w.cluster.each(w.phase.core, func(s *server.Server) {
-		if s.State() == server.Running && !w.cluster.haveProbed(raft.SetOf(s.ID())) {
+		isBehind := !w.cluster.haveProbed(raft.SetOf(s.ID()))
+		if s.State() == server.Running && (isBehind || s.ID() == leader) {
 			s.Describe()
 		}
 	})

@@ -117,7 +117,7 @@ func (w *World) betweenEvents(
 	eventsMax := min(w.config.MaxEvents, lastEvent)
 	for {
 		if w.pending() > w.pendingMax {
-			return record.Flooded, true
+			return w.floodEnding(), true
 		}
 		if w.hasUrgentTasks() && w.trimBacklog() {
 			if w.recorder.Event() >= lastEvent {

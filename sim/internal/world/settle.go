@@ -137,8 +137,13 @@ func (c *Config) snapshotTime(entries uint64) vtime.Duration {
 	if every == 0 || entries < every {
 		return 0
 	}
+	return cappedProduct(c.snapshotChunks(), c.exchangeTime())
+}
+
+// snapshotChunks estimates the maximum number of chunks in a snapshot.
+func (c *Config) snapshotChunks() uint64 {
 	chunk := uint64(minOf(c.Ranges.Chunk, c.Server.Raft.SnapshotChunk, raft.DefaultSnapshotChunk))
-	return cappedProduct(c.snapshotBytes()/chunk+1, c.exchangeTime())
+	return c.snapshotBytes()/chunk + 1
 }
 
 // snapshotBytes estimates the maximum size of a snapshot, which holds all keys, and all sessions

@@ -58,7 +58,10 @@ type World struct {
 	ending     record.Ending  // 0 until the run has ended
 	guarded    *watchdog.Call // detects a guest that hangs; nil for the built-in Raft
 	hasFailed  func() bool    // see [World.AbandonIf]
-	pendingMax int            // [vtime.MaxPending], except in tests
+	pendingMax int            // [vtime.MaxPending], except in tests and after a storm
+
+	bursts map[[2]raft.ServerID]burst // by sender and receiver
+	storm  burst                      // the burst that ends the run, or zero
 
 	cluster      cluster
 	hosts        hosts
@@ -95,6 +98,8 @@ type driver interface {
 	deliver(s *server.Server, m *raft.Message, event vtime.Event)
 	// applyFaults updates the world after a component has ended a fault.
 	applyFaults()
+	// checkStorm ends the run if m, which has the given number, is part of a message storm.
+	checkStorm(m *raft.Message, number uint64)
 }
 
 // Reset initializes w for a run of config with the given seed, at time 0 and before the first
@@ -105,6 +110,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.config.Client.ReadsAnywhere = w.StaleReads()
 	w.phase = phase{end: vtime.Time(w.config.Duration)}
 	w.ending, w.pendingMax, w.hasFailed = 0, vtime.MaxPending, nil
+	w.bursts, w.storm = nil, burst{}
 	w.queue.Reset()
 
 	env, timeline := &w.environment, &w.faults.Timeline
@@ -112,7 +118,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.clientEvents.reset(env)
 	w.preferences.reset(env, &w.cluster, &w.clientEvents)
 	w.hosts.reset(env, &w.cluster, &w.groups, w.preferences.witnesses)
-	w.links.reset(env, &w.cluster)
+	w.links.reset(env, &w.cluster, w)
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		groupEnv{w}, &w.queue)
 	w.clients.reset(env, &w.cluster, &w.links.network, &w.clientEvents)
@@ -180,3 +186,7 @@ func (w *World) WatchElectionTimers(watch func(string, vtime.Time, vtime.Duratio
 // StaleReads reports whether this run uses stale reads. Any server may serve such a read, even if
 // it has not applied all committed entries.
 func (w *World) StaleReads() bool { return w.config.Server.Reads == server.ReadStale }
+
+// WatchMessages makes the world call watch for each message between servers, before it records that
+// the message is sent. Call it after Reset.
+func (w *World) WatchMessages(watch func(m *raft.Message, number uint64)) { w.links.watch = watch }

@@ -59,6 +59,12 @@ func Send(to int, name string, data []byte) {
 	transmit(uint32(to), name, bytesAt(data), uint32(len(data)))
 }
 
+// DescribeMessages registers a function that returns the fields of a message that was passed to
+// [Send], as one line of text. Reports of failures show the result. The function is called only
+// after a run, when no server exists, and must not block or use this package. Like [Run],
+// DescribeMessages must be called from an init function. Calling it is optional.
+func DescribeMessages(describe func(name string, data []byte) string) { describeMessage = describe }
+
 // Load returns the contents of a file, or nil if the file is empty or does not exist.
 func Load(file string) []byte { return fetch(load(file)) }
 

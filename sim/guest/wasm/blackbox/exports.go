@@ -18,6 +18,8 @@ var (
 	server      Server
 	started     = make(chan struct{}) // closed when server is set
 	syncs       []chan struct{}       // one for each unfinished Sync, oldest first
+
+	describeMessage func(name string, data []byte) string // may be nil
 )
 
 // boot is struct sim_boot.
@@ -82,6 +84,13 @@ func onSynced() {
 
 //go:wasmexport on_stuck
 func onStuck() { os.Stdout.WriteString(blockedGoroutines()) }
+
+//go:wasmexport on_describe
+func onDescribe(name unsafe.Pointer, nameSize uint32, at unsafe.Pointer, size uint32) {
+	if describeMessage != nil {
+		os.Stdout.WriteString(describeMessage(string(clone(name, nameSize)), clone(at, size)))
+	}
+}
 
 func clone(at unsafe.Pointer, size uint32) []byte {
 	if size == 0 {

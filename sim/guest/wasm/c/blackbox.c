@@ -308,3 +308,54 @@ void sim_on_submit(u64 request, const void *command, uint32_t size) {
 	replicate();
 	commit();
 }
+
+// The remaining functions are optional. They explain a failure.
+
+// put_field appends a label and a decimal number to the buffer.
+static void put_field(const char *label, u64 number) {
+	while (*label) put(label++, 1);
+	if (number >= 10) put_field("", number / 10);
+	put(&"0123456789"[number % 10], 1);
+}
+
+static void print_fields(void) {
+	put("", 1);
+	sim_print(out.at);
+	out.size = 0;
+}
+
+void sim_on_describe(const char *name, uint32_t name_size, const void *data, uint32_t size) {
+	struct sim_text in = {data, size};
+	struct message m;
+	take(&in, &m, sizeof m);
+	put_field("term=", m.term);
+	if (m.type != VOTE_REPLY) put_field(" index=", m.index);
+	if (m.type == VOTE_REPLY || m.type == APPEND_REPLY) put_field(" success=", m.success);
+	else put_field(" log_term=", m.log_term);
+	if (m.type == APPEND) {
+		u64 count = 0;
+		for (struct entry e; in.size > 0; count++) take_entry(&in, &e);
+		put_field(" commit=", m.commit);
+		put_field(" entries=", count);
+	}
+	print_fields();
+}
+
+void sim_on_stuck(void) {
+	out.size = 0;
+	put_field("term=", vote.term);
+	put_field(" candidate=", vote.candidate);
+	put_field(" base=", base);
+	put_field(" last=", last);
+	put_field(" last_term=", AT(last).term);
+	put_field(" commit_index=", commit_index);
+	put_field(" applied=", applied);
+	print_fields();
+	if (role != SIM_LEADER) return;
+	EACH_OTHER(s) {
+		put_field("n", s);
+		put_field(": next_index=", next_index[s]);
+		put_field(" match_index=", match_index[s]);
+		print_fields();
+	}
+}

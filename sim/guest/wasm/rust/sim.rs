@@ -20,8 +20,13 @@ pub trait Server: Sized + 'static {
     fn lost(&mut self, _to: u32, _data: &[u8]) {}
     /// Handles the completion of the oldest unfinished [`begin_sync`].
     fn synced(&mut self) {}
-    /// May [`print`] why the server made no progress. The run has ended.
+    /// May [`print`] why the server, or a follower of it, made no progress. The run has ended.
     fn stuck(&mut self) {}
+    /// Returns the fields of a message that was passed to [`send`], for the report of a failure.
+    /// It is called after the run, when no server exists.
+    fn describe(_name: &str, _data: &[u8]) -> String {
+        String::new()
+    }
 }
 
 /// A server's identity and the scenario's Raft settings, which the server may ignore.
@@ -221,6 +226,12 @@ macro_rules! server {
             #[unsafe(no_mangle)]
             extern "C" fn on_stuck() {
                 with(Server::stuck)
+            }
+
+            #[unsafe(no_mangle)]
+            unsafe extern "C" fn on_describe(name: *const u8, len: usize, at: *const u8, size: usize) {
+                let (name, data) = unsafe { (bytes(name, len), bytes(at, size)) };
+                $crate::sim::print(&<$server as Server>::describe(&String::from_utf8_lossy(name), data))
             }
         };
     };

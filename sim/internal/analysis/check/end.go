@@ -47,6 +47,9 @@ func (c *endChecker) checkInspection(err error) {
 // phase, because clients send no new requests in that phase. In such a run, Liveness checks the
 // requests that were sent.
 func (c *endChecker) checkFinished(r *record.Record) {
+	if r.Ending == record.Stormed {
+		c.failStorm(r)
+	}
 	if r.Count > 0 && r.Ending.CutShort() {
 		return
 	}
@@ -59,6 +62,17 @@ func (c *endChecker) checkFinished(r *record.Record) {
 		c.fail(Finished, "the run ended (%s) with %s outstanding or never sent",
 			vocabulary.RecordText(r), text.Count(int(r.Count), "request"))
 	}
+}
+
+// failStorm reports the message storm that has ended the run. The violation is attributed to a Sent
+// record, so that it is not like other violations of Liveness.
+func (c *endChecker) failStorm(r *record.Record) {
+	c.exercised[Liveness]++
+	c.kind = record.Sent
+	c.fail(Liveness, "message storm: %v sent %v %s messages in %s, while the slower of the two "+
+		"applied nothing", r.Servers.Next(raft.None), r.Peer, text.Grouped(r.Number),
+		vocabulary.Duration(r.Bound))
+	c.kind = r.Kind
 }
 
 // checkAgreement checks that all running servers have applied every committed entry and have the

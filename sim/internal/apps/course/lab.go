@@ -350,7 +350,8 @@ func isFailure(r *lab.Result) bool {
 }
 
 func hitsLimit(r *lab.Result) bool {
-	return r.Stuck != "" || r.Ending == record.Exhausted || r.Ending == record.Flooded
+	return r.Stuck != "" || r.Ending == record.Exhausted || r.Ending == record.Flooded ||
+		r.Ending == record.Stormed
 }
 
 func (g *labGrader) run(run labRun, sink record.Sink) lab.Result {

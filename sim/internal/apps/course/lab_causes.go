@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/traffic"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 
@@ -88,4 +91,44 @@ func (h *labHistory) hintAfterRestart(id string) string {
 		}
 	}
 	return ""
+}
+
+// messageSections returns the parts of a report that show RPCs.
+func (h *labHistory) messageSections(r *lab.Result, id string, server raft.ServerID) []string {
+	if lacksProgress(r) {
+		return titled("The period without progress:", h.traffic.Progress().Entries(sectionWidth))
+	}
+	lines := h.rpcSection(fmt.Sprintf("Last RPCs of %v:", server), server, r.Violation.Event)
+	// If two servers conflict, either may be at fault.
+	cause := h.cause()
+	first := slices.IndexFunc(h.causes, func(e record.Record) bool {
+		return e.Kind == cause.Kind && (id == "two-leaders" && e.Term == cause.Term ||
+			id == "divergence" && e.Index == cause.Index)
+	})
+	if first >= 0 && first < len(h.causes)-1 {
+		e := &h.causes[first]
+		what := fmt.Sprintf("applied entry %d", e.Index)
+		if id == "two-leaders" {
+			what = fmt.Sprintf("became leader in term %d", e.Term)
+		}
+		title := fmt.Sprintf("Last RPCs of %v before it %s:", e.Server, what)
+		lines = append(lines, h.rpcSection(title, e.Server, e.Event)...)
+	}
+	return lines
+}
+
+// rpcSection returns a title and a server's last RPCs through an event, or nil if there are none.
+func (h *labHistory) rpcSection(title string, server raft.ServerID, event uint64) []string {
+	return titled(title, traffic.Format(sectionWidth, server, h.traffic.Recent(server, event)))
+}
+
+// sectionWidth is the width of the lines of a report, before they are indented.
+const sectionWidth = text.Width - 4
+
+// titled returns a section of a report, or nil if the body is empty.
+func titled(title, body string) []string {
+	if body == "" {
+		return nil
+	}
+	return append([]string{"", title}, strings.Split(strings.TrimSuffix(body, "\n"), "\n")...)
 }

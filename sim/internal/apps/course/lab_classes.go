@@ -87,6 +87,9 @@ var bugClasses = map[string]bugClass{
 	"out-of-memory": {"a server runs out of memory", "",
 		"What grows without a limit: a slice, a map, or the number of goroutines?", ""},
 	"api": {"the solution does not fit the lab's API", "", "", ""},
+	"storm": {"the servers exchange RPCs endlessly without making progress", "",
+		"Which replies trigger a new request at once, and does that request differ from the last?",
+		"§5.3; Figure 2, Leaders"},
 	"limit": {"a run exceeds the simulator's limits", "",
 		"Does each reply trigger more than one new request, or does a loop barely sleep?", ""},
 }
@@ -98,6 +101,9 @@ func symptomOf(r *lab.Result) string {
 		return "limit"
 	case r.Violation == nil:
 		return "no-leader"
+	}
+	if r.Ending == record.Stormed && r.Violation.Check == check.Liveness {
+		return "storm"
 	}
 	switch v := r.Violation; v.Check {
 	case check.Assertion:
@@ -116,27 +122,34 @@ func symptomOf(r *lab.Result) string {
 	case check.Liveness, check.Agreement:
 		return "no-progress"
 	}
+	if r.LacksProgress() {
+		return "no-progress"
+	}
 	return "divergence"
 }
+
+// lacksProgress reports whether a run has failed for lack of progress. A lab's scenarios expect
+// nothing but a leader, so that includes an expectation that is not met.
+func lacksProgress(r *lab.Result) bool { return r.Violation == nil || r.LacksProgress() }
 
 // electionBugs lists the IDs of the failures that have nothing to do with applyCh.
 var electionBugs = []string{"two-votes", "two-leaders", "term-decreases", "no-leader"}
 
-// classify returns the ID of a failure in a scenario of the given part, and the server that shows
-// it. The blocked records describe the goroutines of the lagging servers.
+// classify returns the ID of a failure, and the server that shows it. The blocked records describe
+// the goroutines of the lagging servers and the leader.
 func (h *labHistory) classify(
-	r *lab.Result, part int, blocked []record.Record,
+	r *lab.Result, hasSnapshots bool, blocked []record.Record,
 ) (id string, server raft.ServerID) {
 	id, cause := symptomOf(r), h.cause()
-	if server = cause.Server; len(blocked) > 0 {
-		server = blocked[0].Server
+	if server = cause.Server; lacksProgress(r) {
+		server = h.traffic.Progress().Subject
 	}
 	stuck := slices.IndexFunc(blocked, func(e record.Record) bool {
 		return strings.Contains(e.Text, "goroutines are blocked in sync.") &&
 			strings.Contains(e.Text, "Lock")
 	})
 	switch {
-	case id == "apply-order" && part == partSnapshots:
+	case id == "apply-order" && hasSnapshots:
 		id = "snapshot-order"
 	case id == "divergence" && cause.Text == stored.NotASnapshot:
 		id = "snapshot-changed"

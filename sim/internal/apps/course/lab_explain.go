@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -11,11 +12,14 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 )
 
 // Limits on the parts of a report.
@@ -34,6 +38,7 @@ const (
 	votePrefix    = "RequestVote: grants "
 	latePrefix    = "Call: returns "
 	restorePrefix = "Persister: the service "
+	exitPrefix    = "exits at "
 )
 
 // isOutput reports whether a record is too frequent to count as an event: the solution's own
@@ -41,7 +46,8 @@ const (
 func isOutput(r *record.Record) bool {
 	has := func(prefix string) bool { return strings.HasPrefix(r.Text, prefix) }
 	return r.Kind == record.Printed &&
-		!has(applyPrefix) && !has(votePrefix) && !has(restorePrefix) && !isLateVote(r)
+		!has(applyPrefix) && !has(votePrefix) && !has(restorePrefix) && !has(exitPrefix) &&
+		!isLateVote(r)
 }
 
 func isLateVote(r *record.Record) bool {
@@ -56,6 +62,8 @@ type labHistory struct {
 	events []record.Record
 	causes []record.Record // the records that can violate a check
 	end    vtime.Time
+
+	traffic *traffic.Log
 
 	isolated map[uint64]raft.ServerID // the target of each active isolate fault
 }
@@ -155,20 +163,16 @@ func (h *labHistory) section(title string, limit int, matches func(*record.Recor
 // explain describes the failure of a run.
 func (g *labGrader) explain(run labRun, first *lab.Result) *Failure {
 	run, model := g.reduceFaults(run, first)
-	h := labHistory{isolated: map[uint64]raft.ServerID{}}
-	r := g.run(run, h.observe)
+	r := g.run(run, nil)
 	s := g.scenario(run)
 	if !g.isActive() {
 		return nil
 	}
-	id, lines := h.describe(&r, run.part)
-	class := bugClasses[id]
-	if hint := h.hintAfterRestart(id); hint != "" {
-		class.question = hint
-	}
+	m := explainRun(s, &r, run.part == partSnapshots)
 	if guessed := g.build.Guessed; len(guessed) > 0 {
-		lines = append(lines, "", "The simulator passes zero values for the parameters that you "+
-			"added to "+strings.Join(guessed, " and ")+", which may cause this failure.")
+		m.Lines = append(m.Lines, "",
+			"The simulator passes zero values for the parameters that you "+
+				"added to "+strings.Join(guessed, " and ")+", which may cause this failure.")
 	}
 	name := r.Scenario
 	if run.omitted > 0 && run.part == partPersistence {
@@ -177,19 +181,49 @@ func (g *labGrader) explain(run labRun, first *lab.Result) *Failure {
 		name += " (without crashes or snapshots)"
 	}
 	s.Seed = &run.seed
+	m.Step, m.Faults, m.Scenario = run.partOf(&r), model, string(s.Short())
+	m.Run = fmt.Sprintf("%s with %d servers, seed %d", name, r.Nodes, run.seed)
+	m.Inconclusive = m.Inconclusive || m.ID == "panic" && len(g.build.Guessed) > 0
+	return m
+}
+
+// Diagnose is like [lab.Result.Diagnose], but describes the failure of a lab solution as the
+// course does.
+func Diagnose(s *scenario.Scenario, r *lab.Result, width int) {
+	if !r.Guest.IsMITLab() || r.Stuck != "" || r.Violation == nil && !hitsLimit(r) {
+		r.Diagnose(s, width)
+		return
+	}
+	r.Diagnosis = explainRun(s, r, r.Marks[coverage.OfKind(record.SnapshotTaken)] > 0).
+		labText(text.FitWidth(width))
+}
+
+// explainRun repeats r, a failed run of s, and describes its failure.
+func explainRun(s *scenario.Scenario, r *lab.Result, hasSnapshots bool) *Failure {
+	h := labHistory{isolated: map[uint64]raft.ServerID{}}
+	var id string
+	var lines []string
+	describe := func(log *traffic.Log) {
+		h.traffic = log
+		id, lines = h.describe(r, hasSnapshots)
+	}
+	if r.Stuck != "" { // another run would hang too
+		describe(traffic.NewLog(""))
+	} else {
+		r.ReadTraffic(s, h.observe, describe)
+	}
+	class := bugClasses[id]
 	return &Failure{
-		ID: id, Step: run.partOf(&r), Name: class.name, Rule: class.rule,
-		Question: class.question, Paper: class.paper, Lines: lines, Faults: model,
-		Scenario:     string(s.Short()),
-		Run:          fmt.Sprintf("%s with %d servers, seed %d", name, r.Nodes, run.seed),
-		Inconclusive: id == "limit" || id == "api" || id == "panic" && len(g.build.Guessed) > 0,
+		ID: id, Name: class.name, Rule: class.rule, Paper: class.paper, Lines: lines,
+		Question:     cmp.Or(h.hintAfterRestart(id), class.question),
+		Inconclusive: id == "limit" || id == "api",
 	}
 }
 
-// describe returns the ID of the failure of a run in the given part, and the lines of its report.
-func (h *labHistory) describe(r *lab.Result, part int) (id string, lines []string) {
+// describe returns the ID of the failure of a run, and the lines of its report.
+func (h *labHistory) describe(r *lab.Result, hasSnapshots bool) (id string, lines []string) {
 	blocked := h.truncate(r.Violation)
-	id, server := h.classify(r, part, blocked)
+	id, server := h.classify(r, hasSnapshots, blocked)
 	switch v := r.Violation; {
 	case symptomOf(r) == "no-leader":
 		lines = []string{fmt.Sprintf("After %s, no leader has lasted for a second; %s won.",
@@ -207,7 +241,8 @@ func (h *labHistory) describe(r *lab.Result, part int) (id string, lines []strin
 	for _, e := range blocked {
 		lines = append(lines, fmt.Sprintf("  %v: %s", e.Server, e.Text))
 	}
-	return id, slices.Concat(lines, h.electionSection(id), h.sections(id, server))
+	return id, slices.Concat(lines, h.electionSection(id), h.sections(id, server),
+		h.messageSections(r, id, server))
 }
 
 // truncate discards the records after a violation, because a run may continue past it. If the
@@ -281,6 +316,9 @@ var traceNoise = regexp.MustCompile(
 // pointerReceiver matches a receiver such as (*Raft) as the linker writes it in a module.
 var pointerReceiver = regexp.MustCompile(`\.__(\w+)_\.`)
 
+// sourcePosition matches a line of a stack trace that has a position, or the position of an exit.
+var sourcePosition = regexp.MustCompile(`^\t\S+\.go:\d+|^` + exitPrefix)
+
 // panicLines formats a Panicked record, whose text joins the lines of the server's last output and
 // the simulator's own message with semicolons.
 func panicLines(r record.Record) []string {
@@ -289,6 +327,10 @@ func panicLines(r record.Record) []string {
 	*last = traceNoise.ReplaceAllString(vocabulary.PanicText(*last), "")
 	*last = pointerReceiver.ReplaceAllString(*last, ".(*$1).")
 	lines = slices.DeleteFunc(lines, ownFrame.MatchString)
+	// The simulator's message lists WebAssembly frames, which help only if Go has printed none.
+	if n := len(lines) - 1; n > 0 && slices.ContainsFunc(lines[:n], sourcePosition.MatchString) {
+		lines = lines[:n]
+	}
 	for i := range lines {
 		lines[i] = "  " + traceNoise.ReplaceAllString(lines[i], "")
 	}
@@ -324,11 +366,6 @@ func (v *Verdict) labText(width int) string {
 	for i := range v.Passed {
 		fmt.Fprintf(&b, "%s: passed\n", v.stepName(i+1))
 	}
-	line := func(label, s string) {
-		if s != "" {
-			b.WriteString(text.Hanging(label, 10, width, s))
-		}
-	}
 	m := v.Failure
 	switch {
 	case m == nil:
@@ -340,7 +377,20 @@ func (v *Verdict) labText(width int) string {
 	case m.Step > 0:
 		fmt.Fprintf(&b, "%s: not passed\n\n", v.stepName(m.Step))
 	}
-	if m.Step == 0 || m.Inconclusive {
+	shown := *m
+	shown.Inconclusive = m.Inconclusive || m.Step == 0
+	return b.String() + shown.labText(width)
+}
+
+// labText returns the report of a failure of a lab solution.
+func (m *Failure) labText(width int) string {
+	var b strings.Builder
+	line := func(label, s string) {
+		if s != "" {
+			b.WriteString(text.Hanging(label, 10, width, s))
+		}
+	}
+	if m.Inconclusive {
 		line("error", m.Name)
 	} else {
 		line("bug", m.Name)

@@ -7,6 +7,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
@@ -60,17 +61,16 @@ func TestLabReport(t *testing.T) {
 			"panic: boom; ; goroutine 8 [running]:; lab/raft.f(); \tlab@v0.0.0/raft/raft.go:9 +0x1; "+
 				"reflect.Value.call(); it traps: unreachable, in lab_raft.__Raft_.f, "+
 				"called by raftkv_x.__server_.Receive"),
-		}, []string{"boom", "\traft/raft.go:9\n", "raft.(*Raft).f"},
-			[]string{"reflect", "lab", "it traps", "Receive"}},
+		}, []string{"boom", "\traft/raft.go:9"}, []string{"reflect", "lab", "it traps", "raft.(*Raft).f"}},
 	} {
-		h := labHistory{isolated: map[uint64]raft.ServerID{}}
+		h := labHistory{isolated: map[uint64]raft.ServerID{}, traffic: traffic.NewLog("")}
 		for _, r := range c.records {
 			h.observe(&r)
 		}
 		r := c.records[c.offender]
 		id, lines := h.describe(&lab.Result{
 			Violation: &check.Violation{Check: c.check, Event: r.Event, At: r.At, Record: r.Kind},
-		}, partLog)
+		}, false)
 		report := strings.Join(lines, "\n")
 		if id != c.id {
 			t.Errorf("got %s, want %s:\n%s", id, c.id, report)

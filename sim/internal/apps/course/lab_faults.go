@@ -39,9 +39,8 @@ type FaultModel struct {
 	Text    string `json:"text"`
 }
 
-// reduceFaults looks for the same class of failure with only the lab's faults, and then with one
-// extra fault at a time. It returns the first run that it finds, or else the given one. The model
-// is nil if the necessary faults are unknown.
+// reduceFaults looks for the same class of failure with only the lab's faults. It returns the first
+// run that it finds, or else the given one. The model is nil if the necessary faults are unknown.
 func (g *labGrader) reduceFaults(run labRun, first *lab.Result) (labRun, *FaultModel) {
 	if hitsLimit(first) && len(run.extras) > 0 {
 		return run, nil // more such runs would take long
@@ -58,20 +57,13 @@ func (g *labGrader) reduceFaults(run labRun, first *lab.Result) (labRun, *FaultM
 			"This run injects only the kinds of faults that the lab's tests do, though not with " +
 			"the same timing, so the grader may hit the bug too."}
 	}
-	if len(run.extras) > 1 {
-		if found, misses := g.search(withOneExtra(run), first, g.Seeds); misses == 0 {
-			run = found
-		}
-	}
 	model := &FaultModel{LabRuns: labRuns}
 	var names []string
 	for _, e := range run.extras {
-		if !slices.Contains(run.without, e) {
-			model.Extras, names = append(model.Extras, e.id), append(names, e.name)
-		}
+		model.Extras, names = append(model.Extras, e.id), append(names, e.name)
 	}
-	model.Text = fmt.Sprintf("This run injects faults that the lab's tests do not: %s. Whether "+
-		"the bug needs them is unknown: it did not recur in %s with only the lab's faults.",
+	model.Text = fmt.Sprintf("This run injects faults that Raft must tolerate but the lab's tests "+
+		"do not inject: %s. The bug did not recur in %s without them.",
 		strings.Join(names, "; "), text.Count(labRuns, "run"))
 	return run, model
 }
@@ -99,15 +91,6 @@ func withLabFaults(failed labRun, r *lab.Result) (runs []labRun) {
 			run.lateReplies = true
 			runs = append(runs, run)
 		}
-	}
-	return runs
-}
-
-// withOneExtra returns a run for each extra fault of the failed one, without the others.
-func withOneExtra(failed labRun) (runs []labRun) {
-	for i := range failed.extras {
-		failed.without = slices.Delete(slices.Clone(failed.extras), i, i+1)
-		runs = append(runs, failed)
 	}
 	return runs
 }

@@ -99,7 +99,8 @@ func TestPlantedLabBugs(t *testing.T) {
 		shown   string
 		isQuick bool
 	}{
-		{"vote-not-saved", "two-votes", partPersistence, "from its first vote", true},
+		{"vote-not-saved", "two-votes", partPersistence, "RequestVoteReply {Term:", true},
+		{"fatal", "panic", partLog, "exits at raft.go:", true},
 		{"two-senders", "snapshot-order", partSnapshots, "sent at raft.go:", false},
 		{"send-under-lock", "deadlock", partSnapshots, "a channel send at raft.(*Raft).InstallSnapshot", false},
 		{"stale-snapshot", "stale-snapshot", partSnapshots, "applyCh: snapshot through", false},
@@ -122,6 +123,9 @@ func TestPlantedLabBugs(t *testing.T) {
 			}
 			if r := new(lab.Lab).Run(s.Scenario, *s.Scenario.Seed, nil); r.Status != lab.Violated {
 				t.Errorf("the reported scenario ends with %s", r.Status)
+			} else if Diagnose(s.Scenario, &r, 0); !strings.Contains(r.Diagnosis, m.Name) ||
+				!strings.Contains(r.Diagnosis, c.shown) {
+				t.Errorf("the report of the run differs from that of the course:\n%s", r.Diagnosis)
 			}
 		})
 	}

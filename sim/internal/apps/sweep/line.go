@@ -181,7 +181,7 @@ func undecidedReasons(r *lab.Result) (reasons []string, description string) {
 		return []string{reasonStuck}, r.Stuck
 	case r.Ending == record.Exhausted:
 		return []string{reasonMaxEvents}, r.Ending.String()
-	case r.Ending == record.Flooded:
+	case r.Ending == record.Flooded, r.Ending == record.Stormed:
 		return []string{reasonMaxPending}, r.Ending.String()
 	}
 	for _, v := range r.Checks {

@@ -228,6 +228,19 @@ func (t *textWriter) group(p *scenarioReport, g *Group) {
 	}
 	l := &g.Shortest
 	t.shortest(g)
+	if r := g.Rerun; r != nil && r.Guest.IsMITLab() && r.Diagnosis != "" {
+		t.WriteString("\n" + r.Diagnosis + "\n")
+	} else {
+		t.failure(g)
+	}
+	if t.Advice != nil {
+		t.commands(t.Advice(p.subject, l.Seed, l.event()))
+	}
+}
+
+// failure writes what went wrong in the shortest run of g.
+func (t *textWriter) failure(g *Group) {
+	l := &g.Shortest
 	if v := l.Violation; v != nil {
 		t.entry("violation", "%s at %v, event %d: %s", v.Check, vtime.Time(v.TimeNS), v.Event,
 			v.Message)
@@ -242,9 +255,7 @@ func (t *textWriter) group(p *scenarioReport, g *Group) {
 		for i := range g.Rerun.Printed {
 			t.WriteString(g.Rerun.Printed[i].Entries(t.Width))
 		}
-	}
-	if t.Advice != nil {
-		t.commands(t.Advice(p.subject, l.Seed, l.event()))
+		t.WriteString(g.Rerun.Diagnosis)
 	}
 }
 

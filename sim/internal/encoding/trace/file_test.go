@@ -182,7 +182,7 @@ func writable() *rapid.Generator[record.Record] {
 			Commit: raft.Index(n("commit")), Success: rapid.Bool().Draw(t, "success"),
 			Client: uint32(n("client")), Operation: uint32(n("operation")),
 			Outcome: record.Outcome(upTo(int(record.Superseded), "outcome")),
-			Ending:  record.Ending(upTo(int(record.Abandoned), "ending")),
+			Ending:  record.Ending(upTo(int(record.Stormed), "ending")),
 			Action:  record.Action(upTo(int(record.OpenSession), "action")),
 			Verb:    record.Verb(upTo(int(record.VerbCount-1), "verb")),
 			Key:     rapid.String().Draw(t, "key"), Value: rapid.String().Draw(t, "value"),

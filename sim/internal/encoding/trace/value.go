@@ -116,7 +116,7 @@ var (
 	messages = enumerated("message type", raft.MessageTypeCount-1)
 	entries  = enumerated("entry kind", raft.Configuration)
 	outcomes = enumerated("outcome", record.OutcomeCount-1)
-	endings  = enumerated("ending", record.Abandoned)
+	endings  = enumerated("ending", record.Stormed)
 	actions  = enumerated("action", record.ActionCount-1)
 	verbs    = enumerated("fault verb", record.VerbCount-1)
 )

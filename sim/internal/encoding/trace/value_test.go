@@ -14,7 +14,7 @@ import (
 func TestEnumerationsAreWhole(t *testing.T) {
 	for _, next := range []string{
 		raft.MessageTypeCount.String(), (raft.Configuration + 1).String(),
-		record.OutcomeCount.String(), (record.Abandoned + 1).String(), record.ActionCount.String(),
+		record.OutcomeCount.String(), (record.Stormed + 1).String(), record.ActionCount.String(),
 		record.KindCount.String(),
 	} {
 		known := []string{"pending", "it has not ended"}

@@ -171,7 +171,7 @@ func (s *Printer) onRun(r *record.Record) {
 		s.printLinks()
 		s.markViolations()
 		line := clusterRow("end", endingText(r))
-		if r.Ending == record.Broken || r.Ending == record.Stuck {
+		if r.Ending == record.Broken || r.Ending == record.Stuck || r.Ending == record.Stormed {
 			line = line.alert()
 		}
 		s.print(line)
@@ -199,7 +199,7 @@ func (s *Printer) onRun(r *record.Record) {
 func (s *Printer) onPanicked(r *record.Record) {
 	s.endEvent()
 	s.flush()
-	line := clusterRow("", vocabulary.Panic(r, textOf(r)))
+	line := clusterRow("", vocabulary.Panic(r, withoutStack(textOf(r))))
 	if r.Server != raft.None {
 		line.who, line.whoStyle = r.Server.String(), styleAlert
 	}

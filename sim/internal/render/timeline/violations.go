@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"regexp"
 	"strings"
 
 	"raftkv/sim/internal/checkname"
@@ -77,12 +78,18 @@ func (s *Printer) markViolations() {
 		if v.Step != "" {
 			s.print(row{who: v.Server, what: v.Step})
 		}
-		s.print(violationRow(v.Check + ": " + v.Message))
+		s.print(violationRow(v.Check + ": " + withoutStack(v.Message)))
 		if m.lines = lines; m.printed == 0 {
 			m.lines = 0
 		}
 	}
 }
+
+// moduleStack matches the stack trace of a Go module that panics, or of a lab solution that exits.
+var moduleStack = regexp.MustCompile(`; ; goroutine \d+ .*|(exits at .*) \(in .*`)
+
+// withoutStack removes a stack trace from the message of a panic. The verdict shows it.
+func withoutStack(message string) string { return moduleStack.ReplaceAllString(message, "$1") }
 
 func violationRow(what string) row {
 	return row{who: "!!!", whoStyle: styleAlert, what: "VIOLATION of " + what}.alert()

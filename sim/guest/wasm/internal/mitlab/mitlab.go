@@ -9,6 +9,8 @@
 //	mitlab.go     starting a server, and reporting its role
 //	calls.go      calling the solution's functions
 //	rpc.go        ClientEnd.Call and the dispatch of requests
+//	describe.go   the fields of requests and replies, for reports
+//	callers.go    source positions, for reports
 //	persister.go  saving the contents of the solution's Persister
 //	service.go    calling Start and Snapshot, and reading applyCh
 //	history.go    the applied entries, which the tester keeps across a restart
@@ -78,6 +80,7 @@ func Run(l Lab) {
 		return t.Kind() == reflect.Chan && indirect(t.Elem()).Kind() == reflect.Struct &&
 			indirect(t.Elem()).NumField() > 0
 	}).Elem())
+	blackbox.DescribeMessages(describeMessage)
 	blackbox.Run(start)
 }
 

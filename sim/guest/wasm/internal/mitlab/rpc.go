@@ -24,6 +24,9 @@ const (
 	headerSize = idSize + 1
 )
 
+// replySuffix turns the name of a request into the displayed name of its reply.
+const replySuffix = "Reply"
+
 // network holds a server's calls.
 type network struct {
 	ends        []any // the *labrpc.ClientEnd of each peer
@@ -230,7 +233,7 @@ func (s *server) findHandler(name string) *handler {
 	}
 	h := &handler{
 		method: raft.Method(m.Index), args: m.Type.In(1), reply: m.Type.In(2).Elem(),
-		replyName: name + "Reply",
+		replyName: name + replySuffix,
 	}
 	if slices.Contains(voteHandlers, name) {
 		h.votes = findVoteFields(h.args, h.reply)

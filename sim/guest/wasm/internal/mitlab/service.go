@@ -72,11 +72,11 @@ func field(m reflect.Value, index []int, name string) reflect.Value {
 	return m.FieldByIndex(index)
 }
 
-// Sent records that the statement at a source position is about to send a value on a channel.
-func Sent[T any](value T, position string) T {
+// Sent records that its caller is about to send a value on a channel.
+func Sent[T any](value T) T {
 	if self != nil && reflect.TypeFor[T]() == applyMsg.typ {
 		if d, ok := identify(reflect.ValueOf(value)); ok {
-			self.service.senders[d] = position
+			self.service.senders[d] = callers()
 		}
 	}
 	return value

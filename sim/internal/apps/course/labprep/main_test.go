@@ -118,7 +118,7 @@ again:
 	for{ continue again }
 	for helper(m) > 0 {
 		applyCh <- m
-		applyCh <- 1
+		applyCh <- 1; os.Exit(1)
 	}
 }
 var last int`
@@ -139,7 +139,7 @@ var last int`
 		count      int
 	}{
 		{"raft/own.go", "sim__.Create(", 1}, {"raft/own.go", "sim__loop.Next()", 2},
-		{"raft/own.go", "sim__.Sent(", 1}, {"raft/own.go", `"own.go:9"`, 1},
+		{"raft/own.go", "sim__.Sent(", 1}, {"raft/own.go", "sim__.Exits(os.Exit)(1)", 1},
 		{"raft/config.go", "helper", 1}, {"raft/config.go", `"fmt"`, 1},
 		{"raft/config.go", "testing", 0}, {"raft/config.go", "big", 0},
 		{"tester1/t.go", "porcupine", 0}, {"tester1/t.go", "defer sim__.Saved()", 1},

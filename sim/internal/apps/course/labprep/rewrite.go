@@ -85,6 +85,9 @@ func changesPersister(d *ast.FuncDecl) (changes bool) {
 
 var aboutApplying = regexp.MustCompile(`(?i)appl|commit|msg`)
 
+// exits matches the functions and methods that end the process without a stack trace.
+var exits = regexp.MustCompile(`^(os\.Exit|[\w.]+\.Fatal(f|ln)?)$`)
+
 func (r *rewriter) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.ForStmt:
@@ -99,9 +102,11 @@ func (r *rewriter) visit(n ast.Node) bool {
 		}
 	case *ast.SendStmt:
 		if aboutApplying.MatchString(r.source(n)) && r.isTyped(n.Value) {
-			line := r.positions.PositionFor(n.Pos(), false).Line
-			r.insert(n.Value.Pos(), "sim__.Sent(")
-			r.insert(n.Value.End(), fmt.Sprintf(", %q)", fmt.Sprint(r.name, ":", line)))
+			r.wrap(n.Value, "sim__.Sent(")
+		}
+	case *ast.CallExpr:
+		if exits.MatchString(r.source(n.Fun)) {
+			r.wrap(n.Fun, "sim__.Exits(")
 		}
 	case *ast.CompositeLit:
 		r.applies = r.applies || n.Type != nil && strings.HasSuffix(r.source(n.Type), "ApplyMsg")

@@ -1,0 +1,274 @@
+package traffic
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// Limits on the parts of a report.
+const (
+	linksMax     = 12
+	lineBytesMax = 300
+)
+
+// A link is silent if it has carried nothing for the second half of the period, or for longSilence.
+const longSilence = 2 * vtime.Second
+
+// Progress describes the period without progress at the end of a [Log].
+type Progress struct {
+	From, To vtime.Time
+	Leader   raft.ServerID // the leader of the highest term, if it is known
+	// Subject is the server that is furthest behind or, in a message storm, the receiver. If no
+	// server is behind, it is the leader or the last server to change its role.
+	Subject raft.ServerID
+
+	Links  []Link // the links with messages in the period, the busiest first
+	Silent []Link // the silent links of the leader or, if there is none, of the subject
+	Queue  Queue
+
+	log *Log
+}
+
+// A Link counts the messages that one server has sent to another.
+type Link struct {
+	From, To   raft.ServerID
+	Sent, Lost int
+	ByName     map[string]int
+}
+
+// A Queue describes the largest number of messages that were in flight to one server. They may wait
+// in the network or in the server's inbox.
+type Queue struct {
+	Server raft.ServerID
+	Length int
+	At     vtime.Time
+	Delay  vtime.Duration // the longest delay of a message to Server
+}
+
+// Progress analyzes the end of the log. The period begins when the message storm began, when the
+// faults healed, or when the subject last applied a new entry.
+func (l *Log) Progress() *Progress {
+	p := &Progress{To: l.last.At, Leader: l.leader(), log: l}
+	p.Subject = l.subject(p.Leader)
+	switch {
+	case l.last.Ending == record.Stormed:
+		p.Subject, p.From = l.last.Peer, p.To.Add(-l.last.Bound)
+	case l.healed.Kind != 0:
+		p.From = l.healed.At
+	default:
+		p.From = l.servers[p.Subject].advanced
+	}
+	if len(l.steps) > 0 && (l.steps[0].Kind != record.Sent || l.steps[0].Number > 1) {
+		p.From = max(p.From, l.steps[0].At) // earlier messages have been discarded
+	}
+	p.countMessages()
+	p.findSilentLinks()
+	return p
+}
+
+// expected returns the servers that are expected to make progress.
+func (l *Log) expected() (ids []raft.ServerID) {
+	for i := range l.servers {
+		id := raft.ServerID(i)
+		if l.servers[id].isUp && (l.members == 0 || l.members.Has(id)) &&
+			(l.healed.Kind == 0 || l.healed.Servers.Has(id)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+func (l *Log) leader() (leader raft.ServerID) {
+	for _, id := range l.expected() {
+		r := &l.servers[id].role
+		if r.Kind == record.BecameLeader && r.Term > l.servers[leader].role.Term {
+			leader = id
+		}
+	}
+	return leader
+}
+
+func (l *Log) subject(leader raft.ServerID) raft.ServerID {
+	ids := l.expected()
+	if len(ids) == 0 {
+		return raft.None
+	}
+	behind := slices.MinFunc(ids, func(a, b raft.ServerID) int {
+		return cmp.Compare(l.servers[a].applied, l.servers[b].applied)
+	})
+	if l.servers[behind].applied < l.applied {
+		return behind
+	}
+	return cmp.Or(leader, slices.MaxFunc(ids, func(a, b raft.ServerID) int {
+		return cmp.Compare(l.servers[a].role.Event, l.servers[b].role.Event)
+	}))
+}
+
+func (p *Progress) countMessages() {
+	var delays [raft.MaxServers + 1]vtime.Duration
+	for i := range p.log.steps {
+		switch s := &p.log.steps[i]; {
+		case s.sentAt < p.From:
+		case s.Kind == record.Delivered:
+			delays[s.Peer] = max(delays[s.Peer], s.At.Sub(s.sentAt))
+		case s.Kind == record.Lost:
+			p.link(s).Lost++
+		default:
+			link := p.link(s)
+			link.Sent++
+			link.ByName[p.log.name(&s.Record)]++
+			if s.queue > p.Queue.Length {
+				p.Queue = Queue{Server: s.Peer, Length: s.queue, At: s.At}
+			}
+			if s.inFlight {
+				delays[s.Peer] = max(delays[s.Peer], p.To.Sub(s.sentAt))
+			}
+		}
+	}
+	p.Queue.Delay = delays[p.Queue.Server]
+	slices.SortFunc(p.Links, func(a, b Link) int {
+		return cmp.Or(b.Sent-a.Sent, cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
+	})
+}
+
+// link returns the element of p.Links for a step, and adds it if necessary.
+func (p *Progress) link(s *step) *Link {
+	i := slices.IndexFunc(p.Links, func(k Link) bool {
+		return k.From == s.Server && k.To == s.Peer
+	})
+	if i < 0 {
+		i = len(p.Links)
+		p.Links = append(p.Links, Link{From: s.Server, To: s.Peer, ByName: map[string]int{}})
+	}
+	return &p.Links[i]
+}
+
+// findSilentLinks omits the links between followers, which are normally silent.
+func (p *Progress) findSilentLinks() {
+	center, limit := cmp.Or(p.Leader, p.Subject), min(p.To.Sub(p.From)/2, longSilence)
+	for _, id := range p.log.expected() {
+		for _, k := range []Link{{From: center, To: id}, {From: id, To: center}} {
+			if id != center && p.To.Sub(p.log.servers[k.From].lastSent[k.To]) > limit {
+				p.Silent = append(p.Silent, k)
+			}
+		}
+	}
+}
+
+// Entries formats p as entries of a verdict, wrapped to the given width.
+func (p *Progress) Entries(width int) string {
+	if p.Subject == raft.None {
+		return ""
+	}
+	out := entries(width, "no progress", fmt.Sprintf("for %s, from %s to %s",
+		vocabulary.Duration(p.To.Sub(p.From)), seconds(p.From), seconds(p.To)))
+	out += entries(width, "servers", p.serverLines()...)
+	out += entries(width, "sent", p.linkLines()...)
+	out += entries(width, "silent", p.silentLines()...)
+	if q := p.Queue; q.Length > 0 {
+		out += entries(width, "queue", fmt.Sprintf(
+			"at most %s in flight to one server (%v at %s), delayed by up to %s",
+			text.Count(q.Length, "message"), q.Server, seconds(q.At), vocabulary.Duration(q.Delay)))
+	}
+	out += p.log.outputOf(width, p.Subject)
+	if p.Leader != p.Subject {
+		out += p.log.outputOf(width, p.Leader)
+	}
+	return out + p.log.stallEntries(width, p.Subject)
+}
+
+func (p *Progress) serverLines() (lines []string) {
+	roles := map[record.Kind]string{
+		record.BecameFollower: "follower", record.BecamePreCandidate: "pre-candidate",
+		record.BecameCandidate: "candidate", record.BecameLeader: "leader",
+	}
+	for _, id := range p.log.expected() {
+		s, line := &p.log.servers[id], id.String()+": "
+		if s.role.Kind != 0 {
+			line += p.log.vocab.Sprintf("%s in %v since %s; ", roles[s.role.Kind], s.role.Term,
+				seconds(s.role.At))
+		}
+		switch {
+		case s.applied < s.highest:
+			line += fmt.Sprintf("applied through %d, but earlier through %d", s.applied, s.highest)
+		case s.applied == 0:
+			line += "applied nothing"
+		default:
+			line += fmt.Sprintf("applied through %d at %s", s.applied, seconds(s.advanced))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func (p *Progress) linkLines() (lines []string) {
+	for _, k := range p.Links[:min(len(p.Links), linksMax)] {
+		var counts []string
+		for _, name := range slices.Sorted(maps.Keys(k.ByName)) {
+			counts = append(counts, fmt.Sprint(k.ByName[name], " ", name))
+		}
+		line := fmt.Sprintf("%v to %v: %s", k.From, k.To,
+			text.Truncate(strings.Join(counts, ", "), lineBytesMax))
+		if k.Lost > 0 {
+			line += fmt.Sprintf("; %d lost", k.Lost)
+		}
+		lines = append(lines, line)
+	}
+	if more := len(p.Links) - linksMax; more > 0 {
+		lines = append(lines, "and "+text.Count(more, "quieter link"))
+	}
+	return lines
+}
+
+func (p *Progress) silentLines() (lines []string) {
+	for _, k := range p.Silent {
+		line := fmt.Sprintf("%v has sent %v nothing", k.From, k.To)
+		if at := p.log.servers[k.From].lastSent[k.To]; at > 0 {
+			line += fmt.Sprintf(" for %s, since %s", vocabulary.Duration(p.To.Sub(at)), seconds(at))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// outputOf formats the last lines that a server printed. It omits what a black box prints on
+// request at the end of the run, which the verdict shows anyway.
+func (l *Log) outputOf(width int, id raft.ServerID) string {
+	var lines []string
+	for _, r := range l.servers[id].printed {
+		if l.last.Ending != record.Stuck || r.Event != l.last.Event {
+			lines = append(lines, timedEntry(width, r.At, text.TruncateASCII(r.Text, lineBytesMax)))
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	return entries(width, "output", fmt.Sprintf("the last lines that %v printed:", id)) +
+		strings.Join(lines[max(len(lines)-printedMax, 0):], "")
+}
+
+// timedEntry formats an entry of a verdict whose label is a time.
+func timedEntry(width int, at vtime.Time, line string) string {
+	return text.VerdictEntry(width, fmt.Sprintf("%11s", seconds(at)), line)
+}
+
+// entries formats lines as entries of a verdict under one label.
+func entries(width int, label string, lines ...string) (out string) {
+	for _, line := range lines {
+		out, label = out+text.VerdictEntry(width, label, line), ""
+	}
+	return out
+}
+
+func seconds(at vtime.Time) string {
+	return text.Decimal(int64(at), int64(vtime.Second), 3, false) + "s"
+}

@@ -1,0 +1,162 @@
+package traffic
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"sort"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A listSize limits the lines of a list of messages. Every link gets at least one line.
+type listSize struct{ total, perLink int }
+
+var (
+	longList  = listSize{total: 24, perLink: 8}
+	shortList = listSize{total: 8, perLink: 2}
+)
+
+// describedMax is the number of messages that are examined for one list.
+const describedMax = 5000
+
+// A Series is a sequence of equal messages on one link.
+type Series struct {
+	From, To    raft.ServerID
+	Description string
+	Count       int
+	IsPartial   bool // the series may have more messages, which were not examined
+	// First and Last are the times at which the server sent or received the first and the last
+	// message.
+	First, Last vtime.Time
+	SentAt      vtime.Time // when the first message was sent
+
+	position int // of the first message among the examined steps
+}
+
+// Recent returns the last messages that a server has sent and received through the given event, in
+// the order in which the series began.
+func (l *Log) Recent(id raft.ServerID, event uint64) []Series {
+	all, _ := l.collect(id, slices.Backward(l.steps[:l.firstOf(event+1)]), longList)
+	return all
+}
+
+// firstOf returns the position of the first step that is not before the given event.
+func (l *Log) firstOf(event uint64) int {
+	return sort.Search(len(l.steps), func(i int) bool { return l.steps[i].Event >= event })
+}
+
+// collect returns the first series of a server that it finds in steps, which may run backward. It
+// also reports whether they cover all of the server's messages in steps.
+func (l *Log) collect(
+	id raft.ServerID, steps iter.Seq2[int, step], size listSize,
+) (all []Series, isComplete bool) {
+	type linkState struct {
+		lines, current int // current is an index in all
+		isFull         bool
+	}
+	var links [2][raft.MaxServers + 1]linkState // outgoing and incoming, by peer
+	isComplete, left := true, describedMax
+	for i, s := range steps {
+		var link *linkState
+		if s.Kind == record.Sent && s.Server == id {
+			link = &links[0][s.Peer]
+		} else if s.Kind == record.Delivered && s.Peer == id {
+			link = &links[1][s.Server]
+		}
+		if link == nil || link.isFull {
+			continue
+		}
+		if left--; left < 0 {
+			for _, link := range slices.Concat(links[0][:], links[1][:]) {
+				if link.lines > 0 && !link.isFull {
+					all[link.current].IsPartial = true
+				}
+			}
+			isComplete = false
+			break
+		}
+		description := l.describe(&s)
+		if link.lines == 0 || description != all[link.current].Description {
+			if link.lines == size.perLink || link.lines > 0 && len(all) >= size.total {
+				link.isFull, isComplete = true, false
+				continue
+			}
+			link.lines, link.current = link.lines+1, len(all)
+			all = append(all, Series{From: s.Server, To: s.Peer, Description: description})
+		}
+		all[link.current].add(&s, i)
+	}
+	slices.SortFunc(all, func(a, b Series) int { return a.position - b.position })
+	return all, isComplete
+}
+
+func (s *Series) add(next *step, position int) {
+	if s.Count == 0 || position < s.position {
+		s.First, s.SentAt, s.position = next.At, next.sentAt, position
+	}
+	s.Count, s.Last = s.Count+1, max(s.Last, next.At)
+}
+
+// describe returns the name and the fields of a message, as far as they are known.
+func (l *Log) describe(s *step) string {
+	switch {
+	case s.Message == raft.AppendEntries:
+		return l.vocab.Sprintf("%s, after %v, in %v", l.vocab.Message(&s.Record), s.Index, s.Term)
+	case s.Message == 0 && l.Describe != nil:
+		if fields := l.Describe(s.Key, s.payload); fields != "" {
+			return vocabulary.MessageName(s.Key) + " " + text.TruncateASCII(fields, lineBytesMax)
+		}
+	}
+	return l.vocab.Message(&s.Record)
+}
+
+// Format returns a line for each of a server's series, wrapped to the given width.
+func Format(width int, id raft.ServerID, all []Series) (out string) {
+	for _, s := range all {
+		line := fmt.Sprintf("to %v: %s", s.To, s.Description)
+		if s.From != id {
+			line = fmt.Sprintf("from %v (sent %s): %s", s.From, seconds(s.SentAt), s.Description)
+		}
+		if s.Count > 1 && s.IsPartial {
+			line += fmt.Sprintf(", at least %d times", s.Count)
+		} else if s.Count > 1 {
+			line += fmt.Sprintf(", %d times until %s", s.Count, seconds(s.Last))
+		}
+		out += timedEntry(width, s.First, line)
+	}
+	return out
+}
+
+// RecentEntries formats the result of [Log.Recent] as entries of a verdict.
+func (l *Log) RecentEntries(width int, id raft.ServerID, event uint64) string {
+	return list(width, "the last that %v sent and received:", id, l.Recent(id, event))
+}
+
+// stallEntries lists the messages with which a server's lack of progress began, and its last ones.
+func (l *Log) stallEntries(width int, id raft.ServerID) string {
+	const fewest = 4 // lines that are worth a list
+	s := &l.servers[id]
+	first, isComplete := l.collect(id, slices.All(l.steps[l.firstOf(s.advancedIn):]), longList)
+	switch {
+	case isComplete && len(first) < fewest:
+		return l.RecentEntries(width, id, l.last.Event)
+	case isComplete:
+		return list(width, "all that %v sent and received after its last progress:", id, first)
+	}
+	last, _ := l.collect(id, slices.Backward(l.steps), shortList)
+	return list(width, "the first that %v sent and received after its last progress:", id, first) +
+		list(width, "the last that %v sent and received:", id, last)
+}
+
+// list formats series under a title, which is a format for the server.
+func list(width int, title string, id raft.ServerID, all []Series) string {
+	if len(all) == 0 {
+		return ""
+	}
+	return entries(width, "messages", fmt.Sprintf(title, id)) + Format(width, id, all)
+}

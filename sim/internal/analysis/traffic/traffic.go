@@ -1,0 +1,177 @@
+// Package traffic describes the messages between servers before a failure. It needs no knowledge of
+// the protocol, so it explains a lack of progress in any implementation.
+//
+// A [Log] keeps every recent message, which is too slow for ordinary runs. It observes a second run
+// of a seed that has failed.
+//
+//	traffic.go   collecting the messages and the state of each server
+//	progress.go  the report on a period without progress
+//	recent.go    lists of the messages of one server
+package traffic
+
+import (
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A Log discards the older half of its messages when it exceeds one of these limits.
+const (
+	stepsMax = 1 << 18
+	bytesMax = 128 << 20
+)
+
+// printedMax is the number of lines that a Log keeps of each server's output.
+const printedMax = 5
+
+// A Log collects the records of one run.
+type Log struct {
+	// Describe, if not nil, returns the fields of a black box's message, or "" if they are unknown.
+	Describe func(name, payload string) string
+
+	vocab    *vocabulary.Vocabulary
+	steps    []step // in the order of the trace
+	bytes    int    // total size of the payloads that steps sends
+	messages map[messageID]*message
+	servers  [raft.MaxServers + 1]server
+	members  raft.ServerSet // the last applied configuration, or 0 if none is known
+	applied  raft.Index     // the highest index that any server has applied
+
+	last   record.Record
+	healed record.Record // zero before the faults heal
+}
+
+type messageID struct {
+	from, to raft.ServerID
+	number   uint64
+}
+
+// A message holds what the records of one message have in common.
+type message struct {
+	payload  string
+	sentAt   vtime.Time
+	inFlight bool
+}
+
+// A step is a Sent, Delivered, or Lost record.
+type step struct {
+	record.Record
+	*message
+	queue int // messages in flight to the receiver after this step
+}
+
+// A server is what the records show of one server.
+type server struct {
+	isUp       bool
+	role       record.Record // the last change of role or term since the server started
+	applied    raft.Index
+	highest    raft.Index // the highest index applied in any incarnation
+	advanced   vtime.Time // when highest last increased
+	advancedIn uint64     // the event at that time
+	queue      int        // messages in flight to the server
+	lastSent   [raft.MaxServers + 1]vtime.Time
+	printed    []record.Record
+}
+
+// NewLog returns an empty log for a run of the named protocol.
+func NewLog(protocol string) *Log {
+	return &Log{vocab: vocabulary.Of(protocol), messages: map[messageID]*message{}}
+}
+
+// AddPayload stores the payload of a black box's message. Call it before the log observes the
+// message's Sent record.
+func (l *Log) AddPayload(m *raft.Message, number uint64) {
+	_, payload := record.SplitOpaque(m)
+	l.messages[messageID{m.From, m.To, number}] = &message{payload: payload}
+}
+
+// Observe processes the next record.
+func (l *Log) Observe(r *record.Record) {
+	switch s := &l.servers[r.Server]; r.Kind {
+	case record.Sent, record.Delivered, record.Lost:
+		l.observeMessage(r)
+	case record.Started, record.Restarted:
+		s.isUp, s.role, s.applied = true, record.Record{}, 0
+	case record.Crashed, record.Retired:
+		s.isUp = false
+	case record.BecameFollower, record.BecamePreCandidate, record.BecameCandidate,
+		record.BecameLeader:
+		s.role = *r
+	case record.Applied, record.SnapshotInstalled, record.SnapshotRecovered:
+		l.observeApplied(r, s)
+	case record.Printed:
+		s.printed = append(s.printed, *r)
+		if n := len(s.printed) - 1 - printedMax; n > 0 && s.printed[n].Event != r.Event {
+			s.printed = s.printed[1:] // the last event may not count; see outputOf
+		}
+	case record.Healed:
+		l.healed = *r
+	}
+	l.last = *r
+}
+
+func (l *Log) observeApplied(r *record.Record, s *server) {
+	if s.applied = r.Index; r.Index > s.highest {
+		s.highest, s.advanced, s.advancedIn = r.Index, r.At, r.Event
+	}
+	if r.Index > l.applied && r.Entry == raft.Configuration {
+		l.members = r.Membership.Electors() | r.Membership.Learners
+	}
+	l.applied = max(l.applied, r.Index)
+}
+
+func (l *Log) observeMessage(r *record.Record) {
+	id, receiver := messageID{r.Server, r.Peer, r.Number}, &l.servers[r.Peer]
+	m := l.messages[id]
+	switch {
+	case r.Kind == record.Sent:
+		if m == nil {
+			m = new(message)
+			l.messages[id] = m
+		}
+		m.sentAt, m.inFlight, l.servers[r.Server].lastSent[r.Peer] = r.At, true, r.At
+		l.bytes += len(m.payload)
+		receiver.queue++
+	case m == nil: // a late duplicate of a discarded message
+		return
+	case m.inFlight:
+		m.inFlight = false
+		receiver.queue--
+	}
+	l.steps = append(l.steps, step{*r, m, receiver.queue})
+	if len(l.steps) > stepsMax || l.bytes > bytesMax {
+		l.discardOlderHalf()
+	}
+}
+
+func (l *Log) discardOlderHalf() {
+	half := len(l.steps) / 2
+	for i := range half {
+		s := &l.steps[i]
+		if s.Kind == record.Sent {
+			l.bytes -= len(s.payload)
+		}
+		if !s.inFlight {
+			delete(l.messages, messageID{s.Server, s.Peer, s.Number})
+		}
+	}
+	l.steps = slices.Delete(l.steps, 0, half)
+}
+
+// name returns the name of a message, without the details that vary among messages of its kind.
+func (l *Log) name(r *record.Record) string {
+	if r.Message == 0 {
+		return vocabulary.MessageKind(r.Key)
+	}
+	name := l.vocab.DisplayName(r.Message.String())
+	switch r.Message {
+	case raft.AppendEntriesResponse, raft.RequestVoteResponse, raft.PreVoteResponse:
+		if !r.Success {
+			name += " (rejected)"
+		}
+	}
+	return name
+}
