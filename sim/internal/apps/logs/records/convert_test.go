@@ -121,8 +121,9 @@ var conversions = []struct{ name, log, want string }{
 	{"a leader that is inferred twice with no end between", `
 		n2 01.0 Heartbeat timeout from "a:1" reached, starting election
 		n3 20.0 peer b:1 has newer term, stopping replication
-		n2 30.0 Heartbeat timeout from "a:1" reached, starting election`,
-		"became_leader a; delivered b n3"},
+		n2 30.0 Heartbeat timeout from "a:1" reached, starting election
+		n2 50.0 peer a:1 has newer term, stopping replication`,
+		"became_leader a; delivered b n3; delivered a n2"},
 	{"a candidate gives up", `
 		n1 01.0 Node at a:1 [Candidate] entering Candidate state in term 3
 		n1 02.0 Node at a:1 [Follower] entering Follower state`,
