@@ -163,7 +163,10 @@ func (h *labHistory) section(title string, limit int, matches func(*record.Recor
 // explain describes the failure of a run.
 func (g *labGrader) explain(run labRun, first *lab.Result) *Failure {
 	run, model := g.reduceFaults(run, first)
-	r := g.run(run, nil)
+	r := *first
+	if model != nil { // reduceFaults may have found another run
+		r = g.run(run, nil)
+	}
 	s := g.scenario(run)
 	if !g.isActive() {
 		return nil
