@@ -145,4 +145,8 @@ fault = [{at = "1s", do = "reinstall", node = "n2"}]`)
 	if other := blind.Run(s, 1, func(*record.Record) {}); other.Hash != r.Hash {
 		t.Errorf("hash %v with a sink and without inspection, want %v", other.Hash, r.Hash)
 	}
+	s.Expect.Result, s.Expect.Check, s.Cluster.MaxEvents = "fail", "liveness", 50_000
+	if r := blind.Run(s, 1, nil); r.Ending != record.Exhausted {
+		t.Errorf("%v, although the expected check had not failed yet", r.Ending)
+	}
 }

@@ -141,7 +141,7 @@ func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
 	l.world.AddReader(l.observe)
-	l.world.AbandonIf(l.hasFailed)
+	l.world.AbandonIf(func() bool { return l.hasFailed(s.Expect.Check) })
 	if l.OnElectionTimer != nil {
 		l.world.WatchElectionTimers(l.reportTimer)
 	}
@@ -173,11 +173,11 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	}
 }
 
-// hasFailed reports whether a check has been violated so far. It ignores [check.ValidState], so
-// that [Lab.Blind] does not change a run.
-func (l *Lab) hasFailed() bool {
+// hasFailed reports whether the named check, or any check if name is "", has been violated so far.
+// It ignores [check.ValidState], so that [Lab.Blind] does not change a run.
+func (l *Lab) hasFailed(name string) bool {
 	return slices.ContainsFunc(l.checker.Violations(), func(v check.Violation) bool {
-		return v.Check != check.ValidState
+		return v.Check != check.ValidState && (name == "" || v.Check.String() == name)
 	})
 }
 
