@@ -60,6 +60,33 @@ func TestCallerKeysChangeACorrectRun(t *testing.T) {
 	}
 }
 
+// TestCallerKeysSurviveSaving checks that a run is the same if its scenario lists the faults that
+// the nemesis chose.
+func TestCallerKeysSurviveSaving(t *testing.T) {
+	s := parse(t, "saved", `
+num_nodes = 3
+duration = "2s"
+heal = "random"
+raft = {snapshot_every = 5, trailing_entries = 0, batch_max = {min = 1, max = 9}, retained_max = {min = 1, max = 9}}
+workload = {requests_per_client = 100, think_time = "30ms", retry = "50ms", after_heal = 10, empty_values = 0.5}
+nemesis = {every = "100ms", kinds = {add_node = 1, remove_node = 1, crash = 1, isolate = 1}}
+[caller]
+false_unreachable = "10ms"
+repeat_persisted = "10ms"
+early_timeouts = "50ms"
+distinct_snapshots = true
+staggered_snapshots = true
+skip_compaction = 0.5
+mixed_limits = true`)
+	var l Lab
+	for seed := range uint64(10) {
+		saved := parse(t, "saved", string(l.Drawn(s, seed).TOML()))
+		if got, want := l.Run(saved, seed, nil).Hash, l.Run(s, seed, nil).Hash; got != want {
+			t.Errorf("seed %d: the saved scenario has trace %v, want %v", seed, got, want)
+		}
+	}
+}
+
 func TestFalseReportsReachFollowersUntilHealing(t *testing.T) {
 	s := parse(t, "reports", "duration = \"1s\"\nnum_clients = 0\ncaller.false_unreachable = \"5ms\"")
 	aboutLeader, aboutSelf, healed := 0, 0, false

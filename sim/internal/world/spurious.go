@@ -81,10 +81,12 @@ func (w *World) onSpuriousInput(kind UpcomingKind) {
 }
 
 // reportFalseUnreachable tells s that a server is down. Half of the reports to a follower name the
-// leader. The others name any server, even s itself or one outside the cluster. A guest gets
-// reports only as leader and only about its peers; see guest.Protocol.Reachability.
+// leader. The others name any server, even s itself or one that has been removed. A guest
+// gets reports only as leader and only about its peers; see guest.Protocol.Reachability.
 func (w *World) reportFalseUnreachable(s *server.Server, bits uint64) {
-	peer, leader := pickServer(bits, w.cluster.identities), w.cluster.leader()
+	// Not cluster.identities, which is smaller in the saved scenario of a run with a nemesis.
+	started := raft.Servers(int(w.cluster.nextID) - 1)
+	peer, leader := pickServer(bits, started), w.cluster.leader()
 	if bits&1 == 0 && leader != raft.None && leader != s.ID() {
 		peer = leader
 	}
