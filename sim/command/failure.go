@@ -6,7 +6,6 @@ import (
 
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -24,8 +23,8 @@ type heldText struct {
 	text     bytes.Buffer
 	released bool
 
-	// isFailing, if not nil, reports whether the run has already violated a check. Its timeline will
-	// then be replaced, so text beyond heldMax is discarded.
+	// isFailing, if not nil, reports whether the run has already violated a check. Its timeline
+	// will then be replaced, so text beyond heldMax is discarded.
 	isFailing func() bool
 }
 
@@ -70,8 +69,8 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	o := k.flags.timelineFor(k.shell, s, result)
 	var marked bytes.Buffer
 	if k.held.released {
-		const lead = 200 * vtime.Millisecond
-		o.From, o.CutNote = result.Violation.At.Add(-lead), "the rest of the run is shown above"
+		o.From = result.Violation.At.Add(-timeline.Lead)
+		o.CutNote = "the rest of the run is shown above"
 		marked.WriteString("\nThe timeline again, from shortly before the first violation:\n")
 	}
 	printer := timeline.New(&marked, o)

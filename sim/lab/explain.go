@@ -95,7 +95,7 @@ func (r *Result) Evidence(width int) string {
 	width = text.FitWidth(width)
 	var b strings.Builder
 	b.WriteString(text.Paragraph(width, "Last steps before the violation (a log position is "+
-		"index/term):"))
+		"index/"+vocabulary.Of(r.Protocol).Term+"):"))
 	for i := range e.steps {
 		s := &e.steps[i]
 		label := fmt.Sprintf("%11v  %-3v", s.at, s.server)

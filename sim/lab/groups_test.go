@@ -68,3 +68,19 @@ fault = [` + crash + `, {at = "3s", do = "force_new_cluster", node = "n1"}]`: 0,
 		}
 	}
 }
+
+// TestGroupsWithAMemberThatStartsLate loses the leaders of some groups while a new member has yet to start.
+func TestGroupsWithAMemberThatStartsLate(t *testing.T) {
+	s := parse(t, "late", `
+num_nodes = 3
+duration = "4s"
+workload.requests_per_client = 1000
+workload.think_time = "100ms"
+groups.count = 30
+raft.join_delay = "2s"
+fault = [{at = "1s", do = "add_node"}, {at = "1.5s", do = "crash", node = "follower", for = "1s"}]
+`)
+	if r := new(Lab).Run(s, 1, nil); r.Violation != nil || r.Groups.Leaderless > 0 {
+		t.Errorf("got %v and %+v", r.Violation, r.Groups)
+	}
+}

@@ -391,3 +391,6 @@ func (s *Printer) roles() string {
 	}
 	return string(letters)
 }
+
+// Lead is how long before a violation an excerpt of a timeline should start.
+const Lead = 200 * vtime.Millisecond

@@ -85,7 +85,8 @@ type Groups struct {
 	env       Environment
 	queue     *vtime.Queue
 
-	servers  raft.ServerSet // current members
+	started  raft.ServerSet // the servers that have ever started
+	servers  raft.ServerSet // current members, unless they have yet to start
 	voters   raft.ServerSet
 	machines [raft.MaxServers + 1]machine
 	groups   []group
@@ -167,6 +168,7 @@ func (g *Groups) Start(id raft.ServerID, now vtime.Time) {
 	if len(g.groups) == 0 {
 		return
 	}
+	g.started = g.started.With(id)
 	g.members = append(g.members, make([]member, max(int(id)*len(g.groups)-len(g.members), 0))...)
 	g.machines[id].busyUntil, g.machines[id].chargedUntil = now, now
 	g.machines[id].disk = syncInterval{}

@@ -24,7 +24,7 @@ func (g *Groups) poll(now vtime.Time) {
 	g.push(event{kind: pollTick}, now.Add(pollInterval))
 	all := g.servers // includes servers that are about to be removed
 	if m, known := g.env.Membership(); known {
-		g.servers, g.voters = m.Members(), m.Voters
+		g.servers, g.voters = m.Members()&g.started, m.Voters
 	}
 	for id := all.Next(raft.None); id != raft.None; id = all.Next(id) {
 		reached := g.reachable(id)
