@@ -22,7 +22,8 @@ import (
 //	except.txt    released features that no longer exist, with the reason
 //
 // To make a release, rename next.txt. Programs cannot name internal packages or types, so these may
-// be renamed, in the lists too. Their fields and methods may not.
+// be renamed, in the lists too. Their fields and methods may not. For that reason, no further
+// such type may become reachable from a public package.
 func TestAPI(t *testing.T) {
 	dir := filepath.Join(root, "testdata", "api")
 	lists, err := filepath.Glob(filepath.Join(dir, "*.txt"))
@@ -49,9 +50,35 @@ func TestAPI(t *testing.T) {
 		}
 		if !released[feature] {
 			added.WriteString(feature + "\n")
+			if isHiddenType(feature, current) {
+				t.Errorf("a public package exposes another internal or unexported type: %s", feature)
+			}
 		}
 	}
 	golden.File(t, filepath.Join(dir, "next.txt"), added.String())
+}
+
+// isHiddenType reports whether a feature declares a type that programs cannot name. The argument api
+// lists all features.
+func isHiddenType(feature string, api []string) bool {
+	name, _, isType := strings.Cut(feature, ": type ")
+	pkg, name, _ := strings.Cut(name, ".")
+	isPublic := slices.ContainsFunc(api, func(f string) bool { return strings.HasPrefix(f, pkg+": package ") })
+	return isType && !(isPublic && token.IsExported(name))
+}
+
+func TestHiddenTypesAreDetected(t *testing.T) {
+	api := []string{"lab: package raftkv/sim/lab"}
+	for feature, want := range map[string]bool{
+		"lab.Result: type struct":       false,
+		"lab.result: type struct":       true,
+		"world.Config: type struct":     true,
+		"world.Config.Seed: field uint": false,
+	} {
+		if got := isHiddenType(feature, api); got != want {
+			t.Errorf("isHiddenType(%q) = %v, want %v", feature, got, want)
+		}
+	}
 }
 
 func readFeatures(t *testing.T, name string) []string {

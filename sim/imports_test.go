@@ -148,7 +148,7 @@ var importRules = []importRule{
 
 	{"analysis/metrics", ours("raft/api", "analysis/tracker", "vtime", "sim/record"),
 		"metrics are computed from records alone"},
-	{"analysis/traffic", ours("raft/api", "text", "vocabulary", "vtime", "sim/record"),
+	{"analysis/traffic", ours("raft/api", "text", "vocabulary", "vtime", "sim/guest", "sim/record"),
 		"it describes messages without knowing the protocol"},
 	{"analysis/cost", ours("raft/api", "analysis/metrics", "vtime", "sim/record"),
 		"costs are computed from records alone, so other versions can be measured too"},

@@ -2,7 +2,6 @@ package lab
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/text"
@@ -15,19 +14,21 @@ import (
 // [Result.WriteVerdict].
 func (r *Result) Diagnose(s *scenario.Scenario, width int) {
 	v, width := r.Violation, text.FitWidth(width)
+	log := traffic.NewLog(s.Cluster.Server.Protocol, s.Cluster.Server.Env)
+	defer log.Close()
 	switch {
 	case r.Stuck != "":
 	case r.LacksProgress():
-		r.ReadTraffic(s, nil, func(log *traffic.Log) {
-			r.Diagnosis = log.Progress().Entries(width)
-		})
+		r.Repeat(s, log.Observe, log.AddPayload)
+		r.Diagnosis = log.Progress().Entries(width)
 	case v != nil && r.Guest.IsBlackBox():
 		var offender raft.ServerID
-		r.ReadTraffic(s, func(e *record.Record) {
-			if e.Event == v.Event && e.Kind == v.Record {
+		r.Repeat(s, func(e *record.Record) {
+			if log.Observe(e); e.Event == v.Event && e.Kind == v.Record {
 				offender = e.Server
 			}
-		}, func(log *traffic.Log) { r.Diagnosis = log.RecentEntries(width, offender, v.Event) })
+		}, log.AddPayload)
+		r.Diagnosis = log.RecentEntries(width, offender, v.Event)
 	}
 }
 
@@ -42,32 +43,25 @@ func (r *Result) LacksProgress() bool {
 		v.Check == check.AppendGoesOn || v.Check == check.IdleRepair
 }
 
-// ReadTraffic repeats r, a run of s, through its first violation. It passes the records to sink,
-// which may be nil, and then calls read with the messages of the run. The log is valid only during
-// that call.
-func (r *Result) ReadTraffic(s *scenario.Scenario, sink record.Sink, read func(*traffic.Log)) {
-	log := traffic.NewLog(s.Cluster.Server.Protocol)
+// Repeat repeats r, a run of s, through its first violation, and passes the records to sink. If the
+// servers are black boxes and watch is not nil, it also passes each message between them to watch,
+// with the number of the message, before the record that it was sent.
+func (r *Result) Repeat(
+	s *scenario.Scenario, sink record.Sink, watch func(m *raft.Message, number uint64),
+) {
 	var l Lab
 	l.resetUnobserved(s, r.Seed)
 	l.world.AddReader(func(records []record.Record) {
 		for i := range records {
-			if log.Observe(&records[i]); sink != nil {
-				sink(&records[i])
-			}
+			sink(&records[i])
 		}
 	})
 	if r.Guest.IsBlackBox() {
-		l.world.WatchMessages(log.AddPayload)
+		l.world.WatchMessages(watch)
 	}
 	var stop Stop
 	if v := r.Violation; v != nil && v.Event < r.Events {
 		stop = AfterEvent(v.Event)
 	}
 	l.world.RunUntil(stop)
-	if p, _ := guest.Named(s.Cluster.Server.Protocol); p.NewDescriber != nil {
-		d := p.NewDescriber(s.Cluster.Server.Env)
-		defer d.Close()
-		log.Describe = d.Describe
-	}
-	read(log)
 }

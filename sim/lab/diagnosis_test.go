@@ -83,12 +83,12 @@ workload = {route = "discover", retry = "off", script = [
 func TestSilentLinkIsReported(t *testing.T) {
 	s := parseDiagnosed(t, `protocol = "primary-forget"`+faultyScenario)
 	r := new(lab.Lab).Run(s, 1, nil)
-	r.ReadTraffic(s, nil, func(log *traffic.Log) {
-		p := log.Progress()
-		if p.Leader != 1 || p.Subject != 3 || len(p.Links) != 1 || p.Links[0].To != 2 {
-			t.Errorf("got leader %v, subject %v, and links %+v", p.Leader, p.Subject, p.Links)
-		}
-	})
+	log := traffic.NewLog(s.Cluster.Server.Protocol, nil)
+	defer log.Close()
+	r.Repeat(s, log.Observe, nil)
+	if p := log.Progress(); p.Leader != 1 || p.Subject != 3 || len(p.Links) != 1 || p.Links[0].To != 2 {
+		t.Errorf("got leader %v, subject %v, and links %+v", p.Leader, p.Subject, p.Links)
+	}
 	r.Diagnose(s, 0)
 	golden.Printf(t, "%s", r.Diagnosis)
 }

@@ -14,31 +14,31 @@ var callerFields = []toml.Field[Scenario]{
 	toml.Key("false_unreachable", `"off"`,
 		"the mean time between reports that a server is unreachable, which go to any server and "+
 			"may be false, late, or repeated", interval,
-		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Caller.FalseUnreachable }),
+		func(s *Scenario) *vtime.Duration { return &callerOf(s).FalseUnreachable }),
 	toml.Key("repeat_persisted", `"off"`,
 		"the mean time between repetitions of a disk's last report of what is durable", interval,
-		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Caller.RepeatPersisted }),
+		func(s *Scenario) *vtime.Duration { return &callerOf(s).RepeatPersisted }),
 	toml.Key("early_timeouts", `"off"`,
 		"the mean time between attempts to expire a random timer early. The timers on which "+
 			"leases and leader stickiness depend are exempt", interval,
-		func(s *Scenario) *vtime.Duration { return &s.Cluster.Server.Caller.EarlyTimeouts }),
+		func(s *Scenario) *vtime.Duration { return &callerOf(s).EarlyTimeouts }),
 	toml.Key("distinct_snapshots", "false",
 		"encode the same state differently on each server, and after each restart", toml.Boolean,
-		func(s *Scenario) *bool { return &s.Cluster.Server.Caller.DistinctSnapshots }),
+		func(s *Scenario) *bool { return &callerOf(s).DistinctSnapshots }),
 	toml.Key("staggered_snapshots", "false",
 		"take each snapshot after a random one to two times snapshot_every entries, so that the "+
 			"servers' snapshots end at different indexes", toml.Boolean,
-		func(s *Scenario) *bool { return &s.Cluster.Server.Caller.StaggeredSnapshots }),
+		func(s *Scenario) *bool { return &callerOf(s).StaggeredSnapshots }),
 	toml.Key("skip_compaction", "0.0",
 		"the probability that a disk keeps the entries that a new snapshot allows it to delete",
-		ratio, func(s *Scenario) *random.Ratio { return &s.Cluster.Server.Caller.SkipCompaction }),
+		ratio, func(s *Scenario) *random.Ratio { return &callerOf(s).SkipCompaction }),
 	toml.Key("reuse_buffers", "false",
 		"overwrite each message and each recovered log as soon as the node has read it",
-		toml.Boolean, func(s *Scenario) *bool { return &s.Cluster.Server.Caller.ReuseBuffers }),
+		toml.Boolean, func(s *Scenario) *bool { return &callerOf(s).ReuseBuffers }),
 	toml.Key("mixed_limits", "false",
 		"multiply each server's batch_max, inflight_max, inflight_bytes, and snapshot_chunk by "+
 			"random factors from 1 to 4", toml.Boolean,
-		func(s *Scenario) *bool { return &s.Cluster.Server.Caller.MixedLimits }),
+		func(s *Scenario) *bool { return &callerOf(s).MixedLimits }),
 }
 
 // interval parses the mean time between spurious inputs.
@@ -51,7 +51,7 @@ func checkCaller(r *toml.Reader, n *toml.Node, s *Scenario) {
 		return
 	}
 	const ownContract = "only the contract of raftkv/raft allows this"
-	c := &s.Cluster.Server.Caller
+	c := callerOf(s)
 	hasSnapshots := p.CanFollow("snapshot_every") && p.Boot == nil
 	for _, key := range []struct {
 		name     string
@@ -76,4 +76,6 @@ func checkCaller(r *toml.Reader, n *toml.Node, s *Scenario) {
 	}
 }
 
-func hasCaller(s *Scenario) bool { return s.Cluster.Server.Caller != server.Caller{} }
+func callerOf(s *Scenario) *server.Caller { return server.CallerOf(&s.Cluster.Server) }
+
+func hasCaller(s *Scenario) bool { return *callerOf(s) != server.Caller{} }

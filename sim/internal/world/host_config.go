@@ -21,7 +21,7 @@ func (h *hosts) configure(witnesses raft.ServerSet) {
 		m.config = h.config.Server
 		m.config.Servers = all.Len()
 		m.drift = random.Between(draw, h.config.Drift.Min, h.config.Drift.Max)
-		if m.config.Caller.MixedLimits {
+		if server.CallerOf(&m.config).MixedLimits {
 			mixLimits(&m.config.Raft, random.NewStream(h.seed, random.Server(uint8(id))))
 		}
 		if witnesses.Has(id) {
@@ -135,7 +135,7 @@ func (w *World) QuorumChecks() (heartbeats [raft.MaxServers + 1]uint64) {
 		config := &w.hosts.byID[id].config
 		_, high := config.ElectionTimeout.Bounds()
 		if high == 0 || config.Heartbeat == 0 || !config.Raft.CheckQuorum ||
-			config.Caller.EarlyTimeouts != 0 { // early heartbeats do not measure time
+			server.CallerOf(config).EarlyTimeouts != 0 { // early heartbeats do not measure time
 			continue
 		}
 		longest := vtime.Duration(high)
@@ -151,7 +151,7 @@ func (w *World) QuorumChecks() (heartbeats [raft.MaxServers + 1]uint64) {
 // is 0 if the records do not show every compaction, or if manual steps take the snapshots.
 func (w *World) LogLimits() (uncommitted, trailing, retained raft.Index) {
 	c := &w.config.Server
-	if c.Caller.SkipCompaction == 0 && w.config.ByHand.After == 0 {
+	if server.CallerOf(c).SkipCompaction == 0 && w.config.ByHand.After == 0 {
 		retained = raft.Index(cmp.Or(c.Raft.RetainedMax, raft.DefaultRetainedMax))
 	}
 	uncommitted = raft.Index(cmp.Or(c.Raft.ProposalsMax, raft.DefaultProposalsMax))

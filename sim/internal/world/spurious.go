@@ -36,7 +36,7 @@ func (sp *spuriousInputs) start() {
 
 // scheduleNext schedules the next input of a kind, if that kind is enabled.
 func (sp *spuriousInputs) scheduleNext(kind UpcomingKind) {
-	caller := &sp.config.Server.Caller
+	caller := server.CallerOf(&sp.config.Server)
 	mean := [spuriousKinds]vtime.Duration{
 		caller.FalseUnreachable, caller.RepeatPersisted, caller.EarlyTimeouts,
 	}[kind-falseUnreachable]

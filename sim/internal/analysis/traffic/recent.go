@@ -107,8 +107,11 @@ func (l *Log) describe(s *step) string {
 	switch {
 	case s.Message == raft.AppendEntries:
 		return l.vocab.Sprintf("%s, after %v, in %v", l.vocab.Message(&s.Record), s.Index, s.Term)
-	case s.Message == 0 && l.Describe != nil:
-		if fields := l.Describe(s.Key, s.payload); fields != "" {
+	case s.Message == 0 && l.protocol.NewDescriber != nil:
+		if l.describer == nil {
+			l.describer = l.protocol.NewDescriber(l.env)
+		}
+		if fields := l.describer.Describe(s.Key, s.payload); fields != "" {
 			return vocabulary.MessageName(s.Key) + " " + text.TruncateASCII(fields, lineBytesMax)
 		}
 	}

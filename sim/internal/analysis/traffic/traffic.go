@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -29,8 +30,9 @@ const printedMax = 5
 
 // A Log collects the records of one run.
 type Log struct {
-	// Describe, if not nil, returns the fields of a black box's message, or "" if they are unknown.
-	Describe func(name, payload string) string
+	protocol  guest.Protocol  // zero for raftkv/raft
+	env       []guest.Setting // the scenario's environment variables
+	describer guest.Describer // nil until a black box's message is described
 
 	vocab    *vocabulary.Vocabulary
 	steps    []step // in the order of the trace
@@ -76,9 +78,20 @@ type server struct {
 	printed    []record.Record
 }
 
-// NewLog returns an empty log for a run of the named protocol.
-func NewLog(protocol string) *Log {
-	return &Log{vocab: vocabulary.Of(protocol), messages: map[messageID]*message{}}
+// NewLog returns an empty log for a run of the named protocol with the given environment variables.
+// The caller must close the log.
+func NewLog(protocol string, env []guest.Setting) *Log {
+	p, _ := guest.Named(protocol)
+	return &Log{
+		protocol: p, env: env, vocab: vocabulary.Of(protocol), messages: map[messageID]*message{},
+	}
+}
+
+// Close releases the resources that were needed to describe a black box's messages.
+func (l *Log) Close() {
+	if l.describer != nil {
+		l.describer.Close()
+	}
 }
 
 // AddPayload stores the payload of a black box's message. Call it before the log observes the

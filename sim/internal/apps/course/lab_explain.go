@@ -203,18 +203,16 @@ func Diagnose(s *scenario.Scenario, r *lab.Result, width int) {
 
 // explainRun repeats r, a failed run of s, and describes its failure.
 func explainRun(s *scenario.Scenario, r *lab.Result, hasSnapshots bool) *Failure {
-	h := labHistory{isolated: map[uint64]raft.ServerID{}}
-	var id string
-	var lines []string
-	describe := func(log *traffic.Log) {
-		h.traffic = log
-		id, lines = h.describe(r, hasSnapshots)
+	log := traffic.NewLog(s.Cluster.Server.Protocol, s.Cluster.Server.Env)
+	defer log.Close()
+	h := labHistory{isolated: map[uint64]raft.ServerID{}, traffic: log}
+	if r.Stuck == "" { // otherwise another run would hang too
+		r.Repeat(s, func(e *record.Record) {
+			log.Observe(e)
+			h.observe(e)
+		}, log.AddPayload)
 	}
-	if r.Stuck != "" { // another run would hang too
-		describe(traffic.NewLog(""))
-	} else {
-		r.ReadTraffic(s, h.observe, describe)
-	}
+	id, lines := h.describe(r, hasSnapshots)
 	class := bugClasses[id]
 	return &Failure{
 		ID: id, Name: class.name, Rule: class.rule, Paper: class.paper, Lines: lines,

@@ -63,7 +63,7 @@ func TestLabReport(t *testing.T) {
 				"called by raftkv_x.__server_.Receive"),
 		}, []string{"boom", "\traft/raft.go:9"}, []string{"reflect", "lab", "it traps", "raft.(*Raft).f"}},
 	} {
-		h := labHistory{isolated: map[uint64]raft.ServerID{}, traffic: traffic.NewLog("")}
+		h := labHistory{isolated: map[uint64]raft.ServerID{}, traffic: traffic.NewLog("", nil)}
 		for _, r := range c.records {
 			h.observe(&r)
 		}

@@ -29,6 +29,10 @@ type Caller struct {
 	MixedLimits bool
 }
 
+// CallerOf returns the caller settings in c. It is not a field or a method, because those of
+// [Config] are part of the public API through scenario.Scenario.
+func CallerOf(c *Config) *Caller { return &c.caller }
+
 // NotifyFalseUnreachable reports that server id is down, whether or not it is. To the protocol, a
 // late or repeated report is the same as a false one.
 func (s *Server) NotifyFalseUnreachable(id raft.ServerID) {
@@ -55,7 +59,7 @@ func (s *Server) ExpireEarly(timer raft.Timer) {
 
 // snapshotDelay returns how many entries to add to the interval after the snapshot at an index.
 func (s *Server) snapshotDelay(after raft.Index) raft.Index {
-	if !s.config.Caller.StaggeredSnapshots {
+	if !s.config.caller.StaggeredSnapshots {
 		return 0
 	}
 	bits := s.timers.stream.Draw(uint64(after)+1, random.SnapshotDelay)
@@ -64,7 +68,7 @@ func (s *Server) snapshotDelay(after raft.Index) raft.Index {
 
 // skipsCompaction reports whether the disk ignores the request to delete the log through an index.
 func (s *Server) skipsCompaction(through raft.Index) bool {
-	rate := s.config.Caller.SkipCompaction
+	rate := s.config.caller.SkipCompaction
 	return rate != 0 && rate.Hit(s.timers.stream.Draw(uint64(through), random.SkipCompaction))
 }
 
@@ -72,7 +76,7 @@ func (s *Server) skipsCompaction(through raft.Index) bool {
 // starts with a byte that identifies the incarnation, and has that byte XORed into all the others.
 // Chunks of two such encodings do not form a snapshot of the same state.
 func (s *Server) encodeStore(buf []byte) []byte {
-	if !s.config.Caller.DistinctSnapshots {
+	if !s.config.caller.DistinctSnapshots {
 		return s.store.AppendSnapshot(buf)
 	}
 	mask := byte(s.id) + byte(s.boots)*(raft.MaxServers+1)
@@ -83,7 +87,7 @@ func (s *Server) encodeStore(buf []byte) []byte {
 
 // decodeStore replaces the contents of the store with the result of encodeStore on any server.
 func (s *Server) decodeStore(data string) error {
-	if s.config.Caller.DistinctSnapshots && data != "" {
+	if s.config.caller.DistinctSnapshots && data != "" {
 		plain := []byte(data[1:])
 		xor(plain, data[0])
 		data = string(plain)

@@ -9,7 +9,7 @@ import (
 )
 
 func TestDistinctSnapshotsHoldTheSameState(t *testing.T) {
-	config := Config{Caller: Caller{DistinctSnapshots: true}, Store: kv.Options{SessionsMax: 7}}
+	config := Config{caller: Caller{DistinctSnapshots: true}, Store: kv.Options{SessionsMax: 7}}
 	var reader Server
 	reader.config = &config
 	var encodings []string

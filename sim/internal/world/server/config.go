@@ -70,7 +70,7 @@ type Config struct {
 	// writes. GroupCommit applies only with SyncsBlock.
 	GroupCommit bool
 
-	Caller Caller
+	caller Caller // see [CallerOf]
 
 	Raft  raft.Options
 	Store kv.Options

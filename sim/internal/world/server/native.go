@@ -73,7 +73,7 @@ func (d *nativeDriver) boot(recovered *journal.Recovery) {
 }
 
 func (d *nativeDriver) restart(durable raft.Durable) {
-	if d.config.Caller.ReuseBuffers {
+	if d.config.caller.ReuseBuffers {
 		durable.Entries = slices.Clone(durable.Entries)
 		defer clear(durable.Entries)
 	}
@@ -97,7 +97,7 @@ func (*nativeDriver) close() {}
 func (d *nativeDriver) handleInput() {
 	s := d.Server
 	switch {
-	case s.config.Caller.ReuseBuffers && s.in.Type == raft.Receive:
+	case s.config.caller.ReuseBuffers && s.in.Type == raft.Receive:
 		d.stepFromBuffer()
 	case s.reportInvariants != nil:
 		d.stepInspected()
