@@ -39,8 +39,7 @@ func (r *Result) LacksProgress() bool {
 	if v == nil {
 		return r.Ending.CutShort() && r.Ending != record.Broken
 	}
-	return v.Category() == check.Progress || v.Check == check.Finished ||
-		v.Check == check.AppendGoesOn || v.Check == check.IdleRepair
+	return check.LacksProgress(v)
 }
 
 // Repeat repeats r, a run of s, through its first violation, and passes the records to sink. If the

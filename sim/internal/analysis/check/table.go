@@ -53,6 +53,7 @@ type row struct {
 	needs    Evidence
 	decided  decision
 	onLoss   lossPolicy
+	symptom  symptom
 	text     string // what the check requires
 }
 
@@ -94,85 +95,119 @@ const (
 	excusedIfDiverged            // only after an excused violation of a check that diverges
 )
 
+// A symptom says what a violation looks like, which decides how the verdict explains it.
+type symptom uint8
+
+const (
+	wrongResult symptom = iota + 1 // a record shows a wrong action, state, or response
+	noProgress                     // something fails to happen, which the recent messages explain
+)
+
 // table has one row for each check. The literals have no field names, so that the compiler rejects
 // a row that omits a field.
 var table = [checkCount]row{
-	ElectionSafety: {checkname.ElectionSafety, Safety, "§5.2", Roles, duringRun, diverges,
+	ElectionSafety: {checkname.ElectionSafety, Safety, "§5.2",
+		Roles, duringRun, diverges, wrongResult,
 		"at most one leader is elected per term (§5.2)"},
-	LeaderAppendOnly: {checkname.LeaderAppendOnly, Safety, "§5.3", Logs, duringRun, neverExcused,
+	LeaderAppendOnly: {checkname.LeaderAppendOnly, Safety, "§5.3",
+		Logs, duringRun, neverExcused, wrongResult,
 		"a leader never overwrites or deletes entries in its log (§5.3)"},
-	LogMatching: {checkname.LogMatching, Safety, "§5.3", Logs, duringRun, diverges,
+	LogMatching: {checkname.LogMatching, Safety, "§5.3", Logs, duringRun, diverges, wrongResult,
 		"if two logs have an entry with the same index and term, the logs are identical up to " +
 			"that entry (§5.3)"},
-	LeaderCompleteness: {checkname.LeaderCompleteness, Safety, "§5.4", Logs, duringRun, diverges,
+	LeaderCompleteness: {checkname.LeaderCompleteness, Safety, "§5.4",
+		Logs, duringRun, diverges, wrongResult,
 		"a leader's log has all entries committed in earlier terms (§5.4)"},
 	StateMachineSafety: {checkname.StateMachineSafety, Safety, "§5.4.3",
-		Outcomes, duringRun, diverges,
+		Outcomes, duringRun, diverges, wrongResult,
 		"all servers commit and apply the same entries, in order (§5.4.3)"},
 	Acknowledged: {checkname.Acknowledged, Safety, noSection,
-		Outcomes, duringRun, excusedIfDiverged,
+		Outcomes, duringRun, excusedIfDiverged, wrongResult,
 		"every response to a client agrees with the committed log"},
-	Agreement: {checkname.Agreement, Sanity, noSection, Outcomes, onceSettled, excusedIfDiverged,
+	Agreement: {checkname.Agreement, Sanity, noSection,
+		Outcomes, onceSettled, excusedIfDiverged, wrongResult,
 		"at the end of a run, all running servers have the same state"},
-	Linearizability: {checkname.Linearizability, Safety, "§8", Outcomes, atEnd, excusedIfDiverged,
+	Linearizability: {checkname.Linearizability, Safety, "§8",
+		Outcomes, atEnd, excusedIfDiverged, wrongResult,
 		"the client history is linearizable (§8)"},
-	Finished: {checkname.Finished, Sanity, noSection, Outcomes, onceSettled, excusedIfDiverged,
+	Finished: {checkname.Finished, Sanity, noSection,
+		Outcomes, onceSettled, excusedIfDiverged, noProgress,
 		"every request finishes (in a run with a healing phase, the liveness check applies " +
 			"instead)"},
-	NoPanic: {checkname.NoPanic, Sanity, noSection, Outcomes, duringRun, excusedIfDiverged,
+	NoPanic: {checkname.NoPanic, Sanity, noSection,
+		Outcomes, duringRun, excusedIfDiverged, wrongResult,
 		"no server panics"},
-	Durability: {checkname.Durability, Rule, "Figure 2", Logs, duringRun, excusedByLoss,
+	Durability: {checkname.Durability, Rule, "Figure 2",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"a server persists its term, vote, and entries before it sends a message that depends on " +
 			"them (Figure 2)"},
-	Monotonic: {checkname.Monotonic, Rule, "Figure 2", Outcomes, duringRun, neverExcused,
+	Monotonic: {checkname.Monotonic, Rule, "Figure 2",
+		Outcomes, duringRun, neverExcused, wrongResult,
 		"the term, commit index, and applied index never decrease (Figure 2)"},
-	VoteOnce: {checkname.VoteOnce, Rule, "§5.2", Logs, duringRun, excusedByLoss,
+	VoteOnce: {checkname.VoteOnce, Rule, "§5.2", Logs, duringRun, excusedByLoss, wrongResult,
 		"a server votes for at most one candidate per term (§5.2)"},
-	VoteUpToDate: {checkname.VoteUpToDate, Rule, "§5.4.1", Logs, duringRun, excusedByLoss,
+	VoteUpToDate: {checkname.VoteUpToDate, Rule, "§5.4.1",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"a server votes only for a candidate whose log is at least as up to date as its own " +
 			"(§5.4.1)"},
-	ElectedByMajority: {checkname.ElectedByMajority, Rule, "§5.2", Logs, duringRun, excusedByLoss,
+	ElectedByMajority: {checkname.ElectedByMajority, Rule, "§5.2",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"a leader is elected by a majority (§5.2)"},
-	CommitOwnTerm: {checkname.CommitOwnTerm, Rule, "§5.4.2", Logs, duringRun, neverExcused,
+	CommitOwnTerm: {checkname.CommitOwnTerm, Rule, "§5.4.2",
+		Logs, duringRun, neverExcused, wrongResult,
 		"a leader never commits an entry from an earlier term by counting replicas (§5.4.2)"},
-	CommitDurable: {checkname.CommitDurable, Rule, "§5.3", Logs, duringRun, excusedByLoss,
+	CommitDurable: {checkname.CommitDurable, Rule, "§5.3",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"a leader commits only entries that a majority has persisted (§5.3)"},
-	CommitVerified: {checkname.CommitVerified, Rule, "§5.3", Logs, duringRun, neverExcused,
+	CommitVerified: {checkname.CommitVerified, Rule, "§5.3",
+		Logs, duringRun, neverExcused, wrongResult,
 		"a follower commits only entries known to match the leader's log (§5.3)"},
-	AppendAgrees: {checkname.AppendAgrees, Rule, "§5.3", Logs, duringRun, excusedByLoss,
+	AppendAgrees: {checkname.AppendAgrees, Rule, "§5.3",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"a follower appends and acknowledges only entries that its leader has, and never deletes " +
 			"such entries (§5.3)"},
-	Sessions: {checkname.Sessions, Safety, "thesis §6.3", Outcomes, duringRun, excusedIfDiverged,
+	Sessions: {checkname.Sessions, Safety, "thesis §6.3",
+		Outcomes, duringRun, excusedIfDiverged, wrongResult,
 		"a retried request takes effect at most once, and no request is rejected without cause " +
 			"(thesis §6.3)"},
-	Validity: {checkname.Validity, Safety, noSection, Outcomes, duringRun, neverExcused,
+	Validity: {checkname.Validity, Safety, noSection,
+		Outcomes, duringRun, neverExcused, wrongResult,
 		"every committed command was sent by a client"},
-	ReadCurrent: {checkname.ReadCurrent, Rule, "thesis §6.4", Logs, duringRun, excusedIfDiverged,
+	ReadCurrent: {checkname.ReadCurrent, Rule, "thesis §6.4",
+		Logs, duringRun, excusedIfDiverged, wrongResult,
 		"a ReadIndex or lease read sees all entries committed before it began (thesis §6.4)"},
-	ChangeInTurn: {checkname.ChangeInTurn, Rule, "thesis §4", Logs, duringRun, excusedByLoss,
+	ChangeInTurn: {checkname.ChangeInTurn, Rule, "thesis §4",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"membership changes happen one at a time, with overlapping majorities (thesis §4)"},
-	Liveness: {checkname.Liveness, Progress, noSection, Outcomes, onceSettled, excusedIfDiverged,
+	Liveness: {checkname.Liveness, Progress, noSection,
+		Outcomes, onceSettled, excusedIfDiverged, noProgress,
 		"after faults heal, the cluster elects a leader, serves requests, and converges in time"},
-	VoteLoyal: {checkname.VoteLoyal, Rule, "thesis §4.2.3", Logs, duringRun, neverExcused,
+	VoteLoyal: {checkname.VoteLoyal, Rule, "thesis §4.2.3",
+		Logs, duringRun, neverExcused, wrongResult,
 		"a server that has recently heard from a leader does not help depose it (leader " +
 			"stickiness, thesis §4.2.3)"},
-	AppendGoesOn: {checkname.AppendGoesOn, Rule, "§5.3", Logs, duringRun, neverExcused,
+	AppendGoesOn: {checkname.AppendGoesOn, Rule, "§5.3", Logs, duringRun, neverExcused, noProgress,
 		"a leader keeps sending each follower its missing entries (§5.3)"},
-	ValidState: {checkname.ValidState, Rule, noSection, Internals, duringRun, excusedByLoss,
+	ValidState: {checkname.ValidState, Rule, noSection,
+		Internals, duringRun, excusedByLoss, wrongResult,
 		"a server's in-memory state is consistent after every step"},
-	LeaderStepsDown: {checkname.LeaderStepsDown, Rule, "thesis §6.2", Logs, duringRun, neverExcused,
+	LeaderStepsDown: {checkname.LeaderStepsDown, Rule, "thesis §6.2",
+		Logs, duringRun, neverExcused, wrongResult,
 		"a leader that loses contact with a majority steps down (CheckQuorum, thesis §6.2)"},
-	TransferCanWin: {checkname.TransferCanWin, Rule, "thesis §3.10", Logs, duringRun, excusedByLoss,
+	TransferCanWin: {checkname.TransferCanWin, Rule, "thesis §3.10",
+		Logs, duringRun, excusedByLoss, wrongResult,
 		"the target of a leadership transfer is an up-to-date voter and starts an election " +
 			"immediately (thesis §3.10)"},
-	KeepsCommitting: {"keeps_committing", Progress, noSection, Logs, duringRun, excusedIfDiverged,
+	KeepsCommitting: {"keeps_committing", Progress, noSection,
+		Logs, duringRun, excusedIfDiverged, noProgress,
 		"the healed servers keep committing under load, even if the others remain faulty (see " +
 			"workload.after_heal)"},
-	IdleRepair: {"idle_repair", Rule, "§5.3", Logs, duringRun, excusedByLoss,
+	IdleRepair: {"idle_repair", Rule, "§5.3", Logs, duringRun, excusedByLoss, noProgress,
 		"a leader brings each follower that responds up to date, even without new requests (§5.3)"},
-	LogBounded: {"log_bounded", Rule, "§7", Internals, duringRun, excusedByLoss,
+	LogBounded: {"log_bounded", Rule, "§7", Internals, duringRun, excusedByLoss, wrongResult,
 		"a log stays within proposals_max, trailing_entries, and retained_max (§7)"},
-	Assertion: {checkname.Assertion, Sanity, noSection, Outcomes, duringRun, neverExcused,
+	Assertion: {checkname.Assertion, Sanity, noSection,
+		Outcomes, duringRun, neverExcused, wrongResult,
 		"the implementation's own assertions hold"},
 }
 
@@ -203,3 +238,8 @@ func (c Check) NeedsLog() bool { return Needs(c) >= Logs }
 
 // NeedSettling returns the checks that apply only if the cluster has time to settle.
 func NeedSettling() Set { return checksWith(func(r row) bool { return r.decided == onceSettled }) }
+
+// LacksProgress reports whether v is a lack of progress rather than a wrong result.
+func LacksProgress(v *Violation) bool {
+	return v.Category() == Progress || v.Check.row().symptom == noProgress
+}

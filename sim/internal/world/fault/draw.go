@@ -25,11 +25,11 @@ func (d *sampler) faults(list []Fault, kind Kind) []Fault {
 		return d.partition(list)
 	case Kind(record.TransferLeader):
 		return d.transfer(list)
-	case Kind(record.AddNode), Kind(record.RemoveNode), Kind(record.ReplaceNode),
-		Kind(record.Promote), Kind(record.Demote):
-		return d.changeMembership(list, record.Verb(kind))
 	}
 	f := Fault{Do: record.Verb(kind), At: d.now}
+	if f.Do.ChangesMembership() {
+		return d.changeMembership(list, f.Do)
+	}
 	if f.Do.Lasts() {
 		f.For = d.length()
 	}
