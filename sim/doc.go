@@ -17,7 +17,7 @@
 //	sim/internal/vtime/queue.go        the event queue; key.go defines the total order of events
 //	sim/internal/random/random.go      the PRNG, keyed by seed, identity, ordinal, and purpose
 //	sim/internal/world/server/step.go  steps a driver; act.go executes its output action by action
-//	raft/raft.go                       Node.Step: input in, output out, no I/O
+//	raft/raft.go                       the body of Node.Step: input in, output out, no I/O
 //
 // # The path of a request
 //
@@ -45,7 +45,8 @@
 // # Layers
 //
 // A package imports only from lower layers and from its own top directory; layers_test.go enforces
-// this. Names without a sim/ prefix are in sim/internal, except raft and kv.
+// this. Names without a sim/ prefix are in sim/internal, except raft and kv. Most packages import
+// only raft/api, which defines Raft's types, and not the protocol.
 //
 //	 1  raft, kv, vtime, random, text    the protocol, the store, the clock, and the PRNG
 //	 2  sim/record, sim/guest            records; the interface for other implementations

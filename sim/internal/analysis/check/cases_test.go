@@ -176,9 +176,9 @@ func testCases(t *testing.T, cases []twinCase, checkScript func([]record.Record)
 	}
 }
 
-// TestEachJudgeConvictsAlone checks that, for each check, some script violates that check and no
+// TestEachCheckFailsAlone checks that, for each check, some script violates that check and no
 // other. It skips the checks whose violations are not detected by Observe.
-func TestEachJudgeConvictsAlone(t *testing.T) {
+func TestEachCheckFailsAlone(t *testing.T) {
 	alone := SetOf(Linearizability, ValidState) // not detected by Observe
 	all := slices.Concat(propertyCases, invariantCases, sessionCases, validityCases, readCases,
 		livenessCases, resourceCases)
@@ -191,7 +191,7 @@ func TestEachJudgeConvictsAlone(t *testing.T) {
 	}
 	for _, c := range Checks() {
 		if !alone.Has(c) {
-			t.Errorf("no story fails %v alone", c)
+			t.Errorf("no record sequence violates only %v", c)
 		}
 	}
 }
@@ -218,9 +218,9 @@ func TestOnlyTheFirstViolationOfACheckIsKept(t *testing.T) {
 	}
 }
 
-// TestAJudgeThatIsOffIsSilent checks that a disabled check reports no violation and has the status
+// TestDisabledCheckIsSilent checks that a disabled check reports no violation and has the status
 // Off.
-func TestAJudgeThatIsOffIsSilent(t *testing.T) {
+func TestDisabledCheckIsSilent(t *testing.T) {
 	for _, v := range propertyCases {
 		testOff(t, v, v.fails|invariants|noClients)
 	}

@@ -8,8 +8,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// TestLemmaVerdicts checks the pairs of good and bad scripts (see [twinCase]) for the invariants.
-func TestLemmaVerdicts(t *testing.T) { testCases(t, invariantCases, checkServers) }
+// TestInvariantVerdicts checks the pairs of good and bad scripts (see [twinCase]) for the invariants.
+func TestInvariantVerdicts(t *testing.T) { testCases(t, invariantCases, checkServers) }
 
 // invariantCases covers the invariants. They are all enabled, so the scripts include every message
 // and write. Where a check has an exemption for correct behavior, the good script exercises it.
