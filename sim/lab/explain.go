@@ -16,6 +16,7 @@ import (
 
 // An explanation holds the facts about a violation that the checker cannot see or does not keep.
 type explanation struct {
+	vocab  *vocabulary.Vocabulary
 	steps  []serverStep
 	cause  *serverStep   // the element of steps that caused the violation, or nil
 	state  inspect.State // after the event of the violation
@@ -51,7 +52,8 @@ func (r *Result) Explain(s *scenario.Scenario) {
 	w = new(world.World)
 	w.Reset(&s.Cluster, r.Seed, func(rec *record.Record) { stores.copyContents(rec, w) })
 	e.describeSteps(w, s)
-	e.stores, r.explanation = stores.difference(vocabulary.Of(s.Cluster.Server.Protocol)), e
+	e.vocab = vocabulary.Of(s.Cluster.Server.Protocol)
+	e.stores, r.explanation = stores.difference(e.vocab), e
 }
 
 // describeSteps runs w, which has not started, through the steps, and describes each of them.
@@ -95,7 +97,7 @@ func (r *Result) Evidence(width int) string {
 	width = text.FitWidth(width)
 	var b strings.Builder
 	b.WriteString(text.Paragraph(width, "Last steps before the violation (a log position is "+
-		"index/"+vocabulary.Of(r.Protocol).Term+"):"))
+		"index/"+e.vocab.Term+"):"))
 	for i := range e.steps {
 		s := &e.steps[i]
 		label := fmt.Sprintf("%11v  %-3v", s.at, s.server)
