@@ -12,11 +12,23 @@ var files embed.FS
 
 const extension = ".toml"
 
-// Names returns the sorted names of the built-in scenarios, excluding [Studies].
-func Names() []string {
-	names, _ := list(".")
+// Names returns the sorted names of the built-in scenarios, excluding [Stress] and [Studies].
+func Names() (names []string) {
+	all, _ := list(".")
+	for _, name := range all {
+		if name != Stress {
+			names = append(names, name)
+		}
+	}
 	return names
 }
+
+// Stress is the name of the recommended search for bugs. Unlike the other scenarios, it generates a
+// different cluster, workload, and set of faults from each seed.
+const Stress = "stress"
+
+// All returns the names of all built-in scenarios: [Stress], [Names], and [Studies].
+func All() []string { return append(append([]string{Stress}, Names()...), Studies()...) }
 
 // Studies returns the names of the built-in scenarios for sim study, sorted by directory and then
 // by name.
@@ -32,9 +44,9 @@ func Studies() (names []string) {
 // Canary is the name of the scenario that must fail.
 const Canary = "canary"
 
-// Storms returns the names of the stress scenarios, which search for unanticipated bugs with small
-// clusters and short runs. Each targets a different part of Raft, except the last, which targets
-// all parts at once.
+// Storms returns the names of the scenarios that inject frequent faults into small, fixed
+// clusters. Each targets a different part of Raft, except the last, which targets all parts at
+// once.
 func Storms() []string {
 	return []string{
 		"disk-storm", "election-storm", "learner-storm", "lease-storm", "log-storm",

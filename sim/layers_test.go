@@ -13,7 +13,7 @@ var layers = [][]string{
 	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile", "gobuild"},
 	{"encoding", "vocabulary"},
 	{"analysis"},
-	{"world", "render"},
+	{"world", "render", "space"},
 	{"sim/scenario", "inspect"},
 	{"sim/lab", "generator"},
 	{"batch", "viewer"},

@@ -192,7 +192,7 @@ func sim(sh *shell, args []string) (code int) {
 		name, _, _ := cutSeed(args[0])
 		sh.tell("sim: %q is not a command, file, or built-in scenario%s; see sim help and sim list",
 			args[0], text.DidYouMean(name, slices.Concat(namesOf(commands()),
-				scenarios.Names(), scenarios.Studies())))
+				scenarios.All())))
 		return exitInvalid
 	}
 	return c.execute(sh, rest)

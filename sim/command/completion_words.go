@@ -209,7 +209,7 @@ func strategies() (found []suggestion) {
 
 // builtIns returns the names of the built-in scenarios, each followed by ending.
 func builtIns(ending string) (found []suggestion) {
-	for _, name := range slices.Concat(scenarios.Names(), scenarios.Studies()) {
+	for _, name := range scenarios.All() {
 		found = append(found, suggestion{name + ending, describeScenario(name)})
 	}
 	return found

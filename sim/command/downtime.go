@@ -46,6 +46,9 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	} else if s, err = load(name, set); err == nil {
 		s, err = load(name, append(set, downtime.Crash(s.Scenario)...))
 	}
+	if err == nil {
+		err = requireFixed(s)
+	}
 	if err != nil {
 		return exitInvalid, err
 	}

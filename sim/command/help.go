@@ -91,7 +91,7 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 		define(m.String(), "Coverage point "+m.String(), m.About(),
 			`Use it in [expect] or in a fault's "when" key. See sim help marks.`)
 	}
-	for _, name := range slices.Concat(scenarios.Names(), scenarios.Studies()) {
+	for _, name := range scenarios.All() {
 		define(name, "Built-in scenario "+name, describeScenario(name),
 			"To see its settings, run sim explain "+name+".")
 	}

@@ -20,14 +20,18 @@ The word "run" is optional.
 
 {flags}
 `,
-	"sweep": `    sim sweep leader-crash partition -seeds 1-10000
+	"sweep": `    sim sweep stress -budget 1m
+    sim sweep leader-crash partition -seeds 1-10000
 
 Sweep runs scenarios with many seeds on all CPUs, groups similar failures, and reports coverage. The
 report does not depend on the number of workers or machines, or on interruptions.
 
+To search for bugs, sweep stress. Each of its seeds generates a different cluster, workload, and set
+of faults, using only what the implementation supports. A key that you -set keeps its value.
+
 A sweep starts with a self-test, a scenario that must fail. If no check detects that failure, the
-sweep is invalid. The name "all" selects every built-in scenario except the self-test and the
-studies; with another protocol, it selects only those that the protocol supports.
+sweep is invalid. The name "all" selects every built-in scenario except stress, the self-test,
+and the studies; with another protocol, it selects only those that the protocol supports.
 
 {flags}
 
@@ -161,7 +165,7 @@ To follow event 120 in a debugger, run this in the source tree:
     (dlv) continue
 `,
 	"shrink": `    sim shrink results/latest -o case.toml
-    sim shrink chaos@7381
+    sim shrink stress@7381
 
 Shrink reduces a failing run to a minimal scenario that violates the same check on the same kind of
 trace record. RUN is the directory of a saved run, or SCENARIO@SEED. Shrink removes faults,
@@ -177,7 +181,7 @@ If interrupted, shrink prints the smallest scenario found so far. If a scenario 
 fail now passes, shrink tries similar runs to find out whether the bug is fixed or only hidden.
 `,
 	"cause": `    sim cause results/latest
-    sim cause chaos@7381
+    sim cause stress@7381
 
 Cause finds the faults and settings that a failure depends on. RUN is the directory of a saved run,
 or SCENARIO@SEED. Cause shrinks the run, prints the minimal scenario, and then reruns it with each

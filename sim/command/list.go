@@ -20,9 +20,11 @@ var scenarioGroups = []struct {
 	names string // separated by white space
 }{
 	{`Start here (run one with "sim NAME")`,
-		`default leader-crash partition split-vote chaos`},
-	{`Stress scenarios (run many seeds with "sim sweep NAME")`,
-		`election-storm log-storm disk-storm lease-storm learner-storm membership-storm
+		`default leader-crash partition split-vote`},
+	{`Search for bugs (run "sim sweep stress -budget 1m")`,
+		`stress`},
+	{"Random faults in a fixed cluster",
+		`chaos election-storm log-storm disk-storm lease-storm learner-storm membership-storm
 		operator-storm rewrite-storm squall`},
 	{"Elections and leadership",
 		`cold-start failover paused-leader poor-log disruptive-server deaf-server mixed-options
@@ -71,29 +73,29 @@ func (o *listOptions) flags() []flagDefinition {
 		{"set", "KEY=VALUE", &o.set, "",
 			`list only the scenarios that accept this override, such as protocol=raft.wasm`},
 		{"q", "", &o.quiet, "",
-			`print only names, ungrouped and without the scenarios for sim study, as in: sim sweep
-			$(sim list -q)`},
+			`print only names, ungrouped and without stress and the scenarios for sim study, as in:
+			sim sweep $(sim list -q)`},
 	}
 }
 
 // run lists the built-in scenarios that match words.
 func (o *listOptions) run(sh *shell, words []string) (int, error) {
 	names := scenariosAbout(words, scenarios.Names())
-	studies := scenariosAbout(words, scenarios.Studies())
-	if len(names)+len(studies) == 0 {
+	others := scenariosAbout(words, append(scenarios.Studies(), scenarios.Stress))
+	if len(names)+len(others) == 0 {
 		return exitInvalid, fmt.Errorf("no built-in scenario matches %q; see sim list",
 			strings.Join(words, " "))
 	}
 	names, without := scenariosWith(o.set, names)
-	studies, more := scenariosWith(o.set, studies)
-	if without = append(without, more...); len(names)+len(studies) == 0 {
+	others, more := scenariosWith(o.set, others)
+	if without = append(without, more...); len(names)+len(others) == 0 {
 		return exitInvalid, fmt.Errorf("no built-in scenario qualifies: %s", without[0])
 	}
 	if !o.quiet {
 		for _, why := range without {
 			sh.tell("skipping %s", why)
 		}
-		all := slices.Concat(names, studies)
+		all := slices.Concat(names, others)
 		return exitPass, listScenarios(sh.stdout, all, cmp.Or(sh.width, text.Width))
 	}
 	_, err := fmt.Fprintln(sh.stdout, strings.Join(names, "\n"))

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +9,7 @@ import (
 
 // TestDescriptionsAreWholeSentences checks the descriptions that sim list extracts from the scenarios.
 func TestDescriptionsAreWholeSentences(t *testing.T) {
-	for _, name := range slices.Concat(scenarios.Names(), scenarios.Studies()) {
+	for _, name := range scenarios.All() {
 		about := describeScenario(name)
 		if !strings.HasSuffix(about, ".") && !strings.HasSuffix(about, "?") || strings.Count(about, " ") < 5 {
 			t.Errorf("%s is described as %q", name, about)
@@ -29,7 +28,7 @@ func TestEveryScenarioHasOneGroup(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range slices.Concat(scenarios.Names(), scenarios.Studies()) {
+	for _, name := range scenarios.All() {
 		if groups[name] != 1 {
 			t.Errorf("%s is in %d groups, want 1; edit scenarioGroups in list.go", name, groups[name])
 		}

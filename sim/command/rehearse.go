@@ -134,6 +134,9 @@ func (o *rehearseOptions) run(sh *shell, operands []string) (code int, err error
 	}
 	source := scenarioOptions{setOptions: o.setOptions, scenario: operands[0]}
 	plan, set, err := o.loadPlan(sh, &source)
+	if err == nil {
+		err = requireFixed(plan)
+	}
 	if err != nil {
 		return exitInvalid, err
 	}

@@ -82,6 +82,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 	if !fresh {
 		seed = *s.Seed
 	}
+	s = s.ForSeed(seed)
 	var sinks sinks
 	if o.trace != "" {
 		err := sinks.addTrace(o.trace, out, results.HeaderOf(s, seed))

@@ -263,6 +263,15 @@ func load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 	return s, err
 }
 
+// requireFixed returns an error if s stands for a different scenario with each seed.
+func requireFixed(s scenario.Resolved) error {
+	if s.Generates() {
+		return fmt.Errorf("%s generates a different cluster for each seed; use a scenario that "+
+			"describes one cluster", text.Line(s.Name))
+	}
+	return nil
+}
+
 // isSavedRun reports whether name refers to a results directory. A built-in scenario takes
 // precedence over a directory of the same name that contains no result file.
 func isSavedRun(name string) bool {

@@ -13,6 +13,7 @@ import (
 	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
@@ -41,7 +42,8 @@ func (o *sweepOptions) flags() []flagDefinition {
 		o.workersFlag(),
 		{"budget", "T", &o.budget, "",
 			`stop starting new runs after this duration, such as 10m. If any seeds are left, the
-			sweep is inconclusive`},
+			sweep is inconclusive. A sweep of stress instead ends normally, and has no last seed
+			unless you give -seeds`},
 		{"max-failures", "N", &o.maxFailures, "",
 			`stop at the Nth failure, counted in scenario and seed order`},
 		{"shard", "I/N", &o.shard, "1/1",
@@ -81,6 +83,9 @@ func (o *sweepOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	w := o.runner()
 	plan, err := w.plan(sh, operands)
+	if err == nil && plan.OpenEnded && w.budget == 0 && plan.Seeds.Count() == campaign.MaxSeeds {
+		err = errors.New("this sweep has no last seed; add -budget, such as -budget 1m")
+	}
 	if err != nil {
 		return exitInvalid, err
 	}
@@ -110,6 +115,7 @@ func (w *sweepRunner) plan(sh *shell, operands []string) (p sweep.Plan, err erro
 	if resumed != nil && !w.given("max-failures") {
 		p.MaxFailures = resumed.MaxFailures
 	}
+	p.OpenEnded = resumed != nil && resumed.OpenEnded
 	set, err := w.assignments(sh)
 	if err != nil {
 		return p, err
@@ -130,7 +136,15 @@ func (w *sweepRunner) plan(sh *shell, operands []string) (p sweep.Plan, err erro
 	if i := slices.Index(operands, allScenarios); i >= 0 {
 		operands = slices.Replace(slices.Clone(operands), i, i+1, sh.passingScenarios(set)...)
 	}
-	return p, addSubjects(&p, operands, set)
+	if err := addSubjects(&p, operands, set); err != nil || resumed != nil {
+		return p, err
+	}
+	// With several scenarios, the first would use the whole budget.
+	p.OpenEnded = w.budget > 0 && len(p.Subjects) == 1 && p.Subjects[0].Scenario.Generates()
+	if p.OpenEnded && !w.given("seeds") {
+		p.Seeds, err = campaign.ParseSeeds(fmt.Sprintf("1-%d", uint64(campaign.MaxSeeds)))
+	}
+	return p, err
 }
 
 // passingScenarios returns the built-in scenarios that are expected to pass. If the overrides in
@@ -180,6 +194,9 @@ func runCanary(name string) sweep.Canary {
 // execute runs the remaining seeds, prints the report, and returns the exit code.
 func (w *sweepRunner) execute(sh *shell, r *sweep.Report) (int, error) {
 	_, planned := r.Done()
+	if r.Plan().(*sweep.Plan).OpenEnded {
+		planned = 0
+	}
 	p := progress{planned: planned, failures: r.Failures, noFailureLimit: w.maxFailures == 0}
 	return w.runCampaign(sh, r, &r.Lines, p, func() int { return w.conclude(sh, r) })
 }

@@ -41,6 +41,7 @@ var Fingerprinted = []string{
 	"marker",
 	"random",
 	"render/timeline",
+	"space",
 	"stats",
 	"stored",
 	"sysinfo",

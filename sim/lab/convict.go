@@ -18,6 +18,7 @@ type Conviction struct {
 // maxEvents events have been processed. It polls for violations, so the run may continue for up to
 // 200 events after the first one.
 func (l *Lab) Convict(s *scenario.Scenario, seed, maxEvents uint64) Conviction {
+	s = s.ForSeed(seed)
 	l.begin(s, nil)
 	l.resetWorld(s, seed)
 	return l.runToViolation(0, maxEvents)
@@ -26,6 +27,7 @@ func (l *Lab) Convict(s *scenario.Scenario, seed, maxEvents uint64) Conviction {
 // ConvictAnew is like [Lab.Convict], but after the given event it derives all further randomness
 // from newSeed. See [world.World.Reseed].
 func (l *Lab) ConvictAnew(s *scenario.Scenario, seed, event, newSeed, maxEvents uint64) Conviction {
+	s = s.ForSeed(seed)
 	l.begin(s, nil)
 	l.resetWorld(s, seed)
 	if event > 0 {

@@ -8,9 +8,9 @@ import (
 // Drawn returns a copy of s with the random choices for the given seed filled in. It replaces each
 // range with the sampled value, and the nemesis (the random fault generator) with the faults that
 // it generated. Running the copy with the same seed produces the same trace hash. If s has no such
-// random choices, Drawn returns s itself.
+// random choices, Drawn returns the result of [scenario.Scenario.ForSeed].
 func (l *Lab) Drawn(s *scenario.Scenario, seed uint64) *scenario.Scenario {
-	if !s.Cluster.Draws() {
+	if s = s.ForSeed(seed); !s.Cluster.Draws() {
 		return s
 	}
 	l.resetUnobserved(s, seed)

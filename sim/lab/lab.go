@@ -77,6 +77,7 @@ type Unread struct {
 // Run runs the scenario with the given seed, checks the run, and returns the result. If sink is not
 // nil, it receives every record.
 func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) Result {
+	s = s.ForSeed(seed)
 	l.begin(s, sink)
 	l.resetWorld(s, seed)
 	ending := l.world.Run()

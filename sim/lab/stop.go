@@ -65,6 +65,7 @@ type Walk struct {
 // Walk starts a run of the scenario with the given seed, paused before the first event. If sink is
 // not nil, it receives every record.
 func (l *Lab) Walk(s *scenario.Scenario, seed uint64, sink record.Sink) *Walk {
+	s = s.ForSeed(seed)
 	l.begin(s, sink)
 	l.resetWorld(s, seed)
 	return &Walk{lab: l, scenario: s, seed: seed}

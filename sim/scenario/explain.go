@@ -26,8 +26,11 @@ func Of(settings []Setting) (*Scenario, error) { return Parse("", versioned(toml
 func versioned(file []byte) []byte { return append([]byte(VersionLine()), file...) }
 
 // TOML returns the scenario as a self-contained file with every default written out. Parsing the
-// file yields the same scenario.
+// file yields the same scenario. If [Scenario.Generates] reports true, the file has no defaults.
 func (s *Scenario) TOML() []byte {
+	if s.Generates() {
+		return append(s.moduleRemark(), versioned(s.template.file())...)
+	}
 	return append(s.moduleRemark(), versioned(toml.File(s.Settings()))...)
 }
 
@@ -69,7 +72,13 @@ func (s *Scenario) Short(named ...string) []byte {
 }
 
 // Explain is like [Scenario.TOML], but annotates each value with its origin.
-func (r Resolved) Explain() []byte { return versioned(toml.Explained(r.written().Settings)) }
+func (r Resolved) Explain() []byte {
+	if r.Generates() {
+		return append([]byte("# Each seed generates the other keys. To see them, add a seed.\n"),
+			r.TOML()...)
+	}
+	return versioned(toml.Explained(r.written().Settings))
+}
 
 // written returns a writer that holds all settings of r with their origins.
 func (r Resolved) written() *toml.Writer {

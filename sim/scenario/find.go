@@ -49,12 +49,10 @@ func Named(name string) (Input, error) {
 		name, suggestScenario(name))
 }
 
-func builtIns() []string { return slices.Concat(scenarios.Names(), scenarios.Studies()) }
-
 // suggestScenario returns a "did you mean" suffix that names the file or built-in scenario most
 // similar to name, or "" if there is none.
 func suggestScenario(name string) string {
-	builtIn := builtIns()
+	builtIn := scenarios.All()
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(name), "*.toml"))
 	return cmp.Or(
 		text.DidYouMean(filepath.Clean(name), slices.Concat(builtIn, files)),

@@ -21,6 +21,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
@@ -52,6 +53,8 @@ type Scenario struct {
 
 	tables         []string // see Has
 	impliedSilence bool     // SilentCrashes is implied by the file's simulation version
+	generate       bool
+	template       *template // nil unless generate is set
 }
 
 // Has reports whether the scenario's file defines the named top-level table, such as workload. TOML
@@ -159,6 +162,8 @@ type Input struct {
 	// Open returns the contents of a file that the scenario refers to. If Open is nil, the scenario
 	// cannot refer to files of measurements.
 	Open func(path string) ([]byte, error)
+
+	generated bool // Data comes from [Scenario.Generate], so it is small
 }
 
 // A Resolved scenario has a value for every key, and records the origin of each value.
@@ -176,7 +181,8 @@ func (r Resolved) Says(table, key string) bool {
 }
 
 // Read parses and validates a scenario, using defaults for the keys that the input omits. If the
-// input is invalid, the error is an [*Error] that lists the problems.
+// input is invalid, the error is an [*Error] that lists the problems. If the input sets both
+// "generate" and a seed, Read returns the scenario that is generated from that seed.
 func Read(in Input) (Resolved, error) {
 	fail := func(format string, args ...any) (Resolved, error) {
 		return Resolved{}, &toml.Error{Mistakes: []toml.Mistake{{
@@ -188,11 +194,12 @@ func Read(in Input) (Resolved, error) {
 	}
 	_, shrunk := marker.ReleasedShrinkCheck(in.Data)
 	read := parseState{
-		open: in.Open, builtIn: isBuiltIn(&in), shrunk: shrunk,
+		open: in.Open, builtIn: !in.generated && isBuiltIn(&in), shrunk: shrunk,
 		measurements: map[measurementSource]*measurement{},
 	}
 	r := toml.Reader{Top: toml.FormOf(schema).Members, Hint: otherShape, Into: &read}
 	root := r.Open(in.Name, in.Data)
+	var fixed []string
 	if root != nil {
 		if !read.builtIn {
 			read.saved = inferSaved(in.Data, root)
@@ -204,6 +211,9 @@ func Read(in Input) (Resolved, error) {
 		})
 		r.CheckOverridden(root, in.Set, func() { read.readDocument(&r, root) })
 		r.Assign(root, in.Set)
+		if root.Child(generateKey) != nil {
+			fixed = fixedLines(root)
+		}
 		fitProtocol(&r, root)
 		fitDuration(&r, root)
 		read.readDocument(&r, root)
@@ -215,8 +225,19 @@ func Read(in Input) (Resolved, error) {
 		return Resolved{}, err
 	}
 	s := read.finish(in.Name, root)
+	if in.generated {
+		return Resolved{Scenario: s, root: root}, nil
+	}
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
+	}
+	if s.generate {
+		s.template = newTemplate(s, &in, fixed)
+	}
+	if s.generate && s.Seed != nil {
+		generated, _ := s.Generate(space.Seeded(*s.Seed))
+		generated.Seed = s.Seed
+		return generated, nil
 	}
 	if read.saved.MayHaveFailed() || read.saved.Hash != "" {
 		read.saved.Overridden = changesRun(&in, s)
@@ -276,9 +297,10 @@ func (in *parseState) readDocument(r *toml.Reader, root *toml.Node) {
 // stateOf returns the parse state of r.
 func stateOf(r *toml.Reader) *parseState { return r.Into.(*parseState) }
 
-// Seeded returns a shallow copy of the scenario with the given seed. Runs are saved in this form.
+// Seeded returns a shallow copy of [Scenario.ForSeed] with the given seed. Runs are saved in this
+// form.
 func (s *Scenario) Seeded(seed uint64) *Scenario {
-	seeded := *s
+	seeded := *s.ForSeed(seed)
 	seeded.Seed = &seed
 	return &seeded
 }

@@ -42,6 +42,7 @@ var schema = []toml.Field[Scenario]{
 		"the random seed; -seed overrides it, and without either a random one is used", seed,
 		func(s *Scenario) **uint64 { return &s.Seed }).
 		WithAliases("random_seed"),
+	generateField,
 	toml.Key("duration", `"60s"`,
 		"the simulated time at which faults heal if the run has not finished yet; the cluster "+
 			"must then converge",

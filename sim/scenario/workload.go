@@ -32,6 +32,11 @@ var workloadFields = []toml.Field[Scenario]{
 		"open-loop load: requests arrive at a fixed mean rate, regardless of responses", arrivals,
 		func(s *Scenario) *client.Arrivals { return &s.Cluster.Client.Arrivals }).
 		WithAliases("arrival", "open_loop", "rate"),
+	toml.Key("bursts", "",
+		"alternate between bursts of requests and idle periods", bursts,
+		func(s *Scenario) *client.Bursts { return &s.Cluster.Client.Bursts }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.Bursts != client.Bursts{} }).
+		WithAliases("idle", "burst"),
 	toml.Key("lanes_max", "100",
 		"the maximum number of outstanding requests per client under open-loop load (arrivals)",
 		toml.Integer[uint32](1, 1000),
@@ -137,6 +142,15 @@ var mix = toml.WithSchema(toml.JSONSchema{"not": allZero()}, toml.TableOf([]toml
 }, func(r *toml.Reader, n *toml.Node, m *client.Mix) bool {
 	return *m != (client.Mix{}) || r.Refuse(n, "at least one positive weight")
 }))
+
+// bursts parses {length, pause}.
+var bursts = toml.TableOf([]toml.Field[client.Bursts]{
+	toml.Required(toml.Key("length", "", "how long clients send requests", positive,
+		func(b *client.Bursts) *vtime.Duration { return &b.Length })),
+	toml.Required(toml.Key("pause", "", "how long clients then begin no request; a request "+
+		"that is due meanwhile is sent when the next burst begins", positive,
+		func(b *client.Bursts) *vtime.Duration { return &b.Pause })),
+}, nil)
 
 // arrivalParams holds the parameters of arrivals as they appear in a file.
 type arrivalParams struct {

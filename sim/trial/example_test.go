@@ -7,5 +7,5 @@ import (
 )
 
 func TestMyRaft(t *testing.T) {
-	trial.Run(t, trial.Seeds(1, 100), "chaos", "partition", "testdata/mine.toml")
+	trial.Run(t, trial.Seeds(1, 1000), "stress", "testdata/mine.toml")
 }

@@ -82,8 +82,9 @@ func (settings Settings) parse(t *testing.T) []scenario.Assignment {
 	return set
 }
 
-// Draw draws a random scenario, including its seed. The scenario has up to 7 initial servers and 2
-// seconds of faults. It contains no operator errors, so every correct implementation passes it.
+// Draw draws a random scenario, including its seed. The scenario has up to 7 initial servers, and
+// comes from the same space as the runs of [Stress]. It contains no operator errors, so every
+// correct implementation passes it.
 func (g *Generator) Draw(t *rapid.T) *scenario.Scenario {
 	t.Helper()
 	if t.Name() != g.t.Name() {

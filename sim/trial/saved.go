@@ -112,7 +112,7 @@ func holdsOther(path string, s *scenario.Scenario) bool {
 // failingScenario returns a scenario that reproduces a failed run. It includes the seed, and the
 // settings and faults that the run chose at random.
 func failingScenario(s *scenario.Scenario, failed *lab.Result) *scenario.Scenario {
-	drawn := s
+	drawn := s.ForSeed(failed.Seed)
 	if failed.Stuck == "" { // a second run would hang too
 		drawn = new(lab.Lab).Drawn(s, failed.Seed)
 	}

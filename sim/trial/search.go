@@ -13,10 +13,17 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// search runs a scenario with each seed, and saves and reports the first run that fails.
-func search(t *testing.T, s *scenario.Scenario, seeds Range, saved failureDir) {
+// search runs a scenario with each seed, and saves and reports the first run that fails. If the
+// budget is not 0, the seeds that are left when it ends need not run.
+func search(
+	t *testing.T, s *scenario.Scenario, seeds Range, budget time.Duration, saved failureDir,
+) {
 	t.Helper()
-	failed, ran, events := firstFailure(s, seeds, stopTime(t))
+	end := stopTime(t)
+	if spent := time.Now().Add(budget); budget > 0 && (end.IsZero() || spent.Before(end)) {
+		end = spent
+	}
+	failed, ran, events := firstFailure(s, seeds, end)
 	switch {
 	case failed != nil:
 		failing := failingScenario(s, failed)
@@ -27,6 +34,10 @@ func search(t *testing.T, s *scenario.Scenario, seeds Range, saved failureDir) {
 		}
 		t.Errorf("%sThis run passes when it is repeated. The code under test is nondeterministic, "+
 			"or keeps state from one run to the next.", verdict(failed))
+	case budget > 0 && ran == 0:
+		t.Errorf("no seed ran; use a longer budget or -timeout")
+	case budget > 0:
+		t.Logf("seeds %d to %d passed (%d events)", seeds.first, seeds.first+ran-1, events)
 	case ran <= seeds.last-seeds.first:
 		t.Errorf("out of time after running %d of %d seeds, with no failures; use fewer seeds "+
 			"or a longer -timeout", ran, seeds.last-seeds.first+1)

@@ -1,14 +1,17 @@
 // Package trial runs simulations from Go tests.
 //
 //	func TestMyRaft(t *testing.T) {
-//		trial.Run(t, trial.Seeds(1, 100), "chaos", "partition", "testdata/mine.toml")
+//		trial.Run(t, trial.Seeds(1, 1000), "stress", "testdata/mine.toml")
 //	}
+//
+// The built-in scenario stress generates a different cluster, workload, and set of faults from each
+// seed. [Stress] runs it for a given time instead.
 //
 // By default the implementation under test is the raftkv/raft that the test is built with. To test
 // a modified copy, add "replace raftkv => ../copy" to your go.mod. To test an implementation that
 // is registered with raftkv/sim/guest, select it by name:
 //
-//	trial.Set("protocol=mine").Run(t, trial.Seeds(1, 100), "chaos")
+//	trial.Set("protocol=mine").Run(t, trial.Seeds(1, 1000), "stress")
 //
 // Select a WebAssembly module by its path, as in protocol=my-raft.wasm; see raftkv/sim/guest/wasm.
 //
@@ -21,8 +24,11 @@
 package trial
 
 import (
+	"math"
 	"testing"
+	"time"
 
+	builtin "raftkv/scenarios"
 	_ "raftkv/sim/guest/wasm" // supports WebAssembly modules
 	"raftkv/sim/scenario"
 )
@@ -61,7 +67,7 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 		t.Fatalf("empty range of seeds: use trial.Seeds(%[2]d, %[1]d)", seeds.first, seeds.last)
 	}
 	if len(scenarios) == 0 {
-		t.Fatal(`no scenario given; pass a file or a built-in name such as "chaos"`)
+		t.Fatal(`no scenario given; pass a file or a built-in name such as "stress"`)
 	}
 	all := make([]scenario.Resolved, len(scenarios))
 	for i, name := range scenarios { // report errors before anything runs
@@ -81,7 +87,7 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 	for i, s := range all {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Helper()
-			search(t, s.Scenario, seeds, saved)
+			search(t, s.Scenario, seeds, 0, saved)
 			if !t.Failed() && s.Saved.MayHaveFailed() {
 				s.Saved.Overridden = false // the settings describe the system under test
 				if s.Seed == nil {
@@ -90,5 +96,33 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 				saved.recheck(t, s, scenarios[i], budgetFor(len(all)))
 			}
 		})
+	}
+}
+
+// Stress searches for bugs, like sim sweep stress -budget. It runs the scenario stress with the
+// seeds 1, 2, and so on, until one fails or the budget ends. With -short, it uses a tenth of the
+// budget. Failures are saved and replayed as in [Run].
+//
+// The number of seeds depends on the machine. For the same runs everywhere, use [Run].
+func Stress(t *testing.T, budget time.Duration) {
+	t.Helper()
+	Set().Stress(t, budget)
+}
+
+// Stress is like the function [Stress], but applies the settings to every run.
+func (settings Settings) Stress(t *testing.T, budget time.Duration) {
+	t.Helper()
+	if budget <= 0 {
+		t.Fatalf("invalid budget %v; want a positive duration, such as time.Minute", budget)
+	}
+	s, err := scenario.Find(builtin.Stress, settings.parse(t)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if testing.Short() {
+		budget = max(1, budget/10)
+	}
+	if saved := failureDirOf(t); saved.run(t) {
+		search(t, s.Scenario, Seeds(1, math.MaxUint64), budget, saved)
 	}
 }

@@ -13,6 +13,7 @@ package random
 //	6           number        Fault        a fault's targets and timing
 //	7           number        Group        another Raft group on the same machines
 //	8           number        Similar      generating a variant of a saved run
+//	9           0             Space        generating a scenario
 //
 // These numbers must never be changed or reused. Zero is not a valid Identity.
 type Identity uint64
@@ -26,6 +27,7 @@ const (
 	faultRange      Identity = 6 << 32
 	groupRange      Identity = 7 << 32
 	similarRange    Identity = 8 << 32
+	spaceRange      Identity = 9 << 32
 )
 
 // Nemesis returns the identity of the nemesis, which generates random faults.
@@ -53,6 +55,9 @@ func Group(number uint32) Identity { return groupRange | Identity(number) }
 
 // Similar returns the identity of the given variant of a saved run.
 func Similar(number uint32) Identity { return similarRange | Identity(number) }
+
+// Space returns the identity of the generator of scenarios.
+func Space() Identity { return spaceRange }
 
 // A Purpose names the decision that a draw is used for. Draws for different purposes are
 // independent, even within one event.

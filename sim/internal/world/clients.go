@@ -90,7 +90,7 @@ func (cs *clients) wake(number, lane uint32, after vtime.Duration) {
 
 // scheduleArrival schedules an open-loop client's next request, if it has one.
 func (cs *clients) scheduleArrival(number uint32) {
-	if gap, ok := cs.byNumber[number].Gap(); ok {
+	if gap, ok := cs.byNumber[number].Gap(cs.recorder.Now()); ok {
 		e := clientEvent{kind: RequestDue, request: server.Request{Client: number}}
 		cs.events.schedule(&e, gap)
 	}

@@ -32,6 +32,9 @@ type Plan struct {
 	campaign.Common
 	// number of failures after which the sweep stops; 0 means no limit
 	MaxFailures uint64 `json:"max_failures"`
+	// true if the sweep searches generated scenarios until a time budget ends, so that the seeds
+	// that have not run are not missing; omitted otherwise
+	OpenEnded bool `json:"open_ended,omitempty"`
 	// result of the self-test, a run in which the checker must detect violations
 	Canary   Canary    `json:"canary"`
 	Subjects []Subject `json:"scenarios"` // the scenarios to run, in order
@@ -132,6 +135,9 @@ func (p *Plan) Traits() []string {
 	for _, s := range p.Subjects {
 		names += " " + s.Name
 		each = append(each, fmt.Sprintf("scenario %s with hash %s", s.Name, s.Hash))
+	}
+	if p.OpenEnded {
+		names += " with -budget"
 	}
 	return append([]string{fmt.Sprintf("-max-failures %d", p.MaxFailures), names}, each...)
 }

@@ -87,10 +87,14 @@ func New(p Plan) *Report {
 	return r
 }
 
-// Done returns the number of runs in the report and the number of runs in the plan.
+// Done returns the number of runs in the report and the number of runs in the plan. An open-ended
+// plan has no more runs than are done.
 func (r *Report) Done() (done, planned uint64) {
 	for i := range r.scenarios {
 		done += r.scenarios[i].runs
+	}
+	if r.plan.OpenEnded {
+		return done, done
 	}
 	return done, r.plan.Count()
 }
@@ -288,8 +292,12 @@ func (p *scenarioReport) markRun(index uint64) {
 }
 
 // missing returns the ranges of p's seeds that have not run, and the total number of those seeds.
-// If the sweep stopped at its failure limit, later seeds do not count as missing.
+// If the sweep stopped at its failure limit, later seeds do not count as missing. If it is
+// open-ended, no seeds do.
 func (r *Report) missing(p *scenarioReport) (gaps []seedRange, count uint64) {
+	if r.plan.OpenEnded {
+		return nil, 0
+	}
 	next := uint64(0)
 	skip := func(until uint64) {
 		if until > next {

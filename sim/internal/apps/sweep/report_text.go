@@ -63,7 +63,7 @@ func (t *textWriter) entry(label, format string, args ...any) {
 }
 
 func (t *textWriter) scenario(r *Report, p *scenarioReport) {
-	fmt.Fprintf(t, "%s, seeds %v", p.subject.Scenario.Name, r.plan.Seeds)
+	fmt.Fprintf(t, "%s, %s", p.subject.Scenario.Name, r.seedsOf(p))
 	if r.plan.Shard != campaign.Unsharded {
 		fmt.Fprintf(t, ", shard %v", r.plan.Shard)
 	}
@@ -73,6 +73,20 @@ func (t *textWriter) scenario(r *Report, p *scenarioReport) {
 		t.summary(r, p)
 	}
 	t.WriteString("\n")
+}
+
+// seedsOf describes the seeds of a scenario: those of the plan or, if the plan is open-ended, those
+// that ran.
+func (r *Report) seedsOf(p *scenarioReport) string {
+	if !r.plan.OpenEnded || p.runs == 0 {
+		return fmt.Sprintf("seeds %v", r.plan.Seeds)
+	}
+	first, last := p.ran[0].first, p.ran[len(p.ran)-1].end-1
+	seeds := fmt.Sprintf("seeds %d-%d", r.plan.at(first).Minor, r.plan.at(last).Minor)
+	if len(p.ran) > 1 {
+		return fmt.Sprintf("%d of the %s", p.runs, seeds)
+	}
+	return seeds
 }
 
 // summary writes the coverage of a scenario's runs and the estimated failure rate.
@@ -110,7 +124,7 @@ func (t *textWriter) statistics(p *scenarioReport) {
 
 // faults writes the number of injected faults, if the scenario has any.
 func (t *textWriter) faults(p *scenarioReport) {
-	if lab.HasFaults(p.subject.Scenario) {
+	if s := p.subject.Scenario; lab.HasFaults(s) || s.Generates() {
 		began := p.marks[coverage.OfKind(record.FaultBegan).String()]
 		t.entry("faults", "%d injected, in %d of %s", began.times, began.runs,
 			text.Count(p.runs, "run"))
@@ -170,6 +184,9 @@ func (t *textWriter) coverage(p *scenarioReport) {
 	if t.Verbose {
 		line += fmt.Sprintf(", %d of %d record kinds", times.Seen(kinds), len(kinds))
 	}
+	if p.subject.Scenario.Generates() && !t.Marks {
+		line += "; -marks lists the others, which are not required"
+	}
 	t.entry("coverage", "%s", line)
 	if t.Marks {
 		t.table(p)
@@ -180,7 +197,8 @@ func (t *textWriter) coverage(p *scenarioReport) {
 			t.entry("not reached", "%s", strings.Join(coverage.Names(never), " "))
 		}
 	}
-	if p.unapplied.Runs > 0 {
+	// Generated faults often have no target, and nobody relies on any one of them.
+	if p.unapplied.Runs > 0 && !p.subject.Scenario.Generates() {
 		t.entry("skipped", "%s", p.unapplied.Describe(int(p.runs)))
 	}
 }

@@ -21,7 +21,7 @@ func (r *Report) Run(o campaign.Options) error {
 		From: r.done, To: r.plan.Count(), At: r.plan.at, Label: r.plan.Label,
 		Read: parseLine,
 		Run: func(sim *timelimit.Lab, at campaign.Position) *Line {
-			s, seed := r.plan.Subjects[at.Major].Scenario, at.Minor
+			s, seed := r.plan.Subjects[at.Major].Scenario.ForSeed(at.Minor), at.Minor
 			// Guests are always hashed, because they are the likely source of nondeterminism.
 			brief := r.Brief && !failed.Load() && s.Cluster.Server.Protocol == ""
 			sim.Unread = lab.Unread{Hash: brief, Patterns: brief}

@@ -169,3 +169,24 @@ func (n *Node) walk(visit func(*Node)) {
 		c.walk(visit)
 	}
 }
+
+// Inline formats the value of n as TOML, with inline tables and arrays.
+func (n *Node) Inline() string {
+	var parts []string
+	for _, c := range n.Children {
+		if n.Shape == Table {
+			parts = append(parts, Quote(c.Key)+" = "+c.Inline())
+		} else {
+			parts = append(parts, c.Inline())
+		}
+	}
+	switch text, isString := n.Value.(string); {
+	case n.Shape == Table:
+		return "{" + strings.Join(parts, ", ") + "}"
+	case n.Shape == Array:
+		return "[" + strings.Join(parts, ", ") + "]"
+	case isString:
+		return Quote(text)
+	}
+	return n.Text
+}

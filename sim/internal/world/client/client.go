@@ -87,7 +87,7 @@ func (c *Client) Think(now vtime.Time) vtime.Duration {
 		return max(0, s.At.Sub(now))
 	}
 	draw := c.stream.Draw(uint64(c.begun), random.ThinkTime)
-	return vtime.Duration(c.config.ThinkTime.Draw(draw))
+	return c.config.Bursts.postpone(now, vtime.Duration(c.config.ThinkTime.Draw(draw)))
 }
 
 // Open-loop requests arrive independently of responses and are queued until a lane is free.
@@ -95,11 +95,12 @@ func (c *Client) Think(now vtime.Time) vtime.Duration {
 // IsOpenLoop reports whether the client issues requests without waiting for responses.
 func (c *Client) IsOpenLoop() bool { return c.openLoop }
 
-// Gap returns the time from the previous arrival, or from the start of the run, to the next
+// Gap returns the time from now, which is the previous arrival or the start of the run, to the next
 // arrival. It returns false if all requests have arrived.
-func (c *Client) Gap() (gap vtime.Duration, ok bool) {
+func (c *Client) Gap(now vtime.Time) (gap vtime.Duration, ok bool) {
 	draw := c.stream.Draw(uint64(c.arrived), random.Arrival)
-	return vtime.Duration(c.config.Arrivals.Gap.Draw(draw)), c.arrived < c.requests
+	gap = c.config.Bursts.postpone(now, vtime.Duration(c.config.Arrivals.Gap.Draw(draw)))
+	return gap, c.arrived < c.requests
 }
 
 // Arrive queues the next request.

@@ -30,6 +30,7 @@ type Config struct {
 	// AfterHeal makes clients send their remaining requests after the cluster heals, until that
 	// many more have been answered.
 	AfterHeal uint32
+	Bursts    Bursts
 
 	// Arrivals makes the load open-loop if its Rate is nonzero: requests are issued regardless of
 	// responses, and ThinkTime is ignored. A client has at most LanesMax open requests and queues
@@ -56,6 +57,22 @@ type Config struct {
 // Mix holds the relative weight of each kind of request. At least one must be nonzero.
 type Mix struct {
 	Put, Get, Delete, Write uint64
+}
+
+// Bursts makes all clients alternate between sending random requests for Length and beginning none
+// for Pause. The zero value never pauses.
+type Bursts struct{ Length, Pause vtime.Duration }
+
+// postpone returns delay, extended so that a request that is due at now+delay avoids the pauses.
+func (b Bursts) postpone(now vtime.Time, delay vtime.Duration) vtime.Duration {
+	if b.Pause == 0 {
+		return delay
+	}
+	period := b.Length + b.Pause
+	if phase := now.Add(delay).Sub(0) % period; phase >= b.Length {
+		return delay + period - phase
+	}
+	return delay
 }
 
 // Arrivals describes the arrival process of open-loop requests.

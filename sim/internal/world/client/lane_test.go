@@ -320,7 +320,7 @@ func TestRequestsThatComeByThemselves(t *testing.T) {
 	}
 	var sum vtime.Duration
 	for number := uint32(0); ; number++ {
-		gap, ok := l.Gap()
+		gap, ok := l.Gap(0)
 		if !ok {
 			if number != 500 || l.Queued() != 499 {
 				t.Errorf("%d came, %d are in line", number, l.Queued())
@@ -376,5 +376,17 @@ func TestKeysByNumberAndValuesBySize(t *testing.T) {
 	}
 	if n := counts["k50"]; n < 25 || n > 100 || len(counts) != 50 {
 		t.Errorf("%d keys, k50 %d times of 3000, want about 60", len(counts), n)
+	}
+}
+
+func TestBurstsPostponeRequests(t *testing.T) {
+	b := Bursts{Length: 10, Pause: 30}
+	for _, c := range []struct {
+		now         vtime.Time
+		delay, want vtime.Duration
+	}{{0, 9, 9}, {0, 10, 40}, {25, 0, 15}, {39, 1, 1}, {45, 20, 35}} {
+		if got := b.postpone(c.now, c.delay); got != c.want {
+			t.Errorf("postpone(%d, %d) = %d, want %d", c.now, c.delay, got, c.want)
+		}
 	}
 }

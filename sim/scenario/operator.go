@@ -1,4 +1,4 @@
-package generator
+package scenario
 
 import (
 	"slices"
@@ -10,14 +10,13 @@ import (
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
-	"raftkv/sim/scenario"
 )
 
 // operatorErrors detects combinations of valid settings and faults under which even a correct Raft
 // implementation can fail a check or fail to recover. Two cases need no entry: keys and fault types
 // that are always unsafe are never generated, and the simulator itself never damages a majority of
 // the disks.
-var operatorErrors = []func(*scenario.Scenario) bool{
+var operatorErrors = []func(*Scenario) bool{
 	hasShortLeases,
 	hasLeasesAndClockJumps,
 	mayFormSecondCluster,
@@ -27,14 +26,14 @@ var operatorErrors = []func(*scenario.Scenario) bool{
 }
 
 // addsOperatorError reports whether s has an operator error that base does not have.
-func addsOperatorError(base, s *scenario.Scenario) bool {
-	return slices.ContainsFunc(operatorErrors, func(has func(*scenario.Scenario) bool) bool {
+func addsOperatorError(base, s *Scenario) bool {
+	return slices.ContainsFunc(operatorErrors, func(has func(*Scenario) bool) bool {
 		return has(s) && !has(base)
 	})
 }
 
 // hasShortLeases reports whether clocks can drift by more than leases allow for.
-func hasShortLeases(s *scenario.Scenario) bool {
+func hasShortLeases(s *Scenario) bool {
 	warning, _ := s.ShortLeases()
 	return warning != ""
 }
@@ -42,7 +41,7 @@ func hasShortLeases(s *scenario.Scenario) bool {
 // hasLeasesAndClockJumps reports whether s uses leases and also lists a fault that makes a clock
 // jump. The nemesis need not be checked, because it never causes clock jumps while leases are in
 // use.
-func hasLeasesAndClockJumps(s *scenario.Scenario) bool {
+func hasLeasesAndClockJumps(s *Scenario) bool {
 	c := &s.Cluster
 	leases := c.Server.Reads == server.ReadLease || c.Ranges.Reads.Max >= int64(server.ReadLease)
 	return leases && slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
@@ -52,7 +51,7 @@ func hasLeasesAndClockJumps(s *scenario.Scenario) bool {
 
 // mayFormSecondCluster reports whether a server can restart after force_new_cluster has removed it
 // from the cluster. Such a server would still use the old configuration.
-func mayFormSecondCluster(s *scenario.Scenario) bool {
+func mayFormSecondCluster(s *Scenario) bool {
 	c := &s.Cluster
 	for _, forced := range c.Faults {
 		if forced.Do != record.ForceCluster {
@@ -70,7 +69,7 @@ func mayFormSecondCluster(s *scenario.Scenario) bool {
 
 // reinstallsSurvivor reports whether s erases the disk of the server that a force_new_cluster fault
 // keeps. That can erase the forced configuration, even before the server's first write.
-func reinstallsSurvivor(s *scenario.Scenario) bool {
+func reinstallsSurvivor(s *Scenario) bool {
 	var survivors, reinstalled raft.ServerSet
 	for _, f := range s.Cluster.Faults {
 		switch f.Do {
@@ -108,7 +107,7 @@ func mayRestartAfter(f *fault.Fault, survivor raft.ServerSet, at vtime.Time) boo
 // overloadsDisks reports whether retries from open-loop clients can arrive faster than a server can
 // write them, if each needs its own sync. The backlog then persists after all faults have ended,
 // and the run takes millions of events.
-func overloadsDisks(s *scenario.Scenario) bool {
+func overloadsDisks(s *Scenario) bool {
 	c := &s.Cluster
 	serial := c.Server.Disk.Serial || c.Ranges.Serial.Max != 0
 	if c.Client.Arrivals.Rate == 0 || c.Client.Retry == 0 || c.Server.GroupCommit && !serial {
@@ -127,7 +126,7 @@ func overloadsDisks(s *scenario.Scenario) bool {
 
 // needsMissingFeature reports whether a per-server option needs a feature that the implementation
 // lacks. Package scenario checks this only for cluster-wide options.
-func needsMissingFeature(s *scenario.Scenario) bool {
+func needsMissingFeature(s *Scenario) bool {
 	c := &s.Cluster
 	p, isGuest := guest.Named(c.Server.Protocol)
 	if !isGuest {

@@ -1,0 +1,273 @@
+package space
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/vtime"
+)
+
+// size samples the numbers of servers and clients. Small clusters are fast, and few faults suffice
+// to decide their majorities.
+func (s *sampler) size() {
+	if n := oneOf(s, 3, 3, 3, 5, 3, 4, 2, 3, 5, 3, 4, 1, 5, 3, 7, 6); s.Allows("num_nodes") {
+		s.Servers = n
+		s.set("num_nodes", strconv.Itoa(n))
+	}
+	if n := oneOf(s, 1, 3, 2, 4, 3, 4, 2, 5, 3, 4, 8, 0); s.Allows("num_clients") {
+		s.Clients = n
+		s.set("num_clients", strconv.Itoa(n))
+	}
+	s.odd = s.Below(s.Servers)
+}
+
+// timers samples the unit of time, the timers, and the length of the run. The unit varies because
+// some times are absolute, such as the delays that the nemesis injects.
+func (s *sampler) timers() {
+	s.unit = oneOf[vtime.Duration](s, 150, 50, 20) * vtime.Millisecond
+	switch {
+	case !s.Allows("raft.election_timeout") || !s.Allows("raft.heartbeat"):
+		s.unit = s.ElectionTimeout
+	case s.OwnTimers:
+		// The timeouts determine the time allowed for convergence, so they must be generous.
+		s.unit = 300 * vtime.Millisecond
+		s.set("raft.election_timeout", span(duration(s.unit), duration(vtime.Second)))
+	default:
+		s.add(line("raft.election_timeout", span(s.time(100), s.time(200, 200, 150, 300))),
+			line("raft.heartbeat", s.time(33, 20, 33, 20, 10, 50, 80)))
+	}
+	if d := s.percent(1000, 2000, 3000, 4000, 6000, 3000, 500, 10_000); s.Allows("duration") {
+		s.Duration = d
+		s.set("duration", duration(d))
+	}
+	s.sometimes(16, "raft.candidate_timeout", s.timeouts())
+	s.sometimes(10, "raft.timers", s.word("etcd", "hashicorp"))
+	s.sometimes(32, "raft.waits", fmt.Sprintf("{n%d = %s}", (s.odd+1)%s.Servers+1,
+		list(s.time(100, 120, 140), s.time(100, 120, 140))))
+	s.sometimes(2, "guest.stalls", fmt.Sprintf("{every = %s, lasts = %s}",
+		s.integer(1000, 300, 10_000), span(s.time(1), s.time(100, 300))))
+	s.sometimes(32, "until_leader", "true")
+}
+
+// timeouts returns a range of election timeouts that differs from that of the cluster.
+func (s *sampler) timeouts() string {
+	low := s.percent(100, 150, 300, 1000)
+	return span(duration(low), duration(2*low))
+}
+
+// reads samples the read mode and the clocks. With leases, the clocks drift as far as leases allow.
+func (s *sampler) reads() {
+	modes := append([]string{"log"},
+		s.allowed("read_index", "lease", "read_index", "lease", "log", "stale")...)
+	if mode := oneOf(s, modes...); s.Allows("raft.reads") {
+		s.Leases = mode == "lease"
+		s.set("raft.reads", quote(mode))
+	}
+	drift := oneOf(s, "0.01", "0.1", "0.3", "0.3")
+	switch {
+	case s.Leases && s.Below(3) > 0:
+		parts := []string{line("clock.rho", drift)}
+		for i := range s.Servers {
+			parts = append(parts, table("server", line("name", serverName(i)),
+				line("drift", oneOf(s, "", "-")+drift)))
+		}
+		s.add(parts...)
+	case s.oneIn(3):
+		s.add(line("clock.rho", drift), line("clock.drift", span("-"+drift, drift)))
+	}
+}
+
+func (s *sampler) elections() {
+	const mixed = `"random"` // enabled on all, none, or some of the servers
+	preVote := oneOf(s, "true", "false", mixed)
+	checkQuorum := oneOf(s, "true", "true", "false", mixed)
+	if s.Leases {
+		checkQuorum = "true"
+	}
+	s.set("raft.pre_vote", preVote)
+	s.set("raft.check_quorum", checkQuorum)
+	s.disruptive = preVote == "false" || checkQuorum == "false"
+	s.sometimes(3, "raft.first_leader", quote("none"))
+	s.sometimes(8, "raft.roles", quote("random"))
+	if s.oneIn(16) && s.Clients > 0 {
+		s.placed = true
+		s.add("raft.follow_clients = true", s.regions())
+	}
+}
+
+// replication samples the limits of a leader's pipeline.
+func (s *sampler) replication() {
+	s.sometimes(2, "raft.batch_max", s.limit(1, 2, 1, 3, 8, 10_000))
+	s.sometimes(3, "raft.inflight_max", s.limit(1, 2, 4, 10_000))
+	s.sometimes(4, "raft.inflight_bytes",
+		oneOf(s, s.limit(1, 20), s.limit(100, 1000), quote("off")))
+	s.sometimes(4, "raft.proposals_max", s.limit(1, 2, 5, 30))
+}
+
+// compaction samples when snapshots are taken, and how many round trips it takes to send one of the
+// given size.
+func (s *sampler) compaction(snapshotBytes int) {
+	s.usually(6, "raft.snapshot_every", s.limit(10, 1, 2, 3, 5, 20, 40))
+	s.usually(8, "raft.trailing_entries", s.limit(0, 0, 1, 2, 5, 20))
+	s.sometimes(3, "raft.retained_max", s.limit(1, 3, 10, 30))
+	chunks := oneOf(s, 2, 4, 10, 40)
+	s.usually(4, "raft.snapshot_chunk", s.limit(max(1, snapshotBytes/chunks)))
+}
+
+// caller samples the freedoms that the contract of raftkv/raft gives its caller.
+func (s *sampler) caller() {
+	s.sometimes(4, "caller.false_unreachable", s.time(100, 30, 10))
+	s.sometimes(6, "caller.repeat_persisted", s.time(100, 30))
+	s.sometimes(6, "caller.early_timeouts", s.time(300, 100, 30))
+	s.sometimes(2, "caller.distinct_snapshots", "true")
+	s.sometimes(3, "caller.staggered_snapshots", "true")
+	s.sometimes(6, "caller.skip_compaction", oneOf(s, "0.5", "1.0"))
+	s.usually(4, "caller.reuse_buffers", "true")
+	s.sometimes(4, "caller.mixed_limits", "true")
+}
+
+// procedures samples how the operator stops servers and changes the membership.
+func (s *sampler) procedures() {
+	s.sometimes(8, "raft.graceful_shutdown", "true")
+	s.sometimes(6, "raft.join_as", quote("voter"))
+	s.sometimes(8, "raft.join_delay", s.time(50, 200, 500))
+	s.sometimes(4, "raft.removed_leader", quote("steps_down"))
+	if s.oneIn(32) {
+		s.add("raft.strict_reconfig_check = true",
+			line("raft.add_requires", s.word("all", "quorum")))
+	}
+}
+
+// regions returns a line that assigns the servers and a client to the regions east and west.
+func (s *sampler) regions() string {
+	east := s.between(1, max(s.Servers-1, 1))
+	var places []string
+	for i := range s.Servers {
+		region := "west"
+		if i < east {
+			region = "east"
+		}
+		places = append(places, fmt.Sprintf("n%d = %q", i+1, region))
+	}
+	if region := s.word("west", "east"); s.Clients > 0 {
+		places = append(places, line("c1", region))
+	}
+	return "regions = {" + strings.Join(places, ", ") + "}"
+}
+
+func (s *sampler) latency() string { return s.distribution(s.percent(5, 2, 10, 5, 10, 20)) }
+
+func (s *sampler) rate() string { return oneOf(s, "0.01", "0.05", "0.1", "0.3") }
+
+func (s *sampler) network() {
+	s.set("network.latency", s.latency())
+	s.sometimes(2, "network.tail", s.tail())
+	s.sometimes(3, "network.loss", s.orUpTo("0", s.rate()))
+	s.sometimes(3, "network.duplicate", s.orUpTo("0", s.rate()))
+	transport := oneOf(s, "fifo = true", line("retransmit", s.time(20, 100)))
+	if s.oneIn(5) {
+		s.add("network." + transport)
+	}
+	s.sometimes(16, "network.bandwidth", s.word("100MB", "10MB"))
+	s.sometimes(12, "network.give_up", s.orUpTo(s.time(25), s.time(50, 300)))
+	s.sometimes(4, "network.silent_crashes", "true")
+	if !s.oneIn(6) || s.Servers == 1 {
+		return
+	}
+	var parts []string
+	from, to := s.pair()
+	if s.oneIn(3) && !s.placed {
+		from, to, parts = quote("east"), quote("west"), []string{s.regions()}
+	}
+	ends := fmt.Sprintf(oneOf(s, "between = [%s, %s]", "from = %s\nto = %s"), from, to)
+	lines := s.someOf(3, "network.link", line("tail", s.tail()), line("loss", s.rate()),
+		line("duplicate", s.rate()), transport, line("bandwidth", s.word("100MB", "10MB")))
+	lines = append([]string{ends, line("latency", s.latency())}, lines...)
+	s.add(append(parts, table("network.link", lines...))...)
+}
+
+// storage samples the disks. The simulator limits silent damage to a minority of them.
+func (s *sampler) storage() {
+	fsync := s.percent(1, 5, 2, 10, 20)
+	s.set("storage.fsync", s.distribution(fsync))
+	s.sometimes(6, "storage.tail", s.tail())
+	s.sometimes(3, "storage.torn", s.orUpTo("0", oneOf(s, "0.5", "1.0")))
+	s.sometimes(3, "storage.reorder", s.orUpTo("0", oneOf(s, "0.5", "1.0")))
+	s.sometimes(2, "storage.snapshot_file", "true")
+	s.sometimes(16, "storage.lose_unsynced", "false")
+	s.sometimes(32, "storage.seed", s.integer(0, 1))
+	serial, blocks := s.oneIn(3), s.oneIn(10)
+	if serial {
+		s.set("storage.serial_writes", "true")
+	}
+	if blocks {
+		s.add("storage.fsync_blocks = true", line("storage.group_commit", s.boolean()))
+	}
+	oddFsync, oddBlocks := s.oddServer()
+	if serial || blocks || oddBlocks || s.Blocks {
+		s.writeTime = max(fsync, oddFsync)
+	}
+	if s.oneIn(5) {
+		s.sometimes(2, "storage.rot", oneOf(s, "0.1", "0.5"))
+		s.sometimes(2, "storage.lost_write", oneOf(s, "0.002", "0.02"))
+		s.sometimes(2, "storage.misdirect", oneOf(s, "0.002", "0.02"))
+		s.sometimes(3, "storage.io_error", oneOf(s, "0.002", "0.02"))
+	}
+}
+
+// oddServer samples how the odd server differs from the others. It returns the p99 of its own sync
+// latency, or 0, and whether it blocks during syncs.
+func (s *sampler) oddServer() (fsync vtime.Duration, blocks bool) {
+	var lines []string
+	switch s.Below(6) {
+	case 4:
+		fsync = s.percent(10, 20, 30)
+		lines = append(lines, line("fsync", s.distribution(fsync)))
+	case 5:
+		// A disk that is slower than elections can prevent all progress, so it must heal.
+		s.add(table("fault", `at = "0s"`, `do = "slow_disk"`, line("node", serverName(s.odd)),
+			line("by", s.distribution(s.percent(50, 100, 250)))))
+		lines = s.someOf(2, "server", line("election_timeout", span(s.time(1000), s.time(2000))))
+	default:
+		lines = s.someOf(8, "server", line("election_timeout", s.timeouts()))
+	}
+	if blocks = s.oneIn(24); blocks {
+		lines = append(lines, "fsync_blocks = true")
+	}
+	lines = append(lines, s.someOf(16, "server", line("priority", s.integer(0, 2)),
+		line("tail", s.tail()), line("pre_vote", s.boolean()),
+		line("check_quorum", strconv.FormatBool(s.Leases)))...)
+	if s.Servers > 1 {
+		lines = append(lines, s.someOf(16, "server", "learner = true")...)
+	}
+	if len(lines) > 0 {
+		s.override(s.odd, lines)
+	}
+	return fsync, blocks
+}
+
+// override adds lines to the [[server]] table of a server, which it creates if necessary.
+func (s *sampler) override(index int, lines []string) {
+	header := table("server", line("name", serverName(index)))
+	more := "\n" + strings.Join(lines, "\n")
+	for _, f := range s.fragments {
+		for i := range f {
+			if strings.HasPrefix(f[i], header) {
+				f[i] += more
+				return
+			}
+		}
+	}
+	s.add(header + more)
+}
+
+// otherGroups samples other Raft groups, which compete for the machines.
+func (s *sampler) otherGroups() {
+	if s.oneIn(32) {
+		s.add(line("groups.count", s.integer(1, 3)), line("groups.step", s.word("0s", "100us")),
+			line("groups.heartbeat", oneOf(s, quote("off"), s.time(50))),
+			line("groups.writes", s.integer(1, 50)), line("groups.value_size", s.integer(1, 1000)),
+			line("groups.one_log", s.boolean()))
+	}
+}

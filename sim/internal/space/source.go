@@ -1,0 +1,33 @@
+package space
+
+import "raftkv/sim/internal/random"
+
+// A Source makes the random choices of a sample. A shrinker moves choices toward 0, so 0 always
+// selects the simplest alternative.
+type Source interface {
+	// Below returns a number in [0, n).
+	Below(n int) int
+	// List calls element at most limit times and returns the results.
+	List(limit int, element func(Source) []Fragment) [][]Fragment
+}
+
+// Seeded returns a source whose choices are uniform and depend only on the seed.
+func Seeded(seed uint64) Source { return &seeded{stream: random.NewStream(seed, random.Space())} }
+
+type seeded struct {
+	stream random.Stream
+	draws  uint64
+}
+
+func (s *seeded) Below(n int) int {
+	s.draws++
+	return int(random.Below(s.stream.Draw(s.draws, random.Setting), uint64(n)))
+}
+
+func (s *seeded) List(limit int, element func(Source) []Fragment) [][]Fragment {
+	list := make([][]Fragment, s.Below(limit+1))
+	for i := range list {
+		list[i] = element(s)
+	}
+	return list
+}

@@ -1,0 +1,131 @@
+// Package space describes the space of scenarios that a search samples: the cluster, its options
+// and limits, the workload, and the faults. The stress scenario samples it with the simulator's
+// PRNG, and property tests sample it with rapid.
+//
+// Three rules shape the description. Times are multiples of the election timeout, because bugs
+// depend on the ratios between times. Limits favor their extremes. Each feature is absent from many
+// samples, because features mask each other (Groce et al., "Swarm Testing", ISSTA 2012).
+//
+// A sample is a list of independent fragments of a scenario file. Nearly all samples are valid.
+// Package scenario decides validity and drops the fragments that conflict, so this package needs no
+// copy of its rules. Start reading at [Sample].
+package space
+
+import (
+	"strings"
+
+	"raftkv/sim/internal/vtime"
+)
+
+// A Fragment is a group of parts that are kept or dropped together. A part is either a line of the
+// form "dotted.key = value" or one element of an array of tables, with its header.
+type Fragment []string
+
+// KeyOf returns the key that a part sets, and reports whether the part is an element of an array of
+// tables.
+func KeyOf(part string) (key string, isElement bool) {
+	if rest, ok := strings.CutPrefix(part, "[["); ok {
+		key, _, _ = strings.Cut(rest, "]]")
+		return key, true
+	}
+	key, _, _ = strings.Cut(part, " = ")
+	return key, false
+}
+
+// Limits describes what the user and the implementation under test leave to be sampled.
+type Limits struct {
+	// Allows reports whether a sample may use a key such as raft.pre_vote, a key within an array of
+	// tables such as server.priority, a fault verb, or a read mode.
+	Allows func(name string) bool
+
+	// OwnTimers reports that the implementation may ignore the timers of the scenario.
+	OwnTimers bool
+	Blocks    bool // the implementation always blocks during a sync
+
+	// The remaining fields hold the values that apply if their keys are not allowed.
+	Servers, Clients int
+	ElectionTimeout  vtime.Duration // the lower bound
+	Duration         vtime.Duration
+	Leases           bool // reads may use leases
+}
+
+// A sampler holds the choices on which the rest of a sample depends.
+type sampler struct {
+	Source
+	Limits
+
+	unit vtime.Duration // the minimum election timeout
+	// odd is the index of a server that gets more than its share of faults and unusual settings,
+	// because many bugs need several of them on the same server.
+	odd int
+	// writeTime is the p99 time that the slowest disk needs per write, or 0 if every disk syncs all
+	// pending writes at once.
+	writeTime vtime.Duration
+	placed    bool // the servers have regions
+	joins     bool // the nemesis adds servers
+	// disruptive reports that PreVote or CheckQuorum is off, so that the simulator isolates the
+	// servers that do not heal.
+	disruptive bool
+
+	fragments []Fragment
+}
+
+// Sample returns the fragments of one scenario. Earlier fragments take precedence.
+func Sample(source Source, limits Limits) []Fragment {
+	s := &sampler{Source: source, Limits: limits}
+	s.set("expect.min_answered_ratio", "0") // the faults may prevent every response
+	s.size()
+	s.timers()
+	s.reads()
+	s.elections()
+	s.replication()
+	s.network()
+	s.storage()
+	s.compaction(s.workload())
+	s.caller()
+	s.procedures()
+	s.otherGroups()
+	s.faults()
+	return s.fragments
+}
+
+// add adds a fragment, unless it sets a key that is not allowed.
+func (s *sampler) add(parts ...string) {
+	for _, part := range parts {
+		if key, _ := KeyOf(part); !s.Allows(key) {
+			return
+		}
+	}
+	if len(parts) > 0 {
+		s.fragments = append(s.fragments, parts)
+	}
+}
+
+// set adds a fragment that sets one key.
+func (s *sampler) set(key, value string) { s.add(line(key, value)) }
+
+// sometimes sets a key in one of n samples.
+func (s *sampler) sometimes(n int, key, value string) {
+	if s.oneIn(n) {
+		s.set(key, value)
+	}
+}
+
+// usually sets a key in all but one of n samples.
+func (s *sampler) usually(n int, key, value string) {
+	if s.Below(n) > 0 {
+		s.set(key, value)
+	}
+}
+
+// each calls f up to limit times, with samplers whose choices a shrinker can remove separately.
+func (s *sampler) each(limit int, f func(*sampler)) {
+	for _, fragments := range s.List(limit, func(source Source) []Fragment {
+		element := *s
+		element.Source, element.fragments = source, nil
+		f(&element)
+		return element.fragments
+	}) {
+		s.fragments = append(s.fragments, fragments...)
+	}
+}

@@ -1,0 +1,125 @@
+package space
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"raftkv/kv"
+	"raftkv/sim/internal/vtime"
+)
+
+// workload samples the requests and their timing. It returns a rough size of a snapshot in bytes.
+func (s *sampler) workload() (snapshotBytes int) {
+	requests := oneOf(s, 40, 100, 200, 300, 200, 400, 10)
+	valueBytes := s.values()
+	large := valueBytes > 1000
+	if large {
+		requests = min(requests, max(3, 1_000_000/valueBytes)) // copying dominates the run
+	} else if valueBytes < 100 {
+		s.sometimes(32, "storage.capacity", s.word("1MB", "16KB", "4KB"))
+	}
+	if s.writeTime > 0 {
+		requests = min(requests, max(10, int(2*s.Duration/s.writeTime))) // bounds the backlog
+	}
+	perClient := max(1, requests/max(s.Clients, 1))
+	s.retries(s.pace(perClient))
+	if more := oneOf(s, 10, 30); s.oneIn(4) && !large && s.Allows("workload.after_heal") {
+		s.set("workload.after_heal", strconv.Itoa(more))
+		perClient += perClient/4 + more
+	}
+	s.set("workload.requests_per_client", strconv.Itoa(perClient))
+	s.sometimes(2, "workload.route", quote("discover"))
+	s.usually(4, "workload.mix", fmt.Sprintf("{put = %s, get = %s, delete = %s, write = %s}",
+		s.integer(1, 0, 1, 3), s.integer(1, 2, 8), s.integer(1, 0, 1), s.integer(1, 0, 3)))
+	keys := oneOf(s, 2, 1, 2, 5, 20, 200)
+	names := fmt.Sprintf("{count = %d, dist = %s}", keys,
+		oneOf(s, `"uniform"`, `"uniform"`, `"zipf", s = 1.0`))
+	if s.oneIn(8) {
+		const longest = 100 // the limit of scenario files
+		keys, names = 3, list(`""`, `"k1"`, quote(strings.Repeat("k", longest)))
+	}
+	s.set("workload.keys", names)
+	if s.oneIn(16) && s.Clients > 0 {
+		s.script()
+	}
+	const keyBytes, sessionBytes = 6, 10
+	return min(keys, requests/4+1)*(keyBytes+valueBytes) + s.Clients*sessionBytes
+}
+
+// values samples the sizes of values, and returns their mean.
+func (s *sampler) values() (meanBytes int) {
+	s.sometimes(4, "workload.empty_values", oneOf(s, "0.1", "0.5"))
+	const shortest = 5 // a value that is only long enough to be unique
+	if !s.oneIn(5) {
+		return shortest
+	}
+	// The sizes cross the limits of integers of one, two, and three bytes.
+	size := oneOf(s, 16, 100, 127, 128, 255, 256, 300, 1000)
+	if s.oneIn(12) {
+		size = oneOf(s, 16_384, 65_536, 70_000)
+		if s.oneIn(16) {
+			size = kv.MaxValue
+		}
+	}
+	if s.oneIn(2) {
+		s.set("workload.value_size", fmt.Sprintf(`{dist = "uniform", min = 1, max = %d}`, size))
+		return size / 2
+	}
+	s.set("workload.value_size", strconv.Itoa(size))
+	return size
+}
+
+// pace samples when requests are sent. It spreads them over the run, because a run ends when its
+// requests do, and because requests that are open when the faults heal must then complete. It
+// returns the maximum number of open requests.
+func (s *sampler) pace(perClient int) (open int) {
+	busy := s.Duration
+	if s.oneIn(3) {
+		length := s.Duration / oneOf[vtime.Duration](s, 2, 4, 10, 30)
+		pause := s.Duration / oneOf[vtime.Duration](s, 1, 2, 4, 10)
+		s.set("workload.bursts",
+			fmt.Sprintf("{length = %s, pause = %s}", duration(length), duration(pause)))
+		busy = length * (1 + s.Duration/(length+pause))
+	}
+	gap := max(busy/vtime.Duration(perClient), vtime.Microsecond)
+	if s.oneIn(5) && s.Clients > 0 {
+		rate := min(max(1, int64(s.Clients)*int64(vtime.Second/gap)), 1_000_000)
+		lanes := oneOf(s, 2, 1, 5)
+		s.add(line("workload.arrivals",
+			fmt.Sprintf("{dist = %s, rate = %d}", s.word("poisson", "uniform"), rate)),
+			line("workload.lanes_max", strconv.Itoa(lanes)))
+		return lanes * s.Clients
+	}
+	s.set("workload.think_time", `{dist = "exponential", mean = `+duration(gap)+"}")
+	return s.Clients
+}
+
+// retries samples what clients do about requests that get no response.
+func (s *sampler) retries(open int) {
+	// If retries arrive faster than a disk can write them, its backlog outlasts all faults.
+	const writesPerAttempt = 4
+	s.set("workload.timeout", duration(max(s.percent(200, 100, 400, 100, 1000),
+		vtime.Duration(open*writesPerAttempt)*s.writeTime)))
+	if s.Below(4) == 0 {
+		return
+	}
+	parts := []string{line("workload.retry", s.time(50, 20, 100))}
+	if s.oneIn(4) {
+		parts = append(parts, line("workload.give_up", s.time(500, 200, 1500)))
+	}
+	s.add(parts...)
+	// The default would inflate the largest snapshot, and with it the time allowed for convergence.
+	s.set("store.sessions_max", s.integer(open+1, 2*open+1, 2*open+1, max(1, open-1), 1))
+}
+
+// script samples one scripted request. The other clients still send random requests.
+func (s *sampler) script() {
+	lines := []string{
+		line("at", duration(s.moment())), line("client", s.client()),
+		oneOf(s, `get = "k1"`, "put = \"k1\"\nvalue = \"x\"", "write = \"k1\"\nvalue = \"y\"",
+			`delete = "k1"`),
+	}
+	lines = append(lines, s.someOf(2, "workload.script", line("via", s.server()))...)
+	s.add("workload.random_others = true", table("workload.script", lines...))
+}

@@ -1,0 +1,206 @@
+package scenario
+
+import (
+	"slices"
+	"strings"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/space"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+const generateKey = "generate"
+
+var generateField = toml.Key(generateKey, "",
+	"generate a different scenario from each seed, as the built-in scenario stress does. The "+
+		"keys that the file sets keep their values, and all others are chosen at random",
+	toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.generate })
+
+// A template is what all scenarios that are generated from one file have in common.
+type template struct {
+	in       Input    // without Data and Set
+	lines    []string // the keys that the file and its assignments set, as "dotted.key = value"
+	keys     map[string]bool
+	protocol *guest.Protocol // nil for raftkv/raft
+}
+
+// Generates reports whether s sets the key "generate". Such a scenario stands for a different
+// scenario with each seed, and its fields hold only defaults and the keys that it fixes. Changing
+// them has no effect on runs; change the result of [Scenario.ForSeed] instead.
+func (s *Scenario) Generates() bool { return s.template != nil }
+
+// ForSeed returns the scenario that runs with the given seed. That is s itself, unless
+// [Scenario.Generates] reports true.
+func (s *Scenario) ForSeed(seed uint64) *Scenario {
+	if !s.Generates() {
+		return s
+	}
+	r, _ := s.Generate(space.Seeded(seed))
+	return r.Scenario
+}
+
+// Generate returns a scenario that is sampled with the given source, and the text of its file. The
+// scenario has no operator error that s does not have; see operatorErrors. Generate panics unless
+// [Scenario.Generates] reports true.
+func (s *Scenario) Generate(source space.Source) (r Resolved, text string) {
+	c := &s.Cluster
+	timeout, _ := c.Server.ElectionTimeout.Bounds()
+	if timeout == 0 {
+		timeout = int64(defaultUnit)
+	}
+	d := s.extend(draft{parts: s.template.lines}, space.Sample(source, space.Limits{
+		Allows: s.template.allows, Servers: c.Servers, Clients: int(c.Clients),
+		ElectionTimeout: vtime.Duration(timeout), Duration: c.Duration, Leases: s.mayLease(),
+		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock,
+	}))
+	if d.resolved.Scenario == nil { // every fragment was dropped
+		plain := *s
+		plain.generate, plain.template = false, nil
+		d.resolved.Scenario = &plain
+	}
+	return d.resolved, d.text()
+}
+
+// defaultUnit scales the times of a generated scenario whose election timeouts are disabled.
+const defaultUnit = 150 * vtime.Millisecond
+
+// A draft is a valid scenario and the parts that define it; see [space.Fragment].
+type draft struct {
+	parts    []string
+	resolved Resolved
+}
+
+// text returns the draft as a file: the lines in alphabetical order, and then the tables.
+func (d draft) text() string {
+	var lines, tables []string
+	for _, part := range d.parts {
+		if _, isElement := space.KeyOf(part); isElement {
+			tables = append(tables, part)
+		} else {
+			lines = append(lines, part)
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(append(lines, tables...), "\n") + "\n"
+}
+
+// extend returns d with the fragments added, skipping any that would make it invalid or introduce
+// an operator error. If fragments conflict, the earlier one wins.
+func (s *Scenario) extend(d draft, fragments []space.Fragment) draft {
+	next := draft{parts: slices.Concat(space.Fragment(d.parts), slices.Concat(fragments...))}
+	in := s.template.in
+	in.Data, in.generated = []byte(next.text()), true
+	var err error
+	if next.resolved, err = Read(in); err == nil && !addsOperatorError(s, next.resolved.Scenario) {
+		return next
+	}
+	if len(fragments) <= 1 {
+		return d
+	}
+	half := len(fragments) / 2
+	return s.extend(s.extend(d, fragments[:half]), fragments[half:])
+}
+
+// fixedLines returns a line for each key of a document that generated scenarios inherit.
+func fixedLines(root *toml.Node) (lines []string) {
+	inherited := func(key string) bool {
+		return !slices.Contains([]string{
+			generateKey, "name", "protocol", "seed", "study", versionKey, failureKey, hashKey,
+		}, key)
+	}
+	for _, n := range root.Children {
+		switch {
+		case !inherited(n.Key):
+		case n.Shape != toml.Table || n.Key == "regions":
+			lines = append(lines, n.Key+" = "+n.Inline())
+		default:
+			for _, c := range n.Children {
+				lines = append(lines, n.Key+"."+c.Key+" = "+c.Inline())
+			}
+		}
+	}
+	return lines
+}
+
+// newTemplate returns the template of s, which was read from in and has the given fixed lines.
+func newTemplate(s *Scenario, in *Input, lines []string) *template {
+	t := &template{in: Input{Name: in.Name, Open: in.Open}, keys: map[string]bool{}}
+	t.lines = append(lines, "name = "+toml.Quote(s.Name))
+	if p, isGuest := guest.Named(s.Cluster.Server.Protocol); isGuest {
+		t.protocol, t.lines = &p, append(t.lines, "protocol = "+toml.Quote(p.Name))
+	}
+	slices.Sort(t.lines)
+	for _, line := range t.lines {
+		key, _ := space.KeyOf(line)
+		t.keys[key] = true
+	}
+	return t
+}
+
+// file returns the template as a scenario file.
+func (t *template) file() []byte {
+	return []byte(generateKey + " = true\n" + draft{parts: t.lines}.text())
+}
+
+// allows implements [space.Limits].Allows. It only saves time: [Read] rejects the unsupported
+// features that it lets through.
+func (t *template) allows(name string) bool {
+	switch {
+	case t.keys[name]:
+		return false
+	case t.protocol == nil:
+		return name != "guest.stalls"
+	case t.protocol.Boot != nil && slices.Contains(notForBlackBoxes, name):
+		return false
+	}
+	return supports(t.protocol, name)
+}
+
+// notForBlackBoxes lists what is never generated for a black box.
+var notForBlackBoxes = []string{
+	"raft.candidate_timeout", "raft.waits", "raft.first_leader", "stale", "by_hand_after",
+	"storage.rot", "storage.lost_write", "storage.misdirect", "storage.capacity",
+	"workload.after_heal", "caller.distinct_snapshots", "caller.staggered_snapshots",
+}
+
+// supports reports whether a guest supports a feature that is named as in [space.Limits].
+func supports(p *guest.Protocol, name string) bool {
+	if verb, isVerb := faultverb.Named(name); isVerb {
+		return supportsFault(p, record.Verb(verb.Number))
+	}
+	switch name {
+	case "read_index", "lease":
+		return p.CanFollow(name)
+	case "leader", "until_leader":
+		return p.Boot == nil || p.Roles
+	case "guest.stalls":
+		return p.CanFollow(record.Stall.String())
+	case "storage.group_commit":
+		return !p.Blocks
+	case "server.pre_vote", "fault.pre_vote":
+		return !p.Uniform && p.CanFollow("pre_vote")
+	case "server.check_quorum":
+		return !p.Uniform && p.CanFollow("check_quorum")
+	case "server.learner":
+		return p.CanFollow(record.Promote.String())
+	case "server.priority", "raft.roles", "raft.follow_clients", "raft.graceful_shutdown":
+		return p.CanFollow(record.TransferLeader.String())
+	case "raft.timers", "caller.repeat_persisted", "caller.early_timeouts",
+		"caller.skip_compaction", "caller.reuse_buffers", "caller.mixed_limits":
+		return false
+	case "caller.false_unreachable":
+		return p.Reachability
+	case "caller.distinct_snapshots":
+		return p.CanFollow("snapshot_every")
+	case "caller.staggered_snapshots":
+		return p.CanFollow("snapshot_every") && p.Sum == ""
+	case "raft.snapshot_chunk":
+		return p.CanFollow("snapshot_chunk") || passesChunk(p)
+	}
+	key, isRaft := strings.CutPrefix(name, "raft.")
+	return !isRaft || key == "reads" || p.CanFollow(key) ||
+		key != joinAs && slices.Contains(commonKeys, key)
+}
