@@ -89,4 +89,7 @@ func (v Verb) Lasts() bool { return faultverb.Of(v).Span == faultverb.Lasting }
 func (r *Record) Lasts() bool { return r.Verb.Lasts() || r.Bound != 0 }
 
 // StrikesLinks reports whether the verb affects messages in flight.
-func (v Verb) StrikesLinks() bool { return faultverb.Of(v).Effect == faultverb.Links }
+func (v Verb) StrikesLinks() bool {
+	effect := faultverb.Of(v).Effect
+	return effect == faultverb.Links || effect == faultverb.Messages
+}

@@ -241,8 +241,8 @@ var essential = []Mark{
 	RequestUnknown, ReadAnswered,
 }
 
-// serverVerbList is the type of serverVerbs, the fault verbs that target a server. It is an array
-// so that its length is a constant.
+// serverVerbList is the type of serverVerbs, the verbs whose row in package faultverb has the marks
+// ByRole, in the order of their marks. It is an array so that its length is a constant.
 type serverVerbList [12]record.Verb
 
 var serverVerbs = serverVerbList{

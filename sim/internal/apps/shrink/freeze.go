@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
-	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -66,11 +66,8 @@ const (
 // onlyAffectsMessages reports whether f affects only individual messages. Such a fault can be
 // replaced by exceptions, the [[message]] tables that drop, delay, or duplicate single messages.
 func onlyAffectsMessages(f *fault.Fault) bool {
-	switch f.Do {
-	case record.SlowLink, record.Clog, record.Loss, record.Duplicate:
-		return f.Name == "" // another fault may wait for a named fault to end
-	}
-	return false
+	// Another fault may wait for a named fault to end.
+	return faultverb.Of(f.Do).Effect == faultverb.Messages && f.Name == ""
 }
 
 // recorded runs s with the given seed and returns a copy of s that spells out the random choices of
