@@ -33,7 +33,15 @@ type hashicorpTimers struct {
 	// it.
 	tracked     raft.ServerSet
 	lastContact [raft.MaxServers + 1]vtime.Duration
+
+	// expiries is the number of times that the lease was found expired at the time expiredAt.
+	expiredAt vtime.Time
+	expiries  int
 }
+
+// expiriesMax limits how often a leader's timer fires at one instant. A correct node steps down
+// sooner. One that never steps down must not stop time.
+const expiriesMax = 4
 
 // hasHashicorpTimers reports whether the server runs with [HashicorpTimers].
 func (s *Server) hasHashicorpTimers() bool {
@@ -141,6 +149,13 @@ func (s *Server) armLeaseCheck() {
 		t.timeout = t.clock.toVirtual(left)
 		t.armAt(raft.ElectionTimer, s.recorder.Now().Add(t.timeout))
 		return
+	}
+	h := &t.hashicorp
+	if now := s.recorder.Now(); now != h.expiredAt {
+		h.expiredAt, h.expiries = now, 0
+	}
+	if h.expiries++; h.expiries > expiriesMax {
+		return // keep the timeout that the node has armed
 	}
 	t.timers[raft.ElectionTimer].Disarm()
 	t.overdue |= 1 << raft.ElectionTimer
