@@ -29,3 +29,10 @@ func TestNoSeedBeginsTooLate(t *testing.T) {
 		t.Errorf("seeds begin until %v, and the test is ended at %v", stopTime(t), deadline)
 	}
 }
+
+func TestStressEndsWithItsBudget(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if !testing.Short() { // a tenth of the budget may end before the first seed starts
+		Set("num_nodes=3").Stress(t, time.Second)
+	}
+}
