@@ -151,7 +151,7 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 		l.unmetered = 0
 	}
 	if !l.Blind {
-		l.world.ReportInvariants(l.checker.RecordInspection)
+		l.world.ReportInvariants(l.recordInspection)
 	}
 	l.checker.ExpectStickiness(l.world.StickyServers())
 	l.checker.ExpectQuorum(l.world.QuorumChecks())
@@ -172,6 +172,10 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	if minElection, lease, known := l.world.ClockBounds(); known {
 		l.checker.ExpectClocks(check.Clocks{MinElection: minElection, Lease: lease})
 	}
+}
+
+func (l *Lab) recordInspection(err error) {
+	l.checker.RecordInspection(err, l.world.Event(), l.world.Now())
 }
 
 // hasFailed reports whether the named check, or any check if name is "", has been violated so far.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/record"
 )
 
 // TestALabLooksIntoServers checks that a Lab inspects a server's state after each step unless Blind
@@ -35,12 +36,41 @@ func TestALabLooksIntoServers(t *testing.T) {
 		if inspected++; inspected == 100 {
 			err = errors.New("raft: n1 in term 1: the log has a hole")
 		}
-		l.checker.RecordInspection(err)
+		l.recordInspection(err)
 	})
 	l.finish(s, 7, l.world.Run())
 	v := l.checker.First()
 	if v == nil || v.Check != check.ValidState || v.Event == 0 ||
 		!strings.Contains(v.Message, "n1 in term 1: the log has a hole") || strings.Contains(v.Message, "raft: ") {
 		t.Errorf("got %+v", v)
+	}
+}
+
+// A request is recorded after the step that handles it, so the last record is of an earlier event.
+func TestInvalidStateIsReportedInItsOwnEvent(t *testing.T) {
+	s := builtIn(t, "default")
+	var first record.Record
+	new(Lab).Run(s, 7, func(r *record.Record) {
+		if r.Kind == record.Proposed && first.Kind == 0 {
+			first = *r
+		}
+	})
+	var l Lab
+	l.begin(s, nil)
+	l.resetWorld(s, 7)
+	l.world.ReportInvariants(func(err error) {
+		if l.world.Event() == first.Event {
+			err = errors.New("raft: the log has a hole")
+		}
+		l.recordInspection(err)
+	})
+	l.finish(s, 7, l.world.Run())
+	r := Result{Seed: 7, Violation: l.checker.First()}
+	if v := r.Violation; v == nil || v.Event != first.Event || v.At != first.At {
+		t.Fatalf("got %+v, want a violation in event %d at %v", v, first.Event, first.At)
+	}
+	r.Explain(s)
+	if server, _ := r.Cause(); server != first.Server.String() {
+		t.Errorf("the cause is a step of %q, want %v", server, first.Server)
 	}
 }

@@ -52,12 +52,17 @@ func (l *stepLog) observe(r *record.Record) {
 	if r.Kind == record.Delivered {
 		id = r.Peer
 	}
-	if v := l.violation; r.Event > v.Event || id > raft.MaxServers {
+	v := l.violation
+	if r.Event > v.Event || id > raft.MaxServers {
 		return
-	} else if r.Event == v.Event && r.At == v.At && r.Kind == v.Record {
+	}
+	isStep := id != raft.None && isAction(r.Kind)
+	// A server's self-check fails in a step, not at a particular record.
+	isSelfCheck := v.Check == check.ValidState && isStep && l.failed.Kind == 0
+	if r.Event == v.Event && r.At == v.At && (r.Kind == v.Record || isSelfCheck) {
 		l.failed, l.suspect = *r, id
 	}
-	if id == raft.None || !isAction(r.Kind) {
+	if !isStep {
 		return
 	}
 	i := slices.IndexFunc(l.open, func(s serverStep) bool { return s.server == id })

@@ -151,8 +151,7 @@ func (w *World) AbandonIf(hasFailed func() bool) { w.hasFailed = hasFailed }
 // ReportInvariants makes each server check the invariants of package raft after every step and pass
 // the result to report. A nil report disables the checks. Call ReportInvariants after Reset.
 //
-// All records are flushed before a violation is reported. The last record then describes the input
-// that the node was handling.
+// All records are flushed before a violation is reported.
 func (w *World) ReportInvariants(report func(error)) {
 	inspected := report
 	if report != nil {

@@ -178,8 +178,14 @@ func (c *Checker) divert(r *record.Record) bool {
 }
 
 // RecordInspection records the result of a server's self-check (see raft.Inspector). A non-nil
-// err violates ValidState and is attributed to the last record.
-func (c *Checker) RecordInspection(err error) { c.end.checkInspection(err) }
+// err violates ValidState in the given event. That event may have no record yet, because a request
+// is recorded only after the step that handles it.
+func (c *Checker) RecordInspection(err error, event uint64, at vtime.Time) {
+	if err != nil {
+		c.report.event, c.report.at = event, at
+	}
+	c.end.checkInspection(err)
+}
 
 // Finish completes the linearizability check. It runs a full search for each key whose log order is
 // not a valid linearization, or for every key if [Checker.SearchAll] was called.
