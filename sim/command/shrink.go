@@ -88,6 +88,9 @@ func (o *shrinkOptions) run(sh *shell, operands []string) (int, error) {
 	if o.quiet {
 		return exitPass, nil
 	}
+	if small.Stopped {
+		sh.tell("sim: stopped at the limit of -events or -budget; a smaller scenario may exist")
+	}
 	if harm, found := small.HarmOf(s, *s.Seed); found {
 		sh.tell("to see the consequences of this violation, run: %s shrink %s",
 			sh.name(), o.harmfulRun(s, harm))

@@ -57,6 +57,9 @@ type Case struct {
 	// Pinned lists the defaults that the failure depends on, such as raft.heartbeat. The case's
 	// file sets them explicitly.
 	Pinned []string
+
+	// Stopped reports whether a limit in [Options] ended the search early.
+	Stopped bool
 }
 
 // Lines returns the number of lines of settings in the case's scenario file.
@@ -96,6 +99,7 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 	h.first, h.smallest = h.best, h.best
 	if h.threads = p.Threads && !AnySeed(h.best.Scenario); h.threads {
 		h.shrinkThreaded()
+		h.best.Stopped = h.stopped
 		return h.best, true
 	}
 	h.truncate()
@@ -111,6 +115,7 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 		h.chainFaults()
 	}
 	h.pinDefaults()
+	h.best.Stopped = h.stopped
 	return h.best, true
 }
 
