@@ -116,6 +116,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 	if errors.As(err, new(interruption)) {
 		return exitOutput, err
 	}
+	_ = out.Flush() // a note on stderr must not split a line; the next write reports any error
 	err = errors.Join(err, o.saveResults(sh, s, &result, wall))
 	if o.json {
 		_, printErr := fmt.Fprintf(out, "%s\n", result.JSON(wall.Nanoseconds()))
