@@ -10,14 +10,15 @@ import (
 )
 
 // Diagnose sets [Result.Diagnosis] if r, the result of a run of s, shows a lack of progress or is
-// the failure of a black box. In those cases it repeats the run. The width is as for
-// [Result.WriteVerdict].
+// the failure of a black box other than a solution of the MIT lab. In those cases it repeats the
+// run. The width is as for [Result.WriteVerdict].
 func (r *Result) Diagnose(s *scenario.Scenario, width int) {
 	v, width := r.Violation, text.FitWidth(width)
 	log := traffic.NewLog(s.Cluster.Server.Protocol, s.Cluster.Server.Env)
 	defer log.Close()
 	switch {
 	case r.Stuck != "":
+	case r.Guest.IsMITLab(): // its diagnosis replaces the violation, and only sim course has one
 	case r.LacksProgress():
 		r.Repeat(s, log.Observe, log.AddPayload)
 		r.Diagnosis = log.Progress().Entries(width)

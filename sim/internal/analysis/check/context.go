@@ -43,7 +43,11 @@ const configurationsMax = 4
 // configurations lists the configuration in the log of each running server.
 func (c family) configurations() string {
 	var parts []string
-	for rest := c.running(); rest != 0 && len(parts) < configurationsMax; {
+	for rest := c.running(); rest != 0; {
+		if len(parts) == configurationsMax {
+			parts = append(parts, c.format("others on %v", rest))
+			break
+		}
 		first := &c.servers[rest.Next(raft.None)]
 		if first.logUnknown {
 			return ""

@@ -169,15 +169,19 @@ func (p *Progress) Entries(width int) string {
 	if p.Subject == raft.None {
 		return ""
 	}
-	out := entries(width, "no progress", fmt.Sprintf("for %s, from %s to %s",
-		vocabulary.Duration(p.To.Sub(p.From)), seconds(p.From), seconds(p.To)))
+	period := fmt.Sprintf("for %s, from %s to %s",
+		vocabulary.Duration(p.To.Sub(p.From)), Seconds(p.From), Seconds(p.To))
+	if applied := p.log.servers[p.Subject].applied; applied < p.log.applied {
+		period += fmt.Sprintf("; %v has applied %d of %d", p.Subject, applied, p.log.applied)
+	}
+	out := entries(width, "no progress", period)
 	out += entries(width, "servers", p.serverLines()...)
 	out += entries(width, "sent", p.linkLines()...)
 	out += entries(width, "silent", p.silentLines()...)
-	if q := p.Queue; q.Length > 0 {
+	if q := p.Queue; q.Length > 1 || q.Delay > 0 {
 		out += entries(width, "queue", fmt.Sprintf(
 			"at most %s in flight to one server (%v at %s), delayed by up to %s",
-			text.Count(q.Length, "message"), q.Server, seconds(q.At), vocabulary.Duration(q.Delay)))
+			text.Count(q.Length, "message"), q.Server, Seconds(q.At), vocabulary.Duration(q.Delay)))
 	}
 	out += p.log.outputOf(width, p.Subject)
 	if p.Leader != p.Subject {
@@ -195,7 +199,7 @@ func (p *Progress) serverLines() (lines []string) {
 		s, line := &p.log.servers[id], id.String()+": "
 		if s.role.Kind != 0 {
 			line += p.log.vocab.Sprintf("%s in %v since %s; ", roles[s.role.Kind], s.role.Term,
-				seconds(s.role.At))
+				Seconds(s.role.At))
 		}
 		switch {
 		case s.applied < s.highest:
@@ -203,7 +207,7 @@ func (p *Progress) serverLines() (lines []string) {
 		case s.applied == 0:
 			line += "applied nothing"
 		default:
-			line += fmt.Sprintf("applied through %d at %s", s.applied, seconds(s.advanced))
+			line += fmt.Sprintf("applied through %d at %s", s.applied, Seconds(s.advanced))
 		}
 		lines = append(lines, line)
 	}
@@ -233,7 +237,7 @@ func (p *Progress) silentLines() (lines []string) {
 	for _, k := range p.Silent {
 		line := fmt.Sprintf("%v has sent %v nothing", k.From, k.To)
 		if at := p.log.servers[k.From].lastSent[k.To]; at > 0 {
-			line += fmt.Sprintf(" for %s, since %s", vocabulary.Duration(p.To.Sub(at)), seconds(at))
+			line += fmt.Sprintf(" for %s, since %s", vocabulary.Duration(p.To.Sub(at)), Seconds(at))
 		}
 		lines = append(lines, line)
 	}
@@ -258,7 +262,7 @@ func (l *Log) outputOf(width int, id raft.ServerID) string {
 
 // timedEntry formats an entry of a verdict whose label is a time.
 func timedEntry(width int, at vtime.Time, line string) string {
-	return text.VerdictEntry(width, fmt.Sprintf("%11s", seconds(at)), line)
+	return text.VerdictEntry(width, fmt.Sprintf("%11s", Seconds(at)), line)
 }
 
 // entries formats lines as entries of a verdict under one label.
@@ -269,6 +273,8 @@ func entries(width int, label string, lines ...string) (out string) {
 	return out
 }
 
-func seconds(at vtime.Time) string {
-	return text.Decimal(int64(at), int64(vtime.Second), 3, false) + "s"
+// Seconds formats a time with three decimal places. Like the timeline, it truncates.
+func Seconds(at vtime.Time) string {
+	ms := int64(at) / int64(vtime.Millisecond)
+	return fmt.Sprintf("%d.%03ds", ms/1000, ms%1000)
 }

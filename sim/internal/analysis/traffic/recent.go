@@ -104,10 +104,10 @@ func (s *Series) add(next *step, position int) {
 
 // describe returns the name and the fields of a message, as far as they are known.
 func (l *Log) describe(s *step) string {
-	switch {
-	case s.Message == raft.AppendEntries:
-		return l.vocab.Sprintf("%s, after %v, in %v", l.vocab.Message(&s.Record), s.Index, s.Term)
-	case s.Message == 0 && l.protocol.NewDescriber != nil:
+	if s.Message != 0 {
+		return l.vocab.MessageFields(&s.Record)
+	}
+	if l.protocol.NewDescriber != nil {
 		if l.describer == nil {
 			l.describer = l.protocol.NewDescriber(l.env)
 		}
@@ -123,12 +123,12 @@ func Format(width int, id raft.ServerID, all []Series) (out string) {
 	for _, s := range all {
 		line := fmt.Sprintf("to %v: %s", s.To, s.Description)
 		if s.From != id {
-			line = fmt.Sprintf("from %v (sent %s): %s", s.From, seconds(s.SentAt), s.Description)
+			line = fmt.Sprintf("from %v (sent %s): %s", s.From, Seconds(s.SentAt), s.Description)
 		}
 		if s.Count > 1 && s.IsPartial {
 			line += fmt.Sprintf(", at least %d times", s.Count)
 		} else if s.Count > 1 {
-			line += fmt.Sprintf(", %d times until %s", s.Count, seconds(s.Last))
+			line += fmt.Sprintf(", %d times until %s", s.Count, Seconds(s.Last))
 		}
 		out += timedEntry(width, s.First, line)
 	}
@@ -137,7 +137,7 @@ func Format(width int, id raft.ServerID, all []Series) (out string) {
 
 // RecentEntries formats the result of [Log.Recent] as entries of a verdict.
 func (l *Log) RecentEntries(width int, id raft.ServerID, event uint64) string {
-	return list(width, "the last that %v sent and received:", id, l.Recent(id, event))
+	return list(width, lastTitle, id, l.Recent(id, event))
 }
 
 // stallEntries lists the messages with which a server's lack of progress began, and its last ones.
@@ -152,9 +152,14 @@ func (l *Log) stallEntries(width int, id raft.ServerID) string {
 		return list(width, "all that %v sent and received after its last progress:", id, first)
 	}
 	last, _ := l.collect(id, slices.Backward(l.steps), shortList)
-	return list(width, "the first that %v sent and received after its last progress:", id, first) +
-		list(width, "the last that %v sent and received:", id, last)
+	return list(width, firstTitle, id, first) + list(width, lastTitle, id, last)
 }
+
+// Each link has its own limit, so a list can omit messages between two of its lines.
+const (
+	firstTitle = "the first on each link of %v after its last progress:"
+	lastTitle  = "the last on each link of %v:"
+)
 
 // list formats series under a title, which is a format for the server.
 func list(width int, title string, id raft.ServerID, all []Series) string {

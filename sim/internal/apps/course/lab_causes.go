@@ -105,7 +105,7 @@ func (h *labHistory) messageSections(r *lab.Result, id string, server raft.Serve
 		return e.Kind == cause.Kind && (id == "two-leaders" && e.Term == cause.Term ||
 			id == "divergence" && e.Index == cause.Index)
 	})
-	if first >= 0 && first < len(h.causes)-1 {
+	if first >= 0 && h.causes[first] != cause {
 		e := &h.causes[first]
 		what := fmt.Sprintf("applied entry %d", e.Index)
 		if id == "two-leaders" {

@@ -100,12 +100,23 @@ func (h *labHistory) observe(r *record.Record) {
 	}
 }
 
-// cause returns the last record that can violate a check, or the zero Record.
+// cause returns the last record that can violate a check, or the zero Record. If the last event
+// applies several entries, it returns the first one that differs from an entry applied earlier.
 func (h *labHistory) cause() record.Record {
 	if len(h.causes) == 0 {
 		return record.Record{}
 	}
-	return h.causes[len(h.causes)-1]
+	last := h.causes[len(h.causes)-1]
+	for i, r := range h.causes {
+		differs := func(e record.Record) bool {
+			return e.Kind == r.Kind && e.Index == r.Index && e.Digest != r.Digest
+		}
+		if r.Event == last.Event && r.Kind == record.Applied && last.Kind == r.Kind &&
+			slices.ContainsFunc(h.causes[:i], differs) {
+			return r
+		}
+	}
+	return last
 }
 
 // describeEvent returns the text for a record in a [labHistory].
@@ -149,8 +160,8 @@ func (h *labHistory) section(title string, limit int, matches func(*record.Recor
 			if r.Server != raft.None {
 				server = r.Server.String()
 			}
-			seconds := text.Decimal(int64(r.At), int64(vtime.Second), 3, false)
-			lines = append(lines, fmt.Sprintf("%8ss %s  %s", seconds, server, describeEvent(r)))
+			at := traffic.Seconds(r.At)
+			lines = append(lines, fmt.Sprintf("%9s %s  %s", at, server, describeEvent(r)))
 		}
 	}
 	if len(lines) == 0 {

@@ -103,3 +103,16 @@ func TestHintAfterRestart(t *testing.T) {
 		}
 	}
 }
+
+func TestCauseIsTheFirstDivergentEntry(t *testing.T) {
+	h := labHistory{causes: []record.Record{
+		{Kind: record.Applied, Event: 1, Server: 1, Index: 6, Digest: 6},
+		{Kind: record.Applied, Event: 1, Server: 1, Index: 7, Digest: 7},
+		{Kind: record.Applied, Event: 2, Server: 2, Index: 6, Digest: 6},
+		{Kind: record.Applied, Event: 2, Server: 2, Index: 7, Digest: 70},
+		{Kind: record.Applied, Event: 2, Server: 2, Index: 8, Digest: 80},
+	}}
+	if got := h.cause(); got != h.causes[3] {
+		t.Errorf("got entry %d of %v, want entry 7 of n2", got.Index, got.Server)
+	}
+}

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	raft "raftkv/raft/api"
@@ -20,7 +21,11 @@ func Actions(vocab *vocabulary.Vocabulary, records []record.Record) (actions []s
 			peers, last = peers.With(records[i+1].Peer), records[i+1].Index
 		}
 		if text := actionText(vocab, r, peers, indexRange{r.Index, last}); text != "" {
-			actions = append(actions, text)
+			at := len(actions)
+			if r.Kind == record.ChangeAsked || r.Kind == record.TransferAsked {
+				at = 0 // the request is recorded after its effects
+			}
+			actions = slices.Insert(actions, at, text)
 		}
 	}
 	return actions
@@ -45,11 +50,11 @@ func actionText(
 ) string {
 	switch r.Kind {
 	case record.Delivered:
-		return fmt.Sprintf("receives %s from %v", messageText(v, r), r.Server)
+		return fmt.Sprintf("receives %s from %v", v.MessageFields(r), r.Server)
 	case record.Sent:
-		return fmt.Sprintf("sends %s to %s", messageText(v, r), names(peers))
+		return fmt.Sprintf("sends %s to %s", v.MessageFields(r), names(peers))
 	case record.Held:
-		return fmt.Sprintf("holds %s for %s until write %d is durable", messageText(v, r),
+		return fmt.Sprintf("holds %s for %s until write %d is durable", v.MessageFields(r),
 			names(peers), r.Number)
 	case record.TimerFired:
 		return fmt.Sprintf("its %v timer fires", raft.Timer(r.Number))
@@ -140,34 +145,4 @@ func writeText(v *vocabulary.Vocabulary, r *record.Record) string {
 		parts = append(parts, v.Sprintf("%v", entries))
 	}
 	return pick(len(parts) == 0, "no entries", strings.Join(parts, ", "))
-}
-
-// messageText describes a message with all fields that its record has. A position in a log is
-// written as index/term.
-func messageText(v *vocabulary.Vocabulary, r *record.Record) string {
-	if r.Message == 0 {
-		return vocabulary.MessageName(r.Key)
-	}
-	at := fmt.Sprintf("%d/%d", r.Index, r.EntryTerm)
-	if r.EntryTerm == 0 {
-		at = fmt.Sprintf("%d", r.Index)
-	}
-	fields := ""
-	switch r.Message {
-	case raft.RequestVote, raft.PreVote:
-		fields = ", last " + at
-	case raft.RequestVoteResponse, raft.PreVoteResponse:
-		fields = pick(r.Success, ", granted", ", rejected")
-	case raft.AppendEntries:
-		entries := indexRange{r.Index + 1, r.Index + raft.Index(r.Count)}
-		fields = fmt.Sprintf(", prev %s, %s, %s %d", at,
-			pick(r.Count == 0, "no "+v.Entries, v.Sprintf("%v", entries)), v.Commit, r.Commit)
-	case raft.AppendEntriesResponse:
-		fields = pick(r.Success, ", match ", ", rejects prev ") + at
-	case raft.InstallSnapshot:
-		fields = fmt.Sprintf(", through %s, %d bytes%s", at, r.Count, pick(r.Success, ", done", ""))
-	case raft.InstallSnapshotResponse:
-		fields = pick(r.Success, ", done, match ", ", incomplete, through ") + at
-	}
-	return v.Sprintf("%s(%v%s)", v.DisplayName(r.Message.String()), r.Term, fields)
 }

@@ -17,6 +17,7 @@ type MessageRule struct {
 	Since    vtime.Time       // time at which counting starts
 	Effect   string           // such as "is dropped"
 	Delays   bool             // the message arrives late
+	Drops    bool             // the message is lost
 }
 
 // A Party is a server or a client.
@@ -29,7 +30,14 @@ type Party struct {
 type rules struct {
 	matched []uint64        // for each rule, the number of matching messages so far
 	delayed []record.Record // the Sent records of the delayed messages in flight
-	pending []row           // lines for the current event
+	pending []ruleMatch     // of the current event
+}
+
+// A ruleMatch is a message that a rule has selected.
+type ruleMatch struct {
+	rule   int // index in Options.Rules
+	sent   record.Record
+	isLost bool
 }
 
 // observeRules notes whether r is about a message that a rule selects.
@@ -44,6 +52,11 @@ func (s *Printer) observeRules(r *record.Record) {
 		s.matchRules(r, server, client)
 	case record.Delivered:
 		s.noteLateArrival(r)
+	case record.Lost, record.Missed:
+		for i := range s.rules.pending {
+			m := &s.rules.pending[i]
+			m.isLost = m.isLost || isLossOf(r, &m.sent)
+		}
 	}
 }
 
@@ -54,22 +67,29 @@ func (s *Printer) matchRules(r *record.Record, from, to Party) {
 			rule.Type != 0 && rule.Type != r.Message {
 			continue
 		}
-		if s.rules.matched[i]++; s.rules.matched[i] != rule.Nth {
-			continue
-		}
-		what := s.sprintf("=== message rule %d: %s %s ===", i+1, s.ruleSubject(r), rule.Effect)
-		s.rules.pending = append(s.rules.pending, clusterRow("", what).alert())
-		if rule.Delays && r.Kind == record.Sent {
-			s.rules.delayed = append(s.rules.delayed, *r)
+		if s.rules.matched[i]++; s.rules.matched[i] == rule.Nth {
+			s.rules.pending = append(s.rules.pending, ruleMatch{rule: i, sent: *r})
 		}
 	}
+}
+
+// isLossOf reports whether loss records the loss of the message that is sent in r.
+func isLossOf(loss, r *record.Record) bool {
+	if r.Kind == record.Sent {
+		return loss.Kind == record.Lost && isSameMessage(loss, r)
+	}
+	return loss.Kind == record.Missed && loss.Client == r.Client && loss.Operation == r.Operation
+}
+
+func isSameMessage(a, b *record.Record) bool {
+	return a.Server == b.Server && a.Peer == b.Peer && a.Number == b.Number
 }
 
 // ruleSubject describes the message that is sent in r.
 func (s *Printer) ruleSubject(r *record.Record) string {
 	switch r.Kind {
 	case record.Sent:
-		return s.sprintf("%v's %s to %v", r.Server, messageText(s.vocab, r), r.Peer)
+		return s.sprintf("%v's %s to %v", r.Server, s.vocab.MessageFields(r), r.Peer)
 	case record.Invoked, record.Retried:
 		return s.sprintf("%s to %v", requestText(r), r.Server)
 	}
@@ -79,7 +99,7 @@ func (s *Printer) ruleSubject(r *record.Record) string {
 // noteLateArrival prints the delivery r if a rule delayed its message.
 func (s *Printer) noteLateArrival(r *record.Record) {
 	i := slices.IndexFunc(s.rules.delayed, func(sent record.Record) bool {
-		return sent.Server == r.Server && sent.Peer == r.Peer && sent.Number == r.Number
+		return isSameMessage(&sent, r)
 	})
 	if i < 0 {
 		return
@@ -87,13 +107,21 @@ func (s *Printer) noteLateArrival(r *record.Record) {
 	sentAt := s.rules.delayed[i].At
 	s.rules.delayed = slices.Delete(s.rules.delayed, i, i+1)
 	s.printServer(r.Peer, s.sprintf("receives the delayed %s that %v sent at %v",
-		messageText(s.vocab, r), r.Server, sentAt))
+		s.vocab.MessageFields(r), r.Server, sentAt))
 }
 
 // printRules prints the rules that applied in the current event.
 func (s *Printer) printRules() {
-	for _, line := range s.rules.pending {
-		s.print(line)
+	for _, m := range s.rules.pending {
+		rule := &s.options.Rules[m.rule]
+		effect := rule.Effect
+		if m.isLost && !rule.Drops {
+			effect = "is lost, so the rule has no effect"
+		} else if rule.Delays && m.sent.Kind == record.Sent {
+			s.rules.delayed = append(s.rules.delayed, m.sent)
+		}
+		s.print(clusterRow("", s.sprintf("=== message rule %d: %s %s ===", m.rule+1,
+			s.ruleSubject(&m.sent), effect)).alert())
 	}
 	s.rules.pending = s.rules.pending[:0]
 }

@@ -14,9 +14,14 @@ func TimelineOptions(s *scenario.Scenario, r *lab.Result) timeline.Options {
 		Protocol: s.Cluster.Server.Protocol, LagGrace: s.Cluster.Patience(),
 	}
 	for _, e := range s.Cluster.Network.Exceptions {
+		effect := e.Effect()
+		copies, isClient := !e.Delays() && !e.Drops(), e.From.Client+e.To.Client != 0
+		if copies && isClient && s.Cluster.Client.Retry == 0 {
+			effect = "is not duplicated, because clients that do not retry have no sessions"
+		}
 		o.Rules = append(o.Rules, timeline.MessageRule{
 			From: timeline.Party(e.From), To: timeline.Party(e.To), Type: e.Type, Nth: e.Nth,
-			Since: e.Since, Effect: e.Effect(), Delays: e.Delays(),
+			Since: e.Since, Effect: effect, Delays: e.Delays(), Drops: e.Drops(),
 		})
 	}
 	if r == nil {

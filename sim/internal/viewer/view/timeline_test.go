@@ -2,6 +2,7 @@ package view_test
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -87,6 +88,27 @@ func TestTimelineShowsMessageRules(t *testing.T) {
 		}
 		if len(dropped) != 1 || len(shown) != 1 || dropped[0] != shown[0] {
 			t.Errorf("%s: dropped in events %v, but shown in %v", rule, dropped, shown)
+		}
+	}
+}
+
+// A rule cannot delay a message that the network has lost.
+func TestRuleForLostMessageHasNoEffect(t *testing.T) {
+	for loss, want := range map[string]bool{"0": true, "1": false} {
+		s, err := scenario.Parse("rule.toml", []byte(`num_nodes = 3
+duration = "1s"
+network = {loss = `+loss+`}
+message = [{link = {from = "n1", to = "n2"}, nth = 1, do = "delay", by = "5ms"}]`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := view.TimelineOptions(s, nil)
+		o.Rules[0].Effect = "EFFECT"
+		got := slices.ContainsFunc(timelineLines(s, o), func(l timeline.Line) bool {
+			return strings.Contains(l.What, "EFFECT")
+		})
+		if got != want {
+			t.Errorf("loss = %s: the timeline shows the effect: %v, want %v", loss, got, want)
 		}
 	}
 }

@@ -61,6 +61,7 @@ func New(
 	explained := *result // the caller's result stays as it is
 	result = &explained
 	result.Explain(s)
+	result.Diagnose(s, 0)
 	o := TimelineOptions(s, result)
 	o.CutNote = "the run continues; select this line to show the rest of the timeline"
 	v := newView(headerOf(s, result.Seed), o, from, to, records, timelineOut)

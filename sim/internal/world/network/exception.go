@@ -59,6 +59,9 @@ func (e *Exception) Effect() string {
 // Delays reports whether the exception delays its message.
 func (e *Exception) Delays() bool { return e.Do == Delay }
 
+// Drops reports whether the exception drops its message.
+func (e *Exception) Drops() bool { return e.Do == Drop }
+
 // ExceptionKind is the action that an [Exception] applies to its message.
 type ExceptionKind uint8
 
