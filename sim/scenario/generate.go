@@ -42,10 +42,19 @@ func (s *Scenario) ForSeed(seed uint64) *Scenario {
 	return r.Scenario
 }
 
+// A Chooser makes the random choices of [Scenario.Generate]. The choice 0 selects the simplest
+// alternative.
+type Chooser interface {
+	// Below returns a number in [0, n).
+	Below(n int) int
+	// Repeat calls f at most limit times.
+	Repeat(limit int, f func())
+}
+
 // Generate returns a scenario that is sampled with the given source, and the text of its file. The
 // scenario has no operator error that s does not have; see operatorErrors. Generate panics unless
 // [Scenario.Generates] reports true.
-func (s *Scenario) Generate(source space.Source) (r Resolved, text string) {
+func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 	c := &s.Cluster
 	timeout, _ := c.Server.ElectionTimeout.Bounds()
 	if timeout == 0 {

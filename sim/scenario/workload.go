@@ -32,10 +32,15 @@ var workloadFields = []toml.Field[Scenario]{
 		"open-loop load: requests arrive at a fixed mean rate, regardless of responses", arrivals,
 		func(s *Scenario) *client.Arrivals { return &s.Cluster.Client.Arrivals }).
 		WithAliases("arrival", "open_loop", "rate"),
-	toml.Key("bursts", "",
+	toml.Parts("bursts", "",
 		"alternate between bursts of requests and idle periods", bursts,
-		func(s *Scenario) *client.Bursts { return &s.Cluster.Client.Bursts }).
-		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.Bursts != client.Bursts{} }).
+		func(s *Scenario) burstParams {
+			return burstParams{s.Cluster.Client.BurstLength, s.Cluster.Client.BurstPause}
+		},
+		func(s *Scenario, p burstParams) {
+			s.Cluster.Client.BurstLength, s.Cluster.Client.BurstPause = p.length, p.pause
+		}).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.BurstPause != 0 }).
 		WithAliases("idle", "burst"),
 	toml.Key("lanes_max", "100",
 		"the maximum number of outstanding requests per client under open-loop load (arrivals)",
@@ -143,13 +148,15 @@ var mix = toml.WithSchema(toml.JSONSchema{"not": allZero()}, toml.TableOf([]toml
 	return *m != (client.Mix{}) || r.Refuse(n, "at least one positive weight")
 }))
 
+type burstParams struct{ length, pause vtime.Duration }
+
 // bursts parses {length, pause}.
-var bursts = toml.TableOf([]toml.Field[client.Bursts]{
+var bursts = toml.TableOf([]toml.Field[burstParams]{
 	toml.Required(toml.Key("length", "", "how long clients send requests", positive,
-		func(b *client.Bursts) *vtime.Duration { return &b.Length })),
+		func(b *burstParams) *vtime.Duration { return &b.length })),
 	toml.Required(toml.Key("pause", "", "how long clients then begin no request; a request "+
 		"that is due meanwhile is sent when the next burst begins", positive,
-		func(b *client.Bursts) *vtime.Duration { return &b.Pause })),
+		func(b *burstParams) *vtime.Duration { return &b.pause })),
 }, nil)
 
 // arrivalParams holds the parameters of arrivals as they appear in a file.

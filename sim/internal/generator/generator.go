@@ -11,7 +11,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftkv/sim/internal/space"
 	"raftkv/sim/scenario"
 )
 
@@ -48,7 +47,7 @@ func (g *Generator) Draw(t *rapid.T) (s *scenario.Scenario, text string) {
 }
 
 func (g *Generator) draw(t *rapid.T) drawn {
-	r, text := g.template.Generate(source{t})
+	r, text := g.template.Generate(&source{t})
 	r.Seed = g.seed
 	return drawn{r.Scenario, text}
 }
@@ -61,12 +60,17 @@ type drawn struct {
 // GoString returns the text that rapid logs for the scenario.
 func (d drawn) GoString() string { return "\n" + d.text }
 
-// A source is a [space.Source] whose choices rapid makes.
+// A source is a [scenario.Chooser] whose choices rapid makes.
 type source struct{ t *rapid.T }
 
-func (s source) Below(n int) int { return int(rapid.UintMax(uint(n-1)).Draw(s.t, "")) }
+func (s *source) Below(n int) int { return int(rapid.UintMax(uint(n-1)).Draw(s.t, "")) }
 
-func (s source) List(limit int, element func(space.Source) []space.Fragment) [][]space.Fragment {
-	one := rapid.Custom(func(t *rapid.T) []space.Fragment { return element(source{t}) })
-	return rapid.SliceOfN(one, 0, limit).Draw(s.t, "")
+func (s *source) Repeat(limit int, f func()) {
+	outer := s.t
+	defer func() { s.t = outer }()
+	rapid.SliceOfN(rapid.Custom(func(t *rapid.T) bool {
+		s.t = t
+		f()
+		return rapid.Just(true).Draw(t, "") // rapid requires a draw, which f may not make
+	}), 0, limit).Draw(outer, "")
 }

@@ -22,16 +22,16 @@ func (s *sampler) faults() {
 	}
 	s.healing()
 	if s.oneIn(3) {
-		s.each(2, (*sampler).longOutage)
+		s.Repeat(2, s.longOutage)
 	}
 	if s.oneIn(2) {
-		s.each(2, (*sampler).reaction)
+		s.Repeat(2, s.reaction)
 	}
 	if s.oneIn(3) {
-		s.each(4, (*sampler).sequence)
+		s.Repeat(4, s.sequence)
 	}
 	if s.oneIn(16) {
-		s.each(2, (*sampler).message)
+		s.Repeat(2, s.message)
 	}
 	if s.oneIn(48) {
 		s.reinstall()
@@ -278,7 +278,7 @@ func (s *sampler) forcedCluster() {
 	}
 	s.add(table("fault", line("at", duration(s.moment())), `do = "force_new_cluster"`,
 		line("node", s.server())))
-	s.each(6, (*sampler).sequence)
+	s.Repeat(6, s.sequence)
 }
 
 // reinstall samples the loss of a disk before its first write is durable. That is safe, because the

@@ -7,8 +7,8 @@ import "raftkv/sim/internal/random"
 type Source interface {
 	// Below returns a number in [0, n).
 	Below(n int) int
-	// List calls element at most limit times and returns the results.
-	List(limit int, element func(Source) []Fragment) [][]Fragment
+	// Repeat calls f at most limit times. A shrinker can remove the choices of each call.
+	Repeat(limit int, f func())
 }
 
 // Seeded returns a source whose choices are uniform and depend only on the seed.
@@ -24,10 +24,8 @@ func (s *seeded) Below(n int) int {
 	return int(random.Below(s.stream.Draw(s.draws, random.Setting), uint64(n)))
 }
 
-func (s *seeded) List(limit int, element func(Source) []Fragment) [][]Fragment {
-	list := make([][]Fragment, s.Below(limit+1))
-	for i := range list {
-		list[i] = element(s)
+func (s *seeded) Repeat(limit int, f func()) {
+	for range s.Below(limit + 1) {
+		f()
 	}
-	return list
 }

@@ -117,15 +117,3 @@ func (s *sampler) usually(n int, key, value string) {
 		s.set(key, value)
 	}
 }
-
-// each calls f up to limit times, with samplers whose choices a shrinker can remove separately.
-func (s *sampler) each(limit int, f func(*sampler)) {
-	for _, fragments := range s.List(limit, func(source Source) []Fragment {
-		element := *s
-		element.Source, element.fragments = source, nil
-		f(&element)
-		return element.fragments
-	}) {
-		s.fragments = append(s.fragments, fragments...)
-	}
-}

@@ -87,7 +87,7 @@ func (c *Client) Think(now vtime.Time) vtime.Duration {
 		return max(0, s.At.Sub(now))
 	}
 	draw := c.stream.Draw(uint64(c.begun), random.ThinkTime)
-	return c.config.Bursts.postpone(now, vtime.Duration(c.config.ThinkTime.Draw(draw)))
+	return c.config.postpone(now, vtime.Duration(c.config.ThinkTime.Draw(draw)))
 }
 
 // Open-loop requests arrive independently of responses and are queued until a lane is free.
@@ -99,7 +99,7 @@ func (c *Client) IsOpenLoop() bool { return c.openLoop }
 // arrival. It returns false if all requests have arrived.
 func (c *Client) Gap(now vtime.Time) (gap vtime.Duration, ok bool) {
 	draw := c.stream.Draw(uint64(c.arrived), random.Arrival)
-	gap = c.config.Bursts.postpone(now, vtime.Duration(c.config.Arrivals.Gap.Draw(draw)))
+	gap = c.config.postpone(now, vtime.Duration(c.config.Arrivals.Gap.Draw(draw)))
 	return gap, c.arrived < c.requests
 }
 

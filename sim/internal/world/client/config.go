@@ -30,7 +30,10 @@ type Config struct {
 	// AfterHeal makes clients send their remaining requests after the cluster heals, until that
 	// many more have been answered.
 	AfterHeal uint32
-	Bursts    Bursts
+
+	// If BurstPause is not 0, all clients alternate between sending random requests for BurstLength
+	// and beginning none for BurstPause.
+	BurstLength, BurstPause vtime.Duration
 
 	// Arrivals makes the load open-loop if its Rate is nonzero: requests are issued regardless of
 	// responses, and ThinkTime is ignored. A client has at most LanesMax open requests and queues
@@ -59,17 +62,13 @@ type Mix struct {
 	Put, Get, Delete, Write uint64
 }
 
-// Bursts makes all clients alternate between sending random requests for Length and beginning none
-// for Pause. The zero value never pauses.
-type Bursts struct{ Length, Pause vtime.Duration }
-
 // postpone returns delay, extended so that a request that is due at now+delay avoids the pauses.
-func (b Bursts) postpone(now vtime.Time, delay vtime.Duration) vtime.Duration {
-	if b.Pause == 0 {
+func (c *Config) postpone(now vtime.Time, delay vtime.Duration) vtime.Duration {
+	if c.BurstPause == 0 {
 		return delay
 	}
-	period := b.Length + b.Pause
-	if phase := now.Add(delay).Sub(0) % period; phase >= b.Length {
+	period := c.BurstLength + c.BurstPause
+	if phase := now.Add(delay).Sub(0) % period; phase >= c.BurstLength {
 		return delay + period - phase
 	}
 	return delay

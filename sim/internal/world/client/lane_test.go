@@ -380,13 +380,16 @@ func TestKeysByNumberAndValuesBySize(t *testing.T) {
 }
 
 func TestBurstsPostponeRequests(t *testing.T) {
-	b := Bursts{Length: 10, Pause: 30}
 	for _, c := range []struct {
 		now         vtime.Time
-		delay, want vtime.Duration
+		think, want vtime.Duration
 	}{{0, 9, 9}, {0, 10, 40}, {25, 0, 15}, {39, 1, 1}, {45, 20, 35}} {
-		if got := b.postpone(c.now, c.delay); got != c.want {
-			t.Errorf("postpone(%d, %d) = %d, want %d", c.now, c.delay, got, c.want)
+		var one client.Client
+		one.Reset(1, &client.Config{
+			Requests: 1, ThinkTime: random.Constantly(int64(c.think)), BurstLength: 10, BurstPause: 30,
+		}, 1)
+		if got := one.Think(c.now); got != c.want {
+			t.Errorf("at %d with a think time of %d: got a delay of %d, want %d", c.now, c.think, got, c.want)
 		}
 	}
 }
