@@ -228,7 +228,7 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 	report.Rerun()
 	report.EachFailure(func(s *sweep.Subject, g *sweep.Group) bool {
 		if !o.json && g.Rerun != nil && !g.Differs() {
-			course.Diagnose(s.Scenario, g.Rerun, sh.width)
+			course.Diagnose(s.Scenario.ForSeed(g.Rerun.Seed), g.Rerun, sh.width)
 		}
 		return true
 	})

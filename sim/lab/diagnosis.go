@@ -50,7 +50,7 @@ func (r *Result) Repeat(
 	s *scenario.Scenario, sink record.Sink, watch func(m *raft.Message, number uint64),
 ) {
 	var l Lab
-	l.resetUnobserved(s, r.Seed)
+	l.resetUnobserved(s.ForSeed(r.Seed), r.Seed)
 	l.world.AddReader(func(records []record.Record) {
 		for i := range records {
 			sink(&records[i])

@@ -28,6 +28,7 @@ type explanation struct {
 // there is no violation, the servers are black boxes, the run is not reproducible, or the
 // servers' state cannot be read.
 func (r *Result) Explain(s *scenario.Scenario) {
+	s = s.ForSeed(r.Seed)
 	if r.Violation == nil || r.explanation != nil || GuestOf(s).IsBlackBox() {
 		return
 	}
