@@ -396,7 +396,7 @@ func TestProbesTestLiveness(t *testing.T) {
 	if r.Violation == nil || !strings.Contains(r.Violation.Message, "n2") {
 		t.Errorf("violation %+v, want one that names n2", r.Violation)
 	}
-	wantPrinted(t, trace, "21000ms n2 waits")
+	wantPrinted(t, trace, "21000ms n1 waits", "21000ms n2 waits") // the leader, and the server that is behind
 }
 
 // TestProbesFollowRecovery checks that a generous time limit does not delay the probes, and that a
