@@ -99,9 +99,11 @@ func (s *sampler) elections() {
 // replication samples the limits of a leader's pipeline.
 func (s *sampler) replication() {
 	s.sometimes(2, "raft.batch_max", s.limit(1, 2, 1, 3, 8, 10_000))
+	before := len(s.fragments)
 	s.sometimes(3, "raft.inflight_max", s.limit(1, 2, 4, 10_000))
 	s.sometimes(4, "raft.inflight_bytes",
 		oneOf(s, s.limit(1, 20), s.limit(100, 1000), quote("off")))
+	s.narrow = len(s.fragments) > before
 	s.sometimes(4, "raft.proposals_max", s.limit(1, 2, 5, 30))
 }
 
@@ -156,12 +158,14 @@ func (s *sampler) regions() string {
 	return "regions = {" + strings.Join(places, ", ") + "}"
 }
 
-func (s *sampler) latency() string { return s.distribution(s.percent(5, 2, 10, 5, 10, 20)) }
+func (s *sampler) latency() vtime.Duration { return s.percent(5, 2, 10, 5, 10, 20) }
 
 func (s *sampler) rate() string { return oneOf(s, "0.01", "0.05", "0.1", "0.3") }
 
 func (s *sampler) network() {
-	s.set("network.latency", s.latency())
+	latency := s.latency()
+	s.exchangeTime += 2 * latency
+	s.set("network.latency", s.distribution(latency))
 	s.sometimes(2, "network.tail", s.tail())
 	s.sometimes(3, "network.loss", s.orUpTo("0", s.rate()))
 	s.sometimes(3, "network.duplicate", s.orUpTo("0", s.rate()))
@@ -183,13 +187,14 @@ func (s *sampler) network() {
 	ends := fmt.Sprintf(oneOf(s, "between = [%s, %s]", "from = %s\nto = %s"), from, to)
 	lines := s.someOf(3, "network.link", line("tail", s.tail()), line("loss", s.rate()),
 		line("duplicate", s.rate()), transport, line("bandwidth", s.word("100MB", "10MB")))
-	lines = append([]string{ends, line("latency", s.latency())}, lines...)
+	lines = append([]string{ends, line("latency", s.distribution(s.latency()))}, lines...)
 	s.add(append(parts, table("network.link", lines...))...)
 }
 
 // storage samples the disks. The simulator limits silent damage to a minority of them.
 func (s *sampler) storage() {
 	fsync := s.percent(1, 5, 2, 10, 20)
+	s.exchangeTime += fsync
 	s.set("storage.fsync", s.distribution(fsync))
 	s.sometimes(6, "storage.tail", s.tail())
 	s.sometimes(3, "storage.torn", s.orUpTo("0", oneOf(s, "0.5", "1.0")))

@@ -61,8 +61,11 @@ type sampler struct {
 	// writeTime is the p99 time that the slowest disk needs per write, or 0 if every disk syncs all
 	// pending writes at once.
 	writeTime vtime.Duration
-	placed    bool // the servers have regions
-	joins     bool // the nemesis adds servers
+	// exchangeTime is the p99 time of a round trip and a sync.
+	exchangeTime vtime.Duration
+	narrow       bool // a leader may have only a few entries in flight
+	placed       bool // the servers have regions
+	joins        bool // the nemesis adds servers
 	// disruptive reports that PreVote or CheckQuorum is off, so that the simulator isolates the
 	// servers that do not heal.
 	disruptive bool

@@ -99,8 +99,14 @@ func (s *sampler) pace(perClient int) (open int) {
 func (s *sampler) retries(open int) {
 	// If retries arrive faster than a disk can write them, its backlog outlasts all faults.
 	const writesPerAttempt = 4
-	s.set("workload.timeout", duration(max(s.percent(200, 100, 400, 100, 1000),
-		vtime.Duration(open*writesPerAttempt)*s.writeTime)))
+	timeout := max(s.percent(200, 100, 400, 100, 1000),
+		vtime.Duration(open*writesPerAttempt)*s.writeTime)
+	// Many open requests can overload a narrow pipeline in the same way.
+	const many = 8
+	if s.narrow && open > many {
+		timeout = max(timeout, vtime.Duration(2*open)*s.exchangeTime)
+	}
+	s.set("workload.timeout", duration(timeout))
 	if s.Below(4) == 0 {
 		return
 	}
