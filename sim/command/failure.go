@@ -67,6 +67,9 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	_ = k.timeline.Close() // sinks.close reports the error
 	result.Explain(s)
 	o := k.flags.timelineFor(k.shell, s, result)
+	if !k.flags.full && result.LacksProgress() && result.Stuck == "" {
+		o.Abridge, o.StallStart = true, result.LastProgress(s)
+	}
 	var marked bytes.Buffer
 	if k.held.released {
 		o.From = result.Violation.At.Add(-timeline.Lead)

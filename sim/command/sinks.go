@@ -38,7 +38,7 @@ func (o *timelineOptions) quietFlag() flagDefinition {
 func (o *timelineOptions) fullFlag() flagDefinition {
 	return flagDefinition{"full", "", &o.full, "",
 		`print the whole timeline of a failing run, which otherwise ends soon after the first
-		violation and omits the repetitions of a cluster that does not converge`}
+		violation and is shortened if the run lacks progress`}
 }
 
 func (o *timelineOptions) followFlag() flagDefinition {

@@ -43,6 +43,15 @@ func (r *Result) LacksProgress() bool {
 	return check.LacksProgress(v)
 }
 
+// LastProgress repeats r, a run of s that lacks progress, and returns the event in which the server
+// that is furthest behind last applied a new entry, or 0 if it has applied none.
+func (r *Result) LastProgress(s *scenario.Scenario) uint64 {
+	log := traffic.NewLog(s.Cluster.Server.Protocol, s.Cluster.Server.Env)
+	defer log.Close()
+	r.Repeat(s, log.Observe, nil)
+	return log.Progress().Advanced
+}
+
 // Repeat repeats r, a run of s, through its first violation, and passes the records to sink. If the
 // servers are black boxes and watch is not nil, it also passes each message between them to watch,
 // with the number of the message, before the record that it was sent.

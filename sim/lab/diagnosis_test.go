@@ -129,3 +129,14 @@ fault = [
 		}
 	}
 }
+
+// A run that reaches max_events may be making progress, as this one is.
+func TestEventLimitIsNotLackOfProgress(t *testing.T) {
+	s := parseDiagnosed(t, "num_nodes = 3\nmax_events = 150\n")
+	r := new(lab.Lab).Run(s, 1, nil)
+	if r.Ending != record.Exhausted || r.Violation != nil {
+		t.Fatalf("got ending %v and violation %+v", r.Ending, r.Violation)
+	}
+	r.Diagnose(s, 0)
+	golden.Printf(t, "%s", r.Diagnosis)
+}

@@ -23,13 +23,15 @@ const (
 // A link is silent if it has carried nothing for the second half of the period, or for longSilence.
 const longSilence = 2 * vtime.Second
 
-// Progress describes the period without progress at the end of a [Log].
+// Progress describes the last period of a [Log], in which the run may have made no progress.
 type Progress struct {
 	From, To vtime.Time
 	Leader   raft.ServerID // the leader of the highest term, if it is known
 	// Subject is the server that is furthest behind or, in a message storm, the receiver. If no
 	// server is behind, it is the leader or the last server to change its role.
 	Subject raft.ServerID
+	// Advanced is the event in which Subject last applied a new entry.
+	Advanced uint64
 
 	Links  []Link // the links with messages in the period, the busiest first
 	Silent []Link // the silent links of the leader or, if there is none, of the subject
@@ -70,6 +72,7 @@ func (l *Log) Progress() *Progress {
 	if len(l.steps) > 0 && (l.steps[0].Kind != record.Sent || l.steps[0].Number > 1) {
 		p.From = max(p.From, l.steps[0].At) // earlier messages have been discarded
 	}
+	p.Advanced = l.servers[p.Subject].advancedIn
 	p.countMessages()
 	p.findSilentLinks()
 	return p
@@ -117,7 +120,7 @@ func (p *Progress) countMessages() {
 	var delays [raft.MaxServers + 1]vtime.Duration
 	for i := range p.log.steps {
 		switch s := &p.log.steps[i]; {
-		case s.sentAt < p.From:
+		case s.sentAt < p.From || s.isReturn:
 		case s.Kind == record.Delivered:
 			delays[s.Peer] = max(delays[s.Peer], s.At.Sub(s.sentAt))
 		case s.Kind == record.Lost:
@@ -169,12 +172,16 @@ func (p *Progress) Entries(width int) string {
 	if p.Subject == raft.None {
 		return ""
 	}
-	period := fmt.Sprintf("for %s, from %s to %s",
+	label, period := "no progress", "for"
+	if e := p.log.last.Ending; e != 0 && e != record.Stuck && e != record.Stormed {
+		label, period = "end of run", "the last" // a limit can end a run that is making progress
+	}
+	period += fmt.Sprintf(" %s, from %s to %s",
 		vocabulary.Duration(p.To.Sub(p.From)), Seconds(p.From), Seconds(p.To))
 	if applied := p.log.servers[p.Subject].applied; applied < p.log.applied {
 		period += fmt.Sprintf("; %v has applied %d of %d", p.Subject, applied, p.log.applied)
 	}
-	out := entries(width, "no progress", period)
+	out := entries(width, label, period)
 	out += entries(width, "servers", p.serverLines()...)
 	out += entries(width, "sent", p.linkLines()...)
 	out += entries(width, "silent", p.silentLines()...)

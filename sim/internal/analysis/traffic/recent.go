@@ -65,7 +65,7 @@ func (l *Log) collect(
 		var link *linkState
 		if s.Kind == record.Sent && s.Server == id {
 			link = &links[0][s.Peer]
-		} else if s.Kind == record.Delivered && s.Peer == id {
+		} else if s.Kind == record.Delivered && s.Peer == id && (s.request == nil || s.isReturn) {
 			link = &links[1][s.Server]
 		}
 		if link == nil || link.isFull {
@@ -81,6 +81,10 @@ func (l *Log) collect(
 			break
 		}
 		description := l.describe(&s)
+		if s.isReturn {
+			description += fmt.Sprintf(", returned late by Call; its request was sent at %s: %s",
+				Seconds(s.request.At), l.describe(s.request))
+		}
 		if link.lines == 0 || description != all[link.current].Description {
 			if link.lines == size.perLink || link.lines > 0 && len(all) >= size.total {
 				link.isFull, isComplete = true, false

@@ -11,6 +11,7 @@ package traffic
 
 import (
 	"slices"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
@@ -56,13 +57,15 @@ type message struct {
 	payload  string
 	sentAt   vtime.Time
 	inFlight bool
+	request  *step // set for a late reply; see [Log.ReturnLate]
 }
 
 // A step is a Sent, Delivered, or Lost record.
 type step struct {
 	record.Record
 	*message
-	queue int // messages in flight to the receiver after this step
+	queue    int  // messages in flight to the receiver after this step
+	isReturn bool // the step repeats the delivery of a late reply, at the time of its return
 }
 
 // A server is what the records show of one server.
@@ -154,10 +157,31 @@ func (l *Log) observeMessage(r *record.Record) {
 		m.inFlight = false
 		receiver.queue--
 	}
-	l.steps = append(l.steps, step{*r, m, receiver.queue})
+	l.steps = append(l.steps, step{Record: *r, message: m, queue: receiver.queue})
 	if len(l.steps) > stepsMax || l.bytes > bytesMax {
 		l.discardOlderHalf()
 	}
+}
+
+// ReturnLate notes that r's server has held back the reply to an RPC, and returns it to the caller
+// at the time of r, the latest record. The payloads of the request and the reply start with id.
+// Lists then show the reply at that time, with its request. ReturnLate returns when the request was
+// sent, or false if the log lacks the messages.
+func (l *Log) ReturnLate(r *record.Record, id string) (sentAt vtime.Time, ok bool) {
+	var reply step
+	for _, s := range slices.Backward(l.steps) {
+		switch {
+		case !strings.HasPrefix(s.payload, id):
+		case s.Kind == record.Delivered && s.Peer == r.Server:
+			reply = s
+		case s.Kind == record.Sent && s.Server == r.Server && s.Peer == reply.Server:
+			request := s
+			reply.At, reply.Event, reply.isReturn, reply.request = r.At, r.Event, true, &request
+			l.steps = append(l.steps, reply)
+			return s.At, true
+		}
+	}
+	return 0, false
 }
 
 func (l *Log) discardOlderHalf() {

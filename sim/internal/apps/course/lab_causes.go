@@ -96,7 +96,7 @@ func (h *labHistory) hintAfterRestart(id string) string {
 // messageSections returns the parts of a report that show RPCs.
 func (h *labHistory) messageSections(r *lab.Result, id string, server raft.ServerID) []string {
 	if lacksProgress(r) {
-		return titled("The period without progress:", h.traffic.Progress().Entries(sectionWidth))
+		return titled("The last period of the run:", h.traffic.Progress().Entries(sectionWidth))
 	}
 	lines := h.rpcSection(fmt.Sprintf("Last RPCs of %v:", server), server, r.Violation.Event)
 	// If two servers conflict, either may be at fault.

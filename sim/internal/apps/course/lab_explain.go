@@ -2,6 +2,7 @@ package course
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"os"
@@ -85,7 +86,25 @@ func (h *labHistory) observeFault(r record.Record) {
 	}
 }
 
+// lateReply matches the line about a reply that Call returns late, which ends with the call's ID.
+var lateReply = regexp.MustCompile(`^(` + latePrefix + `.*) \(call ([0-9a-f]{16})\)$`)
+
+// linkLateReply returns r, a Printed record. If r reports a late reply, linkLateReply passes that
+// to the traffic log, and replaces the call's ID with the time of its request.
+func (h *labHistory) linkLateReply(r record.Record) *record.Record {
+	if m := lateReply.FindStringSubmatch(r.Text); m != nil {
+		id, _ := hex.DecodeString(m[2]) // the pattern matches only valid input
+		if sentAt, ok := h.traffic.ReturnLate(&r, string(id)); ok {
+			r.Text = m[1] + " (request sent " + traffic.Seconds(sentAt) + ")"
+		}
+	}
+	return &r
+}
+
 func (h *labHistory) observe(r *record.Record) {
+	if r.Kind == record.Printed {
+		r = h.linkLateReply(*r)
+	}
 	switch h.end = r.At; r.Kind {
 	case record.Applied, record.SnapshotInstalled, record.SnapshotRecovered, record.Panicked:
 		h.causes = append(h.causes, *r)

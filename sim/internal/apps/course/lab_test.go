@@ -2,13 +2,17 @@ package course
 
 import (
 	"bytes"
+	"encoding/hex"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -64,6 +68,43 @@ func TestLabWithSharedPRNG(t *testing.T) {
 	})
 	if len(seen) < run.servers {
 		t.Errorf("got %d values, error %v", len(seen), g.err)
+	}
+}
+
+// A late reply is listed when Call returns it, with the request of the same call.
+func TestLateReplyIsListedWithItsRequest(t *testing.T) {
+	g := loadLab(t, "none")
+	s := g.scenario(labRun{labScenario: labScenario{part: partElection, name: "elections"}, servers: 3, seed: 1})
+	r := new(lab.Lab).Run(s, 1, nil)
+	log := traffic.NewLog(s.Cluster.Server.Protocol, s.Cluster.Server.Env)
+	defer log.Close()
+	h, checked := labHistory{isolated: map[uint64]raft.ServerID{}, traffic: log}, 0
+	sent := map[string]vtime.Time{} // the first message with each call's ID is the request
+	ids := map[[3]uint64]string{}   // by sender, receiver, and number
+	r.Repeat(s, func(e *record.Record) {
+		log.Observe(e)
+		h.observe(e)
+		id := ids[[3]uint64{uint64(e.Server), uint64(e.Peer), e.Number}]
+		if _, ok := sent[id]; !ok && e.Kind == record.Sent {
+			sent[id] = e.At
+		}
+		m := lateReply.FindStringSubmatch(e.Text)
+		if m == nil || checked == 20 {
+			return
+		}
+		checked++
+		all, want := log.Recent(e.Server, e.Event), traffic.Seconds(sent[m[2]])
+		if last := all[len(all)-1]; last.First != e.At || !strings.Contains(last.Description, want) ||
+			!strings.Contains(h.events[len(h.events)-1].Text, want) {
+			t.Errorf("%v: %s: the last RPC is %+v, want the reply to the request at %s", e.At, e.Text, last, want)
+		}
+	}, func(m *raft.Message, number uint64) {
+		log.AddPayload(m, number)
+		_, payload := record.SplitOpaque(m)
+		ids[[3]uint64{uint64(m.From), uint64(m.To), number}] = hex.EncodeToString([]byte(payload[:8]))
+	})
+	if checked == 0 {
+		t.Error("no reply is late")
 	}
 }
 

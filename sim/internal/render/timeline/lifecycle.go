@@ -178,7 +178,7 @@ func (s *Printer) onRun(r *record.Record) {
 		return
 	}
 	if r.Kind == record.Healed {
-		s.marks.healed = true
+		s.beginPart()
 		s.print(clusterRow("", s.sprintf("=== %s; the cluster has %s to converge ===",
 			textOf(r), formatDuration(r.Bound))))
 		return

@@ -37,6 +37,10 @@ type Options struct {
 	// timeline ends there.
 	CutNote  string
 	OmitRest bool
+	// Abridge omits the middle of each long part of the timeline before the first violation. A part
+	// ends at StallStart, the last event with progress, and when the faults heal.
+	Abridge    bool
+	StallStart uint64
 
 	// Width is the maximum line width; longer lines wrap. A nonzero Width below 48 is treated as
 	// 48. Zero means 100 unless Verbose is set. In that case it means no limit, so that programs
@@ -71,6 +75,7 @@ type Line struct {
 //	step.go                   collects the records of a step
 //	summaries.go, repeats.go  defer and summarize lines
 //	rules.go, violations.go   mark message rules and violations
+//	abridge.go                omits the middle of long parts
 //	columns.go, color.go      lay out the lines
 //	blackbox.go, traffic.go   handle records from black boxes
 //	logs.go                   handles records from real servers' logs
@@ -110,6 +115,7 @@ type Printer struct {
 
 	rules rules
 	marks marks
+	part  part
 
 	logs realLogs // used only for real servers' logs
 	box  boxes    // used only for black boxes
@@ -171,6 +177,7 @@ func (o *Options) width() int {
 // writeHead writes the column headings. They include a legend of the role letters, unless a server
 // has joined since the start of the run.
 func (s *Printer) writeHead() {
+	s.releaseTail()
 	if s.isLarge() {
 		s.out.row(row{when: "time", who: "who", what: "what"})
 		return
@@ -329,6 +336,7 @@ func (s *Printer) Close() error {
 		s.printMargin()
 		s.flush()
 		s.flushTraffic()
+		s.releaseTail()
 	}
 	return s.out.w.Flush()
 }
@@ -344,9 +352,13 @@ func (s *Printer) printAt(at vtime.Time, r row) {
 }
 
 func (s *Printer) write(at vtime.Time, r row) {
-	if at < s.options.From || s.options.To != 0 && at > s.options.To || s.omitsStalled(at) {
+	if at < s.options.From || s.options.To != 0 && at > s.options.To || s.holdsBack(at, r) {
 		return
 	}
+	s.emit(at, r)
+}
+
+func (s *Printer) emit(at vtime.Time, r row) {
 	s.out.write(at, r)
 	s.marks.lines++
 	if s.options.OnLine == nil {

@@ -4,8 +4,6 @@ import (
 	"regexp"
 	"strings"
 
-	"raftkv/sim/internal/checkname"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -34,37 +32,6 @@ type marks struct {
 	printed int  // number of violations marked
 	lines   int  // number of lines since the first violation
 	isCut   bool // the line with Options.CutNote has been printed
-
-	healed  bool // the faults have healed
-	stalled int  // number of lines since then, up to the first violation
-	omitted int  // number of those that were omitted and not yet reported
-}
-
-// A cluster that does not converge repeats itself until the end of the run. The timeline prints the
-// first stalledLines lines after healing, and those in the last stalledTail of the run.
-const (
-	stalledLines = 40
-	stalledTail  = 200 * vtime.Millisecond
-)
-
-// omitsStalled reports whether a line about the given time is omitted because the cluster has
-// stalled. Before the first line that follows omitted ones, it prints their number.
-func (s *Printer) omitsStalled(at vtime.Time) bool {
-	m, o := &s.marks, &s.options
-	if !m.healed || o.CutNote == "" || !o.OmitRest || len(o.Violations) == 0 ||
-		o.Violations[0].Check != checkname.Liveness {
-		return false
-	}
-	if m.stalled++; m.stalled > stalledLines && o.Violations[0].At.Sub(at) > stalledTail {
-		m.omitted++
-		return true
-	}
-	if m.omitted > 0 {
-		note := clusterRow("...", text.Count(m.omitted, "line")+" omitted; -full prints them")
-		note.roles, m.omitted = s.blankRoles(), 0
-		s.out.write(at, note)
-	}
-	return false
 }
 
 func (s *Printer) blankRoles() string { return strings.Repeat(" ", len(s.roles())) }
@@ -75,6 +42,8 @@ func (s *Printer) markViolations() {
 	for ; m.printed < len(all) && all[m.printed].Event <= s.event; m.printed++ {
 		v, lines := &all[m.printed], m.lines
 		s.flush()
+		s.releaseTail()
+		s.options.Abridge = false
 		if v.Step != "" {
 			s.print(row{who: v.Server, what: v.Step})
 		}

@@ -3,6 +3,7 @@ package view_test
 import (
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -57,6 +58,38 @@ func TestTimelineMarksViolations(t *testing.T) {
 		if l.At.Sub(r.Violation.At) > 20*vtime.Millisecond && l.Who != "!!!" {
 			t.Errorf("the timeline continues after the violation at %v: %+v", r.Violation.At, l)
 		}
+	}
+}
+
+// An abridged timeline keeps the lines around the start of the stall, the healing, and the
+// violation, and counts all others.
+func TestAbridgedTimeline(t *testing.T) {
+	s, err := scenario.Parse("long.toml", []byte("duration = \"2s\"\nsettle = \"20s\"\n"+
+		"workload = {requests_per_client = 300}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := new(lab.Lab).Run(s, 1, nil)
+	o := view.TimelineOptions(s, nil)
+	o.Violations = []timeline.Violation{{Event: r.Events, Check: "CHECK"}}
+	full := timelineLines(s, o)
+	o.Abridge, o.StallStart = true, full[len(full)/2].Event
+	stall, healed := full[len(full)/2].At, vtime.Time(2*vtime.Second)
+	short, next := timelineLines(s, o), 0
+	for _, l := range short {
+		if l.Who == "..." {
+			n, _ := strconv.Atoi(strings.Fields(l.What)[0])
+			if from, to := full[next].At, full[next+n].At; from <= stall && stall <= to ||
+				from <= healed && healed <= to {
+				t.Errorf("the lines from %v to %v are omitted", from, to)
+			}
+			next += n
+		} else if next++; l.What != full[next-1].What {
+			t.Fatalf("line %d is %+v, want %+v", next, l, full[next-1])
+		}
+	}
+	if next != len(full) || len(short) > 160 || len(full) < 500 {
+		t.Errorf("%d lines account for %d of %d", len(short), next, len(full))
 	}
 }
 

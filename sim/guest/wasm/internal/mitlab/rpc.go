@@ -5,6 +5,7 @@ package mitlab
 import (
 	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"os"
 	"reflect"
@@ -119,9 +120,10 @@ func Call(end any, method string, args, reply any, extra ...any) bool {
 		case <-canceled:
 			return false
 		}
-		// The trace shows when the reply arrived. Package course knows the prefix.
+		// The trace shows when the reply arrived. Package course parses this line.
 		os.Stdout.WriteString("Call: returns the reply of " + name + " from n" +
-			strconv.Itoa(to+1) + ", " + strconv.Itoa(int(delay.Milliseconds())) + "ms late\n")
+			strconv.Itoa(to+1) + ", " + strconv.Itoa(int(delay.Milliseconds())) + "ms late (call " +
+			hex.EncodeToString(request[:idSize]) + ")\n")
 	}
 	if err := gob.DecodeMessage(data, reflect.ValueOf(reply)); err != nil {
 		fail("rpc", "cannot decode the reply of %s: %v", method, err)
