@@ -21,6 +21,7 @@ var operatorErrors = []func(*Scenario) bool{
 	hasLeasesAndClockJumps,
 	mayFormSecondCluster,
 	reinstallsSurvivor,
+	mayAddAbandonedServer,
 	overloadsDisks,
 	needsMissingFeature,
 }
@@ -80,6 +81,17 @@ func reinstallsSurvivor(s *Scenario) bool {
 		}
 	}
 	return survivors&reinstalled != 0
+}
+
+// mayAddAbandonedServer reports whether s both forces a new cluster and adds a server. An addition
+// that is still in progress could then make a voter of a server that has been shut down.
+func mayAddAbandonedServer(s *Scenario) bool {
+	forces, adds := false, false
+	for _, f := range s.Cluster.Faults {
+		forces = forces || f.Do == record.ForceCluster
+		adds = adds || f.Do == record.AddNode || f.Do == record.ReplaceNode
+	}
+	return forces && adds
 }
 
 // restartsAtRandom reports whether a server can restart other than through a fault listed in the

@@ -22,6 +22,7 @@ func TestOperatorErrors(t *testing.T) {
 		`fault = [` + force + `, {at = "0s", do = "crash", node = "n2", for = "2s"}]`:                        true,
 		`fault = [` + force + `, {at = "2s", do = "restart", node = "random"}]`:                              true,
 		`fault = [` + force + `, {when = "written n1 #1", do = "reinstall", node = "n1"}]`:                   true,
+		`fault = [` + force + `, {at = "0s", do = "add_node"}]`:                                              true,
 		`fault = [` + force + "]\n[nemesis]":                                                                 true,
 		`fault = [` + force + "]\nworkload.retry = \"20ms\"":                                                 false,
 		openLoop + `storage = {fsync = "50ms", fsync_blocks = true}`:                                         true,
