@@ -49,8 +49,8 @@ func (w *World) goalReached() record.Ending {
 	return 0
 }
 
-// eventsPerPoll is how often the second phase looks for a failure. Most clusters converge in far
-// fewer events, so their runs do not depend on the checks.
+// eventsPerPoll is the interval at which the second phase looks for a failure. Most clusters
+// converge in far fewer events, so their runs do not depend on the checks.
 const eventsPerPoll = 20_000
 
 // isAbandoned reports whether the run has failed. A faulty cluster often never converges, and would

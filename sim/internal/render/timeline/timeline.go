@@ -404,5 +404,5 @@ func (s *Printer) roles() string {
 	return string(letters)
 }
 
-// Lead is how long before a violation an excerpt of a timeline should start.
+// Lead is the time before a violation at which an excerpt of a timeline starts.
 const Lead = 200 * vtime.Millisecond
