@@ -2,6 +2,7 @@ package world
 
 import (
 	"iter"
+	"slices"
 
 	"raftkv/sim/internal/vtime"
 )
@@ -9,37 +10,29 @@ import (
 // waits measures the intervals in which clients were waiting and none received a response. An
 // interval ends with a response, or when no client waits any longer.
 type waits struct {
-	current wait   // empty while no client is waiting
-	ended   []wait // the earlier intervals, in order
-}
-
-type wait struct {
-	from, to vtime.Time
-	answered bool // a response arrived at the end
+	current vtime.Span   // empty while no client is waiting
+	ended   []vtime.Span // the earlier intervals, in order
+	// unanswered lists the indexes in ended of the intervals that no response ended. They are few,
+	// whereas a long run has an interval for each response.
+	unanswered []int
 }
 
 // update accounts for the time up to now. The parameter waiting reports whether any client was
 // waiting during that time.
 func (w *waits) update(now vtime.Time, waiting bool) {
 	if waiting {
-		w.current.to = now
-	} else if now > w.current.to {
-		w.restart(now)
+		w.current.To = now
+	} else if now > w.current.To {
+		if w.current.From < w.current.To {
+			w.unanswered, w.ended = append(w.unanswered, len(w.ended)), append(w.ended, w.current)
+		}
+		w.current = vtime.Span{From: now, To: now}
 	}
 }
 
 // end ends the current interval because a client has received a response.
 func (w *waits) end(now vtime.Time) {
-	w.current.answered = true
-	w.restart(now)
-}
-
-// restart stores the current interval and begins an empty one.
-func (w *waits) restart(now vtime.Time) {
-	if w.current.from < w.current.to || w.current.answered {
-		w.ended = append(w.ended, w.current)
-	}
-	w.current = wait{from: now, to: now}
+	w.ended, w.current = append(w.ended, w.current), vtime.Span{From: now, To: now}
 }
 
 // Outages returns the periods of unavailability so far. An outage starts when a client sends a
@@ -51,19 +44,19 @@ func (w *waits) restart(now vtime.Time) {
 // all of it. Each outage is the list of the spans that count, which is valid until the next one.
 func (w *World) Outages(lackedLeader func(from, to vtime.Time) bool) iter.Seq[[]vtime.Span] {
 	w.clients.updateOutage()
-	waits := w.clients.waits.ended
-	if last := w.clients.waits.current; last.from < last.to {
+	waits, unanswered := w.clients.waits.ended, w.clients.waits.unanswered
+	if last := w.clients.waits.current; last.From < last.To {
 		waits = append(waits, last)
 	}
 	return func(yield func([]vtime.Span) bool) {
 		var outage []vtime.Span
 		for i, wait := range waits {
-			if last := len(outage) - 1; last >= 0 && lackedLeader(outage[last].To, wait.from) {
-				outage[last].To = wait.to
+			if last := len(outage) - 1; last >= 0 && lackedLeader(outage[last].To, wait.From) {
+				outage[last].To = wait.To
 			} else {
-				outage = append(outage, vtime.Span{From: wait.from, To: wait.to})
+				outage = append(outage, wait)
 			}
-			if wait.answered || i == len(waits)-1 {
+			if _, continues := slices.BinarySearch(unanswered, i); !continues || i == len(waits)-1 {
 				if !yield(outage) {
 					return
 				}
