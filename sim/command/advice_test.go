@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -45,12 +46,18 @@ func studyError(line string) string {
 func TestStudiesOffered(t *testing.T) {
 	deeptest.Only(t, "it runs whole studies")
 	t.Chdir("../..")
+	imported := filepath.Join(t.TempDir(), "etcd.toml")
+	sh := &shell{stdout: io.Discard, stderr: io.Discard}
+	if code := sim(sh, []string{"import", "testdata/import/etcd.yaml", "-o", imported}); code != exitPass {
+		t.Fatalf("sim import: exit code %d", code)
+	}
 	for _, name := range []string{timeoutsPage, tuningPage} {
 		text := contents(t, name)
 		var studies []string
 		for _, found := range studyNamed.FindAllStringSubmatch(text, -1) {
-			studies = append(studies, found[1])
-			if message := studyError(found[1] + found[2]); message != "" {
+			line := strings.Replace(found[1]+found[2], "etcd.toml", imported, 1)
+			studies = append(studies, strings.Fields(line)[0])
+			if message := studyError(line); message != "" {
 				t.Errorf("%s: %s\n%s", name, found[0], message)
 			}
 		}

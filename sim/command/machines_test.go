@@ -25,8 +25,8 @@ func recipe(t *testing.T, heading string) string {
 	if !found || len(blocks) == 0 {
 		t.Fatalf("the page has no recipe for %s", heading)
 	}
-	few := regexp.MustCompile(`chaos(,?) squall(,?) -seeds(,?) 1-10+\b`)
-	text := few.ReplaceAllString(blocks[0], "short.toml$1 default$2 -seeds$3 1-40")
+	few := regexp.MustCompile(`stress(,?) -seeds,? 1-10+\b`)
+	text := few.ReplaceAllString(blocks[0], "short.toml$1 default$1 -seeds$1 1-40")
 	if text == blocks[0] {
 		t.Fatalf("the recipe for %s has no sweep as expected here:\n%s", heading, text)
 	}

@@ -70,7 +70,8 @@ func withUnusualKeys(t *rapid.T, text string) string {
 	if strings.Contains(text, `raft.election_timeout = "off"`) {
 		text = withoutKey(text, "raft.waits")
 	}
-	return `name = "any \" of them"` + "\n" + withLine(text, "max_events = 3_000")
+	text = strings.Replace(text, `name = "generated"`, `name = "any \" of them"`, 1)
+	return withLine(text, "max_events = 3_000")
 }
 
 // withLine adds a line to a generated scenario, replacing any line with the same key.
