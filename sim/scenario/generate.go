@@ -64,6 +64,7 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		Allows: s.template.allows, Servers: c.Servers, Clients: int(c.Clients),
 		ElectionTimeout: vtime.Duration(timeout), Duration: c.Duration, Leases: s.mayLease(),
 		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock,
+		MinServers: minServers(c.Server.Protocol),
 	}))
 	if d.resolved.Scenario == nil { // every fragment was dropped
 		plain := *s
@@ -71,6 +72,15 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		d.resolved.Scenario = &plain
 	}
 	return d.resolved, d.text()
+}
+
+// minServers returns the size of the smallest cluster that a protocol must support. A directory is
+// a solution of the MIT lab, whose tests have at least three servers.
+func minServers(protocol string) int {
+	if guest.IsPath(protocol) && !guest.IsFile(protocol) {
+		return 3
+	}
+	return 1
 }
 
 // defaultUnit scales the times of a generated scenario whose election timeouts are disabled.

@@ -12,8 +12,8 @@ import (
 // to decide their majorities.
 func (s *sampler) size() {
 	if n := oneOf(s, 3, 3, 3, 5, 3, 4, 2, 3, 5, 3, 4, 1, 5, 3, 7, 6); s.Allows("num_nodes") {
-		s.Servers = n
-		s.set("num_nodes", strconv.Itoa(n))
+		s.Servers = max(n, s.MinServers)
+		s.set("num_nodes", strconv.Itoa(s.Servers))
 	}
 	if n := oneOf(s, 1, 3, 2, 4, 3, 4, 2, 5, 3, 4, 8, 0); s.Allows("num_clients") {
 		s.Clients = n

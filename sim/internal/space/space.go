@@ -41,6 +41,8 @@ type Limits struct {
 	// OwnTimers reports that the implementation may ignore the timers of the scenario.
 	OwnTimers bool
 	Blocks    bool // the implementation always blocks during a sync
+	// MinServers is the size of the smallest cluster that the implementation must support, or 0.
+	MinServers int
 
 	// The remaining fields hold the values that apply if their keys are not allowed.
 	Servers, Clients int

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -117,6 +118,21 @@ func TestCorrectLabPasses(t *testing.T) {
 		v := gradeLab(t, labSolution, variant, len(Steps), seeds)
 		if v.Failure != nil || v.Passed != len(LabParts) || v.Runs != len(LabParts)+seeds*len(labSearch) {
 			t.Errorf("variant %q:\n%s", variant, v.Text(text.Width))
+		}
+	}
+}
+
+// TestStressGivesALabThreeServers guards against a false alarm: the lab does not require that a
+// single server elects itself.
+func TestStressGivesALabThreeServers(t *testing.T) {
+	s, err := scenario.Read(scenario.Input{Name: "stress.toml", Data: []byte("generate = true"),
+		Set: []scenario.Assignment{{Key: "protocol", Value: strconv.Quote(loadLab(t, "").protocol)}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(50) {
+		if n := s.Scenario.ForSeed(seed).Cluster.Servers; n < 3 {
+			t.Errorf("seed %d has %d servers", seed, n)
 		}
 	}
 }
