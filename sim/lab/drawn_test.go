@@ -201,3 +201,23 @@ func TestDrawnOnAZeroLab(t *testing.T) {
 		t.Error("the scenario still has randomized settings")
 	}
 }
+
+// TestEmptyDrawsAreWrittenDown uses a nemesis that finds no target, because a further crash would
+// cost the majority. It still keeps until_leader from ending the run.
+func TestEmptyDrawsAreWrittenDown(t *testing.T) {
+	for _, stop := range []string{"", `nemesis.stop = "2s"`} {
+		s := parse(t, "empty", `num_nodes = 3
+			num_clients = 0
+			duration = "4s"
+			until_leader = true
+			fault = [{at = "1ms", do = "crash", node = "n3"}]
+			nemesis.every = "300ms"
+			nemesis.kinds = {crash = 1}
+			`+stop)
+		l := Lab{Unread: withHash}
+		first := l.Run(s, 1, nil)
+		if again := l.Run(parse(t, "empty", string(l.Drawn(s, 1).TOML())), 1, nil); again.Hash != first.Hash {
+			t.Errorf("%q: %d events, written down %d", stop, first.Events, again.Events)
+		}
+	}
+}

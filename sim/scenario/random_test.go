@@ -125,6 +125,10 @@ func (w *fileBuilder) top() {
 		w.want.Seed = &seed
 		w.line("seed = \"%#x\"", seed)
 	}
+	if w.include("min_duration") {
+		c.MinDuration = w.duration("min_duration", 1)
+		w.line("min_duration = %q", c.MinDuration)
+	}
 	if w.include("until_leader") {
 		c.UntilLeader = true
 		w.line("until_leader = true")

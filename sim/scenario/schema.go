@@ -53,6 +53,11 @@ var schema = []toml.Field[Scenario]{
 			"been stable for an election timeout",
 		toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.Cluster.UntilLeader }).
 		WithAliases("until", "stop_when", "ends"),
+	toml.Key("min_duration", "",
+		"with until_leader, begin to wait for a stable leader only at this time. A saved "+
+			"scenario sets it to the time at which its nemesis finished",
+		toml.Optional(positive),
+		func(s *Scenario) *vtime.Duration { return &s.Cluster.MinDuration }),
 	settleField(),
 	toml.Key("heal", `"all"`,
 		`which servers heal once duration has elapsed: "all", a random majority ("core"), or a `+

@@ -19,6 +19,7 @@ import (
 // excluded lists the keys and fault types that are never generated, each with the reason. An entry
 // also covers nested keys.
 var excluded = map[string]string{
+	"min_duration":         "only the saved scenario of a run with until_leader and a nemesis needs it",
 	"protocol":             "the caller chooses the implementation",
 	"seed":                 "the caller draws it",
 	"generate":             "it selects the generator",

@@ -33,6 +33,9 @@ type faultInjector struct {
 
 	triggers coverage.Triggers // the conditions for which faults wait
 	nemesis  nemesis
+	// lastDraw is the time at which the nemesis last tried to generate faults, once it has
+	// finished. Until then it is just after the end of the first phase.
+	lastDraw vtime.Time
 	stalls   stalls
 	backups  []*disk.Disk // disk copies for revert_disk faults, by server
 	spared   []sparedDisks
@@ -62,6 +65,9 @@ func (in *faultInjector) reset(env *environment, sink record.Sink, targets fault
 	in.due, in.spared, in.shutdowns = in.due[:0], in.spared[:0], in.shutdowns[:0]
 	in.backups = zeroed(in.backups, len(in.cluster.servers))
 	in.nemesis.reset(&in.config, in.seed)
+	if in.lastDraw = 0; in.nemesis.Next() != vtime.Never {
+		in.lastDraw = vtime.Time(in.config.Duration) + 1
+	}
 	in.stalls.reset(env, in.cluster.servers, in)
 	// Observing costs time for every record, so it is enabled only if a fault may need it.
 	hasCondition := func(f fault.Fault) bool { return f.When != coverage.Condition{} }
@@ -123,7 +129,13 @@ func (in *faultInjector) allOver() bool {
 
 // allBegun reports whether every fault has begun and the nemesis will add no more.
 func (in *faultInjector) allBegun() bool {
-	return in.AllBegun() && in.nemesis.Next() == vtime.Never
+	return in.AllBegun() && in.recorder.Now() >= vtime.Time(in.minDuration())
+}
+
+// minDuration returns the [Config.MinDuration] with which the run is the same without its nemesis.
+// The generated faults do not show how long the nemesis was active, because a draw may yield none.
+func (in *faultInjector) minDuration() vtime.Duration {
+	return max(in.config.MinDuration, vtime.Duration(in.lastDraw))
 }
 
 // onEvent handles the scheduled beginning or end of a fault.

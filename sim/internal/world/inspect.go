@@ -58,6 +58,9 @@ func (w *World) Core() raft.ServerSet { return w.phase.core }
 func (w *World) ResolvedConfig() Config {
 	drawn := w.config
 	drawn.Nemesis, drawn.Stalls = nil, Stalls{}
+	if drawn.UntilLeader {
+		drawn.MinDuration = w.faults.minDuration()
+	}
 	drawn.Faults = nil
 	for i := range w.faults.Len() {
 		drawn.Faults = append(drawn.Faults, *w.faults.Fault(i))

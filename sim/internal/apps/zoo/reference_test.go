@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"text/template"
@@ -172,18 +173,23 @@ func TestOriginOf(t *testing.T) {
 	}
 }
 
-// TestHeadline checks the numbers in the README's claim about validation.
+// TestHeadline checks the README's claim about validation against the last two rounds in the manual.
 func TestHeadline(t *testing.T) {
-	bugs, _ := loadZoo(t)
-	readme, err := os.ReadFile(root + "/README.md")
-	if err != nil {
-		t.Fatal(err)
+	read := func(name string) string {
+		data, err := os.ReadFile(root + "/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(data)
 	}
-	_, claim, _ := strings.Cut(string(readme), "**Validation.**")
-	claim, _, _ = strings.Cut(claim, "\n- ")
-	raft, _ := countOrigins(bugs)
-	got := fmt.Sprint(regexp.MustCompile(`\d+`).FindAllString(claim, -1))
-	if want := fmt.Sprint([]int{raft.Total, raft.Cited, raft.Invented, raft.Former, raft.Other}); got != want {
-		t.Errorf("README.md has the counts %s, want %s (total, cited, invented, former, other)", got, want)
+	const bugsPerRound = 30
+	detected, total := 0, 0
+	for _, row := range regexp.MustCompile(`(?m)^\| [34] \| \d+ \| (\d+) \|$`).FindAllStringSubmatch(
+		read("sim/docs/validation.md"), -1) {
+		n, _ := strconv.Atoi(row[1])
+		detected, total = detected+n, total+bugsPerRound
+	}
+	if want := fmt.Sprintf(" %d of %d ", detected, total); total == 0 || !strings.Contains(read("README.md"), want) {
+		t.Errorf("README.md does not claim%sbugs", want)
 	}
 }
