@@ -46,16 +46,13 @@ func (c *livenessChecker) damagedMajority() string {
 	return ""
 }
 
-// unreachable returns the unhealed servers that cannot help the healed ones, because they are down
-// or partitioned.
+// unreachable returns the unhealed servers. Even one that is running may remain partitioned, so the
+// healed servers cannot rely on it.
 func (c *livenessChecker) unreachable() raft.ServerSet {
 	if !c.healed {
 		return 0
 	}
-	if c.isolated {
-		return c.started &^ c.core
-	}
-	return c.started &^ c.core &^ c.alive
+	return c.started &^ c.core
 }
 
 // bestLog returns the most up-to-date log of any server that could become leader. In Paxos, the

@@ -72,6 +72,27 @@ func (s *script) loseAndRestartN3(damaged bool) {
 	s.recovers(n3, 2, 1, "x")
 }
 
+// undoTruncationLater restarts n3 with its truncated log, and then with the entry that it removed.
+func (s *script) undoTruncationLater(damaged bool) {
+	s.bootstrap()
+	s.persistsEntry(2, 1, "x", n1, n3)
+	s.entersTerm(n3, 2, raft.None)
+	s.truncates(n3, 1)
+	s.appends(n3, 2, 2, "")
+	s.writesPart(n3, 2, 0)
+	s.persists(n3)
+	s.crashes(n3)
+	s.restartsFrom(n3, 2, raft.None, 1)
+	s.recovers(n3, 1, 1, "")
+	s.crashes(n3)
+	if damaged {
+		s.put(record.Record{Kind: record.Damaged, Server: n3, Number: s.disks[n3].number, Text: "lost"})
+	}
+	s.restartsFrom(n3, 2, raft.None, 2)
+	s.recovers(n3, 1, 1, "")
+	s.recovers(n3, 2, 1, "x")
+}
+
 // orderCases covers serial writes and snapshot files.
 var orderCases = []twinCase{
 	{
@@ -104,6 +125,13 @@ var orderCases = []twinCase{
 		name:  "only damage undoes a truncation",
 		good:  func(s *script) { s.loseAndRestartN3(true) },
 		bad:   func(s *script) { s.loseAndRestartN3(false) },
+		fails: SetOf(Durability),
+		first: site{Durability, record.Recovered, n3},
+	},
+	{
+		name:  "only damage undoes a truncation after a restart",
+		good:  func(s *script) { s.undoTruncationLater(true) },
+		bad:   func(s *script) { s.undoTruncationLater(false) },
 		fails: SetOf(Durability),
 		first: site{Durability, record.Recovered, n3},
 	},

@@ -93,10 +93,12 @@ func (c *diskChecker) finishRestart(s *serverView) prefix {
 	}
 	s.damage.cause, s.damage.reported = "", false // all recovered data is intact
 	c.noteReplacedWrites(s, recovered)
+	// A truncation remains the last write to the log, so later damage can still undo it.
+	truncated := d.mayHold(func(w *diskState) bool { return w.truncated && w.log == s.tip() })
 	// Write numbers continue after the newest write, even if the crash lost it.
 	c.setDurable(s, &diskState{
 		number: d.newest().number, vote: c.restarts[s.id].vote, log: s.tip(),
-		snapshot: snapshot, base: s.log.base,
+		snapshot: snapshot, base: s.log.base, truncated: truncated,
 		logUnknown: s.logUnknown, snapshotUnknown: s.logUnknown,
 	})
 	d.pending = d.pending[:0]
