@@ -88,6 +88,7 @@ func (s *sampler) elections() {
 	s.set("raft.pre_vote", preVote)
 	s.set("raft.check_quorum", checkQuorum)
 	s.disruptive = preVote == "false" || checkQuorum == "false"
+	s.removedDisrupt = preVote != "true" && checkQuorum != "true"
 	s.sometimes(3, "raft.first_leader", quote("none"))
 	s.sometimes(8, "raft.roles", quote("random"))
 	if s.oneIn(16) && s.Clients > 0 {
@@ -132,7 +133,11 @@ func (s *sampler) caller() {
 // procedures samples how the operator stops servers and changes the membership.
 func (s *sampler) procedures() {
 	s.sometimes(8, "raft.graceful_shutdown", "true")
-	s.sometimes(6, "raft.join_as", quote("voter"))
+	// A new voter can make commits wait for its snapshot. No transfer of several chunks completes
+	// while a removed server keeps deposing the leader (thesis §4.2.3).
+	if s.oneIn(6) && !s.removedDisrupt {
+		s.set("raft.join_as", quote("voter"))
+	}
 	s.sometimes(8, "raft.join_delay", s.time(50, 200, 500))
 	s.sometimes(4, "raft.removed_leader", quote("steps_down"))
 	if s.oneIn(32) {

@@ -71,6 +71,8 @@ type sampler struct {
 	// disruptive reports that PreVote or CheckQuorum is off, so that the simulator isolates the
 	// servers that do not heal.
 	disruptive bool
+	// removedDisrupt reports that both may be off, so that a removed server can depose leaders.
+	removedDisrupt bool
 
 	fragments []Fragment
 }
