@@ -1,6 +1,6 @@
 //go:build ignore
 
-// Package client talks to etcd through its own client library; see grpc.toml.
+// Package client talks to etcd through its own client library; see client.toml.
 package client
 
 import (

@@ -48,6 +48,10 @@ func (b *builder) addClient(main *goPackage) error {
 	path += "/" + clientDir
 	files := map[string][]byte{
 		"requests.go": overlayFile("requests"), "http.go": overlayFile("http"),
+		"text.go": overlayFile("text"),
+	}
+	if b.GRPC {
+		files["grpc.go"] = overlayFile("grpc")
 	}
 	if b.Preempt {
 		files["points.go"] = overlayFile("points")

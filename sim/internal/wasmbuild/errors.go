@@ -85,13 +85,21 @@ func (b *builder) explain(f failure) error {
 	}
 	switch {
 	case isClient(f.goPackage):
-		return fmt.Errorf("the client %s does not compile:%s", b.Client, messages)
+		return fmt.Errorf("%s does not compile:%s", b.clientName(f.goPackage), messages)
 	case f.Dir == "":
 		return fmt.Errorf("cannot find package %s%s%s",
 			f.ImportPath, b.importChain(f.goPackage), messages)
 	}
 	return fmt.Errorf("package %s does not compile for WebAssembly (GOOS=wasip1)%s%s",
 		f.ImportPath, b.importChain(f.goPackage), messages)
+}
+
+// clientName describes a package for which isClient is true.
+func (b *builder) clientName(p *goPackage) string {
+	if p.Name == clientDir {
+		return "the built-in client (use a Go client instead)"
+	}
+	return "the client " + b.Client
 }
 
 // needsCgo returns the package whose cgo files a failed package lacks, or nil.
@@ -120,7 +128,7 @@ func (b *builder) importChain(p *goPackage) (lines string) {
 		case p == nil:
 			return lines
 		case isClient(p):
-			return lines + "\n\timported by " + b.Client
+			return lines + "\n\timported by " + b.clientName(p)
 		}
 		lines += "\n\timported by " + p.ImportPath
 	}

@@ -38,6 +38,7 @@ type Server struct {
 	Dir     string // absolute path of the directory in which the go command runs
 	Package string // the main package: an import path, or a directory such as "./cmd/kv"
 	Client  string // absolute path of the user's client file, or ""; see [ClientFuncs]
+	GRPC    bool   // include the client for gRPC, which imports google.golang.org/protobuf
 	Preempt bool   // add preemption points to the packages of Package's module
 	Tags    string // comma-separated build tags
 }

@@ -19,8 +19,10 @@ import (
 // needs no code for any protocol. It exchanges lists of strings with this file:
 //
 //	request   number, timeout, "http", method, URL, headers and body
+//	          number, timeout, "grpc", operands, address and method, headers and body
+//	          number, timeout, "resp" | "line", "", address, command
 //	          number, timeout, "put" | "get" | "delete" | "join", server, key, value
-//	response  number, HTTP status | "ok" | "unsent" | "error" | "panic", text
+//	response  number, HTTP status | "ok" | "unsent" | "error" | "invalid", text
 
 // joinNumber is the number of a request to add the server. The simulator's numbers start at 1.
 const joinNumber = 0
@@ -70,32 +72,13 @@ func (p *process) call(
 ) {
 	fields := []string{function, strconv.Itoa(b.i), b.key, b.value}
 	if template.method != "" {
-		body := b.expand(template.body)
-		fields = []string{"http", template.method, b.expand(template.url), p.header(b, body) + body}
+		fields = p.fields(template, b)
 	}
 	head := []string{strconv.FormatUint(number, 10), strconv.FormatInt(int64(timeout), 10)}
 	for _, field := range append(head, fields...) {
 		p.kernel.Requests = binary.LittleEndian.AppendUint32(p.kernel.Requests, uint32(len(field)))
 		p.kernel.Requests = append(p.kernel.Requests, field...)
 	}
-}
-
-// header returns the header lines of a request and the empty line after them. A body is sent as
-// JSON if it looks like JSON, and otherwise as a form, as curl -d does.
-func (p *process) header(b bindings, body string) (lines string) {
-	needsType := body != ""
-	for _, h := range p.headers {
-		lines += h.Name + ": " + b.expand(h.Value) + "\n"
-		needsType = needsType && !strings.EqualFold(h.Name, "Content-Type")
-	}
-	switch {
-	case !needsType:
-	case strings.ContainsAny(body[:1], `{["`):
-		lines += "Content-Type: application/json\n"
-	default:
-		lines += "Content-Type: application/x-www-form-urlencoded\n"
-	}
-	return lines + "\n"
 }
 
 // cutResponse removes the first response from the client's output, and reports whether it is whole.
@@ -121,8 +104,8 @@ func (p *process) readResponses() {
 		}
 		number, _ := strconv.ParseUint(fields[0], 10, 64)
 		r := response{status: fields[1], text: fields[2]}
-		if r.status == "panic" {
-			panic(misuse("the Go client panicked: " + r.text))
+		if r.status == "invalid" {
+			panic(misuse(r.text))
 		}
 		if number == joinNumber {
 			p.onJoinResponse(r)
@@ -157,18 +140,19 @@ func (p *process) respond(number uint64, action record.Action, r response) {
 // A response is the result of a request, as the client reports it.
 type response struct{ status, text string }
 
-func (r response) isHTTP() bool { return r.status != "" && r.status[0] <= '9' }
+// hasCode reports whether the status is a code of HTTP, which all built-in clients use.
+func (r response) hasCode() bool { return r.status != "" && r.status[0] <= '9' }
 
 // matches reports whether a pattern, which may be nil, matches the status, a space, and the body.
 func (r response) matches(pattern *regexp.Regexp) bool {
-	return pattern != nil && r.isHTTP() && pattern.MatchString(r.status+" "+r.text)
+	return pattern != nil && r.hasCode() && pattern.MatchString(r.status+" "+r.text)
 }
 
 // String returns the beginning of the response as one line. It becomes part of trace hashes.
 func (r response) String() string {
 	const shownMax = 160
 	line := strings.Join(strings.Fields(r.text[:min(len(r.text), 4*shownMax)]), " ")
-	if r.isHTTP() {
+	if r.hasCode() {
 		line = strings.TrimSpace(r.status + " " + line)
 	}
 	return text.Truncate(strings.ToValidUTF8(line, "?"), shownMax)
@@ -178,13 +162,18 @@ func (d *description) isSuccess(r response) bool {
 	return r.status == "ok" || strings.HasPrefix(r.status, "2") && !r.matches(d.failed)
 }
 
+// isAcknowledgment reports whether r says that a put or a delete has taken effect.
+func (d *description) isAcknowledgment(r response) bool {
+	return d.isSuccess(r) && (d.written == nil || r.matches(d.written))
+}
+
 // classify returns the outcome of a request, and the value that it has read. A write that has
 // failed may still take effect, whatever the server says, unless it was never sent.
 func (d *description) classify(action record.Action, r response) (_ record.Outcome, value string) {
 	switch {
 	case r.status == "unsent":
 		return record.Rejected, ""
-	case action != record.Get && d.isSuccess(r):
+	case action != record.Get && d.isAcknowledgment(r):
 		return record.OK, ""
 	case action != record.Get:
 		return record.Unknown, ""

@@ -29,7 +29,8 @@ type description struct {
 	client                 string
 	put, get, delete, join request
 	headers                []guest.Setting
-	notFound, failed       *regexp.Regexp // failed may be nil
+	notFound               *regexp.Regexp
+	failed, written        *regexp.Regexp // may be nil
 
 	staleReads, everyServer, strictDirectories, restartPanics, spareStartup bool
 }
@@ -68,6 +69,8 @@ var keys = []toml.Field[description]{
 		func(d *description) **regexp.Regexp { return &d.notFound }).WithAliases("missing"),
 	toml.Key("failed", "", "", patternKind,
 		func(d *description) **regexp.Regexp { return &d.failed }).WithAliases("retry", "refused"),
+	toml.Key("written", "", "", patternKind,
+		func(d *description) **regexp.Regexp { return &d.written }).WithAliases("ok", "success"),
 
 	toml.Key("stale_reads", "", "", flag, func(d *description) *bool { return &d.staleReads }),
 	toml.Key("every_server", "", "", flag, func(d *description) *bool { return &d.everyServer }),
@@ -104,16 +107,17 @@ func parseDescription(name string, data []byte) (d description, err error) {
 	r := toml.Reader{Top: toml.FormOf(keys).Members}
 	if root := r.Open(name, data); root != nil {
 		toml.ReadTable(&r, keys, root, &d)
-		checkClient(&r, root)
+		d.checkClient(&r, root)
 	}
 	return d, r.Err()
 }
 
-// checkClient requires either a Go client or the templates of HTTP requests.
-func checkClient(r *toml.Reader, root *toml.Node) {
+// checkClient requires either a Go client or the templates of requests.
+func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
 	case root.Child("client") != nil:
-		for _, n := range root.ChildrenNamed("put", "get", "delete", "not_found", "failed") {
+		unused := root.ChildrenNamed("put", "get", "delete", "not_found", "failed", "written")
+		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect with a Go client; remove one of them", n.Key)
 		}
 	case root.HasUnknownKeys:
@@ -121,14 +125,21 @@ func checkClient(r *toml.Reader, root *toml.Node) {
 		r.Missing(root, "put", `"PUT localhost:800{i}/{key} {value}"`)
 	case root.Child("get") == nil:
 		r.Missing(root, "get", `"GET localhost:800{i}/{key}"`)
+	// A line has no status, so only patterns can distinguish its outcomes.
+	case d.put.method == methodLine && root.Child("written") == nil:
+		r.Missing(root, "written", `"^200 OK"`)
+	case d.get.method == methodLine && root.Child("not_found") == nil:
+		r.Missing(root, "not_found", `"no such key"`)
+	case d.join.method == methodLine && root.Child("failed") == nil:
+		r.Missing(root, "failed", `"^200 ERR"`)
 	}
 }
 
 // digest returns a text that depends on the values of d, but not on the layout of its file. The
 // module stands for the keys of the build.
 func (d description) digest() string {
-	patterns := fmt.Sprintf("%q %q", d.notFound, d.failed)
-	d.pkg, d.client, d.notFound, d.failed = "", "", nil, nil
+	patterns := fmt.Sprintf("%q %q %q", d.notFound, d.failed, d.written)
+	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	return fmt.Sprintf("%#v %s", d, patterns)
 }
 
@@ -202,30 +213,4 @@ var tableKind = toml.ValueKind[[]guest.Setting]{
 		}
 		return all, len(all) == len(n.Children)
 	},
-}
-
-// A request is the template of an HTTP request.
-type request struct{ method, url, body string }
-
-var requestSyntax = regexp.MustCompile(`(?s)^\s*([A-Z]+)\s+(?:http://)?(\S+)\s*(.*)$`)
-
-// requestKind returns the kind of a request that must contain the given placeholders.
-func requestKind(needs ...string) toml.ValueKind[request] {
-	const example = `"PUT localhost:800{i}/{key} {value}"`
-	return textKind(example, func(value string) (request, error) {
-		parts := requestSyntax.FindStringSubmatch(value)
-		switch {
-		case parts == nil || strings.HasPrefix(parts[2], "/"):
-			return request{}, errors.New("want a method, a URL with its host, and an optional " +
-				"body, such as " + example)
-		case strings.HasPrefix(parts[2], "https://"):
-			return request{}, errors.New("only a Go client can use TLS")
-		}
-		for _, name := range needs {
-			if !strings.Contains(value, "{"+name+"}") && !strings.Contains(value, "{"+name+"64}") {
-				return request{}, fmt.Errorf("the request lacks {%s}", name)
-			}
-		}
-		return request{parts[1], "http://" + parts[2], parts[3]}, checkPlaceholders(value, needs...)
-	})
 }

@@ -122,6 +122,10 @@ var invalid = map[string]string{ // the location of the error in each file
 	minimal + `client = "c.go"`:         "2:1",
 	minimal + `files = {a.json = "x"}`:  "4:10",
 	minimal + `election_timeout = "0s"`: "4:20",
+	minimal + `join = "GRPC x:1/Join"`:  "4:8",
+	minimal + `join = "RESP JOIN {i}"`:  "4:8",
+	minimal + `join = "TCP x:1 JOIN"`:   "4:8",
+	minimal + `join = "LINE x:1 JOIN"`:  "1:1",
 	minimal + `servers = 0`:             "4:11",
 }
 

@@ -7,6 +7,7 @@
 //
 //	goserver.go     loading a description as a protocol
 //	description.go  the keys of the file
+//	request.go      the templates of requests
 //	template.go     placeholders
 //	process.go      the black box
 //	client.go       requests and responses
@@ -55,7 +56,7 @@ func init() {
 type subject struct {
 	description
 	program kernel.Program
-	// clientFuncs lists the functions of the user's Go client. It is nil if clients use HTTP.
+	// clientFuncs lists the functions of the user's Go client. It is nil if there is none.
 	clientFuncs []string
 }
 
@@ -91,7 +92,9 @@ func open(path, dir string) (guest.Protocol, error) {
 
 // build compiles the server, and returns the module.
 func (s *subject) build(dir string) (code []byte, err error) {
-	b := wasmbuild.Server{Dir: dir, Package: s.pkg, Preempt: s.preempt, Tags: s.tags}
+	b := wasmbuild.Server{
+		Dir: dir, Package: s.pkg, Preempt: s.preempt, Tags: s.tags, GRPC: s.uses(methodGRPC),
+	}
 	if s.client != "" {
 		if b.Client = s.client; !filepath.IsAbs(s.client) {
 			b.Client = filepath.Join(dir, s.client)

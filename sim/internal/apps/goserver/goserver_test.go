@@ -2,6 +2,7 @@ package goserver_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,11 +26,15 @@ import (
 )
 
 // describe returns the path of a description of the server in testdata, with further flags and keys.
+// If the keys start with put, they replace all requests.
 func describe(t *testing.T, flags, keys string) string {
 	text, err := os.ReadFile("testdata/server.toml")
 	dir, absErr := filepath.Abs("testdata/server")
 	if err != nil || absErr != nil {
 		t.Fatal(err, absErr)
+	}
+	if strings.HasPrefix(keys, "put = ") {
+		text, _, _ = bytes.Cut(text, []byte("put = "))
 	}
 	path := filepath.Join(t.TempDir(), "server.toml")
 	edits := strings.NewReplacer("./server", filepath.ToSlash(dir), "-id {i}", flags+" -id {i}")
@@ -89,6 +94,30 @@ func TestPlantedBugs(t *testing.T) {
 				r := new(lab.Lab).Run(load(t, describe(t, flags, c.keys), c.scenario), 1, nil)
 				if violated(&r) != want || want == "" && r.Status != lab.Pass {
 					t.Errorf("flags %q: status %v with the violation %v, want %q", flags, r.Status, r.Violation, want)
+				}
+			}
+		})
+	}
+}
+
+func TestTextProtocols(t *testing.T) {
+	const requests = `put = "X localhost:600{i} SET {key} {value}"
+get = "X localhost:600{i} GET {key}"
+delete = "X localhost:600{i} DEL {key}"
+`
+	for method, patterns := range map[string]string{
+		"RESP": "", "LINE": "written = '^200 done$'\nnot_found = 'no such key'",
+	} {
+		t.Run(method, func(t *testing.T) {
+			t.Parallel()
+			keys := strings.ReplaceAll(requests, "X", method) + patterns
+			for flags, want := range map[string]string{"": "", "-bug stale-read": "linearizability"} {
+				missing := false
+				r := new(lab.Lab).Run(load(t, describe(t, flags, keys), small()), 1, func(r *record.Record) {
+					missing = missing || r.Kind == record.Returned && r.Outcome == record.KeyMissing
+				})
+				if violated(&r) != want || want == "" && r.Status != lab.Pass || !missing {
+					t.Errorf("flags %q: status %v, violation %v, missing key %v", flags, r.Status, r.Violation, missing)
 				}
 			}
 		})
@@ -249,14 +278,43 @@ func TestScenariosThatDoNotFit(t *testing.T) {
 	}
 }
 
+const etcdDir = "../../../guest/etcdserver/"
+
 func TestEtcd(t *testing.T) {
 	deeptest.Only(t, "downloads and compiles etcd")
-	s := load(t, "../../../guest/etcdserver/grpc.toml", "generate = true")
-	var l lab.Lab
-	for seed := range uint64(10) {
-		r := l.Run(s, seed+1, nil)
-		if r.Status != lab.Pass || seed == 0 && r.Hash != l.Run(s, seed+1, nil).Hash {
-			t.Errorf("seed %d: status %v, violation %v, or another trace in a rerun", seed+1, r.Status, r.Violation)
+	for _, name := range []string{"grpc.toml", "client.toml"} {
+		s := load(t, etcdDir+name, "generate = true")
+		var l lab.Lab
+		for seed := range uint64(10) {
+			r := l.Run(s, seed+1, nil)
+			if r.Status != lab.Pass || seed == 0 && r.Hash != l.Run(s, seed+1, nil).Hash {
+				t.Errorf("%s, seed %d: status %v, violation %v, or another trace in a rerun", name, seed+1,
+					r.Status, r.Violation)
+			}
+		}
+	}
+}
+
+// TestInvalidGRPC checks that an error in a template is reported with its remedy.
+func TestInvalidGRPC(t *testing.T) {
+	deeptest.Only(t, "downloads and compiles etcd")
+	dir := t.TempDir()
+	text, err := os.ReadFile(etcdDir + "grpc.toml")
+	if err := cmp.Or(err, os.CopyFS(dir, os.DirFS(etcdDir))); err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range []struct{ old, new, want string }{
+		{"KV/Put", "KV/Set", "etcdserverpb.KV/Put"},
+		{`"value":`, `"val":`, `unknown field "val"`},
+		{"{key64}", "{key}", "{key64}"},
+	} {
+		path := filepath.Join(dir, fmt.Sprint(i, ".toml"))
+		if err := os.WriteFile(path, bytes.ReplaceAll(text, []byte(c.old), []byte(c.new)), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		r := new(lab.Lab).Run(load(t, path, "num_nodes = 1"), 1, nil)
+		if r.Violation == nil || !strings.Contains(r.Violation.Message, c.want) {
+			t.Errorf("with %s, the violation is %v; want it to mention %s", c.new, r.Violation, c.want)
 		}
 	}
 }

@@ -56,6 +56,7 @@ func main() {
 		time.Sleep(time.Hour)
 	}
 	go func() { log.Fatal(http.ListenAndServe(addresses[*id-1], nil)) }()
+	go serveText(fmt.Sprint(":600", *id))
 	log.Printf("server %d is ready", *id)
 
 	signals := make(chan os.Signal, 1)
@@ -122,6 +123,15 @@ func recoverLog() {
 	state.log = f
 }
 
+func commit(record string) {
+	_, err := state.log.WriteString(line(record))
+	must(err)
+	if *bug != "no-sync" {
+		must(state.log.Sync())
+	}
+	apply(record)
+}
+
 func apply(record string) {
 	key, value, _ := strings.Cut(record, "=")
 	state.records, state.values[key] = append(state.records, record), value
@@ -142,12 +152,7 @@ func serve(w http.ResponseWriter, r *http.Request, primary string) {
 	defer state.Unlock()
 	switch record := key + "=" + string(value); {
 	case r.Method != "GET":
-		_, err := state.log.WriteString(line(record))
-		must(err)
-		if *bug != "no-sync" {
-			must(state.log.Sync())
-		}
-		apply(record)
+		commit(record)
 	case state.values[key] == "":
 		if *bug == "panic" {
 			fmt.Print("no newline")

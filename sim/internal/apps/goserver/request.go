@@ -1,0 +1,103 @@
+package goserver
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/encoding/toml"
+)
+
+// A request is the template of a request. Its target is a URL without the scheme.
+type request struct{ method, target, body string }
+
+// These methods select a protocol. All others are methods of HTTP.
+const (
+	methodGRPC = "GRPC"
+	methodRESP = "RESP"
+	methodLine = "LINE"
+)
+
+var requestSyntax = regexp.MustCompile(`(?s)^\s*([A-Z]+|gRPC)\s+(?:http://)?(\S+)\s*(.*)$`)
+
+// requestKind returns the kind of a request that must contain the given placeholders.
+func requestKind(needs ...string) toml.ValueKind[request] {
+	const example = `"PUT localhost:800{i}/{key} {value}"`
+	return textKind(example, func(value string) (request, error) {
+		parts := requestSyntax.FindStringSubmatch(value)
+		if parts == nil || strings.HasPrefix(parts[2], "/") {
+			return request{}, errors.New("want a method, a URL with its host, and an optional " +
+				"body, such as " + example)
+		}
+		r := request{strings.ToUpper(parts[1]), parts[2], parts[3]}
+		if err := r.checkTarget(); err != nil {
+			return request{}, err
+		}
+		for _, name := range needs {
+			if !strings.Contains(value, "{"+name+"}") && !strings.Contains(value, "{"+name+"64}") {
+				return request{}, fmt.Errorf("the request lacks {%s}", name)
+			}
+		}
+		return r, checkPlaceholders(value, needs...)
+	})
+}
+
+var (
+	addressSyntax = regexp.MustCompile(`^[^/]*:[^/]+$`)
+	grpcSyntax    = regexp.MustCompile(`^[^/]*:[^/]+/[\w.]+/\w+$`)
+)
+
+// checkTarget returns an error if the target does not suit the protocol.
+func (r *request) checkTarget() error {
+	isText := r.method == methodRESP || r.method == methodLine
+	switch {
+	case strings.HasPrefix(r.target, "https://"):
+		return errors.New("only a Go client can use TLS")
+	case r.method == "TCP", r.method == "REDIS":
+		return fmt.Errorf("unknown protocol %s; want GRPC, RESP, LINE, or an HTTP method", r.method)
+	case r.method == methodGRPC && !grpcSyntax.MatchString(r.target):
+		return errors.New("want an address, a service, and a method, such as " +
+			"localhost:500{i}/kv.Store/Put")
+	case isText && !addressSyntax.MatchString(r.target):
+		return fmt.Errorf("want an address after %s, such as localhost:700{i}", r.method)
+	}
+	return nil
+}
+
+// fields returns the kind and the arguments of a request, as the client expects them.
+func (d *description) fields(r *request, b bindings) []string {
+	target, body := b.expand(r.target), b.expand(r.body)
+	switch r.method {
+	case methodGRPC:
+		return []string{"grpc", b.key + " " + b.value, target, d.header(b, "") + body}
+	case methodRESP, methodLine:
+		return []string{strings.ToLower(r.method), "", target, body}
+	}
+	return []string{"http", r.method, "http://" + target, d.header(b, body) + body}
+}
+
+// header returns the header lines of a request and the empty line after them. A body is sent as
+// JSON if it looks like JSON, and otherwise as a form, as curl -d does.
+func (d *description) header(b bindings, body string) (lines string) {
+	needsType := body != ""
+	for _, h := range d.headers {
+		lines += h.Name + ": " + b.expand(h.Value) + "\n"
+		needsType = needsType && !strings.EqualFold(h.Name, "Content-Type")
+	}
+	switch {
+	case !needsType:
+	case strings.ContainsAny(body[:1], `{["`):
+		lines += "Content-Type: application/json\n"
+	default:
+		lines += "Content-Type: application/x-www-form-urlencoded\n"
+	}
+	return lines + "\n"
+}
+
+// uses reports whether any request has the given method.
+func (d *description) uses(method string) bool {
+	methods := []string{d.put.method, d.get.method, d.delete.method, d.join.method}
+	return slices.Contains(methods, method)
+}
