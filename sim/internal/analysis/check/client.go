@@ -202,7 +202,8 @@ func (c *clientChecker) checkRejected(r *record.Record, req *request) {
 func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 	c.exercised[Acknowledged]++
 	id := idOf(r)
-	if r.EntryTerm == 0 && r.Index != 0 {
+	// A read can be served from the initial state, whose index is 0.
+	if r.EntryTerm == 0 && (r.Index != 0 || req.answers > 0) {
 		c.checkReadReturned(r, req)
 		return
 	}

@@ -47,6 +47,22 @@ var readCases = []twinCase{
 		},
 	},
 	{
+		name:  "a leader reads the initial state after a commit",
+		fails: SetOf(ReadCurrent),
+		first: site{ReadCurrent, record.Answered, n1},
+		good: func(s *script) {
+			s.starts(n1, n2, n3)
+			s.winsElection(n1, 1, 0, 0, n2)
+			s.acceptsRead(n1, 1, 1)
+			s.answersRead(n1, 1, 1, 0)
+		},
+		bad: func(s *script) {
+			s.bootstrap()
+			s.acceptsRead(n1, 1, 1)
+			s.answersRead(n1, 1, 1, 0)
+		},
+	},
+	{
 		name:  "a deposed leader takes a read",
 		fails: SetOf(ReadCurrent),
 		first: site{ReadCurrent, record.Answered, n1},
