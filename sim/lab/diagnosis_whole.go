@@ -40,7 +40,7 @@ func (l *machineLog) observe(r *record.Record) {
 		l.events = append(l.events, record.Record{
 			Kind: record.Printed, At: r.At, Server: r.Server, Success: true, Text: "loses power",
 		})
-	case r.Kind == record.Panicked:
+	case r.Kind == record.Panicked && !r.Success: // an error in the description has no report
 		l.panicked = r.Server
 	case r.Kind == record.Crashed && r.Text != "" && l.isRestarting(r.Server):
 	case r.Kind == record.Printed, r.Kind == record.Crashed, r.Kind == record.Paused:
