@@ -119,6 +119,11 @@ var solutions = []struct {
 		l.act("Crash", "n3")
 		l.act("Restart", "n3")
 	}},
+	{3, "one event after the crash", func(l learner) {
+		l.act("Crash", "n3")
+		l.press(forward, "")
+		l.act("Restart", "n3")
+	}},
 	{4, "at the truncation", func(l learner) {
 		l.pressUntil(forward, shows("n1", "truncated"))
 		l.act("Isolate", "n2")

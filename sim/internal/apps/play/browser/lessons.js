@@ -23,6 +23,7 @@ check_quorum = false
 
 [network]
 latency = "100ms"
+link = [{from = "n2", to = "n1", latency = "80ms"}]
 
 [[fault]]
 at = "200ms"
@@ -134,8 +135,8 @@ const lessons = [
     ] },
   { title: "2. Split vote", name: "split-vote", controls: ["message", "zoom"],
     view: { moment: 121, span: 400 }, isAboutElections: true,
-    see: `The scenario makes n1 and n2 time out at the same instant, as if they had picked the same election timeout.
-      n3 votes for n1, and n4 votes for n2. Two of four votes are not a majority, so term 1 has no leader.`,
+    see: `The fault “stand” makes n1 and n2 time out at the same instant, as if they had picked the same election
+      timeout. n3 votes for n1, and n4 votes for n2. Two of four votes are not a majority, so term 1 has no leader.`,
     task: "Get a leader elected in term 1.",
     hint: `One candidate's RequestVote must arrive late or not at all. Press ‹ to go back to before the timeout, and
       crash n2. Or go to the event in which n4 receives n2's RequestVote, and drop the current message.`,
@@ -170,7 +171,7 @@ const lessons = [
       lost: these entries never reached a majority, so no client was told that they had succeeded.`,
     missed: [
       [({ run }) => lastLeader(run) === "n2", `n2 is still the most recent leader, so its entries are not
-        overwritten. Isolate it until the others elect a new leader.`],
+        overwritten. Isolate it while clients are still sending requests, until the others elect a new leader.`],
       [({ run }) => areLinksBroken(run, run.end - 1) && elected(run, lastLeader(run)),
         "n2 has not heard from the new leader. Heal the links."],
       [() => true, `all of n2's entries reached a majority, so they are kept. A client must send n2 a request while
@@ -182,7 +183,7 @@ const lessons = [
       two of three servers have it. Then n1 crashes and n3 restarts. n2 votes for n3, whose last entry has a higher
       term, and the committed entry is overwritten. Press › next to “violation” to see this.`,
     task: "Keep entry 2 of term 1 from being overwritten, despite the bug.",
-    hint: `n2 votes for n3 because n3's log is more up-to-date. Go to n1's crash, just after the first violation, and
+    hint: `n2 votes for n3 because n3's log is more up-to-date. At the first violation, press › until n1 is down, and
       restart n1: it becomes leader again and replicates an entry of its new term to n2.`,
     done: entry2Stays,
     learned: `Once n2's last entry has a higher term than n3's, n3 cannot win an election. This is why a leader commits
