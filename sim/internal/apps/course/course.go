@@ -58,16 +58,16 @@ type Verdict struct {
 	Name   string `json:"name"`   // name of the submission
 	UpTo   int    `json:"asked"`  // last step to be graded
 	Passed int    `json:"passed"` // number of consecutive steps passed, starting at step 1
-	// Failure is the first bug found, or nil if all steps passed.
+	// the first bug found; omitted if all steps passed
 	Failure *Failure `json:"mistake,omitempty"`
-	// Earlier is set if Failure comes from an exercise and a cluster run of an earlier step failed
-	// too. It describes that run, with a name but no transcript.
+	// a failed cluster run of an earlier step, without a transcript; present only if an exercise
+	// found the first bug
 	Earlier *Failure `json:"before,omitempty"`
 
 	Exercises int `json:"exercises"` // number of exercises passed
 	Runs      int `json:"runs"`      // number of cluster runs passed
 
-	// Lab is set for a solution of the MIT lab. The steps are then [LabParts].
+	// present only for a solution of the MIT lab, whose four parts are then the steps
 	Lab    *LabInfo `json:"lab,omitempty"`
 	module string   // the compiled lab solution
 }
@@ -94,8 +94,7 @@ type Failure struct {
 	Lines    []string `json:"shown"`              // transcript of the failure, line by line
 	Scenario string   `json:"scenario,omitempty"` // TOML that reproduces a failed run
 
-	// Optimization is true if the failure is not a bug: the step requires an optimization that Raft
-	// does not need for correctness.
+	// not a bug: the step requires an optimization that Raft does not need for correctness
 	Optimization bool `json:"optimization,omitempty"`
 
 	// The remaining fields are only for solutions of the MIT lab.
@@ -104,7 +103,7 @@ type Failure struct {
 	Inconclusive bool        `json:"inconclusive,omitempty"` // the run could not be checked
 	Paper        string      `json:"paper,omitempty"`        // sections of the paper to read
 	Run          string      `json:"run,omitempty"`          // the scenario's name and the seed
-	Faults       *FaultModel `json:"faults,omitempty"`
+	Faults       *FaultModel `json:"faults,omitempty"`       // whether the lab's faults suffice
 }
 
 // Evaluate grades steps 1 through asked. It runs the exercises first, and then the cluster runs of

@@ -60,9 +60,9 @@ func IsLab(path string) bool {
 // LabInfo describes the lab that a solution was written for.
 type LabInfo struct {
 	Year string `json:"year,omitempty"` // such as "2023 or 2024"; absent if it is unknown
-	// Inferred reports that the lab's test files are missing, so that Year comes from the solution.
+	// true if the lab's test files are missing, so that the year comes from the solution
 	Inferred bool `json:"inferred,omitempty"`
-	// CutShortAt is the last seed that ran, if the limit on events ended the search early.
+	// the last seed that ran, if the limit on events ended the search early
 	CutShortAt int `json:"cut_short_at,omitempty"`
 }
 

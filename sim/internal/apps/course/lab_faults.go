@@ -31,12 +31,11 @@ var (
 
 // A FaultModel describes which faults a failure needs.
 type FaultModel struct {
-	// Extras lists the faults of the reported run that the lab's tests never inject. It is empty if
-	// the lab's own faults suffice.
+	// the run's faults that the lab's tests never inject; empty if the lab's own faults suffice
 	Extras []string `json:"extras"`
-	// LabRuns is the number of runs with only the lab's faults that did not show the failure.
+	// the number of runs with only the lab's faults that did not show the failure
 	LabRuns int    `json:"lab_runs"`
-	Text    string `json:"text"`
+	Text    string `json:"text"` // the same in words
 }
 
 // reduceFaults looks for the same class of failure with only the lab's faults. It returns the first

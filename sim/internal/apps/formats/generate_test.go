@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/text"
-	"raftkv/sim/record"
 )
 
 // table matches a placeholder line in the template.
@@ -25,21 +24,8 @@ func generate(t *testing.T) string {
 		all.tables[found[1]] = true
 	}
 	return table.ReplaceAllStringFunc(string(page), func(line string) string {
-		name := strings.Trim(line, "{}\n")
-		if name == "kinds" {
-			return kinds()
-		}
-		return all.table(name)
+		return all.table(strings.Trim(line, "{}\n"))
 	})
-}
-
-// kinds returns the table of record kinds.
-func kinds() string {
-	var rows [][]string
-	for kind := record.Kind(1); kind < record.KindCount; kind++ {
-		rows = append(rows, []string{"    " + kind.String(), kind.About()})
-	}
-	return strings.Join(text.Columns("ll", rows), "\n") + "\n"
 }
 
 // A row is one field in a table. The fields of a nested object follow it, indented.
@@ -55,7 +41,9 @@ func (s *source) rows(of string, indent int, listed map[string]bool) (rows []row
 	pkg, _, _ := strings.Cut(of, ".")
 	for _, f := range s.fields[of] {
 		if f.name == "" {
-			rows = append(rows, s.rows(f.object, indent, listed)...)
+			if !s.tables[f.object] { // otherwise the template refers to that table
+				rows = append(rows, s.rows(f.object, indent, listed)...)
+			}
 			continue
 		}
 		f.description = constant.ReplaceAllStringFunc(f.description, func(name string) string {

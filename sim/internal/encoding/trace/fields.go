@@ -92,7 +92,7 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the iteration of the event loop, starting at 1; several records may share it
 	l.field("event", true, (*number)(&r.Event))
 	l.field("at_ns", true, (*integer)(&r.At))      // virtual time since the start of the run
-	l.name("kind", true, (*uint8)(&r.Kind), kinds) // one of the record kinds listed below
+	l.name("kind", true, (*uint8)(&r.Kind), kinds) // one of the record kinds in sim help marks
 	// the server on which the record occurred, such as "n1"; for a message, the sender
 	l.name("server", r.Server != 0, (*uint8)(&r.Server), identities)
 	// the other server involved: the receiver of a message, the leader, or the candidate voted for
