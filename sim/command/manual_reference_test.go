@@ -68,6 +68,10 @@ func scenarioSections(page string) string {
 				heading = "`" + found[1] + "`"
 			}
 		}
+		if heading == "`[checks]`" { // checks.md describes each key
+			paragraph, _, _ = strings.Cut(paragraph, "\n")
+			paragraph += "\n  (one key for each check that \"sim help checks\" lists; all default to true)"
+		}
 		text += paragraph + "\n\n"
 	}
 	return sections.String() + referenceSection(heading, text)

@@ -28,9 +28,7 @@ type setOptions struct {
 
 func (o *setOptions) setFlag() flagDefinition {
 	return flagDefinition{"set", "KEY=VALUE", &o.set, "",
-		`override a scenario key, as in -set network.loss=0.1; can be repeated. SIM_SET can hold
-		several overrides, one per line. An invalid value in the scenario file is an error even if
-		you override it. Conflicts between keys are checked after all overrides are applied`}
+		`override a scenario key, as in -set network.loss=0.1; can be repeated.`}
 }
 
 // assignments returns the values that override a scenario file: those in SIM_SET, then those of

@@ -15,7 +15,8 @@ import (
 // Reference returns the documentation of every key of a scenario file: its default, meaning, and
 // allowed values. It is generated from the tables that the parser uses.
 func Reference() string {
-	var b toml.Reference
+	b := toml.Reference{Abbreviations: strings.NewReplacer(
+		distWant, "a distribution of durations", `a duration such as "50ms"`, "a duration")}
 	b.WriteString(`A scenario is a TOML file.
 Every key has a default, so this is a complete scenario:
 
@@ -23,9 +24,13 @@ Every key has a default, so this is a complete scenario:
     num_clients = 3
 
 Each key below is shown with its default, if it has one, and its allowed values in parentheses.
-Durations are strings with a unit: ns, us, ms, s, m, or h. Wherever {min, max} is allowed,
+A duration is a string with a unit (ns, us, ms, s, m, or h), such as "50ms". The distributions of
+durations, which include constants, are listed at the end. Wherever {min, max} is allowed,
 "120ms..240ms" is short for {min = "120ms", max = "240ms"}. Section numbers (§) refer to the Raft
 paper or to Ongaro's dissertation. Run "sim help <name>" for a single key or verb.
+
+The flag -set overrides a key, but an invalid value in the file is still an error. Conflicts between
+keys are checked after all overrides are applied.
 `)
 	b.Table("", "Top-level keys (before any table)", toml.FormOf(schema).Members)
 	b.WriteString("\nFault verbs (the \"do\" key of [[fault]])\n")

@@ -7,7 +7,10 @@ import (
 )
 
 // A Reference builds the plain-text documentation of a schema.
-type Reference struct{ strings.Builder }
+type Reference struct {
+	strings.Builder
+	Abbreviations *strings.Replacer // shortens the descriptions of allowed values
+}
 
 // Table documents the keys of a table, followed by its subtables.
 func (b *Reference) Table(path, heading string, members []Member) {
@@ -34,7 +37,7 @@ func (b *Reference) member(m *Member) {
 	if m.Default != "" {
 		key += " = " + m.Default
 	}
-	b.Entry(key, m.About+" ("+m.Form.Want+")")
+	b.Entry(key, m.About+" ("+b.Abbreviations.Replace(m.Form.Want)+")")
 }
 
 // The indent of descriptions and the line width of a reference.
