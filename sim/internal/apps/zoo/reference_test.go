@@ -26,7 +26,7 @@ type referencePage struct {
 	Total       int
 	Raft, Paxos originCounts
 
-	Harmful, Harmless, Shortest []string // table rows
+	Harmful, Harmless []string // table rows
 }
 
 // TestReference checks that referenceFile matches the bugs' files and the stored measurements.
@@ -35,11 +35,7 @@ func TestReference(t *testing.T) {
 	page := referencePage{Total: len(bugs)}
 	page.Raft, page.Paxos = countOrigins(bugs)
 	for i := range bugs {
-		page.add(&bugs[i], originOf(bugs[i].Source, bugs), &power)
-	}
-	for _, c := range readShortest(t, bugs) {
-		page.Shortest = append(page.Shortest,
-			fmt.Sprintf("%s | %s | `%s` | %s | `%s`", c.bug.link(), c.events, c.rule, c.states, c.flags))
+		page.add(&bugs[i], &power)
 	}
 	var text strings.Builder
 	if err := template.Must(template.ParseFiles("testdata/bugs.tmpl")).Execute(&text, page); err != nil {
@@ -48,16 +44,15 @@ func TestReference(t *testing.T) {
 	golden.File(t, referenceFile, text.String())
 }
 
-// add counts b and appends its row to the table of harmful or harmless bugs.
-func (p *referencePage) add(b *Bug, from origin, power *Results) {
+// add appends b's row to the table of harmful or harmless bugs.
+func (p *referencePage) add(b *Bug, power *Results) {
 	own, inStress := power.progress(b.Name, Own), power.progress(b.Name, Stress)
-	cells := []string{b.link(), b.About, string(from), checkCell(&own), own.medianText(Named)}
+	cells := []string{b.link(), b.About, checkCell(&own), own.medianText(Named)}
 	if b.Harmless != "" {
 		p.Harmless = append(p.Harmless, strings.Join(append(cells, stressCell(&inStress), b.Harmless), " | "))
 		return
 	}
-	cells = append(cells, own.CPU(own.Estimates[Named].medianOrLow()).String(), propertyCell(&own),
-		stressCell(&inStress))
+	cells = append(cells, propertyCell(&own), stressCell(&inStress))
 	p.Harmful = append(p.Harmful, strings.Join(cells, " | "))
 }
 
