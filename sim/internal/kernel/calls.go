@@ -3,6 +3,8 @@ package kernel
 import (
 	"encoding/binary"
 	"fmt"
+
+	"raftkv/sim/internal/kernel/tcp"
 )
 
 // An errno is the result of a call: 0, or an error number of WASI.
@@ -45,6 +47,8 @@ func processCalls() map[string]Function {
 		"proc_exit":         (*Process).exit,
 		"sched_yield":       (*Process).onRefuel,
 		"preemptible":       (*Process).preemptible,
+		"process_id":        (*Process).id,
+		"own_ip":            (*Process).ownIP,
 		"stall":             (*Process).stall,
 
 		"poll_oneoff":         (*Process).poll,
@@ -105,13 +109,13 @@ func (p *Process) readClock(a []uint64) errno {
 	return 0
 }
 
-// readRandom implements random_get with a linear congruential generator (Knuth's MMIX), of which it
-// uses the highest byte.
 func (p *Process) readRandom(a []uint64) errno {
-	b := p.bytes(a[0], a[1])
-	for i := range b {
-		p.random = p.random*6364136223846793005 + 1442695040888963407
-		b[i] = byte(p.random >> 56)
-	}
-	return 0
+	_, err := randomDevice{process: p}.read(p.bytes(a[0], a[1]))
+	return err
 }
+
+// id returns the process ID. It differs after a restart, so that a PID file is seen to be stale.
+func (p *Process) id([]uint64) uint64 { return uint64(1000*p.starts + p.number) }
+
+// ownIP returns the address of the machine's network interface.
+func (p *Process) ownIP([]uint64) uint64 { return tcp.Subnet + uint64(p.number) }

@@ -111,7 +111,7 @@ func (p *Process) describe(a []uint64) errno {
 		return errBadFile
 	case *file:
 		b[0], b[flagsOffset] = typeOf(d.node), d.flags
-	case terminal:
+	case terminal, nullDevice, randomDevice:
 		b[0] = typeDevice
 	default:
 		b[0], b[flagsOffset] = typeSocket, flagNonblock
@@ -191,19 +191,6 @@ func (inert) write([]byte) errno       { return errInvalid }
 func (inert) readable() bool           { return true }
 func (inert) writable() bool           { return true }
 func (inert) close()                   {}
-
-// A terminal is the standard input, output, or error. The input is empty, as under systemd.
-type terminal struct {
-	inert
-	process *Process
-}
-
-func (terminal) read([]byte) (int, errno) { return 0, 0 }
-
-func (t terminal) write(b []byte) errno {
-	t.process.print(b)
-	return 0
-}
 
 // take moves bytes from a queue to b.
 func take(queue *[]byte, b []byte) (int, errno) {

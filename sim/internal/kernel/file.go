@@ -91,6 +91,9 @@ func (dir *file) openPath(a []uint64) errno {
 	p, how := dir.process, a[3]
 	f := &file{process: p, flags: byte(a[6]) &^ flagNonblock, canWrite: a[4]&rightToWrite != 0}
 	path := p.text(a[1], a[2])
+	if d := p.device(path); d != nil && dir.node == p.Files.Root {
+		return p.open(d, a[7])
+	}
 	n, err := dir.node.Lookup(path)
 	switch {
 	case err == files.ErrNotExist && how&create != 0:

@@ -12,6 +12,7 @@
 //	slice.go       slices of work, and preemption
 //	calls.go       the table of calls, and those about the process itself
 //	descriptor.go  reading, writing, and polling descriptors
+//	device.go      the standard streams and the files in /dev
 //	file.go        calls on files, which package files stores
 //	mapping.go     files that are mapped into memory
 //	socket.go      calls on sockets, which package tcp implements
@@ -73,6 +74,7 @@ type Machine struct {
 	Files *files.System
 
 	number  int
+	starts  int // the number of processes so far
 	network *tcp.Network
 	host    Host
 }

@@ -77,6 +77,7 @@ type End struct {
 
 // Start returns a process that runs a command on m.
 func (m *Machine) Start(c Command) *Process {
+	m.starts++
 	p := &Process{
 		Machine: m, command: c, until: c.StartAt, Network: m.network.NewStack(m.number, m.host),
 		random: uint64(m.host.Random(1<<30))<<30 | uint64(m.host.Random(1<<30)),

@@ -46,7 +46,7 @@ type meter struct {
 // onWrite notes that the process has written to d.
 func (m *meter) onWrite(d descriptor) {
 	switch d := d.(type) {
-	case terminal:
+	case terminal, nullDevice:
 		return
 	case *file:
 		m.silent = 0
@@ -58,7 +58,7 @@ func (m *meter) onWrite(d descriptor) {
 	m.quiet = 0
 }
 
-// beginSlice starts to count work anew.
+// beginSlice starts to count work again.
 func (p *Process) beginSlice() {
 	p.meter.uncounted, p.meter.used = 0, 0
 	p.cpu.Refuel(1)

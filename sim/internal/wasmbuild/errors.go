@@ -80,8 +80,8 @@ func (b *builder) explain(f failure) error {
 	lines := strings.Split(strings.TrimSpace(f.messages), "\n")
 	messages := "\n\t" + strings.Join(lines[:min(len(lines), messagesMax)], "\n\t")
 	if p := b.needsCgo(f); p != nil {
-		return fmt.Errorf("package %s needs cgo, which WebAssembly does not support%s%s",
-			p.ImportPath, b.importChain(p), messages)
+		return fmt.Errorf("package %s needs cgo, which WebAssembly does not support%s",
+			p.ImportPath, b.importChain(p))
 	}
 	switch {
 	case isClient(f.goPackage):

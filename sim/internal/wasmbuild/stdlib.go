@@ -53,6 +53,7 @@ var edits = []edit{
 	replace("os/file_unix.go", "pollable := kind == kindOpenFile || ", "pollable := "),
 
 	// The process.
+	retire("syscall/syscall_wasip1.go", "Getpid"),
 	retire("syscall/syscall_wasip1.go", "Getrlimit"),
 	after("syscall/syscall_wasip1.go", "type Rusage struct {",
 		" Maxrss, Minflt, Majflt, Inblock, Oublock, Nvcsw, Nivcsw int64;"),

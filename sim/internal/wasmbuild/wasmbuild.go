@@ -50,6 +50,10 @@ const moduleName = "server.wasm"
 // of Go produce the same module in any directory. If the module is not in the cache, Build prints a
 // line to standard error.
 func (s Server) Build(ctx context.Context) (module string, err error) {
+	if info, err := os.Stat(filepath.Join(s.Dir, s.Package)); err == nil && !info.IsDir() &&
+		filepath.Ext(s.Package) == ".go" {
+		return "", fmt.Errorf("%s is a file; name the directory of the main package", s.Package)
+	}
 	b, err := newBuilder(ctx, s)
 	if err != nil {
 		return "", err

@@ -278,6 +278,10 @@ func TestErrors(t *testing.T) {
 			}
 		}
 	}
+	file := Server{Dir: filepath.Join(root, "app", "ok"), Package: "main.go"}
+	if _, err := file.Build(t.Context()); err == nil || !strings.Contains(err.Error(), "directory") {
+		t.Errorf("main.go: got error %v, want one that asks for a directory", err)
+	}
 	for dir, want := range map[string]error{
 		"app/ok": errWholeServer, "app/db": errNoProgram, "missing": fs.ErrNotExist,
 	} {
