@@ -16,6 +16,8 @@ import (
 type machineLog struct {
 	events    []record.Record // crashes, restarts, pauses, and lost writes
 	output    [raft.MaxServers + 1][]record.Record
+	first     [raft.MaxServers + 1]record.Record // the first line of the last process that printed one
+	restarted raft.ServerSet                     // the servers whose current process has printed nothing
 	panicked  raft.ServerID
 	powerLoss uint64 // the event of the last power loss
 }
@@ -31,9 +33,14 @@ const (
 func (l *machineLog) observe(r *record.Record) {
 	switch output := &l.output[r.Server]; {
 	case r.Kind == record.Printed && !r.Success:
+		if l.restarted.Has(r.Server) {
+			l.first[r.Server], l.restarted = *r, l.restarted.Without(r.Server)
+		}
 		if *output = append(*output, *r); len(*output) == 2*keptOutputMax {
 			*output = slices.Delete(*output, 0, keptOutputMax)
 		}
+	case r.Kind == record.Restarted:
+		l.restarted = l.restarted.With(r.Server)
 	case r.Kind == record.FaultBegan && r.Verb == record.PowerLoss:
 		l.powerLoss = r.Event
 	case r.Kind == record.Crashed && r.Event == l.powerLoss:
@@ -71,14 +78,22 @@ func (l *machineLog) entries(width int, v *check.Violation) string {
 			b.WriteString(text.VerdictEntry(width, fmt.Sprintf("%11v", r.At), machineText(r)))
 		}
 	}
-	list("machines", "the last crashes, pauses, and lost writes:", tail(l.events, machineEventsMax))
+	list("machines", "the last notable events:", tail(l.events, machineEventsMax))
 	for id, output := range l.output {
 		name := raft.ServerID(id).String()
 		switch {
 		case raft.ServerID(id) == l.panicked:
 			list("output", "the panic of "+name+":", panicReport(output))
 		case check.LacksProgress(v):
-			list("output", "the last lines of "+name+":", tail(output, lastOutputMax))
+			last, first := tail(output, lastOutputMax), l.first[id]
+			// A program that rejects its flags gives the reason before a long usage message.
+			isShown := slices.ContainsFunc(last, func(r record.Record) bool {
+				return r.Text == first.Text
+			})
+			if l.isRestarting(raft.ServerID(id)) && first.Text != "" && !isShown {
+				list("output", "the first line of "+name+" after a restart:", l.first[id:id+1])
+			}
+			list("output", "the last lines of "+name+":", last)
 		}
 	}
 	return b.String()

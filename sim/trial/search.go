@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/lab"
@@ -23,7 +24,8 @@ func search(
 	if spent := time.Now().Add(budget); budget > 0 && (end.IsZero() || spent.Before(end)) {
 		end = spent
 	}
-	failed, ran, events := firstFailure(s, seeds, end)
+	failed, passed := firstFailure(s, seeds, end)
+	ran, events := passed.runs, passed.events
 	switch {
 	case failed != nil:
 		failing := failingScenario(s, failed)
@@ -36,6 +38,8 @@ func search(
 			"or keeps state from one run to the next.", verdict(failed))
 	case budget > 0 && ran == 0:
 		t.Errorf("no seed ran; use a longer budget or -timeout")
+	case ran > 0 && passed.unserved == ran:
+		t.Errorf("no request of a client succeeded in any run; use a longer duration, or Stress")
 	case budget > 0:
 		t.Logf("seeds %d to %d passed (%d events)", seeds.first, seeds.first+ran-1, events)
 	case ran <= seeds.last-seeds.first:
@@ -55,10 +59,16 @@ func stopTime(t *testing.T) (end time.Time) {
 	return end
 }
 
+type totals struct {
+	runs, events uint64
+	unserved     uint64 // runs in which a whole server completed no request of a client
+}
+
 // firstFailure runs seeds until one fails or the time end is reached. It returns the failing result
-// or nil, the number of runs that passed, and their total number of events.
-func firstFailure(s *scenario.Scenario, seeds Range, end time.Time) (failed *lab.Result, ran,
-	events uint64) {
+// or nil, and the totals of the runs that passed.
+func firstFailure(
+	s *scenario.Scenario, seeds Range, end time.Time,
+) (failed *lab.Result, passed totals) {
 	stop := make(chan struct{})
 	if left := time.Until(end); !end.IsZero() && left <= 0 {
 		close(stop)
@@ -66,6 +76,7 @@ func firstFailure(s *scenario.Scenario, seeds Range, end time.Time) (failed *lab
 		defer time.AfterFunc(left, func() { close(stop) }).Stop()
 	}
 	o := campaign.Options{Workers: runtime.GOMAXPROCS(0), Stop: stop}
+	needsResponses := lab.GuestOf(s).IsWholeServer() && s.Cluster.Requests() > 0
 	last := seeds.last - seeds.first
 	err := campaign.Run(new(campaign.Lines), o, campaign.Work[*lab.Result]{
 		To: max(last, last+1), // avoids overflow if the range includes every seed
@@ -85,8 +96,11 @@ func firstFailure(s *scenario.Scenario, seeds Range, end time.Time) (failed *lab
 				failed = r
 				return false
 			}
-			ran++
-			events += r.Events
+			passed.runs++
+			passed.events += r.Events
+			if needsResponses && r.Marks[coverage.RequestOK] == 0 {
+				passed.unserved++
+			}
 			return true
 		},
 	})
@@ -94,5 +108,5 @@ func firstFailure(s *scenario.Scenario, seeds Range, end time.Time) (failed *lab
 		// This is a bug in the simulator. A panic in the protocol is reported as a verdict instead.
 		panic(fmt.Sprintf("%v\n%s", bug, bug.Stack))
 	}
-	return failed, ran, events
+	return failed, passed
 }

@@ -20,8 +20,8 @@ func TestNoSeedBeginsTooLate(t *testing.T) {
 		{time.Time{}, 9},
 		{time.Now(), 0},
 	} {
-		failed, ran, _ := firstFailure(s.Scenario, Seeds(1, 9), c.end)
-		if ran != c.want || failed != nil {
+		failed, passed := firstFailure(s.Scenario, Seeds(1, 9), c.end)
+		if ran := passed.runs; ran != c.want || failed != nil {
 			t.Errorf("until %v: %d seeds have run, want %d; failed: %v", c.end, ran, c.want, failed)
 		}
 	}

@@ -128,12 +128,35 @@ func (p *process) onJoinResponse(r response) {
 func (p *process) respond(number uint64, action record.Action, r response) {
 	outcome, wire := p.classify(action, r)
 	switch {
+	case outcome == 0:
+		panic(misuse(fmt.Sprintf("a get succeeds without a value that a client wrote: %q; either "+
+			"the value is corrupt, or not_found or failed must match this response", r)))
 	case outcome.Answered():
+		if action != record.Get {
+			p.noteAcknowledgment(r)
+		}
 		p.host.Respond(number, outcome, p.cluster.values.decode(wire), "")
 	case r.status == "unsent":
 		p.host.Respond(number, outcome, "", stored.NotServing+r.String())
 	default:
 		p.host.Respond(number, outcome, "", r.String())
+	}
+}
+
+// variablePart matches the words of a response that contain a digit, such as keys and indexes.
+var variablePart = regexp.MustCompile(`[\w-]*\d[\w-]*|` + stored.ProbeKey)
+
+// noteAcknowledgment records the first few forms of responses that have counted as successful
+// writes. If one of them reports an error, the description is incomplete.
+func (p *process) noteAcknowledgment(r response) {
+	const formsMax = 3
+	forms := &p.cluster.acknowledgments
+	if r.text == "" || len(*forms) == formsMax {
+		return
+	}
+	if form := variablePart.ReplaceAllString(r.String(), ""); !slices.Contains(*forms, form) {
+		*forms = append(*forms, form)
+		p.host.Note("acknowledges a write with " + r.String())
 	}
 }
 
@@ -168,7 +191,8 @@ func (d *description) isAcknowledgment(r response) bool {
 }
 
 // classify returns the outcome of a request, and the value that it has read. A write that has
-// failed may still take effect, whatever the server says, unless it was never sent.
+// failed may still take effect, whatever the server says, unless it was never sent. The outcome is 0
+// if the description does not explain a successful read.
 func (d *description) classify(action record.Action, r response) (_ record.Outcome, value string) {
 	switch {
 	case r.status == "unsent":
@@ -187,6 +211,9 @@ func (d *description) classify(action record.Action, r response) (_ record.Outco
 	}
 	if r.matches(d.notFound) && !r.matches(d.failed) {
 		return record.KeyMissing, ""
+	}
+	if d.isSuccess(r) {
+		return 0, ""
 	}
 	return record.Rejected, ""
 }

@@ -79,7 +79,7 @@ func TestClassify(t *testing.T) {
 		{record.Get, "200", `{"v":"YzEtMg=="}`, record.OK, "c1-2"},
 		{record.Get, "500", "c1-2", record.Rejected, ""},
 		{record.Get, "200", "null", record.KeyMissing, ""},
-		{record.Get, "200", "something else", record.Rejected, ""},
+		{record.Get, "200", "something else", 0, ""},
 		{record.Get, "404", "not the leader", record.Rejected, ""},
 		{record.Get, "ok", "", record.KeyMissing, ""},
 		{record.Get, "ok", "garbage", record.OK, "garbage"},

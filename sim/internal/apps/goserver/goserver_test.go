@@ -14,6 +14,8 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	_ "raftkv/sim/internal/apps/goserver"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/apps/sweep"
+	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/results"
@@ -86,6 +88,7 @@ func TestPlantedBugs(t *testing.T) {
 		{"stale-read", "", small(), "linearizability"},
 		{"stuck-backup", "stale_reads = true", small(stop("crash", "answered n1 #5")), "liveness"},
 		{"deaf-backup", "", small(), "liveness"},
+		{"corrupt", "", small(), "no_panic"},
 		{"panic", "", small(), "no_panic"},
 	} {
 		t.Run(c.bug, func(t *testing.T) {
@@ -106,7 +109,7 @@ get = "X localhost:600{i} GET {key}"
 delete = "X localhost:600{i} DEL {key}"
 `
 	for method, patterns := range map[string]string{
-		"RESP": "", "LINE": "written = '^200 done$'\nnot_found = 'no such key'",
+		"RESP": "", "LINE": "written = '^200 done$'\nnot_found = 'no such key'\nfailed = 'primary'",
 	} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
@@ -129,6 +132,7 @@ func TestTolerated(t *testing.T) {
 	for _, c := range []struct{ name, flags, keys, scenario, printed string }{
 		{"a crash keeps unsynced writes", "-bug no-sync", "", small(stop("crash", "answered n1 #9")), ""},
 		{"documented stale reads", "-bug stale-read", "stale_reads = true", small(), ""},
+		{"a stale PID file", "-pidfile", "", small(stop("crash", "answered n1 #9")), ""},
 		{"a busy loop", "-busy", "", small(), ""},
 		{"a planned stop", "", "", small(`{do = "restart", at = "1.2s", node = "n1", for = "100ms"}`),
 			"stopping after terminated"},
@@ -246,6 +250,41 @@ func TestOutput(t *testing.T) {
 	}
 	if !strings.Contains(r.Diagnosis, output) {
 		t.Errorf("the diagnosis lacks the server's output:\n%s", r.Diagnosis)
+	}
+}
+
+// TestErrorsInDescriptions checks that the diagnosis shows what the user must correct.
+func TestErrorsInDescriptions(t *testing.T) {
+	t.Parallel()
+	const lines = "put = 'LINE localhost:600{i} SET {key} {value}'\nget = 'GET localhost:800{i}/{key}'\n"
+	for want, description := range map[string]string{
+		"not defined: -typo":  describe(t, "-typo", ""),
+		"200 ask the primary": describe(t, "", lines+"written = '^200'"),
+	} {
+		s := load(t, description, strings.Replace(small(), "num_clients = 2", "num_clients = 6", 1))
+		r := new(lab.Lab).Run(s, 1, nil)
+		if r.Diagnose(s, 0); !strings.Contains(r.Diagnosis, want) {
+			t.Errorf("the diagnosis of %v lacks %q:\n%s", r.Violation, want, r.Diagnosis)
+		}
+	}
+}
+
+func TestSweepWithoutResponses(t *testing.T) {
+	t.Parallel()
+	canary, err := scenario.Find("canary")
+	if err != nil {
+		t.Fatal(err)
+	}
+	seeds, _ := campaign.ParseSeeds("1")
+	for duration, want := range map[string]lab.Status{"100ms": lab.Undecided, "3s": lab.Pass} {
+		s := load(t, describe(t, "", ""), strings.Replace(small(), "3s", duration, 1))
+		r := sweep.New(sweep.Plan{
+			Common: campaign.Common{Seeds: seeds, Shard: campaign.Unsharded},
+			Canary: sweep.RunCanary(canary.Scenario), Subjects: []sweep.Subject{sweep.NewSubject(s, "test", nil)},
+		})
+		if err := r.Run(campaign.Options{Workers: 1}); err != nil || r.Status() != want {
+			t.Errorf("duration %s: status %v and error %v, want %v", duration, r.Status(), err, want)
+		}
 	}
 }
 

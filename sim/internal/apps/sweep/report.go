@@ -211,6 +211,15 @@ func (p *scenarioReport) idle() []string {
 	return names
 }
 
+// unserved returns the number of runs in which a whole server completed no request of a client.
+// Only responses are checked, so such runs test little.
+func (p *scenarioReport) unserved() uint64 {
+	if s := p.subject.Scenario; !lab.GuestOf(s).IsWholeServer() || s.Cluster.Requests() == 0 {
+		return 0
+	}
+	return p.runs - p.marks[coverage.RequestOK.String()].runs
+}
+
 // cutShort reports whether the failure limit stopped the sweep before p's last seed. A sweep that
 // stops at a failure overestimates the failure rate.
 func (r *Report) cutShort(p *scenarioReport) bool {
@@ -262,6 +271,8 @@ func (r *Report) status(p *scenarioReport) lab.Status {
 	case p.byStatus[lab.Unmet] > 0 || len(never) > 0:
 		return lab.Unmet
 	case p.byStatus[lab.Undecided] > 0 || missing > 0 || p.runs == 0 && r.plan.Count() > 0:
+		return lab.Undecided
+	case p.runs > 0 && p.unserved() == p.runs:
 		return lab.Undecided
 	}
 	return lab.Pass

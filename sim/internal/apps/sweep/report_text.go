@@ -95,6 +95,11 @@ func (t *textWriter) summary(r *Report, p *scenarioReport) {
 		t.coverage(p)
 		t.checks(p)
 	}
+	if idle := p.unserved(); idle > 0 {
+		t.entry("idle", "%s tested little, because no request of a client succeeded; a slow "+
+			"server needs a longer duration or, with stress, a longer election_timeout",
+			text.Count(idle, "run"))
+	}
 	switch _, notYet := r.unreachedMarks(p); {
 	case len(notYet) == 0:
 	case p.isGuest():
@@ -196,11 +201,6 @@ func (t *textWriter) coverage(p *scenarioReport) {
 		if len(never) > 0 {
 			t.entry("not reached", "%s", strings.Join(coverage.Names(never), " "))
 		}
-	}
-	idle := p.runs - p.marks[coverage.RequestOK.String()].runs
-	if idle > 0 && lab.GuestOf(p.subject.Scenario).IsWholeServer() {
-		t.entry("idle", "%s tested little, because no request of a client succeeded; "+
-			"a longer election_timeout gives a slow server more time", text.Count(idle, "run"))
 	}
 	// Generated faults often have no target, and nobody relies on any one of them.
 	if p.unapplied.Runs > 0 && !p.subject.Scenario.Generates() {

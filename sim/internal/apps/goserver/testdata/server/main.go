@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -25,8 +26,9 @@ var (
 	members = flag.String("members", "", "the HTTP addresses of all servers")
 	follow  = flag.String("follow", "", "the address of the primary's log, for a backup")
 	busy    = flag.Bool("busy", false, "spin instead of blocking in the main goroutine")
+	pidFile = flag.Bool("pidfile", false, "refuse to run twice")
 	compute = flag.Int("compute", 0, "the number of megabytes to checksum at startup")
-	bug     = flag.String("bug", "", "no-sync, torn-record, identity, stale-read, stuck-backup, deaf-backup, or panic")
+	bug     = flag.String("bug", "", "the name of a bug to plant")
 )
 
 var state struct {
@@ -45,6 +47,7 @@ func main() {
 		crc32.ChecksumIEEE(block)
 	}
 	checkIdentity()
+	checkPID()
 	if *follow == "" {
 		recoverLog()
 		go serveBackups()
@@ -95,6 +98,18 @@ func checkIdentity() {
 	must(err)
 	must(f.Sync())
 	must(os.Rename(name, "data/id"))
+}
+
+// checkPID exits if the process that has last used the data directory still exists.
+func checkPID() {
+	if !*pidFile {
+		return
+	}
+	text, _ := os.ReadFile("data/pid")
+	if pid, err := strconv.Atoi(string(text)); err == nil && syscall.Kill(pid, 0) == nil {
+		log.Fatal("the server is already running")
+	}
+	must(os.WriteFile("data/pid", fmt.Append(nil, os.Getpid()), 0o666))
 }
 
 func line(record string) string {
@@ -159,6 +174,8 @@ func serve(w http.ResponseWriter, r *http.Request, primary string) {
 			go panic("no such key")
 		}
 		http.NotFound(w, r)
+	case *bug == "corrupt" && len(state.records)%3 == 0:
+		w.Write(make([]byte, len(state.values[key])))
 	default:
 		fmt.Fprintf(w, "{\"value\": %q}", state.values[key])
 	}
