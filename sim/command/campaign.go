@@ -205,6 +205,9 @@ func (w *campaignRunner) runCampaign(sh *shell, c runnable, lines *campaign.Line
 	if bug := (*campaign.Bug)(nil); errors.As(err, &bug) {
 		return sh.reportBug(sh.args, bug, bug.Stack), nil
 	}
+	if err == nil && stop.caught() == 0 {
+		err = lines.Finish()
+	}
 	if err = cmp.Or(err, lines.Close()); w.jsonl == "" && o.Workers == 0 && c.Complete() {
 		err = nil // there was nothing to write
 	}

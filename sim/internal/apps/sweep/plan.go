@@ -142,6 +142,9 @@ func (p *Plan) Traits() []string {
 	return append([]string{fmt.Sprintf("-max-failures %d", p.MaxFailures), names}, each...)
 }
 
+// IsOpenEnded returns p.OpenEnded; see [campaign.Lines.Finish].
+func (p *Plan) IsOpenEnded() bool { return p.OpenEnded }
+
 // Count returns the number of runs in the plan: one for each scenario and each seed in the shard.
 func (p *Plan) Count() uint64 { return uint64(len(p.Subjects)) * p.seedCount() }
 

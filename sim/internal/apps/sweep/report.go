@@ -103,7 +103,15 @@ func (r *Report) Done() (done, planned uint64) {
 func (r *Report) Failures() uint64 { return r.failures }
 
 // Complete reports whether all runs that the plan requires are in the report.
-func (r *Report) Complete() bool { return r.totalMissing() == 0 }
+func (r *Report) Complete() bool { return r.totalMissing() == 0 && r.unfinished() == "" }
+
+// unfinished is like [campaign.Lines.Unfinished], but returns "" if no further run was due.
+func (r *Report) unfinished() string {
+	if done, _ := r.Done(); r.limitReached || done == r.plan.Count() {
+		return ""
+	}
+	return r.Unfinished()
+}
 
 // add adds l to the report. Lines must be added in plan order. Lines added after the failure limit
 // is reached are ignored.
@@ -272,7 +280,7 @@ func (r *Report) status(p *scenarioReport) lab.Status {
 		return lab.Unmet
 	case p.byStatus[lab.Undecided] > 0 || missing > 0 || p.runs == 0 && r.plan.Count() > 0:
 		return lab.Undecided
-	case p.runs > 0 && p.unserved() == p.runs:
+	case p.runs > 0 && p.unserved() == p.runs, r.unfinished() != "":
 		return lab.Undecided
 	}
 	return lab.Pass

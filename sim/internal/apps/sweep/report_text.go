@@ -442,6 +442,10 @@ func (t *textWriter) verdict(r *Report) {
 	case n > 0:
 		t.entry("incomplete", "missing %d of %s; the missing runs may include failures", n,
 			text.Count(planned, "run"))
+	case r.unfinished() != "":
+		t.entry("incomplete", "%s; the missing runs may include failures", r.unfinished())
+	case planned == 0 && r.plan.Count() > 0:
+		t.entry("empty", "nothing ran before the budget ended")
 	case planned == 0:
 		t.entry("empty", "nothing ran: shard %v contains none of seeds %v", r.plan.Shard,
 			r.plan.Seeds)

@@ -11,6 +11,7 @@
 //	run.go       the worker pool, which delivers results in order
 //	lines.go     indexing and merging results files
 //	file.go      creating, locking, and resuming a results file
+//	openended.go detecting that a job with a time budget has died
 //	checksum.go  detecting corrupt lines
 package campaign
 

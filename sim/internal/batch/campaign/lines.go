@@ -27,6 +27,8 @@ type Lines struct {
 	kind  Kind
 	plan  Plan
 	files []Source
+	jobs  []job     // one for each of files
+	empty []string  // names of the merged files that have no header
 	refs  []lineRef // in campaign order
 	file  *os.File  // locked file for new lines, or nil
 }
@@ -114,6 +116,7 @@ func (k Kind) Merge(files []Source) (*Lines, error) {
 		}
 		if err == errEmpty {
 			l.note(file, "contains no %s yet and is ignored", k.Name)
+			l.empty = append(l.empty, file.Name)
 			continue
 		}
 		if err != nil {
@@ -157,8 +160,8 @@ func (l *Lines) note(file Source, format string, args ...any) {
 }
 
 // read indexes the lines of a file. It returns the file's plan and the offset after the last
-// complete line. It skips corrupt lines and adds a note about them to l.Notes. The note ends with
-// action, which says what happens to those lines, such as "ignored".
+// complete line of a run. It skips corrupt lines and adds a note about them to l.Notes. The note
+// ends with action, which says what happens to those lines, such as "ignored".
 func (l *Lines) read(file Source, action string, check func(Plan) error) (p Plan, end int64,
 	err error) {
 	p, summed, end, err := l.kind.readHeader(file)
@@ -173,11 +176,16 @@ func (l *Lines) read(file Source, action string, check func(Plan) error) (p Plan
 	lines.Buffer(nil, maxLine)
 	lines.Split(scanLines)
 	damaged, first, firstErr := 0, 0, error(nil)
-	number := 2
+	number, endSize := 2, 0
 	for ; lines.Scan() && bytes.HasSuffix(lines.Bytes(), []byte("\n")); number++ {
 		at, size := end, len(lines.Bytes())
 		end += int64(size)
-		pos, lineErr := locate(p, summed, normalizeNewline(lines.Bytes()))
+		line := normalizeNewline(lines.Bytes())
+		if endSize = 0; isOpenEnded(p) && bytes.Equal(line, endLine()) {
+			endSize = size
+			continue
+		}
+		pos, lineErr := locate(p, summed, line)
 		if lineErr != nil {
 			damaged, first, firstErr = damaged+1, cmp.Or(first, number), cmp.Or(firstErr, lineErr)
 			continue
@@ -194,7 +202,9 @@ func (l *Lines) read(file Source, action string, check func(Plan) error) (p Plan
 	if err = lines.Err(); err != nil {
 		err = fmt.Errorf("line %d: %w", number, err)
 	}
-	return p, end, err
+	c := p.Shared()
+	l.jobs = append(l.jobs, job{c.Seeds.String(), c.Shard, endSize > 0 && damaged == 0})
+	return p, end - int64(endSize), err
 }
 
 // scanLines is a [bufio.SplitFunc] that keeps newlines. The last line lacks one if the process was
@@ -326,5 +336,8 @@ func (l *Lines) CopyTo(w io.Writer) error {
 		_, err := b.Write(line)
 		return true, err
 	})
+	if l.Merged && isOpenEnded(l.plan) && l.Unfinished() == "" {
+		b.Write(endLine())
+	}
 	return cmp.Or(err, b.Flush())
 }
