@@ -29,7 +29,7 @@ var callerFields = []toml.Field[Scenario]{
 		"take each snapshot after a random one to two times snapshot_every entries, so that the "+
 			"servers' snapshots end at different indexes", toml.Boolean,
 		func(s *Scenario) *bool { return &callerOf(s).StaggeredSnapshots }),
-	toml.Key("skip_compaction", "0.0",
+	toml.Key("skip_compaction", "0",
 		"the probability that a disk keeps the entries that a new snapshot allows it to delete",
 		ratio, func(s *Scenario) *random.Ratio { return &callerOf(s).SkipCompaction }),
 	toml.Key("reuse_buffers", "false",

@@ -57,6 +57,9 @@ func (s *Scenario) Changed(named ...string) []Setting {
 	for _, d := range s.guestSetting() {
 		isDefault[idOf(d)] = false
 	}
+	for _, m := range toml.FormOf(callerFields).Members { // the default scenario omits this table
+		isDefault[settingID{"[caller]", m.Name, m.Default}] = true
+	}
 	for _, m := range toml.FormOf(faultFields).Members {
 		isDefault[settingID{"[[fault]]", m.Name, m.Default}] = m.Default != ""
 	}

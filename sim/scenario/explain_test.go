@@ -131,3 +131,13 @@ func expectSame(t interface{ Fatalf(string, ...any) }, want Resolved) {
 		}
 	}
 }
+
+func TestChangedOmitsDefaultsOfCaller(t *testing.T) {
+	s, err := Parse("", []byte("caller.distinct_snapshots = true"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Changed(); len(got) != 1 || got[0].Key != "distinct_snapshots" {
+		t.Errorf("the changed settings are %v, want only distinct_snapshots", got)
+	}
+}
