@@ -65,6 +65,7 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		ElectionTimeout: vtime.Duration(timeout), Duration: c.Duration, Leases: s.mayLease(),
 		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock || c.Server.IsBlackBox(),
 		MinServers: minServers(c.Server.Protocol), Whole: s.template.wholeServer(),
+		Fixed: s.template.fixed(c),
 	}))
 	if d.resolved.Scenario == nil { // every fragment was dropped
 		plain := *s

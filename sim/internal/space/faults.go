@@ -101,7 +101,7 @@ func (s *sampler) canInject(kind string) bool {
 	case kind == "partition" || kind == "cut":
 		return s.Servers > 1
 	case kind == "remove_node" || kind == "replace_node":
-		return !s.chunked || !s.removedDisrupt()
+		return !s.chunked && !s.Fixed.JoinAsVoter || !s.removedDisrupt()
 	}
 	return true
 }

@@ -1,7 +1,9 @@
 package space
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,15 +27,28 @@ func (s *sampler) size() {
 	}
 }
 
+// scales lists the units of time. A unit grows until it is the given multiple of the fixed
+// latencies, which then have ratios to the election timeout that sampled latencies also have.
+var scales = []struct{ unit, multiple vtime.Duration }{
+	{150 * vtime.Millisecond, 20}, {50 * vtime.Millisecond, 10}, {20 * vtime.Millisecond, 5},
+}
+
 // timers samples the unit of time, the timers, and the length of the run. The unit varies because
 // some times are absolute, such as the delays that the nemesis injects.
 func (s *sampler) timers() {
-	s.unit = oneOf[vtime.Duration](s, 150, 50, 20) * vtime.Millisecond
+	scale := oneOf(s, scales...)
+	s.unit = max(scale.unit, s.Fixed.minUnit(scale.multiple))
 	switch {
 	case !s.Allows("raft.election_timeout") || !s.Allows("raft.heartbeat"):
 		s.unit = s.ElectionTimeout
+		least := s.Fixed.minUnit(scale.multiple)
+		if least > s.unit && s.Allows("raft.election_timeout") && !s.OwnTimers {
+			s.unit = least
+			s.set("raft.election_timeout", span(duration(least), duration(2*least)))
+		}
 	case s.OwnTimers:
-		// The timeouts determine the time allowed for convergence, so they must be generous.
+		// The timeouts determine the time allowed for convergence, so they must be generous. They
+		// ignore fixed latencies, so that liveness is waived if the real timers may be too short.
 		s.unit = 300 * vtime.Millisecond
 		s.set("raft.election_timeout", span(duration(s.unit), duration(vtime.Second)))
 	default:
@@ -64,6 +79,9 @@ func (s *sampler) reads() {
 	modes := append([]string{"log"},
 		s.allowed("read_index", "lease", "read_index", "lease", "log", "stale")...)
 	if mode := oneOf(s, modes...); s.Allows("raft.reads") {
+		if mode == "lease" && (s.Fixed.CheckQuorum == "false" || s.Fixed.LacksCheckQuorum) {
+			mode = "log" // leases need CheckQuorum
+		}
 		s.Leases = mode == "lease"
 		s.set("raft.reads", quote(mode))
 	}
@@ -83,21 +101,25 @@ func (s *sampler) reads() {
 
 func (s *sampler) elections() {
 	const mixed = `"random"` // enabled on all, none, or some of the servers
-	preVote := oneOf(s, "true", "false", mixed)
-	checkQuorum := oneOf(s, "true", "true", "false", mixed)
+	preVote := cmp.Or(s.Fixed.PreVote, oneOf(s, "true", "false", mixed))
+	checkQuorum := cmp.Or(s.Fixed.CheckQuorum, oneOf(s, "true", "true", "false", mixed))
 	if s.Leases {
 		checkQuorum = "true"
 	}
 	s.set("raft.pre_vote", preVote)
 	s.set("raft.check_quorum", checkQuorum)
-	s.disruptive = preVote == "false" || checkQuorum == "false"
-	s.preVotes = preVote == "true" && s.Allows("raft.pre_vote")
-	s.sticky = checkQuorum == "true" && s.Allows("raft.check_quorum") || s.Leases
+	s.disruptive = preVote == "false" || checkQuorum == "false" ||
+		s.Fixed.LacksPreVote || s.Fixed.LacksCheckQuorum
+	s.preVotes = preVote == "true" && s.Allows("raft.pre_vote") || s.Fixed.PreVote == "true"
+	s.sticky = checkQuorum == "true" && s.Allows("raft.check_quorum") || s.Leases ||
+		s.Fixed.CheckQuorum == "true"
+	s.preVotes = s.preVotes && !s.Fixed.LacksPreVote
+	s.sticky = s.sticky && !s.Fixed.LacksCheckQuorum
 	if s.focus != 0 {
 		return // its faults assume that n1 is the first leader
 	}
 	s.sometimes(3, "raft.first_leader", quote("none"))
-	if s.oneIn(8) {
+	if s.oneIn(8) && !s.Fixed.StepsDown { // see procedures
 		s.unequal = true
 		s.set("raft.roles", quote("random"))
 	}
@@ -114,7 +136,7 @@ func (s *sampler) replication() {
 	s.sometimes(3, "raft.inflight_max", s.limit(1, 2, 4, 10_000))
 	s.sometimes(4, "raft.inflight_bytes",
 		oneOf(s, s.limit(1, 20), s.limit(100, 1000), quote("off")))
-	s.narrow = len(s.fragments) > before
+	s.narrow = len(s.fragments) > before || s.Fixed.Narrow
 	s.sometimes(4, "raft.proposals_max", s.limit(1, 2, 5, 30))
 }
 
@@ -130,7 +152,9 @@ func (s *sampler) compaction(snapshotBytes int) {
 	s.sometimes(3, "raft.retained_max", s.limit(1, 3, 10, 30))
 	chunks := oneOf(s, 2, 4, 10, 40)
 	size := s.limit(max(1, snapshotBytes/chunks))
-	s.chunked = snapshotBytes > raft.DefaultSnapshotChunk/2
+	// The estimate is too rough to show that a snapshot fits into a small chunk.
+	chunk := cmp.Or(s.Fixed.SnapshotChunk, raft.DefaultSnapshotChunk)
+	s.chunked = chunk < raft.DefaultSnapshotChunk || snapshotBytes > chunk/2
 	if s.Below(4) > 0 && s.Allows("raft.snapshot_chunk") {
 		s.chunked = true
 		s.set("raft.snapshot_chunk", size)
@@ -190,7 +214,7 @@ func (s *sampler) rate() string { return oneOf(s, "0.01", "0.05", "0.1", "0.3") 
 
 func (s *sampler) network() {
 	latency := s.latency()
-	s.exchangeTime += 2 * latency
+	s.exchangeTime += 2 * s.slowest("network.latency", latency, s.Fixed.Latency)
 	s.set("network.latency", s.distribution(latency))
 	s.sometimes(2, "network.tail", s.tail())
 	s.sometimes(3, "network.loss", s.orUpTo("0", s.rate()))
@@ -220,8 +244,9 @@ func (s *sampler) network() {
 // storage samples the disks. The simulator limits silent damage to a minority of them.
 func (s *sampler) storage() {
 	fsync := s.percent(1, 5, 2, 10, 20)
-	s.exchangeTime += fsync
 	s.set("storage.fsync", s.distribution(fsync))
+	fsync = s.slowest("storage.fsync", fsync, s.Fixed.Fsync)
+	s.exchangeTime += fsync
 	s.sometimes(6, "storage.tail", s.tail())
 	s.sometimes(3, "storage.torn", s.orUpTo("0", oneOf(s, "0.5", "1.0")))
 	s.sometimes(3, "storage.reorder", s.orUpTo("0", oneOf(s, "0.5", "1.0")))
@@ -236,7 +261,7 @@ func (s *sampler) storage() {
 		s.add("storage.fsync_blocks = true", line("storage.group_commit", s.boolean()))
 	}
 	oddFsync, oddBlocks := s.oddServer()
-	if serial || blocks || oddBlocks || s.Blocks {
+	if serial || blocks || oddBlocks || s.Blocks || s.Fixed.SerialWrites {
 		s.writeTime = max(fsync, oddFsync)
 	}
 	if s.oneIn(5) {
@@ -279,9 +304,11 @@ func (s *sampler) oddServer() (fsync vtime.Duration, blocks bool) {
 	if s.oneIn(s.oftenIn(change, 16)) && s.Servers > 1 && s.Allows("server.learner") {
 		s.learner, lines = true, append(lines, "learner = true")
 	}
+	if s.Fixed.StepsDown { // see procedures
+		lines = slices.DeleteFunc(lines, makesUnequal)
+	}
 	for _, l := range lines {
-		key, _ := KeyOf(l)
-		s.unequal = s.unequal || key == "priority" || key == "election_timeout"
+		s.unequal = s.unequal || makesUnequal(l)
 		s.preVotes = s.preVotes && l != "pre_vote = false"
 		s.sticky = s.sticky && l != "check_quorum = false"
 	}
@@ -289,6 +316,12 @@ func (s *sampler) oddServer() (fsync vtime.Duration, blocks bool) {
 		s.override(s.odd, lines)
 	}
 	return fsync, blocks
+}
+
+// makesUnequal reports whether a line of a [[server]] table changes when the server campaigns.
+func makesUnequal(line string) bool {
+	key, _ := KeyOf(line)
+	return key == "priority" || key == "election_timeout"
 }
 
 // override adds lines to the [[server]] table of a server, which it creates if necessary.

@@ -45,6 +45,8 @@ type Limits struct {
 	MinServers int
 	Whole      *WholeServer // not nil if the implementation is a whole server
 
+	Fixed Fixed
+
 	// The remaining fields hold the values that apply if their keys are not allowed.
 	Servers, Clients int
 	ElectionTimeout  vtime.Duration // the lower bound
@@ -84,7 +86,7 @@ type sampler struct {
 
 // Sample returns the fragments of one scenario. Earlier fragments take precedence.
 func Sample(source Source, limits Limits) []Fragment {
-	s := &sampler{Source: source, Limits: limits}
+	s := &sampler{Source: source, Limits: limits, unequal: limits.Fixed.Unequal}
 	s.set("expect.min_answered_ratio", "0") // the faults may prevent every response
 	if s.Whole != nil {
 		s.wholeServers()

@@ -1,6 +1,7 @@
 package space
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,24 +10,28 @@ import (
 	"raftkv/sim/internal/vtime"
 )
 
+// maxWritten limits the total bytes of large values, because copying them dominates a run.
+const maxWritten = 1_000_000
+
 // workload samples the requests and their timing. It returns a rough size of a snapshot in bytes.
 func (s *sampler) workload() (snapshotBytes int) {
 	requests := oneOf(s, 40, 100, 200, 300, 200, 400, 10)
 	if s.focus != 0 {
 		requests = oneOf(s, 30, 100, 10, 100, 200)
 	}
-	valueBytes := s.values()
+	valueBytes := cmp.Or(s.Fixed.ValueBytes, s.values())
 	large := valueBytes > 1000
 	if large {
-		requests = min(requests, max(3, 1_000_000/valueBytes)) // copying dominates the run
+		requests = min(requests, max(3, maxWritten/valueBytes))
 	} else if valueBytes < 100 {
 		s.sometimes(32, "storage.capacity", s.word("1MB", "16KB", "4KB"))
 	}
 	if s.writeTime > 0 {
 		requests = min(requests, max(10, int(2*s.Duration/s.writeTime))) // bounds the backlog
 	}
+	requests = cmp.Or(s.Fixed.Requests*s.Clients, requests)
 	perClient := max(1, requests/max(s.Clients, 1))
-	s.retries(s.pace(perClient))
+	s.retries(cmp.Or(min(s.Fixed.Lanes, perClient)*s.Clients, s.pace(perClient)))
 	if more := oneOf(s, 10, 30); s.oneIn(4) && !large && s.Allows("workload.after_heal") {
 		s.set("workload.after_heal", strconv.Itoa(more))
 		perClient += perClient/4 + more
@@ -42,6 +47,7 @@ func (s *sampler) workload() (snapshotBytes int) {
 		keys, names = 3, list(`""`, `"k1"`, quote(strings.Repeat("k", longest)))
 	}
 	s.set("workload.keys", names)
+	keys = cmp.Or(s.Fixed.Keys, keys)
 	if s.oneIn(16) && s.Clients > 0 {
 		s.script()
 	}
@@ -73,6 +79,13 @@ func (s *sampler) values() (meanBytes int) {
 		if s.oneIn(16) {
 			size = kv.MaxValue
 		}
+	}
+	if requests := s.Fixed.Requests * s.Clients; requests > 0 {
+		size = min(size, max(shortest, maxWritten/requests))
+	}
+	const chunksPerValue = 16 // each chunk of a snapshot takes a round trip
+	if chunk := s.Fixed.SnapshotChunk; chunk > 0 && size/chunksPerValue > chunk {
+		size = chunksPerValue * chunk
 	}
 	if s.oneIn(2) {
 		s.set("workload.value_size", fmt.Sprintf(`{dist = "uniform", min = 1, max = %d}`, size))

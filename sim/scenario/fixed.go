@@ -1,0 +1,73 @@
+package scenario
+
+import (
+	"cmp"
+	"strconv"
+
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/space"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+)
+
+// fixed returns the value of [space.Limits].Fixed. c holds the template's keys and the defaults.
+func (t *template) fixed(c *world.Config) space.Fixed {
+	options, ranges := &c.Server.Raft, &c.Ranges
+	shortest, longest := c.Client.ValueSize.Bounds()
+	f := space.Fixed{
+		Latency:      ifFixed(t, "network.latency", vtime.Duration(c.Network.Latency.Usual())),
+		Fsync:        ifFixed(t, "storage.fsync", vtime.Duration(c.Server.Disk.Fsync.Usual())),
+		SerialWrites: c.Server.Disk.Serial || ranges.Serial.Max != 0,
+		Narrow:       t.keys["raft.inflight_max"] || t.keys["raft.inflight_bytes"],
+		SnapshotChunk: ifFixed(t, "raft.snapshot_chunk",
+			cmp.Or(int(ranges.Chunk.Min), options.SnapshotChunk)),
+
+		PreVote: ifFixed(t, "raft.pre_vote", optionText(options.PreVote, ranges.PreVote)),
+		CheckQuorum: ifFixed(t, "raft.check_quorum",
+			optionText(options.CheckQuorum, ranges.Quorum)),
+		Unequal:     ranges.Priorities,
+		StepsDown:   ifFixed(t, "raft.removed_leader", c.SkipRemovalTransfer),
+		JoinAsVoter: ifFixed(t, "raft.join_as", c.Server.JoinAsVoter),
+
+		ValueBytes: ifFixed(t, "workload.value_size", int(shortest+longest)/2),
+		Keys:       ifFixed(t, "workload.keys", max(len(c.Client.Keys), int(c.Client.KeyCount))),
+		Requests:   ifFixed(t, "workload.requests_per_client", int(c.Client.Requests)),
+		Lanes:      ifFixed(t, "workload.arrivals", int(c.Client.LanesMax)),
+	}
+	addOverrides(&f, c)
+	return f
+}
+
+// ifFixed returns value if the template sets the key, and otherwise the zero value.
+func ifFixed[V any](t *template, key string, value V) (fixed V) {
+	if t.keys[key] {
+		return value
+	}
+	return fixed
+}
+
+// optionText formats a boolean option, which is randomized unless r is zero.
+func optionText(value bool, r world.Range) string {
+	if r != (world.Range{}) {
+		return toml.Quote(randomWord)
+	}
+	return strconv.FormatBool(value)
+}
+
+// addOverrides adds the settings of single links and servers to f.
+func addOverrides(f *space.Fixed, c *world.Config) {
+	for _, link := range c.Network.Differences {
+		if link.Latency != nil {
+			f.Latency = max(f.Latency, vtime.Duration(link.Latency.Usual()))
+		}
+	}
+	for _, own := range c.Own {
+		if own.Fsync != nil {
+			f.Fsync = max(f.Fsync, vtime.Duration(own.Fsync.Usual()))
+		}
+		f.SerialWrites = f.SerialWrites || own.SyncsBlock != nil && *own.SyncsBlock
+		f.LacksPreVote = f.LacksPreVote || own.PreVote != nil && !*own.PreVote
+		f.LacksCheckQuorum = f.LacksCheckQuorum || own.CheckQuorum != nil && !*own.CheckQuorum
+		f.Unequal = f.Unequal || own.Priority != nil || own.ElectionTimeout != nil
+	}
+}
