@@ -28,7 +28,7 @@ import (
 )
 
 // A primaryBox replicates by sending snapshots from n1, which is the primary forever. The setting "bug" makes a
-// restarted server fail an assertion or ignore all messages.
+// restarted server fail an assertion or ignore all messages, or the primary reject all commands after the 20th.
 type primaryBox struct {
 	guest.Host
 	*guest.Start
@@ -62,7 +62,7 @@ func bootPrimary(s *guest.Start, host guest.Host, roles bool) guest.BlackBox {
 }
 
 func (b *primaryBox) Submit(request uint64, command string) {
-	if b.ID != 1 {
+	if b.ID != 1 || b.last == 20 && slices.Contains(b.Settings, guest.Setting{Name: "bug", Value: "stall"}) {
 		b.Reject(request)
 		return
 	}
@@ -350,6 +350,32 @@ func TestBlackBoxExpectations(t *testing.T) {
 		s, err := scenario.Find(name, scenario.Assignment{Key: "protocol", Value: `"primary"`})
 		if err != nil || s.Pointless() != "" || s.Expect.MinAnsweredRatio != scenario.SomeAnswered {
 			t.Errorf("%s does not fit a black box: %v", name, err)
+		}
+	}
+}
+
+// TestBlackBoxKeepsCommitting uses a stall that begins after every server has applied a probe.
+func TestBlackBoxKeepsCommitting(t *testing.T) {
+	const file = `
+protocol = "mute-primary"
+num_nodes = 3
+duration = "10ms"
+workload = {requests_per_client = 100, think_time = "50ms", after_heal = %d}
+expect.min_answered_ratio = 0
+guest.settings.bug = %q`
+	for _, test := range []struct {
+		afterHeal int
+		bug       string
+		fails     bool
+	}{{50, "none", false}, {0, "stall", false}, {50, "stall", true}} {
+		s, err := scenario.Parse("load.toml", fmt.Appendf(nil, file, test.afterHeal, test.bug))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := new(lab.Lab).Run(s, 1, func(*record.Record) {})
+		stalled := r.Violation != nil && r.Violation.Check.String() == "keeps_committing"
+		if stalled != test.fails || !stalled && r.Status != lab.Pass {
+			t.Errorf("%+v: %v, %+v", test, r.Status, r.Violation)
 		}
 	}
 }

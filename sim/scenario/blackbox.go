@@ -57,8 +57,8 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 			r.Reject(n, "%s is a black box, whose timers cannot be disabled", p.Name)
 		}
 	}
-	if n := root.Child("workload").Child("after_heal"); n != nil && !isZero(n) {
-		r.Reject(n, "%s is a black box, which does not show what it commits", p.Name)
+	if n := root.Child("workload").Child("after_heal"); n != nil && !isZero(n) && p.Whole != nil {
+		r.Reject(n, "%s is a whole server, which does not show what it commits", p.Name)
 	}
 	for _, n := range root.ChildrenNamed("step", "by_hand_after") {
 		r.Errorf(n.At, "%s is a black box, which cannot be stepped manually", p.Name)

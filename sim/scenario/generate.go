@@ -196,7 +196,7 @@ func (t *template) allows(name string) bool {
 var notForBlackBoxes = []string{
 	"raft.candidate_timeout", "raft.waits", "raft.first_leader", "stale", "by_hand_after",
 	"storage.rot", "storage.lost_write", "storage.misdirect", "storage.capacity",
-	"workload.after_heal", "caller.distinct_snapshots", "caller.staggered_snapshots",
+	"caller.distinct_snapshots", "caller.staggered_snapshots",
 }
 
 // supports reports whether a guest supports a feature that is named as in [space.Limits].

@@ -94,11 +94,11 @@ func (w *World) settled() bool {
 // for those entries, the servers need to apply only what that leader knows to be committed.
 func (w *World) converged() bool {
 	c := &w.cluster
-	if c.blackBoxes {
-		return w.clients.open == 0 && c.haveProbed(w.phase.core)
-	}
 	if w.clients.open > 0 || w.clients.requestsLeft > 0 && !w.clients.haveStopped() {
 		return false
+	}
+	if c.blackBoxes {
+		return c.haveProbed(w.phase.core)
 	}
 	core := w.phase.core & c.configured()
 	leader := c.leaderAmong(core)

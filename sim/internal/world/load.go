@@ -27,9 +27,11 @@ func (c *Config) loadTime() vtime.Duration {
 }
 
 // queueTime returns how long a server needs for the writes of the given number of entries, if each
-// write takes a sync of its own. It is 0 if writes share syncs.
+// write takes a sync of its own. It is 0 if writes share syncs. A black box may sync each write,
+// whatever the configuration says.
 func (c *Config) queueTime(entries uint64) vtime.Duration {
-	if !c.syncsBlock() && !c.Server.Disk.Serial && c.Ranges.Serial == (Range{}) {
+	serial := c.Server.Disk.Serial || c.Ranges.Serial != (Range{})
+	if !serial && !c.syncsBlock() && !c.Server.IsBlackBox() {
 		return 0
 	}
 	return cappedProduct(entries*writesPerEntry, c.syncTime())

@@ -37,6 +37,10 @@ func (w *World) onProbe(e *clientEvent) {
 func (w *World) probeInterval() vtime.Duration {
 	waited := w.recorder.Now().Sub(w.phase.healedAt)
 	interval := max(w.config.longestElection(), waited/4)
+	if bound := w.ProgressBound(); bound > 0 {
+		const probesPerBound = 16 // enough for the checker to detect a stall before the load ends
+		interval = min(interval, bound/probesPerBound)
+	}
 	return max(min(interval, w.config.settleLimit()/8), 1)
 }
 

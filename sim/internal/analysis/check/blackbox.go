@@ -82,6 +82,8 @@ func (c *Checker) observeBlackBox(r *record.Record) {
 	case record.BecameFollower, record.BecamePreCandidate, record.BecameCandidate,
 		record.BecameLeader:
 		c.blackBox.onRole(r, s)
+	case record.Submitted:
+		c.progress.onSubmitted(r, &c.blackBox)
 	case record.Applied:
 		c.blackBox.onApplied(r, s)
 	case record.SnapshotInstalled, record.SnapshotRecovered:
@@ -314,13 +316,19 @@ func (c *blackBoxChecker) checkLive(r *record.Record, behind string) {
 	}
 	message := fmt.Sprintf("%v after the faults healed, %s",
 		vocabulary.Duration(r.At.Sub(c.liveness.healedAt)), unmet)
-	if reason := c.liveness.reason; reason != "" && !c.outlastsExcuse(r.At) {
-		c.excuse(Liveness, message, reason)
-	} else if reason := c.liveness.damagedMajority(); reason != "" {
+	if reason := c.livenessExcuse(r.At); reason != "" {
 		c.excuse(Liveness, message, reason)
 	} else {
 		c.fail(Liveness, "%s", message)
 	}
+}
+
+// livenessExcuse is [livenessChecker.livenessExcuse] for black boxes.
+func (c *blackBoxChecker) livenessExcuse(now vtime.Time) string {
+	if reason := c.liveness.reason; reason != "" && !c.outlastsExcuse(now) {
+		return reason
+	}
+	return c.liveness.damagedMajority()
 }
 
 // outlastsExcuse reports whether the reason to waive liveness concerns only elections, and yet the

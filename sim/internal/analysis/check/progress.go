@@ -18,10 +18,16 @@ import (
 //
 // The count restarts if an unhealed server that can reach the healed ones has been leader. The
 // exemptions of Liveness also apply.
+//
+// A black box need not show which server is leader, and the others may drop commands. Its demand is
+// therefore a round in which every healed server receives a command, which may be a probe. An entry
+// counts as committed once any server has applied it.
 type progressChecker struct {
 	family
 	liveness *livenessChecker
 	bound    vtime.Duration // see [Checker.ExpectProgress]
+
+	submitted raft.ServerSet // the black boxes that have received a command in this round
 
 	samples     int // taken since the last commit
 	first, last vtime.Time
@@ -42,9 +48,28 @@ func (c *progressChecker) reset(f family, liveness *livenessChecker) {
 
 // onRequest handles a request that a server has proposed or rejected.
 func (c *progressChecker) onRequest(r *record.Record) {
-	if c.bound == 0 || !c.healed || !c.isDemand(r) {
+	if c.bound != 0 && c.healed && c.isDemand(r) {
+		c.onDemand(r, c.liveness.livenessExcuse)
+	}
+}
+
+// onSubmitted handles a command that a black box has received.
+func (c *progressChecker) onSubmitted(r *record.Record, box *blackBoxChecker) {
+	if c.bound == 0 || !c.healed {
 		return
 	}
+	if !c.liveness.isolated && c.alive&^c.paused&^c.core != 0 {
+		c.samples = 0 // an unhealed server may be leader without reporting it
+		return
+	}
+	if c.submitted = c.submitted.With(r.Server); c.running()&^c.submitted == 0 {
+		c.submitted = 0
+		c.onDemand(r, box.livenessExcuse)
+	}
+}
+
+// onDemand takes a sample if one is due. excuseAt returns why progress is not required, or "".
+func (c *progressChecker) onDemand(r *record.Record, excuseAt func(vtime.Time) string) {
 	c.exercised[KeepsCommitting]++
 	if c.samples == 0 || c.lastCommitted() != c.committedThrough ||
 		c.liveness.uncounted != c.uncounted {
@@ -60,7 +85,7 @@ func (c *progressChecker) onRequest(r *record.Record) {
 	}
 	message := c.format("the healed servers (%v) have %s nothing for %v, although they keep "+
 		"receiving requests", c.core, c.vocab.HasCommitted, vocabulary.Duration(r.At.Sub(c.first)))
-	if reason := c.liveness.livenessExcuse(r.At); reason != "" {
+	if reason := excuseAt(r.At); reason != "" {
 		c.excuse(KeepsCommitting, message, reason)
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/record"
 )
 
-var resourceCases = slices.Concat(progressCases, idleCases, logSizeCases)
+var resourceCases = slices.Concat(progressCases, blackBoxProgressCases, idleCases, logSizeCases)
 
 // TestProgressAndResources checks the pairs of scripts for KeepsCommitting, IdleRepair, and
 // LogBounded.
@@ -64,6 +64,70 @@ func (s *script) keepsRejecting(id raft.ServerID, count int) {
 	for range count {
 		s.waits(second / samplesPerBound)
 		s.rejectsRequest(id, 1, 1)
+	}
+}
+
+// stalledBlackBoxes returns a case whose bad script has one round of commands too many without an
+// applied entry.
+func stalledBlackBoxes(name string, good func(*script)) twinCase {
+	return twinCase{
+		name: name,
+		good: func(s *script) { s.startsBlackBoxes(); good(s) },
+		bad:  func(s *script) { s.startsBlackBoxes(); s.healsWithoutN3(); s.keepsSubmitting(maxStalled+1, n1, n2) },
+
+		fails: SetOf(KeepsCommitting),
+		first: site{KeepsCommitting, record.Submitted, n2},
+	}
+}
+
+var blackBoxProgressCases = []twinCase{
+	stalledBlackBoxes("black boxes may stall before they heal", func(s *script) {
+		s.keepsSubmitting(2*maxStalled, n1, n2, n3)
+	}),
+	stalledBlackBoxes("an applied entry ends a stall", func(s *script) {
+		s.healsWithoutN3()
+		s.keepsSubmitting(maxStalled, n1, n2)
+		s.add(record.Record{Kind: record.Applied, Server: n1, Index: 1, Number: 1, Entry: raft.NoOp})
+		s.keepsSubmitting(maxStalled, n1, n2)
+	}),
+	stalledBlackBoxes("the black box without commands may be the leader", func(s *script) {
+		s.healsWithoutN3()
+		s.keepsSubmitting(2*maxStalled, n2, n3)
+	}),
+	stalledBlackBoxes("a reachable unhealed black box may be the leader", func(s *script) {
+		s.heals(raft.SetOf(n1, n2), false)
+		s.keepsSubmitting(2*maxStalled, n1, n2)
+	}),
+}
+
+// TestBlackBoxStallIsWaivedWithLiveness uses a reason that concerns only elections, which a black
+// box need not report.
+func TestBlackBoxStallIsWaivedWithLiveness(t *testing.T) {
+	var checker Checker
+	checker.Reset(0)
+	checker.ExpectProgress(second)
+	checker.liveness.reason, checker.liveness.onlyElections = "the timeouts are too short", true
+	observe(&checker, build(blackBoxProgressCases[0].bad))
+	if got := checker.Status(KeepsCommitting); got != Excused {
+		t.Errorf("%v is %v, want %v", KeepsCommitting, got, Excused)
+	}
+}
+
+func (s *script) startsBlackBoxes() {
+	for _, id := range []raft.ServerID{n1, n2, n3} {
+		s.add(record.Record{Kind: record.Started, Server: id, Success: true})
+	}
+}
+
+func (s *script) healsWithoutN3() { s.heals(raft.SetOf(n1, n2), true) }
+
+// keepsSubmitting submits count commands to each of the black boxes, one sampling interval apart.
+func (s *script) keepsSubmitting(count int, ids ...raft.ServerID) {
+	for range count {
+		s.waits(second / samplesPerBound)
+		for _, id := range ids {
+			s.add(record.Record{Kind: record.Submitted, Server: id})
+		}
 	}
 }
 

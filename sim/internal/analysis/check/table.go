@@ -202,7 +202,7 @@ var table = [checkCount]row{
 		"the target of a leadership transfer is an up-to-date voter and starts an election " +
 			"immediately, and the leader does not delay it (thesis §3.10)"},
 	KeepsCommitting: {"keeps_committing", Progress, noSection,
-		Logs, duringRun, excusedIfDiverged, noProgress,
+		Outcomes, duringRun, excusedIfDiverged, noProgress,
 		"the healed servers keep committing under load, even if the others remain faulty (see " +
 			"workload.after_heal)"},
 	IdleRepair: {"idle_repair", Rule, "§5.3", Logs, duringRun, excusedByLoss, noProgress,
