@@ -12,7 +12,7 @@ type WholeServer struct {
 	Servers int // the size of the cluster, or 0 if the scenario decides
 
 	// ElectionTimeout is the shortest election timeout, which scales the faults of a search, and
-	// Startup is the time until the last server first starts. Both are in nanoseconds.
+	// Startup is the time until the last server starts or joins. Both are in nanoseconds.
 	ElectionTimeout, Startup int64
 
 	Deletes     bool // clients can delete keys

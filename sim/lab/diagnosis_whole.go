@@ -16,10 +16,11 @@ import (
 type machineLog struct {
 	events    []record.Record // crashes, restarts, pauses, and lost writes
 	output    [raft.MaxServers + 1][]record.Record
-	first     [raft.MaxServers + 1]record.Record // the first line of the last process that printed one
-	restarted raft.ServerSet                     // the servers whose current process has printed nothing
 	panicked  raft.ServerID
 	powerLoss uint64 // the event of the last power loss
+
+	first     [raft.MaxServers + 1]record.Record // the first line after the last restart
+	restarted raft.ServerSet                     // servers that have printed nothing since then
 }
 
 // Limits on the parts of a diagnosis, in lines.

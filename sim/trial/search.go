@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/lab"
@@ -39,7 +38,7 @@ func search(
 	case budget > 0 && ran == 0:
 		t.Errorf("no seed ran; use a longer budget or -timeout")
 	case ran > 0 && passed.unserved == ran:
-		t.Errorf("no request of a client succeeded in any run; use a longer duration, or Stress")
+		t.Errorf("no request of a client completed in any run; use a longer duration, or Stress")
 	case budget > 0:
 		t.Logf("seeds %d to %d passed (%d events)", seeds.first, seeds.first+ran-1, events)
 	case ran <= seeds.last-seeds.first:
@@ -98,7 +97,7 @@ func firstFailure(
 			}
 			passed.runs++
 			passed.events += r.Events
-			if needsResponses && r.Marks[coverage.RequestOK] == 0 {
+			if needsResponses && r.Numbers.Answered == 0 {
 				passed.unserved++
 			}
 			return true

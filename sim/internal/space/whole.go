@@ -14,7 +14,7 @@ import (
 
 // A WholeServer holds what the space needs to know of a whole server.
 type WholeServer struct {
-	Startup      vtime.Duration // when the last server first starts
+	Startup      vtime.Duration // when the last server first starts or is expected to join
 	OneJoin      bool           // a fault in a first start can leave a server outside the cluster
 	SpareStartup bool           // the user wants no fault before the cluster has started
 }

@@ -191,8 +191,8 @@ func (d *description) isAcknowledgment(r response) bool {
 }
 
 // classify returns the outcome of a request, and the value that it has read. A write that has
-// failed may still take effect, whatever the server says, unless it was never sent. The outcome is 0
-// if the description does not explain a successful read.
+// failed may still take effect, whatever the server says, unless it was never sent. The outcome is
+// 0 if the description does not explain a successful read.
 func (d *description) classify(action record.Action, r response) (_ record.Outcome, value string) {
 	switch {
 	case r.status == "unsent":

@@ -132,9 +132,13 @@ func (s *subject) whole() *guest.WholeServer {
 	if s.servers != 0 {
 		last = int64(s.servers - 1)
 	}
+	startup := last * s.startDelay()
+	if s.joinsByRequest() && last > 0 {
+		startup = max(startup, 3*int64(s.electionTimeout)) // an election, and then the requests
+	}
 	return &guest.WholeServer{
 		Servers: s.servers, ElectionTimeout: int64(s.electionTimeout),
-		Startup:    last * s.startDelay(),
+		Startup:    startup,
 		Deletes:    s.delete.method != "" || slices.Contains(s.clientFuncs, "Delete"),
 		StaleReads: s.staleReads, EveryServer: s.everyServer, OneJoin: s.joinOnce,
 		SpareStartup: s.spareStartup,

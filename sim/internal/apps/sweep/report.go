@@ -47,6 +47,7 @@ type scenarioReport struct {
 	searched  uint64 // runs with a full linearizability search
 	spared    uint64 // runs in which a fault skipped a target
 	unapplied caveat.Unapplied
+	unserved  occurrence  // see isUnserved
 	exercised bool        // at least one run exercised a check
 	idleIn    checkCounts // number of runs that did not exercise each check
 
@@ -141,6 +142,9 @@ func (p *scenarioReport) add(l *Line) {
 	for _, c := range l.counts {
 		p.tally[c.mark].add(occurrence{1, c.times, l.Seed})
 	}
+	if p.isUnserved(l) {
+		p.unserved.add(occurrence{1, 1, l.Seed})
+	}
 	p.patterns.add(l.Patterns)
 	p.means.add(l)
 	p.idleIn.add(l.Idle)
@@ -205,7 +209,9 @@ func (p *scenarioReport) failed() uint64 {
 }
 
 // decided returns the number of conclusive runs.
-func (p *scenarioReport) decided() uint64 { return p.runs - p.byStatus[lab.Undecided] }
+func (p *scenarioReport) decided() uint64 {
+	return p.runs - p.byStatus[lab.Undecided] - p.unserved.runs
+}
 
 // idle returns the enabled checks that passed vacuously because no run exercised them. It never
 // includes ValidState, which is enabled only for a sample of seeds but cannot pass vacuously.
@@ -219,13 +225,14 @@ func (p *scenarioReport) idle() []string {
 	return names
 }
 
-// unserved returns the number of runs in which a whole server completed no request of a client.
-// Only responses are checked, so such runs test little.
-func (p *scenarioReport) unserved() uint64 {
-	if s := p.subject.Scenario; !lab.GuestOf(s).IsWholeServer() || s.Cluster.Requests() == 0 {
-		return 0
-	}
-	return p.runs - p.marks[coverage.RequestOK.String()].runs
+// isUnserved reports whether l is a passing run in which no request of a client to a whole server
+// succeeded. Only responses are checked, so such a run tests little.
+func (p *scenarioReport) isUnserved(l *Line) bool {
+	isOK := func(c markCount) bool { return c.mark == coverage.RequestOK }
+	served := slices.ContainsFunc(l.counts, isOK) || l.Marks[coverage.RequestOK.String()] > 0
+	s := p.subject.Scenario
+	return !served && l.Status == lab.Pass && s.Cluster.Requests() > 0 &&
+		lab.GuestOf(s).IsWholeServer()
 }
 
 // cutShort reports whether the failure limit stopped the sweep before p's last seed. A sweep that
@@ -280,7 +287,7 @@ func (r *Report) status(p *scenarioReport) lab.Status {
 		return lab.Unmet
 	case p.byStatus[lab.Undecided] > 0 || missing > 0 || p.runs == 0 && r.plan.Count() > 0:
 		return lab.Undecided
-	case p.runs > 0 && p.unserved() == p.runs, r.unfinished() != "":
+	case p.runs > 0 && p.unserved.runs == p.runs, r.unfinished() != "":
 		return lab.Undecided
 	}
 	return lab.Pass

@@ -95,10 +95,10 @@ func (t *textWriter) summary(r *Report, p *scenarioReport) {
 		t.coverage(p)
 		t.checks(p)
 	}
-	if idle := p.unserved(); idle > 0 {
-		t.entry("idle", "%s tested little, because no request of a client succeeded; a slow "+
-			"server needs a longer duration or, with stress, a longer election_timeout",
-			text.Count(idle, "run"))
+	if idle := p.unserved; idle.runs > 0 {
+		t.entry("idle", "no request of a client succeeded in %s (first: seed %d), which the "+
+			"failure rate excludes; if that is common, the runs are too short for this server",
+			text.Count(idle.runs, "passing run"), idle.first)
 	}
 	switch _, notYet := r.unreachedMarks(p); {
 	case len(notYet) == 0:
