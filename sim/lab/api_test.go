@@ -20,7 +20,7 @@ func ExampleResult() {
 		log.Fatal(err)
 	}
 	r := new(lab.Lab).Run(s, 42, nil) // seed 42; nil discards the trace
-	fmt.Println(r.Status, r.Elections, r.Unavailable > time.Second)
+	fmt.Println(r.Status, r.Elections, time.Duration(r.Unavailable) > time.Second)
 	// Output: pass 1 false
 }
 

@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// Duration is a length of virtual time in nanoseconds. It is an alias, so that programs outside
-// this module can compare the durations in a result with those of package time.
-type Duration = time.Duration
+// Duration is a length of virtual time in nanoseconds.
+type Duration int64
 
 // Common durations.
 const (
@@ -22,6 +21,9 @@ const (
 	Second               = 1000 * Millisecond
 	Minute               = 60 * Second
 )
+
+// String formats d like a [time.Duration], such as "1.5s" or "300µs".
+func (d Duration) String() string { return time.Duration(d).String() }
 
 // Scaled returns d * num / den, rounded up. If the result overflows, Scaled returns the maximum
 // Duration. A timer set to that duration never fires.
@@ -86,7 +88,7 @@ func ParseDuration(text string) (Duration, error) {
 		return 0, &DurationError{Text: text, Problem: "is less than 1ns",
 			Want: "0s or at least 1ns"}
 	}
-	return d, nil
+	return Duration(d), nil
 }
 
 var digits = regexp.MustCompile(`[0-9]+`)

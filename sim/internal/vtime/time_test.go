@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"raftkv/sim/internal/testutil/golden"
 )
@@ -60,6 +61,15 @@ func TestTimeReadsAsSecondsWithMicroseconds(t *testing.T) {
 		}
 		if got := string(at.AppendTo([]byte("at "))); got != "at "+want {
 			t.Errorf("Time(%d) appends as %q, want %q", int64(at), got, "at "+want)
+		}
+	}
+}
+
+func TestDurationReadsLikeTheStandardLibrarys(t *testing.T) {
+	for _, d := range []Duration{0, 1, 1500, 300 * Microsecond, 50 * Millisecond, 90 * Second,
+		2*Minute + 1, -Second, math.MaxInt64} {
+		if got, want := d.String(), time.Duration(d).String(); got != want {
+			t.Errorf("Duration(%d) reads %q, want %q", int64(d), got, want)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func compare(b *testing.B, l *lab.Lab) {
 		runtime.GC() // charge each side only for its own garbage
 		began := cpuTime()
 		r := l.Run(s, seed, nil)
-		ours.add(began, r.Simulated, r.Marks[coverage.OfKind(record.Delivered)],
+		ours.add(began, time.Duration(r.Simulated), r.Marks[coverage.OfKind(record.Delivered)],
 			uint64(r.Ops.Answered()))
 
 		runtime.GC()

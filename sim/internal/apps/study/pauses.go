@@ -44,7 +44,7 @@ func (r *Report) pauseRequest() string {
 		"-set expect.max_leaders=2."
 	if r.System == "etcd" {
 		const roundTrips = 10
-		roundTrip := r.Rows[r.choice].Scenario.Cluster.Network.RoundTrip()
+		roundTrip := time.Duration(r.Rows[r.choice].Scenario.Cluster.Network.RoundTrip())
 		request += fmt.Sprintf(" etcd's tuning guide recommends a timeout of at least %d round "+
 			"trips, which is %v here.",
 			roundTrips, (roundTrips * roundTrip).Round(time.Millisecond))

@@ -44,7 +44,7 @@ func New(a *incident.Incident) *Records {
 	for _, l := range a.Leaderships {
 		p.leaderships[l.Term] = l
 	}
-	p.origin = &record.Origin{Began: c.Start, Exact: c.Resolution}
+	p.origin = &record.Origin{Began: c.Start, Exact: vtime.Duration(c.Resolution)}
 	for i := range c.Servers {
 		name := strings.Join(strings.Fields(c.Servers[i].Name), "_")
 		p.origin.Names = append(p.origin.Names, name)
