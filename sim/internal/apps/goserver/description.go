@@ -126,7 +126,8 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	case root.Child("get") == nil:
 		r.Missing(root, "get", `"GET localhost:800{i}/{key}"`)
 	// A line has no status, so only patterns can distinguish its outcomes.
-	case d.put.method == methodLine && root.Child("written") == nil:
+	case (d.put.method == methodLine || d.delete.method == methodLine) &&
+		root.Child("written") == nil:
 		r.Missing(root, "written", `"^200 OK"`)
 	case d.get.method == methodLine && root.Child("not_found") == nil:
 		r.Missing(root, "not_found", `"no such key"`)
