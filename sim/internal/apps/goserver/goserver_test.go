@@ -285,6 +285,11 @@ func TestSweepWithoutResponses(t *testing.T) {
 		if err := r.Run(campaign.Options{Workers: 1}); err != nil || r.Status() != want {
 			t.Errorf("duration %s: status %v and error %v, want %v", duration, r.Status(), err, want)
 		}
+		var xml strings.Builder
+		err := r.WriteJUnit(&xml, sweep.TextOptions{})
+		if err != nil || strings.Contains(xml.String(), "<error ") != (want == lab.Undecided) {
+			t.Errorf("duration %s: the JUnit report (error %v) does not show %v:\n%s", duration, err, want, &xml)
+		}
 	}
 }
 
