@@ -15,11 +15,8 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// The pages of the manual that describe the built-in studies.
-const (
-	timeoutsPage = "sim/docs/operating/timeouts.md"
-	tuningPage   = "sim/docs/operating/tuning.md"
-)
+// studiesPage is the page of the manual that describes the built-in studies.
+const studiesPage = "sim/docs/operating/import.md"
 
 var (
 	studyNamed  = regexp.MustCompile("sim study ([a-z-]+)([^`\n]*)")
@@ -51,25 +48,23 @@ func TestStudiesOffered(t *testing.T) {
 	if code := sim(sh, []string{"import", "testdata/import/etcd.yaml", "-o", imported}); code != exitPass {
 		t.Fatalf("sim import: exit code %d", code)
 	}
-	for _, name := range []string{timeoutsPage, tuningPage} {
-		text := contents(t, name)
-		var studies []string
-		for _, found := range studyNamed.FindAllStringSubmatch(text, -1) {
-			line := strings.Replace(found[1]+found[2], "etcd.toml", imported, 1)
-			studies = append(studies, strings.Fields(line)[0])
-			if message := studyError(line); message != "" {
-				t.Errorf("%s: %s\n%s", name, found[0], message)
-			}
+	text := contents(t, studiesPage)
+	var studies []string
+	for _, found := range studyNamed.FindAllStringSubmatch(text, -1) {
+		line := strings.Replace(found[1]+found[2], "etcd.toml", imported, 1)
+		studies = append(studies, strings.Fields(line)[0])
+		if message := studyError(line); message != "" {
+			t.Errorf("%s: %s\n%s", studiesPage, found[0], message)
 		}
-		slices.Sort(studies)
-		studies = slices.Compact(studies)
-		for _, found := range flagOffered.FindAllStringSubmatch(text, -1) {
-			if found[1] == "-set protocol=etcd" {
-				continue // requires a binary that includes etcd
-			}
-			if !slices.ContainsFunc(studies, func(study string) bool { return studyError(study+" "+found[1]) == "" }) {
-				t.Errorf("%s offers %s, which none of %q takes", name, found[1], studies)
-			}
+	}
+	slices.Sort(studies)
+	studies = slices.Compact(studies)
+	for _, found := range flagOffered.FindAllStringSubmatch(text, -1) {
+		if found[1] == "-set protocol=etcd" {
+			continue // requires a binary that includes etcd
+		}
+		if !slices.ContainsFunc(studies, func(study string) bool { return studyError(study+" "+found[1]) == "" }) {
+			t.Errorf("%s offers %s, which none of %q takes", studiesPage, found[1], studies)
 		}
 	}
 }
@@ -90,7 +85,7 @@ func TestAdviceStartsEtcd(t *testing.T) {
 	seen := 0
 	for name, text := range pages(t) {
 		sections := []string{text}
-		if name == timeoutsPage { // each network has its own heartbeat interval
+		if name == studiesPage { // each section may have its own heartbeat interval
 			sections = strings.Split(text, "\n## ")
 		}
 		for _, section := range sections {
