@@ -414,8 +414,8 @@ are active in that state end: any message may be delivered, and a server that is
 {flags}
 
 Each command or crash multiplies the number of states by about 7, and each term by more than 100.
-Use -timeouts to limit the growth. sim/docs/testing/model-checking.md lists scopes that finish, with
-their CPU times.
+Use -timeouts to limit the growth. testdata/proofs.md in the repository lists scopes that finish,
+with their CPU times.
 
 Because any message may be lost, the search skips a state that differs from another only by having
 fewer messages in flight. It also assumes that the servers are symmetric, that a message that has no

@@ -240,11 +240,12 @@ func TestAStepThatCannotHappenIsUnmet(t *testing.T) {
 }
 
 func TestTheExampleOfStepsPasses(t *testing.T) {
-	page, err := os.ReadFile("../docs/testing/manual-steps.md")
+	page, err := os.ReadFile("../docs/testing/model-checking.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	example := strings.TrimPrefix(strings.Split(string(page), "```")[1], "toml")
+	_, example, _ := strings.Cut(string(page), "```toml\n")
+	example, _, _ = strings.Cut(example, "```")
 	if r := new(Lab).Run(parse(t, "example", example), 1, nil); r.Status != Pass || r.Elections != 1 {
 		t.Errorf("%v with %d elections: %v", r.Status, r.Elections, r.Unmet)
 	}

@@ -45,7 +45,7 @@ type Step struct {
 // StepKind is the action of a step. Its value is the name used in scenarios.
 type StepKind string
 
-// The kinds of steps, which are documented in sim/docs/testing/manual-steps.md.
+// The kinds of steps, which are documented in sim/docs/reference/scenario.md.
 const (
 	Deliver   StepKind = "deliver"
 	Timeout   StepKind = "timeout"

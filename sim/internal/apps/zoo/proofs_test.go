@@ -18,9 +18,9 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 )
 
-// proofsFile is the manual page with the model-checking results: the bounds within which "sim
-// explore" found no violation, and the violations that it finds when bugs are injected.
-const proofsFile = root + "/sim/docs/testing/model-checking.md"
+// proofsFile records the model-checking results: the bounds within which "sim explore" found no
+// violation, and the violations that it finds when bugs are injected.
+const proofsFile = root + "/testdata/proofs.md"
 
 // proofLine matches a table row of proofsFile. Its columns are the description, the arguments of
 // "sim explore", the result, the time in seconds, and the version. A description links to any bugs
