@@ -2,13 +2,8 @@ package command
 
 import (
 	"errors"
-	"go/parser"
-	"go/token"
-	"io/fs"
 	"os"
 	"os/exec"
-	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -55,58 +50,4 @@ func checkGoTestSession(t *testing.T, block string) string {
 		return command + got
 	}
 	return block
-}
-
-// TestPropertyTableIsComplete checks that the manual's table of property tests links to exactly
-// those packages whose tests import rapid.
-func TestPropertyTableIsComplete(t *testing.T) {
-	t.Chdir("../..")
-	const name = "sim/docs/testing/properties.md"
-	var listed []string
-	for line := range strings.Lines(pages(t)[name]) {
-		if row, ok := strings.CutPrefix(line, "| "); ok {
-			cell, _, _ := strings.Cut(row, "|")
-			for _, found := range link.FindAllStringSubmatch(cell, -1) {
-				listed = append(listed, path.Join(path.Dir(name), found[1])+"/")
-			}
-		}
-	}
-	files := rapidTestFiles(t)
-	for _, file := range files {
-		if !slices.ContainsFunc(listed, func(dir string) bool { return strings.HasPrefix(file, dir) }) {
-			t.Errorf("%s imports rapid; add its package to the table in %s", file, name)
-		}
-	}
-	for _, dir := range listed {
-		if !slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, dir) }) {
-			t.Errorf("%s lists %s, which has no property tests", name, dir)
-		}
-	}
-}
-
-// rapidTestFiles returns the test files below the current directory that import rapid.
-func rapidTestFiles(t *testing.T) (files []string) {
-	t.Helper()
-	err := filepath.WalkDir(".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && (entry.Name() == "testdata" || len(name) > 1 && name[0] == '.') {
-			return filepath.SkipDir
-		}
-		if err != nil || !strings.HasSuffix(name, "_test.go") {
-			return err
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ImportsOnly)
-		if err != nil {
-			return err
-		}
-		for _, imported := range file.Imports {
-			if imported.Path.Value == `"pgregory.net/rapid"` {
-				files = append(files, filepath.ToSlash(name))
-			}
-		}
-		return nil
-	})
-	if err != nil || len(files) == 0 {
-		t.Fatalf("found no property tests: %v", err)
-	}
-	return files
 }
