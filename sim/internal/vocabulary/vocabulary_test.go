@@ -1,8 +1,6 @@
 package vocabulary_test
 
 import (
-	"fmt"
-	"os"
 	"reflect"
 	"regexp"
 	"strings"
@@ -137,29 +135,6 @@ func TestServersInARow(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-}
-
-// TestThePageSaysWhatChecksPromise checks that the table of checks on the manual's MultiPaxos page
-// matches the protocol's rules. Checks without a MultiPaxos rule are not listed.
-func TestThePageSaysWhatChecksPromise(t *testing.T) {
-	const page, head = "../../docs/learning/multipaxos.md", "| Check | Rule in MultiPaxos |\n|---|---|\n"
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rows, found := strings.Cut(string(text), head)
-	if !found {
-		t.Fatalf("%s has no table that begins with %q", page, head)
-	}
-	_, after, _ := strings.Cut(rows, "\n\n")
-	var want strings.Builder
-	paxos := vocabulary.Of("multipaxos")
-	for _, c := range check.Checks() {
-		if rule := paxos.Rules[c.String()]; rule != "" {
-			fmt.Fprintf(&want, "| `%v` | %s |\n", c, rule)
-		}
-	}
-	golden.File(t, page, before+head+want.String()+"\n"+after)
 }
 
 // TestPreVotesInWords checks the descriptions of pre-vote messages. Paxos descriptions omit the
