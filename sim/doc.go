@@ -60,6 +60,7 @@
 //	10  apps                             one directory per command
 //	11  sim/command, sim/trial           the command line; the API for Go tests
 //
-// The table omits small packages; docs/internals.md lists all of them. The optional support for
-// unmodified Go servers is in sim/internal/wholeserver: a builder, a kernel, and description files.
+// The table omits small packages; sim/internal/rules/layers_test.go lists all of them. The optional
+// support for unmodified Go servers is in sim/internal/wholeserver: a builder, a kernel, and
+// description files.
 package main

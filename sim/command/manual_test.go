@@ -277,23 +277,3 @@ func TestExamples(t *testing.T) {
 		}
 	}
 }
-
-// TestTheMapIsWhole checks that the package table in the manual lists every internal package.
-func TestTheMapIsWhole(t *testing.T) {
-	t.Chdir("..")
-	page, err := os.ReadFile("docs/internals.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	top, _ := filepath.Glob("internal/*")
-	nested, _ := filepath.Glob("internal/*/*")
-	if len(top) == 0 || len(nested) == 0 {
-		t.Fatal("found no packages")
-	}
-	for _, p := range slices.Concat(top, nested) {
-		code, _ := filepath.Glob(p + "/*.go")
-		if len(code) > 0 && !strings.Contains(string(page), "](../"+filepath.ToSlash(p)+"/") {
-			t.Errorf("sim/docs/internals.md does not name %s", p)
-		}
-	}
-}
