@@ -19,7 +19,7 @@ import (
 
 // figuresPage is the document that compares each study with its reference values. TestPublished
 // measures the rows labeled "simulated".
-const figuresPage = "../../../../sim/docs/validation.md"
+const figuresPage = "../../../../scenarios/published/README.md"
 
 // A figure holds the reference values for a study in scenarios/published, taken from a publication
 // or a formula.
