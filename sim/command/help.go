@@ -105,7 +105,7 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 
 // topics returns the names of all help pages, including those of commands.
 func topics() []string {
-	names := append(namesOf(commands()), "topics", "when")
+	names := append(namesOf(commands()), "topics", "when", "description")
 	for _, t := range helpTopics() {
 		names = append(names, t.name)
 	}
@@ -121,6 +121,8 @@ func pageOn(name string) (page string, known bool) {
 		return topicsPage(), true
 	case "when":
 		name = "marks"
+	case "description":
+		name = "servers"
 	}
 	if c, isCommand := commandNamed(name); isCommand && helpPages[name] != "" {
 		return c.helpPage(), true

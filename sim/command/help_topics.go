@@ -21,6 +21,7 @@ func helpTopics() []helpTopic {
 	fixed := func(page string) func() string { return func() string { return page } }
 	return []helpTopic{
 		{"scenario", "the keys and fault verbs of scenario files", scenario.Reference},
+		{"servers", "testing an unmodified Go server with a description file", fixed(serversPage)},
 		{"checks", "the properties that every run is checked against", check.Reference},
 		{"marks", `coverage points, and the "when" key of a fault`, coverage.Reference},
 		{"against", "finding performance regressions with sim study -against",
@@ -57,6 +58,24 @@ func topicsPage() string {
 `)
 	return b.String()
 }
+
+const serversPage = `Sim can test an unmodified Go server. A description file names the server's
+main package, gives its command line, and says how a client talks to it. {i} is the number of a
+server:
+
+    package = "./cmd/kv"
+    args = "-addr localhost:800{i} -cluster {all:localhost:800{j}}"
+    put = "PUT localhost:800{i}/kv/{key} {value}"
+    get = "GET localhost:800{i}/kv/{key}"
+
+Use the file as the protocol of a scenario:
+
+    sim default -set protocol=server.toml                    check the description, without faults
+    sim sweep stress -budget 5m -set protocol=server.toml    search for bugs
+
+The manual lists all keys and placeholders in testing/servers.md. It is in sim/docs in the
+repository, or in manual/ in a release archive.
+`
 
 const exitCodesPage = `Sim exits with one of these codes:
 

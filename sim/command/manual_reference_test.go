@@ -39,6 +39,7 @@ func TestReference(t *testing.T) {
 	write("commands.md", "Commands", "`sim help` and `sim help COMMAND` print",
 		referenceSection("Overview", overview())+all.String()+
 			referenceSection("sim study -against", page("against"))+
+			referenceSection("Whole servers", page("servers"))+
 			referenceSection("Exit codes", page("exit-codes"))+
 			referenceSection("Environment variables", page("environment")))
 	write("scenario.md", "Scenario keys", "`sim help scenario` prints", scenarioSections(page("scenario")))
