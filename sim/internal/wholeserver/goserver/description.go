@@ -65,8 +65,9 @@ var keys = []toml.Field[description]{
 		func(d *description) *[]string { return &d.firstArgs }),
 	toml.Key("join_args", "", "", wordsKind, func(d *description) *[]string { return &d.joinArgs }),
 	toml.Key("join_once", "", "", flag, func(d *description) *bool { return &d.joinOnce }),
-	toml.Key("env", "", "", tableKind, func(d *description) *[]guest.Setting { return &d.env }),
-	toml.Key("files", "", "", tableKind, func(d *description) *[]guest.Setting { return &d.files }),
+	toml.Key("env", "", "", tableKind(), func(d *description) *[]guest.Setting { return &d.env }),
+	toml.Key("files", "", "", tableKind(),
+		func(d *description) *[]guest.Setting { return &d.files }),
 	toml.Key("election_timeout", `"1s"`, "", timeoutKind,
 		func(d *description) *vtime.Duration { return &d.electionTimeout }),
 	toml.Key("max_drift", "0.05", "", driftKind,
@@ -96,7 +97,7 @@ var keys = []toml.Field[description]{
 	toml.Key("delete", "", "", requestKind("key"),
 		func(d *description) *request { return &d.delete }),
 	toml.Key("join", "", "", requestKind(), func(d *description) *request { return &d.join }),
-	toml.Key("headers", "", "", tableKind,
+	toml.Key("headers", "", "", tableKind("request_id"),
 		func(d *description) *[]guest.Setting { return &d.headers }),
 	toml.Key("not_found", `"^404"`, "", patternKind,
 		func(d *description) **regexp.Regexp { return &d.notFound }).WithAliases("missing"),
@@ -264,25 +265,28 @@ var diskFaultsKind = toml.ValueKind[faultverb.Set]{
 	},
 }
 
-// tableKind is the kind of a table of strings, which may contain placeholders.
-var tableKind = toml.ValueKind[[]guest.Setting]{
-	Form: toml.Form{Want: "a table of strings", Example: `{NAME = "n{i}"}`},
-	Read: func(r *toml.Reader, n *toml.Node) (all []guest.Setting, ok bool) {
-		if n.Shape != toml.Table {
-			return nil, r.Refuse(n, `a table of strings, such as {NAME = "n{i}"}`)
-		}
-		kind := textKind(`"n{i}"`, func(value string) (string, error) {
-			return value, checkPlaceholders(value)
-		})
-		for _, c := range n.Children {
-			if c.Shape == toml.Table {
-				r.Errorf(c.At, "put a name that contains a dot in quotes")
-			} else if value, ok := kind.Read(r, c); ok {
-				all = append(all, guest.Setting{Name: c.Key, Value: value})
+// tableKind returns the kind of a table of strings, which may contain placeholders. Of the
+// operands, it permits only the named ones.
+func tableKind(operands ...string) toml.ValueKind[[]guest.Setting] {
+	kind := textKind(`"n{i}"`, func(value string) (string, error) {
+		return value, checkPlaceholders(value, operands...)
+	})
+	return toml.ValueKind[[]guest.Setting]{
+		Form: toml.Form{Want: "a table of strings", Example: `{NAME = "n{i}"}`},
+		Read: func(r *toml.Reader, n *toml.Node) (all []guest.Setting, ok bool) {
+			if n.Shape != toml.Table {
+				return nil, r.Refuse(n, `a table of strings, such as {NAME = "n{i}"}`)
 			}
-		}
-		return all, len(all) == len(n.Children)
-	},
+			for _, c := range n.Children {
+				if c.Shape == toml.Table {
+					r.Errorf(c.At, "put a name that contains a dot in quotes")
+				} else if value, ok := kind.Read(r, c); ok {
+					all = append(all, guest.Setting{Name: c.Key, Value: value})
+				}
+			}
+			return all, len(all) == len(n.Children)
+		},
+	}
 }
 
 // driftKind is the kind of the largest drift of a clock.

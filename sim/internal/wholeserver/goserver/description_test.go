@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/record"
 )
 
@@ -34,6 +35,22 @@ func TestExpand(t *testing.T) {
 	} {
 		if err := checkPlaceholders(template, "key", "value"); err != nil || b.expand(template) != want {
 			t.Errorf("%s expands to %s, with error %v; want %s", template, b.expand(template), err, want)
+		}
+	}
+}
+
+// TestRequestIDsAreUnique checks that the processes of a run send different IDs.
+func TestRequestIDsAreUnique(t *testing.T) {
+	s := parse(t, minimal+`delete = "DELETE x/{key}?id={request_id} {request_id64}"
+headers = {Id = "{request_id}"}`)
+	shared := new(cluster)
+	for _, want := range [][]string{{"?id=1", "Id: 1\n", "MQ=="}, {"?id=2", "Id: 2\n", "Mg=="}} {
+		p := process{machine: &machine{subject: s, cluster: shared}, kernel: new(kernel.Process)}
+		p.call(1, 0, "delete", &s.delete, bindings{key: "k"})
+		for _, part := range want {
+			if !strings.Contains(string(p.kernel.Requests), part) {
+				t.Errorf("the request %q lacks %q", p.kernel.Requests, part)
+			}
 		}
 	}
 }
@@ -115,6 +132,8 @@ var invalid = map[string]string{ // the location of the error in each file
 	minimal + `args = "{all:n{j}"`:                       "4:8",
 	minimal + `args = "'open"`:                           "4:8",
 	minimal + `args = "{key}"`:                           "4:8",
+	minimal + `args = "{request_id}"`:                    "4:8",
+	minimal + `env = {A = "{request_id}"}`:               "4:12",
 	minimal + `args = ["-x"]`:                            "4:8",
 	minimal + `delete = "DELETE /k"`:                     "4:10",
 	minimal + `delete = "DELETE x/k"`:                    "4:10",

@@ -20,6 +20,7 @@ type cluster struct {
 	network  *tcp.Network
 	machines []*machine // indexed by ID; nil until a server starts
 	values   values
+	requests int  // the last {request_id}
 	isSetUp  bool // the workload has printed a line that matches workload_ready
 }
 

@@ -40,7 +40,7 @@ func requestKind(needs ...string) toml.ValueKind[request] {
 				return request{}, fmt.Errorf("the request lacks {%s}", name)
 			}
 		}
-		return r, checkPlaceholders(value, needs...)
+		return r, checkPlaceholders(value, append(slices.Clip(needs), "request_id")...)
 	})
 }
 

@@ -17,10 +17,12 @@ import (
 //	{all:TEXT}          TEXT for each server as {j}, separated by commas
 //	{others:TEXT}       the same for the servers other than {i}
 //	{key} {value}       the operands of a request
-//	{key64} {value64}   the same in base64
+//	{request_id}        a number that is unique to the request within its run
+//	{key64} {value64}   the same in base64, like {request_id64}
 var (
-	simplePlaceholder = regexp.MustCompile(`\{([ij])([+-]\d{1,5})?\}|\{(key|value)(64)?\}`)
-	listPlaceholder   = regexp.MustCompile(`\{(all|others):`)
+	simplePlaceholder = regexp.MustCompile(
+		`\{([ij])([+-]\d{1,5})?\}|\{(key|value|request_id)(64)?\}`)
+	listPlaceholder = regexp.MustCompile(`\{(all|others):`)
 	// likePlaceholder matches what is probably a misspelled placeholder.
 	likePlaceholder = regexp.MustCompile(`\{[a-z][\w+-]*\}`)
 )
@@ -29,6 +31,7 @@ var (
 type bindings struct {
 	i, j, servers int
 	key, value    string
+	requestID     int
 }
 
 // expand replaces the placeholders in a template.
@@ -79,8 +82,11 @@ func (b bindings) valueOf(placeholder string) string {
 		return strconv.Itoa(b.j + offset)
 	}
 	operand := b.value
-	if name[0] == 'k' {
+	switch name[0] {
+	case 'k':
 		operand = b.key
+	case 'r':
+		operand = strconv.Itoa(b.requestID)
 	}
 	if strings.HasSuffix(name, "64") {
 		return base64.StdEncoding.EncodeToString([]byte(operand))
