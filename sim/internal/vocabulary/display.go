@@ -159,11 +159,17 @@ func translateFault(text string, clauses []translation) (display string, ok bool
 			}
 		}
 	}
-	return text, isVerbAndTarget(text)
+	if !isVerbAndTarget(text) {
+		return text, false
+	}
+	if verb, target, _ := strings.Cut(text, " "); verb == record.Stand.String() {
+		return strings.TrimSuffix("election timeout on "+target, " on "), true
+	}
+	return text, true
 }
 
 // isVerbAndTarget reports whether text is a fault's verb, optionally followed by its target. Both
-// are displayed as a scenario spells them.
+// are displayed as a scenario spells them, except for the verb "stand".
 func isVerbAndTarget(text string) bool {
 	verb, target, _ := strings.Cut(text, " ")
 	for v := record.Verb(1); v < record.VerbCount; v++ {

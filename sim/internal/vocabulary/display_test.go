@@ -158,6 +158,18 @@ func TestRefusalPrefersTheProtocolsWording(t *testing.T) {
 	}
 }
 
+func TestStandIsAnElectionTimeout(t *testing.T) {
+	for text, want := range map[string]string{
+		"stand n1 n2":                   "election timeout on n1 n2",
+		"stand n1" + stored.FaultMissed: "election timeout on n1: no server affected",
+		"stand " + stored.FaultNoTarget: "election timeout (no target)",
+	} {
+		if got := FaultText(text); got != want {
+			t.Errorf("FaultText(%q) = %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestLongTextIsUnchanged(t *testing.T) {
 	text := "crash n1" + strings.Repeat(" by 1 to 2 at 3", 1<<16)
 	if FaultText(text) != text {

@@ -258,7 +258,8 @@ class Timeline {
       this.pen.fillStyle = colour("fault");
       this.pen.fillRect(x, y, width, thick);
       const room = fault.to > fault.from ? width : (ends[fault.lane] ?? Infinity) - x;
-      const labels = [nameOf(fault), [fault.verb, ...fault.servers].join(" "), fault.verb];
+      const verb = fault.verb === "stand" ? "timeout" : fault.verb;
+      const labels = [nameOf(fault), [verb, ...fault.servers].join(" "), verb];
       if (thick > 11) this.text(labels, x + 4, y + thick / 2 + 0.5, room - 6, "on-fault");
       ends[fault.lane] = x;
       this.drawn.push({ x, y, x2: x + width, y2: y + thick, fault });
