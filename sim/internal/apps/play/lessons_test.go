@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,6 +48,24 @@ func TestFailedAttempts(t *testing.T) {
 			t.Errorf("%s: a failed attempt has explanation %q, want %q: %s", out[0], out[2], c.reason, out[1])
 		}
 		golden.Printf(t, "%s\n\t%s", out[0], out[1])
+	}
+}
+
+// TestLostVoteIsShown checks that n3 has no vote after its restart in lesson 3, and that the first
+// violation is its second vote.
+func TestLostVoteIsShown(t *testing.T) {
+	deeptest.Only(t, "each page takes seconds")
+	tab := chromium.Open(t)
+	tab.Visit(pageOf(t, "default", 1), "")
+	got := chromium.Eval[[]string](tab, fmt.Sprintf(`(async () => {
+		await page.begin(page.lessons.state(3));
+		await page.add({ lines: %s });
+		const { run, heading } = page.shown;
+		const voteAt = moment => { run.servers.goTo(run.takenBy(moment)); return run.servers.all.get("n3").vote; };
+		return [voteAt(305), voteAt(330), heading.violation.check];
+	})()`, quoted(faultAt("310ms", "crash", "n3")+faultAt("320ms", "restart", "n3"))))
+	if want := []string{"n1", "", "vote_once"}; !slices.Equal(got, want) {
+		t.Errorf("the votes before and after the restart, and the first violation, are %q, want %q", got, want)
 	}
 }
 

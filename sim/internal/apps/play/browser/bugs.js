@@ -27,6 +27,12 @@ class Bugs {
   // number identifies the bug to the simulator.
   get number() { return this.chosen?.number ?? 0; }
 
+  // remembered returns the records as the servers see them. A restart records the vote on disk, which one bug ignores.
+  remembered(records) {
+    if (this.chosen?.name !== "vote-lost-at-restart") return records;
+    return records.map(r => r.kind === "restarted" ? { ...r, peer: undefined } : r);
+  }
+
   // tell describes the injected bug. If the run passes, it offers a scenario that triggers the bug.
   tell({ heading }) {
     const { about, rule, case: text, protocol } = this.chosen || {}, [runs] = $("protocol").selectedOptions;

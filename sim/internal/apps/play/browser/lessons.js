@@ -21,6 +21,10 @@ election_timeout = "2s..3s"
 pre_vote = false
 check_quorum = false
 
+# Report the second vote, not the restart that leads to it.
+[checks]
+valid_state = false
+
 [network]
 latency = "100ms"
 link = [{from = "n2", to = "n1", latency = "80ms"}]
@@ -135,7 +139,7 @@ const lessons = [
     ] },
   { title: "2. Split vote", name: "split-vote", controls: ["message", "zoom"],
     view: { moment: 121, span: 400 }, isAboutElections: true,
-    see: `The fault “stand” makes n1 and n2 time out at the same instant, as if they had picked the same election
+    see: `A fault makes n1 and n2 time out at the same instant, as if they had picked the same election
       timeout. n3 votes for n1, and n4 votes for n2. Two of four votes are not a majority, so term 1 has no leader.`,
     task: "Get a leader elected in term 1.",
     hint: `One candidate's RequestVote must arrive late or not at all. Press ‹ to go back to before the timeout, and

@@ -143,7 +143,7 @@ class Play extends Page {
   take(answer) {
     const { moment, opening } = this, shown = opening ? undefined : this.shown, last = this.timeline?.scale;
     const { heading: { scenario, seed, trace } } = answer;
-    answer.run = new Run(answer.records, answer.result, answer.around, []);
+    answer.run = new Run(this.bugs.remembered(answer.records), answer.result, answer.around, []);
     answer.run.story = shown?.run.story || []; // until the new timeline arrives
     this.shown = answer;
     this.opening = undefined;
