@@ -22,6 +22,7 @@ import (
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/watchdog"
@@ -46,6 +47,7 @@ const (
 func Main() {
 	exitOnInterrupt()
 	sh, code := processShell(), -1
+	gobuild.Progress = sh.tellProgress
 	watchdog.OnOutOfMemory = func(why string) {
 		sh.tell("sim: inconclusive: %s", why)
 		atomicfile.Abandon()
@@ -207,18 +209,19 @@ func (c *command) execute(sh *shell, args []string) int {
 	}
 	code := exitInvalid
 	if err == nil {
+		sh.quiet = c.isSet("q")
 		code, err = c.options.run(sh, operands)
 	}
 	if err != nil && code == exitInvalid {
-		return sh.reportInvalid(c.name, err, c.printsJSON(), c.jsonErrorFunc())
+		return sh.reportInvalid(c.name, err, c.isSet("json"), c.jsonErrorFunc())
 	}
 	return sh.end(code, err)
 }
 
-// printsJSON reports whether the command has a -json flag and it is set.
-func (c *command) printsJSON() bool {
+// isSet reports whether the command has a boolean flag with the given name and it is set.
+func (c *command) isSet(name string) bool {
 	return slices.ContainsFunc(c.options.flags(), func(f flagDefinition) bool {
-		return f.name == "json" && *f.variable.(*bool)
+		return f.name == name && *f.variable.(*bool)
 	})
 }
 

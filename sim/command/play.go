@@ -171,6 +171,6 @@ func playProgram(ctx context.Context, sh *shell, bug string) (play.Program, erro
 	if err := gobuild.CheckInstalled(); err != nil {
 		return play.Program{}, err
 	}
-	sh.tell("sim: building the simulator for the browser; the first build can take a minute")
+	sh.tell("sim: building the simulator for the browser")
 	return play.Build(ctx, root, bug)
 }

@@ -30,6 +30,7 @@ type shell struct {
 	interactive bool // stdin is a terminal, which echoes the input
 	canPaint    bool // stderr is a terminal that supports a status line; see paint
 	isPainted   bool // the status line is not empty
+	quiet       bool // -q is set
 
 	// sleeper, if not nil, replaces the real-time wait in sleep.
 	sleeper func(d time.Duration, end <-chan struct{})
@@ -115,6 +116,14 @@ func (sh *shell) wantsJSON() bool {
 // tell prints one formatted line to stderr. It escapes line breaks and control characters in args.
 func (sh *shell) tell(format string, args ...any) {
 	fmt.Fprintln(sh.stderr, text.Line(fmt.Sprintf(format, args...)))
+}
+
+// tellProgress prints a line to stderr instead of the status line, unless -q is set.
+func (sh *shell) tellProgress(line string) {
+	if !sh.quiet {
+		sh.paint("")
+		sh.tell("%s", line)
+	}
 }
 
 // paint replaces the status line on stderr with text, if stderr is a terminal. Long text is

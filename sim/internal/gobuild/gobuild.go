@@ -21,6 +21,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -153,10 +154,32 @@ func (c command) build(ctx context.Context, output string, args []string) (strin
 	return warnings, err
 }
 
+// Progress prints a line about a build in progress. A program may replace it before its first
+// build.
+var Progress = func(line string) { fmt.Fprintln(os.Stderr, line) }
+
+var (
+	slowBuild = 3 * time.Second
+	announced sync.Once // some commands run hundreds of builds
+)
+
+// Watch announces a build through [Progress], unless the build ends within a few seconds or an
+// earlier one was announced. The caller must call end when the build ends.
+func Watch() (end func() bool) {
+	return time.AfterFunc(slowBuild, func() {
+		announced.Do(func() {
+			Progress("sim: waiting for go build; the first build can take a minute or more")
+		})
+	}).Stop
+}
+
 // run runs the go command and returns its output without surrounding white space.
 func (c command) run(ctx context.Context, args ...string) (stdout, stderr string, err error) {
 	if err := CheckInstalled(); err != nil {
 		return "", "", err
+	}
+	if args[0] == "build" {
+		defer Watch()()
 	}
 	name := "go"
 	if c.goroot != "" {

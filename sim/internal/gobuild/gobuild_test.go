@@ -9,8 +9,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"raftkv/sim/internal/testutil/golden"
 )
@@ -43,6 +45,25 @@ func TestModuleFilesAreCurrent(t *testing.T) {
 	mod += "\nexclude github.com/davecgh/go-spew v1.1.1\n"
 	golden.File(t, "go.mod.txt", strings.ReplaceAll(mod, "\nrequire (\n)\n", ""))
 	golden.File(t, "go.sum.txt", read("go.sum"))
+}
+
+// TestSlowBuildIsAnnounced checks that only a slow build is announced, and only the first one.
+func TestSlowBuildIsAnnounced(t *testing.T) {
+	limit, progress := slowBuild, Progress
+	t.Cleanup(func() { slowBuild, Progress = limit, progress })
+	lines := make(chan string, 4)
+	announced, Progress = sync.Once{}, func(line string) { lines <- line }
+	for _, c := range []struct {
+		verb  string
+		limit time.Duration
+		want  int
+	}{{"build", time.Hour, 0}, {"env", 0, 0}, {"build", 0, 1}, {"build", 0, 1}} {
+		slowBuild = c.limit
+		_, _ = Go(t.Context(), t.TempDir(), nil, c.verb, "-h") // fails without compiling
+		if len(lines) != c.want {
+			t.Fatalf("after go %s with a limit of %v: %d lines, want %d", c.verb, c.limit, len(lines), c.want)
+		}
+	}
 }
 
 func originFile(origin string) string {

@@ -64,6 +64,7 @@ func Tool(ctx context.Context, dir string) (string, error) {
 // RunTool runs an executable from [Tool] in dir with additional environment variables, and returns
 // its output. If the tool reports an error, RunTool returns a [*gobuild.Error].
 func RunTool(ctx context.Context, tool, dir string, env []string, args ...string) ([]byte, error) {
+	defer gobuild.Watch()() // the tools run the go command
 	cmd := exec.CommandContext(ctx, tool, args...)
 	cmd.Dir, cmd.WaitDelay = dir, time.Second
 	cmd.Env = append(cmd.Environ(), env...)

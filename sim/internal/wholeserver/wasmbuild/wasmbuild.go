@@ -47,8 +47,8 @@ type Server struct {
 const moduleName = "server.wasm"
 
 // Build returns the path of the server's module, which is in the cache. The same source and version
-// of Go produce the same module in any directory. If the module is not in the cache, Build prints a
-// line to standard error.
+// of Go produce the same module in any directory. If the module is not in the cache, Build reports
+// that to [gobuild.Progress].
 func (s Server) Build(ctx context.Context) (module string, err error) {
 	if info, err := os.Stat(filepath.Join(s.Dir, s.Package)); err == nil && !info.IsDir() &&
 		filepath.Ext(s.Package) == ".go" {
@@ -109,7 +109,7 @@ func (b *builder) fill(compile func(module string) error) (entry string, err err
 	entry, err = Cached(cache.Builds, b.keyWith(inputs), func(into string) error {
 		if !b.announced {
 			b.announced = true
-			fmt.Fprintf(os.Stderr, "sim: compiling %s to WebAssembly\n", b.main().ImportPath)
+			gobuild.Progress("sim: compiling " + b.main().ImportPath + " to WebAssembly")
 		}
 		return compile(filepath.Join(into, moduleName))
 	})
