@@ -91,7 +91,7 @@ func deterministic(pkg string) bool {
 		packagePath("testutil/deeptest"), packagePath("testutil/chromium"), packagePath("testutil/golden"),
 		packagePath("apps/play"), packagePath("apps/play/archive"), packagePath("apps/play/program"),
 		packagePath("testutil/realcluster"), packagePath("testutil/conformance"),
-		packagePath("watchdog"), packagePath("sysinfo"), packagePath("linked"), onlyEmbed:
+		packagePath("watchdog"), packagePath("sysinfo"), packagePath("linked"), "sim/guest/quorumkv", onlyEmbed:
 		return false
 	}
 	return true

@@ -92,6 +92,8 @@ var importRules = []importRule{
 		"it adapts modules to the guest interface and must not depend on the simulator"},
 	{"sim/guest/wasm/points", nil,
 		"it is a build tool that refers to the simulator only by a few variable names"},
+	{"sim/guest/quorumkv", nil,
+		"it is an example of a server that needs nothing from the simulator"},
 	{"sim/guest/homework", ours("raft", "sim/command", "sim/guest"),
 		"it is an example of code that uses only the public API"},
 
