@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"encoding/json"
 	"io/fs"
 	"os"
 	"path"
@@ -16,6 +17,7 @@ import (
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
@@ -134,6 +136,29 @@ func TestSetUp(t *testing.T) {
 		if !strings.Contains(blocks, command) {
 			t.Errorf("the README has no %q", command)
 		}
+	}
+}
+
+// TestReplayedSeed checks that the run that the README replays is worth seeing: the cluster replaces
+// its leader during faults, and completes most requests.
+func TestReplayedSeed(t *testing.T) {
+	t.Chdir("../..")
+	run := regexp.MustCompile(`replay (stress@\d+) `).FindStringSubmatch(pages(t)["README.md"])
+	if run == nil {
+		t.Fatal("the README replays no seed of stress")
+	}
+	code, stdout, _ := typed("replay -json " + run[1])
+	var r struct {
+		Elections int
+		Ops       lab.Ops
+		Faults    lab.Struck
+	}
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
+		t.Fatal(err)
+	}
+	mostComplete := r.Ops.OK >= 10 && r.Ops.Answered() >= r.Ops.Total*3/4
+	if code != exitPass || r.Elections < 2 || r.Faults.Began < 2 || !mostComplete {
+		t.Errorf("%s: exit code %d, %+v; choose another seed", run[1], code, r)
 	}
 }
 

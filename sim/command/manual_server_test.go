@@ -1,0 +1,75 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+)
+
+// exampleServer is the directory of the server that the README tests.
+const exampleServer = "sim/guest/quorumkv"
+
+// TestExampleServer checks the example of a whole server in the README and in debugging.md. Its runs
+// depend on the release of Go, so the test compares no seeds or times.
+func TestExampleServer(t *testing.T) {
+	t.Chdir("../..")
+	const (
+		protocol = " -set protocol=" + exampleServer + "/server.toml"
+		search   = "sweep stress -max-failures 1" + protocol
+		confirm  = "sweep stress -seeds 1-20" + protocol
+		bug, fix = "return r, nil", "return r, s.file.Sync()"
+	)
+	files := map[string]string{"go.mod": "module quorumkv\n\ngo 1.26.0\n"}
+	for _, name := range []string{"main.go", "store.go", "server.toml"} {
+		data, err := os.ReadFile(filepath.Join(exampleServer, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[name] = string(data)
+	}
+	manual := pages(t)
+	manual["store.go"] = files["store.go"]
+	for name, parts := range map[string][]string{
+		"README.md":                     {"```toml\n" + files["server.toml"] + "```", search + "\n"},
+		"sim/docs/testing/debugging.md": {search + "\n", bug, fix, confirm + "\n"},
+		"store.go":                      {bug},
+	} {
+		for _, part := range parts {
+			if n := strings.Count(manual[name], part); n != 1 {
+				t.Errorf("%s contains %q %d times, want once", name, part, n)
+			}
+		}
+	}
+
+	t.Run("bug", func(t *testing.T) {
+		deeptest.Only(t, "compiles the server")
+		code, stdout, stderr := typed(search + " -seeds 1-20 -keep 0")
+		cause := regexp.MustCompile(`(?s)\n  history .*\n  cause .* unsynced writes? to /srv/n\d\.log`)
+		if code != exitViolation || !cause.MatchString(stdout) {
+			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
+		}
+	})
+	t.Run("fix", func(t *testing.T) {
+		deeptest.Only(t, "compiles the server")
+		t.Chdir(t.TempDir())
+		if err := os.MkdirAll(exampleServer, 0o777); err != nil {
+			t.Fatal(err)
+		}
+		for name, text := range files {
+			text = strings.Replace(text, bug, fix, 1)
+			if err := os.WriteFile(filepath.Join(exampleServer, name), []byte(text), 0o666); err != nil {
+				t.Fatal(err)
+			}
+		}
+		// Descriptions are cached by absolute path, so this is not the server of the first subtest.
+		code, stdout, stderr := typed(confirm + " -keep 0")
+		t.Log(stdout, stderr)
+		if code != exitPass {
+			t.Errorf("exit code %d, want a pass", code)
+		}
+	})
+}
