@@ -16,6 +16,7 @@ import "embed"
 //go:embed */*/[^t]*/*[^_]????.go */*/[^t]*/*[^t]???.go */*/[^t]*/*[^e]??.go
 //go:embed */*/[^t]*/*[^s]?.go */*/[^t]*/*[^t].go
 //go:embed wholeserver/kernel/tcp/*[^_]????.go wholeserver/kernel/tcp/*[^t].go
+//go:embed wholeserver/wasmbuild/derive/*[^_]????.go wholeserver/wasmbuild/derive/*[^t].go
 var Source embed.FS
 
 // Fingerprinted lists the packages in Source that can affect the results of a sweep or a study.

@@ -130,6 +130,8 @@ type command struct {
 	dir    string // "" for the working directory
 	env    []string
 	goroot string // of the toolchain, or "" for the go command in PATH
+
+	keep func(line string) bool // filters standard error; nil keeps every line
 }
 
 func (c command) with(env ...string) command {
@@ -198,6 +200,9 @@ func (c command) run(ctx context.Context, args ...string) (stdout, stderr string
 	cmd.Env = append(cmd.Env, c.env...)
 	var out, diagnostics bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &diagnostics
+	if c.keep != nil {
+		cmd.Stderr = &lineFilter{kept: &diagnostics, keep: c.keep}
+	}
 	err = cmd.Run()
 	stdout, stderr = strings.TrimSpace(out.String()), strings.TrimSpace(diagnostics.String())
 	switch {

@@ -1,6 +1,7 @@
 package gobuild
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -54,4 +55,33 @@ func Go(ctx context.Context, dir string, env []string, args ...string) (string, 
 func GoFrom(ctx context.Context, goroot, dir string, env []string, args ...string) (string, error) {
 	out, _, err := command{dir: dir, env: env, goroot: goroot}.run(ctx, args...)
 	return out, err
+}
+
+// GoFiltered is like [GoFrom], but calls keep for each line of standard error as soon as it is
+// complete. An [*Error] has only the lines for which keep returns true.
+func GoFiltered(
+	ctx context.Context, goroot, dir string, env, args []string, keep func(line string) bool,
+) error {
+	_, _, err := command{dir: dir, env: env, goroot: goroot, keep: keep}.run(ctx, args...)
+	return err
+}
+
+// A lineFilter is a writer that removes lines from its buffer.
+type lineFilter struct {
+	kept  *bytes.Buffer
+	keep  func(line string) bool
+	start int // the offset in kept of the incomplete line
+}
+
+func (f *lineFilter) Write(p []byte) (int, error) {
+	for part := range bytes.Lines(p) {
+		f.kept.Write(part)
+		if bytes.HasSuffix(part, []byte("\n")) {
+			if !f.keep(string(f.kept.Bytes()[f.start:])) {
+				f.kept.Truncate(f.start)
+			}
+			f.start = f.kept.Len()
+		}
+	}
+	return len(p), nil
 }

@@ -324,6 +324,7 @@ var importRules = []importRule{
 		"memdisk", "text", "vocabulary", "sim/course", "sim/guest", "sim/lab", "sim/record", "sim/scenario", "gobuild",
 		"apps/course/labbuild", "analysis/check", "analysis/coverage", "analysis/traffic", "stored", "vtime"),
 		"it drives a single guest directly and runs clusters with package lab"},
+	{"wholeserver/wasmbuild/derive", nil, "it is compiled alone, without downloading anything"},
 	{"wholeserver/wasmbuild", ours("cache", "gobuild", "gorelease", "sim/guest"),
 		"it compiles programs to modules, and simulates nothing"},
 	{"apps/course/labbuild", ours("cache", "gobuild", "gorelease", "wholeserver/wasmbuild", "sim/guest"),

@@ -17,6 +17,8 @@ const (
 	Reaches = "reaches the assertion "
 	// ShortRead begins the text of a Printed record.
 	ShortRead = "gets a short TCP read: "
+	// NotImplemented begins the text of a Printed record, which then names a system call.
+	NotImplemented = "gets ENOSYS from "
 	// NotServing begins the text of an Answered record if the request could not be sent.
 	NotServing = "not serving: "
 	// FileWrite is the text of a Written record for a write. Other file calls have their own.

@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
@@ -62,7 +63,8 @@ type event struct {
 	isLoss bool   // a power loss has discarded a change to the files
 	isNote bool   // it is a remark of the machine, of which a run may have many
 
-	isDamage bool // a disk has failed
+	isDamage  bool // a disk has failed
+	isMissing bool // a system call is not implemented
 }
 
 // A machine is what the records show of one server.
@@ -198,6 +200,8 @@ func (l *Log) observePrinted(r *record.Record, m *machine) {
 			m.isStopping = true
 		case r.Event == l.powerLoss:
 			e.isLoss = true
+		case strings.HasPrefix(r.Text, stored.NotImplemented):
+			e.isMissing = true
 		default:
 			e.isNote = true
 		}

@@ -54,7 +54,24 @@ func (l *Log) Entries(v *check.Violation, needsLosses bool) (out text.Entries) {
 		l.addLastOutput(&out, v)
 	}
 	l.addRecoveredPanic(&out, v.Event)
+	l.addMissingCalls(&out, v.Event)
 	return out
+}
+
+// addMissingCalls adds the first call of each system call that the simulated machine lacks. A
+// failure that follows from one would not occur on Linux.
+func (l *Log) addMissingCalls(out *text.Entries, through uint64) {
+	var first []event
+	for _, e := range l.events {
+		isNew := !slices.ContainsFunc(first, func(other event) bool { return other.text == e.text })
+		if e.isMissing && e.number <= through && isNew {
+			first = append(first, e)
+		}
+	}
+	if len(first) > 0 {
+		out.Add("missing", "the simulated machine lacks these calls, which Linux has:")
+		addEventLines(out, first[:min(len(first), eventsMax)])
+	}
 }
 
 // isPanic reports whether v is the panic, or the unexpected response, that has ended the run.
@@ -72,7 +89,7 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, needsLosses bool)
 			losses = append(losses, e)
 		} else if e.number <= v.Event && e.isDamage {
 			damage = append(damage, e)
-		} else if e.number <= v.Event && !l.isHarmlessRead(&e, v) {
+		} else if e.number <= v.Event && !e.isMissing && !l.isHarmlessRead(&e, v) {
 			events = append(events, e)
 		}
 	}

@@ -3,6 +3,7 @@ package kernel
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 )
@@ -55,6 +56,7 @@ func processCalls() map[string]Function {
 		"sched_yield":       (*Process).onRefuel,
 		"preemptible":       (*Process).preemptible,
 		"panicking":         (*Process).onPanic,
+		"not_implemented":   (*Process).onMissingCall,
 		"process_id":        (*Process).id,
 		"own_ip":            (*Process).ownIP,
 		"stall":             (*Process).stall,
@@ -126,6 +128,20 @@ func (p *Process) readRandom(a []uint64) errno {
 	buffer := p.bytes(a[0], a[1])
 	_, err := randomDevice{process: p}.read(buffer)
 	return err
+}
+
+// missingNotedMax is the number of different calls that the timeline shows as not implemented, for
+// each machine.
+const missingNotedMax = 10
+
+// onMissingCall notes a call that has failed with ENOSYS, unless the machine has noted it before.
+func (p *Process) onMissingCall(a []uint64) errno {
+	call := p.text(a[0], a[1])
+	if len(p.missing) < missingNotedMax && !slices.Contains(p.missing, call) {
+		p.missing = append(p.missing, call)
+		p.host.Note("gets ENOSYS from " + call)
+	}
+	return 0
 }
 
 // id returns the process ID. It differs after a restart, so that a PID file is seen to be stale.

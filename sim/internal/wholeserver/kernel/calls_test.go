@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -176,6 +177,7 @@ var programs = map[string][]step{
 		fails(errAccess, "mmap", fd4, 0, 1, 0, 1), fails(errAccess, "mmap", fd5, 0, 1, 0, 0),
 		fails(errInvalid, "mmap", fd4, 0, 1, 7, 0), fails(errNoDevice, "mmap", root, 0, 1, 0, 0),
 		fails(errInvalid, "munmap", 0), fails(errNoMemory, "start_msync", 0, 1, result),
+		fails(errInvalid, "mremap", 0, 0, 1),
 	},
 	"connection": {
 		listen, fails(errAgain, "sock_accept", fd4, 0, result), connect, call("connected", fd5), accept,
@@ -204,7 +206,7 @@ func TestCalls(t *testing.T) {
 	untested := processCalls()
 	maps.Copy(untested, fileCalls())
 	maps.Copy(untested, socketCalls())
-	for _, name := range []string{"panicking", "poll_oneoff"} { // see TestEnds and TestPoll
+	for _, name := range []string{"panicking", "poll_oneoff", "not_implemented"} { // tested separately
 		delete(untested, name)
 	}
 	for name, steps := range programs {
@@ -266,5 +268,33 @@ func TestMappings(t *testing.T) {
 	})
 	if got := f.contents("file"); got != "jelly" {
 		t.Errorf("the process has left %q, want jelly", got)
+	}
+}
+
+func TestRemap(t *testing.T) {
+	f := newFixture(t)
+	f.run(func(f *fixture) {
+		old := f.mmap(f.open("file", openReadWrite), 1)
+		f.memory[old] = 'j'
+		moved := int(f.alloc(strings.Repeat("\x00", 64)))
+		f.do("mremap", old, moved, 64)
+		f.do("munmap", old)
+		f.memory[moved+4] = 'y'
+	})
+	if got := f.contents("file"); got != "jelly" {
+		t.Errorf("the process has left %q, want jelly", got)
+	}
+}
+
+func TestMissingCallIsNotedOnce(t *testing.T) {
+	f := newFixture(t)
+	f.run(func(f *fixture) {
+		for _, call := range []string{"a", "b", "a"} {
+			f.do("not_implemented", call)
+		}
+	})
+	want := []string{"gets ENOSYS from a", "gets ENOSYS from b"}
+	if !slices.Equal(f.notes, want) {
+		t.Errorf("got the notes %q, want %q", f.notes, want)
 	}
 }

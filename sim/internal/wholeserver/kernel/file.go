@@ -52,6 +52,7 @@ func fileCalls() map[string]Function {
 		"fchmod":                  onFile((*file).chmod, 0),
 
 		"mmap":        onFile((*file).mmap, errNoDevice),
+		"mremap":      (*Process).mremap,
 		"munmap":      (*Process).munmap,
 		"start_msync": (*Process).startMsync,
 	}

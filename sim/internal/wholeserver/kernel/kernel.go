@@ -86,6 +86,7 @@ type Machine struct {
 	Disk  Disk
 
 	installed []*files.Node // the files from [Machine.Install]
+	missing   []string      // the calls that the timeline has shown as not implemented
 
 	number  int
 	starts  int // the number of processes so far

@@ -32,11 +32,27 @@ func (f *file) mmap(a []uint64) errno {
 	case f.node.IsDir():
 		return errNoDevice
 	}
-	p, m := f.process, mapping{f.node, at, size, offset, writable}
-	p.writeBackFile(f.node)
-	p.mappings = append(p.mappings, m)
-	p.load(&m, 0, f.node.DataEnd())
+	f.process.addMapping(mapping{f.node, at, size, offset, writable})
 	return 0
+}
+
+// mremap maps the file of an existing mapping once more, to memory that holds only zeros.
+func (p *Process) mremap(a []uint64) errno {
+	old, at, size := a[0], a[1], a[2]
+	i := p.mappingAt(old)
+	if i < 0 {
+		return errInvalid
+	}
+	m := p.mappings[i]
+	m.at, m.size = at, size
+	p.addMapping(m)
+	return 0
+}
+
+func (p *Process) addMapping(m mapping) {
+	p.writeBackFile(m.node)
+	p.mappings = append(p.mappings, m)
+	p.load(&m, 0, m.node.DataEnd())
 }
 
 // load copies the range [from, to) of a file to a mapping.

@@ -1,10 +1,13 @@
 package wasmbuild
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"raftkv/sim/internal/gobuild"
 )
 
 // A failure is a package that cannot be loaded or compiled.
@@ -36,6 +39,16 @@ func loadFailures(packages []*goPackage) *compileError {
 		return nil
 	}
 	return &compileError{failures}
+}
+
+// withFailures returns a [*compileError] if err is from go build and names packages, or else err.
+func (b *builder) withFailures(err error) error {
+	if failed, ok := errors.AsType[*gobuild.Error](err); ok {
+		if failures := b.compileFailures(failed.Stderr); failures != nil {
+			return failures
+		}
+	}
+	return err
 }
 
 // compileFailures divides the output of go build among the packages, in the order of b.packages. It
@@ -75,23 +88,33 @@ func (b *builder) importsOf(p *goPackage) []*goPackage {
 // messagesMax is the number of lines of compiler output that an error shows.
 const messagesMax = 10
 
-// explain returns the error for a package that no port has fixed.
+// explain returns the error for a package that no port has fixed, with a remedy.
 func (b *builder) explain(f failure) error {
 	lines := strings.Split(strings.TrimSpace(f.messages), "\n")
 	messages := "\n\t" + strings.Join(lines[:min(len(lines), messagesMax)], "\n\t")
 	if p := b.needsCgo(f); p != nil {
-		return fmt.Errorf("package %s needs cgo, which WebAssembly does not support%s",
-			p.ImportPath, b.importChain(p))
+		remedy := b.remedy(p, "use a release that builds with CGO_ENABLED=0")
+		return fmt.Errorf("package %s needs cgo, which WebAssembly does not support%s%s",
+			p.ImportPath, b.importChain(p), remedy)
 	}
 	switch {
 	case isClient(f.goPackage):
 		return fmt.Errorf("%s does not compile:%s", b.clientName(f.goPackage), messages)
 	case f.Dir == "":
-		return fmt.Errorf("cannot find package %s%s%s",
-			f.ImportPath, b.importChain(f.goPackage), messages)
+		return fmt.Errorf("cannot find package %s%s%s%s", f.ImportPath, b.importChain(f.goPackage),
+			messages, b.remedy(f.goPackage, "add its module to go.mod, or generate its files"))
 	}
-	return fmt.Errorf("package %s does not compile for WebAssembly (GOOS=wasip1)%s%s",
-		f.ImportPath, b.importChain(f.goPackage), messages)
+	return fmt.Errorf("package %s does not compile for WebAssembly (GOOS=wasip1)%s%s%s",
+		f.ImportPath, b.importChain(f.goPackage), messages, b.remedy(f.goPackage,
+			"fix the package, or use a replace directive to select a copy without this code"))
+}
+
+// remedy returns a line that suggests a build tag that excludes p, or else the given remedy.
+func (b *builder) remedy(p *goPackage, otherwise string) string {
+	if tag := b.excludingTag(p); tag != "" {
+		return fmt.Sprintf("\n\tremedy: the build tag %s excludes this package", tag)
+	}
+	return "\n\tremedy: " + otherwise
 }
 
 // clientName describes a package for which isClient is true.
@@ -105,9 +128,7 @@ func (b *builder) clientName(p *goPackage) string {
 // needsCgo returns the package whose cgo files a failed package lacks, or nil.
 func (b *builder) needsCgo(f failure) *goPackage {
 	for _, p := range b.suspects(f) {
-		env := append([]string{"CGO_ENABLED=1"}, targets[0]...)
-		found, err := b.list(env, "-find", p.ImportPath)
-		if err == nil && len(found) == 1 && len(found[0].CgoFiles) > 0 {
+		if len(b.usingCgo(p.ImportPath)) > 0 {
 			return p
 		}
 	}
@@ -116,20 +137,23 @@ func (b *builder) needsCgo(f failure) *goPackage {
 
 // importChain returns a line for each import that leads from the main package to p.
 func (b *builder) importChain(p *goPackage) (lines string) {
-	// The last importer is the closest to the main package.
-	for {
-		var importer *goPackage
-		for _, q := range b.packages[slices.Index(b.packages, p)+1:] {
-			if slices.Contains(q.Imports, p.ImportPath) {
-				importer = q
-			}
+	for _, importer := range b.importers(p) {
+		if isClient(importer) {
+			return lines + "\n\timported by " + b.clientName(importer)
 		}
-		switch p = importer; {
-		case p == nil:
-			return lines
-		case isClient(p):
-			return lines + "\n\timported by " + b.clientName(p)
-		}
-		lines += "\n\timported by " + p.ImportPath
+		lines += "\n\timported by " + importer.ImportPath
 	}
+	return lines
+}
+
+// importers returns a chain of packages, each of which imports the one before. It starts with an
+// importer of p, and ends with the main package.
+func (b *builder) importers(p *goPackage) (chain []*goPackage) {
+	// The last importer is the closest to the main package.
+	for _, q := range slices.Backward(b.packages[slices.Index(b.packages, p)+1:]) {
+		if slices.Contains(q.Imports, p.ImportPath) {
+			return append([]*goPackage{q}, b.importers(q)...)
+		}
+	}
+	return nil
 }

@@ -13,8 +13,8 @@ import (
 
 // source holds the files that are added to programs, and the code that determines a module.
 //
-//go:embed overlay adapter.go client.go overlay.go ports.go project.go
-//go:embed shims.go stdlib.go tools.go wasmbuild.go
+//go:embed overlay adapter.go client.go linux.go overlay.go ports.go project.go
+//go:embed shims.go stdlib.go tools.go wasmbuild.go derive/main.go derive/syscall.go derive/unix.go
 var source embed.FS
 
 // overlayFile returns the text of overlay/NAME.go.txt.
@@ -60,10 +60,11 @@ func (b *builder) put(path string, text []byte) error {
 	return os.WriteFile(b.overlay[path], text, 0o666)
 }
 
+// actual returns the file that the go command reads for a path.
+func (b *builder) actual(path string) string { return cmp.Or(b.overlay[path], path) }
+
 // read returns the contents of a file as the go command sees it.
-func (b *builder) read(path string) ([]byte, error) {
-	return os.ReadFile(cmp.Or(b.overlay[path], path))
-}
+func (b *builder) read(path string) ([]byte, error) { return os.ReadFile(b.actual(path)) }
 
 // mountDir is the directory of the main module in which mounted modules appear. It exists only in
 // the overlay. A module records the paths of replacements, so this one must be relative.

@@ -2,20 +2,23 @@ package wasmbuild
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 )
 
+// A target is a platform whose files a port can use.
+type target struct{ os, arch string }
+
+func (t target) env() []string { return []string{"GOOS=" + t.os, "GOARCH=" + t.arch} }
+
 // targets lists the platforms whose files a port tries, in order. All of them are 64-bit,
 // little-endian Unix systems, on which a library syncs its files. Few packages have assembly for
 // the second one.
-var targets = [][]string{
-	{"GOOS=linux", "GOARCH=amd64"},
-	{"GOOS=linux", "GOARCH=mips64le"},
-	{"GOOS=freebsd", "GOARCH=amd64"},
-	{"GOOS=solaris", "GOARCH=amd64"},
+var targets = []target{
+	{"linux", "amd64"}, {"linux", "mips64le"}, {"freebsd", "amd64"}, {"solaris", "amd64"},
 }
 
 // A port is the state of a package that is compiled from the files of another platform.
@@ -23,11 +26,15 @@ type port struct {
 	native   []string          // the files for wasip1
 	tried    [][]string        // the other sets of files that have been selected
 	next     int               // index in targets
+	os       string            // the system whose files are selected, or "" for the native ones
 	original map[string]string // the entries of the overlay that the current selection has changed
 	failure  string            // the messages of the first failed compilation
 
 	// mayRevert reports that the native files are the last resort, and have not been tried.
 	mayRevert bool
+	isBlocked bool // nothing is left to try
+
+	hasLinuxFiles bool // the files for linux/amd64 differ from the native ones
 }
 
 func (b *builder) portOf(p *goPackage) *port {
@@ -46,7 +53,8 @@ func ownFiles(p *goPackage) []string {
 
 // The calls for which a package's files for Linux are preferred.
 var (
-	syncCall    = regexp.MustCompile(`\.(Sync|(F|Fdata|M)sync|(O_[DF]?|SYS_(F|FDATA|M))SYNC)\b`)
+	syncCall = regexp.MustCompile(
+		`\.(Sync|SyncFileRange|(F|Fdata|M)sync|(O_[DF]?|SYS_(F|FDATA|M))SYNC)\b`)
 	storageCall = regexp.MustCompile(syncCall.String() + `|\.(Flock|FcntlFlock|Mmap)\(`)
 )
 
@@ -56,7 +64,7 @@ func (b *builder) portStorage(p *goPackage) (ok bool, err error) {
 	if b.ports[p.ImportPath] != nil || !b.contains(p, p.IgnoredGoFiles, storageCall) {
 		return false, nil
 	}
-	found, err := b.list(targets[0], "-find", p.ImportPath)
+	found, err := b.list(targets[0].env(), "-find", p.ImportPath)
 	if err != nil {
 		return false, err
 	}
@@ -93,7 +101,7 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 	}
 	state.original = map[string]string{}
 	for state.next < len(targets) {
-		found, err := b.list(targets[state.next], "-find", p.ImportPath)
+		found, err := b.list(targets[state.next].env(), "-find", p.ImportPath)
 		if err != nil {
 			return false, err
 		}
@@ -102,12 +110,16 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 		isOld := slices.ContainsFunc(append(state.tried, state.native), func(old []string) bool {
 			return slices.Equal(old, files)
 		})
+		if state.next == 1 {
+			state.hasLinuxFiles = len(files) > 0 && !isOld
+		}
 		if len(files) > 0 && !isOld && !b.contains(found[0], found[0].SFiles, assemblyFunc) {
-			state.tried = append(state.tried, files)
+			state.tried, state.os = append(state.tried, files), targets[state.next-1].os
 			return true, b.selectFiles(p, state, files)
 		}
 	}
 	ok, state.mayRevert = state.mayRevert, false
+	state.os = ""
 	return ok, nil
 }
 
@@ -145,8 +157,8 @@ func (b *builder) selectFiles(p *goPackage, state *port, files []string) error {
 	return nil
 }
 
-// portFailed changes the port of one suspect for each package that failed. It returns an error if
-// nothing is left to try for one of them.
+// portFailed changes the port of one suspect for each package that failed. It marks a package as
+// blocked if nothing is left to try.
 func (b *builder) portFailed(failed *compileError) (err error) {
 	ported := map[*goPackage]bool{}
 	for _, f := range failed.failures {
@@ -163,9 +175,7 @@ func (b *builder) portFailed(failed *compileError) (err error) {
 				break
 			}
 		}
-		if !ok {
-			return b.explain(failure{f.goPackage, state.failure})
-		}
+		state.isBlocked = !ok
 	}
 	return nil
 }
@@ -179,4 +189,17 @@ func (b *builder) suspects(f failure) []*goPackage {
 	return slices.DeleteFunc(slices.Insert(imports, 0, f.goPackage), func(p *goPackage) bool {
 		return p.Standard || p.Dir == "" || isClient(p) || shimOf(p) != nil
 	})
+}
+
+// portWarnings returns a line for each package whose files for Linux do not compile.
+func (b *builder) portWarnings() (lines string) {
+	for _, p := range b.packages {
+		state := b.ports[p.ImportPath]
+		if state != nil && state.hasLinuxFiles && state.os != "linux" {
+			lines += fmt.Sprintf("sim: warning: the Linux files of %s do not compile for "+
+				"WebAssembly; its files for %s are tested instead\n",
+				p.ImportPath, cmp.Or(state.os, "wasip1"))
+		}
+	}
+	return lines
 }

@@ -139,7 +139,7 @@ func (b *builder) ownModFile() string { return filepath.Join(b.work, "go.mod") }
 // The go command accepts no such copy in a workspace. The copy therefore gets replace directives
 // that have the effect of the workspace.
 func (b *builder) prepareModules() error {
-	b.flags = []string{"-tags=" + b.Tags}
+	b.flags = append([]string{"-tags=" + b.Tags}, b.parallelism()...)
 	text, err := os.ReadFile(b.goEnv.GOMOD)
 	if err != nil {
 		return err
@@ -164,6 +164,15 @@ func (b *builder) prepareModules() error {
 	edits, err := b.workspaceEdits()
 	b.goEnv.GOWORK = "off"
 	return cmp.Or(err, b.editModFile(edits...))
+}
+
+// parallelism returns the flag -p of the user's GOFLAGS, if it has one. That flag limits the memory
+// that a large build needs. The other flags are ignored, because they could change the module.
+func (b *builder) parallelism() []string {
+	flags, _ := gobuild.Go(b.ctx, b.Dir, nil, "env", "GOFLAGS") // invalid flags count as none
+	return slices.DeleteFunc(strings.Fields(flags), func(flag string) bool {
+		return !strings.HasPrefix(strings.TrimLeft(flag, "-"), "p=")
+	})
 }
 
 // workspaceEdits returns the flags of go mod edit that give the main module the replacements of the
@@ -229,18 +238,23 @@ func (b *builder) prepareToolchain() error {
 			return err
 		}
 	}
-	return nil
+	return b.completeSyscall()
 }
 
 // goCommand runs go list or go build with the overlay. The target is wasip1, unless env sets
 // another.
 func (b *builder) goCommand(env []string, verb string, args ...string) (string, error) {
-	overlay, err := gobuild.WriteOverlay(b.work, b.overlay)
+	args, err := b.goArgs(verb, args)
 	if err != nil {
 		return "", err
 	}
-	args = slices.Concat([]string{verb, "-overlay=" + overlay}, b.flags, args)
 	return gobuild.GoFrom(b.ctx, b.goEnv.GOROOT, b.Dir, append(b.env(), env...), args...)
+}
+
+// goArgs writes the overlay, and returns the arguments of a go command that uses it.
+func (b *builder) goArgs(verb string, args []string) ([]string, error) {
+	overlay, err := gobuild.WriteOverlay(b.work, b.overlay)
+	return slices.Concat([]string{verb, "-overlay=" + overlay}, b.flags, args), err
 }
 
 // env overrides the Go settings for the user's own builds.

@@ -44,6 +44,7 @@ func run(t *testing.T, protocol, text string) *lab.Result {
 		t.Fatal(err)
 	}
 	r := new(lab.Lab).Run(s.Scenario, 1, nil)
+	r.Explain(s.Scenario)
 	return &r
 }
 
@@ -122,6 +123,22 @@ func TestStoreWithoutSyncLosesWrites(t *testing.T) {
 	r := runStore(t, "leveldb", goleveldb, "Sync: true", "Sync: false")
 	if r.Violation == nil || r.Violation.Check.String() != "linearizability" {
 		t.Errorf("got violation %v, want one of linearizability", r.Violation)
+	}
+}
+
+func TestLinuxAPI(t *testing.T) {
+	deeptest.Only(t, "downloads modules")
+	// The power losses lose the keys, so the verdict explains a failure.
+	r := runStore(t, "linux_api", "golang.org/x/sys v0.51.0")
+	if r.Violation == nil || r.Violation.Check.String() != "linearizability" {
+		t.Errorf("got violation %v, want one of linearizability", r.Violation)
+	}
+	var verdict strings.Builder
+	r.WriteVerdict(&verdict, 200)
+	for _, call := range []string{"syscall.EpollCreate1", "unix.Sysinfo", "(system call 309)"} {
+		if n := strings.Count(verdict.String(), call); n != 1 {
+			t.Fatalf("the verdict names %s %d times, want once:\n%s", call, n, &verdict)
+		}
 	}
 }
 

@@ -9,14 +9,15 @@ import (
 
 // additions maps the files that are added to the standard library to their sources in overlay.
 var additions = map[string]string{
-	"net/sim.go":            "net",
-	"os/sim.go":             "os",
-	"syscall/sim_errors.go": "syscall_errors",
-	"os/signal/sim.go":      "signal",
-	"runtime/sim.go":        "runtime",
-	"syscall/sim_files.go":  "syscall_files",
-	"syscall/sim_names.go":  "syscall_names",
-	"syscall/sim_paths.go":  "syscall_paths",
+	"net/sim.go":             "net",
+	"os/sim.go":              "os",
+	"syscall/sim_errors.go":  "syscall_errors",
+	"os/signal/sim.go":       "signal",
+	"runtime/sim.go":         "runtime",
+	"syscall/sim_files.go":   "syscall_files",
+	"syscall/sim_names.go":   "syscall_names",
+	"syscall/sim_numbers.go": "syscall_numbers",
+	"syscall/sim_paths.go":   "syscall_paths",
 }
 
 // An edit replaces a text that must occur exactly count times in a file of the standard library.
@@ -78,9 +79,31 @@ var edits = []edit{
 		"path = dir + \"/\" + path\n\n\tfor"),
 	replace("os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= simMode(&fs.sys)"),
 	replace("os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= simMode(&fs.sys)"),
+	replace("os/file_unix.go", "pollable := kind == kindOpenFile || ", "pollable := "),
+
+	// Types and constants are those of Linux; see [builder.completeSyscall].
+	replace("syscall/syscall_wasip1.go", "type Rusage struct", "type _ struct"),
+	replace("syscall/syscall_wasip1.go", "type SysProcAttr struct", "type _ struct"),
+	replace("syscall/syscall_wasip1.go", "type Signal uint8", "type Signal int"),
+	replace("syscall/syscall_wasip1.go", "RLIMIT_NOFILE = iota", "_ = iota"),
+	replace("syscall/syscall_wasip1.go", "type Dirent struct", "type WASIDirent struct"),
+	{"syscall/syscall_wasip1.go", 4, "Dirent{}", "WASIDirent{}"},
+	replace("syscall/dirent.go", "Dirent{}", "WASIDirent{}"),
+	replace("os/dir_unix.go", "syscall.Dirent{}", "syscall.WASIDirent{}"),
+	{"os/dirent_wasip1.go", 5, "syscall.Dirent{}", "syscall.WASIDirent{}"},
+	{"internal/poll/fd_wasip1.go", 4, "syscall.Dirent{}", "syscall.WASIDirent{}"},
+	replace("syscall/fs_wasip1.go", "Size     uint64\n\tAtime", "Size int64\n\tAtime"),
+	replace("syscall/fs_wasip1.go", "Mode int\n", "Mode, _ uint32\n"),
+	after("syscall/fs_wasip1.go", "Gid uint32",
+		"; Rdev uint64; Blksize, Blocks int64; Atim, Mtim, Ctim Timespec"),
+
+	// Calls by number, and calls that are not implemented.
 	retire("syscall/syscall_wasip1.go", "Syscall"),
 	retire("syscall/syscall_wasip1.go", "Syscall6"),
-	replace("os/file_unix.go", "pollable := kind == kindOpenFile || ", "pollable := "),
+	retire("syscall/syscall_wasip1.go", "RawSyscall"),
+	retire("syscall/syscall_wasip1.go", "RawSyscall6"),
+	{"syscall/syscall_wasip1.go", 7, "0, ENOSYS", "0, SimNotImplemented()"},
+	{"syscall/net_wasip1.go", 13, "ENOSYS", "SimNotImplemented()"},
 
 	// Errors are those of Linux.
 	replace("syscall/tables_wasip1.go", "var errorstr =", "var _ ="),
@@ -96,10 +119,6 @@ var edits = []edit{
 	after("runtime/panic.go", "func startpanic_m() bool {", " simPanicking();"),
 	retire("syscall/syscall_wasip1.go", "Getpid"),
 	retire("syscall/syscall_wasip1.go", "Getrlimit"),
-	after("syscall/syscall_wasip1.go", "type Rusage struct {",
-		" Maxrss, Minflt, Majflt, Inblock, Oublock, Nvcsw, Nivcsw int64;"),
-	after("syscall/syscall_wasip1.go", "type SysProcAttr struct {",
-		" Setsid, Setpgid bool; Pgid int; Pdeathsig Signal;"),
 	replace("syscall/syscall_wasip1.go", `return "wasip1", nil`,
 		`name, _ := Getenv("HOSTNAME"); return name, nil`),
 	replace("os/executable_wasm.go", `return "", errors.New(`,

@@ -12,12 +12,16 @@
 //	project.go    the toolchain, go.mod, workspaces, and vendoring
 //	overlay.go    listing packages and replacing their files
 //	stdlib.go     the changes to the standard library
+//	linux.go      giving packages syscall and unix the API that they have on Linux
 //	ports.go      compiling a package from its files for Linux or another Unix
 //	shims.go      the changes to particular packages
 //	client.go     the package that performs the clients' requests
 //	errors.go     explaining a failed build
+//	blocked.go    finding every package that blocks a build, and a remedy
+//	progress.go   reporting the progress of a long build
 //	cache.go      finding an earlier build
 //	tools.go      compiling the commands that builds run
+//	derive/       the command that linux.go runs
 //	overlay/      the files that are added to a program
 package wasmbuild
 
@@ -27,6 +31,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"raftkv/sim/internal/cache"
@@ -43,12 +48,12 @@ type Server struct {
 	Tags    string // comma-separated build tags
 }
 
-// moduleName is the name of the module in its cache entry.
-const moduleName = "server.wasm"
+// The names of the files in a cache entry.
+const moduleName, warningsName = "server.wasm", "warnings.txt"
 
 // Build returns the path of the server's module, which is in the cache. The same source and version
 // of Go produce the same module in any directory. If the module is not in the cache, Build reports
-// that to [gobuild.Progress].
+// that to [gobuild.Progress]. It warns on standard error if it cannot use a package's Linux files.
 func (s Server) Build(ctx context.Context) (module string, err error) {
 	if info, err := os.Stat(filepath.Join(s.Dir, s.Package)); err == nil && !info.IsDir() &&
 		filepath.Ext(s.Package) == ".go" {
@@ -58,7 +63,12 @@ func (s Server) Build(ctx context.Context) (module string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return b.module(b.buildServer)
+	if module, err = b.module(b.buildServer); err != nil {
+		return "", err
+	}
+	warnings, _ := os.ReadFile(filepath.Join(filepath.Dir(module), warningsName)) // usually empty
+	os.Stderr.Write(warnings)
+	return module, nil
 }
 
 // A builder holds the state of one build.
@@ -78,8 +88,11 @@ type builder struct {
 	ports    map[string]*port  // by import path
 	packages []*goPackage      // the program, with each package after its dependencies
 
+	syscallFiles []string // the files of package syscall, without the derived one
+
 	checkLoops bool // make the loops of the server's module preemptible
 	announced  bool
+	compiled   int // the number of packages that the compiler has started on
 }
 
 // module returns the path of the module. Unless the program is unchanged, it calls build, which
@@ -107,26 +120,27 @@ func (b *builder) fill(compile func(module string) error) (entry string, err err
 	}
 	inputs := b.inputs()
 	entry, err = Cached(cache.Builds, b.keyWith(inputs), func(into string) error {
-		if !b.announced {
-			b.announced = true
-			gobuild.Progress("sim: compiling " + b.main().ImportPath + " to WebAssembly")
-		}
+		b.announce()
 		return compile(filepath.Join(into, moduleName))
 	})
-	if failed, ok := errors.AsType[*gobuild.Error](err); ok {
-		if failures := b.compileFailures(failed.Stderr); failures != nil {
-			return "", failures
-		}
+	if err != nil {
+		return "", b.withFailures(err)
 	}
-	if err == nil {
-		b.remember(inputs)
+	b.remember(inputs)
+	return entry, nil
+}
+
+func (b *builder) announce() {
+	if !b.announced {
+		b.announced = true
+		gobuild.Progress("sim: compiling " + b.main().ImportPath + " to WebAssembly")
 	}
-	return entry, err
 }
 
 func (b *builder) main() *goPackage { return b.packages[len(b.packages)-1] }
 
 // buildServer compiles a server. Whenever packages fail to compile, it ports them and tries again.
+// Once a package is blocked, it goes on only to find the others.
 func (b *builder) buildServer() (entry string, err error) {
 	if err := b.prepare(); err != nil {
 		return "", err
@@ -135,7 +149,11 @@ func (b *builder) buildServer() (entry string, err error) {
 		if err := b.load(); err != nil {
 			return "", err
 		}
-		entry, err = b.fill(b.compileServer)
+		if !slices.ContainsFunc(b.packages, b.isBlocked) {
+			entry, err = b.fill(b.compileServer)
+		} else if err = b.compileRest(); err == nil {
+			return "", b.explainBlocked()
+		}
 		failed, ok := errors.AsType[*compileError](err)
 		if !ok {
 			return entry, err
@@ -218,6 +236,9 @@ func (b *builder) compileServer(module string) error {
 	for _, path := range own {
 		args = append(args, "-gcflags="+path+"="+strings.Join(gcflags, " "))
 	}
-	_, err := b.goCommand(nil, "build", append(args, b.Package)...)
-	return err
+	if err := b.goBuild(append(args, b.Package)...); err != nil {
+		return err
+	}
+	warnings := filepath.Join(filepath.Dir(module), warningsName)
+	return os.WriteFile(warnings, []byte(b.portWarnings()), 0o666)
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -115,7 +116,7 @@ func projects(t *testing.T) []project {
 			"go.mod": app + require(t, "golang.org/x/sys"),
 			"main.go": "package main\nimport \"golang.org/x/sys/unix\"\n" +
 				"func main() { unix.Flock(0, unix.LOCK_EX) }",
-		}, ".", ".", "unix/sim__unix.go"},
+		}, ".", ".", "unix/sim__shared.go"},
 		{"main in the module cache", map[string]string{
 			"go.mod": app + require(t, "github.com/pelletier/go-toml/v2"),
 		}, ".", "github.com/pelletier/go-toml/v2/cmd/tomljson", "tomljson/sim__client.go"},
@@ -247,10 +248,15 @@ func TestErrors(t *testing.T) {
 		"loose/main.go": mainWith(), "app/go.mod": "module app\ngo 1.26\n",
 		"app/c/c.go": "package c\nimport \"C\"", "app/db/db.go": "package db\nimport _ \"app/c\"",
 		"app/cgo/main.go": mainWith("app/db"), "app/lost/main.go": mainWith("example.com/lost"),
-		"app/epoll/e_linux.go": "package epoll\nimport \"syscall\"\nvar _ = syscall.EpollWait",
-		"app/epoll/e.go":       "package epoll\nimport \"syscall\"\nvar _ = syscall.EpollCreate",
+		"app/epoll/e_linux.go": "package epoll\nimport \"syscall\"\nvar _ = syscall.Linux",
+		"app/epoll/e.go":       "package epoll\nimport \"syscall\"\nvar _ = syscall.Missing",
 		"app/poll/main.go":     mainWith("app/epoll"), "app/ok/main.go": mainWith(),
-		"app/client.txt": "package p\nimport \"context\"\nvar _ = missing\n" + put + get,
+		"app/tagged/main.go": mainWith(),
+		"app/tagged/db.go":   "//go:build !nodb && !windows\n\npackage main\nimport _ \"app/db\"",
+		"app/above/c.go":     "package above\nimport \"C\"",
+		"app/above/above.go": "package above\nimport _ \"app/db\"",
+		"app/all/main.go":    mainWith("app/above", "app/epoll", "example.com/lost"),
+		"app/client.txt":     "package p\nimport \"context\"\nvar _ = missing\n" + put + get,
 	})
 	for _, c := range []struct {
 		pkg, client string
@@ -263,8 +269,13 @@ func TestErrors(t *testing.T) {
 		{"./app/db", "", false, []string{"app/db is package db", "main package"}},
 		{"./app/lost", "", false, []string{"cannot find package example.com/lost", "by app/lost"}},
 		{"./app/cgo", "", false, []string{"app/c needs cgo", "by app/db\n\timported by app/cgo"}},
+		{"./app/tagged", "", false, []string{"app/c needs cgo", "the build tag nodb excludes"}},
+		{"./app/all", "", true, []string{
+			"3 packages block", "app/c needs cgo", "app/epoll does not compile",
+			"cannot find package example.com/lost", "app/above also uses cgo",
+		}},
 		{"./app/poll", "", true, []string{
-			"app/epoll does not compile", "imported by app/poll", "e.go:3:", "EpollCreate",
+			"app/epoll does not compile", "imported by app/poll", "e.go:3:", "syscall.Missing",
 		}},
 		{"./app/ok", filepath.Join(root, "app", "client.txt"), true, []string{
 			"the client", "\tclient.txt:3", "undefined: missing",
@@ -302,10 +313,26 @@ func TestPortAfterFailure(t *testing.T) {
 		"main.go":  "package main\nimport \"app/sys\"\nfunc main() { println(sys.Name) }",
 		"sys/a.go": "package sys",
 
-		"sys/a_linux.go":   "package sys\nimport \"syscall\"\nvar Name = syscall.EpollWait",
+		"sys/a_linux.go":   "package sys\nimport \"syscall\"\nvar Name = syscall.Missing",
 		"sys/a_freebsd.go": "package sys\nconst Name = `the file for FreeBSD`",
 	})
-	if !bytes.Contains(build(t, Server{Dir: root, Package: "."}), []byte("the file for FreeBSD")) {
+	s := Server{Dir: root, Package: "."}
+	if !bytes.Contains(build(t, s), []byte("the file for FreeBSD")) {
 		t.Error("the module lacks the only file that compiles")
+	}
+	module, _ := s.Build(t.Context())
+	warnings, _ := os.ReadFile(filepath.Join(filepath.Dir(module), warningsName))
+	if !regexp.MustCompile(`^.* app/sys .* freebsd .*\n$`).Match(warnings) {
+		t.Errorf("got the warnings %q, want one that names the package and the platform", warnings)
+	}
+}
+
+func TestParallelismOfUser(t *testing.T) {
+	offline(t)
+	t.Setenv("GOFLAGS", "-race -p=1 -tags=other")
+	root := writeTree(t, map[string]string{"go.mod": "module app\ngo 1.26\n", "main.go": mainWith()})
+	flags := load(t, Server{Dir: root, Package: "."}).flags
+	if !slices.Contains(flags, "-p=1") || slices.Contains(flags, "-race") {
+		t.Errorf("got the flags %q, want only -p=1 of GOFLAGS", flags)
 	}
 }

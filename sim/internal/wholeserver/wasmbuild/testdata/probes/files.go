@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unsafe"
 )
 
 func put(name, text string) string {
@@ -246,6 +247,19 @@ func mappings() {
 		m := mmap(f, 8192, readOnly)
 		f.WriteAt([]byte("z"), 5)
 		return string(m[4:7])
+	})
+	probe("mremap", func() any {
+		const mayMove = 1
+		f := rw(put("remapped", page))
+		m := mmap(f, 4096, readWrite)
+		m[0] = 'y'
+		f.Truncate(1 << 20)
+		at, size, errno := syscall.Syscall6(syscall.SYS_MREMAP,
+			uintptr(unsafe.Pointer(&m[0])), 4096, 1<<20, mayMove, 0, 0)
+		m = unsafe.Slice(*(**byte)(unsafe.Pointer(&at)), 1<<20)
+		m[8192] = 'z'
+		text := get("remapped")
+		return []any{int(errno), size, string(m[:2]), text[:2], text[8192:8193]}
 	})
 	probe("read-sees-store", func() any {
 		f := rw(put("t", page))
