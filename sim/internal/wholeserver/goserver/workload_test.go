@@ -63,15 +63,15 @@ func TestWorkloadFindsALostWrite(t *testing.T) {
 	}
 }
 
-// TestWorkloadsThatTestNothing checks that none passes, and that the message names its mistake.
+// TestWorkloadsThatTestNothing checks that none passes, and that the message names its bug.
 func TestWorkloadsThatTestNothing(t *testing.T) {
 	for _, c := range []struct{ flags, check, want string }{
-		{"-mistake early-exit", "no_panic", "before the faults have ended"},
-		{"-mistake no-handler", "no_panic", "does not handle SIGTERM"},
-		{"-mistake idle", "no_panic", "without having exchanged data"},
+		{"-bug early-exit", "no_panic", "before the faults have ended"},
+		{"-bug no-handler", "no_panic", "does not handle SIGTERM"},
+		{"-bug idle", "no_panic", "without having exchanged data"},
 		{"-servers localhost:9", "no_panic", "without having exchanged data"},
-		{"-mistake hang", "liveness", "the workload has not exited"},
-		{"-mistake panic", "assertion", "main.main"},
+		{"-bug hang", "liveness", "the workload has not exited"},
+		{"-bug panic", "assertion", "main.main"},
 		{"-typo", "assertion", "not defined: -typo"},
 	} {
 		t.Run(c.flags, func(t *testing.T) {

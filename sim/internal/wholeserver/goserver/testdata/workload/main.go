@@ -1,5 +1,5 @@
 // Workload tests the server in ../server. It writes new keys until it receives SIGTERM, and then
-// checks that every acknowledged write can be read. The flag -mistake plants a mistake.
+// checks that every acknowledged write can be read. The flag -bug plants a bug.
 package main
 
 import (
@@ -20,7 +20,7 @@ import (
 var (
 	servers = flag.String("servers", "", "the HTTP addresses of all servers")
 	setup   = flag.Duration("setup", 0, "the time that the setup takes")
-	mistake = flag.String("mistake", "", "the name of a mistake to plant")
+	bug     = flag.String("bug", "", "the name of a bug to plant")
 )
 
 var client = http.Client{
@@ -32,22 +32,22 @@ var client = http.Client{
 func main() {
 	flag.Parse()
 	faults := context.Background()
-	if *mistake != "no-handler" {
+	if *bug != "no-handler" {
 		faults, _ = signal.NotifyContext(faults, syscall.SIGTERM, os.Interrupt)
 	}
 	time.Sleep(*setup)
 	fmt.Println("ready")
-	if *mistake == "early-exit" {
+	if *bug == "early-exit" {
 		return
 	}
 	var written []string
 	for ; faults.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		key := fmt.Sprint("w", rand.Uint32())
-		if *mistake != "idle" && send("PUT", key) == http.StatusOK {
+		if *bug != "idle" && send("PUT", key) == http.StatusOK {
 			written = append(written, key)
 		}
 	}
-	switch *mistake {
+	switch *bug {
 	case "hang":
 		fmt.Println("waiting")
 		time.Sleep(time.Hour)
