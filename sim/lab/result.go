@@ -201,8 +201,9 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	for _, c := range checks {
 		r.Checks = append(r.Checks, Verdict{c, l.checker.Status(c), l.checker.Exercised(c)})
 	}
-	if l.checker.Status(check.Assertion) == check.Violated {
-		r.Checks = append(r.Checks, Verdict{check.Assertion, check.Violated, 1})
+	if status := l.checker.Status(check.Assertion); status == check.Violated ||
+		status == check.Undecided && r.Violation == nil {
+		r.Checks = append(r.Checks, Verdict{check.Assertion, status, 1})
 	}
 	r.NemesisSpent, r.Groups = l.world.NemesisLimit(), l.groupsOf(s)
 	drawn := l.world.Faults().Len() - len(s.Cluster.Faults)

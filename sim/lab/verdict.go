@@ -64,6 +64,9 @@ func (r *Result) writeFailure(b *verdictWriter) {
 		v := &r.Excused[i]
 		b.entry("not required", "%v (%v) at %v: %s", v.Check, categoryOf(v), v.At, v.Message)
 	}
+	if slices.Contains(r.names(check.Undecided), check.Assertion.String()) {
+		b.entry("workload", "has not completed its final checks, so the run is inconclusive")
+	}
 	for _, msg := range r.ReportedUnmet() {
 		b.entry("not met", "expected %s", msg)
 	}

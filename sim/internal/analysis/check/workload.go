@@ -9,7 +9,8 @@ import (
 )
 
 // A workloadView is what the checker knows of a user's workload program. The program does its own
-// checking. Its failure violates Assertion, and if it never ends, it violates Liveness.
+// checking. Its failure violates Assertion, and if it never ends, it violates Liveness. Assertion
+// is undecided until the program exits, so such a run does not pass if Liveness is excused or off.
 type workloadView struct {
 	id         raft.ServerID // of its machine, or None if there is no workload
 	isAlone    bool          // the servers get no other requests, not even probes
@@ -24,6 +25,7 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 	v := &c.workload
 	if store := stored.StoreOf(r.Text); r.Kind == record.Started && store.IsWorkload {
 		v.id, v.isAlone = r.Server, store.IsOnlyWorkload
+		c.undecided = c.undecided.With(Assertion)
 	}
 	switch {
 	case v.id == raft.None || r.Server != v.id:
@@ -31,7 +33,7 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 	case r.Kind == record.Printed && r.Success && r.Text == stored.Terminated:
 		v.signaledAt = r.At
 	case r.Kind == record.Crashed:
-		v.hasExited = true
+		v.hasExited, c.undecided = true, c.undecided.Without(Assertion)
 	case r.Kind == record.Panicked && r.Key == stored.Workload:
 		c.failAssertion(r.Key, text.Line(r.Text))
 	case r.Kind == record.Panicked:

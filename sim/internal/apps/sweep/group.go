@@ -179,8 +179,11 @@ func (g *Group) title() string {
 }
 
 // displayUndecided returns the display text for [Line.Undecided], translating the stored names of
-// [record.Ending] values.
+// [record.Ending] values. Only a workload program leaves the check of assertions inconclusive.
 func displayUndecided(undecided string) string {
+	if undecided == check.Assertion.String() {
+		return "the workload has not completed its final checks"
+	}
 	for _, ending := range []record.Ending{record.Exhausted, record.Flooded} {
 		if undecided == ending.String() {
 			return vocabulary.Ending(ending)

@@ -88,6 +88,25 @@ func TestWorkloadsThatTestNothing(t *testing.T) {
 	}
 }
 
+// TestUnfinishedWorkloadIsInconclusive checks the runs in which liveness cannot fail.
+func TestUnfinishedWorkloadIsInconclusive(t *testing.T) {
+	const slowNetwork = "network = {latency = '100ms'}\n"
+	const keys = "workload_ready = 'never printed'"
+	for name, c := range map[string]struct{ description, scenario string }{
+		"excused":      {describeAlone(t, "", "-bug hang"), alone() + slowNetwork},
+		"off":          {describeAlone(t, "", "-bug hang"), alone() + "checks = {liveness = false}"},
+		"not signaled": {describe(t, "", workloadKeys(t, "")+keys), small() + slowNetwork},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, verdict := verdictOf(load(t, c.description, c.scenario))
+			if r.Status != lab.Undecided || !strings.Contains(verdict, "final checks") {
+				t.Errorf("want an inconclusive run, got\n%s", verdict)
+			}
+		})
+	}
+}
+
 func TestWorkloadThatDoesNotCompile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
