@@ -72,7 +72,7 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		Allows: s.template.allows, Servers: c.Servers, Clients: int(c.Clients),
 		ElectionTimeout: vtime.Duration(timeout), Duration: c.Duration, Leases: s.mayLease(),
 		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock || c.Server.IsBlackBox(),
-		MinServers: minServers(c.Server.Protocol), Whole: wholeServer(c.Server.Protocol),
+		MinServers: minServers(c.Server.Protocol), Whole: s.wholeServer(),
 		Opaque: s.isOpaque(), Fixed: s.template.fixed(c),
 	}))
 	if d.resolved.Scenario == nil { // every fragment was dropped
@@ -102,10 +102,15 @@ func minServers(protocol string) int {
 }
 
 // wholeServer returns the value of [space.Limits].Whole.
-func wholeServer(protocol string) *space.WholeServer {
-	w := capability.Named(protocol)
+func (s *Scenario) wholeServer() *space.WholeServer {
+	w := capability.Named(s.Cluster.Server.Protocol)
 	if !w.IsWholeServer() {
 		return nil
+	}
+	if s.template.allows("num_nodes") {
+		w.Resize(space.WholeClusterSize)
+	} else {
+		w.Resize(s.Cluster.Servers)
 	}
 	return &space.WholeServer{
 		Startup: vtime.Duration(w.Startup), OneJoin: w.OneJoin, SpareStartup: w.SpareStartup,

@@ -31,6 +31,10 @@ type Description struct {
 	NoFailover  bool  // the cluster may need a particular server to serve requests
 	Upgrades    bool  // there is a second version of the server
 
+	// StartDelay is the time between the first starts of consecutive servers, and JoinTime is the
+	// time that the requests to add them take. Both are in nanoseconds, and may be 0.
+	StartDelay, JoinTime int64
+
 	DiskFaults faultverb.Set // the faults of its disk that a server claims to tolerate
 
 	// Workload reports that a user's program tests the servers from a separate machine, which has
@@ -39,6 +43,23 @@ type Description struct {
 
 	// Hosts holds, by server ID, the host and port to which gets are sent, or "" for a Go client.
 	Hosts [64]string
+}
+
+// StartupOf returns the time at which the last of the given number of servers starts or joins, in
+// nanoseconds.
+func (d *Description) StartupOf(servers int) int64 {
+	if servers <= 1 {
+		return 0
+	}
+	return max(int64(servers-1)*d.StartDelay, d.JoinTime)
+}
+
+// Resize adapts Startup to the size of a scenario's cluster. Without a workload it keeps the
+// description's estimate, which is part of the trace of every saved run.
+func (d *Description) Resize(servers int) {
+	if d.Workload {
+		d.Startup = d.StartupOf(servers)
+	}
 }
 
 // A Described is the [guest.Describer] of a whole server. It carries the description, because the

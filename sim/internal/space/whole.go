@@ -24,12 +24,15 @@ type WholeServer struct {
 	Workload     bool           // a user's program tests the servers, and expects all to heal
 }
 
+// WholeClusterSize is the number of whole servers in a sample, unless the user has chosen one.
+const WholeClusterSize = 3
+
 // wholeServers samples a scenario for whole servers.
 func (s *sampler) wholeServers() {
 	s.unit = s.ElectionTimeout
 	if s.Allows("num_nodes") {
-		s.Servers = 3
-		s.set("num_nodes", "3")
+		s.Servers = WholeClusterSize
+		s.set("num_nodes", strconv.Itoa(s.Servers))
 	}
 	if s.Below(3) > 0 && s.Servers > 1 && !s.hasOnlyWorkload() {
 		s.focus = churn

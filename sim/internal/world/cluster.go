@@ -32,6 +32,7 @@ func (c *cluster) reset(config *Config) {
 		members: raft.Servers(config.Servers), nextID: raft.ServerID(config.Servers + 1),
 		blackBoxes: config.Server.IsBlackBox(), own: capability.Named(config.Server.Protocol),
 	}
+	c.own.Resize(config.Servers)
 	if c.own.Workload {
 		c.outsiders = raft.SetOf(c.nextID)
 	}

@@ -92,7 +92,13 @@ func open(path, dir string) (guest.Protocol, error) {
 
 // describe returns what the rest of the simulator needs to know of the server.
 func (s *subject) describe() (d capability.Description) {
-	d.Servers, d.ElectionTimeout, d.Startup = s.servers, int64(s.electionTimeout), s.startup()
+	const usualServers = 3
+	d.Servers, d.ElectionTimeout = s.servers, int64(s.electionTimeout)
+	d.StartDelay = s.startDelay()
+	if s.joinsByRequest() {
+		d.JoinTime = 3 * d.ElectionTimeout // an election, and then the requests
+	}
+	d.Startup = d.StartupOf(cmp.Or(s.servers, usualServers))
 	d.Deletes = s.delete.method != "" || slices.Contains(s.clientFuncs, "Delete")
 	d.StaleReads, d.EveryServer = s.staleReads, s.everyServer
 	d.OneJoin, d.SpareStartup = s.joinOnce, s.spareStartup
@@ -106,17 +112,6 @@ func (s *subject) describe() (d capability.Description) {
 		d.Hosts[i] = bindings{i: i}.expand(host)
 	}
 	return d
-}
-
-// startup returns the time at which the last server starts or joins, in nanoseconds.
-func (s *subject) startup() int64 {
-	const usualServers = 3
-	last := int64(cmp.Or(s.servers, usualServers) - 1)
-	startup := last * s.startDelay()
-	if s.joinsByRequest() && last > 0 {
-		startup = max(startup, 3*int64(s.electionTimeout)) // an election, and then the requests
-	}
-	return startup
 }
 
 // joinsByRequest reports whether the operator sends a request to add each server but the first.

@@ -116,7 +116,8 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 // firstStart returns the time before which no process of m starts.
 func (m *machine) firstStart() int64 {
 	if m.isWorkload() {
-		return m.startup() + workloadDelay
+		d := m.describe()
+		return d.StartupOf(m.names.servers) + workloadDelay
 	}
 	return int64(m.names.i-1) * m.startDelay()
 }

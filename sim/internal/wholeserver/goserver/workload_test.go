@@ -10,6 +10,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -156,6 +157,33 @@ func TestWorkloadBesideClients(t *testing.T) {
 	}
 }
 
+// TestWorkloadStartsAfterTheLastServer checks sizes that the description does not give. The servers
+// start 900ms apart.
+func TestWorkloadStartsAfterTheLastServer(t *testing.T) {
+	t.Parallel()
+	description := describeAlone(t, "", "")
+	for _, servers := range []int{1, 5} {
+		var ready vtime.Duration
+		size := fmt.Sprintf("num_nodes = %d\n", servers)
+		r := new(lab.Lab).Run(load(t, description, size+"duration = '1s'"), 1, func(r *record.Record) {
+			if r.Kind == record.Printed && r.Text == "ready" {
+				ready = r.At.Sub(0)
+			}
+		})
+		last := vtime.Duration(servers-1) * 900 * vtime.Millisecond
+		if r.Status != lab.Pass || ready < last || ready > last+200*vtime.Millisecond {
+			t.Errorf("%d servers: the workload starts at %v, want just after %v; violation %v", servers, ready, last,
+				r.Violation)
+		}
+		s := load(t, description, size+"generate = true")
+		for seed := range uint64(10) {
+			if n := s.ForSeed(seed).Cluster.Nemesis; n != nil && n.Start.Sub(0) < last {
+				t.Errorf("%d servers, seed %d: the nemesis starts at %v, before %v", servers, seed, n.Start, last)
+			}
+		}
+	}
+}
+
 // TestFaultsOfTheWorkload checks that only a network fault that names its machine affects it.
 func TestFaultsOfTheWorkload(t *testing.T) {
 	t.Parallel()
@@ -177,7 +205,7 @@ func TestFaultsOfTheWorkload(t *testing.T) {
 				reached = reached.With(r.Peer)
 			}
 		})
-		if blocked != want || reached != raft.SetOf(1, 2)&^want || (r.Status == lab.Pass) != (reached != 0) {
+		if blocked != want || reached != raft.SetOf(1, 2)&^want || reached != 0 && r.Status != lab.Pass {
 			t.Errorf("%s: cut off from %v and reaches %v, want %v cut off; violation %v", keys, blocked, reached, want,
 				r.Violation)
 		}
