@@ -84,9 +84,3 @@ func (s *sampler) separateWorkload(earliest vtime.Duration) {
 func (s *sampler) momentAfter(earliest vtime.Duration) vtime.Duration {
 	return earliest + (s.Duration-earliest)*vtime.Duration(s.between(1, 15))/16
 }
-
-// hasOnlyWorkload reports whether a workload program is the only client. The pattern churn would
-// then never begin, because it follows the simulator's own clients.
-func (s *sampler) hasOnlyWorkload() bool {
-	return s.Whole.Workload && s.Clients == 0 && !s.Allows("num_clients")
-}

@@ -34,7 +34,7 @@ func (s *sampler) wholeServers() {
 		s.Servers = WholeClusterSize
 		s.set("num_nodes", strconv.Itoa(s.Servers))
 	}
-	if s.Below(3) > 0 && s.Servers > 1 && !s.hasOnlyWorkload() {
+	if s.Below(3) > 0 && s.Servers > 1 {
 		s.focus = churn
 	}
 	if n := oneOf(s, 2, 3, 4); s.Allows("num_clients") {

@@ -75,6 +75,9 @@ func (e *workloadEvidence) onProbe(event *clientEvent) {
 		e.stage = workloadRunning
 		e.world.processes.start(e.id, raft.Membership{})
 		e.world.processes.finishStart(s)
+		if e.audit == nil {
+			e.world.clients.start() // there are none, but [World.followLeaders] waits for them
+		}
 	default:
 		e.stage = workloadChecking
 		e.phase.end = max(e.phase.end, e.recorder.Now().Add(e.config.settleLimit()))

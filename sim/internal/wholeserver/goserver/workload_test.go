@@ -249,6 +249,27 @@ func TestStressWithAWorkload(t *testing.T) {
 	}
 }
 
+// TestChurnWithOnlyAWorkload checks that stress samples the pattern, and that it reacts to a
+// leader. The timer of the nemesis would expire only after the run.
+func TestChurnWithOnlyAWorkload(t *testing.T) {
+	t.Parallel()
+	description := describeAlone(t, "", "")
+	s, churning := load(t, description, "generate = true"), 0
+	for seed := range uint64(30) {
+		if n := s.ForSeed(seed).Cluster.Nemesis; n != nil && n.Kinds[fault.Churn] > 0 {
+			churning++
+		}
+	}
+	if churning < 10 {
+		t.Errorf("%d of 30 seeds use churn", churning)
+	}
+	const nemesis = "nemesis = {every = '1h', lasts = '300ms', kinds = {churn = 1}}"
+	r := new(lab.Lab).Run(load(t, description, "num_nodes = 3\nduration = '3s'\n"+nemesis), 1, nil)
+	if r.Status != lab.Pass || r.Struck.Began == 0 {
+		t.Errorf("status %v after %d faults, want a pass after some", r.Status, r.Struck.Began)
+	}
+}
+
 func TestShrinkWithAWorkload(t *testing.T) {
 	t.Parallel()
 	text := alone(`{do = "cut", at = "1s", link = {between = ["n2", "n3"]}, for = "1s"}`, latePowerLoss)
