@@ -123,7 +123,10 @@ func (d *diskDamage) injectIfAllowed(do record.Verb, id raft.ServerID) {
 	}
 }
 
-// isAllowed reports whether a server's disk may be damaged now.
+// isAllowed reports whether a machine's disk may be damaged now.
 func (d *diskDamage) isAllowed(id raft.ServerID) bool {
-	return !d.phase.healed && !d.phase.halted && d.expendable(raft.SetOf(id)) != 0
+	if d.phase.healed || d.phase.halted || d.cluster.outsiders.Has(id) {
+		return false
+	}
+	return d.expendable(raft.SetOf(id)) != 0
 }

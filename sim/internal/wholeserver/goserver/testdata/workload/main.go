@@ -20,6 +20,7 @@ import (
 var (
 	servers = flag.String("servers", "", "the HTTP addresses of all servers")
 	setup   = flag.Duration("setup", 0, "the time that the setup takes")
+	journal = flag.String("journal", "", "the name of a file to create and sync during the setup")
 	bug     = flag.String("bug", "", "the name of a bug to plant")
 )
 
@@ -36,6 +37,9 @@ func main() {
 		faults, _ = signal.NotifyContext(faults, syscall.SIGTERM, os.Interrupt)
 	}
 	time.Sleep(*setup)
+	if *journal != "" {
+		createJournal()
+	}
 	fmt.Println("ready")
 	if *bug == "early-exit" {
 		return
@@ -58,6 +62,16 @@ func main() {
 		check(key)
 	}
 	fmt.Println("checked", len(written), "writes")
+}
+
+func createJournal() {
+	f, err := os.OpenFile(*journal, os.O_CREATE|os.O_WRONLY|os.O_SYNC, 0o666)
+	if err == nil {
+		_, err = f.WriteString("started\n")
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 func check(key string) {
