@@ -300,7 +300,9 @@ func readGroups(r *toml.Reader, n *toml.Node) (list []raft.ServerSet, valid bool
 	valid = true
 	for _, c := range n.Children {
 		group, ok := readGroup(r, c)
-		if ok && !r.SkipCrossChecks && group == everyone && !stateOf(r).hasWorkload {
+		// With a workload, another group may separate its machine from some of the servers.
+		mayOverlap := stateOf(r).hasWorkload && len(n.Children) > 1
+		if ok && !r.SkipCrossChecks && group == everyone && !mayOverlap {
 			ok = r.Reject(c, "this group contains every server, so nothing is partitioned")
 		}
 		valid = valid && ok

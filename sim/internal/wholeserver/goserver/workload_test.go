@@ -212,6 +212,7 @@ func TestFaultsOfTheWorkload(t *testing.T) {
 	}
 	for _, text := range []string{
 		alone(`{do = "crash", at = "1s", node = "n3"}`), alone(`{do = "isolate", at = "1s", node = "n4"}`),
+		alone(`{do = "partition", at = "1s", groups = [["n1", "n2"]]}`),
 		alone() + "settle = 'off'", alone() + "num_clients = 2", "num_nodes = 63",
 	} {
 		if _, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q\n%s", description, text)); err == nil {
