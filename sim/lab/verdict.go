@@ -94,7 +94,7 @@ func (r *Result) writeSummary(b *verdictWriter) {
 	b.entries("groups", r.Groups.summary())
 	ending := vocabulary.Ending(r.Ending)
 	if r.postmortem != nil && r.postmortem.HasWorkloadFailed() {
-		ending = "the workload failed"
+		ending = vocabulary.WorkloadFailed
 	}
 	b.entry("simulated", "%s, %s, %s; %s", formatDuration(r.Simulated),
 		text.Count(r.Events, "event"), text.Count(r.Messages, "message"), ending)

@@ -215,6 +215,9 @@ func scan(text, format string) (args []string, ok bool) {
 // that scan spends on a malformed trace.
 const argumentMax = 1 << 10
 
+// WorkloadFailed replaces the text of [Ending] if a workload program has ended the run.
+const WorkloadFailed = "the workload failed"
+
 // Ending returns the display text for the reason why a run ended.
 func Ending(e record.Ending) string {
 	switch e {

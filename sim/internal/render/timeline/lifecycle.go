@@ -170,7 +170,7 @@ func (s *Printer) onRun(r *record.Record) {
 	if r.Kind == record.Finished {
 		s.printLinks()
 		s.markViolations()
-		line := clusterRow("end", endingText(r))
+		line := clusterRow("end", s.endingText(r))
 		if r.Ending == record.Broken || r.Ending == record.Stuck || r.Ending == record.Stormed {
 			line = line.alert()
 		}
@@ -206,8 +206,11 @@ func (s *Printer) onPanicked(r *record.Record) {
 	s.print(line.alert())
 }
 
-func endingText(r *record.Record) string {
+func (s *Printer) endingText(r *record.Record) string {
 	text := "the run ends: " + textOf(r)
+	if s.box.whole.hasWorkloadFailed {
+		text = "the run ends: " + vocabulary.WorkloadFailed
+	}
 	switch r.Count {
 	case 0:
 		return text

@@ -24,6 +24,9 @@ type wholeServers struct {
 	lastCall  map[uint8]record.Record  // by server, its last Written record
 	runs      [raft.MaxServers + 1]outputRun
 
+	workload          raft.ServerID // the machine of a workload program, or None
+	hasWorkloadFailed bool
+
 	quietFrom vtime.Time // when the servers' lines end, or 0 before healing
 	isQuiet   bool       // that time has passed
 }
@@ -51,6 +54,9 @@ const recoveryShown = 15 * vtime.Second
 // observeWhole processes r if it needs special handling, and reports whether it did.
 func (s *Printer) observeWhole(r *record.Record) bool {
 	w := &s.box.whole
+	if r.Kind == record.Panicked {
+		w.hasWorkloadFailed = w.workload != raft.None && r.Server == w.workload
+	}
 	switch {
 	case r.Kind == record.Healed:
 		w.quietFrom, s.box.probed = r.At.Add(recoveryShown), true
@@ -60,6 +66,7 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 	case r.Kind == record.Written:
 		w.lastCall[uint8(r.Server)] = *r
 	case r.Kind == record.Started && stored.StoreOf(r.Text).IsWorkload:
+		w.workload = r.Server
 		s.printWhole(r, "is the machine of the workload", false)
 	case r.Kind == record.Panicked && r.Key != "" && r.Key != stored.Workload:
 		s.printWhole(r, "fails the assertion "+outputText(r.Key+" "+r.Text), true)

@@ -44,6 +44,41 @@ expect = {min_answered_ratio = 0}`, path))
 	return s
 }
 
+// TestReportOfAWorkload checks a run in which a workload is the only client, and finds a lost write.
+func TestReportOfAWorkload(t *testing.T) {
+	tab := chromium.Open(t)
+	dir, err := filepath.Abs("../../wholeserver/goserver/testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
+	description := filepath.Join(t.TempDir(), "workload.toml")
+	text := fmt.Appendf(nil, `package = %q
+args = "-bug no-sync -members localhost:8001"
+workload = %q
+workload_args = "-servers localhost:8001"`, filepath.Join(dir, "server"), filepath.Join(dir, "workload"))
+	if err := os.WriteFile(description, text, 0o666); err != nil {
+		t.Fatal(err)
+	}
+	s, err := scenario.Parse("lost.toml", fmt.Appendf(nil, `protocol = %q
+num_nodes = 1
+duration = "1s"
+fault = [{do = "power_loss", at = "500ms", node = "n1", for = "100ms"}]`, description))
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, _ := pageOfScenario(t, s, 1, 0)
+	tab.Visit(path, "")
+	shown := chromium.Eval[string](tab, "(page.draw(), document.body.innerText)")
+	for phrase, want := range map[string]bool{
+		"n2 (workload)": true, "; the workload failed": true, "the run ends: the workload failed": true,
+		"Requests for key": false,
+	} {
+		if strings.Contains(shown, phrase) != want {
+			t.Errorf("the page shows %q: %v, want %v\n%s", phrase, !want, want, shown)
+		}
+	}
+}
+
 func TestReportOfStaleRead(t *testing.T) {
 	tab := chromium.Open(t)
 	path, result := pageOfScenario(t, staleServer(t), 1, 0)

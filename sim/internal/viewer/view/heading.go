@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
@@ -43,13 +44,16 @@ func (v *View) Heading() Heading {
 	r := v.result
 	var verdict strings.Builder
 	_ = r.WriteVerdict(&verdict, 0) // writes to memory
-	simulated := vocabulary.Duration(r.Simulated)
+	simulated, ending := vocabulary.Duration(r.Simulated), vocabulary.Ending(r.Ending)
+	if r.Violation != nil && r.Violation.Assertion == stored.Workload {
+		ending = vocabulary.WorkloadFailed
+	}
 	return Heading{
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
 		Status: string(r.Status), Verdict: verdictOf(r),
 		Numbers: fmt.Sprintf("%s, %s; %s in %s; %v", text.Count(uint64(r.Nodes), "server"),
 			text.Count(uint64(r.Clients), "client"), text.Count(r.Events, "event"),
-			simulated, vocabulary.Ending(r.Ending)),
+			simulated, ending),
 		Part: v.part(), Violation: v.violation(), Unmet: unmet(r),
 		Trace: r.Hash.String(), Words: verdict.String(),
 	}

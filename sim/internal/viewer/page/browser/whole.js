@@ -21,6 +21,7 @@ class KeyHistory {
       this.byKey.get(key).push(request);
     }
     const keys = [...this.byKey.keys()].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+    document.body.classList.toggle("no-requests", keys.length === 0); // as with only a workload
     $("key").replaceChildren(...keys.map(key => new Option(key)));
     $("key").value = this.firstKey();
     $("key").onchange = () => page.changed();
@@ -82,6 +83,7 @@ const withoutPadding = value => value.replace(/^(c\d+-\d+)\.+…?$/, "$1");
 class Output {
   static linesMax = 200;
   static shortRead = "gets a short TCP read: "; // stored.ShortRead
+  static workload = "workload"; // stored.Workload, with which stored.OnlyWorkload begins
 
   constructor(run, section) {
     this.run = run;
@@ -90,8 +92,12 @@ class Output {
       if (r.success && r.text?.startsWith(Output.shortRead)) continue; // it would displace the server's own lines
       if (["printed", "crashed", "restarted", "paused", "resumed"].includes(r.kind)) this.lines.get(r.server)?.push(r);
     }
+    const startsWorkload = r => r.kind === "started" && r.text?.startsWith(Output.workload);
+    const workload = run.records.find(startsWorkload)?.server;
+    const title = name => name === workload ? `${name} (workload)` : name;
     section.innerHTML = run.names.map(name =>
-      `<div data-server="${name}"><h2>${name} <span></span></h2><pre tabindex="0"></pre></div>`).join("");
+      `<div data-server="${name}"><h2>${title(name)} <span></span></h2>` +
+      `<pre tabindex="0"></pre></div>`).join("");
     this.boxes = new Map([...section.children].map(box => [box.dataset.server, box]));
   }
 
