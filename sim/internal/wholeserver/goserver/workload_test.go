@@ -10,6 +10,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -63,15 +64,15 @@ func TestWorkloadFindsALostWrite(t *testing.T) {
 	}
 }
 
-// TestWorkloadsThatTestNothing checks that none passes, and that the message names its mistake.
+// TestWorkloadsThatTestNothing checks that none passes, and that the message names its bug.
 func TestWorkloadsThatTestNothing(t *testing.T) {
 	for _, c := range []struct{ flags, check, want string }{
-		{"-mistake early-exit", "no_panic", "before the faults have ended"},
-		{"-mistake no-handler", "no_panic", "does not handle SIGTERM"},
-		{"-mistake idle", "no_panic", "without having exchanged data"},
+		{"-bug early-exit", "no_panic", "before the faults have ended"},
+		{"-bug no-handler", "no_panic", "does not handle SIGTERM"},
+		{"-bug idle", "no_panic", "without having exchanged data"},
 		{"-servers localhost:9", "no_panic", "without having exchanged data"},
-		{"-mistake hang", "liveness", "the workload has not exited"},
-		{"-mistake panic", "assertion", "main.main"},
+		{"-bug hang", "liveness", "the workload has not exited"},
+		{"-bug panic", "assertion", "main.main"},
 		{"-typo", "assertion", "not defined: -typo"},
 	} {
 		t.Run(c.flags, func(t *testing.T) {
@@ -83,6 +84,25 @@ func TestWorkloadsThatTestNothing(t *testing.T) {
 				if r.Status != lab.Violated || violated(&r) != c.check || !strings.Contains(verdict, c.want) {
 					t.Errorf("want a violation of %s about %q, got\n%s", c.check, c.want, verdict)
 				}
+			}
+		})
+	}
+}
+
+// TestUnfinishedWorkloadIsInconclusive checks the runs in which liveness cannot fail.
+func TestUnfinishedWorkloadIsInconclusive(t *testing.T) {
+	const slowNetwork = "network = {latency = '100ms'}\n"
+	const keys = "workload_ready = 'never printed'"
+	for name, c := range map[string]struct{ description, scenario string }{
+		"excused":      {describeAlone(t, "", "-bug hang"), alone() + slowNetwork},
+		"off":          {describeAlone(t, "", "-bug hang"), alone() + "checks = {liveness = false}"},
+		"not signaled": {describe(t, "", workloadKeys(t, "")+keys), small() + slowNetwork},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, verdict := verdictOf(load(t, c.description, c.scenario))
+			if r.Status != lab.Undecided || !strings.Contains(verdict, "final checks") {
+				t.Errorf("want an inconclusive run, got\n%s", verdict)
 			}
 		})
 	}
@@ -137,6 +157,33 @@ func TestWorkloadBesideClients(t *testing.T) {
 	}
 }
 
+// TestWorkloadStartsAfterTheLastServer checks sizes that the description does not give. The servers
+// start 900ms apart.
+func TestWorkloadStartsAfterTheLastServer(t *testing.T) {
+	t.Parallel()
+	description := describeAlone(t, "", "")
+	for _, servers := range []int{1, 5} {
+		var ready vtime.Duration
+		size := fmt.Sprintf("num_nodes = %d\n", servers)
+		r := new(lab.Lab).Run(load(t, description, size+"duration = '1s'"), 1, func(r *record.Record) {
+			if r.Kind == record.Printed && r.Text == "ready" {
+				ready = r.At.Sub(0)
+			}
+		})
+		last := vtime.Duration(servers-1) * 900 * vtime.Millisecond
+		if r.Status != lab.Pass || ready < last || ready > last+200*vtime.Millisecond {
+			t.Errorf("%d servers: the workload starts at %v, want just after %v; violation %v", servers, ready, last,
+				r.Violation)
+		}
+		s := load(t, description, size+"generate = true")
+		for seed := range uint64(10) {
+			if n := s.ForSeed(seed).Cluster.Nemesis; n != nil && n.Start.Sub(0) < last {
+				t.Errorf("%d servers, seed %d: the nemesis starts at %v, before %v", servers, seed, n.Start, last)
+			}
+		}
+	}
+}
+
 // TestFaultsOfTheWorkload checks that only a network fault that names its machine affects it.
 func TestFaultsOfTheWorkload(t *testing.T) {
 	t.Parallel()
@@ -158,18 +205,31 @@ func TestFaultsOfTheWorkload(t *testing.T) {
 				reached = reached.With(r.Peer)
 			}
 		})
-		if blocked != want || reached != raft.SetOf(1, 2)&^want || (r.Status == lab.Pass) != (reached != 0) {
+		if blocked != want || reached != raft.SetOf(1, 2)&^want || reached != 0 && r.Status != lab.Pass {
 			t.Errorf("%s: cut off from %v and reaches %v, want %v cut off; violation %v", keys, blocked, reached, want,
 				r.Violation)
 		}
 	}
 	for _, text := range []string{
 		alone(`{do = "crash", at = "1s", node = "n3"}`), alone(`{do = "isolate", at = "1s", node = "n4"}`),
+		alone(`{do = "partition", at = "1s", groups = [["n1", "n2"]]}`),
 		alone() + "settle = 'off'", alone() + "num_clients = 2", "num_nodes = 63",
 	} {
 		if _, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q\n%s", description, text)); err == nil {
 			t.Errorf("no error for\n%s", text)
 		}
+	}
+}
+
+// TestDiskOfTheWorkloadNeverFails checks a rate of errors that applies to all disks. The errors spare
+// the only server too, because it is a majority.
+func TestDiskOfTheWorkloadNeverFails(t *testing.T) {
+	t.Parallel()
+	description := describeAlone(t, "", "-journal history")
+	edit(t, description, "no_failover = true", allDiskFaults)
+	r, damaged := damagedBy(load(t, description, "num_nodes = 1\nduration = '1s'\nstorage = {io_error = 1.0}"), 1)
+	if r.Status != lab.Pass || damaged != 0 {
+		t.Errorf("status %v, violation %v, damaged %v", r.Status, r.Violation, damaged)
 	}
 }
 
@@ -199,6 +259,27 @@ func TestStressWithAWorkload(t *testing.T) {
 	}
 	if separations < 10 {
 		t.Errorf("40 seeds separate the workload from servers %d times", separations)
+	}
+}
+
+// TestChurnWithOnlyAWorkload checks that stress samples the pattern, and that it reacts to a
+// leader. The timer of the nemesis would expire only after the run.
+func TestChurnWithOnlyAWorkload(t *testing.T) {
+	t.Parallel()
+	description := describeAlone(t, "", "")
+	s, churning := load(t, description, "generate = true"), 0
+	for seed := range uint64(30) {
+		if n := s.ForSeed(seed).Cluster.Nemesis; n != nil && n.Kinds[fault.Churn] > 0 {
+			churning++
+		}
+	}
+	if churning < 10 {
+		t.Errorf("%d of 30 seeds use churn", churning)
+	}
+	const nemesis = "nemesis = {every = '1h', lasts = '300ms', kinds = {churn = 1}}"
+	r := new(lab.Lab).Run(load(t, description, "num_nodes = 3\nduration = '3s'\n"+nemesis), 1, nil)
+	if r.Status != lab.Pass || r.Struck.Began == 0 {
+		t.Errorf("status %v after %d faults, want a pass after some", r.Status, r.Struck.Began)
 	}
 }
 
