@@ -164,7 +164,13 @@ func (c *Config) snapshotBytes() uint64 {
 	if c.Client.Retry > 0 {
 		keys += uint64(max(c.Server.Store.SessionsMax, 1))
 	}
-	return keys * (uint64(c.Client.ValueSize.Usual()) + framing)
+	size := keys * (uint64(c.Client.ValueSize.Usual()) + framing)
+	for _, key := range c.Client.Keys {
+		if len(key) > framing/2 { // the framing covers a short key
+			size += uint64(len(key))
+		}
+	}
+	return size
 }
 
 // minOf returns the smallest value that a setting can take. It returns the lower bound of r if that

@@ -159,3 +159,12 @@ func TestExcuse(t *testing.T) {
 		golden.Printf(t, "%s\n\t%s", test.name, got.Why)
 	}
 }
+
+func TestSnapshotBytesCountLongKeys(t *testing.T) {
+	bytesWith := func(key string) uint64 {
+		return fixedLatency(func(c *Config) { c.Client.Keys = []string{"a", key} }).snapshotBytes()
+	}
+	if got, want := bytesWith(strings.Repeat("k", 1000)), bytesWith("b")+1000; got != want {
+		t.Errorf("a snapshot with a key of 1,000 bytes has at most %d bytes, want %d", got, want)
+	}
+}
