@@ -54,13 +54,8 @@ func (d *Description) StartupOf(servers int) int64 {
 	return max(int64(servers-1)*d.StartDelay, d.JoinTime)
 }
 
-// Resize adapts Startup to the size of a scenario's cluster. Without a workload it keeps the
-// description's estimate, which is part of the trace of every saved run.
-func (d *Description) Resize(servers int) {
-	if d.Workload {
-		d.Startup = d.StartupOf(servers)
-	}
-}
+// Resize adapts Startup to the size of a scenario's cluster.
+func (d *Description) Resize(servers int) { d.Startup = d.StartupOf(servers) }
 
 // A Described is the [guest.Describer] of a whole server. It carries the description, because the
 // exported [guest.WholeServer] gains no fields.
