@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"text/template"
@@ -210,17 +209,17 @@ func TestStressRate(t *testing.T) {
 	}
 }
 
-// TestHeadline checks the README's claim about validation against the last two rounds in the manual.
+// TestHeadline checks that the README gives the detection rates of the manual.
 func TestHeadline(t *testing.T) {
-	read := func(name string) string { return readPage(t, name) }
-	const bugsPerRound = 30
-	detected, total := 0, 0
-	for _, row := range regexp.MustCompile(`(?m)^\| [34] \| \d+ \| (\d+) \|$`).FindAllStringSubmatch(
-		read("sim/docs/validation.md"), -1) {
-		n, _ := strconv.Atoi(row[1])
-		detected, total = detected+n, total+bugsPerRound
+	readme := strings.Join(strings.Fields(readPage(t, "README.md")), " ")
+	rows := regexp.MustCompile(`(?m)\| (\d+ of \d+) \| [\d.]+s \|$`).FindAllStringSubmatch(
+		readPage(t, "sim/docs/validation.md"), -1)
+	if len(rows) == 0 {
+		t.Error("validation.md has no table of detection rates")
 	}
-	if want := fmt.Sprintf(" %d of %d ", detected, total); total == 0 || !strings.Contains(read("README.md"), want) {
-		t.Errorf("README.md does not claim%sbugs", want)
+	for _, row := range rows {
+		if !strings.Contains(readme, " "+row[1]+" ") {
+			t.Errorf("README.md does not give the rate %s", row[1])
+		}
 	}
 }
