@@ -26,6 +26,7 @@ type wholeChecker struct {
 	noFailover       bool // see [Checker.AllowFixedRoles]
 
 	damaged raft.ServerSet // the servers whose disks have failed, which need not recover
+	isSetUp bool           // a probe has succeeded; until then, the cluster may need every server
 
 	workload workloadView
 
@@ -126,7 +127,8 @@ func (c *wholeChecker) damageWaiver() string {
 			failed = failed.With(id)
 		}
 	}
-	if failed == 0 || !c.noFailover && 2*(c.core&^failed).Len() > c.started.Len() {
+	needsAll := c.noFailover || !c.isSetUp && !c.workload.isAlone
+	if failed == 0 || !needsAll && 2*(c.core&^failed).Len() > c.started.Len() {
 		return ""
 	}
 	return fmt.Sprintf("the cluster may need a server whose disk is damaged (%v)", failed)
@@ -182,6 +184,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	if !r.Outcome.Answered() {
 		m.failure = r.Text
 	}
+	c.isSetUp = c.isSetUp || r.Outcome.Answered()
 	switch {
 	case !r.Outcome.Answered() || req.Key != stored.ProbeKey:
 	case req.Action == record.Get:

@@ -108,6 +108,18 @@ func TestADamagedMinorityMustNotStopTheCluster(t *testing.T) {
 	}
 }
 
+// TestSetupMayNeedADamagedServer checks a cluster that never acknowledges its first write.
+func TestSetupMayNeedADamagedServer(t *testing.T) {
+	t.Parallel()
+	description := describe(t, "", allDiskFaults+"written = 'never'")
+	edit(t, description, "no_failover = true", "")
+	text := three(`{do = "rot", at = "3s", node = "n2"}, {do = "crash", at = "3s", node = "n2", for = "1ms"}`)
+	r, damaged := damagedBy(load(t, description, text), 1)
+	if r.Violation != nil || len(r.Excused) != 1 || damaged != raft.SetOf(2) {
+		t.Errorf("violation %v, excused %v, damaged %v; want liveness excused", r.Violation, r.Excused, damaged)
+	}
+}
+
 func TestStressDamagesAMinorityAsClaimed(t *testing.T) {
 	s := load(t, describe(t, "", "disk_faults = ['rot', 'disk_full']"), "generate = true")
 	var all faultverb.Set
