@@ -54,8 +54,8 @@ func (d *Description) StartupOf(servers int) int64 {
 	return max(int64(servers-1)*d.StartDelay, d.JoinTime)
 }
 
-// Resize adapts Startup to the size of a scenario's cluster.
-func (d *Description) Resize(servers int) { d.Startup = d.StartupOf(servers) }
+// Resize extends Startup if a scenario's cluster is larger than the description assumes.
+func (d *Description) Resize(servers int) { d.Startup = max(d.Startup, d.StartupOf(servers)) }
 
 // A Described is the [guest.Describer] of a whole server. It carries the description, because the
 // exported [guest.WholeServer] gains no fields.
