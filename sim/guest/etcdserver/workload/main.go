@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -23,6 +24,7 @@ import (
 )
 
 var endpoints = flag.String("endpoints", "localhost:2379", "the servers, separated by commas")
+var mayFail = flag.Int("may-fail", 0, "the number of servers that may stay down permanently")
 
 // By default, each feature is off in many runs, so that one bug does not hide the others.
 var (
@@ -75,6 +77,9 @@ func main() {
 	repeat(400*time.Millisecond, time.Second, compact)
 	wg.Wait()
 
+	if *mayFail > 0 {
+		dropFailedServers()
+	}
 	compareServers()
 	log.Printf("%d revisions, %d watched events", len(known.events), known.watched)
 }
@@ -217,6 +222,22 @@ func checkWatch(response *etcd.WatchResponse, next *int64) string {
 	return ""
 }
 
+// dropFailedServers waits until at most mayFail servers serve no reads, and removes their clients.
+func dropFailedServers() {
+	const minAttempts = 2
+	failed := slices.Clone(clients)
+	for i := 0; len(failed) > *mayFail || len(failed) > 0 && i < minAttempts; i++ {
+		time.Sleep(time.Second)
+		failed = slices.DeleteFunc(failed, func(c *etcd.Client) bool {
+			_, err := readAll(c)
+			return err == nil
+		})
+	}
+	clients = slices.DeleteFunc(clients, func(c *etcd.Client) bool {
+		return slices.Contains(failed, c)
+	})
+}
+
 // compareServers checks that all servers have the same keys and revision. A write that has timed
 // out may take effect between the reads, so only a lasting difference counts.
 func compareServers() {
@@ -242,11 +263,8 @@ func compareServers() {
 func stateOf(c *etcd.Client) string {
 	for ; ; time.Sleep(time.Second) {
 		latest, _ := revisions()
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		response, err := c.Get(ctx, "", etcd.WithPrefix())
-		cancel()
+		response, err := readAll(c)
 		if err != nil {
-			log.Printf("cannot read from %v: %v", c.Endpoints(), err)
 			continue
 		}
 		if response.Header.Revision < latest {
@@ -259,4 +277,15 @@ func stateOf(c *etcd.Client) string {
 		}
 		return state
 	}
+}
+
+// readAll makes one attempt to read all keys from a server, and logs a failure.
+func readAll(c *etcd.Client) (*etcd.GetResponse, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	response, err := c.Get(ctx, "", etcd.WithPrefix())
+	if err != nil {
+		log.Printf("cannot read from %v: %v", c.Endpoints(), err)
+	}
+	return response, err
 }
