@@ -43,6 +43,7 @@ var pinned = map[string]string{
 	"Terminated":           "receives SIGTERM",
 	"Reaches":              "reaches the assertion ",
 	"ShortRead":            "gets a short TCP read: ",
+	"NotImplemented":       "gets ENOSYS from ",
 	"NotServing":           "not serving: ",
 	"FileWrite":            "write",
 	"SegmentData":          "data",
