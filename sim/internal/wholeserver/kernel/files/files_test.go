@@ -214,12 +214,17 @@ func TestShortAppend(t *testing.T) {
 		f.write("f", "ab")
 	}
 	for fate, want := range map[Fate][]string{
-		Lost: {"/f=old"}, Kept: {"/f=oldab"}, Torn: {"/f=old", "/f=old\x00\x00", "/f=olda\x00"},
+		Lost: {"/f=old"}, Kept: {"/f=oldab"}, Torn: {"/f=old", "/f=old\x00\x00"},
 		Reordered: {"/f=old", "/f=old\x00\x00", "/f=oldab"},
 	} {
 		if got := outcomes(fate, prepare); !slices.Equal(got, want) {
 			t.Errorf("fate %d can leave %q, want %q", fate, got, want)
 		}
+	}
+	// Only the writeback of an earlier append can catch a later one halfway.
+	got := outcomes(Torn, func(f *fixture) { prepare(f); f.write("f", "cd") })
+	if !slices.Contains(got, "/f=oldabc\x00") || slices.Contains(got, "/f=olda\x00\x00\x00") {
+		t.Errorf("two appends can leave %q, want a part of only the second", got)
 	}
 }
 

@@ -95,8 +95,9 @@ func (s *System) loseWrites(n *Node, fate Fate, random func(n int) int) []string
 		s.persist(n, whole)
 	case Torn:
 		whole = random(count)
+		earlier := slices.Clone(n.unsynced[:whole])
 		s.persist(n, whole)
-		how = n.tear(random)
+		how = n.tear(earlier, random)
 	case Reordered:
 		whole, how = n.reorder(random), ", in whole or in part"
 		if n.current.size > n.durable.size && random(2) == 0 {
@@ -120,8 +121,9 @@ func (w *write) sectors() (parts []write) {
 	return parts
 }
 
-// tear makes a part of the first unsynced write durable, and describes the result.
-func (n *Node) tear(random func(n int) int) (how string) {
+// tear makes a part of the first unsynced write durable, and describes the result. The argument
+// earlier holds the writes before it that were not synced either.
+func (n *Node) tear(earlier []write, random func(n int) int) (how string) {
 	w := &n.unsynced[0]
 	if w.data == nil {
 		return ""
@@ -131,9 +133,14 @@ func (n *Node) tear(random func(n int) int) (how string) {
 	end, size := first.offset, n.sizeAfter(1+random(len(n.unsynced)))
 	grows := size > n.durable.size && random(2) == 0
 	// Linux does not lock a page while the disk reads it, so the disk can see a part of an append.
-	// The size that it later records covers the whole append.
+	// The size that it later records covers the whole append. The disk reads the page at that
+	// moment only if an earlier write has made it dirty.
 	if grows && first.offset >= n.durable.size {
-		end += int64(random(2) * random(len(first.data)))
+		part, page := random(2)*random(len(first.data)), first.offset-first.offset%PageSize
+		dirties := func(w write) bool { return w.data != nil && w.end() > page }
+		if slices.ContainsFunc(earlier, dirties) {
+			end += int64(part)
+		}
 	}
 	if kept := w.within(0, end); len(kept.data) > 0 {
 		n.save(&kept)
