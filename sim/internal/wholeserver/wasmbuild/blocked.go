@@ -59,7 +59,7 @@ func (b *builder) explainBlocked() error {
 		}
 	}
 	if len(problems) > 1 {
-		heading := fmt.Errorf("%d packages block the build:", len(problems))
+		heading := fmt.Errorf("%d packages block the build", len(problems))
 		problems = slices.Insert(problems, 0, heading)
 	}
 	for _, p := range b.usingCgo(unchecked...) {
