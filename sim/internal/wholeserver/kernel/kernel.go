@@ -23,6 +23,7 @@
 //	lock.go        advisory locks
 //	mapping.go     files that are mapped into memory
 //	socket.go      calls on sockets, which package tcp implements
+//	datagram.go    calls on UDP sockets
 package kernel
 
 import (

@@ -52,7 +52,7 @@ func (m *meter) onWrite(d descriptor) {
 	switch d := d.(type) {
 	case terminal, nullDevice:
 		return
-	case *file:
+	case *file, datagramSocket:
 		m.silent = 0
 	case socket:
 		if !d.IsLocal() {

@@ -15,6 +15,9 @@ func socketCalls() map[string]Function {
 		"address":       (*Process).address,
 		"linger":        (*Process).linger,
 		"sock_shutdown": (*Process).shutdown,
+		"open_datagram": (*Process).openDatagram,
+		"send_to":       (*Process).sendTo,
+		"receive_from":  (*Process).receiveFrom,
 	}
 }
 
@@ -111,6 +114,11 @@ func (p *Process) address(a []uint64) errno {
 	case listener:
 		address = d.Address
 	case socket:
+		address = d.Local
+		if isRemote {
+			address = d.Remote
+		}
+	case datagramSocket:
 		address = d.Local
 		if isRemote {
 			address = d.Remote

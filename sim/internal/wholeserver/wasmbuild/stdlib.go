@@ -10,6 +10,7 @@ import (
 // additions maps the files that are added to the standard library to their sources in overlay.
 var additions = map[string]string{
 	"net/sim.go":             "net",
+	"net/sim_udp.go":         "net_udp",
 	"os/sim.go":              "os",
 	"syscall/sim_errors.go":  "syscall_errors",
 	"os/signal/sim.go":       "signal",

@@ -23,6 +23,9 @@ const (
 
 func isLoopback(ip uint32) bool { return ip>>24 == Localhost>>24 }
 
+// orLocalhost returns the address that a destination stands for.
+func (a Address) orLocalhost() Address { return Address{cmp.Or(a.IP, Localhost), a.Port} }
+
 // The range of ephemeral ports, as in Linux's net.ipv4.ip_local_port_range.
 const firstPort, portCount = 32768, 28232
 
@@ -74,6 +77,7 @@ type Listener struct {
 	Address Address
 	stack   *Stack
 	queue   []*Conn
+	socket  *DatagramSocket // the UDP socket that the listener stands for, or nil
 }
 
 // queueMax is the number of connections that may wait to be accepted, as in Linux's

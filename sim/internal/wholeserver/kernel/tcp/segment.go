@@ -25,6 +25,7 @@ const (
 	window // the receiver has read another windowStep bytes
 	reset
 	probe
+	datagram // of UDP; the data begins with the addresses of both ends
 )
 
 // isSequenced reports whether g is part of the stream, and is retransmitted if it is lost.
@@ -40,7 +41,7 @@ func (g *segment) provokesReset() bool {
 func (g *segment) name() string {
 	return [...]string{
 		connect: "SYN", accept: "SYN-ACK", data: "data", finish: "FIN", abort: "RST",
-		window: "window", reset: "RST", probe: "keep-alive",
+		window: "window", reset: "RST", probe: "keep-alive", datagram: "UDP",
 	}[g.kind]
 }
 
@@ -64,7 +65,9 @@ func decode(message string) segment {
 
 func word(s string) uint32 { return binary.LittleEndian.Uint32([]byte(s[:4])) }
 
-// addresses returns the data of a request to connect.
+const addressesSize = 16
+
+// addresses returns the data of a request to connect, or the beginning of that of a datagram.
 func addresses(from, to Address) string {
 	var b []byte
 	for _, field := range [...]uint32{from.IP, uint32(from.Port), to.IP, uint32(to.Port)} {
@@ -77,11 +80,11 @@ func parseAddresses(s string) (from, to Address) {
 	return Address{word(s), uint16(word(s[4:]))}, Address{word(s[8:]), uint16(word(s[12:]))}
 }
 
-// Describe returns the port to which a message connects, or the beginning of its data.
+// Describe returns the port to which a message goes, or the beginning of its data.
 func Describe(message string) string {
 	const shownMax = 60
 	switch g := decode(message); g.kind {
-	case connect:
+	case connect, datagram:
 		_, to := parseAddresses(g.data)
 		return fmt.Sprintf("to port %d", to.Port)
 	case data:

@@ -1,14 +1,16 @@
-// Package tcp provides TCP streams over a network that loses, duplicates, and reorders messages.
+// Package tcp provides TCP streams and UDP datagrams over a network that loses, duplicates, and
+// reorders messages.
 //
 // The network tells the sender of each lost message, so the protocol needs no acknowledgments. A
 // connection that has lost a segment stalls, and sends its backlog again after a timeout that
 // doubles. A segment for an unknown connection is answered with a reset. A reader reports its
 // progress only once per megabyte, so flow control costs most connections no message.
 //
-//	tcp.go      the sockets of a process, and the arrival of segments
-//	address.go  addresses, ports, and listeners
-//	conn.go     one end of a connection
-//	segment.go  the format of messages
+//	tcp.go       the sockets of a process, and the arrival of segments
+//	address.go   addresses, ports, and listeners
+//	conn.go      one end of a connection
+//	datagram.go  UDP sockets
+//	segment.go   the format of messages
 package tcp
 
 import "slices"
@@ -18,13 +20,15 @@ type Error uint16
 
 // The errors. The zero Error means success.
 const (
-	ErrInUse       Error = 3
-	ErrNoAddress   Error = 4
-	ErrAgain       Error = 6
-	ErrRefused     Error = 14
-	ErrReset       Error = 15
-	ErrUnreachable Error = 40
-	ErrPipe        Error = 64
+	ErrInUse         Error = 3
+	ErrNoAddress     Error = 4
+	ErrAgain         Error = 6
+	ErrRefused       Error = 14
+	ErrReset         Error = 15
+	ErrNoDestination Error = 17
+	ErrTooLong       Error = 35
+	ErrUnreachable   Error = 40
+	ErrPipe          Error = 64
 )
 
 // A Network is the state that the machines of a run share.
@@ -33,10 +37,20 @@ type Network struct {
 	owners   map[Address]int // the machine that last began to listen on each address
 	lastID   uint32
 	nextPort int // an offset in the range of ephemeral ports
+
+	// udp is a second network, whose listeners stand for UDP sockets. UDP has its own ports, but the
+	// same rules for addresses.
+	udp *Network
 }
 
 // NewNetwork returns a network of machines that are numbered from 1.
 func NewNetwork(machines int) *Network {
+	n := newNetwork(machines)
+	n.udp = newNetwork(machines)
+	return n
+}
+
+func newNetwork(machines int) *Network {
 	return &Network{stacks: make([]*Stack, machines+1), owners: map[Address]int{}}
 }
 
@@ -56,6 +70,7 @@ type Stack struct {
 	network *Network
 	machine int
 	link    Link
+	udp     *Stack // the ports of the UDP sockets; see [Network]
 
 	listeners []*Listener
 	ports     map[uint16]*Conn // the open connections that this process has dialed, by local port
@@ -82,8 +97,10 @@ const keepAlive = 15_000_000_000
 
 // NewStack returns the stack of a process that starts on a machine.
 func (n *Network) NewStack(machine int, link Link) *Stack {
+	udp := &Stack{network: n.udp, machine: machine}
+	n.udp.stacks[machine] = udp
 	n.stacks[machine] = &Stack{
-		network: n, machine: machine, link: link, probeAt: link.Now() + keepAlive,
+		network: n, machine: machine, link: link, udp: udp, probeAt: link.Now() + keepAlive,
 		ports: map[uint16]*Conn{}, conns: map[uint32]*Conn{}, accepted: map[uint32]bool{},
 	}
 	return n.stacks[machine]
@@ -95,9 +112,7 @@ func (s *Stack) Buffered() int { return s.buffered }
 // Connect starts to connect to an address; see [Conn.Connected]. It chooses the parts of the local
 // address that are 0.
 func (s *Stack) Connect(from, to Address) (*Conn, Error) {
-	if to.IP == 0 {
-		to.IP = Localhost
-	}
+	to = to.orLocalhost()
 	machine, err := s.route(to)
 	if err == 0 {
 		from, err = s.bind(from, to)
@@ -164,6 +179,9 @@ func (s *Stack) Deliver(from int, message string) {
 	switch c := s.conns[g.to]; {
 	case g.kind == connect:
 		s.onConnect(from, &g)
+	case g.kind == datagram:
+		s.HasReceived = true
+		s.onDatagram(&g)
 	case g.kind == reset:
 		if c != nil && (c.peerID == 0 || c.peerID == g.from) {
 			c.abort()
@@ -275,6 +293,7 @@ func (s *Stack) Close() {
 	for _, l := range slices.Clone(s.listeners) {
 		l.Close()
 	}
+	s.udp.listeners = nil
 	for _, c := range slices.Clone(s.open) {
 		c.Close()
 	}

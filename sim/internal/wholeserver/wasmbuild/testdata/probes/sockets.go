@@ -21,6 +21,7 @@ func dial(command string) *net.TCPConn {
 
 func servePeer() {
 	l := must(net.Listen("tcp", *listenAt))
+	go echoDatagrams(must(net.ListenPacket("udp", l.Addr().String())))
 	fmt.Println(l.Addr())
 	for {
 		c := must(l.Accept()).(*net.TCPConn)
@@ -196,12 +197,7 @@ func sockets() {
 			errorOf(net.LookupPort("tcp", "http")),
 		}
 	})
-	probe("udp-self", func() any {
-		p := must(net.ListenPacket("udp", "127.0.0.1:0"))
-		must(net.Dial("udp", p.LocalAddr().String())).Write(b[:3])
-		n, _, e := p.ReadFrom(b)
-		return []any{n, textOf(e)}
-	})
+	datagrams()
 	probe("unix-socket-file", func() any {
 		l := must(net.Listen("unix", "sock"))
 		defer l.Close()

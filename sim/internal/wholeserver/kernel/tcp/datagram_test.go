@@ -1,0 +1,57 @@
+package tcp
+
+import "testing"
+
+// newDatagramWire returns a wire with a UDP socket on each machine. That of machine 2 has the port
+// of a TCP listener.
+func newDatagramWire() (w *wire, sender, receiver *DatagramSocket) {
+	w, _, _ = newWire()
+	w.settle(0)
+	sender, _ = w.stacks[1].OpenDatagram(Address{}, Address{})
+	receiver, _ = w.stacks[2].OpenDatagram(address, Address{})
+	return w, sender, receiver
+}
+
+func receiveAll(d *DatagramSocket) (data string, count int) {
+	for b := make([]byte, 8); d.Readable(); count++ {
+		n, _, _ := d.Receive(b)
+		data += string(b[:n])
+	}
+	return data, count
+}
+
+func TestDatagramsShareTheFateOfMessages(t *testing.T) {
+	w, sender, receiver := newDatagramWire()
+	for _, text := range []string{"a", "b", "c"} {
+		sender.Send([]byte(text), address)
+	}
+	a, b, c := w.take(0), w.take(0), w.take(0)
+	w.stacks[1].Lost(b.data)
+	w.stacks[1].Refused(b.data)
+	for _, m := range []message{c, a, c} {
+		w.deliver(m)
+	}
+	w.settle(keepAlive)
+	if got, _ := receiveAll(receiver); got != "cac" {
+		t.Errorf("received %q, want cac", got)
+	}
+}
+
+func TestDatagramsAreDropped(t *testing.T) {
+	w, sender, receiver := newDatagramWire()
+	for range 1000 {
+		sender.Send(nil, address)
+	}
+	w.settle(0)
+	if _, count := receiveAll(receiver); count < 200 || count > 300 {
+		t.Errorf("a full buffer holds %d datagrams, want 200 to 300", count)
+	}
+
+	receiver.Close()
+	for _, to := range []Address{address, {Localhost, 81}, {Subnet + 9, 80}} {
+		err := sender.Send(nil, to)
+		if w.settle(0); err != 0 || receiver.Readable() || sender.Readable() {
+			t.Errorf("a datagram to %v is not dropped silently: error %d", to, err)
+		}
+	}
+}
