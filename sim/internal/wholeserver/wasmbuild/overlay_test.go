@@ -39,12 +39,13 @@ func TestVetOverlay(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// The runtime converts pointers, and some edits return before the original body of a function.
-	standard := []string{"-unsafeptr=false", "-unreachable=false"}
+	// The original code of the runtime and of package unix converts integers to pointers, and some
+	// edits return before the original body of a function.
+	standard := []string{"-unsafeptr=false", "-unreachable=false", "golang.org/x/sys/unix"}
 	for file := range additions {
 		standard = append(standard, path.Dir(file))
 	}
-	for _, args := range [][]string{standard, {"./" + clientDir, "./etcd", "golang.org/x/sys/unix"}} {
+	for _, args := range [][]string{standard, {"./" + clientDir, "./etcd"}} {
 		if _, err := b.goCommand(nil, "vet", args...); err != nil {
 			t.Error(err)
 		}
