@@ -20,6 +20,7 @@ import (
 type explanation struct {
 	entries      text.Entries // of the verdict
 	lastProgress uint64       // see [Result.LastProgress]
+	needsLosses  bool         // see [Result.needsLosses]
 
 	// The remaining fields are zero for black boxes.
 	vocab  *vocabulary.Vocabulary
@@ -48,9 +49,11 @@ func (r *Result) Explain(s *scenario.Scenario) {
 	s = s.ForSeed(r.Seed)
 	switch g := GuestOf(s); {
 	case r.postmortem != nil:
+		needsLosses := r.needsLosses(s)
 		r.explanation = &explanation{
-			entries:      r.postmortem.Entries(r.Violation, r.needsLosses(s)),
+			entries:      r.postmortem.Entries(r.Violation, needsLosses),
 			lastProgress: r.postmortem.LastAcknowledgment(),
+			needsLosses:  needsLosses,
 		}
 	case !g.IsMITLab():
 		r.explanation = r.explainByRepeating(s, g.IsBlackBox())

@@ -94,7 +94,8 @@ func wholeServerHints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	switch {
 	case r.postmortem != nil:
 		own := capability.Named(s.Cluster.Server.Protocol)
-		for _, hint := range r.postmortem.Hints(r.Violation, &own.Description) {
+		needsLosses := r.explanation != nil && r.explanation.needsLosses
+		for _, hint := range r.postmortem.Hints(r.Violation, &own.Description, needsLosses) {
 			hints = append(hints, Hint{Says: hint})
 		}
 		return hints

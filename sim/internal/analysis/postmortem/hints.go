@@ -16,8 +16,9 @@ import (
 )
 
 // Hints returns sentences about v, the first violation of the run. They name an error in the
-// description if the responses suggest one, and otherwise the keys that get past the failure.
-func (l *Log) Hints(v *check.Violation, d *capability.Description) []string {
+// description if the responses suggest one, and otherwise the keys that get past the failure. The
+// argument needsLosses is that of [Log.Entries].
+func (l *Log) Hints(v *check.Violation, d *capability.Description, needsLosses bool) []string {
 	hint := ""
 	a := check.AnomalyOf(v)
 	switch read := l.byID[a.Read]; {
@@ -35,7 +36,13 @@ func (l *Log) Hints(v *check.Violation, d *capability.Description) []string {
 	if hint != "" {
 		return []string{"The description may be at fault. " + hint}
 	}
-	return l.workarounds(v, d)
+	hints := l.workarounds(v, d)
+	// A write that a power loss has discarded is also missed with stale_reads.
+	isOld := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && !needsLosses
+	if v.Check == check.Linearizability && isOld {
+		hints = append(hints, workaroundPrefix+"set stale_reads = true, which permits stale reads.")
+	}
+	return hints
 }
 
 // find returns the first request that matches, or nil.
@@ -232,13 +239,15 @@ const startupTimeouts = 5
 
 var mentionsJoining = regexp.MustCompile(`(?i)join|bootstrap`)
 
+const workaroundPrefix = "To search for other bugs, "
+
 // workarounds names the keys with which a search may get past v and find other bugs.
 func (l *Log) workarounds(v *check.Violation, d *capability.Description) (hints []string) {
-	const prefix = "To search for other bugs, "
 	failed, reason := l.firstExiting(v), []record.Record(nil)
 	if l.isPanic(v) && !l.panicked.Success && l.panicked.Key == "" {
 		failed, reason = l.panicked.Server, panicReport(l.machines[l.panicked.Server].output)
-		hints = append(hints, prefix+"set restart_panics = true, which treats a panic as an exit.")
+		hints = append(hints,
+			workaroundPrefix+"set restart_panics = true, which treats a panic as an exit.")
 	} else if failed != raft.None {
 		m := &l.machines[failed]
 		reason = m.exitReport(m.lastExit)
@@ -254,11 +263,7 @@ func (l *Log) workarounds(v *check.Violation, d *capability.Description) (hints 
 	startup := startupTimeouts * vtime.Duration(d.ElectionTimeout)
 	if !d.SpareStartup && l.followsEarlyFault(failed, startup) {
 		hints = append(hints, fmt.Sprintf("%v was stopped during startup. %sset spare_startup = "+
-			"true.", failed, prefix))
-	}
-	kind := check.AnomalyOf(v).Kind
-	if v.Check == check.Linearizability && (kind == check.StaleRead || kind == check.StaleOrLost) {
-		hints = append(hints, prefix+"set stale_reads = true, which permits stale reads.")
+			"true.", failed, workaroundPrefix))
 	}
 	return hints
 }

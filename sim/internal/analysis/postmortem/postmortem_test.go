@@ -145,7 +145,7 @@ func TestVerdicts(t *testing.T) {
 				t.Errorf("the symptom is %q, want %q", got, c.symptom)
 			}
 			entries := r.log.Entries(v, c.needsLosses)
-			entries.Add("hint", r.log.Hints(v, new(capability.Description))...)
+			entries.Add("hint", r.log.Hints(v, new(capability.Description), c.needsLosses)...)
 			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 		})
 	}
@@ -169,7 +169,7 @@ func TestJoinOnceHint(t *testing.T) {
 		r.panic(c.message)
 		var d capability.Description
 		d.OneJoin = c.joinOnce
-		hints := r.log.Hints(r.violation(t), &d)
+		hints := r.log.Hints(r.violation(t), &d, false)
 		namesKey := func(hint string) bool { return strings.Contains(hint, "join_once") }
 		if slices.ContainsFunc(hints, namesKey) != c.want {
 			t.Errorf("%+v: the hints are %q", c, hints)
@@ -320,9 +320,19 @@ func TestHintsOnWrongReads(t *testing.T) {
 		r.put(1, "a")
 		r.put(1, "b")
 		read(r)
-		hints := r.log.Hints(r.violation(t), new(capability.Description))
+		hints := r.log.Hints(r.violation(t), new(capability.Description), false)
 		if len(hints) != 1 || !strings.Contains(hints[0], key) {
 			t.Errorf("the hints are %q, want one about %s", hints, key)
 		}
+	}
+}
+
+func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.put(1, "b")
+	r.get(2, "a")
+	if hints := r.log.Hints(r.violation(t), new(capability.Description), true); len(hints) > 0 {
+		t.Errorf("the hints are %q, want none", hints)
 	}
 }
