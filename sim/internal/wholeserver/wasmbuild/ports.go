@@ -55,7 +55,8 @@ func ownFiles(p *goPackage) []string {
 var (
 	syncCall = regexp.MustCompile(
 		`\.(Sync|SyncFileRange|(F|Fdata|M)sync|(O_[DF]?|SYS_(F|FDATA|M))SYNC)\b`)
-	storageCall = regexp.MustCompile(syncCall.String() + `|\.(Flock|FcntlFlock|Mmap)\(`)
+	storageCall = regexp.MustCompile(
+		syncCall.String() + `|\.(Flock|FcntlFlock|Mmap)\(|\.MAP_[A-Z]+\b`)
 )
 
 // portStorage ports a package whose files for Linux sync, lock, or map files, and reports whether

@@ -90,6 +90,11 @@ func projects(t *testing.T) []project {
 		}, ".", ".", "sim__client/user/client.go"},
 		{"main only for Linux", map[string]string{"go.mod": app, "main_linux.go": mainWith()},
 			".", ".", "main_linux_.go"},
+		{"options of a mapping", map[string]string{
+			"go.mod": app, "main.go": mainWith(),
+			"map_linux.go": "package main\nimport \"syscall\"\nconst flags = syscall.MAP_POPULATE",
+			"map_other.go": "//go:build !linux\n\npackage main\nconst flags = 0",
+		}, ".", ".", "map_linux_.go"},
 		{"relative replacement", map[string]string{
 			"app/go.mod":  app + useLib + "replace example.com/lib => ../lib\n",
 			"app/main.go": mainWith("example.com/lib"),
