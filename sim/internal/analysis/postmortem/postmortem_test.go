@@ -336,3 +336,17 @@ func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
 		t.Errorf("the hints are %q, want none", hints)
 	}
 }
+
+func TestLatestDamageIsShown(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.put(1, "b")
+	for i := range 20 {
+		r.step(record.Record{Kind: record.Damaged, Server: 1, Text: fmt.Sprint("failure ", i+1)})
+	}
+	r.get(2, "a")
+	got := r.log.Entries(r.violation(t), false).Format(100)
+	if !strings.Contains(got, "of 20 failures") || !strings.Contains(got, "failure 20") {
+		t.Errorf("the verdict omits the number of failures, or the last one:\n%s", got)
+	}
+}

@@ -94,8 +94,13 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, needsLosses bool)
 		}
 	}
 	if len(damage) > 0 {
-		out.Add("disks", "the damage before the violation:")
-		addEventLines(out, damage[:min(len(damage), lossesMax)])
+		heading := "the damage before the violation:"
+		if len(damage) > eventsMax {
+			heading = fmt.Sprintf("the last %d of %d failures before the violation:", eventsMax,
+				len(damage))
+		}
+		out.Add("disks", heading)
+		addEventLines(out, tail(damage, eventsMax))
 	}
 	if l.precedesFaults(v.Event) && len(damage) == 0 {
 		out.Add("note", "no fault was injected before the violation")
