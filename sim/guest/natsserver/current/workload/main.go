@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -102,10 +103,17 @@ func retry(what string, f func(jetstream.JetStream) error) {
 	}
 }
 
+// create creates a stream. A repeated request succeeds even if the stream has never had a leader.
 func create(config jetstream.StreamConfig) {
 	retry("create "+config.Name, func(js jetstream.JetStream) error {
-		_, err := js.CreateStream(context.Background(), config)
-		return err
+		stream, err := js.CreateStream(context.Background(), config)
+		if err != nil {
+			return err
+		}
+		if cluster := stream.CachedInfo().Cluster; cluster == nil || cluster.Leader == "" {
+			return errors.New("the stream has no leader")
+		}
+		return nil
 	})
 }
 
