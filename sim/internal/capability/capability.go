@@ -30,6 +30,7 @@ type Description struct {
 	SteadyClock bool  // a server assumes that its wall clock never jumps
 	NoFailover  bool  // the cluster may need a particular server to serve requests
 	Upgrades    bool  // there is a second version of the server
+	HasJoinArgs bool  // the description sets first_args or join_args
 
 	// StartDelay is the time between the first starts of consecutive servers, and JoinTime is the
 	// time that the requests to add them take. Both are in nanoseconds, and may be 0.

@@ -255,7 +255,7 @@ func (l *Log) workarounds(v *check.Violation, d *capability.Description) (hints 
 	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
 		return mentionsJoining.MatchString(r.Text)
 	})
-	if isAboutJoining && !d.OneJoin && l.machines[failed].restart.Kind != 0 {
+	if isAboutJoining && d.HasJoinArgs && !d.OneJoin && l.machines[failed].restart.Kind != 0 {
 		hints = append(hints, fmt.Sprintf("%v fails after a restart, and gets first_args or "+
 			"join_args at every start. If they are meant only for its first start, set join_once "+
 			"= true.", failed))

@@ -131,12 +131,16 @@ func lastWords(report []record.Record) string {
 		return report[i].Text
 	}
 	for _, r := range slices.Backward(report) {
-		if r.Text[0] != ' ' && r.Text[0] != '\t' { // usage messages and stacks are indented
+		if !isIndented(r) || errorLevel.MatchString(r.Text) { // skip usage messages and stacks
 			return r.Text
 		}
 	}
 	return ""
 }
+
+func isIndented(r record.Record) bool { return r.Text[0] == ' ' || r.Text[0] == '\t' }
+
+var errorLevel = regexp.MustCompile(`\[(ERR|ERROR|FATAL)\]`)
 
 func beginsPanic(r record.Record) bool {
 	return strings.Contains(r.Text, "panic: ") || strings.Contains(r.Text, "fatal error: ")
@@ -161,7 +165,8 @@ func panicReport(output []record.Record) []record.Record {
 func panicFunction(report []record.Record) string {
 	for i := max(0, slices.IndexFunc(report, beginsPanic)); i+1 < len(report); i++ {
 		line := report[i].Text
-		if !strings.HasPrefix(report[i+1].Text, "\t") || beginsPanic(report[i]) {
+		isValue := beginsPanic(report[i]) || isIndented(report[i]) // a value may have several lines
+		if isValue || !strings.HasPrefix(report[i+1].Text, "\t") {
 			continue
 		}
 		if at := strings.LastIndexByte(line, '('); at > 0 && strings.HasSuffix(line, ")") {

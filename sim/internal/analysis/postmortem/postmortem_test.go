@@ -145,7 +145,7 @@ func TestVerdicts(t *testing.T) {
 				t.Errorf("the symptom is %q, want %q", got, c.symptom)
 			}
 			entries := r.log.Entries(v, c.needsLosses)
-			entries.Add("hint", r.log.Hints(v, new(capability.Description), c.needsLosses)...)
+			entries.Add("hint", r.log.Hints(v, &capability.Description{HasJoinArgs: true}, c.needsLosses)...)
 			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 		})
 	}
@@ -153,14 +153,15 @@ func TestVerdicts(t *testing.T) {
 
 func TestJoinOnceHint(t *testing.T) {
 	for _, c := range []struct {
-		message                  string
-		restarts, joinOnce, want bool
+		message                           string
+		restarts, hasArgs, joinOnce, want bool
 	}{
-		{"cannot bootstrap twice", true, false, true},
-		{"Join failed", true, false, true},
-		{"Join failed", true, true, false},
-		{"Join failed", false, false, false},
-		{"index out of range", true, false, false},
+		{"cannot bootstrap twice", true, true, false, true},
+		{"Join failed", true, true, false, true},
+		{"Join failed", true, false, false, false},
+		{"Join failed", true, true, true, false},
+		{"Join failed", false, true, false, false},
+		{"index out of range", true, true, false, false},
 	} {
 		r := newRun()
 		if c.restarts {
@@ -168,7 +169,7 @@ func TestJoinOnceHint(t *testing.T) {
 		}
 		r.panic(c.message)
 		var d capability.Description
-		d.OneJoin = c.joinOnce
+		d.HasJoinArgs, d.OneJoin = c.hasArgs, c.joinOnce
 		hints := r.log.Hints(r.violation(t), &d, false)
 		namesKey := func(hint string) bool { return strings.Contains(hint, "join_once") }
 		if slices.ContainsFunc(hints, namesKey) != c.want {
@@ -348,5 +349,23 @@ func TestLatestDamageIsShown(t *testing.T) {
 	got := r.log.Entries(r.violation(t), false).Format(100)
 	if !strings.Contains(got, "of 20 failures") || !strings.Contains(got, "failure 20") {
 		t.Errorf("the verdict omits the number of failures, or the last one:\n%s", got)
+	}
+}
+
+func printed(lines ...string) (report []record.Record) {
+	for _, line := range lines {
+		report = append(report, record.Record{Text: line})
+	}
+	return report
+}
+
+func TestIndentedLines(t *testing.T) {
+	const reason = "    [ERROR] invalid node ID"
+	if got := lastWords(printed("==> Starting", reason, "    [INFO] exiting")); got != reason {
+		t.Errorf("the last words are %q, want %q", got, reason)
+	}
+	report := printed("panic: zeroed chunk", "\t(1) attached", "\tstack trace", "main.open()", "\tmain.go:7")
+	if got := panicFunction(report); got != "main.open" {
+		t.Errorf("the function is %q, want main.open", got)
 	}
 }

@@ -197,7 +197,7 @@ func (l *Log) addLinks(out *text.Entries) {
 		}
 	}
 	if len(lines) > 0 && len(lines) <= linksMax {
-		out.Add("links", slices.Insert(lines, 0, "the last TCP segment on each link:")...)
+		out.Add("links", slices.Insert(lines, 0, "the last packet on each link:")...)
 	}
 }
 

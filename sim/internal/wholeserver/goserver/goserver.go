@@ -104,6 +104,7 @@ func (s *subject) describe() (d capability.Description) {
 	d.OneJoin, d.SpareStartup = s.joinOnce, s.spareStartup
 	d.MaxDrift, d.SteadyClock = int64(s.maxDrift), s.steadyClock
 	d.NoFailover, d.Upgrades = s.noFailover, s.upgrade != ""
+	d.HasJoinArgs = len(s.firstArgs)+len(s.joinArgs) > 0
 	d.DiskFaults = s.diskFaults
 	d.Workload = s.workload != ""
 	d.OnlyWorkload = d.Workload && s.client == "" && s.put.method == ""
