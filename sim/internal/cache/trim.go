@@ -14,7 +14,7 @@ import (
 // The cache keeps the most recently used entries up to sizeMax bytes, and any entry used within
 // gracePeriod. A process marks its entries as used every touchInterval.
 const (
-	sizeMax       = 512 << 20 // the machine code of a Go module takes 10 to 40 MB
+	sizeMax       = 4 << 30 // a large server and its machine code take up to 1 GB
 	gracePeriod   = 5 * time.Minute
 	touchInterval = time.Minute
 )
