@@ -175,7 +175,8 @@ func panicFunction(report []record.Record) string {
 		line, _, _ = strings.Cut(line, " in goroutine ")
 		pkg, _, _ := strings.Cut(line, ".")
 		isHelper := slices.Contains([]string{"panic", "runtime", "log", "sync"}, pkg) ||
-			strings.HasPrefix(pkg, "internal/") || strings.HasPrefix(line, "go.uber.org/zap")
+			strings.HasPrefix(pkg, "internal/") || strings.HasPrefix(line, "go.uber.org/zap") ||
+			strings.HasSuffix(line, ".Panic") || strings.HasSuffix(line, ".Panicf")
 		if !isHelper {
 			return strings.TrimPrefix(line, "created by ")
 		}

@@ -364,7 +364,8 @@ func TestIndentedLines(t *testing.T) {
 	if got := lastWords(printed("==> Starting", reason, "    [INFO] exiting")); got != reason {
 		t.Errorf("the last words are %q, want %q", got, reason)
 	}
-	report := printed("panic: zeroed chunk", "\t(1) attached", "\tstack trace", "main.open()", "\tmain.go:7")
+	report := printed("panic: zeroed chunk", "\t(1) attached", "\tstack trace",
+		"app/log.(*logger).Panicf(...)", "\tlog.go:3", "main.open()", "\tmain.go:7")
 	if got := panicFunction(report); got != "main.open" {
 		t.Errorf("the function is %q, want main.open", got)
 	}
