@@ -56,11 +56,11 @@ var (
 	syncCall = regexp.MustCompile(
 		`\.(Sync|SyncFileRange|(F|Fdata|M)sync|(O_[DF]?|SYS_(F|FDATA|M))SYNC)\b`)
 	storageCall = regexp.MustCompile(
-		syncCall.String() + `|\.(Flock|FcntlFlock|Mmap)\(|\.MAP_[A-Z]+\b`)
+		syncCall.String() + `|\.(Flock|FcntlFlock|Mmap|Fallocate)\(|\.MAP_[A-Z]+\b`)
 )
 
-// portStorage ports a package whose files for Linux sync, lock, or map files, and reports whether
-// it has. The files for wasip1 may well compile, but then usually fail or do nothing at run time.
+// portStorage ports a package whose files for Linux sync, lock, map, or allocate files, and reports
+// whether it has. The files for wasip1 may well compile, but then usually fail or do nothing.
 func (b *builder) portStorage(p *goPackage) (ok bool, err error) {
 	if b.ports[p.ImportPath] != nil || !b.contains(p, p.IgnoredGoFiles, storageCall) {
 		return false, nil
