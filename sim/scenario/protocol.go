@@ -44,9 +44,7 @@ var protocol = toml.ValueKind[string]{
 				}
 				return "", false
 			case err != nil && guest.IsDescription(name):
-				for line := range strings.Lines(err.Error()) { // such as the compiler's messages
-					r.Errorf(n.ValueAt, "%s", strings.TrimSpace(line))
-				}
+				r.ErrorWithDetails(n.ValueAt, err.Error())
 				return "", false
 			case errors.Is(err, fs.ErrNotExist):
 				return "", r.Reject(n, "cannot open the WebAssembly module: %v", err)

@@ -25,10 +25,15 @@ type Error struct {
 // Error returns the messages, one per line.
 func (e *Error) Error() string { return strings.Join(e.Lines(), "\n") }
 
-// Lines returns one message per error, followed by the number of omitted errors, if any.
+// Lines returns the message and the details of each error, followed by the number of omitted
+// errors, if any.
 func (e *Error) Lines() (lines []string) {
 	for _, m := range e.Mistakes {
 		lines = append(lines, m.String())
+		for line := range strings.Lines(m.details) {
+			line = strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "    ")
+			lines = append(lines, text.Line(text.Truncate(line, maxMistakeBytes)))
+		}
 	}
 	if e.More > 0 {
 		last := e.Mistakes[len(e.Mistakes)-1]
@@ -59,6 +64,7 @@ type Mistake struct {
 
 	order       int    // order of the source
 	replacement string // see Replacement
+	details     string // further lines; see [Reader.ErrorWithDetails]
 }
 
 // Replacement returns the corrected TOML that m suggests for a malformed value, such as "5ms" for

@@ -93,6 +93,15 @@ func (r *Reader) Errorf(at Position, format string, args ...any) {
 	r.Errors = append(r.Errors, newMistake(at, fmt.Sprintf(format, args...)))
 }
 
+// ErrorWithDetails reports one error whose message may have several lines, such as the output of a
+// compiler.
+func (r *Reader) ErrorWithDetails(at Position, message string) {
+	first, details, _ := strings.Cut(message, "\n")
+	m := newMistake(at, first)
+	m.details = details
+	r.Errors = append(r.Errors, m)
+}
+
 // ErrorInFile reports an error in another file to which the document refers.
 func (r *Reader) ErrorInFile(file string, line, column int, text string) {
 	r.Errorf(Position{&source{name: file, order: otherFileOrder}, line, column}, "%s", text)
