@@ -188,6 +188,15 @@ var programs = map[string][]step{
 		fails(errAgain, "fd_read", fd5, input(1), result), call("sock_shutdown", fd5, 1), read(fd5, ""),
 		fails(tcp.ErrInUse, "listen", 0, 80, result), fails(errNotSocket, "sock_accept", root, 0, result),
 	},
+	"datagrams": {
+		call("open_datagram", tcp.Localhost, 80, 0, 0, result),
+		call("open_datagram", tcp.Localhost, 81, tcp.Localhost, 80, result),
+		fails(tcp.ErrInUse, "open_datagram", 0, 80, 0, 0, result),
+		fails(errAgain, "receive_from", fd4, buffer(1), output(12)), write(fd5, "xy"),
+		call("receive_from", fd4, 0, 0, output(12)).gives(words[uint32](0, tcp.Localhost, 81)),
+		call("send_to", fd4, "z", tcp.Localhost, 81), read(fd5, "z"),
+		fails(errNotSocket, "send_to", root, "z", tcp.Localhost, 81),
+	},
 	"close": {
 		listen, connect, accept, call("fd_close", fd6), read(fd5, ""), write(fd5, "x"),
 		fails(tcp.ErrPipe, "fd_write", fd5, vector("x"), result),

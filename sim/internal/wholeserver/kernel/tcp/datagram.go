@@ -73,12 +73,17 @@ func (s *Stack) onDatagram(g *segment) {
 		return
 	}
 	d := port.socket
-	// Only the ports are compared, because a machine can be reached under several addresses.
-	isStranger := d.Remote.Port != 0 && d.Remote.Port != from.Port
-	if !isStranger && d.queued < queuedMax {
+	if d.accepts(from) && d.queued < queuedMax {
 		d.queue = append(d.queue, *g)
 		d.queued += len(g.data) + datagramOverhead
 	}
+}
+
+// accepts reports whether d is not connected, or is connected to an address. A loopback address may
+// stand for any machine, so then only the ports are compared.
+func (d *DatagramSocket) accepts(from Address) bool {
+	isSameHost := d.Remote.IP == from.IP || isLoopback(d.Remote.IP) || isLoopback(from.IP)
+	return d.Remote.Port == 0 || d.Remote.Port == from.Port && isSameHost
 }
 
 // Receive copies the oldest datagram to b, and discards the part that does not fit.

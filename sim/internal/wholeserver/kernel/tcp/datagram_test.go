@@ -50,8 +50,22 @@ func TestDatagramsAreDropped(t *testing.T) {
 	receiver.Close()
 	for _, to := range []Address{address, {Localhost, 81}, {Subnet + 9, 80}} {
 		err := sender.Send(nil, to)
-		if w.settle(0); err != 0 || receiver.Readable() || sender.Readable() {
+		w.settle(0)
+		if err != 0 || receiver.Readable() || sender.Readable() {
 			t.Errorf("a datagram to %v is not dropped silently: error %d", to, err)
+		}
+	}
+}
+
+func TestConnectedSocketAcceptsOnlyItsPeer(t *testing.T) {
+	w, _, receiver := newDatagramWire()
+	d, _ := w.stacks[1].OpenDatagram(Address{}, Address{Subnet + 2, receiver.Local.Port})
+	for from, want := range map[Address]bool{
+		d.Remote: true, {Localhost, d.Remote.Port}: true,
+		{Subnet + 3, d.Remote.Port}: false, {Subnet + 2, d.Remote.Port + 1}: false,
+	} {
+		if got := d.accepts(from); got != want {
+			t.Errorf("accepts(%v) = %v, want %v", from, got, want)
 		}
 	}
 }

@@ -38,8 +38,8 @@ type Network struct {
 	lastID   uint32
 	nextPort int // an offset in the range of ephemeral ports
 
-	// udp is a second network, whose listeners stand for UDP sockets. UDP has its own ports, but the
-	// same rules for addresses.
+	// udp is a second network, whose listeners stand for UDP sockets. UDP has its own ports, but
+	// the same rules for addresses.
 	udp *Network
 }
 
