@@ -146,7 +146,10 @@ func (l *Log) acknowledgmentHint(put *request) string {
 // progressHint looks for signs that the cluster has never worked as the description says.
 func (l *Log) progressHint(v *check.Violation, d *capability.Description) string {
 	exiting := l.firstExiting(v)
-	if exiting != raft.None && l.precedesFaults(l.machines[exiting].everExited) {
+	lacksCall := slices.ContainsFunc(l.events, func(e event) bool {
+		return e.isMissing && e.server == exiting // the verdict lists the call
+	})
+	if exiting != raft.None && !lacksCall && l.precedesFaults(l.machines[exiting].everExited) {
 		return fmt.Sprintf("%v exited before any fault. Check args, first_args, join_args, env, "+
 			"and files against its output.", exiting)
 	}

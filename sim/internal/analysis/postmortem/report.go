@@ -70,7 +70,7 @@ func (l *Log) addMissingCalls(out *text.Entries, through uint64) {
 	}
 	if len(first) > 0 {
 		out.Add("missing", "the simulated machine lacks these calls, which Linux has:")
-		addEventLines(out, first[:min(len(first), eventsMax)])
+		addEventLines(out, tail(first, eventsMax))
 	}
 }
 

@@ -132,7 +132,7 @@ func (p *Process) readRandom(a []uint64) errno {
 
 // missingNotedMax is the number of different calls that the timeline shows as not implemented, for
 // each machine.
-const missingNotedMax = 10
+const missingNotedMax = 100
 
 // onMissingCall notes a call that has failed with ENOSYS, unless the machine has noted it before.
 func (p *Process) onMissingCall(a []uint64) errno {
