@@ -85,6 +85,7 @@ func compile(b wasmbuild.Server, words []string) (*program, error) {
 		return nil, err
 	}
 	p := &program{words: words, sum: sha256.Sum256(code)}
+	defer wasmbuild.WatchLoad(len(code))()
 	once, _ := loaded.LoadOrStore(p.sum,
 		sync.OnceValues(func() (kernel.Program, error) { return loader.Load(code) }))
 	p.Program, err = once.(func() (kernel.Program, error))()

@@ -36,3 +36,18 @@ func (b *builder) goBuild(args ...string) error {
 		return false
 	})
 }
+
+// slowLoad is the time after which the loading of a large module is announced.
+var slowLoad = 5 * time.Second
+
+// WatchLoad announces the translation of a module of the given size to machine code, unless the
+// module is small or the caller soon calls end. That step may take longer than the build.
+func WatchLoad(size int) (end func() bool) {
+	const megabyte, largeModule = 1_000_000, 30
+	return time.AfterFunc(slowLoad, func() {
+		if size/megabyte >= largeModule {
+			gobuild.Progress(fmt.Sprintf("sim: translating %d MB of WebAssembly to machine code; "+
+				"the first time can take minutes", size/megabyte))
+		}
+	}).Stop
+}

@@ -1,0 +1,19 @@
+package wasmbuild
+
+import (
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/gobuild"
+)
+
+func TestSlowLoadIsAnnounced(t *testing.T) {
+	limit, progress := slowLoad, gobuild.Progress
+	t.Cleanup(func() { slowLoad, gobuild.Progress = limit, progress })
+	lines := make(chan string)
+	slowLoad, gobuild.Progress = 0, func(line string) { lines <- line }
+	defer WatchLoad(120_000_000)()
+	if line := <-lines; !strings.Contains(line, "120 MB") {
+		t.Errorf("got %q, want a line with the size", line)
+	}
+}
