@@ -198,6 +198,12 @@ func files() {
 		r := must(os.OpenRoot("w"))
 		return []any{errorOf(r.Open("1")), errorOf(r.Open("../a"))}
 	})
+	probe("openat", func() any {
+		const workingDir = -100
+		must(0, syscall.Mkdirat(workingDir, "at", 0o755))
+		must(syscall.Openat(workingDir, "at/1", syscall.O_CREAT|syscall.O_RDWR, 0o644))
+		return errorOf(syscall.Openat(-1, must(filepath.Abs("at/1")), syscall.O_RDONLY, 0))
+	})
 	probe("copy", func() any {
 		return []any{must(io.Copy(rw("o"), rw(put("p", "hello")))), get("o")}
 	})

@@ -26,6 +26,20 @@ func process() {
 		}
 		return time.Since(t) < 500*time.Millisecond
 	})
+	// With a heap of this size, the address of a goroutine looks like one of code on WebAssembly.
+	probe("timers-with-heap-profiler", func() any {
+		runtime.MemProfile(nil, false) // otherwise the linker disables the profiler
+		defer runtime.KeepAlive(make([]byte, 256<<20))
+		var started sync.WaitGroup
+		done := make(chan struct{})
+		defer close(done)
+		for i := range 20000 {
+			started.Add(1)
+			time.AfterFunc(time.Duration(i)*10*time.Microsecond, func() { started.Done(); <-done })
+		}
+		started.Wait()
+		return "ok"
+	})
 	probe("ticker", func() any {
 		k, t := time.NewTicker(20*time.Millisecond), time.Now()
 		for range 5 {
