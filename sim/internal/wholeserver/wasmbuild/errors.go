@@ -94,8 +94,8 @@ func (b *builder) explain(f failure) error {
 	messages := "\n\t" + strings.Join(lines[:min(len(lines), messagesMax)], "\n\t")
 	if p := b.needsCgo(f); p != nil {
 		remedy := b.remedy(p, "use a release that builds with CGO_ENABLED=0")
-		return fmt.Errorf("package %s needs cgo, which WebAssembly does not support%s%s",
-			p.ImportPath, b.importChain(p), remedy)
+		return fmt.Errorf("package %s needs cgo, which WebAssembly does not support%s%s%s",
+			p.ImportPath, b.importChain(p), messages, remedy)
 	}
 	switch {
 	case isClient(f.goPackage):
@@ -127,6 +127,9 @@ func (b *builder) clientName(p *goPackage) string {
 
 // needsCgo returns the package whose cgo files a failed package lacks, or nil.
 func (b *builder) needsCgo(f failure) *goPackage {
+	if f.Error == nil && !strings.Contains(f.messages, "undefined") {
+		return nil // nothing is missing
+	}
 	for _, p := range b.suspects(f) {
 		if len(b.usingCgo(p.ImportPath)) > 0 {
 			return p

@@ -12,7 +12,8 @@ import (
 // A target is a platform whose files a port can use.
 type target struct{ os, arch string }
 
-func (t target) env() []string { return []string{"GOOS=" + t.os, "GOARCH=" + t.arch} }
+func (t target) String() string { return t.os + "/" + t.arch }
+func (t target) env() []string  { return []string{"GOOS=" + t.os, "GOARCH=" + t.arch} }
 
 // targets lists the platforms whose files a port tries, in order. All of them are 64-bit,
 // little-endian Unix systems, on which a library syncs its files. Few packages have assembly for
@@ -26,7 +27,7 @@ type port struct {
 	native   []string          // the files for wasip1
 	tried    [][]string        // the other sets of files that have been selected
 	next     int               // index in targets
-	os       string            // the system whose files are selected, or "" for the native ones
+	platform string            // the target whose files are selected, or "" for the native ones
 	original map[string]string // the entries of the overlay that the current selection has changed
 	failure  string            // the messages of the first failed compilation
 
@@ -53,10 +54,10 @@ func ownFiles(p *goPackage) []string {
 
 // The calls for which a package's files for Linux are preferred.
 var (
-	syncCall = regexp.MustCompile(
-		`\.(Sync|SyncFileRange|(F|Fdata|M)sync|(O_[DF]?|SYS_(F|FDATA|M))SYNC)\b`)
-	storageCall = regexp.MustCompile(
-		syncCall.String() + `|\.(Flock|FcntlFlock|Mmap|Fallocate)\(|\.MAP_[A-Z]+\b`)
+	syncCall = regexp.MustCompile(`\.(Sync|Syncfs|SyncFileRange|(F|Fdata|M)sync|` +
+		`O_[DF]?SYNC|SYS_((F|FDATA|M)SYNC|SYNCFS|SYNC_FILE_RANGE))\b`)
+	storageCall = regexp.MustCompile(syncCall.String() + `|\.(Flock|FcntlFlock|Mmap|Fallocate|` +
+		`SYS_(FLOCK|MMAP|FALLOCATE)|F_(OFD_)?SETLKW?|MAP_[A-Z]+)\b`)
 )
 
 // portStorage ports a package whose files for Linux sync, lock, map, or allocate files, and reports
@@ -115,12 +116,12 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 			state.hasLinuxFiles = len(files) > 0 && !isOld
 		}
 		if len(files) > 0 && !isOld && !b.contains(found[0], found[0].SFiles, assemblyFunc) {
-			state.tried, state.os = append(state.tried, files), targets[state.next-1].os
+			state.tried, state.platform = append(state.tried, files), targets[state.next-1].String()
 			return true, b.selectFiles(p, state, files)
 		}
 	}
 	ok, state.mayRevert = state.mayRevert, false
-	state.os = ""
+	state.platform = ""
 	return ok, nil
 }
 
@@ -192,14 +193,14 @@ func (b *builder) suspects(f failure) []*goPackage {
 	})
 }
 
-// portWarnings returns a line for each package whose files for Linux do not compile.
+// portWarnings returns a line for each package whose files for linux/amd64 do not compile.
 func (b *builder) portWarnings() (lines string) {
 	for _, p := range b.packages {
 		state := b.ports[p.ImportPath]
-		if state != nil && state.hasLinuxFiles && state.os != "linux" {
-			lines += fmt.Sprintf("sim: warning: the Linux files of %s do not compile for "+
+		if state != nil && state.hasLinuxFiles && state.platform != targets[0].String() {
+			lines += fmt.Sprintf("sim: warning: the linux/amd64 files of %s do not compile for "+
 				"WebAssembly; its files for %s are tested instead\n",
-				p.ImportPath, cmp.Or(state.os, "wasip1"))
+				p.ImportPath, cmp.Or(state.platform, "wasip1"))
 		}
 	}
 	return lines

@@ -95,6 +95,11 @@ func projects(t *testing.T) []project {
 			"map_linux.go": "package main\nimport \"syscall\"\nconst flags = syscall.MAP_POPULATE",
 			"map_other.go": "//go:build !linux\n\npackage main\nconst flags = 0",
 		}, ".", ".", "map_linux_.go"},
+		{"lock by number", map[string]string{
+			"go.mod": app, "main.go": mainWith(),
+			"lock_linux.go": "package main\nimport \"syscall\"\nconst lock = syscall.SYS_FLOCK",
+			"lock_other.go": "//go:build !linux\n\npackage main\nconst lock = 0",
+		}, ".", ".", "lock_linux_.go"},
 		{"relative replacement", map[string]string{
 			"app/go.mod":  app + useLib + "replace example.com/lib => ../lib\n",
 			"app/main.go": mainWith("example.com/lib"),
@@ -327,7 +332,7 @@ func TestPortAfterFailure(t *testing.T) {
 	}
 	module, _ := s.Build(t.Context())
 	warnings, _ := os.ReadFile(filepath.Join(filepath.Dir(module), warningsName))
-	if !regexp.MustCompile(`^.* app/sys .* freebsd .*\n$`).Match(warnings) {
+	if !regexp.MustCompile(`^.* app/sys .* freebsd/amd64 .*\n$`).Match(warnings) {
 		t.Errorf("got the warnings %q, want one that names the package and the platform", warnings)
 	}
 }
