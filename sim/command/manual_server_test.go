@@ -52,6 +52,9 @@ func TestExampleServer(t *testing.T) {
 		if code != exitViolation || !cause.MatchString(stdout) {
 			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
 		}
+		if strings.Contains(stdout, "stale_reads") {
+			t.Errorf("the verdict suggests stale_reads for a lost write:\n%s", stdout)
+		}
 	})
 	t.Run("fix", func(t *testing.T) {
 		deeptest.Only(t, "compiles the server")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
@@ -20,7 +21,6 @@ import (
 type explanation struct {
 	entries      text.Entries // of the verdict
 	lastProgress uint64       // see [Result.LastProgress]
-	needsLosses  bool         // see [Result.needsLosses]
 
 	// The remaining fields are zero for black boxes.
 	vocab  *vocabulary.Vocabulary
@@ -49,27 +49,33 @@ func (r *Result) Explain(s *scenario.Scenario) {
 	s = s.ForSeed(r.Seed)
 	switch g := GuestOf(s); {
 	case r.postmortem != nil:
-		needsLosses := r.needsLosses(s)
+		lossless := r.repeatWithoutLosses(s)
 		r.explanation = &explanation{
-			entries:      r.postmortem.Entries(r.Violation, needsLosses),
+			entries:      r.postmortem.Entries(r.Violation, lossless),
 			lastProgress: r.postmortem.LastAcknowledgment(),
-			needsLosses:  needsLosses,
 		}
+		r.Hints = violationHints(s, r, lossless)
 	case !g.IsMITLab():
 		r.explanation = r.explainByRepeating(s, g.IsBlackBox())
 	}
 }
 
-// needsLosses reports whether power losses have discarded changes before the violation of r, and
-// the run passes if they do not.
-func (r *Result) needsLosses(s *scenario.Scenario) bool {
+// repeatWithoutLosses tests whether the violation of r depends on the changes that power losses
+// have discarded before it.
+func (r *Result) repeatWithoutLosses(s *scenario.Scenario) postmortem.Lossless {
 	if !r.postmortem.HasLosses(r.Violation.Event) {
-		return false
+		return postmortem.FailsAlike
 	}
 	lossless := *s
 	lossless.Cluster.Server.Disk.LoseUnsynced = false
-	other := new(Lab).Run(&lossless, r.Seed, nil)
-	return other.Violation == nil && !other.undecided()
+	switch other := new(Lab).Run(&lossless, r.Seed, nil); {
+	case other.Violation == nil && !other.undecided():
+		return postmortem.Passes
+	case other.Violation != nil && other.Violation.Check == r.Violation.Check &&
+		other.Symptom == r.Symptom:
+		return postmortem.FailsAlike
+	}
+	return postmortem.FailsOtherwise
 }
 
 // explainByRepeating repeats r to collect its messages and the servers' last steps.

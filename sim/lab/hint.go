@@ -8,6 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/text"
@@ -88,17 +89,21 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	return hints
 }
 
+// violationHints returns the hints on the violation of whole servers.
+func violationHints(s *scenario.Scenario, r *Result, lossless postmortem.Lossless) (hints []Hint) {
+	own := capability.Named(s.Cluster.Server.Protocol)
+	for _, hint := range r.postmortem.Hints(r.Violation, &own.Description, lossless) {
+		hints = append(hints, Hint{Says: hint})
+	}
+	return hints
+}
+
 // wholeServerHints returns the hints on the violation of whole servers, or warns of a run that has
 // passed without a successful request.
 func wholeServerHints(s *scenario.Scenario, r *Result) (hints []Hint) {
 	switch {
 	case r.postmortem != nil:
-		own := capability.Named(s.Cluster.Server.Protocol)
-		needsLosses := r.explanation != nil && r.explanation.needsLosses
-		for _, hint := range r.postmortem.Hints(r.Violation, &own.Description, needsLosses) {
-			hints = append(hints, Hint{Says: hint})
-		}
-		return hints
+		return violationHints(s, r, postmortem.FailsAlike) // until [Result.Explain] tests that
 	case s.Cluster.Requests() == 0 || r.Marks[coverage.RequestOK] > 0:
 		return nil
 	case r.Marks[coverage.OfKind(record.Invoked)] > 0:

@@ -17,8 +17,8 @@ import (
 
 // Hints returns sentences about v, the first violation of the run. They name an error in the
 // description if the responses suggest one, and otherwise the keys that get past the failure. The
-// argument needsLosses is that of [Log.Entries].
-func (l *Log) Hints(v *check.Violation, d *capability.Description, needsLosses bool) []string {
+// argument lossless is that of [Log.Entries].
+func (l *Log) Hints(v *check.Violation, d *capability.Description, lossless Lossless) []string {
 	hint := ""
 	a := check.AnomalyOf(v)
 	switch read := l.byID[a.Read]; {
@@ -38,7 +38,7 @@ func (l *Log) Hints(v *check.Violation, d *capability.Description, needsLosses b
 	}
 	hints := l.workarounds(v, d)
 	// A write that a power loss has discarded is also missed with stale_reads.
-	isOld := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && !needsLosses
+	isOld := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && lossless != Passes
 	if v.Check == check.Linearizability && isOld {
 		hints = append(hints, workaroundPrefix+"set stale_reads = true, which permits stale reads.")
 	}

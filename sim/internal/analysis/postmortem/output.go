@@ -125,6 +125,9 @@ func (m *machine) exitReport(e exit) []record.Record {
 	return lines
 }
 
+// reasonFor returns the reason for an exit, without its numbers.
+func (m *machine) reasonFor(e exit) string { return vocabulary.Form(lastWords(m.exitReport(e))) }
+
 // lastWords returns the line of a report that most likely gives the reason for an exit, or "".
 func lastWords(report []record.Record) string {
 	if i := slices.IndexFunc(report, beginsPanic); i >= 0 {

@@ -223,11 +223,18 @@ func (l *Log) observeExit(r *record.Record, m *machine) {
 	if m.isStopping {
 		return
 	}
+	previous := m.lastExit
 	m.exits, m.lastExit = m.exits+1, exit{m.restart.Event, r.Event, r.At}
 	m.everExited = cmp.Or(m.everExited, r.Event)
-	if m.exits == 1 {
+	if m.exits == 1 && !m.repeats(previous) { // a crash may have interrupted the series
 		m.firstExit = m.lastExit
 	}
+}
+
+// repeats reports whether the last exit soon follows an earlier one, and has the same reason.
+func (m *machine) repeats(earlier exit) bool {
+	return earlier.ended != 0 && m.lastExit.at.Sub(earlier.at) < shortLife &&
+		m.reasonFor(earlier) == m.reasonFor(m.lastExit)
 }
 
 func (l *Log) observeCrash(r *record.Record, m *machine) {

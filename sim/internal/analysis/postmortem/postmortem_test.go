@@ -109,20 +109,21 @@ func TestVerdicts(t *testing.T) {
 		}
 	}
 	for _, c := range []struct {
-		name        string
-		build       func(*run)
-		needsLosses bool
-		symptom     string
+		name     string
+		build    func(*run)
+		lossless Lossless
+		symptom  string
 	}{
-		{"one loss", loseWrite(1), true, "lost write"},
-		{"many losses", loseWrite(lossesMax + 1), true, "lost write"},
-		{"harmless losses", loseWrite(2), false, "lost write"},
+		{"one loss", loseWrite(1), Passes, "lost write"},
+		{"many losses", loseWrite(lossesMax + 1), Passes, "lost write"},
+		{"harmless losses", loseWrite(2), FailsAlike, "lost write"},
+		{"another failure without the losses", loseWrite(2), FailsOtherwise, "lost write"},
 		{"stale read", func(r *run) {
 			r.put(1, "a")
 			r.put(1, "b")
 			r.get(2, "a")
 			r.get(2, "b")
-		}, false, "stale read"},
+		}, FailsAlike, "stale read"},
 		{"stale cache", func(r *run) { // every server returns a, but c shows that reads lag
 			r.put(1, "a")
 			r.put(1, "b")
@@ -131,11 +132,11 @@ func TestVerdicts(t *testing.T) {
 			r.put(1, "c")
 			r.get(1, "a")
 			r.get(1, "c")
-		}, false, "stale read or lost write"},
+		}, FailsAlike, "stale read or lost write"},
 		{"panic", func(r *run) {
 			r.losePower(0)
 			r.panic("cannot bootstrap twice")
-		}, false, "panic: cannot bootstrap twice, in main.start"},
+		}, FailsAlike, "panic: cannot bootstrap twice, in main.start"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newRun()
@@ -144,8 +145,8 @@ func TestVerdicts(t *testing.T) {
 			if got := r.log.Symptom(v); got != c.symptom {
 				t.Errorf("the symptom is %q, want %q", got, c.symptom)
 			}
-			entries := r.log.Entries(v, c.needsLosses)
-			entries.Add("hint", r.log.Hints(v, &capability.Description{HasJoinArgs: true}, c.needsLosses)...)
+			entries := r.log.Entries(v, c.lossless)
+			entries.Add("hint", r.log.Hints(v, &capability.Description{HasJoinArgs: true}, c.lossless)...)
 			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 		})
 	}
@@ -170,7 +171,7 @@ func TestJoinOnceHint(t *testing.T) {
 		r.panic(c.message)
 		var d capability.Description
 		d.HasJoinArgs, d.OneJoin = c.hasArgs, c.joinOnce
-		hints := r.log.Hints(r.violation(t), &d, false)
+		hints := r.log.Hints(r.violation(t), &d, FailsAlike)
 		namesKey := func(hint string) bool { return strings.Contains(hint, "join_once") }
 		if slices.ContainsFunc(hints, namesKey) != c.want {
 			t.Errorf("%+v: the hints are %q", c, hints)
@@ -226,7 +227,7 @@ func TestWriteTakesEffectTwice(t *testing.T) {
 }
 
 func (r *run) printVerdict(t *testing.T, v *check.Violation) {
-	entries := r.log.Entries(v, false)
+	entries := r.log.Entries(v, FailsAlike)
 	golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 }
 
@@ -321,7 +322,7 @@ func TestHintsOnWrongReads(t *testing.T) {
 		r.put(1, "a")
 		r.put(1, "b")
 		read(r)
-		hints := r.log.Hints(r.violation(t), new(capability.Description), false)
+		hints := r.log.Hints(r.violation(t), new(capability.Description), FailsAlike)
 		if len(hints) != 1 || !strings.Contains(hints[0], key) {
 			t.Errorf("the hints are %q, want one about %s", hints, key)
 		}
@@ -333,7 +334,7 @@ func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
 	r.put(1, "a")
 	r.put(1, "b")
 	r.get(2, "a")
-	if hints := r.log.Hints(r.violation(t), new(capability.Description), true); len(hints) > 0 {
+	if hints := r.log.Hints(r.violation(t), new(capability.Description), Passes); len(hints) > 0 {
 		t.Errorf("the hints are %q, want none", hints)
 	}
 }
@@ -346,7 +347,7 @@ func TestLatestDamageIsShown(t *testing.T) {
 		r.step(record.Record{Kind: record.Damaged, Server: 1, Text: fmt.Sprint("failure ", i+1)})
 	}
 	r.get(2, "a")
-	got := r.log.Entries(r.violation(t), false).Format(100)
+	got := r.log.Entries(r.violation(t), FailsAlike).Format(100)
 	if !strings.Contains(got, "of 20 failures") || !strings.Contains(got, "failure 20") {
 		t.Errorf("the verdict omits the number of failures, or the last one:\n%s", got)
 	}
@@ -368,5 +369,22 @@ func TestIndentedLines(t *testing.T) {
 		"app/log.(*logger).Panicf(...)", "\tlog.go:3", "main.open()", "\tmain.go:7")
 	if got := panicFunction(report); got != "main.open" {
 		t.Errorf("the function is %q, want main.open", got)
+	}
+}
+
+func TestCrashDuringExits(t *testing.T) {
+	for reason, keepsFirst := range map[string]bool{"bad key 2": true, "bad log": false} {
+		r := newRun()
+		exit := func(reason string) {
+			r.step(record.Record{Kind: record.Printed, Server: 1, Text: reason})
+			r.step(record.Record{Kind: record.Crashed, Server: 1, Text: "status 1"})
+		}
+		exit("bad key 1")
+		first := r.event
+		r.losePower(0)
+		exit(reason)
+		if got := r.log.machines[1].firstExit.ended == first; got != keepsFirst {
+			t.Errorf("after %q, the series begins with the first exit = %v", reason, got)
+		}
 	}
 }

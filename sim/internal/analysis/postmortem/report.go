@@ -25,10 +25,20 @@ const (
 	symptomMax   = 160 // bytes
 )
 
-// Entries returns the entries of a verdict that explain v, the first violation of the run. The
-// argument needsLosses reports that the run passes if power losses discard nothing. Otherwise the
-// entries omit what was discarded, which would be mistaken for the cause.
-func (l *Log) Entries(v *check.Violation, needsLosses bool) (out text.Entries) {
+// A Lossless is the result of repeating a failed run with power losses that discard nothing.
+type Lossless int
+
+// The results.
+const (
+	FailsAlike     Lossless = iota // or the run has no losses
+	FailsOtherwise                 // with another symptom, or inconclusively
+	Passes
+)
+
+// Entries returns the entries of a verdict that explain v, the first violation of the run. If
+// lossless is FailsAlike, they omit what power losses have discarded, which would be mistaken for
+// the cause.
+func (l *Log) Entries(v *check.Violation, lossless Lossless) (out text.Entries) {
 	a := check.AnomalyOf(v)
 	read := l.byID[a.Read]
 	switch {
@@ -47,7 +57,7 @@ func (l *Log) Entries(v *check.Violation, needsLosses bool) (out text.Entries) {
 		l.addLinks(&out)
 		l.addWorkloadOutput(&out, v)
 	}
-	l.addEvents(&out, v, needsLosses)
+	l.addEvents(&out, v, lossless)
 	if read != nil {
 		l.addOutputBefore(&out, &a)
 	} else if check.LacksProgress(v) || l.isWorkloadFailure(v) && !l.panicked.Success {
@@ -82,7 +92,7 @@ func (l *Log) isPanic(v *check.Violation) bool {
 func timeLabel(at vtime.Time) string { return fmt.Sprintf("%11v", at) }
 
 // addEvents adds the last events before v, and the losses if they are the cause.
-func (l *Log) addEvents(out *text.Entries, v *check.Violation, needsLosses bool) {
+func (l *Log) addEvents(out *text.Entries, v *check.Violation, lossless Lossless) {
 	var events, losses, damage []event
 	for _, e := range l.events {
 		if e.number <= v.Event && e.isLoss {
@@ -104,8 +114,8 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, needsLosses bool)
 	}
 	if l.precedesFaults(v.Event) && len(damage) == 0 {
 		out.Add("note", "no fault was injected before the violation")
-	} else if needsLosses {
-		out.Add("cause", lossesHeading(len(losses)))
+	} else if lossless != FailsAlike {
+		out.Add("cause", lossesHeading(len(losses), lossless))
 		addEventLines(out, tail(losses, lossesMax))
 	} else if len(losses) > 0 {
 		out.Add("note", "keeping all unsynced changes at power losses does not make the run pass")
@@ -137,12 +147,16 @@ func (l *Log) isHarmlessRead(e *event, v *check.Violation) bool {
 
 // lossesHeading introduces the losses of a run that passes without any. It blames no single one of
 // several, because they were not tested separately.
-func lossesHeading(count int) string {
-	if count == 1 {
-		return "the run passes without this loss:"
+func lossesHeading(count int, lossless Lossless) string {
+	heading := "the run passes without "
+	if lossless == FailsOtherwise {
+		heading = "uncertain; the run fails in another way without "
 	}
-	heading := fmt.Sprintf("the run passes if none of %d losses occurs; they were not tested "+
-		"separately, so some may be harmless", count)
+	if count == 1 {
+		return heading + "this loss:"
+	}
+	heading += fmt.Sprintf("these %d losses; they were not tested separately, so some may be "+
+		"harmless", count)
 	if count > lossesMax {
 		heading += fmt.Sprintf("; the last %d are", lossesMax)
 	}
@@ -225,7 +239,7 @@ func (l *Log) Symptom(v *check.Violation) string {
 		return symptom
 	case exiting != raft.None:
 		m := &l.machines[exiting]
-		symptom = "a server keeps exiting: " + vocabulary.Form(lastWords(m.exitReport(m.lastExit)))
+		symptom = "a server keeps exiting: " + m.reasonFor(m.lastExit)
 	}
 	symptom = vocabulary.Form(serverName.ReplaceAllString(symptom, "a server"))
 	return text.Truncate(strings.TrimSuffix(symptom, ":"), symptomMax)
