@@ -200,7 +200,8 @@ func list(words string) []string { return strings.Fields(words) }
 var rows = []Row{
 	{Crash, "crash", Lasting, Process, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onNode, none, list("planned pre_vote"),
-		"the server's process exits: unsynced writes are lost, and connections are refused",
+		"the server's process exits: connections are refused, and unsynced writes are lost, " +
+			"except by a whole server",
 		list("kill stop die")},
 	// The nemesis injects power_loss through the pattern of the same name.
 	{PowerLoss, "power_loss", Lasting, Process, TrueClock, Safe, Never, AnyDriver, Unmarked,
