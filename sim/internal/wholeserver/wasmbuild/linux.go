@@ -11,6 +11,17 @@ import (
 // deriveDir is the directory of the command that derives declarations from the files for Linux.
 const deriveDir = "sim/internal/wholeserver/wasmbuild/derive"
 
+// deriveSource returns the files of that command. They are embedded in this package, because every
+// build needs them, even in a binary that does not have the source of raftkv.
+func deriveSource() (map[string][]byte, error) {
+	files := map[string][]byte{}
+	entries, err := source.ReadDir("derive")
+	for _, e := range entries {
+		files[deriveDir+"/"+e.Name()], _ = source.ReadFile("derive/" + e.Name()) // it is listed
+	}
+	return files, err
+}
+
 // completeSyscall adds to package syscall the declarations that it has only on Linux.
 func (b *builder) completeSyscall() error {
 	found, err := b.list(nil, "-find", "syscall")

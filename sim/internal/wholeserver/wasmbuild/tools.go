@@ -20,8 +20,12 @@ import (
 const PointsDir = "sim/guest/wasm/points"
 
 // toolSource returns the files of a module that has only the command in dir.
-func toolSource(ctx context.Context, dir string) (map[string][]byte, error) {
-	files, err := gobuild.Sources(ctx, dir)
+func toolSource(ctx context.Context, dir string) (files map[string][]byte, err error) {
+	if dir == deriveDir {
+		files, err = deriveSource()
+	} else {
+		files, err = gobuild.Sources(ctx, dir)
+	}
 	if err == nil {
 		files["go.mod"] = []byte("module raftkv\ngo 1.26.0\n")
 	}

@@ -216,6 +216,13 @@ func TestProjects(t *testing.T) {
 	}
 }
 
+func TestDeriveNeedsNoCheckout(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if _, err := Tool(t.Context(), deriveDir); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestEveryChangeIsNoticed(t *testing.T) {
 	offline(t)
 	root := writeTree(t, map[string]string{
