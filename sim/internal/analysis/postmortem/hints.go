@@ -37,9 +37,9 @@ func (l *Log) Hints(v *check.Violation, d *capability.Description, lossless Loss
 		return []string{"The description may be at fault. " + hint}
 	}
 	hints := l.workarounds(v, d)
-	// A write that a power loss has discarded is also missed with stale_reads.
-	isOld := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && lossless != Passes
-	if v.Check == check.Linearizability && isOld {
+	// If the run passes without losses, the write is lost, and stale_reads would not help.
+	mayBeStale := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && lossless != Passes
+	if v.Check == check.Linearizability && mayBeStale {
 		hints = append(hints, workaroundPrefix+"set stale_reads = true, which permits stale reads.")
 	}
 	return hints

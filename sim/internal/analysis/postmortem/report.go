@@ -28,9 +28,9 @@ const (
 // A Lossless is the result of repeating a failed run with power losses that discard nothing.
 type Lossless int
 
-// The results.
+// The results of such a repetition.
 const (
-	FailsAlike     Lossless = iota // or the run has no losses
+	FailsAlike     Lossless = iota // with the same symptom, or there are no losses
 	FailsOtherwise                 // with another symptom, or inconclusively
 	Passes
 )
@@ -91,7 +91,7 @@ func (l *Log) isPanic(v *check.Violation) bool {
 
 func timeLabel(at vtime.Time) string { return fmt.Sprintf("%11v", at) }
 
-// addEvents adds the last events before v, and the losses if they are the cause.
+// addEvents adds the last events before v, and the losses if they may be the cause.
 func (l *Log) addEvents(out *text.Entries, v *check.Violation, lossless Lossless) {
 	var events, losses, damage []event
 	for _, e := range l.events {
@@ -145,7 +145,7 @@ func (l *Log) isHarmlessRead(e *event, v *check.Violation) bool {
 		(l.panicked.Server != e.server || !follows(l.panicked.At))
 }
 
-// lossesHeading introduces the losses of a run that passes without any. It blames no single one of
+// lossesHeading introduces the losses on which a failure may depend. It blames no single one of
 // several, because they were not tested separately.
 func lossesHeading(count int, lossless Lossless) string {
 	heading := "the run passes without "

@@ -11,7 +11,7 @@ import (
 // deriveDir is the directory of the command that derives declarations from the files for Linux.
 const deriveDir = "sim/internal/wholeserver/wasmbuild/derive"
 
-// deriveSource returns the files of that command. They are embedded in this package, because every
+// deriveSource returns the files in deriveDir. They are embedded in this package, because every
 // build needs them, even in a binary that does not have the source of raftkv.
 func deriveSource() (map[string][]byte, error) {
 	files := map[string][]byte{}
