@@ -34,6 +34,9 @@ type clearState struct {
 // clearStep is like step, but lets the next pending clear take effect if a read needs it.
 func (s *search) clearStep(state, input, output any) (bool, any) {
 	c, o := state.(clearState), input.(*record.Operation)
+	if c.cleared > 0 && output == effectReturned && o.Returned < s.clears[c.cleared-1] {
+		return false, state // o cannot follow a clear that was invoked after it had returned
+	}
 	isAvailable := c.cleared < len(s.clears) && s.clears[c.cleared] < o.Returned
 	if c.present && o.Outcome == record.KeyMissing && isAvailable {
 		c = clearState{cleared: c.cleared + 1}

@@ -3,7 +3,6 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	raft "raftkv/raft/api"
@@ -18,8 +17,8 @@ import (
 // Besides the clients' requests, there are the operator's probes, which write and read the key
 // [stored.ProbeKey] and, after healing, read back every other key.
 //
-// Linearizability covers the clients' requests and the probe key. Acknowledged covers the writes
-// and the reads after healing, so it holds even if other reads may be stale.
+// Linearizability covers all requests. Acknowledged covers the writes and the final reads, so it
+// holds even if other reads may be stale. A wrong final read is a violation of Acknowledged.
 type wholeChecker struct {
 	family
 	isOn, staleReads bool
@@ -32,6 +31,7 @@ type wholeChecker struct {
 
 	history []wholeRequest // in the order of the records
 	indexes map[requestID]int
+	writes  map[keyValue]writeView
 
 	healedAt vtime.Time
 	// fence is the value of the last probe write that began after healing and was acknowledged, or
@@ -41,12 +41,23 @@ type wholeChecker struct {
 	machines     [raft.MaxServers + 1]machineView
 }
 
+type keyValue struct{ key, value string }
+
+// A writeView is what the checker knows of the writes of one value to one key.
+type writeView struct {
+	invoked uint64 // when the first of them began
+	isKnown bool   // one was acknowledged, or the value was read
+}
+
 type wholeRequest struct {
 	record.Operation
 	server   raft.ServerID // the last server to which it was sent
 	isFenced bool          // it is a probe to a server that has returned the fence
 	exits    int           // the number of processes of that server that had ended by its return
 	response string        // the text of the last response
+	// isWitness reports that the request is the first to show that a write has taken effect. It is
+	// set only for reads that may be stale.
+	isWitness bool
 }
 
 // directServer returns the server that has answered r, or raft.None if r was redirected.
@@ -81,6 +92,7 @@ func (c *wholeChecker) reset(f family) { *c = wholeChecker{family: f} }
 func (c *wholeChecker) begin(r *record.Record) {
 	if store := stored.StoreOf(r.Text); store.IsOwn {
 		c.isOn, c.staleReads, c.indexes = true, store.StaleReads, map[requestID]int{}
+		c.writes = map[keyValue]writeView{}
 	}
 }
 
@@ -153,6 +165,9 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 	if isFenced && c.staleReads {
 		invoked = c.fenceInvoked
 	}
+	if kv := (keyValue{r.Key, r.Value}); r.Action == record.Write && c.writes[kv].invoked == 0 {
+		c.writes[kv] = writeView{invoked: invoked}
+	}
 	c.indexes[idOf(r)] = len(c.history)
 	c.history = append(c.history, wholeRequest{
 		Operation: record.Operation{
@@ -177,6 +192,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	req, m := &c.history[i], &c.machines[r.Server]
 	req.End(r, c.records)
 	req.server, req.exits = r.Server, m.ended
+	c.noteEffect(req)
 	if r.Client != 0 {
 		return
 	}
@@ -196,6 +212,20 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 		for id := range c.machines {
 			c.machines[id].isFenced = false
 		}
+	}
+}
+
+// noteEffect notes the write whose effect the response to r shows. Even a stale read returns only
+// a write that has taken effect, at some time between the start of that write and the response.
+func (c *wholeChecker) noteEffect(r *wholeRequest) {
+	kv := keyValue{r.Key, r.state().value}
+	w, isWritten := c.writes[kv]
+	if r.Outcome != record.OK || !isWritten || w.isKnown {
+		return
+	}
+	c.writes[kv] = writeView{invoked: w.invoked, isKnown: true}
+	if c.mayBeStale(r) {
+		r.isWitness, r.Invoked = true, w.invoked
 	}
 }
 
@@ -287,140 +317,4 @@ func (c *wholeChecker) failures() (list string) {
 		}
 	}
 	return list
-}
-
-// finish checks the history of the run.
-func (c *wholeChecker) finish() {
-	c.undecided = c.undecided.Without(Linearizability)
-	if c.staleReads {
-		c.checkStaleReads()
-	}
-	for _, check := range c.historyChecks() {
-		h := c.historyFor(check)
-		for i := range h.Requests {
-			if o := &h.Requests[i]; o.Action == record.Get && o.Outcome.Answered() {
-				c.exercised[check]++
-			}
-		}
-		first, isDecided := h.firstFailure()
-		if !isDecided {
-			c.undecided = c.undecided.With(check)
-		}
-		if first != nil {
-			c.failAt(first.Answer, check, first.Message)
-		}
-	}
-}
-
-// HasWrongRead reports whether a whole server's responses so far will violate the named check, or
-// any check if name is "", when the run ends. It searches the whole history, so it is slow.
-func (c *Checker) HasWrongRead(name string) bool {
-	return c.whole.isOn && slices.ContainsFunc(c.whole.historyChecks(), func(check Check) bool {
-		if name != "" && name != check.String() {
-			return false
-		}
-		first, _ := c.whole.historyFor(check).firstFailure()
-		return first != nil
-	})
-}
-
-// historyChecks returns the enabled checks that search for a linearization.
-func (c *wholeChecker) historyChecks() []Check {
-	return slices.DeleteFunc([]Check{Linearizability, Acknowledged}, func(check Check) bool {
-		return c.off.Has(check) || check == Linearizability && c.staleReads
-	})
-}
-
-// historyFor returns the requests that a check covers.
-func (c *wholeChecker) historyFor(check Check) *History {
-	h := &History{Label: c.label, isDescribed: true}
-	for i := range c.history {
-		r := &c.history[i]
-		isCovered := r.Client != 0 || r.Key == stored.ProbeKey
-		if check == Acknowledged {
-			isCovered = r.Key != stored.ProbeKey && (r.Action != record.Get || r.isFenced)
-		}
-		if isCovered {
-			h.Requests = append(h.Requests, r.Operation)
-		}
-	}
-	slices.SortStableFunc(h.Requests, func(a, b record.Operation) int {
-		return cmp.Compare(a.Invoked, b.Invoked)
-	})
-	h.dropUnobservedWrites()
-	h.extractPendingClears()
-	return h
-}
-
-// firstFailure returns the verdict on the key whose history first becomes impossible, or nil. It
-// also reports whether all searches have finished.
-func (h *History) firstFailure() (first *KeyVerdict, isDecided bool) {
-	isDecided = true
-	for _, v := range h.CheckKeys() {
-		if v.Answer == nil {
-			isDecided = false
-		} else if first == nil || v.Answer.Returned < first.Answer.Returned {
-			first = &v
-		}
-	}
-	return first, isDecided
-}
-
-// dropUnobservedWrites removes the writes whose outcome is unknown and whose value no read has
-// returned. They can be taken never to have happened, and would only clutter a message.
-func (h *History) dropUnobservedWrites() {
-	observed := map[string]bool{}
-	for i := range h.Requests {
-		if o := &h.Requests[i]; o.Action == record.Get && o.Outcome == record.OK {
-			observed[o.Read] = true
-		}
-	}
-	h.Requests = slices.DeleteFunc(h.Requests, func(o record.Operation) bool {
-		return o.Action == record.Write && !returned(&o) && !observed[o.Value]
-	})
-}
-
-// checkStaleReads checks that each read returns a value that was written to its key.
-func (c *wholeChecker) checkStaleReads() {
-	type write struct{ key, value string }
-	written := map[write]uint64{}
-	for _, r := range slices.Backward(c.history) {
-		if r.Action.SetsValue() && !r.Outcome.NotDone() {
-			written[write{r.Key, r.Value}] = r.Invoked
-		}
-	}
-	for i := range c.history {
-		o := &c.history[i].Operation
-		if o.Action != record.Get || o.Outcome != record.OK {
-			continue
-		}
-		c.exercised[Acknowledged]++
-		if at := written[write{o.Key, o.Read}]; at == 0 || at > o.Returned {
-			c.failAt(o, Acknowledged, "a read returns a value that was not written")
-		}
-	}
-}
-
-// failAt reports a violation at the response to a read. The message is used if no simple anomaly
-// explains the response.
-func (c *wholeChecker) failAt(o *record.Operation, check Check, message string) {
-	if c.violated.Has(check) {
-		return
-	}
-	anomaly, sentence := c.classify(&c.history[c.indexes[requestID{o.Client, o.Number}]])
-	current := c.recordPosition
-	c.recordPosition = recordPosition{o.Event, o.ReturnedAt, record.Finished}
-	c.fail(check, "%s", cmp.Or(sentence, message))
-	c.recordPosition = current
-	c.annotate(check, func(v *Violation) { v.anomaly = anomaly })
-}
-
-// label is the [LabelFunc] of the run. It names the server, because nothing else tells them apart.
-func (c *wholeChecker) label(o *record.Operation) (client, location string) {
-	server := c.history[c.indexes[requestID{o.Client, o.Number}]].server
-	if o.Client == 0 {
-		return "the operator", fmt.Sprintf("to %v, at %v", server, o.InvokedAt)
-	}
-	return record.ClientName(o.Client),
-		fmt.Sprintf("request %d, to %v, at %v", o.Number, server, o.InvokedAt)
 }

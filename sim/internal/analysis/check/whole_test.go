@@ -106,6 +106,12 @@ func TestWholeServers(t *testing.T) {
 		{stale, "write a, " + healed + ", fence 2 -, read 2 -, fence 2 p, read 2 a", 0},
 		{fresh, "write a, " + healed + ", fence 2 -, fence 2 p", Linearizability},
 
+		{fresh, "write a, write b?, get b, " + healed + ", read 1 a", Acknowledged},
+		{stale, "write a, write b?, get b, " + healed + ", read 1 a", Acknowledged},
+		{stale, "write a, write b?, get b, get a, " + healed + ", read 1 b", 0},
+		{stale, "write a?, write b, get a, " + healed + ", read 1 b", 0},
+		{fresh, "write a, clear ?, get -, " + healed + ", read 1 a", Acknowledged},
+
 		{fresh, "write a, clear, get -, " + healed, 0},
 		{fresh, "write a, clear, get a, " + healed, Linearizability},
 		{fresh, "write a, clear ?, get a, get -, " + healed, 0},

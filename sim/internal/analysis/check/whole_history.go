@@ -1,0 +1,153 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/record"
+)
+
+// This file checks the history of a run of whole servers.
+
+// finish checks the history of the run.
+func (c *wholeChecker) finish() {
+	c.undecided = c.undecided.Without(Linearizability)
+	if c.staleReads {
+		c.checkStaleReads()
+	}
+	for _, check := range c.historyChecks() {
+		h := c.historyFor(check)
+		for i := range h.Requests {
+			if o := &h.Requests[i]; o.Action == record.Get && o.Outcome.Answered() {
+				c.exercised[check]++
+			}
+		}
+		first, isDecided := h.firstFailure()
+		if !isDecided {
+			c.undecided = c.undecided.With(check)
+		}
+		if first != nil {
+			c.failAt(first.Answer, violatedBy(first.Answer, check), first.Message)
+		}
+	}
+}
+
+// violatedBy returns the check that a wrong read in the history of the given check violates.
+func violatedBy(read *record.Operation, check Check) Check {
+	if read.Client == 0 && read.Key != stored.ProbeKey {
+		return Acknowledged
+	}
+	return check
+}
+
+// HasWrongRead reports whether a whole server's responses so far will violate the named check, or
+// any check if name is "", when the run ends. It searches the whole history, so it is slow.
+func (c *Checker) HasWrongRead(name string) bool {
+	return c.whole.isOn && slices.ContainsFunc(c.whole.historyChecks(), func(check Check) bool {
+		first, _ := c.whole.historyFor(check).firstFailure()
+		return first != nil && (name == "" || name == violatedBy(first.Answer, check).String())
+	})
+}
+
+// historyChecks returns the enabled checks that search for a linearization.
+func (c *wholeChecker) historyChecks() []Check {
+	return slices.DeleteFunc([]Check{Linearizability, Acknowledged}, func(check Check) bool {
+		return c.off.Has(check) || check == Linearizability && c.staleReads
+	})
+}
+
+// historyFor returns the requests that a check covers.
+func (c *wholeChecker) historyFor(check Check) *History {
+	h := &History{Label: c.label, isDescribed: true}
+	for i := range c.history {
+		r := &c.history[i]
+		isCovered := r.Client != 0 || r.Key == stored.ProbeKey || !c.off.Has(Acknowledged)
+		if check == Acknowledged {
+			isEvidence := r.Action != record.Get || r.isFenced || r.isWitness
+			isCovered = isEvidence && r.Key != stored.ProbeKey
+		}
+		if isCovered {
+			h.Requests = append(h.Requests, r.Operation)
+		}
+	}
+	slices.SortStableFunc(h.Requests, func(a, b record.Operation) int {
+		return cmp.Compare(a.Invoked, b.Invoked)
+	})
+	h.dropUnobservedWrites()
+	h.extractPendingClears()
+	return h
+}
+
+// firstFailure returns the verdict on the key whose history first becomes impossible, or nil. It
+// also reports whether all searches have finished.
+func (h *History) firstFailure() (first *KeyVerdict, isDecided bool) {
+	isDecided = true
+	for _, v := range h.CheckKeys() {
+		if v.Answer == nil {
+			isDecided = false
+		} else if first == nil || v.Answer.Returned < first.Answer.Returned {
+			first = &v
+		}
+	}
+	return first, isDecided
+}
+
+// dropUnobservedWrites removes the writes whose outcome is unknown and whose value no read has
+// returned. They can be taken never to have happened, and would only clutter a message.
+func (h *History) dropUnobservedWrites() {
+	observed := map[string]bool{}
+	for i := range h.Requests {
+		if o := &h.Requests[i]; o.Action == record.Get && o.Outcome == record.OK {
+			observed[o.Read] = true
+		}
+	}
+	h.Requests = slices.DeleteFunc(h.Requests, func(o record.Operation) bool {
+		return o.Action == record.Write && !returned(&o) && !observed[o.Value]
+	})
+}
+
+// checkStaleReads checks that each read returns a value that was written to its key.
+func (c *wholeChecker) checkStaleReads() {
+	written := map[keyValue]uint64{}
+	for _, r := range slices.Backward(c.history) {
+		if r.Action.SetsValue() && !r.Outcome.NotDone() {
+			written[keyValue{r.Key, r.Value}] = r.Invoked
+		}
+	}
+	for i := range c.history {
+		o := &c.history[i].Operation
+		if o.Action != record.Get || o.Outcome != record.OK {
+			continue
+		}
+		c.exercised[Acknowledged]++
+		if at := written[keyValue{o.Key, o.Read}]; at == 0 || at > o.Returned {
+			c.failAt(o, Acknowledged, "a read returns a value that was not written")
+		}
+	}
+}
+
+// failAt reports a violation at the response to a read. The message is used if no simple anomaly
+// explains the response.
+func (c *wholeChecker) failAt(o *record.Operation, check Check, message string) {
+	if c.violated.Has(check) {
+		return
+	}
+	anomaly, sentence := c.classify(&c.history[c.indexes[requestID{o.Client, o.Number}]])
+	current := c.recordPosition
+	c.recordPosition = recordPosition{o.Event, o.ReturnedAt, record.Finished}
+	c.fail(check, "%s", cmp.Or(sentence, message))
+	c.recordPosition = current
+	c.annotate(check, func(v *Violation) { v.anomaly = anomaly })
+}
+
+// label is the [LabelFunc] of the run. It names the server, because nothing else tells them apart.
+func (c *wholeChecker) label(o *record.Operation) (client, location string) {
+	server := c.history[c.indexes[requestID{o.Client, o.Number}]].server
+	if o.Client == 0 {
+		return "the operator", fmt.Sprintf("to %v, at %v", server, o.InvokedAt)
+	}
+	return record.ClientName(o.Client),
+		fmt.Sprintf("request %d, to %v, at %v", o.Number, server, o.InvokedAt)
+}
