@@ -27,6 +27,9 @@ var faultFields = []toml.Field[fault.Fault]{
 	toml.Key("after", "",
 		`start when the fault with this name (its "as" key) ends`, toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.After }),
+	toml.Key("wait", "", `the delay between the trigger in "when" or "after" and the start`,
+		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.Wait }).
+		WriteIf(func(f *fault.Fault) bool { return !f.AtMoment() }),
 	toml.Key("node", "", "the target server", target,
 		func(f *fault.Fault) *fault.Target { return &f.Node }).
 		WithAliases("server", "target"),
@@ -134,6 +137,9 @@ func checkTriggers(r *toml.Reader, n *toml.Node) {
 	present := n.ChildrenNamed("at", "when", "after")
 	if len(present) == 0 && !n.HasUnknownKeys && n.Child("at_line") == nil {
 		r.Missing(n, "at", `"2s"`)
+	}
+	if wait := n.Child("wait"); wait != nil && len(n.ChildrenNamed("when", "after")) == 0 {
+		r.Errorf(wait.At, "wait has no effect without the key when or after")
 	}
 	for i := 1; i < len(present); i++ {
 		r.Errorf(present[0].At, "cannot use %s and %s together: both set the start of %s",

@@ -185,24 +185,21 @@ func (s *sampler) wholeStalls() {
 			span(s.time(1), s.time(10, 100, 300))))
 	default:
 		s.set("guest.stalls", fmt.Sprintf("{%s, lasts = %s}", every, span(s.time(15), s.time(30))))
-		for n := range s.between(2, 6) {
-			s.crashInStall(quote("stall " + strconv.Itoa(n+1)))
+		for range s.between(2, 6) {
+			s.crashInStall()
 		}
 	}
 }
 
-// crashInStall samples a crash in the middle of a stall. A fault can follow only a record or
-// another fault, so a negligible slowdown of the disk, with the given name, provides the delay.
-func (s *sampler) crashInStall(name string) {
+// crashInStall samples a crash in the middle of a stall.
+func (s *sampler) crashInStall() {
 	i := s.index()
-	trigger, target := fmt.Sprintf("stalled n%d #%d", i+1, s.between(1, 20)), serverName(i)
+	trigger := fmt.Sprintf("stalled n%d #%d", i+1, s.between(1, 20))
 	if s.sparesStartup {
 		return
 	}
-	s.add(table("fault", line("when", quote(trigger)), `do = "slow_disk"`, line("node", target),
-		`by = "1us"`, line("for", s.time(14)), line("as", name)),
-		table("fault", line("after", name), `do = "crash"`, line("node", target),
-			line("for", s.time(5))))
+	s.add(table("fault", line("when", quote(trigger)), line("wait", s.time(14)), `do = "crash"`,
+		line("node", serverName(i)), line("for", s.time(5))))
 }
 
 func (s *sampler) wholeNemesis(start vtime.Duration) {

@@ -87,7 +87,7 @@ func (in *faultInjector) reset(env *environment, sink record.Sink, targets fault
 
 // observer returns a sink that watches for the conditions that trigger faults. The sink passes each
 // record to next, unless next is nil. If the record meets the condition of a fault, the sink then
-// marks that fault as due.
+// triggers that fault.
 func (in *faultInjector) observer(next record.Sink) record.Sink {
 	phase := &in.phase
 	return func(r *record.Record) {
@@ -97,10 +97,24 @@ func (in *faultInjector) observer(next record.Sink) record.Sink {
 		if phase.healed || phase.halted {
 			return // no more faults begin
 		}
-		if met := in.triggers.Observe(r); len(met) > 0 {
-			in.due = append(in.due, met...)
+		for _, i := range in.triggers.Observe(r) {
+			in.trigger(i)
 		}
 	}
+}
+
+// trigger makes the i-th fault due, at once or after its delay.
+func (in *faultInjector) trigger(i int) {
+	if wait := in.Fault(i).Wait; wait != 0 {
+		in.scheduleAt(i, in.recorder.Now().Add(wait))
+	} else {
+		in.due = append(in.due, i)
+	}
+}
+
+func (in *faultInjector) scheduleAt(i int, at vtime.Time) {
+	in.scheduled++
+	in.queue.Push(vtime.Event{Key: beginKey(i, at)})
 }
 
 // schedule queues the beginning of the i-th fault or registers its condition. The timeline tracks
@@ -109,8 +123,7 @@ func (in *faultInjector) schedule(i int) {
 	f := in.Fault(i)
 	switch {
 	case f.AtMoment():
-		in.scheduled++
-		in.queue.Push(vtime.Event{Key: beginKey(i, f.At)})
+		in.scheduleAt(i, f.At)
 	case f.After == "":
 		in.triggers.Add(i, f.When)
 	}
@@ -338,7 +351,9 @@ func (in *faultInjector) apply() {
 		in.processes.setState(id, down.Has(id), paused.Has(id))
 	}
 	if !in.phase.healed {
-		in.due = append(in.due, in.TakeReady()...)
+		for _, i := range in.TakeReady() {
+			in.trigger(i)
+		}
 	}
 	if len(in.hosts.backlog) == 0 {
 		in.clients.wakeLeaderless()

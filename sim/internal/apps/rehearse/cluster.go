@@ -102,6 +102,7 @@ func passTrigger(omitted *fault.Fault, all []fault.Fault) {
 	for i := range all {
 		if f := &all[i]; omitted.Name != "" && f.After == omitted.Name {
 			f.At, f.After, f.When = omitted.At, omitted.After, omitted.When
+			f.Wait += omitted.Wait
 		}
 	}
 }

@@ -181,6 +181,7 @@ func (r *Rehearsal) dead(step int) (dead raft.ServerSet) {
 // copyTrigger copies the start condition and the name of the given fault to f.
 func copyTrigger(f *fault.Fault, like fault.Fault) {
 	f.At, f.After, f.When, f.Name = like.At, like.After, like.When, like.Name
+	f.Wait = like.Wait
 }
 
 // postpone returns a variant that reorders the plan so that the given step directly follows the

@@ -21,7 +21,7 @@ func (h *shrinker) chainFaults() {
 		for _, when := range h.precedingEvents(uint64(i + 1)) {
 			s := h.best.Scenario.Copy()
 			f := &s.Cluster.Faults[i]
-			f.At, f.When = 0, when
+			f.At, f.When, f.Wait = 0, when, 0
 			before := h.best
 			if h.try(s) {
 				if score := h.robustness(s); score > bestScore {

@@ -91,7 +91,7 @@ func (h *shrinker) tryFaults(keepRequests bool, faults ...fault.Fault) bool {
 // withTrigger returns f with the given trigger, or unchanged if the condition is empty.
 func withTrigger(f fault.Fault, when coverage.Condition) fault.Fault {
 	if when.What != 0 {
-		f.At, f.When, f.After = 0, when, ""
+		f.At, f.When, f.After, f.Wait = 0, when, "", 0
 	}
 	return f
 }

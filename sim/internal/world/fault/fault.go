@@ -26,6 +26,7 @@ type Fault struct {
 	After string             // the name of the fault to wait for, or ""
 	When  coverage.Condition // the condition to wait for, or the zero value
 	At    vtime.Time
+	Wait  vtime.Duration // the delay from After or When to the beginning; ignored with At
 
 	// For is the duration of the fault. If it is 0, the fault lasts until a restart, resume, or
 	// heal ends it.
@@ -71,11 +72,18 @@ func (f *Fault) AtMoment() bool { return f.After == "" && f.When == coverage.Con
 
 // Begins describes when f begins, for example "at 2s", "when leader_elected #2", or "after x".
 func (f *Fault) Begins() string {
+	trigger := f.After
+	if trigger == "" && !f.AtMoment() {
+		trigger = f.When.String()
+	}
 	switch {
+	case f.AtMoment():
+	case f.Wait != 0:
+		return f.Wait.String() + " after " + trigger
 	case f.After != "":
-		return "after " + f.After
-	case !f.AtMoment():
-		return "when " + f.When.String()
+		return "after " + trigger
+	default:
+		return "when " + trigger
 	}
 	if f.AtWithin.Kind != 0 {
 		return "at " + rangeText(&f.AtWithin, " to ")
