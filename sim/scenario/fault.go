@@ -24,6 +24,8 @@ var faultFields = []toml.Field[fault.Fault]{
 	toml.Key("when", "", `start right after a coverage point is reached, as in "became_leader n2 `+
 		`#1"; see sim help when`, condition,
 		func(f *fault.Fault) *coverage.Condition { return &f.When }),
+	toml.Key("since", "", `the time from which "when" counts occurrences`, toml.Optional(instant),
+		func(f *fault.Fault) *vtime.Time { return &f.When.Since }),
 	toml.Key("after", "",
 		`start when the fault with this name (its "as" key) ends`, toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.After }),
@@ -140,6 +142,9 @@ func checkTriggers(r *toml.Reader, n *toml.Node) {
 	}
 	if wait := n.Child("wait"); wait != nil && len(n.ChildrenNamed("when", "after")) == 0 {
 		r.Errorf(wait.At, "wait has no effect without the key when or after")
+	}
+	if since := n.Child("since"); since != nil && n.Child("when") == nil {
+		r.Errorf(since.At, "since has no effect without the key when")
 	}
 	for i := 1; i < len(present); i++ {
 		r.Errorf(present[0].At, "cannot use %s and %s together: both set the start of %s",

@@ -1,6 +1,9 @@
 package space
 
 import (
+	"slices"
+	"strconv"
+
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vtime"
 )
@@ -16,7 +19,7 @@ func (s *sampler) claimedFaults(running vtime.Duration) {
 	if s.Allows("upgrade") && !s.oneIn(8) {
 		s.rollingUpgrade(running)
 	}
-	if verbs := s.allowed(faultverb.OfFiles.Names()...); len(verbs) > 0 && !s.oneIn(4) {
+	if verbs := s.diskVerbs(); len(verbs) > 0 && !s.oneIn(4) {
 		s.failingDisks(running, verbs)
 	}
 	if s.Whole.Workload && s.Servers > 1 && s.oneIn(2) {
@@ -24,8 +27,8 @@ func (s *sampler) claimedFaults(running vtime.Duration) {
 	}
 }
 
-// rollingUpgrade samples upgrades of one server after another, evenly spaced from a time after
-// earliest. Some stop halfway, so that a cluster of both versions must converge.
+// rollingUpgrade samples upgrades of one server after another, from a time after earliest.
+// Some stop halfway, so that a cluster of both versions must converge.
 func (s *sampler) rollingUpgrade(earliest vtime.Duration) {
 	step := (s.Duration - earliest) / vtime.Duration(s.Servers+1)
 	when := earliest + step*vtime.Duration(s.between(1, 6))/4
@@ -33,16 +36,29 @@ func (s *sampler) rollingUpgrade(earliest vtime.Duration) {
 	if s.oneIn(4) {
 		count = s.between(1, s.Servers)
 	}
-	for _, name := range s.consecutive(s.index(), count) {
-		s.add(table("fault", at(when), `do = "upgrade"`, line("node", name),
-			line("for", duration(step/oneOf[vtime.Duration](s, 4, 16, 2)))))
-		when += step
+	start := []string{at(when)}
+	var upgrades []string
+	for i, name := range s.consecutive(s.index(), count) {
+		label, down := quote("upgrade "+strconv.Itoa(i+1)), step/oneOf[vtime.Duration](s, 4, 16, 2)
+		upgrades = append(upgrades, table("fault", append(start, `do = "upgrade"`,
+			line("node", name), line("for", duration(down)), line("as", label))...))
+		start = []string{line("after", label), line("wait", duration(step-down))}
 	}
+	s.add(upgrades...)
 }
 
-// failingDisks samples faults with the given verbs on the disks of a minority.
+// diskVerbs returns the faults of a disk that the cluster claims to tolerate. Corruption needs an
+// intact majority, but even a single server can respond to an error without losing a write.
+func (s *sampler) diskVerbs() []string {
+	return slices.DeleteFunc(s.allowed(faultverb.OfFiles.Names()...), func(name string) bool {
+		verb, _ := faultverb.Named(name)
+		return s.Servers < 3 && verb.Effect != faultverb.DiskError
+	})
+}
+
+// failingDisks samples faults with the given verbs on the disks of a minority, or on one disk.
 func (s *sampler) failingDisks(earliest vtime.Duration, verbs []string) {
-	for _, name := range s.consecutive(s.index(), (s.Servers-1)/2) {
+	for _, name := range s.consecutive(s.index(), max(1, (s.Servers-1)/2)) {
 		do := oneOf(s, verbs...)
 		for range s.between(1, 3) {
 			if s.oneIn(4) {

@@ -82,8 +82,9 @@ type sampler struct {
 	// preVotes and sticky report that every server is known to have PreVote or CheckQuorum.
 	preVotes, sticky bool
 	chunked          bool // a snapshot may need several chunks
-	sparesStartup    bool // no fault may hit a whole server before the cluster has started
 	unequal          bool // a server may wait much longer than the others before it campaigns
+
+	sparedUntil vtime.Duration // no fault may hit a whole server before this time
 
 	fragments []Fragment
 }

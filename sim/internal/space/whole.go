@@ -48,10 +48,9 @@ func (s *sampler) wholeServers() {
 	running := s.Whole.Startup + 3*s.unit // when the cluster is probably up
 	// A majority is certain to be one only if every server has joined.
 	losesMinority := s.oneIn(5) && s.Servers > 2 && !s.Whole.NoFailover && !s.Whole.Workload
-	s.sparesStartup = s.Whole.OneJoin || s.Whole.SpareStartup ||
-		losesMinority && s.Whole.Startup > 0
-	if s.sparesStartup {
+	if s.Whole.OneJoin || s.Whole.SpareStartup || losesMinority && s.Whole.Startup > 0 {
 		running += 2 * s.unit // with OneJoin, every server must have run for three timeouts
+		s.sparedUntil = running
 	}
 	length := s.percent(600, 1000, 1600)
 	if s.focus == churn { // most of its time passes in elections, which cost little
@@ -78,25 +77,23 @@ func (s *sampler) wholeServers() {
 // wholeFaults samples the faults of a cluster that is probably up at the time running.
 func (s *sampler) wholeFaults(running vtime.Duration) {
 	if s.focus == churn {
-		if !s.sparesStartup && s.Whole.Startup == 0 {
+		if s.sparedUntil == 0 && s.Whole.Startup == 0 {
 			running = s.unit // the pattern waits for the first leader
 		}
 		s.churnNemesis(running, wholeCompanions)
-		if !s.Whole.OneJoin && s.oneIn(3) {
+		if s.oneIn(3) {
 			s.aimedStop()
 		}
 		return
 	}
-	if !s.sparesStartup && s.oneIn(3) {
+	if s.sparedUntil == 0 && s.oneIn(3) {
 		s.crashInFirstStart()
 		s.Repeat(1, s.crashInFirstStart)
 	}
 	if s.Below(8) > 0 {
 		s.wholeNemesis(running)
 	}
-	if !s.Whole.OneJoin {
-		s.Repeat(3, s.aimedStop)
-	}
+	s.Repeat(3, s.aimedStop)
 	if s.oneIn(3) {
 		s.Repeat(2, func() { s.plannedStop(running) })
 	}
@@ -195,11 +192,17 @@ func (s *sampler) wholeStalls() {
 func (s *sampler) crashInStall() {
 	i := s.index()
 	trigger := fmt.Sprintf("stalled n%d #%d", i+1, s.between(1, 20))
-	if s.sparesStartup {
-		return
+	s.triggered(trigger, line("wait", s.time(14)), `do = "crash"`, line("node", serverName(i)),
+		line("for", s.time(5)))
+}
+
+// triggered adds a fault that a record triggers. The records of a spared startup do not count.
+func (s *sampler) triggered(trigger string, lines ...string) {
+	start := []string{line("when", quote(trigger))}
+	if s.sparedUntil != 0 {
+		start = append(start, line("since", duration(s.sparedUntil)))
 	}
-	s.add(table("fault", line("when", quote(trigger)), line("wait", s.time(14)), `do = "crash"`,
-		line("node", serverName(i)), line("for", s.time(5))))
+	s.add(table("fault", append(start, lines...)...))
 }
 
 func (s *sampler) wholeNemesis(start vtime.Duration) {
@@ -227,8 +230,8 @@ func (s *sampler) wholeNemesis(start vtime.Duration) {
 
 // stopAt adds a crash or a power loss of the given servers that a record triggers.
 func (s *sampler) stopAt(trigger, target string) {
-	s.add(table("fault", line("when", quote(trigger)), line("do", s.word("crash", "power_loss")),
-		target, line("for", s.time(10, 50, 150))))
+	s.triggered(trigger, line("do", s.word("crash", "power_loss")), target,
+		line("for", s.time(10, 50, 150)))
 }
 
 // crashInFirstStart samples a crash after one of the first file calls of a server.
@@ -245,10 +248,8 @@ func (s *sampler) aimedStop() {
 	all := list(s.consecutive(0, s.Servers)...)
 	target := oneOf(s, line("node", serverName(i)), line("nodes", all))
 	kind, nth := oneOf(s, "answered", "written"), s.between(1, oneOf(s, 30, 100))
-	if s.sparesStartup {
-		kind = "request_ok" // the others also occur during startup
-	} else if kind == "written" {
-		nth *= 3
+	if kind == "written" || s.Clients == 0 { // the responses to a workload leave no record
+		kind, nth = "written", 3*nth
 	}
 	s.stopAt(fmt.Sprintf("%s n%d #%d", kind, i+1, nth), target)
 }

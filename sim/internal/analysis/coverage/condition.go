@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -16,6 +17,7 @@ type Condition struct {
 	Server raft.ServerID // None matches any server
 	Client uint32        // 0 matches any client; must be 0 if Server is set
 	Nth    uint32        // occurrence number, starting at 1
+	Since  vtime.Time    // earlier occurrences do not count; it is not part of the text
 }
 
 // NthMax is the largest occurrence number of a condition.
@@ -152,8 +154,9 @@ func ServerOf(r *record.Record) raft.ServerID {
 	return r.Server
 }
 
-// matches reports whether r concerns the server or client that c names, if any.
+// matches reports whether r is late enough, and concerns any server or client that c names.
 func (c *Condition) matches(r *record.Record) bool {
 	id := ServerOf(r)
-	return (c.Server == raft.None || c.Server == id) && (c.Client == 0 || c.Client == r.Client)
+	isAbout := (c.Server == raft.None || c.Server == id) && (c.Client == 0 || c.Client == r.Client)
+	return isAbout && r.At >= c.Since
 }

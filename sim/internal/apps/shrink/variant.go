@@ -222,6 +222,7 @@ func (v *variants) shift(c *world.Config, faults []injection) {
 		f.At = f.At.Add(-cut)
 		if when := old.listed.When; when.What != 0 && v.oneIn(2) {
 			when.Nth = uint32(v.logBetween(1, int64(max(1, when.Nth))))
+			when.Since = min(when.Since, f.At)
 			f.When = when
 		}
 		if leader := faults[0].leader; leader != raft.None && c.FirstLeader != raft.None {

@@ -34,6 +34,7 @@ type churn struct {
 	victim     raft.ServerID  // if not None, the next draw is a crash of this server
 	cues       uint64         // the number of random values that reactions to cues have used
 	quietUntil vtime.Time     // the nemesis waits until then for an election
+	lastDraw   vtime.Time     // when the nemesis last generated faults
 	outside    raft.ServerSet // the minority of the last move
 	held       Fault          // a Clog that outlasts moves, or zero
 }
@@ -80,7 +81,7 @@ func (n *Nemesis) OnNewLeader(now vtime.Time) {
 	}
 	c := &n.churn
 	c.messages, c.writes, c.quietUntil, c.hasServed = 0, d.someWrites(), 0, false
-	n.setNext(now.Add(d.length()))
+	n.setNext(min(now.Add(d.length()), max(n.patience(), n.next)))
 	switch {
 	case !d.tenths(c.interrupting):
 	case d.below(4) == 0:
@@ -88,6 +89,13 @@ func (n *Nemesis) OnNewLeader(now vtime.Time) {
 	default:
 		c.messages = 1 + d.below(1+d.below(5))
 	}
+}
+
+// patience returns the time beyond which no new leader postpones the next draw. Servers without a
+// leader seem to have a new one all the time, and would otherwise get no faults.
+func (n *Nemesis) patience() vtime.Time {
+	_, longest := n.plan.Lasts.Bounds()
+	return max(n.churn.lastDraw, n.plan.Start).Add(2 * vtime.Duration(min(longest, maxWait)))
 }
 
 // OnLeaderMessage tells the nemesis that a message to or from the leader has been delivered.

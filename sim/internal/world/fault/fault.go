@@ -76,6 +76,9 @@ func (f *Fault) Begins() string {
 	if trigger == "" && !f.AtMoment() {
 		trigger = f.When.String()
 	}
+	if f.When.Since != 0 {
+		trigger += " since " + f.When.Since.Sub(0).String()
+	}
 	switch {
 	case f.AtMoment():
 	case f.Wait != 0:

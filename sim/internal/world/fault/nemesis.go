@@ -239,6 +239,7 @@ func (n *Nemesis) Draw(list []Fault, s *Situation) []Fault {
 	if n.churn.isDue {
 		kind = Churn
 	}
+	n.churn.lastDraw = d.now
 	before := len(list)
 	if n.churn.victim != raft.None {
 		list = d.crashVictim(list)
