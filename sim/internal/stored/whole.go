@@ -21,6 +21,8 @@ const (
 	NotImplemented = "gets ENOSYS from "
 	// NotServing begins the text of an Answered record if the request could not be sent.
 	NotServing = "not serving: "
+	// TimedOut begins that text if the server has not responded in time.
+	TimedOut = "timed out: "
 	// FileWrite is the text of a Written record for a write. Other file calls have their own.
 	FileWrite = "write"
 	// SegmentData is the name of a TCP segment that carries data. Others control a connection.

@@ -13,13 +13,14 @@ import (
 	"raftkv/sim/record"
 )
 
-// An audit is the evidence of servers that have their own stores. It sends them the operator's
-// requests, one at a time. These are called probes, and bypass the network.
+// An audit sends the requests of an [operator], one at a time. These are called probes, and bypass
+// the network.
 //
 // At startup, the audit writes the key [stored.ProbeKey] until a server acknowledges the write.
 // Only then do the clients start. After the cluster has healed and the clients have stopped, it
 // writes that key again. From each server that returns the new value, it then reads every key that
-// clients have changed. The cluster has converged once the audit is complete.
+// clients have changed. Last, it repeats the write on the other servers. A server may reject a
+// probe, but must respond.
 type audit struct {
 	*environment
 	cluster *cluster // read only
@@ -31,11 +32,12 @@ type audit struct {
 	probe record.Operation // the last probe; its Number counts the probes
 	to    raft.ServerID    // the server that receives it
 	value string           // the last value that a server has acknowledged
-	// abandoned holds the values that the audit has written without an acknowledgment.
-	abandoned map[string]bool
+	// abandoned counts, for each value, the writes of the audit that may still take effect.
+	abandoned map[string]int
 
 	waiting    raft.ServerSet                // the servers that have yet to be read
 	read       raft.ServerSet                // the servers from which every key has been read
+	unwritten  raft.ServerSet                // the servers that have yet to respond to a write
 	keys       [raft.MaxServers + 1][]string // the keys that remain to be read from each server
 	values     map[string]string             // the first value that was read for each key
 	differs    bool                          // servers have returned different values for a key
@@ -44,7 +46,7 @@ type audit struct {
 	// never serves them.
 	optionalAt vtime.Time
 	sentAt     vtime.Time // of the last probe
-	// uncounted is the number of further reads whose time is added to the limit for convergence.
+	// uncounted is the number of further probes whose time is added to the limit for convergence.
 	uncounted int
 	polls     int // the number of times that pollInterval has passed since healing
 }
@@ -52,11 +54,12 @@ type audit struct {
 type auditStage uint8
 
 const (
-	auditStartup auditStage = iota + 1 // the first write
-	auditIdle                          // the clients are running
-	auditWriting                       // the write after healing
-	auditFencing                       // reading that write from a server
-	auditReading                       // reading the other keys from that server
+	auditStartup   auditStage = iota + 1 // the first write
+	auditIdle                            // the clients are running
+	auditWriting                         // the write after healing
+	auditFencing                         // reading that write from a server
+	auditReading                         // reading the other keys from that server
+	auditRewriting                       // repeating the write on the other servers
 	auditComplete
 )
 
@@ -66,7 +69,7 @@ const (
 	// probeRetry is the delay between a failed probe and the next one.
 	probeRetry = 100 * vtime.Millisecond
 	// followerTimeout is the time for which the audit tries to read from a server that rejects
-	// reads. Meanwhile, a server that fails soon after each start has time to do so.
+	// reads.
 	followerTimeout = 3 * vtime.Second
 )
 
@@ -81,7 +84,7 @@ func newAudit(w *World) *audit {
 
 // start schedules the first write for when all servers have started.
 func (a *audit) start() {
-	a.stage, a.abandoned = auditStartup, map[string]bool{}
+	a.stage, a.abandoned = auditStartup, map[string]int{}
 	a.write(vtime.Duration(a.cluster.own.Startup) + probeRetry)
 }
 
@@ -89,13 +92,13 @@ func (a *audit) start() {
 func (a *audit) beginIfDue() {
 	if a.stage <= auditIdle && a.clients.open == 0 {
 		const rounds = 2
-		a.uncounted = rounds * len(a.clients.changed) * a.servers().Len()
+		a.uncounted = rounds * (len(a.clients.changed) + 1) * a.servers().Len()
 		a.begin()
 	}
 }
 
 func (a *audit) begin() {
-	a.stage, a.waiting, a.read = auditWriting, a.servers(), 0
+	a.stage, a.waiting, a.unwritten, a.read = auditWriting, a.servers(), a.servers(), 0
 	a.values, a.differs = map[string]string{}, false
 	keys := slices.Sorted(maps.Keys(a.clients.changed))
 	for id := range a.keys {
@@ -143,7 +146,7 @@ func (a *audit) advance(servers raft.ServerSet) {
 func (a *audit) write(after vtime.Duration) {
 	a.advance(a.servers())
 	a.send(record.Write, stored.ProbeKey, "c0-"+strconv.Itoa(int(a.probe.Number)+1), after)
-	a.abandoned[a.probe.Value] = true
+	a.abandoned[a.probe.Value]++
 }
 
 // awaits reports whether the audit waits for the result of a request.
@@ -151,7 +154,7 @@ func (a *audit) awaits(r *server.Request) bool {
 	return r.Operation == a.probe.Number && a.stage != auditIdle && a.stage != auditComplete
 }
 
-// onAnswer handles the response to a probe. The outcome is Unknown if there is none.
+// onAnswer handles the response to a probe. The lack of one is an answer too.
 func (a *audit) onAnswer(answer *server.Answer) {
 	switch {
 	case !a.awaits(&answer.Request):
@@ -159,6 +162,8 @@ func (a *audit) onAnswer(answer *server.Answer) {
 		a.onFence(answer)
 	case a.stage == auditReading:
 		a.onRead(answer.Outcome, answer.Value)
+	case a.stage == auditRewriting:
+		a.onRewritten(answer)
 	case answer.Outcome != record.OK:
 		a.write(probeRetry)
 	default:
@@ -169,11 +174,14 @@ func (a *audit) onAnswer(answer *server.Answer) {
 func (a *audit) onWritten() {
 	a.value, a.optionalAt = a.probe.Value, a.recorder.Now().Add(followerTimeout)
 	delete(a.abandoned, a.value)
-	if a.stage == auditStartup {
-		a.stage = auditIdle
-		a.clients.start()
-	} else {
+	if a.stage != auditStartup {
+		a.unwritten = a.unwritten.Without(a.to)
 		a.fence(0)
+		return
+	}
+	a.stage = auditIdle
+	if !a.phase.healed {
+		a.clients.start()
 	}
 }
 
@@ -196,14 +204,14 @@ func (a *audit) onFence(answer *server.Answer) {
 		a.stage = auditReading
 		a.readNext()
 		return
-	case outcome == record.OK && a.abandoned[value]: // that write may have taken effect late
-		delete(a.abandoned, value)
+	case outcome == record.OK && a.abandoned[value] > 0: // that write may have taken effect late
+		a.abandoned[value]--
 		a.begin()
 		return
 	case a.isExcused():
 		a.waiting = a.waiting.Without(a.to)
 	case outcome.Answered(), a.cluster.own.EveryServer:
-	case answer.Unsent: // a follower may reject a read or ignore it, but must accept the connection
+	case !isResponse(answer): // a follower may reject a read, but must not ignore it
 	case a.read != 0 && a.recorder.Now() >= a.optionalAt:
 		a.waiting = a.waiting.Without(a.to)
 	}
@@ -240,20 +248,52 @@ func (a *audit) onRead(outcome record.Outcome, value string) {
 		a.differs = true
 	}
 	a.keys[a.to] = a.keys[a.to][1:]
-	if a.uncounted > 0 {
-		a.uncounted--
-		a.phase.end = a.phase.end.Add(a.recorder.Now().Sub(a.sentAt))
-	}
+	a.excludeProbeTime()
 	a.readNext()
 }
 
-// finish completes the audit, unless servers have disagreed. A write without a response may have
+// finish ends the reads, unless servers have disagreed. A write without a response may have
 // taken effect between their reads, so only a second round of reads shows whether they differ.
 func (a *audit) finish() {
-	a.stage = auditComplete
 	if a.differs && !a.isRepeated {
 		a.isRepeated = true
 		a.begin()
+	} else {
+		a.rewrite(0)
+	}
+}
+
+// rewrite repeats the audit's write on the next server that has yet to respond to one. A deadlock
+// may block only writes.
+func (a *audit) rewrite(after vtime.Duration) {
+	if a.unwritten == 0 {
+		a.stage = auditComplete
+		return
+	}
+	a.advance(a.unwritten)
+	a.stage = auditRewriting
+	a.abandoned[a.value]++
+	a.send(record.Write, stored.ProbeKey, a.value, after)
+}
+
+func (a *audit) onRewritten(answer *server.Answer) {
+	if !isResponse(answer) && !a.cluster.servers[a.to].HasDamagedFiles() {
+		a.rewrite(probeRetry)
+		return
+	}
+	a.unwritten = a.unwritten.Without(a.to)
+	a.excludeProbeTime()
+	a.rewrite(0)
+}
+
+// isResponse reports whether a server has responded to a probe, if only with a rejection.
+func isResponse(a *server.Answer) bool { return !a.Unsent && !a.TimedOut }
+
+// excludeProbeTime adds the time that the last probe has taken to the limit for convergence.
+func (a *audit) excludeProbeTime() {
+	if a.uncounted > 0 {
+		a.uncounted--
+		a.phase.end = a.phase.end.Add(a.recorder.Now().Sub(a.sentAt))
 	}
 }
 
@@ -290,17 +330,11 @@ func (a *audit) isPollDue() bool {
 	return a.polls > last
 }
 
-// onHealed does nothing, because the audit waits for the clients' open requests; see goal.
-func (*audit) onHealed() {}
-
-// onStuck does nothing, because the last probes show what the servers have failed to do.
-func (*audit) onStuck() {}
-
 // onProbe passes a probe to its server, or handles its timeout.
 func (a *audit) onProbe(e *clientEvent) {
 	switch s := &a.cluster.servers[e.server]; {
 	case e.kind == probeTimesOut:
-		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Unknown})
+		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Unknown, TimedOut: true})
 	case s.State() == server.Down:
 		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Rejected, Unsent: true})
 	default:

@@ -4,6 +4,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
 )
 
 // cluster holds the servers and answers queries about them. It schedules no events.
@@ -13,7 +14,7 @@ type cluster struct {
 	servers    []server.Server // indexed by ID; index 0 is unused
 	identities raft.ServerSet  // all servers that can exist during the run
 	members    raft.ServerSet  // the servers that exist now, running or not
-	outsiders  raft.ServerSet  // the machines that are not servers; see [workloadEvidence]
+	outsiders  raft.ServerSet  // the machines that are not servers; see [operator]
 	unstarted  raft.ServerSet  // the servers that have an ID but have never run
 	reserved   raft.ServerSet  // those of them that are still to be started
 	nextID     raft.ServerID   // the ID of the next server that joins
@@ -129,4 +130,19 @@ func (c *cluster) damaged() raft.ServerSet {
 		}
 	}
 	return damaged
+}
+
+// hideOutsiders returns a sink that passes the records about servers to inner, and the others to
+// outer. A workload talks to every server, and would otherwise be taken for the leader.
+func (c *cluster) hideOutsiders(inner, outer record.Sink) record.Sink {
+	if c.outsiders == 0 {
+		return inner
+	}
+	return func(r *record.Record) {
+		if !c.outsiders.Has(r.Server) && !c.outsiders.Has(r.Peer) {
+			inner(r)
+		} else if outer != nil {
+			outer(r)
+		}
+	}
 }

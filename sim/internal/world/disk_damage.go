@@ -30,11 +30,12 @@ func (d *diskDamage) isLimited(do record.Verb) bool {
 }
 
 // expendable returns a subset of servers, chosen greedily in order of ID, whose disks the cluster
-// can afford to lose.
-func (d *diskDamage) expendable(servers raft.ServerSet) (chosen raft.ServerSet) {
+// can afford to expose to a fault. Any cluster can afford errors, which destroy no durable data, on
+// one disk.
+func (d *diskDamage) expendable(do record.Verb, servers raft.ServerSet) (chosen raft.ServerSet) {
 	damaged := d.cluster.damaged()
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		if d.tolerates(damaged.With(id)) {
+		if d.tolerates(damaged.With(id)) || !do.DamagesDisk() && damaged.Without(id) == 0 {
 			damaged, chosen = damaged.With(id), chosen.With(id)
 		}
 	}
@@ -88,7 +89,8 @@ func (d *diskDamage) cancelPending() {
 // with its own files, each write stands for a sync, and afterWrite also decides whether that fails.
 func (d *diskDamage) afterWrite(id raft.ServerID) {
 	fails := uint64(d.config.Server.Disk.SyncFailure)
-	if fails != 0 && d.cluster.own.OwnFiles && d.sample(id) < fails && d.isAllowed(id) {
+	isDrawn := fails != 0 && d.cluster.own.OwnFiles && d.sample(id) < fails
+	if isDrawn && d.isAllowed(record.IOError, id) {
 		d.cluster.servers[id].RiskFiles().FailNextSync()
 	}
 	lost, misdirected := uint64(d.config.Damage.LoseWrite), uint64(d.config.Damage.Misdirect)
@@ -118,15 +120,15 @@ func (d *diskDamage) sample(id raft.ServerID) uint64 {
 }
 
 func (d *diskDamage) injectIfAllowed(do record.Verb, id raft.ServerID) {
-	if d.isAllowed(id) {
+	if d.isAllowed(do, id) {
 		d.inject(do, id)
 	}
 }
 
 // isAllowed reports whether a machine's disk may be damaged now.
-func (d *diskDamage) isAllowed(id raft.ServerID) bool {
+func (d *diskDamage) isAllowed(do record.Verb, id raft.ServerID) bool {
 	if d.phase.healed || d.phase.halted || d.cluster.outsiders.Has(id) {
 		return false
 	}
-	return d.expendable(raft.SetOf(id)) != 0
+	return d.expendable(do, raft.SetOf(id)) != 0
 }

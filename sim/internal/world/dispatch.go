@@ -163,8 +163,8 @@ func (w *World) dispatchClientEvent(e *clientEvent) {
 		w.faults.onSupervisorRestart(e.server)
 	case peerUnreachable:
 		w.onUnreachable(e.server, e.peer)
-	case probeArrives, probeTimesOut:
-		w.evidence.onProbe(e)
+	default:
+		w.evidence.onEvent(e)
 	}
 }
 
@@ -175,12 +175,13 @@ func (w *World) isStale(e *clientEvent) bool {
 		return false
 	case ServerRestarts:
 		return w.processes.hasExitedAgain(e.server)
-	case probeArrives, probeTimesOut:
-		return !w.evidence.awaits(&e.request)
 	case peerUnreachable:
 		return !w.processes.isStillUnreachable(e.server, e.peer)
 	case serverJoins:
 		return !w.cluster.reserved.Has(e.server)
+	}
+	if e.kind.isOfEvidence() {
+		return !w.evidence.awaits(e)
 	}
 	return w.clients.isStale(e)
 }

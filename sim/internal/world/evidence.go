@@ -9,11 +9,9 @@ import (
 // An evidence decides how a run starts and how it shows that the cluster has converged. There is an
 // implementation for each kind of evidence that servers provide:
 //
-//	logEvidence    this file  the logs and commit indexes
-//	probeEvidence  probes.go  the commands that black boxes apply
-//	audit          audit.go   the responses to the operator's requests
-//
-// A [workloadEvidence] adds the verdict of a user's program.
+//	logEvidence    this file    the logs and commit indexes
+//	probeEvidence  probes.go    the commands that black boxes apply
+//	operator       operator.go  the responses of whole servers, and the verdict of a workload
 type evidence interface {
 	// start is called in the first event, once the servers have started. It starts the clients, at
 	// once or later.
@@ -28,9 +26,9 @@ type evidence interface {
 	// onStopped is called when a server has stopped by itself.
 	onStopped(id raft.ServerID)
 
-	// awaits reports whether a probe's event is still current, and onProbe then handles it.
-	awaits(probe *server.Request) bool
-	onProbe(e *clientEvent)
+	// awaits reports whether an event of the evidence is still current, and onEvent then handles it.
+	awaits(e *clientEvent) bool
+	onEvent(e *clientEvent)
 	// onAnswer handles a server's response to a probe.
 	onAnswer(a *server.Answer)
 }
@@ -38,10 +36,8 @@ type evidence interface {
 // newEvidence returns the strongest evidence that the servers provide.
 func (w *World) newEvidence() evidence {
 	switch {
-	case w.cluster.own.Workload:
-		return newWorkloadEvidence(w)
 	case w.cluster.own.OwnStore:
-		return newAudit(w)
+		return newOperator(w)
 	case w.cluster.blackBoxes:
 		return probeEvidence{logEvidence{w}}
 	}
@@ -54,12 +50,12 @@ type logEvidence struct{ w *World }
 func (l logEvidence) start()              { l.w.clients.start() }
 func (l logEvidence) goal() record.Ending { return l.w.goal(l.haveConverged) }
 
-func (logEvidence) onHealed()                   {}
-func (logEvidence) onStuck()                    {}
-func (logEvidence) onStopped(raft.ServerID)     {}
-func (logEvidence) awaits(*server.Request) bool { return true }
-func (logEvidence) onProbe(*clientEvent)        {}
-func (logEvidence) onAnswer(*server.Answer)     {}
+func (logEvidence) onHealed()                {}
+func (logEvidence) onStuck()                 {}
+func (logEvidence) onStopped(raft.ServerID)  {}
+func (logEvidence) awaits(*clientEvent) bool { return true }
+func (logEvidence) onEvent(*clientEvent)     {}
+func (logEvidence) onAnswer(*server.Answer)  {}
 
 // haveConverged reports whether the healed servers have converged:
 //

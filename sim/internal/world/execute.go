@@ -88,8 +88,8 @@ func (w *World) applyEffect(s *server.Server, done server.EffectKind) bool {
 		w.damage.afterWrite(s.ID())
 	case server.Failed:
 		w.processes.stop(s.ID())
-		w.faults.onExit(s.ID())
 		w.evidence.onStopped(s.ID())
+		w.faults.onExit(s.ID())
 		return false
 	}
 	return true

@@ -167,9 +167,9 @@ func (in *faultInjector) onEvent(event vtime.Event) {
 		in.scheduled--
 	}
 	switch {
-	case in.phase.healed: // no fault begins, and the active ones remain
-	case begins:
+	case begins && in.mayBegin(i):
 		in.inject(i)
+	case in.phase.healed: // the active faults remain
 	case in.End(i): // false if a restart, resume, or heal has already ended it
 		if in.Fault(i).Do != record.Stall {
 			in.changed = event.At
@@ -177,6 +177,12 @@ func (in *faultInjector) onEvent(event vtime.Event) {
 		in.recorder.Next()
 		in.apply()
 	}
+}
+
+// mayBegin reports whether the i-th fault may begin now. Only a rolling upgrade continues after
+// healing, because slow shutdowns would otherwise keep its later servers from being tested.
+func (in *faultInjector) mayBegin(i int) bool {
+	return !in.phase.healed || in.ContinuesUpgrade(i)
 }
 
 // injectDue injects the first due fault.
@@ -221,7 +227,7 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 	spared := raft.ServerSet(0)
 	if in.damage.isLimited(f.Do) {
 		found := targets
-		targets = in.damage.expendable(found)
+		targets = in.damage.expendable(f.Do, found)
 		spared = found &^ targets
 	}
 	r := record.Record{
@@ -255,6 +261,10 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 		in.activate(i, targets)
 	}
 	in.apply()
+	if in.phase.healed { // a shutdown has outlasted the first phase
+		in.Timeline.Heal(in.phase.core|in.Outsiders, in.cluster.members)
+		in.apply()
+	}
 }
 
 // activate marks the i-th fault as active, schedules its end, and performs its one-time effects.
@@ -349,9 +359,12 @@ func (in *faultInjector) apply() {
 		in.updateStore(id)
 		in.updateProcessor(id)
 		in.processes.setState(id, down.Has(id), paused.Has(id))
+		if down.Has(id) {
+			in.onExit(id)
+		}
 	}
-	if !in.phase.healed {
-		for _, i := range in.TakeReady() {
+	for _, i := range in.TakeReady() {
+		if in.mayBegin(i) {
 			in.trigger(i)
 		}
 	}
@@ -429,9 +442,10 @@ func (in *faultInjector) onSupervisorRestart(id raft.ServerID) {
 	}
 }
 
-// heal ends all faults on the servers in core and on the links between them.
+// heal ends all faults on the servers in core and on the links between them. It cancels the
+// shutdowns that wait for a transfer, but cannot take back a signal.
 func (in *faultInjector) heal(core raft.ServerSet) {
-	in.shutdowns = in.shutdowns[:0]
+	in.shutdowns = slices.DeleteFunc(in.shutdowns, func(s shutdown) bool { return s.running == 0 })
 	in.links.network.Heal(core | in.Outsiders)
 	in.Timeline.Heal(core|in.Outsiders, in.cluster.members)
 	in.processes.allowRestart(core)

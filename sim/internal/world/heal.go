@@ -48,8 +48,8 @@ func (h Heal) resolve(stream random.Stream, members, joiners raft.ServerSet) Hea
 	return Heal{Kind: HealNamed, Core: core | joiners}
 }
 
-// heal begins the second phase as part of the current event. From now on no fault begins or
-// expires, and requests begin only as [client.Config].AfterHeal allows.
+// heal begins the second phase as part of the current event. From now on no fault expires, and
+// faults and requests begin only as [faultInjector.mayBegin] and [client.Config].AfterHeal allow.
 func (w *World) heal() {
 	w.damage.cancelPending()
 	w.processes.joinAll()

@@ -24,8 +24,8 @@ func (p probeEvidence) onHealed() {
 	}
 }
 
-// onProbe passes a probe to a server and schedules the next one.
-func (p probeEvidence) onProbe(e *clientEvent) {
+// onEvent passes a probe to a server and schedules the next one.
+func (p probeEvidence) onEvent(e *clientEvent) {
 	w, id := p.w, e.server
 	w.clientEvents.schedule(&clientEvent{kind: probeArrives, server: id}, p.interval())
 	if s := &w.cluster.servers[id]; s.State() != server.Down {

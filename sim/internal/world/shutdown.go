@@ -85,6 +85,21 @@ func (in *faultInjector) onExit(id raft.ServerID) {
 	}
 }
 
+// isTerminating reports whether a server has received SIGTERM and has yet to exit.
+func (in *faultInjector) isTerminating(id raft.ServerID) bool {
+	return slices.ContainsFunc(in.shutdowns, func(s shutdown) bool { return s.running.Has(id) })
+}
+
+// hasUnfinished reports whether a shutdown or a rolling upgrade is in progress.
+func (in *faultInjector) hasUnfinished() bool {
+	for i := range in.config.Faults {
+		if in.ContinuesUpgrade(i) {
+			return true
+		}
+	}
+	return len(in.shutdowns) > 0
+}
+
 // checkShutdowns marks each pending shutdown as due once another server has replaced its leader.
 func (in *faultInjector) checkShutdowns() {
 	leader := in.cluster.leader()

@@ -51,10 +51,15 @@ const (
 	ServerRestarts                            // Server: a server restarts after a disk error
 
 	peerUnreachable // a leader learns of a crashed peer; omitted by Upcoming
-	probeArrives    // a black box receives a probe; omitted by Upcoming
-	probeTimesOut   // a whole server has not answered a probe; omitted by Upcoming
 	deadlineExpires // a client abandons a request; reported as RequestTimesOut
 	serverJoins     // a new server starts after Config.JoinDelay; omitted by Upcoming
+
+	// The events of an [evidence], which Upcoming omits.
+	probeArrives   // a black box receives a probe
+	probeTimesOut  // a whole server has not answered a probe
+	workloadStarts // the machine of a workload starts
+	signalDue      // the workload receives SIGTERM
+	watchEnds      // the servers may have stayed up for long enough
 
 	// The spurious inputs, which Upcoming omits.
 	falseUnreachable
@@ -62,6 +67,9 @@ const (
 	earlyTimeout
 	invalidChange
 )
+
+// isOfEvidence reports whether the run's [evidence] handles the events of kind k.
+func (k UpcomingKind) isOfEvidence() bool { return probeArrives <= k && k <= watchEnds }
 
 // Upcoming returns the pending events. Events queued at servers and links come first, followed by
 // the scheduled events. Each group is sorted by time, and stale events are omitted.
@@ -144,9 +152,9 @@ func (w *World) upcomingOfClient(u Upcoming, e *clientEvent) (_ Upcoming, ok boo
 		return u, w.faults.IsActive(e.fault)
 	case ServerRestarts:
 		return u, w.processes.willRestart(e.server, u.At)
-	case peerUnreachable, probeArrives, probeTimesOut, serverJoins,
+	case peerUnreachable, serverJoins,
 		falseUnreachable, repeatedPersisted, earlyTimeout, invalidChange:
 		return u, false
 	}
-	return u, !w.isStale(e)
+	return u, !e.kind.isOfEvidence() && !w.isStale(e)
 }

@@ -7,7 +7,6 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -34,6 +33,7 @@ type wholeChecker struct {
 	writes  map[keyValue]writeView
 
 	healedAt vtime.Time
+	halfTime vtime.Time // when half of the time limit for convergence has passed
 	// fence is the value of the last probe write that began after healing and was acknowledged, or
 	// "". A server that has returned it has applied every write that a client saw acknowledged.
 	fence        string
@@ -82,8 +82,12 @@ type machineView struct {
 	isBehind bool   // its last answer for the probe key was not the fence
 	failure  string // the reason why its last probe failed, or "" if that has succeeded
 	ended    int    // the number of processes that have ended, also before healing
-	exits    int
-	lastExit record.Record
+
+	isStopping bool // the process has received SIGTERM
+	exits      int  // the number of processes that have ended by themselves
+	lastExit   record.Record
+
+	ignored int // the number of its last probes that have had no response
 }
 
 func (c *wholeChecker) reset(f family) { *c = wholeChecker{family: f} }
@@ -110,11 +114,13 @@ func (c *Checker) observeWhole(r *record.Record) {
 	case r.Kind == record.Crashed:
 		c.view.onStopped(r, s)
 		w.onCrashed(r)
+	case r.Kind == record.Printed && r.Success && r.Text == stored.Terminated:
+		w.machines[r.Server].isStopping = true
 	case r.Kind == record.Damaged:
 		w.damaged = w.damaged.With(r.Server)
 	case r.Kind == record.Healed:
 		c.view.onHealed(r)
-		w.healedAt = r.At
+		w.healedAt, w.halfTime = r.At, r.At.Add(r.Bound/2)
 	case r.Kind == record.Invoked, r.Kind == record.Submitted && isProbe:
 		w.onInvoked(r)
 	case r.Kind == record.Returned, r.Kind == record.Answered && isProbe:
@@ -123,42 +129,25 @@ func (c *Checker) observeWhole(r *record.Record) {
 		c.end.onPanicked(r)
 	case r.Kind == record.Finished:
 		c.end.checkFinished(r)
-		w.checkLiveness(r, cmp.Or(c.liveness.reason, w.damageWaiver()))
+		w.checkLiveness(r, cmp.Or(c.liveness.reason, w.damageWaiver(r)))
 	}
-}
-
-// AllowFixedRoles tells the checker that a cluster of whole servers may need a particular server,
-// and so need not make progress once that one is damaged. Call it after Reset.
-func (c *Checker) AllowFixedRoles() { c.whole.noFailover = true }
-
-// damageWaiver returns the reason why damaged disks excuse a lack of progress, or "".
-func (c *wholeChecker) damageWaiver() string {
-	var failed raft.ServerSet
-	for id := c.damaged.Next(raft.None); id != raft.None; id = c.damaged.Next(id) {
-		if !c.machines[id].isFenced {
-			failed = failed.With(id)
-		}
-	}
-	needsAll := c.noFailover || !c.isSetUp && !c.workload.isAlone
-	if failed == 0 || !needsAll && 2*(c.core&^failed).Len() > c.started.Len() {
-		return ""
-	}
-	return fmt.Sprintf("the cluster may need a server whose disk is damaged (%v)", failed)
 }
 
 func (c *wholeChecker) onCrashed(r *record.Record) {
 	m := &c.machines[r.Server]
 	m.isFenced = false
 	m.ended++
-	if c.healed {
+	if c.healed && !m.isStopping {
 		m.exits, m.lastExit = m.exits+1, *r
 	}
+	m.isStopping = false
 }
 
 func (c *wholeChecker) onInvoked(r *record.Record) {
 	m := &c.machines[r.Server]
 	if r.Client == 0 {
 		m.failure = "no response"
+		m.ignored++
 	}
 	// A stale read from a fenced server returns a state from any time since the fence.
 	invoked, isFenced := c.records, r.Client == 0 && r.Action == record.Get && m.isFenced
@@ -200,6 +189,9 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	if !r.Outcome.Answered() {
 		m.failure = r.Text
 	}
+	if !strings.HasPrefix(r.Text, stored.TimedOut) {
+		m.ignored = 0
+	}
 	c.isSetUp = c.isSetUp || r.Outcome.Answered()
 	switch {
 	case !r.Outcome.Answered() || req.Key != stored.ProbeKey:
@@ -207,6 +199,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 		m.isFenced = c.fence != "" && req.Read == c.fence
 		m.isBehind = !m.isFenced
 	case req.Invoked < c.fenceInvoked: // a late response to a probe that the operator has abandoned
+	case req.Value == c.fence: // the operator has repeated the write on another server
 	case c.healed && req.InvokedAt >= c.healedAt:
 		c.fence, c.fenceInvoked = req.Value, req.Invoked
 		for id := range c.machines {
@@ -227,94 +220,4 @@ func (c *wholeChecker) noteEffect(r *wholeRequest) {
 	if c.mayBeStale(r) {
 		r.isWitness, r.Invoked = true, w.invoked
 	}
-}
-
-// checkLiveness checks that the healed cluster has acknowledged a write, that every healed server
-// is running, and that the servers have returned what was written.
-func (c *wholeChecker) checkLiveness(r *record.Record, waiver string) {
-	if r.Ending.CutShort() {
-		return
-	}
-	c.undecided = c.undecided.Without(Liveness)
-	if !c.healed {
-		return
-	}
-	c.exercised[Liveness]++
-	unmet := c.missingProgress(r)
-	if unmet == "" {
-		return
-	}
-	message := fmt.Sprintf("%v after the faults healed, %s",
-		vocabulary.Duration(r.At.Sub(c.healedAt)), unmet)
-	if gone := c.started &^ c.core; gone != 0 {
-		message = fmt.Sprintf("with %v silently gone, and %v connected for %v, %s", gone, c.core,
-			vocabulary.Duration(r.At.Sub(c.healedAt)), unmet)
-	}
-	if waiver != "" {
-		c.excuse(Liveness, message, waiver)
-	} else {
-		c.fail(Liveness, "%s", message)
-		c.annotate(Liveness, func(v *Violation) { v.gist = unmet })
-	}
-}
-
-// annotate calls set for the violation of a check, if there is one.
-func (c *wholeChecker) annotate(check Check, set func(*Violation)) {
-	for i := range c.violations {
-		if v := &c.violations[i]; v.Check == check {
-			set(v)
-		}
-	}
-}
-
-// missingProgress describes what the cluster has failed to do by the end of the run, or returns "".
-func (c *wholeChecker) missingProgress(end *record.Record) string {
-	isStuck := end.Ending != record.Mended
-	if id := c.firstServer(func(id raft.ServerID, m *machineView) bool {
-		return !c.damaged.Has(id) && (!c.alive.Has(id) || isStuck && m.exits > 1 && !m.isFenced)
-	}); id != raft.None {
-		m := &c.machines[id]
-		return fmt.Sprintf("%v does not stay up: it has exited %s (%s)", id,
-			text.Count(m.exits, "time"), m.lastExit.Text)
-	}
-	isFenced := func(_ raft.ServerID, m *machineView) bool { return m.isFenced }
-	behind := c.firstServer(func(id raft.ServerID, m *machineView) bool {
-		return m.isBehind && !c.damaged.Has(id)
-	})
-	switch {
-	case c.workload.isHung():
-		return fmt.Sprintf("the workload has not exited; it received SIGTERM %v earlier",
-			vocabulary.Duration(end.At.Sub(c.workload.signaledAt)))
-	case c.workload.isAlone:
-		return ""
-	case c.fence == "":
-		return "no server has acknowledged a write" + c.failures()
-	case behind != raft.None && isStuck:
-		return fmt.Sprintf("%v still does not return the value of an acknowledged write", behind)
-	case c.firstServer(isFenced) == raft.None:
-		return "no server answers reads" + c.failures()
-	case isStuck:
-		return "some servers do not serve reads" + c.failures()
-	}
-	return ""
-}
-
-// firstServer returns the first healed server that matches, or None.
-func (c *wholeChecker) firstServer(match func(raft.ServerID, *machineView) bool) raft.ServerID {
-	for id := c.core.Next(raft.None); id != raft.None; id = c.core.Next(id) {
-		if match(id, &c.machines[id]) {
-			return id
-		}
-	}
-	return raft.None
-}
-
-// failures lists the last failure of a probe on each server, as the suffix of a message.
-func (c *wholeChecker) failures() (list string) {
-	for id := range c.machines {
-		if failure := c.machines[id].failure; failure != "" && c.core.Has(raft.ServerID(id)) {
-			list += fmt.Sprintf("; %v: %s", raft.ServerID(id), text.Line(failure))
-		}
-	}
-	return list
 }

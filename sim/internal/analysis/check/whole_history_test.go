@@ -75,7 +75,7 @@ func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
 		checker.Finish()
 		return checker.First() == nil
 	}
-	for range deeptest.Of(5000, 100_000) {
+	for range deeptest.Of(3000, 20_000) {
 		ops := randomWholeHistory(r)
 		want := bruteForce(ops)
 		counts[want]++

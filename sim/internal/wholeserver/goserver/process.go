@@ -55,7 +55,7 @@ type process struct {
 
 	isTerminated bool // it has received SIGTERM
 
-	open      map[uint64]record.Action // the requests that the client has not answered
+	open      map[uint64]openRequest // the requests that the client has not answered
 	joinTries int
 }
 
@@ -82,7 +82,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	m := at.machines[start.ID]
 	m.start = *start
 	m.applyCorruptions()
-	p := &process{machine: m, open: map[uint64]record.Action{}}
+	p := &process{machine: m, open: map[uint64]openRequest{}}
 	p.startedAt = max(start.Now, m.firstStart()) + int64(start.Random(jitterMax))
 	p.kernel = m.Start(kernel.Command{
 		Program: m.program, Args: m.arguments(), Env: m.environment(), StartAt: p.startedAt,

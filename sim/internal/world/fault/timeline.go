@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -178,6 +179,16 @@ func (t *Timeline) TakeReady() []int {
 func (t *Timeline) isOver(name string) bool {
 	i, ok := t.named[name]
 	return ok && t.states[i].begun && !t.states[i].active
+}
+
+// ContinuesUpgrade reports whether the i-th fault is an upgrade that has not begun, and follows one
+// that has ended.
+func (t *Timeline) ContinuesUpgrade(i int) bool {
+	f := &t.faults[i]
+	if f.Do != faultverb.Upgrade || t.states[i].begun || !t.isOver(f.After) {
+		return false
+	}
+	return t.faults[t.named[f.After]].Do == faultverb.Upgrade
 }
 
 // HasExpiring reports whether some active fault will end by itself. Stalls do not count, because

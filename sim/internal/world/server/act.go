@@ -44,6 +44,7 @@ type Answer struct {
 	Leader   raft.ServerID // leader hint of a rejection, or None
 	Reason   raft.Refusal  // reason for a rejection
 	Unsent   bool          // the rejected request has not reached the server; see [Response]
+	TimedOut bool          // the server has not responded in time
 
 	SessionBase raft.Index // for a request that opened a session: its ID minus Position.Index
 }

@@ -79,11 +79,12 @@ func lastBox[T any](s *Server) (b *box, impl T, ok bool) {
 
 // A Response is the result of a request to a [Responder].
 type Response struct {
-	Request uint64 // the number that was passed to [Responder.Request]
-	Outcome record.Outcome
-	Value   string
-	Detail  string // the reason for a failure
-	Unsent  bool   // the request has not reached the server, as when it refuses the connection
+	Request  uint64 // the number that was passed to [Responder.Request]
+	Outcome  record.Outcome
+	Value    string
+	Detail   string // the reason for a failure
+	Unsent   bool   // the request has not reached the server, as when it refuses the connection
+	TimedOut bool   // the server has not responded before the timeout
 }
 
 // A MachineHost is the [guest.Host] of a whole server. It stays the same throughout a run.
@@ -146,9 +147,14 @@ func (b *box) Exit(status string) { b.enqueue(action{kind: exitAction, data: sta
 // respond executes a respondAction.
 func (b *box) respond(r *Response) EffectKind {
 	request, detail := b.submissions.at(r.Request).request, r.Detail
-	b.effect.Answer = Answer{Request: request, Outcome: r.Outcome, Value: r.Value, Unsent: r.Unsent}
+	b.effect.Answer = Answer{
+		Request: request, Outcome: r.Outcome, Value: r.Value, Unsent: r.Unsent,
+		TimedOut: r.TimedOut,
+	}
 	if r.Unsent {
 		detail = stored.NotServing + detail
+	} else if r.TimedOut {
+		detail = stored.TimedOut + detail
 	}
 	b.emit(record.Record{
 		Kind: record.Answered, Client: request.Client, Operation: request.Operation,

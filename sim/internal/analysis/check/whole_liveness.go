@@ -1,0 +1,141 @@
+package check
+
+import (
+	"fmt"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
+)
+
+// This file checks that a healed cluster of whole servers makes progress.
+
+// checkLiveness checks that the healed cluster has acknowledged a write, that every healed server
+// is running, and that the servers have returned what was written.
+func (c *wholeChecker) checkLiveness(r *record.Record, waiver string) {
+	if r.Ending.CutShort() {
+		return
+	}
+	c.undecided = c.undecided.Without(Liveness)
+	if !c.healed {
+		return
+	}
+	c.exercised[Liveness]++
+	unmet := c.missingProgress(r)
+	if unmet == "" {
+		return
+	}
+	message := fmt.Sprintf("%v after the faults healed, %s",
+		vocabulary.Duration(r.At.Sub(c.healedAt)), unmet)
+	if gone := c.started &^ c.core; gone != 0 {
+		message = fmt.Sprintf("with %v silently gone, and %v connected for %v, %s", gone, c.core,
+			vocabulary.Duration(r.At.Sub(c.healedAt)), unmet)
+	}
+	if waiver != "" {
+		c.excuse(Liveness, message, waiver)
+	} else {
+		c.fail(Liveness, "%s", message)
+		c.annotate(Liveness, func(v *Violation) { v.gist = unmet })
+	}
+}
+
+// annotate calls set for the violation of a check, if there is one.
+func (c *wholeChecker) annotate(check Check, set func(*Violation)) {
+	for i := range c.violations {
+		if v := &c.violations[i]; v.Check == check {
+			set(v)
+		}
+	}
+}
+
+// missingProgress describes what the cluster has failed to do by the end of the run, or returns "".
+func (c *wholeChecker) missingProgress(end *record.Record) string {
+	isStuck := end.Ending != record.Mended
+	if id := (c.unstable(end) &^ c.damaged).Next(raft.None); id != raft.None {
+		m := &c.machines[id]
+		return fmt.Sprintf("%v does not stay up: it has exited %s (%s)", id,
+			text.Count(m.exits, "time"), m.lastExit.Text)
+	}
+	isFenced := func(_ raft.ServerID, m *machineView) bool { return m.isFenced }
+	behind := c.firstServer(func(id raft.ServerID, m *machineView) bool {
+		return m.isBehind && !c.damaged.Has(id)
+	})
+	silent := c.firstServer(func(id raft.ServerID, m *machineView) bool {
+		return m.ignored > 1 && !c.damaged.Has(id) // the end of the run may cut one probe short
+	})
+	switch {
+	case c.workload.isHung():
+		return fmt.Sprintf("the workload has not exited; it received SIGTERM %v earlier",
+			vocabulary.Duration(end.At.Sub(c.workload.signaledAt)))
+	case c.workload.isAlone:
+		return ""
+	case c.fence == "":
+		return "no server has acknowledged a write" + c.failures()
+	case behind != raft.None && isStuck:
+		return fmt.Sprintf("%v still does not return the value of an acknowledged write", behind)
+	case c.firstServer(isFenced) == raft.None:
+		return "no server answers reads" + c.failures()
+	case silent != raft.None:
+		return fmt.Sprintf("%v does not respond, not even with a rejection", silent)
+	case isStuck:
+		return "some servers do not serve reads" + c.failures()
+	}
+	return ""
+}
+
+// unstable returns the healed servers that are down at the end of the run, or keep exiting.
+func (c *wholeChecker) unstable(end *record.Record) raft.ServerSet {
+	servers := c.core &^ c.alive
+	for id := c.core.Next(raft.None); id != raft.None; id = c.core.Next(id) {
+		m := &c.machines[id]
+		keepsExiting := m.exits > 1 && !m.isFenced || m.lastExit.At > c.halfTime
+		if keepsExiting && end.Ending != record.Mended {
+			servers = servers.With(id)
+		}
+	}
+	return servers
+}
+
+// firstServer returns the first healed server that matches, or None.
+func (c *wholeChecker) firstServer(match func(raft.ServerID, *machineView) bool) raft.ServerID {
+	for id := c.core.Next(raft.None); id != raft.None; id = c.core.Next(id) {
+		if match(id, &c.machines[id]) {
+			return id
+		}
+	}
+	return raft.None
+}
+
+// failures lists the last failure of a probe on each server, as the suffix of a message.
+func (c *wholeChecker) failures() (list string) {
+	for id := range c.machines {
+		if failure := c.machines[id].failure; failure != "" && c.core.Has(raft.ServerID(id)) {
+			list += fmt.Sprintf("; %v: %s", raft.ServerID(id), text.Line(failure))
+		}
+	}
+	return list
+}
+
+// AllowFixedRoles tells the checker that a cluster of whole servers may need a particular server,
+// and so need not make progress once that one is damaged. Call it after Reset.
+func (c *Checker) AllowFixedRoles() { c.whole.noFailover = true }
+
+// damageWaiver returns the reason why damaged disks excuse a lack of progress, or "".
+func (c *wholeChecker) damageWaiver(end *record.Record) string {
+	var failed raft.ServerSet
+	for id := c.damaged.Next(raft.None); id != raft.None; id = c.damaged.Next(id) {
+		if !c.machines[id].isFenced {
+			failed = failed.With(id)
+		}
+	}
+	// A server may exit for lack of a peer, but a peer that is running explains no exit.
+	if unstable := c.unstable(end); unstable&^c.damaged != 0 {
+		failed &= unstable | c.started&^c.core
+	}
+	needsAll := c.noFailover || !c.isSetUp && !c.workload.isAlone
+	if failed == 0 || !needsAll && 2*(c.core&^failed).Len() > c.started.Len() {
+		return ""
+	}
+	return fmt.Sprintf("the cluster may need a server whose disk is damaged (%v)", failed)
+}

@@ -1,0 +1,144 @@
+package world
+
+import (
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// An operator is the evidence of whole servers. It does from the outside what their administrator
+// would do; [operator.goal] is its procedure for a cluster that has healed.
+//
+// A workload is a user's program that tests the servers. On SIGTERM, it makes its final checks. If
+// they fail, it ends the run as a failed assertion does, and otherwise it exits.
+type operator struct {
+	*environment
+	world *World
+
+	audit  *audit // nil if only a workload sends requests
+	uptime uptimeWatch
+
+	workload   raft.ServerID // the machine of a workload that has not exited, or None
+	isSignaled bool          // its SIGTERM has been scheduled
+}
+
+// signalGrace is the time after the cluster's startup that a workload has to handle signals.
+const signalGrace = vtime.Second
+
+func newOperator(w *World) *operator {
+	o := &operator{
+		environment: &w.environment, world: w, uptime: uptimeWatch{world: w},
+		workload: w.cluster.outsiders.Next(raft.None),
+	}
+	if !w.cluster.own.OnlyWorkload {
+		o.audit = newAudit(w)
+	}
+	w.cluster.each(w.cluster.outsiders, (*server.Server).Reserve)
+	return o
+}
+
+func (o *operator) start() {
+	// A machine that started in the first event would count as a founding member of the cluster.
+	if o.workload != raft.None {
+		o.schedule(workloadStarts, o.workload, 0)
+	}
+	if o.audit != nil {
+		o.audit.start()
+	}
+}
+
+// schedule schedules an event for a machine at the given time, or now if that has passed.
+func (o *operator) schedule(kind UpcomingKind, id raft.ServerID, at vtime.Time) {
+	after := max(0, at.Sub(o.recorder.Now()))
+	o.world.clientEvents.schedule(&clientEvent{kind: kind, server: id}, after)
+}
+
+// goal lets shutdowns finish, audits the data, ends the workload, and watches the servers stay up.
+func (o *operator) goal() record.Ending {
+	if !o.phase.healed && o.workload != raft.None {
+		return 0 // a workload runs for the whole first phase
+	}
+	if o.phase.healed && o.world.faults.hasUnfinished() {
+		next, _ := o.queue.Peek()
+		o.restartLimit(next.At)
+		return 0
+	}
+	if o.audit != nil {
+		if ending := o.audit.goal(); ending != record.Mended {
+			return ending
+		}
+	}
+	if o.workload != raft.None {
+		o.signalOnce()
+		return 0
+	}
+	if !o.uptime.isOver() {
+		return 0
+	}
+	return record.Mended
+}
+
+// restartLimit makes the time limit for convergence count from the given time.
+func (o *operator) restartLimit(from vtime.Time) {
+	o.uptime.deadline = from.Add(o.config.settleLimit())
+	o.phase.end = max(o.phase.end, o.uptime.deadline)
+}
+
+func (o *operator) signalOnce() {
+	if !o.isSignaled {
+		o.isSignaled = true
+		o.schedule(signalDue, o.workload, vtime.Time(o.world.cluster.own.Startup).Add(signalGrace))
+	}
+}
+
+func (o *operator) awaits(e *clientEvent) bool {
+	isProbe := e.kind == probeArrives || e.kind == probeTimesOut
+	return !isProbe || o.audit.awaits(&e.request)
+}
+
+func (o *operator) onEvent(e *clientEvent) {
+	switch s := &o.world.cluster.servers[e.server]; e.kind {
+	case probeArrives, probeTimesOut:
+		o.audit.onProbe(e)
+	case workloadStarts:
+		o.startWorkload(s)
+	case signalDue:
+		o.restartLimit(o.recorder.Now())
+		s.Terminate()
+	case watchEnds: // goal is called after every event
+	}
+}
+
+func (o *operator) startWorkload(s *server.Server) {
+	o.world.processes.start(o.workload, raft.Membership{})
+	o.world.processes.finishStart(s)
+	if o.audit == nil {
+		o.world.clients.start() // there are none, but [World.followLeaders] waits for them
+	}
+}
+
+func (o *operator) onAnswer(a *server.Answer) { o.audit.onAnswer(a) }
+
+func (o *operator) onStopped(id raft.ServerID) {
+	if id == o.workload {
+		o.workload = raft.None
+		return
+	}
+	if !o.world.faults.isTerminating(id) {
+		o.uptime.onExit(id)
+	}
+	if o.audit != nil {
+		o.audit.onStopped(id)
+	}
+}
+
+func (o *operator) onHealed() {
+	o.restartLimit(o.phase.healedAt)
+	if o.audit == nil { // nothing else shows that the servers have noticed the healing
+		o.uptime.earliest = o.phase.healedAt.Add(uptimeMin)
+	}
+}
+
+// onStuck does nothing, because the last probes show what the servers have failed to do.
+func (*operator) onStuck() {}

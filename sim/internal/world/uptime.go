@@ -1,0 +1,59 @@
+package world
+
+import (
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+)
+
+// An uptimeWatch keeps a healed cluster running until its servers have shown that they stay up. A
+// server in a crash loop may serve every request of an audit between two exits.
+type uptimeWatch struct {
+	world *World
+
+	// lifetimes holds, for each server, the longest life of a process that has ended by itself.
+	lifetimes [raft.MaxServers + 1]vtime.Duration
+	earliest  vtime.Time // the watch does not end before this time
+	deadline  vtime.Time // a server that starts after this time has not stayed up
+	wakeAt    vtime.Time // the time of the last watchEnds event
+}
+
+// uptimeMin is the time for which a server must run after a restart.
+const uptimeMin = 3 * vtime.Second
+
+// onExit notes that a server has ended by itself.
+func (u *uptimeWatch) onExit(id raft.ServerID) {
+	w := u.world
+	u.lifetimes[id] = max(u.lifetimes[id], w.recorder.Now().Sub(w.processes.startedAt[id]))
+}
+
+// isOver reports whether every healed server with intact files has stayed up for long enough. If
+// only time is lacking, it lets the run continue for that time.
+func (u *uptimeWatch) isOver() bool {
+	w, end := u.world, u.earliest
+	for id := w.phase.core.Next(raft.None); id != raft.None; id = w.phase.core.Next(id) {
+		end = max(end, u.endFor(id))
+	}
+	now := w.recorder.Now()
+	if end != vtime.Never && end > max(now, u.wakeAt) {
+		u.wakeAt, w.phase.end = end, max(w.phase.end, end)
+		w.clientEvents.schedule(&clientEvent{kind: watchEnds}, end.Sub(now))
+	}
+	return now >= end
+}
+
+// endFor returns the time until which the current process of a server must run.
+func (u *uptimeWatch) endFor(id raft.ServerID) vtime.Time {
+	w := u.world
+	switch s, started := &w.cluster.servers[id], w.processes.startedAt[id]; {
+	case s.HasDamagedFiles():
+		return 0
+	case s.State() == server.Down, started > u.deadline:
+		return vtime.Never
+	case u.lifetimes[id] > 0: // the cause may be periodic, with jitter, or need a working cluster
+		return max(started, w.phase.healedAt).Add(u.lifetimes[id]*3/2 + uptimeMin)
+	case started > 0:
+		return started.Add(uptimeMin)
+	}
+	return 0
+}
