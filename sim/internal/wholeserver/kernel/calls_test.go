@@ -67,7 +67,7 @@ var programs = map[string][]step{
 	},
 	"identity": {returns(1001, "process_id"), returns(tcp.Subnet+1, "own_ip"), fails(errNotSupported, "fork")},
 	"time": {
-		call("clock_time_get", 0, 0, output(8)).gives(words[uint64](epoch)),
+		call("clock_time_get", 0, 0, output(8)).gives(words[uint64](defaultEpoch)),
 		call("preemptible", 0, 8), call("sched_yield"),
 		call("clock_time_get", 1, 0, output(8)).gives(words[uint64](1e9 + sliceTime)),
 		returns(7, "stall", 16, "main.go:1", 0),

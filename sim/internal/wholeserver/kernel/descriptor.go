@@ -57,6 +57,17 @@ func (p *Process) descriptor(number uint64) descriptor {
 	return p.descriptors[number]
 }
 
+// OpenDescriptors returns the number of open descriptors, or 0 after [Process.Kill]. It includes
+// the four that a process starts with, and those for requests, signals, and pending syncs.
+func (p *Process) OpenDescriptors() (count int) {
+	for _, d := range p.descriptors {
+		if d != nil {
+			count++
+		}
+	}
+	return count
+}
+
 // vector returns the first buffer of the list at an address. Go never passes more than one.
 func (p *Process) vector(at uint64) []byte {
 	v := p.bytes(at, 8)

@@ -85,6 +85,9 @@ const Home = "/srv"
 type Machine struct {
 	Files *files.System
 	Disk  Disk
+	// Epoch is the date at which the run starts, in nanoseconds since 1970. Zero means 2030-01-01
+	// UTC. It must not change once a process has started.
+	Epoch int64
 
 	installed []*files.Node // the files from [Machine.Install]
 	missing   []string      // the calls that the timeline has shown as not implemented

@@ -300,3 +300,26 @@ func TestDurability(t *testing.T) {
 		}
 	}
 }
+
+func TestEpoch(t *testing.T) {
+	f := newFixture(t)
+	f.Epoch = 1e18
+	f.run(func(f *fixture) {
+		now := f.do("clock_time_get", 0, 0, output(8))
+		modified := f.do("path_filestat_get", root, 0, "file", output(statSize))[statModified:][:8]
+		if want := words[uint64](1e18); now != want || modified != want {
+			t.Errorf("the time is %x and that of a file %x, want %x", now, modified, want)
+		}
+	})
+}
+
+func TestOpenDescriptors(t *testing.T) {
+	newFixture(t).run(func(f *fixture) {
+		fd := f.open("file", 0)
+		f.connect()
+		f.do("fd_close", fd)
+		if got := f.process.OpenDescriptors(); got != 4+3 {
+			t.Errorf("%d descriptors are open, want 7", got)
+		}
+	})
+}

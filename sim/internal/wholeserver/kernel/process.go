@@ -32,8 +32,10 @@ const (
 	printedMax  = 256 << 20 // by all processes of a machine
 )
 
-// epoch is the time at which every run starts, 2030-01-01 UTC, in nanoseconds since 1970.
-const epoch = 1_893_456_000_000_000_000
+// defaultEpoch is 2030-01-01 UTC, in nanoseconds since 1970.
+const defaultEpoch = 1_893_456_000_000_000_000
+
+func (m *Machine) epoch() int64 { return cmp.Or(m.Epoch, defaultEpoch) }
 
 // A Command is a program with its arguments and its environment, whose elements have the form
 // "name=value".
@@ -208,7 +210,7 @@ func (p *Process) prepareToRun() {
 // time.
 func (p *Process) clock(id uint64) int64 {
 	if id == 0 {
-		return epoch + p.host.WallClock()
+		return p.epoch() + p.host.WallClock()
 	}
 	return 1_000_000_000 + p.host.Now()
 }

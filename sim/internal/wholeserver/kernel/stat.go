@@ -38,9 +38,9 @@ func (p *Process) stat(n *files.Node, result uint64) {
 	p.put64(result+statType, uint64(typeOf(n.Mode)))
 	p.put64(result+statLinks, uint64(n.Links))
 	p.put64(result+statBytes, uint64(n.Size())+uint64(len(n.Target)))
-	p.put64(result+statAccessed, uint64(epoch+n.Accessed))
-	p.put64(result+statModified, uint64(epoch+n.Modified))
-	p.put64(result+statChanged, uint64(epoch+n.Modified))
+	p.put64(result+statAccessed, uint64(p.epoch()+n.Accessed))
+	p.put64(result+statModified, uint64(p.epoch()+n.Modified))
+	p.put64(result+statChanged, uint64(p.epoch()+n.Modified))
 	p.put64(result+statMode, uint64(n.Mode))
 	p.put32(result+statUser, owner)
 	p.put32(result+statGroup, owner)
@@ -92,10 +92,10 @@ func (dir *file) setTimes(a []uint64) errno {
 		return errno(err)
 	}
 	if which&setAccessed != 0 {
-		n.Accessed = accessed - epoch
+		n.Accessed = accessed - dir.process.epoch()
 	}
 	if which&setModified != 0 {
-		n.Modified = modified - epoch
+		n.Modified = modified - dir.process.epoch()
 	}
 	return 0
 }
