@@ -16,6 +16,8 @@ func (p *Process) device(path string) descriptor {
 	return nil
 }
 
+func isDevice(path string) bool { return new(Process).device(path) != nil }
+
 // A terminal is the standard input, output, or error. The input is empty, as under systemd.
 type terminal struct {
 	nullDevice

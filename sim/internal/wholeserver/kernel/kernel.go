@@ -81,6 +81,9 @@ type CPU interface {
 // Home is the working directory of every process.
 const Home = "/srv"
 
+// hostsPath is the path of the only source of host names.
+const hostsPath = "/etc/hosts"
+
 // A Machine is what survives the end of a process.
 type Machine struct {
 	Files *files.System
@@ -109,12 +112,13 @@ func NewMachine(number, count int, network *tcp.Network, host Host) *Machine {
 	for i := 1; i <= count; i++ {
 		hosts += fmt.Sprintf("10.0.0.%d n%d\n", i, i)
 	}
-	m.Install("/etc/hosts", hosts)
+	m.Install(hostsPath, hosts)
 	return m
 }
 
 // Install creates a durable file and its directories, or only those if the name ends with a slash.
-// A relative name starts at [Home]. Install skips what exists, or would lie below a file.
+// A relative name starts at [Home]. The text for /etc/hosts follows the machine's own entries.
+// Install skips, with a note, any other file whose name is taken or invalid.
 func (m *Machine) Install(name, text string) {
 	if !path.IsAbs(name) {
 		name = Home + "/" + name
@@ -125,7 +129,14 @@ func (m *Machine) Install(name, text string) {
 		m.Files.Create(m.Files.Root, dir, files.Directory|0o700, files.NoFollow)
 	}
 	file, err := m.Files.Create(m.Files.Root, name, files.Regular|0o600, files.NoFollow)
-	if err == 0 {
+	switch clean := path.Clean(name); {
+	case strings.HasSuffix(name, "/"):
+	case err == files.ErrExist && clean == hostsPath:
+		file, _ = m.Files.Root.Lookup(hostsPath, files.NoFollow)
+		m.Files.Write(file, []byte(text), file.Size())
+	case err != 0 || isDevice(clean[1:]):
+		m.host.Note("does not get the file " + clean + ", because the name is taken or invalid")
+	default:
 		m.Files.Write(file, []byte(text), 0)
 		m.installed = append(m.installed, file)
 	}

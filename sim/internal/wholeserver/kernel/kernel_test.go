@@ -323,3 +323,15 @@ func TestOpenDescriptors(t *testing.T) {
 		}
 	})
 }
+
+func TestInstallOverProvidedFiles(t *testing.T) {
+	f := newFixture(t)
+	for _, name := range []string{"../etc/hosts", "/tmp/", "/tmp", "/dev/null", "/etc/hosts/x"} {
+		f.Install(name, "10.0.0.1 kv\n")
+	}
+	f.losePower()
+	const want = "127.0.0.1 localhost\n10.0.0.1 n1\n10.0.0.1 kv\n"
+	if got := f.contents(hostsPath); got != want || len(f.notes) != 3 {
+		t.Errorf("got the hosts %q and the notes %q, want %q and 3 notes", got, f.notes, want)
+	}
+}
