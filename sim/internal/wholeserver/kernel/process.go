@@ -3,6 +3,7 @@ package kernel
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -111,10 +112,20 @@ func (m *Machine) Start(c Command) *Process {
 		err := c.Program.Run(p)
 		p.mappings = nil
 		if p.end == nil {
-			p.end = &End{Panic: strings.Join(strings.Fields(err.Error()), " ")}
+			p.end = endOf(err)
 		}
 	})
 	return p
+}
+
+// endOf returns the end of a program that has trapped, or in whose system call the host has
+// panicked. The host does so if one event has too many effects.
+func endOf(err error) *End {
+	var refusal interface{ BreaksContract() bool }
+	if errors.As(err, &refusal) && refusal.BreaksContract() {
+		return &End{Limit: "it prints too many lines, or sends too many messages, at one instant"}
+	}
+	return &End{Panic: strings.Join(strings.Fields(err.Error()), " ")}
 }
 
 // Attach connects p to the state of its program.
