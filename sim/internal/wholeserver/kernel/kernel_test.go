@@ -335,3 +335,19 @@ func TestInstallOverProvidedFiles(t *testing.T) {
 		t.Errorf("got the hosts %q and the notes %q, want %q and 3 notes", got, f.notes, want)
 	}
 }
+
+func TestEndlessComputation(t *testing.T) {
+	for isLimited, want := range map[bool]int64{false: sliceTime, true: spinTime} {
+		newFixture(t).run(func(f *fixture) {
+			f.process.command.LimitsComputation = isLimited
+			for range silentSlices + computingSlices {
+				f.do("sched_yield")
+			}
+			before := f.time
+			f.do("sched_yield")
+			if got := f.time - before; got != want || len(f.notes) != 1 {
+				t.Errorf("a slice takes %d ns, want %d; the notes are %q", got, want, f.notes)
+			}
+		})
+	}
+}

@@ -44,6 +44,8 @@ type Command struct {
 	Program   Program
 	Args, Env []string
 	StartAt   int64 // the time before which the program does not start
+	// LimitsComputation treats a very long computation as a busy loop; see [computingSlices].
+	LimitsComputation bool
 }
 
 // A Process is one execution of a command. After any call that may unblock it, the caller must call

@@ -22,6 +22,9 @@ const (
 	// A process that writes to no file and no other machine for silentSlices is more likely in a
 	// long computation, which would miss every deadline at that rate. Its slices return to normal.
 	silentSlices = 1200
+	// After computingSlices more, the computation may never end. The timeline shows that, and with
+	// [Command.LimitsComputation] time speeds up again, so that the run reaches its verdict.
+	computingSlices = 2000
 
 	// sliceBytes is the number of bytes that system calls copy in the time of a slice.
 	sliceBytes = 1 << 20
@@ -101,7 +104,12 @@ func (p *Process) chargeCopy(size int) {
 func (p *Process) endSlice() {
 	m := &p.meter
 	m.slices, m.quiet, m.silent = m.slices+1, m.quiet+1, m.silent+1
-	isComputing := m.silent > silentSlices
+	excess := m.silent - silentSlices - computingSlices
+	if excess == 0 {
+		p.host.Note("may be in an endless loop: it computes without waiting or writing")
+	}
+	isSpinning := excess > 0 && p.command.LimitsComputation
+	isComputing := m.silent > silentSlices && !isSpinning
 	switch {
 	case m.slices <= busySlices, isComputing:
 		p.spend(sliceTime)
