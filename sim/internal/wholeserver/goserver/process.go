@@ -86,6 +86,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	p.startedAt = max(start.Now, m.firstStart()) + int64(start.Random(jitterMax))
 	p.kernel = m.Start(kernel.Command{
 		Program: m.program, Args: m.arguments(), Env: m.environment(), StartAt: p.startedAt,
+		LimitsComputation: m.isWorkload(),
 	})
 	p.runSoon()
 	if !m.isMember() && !m.isWorkload() {
