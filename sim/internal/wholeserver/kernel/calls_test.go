@@ -205,6 +205,10 @@ var programs = map[string][]step{
 		listen, connect, accept, write(fd5, "x"), call("fd_close", fd6),
 		fails(tcp.ErrReset, "fd_read", fd5, input(1), result),
 	},
+	"options": {
+		listen, connect, call("set_option", fd4, 1, 2, 1), call("set_option", fd5, 6, 4, 1),
+		fails(errInvalid, "set_option", fd5, 6, 5, 0),
+	},
 	"linger": {
 		listen, connect, accept, call("linger", fd6, 0), call("fd_close", fd6),
 		fails(tcp.ErrReset, "fd_read", fd5, input(1), result),

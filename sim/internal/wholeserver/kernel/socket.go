@@ -14,6 +14,7 @@ func socketCalls() map[string]Function {
 		"connected":     (*Process).connected,
 		"address":       (*Process).address,
 		"linger":        (*Process).linger,
+		"set_option":    (*Process).setOption,
 		"sock_shutdown": (*Process).shutdown,
 		"open_datagram": (*Process).openDatagram,
 		"send_to":       (*Process).sendTo,
@@ -139,6 +140,29 @@ func (p *Process) linger(a []uint64) errno {
 		return errNotSocket
 	}
 	s.ResetOnClose = seconds == 0
+	return 0
+}
+
+// setOption implements setsockopt for the keepalive options of a connection, and ignores others.
+func (p *Process) setOption(a []uint64) errno {
+	fd, level, option, value := a[0], a[1], a[2], int64(int32(a[3]))
+	const socketLevel, enable = 1, 9
+	const tcpLevel, idle, interval, count = 6, 4, 5, 6
+	const secondsMax, countMax = 32767, 127
+	switch s, ok := p.descriptor(fd).(socket); {
+	case !ok:
+	case level == socketLevel && option == enable:
+		s.KeepAlive.Enabled = value != 0
+	case level != tcpLevel || option < idle || option > count:
+	case value < 1, value > secondsMax, option == count && value > countMax:
+		return errInvalid
+	case option == idle:
+		s.KeepAlive.Idle = value
+	case option == interval:
+		s.KeepAlive.Interval = value
+	default:
+		s.KeepAlive.Count = value
+	}
 	return 0
 }
 

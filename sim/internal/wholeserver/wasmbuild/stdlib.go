@@ -145,6 +145,10 @@ var edits = []edit{
 	// The name of a Unix socket need not contain a directory.
 	replace("net/net_fake.go", "if sa.Name != \"\" {\n\t\t\ti :=", "if false {\n\t\t\ti :="),
 	retire("net/sockopt_fake.go", "setLinger"),
+	retire("net/sockopt_fake.go", "setKeepAlive"),
+	retire("net/tcpsockopt_stub.go", "setKeepAliveIdle"),
+	retire("net/tcpsockopt_stub.go", "setKeepAliveInterval"),
+	retire("net/tcpsockopt_stub.go", "setKeepAliveCount"),
 	{"net/file_wasip1.go", 2, "fd := newPollFD(net, pfd)",
 		"fd := newPollFD(net, pfd); fd.setAddr(fd.simAddr(false), fd.simAddr(true))"},
 	{"net/sockopt_fake.go", 4, "syscall.ENOPROTOOPT", "nil"},

@@ -30,6 +30,7 @@ type Conn struct {
 	Local, Remote Address
 	// ResetOnClose makes Close reset the connection, as SO_LINGER does with a time of 0.
 	ResetOnClose bool
+	KeepAlive    KeepAlive
 
 	stack      *Stack
 	machine    int    // of the other end
@@ -40,7 +41,7 @@ type Conn struct {
 	closed      bool  // by this end
 	finished    bool  // this end has sent its last data
 	hasDropped  bool  // data has arrived after this end closed
-	aborted     bool  // the connection is reset or refused
+	aborted     bool  // the connection is reset or refused, or has timed out
 	err         Error // the reason for that, until a call has returned it
 
 	in       []byte // received and not yet read
@@ -49,7 +50,7 @@ type Conn struct {
 	consumed int                // bytes read since the last window segment
 	expected uint32             // the sequence number of the next segment to process
 	early    map[uint32]segment // segments that have overtaken that one
-	heard    bool               // a segment has arrived since the last round of probes
+	probes   probeState
 
 	out      []byte    // written and not yet flushed
 	ahead    int       // bytes written that the other end is not known to have read
@@ -228,6 +229,7 @@ func (c *Conn) leave() {
 func (c *Conn) send(k kind, payload string) {
 	g := segment{kind: k, from: c.id, to: c.peerID, sequence: c.next, data: payload}
 	c.next++
+	c.markAlive(c.stack.link.Now()) // the segment either arrives or joins the backlog
 	if len(c.backlog) > 0 {
 		c.stall(g)
 	} else {
@@ -250,6 +252,7 @@ func (c *Conn) stall(g segment) {
 }
 
 func (c *Conn) retransmit() {
+	c.markAlive(c.stack.link.Now())
 	for i := range c.backlog {
 		c.stack.transmit(c.machine, &c.backlog[i])
 	}
@@ -290,7 +293,8 @@ func (c *Conn) accepts(g *segment) bool {
 
 // receive processes g and the segments that it unblocks, in order.
 func (c *Conn) receive(g segment) {
-	c.peerID, c.heard, c.timeout = g.from, true, 0
+	c.peerID, c.timeout = g.from, 0
+	c.markAlive(c.stack.link.Now())
 	switch {
 	case !g.isSequenced() || g.sequence < c.expected:
 		return

@@ -6,11 +6,12 @@
 // doubles. A segment for an unknown connection is answered with a reset. A reader reports its
 // progress only once per megabyte, so flow control costs most connections no message.
 //
-//	tcp.go       the sockets of a process, and the arrival of segments
-//	address.go   addresses, ports, and listeners
-//	conn.go      one end of a connection
-//	datagram.go  UDP sockets
-//	segment.go   the format of messages
+//	tcp.go        the sockets of a process, and the arrival of segments
+//	address.go    addresses, ports, and listeners
+//	conn.go       one end of a connection
+//	keepalive.go  probes of idle connections
+//	datagram.go   UDP sockets
+//	segment.go    the format of messages
 package tcp
 
 import "slices"
@@ -29,6 +30,7 @@ const (
 	ErrTooLong       Error = 35
 	ErrUnreachable   Error = 40
 	ErrPipe          Error = 64
+	ErrTimedOut      Error = 73
 )
 
 // A Network is the state that the machines of a run share.
@@ -81,7 +83,6 @@ type Stack struct {
 	written   []*Conn          // the connections with data for [Stack.Flush]
 	stalled   []*Conn          // the connections that wait to retransmit
 	buffered  int              // see [Stack.Buffered]
-	probeAt   int64            // when idle connections are next probed
 
 	// latest holds the segments of streams that were sent at the time latestAt; see [Stack.Close].
 	latest   []segment
@@ -91,16 +92,12 @@ type Stack struct {
 // retiredMax is the number of closed connections that a stack remembers.
 const retiredMax = 1 << 14
 
-// keepAlive is the interval in nanoseconds at which idle connections are probed. Package net
-// enables such probes by default, at the same interval.
-const keepAlive = 15_000_000_000
-
 // NewStack returns the stack of a process that starts on a machine.
 func (n *Network) NewStack(machine int, link Link) *Stack {
 	udp := &Stack{network: n.udp, machine: machine}
 	n.udp.stacks[machine] = udp
 	n.stacks[machine] = &Stack{
-		network: n, machine: machine, link: link, udp: udp, probeAt: link.Now() + keepAlive,
+		network: n, machine: machine, link: link, udp: udp,
 		ports: map[uint16]*Conn{}, conns: map[uint32]*Conn{}, accepted: map[uint32]bool{},
 	}
 	return n.stacks[machine]
@@ -139,6 +136,7 @@ func (s *Stack) Connect(from, to Address) (*Conn, Error) {
 func (s *Stack) newConn(machine int, local, remote Address) *Conn {
 	s.network.lastID++
 	c := &Conn{Local: local, Remote: remote, stack: s, machine: machine, id: s.network.lastID}
+	c.KeepAlive = KeepAlive{Idle: 7200, Interval: 75, Count: 9} // the defaults of Linux
 	if machine != s.machine {
 		s.conns[c.id], s.open = c, append(s.open, c)
 	}
@@ -218,8 +216,13 @@ func (s *Stack) onConnect(from int, g *segment) {
 // Lost handles the loss of a message that s has sent.
 func (s *Stack) Lost(message string) {
 	g := decode(message)
-	if c := s.conns[g.from]; c != nil && g.isSequenced() {
+	switch c := s.conns[g.from]; {
+	case c == nil:
+	case g.isSequenced():
 		c.stall(g)
+	case g.kind == probe && c.probes.isPending:
+		c.probes.isPending = false
+		c.probes.lost++
 	}
 }
 
@@ -239,14 +242,16 @@ func (s *Stack) Flush() {
 	s.written = s.written[:0]
 }
 
-// NextTimer returns the time at which [Stack.OnTimer] next has work to do.
+// NextTimer returns the time at which [Stack.OnTimer] must be called at the latest.
 func (s *Stack) NextTimer() int64 {
-	next := s.probeAt
+	next := s.link.Now() + keepAlive
 	for _, c := range s.stalled {
 		next = min(next, c.retryAt)
 	}
 	for _, c := range s.open {
-		if !c.established {
+		if c.established {
+			next = min(next, c.probeAt())
+		} else {
 			next = min(next, c.redialAt)
 		}
 	}
@@ -262,20 +267,16 @@ func (s *Stack) OnTimer() {
 		}
 		return c.retryAt <= now
 	})
+	var idle []*Conn // a timeout removes a connection from s.open
 	for _, c := range s.open {
 		if !c.established && c.redialAt <= now {
 			c.redial()
+		} else if c.established && c.probeAt() <= now {
+			idle = append(idle, c)
 		}
 	}
-	if now < s.probeAt {
-		return
-	}
-	s.probeAt = now + keepAlive
-	for _, c := range s.open {
-		if c.established && !c.heard {
-			s.transmit(c.machine, &segment{kind: probe, from: c.id, to: c.peerID})
-		}
-		c.heard = false
+	for _, c := range idle {
+		c.probe(now)
 	}
 }
 
