@@ -97,6 +97,12 @@ var programs = map[string][]step{
 		open("file", 0), read(fd6, "jets"), open("file", openWriteOnly|openTruncate),
 		call("fd_filestat_get", fd4, output(statSize)).gives(words[uint64](0, fileNode, typeFile, 1, 0)),
 	},
+	"fallocate": {
+		open("file", openReadWrite|openAppend), call("fallocate", fd4, keepSize|punchHole, 0, 2),
+		call("fallocate", fd4, zeroRange, 4, 2), call("fallocate", fd4, keepSize, 0, 99),
+		read(fd4, "\x00\x00ll\x00\x00"), fails(errNotSupported, "fallocate", fd4, 8, 0, 1),
+		fails(errInvalid, "fallocate", fd4, 0, 0, 0), returns(0, "is_disk_full"),
+	},
 	"access": {
 		open("file", 0), open("file", openWriteOnly), open("file", openWriteOnly|openDirect),
 		fails(errBadFile, "fd_write", fd4, vector("x"), result), fails(errInvalid, "fd_filestat_set_size", fd4, 0),

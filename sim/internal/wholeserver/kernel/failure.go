@@ -50,10 +50,24 @@ func (p *Process) diskError(call, path string, err errno) errno {
 	if err == errIO {
 		name = "EIO"
 	}
-	if p.failuresNoted++; p.failuresNoted <= failuresNotedMax {
-		p.host.Damaged("a " + call + " of " + path + " fails with " + name)
-	}
+	p.noteDamage("a " + call + " of " + path + " fails with " + name)
 	return err
+}
+
+func (p *Process) noteDamage(how string) {
+	if p.failuresNoted++; p.failuresNoted <= failuresNotedMax {
+		p.host.Damaged(how)
+	}
+}
+
+// isDiskFull returns 1 if statfs must report no free space. That counts as a failed call, because
+// a server may rightly stop when it sees it.
+func (p *Process) isDiskFull([]uint64) uint64 {
+	if !p.Files.Full {
+		return 0
+	}
+	p.noteDamage("statfs reports a full disk")
+	return 1
 }
 
 // FlipBit inverts a bit of a random file. No process may be running.

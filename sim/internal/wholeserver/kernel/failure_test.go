@@ -61,3 +61,26 @@ func TestInstalledFilesAreNotCorrupted(t *testing.T) {
 		t.Errorf("the damage is %q, want %q", f.notes, want)
 	}
 }
+
+func TestReservedSpaceOnAFullDisk(t *testing.T) {
+	const page, full = files.PageSize, files.ErrNoSpace
+	newFixture(t).run(func(f *fixture) {
+		fd := f.open("file", openReadWrite)
+		f.do("fallocate", fd, keepSize, 2*page, 2*page)
+		f.Files.Full = true
+		for i, s := range []step{
+			returns(1, "is_disk_full"),
+			call("fd_pwrite", fd, vector("x"), 2*page, result),
+			fails(full, "fd_pwrite", fd, vector("x"), page, result), // a hole
+			call("fallocate", fd, 0, 2*page, 2*page),
+			fails(full, "fallocate", fd, 0, 2*page, 2*page+1),
+			call("fallocate", fd, keepSize|punchHole, 0, 9*page),
+			call("fd_filestat_set_size", fd, 3*page),
+			fails(full, "fd_pwrite", fd, vector("x"), 3*page, result),
+		} {
+			if _, err := f.call(s.call, s.args...); err != s.err {
+				t.Errorf("step %d, %s: got %d, want %d", i, s.call, err, s.err)
+			}
+		}
+	})
+}

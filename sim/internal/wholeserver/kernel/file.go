@@ -31,6 +31,8 @@ func fileCalls() map[string]Function {
 		"fd_pread":             onFile((*file).pread, errNotSeekable),
 		"fd_pwrite":            onFile((*file).pwrite, errNotSeekable),
 		"fd_seek":              onFile((*file).seek, errNotSeekable),
+		"fallocate":            onFile((*file).allocate, errNoDevice),
+		"is_disk_full":         (*Process).isDiskFull,
 		"fd_readdir":           onDir((*file).readDir),
 		"start_sync":           onFile((*file).startSync, errInvalid),
 		"lock":                 onFile((*file).lock, 0),
@@ -237,4 +239,36 @@ func (p *Process) truncate(n *files.Node, size int64) errno {
 		p.updateMappings(n, size, end)
 	}
 	return p.changed("truncate", n, 0, err)
+}
+
+// The flags of fallocate.
+const keepSize, punchHole, zeroRange = 0x1, 0x2, 0x10
+
+// allocate implements fallocate.
+func (f *file) allocate(a []uint64) errno {
+	mode, from, to := a[0], int64(a[1]), int64(a[1]+a[2])
+	p, n, operation := f.process, f.node, mode&^keepSize
+	switch {
+	case from < 0 || to <= from:
+		return errInvalid
+	case !f.canWrite:
+		return errBadFile
+	case mode == keepSize|punchHole:
+	case operation != 0 && operation != zeroRange:
+		return errNotSupported
+	default:
+		if err := p.Files.Reserve(n, from, to); err != 0 {
+			return p.diskError("preallocation", n.Path, errno(err))
+		}
+	}
+	if end := min(to, n.Size()); operation != 0 && from < end {
+		p.writeBackFile(n)
+		p.Files.Zero(n, from, end)
+		p.updateMappings(n, from, end)
+		p.changed("write", n, int(end-from), 0)
+	}
+	if mode&keepSize != 0 || to <= n.Size() || p.HasEnded() {
+		return 0
+	}
+	return p.truncate(n, to)
 }

@@ -131,8 +131,25 @@ func (s *System) Write(file *Node, data []byte, offset int64) Error {
 	return s.issue(file, write{offset: offset, data: bytes.Clone(data)})
 }
 
-// Truncate sets the size of a file.
+// Zero clears the range [from, to) of a file. It neither allocates nor releases pages.
+func (s *System) Zero(file *Node, from, to int64) {
+	var zeros page
+	for to = min(to, file.DataEnd()); from < to; {
+		size := min(to-from, PageSize-from%PageSize)
+		if file.current.page(from/PageSize) != nil {
+			s.issue(file, write{offset: from, data: zeros[:size]})
+		}
+		from += size
+	}
+}
+
+// Truncate sets the size of a file. Unless the file grows, it loses the reservations beyond that.
 func (s *System) Truncate(file *Node, size int64) Error {
+	if 0 <= size && size <= file.Size() {
+		for i, e := range file.reserved {
+			file.reserved[i].to = min(e.to, size)
+		}
+	}
 	return s.issue(file, write{offset: size})
 }
 

@@ -31,17 +31,6 @@ func (s *System) FailSync(sync Sync) {
 // Node returns the file or directory that the sync is for.
 func (sync Sync) Node() *Node { return sync.node }
 
-// Fitting returns how many of size bytes can be written to a file at an offset. On a full disk, a
-// file can grow only to the end of its last page. Its holes count as allocated, because they may
-// come from fallocate.
-func (s *System) Fitting(file *Node, offset int64, size int) int {
-	if !s.Full {
-		return size
-	}
-	allocated := (file.Size() + PageSize - 1) &^ (PageSize - 1)
-	return int(max(0, min(int64(size), allocated-offset)))
-}
-
 // The following methods corrupt a file that is not open and has data; see [Node.UsedSize]. The
 // function random returns a number below n. The results describe the damage, and become part of
 // trace hashes.

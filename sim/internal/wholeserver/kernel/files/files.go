@@ -7,8 +7,8 @@
 //	content.go  the data of a file
 //	durable.go  syncs and write-back
 //	power.go    power losses
-//	failure.go  failed syncs, a full disk, and corruption
-//	space.go    limits
+//	failure.go  failed syncs and corruption
+//	space.go    limits, and a full disk
 package files
 
 import (
@@ -99,7 +99,8 @@ type Node struct {
 	entries map[string]*Node // nil unless the node is a directory
 
 	current, durable content
-	unsynced         []write // oldest first
+	unsynced         []write  // oldest first
+	reserved         []extent // see [System.Reserve]
 
 	named  uint64 // the last change in the journal that gave the node a name
 	edited uint64 // the last change in the journal to the entries of a directory

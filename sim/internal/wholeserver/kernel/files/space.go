@@ -90,3 +90,44 @@ func (s *System) limitDirtyData() {
 		s.persist(s.dirty[0], len(s.dirty[0].unsynced))
 	}
 }
+
+// An extent is the range [from, to) of a file. It begins at the start of a page.
+type extent struct{ from, to int64 }
+
+// Reserve allocates the range [from, to) of a file without changing its size. The reservation is
+// durable at once, and does not count toward the limit on stored data.
+func (s *System) Reserve(file *Node, from, to int64) Error {
+	if s.Full && file.allocatedEnd(from, to) < to {
+		return ErrNoSpace
+	}
+	from, to = from&^(PageSize-1), min(to, fileSizeMax)
+	if r, last := file.reserved, len(file.reserved)-1; last >= 0 && r[last].adjoins(from) {
+		r[last].to = max(r[last].to, to)
+	} else {
+		file.reserved = append(r, extent{from, to})
+	}
+	return 0
+}
+
+func (e extent) adjoins(offset int64) bool { return e.from <= offset && offset <= e.to }
+
+// allocatedEnd returns the first offset in [from, to) whose page is neither written nor reserved,
+// or to if there is none.
+func (n *Node) allocatedEnd(from, to int64) int64 {
+	for at := from &^ (PageSize - 1); at < to; at += PageSize {
+		covers := func(e extent) bool { return e.from <= at && at < e.to }
+		if n.current.page(at/PageSize) == nil && !slices.ContainsFunc(n.reserved, covers) {
+			return max(at, from)
+		}
+	}
+	return to
+}
+
+// Fitting returns how many of size bytes can be written to a file at an offset. A full disk accepts
+// writes only to allocated pages.
+func (s *System) Fitting(file *Node, offset int64, size int) int {
+	if !s.Full {
+		return size
+	}
+	return int(file.allocatedEnd(offset, offset+int64(size)) - offset)
+}
