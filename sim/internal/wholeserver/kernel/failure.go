@@ -31,14 +31,54 @@ func (p *Process) admitWrite(n *files.Node, offset int64, size int) (int, errno)
 	return size, 0
 }
 
-// failSync ends a sync with an error.
-func (p *Process) failSync(s *pendingSync) {
+// An eviction is the time at which the data of a failed sync leaves the page cache.
+type eviction struct {
+	node *files.Node
+	at   int64
+}
+
+// cachedMillisMax limits the time until an eviction. It is long enough for a server to restart and
+// read the data, and short enough for the run to see the loss.
+const cachedMillisMax = 10_000
+
+// failSync fails the sync of one node. Half of the time, the data is evicted at once.
+func (p *Process) failSync(s files.Sync) errno {
 	n := s.Node()
+	wasCached := n.HasFailedData()
+	p.Files.FailSync(s)
+	if n.HasFailedData() && !wasCached {
+		delay := int64(p.host.Random(2)*p.host.Random(cachedMillisMax)) * 1_000_000
+		p.evictions = append(p.evictions, eviction{n, p.host.Now() + delay})
+	}
+	return p.diskError("sync", n.Path, errIO)
+}
+
+// evictDue performs the evictions that are due. They need no timer, because only a running process
+// can observe them.
+func (p *Process) evictDue() {
+	p.evictions = slices.DeleteFunc(p.evictions, func(e eviction) bool {
+		if e.at <= p.host.Now() {
+			p.evict(e.node)
+		}
+		return !e.node.HasFailedData()
+	})
+}
+
+func (p *Process) evict(n *files.Node) {
+	if !n.HasFailedData() {
+		return
+	}
 	p.writeBackFile(n)
 	end := n.DataEnd()
-	p.Files.FailSync(s.Sync)
+	p.Files.Evict(n)
 	p.updateMappings(n, 0, end)
-	p.Disk.FailsNextSync, s.err = false, p.diskError("sync", n.Path, errIO)
+	p.host.Note("evicts the pages of " + n.Path + " that a failed sync has left unwritten")
+}
+
+// dropCache implements POSIX_FADV_DONTNEED, for the whole file.
+func (f *file) dropCache([]uint64) errno {
+	f.process.evict(f.node)
+	return 0
 }
 
 // failuresNotedMax is the number of disk errors of a process that the host learns of.

@@ -35,8 +35,8 @@ func TestFailedSync(t *testing.T) {
 			t.Errorf("a write with O_SYNC returns %d, want EIO", err)
 		}
 	})
-	if len(f.notes) != 2 {
-		t.Errorf("the host learns of %q, want two failures", f.notes)
+	if len(f.notes) != 4 {
+		t.Errorf("the host learns of %q, want two failures and their evictions", f.notes)
 	}
 }
 
@@ -83,4 +83,40 @@ func TestReservedSpaceOnAFullDisk(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A lateHost makes the largest random choices.
+type lateHost struct{ *fixture }
+
+func (lateHost) Random(n int) int { return n - 1 }
+
+// TestFailedDataStaysCached checks what the next process reads after a failed sync.
+func TestFailedDataStaysCached(t *testing.T) {
+	for name, c := range map[string]struct {
+		act  func(f *fixture, fd int)
+		want string
+	}{
+		"restart":    {func(*fixture, int) {}, "Jello"},
+		"eviction":   {func(f *fixture, _ int) { f.process.spend(cachedMillisMax * 1e6) }, "hello"},
+		"power loss": {func(f *fixture, fd int) { f.fsync(fd); f.losePower() }, "hello"},
+		"fadvise":    {func(f *fixture, fd int) { f.do("drop_cache", fd) }, "hello"},
+		"O_DIRECT": {func(f *fixture, _ int) {
+			f.do("fd_read", f.open("file", openDirect), input(files.SectorSize), result)
+		}, "hello"},
+		"write to the page": {func(f *fixture, fd int) {
+			f.do("fd_pwrite", fd, vector("y"), 4, result)
+			f.fsync(fd)
+			f.losePower()
+		}, "Jelly"},
+	} {
+		f := newFixture(t)
+		f.host, f.Disk.FailsNextSync = lateHost{f}, true
+		f.run(func(f *fixture) {
+			f.call("fd_write", f.open("file", openWriteOnly|openSync), vector("J"), result)
+		})
+		f.run(func(f *fixture) { c.act(f, f.open("file", openReadWrite)) })
+		if got := f.contents("file"); got != c.want {
+			t.Errorf("%s: the file holds %q, want %q", name, got, c.want)
+		}
+	}
 }

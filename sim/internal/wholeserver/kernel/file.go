@@ -33,6 +33,7 @@ func fileCalls() map[string]Function {
 		"fd_seek":              onFile((*file).seek, errNotSeekable),
 		"fallocate":            onFile((*file).allocate, errNoDevice),
 		"is_disk_full":         (*Process).isDiskFull,
+		"drop_cache":           onFile((*file).dropCache, 0),
 		"fd_readdir":           onDir((*file).readDir),
 		"start_sync":           onFile((*file).startSync, errInvalid),
 		"lock":                 onFile((*file).lock, 0),
@@ -167,6 +168,9 @@ func (f *file) readAt(b []byte, offset int64) (int, errno) {
 		return 0, errno(files.ErrIsDir)
 	case offset < 0 || offset < f.node.Size() && !f.isAligned(b, offset):
 		return 0, errInvalid
+	}
+	if f.flags&openDirect != 0 {
+		f.process.evict(f.node)
 	}
 	f.process.writeBackFile(f.node)
 	return f.node.Read(b, offset), 0

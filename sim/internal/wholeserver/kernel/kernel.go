@@ -94,6 +94,7 @@ type Machine struct {
 
 	installed []*files.Node // the files from [Machine.Install]
 	missing   []string      // the calls that the timeline has shown as not implemented
+	evictions []eviction
 
 	number  int
 	starts  int // the number of processes so far

@@ -142,6 +142,7 @@ func (p *Process) Attach(cpu CPU) {
 func (p *Process) Run() (next int64, end *End) {
 	p.Network.OnTimer()
 	if p.end == nil && (p.host.Now() >= p.until || p.isReady != nil && p.isReady()) {
+		p.evictDue()
 		p.resume()
 	}
 	p.Network.Flush()

@@ -56,7 +56,7 @@ func (p *Process) Synced() {
 	s := p.syncs[0]
 	p.syncs = p.syncs[1:]
 	if p.Disk.Failing || p.Disk.FailsNextSync {
-		p.failSync(s)
+		p.Disk.FailsNextSync, s.err = false, p.failSync(s.Sync)
 	} else {
 		p.Files.EndSync(s.Sync)
 	}

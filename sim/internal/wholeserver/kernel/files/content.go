@@ -166,6 +166,9 @@ func (s *System) issue(file *Node, w write) Error {
 	w.number, w.at = s.writes, s.clock.Now()
 	before, size := file.footprint(), file.Size()
 	file.current.apply(&w, &file.durable)
+	if file.hasFailedData && w.data != nil {
+		file.widen(&w)
+	}
 	if file.Size() != size && !s.StrictDirectories { // the size is in the journal too
 		w.follows = s.changes
 	}

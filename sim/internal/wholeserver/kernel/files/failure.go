@@ -7,25 +7,50 @@ import (
 
 // The model of a failed sync follows Rebello et al., "Can Applications Recover from fsync
 // Failures?" (ATC 2020). Ext4, XFS, and Btrfs all mark the dirty pages clean, so no later sync
-// writes them. Linux may evict a clean page at any time, and this model does so at once.
+// writes them. Btrfs reverts the pages at once. Ext4 and XFS keep the new data in them until they
+// are evicted, as in CuttleFS, the authors' emulator.
 
-// FailSync discards the data that a sync covers, instead of making it durable. The file keeps its
-// size, so a lost append reads as zeros.
+// FailSync keeps the data that a sync covers from becoming durable. The data stays readable until
+// [System.Evict] or a power loss. The file keeps its size, so a lost append then reads as zeros.
 func (s *System) FailSync(sync Sync) {
 	file := sync.node
 	file.SyncFailures++
-	before, writes := file.footprint(), slices.Clone(file.unsynced)
-	file.current = file.durable
-	file.current.pages = slices.Clone(file.durable.pages)
+	size, writes := file.durable.size, slices.Clone(file.unsynced)
 	for i := range writes {
-		w := &writes[i]
-		if w.number <= sync.writes && w.data != nil {
-			w.offset, w.data = max(file.current.size, w.end()), nil
+		switch w := &writes[i]; {
+		case w.data == nil:
+			size = w.offset
+		case w.number <= sync.writes:
+			size = max(size, w.end())
+			w.offset, w.data, file.hasFailedData = size, nil, true
 		}
-		file.current.apply(w, &file.durable)
+	}
+	s.setUnsynced(file, writes, costOf(writes)-costOf(file.unsynced))
+}
+
+// HasFailedData reports whether the data of a failed sync may still be readable.
+func (n *Node) HasFailedData() bool { return n.hasFailedData }
+
+// Evict discards the data of a file's failed syncs.
+func (s *System) Evict(file *Node) {
+	if !file.hasFailedData {
+		return
+	}
+	before := file.footprint()
+	file.current, file.hasFailedData = file.durable, false
+	file.current.pages = slices.Clone(file.durable.pages)
+	for i := range file.unsynced {
+		file.current.apply(&file.unsynced[i], &file.durable)
 	}
 	s.pages += max(0, file.footprint()-before)
-	s.setUnsynced(file, writes, costOf(writes)-costOf(file.unsynced))
+}
+
+// widen extends a write that has been applied to the whole pages that it has made dirty. The data
+// of a failed sync in those pages can then reach the disk after all.
+func (n *Node) widen(w *write) {
+	from, to := w.offset&^(PageSize-1), (w.end()+PageSize-1)&^(PageSize-1)
+	data := make([]byte, to-from)
+	w.offset, w.data = from, data[:n.Read(data, from)]
 }
 
 // Node returns the file or directory that the sync is for.

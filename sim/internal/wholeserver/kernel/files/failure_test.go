@@ -20,6 +20,7 @@ func TestFailSync(t *testing.T) {
 		sync, _ := f.BeginSync(n, 0, End)
 		f.write("a", "later")
 		f.FailSync(sync)
+		f.Evict(n)
 		if f.String() != want {
 			t.Fatalf("the file reads as %q, want %q", f, want)
 		}

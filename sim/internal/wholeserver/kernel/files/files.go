@@ -101,6 +101,7 @@ type Node struct {
 	current, durable content
 	unsynced         []write  // oldest first
 	reserved         []extent // see [System.Reserve]
+	hasFailedData    bool     // current may hold data that is neither durable nor unsynced
 
 	named  uint64 // the last change in the journal that gave the node a name
 	edited uint64 // the last change in the journal to the entries of a directory

@@ -43,6 +43,7 @@ func (s *System) LosePower(fate func() Fate, random func(n int) int) (losses []s
 	losses, s.journal = undo(lost), nil
 	followsLoss := func(w write) bool { return len(lost) > 0 && w.follows >= lost[0].number }
 	s.Root.Walk(func(n *Node) {
+		s.Evict(n)
 		s.writeBack(n, s.clock.Now()-WriteBackDelay)
 		if len(n.unsynced) == 0 {
 			return
