@@ -10,6 +10,8 @@ import (
 type Disk struct {
 	Failing       bool // every sync fails, and so do some writes
 	FailsNextSync bool
+
+	failures int // the number of failed syncs
 }
 
 // writeFailureOdds is the number of writes to a failing disk of which one fails. The others only
@@ -46,6 +48,7 @@ func (p *Process) failSync(s files.Sync) errno {
 	n := s.Node()
 	wasCached := n.HasFailedData()
 	p.Files.FailSync(s)
+	p.Disk.failures++
 	if n.HasFailedData() && !wasCached {
 		delay := int64(p.host.Random(2)*p.host.Random(cachedMillisMax)) * 1_000_000
 		p.evictions = append(p.evictions, eviction{n, p.host.Now() + delay})

@@ -17,6 +17,7 @@ type file struct {
 	offset            int64
 	listing           []string // the names in a directory when the program began to read it
 	syncFailures      int      // the node's count when this file last reported one, or was opened
+	diskFailures      int      // likewise the disk's count, for syncfs
 	locks             [lockKinds]lockMode
 }
 
@@ -36,6 +37,7 @@ func fileCalls() map[string]Function {
 		"drop_cache":           onFile((*file).dropCache, 0),
 		"fd_readdir":           onDir((*file).readDir),
 		"start_sync":           onFile((*file).startSync, errInvalid),
+		"start_sync_all":       onFile((*file).startSyncAll, errInvalid),
 		"lock":                 onFile((*file).lock, 0),
 		"await_lock":           onFile((*file).awaitLock, errInvalid),
 

@@ -351,3 +351,31 @@ func TestEndlessComputation(t *testing.T) {
 		})
 	}
 }
+
+func TestSyncAll(t *testing.T) {
+	f := newFixture(t)
+	f.Files.StrictDirectories = true
+	f.run(func(f *fixture) {
+		f.memory[f.mmap(f.open("file", openReadWrite), 1)] = 'j'
+		a, b := f.open("a", openCreate|openWriteOnly), f.open("dir/b", openCreate|openWriteOnly)
+		f.number("fd_write", a, vector("A"))
+		f.number("fd_write", b, vector("B"))
+		done := f.number("start_sync_all", root)
+		f.number("fd_write", a, vector("too late"))
+		f.await(done)
+
+		f.Disk.FailsNextSync = true
+		f.number("fd_write", b, vector("fails"))
+		f.fsync(b)
+		f.Files.LosePower(func() files.Fate { return files.Lost }, func(n int) int { return n - 1 })
+		for _, want := range []errno{errIO, 0} {
+			done = f.number("start_sync_all", a)
+			if _, err := f.call("fd_read", done, input(1), result); err != want {
+				t.Errorf("after the failure of another file: error %d, want %d", err, want)
+			}
+		}
+	})
+	if got := f.contents("file") + f.contents("a") + f.contents("dir/b"); got != "jelloAB" {
+		t.Errorf("the files hold %q, want jelloAB", got)
+	}
+}

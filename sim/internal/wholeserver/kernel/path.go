@@ -42,7 +42,8 @@ func (dir *file) openPath(a []uint64) errno {
 		return err
 	}
 	return p.open(&file{
-		process: p, node: n, flags: flags, syncFailures: n.SyncFailures,
+		process: p, node: n, flags: flags,
+		syncFailures: n.SyncFailures, diskFailures: p.Disk.failures,
 		canRead: flags&openWriteOnly == 0, canWrite: flags&(openWriteOnly|openReadWrite) != 0,
 	}, result)
 }

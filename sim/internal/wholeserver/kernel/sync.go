@@ -5,8 +5,11 @@ import "raftkv/sim/internal/wholeserver/kernel/files"
 // A pendingSync is a descriptor that becomes readable when its sync has completed.
 type pendingSync struct {
 	inert
-	files.Sync
-	file *file // nil for a sync of a mapping
+	parts []files.Sync
+	// failures counts the failed syncs of the file or the disk, and reported is the count that the
+	// open file has seen. Both are nil for a sync of a mapping.
+	failures, reported *int
+
 	done bool
 	err  errno
 }
@@ -23,8 +26,8 @@ func (s *pendingSync) read([]byte) (int, errno) {
 // finish completes s. As in Linux, each file that was open when a sync failed reports that once.
 func (s *pendingSync) finish() {
 	s.done = true
-	if f := s.file; f != nil && f.syncFailures != f.node.SyncFailures {
-		f.syncFailures, s.err = f.node.SyncFailures, errIO
+	if s.failures != nil && *s.reported != *s.failures {
+		*s.reported, s.err = *s.failures, errIO
 	}
 }
 
@@ -40,9 +43,19 @@ func eofIf(hasHappened bool) errno {
 // the open file through which the program asks for it, or nil.
 func (p *Process) beginSync(f *file, n *files.Node, from, to int64) *pendingSync {
 	p.writeBackFile(n)
-	sync, needed := p.Files.BeginSync(n, from, to)
-	s := &pendingSync{Sync: sync, file: f}
-	if needed {
+	s := new(pendingSync)
+	if sync, needed := p.Files.BeginSync(n, from, to); needed {
+		s.parts = []files.Sync{sync}
+	}
+	if f != nil {
+		s.failures, s.reported = &n.SyncFailures, &f.syncFailures
+	}
+	return p.submit(s)
+}
+
+// submit passes s to the disk, unless it has nothing to do, and returns it.
+func (p *Process) submit(s *pendingSync) *pendingSync {
+	if len(s.parts) > 0 {
 		p.syncs = append(p.syncs, s)
 		p.host.BeginSync()
 	} else {
@@ -55,11 +68,14 @@ func (p *Process) beginSync(f *file, n *files.Node, from, to int64) *pendingSync
 func (p *Process) Synced() {
 	s := p.syncs[0]
 	p.syncs = p.syncs[1:]
-	if p.Disk.Failing || p.Disk.FailsNextSync {
-		p.Disk.FailsNextSync, s.err = false, p.failSync(s.Sync)
-	} else {
-		p.Files.EndSync(s.Sync)
+	for _, part := range s.parts {
+		if p.Disk.Failing || p.Disk.FailsNextSync {
+			s.err = p.failSync(part)
+		} else {
+			p.Files.EndSync(part)
+		}
 	}
+	p.Disk.FailsNextSync = false
 	s.finish()
 }
 
@@ -67,6 +83,17 @@ func (p *Process) Synced() {
 func (f *file) startSync(a []uint64) errno {
 	result := a[0]
 	return f.process.open(f.process.beginSync(f, f.node, 0, files.End), result)
+}
+
+// startSyncAll is like startSync, for the whole file system.
+func (f *file) startSyncAll(a []uint64) errno {
+	p, result := f.process, a[0]
+	for i := range p.mappings {
+		p.writeBack(&p.mappings[i])
+	}
+	return p.open(p.submit(&pendingSync{
+		parts: p.Files.BeginSyncAll(), failures: &p.Disk.failures, reported: &f.diskFailures,
+	}), result)
 }
 
 // syncAndWait syncs a range of a file, and blocks the whole process meanwhile.

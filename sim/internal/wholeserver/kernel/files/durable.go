@@ -32,6 +32,17 @@ func (s *System) BeginSync(n *Node, from, to int64) (sync Sync, needed bool) {
 	return sync, isPending || len(n.unsynced) > 0
 }
 
+// BeginSyncAll begins the syncs that together cover every change so far.
+func (s *System) BeginSyncAll() (syncs []Sync) {
+	for _, file := range s.dirty {
+		syncs = append(syncs, Sync{node: file, to: End, writes: s.writes})
+	}
+	for _, c := range slices.Backward(s.journal) { // the last usually commits all others
+		syncs = append(syncs, Sync{node: c.replaced[0].dir, names: c.number})
+	}
+	return syncs
+}
+
 // EndSync makes the changes durable that a sync covers.
 func (s *System) EndSync(sync Sync) {
 	s.persistRange(sync)
