@@ -23,6 +23,7 @@ const (
 	errNoMemory     errno = 48
 	errNotSupported errno = 52
 	errNotSocket    errno = 57
+	errNoAddress    errno = 60
 	errPipe         errno = 64
 	errNotSeekable  errno = 70
 )

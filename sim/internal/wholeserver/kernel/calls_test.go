@@ -90,6 +90,11 @@ var programs = map[string][]step{
 		fails(errInvalid, "fd_pread", fd4, input(1), -1, result), fails(errNotSeekable, "fd_seek", 0, 0, 0, result),
 		call("fd_close", fd4), fails(errBadFile, "fd_close", fd4), fails(errBadFile, "fd_read", fd4, input(1), result),
 	},
+	"seek data": {
+		open("file", 0), call("fd_seek", fd4, 1, seekData, output(8)).gives(words[uint64](1)),
+		call("fd_seek", fd4, 1, seekHole, output(8)).gives(words[uint64](5)),
+		fails(errNoAddress, "fd_seek", fd4, 5, seekData, output(8)),
+	},
 	"write": {
 		open("file", openReadWrite), write(fd4, "j"), call("fd_pwrite", fd4, vector("!"), 6, result),
 		read(fd4, "ello\x00!"), call("fd_filestat_set_size", fd4, 2),
@@ -317,4 +322,20 @@ func TestMissingCallIsNotedOnce(t *testing.T) {
 	if !slices.Equal(f.notes, want) {
 		t.Errorf("got the notes %q, want %q", f.notes, want)
 	}
+}
+
+func TestPrivateMapping(t *testing.T) {
+	const page = files.PageSize
+	newFixture(t).run(func(f *fixture) {
+		fd, at := f.open("file", openReadWrite), int(f.alloc(strings.Repeat("\x00", 5*page)))
+		f.do("mmap", fd, at, 2*page, 0, privateStores)
+		f.memory[at] = 'j'
+		f.number("fd_write", fd, vector(strings.Repeat("x", 2*page)))
+		f.do("mremap", at, at+2*page, 3*page)
+		for _, m := range [][]byte{f.memory[at:], f.memory[at+2*page:]} {
+			if string(m[:5]) != "jello" || m[page] != 'x' {
+				t.Errorf("the pages begin with %q and %q, want jello and x", m[:5], m[page])
+			}
+		}
+	})
 }

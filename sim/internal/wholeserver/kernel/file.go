@@ -134,6 +134,9 @@ func (dir *file) readDir(a []uint64) errno {
 	return 0
 }
 
+// The origins of a seek that package io lacks.
+const seekData, seekHole = 3, 4
+
 func (f *file) seek(a []uint64) errno {
 	offset, whence, result := int64(a[0]), a[1], a[2]
 	switch whence {
@@ -141,8 +144,14 @@ func (f *file) seek(a []uint64) errno {
 		offset += f.offset
 	case io.SeekEnd:
 		offset += f.node.Size()
+	case seekData, seekHole: // lseek(2) lets a file system report holes as data
+		if offset < 0 || offset >= f.node.Size() {
+			return errNoAddress
+		} else if whence == seekHole {
+			offset = f.node.Size()
+		}
 	}
-	if offset < 0 || whence > io.SeekEnd {
+	if offset < 0 || whence > seekHole {
 		return errInvalid
 	}
 	f.offset = offset

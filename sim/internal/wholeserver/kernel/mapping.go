@@ -14,8 +14,13 @@ type mapping struct {
 	node     *files.Node
 	at, size uint64
 	offset   int64
-	writable bool
+	writable bool // stores reach the file
+	// loaded is what a private, writable mapping held before its stores. Otherwise it is nil.
+	loaded []byte
 }
+
+// The destinations of the stores to a mapping. A read-only mapping has neither.
+const sharedStores, privateStores = 1, 2
 
 // mappingMax is the number of bytes to which the program truncates a longer mapping. An access
 // beyond them would reach unrelated memory.
@@ -23,16 +28,20 @@ const mappingMax = 64 << 20
 
 // mmap maps a file to memory that holds only zeros.
 func (f *file) mmap(a []uint64) errno {
-	at, size, offset, writable := a[0], a[1], int64(a[2]), a[3] != 0
+	at, size, offset, stores := a[0], a[1], int64(a[2]), a[3]
+	m := mapping{node: f.node, at: at, size: size, offset: offset, writable: stores == sharedStores}
 	switch {
 	case offset < 0 || offset%files.PageSize != 0:
 		return errInvalid
-	case !f.canRead, writable && !f.canWrite:
+	case !f.canRead, m.writable && !f.canWrite:
 		return errAccess
 	case f.node.IsDir():
 		return errNoDevice
 	}
-	f.process.addMapping(mapping{f.node, at, size, offset, writable})
+	if stores == privateStores {
+		m.loaded = make([]byte, size)
+	}
+	f.process.addMapping(m)
 	return 0
 }
 
@@ -44,6 +53,11 @@ func (p *Process) mremap(a []uint64) errno {
 		return errInvalid
 	}
 	m := p.mappings[i]
+	if m.loaded != nil {
+		copy(p.bytes(at, size), p.bytes(m.at, m.size))
+		m.loaded = make([]byte, size)
+		copy(m.loaded, p.mappings[i].loaded)
+	}
 	m.at, m.size = at, size
 	p.addMapping(m)
 	return 0
@@ -61,9 +75,23 @@ func (p *Process) load(m *mapping, from, to int64) {
 		p.exceed(fmt.Sprintf("the mapped file %s has more than %d MB of data",
 			m.node.Path, mappingMax>>20))
 	}
-	if from, to = max(from, m.offset), min(to, m.offset+int64(m.size)); from < to {
+	from, to = max(from, m.offset), min(to, m.offset+int64(m.size))
+	if m.loaded != nil {
+		p.loadPrivate(m, from, to)
+	} else if from < to {
 		b := p.bytes(m.at+uint64(from-m.offset), uint64(to-from))
 		clear(b[m.node.Read(b, from):])
+	}
+}
+
+// loadPrivate is like load, but skips the pages that stores have changed.
+func (p *Process) loadPrivate(m *mapping, from, to int64) {
+	for offset := from - from%files.PageSize; offset < to; offset += files.PageSize {
+		page := p.view(m, offset, files.PageSize)
+		if loaded := m.loaded[offset-m.offset:]; bytes.HasPrefix(loaded, page) {
+			clear(page[m.node.Read(page, offset):])
+			copy(loaded, page)
+		}
 	}
 }
 
