@@ -121,7 +121,7 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.sink, l.costs, l.postmortem = sink, nil, nil
 	own := capability.Named(s.Cluster.Server.Protocol)
 	if own.OwnStore {
-		l.postmortem = &postmortem.Log{Hosts: own.Hosts}
+		l.postmortem = postmortem.NewLog(&own.Description)
 	}
 	if own.NoFailover {
 		l.checker.AllowFixedRoles()

@@ -177,6 +177,9 @@ func formatShort(d decimal) string { return text.Short(int64(d), 1000) }
 // writeMetrics writes the entries on requests and elections.
 func (r *Result) writeMetrics(b *verdictWriter) {
 	b.entry("requests", "%s", r.Ops.summary())
+	if len(r.Requests) > 0 {
+		b.entry("succeeded", "%s", text.List(r.Requests))
+	}
 	if msg := r.latencyText(); msg != "" {
 		b.entry("latency", "%s", msg)
 		b.entry("throughput", "%s", r.throughputText())

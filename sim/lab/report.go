@@ -68,6 +68,7 @@ func (r *Result) json(wall int64, err error) []byte {
 		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors, LostWrites: r.LostWrites,
 		Checks: r.statuses(), Searched: r.Searched, Violation: r.jsonViolation(),
 		Violations: encodeViolations(r.Violations), Excused: encodeViolations(r.Excused),
+		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached,
 	}
 	if err != nil {
 		line.Error = err.Error()
@@ -158,6 +159,13 @@ type jsonResult struct {
 	// violations that do not count because Raft is not required to tolerate their cause; each
 	// message gives the cause
 	Excused []inspect.Conviction `json:"excused"`
+	// the clients' requests by kind; only for whole servers
+	Requests []RequestCount `json:"requests,omitempty"`
+	// incidents of whole servers that violate no check, and skipped checks; omitted if there are
+	// none
+	Caveats []Caveat `json:"caveats,omitempty"`
+	// the Sometimes assertions that were evaluated but never true; omitted if there are none
+	Unreached []string `json:"unreached,omitempty"`
 }
 
 type jsonFaults struct {

@@ -95,6 +95,11 @@ type Result struct {
 	// Reached holds the sorted messages of the Sometimes and Reachable assertions of the Antithesis
 	// SDK that have held in a run of whole servers.
 	Reached []string
+	// Unreached holds those of the Sometimes assertions that were evaluated, but never true.
+	Unreached []string
+	// Requests and Caveats are empty unless the servers are whole servers.
+	Requests []RequestCount
+	Caveats  []Caveat
 
 	// Diagnosis, if not empty, replaces the lines that [Result.Explain] adds to the verdict; see
 	// [Result.Diagnose]. For a solution of the MIT lab, it replaces most of the verdict.
@@ -218,7 +223,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Survivors, r.LostWrites = l.checker.Survivors()
 	r.Printed = l.finalPrintouts(ending)
 	if l.postmortem != nil {
-		r.workload, r.Reached = l.postmortem.WorkloadSummary(), l.postmortem.Reached()
+		r.summarize(l.postmortem)
 	}
 	if r.Violation != nil {
 		l.addCircumstances(&r)

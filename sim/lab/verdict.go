@@ -84,6 +84,7 @@ func (r *Result) writeFailure(b *verdictWriter) {
 
 // writeSummary writes the entries that describe any run that has ended.
 func (r *Result) writeSummary(b *verdictWriter) {
+	r.writeCaveats(b)
 	r.writeMetrics(b)
 	if r.workload != "" {
 		b.entry("workload", "%s", r.workload)
@@ -109,6 +110,7 @@ func (r *Result) writeSummary(b *verdictWriter) {
 	points := r.Guest.countable()
 	b.entry("coverage", "%d of %d coverage points", r.Marks.Seen(points), len(points))
 	b.entries("reached", r.Reached)
+	b.entries("never true", r.Unreached)
 	if r.NemesisSpent > 0 {
 		b.entry("nemesis", "stopped after %d faults, the limit for one run", r.NemesisSpent)
 	}

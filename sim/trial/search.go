@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -26,6 +27,9 @@ func search(
 	}
 	failed, passed := firstFailure(s, seeds, end)
 	ran, events := passed.runs, passed.events
+	if summary := passed.summary(); summary != "" {
+		t.Logf("in the runs that passed:\n%s", summary)
+	}
 	switch {
 	case failed != nil:
 		failing := failingScenario(s, failed)
@@ -40,6 +44,8 @@ func search(
 		t.Errorf("no seed ran; use a longer budget or -timeout")
 	case ran > 0 && passed.unserved == ran:
 		t.Errorf("no request of a client completed in any run; use a longer duration, or Stress")
+	case passed.caveats.Inconclusive() != "":
+		t.Error(passed.caveats.Inconclusive())
 	case budget > 0:
 		t.Logf("seeds %d to %d passed (%d events)", seeds.first, seeds.first+ran-1, events)
 	case ran <= seeds.last-seeds.first:
@@ -62,6 +68,33 @@ func stopTime(t *testing.T) (end time.Time) {
 type totals struct {
 	runs, events uint64
 	unserved     uint64 // runs in which a whole server completed no request of a client
+	excused      uint64 // runs that violated a check that was not required
+	caveats      caveat.Tally
+}
+
+func (t *totals) add(s *scenario.Scenario, r *lab.Result) {
+	t.runs++
+	t.events += r.Events
+	if len(r.Requests) > 0 && s.Cluster.Requests() > 0 && r.Numbers.Answered == 0 {
+		t.unserved++
+	}
+	if len(r.Excused) > 0 {
+		t.excused++
+	}
+	t.caveats.Add(caveat.Run{
+		Seed: r.Seed, Requests: r.Requests, Caveats: r.Caveats, Reached: r.Reached,
+		Unreached: r.Unreached,
+	})
+}
+
+// summary describes what the runs have done besides passing, or returns "".
+func (t *totals) summary() string {
+	entries := t.caveats.Entries(t.runs)
+	if t.excused > 0 {
+		entries.Add("not required", text.Count(t.excused, "run")+
+			" violated a check that did not apply")
+	}
+	return entries.Format(text.Width)
 }
 
 // firstFailure runs seeds until one fails or the time end is reached. It returns the failing result
@@ -76,8 +109,6 @@ func firstFailure(
 		defer time.AfterFunc(left, func() { close(stop) }).Stop()
 	}
 	o := campaign.Options{Workers: runtime.GOMAXPROCS(0), Stop: stop}
-	needsResponses := capability.Named(s.Cluster.Server.Protocol).OwnStore &&
-		s.Cluster.Requests() > 0
 	last := seeds.last - seeds.first
 	err := campaign.Run(new(campaign.Lines), o, campaign.Work[*lab.Result]{
 		To: max(last, last+1), // avoids overflow if the range includes every seed
@@ -97,11 +128,7 @@ func firstFailure(
 				failed = r
 				return false
 			}
-			passed.runs++
-			passed.events += r.Events
-			if needsResponses && r.Numbers.Answered == 0 {
-				passed.unserved++
-			}
+			passed.add(s, r)
 			return true
 		},
 	})

@@ -11,14 +11,8 @@ const (
 	// other requests.
 	Workload     = "workload"
 	OnlyWorkload = "workload without clients"
-	// Terminated is the text of a Printed record.
-	Terminated = "receives SIGTERM"
-	// Reaches begins the text of a Printed record whose key names a program's own coverage point.
-	Reaches = "reaches the assertion "
-	// ShortRead begins the text of a Printed record.
-	ShortRead = "gets a short TCP read: "
-	// NotImplemented begins the text of a Printed record, which then names a system call.
-	NotImplemented = "gets ENOSYS from "
+	// ForbiddenOutput is the name of the assertion that no line matches the key of that name.
+	ForbiddenOutput = "forbidden_output"
 	// NotServing begins the text of an Answered record if the request could not be sent.
 	NotServing = "not serving: "
 	// TimedOut begins that text if the server has not responded in time.

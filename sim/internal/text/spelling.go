@@ -11,6 +11,15 @@ func JoinOr(words []string) string { return join(words, "or") }
 // JoinAnd joins words as "a and b" or "a, b, and c".
 func JoinAnd(words []string) string { return join(words, "and") }
 
+// List joins the texts of values with commas.
+func List[V fmt.Stringer](values []V) string {
+	var texts []string
+	for _, v := range values {
+		texts = append(texts, v.String())
+	}
+	return strings.Join(texts, ", ")
+}
+
 func join(words []string, conjunction string) string {
 	if last := len(words) - 1; last > 1 {
 		return strings.Join(words[:last], ", ") + ", " + conjunction + " " + words[last]

@@ -5,6 +5,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
@@ -59,9 +60,6 @@ func (in *faultInjector) limitShutdown(i int, timeout vtime.Duration) {
 	})
 }
 
-// killDelay is the time that a whole server has to exit after SIGTERM, as under Docker.
-const killDelay = 10 * vtime.Second
-
 // terminate sends SIGTERM to the targets of the i-th fault, and reports whether any is not down.
 func (in *faultInjector) terminate(i int, targets raft.ServerSet) bool {
 	running := targets &^ in.view().Down
@@ -71,7 +69,7 @@ func (in *faultInjector) terminate(i int, targets raft.ServerSet) bool {
 	in.recorder.Next()
 	in.cluster.each(running, (*server.Server).Terminate)
 	in.shutdowns = append(in.shutdowns, shutdown{fault: i, targets: targets, running: running})
-	in.limitShutdown(i, killDelay)
+	in.limitShutdown(i, stored.KillDelay)
 	return true
 }
 

@@ -114,7 +114,7 @@ func (c *Checker) observeWhole(r *record.Record) {
 	case r.Kind == record.Crashed:
 		c.view.onStopped(r, s)
 		w.onCrashed(r)
-	case r.Kind == record.Printed && r.Success && r.Text == stored.Terminated:
+	case r.Kind == record.Printed && r.Success && stored.Note(r.Text) == stored.Terminated:
 		w.machines[r.Server].isStopping = true
 	case r.Kind == record.Damaged:
 		w.damaged = w.damaged.With(r.Server)

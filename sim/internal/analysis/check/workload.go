@@ -30,7 +30,7 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 	switch {
 	case v.id == raft.None || r.Server != v.id:
 		return false
-	case r.Kind == record.Printed && r.Success && r.Text == stored.Terminated:
+	case r.Kind == record.Printed && r.Success && stored.Note(r.Text) == stored.Terminated:
 		v.signaledAt = r.At
 	case r.Kind == record.Crashed:
 		v.hasExited, c.undecided = true, c.undecided.Without(Assertion)

@@ -88,7 +88,7 @@ func (l *Log) responder(r *request) raft.ServerID {
 	canonical := strings.NewReplacer("127.0.0.1:", "localhost:").Replace
 	host := canonical(vocabulary.RedirectHost(r.response))
 	for _, id := range l.servers() {
-		if host != "" && host == canonical(l.Hosts[id]) {
+		if host != "" && host == canonical(l.description.Hosts[id]) {
 			return id
 		}
 	}
@@ -199,7 +199,7 @@ func (l *Log) addRecoveredPanic(out *text.Entries, through uint64) {
 	for _, id := range l.servers() {
 		lines := l.machines[id].between(0, through)
 		if i := slices.IndexFunc(lines, func(r record.Record) bool {
-			return strings.Contains(r.Text, "http: panic serving")
+			return servingPanic(r.Text) != ""
 		}); i >= 0 {
 			addLines(out, fmt.Sprintf("%v has recovered from a panic:", id),
 				lines[i:min(len(lines), i+panicLinesMax)])

@@ -8,6 +8,7 @@
 //	requests.go    the history of a key, and the last responses of each server
 //	output.go      the servers' output
 //	workload.go    the output of a workload program
+//	summary.go     what a verdict reports even if the run passes
 //	hints.go       errors in the description, and the keys that get past a failure
 package postmortem
 
@@ -15,19 +16,19 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
-// A Log collects the records of one run of whole servers. The zero value is ready to use.
+// A Log collects the records of one run of whole servers.
 type Log struct {
-	Hosts [raft.MaxServers + 1]string // by server, the host and port for clients, if known
+	description *capability.Description
 
 	requests []*request // in order of invocation
 	byID     map[check.RequestID]*request
@@ -35,11 +36,18 @@ type Log struct {
 	machines [raft.MaxServers + 1]machine
 	started  raft.ServerSet // the servers
 	workload raft.ServerID  // the machine of a workload program, or None
-	reached  []string       // see [Log.Reached]
+
+	isReached map[string]bool // for each of the programs' own coverage points that has been seen
 
 	firstFault record.Record // the first fault that found a target; zero if there is none
 	powerLoss  uint64        // the event of the last power loss
 	panicked   record.Record // zero unless a server has panicked
+	healed     record.Record // zero before the second phase
+}
+
+// NewLog returns a Log for a run of the described servers.
+func NewLog(d *capability.Description) *Log {
+	return &Log{description: d, byID: map[check.RequestID]*request{}, isReached: map[string]bool{}}
 }
 
 // A request is a request of a client or of the operator.
@@ -63,8 +71,9 @@ type event struct {
 	isLoss bool   // a power loss has discarded a change to the files
 	isNote bool   // it is a remark of the machine, of which a run may have many
 
-	isDamage  bool // a disk has failed
-	isMissing bool // a system call is not implemented
+	isDamage    bool // a disk has failed
+	isMissing   bool // a system call is not implemented
+	isShortRead bool
 }
 
 // A machine is what the records show of one server.
@@ -83,6 +92,8 @@ type machine struct {
 	exits               int
 	firstExit, lastExit exit
 	everExited          uint64 // the event of the first exit of the run, or 0
+
+	incidents
 }
 
 // An exit is the end of a process that has ended by itself.
@@ -119,6 +130,9 @@ func (l *Log) Observe(r *record.Record) {
 			last[1] = last[0]
 		}
 		last[0] = segment{r.Key, r.At}
+		if l.healed.Kind != 0 && r.Key == stored.SegmentData {
+			m.sentSinceHealing = m.sentSinceHealing.With(r.Peer)
+		}
 	case record.Written:
 		m.lastCall = *r
 	case record.Invoked, record.Submitted, record.Answered, record.Returned:
@@ -167,9 +181,6 @@ func (l *Log) observeRequest(r *record.Record) {
 	id := check.RequestID{Client: r.Client, Number: r.Operation}
 	req := l.byID[id]
 	if req == nil {
-		if l.byID == nil {
-			l.byID = map[check.RequestID]*request{}
-		}
 		req = &request{Operation: record.Operation{
 			Client: r.Client, Number: r.Operation, Action: r.Action, Key: r.Key, Value: r.Value,
 			Invoked: r.Event, InvokedAt: r.At,
@@ -187,33 +198,41 @@ func (l *Log) observeRequest(r *record.Record) {
 }
 
 func (l *Log) observePrinted(r *record.Record, m *machine) {
-	if r.Key != "" {
-		if i, isKnown := slices.BinarySearch(l.reached, r.Key); !isKnown {
-			l.reached = slices.Insert(l.reached, i, r.Key)
-		}
-		return
-	}
 	if r.Success {
-		e := l.addEvent(r, r.Text)
-		switch {
-		case r.Text == stored.Terminated:
-			m.isStopping = true
-		case r.Event == l.powerLoss:
-			e.isLoss = true
-		case strings.HasPrefix(r.Text, stored.NotImplemented):
-			e.isMissing = true
-		default:
-			e.isNote = true
-		}
+		l.observeNote(r, m)
 		return
 	}
+	m.countRecovery(r.Text)
 	if m.output = append(m.output, *r); len(m.output) == 2*outputMax {
 		m.output = slices.Delete(m.output, 0, outputMax)
 	}
 }
 
+func (l *Log) observeNote(r *record.Record, m *machine) {
+	kind, rest := stored.NoteOf(r.Text)
+	m.count(kind, rest)
+	if kind == stored.Recovers {
+		m.runtimeError = rest
+	}
+	switch {
+	case kind == stored.Reaches, kind == stored.Misses:
+		l.isReached[r.Key] = l.isReached[r.Key] || kind == stored.Reaches
+	case kind == stored.Terminated:
+		l.addEvent(r, r.Text)
+		m.isStopping, m.signaledAt = true, r.At
+	case r.Event == l.powerLoss:
+		l.addEvent(r, r.Text).isLoss = true
+	case kind == stored.NotImplemented:
+		l.addEvent(r, r.Text).isMissing = true
+	default:
+		e := l.addEvent(r, r.Text)
+		e.isNote, e.isShortRead = true, kind == stored.ShortRead
+	}
+}
+
 // observeExit notes that a process has ended by itself.
 func (l *Log) observeExit(r *record.Record, m *machine) {
+	m.countExit(r)
 	if m.isStopping || r.At.Sub(m.restart.At) > shortLife {
 		m.exits = 0
 	}
@@ -243,6 +262,9 @@ func (l *Log) observeCrash(r *record.Record, m *machine) {
 		l.observeExit(r, m)
 		return
 	}
+	if m.isStopping && r.At.Sub(m.signaledAt) >= stored.KillDelay {
+		m.kills++
+	}
 	text := "crashes"
 	if r.Event == l.powerLoss {
 		text = "loses power"
@@ -257,6 +279,7 @@ func (l *Log) observeCrash(r *record.Record, m *machine) {
 func (l *Log) observeFault(r *record.Record) {
 	switch {
 	case r.Kind == record.Healed:
+		l.healed = *r
 		l.addEvent(r, vocabulary.RecordText(r))
 	case r.Kind == record.FaultEnded:
 		i := slices.IndexFunc(l.events, func(e event) bool { return e.fault == r.Number })
@@ -283,9 +306,6 @@ func (l *Log) observeInjection(r *record.Record) {
 		e.server, e.fault = raft.None, r.Number
 	}
 }
-
-// Reached returns the sorted names of the programs' own coverage points that the run has reached.
-func (l *Log) Reached() []string { return l.reached }
 
 // HasLosses reports whether a power loss has discarded a change to a file by the given event.
 func (l *Log) HasLosses(through uint64) bool {

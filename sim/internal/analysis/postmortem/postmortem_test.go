@@ -18,14 +18,14 @@ import (
 
 // A run builds the records of two whole servers, which real ones would vary with the Go release.
 type run struct {
-	log      Log
+	log      *Log
 	checker  check.Checker
 	event    uint64
 	requests uint32
 }
 
 func newRun() *run {
-	r := new(run)
+	r := &run{log: NewLog(new(capability.Description))}
 	r.checker.Reset(0)
 	r.step(record.Record{Kind: record.Started, Server: 1, Success: true, Text: stored.WholeServer},
 		record.Record{Kind: record.Started, Server: 2, Success: true, Text: stored.WholeServer})
@@ -235,7 +235,7 @@ func (r *run) printVerdict(t *testing.T, v *check.Violation) {
 func TestRedirectedReads(t *testing.T) {
 	for host, want := range map[string]raft.ServerID{"localhost:8002": 2, "127.0.0.1:8002": 2, "localhost:9002": 1} {
 		r := newRun()
-		r.log.Hosts[1], r.log.Hosts[2] = "localhost:8001", "localhost:8002"
+		r.log.description.Hosts[1], r.log.description.Hosts[2] = "localhost:8001", "localhost:8002"
 		r.print(1, "following 2")
 		r.print(2, "became leader")
 		r.put(2, "a")
@@ -278,7 +278,7 @@ func TestOnlyNeighboringLinesMerge(t *testing.T) {
 func TestShortReadsPrecedeFailures(t *testing.T) {
 	r := newRun()
 	shortRead := func(id raft.ServerID) {
-		r.step(record.Record{Kind: record.Printed, Server: id, Success: true, Text: stored.ShortRead + "1 of 9 bytes"})
+		r.step(record.Record{Kind: record.Printed, Server: id, Success: true, Text: stored.ShortRead.With("1 of 9 bytes")})
 	}
 	shortRead(1)
 	r.step(record.Record{Kind: record.FaultBegan, Verb: record.Heal, Success: true, Text: "heal"})

@@ -136,7 +136,7 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, lossless Lossless
 // isHarmlessRead reports whether e is a short read that is unlikely to have caused v. A server that
 // mishandles one stores a damaged value, or soon panics, exits, or sends an invalid response.
 func (l *Log) isHarmlessRead(e *event, v *check.Violation) bool {
-	if !strings.HasPrefix(e.text, stored.ShortRead) || check.AnomalyOf(v).Kind == check.Unwritten {
+	if !e.isShortRead || check.AnomalyOf(v).Kind == check.Unwritten {
 		return false
 	}
 	follows := func(at vtime.Time) bool { return e.at <= at && at.Sub(e.at) < vtime.Second }
@@ -228,10 +228,12 @@ func (l *Log) Symptom(v *check.Violation) string {
 		symptom, _, _ = strings.Cut(l.panicked.Text, ";")
 	case l.isWorkloadFailure(v) && l.panicked.Key == stored.Workload:
 		symptom = cmp.Or(lastWords(l.machines[l.workload].between(0, v.Event)), l.panicked.Text)
+	case l.isPanic(v) && l.panicked.Key == stored.ForbiddenOutput:
+		symptom = l.panicked.Text
 	case l.isPanic(v) && l.panicked.Key != "":
 		return "" // the assertion has a name
 	case l.isPanic(v):
-		symptom = "panic: " + text.Truncate(vocabulary.Form(l.panicked.Text), symptomMax)
+		symptom = "panic: " + text.Truncate(symptomForm(l.panicked.Text), symptomMax)
 		report := panicReport(l.machines[l.panicked.Server].output)
 		if function := panicFunction(report); function != "" {
 			symptom += ", in " + function
@@ -241,8 +243,16 @@ func (l *Log) Symptom(v *check.Violation) string {
 		m := &l.machines[exiting]
 		symptom = "a server keeps exiting: " + m.reasonFor(m.lastExit)
 	}
-	symptom = vocabulary.Form(serverName.ReplaceAllString(symptom, "a server"))
+	symptom = symptomForm(serverName.ReplaceAllString(symptom, "a server"))
 	return text.Truncate(strings.TrimSuffix(symptom, ":"), symptomMax)
+}
+
+// quotedWord matches a quoted word, such as a key, that is not a part of a JSON object.
+var quotedWord = regexp.MustCompile(`(^|[ =(\[])(?:"[^"\s]*"|'[^'\s]*')`)
+
+// symptomForm returns a line without its numbers and quoted words.
+func symptomForm(line string) string {
+	return vocabulary.Form(quotedWord.ReplaceAllString(line, `$1"..."`))
 }
 
 // firstExiting returns the first server that keeps exiting without a damaged disk if v is a lack

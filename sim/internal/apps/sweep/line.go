@@ -64,6 +64,15 @@ type Line struct {
 	Marks map[string]uint64 `json:"marks"`
 	// the Sometimes and Reachable assertions of a whole server that held; omitted if there are none
 	Reached []string `json:"reached,omitempty"`
+	// the Sometimes assertions that were evaluated but never true; omitted if there are none
+	Unreached []string `json:"unreached,omitempty"`
+	// the clients' requests by kind; only for whole servers
+	Requests []lab.RequestCount `json:"requests,omitempty"`
+	// incidents of whole servers that violate no check, and skipped checks; omitted if there are
+	// none
+	Caveats []lab.Caveat `json:"caveats,omitempty"`
+	// number of faults that the nemesis injected; present only if it reached its limit for one run
+	NemesisSpent int `json:"nemesis_spent,omitempty"`
 	// patterns seen in the run. A pattern is a 16-bit hash of a sequence of three trace records on
 	// one server; 1 in 8 patterns is sampled
 	Patterns []coverage.Pattern `json:"patterns"`
@@ -125,7 +134,9 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Searched: r.Searched, Unmet: append([]string{}, r.Unmet...),
 		Patterns: append([]coverage.Pattern{}, r.Patterns...), Spared: r.Spared,
 		Violated: []string{}, Excused: []string{}, Unapplied: r.Unapplied, Reached: r.Reached,
-		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
+		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
+		NemesisSpent: r.NemesisSpent,
+		Idle:         make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
 		if times > 0 {
@@ -223,7 +234,7 @@ func (l *Line) differences(fresh *Line) []string {
 func (l *Line) withoutMessages() *Line {
 	c := *l
 	c.Unmet, c.Spared = make([]string, len(l.Unmet)), make([]string, len(l.Spared))
-	c.Undecided, c.Expected, c.Unapplied = "", "", nil
+	c.Undecided, c.Expected, c.Unapplied, c.Caveats = "", "", nil, nil
 	if l.Violation != nil {
 		v := *l.Violation
 		v.Message, v.Symptom, c.Violation = "", "", &v

@@ -8,7 +8,6 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/stats"
 	"raftkv/sim/lab"
 )
@@ -52,6 +51,8 @@ type scenarioReport struct {
 	searched  uint64 // runs with a full linearizability search
 	spared    uint64 // runs in which a fault skipped a target
 	unapplied caveat.Unapplied
+	caveats   caveat.Tally
+	spent     occurrence  // runs in which the nemesis reached its limit
 	unserved  occurrence  // see isUnserved
 	exercised bool        // at least one run exercised a check
 	idleIn    checkCounts // number of runs that did not exercise each check
@@ -153,6 +154,13 @@ func (p *scenarioReport) add(l *Line) {
 		o.add(occurrence{1, 1, l.Seed})
 		p.reached[name] = o
 	}
+	p.caveats.Add(caveat.Run{
+		Seed: l.Seed, Requests: l.Requests, Caveats: l.Caveats, Reached: l.Reached,
+		Unreached: l.Unreached,
+	})
+	if l.NemesisSpent > 0 {
+		p.spent.add(occurrence{1, 1, l.Seed})
+	}
 	if p.isUnserved(l) {
 		p.unserved.add(occurrence{1, 1, l.Seed})
 	}
@@ -236,16 +244,6 @@ func (p *scenarioReport) idle() []string {
 	return names
 }
 
-// isUnserved reports whether l is a passing run in which no request of a client to a whole server
-// succeeded. Only responses are checked, so such a run tests little.
-func (p *scenarioReport) isUnserved(l *Line) bool {
-	isOK := func(c markCount) bool { return c.mark == coverage.RequestOK }
-	served := slices.ContainsFunc(l.counts, isOK) || l.Marks[coverage.RequestOK.String()] > 0
-	s := p.subject.Scenario
-	return !served && l.Status == lab.Pass && s.Cluster.Requests() > 0 &&
-		capability.Named(s.Cluster.Server.Protocol).OwnStore
-}
-
 // cutShort reports whether the failure limit stopped the sweep before p's last seed. A sweep that
 // stops at a failure overestimates the failure rate.
 func (r *Report) cutShort(p *scenarioReport) bool {
@@ -298,7 +296,7 @@ func (r *Report) status(p *scenarioReport) lab.Status {
 		return lab.Unmet
 	case p.byStatus[lab.Undecided] > 0 || missing > 0 || p.runs == 0 && r.plan.Count() > 0:
 		return lab.Undecided
-	case p.runs > 0 && p.unserved.runs == p.runs, r.unfinished() != "":
+	case p.inconclusive() != "", r.unfinished() != "":
 		return lab.Undecided
 	}
 	return lab.Pass

@@ -18,8 +18,8 @@ const separateMax = 3
 // combines reports whether the report has one summary for all scenarios.
 func (t *textWriter) combines(r *Report) bool {
 	for i := range r.scenarios {
-		if r.scenarios[i].unserved.runs > 0 {
-			return false // the failure rates have different bounds
+		if len(r.scenarios[i].caveatEntries()) > 0 {
+			return false // they are too detailed to combine
 		}
 	}
 	return len(r.scenarios) > separateMax && r.Status() == lab.Pass && !t.Verbose && !t.Marks

@@ -80,6 +80,16 @@ type jsonPart struct {
 	Spared uint64 `json:"spared"`
 	// the runs in which a fault was not fully applied; omitted if there are none
 	Unapplied *caveat.Unapplied `json:"unapplied,omitempty"`
+	// the clients' requests by kind; only for whole servers
+	Requests []lab.RequestCount `json:"requests,omitempty"`
+	// the caveats of whole servers by kind; omitted if there are none
+	Caveats []caveat.Group `json:"caveats,omitempty"`
+	// the Sometimes assertions that were evaluated but true in no run; omitted if there are none
+	Unreached []string `json:"unreached,omitempty"`
+	// the fault verbs that a description enables and no run injected; omitted if there are none
+	Uninjected []string `json:"uninjected,omitempty"`
+	// why too few requests have succeeded for the scenario to pass; omitted otherwise
+	Inconclusive string `json:"inconclusive,omitempty"`
 	// number of runs that violated a check that was not required
 	Excused uint64 `json:"excused"`
 	// the checks that were violated but not required, each with its number of runs
@@ -179,6 +189,8 @@ func (r *Report) jsonPart(
 		Ungrouped: p.groups.ungrouped, Off: p.subject.Off, Idle: p.idle(), Searched: p.searched,
 		Spared: p.spared, Excused: p.excused, ExcusedBy: p.excusedBy.list(),
 		Unapplied: p.unapplied.OrNil(), Unchecked: p.unchecked(),
+		Requests: p.caveats.Requests, Caveats: p.caveats.Groups, Unreached: p.caveats.Unreached(),
+		Uninjected: p.uninjected(), Inconclusive: p.inconclusive(),
 	}
 	switch {
 	case p.failed() > 0:

@@ -97,11 +97,7 @@ func (t *textWriter) summary(r *Report, p *scenarioReport) {
 		t.reached(p)
 		t.checks(p)
 	}
-	if idle := p.unserved; idle.runs > 0 {
-		t.entry("idle", "no request of a client succeeded in %s (first: seed %d), which the "+
-			"failure rate excludes; if that is common, the runs are too short for this server",
-			text.Count(idle.runs, "passing run"), idle.first)
-	}
+	t.WriteString(p.caveatEntries().Format(t.Width))
 	switch _, notYet := r.unreachedMarks(p); {
 	case len(notYet) == 0:
 	case p.isGuest():
@@ -120,8 +116,13 @@ func (t *textWriter) summary(r *Report, p *scenarioReport) {
 
 // reached writes the coverage points that the programs define themselves.
 func (t *textWriter) reached(p *scenarioReport) {
+	const namesMax = 20
 	label := "reached"
-	for _, name := range slices.Sorted(maps.Keys(p.reached)) {
+	for i, name := range slices.Sorted(maps.Keys(p.reached)) {
+		if i == namesMax && !t.Marks {
+			t.entry("", "and %d more, which -marks lists", len(p.reached)-i)
+			return
+		}
 		o := p.reached[name]
 		t.entry(label, "%s: %s (first: seed %d)", text.Line(name), text.Count(o.runs, "run"),
 			o.first)
@@ -215,10 +216,7 @@ func (t *textWriter) coverage(p *scenarioReport) {
 			t.entry("not reached", "%s", strings.Join(coverage.Names(never), " "))
 		}
 	}
-	// Generated faults often have no target, and nobody relies on any one of them.
-	if p.unapplied.Runs > 0 && !p.subject.Scenario.Generates() {
-		t.entry("skipped", "%s", p.unapplied.Describe(int(p.runs)))
-	}
+	t.skipped(p)
 }
 
 // minPatterns is the minimum number of observed patterns for estimating the number of unseen ones.

@@ -80,8 +80,8 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 		s.printWhole(r, "has a disk failure: "+outputText(r.Text), true)
 	case r.Kind == record.Restarted:
 		s.printWhole(r, "restarts with "+vocabulary.Bytes(r.Count)+" on disk", false)
-	case r.Kind == record.Printed && r.Success: // from the machine, not from the process
-		s.printWhole(r, outputText(r.Text), r.Key == "")
+	case r.Kind == record.Printed && r.Success:
+		s.printNote(r)
 	case r.Kind == record.Printed:
 		s.printOutput(r)
 	case r.Kind == record.Submitted && r.Client == 0:
@@ -132,6 +132,13 @@ func (s *Printer) printWhole(r *record.Record, what string, alert bool) {
 		line = line.alert()
 	}
 	s.print(line)
+}
+
+// printNote prints a line of a machine, as opposed to one of its process.
+func (s *Printer) printNote(r *record.Record) {
+	if kind, _ := stored.NoteOf(r.Text); kind != stored.Misses {
+		s.printWhole(r, outputText(r.Text), kind != stored.Reaches)
+	}
 }
 
 // printOutput prints a line of a server's output, unless it continues a long run of similar lines.

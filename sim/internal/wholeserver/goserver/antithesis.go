@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
@@ -73,11 +74,10 @@ func (p *process) readAssertions() {
 func (p *process) onAssertion(a *assertion) {
 	switch {
 	case a.isCoverage():
-		p.host.Reach(a.Message)
-	case !a.isViolated():
-	case p.isDamaged: // like a panic, it may be how the server detects the damage
-		p.host.Note(fmt.Sprintf("fails the assertion %s %v", text.Line(a.Message), a))
-	default:
-		panic(guest.Failure{Name: a.Message, Message: a.String()})
+		p.host.NoteCoverage(stored.Reaches, a.Message)
+	case a.isViolated():
+		p.fail(guest.Failure{Name: a.Message, Message: a.String()})
+	case a.Type == "sometimes":
+		p.host.NoteCoverage(stored.Misses, a.Message)
 	}
 }

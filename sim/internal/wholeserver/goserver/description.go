@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
@@ -33,8 +34,10 @@ type description struct {
 	upgrade, upgradeModule string
 	upgradeArgs            []string // nil if they are the same as args
 
-	diskFaults faultverb.Set
-	antithesis bool
+	diskFaults      faultverb.Set
+	antithesis      bool
+	forbiddenOutput *regexp.Regexp // may be nil
+	date            int64          // in nanoseconds since 1970, or 0
 
 	workload      string
 	workloadArgs  []string
@@ -44,7 +47,7 @@ type description struct {
 	put, get, delete, join request
 	headers                []guest.Setting
 	notFound               *regexp.Regexp
-	failed, written        *regexp.Regexp // may be nil
+	failed, written, value *regexp.Regexp // may be nil
 
 	staleReads, everyServer, strictDirectories, restartPanics, spareStartup bool
 }
@@ -73,6 +76,7 @@ var keys = []toml.Field[description]{
 	toml.Key("max_drift", "0.05", "", driftKind,
 		func(d *description) *random.Ratio { return &d.maxDrift }).WithAliases("drift", "rho"),
 	toml.Key("steady_clock", "", "", flag, func(d *description) *bool { return &d.steadyClock }),
+	toml.Key("date", "", "", dateKind, func(d *description) *int64 { return &d.date }),
 
 	toml.Key("upgrade", "", "", packageKind, func(d *description) *string { return &d.upgrade }),
 	toml.Key("upgrade_module", "", "", toml.Text,
@@ -81,6 +85,8 @@ var keys = []toml.Field[description]{
 		func(d *description) *[]string { return &d.upgradeArgs }),
 
 	toml.Key("antithesis", "", "", flag, func(d *description) *bool { return &d.antithesis }),
+	toml.Key("forbidden_output", "", "", lineKind,
+		func(d *description) **regexp.Regexp { return &d.forbiddenOutput }),
 	toml.Key("disk_faults", "", "", diskFaultsKind,
 		func(d *description) *faultverb.Set { return &d.diskFaults }).WithAliases("tolerates"),
 
@@ -105,6 +111,7 @@ var keys = []toml.Field[description]{
 		func(d *description) **regexp.Regexp { return &d.failed }).WithAliases("retry", "refused"),
 	toml.Key("written", "", "", patternKind,
 		func(d *description) **regexp.Regexp { return &d.written }).WithAliases("ok", "success"),
+	toml.Key("value", "", "", groupKind, func(d *description) **regexp.Regexp { return &d.value }),
 
 	toml.Key("stale_reads", "", "", flag, func(d *description) *bool { return &d.staleReads }),
 	toml.Key("every_server", "", "", flag, func(d *description) *bool { return &d.everyServer }),
@@ -163,13 +170,14 @@ func requireWith(r *toml.Reader, root *toml.Node, main string, dependent ...stri
 func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
 	case root.Child("client") != nil:
-		unused := root.ChildrenNamed("put", "get", "delete", "not_found", "failed", "written")
+		unused := root.ChildrenNamed("put", "get", "delete", "not_found", "failed", "written",
+			"value")
 		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect with a Go client; remove one of them", n.Key)
 		}
 	case root.HasUnknownKeys:
 	case root.Child("workload") != nil && len(root.ChildrenNamed("put", "get", "delete")) == 0:
-		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server")
+		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server", "value")
 		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect without put and get, or a Go client", n.Key)
 		}
@@ -191,7 +199,10 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 // digest returns a text that depends on the values of d, but not on the layout of its file. The
 // modules stand for the keys of the build.
 func (d description) digest() string {
-	patterns := fmt.Sprintf("%q %q %q %q", d.notFound, d.failed, d.written, d.workloadReady)
+	patterns := fmt.Sprintf("%q", []*regexp.Regexp{
+		d.notFound, d.failed, d.written, d.value, d.workloadReady, d.forbiddenOutput,
+	})
+	d.value, d.forbiddenOutput = nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.upgrade, d.upgradeModule, d.workload, d.workloadReady = "", "", "", nil
 	return fmt.Sprintf("%#v %s", d, patterns)
@@ -221,6 +232,30 @@ var packageKind = textKind(`"./cmd/server"`, func(value string) (string, error) 
 })
 
 var patternKind = textKind(`"^404|no such key"`, regexp.Compile)
+
+var groupKind = textKind(`"^200 (.*)$"`, func(value string) (*regexp.Regexp, error) {
+	pattern, err := regexp.Compile(value)
+	if err == nil && pattern.NumSubexp() != 1 {
+		err = errors.New(`want one group around the value, as in "^200 (.*)$"`)
+	}
+	return pattern, err
+})
+
+var lineKind = textKind(`"panic|inconsistent"`, func(value string) (*regexp.Regexp, error) {
+	pattern, err := regexp.Compile(value)
+	if err == nil && pattern.MatchString("") {
+		err = errors.New("the pattern matches even an empty line")
+	}
+	return pattern, err
+})
+
+var dateKind = textKind(`"2030-01-01"`, func(value string) (int64, error) {
+	t, err := time.Parse(time.DateOnly, value)
+	if err != nil || t.Year() < 1980 || t.Year() > 2200 {
+		return 0, errors.New(`want a date from "1980-01-01" to "2200-12-31"`)
+	}
+	return t.UnixNano(), nil
+})
 
 var timeoutKind = textKind(`"1s"`, func(value string) (vtime.Duration, error) {
 	const least, most = 10 * vtime.Millisecond, vtime.Minute

@@ -14,6 +14,8 @@
 //	disk.go         faults of a machine's disk
 //	workload.go     the verdict of a workload program
 //	antithesis.go   the assertions of the Antithesis SDK
+//	health.go       forbidden output and open descriptors
+//	value.go        keys and values in requests and responses
 //	client.go       requests and responses
 package goserver
 

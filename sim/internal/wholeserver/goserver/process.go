@@ -2,13 +2,13 @@ package goserver
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
@@ -40,7 +40,8 @@ type machine struct {
 	hasJoined  bool  // a request to add the server has succeeded
 	hasSettled bool  // a process has run for long enough to have joined the cluster
 
-	lastLine string // the last line of a workload's output that is not empty
+	lastLine      string // the last line of a workload's output that is not empty
+	forbiddenLine string // a line that matches forbidden_output and has yet to be reported
 
 	corruptions []record.Verb // the damage that the next process will find
 	isDamaged   bool          // its disk has failed, so a panic is a way of refusing to continue
@@ -109,6 +110,7 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 	}
 	m.Machine = kernel.NewMachine(id, count, at.network, m)
 	m.Machine.Files.StrictDirectories = s.strictDirectories
+	m.Epoch = s.date
 	for _, f := range s.files {
 		m.Install(m.withPeer(0).expand(f.Name), m.withPeer(0).expand(f.Value))
 	}
@@ -173,14 +175,21 @@ func (m *machine) environment() (env []string) {
 
 func (m *machine) Send(to int, name, data string) { m.host.Send(raft.ServerID(to), name, data) }
 func (m *machine) Random(n int) int               { return m.start.Random(n) }
-func (m *machine) Note(line string)               { m.host.Note(line) }
 func (m *machine) BeginSync()                     { m.host.BeginSync() }
 
 func (m *machine) Print(line string) {
 	if m.isWorkload() {
 		m.readWorkloadLine(line)
 	}
+	m.screen(line)
 	m.host.Print(line)
+}
+
+func (m *machine) Note(line string) {
+	if kind, _ := stored.NoteOf(line); kind == stored.Recovers {
+		m.screen(line)
+	}
+	m.host.Note(line)
 }
 
 func (m *machine) Wrote(call, name string, size int) { m.host.Wrote(call, shortPath(name), size) }
@@ -218,6 +227,7 @@ func (p *process) run() {
 		return
 	}
 	next, end := p.kernel.Run()
+	p.checkOutput()
 	p.readResponses()
 	p.readAssertions()
 	p.hasExited = end != nil
@@ -231,9 +241,16 @@ func (p *process) run() {
 	case end.Panic != "" && !p.restartPanics && !p.isDamaged:
 		panic(errors.New(strings.TrimPrefix(end.Panic, "panic: ")))
 	default:
-		p.exits++
-		p.host.Exit(fmt.Sprint("status ", end.Status))
+		p.exit(end)
 	}
+}
+
+func (p *process) exit(end *kernel.End) {
+	if end.Panic != "" {
+		p.host.Note(stored.Panics.With(strings.TrimPrefix(end.Panic, "panic: ")))
+	}
+	p.exits++
+	p.host.Exit(end.Status)
 }
 
 // A misuse ends a run for a reason that is not a bug in the server.

@@ -1,12 +1,12 @@
 package goserver
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
 
@@ -21,10 +21,7 @@ func (m *machine) isWorkload() bool { return m.names.i > m.names.servers }
 
 // readWorkloadLine receives a line of the workload's output.
 func (m *machine) readWorkloadLine(line string) {
-	const shownMax = 400
-	if trimmed := strings.TrimSpace(line); trimmed != "" {
-		m.lastLine = strings.ToValidUTF8(text.Truncate(trimmed, shownMax), "?")
-	}
+	m.lastLine = cmp.Or(shortLine(line), m.lastLine)
 	if m.workloadReady != nil && !m.cluster.isSetUp && m.workloadReady.MatchString(line) {
 		m.cluster.isSetUp = true
 		m.host.Note("has finished the setup")
@@ -34,14 +31,13 @@ func (m *machine) readWorkloadLine(line string) {
 // endWorkload handles the end of the workload's process. A status of 0 counts only if the program
 // can have tested something.
 func (p *process) endWorkload(end *kernel.End) {
-	const killedBySIGTERM = 128 + 15
 	fail := func(how string) { panic(guest.Failure{Name: stored.Workload, Message: how}) }
 	switch network := p.kernel.Network; {
 	case end.Limit != "":
 		panic(misuse("the workload exceeds a limit of the simulator: " + end.Limit))
 	case end.Panic != "":
 		fail("the workload panics: " + strings.TrimPrefix(end.Panic, "panic: "))
-	case end.Status == killedBySIGTERM && p.isTerminated:
+	case end.Status == stored.KilledBySIGTERM && p.isTerminated:
 		panic(misuse("the workload does not handle SIGTERM; that signal tells it to make its " +
 			"final checks and exit; see signal.NotifyContext"))
 	case end.Status != 0:
@@ -54,5 +50,5 @@ func (p *process) endWorkload(end *kernel.End) {
 		panic(misuse("the workload exits with status 0 without having exchanged data with any " +
 			"server; compare its addresses with args, and let its final checks send a request"))
 	}
-	p.host.Exit("status 0")
+	p.host.Exit(0)
 }

@@ -57,6 +57,7 @@ func processCalls() map[string]Function {
 		"sched_yield":       (*Process).onRefuel,
 		"preemptible":       (*Process).preemptible,
 		"panicking":         (*Process).onPanic,
+		"recovered":         (*Process).onRecovered,
 		"not_implemented":   (*Process).onMissingCall,
 		"process_id":        (*Process).id,
 		"own_ip":            (*Process).ownIP,

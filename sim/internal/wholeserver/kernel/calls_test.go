@@ -231,7 +231,7 @@ func TestCalls(t *testing.T) {
 	untested := processCalls()
 	maps.Copy(untested, fileCalls())
 	maps.Copy(untested, socketCalls())
-	for _, name := range []string{"panicking", "poll_oneoff", "not_implemented"} { // tested separately
+	for _, name := range []string{"panicking", "recovered", "poll_oneoff", "not_implemented"} { // tested separately
 		delete(untested, name)
 	}
 	for name, steps := range programs {

@@ -67,6 +67,7 @@ type Process struct {
 	cutsNoted int
 
 	failuresNoted int // see [Process.diskError]
+	recoveries    int // see [Process.onRecovered]
 
 	resume func() (struct{}, bool)
 	stop   func()
@@ -262,6 +263,18 @@ func (p *Process) print(b []byte) {
 // onPanic is called by Go's runtime before it ends the process with a panic or a fatal error.
 func (p *Process) onPanic([]uint64) errno {
 	p.isPanicking = true
+	return 0
+}
+
+// recoveriesNotedMax is the number of recovered panics of a process that the host learns of.
+const recoveriesNotedMax = 1000
+
+// onRecovered is called by Go's runtime when the program recovers from a runtime error.
+func (p *Process) onRecovered(a []uint64) errno {
+	message := p.text(a[0], a[1])
+	if p.recoveries++; p.recoveries <= recoveriesNotedMax {
+		p.host.Note("recovers from a panic: " + message)
+	}
 	return 0
 }
 

@@ -6,6 +6,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
@@ -100,10 +101,10 @@ type MachineHost interface {
 	Respond(r Response)
 	// Note records a line about the server that is not the output of its process.
 	Note(text string)
-	// Reach records that the program has reached a coverage point that it defines.
-	Reach(name string)
-	// Exit reports that the process has ended by itself, with a text such as "status 1".
-	Exit(status string)
+	// NoteCoverage records that the program reaches or misses a coverage point that it defines.
+	NoteCoverage(kind stored.Note, name string)
+	// Exit reports that the process has ended by itself.
+	Exit(status int)
 }
 
 // Shared implements [MachineHost].
@@ -133,16 +134,18 @@ func (b *box) Note(text string) {
 	}})
 }
 
-// Reach implements [MachineHost].
-func (b *box) Reach(name string) {
+// NoteCoverage implements [MachineHost].
+func (b *box) NoteCoverage(kind stored.Note, name string) {
+	name = text.Line(text.Truncate(name, nameMax))
 	b.enqueue(action{kind: recordAction, record: record.Record{
-		Kind: record.Printed, Key: ShortName(name), Text: stored.Reaches + ShortName(name),
-		Success: true,
+		Kind: record.Printed, Key: name, Text: kind.With(name), Success: true,
 	}})
 }
 
 // Exit implements [MachineHost].
-func (b *box) Exit(status string) { b.enqueue(action{kind: exitAction, data: status}) }
+func (b *box) Exit(status int) {
+	b.enqueue(action{kind: exitAction, data: stored.ExitStatus(status)})
+}
 
 // respond executes a respondAction.
 func (b *box) respond(r *Response) EffectKind {
@@ -201,7 +204,7 @@ func (s *Server) CanExit() bool {
 // Terminate sends SIGTERM to a [Terminator] that is not down.
 func (s *Server) Terminate() {
 	b, terminator, _ := lastBox[Terminator](s)
-	s.emit(record.Record{Kind: record.Printed, Text: stored.Terminated, Success: true})
+	s.emit(record.Record{Kind: record.Printed, Text: string(stored.Terminated), Success: true})
 	terminator.Terminate()
 	b.armWake()
 }

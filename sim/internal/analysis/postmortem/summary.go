@@ -1,0 +1,220 @@
+package postmortem
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// incidents holds what a server has done that violates no check, but that its author should know.
+type incidents struct {
+	notes        map[stored.Note]tally
+	ownExits     tally  // other than clean ones after SIGTERM
+	runtimeError string // the last one from which it has recovered
+	signaledAt   vtime.Time
+	kills        int // the number of processes that have outlived their shutdown
+
+	sentSinceHealing raft.ServerSet // the machines to which it has sent data
+}
+
+// A tally counts the incidents of one kind, and describes the last of them.
+type tally struct {
+	times int
+	last  string
+}
+
+func (t tally) with(incident string) tally { return tally{t.times + 1, incident} }
+
+func (t tally) String() string {
+	if t.times == 1 {
+		return "once: " + t.last
+	}
+	return fmt.Sprintf("%d times, last: %s", t.times, t.last)
+}
+
+func (m *machine) count(kind stored.Note, incident string) {
+	if m.notes == nil {
+		m.notes = map[stored.Note]tally{}
+	}
+	m.notes[kind] = m.notes[kind].with(incident)
+}
+
+// countRecovery counts a panic that net/http logs in a line of output, unless it is a runtime
+// error, which the machine has noted.
+func (m *machine) countRecovery(line string) {
+	value := servingPanic(line)
+	if value != "" && (m.runtimeError == "" || !strings.HasPrefix(value, m.runtimeError)) {
+		m.count(stored.Recovers, value)
+	}
+}
+
+// servingPanic returns the value of the panic if a line is the report of net/http, and else "".
+func servingPanic(line string) string {
+	_, rest, _ := strings.Cut(line, ": panic serving ")
+	_, value, _ := strings.Cut(rest, ": ") // after the client's address
+	return value
+}
+
+func (m *machine) countExit(r *record.Record) {
+	isClean := r.Text == stored.ExitStatus(0) || r.Text == stored.ExitStatus(stored.KilledBySIGTERM)
+	if m.isStopping && isClean {
+		return
+	}
+	how := r.Text
+	if words := lastWords(m.exitReport(exit{began: m.restart.Event, ended: r.Event})); words != "" {
+		how += ", after > " + words
+	}
+	m.ownExits = m.ownExits.with(how)
+}
+
+// A RequestCount counts the clients' requests of one kind.
+type RequestCount struct {
+	Kind            string
+	Sent, Succeeded int
+}
+
+// Requests counts the clients' requests of each kind that the description defines.
+func (l *Log) Requests() (counts []RequestCount) {
+	for _, action := range []record.Action{record.Write, record.Get, record.Clear} {
+		if l.description.OnlyWorkload || action == record.Clear && !l.description.Deletes {
+			continue
+		}
+		c := RequestCount{Kind: vocabulary.Described(action).String()}
+		for _, r := range l.requests {
+			if r.Client == 0 || r.Action != action {
+				continue
+			}
+			if c.Sent++; r.Outcome.Answered() {
+				c.Succeeded++
+			}
+		}
+		counts = append(counts, c)
+	}
+	return counts
+}
+
+// Assertions returns the sorted names of the programs' own coverage points that the run has
+// reached, and of those that it has evaluated in vain.
+func (l *Log) Assertions() (reached, unreached []string) {
+	for _, name := range slices.Sorted(maps.Keys(l.isReached)) {
+		if l.isReached[name] {
+			reached = append(reached, name)
+		} else {
+			unreached = append(unreached, name)
+		}
+	}
+	return reached, unreached
+}
+
+// A Caveat is an incident that violates no check, or a part of the checks that was skipped.
+type Caveat struct{ Kind, Text string }
+
+type caveats []Caveat
+
+func (c *caveats) add(kind, format string, args ...any) {
+	line := text.Truncate(text.Line(fmt.Sprintf(format, args...)), lineBytesMax)
+	*c = append(*c, Caveat{kind, line})
+}
+
+// Caveats returns the caveats of a run with the given ending, sorted by kind.
+func (l *Log) Caveats(ending record.Ending) []Caveat {
+	var all caveats
+	for _, id := range l.servers() {
+		l.machines[id].addIncidents(&all, id)
+		if ending == record.Mended {
+			l.addIfSkipped(&all, id)
+		}
+	}
+	if l.healed.Kind == 0 && !ending.CutShort() {
+		all.add("not read", `there were no final reads, because settle is "off"`)
+	}
+	slices.SortStableFunc(all, func(a, b Caveat) int { return cmp.Compare(a.Kind, b.Kind) })
+	return all
+}
+
+func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
+	name := id.String()
+	if m.isDamaged {
+		name += ", whose disk is damaged,"
+	}
+	if m.ownExits.times > 0 {
+		all.add("exits", "%s exited %v", name, m.ownExits)
+	}
+	if m.kills > 0 {
+		all.add("killed", "%s was still running %v after SIGTERM", name, stored.KillDelay)
+	}
+	if t, ok := m.notes[stored.Recovers]; ok {
+		all.add("recovered", "%s recovered from a panic %v", name, t)
+	}
+	if t, ok := m.notes[stored.Panics]; ok {
+		all.add("waived", "no_panic: %s panicked %v", name, t)
+	}
+	if t, ok := m.notes[stored.Fails]; ok {
+		all.add("waived", "assertion: %s failed one %v", name, t)
+	}
+	if t, ok := m.notes[stored.NotImplemented]; ok {
+		all.add("missing call", "%v got ENOSYS from a call that Linux has %v", id, t)
+	}
+	if t, ok := m.notes[stored.Descriptors]; ok {
+		all.add("descriptors", "%v had %s open descriptors without any client", id, t.last)
+	}
+	if t, ok := m.notes[stored.OddValue]; ok {
+		all.add("odd values", "set the key value to check the whole response: %v returned a "+
+			"second value or binary data %v", id, t)
+	}
+}
+
+// addIfSkipped adds a caveat if the final checks have not covered a server.
+func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
+	m, last := &l.machines[id], l.lastFinalRead(id)
+	isAsked := l.machines[l.workload].sentSinceHealing.Has(id)
+	switch {
+	case !l.healed.Servers.Has(id):
+		all.add("not healed", "%v was left out, to test the majority without it", id)
+	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:
+		all.add("not read", "%v, whose disk is damaged, does not stay up", id)
+	case l.description.OnlyWorkload:
+		if isAsked && !m.sentSinceHealing.Has(l.workload) {
+			all.add("not read", "%v has not responded to the workload since healing", id)
+		}
+	case last != nil && l.isCurrent(last):
+	case m.isDamaged || last == nil:
+		all.add("not read", "%v, whose disk is damaged, has not caught up", id)
+	default:
+		all.add("not read", "%v rejects the final reads [%s]; every_server = true requires them",
+			id, last.response)
+	}
+}
+
+// lastFinalRead returns the operator's last read from a server, or nil.
+func (l *Log) lastFinalRead(id raft.ServerID) *request {
+	for _, r := range slices.Backward(l.requests) {
+		if r.Client == 0 && r.server == id && r.Action == record.Get {
+			return r
+		}
+	}
+	return nil
+}
+
+// isCurrent reports whether a server that had caught up has answered a read of the operator, which
+// reads other keys only from a server that has returned its last write.
+func (l *Log) isCurrent(read *request) bool {
+	if read.Key != stored.ProbeKey {
+		return read.classified.Answered()
+	}
+	for _, r := range slices.Backward(l.requests) {
+		if r.Client == 0 && r.is(record.Write, record.OK) {
+			return read.Read == r.Value
+		}
+	}
+	return false
+}

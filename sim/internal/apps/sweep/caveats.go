@@ -1,0 +1,88 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+)
+
+// This file reports what the runs of a scenario have not tested.
+
+// isUnserved reports whether l is a passing run in which no request of a client to a whole server
+// succeeded. Only responses are checked, so such a run tests little.
+func (p *scenarioReport) isUnserved(l *Line) bool {
+	isOK := func(c markCount) bool { return c.mark == coverage.RequestOK }
+	served := slices.ContainsFunc(l.counts, isOK) || l.Marks[coverage.RequestOK.String()] > 0
+	s := p.subject.Scenario
+	return !served && l.Status == lab.Pass && s.Cluster.Requests() > 0 &&
+		capability.Named(s.Cluster.Server.Protocol).OwnStore
+}
+
+// inconclusive returns the reason why too few requests have succeeded for a pass, or "".
+func (p *scenarioReport) inconclusive() string {
+	if p.runs > 0 && p.unserved.runs == p.runs {
+		return "no request of a client succeeded"
+	}
+	return p.caveats.Inconclusive()
+}
+
+// caveatEntries returns the entries that even a quiet report shows.
+func (p *scenarioReport) caveatEntries() text.Entries {
+	out := p.caveats.Entries(p.runs)
+	if idle := p.unserved; idle.runs > 0 {
+		out.Add("idle", fmt.Sprintf("no request of a client succeeded in %s (first: seed %d), "+
+			"which the failure rate excludes; if that is common, the runs are too short for "+
+			"this server", text.Count(idle.runs, "passing run"), idle.first))
+	}
+	if names := p.uninjected(); len(names) > 0 {
+		line := text.JoinAnd(names) + ", which the description asks for, in any run"
+		if s := p.subject.Scenario; s.ForSeed(0).Cluster.Servers < 3 {
+			line += "; rot and lose_write need three servers"
+		}
+		out.Add("not injected", line)
+	}
+	if p.spent.runs > 0 {
+		out.Add("nemesis", fmt.Sprintf("stopped at its limit of faults in %s (first: seed %d)",
+			text.Count(p.spent.runs, "run"), p.spent.first))
+	}
+	return out
+}
+
+// uninjected returns the verbs that the description enables and that no run has injected.
+func (p *scenarioReport) uninjected() (names []string) {
+	d := capability.Named(p.subject.Scenario.Cluster.Server.Protocol)
+	for _, verb := range record.Verbs() {
+		isEnabled := d.DiskFaults.Has(uint8(verb)) || verb == faultverb.Upgrade && d.Upgrades
+		// Damage at the rates of [storage] is not a fault with a verb.
+		isRandom := !p.subject.Scenario.Generates() && verb != faultverb.Upgrade &&
+			p.marks[coverage.OfKind(record.Damaged).String()].runs > 0
+		if isEnabled && !isRandom && p.marks[coverage.OfFault(verb).String()].runs == 0 {
+			names = append(names, verb.String())
+		}
+	}
+	return names
+}
+
+// skipped writes the runs in which faults were not applied. Nobody relies on any one generated
+// fault, so those are only counted.
+func (t *textWriter) skipped(p *scenarioReport) {
+	s, total := p.subject.Scenario, text.Count(p.runs, "run")
+	switch {
+	case p.unapplied.Runs == 0:
+	case s.Generates():
+		t.entry("skipped", "a generated fault found no target or trigger in %d of %s",
+			p.unapplied.Runs, total)
+	default:
+		t.entry("skipped", "%s", p.unapplied.Describe(int(p.runs)))
+	}
+	faultless := p.runs - p.marks[coverage.OfKind(record.FaultBegan).String()].runs
+	if faultless > 0 && (s.Generates() || s.Cluster.Nemesis != nil) {
+		t.entry("no faults", "in %d of %s", faultless, total)
+	}
+}

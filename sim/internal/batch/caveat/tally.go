@@ -1,0 +1,126 @@
+package caveat
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/lab"
+)
+
+// A Tally adds up what the runs of whole servers report besides their verdicts. The zero value is
+// ready to use.
+type Tally struct {
+	Requests []lab.RequestCount
+	Groups   []Group // sorted by kind
+
+	isReached map[string]bool // by the name of an assertion
+}
+
+// A Group holds the caveats of one kind.
+type Group struct {
+	Kind string `json:"kind"` // as in the caveats of a result
+	Runs int    `json:"runs"` // number of runs with such a caveat
+	// up to three caveats that differ in more than their numbers, each with its seed
+	Examples []string `json:"examples"`
+
+	forms []string // of the examples
+}
+
+const examplesMax = 3
+
+// A Run holds the fields of a [lab.Result] that a Tally needs.
+type Run struct {
+	Seed               uint64
+	Requests           []lab.RequestCount
+	Caveats            []lab.Caveat
+	Reached, Unreached []string
+}
+
+// Add counts a run.
+func (t *Tally) Add(r Run) {
+	for i, c := range r.Requests { // all runs of a description list the same kinds
+		if i == len(t.Requests) {
+			t.Requests = append(t.Requests, lab.RequestCount{Kind: c.Kind})
+		}
+		t.Requests[i].Sent += c.Sent
+		t.Requests[i].Succeeded += c.Succeeded
+	}
+	for i, c := range r.Caveats {
+		g := t.group(c.Kind)
+		if i == 0 || c.Kind != r.Caveats[i-1].Kind {
+			g.Runs++
+		}
+		form := vocabulary.Form(c.Text)
+		if len(g.forms) < examplesMax && !slices.Contains(g.forms, form) {
+			g.forms = append(g.forms, form)
+			g.Examples = append(g.Examples, fmt.Sprintf("seed %d: %s", r.Seed, c.Text))
+		}
+	}
+	if t.isReached == nil {
+		t.isReached = map[string]bool{}
+	}
+	for i, name := range slices.Concat(r.Reached, r.Unreached) {
+		t.isReached[name] = t.isReached[name] || i < len(r.Reached)
+	}
+}
+
+// group returns the group of a kind, which it adds if necessary.
+func (t *Tally) group(kind string) *Group {
+	i, exists := slices.BinarySearchFunc(t.Groups, kind, func(g Group, kind string) int {
+		return strings.Compare(g.Kind, kind)
+	})
+	if !exists {
+		t.Groups = slices.Insert(t.Groups, i, Group{Kind: kind})
+	}
+	return &t.Groups[i]
+}
+
+// Unreached returns the sorted names of the Sometimes assertions that were true in no run.
+func (t *Tally) Unreached() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.isReached)), func(name string) bool {
+		return t.isReached[name]
+	})
+}
+
+// manyRequests is the number of requests of one kind of which at least one must succeed.
+const manyRequests = 20
+
+// Inconclusive describes a kind of request that was sent often and never succeeded, or returns "".
+// Such requests are not tested, and a failed delete even excuses the loss of its key.
+func (t *Tally) Inconclusive() string {
+	for _, c := range t.Requests {
+		if c.Sent >= manyRequests && c.Succeeded == 0 {
+			return fmt.Sprintf("none of %s succeeded; check %s in the description against the "+
+				"responses in the timeline of a run", text.Count(c.Sent, c.Kind), c.Kind)
+		}
+	}
+	return ""
+}
+
+// namesMax is the number of assertions that a summary names.
+const namesMax = 10
+
+// Entries returns the entries of a summary of the given number of runs.
+func (t *Tally) Entries(runs uint64) (out text.Entries) {
+	if len(t.Requests) > 0 {
+		out.Add("succeeded", text.List(t.Requests))
+	}
+	if reason := t.Inconclusive(); reason != "" {
+		out.Add("inconclusive", reason)
+	}
+	for _, g := range t.Groups {
+		out.Add(g.Kind, fmt.Sprintf("in %d of %s; %s", g.Runs, text.Count(runs, "run"),
+			g.Examples[0]))
+		out.Add("", g.Examples[1:]...)
+	}
+	names := t.Unreached()
+	if more := len(names) - namesMax; more > 0 {
+		names = append(names[:namesMax], fmt.Sprintf("and %d more", more))
+	}
+	out.Add("never true", names...)
+	return out
+}

@@ -1,0 +1,55 @@
+package stored
+
+import (
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/vtime"
+)
+
+// A Note is a kind of line that a machine, and not its process, adds to the output of a whole
+// server. It is the beginning of the text of a Printed record whose field Success is set.
+type Note string
+
+// The notes that programs interpret. They are file format and must not change.
+const (
+	Terminated     Note = "receives SIGTERM"
+	ShortRead      Note = "gets a short TCP read: "
+	NotImplemented Note = "gets ENOSYS from "       // precedes a system call
+	Recovers       Note = "recovers from a panic: " // precedes a runtime error
+	// Reaches and Misses precede the name of a program's own coverage point, which is also the key
+	// of the record.
+	Reaches Note = "reaches the assertion "
+	Misses  Note = "has yet to reach the assertion "
+	// Fails and Panics precede a failure that does not end the run.
+	Fails  Note = "fails the assertion "
+	Panics Note = "ends with a panic: "
+
+	Descriptors Note = "has many open descriptors: "         // precedes their number
+	OddValue    Note = "returns more than a written value: " // precedes the response
+)
+
+// NoteOf splits the text of a note into its kind and the rest. The kind is "" if it is unknown.
+func NoteOf(text string) (kind Note, rest string) {
+	for _, kind := range []Note{
+		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
+		Descriptors, OddValue,
+	} {
+		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
+			return kind, rest
+		}
+	}
+	return "", text
+}
+
+// With returns the text of a note of kind n.
+func (n Note) With(rest string) string { return string(n) + rest }
+
+// ExitStatus returns the text of the Crashed record of a process that has ended by itself.
+func ExitStatus(status int) string { return "status " + strconv.Itoa(status) }
+
+// KilledBySIGTERM is the exit status of a process that does not handle that signal.
+const KilledBySIGTERM = 128 + 15
+
+// KillDelay is the time that a whole server has to exit after SIGTERM, as under Docker.
+const KillDelay = 10 * vtime.Second

@@ -1,0 +1,55 @@
+package goserver
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/text"
+)
+
+// This file looks for signs of a bug that no response shows.
+
+// screen remembers a line of output if the description forbids it. The process is in a
+// system call, so the run cannot end yet.
+func (m *machine) screen(line string) {
+	if m.forbiddenLine == "" && m.forbiddenOutput != nil && m.forbiddenOutput.MatchString(line) {
+		m.forbiddenLine = line
+	}
+}
+
+// checkOutput fails if the process has printed a forbidden line.
+func (p *process) checkOutput() {
+	if line := p.forbiddenLine; line != "" {
+		p.forbiddenLine = ""
+		p.fail(guest.Failure{Name: stored.ForbiddenOutput, Message: shortLine(line)})
+	}
+}
+
+// shortLine returns the beginning of a line of output, as valid UTF-8.
+func shortLine(line string) string {
+	const shownMax = 400
+	return strings.ToValidUTF8(text.Truncate(strings.TrimSpace(line), shownMax), "?")
+}
+
+// fail ends the run with a failed assertion. For a damaged server, it only makes a note: like a
+// panic, the failure may be how the server detects the damage.
+func (p *process) fail(f guest.Failure) {
+	if !p.isDamaged {
+		panic(f)
+	}
+	p.host.Note(stored.Fails.With(fmt.Sprint(text.Line(f.Name), " ", f.Message)))
+}
+
+// descriptorsUsual is the number of open descriptors above which an idle server may have a leak.
+const descriptorsUsual = 50
+
+// noteDescriptors notes the number of open descriptors if it is unusual. It is called at the
+// operator's writes, when no request of a client is open.
+func (p *process) noteDescriptors() {
+	if count := p.kernel.OpenDescriptors(); count > descriptorsUsual {
+		p.host.Note(stored.Descriptors.With(strconv.Itoa(count)))
+	}
+}

@@ -1,0 +1,96 @@
+package goserver
+
+import (
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Servers receive only keys and values that need no escaping in a URL or in JSON. Each value is a
+// token that can be found in a response without knowing its format.
+var (
+	plainKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+	token    = regexp.MustCompile(`^c\d+-\d+x*$`)
+	// generated matches the values that clients generate. Their tokens have an x for each period.
+	generated   = regexp.MustCompile(`^c\d+-\d+\.*$`)
+	tokenInText = regexp.MustCompile(`(?:^|[^\w-])(c\d+-\d+x*)(?:$|[^\w-])`)
+	// tokenInBase64 matches the encodings of strings that start with c and a digit.
+	tokenInBase64 = regexp.MustCompile(`Yz[A-Za-z0-9+/]{4,}=*`)
+)
+
+func wireKey(key string) string {
+	if plainKey.MatchString(key) {
+		return key
+	}
+	return fmt.Sprintf("x%xx", key)
+}
+
+// valueIn returns the token in the response to a get, or "". If the description has the key value,
+// the token must be the whole of that pattern's group.
+func (d *description) valueIn(r response) string {
+	if d.value == nil {
+		return findValue(r.text)
+	}
+	m := d.value.FindStringSubmatch(r.status + " " + r.text)
+	if m == nil {
+		return ""
+	}
+	value := findValue(m[1])
+	if m[1] != value && m[1] != base64.StdEncoding.EncodeToString([]byte(value)) {
+		return ""
+	}
+	return value
+}
+
+// isOdd reports whether the body of a response contains binary data or a second token beside the
+// value. That is either corruption or a part of the format, which only the key value can decide.
+func isOdd(body, value string) bool {
+	hasOther := slices.ContainsFunc(tokenInText.FindAllStringSubmatch(body, -1),
+		func(m []string) bool { return m[1] != value })
+	return hasOther || strings.Contains(body, "\x00") || !utf8.ValidString(body)
+}
+
+// findValue returns the first token in the body of a response, or "".
+func findValue(body string) string {
+	if m := tokenInText.FindStringSubmatch(body); m != nil {
+		return m[1]
+	}
+	for _, encoded := range tokenInBase64.FindAllString(body, -1) {
+		value, err := base64.StdEncoding.DecodeString(encoded)
+		if err == nil && token.Match(value) {
+			return string(value)
+		}
+	}
+	return ""
+}
+
+// values lists the values that clients have not generated, such as those of a script. The token of
+// the nth is aliasPrefix followed by n.
+type values []string
+
+const aliasPrefix = "c00-"
+
+func (v *values) encode(value string) string {
+	if generated.MatchString(value) && !strings.HasPrefix(value, aliasPrefix) {
+		return strings.ReplaceAll(value, ".", "x")
+	}
+	if !slices.Contains(*v, value) {
+		*v = append(*v, value)
+	}
+	return aliasPrefix + strconv.Itoa(slices.Index(*v, value))
+}
+
+func (v values) decode(wire string) string {
+	digits, isAlias := strings.CutPrefix(wire, aliasPrefix)
+	if n, err := strconv.ParseUint(digits, 10, 31); isAlias && err == nil && int(n) < len(v) {
+		return v[n]
+	}
+	if token.MatchString(wire) {
+		return strings.ReplaceAll(wire, "x", ".")
+	}
+	return wire
+}
