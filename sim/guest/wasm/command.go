@@ -125,8 +125,13 @@ func (c *command) Run(p *kernel.Process) error {
 	return trapOf(err)
 }
 
-// trapOf shortens an error of wazero to its reason and the innermost functions.
+// trapOf shortens an error of wazero to its reason and the innermost functions. It keeps an error
+// that the host has raised, whose type the kernel needs.
 func trapOf(err error) error {
+	var misuse interface{ BreaksContract() bool }
+	if errors.As(err, &misuse) && misuse.BreaksContract() {
+		return err
+	}
 	reason, stack, _ := strings.Cut(err.Error(), "\nwasm stack trace:\n")
 	var calls []string
 	for line := range strings.Lines(stack) {
