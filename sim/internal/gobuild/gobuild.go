@@ -8,6 +8,7 @@
 //	find.go     chooses the source to build
 //	unpack.go   unpacks the embedded source
 //	sources.go  supports builds that assemble a separate module
+//	inputs.go   lists the files that the builds of guests depend on
 package gobuild
 
 import (
@@ -159,6 +160,16 @@ func (c command) build(ctx context.Context, output string, args []string) (strin
 // Progress prints a line about a build in progress. A program may replace it before its first
 // build.
 var Progress = func(line string) { fmt.Fprintln(os.Stderr, line) }
+
+// warned is the set of messages that [Warn] has printed.
+var warned sync.Map
+
+// Warn prints a warning to standard error, at most once per process.
+func Warn(message string) {
+	if _, again := warned.LoadOrStore(message, nil); !again {
+		fmt.Fprintln(os.Stderr, "sim: warning:", message)
+	}
+}
 
 var (
 	slowBuild = 3 * time.Second

@@ -50,7 +50,7 @@ var importRules = []importRule{
 		"it writes fragments of scenario files as text, and leaves their validation to package scenario"},
 	{"sim/trial", append(ours("batch/campaign", "batch/timelimit", "generator", "apps/replay", "render/timeline",
 		"results", "text", "sim/guest", "sim/guest/wasm", "sim/lab", "sim/scenario", "scenarios",
-		"wholeserver/goserver", "capability"), rapid),
+		"wholeserver/goserver", "capability", "encoding/toml", "gobuild"), rapid),
 		"Go tests get the same features as the command, without access to the simulator's internals"},
 	{"sim/lab", ours("analysis/check", "analysis/cost", "analysis/coverage", "analysis/tracker", "analysis/metrics",
 		"analysis/traffic", "analysis/postmortem", "watchdog",
@@ -108,7 +108,7 @@ var importRules = []importRule{
 	{"wholeserver/goserver", ours("capability", "faultverb", "stored",
 		"raft/api", "encoding/toml", "wholeserver/kernel", "wholeserver/kernel/files",
 		"wholeserver/kernel/loader", "wholeserver/kernel/tcp", "random", "text", "vocabulary", "vtime",
-		"wholeserver/wasmbuild", "world/disk", "world/server", "sim/guest", "sim/record", "sim/guest/wasm"),
+		"wholeserver/wasmbuild", "world/disk", "world/server", "sim/guest", "sim/record", "sim/guest/wasm", "gobuild"),
 		"it is a black box, and reaches the simulation only through its host"},
 
 	{"random", nil,

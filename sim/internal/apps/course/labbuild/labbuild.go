@@ -139,6 +139,11 @@ func build(ctx context.Context, dir string) (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
+	gobuild.AddModuleInputs(raft)
+	for _, name := range l.Files {
+		gobuild.AddInput(name)
+		gobuild.AddInput(filepath.Dir(name))
+	}
 	key, err := wasmbuild.TreeKey(os.DirFS(b.root), b.version+b.points)
 	if err != nil {
 		return nil, err
