@@ -55,6 +55,15 @@ func newError(mistakes []Mistake) *Error {
 	return &Error{Mistakes: mistakes[:shown], More: len(mistakes) - shown}
 }
 
+// Warnings lists the problems of a valid document. A public type can embed it under an unexported
+// alias, so that only [WarningsOf] has access to the list.
+type Warnings []Mistake
+
+func (w Warnings) list() []Mistake { return w }
+
+// WarningsOf returns the [Warnings] that v embeds.
+func WarningsOf(v interface{ list() []Mistake }) []Mistake { return v.list() }
+
 // A Mistake is a single error in a file or assignment.
 type Mistake struct {
 	Source string // file name, or an assignment such as -set network.loss=2

@@ -1,6 +1,7 @@
 package toml
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -28,6 +29,7 @@ type Reader struct {
 	// See [Reader.CheckOverridden].
 	SkipCrossChecks bool
 
+	Warnings     Warnings
 	Errors       []Mistake
 	hidden       []Mistake // errors found by CheckOverridden, before the assignments were applied
 	syntaxErrors []Mistake // errors in the TOML syntax
@@ -93,6 +95,11 @@ func (r *Reader) Errorf(at Position, format string, args ...any) {
 	r.Errors = append(r.Errors, newMistake(at, fmt.Sprintf(format, args...)))
 }
 
+// Warnf reports a problem that leaves the document valid.
+func (r *Reader) Warnf(at Position, format string, args ...any) {
+	r.Warnings = append(r.Warnings, newMistake(at, fmt.Sprintf(format, args...)))
+}
+
 // ErrorWithDetails reports one error whose message may have several lines, such as the output of a
 // compiler.
 func (r *Reader) ErrorWithDetails(at Position, message string) {
@@ -123,8 +130,11 @@ func (r *Reader) Reject(n *Node, format string, args ...any) bool {
 
 // Missing reports that the table n lacks a required key, and suggests a value for it.
 func (r *Reader) Missing(n *Node, key, example string) {
+	if !r.parsed && len(r.syntaxErrors) > 0 {
+		return // the key may follow the syntax error
+	}
 	r.Errorf(n.ValueAt, "%s is missing the key %q; add it, for example %s = %s",
-		n.Label(), key, key, example)
+		cmp.Or(n.Label(), "the file"), key, key, example)
 }
 
 // A location is the position of an error.
