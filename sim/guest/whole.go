@@ -31,7 +31,7 @@ type WholeServer struct {
 // [WholeServer].
 //
 // Deprecated: IsDescription is internal to the simulator. Use [IsPath] to recognize a path.
-func IsDescription(name string) bool { return strings.HasSuffix(name, ".toml") }
+func IsDescription(name string) bool { return strings.HasSuffix(strings.ToLower(name), ".toml") }
 
 // RegisterDescriptions sets the function that loads a description file and compiles its server. For
 // a given path, open must always return the same protocol.
