@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -121,7 +122,7 @@ func (o *scenarioOptions) load(sh *shell) (scenario.Resolved, error) {
 	if err != nil {
 		return scenario.Resolved{}, err
 	}
-	return sh.load(o.scenario, set)
+	return load(o.scenario, set)
 }
 
 // cutSeed splits an argument such as default@42 into a scenario name and a seed. If the argument
@@ -251,34 +252,17 @@ func (r *records) close() {
 	}
 }
 
-// load reads the scenario that an argument names, as [scenario.Find] does.
+// load reads the scenario that an argument names, as [scenario.Find] does, and prints its warnings.
 func load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 	in, err := inputNamed(name, set)
 	if err != nil {
 		return scenario.Resolved{}, err
 	}
-	return scenario.Read(in)
-}
-
-// load is like the function [load], but also prints a note if the file sets no key. Such a file is
-// valid, but may have been truncated.
-func (sh *shell) load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
-	in, err := inputNamed(name, set)
-	if err != nil {
-		return scenario.Resolved{}, err
-	}
 	s, err := scenario.Read(in)
-	if err == nil && sh.stderr != nil && isEmpty(in.Data) {
-		sh.tell("sim: %s is empty or has only comments; using the default of every key",
-			text.ShellQuote(name))
+	for _, w := range toml.WarningsOf(s) {
+		gobuild.Warn(w.String())
 	}
 	return s, err
-}
-
-// isEmpty reports whether a valid scenario file sets no key.
-func isEmpty(file []byte) bool {
-	root := new(toml.Reader).Open("", file)
-	return root != nil && len(root.Children) == 0
 }
 
 func inputNamed(name string, set []scenario.Assignment) (scenario.Input, error) {

@@ -43,20 +43,13 @@ func unseenKinds(p *guest.Protocol) uint64 {
 
 // fitBlackBox adapts a document to a black box, and rejects what cannot be simulated with one.
 func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
-	set := func(key, value, origin string) {
-		r.Assign(root, []toml.Assignment{{Key: key, Value: value, Origin: origin}})
-	}
-	require(r, root, "raft.first_leader", `"none"`, "a black box runs its own election timer")
-	// A stress scenario remains useful without some of its random faults and options.
-	isOptional := func(n *toml.Node) bool {
-		return root.Child("nemesis") != nil && isAdaptable(r, n)
-	}
+	replace(r, root, "raft.first_leader", `"none"`, "a black box runs its own election timer")
 	for _, key := range []string{"rot", "lost_write", "misdirect", "lie_sync", "capacity"} {
 		switch n := root.Child("storage").Child(key); {
 		case n == nil || isZero(n):
 		case capability.Of(p).OwnFiles && rateVerbs()[key] != 0: // see fitWholeServer
-		case isOptional(n) && key != "lie_sync" && key != "capacity":
-			set("storage."+key, "0.0", "the disk of a black box is never damaged")
+		case isOptional(root, n) && key != "lie_sync" && key != "capacity":
+			disableFault(r, root, n, "the disk of a black box is never damaged")
 		default:
 			r.Reject(n, "%s is a black box, whose disk has no damage or size limit", p.Name)
 		}
@@ -73,10 +66,13 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	for _, n := range root.ChildrenNamed("step", "by_hand_after") {
 		r.Errorf(n.At, "%s is a black box, which cannot be stepped manually", p.Name)
 	}
+	const throughLog = "a black box serves reads through its log"
 	switch reads := root.Child("raft").Child("reads"); {
 	case reads == nil:
-	case reads.Value == "any", reads.Value == "read_index" && isOptional(reads):
-		set("raft.reads", `"log"`, "a black box serves reads through its log")
+	case reads.Value == "any":
+		overwrite(r, root, "raft.reads", `"log"`, throughLog)
+	case reads.Value == "read_index" && isOptional(root, reads):
+		replace(r, root, "raft.reads", `"log"`, throughLog)
 	case reads.Value == "stale":
 		r.Reject(reads, `%s is a black box, which serves reads through its log; use "log"`, p.Name)
 	}
@@ -88,10 +84,10 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	}
 	const origin = "clients must find the leader of a black box that reports no roles"
 	if root.Child("workload").StringAt("route") != "challenge" {
-		require(r, root, "workload.route", `"discover"`, origin)
+		replace(r, root, "workload.route", `"discover"`, origin)
 	}
 	if root.Child("workload").Child("retry") == nil {
-		set("workload.retry", `"20ms"`, origin)
+		overwrite(r, root, "workload.retry", `"20ms"`, origin)
 	}
 }
 

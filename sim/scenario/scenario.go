@@ -174,7 +174,10 @@ type Resolved struct {
 	root  *toml.Node
 
 	generated bool // root is the text from [Scenario.Generate], which is in no file
+	warnings
 }
+
+type warnings = toml.Warnings // see [toml.WarningsOf]
 
 // Says reports whether the file or an assignment sets the given key of a table, even to its default
 // value.
@@ -207,16 +210,16 @@ func Read(in Input) (Resolved, error) {
 			"as in sim sweep stress -set protocol=FILE")
 	}
 	if root != nil {
+		if len(root.Children) == 0 { // the file may have been truncated
+			r.Warnf(root.At, "the file is empty or has only comments; using the defaults")
+		}
 		if !read.builtIn {
 			read.saved = inferSaved(in.Data, root)
 		}
-		// Ignore the [bug] table of a file in testdata/zoo. It describes the injected bug and does
-		// not affect the run.
-		root.Children = slices.DeleteFunc(root.Children, func(n *toml.Node) bool {
-			return n.Key == "bug"
-		})
+		removeBugTable(root)
 		r.CheckOverridden(root, in.Set, func() { read.readDocument(&r, root) })
 		r.Assign(root, in.Set)
+		fitHealList(&r, root)
 		if root.Child(generateKey) != nil {
 			fixed = fixedLines(root)
 		}
@@ -242,13 +245,22 @@ func Read(in Input) (Resolved, error) {
 	}
 	if s.generate && s.Seed != nil {
 		generated, _ := s.Generate(space.Seeded(*s.Seed))
-		generated.Seed = s.Seed
+		generated.Seed, generated.warnings = s.Seed, r.Warnings
 		return generated, nil
 	}
 	if read.saved.MayHaveFailed() || read.saved.Hash != "" {
 		read.saved.Overridden = changesRun(&in, s)
 	}
-	return Resolved{Scenario: s, Study: read.study, Saved: read.saved, root: root}, nil
+	return Resolved{
+		Scenario: s, Study: read.study, Saved: read.saved, root: root, warnings: r.Warnings,
+	}, nil
+}
+
+// removeBugTable removes the [bug] table of a file in testdata/zoo. It describes the injected bug
+// and does not affect the run.
+func removeBugTable(root *toml.Node) {
+	isBug := func(n *toml.Node) bool { return n.Key == "bug" }
+	root.Children = slices.DeleteFunc(root.Children, isBug)
 }
 
 // finish returns the scenario with the defaults that depend on the whole document.
@@ -292,7 +304,6 @@ type parseState struct {
 	open         func(path string) ([]byte, error)
 
 	measurements map[measurementSource]*measurement // cache, so that errors are reported once
-	isStrict     bool                               // see isAdaptable
 	hasWorkload  bool                               // see isWorkloadEnd
 }
 

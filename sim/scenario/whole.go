@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,34 +16,41 @@ import (
 	"raftkv/sim/record"
 )
 
-// fitWholeServer adapts a document to a whole server. It runs before fitBlackBox. A built-in or
-// saved scenario keeps its faults and its workload, and loses the settings that only the server's
-// own command line can change.
+// fitWholeServer adapts a document to a whole server. It runs before fitBlackBox. A scenario keeps
+// its faults and its workload, and loses the settings that only the server's own command line can
+// change.
 func fitWholeServer(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
-	stateOf(r).isStrict = true
 	own, described := capability.Of(p), "from "+p.Name
-	if own.Servers != 0 {
+	switch n := root.Child("num_nodes"); {
+	case own.Servers == 0:
+	case n == nil || n.At.InFile():
+		replace(r, root, "num_nodes", strconv.Itoa(own.Servers), described)
+	default:
 		require(r, root, "num_nodes", strconv.Itoa(own.Servers), described)
 	}
 	timeout := vtime.Duration(own.ElectionTimeout)
 	timeouts := fmt.Sprintf(`{min = "%v", max = "%v"}`, timeout, 2*timeout)
-	require(r, root, "raft.election_timeout", timeouts, described)
-	require(r, root, "raft.heartbeat", toml.Quote((timeout / 10).String()), described)
+	replace(r, root, "raft.election_timeout", timeouts, described)
+	replace(r, root, "raft.heartbeat", toml.Quote((timeout / 10).String()), described)
 
 	const noSessions = "the clients of a whole server have no sessions"
-	require(r, root, "workload.retry", `"off"`, noSessions)
-	require(r, root, "workload.give_up", `"off"`, noSessions)
+	replace(r, root, "workload.retry", `"off"`, noSessions)
+	replace(r, root, "workload.give_up", `"off"`, noSessions)
 	heal := root.Child("heal")
 	listsMajority := heal != nil && heal.Shape == toml.Array && !stateOf(r).builtIn
 	if settle := root.Child("settle"); !listsMajority && (settle == nil || settle.Value != "off") {
-		require(r, root, "heal", `"all"`, "the membership of a whole server is unknown")
+		replace(r, root, "heal", `"all"`, "the membership of a whole server is unknown")
 	}
 	for _, key := range slices.Sorted(maps.Keys(rateVerbs())) {
-		if verb := rateVerbs()[key]; !supportsFault(p, verb) {
-			disableFault(r, root, key, unsupportedReason(p, verb))
+		switch n, verb := root.Child("storage").Child(key), rateVerbs()[key]; {
+		case n == nil || isZero(n) || supportsFault(p, verb):
+		case verb == record.IOError || isOptional(root, n) || isAdaptable(r, n):
+			disableFault(r, root, n, unsupportedReason(p, verb))
+		default:
+			r.Reject(n, "%s; remove the key or set it to 0", unsupportedReason(p, verb))
 		}
 	}
-	rejectUnused(r, root, p)
+	warnOfUnused(r, root, p)
 	if own.Workload {
 		fitWorkloadProgram(r, root, p)
 	}
@@ -56,6 +64,30 @@ func fitWholeServer(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 					`the candidates of %s are unknown; name a server, or use "follower"`, p.Name)
 			}
 		}
+	}
+}
+
+// fitHealList heals all whole servers if the user lists anything but a majority of them, as in a
+// file for a cluster of another size. It must run before generated scenarios inherit the list.
+func fitHealList(r *toml.Reader, root *toml.Node) {
+	list := root.Child("heal")
+	if list == nil || list.Shape != toml.Array || isAdaptable(r, list) {
+		return
+	}
+	p, _ := protocolOf(root)
+	own := capability.Of(&p)
+	if !own.IsWholeServer() {
+		return
+	}
+	if !isChosen(r, root, list) && !isChosen(r, root, root.Child("protocol")) {
+		return // a run that was saved with this protocol must keep its list
+	}
+	state := parseState{measurements: map[measurementSource]*measurement{}}
+	scratch := toml.Reader{Top: r.Top, Into: &state}
+	state.readDocument(&scratch, root) // for the number of servers
+	state.scenario.Cluster.Servers = cmp.Or(own.Servers, state.scenario.Cluster.Servers)
+	if _, ok := heal.Read(&scratch, list); !ok {
+		replace(r, root, "heal", `"all"`, "the list is not a majority of the cluster")
 	}
 }
 
@@ -115,8 +147,8 @@ func fitUpgrades(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	}
 }
 
-// rejectUnused rejects the keys that would have no effect on a whole server.
-func rejectUnused(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
+// warnOfUnused warns of the keys that have no effect on a whole server.
+func warnOfUnused(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	var unused []*toml.Node
 	for _, key := range []string{
 		"raft.candidate_timeout", "raft.waits", "store.sessions_max", "guest.settings",
@@ -130,8 +162,8 @@ func rejectUnused(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	}
 	for _, n := range unused {
 		if isChosen(r, root, n) {
-			r.Reject(n, "a whole server is configured only by %s and guest.env; remove the key",
-				p.Name)
+			r.Warnf(n.At, "%s has no effect (a whole server is configured only by %s and "+
+				"guest.env)", n.Label(), p.Name)
 		}
 	}
 }

@@ -1,0 +1,101 @@
+package scenario_test
+
+import (
+	"bytes"
+	"testing"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/scenario"
+)
+
+// Protocols with paths stay out of the lists of names in other tests.
+const wholeServer, blackBox = "whole.TOML", "box.toml"
+
+func registerStubs(t *testing.T) {
+	open := func(path string) (guest.Protocol, error) {
+		p := guest.Protocol{Name: path}
+		p.Boot = func(*guest.Start, guest.Host) guest.BlackBox { return nil }
+		if path == wholeServer {
+			p.Whole = &guest.WholeServer{Servers: 3, ElectionTimeout: 300e6}
+		}
+		return p, nil
+	}
+	guest.RegisterFiles(open)
+	guest.RegisterDescriptions(open)
+	t.Cleanup(func() {
+		guest.RegisterFiles(nil)
+		guest.RegisterDescriptions(nil)
+	})
+}
+
+func readWith(protocol, text string, set ...scenario.Assignment) (scenario.Resolved, error) {
+	set = append(set, scenario.Assignment{Key: "protocol", Value: protocol})
+	return scenario.Read(scenario.Input{Data: []byte(text), Set: set})
+}
+
+func TestUnsupportedValuesAreReplaced(t *testing.T) {
+	registerStubs(t)
+	for _, c := range []struct {
+		protocol, key, value, want string
+		onlyInFile                 bool
+	}{
+		{wholeServer, "num_nodes", "5", "3", true},
+		{wholeServer, "heal", `"core"`, `"all"`, false},
+		{wholeServer, "heal", `["n1"]`, `"all"`, false},
+		{wholeServer, "heal", `["n3", "n4", "n5"]`, `"all"`, false},
+		{wholeServer, "raft.election_timeout", `"1s..2s"`, `"300ms..600ms"`, false},
+		{wholeServer, "raft.heartbeat", `"10ms"`, `"30ms"`, false},
+		{wholeServer, "raft.first_leader", `"n2"`, `"none"`, false},
+		{wholeServer, "raft.reads", `"read_index"`, `"log"`, true},
+		{wholeServer, "workload.retry", `"20ms"`, `"off"`, false},
+		{wholeServer, "workload.give_up", `"5s"`, `"off"`, false},
+		{wholeServer, "workload.route", `"leader"`, `"discover"`, false},
+		{wholeServer, "storage.io_error", "0.1", "0", false},
+		{wholeServer, "storage.rot", "0.1", "0", true},
+		{wholeServer, "storage.lost_write", "0.1", "0", true},
+		{wholeServer, "storage.misdirect", "0.1", "0", true},
+		{blackBox, "raft.first_leader", `"n2"`, `"none"`, false},
+		{blackBox, "workload.route", `"leader"`, `"discover"`, false},
+		{blackBox, "storage.rot", "0.1", "0", true},
+	} {
+		const base = "nemesis = {}\n"
+		want, err := readWith(c.protocol, base+c.key+" = "+c.want)
+		if err != nil || toml.WarningsOf(want) != nil {
+			t.Fatalf("%v: error %v and warnings %v, want none", c, err, toml.WarningsOf(want))
+		}
+		wantReplaced := func(got scenario.Resolved, err error) {
+			t.Helper()
+			if err != nil || len(toml.WarningsOf(got)) != 1 {
+				t.Errorf("%v: error %v and warnings %v", c, err, toml.WarningsOf(got))
+			} else if !bytes.Equal(got.TOML(), want.TOML()) {
+				t.Errorf("%v: got\n%s", c, got.Short())
+			}
+		}
+		wantReplaced(readWith(c.protocol, base+c.key+" = "+c.value))
+		got, err := readWith(c.protocol, base, scenario.Assignment{Key: c.key, Value: c.value})
+		if !c.onlyInFile {
+			wantReplaced(got, err)
+		} else if err == nil {
+			t.Errorf("%v: no error for an assignment", c)
+		}
+	}
+}
+
+func TestWarnings(t *testing.T) {
+	registerStubs(t)
+	for text, want := range map[string]int{
+		"# empty": 1, "guest.settings.x = 1": 1, "store.sessions_max = 5": 1,
+		`raft.candidate_timeout = "1s..2s"`: 1, `raft.waits.n1 = ["400ms"]`: 1,
+		`server = [{name = "n1", election_timeout = "1s..2s"}]`: 1,
+		`heal = ["n1", "n2"]`:                              0,
+		"generate = true\nseed = 1":                        0,
+		"generate = true\nseed = 1\nheal = ['n1']":         1,
+		scenario.VersionLine() + `raft.heartbeat = "10ms"`: 0,
+		scenario.VersionLine() + "storage.io_error = 0.1":  1,
+	} {
+		if s, err := readWith(wholeServer, text); err != nil || len(toml.WarningsOf(s)) != want {
+			t.Errorf("%s: error %v and warnings %v, want %d", text, err, toml.WarningsOf(s), want)
+		}
+	}
+}
