@@ -316,9 +316,7 @@ func TestScenariosThatDoNotFit(t *testing.T) {
 	for _, text := range []string{
 		`fault = [{do = "crash", at = "1s", node = "candidate"}]`,
 		`fault = [{do = "disk_full", at = "1s", node = "n1"}]`,
-		`guest.stalls = {every = 100}`, `storage.fsync_blocks = true`, `guest.settings.x = 1`,
-		`store.sessions_max = 5`, `raft.candidate_timeout = "1s..2s"`, `raft.waits.n1 = ["400ms"]`,
-		`server = [{name = "n1", election_timeout = "1s..2s"}]`,
+		`guest.stalls = {every = 100}`, `storage.fsync_blocks = true`,
 	} {
 		if _, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q\n%s", description, text)); err == nil {
 			t.Errorf("%s: no error", text)

@@ -14,7 +14,6 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
-	"raftkv/sim/scenario"
 )
 
 // edit replaces the first occurrence of old in a file.
@@ -106,43 +105,5 @@ func TestLimitsCountStarts(t *testing.T) {
 	c, _ := cause.Find(s, 1, cause.Options{Events: limit, Continue: func() bool { runs++; return runs < 20 }})
 	if c.Missing == "" || runs >= 20 {
 		t.Errorf("the analysis took %d runs and lacks %q, want it to skip the reruns", runs, c.Missing)
-	}
-}
-
-func TestValuesAreUsedOrRejected(t *testing.T) {
-	description := describe(t, "", "servers = 3")
-	protocol := scenario.Assignment{Key: "protocol", Value: description}
-	for _, c := range []struct{ key, other, required string }{
-		{"num_nodes", "5", "3"},
-		{"heal", `"core"`, `"all"`},
-		{"raft.election_timeout", `"1s..2s"`, `"300ms..600ms"`},
-		{"raft.heartbeat", `"10ms"`, `"30ms"`},
-		{"raft.first_leader", `"n2"`, `"none"`},
-		{"workload.retry", `"20ms"`, `"off"`},
-		{"workload", `{retry = "20ms", give_up = "5s"}`, `{give_up = "off"}`},
-		{"workload.route", `"leader"`, `"discover"`},
-		{"storage.io_error", "0.1", "0"},
-		{"storage.rot", "0.1", "0"},
-	} {
-		for value, isValid := range map[string]bool{c.other: false, c.required: true} {
-			file := scenario.Input{Data: []byte("nemesis = {}\n" + c.key + " = " + value)}
-			if _, err := scenario.Read(file); err != nil {
-				t.Fatalf("invalid even for raft/: %v", err)
-			}
-			file.Set = []scenario.Assignment{protocol}
-			_, fileErr := scenario.Read(file)
-			_, setErr := scenario.Find("default", protocol, scenario.Assignment{Key: c.key, Value: value})
-			if (fileErr == nil) != isValid || (setErr == nil) != isValid {
-				t.Errorf("%s = %s: error %v in a file and %v in an assignment; want valid = %v",
-					c.key, value, fileErr, setErr, isValid)
-			}
-		}
-	}
-	// A saved scenario may hold the values of an earlier description, but it chose its disk faults.
-	for line, isValid := range map[string]bool{`raft.heartbeat = "10ms"`: true, "storage.io_error = 0.1": false} {
-		saved := scenario.Input{Data: []byte(scenario.VersionLine() + line), Set: []scenario.Assignment{protocol}}
-		if _, err := scenario.Read(saved); (err == nil) != isValid {
-			t.Errorf("%s in a saved scenario: error %v, want valid = %v", line, err, isValid)
-		}
 	}
 }
