@@ -32,7 +32,7 @@ type goPackage struct {
 	Standard              bool
 	Imports               []string
 
-	GoFiles, IgnoredGoFiles, CgoFiles, SFiles, EmbedFiles []string
+	GoFiles, IgnoredGoFiles, CgoFiles, SFiles, EmbedFiles, EmbedPatterns []string
 
 	Module *struct{ Path, Version, Dir, GoMod string }
 	Error  *struct{ Pos, Err string }
@@ -41,7 +41,7 @@ type goPackage struct {
 // list runs go list. The argument env is as for goCommand.
 func (b *builder) list(env []string, args ...string) (packages []*goPackage, err error) {
 	const fields = "-json=ImportPath,Name,Dir,Standard,Imports,GoFiles,IgnoredGoFiles,CgoFiles," +
-		"SFiles,EmbedFiles,Module,Error"
+		"SFiles,EmbedFiles,EmbedPatterns,Module,Error"
 	out, err := b.goCommand(env, "list", append([]string{"-e", fields}, args...)...)
 	for in := json.NewDecoder(strings.NewReader(out)); err == nil && in.More(); {
 		p := new(goPackage)
