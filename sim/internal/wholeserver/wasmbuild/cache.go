@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"raftkv/sim/internal/cache"
+	"raftkv/sim/internal/gobuild"
 )
 
 // temporaryCache is used by all builds of a process if the user's cache is not writable.
@@ -64,6 +66,9 @@ func (b *builder) settingsKey() []byte {
 
 // appendFile appends the name and the hash of a file to a key. A missing file counts as empty.
 func appendFile(key []byte, name string) []byte {
+	if name != "" {
+		gobuild.AddInput(name)
+	}
 	text, _ := os.ReadFile(name)
 	return fmt.Appendf(key, "%s %x\n", name, sha256.Sum256(text))
 }
@@ -86,11 +91,10 @@ func (b *builder) inputs() (in inputs) {
 			in.Files = append(in.Files, p.Module.GoMod)
 		}
 		for _, name := range p.EmbedFiles {
-			name = filepath.Join(p.Dir, name)
-			in.Files = append(in.Files, name)
-			for ; len(name) > len(p.Dir); name = filepath.Dir(name) {
-				in.Embedded = append(in.Embedded, filepath.Dir(name))
-			}
+			in.Files = append(in.Files, filepath.Join(p.Dir, name))
+		}
+		for _, pattern := range p.EmbedPatterns {
+			in.Embedded = append(in.Embedded, embedDirs(p.Dir, pattern)...)
 		}
 	}
 	for _, list := range []*[]string{&in.Packages, &in.Embedded, &in.Files} {
@@ -99,10 +103,34 @@ func (b *builder) inputs() (in inputs) {
 	return in
 }
 
+// embedDirs returns the directories in which a new entry could change the files that a go:embed
+// pattern of the package in dir selects.
+func embedDirs(dir, pattern string) (dirs []string) {
+	tree, pattern := os.DirFS(dir), strings.TrimPrefix(pattern, "all:")
+	matches, _ := fs.Glob(tree, pattern) // the go command has validated the pattern
+	for _, match := range matches {
+		fs.WalkDir(tree, match, func(name string, e fs.DirEntry, err error) error {
+			if err == nil && e.IsDir() {
+				dirs = append(dirs, filepath.Join(dir, name))
+			}
+			return nil
+		})
+	}
+	for pattern != path.Dir(pattern) {
+		pattern = path.Dir(pattern)
+		parents, _ := fs.Glob(tree, pattern)
+		for _, name := range parents {
+			dirs = append(dirs, filepath.Join(dir, name))
+		}
+	}
+	return dirs
+}
+
 // keyWith returns the key of the module, from the current contents of the inputs.
 func (b *builder) keyWith(in inputs) []byte {
 	key := slices.Clone(b.key)
 	for _, dir := range in.Packages {
+		gobuild.AddInput(dir)
 		entries, _ := os.ReadDir(dir)
 		for _, e := range entries {
 			isSource := slices.Contains([]string{".go", ".s", ".h"}, filepath.Ext(e.Name()))
@@ -112,6 +140,7 @@ func (b *builder) keyWith(in inputs) []byte {
 		}
 	}
 	for _, dir := range in.Embedded {
+		gobuild.AddInput(dir)
 		entries, _ := os.ReadDir(dir)
 		key = fmt.Appendln(key, dir, entries)
 	}

@@ -198,10 +198,40 @@ func (b *builder) portWarnings() (lines string) {
 	for _, p := range b.packages {
 		state := b.ports[p.ImportPath]
 		if state != nil && state.hasLinuxFiles && state.platform != targets[0].String() {
-			lines += fmt.Sprintf("sim: warning: the linux/amd64 files of %s do not compile for "+
+			lines += fmt.Sprintf("the linux/amd64 files of %s do not compile for "+
 				"WebAssembly; its files for %s are tested instead\n",
 				p.ImportPath, cmp.Or(state.platform, "wasip1"))
 		}
 	}
 	return lines
+}
+
+var (
+	// linuxTest matches code that starts with a test for Linux. A test for another system, such as
+	// Windows, has the same result in the simulator as on Linux.
+	linuxTest = regexp.MustCompile(`^.*"linux"|^\s*switch (?s:.*)\bcase .*"linux"`)
+	// syncMention also matches the names of options and wrappers, such as NoSync.
+	syncMention = regexp.MustCompile(syncCall.String() + `|(\wS|\b[Ff](data)?s)ync\b`)
+)
+
+// syncWarnings returns a line for each test of runtime.GOOS in a package that may skip a sync.
+func (b *builder) syncWarnings(p *goPackage) (warnings string) {
+	const reach = 15 // the number of lines in which the sync must follow
+	for _, name := range ownFiles(p) {
+		text, _ := b.read(filepath.Join(p.Dir, name)) // the file has been compiled
+		lines := strings.Split(string(text), "\n")
+		for i, line := range lines {
+			if !strings.Contains(line, "runtime.GOOS") {
+				continue
+			}
+			code := strings.Join(lines[i:min(i+reach, len(lines))], "\n")
+			code, _, _ = strings.Cut(code, "\n}") // the end of the function
+			if linuxTest.MatchString(code) && syncMention.MatchString(code) {
+				warnings += fmt.Sprintf("%s/%s:%d: runtime.GOOS is \"wasip1\" in the simulator; "+
+					"if this code then skips a sync, lost writes may be false alarms\n",
+					p.ImportPath, strings.Replace(name, portSuffix, ".go", 1), i+1)
+			}
+		}
+	}
+	return warnings
 }

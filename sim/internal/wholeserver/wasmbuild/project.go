@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/version"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -44,6 +45,8 @@ func newBuilder(ctx context.Context, s Server) (*builder, error) {
 		return nil, err
 	}
 	gorelease.Warn(b.goEnv.GOVERSION)
+	gobuild.AddModuleInputs(b.Dir)
+	b.readGoFlags()
 	if err := b.findModules(); err != nil {
 		return nil, err
 	}
@@ -85,6 +88,10 @@ type modFile struct {
 	Use     []struct{ DiskPath string }
 	Module  struct{ Path string }
 	Replace []struct{ Old, New moduleVersion }
+	Go      string
+	Godebug []struct{ Key, Value string }
+
+	Require, Exclude []moduleVersion
 }
 
 type moduleVersion struct{ Path, Version string }
@@ -136,10 +143,10 @@ func (b *builder) ownModFile() string { return filepath.Join(b.work, "go.mod") }
 // prepareModules chooses where dependencies come from. Unless they are vendored, it makes a copy of
 // go.mod and go.sum, which the go command may complete.
 //
-// The go command accepts no such copy in a workspace. The copy therefore gets replace directives
-// that have the effect of the workspace.
+// The go command accepts no such copy in a workspace. The copy therefore gets directives that
+// have the effect of the workspace.
 func (b *builder) prepareModules() error {
-	b.flags = append([]string{"-tags=" + b.Tags}, b.parallelism()...)
+	b.flags = append(b.flags, "-tags="+b.Tags)
 	text, err := os.ReadFile(b.goEnv.GOMOD)
 	if err != nil {
 		return err
@@ -161,51 +168,103 @@ func (b *builder) prepareModules() error {
 	if err != nil || b.goEnv.GOWORK == "off" {
 		return err
 	}
-	edits, err := b.workspaceEdits()
-	b.goEnv.GOWORK = "off"
-	return cmp.Or(err, b.editModFile(edits...))
+	return b.mergeWorkspace(text)
 }
 
-// parallelism returns the flag -p of the user's GOFLAGS, if it has one. That flag limits the memory
-// that a large build needs. The other flags are ignored, because they could change the module.
-func (b *builder) parallelism() []string {
+// readGoFlags adopts the flag -p of the user's GOFLAGS, which limits the memory that a large build
+// needs. The other flags are ignored, because the module must not depend on the environment. It
+// warns of those with which go build would produce another program.
+func (b *builder) readGoFlags() {
 	flags, _ := gobuild.Go(b.ctx, b.Dir, nil, "env", "GOFLAGS") // invalid flags count as none
-	return slices.DeleteFunc(strings.Fields(flags), func(flag string) bool {
-		return !strings.HasPrefix(strings.TrimLeft(flag, "-"), "p=")
-	})
+	isUnset := func(tag string) bool {
+		return tag != "" && !slices.Contains(strings.Split(b.Tags, ","), tag)
+	}
+	for flag := range strings.FieldsSeq(flags) {
+		switch name, value, _ := strings.Cut(strings.Trim(flag, `-'"`), "="); {
+		case name == "p":
+			b.flags = append(b.flags, "-p="+value)
+		case name == "tags" && slices.ContainsFunc(strings.Split(value, ","), isUnset),
+			name == "ldflags" && b.LDFlags == "" && strings.Contains(flags, "-X"):
+			gobuild.Warn(fmt.Sprintf("-%s in GOFLAGS is ignored; for a whole server, set the key "+
+				"%[1]s in its description", name))
+		}
+	}
 }
 
-// workspaceEdits returns the flags of go mod edit that give the main module the replacements of the
-// whole workspace, and replace the workspace's other modules by their directories.
-func (b *builder) workspaceEdits() ([]string, error) {
-	var replaces, uses []string
+// mergeWorkspace gives the copy of go.mod, which has the given text, the dependencies and the
+// GODEBUG settings of the whole workspace.
+func (b *builder) mergeWorkspace(text []byte) error {
+	var edits, uses []string
 	for _, name := range b.modFiles {
-		local := func(dir string) string {
-			dir = absolute(filepath.Dir(name), dir)
-			if relative, err := filepath.Rel(b.Dir, dir); err == nil {
-				return "./" + filepath.ToSlash(relative) // the module records this path
-			}
-			return dir
-		}
 		kind := "mod"
 		if name == b.goEnv.GOWORK {
 			kind = "work"
 		}
 		var file modFile
 		if err := b.goJSON(&file, kind, "edit", "-json", name); err != nil {
-			return nil, err
+			return err
 		}
-		for _, r := range file.Replace {
-			if r.New.Version == "" {
-				r.New.Path = local(r.New.Path)
-			}
-			replaces = append(replaces, fmt.Sprintf("-replace=%v=%v", r.Old, r.New))
-		}
+		edits = append(edits, b.workspaceEdits(name, &file)...)
 		if kind == "mod" {
-			uses = append(uses, "-replace="+file.Module.Path+"="+local("."))
+			uses = append(uses, "-replace="+file.Module.Path+"="+b.localPath(name, "."))
+		}
+		if name == b.goEnv.GOMOD {
+			b.language = version.Lang("go" + cmp.Or(file.Go, "1.16"))
+			continue
+		}
+		for _, m := range file.Require { // go mod edit would overwrite a higher version
+			text = fmt.Appendf(text, "\nrequire %q %s\n", m.Path, m.Version)
 		}
 	}
-	return append(replaces, uses...), nil
+	b.goEnv.GOWORK = "off"
+	if err := os.WriteFile(b.ownModFile(), text, 0o666); err != nil {
+		return err
+	}
+	if err := b.editModFile(append(edits, uses...)...); err != nil {
+		return err
+	}
+	// A wildcard makes the go command select versions from the whole module graph, as it does in a
+	// workspace. This one matches nothing, because each match would cost a download.
+	_, err := b.goCommand(nil, "list", "-m", "-e", "sim.invalid/...")
+	return err
+}
+
+// workspaceEdits returns the flags of go mod edit that have the effect of the replace, exclude, and
+// godebug directives in the named file of a workspace.
+func (b *builder) workspaceEdits(name string, file *modFile) (edits []string) {
+	for _, r := range file.Replace {
+		if r.New.Version == "" {
+			r.New.Path = b.localPath(name, r.New.Path)
+		}
+		edits = append(edits, fmt.Sprintf("-replace=%v=%v", r.Old, r.New))
+	}
+	for _, m := range file.Exclude {
+		edits = append(edits, "-exclude="+m.String())
+	}
+	if name != b.goEnv.GOWORK { // only go.work, which comes last, determines GODEBUG
+		for _, setting := range file.Godebug {
+			edits = append(edits, "-dropgodebug="+setting.Key)
+		}
+		return edits
+	}
+	edits = append(edits, "-godebug=default="+version.Lang("go"+cmp.Or(file.Go, "1.18")))
+	text, _ := os.ReadFile(name) // the go command has parsed it
+	for _, match := range godebugLine.FindAllSubmatch(text, -1) {
+		edits = append(edits, "-godebug="+string(match[1]))
+	}
+	return edits
+}
+
+// godebugLine matches a setting in go.work, alone or in a block. go work edit -json omits them.
+var godebugLine = regexp.MustCompile(`(?m)^\s*(?:godebug\s+)?(\w+=[^\s/]*)`)
+
+// localPath returns the path by which the main module refers to a directory that a file names.
+func (b *builder) localPath(file, dir string) string {
+	dir = absolute(filepath.Dir(file), dir)
+	if relative, err := filepath.Rel(b.Dir, dir); err == nil {
+		return "./" + filepath.ToSlash(relative) // the module records this path
+	}
+	return dir
 }
 
 func (b *builder) editModFile(edits ...string) error {

@@ -46,6 +46,9 @@ type Server struct {
 	GRPC    bool   // include the client for gRPC, which imports google.golang.org/protobuf
 	Preempt bool   // add preemption points to the packages of Package's module
 	Tags    string // comma-separated build tags
+	LDFlags string // further flags for the linker, as for go build -ldflags
+
+	Antithesis bool // the simulator checks the assertions of the Antithesis SDK
 }
 
 // The names of the files in a cache entry.
@@ -53,7 +56,7 @@ const moduleName, warningsName = "server.wasm", "warnings.txt"
 
 // Build returns the path of the server's module, which is in the cache. The same source and version
 // of Go produce the same module in any directory. If the module is not in the cache, Build reports
-// that to [gobuild.Progress]. It warns on standard error if it cannot use a package's Linux files.
+// that to [gobuild.Progress]. It calls [gobuild.Warn] if a part of the server may go untested.
 func (s Server) Build(ctx context.Context) (module string, err error) {
 	if info, err := os.Stat(filepath.Join(s.Dir, s.Package)); err == nil && !info.IsDir() &&
 		filepath.Ext(s.Package) == ".go" {
@@ -67,7 +70,9 @@ func (s Server) Build(ctx context.Context) (module string, err error) {
 		return "", err
 	}
 	warnings, _ := os.ReadFile(filepath.Join(filepath.Dir(module), warningsName)) // usually empty
-	os.Stderr.Write(warnings)
+	for line := range strings.Lines(string(warnings)) {
+		gobuild.Warn(strings.TrimSpace(line))
+	}
 	return module, nil
 }
 
@@ -80,6 +85,7 @@ type builder struct {
 	flags  []string // for go list and go build
 
 	modFiles []string // the user's files that define the main modules and their requirements
+	language string   // in a workspace, the version of Go that the main module is written in
 	key      []byte   // identifies all inputs except the source files of the program
 
 	overlay  map[string]string // as in [gobuild.Build]
@@ -161,8 +167,6 @@ func (b *builder) buildServer() (entry string, err error) {
 		// The compiler's pass for loops is experimental.
 		if b.checkLoops && strings.Contains(failed.Error(), "internal compiler error") {
 			b.checkLoops = false
-			fmt.Fprintln(os.Stderr, "sim: warning: the compiler cannot make this program's loops "+
-				"preemptible, so a loop without function calls blocks all goroutines")
 			continue
 		}
 		if err := b.portFailed(failed); err != nil {
@@ -215,14 +219,18 @@ func (b *builder) load() (err error) {
 
 func (b *builder) compileServer(module string) error {
 	// Older libraries refer to internals of the runtime, which the linker now rejects by default.
-	args := []string{"-ldflags=-buildid= -checklinkname=0", "-o", module}
+	// The simulator needs the names of functions, which -s removes.
+	args := []string{"-ldflags=-buildid= -checklinkname=0 " + b.LDFlags + " -s=false", "-o", module}
 	var own []string
 	for _, p := range b.packages {
-		if p.Module != nil && p.Module.Path == b.main().Module.Path && !isClient(p) {
+		if b.isOwn(p) {
 			own = append(own, p.ImportPath)
 		}
 	}
 	var gcflags []string
+	if b.language != "" && b.main().Module.GoMod == b.ownModFile() {
+		gcflags = append(gcflags, "-lang="+b.language) // requirements may have raised the go line
+	}
 	if b.checkLoops {
 		gcflags = append(gcflags, "-d=ssa/insert_resched_checks/on")
 	}
@@ -240,5 +248,31 @@ func (b *builder) compileServer(module string) error {
 		return err
 	}
 	warnings := filepath.Join(filepath.Dir(module), warningsName)
-	return os.WriteFile(warnings, []byte(b.portWarnings()), 0o666)
+	return os.WriteFile(warnings, []byte(b.warnings()), 0o666)
+}
+
+// isOwn reports whether a package belongs to the server's module.
+func (b *builder) isOwn(p *goPackage) bool {
+	return p.Module != nil && p.Module.Path == b.main().Module.Path && !isClient(p)
+}
+
+const assertPackage = "github.com/antithesishq/antithesis-sdk-go/assert"
+
+// warnings returns the lines of warnings that are cached with the module.
+func (b *builder) warnings() string {
+	lines := b.portWarnings()
+	if !b.checkLoops {
+		lines += "the compiler cannot make this program's loops preemptible, so a loop without " +
+			"function calls blocks all goroutines\n"
+	}
+	for _, p := range b.packages {
+		if b.isOwn(p) {
+			lines += b.syncWarnings(p)
+		}
+		if p.ImportPath == assertPackage && !b.Antithesis {
+			lines += b.main().ImportPath + " has Antithesis assertions, which are not checked; " +
+				"set antithesis = true in the description\n"
+		}
+	}
+	return lines
 }

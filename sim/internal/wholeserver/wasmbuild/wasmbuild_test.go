@@ -229,7 +229,8 @@ func TestEveryChangeIsNoticed(t *testing.T) {
 		"app/go.mod":  "module app\ngo 1.26\nrequire lib v1.0.0\nreplace lib => ../lib\n",
 		"app/main.go": mainWith("lib"), "app/client.go": "//go:build ignore\n\npackage p\n" + put + get,
 		"lib/go.mod": "module lib\ngo 1.26\n", "lib/pages/sub/a": "",
-		"lib/lib.go": "package lib\nimport \"embed\"\n//go:embed pages\nvar Pages embed.FS",
+		"lib/conf/a/x.txt": "", "lib/conf/b/README": "", "lib/pages/hidden/.keep": "",
+		"lib/lib.go": "package lib\nimport \"embed\"\n//go:embed pages conf/*/*.txt\nvar Pages embed.FS",
 	})
 	s := Server{Dir: root, Package: "./app", Client: filepath.Join(root, "app", "client.go")}
 	b := load(t, s)
@@ -240,6 +241,7 @@ func TestEveryChangeIsNoticed(t *testing.T) {
 	for name, matters := range map[string]bool{
 		"app/main.go": true, "app/new.go": true, "app/go.mod": true, "app/client.go": true,
 		"lib/lib.go": true, "lib/go.mod": true, "lib/pages/sub/a": true, "lib/pages/b": true,
+		"lib/conf/b/y.txt": true, "lib/pages/hidden/a": true,
 		"app/notes.txt": false, "app/main_test.go": false,
 	} {
 		path := filepath.Join(root, name)
@@ -251,6 +253,12 @@ func TestEveryChangeIsNoticed(t *testing.T) {
 		}
 		if _, found := b.findEarlier(); found == matters {
 			t.Errorf("after a change to %s, the earlier build is found = %v", name, found)
+		}
+		if readErr != nil {
+			name = filepath.Dir(name)
+		}
+		if matters && !slices.Contains(slices.Collect(gobuild.Inputs), filepath.Join(root, name)) {
+			t.Errorf("%s is not recorded as an input", name)
 		}
 		os.WriteFile(path, old, 0o666)
 		if readErr != nil {
