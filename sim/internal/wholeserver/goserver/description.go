@@ -21,6 +21,7 @@ import (
 // A description is the contents of a description file; see [keys].
 type description struct {
 	pkg, tags string
+	ldflags   string
 	preempt   bool
 
 	servers                   int
@@ -59,6 +60,7 @@ var keys = []toml.Field[description]{
 	toml.Required(toml.Key("package", "", "", packageKind,
 		func(d *description) *string { return &d.pkg })),
 	toml.Key("tags", "", "", toml.Text, func(d *description) *string { return &d.tags }),
+	toml.Key("ldflags", "", "", toml.Text, func(d *description) *string { return &d.ldflags }),
 	toml.Key("preempt", "", "", flag, func(d *description) *bool { return &d.preempt }),
 
 	toml.Key("servers", "", "", toml.Integer[int](1, min(9, raft.MaxServers)),
