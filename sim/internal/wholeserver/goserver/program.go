@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
+	"unicode"
 
+	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/loader"
 	"raftkv/sim/internal/wholeserver/wasmbuild"
@@ -23,9 +27,13 @@ type program struct {
 // build compiles the programs of a description in the directory dir. It returns a hash of the
 // description and its programs.
 func (s *subject) build(dir string) (sum string, err error) {
+	for _, word := range s.suspectWords() {
+		gobuild.Warn(fmt.Sprintf("the argument %+q in the description has an invisible character; "+
+			"only ordinary spaces separate arguments", word))
+	}
 	b := wasmbuild.Server{
 		Dir: dir, Package: s.pkg, Preempt: s.preempt, Tags: s.buildTags(),
-		GRPC: s.uses(methodGRPC),
+		GRPC: s.uses(methodGRPC), LDFlags: s.ldflags, Antithesis: s.antithesis,
 	}
 	if s.client != "" {
 		b.Client = absolute(dir, s.client)
@@ -48,13 +56,25 @@ func (s *subject) build(dir string) (sum string, err error) {
 		inputs = fmt.Appendf(inputs, " %x", s.upgraded.sum)
 	}
 	if s.workload != "" {
-		b = wasmbuild.Server{Dir: dir, Package: s.workload, Tags: s.buildTags()}
+		b = wasmbuild.Server{
+			Dir: dir, Package: s.workload, Tags: b.Tags, LDFlags: b.LDFlags,
+			Antithesis: b.Antithesis,
+		}
 		if s.tester, err = compile(b, s.workloadArgs); err != nil {
 			return "", fmt.Errorf("workload: %w", err)
 		}
 		inputs = fmt.Appendf(inputs, " workload %x", s.tester.sum)
 	}
 	return fmt.Sprintf("%x", sha256.Sum256(inputs)), nil
+}
+
+// suspectWords returns the arguments that contain a character such as a no-break space.
+func (d *description) suspectWords() []string {
+	isInvisible := func(c rune) bool { return c > unicode.MaxASCII && !unicode.IsPrint(c) }
+	all := slices.Concat(d.args, d.firstArgs, d.joinArgs, d.upgradeArgs, d.workloadArgs)
+	return slices.DeleteFunc(all, func(word string) bool {
+		return !strings.ContainsFunc(word, isInvisible)
+	})
 }
 
 // absolute resolves a path that may be relative to dir.
