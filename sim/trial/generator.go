@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	builtin "raftkv/scenarios"
 	"raftkv/sim/internal/generator"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -61,6 +62,7 @@ func (settings Settings) NewGenerator(t *testing.T) *Generator {
 	if err != nil {
 		t.Fatal(err)
 	}
+	find(t, builtin.Stress, settings.parse(t)...) // for its warnings and inputs
 	if !failureDirOf(t).run(t) {
 		t.FailNow()
 	}

@@ -54,10 +54,7 @@ func (f failureDir) run(t *testing.T) (passed bool) {
 		passed = t.Run(strings.TrimSuffix(file.Name(), extension), func(t *testing.T) {
 			t.Helper()
 			path := filepath.Join(string(f), file.Name())
-			s, err := scenario.Load(path)
-			if err != nil {
-				t.Fatal(err)
-			}
+			s := find(t, path)
 			switch {
 			case s.Seed == nil && s.Saved.Failure == "":
 				t.Fatalf("%s has no seed; add a line such as seed = 42", path)

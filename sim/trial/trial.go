@@ -72,11 +72,7 @@ func (settings Settings) Run(t *testing.T, seeds Range, scenarios ...string) {
 	}
 	all := make([]scenario.Resolved, len(scenarios))
 	for i, name := range scenarios { // report errors before anything runs
-		found, err := scenario.Find(name, set...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		all[i] = found
+		all[i] = find(t, name, set...)
 	}
 	saved := failureDirOf(t)
 	if !saved.run(t) {
@@ -116,10 +112,7 @@ func (settings Settings) Stress(t *testing.T, budget time.Duration) {
 	if budget <= 0 {
 		t.Fatalf("invalid budget %v; want a positive duration, such as time.Minute", budget)
 	}
-	s, err := scenario.Find(builtin.Stress, settings.parse(t)...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := find(t, builtin.Stress, settings.parse(t)...)
 	if testing.Short() {
 		budget = max(1, budget/10)
 	}
