@@ -33,6 +33,10 @@ type Causes struct {
 	Timeline string   // timeline of the event that made the failure inevitable; "" if it is routine
 	Proof    Proof
 
+	// IsUnprovoked reports that black boxes fail without any part or client, which leaves nothing
+	// to analyze.
+	IsUnprovoked bool
+
 	// Missing describes the steps that were skipped for lack of time. It is "" if the analysis is
 	// complete.
 	Missing string
@@ -112,6 +116,10 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 	c.Parts = f.parts(s)
 	if f.stopped {
 		c.Missing = "test the remaining parts or find when the failure became inevitable"
+		return c, true
+	}
+	c.IsUnprovoked = len(c.Parts) == 0 && s.Cluster.Clients == 0 && s.Cluster.Server.IsBlackBox()
+	if c.IsUnprovoked {
 		return c, true
 	}
 	c.Branches = f.branches(s, first.Event)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
@@ -177,5 +178,18 @@ func TestInevitable(t *testing.T) {
 func TestNoCauses(t *testing.T) {
 	if causes, fails := find(t, "num_nodes = 3"); fails {
 		t.Errorf("%+v", causes)
+	}
+}
+
+func init() {
+	guest.Register(guest.Protocol{Name: "cannot-start", Boot: func(*guest.Start, guest.Host) guest.BlackBox {
+		panic(guest.Failure{Name: "start", Message: "cannot start"})
+	}})
+}
+
+func TestUnprovoked(t *testing.T) {
+	c, fails := find(t, "protocol = 'cannot-start'\nnum_clients = 0")
+	if !fails || !c.IsUnprovoked || c.Branches != nil || c.Missing != "" {
+		t.Errorf("got %+v, want a complete analysis without reruns", c)
 	}
 }

@@ -66,6 +66,9 @@ func (c *Causes) sentence() string {
 	if c.Missing != "" {
 		return "Stopped before there was time to " + c.Missing + "."
 	}
+	if c.IsUnprovoked {
+		return "The failure occurs without any fault."
+	}
 	needed := 0
 	for i := range c.Parts {
 		if !c.Parts[i].Without.Fails() {

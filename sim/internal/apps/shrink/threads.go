@@ -1,6 +1,9 @@
 package shrink
 
 import (
+	"slices"
+
+	"raftkv/sim/internal/world"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -29,6 +32,10 @@ const (
 // shrinkThreaded shrinks the current case and pins its defaults.
 func (h *shrinker) shrinkThreaded() {
 	h.seeds = 1
+	if h.tryWithoutFaults() {
+		h.best.Pinned = slices.Clone(blackBoxTimeouts)
+		return
+	}
 	h.endAtViolation()
 	v := variants{current: h.observe()}
 	v.original = v.current
@@ -51,6 +58,32 @@ func (h *shrinker) shrinkThreaded() {
 		}
 	}
 	h.pinDefaults()
+}
+
+// tryWithoutFaults tries to remove all faults. For black boxes, it then tries to remove the clients
+// and the settings too, and reports whether it has. Such a failure needs no search, which is costly
+// if the servers exit at every start.
+func (h *shrinker) tryWithoutFaults() bool {
+	s := h.best.Scenario.Copy()
+	s.Cluster.Faults = nil
+	if !h.try(s) || !s.Cluster.Server.IsBlackBox() {
+		return false
+	}
+	defer h.updateSmallest()
+	o := outlineOf(&h.best)
+	o.keepDuration = true
+	isProtocol := func(d *scenario.Setting) bool { return d.Path() == "protocol" }
+	if s = o.read(world.Filter(o.settings, isProtocol), &h.best); s == nil {
+		return false
+	}
+	c, old := &s.Cluster, &h.best.Scenario.Cluster
+	c.Clients = 0
+	restoreBlackBox(c, old)
+	c.Network.Latency = old.Network.Latency
+	if !h.isFair(s) { // the default disk is slower
+		c.Server.Disk.Fsync = old.Server.Disk.Fsync
+	}
+	return h.try(s)
 }
 
 // A round ends with [shrinker.tidy] if the case has at most tidyFaults faults. With more faults,

@@ -3,6 +3,7 @@ package shrink
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/raft"
@@ -233,5 +234,25 @@ func TestStallContexts(t *testing.T) {
 		if steps := log.matching(got); got != want || len(steps) != 1 {
 			t.Errorf("event %d: got %+v, which matches %+v; want %+v", event, got, steps, want)
 		}
+	}
+}
+
+func init() {
+	guest.Register(guest.Protocol{
+		Name: "cannot-start", Threads: true,
+		Boot: func(s *guest.Start, host guest.Host) guest.BlackBox {
+			return &loneBox{Host: host, Start: s}
+		},
+	})
+}
+
+func TestFailureWithoutFaultsNeedsNoSearch(t *testing.T) {
+	s, err := scenario.Parse("", []byte(strings.Replace(loneScenario, "lone-box", "cannot-start", 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, ok := Shrink(s, 1, Options{Events: DefaultEvents, Continue: func() bool { return false }})
+	if !ok || len(c.Scenario.Cluster.Faults) != 0 {
+		t.Errorf("after one run, got %+v, want a case without faults", c)
 	}
 }
