@@ -43,7 +43,7 @@ func (o *downtimeOptions) run(sh *shell, operands []string) (int, error) {
 	var s scenario.Resolved
 	if name == "" {
 		s, err = loadEtcdFailover(set)
-	} else if s, err = load(name, set); err == nil {
+	} else if s, err = sh.load(name, set); err == nil {
 		s, err = load(name, append(set, downtime.Crash(s.Scenario)...))
 	}
 	if err == nil {

@@ -32,6 +32,8 @@ type shell struct {
 	isPainted   bool // the status line is not empty
 	quiet       bool // -q is set
 
+	warned []string // the warnings that load has printed
+
 	// sleeper, if not nil, replaces the real-time wait in sleep.
 	sleeper func(d time.Duration, end <-chan struct{})
 

@@ -13,7 +13,6 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -122,7 +121,7 @@ func (o *scenarioOptions) load(sh *shell) (scenario.Resolved, error) {
 	if err != nil {
 		return scenario.Resolved{}, err
 	}
-	return load(o.scenario, set)
+	return sh.load(o.scenario, set)
 }
 
 // cutSeed splits an argument such as default@42 into a scenario name and a seed. If the argument
@@ -252,15 +251,23 @@ func (r *records) close() {
 	}
 }
 
-// load reads the scenario that an argument names, as [scenario.Find] does, and prints its warnings.
+// load reads the scenario that an argument names, as [scenario.Find] does.
 func load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 	in, err := inputNamed(name, set)
 	if err != nil {
 		return scenario.Resolved{}, err
 	}
-	s, err := scenario.Read(in)
+	return scenario.Read(in)
+}
+
+// load is like the function [load], but also prints the warnings that it has not printed before.
+func (sh *shell) load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
+	s, err := load(name, set)
 	for _, w := range toml.WarningsOf(s) {
-		gobuild.Warn(w.String())
+		if sh.stderr != nil && !slices.Contains(sh.warned, w.String()) {
+			sh.warned = append(sh.warned, w.String())
+			sh.tell("sim: warning: %s", w.String())
+		}
 	}
 	return s, err
 }

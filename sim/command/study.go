@@ -327,7 +327,7 @@ func (w *studyRunner) explainInvalidStudy(err error) error {
 func (w *studyRunner) fileAxes(
 	sh *shell, set []scenario.Assignment,
 ) (axes []study.Axis, err error) {
-	s, err := load(w.scenario, set)
+	s, err := sh.load(w.scenario, set)
 	if err != nil && len(set) > 0 {
 		if file, loadErr := load(w.scenario, nil); loadErr == nil && len(file.Study.Axes()) > 0 {
 			s, err = file, nil

@@ -137,7 +137,7 @@ func (w *sweepRunner) plan(sh *shell, operands []string) (p sweep.Plan, err erro
 	if i := slices.Index(operands, allScenarios); i >= 0 {
 		operands = slices.Replace(slices.Clone(operands), i, i+1, sh.passingScenarios(set)...)
 	}
-	if err := addSubjects(&p, operands, set); err != nil || resumed != nil {
+	if err := addSubjects(sh, &p, operands, set); err != nil || resumed != nil {
 		return p, err
 	}
 	// With several scenarios, the first would use the whole budget.
@@ -171,9 +171,9 @@ func (sh *shell) passingScenarios(set []scenario.Assignment) []string {
 }
 
 // addSubjects loads the named scenarios and adds them to the plan.
-func addSubjects(p *sweep.Plan, names []string, set []scenario.Assignment) error {
+func addSubjects(sh *shell, p *sweep.Plan, names []string, set []scenario.Assignment) error {
 	for _, name := range names {
-		s, err := load(name, set)
+		s, err := sh.load(name, set)
 		if err != nil {
 			return err
 		}
