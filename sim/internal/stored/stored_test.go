@@ -86,6 +86,15 @@ var pinned = map[string]string{
 	"FaultSpared":          ": %v spared, for others' disks are damaged",
 	"FaultMissed":          ": nobody to strike",
 	"FaultOthersOff":       " (the others are switched off)",
+	"ForbiddenOutput":      "forbidden_output",
+	"SegmentReset":         "RST",
+	"TimedOut":             "timed out: ",
+	"Recovers":             "recovers from a panic: ",
+	"Misses":               "has yet to reach the assertion ",
+	"Fails":                "fails the assertion ",
+	"Panics":               "ends with a panic: ",
+	"Descriptors":          "has many open descriptors: ",
+	"OddValue":             "returns more than a written value: ",
 	"HealedAll":            "all that was wrong is over",
 	"HealedCore":           "healthy from now on: %v; as it is: %v",
 	"HealedCoreIsolated":   "healthy from now on: %v; cut off, as it is: %v",
@@ -96,7 +105,7 @@ var pinned = map[string]string{
 func TestConstantsArePinned(t *testing.T) {
 	fset := token.NewFileSet()
 	var files []*ast.File
-	for _, name := range []string{"stored.go", "whole.go"} {
+	for _, name := range []string{"stored.go", "whole.go", "note.go"} {
 		file, err := parser.ParseFile(fset, name, nil, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -108,7 +117,7 @@ func TestConstantsArePinned(t *testing.T) {
 	pkg, _ := config.Check("stored", fset, files, nil)
 	count := 0
 	for _, name := range pkg.Scope().Names() {
-		if c, ok := pkg.Scope().Lookup(name).(*types.Const); ok && c.Exported() {
+		if c, ok := pkg.Scope().Lookup(name).(*types.Const); ok && c.Exported() && c.Val().Kind() == constant.String {
 			count++
 			if got := constant.StringVal(c.Val()); got != pinned[name] {
 				t.Errorf("%s = %q, want %q", name, got, pinned[name])

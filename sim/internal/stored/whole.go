@@ -21,6 +21,8 @@ const (
 	FileWrite = "write"
 	// SegmentData is the name of a TCP segment that carries data. Others control a connection.
 	SegmentData = "data"
+	// SegmentReset is the name of a segment that aborts a connection.
+	SegmentReset = "RST"
 	// ProbeKey is the key that the operator writes to see whether the cluster makes progress.
 	ProbeKey = "simprobe"
 )

@@ -26,7 +26,7 @@ type evidence interface {
 	// onStopped is called when a server has stopped by itself.
 	onStopped(id raft.ServerID)
 
-	// awaits reports whether an event of the evidence is still current, and onEvent then handles it.
+	// awaits reports whether an event of the evidence is current, and onEvent then handles it.
 	awaits(e *clientEvent) bool
 	onEvent(e *clientEvent)
 	// onAnswer handles a server's response to a probe.

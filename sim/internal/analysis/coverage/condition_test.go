@@ -223,7 +223,7 @@ func TestOneRecordCanMeetSeveralConditions(t *testing.T) {
 func BenchmarkTriggers(b *testing.B) {
 	var triggers Triggers
 	for i := range 1000 {
-		triggers.Add(i, Condition{OfKind(record.Crashed), raft.ServerID(i%63 + 1), 0, NthMax})
+		triggers.Add(i, Condition{OfKind(record.Crashed), raft.ServerID(i%63 + 1), 0, NthMax, 0})
 	}
 	r := record.Record{Kind: record.Sent, Server: 1, Peer: 2}
 	for range b.N {

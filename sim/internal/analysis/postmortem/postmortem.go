@@ -130,9 +130,7 @@ func (l *Log) Observe(r *record.Record) {
 			last[1] = last[0]
 		}
 		last[0] = segment{r.Key, r.At}
-		if l.healed.Kind != 0 && r.Key == stored.SegmentData {
-			m.sentSinceHealing = m.sentSinceHealing.With(r.Peer)
-		}
+		l.observeExchange(r)
 	case record.Written:
 		m.lastCall = *r
 	case record.Invoked, record.Submitted, record.Answered, record.Returned:

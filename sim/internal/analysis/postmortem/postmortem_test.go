@@ -278,7 +278,7 @@ func TestOnlyNeighboringLinesMerge(t *testing.T) {
 func TestShortReadsPrecedeFailures(t *testing.T) {
 	r := newRun()
 	shortRead := func(id raft.ServerID) {
-		r.step(record.Record{Kind: record.Printed, Server: id, Success: true, Text: stored.ShortRead.With("1 of 9 bytes")})
+		r.step(record.Record{Kind: record.Printed, Server: id, Success: true, Text: stored.ShortRead.With("1 of 9")})
 	}
 	shortRead(1)
 	r.step(record.Record{Kind: record.FaultBegan, Verb: record.Heal, Success: true, Text: "heal"})
@@ -385,6 +385,22 @@ func TestCrashDuringExits(t *testing.T) {
 		exit(reason)
 		if got := r.log.machines[1].firstExit.ended == first; got != keepsFirst {
 			t.Errorf("after %q, the series begins with the first exit = %v", reason, got)
+		}
+	}
+}
+
+func TestSymptomsIgnoreQuotedWords(t *testing.T) {
+	for _, c := range []struct {
+		a, b    string
+		isAlike bool
+	}{
+		{`lost the key "ab"`, `lost the key "xy"`, true},
+		{`msg="lost a key" key='ab'`, `msg="lost a key" key='xy'`, true},
+		{`msg="lost a key"`, `msg="wrong order"`, false},
+		{`{"msg":"corrupt"}`, `{"msg":"timeout"}`, false},
+	} {
+		if a, b := symptomForm(c.a), symptomForm(c.b); (a == b) != c.isAlike {
+			t.Errorf("%s and %s have the forms %s and %s", c.a, c.b, a, b)
 		}
 	}
 }

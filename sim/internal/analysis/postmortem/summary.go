@@ -23,7 +23,9 @@ type incidents struct {
 	signaledAt   vtime.Time
 	kills        int // the number of processes that have outlived their shutdown
 
-	sentSinceHealing raft.ServerSet // the machines to which it has sent data
+	// isAsked and hasResponded report that, since healing, the workload has sent the server data,
+	// and the reverse.
+	isAsked, hasResponded bool
 }
 
 // A tally counts the incidents of one kind, and describes the last of them.
@@ -76,6 +78,19 @@ func (m *machine) countExit(r *record.Record) {
 	m.ownExits = m.ownExits.with(how)
 }
 
+// observeExchange processes a segment that may pass between the workload and a healed server.
+func (l *Log) observeExchange(r *record.Record) {
+	switch {
+	case l.healed.Kind == 0:
+	case r.Server == l.workload && r.Key == stored.SegmentData:
+		l.machines[r.Peer].isAsked = true
+	case r.Peer == l.workload && r.Key == stored.SegmentData:
+		l.machines[r.Server].hasResponded = true
+	case r.Peer == l.workload && r.Key == stored.SegmentReset: // the data was for an old process
+		l.machines[r.Server].isAsked = false
+	}
+}
+
 // A RequestCount counts the clients' requests of one kind.
 type RequestCount struct {
 	Kind            string
@@ -93,7 +108,8 @@ func (l *Log) Requests() (counts []RequestCount) {
 			if r.Client == 0 || r.Action != action {
 				continue
 			}
-			if c.Sent++; r.Outcome.Answered() {
+			c.Sent++
+			if r.Outcome.Answered() {
 				c.Succeeded++
 			}
 		}
@@ -176,14 +192,13 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 // addIfSkipped adds a caveat if the final checks have not covered a server.
 func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 	m, last := &l.machines[id], l.lastFinalRead(id)
-	isAsked := l.machines[l.workload].sentSinceHealing.Has(id)
 	switch {
 	case !l.healed.Servers.Has(id):
 		all.add("not healed", "%v was left out, to test the majority without it", id)
 	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:
 		all.add("not read", "%v, whose disk is damaged, does not stay up", id)
 	case l.description.OnlyWorkload:
-		if isAsked && !m.sentSinceHealing.Has(l.workload) {
+		if m.isAsked && !m.hasResponded {
 			all.add("not read", "%v has not responded to the workload since healing", id)
 		}
 	case last != nil && l.isCurrent(last):

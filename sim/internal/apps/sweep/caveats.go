@@ -41,7 +41,7 @@ func (p *scenarioReport) caveatEntries() text.Entries {
 			"this server", text.Count(idle.runs, "passing run"), idle.first))
 	}
 	if names := p.uninjected(); len(names) > 0 {
-		line := text.JoinAnd(names) + ", which the description asks for, in any run"
+		line := text.JoinAnd(names) + ", although enabled in the description"
 		if s := p.subject.Scenario; s.ForSeed(0).Cluster.Servers < 3 {
 			line += "; rot and lose_write need three servers"
 		}

@@ -120,7 +120,7 @@ func TestReportOfStaleRead(t *testing.T) {
 		t.Errorf("the output of n3 at the violation is %q", got)
 	}
 	const allOutput = `document.querySelector("#output").textContent`
-	if got := chromium.Eval[string](tab, allOutput); strings.Contains(got, stored.ShortRead) {
+	if got := chromium.Eval[string](tab, allOutput); strings.Contains(got, string(stored.ShortRead)) {
 		t.Errorf("the output includes short reads: %q", got)
 	}
 	if got := chromium.Eval[string](tab, "page.goToEvent(1), "+output); got != "" {

@@ -41,8 +41,8 @@ func TestDiskFaults(t *testing.T) {
 	for _, c := range []struct{ careful, careless, scenario, shown string }{
 		{"-guard", "", three(corrupt("rot")), "a bit has flipped"},
 		{"-guard", "", three(corrupt("lose_write")), "is truncated"},
-		{"", "-bug retry-sync", three(`{do = "io_error", when = "answered n1 #5", node = "n1", for = "200ms"}`, restart),
-			"fails with EIO"},
+		{"", "-bug retry-sync",
+			three(`{do = "io_error", when = "answered n1 #5", node = "n1", for = "200ms"}`, restart), "fails with EIO"},
 		{"", "-bug ignore-write-error", three(`{do = "disk_full", at = "1s", node = "n1", for = "2s"}`, restart),
 			"fails with ENOSPC"},
 		{"", "-bug retry-sync", strings.Replace(three(restart), "reorder = 1.0", "io_error = 0.2", 1),

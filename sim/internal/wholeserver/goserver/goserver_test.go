@@ -11,7 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
@@ -294,20 +293,22 @@ func TestSweepWithoutResponses(t *testing.T) {
 	}
 }
 
+// TestSpareStartup checks that two keys postpone the aimed faults, and do not remove them.
 func TestSpareStartup(t *testing.T) {
-	s := load(t, describe(t, "", "spare_startup = true"), "generate = true")
-	aimed := 0
-	for seed := range uint64(50) {
-		for _, f := range s.ForSeed(seed).Cluster.Faults {
-			if f.When.What == coverage.RequestOK {
-				aimed++
-			} else if f.At < vtime.Time(1500*vtime.Millisecond) {
-				t.Errorf("seed %d has the early fault %v", seed, &f)
+	for _, key := range []string{"spare_startup", "join_once"} {
+		s := load(t, describe(t, "", key+" = true"), "generate = true")
+		aimed := map[string]int{}
+		for seed := range uint64(50) {
+			for _, f := range s.ForSeed(seed).Cluster.Faults {
+				aimed[f.When.What.String()]++
+				if max(f.At, f.When.Since) < vtime.Time(1500*vtime.Millisecond) {
+					t.Errorf("%s: seed %d has the early fault %v", key, seed, &f)
+				}
 			}
 		}
-	}
-	if aimed == 0 {
-		t.Error("no fault is aimed at a response")
+		if aimed["written"] == 0 || aimed["answered"] == 0 {
+			t.Errorf("%s: the triggers are %v, want file calls and responses", key, aimed)
+		}
 	}
 }
 

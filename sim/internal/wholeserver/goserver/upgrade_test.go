@@ -86,15 +86,15 @@ func TestStressUpgradesOneByOne(t *testing.T) {
 	s, counts := load(t, describe(t, "", sameVersion(t)), "generate = true"), map[int]int{}
 	for seed := range uint64(60) {
 		run, count := &s.ForSeed(seed).Cluster, 0
-		var busyUntil int64
+		last := ""
 		for _, f := range run.Faults {
 			if f.Do != faultverb.Upgrade {
 				continue
 			}
-			if int64(f.At) <= busyUntil || f.At.Sub(0) >= run.Duration {
+			if f.After != last || f.At.Sub(0) >= run.Duration {
 				t.Errorf("seed %d: %v at %v overlaps the last upgrade or the healing", seed, &f, f.At)
 			}
-			busyUntil, count = int64(f.At.Add(f.For)), count+1
+			last, count = f.Name, count+1
 		}
 		counts[count]++
 	}

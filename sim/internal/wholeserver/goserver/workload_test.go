@@ -221,14 +221,13 @@ func TestFaultsOfTheWorkload(t *testing.T) {
 	}
 }
 
-// TestDiskOfTheWorkloadNeverFails checks a rate of errors that applies to all disks. The errors spare
-// the only server too, because it is a majority.
+// TestDiskOfTheWorkloadNeverFails checks a rate of errors that applies to all disks.
 func TestDiskOfTheWorkloadNeverFails(t *testing.T) {
 	t.Parallel()
 	description := describeAlone(t, "", "-journal history")
 	edit(t, description, "no_failover = true", allDiskFaults)
 	r, damaged := damagedBy(load(t, description, "num_nodes = 1\nduration = '1s'\nstorage = {io_error = 1.0}"), 1)
-	if r.Status != lab.Pass || damaged != 0 {
+	if r.Status != lab.Pass || damaged != raft.SetOf(1) {
 		t.Errorf("status %v, violation %v, damaged %v", r.Status, r.Violation, damaged)
 	}
 }

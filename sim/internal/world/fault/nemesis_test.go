@@ -517,3 +517,18 @@ func TestANemesisIsSpent(t *testing.T) {
 		}
 	}
 }
+
+func TestNewLeadersPostponeChurnOnlyForAWhile(t *testing.T) {
+	second := random.Constantly(int64(vtime.Second))
+	plan := fault.Plan{Every: second, Lasts: second, Kinds: fault.Weights{fault.Churn: 1}}
+	for seed := range uint64(20) {
+		var n fault.Nemesis
+		n.Reset(&plan, seed)
+		for now := vtime.Time(0); now < n.Next(); now = now.Add(10 * vtime.Millisecond) {
+			n.OnNewLeader(now)
+			if now.Sub(0) > 3*vtime.Second {
+				t.Fatalf("seed %d: no fault by %v", seed, now)
+			}
+		}
+	}
+}

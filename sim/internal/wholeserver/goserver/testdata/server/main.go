@@ -28,6 +28,7 @@ var (
 	local    = flag.Bool("local", false, "serve reads on a backup")
 	seeOther = flag.Bool("see-other", false, "acknowledge a write with status 303")
 	compute  = flag.Int("compute", 0, "the number of megabytes to checksum at startup")
+	drain    = flag.Duration("drain", 0, "the time that a shutdown takes")
 	bug      = flag.String("bug", "", "the name of a bug to plant")
 )
 
@@ -46,6 +47,7 @@ func main() {
 	for block := make([]byte, 1<<20); *compute > 0; *compute-- {
 		crc32.ChecksumIEEE(block)
 	}
+	exitIfRestarted()
 	checkIdentity()
 	checkPID()
 	if *follow == "" {
@@ -70,6 +72,7 @@ func main() {
 		state.Unlock()
 	}
 	log.Print("stopping after ", <-signals)
+	time.Sleep(*drain)
 }
 
 func must(err error) {
@@ -195,6 +198,9 @@ func apply(record string) {
 
 func serve(w http.ResponseWriter, r *http.Request, primary string) {
 	key := r.PathValue("key")
+	if misbehave(w, r) {
+		return
+	}
 	readsLocally := r.Method == "GET" && (*local || *bug == "stale-read" || *bug == "stuck-backup")
 	if *follow != "" && !readsLocally {
 		http.Redirect(w, r, "http://"+primary+"/"+key, http.StatusFound)

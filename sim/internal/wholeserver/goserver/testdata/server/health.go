@@ -1,0 +1,52 @@
+package main
+
+import (
+	"log"
+	"net/http"
+	"os"
+	"syscall"
+	"time"
+)
+
+// This file has the bugs that return no wrong value.
+
+// exitIfRestarted plants the bugs that end a process.
+func exitIfRestarted() {
+	fatal := func() { log.Fatal("the index is inconsistent") }
+	switch _, err := os.Stat("data"); {
+	case *bug == "crash-loop" && err == nil, *bug == "exit-once" && err != nil && *id == 2:
+		time.AfterFunc(1500*time.Millisecond, fatal)
+	case *bug == "slow-crash-loop":
+		time.AfterFunc(40*time.Second, fatal)
+	case *bug == "panic-at-restart" && err == nil:
+		panic("cannot start")
+	}
+}
+
+var requests int
+
+// misbehave plants the bugs of a request, and reports whether it has handled the request.
+func misbehave(w http.ResponseWriter, r *http.Request) bool {
+	requests++
+	isLateBackup := *id == 2 && requests > 1
+	switch {
+	case *bug == "deadlock" && isLateBackup, *bug == "write-deadlock" && isLateBackup && r.Method == "PUT":
+		select {}
+	case *bug == "reject" && *id == 2, *bug == "no-delete" && r.Method == "DELETE":
+		http.Error(w, "unavailable", http.StatusServiceUnavailable)
+		return true
+	case *bug == "recover" && requests == 3:
+		defer func() { recover() }()
+		var counts map[string]int
+		counts["requests"]++
+	case *bug == "handler-panic" && requests == 3:
+		panic("unknown state")
+	case *bug == "leak":
+		for range 5 {
+			syscall.Open("data/id", syscall.O_RDONLY, 0)
+		}
+	case *bug == "garbage" && *id == 1 && r.Method == "GET" && state.values[r.PathValue("key")] != "":
+		w.Write([]byte{0})
+	}
+	return false
+}
