@@ -20,20 +20,20 @@ var pattern = regexp.MustCompile(ConditionPattern)
 func TestConditionsAreRead(t *testing.T) {
 	of := func(k record.Kind) Mark { return OfKind(k) }
 	for text, want := range map[string]Condition{
-		"leader_elected":          {LeaderElected, 0, 0, 1},
-		"leader_elected#2":        {LeaderElected, 0, 0, 2},
-		"leader_elected #2":       {LeaderElected, 0, 0, 2},
-		"committed#10":            {of(record.Committed), 0, 0, 10},
-		"persisted n3 #7":         {of(record.Persisted), 3, 0, 7},
-		"persisted n3#7":          {of(record.Persisted), 3, 0, 7},
-		"  persisted   n63  #7":   {of(record.Persisted), 63, 0, 7},
-		"returned c2":             {of(record.Returned), 0, 2, 1},
-		"returned c4294967295 #1": {of(record.Returned), 0, 1<<32 - 1, 1},
-		"returned n1":             {of(record.Returned), 1, 0, 1},
-		"request_unknown c1":      {RequestUnknown, 0, 1, 1},
-		"crash_leader n2":         {OfFaultOn(record.Crash, raft.Leader), 2, 0, 1},
-		"finished":                {of(record.Finished), 0, 0, 1},
-		"split_vote #1000000000":  {SplitVote, 0, 0, NthMax},
+		"leader_elected":          {LeaderElected, 0, 0, 1, 0},
+		"leader_elected#2":        {LeaderElected, 0, 0, 2, 0},
+		"leader_elected #2":       {LeaderElected, 0, 0, 2, 0},
+		"committed#10":            {of(record.Committed), 0, 0, 10, 0},
+		"persisted n3 #7":         {of(record.Persisted), 3, 0, 7, 0},
+		"persisted n3#7":          {of(record.Persisted), 3, 0, 7, 0},
+		"  persisted   n63  #7":   {of(record.Persisted), 63, 0, 7, 0},
+		"returned c2":             {of(record.Returned), 0, 2, 1, 0},
+		"returned c4294967295 #1": {of(record.Returned), 0, 1<<32 - 1, 1, 0},
+		"returned n1":             {of(record.Returned), 1, 0, 1, 0},
+		"request_unknown c1":      {RequestUnknown, 0, 1, 1, 0},
+		"crash_leader n2":         {OfFaultOn(record.Crash, raft.Leader), 2, 0, 1, 0},
+		"finished":                {of(record.Finished), 0, 0, 1, 0},
+		"split_vote #1000000000":  {SplitVote, 0, 0, NthMax, 0},
 	} {
 		got, err := ParseCondition(text)
 		if err != nil || got != want {
