@@ -34,7 +34,7 @@ var Fingerprinted = []string{
 	"batch/campaign",
 	"batch/caveat",
 	"batch/timelimit",
-	"capability",
+	"claims",
 	"checkname",
 	"encoding/junit",
 	"encoding/latencyfile",

@@ -1,11 +1,13 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/analysis/postmortem"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
@@ -46,36 +48,34 @@ func (r *Result) Explain(s *scenario.Scenario) {
 			panic(value)
 		}
 	}()
-	s = s.ForSeed(r.Seed)
-	switch g := GuestOf(s); {
-	case r.postmortem != nil:
-		lossless := r.repeatWithoutLosses(s)
-		r.explanation = &explanation{
-			entries:      r.postmortem.Entries(r.Violation, lossless),
-			lastProgress: r.postmortem.LastAcknowledgment(),
-		}
-		r.Hints = violationHints(s, r, lossless)
-	case !g.IsMITLab():
-		r.explanation = r.explainByRepeating(s, g.IsBlackBox())
-	}
+	cmp.Or[explainer](r.explainer, repeater{}).explain(s.ForSeed(r.Seed), r)
 }
 
-// repeatWithoutLosses tests whether the violation of r depends on the changes that power losses
-// have discarded before it.
-func (r *Result) repeatWithoutLosses(s *scenario.Scenario) postmortem.Lossless {
-	if !r.postmortem.HasLosses(r.Violation.Event) {
-		return postmortem.FailsAlike
+// An explainer describes a run from what its servers show; see [newExplainer].
+type explainer interface {
+	begin(c *check.Checker, s *scenario.Scenario)
+	observe(records []record.Record)
+	summarize(r *Result)
+	hints(l *Lab, s *scenario.Scenario, r *Result) []Hint
+	explain(s *scenario.Scenario, r *Result)
+
+	// These methods describe a guest, and need no run.
+	uncheckedReason(p *guest.Protocol, c check.Check) string
+	notApplicable(g *Guest) []string
+	kindOf(g *Guest) string
+}
+
+// A repeater explains a failure by repeating its run, and so keeps nothing of other runs.
+type repeater struct{}
+
+func (repeater) begin(*check.Checker, *scenario.Scenario) {}
+func (repeater) observe([]record.Record)                  {}
+func (repeater) summarize(*Result)                        {}
+
+func (repeater) explain(s *scenario.Scenario, r *Result) {
+	if g := GuestOf(s); !g.IsMITLab() {
+		r.explanation = r.explainByRepeating(s, g.IsBlackBox())
 	}
-	lossless := *s
-	lossless.Cluster.Server.Disk.LoseUnsynced = false
-	switch other := new(Lab).Run(&lossless, r.Seed, nil); {
-	case other.Violation == nil && !other.undecided():
-		return postmortem.Passes
-	case other.Violation != nil && other.Violation.Check == r.Violation.Check &&
-		other.Symptom == r.Symptom:
-		return postmortem.FailsAlike
-	}
-	return postmortem.FailsOtherwise
 }
 
 // explainByRepeating repeats r to collect its messages and the servers' last steps.

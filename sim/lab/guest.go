@@ -8,8 +8,6 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/capability"
-	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/scenario"
@@ -39,25 +37,18 @@ func guestOf(s *scenario.Scenario) *Guest {
 	}
 	g := &Guest{Protocol: p.Name, SHA256: p.Sum, Without: s.Without(), Unchecked: []string{}}
 	g.Level = string(vocabulary.LevelOf(p.Name))
+	e := newExplainer(p.Name)
 	for _, c := range check.Checks() {
-		if reason := uncheckedReason(&p, c); reason != "" {
+		if reason := e.uncheckedReason(&p, c); reason != "" {
 			g.Unchecked = append(g.Unchecked, c.String()+": "+reason)
 		}
 	}
 	return g
 }
 
-const onlyWorkload = "the description has a workload, but no put and get"
-
 // uncheckedReason returns the reason why check c does not apply to the guest, or "" if it applies.
-func uncheckedReason(p *guest.Protocol, c check.Check) string {
-	switch own := capability.Of(p); {
-	case own.OwnStore && check.Needs(c) > check.Responses:
-		return "a whole server shows only its responses"
-	case own.OnlyWorkload && (c == check.Linearizability || c == check.Acknowledged):
-		return onlyWorkload
-	case own.StaleReads && c == check.Linearizability:
-		return "the description sets stale_reads"
+func (repeater) uncheckedReason(p *guest.Protocol, c check.Check) string {
+	switch {
 	case p.Boot != nil && c.NeedsLog():
 		return "a black box does not show its log, votes, or messages"
 	case p.Boot != nil && check.Needs(c) == check.Roles && !p.Roles:
@@ -89,21 +80,11 @@ func (g *Guest) hiddenTrigger(m coverage.Mark) string {
 // IsBlackBox reports whether the guest hides its log, votes, and messages. g may be nil.
 func (g *Guest) IsBlackBox() bool { return g != nil && stored.Level(g.Level).IsBlackBox() }
 
-// IsWholeServer reports whether the guest was loaded from a description file. g may be nil.
-//
-// Deprecated: IsWholeServer is internal to the simulator.
-func (g *Guest) IsWholeServer() bool {
-	return g.IsBlackBox() && guest.IsDescription(g.Protocol)
-}
-
-// showsOnlyResponses reports whether the guest hides what it applies. g may be nil.
-func (g *Guest) showsOnlyResponses() bool { return g.cannotApply(checkname.StateMachineSafety) }
-
 // IsMITLab reports whether the guest is a solution of the MIT lab. g may be nil.
 //
 // Deprecated: IsMITLab is internal to the simulator.
 func (g *Guest) IsMITLab() bool {
-	if !g.IsBlackBox() || g.showsOnlyResponses() {
+	if !g.IsBlackBox() {
 		return false
 	}
 	p, _ := guest.Named(g.Protocol)
@@ -121,15 +102,10 @@ func (g *Guest) NotApplicable() (lines []string) {
 	if g == nil || g.IsMITLab() {
 		return nil
 	}
-	if g.showsOnlyResponses() { // the names of Raft's invariants would not help its author
-		lines = []string{"Raft's invariants, because a whole server shows only its responses"}
-		if g.cannotApply(checkname.Acknowledged) {
-			lines = append(lines, "acknowledged and linearizability, because "+onlyWorkload)
-		} else if g.cannotApply(checkname.Linearizability) {
-			lines = append(lines, "linearizability, because the description sets stale_reads")
-		}
-		return lines
-	}
+	return newExplainer(g.Protocol).notApplicable(g)
+}
+
+func (repeater) notApplicable(g *Guest) (lines []string) {
 	var reasons []string
 	for _, unchecked := range g.Unchecked {
 		name, reason, _ := strings.Cut(unchecked, ": ")
@@ -163,13 +139,8 @@ func (g *Guest) String() string {
 	if g.SHA256 != "" {
 		summary += fmt.Sprintf(" (SHA-256 %.12s)", g.SHA256)
 	}
-	switch {
-	case g.IsWholeServer():
-		return summary + ", a whole server"
-	case !g.HasRoles():
-		return summary + ", a black box that reports no roles"
-	case g.IsBlackBox():
-		return summary + ", a black box"
+	if g.IsBlackBox() {
+		return summary + ", " + newExplainer(g.Protocol).kindOf(g)
 	}
 	if len(g.Without) > 0 {
 		summary += "; unsupported: " + strings.Join(g.Without, " ")
@@ -178,6 +149,13 @@ func (g *Guest) String() string {
 		summary += fmt.Sprintf("; not checked: %s", strings.Join(g.Unchecked, "; "))
 	}
 	return summary
+}
+
+func (repeater) kindOf(g *Guest) string {
+	if !g.HasRoles() {
+		return "a black box that reports no roles"
+	}
+	return "a black box"
 }
 
 // Stuck returns the result for a run that hung for the given reason.

@@ -8,9 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -53,10 +51,7 @@ func (h *Hint) text() (message, lines string) {
 }
 
 // hints returns the hints for a run. A run with a violation gets only hints that may explain it.
-func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
-	if r.Guest.showsOnlyResponses() {
-		return wholeServerHints(s, r)
-	}
+func (repeater) hints(l *Lab, s *scenario.Scenario, r *Result) (hints []Hint) {
 	if h := l.neverAcceptedHint(r); h != nil {
 		return []Hint{*h}
 	}
@@ -87,31 +82,6 @@ func (l *Lab) hints(s *scenario.Scenario, r *Result) (hints []Hint) {
 		hints[i].fit(s)
 	}
 	return hints
-}
-
-// violationHints returns the hints on the violation of whole servers.
-func violationHints(s *scenario.Scenario, r *Result, lossless postmortem.Lossless) (hints []Hint) {
-	own := capability.Named(s.Cluster.Server.Protocol)
-	for _, hint := range r.postmortem.Hints(r.Violation, &own.Description, lossless) {
-		hints = append(hints, Hint{Says: hint})
-	}
-	return hints
-}
-
-// wholeServerHints returns the hints on the violation of whole servers, or warns of a run that has
-// passed without a successful request.
-func wholeServerHints(s *scenario.Scenario, r *Result) (hints []Hint) {
-	switch {
-	case r.postmortem != nil:
-		return violationHints(s, r, postmortem.FailsAlike) // until [Result.Explain] tests that
-	case s.Cluster.Requests() == 0 || r.Marks[coverage.RequestOK] > 0:
-		return nil
-	case r.Marks[coverage.OfKind(record.Invoked)] > 0:
-		return []Hint{{Says: "No request of a client succeeded, so this run tests little."}}
-	}
-	return []Hint{{Says: "The clients never started, because the cluster acknowledged its first " +
-		"write only after the faults had healed. If that happens without faults, raise " +
-		"election_timeout in the description, or the scenario's duration."}}
 }
 
 // neverAcceptedHint returns a hint if a run stalled, a typed module left requests without a

@@ -14,9 +14,7 @@ import (
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/metrics"
-	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
@@ -57,10 +55,10 @@ type Lab struct {
 	retired     []string        // permanently failed servers, each with the reason
 	faults      []record.Record // records that start or end faults
 	printed     []record.Record // the Printed records of the last event that had any
-	postmortem  *postmortem.Log // nil unless the servers show only their responses
-	last        record.Record   // the most recent record
-	sink        record.Sink     // the caller's sink, or nil
-	manualAfter uint64          // event after which manual steps begin, or 0
+	explainer   explainer
+	last        record.Record // the most recent record
+	sink        record.Sink   // the caller's sink, or nil
+	manualAfter uint64        // event after which manual steps begin, or 0
 }
 
 // Unread selects parts of a [Result] to skip. Skipping them does not change any verdict.
@@ -118,14 +116,8 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.meter.Reset()
 	l.meter.Patience, l.meter.Since = s.Cluster.Patience(), l.Unread.Until
 	l.meter.NoRoles = !vocabulary.LevelOf(s.Cluster.Server.Protocol).HasRoles()
-	l.sink, l.costs, l.postmortem = sink, nil, nil
-	own := capability.Named(s.Cluster.Server.Protocol)
-	if own.OwnStore {
-		l.postmortem = postmortem.NewLog(&own.Description)
-	}
-	if own.NoFailover {
-		l.checker.AllowFixedRoles()
-	}
+	l.sink, l.costs, l.explainer = sink, nil, newExplainer(s.Cluster.Server.Protocol)
+	l.explainer.begin(&l.checker, s)
 	if len(s.Expect.MaxCost) > 0 {
 		l.costs = new(cost.Meter)
 		l.costs.Reset()
@@ -221,11 +213,7 @@ func (l *Lab) observe(records []record.Record) {
 			l.analyze(records[i : i+1])
 		}
 	}
-	if l.postmortem != nil {
-		for i := range records {
-			l.postmortem.Observe(&records[i])
-		}
-	}
+	l.explainer.observe(records)
 	if !l.Unread.Hash {
 		l.hash = trace.Extend(l.hash, records)
 	}
@@ -337,8 +325,9 @@ func checksOff(s *scenario.Scenario) check.Set {
 		off = off.With(c)
 	}
 	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
+	e := newExplainer(p.Name)
 	for _, c := range check.Checks() {
-		if isGuest && uncheckedReason(&p, c) != "" {
+		if isGuest && e.uncheckedReason(&p, c) != "" {
 			off = off.With(c)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/metrics"
-	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/vocabulary"
@@ -107,9 +106,11 @@ type Result struct {
 
 	stoppage metrics.Stoppage // why the cluster could not make progress, if it ever stopped
 
-	workload    string          // how a workload program has passed, or ""
-	postmortem  *postmortem.Log // nil unless whole servers have violated a check
-	explanation *explanation    // nil until [Result.Explain] succeeds
+	workload     string       // how a workload program has passed, or ""
+	ending       string       // if set, it replaces the text of Ending
+	consequences check.Set    // further checks whose later violations a verdict lists
+	explainer    explainer    // nil unless it has kept what explains the violation
+	explanation  *explanation // nil until [Result.Explain] succeeds
 }
 
 // Verdict is the result of one check.
@@ -222,9 +223,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Unapplied = l.unapplied(s, &r)
 	r.Survivors, r.LostWrites = l.checker.Survivors()
 	r.Printed = l.finalPrintouts(ending)
-	if l.postmortem != nil {
-		r.summarize(l.postmortem)
-	}
+	l.explainer.summarize(&r)
 	if r.Violation != nil {
 		l.addCircumstances(&r)
 	}
@@ -240,7 +239,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	}
 	r.Status = status(&s.Expect, &r)
 	if !l.Unread.Marks {
-		r.Hints = l.hints(s, &r)
+		r.Hints = l.explainer.hints(l, s, &r)
 	}
 	return r
 }
@@ -251,9 +250,6 @@ func (l *Lab) addCircumstances(r *Result) {
 	// appears when the thread resumes, or one message or sync later.
 	const later = 10 * vtime.Millisecond
 	r.Faults, _ = l.faultsAt(r.Violation.Event, r.Violation.At.Add(-later))
-	if r.postmortem = l.postmortem; r.postmortem != nil {
-		r.Symptom = r.postmortem.Symptom(r.Violation)
-	}
 }
 
 func (l *Lab) firstFault() (event uint64) {

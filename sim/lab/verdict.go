@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -93,10 +94,7 @@ func (r *Result) writeSummary(b *verdictWriter) {
 		b.entry("tolerance", "%s", msg)
 	}
 	b.entries("groups", r.Groups.summary())
-	ending := vocabulary.Ending(r.Ending)
-	if r.postmortem != nil && r.postmortem.HasWorkloadFailed() {
-		ending = vocabulary.WorkloadFailed
-	}
+	ending := cmp.Or(r.ending, vocabulary.Ending(r.Ending))
 	b.entry("simulated", "%s, %s, %s; %s", formatDuration(r.Simulated),
 		text.Count(r.Events, "event"), text.Count(r.Messages, "message"), ending)
 	if r.Struck.Has {
@@ -134,8 +132,9 @@ func (r *Result) reportedViolations() (reported []check.Violation) {
 		reported = append(reported, *r.Violation)
 	}
 	for _, v := range r.Violations {
-		seen := v.Check == check.Linearizability || v.Check == check.Acknowledged
-		if (seen || r.postmortem != nil) && v != reported[0] && !repeatsAnomaly(&v, &reported[0]) {
+		seen := v.Check == check.Linearizability || v.Check == check.Acknowledged ||
+			r.consequences.Has(v.Check)
+		if seen && v != reported[0] && !repeatsAnomaly(&v, &reported[0]) {
 			reported = append(reported, v)
 		}
 	}

@@ -1,54 +1,138 @@
 package lab
 
 import (
-	"fmt"
-
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/postmortem"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 )
 
-// A RequestCount counts the clients' requests of one kind.
-type RequestCount struct {
-	Kind string `json:"kind"` // "put", "get", or "delete"
-	Sent int    `json:"sent"` // number of requests that the clients have begun
-	// number of those that were acknowledged, or returned a value or "key missing"
-	Succeeded int `json:"succeeded"`
-}
-
-// String returns a text such as "7 of 9 puts".
-func (c RequestCount) String() string {
-	if c.Sent == 0 {
-		return "no " + c.Kind + " sent"
+// newExplainer returns an explainer for one run of the named protocol.
+func newExplainer(protocol string) explainer {
+	if c := claims.Named(protocol); c != nil {
+		return &wholeExplainer{claims: c}
 	}
-	return fmt.Sprintf("%d of %s", c.Succeeded, text.Count(c.Sent, c.Kind))
+	return repeater{}
 }
 
-// A Caveat is an incident that violates no check, such as the exit of a server, or a part of the
-// checks that a run has skipped.
-type Caveat struct {
-	// "descriptors", "exits", "killed", "missing call", "not healed", "not read", "odd values",
-	// "recovered", or "waived"; later releases may add kinds
-	Kind string `json:"kind"`
-	Text string `json:"text"` // a description, whose wording may change
+// IsWholeServer reports whether the guest was loaded from a description file. g may be nil.
+//
+// Deprecated: IsWholeServer is internal to the simulator.
+func (g *Guest) IsWholeServer() bool {
+	return g.IsBlackBox() && guest.IsDescription(g.Protocol)
 }
 
-// summarize adds what every run of whole servers reports.
-func (r *Result) summarize(log *postmortem.Log) {
-	r.workload = log.WorkloadSummary()
-	r.Reached, r.Unreached = log.Assertions()
-	for _, c := range log.Requests() {
+// A wholeExplainer is the explainer of whole servers. Repeating their runs is slow, so it keeps a
+// log of every run.
+type wholeExplainer struct {
+	claims *claims.Server
+	log    *postmortem.Log
+}
+
+func (e *wholeExplainer) begin(c *check.Checker, s *scenario.Scenario) {
+	c.ExpectWholeServers(e.claims, s.Cluster.Servers)
+	e.log = postmortem.NewLog(e.claims, s.Cluster.Servers)
+}
+
+func (e *wholeExplainer) observe(records []record.Record) {
+	for i := range records {
+		e.log.Observe(&records[i])
+	}
+}
+
+func (e *wholeExplainer) summarize(r *Result) {
+	r.workload = e.log.WorkloadSummary()
+	r.Reached, r.Unreached = e.log.Assertions()
+	for _, c := range e.log.Requests() {
 		r.Requests = append(r.Requests, RequestCount(c))
 	}
-	for _, c := range log.Caveats(r.Ending) {
+	for _, c := range e.log.Caveats(r.Ending) {
 		r.Caveats = append(r.Caveats, Caveat(c))
+	}
+	if r.Violation == nil {
+		return
+	}
+	r.explainer, r.Symptom, r.consequences = e, e.log.Symptom(r.Violation), ^check.Set(0)
+	if e.log.HasWorkloadFailed() {
+		r.ending = vocabulary.WorkloadFailed
 	}
 }
 
-func (r *Result) writeCaveats(b *verdictWriter) {
-	for i, c := range r.Caveats {
-		if i > 0 && c.Kind == r.Caveats[i-1].Kind {
-			c.Kind = ""
-		}
-		b.entry(c.Kind, "%s", c.Text)
+// hints returns the hints on a violation, or warns of a pass without a successful request.
+func (e *wholeExplainer) hints(_ *Lab, s *scenario.Scenario, r *Result) []Hint {
+	switch {
+	case r.Violation != nil:
+		return e.violationHints(r, postmortem.FailsAlike) // until explain tests that
+	case s.Cluster.Requests() == 0 || r.Marks[coverage.RequestOK] > 0:
+		return nil
+	case r.Marks[coverage.OfKind(record.Invoked)] > 0:
+		return []Hint{{Says: "No request of a client succeeded, so this run tests little."}}
 	}
+	return []Hint{{Says: "The clients never started, because the cluster acknowledged its first " +
+		"write only after the faults had healed. If that happens without faults, raise " +
+		"election_timeout in the description, or the scenario's duration."}}
 }
+
+func (e *wholeExplainer) violationHints(r *Result, lossless postmortem.Lossless) (hints []Hint) {
+	for _, hint := range e.log.Hints(r.Violation, lossless) {
+		hints = append(hints, Hint{Says: hint})
+	}
+	return hints
+}
+
+func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
+	lossless := e.repeatWithoutLosses(s, r)
+	r.explanation = &explanation{
+		entries: e.log.Entries(r.Violation, lossless), lastProgress: e.log.LastAcknowledgment(),
+	}
+	r.Hints = e.violationHints(r, lossless)
+}
+
+// repeatWithoutLosses tests whether the violation of r depends on the changes that power losses
+// have discarded before it.
+func (e *wholeExplainer) repeatWithoutLosses(s *scenario.Scenario, r *Result) postmortem.Lossless {
+	if !e.log.HasLosses(r.Violation.Event) {
+		return postmortem.FailsAlike
+	}
+	lossless := *s
+	lossless.Cluster.Server.Disk.LoseUnsynced = false
+	switch other := new(Lab).Run(&lossless, r.Seed, nil); {
+	case other.Violation == nil && !other.undecided():
+		return postmortem.Passes
+	case other.Violation != nil && other.Violation.Check == r.Violation.Check &&
+		other.Symptom == r.Symptom:
+		return postmortem.FailsAlike
+	}
+	return postmortem.FailsOtherwise
+}
+
+const onlyWorkload = "the description has a workload, but no put and get"
+
+func (e *wholeExplainer) uncheckedReason(_ *guest.Protocol, c check.Check) string {
+	switch {
+	case check.Needs(c) > check.Responses:
+		return "a whole server shows only its responses"
+	case !e.claims.Puts && (c == check.Linearizability || c == check.Acknowledged):
+		return onlyWorkload
+	case e.claims.StaleReads && c == check.Linearizability:
+		return "the description sets stale_reads"
+	}
+	return ""
+}
+
+// notApplicable omits the names of Raft's invariants, which would not help the server's author.
+func (e *wholeExplainer) notApplicable(*Guest) []string {
+	lines := []string{"Raft's invariants, because a whole server shows only its responses"}
+	if !e.claims.Puts {
+		lines = append(lines, "acknowledged and linearizability, because "+onlyWorkload)
+	} else if e.claims.StaleReads {
+		lines = append(lines, "linearizability, because the description sets stale_reads")
+	}
+	return lines
+}
+
+func (*wholeExplainer) kindOf(*Guest) string { return "a whole server" }

@@ -4,50 +4,17 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/record"
 )
 
-// supportsFault reports whether a fault can be injected into the servers of a guest.
-func supportsFault(p *guest.Protocol, verb record.Verb) bool {
-	if capability.Of(p).DiskFaults.Has(uint8(verb)) {
-		return true
-	}
-	switch faultverb.Of(verb).Support {
-	case faultverb.NoOwnFiles:
-		return !capability.Of(p).OwnFiles
-	case faultverb.Declared:
-		return p.CanFollow(verb.String())
-	case faultverb.NoBlackBox:
-		return p.Boot == nil
-	case faultverb.TwoVersions:
-		return capability.Of(p).Upgrades
-	}
-	return true // fitStalls handles faultverb.Threads
-}
-
-// unseenKinds returns the value of [fault.Plan].Unseen for a black box.
-func unseenKinds(p *guest.Protocol) uint64 {
-	const ofLog = 1<<record.Held | 1<<record.Appended | 1<<record.Truncated | 1<<record.Committed
-	const ofRoles = 1<<record.BecameCandidate | 1<<record.BecameLeader
-	switch {
-	case capability.Of(p).OwnStore:
-		return ofLog | ofRoles | 1<<record.Applied
-	case p.Roles:
-		return ofLog
-	}
-	return ofLog | ofRoles
-}
-
-// fitBlackBox adapts a document to a black box, and rejects what cannot be simulated with one.
-func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
+// fitBlackBox adapts a document to a black box, and rejects what cannot be simulated with one,
+// including the given keys of [storage].
+func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol, storageKeys ...string) {
 	replace(r, root, "raft.first_leader", `"none"`, "a black box runs its own election timer")
-	for _, key := range []string{"rot", "lost_write", "misdirect", "lie_sync", "capacity"} {
+	for _, key := range append(storageKeys, "misdirect", "lie_sync", "capacity") {
 		switch n := root.Child("storage").Child(key); {
 		case n == nil || isZero(n):
-		case capability.Of(p).OwnFiles && rateVerbs()[key] != 0: // see fitWholeServer
 		case isOptional(root, n) && key != "lie_sync" && key != "capacity":
 			disableFault(r, root, n, "the disk of a black box is never damaged")
 		default:
@@ -58,10 +25,6 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 		if n := root.Child("raft").Child(key); n != nil && n.Value == "off" {
 			r.Reject(n, "%s is a black box, whose timers cannot be disabled", p.Name)
 		}
-	}
-	hidesCommits := capability.Of(p).OwnStore
-	if n := root.Child("workload").Child("after_heal"); n != nil && !isZero(n) && hidesCommits {
-		r.Reject(n, "%s is a whole server, which does not show what it commits", p.Name)
 	}
 	for _, n := range root.ChildrenNamed("step", "by_hand_after") {
 		r.Errorf(n.At, "%s is a black box, which cannot be stepped manually", p.Name)
@@ -94,8 +57,6 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 // hiddenByBlackBox returns the reason why no run of the black box p reaches m, or "" if one can.
 func hiddenByBlackBox(p *guest.Protocol, m coverage.Mark) string {
 	switch {
-	case capability.Of(p).OwnStore && coverage.NeedsStore(m):
-		return "a whole server has its own store"
 	case m.NeedsLog():
 		return "a black box does not show its log, votes, or messages"
 	case m.NeedsRoles() && !p.Roles:
@@ -156,7 +117,7 @@ func rejectUnobservable(r *toml.Reader, n *toml.Node, e *Expect, p *guest.Protoc
 	for _, m := range e.AtMost {
 		if m.Mark.NeedsLog() || m.Mark.NeedsRoles() && !p.Roles {
 			r.Reject(n.Child("at_most").Child(m.Mark.String()), "cannot be counted with %s: %s",
-				p.Name, hiddenByBlackBox(p, m.Mark))
+				p.Name, fitterOf(p).hiddenReason(m.Mark))
 		}
 	}
 	for _, limit := range e.MaxCost {

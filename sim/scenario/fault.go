@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
@@ -124,7 +124,8 @@ func checkFault(r *toml.Reader, n *toml.Node, f *fault.Fault) {
 		// but would still change the scenario's digest.
 		c := &stateOf(r).scenario.Cluster
 		f.Do = record.Crash
-		f.Planned = c.GracefulShutdown || capability.Named(c.Server.Protocol).Signals
+		p, _ := guest.Named(c.Server.Protocol)
+		f.Planned = fitterOf(&p).stopsGracefully(c)
 	}
 	if f.Do == record.SlowLink && n.Child("rate") == nil {
 		f.Rate = random.One
@@ -311,8 +312,8 @@ func readGroups(r *toml.Reader, n *toml.Node) (list []raft.ServerSet, valid bool
 	valid = true
 	for _, c := range n.Children {
 		group, ok := readGroup(r, c)
-		// With a workload, another group may separate its machine from some of the servers.
-		mayOverlap := stateOf(r).hasWorkload && len(n.Children) > 1
+		// Another group may separate a machine outside the cluster from some of the servers.
+		mayOverlap := outsiders(r) != 0 && len(n.Children) > 1
 		if ok && !r.SkipCrossChecks && group == everyone && !mayOverlap {
 			ok = r.Reject(c, "this group contains every server, so nothing is partitioned")
 		}

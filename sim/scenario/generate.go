@@ -6,11 +6,10 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -72,7 +71,7 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		Allows: s.template.allows, Servers: c.Servers, Clients: int(c.Clients),
 		ElectionTimeout: vtime.Duration(timeout), Duration: c.Duration, Leases: s.mayLease(),
 		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock || c.Server.IsBlackBox(),
-		MinServers: minServers(c.Server.Protocol), Whole: s.wholeServer(),
+		MinServers: minServers(c.Server.Protocol), Whole: claims.Named(c.Server.Protocol),
 		Opaque: s.isOpaque(), Fixed: s.template.fixed(c),
 	}))
 	if d.resolved.Scenario == nil { // every fragment was dropped
@@ -99,24 +98,6 @@ func minServers(protocol string) int {
 		return 3
 	}
 	return 1
-}
-
-// wholeServer returns the value of [space.Limits].Whole.
-func (s *Scenario) wholeServer() *space.WholeServer {
-	w := capability.Named(s.Cluster.Server.Protocol)
-	if !w.IsWholeServer() {
-		return nil
-	}
-	if s.template.allows("num_nodes") {
-		w.Resize(space.WholeClusterSize)
-	} else {
-		w.Resize(s.Cluster.Servers)
-	}
-	return &space.WholeServer{
-		Startup: vtime.Duration(w.Startup), OneJoin: w.OneJoin, SpareStartup: w.SpareStartup,
-		MaxDrift: random.Ratio(w.MaxDrift), SteadyClock: w.SteadyClock, NoFailover: w.NoFailover,
-		Workload: w.Workload,
-	}
 }
 
 // defaultUnit scales the times of a generated scenario whose election timeouts are disabled.
@@ -209,11 +190,7 @@ func (t *template) allows(name string) bool {
 		return false
 	case t.protocol == nil:
 		return name != "guest.stalls" && name != "upgrade"
-	case name == "num_nodes" && capability.Of(t.protocol).Servers != 0:
-		return false
-	case name == "num_clients" && capability.Of(t.protocol).OnlyWorkload:
-		return false
-	case t.protocol.Boot != nil && slices.Contains(notForBlackBoxes, name):
+	case fitterOf(t.protocol).fixes(name):
 		return false
 	}
 	return supports(t.protocol, name)

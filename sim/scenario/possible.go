@@ -37,7 +37,7 @@ func Never(protocol string, m coverage.Mark) string {
 	case !isGuest:
 		return ""
 	case p.Boot != nil:
-		return neverClause(&p, hiddenByBlackBox(&p, m))
+		return neverClause(&p, fitterOf(&p).hiddenReason(m))
 	}
 	return neverClause(&p, missingFeature(&p, m))
 }

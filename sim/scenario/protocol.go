@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/marker"
@@ -294,12 +293,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 			}})
 		}
 	}
-	if capability.Of(&p).IsWholeServer() {
-		fitWholeServer(r, root, &p)
-	}
-	if p.Boot != nil {
-		fitBlackBox(r, root, &p)
-	}
+	fitterOf(&p).fit(r, root)
 	if p.Blocks {
 		fitBlocking(r, root, origin)
 	}
@@ -318,7 +312,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 		verb, known := faultverb.Named(f.StringAt("do"))
 		isReported := verb.Support == faultverb.TwoVersions // by fitUpgrades
 		if known && !isReported && !supportsFault(&p, record.Verb(verb.Number)) {
-			r.Reject(f.Child("do"), "%s", unsupportedReason(&p, record.Verb(verb.Number)))
+			r.Reject(f.Child("do"), "%s", fitterOf(&p).unsupportedReason(record.Verb(verb.Number)))
 		}
 		if node := f.Child("together"); node != nil && node.Value == true {
 			r.Reject(node, "%s does not support this key; remove it", p.Name)
@@ -397,6 +391,6 @@ func (s *Scenario) restrictKinds(plan *fault.Plan) {
 		}
 	}
 	if p.Boot != nil {
-		plan.Unseen = unseenKinds(&p)
+		plan.Unseen = fitterOf(&p).unseenKinds()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/scenario"
 )
@@ -17,7 +18,7 @@ func registerStubs(t *testing.T) {
 		p := guest.Protocol{Name: path}
 		p.Boot = func(*guest.Start, guest.Host) guest.BlackBox { return nil }
 		if path == wholeServer {
-			p.Whole = &guest.WholeServer{Servers: 3, ElectionTimeout: 300e6}
+			p.Whole = claims.Register(&claims.Server{Servers: 3, ElectionTimeout: 300e6, Puts: true})
 		}
 		return p, nil
 	}

@@ -17,6 +17,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/latencyfile"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
@@ -304,7 +305,7 @@ type parseState struct {
 	open         func(path string) ([]byte, error)
 
 	measurements map[measurementSource]*measurement // cache, so that errors are reported once
-	hasWorkload  bool                               // see isWorkloadEnd
+	claims       *claims.Server                     // see outsiders
 }
 
 // readDocument parses a document into a new in.scenario.

@@ -98,7 +98,7 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 			return raft.None, true
 		}
 		id, ok := parseServer(name)
-		if ok && (isServer(r, id) || isWorkloadEnd(r, n, id)) {
+		if ok && (isServer(r, id) || isOutsiderOnLink(r, n, id)) {
 			return id, true
 		}
 		return raft.None, r.Refuse(n, "%s%s", text.JoinOr(serverWords(r, words)),

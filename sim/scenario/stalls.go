@@ -4,7 +4,6 @@ import (
 	"regexp"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
@@ -105,13 +104,7 @@ func fitStalls(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	if p.CanFollow(record.Stall.String()) {
 		return
 	}
-	why := "this implementation has no threads to stall; use the pause fault instead"
-	if capability.Of(p).IsWholeServer() {
-		why = "set preempt = true in " + p.Name + " to build the server with preemption points"
-	} else if p.Threads {
-		why = p.Name + " was built without preemption points; add a //points:in line, or " +
-			"use `go run raftkv/sim/guest/wasm/points` (see sim/docs/testing/webassembly.md)"
-	}
+	why := fitterOf(p).unsupportedReason(record.Stall)
 	if node := root.Child("guest").Child("stalls"); node != nil && node.Value != "off" {
 		r.Reject(node, "%s", why)
 	}

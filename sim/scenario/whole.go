@@ -9,18 +9,66 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
 
-// fitWholeServer adapts a document to a whole server. It runs before fitBlackBox. A scenario keeps
-// its faults and its workload, and loses the settings that only the server's own command line can
-// change.
-func fitWholeServer(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
-	own, described := capability.Of(p), "from "+p.Name
+// fitterOf returns the fitter of a protocol.
+func fitterOf(p *guest.Protocol) fitter {
+	if c := claims.Of(p); c != nil {
+		return wholeFitter{libraryFitter{p}, c}
+	}
+	return libraryFitter{p}
+}
+
+// A wholeFitter is the fitter of a whole server.
+type wholeFitter struct {
+	libraryFitter
+	claims *claims.Server
+}
+
+func (f wholeFitter) fixes(key string) bool {
+	return key == "num_nodes" && f.claims.Servers != 0 || key == "num_clients" && !f.claims.Puts ||
+		f.libraryFitter.fixes(key)
+}
+
+func (f wholeFitter) supportsFault(verb record.Verb) bool {
+	return f.claims.Faults().Has(uint8(verb)) ||
+		faultverb.Of(verb).Support != faultverb.NoOwnFiles && f.libraryFitter.supportsFault(verb)
+}
+
+func (f wholeFitter) unsupportedReason(verb record.Verb) string {
+	switch {
+	case verb == record.Stall:
+		return "set preempt = true in " + f.p.Name + " to build the server with preemption points"
+	case faultverb.OfFiles.Has(uint8(verb)):
+		return fmt.Sprintf("the key disk_faults in %s does not list %v", f.p.Name, verb)
+	}
+	return f.libraryFitter.unsupportedReason(verb)
+}
+
+func (wholeFitter) stopsGracefully(*world.Config) bool { return true }
+
+func (f wholeFitter) unseenKinds() uint64 {
+	return f.libraryFitter.unseenKinds() | 1<<record.Applied
+}
+
+func (f wholeFitter) hiddenReason(m coverage.Mark) string {
+	if coverage.NeedsStore(m) {
+		return "a whole server has its own store"
+	}
+	return f.libraryFitter.hiddenReason(m)
+}
+
+// fit keeps the faults and the workload of a scenario, and removes the settings that only the
+// server's own command line can change.
+func (f wholeFitter) fit(r *toml.Reader, root *toml.Node) {
+	p, own, described := f.p, f.claims, "from "+f.p.Name
+	stateOf(r).claims = own
 	switch n := root.Child("num_nodes"); {
 	case own.Servers == 0:
 	case n == nil || n.At.InFile():
@@ -28,7 +76,7 @@ func fitWholeServer(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	default:
 		require(r, root, "num_nodes", strconv.Itoa(own.Servers), described)
 	}
-	timeout := vtime.Duration(own.ElectionTimeout)
+	timeout := own.ElectionTimeout
 	timeouts := fmt.Sprintf(`{min = "%v", max = "%v"}`, timeout, 2*timeout)
 	replace(r, root, "raft.election_timeout", timeouts, described)
 	replace(r, root, "raft.heartbeat", toml.Quote((timeout / 10).String()), described)
@@ -45,14 +93,14 @@ func fitWholeServer(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 		switch n, verb := root.Child("storage").Child(key), rateVerbs()[key]; {
 		case n == nil || isZero(n) || supportsFault(p, verb):
 		case verb == record.IOError || isOptional(root, n) || isAdaptable(r, n):
-			disableFault(r, root, n, unsupportedReason(p, verb))
+			disableFault(r, root, n, f.unsupportedReason(verb))
 		default:
-			r.Reject(n, "%s; remove the key or set it to 0", unsupportedReason(p, verb))
+			r.Reject(n, "%s; remove the key or set it to 0", f.unsupportedReason(verb))
 		}
 	}
 	warnOfUnused(r, root, p)
-	if own.Workload {
-		fitWorkloadProgram(r, root, p)
+	if own.Workload != "" {
+		f.fitWorkloadProgram(r, root)
 	}
 	if n := root.Child("storage").Child("fsync_blocks"); n != nil && n.Value != false {
 		r.Reject(n, "a sync of a whole server blocks only its goroutine")
@@ -65,6 +113,10 @@ func fitWholeServer(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 			}
 		}
 	}
+	if n := root.Child("workload").Child("after_heal"); n != nil && !isZero(n) {
+		r.Reject(n, "%s is a whole server, which does not show what it commits", p.Name)
+	}
+	fitBlackBox(r, root, p)
 }
 
 // fitHealList heals all whole servers if the user lists anything but a majority of them, as in a
@@ -75,8 +127,8 @@ func fitHealList(r *toml.Reader, root *toml.Node) {
 		return
 	}
 	p, _ := protocolOf(root)
-	own := capability.Of(&p)
-	if !own.IsWholeServer() {
+	own := claims.Of(&p)
+	if own == nil {
 		return
 	}
 	if !isChosen(r, root, list) && !isChosen(r, root, root.Child("protocol")) {
@@ -92,8 +144,7 @@ func fitHealList(r *toml.Reader, root *toml.Node) {
 }
 
 // fitWorkloadProgram adapts a document to a whole server with a workload program.
-func fitWorkloadProgram(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
-	stateOf(r).hasWorkload = true
+func (f wholeFitter) fitWorkloadProgram(r *toml.Reader, root *toml.Node) {
 	if n := root.Child("settle"); n != nil && n.Value == "off" {
 		require(r, root, "settle", `"auto"`, "the workload makes its final checks after healing")
 	}
@@ -102,20 +153,24 @@ func fitWorkloadProgram(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 			r.Refuse(n, "at most %d, because the workload needs a machine", raft.MaxServers-1)
 		}
 	}
-	if capability.Of(p).OnlyWorkload {
-		require(r, root, "num_clients", "0", p.Name+" has no put and get")
+	if !f.claims.Puts {
+		require(r, root, "num_clients", "0", f.p.Name+" has no put and get")
 	}
 }
 
-// isWorkloadEnd reports whether n names the machine of a workload program in a network fault. No
+// outsiders returns the machines that are not members of the cluster.
+func outsiders(r *toml.Reader) raft.ServerSet {
+	return stateOf(r).claims.Machines(serverCount(r)).Outsiders()
+}
+
+// isOutsiderOnLink reports whether n names a machine outside the cluster in a network fault. No
 // other fault or setting applies to that machine.
-func isWorkloadEnd(r *toml.Reader, n *toml.Node, id raft.ServerID) bool {
+func isOutsiderOnLink(r *toml.Reader, n *toml.Node, id raft.ServerID) bool {
 	for n != nil && n.Child("do") == nil {
 		n = n.Parent
 	}
 	verb, _ := faultverb.Named(n.StringAt("do"))
-	return stateOf(r).hasWorkload && int(id) == serverCount(r)+1 &&
-		record.Verb(verb.Number).StrikesLinks()
+	return outsiders(r).Has(id) && record.Verb(verb.Number).StrikesLinks()
 }
 
 // rateVerbs maps keys of [storage] to the faults that they inject at random.
@@ -125,18 +180,10 @@ func rateVerbs() map[string]record.Verb {
 	}
 }
 
-// unsupportedReason explains why a fault cannot be injected into the servers of a guest.
-func unsupportedReason(p *guest.Protocol, verb record.Verb) string {
-	if capability.Of(p).OwnFiles && faultverb.OfFiles.Has(uint8(verb)) {
-		return fmt.Sprintf("the key disk_faults in %s does not list %v", p.Name, verb)
-	}
-	return p.Name + " does not support this fault"
-}
-
 // fitUpgrades rejects upgrades if the protocol has no second version.
 func fitUpgrades(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	faults := root.Child("fault")
-	if faults == nil || capability.Of(p).Upgrades {
+	if faults == nil || supportsFault(p, faultverb.Upgrade) {
 		return
 	}
 	for _, f := range faults.Children {

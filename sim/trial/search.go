@@ -42,7 +42,7 @@ func search(
 			"or keeps state from one run to the next.", verdict(failed))
 	case budget > 0 && ran == 0:
 		t.Errorf("no seed ran; use a longer budget or -timeout")
-	case ran > 0 && passed.unserved == ran:
+	case s.Cluster.Requests() > 0 && passed.caveats.IsIdle():
 		t.Errorf("no request of a client completed in any run; use a longer duration, or Stress")
 	case passed.caveats.Inconclusive() != "":
 		t.Error(passed.caveats.Inconclusive())
@@ -67,17 +67,13 @@ func stopTime(t *testing.T) (end time.Time) {
 
 type totals struct {
 	runs, events uint64
-	unserved     uint64 // runs in which a whole server completed no request of a client
 	excused      uint64 // runs that violated a check that was not required
 	caveats      caveat.Tally
 }
 
-func (t *totals) add(s *scenario.Scenario, r *lab.Result) {
+func (t *totals) add(r *lab.Result) {
 	t.runs++
 	t.events += r.Events
-	if len(r.Requests) > 0 && s.Cluster.Requests() > 0 && r.Numbers.Answered == 0 {
-		t.unserved++
-	}
 	if len(r.Excused) > 0 {
 		t.excused++
 	}
@@ -128,7 +124,7 @@ func firstFailure(
 				failed = r
 				return false
 			}
-			passed.add(s, r)
+			passed.add(r)
 			return true
 		},
 	})

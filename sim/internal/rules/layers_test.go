@@ -11,7 +11,7 @@ var layers = [][]string{
 	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock",
 		"checkname", "faultverb", "marker", "cache", "gorelease", "linked", "realpath", "wholeserver/kernel"},
 	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile", "gobuild"},
-	{"encoding", "vocabulary", "capability", "wholeserver/wasmbuild"},
+	{"encoding", "vocabulary", "claims", "wholeserver/wasmbuild"},
 	{"analysis"},
 	{"world", "render", "space"},
 	{"sim/scenario", "inspect", "wholeserver/goserver"},

@@ -22,8 +22,8 @@ func (s *sampler) claimedFaults(running vtime.Duration) {
 	if verbs := s.diskVerbs(); len(verbs) > 0 && !s.oneIn(4) {
 		s.failingDisks(running, verbs)
 	}
-	if s.Whole.Workload && s.Servers > 1 && s.oneIn(2) {
-		s.Repeat(3, func() { s.separateWorkload(running) })
+	if id := s.Whole.Machines(s.Servers).Workload(); id != 0 && s.Servers > 1 && s.oneIn(2) {
+		s.Repeat(3, func() { s.separateWorkload(quote(id.String()), running) })
 	}
 }
 
@@ -86,9 +86,9 @@ func (s *sampler) failingDisk(do, name string, when vtime.Duration) {
 
 // separateWorkload samples a partition that separates the workload from some servers. Those may be
 // separated from the others too.
-func (s *sampler) separateWorkload(earliest vtime.Duration) {
+func (s *sampler) separateWorkload(name string, earliest vtime.Duration) {
 	all, reached := s.consecutive(s.index(), s.Servers), s.between(1, s.Servers-1)
-	near, far := list(append([]string{serverName(s.Servers)}, all[:reached]...)...), all[reached:]
+	near, far := list(append([]string{name}, all[:reached]...)...), all[reached:]
 	if s.oneIn(2) {
 		far = all
 	}

@@ -14,6 +14,7 @@ package space
 import (
 	"strings"
 
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -45,7 +46,7 @@ type Limits struct {
 	Opaque bool
 	// MinServers is the size of the smallest cluster that the implementation must support, or 0.
 	MinServers int
-	Whole      *WholeServer // not nil if the implementation is a whole server
+	Whole      *claims.Server // not nil if the implementation is a whole server
 
 	Fixed Fixed
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 )
@@ -13,25 +14,11 @@ import (
 // are on their command lines. Their part of the space therefore has few settings and dense faults.
 // Every setting leaves a correct server with the given election timeout able to make progress.
 
-// A WholeServer holds what the space needs to know of a whole server.
-type WholeServer struct {
-	Startup      vtime.Duration // when the last server first starts or is expected to join
-	OneJoin      bool           // a fault in a first start can leave a server outside the cluster
-	SpareStartup bool           // the user wants no fault before the cluster has started
-	MaxDrift     random.Ratio   // the largest drift of a clock that the server tolerates
-	SteadyClock  bool           // the server assumes that its wall clock never jumps
-	NoFailover   bool           // a majority need not serve requests without the others
-	Workload     bool           // a user's program tests the servers, and expects all to heal
-}
-
-// WholeClusterSize is the number of whole servers in a sample, unless the user has chosen one.
-const WholeClusterSize = 3
-
 // wholeServers samples a scenario for whole servers.
 func (s *sampler) wholeServers() {
 	s.unit = s.ElectionTimeout
 	if s.Allows("num_nodes") {
-		s.Servers = WholeClusterSize
+		s.Servers = claims.UsualServers
 		s.set("num_nodes", strconv.Itoa(s.Servers))
 	}
 	if s.Below(3) > 0 && s.Servers > 1 {
@@ -45,11 +32,13 @@ func (s *sampler) wholeServers() {
 		s.set("num_clients", strconv.Itoa(n))
 	}
 	s.odd = s.Below(s.Servers)
-	running := s.Whole.Startup + 3*s.unit // when the cluster is probably up
+	startup := s.Whole.Startup(s.Servers)
+	running := startup + 3*s.unit // when the cluster is probably up
 	// A majority is certain to be one only if every server has joined.
-	losesMinority := s.oneIn(5) && s.Servers > 2 && !s.Whole.NoFailover && !s.Whole.Workload
-	if s.Whole.OneJoin || s.Whole.SpareStartup || losesMinority && s.Whole.Startup > 0 {
-		running += 2 * s.unit // with OneJoin, every server must have run for three timeouts
+	needsAll := s.Whole.NoFailover || s.Whole.Workload != ""
+	losesMinority := s.oneIn(5) && s.Servers > 2 && !needsAll
+	if s.Whole.JoinOnce || s.Whole.SpareStartup || losesMinority && startup > 0 {
+		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
 	}
 	length := s.percent(600, 1000, 1600)
@@ -77,7 +66,7 @@ func (s *sampler) wholeServers() {
 // wholeFaults samples the faults of a cluster that is probably up at the time running.
 func (s *sampler) wholeFaults(running vtime.Duration) {
 	if s.focus == churn {
-		if s.sparedUntil == 0 && s.Whole.Startup == 0 {
+		if s.sparedUntil == 0 && s.Whole.Startup(s.Servers) == 0 {
 			running = s.unit // the pattern waits for the first leader
 		}
 		s.churnNemesis(running, wholeCompanions)

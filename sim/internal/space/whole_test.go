@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/claims"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
 )
 
 func TestSparingStartupKeepsCrashesInStalls(t *testing.T) {
-	for _, w := range []WholeServer{{}, {SpareStartup: true}, {OneJoin: true}} {
+	for _, w := range []claims.Server{{}, {SpareStartup: true}, {JoinOnce: true}} {
 		limits := Limits{Allows: func(string) bool { return true }, Whole: &w, ElectionTimeout: vtime.Second}
 		count := 0
 		for seed := range uint64(200) {

@@ -95,6 +95,8 @@ var pinned = map[string]string{
 	"Panics":               "ends with a panic: ",
 	"Descriptors":          "has many open descriptors: ",
 	"OddValue":             "returns more than a written value: ",
+	"Redirected":           " | after redirect ",
+	"NotJoined":            "it has not joined",
 	"HealedAll":            "all that was wrong is over",
 	"HealedCore":           "healthy from now on: %v; as it is: %v",
 	"HealedCoreIsolated":   "healthy from now on: %v; cut off, as it is: %v",
@@ -105,7 +107,7 @@ var pinned = map[string]string{
 func TestConstantsArePinned(t *testing.T) {
 	fset := token.NewFileSet()
 	var files []*ast.File
-	for _, name := range []string{"stored.go", "whole.go", "note.go"} {
+	for _, name := range []string{"stored.go", "whole.go", "note.go", "response.go"} {
 		file, err := parser.ParseFile(fset, name, nil, 0)
 		if err != nil {
 			t.Fatal(err)

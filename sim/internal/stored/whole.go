@@ -13,10 +13,6 @@ const (
 	OnlyWorkload = "workload without clients"
 	// ForbiddenOutput is the name of the assertion that no line matches the key of that name.
 	ForbiddenOutput = "forbidden_output"
-	// NotServing begins the text of an Answered record if the request could not be sent.
-	NotServing = "not serving: "
-	// TimedOut begins that text if the server has not responded in time.
-	TimedOut = "timed out: "
 	// FileWrite is the text of a Written record for a write. Other file calls have their own.
 	FileWrite = "write"
 	// SegmentData is the name of a TCP segment that carries data. Others control a connection.
@@ -29,32 +25,13 @@ const (
 
 // A Store describes the store of a server, as its Started record does.
 type Store struct {
-	IsOwn      bool // the server answers clients itself, and reports no applied commands
-	StaleReads bool // a read from that store may return an old value
+	IsOwn bool // the server answers clients itself, and reports no applied commands
 
 	// IsWorkload reports that the machine is not a server, but runs a workload program.
-	IsWorkload, IsOnlyWorkload bool
-}
-
-// String returns the text of the Started record.
-func (s Store) String() string {
-	switch {
-	case !s.IsOwn:
-		return ""
-	case s.IsOnlyWorkload:
-		return OnlyWorkload
-	case s.IsWorkload:
-		return Workload
-	case s.StaleReads:
-		return WholeServerStale
-	}
-	return WholeServer
+	IsWorkload bool
 }
 
 // StoreOf decodes the text of a Started record.
 func StoreOf(text string) Store {
-	return Store{
-		IsOwn: text != "", StaleReads: text == WholeServerStale,
-		IsWorkload: text == Workload || text == OnlyWorkload, IsOnlyWorkload: text == OnlyWorkload,
-	}
+	return Store{IsOwn: text != "", IsWorkload: text == Workload || text == OnlyWorkload}
 }

@@ -1,23 +1,22 @@
 package vocabulary
 
 import (
+	"cmp"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
-// Described returns the action under whose name a description file lists a.
-func Described(a record.Action) record.Action {
-	switch a {
-	case record.Write:
-		return record.Put
-	case record.Clear:
-		return record.Delete
-	}
-	return a
+// DescribedActions maps actions to those under whose names a description file lists them.
+func DescribedActions() map[record.Action]record.Action {
+	return map[record.Action]record.Action{record.Write: record.Put, record.Clear: record.Delete}
 }
+
+// Described returns the action under whose name a description file lists a.
+func Described(a record.Action) record.Action { return cmp.Or(DescribedActions()[a], a) }
 
 // padded matches a generated value with more padding than is worth showing.
 var padded = regexp.MustCompile(`^(c\d+-\d+\.{3})\.+$`)
@@ -42,27 +41,16 @@ func Form(line string) string {
 	return strings.Join(words, " ")
 }
 
-// Redirected precedes each redirect in the text of an Answered record. It is part of the file
-// format and must not change.
-const Redirected = " | after redirect "
-
-var lastRedirect = regexp.MustCompile(`^.*` + regexp.QuoteMeta(Redirected) + `\d+ \w+://([^/?#]+)`)
-
-// RedirectHost returns the host and port to which the last redirect of a response has led, or "".
-func RedirectHost(response string) string {
-	if m := lastRedirect.FindStringSubmatch(response); m != nil {
-		return m[1]
-	}
-	return ""
-}
-
-// NotJoined ends the text of an Answered record if the request was withheld from a server that no
-// join request has added. It is part of the file format and must not change.
-const NotJoined = "it has not joined"
-
 // ResponseForm is like [Form] for the text of a response. It keeps the status, and omits redirects.
 func ResponseForm(response string) string {
-	response, _, _ = strings.Cut(response, Redirected)
-	status, _, _ := strings.Cut(response, " ")
-	return status + " " + Form(response)
+	r := stored.ResponseOf(response)
+	return strconv.Itoa(r.Status) + " " + Form(r.Body)
+}
+
+// quotedWord matches a quoted word, such as a key, that is not a part of a JSON object.
+var quotedWord = regexp.MustCompile(`(^|[ =(\[])(?:"[^"\s]*"|'[^'\s]*')`)
+
+// SymptomForm returns a line without its numbers and quoted words.
+func SymptomForm(line string) string {
+	return Form(quotedWord.ReplaceAllString(line, `$1"..."`))
 }

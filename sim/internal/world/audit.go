@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -23,6 +24,7 @@ import (
 // probe, but must respond.
 type audit struct {
 	*environment
+	claims  *claims.Server
 	cluster *cluster // read only
 	clients *clients
 	events  *clientEvents
@@ -73,19 +75,19 @@ const (
 	followerTimeout = 3 * vtime.Second
 )
 
-func newAudit(w *World) *audit {
+func newAudit(w *World, c *claims.Server) *audit {
 	w.cluster.submissions.Timeout = max(w.config.Client.Timeout, probeTimeout)
-	w.clients.changed = map[string]bool{}
 	return &audit{
 		environment: &w.environment, cluster: &w.cluster, clients: &w.clients,
-		events: &w.clientEvents, world: w,
+		events: &w.clientEvents, world: w, claims: c,
 	}
 }
 
 // start schedules the first write for when all servers have started.
 func (a *audit) start() {
 	a.stage, a.abandoned = auditStartup, map[string]int{}
-	a.write(vtime.Duration(a.cluster.own.Startup) + probeRetry)
+	a.clients.changed = map[string]bool{}
+	a.write(a.claims.Startup(a.config.Servers) + probeRetry)
 }
 
 // beginIfDue begins the audit of a healed cluster once no request of a client is open.
@@ -210,7 +212,7 @@ func (a *audit) onFence(answer *server.Answer) {
 		return
 	case a.isExcused():
 		a.waiting = a.waiting.Without(a.to)
-	case outcome.Answered(), a.cluster.own.EveryServer:
+	case outcome.Answered(), a.claims.EveryServer:
 	case !isResponse(answer): // a follower may reject a read, but must not ignore it
 	case a.read != 0 && a.recorder.Now() >= a.optionalAt:
 		a.waiting = a.waiting.Without(a.to)

@@ -2,7 +2,6 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/capability"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -14,29 +13,26 @@ type cluster struct {
 	servers    []server.Server // indexed by ID; index 0 is unused
 	identities raft.ServerSet  // all servers that can exist during the run
 	members    raft.ServerSet  // the servers that exist now, running or not
-	outsiders  raft.ServerSet  // the machines that are not servers; see [operator]
+	outsiders  raft.ServerSet  // the machines that are not servers; see [claims.Machine]
 	unstarted  raft.ServerSet  // the servers that have an ID but have never run
 	reserved   raft.ServerSet  // those of them that are still to be started
-	nextID     raft.ServerID   // the ID of the next server that joins
+	nextID     raft.ServerID   // one more than the highest ID of any server so far
 	ruined     raft.ServerSet  // servers that cannot restart because their disk is untrustworthy
 	committed  raft.Index      // the highest commit index of any server so far
 
-	blackBoxes  bool           // the servers are black boxes
-	own         capability.Set // what the servers do instead of the simulator
+	blackBoxes  bool // the servers are black boxes
 	submissions server.Submissions
 }
 
 func (c *cluster) reset(config *Config) {
 	count := config.Identities()
+	machines := config.machines()
 	*c = cluster{
 		config: config, servers: c.servers, identities: raft.Servers(count),
-		members: raft.Servers(config.Servers), nextID: raft.ServerID(config.Servers + 1),
-		blackBoxes: config.Server.IsBlackBox(), own: capability.Named(config.Server.Protocol),
+		members: raft.Servers(config.Servers), outsiders: machines.Outsiders(),
+		blackBoxes: config.Server.IsBlackBox(), submissions: server.Submissions{Machines: machines},
 	}
-	c.own.Resize(config.Servers)
-	if c.own.Workload {
-		c.outsiders = raft.SetOf(c.nextID)
-	}
+	c.nextID = raft.ServerID(config.Servers + 1)
 	for len(c.servers) <= count {
 		c.servers = append(c.servers, server.Server{})
 	}
@@ -46,10 +42,13 @@ func (c *cluster) reset(config *Config) {
 	}
 }
 
+// joiner returns the ID of the next server that joins, or None if no ID is left.
+func (c *cluster) joiner() raft.ServerID { return (c.identities &^ c.outsiders).Next(c.nextID - 1) }
+
 // reserve returns the ID of a new server, which is down until [processes.join] starts it.
 func (c *cluster) reserve() raft.ServerID {
-	id := c.nextID
-	c.nextID++
+	id := c.joiner()
+	c.nextID = id + 1
 	c.unstarted, c.reserved = c.unstarted.With(id), c.reserved.With(id)
 	c.servers[id].Reserve()
 	return id

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
@@ -419,19 +419,21 @@ func (c *Config) Founders() raft.Membership {
 }
 
 // Identities returns the number of server IDs that the run can use, starting at n1. The number
-// includes the machine of a workload program, and every server that a fault may add, up to
+// includes the machines outside the cluster, and every server that a fault may add, up to
 // raft.MaxServers. Counting them all ensures that a run is the same whether the nemesis generates
 // its faults or the scenario lists them.
 func (c *Config) Identities() int {
-	count := c.Servers
+	count := c.Servers + c.machines().Outsiders().Len()
 	for i := range c.Faults {
 		count += c.Faults[i].Joiners()
 	}
 	if c.Nemesis != nil && c.Nemesis.Joins() {
 		count += nemesisJoinsMax
 	}
-	if capability.Named(c.Server.Protocol).Workload {
-		count++
-	}
 	return min(count, raft.MaxServers)
+}
+
+// machines returns the table of machines with which a run begins.
+func (c *Config) machines() claims.Machines {
+	return claims.Named(c.Server.Protocol).Machines(c.Servers)
 }

@@ -2,9 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -22,11 +20,9 @@ func (d *diskDamage) reset(env *environment, c *cluster) {
 	*d = diskDamage{environment: env, cluster: c, samples: zeroed(d.samples, len(c.servers))}
 }
 
-// isLimited reports whether a fault is one of those that must spare a majority. An error counts for
-// a server with its own files, because the server may continue with the data that it has lost.
+// isLimited reports whether a fault is one of those that must spare a majority.
 func (d *diskDamage) isLimited(do record.Verb) bool {
-	return do.DamagesDisk() ||
-		d.cluster.own.OwnFiles && faultverb.Of(do).Effect == faultverb.DiskError
+	return d.cluster.servers[1].Machine().IsDamagedBy(do) // all servers are alike
 }
 
 // expendable returns a subset of servers, chosen greedily in order of ID, whose disks the cluster
@@ -59,40 +55,14 @@ func (d *diskDamage) tolerates(damaged raft.ServerSet) bool {
 	return true
 }
 
-// inject damages a server's disk. For LoseDisk, the server must be down.
-func (d *diskDamage) inject(do record.Verb, id raft.ServerID) {
-	s := &d.cluster.servers[id]
-	if d.cluster.own.OwnFiles {
-		if files := s.RiskFiles(); do.DamagesDisk() {
-			files.Corrupt(do)
-		}
-		return
-	}
-	switch do {
-	case record.LoseDisk:
-		s.LoseDisk()
-	case record.Rot:
-		s.FlipDiskBit()
-	case record.LoseWrite:
-		s.FaultNextWrite(disk.LostWrite)
-	case record.Misdirect:
-		s.FaultNextWrite(disk.MisdirectedWrite)
-	}
-}
-
 // cancelPending cancels the damage to writes that have not been issued yet.
 func (d *diskDamage) cancelPending() {
 	d.cluster.each(d.cluster.members, func(s *server.Server) { s.FaultNextWrite(0) })
 }
 
-// afterWrite decides at random whether a server's next write is lost or misdirected. For a server
-// with its own files, each write stands for a sync, and afterWrite also decides whether that fails.
+// afterWrite decides at random whether a server's next write is lost or misdirected.
 func (d *diskDamage) afterWrite(id raft.ServerID) {
-	fails := uint64(d.config.Server.Disk.SyncFailure)
-	isDrawn := fails != 0 && d.cluster.own.OwnFiles && d.sample(id) < fails
-	if isDrawn && d.isAllowed(record.IOError, id) {
-		d.cluster.servers[id].RiskFiles().FailNextSync()
-	}
+	d.cluster.servers[id].Machine().DecideSync(d)
 	lost, misdirected := uint64(d.config.Damage.LoseWrite), uint64(d.config.Damage.Misdirect)
 	if lost+misdirected == 0 {
 		return
@@ -112,6 +82,11 @@ func (d *diskDamage) beforeRestart(id raft.ServerID) {
 	}
 }
 
+// Hits implements [server.DamageSource].
+func (d *diskDamage) Hits(do record.Verb, id raft.ServerID, odds random.Ratio) bool {
+	return d.sample(id) < uint64(odds) && d.isAllowed(do, id)
+}
+
 // sample returns a server's next random value below random.One.
 func (d *diskDamage) sample(id raft.ServerID) uint64 {
 	d.samples[id]++
@@ -121,7 +96,7 @@ func (d *diskDamage) sample(id raft.ServerID) uint64 {
 
 func (d *diskDamage) injectIfAllowed(do record.Verb, id raft.ServerID) {
 	if d.isAllowed(do, id) {
-		d.inject(do, id)
+		d.cluster.servers[id].Machine().Damage(do)
 	}
 }
 

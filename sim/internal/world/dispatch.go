@@ -58,7 +58,7 @@ func (w *World) dropAtCrashed(event vtime.Event) {
 	m := w.links.network.Message(event.Handle)
 	from, to := m.From, m.To
 	if !w.processes.isSilent(to) {
-		w.cluster.servers[from].NotifyRefused(m)
+		w.cluster.servers[from].Machine().NotifyRefused(m)
 	}
 	w.links.drop(event, stored.LostServerDown, 0)
 	w.processes.reportUnreachable(from, to, event.Ordinal()/maxCopies)

@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -23,6 +24,9 @@ type evidence interface {
 	// onHealed is called when the second phase has begun, and onStuck when its time is up.
 	onHealed()
 	onStuck()
+	// beginShutdown asks the targets of the i-th fault to stop, if that fault is graceful. It reports
+	// whether the fault must wait for them.
+	beginShutdown(i int, targets raft.ServerSet) bool
 	// onStopped is called when a server has stopped by itself.
 	onStopped(id raft.ServerID)
 
@@ -35,9 +39,9 @@ type evidence interface {
 
 // newEvidence returns the strongest evidence that the servers provide.
 func (w *World) newEvidence() evidence {
-	switch {
-	case w.cluster.own.OwnStore:
-		return newOperator(w)
+	switch c := claims.Named(w.config.Server.Protocol); {
+	case c != nil:
+		return newOperator(w, c)
 	case w.cluster.blackBoxes:
 		return probeEvidence{logEvidence{w}}
 	}
@@ -56,6 +60,10 @@ func (logEvidence) onStopped(raft.ServerID)  {}
 func (logEvidence) awaits(*clientEvent) bool { return true }
 func (logEvidence) onEvent(*clientEvent)     {}
 func (logEvidence) onAnswer(*server.Answer)  {}
+
+func (l logEvidence) beginShutdown(i int, targets raft.ServerSet) bool {
+	return l.w.faults.beginTransfer(i, targets)
+}
 
 // haveConverged reports whether the healed servers have converged:
 //

@@ -55,6 +55,7 @@ type faultTargets struct {
 	membership *membership
 	transfers  *transfers
 	succession *succession
+	evidence   evidence
 	witnesses  raft.ServerSet // servers that should not take over leadership
 }
 
@@ -214,7 +215,7 @@ func (in *faultInjector) inject(i int) {
 		in.stalls.arm(targets.Next(raft.None), i)
 		return
 	}
-	if !in.beginShutdown(i, targets) {
+	if !in.evidence.beginShutdown(i, targets) {
 		in.begin(i, targets)
 	}
 }
@@ -306,7 +307,7 @@ func (in *faultInjector) damageDisks(do record.Verb, targets raft.ServerSet) {
 		if do == record.LoseDisk {
 			in.processes.crash(id)
 		}
-		in.damage.inject(do, id)
+		in.cluster.servers[id].Machine().Damage(do)
 	}
 }
 
@@ -316,10 +317,7 @@ func (in *faultInjector) view() fault.View {
 	view := fault.View{
 		Members: c.members, Leader: in.succession.leader(), Membership: c.configuration(),
 		Left: in.processes.leftBehind | in.membership.leavers, Witnesses: in.witnesses,
-		Ruined: c.ruined,
-	}
-	if int(c.nextID) <= c.identities.Len() {
-		view.Joiner = c.nextID
+		Ruined: c.ruined, Joiner: c.joiner(),
 	}
 	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
 		s := &c.servers[id]
@@ -406,7 +404,7 @@ func (in *faultInjector) updateDisk(id raft.ServerID) {
 		condition.Slow = f.By
 	}
 	s := &in.cluster.servers[id]
-	s.SetDiskCondition(condition)
+	s.Machine().SetDiskCondition(condition)
 	if s.CanRenameSnapshot() {
 		in.hosts.interrupt(s)
 	}

@@ -20,9 +20,6 @@ func (h *hosts) configure(witnesses raft.ServerSet) {
 		m := &h.byID[id]
 		m.config = h.config.Server
 		m.config.Servers = all.Len()
-		if h.cluster.own.OwnFiles {
-			m.config.Disk.SyncFailure = 0 // see [diskDamage.afterWrite]
-		}
 		m.drift = random.Between(draw, h.config.Drift.Min, h.config.Drift.Max)
 		if server.CallerOf(&m.config).MixedLimits {
 			mixLimits(&m.config.Raft, random.NewStream(h.seed, random.Server(uint8(id))))

@@ -2,7 +2,11 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -14,7 +18,9 @@ import (
 // they fail, it ends the run as a failed assertion does, and otherwise it exits.
 type operator struct {
 	*environment
-	world *World
+	world   *World
+	claims  *claims.Server
+	startup vtime.Time // when all servers should have started and joined
 
 	audit  *audit // nil if only a workload sends requests
 	uptime uptimeWatch
@@ -26,13 +32,15 @@ type operator struct {
 // signalGrace is the time after the cluster's startup that a workload has to handle signals.
 const signalGrace = vtime.Second
 
-func newOperator(w *World) *operator {
+func newOperator(w *World, c *claims.Server) *operator {
+	client.FitOwnStore(&w.config.Client, c.Deletes)
 	o := &operator{
 		environment: &w.environment, world: w, uptime: uptimeWatch{world: w},
-		workload: w.cluster.outsiders.Next(raft.None),
+		claims: c, startup: vtime.Time(c.Startup(w.config.Servers)),
+		workload: w.cluster.submissions.Machines.Workload(),
 	}
-	if !w.cluster.own.OnlyWorkload {
-		o.audit = newAudit(w)
+	if c.Puts {
+		o.audit = newAudit(w, c)
 	}
 	w.cluster.each(w.cluster.outsiders, (*server.Server).Reserve)
 	return o
@@ -88,8 +96,22 @@ func (o *operator) restartLimit(from vtime.Time) {
 func (o *operator) signalOnce() {
 	if !o.isSignaled {
 		o.isSignaled = true
-		o.schedule(signalDue, o.workload, vtime.Time(o.world.cluster.own.Startup).Add(signalGrace))
+		o.schedule(signalDue, o.workload, o.startup.Add(signalGrace))
 	}
+}
+
+// beginShutdown sends SIGTERM to those targets of a planned stop that are not down.
+func (o *operator) beginShutdown(i int, targets raft.ServerSet) bool {
+	in := &o.world.faults
+	f, running := in.Fault(i), targets&^in.view().Down
+	if running == 0 || !f.Planned && f.Do != faultverb.Upgrade {
+		return false
+	}
+	o.recorder.Next()
+	in.cluster.each(running, (*server.Server).Terminate)
+	in.shutdowns = append(in.shutdowns, shutdown{fault: i, targets: targets, running: running})
+	in.limitShutdown(i, stored.KillDelay)
+	return true
 }
 
 func (o *operator) awaits(e *clientEvent) bool {

@@ -32,7 +32,7 @@ type processes struct {
 	// startedAt holds the time at which each server last joined or restarted. It is 0 for a server
 	// that has run since the beginning.
 	startedAt []vtime.Time
-	// restartAt holds the time at which the supervisor restarts each server that has stopped.
+	// restartAt holds the time at which the supervisor restarts each server that has exited.
 	restartAt [raft.MaxServers + 1]vtime.Time
 }
 
@@ -112,7 +112,7 @@ func (p *processes) crash(id raft.ServerID) {
 	p.unreachable[id] = 0
 	p.hosts.abandonWork(id)
 	if !p.isSilent(id) {
-		for _, m := range s.ResetConnections() {
+		for _, m := range s.Machine().ResetConnections() {
 			p.links.send(&m)
 		}
 	}
@@ -141,7 +141,7 @@ func (p *processes) setState(id raft.ServerID, down, paused bool) {
 		p.crash(id)
 	}
 	if down && p.faults.Affected(record.PowerLoss).Has(id) {
-		s.LosePower()
+		s.Machine().LosePower()
 	}
 	if !down && s.State() == server.Down && !p.cluster.ruined.Has(id) {
 		p.restart(id)
@@ -161,14 +161,17 @@ const restartDelay = vtime.Second
 // stop stops a server that has exited or whose disk has failed, and schedules its restart.
 func (p *processes) stop(id raft.ServerID) {
 	p.crash(id)
-	p.stopped, p.restartAt[id] = p.stopped.With(id), p.recorder.Now().Add(restartDelay)
+	p.stopped = p.stopped.With(id)
+	if p.cluster.servers[id].HasExited() {
+		p.restartAt[id] = p.recorder.Now().Add(restartDelay)
+	}
 	p.events.schedule(&clientEvent{kind: ServerRestarts, server: id}, restartDelay)
 }
 
 // hasExitedAgain reports whether a restart that is due now is obsolete, because healing has
 // restarted the server, and it has since ended by itself once more.
 func (p *processes) hasExitedAgain(id raft.ServerID) bool {
-	return p.cluster.servers[id].CanExit() && p.recorder.Now() < p.restartAt[id]
+	return p.recorder.Now() < p.restartAt[id]
 }
 
 // allowRestart lets the given servers restart after a disk error has stopped them.

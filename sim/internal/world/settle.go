@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -62,7 +62,7 @@ func (c *Config) SettleBound() vtime.Duration { return min(c.uncappedBound(), Se
 // uncappedBound is like SettleBound, but may exceed SettleMax. A result above SettleMax is not
 // exact.
 func (c *Config) uncappedBound() vtime.Duration {
-	if capability.Named(c.Server.Protocol).OwnTransport {
+	if claims.Named(c.Server.Protocol) != nil {
 		const elections = 10
 		return transportSettle + cappedProduct(elections, c.longestElection()+c.exchangeTime())
 	}

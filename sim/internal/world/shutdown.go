@@ -4,11 +4,8 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
-	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
@@ -29,13 +26,9 @@ type shutdown struct {
 // end faults use source 0.
 const shutdownSource = 1
 
-// beginShutdown starts a leadership transfer if the i-th fault shuts the leader down gracefully,
+// beginTransfer starts a leadership transfer if the i-th fault shuts the leader down gracefully,
 // and reports whether it did. A leader without a successor exits at once.
-func (in *faultInjector) beginShutdown(i int, targets raft.ServerSet) bool {
-	if in.cluster.own.Signals {
-		f := in.Fault(i)
-		return (f.Planned || f.Do == faultverb.Upgrade) && in.terminate(i, targets)
-	}
+func (in *faultInjector) beginTransfer(i int, targets raft.ServerSet) bool {
 	leader := in.cluster.leader()
 	if !in.config.GracefulShutdown || !in.Fault(i).Planned || !targets.Has(leader) {
 		return false
@@ -58,19 +51,6 @@ func (in *faultInjector) limitShutdown(i int, timeout vtime.Duration) {
 	in.queue.Push(vtime.Event{
 		Key: vtime.MakeKey(deadline, vtime.ClassFault, shutdownSource, uint64(2*i)),
 	})
-}
-
-// terminate sends SIGTERM to the targets of the i-th fault, and reports whether any is not down.
-func (in *faultInjector) terminate(i int, targets raft.ServerSet) bool {
-	running := targets &^ in.view().Down
-	if running == 0 {
-		return false
-	}
-	in.recorder.Next()
-	in.cluster.each(running, (*server.Server).Terminate)
-	in.shutdowns = append(in.shutdowns, shutdown{fault: i, targets: targets, running: running})
-	in.limitShutdown(i, stored.KillDelay)
-	return true
 }
 
 // onExit marks a pending shutdown as due if id is the last of its whole servers to exit.

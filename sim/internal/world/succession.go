@@ -62,7 +62,7 @@ func (s *succession) reset(config *Config, c *cluster, sink record.Sink) record.
 func (s *succession) observe(r *record.Record) {
 	switch r.Kind {
 	case record.Delivered:
-		if !s.cluster.own.OwnTransport || r.Key == stored.SegmentData {
+		if s.cluster.servers[r.Server].Machine().CarriesData(r.Key) {
 			s.news.from, s.news.to = r.Server, r.Peer
 		}
 	case record.Invoked:

@@ -46,7 +46,6 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/watchdog"
-	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -121,9 +120,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 
 	env, timeline := &w.environment, &w.faults.Timeline
 	w.cluster.reset(&w.config)
-	if own := &w.cluster.own; own.OwnStore {
-		client.FitOwnStore(&w.config.Client, own.Deletes)
-	}
+	w.evidence = w.newEvidence()
 	w.clientEvents.reset(env)
 	w.preferences.reset(env, &w.cluster, &w.clientEvents)
 	w.hosts.reset(env, &w.cluster, &w.groups, w.preferences.witnesses)
@@ -131,7 +128,6 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		groupEnv{w}, &w.queue)
 	w.clients.reset(env, &w.cluster, &w.links.network, &w.clientEvents)
-	w.evidence = w.newEvidence()
 	w.damage.reset(env, &w.cluster)
 	w.processes.reset(env, processDeps{
 		cluster: &w.cluster, hosts: &w.hosts, network: &w.links.network, groups: &w.groups,
@@ -145,6 +141,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 		cluster: &w.cluster, hosts: &w.hosts, links: &w.links, clients: &w.clients,
 		damage: &w.damage, processes: &w.processes, membership: &w.membership,
 		transfers: &w.transfers, succession: &w.succession, witnesses: w.preferences.witnesses,
+		evidence: w.evidence,
 	})
 	w.spurious.reset(env, &w.clientEvents)
 	w.leaderWatch.reset(env, &w.cluster, &w.links.blocked)

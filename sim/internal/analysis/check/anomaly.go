@@ -106,7 +106,7 @@ func (c *wholeChecker) classify(read *wholeRequest) (Anomaly, string) {
 
 // mayBeStale reports whether r is a read that the description permits to return an old value.
 func (c *wholeChecker) mayBeStale(r *wholeRequest) bool {
-	return c.staleReads && r.Action == record.Get && !r.isFenced && !r.isWitness
+	return c.claims.StaleReads && r.Action == record.Get && !r.isFenced && !r.isWitness
 }
 
 // extent returns the value of [Anomaly].Extent, or "" if the history is too long to count. It

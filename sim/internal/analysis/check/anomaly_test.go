@@ -30,7 +30,7 @@ func TestAnomalyKinds(t *testing.T) {
 		"write a, write b?" + healed + ", read 1 b, read 2 a, fence 1 p, read 1 b": Diverged,
 	} {
 		var checker Checker
-		checker.Reset(0)
+		resetWhole(&checker, stored.WholeServer)
 		observe(&checker, wholeRun(stored.WholeServer, steps))
 		checker.Finish()
 		if v := checker.First(); v == nil || AnomalyOf(v).Kind != want {
@@ -42,7 +42,7 @@ func TestAnomalyKinds(t *testing.T) {
 func TestHasWrongRead(t *testing.T) {
 	for steps, want := range map[string]bool{"write a, write b, get b": false, "write a, write b, get a": true} {
 		var checker Checker
-		checker.Reset(0)
+		resetWhole(&checker, stored.WholeServer)
 		records := wholeRun(stored.WholeServer, steps)
 		observe(&checker, records[:len(records)-1])
 		if checker.HasWrongRead("") != want || checker.HasWrongRead("liveness") || checker.First() != nil {

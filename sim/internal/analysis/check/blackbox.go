@@ -58,16 +58,11 @@ func (c *blackBoxChecker) reset(
 func (c *Checker) beginBlackBoxes(r *record.Record) {
 	c.view.blackBox, c.view.slowPath = true, true
 	c.RememberAll()
-	c.whole.begin(r)
-	c.observeBlackBox(r)
+	c.evidence.observe(r)
 }
 
 // observeBlackBox is [Checker.Observe] for a run of black boxes.
 func (c *Checker) observeBlackBox(r *record.Record) {
-	if c.whole.isOn {
-		c.observeWhole(r)
-		return
-	}
 	s := &c.view.servers[r.Server]
 	switch r.Kind {
 	case record.Started, record.Restarted:

@@ -42,8 +42,24 @@ type Checker struct {
 	end             endChecker
 	survivor        survivorTracker
 	blackBox        blackBoxChecker
-	whole           wholeChecker
+
+	evidence evidenceChecker
 }
+
+// An evidenceChecker holds the checks that depend on what the servers show of their stores: the
+// commands that they apply, or only their responses ([wholeChecker]).
+type evidenceChecker interface {
+	observe(r *record.Record) // receives the records of black boxes
+	finish()
+	hasWrongRead(check string) bool
+}
+
+// appliedCommands checks servers that use the simulator's store.
+type appliedCommands struct{ *Checker }
+
+func (c appliedCommands) observe(r *record.Record) { c.observeBlackBox(r) }
+func (c appliedCommands) finish()                  { c.linearizability.finish() }
+func (appliedCommands) hasWrongRead(string) bool   { return false }
 
 // A family gives access to the shared view and reporter. It is embedded in every type that
 // implements a group of related checks, such as [electionChecker]. Those types are called families.
@@ -83,7 +99,7 @@ func (c *Checker) Reset(off Set) {
 	c.logSize.reset(f)
 	c.end.reset(f)
 	c.blackBox.reset(f, &c.session, &c.linearizability, &c.liveness)
-	c.whole.reset(f)
+	c.evidence = appliedCommands{c}
 }
 
 // SetProtocol selects the protocol whose vocabulary is used in violation messages. Call it after
@@ -178,7 +194,7 @@ func (c *Checker) divert(r *record.Record) bool {
 	switch {
 	case r.Server > raft.MaxServers: // there is no such server
 	case c.view.blackBox:
-		c.observeBlackBox(r)
+		c.evidence.observe(r)
 	case c.view.requests.isForgotten(r):
 		c.read.countWaiting(r)
 	default:
@@ -200,13 +216,11 @@ func (c *Checker) RecordInspection(err error, event uint64, at vtime.Time) {
 
 // Finish completes the linearizability check. It runs a full search for each key whose log order is
 // not a valid linearization, or for every key if [Checker.SearchAll] was called.
-func (c *Checker) Finish() {
-	if c.whole.isOn {
-		c.whole.finish()
-	} else {
-		c.linearizability.finish()
-	}
-}
+func (c *Checker) Finish() { c.evidence.finish() }
+
+// HasWrongRead reports whether a whole server's responses so far will violate the named check, or
+// any check if name is "", when the run ends. It searches the whole history, so it is slow.
+func (c *Checker) HasWrongRead(name string) bool { return c.evidence.hasWrongRead(name) }
 
 // Violations returns the first violation of each failed check, sorted by event and then by order of
 // detection. The caller may keep the slice.

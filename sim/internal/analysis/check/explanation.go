@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -156,10 +157,7 @@ func neighbors(o *record.Operation, requests []*record.Operation) (
 
 // describe formats a request with its client, action, location, and result.
 func (w *window) describe(o *record.Operation) string {
-	action := vocabulary.Action(o.Action)
-	if w.isDescribed {
-		action = vocabulary.Action(vocabulary.Described(o.Action))
-	}
+	action := vocabulary.Action(cmp.Or(w.aliases[o.Action], o.Action))
 	if o.Action == record.CompareAndSet {
 		action += fmt.Sprintf(" from %.*q to %.*q", maxValueLen, o.Expected, maxValueLen, o.Value)
 	} else if o.Action.SetsValue() && o.Action != record.Acquire {

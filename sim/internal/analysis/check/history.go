@@ -15,10 +15,10 @@ type History struct {
 	Initial  *string            // initial value of every key; nil means missing
 	Label    LabelFunc          // labels the requests in messages
 
-	assumed     map[*record.Operation]bool // see [window]
-	clears      map[string][]uint64        // by key; see [window]
-	isDescribed bool                       // see [window]
-	isTruncated bool                       // omitted requests affect linearizability
+	assumed     map[*record.Operation]bool      // see [window]
+	clears      map[string][]uint64             // by key; see [window]
+	aliases     map[record.Action]record.Action // see [window]
+	isTruncated bool                            // omitted requests affect linearizability
 }
 
 // A KeyVerdict explains why the history of a key is not known to be linearizable.
@@ -53,7 +53,7 @@ func (h *History) CheckKeys() (verdicts []KeyVerdict) {
 func (h *History) checkKey(requests []*record.Operation) *KeyVerdict {
 	abandonedOne := false
 	segment := window{start: h.initial(), label: h.Label, assumed: h.assumed}
-	segment.clears, segment.isDescribed = h.clears[requests[0].Key], h.isDescribed
+	segment.clears, segment.aliases = h.clears[requests[0].Key], h.aliases
 	observed := segment.gatherEvidence(requests, math.MaxUint64)
 	var unobserved []*record.Operation // unobserved pending requests of earlier segments
 	for len(requests) > 0 {

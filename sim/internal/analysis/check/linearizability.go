@@ -109,7 +109,7 @@ type window struct {
 	// requests. Each explains one read that finds that the key has gone missing.
 	clears []uint64
 
-	isDescribed bool // messages name the actions as a description file does
+	aliases map[record.Action]record.Action // the actions that messages give another name
 }
 
 // window returns the history of a key since the start of the run. If some requests have been

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode"
 
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -29,6 +28,7 @@ type Violation struct {
 	category Category // overrides the category of Check if not empty
 	anomaly  Anomaly  // see [AnomalyOf]
 	gist     string   // see [Gist]
+	form     string   // if set, only violations of the same form are alike
 }
 
 // Gist returns the message of v without the circumstances in which whole servers lack progress,
@@ -39,8 +39,7 @@ func Gist(v *Violation) string { return cmp.Or(v.gist, v.Message) }
 // For panics, the messages must also be equal apart from numbers. For assertions, the names must be
 // equal. A workload has one name for all its checks, so its messages must also have the same form.
 func (v *Violation) IsLike(other *Violation) bool {
-	if v.Assertion == stored.Workload &&
-		vocabulary.Form(v.Message) != vocabulary.Form(other.Message) {
+	if v.form != other.form {
 		return false
 	}
 	return v.Check == other.Check && v.Record == other.Record && v.Assertion == other.Assertion &&

@@ -3,11 +3,10 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -20,8 +19,8 @@ import (
 // holds even if other reads may be stale. A wrong final read is a violation of Acknowledged.
 type wholeChecker struct {
 	family
-	isOn, staleReads bool
-	noFailover       bool // see [Checker.AllowFixedRoles]
+	checker *Checker
+	claims  *claims.Server
 
 	damaged raft.ServerSet // the servers whose disks have failed, which need not recover
 	isSetUp bool           // a probe has succeeded; until then, the cluster may need every server
@@ -51,10 +50,10 @@ type writeView struct {
 
 type wholeRequest struct {
 	record.Operation
-	server   raft.ServerID // the last server to which it was sent
-	isFenced bool          // it is a probe to a server that has returned the fence
-	exits    int           // the number of processes of that server that had ended by its return
-	response string        // the text of the last response
+	server   raft.ServerID   // the last server to which it was sent
+	isFenced bool            // it is a probe to a server that has returned the fence
+	exits    int             // the number of processes of that server that had ended by its return
+	response stored.Response // the last one
 	// isWitness reports that the request is the first to show that a write has taken effect. It is
 	// set only for reads that may be stale.
 	isWitness bool
@@ -62,7 +61,7 @@ type wholeRequest struct {
 
 // directServer returns the server that has answered r, or raft.None if r was redirected.
 func (r *wholeRequest) directServer() raft.ServerID {
-	if strings.Contains(r.response, vocabulary.Redirected) {
+	if r.response.IsRedirected {
 		return raft.None
 	}
 	return r.server
@@ -70,7 +69,7 @@ func (r *wholeRequest) directServer() raft.ServerID {
 
 // responder names the server that has answered r. After a redirect, only its address is known.
 func (r *wholeRequest) responder() string {
-	if host := vocabulary.RedirectHost(r.response); host != "" {
+	if host := r.response.Host; host != "" {
 		return fmt.Sprintf("%s (via %v)", host, r.server)
 	}
 	return r.server.String()
@@ -90,46 +89,46 @@ type machineView struct {
 	ignored int // the number of its last probes that have had no response
 }
 
-func (c *wholeChecker) reset(f family) { *c = wholeChecker{family: f} }
-
-// begin turns the checker on if r, the first record of a run, is that of a whole server.
-func (c *wholeChecker) begin(r *record.Record) {
-	if store := stored.StoreOf(r.Text); store.IsOwn {
-		c.isOn, c.staleReads, c.indexes = true, store.StaleReads, map[requestID]int{}
-		c.writes = map[keyValue]writeView{}
+// ExpectWholeServers checks the given number of servers by their responses, against their claims.
+// Call it after Reset.
+func (c *Checker) ExpectWholeServers(claimed *claims.Server, servers int) {
+	c.evidence = &wholeChecker{
+		family: family{&c.view, &c.report}, checker: c, claims: claimed,
+		workload: workloadView{id: claimed.Machines(servers).Workload()},
+		indexes:  map[requestID]int{}, writes: map[keyValue]writeView{},
 	}
 }
 
-// observeWhole is [Checker.Observe] for a run of whole servers.
-func (c *Checker) observeWhole(r *record.Record) {
-	w, s := &c.whole, &c.view.servers[r.Server]
+func (c *wholeChecker) observe(r *record.Record) {
+	s := &c.view.servers[r.Server]
 	if r.Kind == record.Answered {
-		w.onAnswered(r)
+		c.onAnswered(r)
 	}
 	switch isProbe := r.Client == 0; {
-	case w.observeWorkload(r):
+	case c.observeWorkload(r):
 	case r.Kind == record.Started, r.Kind == record.Restarted:
 		c.view.onStarted(r, s)
-		c.end.onStarted()
+		c.checker.end.onStarted()
 	case r.Kind == record.Crashed:
 		c.view.onStopped(r, s)
-		w.onCrashed(r)
+		c.onCrashed(r)
 	case r.Kind == record.Printed && r.Success && stored.Note(r.Text) == stored.Terminated:
-		w.machines[r.Server].isStopping = true
+		c.machines[r.Server].isStopping = true
 	case r.Kind == record.Damaged:
-		w.damaged = w.damaged.With(r.Server)
+		c.damaged = c.damaged.With(r.Server)
 	case r.Kind == record.Healed:
 		c.view.onHealed(r)
-		w.healedAt, w.halfTime = r.At, r.At.Add(r.Bound/2)
+		c.healedAt, c.halfTime = r.At, r.At.Add(r.Bound/2)
 	case r.Kind == record.Invoked, r.Kind == record.Submitted && isProbe:
-		w.onInvoked(r)
+		c.onInvoked(r)
 	case r.Kind == record.Returned, r.Kind == record.Answered && isProbe:
-		w.onReturned(r)
+		c.onReturned(r)
 	case r.Kind == record.Panicked:
-		c.end.onPanicked(r)
+		c.checker.end.onPanicked(r)
+		c.distinguishByMessage(r)
 	case r.Kind == record.Finished:
-		c.end.checkFinished(r)
-		w.checkLiveness(r, cmp.Or(c.liveness.reason, w.damageWaiver(r)))
+		c.checker.end.checkFinished(r)
+		c.checkLiveness(r, cmp.Or(c.checker.liveness.reason, c.damageWaiver(r)))
 	}
 }
 
@@ -151,7 +150,7 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 	}
 	// A stale read from a fenced server returns a state from any time since the fence.
 	invoked, isFenced := c.records, r.Client == 0 && r.Action == record.Get && m.isFenced
-	if isFenced && c.staleReads {
+	if isFenced && c.claims.StaleReads {
 		invoked = c.fenceInvoked
 	}
 	if kv := (keyValue{r.Key, r.Value}); r.Action == record.Write && c.writes[kv].invoked == 0 {
@@ -169,7 +168,7 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 
 func (c *wholeChecker) onAnswered(r *record.Record) {
 	if i, known := c.indexes[idOf(r)]; known && c.history[i].Returned == 0 {
-		c.history[i].response = r.Text
+		c.history[i].response = stored.ResponseOf(r.Text)
 	}
 }
 
@@ -189,7 +188,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	if !r.Outcome.Answered() {
 		m.failure = r.Text
 	}
-	if !strings.HasPrefix(r.Text, stored.TimedOut) {
+	if !req.response.HasTimedOut {
 		m.ignored = 0
 	}
 	c.isSetUp = c.isSetUp || r.Outcome.Answered()

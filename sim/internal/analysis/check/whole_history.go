@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -14,7 +15,7 @@ import (
 // finish checks the history of the run.
 func (c *wholeChecker) finish() {
 	c.undecided = c.undecided.Without(Linearizability)
-	if c.staleReads {
+	if c.claims.StaleReads {
 		c.checkStaleReads()
 	}
 	for _, check := range c.historyChecks() {
@@ -42,11 +43,9 @@ func violatedBy(read *record.Operation, check Check) Check {
 	return check
 }
 
-// HasWrongRead reports whether a whole server's responses so far will violate the named check, or
-// any check if name is "", when the run ends. It searches the whole history, so it is slow.
-func (c *Checker) HasWrongRead(name string) bool {
-	return c.whole.isOn && slices.ContainsFunc(c.whole.historyChecks(), func(check Check) bool {
-		first, _ := c.whole.historyFor(check).firstFailure()
+func (c *wholeChecker) hasWrongRead(name string) bool {
+	return slices.ContainsFunc(c.historyChecks(), func(check Check) bool {
+		first, _ := c.historyFor(check).firstFailure()
 		return first != nil && (name == "" || name == violatedBy(first.Answer, check).String())
 	})
 }
@@ -54,13 +53,13 @@ func (c *Checker) HasWrongRead(name string) bool {
 // historyChecks returns the enabled checks that search for a linearization.
 func (c *wholeChecker) historyChecks() []Check {
 	return slices.DeleteFunc([]Check{Linearizability, Acknowledged}, func(check Check) bool {
-		return c.off.Has(check) || check == Linearizability && c.staleReads
+		return c.off.Has(check) || check == Linearizability && c.claims.StaleReads
 	})
 }
 
 // historyFor returns the requests that a check covers.
 func (c *wholeChecker) historyFor(check Check) *History {
-	h := &History{Label: c.label, isDescribed: true}
+	h := &History{Label: c.label, aliases: vocabulary.DescribedActions()}
 	for i := range c.history {
 		r := &c.history[i]
 		isCovered := r.Client != 0 || r.Key == stored.ProbeKey || !c.off.Has(Acknowledged)

@@ -70,7 +70,7 @@ func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
 	r, counts := rand.New(rand.NewPCG(1, 0)), map[bool]int{}
 	var checker Checker
 	accepts := func(text string, ops []record.Operation) bool {
-		checker.Reset(0)
+		resetWhole(&checker, text)
 		observe(&checker, runWith(text, ops))
 		checker.Finish()
 		return checker.First() == nil

@@ -68,7 +68,7 @@ func (c *wholeChecker) missingProgress(end *record.Record) string {
 	case c.workload.isHung():
 		return fmt.Sprintf("the workload has not exited; it received SIGTERM %v earlier",
 			vocabulary.Duration(end.At.Sub(c.workload.signaledAt)))
-	case c.workload.isAlone:
+	case !c.claims.Puts:
 		return ""
 	case c.fence == "":
 		return "no server has acknowledged a write" + c.failures()
@@ -117,10 +117,6 @@ func (c *wholeChecker) failures() (list string) {
 	return list
 }
 
-// AllowFixedRoles tells the checker that a cluster of whole servers may need a particular server,
-// and so need not make progress once that one is damaged. Call it after Reset.
-func (c *Checker) AllowFixedRoles() { c.whole.noFailover = true }
-
 // damageWaiver returns the reason why damaged disks excuse a lack of progress, or "".
 func (c *wholeChecker) damageWaiver(end *record.Record) string {
 	var failed raft.ServerSet
@@ -133,7 +129,7 @@ func (c *wholeChecker) damageWaiver(end *record.Record) string {
 	if unstable := c.unstable(end); unstable&^c.damaged != 0 {
 		failed &= unstable | c.started&^c.core
 	}
-	needsAll := c.noFailover || !c.isSetUp && !c.workload.isAlone
+	needsAll := c.claims.NoFailover || !c.isSetUp && c.claims.Puts
 	if failed == 0 || !needsAll && 2*(c.core&^failed).Len() > c.started.Len() {
 		return ""
 	}

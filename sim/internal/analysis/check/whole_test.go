@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -83,6 +84,12 @@ func wholeRun(text, steps string) []record.Record {
 	return all
 }
 
+// resetWhole prepares a checker for the records of [wholeRun].
+func resetWhole(c *Checker, text string) {
+	c.Reset(0)
+	c.ExpectWholeServers(&claims.Server{Puts: true, StaleReads: text == stored.WholeServerStale}, 2)
+}
+
 func TestWholeServers(t *testing.T) {
 	const fresh, stale, healed = stored.WholeServer, stored.WholeServerStale, "heal, probe p, fence 1 p"
 	for _, c := range []struct {
@@ -134,7 +141,7 @@ func TestWholeServers(t *testing.T) {
 		{fresh, "heal, probe p", Liveness}, // the checker does not trust the ending
 	} {
 		var checker Checker
-		checker.Reset(0)
+		resetWhole(&checker, c.text)
 		observe(&checker, wholeRun(c.text, c.steps))
 		checker.Finish()
 		var want Set
@@ -153,7 +160,7 @@ func TestTornStreamsOfWholeServers(t *testing.T) {
 		records := randomRecords(rand.New(rand.NewPCG(seed, 0)), 200)
 		records[0] = record.Record{Kind: record.Started, Server: n1, Success: true, Text: stored.WholeServer, Event: 1}
 		var checker Checker
-		checker.Reset(0)
+		resetWhole(&checker, stored.WholeServer)
 		observe(&checker, records)
 		checker.Finish()
 		for _, v := range checker.Violations() {

@@ -4,6 +4,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -13,7 +14,6 @@ import (
 // is undecided until the program exits, so such a run does not pass if Liveness is excused or off.
 type workloadView struct {
 	id         raft.ServerID // of its machine, or None if there is no workload
-	isAlone    bool          // the servers get no other requests, not even probes
 	signaledAt vtime.Time    // when it received SIGTERM, or 0
 	hasExited  bool
 }
@@ -23,21 +23,28 @@ func (v *workloadView) isHung() bool { return v.signaledAt != 0 && !v.hasExited 
 // observeWorkload handles r if it is a record of the workload's machine, and reports whether it is.
 func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 	v := &c.workload
-	if store := stored.StoreOf(r.Text); r.Kind == record.Started && store.IsWorkload {
-		v.id, v.isAlone = r.Server, store.IsOnlyWorkload
-		c.undecided = c.undecided.With(Assertion)
-	}
 	switch {
 	case v.id == raft.None || r.Server != v.id:
 		return false
+	case r.Kind == record.Started:
+		c.undecided = c.undecided.With(Assertion)
 	case r.Kind == record.Printed && r.Success && stored.Note(r.Text) == stored.Terminated:
 		v.signaledAt = r.At
 	case r.Kind == record.Crashed:
 		v.hasExited, c.undecided = true, c.undecided.Without(Assertion)
 	case r.Kind == record.Panicked && r.Key == stored.Workload:
 		c.failAssertion(r.Key, text.Line(r.Text))
+		c.distinguishByMessage(r)
 	case r.Kind == record.Panicked:
 		return false
 	}
 	return true
+}
+
+// distinguishByMessage lets [Violation.IsLike] tell apart the failures of an assertion that has one
+// name for many checks.
+func (c *wholeChecker) distinguishByMessage(r *record.Record) {
+	if r.Key == stored.Workload || r.Key == stored.ForbiddenOutput {
+		c.annotate(Assertion, func(v *Violation) { v.form = vocabulary.SymptomForm(r.Text) })
+	}
 }

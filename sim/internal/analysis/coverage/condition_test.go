@@ -204,8 +204,8 @@ func count(list []int, n int) (times int) {
 func TestOneRecordCanMeetSeveralConditions(t *testing.T) {
 	var triggers Triggers
 	for number, c := range []Condition{
-		{TwoLeaders, 0, 0, 1}, {OfKind(record.BecameLeader), 2, 0, 1}, {LeaderElected, 0, 0, 2},
-		{LeaderElected, 2, 0, 2}, {LeaderElected, 0, 0, 2},
+		{TwoLeaders, 0, 0, 1, 0}, {OfKind(record.BecameLeader), 2, 0, 1, 0}, {LeaderElected, 0, 0, 2, 0},
+		{LeaderElected, 2, 0, 2, 0}, {LeaderElected, 0, 0, 2, 0},
 	} {
 		triggers.Add(number, c)
 	}

@@ -4,13 +4,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/capability"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -18,12 +14,11 @@ import (
 // Hints returns sentences about v, the first violation of the run. They name an error in the
 // description if the responses suggest one, and otherwise the keys that get past the failure. The
 // argument lossless is that of [Log.Entries].
-func (l *Log) Hints(v *check.Violation, d *capability.Description, lossless Lossless) []string {
+func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
 	hint := ""
 	a := check.AnomalyOf(v)
 	switch read := l.byID[a.Read]; {
-	case read != nil && strings.Contains(read.response, vocabulary.Redirected) &&
-		l.failsPutAlike(read):
+	case read != nil && read.response.IsRedirected && l.failsPutAlike(read):
 		return []string{fmt.Sprintf("A put got the same response as this get, [%s], so it does "+
 			"not mean that the key is missing. Check that the server redirects to the right URL; "+
 			"args may give it a wrong address. If the URL is right, not_found must not match "+
@@ -31,12 +26,12 @@ func (l *Log) Hints(v *check.Violation, d *capability.Description, lossless Loss
 	case read != nil:
 		hint = l.wrongReadHint(&a)
 	case check.LacksProgress(v):
-		hint = l.progressHint(v, d)
+		hint = l.progressHint(v)
 	}
 	if hint != "" {
 		return []string{"The description may be at fault. " + hint}
 	}
-	hints := l.workarounds(v, d)
+	hints := l.workarounds(v)
 	// If the run passes without losses, the write is lost, and stale_reads would not help.
 	mayBeStale := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && lossless != Passes
 	if v.Check == check.Linearizability && mayBeStale {
@@ -144,7 +139,7 @@ func (l *Log) acknowledgmentHint(put *request) string {
 }
 
 // progressHint looks for signs that the cluster has never worked as the description says.
-func (l *Log) progressHint(v *check.Violation, d *capability.Description) string {
+func (l *Log) progressHint(v *check.Violation) string {
 	exiting := l.firstExiting(v)
 	lacksCall := slices.ContainsFunc(l.events, func(e event) bool {
 		return e.isMissing && e.server == exiting // the verdict lists the call
@@ -168,7 +163,7 @@ func (l *Log) progressHint(v *check.Violation, d *capability.Description) string
 		}
 		isRead := func(r *request) bool { return r.server == id && r.Action == record.Get }
 		serves := l.find(func(r *request) bool { return isRead(r) && r.classified.Answered() })
-		if d.EveryServer && serves == nil && l.find(isRead) != nil {
+		if l.claims.EveryServer && serves == nil && l.find(isRead) != nil {
 			return fmt.Sprintf("every_server is set, but %v has never served a read.", id)
 		}
 	}
@@ -179,7 +174,7 @@ func (l *Log) progressHint(v *check.Violation, d *capability.Description) string
 func (l *Log) hasNeverJoined(id raft.ServerID) bool {
 	for _, r := range slices.Backward(l.requests) {
 		if r.server == id && r.classified != 0 {
-			return strings.HasSuffix(r.response, vocabulary.NotJoined)
+			return r.response.IsUnjoined
 		}
 	}
 	return false
@@ -229,9 +224,9 @@ const (
 
 func (r *request) rank() int {
 	switch {
-	case strings.HasPrefix(r.response, stored.NotServing):
+	case r.response.IsUnsent:
 		return unsent
-	case strings.HasPrefix(r.response, "2"):
+	case r.response.Status/100 == 2:
 		return successful
 	}
 	return unsuccessful
@@ -245,7 +240,7 @@ var mentionsJoining = regexp.MustCompile(`(?i)join|bootstrap`)
 const workaroundPrefix = "To search for other bugs, "
 
 // workarounds names the keys with which a search may get past v and find other bugs.
-func (l *Log) workarounds(v *check.Violation, d *capability.Description) (hints []string) {
+func (l *Log) workarounds(v *check.Violation) (hints []string) {
 	failed, reason := l.firstExiting(v), []record.Record(nil)
 	if l.isPanic(v) && !l.panicked.Success && l.panicked.Key == "" {
 		failed, reason = l.panicked.Server, panicReport(l.machines[l.panicked.Server].output)
@@ -258,13 +253,14 @@ func (l *Log) workarounds(v *check.Violation, d *capability.Description) (hints 
 	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
 		return mentionsJoining.MatchString(r.Text)
 	})
-	if isAboutJoining && d.HasJoinArgs && !d.OneJoin && l.machines[failed].restart.Kind != 0 {
+	joinsAgain := len(l.claims.FirstArgs)+len(l.claims.JoinArgs) > 0 && !l.claims.JoinOnce
+	if isAboutJoining && joinsAgain && l.machines[failed].restart.Kind != 0 {
 		hints = append(hints, fmt.Sprintf("%v fails after a restart, and gets first_args or "+
 			"join_args at every start. If they are meant only for its first start, set join_once "+
 			"= true.", failed))
 	}
-	startup := startupTimeouts * vtime.Duration(d.ElectionTimeout)
-	if !d.SpareStartup && l.followsEarlyFault(failed, startup) {
+	startup := startupTimeouts * l.claims.ElectionTimeout
+	if !l.claims.SpareStartup && l.followsEarlyFault(failed, startup) {
 		hints = append(hints, fmt.Sprintf("%v was stopped during startup. %sset spare_startup = "+
 			"true.", failed, workaroundPrefix))
 	}

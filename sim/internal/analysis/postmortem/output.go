@@ -86,9 +86,9 @@ func (l *Log) addOutputBefore(out *text.Entries, a *check.Anomaly) {
 // description does not give, it returns the server to which r was sent.
 func (l *Log) responder(r *request) raft.ServerID {
 	canonical := strings.NewReplacer("127.0.0.1:", "localhost:").Replace
-	host := canonical(vocabulary.RedirectHost(r.response))
+	host := canonical(r.response.Host)
 	for _, id := range l.servers() {
-		if host != "" && host == canonical(l.description.Hosts[id]) {
+		if host != "" && host == canonical(l.claims.Hosts[id]) {
 			return id
 		}
 	}

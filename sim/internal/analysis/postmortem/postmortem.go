@@ -19,7 +19,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -28,7 +28,7 @@ import (
 
 // A Log collects the records of one run of whole servers.
 type Log struct {
-	description *capability.Description
+	claims *claims.Server
 
 	requests []*request // in order of invocation
 	byID     map[check.RequestID]*request
@@ -45,9 +45,12 @@ type Log struct {
 	healed     record.Record // zero before the second phase
 }
 
-// NewLog returns a Log for a run of the described servers.
-func NewLog(d *capability.Description) *Log {
-	return &Log{description: d, byID: map[check.RequestID]*request{}, isReached: map[string]bool{}}
+// NewLog returns a Log for a run of the given number of servers.
+func NewLog(c *claims.Server, servers int) *Log {
+	return &Log{
+		claims: c, started: raft.Servers(servers), workload: c.Machines(servers).Workload(),
+		byID: map[check.RequestID]*request{}, isReached: map[string]bool{},
+	}
 }
 
 // A request is a request of a client or of the operator.
@@ -57,7 +60,7 @@ type request struct {
 	received bool          // the server's machine has received it
 	// response is the text of the server's response, and classified is what the description makes
 	// of it. The client may have given up before it arrived.
-	response   string
+	response   stored.Response
 	classified record.Outcome
 }
 
@@ -137,8 +140,6 @@ func (l *Log) Observe(r *record.Record) {
 		l.observeRequest(r)
 	case record.Printed:
 		l.observePrinted(r, m)
-	case record.Started:
-		l.observeStart(r)
 	case record.Crashed:
 		l.observeCrash(r, m)
 	case record.Restarted:
@@ -162,14 +163,6 @@ func (l *Log) Observe(r *record.Record) {
 	}
 }
 
-func (l *Log) observeStart(r *record.Record) {
-	if stored.StoreOf(r.Text).IsWorkload {
-		l.workload = r.Server
-	} else {
-		l.started = l.started.With(r.Server)
-	}
-}
-
 func (l *Log) addEvent(r *record.Record, text string) *event {
 	l.events = append(l.events, event{number: r.Event, at: r.At, server: r.Server, text: text})
 	return &l.events[len(l.events)-1]
@@ -188,7 +181,7 @@ func (l *Log) observeRequest(r *record.Record) {
 	req.server = cmp.Or(r.Server, req.server)
 	req.received = req.received || r.Kind == record.Submitted
 	if r.Kind == record.Answered {
-		req.response, req.classified = r.Text, r.Outcome
+		req.response, req.classified = stored.ResponseOf(r.Text), r.Outcome
 	}
 	if r.Kind == record.Returned || r.Kind == record.Answered && r.Client == 0 {
 		req.End(r, r.Event)

@@ -8,7 +8,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vocabulary"
@@ -25,8 +25,9 @@ type run struct {
 }
 
 func newRun() *run {
-	r := &run{log: NewLog(new(capability.Description))}
+	r := &run{log: NewLog(&claims.Server{Puts: true}, 2)}
 	r.checker.Reset(0)
+	r.checker.ExpectWholeServers(r.log.claims, 2)
 	r.step(record.Record{Kind: record.Started, Server: 1, Success: true, Text: stored.WholeServer},
 		record.Record{Kind: record.Started, Server: 2, Success: true, Text: stored.WholeServer})
 	return r
@@ -146,7 +147,8 @@ func TestVerdicts(t *testing.T) {
 				t.Errorf("the symptom is %q, want %q", got, c.symptom)
 			}
 			entries := r.log.Entries(v, c.lossless)
-			entries.Add("hint", r.log.Hints(v, &capability.Description{HasJoinArgs: true}, c.lossless)...)
+			r.log.claims.JoinArgs = []string{"-join"}
+			entries.Add("hint", r.log.Hints(v, c.lossless)...)
 			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 		})
 	}
@@ -169,9 +171,11 @@ func TestJoinOnceHint(t *testing.T) {
 			r.losePower(0)
 		}
 		r.panic(c.message)
-		var d capability.Description
-		d.HasJoinArgs, d.OneJoin = c.hasArgs, c.joinOnce
-		hints := r.log.Hints(r.violation(t), &d, FailsAlike)
+		r.log.claims.JoinOnce = c.joinOnce
+		if c.hasArgs {
+			r.log.claims.JoinArgs = []string{"-join"}
+		}
+		hints := r.log.Hints(r.violation(t), FailsAlike)
 		namesKey := func(hint string) bool { return strings.Contains(hint, "join_once") }
 		if slices.ContainsFunc(hints, namesKey) != c.want {
 			t.Errorf("%+v: the hints are %q", c, hints)
@@ -235,13 +239,13 @@ func (r *run) printVerdict(t *testing.T, v *check.Violation) {
 func TestRedirectedReads(t *testing.T) {
 	for host, want := range map[string]raft.ServerID{"localhost:8002": 2, "127.0.0.1:8002": 2, "localhost:9002": 1} {
 		r := newRun()
-		r.log.description.Hosts[1], r.log.description.Hosts[2] = "localhost:8001", "localhost:8002"
+		r.log.claims.Hosts[1], r.log.claims.Hosts[2] = "localhost:8001", "localhost:8002"
 		r.print(1, "following 2")
 		r.print(2, "became leader")
 		r.put(2, "a")
 		r.put(2, "b")
-		r.request(1, record.Get, "a", record.OK, "200 a"+vocabulary.Redirected+"307 http://localhost:8001/k"+
-			vocabulary.Redirected+"307 http://"+host+"/k")
+		r.request(1, record.Get, "a", record.OK, "200 a"+stored.Redirected+"307 http://localhost:8001/k"+
+			stored.Redirected+"307 http://"+host+"/k")
 		r.get(2, "a")
 		v := r.violation(t)
 		a := check.AnomalyOf(v)
@@ -310,7 +314,7 @@ func TestVerdictWithoutProgress(t *testing.T) {
 }
 
 func TestHintsOnWrongReads(t *testing.T) {
-	const misdirected = "404 page not found" + vocabulary.Redirected + "307 http://localhost:9001/k"
+	const misdirected = "404 page not found" + stored.Redirected + "307 http://localhost:9001/k"
 	for key, read := range map[string]func(*run){
 		"stale_reads": func(r *run) { r.get(2, "a") }, // no later read shows the kind
 		"args": func(r *run) {
@@ -322,7 +326,7 @@ func TestHintsOnWrongReads(t *testing.T) {
 		r.put(1, "a")
 		r.put(1, "b")
 		read(r)
-		hints := r.log.Hints(r.violation(t), new(capability.Description), FailsAlike)
+		hints := r.log.Hints(r.violation(t), FailsAlike)
 		if len(hints) != 1 || !strings.Contains(hints[0], key) {
 			t.Errorf("the hints are %q, want one about %s", hints, key)
 		}
@@ -334,7 +338,7 @@ func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
 	r.put(1, "a")
 	r.put(1, "b")
 	r.get(2, "a")
-	if hints := r.log.Hints(r.violation(t), new(capability.Description), Passes); len(hints) > 0 {
+	if hints := r.log.Hints(r.violation(t), Passes); len(hints) > 0 {
 		t.Errorf("the hints are %q, want none", hints)
 	}
 }
@@ -399,7 +403,7 @@ func TestSymptomsIgnoreQuotedWords(t *testing.T) {
 		{`msg="lost a key"`, `msg="wrong order"`, false},
 		{`{"msg":"corrupt"}`, `{"msg":"timeout"}`, false},
 	} {
-		if a, b := symptomForm(c.a), symptomForm(c.b); (a == b) != c.isAlike {
+		if a, b := vocabulary.SymptomForm(c.a), vocabulary.SymptomForm(c.b); (a == b) != c.isAlike {
 			t.Errorf("%s and %s have the forms %s and %s", c.a, c.b, a, b)
 		}
 	}

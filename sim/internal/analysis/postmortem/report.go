@@ -233,7 +233,7 @@ func (l *Log) Symptom(v *check.Violation) string {
 	case l.isPanic(v) && l.panicked.Key != "":
 		return "" // the assertion has a name
 	case l.isPanic(v):
-		symptom = "panic: " + text.Truncate(symptomForm(l.panicked.Text), symptomMax)
+		symptom = "panic: " + text.Truncate(vocabulary.SymptomForm(l.panicked.Text), symptomMax)
 		report := panicReport(l.machines[l.panicked.Server].output)
 		if function := panicFunction(report); function != "" {
 			symptom += ", in " + function
@@ -243,16 +243,8 @@ func (l *Log) Symptom(v *check.Violation) string {
 		m := &l.machines[exiting]
 		symptom = "a server keeps exiting: " + m.reasonFor(m.lastExit)
 	}
-	symptom = symptomForm(serverName.ReplaceAllString(symptom, "a server"))
+	symptom = vocabulary.SymptomForm(serverName.ReplaceAllString(symptom, "a server"))
 	return text.Truncate(strings.TrimSuffix(symptom, ":"), symptomMax)
-}
-
-// quotedWord matches a quoted word, such as a key, that is not a part of a JSON object.
-var quotedWord = regexp.MustCompile(`(^|[ =(\[])(?:"[^"\s]*"|'[^'\s]*')`)
-
-// symptomForm returns a line without its numbers and quoted words.
-func symptomForm(line string) string {
-	return vocabulary.Form(quotedWord.ReplaceAllString(line, `$1"..."`))
 }
 
 // firstExiting returns the first server that keeps exiting without a damaged disk if v is a lack

@@ -64,8 +64,8 @@ func (r *request) String() string {
 	default:
 		outcome += fmt.Sprintf(" at %v", r.ReturnedAt)
 	}
-	if r.response != "" {
-		outcome += " [" + r.response + "]"
+	if r.response.Text != "" {
+		outcome += " [" + r.response.Text + "]"
 	}
 	return r.call() + ": " + outcome
 }
@@ -143,6 +143,6 @@ func (l *Log) lastResponses(id raft.ServerID, action record.Action, through uint
 	return line + fmt.Sprintf(", the last with [%s]", last.responseText())
 }
 
-func (r *request) responseText() string { return cmp.Or(r.response, "no response") }
+func (r *request) responseText() string { return cmp.Or(r.response.Text, "no response") }
 
-func (r *request) form() string { return vocabulary.ResponseForm(r.response) }
+func (r *request) form() string { return vocabulary.ResponseForm(r.response.Text) }

@@ -100,7 +100,7 @@ type RequestCount struct {
 // Requests counts the clients' requests of each kind that the description defines.
 func (l *Log) Requests() (counts []RequestCount) {
 	for _, action := range []record.Action{record.Write, record.Get, record.Clear} {
-		if l.description.OnlyWorkload || action == record.Clear && !l.description.Deletes {
+		if !l.claims.Puts || action == record.Clear && !l.claims.Deletes {
 			continue
 		}
 		c := RequestCount{Kind: vocabulary.Described(action).String()}
@@ -197,7 +197,7 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 		all.add("not healed", "%v was left out, to test the majority without it", id)
 	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:
 		all.add("not read", "%v, whose disk is damaged, does not stay up", id)
-	case l.description.OnlyWorkload:
+	case !l.claims.Puts:
 		if m.isAsked && !m.hasResponded {
 			all.add("not read", "%v has not responded to the workload since healing", id)
 		}

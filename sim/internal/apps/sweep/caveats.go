@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
@@ -21,7 +21,7 @@ func (p *scenarioReport) isUnserved(l *Line) bool {
 	served := slices.ContainsFunc(l.counts, isOK) || l.Marks[coverage.RequestOK.String()] > 0
 	s := p.subject.Scenario
 	return !served && l.Status == lab.Pass && s.Cluster.Requests() > 0 &&
-		capability.Named(s.Cluster.Server.Protocol).OwnStore
+		claims.Named(s.Cluster.Server.Protocol) != nil
 }
 
 // inconclusive returns the reason why too few requests have succeeded for a pass, or "".
@@ -56,9 +56,9 @@ func (p *scenarioReport) caveatEntries() text.Entries {
 
 // uninjected returns the verbs that the description enables and that no run has injected.
 func (p *scenarioReport) uninjected() (names []string) {
-	d := capability.Named(p.subject.Scenario.Cluster.Server.Protocol)
+	c := claims.Named(p.subject.Scenario.Cluster.Server.Protocol)
 	for _, verb := range record.Verbs() {
-		isEnabled := d.DiskFaults.Has(uint8(verb)) || verb == faultverb.Upgrade && d.Upgrades
+		isEnabled := c != nil && c.Faults().Has(uint8(verb))
 		// Damage at the rates of [storage] is not a fault with a verb.
 		isRandom := !p.subject.Scenario.Generates() && verb != faultverb.Upgrade &&
 			p.marks[coverage.OfKind(record.Damaged).String()].runs > 0

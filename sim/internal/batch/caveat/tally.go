@@ -86,6 +86,12 @@ func (t *Tally) Unreached() []string {
 	})
 }
 
+// IsIdle reports whether requests were counted, and none of any kind has succeeded.
+func (t *Tally) IsIdle() bool {
+	succeeds := func(c lab.RequestCount) bool { return c.Succeeded > 0 }
+	return len(t.Requests) > 0 && !slices.ContainsFunc(t.Requests, succeeds)
+}
+
 // manyRequests is the number of requests of one kind of which at least one must succeed.
 const manyRequests = 20
 

@@ -11,6 +11,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
@@ -20,37 +21,24 @@ import (
 
 // A description is the contents of a description file; see [keys].
 type description struct {
-	pkg, tags string
-	ldflags   string
-	preempt   bool
+	claims.Server
 
-	servers                   int
-	args, firstArgs, joinArgs []string
-	joinOnce                  bool
-	env, files                []guest.Setting
-	electionTimeout           vtime.Duration
-	maxDrift                  random.Ratio
-	steadyClock, noFailover   bool
+	// The build.
+	pkg, upgradeModule, tags, ldflags string
+	preempt, antithesis               bool
 
-	upgrade, upgradeModule string
-	upgradeArgs            []string // nil if they are the same as args
+	// The machines.
+	env, files                       []guest.Setting
+	date                             int64 // in nanoseconds since 1970, or 0
+	strictDirectories, restartPanics bool
+	forbiddenOutput, workloadReady   *regexp.Regexp // may be nil
 
-	diskFaults      faultverb.Set
-	antithesis      bool
-	forbiddenOutput *regexp.Regexp // may be nil
-	date            int64          // in nanoseconds since 1970, or 0
-
-	workload      string
-	workloadArgs  []string
-	workloadReady *regexp.Regexp // may be nil
-
+	// The requests.
 	client                 string
 	put, get, delete, join request
 	headers                []guest.Setting
 	notFound               *regexp.Regexp
 	failed, written, value *regexp.Regexp // may be nil
-
-	staleReads, everyServer, strictDirectories, restartPanics, spareStartup bool
 }
 
 var flag = toml.Optional(toml.Boolean)
@@ -64,37 +52,37 @@ var keys = []toml.Field[description]{
 	toml.Key("preempt", "", "", flag, func(d *description) *bool { return &d.preempt }),
 
 	toml.Key("servers", "", "", toml.Integer[int](1, min(9, raft.MaxServers)),
-		func(d *description) *int { return &d.servers }).WithAliases("num_nodes", "nodes"),
-	toml.Key("args", "", "", wordsKind, func(d *description) *[]string { return &d.args }),
+		func(d *description) *int { return &d.Servers }).WithAliases("num_nodes", "nodes"),
+	toml.Key("args", "", "", wordsKind, func(d *description) *[]string { return &d.Args }),
 	toml.Key("first_args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.firstArgs }),
-	toml.Key("join_args", "", "", wordsKind, func(d *description) *[]string { return &d.joinArgs }),
-	toml.Key("join_once", "", "", flag, func(d *description) *bool { return &d.joinOnce }),
+		func(d *description) *[]string { return &d.FirstArgs }),
+	toml.Key("join_args", "", "", wordsKind, func(d *description) *[]string { return &d.JoinArgs }),
+	toml.Key("join_once", "", "", flag, func(d *description) *bool { return &d.JoinOnce }),
 	toml.Key("env", "", "", tableKind(), func(d *description) *[]guest.Setting { return &d.env }),
 	toml.Key("files", "", "", tableKind(),
 		func(d *description) *[]guest.Setting { return &d.files }),
 	toml.Key("election_timeout", `"1s"`, "", timeoutKind,
-		func(d *description) *vtime.Duration { return &d.electionTimeout }),
+		func(d *description) *vtime.Duration { return &d.ElectionTimeout }),
 	toml.Key("max_drift", "0.05", "", driftKind,
-		func(d *description) *random.Ratio { return &d.maxDrift }).WithAliases("drift", "rho"),
-	toml.Key("steady_clock", "", "", flag, func(d *description) *bool { return &d.steadyClock }),
+		func(d *description) *random.Ratio { return &d.MaxDrift }).WithAliases("drift", "rho"),
+	toml.Key("steady_clock", "", "", flag, func(d *description) *bool { return &d.SteadyClock }),
 	toml.Key("date", "", "", dateKind, func(d *description) *int64 { return &d.date }),
 
-	toml.Key("upgrade", "", "", packageKind, func(d *description) *string { return &d.upgrade }),
+	toml.Key("upgrade", "", "", packageKind, func(d *description) *string { return &d.Upgrade }),
 	toml.Key("upgrade_module", "", "", toml.Text,
 		func(d *description) *string { return &d.upgradeModule }),
 	toml.Key("upgrade_args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.upgradeArgs }),
+		func(d *description) *[]string { return &d.UpgradeArgs }),
 
 	toml.Key("antithesis", "", "", flag, func(d *description) *bool { return &d.antithesis }),
 	toml.Key("forbidden_output", "", "", lineKind,
 		func(d *description) **regexp.Regexp { return &d.forbiddenOutput }),
 	toml.Key("disk_faults", "", "", diskFaultsKind,
-		func(d *description) *faultverb.Set { return &d.diskFaults }).WithAliases("tolerates"),
+		func(d *description) *faultverb.Set { return &d.DiskFaults }).WithAliases("tolerates"),
 
-	toml.Key("workload", "", "", packageKind, func(d *description) *string { return &d.workload }),
+	toml.Key("workload", "", "", packageKind, func(d *description) *string { return &d.Workload }),
 	toml.Key("workload_args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.workloadArgs }),
+		func(d *description) *[]string { return &d.WorkloadArgs }),
 	toml.Key("workload_ready", "", "", patternKind,
 		func(d *description) **regexp.Regexp { return &d.workloadReady }),
 
@@ -115,14 +103,14 @@ var keys = []toml.Field[description]{
 		func(d *description) **regexp.Regexp { return &d.written }).WithAliases("ok", "success"),
 	toml.Key("value", "", "", groupKind, func(d *description) **regexp.Regexp { return &d.value }),
 
-	toml.Key("stale_reads", "", "", flag, func(d *description) *bool { return &d.staleReads }),
-	toml.Key("every_server", "", "", flag, func(d *description) *bool { return &d.everyServer }),
-	toml.Key("no_failover", "", "", flag, func(d *description) *bool { return &d.noFailover }),
+	toml.Key("stale_reads", "", "", flag, func(d *description) *bool { return &d.StaleReads }),
+	toml.Key("every_server", "", "", flag, func(d *description) *bool { return &d.EveryServer }),
+	toml.Key("no_failover", "", "", flag, func(d *description) *bool { return &d.NoFailover }),
 	toml.Key("strict_directories", "", "", flag,
 		func(d *description) *bool { return &d.strictDirectories }),
 	toml.Key("restart_panics", "", "", flag,
 		func(d *description) *bool { return &d.restartPanics }),
-	toml.Key("spare_startup", "", "", flag, func(d *description) *bool { return &d.spareStartup }),
+	toml.Key("spare_startup", "", "", flag, func(d *description) *bool { return &d.SpareStartup }),
 }
 
 // descriptionMax is the maximum size of a description file in bytes.
@@ -206,7 +194,7 @@ func (d description) digest() string {
 	})
 	d.value, d.forbiddenOutput = nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
-	d.upgrade, d.upgradeModule, d.workload, d.workloadReady = "", "", "", nil
+	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil
 	return fmt.Sprintf("%#v %s", d, patterns)
 }
 

@@ -70,7 +70,7 @@ join_once = true`)
 		{machine{names: bindings{i: 2}, exits: 2}, "server|run|-join|1|-name|n 2|data"},
 		{machine{names: bindings{i: 2}, hasSettled: true}, "server|run|-name|n 2|data"},
 	} {
-		c.machine.subject, c.machine.program, c.machine.names.servers = s, &program{words: s.args}, 3
+		c.machine.subject, c.machine.row, c.machine.names.servers = s, &s.Machines(3)[c.machine.names.i-1], 3
 		if got := strings.Join(c.machine.arguments(), "|"); got != c.want {
 			t.Errorf("the command line is %s, want %s", got, c.want)
 		}
@@ -177,7 +177,7 @@ func FuzzDescription(f *testing.F) {
 			return
 		}
 		m := machine{subject: &subject{description: d}, names: bindings{i: 1, servers: 1}}
-		m.program = &program{words: d.args}
+		m.row = d.Machines(1).Row(1)
 		if len(m.arguments()) == 0 || len(m.environment()) == 0 {
 			t.Error("the process has no name or no environment")
 		}
@@ -219,7 +219,9 @@ func TestManual(t *testing.T) {
 
 func TestClientsWaitForJoins(t *testing.T) {
 	for keys, want := range map[string]int64{"": 0, `join = "GET x/{i}"`: 3e9, `join_args = "-j"`: 6e9} {
-		if got := parse(t, minimal+keys).describe().Startup; got != want {
+		s := parse(t, minimal+keys)
+		s.noteRequests()
+		if got := int64(s.Startup(3)); got != want {
 			t.Errorf("with %q, the startup takes %dns, want %d", keys, got, want)
 		}
 	}

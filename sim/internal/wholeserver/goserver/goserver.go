@@ -20,7 +20,6 @@
 package goserver
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -29,7 +28,7 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm" // sets loader.Load
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -58,8 +57,7 @@ func init() {
 // A subject is a server under test: its description and its compiled programs.
 type subject struct {
 	description
-	original, upgraded *program // the second is nil if there is only one version
-	tester             *program // the workload, or nil
+	programs map[claims.Program]*program
 	// clientFuncs lists the functions of the user's Go client. It is nil if there is none.
 	clientFuncs []string
 }
@@ -77,63 +75,35 @@ func open(path, dir string) (guest.Protocol, error) {
 		// description.
 		return guest.Protocol{}, fmt.Errorf("%v", err)
 	}
-	described := s.describe()
+	s.noteRequests()
 	p := guest.Protocol{
 		Boot: func(start *guest.Start, host guest.Host) guest.BlackBox {
 			return s.boot(start, host.(server.MachineHost))
 		},
-		Whole: &described.WholeServer, Threads: true, Losses: true,
-		NewDescriber: func([]guest.Setting) guest.Describer { return describer{&described} },
+		Whole: claims.Register(&s.Server), Threads: true, Losses: true,
+		NewDescriber: func([]guest.Setting) guest.Describer { return describer{} },
 		Sum:          sum,
 	}
-	if s.original.HasPoints() {
+	if s.programs[claims.Original].HasPoints() {
 		p.Follows = []string{record.Stall.String()}
 	}
 	return p, nil
 }
 
-// describe returns what the rest of the simulator needs to know of the server.
-func (s *subject) describe() (d capability.Description) {
-	const usualServers = 3
-	d.Servers, d.ElectionTimeout = s.servers, int64(s.electionTimeout)
-	d.StartDelay = s.startDelay()
-	if s.joinsByRequest() {
-		d.JoinTime = 3 * d.ElectionTimeout // an election, and then the requests
+// noteRequests sets the claims that follow from the requests or from the Go client.
+func (s *subject) noteRequests() {
+	has := func(r request, function string) bool {
+		return r.method != "" || slices.Contains(s.clientFuncs, function)
 	}
-	d.Startup = d.StartupOf(cmp.Or(s.servers, usualServers))
-	d.Deletes = s.delete.method != "" || slices.Contains(s.clientFuncs, "Delete")
-	d.StaleReads, d.EveryServer = s.staleReads, s.everyServer
-	d.OneJoin, d.SpareStartup = s.joinOnce, s.spareStartup
-	d.MaxDrift, d.SteadyClock = int64(s.maxDrift), s.steadyClock
-	d.NoFailover, d.Upgrades = s.noFailover, s.upgrade != ""
-	d.HasJoinArgs = len(s.firstArgs)+len(s.joinArgs) > 0
-	d.DiskFaults = s.diskFaults
-	d.Workload = s.workload != ""
-	d.OnlyWorkload = d.Workload && s.client == "" && s.put.method == ""
+	s.Puts, s.Deletes, s.Joins = has(s.put, "Put"), has(s.delete, "Delete"), has(s.join, "Join")
 	host, _, _ := strings.Cut(s.get.target, "/")
-	for i := 1; i < len(d.Hosts); i++ {
-		d.Hosts[i] = bindings{i: i}.expand(host)
+	for i := 1; i < len(s.Hosts); i++ {
+		s.Hosts[i] = bindings{i: i}.expand(host)
 	}
-	return d
 }
 
-// joinsByRequest reports whether the operator sends a request to add each server but the first.
-func (s *subject) joinsByRequest() bool {
-	return s.join.method != "" || slices.Contains(s.clientFuncs, "Join")
-}
+// A describer decodes the segments between servers.
+type describer struct{}
 
-// startDelay returns the time between the first starts of consecutive servers, in nanoseconds. A
-// server that joins by itself needs a cluster that has had time to elect a leader.
-func (s *subject) startDelay() int64 {
-	if len(s.joinArgs) == 0 {
-		return 0
-	}
-	return 3 * int64(s.electionTimeout)
-}
-
-// A describer decodes the segments between servers. It implements [capability.Described].
-type describer struct{ description *capability.Description }
-
-func (describer) Describe(_, data string) string        { return tcp.Describe(data) }
-func (describer) Close()                                {}
-func (d describer) Description() capability.Description { return *d.description }
+func (describer) Describe(_, data string) string { return tcp.Describe(data) }
+func (describer) Close()                         {}

@@ -8,6 +8,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
@@ -17,6 +18,7 @@ import (
 
 // A cluster is the state that the machines of one run share.
 type cluster struct {
+	table    claims.Machines
 	network  *tcp.Network
 	machines []*machine // indexed by ID; nil until a server starts
 	values   values
@@ -33,11 +35,10 @@ type machine struct {
 	host    server.MachineHost
 	start   guest.Start // of the current process
 	names   bindings
-	program *program // what its next process runs
+	row     *claims.Machine
 
 	clockError int64 // keeps servers that seed a generator with the time from acting in lockstep
 	exits      int   // the number of times that a process has ended by itself
-	hasJoined  bool  // a request to add the server has succeeded
 	hasSettled bool  // a process has run for long enough to have joined the cluster
 
 	lastLine      string // the last line of a workload's output that is not empty
@@ -72,9 +73,12 @@ const jitterMax = 5_000_000
 
 // boot starts a process, and its machine if this is the first start.
 func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
-	shared, count := host.Shared()
+	shared, table := host.Shared()
 	if *shared == nil {
-		*shared = &cluster{network: tcp.NewNetwork(count), machines: make([]*machine, count+1)}
+		*shared = &cluster{
+			table: table, network: tcp.NewNetwork(len(table)),
+			machines: make([]*machine, len(table)+1),
+		}
 	}
 	at := (*shared).(*cluster)
 	if at.machines[start.ID] == nil {
@@ -84,29 +88,24 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	m.start = *start
 	m.applyCorruptions()
 	p := &process{machine: m, open: map[uint64]openRequest{}}
-	p.startedAt = max(start.Now, m.firstStart()) + int64(start.Random(jitterMax))
+	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
 	p.kernel = m.Start(kernel.Command{
-		Program: m.program, Args: m.arguments(), Env: m.environment(), StartAt: p.startedAt,
-		LimitsComputation: m.isWorkload(),
+		Program: s.programs[m.row.Program], Args: m.arguments(), Env: m.environment(),
+		StartAt: p.startedAt, LimitsComputation: m.isWorkload(),
 	})
 	p.runSoon()
-	if !m.isMember() && !m.isWorkload() {
-		host.SetTimer(joinTimer, p.startedAt-start.Now+int64(s.electionTimeout))
+	if m.row.AwaitsJoin {
+		host.SetTimer(joinTimer, p.startedAt-start.Now+int64(s.ElectionTimeout))
 	}
 	return p
 }
 
 func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHost) *machine {
-	id, count := int(start.ID), len(at.machines)-1
+	id, count := int(start.ID), len(at.table)
 	m := &machine{
-		subject: s, cluster: at, host: host, names: bindings{i: id, servers: count},
-		program: s.original, clockError: int64(start.Random(jitterMax)),
-	}
-	if s.tester != nil {
-		m.names.servers--
-	}
-	if id > m.names.servers {
-		m.program = s.tester
+		subject: s, cluster: at, host: host, row: at.table.Row(start.ID),
+		names:      bindings{i: id, servers: count - at.table.Outsiders().Len()},
+		clockError: int64(start.Random(jitterMax)),
 	}
 	m.Machine = kernel.NewMachine(id, count, at.network, m)
 	m.Machine.Files.StrictDirectories = s.strictDirectories
@@ -115,15 +114,6 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 		m.Install(m.withPeer(0).expand(f.Name), m.withPeer(0).expand(f.Value))
 	}
 	return m
-}
-
-// firstStart returns the time before which no process of m starts.
-func (m *machine) firstStart() int64 {
-	if m.isWorkload() {
-		d := m.describe()
-		return d.StartupOf(m.names.servers) + workloadDelay
-	}
-	return int64(m.names.i-1) * m.startDelay()
 }
 
 // withPeer returns the bindings for the given attempt to reach the cluster. Like an operator, it
@@ -139,13 +129,10 @@ func (m *machine) withPeer(attempt int) bindings {
 // arguments returns the command line of the next process. Flags must precede other arguments, so
 // those for joining come after a subcommand and before the first flag, if there is one.
 func (m *machine) arguments() []string {
-	extra := m.joinArgs
-	if m.joinOnce && m.hasSettled || m.isWorkload() {
+	args, extra := m.row.Args, m.row.JoinArgs
+	if m.JoinOnce && m.hasSettled {
 		extra = nil
-	} else if m.names.i == 1 {
-		extra = m.firstArgs
 	}
-	args := m.program.words
 	at := slices.IndexFunc(args, func(word string) bool { return word != "" && word[0] == '-' })
 	if at < 0 {
 		at = len(args)
@@ -297,14 +284,12 @@ func (p *process) Terminate() {
 	p.runSoon()
 }
 
-func (p *process) Upgrade() { p.program = p.upgraded }
-
 func (*process) Submit(uint64, string) {}
 func (*process) Describe()             {}
 
 func (p *process) Close() {
 	p.kernel.Kill()
-	p.hasSettled = p.hasSettled || p.Now()-p.startedAt >= 3*int64(p.electionTimeout)
+	p.hasSettled = p.hasSettled || p.Now()-p.startedAt >= 3*int64(p.ElectionTimeout)
 }
 
 func (p *process) Reset() { p.kernel.Network.Close() }

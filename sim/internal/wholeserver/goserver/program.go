@@ -11,17 +11,17 @@ import (
 	"sync"
 	"unicode"
 
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/loader"
 	"raftkv/sim/internal/wholeserver/wasmbuild"
 )
 
-// A program is what a machine runs: a compiled main package and the template of its command line.
+// A program is a compiled main package.
 type program struct {
 	kernel.Program
-	words []string
-	sum   [sha256.Size]byte // of the module
+	sum [sha256.Size]byte // of the module
 }
 
 // build compiles the programs of a description in the directory dir. It returns a hash of the
@@ -41,29 +41,27 @@ func (s *subject) build(dir string) (sum string, err error) {
 			return "", err
 		}
 	}
-	if s.original, err = compile(b, s.args); err != nil {
+	s.programs = map[claims.Program]*program{}
+	if s.programs[claims.Original], err = compile(b); err != nil {
 		return "", err
 	}
-	inputs := fmt.Appendf(nil, "%s %x", s.digest(), s.original.sum)
-	if s.upgrade != "" {
-		b.Dir, b.Package = absolute(dir, s.upgradeModule), s.upgrade
-		if s.upgraded, err = compile(b, s.args); err != nil {
+	inputs := fmt.Appendf(nil, "%s %x", s.digest(), s.programs[claims.Original].sum)
+	if s.Upgrade != "" {
+		b.Dir, b.Package = absolute(dir, s.upgradeModule), s.Upgrade
+		if s.programs[claims.Upgraded], err = compile(b); err != nil {
 			return "", fmt.Errorf("upgrade: %w", err)
 		}
-		if s.upgradeArgs != nil {
-			s.upgraded.words = s.upgradeArgs
-		}
-		inputs = fmt.Appendf(inputs, " %x", s.upgraded.sum)
+		inputs = fmt.Appendf(inputs, " %x", s.programs[claims.Upgraded].sum)
 	}
-	if s.workload != "" {
+	if s.Workload != "" {
 		b = wasmbuild.Server{
-			Dir: dir, Package: s.workload, Tags: b.Tags, LDFlags: b.LDFlags,
+			Dir: dir, Package: s.Workload, Tags: b.Tags, LDFlags: b.LDFlags,
 			Antithesis: b.Antithesis,
 		}
-		if s.tester, err = compile(b, s.workloadArgs); err != nil {
+		if s.programs[claims.Workload], err = compile(b); err != nil {
 			return "", fmt.Errorf("workload: %w", err)
 		}
-		inputs = fmt.Appendf(inputs, " workload %x", s.tester.sum)
+		inputs = fmt.Appendf(inputs, " workload %x", s.programs[claims.Workload].sum)
 	}
 	return fmt.Sprintf("%x", sha256.Sum256(inputs)), nil
 }
@@ -71,7 +69,7 @@ func (s *subject) build(dir string) (sum string, err error) {
 // suspectWords returns the arguments that contain a character such as a no-break space.
 func (d *description) suspectWords() []string {
 	isInvisible := func(c rune) bool { return c > unicode.MaxASCII && !unicode.IsPrint(c) }
-	all := slices.Concat(d.args, d.firstArgs, d.joinArgs, d.upgradeArgs, d.workloadArgs)
+	all := slices.Concat(d.Args, d.FirstArgs, d.JoinArgs, d.UpgradeArgs, d.WorkloadArgs)
 	return slices.DeleteFunc(all, func(word string) bool {
 		return !strings.ContainsFunc(word, isInvisible)
 	})
@@ -89,8 +87,8 @@ func absolute(dir, path string) string {
 // name one package.
 var loaded sync.Map
 
-// compile builds and loads a program with the given command line.
-func compile(b wasmbuild.Server, words []string) (*program, error) {
+// compile builds and loads a program.
+func compile(b wasmbuild.Server) (*program, error) {
 	// A directory may be in another module than the description.
 	local := absolute(b.Dir, b.Package)
 	if info, err := os.Stat(local); filepath.IsAbs(b.Package) || err == nil && info.IsDir() {
@@ -104,7 +102,7 @@ func compile(b wasmbuild.Server, words []string) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &program{words: words, sum: sha256.Sum256(code)}
+	p := &program{sum: sha256.Sum256(code)}
 	defer wasmbuild.WatchLoad(len(code))()
 	once, _ := loaded.LoadOrStore(p.sum,
 		sync.OnceValues(func() (kernel.Program, error) { return loader.Load(code) }))

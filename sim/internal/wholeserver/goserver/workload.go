@@ -6,18 +6,15 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
 
-// A workload is an ordinary program on the machine after the last server. It tests the servers
+// A workload is an ordinary program on a machine outside the cluster. It tests the servers
 // until it receives SIGTERM, makes its final checks, and gives its verdict as its exit status.
 
-// workloadDelay is the time between the startup of the last server and that of the workload, in
-// nanoseconds.
-const workloadDelay = 100_000_000
-
-func (m *machine) isWorkload() bool { return m.names.i > m.names.servers }
+func (m *machine) isWorkload() bool { return m.row.Program == claims.Workload }
 
 // readWorkloadLine receives a line of the workload's output.
 func (m *machine) readWorkloadLine(line string) {

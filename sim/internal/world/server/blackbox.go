@@ -15,13 +15,11 @@ import (
 type box struct {
 	*Server
 	protocol *guest.Protocol
+	host     guest.Host // the box itself, or a driver that extends it
 
 	// The remaining fields belong to one incarnation.
-	impl       guest.BlackBox
-	booted     guest.BlackBox // impl, but it stays set after a crash; see [lastBox]
-	isOff      bool           // a [FileOwner] has lost power
-	exitStatus string         // why the black box has ended by itself, or ""
-	lastView   guest.View     // as of the last action; the log appears empty
+	impl     guest.BlackBox
+	lastView guest.View // as of the last action; the log appears empty
 
 	queue  []action // actions that are not yet executed start at queue[next]
 	next   int
@@ -52,10 +50,7 @@ type alarm struct {
 func (s *Server) SetSubmissions(l *Submissions) { s.submissions = l }
 
 // IsBlackBox reports whether the server runs a [guest.BlackBox].
-func (s *Server) IsBlackBox() bool {
-	_, ok := s.driver.(*box)
-	return ok
-}
+func (s *Server) IsBlackBox() bool { return s.blackBox != nil }
 
 func (b *box) boot(recovered *journal.Recovery) {
 	if recovered != nil {
@@ -65,14 +60,16 @@ func (b *box) boot(recovered *journal.Recovery) {
 		}
 		b.emit(record.Record{Kind: record.Restarted, Count: uint32(size)})
 	}
-	*b = box{Server: b.Server, protocol: b.protocol, role: raft.Follower, booting: true}
+	*b = box{
+		Server: b.Server, protocol: b.protocol, host: b.host, role: raft.Follower, booting: true,
+	}
 	b.lastView = guest.View{Role: raft.Follower, First: 1, Membership: b.founders}
 	b.recorded = protocolState{role: raft.Follower}
 	b.clearOutput()
 	start := b.guestStart()
 	start.Again = recovered != nil
-	b.call(func() { b.impl = b.protocol.Boot(&start, b) })
-	b.booted, b.booting = b.impl, false
+	b.call(func() { b.impl = b.protocol.Boot(&start, b.host) })
+	b.booting = false
 }
 
 // finishBoot does nothing, because the calls that the black box made at boot are already queued.
@@ -159,10 +156,6 @@ func (b *box) armWake() {
 
 // handleRequest passes a client's request to the black box. The zero Request is a probe.
 func (b *box) handleRequest(r Request) {
-	if responder, ok := b.impl.(Responder); ok {
-		b.passRequest(responder, r)
-		return
-	}
 	number, text := b.submissions.add(r, b.id, b.boots)
 	b.emit(record.Record{
 		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
@@ -176,12 +169,12 @@ func (b *box) handleRequest(r Request) {
 // Probe submits a command that has no effect on the store to a black box. A healed cluster shows
 // that it is live by applying a probe. Raft does not require a new leader to commit anything on its
 // own, so without a new command the cluster might never apply the old ones.
-func (s *Server) Probe() { s.driver.(*box).handleRequest(Request{}) }
+func (s *Server) Probe() { s.blackBox.handleRequest(Request{}) }
 
 // NotifyLost tells a black box that the network has dropped its message m, provided that it asked
 // for such notifications and has not crashed since it sent m.
 func (s *Server) NotifyLost(m *raft.Message) {
-	if b := s.driver.(*box); b.protocol.Losses && s.state != Down && m.Round == s.boots {
+	if b := s.blackBox; b.protocol.Losses && s.state != Down && m.Round == s.boots {
 		b.lost = append(b.lost, *m)
 		b.armWake()
 	}
@@ -189,7 +182,7 @@ func (s *Server) NotifyLost(m *raft.Message) {
 
 // Describe records a black box's description of what it is waiting for.
 func (s *Server) Describe() {
-	b := s.driver.(*box)
+	b := s.blackBox
 	if slices.ContainsFunc(b.queue[b.next:], func(a action) bool { return a.kind == panicAction }) {
 		return // the black box has failed, and must not be called again
 	}

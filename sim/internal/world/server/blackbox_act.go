@@ -19,8 +19,7 @@ type action struct {
 	record record.Record
 	result kv.Result
 	err    error
-
-	response *Response
+	do     func() EffectKind
 }
 
 type actionKind uint8
@@ -37,11 +36,7 @@ const (
 	restoreAction                         // record
 	roleAction                            // role, record
 	panicAction                           // err
-
-	// These are the actions of a whole server; see blackbox_whole.go.
-	fileCallAction // record
-	respondAction  // response
-	exitAction     // data
+	callAction                            // do
 )
 
 func (b *box) act() EffectKind {
@@ -120,14 +115,8 @@ func (b *box) run(a *action) EffectKind {
 		b.emit(a.record)
 	case panicAction:
 		panic(a.err)
-	case fileCallAction:
-		a.record.Number = b.disk.Issued() + 1
-		b.emit(a.record)
-	case respondAction:
-		return b.respond(a.response)
-	case exitAction:
-		b.exitStatus = a.data
-		return Failed
+	case callAction:
+		return a.do()
 	}
 	return Nothing
 }
@@ -141,8 +130,7 @@ const instantSyncsMax = 100
 // see [disk.Files]. If an earlier sync covers them, it waits only for that sync, which may have
 // completed already.
 func (b *box) requestSync(kind actionKind) EffectKind {
-	_, hasOwnFiles := b.impl.(FileOwner) // b.files does not see its writes
-	if b.files.HasUncovered() || b.instantSyncs >= instantSyncsMax || hasOwnFiles {
+	if b.files.HasUncovered() || b.instantSyncs >= instantSyncsMax {
 		write := b.disk.Write(&raft.Output{})
 		if write == 0 {
 			return Failed
@@ -158,9 +146,6 @@ func (b *box) requestSync(kind actionKind) EffectKind {
 		}
 	case b.HasUnsyncedWrites():
 		b.barrier = b.disk.Issued()
-	}
-	if hasOwnFiles {
-		return Wrote // random faults of its disk are decided at each sync
 	}
 	return Nothing
 }

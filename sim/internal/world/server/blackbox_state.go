@@ -12,16 +12,11 @@ func (c *Config) HidesRoles() bool {
 }
 
 // Files describes the files of a black box.
-func (s *Server) Files() []disk.FileInfo {
-	if _, owner, ok := lastBox[FileOwner](s); ok {
-		return owner.Files()
-	}
-	return s.files.List()
-}
+func (s *Server) Files() []disk.FileInfo { return s.machine.Files() }
 
 // DelayedCalls returns the number of calls that a black box has made after a blocking sync that has
 // not completed, and reports whether there is such a sync.
 func (s *Server) DelayedCalls() (calls int, syncing bool) {
-	b := s.driver.(*box)
+	b := s.blackBox
 	return len(b.queue) - b.next, s.barrier != 0
 }

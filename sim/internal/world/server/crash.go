@@ -51,11 +51,9 @@ func (s *Server) Reserve() { s.state = Down }
 
 func (s *Server) stop(kind record.Kind) {
 	s.busy = true
-	r := record.Record{Kind: kind}
+	r := record.Record{Kind: kind, Text: s.exitStatus}
 	if failure := s.disk.Failure(); failure != 0 {
 		r.Text = failure.String()
-	} else if b, ok := s.driver.(*box); ok {
-		r.Text = b.exitStatus
 	}
 	s.state = Down
 	s.timers.stop()

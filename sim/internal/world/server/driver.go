@@ -3,21 +3,21 @@ package server
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/capability"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world/disk/journal"
 )
 
 // A driver connects a server to an implementation of consensus. It turns the server's events into
-// actions, which the server executes. There are five drivers:
+// actions, which the server executes. There are six drivers:
 //
 //	native.go    raftkv/raft
 //	guest.go     a [guest.Guest], which is another implementation with a step function
 //	acceptor.go  a guest that is a [guest.Acceptor]
 //	program.go   a guest that is a [guest.Program]; it wraps one of the previous two
-//	blackbox.go  a [guest.BlackBox], which may be a whole server
+//	blackbox.go  a [guest.BlackBox]
+//	whole.go     a [Process], which is a whole server; it extends the previous one
 type driver interface {
 	// boot starts the implementation and sets s.recorded. Its argument is what the server has
 	// recovered from its disk, or nil at the first start.
@@ -62,7 +62,6 @@ type replica interface {
 // traits describes what a driver requires of its server, and what it tolerates.
 type traits struct {
 	timerModel       TimerModel
-	store            stored.Store
 	splitsWrites     bool // one output may take several writes; see [Server.write]
 	keepsPositions   bool // a proposal keeps its position until the log is truncated
 	mayOmitNoOp      bool // see [Server.IsIdleLeader]
@@ -82,19 +81,21 @@ func (s *Server) newDriver(previous driver) driver {
 	if !known {
 		return newNativeDriver(s, previous)
 	}
-	own := capability.Of(&p)
 	s.traits = traits{
-		store:   stored.Store{IsOwn: own.OwnStore, StaleReads: own.StaleReads},
 		repairs: p.Repairs, reachability: p.Reachability, earlySnapshots: p.EarlySnapshots,
 		blocks: p.Blocks,
 	}
-	if own.Workload && int(s.id) == s.config.Servers {
-		s.traits.store.IsWorkload, s.traits.store.IsOnlyWorkload = true, own.OnlyWorkload
+	if p.Boot == nil {
+		return newGuestDriver(s, &p)
 	}
-	if p.Boot != nil {
-		return &box{Server: s, protocol: &p}
+	s.blackBox = &box{Server: s, protocol: &p}
+	s.blackBox.host = s.blackBox
+	if c := claims.Of(&p); c != nil {
+		d := newWholeDriver(s.blackBox, c)
+		s.machine = d
+		return d
 	}
-	return newGuestDriver(s, &p)
+	return s.blackBox
 }
 
 // outputDriver has the methods that are the same for all drivers whose implementation describes its

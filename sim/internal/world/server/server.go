@@ -54,9 +54,12 @@ type process struct {
 	traits traits
 
 	state        State
-	boots        uint64       // number of incarnations so far
-	files        disk.Files   // the disk's contents, if the protocol has its own format
-	fileDamage   fileDamage   // 0 unless a fault has hit the disk of a [FileOwner]
+	boots        uint64     // number of incarnations so far
+	files        disk.Files // the disk's contents, if the protocol has its own format
+	fileDamage   fileDamage // 0 unless a fault has hit the disk of a [Process]
+	exitStatus   string     // why the last process has ended by itself, or ""
+	machine      Machine
+	blackBox     *box         // the driver or a part of it, or nil
 	options      raft.Options // options that the protocol was last started with
 	storeStalled bool         // see [Server.StallStore]
 	halted       bool         // see [Server.Halt]
@@ -147,6 +150,7 @@ func (s *Server) Start(
 		abandoned: s.abandoned[:0],
 		snapshot:  snapshot{buffer: s.snapshot.buffer},
 	}
+	s.machine = modelMachine{s}
 	s.driver = s.newDriver(previous)
 	s.disk.Reset(&config.Disk, random.NewStream(config.Disk.SeedOr(seed), random.Server(uint8(id))))
 	s.timers.reset(id, config, random.NewStream(timerSeed, random.Server(uint8(id))), queue)
@@ -154,7 +158,7 @@ func (s *Server) Start(
 	s.store.Reset(config.Store)
 	s.scheduleSnapshot(0)
 	started := record.Record{
-		Kind: record.Started, Success: config.IsBlackBox(), Text: s.traits.store.String(),
+		Kind: record.Started, Success: config.IsBlackBox(), Text: s.machine.startText(),
 	}
 	started.Membership.Learners = members.Learners & raft.SetOf(id)
 	if s.initial = s.writeInitialSnapshot(); s.initial != nil {

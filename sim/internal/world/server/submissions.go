@@ -6,6 +6,7 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -19,8 +20,9 @@ type Submissions struct {
 	Probed raft.Index
 
 	// Timeout is the time after which a whole server's request is abandoned.
-	Timeout vtime.Duration
-	shared  any // see [MachineHost.Shared]
+	Timeout  vtime.Duration
+	Machines claims.Machines // the table of the run
+	shared   any             // see [MachineHost.Shared]
 }
 
 type submission struct {

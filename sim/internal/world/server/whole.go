@@ -1,0 +1,282 @@
+package server
+
+import (
+	"raftkv/kv"
+	raft "raftkv/raft/api"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/internal/world/disk/journal"
+	"raftkv/sim/record"
+)
+
+// A Process is the black box of a whole server. It answers requests itself, so the server's store
+// stays empty, and it keeps its own files, so the server's disk only times its syncs.
+type Process interface {
+	guest.BlackBox
+
+	// Request sends a client's request to the server. The black box calls [MachineHost.Respond] at
+	// most once, and abandons the request after the timeout.
+	Request(number uint64, o *record.Operation, timeout vtime.Duration)
+	// Terminate asks the black box to shut down.
+	Terminate()
+	// Refused reports that a message has reached a machine whose process is not running.
+	Refused(data string)
+
+	// The remaining methods concern the machine, and may be called after Close.
+
+	// Reset sends the messages with which the machine ends the connections of a closed process.
+	Reset()
+	// LosePower discards changes that are not durable. It returns descriptions of them.
+	LosePower(c *disk.Config, draw func(n int) int) (lost []string)
+	// SetCondition makes calls fail while the disk is full or failing.
+	SetCondition(c disk.Condition)
+	// FailNextSync makes one sync fail.
+	FailNextSync()
+	// Corrupt damages a file, as the verb Rot or LoseWrite requires.
+	Corrupt(do record.Verb)
+	// Files describes the files.
+	Files() []disk.FileInfo
+}
+
+// A Response is the result of a request to a [Process].
+type Response struct {
+	Request  uint64 // the number that was passed to [Process.Request]
+	Outcome  record.Outcome
+	Value    string
+	Detail   string // the reason for a failure
+	Unsent   bool   // the request has not reached the server, as when it refuses the connection
+	TimedOut bool   // the server has not responded before the timeout
+}
+
+// A MachineHost is the [guest.Host] of a whole server. It stays the same throughout a run.
+type MachineHost interface {
+	guest.Host
+	// Shared returns a variable that all machines of a run share, and the table of machines.
+	Shared() (variable *any, machines claims.Machines)
+	// Wrote records a system call that has changed a file or a name.
+	Wrote(call, path string, size int)
+	// Damaged records that a file is corrupt, or that a call has failed because of the disk.
+	Damaged(how string)
+	// Respond responds to a request.
+	Respond(r Response)
+	// Note records a line about the server that is not the output of its process.
+	Note(text string)
+	// NoteCoverage records that the program reaches or misses a coverage point that it defines.
+	NoteCoverage(kind stored.Note, name string)
+	// Exit reports that the process has ended by itself.
+	Exit(status int)
+}
+
+// A wholeDriver is the driver of a [Process], and its [MachineHost].
+type wholeDriver struct {
+	*box
+	claims *claims.Server
+
+	latest      Process // the last process, which may have been closed
+	isOff       bool    // the machine has lost power
+	syncFailure random.Ratio
+}
+
+func newWholeDriver(b *box, c *claims.Server) *wholeDriver {
+	d := &wholeDriver{box: b, claims: c, syncFailure: b.config.Disk.SyncFailure}
+	b.host, b.config.Disk.SyncFailure = d, 0 // an error goes to the process, and does not stop it
+	return d
+}
+
+func (b *wholeDriver) boot(recovered *journal.Recovery) {
+	b.box.boot(recovered)
+	b.latest, b.isOff, b.exitStatus = b.impl.(Process), false, ""
+}
+
+func (b *wholeDriver) startText() string {
+	switch isMember := b.submissions.Machines.Row(b.id).IsMember; {
+	case !isMember && !b.claims.Puts:
+		return stored.OnlyWorkload
+	case !isMember:
+		return stored.Workload
+	case b.claims.StaleReads:
+		return stored.WholeServerStale
+	}
+	return stored.WholeServer
+}
+
+// later queues an action.
+func (b *wholeDriver) later(do func() EffectKind) { b.enqueue(action{kind: callAction, do: do}) }
+
+// Shared implements [MachineHost].
+func (b *wholeDriver) Shared() (*any, claims.Machines) {
+	return &b.submissions.shared, b.submissions.Machines
+}
+
+// BeginSync implements [guest.Host]. The random faults of a disk are decided at each sync.
+func (b *wholeDriver) BeginSync() {
+	b.later(func() EffectKind {
+		b.syncs = append(b.syncs, b.disk.Write(&raft.Output{}))
+		return Wrote
+	})
+}
+
+// Wrote implements [MachineHost].
+func (b *wholeDriver) Wrote(call, path string, size int) {
+	b.later(func() EffectKind {
+		b.emit(record.Record{
+			Kind: record.Written, Key: ShortName(path[max(0, len(path)-nameMax):]),
+			Count: uint32(size), Text: call, Number: b.disk.Issued() + 1,
+		})
+		return Nothing
+	})
+}
+
+// Damaged implements [MachineHost]. The record is not queued, because a crash must not discard it.
+func (b *wholeDriver) Damaged(how string) {
+	b.fileDamage = filesDamaged
+	b.emit(record.Record{Kind: record.Damaged, Text: how})
+}
+
+// Respond implements [MachineHost].
+func (b *wholeDriver) Respond(r Response) { b.later(func() EffectKind { return b.respond(&r) }) }
+
+// Note implements [MachineHost].
+func (b *wholeDriver) Note(text string) {
+	b.enqueue(action{kind: recordAction, record: record.Record{
+		Kind: record.Printed, Text: text, Success: true,
+	}})
+}
+
+// NoteCoverage implements [MachineHost].
+func (b *wholeDriver) NoteCoverage(kind stored.Note, name string) {
+	name = text.Line(text.Truncate(name, nameMax))
+	b.enqueue(action{kind: recordAction, record: record.Record{
+		Kind: record.Printed, Key: name, Text: kind.With(name), Success: true,
+	}})
+}
+
+// Exit implements [MachineHost].
+func (b *wholeDriver) Exit(status int) {
+	b.later(func() EffectKind {
+		b.exitStatus = stored.ExitStatus(status)
+		return Failed
+	})
+}
+
+func (b *wholeDriver) respond(r *Response) EffectKind {
+	request, detail := b.submissions.at(r.Request).request, r.Detail
+	b.effect.Answer = Answer{
+		Request: request, Outcome: r.Outcome, Value: r.Value, Unsent: r.Unsent,
+		TimedOut: r.TimedOut,
+	}
+	if r.Unsent {
+		detail = stored.NotServing + detail
+	} else if r.TimedOut {
+		detail = stored.TimedOut + detail
+	}
+	b.emit(record.Record{
+		Kind: record.Answered, Client: request.Client, Operation: request.Operation,
+		Number: r.Request, Outcome: r.Outcome, Value: record.ValueOf(r.Value), Text: detail,
+	})
+	return Answered
+}
+
+func (b *wholeDriver) handleRequest(r Request) {
+	number, _ := b.submissions.add(r, b.id, b.boots)
+	c, _ := kv.Decode(r.Command)
+	o := record.Operation{Action: record.Write, Key: c.Key, Value: c.Value}
+	if c.Op == kv.Get {
+		o.Action = record.Get
+	} else if c.Op == kv.Delete {
+		o.Action = record.Clear
+	}
+	b.emit(record.Record{
+		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
+		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value),
+	})
+	b.busy = true
+	b.call(func() { b.latest.Request(number, &o, b.submissions.Timeout) })
+	b.busy = false
+}
+
+// Terminate sends SIGTERM to a whole server that is not down.
+func (s *Server) Terminate() {
+	b := s.driver.(*wholeDriver)
+	s.emit(record.Record{Kind: record.Printed, Text: string(stored.Terminated), Success: true})
+	b.latest.Terminate()
+	b.armWake()
+}
+
+// Upgrade makes a whole server run its second version from its next start.
+func (s *Server) Upgrade() {
+	m := s.submissions.Machines.Row(s.id)
+	m.Program = claims.Upgraded
+	if args := s.driver.(*wholeDriver).claims.UpgradeArgs; args != nil {
+		m.Args = args
+	}
+}
+
+// The remaining methods implement [Machine].
+
+func (b *wholeDriver) NotifyRefused(m *raft.Message) {
+	if b.state != Down && m.Round == b.boots {
+		_, data := record.SplitOpaque(m)
+		b.latest.Refused(data)
+		b.armWake()
+	}
+}
+
+func (b *wholeDriver) ResetConnections() (resets []raft.Message) {
+	b.latest.Reset()
+	for _, a := range b.queue {
+		resets = append(resets, raft.Message{From: b.id, To: a.to, Data: a.data, Round: b.boots})
+	}
+	b.queue = nil
+	return resets
+}
+
+func (*wholeDriver) CarriesData(message string) bool { return message == stored.SegmentData }
+
+func (b *wholeDriver) LosePower() {
+	if b.isOff {
+		return
+	}
+	b.isOff = true
+	stream, draws := b.timers.stream.For(b.boots), uint64(0)
+	lines := b.latest.LosePower(&b.config.Disk, func(n int) int {
+		draws++
+		return int(random.Below(stream.Again(draws).Draw(random.CrashFate), uint64(n)))
+	})
+	for _, line := range lines {
+		b.emit(record.Record{Kind: record.Printed, Text: line, Success: true})
+	}
+}
+
+func (b *wholeDriver) SetDiskCondition(c disk.Condition) {
+	b.latest.SetCondition(c)
+	c.Full, c.Failing = false, false
+	b.disk.SetCondition(c)
+}
+
+// IsDamagedBy includes errors, because the process may continue with the data that it has lost.
+func (*wholeDriver) IsDamagedBy(do record.Verb) bool {
+	return do.DamagesDisk() || faultverb.Of(do).Effect == faultverb.DiskError
+}
+
+func (b *wholeDriver) Damage(do record.Verb) {
+	b.fileDamage = max(b.fileDamage, filesAtRisk)
+	if do.DamagesDisk() {
+		b.latest.Corrupt(do)
+	}
+}
+
+func (b *wholeDriver) DecideSync(damage DamageSource) {
+	if b.syncFailure != 0 && damage.Hits(record.IOError, b.id, b.syncFailure) {
+		b.Damage(record.IOError)
+		b.latest.FailNextSync()
+	}
+}
+
+func (b *wholeDriver) Files() []disk.FileInfo { return b.latest.Files() }
