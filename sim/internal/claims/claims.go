@@ -118,8 +118,8 @@ type Machine struct {
 	Args, JoinArgs []string
 	FirstStart     vtime.Duration
 
-	// IsMember reports that it is a server. Any other machine gets no requests and no faults, except
-	// for the network faults that name it.
+	// IsMember reports that it is a server. Any other machine gets no requests and no faults,
+	// except for the network faults that name it.
 	IsMember   bool
 	AwaitsJoin bool // the operator has yet to add it to the cluster
 }

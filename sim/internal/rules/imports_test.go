@@ -161,7 +161,7 @@ var importRules = []importRule{
 		"sim/record", "faultverb", "claims"),
 		"the simulation is independent of its checkers and of the scenario file format"},
 	{"world/server", ours("raft", "raft/api", "kv", "stored", "watchdog", "random", "vtime", "world/disk", "sim/guest",
-		"world/disk/journal", "sim/record", "text", "claims"),
+		"world/disk/journal", "sim/record", "text", "claims", "faultverb"),
 		"a server consists of a protocol, a store, and a disk, and communicates only through messages"},
 	{"world/disk", ours("raft/api", "stored", "random", "vtime", "world/disk/journal"),
 		"the disk only stores data and is independent of the server"},

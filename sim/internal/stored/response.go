@@ -46,4 +46,5 @@ func ResponseOf(text string) Response {
 	return r
 }
 
+// String returns r.Text.
 func (r Response) String() string { return r.Text }

@@ -24,8 +24,8 @@ type evidence interface {
 	// onHealed is called when the second phase has begun, and onStuck when its time is up.
 	onHealed()
 	onStuck()
-	// beginShutdown asks the targets of the i-th fault to stop, if that fault is graceful. It reports
-	// whether the fault must wait for them.
+	// beginShutdown asks the targets of the i-th fault to stop, if that fault is graceful. It
+	// reports whether the fault must wait for them.
 	beginShutdown(i int, targets raft.ServerSet) bool
 	// onStopped is called when a server has stopped by itself.
 	onStopped(id raft.ServerID)

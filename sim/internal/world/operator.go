@@ -18,12 +18,14 @@ import (
 // they fail, it ends the run as a failed assertion does, and otherwise it exits.
 type operator struct {
 	*environment
-	world   *World
-	claims  *claims.Server
-	startup vtime.Time // when all servers should have started and joined
+	world    *World
+	claims   *claims.Server
+	machines claims.Machines
+	startup  vtime.Time // when all servers should have started and joined
 
 	audit  *audit // nil if only a workload sends requests
 	uptime uptimeWatch
+	joins  [raft.MaxServers + 1]join
 
 	workload   raft.ServerID // the machine of a workload that has not exited, or None
 	isSignaled bool          // its SIGTERM has been scheduled
@@ -34,10 +36,11 @@ const signalGrace = vtime.Second
 
 func newOperator(w *World, c *claims.Server) *operator {
 	client.FitOwnStore(&w.config.Client, c.Deletes)
+	machines := w.cluster.submissions.Machines
 	o := &operator{
 		environment: &w.environment, world: w, uptime: uptimeWatch{world: w},
 		claims: c, startup: vtime.Time(c.Startup(w.config.Servers)),
-		workload: w.cluster.submissions.Machines.Workload(),
+		machines: machines, workload: machines.Workload(),
 	}
 	if c.Puts {
 		o.audit = newAudit(w, c)
@@ -54,6 +57,7 @@ func (o *operator) start() {
 	if o.audit != nil {
 		o.audit.start()
 	}
+	o.startJoins()
 }
 
 // schedule schedules an event for a machine at the given time, or now if that has passed.
@@ -115,14 +119,21 @@ func (o *operator) beginShutdown(i int, targets raft.ServerSet) bool {
 }
 
 func (o *operator) awaits(e *clientEvent) bool {
-	isProbe := e.kind == probeArrives || e.kind == probeTimesOut
-	return !isProbe || o.audit.awaits(&e.request)
+	switch e.kind {
+	case probeArrives, probeTimesOut:
+		return o.audit.awaits(&e.request)
+	case joinDue:
+		return o.isJoinDue(e.server)
+	}
+	return true
 }
 
 func (o *operator) onEvent(e *clientEvent) {
 	switch s := &o.world.cluster.servers[e.server]; e.kind {
 	case probeArrives, probeTimesOut:
 		o.audit.onProbe(e)
+	case joinDue:
+		o.requestJoin(s)
 	case workloadStarts:
 		o.startWorkload(s)
 	case signalDue:
@@ -140,7 +151,13 @@ func (o *operator) startWorkload(s *server.Server) {
 	}
 }
 
-func (o *operator) onAnswer(a *server.Answer) { o.audit.onAnswer(a) }
+func (o *operator) onAnswer(a *server.Answer) {
+	if a.Joiner != raft.None {
+		o.onJoinAnswer(a)
+	} else {
+		o.audit.onAnswer(a)
+	}
+}
 
 func (o *operator) onStopped(id raft.ServerID) {
 	if id == o.workload {

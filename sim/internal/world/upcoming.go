@@ -57,6 +57,7 @@ const (
 	// The events of an [evidence], which Upcoming omits.
 	probeArrives   // a black box receives a probe
 	probeTimesOut  // a whole server has not answered a probe
+	joinDue        // the operator asks a member to add a server
 	workloadStarts // the machine of a workload starts
 	signalDue      // the workload receives SIGTERM
 	watchEnds      // the servers may have stayed up for long enough

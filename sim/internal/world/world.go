@@ -14,7 +14,7 @@
 //	execute.go    executing a server's output, one action at a time
 //	ending.go     the conditions that end a run
 //	evidence.go   how a run starts and shows that it has converged, with probes.go
-//	operator.go   the same for whole servers, with audit.go and uptime.go
+//	operator.go   the same for whole servers, with join.go, audit.go, and uptime.go
 //	guard.go      panics and hangs in a server's code
 //	heal.go       the second phase, in which servers heal (settle.go and load.go bound it)
 //	halt.go       stopping time, for manual stepping and model checking

@@ -57,15 +57,11 @@ type process struct {
 
 	isTerminated bool // it has received SIGTERM
 
-	open      map[uint64]openRequest // the requests that the client has not answered
-	joinTries int
+	open map[string]func(response) // by ID, the handlers of the requests without a response
 }
 
-// The timers of a process.
-const (
-	runTimer = iota
-	joinTimer
-)
+// runTimer is the only timer of a process.
+const runTimer = 0
 
 // jitterMax is the limit of the random delay of each start, and of the error of each clock, in
 // nanoseconds.
@@ -87,16 +83,13 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	m := at.machines[start.ID]
 	m.start = *start
 	m.applyCorruptions()
-	p := &process{machine: m, open: map[uint64]openRequest{}}
+	p := &process{machine: m, open: map[string]func(response){}}
 	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
 	p.kernel = m.Start(kernel.Command{
 		Program: s.programs[m.row.Program], Args: m.arguments(), Env: m.environment(),
 		StartAt: p.startedAt, LimitsComputation: m.isWorkload(),
 	})
 	p.runSoon()
-	if m.row.AwaitsJoin {
-		host.SetTimer(joinTimer, p.startedAt-start.Now+int64(s.ElectionTimeout))
-	}
 	return p
 }
 
@@ -266,12 +259,7 @@ func (p *process) Refused(data string) {
 	p.runSoon()
 }
 
-func (p *process) Alarm(timer uint64) {
-	if timer == joinTimer {
-		p.requestJoin()
-	}
-	p.run()
-}
+func (p *process) Alarm(uint64) { p.run() }
 
 func (p *process) Synced() {
 	p.kernel.Synced()

@@ -45,6 +45,7 @@ type Answer struct {
 	Reason   raft.Refusal  // reason for a rejection
 	Unsent   bool          // the rejected request has not reached the server; see [Response]
 	TimedOut bool          // the server has not responded in time
+	Joiner   raft.ServerID // the server that [Server.Join] has tried to add, or None
 
 	SessionBase raft.Index // for a request that opened a session: its ID minus Position.Index
 }

@@ -23,6 +23,8 @@ type Process interface {
 	// Request sends a client's request to the server. The black box calls [MachineHost.Respond] at
 	// most once, and abandons the request after the timeout.
 	Request(number uint64, o *record.Operation, timeout vtime.Duration)
+	// Join is like Request, but asks a member to add the server, and calls [MachineHost.Joined].
+	Join(member raft.ServerID, timeout vtime.Duration)
 	// Terminate asks the black box to shut down.
 	Terminate()
 	// Refused reports that a message has reached a machine whose process is not running.
@@ -65,6 +67,8 @@ type MachineHost interface {
 	Damaged(how string)
 	// Respond responds to a request.
 	Respond(r Response)
+	// Joined reports the outcome of [Process.Join].
+	Joined(outcome record.Outcome)
 	// Note records a line about the server that is not the output of its process.
 	Note(text string)
 	// NoteCoverage records that the program reaches or misses a coverage point that it defines.
@@ -142,6 +146,14 @@ func (b *wholeDriver) Damaged(how string) {
 // Respond implements [MachineHost].
 func (b *wholeDriver) Respond(r Response) { b.later(func() EffectKind { return b.respond(&r) }) }
 
+// Joined implements [MachineHost].
+func (b *wholeDriver) Joined(outcome record.Outcome) {
+	b.later(func() EffectKind {
+		b.effect.Answer = Answer{Joiner: b.id, Outcome: outcome}
+		return Answered
+	})
+}
+
 // Note implements [MachineHost].
 func (b *wholeDriver) Note(text string) {
 	b.enqueue(action{kind: recordAction, record: record.Record{
@@ -198,6 +210,15 @@ func (b *wholeDriver) handleRequest(r Request) {
 	})
 	b.busy = true
 	b.call(func() { b.latest.Request(number, &o, b.submissions.Timeout) })
+	b.busy = false
+}
+
+// Join asks a member to add a whole server, which must be free. The request leaves from the machine
+// of that server.
+func (s *Server) Join(member raft.ServerID, timeout vtime.Duration) {
+	b := s.driver.(*wholeDriver)
+	b.busy = true
+	b.call(func() { b.latest.Join(member, timeout) })
 	b.busy = false
 }
 
