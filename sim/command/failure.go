@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 
+	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/lab"
@@ -92,4 +93,13 @@ func foresee(s *scenario.Scenario, seed uint64) *lab.Result {
 	result := (&timelimit.Lab{Thorough: true}).Run(s, seed, nil)
 	result.Explain(s)
 	return &result
+}
+
+// explainResult adds the explanation of a failure to result, a run of s.
+func explainResult(s *scenario.Scenario, result *lab.Result, width int) {
+	if result.Guest.IsMITLab() {
+		course.Diagnose(s, result, width)
+		return
+	}
+	result.Explain(s)
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"time"
 
-	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/timeline"
@@ -69,7 +68,7 @@ func (o *timelineOptions) checkTimeline() error {
 func (o *timelineOptions) writeVerdict(
 	sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer,
 ) error {
-	course.Diagnose(s, result, sh.width)
+	explainResult(s, result, sh.width)
 	err := result.WriteVerdict(out, sh.width)
 	if o.verbose {
 		err = errors.Join(err, result.WriteMissing(out, sh.width))

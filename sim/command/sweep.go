@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/marker"
@@ -232,7 +231,7 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 	report.EachFailure(func(s *sweep.Subject, g *sweep.Group) bool {
 		if !o.json && g.Rerun != nil && !g.Differs() {
 			announce(&line, "explaining", s, g.Rerun.Seed)
-			course.Diagnose(s.Scenario.ForSeed(g.Rerun.Seed), g.Rerun, sh.width)
+			explainResult(s.Scenario.ForSeed(g.Rerun.Seed), g.Rerun, sh.width)
 		}
 		return true
 	})

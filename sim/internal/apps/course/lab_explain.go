@@ -221,11 +221,9 @@ func (g *labGrader) explain(run labRun, first *lab.Result) *Failure {
 	return m
 }
 
-// Diagnose is like [lab.Result.Diagnose], but describes the failure of a lab solution as the
-// course does.
+// Diagnose sets [lab.Result.Diagnosis] if r, a run of a solution of the MIT lab, has failed.
 func Diagnose(s *scenario.Scenario, r *lab.Result, width int) {
-	if !r.Guest.IsMITLab() || r.Stuck != "" || r.Violation == nil && !hitsLimit(r) {
-		r.Diagnose(s, width)
+	if r.Stuck != "" || r.Violation == nil && !hitsLimit(r) {
 		return
 	}
 	r.Diagnosis = explainRun(s, r, r.Marks[coverage.OfKind(record.SnapshotTaken)] > 0).
