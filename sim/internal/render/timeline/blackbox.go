@@ -15,6 +15,9 @@ import (
 
 // boxes is the state of the timeline of a run of black boxes.
 type boxes struct {
+	observe func(*Printer, *record.Record) bool // see [Printer.chooseObserver]
+	ending  string                              // replaces the text of the Finished record, if set
+
 	applied  map[raft.Index]uint64 // the submission that was first applied at each index
 	probed   bool                  // a probe was printed as submitted
 	answered bool                  // a probe was printed as applied
@@ -37,12 +40,6 @@ type fileWrite struct {
 
 // observeBlackBox processes r if it needs special handling, and reports whether it did.
 func (s *Printer) observeBlackBox(r *record.Record) bool {
-	if r.Kind == record.Started {
-		s.beginWhole(r)
-	}
-	if s.box.whole.isOn && s.observeWhole(r) {
-		return true
-	}
 	switch r.Kind {
 	case record.Sent:
 		s.openStep(r.Server)

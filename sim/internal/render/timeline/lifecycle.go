@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -207,10 +208,7 @@ func (s *Printer) onPanicked(r *record.Record) {
 }
 
 func (s *Printer) endingText(r *record.Record) string {
-	text := "the run ends: " + textOf(r)
-	if s.box.whole.hasWorkloadFailed {
-		text = "the run ends: " + vocabulary.WorkloadFailed
-	}
+	text := "the run ends: " + cmp.Or(s.box.ending, textOf(r))
 	switch r.Count {
 	case 0:
 		return text

@@ -144,7 +144,7 @@ func remember[K comparable](m map[K]string, key K, what string) {
 // New returns a [Printer] that writes to w. Output stops at the first write error, which Close
 // returns.
 func New(w io.Writer, o Options) *Printer {
-	s := &Printer{options: o}
+	s := &Printer{options: o, box: boxes{observe: (*Printer).observeBlackBox}}
 	s.vocab = vocabulary.Of(o.Protocol).WithOrigin(o.Origin)
 	s.cluster.Founders, s.cluster.BlackBox = s.initialMembers(), s.vocab.Level.IsBlackBox()
 	s.commands, s.entries = make(map[uint64]string), make(map[raft.LogState]string)
@@ -251,7 +251,10 @@ func (s *Printer) observe(r *record.Record) {
 	if r.Kind != record.FaultEnded {
 		s.printEndedFaults()
 	}
-	if s.cluster.BlackBox && s.observeBlackBox(r) {
+	if r.Kind == record.Started {
+		s.chooseObserver(r)
+	}
+	if s.cluster.BlackBox && s.box.observe(s, r) {
 		return
 	}
 	switch r.Kind {

@@ -17,15 +17,13 @@ import (
 
 // wholeServers is the state of the timeline of a run of whole servers.
 type wholeServers struct {
-	isOn      bool
 	probe     record.Record            // the Submitted record of the last probe
 	responses map[uint32]record.Record // by client, the Answered record of its last request
 	shown     map[responseKind]bool    // the kinds of responses that have been quoted
 	lastCall  map[uint8]record.Record  // by server, its last Written record
 	runs      [raft.MaxServers + 1]outputRun
 
-	workload          raft.ServerID // the machine of a workload program, or None
-	hasWorkloadFailed bool
+	workload raft.ServerID // the machine of a workload program, or None
 
 	quietFrom vtime.Time // when the servers' lines end, or 0 before healing
 	isQuiet   bool       // that time has passed
@@ -54,8 +52,8 @@ const recoveryShown = 15 * vtime.Second
 // observeWhole processes r if it needs special handling, and reports whether it did.
 func (s *Printer) observeWhole(r *record.Record) bool {
 	w := &s.box.whole
-	if r.Kind == record.Panicked {
-		w.hasWorkloadFailed = w.workload != raft.None && r.Server == w.workload
+	if r.Kind == record.Panicked && w.workload != raft.None {
+		s.box.ending = pick(r.Server == w.workload, vocabulary.WorkloadFailed, "")
 	}
 	switch {
 	case r.Kind == record.Healed:
@@ -98,16 +96,17 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 		described.Value = vocabulary.Value(r.Value)
 		s.onClient(&described)
 	default:
-		return false
+		return s.observeBlackBox(r)
 	}
 	return true
 }
 
-// beginWhole switches to the timeline of whole servers if r is the Started record of one.
-func (s *Printer) beginWhole(r *record.Record) {
-	if w := &s.box.whole; stored.StoreOf(r.Text).IsOwn && !w.isOn {
+// chooseObserver switches to the timeline of whole servers if r is the Started record of one.
+func (s *Printer) chooseObserver(r *record.Record) {
+	if w := &s.box.whole; stored.StoreOf(r.Text).IsOwn && w.responses == nil {
+		s.box.observe = (*Printer).observeWhole
 		*w = wholeServers{
-			isOn: true, responses: map[uint32]record.Record{}, shown: map[responseKind]bool{},
+			responses: map[uint32]record.Record{}, shown: map[responseKind]bool{},
 			lastCall: map[uint8]record.Record{},
 		}
 	}
