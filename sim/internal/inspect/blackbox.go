@@ -47,30 +47,26 @@ const filesMax = 8
 // writeBlackBoxes writes a table of the servers and a list of their files.
 func (s *State) writeBlackBoxes(p *printer) {
 	vocab := s.vocab()
-	align, rows := "llr", [][]string{{"servers", "state", "applied"}}
-	hidden := "a black box does not show its log, votes, or commit index"
-	if vocab.Level.HasRoles() {
-		align, rows = "lllr", [][]string{{"servers", "state", "role", vocab.Term, "applied"}}
+	row := func(first string, cells map[string]string) []string {
+		all := []string{first}
+		for _, column := range vocab.Layout.Columns {
+			all = append(all, cmp.Or(cells[column], "-"))
+		}
+		return all
 	}
+	rows := [][]string{row("servers", map[string]string{
+		"state": "state", "role": "role", "term": vocab.Term, "applied": "applied",
+	})}
 	for _, v := range s.present() {
-		row, term, applied := []string{"  " + v.Name.String(), v.State}, "-", "-"
+		cells := map[string]string{"state": v.State, "role": vocab.DisplayName(v.Role)}
 		if v.isUp() {
-			term, applied = decimal(v.Term), decimal(v.Applied)
+			cells["term"], cells["applied"] = decimal(v.Term), decimal(v.Applied)
 		}
-		if vocab.Level.HasRoles() {
-			row = append(row, cmp.Or(vocab.DisplayName(v.Role), "-"), term)
-		}
-		rows = append(rows, append(row, applied))
-	}
-	if vocab.OwnStore {
-		align, hidden = "ll", "a whole server shows only its files, its output, and its responses"
-		for i := range rows {
-			rows[i] = rows[i][:len(align)]
-		}
+		rows = append(rows, row("  "+v.Name.String(), cells))
 	}
 	p.line("")
-	p.records(align, rows)
-	p.wrap("  ", "("+hidden+")")
+	p.records(vocab.Layout.Align, rows)
+	p.wrap("  ", "("+vocab.Layout.Caption+")")
 	p.line("")
 	p.line("files")
 	for _, v := range s.present() {

@@ -30,14 +30,13 @@ func (s *State) WriteText(w io.Writer, width int) error {
 		s.writeEntries(&p)
 		s.writeLeaders(&p)
 	}
-	s.writeNotes(&p)
-	s.writeTimers(&p)
-	if !s.vocab().OwnStore {
-		s.writeStores(&p)
+	sections := map[string]func(*printer){
+		"notes": s.writeNotes, "timers": s.writeTimers, "stores": s.writeStores,
+		"messages": s.writeMessages, "clients": s.writeClients, "faults": s.writeFaults,
 	}
-	s.writeMessages(&p)
-	s.writeClients(&p)
-	s.writeFaults(&p)
+	for _, name := range s.vocab().Layout.Sections {
+		sections[name](&p)
+	}
 	_, err := io.WriteString(w, p.text.String())
 	return err
 }

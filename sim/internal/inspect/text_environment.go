@@ -94,13 +94,10 @@ func (s *State) clientText(c *Client) string {
 		formatTime(c.NextNS), cmp.Or(s.nameWithState(c.Asks), "the leader"), c.Left)
 }
 
-// describedText names the write in the text of a request or a message as a description file does,
-// if the servers have their own stores. The text itself is part of the JSON form.
+// describedText names the write in the text of a request or a message as the vocabulary does. The
+// text itself is part of the JSON form.
 func (s *State) describedText(what string) string {
-	if !s.vocab().OwnStore {
-		return what
-	}
-	return strings.Replace(what, "write ", "put ", 1)
+	return strings.Replace(what, "write ", s.vocab().Layout.Write.String()+" ", 1)
 }
 
 // waitText describes the request that a client is waiting for or is about to retry.

@@ -31,8 +31,20 @@ type Vocabulary struct {
 	// Level specifies what is known of the servers. See [Vocabulary.WithLevel].
 	Level stored.Level `json:",omitempty"`
 	// OwnStore reports that the servers have their own stores, so that the simulator sees no
-	// applied commands.
+	// applied commands. An HTML report chooses its presenter by it.
 	OwnStore bool `json:",omitempty"`
+	// Endings replaces the text of [Ending], by the name of the assertion that has failed.
+	Endings map[string]string `json:"-"`
+	Layout  Layout            `json:"-"`
+}
+
+// A Layout specifies how package inspect prints the state of a cluster.
+type Layout struct {
+	Columns  []string      // the columns of the table of black boxes
+	Align    string        // their alignment, starting with the names of the servers
+	Caption  string        // the note below that table
+	Sections []string      // the lists that follow the tables
+	Write    record.Action // the action under whose name a write appears
 }
 
 // Of returns the vocabulary of the named protocol. Words that the protocol does not define default
@@ -42,13 +54,29 @@ func Of(protocol string) *Vocabulary {
 	v := &Vocabulary{
 		Words:     withRaftDefaults(p.Words),
 		StepsDown: "it has lost contact with a majority",
+		Layout: Layout{
+			Columns: []string{"state", "role", "term", "applied"}, Align: "lllr",
+			Caption:  "a black box does not show its log, votes, or commit index",
+			Sections: []string{"notes", "timers", "stores", "messages", "clients", "faults"},
+			Write:    record.Write,
+		},
 	}
 	// With threads, the reason is unknown: another thread may have seen a higher term, or may have
 	// decided earlier to step down.
 	if p.Threads {
 		v.StepsDown = "the implementation gives no reason"
 	}
-	v.OwnStore = p.Whole != nil
+	if p.Whole != nil {
+		v.OwnStore, v.Endings = true, map[string]string{stored.Workload: WorkloadFailed}
+		v.Layout = Layout{
+			Columns: []string{"state"}, Align: "ll",
+			Caption:  "a whole server shows only its files, its output, and its responses",
+			Sections: []string{"notes", "timers", "messages", "clients", "faults"},
+			Write:    Described(record.Write),
+		}
+	} else if !levelOf(&p).HasRoles() {
+		v.Layout.Columns, v.Layout.Align = []string{"state", "applied"}, "llr"
+	}
 	return v.WithLevel(levelOf(&p))
 }
 

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
@@ -45,8 +44,8 @@ func (v *View) Heading() Heading {
 	var verdict strings.Builder
 	_ = r.WriteVerdict(&verdict, 0) // writes to memory
 	simulated, ending := vocabulary.Duration(r.Simulated), vocabulary.Ending(r.Ending)
-	if r.Violation != nil && r.Violation.Assertion == stored.Workload {
-		ending = vocabulary.WorkloadFailed
+	if r.Violation != nil {
+		ending = cmp.Or(v.vocab.Endings[r.Violation.Assertion], ending)
 	}
 	return Heading{
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
