@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
@@ -38,6 +39,10 @@ type View struct {
 	// event.
 	blocked map[string]string
 	timers  map[string]*timerLog // by server
+
+	written    int                     // the number of records written
+	shortReads []int                   // the indexes of those that report a short read
+	stores     map[string]stored.Store // by server, the decoded text of its Started record
 
 	records  *trace.Writer     // nil if records are not wanted
 	lines    *json.Encoder     // encodes the timeline's lines
@@ -109,6 +114,7 @@ func newView(
 	h trace.Header, o timeline.Options, from, to uint64, records, timelineOut io.Writer,
 ) *View {
 	v := &View{from: from, to: to, blocked: map[string]string{}, timers: map[string]*timerLog{}}
+	v.stores = map[string]stored.Store{}
 	v.vocab = vocabulary.Of(o.Protocol).WithOrigin(h.Origin)
 	if records != nil {
 		v.records = trace.NewWriter(records, h)
@@ -158,9 +164,25 @@ func (v *View) Observe(r *record.Record) {
 	if r.Kind == record.Blocked && r.Event < v.from {
 		v.blocked[r.Server.String()] = r.Servers.String()
 	}
-	if v.records == nil || !v.shows(r.Event) {
-		return
+	if v.records != nil && v.shows(r.Event) {
+		v.writeRecord(r)
 	}
+}
+
+// writeRecord writes r, and decodes its text for [View.Metadata].
+func (v *View) writeRecord(r *record.Record) {
+	if r.Kind == record.Started {
+		v.stores[r.Server.String()] = stored.StoreOf(r.Text)
+	}
+	if r.Kind == record.Printed && r.Success {
+		switch kind, _ := stored.NoteOf(r.Text); kind {
+		case stored.Misses:
+			return // as in the timeline
+		case stored.ShortRead:
+			v.shortReads = append(v.shortReads, v.written)
+		}
+	}
+	v.written++
 	brief := v.compactRecord(r)
 	v.records.Observe(&brief)
 }
@@ -219,6 +241,7 @@ func (v *View) Close() error {
 //   - the protocol's vocabulary
 //   - the display text of outcomes and actions
 //   - the requests that conflict with a whole server's wrong read
+//   - the store of each server, and the indexes of the records of short reads
 func (v *View) Metadata() ([]byte, error) {
 	outcomes, actions := map[string]string{}, map[string]string{}
 	for o := range record.OutcomeCount {
@@ -232,7 +255,7 @@ func (v *View) Metadata() ([]byte, error) {
 		anomaly = check.AnomalyOf(v.result.Violation)
 	}
 	return json.Marshal(map[string]any{
-		"anomaly": anomaly,
+		"anomaly": anomaly, "stores": v.stores, "shortReads": v.shortReads,
 		"servers": v.start, "faults": v.faults, "words": v.vocab,
 		"outcomes": outcomes, "actions": actions, "blocked": v.blocked, "timers": v.timers,
 	})

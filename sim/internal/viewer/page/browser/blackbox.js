@@ -39,12 +39,6 @@ class MessageKinds {
   }
 }
 
-// segmentKinds replaces MessageKinds for whole servers, whose messages are TCP segments with unknown contents.
-const segmentKinds = {
-  colorOf: name => name === "data" ? "append" : "other",
-  legend: `<i class="append">bytes that a server wrote</i> <i class="other">TCP control (SYN, FIN, RST)</i>`,
-};
-
 // AppliedCommands replaces Logs. It shows the last commands that each server has applied at the cursor.
 class AppliedCommands {
   constructor(run, table) {
@@ -109,27 +103,22 @@ const blackBoxForms = {
   snapshot_recovered: restored,
 };
 
-// wholeForms overrides blackBoxForms for whole servers.
-const wholeForms = {
-  crashed: (p, r) => [r.text ? "exited" : "crashed"],
-  written: (p, r) => ["changed", `"${r.key ?? ""}"`, r.count && bytesOf(r)],
-  submitted: (p, r) => ["received", r.client ? p.request : "a probe"],
-  answered: (p, r) => ["responded", "to " + (r.client ? p.request : "a probe"), p.outcome],
-};
-
 // isOpaque reports whether a record describes a message of a black box.
 const isOpaque = (run, r) => run.words.Level && ["sent", "lost", "delivered", "retransmitted"].includes(r.kind);
 
-// opaqueName returns the name of such a message. A segment of a whole server has none unless it controls a connection.
-const opaqueName = (run, r) => run.words.OwnStore && r.key === "data" ? "" : r.key || "message";
+class BlackBoxPresenter extends Presenter {
+  forms = { ...recordForms, ...blackBoxForms };
+
+  sampleSearch({ names }) { return `${names[2] || "n1"} applies`; }
+  messageName(r) { return r.key || "message"; }
+}
 
 // fitPage shows the parts of the page that apply to the level of the run, and hides the others.
 function fitPage(run) {
-  const { Level, OwnStore } = run.words;
+  const { Level } = run.words;
   document.body.classList.toggle("black-box", !!Level);
   document.body.classList.toggle("no-roles", Level === "black_box");
-  document.body.classList.toggle("whole", !!OwnStore);
-  $("kinds").innerHTML = run.kinds.legend;
+  document.body.dataset.layout = run.presenter.layout;
+  $("kinds").innerHTML = run.presenter.kinds.legend;
   document.querySelector("section.logs").ariaLabel = `${Level ? "Applied commands" : "Raft logs"} at the cursor`;
-  if (Level) $("filter").placeholder = `Search the timeline, such as “${run.names[2] || "n1"} ${OwnStore ? "crashes" : "applies"}”`;
 }

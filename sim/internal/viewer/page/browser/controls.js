@@ -164,8 +164,7 @@ function describe(run, { message, request, fault, timer }) {
     return `${who}: ${what}; ${fate}` + (message.why ? ` (${message.why})` : "");
   }
   const answer = request.answer ? ` (${request.answer})` : "";
-  const effect = request.wrong ? "not linearizable" : run.words.OwnStore ? request.response || "no response"
-    : request.point === undefined ? "did not take effect" : `took effect at ${inWords(request.point)}`;
+  const effect = request.wrong ? "not linearizable" : run.presenter.effectOf(request);
   return `${request.who} ${request.words}: ${run.outcomes[request.outcome]}${answer} ` +
     `after ${roundedDuration(request.to - request.from)}; ${effect}`;
 }

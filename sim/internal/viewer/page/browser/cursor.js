@@ -30,7 +30,7 @@ class Page {
     for (const list of document.querySelectorAll("select")) {
       if (list.selectedOptions[0]?.hidden) list.value = [...list.options].find(one => !one.hidden).value;
     }
-    $("filter").placeholder = `Search the timeline, such as “${run.names[2] || "n3"} ${run.words.Vote}”`;
+    $("filter").placeholder = `Search the timeline, such as “${run.presenter.sampleSearch(run)}”`;
     fitPage(run);
     $("timers").parentElement.hidden = run.timers.isEmpty;
     $("now").style.minHeight = "";
@@ -38,7 +38,7 @@ class Page {
     this.overview = new Overview(run, $("overview"));
     this.ring = this.ringOf(run);
     this.logs = new (run.words.Level ? AppliedCommands : Logs)(run, $("logs"));
-    this.wholeViews = run.words.OwnStore ? [new KeyHistory(run, this), new Output(run, $("output"))] : [];
+    this.views = run.presenter.views(run, this);
     this.story.tell(run.story);
     $("event").max = run.records.at(-1).event;
     this.stops = {
@@ -146,7 +146,7 @@ class Page {
     this.overview.draw(this.moment, this.timeline.scale);
     this.ring.draw(run.servers, this.event, this.moment);
     this.logs.draw(run.servers);
-    for (const view of this.wholeViews) view.draw(this.event);
+    for (const view of this.views) view.draw(this.event);
     this.story.goTo(this.event);
     this.tell();
     this.longest = Math.max(this.longest || 0, performance.now() - begin);

@@ -194,10 +194,10 @@ const recordForms = {
 function sentence(run, record) {
   const r = { ...record.sent, ...record }, phrases = phrasesOf(run, r);
   const name = r.kind === "held" ? "waiting for disk sync" : r.kind.replaceAll("_", " ");
-  const form = run.words.OwnStore && wholeForms[r.kind] || run.words.Level && blackBoxForms[r.kind] || recordForms[r.kind];
+  const form = run.presenter.forms[r.kind];
   const opaque = isOpaque(run, r);
   const [kind, ...details] = r.message ? [name, ...describeMessage(run, r, phrases)]
-    : opaque ? [name, opaqueName(run, r), bytesOf(r)] : form?.(phrases, r, run) || [name];
+    : opaque ? [name, run.presenter.messageName(r), bytesOf(r)] : form?.(phrases, r, run) || [name];
   const server = r.verb ? "" : r.server || ""; // the text of a fault names its targets
   const who = r.kind === "returned" ? "c" + r.client : r.peer && (r.message || opaque) ? `${server} → ${r.peer}` : server;
   const fields = details.filter(Boolean).join(", "), text = r.kind === "applied" && !r.client ? "" : r.text?.replace(/^, /, "").trim();

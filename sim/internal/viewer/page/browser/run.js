@@ -76,13 +76,27 @@ function typeOf(record, isNews) {
   return "vote";
 }
 
+// A Presenter holds the parts of the page that depend on the kind of the servers. presenterOf chooses one.
+class Presenter {
+  layout = "cluster"; // selects rules in page.css
+  forms = recordForms;
+  kinds = new MessageKinds();
+  Requests = Requests;
+
+  constructor({ actions }) { this.actions = actions; }
+
+  views() { return []; } // in addition to those of every run
+  sampleSearch({ names, words }) { return `${names[2] || "n3"} ${words.Vote}`; }
+  effectOf({ point }) { return point === undefined ? "did not take effect" : `took effect at ${inWords(point)}`; }
+}
+
 class Run {
-  constructor(lines, result, { servers, faults, words, outcomes, actions, blocked, timers, anomaly }, story) {
+  constructor(lines, result, metadata, story) {
+    const { servers, faults, words, outcomes, blocked, timers } = metadata;
+    this.presenter = presenterOf(metadata);
     this.words = words; // protocol vocabulary
     this.outcomes = outcomes; // display text, by stored name
-    this.actions = actions; // display text, by stored name
-    if (words.OwnStore) this.actions = { ...actions, write: actions.put, clear: actions.delete };
-    this.anomaly = anomaly; // the requests that conflict with a whole server's wrong read
+    this.actions = this.presenter.actions; // display text, by stored name
     this.result = result;
     // The state of the servers before the first record, if only a part of the run is shown.
     this.start = (servers || []).map(state => ({ ...state, blocked: namesIn(blocked[state.name]) }));
@@ -103,7 +117,6 @@ class Run {
     this.commands = new Map(); // display text by digest
     this.invoked = new Map(); // "invoked" record by command digest
     this.invokedBy = new Map(); // "invoked" record by client and request number
-    this.kinds = words.OwnStore ? segmentKinds : new MessageKinds();
     this.read();
     this.timers = new ElectionTimers(this, timers);
     this.readFaults(faults || []);
@@ -163,7 +176,7 @@ class Run {
   read() {
     this.servers = new Servers(this.records, this.names, this.start, this.words.Origin && "?",
       this.words.Level ? blackBoxChanges : changes);
-    const readers = [new Messages(this), new Requests(this), new Looks(this)];
+    const readers = [new Messages(this), new this.presenter.Requests(this), new Looks(this)];
     for (const record of this.records) {
       const changed = this.servers.take();
       for (const reader of readers) reader.take(record, changed);
@@ -195,7 +208,7 @@ class Messages {
     const from = this.links[r.server] ||= {}, link = from[r.peer] ||= [];
     link[r.number] = this.run.messages.add({
       from: time(r), to: this.run.end, record: r,
-      type: this.run.words.Level ? this.run.kinds.colorOf(r.key) : typeOf(r, this.isNews(r)),
+      type: this.run.words.Level ? this.run.presenter.kinds.colorOf(r.key) : typeOf(r, this.isNews(r)),
       fate: "in_flight", why: "",
     });
   }
@@ -282,23 +295,10 @@ class Requests {
   take(r) {
     const request = r.client && this.byName.get(r.client + "/" + r.operation);
     if (r.kind === "invoked") this.ask(r);
-    else if (this.run.words.OwnStore && !r.client) this.takeProbe(r);
     else if (r.kind === "answered" && request) request.response = r.text;
     else if (r.kind === "applied") this.apply(r, request);
     else if (r.kind === "proposed" && request) request.entries.push(r);
     else if (r.kind === "returned" && request) this.answer(request, r);
-  }
-
-  // takeProbe collects the requests of the operator of whole servers, who sends one at a time.
-  takeProbe(r) {
-    const open = this.probe?.outcome === "pending" ? this.probe : null;
-    if (r.kind === "submitted") {
-      if (open) this.answer(open, { ...r, outcome: "unknown", value: "" });
-      this.probe = this.ask(r);
-    } else if (r.kind === "answered" && open?.record.operation === r.operation) {
-      this.answer(open, r);
-      open.response = r.text;
-    }
   }
 
   apply(r, request) {
@@ -326,9 +326,11 @@ class Requests {
     request.outcome = r.outcome;
     request.answer = r.value;
     request.last = r;
-    request.wrong = this.run.words.OwnStore ? isRequest(request, this.run.anomaly.Read) : this.convicted.has(r.event);
+    request.wrong = this.isWrong(request);
     if (r.index && !r.entry_term && !this.run.words.Level) request.saw = r.index;
   }
+
+  isWrong(request) { return this.convicted.has(request.last.event); }
 
   effect(request) {
     if (request.wrong) return undefined; // not linearizable

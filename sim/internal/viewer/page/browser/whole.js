@@ -1,4 +1,64 @@
-// Views of whole servers, which show only their responses and their output. run.words.OwnStore is set for such a run.
+// Views of whole servers, which show only their responses and their output.
+
+// presenterOf returns the presenter for the run that metadata describes.
+function presenterOf(metadata) {
+  if (metadata.words.OwnStore) return new WholePresenter(metadata);
+  return metadata.words.Level ? new BlackBoxPresenter(metadata) : new Presenter(metadata);
+}
+
+class WholePresenter extends BlackBoxPresenter {
+  layout = "whole";
+  forms = { ...recordForms, ...blackBoxForms, ...wholeForms };
+  kinds = segmentKinds;
+  Requests = WholeRequests;
+
+  constructor({ actions, anomaly, stores, shortReads }) {
+    super({ actions: { ...actions, write: actions.put, clear: actions.delete } });
+    this.anomaly = anomaly; // the requests that conflict with a wrong read
+    this.stores = stores; // stored.Store, by server
+    this.shortReads = new Set(shortReads); // indexes in run.records
+  }
+
+  views(run, page) { return [new KeyHistory(run, page), new Output(run, $("output"))]; }
+  sampleSearch({ names }) { return `${names[2] || "n1"} crashes`; }
+  effectOf(request) { return request.response || "no response"; }
+  messageName(r) { return r.key === "data" ? "" : super.messageName(r); } // only control segments have names
+}
+
+// segmentKinds replaces MessageKinds for whole servers, whose messages are TCP segments with unknown contents.
+const segmentKinds = {
+  colorOf: name => name === "data" ? "append" : "other",
+  legend: `<i class="append">bytes that a server wrote</i> <i class="other">TCP control (SYN, FIN, RST)</i>`,
+};
+
+// wholeForms overrides blackBoxForms for whole servers.
+const wholeForms = {
+  crashed: (p, r) => [r.text ? "exited" : "crashed"],
+  written: (p, r) => ["changed", `"${r.key ?? ""}"`, r.count && bytesOf(r)],
+  submitted: (p, r) => ["received", r.client ? p.request : "a probe"],
+  answered: (p, r) => ["responded", "to " + (r.client ? p.request : "a probe"), p.outcome],
+};
+
+class WholeRequests extends Requests {
+  take(r) {
+    if (r.client) super.take(r);
+    else this.takeProbe(r);
+  }
+
+  // takeProbe collects the requests of the operator of whole servers, who sends one at a time.
+  takeProbe(r) {
+    const open = this.probe?.outcome === "pending" ? this.probe : null;
+    if (r.kind === "submitted") {
+      if (open) this.answer(open, { ...r, outcome: "unknown", value: "" });
+      this.probe = this.ask(r);
+    } else if (r.kind === "answered" && open?.record.operation === r.operation) {
+      this.answer(open, r);
+      open.response = r.text;
+    }
+  }
+
+  isWrong(request) { return isRequest(request, this.run.presenter.anomaly.Read); }
+}
 
 // isRequest reports whether a request has the ID that an anomaly gives.
 const isRequest = ({ record }, { Client, Number }) => (record.client || 0) === Client && record.operation === Number;
@@ -15,7 +75,7 @@ class KeyHistory {
     this.run = run;
     this.byKey = new Map();
     for (const request of run.requests.all) {
-      request.role = Object.keys(KeyHistory.roles).find(role => isRequest(request, run.anomaly[role]));
+      request.role = Object.keys(KeyHistory.roles).find(role => isRequest(request, run.presenter.anomaly[role]));
       const key = request.record.key ?? "";
       if (!this.byKey.has(key)) this.byKey.set(key, []);
       this.byKey.get(key).push(request);
@@ -82,19 +142,16 @@ const withoutPadding = value => value.replace(/^(c\d+-\d+)\.+…?$/, "$1");
 // Output shows the last lines that each server has printed at the cursor, and what has happened to its machine.
 class Output {
   static linesMax = 200;
-  static shortRead = "gets a short TCP read: "; // stored.ShortRead
-  static workload = "workload"; // stored.Workload, with which stored.OnlyWorkload begins
 
   constructor(run, section) {
     this.run = run;
     this.lines = new Map(run.names.map(name => [name, []]));
-    for (const r of run.records) {
-      if (r.success && r.text?.startsWith(Output.shortRead)) continue; // it would displace the server's own lines
+    const { stores, shortReads } = run.presenter;
+    for (const [i, r] of run.records.entries()) {
+      if (shortReads.has(i)) continue; // it would displace the server's own lines
       if (["printed", "crashed", "restarted", "paused", "resumed"].includes(r.kind)) this.lines.get(r.server)?.push(r);
     }
-    const startsWorkload = r => r.kind === "started" && r.text?.startsWith(Output.workload);
-    const workload = run.records.find(startsWorkload)?.server;
-    const title = name => name === workload ? `${name} (workload)` : name;
+    const title = name => stores[name]?.IsWorkload ? `${name} (workload)` : name;
     section.innerHTML = run.names.map(name =>
       `<div data-server="${name}"><h2>${title(name)} <span></span></h2>` +
       `<pre tabindex="0"></pre></div>`).join("");
