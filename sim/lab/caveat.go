@@ -26,7 +26,7 @@ func (c RequestCount) String() string {
 // checks that a run has skipped.
 type Caveat struct {
 	// "descriptors", "exits", "killed", "missing call", "not healed", "not read", "odd values",
-	// "recovered", or "waived"; later releases may add kinds
+	// "recovered", "rejected", "slow", or "waived"; later releases may add kinds
 	Kind string `json:"kind"`
 	Text string `json:"text"` // a description, whose wording may change
 }

@@ -8,8 +8,11 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -96,8 +99,8 @@ func (g *Guest) IsMITLab() bool {
 func (g *Guest) HasRoles() bool { return g == nil || stored.Level(g.Level).HasRoles() }
 
 // NotApplicable returns a line for each reason why checks cannot apply to the guest, with the
-// names of those checks. It returns nil if g is nil, and for a solution of the MIT lab, whose
-// author cannot make more checks apply.
+// names of those checks, and one for the faults that a search leaves out. It returns nil if g is
+// nil, and for a solution of the MIT lab, whose author cannot make more checks apply.
 func (g *Guest) NotApplicable() (lines []string) {
 	if g == nil || g.IsMITLab() {
 		return nil
@@ -114,6 +117,13 @@ func (repeater) notApplicable(g *Guest) (lines []string) {
 			i, reasons, lines = len(lines), append(reasons, reason), append(lines, reason+":")
 		}
 		lines[i] += " " + name
+	}
+	omitted := slices.DeleteFunc(record.Verbs(), func(verb record.Verb) bool {
+		return faultverb.Of(verb).Nemesis == faultverb.Never ||
+			g.unreachableReason(coverage.OfFault(verb)) == ""
+	})
+	if len(omitted) > 0 {
+		lines = append(lines, "faults left out: "+text.List(omitted))
 	}
 	return lines
 }

@@ -1,11 +1,14 @@
 package lab
 
 import (
+	"strings"
+
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -132,7 +135,23 @@ func (e *wholeExplainer) notApplicable(*Guest) []string {
 	} else if e.claims.StaleReads {
 		lines = append(lines, "linearizability, because the description sets stale_reads")
 	}
-	return lines
+	return append(lines, "faults left out: "+strings.Join(e.omittedFaults(), ", "))
+}
+
+// omittedFaults returns the faults that a search never chooses for the described server.
+func (e *wholeExplainer) omittedFaults() []string {
+	c := e.claims
+	names := append([]string{"membership changes"}, (faultverb.OfFiles &^ c.DiskFaults).Names()...)
+	if c.SpareStartup || c.JoinOnce {
+		names = append(names, "any during the startup of stress")
+	}
+	if c.SteadyClock {
+		names = append(names, "clock jumps")
+	}
+	if c.NoFailover || c.Workload != "" {
+		names = append(names, "the permanent loss of a minority")
+	}
+	return names
 }
 
 func (*wholeExplainer) kindOf(*Guest) string { return "a whole server" }

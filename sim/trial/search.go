@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,8 +28,8 @@ func search(
 	}
 	failed, passed := firstFailure(s, seeds, end)
 	ran, events := passed.runs, passed.events
-	if summary := passed.summary(); summary != "" {
-		t.Logf("in the runs that passed:\n%s", summary)
+	if summary := passed.summary(s); summary != "" && failed == nil {
+		t.Logf("summary:\n%s", summary)
 	}
 	switch {
 	case failed != nil:
@@ -68,6 +69,7 @@ func stopTime(t *testing.T) (end time.Time) {
 type totals struct {
 	runs, events uint64
 	excused      uint64 // runs that violated a check that was not required
+	unapplied    caveat.Unapplied
 	caveats      caveat.Tally
 }
 
@@ -77,6 +79,7 @@ func (t *totals) add(r *lab.Result) {
 	if len(r.Excused) > 0 {
 		t.excused++
 	}
+	t.unapplied.Add(r.Unapplied)
 	t.caveats.Add(caveat.Run{
 		Seed: r.Seed, Requests: r.Requests, Caveats: r.Caveats, Reached: r.Reached,
 		Unreached: r.Unreached,
@@ -84,12 +87,19 @@ func (t *totals) add(r *lab.Result) {
 }
 
 // summary describes what the runs have done besides passing, or returns "".
-func (t *totals) summary() string {
+func (t *totals) summary(s *scenario.Scenario) string {
 	entries := t.caveats.Entries(t.runs)
 	if t.excused > 0 {
 		entries.Add("not required", text.Count(t.excused, "run")+
 			" violated a check that did not apply")
 	}
+	if t.unapplied.Runs > 0 {
+		entries.Add("skipped", t.unapplied.Describe(int(t.runs)))
+	}
+	if len(s.ChecksOff) > 0 {
+		entries.Add("checks", "disabled: "+strings.Join(s.ChecksOff, " "))
+	}
+	entries.Add("not checked", lab.GuestOf(s).NotApplicable()...)
 	return entries.Format(text.Width)
 }
 

@@ -98,5 +98,5 @@ func (s *sampler) separateWorkload(name string, earliest vtime.Duration) {
 
 // momentAfter returns a time between earliest and the healing of the faults.
 func (s *sampler) momentAfter(earliest vtime.Duration) vtime.Duration {
-	return earliest + (s.Duration-earliest)*vtime.Duration(s.between(1, 15))/16
+	return earliest + max(0, s.Duration-earliest)*vtime.Duration(s.between(1, 15))/16
 }

@@ -57,6 +57,10 @@ func (s *sampler) wholeServers() {
 
 	s.wholeClocks(running)
 	s.wholeFaults(running)
+	if s.oneIn(4) {
+		s.plannedStop(running)
+		s.Repeat(1, func() { s.plannedStop(running) })
+	}
 	s.claimedFaults(running)
 	if losesMinority {
 		s.loseMinority(running)
@@ -83,9 +87,6 @@ func (s *sampler) wholeFaults(running vtime.Duration) {
 		s.wholeNemesis(running)
 	}
 	s.Repeat(3, s.aimedStop)
-	if s.oneIn(3) {
-		s.Repeat(2, func() { s.plannedStop(running) })
-	}
 }
 
 // wholeCompanions is like [companions], for whole servers.
@@ -243,8 +244,11 @@ func (s *sampler) aimedStop() {
 	s.stopAt(fmt.Sprintf("%s n%d #%d", kind, i+1, nth), target)
 }
 
-// plannedStop samples a restart that begins with SIGTERM.
+// plannedStop samples a restart that begins with SIGTERM. What a shutdown loses may show only if
+// all servers shut down.
 func (s *sampler) plannedStop(earliest vtime.Duration) {
-	s.add(table("fault", line("at", duration(max(earliest, s.moment()))), `do = "crash"`,
-		line("node", s.server()), "planned = true", line("for", s.time(10, 50, 150))))
+	all := list(s.consecutive(0, s.Servers)...)
+	target := oneOf(s, line("node", s.server()), line("nodes", all))
+	s.add(table("fault", at(s.momentAfter(earliest)), `do = "crash"`, target, "planned = true",
+		line("for", s.time(10, 50, 150))))
 }

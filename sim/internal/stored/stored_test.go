@@ -97,6 +97,7 @@ var pinned = map[string]string{
 	"OddValue":             "returns more than a written value: ",
 	"Redirected":           " | after redirect ",
 	"NotJoined":            "it has not joined",
+	"FreshKey":             "simfresh",
 	"HealedAll":            "all that was wrong is over",
 	"HealedCore":           "healthy from now on: %v; as it is: %v",
 	"HealedCoreIsolated":   "healthy from now on: %v; cut off, as it is: %v",

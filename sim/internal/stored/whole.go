@@ -21,6 +21,8 @@ const (
 	SegmentReset = "RST"
 	// ProbeKey is the key that the operator writes to see whether the cluster makes progress.
 	ProbeKey = "simprobe"
+	// FreshKey is a key that the operator first writes after its final reads.
+	FreshKey = "simfresh"
 )
 
 // A Store describes the store of a server, as its Started record does.

@@ -20,8 +20,8 @@ import (
 // At startup, the audit writes the key [stored.ProbeKey] until a server acknowledges the write.
 // Only then do the clients start. After the cluster has healed and the clients have stopped, it
 // writes that key again. From each server that returns the new value, it then reads every key that
-// clients have changed. Last, it repeats the write on the other servers. A server may reject a
-// probe, but must respond.
+// clients have changed. The later stages are in audit_changes.go. A server may reject a probe, but
+// must respond.
 type audit struct {
 	*environment
 	claims  *claims.Server
@@ -34,12 +34,12 @@ type audit struct {
 	probe record.Operation // the last probe; its Number counts the probes
 	to    raft.ServerID    // the server that receives it
 	value string           // the last value that a server has acknowledged
-	// abandoned counts, for each value, the writes of the audit that may still take effect.
-	abandoned map[string]int
+	// abandoned holds the values that the audit has written without an acknowledgment.
+	abandoned map[string]bool
 
 	waiting    raft.ServerSet                // the servers that have yet to be read
 	read       raft.ServerSet                // the servers from which every key has been read
-	unwritten  raft.ServerSet                // the servers that have yet to respond to a write
+	planned    []plannedProbe                // the remaining probes of a later stage
 	keys       [raft.MaxServers + 1][]string // the keys that remain to be read from each server
 	values     map[string]string             // the first value that was read for each key
 	differs    bool                          // servers have returned different values for a key
@@ -56,12 +56,12 @@ type audit struct {
 type auditStage uint8
 
 const (
-	auditStartup   auditStage = iota + 1 // the first write
-	auditIdle                            // the clients are running
-	auditWriting                         // the write after healing
-	auditFencing                         // reading that write from a server
-	auditReading                         // reading the other keys from that server
-	auditRewriting                       // repeating the write on the other servers
+	auditStartup  auditStage = iota + 1 // the first write
+	auditIdle                           // the clients are running
+	auditWriting                        // the write after healing
+	auditFencing                        // reading that write from a server
+	auditReading                        // reading the other keys from that server
+	auditChanging                       // changing keys through every server
 	auditComplete
 )
 
@@ -85,8 +85,8 @@ func newAudit(w *World, c *claims.Server) *audit {
 
 // start schedules the first write for when all servers have started.
 func (a *audit) start() {
-	a.stage, a.abandoned = auditStartup, map[string]int{}
-	a.clients.changed = map[string]bool{}
+	a.stage, a.abandoned = auditStartup, map[string]bool{}
+	a.clients.changed = map[string]int{}
 	a.write(a.claims.Startup(a.config.Servers) + probeRetry)
 }
 
@@ -94,13 +94,13 @@ func (a *audit) start() {
 func (a *audit) beginIfDue() {
 	if a.stage <= auditIdle && a.clients.open == 0 {
 		const rounds = 2
-		a.uncounted = rounds * (len(a.clients.changed) + 1) * a.servers().Len()
+		a.uncounted = rounds * (len(a.clients.changed) + changesMax) * a.servers().Len()
 		a.begin()
 	}
 }
 
 func (a *audit) begin() {
-	a.stage, a.waiting, a.unwritten, a.read = auditWriting, a.servers(), a.servers(), 0
+	a.stage, a.waiting, a.read = auditWriting, a.servers(), 0
 	a.values, a.differs = map[string]string{}, false
 	keys := slices.Sorted(maps.Keys(a.clients.changed))
 	for id := range a.keys {
@@ -147,9 +147,12 @@ func (a *audit) advance(servers raft.ServerSet) {
 // write sends a new value for the probe key to the next server.
 func (a *audit) write(after vtime.Duration) {
 	a.advance(a.servers())
-	a.send(record.Write, stored.ProbeKey, "c0-"+strconv.Itoa(int(a.probe.Number)+1), after)
-	a.abandoned[a.probe.Value]++
+	a.send(record.Write, stored.ProbeKey, a.newValue(), after)
+	a.abandoned[a.probe.Value] = true
 }
+
+// newValue returns a unique value for the next probe.
+func (a *audit) newValue() string { return "c0-" + strconv.Itoa(int(a.probe.Number)+1) }
 
 // awaits reports whether the audit waits for the result of a request.
 func (a *audit) awaits(r *server.Request) bool {
@@ -164,8 +167,8 @@ func (a *audit) onAnswer(answer *server.Answer) {
 		a.onFence(answer)
 	case a.stage == auditReading:
 		a.onRead(answer.Outcome, answer.Value)
-	case a.stage == auditRewriting:
-		a.onRewritten(answer)
+	case a.stage == auditChanging:
+		a.onChanged(answer)
 	case answer.Outcome != record.OK:
 		a.write(probeRetry)
 	default:
@@ -177,7 +180,6 @@ func (a *audit) onWritten() {
 	a.value, a.optionalAt = a.probe.Value, a.recorder.Now().Add(followerTimeout)
 	delete(a.abandoned, a.value)
 	if a.stage != auditStartup {
-		a.unwritten = a.unwritten.Without(a.to)
 		a.fence(0)
 		return
 	}
@@ -206,8 +208,8 @@ func (a *audit) onFence(answer *server.Answer) {
 		a.stage = auditReading
 		a.readNext()
 		return
-	case outcome == record.OK && a.abandoned[value] > 0: // that write may have taken effect late
-		a.abandoned[value]--
+	case outcome == record.OK && a.abandoned[value]: // that write may have taken effect late
+		delete(a.abandoned, value)
 		a.begin()
 		return
 	case a.isExcused():
@@ -261,31 +263,8 @@ func (a *audit) finish() {
 		a.isRepeated = true
 		a.begin()
 	} else {
-		a.rewrite(0)
+		a.beginChanges()
 	}
-}
-
-// rewrite repeats the audit's write on the next server that has yet to respond to one. A deadlock
-// may block only writes.
-func (a *audit) rewrite(after vtime.Duration) {
-	if a.unwritten == 0 {
-		a.stage = auditComplete
-		return
-	}
-	a.advance(a.unwritten)
-	a.stage = auditRewriting
-	a.abandoned[a.value]++
-	a.send(record.Write, stored.ProbeKey, a.value, after)
-}
-
-func (a *audit) onRewritten(answer *server.Answer) {
-	if !isResponse(answer) && !a.cluster.servers[a.to].HasDamagedFiles() {
-		a.rewrite(probeRetry)
-		return
-	}
-	a.unwritten = a.unwritten.Without(a.to)
-	a.excludeProbeTime()
-	a.rewrite(0)
 }
 
 // isResponse reports whether a server has responded to a probe, if only with a rejection.

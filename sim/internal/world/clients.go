@@ -24,7 +24,9 @@ type clients struct {
 	attempts     uint64          // requests sent so far, including retries
 	waits        waits
 	challengers  challengers
-	changed      map[string]bool // the keys that requests may have changed; nil without an audit
+	// changed is nil without an [audit]. For each key that a client has tried to change, it counts
+	// the changes whose outcome is unknown.
+	changed map[string]int
 
 	// After healing, clients begin requests until they have had answersLeft more answers, but not
 	// after loadEnd.
@@ -206,7 +208,7 @@ func (cs *clients) beginRequest(number, lane uint32) {
 	cs.recorder.Close()
 	o.InvokedAt = cs.recorder.Now()
 	if cs.changed != nil && o.Action != record.Get {
-		cs.changed[o.Key] = true
+		cs.changed[o.Key]++
 	}
 	if patience := c.Patience(); patience > 0 && !request.OpensSession() {
 		cs.scheduleGiveUp(number, lane, patience)
@@ -262,6 +264,10 @@ func (cs *clients) endRequest(e *clientEvent) {
 		return
 	}
 	cs.requestsLeft--
+	if o := &l.Request().Operation; cs.changed != nil && o.Action != record.Get &&
+		e.outcome != record.Unknown {
+		cs.changed[o.Key]--
+	}
 	if cs.challengers.areActive {
 		cs.noteOutcome(&l.Request().Operation, e.outcome)
 	}

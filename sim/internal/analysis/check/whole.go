@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 
 	raft "raftkv/raft/api"
@@ -128,7 +127,7 @@ func (c *wholeChecker) observe(r *record.Record) {
 		c.distinguishByMessage(r)
 	case r.Kind == record.Finished:
 		c.checker.end.checkFinished(r)
-		c.checkLiveness(r, cmp.Or(c.checker.liveness.reason, c.damageWaiver(r)))
+		c.checkLiveness(r, c.waiver(r))
 	}
 }
 
@@ -198,7 +197,6 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 		m.isFenced = c.fence != "" && req.Read == c.fence
 		m.isBehind = !m.isFenced
 	case req.Invoked < c.fenceInvoked: // a late response to a probe that the operator has abandoned
-	case req.Value == c.fence: // the operator has repeated the write on another server
 	case c.healed && req.InvokedAt >= c.healedAt:
 		c.fence, c.fenceInvoked = req.Value, req.Invoked
 		for id := range c.machines {

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 
 	raft "raftkv/raft/api"
@@ -77,7 +78,8 @@ func (c *wholeChecker) missingProgress(end *record.Record) string {
 	case c.firstServer(isFenced) == raft.None:
 		return "no server answers reads" + c.failures()
 	case silent != raft.None:
-		return fmt.Sprintf("%v does not respond, not even with a rejection", silent)
+		return fmt.Sprintf("%v does not respond, not even with a rejection; if it is only slow, "+
+			"raise workload.timeout above its response time", silent)
 	case isStuck:
 		return "some servers do not serve reads" + c.failures()
 	}
@@ -115,6 +117,15 @@ func (c *wholeChecker) failures() (list string) {
 		}
 	}
 	return list
+}
+
+// waiver returns the reason why the cluster need not have made progress, or "". A scenario whose
+// timing prevents elections does not excuse exits.
+func (c *wholeChecker) waiver(end *record.Record) string {
+	if c.unstable(end)&^c.damaged != 0 {
+		return c.damageWaiver(end)
+	}
+	return cmp.Or(c.checker.liveness.reason, c.damageWaiver(end))
 }
 
 // damageWaiver returns the reason why damaged disks excuse a lack of progress, or "".

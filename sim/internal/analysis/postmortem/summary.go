@@ -148,7 +148,11 @@ func (l *Log) Caveats(ending record.Ending) []Caveat {
 		l.machines[id].addIncidents(&all, id)
 		if ending == record.Mended {
 			l.addIfSkipped(&all, id)
+			l.addIfImpaired(&all, id)
 		}
+	}
+	if ending == record.Mended {
+		l.addRejectedChanges(&all)
 	}
 	if l.healed.Kind == 0 && !ending.CutShort() {
 		all.add("not read", `there were no final reads, because settle is "off"`)
@@ -181,55 +185,10 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 		all.add("missing call", "%v got ENOSYS from a call that Linux has %v", id, t)
 	}
 	if t, ok := m.notes[stored.Descriptors]; ok {
-		all.add("descriptors", "%v had %s open descriptors without any client", id, t.last)
+		all.add("descriptors", "%v had %s open at the end", id, t.last)
 	}
 	if t, ok := m.notes[stored.OddValue]; ok {
 		all.add("odd values", "set the key value to check the whole response: %v returned a "+
 			"second value or binary data %v", id, t)
 	}
-}
-
-// addIfSkipped adds a caveat if the final checks have not covered a server.
-func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
-	m, last := &l.machines[id], l.lastFinalRead(id)
-	switch {
-	case !l.healed.Servers.Has(id):
-		all.add("not healed", "%v was left out, to test the majority without it", id)
-	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:
-		all.add("not read", "%v, whose disk is damaged, does not stay up", id)
-	case !l.claims.Puts:
-		if m.isAsked && !m.hasResponded {
-			all.add("not read", "%v has not responded to the workload since healing", id)
-		}
-	case last != nil && l.isCurrent(last):
-	case m.isDamaged || last == nil:
-		all.add("not read", "%v, whose disk is damaged, has not caught up", id)
-	default:
-		all.add("not read", "%v rejects the final reads [%s]; every_server = true requires them",
-			id, last.response)
-	}
-}
-
-// lastFinalRead returns the operator's last read from a server, or nil.
-func (l *Log) lastFinalRead(id raft.ServerID) *request {
-	for _, r := range slices.Backward(l.requests) {
-		if r.Client == 0 && r.server == id && r.Action == record.Get {
-			return r
-		}
-	}
-	return nil
-}
-
-// isCurrent reports whether a server that had caught up has answered a read of the operator, which
-// reads other keys only from a server that has returned its last write.
-func (l *Log) isCurrent(read *request) bool {
-	if read.Key != stored.ProbeKey {
-		return read.classified.Answered()
-	}
-	for _, r := range slices.Backward(l.requests) {
-		if r.Client == 0 && r.is(record.Write, record.OK) {
-			return read.Read == r.Value
-		}
-	}
-	return false
 }

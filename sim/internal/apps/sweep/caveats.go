@@ -10,18 +10,30 @@ import (
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 )
 
 // This file reports what the runs of a scenario have not tested.
+
+// claimsOf returns the fields of a [Subject] that follow from a description.
+func claimsOf(s *scenario.Scenario) (needsResponses bool, enabled []string) {
+	c := claims.Named(s.Cluster.Server.Protocol)
+	if c == nil {
+		return false, nil
+	}
+	return s.Cluster.Requests() > 0, c.Faults().Names()
+}
 
 // isUnserved reports whether l is a passing run in which no request of a client to a whole server
 // succeeded. Only responses are checked, so such a run tests little.
 func (p *scenarioReport) isUnserved(l *Line) bool {
 	isOK := func(c markCount) bool { return c.mark == coverage.RequestOK }
 	served := slices.ContainsFunc(l.counts, isOK) || l.Marks[coverage.RequestOK.String()] > 0
-	s := p.subject.Scenario
-	return !served && l.Status == lab.Pass && s.Cluster.Requests() > 0 &&
-		claims.Named(s.Cluster.Server.Protocol) != nil
+	if served || l.Status != lab.Pass {
+		return false
+	}
+	needsResponses, _ := claimsOf(p.subject.Scenario) // older files lack the field
+	return needsResponses || p.subject.NeedsResponses
 }
 
 // inconclusive returns the reason why too few requests have succeeded for a pass, or "".
@@ -42,7 +54,7 @@ func (p *scenarioReport) caveatEntries() text.Entries {
 	}
 	if names := p.uninjected(); len(names) > 0 {
 		line := text.JoinAnd(names) + ", although enabled in the description"
-		if s := p.subject.Scenario; s.ForSeed(0).Cluster.Servers < 3 {
+		if n := p.subject.Scenario.ForSeed(0).Cluster.Servers; n == 1 || n == 2 {
 			line += "; rot and lose_write need three servers"
 		}
 		out.Add("not injected", line)
@@ -56,9 +68,8 @@ func (p *scenarioReport) caveatEntries() text.Entries {
 
 // uninjected returns the verbs that the description enables and that no run has injected.
 func (p *scenarioReport) uninjected() (names []string) {
-	c := claims.Named(p.subject.Scenario.Cluster.Server.Protocol)
 	for _, verb := range record.Verbs() {
-		isEnabled := c != nil && c.Faults().Has(uint8(verb))
+		isEnabled := slices.Contains(p.subject.Enabled, verb.String())
 		// Damage at the rates of [storage] is not a fault with a verb.
 		isRandom := !p.subject.Scenario.Generates() && verb != faultverb.Upgrade &&
 			p.marks[coverage.OfKind(record.Damaged).String()].runs > 0

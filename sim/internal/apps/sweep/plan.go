@@ -50,6 +50,10 @@ type Subject struct {
 	Off       []string `json:"checks_off"` // checks that the scenario disables
 	Sometimes []string `json:"sometimes"`  // coverage points that at least one run must reach
 	Text      string   `json:"text"`       // the complete scenario in TOML
+	// true if only the responses to the clients are checked, as for a whole server; else omitted
+	NeedsResponses bool `json:"needs_responses,omitempty"`
+	// the fault verbs that the description of a whole server enables; omitted if there are none
+	Enabled []string `json:"enabled_faults,omitempty"`
 
 	Scenario *scenario.Scenario `json:"-"`
 }
@@ -58,12 +62,14 @@ type Subject struct {
 // line, and set lists the command-line overrides.
 func NewSubject(s *scenario.Scenario, argument string, set []string) Subject {
 	text := campaign.TextOf(s)
-	return Subject{
+	subject := Subject{
 		Name: s.Name, Hash: campaign.HashOf(text), Argument: argument,
 		Set: append([]string{}, set...), Off: append([]string{}, s.ChecksOff...),
 		Sometimes: append([]string{}, coverage.Names(s.Expect.Sometimes)...), Text: text,
 		Scenario: s,
 	}
+	subject.NeedsResponses, subject.Enabled = claimsOf(s)
+	return subject
 }
 
 // Parse parses the text of each scenario and validates the plan.

@@ -57,9 +57,10 @@ type scenarioReport struct {
 	exercised bool        // at least one run exercised a check
 	idleIn    checkCounts // number of runs that did not exercise each check
 
-	excused   uint64 // runs with a violation whose cause Raft need not tolerate
-	excusedBy checkCounts
-	groups    groups
+	excused      uint64 // runs with a violation whose cause Raft need not tolerate
+	firstExcused uint64 // the seed of the first of them
+	excusedBy    checkCounts
+	groups       groups
 }
 
 // occurrence counts how often a coverage point was reached.
@@ -180,7 +181,9 @@ func (p *scenarioReport) add(l *Line) {
 		p.unapplied.Add(l.Spared) // older files have only this field
 	}
 	if len(l.Excused) > 0 {
-		p.excused++
+		if p.excused++; p.excused == 1 {
+			p.firstExcused = l.Seed
+		}
 		p.excusedBy.add(l.Excused)
 	}
 	if l.Status != lab.Pass {

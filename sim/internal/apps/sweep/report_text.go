@@ -22,7 +22,7 @@ import (
 type TextOptions struct {
 	Width int  // line width in columns, at most 100; 0 means 100
 	Marks bool // list the coverage points that were and were not reached
-	Quiet bool // print only the run counts, the verdict, and the failures
+	Quiet bool // print only the run counts, the caveats, the verdict, and the failures
 
 	Verbose bool // add statistics and the result of the self-test; overrides Quiet
 
@@ -95,8 +95,9 @@ func (t *textWriter) summary(r *Report, p *scenarioReport) {
 	if !t.Quiet {
 		t.coverage(p)
 		t.reached(p)
-		t.checks(p)
 	}
+	t.skipped(p)
+	t.checks(p)
 	t.WriteString(p.caveatEntries().Format(t.Width))
 	switch _, notYet := r.unreachedMarks(p); {
 	case len(notYet) == 0:
@@ -190,7 +191,7 @@ func (p *scenarioReport) canReach(m coverage.Mark) bool {
 	return scenario.Never(p.subject.Scenario.Cluster.Server.Protocol, m) == ""
 }
 
-// coverage writes how many coverage points the runs reached, and which faults were not applied.
+// coverage writes how many coverage points the runs reached.
 func (t *textWriter) coverage(p *scenarioReport) {
 	combinations, kinds := coverage.Combinations(), coverage.Kinds()
 	if lab.GuestOf(p.subject.Scenario).IsBlackBox() {
@@ -216,7 +217,6 @@ func (t *textWriter) coverage(p *scenarioReport) {
 			t.entry("not reached", "%s", strings.Join(coverage.Names(never), " "))
 		}
 	}
-	t.skipped(p)
 }
 
 // minPatterns is the minimum number of observed patterns for estimating the number of unseen ones.
@@ -368,8 +368,10 @@ func (t *textWriter) runs(r *Report, p *scenarioReport) {
 	}
 	t.entry("runs", "%s", line)
 	if p.excused > 0 {
-		t.entry("not required", "%s (%s%%) violated a check that did not apply: %s",
-			text.Count(p.excused, "run"), percent(p.excused, p.runs), p.excusedBy.format())
+		t.entry("not required", "%s (%s%%) violated a check that did not apply: %s; seed %d "+
+			"shows why",
+			text.Count(p.excused, "run"), percent(p.excused, p.runs), p.excusedBy.format(),
+			p.firstExcused)
 	}
 }
 

@@ -226,3 +226,15 @@ func TestClientsWaitForJoins(t *testing.T) {
 		}
 	}
 }
+
+func TestExactValues(t *testing.T) {
+	s := parse(t, minimal+"value = '^200 (.*)$'\nnot_found = '^200'")
+	for text, want := range map[string]record.Outcome{
+		"c1-2": record.OK, "c1-2\r\n": record.OK, "YzEtMg==": record.OK, "c1-2 c1-3": 0, "\x00c1-2": 0,
+		"": record.KeyMissing,
+	} {
+		if got, _ := s.classify(record.Get, response{status: "200", text: text}); got != want {
+			t.Errorf("%q has the outcome %v, want %v", text, got, want)
+		}
+	}
+}

@@ -2,7 +2,6 @@ package goserver
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"raftkv/sim/guest"
@@ -43,13 +42,13 @@ func (p *process) fail(f guest.Failure) {
 	p.host.Note(stored.Fails.With(fmt.Sprint(text.Line(f.Name), " ", f.Message)))
 }
 
-// descriptorsUsual is the number of open descriptors above which an idle server may have a leak.
-const descriptorsUsual = 50
-
-// noteDescriptors notes the number of open descriptors if it is unusual. It is called at the
-// operator's writes, when no request of a client is open.
+// noteDescriptors notes the open descriptors if they may be a leak. Correct servers pile up
+// connections during faults, and may not have closed them yet.
 func (p *process) noteDescriptors() {
-	if count := p.kernel.OpenDescriptors(); count > descriptorsUsual {
-		p.host.Note(stored.Descriptors.With(strconv.Itoa(count)))
+	const usualConnections, usualFiles = 500, 50
+	connections, files := p.kernel.OpenDescriptors()
+	if connections > usualConnections || files > usualFiles {
+		p.host.Note(stored.Descriptors.With(
+			text.Count(files, "file") + " and " + text.Count(connections, "connection")))
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"raftkv/sim/record"
 )
 
 // Servers receive only keys and values that need no escaping in a URL or in JSON. Each value is a
@@ -29,21 +31,21 @@ func wireKey(key string) string {
 	return fmt.Sprintf("x%xx", key)
 }
 
-// valueIn returns the token in the response to a get, or "". If the description has the key value,
-// the token must be the whole of that pattern's group.
-func (d *description) valueIn(r response) string {
+// exactValue returns the outcome and the value of a get whose response has the given first token.
+// With the key value, a token must be the whole of that pattern's group, or the outcome is 0.
+func (d *description) exactValue(r response, first string) (record.Outcome, string) {
 	if d.value == nil {
-		return findValue(r.text)
+		return record.OK, first
 	}
-	m := d.value.FindStringSubmatch(r.status + " " + r.text)
+	m := d.value.FindStringSubmatch(r.status + " " + strings.TrimRight(r.text, "\r\n"))
 	if m == nil {
-		return ""
+		return 0, ""
 	}
 	value := findValue(m[1])
-	if m[1] != value && m[1] != base64.StdEncoding.EncodeToString([]byte(value)) {
-		return ""
+	if value == "" || m[1] != value && m[1] != base64.StdEncoding.EncodeToString([]byte(value)) {
+		return 0, ""
 	}
-	return value
+	return record.OK, value
 }
 
 // isOdd reports whether the body of a response contains binary data or a second token beside the

@@ -57,15 +57,17 @@ func (p *Process) descriptor(number uint64) descriptor {
 	return p.descriptors[number]
 }
 
-// OpenDescriptors returns the number of open descriptors, or 0 after [Process.Kill]. It includes
-// the four that a process starts with, and those for requests, signals, and pending syncs.
-func (p *Process) OpenDescriptors() (count int) {
+// OpenDescriptors returns the numbers of open TCP connections and of other descriptors. The second
+// includes the four that a process starts with, and those for requests, signals, and pending syncs.
+func (p *Process) OpenDescriptors() (connections, others int) {
 	for _, d := range p.descriptors {
-		if d != nil {
-			count++
+		if _, isConnection := d.(socket); isConnection {
+			connections++
+		} else if d != nil {
+			others++
 		}
 	}
-	return count
+	return connections, others
 }
 
 // vector returns the first buffer of the list at an address. Go never passes more than one.

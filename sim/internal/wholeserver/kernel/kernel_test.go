@@ -318,8 +318,8 @@ func TestOpenDescriptors(t *testing.T) {
 		fd := f.open("file", 0)
 		f.connect()
 		f.do("fd_close", fd)
-		if got := f.process.OpenDescriptors(); got != 4+3 {
-			t.Errorf("%d descriptors are open, want 7", got)
+		if connections, others := f.process.OpenDescriptors(); connections != 2 || others != 4+1 {
+			t.Errorf("%d connections and %d others are open, want 2 and 5", connections, others)
 		}
 	})
 }

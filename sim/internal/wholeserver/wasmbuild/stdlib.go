@@ -121,7 +121,7 @@ var edits = []edit{
 
 	// The process.
 	after("runtime/panic.go", "func startpanic_m() bool {", " simPanicking();"),
-	after("runtime/panic.go", "p.recovered = true", "; simRecover(p.arg)"),
+	after("runtime/panic.go", "p.recovered = true", "; simRecover(p.arg, sys.GetCallerPC())"),
 	retire("syscall/syscall_wasip1.go", "Getpid"),
 	retire("syscall/syscall_wasip1.go", "Getrlimit"),
 	replace("syscall/syscall_wasip1.go", `return "wasip1", nil`,

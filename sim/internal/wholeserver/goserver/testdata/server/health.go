@@ -35,6 +35,18 @@ func misbehave(w http.ResponseWriter, r *http.Request) bool {
 	case *bug == "reject" && *id == 2, *bug == "no-delete" && r.Method == "DELETE":
 		http.Error(w, "unavailable", http.StatusServiceUnavailable)
 		return true
+	case *bug == "delete-deadlock" && r.Method == "DELETE":
+		select {}
+	case *bug == "no-new-keys" && *id == 1 && requests > 20 && r.Method == "PUT" &&
+		state.values[r.PathValue("key")] == "", *bug == "read-only" && *id == 2 && r.Method != "GET":
+		http.Error(w, "full", http.StatusInsufficientStorage)
+		return true
+	case *bug == "key-lock" && *id == 1 && r.Method == "PUT" && r.PathValue("key") == "k1":
+		select {}
+	case *bug == "slow" && isLateBackup:
+		time.Sleep(2 * time.Second)
+	case *bug == "nil-stringer":
+		log.Print((*time.Time)(nil))
 	case *bug == "recover" && requests == 3:
 		defer func() { recover() }()
 		var counts map[string]int

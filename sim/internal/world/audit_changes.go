@@ -1,0 +1,85 @@
+package world
+
+import (
+	"maps"
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// After its reads, an [audit] changes some keys through every server. A deadlock may block only
+// writes, deletes, new keys, or the key of a write that has failed.
+
+// A plannedProbe is a probe that has yet to get a response.
+type plannedProbe struct {
+	to     raft.ServerID
+	action record.Action
+	key    string
+}
+
+const (
+	suspectsMax = 3               // the number of the clients' keys that the audit changes
+	changesMax  = suspectsMax + 2 // the number of changes for each server
+)
+
+func (a *audit) beginChanges() {
+	a.stage, a.planned = auditChanging, nil
+	servers, suspects := a.servers(), a.suspectKeys()
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		for _, key := range append(suspects, stored.FreshKey) {
+			a.planned = append(a.planned, plannedProbe{id, record.Write, key})
+		}
+		if a.claims.Deletes {
+			a.planned = append(a.planned, plannedProbe{id, record.Clear, stored.FreshKey})
+		}
+	}
+	a.changeNext(0)
+}
+
+// suspectKeys returns the keys with the most changes of unknown outcome.
+func (a *audit) suspectKeys() []string {
+	unknown := a.clients.changed
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(unknown)), func(key string) bool {
+		return unknown[key] == 0
+	})
+	slices.SortStableFunc(keys, func(x, y string) int { return unknown[y] - unknown[x] })
+	return keys[:min(len(keys), suspectsMax)]
+}
+
+// changeNext sends the next change to a server that must respond, or completes the audit.
+func (a *audit) changeNext(after vtime.Duration) {
+	if !a.nextPlanned() {
+		a.stage = auditComplete
+		return
+	}
+	p, value := a.planned[0], ""
+	if p.action == record.Write {
+		value = a.newValue()
+	}
+	a.send(p.action, p.key, value, after)
+}
+
+// nextPlanned drops the probes for damaged servers, and reports whether one remains. If so, it
+// makes a.to the server of that probe.
+func (a *audit) nextPlanned() bool {
+	for ; len(a.planned) > 0; a.planned = a.planned[1:] {
+		if a.to = a.planned[0].to; !a.cluster.servers[a.to].HasDamagedFiles() {
+			return true
+		}
+	}
+	return false
+}
+
+func (a *audit) onChanged(answer *server.Answer) {
+	if !isResponse(answer) {
+		a.changeNext(probeRetry)
+		return
+	}
+	a.planned = a.planned[1:]
+	a.excludeProbeTime()
+	a.changeNext(0)
+}
