@@ -35,6 +35,18 @@ func TestReorder_10_2_2_AnEarlyRequestWaits(t *testing.T) {
 	s.owes("n1->n2 AppendEntriesResponse term=1 prev=2 accepted match=3:1")
 }
 
+// An early request does not show that the logs match, so it commits nothing. Here the log ends with
+// entry 3 of term 1, and the leader has committed another entry at that index.
+func TestReorder_10_2_2_AnEarlyRequestCommitsNothing(t *testing.T) {
+	s := startWith(t, 3, raft.Options{}, raft.Durable{})
+	s.receives("n3->n1 AppendEntries term=1 prev=0:0 commit=0 entries=[1:1 noop, 2:1 a, 3:1 b]")
+	s.receives("n2->n1 AppendEntries term=2 prev=1:1 commit=2 entries=[2:1 a]")
+	s.persists()
+	s.receives("n2->n1 AppendEntries term=2 prev=3:2 commit=4 entries=[4:2 c]")
+	s.owes("n1->n2 AppendEntriesResponse term=2 prev=3 accepted match=2:1")
+	s.is("follower term=2 vote=none leader=n2 commit=2")
+}
+
 // Requests wait only for entries of the same leader. A new leader's entries would not fit, and
 // after a crash the follower does not know where the logs agree.
 func TestReorder_10_2_2_ANewLeaderStartsAgain(t *testing.T) {
