@@ -281,6 +281,14 @@ var messageCases = []twinCase{
 		first: site{CommitVerified, record.Committed, n2},
 	},
 	{
+		name: "a request that begins beyond the end of the log verifies nothing",
+		good: func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 2, 2, 2); s.commits(2, n3) },
+		bad:  func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 3, 3, 2); s.commits(2, n3) },
+
+		fails: SetOf(CommitVerified),
+		first: site{CommitVerified, record.Committed, n3},
+	},
+	{
 		name: "a follower commits what its leader has verified",
 		good: func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 1, 2, 2); s.commits(2, n3) },
 		bad:  func(s *script) { s.bootstrapTwo(); s.receivesAppend(n3, n1, 1, 1, 2); s.commits(2, n3) },
