@@ -40,7 +40,6 @@ var excluded = map[string]string{
 	"storage.unrestricted":  "it lets damage destroy a quorum of the disks",
 	"fault.do=revert_disk":  "restoring an old copy of a disk is an operator error",
 	"fault.do=stall":        "it needs a line of the implementation's source; guest.stalls chooses lines at random",
-	"fault.since":           "only the startup of whole servers needs it",
 	"fault.wait":            "only the stalls and upgrades of whole servers need it",
 	"fault.do=upgrade":      "it needs a whole server with two versions",
 	"fault.at_line":         "only stall has it",

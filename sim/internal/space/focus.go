@@ -19,12 +19,16 @@ const (
 	rivalry                   // leadership moves back and forth
 	backlog                   // like rivalry, while one disk is several terms behind
 	churn                     // the nemesis and the clients react to each new leader; see churn.go
+	comeback                  // a leader returns while messages of earlier terms are in flight
 )
 
 // chooseFocus gives most samples a focus. They are short, so they take less than half of the time.
 func (s *sampler) chooseFocus() {
 	f := oneOf(s, 0, 0, 0, 0, recovery, recovery, recovery, change, rivalry, backlog)
-	if s.oneIn(16) { // it delivers messages of earlier terms to a server that leads again
+	switch s.Below(16) { // both deliver messages of earlier terms to a server that leads again
+	case 14:
+		f = comeback
+	case 15:
 		f = churn
 	}
 	if s.Opaque { // the other focuses depend on hidden events, and on knowing the election timeout
@@ -33,7 +37,7 @@ func (s *sampler) chooseFocus() {
 	if s.Allows("num_nodes") || s.Servers > 1 {
 		s.focus = f
 	}
-	s.calm = s.focus == churn && s.Below(3) > 0
+	s.calm = (s.focus == churn || s.focus == comeback) && s.Below(3) > 0
 }
 
 // profiles holds the values among which a sample with each focus chooses. Times are in percent of
@@ -52,6 +56,7 @@ var profiles = [...]struct {
 	rivalry:  {[]int{3, 2, 3, 5, 4}, []int{600, 1000}, []int{300, 400}},
 	backlog:  {[]int{5, 3, 5}, []int{1000, 1500}, []int{400, 600}},
 	churn:    {servers: []int{3, 3, 3, 5, 4, 3, 2, 5}, durations: []int{1500, 3000, 2000}},
+	comeback: {[]int{3, 5, 2, 5, 3}, []int{800, 1000}, []int{300, 400}},
 }
 
 // oftenIn returns the argument of oneIn for a feature that one of n samples has, but that the focus
@@ -82,6 +87,8 @@ func (s *sampler) focusedFaults() {
 		s.outpaceDisk(start)
 	case churn:
 		s.churnNemesis(0, companions)
+	case comeback:
+		s.regainLeadership(start)
 	}
 }
 

@@ -26,7 +26,7 @@ func (s *sampler) size() {
 		s.set("num_clients", strconv.Itoa(n))
 	}
 	s.odd = s.Below(s.Servers)
-	if s.focus == backlog || s.focus == change {
+	if s.focus == backlog || s.focus == change || s.focus == comeback {
 		s.odd = s.other(firstLeader)
 	}
 }
@@ -84,6 +84,9 @@ func (s *sampler) reads() {
 		s.allowed("read_index", "lease", "read_index", "lease", "log", "stale")...)
 	if s.focus == churn { // its clients look for stale reads
 		modes = append([]string{"log"}, s.allowed("lease", "read_index", "lease")...)
+	}
+	if s.focus == comeback { // only ReadIndex makes every read depend on responses
+		modes = append([]string{"log"}, s.allowed("read_index", "lease", "read_index")...)
 	}
 	if mode := oneOf(s, modes...); s.Allows("raft.reads") {
 		if mode == "lease" && (s.Fixed.CheckQuorum == "false" || s.Fixed.LacksCheckQuorum) {
@@ -150,7 +153,11 @@ func (s *sampler) replication() {
 // compaction samples when snapshots are taken, and how many round trips it takes to send one of the
 // given size.
 func (s *sampler) compaction(snapshotBytes int) {
-	s.usually(6, "raft.snapshot_every", s.limit(10, 1, 2, 3, 5, 20, 40))
+	intervals := []int{10, 1, 2, 3, 5, 20, 40}
+	if s.focus == comeback { // its terms have few entries
+		intervals = []int{3, 1, 2, 1}
+	}
+	s.usually(6, "raft.snapshot_every", s.limit(intervals...))
 	if s.focus == recovery && s.oneIn(2) {
 		s.set("raft.trailing_entries", "0") // a short outage then needs a snapshot
 	} else {
