@@ -9,12 +9,14 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/atomicfile"
 )
 
@@ -183,6 +185,7 @@ func (hs *Benchmark) searchFor(b *Bug, strategy string) (h Search, err error) {
 		h.NeedProperty = b.Harmless == "" // a harmless bug violates no safety or liveness property
 		return h, nil
 	}
+	h.CountPanics = slices.Contains(b.Judges, check.NoPanic.String())
 	h.Checks = nil // the other strategies know nothing of the bug, so any failure counts
 	rotation := &h.Stages[0].Scenarios
 	switch strategy {

@@ -51,6 +51,9 @@ func TestStopCriteriaOfStrategies(t *testing.T) {
 			t.Errorf("%s: %+v, %v", strategy, h, err)
 		}
 	}
+	if h, _ := c.searchFor(&Bug{Judges: []string{"no_panic"}}, Stress); !Named.counts(&h, "no_panic") {
+		t.Error("stress ignores a panic that the bug's file names")
+	}
 	c.Detections = 20
 	if h, _ := c.searchFor(&b, Stress); h.Detections != 1 || h.Time != blindTimeMax {
 		t.Errorf("stress stops after %d detections or %v, want 1 or %v", h.Detections, h.Time, blindTimeMax)

@@ -32,6 +32,8 @@ type Search struct {
 	// NeedProperty makes the search continue until, in addition, Detections runs have violated a
 	// safety or liveness property; see [Properties].
 	NeedProperty bool
+	// CountPanics makes a panic count as [Named] although Checks is nil.
+	CountPanics bool
 }
 
 // A Stage is a range of seeds to run in a set of scenarios.
@@ -243,7 +245,8 @@ func (w Criterion) counts(h *Search, name string) bool {
 	c, known := check.Lookup(name)
 	switch w {
 	case Named:
-		return slices.Contains(h.Checks, name) || h.Checks == nil && c != check.NoPanic
+		return slices.Contains(h.Checks, name) ||
+			h.Checks == nil && (c != check.NoPanic || h.CountPanics)
 	case Properties:
 		return known && c.Kind() == check.Property
 	}
