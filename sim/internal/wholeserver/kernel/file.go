@@ -1,8 +1,12 @@
 package kernel
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"io"
+	"slices"
+	"strconv"
+	"strings"
 
 	"raftkv/sim/internal/wholeserver/kernel/files"
 )
@@ -117,7 +121,7 @@ func (dir *file) readDir(a []uint64) errno {
 		return errno(files.ErrNotDir)
 	}
 	if cookie == 0 {
-		dir.listing = dir.node.Names()
+		dir.listing = dir.process.inHashOrder(dir.node.Names())
 	}
 	var b []byte
 	for i := cookie; i < uint64(len(dir.listing)) && len(b) < len(buffer); i++ {
@@ -132,6 +136,20 @@ func (dir *file) readDir(a []uint64) errno {
 	}
 	dir.process.put32(result, uint32(copy(buffer, b)))
 	return 0
+}
+
+// inHashOrder sorts the names in a directory as ext4 lists them: by a hash with a random seed.
+func (m *Machine) inHashOrder(names []string) []string {
+	if m.hashSeed == "" {
+		m.hashSeed = strconv.Itoa(m.host.Random(1 << 30))
+	}
+	hashes := map[string]string{}
+	for _, name := range names {
+		sum := sha256.Sum256([]byte(m.hashSeed + name))
+		hashes[name] = string(sum[:])
+	}
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(hashes[a], hashes[b]) })
+	return names
 }
 
 // The origins of a seek that package io lacks.

@@ -92,6 +92,8 @@ type Machine struct {
 	// UTC. It must not change once a process has started.
 	Epoch int64
 
+	hashSeed string // see [Machine.inHashOrder]
+
 	installed []*files.Node // the files from [Machine.Install]
 	missing   []string      // the calls that the timeline has shown as not implemented
 	evictions []eviction

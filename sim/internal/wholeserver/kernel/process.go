@@ -63,7 +63,7 @@ type Process struct {
 	command   Command
 	cpu       CPU
 	random    generator // for random_get
-	cuts      generator // for short reads from sockets
+	cuts      generator // for short reads, and the order of ready descriptors
 	cutsNoted int
 
 	failuresNoted int // see [Process.diskError]

@@ -41,9 +41,12 @@ const (
 	cutOdds = 32
 	// cutsNotedMax is the number of such reads that the timeline shows for each process.
 	cutsNotedMax = 3
+	// pieceMax is the most that one read returns. A larger write never arrives at once.
+	pieceMax = 16 << 10
 )
 
 func (s socket) read(b []byte) (int, errno) {
+	b = b[:min(len(b), pieceMax)]
 	p, available := s.process, min(len(b), s.Buffered())
 	if available > 1 && p.cuts.below(cutOdds) == 0 {
 		b = b[:1+p.cuts.below(available-1)]

@@ -21,6 +21,8 @@ const (
 	windowSize = 4 << 20
 	// windowStep is the number of bytes that a reader consumes before it tells the writer.
 	windowStep = 1 << 20
+	// segmentMax is the most data in one segment, so that a fault can interrupt a large write.
+	segmentMax = 64 << 10
 	// idleBufferMax is the capacity above which an empty buffer is released.
 	idleBufferMax = 16 << 10
 )
@@ -160,7 +162,9 @@ func (c *Conn) Write(b []byte) (int, Error) {
 
 func (c *Conn) flush() {
 	if len(c.out) > 0 && !c.aborted {
-		c.send(data, string(c.out))
+		for piece := range slices.Chunk(c.out, segmentMax) {
+			c.send(data, string(piece))
+		}
 		c.stack.HasSent = true
 	}
 	c.out = emptied(c.out)

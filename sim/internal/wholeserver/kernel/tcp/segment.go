@@ -92,3 +92,6 @@ func Describe(message string) string {
 	}
 	return ""
 }
+
+// Connection returns a number for the connection that has sent a message.
+func Connection(message string) uint32 { return decode(message).from }

@@ -234,7 +234,7 @@ func (s *Stack) Refused(message string) {
 	}
 }
 
-// Flush sends the data that has been written since the last call, as one segment per connection.
+// Flush sends the data that has been written since the last call, in as few segments as possible.
 func (s *Stack) Flush() {
 	for _, c := range s.written {
 		c.flush()
