@@ -69,6 +69,7 @@ func (r *Result) json(wall int64, err error) []byte {
 		Checks: r.statuses(), Searched: r.Searched, Violation: r.jsonViolation(),
 		Violations: encodeViolations(r.Violations), Excused: encodeViolations(r.Excused),
 		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached,
+		RecoveryNS: int64(r.Recovery),
 	}
 	if err != nil {
 		line.Error = err.Error()
@@ -166,6 +167,8 @@ type jsonResult struct {
 	Caveats []Caveat `json:"caveats,omitempty"`
 	// the Sometimes assertions that were evaluated but never true; omitted if there are none
 	Unreached []string `json:"unreached,omitempty"`
+	// time that whole servers needed after healing to pass the final checks; else omitted
+	RecoveryNS int64 `json:"recovery_ns,omitempty"`
 }
 
 type jsonFaults struct {

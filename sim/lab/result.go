@@ -99,6 +99,8 @@ type Result struct {
 	// Requests and Caveats are empty unless the servers are whole servers.
 	Requests []RequestCount
 	Caveats  []Caveat
+	// Recovery is the part of the time limit of liveness that whole servers have needed, or 0.
+	Recovery vtime.Duration
 
 	// Diagnosis, if not empty, replaces the lines that [Result.Explain] adds to the verdict; see
 	// [Result.Diagnose]. For a solution of the MIT lab, it replaces most of the verdict.
@@ -223,6 +225,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Unapplied = l.unapplied(s, &r)
 	r.Survivors, r.LostWrites = l.checker.Survivors()
 	r.Printed = l.finalPrintouts(ending)
+	r.Recovery = world.Recovery(l.world)
 	l.explainer.summarize(&r)
 	if r.Violation != nil {
 		l.addCircumstances(&r)

@@ -129,7 +129,7 @@ var bytesOrOff = toml.OrOff(limitOfBytes(), 0, func(bytes uint64) bool { return 
 func limitOfBytes() toml.ValueKind[uint64] {
 	k := byteCount
 	k.Read = func(r *toml.Reader, n *toml.Node) (uint64, bool) {
-		bytes, ok := bytesOf(n)
+		bytes, ok := toml.BytesOf(n)
 		return bytes, ok || r.Refuse(n, `%s, or "off"`, k.Want)
 	}
 	return k

@@ -263,6 +263,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	if name := root.StringAt("protocol"); isGuest || name == "" || name == guest.Own {
 		fitStalls(r, root, &p)
 		fitUpgrades(r, root, &p)
+		checkChoices(r, root, &p)
 	}
 	if !isGuest {
 		return

@@ -115,6 +115,7 @@ var schema = []toml.Field[Scenario]{
 			c := &s.Cluster
 			return c.Stalls != world.Stalls{} || len(c.Server.Settings)+len(c.Server.Env) > 0
 		}),
+	choicesField(),
 	toml.Section("checks", "the checks applied to every run; set one to false to disable it",
 		checkFields(), nil).
 		WithAliases("check", "judges"),

@@ -82,7 +82,7 @@ func (t *totals) add(r *lab.Result) {
 	t.unapplied.Add(r.Unapplied)
 	t.caveats.Add(caveat.Run{
 		Seed: r.Seed, Requests: r.Requests, Caveats: r.Caveats, Reached: r.Reached,
-		Unreached: r.Unreached,
+		Unreached: r.Unreached, Recovery: r.Recovery,
 	})
 }
 

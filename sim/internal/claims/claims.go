@@ -26,6 +26,8 @@ type Server struct {
 	NoFailover      bool
 	SpareStartup    bool
 	JoinOnce        bool
+	Choices         []Choice
+	Limits          Limits
 
 	// The templates of command lines. UpgradeArgs is nil if it is the same as Args.
 	Args, FirstArgs, JoinArgs, UpgradeArgs, WorkloadArgs []string
@@ -33,8 +35,31 @@ type Server struct {
 	Upgrade, Workload string
 
 	// These fields follow from the requests, or from the functions of a Go client.
-	Puts, Deletes, Joins bool
-	Hosts                [raft.MaxServers + 1]string // where gets are sent; "" for a Go client
+	Puts, Deletes, Joins, LocalGets bool
+	Hosts                           [raft.MaxServers + 1]string // where gets are sent; "" for a Go client
+}
+
+// A Choice is a placeholder whose value a scenario chooses. The first alternative is the default.
+type Choice struct {
+	Name         string
+	Alternatives []string
+}
+
+// Limits holds the table of that name.
+type Limits struct {
+	Servers   int            // the size of a larger cluster, or 0
+	ValueSize uint64         // in bytes
+	Recovery  vtime.Duration // 0 if the default applies
+}
+
+// ChoiceNames returns the names of the choices. s may be nil.
+func (s *Server) ChoiceNames() (names []string) {
+	if s != nil {
+		for _, c := range s.Choices {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // UsualServers is the size of a cluster unless the user has chosen one.
@@ -97,83 +122,4 @@ func Of(p *guest.Protocol) *Server {
 func Named(protocol string) *Server {
 	p, _ := guest.Named(protocol)
 	return Of(&p)
-}
-
-// A Program is one of the main packages that a description names.
-type Program uint8
-
-// The programs, after the keys package, upgrade, and workload.
-const (
-	Original Program = iota + 1
-	Upgraded
-	Workload
-)
-
-// A Machine says what one machine runs. A change takes effect with its next process.
-type Machine struct {
-	ID      raft.ServerID
-	Program Program
-	// Args and JoinArgs are the templates of its command line, and of the part that makes it found
-	// or join the cluster.
-	Args, JoinArgs []string
-	FirstStart     vtime.Duration
-
-	// IsMember reports that it is a server. Any other machine gets no requests and no faults,
-	// except for the network faults that name it.
-	IsMember   bool
-	AwaitsJoin bool // the operator has yet to add it to the cluster
-}
-
-// Machines is the table of the machines of a run, in order of ID from 1.
-type Machines []Machine
-
-// workloadDelay is the time between the startup of the last server and that of the workload.
-const workloadDelay = 100 * vtime.Millisecond
-
-// Machines returns the table with which a run of the given number of servers begins. It returns nil
-// if s is nil, because other protocols have no programs.
-func (s *Server) Machines(servers int) (all Machines) {
-	if s == nil {
-		return nil
-	}
-	all.add(Machine{Program: Original, Args: s.Args, JoinArgs: s.FirstArgs, IsMember: true})
-	for id := raft.ServerID(2); int(id) <= servers; id++ {
-		all.add(Machine{
-			Program: Original, Args: s.Args, JoinArgs: s.JoinArgs, FirstStart: s.firstStart(id),
-			IsMember: true, AwaitsJoin: s.Joins,
-		})
-	}
-	if s.Workload != "" {
-		start := s.startupOf(servers) + workloadDelay
-		all.add(Machine{Program: Workload, Args: s.WorkloadArgs, FirstStart: start})
-	}
-	return all
-}
-
-func (t *Machines) add(m Machine) {
-	m.ID = raft.ServerID(len(*t) + 1)
-	*t = append(*t, m)
-}
-
-// Row returns the machine with the given ID.
-func (t Machines) Row(id raft.ServerID) *Machine { return &t[id-1] }
-
-// Where returns the machines that match.
-func (t Machines) Where(match func(*Machine) bool) (set raft.ServerSet) {
-	for i := range t {
-		if match(&t[i]) {
-			set = set.With(t[i].ID)
-		}
-	}
-	return set
-}
-
-// Outsiders returns the machines that are not members.
-func (t Machines) Outsiders() raft.ServerSet {
-	return t.Where(func(m *Machine) bool { return !m.IsMember })
-}
-
-// Workload returns the machine that runs the workload, or None.
-func (t Machines) Workload() raft.ServerID {
-	return t.Where(func(m *Machine) bool { return m.Program == Workload }).Next(raft.None)
 }

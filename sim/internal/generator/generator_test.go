@@ -41,6 +41,7 @@ var excluded = map[string]string{
 	"fault.do=revert_disk":  "restoring an old copy of a disk is an operator error",
 	"fault.do=stall":        "it needs a line of the implementation's source; guest.stalls chooses lines at random",
 	"fault.wait":            "only the stalls and upgrades of whole servers need it",
+	"choices":               "only the description of a whole server defines them",
 	"fault.do=upgrade":      "it needs a whole server with two versions",
 	"fault.at_line":         "only stall has it",
 	"guest.stalls.per_line": "only whole servers get it, and they are not among the protocols of this test",

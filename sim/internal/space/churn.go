@@ -29,6 +29,9 @@ var companions = []family{
 func (s *sampler) churnNemesis(start vtime.Duration, companions []family) {
 	weights := s.weights(s.someKinds(companions))
 	weights = append(weights, line("churn", strconv.Itoa(max(1, 4*len(weights)))))
+	if s.pausesLeaders {
+		weights = []string{"churn = 1", "pause = 1"}
+	}
 	s.set("nemesis.every", span(s.time(20), s.time(100, 150)))
 	s.set("nemesis.lasts", span(s.time(200), s.time(500)))
 	s.set("nemesis.kinds", "{"+strings.Join(weights, ", ")+"}")

@@ -85,7 +85,9 @@ type sampler struct {
 	chunked          bool // a snapshot may need several chunks
 	unequal          bool // a server may wait much longer than the others before it campaigns
 
-	sparedUntil vtime.Duration // no fault may hit a whole server before this time
+	sparedUntil   vtime.Duration // no fault may hit a whole server before this time
+	scale         scale          // 0 for a run of the usual size
+	pausesLeaders bool           // the pattern churn deposes leaders by pausing them
 
 	fragments []Fragment
 }

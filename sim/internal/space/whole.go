@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/encoding/toml"
+
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
@@ -17,19 +19,10 @@ import (
 // wholeServers samples a scenario for whole servers.
 func (s *sampler) wholeServers() {
 	s.unit = s.ElectionTimeout
-	if s.Allows("num_nodes") {
-		s.Servers = claims.UsualServers
-		s.set("num_nodes", strconv.Itoa(s.Servers))
-	}
-	if s.Below(3) > 0 && s.Servers > 1 {
-		s.focus = churn
-	}
-	if n := oneOf(s, 2, 3, 4); s.Allows("num_clients") {
-		if s.focus == churn {
-			n = challengers + 1
-		}
-		s.Clients = n
-		s.set("num_clients", strconv.Itoa(n))
+	s.chooseScale()
+	s.wholeSize()
+	for _, c := range s.Whole.Choices {
+		s.set("choices."+c.Name, toml.Quote(oneOf(s, c.Alternatives...)))
 	}
 	s.odd = s.Below(s.Servers)
 	startup := s.Whole.Startup(s.Servers)
@@ -41,16 +34,20 @@ func (s *sampler) wholeServers() {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
 	}
+	if s.scale == longLag {
+		s.lagBehind(running)
+		return
+	}
 	length := s.percent(600, 1000, 1600)
 	if s.focus == churn { // most of its time passes in elections, which cost little
 		length *= 2
 	}
-	if d := running + length; s.Allows("duration") {
-		s.Duration = d
-		s.set("duration", duration(d))
+	if s.scale == longUptime {
+		running = s.stayQuiet(running + length)
 	}
+	s.setDuration(running + length)
 	s.wholeMachines()
-	s.wholeWorkload()
+	s.wholeWorkload(length)
 	if s.Allows("guest.stalls") {
 		s.wholeStalls()
 	}
@@ -64,6 +61,38 @@ func (s *sampler) wholeServers() {
 	s.claimedFaults(running)
 	if losesMinority {
 		s.loseMinority(running)
+	}
+}
+
+// wholeSize samples the focus, and the numbers of servers and clients.
+func (s *sampler) wholeSize() {
+	if s.Allows("num_nodes") {
+		s.Servers = claims.UsualServers
+		if s.scale == manyServers {
+			s.Servers = s.Whole.Limits.Servers
+		}
+		s.set("num_nodes", strconv.Itoa(s.Servers))
+	}
+	clients := oneOf(s, 2, 3, 4)
+	switch {
+	case s.scale == longLag:
+		clients = laggingClients
+	case s.scale == longUptime, s.scale == largeValues, s.Below(3) == 0, s.Servers == 1:
+	case s.oneIn(4):
+		s.focus, s.pausesLeaders, clients = churn, true, challengers+3
+	default:
+		s.focus, clients = churn, challengers+1
+	}
+	if s.Allows("num_clients") {
+		s.Clients = clients
+		s.set("num_clients", strconv.Itoa(clients))
+	}
+}
+
+func (s *sampler) setDuration(d vtime.Duration) {
+	if s.Allows("duration") {
+		s.Duration = d
+		s.set("duration", duration(d))
 	}
 }
 
@@ -108,7 +137,7 @@ func (s *sampler) wholeClocks(earliest vtime.Duration) {
 	}
 	for range s.between(1, 4) {
 		jump := strings.Trim(s.time(300, 1000, 100, 6000), `"`)
-		s.inject(at(max(earliest, s.moment())), "clock_jump", node(oneOf(s, leader, s.server())),
+		s.inject(at(s.momentAfter(earliest)), "clock_jump", node(oneOf(s, leader, s.server())),
 			line("jump", quote(oneOf(s, "-", "")+jump)))
 	}
 }
@@ -125,7 +154,12 @@ func (s *sampler) loseMinority(earliest vtime.Duration) {
 
 // wholeMachines samples the network and the disks.
 func (s *sampler) wholeMachines() {
-	s.set("network.latency", s.distribution(s.unit/oneOf[vtime.Duration](s, 500, 100, 50)))
+	latency := s.unit / oneOf[vtime.Duration](s, 500, 100, 50)
+	if s.pausesLeaders { // a pause should find messages in flight
+		latency = s.unit / 50
+	}
+	s.set("network.latency", s.distribution(latency))
+	s.sometimes(6, "network.duplicate", "0.05") // TCP hides them, but UDP does not
 	s.set("storage.fsync", s.distribution(s.unit/oneOf[vtime.Duration](s, 200, 50, 16)))
 	s.usually(4, "storage.torn", oneOf(s, "0.3", "0.6"))
 	s.sometimes(3, "storage.reorder", "0.3")
@@ -134,7 +168,7 @@ func (s *sampler) wholeMachines() {
 // wholeWorkload samples the requests. Few keys expose stale reads and writes that take effect
 // twice. Keys that are hardly ever used twice expose lost writes, which a later write to the same
 // key would hide.
-func (s *sampler) wholeWorkload() {
+func (s *sampler) wholeWorkload(length vtime.Duration) {
 	const unique = random.MaxRanks
 	think, timeout := s.percent(20, 10, 4), s.time(100, 50, 200, 400)
 	keys, gets := oneOf(s, 2, 1, 10, unique), oneOf(s, 4, 2, 12)
@@ -149,13 +183,21 @@ func (s *sampler) wholeWorkload() {
 			think, keys, gets = s.percent(10), oneOf(s, 2, 1), 6
 		}
 	}
+	if s.pausesLeaders { // all servers should have reads in progress
+		think, timeout, keys, gets = s.percent(3, 6), s.time(30, 50), 1, 16
+	}
+	if s.scale == largeValues {
+		requests = s.largeValues() * (4 + gets) / 4
+		think = length / vtime.Duration(requests)
+	} else {
+		s.sometimes(4, "workload.value_size", sizesUpTo(min(900, s.Whole.Limits.ValueSize)))
+	}
 	s.set("workload.requests_per_client", strconv.Itoa(requests))
 	s.set("workload.think_time", `{dist = "exponential", mean = `+duration(think)+"}")
 	s.set("workload.timeout", timeout)
 	s.set("workload.keys", fmt.Sprintf("{count = %d}", keys))
 	s.set("workload.mix", fmt.Sprintf("{write = 4, get = %d, delete = %s}", gets,
 		s.integer(0, 0, 1)))
-	s.sometimes(4, "workload.value_size", `{dist = "uniform", min = 1, max = 900}`)
 }
 
 // wholeStalls samples stalls of goroutines. A stall lets the others persist a state that should

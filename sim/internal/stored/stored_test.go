@@ -98,6 +98,7 @@ var pinned = map[string]string{
 	"Redirected":           " | after redirect ",
 	"NotJoined":            "it has not joined",
 	"FreshKey":             "simfresh",
+	"LocalRead":            "local",
 	"HealedAll":            "all that was wrong is over",
 	"HealedCore":           "healthy from now on: %v; as it is: %v",
 	"HealedCoreIsolated":   "healthy from now on: %v; cut off, as it is: %v",

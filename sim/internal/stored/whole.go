@@ -13,6 +13,8 @@ const (
 	OnlyWorkload = "workload without clients"
 	// ForbiddenOutput is the name of the assertion that no line matches the key of that name.
 	ForbiddenOutput = "forbidden_output"
+	// LocalRead is the text of the Submitted record of a get of a server's own copy.
+	LocalRead = "local"
 	// FileWrite is the text of a Written record for a write. Other file calls have their own.
 	FileWrite = "write"
 	// SegmentData is the name of a TCP segment that carries data. Others control a connection.

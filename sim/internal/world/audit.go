@@ -20,8 +20,8 @@ import (
 // At startup, the audit writes the key [stored.ProbeKey] until a server acknowledges the write.
 // Only then do the clients start. After the cluster has healed and the clients have stopped, it
 // writes that key again. From each server that returns the new value, it then reads every key that
-// clients have changed. The later stages are in audit_changes.go. A server may reject a probe, but
-// must respond.
+// clients have changed. The later stages are in audit_replicas.go and audit_changes.go. A server
+// may reject a probe, but must respond.
 type audit struct {
 	*environment
 	claims  *claims.Server
@@ -50,18 +50,22 @@ type audit struct {
 	sentAt     vtime.Time // of the last probe
 	// uncounted is the number of further probes whose time is added to the limit for convergence.
 	uncounted int
+	excluded  vtime.Duration // the time that has been added
+	rereads   int
 	polls     int // the number of times that pollInterval has passed since healing
 }
 
 type auditStage uint8
 
 const (
-	auditStartup  auditStage = iota + 1 // the first write
-	auditIdle                           // the clients are running
-	auditWriting                        // the write after healing
-	auditFencing                        // reading that write from a server
-	auditReading                        // reading the other keys from that server
-	auditChanging                       // changing keys through every server
+	auditStartup   auditStage = iota + 1 // the first write
+	auditIdle                            // the clients are running
+	auditWriting                         // the write after healing
+	auditFencing                         // reading that write from a server
+	auditReading                         // reading the other keys from that server
+	auditComparing                       // reading a server's own copy
+	auditRereading                       // reading a key again whose copy has differed
+	auditChanging                        // changing keys through every server
 	auditComplete
 )
 
@@ -93,7 +97,7 @@ func (a *audit) start() {
 // beginIfDue begins the audit of a healed cluster once no request of a client is open.
 func (a *audit) beginIfDue() {
 	if a.stage <= auditIdle && a.clients.open == 0 {
-		const rounds = 2
+		const rounds = 3
 		a.uncounted = rounds * (len(a.clients.changed) + changesMax) * a.servers().Len()
 		a.begin()
 	}
@@ -167,6 +171,10 @@ func (a *audit) onAnswer(answer *server.Answer) {
 		a.onFence(answer)
 	case a.stage == auditReading:
 		a.onRead(answer.Outcome, answer.Value)
+	case a.stage == auditComparing:
+		a.onLocalRead(answer)
+	case a.stage == auditRereading:
+		a.onReread(answer)
 	case a.stage == auditChanging:
 		a.onChanged(answer)
 	case answer.Outcome != record.OK:
@@ -262,6 +270,8 @@ func (a *audit) finish() {
 	if a.differs && !a.isRepeated {
 		a.isRepeated = true
 		a.begin()
+	} else if a.claims.LocalGets {
+		a.beginComparison()
 	} else {
 		a.beginChanges()
 	}
@@ -274,7 +284,8 @@ func isResponse(a *server.Answer) bool { return !a.Unsent && !a.TimedOut }
 func (a *audit) excludeProbeTime() {
 	if a.uncounted > 0 {
 		a.uncounted--
-		a.phase.end = a.phase.end.Add(a.recorder.Now().Sub(a.sentAt))
+		took := a.recorder.Now().Sub(a.sentAt)
+		a.phase.end, a.excluded = a.phase.end.Add(took), a.excluded+took
 	}
 }
 
@@ -318,6 +329,9 @@ func (a *audit) onProbe(e *clientEvent) {
 		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Unknown, TimedOut: true})
 	case s.State() == server.Down:
 		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Rejected, Unsent: true})
+	case a.stage == auditComparing:
+		s.ReadLocally(e.request)
+		a.world.execute(s)
 	default:
 		s.Propose(e.request)
 		a.world.execute(s)

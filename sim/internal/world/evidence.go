@@ -3,6 +3,7 @@ package world
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -20,6 +21,8 @@ type evidence interface {
 	// goal returns the ending of the run if the current phase has reached its goal or need not
 	// reach it, or else 0.
 	goal() record.Ending
+	// recovery implements [Recovery].
+	recovery() vtime.Duration
 
 	// onHealed is called when the second phase has begun, and onStuck when its time is up.
 	onHealed()
@@ -48,12 +51,16 @@ func (w *World) newEvidence() evidence {
 	return logEvidence{w}
 }
 
+// Recovery returns how much of its time limit a healed cluster has needed to pass an audit, or 0.
+func Recovery(w *World) vtime.Duration { return w.evidence.recovery() }
+
 // A logEvidence reads the state of the servers, and therefore sends no probes.
 type logEvidence struct{ w *World }
 
 func (l logEvidence) start()              { l.w.clients.start() }
 func (l logEvidence) goal() record.Ending { return l.w.goal(l.haveConverged) }
 
+func (logEvidence) recovery() vtime.Duration { return 0 }
 func (logEvidence) onHealed()                {}
 func (logEvidence) onStuck()                 {}
 func (logEvidence) onStopped(raft.ServerID)  {}

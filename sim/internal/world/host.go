@@ -5,6 +5,7 @@ import (
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/groups"
+	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
 )
 
@@ -14,6 +15,7 @@ type hosts struct {
 	*environment
 	cluster *cluster
 	groups  *groups.Groups
+	network *network.Network // read only
 
 	byID    []host
 	slow    raft.ServerSet  // servers with a slow processor
@@ -36,6 +38,11 @@ type host struct {
 	running     task                // the task that a slow processor is working on
 	lastStepEnd vtime.Time          // the end of the last step that took time
 	steps       uint64              // the number of steps that took time; orders their events
+
+	// These fields apply after a pause; see resume.go.
+	unordered  int // the number of inputs that have yet to be read in any order
+	readTime   vtime.Duration
+	orderDraws uint64
 }
 
 // task is a unit of work that waits for a server. The zero task means that there is no work.
@@ -44,8 +51,12 @@ type task struct {
 	timer raft.Timer  // the overdue timer, for ClassTimer
 }
 
-func (h *hosts) reset(env *environment, c *cluster, g *groups.Groups, witnesses raft.ServerSet) {
-	*h = hosts{environment: env, cluster: c, groups: g, byID: h.byID, backlog: h.backlog[:0]}
+func (h *hosts) reset(
+	env *environment, c *cluster, g *groups.Groups, n *network.Network, witnesses raft.ServerSet,
+) {
+	*h = hosts{
+		environment: env, cluster: c, groups: g, network: n, byID: h.byID, backlog: h.backlog[:0],
+	}
 	for len(h.byID) < len(c.servers) {
 		h.byID = append(h.byID, host{})
 	}
@@ -169,7 +180,8 @@ func (h *hosts) nextTask(id raft.ServerID) task {
 // call only starts [stepTimer]. The task runs, with all its effects, when that timer fires.
 func (h *hosts) takeTask(id raft.ServerID) (next task, ready bool) {
 	m, next := &h.byID[id], h.nextTask(id)
-	if m.running != (task{}) || !h.slow.Has(id) {
+	isUnordered := m.unordered > 0 && next.class == vtime.ClassMessage
+	if m.running != (task{}) || !h.slow.Has(id) && !isUnordered {
 		m.running = task{}
 		return next, true
 	}
@@ -178,6 +190,9 @@ func (h *hosts) takeTask(id raft.ServerID) (next task, ready bool) {
 	m.steps++
 	stream := random.NewStream(h.seed, random.Server(uint8(id)))
 	takes := vtime.Duration(m.stepTime.Draw(stream.Draw(m.steps, random.StepTime)))
+	if isUnordered {
+		takes += h.chooseInput(id)
+	}
 	h.scheduleStep(id, takes+h.sharedStepTime(id))
 	return task{}, false
 }
@@ -217,7 +232,7 @@ func (h *hosts) setStepTime(id raft.ServerID, stepTime *random.Distribution) {
 // inbox are dropped later, by [World.runBacklogTask].
 func (h *hosts) abandonWork(id raft.ServerID) {
 	h.working = h.working.Without(id)
-	h.byID[id].interrupted, h.byID[id].running = false, task{}
+	h.byID[id].interrupted, h.byID[id].running, h.byID[id].unordered = false, task{}, 0
 	h.catchUp(id)
 }
 

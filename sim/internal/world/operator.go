@@ -1,6 +1,8 @@
 package world
 
 import (
+	"cmp"
+
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/faultverb"
@@ -29,6 +31,9 @@ type operator struct {
 
 	workload   raft.ServerID // the machine of a workload that has not exited, or None
 	isSignaled bool          // its SIGTERM has been scheduled
+
+	limitFrom vtime.Time     // see restartLimit
+	recovered vtime.Duration // see [Recovery]
 }
 
 // signalGrace is the time after the cluster's startup that a workload has to handle signals.
@@ -80,6 +85,7 @@ func (o *operator) goal() record.Ending {
 		if ending := o.audit.goal(); ending != record.Mended {
 			return ending
 		}
+		o.recovered = cmp.Or(o.recovered, o.recorder.Now().Sub(o.limitFrom)-o.audit.excluded)
 	}
 	if o.workload != raft.None {
 		o.signalOnce()
@@ -93,7 +99,7 @@ func (o *operator) goal() record.Ending {
 
 // restartLimit makes the time limit for convergence count from the given time.
 func (o *operator) restartLimit(from vtime.Time) {
-	o.uptime.deadline = from.Add(o.config.settleLimit())
+	o.limitFrom, o.uptime.deadline = from, from.Add(o.config.settleLimit())
 	o.phase.end = max(o.phase.end, o.uptime.deadline)
 }
 
@@ -138,6 +144,9 @@ func (o *operator) onEvent(e *clientEvent) {
 		o.startWorkload(s)
 	case signalDue:
 		o.restartLimit(o.recorder.Now())
+		if o.claims.Limits.Recovery != 0 { // that limit is not meant for the final checks
+			o.phase.end = max(o.phase.end, o.recorder.Now().Add(o.config.transportBound()))
+		}
 		s.Terminate()
 	case watchEnds: // goal is called after every event
 	}
@@ -178,6 +187,8 @@ func (o *operator) onHealed() {
 		o.uptime.earliest = o.phase.healedAt.Add(uptimeMin)
 	}
 }
+
+func (o *operator) recovery() vtime.Duration { return o.recovered }
 
 // onStuck does nothing, because the last probes show what the servers have failed to do.
 func (*operator) onStuck() {}

@@ -150,8 +150,7 @@ func (p *processes) setState(id raft.ServerID, down, paused bool) {
 		s.Pause()
 	}
 	if !paused && s.State() == server.Paused {
-		s.Resume()
-		p.hosts.catchUp(id)
+		p.hosts.resume(s)
 	}
 }
 

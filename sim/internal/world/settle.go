@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 
 	raft "raftkv/raft/api"
@@ -36,6 +37,11 @@ const (
 // RPC libraries.
 const transportSettle = vtime.Minute
 
+func (c *Config) transportBound() vtime.Duration {
+	const elections = 10
+	return transportSettle + cappedProduct(elections, c.longestElection()+c.exchangeTime())
+}
+
 // settleLimit returns how long the cluster has to converge after it heals.
 func (c *Config) settleLimit() vtime.Duration {
 	if c.Settle == AutoSettle {
@@ -62,9 +68,8 @@ func (c *Config) SettleBound() vtime.Duration { return min(c.uncappedBound(), Se
 // uncappedBound is like SettleBound, but may exceed SettleMax. A result above SettleMax is not
 // exact.
 func (c *Config) uncappedBound() vtime.Duration {
-	if claims.Named(c.Server.Protocol) != nil {
-		const elections = 10
-		return transportSettle + cappedProduct(elections, c.longestElection()+c.exchangeTime())
+	if claimed := claims.Named(c.Server.Protocol); claimed != nil {
+		return cmp.Or(claimed.Limits.Recovery, c.transportBound())
 	}
 	load := c.loadTime()
 	if load == 0 {

@@ -24,7 +24,7 @@
 // components that it depends on:
 //
 //	cluster        cluster.go        the servers, and queries such as the current leader
-//	hosts          host.go           per-server configuration, inboxes, and processing time
+//	hosts          host.go           configuration, inboxes, and processing time, with resume.go
 //	links          links.go          link conditions; messages.go sends and drops messages
 //	clientEvents   client_events.go  scheduled events of the clients and the operator
 //	clients        clients.go        the workload, with client_messages.go and challenge.go
@@ -123,7 +123,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.evidence = w.newEvidence()
 	w.clientEvents.reset(env)
 	w.preferences.reset(env, &w.cluster, &w.clientEvents)
-	w.hosts.reset(env, &w.cluster, &w.groups, w.preferences.witnesses)
+	w.hosts.reset(env, &w.cluster, &w.groups, &w.links.network, w.preferences.witnesses)
 	w.links.reset(env, &w.cluster, w)
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		groupEnv{w}, &w.queue)

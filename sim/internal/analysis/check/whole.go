@@ -25,6 +25,7 @@ type wholeChecker struct {
 	isSetUp bool           // a probe has succeeded; until then, the cluster may need every server
 
 	workload workloadView
+	replicas replicaView
 
 	history []wholeRequest // in the order of the records
 	indexes map[requestID]int
@@ -104,7 +105,7 @@ func (c *wholeChecker) observe(r *record.Record) {
 		c.onAnswered(r)
 	}
 	switch isProbe := r.Client == 0; {
-	case c.observeWorkload(r):
+	case c.observeWorkload(r), c.observeLocalRead(r):
 	case r.Kind == record.Started, r.Kind == record.Restarted:
 		c.view.onStarted(r, s)
 		c.checker.end.onStarted()

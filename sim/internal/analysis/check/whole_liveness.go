@@ -73,6 +73,8 @@ func (c *wholeChecker) missingProgress(end *record.Record) string {
 		return ""
 	case c.fence == "":
 		return "no server has acknowledged a write" + c.failures()
+	case c.replicas.difference != "" && !c.damaged.Has(c.replicas.read.Server):
+		return c.replicas.difference
 	case behind != raft.None && isStuck:
 		return fmt.Sprintf("%v still does not return the value of an acknowledged write", behind)
 	case c.firstServer(isFenced) == raft.None:

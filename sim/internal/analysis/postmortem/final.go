@@ -24,7 +24,9 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 		if m.isAsked && !m.hasResponded {
 			all.add("not read", "%v has not responded to the workload since healing", id)
 		}
-	case last != nil && l.isCurrent(last):
+	case l.claims.LocalGets && m.isDamaged:
+		all.add("not read", "the replica of %v, whose disk is damaged, was not compared", id)
+	case l.claims.LocalGets, last != nil && l.isCurrent(last):
 	case m.isDamaged || last == nil:
 		all.add("not read", "%v, whose disk is damaged, has not caught up", id)
 	default:

@@ -176,7 +176,10 @@ func (l *Log) observeRequest(r *record.Record) {
 			Client: r.Client, Number: r.Operation, Action: r.Action, Key: r.Key, Value: r.Value,
 			Invoked: r.Event, InvokedAt: r.At,
 		}}
-		l.byID[id], l.requests = req, append(l.requests, req)
+		l.byID[id] = req
+		if r.Text != stored.LocalRead { // such a read may be stale, and explains no other
+			l.requests = append(l.requests, req)
+		}
 	}
 	req.server = cmp.Or(r.Server, req.server)
 	req.received = req.received || r.Kind == record.Submitted

@@ -71,6 +71,8 @@ type Line struct {
 	// incidents of whole servers that violate no check, and skipped checks; omitted if there are
 	// none
 	Caveats []lab.Caveat `json:"caveats,omitempty"`
+	// time that whole servers needed after healing to pass the final checks; else omitted
+	RecoveryNS int64 `json:"recovery_ns,omitempty"`
 	// number of faults that the nemesis injected; present only if it reached its limit for one run
 	NemesisSpent int `json:"nemesis_spent,omitempty"`
 	// patterns seen in the run. A pattern is a 16-bit hash of a sequence of three trace records on
@@ -135,8 +137,8 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Patterns: append([]coverage.Pattern{}, r.Patterns...), Spared: r.Spared,
 		Violated: []string{}, Excused: []string{}, Unapplied: r.Unapplied, Reached: r.Reached,
 		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
-		NemesisSpent: r.NemesisSpent,
-		Idle:         make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
+		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
+		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
 		if times > 0 {

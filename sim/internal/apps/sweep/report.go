@@ -9,6 +9,7 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/stats"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 )
 
@@ -157,7 +158,7 @@ func (p *scenarioReport) add(l *Line) {
 	}
 	p.caveats.Add(caveat.Run{
 		Seed: l.Seed, Requests: l.Requests, Caveats: l.Caveats, Reached: l.Reached,
-		Unreached: l.Unreached,
+		Unreached: l.Unreached, Recovery: vtime.Duration(l.RecoveryNS),
 	})
 	if l.NemesisSpent > 0 {
 		p.spent.add(occurrence{1, 1, l.Seed})

@@ -88,6 +88,8 @@ type jsonPart struct {
 	Unreached []string `json:"unreached,omitempty"`
 	// the fault verbs that a description enables and no run injected; omitted if there are none
 	Uninjected []string `json:"uninjected,omitempty"`
+	// the slowest recovery of whole servers; omitted for other protocols
+	Slowest caveat.Recovery `json:"slowest_recovery,omitzero"`
 	// why too few requests have succeeded for the scenario to pass; omitted otherwise
 	Inconclusive string `json:"inconclusive,omitempty"`
 	// number of runs that violated a check that was not required
@@ -190,7 +192,7 @@ func (r *Report) jsonPart(
 		Spared: p.spared, Excused: p.excused, ExcusedBy: p.excusedBy.list(),
 		Unapplied: p.unapplied.OrNil(), Unchecked: p.unchecked(),
 		Requests: p.caveats.Requests, Caveats: p.caveats.Groups, Unreached: p.caveats.Unreached(),
-		Uninjected: p.uninjected(), Inconclusive: p.inconclusive(),
+		Uninjected: p.uninjected(), Inconclusive: p.inconclusive(), Slowest: p.caveats.Slowest,
 	}
 	switch {
 	case p.failed() > 0:

@@ -8,6 +8,7 @@ import (
 
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 )
 
@@ -16,8 +17,15 @@ import (
 type Tally struct {
 	Requests []lab.RequestCount
 	Groups   []Group // sorted by kind
+	Slowest  Recovery
 
 	isReached map[string]bool // by the name of an assertion
+}
+
+// A Recovery is the [lab.Result].Recovery of one run.
+type Recovery struct {
+	Time vtime.Duration `json:"time_ns"`     // time from healing until the final checks had passed
+	Seed uint64         `json:"seed,string"` // seed of the run, as a decimal string
 }
 
 // A Group holds the caveats of one kind.
@@ -38,10 +46,14 @@ type Run struct {
 	Requests           []lab.RequestCount
 	Caveats            []lab.Caveat
 	Reached, Unreached []string
+	Recovery           vtime.Duration
 }
 
 // Add counts a run.
 func (t *Tally) Add(r Run) {
+	if r.Recovery > t.Slowest.Time {
+		t.Slowest = Recovery{r.Recovery, r.Seed}
+	}
 	for i, c := range r.Requests { // all runs of a description list the same kinds
 		if i == len(t.Requests) {
 			t.Requests = append(t.Requests, lab.RequestCount{Kind: c.Kind})
@@ -114,6 +126,10 @@ const namesMax = 10
 func (t *Tally) Entries(runs uint64) (out text.Entries) {
 	if len(t.Requests) > 0 {
 		out.Add("succeeded", text.List(t.Requests))
+	}
+	if s := t.Slowest; s.Time > 0 {
+		out.Add("recovery", fmt.Sprintf("the slowest took %s (seed %d)",
+			vocabulary.Duration(s.Time), s.Seed))
 	}
 	if reason := t.Inconclusive(); reason != "" {
 		out.Add("inconclusive", reason)

@@ -190,7 +190,8 @@ func (s *Printer) printProbe(r *record.Record) {
 		return
 	}
 	what := s.sprintf("the operator's %s, %s",
-		pick(p.Key == stored.ProbeKey || p.Action != record.Get, "probe", "final read"),
+		pick(p.Key == stored.ProbeKey || p.Action != record.Get, "probe", "final read")+
+			pick(p.Text == stored.LocalRead, " of its own copy", ""),
 		vocabulary.Request(vocabulary.Described(p.Action), p.Key, p.Value))
 	if quote := s.quoteIfNew(r); r.Outcome.Answered() {
 		s.printWhole(r, s.sprintf("answers %s: %s%s", what,

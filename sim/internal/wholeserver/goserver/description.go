@@ -6,8 +6,6 @@ import (
 	"io"
 	"os"
 	"regexp"
-	"strings"
-	"time"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
@@ -15,7 +13,6 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -34,11 +31,11 @@ type description struct {
 	forbiddenOutput, workloadReady   *regexp.Regexp // may be nil
 
 	// The requests.
-	client                 string
-	put, get, delete, join request
-	headers                []guest.Setting
-	notFound               *regexp.Regexp
-	failed, written, value *regexp.Regexp // may be nil
+	client                           string
+	put, get, localGet, delete, join request
+	headers                          []guest.Setting
+	notFound                         *regexp.Regexp
+	failed, written, value           *regexp.Regexp // may be nil
 }
 
 var flag = toml.Optional(toml.Boolean)
@@ -61,7 +58,7 @@ var keys = []toml.Field[description]{
 	toml.Key("env", "", "", tableKind(), func(d *description) *[]guest.Setting { return &d.env }),
 	toml.Key("files", "", "", tableKind(),
 		func(d *description) *[]guest.Setting { return &d.files }),
-	toml.Key("election_timeout", `"1s"`, "", timeoutKind,
+	toml.Key("election_timeout", `"1s"`, "", durationKind(10*vtime.Millisecond, vtime.Minute),
 		func(d *description) *vtime.Duration { return &d.ElectionTimeout }),
 	toml.Key("max_drift", "0.05", "", driftKind,
 		func(d *description) *random.Ratio { return &d.MaxDrift }).WithAliases("drift", "rho"),
@@ -90,6 +87,8 @@ var keys = []toml.Field[description]{
 	toml.Key("put", "", "", requestKind("key", "value"),
 		func(d *description) *request { return &d.put }).WithAliases("set", "write"),
 	toml.Key("get", "", "", requestKind("key"), func(d *description) *request { return &d.get }),
+	toml.Key("local_get", "", "", requestKind("key"),
+		func(d *description) *request { return &d.localGet }),
 	toml.Key("delete", "", "", requestKind("key"),
 		func(d *description) *request { return &d.delete }),
 	toml.Key("join", "", "", requestKind(), func(d *description) *request { return &d.join }),
@@ -111,6 +110,19 @@ var keys = []toml.Field[description]{
 	toml.Key("restart_panics", "", "", flag,
 		func(d *description) *bool { return &d.restartPanics }),
 	toml.Key("spare_startup", "", "", flag, func(d *description) *bool { return &d.SpareStartup }),
+
+	toml.Key("choices", "", "", choicesKind,
+		func(d *description) *[]claims.Choice { return &d.Choices }).WithAliases("settings"),
+	toml.Section("limits", "", limitKeys, nil),
+}
+
+var limitKeys = []toml.Field[description]{
+	toml.Key("servers", "", "", toml.Integer[int](claims.UsualServers, 9),
+		func(d *description) *int { return &d.Limits.Servers }),
+	toml.Key("value_size", `"128KB"`, "", sizeKind,
+		func(d *description) *uint64 { return &d.Limits.ValueSize }),
+	toml.Key("recovery", "", "", durationKind(vtime.Second, 60*vtime.Minute),
+		func(d *description) *vtime.Duration { return &d.Limits.Recovery }),
 }
 
 // descriptionMax is the maximum size of a description file in bytes.
@@ -140,6 +152,10 @@ func parseDescription(name string, data []byte) (d description, err error) {
 	if root := r.Open(name, data); root != nil {
 		toml.ReadTable(&r, keys, root, &d)
 		d.checkClient(&r, root)
+		d.checkChoices(&r, root)
+		if n := root.Child("limits").Child("servers"); n != nil && d.Servers != 0 {
+			r.Errorf(n.At, "limits.servers has no effect with the key servers; remove one of them")
+		}
 		requireWith(&r, root, "upgrade", "upgrade_module", "upgrade_args")
 		requireWith(&r, root, "workload", "workload_args", "workload_ready")
 	}
@@ -161,13 +177,17 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
 	case root.Child("client") != nil:
 		unused := root.ChildrenNamed("put", "get", "delete", "not_found", "failed", "written",
-			"value")
+			"value", "local_get")
 		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect with a Go client; remove one of them", n.Key)
 		}
 	case root.HasUnknownKeys:
 	case root.Child("workload") != nil && len(root.ChildrenNamed("put", "get", "delete")) == 0:
-		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server", "value")
+		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server", "value",
+			"local_get")
+		if limits := root.Child("limits"); limits != nil {
+			unused = append(unused, limits.ChildrenNamed("value_size", "recovery")...)
+		}
 		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect without put and get, or a Go client", n.Key)
 		}
@@ -196,131 +216,4 @@ func (d description) digest() string {
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil
 	return fmt.Sprintf("%#v %s", d, patterns)
-}
-
-// textKind returns the kind of a string that parse converts to a V.
-func textKind[V any](example string, parse func(string) (V, error)) toml.ValueKind[V] {
-	want := "a string such as " + example
-	return toml.ValueKind[V]{
-		Form: toml.Form{Want: want, Example: example},
-		Read: func(r *toml.Reader, n *toml.Node) (v V, ok bool) {
-			value, ok := n.Value.(string)
-			if !ok || strings.Contains(value, "\x00") {
-				return v, r.Refuse(n, "%s", want)
-			}
-			v, err := parse(value)
-			return v, err == nil || r.Reject(n, "%v", err)
-		},
-	}
-}
-
-var packageKind = textKind(`"./cmd/server"`, func(value string) (string, error) {
-	if value == "" || value[0] == '-' {
-		return "", errors.New("want the directory or the import path of a main package")
-	}
-	return value, nil
-})
-
-var patternKind = textKind(`"^404|no such key"`, regexp.Compile)
-
-var groupKind = textKind(`"^200 (.*)$"`, func(value string) (*regexp.Regexp, error) {
-	pattern, err := regexp.Compile(value)
-	if err == nil && pattern.NumSubexp() != 1 {
-		err = errors.New(`want one group around the value, as in "^200 (.*)$"`)
-	}
-	return pattern, err
-})
-
-var lineKind = textKind(`"panic|inconsistent"`, func(value string) (*regexp.Regexp, error) {
-	pattern, err := regexp.Compile(value)
-	if err == nil && pattern.MatchString("") {
-		err = errors.New("the pattern matches even an empty line")
-	}
-	return pattern, err
-})
-
-var dateKind = textKind(`"2030-01-01"`, func(value string) (int64, error) {
-	t, err := time.Parse(time.DateOnly, value)
-	if err != nil || t.Year() < 1980 || t.Year() > 2200 {
-		return 0, errors.New(`want a date from "1980-01-01" to "2200-12-31"`)
-	}
-	return t.UnixNano(), nil
-})
-
-var timeoutKind = textKind(`"1s"`, func(value string) (vtime.Duration, error) {
-	const least, most = 10 * vtime.Millisecond, vtime.Minute
-	d, err := vtime.ParseDuration(value)
-	if err == nil && (d < least || d > most) {
-		err = fmt.Errorf("want %v to %v", least, most)
-	}
-	return d, err
-})
-
-var wordsKind = textKind(`"-id {i} -port 800{i}"`, func(value string) ([]string, error) {
-	if err := checkPlaceholders(value); err != nil {
-		return nil, err
-	}
-	return splitWords(value)
-})
-
-// splitWords splits a command line as a shell does, except that it may span several lines.
-func splitWords(line string) ([]string, error) {
-	line = strings.NewReplacer("\\\r\n", " ", "\\\n", " ", "\r\n", "\n").Replace(line)
-	words, quote := text.ShellSplit(line + " ")
-	if quote != "" {
-		return nil, fmt.Errorf("the quote %s is not closed", quote)
-	}
-	return words[:len(words)-1], nil
-}
-
-// diskFaultsKind is the kind of a list of the verbs that can be injected into a machine's files.
-var diskFaultsKind = toml.ValueKind[faultverb.Set]{
-	Form: toml.Form{Want: "a list of fault verbs", Example: `["rot", "io_error"]`},
-	Read: func(r *toml.Reader, n *toml.Node) (verbs faultverb.Set, ok bool) {
-		if n.Shape != toml.Array {
-			return 0, r.Refuse(n, `a list of fault verbs, such as ["rot", "io_error"]`)
-		}
-		ok = true
-		for _, c := range n.Children {
-			name, isValid := toml.Enum(faultverb.OfFiles.Names()...).Read(r, c)
-			verb, _ := faultverb.Named(name)
-			verbs, ok = verbs.With(verb.Number), ok && isValid
-		}
-		return verbs, ok
-	},
-}
-
-// tableKind returns the kind of a table of strings, which may contain placeholders. Of the
-// operands, it permits only the named ones.
-func tableKind(operands ...string) toml.ValueKind[[]guest.Setting] {
-	kind := textKind(`"n{i}"`, func(value string) (string, error) {
-		return value, checkPlaceholders(value, operands...)
-	})
-	return toml.ValueKind[[]guest.Setting]{
-		Form: toml.Form{Want: "a table of strings", Example: `{NAME = "n{i}"}`},
-		Read: func(r *toml.Reader, n *toml.Node) (all []guest.Setting, ok bool) {
-			if n.Shape != toml.Table {
-				return nil, r.Refuse(n, `a table of strings, such as {NAME = "n{i}"}`)
-			}
-			for _, c := range n.Children {
-				if c.Shape == toml.Table {
-					r.Errorf(c.At, "put a name that contains a dot in quotes")
-				} else if value, ok := kind.Read(r, c); ok {
-					all = append(all, guest.Setting{Name: c.Key, Value: value})
-				}
-			}
-			return all, len(all) == len(n.Children)
-		},
-	}
-}
-
-// driftKind is the kind of the largest drift of a clock.
-var driftKind = toml.ValueKind[random.Ratio]{
-	Form:  toml.Form{Want: "0 to 0.5", Example: "0.05"},
-	Write: random.Ratio.String,
-	Read: func(r *toml.Reader, n *toml.Node) (random.Ratio, bool) {
-		f, isNumber := n.Number()
-		v, err := random.RatioOf(f)
-		return v, isNumber && err == nil && v <= random.One/2 || r.Refuse(n, "0 to 0.5")
-	},
 }

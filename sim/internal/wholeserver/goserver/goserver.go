@@ -6,7 +6,7 @@
 // Package wasmbuild compiles the server together with a client, and package kernel runs it.
 //
 //	goserver.go     loading a description as a protocol
-//	description.go  the keys of the file
+//	description.go  the keys of the file; kinds.go and choices.go parse their values
 //	program.go      compiling the programs that it names
 //	request.go      the templates of requests
 //	template.go     placeholders
@@ -96,6 +96,7 @@ func (s *subject) noteRequests() {
 		return r.method != "" || slices.Contains(s.clientFuncs, function)
 	}
 	s.Puts, s.Deletes, s.Joins = has(s.put, "Put"), has(s.delete, "Delete"), has(s.join, "Join")
+	s.LocalGets = has(s.localGet, "LocalGet")
 	host, _, _ := strings.Cut(s.get.target, "/")
 	for i := 1; i < len(s.Hosts); i++ {
 		s.Hosts[i] = bindings{i: i}.expand(host)

@@ -100,6 +100,7 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 		names:      bindings{i: id, servers: count - at.table.Outsiders().Len()},
 		clockError: int64(start.Random(jitterMax)),
 	}
+	m.names.choices = s.chosen(host.Choices())
 	m.Machine = kernel.NewMachine(id, count, at.network, m)
 	m.Machine.Files.StrictDirectories = s.strictDirectories
 	m.Epoch = s.date
@@ -132,7 +133,11 @@ func (m *machine) arguments() []string {
 	}
 	words := []string{"server"}
 	for _, word := range slices.Concat(args[:at], extra, args[at:]) {
-		words = append(words, m.withPeer(m.exits).expand(word))
+		value := m.withPeer(m.exits).expand(word)
+		// An empty choice omits its argument, so that a flag can be optional.
+		if value != "" || !slices.Contains(m.ChoiceNames(), strings.Trim(word, "{}")) {
+			words = append(words, value)
+		}
 	}
 	return words
 }
@@ -258,6 +263,8 @@ func (p *process) Refused(data string) {
 	p.kernel.Network.Refused(data)
 	p.runSoon()
 }
+
+func (*process) Connection(data string) uint32 { return tcp.Connection(data) }
 
 func (p *process) Alarm(uint64) { p.run() }
 

@@ -98,6 +98,8 @@ func (d *description) header(b bindings, body string) (lines string) {
 
 // uses reports whether any request has the given method.
 func (d *description) uses(method string) bool {
-	methods := []string{d.put.method, d.get.method, d.delete.method, d.join.method}
+	methods := []string{
+		d.put.method, d.get.method, d.localGet.method, d.delete.method, d.join.method,
+	}
 	return slices.Contains(methods, method)
 }

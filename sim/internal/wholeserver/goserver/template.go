@@ -19,6 +19,7 @@ import (
 //	{key} {value}       the operands of a request
 //	{request_id}        a number that is unique to the request within its run
 //	{key64} {value64}   the same in base64, like {request_id64}
+//	{NAME}              the value of the choice NAME
 var (
 	simplePlaceholder = regexp.MustCompile(
 		`\{([ij])([+-]\d{1,5})?\}|\{(key|value|request_id)(64)?\}`)
@@ -32,10 +33,14 @@ type bindings struct {
 	i, j, servers int
 	key, value    string
 	requestID     int
+	choices       *strings.Replacer // may be nil
 }
 
 // expand replaces the placeholders in a template.
 func (b bindings) expand(template string) string {
+	if b.choices != nil {
+		template, b.choices = b.choices.Replace(template), nil
+	}
 	before, kind, item, after, found := cutList(template)
 	if !found {
 		return simplePlaceholder.ReplaceAllStringFunc(template, b.valueOf)

@@ -91,9 +91,10 @@ var clientFuncs = []clientFunc{
 	{"Get", "(ctx context.Context, server int, key string) (string, error)", true},
 	{"Delete", "(ctx context.Context, server int, key string) error", false},
 	{"Join", "(ctx context.Context, server int) error", false},
+	{"LocalGet", "(ctx context.Context, server int, key string) (string, error)", false},
 }
 
-// ClientFuncs returns which of the functions Put, Get, Delete, and Join a Go file declares, in that
+// ClientFuncs returns which of Put, Get, Delete, Join, and LocalGet a Go file declares, in that
 // order. It returns an error if Put or Get is missing, or if a signature is wrong.
 func ClientFuncs(file string) ([]string, error) {
 	c, err := readClient(file)

@@ -15,7 +15,7 @@ import (
 //
 //   - It keeps the leader, with all servers or with a bare majority. That majority either excludes
 //     the previous leader or includes the servers that must catch up.
-//   - It removes the leader, and lets the servers that were outside elect the next one.
+//   - It cuts off or pauses the leader, and lets the servers that were outside elect the next one.
 //
 // Moves follow cues, because the steps of a protocol are too short for a timer to hit. A new leader
 // is either interrupted after one of its first messages, or serves a few writes. A move may come
@@ -36,6 +36,7 @@ type churn struct {
 	quietUntil vtime.Time     // the nemesis waits until then for an election
 	lastDraw   vtime.Time     // when the nemesis last generated faults
 	outside    raft.ServerSet // the minority of the last move
+	paused     raft.ServerID  // the leader that the last move has paused, or None
 	held       Fault          // a Clog that outlasts moves, or zero
 }
 
@@ -47,6 +48,7 @@ type style struct {
 	irregular    uint64 // a move leaves some links between the two sides, or has a wrong size
 	restarting   uint64 // a move comes with a restart
 	manyWrites   uint64 // more than a few writes separate two moves
+	pausing      uint64 // a move pauses the leader instead of cutting it off
 }
 
 func (n *Nemesis) sampleStyle() style {
@@ -54,7 +56,7 @@ func (n *Nemesis) sampleStyle() style {
 	oneOf := func(values ...uint64) uint64 { return values[d.below(uint64(len(values)))] }
 	return style{
 		deposing: oneOf(10, 7, 5), interrupting: oneOf(0, 3, 6), irregular: oneOf(0, 1, 4),
-		restarting: oneOf(0, 2, 6), manyWrites: oneOf(0, 2, 4),
+		restarting: oneOf(0, 2, 6), manyWrites: oneOf(0, 2, 4), pausing: oneOf(10, 10, 5),
 	}
 }
 
@@ -219,6 +221,9 @@ func (d *sampler) rearrange(list []Fault) []Fault {
 func (d *sampler) accompany(list []Fault) []Fault {
 	others := d.weights
 	others[Churn] = 0
+	if d.mayPause() {
+		others[record.Pause] = 0
+	}
 	if others == (Weights{}) {
 		return list
 	}
@@ -236,6 +241,11 @@ func (d *sampler) accompany(list []Fault) []Fault {
 func (d *sampler) move(list []Fault) []Fault {
 	list = append(list, Fault{Do: record.Heal, At: d.now})
 	list = d.keepHolding(list)
+	if id := d.churn.paused; d.Paused.Has(id) {
+		// The old leader must act on its input before the next move takes its peers away.
+		d.churn.paused, d.churn.writes = raft.None, d.churn.writes+settlingWrites
+		return append(list, Fault{Do: record.Resume, At: d.now.Add(d.shortly()), Node: On(id)})
+	}
 	length, leader := d.length(), raft.SetOf(d.Leader)
 	deposes := d.tenths(d.churn.deposing)
 	var inside raft.ServerSet
@@ -250,6 +260,13 @@ func (d *sampler) move(list []Fault) []Fault {
 		inside = d.majority(leader, d.Members, d.churn.outside)
 	default:
 		inside = d.majority(leader, d.Members, d.Members&^raft.SetOf(d.Previous))
+	}
+	if deposes && d.mayPause() && d.tenths(d.churn.pausing) {
+		d.churn.paused, d.churn.outside = d.Leader, leader
+		return append(list, Fault{
+			Do: record.Pause, At: d.now, For: length, Node: On(d.Leader),
+			SpareMajority: !d.plan.Majority,
+		})
 	}
 	// A restarted leader campaigns like the others. The servers that are in both this majority and
 	// the last one must remember what they have promised, above all a recent vote.
@@ -272,6 +289,16 @@ func (d *sampler) move(list []Fault) []Fault {
 		groups = []raft.ServerSet{outside | pick(inside, d.draw(random.FaultTarget)), inside}
 	}
 	return append(list, Fault{Do: record.Partition, At: d.now, For: length, Groups: groups})
+}
+
+// settlingWrites is the least number of writes between the end of a pause and the next move.
+const settlingWrites = 4
+
+// mayPause reports whether a move may pause the leader, which requires that the plan gives pauses
+// as much weight as moves. Unlike a partition, a pause loses no message, so the leader later finds
+// old responses, new requests, and news of its successor all at once.
+func (d *sampler) mayPause() bool {
+	return d.weights[Churn] > 0 && d.weights[record.Pause] >= d.weights[Churn]
 }
 
 // restart appends a brief crash of one of the servers, if the plan allows any crashes.

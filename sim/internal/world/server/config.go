@@ -19,6 +19,8 @@ type Config struct {
 	Servers int
 	// Settings and Env are passed to a guest unchanged.
 	Settings, Env []guest.Setting
+	// Choices holds the values of the placeholders that a whole server leaves to the scenario.
+	Choices []guest.Setting
 
 	// Heartbeat is the leader's heartbeat interval. Zero disables heartbeats.
 	Heartbeat vtime.Duration

@@ -13,6 +13,8 @@ type Machine interface {
 	NotifyRefused(m *raft.Message)
 	// ResetConnections returns the messages that the machine sends after a crash.
 	ResetConnections() []raft.Message
+	// ConnectionOf tells apart the connections on which one peer's messages arrive.
+	ConnectionOf(m *raft.Message) uint32
 	// CarriesData reports whether a message with the given name is from the process.
 	CarriesData(message string) bool
 
@@ -48,6 +50,7 @@ type modelMachine struct{ s *Server }
 
 func (modelMachine) NotifyRefused(*raft.Message)         {}
 func (modelMachine) ResetConnections() []raft.Message    { return nil }
+func (modelMachine) ConnectionOf(*raft.Message) uint32   { return 0 }
 func (modelMachine) CarriesData(string) bool             { return true }
 func (modelMachine) LosePower()                          {}
 func (m modelMachine) SetDiskCondition(c disk.Condition) { m.s.disk.SetCondition(c) }

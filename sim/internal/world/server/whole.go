@@ -23,12 +23,16 @@ type Process interface {
 	// Request sends a client's request to the server. The black box calls [MachineHost.Respond] at
 	// most once, and abandons the request after the timeout.
 	Request(number uint64, o *record.Operation, timeout vtime.Duration)
+	// ReadLocally is like Request for a get of the server's own copy.
+	ReadLocally(number uint64, o *record.Operation, timeout vtime.Duration)
 	// Join is like Request, but asks a member to add the server, and calls [MachineHost.Joined].
 	Join(member raft.ServerID, timeout vtime.Duration)
 	// Terminate asks the black box to shut down.
 	Terminate()
 	// Refused reports that a message has reached a machine whose process is not running.
 	Refused(data string)
+	// Connection returns a number for the connection to which a message belongs.
+	Connection(data string) uint32
 
 	// The remaining methods concern the machine, and may be called after Close.
 
@@ -61,6 +65,8 @@ type MachineHost interface {
 	guest.Host
 	// Shared returns a variable that all machines of a run share, and the table of machines.
 	Shared() (variable *any, machines claims.Machines)
+	// Choices returns [Config].Choices.
+	Choices() []guest.Setting
 	// Wrote records a system call that has changed a file or a name.
 	Wrote(call, path string, size int)
 	// Damaged records that a file is corrupt, or that a call has failed because of the disk.
@@ -117,6 +123,9 @@ func (b *wholeDriver) later(do func() EffectKind) { b.enqueue(action{kind: callA
 func (b *wholeDriver) Shared() (*any, claims.Machines) {
 	return &b.submissions.shared, b.submissions.Machines
 }
+
+// Choices implements [MachineHost].
+func (b *wholeDriver) Choices() []guest.Setting { return b.config.Choices }
 
 // BeginSync implements [guest.Host]. The random faults of a disk are decided at each sync.
 func (b *wholeDriver) BeginSync() {
@@ -195,7 +204,18 @@ func (b *wholeDriver) respond(r *Response) EffectKind {
 	return Answered
 }
 
-func (b *wholeDriver) handleRequest(r Request) {
+func (b *wholeDriver) handleRequest(r Request) { b.submit(r, "", b.latest.Request) }
+
+// ReadLocally is like [Server.Propose] for a get of a whole server's own copy.
+func (s *Server) ReadLocally(r Request) {
+	b := s.driver.(*wholeDriver)
+	b.submit(r, stored.LocalRead, b.latest.ReadLocally)
+}
+
+// submit records a request with the given text, and passes it to send.
+func (b *wholeDriver) submit(
+	r Request, text string, send func(uint64, *record.Operation, vtime.Duration),
+) {
 	number, _ := b.submissions.add(r, b.id, b.boots)
 	c, _ := kv.Decode(r.Command)
 	o := record.Operation{Action: record.Write, Key: c.Key, Value: c.Value}
@@ -206,10 +226,10 @@ func (b *wholeDriver) handleRequest(r Request) {
 	}
 	b.emit(record.Record{
 		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
-		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value),
+		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value), Text: text,
 	})
 	b.busy = true
-	b.call(func() { b.latest.Request(number, &o, b.submissions.Timeout) })
+	b.call(func() { send(number, &o, b.submissions.Timeout) })
 	b.busy = false
 }
 
@@ -256,6 +276,11 @@ func (b *wholeDriver) ResetConnections() (resets []raft.Message) {
 	}
 	b.queue = nil
 	return resets
+}
+
+func (b *wholeDriver) ConnectionOf(m *raft.Message) uint32 {
+	_, data := record.SplitOpaque(m)
+	return b.latest.Connection(data)
 }
 
 func (*wholeDriver) CarriesData(message string) bool { return message == stored.SegmentData }

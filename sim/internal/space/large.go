@@ -1,0 +1,90 @@
+package space
+
+import (
+	"fmt"
+	"strconv"
+
+	"raftkv/sim/internal/vtime"
+)
+
+// Much of a server's code runs only beyond a threshold of size or time. Such runs are expensive, so
+// a sample is large in at most one way, and most samples in none.
+
+// A scale is a way in which a run of whole servers is large.
+type scale uint8
+
+const (
+	largeValues scale = iota + 1
+	manyServers
+	longUptime // minutes without a request precede the faults
+	longLag    // a server misses thousands of writes
+)
+
+// chooseScale samples the scale. The odds keep large runs below a third of the CPU time.
+func (s *sampler) chooseScale() {
+	isFree := s.Whole.Puts && s.Allows("duration") && s.Allows("num_clients") &&
+		s.Allows("workload.requests_per_client")
+	hasPeers := s.Allows("num_nodes") || s.Servers > 2
+	switch n := 79 - s.Below(80); {
+	case n < 4 && s.Whole.Puts && s.Allows("workload.requests_per_client"):
+		s.scale = largeValues
+	case 4 <= n && n < 8 && s.Whole.Limits.Servers != 0:
+		s.scale = manyServers
+	case 8 <= n && n < 10 && isFree && s.Whole.Workload == "": // a workload is never quiet
+		s.scale = longUptime
+	case n == 10 && isFree && hasPeers && s.Allows("fault"):
+		s.scale = longLag
+	}
+}
+
+func sizesUpTo(limit uint64) string {
+	return fmt.Sprintf(`{dist = "uniform", min = 1, max = %d}`, limit)
+}
+
+// largeValues samples the size of values, and returns the number of writes for each client.
+func (s *sampler) largeValues() int {
+	const volume, writesMin, writesMax = 3_000_000, 3, 50
+	limit := s.Whole.Limits.ValueSize
+	limit = oneOf(s, limit, min(limit, 128_000))
+	s.set("workload.value_size", sizesUpTo(limit))
+	mean := max(1, int(limit/2))
+	return min(max(volume/mean/max(1, s.Clients), writesMin), writesMax)
+}
+
+// stayQuiet samples a pause of the clients that begins at the given time, and returns its end.
+// Periodic work often has an interval of one, two, or five minutes.
+func (s *sampler) stayQuiet(from vtime.Duration) vtime.Duration {
+	const timeoutsMax = 2000 // heartbeats cost CPU time
+	pause := min(oneOf[vtime.Duration](s, 130, 310)*vtime.Second, timeoutsMax*s.unit)
+	s.set("workload.bursts", "{length = "+duration(from)+", pause = "+duration(pause)+"}")
+	s.sparedUntil = from + pause
+	return s.sparedUntil
+}
+
+// laggingClients is the number of clients of [sampler.lagBehind]. Servers batch their requests.
+const laggingClients = 12
+
+// lagBehind samples a run in which a server misses thousands of writes, and a crash may interrupt
+// its catching up. The first server stays, because it may be a fixed primary.
+func (s *sampler) lagBehind(running vtime.Duration) {
+	missed := oneOf(s, 2000, 2000, 6000)
+	lagging := line("node", serverName(s.between(1, s.Servers-1)))
+	s.setDuration(running + vtime.Duration(10+missed/200)*s.unit)
+	s.set("network.latency", s.distribution(s.unit/500))
+	s.set("storage.fsync", s.distribution(s.unit/200))
+	think := s.unit / 30
+	early := int((running - s.Whole.Startup(s.Servers)) / think) // at most, before the crash
+	s.set("workload.requests_per_client", strconv.Itoa(early+missed*11/10/laggingClients))
+	s.set("workload.think_time", duration(think))
+	s.set("workload.timeout", s.time(200))
+	s.set("workload.keys", "{count = 50}")
+	s.set("workload.mix", "{write = 1}")
+	s.add(table("fault", at(running), `do = "crash"`, lagging, `as = "lag"`))
+	s.sparedUntil = running
+	s.triggered("request_ok #"+strconv.Itoa(missed), `do = "restart"`, lagging)
+	if s.oneIn(2) {
+		s.add(table("fault", `after = "lag"`, line("wait", s.time(10, 20, 40, 80)),
+			line("do", s.word("crash", "power_loss")), oneOf(s, lagging, node(leader)),
+			line("for", s.time(10, 150))))
+	}
+}

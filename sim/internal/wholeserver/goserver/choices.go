@@ -1,0 +1,103 @@
+package goserver
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/encoding/toml"
+)
+
+const choicesExample = "{snapshot_count = [10000, 50, 5]}"
+
+var choiceName = regexp.MustCompile(`^[a-z]\w*$`)
+
+// choicesKind is the kind of the table that lists the alternatives for each placeholder.
+var choicesKind = toml.ValueKind[[]claims.Choice]{
+	Form: toml.Form{Want: "a table of lists", Example: choicesExample},
+	Read: func(r *toml.Reader, n *toml.Node) (all []claims.Choice, ok bool) {
+		if n.Shape != toml.Table {
+			return nil, r.Refuse(n, "a table of lists, such as %s", choicesExample)
+		}
+		for _, c := range n.Children {
+			switch {
+			case !choiceName.MatchString(c.Key):
+				r.Errorf(c.At, "the name of a choice must begin with a lowercase letter, and "+
+					"consist of letters, digits, and _")
+			case simplePlaceholder.MatchString("{" + c.Key + "}"):
+				r.Errorf(c.At, "{%s} is a built-in placeholder; choose another name", c.Key)
+			case c.Shape != toml.Array || len(c.Children) == 0:
+				r.Refuse(c, "a list of at least one alternative, such as [10000, 50, 5]")
+			default:
+				all = append(all, claims.Choice{Name: c.Key, Alternatives: readAlternatives(r, c)})
+			}
+		}
+		slices.SortFunc(all, func(a, b claims.Choice) int { return cmp.Compare(a.Name, b.Name) })
+		return all, true
+	},
+}
+
+var alternativeKind = textKind(`"10s", a number, or a boolean`, func(value string) (string, error) {
+	return value, checkPlaceholders(value)
+})
+
+func readAlternatives(r *toml.Reader, list *toml.Node) (all []string) {
+	for _, n := range list.Children {
+		value := strings.ReplaceAll(n.Text, "_", "")
+		_, isBoolean := n.Value.(bool)
+		if _, isNumber := n.Number(); !isNumber && !isBoolean {
+			value, _ = alternativeKind.Read(r, n)
+		}
+		all = append(all, value)
+	}
+	return all
+}
+
+// withoutChoices removes the choices of the file that contains n from a template.
+func withoutChoices(template string, n *toml.Node) string {
+	for n.Parent != nil {
+		n = n.Parent
+	}
+	if table := n.Child("choices"); table != nil {
+		for _, c := range table.Children {
+			template = strings.ReplaceAll(template, "{"+c.Key+"}", " ")
+		}
+	}
+	return template
+}
+
+// checkChoices rejects a choice that no placeholder uses, because the search would not vary it.
+func (d *description) checkChoices(r *toml.Reader, root *toml.Node) {
+	if len(r.Errors) > 0 {
+		return // a template may be missing
+	}
+	templates := slices.Concat(d.Args, d.FirstArgs, d.JoinArgs, d.UpgradeArgs, d.WorkloadArgs)
+	for _, s := range slices.Concat(d.env, d.files, d.headers) {
+		templates = append(templates, s.Value)
+	}
+	all := strings.Join(templates, " ")
+	for _, c := range d.Choices {
+		if !strings.Contains(all, "{"+c.Name+"}") {
+			r.Errorf(root.Child("choices").Child(c.Name).At,
+				"no placeholder uses the choice %s; put {%[1]s} into args, env, or files", c.Name)
+		}
+	}
+}
+
+// chosen returns what replaces each choice with a scenario's value, or else with its default.
+func (d *description) chosen(values []guest.Setting) *strings.Replacer {
+	var pairs []string
+	for _, c := range d.Choices {
+		value := c.Alternatives[0]
+		for _, v := range values {
+			if v.Name == c.Name {
+				value = v.Value
+			}
+		}
+		pairs = append(pairs, "{"+c.Name+"}", value)
+	}
+	return strings.NewReplacer(pairs...)
+}

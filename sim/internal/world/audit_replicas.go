@@ -1,0 +1,61 @@
+package world
+
+import (
+	"maps"
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// If the description has a local get, an [audit] compares each server's own copy with its final
+// reads. A copy may lag, so a difference counts only if it lasts until the time limit.
+
+// compareRetry is the delay after a copy has differed.
+const compareRetry = 500 * vtime.Millisecond
+
+func (a *audit) beginComparison() {
+	a.planned, a.values[stored.ProbeKey] = nil, a.value
+	servers, keys := a.servers(), slices.Sorted(maps.Keys(a.values))
+	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
+		for _, key := range keys {
+			a.planned = append(a.planned, plannedProbe{id, record.Get, key})
+		}
+	}
+	a.compareNext()
+}
+
+func (a *audit) compareNext() {
+	if !a.nextPlanned() {
+		a.beginChanges()
+		return
+	}
+	a.stage = auditComparing
+	a.send(record.Get, a.planned[0].key, "", 0)
+}
+
+// onLocalRead moves on if a copy is current. Otherwise it reads the key from the cluster again,
+// because a write without a response may have taken effect since.
+func (a *audit) onLocalRead(answer *server.Answer) {
+	if answer.Outcome.Answered() && answer.Value == a.values[a.probe.Key] {
+		a.planned = a.planned[1:]
+		a.excludeProbeTime()
+		a.compareNext()
+		return
+	}
+	a.rereads++ // the leader may have changed, so try each server in turn
+	a.stage, a.to = auditRereading, a.servers().Nth(a.rereads%a.servers().Len())
+	a.send(record.Get, a.probe.Key, "", compareRetry)
+}
+
+func (a *audit) onReread(answer *server.Answer) {
+	isCurrent := answer.Outcome.Answered() && (a.read.Has(a.to) || !a.claims.StaleReads)
+	if isCurrent && answer.Value != a.values[a.probe.Key] {
+		a.begin()
+	} else {
+		a.compareNext()
+	}
+}

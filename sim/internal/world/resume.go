@@ -1,0 +1,76 @@
+package world
+
+import (
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+)
+
+// A process that resumes finds input on many sockets, and nothing tells it which arrived first. A
+// black box therefore reads its inbox in any order that keeps each connection's own. Each read
+// takes a moment, in which the process can act on it and new input can arrive.
+
+const (
+	unorderedMax = 256                   // the number of inputs that are read in any order
+	readTimeMax  = 2 * vtime.Millisecond // the most time that one of them takes
+)
+
+// resume resumes a paused server.
+func (h *hosts) resume(s *server.Server) {
+	s.Resume()
+	id := s.ID()
+	h.catchUp(id)
+	m := &h.byID[id]
+	if !s.IsBlackBox() || len(h.inbox(id)) == 0 {
+		return
+	}
+	const share = 10 // reading takes at most this fraction of an election timeout
+	m.unordered = min(len(h.inbox(id)), unorderedMax)
+	m.readTime = min(readTimeMax, h.config.longestElection()/vtime.Duration(share*m.unordered))
+	if m.running == (task{}) && h.drawOrder(id, 2) == 0 { // input may precede the overdue timers
+		h.chooseInput(id)
+		m.running = task{class: vtime.ClassMessage}
+	}
+}
+
+// A connection identifies messages that are read in order.
+type connection struct {
+	from   raft.ServerID
+	number uint32
+}
+
+// chooseInput moves the next input of a random connection to the front of a server's inbox, and
+// returns the time that reading it takes. Each request has a connection of its own.
+func (h *hosts) chooseInput(id raft.ServerID) vtime.Duration {
+	m, inbox := &h.byID[id], h.inbox(id)
+	var firsts []int
+	var seen []connection
+	for i, event := range inbox {
+		if event.Class() == vtime.ClassMessage {
+			message := h.network.Message(event.Handle)
+			c := connection{message.From, h.cluster.servers[id].Machine().ConnectionOf(message)}
+			if slices.Contains(seen, c) {
+				continue
+			}
+			seen = append(seen, c)
+		}
+		firsts = append(firsts, i)
+	}
+	i := firsts[h.drawOrder(id, len(firsts))]
+	chosen := inbox[i]
+	copy(inbox[1:], inbox[:i])
+	inbox[0] = chosen
+	m.unordered--
+	return vtime.Duration(h.drawOrder(id, int(m.readTime)+1))
+}
+
+// drawOrder returns a server's next random number below n.
+func (h *hosts) drawOrder(id raft.ServerID, n int) int {
+	m := &h.byID[id]
+	m.orderDraws++
+	stream := random.NewStream(h.seed, random.Server(uint8(id)))
+	return int(random.Below(stream.Draw(m.orderDraws, random.ResumeOrder), uint64(n)))
+}
