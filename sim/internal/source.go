@@ -36,6 +36,7 @@ var Fingerprinted = []string{
 	"batch/timelimit",
 	"claims",
 	"checkname",
+	"cover",
 	"encoding/junit",
 	"encoding/latencyfile",
 	"encoding/toml",

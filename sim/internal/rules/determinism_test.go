@@ -84,7 +84,7 @@ func deterministic(pkg string) bool {
 		"sim/guest/wasm/internal/mitlab/gob", packagePath("apps/course/labbuild"), packagePath("apps/course/labprep"),
 		packagePath("wholeserver/goserver"), packagePath("wholeserver/kernel/loader"),
 		packagePath("cache"), packagePath("wholeserver/wasmbuild"), packagePath("gorelease"),
-		packagePath("wholeserver/wasmbuild/derive"), packagePath("claims"),
+		packagePath("wholeserver/wasmbuild/derive"), packagePath("claims"), packagePath("cover"),
 		packagePath("atomicfile"), packagePath("batch/campaign"), packagePath("filelock"),
 		packagePath("apps/against"), packagePath("gobuild"), packagePath("batch/timelimit"), packagePath("results"),
 		packagePath("batch/fingerprint"), packagePath("apps/study"), packagePath("apps/sweep"),

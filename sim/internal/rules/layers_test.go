@@ -9,7 +9,7 @@ import (
 // layers lists the top directories of each layer, lowest first. Paths are resolved by [packagePath].
 var layers = [][]string{
 	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock",
-		"checkname", "faultverb", "marker", "cache", "gorelease", "linked", "realpath", "wholeserver/kernel"},
+		"checkname", "faultverb", "marker", "cache", "gorelease", "linked", "realpath", "cover", "wholeserver/kernel"},
 	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile", "gobuild"},
 	{"encoding", "vocabulary", "claims", "wholeserver/wasmbuild"},
 	{"analysis"},
