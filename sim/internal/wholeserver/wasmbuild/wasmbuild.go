@@ -16,6 +16,7 @@
 //	ports.go      compiling a package from its files for Linux or another Unix
 //	shims.go      the changes to particular packages
 //	client.go     the package that performs the clients' requests
+//	cover.go      adding counters for statement coverage
 //	errors.go     explaining a failed build
 //	blocked.go    finding every package that blocks a build, and a remedy
 //	progress.go   reporting the progress of a long build
@@ -49,6 +50,10 @@ type Server struct {
 	LDFlags string // further flags for the linker, as for go build -ldflags
 
 	Antithesis bool // the simulator checks the assertions of the Antithesis SDK
+
+	// CoverPkg lists patterns of the packages that get counters, as for go test -coverpkg; see
+	// [Blocks]. Relative patterns refer to CoverDir.
+	CoverPkg, CoverDir string
 }
 
 // The names of the files in a cache entry.
@@ -151,12 +156,16 @@ func (b *builder) buildServer() (entry string, err error) {
 	if err := b.prepare(); err != nil {
 		return "", err
 	}
+	compile := b.compileServer
+	if b.CoverPkg != "" {
+		compile = b.compileCovered
+	}
 	for {
 		if err := b.load(); err != nil {
 			return "", err
 		}
 		if !slices.ContainsFunc(b.packages, b.isBlocked) {
-			entry, err = b.fill(b.compileServer)
+			entry, err = b.fill(compile)
 		} else if err = b.compileRest(); err == nil {
 			return "", b.explainBlocked()
 		}
