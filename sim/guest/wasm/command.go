@@ -119,6 +119,7 @@ func (c *command) Run(p *kernel.Process) error {
 	state.fuel = global(fuelName)
 	state.wall, state.monotonic = global(clockName(0)), global(clockName(1))
 	p.Attach(state)
+	defer p.ReadCounters()
 	if _, err = module.ExportedFunction("_start").Call(ctx); err == nil {
 		return errors.New("_start has returned")
 	}

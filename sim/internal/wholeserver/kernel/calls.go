@@ -62,6 +62,7 @@ func processCalls() map[string]Function {
 		"process_id":        (*Process).id,
 		"own_ip":            (*Process).ownIP,
 		"stall":             (*Process).stall,
+		"counters":          (*Process).addCounters,
 
 		"poll_oneoff":         (*Process).poll,
 		"fd_read":             (*Process).read,

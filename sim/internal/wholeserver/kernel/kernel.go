@@ -11,6 +11,7 @@
 //	process.go     running and suspending a process
 //	slice.go       slices of work, and preemption
 //	calls.go       the table of calls, and those about the process itself
+//	cover.go       the counters of statement coverage
 //	descriptor.go  reading, writing, and closing descriptors
 //	poll.go        waiting for descriptors
 //	device.go      the standard streams and the files in /dev

@@ -58,6 +58,8 @@ type Process struct {
 	Requests, Responses []byte
 	// Reports holds what the program has written to [ReportsPath]. The caller consumes it.
 	Reports []byte
+	// OnCovered must be set if the program has counters; see [Process.ReadCounters].
+	OnCovered func(block int)
 
 	*Machine
 	command   Command
@@ -81,6 +83,7 @@ type Process struct {
 	descriptors []descriptor // by number; nil if unused
 	hasDups     bool         // a descriptor may have several numbers
 	mappings    []mapping
+	counters    []counterArray
 	syncs       []*pendingSync // oldest first
 	signals     *signals       // nil unless the program handles signals
 	output      []byte         // the incomplete last line
