@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/vocabulary"
@@ -113,7 +114,11 @@ type Result struct {
 	consequences check.Set    // further checks whose later violations a verdict lists
 	explainer    explainer    // nil unless it has kept what explains the violation
 	explanation  *explanation // nil until [Result.Explain] succeeds
+	covered
 }
+
+// covered gives the embedded field an unexported name.
+type covered = cover.Holder
 
 // Verdict is the result of one check.
 type Verdict struct {
@@ -226,6 +231,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Survivors, r.LostWrites = l.checker.Survivors()
 	r.Printed = l.finalPrintouts(ending)
 	r.Recovery = world.Recovery(l.world)
+	r.covered = cover.Hold(l.world.Covered())
 	l.explainer.summarize(&r)
 	if r.Violation != nil {
 		l.addCircumstances(&r)

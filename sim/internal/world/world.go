@@ -44,6 +44,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world/groups"
@@ -151,6 +152,9 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 // Close releases the servers of a run that has not ended. The world may then only be inspected or
 // reset.
 func (w *World) Close() { w.cluster.each(w.cluster.identities, (*server.Server).CloseProgram) }
+
+// Covered returns the blocks of a whole server's source that the closed processes have entered.
+func (w *World) Covered() cover.Set { return w.cluster.submissions.Covered }
 
 // AddReader adds reader as a consumer of the run's records. Call it after Reset. Buffered records
 // are flushed to the reader when [World.RunUntil] returns.

@@ -21,6 +21,8 @@ type Config struct {
 	Settings, Env []guest.Setting
 	// Choices holds the values of the placeholders that a whole server leaves to the scenario.
 	Choices []guest.Setting
+	// CoverPkg lists patterns of the packages in which a whole server records statement coverage.
+	CoverPkg string
 
 	// Heartbeat is the leader's heartbeat interval. Zero disables heartbeats.
 	Heartbeat vtime.Duration

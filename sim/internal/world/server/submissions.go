@@ -7,6 +7,7 @@ import (
 	"raftkv/kv"
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -23,6 +24,7 @@ type Submissions struct {
 	Timeout  vtime.Duration
 	Machines claims.Machines // the table of the run
 	shared   any             // see [MachineHost.Shared]
+	Covered  cover.Set       // see [MachineHost.Coverage]
 }
 
 type submission struct {

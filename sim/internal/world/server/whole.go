@@ -5,6 +5,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
@@ -67,6 +68,8 @@ type MachineHost interface {
 	Shared() (variable *any, machines claims.Machines)
 	// Choices returns [Config].Choices.
 	Choices() []guest.Setting
+	// Coverage returns [Config].CoverPkg, and the set to which all processes of a run add.
+	Coverage() (patterns string, covered *cover.Set)
 	// Wrote records a system call that has changed a file or a name.
 	Wrote(call, path string, size int)
 	// Damaged records that a file is corrupt, or that a call has failed because of the disk.
@@ -126,6 +129,10 @@ func (b *wholeDriver) Shared() (*any, claims.Machines) {
 
 // Choices implements [MachineHost].
 func (b *wholeDriver) Choices() []guest.Setting { return b.config.Choices }
+// Coverage implements [MachineHost].
+func (b *wholeDriver) Coverage() (string, *cover.Set) {
+	return b.config.CoverPkg, &b.submissions.Covered
+}
 
 // BeginSync implements [guest.Host]. The random faults of a disk are decided at each sync.
 func (b *wholeDriver) BeginSync() {
