@@ -8,6 +8,7 @@
 //	goserver.go     loading a description as a protocol
 //	description.go  the keys of the file; kinds.go and choices.go parse their values
 //	program.go      compiling the programs that it names
+//	cover.go        builds with counters for statement coverage
 //	request.go      the templates of requests
 //	template.go     placeholders
 //	process.go      the black box
@@ -60,6 +61,8 @@ type subject struct {
 	programs map[claims.Program]*program
 	// clientFuncs lists the functions of the user's Go client. It is nil if there is none.
 	clientFuncs []string
+	// covered returns the server with counters in the packages that match the patterns.
+	covered func(patterns string) (*program, error)
 }
 
 // open reads the description at path, whose directory is dir, and compiles its server.

@@ -85,7 +85,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	m.applyCorruptions()
 	p := &process{machine: m, open: map[string]func(response){}}
 	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
-	p.kernel = m.Start(kernel.Command{
+	p.kernel = m.startCommand(kernel.Command{
 		Program: s.programs[m.row.Program], Args: m.arguments(), Env: m.environment(),
 		StartAt: p.startedAt, LimitsComputation: m.isWorkload(),
 	})

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/gobuild"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/loader"
@@ -21,7 +22,8 @@ import (
 // A program is a compiled main package.
 type program struct {
 	kernel.Program
-	sum [sha256.Size]byte // of the module
+	sum    [sha256.Size]byte // of the module
+	source string            // as in [cover.Set], or "" if the program has no counters
 }
 
 // build compiles the programs of a description in the directory dir. It returns a hash of the
@@ -46,6 +48,7 @@ func (s *subject) build(dir string) (sum string, err error) {
 		return "", err
 	}
 	inputs := fmt.Appendf(nil, "%s %x", s.digest(), s.programs[claims.Original].sum)
+	s.prepareCoverage(b)
 	if s.Upgrade != "" {
 		b.Dir, b.Package = absolute(dir, s.upgradeModule), s.Upgrade
 		if s.programs[claims.Upgraded], err = compile(b); err != nil {
@@ -103,6 +106,13 @@ func compile(b wasmbuild.Server) (*program, error) {
 		return nil, err
 	}
 	p := &program{sum: sha256.Sum256(code)}
+	if b.CoverPkg != "" {
+		blocks, err := wasmbuild.Blocks(module)
+		if err != nil {
+			return nil, err
+		}
+		p.source = cover.Register(blocks)
+	}
 	defer wasmbuild.WatchLoad(len(code))()
 	once, _ := loaded.LoadOrStore(p.sum,
 		sync.OnceValues(func() (kernel.Program, error) { return loader.Load(code) }))
