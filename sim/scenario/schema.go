@@ -113,7 +113,8 @@ var schema = []toml.Field[Scenario]{
 	toml.Section("guest", "options for other implementations", guestFields, nil).
 		WriteIf(func(s *Scenario) bool {
 			c := &s.Cluster
-			return c.Stalls != world.Stalls{} || len(c.Server.Settings)+len(c.Server.Env) > 0
+			return c.Stalls != world.Stalls{} || len(c.Server.Settings)+len(c.Server.Env) > 0 ||
+				c.Server.CoverPkg != ""
 		}),
 	choicesField(),
 	toml.Section("checks", "the checks applied to every run; set one to false to disable it",

@@ -21,6 +21,9 @@ var guestFields = []toml.Field[Scenario]{
 	toml.Key("env", "", "the environment variables of a WebAssembly module or a whole server",
 		settings,
 		func(s *Scenario) *[]guest.Setting { return &s.Cluster.Server.Env }),
+	toml.Key("coverpkg", "", "the packages in which a whole server records statement coverage, "+
+		"as for sim sweep -coverpkg", toml.Optional(toml.Text),
+		func(s *Scenario) *string { return &s.Cluster.Server.CoverPkg }),
 }
 
 var stallsFields = []toml.Field[world.Stalls]{

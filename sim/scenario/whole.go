@@ -194,6 +194,19 @@ func fitUpgrades(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	}
 }
 
+// fitCoverage builds the server for guest.coverpkg, and rejects the key if that is impossible.
+func fitCoverage(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
+	n, patterns := nodeAt(root, "guest.coverpkg"), root.Child("guest").StringAt("coverpkg")
+	if patterns == "" {
+		return
+	}
+	if own := claims.Of(p); own == nil {
+		r.Reject(n, "statement coverage needs a whole server; set protocol to a description file")
+	} else if err := own.BuildCovered(patterns); err != nil {
+		r.Reject(n, "%v", err)
+	}
+}
+
 // warnOfUnused warns of the keys that have no effect on a whole server.
 func warnOfUnused(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 	var unused []*toml.Node

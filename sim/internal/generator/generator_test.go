@@ -33,6 +33,7 @@ var excluded = map[string]string{
 	"recorded_hash":         "it describes a saved file",
 	"recorded_directory":    "it describes a saved file",
 	"guest.settings":        "only the implementation interprets it",
+	"guest.coverpkg":        "it needs a whole server",
 	"guest.env":             "only the implementation interprets it",
 	"checks":                "it can only disable checks",
 	"expect":                "a random expectation need not hold; the property makes the assertions",
