@@ -138,7 +138,8 @@ cannot be a pass until they have been run.
 
 All files must come from the same scenarios and from binaries built from the same source (see sim
 version). The binary that merges them may be different. The exit code is 4 if the same run has
-different results in two files. The flags -marks, -q, -keep, and -junit apply only to sweeps.
+different results in two files. The flags -marks, -q, -keep, -junit, and -coverprofile apply only
+to sweeps.
 
 {flags}
 `,

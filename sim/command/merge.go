@@ -35,7 +35,7 @@ func (o *mergeOptions) run(sh *shell, operands []string) (int, error) {
 	if o.file == "-" {
 		return exitInvalid, errStdoutInUse
 	}
-	if err := o.checkJUnit(); err != nil {
+	if err := o.checkOutputs(); err != nil {
 		return exitInvalid, err
 	}
 	files, err := openAll(operands)
@@ -113,6 +113,9 @@ func (o *mergeOptions) kindOf(files []campaign.Source) (campaign.Kind, error) {
 	})
 	if i < 0 {
 		return sweep.Kind, nil
+	}
+	if o.coverProfile != "" {
+		return sweep.Kind, errors.New("-coverprofile applies only to sweeps, not to studies")
 	}
 	if o.marks || o.junit != "" {
 		return sweep.Kind, fmt.Errorf("-marks and -junit apply only to sweeps, but %s is a study",

@@ -30,6 +30,7 @@ type sweepOptions struct {
 	sweepReportOptions
 	maxFailures uint64
 	jsonl       string
+	coverPkg    string
 }
 
 func (o *sweepOptions) flags() []flagDefinition {
@@ -57,6 +58,10 @@ func (o *sweepOptions) flags() []flagDefinition {
 			reported and their seeds are rerun. FILE records the scenarios, seeds, and shard. If
 			FILE does not exist, a new sweep starts, so the same command works for every attempt. If
 			FILE is a directory, it holds one file per shard`},
+		{"coverpkg", "LIST", &o.coverPkg, "",
+			`record statement coverage in the packages of a whole server that match these
+			comma-separated patterns, as in go test. With -coverprofile, the default is "module",
+			the module of the server`},
 	}, o.reportFlags()...)
 }
 
@@ -65,11 +70,12 @@ type sweepRunner struct {
 	campaignRunner
 	*sweepReportOptions
 	maxFailures uint64
+	coverPkg    string
 }
 
 func (o *sweepOptions) runner() *sweepRunner {
 	runner := campaignRunner{campaignOptions: &o.campaignOptions, kind: sweep.Kind, jsonl: o.jsonl}
-	return &sweepRunner{runner, &o.sweepReportOptions, o.maxFailures}
+	return &sweepRunner{runner, &o.sweepReportOptions, o.maxFailures, o.coverPkg}
 }
 
 // run runs many seeds in parallel and groups the failures.
@@ -78,7 +84,7 @@ func (o *sweepOptions) run(sh *shell, operands []string) (int, error) {
 	if err == nil && o.jsonl == "-" {
 		err = errStdoutInUse
 	}
-	if err = cmp.Or(err, o.checkJUnit()); err != nil {
+	if err = cmp.Or(err, o.checkOutputs()); err != nil {
 		return exitInvalid, err
 	}
 	w := o.runner()
@@ -126,7 +132,7 @@ func (w *sweepRunner) plan(sh *shell, operands []string) (p sweep.Plan, err erro
 	if resumed != nil && len(operands) == 0 {
 		p.Subjects = resumed.Subjects
 		for _, s := range p.Subjects {
-			err = cmp.Or(err, w.checkOverrides(s.Name, s.Set, formatSet(set)))
+			err = cmp.Or(err, w.checkResumed(&s, formatSet(set)))
 		}
 		return p, err
 	}
@@ -136,7 +142,7 @@ func (w *sweepRunner) plan(sh *shell, operands []string) (p sweep.Plan, err erro
 	if i := slices.Index(operands, allScenarios); i >= 0 {
 		operands = slices.Replace(slices.Clone(operands), i, i+1, sh.passingScenarios(set)...)
 	}
-	if err := addSubjects(sh, &p, operands, set); err != nil || resumed != nil {
+	if err := w.addSubjects(sh, &p, operands, set); err != nil || resumed != nil {
 		return p, err
 	}
 	// With several scenarios, the first would use the whole budget.
@@ -170,11 +176,20 @@ func (sh *shell) passingScenarios(set []scenario.Assignment) []string {
 }
 
 // addSubjects loads the named scenarios and adds them to the plan.
-func addSubjects(sh *shell, p *sweep.Plan, names []string, set []scenario.Assignment) error {
+func (w *sweepRunner) addSubjects(
+	sh *shell, p *sweep.Plan, names []string, set []scenario.Assignment,
+) error {
 	for _, name := range names {
 		s, err := sh.load(name, set)
 		if err != nil {
 			return err
+		}
+		set := slices.Clone(set)
+		if a, ok := w.coverOverride(s.Scenario); ok {
+			set = append(set, a)
+			if s, err = sh.load(name, set); err != nil {
+				return err
+			}
 		}
 		p.Subjects = append(p.Subjects, sweep.NewSubject(s.Scenario, name, formatSet(set)))
 	}
@@ -205,7 +220,7 @@ func (w *sweepRunner) execute(sh *shell, r *sweep.Report) (int, error) {
 type sweepReportOptions struct {
 	marks, quiet, verbose, json bool
 	keep                        int
-	junit                       string
+	junit, coverProfile         string
 }
 
 func (o *sweepReportOptions) reportFlags() []flagDefinition {
@@ -219,6 +234,8 @@ func (o *sweepReportOptions) reportFlags() []flagDefinition {
 		{"keep", "N", &o.keep, "20", `save at most N failing runs under results/`},
 		{"junit", "FILE", &o.junit, "",
 			`also write a JUnit XML report, with one test case per group of failures`},
+		{"coverprofile", "FILE", &o.coverProfile, "",
+			`also write the statement coverage of a whole server, for go tool cover`},
 		jsonReportFlag(&o.json),
 	}
 }
@@ -246,12 +263,13 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 			return report.WriteJUnit(w, as)
 		})
 	}
+	profileErr := o.writeProfile(sh, report)
 	if o.json {
 		_, err = fmt.Fprintf(sh.stdout, "%s\n", report.JSON(sh.adviceOn))
 	} else {
 		err = report.WriteText(sh.stdout, as)
 	}
-	return sh.end(exitCode(report.Status()), errors.Join(err, junitErr))
+	return sh.end(exitCode(report.Status()), errors.Join(err, junitErr, profileErr))
 }
 
 // announce shows which step a sweep takes with a failed run. For a slow server, each takes seconds.
@@ -294,13 +312,14 @@ func (o *sweepReportOptions) saveFailures(sh *shell, report *sweep.Report, line 
 	})
 }
 
-// checkJUnit checks that the -junit file can be written, before a sweep that may take hours.
-func (o *sweepReportOptions) checkJUnit() error {
-	if o.junit == "-" {
+// checkOutputs checks that the output files can be written, before a sweep that may take hours.
+func (o *sweepReportOptions) checkOutputs() error {
+	if o.junit == "-" || o.coverProfile == "-" {
 		return errStdoutInUse
 	}
-	_, err := try("-junit", o.junit, junitKind)
-	return err
+	_, junitErr := try("-junit", o.junit, junitKind)
+	_, profileErr := try("-coverprofile", o.coverProfile, profileKind)
+	return cmp.Or(junitErr, profileErr)
 }
 
 // junitKind identifies the JUnit reports that sim writes.

@@ -11,7 +11,7 @@ import (
 
 // packages lists the directories, relative to sim/internal, that declare file formats.
 var packages = []string{
-	"apps/course", "apps/downtime", "apps/explore", "apps/rehearse", "batch/caveat",
+	"apps/course", "apps/downtime", "apps/explore", "apps/rehearse", "batch/caveat", "cover",
 	"../lab", "analysis/check", "analysis/history", "apps/against", "apps/study", "apps/sweep", "batch/campaign",
 	"apps/importer", "apps/logs/report", "encoding/trace", "inspect", "render/chart",
 }
@@ -157,6 +157,9 @@ func (r *reader) jsonType(t ast.Expr) (kind, of string) {
 		return r.jsonType(t.X)
 	case *ast.ArrayType:
 		kind, of = r.jsonType(t.Elt)
+		if of == r.pkg+".byte" {
+			return "string", "" // in base64
+		}
 		return kind + "s", of
 	case *ast.MapType:
 		_, of = r.jsonType(t.Value)

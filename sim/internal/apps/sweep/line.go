@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -78,6 +79,8 @@ type Line struct {
 	// patterns seen in the run. A pattern is a 16-bit hash of a sequence of three trace records on
 	// one server; 1 in 8 patterns is sampled
 	Patterns []coverage.Pattern `json:"patterns"`
+	// the blocks of a whole server's source that ran; present only with guest.coverpkg
+	Covered cover.Set `json:"covered,omitzero"`
 
 	counts []markCount // replaces Marks in a line that is neither written nor kept
 }
@@ -138,7 +141,8 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Violated: []string{}, Excused: []string{}, Unapplied: r.Unapplied, Reached: r.Reached,
 		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
 		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
-		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
+		Covered: cover.Of(r),
+		Idle:    make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
 		if times > 0 {

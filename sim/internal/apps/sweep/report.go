@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/stats"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
@@ -28,6 +29,7 @@ type Report struct {
 	plan         Plan
 	scenarios    []scenarioReport // one per scenario
 	done         uint64           // number of runs added by Run, in plan order
+	profile      cover.Profile
 	failures     uint64
 	limitReached bool // plan.MaxFailures was reached
 	foreign      bool // the runs came from a binary built from different source code
@@ -133,6 +135,7 @@ func (r *Report) add(l *Line) {
 	index, _ := r.plan.seedIndex(l.Seed)
 	r.scenarios[subject].markRun(index)
 	r.scenarios[subject].add(l)
+	r.profile.Add(l.Covered)
 	if l.failed() {
 		r.failures++
 		r.limitReached = r.failures == r.plan.MaxFailures

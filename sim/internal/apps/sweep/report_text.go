@@ -467,6 +467,7 @@ func (t *textWriter) verdict(r *Report) {
 		t.entry("modules", "%s", modules)
 	}
 	t.notApplicable(r)
+	t.profile(&r.profile)
 	if c := &r.plan.Canary; t.Verbose || !c.Detected() || len(c.Missed) > 0 {
 		t.entry("self-test", "%v", c)
 	}

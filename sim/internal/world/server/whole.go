@@ -129,6 +129,7 @@ func (b *wholeDriver) Shared() (*any, claims.Machines) {
 
 // Choices implements [MachineHost].
 func (b *wholeDriver) Choices() []guest.Setting { return b.config.Choices }
+
 // Coverage implements [MachineHost].
 func (b *wholeDriver) Coverage() (string, *cover.Set) {
 	return b.config.CoverPkg, &b.submissions.Covered
