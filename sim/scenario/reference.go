@@ -70,7 +70,8 @@ var faultPatterns = []struct {
 	{fault.PowerLoss, "cut the power to several servers, or all of them, at once"},
 	{fault.AimedCrash, "crash a server between two of its actions, such as right after a write"},
 	{fault.Churn, "confine the leader to a bare majority, or separate it from one, and do so " +
-		"again soon after each election. Some moves come with a fault of another listed kind"},
+		"again soon after each election. Some moves come with a fault of another listed kind. If " +
+		"pause has at least the weight of churn, most moves pause the leader instead"},
 }
 
 // stepActions describes the kinds of manual step.

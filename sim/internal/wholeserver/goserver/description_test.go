@@ -154,6 +154,15 @@ var invalid = map[string]string{ // the location of the error in each file
 	"package = '.'\nworkload = 'w'\nstale_reads = true":  "3:1",
 	"package = '.'\nworkload = 'w'\nget = 'GET x/{key}'": "1:1",
 	minimal + `upgrade = ""`:                             "4:11",
+	minimal + `choices = {n = [1]}`:                      "4:12",
+	minimal + `choices = {n = []}`:                       "4:16",
+	minimal + `choices = {n = [[1]]}`:                    "4:17",
+	minimal + `choices = {key = [1]}`:                    "4:12",
+	minimal + `limits = {value_size = "5MB"}`:            "4:24",
+	minimal + "servers = 3\nlimits = {servers = 5}":      "5:11",
+	minimal + `value = "^200"`:                           "4:9",
+	minimal + `forbidden_output = "a|"`:                  "4:20",
+	minimal + `date = "May"`:                             "4:8",
 	minimal + `servers = 0`:                              "4:11",
 }
 

@@ -301,7 +301,7 @@ func TestSpareStartup(t *testing.T) {
 		for seed := range uint64(50) {
 			for _, f := range s.ForSeed(seed).Cluster.Faults {
 				aimed[f.When.What.String()]++
-				if max(f.At, f.When.Since) < vtime.Time(1500*vtime.Millisecond) {
+				if f.After == "" && max(f.At, f.When.Since) < vtime.Time(1500*vtime.Millisecond) {
 					t.Errorf("%s: seed %d has the early fault %v", key, seed, &f)
 				}
 			}

@@ -231,7 +231,8 @@ func TestCalls(t *testing.T) {
 	untested := processCalls()
 	maps.Copy(untested, fileCalls())
 	maps.Copy(untested, socketCalls())
-	for _, name := range []string{"panicking", "recovered", "poll_oneoff", "not_implemented"} { // tested separately
+	// These are tested separately.
+	for _, name := range []string{"panicking", "recovered", "counters", "poll_oneoff", "not_implemented"} {
 		delete(untested, name)
 	}
 	for name, steps := range programs {

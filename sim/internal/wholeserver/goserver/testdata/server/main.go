@@ -193,6 +193,11 @@ func commit(record string) {
 
 func apply(record string) {
 	key, value, _ := strings.Cut(record, separator())
+	if *bug == "diverge" && *id == 2 && value == "" {
+		value = state.values[key]
+	} else if *bug == "short-length" {
+		value = value[:uint16(len(value))]
+	}
 	state.records, state.values[key] = append(state.records, record), value
 }
 
@@ -201,7 +206,8 @@ func serve(w http.ResponseWriter, r *http.Request, primary string) {
 	if misbehave(w, r) {
 		return
 	}
-	readsLocally := r.Method == "GET" && (*local || *bug == "stale-read" || *bug == "stuck-backup")
+	readsLocally := r.Method == "GET" &&
+		(*local || r.URL.RawQuery == "local" || *bug == "stale-read" || *bug == "stuck-backup")
 	if *follow != "" && !readsLocally {
 		http.Redirect(w, r, "http://"+primary+"/"+key, http.StatusFound)
 		return

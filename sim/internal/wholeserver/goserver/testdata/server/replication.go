@@ -109,7 +109,7 @@ func receiveSnapshot(c net.Conn, size int) int {
 
 // receiveRecords applies records until the connection fails, and returns their number.
 func receiveRecords(c net.Conn) (count int) {
-	const recordMax = 1 << 16
+	const recordMax = 8 << 20
 	for ; ; count++ {
 		size, err := readNumber(c)
 		if err != nil || size > recordMax {
