@@ -40,7 +40,8 @@ type host struct {
 	steps       uint64              // the number of steps that took time; orders their events
 
 	// These fields apply after a pause; see resume.go.
-	unordered  int // the number of inputs that have yet to be read in any order
+	unordered  int  // the number of inputs that have yet to be read in any order
+	isGrouped  bool // see [hosts.candidates]
 	readTime   vtime.Duration
 	orderDraws uint64
 }

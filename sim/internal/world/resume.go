@@ -30,6 +30,7 @@ func (h *hosts) resume(s *server.Server) {
 	const share = 10 // reading takes at most this fraction of an election timeout
 	m.unordered = min(len(h.inbox(id)), unorderedMax)
 	m.readTime = min(readTimeMax, h.config.longestElection()/vtime.Duration(share*m.unordered))
+	m.isGrouped = h.drawOrder(id, 3) > 0
 	if m.running == (task{}) && h.drawOrder(id, 2) == 0 { // input may precede the overdue timers
 		h.chooseInput(id)
 		m.running = task{class: vtime.ClassMessage}
@@ -43,28 +44,43 @@ type connection struct {
 }
 
 // chooseInput moves the next input of a random connection to the front of a server's inbox, and
-// returns the time that reading it takes. Each request has a connection of its own.
+// returns the time that reading it takes.
 func (h *hosts) chooseInput(id raft.ServerID) vtime.Duration {
 	m, inbox := &h.byID[id], h.inbox(id)
-	var firsts []int
-	var seen []connection
-	for i, event := range inbox {
-		if event.Class() == vtime.ClassMessage {
-			message := h.network.Message(event.Handle)
-			c := connection{message.From, h.cluster.servers[id].Machine().ConnectionOf(message)}
-			if slices.Contains(seen, c) {
-				continue
-			}
-			seen = append(seen, c)
-		}
-		firsts = append(firsts, i)
-	}
+	firsts := h.candidates(id)
 	i := firsts[h.drawOrder(id, len(firsts))]
 	chosen := inbox[i]
 	copy(inbox[1:], inbox[:i])
 	inbox[0] = chosen
 	m.unordered--
 	return vtime.Duration(h.drawOrder(id, int(m.readTime)+1))
+}
+
+// candidates returns the positions in a server's inbox that it may read next. Each request has a
+// connection of its own. Among many connections, news of the next leader nearly always comes early,
+// so most pauses end with one of fewer orders: each peer's is kept, and the last request is first.
+func (h *hosts) candidates(id raft.ServerID) []int {
+	var messages, requests []int
+	var seen []connection
+	isGrouped := h.byID[id].isGrouped
+	for i, event := range h.inbox(id) {
+		if event.Class() != vtime.ClassMessage {
+			requests = append(requests, i)
+			continue
+		}
+		m := h.network.Message(event.Handle)
+		c := connection{from: m.From}
+		if !isGrouped {
+			c.number = h.cluster.servers[id].Machine().ConnectionOf(m)
+		}
+		if !slices.Contains(seen, c) {
+			seen, messages = append(seen, c), append(messages, i)
+		}
+	}
+	if isGrouped {
+		requests = requests[max(0, len(requests)-1):]
+	}
+	return append(messages, requests...)
 }
 
 // drawOrder returns a server's next random number below n.

@@ -34,6 +34,7 @@ type churn struct {
 	victim     raft.ServerID  // if not None, the next draw is a crash of this server
 	cues       uint64         // the number of random values that reactions to cues have used
 	quietUntil vtime.Time     // the nemesis waits until then for an election
+	deafUntil  vtime.Time     // it ignores cues until then
 	lastDraw   vtime.Time     // when the nemesis last generated faults
 	outside    raft.ServerSet // the minority of the last move
 	paused     raft.ServerID  // the leader that the last move has paused, or None
@@ -68,7 +69,7 @@ const cueOrdinals = 1 << 40
 
 // reaction returns a sampler for the reaction to a cue, and reports whether the nemesis reacts.
 func (n *Nemesis) reaction(now vtime.Time) (sampler, bool) {
-	if n.weights[Churn] == 0 || n.next == vtime.Never || now < n.plan.Start {
+	if n.weights[Churn] == 0 || n.next == vtime.Never || now < max(n.plan.Start, n.churn.deafUntil) {
 		return sampler{}, false
 	}
 	n.churn.cues++
@@ -242,9 +243,7 @@ func (d *sampler) move(list []Fault) []Fault {
 	list = append(list, Fault{Do: record.Heal, At: d.now})
 	list = d.keepHolding(list)
 	if id := d.churn.paused; d.Paused.Has(id) {
-		// The old leader must act on its input before the next move takes its peers away.
-		d.churn.paused, d.churn.writes = raft.None, d.churn.writes+settlingWrites
-		return append(list, Fault{Do: record.Resume, At: d.now.Add(d.shortly()), Node: On(id)})
+		return d.resume(list, id)
 	}
 	length, leader := d.length(), raft.SetOf(d.Leader)
 	deposes := d.tenths(d.churn.deposing)
@@ -291,8 +290,14 @@ func (d *sampler) move(list []Fault) []Fault {
 	return append(list, Fault{Do: record.Partition, At: d.now, For: length, Groups: groups})
 }
 
-// settlingWrites is the least number of writes between the end of a pause and the next move.
-const settlingWrites = 4
+// resume appends the end of a pause. The nemesis then waits, because the old leader must act on
+// its input, and its burst of messages makes it seem to be the leader again.
+func (d *sampler) resume(list []Fault, id raft.ServerID) []Fault {
+	c, at := &d.churn, d.now.Add(d.shortly())
+	c.paused, c.quietUntil = raft.None, at.Add(d.length()/3)
+	c.deafUntil = c.quietUntil
+	return append(list, Fault{Do: record.Resume, At: at, Node: On(id)})
+}
 
 // mayPause reports whether a move may pause the leader, which requires that the plan gives pauses
 // as much weight as moves. Unlike a partition, a pause loses no message, so the leader later finds
