@@ -36,7 +36,8 @@ type Server struct {
 
 	// These fields follow from the requests, or from the functions of a Go client.
 	Puts, Deletes, Joins, LocalGets bool
-	Hosts                           [raft.MaxServers + 1]string // where gets are sent; "" for a Go client
+	// Hosts holds the address to which each server's gets are sent, or "" for a Go client.
+	Hosts [raft.MaxServers + 1]string
 }
 
 // A Choice is a placeholder whose value a scenario chooses. The first alternative is the default.

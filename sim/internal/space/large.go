@@ -20,19 +20,24 @@ const (
 	longLag    // a server misses thousands of writes
 )
 
+// loadKeys lists the keys that bound the cost of a large run, which the user must not have fixed.
+var loadKeys = []string{
+	"duration", "num_clients", "fault", "nemesis.start", "workload.requests_per_client",
+	"workload.think_time", "workload.value_size", "workload.bursts", "workload.arrivals",
+}
+
 // chooseScale samples the scale. The odds keep large runs below a third of the CPU time.
 func (s *sampler) chooseScale() {
-	isFree := s.Whole.Puts && s.Allows("duration") && s.Allows("num_clients") &&
-		s.Allows("workload.requests_per_client")
+	isFree := s.Whole.Puts && len(s.allowed(loadKeys...)) == len(loadKeys)
 	hasPeers := s.Allows("num_nodes") || s.Servers > 2
 	switch n := 79 - s.Below(80); {
-	case n < 4 && s.Whole.Puts && s.Allows("workload.requests_per_client"):
+	case n < 4 && isFree:
 		s.scale = largeValues
 	case 4 <= n && n < 8 && s.Whole.Limits.Servers != 0:
 		s.scale = manyServers
 	case 8 <= n && n < 10 && isFree && s.Whole.Workload == "": // a workload is never quiet
 		s.scale = longUptime
-	case n == 10 && isFree && hasPeers && s.Allows("fault"):
+	case n == 10 && isFree && hasPeers:
 		s.scale = longLag
 	}
 }

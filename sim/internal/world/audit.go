@@ -46,11 +46,13 @@ type audit struct {
 	isRepeated bool                          // the audit has started over for that reason
 	// optionalAt is the time from which a server that rejects reads is taken to be a follower that
 	// never serves them.
-	optionalAt vtime.Time
-	sentAt     vtime.Time // of the last probe
+	optionalAt  vtime.Time
+	sentAt      vtime.Time // of the last probe
+	completedAt vtime.Time
 	// uncounted is the number of further probes whose time is added to the limit for convergence.
 	uncounted int
 	excluded  vtime.Duration // the time that has been added
+	waited    vtime.Duration // the part of it from excludeWait
 	rereads   int
 	polls     int // the number of times that pollInterval has passed since healing
 }
@@ -227,7 +229,19 @@ func (a *audit) onFence(answer *server.Answer) {
 	case a.read != 0 && a.recorder.Now() >= a.optionalAt:
 		a.waiting = a.waiting.Without(a.to)
 	}
+	a.excludeWait()
 	a.fence(probeRetry)
+}
+
+// excludeWait adds a retry to the limit for convergence if the audit only waits to see whether a
+// server serves reads after all. The total is bounded, because an audit may keep starting over.
+func (a *audit) excludeWait() {
+	isOptional := !a.claims.EveryServer || a.cluster.servers[a.to].HasDamagedFiles()
+	if isOptional && a.recorder.Now() < a.optionalAt && a.waited < 2*followerTimeout {
+		d := a.recorder.Now().Sub(a.sentAt) + probeRetry
+		a.waited += d
+		a.exclude(d)
+	}
 }
 
 // isExcused reports whether the audit may give up on the server a.to, because its files are damaged
@@ -284,9 +298,12 @@ func isResponse(a *server.Answer) bool { return !a.Unsent && !a.TimedOut }
 func (a *audit) excludeProbeTime() {
 	if a.uncounted > 0 {
 		a.uncounted--
-		took := a.recorder.Now().Sub(a.sentAt)
-		a.phase.end, a.excluded = a.phase.end.Add(took), a.excluded+took
+		a.exclude(a.recorder.Now().Sub(a.sentAt))
 	}
+}
+
+func (a *audit) exclude(d vtime.Duration) {
+	a.phase.end, a.excluded = a.phase.end.Add(d), a.excluded+d
 }
 
 // goal requires the second phase even of a run without faults, because the state of the servers is

@@ -53,7 +53,7 @@ func (a *audit) suspectKeys() []string {
 // changeNext sends the next change to a server that must respond, or completes the audit.
 func (a *audit) changeNext(after vtime.Duration) {
 	if !a.nextPlanned() {
-		a.stage = auditComplete
+		a.stage, a.completedAt = auditComplete, a.recorder.Now()
 		return
 	}
 	p, value := a.planned[0], ""

@@ -1,8 +1,6 @@
 package world
 
 import (
-	"cmp"
-
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/faultverb"
@@ -85,7 +83,7 @@ func (o *operator) goal() record.Ending {
 		if ending := o.audit.goal(); ending != record.Mended {
 			return ending
 		}
-		o.recovered = cmp.Or(o.recovered, o.recorder.Now().Sub(o.limitFrom)-o.audit.excluded)
+		o.recovered = max(o.recovered, o.audit.completedAt.Sub(o.limitFrom)-o.audit.excluded, 1)
 	}
 	if o.workload != raft.None {
 		o.signalOnce()

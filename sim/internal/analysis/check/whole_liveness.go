@@ -33,6 +33,9 @@ func (c *wholeChecker) checkLiveness(r *record.Record, waiver string) {
 		message = fmt.Sprintf("with %v silently gone, and %v connected for %v, %s", gone, c.core,
 			vocabulary.Duration(r.At.Sub(c.healedAt)), unmet)
 	}
+	if limit := c.claims.Limits.Recovery; limit != 0 {
+		message += fmt.Sprintf(" (limits.recovery is %v)", limit)
+	}
 	if waiver != "" {
 		c.excuse(Liveness, message, waiver)
 	} else {

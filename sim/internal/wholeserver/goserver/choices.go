@@ -78,7 +78,10 @@ func (d *description) checkChoices(r *toml.Reader, root *toml.Node) {
 	for _, s := range slices.Concat(d.env, d.files, d.headers) {
 		templates = append(templates, s.Value)
 	}
-	all := strings.Join(templates, " ")
+	for _, f := range d.files {
+		templates = append(templates, f.Name)
+	}
+	all := strings.ReplaceAll(strings.Join(templates, " "), "${", "")
 	for _, c := range d.Choices {
 		if !strings.Contains(all, "{"+c.Name+"}") {
 			r.Errorf(root.Child("choices").Child(c.Name).At,
@@ -97,7 +100,8 @@ func (d *description) chosen(values []guest.Setting) *strings.Replacer {
 				value = v.Value
 			}
 		}
-		pairs = append(pairs, "{"+c.Name+"}", value)
+		variable := "${" + c.Name + "}" // the server's own, which stays
+		pairs = append(pairs, variable, variable, variable[1:], value)
 	}
 	return strings.NewReplacer(pairs...)
 }

@@ -247,3 +247,10 @@ func TestExactValues(t *testing.T) {
 		}
 	}
 }
+
+func TestChoicesLeaveVariablesAlone(t *testing.T) {
+	s := parse(t, minimal+"files = {'{mode}.conf' = '${mode}'}\nchoices.mode = ['n{i}']")
+	if got := (bindings{i: 2, choices: s.chosen(nil)}).expand("{mode} ${mode}"); got != "n2 ${mode}" {
+		t.Errorf("the template expands to %q", got)
+	}
+}

@@ -71,14 +71,18 @@ fault = [{at = "2.5s", do = "isolate", node = "n2"}]`
 // TestRecoveryLimit checks that the reported time is the one that the limit applies to.
 func TestRecoveryLimit(t *testing.T) {
 	t.Parallel()
-	run := func(keys string) lab.Result {
-		return new(lab.Lab).Run(load(t, describe(t, "-bug reject", keys), small()), 1, nil)
+	run := func(bug string, limit vtime.Duration) lab.Result {
+		description := describe(t, "-bug "+bug, "limits.recovery = '"+limit.String()+"'")
+		return new(lab.Lab).Run(load(t, description, small(`{do = "crash", at = "2.9s", node = "n1"}`)), 1, nil)
 	}
-	took := run("").Recovery
+	took := run("slow-restart", vtime.Minute).Recovery
 	for limit, want := range map[vtime.Duration]string{took * 11 / 10: "", took * 9 / 10: "liveness"} {
-		if r := run("limits.recovery = '" + limit.String() + "'"); violated(&r) != want {
+		if r := run("slow-restart", limit); violated(&r) != want || took < 5*vtime.Second {
 			t.Errorf("recovery takes %v; with the limit %v, the violation is %v", took, limit, r.Violation)
 		}
+	}
+	if r := run("reject", 2*vtime.Second); r.Status != lab.Pass {
+		t.Errorf("the wait for a backup that serves no reads counts: %v", r.Violation)
 	}
 }
 

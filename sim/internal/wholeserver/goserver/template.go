@@ -107,8 +107,8 @@ func checkPlaceholders(template string, operands ...string) error {
 		switch m := simplePlaceholder.FindStringSubmatch(p); {
 		case strings.HasSuffix(template[:at[0]], "$") && m == nil: // a variable of the server's own
 		case m == nil:
-			return fmt.Errorf("unknown placeholder %s; the server's number is {i}, and {i-1} "+
-				"counts from 0", p)
+			return fmt.Errorf("unknown placeholder %s; the server's number is {i}, {i-1} "+
+				"counts from 0, and the table choices can define others, except in requests", p)
 		case m[3] != "" && !slices.Contains(operands, m[3]):
 			return fmt.Errorf("%s has no value here", p)
 		}

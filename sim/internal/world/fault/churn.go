@@ -69,7 +69,8 @@ const cueOrdinals = 1 << 40
 
 // reaction returns a sampler for the reaction to a cue, and reports whether the nemesis reacts.
 func (n *Nemesis) reaction(now vtime.Time) (sampler, bool) {
-	if n.weights[Churn] == 0 || n.next == vtime.Never || now < max(n.plan.Start, n.churn.deafUntil) {
+	if n.weights[Churn] == 0 || n.next == vtime.Never ||
+		now < max(n.plan.Start, n.churn.deafUntil) {
 		return sampler{}, false
 	}
 	n.churn.cues++
@@ -260,12 +261,10 @@ func (d *sampler) move(list []Fault) []Fault {
 	default:
 		inside = d.majority(leader, d.Members, d.Members&^raft.SetOf(d.Previous))
 	}
-	if deposes && d.mayPause() && d.tenths(d.churn.pausing) {
+	isAffordable := d.plan.Majority || 2*(d.up()&^leader).Len() > d.Members.Len()
+	if deposes && isAffordable && d.mayPause() && d.tenths(d.churn.pausing) {
 		d.churn.paused, d.churn.outside = d.Leader, leader
-		return append(list, Fault{
-			Do: record.Pause, At: d.now, For: length, Node: On(d.Leader),
-			SpareMajority: !d.plan.Majority,
-		})
+		return append(list, Fault{Do: record.Pause, At: d.now, For: length, Node: On(d.Leader)})
 	}
 	// A restarted leader campaigns like the others. The servers that are in both this majority and
 	// the last one must remember what they have promised, above all a recent vote.

@@ -532,3 +532,27 @@ func TestNewLeadersPostponeChurnOnlyForAWhile(t *testing.T) {
 		}
 	}
 }
+
+func TestChurnPausesAndResumesTheLeader(t *testing.T) {
+	second := random.Constantly(int64(vtime.Second))
+	plan := fault.Plan{Every: second, Lasts: second, Kinds: fault.Weights{fault.Churn: 1, record.Pause: 1}}
+	s := fault.Situation{View: fault.View{Members: raft.Servers(3), Leader: 1}}
+	var n fault.Nemesis
+	n.Reset(&plan, 1)
+	resumed := 0
+	for range 20 {
+		for _, f := range n.Draw(nil, &s) {
+			switch {
+			case f.Do == record.Pause && f.Node == fault.On(s.Leader) && s.Paused == 0:
+				s.Paused, s.Leader = f.Node.Servers, s.Leader%3+1
+			case f.Do == record.Resume && f.Node.Servers == s.Paused:
+				s.Paused, resumed = 0, resumed+1
+			case f.Do == record.Pause, f.Do == record.Resume:
+				t.Fatalf("%v while %v is leader and %v is paused", &f, s.Leader, s.Paused)
+			}
+		}
+	}
+	if resumed == 0 {
+		t.Error("no leader is paused and resumed")
+	}
+}

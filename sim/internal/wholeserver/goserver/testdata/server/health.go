@@ -10,7 +10,7 @@ import (
 
 // This file has the bugs that return no wrong value.
 
-// exitIfRestarted plants the bugs that end a process.
+// exitIfRestarted plants the bugs that delay or end a process.
 func exitIfRestarted() {
 	fatal := func() { log.Fatal("the index is inconsistent") }
 	switch _, err := os.Stat("data"); {
@@ -18,6 +18,8 @@ func exitIfRestarted() {
 		time.AfterFunc(1500*time.Millisecond, fatal)
 	case *bug == "slow-crash-loop":
 		time.AfterFunc(40*time.Second, fatal)
+	case *bug == "slow-restart" && err == nil:
+		time.Sleep(5 * time.Second)
 	case *bug == "panic-at-restart" && err == nil:
 		panic("cannot start")
 	}
