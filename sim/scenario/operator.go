@@ -43,12 +43,13 @@ func hasShortLeases(s *Scenario) bool {
 
 // hasLeasesAndClockErrors reports whether s uses leases and also lists a fault, such as a jump,
 // that leaves the error of a clock unbounded. The nemesis need not be checked, because it generates
-// no such fault while leases are in use.
+// no such fault while leases are in use. A forced election counts too, because it makes a timer
+// expire early: the server votes for itself while the leader's lease still relies on it.
 func hasLeasesAndClockErrors(s *Scenario) bool {
 	c := &s.Cluster
 	leases := c.Server.Reads == server.ReadLease || c.Ranges.Reads.Max >= int64(server.ReadLease)
 	return leases && slices.ContainsFunc(c.Faults, func(f fault.Fault) bool {
-		return faultverb.Of(f.Do).Clock == faultverb.UnboundedError
+		return faultverb.Of(f.Do).Clock == faultverb.UnboundedError || f.Do == record.Stand
 	})
 }
 

@@ -119,7 +119,7 @@ func (l *Log) Requests() (counts []RequestCount) {
 }
 
 // Assertions returns the sorted names of the programs' own coverage points that the run has
-// reached, and of those that it has evaluated in vain.
+// reached, and of those that were evaluated but never true.
 func (l *Log) Assertions() (reached, unreached []string) {
 	for _, name := range slices.Sorted(maps.Keys(l.isReached)) {
 		if l.isReached[name] {

@@ -80,8 +80,8 @@ func (p *scenarioReport) uninjected() (names []string) {
 	return names
 }
 
-// skipped writes the runs in which faults were not applied. Nobody relies on any one generated
-// fault, so those are only counted.
+// skipped writes the runs in which faults were not applied. No single generated fault
+// matters, so those are only counted.
 func (t *textWriter) skipped(p *scenarioReport) {
 	s, total := p.subject.Scenario, text.Count(p.runs, "run")
 	switch {
