@@ -3,13 +3,15 @@ package lab
 import (
 	"fmt"
 
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/text"
 )
 
-// A RequestCount counts the clients' requests of one kind.
+// A RequestCount counts the clients' requests of one kind, or the operator's calls of one.
 type RequestCount struct {
-	Kind string `json:"kind"` // "put", "get", or "delete"
-	Sent int    `json:"sent"` // number of requests that the clients have begun
+	// "put", "get", "delete", or a key such as "actions.snapshot" or "membership.add"
+	Kind string `json:"kind"`
+	Sent int    `json:"sent"` // number of requests that have begun
 	// number of those that were acknowledged, or returned a value or "key missing"
 	Succeeded int `json:"succeeded"`
 }
@@ -18,6 +20,9 @@ type RequestCount struct {
 func (c RequestCount) String() string {
 	if c.Sent == 0 {
 		return "no " + c.Kind + " sent"
+	}
+	if claims.IsCall(c.Kind) {
+		return fmt.Sprintf("%d of %d %s", c.Succeeded, c.Sent, c.Kind)
 	}
 	return fmt.Sprintf("%d of %s", c.Succeeded, text.Count(c.Sent, c.Kind))
 }

@@ -211,7 +211,7 @@ func (l *Lab) incompleteChangeHint(s *scenario.Scenario, r *Result) *Hint {
 	}
 	h := Hint{Says: "A membership change or leadership transfer did not complete: " +
 		joinFirstFew(changes)}
-	if !drawn && all > done {
+	if !drawn && all > done && !s.Cluster.Server.IsBlackBox() {
 		h.Says += ". To fail the run on an incomplete membership change, add"
 		h.Add = fmt.Sprintf("[expect]\nat_least = {%v = %d}", coverage.ChangeDone, all)
 	}

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"slices"
 	"strings"
 
 	"raftkv/sim/guest"
@@ -135,13 +136,19 @@ func (e *wholeExplainer) notApplicable(*Guest) []string {
 	} else if e.claims.StaleReads {
 		lines = append(lines, "linearizability, because the description sets stale_reads")
 	}
-	return append(lines, "faults left out: "+strings.Join(e.omittedFaults(), ", "))
+	if names := e.omittedFaults(); len(names) > 0 {
+		lines = append(lines, "faults left out: "+strings.Join(names, ", "))
+	}
+	return lines
 }
 
 // omittedFaults returns the faults that a search never chooses for the described server.
 func (e *wholeExplainer) omittedFaults() []string {
 	c := e.claims
-	names := append([]string{"membership changes"}, (faultverb.OfFiles &^ c.DiskFaults).Names()...)
+	names := (faultverb.OfFiles &^ c.DiskFaults).Names()
+	if !c.ChangesMembership() {
+		names = slices.Insert(names, 0, "membership changes")
+	}
 	if c.SpareStartup || c.JoinOnce {
 		names = append(names, "any during the startup of stress")
 	}

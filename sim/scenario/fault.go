@@ -76,6 +76,12 @@ var faultFields = []toml.Field[fault.Fault]{
 		"add or replace all the servers in one membership change, instead of one at a time; only "+
 			"for protocol raft",
 		toml.Optional(toml.Boolean), func(f *fault.Fault) *bool { return &f.Together })),
+	verbParam(toml.Key("linger", "", `how long a removed server keeps running (default "1s")`,
+		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.Linger })),
+	verbParam(toml.Key("call", "", "the name of an action in the description of a whole server",
+		toml.Optional(toml.Label), func(f *fault.Fault) *string { return &f.Call })),
+	verbParam(toml.Key("peer", "", "the server {j} of an action; by default, the next member",
+		toml.Optional(serverName()), func(f *fault.Fault) *raft.ServerID { return &f.Peer })),
 	verbParam(toml.Key("pre_vote", "", "overrides raft.pre_vote when the server next starts",
 		override(toml.Boolean), func(f *fault.Fault) **bool { return &f.PreVote })),
 	verbParam(toml.Key("planned", "",
@@ -166,7 +172,8 @@ func checkVerbKeys(r *toml.Reader, n *toml.Node, v faultverb.Row) {
 	invalid := n.HasUnknownKeys
 	for _, name := range []string{
 		"node", "nodes", "groups", "link", "by", "rate", "drift", "jump", "at_line", "learner",
-		"count", "together", "pre_vote", "planned", "for", "spare_majority",
+		"count", "together", "linger", "call", "peer", "pre_vote", "planned", "for",
+		"spare_majority",
 	} {
 		c := n.Child(name)
 		switch {

@@ -52,7 +52,7 @@ func (f libraryFitter) supportsFault(verb record.Verb) bool {
 		return f.p.CanFollow(verb.String())
 	case faultverb.NoBlackBox:
 		return f.p.Boot == nil
-	case faultverb.TwoVersions:
+	case faultverb.Described:
 		return false
 	}
 	return true // fitStalls handles faultverb.Threads

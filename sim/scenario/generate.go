@@ -189,7 +189,7 @@ func (t *template) allows(name string) bool {
 	case t.keys[name]:
 		return false
 	case t.protocol == nil:
-		return name != "guest.stalls" && name != "upgrade"
+		return name != "guest.stalls" && name != "upgrade" && name != "action"
 	case fitterOf(t.protocol).fixes(name):
 		return false
 	}

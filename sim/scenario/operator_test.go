@@ -13,6 +13,7 @@ func TestOperatorErrors(t *testing.T) {
 	}
 	for text, want := range map[string]bool{
 		`raft.reads = "lease"`: false,
+		"raft.reads = \"lease\"\nfault = [{at = \"1s\", do = \"stand\", node = \"n2\"}]":                     true,
 		"raft.reads = \"any\"\nclock.drift = {min = 0, max = 0.1}":                                           true,
 		"raft.reads = \"lease\"\nfault = [{at = \"1s\", do = \"clock_jump\", node = \"n1\", jump = \"1s\"}]": true,
 		`fault = [{at = "1s", do = "clock_jump", node = "n1", jump = "1s"}]`:                                 false,

@@ -262,7 +262,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	p, isGuest := protocolOf(root)
 	if name := root.StringAt("protocol"); isGuest || name == "" || name == guest.Own {
 		fitStalls(r, root, &p)
-		fitUpgrades(r, root, &p)
+		fitDescribedFaults(r, root, &p)
 		checkChoices(r, root, &p)
 		fitCoverage(r, root, &p)
 	}
@@ -312,7 +312,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 	}
 	for _, f := range faults.Children {
 		verb, known := faultverb.Named(f.StringAt("do"))
-		isReported := verb.Support == faultverb.TwoVersions // by fitUpgrades
+		isReported := verb.Support == faultverb.Described // by fitDescribedFaults
 		if known && !isReported && !supportsFault(&p, record.Verb(verb.Number)) {
 			r.Reject(f.Child("do"), "%s", fitterOf(&p).unsupportedReason(record.Verb(verb.Number)))
 		}

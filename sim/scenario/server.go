@@ -35,7 +35,8 @@ func serverCount(r *toml.Reader) int {
 // isServer reports whether the server exists. When a value is validated without the rest of the
 // document, isServer accepts any server, because an assignment may change num_nodes.
 func isServer(r *toml.Reader, id raft.ServerID) bool {
-	return r.SkipCrossChecks || int(id) <= serverCount(r)
+	skipped := outsiders(r) // new servers follow the other machines
+	return r.SkipCrossChecks || !skipped.Has(id) && int(id) <= serverCount(r)+skipped.Len()
 }
 
 // isClient is like isServer, but for a client.

@@ -25,6 +25,8 @@ func exampleOf(key string) string {
 		return `"100ms"`
 	case "for":
 		return `"1s"`
+	case "call":
+		return `"snapshot"`
 	case "rate":
 		return "0.1"
 	case "drift":

@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )
@@ -47,6 +48,10 @@ func (f wholeFitter) unsupportedReason(verb record.Verb) string {
 		return "set preempt = true in " + f.p.Name + " to build the server with preemption points"
 	case faultverb.OfFiles.Has(uint8(verb)):
 		return fmt.Sprintf("the key disk_faults in %s does not list %v", f.p.Name, verb)
+	case verb.ChangesMembership():
+		return fmt.Sprintf("the table membership in %s does not describe this change", f.p.Name)
+	case verb == record.TransferLeader:
+		return fmt.Sprintf(`add a request to the table actions in %s, and use do = "action"`, f.p.Name)
 	}
 	return f.libraryFitter.unsupportedReason(verb)
 }
@@ -160,7 +165,7 @@ func (f wholeFitter) fitWorkloadProgram(r *toml.Reader, root *toml.Node) {
 
 // outsiders returns the machines that are not members of the cluster.
 func outsiders(r *toml.Reader) raft.ServerSet {
-	return stateOf(r).claims.Machines(serverCount(r)).Outsiders()
+	return stateOf(r).claims.Machines(serverCount(r) - stateOf(r).joiners).Outsiders()
 }
 
 // isOutsiderOnLink reports whether n names a machine outside the cluster in a network fault. No
@@ -180,16 +185,26 @@ func rateVerbs() map[string]record.Verb {
 	}
 }
 
-// fitUpgrades rejects upgrades if the protocol has no second version.
-func fitUpgrades(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
-	faults := root.Child("fault")
-	if faults == nil || supportsFault(p, faultverb.Upgrade) {
+// fitDescribedFaults rejects the faults that the protocol's description does not define.
+func fitDescribedFaults(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
+	faults, own := root.Child("fault"), claims.Of(p)
+	if faults == nil {
 		return
 	}
+	const needs = "this fault needs a whole server whose description "
 	for _, f := range faults.Children {
-		if verb, _ := faultverb.Named(f.StringAt("do")); verb.Support == faultverb.TwoVersions {
-			r.Reject(f.Child("do"), "this fault needs a whole server whose description names a "+
-				"second version with the key upgrade")
+		verb, _ := faultverb.Named(f.StringAt("do"))
+		call, learner := f.StringAt("call"), f.Child("learner")
+		switch {
+		case verb.Number == faultverb.Upgrade && !supportsFault(p, faultverb.Upgrade):
+			r.Reject(f.Child("do"), needs+"names a second version with the key upgrade")
+		case verb.Number == faultverb.Action && !supportsFault(p, faultverb.Action):
+			r.Reject(f.Child("do"), needs+"has the table actions")
+		case own == nil:
+		case verb.Number == faultverb.Action && call != "" && !own.Has(claims.Action(call)):
+			r.Refuse(f.Child("call"), "%s", text.JoinOr(toml.Quoted(own.Actions())))
+		case learner != nil && learner.Value == true && !own.Has(claims.AddLearner):
+			r.Reject(learner, needs+"sets membership.add_learner")
 		}
 	}
 }

@@ -6,7 +6,9 @@ package client
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -27,11 +29,15 @@ var (
 	clients = map[int]*etcd.Client{}
 )
 
+func address(server int) string { return fmt.Sprintf("localhost:2%d379", server) }
+
+func peerURLs(server int) []string { return []string{fmt.Sprintf("http://127.0.0.1:2%d380", server)} }
+
 func connect(server int) *etcd.Client {
 	mu.Lock()
 	defer mu.Unlock()
 	if clients[server] == nil {
-		c, err := etcd.NewFromURL(fmt.Sprintf("localhost:%d2379", server))
+		c, err := etcd.NewFromURL(address(server))
 		if err != nil {
 			panic(err)
 		}
@@ -66,5 +72,108 @@ func valueOf(r *etcd.GetResponse, err error) (string, error) {
 // Delete removes a key.
 func Delete(ctx context.Context, server int, key string) error {
 	_, err := connect(server).Delete(ctx, key)
+	return err
+}
+
+// Transfer asks the leader to make its peer the leader.
+func Transfer(ctx context.Context, server, peer int) error {
+	m, err := find(ctx, peer, server)
+	if err == nil {
+		_, err = connect(server).MoveLeader(ctx, m.id)
+	}
+	return err
+}
+
+// Compact discards all but the current revision.
+func Compact(ctx context.Context, server, _ int) error {
+	r, err := connect(server).Get(ctx, "any")
+	if err == nil {
+		_, err = connect(server).Compact(ctx, r.Header.Revision, etcd.WithCompactPhysical())
+	}
+	return err
+}
+
+// Defragment rewrites the database of a server.
+func Defragment(ctx context.Context, server, _ int) error {
+	_, err := connect(server).Defragment(ctx, address(server))
+	return err
+}
+
+// Backup downloads the database of a server.
+func Backup(ctx context.Context, server, _ int) error {
+	r, err := connect(server).Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	_, err = io.Copy(io.Discard, r)
+	return err
+}
+
+// A member is an entry of the member list. The zero value stands for a server that is not listed.
+type member struct {
+	id        uint64
+	isLearner bool
+}
+
+// find asks a peer for a server's entry. The list is linearizable, so it shows whether an earlier
+// call has taken effect.
+func find(ctx context.Context, server, peer int) (member, error) {
+	list, err := connect(peer).MemberList(ctx)
+	if err != nil {
+		return member{}, fmt.Errorf("not sent: %w", err)
+	}
+	for _, m := range list.Members {
+		if slices.Equal(m.PeerURLs, peerURLs(server)) {
+			return member{m.ID, m.IsLearner}, nil
+		}
+	}
+	return member{}, nil
+}
+
+// Add asks a peer to add a server as a voter.
+func Add(ctx context.Context, server, peer int) error {
+	m, err := find(ctx, server, peer)
+	if err == nil && m.id == 0 {
+		_, err = connect(peer).MemberAdd(ctx, peerURLs(server))
+	}
+	return err
+}
+
+// AddLearner asks a peer to add a server as a learner.
+func AddLearner(ctx context.Context, server, peer int) error {
+	m, err := find(ctx, server, peer)
+	if err == nil && m.id == 0 {
+		_, err = connect(peer).MemberAddAsLearner(ctx, peerURLs(server))
+	}
+	return err
+}
+
+// Ready succeeds once a new server serves clients, which it does only after it has caught up.
+func Ready(ctx context.Context, server, _ int) error {
+	c, err := etcd.NewFromURL(address(server)) // an old connection would wait before it dials again
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, err = c.Get(ctx, "any", etcd.WithSerializable())
+	return err
+}
+
+// Promote asks a peer to make a server a voter.
+func Promote(ctx context.Context, server, peer int) error {
+	m, err := find(ctx, server, peer)
+	if err == nil && (m.isLearner || m.id == 0) {
+		_, err = connect(peer).MemberPromote(ctx, m.id)
+	}
+	return err
+}
+
+// Remove asks a peer to remove a server.
+func Remove(ctx context.Context, server, peer int) error {
+	m, err := find(ctx, server, peer)
+	if err == nil && m.id != 0 {
+		_, err = connect(peer).MemberRemove(ctx, m.id)
+	}
 	return err
 }

@@ -28,6 +28,7 @@ type Server struct {
 	JoinOnce        bool
 	Choices         []Choice
 	Limits          Limits
+	Membership      Membership
 
 	// The templates of command lines. UpgradeArgs is nil if it is the same as Args.
 	Args, FirstArgs, JoinArgs, UpgradeArgs, WorkloadArgs []string
@@ -36,6 +37,7 @@ type Server struct {
 
 	// These fields follow from the requests, or from the functions of a Go client.
 	Puts, Deletes, Joins, LocalGets bool
+	Calls                           []Call
 	// Hosts holds the address to which each server's gets are sent, or "" for a Go client.
 	Hosts [raft.MaxServers + 1]string
 }
@@ -91,10 +93,11 @@ func (s *Server) firstStart(id raft.ServerID) vtime.Duration {
 
 // Faults returns the verbs that apply only because the description enables them.
 func (s *Server) Faults() faultverb.Set {
+	verbs := s.DiskFaults | s.maintenance()
 	if s.Upgrade != "" {
-		return s.DiskFaults.With(faultverb.Upgrade)
+		return verbs.With(faultverb.Upgrade)
 	}
-	return s.DiskFaults
+	return verbs
 }
 
 // registered maps the field Whole of a protocol, whose exported type gains no fields, to a *Server.

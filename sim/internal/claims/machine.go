@@ -28,6 +28,10 @@ type Machine struct {
 	// except for the network faults that name it.
 	IsMember   bool
 	AwaitsJoin bool // the operator has yet to add it to the cluster
+	IsAbsent   bool // it is a spare server, or has been removed
+	// Installs is the number of times that the operator has made it a new server, with an empty
+	// disk.
+	Installs int
 }
 
 // Machines is the table of the machines of a run, in order of ID from 1.
@@ -53,6 +57,9 @@ func (s *Server) Machines(servers int) (all Machines) {
 		start := s.startupOf(servers) + workloadDelay
 		all.add(Machine{Program: Workload, Args: s.WorkloadArgs, FirstStart: start})
 	}
+	for s.CanAdd() && len(all) < LastJoiner {
+		all.add(Machine{IsMember: true, IsAbsent: true})
+	}
 	return all
 }
 
@@ -72,6 +79,11 @@ func (t Machines) Where(match func(*Machine) bool) (set raft.ServerSet) {
 		}
 	}
 	return set
+}
+
+// Present returns the servers that belong to the cluster, as far as the operator knows.
+func (t Machines) Present() raft.ServerSet {
+	return t.Where(func(m *Machine) bool { return m.IsMember && !m.IsAbsent })
 }
 
 // Outsiders returns the machines that are not members.

@@ -47,6 +47,7 @@ const (
 	ForceCluster
 	RevertDisk
 	Upgrade
+	Action
 
 	// Count is one more than the highest number.
 	Count
@@ -165,17 +166,17 @@ const (
 )
 
 // Support says which implementations a fault can be injected into. A whole server also supports
-// the faults of disks that its description lists.
+// the faults of disks and the membership changes that its description lists.
 type Support uint8
 
 // The levels of support.
 const (
-	AnyDriver   Support = iota + 1
-	NoBlackBox          // it needs the election timer, the log, or recovery from disk damage
-	NoOwnFiles          // it makes writes to the simulator's disk fail
-	Declared            // raftkv/raft, and the guests that list the verb in Protocol.Follows
-	Threads             // the guests that can stall their threads
-	TwoVersions         // the whole servers whose description names a second version
+	AnyDriver  Support = iota + 1
+	NoBlackBox         // it needs the election timer, the log, or recovery from disk damage
+	NoOwnFiles         // it makes writes to the simulator's disk fail
+	Declared           // raftkv/raft, and the guests that list the verb in Protocol.Follows
+	Threads            // the guests that can stall their threads
+	Described          // the whole servers whose description enables the verb
 )
 
 // Marks says which coverage points a fault has.
@@ -213,10 +214,14 @@ var rows = []Row{
 		`a crashed server restarts from its disk. With "for", a running server stops and ` +
 			"restarts after that time; the stop is a crash unless raft.graceful_shutdown is set",
 		list("start reboot recover")},
-	{Upgrade, "upgrade", Lasting, Process, TrueClock, Safe, Never, TwoVersions, Unmarked,
+	{Upgrade, "upgrade", Lasting, Process, TrueClock, Safe, Never, Described, Unmarked,
 		onNode, list("for"), none,
 		"a whole server receives SIGTERM, exits, and restarts as the second version in its " +
 			"description", list("update deploy")},
+	{Action, "action", Lasting, Other, TrueClock, Safe, OnRequest, Described, Unmarked,
+		list("node"), list("call"), list("peer"),
+		"a whole server receives a request from the table actions of its description; the fault " +
+			"lasts until the response", list("admin maintenance snapshot")},
 	{Pause, "pause", Lasting, Other, TrueClock, Safe, Always, AnyDriver, ByRole,
 		onNode, none, none,
 		"the server freezes, as with SIGSTOP; incoming messages queue up",
@@ -319,10 +324,10 @@ var rows = []Row{
 		none, none, list("learner count together"),
 		"add a server with the next unused name, up to n63", list("join grow")},
 	{RemoveNode, "remove_node", Lasting, Removal, TrueClock, Safe, Always, Declared, Unmarked,
-		onNode, none, none,
+		onNode, none, list("linger"),
 		"remove a server and shut it down; the last voter is never removed", list("leave shrink")},
 	{ReplaceNode, "replace_node", Lasting, Replacement, TrueClock, Safe, Always, Declared, Unmarked,
-		onNode, none, list("together"),
+		onNode, none, list("together linger"),
 		"replace a server with a new one", list("swap")},
 	{Promote, "promote", Lasting, VoteChange, TrueClock, Safe, Always, Declared, Unmarked,
 		onNode, none, none,

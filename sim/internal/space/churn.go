@@ -28,6 +28,7 @@ var companions = []family{
 // churnNemesis samples a nemesis that begins at the given time, and that reacts to each new leader.
 func (s *sampler) churnNemesis(start vtime.Duration, companions []family) {
 	weights := s.weights(s.someKinds(companions))
+	weights = append(weights, s.maintenanceWeights(5)...)
 	weights = append(weights, line("churn", strconv.Itoa(max(1, 4*len(weights)))))
 	if s.pausesLeaders {
 		weights = []string{"churn = 1", "pause = 1"}

@@ -88,6 +88,8 @@ type sampler struct {
 	sparedUntil   vtime.Duration // no fault may hit a whole server before this time
 	scale         scale          // 0 for a run of the usual size
 	pausesLeaders bool           // the pattern churn deposes leaders by pausing them
+	acts          bool           // the operator runs actions
+	changes       []string       // the kinds of membership changes that it makes
 
 	fragments []Fragment
 }

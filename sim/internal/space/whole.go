@@ -21,6 +21,7 @@ func (s *sampler) wholeServers() {
 	s.unit = s.ElectionTimeout
 	s.chooseScale()
 	s.wholeSize()
+	s.chooseMaintenance()
 	for _, c := range s.Whole.Choices {
 		s.set("choices."+c.Name, toml.Quote(oneOf(s, c.Alternatives...)))
 	}
@@ -30,7 +31,8 @@ func (s *sampler) wholeServers() {
 	// A majority is certain to be one only if every server has joined.
 	needsAll := s.Whole.NoFailover || s.Whole.Workload != ""
 	losesMinority := s.oneIn(5) && s.Servers > 2 && !needsAll
-	if s.Whole.JoinOnce || s.Whole.SpareStartup || losesMinority && startup > 0 {
+	needsJoins := startup > 0 && (losesMinority || len(s.changes) > 0)
+	if s.Whole.JoinOnce || s.Whole.SpareStartup || needsJoins {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
 	}
@@ -39,7 +41,7 @@ func (s *sampler) wholeServers() {
 		return
 	}
 	length := s.percent(600, 1000, 1600)
-	if s.focus == churn { // most of its time passes in elections, which cost little
+	if s.focus == churn || len(s.changes) > 0 { // most of their time passes in waiting
 		length *= 2
 	}
 	if s.scale == longUptime {
@@ -98,6 +100,10 @@ func (s *sampler) setDuration(d vtime.Duration) {
 
 // wholeFaults samples the faults of a cluster that is probably up at the time running.
 func (s *sampler) wholeFaults(running vtime.Duration) {
+	if s.maintains() && (s.oneIn(3) || s.focus != churn && s.oneIn(2)) {
+		s.maintenanceNemesis(running)
+		return
+	}
 	if s.focus == churn {
 		if s.sparedUntil == 0 && s.Whole.Startup(s.Servers) == 0 {
 			running = s.unit // the pattern waits for the first leader
@@ -253,6 +259,7 @@ func (s *sampler) wholeNemesis(start vtime.Duration) {
 	if len(weights) == 0 {
 		weights = []string{"crash = 1"}
 	}
+	weights = append(weights, s.maintenanceWeights(15)...)
 	s.set("nemesis.every", `{dist = "exponential", mean = `+s.time(200, 100, 300)+"}")
 	s.set("nemesis.lasts", span(s.time(5), s.time(400, 100, 250)))
 	s.set("nemesis.kinds", "{"+strings.Join(weights, ", ")+"}")

@@ -27,13 +27,28 @@ const (
 
 	Descriptors Note = "has many open descriptors: "         // precedes their number
 	OddValue    Note = "returns more than a written value: " // precedes the response
+
+	// These precede a call of the operator, whose name is the key of the record.
+	Called    Note = "gets the operator's call "
+	Completes Note = "completes the call "
+	Declines  Note = "does not complete the call "
+
+	// These say what the operator knows of a server. Each server begins as a voter.
+	IsVoter      Note = "is a voter"
+	IsLearner    Note = "is a learner"
+	MayBeLearner Note = "may be a voter or a learner"
+	MayBeMember  Note = "may or may not be a member"
+	IsRemoved    Note = "is not a member"
+	// IsErased precedes the restart of a machine as a new server.
+	IsErased Note = "gets an empty disk"
 )
 
 // NoteOf splits the text of a note into its kind and the rest. The kind is "" if it is unknown.
 func NoteOf(text string) (kind Note, rest string) {
 	for _, kind := range []Note{
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
-		Descriptors, OddValue,
+		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
+		MayBeMember, IsRemoved, IsErased,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

@@ -127,6 +127,7 @@ const (
 	FaultTimes     = " times" // after a space and the number of servers to add
 	FaultAsLearner = " as a learner"
 	FaultTogether  = ", together"
+	FaultCall      = ", call " // before the name of an action
 )
 
 // Suffixes of a fault's description, in FaultBegan records. They are file format and must not

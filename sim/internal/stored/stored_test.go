@@ -82,6 +82,7 @@ var pinned = map[string]string{
 	"FaultAt":              " at ",
 	"FaultTimes":           " times",
 	"FaultAsLearner":       " as a learner",
+	"FaultCall":            ", call ",
 	"FaultTogether":        ", together",
 	"FaultSpared":          ": %v spared, for others' disks are damaged",
 	"FaultMissed":          ": nobody to strike",

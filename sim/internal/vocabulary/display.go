@@ -129,6 +129,7 @@ var faultClauses = []translation{
 	{"%v" + stored.FaultMissed, "%s: no server affected"},
 	{"%v" + stored.FaultOthersOff, "%s (the other servers are shut down)"},
 	{"%v" + stored.FaultTogether, "%s, in one change"},
+	{"%v" + stored.FaultCall + "%v", "%s, call %s"},
 	{"%v" + stored.FaultAsLearner, "%s as a learner"},
 	{"%v %d" + stored.FaultTimes, "%s %s times"},
 	{"%v" + stored.FaultAt + "%v", "%s at %s"},

@@ -25,7 +25,8 @@ import (
 type audit struct {
 	*environment
 	claims  *claims.Server
-	cluster *cluster // read only
+	cluster *cluster       // read only
+	admin   *administrator // read only
 	clients *clients
 	events  *clientEvents
 	world   *World // executes what a probe causes
@@ -81,11 +82,11 @@ const (
 	followerTimeout = 3 * vtime.Second
 )
 
-func newAudit(w *World, c *claims.Server) *audit {
+func newAudit(w *World, admin *administrator) *audit {
 	w.cluster.submissions.Timeout = max(w.config.Client.Timeout, probeTimeout)
 	return &audit{
 		environment: &w.environment, cluster: &w.cluster, clients: &w.clients,
-		events: &w.clientEvents, world: w, claims: c,
+		events: &w.clientEvents, world: w, claims: admin.claims, admin: admin,
 	}
 }
 
@@ -124,9 +125,9 @@ func (a *audit) servers() raft.ServerSet {
 }
 
 // onStopped starts the audit over when a server has exited, because it may lose what it has shown.
-// A server with damaged files may keep exiting.
+// An optional server may keep exiting.
 func (a *audit) onStopped(id raft.ServerID) {
-	if a.stage > auditWriting && a.servers().Has(id) && !a.cluster.servers[id].HasDamagedFiles() {
+	if a.stage > auditWriting && a.servers().Has(id) && !a.admin.isOptional(id) {
 		a.begin()
 	}
 }
@@ -224,7 +225,7 @@ func (a *audit) onFence(answer *server.Answer) {
 		return
 	case a.isExcused():
 		a.waiting = a.waiting.Without(a.to)
-	case outcome.Answered(), a.claims.EveryServer:
+	case outcome.Answered(), a.mustServeReads():
 	case !isResponse(answer): // a follower may reject a read, but must not ignore it
 	case a.read != 0 && a.recorder.Now() >= a.optionalAt:
 		a.waiting = a.waiting.Without(a.to)
@@ -236,7 +237,7 @@ func (a *audit) onFence(answer *server.Answer) {
 // excludeWait adds a retry to the limit for convergence if the audit only waits to see whether a
 // server serves reads after all. The total is bounded, because an audit may keep starting over.
 func (a *audit) excludeWait() {
-	isOptional := !a.claims.EveryServer || a.cluster.servers[a.to].HasDamagedFiles()
+	isOptional := !a.mustServeReads() || a.admin.isOptional(a.to)
 	if isOptional && a.recorder.Now() < a.optionalAt && a.waited < 2*followerTimeout {
 		d := a.recorder.Now().Sub(a.sentAt) + probeRetry
 		a.waited += d
@@ -244,11 +245,15 @@ func (a *audit) excludeWait() {
 	}
 }
 
-// isExcused reports whether the audit may give up on the server a.to, because its files are damaged
-// and another server has been read. Whatever it does return is checked.
+// mustServeReads reports whether the description claims that the server a.to serves reads.
+func (a *audit) mustServeReads() bool {
+	return a.claims.EveryServer && a.admin.roster.certainVoters().Has(a.to)
+}
+
+// isExcused reports whether the audit may give up on the server a.to, because it is optional and
+// another server has been read.
 func (a *audit) isExcused() bool {
-	return a.cluster.servers[a.to].HasDamagedFiles() && a.read != 0 &&
-		a.recorder.Now() >= a.optionalAt
+	return a.admin.isOptional(a.to) && a.read != 0 && a.recorder.Now() >= a.optionalAt
 }
 
 func (a *audit) readNext() {

@@ -63,11 +63,11 @@ func (a *audit) changeNext(after vtime.Duration) {
 	a.send(p.action, p.key, value, after)
 }
 
-// nextPlanned drops the probes for damaged servers, and reports whether one remains. If so, it
+// nextPlanned drops the probes for optional servers, and reports whether one remains. If so, it
 // makes a.to the server of that probe.
 func (a *audit) nextPlanned() bool {
 	for ; len(a.planned) > 0; a.planned = a.planned[1:] {
-		if a.to = a.planned[0].to; !a.cluster.servers[a.to].HasDamagedFiles() {
+		if a.to = a.planned[0].to; !a.admin.isOptional(a.to) {
 			return true
 		}
 	}

@@ -11,13 +11,16 @@ import (
 // majority of the disks intact, unless the configuration allows unrestricted damage.
 type diskDamage struct {
 	*environment
-	cluster *cluster
+	cluster    *cluster
+	membership reconfigurer
 
 	samples []uint64 // for each server, the number of random decisions so far
 }
 
-func (d *diskDamage) reset(env *environment, c *cluster) {
-	*d = diskDamage{environment: env, cluster: c, samples: zeroed(d.samples, len(c.servers))}
+func (d *diskDamage) reset(env *environment, c *cluster, m reconfigurer) {
+	*d = diskDamage{
+		environment: env, cluster: c, membership: m, samples: zeroed(d.samples, len(c.servers)),
+	}
 }
 
 // isLimited reports whether a fault is one of those that must spare a majority.
@@ -38,21 +41,10 @@ func (d *diskDamage) expendable(do record.Verb, servers raft.ServerSet) (chosen 
 	return chosen
 }
 
-// tolerates reports whether the undamaged servers form a majority in every configuration that some
-// server uses. It is always true if damage is unrestricted.
+// tolerates reports whether the cluster can do without the damaged servers. It is always true if
+// damage is unrestricted.
 func (d *diskDamage) tolerates(damaged raft.ServerSet) bool {
-	if d.config.Server.Disk.Unrestricted {
-		return true
-	}
-	c := d.cluster
-	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
-		for m := range c.servers[id].Memberships() {
-			if m.Voters != 0 && !m.HasMajority(c.members&^damaged) {
-				return false
-			}
-		}
-	}
-	return true
+	return d.config.Server.Disk.Unrestricted || d.membership.tolerates(damaged)
 }
 
 // cancelPending cancels the damage to writes that have not been issued yet.

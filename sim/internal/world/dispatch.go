@@ -115,7 +115,7 @@ func (w *World) onClientEvent(event vtime.Event) {
 	case ChangeRequested: // addressed to the current leader
 		e.server = w.cluster.leader()
 		id = e.server
-	case RequestArrives, TransferRequested, peerUnreachable, probeArrives, joinDue:
+	case RequestArrives, TransferRequested, peerUnreachable, probeArrives, joinDue, callArrives:
 		id = e.server
 	}
 	s := &w.cluster.servers[id]

@@ -1,9 +1,12 @@
 package world
 
 import (
+	"iter"
+
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -23,6 +26,8 @@ type evidence interface {
 	goal() record.Ending
 	// recovery implements [Recovery].
 	recovery() vtime.Duration
+	// reconfigurer returns the component that changes the membership with this evidence.
+	reconfigurer() reconfigurer
 
 	// onHealed is called when the second phase has begun, and onStuck when its time is up.
 	onHealed()
@@ -38,6 +43,20 @@ type evidence interface {
 	onEvent(e *clientEvent)
 	// onAnswer handles a server's response to a probe.
 	onAnswer(a *server.Answer)
+}
+
+// A reconfigurer changes the membership, and knows which servers the cluster needs.
+type reconfigurer interface {
+	// request begins what the i-th fault asks of the operator.
+	request(i int, targets raft.ServerSet)
+	// describe adds the membership to the view from which faults choose their targets.
+	describe(v fault.View) fault.View
+	// tolerates reports whether every configuration in use has a majority without the lost servers.
+	tolerates(lost raft.ServerSet) bool
+	// completeCore adds members to the servers that heal, until the undamaged ones are a majority.
+	completeCore(core, members raft.ServerSet) raft.ServerSet
+	// unmet is like [World.UnmetRequests] for the membership changes.
+	unmet(voter string) iter.Seq2[int, string]
 }
 
 // newEvidence returns the strongest evidence that the servers provide.
@@ -57,8 +76,9 @@ func Recovery(w *World) vtime.Duration { return w.evidence.recovery() }
 // A logEvidence reads the state of the servers, and therefore sends no probes.
 type logEvidence struct{ w *World }
 
-func (l logEvidence) start()              { l.w.clients.start() }
-func (l logEvidence) goal() record.Ending { return l.w.goal(l.haveConverged) }
+func (l logEvidence) reconfigurer() reconfigurer { return &l.w.membership }
+func (l logEvidence) start()                     { l.w.clients.start() }
+func (l logEvidence) goal() record.Ending        { return l.w.goal(l.haveConverged) }
 
 func (logEvidence) recovery() vtime.Duration { return 0 }
 func (logEvidence) onHealed()                {}

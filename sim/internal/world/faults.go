@@ -52,7 +52,7 @@ type faultTargets struct {
 	clients    *clients
 	damage     *diskDamage
 	processes  *processes
-	membership *membership
+	membership reconfigurer
 	transfers  *transfers
 	succession *succession
 	evidence   evidence
@@ -288,7 +288,7 @@ func (in *faultInjector) activate(i int, targets raft.ServerSet) {
 	case f.Do == record.Reinstall:
 		c.each(targets&c.members, in.processes.reinstall)
 	case f.Do == faultverb.Upgrade:
-		c.each(targets, (*server.Server).Upgrade)
+		c.each(targets&c.members, (*server.Server).Upgrade)
 	case f.Do == record.Restart:
 		in.processes.switchOn(targets)
 	case f.Do == record.ForceCluster:
@@ -297,7 +297,7 @@ func (in *faultInjector) activate(i int, targets raft.ServerSet) {
 		in.damageDisks(f.Do, targets)
 	case f.Do == record.TransferLeader:
 		in.transfers.request(i, targets.Next(raft.None))
-	case f.Do.ChangesMembership():
+	case f.Do.ChangesMembership(), f.Do == faultverb.Action:
 		in.membership.request(i, targets)
 	}
 }
@@ -315,10 +315,10 @@ func (in *faultInjector) damageDisks(do record.Verb, targets raft.ServerSet) {
 func (in *faultInjector) view() fault.View {
 	c := in.cluster
 	view := fault.View{
-		Members: c.members, Leader: in.succession.leader(), Membership: c.configuration(),
-		Left: in.processes.leftBehind | in.membership.leavers, Witnesses: in.witnesses,
-		Ruined: c.ruined, Joiner: c.joiner(),
+		Members: c.members, Leader: in.succession.leader(), Left: in.processes.leftBehind,
+		Witnesses: in.witnesses, Ruined: c.ruined,
 	}
+	view = in.membership.describe(view)
 	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
 		s := &c.servers[id]
 		switch {

@@ -54,7 +54,10 @@ func (w *World) heal() {
 	w.damage.cancelPending()
 	w.processes.joinAll()
 	members := w.cluster.members
-	core := w.config.Heal.coreOf(&w.cluster, members&^w.processes.leftBehind)
+	core := members &^ w.processes.leftBehind
+	if h := w.config.Heal; h.Kind == HealNamed {
+		core = w.evidence.reconfigurer().completeCore(core&h.Core, core)
+	}
 	now, limit := w.recorder.Now(), w.config.settleLimit()
 	w.clients.updateOutage()
 	w.phase = phase{
@@ -72,18 +75,13 @@ func (w *World) heal() {
 	w.evidence.onHealed()
 }
 
-// coreOf returns the members that heal: all of them, or those that h names. In every configuration
-// that some server uses, the healed servers with undamaged disks must form a majority. If the named
-// servers do not, coreOf adds other members.
-func (h Heal) coreOf(c *cluster, members raft.ServerSet) raft.ServerSet {
-	if h.Kind != HealNamed {
-		return members
-	}
-	core, damaged := members&h.Core, c.damaged()
+// completeCore implements [reconfigurer].
+func (m *membership) completeCore(core, members raft.ServerSet) raft.ServerSet {
+	damaged := m.cluster.damaged()
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
-		for m := range c.servers[id].Memberships() {
-			more := m.Electors() & members &^ core &^ damaged
-			for more != 0 && !m.HasMajority(core&^damaged) {
+		for used := range m.cluster.servers[id].Memberships() {
+			more := used.Electors() & members &^ core &^ damaged
+			for more != 0 && !used.HasMajority(core&^damaged) {
 				core = core.With(more.Next(raft.None))
 				more &^= core
 			}

@@ -17,9 +17,6 @@ type join struct {
 	attempts int
 }
 
-// joinTimeouts is the number of election timeouts for which the operator waits for a response.
-const joinTimeouts = 5
-
 func (o *operator) startJoins() {
 	for _, m := range o.machines {
 		if m.AwaitsJoin {
@@ -47,7 +44,7 @@ func (o *operator) requestJoin(s *server.Server) {
 	case now.Sub(started) < o.claims.ElectionTimeout:
 		o.scheduleJoin(id, started)
 	default:
-		members, timeout := o.machines.Where(hasJoined), joinTimeouts*o.claims.ElectionTimeout
+		members, timeout := o.machines.Where(hasJoined), callTimeouts*o.claims.ElectionTimeout
 		s.Join(members.Nth(o.joins[id].attempts%members.Len()), timeout)
 		o.joins[id].attempts++
 		o.scheduleJoin(id, now.Add(timeout)) // a crash leaves the request without a response
@@ -55,7 +52,7 @@ func (o *operator) requestJoin(s *server.Server) {
 	}
 }
 
-func hasJoined(m *claims.Machine) bool { return m.IsMember && !m.AwaitsJoin }
+func hasJoined(m *claims.Machine) bool { return m.IsMember && !m.IsAbsent && !m.AwaitsJoin }
 
 func (o *operator) onJoinAnswer(a *server.Answer) {
 	if a.Outcome == record.OK {

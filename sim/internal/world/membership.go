@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -55,8 +56,8 @@ type change struct {
 const (
 	// changeRetryDelay is the time between two requests for the same change.
 	changeRetryDelay = 50 * vtime.Millisecond
-	// shutdownDelay is the time for which a removed server keeps running. The server may be unaware
-	// that it was removed.
+	// shutdownDelay is the default time for which a removed server keeps running. The server may be
+	// unaware that it was removed.
 	shutdownDelay = vtime.Second
 )
 
@@ -96,6 +97,25 @@ func (ch *change) isDone(current raft.Membership) bool {
 
 // inProgress reports whether a change is outstanding or a removed server is still running.
 func (m *membership) inProgress() bool { return len(m.changes)+m.departures > 0 }
+
+// describe implements [reconfigurer].
+func (m *membership) describe(v fault.View) fault.View {
+	v.Membership, v.Joiner, v.Left = m.cluster.configuration(), m.cluster.joiner(), v.Left|m.leavers
+	return v
+}
+
+// tolerates implements [reconfigurer].
+func (m *membership) tolerates(lost raft.ServerSet) bool {
+	c := m.cluster
+	for id := c.members.Next(raft.None); id != raft.None; id = c.members.Next(id) {
+		for used := range c.servers[id].Memberships() {
+			if used.Voters != 0 && !used.HasMajority(c.members&^lost) {
+				return false
+			}
+		}
+	}
+	return true
+}
 
 // request begins the changes that the i-th fault makes to its targets.
 func (m *membership) request(i int, targets raft.ServerSet) {
@@ -268,7 +288,8 @@ func (m *membership) complete(at int) {
 	}
 	if ch.leaves != raft.None {
 		m.departures++
-		m.events.schedule(&clientEvent{kind: ServerShutsDown, server: ch.leaves}, shutdownDelay)
+		delay := cmp.Or(m.faults.Fault(ch.fault).Linger, shutdownDelay)
+		m.events.schedule(&clientEvent{kind: ServerShutsDown, server: ch.leaves}, delay)
 	}
 }
 
@@ -312,7 +333,14 @@ func (w *World) UnmetRequests(voter string) iter.Seq2[int, string] {
 				return
 			}
 		}
-		for _, ch := range w.membership.unfinished() {
+		w.evidence.reconfigurer().unmet(voter)(yield)
+	}
+}
+
+// unmet implements [reconfigurer].
+func (m *membership) unmet(voter string) iter.Seq2[int, string] {
+	return func(yield func(int, string) bool) {
+		for _, ch := range m.unfinished() {
 			text := ch.failureText(voter)
 			if ch.unhealthy {
 				text += ", because the strict reconfiguration check rejected the change"

@@ -24,6 +24,7 @@ type operator struct {
 	startup  vtime.Time // when all servers should have started and joined
 
 	audit  *audit // nil if only a workload sends requests
+	admin  administrator
 	uptime uptimeWatch
 	joins  [raft.MaxServers + 1]join
 
@@ -41,14 +42,19 @@ func newOperator(w *World, c *claims.Server) *operator {
 	client.FitOwnStore(&w.config.Client, c.Deletes)
 	machines := w.cluster.submissions.Machines
 	o := &operator{
-		environment: &w.environment, world: w, uptime: uptimeWatch{world: w},
+		environment: &w.environment, world: w,
 		claims: c, startup: vtime.Time(c.Startup(w.config.Servers)),
 		machines: machines, workload: machines.Workload(),
 	}
-	if c.Puts {
-		o.audit = newAudit(w, c)
+	o.admin = administrator{
+		environment: &w.environment, world: w, claims: c, machines: machines, isUp: o.isUp,
+		roster: roster{voters: machines.Present()},
 	}
-	w.cluster.each(w.cluster.outsiders, (*server.Server).Reserve)
+	o.uptime = uptimeWatch{world: w, admin: &o.admin}
+	if c.Puts {
+		o.audit = newAudit(w, &o.admin)
+	}
+	w.cluster.each(w.cluster.identities&^w.cluster.members, (*server.Server).Reserve)
 	return o
 }
 
@@ -61,7 +67,19 @@ func (o *operator) start() {
 		o.audit.start()
 	}
 	o.startJoins()
+	if len(o.claims.Calls) > 0 {
+		o.world.succession.isWatched = true // the nemesis reacts to calls
+	}
 }
+
+// isUp reports whether the first servers have formed the cluster.
+func (o *operator) isUp() bool {
+	hasWritten := o.audit == nil || o.audit.stage != auditStartup
+	return hasWritten && o.recorder.Now() > o.startup.Add(signalGrace) &&
+		o.machines.Where(hasJoined) == o.machines.Present()
+}
+
+func (o *operator) reconfigurer() reconfigurer { return &o.admin }
 
 // schedule schedules an event for a machine at the given time, or now if that has passed.
 func (o *operator) schedule(kind UpcomingKind, id raft.ServerID, at vtime.Time) {
@@ -69,12 +87,13 @@ func (o *operator) schedule(kind UpcomingKind, id raft.ServerID, at vtime.Time) 
 	o.world.clientEvents.schedule(&clientEvent{kind: kind, server: id}, after)
 }
 
-// goal lets shutdowns finish, audits the data, ends the workload, and watches the servers stay up.
+// goal lets shutdowns and membership changes finish, audits the data, ends the workload, and
+// watches the servers stay up.
 func (o *operator) goal() record.Ending {
-	if !o.phase.healed && o.workload != raft.None {
+	if !o.phase.healed && (o.workload != raft.None || o.admin.isBusy()) {
 		return 0 // a workload runs for the whole first phase
 	}
-	if o.phase.healed && o.world.faults.hasUnfinished() {
+	if o.phase.healed && (o.world.faults.hasUnfinished() || o.admin.isBusy()) {
 		next, _ := o.queue.Peek()
 		o.restartLimit(next.At)
 		return 0
@@ -111,7 +130,7 @@ func (o *operator) signalOnce() {
 // beginShutdown sends SIGTERM to those targets of a planned stop that are not down.
 func (o *operator) beginShutdown(i int, targets raft.ServerSet) bool {
 	in := &o.world.faults
-	f, running := in.Fault(i), targets&^in.view().Down
+	f, running := in.Fault(i), targets&in.cluster.members&^in.view().Down
 	if running == 0 || !f.Planned && f.Do != faultverb.Upgrade {
 		return false
 	}
@@ -128,6 +147,8 @@ func (o *operator) awaits(e *clientEvent) bool {
 		return o.audit.awaits(&e.request)
 	case joinDue:
 		return o.isJoinDue(e.server)
+	case callArrives, callPolled:
+		return o.admin.callOf(&e.request).finish != nil
 	}
 	return true
 }
@@ -138,6 +159,12 @@ func (o *operator) onEvent(e *clientEvent) {
 		o.audit.onProbe(e)
 	case joinDue:
 		o.requestJoin(s)
+	case callArrives:
+		o.admin.deliver(o.admin.callOf(&e.request))
+	case callPolled:
+		o.admin.poll(o.admin.callOf(&e.request))
+	case administratorWakes:
+		o.admin.onWake()
 	case workloadStarts:
 		o.startWorkload(s)
 	case signalDue:
@@ -159,9 +186,12 @@ func (o *operator) startWorkload(s *server.Server) {
 }
 
 func (o *operator) onAnswer(a *server.Answer) {
-	if a.Joiner != raft.None {
+	switch {
+	case a.Joiner != raft.None:
 		o.onJoinAnswer(a)
-	} else {
+	case a.IsCall:
+		o.admin.end(o.admin.callOf(&a.Request), a.Outcome, a.Value)
+	default:
 		o.audit.onAnswer(a)
 	}
 }
@@ -171,7 +201,7 @@ func (o *operator) onStopped(id raft.ServerID) {
 		o.workload = raft.None
 		return
 	}
-	if !o.world.faults.isTerminating(id) {
+	if !o.world.faults.isTerminating(id) && !o.admin.isOptional(id) {
 		o.uptime.onExit(id)
 	}
 	if o.audit != nil {
@@ -181,6 +211,7 @@ func (o *operator) onStopped(id raft.ServerID) {
 
 func (o *operator) onHealed() {
 	o.restartLimit(o.phase.healedAt)
+	o.admin.onHealed()
 	if o.audit == nil { // nothing else shows that the servers have noticed the healing
 		o.uptime.earliest = o.phase.healedAt.Add(uptimeMin)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
@@ -118,7 +119,7 @@ func ineligibleReason(do record.Verb) string {
 		return "not down, or its disk is unusable"
 	case record.Resume:
 		return "not paused"
-	case record.ClockJump:
+	case record.ClockJump, faultverb.Action:
 		return "down"
 	case record.ForceCluster:
 		return "its disk is unusable, its removal was requested, or another server has formed a " +

@@ -55,12 +55,15 @@ const (
 	serverJoins     // a new server starts after Config.JoinDelay; omitted by Upcoming
 
 	// The events of an [evidence], which Upcoming omits.
-	probeArrives   // a black box receives a probe
-	probeTimesOut  // a whole server has not answered a probe
-	joinDue        // the operator asks a member to add a server
-	workloadStarts // the machine of a workload starts
-	signalDue      // the workload receives SIGTERM
-	watchEnds      // the servers may have stayed up for long enough
+	probeArrives       // a black box receives a probe
+	probeTimesOut      // a whole server has not answered a probe
+	joinDue            // the operator asks a member to add a server
+	workloadStarts     // the machine of a workload starts
+	signalDue          // the workload receives SIGTERM
+	callArrives        // a whole server receives a call
+	callPolled         // the operator looks whether a call can still get a response
+	administratorWakes // an action or a membership change may proceed
+	watchEnds          // the servers may have stayed up for long enough
 
 	// The spurious inputs, which Upcoming omits.
 	falseUnreachable

@@ -10,6 +10,7 @@ import (
 // server in a crash loop may serve every request of an audit between two exits.
 type uptimeWatch struct {
 	world *World
+	admin *administrator
 
 	// lifetimes holds, for each server, the longest life of a process that has ended by itself.
 	lifetimes [raft.MaxServers + 1]vtime.Duration
@@ -27,7 +28,7 @@ func (u *uptimeWatch) onExit(id raft.ServerID) {
 	u.lifetimes[id] = max(u.lifetimes[id], w.recorder.Now().Sub(w.processes.startedAt[id]))
 }
 
-// isOver reports whether every healed server with intact files has stayed up for long enough. If
+// isOver reports whether every healed server that must work has stayed up for long enough. If
 // only time is lacking, it lets the run continue for that time.
 func (u *uptimeWatch) isOver() bool {
 	w, end := u.world, u.earliest
@@ -46,7 +47,7 @@ func (u *uptimeWatch) isOver() bool {
 func (u *uptimeWatch) endFor(id raft.ServerID) vtime.Time {
 	w := u.world
 	switch s, started := &w.cluster.servers[id], w.processes.startedAt[id]; {
-	case s.HasDamagedFiles():
+	case u.admin.isOptional(id):
 		return 0
 	case s.State() == server.Down, started > u.deadline:
 		return vtime.Never

@@ -31,6 +31,7 @@
 //	diskDamage     disk_damage.go    silent disk corruption
 //	processes      processes.go      starting, crashing, and restarting servers
 //	membership     membership.go     membership changes, with strict_reconfig.go
+//	administrator  administrator.go  the same by calls.go, with procedure.go and roster.go
 //	transfers      transfers.go      leadership transfers that faults request
 //	preferences    preference.go     leadership transfers to servers of higher priority
 //	faultInjector  faults.go         fault injection, with nemesis.go, stalls.go, and shutdown.go
@@ -129,7 +130,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		groupEnv{w}, &w.queue)
 	w.clients.reset(env, &w.cluster, &w.links.network, &w.clientEvents)
-	w.damage.reset(env, &w.cluster)
+	w.damage.reset(env, &w.cluster, w.evidence.reconfigurer())
 	w.processes.reset(env, processDeps{
 		cluster: &w.cluster, hosts: &w.hosts, network: &w.links.network, groups: &w.groups,
 		events: &w.clientEvents, clients: &w.clients, damage: &w.damage, faults: timeline,
@@ -140,7 +141,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	sink = w.cluster.hideOutsiders(w.succession.reset(&w.config, &w.cluster, sink), sink)
 	w.faults.reset(env, sink, faultTargets{
 		cluster: &w.cluster, hosts: &w.hosts, links: &w.links, clients: &w.clients,
-		damage: &w.damage, processes: &w.processes, membership: &w.membership,
+		damage: &w.damage, processes: &w.processes, membership: w.evidence.reconfigurer(),
 		transfers: &w.transfers, succession: &w.succession, witnesses: w.preferences.witnesses,
 		evidence: w.evidence,
 	})

@@ -22,7 +22,9 @@ type wholeChecker struct {
 	claims  *claims.Server
 
 	damaged raft.ServerSet // the servers whose disks have failed, which need not recover
-	isSetUp bool           // a probe has succeeded; until then, the cluster may need every server
+	// The operator's notes say which servers may not be members, and which may not be voters.
+	uncertain, nonvoters raft.ServerSet
+	isSetUp              bool // a probe has succeeded; until then, the cluster may need every server
 
 	workload workloadView
 	replicas replicaView
@@ -109,11 +111,17 @@ func (c *wholeChecker) observe(r *record.Record) {
 	case r.Kind == record.Started, r.Kind == record.Restarted:
 		c.view.onStarted(r, s)
 		c.checker.end.onStarted()
+		if c.healed && r.Kind == record.Started {
+			c.core = c.core.With(r.Server)
+		}
+	case r.Kind == record.Retired:
+		c.view.onStopped(r, s)
+		c.core, c.damaged = c.core.Without(r.Server), c.damaged.Without(r.Server)
 	case r.Kind == record.Crashed:
 		c.view.onStopped(r, s)
 		c.onCrashed(r)
-	case r.Kind == record.Printed && r.Success && stored.Note(r.Text) == stored.Terminated:
-		c.machines[r.Server].isStopping = true
+	case r.Kind == record.Printed && r.Success:
+		c.onNote(r.Server, stored.Note(r.Text))
 	case r.Kind == record.Damaged:
 		c.damaged = c.damaged.With(r.Server)
 	case r.Kind == record.Healed:
@@ -132,11 +140,27 @@ func (c *wholeChecker) observe(r *record.Record) {
 	}
 }
 
+func (c *wholeChecker) onNote(id raft.ServerID, note stored.Note) {
+	switch note {
+	case stored.Terminated:
+		c.machines[id].isStopping = true
+	case stored.IsVoter:
+		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.Without(id)
+	case stored.IsLearner, stored.MayBeLearner:
+		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.With(id)
+	case stored.MayBeMember, stored.IsRemoved:
+		c.uncertain, c.nonvoters = c.uncertain.With(id), c.nonvoters.With(id)
+	}
+}
+
+// optional returns the servers that need not work.
+func (c *wholeChecker) optional() raft.ServerSet { return c.damaged | c.uncertain }
+
 func (c *wholeChecker) onCrashed(r *record.Record) {
 	m := &c.machines[r.Server]
 	m.isFenced = false
 	m.ended++
-	if c.healed && !m.isStopping {
+	if c.healed && !m.isStopping && !c.uncertain.Has(r.Server) {
 		m.exits, m.lastExit = m.exits+1, *r
 	}
 	m.isStopping = false

@@ -56,17 +56,17 @@ func (c *wholeChecker) annotate(check Check, set func(*Violation)) {
 // missingProgress describes what the cluster has failed to do by the end of the run, or returns "".
 func (c *wholeChecker) missingProgress(end *record.Record) string {
 	isStuck := end.Ending != record.Mended
-	if id := (c.unstable(end) &^ c.damaged).Next(raft.None); id != raft.None {
+	if id := (c.unstable(end) &^ c.optional()).Next(raft.None); id != raft.None {
 		m := &c.machines[id]
 		return fmt.Sprintf("%v does not stay up: it has exited %s (%s)", id,
 			text.Count(m.exits, "time"), m.lastExit.Text)
 	}
 	isFenced := func(_ raft.ServerID, m *machineView) bool { return m.isFenced }
 	behind := c.firstServer(func(id raft.ServerID, m *machineView) bool {
-		return m.isBehind && !c.damaged.Has(id)
+		return m.isBehind && !c.optional().Has(id)
 	})
 	silent := c.firstServer(func(id raft.ServerID, m *machineView) bool {
-		return m.ignored > 1 && !c.damaged.Has(id) // the end of the run may cut one probe short
+		return m.ignored > 1 && !c.optional().Has(id) // the end of the run may cut one probe short
 	})
 	switch {
 	case c.workload.isHung():
@@ -76,7 +76,7 @@ func (c *wholeChecker) missingProgress(end *record.Record) string {
 		return ""
 	case c.fence == "":
 		return "no server has acknowledged a write" + c.failures()
-	case c.replicas.difference != "" && !c.damaged.Has(c.replicas.read.Server):
+	case c.replicas.difference != "" && !c.optional().Has(c.replicas.read.Server):
 		return c.replicas.difference
 	case behind != raft.None && isStuck:
 		return fmt.Sprintf("%v still does not return the value of an acknowledged write", behind)
@@ -127,7 +127,7 @@ func (c *wholeChecker) failures() (list string) {
 // waiver returns the reason why the cluster need not have made progress, or "". A scenario whose
 // timing prevents elections does not excuse exits.
 func (c *wholeChecker) waiver(end *record.Record) string {
-	if c.unstable(end)&^c.damaged != 0 {
+	if c.unstable(end)&^c.optional() != 0 {
 		return c.damageWaiver(end)
 	}
 	return cmp.Or(c.checker.liveness.reason, c.damageWaiver(end))
@@ -142,11 +142,13 @@ func (c *wholeChecker) damageWaiver(end *record.Record) string {
 		}
 	}
 	// A server may exit for lack of a peer, but a peer that is running explains no exit.
-	if unstable := c.unstable(end); unstable&^c.damaged != 0 {
+	if unstable := c.unstable(end); unstable&^c.optional() != 0 {
 		failed &= unstable | c.started&^c.core
 	}
 	needsAll := c.claims.NoFailover || !c.isSetUp && c.claims.Puts
-	if failed == 0 || !needsAll && 2*(c.core&^failed).Len() > c.started.Len() {
+	working := c.core &^ failed &^ c.nonvoters
+	missing := c.started&^c.core | failed | c.started&c.uncertain
+	if failed == 0 || !needsAll && working.Len() > missing.Len() {
 		return ""
 	}
 	return fmt.Sprintf("the cluster may need a server whose disk is damaged (%v)", failed)

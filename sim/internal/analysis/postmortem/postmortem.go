@@ -37,7 +37,8 @@ type Log struct {
 	started  raft.ServerSet // the servers
 	workload raft.ServerID  // the machine of a workload program, or None
 
-	isReached map[string]bool // for each of the programs' own coverage points that has been seen
+	calls     map[string]*RequestCount // the operator's, by name
+	isReached map[string]bool          // for each of the programs' own coverage points that has been seen
 
 	firstFault record.Record // the first fault that found a target; zero if there is none
 	powerLoss  uint64        // the event of the last power loss
@@ -50,6 +51,7 @@ func NewLog(c *claims.Server, servers int) *Log {
 	return &Log{
 		claims: c, started: raft.Servers(servers), workload: c.Machines(servers).Workload(),
 		byID: map[check.RequestID]*request{}, isReached: map[string]bool{},
+		calls: map[string]*RequestCount{},
 	}
 }
 
@@ -90,6 +92,8 @@ type machine struct {
 	isStopping bool          // the process has received SIGTERM
 	isDamaged  bool          // its disk has failed, so it may refuse to start
 	hasEnded   bool          // a process has ended
+	isRetired  bool          // it has been removed and shut down
+	standing   stored.Note   // the operator's last note on its membership, or ""
 
 	// exits counts the last processes that have all ended by themselves.
 	exits               int
@@ -126,6 +130,9 @@ const shortLife = 30 * vtime.Second
 
 // Observe processes the next record.
 func (l *Log) Observe(r *record.Record) {
+	if l.observeOperator(r) {
+		return
+	}
 	switch m := &l.machines[r.Server]; r.Kind {
 	case record.Sent:
 		last := &m.lastSent[r.Peer]

@@ -57,6 +57,7 @@ func (l *Log) Entries(v *check.Violation, lossless Lossless) (out text.Entries) 
 		l.addLinks(&out)
 		l.addWorkloadOutput(&out, v)
 	}
+	l.addMembership(&out)
 	l.addEvents(&out, v, lossless)
 	if read != nil {
 		l.addOutputBefore(&out, &a)

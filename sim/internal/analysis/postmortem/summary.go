@@ -97,7 +97,7 @@ type RequestCount struct {
 	Sent, Succeeded int
 }
 
-// Requests counts the clients' requests of each kind that the description defines.
+// Requests counts the requests and calls of each kind that the description defines.
 func (l *Log) Requests() (counts []RequestCount) {
 	for _, action := range []record.Action{record.Write, record.Get, record.Clear} {
 		if !l.claims.Puts || action == record.Clear && !l.claims.Deletes {
@@ -114,6 +114,9 @@ func (l *Log) Requests() (counts []RequestCount) {
 			}
 		}
 		counts = append(counts, c)
+	}
+	for _, name := range l.claims.Calls {
+		counts = append(counts, *l.callCount(string(name)))
 	}
 	return counts
 }

@@ -52,6 +52,7 @@ func renumberFault(f *fault.Fault, gone raft.ServerID) bool {
 	if !renumber(&f.From, gone) || !renumber(&f.To, gone) || !renumber(&f.When.Server, gone) {
 		return false
 	}
+	f.Peer = renumbered(f.Peer, gone)
 	if f.Node.Kind == fault.Named {
 		f.Node.Servers = renumberedSet(f.Node.Servers, gone)
 		return f.Node.Servers != 0

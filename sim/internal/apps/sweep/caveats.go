@@ -71,7 +71,7 @@ func (p *scenarioReport) uninjected() (names []string) {
 	for _, verb := range record.Verbs() {
 		isEnabled := slices.Contains(p.subject.Enabled, verb.String())
 		// Damage at the rates of [storage] is not a fault with a verb.
-		isRandom := !p.subject.Scenario.Generates() && verb != faultverb.Upgrade &&
+		isRandom := !p.subject.Scenario.Generates() && faultverb.OfFiles.Has(uint8(verb)) &&
 			p.marks[coverage.OfKind(record.Damaged).String()].runs > 0
 		if isEnabled && !isRandom && p.marks[coverage.OfFault(verb).String()].runs == 0 {
 			names = append(names, verb.String())

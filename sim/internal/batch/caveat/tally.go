@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -98,10 +99,11 @@ func (t *Tally) Unreached() []string {
 	})
 }
 
-// IsIdle reports whether requests were counted, and none of any kind has succeeded.
+// IsIdle reports whether requests of clients were counted, and none of any kind has succeeded.
 func (t *Tally) IsIdle() bool {
-	succeeds := func(c lab.RequestCount) bool { return c.Succeeded > 0 }
-	return len(t.Requests) > 0 && !slices.ContainsFunc(t.Requests, succeeds)
+	isOfClients := func(c lab.RequestCount) bool { return !claims.IsCall(c.Kind) }
+	succeeds := func(c lab.RequestCount) bool { return isOfClients(c) && c.Succeeded > 0 }
+	return slices.ContainsFunc(t.Requests, isOfClients) && !slices.ContainsFunc(t.Requests, succeeds)
 }
 
 // manyRequests is the number of requests of one kind of which at least one must succeed.
@@ -112,8 +114,12 @@ const manyRequests = 20
 func (t *Tally) Inconclusive() string {
 	for _, c := range t.Requests {
 		if c.Sent >= manyRequests && c.Succeeded == 0 {
+			sent := text.Count(c.Sent, c.Kind)
+			if claims.IsCall(c.Kind) {
+				sent = text.Count(c.Sent, "call")
+			}
 			return fmt.Sprintf("none of %s succeeded; check %s in the description against the "+
-				"responses in the timeline of a run", text.Count(c.Sent, c.Kind), c.Kind)
+				"responses in the timeline of a run", sent, c.Kind)
 		}
 	}
 	return ""

@@ -74,7 +74,7 @@ func (d *description) checkChoices(r *toml.Reader, root *toml.Node) {
 	if len(r.Errors) > 0 {
 		return // a template may be missing
 	}
-	templates := slices.Concat(d.Args, d.FirstArgs, d.JoinArgs, d.UpgradeArgs, d.WorkloadArgs)
+	templates := d.words()
 	for _, s := range slices.Concat(d.env, d.files, d.headers) {
 		templates = append(templates, s.Value)
 	}

@@ -36,6 +36,8 @@ type description struct {
 	headers                          []guest.Setting
 	notFound                         *regexp.Regexp
 	failed, written, value           *regexp.Regexp // may be nil
+	calls                            []request      // in the order of Calls
+	rejected                         *regexp.Regexp // may be nil
 }
 
 var flag = toml.Optional(toml.Boolean)
@@ -114,6 +116,8 @@ var keys = []toml.Field[description]{
 	toml.Key("choices", "", "", choicesKind,
 		func(d *description) *[]claims.Choice { return &d.Choices }).WithAliases("settings"),
 	toml.Section("limits", "", limitKeys, nil),
+	actionsField(),
+	toml.Section("membership", "", membershipKeys, nil),
 }
 
 var limitKeys = []toml.Field[description]{
@@ -153,6 +157,7 @@ func parseDescription(name string, data []byte) (d description, err error) {
 		toml.ReadTable(&r, keys, root, &d)
 		d.checkClient(&r, root)
 		d.checkChoices(&r, root)
+		d.checkMembership(&r, root.Child("membership"))
 		if n := root.Child("limits").Child("servers"); n != nil && d.Servers != 0 {
 			r.Errorf(n.At, "limits.servers has no effect with the key servers; remove one of them")
 		}
@@ -210,9 +215,9 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 // modules stand for the keys of the build.
 func (d description) digest() string {
 	patterns := fmt.Sprintf("%q", []*regexp.Regexp{
-		d.notFound, d.failed, d.written, d.value, d.workloadReady, d.forbiddenOutput,
+		d.notFound, d.failed, d.written, d.value, d.workloadReady, d.forbiddenOutput, d.rejected,
 	})
-	d.value, d.forbiddenOutput = nil, nil
+	d.value, d.forbiddenOutput, d.rejected = nil, nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil
 	return fmt.Sprintf("%#v %s", d, patterns)

@@ -1,6 +1,7 @@
 package goserver
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -31,11 +32,12 @@ type cluster struct {
 type machine struct {
 	*kernel.Machine
 	*subject
-	cluster *cluster
-	host    server.MachineHost
-	start   guest.Start // of the current process
-	names   bindings
-	row     *claims.Machine
+	cluster  *cluster
+	host     server.MachineHost
+	start    guest.Start // of the current process
+	names    bindings
+	row      *claims.Machine
+	installs int // the value of row.Installs to which the files belong
 
 	clockError int64 // keeps servers that seed a generator with the time from acting in lockstep
 	exits      int   // the number of times that a process has ended by itself
@@ -77,7 +79,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 		}
 	}
 	at := (*shared).(*cluster)
-	if at.machines[start.ID] == nil {
+	if m := at.machines[start.ID]; m == nil || m.installs != m.row.Installs {
 		at.machines[start.ID] = s.install(at, start, host)
 	}
 	m := at.machines[start.ID]
@@ -97,10 +99,10 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 	id, count := int(start.ID), len(at.table)
 	m := &machine{
 		subject: s, cluster: at, host: host, row: at.table.Row(start.ID),
-		names:      bindings{i: id, servers: count - at.table.Outsiders().Len()},
+		names:      bindings{i: id, servers: at.table.Present()},
 		clockError: int64(start.Random(jitterMax)),
 	}
-	m.names.choices = s.chosen(host.Choices())
+	m.names.choices, m.installs = s.chosen(host.Choices()), m.row.Installs
 	m.Machine = kernel.NewMachine(id, count, at.network, m)
 	m.Machine.Files.StrictDirectories = s.strictDirectories
 	m.Epoch = s.date
@@ -111,12 +113,15 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 }
 
 // withPeer returns the bindings for the given attempt to reach the cluster. Like an operator, it
-// tries the other servers in turn.
+// tries the other members in turn. The lists of a founder stay the same, because it may have yet to
+// save them.
 func (m *machine) withPeer(attempt int) bindings {
-	b := m.names
-	if b.j = 1 + attempt%max(b.servers-1, 1); b.j >= b.i && b.servers > 1 {
-		b.j++
+	b, present := m.names, m.cluster.table.Present()
+	if m.installs > 0 {
+		b.servers = present.With(m.row.ID)
 	}
+	others := cmp.Or(present.Without(m.row.ID), present)
+	b.j = int(others.Nth(attempt % others.Len()))
 	return b
 }
 
@@ -158,9 +163,14 @@ func (m *machine) environment() (env []string) {
 	return env
 }
 
-func (m *machine) Send(to int, name, data string) { m.host.Send(raft.ServerID(to), name, data) }
-func (m *machine) Random(n int) int               { return m.start.Random(n) }
-func (m *machine) BeginSync()                     { m.host.BeginSync() }
+func (m *machine) Send(to int, name, data string) {
+	if row := m.cluster.table.Row(raft.ServerID(to)); row.Program != 0 {
+		m.host.Send(row.ID, name, data)
+	}
+}
+
+func (m *machine) Random(n int) int { return m.start.Random(n) }
+func (m *machine) BeginSync()       { m.host.BeginSync() }
 
 func (m *machine) Print(line string) {
 	if m.isWorkload() {

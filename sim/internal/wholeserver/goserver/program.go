@@ -38,7 +38,7 @@ func (s *subject) build(dir string) (sum string, err error) {
 		GRPC: s.uses(methodGRPC), LDFlags: s.ldflags, Antithesis: s.antithesis,
 	}
 	if s.client != "" {
-		b.Client = absolute(dir, s.client)
+		b.Client, b.Calls = absolute(dir, s.client), s.functions()
 		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client); err != nil {
 			return "", err
 		}
@@ -69,11 +69,16 @@ func (s *subject) build(dir string) (sum string, err error) {
 	return fmt.Sprintf("%x", sha256.Sum256(inputs)), nil
 }
 
+// words returns the arguments of all command lines, in a new slice.
+func (d *description) words() []string {
+	return slices.Concat(
+		d.Args, d.FirstArgs, d.JoinArgs, d.UpgradeArgs, d.WorkloadArgs, d.Membership.Args)
+}
+
 // suspectWords returns the arguments that contain a character such as a no-break space.
 func (d *description) suspectWords() []string {
 	isInvisible := func(c rune) bool { return c > unicode.MaxASCII && !unicode.IsPrint(c) }
-	all := slices.Concat(d.Args, d.FirstArgs, d.JoinArgs, d.UpgradeArgs, d.WorkloadArgs)
-	return slices.DeleteFunc(all, func(word string) bool {
+	return slices.DeleteFunc(d.words(), func(word string) bool {
 		return !strings.ContainsFunc(word, isInvisible)
 	})
 }

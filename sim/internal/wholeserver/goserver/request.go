@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
@@ -18,6 +19,8 @@ const (
 	methodGRPC = "GRPC"
 	methodRESP = "RESP"
 	methodLine = "LINE"
+	// methodFunction is not written in a file. Its target is a function of the Go client.
+	methodFunction = "function"
 )
 
 var requestSyntax = regexp.MustCompile(`(?s)^\s*([A-Z]+|gRPC)\s+(?:http://)?(\S+)\s*(.*)$`)
@@ -70,6 +73,8 @@ func (r *request) checkTarget() error {
 func (d *description) fields(r *request, b bindings) []string {
 	target, body := b.expand(r.target), b.expand(r.body)
 	switch r.method {
+	case methodFunction:
+		return []string{r.method, target, strconv.Itoa(b.i), strconv.Itoa(b.j)}
 	case methodGRPC:
 		return []string{"grpc", b.key + " " + b.value, target, d.header(b, "") + body}
 	case methodRESP, methodLine:
@@ -98,8 +103,6 @@ func (d *description) header(b bindings, body string) (lines string) {
 
 // uses reports whether any request has the given method.
 func (d *description) uses(method string) bool {
-	methods := []string{
-		d.put.method, d.get.method, d.localGet.method, d.delete.method, d.join.method,
-	}
-	return slices.Contains(methods, method)
+	all := append([]request{d.put, d.get, d.localGet, d.delete, d.join}, d.calls...)
+	return slices.ContainsFunc(all, func(r request) bool { return r.method == method })
 }

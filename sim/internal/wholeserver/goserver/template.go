@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	raft "raftkv/raft/api"
 )
 
 // A placeholder is one of these. Other text in braces, such as JSON, stays as it is.
@@ -30,10 +32,11 @@ var (
 
 // bindings holds the values of the placeholders.
 type bindings struct {
-	i, j, servers int
-	key, value    string
-	requestID     int
-	choices       *strings.Replacer // may be nil
+	i, j       int
+	servers    raft.ServerSet
+	key, value string
+	requestID  int
+	choices    *strings.Replacer // may be nil
 }
 
 // expand replaces the placeholders in a template.
@@ -46,12 +49,11 @@ func (b bindings) expand(template string) string {
 		return simplePlaceholder.ReplaceAllStringFunc(template, b.valueOf)
 	}
 	var items []string
-	for each := b; len(items) < b.servers; {
-		each.j = len(items) + 1
-		items = append(items, each.expand(item))
-	}
-	if kind == "others" && b.i <= b.servers { // a workload is not among them
-		items = slices.Delete(items, b.i-1, b.i)
+	for id := b.servers.Next(raft.None); id != raft.None; id = b.servers.Next(id) {
+		each := b
+		if each.j = int(id); kind == "all" || each.j != b.i {
+			items = append(items, each.expand(item))
+		}
 	}
 	return b.expand(before) + strings.Join(items, ",") + b.expand(after)
 }

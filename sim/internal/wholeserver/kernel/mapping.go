@@ -15,7 +15,7 @@ type mapping struct {
 	at, size uint64
 	offset   int64
 	writable bool // stores reach the file
-	// loaded is what a private, writable mapping held before its stores. Otherwise it is nil.
+	// loaded holds the contents of a private, writable mapping before its stores, or nil.
 	loaded []byte
 }
 

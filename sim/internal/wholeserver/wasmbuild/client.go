@@ -58,7 +58,7 @@ func (b *builder) addClient(main *goPackage) error {
 	}
 	var imports, assignments string
 	if b.Client != "" {
-		c, err := readClient(b.Client)
+		c, err := readClient(b.Client, b.Calls...)
 		if err != nil {
 			return err
 		}
@@ -66,6 +66,10 @@ func (b *builder) addClient(main *goPackage) error {
 		imports = fmt.Sprintf("import own %q\n", path+"/user")
 		for _, name := range c.funcs {
 			assignments += fmt.Sprintf("user.%s = own.%[1]s; ", name)
+		}
+		for _, name := range b.Calls {
+			files["calls.go"] = overlayFile("calls")
+			assignments += fmt.Sprintf("functions[%q] = own.%[1]s; ", name)
 		}
 	}
 	files["init.go"] = fmt.Appendf(nil, "package %s\n%sfunc init() { %sstart() }\n",
@@ -136,7 +140,11 @@ func scan(name string, text []byte) (words []word, err error) {
 	}
 }
 
-func readClient(file string) (*client, error) {
+// callSignature is the signature of the functions in [Server].Calls.
+const callSignature = "(ctx context.Context, server, peer int) error"
+
+// readClient reads a client, which must also declare the functions of the given calls.
+func readClient(file string, calls ...string) (*client, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
@@ -149,7 +157,11 @@ func readClient(file string) (*client, error) {
 		return nil, fmt.Errorf("%s is not a Go file: it has no package clause", file)
 	}
 	c := &client{file: file, text: text, name: words[1]}
-	for _, f := range clientFuncs {
+	funcs := slices.Clone(clientFuncs)
+	for _, name := range calls {
+		funcs = append(funcs, clientFunc{name, callSignature, true})
+	}
+	for _, f := range funcs {
 		want, _ := scan("", []byte(f.signature))
 		got, ok := signatureOf(words, f.name)
 		switch {
@@ -158,7 +170,7 @@ func readClient(file string) (*client, error) {
 		case ok && !slices.Equal(typesOf(got), typesOf(want)):
 			return nil, fmt.Errorf("%s: %s has the wrong signature: want func %[2]s%s",
 				file, f.name, f.signature)
-		case ok:
+		case ok && f.signature != callSignature:
 			c.funcs = append(c.funcs, f.name)
 		}
 	}

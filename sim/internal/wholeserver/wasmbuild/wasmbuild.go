@@ -41,13 +41,14 @@ import (
 
 // A Server describes a Go program to run as a server.
 type Server struct {
-	Dir     string // absolute path of the directory in which the go command runs
-	Package string // the main package: an import path, or a directory such as "./cmd/kv"
-	Client  string // absolute path of the user's client file, or ""; see [ClientFuncs]
-	GRPC    bool   // include the client for gRPC, which imports google.golang.org/protobuf
-	Preempt bool   // add preemption points to the packages of Package's module
-	Tags    string // comma-separated build tags
-	LDFlags string // further flags for the linker, as for go build -ldflags
+	Dir     string   // absolute path of the directory in which the go command runs
+	Package string   // the main package: an import path, or a directory such as "./cmd/kv"
+	Client  string   // absolute path of the user's client file, or ""; see [ClientFuncs]
+	Calls   []string // further functions of the client, for actions and membership changes
+	GRPC    bool     // include the client for gRPC, which imports google.golang.org/protobuf
+	Preempt bool     // add preemption points to the packages of Package's module
+	Tags    string   // comma-separated build tags
+	LDFlags string   // further flags for the linker, as for go build -ldflags
 
 	Antithesis bool // the simulator checks the assertions of the Antithesis SDK
 

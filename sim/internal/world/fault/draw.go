@@ -28,8 +28,13 @@ func (d *sampler) faults(list []Fault, kind Kind) []Fault {
 		return d.partition(list)
 	case Kind(record.TransferLeader):
 		return d.transfer(list)
+	case faultverb.Action:
+		return d.act(list)
 	}
 	f := Fault{Do: record.Verb(kind), At: d.now}
+	if f.Do.ChangesMembership() && d.Maintenance.IsSerial {
+		return d.changeSerially(list)
+	}
 	if f.Do.ChangesMembership() {
 		return d.changeMembership(list, f.Do)
 	}

@@ -47,6 +47,11 @@ type Fault struct {
 	Count  int  // for AddNode: the number of servers that join; 0 is treated as 1
 	// Together makes an AddNode or ReplaceNode change all its servers in the same configurations.
 	Together bool
+	// Linger is the time for which a removed server keeps running. Zero selects the default.
+	Linger vtime.Duration
+
+	Call string        // for an action: its name
+	Peer raft.ServerID // for an action: the other server that it concerns, or None for the next one
 
 	// SpareMajority skips the fault if it would leave less than a majority of the servers running.
 	SpareMajority bool
@@ -120,7 +125,7 @@ func NamedBy(f *Fault) raft.ServerSet {
 	if f.From != raft.None {
 		named |= raft.SetOf(f.From, f.To)
 	}
-	return named
+	return named.With(f.Peer).Without(raft.None)
 }
 
 // Draws reports whether the start time or the duration of f is randomized.
@@ -178,6 +183,8 @@ func (f *Fault) amountText(key string) string {
 		return stored.FaultBy + f.Jump.String()
 	case "at_line":
 		return stored.FaultAt + f.Line
+	case "call":
+		return stored.FaultCall + f.Call
 	}
 	return ""
 }

@@ -139,6 +139,7 @@ type Nemesis struct {
 	left    int            // the number of faults that may still be generated
 	next    vtime.Time     // the time of the next draw
 	churn   churn
+	aim     aim
 }
 
 // Reset initializes n for a run with the given plan and seed. If plan is nil, n generates no
@@ -241,9 +242,12 @@ func (n *Nemesis) Draw(list []Fault, s *Situation) []Fault {
 	}
 	n.churn.lastDraw = d.now
 	before := len(list)
-	if n.churn.victim != raft.None {
+	switch {
+	case n.aim.receiver != raft.None:
+		list = d.aimAtCall(list)
+	case n.churn.victim != raft.None:
 		list = d.crashVictim(list)
-	} else {
+	default:
 		list = d.faults(list, kind)
 	}
 	list = list[:min(len(list), before+n.left)]

@@ -2,6 +2,7 @@ package fault
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
@@ -65,6 +66,8 @@ type View struct {
 	Membership raft.Membership // the leader's configuration, or all members if there is no leader
 	Witnesses  raft.ServerSet  // servers that should not become leader
 	Joiner     raft.ServerID   // the ID of the next new server, or None if no ID is left
+
+	Maintenance Maintenance
 }
 
 // up returns the running servers.
@@ -94,7 +97,7 @@ func (f *Fault) find(view *View, stream random.Stream) raft.ServerSet {
 	eligible := f.candidates(view)
 	switch f.Node.Kind {
 	case Named:
-		if f.Do.Lasts() && !f.Do.ChangesMembership() {
+		if f.Do.Lasts() && !f.Do.ChangesMembership() && f.Do != faultverb.Action {
 			return f.Node.Servers // if a server is already down, this fault keeps it down too
 		}
 		if f.Do == record.ReplaceNode {
@@ -122,7 +125,7 @@ func (f *Fault) candidates(view *View) raft.ServerSet {
 		return view.Members &^ view.Down
 	}
 	switch f.Do {
-	case record.ClockJump: // no timer runs on a server that is down
+	case record.ClockJump, faultverb.Action: // nothing runs on a server that is down
 		return view.Members &^ view.Down
 	case record.Restart:
 		return view.Down &^ view.Ruined

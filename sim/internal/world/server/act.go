@@ -46,6 +46,7 @@ type Answer struct {
 	Unsent   bool          // the rejected request has not reached the server; see [Response]
 	TimedOut bool          // the server has not responded in time
 	Joiner   raft.ServerID // the server that [Server.Join] has tried to add, or None
+	IsCall   bool          // it answers [Server.Call], and Value describes the response
 
 	SessionBase raft.Index // for a request that opened a session: its ID minus Position.Index
 }

@@ -28,6 +28,8 @@ type Process interface {
 	ReadLocally(number uint64, o *record.Operation, timeout vtime.Duration)
 	// Join is like Request, but asks a member to add the server, and calls [MachineHost.Joined].
 	Join(member raft.ServerID, timeout vtime.Duration)
+	// Call is like Request for a call of the operator, and calls [MachineHost.Called].
+	Call(c Call)
 	// Terminate asks the black box to shut down.
 	Terminate()
 	// Refused reports that a message has reached a machine whose process is not running.
@@ -49,6 +51,14 @@ type Process interface {
 	Corrupt(do record.Verb)
 	// Files describes the files.
 	Files() []disk.FileInfo
+}
+
+// A Call is an action, or a step of a membership change.
+type Call struct {
+	Number       uint32
+	Name         claims.Call
+	Server, Peer raft.ServerID // the values of {i} and {j}
+	Timeout      vtime.Duration
 }
 
 // A Response is the result of a request to a [Process].
@@ -78,6 +88,8 @@ type MachineHost interface {
 	Respond(r Response)
 	// Joined reports the outcome of [Process.Join].
 	Joined(outcome record.Outcome)
+	// Called reports the outcome of [Process.Call].
+	Called(number uint32, outcome record.Outcome, response string)
 	// Note records a line about the server that is not the output of its process.
 	Note(text string)
 	// NoteCoverage records that the program reaches or misses a coverage point that it defines.
@@ -171,6 +183,16 @@ func (b *wholeDriver) Joined(outcome record.Outcome) {
 	})
 }
 
+// Called implements [MachineHost].
+func (b *wholeDriver) Called(number uint32, outcome record.Outcome, response string) {
+	b.later(func() EffectKind {
+		b.effect.Answer = Answer{
+			IsCall: true, Request: Request{Operation: number}, Outcome: outcome, Value: response,
+		}
+		return Answered
+	})
+}
+
 // Note implements [MachineHost].
 func (b *wholeDriver) Note(text string) {
 	b.enqueue(action{kind: recordAction, record: record.Record{
@@ -247,6 +269,14 @@ func (s *Server) Join(member raft.ServerID, timeout vtime.Duration) {
 	b := s.driver.(*wholeDriver)
 	b.busy = true
 	b.call(func() { b.latest.Join(member, timeout) })
+	b.busy = false
+}
+
+// Call passes a call to a whole server, which must be free.
+func (s *Server) Call(c Call) {
+	b := s.driver.(*wholeDriver)
+	b.busy = true
+	b.call(func() { b.latest.Call(c) })
 	b.busy = false
 }
 

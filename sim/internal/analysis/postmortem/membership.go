@@ -1,0 +1,81 @@
+package postmortem
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/record"
+)
+
+// This file follows the operator's calls, and the servers that come and go.
+
+// observeOperator processes r if it concerns a call or the membership, and reports whether it does.
+func (l *Log) observeOperator(r *record.Record) bool {
+	m := &l.machines[r.Server]
+	switch {
+	case r.Kind == record.Started && r.Server != l.workload && !l.started.Has(r.Server):
+		l.started, m.standing = l.started.With(r.Server), stored.IsVoter
+		if l.healed.Kind != 0 {
+			l.healed.Servers = l.healed.Servers.With(r.Server)
+		}
+		l.addEvent(r, "starts as a new server")
+	case r.Kind == record.Crashed && m.mayHaveLeft(): // it may stop once it learns of its removal
+		m.exits, m.hasEnded = 0, true
+		l.addEvent(r, "stops").isNote = true
+	case r.Kind == record.Retired:
+		m.isRetired, l.healed.Servers = true, l.healed.Servers.Without(r.Server)
+		l.addEvent(r, "is shut down permanently")
+	default:
+		return r.Kind == record.Printed && r.Success && l.observeOperatorNote(r, m)
+	}
+	return true
+}
+
+func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
+	switch kind, _ := stored.NoteOf(r.Text); kind {
+	case stored.Called:
+		l.callCount(r.Key).Sent++
+	case stored.Completes:
+		l.callCount(r.Key).Succeeded++
+		l.addEvent(r, r.Text)
+	case stored.Declines:
+		l.addEvent(r, r.Text).isNote = true
+	case stored.IsErased:
+		l.addEvent(r, r.Text)
+	case stored.IsVoter, stored.IsLearner, stored.MayBeLearner, stored.MayBeMember,
+		stored.IsRemoved:
+		m.standing = kind
+	default:
+		return false
+	}
+	return true
+}
+
+func (l *Log) callCount(name string) *RequestCount {
+	if l.calls[name] == nil {
+		l.calls[name] = &RequestCount{Kind: name}
+	}
+	return l.calls[name]
+}
+
+func (m *machine) mayHaveLeft() bool {
+	return m.standing == stored.MayBeMember || m.standing == stored.IsRemoved
+}
+
+// addMembership describes the servers at the end of the run, if any has changed.
+func (l *Log) addMembership(out *text.Entries) {
+	var parts []string
+	hasChanged := false
+	for id := l.started.Next(raft.None); id != raft.None; id = l.started.Next(id) {
+		m := &l.machines[id]
+		hasChanged = hasChanged || m.standing != ""
+		parts = append(parts, fmt.Sprint(id, " ", cmp.Or(m.standing, stored.IsVoter)))
+	}
+	if hasChanged {
+		out.Add("membership", "at the end, "+strings.Join(parts, "; "))
+	}
+}

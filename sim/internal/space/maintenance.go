@@ -1,0 +1,60 @@
+package space
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/vtime"
+)
+
+// This file samples the actions and membership changes of whole servers. For a description without
+// them it makes no random choice.
+
+// changeSets lists the combinations of membership changes. Each can continue for a whole run.
+var changeSets = [][]string{
+	{"add_node", "remove_node", "replace_node", "promote", "demote"},
+	{"replace_node"},
+	{"add_node", "remove_node", "promote"},
+	{"add_node", "promote", "demote"},
+}
+
+// chooseMaintenance samples the kinds of calls that the operator makes.
+func (s *sampler) chooseMaintenance() {
+	if len(s.Whole.Calls) == 0 || s.scale == longLag || s.pausesLeaders || s.oneIn(8) {
+		return
+	}
+	hasActions := s.Allows("action")
+	if s.Whole.ChangesMembership() && (!hasActions || !s.oneIn(4)) {
+		if s.changes = s.allowed(oneOf(s, changeSets...)...); len(s.changes) == 0 {
+			s.changes = s.allowed(changeSets[0]...)
+		}
+	}
+	s.acts = hasActions && (len(s.changes) == 0 || !s.oneIn(3))
+}
+
+func (s *sampler) maintains() bool { return s.acts || len(s.changes) > 0 }
+
+// maintenanceWeights returns weights of the nemesis for actions, and for all changes together.
+func (s *sampler) maintenanceWeights(each int) (weights []string) {
+	if s.acts {
+		weights = append(weights, line("action", strconv.Itoa(each)))
+	}
+	for _, kind := range s.changes {
+		weights = append(weights, line(kind, strconv.Itoa(max(1, each/len(s.changes)))))
+	}
+	return weights
+}
+
+// maintenanceNemesis samples a nemesis that injects few faults except those that aim at its calls.
+// Some servers accept no change unless all members have been connected for a while.
+func (s *sampler) maintenanceNemesis(start vtime.Duration) {
+	faults := oneOf(s, []string{"crash", "power_loss", "isolate", "pause"},
+		[]string{"crash", "power_loss"}, []string{"isolate", "stall_disk"})
+	weights := slices.Concat(s.weights(faults), s.maintenanceWeights(oneOf(s, 10, 30)))
+	s.set("nemesis.every", span(s.time(20), s.time(100, 200)))
+	s.set("nemesis.lasts", span(s.time(50), s.time(300, 500)))
+	s.set("nemesis.kinds", "{"+strings.Join(weights, ", ")+"}")
+	s.set("nemesis.max_down", quote("any"))
+	s.set("nemesis.start", duration(start))
+}

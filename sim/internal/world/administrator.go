@@ -1,0 +1,205 @@
+package world
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+)
+
+// An administrator is the part of an [operator] that runs actions and changes the membership. It
+// implements [reconfigurer]. Its procedures are in procedure.go.
+//
+// No failure may be the operator's own fault. It therefore maintains the invariant
+// roster.tolerates(lost()), and skips a change that would break it.
+type administrator struct {
+	*environment
+	world    *World
+	claims   *claims.Server
+	machines claims.Machines
+	isUp     func() bool // reports whether the first servers have formed the cluster
+
+	roster    roster
+	noted     [raft.MaxServers + 1]stored.Note // the last recorded standing of each server
+	calls     []*call
+	queue     []*procedure // the first one is in progress
+	abandoned []*procedure
+	finished  []int // the faults to end at the next administratorWakes event
+
+	lingering raft.ServerSet // removed servers that have yet to be shut down
+	stopAt    [raft.MaxServers + 1]vtime.Time
+}
+
+// request implements [reconfigurer].
+func (a *administrator) request(i int, targets raft.ServerSet) {
+	for id := targets.Next(raft.None); id != raft.None; id = targets.Next(id) {
+		if a.world.faults.Fault(i).Do == faultverb.Action {
+			a.act(i, id)
+		} else {
+			a.queue = append(a.queue, a.plan(i, id))
+			a.wake(0)
+		}
+	}
+}
+
+// wake makes the administrator look at its work after a delay. It changes the servers only then,
+// because a response arrives in the middle of a server's output.
+func (a *administrator) wake(after vtime.Duration) {
+	a.world.clientEvents.schedule(&clientEvent{kind: administratorWakes}, after)
+}
+
+func (a *administrator) onWake() {
+	for id := a.lingering.Next(raft.None); id != raft.None; id = a.lingering.Next(id) {
+		if a.hasLingered(id) {
+			a.retire(id)
+		}
+	}
+	a.advance()
+	for _, i := range a.finished {
+		a.world.faults.End(i)
+	}
+	a.finished = nil
+	a.world.applyFaults()
+}
+
+// onHealed shuts the removed servers down, because no cluster must tolerate them forever.
+func (a *administrator) onHealed() {
+	if a.isBusy() {
+		a.stopAt = [raft.MaxServers + 1]vtime.Time{}
+		a.wake(0)
+	}
+}
+
+// isBusy reports whether a change is outstanding or a removed server is still running.
+func (a *administrator) isBusy() bool { return len(a.queue) > 0 || a.lingering != 0 }
+
+func (a *administrator) hasLingered(id raft.ServerID) bool {
+	return a.recorder.Now() >= a.stopAt[id]
+}
+
+// retire shuts down a removed server permanently.
+func (a *administrator) retire(id raft.ServerID) {
+	w := a.world
+	a.lingering, a.phase.core = a.lingering.Without(id), a.phase.core.Without(id)
+	w.processes.crash(id)
+	w.faults.onExit(id)
+	w.processes.retire(id)
+	w.faults.Retire(id)
+}
+
+// setRoster replaces the roster, and records what has changed for the checker.
+func (a *administrator) setRoster(r roster) {
+	a.roster = r
+	running := a.world.cluster.members
+	for id := running.Next(raft.None); id != raft.None; id = running.Next(id) {
+		if note := r.standing(id); note != cmp.Or(a.noted[id], stored.IsVoter) {
+			a.noted[id] = note
+			a.note(id, note)
+		}
+	}
+	for i := range a.machines {
+		if m := &a.machines[i]; m.IsMember {
+			m.IsAbsent = !(r.voters | r.learners).Has(m.ID)
+		}
+	}
+	if a.claims.MayRejoin() {
+		a.world.processes.dismissed = running &^ r.certainMembers() &^ r.unready
+	}
+}
+
+func (a *administrator) note(id raft.ServerID, note stored.Note) {
+	a.recorder.Emit(record.Record{
+		Kind: record.Printed, Success: true, Server: id, Text: string(note),
+	})
+}
+
+// isOptional reports whether a server need not work, because its files are damaged or it may not be
+// a member. Whatever it does return is checked.
+func (a *administrator) isOptional(id raft.ServerID) bool {
+	return a.world.cluster.servers[id].HasDamagedFiles() || !a.roster.certainMembers().Has(id)
+}
+
+// lost returns the servers that may never work again.
+func (a *administrator) lost() raft.ServerSet {
+	c := &a.world.cluster
+	if a.phase.healed {
+		return c.damaged() | c.members&^a.phase.core
+	}
+	return c.damaged()
+}
+
+// objection returns the reason why a call for a server would be a mistake, or "".
+func (a *administrator) objection(c claims.Call, id raft.ServerID) string {
+	r := a.roster.inDoubt(c, id)
+	switch {
+	case r == a.roster: // nothing changes, so a repeated call can only help
+	case !r.tolerates(a.lost()):
+		return "the other servers might not form a majority"
+	case a.claims.Workload != "" && r.certainVoters()&raft.Servers(a.config.Servers) == 0:
+		return "the workload knows no other voter"
+	}
+	return ""
+}
+
+// acceptable returns those of the servers for which a call would not be a mistake.
+func (a *administrator) acceptable(c claims.Call, servers raft.ServerSet) raft.ServerSet {
+	return servers & a.machines.Where(func(m *claims.Machine) bool {
+		return a.objection(c, m.ID) == ""
+	})
+}
+
+// describe implements [reconfigurer].
+func (a *administrator) describe(v fault.View) fault.View {
+	v.Membership = raft.Membership{Voters: a.roster.voters, Learners: a.roster.learners}
+	v.Joiner = a.joiner()
+	v.Maintenance = fault.Maintenance{
+		Actions: a.claims.Actions(), HasLearners: a.claims.Has(claims.AddLearner),
+		IsSerial: true, IsChanging: len(a.queue) > 0,
+		Removable: a.acceptable(claims.Remove, v.Membership.Members()),
+		Demotable: a.acceptable(claims.Demote, v.Membership.Voters),
+	}
+	return v
+}
+
+// joiner returns the ID of the next new server, or None if no machine is left.
+func (a *administrator) joiner() raft.ServerID {
+	if id := a.world.cluster.joiner(); int(id) <= len(a.machines) {
+		return id
+	}
+	return raft.None
+}
+
+// tolerates implements [reconfigurer].
+func (a *administrator) tolerates(lost raft.ServerSet) bool { return a.roster.tolerates(lost) }
+
+// completeCore implements [reconfigurer]. A scenario cannot know which servers will have joined, so
+// they all heal.
+func (a *administrator) completeCore(core, members raft.ServerSet) raft.ServerSet {
+	core |= members &^ raft.Servers(a.config.Servers)
+	damaged := a.world.cluster.damaged()
+	for more := members &^ core &^ damaged; more != 0; more &^= core {
+		if a.tolerates(members&^core | damaged) {
+			break
+		}
+		core = core.With(more.Next(raft.None))
+	}
+	return core
+}
+
+// unmet implements [reconfigurer].
+func (a *administrator) unmet(string) iter.Seq2[int, string] {
+	return func(yield func(int, string) bool) {
+		for _, p := range slices.Concat(a.abandoned, a.queue) {
+			if !yield(p.fault, cmp.Or(p.obstacle, "the run ended during the change")) {
+				return
+			}
+		}
+	}
+}

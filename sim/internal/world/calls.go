@@ -1,0 +1,116 @@
+package world
+
+import (
+	"cmp"
+	"fmt"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// This file sends the calls of an [administrator]. Like probes, they bypass the network.
+
+// A call is one attempt at an action, or at a step of a membership change.
+type call struct {
+	server.Call
+	receiver, other raft.ServerID
+	label           string // for the timeline
+	isRetry         bool
+	began           vtime.Time
+	isSent          bool
+	// finish receives OK, Unknown, or Rejected if the call is certain to have no effect. It is nil
+	// once it has been called.
+	finish func(outcome record.Outcome, response string)
+}
+
+// callTimeouts is the number of election timeouts for which the operator waits for a response.
+const callTimeouts = 5
+
+// send schedules the arrival of a call.
+func (a *administrator) send(c call) {
+	c.Number, c.began = uint32(len(a.calls)+1), a.recorder.Now()
+	c.Timeout = max(callTimeouts*a.claims.ElectionTimeout, a.config.Client.Timeout)
+	a.calls = append(a.calls, &c)
+	a.scheduleCall(callArrives, &c, 0)
+	a.scheduleCall(callPolled, &c, a.claims.ElectionTimeout)
+}
+
+func (a *administrator) scheduleCall(kind UpcomingKind, c *call, after vtime.Duration) {
+	e := clientEvent{kind: kind, server: c.receiver, request: server.Request{Operation: c.Number}}
+	a.world.clientEvents.schedule(&e, after)
+}
+
+func (a *administrator) callOf(r *server.Request) *call { return a.calls[r.Operation-1] }
+
+// deliver passes a call to its receiver, which is free or down.
+func (a *administrator) deliver(c *call) {
+	s := &a.world.cluster.servers[c.receiver]
+	if s.State() == server.Down {
+		a.end(c, record.Rejected, "it is down")
+		return
+	}
+	c.isSent = true
+	a.noteCall(c, stored.Called, "")
+	if !c.isRetry {
+		a.world.faults.nemesis.OnCall(a.recorder.Now(), c.receiver, c.other)
+	}
+	s.Call(c.Call)
+	a.world.execute(s)
+}
+
+// poll ends a call that will get no response.
+func (a *administrator) poll(c *call) {
+	isDown := a.world.cluster.servers[c.receiver].State() == server.Down
+	hasEnded := isDown || !a.world.processes.hasRunSince(c.receiver, c.began)
+	switch {
+	case !hasEnded && a.recorder.Now() <= c.began.Add(c.Timeout):
+		a.scheduleCall(callPolled, c, a.claims.ElectionTimeout)
+	case c.isSent:
+		a.end(c, record.Unknown, "no response")
+	default:
+		a.end(c, record.Rejected, "it is paused")
+	}
+}
+
+// end ends a call, unless it has ended before.
+func (a *administrator) end(c *call, outcome record.Outcome, response string) {
+	finish := c.finish
+	if finish == nil {
+		return
+	}
+	c.finish = nil
+	if outcome == record.OK {
+		a.noteCall(c, stored.Completes, "")
+		a.world.faults.nemesis.OnCallDone(a.recorder.Now(), c.receiver, c.other)
+	} else {
+		a.noteCall(c, stored.Declines, " ["+response+"]")
+	}
+	finish(outcome, response)
+}
+
+func (a *administrator) noteCall(c *call, kind stored.Note, suffix string) {
+	a.recorder.Emit(record.Record{
+		Kind: record.Printed, Success: true, Server: c.receiver, Key: string(c.Name),
+		Text: kind.With(c.label + suffix),
+	})
+}
+
+// act sends the action of the i-th fault. It is not repeated, whatever its outcome.
+func (a *administrator) act(i int, receiver raft.ServerID) {
+	f := a.world.faults.Fault(i)
+	name, others := claims.Action(f.Call), a.machines.Present().Without(receiver)
+	peer := cmp.Or(f.Peer, others.Next(receiver), others.Next(raft.None), receiver)
+	c := call{
+		Call:     server.Call{Name: name, Server: receiver, Peer: peer},
+		receiver: receiver, other: peer, label: fmt.Sprintf("%s (peer %v)", f.Call, peer),
+	}
+	c.finish = func(record.Outcome, string) {
+		a.finished = append(a.finished, i)
+		a.wake(0)
+	}
+	a.send(c)
+}

@@ -1,0 +1,263 @@
+package world
+
+import (
+	"cmp"
+	"fmt"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/server"
+	"raftkv/sim/record"
+)
+
+// A procedure is one membership change of an [administrator]. It repeats each call until that
+// succeeds, also for a while after healing.
+type procedure struct {
+	fault  int             // the index of the fault that requests it
+	member raft.ServerID   // the server that must still be a member when it begins, or None
+	steps  []procedureStep // those that remain
+
+	hasBegun bool       // a step may have had an effect
+	attempts int        // at the first step
+	dueAt    vtime.Time // of the next attempt; Never during one
+	obstacle string     // the reason why it has not finished
+}
+
+// A procedureStep is a call for a server, or else a function that acts on its machine and reports
+// whether it has finished. A function that may have the effect of a call names that call too.
+type procedureStep struct {
+	server raft.ServerID
+	call   claims.Call
+	do     func(*procedure, raft.ServerID) bool
+}
+
+// plan returns the procedure with which the i-th fault changes a server.
+func (a *administrator) plan(i int, id raft.ServerID) *procedure {
+	p := &procedure{fault: i, member: id}
+	switch f := a.world.faults.Fault(i); {
+	case f.Do == record.AddNode && f.Learns:
+		p.member, p.steps = raft.None, a.addition(claims.AddLearner, a.reserve())
+	case f.Do == record.AddNode:
+		p.member, p.steps = raft.None, a.additionOfVoter(a.reserve())
+	case f.Do == record.RemoveNode:
+		p.steps = a.removal(id, a.dismiss)
+	case f.Do == record.ReplaceNode:
+		p.steps = a.replacement(id)
+	case f.Do == record.Promote:
+		p.steps = []procedureStep{{server: id, call: claims.Promote}}
+	case f.Do == record.Demote:
+		p.steps = []procedureStep{{server: id, call: claims.Demote}}
+	}
+	return p
+}
+
+func (a *administrator) addition(add claims.Call, id raft.ServerID) []procedureStep {
+	steps := []procedureStep{{server: id, call: add}, {server: id, do: a.start}}
+	if a.claims.Membership.StartFirst {
+		steps = []procedureStep{{server: id, call: claims.Add, do: a.start}, steps[0]}
+	}
+	return append(steps, procedureStep{server: id, call: claims.Ready})
+}
+
+func (a *administrator) additionOfVoter(id raft.ServerID) []procedureStep {
+	if a.claims.Has(claims.Add) {
+		return a.addition(claims.Add, id)
+	}
+	promote := procedureStep{server: id, call: claims.Promote}
+	return append(a.addition(claims.AddLearner, id), promote)
+}
+
+func (a *administrator) removal(
+	id raft.ServerID, then func(*procedure, raft.ServerID) bool,
+) []procedureStep {
+	return []procedureStep{
+		{server: id, call: claims.Remove}, {server: id, do: a.linger}, {server: id, do: then},
+	}
+}
+
+func (a *administrator) replacement(id raft.ServerID) []procedureStep {
+	switch a.claims.Membership.Replace {
+	case claims.AddFirst:
+		return append(a.additionOfVoter(a.reserve()), a.removal(id, a.dismiss)...)
+	case claims.InPlace:
+		return a.removal(id, a.reuse)
+	}
+	return append(a.removal(id, a.dismiss), a.additionOfVoter(a.reserve())...)
+}
+
+// reserve returns the ID of a new server, or None if no machine is left.
+func (a *administrator) reserve() raft.ServerID {
+	if a.joiner() == raft.None {
+		return raft.None
+	}
+	id := a.world.cluster.reserve()
+	a.world.cluster.reserved = 0 // healing must not start it
+	return id
+}
+
+// advance takes all steps that are possible now.
+func (a *administrator) advance() {
+	for len(a.queue) > 0 && a.recorder.Now() >= a.queue[0].dueAt {
+		switch p := a.queue[0]; {
+		case len(p.steps) == 0:
+			a.finish(p)
+		case a.mustAbandon(p):
+			a.abandoned = append(a.abandoned, p)
+			a.finish(p)
+		case !a.isUp():
+			a.retry(p, "the cluster had not started")
+		case p.steps[0].do == nil:
+			a.attempt(p)
+		case p.steps[0].do(p, p.steps[0].server):
+			p.next()
+		default:
+			return
+		}
+	}
+}
+
+func (p *procedure) next() { *p = procedure{fault: p.fault, steps: p.steps[1:], hasBegun: true} }
+
+func (a *administrator) retry(p *procedure, obstacle string) {
+	delay := a.claims.ElectionTimeout / 2
+	p.obstacle, p.dueAt = obstacle, a.recorder.Now().Add(delay)
+	a.wake(delay)
+}
+
+// finish removes p from the queue. It also ends the fault of p, if that has no other change left.
+func (a *administrator) finish(p *procedure) {
+	if a.queue = a.queue[1:]; len(a.queue) == 0 || a.queue[0].fault != p.fault {
+		a.finished = append(a.finished, p.fault)
+	}
+}
+
+// mustAbandon reports whether p must not take its next step. If so, p.obstacle has the reason.
+func (a *administrator) mustAbandon(p *procedure) bool {
+	s := p.steps[0]
+	// Some servers accept a change only once all members have been connected for a while.
+	patience := 10*vtime.Second + 20*a.claims.ElectionTimeout
+	isLate := a.phase.healed && a.recorder.Now().Sub(a.phase.healedAt) > patience
+	hasExpired := !p.hasBegun && !a.phase.healed && !a.world.faults.IsActive(p.fault)
+	switch objection := a.objection(s.call, s.server); {
+	case s.server == raft.None:
+		p.obstacle = "no machine was left for a new server"
+	case p.member != raft.None && !a.machines.Present().Has(p.member):
+		p.obstacle = fmt.Sprintf("%v was no longer a member", p.member)
+	case objection != "":
+		p.obstacle = fmt.Sprintf("the operator skipped %v, because %s", s, objection)
+	case hasExpired, isLate && (s.do == nil || !p.hasBegun):
+		p.obstacle = cmp.Or(p.obstacle, "the change ran out of time")
+	default:
+		return false
+	}
+	return true
+}
+
+func (s procedureStep) String() string { return fmt.Sprintf("%s %v", s.call.Name(), s.server) }
+
+// attempt sends the call of the next step. The roster is in doubt until the response.
+func (a *administrator) attempt(p *procedure) {
+	s, before := p.steps[0], a.roster
+	if !a.claims.Has(s.call) { // the call Ready is optional
+		a.setRoster(before.after(s.call, s.server))
+		p.next()
+		return
+	}
+	member := a.chooseMember(p.attempts)
+	c := call{
+		Call:     server.Call{Name: s.call, Server: s.server, Peer: member},
+		receiver: member, other: s.server, label: s.String(), isRetry: p.attempts > 0,
+	}
+	c.finish = func(outcome record.Outcome, response string) {
+		switch outcome {
+		case record.OK:
+			a.setRoster(before.after(s.call, s.server))
+			p.next()
+			a.wake(0)
+			return
+		case record.Rejected:
+			a.setRoster(before)
+		default:
+			p.hasBegun = true
+		}
+		a.retry(p, fmt.Sprintf("the call %v did not succeed; %v: %s", s, member, response))
+	}
+	p.attempts, p.dueAt = p.attempts+1, vtime.Never
+	a.setRoster(before.inDoubt(s.call, s.server))
+	a.send(c)
+}
+
+// chooseMember returns the receiver of a call. The leader is only a guess, so every other attempt
+// goes to the next server in turn.
+func (a *administrator) chooseMember(attempt int) raft.ServerID {
+	v := a.world.faults.view()
+	servers := v.Members & (a.machines.Present() | a.roster.possibleVoters())
+	if a.phase.healed {
+		servers = cmp.Or(servers&a.phase.core, servers)
+	}
+	if attempt%2 == 0 && servers.Has(v.Leader) {
+		return v.Leader
+	}
+	servers = cmp.Or(servers&^v.Down&^v.Paused, servers)
+	return servers.Nth(attempt / 2 % servers.Len())
+}
+
+// start starts a new server with an empty disk. It runs the second version once all others do.
+func (a *administrator) start(_ *procedure, id raft.ServerID) bool {
+	w, m := a.world, a.machines.Row(id)
+	old := a.machines.Where(func(m *claims.Machine) bool { return m.Program == claims.Original })
+	m.Program, m.Args, m.JoinArgs = claims.Original, a.claims.Membership.Args, nil
+	if old&a.machines.Present().Without(id) == 0 {
+		m.Program = claims.Upgraded
+	}
+	m.Installs++
+	if w.cluster.members.Has(id) {
+		a.note(id, stored.IsErased)
+		w.processes.vacant = w.processes.vacant.Without(id)
+	} else {
+		w.processes.join(id)
+	}
+	a.roster.unready = a.roster.unready.With(id)
+	a.setRoster(a.roster)
+	if a.phase.healed && m.Installs == 1 && int(id) > a.config.Servers {
+		a.phase.core = a.phase.core.With(id)
+		w.faults.heal(a.phase.core)
+	}
+	return true
+}
+
+// linger sets the time for which a removed server keeps running.
+func (a *administrator) linger(p *procedure, id raft.ServerID) bool {
+	delay := cmp.Or(a.world.faults.Fault(p.fault).Linger, shutdownDelay)
+	if a.phase.healed {
+		delay = min(delay, shutdownDelay)
+	}
+	a.stopAt[id] = a.recorder.Now().Add(delay)
+	a.wake(delay)
+	return true
+}
+
+// dismiss lets the next change begin while a removed server lingers.
+func (a *administrator) dismiss(_ *procedure, id raft.ServerID) bool {
+	a.lingering = a.lingering.With(id)
+	return true
+}
+
+// reuse stops a removed server, and plans to add its machine again. If an earlier call may still
+// take effect, the old disk may count again, or the new server be removed. The replacement then
+// gets another machine.
+func (a *administrator) reuse(p *procedure, id raft.ServerID) bool {
+	if !a.roster.isSettled(id) {
+		p.steps = append(p.steps, a.additionOfVoter(a.reserve())...)
+		return a.dismiss(p, id)
+	}
+	if !a.hasLingered(id) {
+		return false
+	}
+	a.world.processes.vacant = a.world.processes.vacant.With(id)
+	a.world.applyFaults()
+	p.steps = append(p.steps, a.additionOfVoter(id)...)
+	return true
+}
