@@ -10,7 +10,6 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
 	"github.com/tetratelabs/wazero/sys"
 
 	"raftkv/sim/internal/wholeserver/kernel"
@@ -22,8 +21,7 @@ func init() { loader.Load = loadCommand }
 // A command is the module of a whole server. Unlike other modules, it runs in a single call, to
 // _start, and package kernel implements its imports. It implements [kernel.Program].
 type command struct {
-	runtime   wazero.Runtime
-	code      wazero.CompiledModule
+	pool      *commandPool
 	hasPoints bool
 }
 
@@ -55,16 +53,17 @@ func (l sectionList) importIndex(module, function string) int {
 	return -1
 }
 
-func loadCommand(code []byte) (_ kernel.Program, err error) {
-	c := new(command)
-	if c.runtime, c.code, err = compile(code); err != nil {
+func loadCommand(code []byte) (kernel.Program, error) {
+	runtime, compiled, err := compile(code)
+	if err != nil {
 		return nil, fmt.Errorf("invalid WebAssembly module: %w", err)
 	}
+	c := new(command)
 	hosts := map[string]wazero.HostModuleBuilder{}
-	for _, f := range c.code.ImportedFunctions() {
+	for _, f := range compiled.ImportedFunctions() {
 		from, name, _ := f.Import()
 		if hosts[from] == nil {
-			hosts[from] = c.runtime.NewHostModuleBuilder(from)
+			hosts[from] = runtime.NewHostModuleBuilder(from)
 		}
 		hosts[from].NewFunctionBuilder().
 			WithGoFunction(systemCall(f), f.ParamTypes(), f.ResultTypes()).Export(name)
@@ -74,6 +73,9 @@ func loadCommand(code []byte) (_ kernel.Program, err error) {
 		if _, err := hosts[from].Instantiate(context.Background()); err != nil {
 			return nil, err
 		}
+	}
+	if c.pool, err = newCommandPool(runtime, compiled); err != nil {
+		return nil, err
 	}
 	return c, nil
 }
@@ -102,17 +104,14 @@ func systemCall(f api.FunctionDefinition) api.GoFunc {
 func (c *command) HasPoints() bool { return c.hasPoints }
 
 func (c *command) Run(p *kernel.Process) error {
-	state := &cpu{process: p, memory: newAddressSpace()}
-	defer state.memory.release()
-	ctx := context.WithValue(context.Background(), callerKey{}, state)
-	allocate := func(_, _ uint64) experimental.LinearMemory { return state.memory }
-	module, err := c.runtime.InstantiateModule(
-		experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(allocate)),
-		c.code, wazero.NewModuleConfig().WithName("").WithStartFunctions())
+	i, err := c.pool.acquire()
 	if err != nil {
 		return err
 	}
-	defer module.Close(ctx)
+	defer c.pool.release(i)
+	module, state := i.module, &cpu{process: p, memory: i.memory}
+	defer func() { *state = cpu{memory: new(addressSpace)} }() // p must not see the next process
+	ctx := context.WithValue(context.Background(), callerKey{}, state)
 	global := func(name string) api.MutableGlobal {
 		return module.ExportedGlobal(name).(api.MutableGlobal)
 	}
@@ -168,10 +167,14 @@ func (c *cpu) SetClocks(wall, monotonic int64) {
 type addressSpace struct {
 	bytes    []byte
 	reserved []byte // the addresses from the operating system, or nil if it has provided none
+	shrinkTo int    // if not 0, the size that Reallocate uses instead of its argument
 }
 
 // Reallocate extends the memory with zeros to the given size.
 func (s *addressSpace) Reallocate(size uint64) []byte {
+	if s.shrinkTo != 0 {
+		size = uint64(s.shrinkTo)
+	}
 	if s.reserved != nil {
 		s.bytes = s.reserved[:size]
 	} else {

@@ -47,6 +47,9 @@ func rewrite(code []byte) ([]byte, error) {
 		return nil, errors.New("cannot decode its instructions")
 	}
 	code, _ = optimize(code) // last, so that it does not affect how much work a call counts
+	if isCommand(code) {
+		code, _ = exportGlobals(code) // for its pool
+	}
 	return code, nil
 }
 
