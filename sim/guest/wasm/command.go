@@ -54,7 +54,7 @@ func (l sectionList) importIndex(module, function string) int {
 }
 
 func loadCommand(code []byte) (kernel.Program, error) {
-	runtime, compiled, err := compile(code)
+	r, compiled, err := compile(code)
 	if err != nil {
 		return nil, fmt.Errorf("invalid WebAssembly module: %w", err)
 	}
@@ -63,7 +63,7 @@ func loadCommand(code []byte) (kernel.Program, error) {
 	for _, f := range compiled.ImportedFunctions() {
 		from, name, _ := f.Import()
 		if hosts[from] == nil {
-			hosts[from] = runtime.NewHostModuleBuilder(from)
+			hosts[from] = r.NewHostModuleBuilder(from)
 		}
 		hosts[from].NewFunctionBuilder().
 			WithGoFunction(systemCall(f), f.ParamTypes(), f.ResultTypes()).Export(name)
@@ -74,7 +74,7 @@ func loadCommand(code []byte) (kernel.Program, error) {
 			return nil, err
 		}
 	}
-	if c.pool, err = newCommandPool(runtime, compiled); err != nil {
+	if c.pool, err = newCommandPool(r, compiled); err != nil {
 		return nil, err
 	}
 	return c, nil

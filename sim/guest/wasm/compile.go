@@ -4,8 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
+	"sync"
+	"sync/atomic"
 
 	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/experimental"
 )
 
 // memoryMax is the memory limit of a server, in 64 KB pages.
@@ -57,7 +61,30 @@ func compileWith(
 	config wazero.RuntimeConfig, code []byte,
 ) (wazero.Runtime, wazero.CompiledModule, error) {
 	ctx := context.Background()
+	if len(code) > cacheThreshold {
+		ctx = experimental.WithCompilationWorkers(ctx, workers())
+	}
 	r := wazero.NewRuntimeWithConfig(ctx, config)
 	compiled, err := r.CompileModule(ctx, code)
 	return r, compiled, err
+}
+
+// workersMax limits the goroutines that translate a module. Each keeps the memory that its largest
+// function has needed.
+const workersMax = 8
+
+func workers() int { return min(runtime.GOMAXPROCS(0), workersMax) }
+
+// inParallel calls do for each index below n, and returns when all calls have returned.
+func inParallel(n int, do func(i int)) {
+	var taken atomic.Int64
+	var group sync.WaitGroup
+	for range workers() {
+		group.Go(func() {
+			for i := taken.Add(1) - 1; i < int64(n); i = taken.Add(1) - 1 {
+				do(int(i))
+			}
+		})
+	}
+	group.Wait()
 }

@@ -50,14 +50,18 @@ func optimize(code []byte) (changed []byte, functions int) {
 	if !ok {
 		return code, 0
 	}
-	functions = optimizer.Optimize(m)
+	functions = optimizer.Optimize(m, inParallel)
 	sections.setBodies(m.Bodies)
 	return sections.join(code[:8]), functions
 }
 
 // setBodies replaces the code section.
 func (l *sectionList) setBodies(bodies [][]byte) {
-	section := binary.AppendUvarint(nil, uint64(len(bodies)))
+	size := binary.MaxVarintLen32
+	for _, body := range bodies {
+		size += binary.MaxVarintLen32 + len(body)
+	}
+	section := binary.AppendUvarint(make([]byte, 0, size), uint64(len(bodies)))
 	for _, body := range bodies {
 		section = append(binary.AppendUvarint(section, uint64(len(body))), body...)
 	}

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"testing"
 	"time"
 
@@ -92,6 +93,16 @@ func TestOptimize(t *testing.T) {
 	}
 	if bugs[0].kind != endlessStep || bugs[0] != bugs[1] {
 		t.Errorf("got %+v, want the same endless step twice", bugs)
+	}
+}
+
+func TestOptimizeInParallel(t *testing.T) {
+	code, _ := withYieldPoints(adaptGo(buildExercises(t)))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	want, _ := optimize(code)
+	runtime.GOMAXPROCS(workersMax)
+	if got, _ := optimize(code); !bytes.Equal(got, want) {
+		t.Error("the optimized module depends on the number of workers")
 	}
 }
 

@@ -10,7 +10,7 @@
 // Start reading at server.go, which translates the simulator's inputs to calls into the module.
 // simulator.go and wasi.go implement the module's imports. blackbox.go does both jobs for a module
 // that uses the black-box level of the interface. command.go runs the module of a whole server,
-// which is not a library.
+// which is not a library, and pool.go reuses its instances.
 package wasm
 
 import (

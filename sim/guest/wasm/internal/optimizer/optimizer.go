@@ -38,20 +38,26 @@ func (m *Module) imports() int { return len(m.Functions) - len(m.Bodies) }
 
 // Optimize replaces the elements of m.Bodies with faster code, and returns how many it replaced.
 // Each element of m.Functions must be an index of m.Types, and each body must have one.
-func Optimize(m *Module) (replaced int) {
-	functions := make([]*function, len(m.Functions)) // nil for those that stay unchanged
+//
+// The function forEach must call do once for each index below n, and may do so concurrently. The
+// result does not depend on the order of those calls.
+func Optimize(m *Module, forEach func(n int, do func(i int))) (replaced int) {
+	functions := make([]*function, len(m.Bodies)) // nil for those that stay unchanged
 	panics := make([]bool, len(m.Functions))
-	for i, body := range m.Bodies {
+	forEach(len(functions), func(i int) {
 		index := m.imports() + i
-		f := m.parse(index, body)
-		functions[index], panics[index] = f, f != nil && (!f.returns || isFatal(m.Names[index]))
-	}
-	for i, f := range functions[m.imports():] {
-		if f == nil {
-			continue
+		f := m.parse(index, m.Bodies[i])
+		functions[i], panics[index] = f, f != nil && (!f.returns || isFatal(m.Names[index]))
+	})
+	bodies := make([][]byte, len(functions))
+	forEach(len(functions), func(i int) {
+		if f := functions[i]; f != nil {
+			f.cutAfterPanics(panics)
+			bodies[i], functions[i] = m.emit(f), nil // the graphs take most of the memory
 		}
-		f.cutAfterPanics(panics)
-		if body := m.emit(f); body != nil {
+	})
+	for i, body := range bodies {
+		if body != nil {
 			m.Bodies[i] = body
 			replaced++
 		}

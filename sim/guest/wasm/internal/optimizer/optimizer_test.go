@@ -27,7 +27,11 @@ const looping = "\x01\x01\x7f" + reloadSP +
 
 func optimizeOne(body []byte) []byte {
 	m := Module{Types: []Signature{{1, 1}}, Functions: []int{0}, Bodies: [][]byte{body}, Memory: 1 << 16}
-	Optimize(&m)
+	Optimize(&m, func(n int, do func(int)) {
+		for i := range n {
+			do(i)
+		}
+	})
 	return m.Bodies[0]
 }
 
