@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/kv"
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/server"
@@ -167,7 +167,7 @@ func (v *Server) addProtocol(s *server.Server) {
 	}
 }
 
-func (v *Server) addNode(n *raft.Node) {
+func (v *Server) addNode(n *server.Node) {
 	v.isNative, v.Votes, v.HasLiveLeader = true, names(n.Votes()), n.HasLiveLeader()
 	v.Loyal = v.HasLiveLeader
 	if n.Role() != raft.Leader {
@@ -185,7 +185,7 @@ func (v *Server) addNode(n *raft.Node) {
 	v.addRound(n)
 }
 
-func (v *Server) addRound(n *raft.Node) {
+func (v *Server) addRound(n *server.Node) {
 	round := n.Round()
 	v.Lease, v.Transferee = n.HasLease(), serverName(n.Transferee())
 	v.Round = Round{
@@ -244,7 +244,7 @@ func (v *Server) addTimers(s *server.Server) {
 
 // actsOnTimer reports whether n, in its current state, would act if the timer fired. For a guest, n
 // is nil and the answer is unknown, so actsOnTimer returns true.
-func actsOnTimer(n *raft.Node, timer raft.Timer) bool {
+func actsOnTimer(n *server.Node, timer raft.Timer) bool {
 	if n == nil {
 		return true
 	}

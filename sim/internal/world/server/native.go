@@ -32,6 +32,10 @@ func newNativeDriver(s *Server, previous driver) *nativeDriver {
 	return d
 }
 
+// Node is the result type of [Server.Node]. A package that uses this name instead of importing
+// raftkv/raft is not recompiled after an edit of a rule.
+type Node = raft.Node
+
 // Node returns the server's Raft node, or nil if the server runs a guest. The caller must not
 // modify the node.
 func (s *Server) Node() *raft.Node {
