@@ -61,9 +61,9 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.MinDuration }),
 	settleField(),
 	toml.Key("heal", `"all"`,
-		`which servers heal once duration has elapsed: "all", a random majority ("core"), or a `+
-			`majority that you list. Faults on the other servers remain. With "random", each run `+
-			`picks "all" or "core"`, heal,
+		`which servers heal once duration has elapsed: "all", a random majority ("core"), all `+
+			`but the leader if they are a majority ("followers"), or a majority that you list. `+
+			`Faults on the other servers remain. With "random", each run picks "all" or "core"`, heal,
 		func(s *Scenario) *world.Heal { return &s.Cluster.Heal }).
 		WithAliases("core"),
 	toml.Key("max_events", "10_000_000",

@@ -78,25 +78,28 @@ func checkSettle(r *toml.Reader, root *toml.Node) {
 
 var healWords = []string{
 	world.HealAll: "all", world.HealCore: "core", world.HealRandom: "random",
+	world.HealFollowers: "followers",
 }
 
-const healWant = `"all", "core", "random", or a majority such as ["n1", "n2", "n3"]`
+var healNames = slices.DeleteFunc(slices.Clone(healWords), func(w string) bool { return w == "" })
+
+const healWant = `"all", "core", "random", "followers", or a majority such as ["n1", "n2", "n3"]`
 
 // heal parses the set of servers to heal: a keyword or a list of server names.
 var heal = toml.ValueKind[world.Heal]{
 	Form: toml.Form{
 		Want: healWant, Example: `"core"`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
-			{"enum": healWords[1:]}, toml.SchemaOf(serverGroup.Form),
+			{"enum": healNames}, toml.SchemaOf(serverGroup.Form),
 		}},
 	},
 	Read: func(r *toml.Reader, n *toml.Node) (world.Heal, bool) {
 		if n.Shape != toml.Array {
 			name, _ := n.Value.(string)
-			if which := slices.Index(healWords, name); which > 0 {
+			if which := slices.Index(healWords, name); which > 0 && name != "" {
 				return world.Heal{Kind: world.HealKind(which)}, true
 			}
-			return world.Heal{}, r.Refuse(n, "%s%s", healWant, text.DidYouMean(name, healWords[1:]))
+			return world.Heal{}, r.Refuse(n, "%s%s", healWant, text.DidYouMean(name, healNames))
 		}
 		core, ok := serverGroup.Read(r, n)
 		majority := (serverCount(r)-stateOf(r).joiners)/2 + 1

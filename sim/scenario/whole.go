@@ -90,7 +90,8 @@ func (f wholeFitter) fit(r *toml.Reader, root *toml.Node) {
 	replace(r, root, "workload.retry", `"off"`, noSessions)
 	replace(r, root, "workload.give_up", `"off"`, noSessions)
 	heal := root.Child("heal")
-	listsMajority := heal != nil && heal.Shape == toml.Array && !stateOf(r).builtIn
+	listsMajority := heal != nil && (heal.Shape == toml.Array && !stateOf(r).builtIn ||
+		heal.Value == "followers")
 	if settle := root.Child("settle"); !listsMajority && (settle == nil || settle.Value != "off") {
 		replace(r, root, "heal", `"all"`, "the membership of a whole server is unknown")
 	}

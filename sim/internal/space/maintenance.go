@@ -17,6 +17,7 @@ var changeSets = [][]string{
 	{"replace_node"},
 	{"add_node", "remove_node", "promote"},
 	{"add_node", "promote", "demote"},
+	{"promote", "demote"},
 }
 
 // chooseMaintenance samples the kinds of calls that the operator makes.
@@ -26,12 +27,16 @@ func (s *sampler) chooseMaintenance() {
 	}
 	hasActions := s.Allows("action")
 	if s.Whole.ChangesMembership() && (!hasActions || !s.oneIn(4)) {
-		if s.changes = s.allowed(oneOf(s, changeSets...)...); len(s.changes) == 0 {
+		s.changes = s.allowed(oneOf(s, changeSets...)...)
+		if !slices.ContainsFunc(s.changes, isFirstChange) {
 			s.changes = s.allowed(changeSets[0]...)
 		}
 	}
 	s.acts = hasActions && (len(s.changes) == 0 || !s.oneIn(3))
 }
+
+// isFirstChange reports whether a cluster of voters allows a kind of change.
+func isFirstChange(kind string) bool { return kind != "promote" }
 
 func (s *sampler) maintains() bool { return s.acts || len(s.changes) > 0 }
 
@@ -57,4 +62,17 @@ func (s *sampler) maintenanceNemesis(start vtime.Duration) {
 	s.set("nemesis.kinds", "{"+strings.Join(weights, ", ")+"}")
 	s.set("nemesis.max_down", quote("any"))
 	s.set("nemesis.start", duration(start))
+	if len(s.changes) > 0 && s.oneIn(2) { // a server misses all further changes
+		s.inject(at(s.momentAfter(start)), oneOf(s, "crash", "power_loss", "isolate"),
+			node(quote("follower")))
+	}
+}
+
+// loseLeader samples the permanent loss of the leader, which may alone know of the latest change,
+// or be in the middle of an action.
+func (s *sampler) loseLeader() {
+	s.set("heal", quote("followers"))
+	if when := s.Duration - s.unit>>s.between(2, 7); s.acts && when > 0 && s.oneIn(2) {
+		s.inject(at(when), "action", node(leader), line("call", s.word(s.Whole.Actions()...)))
+	}
 }

@@ -31,7 +31,7 @@ func (s *sampler) wholeServers() {
 	// A majority is certain to be one only if every server has joined.
 	needsAll := s.Whole.NoFailover || s.Whole.Workload != ""
 	losesMinority := s.oneIn(5) && s.Servers > 2 && !needsAll
-	needsJoins := startup > 0 && (losesMinority || len(s.changes) > 0)
+	needsJoins := startup > 0 && (losesMinority || s.maintains())
 	if s.Whole.JoinOnce || s.Whole.SpareStartup || needsJoins {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
@@ -54,6 +54,9 @@ func (s *sampler) wholeServers() {
 		s.wholeStalls()
 	}
 
+	if s.pausesLeaders && s.Whole.Has(claims.AddLearner) && s.oneIn(2) {
+		s.inject(at(running), "add_node", "learner = true")
+	}
 	s.wholeClocks(running)
 	s.wholeFaults(running)
 	if s.oneIn(4) {
@@ -63,6 +66,8 @@ func (s *sampler) wholeServers() {
 	s.claimedFaults(running)
 	if losesMinority {
 		s.loseMinority(running)
+	} else if s.maintains() && !needsAll && s.oneIn(2) {
+		s.loseLeader()
 	}
 }
 

@@ -21,10 +21,11 @@ type HealKind uint8
 
 // The kinds of healing. Faults stay active on the servers that do not heal.
 const (
-	HealAll    HealKind = iota + 1 // all servers
-	HealCore                       // a random majority
-	HealRandom                     // all servers or a random majority, with equal probability
-	HealNamed                      // the servers in Core
+	HealAll       HealKind = iota + 1 // all servers
+	HealCore                          // a random majority
+	HealRandom                        // all servers or a random majority, with equal probability
+	HealNamed                         // the servers in Core
+	HealFollowers                     // all but the leader, if they are a majority
 )
 
 func (h Heal) isRandom() bool { return h.Kind == HealCore || h.Kind == HealRandom }
@@ -32,7 +33,7 @@ func (h Heal) isRandom() bool { return h.Kind == HealCore || h.Kind == HealRando
 // resolve makes the random choice that h calls for, if any, using stream. If only some servers
 // heal, the result names a majority of the initial members plus all servers that join later.
 func (h Heal) resolve(stream random.Stream, members, joiners raft.ServerSet) Heal {
-	if h.Kind == HealNamed {
+	if h.Kind == HealNamed || h.Kind == HealFollowers {
 		return h
 	}
 	draw := func(ordinal uint64) uint64 { return stream.Draw(ordinal, random.Core) }
@@ -54,10 +55,7 @@ func (w *World) heal() {
 	w.damage.cancelPending()
 	w.processes.joinAll()
 	members := w.cluster.members
-	core := members &^ w.processes.leftBehind
-	if h := w.config.Heal; h.Kind == HealNamed {
-		core = w.evidence.reconfigurer().completeCore(core&h.Core, core)
-	}
+	core := w.chooseCore(members &^ w.processes.leftBehind)
 	now, limit := w.recorder.Now(), w.config.settleLimit()
 	w.clients.updateOutage()
 	w.phase = phase{
@@ -73,6 +71,20 @@ func (w *World) heal() {
 	})
 	w.faults.heal(core)
 	w.evidence.onHealed()
+}
+
+// chooseCore returns the members that heal.
+func (w *World) chooseCore(members raft.ServerSet) raft.ServerSet {
+	switch h, r := w.config.Heal, w.evidence.reconfigurer(); h.Kind {
+	case HealNamed:
+		return r.completeCore(members&h.Core, members)
+	case HealFollowers:
+		leader := members & raft.SetOf(w.succession.lastLeader())
+		if r.tolerates(w.cluster.damaged() | leader) {
+			return members &^ leader
+		}
+	}
+	return members
 }
 
 // completeCore implements [reconfigurer].

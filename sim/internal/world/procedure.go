@@ -19,10 +19,11 @@ type procedure struct {
 	member raft.ServerID   // the server that must still be a member when it begins, or None
 	steps  []procedureStep // those that remain
 
-	hasBegun bool       // a step may have had an effect
-	attempts int        // at the first step
-	dueAt    vtime.Time // of the next attempt; Never during one
-	obstacle string     // the reason why it has not finished
+	hasBegun bool          // a step may have had an effect
+	receiver raft.ServerID // of the last attempt
+	attempts int           // at the first step
+	dueAt    vtime.Time    // of the next attempt; Never during one
+	obstacle string        // the reason why it has not finished
 }
 
 // A procedureStep is a call for a server, or else a function that acts on its machine and reports
@@ -120,8 +121,12 @@ func (a *administrator) advance() {
 
 func (p *procedure) next() { *p = procedure{fault: p.fault, steps: p.steps[1:], hasBegun: true} }
 
+// retry schedules the next attempt. The operator pauses only after it has tried every server.
 func (a *administrator) retry(p *procedure, obstacle string) {
 	delay := a.claims.ElectionTimeout / 2
+	if p.attempts%a.receivers().Len() != 0 {
+		delay /= 20
+	}
 	p.obstacle, p.dueAt = obstacle, a.recorder.Now().Add(delay)
 	a.wake(delay)
 }
@@ -165,7 +170,7 @@ func (a *administrator) attempt(p *procedure) {
 		p.next()
 		return
 	}
-	member := a.chooseMember(p.attempts)
+	member := a.nextReceiver(p)
 	c := call{
 		Call:     server.Call{Name: s.call, Server: s.server, Peer: member},
 		receiver: member, other: s.server, label: s.String(), isRetry: p.attempts > 0,
@@ -184,24 +189,29 @@ func (a *administrator) attempt(p *procedure) {
 		}
 		a.retry(p, fmt.Sprintf("the call %v did not succeed; %v: %s", s, member, response))
 	}
-	p.attempts, p.dueAt = p.attempts+1, vtime.Never
+	p.receiver, p.attempts, p.dueAt = member, p.attempts+1, vtime.Never
 	a.setRoster(before.inDoubt(s.call, s.server))
 	a.send(c)
 }
 
-// chooseMember returns the receiver of a call. The leader is only a guess, so every other attempt
-// goes to the next server in turn.
-func (a *administrator) chooseMember(attempt int) raft.ServerID {
+// receivers returns the servers that may be able to complete a call. The result is not empty.
+func (a *administrator) receivers() raft.ServerSet {
 	v := a.world.faults.view()
-	servers := v.Members & (a.machines.Present() | a.roster.possibleVoters())
+	servers := v.Members & a.roster.possibleVoters()
 	if a.phase.healed {
 		servers = cmp.Or(servers&a.phase.core, servers)
 	}
-	if attempt%2 == 0 && servers.Has(v.Leader) {
-		return v.Leader
+	return cmp.Or(servers&^v.Down&^v.Paused, servers)
+}
+
+// nextReceiver returns the receiver of the next attempt. The leader is only a guess, so the other
+// servers follow in turn.
+func (a *administrator) nextReceiver(p *procedure) raft.ServerID {
+	servers, leader := a.receivers(), a.world.succession.leader()
+	if p.attempts%servers.Len() == 0 && servers.Has(leader) {
+		return leader
 	}
-	servers = cmp.Or(servers&^v.Down&^v.Paused, servers)
-	return servers.Nth(attempt / 2 % servers.Len())
+	return cmp.Or(servers.Next(p.receiver), servers.Next(raft.None))
 }
 
 // start starts a new server with an empty disk. It runs the second version once all others do.

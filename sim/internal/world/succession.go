@@ -89,6 +89,14 @@ func (s *succession) leader() raft.ServerID {
 	return raft.None
 }
 
+// lastLeader is like leader, but a guess may also name a server that has stopped since.
+func (s *succession) lastLeader() raft.ServerID {
+	if s.guess == nil {
+		return s.cluster.leader()
+	}
+	return s.guess.leader
+}
+
 // advance reports whether a new leader has appeared since the last call.
 func (s *succession) advance() bool {
 	id := s.leader()

@@ -241,8 +241,10 @@ func (d *sampler) accompany(list []Fault) []Fault {
 
 // move appends the faults that replace the current arrangement of the network.
 func (d *sampler) move(list []Fault) []Fault {
-	list = append(list, Fault{Do: record.Heal, At: d.now})
-	list = d.keepHolding(list)
+	if !d.Paused.Has(d.churn.paused) || d.nonvoters() == 0 { // they must not know of a successor
+		list = append(list, Fault{Do: record.Heal, At: d.now})
+		list = d.keepHolding(list)
+	}
 	if id := d.churn.paused; d.Paused.Has(id) {
 		return d.resume(list, id)
 	}
@@ -264,6 +266,10 @@ func (d *sampler) move(list []Fault) []Fault {
 	isAffordable := d.plan.Majority || 2*(d.up()&^leader).Len() > d.Members.Len()
 	if deposes && isAffordable && d.mayPause() && d.tenths(d.churn.pausing) {
 		d.churn.paused, d.churn.outside = d.Leader, leader
+		if side := leader | d.nonvoters(); side != leader && side != d.Members {
+			groups := []raft.ServerSet{side}
+			list = append(list, Fault{Do: record.Partition, At: d.now, For: length, Groups: groups})
+		}
 		return append(list, Fault{Do: record.Pause, At: d.now, For: length, Node: On(d.Leader)})
 	}
 	// A restarted leader campaigns like the others. The servers that are in both this majority and
@@ -276,7 +282,7 @@ func (d *sampler) move(list []Fault) []Fault {
 	}
 	outside := d.Members &^ inside
 	d.churn.outside = outside
-	if outside == 0 {
+	if outside == 0 || inside == 0 {
 		return list
 	}
 	if deposes && d.tenths(d.churn.irregular) {
@@ -323,7 +329,8 @@ func (d *sampler) restart(list []Fault, servers raft.ServerSet) []Fault {
 // left. It usually takes the preferred servers first. The voters may be fewer than the members, so
 // the size is sometimes off by one.
 func (d *sampler) majority(set, from, preferred raft.ServerSet) raft.ServerSet {
-	size := d.Members.Len()/2 + 1
+	from &^= d.nonvoters()
+	size := (d.Members&^d.nonvoters()).Len()/2 + 1
 	if d.tenths(d.churn.irregular) {
 		size = max(1, size-1+2*int(d.below(2)))
 	}

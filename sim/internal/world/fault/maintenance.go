@@ -51,8 +51,8 @@ func (d *sampler) act(list []Fault) []Fault {
 		chooser = d
 	}
 	f := d.action(names[chooser.below(uint64(len(names)))], receiver)
-	list = append(list, f)
-	for again := d.below(4) == 0; again; again = d.below(2) == 0 { // an impatient operator
+	list = d.hinder(list, &f, raft.SetOf(f.Peer)&d.Members)
+	for again := d.below(3) == 0; again; again = d.below(3) > 0 { // an impatient operator
 		f.At = f.At.Add(d.shortly() + d.pause()*vtime.Duration(d.below(2)))
 		list = append(list, f)
 	}
@@ -100,15 +100,31 @@ func (d *sampler) changeSerially(list []Fault) []Fault {
 		return list
 	}
 	do := record.Verb(random.WeightedIndex(d.draw(random.FaultKind), weights[:]))
+	followers := d.Membership.Voters.Without(d.Leader) & d.Members
 	if do == record.AddNode {
-		return append(list, Fault{Do: do, At: d.now, Learns: m.HasLearners && d.below(2) == 0})
+		f := Fault{Do: do, At: d.now, Learns: m.HasLearners && d.below(2) == 0}
+		return d.hinder(list, &f, followers)
 	}
 	f := Fault{Do: do, At: d.now, Node: Target{Kind: Named, Servers: d.pickAbsent(targets[do])}}
 	if faultverb.Of(do).Effect.RemovesServer() {
 		f.Linger = [...]vtime.Duration{0, d.shortly(), 3 * min(d.length(), vtime.Minute)}[d.below(3)]
 	}
-	return append(list, f)
+	return d.hinder(list, &f, followers)
 }
+
+// hinder appends a call. One of the given servers sometimes fails just before it, so that the
+// receiver has not noticed yet.
+func (d *sampler) hinder(list []Fault, call *Fault, servers raft.ServerSet) []Fault {
+	f := d.interruption(pick(servers, d.draw(random.FaultTarget)))
+	if f.Do != 0 && servers != 0 && d.tenths(d.aiming()) {
+		f.At, call.At = d.now, d.now.Add(1+d.shortly()/2)
+		list = append(list, f)
+	}
+	return append(list, *call)
+}
+
+// aiming returns the odds, in tenths, that a fault aims at a stage of a call.
+func (n *Nemesis) aiming() uint64 { return [...]uint64{1, 2, 4}[n.runStyle(1).below(3)] }
 
 // OnCall tells the nemesis that a server has received a call that concerns another one.
 func (n *Nemesis) OnCall(now vtime.Time, receiver, other raft.ServerID) {
@@ -126,7 +142,7 @@ func (n *Nemesis) takeAim(now vtime.Time, at aim) {
 	}
 	n.churn.cues++
 	d := sampler{Nemesis: n, ordinal: cueOrdinals + n.churn.cues<<8}
-	if d.tenths([...]uint64{1, 2, 4}[n.runStyle(1).below(3)]) {
+	if d.tenths(n.aiming()) {
 		n.aim = at
 		n.setNext(now.Add(1))
 	}
@@ -141,8 +157,10 @@ func (d *sampler) aimAtCall(list []Fault) []Fault {
 	if target == 0 || d.below(5) == 0 {
 		target = d.pickOne(d.Members)
 	}
-	f := Fault{Do: d.interruption(), For: d.length(), Node: Target{Kind: Named, Servers: target}}
-	f.SpareMajority = f.Do != record.Isolate && !d.plan.Majority
+	f, side := d.interruption(target), target|d.nonvoters()
+	if d.below(4) == 0 {
+		side = both
+	}
 	switch {
 	case f.Do == 0:
 		return list
@@ -150,15 +168,24 @@ func (d *sampler) aimAtCall(list []Fault) []Fault {
 		return d.restartLater(list, f)
 	case f.Do.TakesDown() && d.below(2) == 0:
 		f.For = d.shortly()
-	case f.Do == record.Isolate && d.below(3) == 0 && both.Len() == 2 && both != d.Members:
-		f.Do, f.Node, f.Groups = record.Partition, Target{}, []raft.ServerSet{both}
+	case f.Do == record.Isolate && side.Len() > 1 && side != d.Members:
+		f.Do, f.Node, f.Groups = record.Partition, Target{}, []raft.ServerSet{side}
 	}
 	d.beginSoon(&f, target.Next(raft.None))
 	return append(list, f)
 }
 
-// interruption samples a verb that stops or separates a server, or returns 0 if the plan has none.
-func (d *sampler) interruption() record.Verb {
+// nonvoters returns the learners and the removed servers, if an operator knows them. A leader that
+// is cut off together with them must not take them for a majority.
+func (d *sampler) nonvoters() raft.ServerSet {
+	if !d.Maintenance.IsSerial {
+		return 0
+	}
+	return d.Members &^ d.Membership.Voters
+}
+
+// interruption samples a fault that stops or isolates a server. Its verb is 0 if the plan has none.
+func (d *sampler) interruption(target raft.ServerSet) Fault {
 	w := &d.weights
 	var weights Weights
 	weights[record.Crash] = 2 * min(1, w[record.Crash]+w[AimedCrash])
@@ -166,9 +193,13 @@ func (d *sampler) interruption() record.Verb {
 	weights[record.Isolate] = 3 * min(1, w[record.Isolate]+w[record.Partition]+w[Churn])
 	weights[record.Pause] = min(1, w[record.Pause])
 	if weights == (Weights{}) {
-		return 0
+		return Fault{}
 	}
-	return record.Verb(random.WeightedIndex(d.draw(random.FaultKind), weights[:]))
+	do := record.Verb(random.WeightedIndex(d.draw(random.FaultKind), weights[:]))
+	return Fault{
+		Do: do, For: d.length(), Node: Target{Kind: Named, Servers: target},
+		SpareMajority: do != record.Isolate && !d.plan.Majority,
+	}
 }
 
 // beginSoon makes f begin after a short delay, or after one of the next file calls of a server.
