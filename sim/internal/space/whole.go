@@ -167,11 +167,16 @@ func (s *sampler) loseMinority(earliest vtime.Duration) {
 func (s *sampler) wholeMachines() {
 	latency := s.unit / oneOf[vtime.Duration](s, 500, 100, 50)
 	if s.pausesLeaders { // a pause should find messages in flight
-		latency = s.unit / 50
+		s.set("network.latency", span(s.time(1), s.time(3)))
+	} else {
+		s.set("network.latency", s.distribution(latency))
 	}
-	s.set("network.latency", s.distribution(latency))
 	s.sometimes(6, "network.duplicate", "0.05") // TCP hides them, but UDP does not
-	s.set("storage.fsync", s.distribution(s.unit/oneOf[vtime.Duration](s, 200, 50, 16)))
+	fsync := s.unit / oneOf[vtime.Duration](s, 200, 50, 16)
+	if s.pausesLeaders {
+		fsync = s.unit / 500
+	}
+	s.set("storage.fsync", s.distribution(fsync))
 	s.usually(4, "storage.torn", oneOf(s, "0.3", "0.6"))
 	s.sometimes(3, "storage.reorder", "0.3")
 }
@@ -195,7 +200,7 @@ func (s *sampler) wholeWorkload(length vtime.Duration) {
 		}
 	}
 	if s.pausesLeaders { // all servers should have reads in progress
-		think, timeout, keys, gets = s.percent(3, 6), s.time(30, 50), 1, 16
+		think, timeout, keys, gets = s.percent(1, 3), s.time(30, 50), 1, 16
 	}
 	if s.scale == largeValues {
 		requests = s.largeValues() * (4 + gets) / 4

@@ -40,8 +40,10 @@ type host struct {
 	steps       uint64              // the number of steps that took time; orders their events
 
 	// These fields apply after a pause; see resume.go.
-	unordered  int  // the number of inputs that have yet to be read in any order
-	isGrouped  bool // see [hosts.candidates]
+	unordered  int           // the number of inputs that have yet to be read in any order
+	isGrouped  bool          // see [hosts.candidates]
+	early      raft.ServerID // the peer whose first messages it reads before any others, or None
+	earlyLeft  int           // the number of those that remain
 	readTime   vtime.Duration
 	orderDraws uint64
 }

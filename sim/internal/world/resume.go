@@ -30,11 +30,37 @@ func (h *hosts) resume(s *server.Server) {
 	const share = 10 // reading takes at most this fraction of an election timeout
 	m.unordered = min(len(h.inbox(id)), unorderedMax)
 	m.readTime = min(readTimeMax, h.config.longestElection()/vtime.Duration(share*m.unordered))
-	m.isGrouped = h.drawOrder(id, 3) > 0
+	order := h.drawOrder(id, 4)
+	m.isGrouped, m.early = order > 0, raft.None
+	if order > 1 {
+		h.chooseEarlyPeer(id)
+	}
 	if m.running == (task{}) && h.drawOrder(id, 2) == 0 { // input may precede the overdue timers
 		h.chooseInput(id)
 		m.running = task{class: vtime.ClassMessage}
 	}
+}
+
+// chooseEarlyPeer makes a server read one peer's messages up to a random one, and the rest of them
+// last. A fair order hardly ever lets one peer get far ahead of another.
+func (h *hosts) chooseEarlyPeer(id raft.ServerID) {
+	m, inbox := &h.byID[id], h.inbox(id)
+	var senders []raft.ServerID
+	for _, event := range inbox {
+		if event.Class() == vtime.ClassMessage {
+			senders = append(senders, h.network.Message(event.Handle).From)
+		}
+	}
+	if len(senders) > 0 {
+		senders = senders[:1+h.drawOrder(id, len(senders))]
+		m.early = senders[len(senders)-1]
+		m.earlyLeft = len(slices.DeleteFunc(senders, func(s raft.ServerID) bool { return s != m.early }))
+	}
+}
+
+// isEarly reports whether an event is a message of a server's early peer.
+func (h *hosts) isEarly(id raft.ServerID, e vtime.Event) bool {
+	return e.Class() == vtime.ClassMessage && h.network.Message(e.Handle).From == h.byID[id].early
 }
 
 // A connection identifies messages that are read in order.
@@ -53,6 +79,9 @@ func (h *hosts) chooseInput(id raft.ServerID) vtime.Duration {
 	copy(inbox[1:], inbox[:i])
 	inbox[0] = chosen
 	m.unordered--
+	if h.isEarly(id, chosen) {
+		m.earlyLeft--
+	}
 	return vtime.Duration(h.drawOrder(id, int(m.readTime)+1))
 }
 
@@ -79,6 +108,10 @@ func (h *hosts) candidates(id raft.ServerID) []int {
 	}
 	if isGrouped {
 		requests = requests[max(0, len(requests)-1):]
+	}
+	mustWait := func(i int) bool { return h.isEarly(id, h.inbox(id)[i]) != (h.byID[id].earlyLeft > 0) }
+	if due := slices.DeleteFunc(slices.Clone(messages), mustWait); len(due) > 0 {
+		messages = due
 	}
 	return append(messages, requests...)
 }

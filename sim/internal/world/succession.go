@@ -133,7 +133,7 @@ func (w *World) followLeaders() {
 	case event.from == s.latest:
 		nemesis.OnLeaderMessage(now)
 	case event.to == s.latest:
-		nemesis.OnLeaderMessage(now)
+		nemesis.OnLeaderHeard(now)
 		w.clients.onLeaderHeard()
 	case event.acknowledged:
 		nemesis.OnAcknowledged(now)

@@ -55,10 +55,14 @@ type style struct {
 func (n *Nemesis) sampleStyle() style {
 	d := sampler{Nemesis: n, ordinal: cueOrdinals}
 	oneOf := func(values ...uint64) uint64 { return values[d.below(uint64(len(values)))] }
-	return style{
+	s := style{
 		deposing: oneOf(10, 7, 5), interrupting: oneOf(0, 3, 6), irregular: oneOf(0, 1, 4),
 		restarting: oneOf(0, 2, 6), manyWrites: oneOf(0, 2, 4), pausing: oneOf(10, 10, 5),
 	}
+	if n.mayPause() {
+		s.deposing, s.interrupting, s.manyWrites = 10, 0, 0
+	}
+	return s
 }
 
 // tenths returns true with a probability of n/10.
@@ -102,10 +106,18 @@ func (n *Nemesis) patience() vtime.Time {
 	return max(n.churn.lastDraw, n.plan.Start).Add(2 * vtime.Duration(min(longest, maxWait)))
 }
 
-// OnLeaderMessage tells the nemesis that a message to or from the leader has been delivered.
+// OnLeaderMessage tells the nemesis that a message from the leader has been delivered.
 func (n *Nemesis) OnLeaderMessage(now vtime.Time) {
 	if d, ok := n.countDown(&n.churn.messages, now); ok {
 		d.moveAfter(1)
+	}
+}
+
+// OnLeaderHeard is like OnLeaderMessage for a message to the leader. It is no cue for a pause, which
+// should find responses in flight.
+func (n *Nemesis) OnLeaderHeard(now vtime.Time) {
+	if !n.mayPause() {
+		n.OnLeaderMessage(now)
 	}
 }
 
@@ -114,6 +126,10 @@ func (n *Nemesis) OnAcknowledged(now vtime.Time) {
 	n.churn.hasServed = true
 	d, ok := n.countDown(&n.churn.writes, now)
 	if !ok {
+		return
+	}
+	if n.mayPause() { // the exchange that it interrupts may also be that of a read
+		n.churn.messages = 3 + d.below(12)
 		return
 	}
 	switch d.below(6) {
@@ -128,7 +144,7 @@ func (n *Nemesis) OnAcknowledged(now vtime.Time) {
 
 // countDown counts a cue. It is like reaction if that was the last one that the nemesis waited for.
 func (n *Nemesis) countDown(left *uint64, now vtime.Time) (sampler, bool) {
-	if *left == 0 {
+	if *left == 0 || now < n.churn.deafUntil {
 		return sampler{}, false
 	}
 	*left--
@@ -266,6 +282,7 @@ func (d *sampler) move(list []Fault) []Fault {
 	isAffordable := d.plan.Majority || 2*(d.up()&^leader).Len() > d.Members.Len()
 	if deposes && isAffordable && d.mayPause() && d.tenths(d.churn.pausing) {
 		d.churn.paused, d.churn.outside = d.Leader, leader
+		d.churn.deafUntil, d.churn.writes = d.now.Add(length/5), 1
 		if side := leader | d.nonvoters(); side != leader && side != d.Members {
 			groups := []raft.ServerSet{side}
 			list = append(list, Fault{Do: record.Partition, At: d.now, For: length, Groups: groups})
@@ -299,16 +316,16 @@ func (d *sampler) move(list []Fault) []Fault {
 // its input, and its burst of messages makes it seem to be the leader again.
 func (d *sampler) resume(list []Fault, id raft.ServerID) []Fault {
 	c, at := &d.churn, d.now.Add(d.shortly())
-	c.paused, c.quietUntil = raft.None, at.Add(d.length()/3)
-	c.deafUntil = c.quietUntil
+	wait := d.length() / 4
+	c.paused, c.deafUntil, c.quietUntil, c.writes = raft.None, at.Add(wait), at.Add(2*wait), 1
 	return append(list, Fault{Do: record.Resume, At: at, Node: On(id)})
 }
 
 // mayPause reports whether a move may pause the leader, which requires that the plan gives pauses
 // as much weight as moves. Unlike a partition, a pause loses no message, so the leader later finds
 // old responses, new requests, and news of its successor all at once.
-func (d *sampler) mayPause() bool {
-	return d.weights[Churn] > 0 && d.weights[record.Pause] >= d.weights[Churn]
+func (n *Nemesis) mayPause() bool {
+	return n.weights[Churn] > 0 && n.weights[record.Pause] >= n.weights[Churn]
 }
 
 // restart appends a brief crash of one of the servers, if the plan allows any crashes.
