@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/record"
 )
@@ -25,7 +26,7 @@ func parse(t testing.TB, text string) *subject {
 }
 
 func TestExpand(t *testing.T) {
-	b := bindings{i: 2, j: 1, servers: 3, key: "k1", value: "c1-2"}
+	b := bindings{i: 2, j: 1, servers: raft.Servers(3), key: "k1", value: "c1-2"}
 	for template, want := range map[string]string{
 		"{i} {i-1} {i+8000} {j}":        "2 1 8002 1",
 		"[{all:n{j}={j+10}}] {j}":       "[n1=11,n2=12,n3=13] 1",
@@ -70,7 +71,8 @@ join_once = true`)
 		{machine{names: bindings{i: 2}, exits: 2}, "server|run|-join|1|-name|n 2|data"},
 		{machine{names: bindings{i: 2}, hasSettled: true}, "server|run|-name|n 2|data"},
 	} {
-		c.machine.subject, c.machine.row, c.machine.names.servers = s, &s.Machines(3)[c.machine.names.i-1], 3
+		table := s.Machines(3)
+		c.machine.subject, c.machine.row, c.machine.cluster = s, &table[c.machine.names.i-1], &cluster{table: table}
 		if got := strings.Join(c.machine.arguments(), "|"); got != c.want {
 			t.Errorf("the command line is %s, want %s", got, c.want)
 		}
@@ -185,7 +187,8 @@ func FuzzDescription(f *testing.F) {
 		if err != nil {
 			return
 		}
-		m := machine{subject: &subject{description: d}, names: bindings{i: 1, servers: 1}}
+		m := machine{subject: &subject{description: d}, names: bindings{i: 1, servers: raft.Servers(1)}}
+		m.cluster = &cluster{table: d.Machines(1)}
 		m.row = d.Machines(1).Row(1)
 		if len(m.arguments()) == 0 || len(m.environment()) == 0 {
 			t.Error("the process has no name or no environment")

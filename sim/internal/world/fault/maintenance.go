@@ -96,6 +96,7 @@ func (d *sampler) changeSerially(list []Fault) []Fault {
 			weights[do] = d.weights[do]
 		}
 	}
+	weights[record.Promote] *= 2 // it is possible only after another change
 	if m.IsChanging || weights == (Weights{}) {
 		return list
 	}

@@ -1,0 +1,193 @@
+package goserver_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// describeMembers returns the path of a copy of members.toml with pairs of old and new text.
+func describeMembers(t *testing.T, bug string, edits ...string) string {
+	text, err := os.ReadFile("testdata/members.toml")
+	dir, absErr := filepath.Abs("testdata/members")
+	if err != nil || absErr != nil {
+		t.Fatal(err, absErr)
+	}
+	edited := strings.NewReplacer(append(edits, "./members", filepath.ToSlash(dir))...).Replace(string(text))
+	path := filepath.Join(t.TempDir(), "members.toml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, "env.BUG = %q\n%s", bug, edited), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// changes returns a scenario of three servers whose faults, given by their keys, follow each other.
+func changes(faults ...string) string {
+	text := `num_nodes = 3
+num_clients = 2
+duration = "6s"
+workload = {requests_per_client = 20, think_time = "30ms", timeout = "300ms", mix = {write = 3, get = 1}}
+network.latency = "1ms"
+expect.min_answered_ratio = 0
+`
+	for i, keys := range faults {
+		start := fmt.Sprintf("after = 'f%d'", i-1)
+		if i == 0 {
+			start = "at = '2s'"
+		}
+		faults[i] = fmt.Sprintf("{%s, as = 'f%d', %s}", start, i, keys)
+	}
+	return text + "fault = [" + strings.Join(faults, ", ") + "]\n"
+}
+
+// runSteps runs a scenario, and returns the steps that the operator has completed.
+func runSteps(s *scenario.Scenario) (lab.Result, string) {
+	var steps []string
+	r := new(lab.Lab).Run(s, 1, func(r *record.Record) {
+		switch kind, rest := stored.NoteOf(r.Text); {
+		case kind == stored.Completes:
+			steps = append(steps, rest)
+		case r.Kind == record.Retired:
+			steps = append(steps, fmt.Sprint("stop ", r.Server))
+		case strings.HasSuffix(r.Text, "starting with an empty disk") && r.At > 1e9:
+			steps = append(steps, fmt.Sprint("start ", r.Server))
+		}
+	})
+	return r, strings.Join(steps, ", ")
+}
+
+func TestProcedures(t *testing.T) {
+	const replace, quickly = "do = 'replace_node', node = 'n2'", ", linger = '1us'"
+	for _, c := range []struct{ name, old, new, scenario, want string }{
+		{"remove first", "", "", changes(replace + quickly), "remove n2, stop n2, add n4, start n4"},
+		{"lingering", "", "", changes(replace + ", linger = '3s'"), "remove n2, add n4, start n4, stop n2"},
+		{"add first", "rejected =", "replace = 'add_first'\nrejected =", changes(replace),
+			"add n4, start n4, remove n2, stop n2"},
+		{"start first", "rejected =", "start_first = true\nrejected =", changes("do = 'add_node'"), "start n4, add n4"},
+		{"ready", "rejected =", "ready = 'LINE n{i}:6000 local x'\nrejected =", changes("do = 'add_node'"),
+			"add n4, start n4, ready n4"},
+		{"through a learner", "\nadd =", "\n#", changes("do = 'add_node'"), "add_learner n4, start n4, promote n4"},
+		{"in place", "rejected =", "replace = 'in_place'\nrejected =", changes("do = 'demote', node = 'n2'", replace),
+			"demote n2, remove n2, add n2, start n2"},
+		{"an action", "", "", changes("do = 'action', call = 'snapshot', node = 'n3'"), "snapshot (peer n1)"},
+		{"after healing", "", "", strings.Replace(changes(replace), "2s", "5.999s", 1),
+			"remove n2, add n4, start n4, stop n2"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			r, steps := runSteps(load(t, describeMembers(t, "", c.old, c.new), c.scenario))
+			if r.Status != lab.Pass || steps != c.want || len(r.Unapplied)+len(r.Caveats) > 0 {
+				t.Errorf("steps %q, want %q; %v, %v, %q, %v", steps, c.want, r.Status, r.Violation, r.Unapplied, r.Caveats)
+			}
+		})
+	}
+}
+
+func TestOperatorKeepsAMajority(t *testing.T) {
+	t.Parallel()
+	text := changes("do = 'remove_node', node = 'n1'", "do = 'remove_node', node = 'n2'") + "heal = 'followers'"
+	r, steps := runSteps(load(t, describeMembers(t, ""), text))
+	if r.Status != lab.Pass || steps != "remove n1, stop n1" || len(r.Unapplied) != 1 {
+		t.Errorf("steps %q, violation %v, unapplied %q", steps, r.Violation, r.Unapplied)
+	}
+}
+
+// TestChangeInDoubt checks a server whose changes take effect, but are never acknowledged.
+func TestChangeInDoubt(t *testing.T) {
+	for _, fault := range []string{"do = 'replace_node', node = 'n2'", "do = 'add_node'"} {
+		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
+			r, steps := runSteps(load(t, describeMembers(t, "lost-response"), changes(fault)+"heal = ['n1', 'n2']"))
+			var tally caveat.Tally
+			tally.Add(caveat.Run{Requests: r.Requests})
+			if r.Status != lab.Pass || steps != "" || len(r.Unapplied) != 1 || tally.Inconclusive() == "" {
+				t.Errorf("steps %q, violation %v, unapplied %q, requests %v", steps, r.Violation, r.Unapplied, r.Requests)
+			}
+		})
+	}
+}
+
+func TestFollowersHeal(t *testing.T) {
+	t.Parallel()
+	var core raft.ServerSet
+	var leader raft.ServerID
+	r := new(lab.Lab).Run(load(t, describeMembers(t, ""), changes()+"heal = 'followers'"), 1, func(r *record.Record) {
+		if r.Kind == record.Healed {
+			core = r.Servers
+		} else if r.Kind == record.Answered && r.Outcome == record.OK && core == 0 {
+			leader = r.Server
+		}
+	})
+	if r.Status != lab.Pass || core != raft.Servers(3).Without(leader) || core.Len() != 2 {
+		t.Errorf("%v healed after %v was leader; violation %v", core, leader, r.Violation)
+	}
+}
+
+func TestNewServersAreChecked(t *testing.T) {
+	t.Parallel()
+	text := changes("do = 'action', call = 'transfer', node = 'n1'", "do = 'add_node', learner = true")
+	s := load(t, describeMembers(t, "empty-joiner", "servers = 5", "recovery = '5s'"), text)
+	if r := new(lab.Lab).Run(s, 1, nil); violated(&r) != "liveness" {
+		t.Fatalf("violation %v, want one of liveness", r.Violation)
+	}
+	deeptest.Only(t, "shrinks a lack of progress")
+	c, ok := shrink.Shrink(s, 1, shrink.Options{Events: 200_000})
+	if faults := c.Scenario.Cluster.Faults; !ok || len(faults) != 1 || faults[0].Do != record.AddNode {
+		t.Errorf("shrinks to\n%s\nwant only add_node", c.Scenario.TOML())
+	}
+}
+
+// TestMaintenanceUnderStress checks that the correct server passes, and that its saved runs replay.
+func TestMaintenanceUnderStress(t *testing.T) {
+	t.Parallel()
+	s := load(t, describeMembers(t, ""), "generate = true")
+	var l lab.Lab
+	for seed := range deeptest.Of[uint64](3, 30) {
+		saved, err := scenario.Parse("saved.toml", l.Drawn(s, seed).TOML())
+		if err != nil {
+			t.Fatal(err)
+		}
+		first, second := l.Run(s, seed, nil), new(lab.Lab).Run(saved, seed, nil)
+		if first.Status != lab.Pass || first.Hash != second.Hash {
+			t.Errorf("seed %d: violation %v, hashes %v and %v", seed, first.Violation, first.Hash, second.Hash)
+		}
+	}
+}
+
+func TestStressFindsBugsInMaintenance(t *testing.T) {
+	deeptest.Only(t, "runs many seeds")
+	for _, bug := range []string{"empty-joiner", "old-members", "snapshot-window"} {
+		s := load(t, describeMembers(t, bug), "generate = true")
+		var l lab.Lab
+		seed := uint64(1)
+		for ; l.Run(s, seed, nil).Violation == nil; seed++ {
+			if seed == 300 {
+				t.Fatalf("%d seeds do not find the bug %s", seed, bug)
+			}
+		}
+		t.Logf("seed %d finds the bug %s", seed, bug)
+	}
+}
+
+func TestUndescribedMaintenance(t *testing.T) {
+	description := describeMembers(t, "", "add_learner =", "#", "remove =", "#")
+	for _, keys := range []string{
+		"do = 'action', node = 'n1', call = 'snapshoot'", "do = 'action', node = 'n1'",
+		"do = 'add_node', learner = true", "do = 'replace_node', node = 'n1'",
+	} {
+		if _, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q\n%s", description, changes(keys))); err == nil {
+			t.Errorf("%s: no error", keys)
+		}
+	}
+}
