@@ -76,7 +76,8 @@ func ParetoOf(min, p99 int64) Distribution {
 	ratio := log2(uint64(p99)) - log2(uint64(min))
 	surprisalAt99 := uint64(log2(100))
 	table := tabulate(func(at gridPoint) int64 {
-		return timesPower(min, proportion(ratio, uint64(at.surprisal()), surprisalAt99))
+		surprisal := uint64(surprisals[at.side][at.point])
+		return timesPower(min, proportion(ratio, surprisal, surprisalAt99))
 	})
 	return withTable(Distribution{Kind: Pareto, P99: p99}, table)
 }
@@ -90,9 +91,12 @@ func exponential(least, mean int64) *quantiles {
 	})
 }
 
+// surprisals holds [gridPoint.surprisal] for each point.
+var surprisals = *tabulate(func(at gridPoint) int64 { return int64(at.surprisal()) })
+
 // unitExponential holds the quantiles of the exponential distribution with mean 1, in fixed point.
 var unitExponential = *tabulate(func(at gridPoint) int64 {
-	nats, _ := bits.Mul64(uint64(at.surprisal()), ln2)
+	nats, _ := bits.Mul64(uint64(surprisals[at.side][at.point]), ln2)
 	return int64(nats)
 })
 

@@ -1,6 +1,9 @@
 package toml
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // A Member describes a key of a table, for error messages, the JSON Schema, and the reference.
 type Member struct {
@@ -185,7 +188,10 @@ func FormOf[T any](fields []Field[T]) Form {
 // n is nil. ReadTable does not report missing keys if the table has an unknown key, which may be a
 // misspelling of a missing one.
 func ReadTable[T any](r *Reader, fields []Field[T], n *Node, into *T) {
-	if n != nil {
+	isUnknown := func(c *Node) bool {
+		return !slices.ContainsFunc(fields, func(f Field[T]) bool { return f.Name == c.Key })
+	}
+	if n != nil && slices.ContainsFunc(n.Children, isUnknown) { // FormOf copies every member
 		r.RejectUnknownKeys(n, FormOf(fields).Members)
 	}
 	for i := range fields {

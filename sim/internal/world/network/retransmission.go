@@ -88,6 +88,10 @@ func (n *Network) Disconnect(id raft.ServerID) {
 // Conflict reports whether any link has both Retransmit and FIFO set. The two are incompatible,
 // because retransmission models several connections and FIFO models a single one.
 func (c *Config) Conflict(members raft.ServerSet) bool {
+	affects := func(d Difference) bool { return d.Retransmit != nil || d.FIFO != nil }
+	if !slices.ContainsFunc(c.Differences, affects) { // the usual case, and a Network is large
+		return c.Retransmit != 0 && c.FIFO
+	}
 	n := new(Network)
 	n.Reset(*c, 1, members, 0)
 	return slices.ContainsFunc(n.profiles, func(l Link) bool { return l.Retransmit != 0 && l.FIFO })
