@@ -82,8 +82,7 @@ type inputs struct {
 
 func (b *builder) inputs() (in inputs) {
 	for _, p := range b.packages {
-		if p.Standard || p.Module == nil || isClient(p) ||
-			isBelow(b.goEnv.GOMODCACHE, p.Dir) || isBelow(filepath.Join(b.Dir, mountDir), p.Dir) {
+		if p.Standard || p.Module == nil || isClient(p) || b.isDownloaded(p) {
 			continue
 		}
 		in.Packages = append(in.Packages, p.Dir)
@@ -101,6 +100,12 @@ func (b *builder) inputs() (in inputs) {
 		*list = slices.Compact(slices.Sorted(slices.Values(*list)))
 	}
 	return in
+}
+
+// isDownloaded reports whether the source of a package is in the module cache.
+func (b *builder) isDownloaded(p *goPackage) bool {
+	return p.Module != nil &&
+		(isBelow(b.goEnv.GOMODCACHE, p.Dir) || isBelow(filepath.Join(b.Dir, mountDir), p.Dir))
 }
 
 // embedDirs returns the directories in which a new entry could change the files that a go:embed

@@ -13,7 +13,7 @@ import (
 
 // source holds the files that are added to programs, and the code that determines a module.
 //
-//go:embed overlay adapter.go client.go cover.go linux.go overlay.go ports.go project.go
+//go:embed overlay adapter.go client.go cover.go failures.go linux.go overlay.go ports.go project.go
 //go:embed shims.go stdlib.go tools.go wasmbuild.go derive/main.go derive/syscall.go derive/unix.go
 var source embed.FS
 

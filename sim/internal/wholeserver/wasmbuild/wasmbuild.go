@@ -21,6 +21,7 @@
 //	blocked.go    finding every package that blocks a build, and a remedy
 //	progress.go   reporting the progress of a long build
 //	cache.go      finding an earlier build
+//	failures.go   skipping a build that is known to fail
 //	tools.go      compiling the commands that builds run
 //	derive/       the command that linux.go runs
 //	overlay/      the files that are added to a program
@@ -157,9 +158,9 @@ func (b *builder) buildServer() (entry string, err error) {
 	if err := b.prepare(); err != nil {
 		return "", err
 	}
-	compile := b.compileServer
+	compile := b.cachingFailures(b.compileServer)
 	if b.CoverPkg != "" {
-		compile = b.compileCovered
+		compile = b.compileCovered // it mounts modules, so no attempt can be skipped
 	}
 	for {
 		if err := b.load(); err != nil {
