@@ -79,6 +79,11 @@ func TestCoverProfile(t *testing.T) {
 	}
 	expectMatches(t, funcs, `firstStart\s+100`, `NewProperties\s+100`, `followPrimary\s+0`)
 
+	// The later sweeps reuse instances in which a backup has set other counters.
+	typed(sweep + " -set num_nodes=2 -keep 0 -coverprofile backup.out")
+	if contents(t, "backup.out") == want {
+		t.Error("a backup does not change the profile")
+	}
 	expectExit(t, exitPass, sweep+" -shard 1/2 -jsonl 1.jsonl")
 	expectExit(t, exitPass, sweep+" -shard 2/2 -jsonl 2.jsonl")
 	for _, line := range []string{
