@@ -16,7 +16,7 @@ func (s *sampler) claimedFaults(running vtime.Duration) {
 	if s.Duration <= running {
 		return
 	}
-	if s.Allows("upgrade") && len(s.changes) == 0 && !s.oneIn(8) {
+	if s.Allows("upgrade") && len(s.changes) == 0 && !s.learner && !s.oneIn(8) {
 		s.rollingUpgrade(running)
 	}
 	if verbs := s.diskVerbs(); len(verbs) > 0 && !s.oneIn(4) {

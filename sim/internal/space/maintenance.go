@@ -55,14 +55,14 @@ func (s *sampler) maintenanceWeights(each int) (weights []string) {
 // Some servers accept no change unless all members have been connected for a while.
 func (s *sampler) maintenanceNemesis(start vtime.Duration) {
 	faults := oneOf(s, []string{"crash", "power_loss", "isolate", "pause"},
-		[]string{"crash", "power_loss"}, []string{"isolate", "stall_disk"})
+		[]string{"crash", "power_loss"}, []string{"isolate", "stall_disk"}, []string{"isolate"})
 	weights := slices.Concat(s.weights(faults), s.maintenanceWeights(oneOf(s, 10, 30)))
 	s.set("nemesis.every", span(s.time(20), s.time(100, 200)))
 	s.set("nemesis.lasts", span(s.time(50), s.time(300, 500)))
 	s.set("nemesis.kinds", "{"+strings.Join(weights, ", ")+"}")
 	s.set("nemesis.max_down", quote("any"))
 	s.set("nemesis.start", duration(start))
-	if len(s.changes) > 0 && s.oneIn(2) { // a server misses all further changes
+	if s.oneIn(2) { // a server misses all further calls
 		s.inject(at(s.momentAfter(start)), oneOf(s, "crash", "power_loss", "isolate"),
 			node(quote("follower")))
 	}

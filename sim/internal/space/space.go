@@ -75,7 +75,7 @@ type sampler struct {
 	exchangeTime vtime.Duration
 	narrow       bool // a leader may have only a few entries in flight
 	placed       bool // the servers have regions
-	learner      bool // the odd server begins as a learner
+	learner      bool // the odd server begins as a learner, or a whole server joins as one
 	joins        bool // the nemesis adds servers
 	// disruptive reports that PreVote or CheckQuorum is off, so that the simulator isolates the
 	// servers that do not heal.

@@ -31,7 +31,7 @@ func (s *sampler) wholeServers() {
 	// A majority is certain to be one only if every server has joined.
 	needsAll := s.Whole.NoFailover || s.Whole.Workload != ""
 	losesMinority := s.oneIn(5) && s.Servers > 2 && !needsAll
-	needsJoins := startup > 0 && (losesMinority || s.maintains())
+	needsJoins := startup > 0 && (losesMinority || len(s.Whole.Calls) > 0)
 	if s.Whole.JoinOnce || s.Whole.SpareStartup || needsJoins {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
@@ -54,7 +54,8 @@ func (s *sampler) wholeServers() {
 		s.wholeStalls()
 	}
 
-	if s.pausesLeaders && s.Whole.Has(claims.AddLearner) && s.oneIn(2) {
+	if (s.pausesLeaders || s.maintains()) && s.Whole.Has(claims.AddLearner) && s.oneIn(3) {
+		s.learner = true
 		s.inject(at(running), "add_node", "learner = true")
 	}
 	s.wholeClocks(running)

@@ -162,6 +162,7 @@ func (a *administrator) describe(v fault.View) fault.View {
 	v.Maintenance = fault.Maintenance{
 		Actions: a.claims.Actions(), HasLearners: a.claims.Has(claims.AddLearner),
 		IsSerial: true, IsChanging: len(a.queue) > 0,
+		Isolated:  a.world.faults.Affected(record.Isolate),
 		Removable: a.acceptable(claims.Remove, v.Membership.Members()),
 		Demotable: a.acceptable(claims.Demote, v.Membership.Voters),
 	}

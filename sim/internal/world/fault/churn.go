@@ -284,8 +284,8 @@ func (d *sampler) move(list []Fault) []Fault {
 		d.churn.paused, d.churn.outside = d.Leader, leader
 		d.churn.deafUntil, d.churn.writes = d.now.Add(length/5), 1
 		if side := leader | d.nonvoters(); side != leader && side != d.Members {
-			groups := []raft.ServerSet{side}
-			list = append(list, Fault{Do: record.Partition, At: d.now, For: length, Groups: groups})
+			at, groups := d.now.Add(length/32), []raft.ServerSet{side}
+			list = append(list, Fault{Do: record.Partition, At: at, For: length, Groups: groups})
 		}
 		return append(list, Fault{Do: record.Pause, At: d.now, For: length, Node: On(d.Leader)})
 	}

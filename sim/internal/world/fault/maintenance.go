@@ -14,7 +14,8 @@ import (
 
 // Maintenance describes an operator who works through the requests of a description.
 type Maintenance struct {
-	Actions []string
+	Actions  []string
+	Isolated raft.ServerSet // the targets of active Isolate faults
 
 	IsSerial    bool // the operator makes one membership change at a time
 	IsChanging  bool // one is in progress
@@ -67,7 +68,8 @@ func (d *sampler) action(name string, receiver raft.ServerID) Fault {
 
 // pickAbsent is like pickOne, with a further bias toward servers that do not respond.
 func (d *sampler) pickAbsent(from raft.ServerSet) raft.ServerSet {
-	if absent := from & (d.Down | d.Paused | d.churn.outside); absent != 0 && d.below(3) == 0 {
+	absent := from & (d.Down | d.Paused | d.churn.outside | d.Maintenance.Isolated)
+	if absent != 0 && d.below(2) == 0 {
 		from = absent
 	}
 	return d.pickOne(from)
@@ -169,11 +171,25 @@ func (d *sampler) aimAtCall(list []Fault) []Fault {
 		return d.restartLater(list, f)
 	case f.Do.TakesDown() && d.below(2) == 0:
 		f.For = d.shortly()
+	case f.Do == record.Isolate && !call.isOver && d.below(2) == 0:
+		return d.cutInbound(list, d.nonvoters().With(call.receiver)&d.Members, f.For)
 	case f.Do == record.Isolate && side.Len() > 1 && side != d.Members:
 		f.Do, f.Node, f.Groups = record.Partition, Target{}, []raft.ServerSet{side}
 	}
 	d.beginSoon(&f, target.Next(raft.None))
 	return append(list, f)
+}
+
+// cutInbound appends cuts of the links that lead to some servers. A call can then take effect
+// without its receiver learning of it.
+func (d *sampler) cutInbound(list []Fault, deaf raft.ServerSet, length vtime.Duration) []Fault {
+	others, at := d.Members&^deaf, d.now.Add(d.shortly()/16)
+	for from := others.Next(raft.None); from != raft.None; from = others.Next(from) {
+		for to := deaf.Next(raft.None); to != raft.None; to = deaf.Next(to) {
+			list = append(list, Fault{Do: record.Cut, At: at, For: length, From: from, To: to})
+		}
+	}
+	return list
 }
 
 // nonvoters returns the learners and the removed servers, if an operator knows them. A leader that
