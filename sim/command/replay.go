@@ -9,8 +9,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"raftkv/sim/internal/analysis/stacks"
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
@@ -168,6 +170,8 @@ func (r *replayer) execute(
 	if stop == (lab.Stop{}) {
 		return r.conclude(sh, s, moment.Result, out)
 	}
+	moment.World.Goroutines = stacks.Format(
+		inspect.Goroutines(&s.Cluster, *s.Seed, lab.AfterEvent(moment.World.Event)))
 	err := r.show(&moment, sh.width, out)
 	switch {
 	case err != nil:

@@ -27,6 +27,7 @@ var Fingerprinted = []string{
 	"analysis/coverage",
 	"analysis/metrics",
 	"analysis/postmortem",
+	"analysis/stacks",
 	"analysis/tracker",
 	"analysis/traffic",
 	"apps/study",

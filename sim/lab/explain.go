@@ -23,6 +23,7 @@ import (
 type explanation struct {
 	entries      text.Entries // of the verdict
 	lastProgress uint64       // see [Result.LastProgress]
+	goroutines   string       // see [Result.Goroutines]
 
 	// The remaining fields are zero for black boxes.
 	vocab  *vocabulary.Vocabulary
@@ -234,6 +235,15 @@ func (r *Result) Evidence(width int) string {
 	}
 	fmt.Fprintf(&b, "\nState after event %d:", e.state.Event)
 	return b.String() + inspect.ServersText(&e.state, width)
+}
+
+// Goroutines returns the grouped stacks of whole servers after a lack of progress. It returns ""
+// unless [Result.Explain] has found them.
+func (r *Result) Goroutines() string {
+	if r.explanation == nil {
+		return ""
+	}
+	return r.explanation.goroutines
 }
 
 // StoreDifference describes the first difference between two stores that should have been equal at

@@ -59,6 +59,8 @@ type Lab struct {
 	last        record.Record // the most recent record
 	sink        record.Sink   // the caller's sink, or nil
 	manualAfter uint64        // event after which manual steps begin, or 0
+
+	spares func(path string) bool // see [world.World.SpareFiles]
 }
 
 // Unread selects parts of a [Result] to skip. Skipping them does not change any verdict.
@@ -137,6 +139,7 @@ func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 		l.world, l.dirty = new(world.World), false
 	}
 	l.world.Reset(&s.Cluster, seed, nil)
+	l.world.SpareFiles(l.spares)
 	l.world.ReportInvariants(nil)
 	l.world.WatchElectionTimers(nil)
 }

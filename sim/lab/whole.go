@@ -8,8 +8,10 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/postmortem"
+	"raftkv/sim/internal/analysis/stacks"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -89,11 +91,38 @@ func (e *wholeExplainer) violationHints(r *Result, lossless postmortem.Lossless)
 }
 
 func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
-	lossless := e.repeatWithoutLosses(s, r)
-	r.explanation = &explanation{
-		entries: e.log.Entries(r.Violation, lossless), lastProgress: e.log.LastAcknowledgment(),
+	tested := postmortem.Reruns{Lossless: e.repeatWithoutLosses(s, r)}
+	if tested.Lossless != postmortem.FailsAlike {
+		tested.Harmless = e.log.HarmlessFiles(r.Violation, func(spares func(string) bool) bool {
+			other := (&Lab{spares: spares}).Run(s, r.Seed, nil)
+			return other.failsLike(r)
+		})
 	}
-	r.Hints = e.violationHints(r, lossless)
+	found := &explanation{lastProgress: e.log.LastAcknowledgment()}
+	if r.LacksProgress() {
+		e.addGoroutines(found, s, r)
+	}
+	found.entries = append(found.entries, e.log.Entries(r.Violation, tested)...)
+	r.explanation, r.Hints = found, e.violationHints(r, tested.Lossless)
+}
+
+// addGoroutines adds the goroutines at the violation of r.
+func (e *wholeExplainer) addGoroutines(to *explanation, s *scenario.Scenario, r *Result) {
+	stuck := inspect.Goroutines(&s.Cluster, r.Seed, AfterEvent(r.Violation.Event))
+	to.goroutines = stacks.Format(stuck)
+	if e.log.KeepsExiting(r.Violation) {
+		return // the output explains that, and the other servers only wait
+	}
+	var healthy []stacks.Goroutine
+	if event := e.log.FirstAcknowledgment(); event != 0 {
+		healthy = inspect.Goroutines(&s.Cluster, r.Seed, AfterEvent(event))
+	}
+	to.entries = stacks.Likely(stuck, healthy)
+}
+
+// failsLike reports whether r has the same first violation as failed.
+func (r *Result) failsLike(failed *Result) bool {
+	return r.Failure() == failed.Failure() && r.Symptom == failed.Symptom
 }
 
 // repeatWithoutLosses tests whether the violation of r depends on the changes that power losses
@@ -107,8 +136,7 @@ func (e *wholeExplainer) repeatWithoutLosses(s *scenario.Scenario, r *Result) po
 	switch other := new(Lab).Run(&lossless, r.Seed, nil); {
 	case other.Violation == nil && !other.undecided():
 		return postmortem.Passes
-	case other.Violation != nil && other.Violation.Check == r.Violation.Check &&
-		other.Symptom == r.Symptom:
+	case other.failsLike(r):
 		return postmortem.FailsAlike
 	}
 	return postmortem.FailsOtherwise

@@ -76,6 +76,9 @@ type State struct {
 	Faults          []Fault   `json:"faults"` // the active faults
 	FaultsOmitted   int       `json:"faults_omitted"`
 	Cuts            []Cut     `json:"cuts"` // the blocked links, grouped by sender
+	// the stacks of the goroutines of whole servers, as text for people; only from sim replay with
+	// -event or -until
+	Goroutines string `json:"goroutines,omitempty"`
 
 	protocol  string // the protocol that the servers run
 	acceptors bool   // the servers are Paxos acceptors; see acceptor.go

@@ -37,6 +37,9 @@ func (s *State) WriteText(w io.Writer, width int) error {
 	for _, name := range s.vocab().Layout.Sections {
 		sections[name](&p)
 	}
+	if s.Goroutines != "" { // not wrapped, so that an editor can follow the paths
+		p.text.WriteString("\ngoroutines\n\n" + s.Goroutines)
+	}
 	_, err := io.WriteString(w, p.text.String())
 	return err
 }

@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -68,3 +69,16 @@ const KilledBySIGTERM = 128 + 15
 
 // KillDelay is the time that a whole server has to exit after SIGTERM, as under Docker.
 const KillDelay = 10 * vtime.Second
+
+// lostWrites matches the note about the writes to a file that a power loss has discarded.
+var lostWrites = regexp.MustCompile(`(?s)^loses \d+ of \d+ unsynced writes to (.*?)` +
+	`(, in whole or in part|, except the first \d+ bytes of one)?` +
+	`(; the file ends in -?\d+ zero bytes)?$`)
+
+// LostFile returns the path in the note of a power loss, or "" if a change of a name was lost.
+func LostFile(text string) string {
+	if match := lostWrites.FindStringSubmatch(text); match != nil {
+		return match[1]
+	}
+	return ""
+}

@@ -32,7 +32,7 @@ func (w *World) guard(run func()) {
 		defer w.finish()
 		run()
 	})
-	if w.ending != 0 {
+	if w.ending != 0 && !w.staysOpen {
 		w.Close()
 	}
 }

@@ -62,6 +62,7 @@ type World struct {
 	environment
 	ending     record.Ending  // 0 until the run has ended
 	guarded    *watchdog.Call // detects a guest that hangs; nil for the built-in Raft
+	staysOpen  bool           // the processes outlive the run; see [Examine]
 	hasFailed  func() bool    // see [World.AbandonIf]
 	pendingMax int            // [vtime.MaxPending], except in tests and after a storm
 

@@ -13,7 +13,7 @@ import (
 
 // Hints returns sentences about v, the first violation of the run. They name an error in the
 // description if the responses suggest one, and otherwise the keys that get past the failure. The
-// argument lossless is that of [Log.Entries].
+// argument lossless is as in [Reruns].
 func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
 	hint := ""
 	a := check.AnomalyOf(v)

@@ -6,6 +6,7 @@
 //	postmortem.go  collecting the records
 //	report.go      the entries of a verdict, and the symptom by which failures are grouped
 //	requests.go    the history of a key, and the last responses of each server
+//	losses.go      the losses of unsynced changes that a failure needs
 //	output.go      the servers' output
 //	workload.go    the output of a workload program
 //	summary.go     what a verdict reports even if the run passes
@@ -313,6 +314,14 @@ func (l *Log) HasLosses(through uint64) bool {
 	return slices.ContainsFunc(l.events, func(e event) bool {
 		return e.isLoss && e.number <= through
 	})
+}
+
+// FirstAcknowledgment returns the event in which the first successful put ended, or 0.
+func (l *Log) FirstAcknowledgment() (event uint64) {
+	if r := l.find(func(r *request) bool { return r.is(record.Write, record.OK) }); r != nil {
+		return r.Event
+	}
+	return 0
 }
 
 // LastAcknowledgment returns the event in which a client's put last succeeded, or 0.

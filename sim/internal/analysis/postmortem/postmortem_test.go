@@ -146,7 +146,7 @@ func TestVerdicts(t *testing.T) {
 			if got := r.log.Symptom(v); got != c.symptom {
 				t.Errorf("the symptom is %q, want %q", got, c.symptom)
 			}
-			entries := r.log.Entries(v, c.lossless)
+			entries := r.log.Entries(v, Reruns{Lossless: c.lossless})
 			r.log.claims.JoinArgs = []string{"-join"}
 			entries.Add("hint", r.log.Hints(v, c.lossless)...)
 			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
@@ -231,7 +231,7 @@ func TestWriteTakesEffectTwice(t *testing.T) {
 }
 
 func (r *run) printVerdict(t *testing.T, v *check.Violation) {
-	entries := r.log.Entries(v, FailsAlike)
+	entries := r.log.Entries(v, Reruns{})
 	golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 }
 
@@ -351,7 +351,7 @@ func TestLatestDamageIsShown(t *testing.T) {
 		r.step(record.Record{Kind: record.Damaged, Server: 1, Text: fmt.Sprint("failure ", i+1)})
 	}
 	r.get(2, "a")
-	got := r.log.Entries(r.violation(t), FailsAlike).Format(100)
+	got := r.log.Entries(r.violation(t), Reruns{}).Format(100)
 	if !strings.Contains(got, "of 20 failures") || !strings.Contains(got, "failure 20") {
 		t.Errorf("the verdict omits the number of failures, or the last one:\n%s", got)
 	}

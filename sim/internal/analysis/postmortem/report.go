@@ -19,7 +19,6 @@ import (
 const (
 	eventsMax    = 12
 	notesMax     = 3
-	lossesMax    = 6
 	linksMax     = 20
 	lineBytesMax = 400
 	symptomMax   = 160 // bytes
@@ -35,10 +34,15 @@ const (
 	Passes
 )
 
+// Reruns holds what repetitions of a failed run have shown about its losses.
+type Reruns struct {
+	Lossless Lossless
+	Harmless []string // see [Log.HarmlessFiles]
+}
+
 // Entries returns the entries of a verdict that explain v, the first violation of the run. If
-// lossless is FailsAlike, they omit what power losses have discarded, which would be mistaken for
-// the cause.
-func (l *Log) Entries(v *check.Violation, lossless Lossless) (out text.Entries) {
+// the run fails alike without losses, they omit those, which would be mistaken for the cause.
+func (l *Log) Entries(v *check.Violation, tested Reruns) (out text.Entries) {
 	a := check.AnomalyOf(v)
 	read := l.byID[a.Read]
 	switch {
@@ -58,7 +62,7 @@ func (l *Log) Entries(v *check.Violation, lossless Lossless) (out text.Entries) 
 		l.addWorkloadOutput(&out, v)
 	}
 	l.addMembership(&out)
-	l.addEvents(&out, v, lossless)
+	l.addEvents(&out, v, tested)
 	if read != nil {
 		l.addOutputBefore(&out, &a)
 	} else if check.LacksProgress(v) || l.isWorkloadFailure(v) && !l.panicked.Success {
@@ -93,7 +97,7 @@ func (l *Log) isPanic(v *check.Violation) bool {
 func timeLabel(at vtime.Time) string { return fmt.Sprintf("%11v", at) }
 
 // addEvents adds the last events before v, and the losses if they may be the cause.
-func (l *Log) addEvents(out *text.Entries, v *check.Violation, lossless Lossless) {
+func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
 	var events, losses, damage []event
 	for _, e := range l.events {
 		if e.number <= v.Event && e.isLoss {
@@ -115,9 +119,8 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, lossless Lossless
 	}
 	if l.precedesFaults(v.Event) && len(damage) == 0 {
 		out.Add("note", "no fault was injected before the violation")
-	} else if lossless != FailsAlike {
-		out.Add("cause", lossesHeading(len(losses), lossless))
-		addEventLines(out, tail(losses, lossesMax))
+	} else if tested.Lossless != FailsAlike {
+		l.addLosses(out, v, losses, tested)
 	} else if len(losses) > 0 {
 		out.Add("note", "keeping all unsynced changes at power losses does not make the run pass")
 	}
@@ -144,24 +147,6 @@ func (l *Log) isHarmlessRead(e *event, v *check.Violation) bool {
 	m := &l.machines[e.server]
 	return !follows(m.firstExit.at) && !follows(m.lastExit.at) &&
 		(l.panicked.Server != e.server || !follows(l.panicked.At))
-}
-
-// lossesHeading introduces the losses on which a failure may depend. It blames no single one of
-// several, because they were not tested separately.
-func lossesHeading(count int, lossless Lossless) string {
-	heading := "the run passes without "
-	if lossless == FailsOtherwise {
-		heading = "uncertain; the run fails in another way without "
-	}
-	if count == 1 {
-		return heading + "this loss:"
-	}
-	heading += fmt.Sprintf("these %d losses; they were not tested separately, so some may be "+
-		"harmless", count)
-	if count > lossesMax {
-		heading += fmt.Sprintf("; the last %d are", lossesMax)
-	}
-	return heading + ":"
 }
 
 // lastEvents returns the last events, and the last few notes that differ. Notes are counted
@@ -247,6 +232,9 @@ func (l *Log) Symptom(v *check.Violation) string {
 	symptom = vocabulary.SymptomForm(serverName.ReplaceAllString(symptom, "a server"))
 	return text.Truncate(strings.TrimSuffix(symptom, ":"), symptomMax)
 }
+
+// KeepsExiting reports whether v is a lack of progress during which an intact server keeps exiting.
+func (l *Log) KeepsExiting(v *check.Violation) bool { return l.firstExiting(v) != raft.None }
 
 // firstExiting returns the first server that keeps exiting without a damaged disk if v is a lack
 // of progress, or raft.None.

@@ -47,6 +47,7 @@ func (p *process) LosePower(c *disk.Config, choose func(n int) int) (lost []stri
 		}
 		return files.Lost
 	}
+	p.Machine.Files.Spares = p.host.Spares
 	for _, what := range p.Machine.Files.LosePower(fate, choose) {
 		lost = append(lost, "loses "+what)
 	}

@@ -13,6 +13,7 @@
 //	template.go     placeholders
 //	process.go      the black box
 //	disk.go         faults of a machine's disk
+//	examine.go      the goroutines and files of a stopped run
 //	workload.go     the verdict of a workload program
 //	antithesis.go   the assertions of the Antithesis SDK
 //	health.go       forbidden output and open descriptors

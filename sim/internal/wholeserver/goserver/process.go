@@ -54,6 +54,7 @@ type machine struct {
 type process struct {
 	*machine
 	kernel    *kernel.Process
+	program   claims.Program // the row may change while the process runs
 	startedAt int64
 	hasExited bool
 
@@ -85,7 +86,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	m := at.machines[start.ID]
 	m.start = *start
 	m.applyCorruptions()
-	p := &process{machine: m, open: map[string]func(response){}}
+	p := &process{machine: m, program: m.row.Program, open: map[string]func(response){}}
 	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
 	p.kernel = m.startCommand(kernel.Command{
 		Program: s.programs[m.row.Program], Args: m.arguments(), Env: m.environment(),

@@ -12,6 +12,7 @@
 //	slice.go       slices of work, and preemption
 //	calls.go       the table of calls, and those about the process itself
 //	cover.go       the counters of statement coverage
+//	stacks.go      the stacks of goroutines
 //	descriptor.go  reading, writing, and closing descriptors
 //	poll.go        waiting for descriptors
 //	device.go      the standard streams and the files in /dev

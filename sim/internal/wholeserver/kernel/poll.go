@@ -33,6 +33,9 @@ func (p *Process) poll(a []uint64) errno {
 	if until != 0 && !p.isAnyReady(all) {
 		p.wait(until, func() bool { return p.isAnyReady(all) })
 	}
+	if p.stacks.isWanted {
+		all = nil // wake no goroutine
+	}
 	count := uint64(0)
 	for s := range slices.Chunk(all, subscriptionSize) {
 		if p.isReadyFor(s) || s[kindOffset] == onClock && p.host.Now() >= until {

@@ -78,6 +78,7 @@ type Process struct {
 	until   int64
 	isReady func() bool
 	meter   meter
+	stacks  stackReport
 	end     *End
 
 	descriptors []descriptor // by number; nil if unused
@@ -196,6 +197,9 @@ func (p *Process) Terminate() {
 	}
 }
 
+// Command returns the command that the process was started with.
+func (p *Process) Command() Command { return p.command }
+
 // HasEnded reports whether the process has ended. The program must then not continue after a call.
 func (p *Process) HasEnded() bool { return p.end != nil }
 
@@ -203,7 +207,8 @@ func (p *Process) HasEnded() bool { return p.end != nil }
 // at once if the process has ended.
 func (p *Process) suspend(until int64, isReady func() bool) {
 	p.until, p.isReady = until, isReady
-	if p.end == nil && p.yield(struct{}{}) {
+	// The clocks stand still for a report of the stacks, so that no timer wakes a goroutine.
+	if p.end == nil && p.yield(struct{}{}) && !p.stacks.isWanted {
 		p.prepareToRun()
 	}
 }
@@ -220,6 +225,7 @@ func (p *Process) wait(until int64, isReady func() bool) {
 
 func (p *Process) prepareToRun() {
 	p.cpu.SetClocks(p.clock(0), p.clock(1))
+	p.stampWaits()
 	p.countStatements()
 	p.grant()
 }

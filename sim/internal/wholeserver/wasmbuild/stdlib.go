@@ -15,6 +15,7 @@ var additions = map[string]string{
 	"syscall/sim_errors.go":  "syscall_errors",
 	"os/signal/sim.go":       "signal",
 	"runtime/sim.go":         "runtime",
+	"runtime/sim_stacks.go":  "runtime_stacks",
 	"syscall/sim_files.go":   "syscall_files",
 	"syscall/sim_names.go":   "syscall_names",
 	"syscall/sim_numbers.go": "syscall_numbers",
@@ -49,6 +50,9 @@ var edits = []edit{
 	// The scheduler's nonblocking poll is redundant if the blocking one follows at once.
 	replace("runtime/proc.go", "&& sched.pollingNet.Swap(1) == 0 {",
 		"&& gcBlackenEnabled != 0 && sched.pollingNet.Swap(1) == 0 {"),
+
+	// Stacks; see overlay/runtime_stacks.go.txt.
+	after("runtime/proc.go", "mp.waitunlockf = unlockf", "; gp.waitsince = simStacks.now"),
 
 	// Files.
 	replace("runtime/runtime.go", "int { return int(physPageSize) }", "int { return 4096 }"),

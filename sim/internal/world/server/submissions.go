@@ -25,6 +25,8 @@ type Submissions struct {
 	Machines claims.Machines // the table of the run
 	shared   any             // see [MachineHost.Shared]
 	Covered  cover.Set       // see [MachineHost.Coverage]
+
+	Spares func(path string) bool // see [MachineHost.Spares]; may be nil
 }
 
 type submission struct {

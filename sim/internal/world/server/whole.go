@@ -80,6 +80,8 @@ type MachineHost interface {
 	Choices() []guest.Setting
 	// Coverage returns [Config].CoverPkg, and the set to which all processes of a run add.
 	Coverage() (patterns string, covered *cover.Set)
+	// Spares reports whether power losses must keep the writes to a file or, for "", all names.
+	Spares(path string) bool
 	// Wrote records a system call that has changed a file or a name.
 	Wrote(call, path string, size int)
 	// Damaged records that a file is corrupt, or that a call has failed because of the disk.

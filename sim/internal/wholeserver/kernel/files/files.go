@@ -55,6 +55,9 @@ type System struct {
 	Full bool
 	// OpenNodes returns the nodes that a process has open. They occupy space even without a name.
 	OpenNodes func() []*Node
+	// Spares, if not nil, reports whether a power loss keeps all writes to the file at a path or,
+	// for "", all changes of names.
+	Spares func(path string) bool
 
 	clock                  Clock
 	nodes, writes, changes uint64 // the numbers so far

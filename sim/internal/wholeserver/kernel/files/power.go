@@ -40,6 +40,9 @@ func (s *System) LosePower(fate func() Fate, random func(n int) int) (losses []s
 	if len(s.journal) > 0 && fate() != Kept {
 		lost = s.lostChanges(random)
 	}
+	if s.spares("") {
+		lost = nil
+	}
 	losses, s.journal = undo(lost), nil
 	followsLoss := func(w write) bool { return len(lost) > 0 && w.follows >= lost[0].number }
 	s.Root.Walk(func(n *Node) {
@@ -58,6 +61,8 @@ func (s *System) LosePower(fate func() Fate, random func(n int) int) (losses []s
 	s.countPages()
 	return losses
 }
+
+func (s *System) spares(path string) bool { return s.Spares != nil && s.Spares(path) }
 
 // lostChanges chooses the changes in the journal that a power loss undoes, oldest first.
 func (s *System) lostChanges(random func(n int) int) (lost []nameChange) {
@@ -104,6 +109,9 @@ func (s *System) loseWrites(n *Node, fate Fate, random func(n int) int) []string
 		if n.current.size > n.durable.size && random(2) == 0 {
 			how += n.fillWithZeros(n.current.size)
 		}
+	}
+	if s.spares(n.Path) { // only now, so that the other files get the same random numbers
+		n.durable, whole = n.current, count
 	}
 	n.current, n.unsynced = n.durable, nil
 	n.current.pages = slices.Clone(n.durable.pages)

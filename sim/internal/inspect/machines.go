@@ -1,0 +1,39 @@
+package inspect
+
+import (
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/stacks"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/server"
+)
+
+// This file examines processes. That ends them, so each function simulates a run of its own.
+
+// Goroutines returns the goroutines of all processes when a run reaches stop.
+func Goroutines(c *world.Config, seed uint64, stop world.Stop) (all []stacks.Goroutine) {
+	if HasProcesses(c) {
+		world.Examine(c, seed, stop, func(_ raft.ServerID, s *server.Server) {
+			all = append(all, s.LastProcess().Goroutines()...)
+		})
+	}
+	return all
+}
+
+// A Machine holds the files of a machine, and the command line of its last process.
+type Machine struct {
+	server.Image
+	ID     raft.ServerID
+	IsDown bool
+}
+
+// Machines returns the machines that have started when a run reaches stop.
+func Machines(c *world.Config, seed uint64, stop world.Stop) (all []Machine) {
+	world.Examine(c, seed, stop, func(id raft.ServerID, s *server.Server) {
+		all = append(all, Machine{s.LastProcess().Image(), id, s.State() == server.Down})
+	})
+	return all
+}
+
+// HasProcesses reports whether the runs of c have processes to examine.
+func HasProcesses(c *world.Config) bool { return claims.Named(c.Server.Protocol) != nil }
