@@ -70,6 +70,7 @@ func (r *Result) json(wall int64, err error) []byte {
 		Violations: encodeViolations(r.Violations), Excused: encodeViolations(r.Excused),
 		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached,
 		RecoveryNS: int64(r.Recovery),
+		Symptoms:   r.Symptoms, Known: r.IsKnownFailure(), OtherFailures: r.OtherFailures,
 	}
 	if err != nil {
 		line.Error = err.Error()
@@ -88,6 +89,8 @@ type jsonResult struct {
 	Sources string `json:"sources,omitempty"`
 	// how a replayed run compares with the saved one; omitted if they are the same
 	Saved *Comparison `json:"saved,omitempty"`
+	// the failures that a replay has met besides the saved one; only for whole servers
+	OtherFailures []OtherFailure `json:"other_failures,omitempty"`
 	// "pass", "violation", "unmet" (expectation not met), "undecided" (inconclusive), "invalid"
 	// (flags or scenario), "nondeterministic", or "internal" (a simulator bug)
 	Status Status `json:"status"`
@@ -169,6 +172,10 @@ type jsonResult struct {
 	Unreached []string `json:"unreached,omitempty"`
 	// time that whole servers needed after healing to pass the final checks; else omitted
 	RecoveryNS int64 `json:"recovery_ns,omitempty"`
+	// the symptoms of all violations, in the form of known_failures; only for whole servers
+	Symptoms []string `json:"symptoms,omitempty"`
+	// true if the description lists all of them; else omitted
+	Known bool `json:"known,omitempty"`
 }
 
 type jsonFaults struct {

@@ -43,6 +43,8 @@ type Result struct {
 	// A Lab leaves Sources and Saved empty. Programs that save and replay runs set them.
 	Sources string      // identifies the code that produced the run
 	Saved   *Comparison // nil unless the run replays a saved one and differs from it
+	// OtherFailures lists the failures that a replay has met besides the saved one.
+	OtherFailures []OtherFailure
 
 	Status Status
 	Unmet  []string // descriptions of the expectations that were not met
@@ -91,6 +93,9 @@ type Result struct {
 	// Symptom describes the violation of a whole server, such as "stale read", without what varies
 	// among the runs in which one bug appears. It is empty for other implementations.
 	Symptom string
+	// Symptoms holds the different symptoms of the first violation and of later ones, in the form
+	// of known_failures. That of a failed assertion may be its name.
+	Symptoms []string
 
 	// Reached holds the sorted messages of the Sometimes and Reachable assertions of the Antithesis
 	// SDK that have held in a run of whole servers.

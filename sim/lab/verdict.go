@@ -81,6 +81,7 @@ func (r *Result) writeFailure(b *verdictWriter) {
 	for i := range r.Hints {
 		b.hint(&r.Hints[i])
 	}
+	r.writeKnown(b)
 }
 
 // writeSummary writes the entries that describe any run that has ended.

@@ -63,6 +63,7 @@ func (e *wholeExplainer) summarize(r *Result) {
 		return
 	}
 	r.explainer, r.Symptom, r.consequences = e, e.log.Symptom(r.Violation), ^check.Set(0)
+	r.Symptoms = e.symptomsOf(r)
 	if e.log.HasWorkloadFailed() {
 		r.ending = vocabulary.WorkloadFailed
 	}

@@ -24,13 +24,15 @@ type verifiedResult struct {
 // nondeterministic, for example by iterating over a map.
 func verify(s *scenario.Scenario) verifiedResult {
 	r, difference := timelimit.Verify(s, *s.Seed, nil)
-	if r.Status != lab.Pass && difference == nil {
+	if r.Status != lab.Pass && !r.IsKnownFailure() && difference == nil {
 		r.Explain(s)
 	}
 	return verifiedResult{r, difference}
 }
 
-func (v *verifiedResult) passed() bool { return v.Status == lab.Pass && v.difference == nil }
+func (v *verifiedResult) passed() bool {
+	return (v.Status == lab.Pass || v.IsKnownFailure()) && v.difference == nil
+}
 
 // report returns the verdict, the commands that reproduce the run from the file at path, and the
 // servers' last steps and state.

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -45,6 +46,8 @@ func search(
 		t.Errorf("no seed ran; use a longer budget or -timeout")
 	case s.Cluster.Requests() > 0 && passed.caveats.IsIdle():
 		t.Errorf("no request of a client completed in any run; use a longer duration, or Stress")
+	case passed.knownRuns > 0 && !passed.hasPass:
+		t.Error(caveat.AllKnown)
 	case passed.caveats.Inconclusive() != "":
 		t.Error(passed.caveats.Inconclusive())
 	case budget > 0:
@@ -71,6 +74,9 @@ type totals struct {
 	excused      uint64 // runs that violated a check that was not required
 	unapplied    caveat.Unapplied
 	caveats      caveat.Tally
+	known        caveat.Known
+	knownRuns    uint64 // runs with only known failures
+	hasPass      bool   // a run has passed, and was not idle
 }
 
 func (t *totals) add(r *lab.Result) {
@@ -78,6 +84,12 @@ func (t *totals) add(r *lab.Result) {
 	t.events += r.Events
 	if len(r.Excused) > 0 {
 		t.excused++
+	}
+	t.known.Add(r.Seed, r.Symptoms)
+	if r.IsKnownFailure() {
+		t.knownRuns++
+	} else if r.Ops.Total == 0 || r.Ops.OK > 0 {
+		t.hasPass = true
 	}
 	t.unapplied.Add(r.Unapplied)
 	t.caveats.Add(caveat.Run{
@@ -88,7 +100,7 @@ func (t *totals) add(r *lab.Result) {
 
 // summary describes what the runs have done besides passing, or returns "".
 func (t *totals) summary(s *scenario.Scenario) string {
-	entries := t.caveats.Entries(t.runs)
+	entries := append(t.known.Entries(), t.caveats.Entries(t.runs)...)
 	if t.excused > 0 {
 		entries.Add("not required", text.Count(t.excused, "run")+
 			" violated a check that did not apply")
@@ -104,10 +116,11 @@ func (t *totals) summary(s *scenario.Scenario) string {
 }
 
 // firstFailure runs seeds until one fails or the time end is reached. It returns the failing result
-// or nil, and the totals of the runs that passed.
+// or nil, and the totals of the runs that passed or had a known failure.
 func firstFailure(
 	s *scenario.Scenario, seeds Range, end time.Time,
 ) (failed *lab.Result, passed totals) {
+	passed.known = caveat.NewKnown(claims.KnownFailuresOf(s.Cluster.Server.Protocol))
 	stop := make(chan struct{})
 	if left := time.Until(end); !end.IsZero() && left <= 0 {
 		close(stop)
@@ -130,7 +143,7 @@ func firstFailure(
 			return &r
 		},
 		Add: func(r *lab.Result) (more bool) {
-			if r.Status != lab.Pass {
+			if r.Status != lab.Pass && !r.IsKnownFailure() {
 				failed = r
 				return false
 			}

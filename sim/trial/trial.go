@@ -20,6 +20,9 @@
 // to the implementation or the simulator, the test also searches similar runs for the failure,
 // because the change may only have shifted the timing.
 //
+// A run of a whole server does not fail a test if its description lists the failure in
+// known_failures, unless no run passes.
+//
 // A [Generator] draws random scenarios for a property test.
 package trial
 

@@ -29,6 +29,7 @@ type Server struct {
 	Choices         []Choice
 	Limits          Limits
 	Membership      Membership
+	KnownFailures   []string
 
 	// The templates of command lines. UpgradeArgs is nil if it is the same as Args.
 	Args, FirstArgs, JoinArgs, UpgradeArgs, WorkloadArgs []string
@@ -63,6 +64,11 @@ func (s *Server) ChoiceNames() (names []string) {
 		}
 	}
 	return names
+}
+
+// KnownFailuresOf returns the known failures of the named protocol.
+func KnownFailuresOf(protocol string) []string {
+	return cmp.Or(Named(protocol), new(Server)).KnownFailures
 }
 
 // UsualServers is the size of a cluster unless the user has chosen one.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/text"
@@ -36,17 +37,25 @@ func (p *scenarioReport) isUnserved(l *Line) bool {
 	return needsResponses || p.subject.NeedsResponses
 }
 
-// inconclusive returns the reason why too few requests have succeeded for a pass, or "".
+// inconclusive returns the reason why the runs have tested too little for a pass, or "".
 func (p *scenarioReport) inconclusive() string {
 	if p.runs > 0 && p.unserved.runs == p.runs {
 		return "no request of a client succeeded"
 	}
+	if p.hasOnlyKnown() {
+		return caveat.AllKnown
+	}
 	return p.caveats.Inconclusive()
 }
 
+func (p *scenarioReport) hasOnlyKnown() bool { return p.knownRuns > 0 && p.decided() == 0 }
+
 // caveatEntries returns the entries that even a quiet report shows.
 func (p *scenarioReport) caveatEntries() text.Entries {
-	out := p.caveats.Entries(p.runs)
+	out := append(p.known.Entries(), p.caveats.Entries(p.runs)...)
+	if p.hasOnlyKnown() {
+		out.Add("inconclusive", caveat.AllKnown)
+	}
 	if idle := p.unserved; idle.runs > 0 {
 		out.Add("idle", fmt.Sprintf("no request of a client succeeded in %s (first: seed %d), "+
 			"which the failure rate excludes; if that is common, the runs are too short for "+

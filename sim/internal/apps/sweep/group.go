@@ -21,6 +21,7 @@ type Group struct {
 	Count     uint64
 	Seeds     []uint64 // the first maxSeeds seeds
 	Shortest  Line     // the earliest of the runs with the fewest events
+	symptom   string   // see [scenarioReport.newSymptom]
 
 	// violated counts the runs that violate each check, including checks that are not in the
 	// signature.
@@ -48,9 +49,9 @@ type groups struct {
 	ungrouped uint64 // number of runs left ungrouped because of maxGroups
 }
 
-func (g *groups) add(l *Line) {
+func (g *groups) add(l *Line, symptom string) {
 	for _, group := range g.all {
-		if group.includes(l) {
+		if group.symptom == symptom && group.includes(l) {
 			group.add(l)
 			return
 		}
@@ -61,18 +62,18 @@ func (g *groups) add(l *Line) {
 	}
 	group := &Group{
 		Status: l.Status, Signature: signatureOf(l), Reasons: l.Reasons, Shortest: *l,
-		violated: checkCounts{},
+		violated: checkCounts{}, symptom: symptom,
 	}
 	group.add(l)
 	g.all = append(g.all, group)
 }
 
-// includes reports whether l belongs to g. Violations are grouped by signature and symptom, and
-// other runs by their reasons. Lines written by older versions have no reasons and are grouped by
-// their wording.
+// includes reports whether l belongs to g, if it has the same symptom. Violations are grouped by
+// signature, and other runs by their reasons. Lines written by older versions have no reasons and
+// are grouped by their wording.
 func (g *Group) includes(l *Line) bool {
 	switch {
-	case g.Status != l.Status || g.Shortest.symptom() != l.symptom():
+	case g.Status != l.Status:
 		return false
 	case len(g.Reasons) > 0 && len(l.Reasons) > 0:
 		return slices.Equal(g.Reasons, l.Reasons)
@@ -160,7 +161,7 @@ func legacySignature(unmet []string) string {
 // title returns the display name of g.
 func (g *Group) title() string {
 	if v := g.Shortest.Violation; g.Status == lab.Violated && v != nil && v.Assertion != "" {
-		return strings.TrimSuffix("the assertion "+text.Line(v.Assertion)+": "+v.Symptom, ": ")
+		return strings.TrimSuffix("the assertion "+text.Line(v.Assertion)+": "+g.symptom, ": ")
 	}
 	if g.Status == lab.Undecided {
 		return displayUndecided(g.Signature)
@@ -170,8 +171,8 @@ func (g *Group) title() string {
 		if v.Category != "" { // lines from older versions have none
 			name += " (" + vocabulary.Category(v.Category, v.Section) + ")"
 		}
-		if v.Symptom != "" {
-			name += ": " + v.Symptom
+		if g.symptom != "" {
+			name += ": " + g.symptom
 		}
 		return name
 	}

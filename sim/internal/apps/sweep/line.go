@@ -39,6 +39,10 @@ type Line struct {
 	Violation *Violation `json:"violation"`
 	Violated  []string   `json:"violated"` // all checks that the run violated
 	Idle      []string   `json:"idle"`     // enabled checks that were not exercised
+	// the symptoms of all violations, in the form of known_failures; only for whole servers
+	Symptoms []string `json:"symptoms,omitempty"`
+	// true if the description lists all of them, so that the run does not fail the sweep
+	Known bool `json:"known,omitempty"`
 	// violated checks that do not fail the run because Raft is not required to tolerate the cause
 	Excused []string `json:"excused"`
 	// number of requests checked by a full linearizability search. The search runs if the log order
@@ -141,8 +145,8 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Violated: []string{}, Excused: []string{}, Unapplied: r.Unapplied, Reached: r.Reached,
 		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
 		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
-		Covered: cover.Of(r),
-		Idle:    make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
+		Covered: cover.Of(r), Symptoms: r.Symptoms, Known: r.IsKnownFailure(),
+		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
 		if times > 0 {
@@ -240,7 +244,7 @@ func (l *Line) differences(fresh *Line) []string {
 func (l *Line) withoutMessages() *Line {
 	c := *l
 	c.Unmet, c.Spared = make([]string, len(l.Unmet)), make([]string, len(l.Spared))
-	c.Undecided, c.Expected, c.Unapplied, c.Caveats = "", "", nil, nil
+	c.Undecided, c.Expected, c.Unapplied, c.Caveats, c.Symptoms = "", "", nil, nil, nil
 	if l.Violation != nil {
 		v := *l.Violation
 		v.Message, v.Symptom, c.Violation = "", "", &v
@@ -268,7 +272,7 @@ func (l *Line) symptom() string {
 }
 
 // failed reports whether the run counts as a failure.
-func (l *Line) failed() bool { return l.Status == lab.Violated || l.Status == lab.Unmet }
+func (l *Line) failed() bool { return l.Status == lab.Violated && !l.Known || l.Status == lab.Unmet }
 
 // parseLine decodes and validates the line of one run.
 func parseLine(text []byte) (*Line, error) {

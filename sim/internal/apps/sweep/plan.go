@@ -7,6 +7,7 @@ import (
 
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/scenario"
 )
 
@@ -54,6 +55,8 @@ type Subject struct {
 	NeedsResponses bool `json:"needs_responses,omitempty"`
 	// the fault verbs that the description of a whole server enables; omitted if there are none
 	Enabled []string `json:"enabled_faults,omitempty"`
+	// the known failures that it lists; omitted if there are none
+	Known []string `json:"known_failures,omitempty"`
 
 	Scenario *scenario.Scenario `json:"-"`
 }
@@ -69,6 +72,7 @@ func NewSubject(s *scenario.Scenario, argument string, set []string) Subject {
 		Scenario: s,
 	}
 	subject.NeedsResponses, subject.Enabled = claimsOf(s)
+	subject.Known = claims.KnownFailuresOf(s.Cluster.Server.Protocol)
 	return subject
 }
 

@@ -42,6 +42,8 @@ type scenarioReport struct {
 
 	runs      uint64
 	byStatus  map[lab.Status]uint64 // number of runs by status
+	knownRuns uint64                // runs with only known failures, which byStatus omits
+	known     caveat.Known
 	events    uint64
 	simulated int64    // total virtual time in nanoseconds
 	trace     hashText // combined hash of all traces, in plan order
@@ -90,6 +92,7 @@ func New(p Plan) *Report {
 	r.Lines = campaign.NewLines(Kind, &r.plan)
 	for i := range r.scenarios {
 		r.scenarios[i].subject = &p.Subjects[i]
+		r.scenarios[i].known = caveat.NewKnown(p.Subjects[i].Known)
 		r.scenarios[i].means.sums = map[string]*stats.Accumulator{}
 		r.scenarios[i].excusedBy, r.scenarios[i].idleIn = checkCounts{}, checkCounts{}
 		r.scenarios[i].byStatus = map[lab.Status]uint64{}
@@ -144,7 +147,6 @@ func (r *Report) add(l *Line) {
 
 func (p *scenarioReport) add(l *Line) {
 	p.runs++
-	p.byStatus[l.Status]++
 	p.events += l.Events
 	p.simulated += l.SimNS
 	p.trace = p.trace.mix(l.Seed).mix(uint64(l.Trace))
@@ -190,9 +192,28 @@ func (p *scenarioReport) add(l *Line) {
 		}
 		p.excusedBy.add(l.Excused)
 	}
-	if l.Status != lab.Pass {
-		p.groups.add(l)
+	p.addVerdict(l)
+}
+
+func (p *scenarioReport) addVerdict(l *Line) {
+	p.known.Add(l.Seed, l.Symptoms)
+	if l.Known {
+		p.knownRuns++
+		return
 	}
+	p.byStatus[l.Status]++
+	if l.Status != lab.Pass {
+		p.groups.add(l, p.newSymptom(l))
+	}
+}
+
+// newSymptom returns the symptom by which l is grouped. That is the first, unless it is known.
+func (p *scenarioReport) newSymptom(l *Line) string {
+	isNew := func(symptom string) bool { return !slices.Contains(p.subject.Known, symptom) }
+	if i := slices.IndexFunc(l.Symptoms, isNew); i > 0 {
+		return l.Symptoms[i] + ", after a known failure"
+	}
+	return l.symptom()
 }
 
 func (p *scenarioReport) addMark(name string, more occurrence) {
@@ -236,7 +257,7 @@ func (p *scenarioReport) failed() uint64 {
 
 // decided returns the number of conclusive runs.
 func (p *scenarioReport) decided() uint64 {
-	return p.runs - p.byStatus[lab.Undecided] - p.unserved.runs
+	return p.runs - p.byStatus[lab.Undecided] - p.unserved.runs - p.knownRuns
 }
 
 // idle returns the enabled checks that passed vacuously because no run exercised them. It never

@@ -90,7 +90,11 @@ type jsonPart struct {
 	Uninjected []string `json:"uninjected,omitempty"`
 	// the slowest recovery of whole servers; omitted for other protocols
 	Slowest caveat.Recovery `json:"slowest_recovery,omitzero"`
-	// why too few requests have succeeded for the scenario to pass; omitted otherwise
+	// number of runs with only known failures, which count as neither passed nor violated
+	KnownRuns uint64 `json:"known,omitempty"`
+	// the entries of known_failures in the description; omitted if there are none
+	Known []caveat.KnownFailure `json:"known_failures,omitempty"`
+	// why the runs have tested too little for the scenario to pass; omitted otherwise
 	Inconclusive string `json:"inconclusive,omitempty"`
 	// number of runs that violated a check that was not required
 	Excused uint64 `json:"excused"`
@@ -193,6 +197,7 @@ func (r *Report) jsonPart(
 		Unapplied: p.unapplied.OrNil(), Unchecked: p.unchecked(),
 		Requests: p.caveats.Requests, Caveats: p.caveats.Groups, Unreached: p.caveats.Unreached(),
 		Uninjected: p.uninjected(), Inconclusive: p.inconclusive(), Slowest: p.caveats.Slowest,
+		KnownRuns: p.knownRuns, Known: p.known,
 	}
 	switch {
 	case p.failed() > 0:

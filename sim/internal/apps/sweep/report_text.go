@@ -366,6 +366,9 @@ func (t *textWriter) runs(r *Report, p *scenarioReport) {
 			line += fmt.Sprintf(", %d %s", n, other.what)
 		}
 	}
+	if p.knownRuns > 0 {
+		line += fmt.Sprintf(", %d had a known failure", p.knownRuns)
+	}
 	t.entry("runs", "%s", line)
 	if p.excused > 0 {
 		t.entry("not required", "%s (%s%%) violated a check that did not apply: %s; seed %d "+
@@ -388,6 +391,9 @@ func (t *textWriter) estimate(r *Report, p *scenarioReport) {
 	note := ""
 	if n := p.byStatus[lab.Undecided]; n > 0 {
 		note = "; excludes " + text.Count(n, "inconclusive run")
+	}
+	if p.knownRuns > 0 {
+		note += "; excludes known failures"
 	}
 	switch {
 	case p.failed() > 0:

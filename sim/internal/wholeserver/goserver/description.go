@@ -112,6 +112,8 @@ var keys = []toml.Field[description]{
 	toml.Key("restart_panics", "", "", flag,
 		func(d *description) *bool { return &d.restartPanics }),
 	toml.Key("spare_startup", "", "", flag, func(d *description) *bool { return &d.SpareStartup }),
+	toml.Key("known_failures", "", "", symptomsKind,
+		func(d *description) *[]string { return &d.KnownFailures }).WithAliases("known", "ignore"),
 
 	toml.Key("choices", "", "", choicesKind,
 		func(d *description) *[]claims.Choice { return &d.Choices }).WithAliases("settings"),

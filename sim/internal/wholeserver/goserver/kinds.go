@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -125,6 +126,26 @@ var diskFaultsKind = toml.ValueKind[faultverb.Set]{
 			verbs, ok = verbs.With(verb.Number), ok && isValid
 		}
 		return verbs, ok
+	},
+}
+
+// symptomsKind is the kind of a list of symptoms. It drops duplicates.
+var symptomsKind = toml.ValueKind[[]string]{
+	Form: toml.Form{Want: "a list of symptoms", Example: `["lost write"]`},
+	Read: func(r *toml.Reader, n *toml.Node) (symptoms []string, ok bool) {
+		if n.Shape != toml.Array {
+			return nil, r.Refuse(n, `a list of symptoms, such as ["lost write"]`)
+		}
+		for _, c := range n.Children {
+			symptom, _ := c.Value.(string)
+			if symptom == "" {
+				return nil, r.Refuse(c, `a symptom from a verdict, such as "lost write"`)
+			}
+			if !slices.Contains(symptoms, symptom) {
+				symptoms = append(symptoms, symptom)
+			}
+		}
+		return symptoms, true
 	},
 }
 

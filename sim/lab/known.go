@@ -1,0 +1,56 @@
+package lab
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/text"
+)
+
+// symptomsOf returns the value of [Result.Symptoms].
+func (e *wholeExplainer) symptomsOf(r *Result) (symptoms []string) {
+	for _, v := range r.reportedViolations() {
+		symptom := cmp.Or(e.log.Symptom(&v), checkname.Failure(v.Check.String(), v.Assertion))
+		if symptom = text.Line(symptom); !slices.Contains(symptoms, symptom) {
+			symptoms = append(symptoms, symptom)
+		}
+	}
+	return symptoms
+}
+
+// IsKnownFailure reports whether the run has failed only with symptoms that the description of a
+// whole server lists in known_failures.
+func (r *Result) IsKnownFailure() bool {
+	return r.Status == Violated && len(r.Symptoms) > 0 && len(r.newSymptoms()) == 0
+}
+
+func (r *Result) newSymptoms() []string {
+	return slices.DeleteFunc(slices.Clone(r.Symptoms), func(symptom string) bool {
+		return slices.Contains(claims.KnownFailuresOf(r.Guest.Protocol), symptom)
+	})
+}
+
+// writeKnown says that the failure is known, or writes the line that makes it so.
+func (r *Result) writeKnown(b *verdictWriter) {
+	if r.Status != Violated || len(r.Symptoms) == 0 {
+		return
+	}
+	if r.IsKnownFailure() {
+		b.entry("known", "the description lists this failure, so it does not fail a sweep")
+		return
+	}
+	var quoted []string
+	for _, symptom := range r.newSymptoms() {
+		quoted = append(quoted, toml.Quote(symptom))
+	}
+	line, where := strings.Join(quoted, ", "), "to known_failures in the description"
+	if len(claims.KnownFailuresOf(r.Guest.Protocol)) == 0 {
+		line, where = "known_failures = ["+line+"]", "at the top of the description"
+	}
+	b.entry("symptom", "to let sweeps pass despite this failure, add %s:", where)
+	b.WriteString(strings.Repeat(" ", linesIndent) + line + "\n")
+}
