@@ -153,6 +153,9 @@ If the replay differs from the saved run, the verdict says so and names the simu
 saved the run. If a previously failing run passes, replay searches up to 2,000 similar runs for the
 same failure, and saves the first that fails in results/NAME-SEED-similar.
 
+For a whole server, the verdict says whether the saved symptom recurs, and lists other failures
+separately. The exit code is 1 if any run fails.
+
 {flags}
 
 With -step, replay reads these commands from stdin:
@@ -339,6 +342,8 @@ a trace file. FORMAT is one of:
                      first 2,000 requests
     html             the HTML report that -view opens, limited to 120,000 events. It requires a
                      scenario or saved run, not a trace file
+    disks            the files, output, and command line of each whole server, for its native
+                     binary. By default, the files are those at the last restart before the failure
 
 Every format preserves the order of events. In formats that sort by time, simultaneous events are
 placed one nanosecond apart.

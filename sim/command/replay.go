@@ -24,6 +24,7 @@ import (
 type replayOptions struct {
 	scenarioOptions
 	timelineOptions
+	batchOptions
 	flagOrigins
 	until              lab.Stop
 	event              eventNumber
@@ -44,6 +45,9 @@ func (o *replayOptions) flags() []flagDefinition {
 		{"break", "", &o.breaks, "",
 			`stop in the debugger just before the selected event. With -step, stop before each event
 			that you step to. Requires a debugger; see the example below`},
+		o.workersFlag(),
+		{"budget", "T", &o.budget, "",
+			`search similar runs for this duration, such as 5m, instead of a fixed amount of work`},
 		o.verboseFlag(),
 		o.quietFlag(),
 		o.fullFlag(),
@@ -61,7 +65,7 @@ type replayer struct {
 	*replayOptions
 	saved savedRun
 	// searched is the result of looking for the saved failure in variants of the run. It is zero
-	// unless a run that was saved as failing passes in the replay.
+	// unless a run that was saved as failing no longer shows that failure.
 	searched replay.Outcome
 }
 
@@ -81,8 +85,9 @@ func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) 
 	out := bufio.NewWriter(sh.stdout)
 	defer out.Flush()
 	r := replayer{replayOptions: o, saved: saved}
+	var caught interruption
 	if !o.step && stop == (lab.Stop{}) {
-		r.searched = saved.search(s)
+		caught = r.search(sh, s)
 		s = cmp.Or(r.searched.Failing, s)
 	}
 	switch {
@@ -96,6 +101,10 @@ func (o *replayOptions) run(sh *shell, operands []string) (code int, err error) 
 	}
 	if err = errors.Join(err, out.Flush()); err == nil && o.view && r.searched.Stuck == "" {
 		err = openReport(sh, s, stop)
+	}
+	if caught != 0 && err == nil {
+		sh.tell("sim: interrupted after %s", text.Count(r.searched.Runs, "similar run"))
+		code = cmp.Or(code, exitSignal+int(caught))
 	}
 	return code, err
 }
@@ -137,7 +146,7 @@ func (o *replayOptions) checkReplay(sh *shell, stop lab.Stop) error {
 	case o.breaks && !isTraced():
 		return errors.New("-break requires a debugger; run dlv debug ./sim -- " + lineOf(sh.args))
 	}
-	return o.checkTimeline()
+	return cmp.Or(o.checkLimits(), o.checkTimeline())
 }
 
 // execute replays the scenario up to stop and prints the output that the flags select.
@@ -224,6 +233,7 @@ func (r *replayer) conclude(
 		result.Status = lab.Nondeterministic
 	} else {
 		result.Saved = r.searched.Compare(r.saved.Saved, result)
+		result.OtherFailures = r.searched.Others
 	}
 	var err error
 	if r.json {
@@ -246,8 +256,8 @@ func (r *replayer) conclude(
 	return exitCode(result.Status), err
 }
 
-// saveSimilar saves a variant of the replayed run in which the saved failure reappeared. None of
-// the user's scenario files would reproduce that variant.
+// saveSimilar saves a variant of the replayed run that has failed. None of the user's scenario
+// files would reproduce that variant.
 func (r *replayer) saveSimilar(sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer) {
 	path := filepath.Join("results", fmt.Sprintf("%s-%d-similar", s.Name, result.Seed))
 	var err error

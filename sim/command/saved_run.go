@@ -3,7 +3,6 @@ package command
 import (
 	"path/filepath"
 
-	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/results"
@@ -64,20 +63,6 @@ func (saved *savedRun) warnIfChanged(sh *shell, r *lab.Result) {
 func (saved *savedRun) diffCommand(sh *shell) string {
 	return sh.name() + " diff " + operandWord(saved.dir) + " " +
 		operandWord(filepath.Join(saved.dir, results.ScenarioFile))
-}
-
-// search looks for the saved failure in variants of the run, if the run itself no longer
-// reproduces that failure.
-func (saved *savedRun) search(s *scenario.Scenario) replay.Outcome {
-	if !saved.MayHaveFailed() {
-		return replay.Outcome{}
-	}
-	thorough := timelimit.Lab{Thorough: true}
-	r := thorough.Run(s, *s.Seed, nil)
-	if !replay.NeedsSearch(s, saved.Saved, &r) {
-		return replay.Outcome{}
-	}
-	return replay.Search(s, saved.Saved, &r, replay.Full)
 }
 
 // sourcesOf returns a fingerprint of the code that runs scenario s, or "" if it cannot compute one.

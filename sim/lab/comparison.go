@@ -2,8 +2,10 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/scenario"
 )
 
@@ -26,6 +28,19 @@ type Comparison struct {
 	Overridden bool `json:"overridden,omitempty"`
 	// whether this result describes a similar run that fails, instead of the saved run
 	Similar bool `json:"similar"`
+	// the symptom of the saved failure of a whole server; if present, it decides same_failure
+	Symptom string `json:"symptom,omitempty"`
+	// whether that similar run is the original seed, from which the saved scenario was generated
+	Original bool `json:"original,omitempty"`
+	// the number of similar runs that passed; present only with a symptom
+	SimilarPassed int `json:"similar_passed,omitempty"`
+}
+
+// An OtherFailure is a failure that a replay has met besides the saved one.
+type OtherFailure struct {
+	Symptom string `json:"symptom"` // the first symptom of the runs that is not known, if any
+	Runs    int    `json:"runs"`    // the number of runs, among the saved one and the similar ones
+	Known   bool   `json:"known"`   // whether the description lists it in known_failures
 }
 
 // These values of [Comparison.Failure] are stored in result files and must not change.
@@ -50,11 +65,14 @@ func (r *Result) Failure() string {
 
 // Record returns the scenario as TOML, together with the seed and the outcome of this run.
 func (r *Result) Record(s *scenario.Scenario) []byte {
-	hash := r.Hash.String()
-	if r.Stuck != "" {
-		hash = ""
+	outcome := scenario.Saved{Failure: r.Failure()}
+	if r.Stuck == "" {
+		outcome.Hash = r.Hash.String()
 	}
-	return scenario.Recorded(s.Seeded(r.Seed).TOML(), r.Failure(), hash)
+	if len(r.Symptoms) > 0 {
+		outcome.Symptom = append(r.newSymptoms(), r.Symptoms...)[0]
+	}
+	return s.Seeded(r.Seed).Record(outcome)
 }
 
 // Compare compares r with the saved run that r replays. It returns nil if there is no saved run, or
@@ -67,7 +85,10 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 	c := &Comparison{
 		Version: saved.Version, Failure: saved.Failure, Overridden: saved.Overridden,
 		SameTrace:   saved.Hash == r.Hash.String(),
-		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(),
+		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(), Symptom: saved.Symptom,
+	}
+	if saved.Symptom != "" && !c.SameTrace { // with the same trace, only its wording can differ
+		c.SameFailure = slices.Contains(r.Symptoms, saved.Symptom)
 	}
 	switch {
 	case saved.Unrecorded:
@@ -75,7 +96,8 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 	case saved.Failure == "":
 		c.Failure = failureNone
 	}
-	sameOutcome := !saved.Unrecorded && saved.Failure == r.Failure()
+	sameOutcome := !saved.Unrecorded && saved.Failure == r.Failure() &&
+		(c.SameFailure || saved.Symptom == "")
 	if sameOutcome && c.Version == scenario.SimulationVersion && (c.SameTrace || saved.Hash == "") {
 		return nil
 	}
@@ -96,12 +118,50 @@ func (b *verdictWriter) comparison(r *Result) {
 	if r.Saved != nil {
 		b.entry("saved run", "%s", r.Saved.Describe(r))
 	}
+	for i, f := range r.OtherFailures {
+		line := fmt.Sprintf("%q in %s", f.Symptom, text.Count(f.Runs, "run"))
+		if f.Known {
+			line += ", a known failure"
+		}
+		b.entry([...]string{"others", ""}[min(i, 1)], "%s", line)
+	}
 }
 
 // Describe returns text that states which simulation version saved the run and whether the saved
 // failure recurs in r.
 func (c *Comparison) Describe(r *Result) string {
+	if c.Symptom != "" {
+		return fmt.Sprintf("%s. The run failed with %q then. %s", c.origin(), c.Symptom,
+			c.recurrence(r))
+	}
 	return c.origin() + ". " + c.savedOutcome() + " " + c.currentOutcome(r)
+}
+
+// recurrence says whether the saved symptom has recurred.
+func (c *Comparison) recurrence(r *Result) string {
+	shown := "the saved run"
+	if c.Original {
+		shown = "the original seed"
+	} else if c.Similar {
+		shown = "a similar run"
+	}
+	similar := text.Count(c.SimilarRuns, "similar run")
+	switch {
+	case c.SameFailure:
+		return "That failure recurs in " + shown + "."
+	case c.SimilarRuns == 0 && r.Violation != nil:
+		return "Now it fails in another way. No similar runs were searched."
+	case c.SimilarRuns == 0:
+		return c.currentOutcome(r)
+	}
+	verdict := "That failure does not recur in the saved run or in " + similar + "."
+	if rest := c.SimilarRuns - c.SimilarPassed; rest > 0 {
+		verdict += fmt.Sprintf(" Of those, %d did not pass either, which may hide it.", rest)
+	}
+	if r.Failure() != "" {
+		verdict += " This verdict describes another failure, in " + shown + "."
+	}
+	return verdict
 }
 
 func (c *Comparison) origin() string {

@@ -21,6 +21,8 @@ type fitter interface {
 	unsupportedReason(verb record.Verb) string
 	// stopsGracefully reports whether a planned stop differs from a crash.
 	stopsGracefully(c *world.Config) bool
+	// savedSettings returns the settings that the file of a saved run lists.
+	savedSettings(s *Scenario) []Setting
 
 	// These methods apply to black boxes. unseenKinds returns the value of [fault.Plan].Unseen, and
 	// hiddenReason the reason why no run reaches m, or "".
@@ -70,6 +72,8 @@ func (f libraryFitter) unsupportedReason(verb record.Verb) string {
 }
 
 func (libraryFitter) stopsGracefully(c *world.Config) bool { return c.GracefulShutdown }
+
+func (libraryFitter) savedSettings(s *Scenario) []Setting { return s.Settings() }
 
 func (f libraryFitter) unseenKinds() uint64 {
 	const ofLog = 1<<record.Held | 1<<record.Appended | 1<<record.Truncated | 1<<record.Committed

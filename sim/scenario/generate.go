@@ -26,6 +26,7 @@ var generateField = toml.Key(generateKey, "",
 type template struct {
 	in       Input    // without Data and Set
 	lines    []string // the keys that the file and its assignments set, as "dotted.key = value"
+	origin   string   // see [Saved].Origin
 	keys     map[string]bool
 	protocol *guest.Protocol // nil for raftkv/raft
 }
@@ -42,6 +43,7 @@ func (s *Scenario) ForSeed(seed uint64) *Scenario {
 		return s
 	}
 	r, _ := s.Generate(space.Seeded(seed))
+	r.origin = s.template.origin
 	return r.Scenario
 }
 
@@ -145,7 +147,7 @@ func fixedLines(root *toml.Node) (lines []string) {
 	inherited := func(key string) bool {
 		return !slices.Contains([]string{
 			generateKey, "name", "protocol", "seed", "study", versionKey, failureKey, hashKey,
-			marker.DirectoryKey,
+			marker.DirectoryKey, marker.SymptomKey, originKey,
 		}, key)
 	}
 	for _, n := range root.Children {
@@ -167,6 +169,7 @@ func newTemplate(s *Scenario, in *Input, lines []string) *template {
 	t := &template{in: Input{Name: in.Name, Open: in.Open}, keys: map[string]bool{}}
 	t.lines = append(lines, "name = "+toml.Quote(s.Name))
 	if p, isGuest := guest.Named(s.Cluster.Server.Protocol); isGuest {
+		t.origin = string(t.file())
 		t.protocol, t.lines = &p, append(t.lines, "protocol = "+toml.Quote(p.Name))
 	}
 	slices.Sort(t.lines)

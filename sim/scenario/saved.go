@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/guest"
 	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
@@ -40,6 +41,11 @@ type Saved struct {
 	// Failure is the name of the check that the saved run violated, [FailureUnmet], [FailureStuck],
 	// or "". For a failed assertion, a space and the assertion's name follow.
 	Failure string
+	// Symptom tells the failure of a whole server from its other failures, or is "".
+	Symptom string
+	// Origin is the file from which the seed has generated the scenario, without its protocol, or
+	// "". Only a run with a symptom has one.
+	Origin string
 	// Hash is the trace hash of the saved run, or "".
 	Hash string
 	// Overridden reports that assignments have made the scenario differ from the saved run.
@@ -54,6 +60,7 @@ const (
 	versionKey = "simulation_version"
 	failureKey = "recorded_failure"
 	hashKey    = "recorded_hash"
+	originKey  = "recorded_origin"
 )
 
 // VersionLine returns the line that every generated scenario must have before its first table.
@@ -73,6 +80,24 @@ func Recorded(file []byte, failure, hash string) []byte {
 	return []byte(strings.Replace(string(file), VersionLine(), lines, 1))
 }
 
+// Record returns the file of a saved run of s, with the failure, symptom, and hash of outcome.
+// Unlike [Scenario.TOML], it omits defaults that say nothing about the protocol.
+func (s *Scenario) Record(outcome Saved) []byte {
+	if s.Generates() {
+		return Recorded(s.TOML(), outcome.Failure, outcome.Hash)
+	}
+	head := string(s.moduleRemark()) + VersionLine()
+	if outcome.Symptom != "" {
+		head += marker.SymptomKey + " = " + toml.Quote(outcome.Symptom) + "\n"
+	}
+	if outcome.Symptom != "" && s.origin != "" {
+		head += originKey + " = " + toml.Quote(s.origin) + "\n"
+	}
+	p, _ := guest.Named(s.Cluster.Server.Protocol)
+	body := toml.File(fitterOf(&p).savedSettings(s))
+	return Recorded(append([]byte(head), body...), outcome.Failure, outcome.Hash)
+}
+
 var (
 	versionField = savedField(versionKey,
 		"the simulation version that wrote the file. For versions 1 and 2, "+
@@ -85,6 +110,12 @@ var (
 		func(s *Saved) *string { return &s.Failure })
 	hashField = savedField(hashKey, "the trace hash of the saved run",
 		traceHash, func(s *Saved) *string { return &s.Hash })
+	symptomField = savedField(marker.SymptomKey,
+		"the symptom of a whole server's failure, by which sim replay tells it from others",
+		toml.Text, func(s *Saved) *string { return &s.Symptom })
+	originField = savedField(originKey,
+		"the scenario from which the seed generated this one; it is the first similar run",
+		toml.Text, func(s *Saved) *string { return &s.Origin })
 
 	// Only loadModule uses the directory, and it reads the document.
 	directoryField = savedField(marker.DirectoryKey,

@@ -56,6 +56,7 @@ type Scenario struct {
 	impliedSilence bool     // SilentCrashes is implied by the file's simulation version
 	generate       bool
 	template       *template // nil unless generate is set
+	origin         string    // see [Saved].Origin
 }
 
 // Has reports whether the scenario's file defines the named top-level table, such as workload. TOML
@@ -246,7 +247,7 @@ func Read(in Input) (Resolved, error) {
 	}
 	if s.generate && s.Seed != nil {
 		generated, _ := s.Generate(space.Seeded(*s.Seed))
-		generated.Seed, generated.warnings = s.Seed, r.Warnings
+		generated.Seed, generated.origin, generated.warnings = s.Seed, s.template.origin, r.Warnings
 		return generated, nil
 	}
 	if read.saved.MayHaveFailed() || read.saved.Hash != "" {

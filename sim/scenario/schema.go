@@ -88,6 +88,8 @@ var schema = []toml.Field[Scenario]{
 	versionField,
 	failureField,
 	hashField,
+	symptomField,
+	originField,
 	directoryField,
 	toml.Section("raft", "Raft options and timers", raftFields, checkRaft),
 	regionsField(),

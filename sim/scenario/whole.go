@@ -9,6 +9,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
@@ -57,6 +58,18 @@ func (f wholeFitter) unsupportedReason(verb record.Verb) string {
 }
 
 func (wholeFitter) stopsGracefully(*world.Config) bool { return true }
+
+// savedSettings omits the defaults that a reader would mistake for facts about the server.
+func (wholeFitter) savedSettings(s *Scenario) []Setting {
+	changed := s.Changed("raft.heartbeat", "raft.election_timeout")
+	return slices.DeleteFunc(s.Settings(), func(d Setting) bool {
+		isUnused := d.Table == "[raft]" || d.Table == "[store]"
+		if c, isCheck := check.Lookup(d.Key); isCheck && d.Table == "[checks]" {
+			isUnused = check.Needs(c) > check.Responses
+		}
+		return isUnused && !slices.Contains(changed, d)
+	})
+}
 
 func (f wholeFitter) unseenKinds() uint64 {
 	return f.libraryFitter.unseenKinds() | 1<<record.Applied

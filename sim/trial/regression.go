@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/scenario"
 )
 
@@ -32,18 +33,24 @@ func budgetFor(n int) replay.Budget {
 func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budget replay.Budget) {
 	t.Helper()
 	r := verify(s.Scenario)
+	isHidden := r.IsKnownFailure()
 	var searched replay.Outcome
 	if r.difference == nil && replay.NeedsSearch(s.Scenario, s.Saved, &r.Result) {
 		searched = replay.Search(s.Scenario, s.Saved, &r.Result, budget)
 	}
 	if similar := searched.Failing; similar != nil {
-		r = verify(similar)
-		path = f.save(t, similar, &r.Result)
+		if r = verify(similar); !r.IsKnownFailure() {
+			path = f.save(t, similar, &r.Result)
+		}
 	}
-	r.Saved = searched.Compare(s.Saved, &r.Result)
+	r.Saved, r.OtherFailures = searched.Compare(s.Saved, &r.Result), searched.Others
 	switch {
 	case !r.passed():
 		t.Error(r.report(path, s.Cluster.Server.Protocol))
+	case isHidden && searched.Runs > 0 && searched.Passed == 0 && !r.Saved.SameFailure:
+		t.Error(caveat.AllKnown)
+	case r.IsKnownFailure():
+		t.Logf("known failure: %q", r.Symptoms)
 	case r.Saved != nil:
 		t.Log(r.Saved.Describe(&r.Result))
 	}

@@ -102,8 +102,7 @@ func holdsOther(path string, s *scenario.Scenario) bool {
 	if err != nil {
 		return true
 	}
-	unedited := scenario.Recorded(s.TOML(), existing.Saved.Failure, existing.Saved.Hash)
-	return !bytes.Equal(data, unedited)
+	return !bytes.Equal(data, s.Record(existing.Saved))
 }
 
 // failingScenario returns a scenario that reproduces a failed run. It includes the seed, and the

@@ -31,6 +31,8 @@ var excluded = map[string]string{
 	"simulation_version":    "it describes a saved file",
 	"recorded_failure":      "it describes a saved file",
 	"recorded_hash":         "it describes a saved file",
+	"recorded_symptom":      "it describes a saved file",
+	"recorded_origin":       "it describes a saved file",
 	"recorded_directory":    "it describes a saved file",
 	"guest.settings":        "only the implementation interprets it",
 	"guest.coverpkg":        "it needs a whole server",

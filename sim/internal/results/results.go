@@ -139,7 +139,7 @@ func writeFiles(
 		return trace.WriteHistory(w, header, history.Operations(), history.Omitted())
 	})
 	result := *first
-	result.Saved = nil                                            // this run becomes the saved run
+	result.Saved, result.OtherFailures = nil, nil                 // this run becomes the saved run
 	result.Sources, _ = fingerprint.Of(s.Cluster.Server.Protocol) // the fingerprint is optional
 	put(ResultFile, append(result.JSON(wall), '\n'))
 	add(PageFile, view.Write)
@@ -290,6 +290,7 @@ func Read(dir string) (SavedRun, error) {
 // because early releases did not record it in the scenario.
 func (f *SavedRun) Saved() scenario.Saved {
 	saved := scenario.Saved{Version: f.Scenario.Saved.Version, Hash: f.Hash}
+	saved.Symptom, saved.Origin = f.Scenario.Saved.Symptom, f.Scenario.Saved.Origin
 	if f.violation != nil {
 		saved.Failure = checkname.Failure(f.violation.Check, f.violation.Assertion)
 	} else if f.status == lab.Unmet {

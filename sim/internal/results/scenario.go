@@ -58,7 +58,8 @@ func freeName(base, suffix string, file []byte) string {
 func identity(file []byte) []byte {
 	lines := slices.DeleteFunc(slices.Collect(bytes.Lines(file)), func(line []byte) bool {
 		key, _, _ := bytes.Cut(line, []byte(" = "))
-		return slices.Contains([]string{"recorded_hash", marker.DirectoryKey}, string(key))
+		varying := []string{"recorded_hash", "recorded_origin", marker.DirectoryKey}
+		return slices.Contains(varying, string(key))
 	})
 	return slices.Concat(lines...)
 }

@@ -3,7 +3,7 @@
 // Any change to the simulator or to the implementation can shift the timing of a run, so a saved
 // failure may pass although its bug remains. [Search] looks for the failure in similar runs, which
 // differ in their seed or timing. The search is deterministic: its result depends neither on the
-// number of CPUs nor on how long it takes.
+// number of CPUs nor on how long it takes, unless the caller stops it.
 package replay
 
 import (
@@ -25,6 +25,9 @@ type Budget struct {
 	Events uint64 // total for all runs; an event of a WebAssembly module counts as 50
 
 	Workers int // number of parallel runs; 0 means one for each CPU
+
+	Stop     <-chan struct{} // closed to start no more runs; may be nil
+	Progress func(*Outcome)  // called after each run, if not nil
 }
 
 // Full is the budget for investigating one saved failure.
@@ -39,7 +42,9 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 	switch {
 	case !saved.MayHaveFailed(), saved.Overridden, saved.Hash == r.Hash.String():
 		return false
-	case r.Violation != nil, r.Status == lab.Undecided, s.Expect.Result == "fail":
+	case r.Status == lab.Undecided, s.Expect.Result == "fail":
+		return false
+	case r.Violation != nil && recurs(saved, r.Symptoms):
 		return false
 	case s.Cluster.ByHand.After != 0:
 		return false // manual steps refer to the events and messages of one run
@@ -47,34 +52,11 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 	return r.Status == lab.Pass || saved.Failure != scenario.FailureUnmet
 }
 
-// An Outcome is the result of a search.
-type Outcome struct {
-	Runs    int                // number of similar runs, including the failing one
-	Failing *scenario.Scenario // the first similar run that fails, with its seed; nil if none does
-	Stuck   string             // why the failing run never ends; "" if it ends
-	Unmet   int                // similar runs that, like the saved run, miss an expectation
-}
-
-// Compare compares r with the saved run, as [lab.Result.Compare] does, and adds the outcome of the
-// search. If the search found a failing run, r must be its result.
-func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
-	c := r.Compare(saved)
-	if o.Runs == 0 {
-		return c
-	}
-	// r.Compare returns nil if it cannot tell r from the saved run. That happens if r has the same
-	// failure and the saved file has no trace hash.
-	if c == nil {
-		c = &lab.Comparison{Version: saved.Version, Failure: saved.Failure, SameFailure: true}
-	}
-	c.SimilarRuns, c.SimilarUnmet, c.Similar = o.Runs, o.Unmet, o.Failing != nil
-	return c
-}
-
 // Search runs variants of a saved run until one fails or the budget is spent. r is the current
-// result of the saved run. A violation of any check counts as a failure, because one bug can
-// violate several checks. A step that never returns also counts. A missed expectation is only
-// tallied in Outcome.Unmet, because a correct implementation need not meet it with every seed.
+// result of the saved run. If the saved failure has a symptom, the search continues past runs with
+// other symptoms. Otherwise a violation of any check ends it, because one bug can violate several
+// checks. A step that never returns always does. A missed expectation is only tallied in
+// Outcome.Unmet, because a correct implementation need not meet it with every seed.
 func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Budget) Outcome {
 	if s.RunsModule() {
 		budget.Events /= moduleCost
@@ -82,9 +64,11 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 	variants := newVariants(s, saved, r.Seed)
 	// One run may use the whole budget: a liveness failure takes far longer than a passing run.
 	runEvents := min(s.Cluster.MaxEvents, max(budget.Events, 4*r.Events))
-	var outcome Outcome
+	outcome := newOutcome(s, saved, r)
 	var events uint64
-	workers := campaign.Options{Workers: cmp.Or(budget.Workers, runtime.GOMAXPROCS(0))}
+	workers := campaign.Options{
+		Workers: cmp.Or(budget.Workers, runtime.GOMAXPROCS(0)), Stop: budget.Stop,
+	}
 	err := campaign.Run(new(campaign.Lines), workers, campaign.Work[attempt]{
 		To: uint64(budget.Runs),
 		At: func(number uint64) campaign.Position { return campaign.Position{Minor: number} },
@@ -95,13 +79,12 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 			return try(l, variants.at(at.Minor), saved.Failure, runEvents)
 		},
 		Add: func(a attempt) (more bool) {
-			outcome.Runs++
-			outcome.Failing, outcome.Stuck = a.failing, a.stuck
-			if a.unmet && saved.Failure == scenario.FailureUnmet {
-				outcome.Unmet++
+			isFound := outcome.add(a)
+			if budget.Progress != nil {
+				budget.Progress(&outcome)
 			}
 			events += a.events
-			return a.failing == nil && events < budget.Events
+			return !isFound && events < budget.Events
 		},
 	})
 	if bug := (*campaign.Bug)(nil); errors.As(err, &bug) {
@@ -116,6 +99,9 @@ type attempt struct {
 	unmet   bool               // the run missed an expectation, and only its seed differs
 	stuck   string             // as in [lab.Result]
 	failing *scenario.Scenario // nil if the run does not count as a failure
+
+	passed, isOriginal bool
+	symptoms           []string // as in [lab.Result]
 }
 
 // try runs a variant for at most the given number of events.
@@ -125,6 +111,7 @@ func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
 	l.Thorough = failure == check.ValidState.String()
 	r := l.Run(&limited, *limited.Seed, nil)
 	a := attempt{events: r.Events, unmet: r.Status == lab.Unmet && v.onlySeed, stuck: r.Stuck}
+	a.passed, a.isOriginal, a.symptoms = r.Status == lab.Pass, v.isOriginal, r.Symptoms
 	if a.stuck != "" {
 		a.failing = v.scenario
 		return a
@@ -132,11 +119,15 @@ func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
 	if !v.reproduces(failure, &r) {
 		return a
 	}
+	if v.onlySeed && len(a.symptoms) > 0 { // the scenario is valid, and a second run is slow
+		a.failing = v.scenario
+		return a
+	}
 	// The run will be saved to a file, so check that the file is valid and reproduces the failure.
 	if s, err := scenario.Parse("", v.scenario.TOML()); err == nil {
 		thorough := timelimit.Lab{Thorough: true}
 		if again := thorough.Run(s, *s.Seed, nil); v.reproduces(failure, &again) {
-			a.failing = s
+			a.failing, a.symptoms = s, again.Symptoms
 		}
 	}
 	return a

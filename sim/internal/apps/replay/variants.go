@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/scenario"
@@ -8,8 +9,9 @@ import (
 
 // A variant is a run that resembles a saved one.
 type variant struct {
-	scenario *scenario.Scenario // includes the seed
-	onlySeed bool               // only the seed differs from the saved run
+	scenario   *scenario.Scenario // includes the seed
+	onlySeed   bool               // only the seed differs from the saved run
+	isOriginal bool               // see [variants].original
 }
 
 // variants generates an infinite sequence of variants of a saved run.
@@ -17,6 +19,10 @@ type variants struct {
 	saved   *scenario.Scenario // includes the seed
 	closest []edit             // smallest changes, which are tried first
 	fixed   bool               // latency or election timeouts are not random, as in a shrunk case
+
+	// original is the generated scenario that was saved, or nil. It times its faults by what the
+	// servers do, whereas the saved one has fixed times, which miss after the smallest edit.
+	original *scenario.Scenario
 }
 
 // An edit changes a copy of the saved scenario.
@@ -25,6 +31,7 @@ type edit func(*scenario.Scenario)
 func newVariants(s *scenario.Scenario, saved scenario.Saved, seed uint64) *variants {
 	low, high := s.Cluster.Network.Latency.Bounds()
 	v := &variants{saved: s.Seeded(seed), fixed: low == high || len(s.Cluster.Waits) > 0}
+	v.original = originalOf(s, saved, seed)
 	if saved.Version == 0 && !s.Cluster.Network.SilentCrashes {
 		// The run may have been saved by an older release, in which crashed servers never refused
 		// connections, so try that behavior too.
@@ -51,18 +58,43 @@ func newVariants(s *scenario.Scenario, saved scenario.Saved, seed uint64) *varia
 	return v
 }
 
+// originalOf returns the scenario that the seed generates from saved.Origin for the protocol of s.
+// It returns nil if there is no origin, or if the protocol no longer supports it.
+func originalOf(s *scenario.Scenario, saved scenario.Saved, seed uint64) *scenario.Scenario {
+	if saved.Origin == "" {
+		return nil
+	}
+	protocol := "protocol = " + toml.Quote(s.Cluster.Server.Protocol) + "\n"
+	origin, err := scenario.Parse("", []byte(protocol+saved.Origin))
+	if err != nil {
+		return nil
+	}
+	return origin.Seeded(seed)
+}
+
 const (
 	nearMessages = 10  // a [[message]] is moved by up to this many messages
 	closestMax   = 100 // leaves most of the budget to the random variants
 )
 
-// at returns the variant with the given number.
+// at returns the variant with the given number. The original comes first.
+func (v *variants) at(number uint64) variant {
+	switch {
+	case v.original == nil:
+		return v.edited(number)
+	case number == 0:
+		return variant{scenario: v.original, onlySeed: true, isOriginal: true}
+	}
+	return v.edited(number - 1)
+}
+
+// edited returns the edit of the saved scenario with the given number.
 //
 // The first variants apply the edits in v.closest. After that, two kinds of variants alternate. One
 // uses a new seed, which gives an independent run under the same faults. The other keeps the saved
 // seed and shifts some faults. Its run is unchanged up to the first shifted fault, so it finds
 // failures that depend on a rare sequence of earlier events.
-func (v *variants) at(number uint64) variant {
+func (v *variants) edited(number uint64) variant {
 	s := v.saved.Copy()
 	if number < uint64(len(v.closest)) {
 		v.closest[number](s)

@@ -29,6 +29,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
@@ -54,6 +55,7 @@ type Case struct {
 	Frozen    bool   // the scenario has no randomness, so it fails with every seed
 	Violation check.Violation
 	Events    uint64 // number of events up to the violation
+	Symptom   string // as in [scenario.Saved]; the caller may set it for the file
 
 	// Pinned lists the defaults that the failure depends on, such as raft.heartbeat. The case's
 	// file sets them explicitly.
@@ -300,7 +302,12 @@ func (c *Case) TOML(from string, width int) []byte {
 		s.Seed = &c.Seed
 	}
 	failure := checkname.Failure(c.Violation.Check.String(), c.Violation.Assertion)
-	body := scenario.Recorded(s.Short(c.Pinned...), failure, "")
+	body := s.Short(c.Pinned...)
+	if version := scenario.VersionLine(); c.Symptom != "" {
+		lines := version + marker.SymptomKey + " = " + toml.Quote(c.Symptom) + "\n"
+		body = bytes.Replace(body, []byte(version), []byte(lines), 1)
+	}
+	body = scenario.Recorded(body, failure, "")
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }
 

@@ -63,7 +63,7 @@ func (p *Page) Write(w io.Writer) error {
 	}
 	page := templateData{
 		Heading: p.view.Heading(), Opens: p.initialEvent,
-		TOML:   string(p.scenario.Seeded(p.result.Seed).TOML()),
+		TOML:   string(p.scenario.Seeded(p.result.Seed).Record(scenario.Saved{})),
 		Result: template.JS(p.result.JSON(0)), Around: template.JS(around),
 		Trace: p.trace.text(), Story: p.timeline.text(),
 	}

@@ -1,0 +1,44 @@
+package command
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
+)
+
+// search looks for the saved failure in variants of the run, if the run itself no longer
+// reproduces that failure. It returns the signal that has ended the search, or 0.
+func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
+	if !r.saved.MayHaveFailed() {
+		return 0
+	}
+	result := (&timelimit.Lab{Thorough: true}).Run(s, *s.Seed, nil)
+	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
+		return 0
+	}
+	stop, line := newStopContext(r.budget), newProgressLine(sh)
+	defer stop.release()
+	defer sh.paint("")
+	if s.RunsModule() { // other searches take about a second
+		sh.tell("sim: the saved run no longer shows its failure; searching similar runs " +
+			"(Ctrl-C reports the result so far)")
+	}
+	budget := replay.Full
+	if r.budget > 0 {
+		budget.Runs, budget.Events = math.MaxInt32, math.MaxUint64
+	}
+	budget.Workers, budget.Stop = r.workers, stop.Done()
+	budget.Progress = func(o *replay.Outcome) {
+		line.show(func(after time.Duration) string {
+			return fmt.Sprintf("%s in %v, %d passed", text.Count(o.Runs, "similar run"),
+				after.Round(time.Second), o.Passed)
+		})
+	}
+	r.searched = replay.Search(s, r.saved.Saved, &result, budget)
+	return stop.caught()
+}

@@ -1,0 +1,105 @@
+package replay
+
+import (
+	"slices"
+
+	"raftkv/sim/internal/claims"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+// An Outcome is the result of a search.
+type Outcome struct {
+	Runs int // number of similar runs, including the failing one
+	// Failing is the first similar run with the most relevant failure, with its seed. It is nil if
+	// none is more relevant than the saved run.
+	Failing *scenario.Scenario
+	Stuck   string // why the failing run never ends; "" if it ends
+	Unmet   int    // similar runs that, like the saved run, miss an expectation
+	Passed  int    // similar runs that pass
+	Others  []lab.OtherFailure
+
+	saved      scenario.Saved
+	known      []string  // the symptoms of known failures
+	best       relevance // of Failing, or else of the saved run
+	isOriginal bool      // Failing is the original seed
+}
+
+// A relevance orders the failures that a search can meet. Zero means no failure.
+type relevance int
+
+const (
+	knownFailure relevance = iota + 1
+	otherFailure
+	savedFailure
+)
+
+// recurs reports whether a failure with the given symptoms counts as the saved one.
+func recurs(saved scenario.Saved, symptoms []string) bool {
+	return saved.Symptom == "" || len(symptoms) == 0 || slices.Contains(symptoms, saved.Symptom)
+}
+
+// newOutcome returns the outcome before the first similar run. r is the result of the saved run.
+func newOutcome(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) Outcome {
+	o := Outcome{saved: saved, known: claims.KnownFailuresOf(s.Cluster.Server.Protocol)}
+	if !recurs(saved, r.Symptoms) {
+		o.best = o.addOther(r.Symptoms)
+	}
+	return o
+}
+
+// add counts a similar run, and reports whether it ends the search.
+func (o *Outcome) add(a attempt) (isFound bool) {
+	o.Runs++
+	if a.passed {
+		o.Passed++
+	}
+	if a.unmet && o.saved.Failure == scenario.FailureUnmet {
+		o.Unmet++
+	}
+	if a.failing == nil {
+		return false
+	}
+	found := savedFailure
+	if !recurs(o.saved, a.symptoms) {
+		found = o.addOther(a.symptoms)
+	}
+	if found > o.best {
+		o.best, o.Failing, o.Stuck, o.isOriginal = found, a.failing, a.stuck, a.isOriginal
+	}
+	return found == savedFailure
+}
+
+// addOther counts a run that has failed with other symptoms than the saved one.
+func (o *Outcome) addOther(symptoms []string) relevance {
+	first := slices.IndexFunc(symptoms, func(s string) bool { return !slices.Contains(o.known, s) })
+	f := lab.OtherFailure{Symptom: symptoms[max(first, 0)], Known: first < 0}
+	i := slices.IndexFunc(o.Others, func(g lab.OtherFailure) bool { return g.Symptom == f.Symptom })
+	if i < 0 {
+		i, o.Others = len(o.Others), append(o.Others, f)
+	}
+	o.Others[i].Runs++
+	if f.Known {
+		return knownFailure
+	}
+	return otherFailure
+}
+
+// Compare compares r with the saved run, as [lab.Result.Compare] does, and adds the outcome of the
+// search. If the search found a failing run, r must be its result.
+func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
+	c := r.Compare(saved)
+	if o.Runs == 0 {
+		return c
+	}
+	// r.Compare returns nil if it cannot tell r from the saved run. That happens if r has the same
+	// failure and the saved file has no trace hash.
+	if c == nil {
+		c = &lab.Comparison{Version: saved.Version, Failure: saved.Failure, SameFailure: true}
+	}
+	c.SimilarRuns, c.SimilarUnmet, c.Similar = o.Runs, o.Unmet, o.Failing != nil
+	if saved.Symptom != "" {
+		c.Symptom, c.Original, c.SimilarPassed = saved.Symptom, o.isOriginal, o.Passed
+	}
+	return c
+}
