@@ -14,7 +14,6 @@ import (
 	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/text"
 )
 
@@ -165,7 +164,7 @@ func completeValue(kind, typed string) []suggestion {
 	case "METRIC":
 		return suggestions(study.MetricNames()...)
 	case "FORMAT":
-		return suggestions(export.Names()...)
+		return suggestions(exportFormats()...)
 	case "TOPIC":
 		if typed == "" {
 			return suggestions(topics()...) // only topics: sim help accepts hundreds of names

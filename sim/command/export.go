@@ -31,24 +31,29 @@ func (o *exportOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		o.setFlag(),
 		{"o", "FILE", &o.file, "-",
-			`write to FILE; overwrites an earlier export in the same format`},
+			`write to FILE; overwrites an earlier export in the same format. For disks, it is a new
+			or empty directory`},
 		{"event", "N", &o.event, "",
-			"show the part of the run around event N (mermaid, svg, and html only)"},
+			"show the part of the run around event N (mermaid, svg, html, and disks only)"},
 		{"at", "T", &o.at, "",
-			"show the part around time T, such as 1.3s (mermaid, svg, and html only)"},
+			"show the part around time T, such as 1.3s (mermaid, svg, html, and disks only)"},
 		{"from", "T", &o.from, "",
-			`export only events at or after time T (all formats except porcupine and html)`},
+			`export only events at or after time T (all formats except porcupine, html, and
+			disks)`},
 		{"to", "T", &o.to, "",
-			"export only events up to time T (all formats except porcupine and html)"},
+			"export only events up to time T (all formats except porcupine, html, and disks)"},
 	}
 }
 
 // run converts a run to another format.
 func (o *exportOptions) run(sh *shell, operands []string) (int, error) {
+	if operands[0] == disksFormat.Name {
+		return o.exportDisks(sh, operands[1])
+	}
 	format, known := export.Lookup(operands[0])
 	if !known {
 		return exitInvalid, fmt.Errorf("unknown format %q%s; the formats are %s", operands[0],
-			text.DidYouMean(operands[0], export.Names()), strings.Join(export.Names(), ", "))
+			text.DidYouMean(operands[0], exportFormats()), strings.Join(exportFormats(), ", "))
 	}
 	if err := o.checkPart(format); err != nil {
 		return exitInvalid, err
@@ -107,7 +112,7 @@ func (o *exportOptions) checkPart(format export.Format) error {
 	switch {
 	case !format.Focused && focused:
 		return fmt.Errorf("-event and -at do not apply to the %s format; use them with mermaid, "+
-			"svg, or html", format.Name)
+			"svg, html, or disks", format.Name)
 	case format.WholeRun && cut:
 		return fmt.Errorf("-from and -to do not apply to the %s format, which needs the whole run",
 			format.Name)

@@ -29,6 +29,7 @@ import (
 	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/marker"
@@ -49,12 +50,19 @@ const (
 	TraceFile    = "trace.jsonl"
 	HistoryFile  = "history.jsonl"
 	PageFile     = "index.html"
+
+	// Only runs of whole servers have these.
+	DescriptionFile = "description.toml"
+	ClientFile      = "client.go.txt" // a Go file would add a package to the user's module
+	BuildFile       = "build.json"
+	GoroutinesFile  = "goroutines.txt"
 )
 
 // isResultFile reports whether a results directory may contain a file with the given name.
 func isResultFile(name string) bool {
 	switch name {
-	case ResultFile, ScenarioFile, TraceFile, HistoryFile, PageFile:
+	case ResultFile, ScenarioFile, TraceFile, HistoryFile, PageFile,
+		DescriptionFile, ClientFile, BuildFile, GoroutinesFile:
 		return true
 	}
 	chartName, isSVG := strings.CutSuffix(name, ".svg")
@@ -112,7 +120,9 @@ func writeFiles(
 	if reread, err := scenario.Parse("", s.TOML()); err == nil {
 		header.Digest = reread.Digest()
 	}
-	view := page.New(s, first, 0)
+	explained := *first
+	explained.Explain(s)
+	view := page.New(s, &explained, 0)
 	add := func(name string, write func(io.Writer) error) {
 		if err == nil {
 			err = create(filepath.Join(dir, name), write)
@@ -142,6 +152,15 @@ func writeFiles(
 	result.Saved, result.OtherFailures = nil, nil                 // this run becomes the saved run
 	result.Sources, _ = fingerprint.Of(s.Cluster.Server.Protocol) // the fingerprint is optional
 	put(ResultFile, append(result.JSON(wall), '\n'))
+	from := claims.ProvenanceOf(s.Cluster.Server.Protocol)
+	for name, data := range map[string][]byte{
+		DescriptionFile: from.Description, ClientFile: from.Client, BuildFile: from.Build,
+		GoroutinesFile: []byte(explained.Goroutines()),
+	} {
+		if len(data) > 0 {
+			put(name, data)
+		}
+	}
 	add(PageFile, view.Write)
 	for _, p := range view.Charts() {
 		put(p.Name+".svg", p.SVG)

@@ -88,7 +88,7 @@ func deterministic(pkg string) bool {
 		packagePath("atomicfile"), packagePath("batch/campaign"), packagePath("filelock"),
 		packagePath("apps/against"), packagePath("gobuild"), packagePath("batch/timelimit"), packagePath("results"),
 		packagePath("batch/fingerprint"), packagePath("apps/study"), packagePath("apps/sweep"),
-		packagePath("apps/course"), packagePath("apps/replay"), packagePath("apps/zoo"),
+		packagePath("apps/course"), packagePath("apps/replay"), packagePath("apps/zoo"), packagePath("apps/disks"),
 		packagePath("testutil/deeptest"), packagePath("testutil/chromium"), packagePath("testutil/golden"),
 		packagePath("apps/play"), packagePath("apps/play/archive"), packagePath("apps/play/program"),
 		packagePath("testutil/realcluster"), packagePath("testutil/conformance"),

@@ -8,6 +8,7 @@
 //	goserver.go     loading a description as a protocol
 //	description.go  the keys of the file; kinds.go and choices.go parse their values
 //	program.go      compiling the programs that it names
+//	provenance.go   what a saved run records of their source
 //	cover.go        builds with counters for statement coverage
 //	request.go      the templates of requests
 //	template.go     placeholders
@@ -74,6 +75,7 @@ func open(path, dir string) (guest.Protocol, error) {
 		return guest.Protocol{}, err
 	}
 	s := &subject{description: d}
+	s.prepareProvenance(path, dir)
 	sum, err := s.build(dir)
 	if err != nil {
 		// Hide the type, so that a missing file of the server does not look like a missing

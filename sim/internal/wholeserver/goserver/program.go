@@ -91,17 +91,23 @@ func absolute(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
+// locate returns the directory in which to build a package that is named in dir, and its name
+// there. A directory may be in another module than the description.
+func locate(dir, pkg string) (string, string) {
+	local := absolute(dir, pkg)
+	if info, err := os.Stat(local); filepath.IsAbs(pkg) || err == nil && info.IsDir() {
+		return local, "."
+	}
+	return dir, pkg
+}
+
 // loaded holds the compiled programs by the hash of their modules, because several descriptions may
 // name one package.
 var loaded sync.Map
 
 // compile builds and loads a program.
 func compile(b wasmbuild.Server) (*program, error) {
-	// A directory may be in another module than the description.
-	local := absolute(b.Dir, b.Package)
-	if info, err := os.Stat(local); filepath.IsAbs(b.Package) || err == nil && info.IsDir() {
-		b.Dir, b.Package = local, "."
-	}
+	b.Dir, b.Package = locate(b.Dir, b.Package)
 	module, err := b.Build(context.Background())
 	if err != nil {
 		return nil, err
