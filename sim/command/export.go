@@ -74,7 +74,7 @@ func (o *exportOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	if format.Focused {
 		run.Focus = export.Focus{Event: uint64(o.event), At: o.at.At}
-		if run.Focus == (export.Focus{}) {
+		if run.Focus == (export.Focus{}) && !format.WholeRun { // a report chooses its own focus
 			run.Focus, err = from.failure()
 		}
 	}

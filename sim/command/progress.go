@@ -109,10 +109,11 @@ func (p *progress) summary(after time.Duration) string {
 }
 
 // timeLeft formats the estimated remaining time, capped by the budget. It returns "" if there is no
-// estimate.
+// estimate, as when the next failure may end a sweep.
 func (p *progress) timeLeft(after time.Duration) string {
 	left := max(p.budget-after, 0)
-	if p.planned > 0 {
+	mayStopEarly := p.failures != nil && !p.noFailureLimit
+	if p.planned > 0 && !mayStopEarly {
 		all := time.Duration(p.planned-p.before-p.ran) * (after / time.Duration(p.ran))
 		if p.budget == 0 || all < left {
 			left = all

@@ -100,7 +100,7 @@ func (o *timelineOptions) timelineFor(
 	if !o.verbose {
 		t.Width = min(t.Width, text.Width)
 	}
-	t.Collapse = !o.full
+	t.Collapse, t.Full = !o.full, o.full
 	if !o.full && !o.hasStop {
 		t.CutNote = "the run continues; -full prints the rest of the timeline"
 	}

@@ -263,7 +263,9 @@ func (r *Result) checksText() string {
 	for _, c := range []check.Category{
 		check.Safety, check.Progress, check.Rule, check.Contract, check.Sanity,
 	} {
-		list("violated ("+vocabulary.Category(string(c), "")+")", r.violatedIn(c))
+		if names := r.violatedIn(c); len(names) > 0 { // an assertion is first only if it is alone
+			list("violated ("+vocabulary.CategoryOf(names[0], string(c), "")+")", names)
+		}
 	}
 	if !r.isAborted() {
 		list("inconclusive", r.names(check.Undecided))
@@ -309,5 +311,5 @@ func Describe(d *timeline.Difference) string {
 
 // categoryOf returns the display text for the category of a violation, with its section.
 func categoryOf(v *check.Violation) string {
-	return vocabulary.Category(string(v.Category()), v.Section())
+	return vocabulary.CategoryOf(v.Check.String(), string(v.Category()), v.Section())
 }

@@ -54,7 +54,7 @@ func (s *State) writeHeader(p *printer) {
 		p.wrap("", "the run has ended: "+endingText(s.Ending))
 	}
 	if v := s.Violation; v != nil {
-		category := vocabulary.Category(cmp.Or(v.Category, v.Kind), v.Section)
+		category := vocabulary.CategoryOf(v.Check, cmp.Or(v.Category, v.Kind), v.Section)
 		category = strings.ReplaceAll(category, "§", "section ") // the text is ASCII
 		p.wrap("violation: ", fmt.Sprintf("%s (%s) at %s, event %d: %s",
 			v.Check, category, formatTime(v.TimeNS), v.Event, v.Message))

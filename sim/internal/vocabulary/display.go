@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
@@ -326,4 +327,13 @@ func Category(category, section string) string {
 		return CheckKind(category)
 	}
 	return category + ", Raft " + section
+}
+
+// CategoryOf is like [Category] for a violation of the named check. An assertion may check
+// anything, including that no data is lost.
+func CategoryOf(check, category, section string) string {
+	if check == checkname.Assertion && category == "sanity" {
+		return "the program's own check"
+	}
+	return Category(category, section)
 }

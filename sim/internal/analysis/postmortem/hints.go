@@ -28,6 +28,10 @@ func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
 	case check.LacksProgress(v):
 		hint = l.progressHint(v)
 	}
+	if hint != "" && l.mayBlameFaults(v) {
+		return []string{"If a run without faults fails in the same way, the description may be " +
+			"at fault. " + hint}
+	}
 	if hint != "" {
 		return []string{"The description may be at fault. " + hint}
 	}
@@ -38,6 +42,11 @@ func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
 		hints = append(hints, workaroundPrefix+"set stale_reads = true, which permits stale reads.")
 	}
 	return hints
+}
+
+// mayBlameFaults reports whether faults can explain why some kind of request has never succeeded.
+func (l *Log) mayBlameFaults(v *check.Violation) bool {
+	return check.LacksProgress(v) && !l.KeepsExiting(v) && !l.precedesFaults(v.Event)
 }
 
 // find returns the first request that matches, or nil.
@@ -198,9 +207,9 @@ func (l *Log) neverSucceedsHint(action record.Action) string {
 			best = r
 		}
 	}
-	name, patterns := "put", "written and failed"
+	name, patterns := "put", "the keys written and failed"
 	if action == record.Get {
-		name, patterns = "get", "failed"
+		name, patterns = "get", "the key failed"
 	}
 	switch {
 	case best == nil:
@@ -211,8 +220,8 @@ func (l *Log) neverSucceedsHint(action record.Action) string {
 		return fmt.Sprintf("No %s counts as successful, not even with the response [%s]. Check %s.",
 			name, best.response, patterns)
 	}
-	return fmt.Sprintf("No %s of this run succeeded. If the same happens without faults, check "+
-		"%[1]s, headers, and the arguments that form the cluster.", name)
+	return fmt.Sprintf("No %s of this run succeeded. Check %[1]s, headers, and the "+
+		"arguments that form the cluster.", name)
 }
 
 // The ranks of a response that counts as a failure.

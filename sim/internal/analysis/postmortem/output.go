@@ -1,6 +1,7 @@
 package postmortem
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/stacks"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
@@ -164,11 +166,16 @@ func panicReport(output []record.Record) []record.Record {
 }
 
 // panicFunction returns the innermost function in a report that is not part of the runtime or of a
-// logger, or "". The line after a function gives its file, and is indented.
-func panicFunction(report []record.Record) string {
+// logger, or "". It prefers one outside the standard library. The line after a function gives its
+// file, and is indented.
+func panicFunction(report []record.Record) (standard string) {
 	for i := max(0, slices.IndexFunc(report, beginsPanic)); i+1 < len(report); i++ {
 		line := report[i].Text
-		isValue := beginsPanic(report[i]) || isIndented(report[i]) // a value may have several lines
+		if line == "" && standard != "" {
+			break // other goroutines follow
+		}
+		// A value may have several lines.
+		isValue := line == "" || beginsPanic(report[i]) || isIndented(report[i])
 		if isValue || !strings.HasPrefix(report[i+1].Text, "\t") {
 			continue
 		}
@@ -180,11 +187,26 @@ func panicFunction(report []record.Record) string {
 		isHelper := slices.Contains([]string{"panic", "runtime", "log", "sync"}, pkg) ||
 			strings.HasPrefix(pkg, "internal/") || strings.HasPrefix(line, "go.uber.org/zap") ||
 			strings.HasSuffix(line, ".Panic") || strings.HasSuffix(line, ".Panicf")
-		if !isHelper {
-			return strings.TrimPrefix(line, "created by ")
+		if isHelper {
+			continue
+		}
+		line = strings.TrimPrefix(line, "created by ")
+		if !stacks.IsStandard(strings.TrimSpace(report[i+1].Text)) {
+			return line
+		}
+		standard = cmp.Or(standard, line)
+	}
+	return standard
+}
+
+// fromLastPanic returns the output from the last report of Go's runtime on, or nil.
+func fromLastPanic(output []record.Record) []record.Record {
+	for i, r := range slices.Backward(output) {
+		if beginsPanic(r) {
+			return output[i:]
 		}
 	}
-	return ""
+	return nil
 }
 
 func (l *Log) addPanic(out *text.Entries) {

@@ -98,13 +98,15 @@ func timeLabel(at vtime.Time) string { return fmt.Sprintf("%11v", at) }
 
 // addEvents adds the last events before v, and the losses if they may be the cause.
 func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
-	var events, losses, damage []event
+	var events, losses, damage, reads []event
 	for _, e := range l.events {
 		if e.number <= v.Event && e.isLoss {
 			losses = append(losses, e)
 		} else if e.number <= v.Event && e.isDamage {
 			damage = append(damage, e)
-		} else if e.number <= v.Event && !e.isMissing && !l.isHarmlessRead(&e, v) {
+		} else if e.number <= v.Event && e.isShortRead && !l.isHarmlessRead(&e, v) {
+			reads = append(reads, e)
+		} else if e.number <= v.Event && !e.isMissing && !e.isShortRead {
 			events = append(events, e)
 		}
 	}
@@ -134,6 +136,11 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
 	if len(events) > 0 {
 		out.Add("machines", heading)
 		addEventLines(out, lastEvents(events))
+	}
+	if len(reads) > 0 {
+		out.Add("short reads", "are normal, and matter only if the server expects one Read to "+
+			"return a whole message:")
+		addEventLines(out, lastEvents(reads))
 	}
 }
 
@@ -220,7 +227,7 @@ func (l *Log) Symptom(v *check.Violation) string {
 		return "" // the assertion has a name
 	case l.isPanic(v):
 		symptom = "panic: " + text.Truncate(vocabulary.SymptomForm(l.panicked.Text), symptomMax)
-		report := panicReport(l.machines[l.panicked.Server].output)
+		report := fromLastPanic(l.machines[l.panicked.Server].output)
 		if function := panicFunction(report); function != "" {
 			symptom += ", in " + function
 		}

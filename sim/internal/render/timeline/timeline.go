@@ -43,6 +43,8 @@ type Options struct {
 	StallStart uint64
 	// Collapse omits the rest of a long run of similar lines in the output of a whole server.
 	Collapse bool
+	// Full shows whole servers however long they take to converge after healing.
+	Full bool
 
 	// Width is the maximum line width; longer lines wrap. A nonzero Width below 48 is treated as
 	// 48. Zero means 100 unless Verbose is set. In that case it means no limit, so that programs

@@ -118,10 +118,10 @@ func (s *Printer) printWhole(r *record.Record, what string, alert bool) {
 		s.printStarted()
 	}
 	s.cluster.Observe(r)
-	if w := &s.box.whole; w.quietFrom != 0 && r.At > w.quietFrom {
+	if w := &s.box.whole; w.quietFrom != 0 && r.At > w.quietFrom && !s.options.Full {
 		if !w.isQuiet {
 			s.endOutputRuns()
-			s.print(clusterRow("", "the cluster has not converged; only -v shows what follows"))
+			s.print(clusterRow("", "the cluster has not converged; -full shows what follows"))
 		}
 		w.isQuiet = true
 		return

@@ -3,9 +3,11 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/lab"
@@ -34,8 +36,10 @@ type Violation struct {
 	Faults   []string `json:"faults"`
 	Stores   string   `json:"stores,omitempty"`   // see [lab.Result.StoreDifference]
 	Evidence string   `json:"evidence,omitempty"` // see [lab.Result.Evidence]
-	Failure  string   `json:"failure,omitempty"`  // see [lab.Result.WriteFailure]
+	Failure  string   `json:"failure,omitempty"`  // see [explanationOf]
 	Hints    []string `json:"hints,omitempty"`
+
+	Goroutines string `json:"goroutines,omitempty"` // see [lab.Result.Goroutines]
 }
 
 // Heading returns the heading of the run.
@@ -96,12 +100,10 @@ func (v *View) violation() *Violation {
 		Check: r.Failure(),
 		Rule:  cmp.Or(v.vocab.Rules[r.Violation.Check.String()], r.Violation.Check.Rule()),
 		Event: r.Violation.Event, Message: r.Violation.Message,
-		Stores: r.StoreDifference(), Evidence: r.Evidence(0),
+		Stores: r.StoreDifference(), Evidence: r.Evidence(0), Goroutines: r.Goroutines(),
 	}
 	if violation.Evidence == "" { // black boxes have only the entries of the verdict
-		var failure strings.Builder
-		_ = r.WriteFailure(&failure, 0) // writes to memory
-		violation.Failure = failure.String()
+		violation.Failure = explanationOf(*r)
 	}
 	for _, h := range r.Hints {
 		violation.Hints = append(violation.Hints, strings.TrimSpace(h.Says+" "+h.Add))
@@ -110,4 +112,19 @@ func (v *View) violation() *Violation {
 		violation.Faults = append(violation.Faults, r.Faults[i].String())
 	}
 	return &violation
+}
+
+// explanationOf returns the text of [lab.Result.WriteFailure] without what a [Violation] has in its
+// other fields.
+func explanationOf(r lab.Result) string {
+	r.Violations = slices.DeleteFunc(slices.Clone(r.Violations), func(v check.Violation) bool {
+		return v.Event == r.Violation.Event
+	})
+	r.Violation, r.Faults, r.Hints = nil, nil, nil
+	if len(r.Violations) > 0 {
+		r.Violation = &r.Violations[0]
+	}
+	var failure strings.Builder
+	_ = r.WriteFailure(&failure, 0) // writes to memory
+	return failure.String()
 }

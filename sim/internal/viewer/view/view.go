@@ -4,6 +4,7 @@
 package view
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -34,6 +35,7 @@ type View struct {
 	result   *lab.Result
 	from, to uint64 // range of events included
 	event    uint64 // event of the latest record
+	stall    uint64 // see [stallOf]
 	start    []inspect.Server
 	// blocked maps each server to the servers that it cannot reach just before the view's first
 	// event.
@@ -60,17 +62,15 @@ type View struct {
 func New(
 	s *scenario.Scenario, result *lab.Result, event uint64, records, timelineOut io.Writer,
 ) *View {
-	if event == 0 {
-		event = notableEvent(result)
-	}
-	from, to := eventRange(result, event)
 	explained := *result // the caller's result stays as it is
 	result = &explained
 	result.Explain(s)
+	stall := stallOf(s, result)
+	from, to := eventRange(result, cmp.Or(event, stall, notableEvent(result)))
 	o := TimelineOptions(s, result)
 	o.CutNote = "the run continues; select this line to show the rest of the timeline"
 	v := newView(headerOf(s, result.Seed), o, from, to, records, timelineOut)
-	v.result = result
+	v.result, v.stall = result, stall
 	if from > 1 {
 		before := new(lab.Lab).RunUntil(s, result.Seed, lab.AfterEvent(from-1), nil)
 		v.start = before.World.Servers
@@ -134,6 +134,15 @@ func notableEvent(result *lab.Result) uint64 {
 		return result.Violation.Event
 	}
 	return result.Struck.First
+}
+
+// stallOf returns the event in which black boxes last made progress, if their lack of progress is
+// the violation of r. Otherwise it returns 0. Other servers show in their state why they are stuck.
+func stallOf(s *scenario.Scenario, r *lab.Result) uint64 {
+	if r.Violation == nil || !r.LacksProgress() || !r.Guest.IsBlackBox() {
+		return 0
+	}
+	return cmp.Or(r.LastProgress(s), r.Struck.First, 1)
 }
 
 // eventRange returns the range of events to show, centered on around if the run exceeds the limits.
@@ -242,6 +251,7 @@ func (v *View) Close() error {
 //   - the display text of outcomes and actions
 //   - the requests that conflict with a whole server's wrong read
 //   - the store of each server, and the indexes of the records of short reads
+//   - the last event with progress before black boxes got stuck, or 0
 func (v *View) Metadata() ([]byte, error) {
 	outcomes, actions := map[string]string{}, map[string]string{}
 	for o := range record.OutcomeCount {
@@ -255,7 +265,7 @@ func (v *View) Metadata() ([]byte, error) {
 		anomaly = check.AnomalyOf(v.result.Violation)
 	}
 	return json.Marshal(map[string]any{
-		"anomaly": anomaly, "stores": v.stores, "shortReads": v.shortReads,
+		"anomaly": anomaly, "stores": v.stores, "shortReads": v.shortReads, "stall": v.stall,
 		"servers": v.start, "faults": v.faults, "words": v.vocab,
 		"outcomes": outcomes, "actions": actions, "blocked": v.blocked, "timers": v.timers,
 	})

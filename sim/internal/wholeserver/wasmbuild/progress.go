@@ -46,8 +46,8 @@ func WatchLoad(size int) (end func() bool) {
 	const megabyte, largeModule = 1_000_000, 30
 	return time.AfterFunc(slowLoad, func() {
 		if size/megabyte >= largeModule {
-			gobuild.Progress(fmt.Sprintf("sim: translating %d MB of WebAssembly to machine code; "+
-				"the first time can take minutes", size/megabyte))
+			gobuild.Progress(fmt.Sprintf("sim: loading %d MB of WebAssembly; unless its machine "+
+				"code is cached, that can take minutes", size/megabyte))
 		}
 	}).Stop
 }

@@ -4,10 +4,12 @@
 const wanted = () => Number(location.hash.match(/^#event=(\d+)$/)?.[1] || document.body.dataset.opens);
 
 // lookAround goes to the wanted or first notable event. It zooms in closer on a wanted event or a violation.
-function lookAround(page) {
+// A hang opens at stall, the last event with progress.
+function lookAround(page, stall) {
   const event = wanted();
-  page.goToEvent(event || page.remarkable);
+  page.goToEvent(event || stall || page.remarkable);
   if (origin) page.timeline.scale.show(page.moment - 5000, 20000);
+  else if (stall && !event) page.timeline.scale.show(page.moment - 500, 3000);
   else page.timeline.scale.show(page.moment - 80, event || page.stops.violation.length ? 200 : 500);
 }
 
@@ -21,6 +23,11 @@ function tellClash(run) {
     `<a href="#event=${event}">${event}</a>.`;
 }
 
+// tellStall links to the last event with progress.
+function tellStall(event) {
+  if (event) $("clash").innerHTML = `No progress was seen after event <a href="#event=${event}">${event}</a>.`;
+}
+
 async function open() {
   const [lines, story] = await Promise.all([unpack("trace"), unpack("told")]);
   const [result, around] = ["result", "around"].map(id => JSON.parse($(id).textContent));
@@ -28,8 +35,9 @@ async function open() {
   if (around.words.Origin) $("speed").value = "1"; // real logs have sparse events
   page.show(new Run(lines, result, around, story));
   tellClash(page.run);
+  tellStall(around.stall);
   listen(page);
-  lookAround(page);
+  lookAround(page, around.stall);
   addEventListener("hashchange", () => page.goToEvent(wanted() || page.remarkable));
   window.page = page; // for debugging in the console
 }

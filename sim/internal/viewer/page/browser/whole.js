@@ -19,7 +19,11 @@ class WholePresenter extends BlackBoxPresenter {
     this.shortReads = new Set(shortReads); // indexes in run.records
   }
 
-  views(run, page) { return [new KeyHistory(run, page), new Output(run, $("output"))]; }
+  views(run, page) {
+    if ($("explanation")) document.querySelector("main").prepend($("explanation")); // beside the other evidence
+    return [new KeyHistory(run, page), new Output(run, $("output"))];
+  }
+
   sampleSearch({ names }) { return `${names[2] || "n1"} crashes`; }
   effectOf(request) { return request.response || "no response"; }
   messageName(r) { return r.key === "data" ? "" : super.messageName(r); } // only control segments have names
