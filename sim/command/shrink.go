@@ -151,10 +151,9 @@ func (o *caseOptions) shrink(
 			"and messages that a smaller scenario would not have", o.scenario)
 	}
 	small, from, err = o.search(sh, s, saved.Saved, stop)
-	if err == nil && s.RunsModule() { // only a complete run has symptoms
-		if r := new(timelimit.Lab).Run(small.Scenario, small.Seed, nil); len(r.Symptoms) > 0 {
-			small.Symptom = r.Symptoms[0]
-		}
+	if err == nil && s.RunsModule() { // native implementations have no symptoms
+		r := new(timelimit.Lab).Run(small.Scenario, small.Seed, nil)
+		small.SetSymptom(&r)
 	}
 	return s, small, from, err
 }

@@ -2,7 +2,6 @@ package lab
 
 import (
 	"fmt"
-	"slices"
 
 	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/text"
@@ -71,12 +70,14 @@ func (r *Result) Record(s *scenario.Scenario) []byte {
 	}
 	if len(r.Symptoms) > 0 {
 		outcome.Symptom = append(r.newSymptoms(), r.Symptoms...)[0]
+		outcome.Losses = r.lossesFor(outcome.Symptom)
 	}
 	return s.Seeded(r.Seed).Record(outcome)
 }
 
 // Compare compares r with the saved run that r replays. It returns nil if there is no saved run, or
-// if the simulation version, the trace, and the outcome are all unchanged.
+// if the simulation version, the trace, and the outcome are all unchanged. To compare two wrong
+// reads of whole servers, it may repeat r.
 func (r *Result) Compare(saved scenario.Saved) *Comparison {
 	if !saved.MayHaveFailed() && saved.Hash == "" ||
 		saved.Overridden && (r.Status != Pass || !saved.MayHaveFailed()) {
@@ -88,7 +89,7 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(), Symptom: saved.Symptom,
 	}
 	if saved.Symptom != "" && !c.SameTrace { // with the same trace, only its wording can differ
-		c.SameFailure = slices.Contains(r.Symptoms, saved.Symptom)
+		c.SameFailure = r.repeats(saved)
 	}
 	switch {
 	case saved.Unrecorded:
@@ -120,6 +121,9 @@ func (b *verdictWriter) comparison(r *Result) {
 	}
 	for i, f := range r.OtherFailures {
 		line := fmt.Sprintf("%q in %s", f.Symptom, text.Count(f.Runs, "run"))
+		if r.Saved != nil && f.Symptom == r.Saved.Symptom {
+			line += " (only one of this and the saved failure needs the loss of unsynced changes)"
+		}
 		if f.Known {
 			line += ", a known failure"
 		}

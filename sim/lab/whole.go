@@ -37,11 +37,15 @@ func (g *Guest) IsWholeServer() bool {
 type wholeExplainer struct {
 	claims *claims.Server
 	log    *postmortem.Log
+
+	scenario *scenario.Scenario
+	lossless *postmortem.Lossless // nil until it is needed
 }
 
 func (e *wholeExplainer) begin(c *check.Checker, s *scenario.Scenario) {
 	c.ExpectWholeServers(e.claims, s.Cluster.Servers)
 	e.log = postmortem.NewLog(e.claims, s.Cluster.Servers)
+	e.scenario = s
 }
 
 func (e *wholeExplainer) observe(records []record.Record) {
@@ -92,7 +96,7 @@ func (e *wholeExplainer) violationHints(r *Result, lossless postmortem.Lossless)
 }
 
 func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
-	tested := postmortem.Reruns{Lossless: e.repeatWithoutLosses(s, r)}
+	tested := postmortem.Reruns{Lossless: e.withoutLosses(r)}
 	if tested.Lossless != postmortem.FailsAlike {
 		tested.Harmless = e.log.HarmlessFiles(r.Violation, func(spares func(string) bool) bool {
 			other := (&Lab{spares: spares}).Run(s, r.Seed, nil)
@@ -124,6 +128,14 @@ func (e *wholeExplainer) addGoroutines(to *explanation, s *scenario.Scenario, r 
 // failsLike reports whether r has the same first violation as failed.
 func (r *Result) failsLike(failed *Result) bool {
 	return r.Failure() == failed.Failure() && r.Symptom == failed.Symptom
+}
+
+// withoutLosses calls repeatWithoutLosses at most once.
+func (e *wholeExplainer) withoutLosses(r *Result) postmortem.Lossless {
+	if e.lossless == nil {
+		e.lossless = new(e.repeatWithoutLosses(e.scenario, r))
+	}
+	return *e.lossless
 }
 
 // repeatWithoutLosses tests whether the violation of r depends on the changes that power losses

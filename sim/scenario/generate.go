@@ -147,7 +147,7 @@ func fixedLines(root *toml.Node) (lines []string) {
 	inherited := func(key string) bool {
 		return !slices.Contains([]string{
 			generateKey, "name", "protocol", "seed", "study", versionKey, failureKey, hashKey,
-			marker.DirectoryKey, marker.SymptomKey, originKey,
+			marker.DirectoryKey, marker.SymptomKey, marker.LossesKey, originKey,
 		}, key)
 	}
 	for _, n := range root.Children {

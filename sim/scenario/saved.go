@@ -43,6 +43,9 @@ type Saved struct {
 	Failure string
 	// Symptom tells the failure of a whole server from its other failures, or is "".
 	Symptom string
+	// Losses is "needed" if that failure is a wrong read that disappears when power losses discard
+	// nothing, "irrelevant" if it stays, and otherwise "".
+	Losses string
 	// Origin is the file from which the seed has generated the scenario, without its protocol, or
 	// "". Only a run with a symptom has one.
 	Origin string
@@ -80,7 +83,7 @@ func Recorded(file []byte, failure, hash string) []byte {
 	return []byte(strings.Replace(string(file), VersionLine(), lines, 1))
 }
 
-// Record returns the file of a saved run of s, with the failure, symptom, and hash of outcome.
+// Record returns the file of a saved run of s, with the failure and the hash in outcome.
 // Unlike [Scenario.TOML], it omits defaults that say nothing about the protocol.
 func (s *Scenario) Record(outcome Saved) []byte {
 	if s.Generates() {
@@ -89,6 +92,9 @@ func (s *Scenario) Record(outcome Saved) []byte {
 	head := string(s.moduleRemark()) + VersionLine()
 	if outcome.Symptom != "" {
 		head += marker.SymptomKey + " = " + toml.Quote(outcome.Symptom) + "\n"
+	}
+	if outcome.Losses != "" {
+		head += marker.LossesKey + " = " + toml.Quote(outcome.Losses) + "\n"
 	}
 	if outcome.Symptom != "" && s.origin != "" {
 		head += originKey + " = " + toml.Quote(s.origin) + "\n"
@@ -113,6 +119,9 @@ var (
 	symptomField = savedField(marker.SymptomKey,
 		"the symptom of a whole server's failure, by which sim replay tells it from others",
 		toml.Text, func(s *Saved) *string { return &s.Symptom })
+	lossesField = savedField(marker.LossesKey,
+		"whether a wrong read needed the loss of unsynced changes; sim replay compares that too",
+		toml.Enum("needed", "irrelevant"), func(s *Saved) *string { return &s.Losses })
 	originField = savedField(originKey,
 		"the scenario from which the seed generated this one; it is the first similar run",
 		toml.Text, func(s *Saved) *string { return &s.Origin })

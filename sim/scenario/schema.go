@@ -89,6 +89,7 @@ var schema = []toml.Field[Scenario]{
 	failureField,
 	hashField,
 	symptomField,
+	lossesField,
 	originField,
 	directoryField,
 	toml.Section("raft", "Raft options and timers", raftFields, checkRaft),

@@ -33,6 +33,7 @@ var excluded = map[string]string{
 	"recorded_hash":         "it describes a saved file",
 	"recorded_symptom":      "it describes a saved file",
 	"recorded_origin":       "it describes a saved file",
+	"recorded_losses":       "it describes a saved file",
 	"recorded_directory":    "it describes a saved file",
 	"guest.settings":        "only the implementation interprets it",
 	"guest.coverpkg":        "it needs a whole server",

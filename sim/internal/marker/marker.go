@@ -79,9 +79,9 @@ func IsRead(head []byte) bool { return isScenario(head, Read, releasedRead) }
 // that wrote it, relative to the file. It is part of the file format.
 const DirectoryKey = "recorded_directory"
 
-// SymptomKey is the key of a generated scenario that holds the symptom of its failure. It is part
-// of the file format.
-const SymptomKey = "recorded_symptom"
+// These keys of a generated scenario tell its failure from others. They are part of the file
+// format.
+const SymptomKey, LossesKey = "recorded_symptom", "recorded_losses"
 
 // IsModuleComment reports whether a comment is the one that identifies a WebAssembly module in a
 // saved scenario. It is the only comment that such a scenario gets from sim.

@@ -34,15 +34,19 @@ const (
 	savedFailure
 )
 
-// recurs reports whether a failure with the given symptoms counts as the saved one.
-func recurs(saved scenario.Saved, symptoms []string) bool {
-	return saved.Symptom == "" || len(symptoms) == 0 || slices.Contains(symptoms, saved.Symptom)
+// isOther reports whether r has a failure that is known to differ from the saved one.
+func isOther(saved scenario.Saved, r *lab.Result) bool {
+	if saved.Symptom == "" || len(r.Symptoms) == 0 {
+		return false
+	}
+	c := r.Compare(saved)
+	return c != nil && !c.SameFailure
 }
 
 // newOutcome returns the outcome before the first similar run. r is the result of the saved run.
 func newOutcome(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) Outcome {
 	o := Outcome{saved: saved, known: claims.KnownFailuresOf(s.Cluster.Server.Protocol)}
-	if !recurs(saved, r.Symptoms) {
+	if isOther(saved, r) {
 		o.best = o.addOther(r.Symptoms)
 	}
 	return o
@@ -61,7 +65,7 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 		return false
 	}
 	found := savedFailure
-	if !recurs(o.saved, a.symptoms) {
+	if a.isOther {
 		found = o.addOther(a.symptoms)
 	}
 	if found > o.best {
@@ -70,7 +74,7 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 	return found == savedFailure
 }
 
-// addOther counts a run that has failed with other symptoms than the saved one.
+// addOther counts a run that has failed in another way than the saved one.
 func (o *Outcome) addOther(symptoms []string) relevance {
 	first := slices.IndexFunc(symptoms, func(s string) bool { return !slices.Contains(o.known, s) })
 	f := lab.OtherFailure{Symptom: symptoms[max(first, 0)], Known: first < 0}

@@ -44,7 +44,7 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 		return false
 	case r.Status == lab.Undecided, s.Expect.Result == "fail":
 		return false
-	case r.Violation != nil && recurs(saved, r.Symptoms):
+	case r.Violation != nil && !isOther(saved, r):
 		return false
 	case s.Cluster.ByHand.After != 0:
 		return false // manual steps refer to the events and messages of one run
@@ -54,7 +54,7 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 
 // Search runs variants of a saved run until one fails or the budget is spent. r is the current
 // result of the saved run. If the saved failure has a symptom, the search continues past runs with
-// other symptoms. Otherwise a violation of any check ends it, because one bug can violate several
+// other failures. Otherwise a violation of any check ends it, because one bug can violate several
 // checks. A step that never returns always does. A missed expectation is only tallied in
 // Outcome.Unmet, because a correct implementation need not meet it with every seed.
 func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Budget) Outcome {
@@ -76,7 +76,7 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 			return fmt.Sprintf("similar run %d of %s", at.Minor+1, s.Name)
 		},
 		Run: func(l *timelimit.Lab, at campaign.Position) attempt {
-			return try(l, variants.at(at.Minor), saved.Failure, runEvents)
+			return try(l, variants.at(at.Minor), saved, runEvents)
 		},
 		Add: func(a attempt) (more bool) {
 			isFound := outcome.add(a)
@@ -100,13 +100,13 @@ type attempt struct {
 	stuck   string             // as in [lab.Result]
 	failing *scenario.Scenario // nil if the run does not count as a failure
 
-	passed, isOriginal bool
-	symptoms           []string // as in [lab.Result]
+	passed, isOriginal, isOther bool
+	symptoms                    []string // as in [lab.Result]
 }
 
 // try runs a variant for at most the given number of events.
-func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
-	limited := *v.scenario
+func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attempt {
+	limited, failure := *v.scenario, saved.Failure
 	limited.Cluster.MaxEvents = events
 	l.Thorough = failure == check.ValidState.String()
 	r := l.Run(&limited, *limited.Seed, nil)
@@ -120,14 +120,14 @@ func try(l *timelimit.Lab, v variant, failure string, events uint64) attempt {
 		return a
 	}
 	if v.onlySeed && len(a.symptoms) > 0 { // the scenario is valid, and a second run is slow
-		a.failing = v.scenario
+		a.failing, a.isOther = v.scenario, isOther(saved, &r)
 		return a
 	}
 	// The run will be saved to a file, so check that the file is valid and reproduces the failure.
 	if s, err := scenario.Parse("", v.scenario.TOML()); err == nil {
 		thorough := timelimit.Lab{Thorough: true}
 		if again := thorough.Run(s, *s.Seed, nil); v.reproduces(failure, &again) {
-			a.failing, a.symptoms = s, again.Symptoms
+			a.failing, a.symptoms, a.isOther = s, again.Symptoms, isOther(saved, &again)
 		}
 	}
 	return a

@@ -25,11 +25,11 @@ package shrink
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/checkname"
-	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
@@ -55,7 +55,7 @@ type Case struct {
 	Frozen    bool   // the scenario has no randomness, so it fails with every seed
 	Violation check.Violation
 	Events    uint64 // number of events up to the violation
-	Symptom   string // as in [scenario.Saved]; the caller may set it for the file
+	symptom   []byte // the lines of the file that tell the failure from others
 
 	// Pinned lists the defaults that the failure depends on, such as raft.heartbeat. The case's
 	// file sets them explicitly.
@@ -68,6 +68,16 @@ type Case struct {
 // Lines returns the number of lines of settings in the case's scenario file.
 func (c *Case) Lines() int {
 	return bytes.Count(c.Scenario.Short(c.Pinned...), []byte("\n")) - 1 // minus the version line
+}
+
+// SetSymptom makes the case's file record the symptom of r, a complete run of the case.
+func (c *Case) SetSymptom(r *lab.Result) {
+	for line := range bytes.Lines(r.Record(c.Scenario)) {
+		key, _, _ := bytes.Cut(line, []byte(" = "))
+		if string(key) == marker.SymptomKey || string(key) == marker.LossesKey {
+			c.symptom = append(c.symptom, line...)
+		}
+	}
 }
 
 // ExpectFailure makes the scenario expect its violation, so that it passes as long as the violation
@@ -302,11 +312,8 @@ func (c *Case) TOML(from string, width int) []byte {
 		s.Seed = &c.Seed
 	}
 	failure := checkname.Failure(c.Violation.Check.String(), c.Violation.Assertion)
-	body := s.Short(c.Pinned...)
-	if version := scenario.VersionLine(); c.Symptom != "" {
-		lines := version + marker.SymptomKey + " = " + toml.Quote(c.Symptom) + "\n"
-		body = bytes.Replace(body, []byte(version), []byte(lines), 1)
-	}
+	version := []byte(scenario.VersionLine())
+	body := bytes.Replace(s.Short(c.Pinned...), version, slices.Concat(version, c.symptom), 1)
 	body = scenario.Recorded(body, failure, "")
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }

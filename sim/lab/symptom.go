@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/checkname"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/scenario"
 )
 
 // symptomsOf returns the value of [Result.Symptoms].
@@ -20,6 +23,26 @@ func (e *wholeExplainer) symptomsOf(r *Result) (symptoms []string) {
 		}
 	}
 	return symptoms
+}
+
+// lossesFor returns the value of [scenario.Saved].Losses for a symptom of r. A bug in storage and a
+// bug in replication cause the same kinds of wrong reads, and differ only in that.
+func (r *Result) lossesFor(symptom string) string {
+	e, ok := r.explainer.(*wholeExplainer)
+	if !ok || symptom != r.Symptom || check.AnomalyOf(r.Violation) == (check.Anomaly{}) {
+		return ""
+	}
+	return map[postmortem.Lossless]string{
+		postmortem.Passes: "needed", postmortem.FailsAlike: "irrelevant",
+	}[e.withoutLosses(r)]
+}
+
+// repeats reports whether r has the failure of a saved run with a symptom.
+func (r *Result) repeats(saved scenario.Saved) bool {
+	if !slices.Contains(r.Symptoms, saved.Symptom) {
+		return false
+	}
+	return saved.Losses == "" || cmp.Or(r.lossesFor(saved.Symptom), saved.Losses) == saved.Losses
 }
 
 // IsKnownFailure reports whether the run has failed only with symptoms that the description of a
