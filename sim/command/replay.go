@@ -235,11 +235,16 @@ func (r *replayer) conclude(
 		result.Saved = r.searched.Compare(r.saved.Saved, result)
 		result.OtherFailures = r.searched.Others
 	}
+	isUnchanged := result.Status == lab.Violated && result.Saved == nil && !r.saved.Overridden
 	var err error
 	if r.json {
 		_, err = fmt.Fprintf(out, "%s\n", result.JSON(0))
 	} else {
 		err = r.writeVerdict(sh, s, result, out)
+	}
+	if isUnchanged && r.saved.Symptom != "" && !r.json {
+		fmt.Fprint(out, text.VerdictEntry(text.FitWidth(sh.width), "saved run",
+			"the saved failure recurs"))
 	}
 	if isSimilar {
 		r.saveSimilar(sh, s, result, out)

@@ -495,8 +495,9 @@ func TestProgressInWords(t *testing.T) {
 		{progress{ran: 185, noFailureLimit: true}, time.Second, 185, "185 1000 185 4s 185 -max-failures 10"},
 		{progress{ran: 185, noFailureLimit: true}, time.Second, 184, "185 1000 185 4s 184"},
 		{progress{before: 100}, 0, 0, "100 1000 0"},
-		{progress{before: 100, ran: 300}, 10 * time.Second, 2, "400 1000 30 20s 2"},
-		{progress{before: 100, ran: 300}, 10 * time.Minute, 2, "400 1000 0.50 20m0s 2"},
+		{progress{before: 100, ran: 300, noFailureLimit: true}, 10 * time.Second, 2, "400 1000 30 20s 2"},
+		{progress{before: 100, ran: 300}, 10 * time.Second, 2, "400 1000 30 2"},
+		{progress{before: 100, ran: 300, noFailureLimit: true}, 10 * time.Minute, 2, "400 1000 0.50 20m0s 2"},
 		{progress{before: 100, ran: 300, budget: 15 * time.Second}, 10 * time.Second, 2, "400 1000 30 5s 2"},
 	} {
 		p := test.progress

@@ -162,6 +162,7 @@ func (c *Comparison) recurrence(r *Result) string {
 	if rest := c.SimilarRuns - c.SimilarPassed; rest > 0 {
 		verdict += fmt.Sprintf(" Of those, %d did not pass either, which may hide it.", rest)
 	}
+	verdict += ` To search longer, use "sim replay -budget".`
 	if r.Failure() != "" {
 		verdict += " This verdict describes another failure, in " + shown + "."
 	}

@@ -103,7 +103,7 @@ func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
 			return other.failsLike(r)
 		})
 	}
-	found := &explanation{lastProgress: e.log.LastAcknowledgment()}
+	found := &explanation{lastProgress: e.log.LastProgress()}
 	if r.LacksProgress() {
 		e.addGoroutines(found, s, r)
 	}

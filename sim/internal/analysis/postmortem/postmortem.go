@@ -324,14 +324,15 @@ func (l *Log) FirstAcknowledgment() (event uint64) {
 	return 0
 }
 
-// LastAcknowledgment returns the event in which a client's put last succeeded, or 0.
-func (l *Log) LastAcknowledgment() (event uint64) {
+// LastProgress returns the event in which a client's put last succeeded. If none has, it returns
+// the event in which the faults healed, or 0.
+func (l *Log) LastProgress() (event uint64) {
 	for _, r := range l.requests {
 		if r.Client != 0 && r.Action == record.Write && r.Outcome == record.OK {
 			event = max(event, r.Event)
 		}
 	}
-	return event
+	return cmp.Or(event, l.healed.Event)
 }
 
 // servers returns the servers of the run, in order.

@@ -272,7 +272,9 @@ func (l *Line) symptom() string {
 }
 
 // failed reports whether the run counts as a failure.
-func (l *Line) failed() bool { return l.Status == lab.Violated && !l.Known || l.Status == lab.Unmet }
+func (l *Line) failed() bool {
+	return l.Status == lab.Violated && !l.Known || l.Status == lab.Unmet
+}
 
 // parseLine decodes and validates the line of one run.
 func parseLine(text []byte) (*Line, error) {

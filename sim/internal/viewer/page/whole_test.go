@@ -17,8 +17,8 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// staleServer returns a scenario for the test server of package goserver, with backups that serve stale reads.
-func staleServer(t *testing.T) *scenario.Scenario {
+// faultyServer returns a scenario for the test server of package goserver, with the named bug.
+func faultyServer(t *testing.T, bug string) *scenario.Scenario {
 	dir, err := filepath.Abs("../../wholeserver/goserver/testdata")
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func staleServer(t *testing.T) *scenario.Scenario {
 		t.Fatal(err)
 	}
 	path := filepath.Join(t.TempDir(), "server.toml")
-	edits := strings.NewReplacer("./server", filepath.ToSlash(dir)+"/server", "-id {i}", "-bug stale-read -id {i}")
+	edits := strings.NewReplacer("./server", filepath.ToSlash(dir)+"/server", "-id {i}", "-bug "+bug+" -id {i}")
 	if err := os.WriteFile(path, []byte(edits.Replace(string(text))), 0o666); err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ fault = [{do = "power_loss", at = "500ms", node = "n1", for = "100ms"}]`, descri
 
 func TestReportOfStaleRead(t *testing.T) {
 	tab := chromium.Open(t)
-	path, result := pageOfScenario(t, staleServer(t), 1, 0)
+	path, result := pageOfScenario(t, faultyServer(t, "stale-read"), 1, 0)
 	if result.Violation == nil || check.AnomalyOf(result.Violation).Kind != check.StaleRead {
 		t.Fatalf("the violation is %v, want a stale read", result.Violation)
 	}
@@ -125,5 +125,25 @@ func TestReportOfStaleRead(t *testing.T) {
 	}
 	if got := chromium.Eval[string](tab, "page.goToEvent(1), "+output); got != "" {
 		t.Errorf("the output of n3 at the first event is %q, want none", got)
+	}
+}
+
+func TestReportOfHang(t *testing.T) {
+	tab := chromium.Open(t)
+	s := faultyServer(t, "deadlock")
+	path, result := pageOfScenario(t, s, 1, 0)
+	result.Explain(s)
+	tab.Do(chromedp.EmulateViewport(1440, 900))
+	tab.Visit(path, "")
+	if got := chromium.Eval[uint64](tab, "(page.draw(), page.event)"); got != result.LastProgress(s) {
+		t.Errorf("the report opens at event %d, want %d", got, result.LastProgress(s))
+	}
+	shown := chromium.Eval[string](tab, `$("explanation").innerText`)
+	if !strings.Contains(shown, "main.misbehave") || strings.Contains(shown, "liveness") {
+		t.Errorf("want the blocked function, and no second copy of the violation:\n%s", shown)
+	}
+	const lines = `Math.floor(document.querySelector("#output pre").clientHeight / 15)`
+	if got := chromium.Eval[int](tab, lines); got < 7 {
+		t.Errorf("a log has room for %d lines, want at least 7", got)
 	}
 }

@@ -142,7 +142,7 @@ func stallOf(s *scenario.Scenario, r *lab.Result) uint64 {
 	if r.Violation == nil || !r.LacksProgress() || !r.Guest.IsBlackBox() {
 		return 0
 	}
-	return cmp.Or(r.LastProgress(s), r.Struck.First, 1)
+	return r.LastProgress(s)
 }
 
 // eventRange returns the range of events to show, centered on around if the run exceeds the limits.

@@ -25,7 +25,7 @@ function tellClash(run) {
 
 // tellStall links to the last event with progress.
 function tellStall(event) {
-  if (event) $("clash").innerHTML = `No progress was seen after event <a href="#event=${event}">${event}</a>.`;
+  if (event) $("clash").innerHTML = `The wait for progress began at about event <a href="#event=${event}">${event}</a>.`;
 }
 
 async function open() {

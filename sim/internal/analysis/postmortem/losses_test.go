@@ -1,0 +1,52 @@
+package postmortem
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/record"
+)
+
+func TestHarmlessFiles(t *testing.T) {
+	l, v := newRun().log, &check.Violation{Event: 100}
+	for i := range 34 {
+		text := fmt.Sprintf("loses 1 of 2 unsynced writes to /%c%d, in whole or in part", 'a'+i%8, i)
+		l.events = append(l.events, event{number: uint64(i), isLoss: true, text: text})
+	}
+	for _, culprit := range "abcdefgh" {
+		runs, path := 0, fmt.Sprintf("/%c1", culprit)
+		harmless := l.HarmlessFiles(v, func(spares func(string) bool) bool { runs++; return !spares(path) })
+		if len(harmless) != 7 || slices.Contains(harmless, familyOf(path)) || runs > narrowRunsMax {
+			t.Errorf("%s: %q are harmless after %d runs", path, harmless, runs)
+		}
+	}
+	runs := 0
+	if got := l.HarmlessFiles(v, func(func(string) bool) bool { runs++; return false }); got != nil ||
+		runs != narrowRunsMax {
+		t.Errorf("%q are harmless after %d runs that passed", got, runs)
+	}
+	l.events[0].text = "loses 1 of 1 unsynced writes to /early"
+	if got := nearestLosses(l.events, v.Event); len(got) != lossesMax || got[0].number != 0 {
+		t.Errorf("got %+v, want the only loss of a file among them", got)
+	}
+}
+
+func TestPanicFunctionSkipsTheStandardLibrary(t *testing.T) {
+	const head = "panic: x\n\ngoroutine 1 [running]:\n" +
+		"encoding/binary.bigEndian.Uint32(...)\n\tencoding/binary/binary.go:1\n"
+	for rest, want := range map[string]string{
+		"kv/log.read(0x1)\n\tkv/log/a.go:2":                   "kv/log.read",
+		"\ngoroutine 2 [sleep]:\nmain.main()\n\tkv/main.go:2": "encoding/binary.bigEndian.Uint32",
+	} {
+		var report []record.Record
+		for line := range strings.SplitSeq(head+rest, "\n") {
+			report = append(report, record.Record{Text: line})
+		}
+		if got := panicFunction(report); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

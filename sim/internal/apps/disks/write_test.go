@@ -1,0 +1,69 @@
+package disks
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/inspect"
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
+	"raftkv/sim/internal/world/server"
+)
+
+func exportOf(m server.Image) *Export {
+	m.Program, m.Dir = "SERVER", "/srv"
+	m.Files = append([]server.File{{Path: "/srv", Mode: fs.ModeDir}}, m.Files...)
+	return &Export{machines: []inspect.Machine{{ID: 1, Image: m}}}
+}
+
+func data() []byte { return []byte("a") }
+
+func TestLinksStayInside(t *testing.T) {
+	dir := t.TempDir()
+	e := exportOf(server.Image{Files: []server.File{
+		{Path: "/data", Data: data, Size: 3},
+		{Path: "/srv/hard", Target: "/data"},
+		{Path: "/srv/absolute", Mode: fs.ModeSymlink, Target: "/data"},
+		{Path: "/srv/above", Mode: fs.ModeSymlink, Target: "../../../../data"},
+		{Path: "/srv/top", Mode: fs.ModeSymlink, Target: "/.."},
+		{Path: "/srv/chain", Mode: fs.ModeSymlink, Target: "top/../../data"},
+	}})
+	if err := e.Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"hard", "absolute", "above", "top/data", "chain"} {
+		if got, err := os.ReadFile(filepath.Join(dir, "n1/root/srv", name)); string(got) != "a\x00\x00" {
+			t.Errorf("%s holds %q; error %v", name, got, err)
+		}
+	}
+	if e.Write(dir) == nil || CheckDir(dir) == nil {
+		t.Error("a second export may overwrite the first")
+	}
+}
+
+func TestNamesStayInside(t *testing.T) {
+	dir := t.TempDir()
+	err := exportOf(server.Image{Files: []server.File{{Path: "/../../../x", Data: data}}}).Write(dir + "/out")
+	if entries, _ := os.ReadDir(dir); err == nil || len(entries) != 1 {
+		t.Errorf("the parent holds %v; error %v", entries, err)
+	}
+}
+
+func TestScriptQuotes(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "a b")
+	words := []string{"", "it's", "$(echo x) *", "two\nlines"}
+	e := exportOf(server.Image{
+		Args: append([]string{"-c", `printf '%s|' "$A" "$@"`, "sh"}, words...), Env: []string{"A=$first;", "A=2"},
+	})
+	if err := e.Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("SERVER", "sh")
+	got, err := exec.Command("sh", dir+"/n1/run.sh").Output()
+	if want := "$first;|" + strings.Join(words, "|") + "|"; string(got) != want {
+		t.Errorf("the program got %q, want %q; error %v", got, want, err)
+	}
+}

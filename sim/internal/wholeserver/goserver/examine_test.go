@@ -1,0 +1,56 @@
+package goserver_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/analysis/stacks"
+	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/lab"
+)
+
+func TestGoroutines(t *testing.T) {
+	t.Parallel()
+	const ms = vtime.Millisecond
+	for _, c := range []struct {
+		flags, faults, state string
+		least, most          vtime.Duration
+	}{
+		{"", "", "chan receive", 80 * ms, 100 * ms},
+		{"", `, {do = "pause", at = "50ms", node = "n1", for = "1s"}`, "chan receive", 80 * ms, 100 * ms},
+		{"-busy", "", "running", 0, 0},
+	} {
+		s := load(t, describe(t, c.flags, ""), small(`{do = "crash", at = "100ms", node = "n2"}`+c.faults))
+		all := inspect.Goroutines(&s.Cluster, 1, lab.AfterInstant(vtime.Time(100*ms)))
+		i := slices.IndexFunc(all, func(g stacks.Goroutine) bool {
+			return slices.ContainsFunc(g.Frames, func(f stacks.Frame) bool { return f.Function == "main.main" })
+		})
+		if i < 0 || all[i].State != c.state || all[i].Waited < c.least || all[i].Waited > c.most {
+			t.Errorf("%+v: got\n%s", c, stacks.Format(all))
+		}
+	}
+}
+
+// TestGoroutinesAtAnyEvent stops processes in the middle of their startup, writes, and syncs.
+func TestGoroutinesAtAnyEvent(t *testing.T) {
+	t.Parallel()
+	s, hasStarted := load(t, describe(t, "", ""), small()), false
+	for event := uint64(1); event < 30; event++ {
+		all := inspect.Goroutines(&s.Cluster, 1, lab.AfterEvent(event))
+		if hasStarted && len(all) == 0 {
+			t.Errorf("no goroutines after event %d", event)
+		}
+		hasStarted = len(all) > 0
+	}
+}
+
+func TestLossesAreNarrowed(t *testing.T) {
+	t.Parallel()
+	_, failure := explain(t, "-bug no-sync -pidfile", "", powerLoss)
+	if !strings.Contains(failure, "writes to /srv/data/wal/log") || strings.Contains(failure, "data/pid") ||
+		!strings.Contains(failure, "2 losses") {
+		t.Errorf("want only the loss of the log, out of 2:\n%s", failure)
+	}
+}
