@@ -37,11 +37,19 @@ func (s *State) WriteText(w io.Writer, width int) error {
 	for _, name := range s.vocab().Layout.Sections {
 		sections[name](&p)
 	}
-	if s.Goroutines != "" { // not wrapped, so that an editor can follow the paths
-		p.text.WriteString("\ngoroutines\n\n" + s.Goroutines)
-	}
+	s.writeGoroutines(&p)
 	_, err := io.WriteString(w, p.text.String())
 	return err
+}
+
+func (s *State) writeGoroutines(p *printer) {
+	if s.Goroutines == "" {
+		return
+	}
+	const indent = 8 // deeper than any line of a stack
+	for line := range strings.Lines("\ngoroutines\n\n" + s.Goroutines) {
+		p.line(p.fill(strings.TrimSuffix(line, "\n"), indent))
+	}
 }
 
 func (s *State) writeHeader(p *printer) {

@@ -21,7 +21,7 @@ type Group struct {
 	Count     uint64
 	Seeds     []uint64 // the first maxSeeds seeds
 	Shortest  Line     // the earliest of the runs with the fewest events
-	symptom   string   // see [scenarioReport.newSymptom]
+	symptom   string   // see [groups.newSymptom]
 
 	// violated counts the runs that violate each check, including checks that are not in the
 	// signature.
@@ -46,10 +46,12 @@ const (
 // groups holds the groups of one scenario in the order in which they were found.
 type groups struct {
 	all       []*Group
-	ungrouped uint64 // number of runs left ungrouped because of maxGroups
+	ungrouped uint64   // number of runs left ungrouped because of maxGroups
+	known     []string // the symptoms of known failures
 }
 
-func (g *groups) add(l *Line, symptom string) {
+func (g *groups) add(l *Line) {
+	symptom := g.newSymptom(l)
 	for _, group := range g.all {
 		if group.symptom == symptom && group.includes(l) {
 			group.add(l)
@@ -66,6 +68,15 @@ func (g *groups) add(l *Line, symptom string) {
 	}
 	group.add(l)
 	g.all = append(g.all, group)
+}
+
+// newSymptom returns the symptom by which l is grouped. That is the first, unless it is known.
+func (g *groups) newSymptom(l *Line) string {
+	isNew := func(symptom string) bool { return !slices.Contains(g.known, symptom) }
+	if i := slices.IndexFunc(l.Symptoms, isNew); i > 0 {
+		return l.Symptoms[i] + ", after a known failure"
+	}
+	return l.symptom()
 }
 
 // includes reports whether l belongs to g, if it has the same symptom. Violations are grouped by

@@ -93,6 +93,7 @@ func New(p Plan) *Report {
 	for i := range r.scenarios {
 		r.scenarios[i].subject = &p.Subjects[i]
 		r.scenarios[i].known = caveat.NewKnown(p.Subjects[i].Known)
+		r.scenarios[i].groups.known = p.Subjects[i].Known
 		r.scenarios[i].means.sums = map[string]*stats.Accumulator{}
 		r.scenarios[i].excusedBy, r.scenarios[i].idleIn = checkCounts{}, checkCounts{}
 		r.scenarios[i].byStatus = map[lab.Status]uint64{}
@@ -203,17 +204,8 @@ func (p *scenarioReport) addVerdict(l *Line) {
 	}
 	p.byStatus[l.Status]++
 	if l.Status != lab.Pass {
-		p.groups.add(l, p.newSymptom(l))
+		p.groups.add(l)
 	}
-}
-
-// newSymptom returns the symptom by which l is grouped. That is the first, unless it is known.
-func (p *scenarioReport) newSymptom(l *Line) string {
-	isNew := func(symptom string) bool { return !slices.Contains(p.subject.Known, symptom) }
-	if i := slices.IndexFunc(l.Symptoms, isNew); i > 0 {
-		return l.Symptoms[i] + ", after a known failure"
-	}
-	return l.symptom()
 }
 
 func (p *scenarioReport) addMark(name string, more occurrence) {
