@@ -33,10 +33,11 @@ func TestExplanations(t *testing.T) {
 			[]string{"unsynced writes to /srv/data/", "302 http://localhost:8001/"}, nil},
 		// The loss does not cause this failure.
 		{"no-sync", "written = 'done'", powerLoss, "acknowledged",
-			[]string{"n1 loses power", "does not make the run pass"}, []string{"/srv/"}},
+			[]string{"n1 loses power", "does not make the run pass", "without faults", "the keys written"},
+			[]string{"/srv/"}},
 		{"stale-read", "", small(), "stale read", []string{"[404 page not found]"}, []string{"404 404", "write k"}},
 		{"identity", "", small(stop("crash", "written n1 #2")), "the data directory belongs to server",
-			[]string{`"data/id"`, "spare_startup"}, []string{"description"}},
+			[]string{`"data/id"`, "spare_startup"}, []string{"description may be"}},
 		{"panic", "", small(), "main.serve", []string{"main.go:", "restart_panics"}, []string{"join_once"}},
 		{"corrupt", "", small(), "a get succeeds", []string{`[200 \x00`}, []string{`\\x00`, "restart_panics"}},
 	} {

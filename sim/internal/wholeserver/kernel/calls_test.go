@@ -232,7 +232,9 @@ func TestCalls(t *testing.T) {
 	maps.Copy(untested, fileCalls())
 	maps.Copy(untested, socketCalls())
 	// These are tested separately.
-	for _, name := range []string{"panicking", "recovered", "counters", "poll_oneoff", "not_implemented"} {
+	for _, name := range []string{
+		"panicking", "recovered", "counters", "poll_oneoff", "not_implemented", "offer_stacks", "goroutine", "frame",
+	} {
 		delete(untested, name)
 	}
 	for name, steps := range programs {
