@@ -193,8 +193,8 @@ func TestVerbExamplesAreValid(t *testing.T) {
 	count := 0
 	for _, d := range scenario.Definitions() {
 		_, example, found := strings.Cut(d.Text, "Example: ")
-		// The verb stall needs a multithreaded implementation, and upgrade needs a whole server.
-		if !found || d.Names[0] == "stall" || d.Names[0] == "upgrade" {
+		// The verb stall needs a multithreaded implementation, and the others need a whole server.
+		if !found || d.Names[0] == "stall" || d.Names[0] == "upgrade" || d.Names[0] == "action" {
 			continue
 		}
 		count++

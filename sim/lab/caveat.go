@@ -3,7 +3,7 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 )
 
@@ -21,7 +21,7 @@ func (c RequestCount) String() string {
 	if c.Sent == 0 {
 		return "no " + c.Kind + " sent"
 	}
-	if claims.IsCall(c.Kind) {
+	if stored.IsCall(c.Kind) {
 		return fmt.Sprintf("%d of %d %s", c.Succeeded, c.Sent, c.Kind)
 	}
 	return fmt.Sprintf("%d of %s", c.Succeeded, text.Count(c.Sent, c.Kind))

@@ -191,7 +191,7 @@ func TestEveryMarkOccursInSomeRun(t *testing.T) {
 	others := []coverage.Mark{
 		coverage.OfKind(record.Panicked), coverage.OfKind(record.Printed), coverage.OfKind(record.Accepted),
 		coverage.OfKind(record.Stalled), coverage.OfFault(record.Stall), coverage.OfKind(record.GroupsLed),
-		coverage.OfKind(record.Submitted), coverage.OfFault(faultverb.Upgrade),
+		coverage.OfKind(record.Submitted), coverage.OfFault(faultverb.Upgrade), coverage.OfFault(faultverb.Action),
 	}
 	for _, m := range all.Unseen(coverage.All()) {
 		if rare[m] == "" && !slices.Contains(others, m) {

@@ -19,7 +19,7 @@ import (
 
 func (w *fileBuilder) fault(number int) {
 	verbs := slices.DeleteFunc(record.Verbs(), func(v record.Verb) bool {
-		return v == record.Stall || v == faultverb.Upgrade // raft/ has no threads, and one version
+		return v == record.Stall || faultverb.Of(v).Support == faultverb.Described // raft/ supports neither
 	})
 	f := fault.Fault{Do: rapid.SampledFrom(verbs).Draw(w.t, "do")}
 	verb := faultverb.Of(f.Do)
@@ -140,6 +140,11 @@ func (w *fileBuilder) amounts(f *fault.Fault, verb faultverb.Row) {
 		case name == "planned":
 			f.Planned = w.include("planned")
 			w.line("planned = %v", f.Planned)
+		case name == "linger":
+			if w.include("linger") {
+				f.Linger = 2 * vtime.Second
+				w.line(`linger = "2s"`)
+			}
 		case name == "together":
 			f.Together = w.include("together")
 			w.line("together = %v", f.Together)

@@ -52,7 +52,7 @@ func (f wholeFitter) unsupportedReason(verb record.Verb) string {
 	case verb.ChangesMembership():
 		return fmt.Sprintf("the table membership in %s does not describe this change", f.p.Name)
 	case verb == record.TransferLeader:
-		return fmt.Sprintf(`add a request to the table actions in %s, and use do = "action"`, f.p.Name)
+		return "add a request to the table actions in " + f.p.Name + `, and use do = "action"`
 	}
 	return f.libraryFitter.unsupportedReason(verb)
 }

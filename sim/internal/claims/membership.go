@@ -31,9 +31,6 @@ func (c Call) Name() string {
 	return name
 }
 
-// IsCall reports whether a kind of request is a [Call], and not a request of the clients.
-func IsCall(kind string) bool { return strings.Contains(kind, ".") }
-
 // Membership holds the keys of that table that are not calls.
 type Membership struct {
 	Args       []string

@@ -242,6 +242,9 @@ func (s *sampler) fault(do string) []string {
 		lines = append(lines, line(key, s.parameter(do, key)))
 	}
 	for _, key := range v.Optional {
+		if key == "linger" {
+			continue // the limit for convergence allows only for the default; see removedDisrupt
+		}
 		lines = append(lines, s.someOf(3, "fault", line(key, s.parameter(do, key)))...)
 	}
 	if v.Effect == faultverb.Process && s.oneIn(4) {

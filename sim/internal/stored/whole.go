@@ -1,5 +1,7 @@
 package stored
 
+import "strings"
+
 // The strings in the records of whole servers.
 const (
 	// WholeServer is the text of a Started record. WholeServerStale replaces it if reads may be
@@ -39,3 +41,7 @@ type Store struct {
 func StoreOf(text string) Store {
 	return Store{IsOwn: text != "", IsWorkload: text == Workload || text == OnlyWorkload}
 }
+
+// IsCall reports whether a kind of request in a result is a call of the operator, such as
+// "actions.snapshot", and not a request of the clients.
+func IsCall(kind string) bool { return strings.Contains(kind, ".") }

@@ -159,14 +159,18 @@ func (a *administrator) acceptable(c claims.Call, servers raft.ServerSet) raft.S
 func (a *administrator) describe(v fault.View) fault.View {
 	v.Membership = raft.Membership{Voters: a.roster.voters, Learners: a.roster.learners}
 	v.Joiner = a.joiner()
-	v.Maintenance = fault.Maintenance{
+	return v
+}
+
+// maintenance implements [reconfigurer].
+func (a *administrator) maintenance() fault.Maintenance {
+	return fault.Maintenance{
 		Actions: a.claims.Actions(), HasLearners: a.claims.Has(claims.AddLearner),
 		IsSerial: true, IsChanging: len(a.queue) > 0,
 		Isolated:  a.world.faults.Affected(record.Isolate),
-		Removable: a.acceptable(claims.Remove, v.Membership.Members()),
-		Demotable: a.acceptable(claims.Demote, v.Membership.Voters),
+		Removable: a.acceptable(claims.Remove, a.machines.Present()),
+		Demotable: a.acceptable(claims.Demote, a.roster.voters),
 	}
-	return v
 }
 
 // joiner returns the ID of the next new server, or None if no machine is left.

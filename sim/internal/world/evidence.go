@@ -51,6 +51,8 @@ type reconfigurer interface {
 	request(i int, targets raft.ServerSet)
 	// describe adds the membership to the view from which faults choose their targets.
 	describe(v fault.View) fault.View
+	// maintenance tells the nemesis which calls are possible now.
+	maintenance() fault.Maintenance
 	// tolerates reports whether every configuration in use has a majority without the lost servers.
 	tolerates(lost raft.ServerSet) bool
 	// completeCore adds members to the servers that heal, until the undamaged ones are a majority.

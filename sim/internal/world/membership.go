@@ -104,6 +104,8 @@ func (m *membership) describe(v fault.View) fault.View {
 	return v
 }
 
+func (*membership) maintenance() fault.Maintenance { return fault.Maintenance{} }
+
 // tolerates implements [reconfigurer].
 func (m *membership) tolerates(lost raft.ServerSet) bool {
 	c := m.cluster

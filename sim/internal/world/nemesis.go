@@ -68,6 +68,7 @@ func (n *nemesis) draw(situation *fault.Situation, end vtime.Time) []fault.Fault
 func (in *faultInjector) addRandomFaults() {
 	situation := fault.Situation{
 		View: in.view(), Previous: in.succession.previous, Seen: in.triggers.Seen,
+		Maintenance: in.membership.maintenance(),
 	}
 	at := in.nemesis.Next()
 	for _, f := range in.nemesis.draw(&situation, in.phase.end) {

@@ -382,5 +382,5 @@ func TestNoTwoEventsHaveOneKey(t *testing.T) {
 // and reverting its disk, because Raft does not allow votes and entries to be discarded. It also
 // omits forcing a new cluster, which can result in two clusters, and upgrades, which need a second version.
 var toleratedVerbs = slices.DeleteFunc(record.Verbs(), func(v record.Verb) bool {
-	return faultverb.Of(v).Safety == faultverb.Unsafe || v == faultverb.Upgrade
+	return faultverb.Of(v).Safety == faultverb.Unsafe || faultverb.Of(v).Support == faultverb.Described
 })

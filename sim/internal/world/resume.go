@@ -54,7 +54,8 @@ func (h *hosts) chooseEarlyPeer(id raft.ServerID) {
 	if len(senders) > 0 {
 		senders = senders[:1+h.drawOrder(id, len(senders))]
 		m.early = senders[len(senders)-1]
-		m.earlyLeft = len(slices.DeleteFunc(senders, func(s raft.ServerID) bool { return s != m.early }))
+		isOther := func(s raft.ServerID) bool { return s != m.early }
+		m.earlyLeft = len(slices.DeleteFunc(senders, isOther))
 	}
 }
 
@@ -109,7 +110,8 @@ func (h *hosts) candidates(id raft.ServerID) []int {
 	if isGrouped {
 		requests = requests[max(0, len(requests)-1):]
 	}
-	mustWait := func(i int) bool { return h.isEarly(id, h.inbox(id)[i]) != (h.byID[id].earlyLeft > 0) }
+	wantsEarly := h.byID[id].earlyLeft > 0
+	mustWait := func(i int) bool { return h.isEarly(id, h.inbox(id)[i]) != wantsEarly }
 	if due := slices.DeleteFunc(slices.Clone(messages), mustWait); len(due) > 0 {
 		messages = due
 	}

@@ -40,7 +40,8 @@ func TestRosterCoversEveryOutcome(t *testing.T) {
 			if (r.voters | r.learners).Has(id) {
 				names = []claims.Call{claims.Ready, claims.Promote, claims.Demote, claims.Remove}
 			}
-			switch c := (rosterCall{rapid.SampledFrom(names).Draw(t, "call"), id}); rapid.IntRange(0, 3).Draw(t, "fate") {
+			c := rosterCall{rapid.SampledFrom(names).Draw(t, "call"), id}
+			switch rapid.IntRange(0, 3).Draw(t, "fate") {
 			case 0, 1:
 				r, actual = r.after(c.name, id), c.applyTo(actual)
 			case 2:

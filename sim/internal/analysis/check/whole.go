@@ -24,7 +24,8 @@ type wholeChecker struct {
 	damaged raft.ServerSet // the servers whose disks have failed, which need not recover
 	// The operator's notes say which servers may not be members, and which may not be voters.
 	uncertain, nonvoters raft.ServerSet
-	isSetUp              bool // a probe has succeeded; until then, the cluster may need every server
+
+	isSetUp bool // a probe has succeeded; until then, the cluster may need every server
 
 	workload workloadView
 	replicas replicaView

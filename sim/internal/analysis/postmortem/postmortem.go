@@ -38,8 +38,9 @@ type Log struct {
 	started  raft.ServerSet // the servers
 	workload raft.ServerID  // the machine of a workload program, or None
 
-	calls     map[string]*RequestCount // the operator's, by name
-	isReached map[string]bool          // for each of the programs' own coverage points that has been seen
+	calls map[string]*RequestCount // the operator's, by name
+
+	isReached map[string]bool // for each of the programs' own coverage points that has been seen
 
 	firstFault record.Record // the first fault that found a target; zero if there is none
 	powerLoss  uint64        // the event of the last power loss

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -101,9 +101,10 @@ func (t *Tally) Unreached() []string {
 
 // IsIdle reports whether requests of clients were counted, and none of any kind has succeeded.
 func (t *Tally) IsIdle() bool {
-	isOfClients := func(c lab.RequestCount) bool { return !claims.IsCall(c.Kind) }
+	isOfClients := func(c lab.RequestCount) bool { return !stored.IsCall(c.Kind) }
 	succeeds := func(c lab.RequestCount) bool { return isOfClients(c) && c.Succeeded > 0 }
-	return slices.ContainsFunc(t.Requests, isOfClients) && !slices.ContainsFunc(t.Requests, succeeds)
+	return slices.ContainsFunc(t.Requests, isOfClients) &&
+		!slices.ContainsFunc(t.Requests, succeeds)
 }
 
 // manyRequests is the number of requests of one kind of which at least one must succeed.
@@ -115,7 +116,7 @@ func (t *Tally) Inconclusive() string {
 	for _, c := range t.Requests {
 		if c.Sent >= manyRequests && c.Succeeded == 0 {
 			sent := text.Count(c.Sent, c.Kind)
-			if claims.IsCall(c.Kind) {
+			if stored.IsCall(c.Kind) {
 				sent = text.Count(c.Sent, "call")
 			}
 			return fmt.Sprintf("none of %s succeeded; check %s in the description against the "+

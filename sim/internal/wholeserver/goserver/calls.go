@@ -129,7 +129,7 @@ func (d *description) checkMembership(r *toml.Reader, table *toml.Node) {
 	}
 	needs(d.CanAdd(), "add or add_learner", "args", "start_first", "ready", "replace")
 	needs(d.Has(claims.Remove), "remove", "replace")
-	needs(table.Child("args") != nil, "args, the command line of a new server", "add", "add_learner")
+	needs(table.Child("args") != nil, "args for the new server", "add", "add_learner")
 	needs(d.Has(claims.Promote), "promote", "add_learner", "demote")
 	needs(d.Has(claims.AddLearner) || d.Has(claims.Demote), "add_learner or demote", "promote")
 	needs(!d.NoFailover, "a cluster without no_failover", "remove", "demote")

@@ -24,7 +24,8 @@ func TestErrorsInCalls(t *testing.T) {
 
 		"no_failover = true\nmembership.remove = 'POST x/{i}'": "without no_failover",
 	} {
-		if _, err := parseDescription("d.toml", []byte(minimal+keys)); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := parseDescription("d.toml", []byte(minimal+keys))
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want one with %q", keys, err, want)
 		}
 	}

@@ -88,7 +88,8 @@ func TestProcedures(t *testing.T) {
 			t.Parallel()
 			r, steps := runSteps(load(t, describeMembers(t, "", c.old, c.new), c.scenario))
 			if r.Status != lab.Pass || steps != c.want || len(r.Unapplied)+len(r.Caveats) > 0 {
-				t.Errorf("steps %q, want %q; %v, %v, %q, %v", steps, c.want, r.Status, r.Violation, r.Unapplied, r.Caveats)
+				t.Errorf("steps %q, want %q; %v, %v, %q, %v", steps, c.want,
+					r.Status, r.Violation, r.Unapplied, r.Caveats)
 			}
 		})
 	}
@@ -112,7 +113,8 @@ func TestChangeInDoubt(t *testing.T) {
 			var tally caveat.Tally
 			tally.Add(caveat.Run{Requests: r.Requests})
 			if r.Status != lab.Pass || steps != "" || len(r.Unapplied) != 1 || tally.Inconclusive() == "" {
-				t.Errorf("steps %q, violation %v, unapplied %q, requests %v", steps, r.Violation, r.Unapplied, r.Requests)
+				t.Errorf("steps %q, violation %v, unapplied %q, requests %v",
+					steps, r.Violation, r.Unapplied, r.Requests)
 			}
 		})
 	}

@@ -17,7 +17,8 @@ func TestPollReportsEventsInAnyOrder(t *testing.T) {
 			f.call("poll_oneoff", int(in), int(out), 3, result)
 			ids := [3]byte{f.memory[out], f.memory[out+eventSize], f.memory[out+2*eventSize]}
 			orders[ids] = true
-			if slices.Sort(ids[:]); ids != [3]byte{0, 1, 2} {
+			slices.Sort(ids[:])
+			if ids != [3]byte{0, 1, 2} {
 				t.Errorf("the events have the IDs %v", ids)
 			}
 		}

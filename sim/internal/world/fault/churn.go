@@ -113,8 +113,8 @@ func (n *Nemesis) OnLeaderMessage(now vtime.Time) {
 	}
 }
 
-// OnLeaderHeard is like OnLeaderMessage for a message to the leader. It is no cue for a pause, which
-// should find responses in flight.
+// OnLeaderHeard is like OnLeaderMessage for a message to the leader. It is no cue for a pause,
+// which should find responses in flight.
 func (n *Nemesis) OnLeaderHeard(now vtime.Time) {
 	if !n.mayPause() {
 		n.OnLeaderMessage(now)

@@ -227,6 +227,8 @@ func (n *Nemesis) Next() vtime.Time { return n.next }
 // Situation is the state of the cluster that a nemesis considers when it generates faults.
 type Situation struct {
 	View
+	Maintenance Maintenance
+
 	Previous raft.ServerID // the last other server that was leader before the latest one, or None
 	// Seen returns the number of records of a kind that a server has produced so far.
 	Seen func(record.Kind, raft.ServerID) uint32

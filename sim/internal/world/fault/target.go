@@ -66,8 +66,6 @@ type View struct {
 	Membership raft.Membership // the leader's configuration, or all members if there is no leader
 	Witnesses  raft.ServerSet  // servers that should not become leader
 	Joiner     raft.ServerID   // the ID of the next new server, or None if no ID is left
-
-	Maintenance Maintenance
 }
 
 // up returns the running servers.
