@@ -303,7 +303,7 @@ var importRules = []importRule{
 		"sim/scenario"),
 		"it stores one line per run, independent of the line's contents"},
 	{"batch/caveat", ours("text", "vocabulary", "world/fault", "world/server", "sim/record", "sim/scenario",
-		"faultverb", "sim/lab", "vtime"),
+		"faultverb", "sim/lab", "vtime", "stored"),
 		"it only describes scenarios and results"},
 	{"apps/sweep", ours("encoding/junit", "analysis/check", "analysis/coverage", "batch/campaign", "batch/timelimit",
 		"batch/caveat", "stats", "text", "vocabulary", "vtime", "sim/lab", "sim/record", "sim/scenario",

@@ -68,11 +68,22 @@ func (s *sampler) maintenanceNemesis(start vtime.Duration) {
 	}
 }
 
-// loseLeader samples the permanent loss of the leader, which may alone know of the latest change,
-// or be in the middle of an action.
-func (s *sampler) loseLeader() {
+// loseLeader samples the permanent loss of the leader, which may alone know of the latest change.
+// An action may precede it whose peer is cut off halfway, and must then help to elect a successor.
+func (s *sampler) loseLeader(earliest vtime.Duration) {
 	s.set("heal", quote("followers"))
-	if when := s.Duration - s.unit>>s.between(2, 7); s.acts && when > 0 && s.oneIn(2) {
-		s.inject(at(when), "action", node(leader), line("call", s.word(s.Whole.Actions()...)))
+	when := s.Duration - s.percent(200, 300, 35)
+	calm := when - 4*s.unit // lets the cluster elect the leader that receives the action
+	if !s.acts || calm <= earliest || s.oneIn(2) {
+		return
 	}
+	peer := serverName(s.index())
+	s.set("nemesis.stop", duration(calm))
+	s.inject(at(calm), "heal")
+	s.inject(at(when), "action", node(leader), line("call", s.word(s.Whole.Actions()...)),
+		line("peer", peer))
+	if s.Below(3) > 0 { // a slow sync stretches the peer's part
+		s.inject(at(when), "stall_disk", node(peer), line("for", s.time(30)))
+	}
+	s.inject(at(when+s.percent(25, 15, 5)), oneOf(s, "isolate", "isolate", "crash"), node(peer))
 }

@@ -68,7 +68,7 @@ func (s *sampler) wholeServers() {
 	if losesMinority {
 		s.loseMinority(running)
 	} else if s.maintains() && !needsAll && s.oneIn(2) {
-		s.loseLeader()
+		s.loseLeader(running)
 	}
 }
 

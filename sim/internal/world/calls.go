@@ -99,18 +99,27 @@ func (a *administrator) noteCall(c *call, kind stored.Note, suffix string) {
 	})
 }
 
-// act sends the action of the i-th fault. It is not repeated, whatever its outcome.
+// act sends the action of the i-th fault. Only a nemesis repeats it.
 func (a *administrator) act(i int, receiver raft.ServerID) {
 	f := a.world.faults.Fault(i)
 	name, others := claims.Action(f.Call), a.machines.Present().Without(receiver)
-	peer := cmp.Or(f.Peer, others.Next(receiver), others.Next(raft.None), receiver)
+	next := cmp.Or(others.Next(receiver), others.Next(raft.None), receiver)
+	peer := cmp.Or(f.Peer, next)
 	c := call{
 		Call:     server.Call{Name: name, Server: receiver, Peer: peer},
 		receiver: receiver, other: peer, label: fmt.Sprintf("%s (peer %v)", f.Call, peer),
 	}
-	c.finish = func(record.Outcome, string) {
+	began := a.recorder.Now()
+	c.finish = func(outcome record.Outcome, _ string) {
 		a.finished = append(a.finished, i)
 		a.wake(0)
+		now, retry := a.recorder.Now(), receiver
+		if now.Sub(began) < a.claims.ElectionTimeout/4 { // it may not be the leader
+			retry = next
+		}
+		if outcome != record.OK {
+			a.world.faults.nemesis.OnActionFailed(now, f, retry)
+		}
 	}
 	a.send(c)
 }

@@ -27,7 +27,8 @@ type Maintenance struct {
 // An aim is the call at which the next draw aims. The zero value stands for none.
 type aim struct {
 	receiver, other raft.ServerID
-	isOver          bool // the call has succeeded
+	isOver          bool   // the call has succeeded
+	retry           string // the name of an action that has failed and is to be repeated
 }
 
 // styleOrdinals is the first ordinal of the random values that hold for a whole run.
@@ -53,8 +54,8 @@ func (d *sampler) act(list []Fault) []Fault {
 	}
 	f := d.action(names[chooser.below(uint64(len(names)))], receiver)
 	list = d.hinder(list, &f, raft.SetOf(f.Peer)&d.Members)
-	for again := d.below(3) == 0; again; again = d.below(3) > 0 { // an impatient operator
-		f.At = f.At.Add(d.shortly() + d.pause()*vtime.Duration(d.below(2)))
+	if d.below(4) == 0 { // two calls overlap
+		f.At = f.At.Add(d.shortly())
 		list = append(list, f)
 	}
 	return list
@@ -140,22 +141,41 @@ func (n *Nemesis) OnCallDone(now vtime.Time, receiver, other raft.ServerID) {
 	n.takeAim(now, aim{receiver: receiver, other: other, isOver: true})
 }
 
+// OnActionFailed tells the nemesis that the action f has failed. It usually repeats the action on
+// the given server, as an operator would.
+func (n *Nemesis) OnActionFailed(now vtime.Time, f *Fault, next raft.ServerID) {
+	if n.weights[faultverb.Action] > 0 {
+		n.takeAim(now, aim{receiver: next, other: f.Peer, retry: f.Call})
+	}
+}
+
 func (n *Nemesis) takeAim(now vtime.Time, at aim) {
 	if n.next == vtime.Never || now < max(n.plan.Start, n.churn.deafUntil) || n.churn.isDue {
 		return
 	}
 	n.churn.cues++
 	d := sampler{Nemesis: n, ordinal: cueOrdinals + n.churn.cues<<8}
-	if d.tenths(n.aiming()) {
+	odds := n.aiming()
+	if at.retry != "" {
+		odds = 7
+	}
+	if d.tenths(odds) {
 		n.aim = at
 		n.setNext(now.Add(1))
 	}
 }
 
-// aimAtCall appends a fault that hits a server during a call or after it.
+// aimAtCall appends a fault that hits a server during a call or after it, or repeats the call.
 func (d *sampler) aimAtCall(list []Fault) []Fault {
 	call := d.aim
 	d.aim = aim{}
+	if call.retry != "" {
+		f := d.action(call.retry, call.receiver)
+		if call.other != call.receiver {
+			f.Peer = call.other
+		}
+		return append(list, f)
+	}
 	both := raft.SetOf(call.receiver, call.other) & d.Members
 	target := d.pickOne(both)
 	if target == 0 || d.below(5) == 0 {
@@ -202,7 +222,7 @@ func (d *sampler) nonvoters() raft.ServerSet {
 	return d.Members &^ d.Membership.Voters
 }
 
-// interruption samples a fault that stops or isolates a server. Its verb is 0 if the plan has none.
+// interruption samples a fault that holds a server up. Its verb is 0 if the plan has none.
 func (d *sampler) interruption(target raft.ServerSet) Fault {
 	w := &d.weights
 	var weights Weights
@@ -210,13 +230,14 @@ func (d *sampler) interruption(target raft.ServerSet) Fault {
 	weights[record.PowerLoss] = 2 * min(1, w[PowerLoss])
 	weights[record.Isolate] = 3 * min(1, w[record.Isolate]+w[record.Partition]+w[Churn])
 	weights[record.Pause] = min(1, w[record.Pause])
+	weights[record.StallDisk] = min(1, w[record.StallDisk])
 	if weights == (Weights{}) {
 		return Fault{}
 	}
 	do := record.Verb(random.WeightedIndex(d.draw(random.FaultKind), weights[:]))
 	return Fault{
 		Do: do, For: d.length(), Node: Target{Kind: Named, Servers: target},
-		SpareMajority: do != record.Isolate && !d.plan.Majority,
+		SpareMajority: (do.TakesDown() || do == record.Pause) && !d.plan.Majority,
 	}
 }
 
