@@ -74,16 +74,17 @@ func (s *sampler) loseLeader(earliest vtime.Duration) {
 	s.set("heal", quote("followers"))
 	when := s.Duration - s.percent(200, 300, 35)
 	calm := when - 4*s.unit // lets the cluster elect the leader that receives the action
-	if !s.acts || calm <= earliest || s.oneIn(2) {
+	if !s.acts || calm <= earliest || s.oneIn(3) {
 		return
 	}
 	peer := serverName(s.index())
 	s.set("nemesis.stop", duration(calm))
 	s.inject(at(calm), "heal")
+	s.inject(at(calm), "restart", node(quote("random")))
 	s.inject(at(when), "action", node(leader), line("call", s.word(s.Whole.Actions()...)),
 		line("peer", peer))
-	if s.Below(3) > 0 { // a slow sync stretches the peer's part
+	if s.Below(4) > 0 { // a slow sync stretches the peer's part
 		s.inject(at(when), "stall_disk", node(peer), line("for", s.time(30)))
 	}
-	s.inject(at(when+s.percent(25, 15, 5)), oneOf(s, "isolate", "isolate", "crash"), node(peer))
+	s.inject(at(when+s.percent(25, 20, 5)), oneOf(s, "isolate", "isolate", "crash"), node(peer))
 }
