@@ -2,7 +2,9 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -177,8 +179,9 @@ func formatShort(d decimal) string { return text.Short(int64(d), 1000) }
 // writeMetrics writes the entries on requests and elections.
 func (r *Result) writeMetrics(b *verdictWriter) {
 	b.entry("requests", "%s", r.Ops.summary())
-	if len(r.Requests) > 0 {
-		b.entry("succeeded", "%s", text.List(r.Requests))
+	isUnused := func(c RequestCount) bool { return c.Sent == 0 && stored.IsCall(c.Kind) }
+	if counts := slices.DeleteFunc(slices.Clone(r.Requests), isUnused); len(counts) > 0 {
+		b.entry("succeeded", "%s", text.List(counts))
 	}
 	if msg := r.latencyText(); msg != "" {
 		b.entry("latency", "%s", msg)

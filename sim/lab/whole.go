@@ -19,7 +19,7 @@ import (
 
 // newExplainer returns an explainer for one run of the named protocol.
 func newExplainer(protocol string) explainer {
-	if c := claims.Named(protocol); c != nil {
+	if c := claims.Named(protocol); claims.CanRun && c != nil {
 		return &wholeExplainer{claims: c}
 	}
 	return repeater{}

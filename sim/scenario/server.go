@@ -102,6 +102,9 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 		if ok && (isServer(r, id) || isOutsiderOnLink(r, n, id)) {
 			return id, true
 		}
+		if ok && outsiders(r).Has(id) {
+			return raft.None, r.Reject(n, "only a network fault can name the workload's machine")
+		}
 		return raft.None, r.Refuse(n, "%s%s", text.JoinOr(serverWords(r, words)),
 			text.DidYouMean(name, words))
 	}

@@ -21,7 +21,7 @@ import (
 
 // fitterOf returns the fitter of a protocol.
 func fitterOf(p *guest.Protocol) fitter {
-	if c := claims.Of(p); c != nil {
+	if c := claims.Of(p); claims.CanRun && c != nil {
 		return wholeFitter{libraryFitter{p}, c}
 	}
 	return libraryFitter{p}

@@ -4,6 +4,7 @@ package claims
 
 import (
 	"cmp"
+	"runtime"
 	"sync"
 
 	raft "raftkv/raft/api"
@@ -105,6 +106,10 @@ func (s *Server) Faults() faultverb.Set {
 	}
 	return verbs
 }
+
+// CanRun reports whether this binary can run whole servers. A browser cannot compile them, and the
+// constant keeps their code out of its page.
+const CanRun = runtime.GOOS != "js"
 
 // registered maps the field Whole of a protocol, whose exported type gains no fields, to a *Server.
 var registered sync.Map

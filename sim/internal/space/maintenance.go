@@ -69,7 +69,7 @@ func (s *sampler) maintenanceNemesis(start vtime.Duration) {
 }
 
 // loseLeader samples the permanent loss of the leader, which may alone know of the latest change.
-// An action may precede it whose peer is cut off halfway, and must then help to elect a successor.
+// An action may precede it whose peer is isolated halfway, and must then help to elect a successor.
 func (s *sampler) loseLeader(earliest vtime.Duration) {
 	s.set("heal", quote("followers"))
 	when := s.Duration - s.percent(200, 300, 35)

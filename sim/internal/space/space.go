@@ -98,7 +98,7 @@ type sampler struct {
 func Sample(source Source, limits Limits) []Fragment {
 	s := &sampler{Source: source, Limits: limits, unequal: limits.Fixed.Unequal}
 	s.set("expect.min_answered_ratio", "0") // the faults may prevent every response
-	if s.Whole != nil {
+	if claims.CanRun && s.Whole != nil {
 		s.wholeServers()
 		return s.fragments
 	}

@@ -30,9 +30,12 @@ const (
 	OddValue    Note = "returns more than a written value: " // precedes the response
 
 	// These precede a call of the operator, whose name is the key of the record.
-	Called    Note = "gets the operator's call "
+	Called    Note = "receives the call "
 	Completes Note = "completes the call "
-	Declines  Note = "does not complete the call "
+	Declines  Note = "fails the call "
+	// These precede the reason why a membership change ends early. Any member has the record.
+	Skipped    Note = "sees a membership change skipped: "
+	Unfinished Note = "sees a membership change abandoned: "
 
 	// These say what the operator knows of a server. Each server begins as a voter.
 	IsVoter      Note = "is a voter"
@@ -49,7 +52,7 @@ func NoteOf(text string) (kind Note, rest string) {
 	for _, kind := range []Note{
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
-		MayBeMember, IsRemoved, IsErased,
+		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

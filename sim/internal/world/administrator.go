@@ -18,7 +18,7 @@ import (
 // implements [reconfigurer]. Its procedures are in procedure.go.
 //
 // No failure may be the operator's own fault. It therefore maintains the invariant
-// roster.tolerates(lost()), and skips a change that would break it.
+// tolerates(lost()), and skips a change that would break it.
 type administrator struct {
 	*environment
 	world    *World
@@ -27,7 +27,7 @@ type administrator struct {
 	isUp     func() bool // reports whether the first servers have formed the cluster
 
 	roster    roster
-	noted     [raft.MaxServers + 1]stored.Note // the last recorded standing of each server
+	noted     [raft.MaxServers + 1]stored.Note // the last recorded status of each server
 	calls     []*call
 	queue     []*procedure // the first one is in progress
 	abandoned []*procedure
@@ -99,7 +99,7 @@ func (a *administrator) setRoster(r roster) {
 	a.roster = r
 	running := a.world.cluster.members
 	for id := running.Next(raft.None); id != raft.None; id = running.Next(id) {
-		if note := r.standing(id); note != cmp.Or(a.noted[id], stored.IsVoter) {
+		if note := r.status(id); note != cmp.Or(a.noted[id], stored.IsVoter) {
 			a.noted[id] = note
 			a.note(id, note)
 		}
@@ -110,7 +110,7 @@ func (a *administrator) setRoster(r roster) {
 		}
 	}
 	if a.claims.MayRejoin() {
-		a.world.processes.dismissed = running &^ r.certainMembers() &^ r.unready
+		a.world.processes.leaving = running &^ r.certainMembers() &^ r.unready
 	}
 }
 
@@ -135,23 +135,32 @@ func (a *administrator) lost() raft.ServerSet {
 	return c.damaged()
 }
 
-// objection returns the reason why a call for a server would be a mistake, or "".
-func (a *administrator) objection(c claims.Call, id raft.ServerID) string {
-	r := a.roster.inDoubt(c, id)
+// risk returns the reason why the cluster might fail with the roster r and without the lost
+// servers, or "".
+func (a *administrator) risk(r roster, lost raft.ServerSet) string {
+	founders := raft.Servers(a.config.Servers)
 	switch {
-	case r == a.roster: // nothing changes, so a repeated call can only help
-	case !r.tolerates(a.lost()):
+	case !r.tolerates(lost):
 		return "the other servers might not form a majority"
-	case a.claims.Workload != "" && r.certainVoters()&raft.Servers(a.config.Servers) == 0:
-		return "the workload knows no other voter"
+	case a.claims.Workload != "" && founders&r.certainVoters()&^r.unready&^lost == 0:
+		return "the workload knows no other working voter"
 	}
 	return ""
 }
 
-// acceptable returns those of the servers for which a call would not be a mistake.
+// riskOf returns the reason why a call for a server would be unsafe, or "".
+func (a *administrator) riskOf(c claims.Call, id raft.ServerID) string {
+	r := a.roster.inDoubt(c, id)
+	if r == a.roster {
+		return "" // repeating a call adds no doubt
+	}
+	return a.risk(r, a.lost())
+}
+
+// acceptable returns those of the servers for which a call is safe.
 func (a *administrator) acceptable(c claims.Call, servers raft.ServerSet) raft.ServerSet {
 	return servers & a.machines.Where(func(m *claims.Machine) bool {
-		return a.objection(c, m.ID) == ""
+		return a.riskOf(c, m.ID) == ""
 	})
 }
 
@@ -182,18 +191,15 @@ func (a *administrator) joiner() raft.ServerID {
 }
 
 // tolerates implements [reconfigurer].
-func (a *administrator) tolerates(lost raft.ServerSet) bool { return a.roster.tolerates(lost) }
+func (a *administrator) tolerates(lost raft.ServerSet) bool { return a.risk(a.roster, lost) == "" }
 
 // completeCore implements [reconfigurer]. A scenario cannot know which servers will have joined, so
 // they all heal.
 func (a *administrator) completeCore(core, members raft.ServerSet) raft.ServerSet {
 	core |= members &^ raft.Servers(a.config.Servers)
 	damaged := a.world.cluster.damaged()
-	for more := members &^ core &^ damaged; more != 0; more &^= core {
-		if a.tolerates(members&^core | damaged) {
-			break
-		}
-		core = core.With(more.Next(raft.None))
+	for core != members && !a.tolerates(members&^core|damaged) {
+		core = core.With(cmp.Or(members&^core&^damaged, members&^core).Next(raft.None))
 	}
 	return core
 }
@@ -202,7 +208,7 @@ func (a *administrator) completeCore(core, members raft.ServerSet) raft.ServerSe
 func (a *administrator) unmet(string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		for _, p := range slices.Concat(a.abandoned, a.queue) {
-			if !yield(p.fault, cmp.Or(p.obstacle, "the run ended during the change")) {
+			if !yield(p.fault, cmp.Or(p.reason, "the run ended during the change")) {
 				return
 			}
 		}

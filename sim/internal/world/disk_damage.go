@@ -29,12 +29,12 @@ func (d *diskDamage) isLimited(do record.Verb) bool {
 }
 
 // expendable returns a subset of servers, chosen greedily in order of ID, whose disks the cluster
-// can afford to expose to a fault. Any cluster can afford errors, which destroy no durable data, on
-// one disk.
+// can afford to expose to a fault. A cluster that begins without fault tolerance still gets errors,
+// which destroy no durable data, on one disk.
 func (d *diskDamage) expendable(do record.Verb, servers raft.ServerSet) (chosen raft.ServerSet) {
-	damaged := d.cluster.damaged()
+	damaged, allowsOne := d.cluster.damaged(), !do.DamagesDisk() && d.config.Servers < 3
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		if d.tolerates(damaged.With(id)) || !do.DamagesDisk() && damaged.Without(id) == 0 {
+		if d.tolerates(damaged.With(id)) || allowsOne && damaged.Without(id) == 0 {
 			damaged, chosen = damaged.With(id), chosen.With(id)
 		}
 	}

@@ -64,7 +64,7 @@ type reconfigurer interface {
 // newEvidence returns the strongest evidence that the servers provide.
 func (w *World) newEvidence() evidence {
 	switch c := claims.Named(w.config.Server.Protocol); {
-	case c != nil:
+	case claims.CanRun && c != nil:
 		return newOperator(w, c)
 	case w.cluster.blackBoxes:
 		return probeEvidence{logEvidence{w}}

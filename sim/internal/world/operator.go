@@ -11,8 +11,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// An operator is the evidence of whole servers. It does from the outside what their administrator
-// would do; [operator.goal] is its procedure for a cluster that has healed.
+// An operator implements [evidence] for whole servers. It manages and tests them from the
+// outside; [operator.goal] is its procedure for a cluster that has healed.
 //
 // A workload is a user's program that tests the servers. On SIGTERM, it makes its final checks. If
 // they fail, it ends the run as a failed assertion does, and otherwise it exits.

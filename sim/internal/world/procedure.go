@@ -23,7 +23,7 @@ type procedure struct {
 	receiver raft.ServerID // of the last attempt
 	attempts int           // at the first step
 	dueAt    vtime.Time    // of the next attempt; Never during one
-	obstacle string        // the reason why it has not finished
+	reason   string        // the reason why it has not finished
 }
 
 // A procedureStep is a call for a server, or else a function that acts on its machine and reports
@@ -43,7 +43,7 @@ func (a *administrator) plan(i int, id raft.ServerID) *procedure {
 	case f.Do == record.AddNode:
 		p.member, p.steps = raft.None, a.additionOfVoter(a.reserve())
 	case f.Do == record.RemoveNode:
-		p.steps = a.removal(id, a.dismiss)
+		p.steps = a.removal(id, a.retireLater)
 	case f.Do == record.ReplaceNode:
 		p.steps = a.replacement(id)
 	case f.Do == record.Promote:
@@ -63,7 +63,8 @@ func (a *administrator) addition(add claims.Call, id raft.ServerID) []procedureS
 }
 
 func (a *administrator) additionOfVoter(id raft.ServerID) []procedureStep {
-	if a.claims.Has(claims.Add) {
+	prefersLearner := a.claims.Has(claims.AddLearner) && a.riskOf(claims.Add, id) != ""
+	if a.claims.Has(claims.Add) && !prefersLearner {
 		return a.addition(claims.Add, id)
 	}
 	promote := procedureStep{server: id, call: claims.Promote}
@@ -81,11 +82,11 @@ func (a *administrator) removal(
 func (a *administrator) replacement(id raft.ServerID) []procedureStep {
 	switch a.claims.Membership.Replace {
 	case claims.AddFirst:
-		return append(a.additionOfVoter(a.reserve()), a.removal(id, a.dismiss)...)
+		return append(a.additionOfVoter(a.reserve()), a.removal(id, a.retireLater)...)
 	case claims.InPlace:
 		return a.removal(id, a.reuse)
 	}
-	return append(a.removal(id, a.dismiss), a.additionOfVoter(a.reserve())...)
+	return append(a.removal(id, a.retireLater), a.additionOfVoter(a.reserve())...)
 }
 
 // reserve returns the ID of a new server, or None if no machine is left.
@@ -105,8 +106,7 @@ func (a *administrator) advance() {
 		case len(p.steps) == 0:
 			a.finish(p)
 		case a.mustAbandon(p):
-			a.abandoned = append(a.abandoned, p)
-			a.finish(p)
+			a.abandon(p)
 		case !a.isUp():
 			a.retry(p, "the cluster had not started")
 		case p.steps[0].do == nil:
@@ -122,12 +122,12 @@ func (a *administrator) advance() {
 func (p *procedure) next() { *p = procedure{fault: p.fault, steps: p.steps[1:], hasBegun: true} }
 
 // retry schedules the next attempt. The operator pauses only after it has tried every server.
-func (a *administrator) retry(p *procedure, obstacle string) {
+func (a *administrator) retry(p *procedure, reason string) {
 	delay := a.claims.ElectionTimeout / 2
 	if p.attempts%a.receivers().Len() != 0 {
 		delay /= 20
 	}
-	p.obstacle, p.dueAt = obstacle, a.recorder.Now().Add(delay)
+	p.reason, p.dueAt = reason, a.recorder.Now().Add(delay)
 	a.wake(delay)
 }
 
@@ -138,22 +138,33 @@ func (a *administrator) finish(p *procedure) {
 	}
 }
 
-// mustAbandon reports whether p must not take its next step. If so, p.obstacle has the reason.
+// abandon ends p before its last step, and records the reason.
+func (a *administrator) abandon(p *procedure) {
+	kind := stored.Skipped
+	if p.attempts > 0 && a.phase.healed {
+		kind = stored.Unfinished
+	}
+	a.note(a.receivers().Next(raft.None), stored.Note(kind.With(p.reason)))
+	a.abandoned = append(a.abandoned, p)
+	a.finish(p)
+}
+
+// mustAbandon reports whether p must not take its next step. If so, p.reason has the reason.
 func (a *administrator) mustAbandon(p *procedure) bool {
 	s := p.steps[0]
 	// Some servers accept a change only once all members have been connected for a while.
-	patience := 10*vtime.Second + 20*a.claims.ElectionTimeout
-	isLate := a.phase.healed && a.recorder.Now().Sub(a.phase.healedAt) > patience
+	limit := 10*vtime.Second + 20*a.claims.ElectionTimeout
+	isLate := a.phase.healed && a.recorder.Now().Sub(a.phase.healedAt) > limit
 	hasExpired := !p.hasBegun && !a.phase.healed && !a.world.faults.IsActive(p.fault)
-	switch objection := a.objection(s.call, s.server); {
+	switch risk := a.riskOf(s.call, s.server); {
 	case s.server == raft.None:
-		p.obstacle = "no machine was left for a new server"
+		p.reason = "no machine was left for a new server"
 	case p.member != raft.None && !a.machines.Present().Has(p.member):
-		p.obstacle = fmt.Sprintf("%v was no longer a member", p.member)
-	case objection != "":
-		p.obstacle = fmt.Sprintf("the operator skipped %v, because %s", s, objection)
+		p.reason = fmt.Sprintf("%v was no longer a member", p.member)
+	case risk != "":
+		p.reason = fmt.Sprintf("the operator skipped %v, because %s", s, risk)
 	case hasExpired, isLate && (s.do == nil || !p.hasBegun):
-		p.obstacle = cmp.Or(p.obstacle, "the change ran out of time")
+		p.reason = cmp.Or(p.reason, "the change ran out of time")
 	default:
 		return false
 	}
@@ -225,7 +236,11 @@ func (a *administrator) start(_ *procedure, id raft.ServerID) bool {
 	m.Installs++
 	if w.cluster.members.Has(id) {
 		a.note(id, stored.IsErased)
-		w.processes.vacant = w.processes.vacant.Without(id)
+		w.cluster.servers[id].ForgetDamage()
+		if w.faults.Last(record.IOError, id) != nil || w.faults.Last(record.DiskFull, id) != nil {
+			w.cluster.servers[id].Machine().Damage(record.IOError) // the new disk fails too
+		}
+		w.processes.erased = w.processes.erased.Without(id)
 	} else {
 		w.processes.join(id)
 	}
@@ -249,8 +264,8 @@ func (a *administrator) linger(p *procedure, id raft.ServerID) bool {
 	return true
 }
 
-// dismiss lets the next change begin while a removed server lingers.
-func (a *administrator) dismiss(_ *procedure, id raft.ServerID) bool {
+// retireLater lets the next change begin while a removed server lingers.
+func (a *administrator) retireLater(_ *procedure, id raft.ServerID) bool {
 	a.lingering = a.lingering.With(id)
 	return true
 }
@@ -261,12 +276,12 @@ func (a *administrator) dismiss(_ *procedure, id raft.ServerID) bool {
 func (a *administrator) reuse(p *procedure, id raft.ServerID) bool {
 	if !a.roster.isSettled(id) {
 		p.steps = append(p.steps, a.additionOfVoter(a.reserve())...)
-		return a.dismiss(p, id)
+		return a.retireLater(p, id)
 	}
 	if !a.hasLingered(id) {
 		return false
 	}
-	a.world.processes.vacant = a.world.processes.vacant.With(id)
+	a.world.processes.erased = a.world.processes.erased.With(id)
 	a.world.applyFaults()
 	p.steps = append(p.steps, a.additionOfVoter(id)...)
 	return true

@@ -24,8 +24,8 @@ type processes struct {
 	stopped     raft.ServerSet // stopped by a disk error or an exit, and not yet restarted
 	leftBehind  raft.ServerSet // excluded from the cluster by forceNewCluster
 	switchedOff raft.ServerSet // the servers in leftBehind that were running and now stay down
-	dismissed   raft.ServerSet // servers that may have been removed, and are not restarted
-	vacant      raft.ServerSet // machines that stay down until they are a new server
+	leaving     raft.ServerSet // servers that may have been removed, and are not restarted
+	erased      raft.ServerSet // machines that stay down until they are a new server
 	sessionBase uint64         // the base of session IDs that the last forceNewCluster wrote
 
 	// unreachable holds, for each server, the set of peers that it has been told are down since it
@@ -145,7 +145,7 @@ func (p *processes) setState(id raft.ServerID, down, paused bool) {
 	if down && p.faults.Affected(record.PowerLoss).Has(id) {
 		s.Machine().LosePower()
 	}
-	if !down && s.State() == server.Down && !(p.cluster.ruined | p.dismissed).Has(id) {
+	if !down && s.State() == server.Down && !(p.cluster.ruined | p.leaving).Has(id) {
 		p.restart(id)
 	}
 	if paused && s.State() == server.Running {
@@ -184,7 +184,7 @@ func (p *processes) switchOn(servers raft.ServerSet) { p.switchedOff &^= servers
 // keptDown returns the servers that must be down now.
 func (p *processes) keptDown() raft.ServerSet {
 	return p.faults.Affected(record.Crash) | p.faults.Affected(record.PowerLoss) |
-		p.faults.Affected(faultverb.Upgrade) | p.stopped | p.switchedOff | p.vacant
+		p.faults.Affected(faultverb.Upgrade) | p.stopped | p.switchedOff | p.erased
 }
 
 // willRestart predicts whether a stopped server will restart at the given time. The prediction can

@@ -77,8 +77,8 @@ func (r roster) tolerates(lost raft.ServerSet) bool {
 	return (r.certainVoters() & reliable).Len() > (r.possibleVoters() &^ reliable).Len()
 }
 
-// standing returns the note that describes a server.
-func (r roster) standing(id raft.ServerID) stored.Note {
+// status returns the note that describes a server.
+func (r roster) status(id raft.ServerID) stored.Note {
 	switch isMember := r.certainMembers().Has(id); {
 	case r.certainVoters().Has(id):
 		return stored.IsVoter

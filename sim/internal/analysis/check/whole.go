@@ -145,6 +145,8 @@ func (c *wholeChecker) onNote(id raft.ServerID, note stored.Note) {
 	switch note {
 	case stored.Terminated:
 		c.machines[id].isStopping = true
+	case stored.IsErased:
+		c.damaged = c.damaged.Without(id)
 	case stored.IsVoter:
 		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.Without(id)
 	case stored.IsLearner, stored.MayBeLearner:

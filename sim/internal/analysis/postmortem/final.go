@@ -18,7 +18,7 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 	switch {
 	case m.isRetired:
 	case m.mayHaveLeft():
-		all.add("not read", "%v %s, because a change did not finish", id, m.standing)
+		all.add("not read", "%v %s, because a change did not finish", id, m.status)
 	case !l.healed.Servers.Has(id):
 		all.add("not healed", "%v was left out, to test the majority without it", id)
 	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:

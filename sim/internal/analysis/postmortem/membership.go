@@ -18,7 +18,7 @@ func (l *Log) observeOperator(r *record.Record) bool {
 	m := &l.machines[r.Server]
 	switch {
 	case r.Kind == record.Started && r.Server != l.workload && !l.started.Has(r.Server):
-		l.started, m.standing = l.started.With(r.Server), stored.IsVoter
+		l.started, m.status = l.started.With(r.Server), stored.IsVoter
 		if l.healed.Kind != 0 {
 			l.healed.Servers = l.healed.Servers.With(r.Server)
 		}
@@ -36,7 +36,7 @@ func (l *Log) observeOperator(r *record.Record) bool {
 }
 
 func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
-	switch kind, _ := stored.NoteOf(r.Text); kind {
+	switch kind, rest := stored.NoteOf(r.Text); kind {
 	case stored.Called:
 		l.callCount(r.Key).Sent++
 	case stored.Completes:
@@ -44,11 +44,16 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 		l.addEvent(r, r.Text)
 	case stored.Declines:
 		l.addEvent(r, r.Text).isNote = true
+	case stored.Skipped:
+		l.changes.add("not changed", "%s", rest)
+	case stored.Unfinished:
+		l.changes.add("unfinished", "even after healing, %s", rest)
 	case stored.IsErased:
+		m.isDamaged = false
 		l.addEvent(r, r.Text)
 	case stored.IsVoter, stored.IsLearner, stored.MayBeLearner, stored.MayBeMember,
 		stored.IsRemoved:
-		m.standing = kind
+		m.status = kind
 	default:
 		return false
 	}
@@ -63,7 +68,7 @@ func (l *Log) callCount(name string) *RequestCount {
 }
 
 func (m *machine) mayHaveLeft() bool {
-	return m.standing == stored.MayBeMember || m.standing == stored.IsRemoved
+	return m.status == stored.MayBeMember || m.status == stored.IsRemoved
 }
 
 // addMembership describes the servers at the end of the run, if any has changed.
@@ -72,8 +77,8 @@ func (l *Log) addMembership(out *text.Entries) {
 	hasChanged := false
 	for id := l.started.Next(raft.None); id != raft.None; id = l.started.Next(id) {
 		m := &l.machines[id]
-		hasChanged = hasChanged || m.standing != ""
-		parts = append(parts, fmt.Sprint(id, " ", cmp.Or(m.standing, stored.IsVoter)))
+		hasChanged = hasChanged || m.status != ""
+		parts = append(parts, fmt.Sprint(id, " ", cmp.Or(m.status, stored.IsVoter)))
 	}
 	if hasChanged {
 		out.Add("membership", "at the end, "+strings.Join(parts, "; "))

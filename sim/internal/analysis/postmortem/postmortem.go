@@ -38,7 +38,8 @@ type Log struct {
 	started  raft.ServerSet // the servers
 	workload raft.ServerID  // the machine of a workload program, or None
 
-	calls map[string]*RequestCount // the operator's, by name
+	calls   map[string]*RequestCount // the operator's, by name
+	changes caveats                  // the membership changes that have ended early
 
 	isReached map[string]bool // for each of the programs' own coverage points that has been seen
 
@@ -94,8 +95,9 @@ type machine struct {
 	isStopping bool          // the process has received SIGTERM
 	isDamaged  bool          // its disk has failed, so it may refuse to start
 	hasEnded   bool          // a process has ended
-	isRetired  bool          // it has been removed and shut down
-	standing   stored.Note   // the operator's last note on its membership, or ""
+	isPaused   bool
+	isRetired  bool        // it has been removed and shut down
+	status     stored.Note // the operator's last note on its membership, or ""
 
 	// exits counts the last processes that have all ended by themselves.
 	exits               int
@@ -152,7 +154,7 @@ func (l *Log) Observe(r *record.Record) {
 	case record.Crashed:
 		l.observeCrash(r, m)
 	case record.Restarted:
-		m.restart, m.isStopping = *r, false
+		m.restart, m.isStopping, m.isPaused = *r, false, false
 		if m.exits <= 1 {
 			l.addEvent(r, "restarts")
 		}
@@ -160,8 +162,10 @@ func (l *Log) Observe(r *record.Record) {
 		m.isDamaged = true
 		l.addEvent(r, "has a disk failure: "+r.Text).isDamage = true
 	case record.Paused:
+		m.isPaused = true
 		l.addEvent(r, "is paused")
 	case record.Resumed:
+		m.isPaused = false
 		l.addEvent(r, "resumes")
 	case record.Stalled:
 		l.addEvent(r, "stalls at "+r.Text+" for "+vocabulary.Duration(r.Bound))
@@ -265,7 +269,7 @@ func (l *Log) observeCrash(r *record.Record, m *machine) {
 		l.observeExit(r, m)
 		return
 	}
-	if m.isStopping && r.At.Sub(m.signaledAt) >= stored.KillDelay {
+	if m.isStopping && !m.isPaused && r.At.Sub(m.signaledAt) >= stored.KillDelay {
 		m.kills++
 	}
 	text := "crashes"

@@ -146,7 +146,7 @@ func (c *caveats) add(kind, format string, args ...any) {
 
 // Caveats returns the caveats of a run with the given ending, sorted by kind.
 func (l *Log) Caveats(ending record.Ending) []Caveat {
-	var all caveats
+	all := slices.Clone(l.changes)
 	for _, id := range l.servers() {
 		l.machines[id].addIncidents(&all, id)
 		if ending == record.Mended {

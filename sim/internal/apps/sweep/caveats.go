@@ -63,7 +63,8 @@ func (p *scenarioReport) caveatEntries() text.Entries {
 	}
 	if names := p.uninjected(); len(names) > 0 {
 		line := text.JoinAnd(names) + ", although enabled in the description"
-		if n := p.subject.Scenario.ForSeed(0).Cluster.Servers; n == 1 || n == 2 {
+		corrupts := slices.Contains(names, "rot") || slices.Contains(names, "lose_write")
+		if n := p.subject.Scenario.ForSeed(0).Cluster.Servers; corrupts && (n == 1 || n == 2) {
 			line += "; rot and lose_write need three servers"
 		}
 		out.Add("not injected", line)

@@ -55,6 +55,9 @@ func (p *process) LosePower(c *disk.Config, choose func(n int) int) (lost []stri
 }
 
 func (p *process) Files() (all []disk.FileInfo) {
+	if p.installs != p.row.Installs {
+		return nil // the next process gets a new disk
+	}
 	p.Machine.Files.Root.Walk(func(n *files.Node) {
 		if durable, unsynced := n.Unsynced(); n.Path != "/etc/hosts" {
 			all = append(all, disk.FileInfo{

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -80,6 +81,8 @@ func TestProcedures(t *testing.T) {
 		{"through a learner", "\nadd =", "\n#", changes("do = 'add_node'"), "add_learner n4, start n4, promote n4"},
 		{"in place", "rejected =", "replace = 'in_place'\nrejected =", changes("do = 'demote', node = 'n2'", replace),
 			"demote n2, remove n2, add n2, start n2"},
+		{"one voter", "", "", strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 1", 1),
+			"add_learner n2, start n2, promote n2"},
 		{"an action", "", "", changes("do = 'action', call = 'snapshot', node = 'n3'"), "snapshot (peer n1)"},
 		{"after healing", "", "", strings.Replace(changes(replace), "2s", "5.999s", 1),
 			"remove n2, add n4, start n4, stop n2"},
@@ -99,7 +102,7 @@ func TestOperatorKeepsAMajority(t *testing.T) {
 	t.Parallel()
 	text := changes("do = 'remove_node', node = 'n1'", "do = 'remove_node', node = 'n2'") + "heal = 'followers'"
 	r, steps := runSteps(load(t, describeMembers(t, ""), text))
-	if r.Status != lab.Pass || steps != "remove n1, stop n1" || len(r.Unapplied) != 1 {
+	if r.Status != lab.Pass || steps != "remove n1, stop n1" || !hasCaveat(&r, "not changed") {
 		t.Errorf("steps %q, violation %v, unapplied %q", steps, r.Violation, r.Unapplied)
 	}
 }
@@ -112,9 +115,32 @@ func TestChangeInDoubt(t *testing.T) {
 			r, steps := runSteps(load(t, describeMembers(t, "lost-response"), changes(fault)+"heal = ['n1', 'n2']"))
 			var tally caveat.Tally
 			tally.Add(caveat.Run{Requests: r.Requests})
-			if r.Status != lab.Pass || steps != "" || len(r.Unapplied) != 1 || tally.Inconclusive() == "" {
+			if r.Status != lab.Pass || steps != "" || !hasCaveat(&r, "unfinished") || tally.Inconclusive() == "" {
 				t.Errorf("steps %q, violation %v, unapplied %q, requests %v",
 					steps, r.Violation, r.Unapplied, r.Requests)
+			}
+		})
+	}
+}
+
+func hasCaveat(r *lab.Result, kind string) bool {
+	return slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == kind })
+}
+
+func TestDamageAndChanges(t *testing.T) {
+	const failing = "do = 'io_error', node = 'n3', for = '500ms'"
+	for name, text := range map[string]string{
+		"two voters are spared": changes("do = 'remove_node', node = 'n2'", failing) + "heal = ['n1', 'n2']",
+		"a new disk is intact": strings.Replace(changes(failing, "do = 'demote', node = 'n3'",
+			"do = 'replace_node', node = 'n3'"), "2s", "600ms", 1),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			description := describeMembers(t, "", "limits =", "disk_faults = ['io_error']\nlimits =",
+				"rejected =", "replace = 'in_place'\nrejected =")
+			r, steps := runSteps(load(t, description, text))
+			if r.Status != lab.Pass || r.Ending != record.Mended || hasCaveat(&r, "not read") || steps == "" {
+				t.Errorf("steps %q, violation %v, ending %v, caveats %v", steps, r.Violation, r.Ending, r.Caveats)
 			}
 		})
 	}
@@ -138,7 +164,7 @@ func TestFollowersHeal(t *testing.T) {
 
 func TestNewServersAreChecked(t *testing.T) {
 	t.Parallel()
-	text := changes("do = 'action', call = 'transfer', node = 'n1'", "do = 'add_node', learner = true")
+	text := changes("do = 'add_node', learner = true", "do = 'action', call = 'transfer', node = 'n1'")
 	s := load(t, describeMembers(t, "empty-joiner", "servers = 5", "recovery = '5s'"), text)
 	if r := new(lab.Lab).Run(s, 1, nil); violated(&r) != "liveness" {
 		t.Fatalf("violation %v, want one of liveness", r.Violation)

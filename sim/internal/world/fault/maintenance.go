@@ -53,7 +53,7 @@ func (d *sampler) act(list []Fault) []Fault {
 		chooser = d
 	}
 	f := d.action(names[chooser.below(uint64(len(names)))], receiver)
-	list = d.hinder(list, &f, raft.SetOf(f.Peer)&d.Members)
+	list = d.appendCall(list, &f, raft.SetOf(f.Peer)&d.Members)
 	if d.below(4) == 0 { // two calls overlap
 		f.At = f.At.Add(d.shortly())
 		list = append(list, f)
@@ -107,19 +107,20 @@ func (d *sampler) changeSerially(list []Fault) []Fault {
 	followers := d.Membership.Voters.Without(d.Leader) & d.Members
 	if do == record.AddNode {
 		f := Fault{Do: do, At: d.now, Learns: m.HasLearners && d.below(2) == 0}
-		return d.hinder(list, &f, followers)
+		return d.appendCall(list, &f, followers)
 	}
 	f := Fault{Do: do, At: d.now, Node: Target{Kind: Named, Servers: d.pickAbsent(targets[do])}}
 	if faultverb.Of(do).Effect.RemovesServer() {
 		short, long := d.shortly(), 3*min(d.length(), vtime.Minute)
 		f.Linger = [...]vtime.Duration{0, short, long}[d.below(3)]
 	}
-	return d.hinder(list, &f, followers)
+	return d.appendCall(list, &f, followers)
 }
 
-// hinder appends a call. One of the given servers sometimes fails just before it, so that the
+// appendCall appends a call. One of the given servers sometimes fails just before it, so that the
 // receiver has not noticed yet.
-func (d *sampler) hinder(list []Fault, call *Fault, servers raft.ServerSet) []Fault {
+func (d *sampler) appendCall(list []Fault, call *Fault, servers raft.ServerSet) []Fault {
+	servers &= d.up()
 	f := d.interruption(pick(servers, d.draw(random.FaultTarget)))
 	if f.Do != 0 && servers != 0 && d.tenths(d.aiming()) {
 		f.At, call.At = d.now, d.now.Add(1+d.shortly()/2)
@@ -203,10 +204,10 @@ func (d *sampler) aimAtCall(list []Fault) []Fault {
 
 // cutInbound appends cuts of the links that lead to some servers. A call can then take effect
 // without its receiver learning of it.
-func (d *sampler) cutInbound(list []Fault, deaf raft.ServerSet, length vtime.Duration) []Fault {
-	others, at := d.Members&^deaf, d.now.Add(d.shortly()/16)
+func (d *sampler) cutInbound(list []Fault, side raft.ServerSet, length vtime.Duration) []Fault {
+	others, at := d.Members&^side, d.now.Add(d.shortly()/16)
 	for from := others.Next(raft.None); from != raft.None; from = others.Next(from) {
-		for to := deaf.Next(raft.None); to != raft.None; to = deaf.Next(to) {
+		for to := side.Next(raft.None); to != raft.None; to = side.Next(to) {
 			list = append(list, Fault{Do: record.Cut, At: at, For: length, From: from, To: to})
 		}
 	}
@@ -214,7 +215,7 @@ func (d *sampler) cutInbound(list []Fault, deaf raft.ServerSet, length vtime.Dur
 }
 
 // nonvoters returns the learners and the removed servers, if an operator knows them. A leader that
-// is cut off together with them must not take them for a majority.
+// is partitioned together with them must not take them for a majority.
 func (d *sampler) nonvoters() raft.ServerSet {
 	if !d.Maintenance.IsSerial {
 		return 0
@@ -222,7 +223,7 @@ func (d *sampler) nonvoters() raft.ServerSet {
 	return d.Members &^ d.Membership.Voters
 }
 
-// interruption samples a fault that holds a server up. Its verb is 0 if the plan has none.
+// interruption samples a fault that holds a server up. Its verb is 0 if the plan allows none.
 func (d *sampler) interruption(target raft.ServerSet) Fault {
 	w := &d.weights
 	var weights Weights
@@ -235,10 +236,14 @@ func (d *sampler) interruption(target raft.ServerSet) Fault {
 		return Fault{}
 	}
 	do := record.Verb(random.WeightedIndex(d.draw(random.FaultKind), weights[:]))
-	return Fault{
+	f := Fault{
 		Do: do, For: d.length(), Node: Target{Kind: Named, Servers: target},
 		SpareMajority: (do.TakesDown() || do == record.Pause) && !d.plan.Majority,
 	}
+	if f.SpareMajority && d.spare() == 0 {
+		return Fault{}
+	}
+	return f
 }
 
 // beginSoon makes f begin after a short delay, or after one of the next file calls of a server.

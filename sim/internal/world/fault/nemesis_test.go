@@ -10,6 +10,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
@@ -39,8 +40,9 @@ func situation(servers int) *fault.Situation {
 		membership = raft.Membership{Voters: all.Without(last), Learners: raft.SetOf(last)}
 	}
 	return &fault.Situation{
-		View: fault.View{Members: all, Leader: 1, Membership: membership, Joiner: last + 1},
-		Seen: func(record.Kind, raft.ServerID) uint32 { return 10 },
+		View:        fault.View{Members: all, Leader: 1, Membership: membership, Joiner: last + 1},
+		Seen:        func(record.Kind, raft.ServerID) uint32 { return 10 },
+		Maintenance: fault.Maintenance{Actions: []string{"snapshot"}},
 	}
 }
 
@@ -416,7 +418,9 @@ func shapeError(kind fault.Kind, f *fault.Fault, at vtime.Time, members raft.Ser
 		named = true // the target is the new server
 	case f.Do.ChangesMembership() && f.For != 0:
 		return "it is given up"
-	case f.Do.ChangesMembership():
+	case f.Do == faultverb.Action && (!named || f.Call != "snapshot" || f.Node.Servers.Has(f.Peer)):
+		return "it has a wrong receiver, name, or peer"
+	case f.Do.ChangesMembership(), f.Do == faultverb.Action:
 	case f.Do.Lasts() != (f.For > 0):
 		return "it lasts, or does not"
 	case kind < fault.Bridge && f.Do != record.Verb(kind) && members.Len() > 1:

@@ -72,8 +72,8 @@ func (m modelMachine) Damage(do record.Verb) {
 	}
 }
 
-// A fileDamage says how far the faults of a disk have affected a [Process]. It never decreases,
-// because the simulator cannot see whether a server has repaired its files.
+// A fileDamage says how far the faults of a disk have affected a [Process]. It decreases only
+// with a new disk, because the simulator cannot see whether a server has repaired its files.
 type fileDamage uint8
 
 const (
@@ -86,6 +86,9 @@ func (s *Server) HasFilesAtRisk() bool { return s.fileDamage >= filesAtRisk }
 
 // HasDamagedFiles reports whether such a fault has also had an effect.
 func (s *Server) HasDamagedFiles() bool { return s.fileDamage == filesDamaged }
+
+// ForgetDamage reports to a server that its disk has been replaced.
+func (s *Server) ForgetDamage() { s.fileDamage = 0 }
 
 // HasExited reports whether the last process has ended by itself.
 func (s *Server) HasExited() bool { return s.exitStatus != "" }
