@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 )
@@ -115,6 +116,17 @@ func TestShrunkCaseRecordsItsSymptom(t *testing.T) {
 	s.Saved.Losses = "irrelevant"
 	if c := r.Compare(s.Saved); c == nil || c.SameFailure {
 		t.Errorf("got %+v, want another failure than a lost write that needs no loss", c)
+	}
+}
+
+func TestSavedDirectoryRecordsItsLosses(t *testing.T) {
+	expectExit(t, exitViolation, "case.toml@1 -q -out run"+inServerProject(t)("-bug no-sync", ""))
+	dir, err := results.Read("run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := dir.Saved(); got.Losses != "needed" || got != dir.Scenario.Saved {
+		t.Errorf("the directory records %+v, and its scenario %+v", got, dir.Scenario.Saved)
 	}
 }
 

@@ -310,6 +310,7 @@ func Read(dir string) (SavedRun, error) {
 func (f *SavedRun) Saved() scenario.Saved {
 	saved := scenario.Saved{Version: f.Scenario.Saved.Version, Hash: f.Hash}
 	saved.Symptom, saved.Origin = f.Scenario.Saved.Symptom, f.Scenario.Saved.Origin
+	saved.Losses = f.Scenario.Saved.Losses
 	if f.violation != nil {
 		saved.Failure = checkname.Failure(f.violation.Check, f.violation.Assertion)
 	} else if f.status == lab.Unmet {
