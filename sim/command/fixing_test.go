@@ -161,11 +161,18 @@ func TestSweepWithKnownFailures(t *testing.T) {
 		t.Error("a known failure was saved")
 	}
 
-	hiding := describe("-local -bug panic-at-restart", `known_failures = ["stale read", "stale read or lost write"]`)
+	hiding := describe("-local -bug panic-at-restart", knownStaleReads)
 	got := outputOf[report](t, exitViolation, "sweep case.toml -seeds 1 -keep 0"+hiding).Scenarios[0]
 	if got.Known != 0 || got.Violated != 1 || got.Entries[0].Runs+got.Entries[1].Runs == 0 {
 		t.Errorf("got %+v, want a new failure after a known one", got)
 	}
+}
+
+const knownStaleReads = `known_failures = ["stale read", "stale read or lost write"]`
+
+func TestKnownFailureHidesNoHang(t *testing.T) {
+	protocol := inServerProject(t)("-local -bug delete-deadlock", knownStaleReads)
+	expectExit(t, exitViolation, "sweep case.toml -seeds 1 -keep 0"+protocol)
 }
 
 func TestSavedHang(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/timeline"
@@ -149,7 +150,10 @@ func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
 	l.world.AddReader(l.observe)
-	l.world.AbandonIf(func() bool { return l.hasFailed(s.Expect.Check) })
+	// Only the final reads show whether a wrong read is known. If it is, it must not hide a hang.
+	if len(claims.KnownFailuresOf(s.Cluster.Server.Protocol)) == 0 {
+		l.world.AbandonIf(func() bool { return l.hasFailed(s.Expect.Check) })
+	}
 	if l.OnElectionTimer != nil {
 		l.world.WatchElectionTimers(l.reportTimer)
 	}
