@@ -175,6 +175,21 @@ func TestKnownFailureHidesNoHang(t *testing.T) {
 	expectExit(t, exitViolation, "sweep case.toml -seeds 1 -keep 0"+protocol)
 }
 
+func TestNewFailureAfterKnownOne(t *testing.T) {
+	describe := inServerProject(t)
+	const flags = "-local -bug panic-at-restart"
+	verdict := expectExit(t, exitViolation, "case.toml@1 -q -out run"+describe(flags, knownStaleReads))
+	expectMatches(t, verdict, `> main.exitIfRestarted`)
+	expectExit(t, exitPass, "shrink run -q -events 1 -o small.toml")
+	if s, err := load("small.toml", nil); err != nil || s.Saved.Failure != "no_panic" {
+		t.Errorf("the case records %+v, want the panic; error %v", s.Saved, err)
+	}
+	r := outputOf[replayResult](t, exitViolation, "replay run/scenario.toml -j 1"+describe(flags, ""))
+	if !r.Saved.SameFailure {
+		t.Errorf("without known failures, got %+v, want the same failure", r)
+	}
+}
+
 func TestSavedHang(t *testing.T) {
 	protocol := inServerProject(t)("-bug deadlock", "")
 	output := expectExit(t, exitViolation, "case.toml@1 -full -out run"+protocol)

@@ -69,7 +69,7 @@ func (r *Result) Record(s *scenario.Scenario) []byte {
 		outcome.Hash = r.Hash.String()
 	}
 	if len(r.Symptoms) > 0 {
-		outcome.Symptom = append(r.newSymptoms(), r.Symptoms...)[0]
+		outcome.Symptom = r.Symptoms[0]
 		outcome.Losses = r.lossesFor(outcome.Symptom)
 	}
 	return s.Seeded(r.Seed).Record(outcome)
@@ -88,7 +88,8 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 		SameTrace:   saved.Hash == r.Hash.String(),
 		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(), Symptom: saved.Symptom,
 	}
-	if saved.Symptom != "" && !c.SameTrace { // with the same trace, only its wording can differ
+	// With the same trace and check, only the wording of the symptom can differ.
+	if saved.Symptom != "" && !(c.SameTrace && c.SameFailure) {
 		c.SameFailure = r.repeats(saved)
 	}
 	switch {

@@ -49,7 +49,7 @@ func (l *Lab) runToViolation(at, maxEvents uint64) Conviction {
 			l.endRun(ending)
 		}
 		if ending != 0 || l.checker.First() != nil || at == maxEvents {
-			return Conviction{l.checker.First(), l.last.Event, l.hash}
+			return Conviction{l.explainer.mainViolation(&l.checker), l.last.Event, l.hash}
 		}
 	}
 }

@@ -70,7 +70,7 @@ type Result struct {
 
 	Checks    []Verdict         // one per check, in a fixed order
 	Searched  uint64            // requests in the full linearizability search; see [Lab.Thorough]
-	Violation *check.Violation  // the first violation, or nil
+	Violation *check.Violation  // the first violation, or nil; known failures come last
 	Excused   []check.Violation // violations that do not count; the message gives the reason
 
 	Groups       *Groups // nil if there are no other Raft groups
@@ -205,7 +205,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Ops:       opsOf(marks),
 		Marks:     *marks,
 		Patterns:  append([]coverage.Pattern(nil), l.patterns.List()...),
-		Violation: l.checker.First(), Violations: l.checker.Violations(),
+		Violation: l.explainer.mainViolation(&l.checker), Violations: l.checker.Violations(),
 		Excused: l.checker.Excuses(), Searched: l.checker.Searched(),
 	}
 	outages := l.world.Outages(l.meter.LackedLeader)

@@ -17,12 +17,27 @@ import (
 // symptomsOf returns the value of [Result.Symptoms].
 func (e *wholeExplainer) symptomsOf(r *Result) (symptoms []string) {
 	for _, v := range r.reportedViolations() {
-		symptom := cmp.Or(e.log.Symptom(&v), checkname.Failure(v.Check.String(), v.Assertion))
-		if symptom = text.Line(symptom); !slices.Contains(symptoms, symptom) {
+		if symptom := e.symptomOf(&v); !slices.Contains(symptoms, symptom) {
 			symptoms = append(symptoms, symptom)
 		}
 	}
 	return symptoms
+}
+
+// symptomOf returns the entry of known_failures that matches v.
+func (e *wholeExplainer) symptomOf(v *check.Violation) string {
+	return text.Line(cmp.Or(e.log.Symptom(v), checkname.Failure(v.Check.String(), v.Assertion)))
+}
+
+// mainViolation returns the first violation that is not known, or else the first, or nil.
+func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
+	known, all := claims.KnownFailuresOf(e.scenario.Cluster.Server.Protocol), c.Violations()
+	for i := range all {
+		if !slices.Contains(known, e.symptomOf(&all[i])) {
+			return &all[i]
+		}
+	}
+	return c.First()
 }
 
 // lossesFor returns the value of [scenario.Saved].Losses for a symptom of r. A bug in storage and a

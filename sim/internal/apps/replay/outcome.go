@@ -76,8 +76,7 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 
 // addOther counts a run that has failed in another way than the saved one.
 func (o *Outcome) addOther(symptoms []string) relevance {
-	first := slices.IndexFunc(symptoms, func(s string) bool { return !slices.Contains(o.known, s) })
-	f := lab.OtherFailure{Symptom: symptoms[max(first, 0)], Known: first < 0}
+	f := lab.OtherFailure{Symptom: symptoms[0], Known: slices.Contains(o.known, symptoms[0])}
 	i := slices.IndexFunc(o.Others, func(g lab.OtherFailure) bool { return g.Symptom == f.Symptom })
 	if i < 0 {
 		i, o.Others = len(o.Others), append(o.Others, f)

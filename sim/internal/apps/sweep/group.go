@@ -21,7 +21,6 @@ type Group struct {
 	Count     uint64
 	Seeds     []uint64 // the first maxSeeds seeds
 	Shortest  Line     // the earliest of the runs with the fewest events
-	symptom   string   // see [groups.newSymptom]
 
 	// violated counts the runs that violate each check, including checks that are not in the
 	// signature.
@@ -46,14 +45,12 @@ const (
 // groups holds the groups of one scenario in the order in which they were found.
 type groups struct {
 	all       []*Group
-	ungrouped uint64   // number of runs left ungrouped because of maxGroups
-	known     []string // the symptoms of known failures
+	ungrouped uint64 // number of runs left ungrouped because of maxGroups
 }
 
 func (g *groups) add(l *Line) {
-	symptom := g.newSymptom(l)
 	for _, group := range g.all {
-		if group.symptom == symptom && group.includes(l) {
+		if group.includes(l) {
 			group.add(l)
 			return
 		}
@@ -64,27 +61,18 @@ func (g *groups) add(l *Line) {
 	}
 	group := &Group{
 		Status: l.Status, Signature: signatureOf(l), Reasons: l.Reasons, Shortest: *l,
-		violated: checkCounts{}, symptom: symptom,
+		violated: checkCounts{},
 	}
 	group.add(l)
 	g.all = append(g.all, group)
 }
 
-// newSymptom returns the symptom by which l is grouped. That is the first, unless it is known.
-func (g *groups) newSymptom(l *Line) string {
-	isNew := func(symptom string) bool { return !slices.Contains(g.known, symptom) }
-	if i := slices.IndexFunc(l.Symptoms, isNew); i > 0 {
-		return l.Symptoms[i] + ", after a known failure"
-	}
-	return l.symptom()
-}
-
-// includes reports whether l belongs to g, if it has the same symptom. Violations are grouped by
-// signature, and other runs by their reasons. Lines written by older versions have no reasons and
-// are grouped by their wording.
+// includes reports whether l belongs to g. Violations are grouped by signature and symptom, and
+// other runs by their reasons. Lines written by older versions have no reasons and are grouped by
+// their wording.
 func (g *Group) includes(l *Line) bool {
 	switch {
-	case g.Status != l.Status:
+	case g.Status != l.Status || g.Shortest.symptom() != l.symptom():
 		return false
 	case len(g.Reasons) > 0 && len(l.Reasons) > 0:
 		return slices.Equal(g.Reasons, l.Reasons)
@@ -172,7 +160,7 @@ func legacySignature(unmet []string) string {
 // title returns the display name of g.
 func (g *Group) title() string {
 	if v := g.Shortest.Violation; g.Status == lab.Violated && v != nil && v.Assertion != "" {
-		return strings.TrimSuffix("the assertion "+text.Line(v.Assertion)+": "+g.symptom, ": ")
+		return strings.TrimSuffix("the assertion "+text.Line(v.Assertion)+": "+v.Symptom, ": ")
 	}
 	if g.Status == lab.Undecided {
 		return displayUndecided(g.Signature)
@@ -182,8 +170,8 @@ func (g *Group) title() string {
 		if v.Category != "" { // lines from older versions have none
 			name += " (" + vocabulary.Category(v.Category, v.Section) + ")"
 		}
-		if g.symptom != "" {
-			name += ": " + g.symptom
+		if v.Symptom != "" {
+			name += ": " + v.Symptom
 		}
 		return name
 	}

@@ -93,7 +93,6 @@ func New(p Plan) *Report {
 	for i := range r.scenarios {
 		r.scenarios[i].subject = &p.Subjects[i]
 		r.scenarios[i].known = caveat.NewKnown(p.Subjects[i].Known)
-		r.scenarios[i].groups.known = p.Subjects[i].Known
 		r.scenarios[i].means.sums = map[string]*stats.Accumulator{}
 		r.scenarios[i].excusedBy, r.scenarios[i].idleIn = checkCounts{}, checkCounts{}
 		r.scenarios[i].byStatus = map[lab.Status]uint64{}

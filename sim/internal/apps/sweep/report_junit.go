@@ -39,8 +39,8 @@ func (r *Report) junitSuite(p *scenarioReport, o TextOptions) junit.Suite {
 		t := textWriter{TextOptions: o}
 		t.group(p, g)
 		name := g.Signature
-		if g.symptom != "" {
-			name += ": " + g.symptom
+		if symptom := g.Shortest.symptom(); symptom != "" {
+			name += ": " + symptom
 		}
 		addCase(&s, name, status, message, t.String())
 	}
