@@ -190,6 +190,21 @@ func TestNewFailureAfterKnownOne(t *testing.T) {
 	}
 }
 
+func TestKnownFailureIsUnlikeNewOne(t *testing.T) {
+	describe := inServerProject(t)
+	convict := func(keys string) lab.Conviction {
+		expectExit(t, exitViolation, "case.toml@1 -q -out run"+describe("-local", keys))
+		s, err := load("run/scenario.toml", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return new(lab.Lab).Convict(s.Scenario, 1, s.Cluster.MaxEvents)
+	}
+	if convict(knownStaleReads).IsLike(convict("").Violation) {
+		t.Error("shrinking may turn a new failure into a known one")
+	}
+}
+
 func TestSavedHang(t *testing.T) {
 	protocol := inServerProject(t)("-bug deadlock", "")
 	output := expectExit(t, exitViolation, "case.toml@1 -full -out run"+protocol)

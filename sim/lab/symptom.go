@@ -29,13 +29,15 @@ func (e *wholeExplainer) symptomOf(v *check.Violation) string {
 	return text.Line(cmp.Or(e.log.Symptom(v), checkname.Failure(v.Check.String(), v.Assertion)))
 }
 
-// mainViolation returns the first violation that is not known, or else the first, or nil.
+// mainViolation returns the first violation that is not known, or else the first, or nil. It marks
+// the known ones that it skips.
 func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
 	known, all := claims.KnownFailuresOf(e.scenario.Cluster.Server.Protocol), c.Violations()
 	for i := range all {
 		if !slices.Contains(known, e.symptomOf(&all[i])) {
 			return &all[i]
 		}
+		check.MarkKnown(&all[i])
 	}
 	return c.First()
 }
