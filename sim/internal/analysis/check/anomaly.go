@@ -203,7 +203,7 @@ func (c *wholeChecker) decide(
 ) (_ AnomalyKind, later *wholeRequest, proof string) {
 	final, other := w.finalReads()
 	switch again := w.newerAgain(); {
-	case other != nil:
+	case other != nil && !w.isLateWrite(other, final):
 		if other == w.wholeRequest {
 			final, other = other, final
 		}
@@ -250,6 +250,17 @@ func (w *wrongRead) finalReads() (final, other *wholeRequest) {
 	return final, other
 }
 
+// isLateWrite reports whether two final reads may differ only because an unacknowledged put has
+// taken effect between them, so that they say nothing about the wrong read.
+func (w *wrongRead) isLateWrite(earlier, later *wholeRequest) bool {
+	if w.isFenced || earlier.state() == w.state() || !later.state().present {
+		return false
+	}
+	return !slices.ContainsFunc(w.all, func(r *wholeRequest) bool {
+		return r.state() == later.state() && returned(&r.Operation) && r.Returned < earlier.Invoked
+	})
+}
+
 // isRewritten reports whether a clear since the wrong read can explain that r finds no key.
 func (w *wrongRead) isRewritten(r *wholeRequest) bool {
 	return !r.state().present && slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
@@ -276,7 +287,7 @@ func (c *wholeChecker) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
 	var servers raft.ServerSet
 	for _, r := range w.all {
 		if r.isRead() && r.Invoked >= w.Invoked && r.state() == w.state() && !w.isRewritten(r) &&
-			r.directServer() != raft.None {
+			r.directServer() != raft.None && !w.isOverwritten(r) {
 			if servers = servers.With(r.server); servers == c.started {
 				return r, "every server then returned that"
 			}
@@ -295,6 +306,15 @@ func (c *wholeChecker) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
 		}
 	}
 	return nil, ""
+}
+
+// isOverwritten reports whether a put was acknowledged between the wrong read and r. The loss of an
+// earlier write then cannot explain r.
+func (w *wrongRead) isOverwritten(r *wholeRequest) bool {
+	return slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
+		isBetween := o.Returned > w.Returned && o.Returned < r.Invoked
+		return o.Action == record.Write && returned(&o.Operation) && isBetween
+	})
 }
 
 // isDuplicate reports whether the source was still unacknowledged when a newer value was read. A
