@@ -259,6 +259,21 @@ func TestExportDisks(t *testing.T) {
 	}
 }
 
+func TestExportDisksBeforeServerJoins(t *testing.T) {
+	deeptest.Only(t, "compiles another server")
+	protocol, _ := filepath.Abs("../internal/wholeserver/goserver/testdata/members.toml")
+	t.Chdir(t.TempDir())
+	mustWrite(t, "case.toml", fmt.Sprintf(`protocol = %q
+num_nodes = 3
+duration = "4s"
+fault = [{do = "replace_node", at = "2s", node = "n3"}]`, protocol))
+	expectMatches(t, expectExit(t, exitPass, "export disks case.toml@1 -o early -at 1s"), `\bn4\b`)
+	if contents(t, "early/n4/output.log") == "" {
+		t.Error("the output of the new server is missing")
+	}
+	expectMatches(t, expectExit(t, exitPass, "export disks case.toml@1 -o late"), `n3/run.sh +#.*\n.*n4/run.sh\n`)
+}
+
 // TestNativeServerOnExportedDisks checks that native quorumkv confirms a lost write.
 func TestNativeServerOnExportedDisks(t *testing.T) {
 	deeptest.Only(t, "compiles the server twice")

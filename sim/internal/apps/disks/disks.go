@@ -32,6 +32,7 @@ type Export struct {
 	event    event
 	machines []inspect.Machine
 	output   [raft.MaxServers + 1][]byte
+	absent   []raft.ServerID // the machines of the run that do not exist after the event
 }
 
 type event struct {
@@ -49,11 +50,14 @@ func Take(s *scenario.Scenario, stop lab.Stop) (*Export, error) {
 	}
 	e := new(Export)
 	var restarts []event
+	var started raft.ServerSet
 	e.Result = new(lab.Lab).Run(s, *s.Seed, func(r *record.Record) {
 		if r.Event <= stop.Event || stop.Event == 0 && r.At <= stop.At {
 			e.event = event{number: r.Event, at: r.At}
 		}
-		if r.Kind == record.Restarted {
+		if r.Kind == record.Started {
+			started = started.With(r.Server)
+		} else if r.Kind == record.Restarted {
 			restarts = append(restarts, event{r.Event, r.At, ", a restart of " + r.Server.String()})
 		} else if r.Kind == record.Printed && !r.Success {
 			e.output[r.Server] = append(e.output[r.Server], r.Text+"\n"...)
@@ -66,6 +70,11 @@ func Take(s *scenario.Scenario, stop lab.Stop) (*Export, error) {
 		e.event = defaultEvent(&e.Result, restarts)
 	}
 	e.machines = inspect.Machines(&s.Cluster, *s.Seed, lab.AfterEvent(e.event.number))
+	for id := started.Next(raft.None); id != raft.None; id = started.Next(id) {
+		if !slices.ContainsFunc(e.machines, func(m inspect.Machine) bool { return m.ID == id }) {
+			e.absent = append(e.absent, id)
+		}
+	}
 	return e, nil
 }
 
@@ -95,6 +104,10 @@ func (e *Export) Summary(dir string) string {
 			lines += "  # was down"
 		}
 		lines += "\n"
+	}
+	for _, id := range e.absent {
+		lines += fmt.Sprintf("%v had not started, so it has only %s. For its files, use -event "+
+			"or -at.\n", id, outputName)
 	}
 	for _, m := range e.machines {
 		if i := slices.IndexFunc(m.Files, func(f server.File) bool {

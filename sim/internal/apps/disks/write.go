@@ -46,17 +46,29 @@ func (e *Export) Write(dir string) error {
 			return err
 		}
 	}
+	for _, id := range e.absent {
+		if err := writeOutput(out, id.String(), e.output[id]); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// writeOutput creates the directory of a machine, with its output.
+func writeOutput(out *os.Root, dir string, output []byte) error {
+	if err := out.Mkdir(dir, 0o777); err != nil {
+		return err
+	}
+	return create(out, path.Join(dir, outputName), 0o666, output, 0)
 }
 
 func writeMachine(out *os.Root, m *inspect.Machine, output []byte) error {
 	dir := m.ID.String()
-	if err := out.Mkdir(dir, 0o777); err != nil {
+	if err := writeOutput(out, dir, output); err != nil {
 		return err
 	}
 	root := path.Join(dir, rootName)
 	err := cmp.Or(out.Mkdir(root, 0o777),
-		create(out, path.Join(dir, outputName), 0o666, output, 0),
 		create(out, path.Join(dir, scriptName), 0o777, script(&m.Image), 0))
 	for i := 0; i < len(m.Files) && err == nil; i++ {
 		err = writeFile(out, root, &m.Files[i])
