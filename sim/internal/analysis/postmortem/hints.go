@@ -46,7 +46,7 @@ func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
 
 // mayBlameFaults reports whether faults can explain why some kind of request has never succeeded.
 func (l *Log) mayBlameFaults(v *check.Violation) bool {
-	return check.LacksProgress(v) && !l.KeepsExiting(v) && !l.precedesFaults(v.Event)
+	return !l.KeepsExiting(v) && !l.precedesFaults(v.Event)
 }
 
 // find returns the first request that matches, or nil.

@@ -343,6 +343,16 @@ func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
 	}
 }
 
+func TestHintOnWrongReadAllowsForFaults(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.losePower(1)
+	r.request(1, record.Get, "", record.KeyMissing, "404")
+	if hints := r.log.Hints(r.violation(t), Passes); len(hints) != 1 || !strings.Contains(hints[0], "without faults") {
+		t.Errorf("the hints are %q, want one that suggests a run without faults", hints)
+	}
+}
+
 func TestLatestDamageIsShown(t *testing.T) {
 	r := newRun()
 	r.put(1, "a")
