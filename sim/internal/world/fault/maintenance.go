@@ -124,6 +124,7 @@ func (d *sampler) appendCall(list []Fault, call *Fault, servers raft.ServerSet) 
 	f := d.interruption(pick(servers, d.draw(random.FaultTarget)))
 	if f.Do != 0 && servers != 0 && d.tenths(d.aiming()) {
 		f.At, call.At = d.now, d.now.Add(1+d.shortly()/2)
+		f.SpareMajority = false // it begins now, when a majority is known to remain
 		list = append(list, f)
 	}
 	return append(list, *call)
