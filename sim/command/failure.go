@@ -6,6 +6,7 @@ import (
 
 	"raftkv/sim/internal/apps/course"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/recording"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -13,7 +14,8 @@ import (
 
 // A timeline can mark violations only if they are known beforehand, and some are found only at the
 // end of a run. So that a passing run is simulated only once, its timeline is held back until the
-// result is known. A failing run is simulated again, and its new timeline replaces the first.
+// result is known. A failing run is simulated again, unless it was recorded, and its new timeline
+// replaces the first.
 
 // heldMax is the maximum number of bytes that are held back.
 const heldMax = 1 << 20
@@ -80,6 +82,8 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	printer := timeline.New(&marked, o)
 	if stop != (lab.Stop{}) {
 		new(lab.Lab).RunUntil(s, result.Seed, stop, printer.Observe)
+	} else if kept := recording.Of(result); kept.IsComplete() {
+		kept.Play(printer.Observe)
 	} else if new(timelimit.Lab).Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one
 	}
@@ -90,7 +94,7 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 // foresee returns the result of a run whose timeline will be paced by -follow, and therefore cannot
 // be held back.
 func foresee(s *scenario.Scenario, seed uint64) *lab.Result {
-	result := (&timelimit.Lab{Thorough: true}).Run(s, seed, nil)
+	result := (&timelimit.Lab{Thorough: true, Record: true}).Run(s, seed, nil)
 	result.Explain(s)
 	return &result
 }

@@ -144,7 +144,7 @@ func (o *runOptions) runOnceOrTwice(
 ) lab.Result {
 	sink := sinks.observe()
 	if !o.verify {
-		thorough := timelimit.Lab{Thorough: true}
+		thorough := timelimit.Lab{Thorough: true, Record: true}
 		sinks.watch(thorough.HasViolation)
 		return thorough.Run(s, seed, sink)
 	}
@@ -167,7 +167,7 @@ func (o *runOptions) saveResults(
 		return nil
 	}
 	result.Explain(s) // once for the report and the verdict
-	drawn := new(lab.Lab).Drawn(s, result.Seed)
+	drawn := results.Drawn(s, result)
 	if dir == "" {
 		dir = filepath.Join("results", fmt.Sprintf("%s-%d", s.Name, result.Seed))
 		dir = results.FreeDir(dir, drawn, result)

@@ -17,7 +17,6 @@ import (
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
@@ -296,9 +295,9 @@ func (o *sweepReportOptions) saveFailures(sh *shell, report *sweep.Report, line 
 		}
 		announce(line, "saving", s, g.Rerun.Seed)
 		dir := filepath.Join("results", fmt.Sprintf("%s-%d", s.Scenario.Name, g.Shortest.Seed))
-		drawn := new(lab.Lab).Drawn(s.Scenario, uint64(g.Shortest.Seed))
+		drawn := results.Drawn(s.Scenario, g.Rerun)
 		dir = results.FreeDir(dir, drawn, g.Rerun)
-		_, err := results.Write(dir, drawn, g.Rerun, 0)
+		err := results.WriteConfirmed(dir, drawn, g.Rerun)
 		sh.paint("")
 		if err != nil {
 			sh.tell("sim: cannot save the run: %v", err)

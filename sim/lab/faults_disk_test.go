@@ -13,7 +13,7 @@ import (
 
 // syncs calls check with the start time and duration of each of a server's syncs, in order. A sync
 // starts with a write, or when the previous sync ends if more writes are waiting.
-func (a recording) syncs(id raft.ServerID, check func(began vtime.Time, takes vtime.Duration)) {
+func (a recordedRun) syncs(id raft.ServerID, check func(began vtime.Time, takes vtime.Duration)) {
 	var written uint64
 	var began vtime.Time
 	underWay := false
@@ -164,7 +164,7 @@ func diskOf(r *record.Record) diskState { return diskState{r.Term, r.Peer, r.Ind
 // disks tracks each server's durable state and log length through the recording. It calls restarted
 // at each restart. The arguments are the position of the restart's record in a, and the server's
 // durable state and log length before the crash.
-func (a recording) disks(restarted func(id raft.ServerID, at int, durable diskState, log raft.Index)) {
+func (a recordedRun) disks(restarted func(id raft.ServerID, at int, durable diskState, log raft.Index)) {
 	var durable [6]diskState
 	var log, atCrash [6]raft.Index
 	for i := range a {

@@ -13,7 +13,7 @@ import (
 )
 
 // stepTimes returns the times of the server's steps, at most one per event.
-func (a recording) stepTimes(id raft.ServerID) (times []vtime.Time) {
+func (a recordedRun) stepTimes(id raft.ServerID) (times []vtime.Time) {
 	last := uint64(0)
 	for _, r := range a.at(id) {
 		if stepKinds[r.Kind] && r.Event != last {
@@ -178,7 +178,7 @@ func isHeartbeat(r *record.Record) bool {
 
 // heartbeats returns the times at which the server's heartbeat timer fired, until another server
 // started an election.
-func (a recording) heartbeats(id raft.ServerID) (times []vtime.Time) {
+func (a recordedRun) heartbeats(id raft.ServerID) (times []vtime.Time) {
 	for _, r := range a {
 		switch {
 		case r.Kind == record.BecameCandidate && r.Server != id:

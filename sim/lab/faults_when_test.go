@@ -54,7 +54,7 @@ var watches = sync.Pool{New: func() any { return new(coverage.Watch) }}
 
 // indexOfMatch returns the index of the record that satisfies the condition, or -1. It counts
 // matches independently of the simulator.
-func (a recording) indexOfMatch(c coverage.Condition) int {
+func (a recordedRun) indexOfMatch(c coverage.Condition) int {
 	watch := watches.Get().(*coverage.Watch)
 	defer watches.Put(watch)
 	watch.Reset()
@@ -107,7 +107,7 @@ func sameStep(before, r *record.Record) bool {
 
 // checkInjection checks that the given fault starts right after the record that satisfies its
 // trigger c. It reports whether the fault started at all.
-func checkInjection(t *testing.T, all recording, c coverage.Condition, number uint64) (injected bool) {
+func checkInjection(t *testing.T, all recordedRun, c coverage.Condition, number uint64) (injected bool) {
 	t.Helper()
 	i := all.indexOfMatch(c)
 	if i < 0 || all[i].Kind == record.Finished {
@@ -127,7 +127,7 @@ func checkInjection(t *testing.T, all recording, c coverage.Condition, number ui
 }
 
 // began returns the index of the FaultBegan record of the fault with the given number, or -1.
-func (a recording) began(number uint64) int {
+func (a recordedRun) began(number uint64) int {
 	return slices.IndexFunc(a, func(r record.Record) bool {
 		return r.Kind == record.FaultBegan && r.Number == number
 	})
@@ -197,7 +197,7 @@ func TestTwoFaultsOnOneCondition(t *testing.T) {
 
 // remainingActions returns the actions that the server performs after a[from] at the same virtual
 // time. Their timestamps are cleared.
-func (a recording) remainingActions(from int, id raft.ServerID) recording {
+func (a recordedRun) remainingActions(from int, id raft.ServerID) recordedRun {
 	at := a[from].At
 	rest := a[from+1:].where(func(r *record.Record) bool {
 		return r.At == at && r.Server == id && actionKinds[r.Kind]
@@ -234,7 +234,7 @@ func TestAPauseInTheMiddle(t *testing.T) {
 		fault := fmt.Sprintf(`{when = "sent n1 #%d", do = "pause", node = "n1", for = "60ms"}`, nth)
 		all := recordRun(t, shortRun(t, fault), uint64(nth))
 		i := all.indexOfMatch(coverage.Condition{What: coverage.OfKind(record.Sent), Server: 1, Nth: uint32(nth)})
-		var want recording // remaining actions of the interrupted event
+		var want recordedRun // remaining actions of the interrupted event
 		for _, r := range undisturbed[i+1:] {
 			if r.Event == undisturbed[i].Event && actionKinds[r.Kind] {
 				want = append(want, r)

@@ -18,6 +18,7 @@ import (
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/recording"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
@@ -62,6 +63,7 @@ type Lab struct {
 	manualAfter uint64        // event after which manual steps begin, or 0
 
 	spares func(path string) bool // see [world.World.SpareFiles]
+	recorded
 }
 
 // Unread selects parts of a [Result] to skip. Skipping them does not change any verdict.
@@ -84,6 +86,9 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) Result {
 	s = s.ForSeed(seed)
 	l.begin(s, sink)
 	l.resetWorld(s, seed)
+	if e, isWhole := l.explainer.(*wholeExplainer); isWhole && recording.Of(l) != nil {
+		return l.runRecorded(s, seed, e)
+	}
 	ending := l.world.Run()
 	result := l.finish(s, seed, ending)
 	l.endRun(ending)

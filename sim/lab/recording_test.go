@@ -37,20 +37,20 @@ timeout = "300ms"
 %s`, clients, faults, more))
 }
 
-// A recording holds the records of a run, in order.
-type recording []record.Record
+// A recordedRun holds the records of a run, in order.
+type recordedRun []record.Record
 
 // A recorder is a Lab with a buffer for records. Recorders are pooled, because creating one takes
 // longer than most runs.
 type recorder struct {
 	Lab
-	all recording
+	all recordedRun
 }
 
 var recorders = sync.Pool{New: func() any { return &recorder{Lab: Lab{Unread: onlyVerdict}} }}
 
 // recordRun runs the scenario, which must not have a violation, and returns its records.
-func recordRun(t testing.TB, s *scenario.Scenario, seed uint64) recording {
+func recordRun(t testing.TB, s *scenario.Scenario, seed uint64) recordedRun {
 	t.Helper()
 	used := recorders.Get().(*recorder)
 	defer recorders.Put(used)
@@ -62,7 +62,7 @@ func recordRun(t testing.TB, s *scenario.Scenario, seed uint64) recording {
 	return slices.Clone(used.all)
 }
 
-func (a recording) where(holds func(*record.Record) bool) (some recording) {
+func (a recordedRun) where(holds func(*record.Record) bool) (some recordedRun) {
 	for i := range a {
 		if holds(&a[i]) {
 			some = append(some, a[i])
@@ -71,12 +71,12 @@ func (a recording) where(holds func(*record.Record) bool) (some recording) {
 	return some
 }
 
-func (a recording) of(kind record.Kind) recording {
+func (a recordedRun) of(kind record.Kind) recordedRun {
 	return a.where(func(r *record.Record) bool { return r.Kind == kind })
 }
 
 // at returns the records of the given server, including the messages delivered to it.
-func (a recording) at(id raft.ServerID) recording {
+func (a recordedRun) at(id raft.ServerID) recordedRun {
 	return a.where(func(r *record.Record) bool {
 		return r.Kind == record.Delivered && r.Peer == id ||
 			r.Kind != record.Delivered && r.Kind != record.Lost && r.Server == id
@@ -84,13 +84,13 @@ func (a recording) at(id raft.ServerID) recording {
 }
 
 // during returns the records in the time interval [from, to).
-func (a recording) during(from, to vtime.Duration) recording {
+func (a recordedRun) during(from, to vtime.Duration) recordedRun {
 	return a.where(func(r *record.Record) bool { return r.At >= instant(from) && r.At < instant(to) })
 }
 
 // first returns the index of the first record in a[from:] with the given kind and server, as an
 // index into a. It fails the test if there is none.
-func (a recording) first(t testing.TB, from int, kind record.Kind, id raft.ServerID) int {
+func (a recordedRun) first(t testing.TB, from int, kind record.Kind, id raft.ServerID) int {
 	t.Helper()
 	for i := from; i < len(a); i++ {
 		if a[i].Kind == kind && a[i].Server == id {
@@ -102,8 +102,8 @@ func (a recording) first(t testing.TB, from int, kind record.Kind, id raft.Serve
 }
 
 // withoutTimes returns a copy of the records with their times and event numbers cleared.
-func (a recording) withoutTimes() recording {
-	timeless := append(recording(nil), a...)
+func (a recordedRun) withoutTimes() recordedRun {
+	timeless := append(recordedRun(nil), a...)
 	for i := range timeless {
 		timeless[i].At, timeless[i].Event = 0, 0
 	}
@@ -133,7 +133,7 @@ type sentMessage struct {
 }
 
 // messages returns all messages between servers, in the order in which they were sent.
-func (a recording) messages() (all []*sentMessage) {
+func (a recordedRun) messages() (all []*sentMessage) {
 	type name struct {
 		from, to raft.ServerID
 		number   uint64

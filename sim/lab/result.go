@@ -120,6 +120,7 @@ type Result struct {
 	explainer    explainer    // nil unless it has kept what explains the violation
 	explanation  *explanation // nil until [Result.Explain] succeeds
 	covered
+	recorded
 }
 
 // covered gives the embedded field an unexported name.

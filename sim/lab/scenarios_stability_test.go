@@ -71,7 +71,7 @@ func TestScenariosMissTheirSubject(t *testing.T) {
 // TestDisruptiveServerShows checks that n5 starts a pre-vote each time it is isolated. The term
 // must never increase, and all requests must complete.
 func TestDisruptiveServerShows(t *testing.T) {
-	shows(t, "disruptive-server", func(all recording, r *Result) string {
+	shows(t, "disruptive-server", func(all recordedRun, r *Result) string {
 		for i := range 5 {
 			from := 500*ms + vtime.Duration(i)*vtime.Second
 			if all.during(from, from+700*ms).at(5).of(record.BecamePreCandidate) == nil {
@@ -95,7 +95,7 @@ func TestDisruptiveServerShows(t *testing.T) {
 // leader and serve requests.
 func TestDeafServerShows(t *testing.T) {
 	t.Parallel()
-	shows(t, "deaf-server", func(all recording, _ *Result) string {
+	shows(t, "deaf-server", func(all recordedRun, _ *Result) string {
 		follower, leader := all.during(vtime.Second, 4*vtime.Second), all.during(5*vtime.Second, 8*vtime.Second)
 		down := leader.at(1).of(record.BecameFollower)
 		switch {
@@ -123,7 +123,7 @@ func TestDeafServerShows(t *testing.T) {
 // CheckQuorum, it stays leader until it sees a higher term.
 func TestMixedOptionsShow(t *testing.T) {
 	elections, quit, deposed := [2]int{}, 0, [6]int{}
-	shows(t, "mixed-options", func(all recording, r *Result) string {
+	shows(t, "mixed-options", func(all recordedRun, r *Result) string {
 		asked, leads := [6]bool{}, [6]raft.Term{}
 		for _, r := range all {
 			switch r.Kind {
@@ -165,7 +165,7 @@ func TestMixedOptionsShow(t *testing.T) {
 // TestStaleReadShows checks that the isolated leader n1 accepts a read but does not answer it. The
 // response would be stale, because another leader has committed a change.
 func TestStaleReadShows(t *testing.T) {
-	shows(t, "stale-read", func(all recording, _ *Result) string {
+	shows(t, "stale-read", func(all recordedRun, _ *Result) string {
 		cut := all.during(vtime.Second, 5*vtime.Second)
 		gone := cut.where(func(r *record.Record) bool {
 			return r.Kind == record.Returned && r.Outcome == record.KeyMissing && r.At < instant(4*vtime.Second)
@@ -188,7 +188,7 @@ func TestStaleReadShows(t *testing.T) {
 // TestLeaseDriftShows checks that n1 serves a lease read after another leader has committed a
 // change.
 func TestLeaseDriftShows(t *testing.T) {
-	shows(t, "lease-drift", func(all recording, r *Result) string {
+	shows(t, "lease-drift", func(all recordedRun, r *Result) string {
 		gone := all.at(2).of(record.Answered)
 		stale := all.at(1).of(record.TakenToRead)
 		switch {
@@ -242,7 +242,7 @@ func TestLeasesWithinRho(t *testing.T) {
 // election timeout, and that all requests complete.
 func TestTransferUnderLoadShows(t *testing.T) {
 	t.Parallel()
-	shows(t, "transfer-under-load", func(all recording, r *Result) string {
+	shows(t, "transfer-under-load", func(all recordedRun, r *Result) string {
 		led := all.of(record.BecameLeader)
 		for number := uint64(1); number <= 12; number++ {
 			asked := all[all.began(number)].At
@@ -262,7 +262,7 @@ func TestTransferUnderLoadShows(t *testing.T) {
 // 32 elect a leader and serve requests.
 func TestLargeClusterShows(t *testing.T) {
 	t.Parallel()
-	var all recording
+	var all recordedRun
 	forSeeds(t, builtIn(t, "large-cluster"), deeptest.Of[uint64](3, 10), func() (record.Sink, func(*Result) string) {
 		all = all[:0]
 		sink := func(r *record.Record) { all = append(all, *r) }

@@ -18,9 +18,9 @@ var shownSeeds = deeptest.Of[uint64](5, 100)
 // shows checks that a built-in scenario demonstrates its intended behavior. It calls the function
 // missing after the run of each seed. That function returns a description of what the run failed to
 // demonstrate, or "".
-func shows(t *testing.T, name string, missing func(all recording, r *Result) string) {
+func shows(t *testing.T, name string, missing func(all recordedRun, r *Result) string) {
 	t.Helper()
-	var all recording
+	var all recordedRun
 	forSeeds(t, builtIn(t, name), shownSeeds, func() (record.Sink, func(*Result) string) {
 		all = all[:0]
 		sink := func(r *record.Record) { all = append(all, *r) }
@@ -29,14 +29,14 @@ func shows(t *testing.T, name string, missing func(all recording, r *Result) str
 }
 
 // answers returns the number of completed requests.
-func (a recording) answers() int {
+func (a recordedRun) answers() int {
 	return len(a.where(func(r *record.Record) bool {
 		return r.Kind == record.Returned && r.Outcome.Answered()
 	}))
 }
 
 // leaderAt returns the last server elected before the given record index.
-func (a recording) leaderAt(index int) (leader raft.ServerID) {
+func (a recordedRun) leaderAt(index int) (leader raft.ServerID) {
 	for _, r := range a[:index] {
 		if r.Kind == record.BecameLeader {
 			leader = r.Server
@@ -48,7 +48,7 @@ func (a recording) leaderAt(index int) (leader raft.ServerID) {
 // TestRollingRestartShows checks that n1 to n5 crash and restart one at a time with their logs
 // intact, and that requests complete while each is down.
 func TestRollingRestartShows(t *testing.T) {
-	shows(t, "rolling-restart", func(all recording, _ *Result) string {
+	shows(t, "rolling-restart", func(all recordedRun, _ *Result) string {
 		var down, next raft.ServerID = raft.None, 1
 		answered := 0
 		for _, r := range all {
@@ -79,7 +79,7 @@ func TestRollingRestartShows(t *testing.T) {
 // TestSplitVoteShows checks that two candidates split the vote in term 1, with two votes each. A
 // later term must have a leader.
 func TestSplitVoteShows(t *testing.T) {
-	shows(t, "split-vote", func(all recording, _ *Result) string {
+	shows(t, "split-vote", func(all recordedRun, _ *Result) string {
 		votes := map[raft.ServerID]int{}
 		for _, r := range all {
 			switch {
@@ -101,7 +101,7 @@ func TestSplitVoteShows(t *testing.T) {
 // TestSplitBrainShows checks that each isolated leader stays leader but commits nothing, while the
 // others elect a new one. The old leader must step down when the partition heals.
 func TestSplitBrainShows(t *testing.T) {
-	shows(t, "split-brain", func(all recording, _ *Result) string {
+	shows(t, "split-brain", func(all recordedRun, _ *Result) string {
 		for number := uint64(1); number <= 3; number++ {
 			begins := all.began(number)
 			old := all[begins].Server
@@ -135,7 +135,7 @@ func TestSplitBrainShows(t *testing.T) {
 // TestOneWayCutShows checks both directions of a one-way partition. A leader that cannot receive
 // keeps its followers but commits nothing. A leader that cannot send is replaced and steps down.
 func TestOneWayCutShows(t *testing.T) {
-	shows(t, "one-way-cut", func(all recording, _ *Result) string {
+	shows(t, "one-way-cut", func(all recordedRun, _ *Result) string {
 		deaf, mute := all.during(vtime.Second+20*ms, 3*vtime.Second), all.during(4*vtime.Second, 6*vtime.Second)
 		switch {
 		case deaf.of(record.BecameCandidate) != nil:
@@ -155,7 +155,7 @@ func TestOneWayCutShows(t *testing.T) {
 // deposes the leader.
 func TestBridgeShows(t *testing.T) {
 	left, right := raft.SetOf(1, 2), raft.SetOf(4, 5)
-	shows(t, "bridge", func(all recording, _ *Result) string {
+	shows(t, "bridge", func(all recordedRun, _ *Result) string {
 		cut := all.during(500*ms, 4500*ms)
 		heard := map[bool]int{}
 		for _, r := range cut.of(record.Delivered) {
@@ -184,7 +184,7 @@ func TestBridgeShows(t *testing.T) {
 // TestFlakyNetworkShows checks that many messages are lost, duplicated, reordered, and delayed.
 func TestFlakyNetworkShows(t *testing.T) {
 	t.Parallel()
-	shows(t, "flaky-network", func(all recording, r *Result) string {
+	shows(t, "flaky-network", func(all recordedRun, r *Result) string {
 		for _, m := range []coverage.Mark{coverage.MessageLost, coverage.DeliveredTwice, coverage.Overtaken} {
 			if r.Marks[m] < 100 {
 				return fmt.Sprintf("%v only %d times", m, r.Marks[m])
@@ -206,7 +206,7 @@ func TestFlakyNetworkShows(t *testing.T) {
 // TestSwizzleShows checks that nothing commits while the links of three servers are clogged
 // (holding their messages). The held messages must arrive afterward, some about two seconds late.
 func TestSwizzleShows(t *testing.T) {
-	shows(t, "swizzle", func(all recording, _ *Result) string {
+	shows(t, "swizzle", func(all recordedRun, _ *Result) string {
 		if n := len(all.during(1620*ms, 2400*ms).of(record.Committed)); n > 0 {
 			return fmt.Sprintf("%d commits among two of five", n)
 		}
@@ -230,7 +230,7 @@ func TestSwizzleShows(t *testing.T) {
 // its followers have persisted. A server that crashes during a stall must restart with a shorter
 // log.
 func TestDiskStallLeaderShows(t *testing.T) {
-	shows(t, "disk-stall-leader", func(all recording, _ *Result) string {
+	shows(t, "disk-stall-leader", func(all recordedRun, _ *Result) string {
 		leader := all[all.began(1)].Server
 		stall := all.during(vtime.Second, 3*vtime.Second)
 		switch own := stall.at(leader); {
@@ -256,7 +256,7 @@ func TestDiskStallLeaderShows(t *testing.T) {
 // silent and is replaced. Otherwise it keeps working and stays leader.
 func TestSlowDiskShows(t *testing.T) {
 	for name, waits := range map[string]bool{"slow-disk": true, "slow-disk-unblocked": false} {
-		shows(t, name, func(all recording, _ *Result) string {
+		shows(t, name, func(all recordedRun, _ *Result) string {
 			slow := all.during(vtime.Second, 3*vtime.Second)
 			begins := slow.at(1).of(record.Written)[0].At.Sub(0)
 			sync := all.during(begins+1, begins+500*ms)
@@ -277,7 +277,7 @@ func TestSlowDiskShows(t *testing.T) {
 // TestPowerLossShows checks that all servers crash at once three times and restart with their logs,
 // and that requests complete afterward.
 func TestPowerLossShows(t *testing.T) {
-	shows(t, "power-loss", func(all recording, _ *Result) string {
+	shows(t, "power-loss", func(all recordedRun, _ *Result) string {
 		at := map[uint64]int{}
 		back, answered := 0, [4]int{}
 		for _, r := range all {
@@ -308,7 +308,7 @@ func TestPowerLossShows(t *testing.T) {
 // n2 deposes the leader. A leader whose clock is slow or jumps back is replaced, and a follower
 // whose clock jumps forward starts an election immediately.
 func TestClockDriftShows(t *testing.T) {
-	shows(t, "clock-drift", func(all recording, _ *Result) string {
+	shows(t, "clock-drift", func(all recordedRun, _ *Result) string {
 		jumped := all[all.began(2)]
 		switch {
 		case all.of(record.Lost) != nil || all.of(record.Crashed) != nil || all.of(record.Paused) != nil:
@@ -339,7 +339,7 @@ func TestWanShows(t *testing.T) {
 	runs, served := 0, 0
 	region := []int{0, 0, 1, 1, 2} // regions of n1 to n5
 	far := [3][3]vtime.Duration{{ms / 5, 40 * ms, 70 * ms}, {40 * ms, ms / 5, 110 * ms}, {70 * ms, 110 * ms}}
-	shows(t, "wan", func(all recording, r *Result) string {
+	shows(t, "wan", func(all recordedRun, r *Result) string {
 		for _, l := range all.messages() {
 			from, to := region[l.from-1], region[l.to-1]
 			for _, arrived := range l.arrived {
@@ -388,7 +388,7 @@ func TestWanShows(t *testing.T) {
 // TestSlowFollowerShows checks that n5 falls behind without delaying requests, and eventually
 // catches up.
 func TestSlowFollowerShows(t *testing.T) {
-	shows(t, "slow-follower", func(all recording, _ *Result) string {
+	shows(t, "slow-follower", func(all recordedRun, _ *Result) string {
 		var committed, has, most, applied raft.Index
 		var began [4]vtime.Time
 		for _, r := range all {
@@ -418,7 +418,7 @@ func TestSlowFollowerShows(t *testing.T) {
 func TestEvenClusterShows(t *testing.T) {
 	t.Parallel()
 	served := 0
-	shows(t, "even-cluster", func(all recording, _ *Result) string {
+	shows(t, "even-cluster", func(all recordedRun, _ *Result) string {
 		for _, r := range all.during(vtime.Second+100*ms, 4*vtime.Second) {
 			if r.Kind == record.BecameLeader || r.Kind == record.Committed {
 				return fmt.Sprintf("%v: %v of %v", r.At, r.Kind, r.Server)

@@ -35,7 +35,7 @@ expect = {min_answered_ratio = 1.0, max_stale = "`+latency+`"}`)
 // TestReadsAnywhereShows checks that an isolated server serves stale values, and that clients that
 // switch servers see a key revert to an older value.
 func TestReadsAnywhereShows(t *testing.T) {
-	shows(t, "reads-anywhere", func(_ recording, r *Result) string {
+	shows(t, "reads-anywhere", func(_ recordedRun, r *Result) string {
 		if s := r.Numbers.Stale; s.P50 != 0 || s.Longest < 400*ms || s.Back == 0 {
 			return fmt.Sprintf("%+v", s)
 		}
@@ -51,7 +51,7 @@ raft.reads = "stale"
 workload = {requests_per_client = 200, arrivals = {rate = 150}, route = "discover"}
 fault = [{at = "1s", do = "crash", nodes = ["n1", "n2"], for = "1s"}]`)
 	for seed := range uint64(20) {
-		var all recording
+		var all recordedRun
 		r := new(Lab).Run(s, seed, func(r *record.Record) { all = append(all, *r) })
 		alone := all.during(vtime.Second+20*ms, 2*vtime.Second).of(record.Answered)
 		for _, a := range alone {

@@ -40,6 +40,9 @@ type wholeExplainer struct {
 
 	scenario *scenario.Scenario
 	lossless *postmortem.Lossless // nil until it is needed
+
+	stuck   []stacks.Goroutine // the goroutines after the event stuckAt
+	stuckAt uint64             // 0 unless the run was recorded
 }
 
 func (e *wholeExplainer) begin(c *check.Checker, s *scenario.Scenario) {
@@ -113,7 +116,10 @@ func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
 
 // addGoroutines adds the goroutines at the violation of r.
 func (e *wholeExplainer) addGoroutines(to *explanation, s *scenario.Scenario, r *Result) {
-	stuck := inspect.Goroutines(&s.Cluster, r.Seed, AfterEvent(r.Violation.Event))
+	stuck := e.stuck
+	if e.stuckAt != r.Violation.Event {
+		stuck = inspect.Goroutines(&s.Cluster, r.Seed, AfterEvent(r.Violation.Event))
+	}
 	to.goroutines = stacks.Format(stuck)
 	if e.log.KeepsExiting(r.Violation) {
 		return // the output explains that, and the other servers only wait

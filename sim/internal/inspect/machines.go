@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/world/server"
 )
 
-// This file examines processes. That ends them, so each function simulates a run of its own.
+// This file examines processes. That ends them, so their run cannot continue.
 
 // Goroutines returns the goroutines of all processes when a run reaches stop.
 func Goroutines(c *world.Config, seed uint64, stop world.Stop) (all []stacks.Goroutine) {
@@ -16,6 +16,16 @@ func Goroutines(c *world.Config, seed uint64, stop world.Stop) (all []stacks.Gor
 		world.Examine(c, seed, stop, func(_ raft.ServerID, s *server.Server) {
 			all = append(all, s.LastProcess().Goroutines()...)
 		})
+	}
+	return all
+}
+
+// GoroutinesOf returns the goroutines of all processes of w, which must not have been closed.
+func GoroutinesOf(w *world.World) (all []stacks.Goroutine) {
+	for id := w.Started().Next(raft.None); id != raft.None; id = w.Started().Next(id) {
+		if p := w.Server(id).LastProcess(); p != nil {
+			all = append(all, p.Goroutines()...)
+		}
 	}
 	return all
 }

@@ -33,6 +33,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/recording"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/viewer/page"
@@ -87,32 +88,54 @@ const (
 func Write(
 	dir string, s *scenario.Scenario, first *lab.Result, wall int64,
 ) (again lab.Result, err error) {
+	err = write(dir, s, first, wall, func(onTimer func(lab.TimerChange), sink record.Sink) {
+		again = (&lab.Lab{OnElectionTimer: onTimer}).Run(s, first.Seed, sink)
+	})
+	return again, err
+}
+
+// WriteConfirmed is like [Write] for a run that is known to be reproducible. It does not repeat a
+// recorded run.
+func WriteConfirmed(dir string, s *scenario.Scenario, r *lab.Result) error {
+	kept := recording.Of(r)
+	if !kept.IsComplete() {
+		_, err := Write(dir, s, r, 0)
+		return err
+	}
+	// Whole servers show no election timers.
+	return write(dir, s, r, 0, func(_ func(lab.TimerChange), sink record.Sink) { kept.Play(sink) })
+}
+
+// A player reports the changes of election timers and the records of a run.
+type player func(onTimer func(lab.TimerChange), sink record.Sink)
+
+func write(dir string, s *scenario.Scenario, first *lab.Result, wall int64, play player) error {
 	if err := Check(dir, s.Name); err != nil {
-		return again, err
+		return err
 	}
 	target := followLinks(filepath.Clean(dir))
 	if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
-		return again, err
+		return err
 	}
 	d, err := atomicfile.NewDir(filepath.Dir(target))
 	if err != nil {
-		return again, withUserPath(err, nil, dir)
+		return withUserPath(err, nil, dir)
 	}
 	defer d.Remove()
-	again, err = writeFiles(d.Path, target, s, first, wall)
+	err = writeFiles(d.Path, target, s, first, wall, play)
 	if info, statErr := os.Stat(target); err == nil && statErr == nil {
 		err = os.Chmod(d.Path, info.Mode().Perm())
 	}
 	if err == nil {
 		err = d.Commit(target, func(earlier string) error { return Check(earlier, s.Name) })
 	}
-	return again, withUserPath(err, d, dir)
+	return withUserPath(err, d, dir)
 }
 
 // writeFiles writes all files of a run to dir, which will be renamed to target.
 func writeFiles(
-	dir, target string, s *scenario.Scenario, first *lab.Result, wall int64,
-) (again lab.Result, err error) {
+	dir, target string, s *scenario.Scenario, first *lab.Result, wall int64, play player,
+) (err error) {
 	history := record.NewTail(HistoryRequests)
 	header := HeaderOf(s, first.Seed)
 	// Compute the digest from the scenario as it is saved. Saving spells out the defaults of older
@@ -137,8 +160,7 @@ func writeFiles(
 		if first.Records > TraceRecords {
 			records.OmitRange(TraceRecords/2+1, first.Records-TraceRecords/2)
 		}
-		l := lab.Lab{OnElectionTimer: view.ObserveTimer}
-		again = l.Run(s, first.Seed, func(r *record.Record) {
+		play(view.ObserveTimer, func(r *record.Record) {
 			records.Observe(r)
 			history.Observe(r)
 			view.Observe(r)
@@ -166,7 +188,7 @@ func writeFiles(
 		put(p.Name+".svg", p.SVG)
 		put(p.Name+".csv", p.CSV)
 	}
-	return again, err
+	return err
 }
 
 func create(path string, write func(io.Writer) error) error {

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/realpath"
+	"raftkv/sim/internal/recording"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -30,6 +31,17 @@ func Located(file []byte, s *scenario.Scenario, dir string) []byte {
 	version := scenario.VersionLine()
 	lines := version + marker.DirectoryKey + " = " + toml.Quote(filepath.ToSlash(back)) + "\n"
 	return bytes.Replace(file, []byte(version), []byte(lines), 1)
+}
+
+// Drawn is like [lab.Lab.Drawn] for r, a run of s, but does not repeat a recorded run.
+func Drawn(s *scenario.Scenario, r *lab.Result) *scenario.Scenario {
+	s = s.ForSeed(r.Seed)
+	if kept := recording.Of(r); kept != nil && s.Cluster.Draws() {
+		drawn := *s
+		drawn.Cluster = kept.Drawn
+		return &drawn
+	}
+	return new(lab.Lab).Drawn(s, r.Seed)
 }
 
 // FreeDir returns the directory in which to save the run r of s: base, or else the first of base-2,

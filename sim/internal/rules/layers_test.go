@@ -14,7 +14,7 @@ var layers = [][]string{
 	{"encoding", "vocabulary", "claims", "wholeserver/wasmbuild"},
 	{"analysis"},
 	{"world", "render", "space"},
-	{"sim/scenario", "inspect", "wholeserver/goserver"},
+	{"sim/scenario", "inspect", "recording", "wholeserver/goserver"},
 	{"sim/lab", "generator"},
 	{"batch", "viewer"},
 	{"results"},

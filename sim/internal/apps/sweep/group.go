@@ -205,7 +205,7 @@ func (r *Report) Rerun() {
 			if r.OnRerun != nil {
 				r.OnRerun(p.subject, seed)
 			}
-			again := run(new(timelimit.Lab), s, seed)
+			again := run(&timelimit.Lab{Record: true}, s, seed)
 			g.Rerun = &again
 			g.leaksState = false
 			if g.Differs() && !r.Merged { // merged runs may come from other machines

@@ -4,6 +4,7 @@
 package timelimit
 
 import (
+	"raftkv/sim/internal/recording"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/lab"
@@ -17,6 +18,7 @@ type Lab struct {
 	Thorough bool
 	Inspect  bool // enables valid_state alone
 	Unread   lab.Unread
+	Record   bool // gives each result of whole servers a [recording.Recording]
 
 	lab *lab.Lab // nil before the first run and after a guest hangs
 }
@@ -30,6 +32,9 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Resul
 	l.lab.Unread = l.Unread
 	if s.Cluster.Server.Protocol == "" {
 		return l.lab.Run(s, seed, sink)
+	}
+	if l.Record {
+		recording.Attach(l.lab)
 	}
 	where := ""
 	result := recoverStuck(s, seed, func() lab.Result {
