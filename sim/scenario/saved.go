@@ -45,9 +45,13 @@ type Saved struct {
 	Symptom string
 	// Losses is "needed" if that failure is a wrong read that disappears when power losses discard
 	// nothing, "irrelevant" if it stays, and otherwise "".
+	//
+	// Deprecated: Losses is internal to the simulator.
 	Losses string
 	// Origin is the file from which the seed has generated the scenario, without its protocol, or
 	// "". Only a run with a symptom has one.
+	//
+	// Deprecated: Origin is internal to the simulator.
 	Origin string
 	// Hash is the trace hash of the saved run, or "".
 	Hash string
@@ -85,6 +89,8 @@ func Recorded(file []byte, failure, hash string) []byte {
 
 // Record returns the file of a saved run of s, with the failure and the hash in outcome.
 // Unlike [Scenario.TOML], it omits defaults that say nothing about the protocol.
+//
+// Deprecated: Record is internal to the simulator. Use Result.Record of package lab.
 func (s *Scenario) Record(outcome Saved) []byte {
 	if s.Generates() {
 		return Recorded(s.TOML(), outcome.Failure, outcome.Hash)
