@@ -40,6 +40,7 @@ type wholeExplainer struct {
 
 	scenario *scenario.Scenario
 	lossless *postmortem.Lossless // nil until it is needed
+	spent    uint64               // the events of the repetitions that have tested losses
 
 	stuck   []stacks.Goroutine // the goroutines after the event stuckAt
 	stuckAt uint64             // 0 unless the run was recorded
@@ -99,13 +100,7 @@ func (e *wholeExplainer) violationHints(r *Result, lossless postmortem.Lossless)
 }
 
 func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
-	tested := postmortem.Reruns{Lossless: e.withoutLosses(r)}
-	if tested.Lossless != postmortem.FailsAlike {
-		tested.Harmless = e.log.HarmlessFiles(r.Violation, func(spares func(string) bool) bool {
-			other := (&Lab{spares: spares}).Run(s, r.Seed, nil)
-			return other.failsLike(r)
-		})
-	}
+	tested := e.testLosses(s, r)
 	found := &explanation{lastProgress: e.log.LastProgress()}
 	if r.LacksProgress() {
 		e.addGoroutines(found, s, r)
@@ -136,6 +131,34 @@ func (r *Result) failsLike(failed *Result) bool {
 	return r.Failure() == failed.Failure() && r.Symptom == failed.Symptom
 }
 
+// failureEvents is the budget for all runs of one failure. It counts events, so that the verdict is
+// the same on every machine.
+const failureEvents = 100_000
+
+// canRepeat reports whether the budget has room for another run that is as long as r.
+func (e *wholeExplainer) canRepeat(r *Result) bool {
+	const required = 2 // r and its confirmation
+	return (required+1)*r.Events+e.spent <= failureEvents
+}
+
+// testLosses finds the losses on which the violation of r depends, as far as the budget allows.
+func (e *wholeExplainer) testLosses(s *scenario.Scenario, r *Result) postmortem.Reruns {
+	tested := postmortem.Reruns{Lossless: e.withoutLosses(r)}
+	if tested.Lossless == postmortem.FailsAlike || tested.Lossless == postmortem.Untested {
+		return tested
+	}
+	tested.Harmless = e.log.HarmlessFiles(r.Violation, func(spares func(string) bool) bool {
+		if !e.canRepeat(r) {
+			tested.IsCutShort = true
+			return false
+		}
+		other := (&Lab{spares: spares}).Run(s, r.Seed, nil)
+		e.spent += other.Events
+		return other.failsLike(r)
+	})
+	return tested
+}
+
 // withoutLosses calls repeatWithoutLosses at most once.
 func (e *wholeExplainer) withoutLosses(r *Result) postmortem.Lossless {
 	if e.lossless == nil {
@@ -150,9 +173,15 @@ func (e *wholeExplainer) repeatWithoutLosses(s *scenario.Scenario, r *Result) po
 	if !e.log.HasLosses(r.Violation.Event) {
 		return postmortem.FailsAlike
 	}
+	// A wrong read is always tested, because the result identifies it; see [Result.lossesFor].
+	if check.AnomalyOf(r.Violation) == (check.Anomaly{}) && !e.canRepeat(r) {
+		return postmortem.Untested
+	}
 	lossless := *s
 	lossless.Cluster.Server.Disk.LoseUnsynced = false
-	switch other := new(Lab).Run(&lossless, r.Seed, nil); {
+	other := new(Lab).Run(&lossless, r.Seed, nil)
+	e.spent += other.Events
+	switch {
 	case other.Violation == nil && !other.undecided():
 		return postmortem.Passes
 	case other.failsLike(r):

@@ -70,11 +70,18 @@ func (l *Log) addLosses(out *text.Entries, v *check.Violation, all []event, test
 	}
 	out.Add("cause", heading+":")
 	addEventLines(out, nearestLosses(suspects, pivot))
+	if tested.Lossless == Untested || tested.IsCutShort {
+		out.Add("note", "the run is too long to repeat for each test of its losses; sim cause "+
+			"shrinks it and reports which faults the failure needs")
+	}
 }
 
 // lossesHeading introduces the losses on which a failure may depend. It blames no single one of
 // several, because they were not tested separately.
 func lossesHeading(count, suspects int, lossless Lossless) string {
+	if lossless == Untested {
+		return "not tested; the changes that power losses discarded may be harmless"
+	}
 	heading, these := "the run passes without ", "this loss"
 	if lossless == FailsOtherwise {
 		heading = "uncertain; the run fails in another way without "

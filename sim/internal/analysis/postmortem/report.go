@@ -32,12 +32,14 @@ const (
 	FailsAlike     Lossless = iota // with the same symptom, or there are no losses
 	FailsOtherwise                 // with another symptom, or inconclusively
 	Passes
+	Untested // the run is too long to repeat
 )
 
 // Reruns holds what repetitions of a failed run have shown about its losses.
 type Reruns struct {
-	Lossless Lossless
-	Harmless []string // see [Log.HarmlessFiles]
+	Lossless   Lossless
+	Harmless   []string // see [Log.HarmlessFiles]
+	IsCutShort bool     // the budget has ended the search for harmless files
 }
 
 // Entries returns the entries of a verdict that explain v, the first violation of the run. If

@@ -1,0 +1,99 @@
+package command
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftkv/sim/guest"
+	"raftkv/sim/lab"
+)
+
+// inOwnProcess reports whether t has a process of its own. If not, it runs t in one.
+func inOwnProcess(t *testing.T) bool {
+	const variable = "RAFTKV_TEST_ALONE"
+	if os.Getenv(variable) != "" {
+		return true
+	}
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), variable+"=1")
+	if output, err := child.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
+	}
+	return false
+}
+
+// countRuns permanently replaces the loader of descriptions with one that knows only the given
+// files. It counts the starts of n2, which starts once in each run of case.toml.
+func countRuns(t *testing.T, files ...string) *int {
+	runs, protocols := new(int), map[string]guest.Protocol{}
+	for _, file := range files {
+		p, err := guest.File(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		boot := p.Boot
+		p.Boot = func(start *guest.Start, host guest.Host) guest.BlackBox {
+			if start.ID == 2 {
+				*runs++
+			}
+			return boot(start, host)
+		}
+		protocols[file] = p
+	}
+	guest.RegisterDescriptions(func(file string) (guest.Protocol, error) {
+		p := protocols[filepath.Base(file)]
+		p.Name = file
+		return p, nil
+	})
+	return runs
+}
+
+func TestRunsPerFailure(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
+	describe := inServerProject(t)
+	hang, lostWrite := describe("-bug deadlock", ""), describe("-bug no-sync", "")
+	describe("-bug panic-at-restart -pidfile", "")
+	runs := countRuns(t, "server1.toml", "server2.toml", "server3.toml")
+	random := strings.Replace(contents(t, "case.toml"), `"50ms"`, `"40ms..60ms"`, 1)
+	mustWrite(t, "case.toml", random)
+
+	// Besides the run and its confirmation, a hang needs the goroutines at the first write, and a
+	// lost write needs a run without losses.
+	for _, protocol := range []string{hang, lostWrite} {
+		for _, line := range []string{"case.toml@1 -out run", "sweep case.toml -seeds 1 -j 1"} {
+			*runs = 0
+			expectExit(t, exitViolation, line+protocol)
+			if *runs != 3 {
+				t.Errorf("sim %s%s: %d runs, want 3", line, protocol, *runs)
+			}
+		}
+		for _, file := range []string{"trace.jsonl", "history.jsonl"} {
+			if contents(t, "results/latest/"+file) != contents(t, "run/"+file) {
+				t.Errorf("%s: %s differs between a recording and a repetition", protocol, file)
+			}
+		}
+	}
+
+	for _, c := range []struct {
+		file   string
+		events uint64
+		want   int
+	}{{"server3.toml", 30_000, 1}, {"server3.toml", 40_000, 0}, {"server2.toml", 40_000, 1}} {
+		mustWrite(t, "long.toml", "protocol = '"+c.file+"'\n"+random)
+		s, err := load("long.toml", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := new(lab.Lab).Run(s.Scenario, 1, nil)
+		r.Events, *runs = c.events, 0
+		r.Diagnose(s.Scenario, 0)
+		if *runs != c.want || strings.Contains(r.Diagnosis, "sim cause") != (c.want == 0) {
+			t.Errorf("%+v: the explanation takes %d runs:\n%s", c, *runs, r.Diagnosis)
+		}
+	}
+}
