@@ -65,6 +65,10 @@ var faultFields = []toml.Field[fault.Fault]{
 	verbParam(toml.Key("at_line", "", "the source line before which a thread stalls",
 		sourceLine, func(f *fault.Fault) *string { return &f.Line })).
 		WithAliases("line", "statement"),
+	verbParam(toml.Key("file", "", "the files of a whole server among which rot and lose_write "+
+		"choose. The pattern matches the last elements of a path, and * does not match a slash",
+		filePattern, func(f *fault.Fault) *string { return &f.File })).
+		WithAliases("files", "path"),
 	verbParam(toml.Key("learner", "false",
 		"add the server as a learner instead of a voter", toml.Boolean,
 		func(f *fault.Fault) *bool { return &f.Learns })).
@@ -173,7 +177,7 @@ func checkVerbKeys(r *toml.Reader, n *toml.Node, v faultverb.Row) {
 	for _, name := range []string{
 		"node", "nodes", "groups", "link", "by", "rate", "drift", "jump", "at_line", "learner",
 		"count", "together", "linger", "call", "peer", "pre_vote", "planned", "for",
-		"spare_majority",
+		"spare_majority", "file",
 	} {
 		c := n.Child(name)
 		switch {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 
@@ -214,6 +215,8 @@ func fitDescribedFaults(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 			r.Reject(f.Child("do"), needs+"names a second version with the key upgrade")
 		case verb.Number == faultverb.Action && !supportsFault(p, faultverb.Action):
 			r.Reject(f.Child("do"), needs+"has the table actions")
+		case own == nil && f.Child("file") != nil:
+			r.Reject(f.Child("file"), "only the faults of a whole server can name a file")
 		case own == nil:
 		case verb.Number == faultverb.Action && call != "" && !own.Has(claims.Action(call)):
 			r.Refuse(f.Child("call"), "%s", text.JoinOr(toml.Quoted(own.Actions())))
@@ -256,3 +259,16 @@ func warnOfUnused(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 		}
 	}
 }
+
+// filePattern parses a pattern in the syntax of [path.Match].
+var filePattern = toml.Optional(toml.ValueKind[string]{
+	Form: toml.Form{Want: filePatternWant, Example: `"*.wal"`, Schema: toml.Label.Schema},
+	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
+		pattern, ok := toml.Label.Read(r, n)
+		_, err := path.Match(pattern, "")
+		return pattern, ok && (err == nil || r.Refuse(n, filePatternWant))
+	},
+	Write: toml.Quote,
+})
+
+const filePatternWant = `a pattern such as "*.wal" or "snap/db"`

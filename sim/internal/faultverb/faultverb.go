@@ -287,11 +287,11 @@ var rows = []Row{
 		"fsyncs fail, so the server stops; it restarts after 1s. A whole server gets EIO",
 		list("eio fsync_error")},
 	{Rot, "rot", Instant, Data, TrueClock, Safe, Always, NoBlackBox, Unmarked,
-		onNode, none, none,
+		onNode, none, list("file"),
 		"a bit flips on the server's disk; the server reads the corrupt data at its next " +
 			"restart", list("bit_rot corrupt")},
 	{LoseWrite, "lose_write", Instant, Data, TrueClock, Safe, Always, NoBlackBox, Unmarked,
-		onNode, none, none,
+		onNode, none, list("file"),
 		"the server's next write is silently lost. A whole server instead finds a truncated file " +
 			"at its next restart", list("lost_write phantom_write")},
 	{Misdirect, "misdirect", Instant, Data, TrueClock, Safe, Always, NoBlackBox, Unmarked,

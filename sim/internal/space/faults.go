@@ -242,6 +242,9 @@ func (s *sampler) fault(do string) []string {
 		lines = append(lines, line(key, s.parameter(do, key)))
 	}
 	for _, key := range v.Optional {
+		if key == "file" {
+			continue // only the user knows the names
+		}
 		if key == "linger" {
 			continue // the limit for convergence allows only for the default; see removedDisrupt
 		}

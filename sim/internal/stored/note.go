@@ -28,6 +28,7 @@ const (
 
 	Descriptors Note = "has many open descriptors: "         // precedes their number
 	OddValue    Note = "returns more than a written value: " // precedes the response
+	NoFile      Note = "has no file to damage that matches " // precedes a pattern
 
 	// These precede a call of the operator, whose name is the key of the record.
 	Called    Note = "receives the call "
@@ -52,7 +53,7 @@ func NoteOf(text string) (kind Note, rest string) {
 	for _, kind := range []Note{
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
-		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished,
+		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, NoFile,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

@@ -88,7 +88,7 @@ func (d *diskDamage) sample(id raft.ServerID) uint64 {
 
 func (d *diskDamage) injectIfAllowed(do record.Verb, id raft.ServerID) {
 	if d.isAllowed(do, id) {
-		d.cluster.servers[id].Machine().Damage(do)
+		d.cluster.servers[id].Machine().Damage(do, "")
 	}
 }
 

@@ -294,7 +294,7 @@ func (in *faultInjector) activate(i int, targets raft.ServerSet) {
 	case f.Do == record.ForceCluster:
 		in.processes.forceNewCluster(targets.Next(raft.None))
 	case in.damage.isLimited(f.Do):
-		in.damageDisks(f.Do, targets)
+		in.damageDisks(f.Do, f.File, targets)
 	case f.Do == record.TransferLeader:
 		in.transfers.request(i, targets.Next(raft.None))
 	case f.Do.ChangesMembership(), f.Do == faultverb.Action:
@@ -302,12 +302,12 @@ func (in *faultInjector) activate(i int, targets raft.ServerSet) {
 	}
 }
 
-func (in *faultInjector) damageDisks(do record.Verb, targets raft.ServerSet) {
+func (in *faultInjector) damageDisks(do record.Verb, file string, targets raft.ServerSet) {
 	for id := targets.Next(raft.None); id != raft.None; id = targets.Next(id) {
 		if do == record.LoseDisk {
 			in.processes.crash(id)
 		}
-		in.cluster.servers[id].Machine().Damage(do)
+		in.cluster.servers[id].Machine().Damage(do, file)
 	}
 }
 

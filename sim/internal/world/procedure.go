@@ -238,7 +238,7 @@ func (a *administrator) start(_ *procedure, id raft.ServerID) bool {
 		a.note(id, stored.IsErased)
 		w.cluster.servers[id].ForgetDamage()
 		if w.faults.Last(record.IOError, id) != nil || w.faults.Last(record.DiskFull, id) != nil {
-			w.cluster.servers[id].Machine().Damage(record.IOError) // the new disk fails too
+			w.cluster.servers[id].Machine().Damage(record.IOError, "") // the new disk fails too
 		}
 		w.processes.erased = w.processes.erased.Without(id)
 	} else {

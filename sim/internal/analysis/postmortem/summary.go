@@ -187,6 +187,9 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 	if t, ok := m.notes[stored.NotImplemented]; ok {
 		all.add("missing call", "%v got ENOSYS from a call that Linux has %v", id, t)
 	}
+	if t, ok := m.notes[stored.NoFile]; ok {
+		all.add("not damaged", "%v had written no file that matches %s", id, t.last)
+	}
 	if t, ok := m.notes[stored.Descriptors]; ok {
 		all.add("descriptors", "%v had %s open at the end", id, t.last)
 	}

@@ -7,7 +7,7 @@ import (
 	"raftkv/sim/record"
 )
 
-// This file implements [server.FileOwner].
+// This file implements the methods of [server.Process] that concern the disk.
 
 func (p *process) SetCondition(c disk.Condition) {
 	p.Machine.Files.Full, p.Disk.Failing = c.Full, c.Failing
@@ -15,16 +15,24 @@ func (p *process) SetCondition(c disk.Condition) {
 
 func (p *process) FailNextSync() { p.Disk.FailsNextSync = true }
 
+// A corruption holds the arguments of [process.Corrupt].
+type corruption struct {
+	do      record.Verb
+	pattern string
+}
+
 // Corrupt postpones the damage, because a running process reads its files from the page cache.
-func (p *process) Corrupt(do record.Verb) { p.corruptions = append(p.corruptions, do) }
+func (p *process) Corrupt(do record.Verb, pattern string) {
+	p.corruptions = append(p.corruptions, corruption{do, pattern})
+}
 
 // applyCorruptions damages the files before a process starts.
 func (m *machine) applyCorruptions() {
-	for _, do := range m.corruptions {
-		if do == record.Rot {
-			m.FlipBit()
+	for _, c := range m.corruptions {
+		if c.do == record.Rot {
+			m.FlipBit(c.pattern)
 		} else {
-			m.LoseEnd()
+			m.LoseEnd(c.pattern)
 		}
 	}
 	m.corruptions = nil

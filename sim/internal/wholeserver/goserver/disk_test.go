@@ -2,6 +2,7 @@ package goserver_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -146,5 +147,26 @@ func TestStressWithFailingDisks(t *testing.T) {
 	}
 	if r := firstFailure(load(t, describe(t, "", allDiskFaults), "generate = true"), 100); r.Violation == nil {
 		t.Error("stress does not find that the server takes a corrupt record for a torn one")
+	}
+}
+
+func TestDamageOfANamedFile(t *testing.T) {
+	text := func(pattern string) string {
+		return three(`{do = "rot", at = "3s", node = "n2", file = "`+pattern+`"}`,
+			`{do = "crash", at = "3s", node = "n2", for = "1ms"}`)
+	}
+	description := describe(t, "", allDiskFaults)
+	for pattern, want := range map[string]raft.ServerSet{"*log*": raft.SetOf(2), "*.absent": 0} {
+		r, damaged := damagedBy(load(t, description, text(pattern)), 1)
+		isReported := slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "not damaged" })
+		if damaged != want || isReported != (want == 0) {
+			t.Errorf("%s: damaged %v, want %v; caveats %v", pattern, damaged, want, r.Caveats)
+		}
+	}
+	for protocol, pattern := range map[string]string{description: "[log", "raft": "log"} {
+		_, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q\n%s", protocol, text(pattern)))
+		if err == nil || !strings.Contains(err.Error(), "file = ") {
+			t.Errorf("%s with %s: error %v, want one about the key file", protocol, pattern, err)
+		}
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
-	"raftkv/sim/record"
 )
 
 // A cluster is the state that the machines of one run share.
@@ -46,8 +45,8 @@ type machine struct {
 	lastLine      string // the last line of a workload's output that is not empty
 	forbiddenLine string // a line that matches forbidden_output and has yet to be reported
 
-	corruptions []record.Verb // the damage that the next process will find
-	isDamaged   bool          // its disk has failed, so a panic is a way of refusing to continue
+	corruptions []corruption // the damage that the next process will find
+	isDamaged   bool         // its disk has failed, so a panic is a way of refusing to continue
 }
 
 // A process is the black box of a whole server. It implements [server.Process].

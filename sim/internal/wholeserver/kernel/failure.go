@@ -1,8 +1,11 @@
 package kernel
 
 import (
+	"path"
 	"slices"
+	"strings"
 
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel/files"
 )
 
@@ -113,22 +116,35 @@ func (p *Process) isDiskFull([]uint64) uint64 {
 	return 1
 }
 
-// FlipBit inverts a bit of a random file. No process may be running.
-func (m *Machine) FlipBit() { m.corrupt(m.Files.FlipBit) }
+// FlipBit inverts a bit of a random file that matches a pattern. No process may be running.
+func (m *Machine) FlipBit(pattern string) { m.corrupt(m.Files.FlipBit, pattern) }
 
-// LoseEnd truncates a random file. No process may be running.
-func (m *Machine) LoseEnd() { m.corrupt(m.Files.LoseEnd) }
+// LoseEnd truncates a random file that matches a pattern. No process may be running.
+func (m *Machine) LoseEnd(pattern string) { m.corrupt(m.Files.LoseEnd, pattern) }
 
 // corrupt damages a file that a process has created, if there is one. Small files of metadata are
 // chosen as often as large ones, because recovery depends on them as much.
-func (m *Machine) corrupt(damage func(*files.Node, func(int) int) string) {
+func (m *Machine) corrupt(damage func(*files.Node, func(int) int) string, pattern string) {
 	var candidates []*files.Node
 	m.Files.Root.Walk(func(n *files.Node) {
-		if n.UsedSize() > 0 && !slices.Contains(m.installed, n) {
+		if matchesEnd(pattern, n.Path) && n.UsedSize() > 0 && !slices.Contains(m.installed, n) {
 			candidates = append(candidates, n)
 		}
 	})
-	if len(candidates) > 0 {
+	switch {
+	case len(candidates) > 0:
 		m.host.Damaged(damage(candidates[m.host.Random(len(candidates))], m.host.Random))
+	case pattern != "":
+		m.host.Note(stored.NoFile.With(pattern))
 	}
+}
+
+// matchesEnd reports whether a pattern is empty, or matches the last elements of a path.
+func matchesEnd(pattern, name string) bool {
+	for more := true; more; _, name, more = strings.Cut(name, "/") {
+		if ok, _ := path.Match(path.Clean(pattern), name); ok {
+			return true
+		}
+	}
+	return pattern == ""
 }

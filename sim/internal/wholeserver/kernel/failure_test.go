@@ -54,9 +54,9 @@ func TestShortWriteToAFullDisk(t *testing.T) {
 
 func TestInstalledFilesAreNotCorrupted(t *testing.T) {
 	f := newFixture(t)
-	f.FlipBit()
+	f.FlipBit("")
 	f.run(func(f *fixture) { f.do("fd_write", f.open("log", openCreate|openWriteOnly), vector("abc"), result) })
-	f.LoseEnd()
+	f.LoseEnd("")
 	if want := []string{"/log is truncated from 3 to 1 bytes"}; !slices.Equal(f.notes, want) {
 		t.Errorf("the damage is %q, want %q", f.notes, want)
 	}
@@ -117,6 +117,17 @@ func TestFailedDataStaysCached(t *testing.T) {
 		f.run(func(f *fixture) { c.act(f, f.open("file", openReadWrite)) })
 		if got := f.contents("file"); got != c.want {
 			t.Errorf("%s: the file holds %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestMatchesEnd(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		"": true, "*.wal": true, "log/*": true, "./log/0.wal": true, "/srv/*/0.wal": true,
+		"wal": false, "log": false, "og/*": false, "/log/*": false, "srv/*.wal": false,
+	} {
+		if got := matchesEnd(pattern, "/srv/log/0.wal"); got != want {
+			t.Errorf("%q: got %v, want %v", pattern, got, want)
 		}
 	}
 }

@@ -64,6 +64,7 @@ type Fault struct {
 	PreVote *bool
 
 	Line string // for Stall: the statement before which a thread stalls, such as "raft.go:593"
+	File string // for Rot and LoseWrite on a whole server: a pattern for the file, or "" for any
 
 	// The magnitude of the fault.
 	By    random.Distribution // for SlowLink, SlowDisk, SlowCPU: the added delay, in ns

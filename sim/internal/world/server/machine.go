@@ -23,9 +23,9 @@ type Machine interface {
 	// SetDiskCondition applies the active faults to the disk.
 	SetDiskCondition(c disk.Condition)
 	// IsDamagedBy reports whether a fault may destroy data, and Damage injects such a fault. For
-	// LoseDisk, the server must be down.
+	// LoseDisk, the server must be down. If file is not "", it is a pattern for the damaged file.
 	IsDamagedBy(do record.Verb) bool
-	Damage(do record.Verb)
+	Damage(do record.Verb, file string)
 	// DecideSync decides whether the sync of the last write fails in a way that does damage.
 	DecideSync(damage DamageSource)
 	// Files describes the files of a black box.
@@ -59,7 +59,7 @@ func (modelMachine) DecideSync(DamageSource)             {}
 func (m modelMachine) Files() []disk.FileInfo            { return m.s.files.List() }
 func (modelMachine) startText() string                   { return "" }
 
-func (m modelMachine) Damage(do record.Verb) {
+func (m modelMachine) Damage(do record.Verb, _ string) {
 	switch do {
 	case record.LoseDisk:
 		m.s.LoseDisk()

@@ -47,8 +47,8 @@ type Process interface {
 	SetCondition(c disk.Condition)
 	// FailNextSync makes one sync fail.
 	FailNextSync()
-	// Corrupt damages a file, as the verb Rot or LoseWrite requires.
-	Corrupt(do record.Verb)
+	// Corrupt damages a file that matches a pattern, as the verb Rot or LoseWrite requires.
+	Corrupt(do record.Verb, pattern string)
 	// Files describes the files.
 	Files() []disk.FileInfo
 }
@@ -351,16 +351,16 @@ func (*wholeDriver) IsDamagedBy(do record.Verb) bool {
 	return do.DamagesDisk() || faultverb.Of(do).Effect == faultverb.DiskError
 }
 
-func (b *wholeDriver) Damage(do record.Verb) {
+func (b *wholeDriver) Damage(do record.Verb, file string) {
 	b.fileDamage = max(b.fileDamage, filesAtRisk)
 	if do.DamagesDisk() {
-		b.latest.Corrupt(do)
+		b.latest.Corrupt(do, file)
 	}
 }
 
 func (b *wholeDriver) DecideSync(damage DamageSource) {
 	if b.syncFailure != 0 && damage.Hits(record.IOError, b.id, b.syncFailure) {
-		b.Damage(record.IOError)
+		b.Damage(record.IOError, "")
 		b.latest.FailNextSync()
 	}
 }
