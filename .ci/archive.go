@@ -36,13 +36,22 @@ var files = []file{
 	{"completions/sim.fish", "sim/command/completion/sim.fish"},
 }
 
-// manualFiles returns the pages of the manual, plus the scenarios and images that the pages link
-// to. The files keep their relative paths under manual/, so that the links work.
+// exampleServer is the directory of the server that the README tests. In the archive, it is a
+// module of its own.
+const (
+	exampleServer = "sim/guest/quorumkv"
+	exampleModule = "module quorumkv\n\ngo 1.26.0\n"
+)
+
+// manualFiles returns the pages of the manual, with their scenarios, images, and example server.
+// The files keep their relative paths under manual/, so that the links work.
 func manualFiles() (found []file, err error) {
 	top, wanted := os.DirFS("."), []string{".md", ".toml", ".png", ".svg"}
-	for _, root := range []string{"README.md", "scenarios", "sim/docs", "testdata/pictures"} {
+	roots := []string{"README.md", "scenarios", "sim/docs", "testdata/pictures", exampleServer}
+	for _, root := range roots {
 		walkErr := fs.WalkDir(top, root, func(name string, _ fs.DirEntry, err error) error {
-			if slices.Contains(wanted, filepath.Ext(name)) {
+			ext := filepath.Ext(name)
+			if slices.Contains(wanted, ext) || root == exampleServer && ext == ".go" {
 				found = append(found, file{"manual/" + name, name})
 			}
 			return err
@@ -109,7 +118,8 @@ func archive(dir, platform string) (path string, err error) {
 	data, err := os.ReadFile(built)
 	err = errors.Join(err, add(t, name+"/"+program, 0o755, data))
 	pages, manualErr := manualFiles()
-	err = errors.Join(err, manualErr)
+	err = errors.Join(err, manualErr,
+		add(t, name+"/manual/"+exampleServer+"/go.mod", 0o644, []byte(exampleModule)))
 	for _, f := range slices.Concat(files, pages) {
 		data, readErr := os.ReadFile(f.from)
 		err = errors.Join(err, readErr, add(t, name+"/"+f.name, 0o644, data))
