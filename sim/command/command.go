@@ -26,7 +26,6 @@ import (
 	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/watchdog"
-	_ "raftkv/sim/internal/wholeserver/goserver" // supports whole servers
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

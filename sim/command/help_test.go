@@ -227,7 +227,7 @@ func TestTopics(t *testing.T) {
 // TestHelpOnDescriptionFiles checks that both names lead to the topic, and that it hides no scenario key.
 func TestHelpOnDescriptionFiles(t *testing.T) {
 	for name, want := range map[string]int{"servers": 1, "description": 2} {
-		if meanings := helpOn(name); len(meanings) != want || meanings[0] != serversPage {
+		if meanings := helpOn(name); len(meanings) != want || !strings.HasPrefix(meanings[0], serversPage) {
 			t.Errorf("sim help %s prints %q, want %d meanings, the topic first", name, meanings, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/apps/formats"
+	"raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/scenario"
 )
 
@@ -21,7 +22,8 @@ func helpTopics() []helpTopic {
 	fixed := func(page string) func() string { return func() string { return page } }
 	return []helpTopic{
 		{"scenario", "the keys and fault verbs of scenario files", scenario.Reference},
-		{"servers", "testing an unmodified Go server with a description file", fixed(serversPage)},
+		{"servers", "the keys that describe an unmodified Go server",
+			func() string { return serversPage + goserver.Reference() }},
 		{"checks", "the properties that every run is checked against", check.Reference},
 		{"marks", `coverage points, and the "when" key of a fault`, coverage.Reference},
 		{"against", "finding performance regressions with sim study -against",
@@ -73,8 +75,9 @@ Use the file as the protocol of a scenario:
     sim default -set protocol=server.toml                    check the description, without faults
     sim sweep stress -budget 5m -set protocol=server.toml    search for bugs
 
-The manual lists all keys and placeholders in testing/servers.md. It is in sim/docs in the
-repository, or in manual/ in a release archive.
+A description needs package, and either put and get, client, or workload. Its paths are relative to
+the file. The manual has a guide in testing/servers.md, and explains placeholders and requests in
+reference/servers.md. It is in sim/docs in the repository, or in manual/ in a release archive.
 `
 
 const exitCodesPage = `Sim exits with one of these codes:

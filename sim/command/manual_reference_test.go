@@ -39,10 +39,10 @@ func TestReference(t *testing.T) {
 	write("commands.md", "Commands", "`sim help` and `sim help COMMAND` print",
 		referenceSection("Overview", overview())+all.String()+
 			referenceSection("sim study -against", page("against"))+
-			referenceSection("Whole servers", page("servers"))+
 			referenceSection("Exit codes", page("exit-codes"))+
 			referenceSection("Environment variables", page("environment")))
 	write("scenario.md", "Scenario keys", "`sim help scenario` prints", scenarioSections(page("scenario")))
+	write("description.md", "Description keys", "`sim help servers` prints", scenarioSections(page("servers")))
 	write("checks.md", "Checks and coverage points", "`sim help checks` and `sim help marks` print",
 		referenceSection("Checks", page("checks"))+referenceSection("Coverage points", page("marks")))
 	write("formats.md", "File formats", "`sim help formats` prints", referenceSection("Fields", page("formats")))
@@ -57,7 +57,7 @@ func referenceSection(heading, text string) string {
 // keys or verbs. Group 1 captures a TOML table name, and group 2 captures any other title.
 var scenarioHeading = regexp.MustCompile(`\A(?:(\[\S+\])  .*|(\w[^(\n]*?)(?: \(.*\))?\n  \S)`)
 
-// scenarioSections formats sim help scenario with one section for each table, so that readers can link to it.
+// scenarioSections formats a page of keys with one section for each table, so that readers can link to it.
 func scenarioSections(page string) string {
 	var sections strings.Builder
 	heading, text := "Syntax", ""

@@ -290,7 +290,7 @@ func TestExamples(t *testing.T) {
 		for _, block := range strings.Split(text, "```toml\n")[1:] {
 			block, _, _ = strings.Cut(block, "```")
 			block = measurements.ReplaceAllString(block, `values = ["1ms"]}`) // the example's files do not exist
-			if regexp.MustCompile(`^(package = |\[(actions|membership)\])`).MatchString(block) {
+			if regexp.MustCompile(`^(package = |\[(actions|membership|choices)\])`).MatchString(block) {
 				continue // a description file; package goserver checks it
 			}
 			if strings.Contains(block, "[guest]") {

@@ -48,6 +48,7 @@ var Fingerprinted = []string{
 	"marker",
 	"random",
 	"realpath",
+	"recording",
 	"render/timeline",
 	"space",
 	"stats",

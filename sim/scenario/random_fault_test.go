@@ -140,6 +140,7 @@ func (w *fileBuilder) amounts(f *fault.Fault, verb faultverb.Row) {
 		case name == "planned":
 			f.Planned = w.include("planned")
 			w.line("planned = %v", f.Planned)
+		case name == "file": // only for whole servers
 		case name == "linger":
 			if w.include("linger") {
 				f.Linger = 2 * vtime.Second

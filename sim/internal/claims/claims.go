@@ -16,7 +16,7 @@ import (
 
 // A Server holds the claims of a whole server. It does not change once it is registered.
 type Server struct {
-	// These fields are the keys of the same names; see sim/docs/testing/servers.md.
+	// These fields are the keys of the same names; see "sim help servers".
 	Servers         int // 0 if the scenario decides
 	ElectionTimeout vtime.Duration
 	MaxDrift        random.Ratio

@@ -106,6 +106,7 @@ var pinned = map[string]string{
 	"MayBeMember":          "may or may not be a member",
 	"Skipped":              "sees a membership change skipped: ",
 	"Unfinished":           "sees a membership change abandoned: ",
+	"NoFile":               "has no file to damage that matches ",
 	"OddValue":             "returns more than a written value: ",
 	"Redirected":           " | after redirect ",
 	"NotJoined":            "it has not joined",

@@ -17,7 +17,7 @@ func (b *Reference) Table(path, heading string, members []Member) {
 	b.WriteString("\n" + heading + "\n")
 	for _, m := range members {
 		if !IsTable(&m) {
-			b.member(&m)
+			b.member("", &m)
 		}
 	}
 	for _, m := range members {
@@ -32,12 +32,18 @@ func (b *Reference) Table(path, heading string, members []Member) {
 // IsTable reports whether m is documented as a table with a header, rather than as a single key.
 func IsTable(m *Member) bool { return m.Form.Members != nil && m.Default == "" }
 
-func (b *Reference) member(m *Member) {
-	key := m.Name
+// member documents a key, and the keys of its value that its form does not mention.
+func (b *Reference) member(prefix string, m *Member) {
+	key := prefix + m.Name
 	if m.Default != "" {
 		key += " = " + m.Default
 	}
 	b.Entry(key, m.About+" ("+b.Abbreviations.Replace(m.Form.Want)+")")
+	for _, inner := range m.Form.Members {
+		if !strings.Contains(m.Form.Want, inner.Name) {
+			b.member(prefix+m.Name+".", &inner)
+		}
+	}
 }
 
 // The indent of descriptions and the line width of a reference.

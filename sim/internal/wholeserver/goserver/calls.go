@@ -73,9 +73,11 @@ func (d *description) readCall(r *toml.Reader, n *toml.Node, name claims.Call) {
 var actionName = regexp.MustCompile(`^[a-zA-Z][\w-]{0,39}$`)
 
 // actionsField returns the table actions, whose keys the user chooses.
-func actionsField() toml.Field[description] {
+func actionsField(about string) toml.Field[description] {
 	const want = `a table of requests, such as {snapshot = "POST localhost:800{i}/snapshot"}`
-	f := toml.Field[description]{Member: &toml.Member{Name: "actions", Form: toml.Form{Want: want}}}
+	f := toml.Field[description]{
+		Member: &toml.Member{Name: "actions", About: about, Form: toml.Form{Want: want}},
+	}
 	f.Read = func(r *toml.Reader, n *toml.Node, d *description) {
 		if n == nil || n.Shape != toml.Table && !r.Refuse(n, "%s", want) {
 			return
@@ -90,29 +92,15 @@ func actionsField() toml.Field[description] {
 	return f
 }
 
-func callField(name claims.Call) toml.Field[description] {
+func callField(name claims.Call, about string) toml.Field[description] {
 	return toml.Field[description]{
-		Member: &toml.Member{Name: name.Name(), Form: requestKind().Form},
+		Member: &toml.Member{Name: name.Name(), About: about, Form: requestKind().Form},
 		Read: func(r *toml.Reader, n *toml.Node, d *description) {
 			if n != nil {
 				d.readCall(r, n, name)
 			}
 		},
 	}
-}
-
-var membershipKeys = []toml.Field[description]{
-	callField(claims.Add), callField(claims.AddLearner), callField(claims.Ready),
-	callField(claims.Promote), callField(claims.Demote), callField(claims.Remove),
-	toml.Key("args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.Membership.Args }),
-	toml.Key("start_first", "", "", flag,
-		func(d *description) *bool { return &d.Membership.StartFirst }),
-	toml.Key("replace", toml.Quote(claims.RemoveFirst), "",
-		toml.Enum(claims.RemoveFirst, claims.AddFirst, claims.InPlace),
-		func(d *description) *string { return &d.Membership.Replace }),
-	toml.Key("rejected", "", "", lineKind,
-		func(d *description) **regexp.Regexp { return &d.rejected }),
 }
 
 // checkMembership rejects a procedure that the operator could not follow.

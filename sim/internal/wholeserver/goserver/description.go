@@ -7,13 +7,9 @@ import (
 	"os"
 	"regexp"
 
-	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/vtime"
 )
 
 // A description is the contents of a description file; see [keys].
@@ -38,97 +34,6 @@ type description struct {
 	failed, written, value           *regexp.Regexp // may be nil
 	calls                            []request      // in the order of Calls
 	rejected                         *regexp.Regexp // may be nil
-}
-
-var flag = toml.Optional(toml.Boolean)
-
-// keys lists the keys of a description file. A test compares it with the manual.
-var keys = []toml.Field[description]{
-	toml.Required(toml.Key("package", "", "", packageKind,
-		func(d *description) *string { return &d.pkg })),
-	toml.Key("tags", "", "", toml.Text, func(d *description) *string { return &d.tags }),
-	toml.Key("ldflags", "", "", toml.Text, func(d *description) *string { return &d.ldflags }),
-	toml.Key("preempt", "", "", flag, func(d *description) *bool { return &d.preempt }),
-
-	toml.Key("servers", "", "", toml.Integer[int](1, min(9, raft.MaxServers)),
-		func(d *description) *int { return &d.Servers }).WithAliases("num_nodes", "nodes"),
-	toml.Key("args", "", "", wordsKind, func(d *description) *[]string { return &d.Args }),
-	toml.Key("first_args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.FirstArgs }),
-	toml.Key("join_args", "", "", wordsKind, func(d *description) *[]string { return &d.JoinArgs }),
-	toml.Key("join_once", "", "", flag, func(d *description) *bool { return &d.JoinOnce }),
-	toml.Key("env", "", "", tableKind(), func(d *description) *[]guest.Setting { return &d.env }),
-	toml.Key("files", "", "", tableKind(),
-		func(d *description) *[]guest.Setting { return &d.files }),
-	toml.Key("election_timeout", `"1s"`, "", durationKind(10*vtime.Millisecond, vtime.Minute),
-		func(d *description) *vtime.Duration { return &d.ElectionTimeout }),
-	toml.Key("max_drift", "0.05", "", driftKind,
-		func(d *description) *random.Ratio { return &d.MaxDrift }).WithAliases("drift", "rho"),
-	toml.Key("steady_clock", "", "", flag, func(d *description) *bool { return &d.SteadyClock }),
-	toml.Key("date", "", "", dateKind, func(d *description) *int64 { return &d.date }),
-
-	toml.Key("upgrade", "", "", packageKind, func(d *description) *string { return &d.Upgrade }),
-	toml.Key("upgrade_module", "", "", toml.Text,
-		func(d *description) *string { return &d.upgradeModule }),
-	toml.Key("upgrade_args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.UpgradeArgs }),
-
-	toml.Key("antithesis", "", "", flag, func(d *description) *bool { return &d.antithesis }),
-	toml.Key("forbidden_output", "", "", lineKind,
-		func(d *description) **regexp.Regexp { return &d.forbiddenOutput }),
-	toml.Key("disk_faults", "", "", diskFaultsKind,
-		func(d *description) *faultverb.Set { return &d.DiskFaults }).WithAliases("tolerates"),
-
-	toml.Key("workload", "", "", packageKind, func(d *description) *string { return &d.Workload }),
-	toml.Key("workload_args", "", "", wordsKind,
-		func(d *description) *[]string { return &d.WorkloadArgs }),
-	toml.Key("workload_ready", "", "", patternKind,
-		func(d *description) **regexp.Regexp { return &d.workloadReady }),
-
-	toml.Key("client", "", "", toml.Text, func(d *description) *string { return &d.client }),
-	toml.Key("put", "", "", requestKind("key", "value"),
-		func(d *description) *request { return &d.put }).WithAliases("set", "write"),
-	toml.Key("get", "", "", requestKind("key"), func(d *description) *request { return &d.get }),
-	toml.Key("local_get", "", "", requestKind("key"),
-		func(d *description) *request { return &d.localGet }),
-	toml.Key("delete", "", "", requestKind("key"),
-		func(d *description) *request { return &d.delete }),
-	toml.Key("join", "", "", requestKind(), func(d *description) *request { return &d.join }),
-	toml.Key("headers", "", "", tableKind("request_id"),
-		func(d *description) *[]guest.Setting { return &d.headers }),
-	toml.Key("not_found", `"^404"`, "", patternKind,
-		func(d *description) **regexp.Regexp { return &d.notFound }).WithAliases("missing"),
-	toml.Key("failed", "", "", patternKind,
-		func(d *description) **regexp.Regexp { return &d.failed }).WithAliases("retry", "refused"),
-	toml.Key("written", "", "", patternKind,
-		func(d *description) **regexp.Regexp { return &d.written }).WithAliases("ok", "success"),
-	toml.Key("value", "", "", groupKind, func(d *description) **regexp.Regexp { return &d.value }),
-
-	toml.Key("stale_reads", "", "", flag, func(d *description) *bool { return &d.StaleReads }),
-	toml.Key("every_server", "", "", flag, func(d *description) *bool { return &d.EveryServer }),
-	toml.Key("no_failover", "", "", flag, func(d *description) *bool { return &d.NoFailover }),
-	toml.Key("strict_directories", "", "", flag,
-		func(d *description) *bool { return &d.strictDirectories }),
-	toml.Key("restart_panics", "", "", flag,
-		func(d *description) *bool { return &d.restartPanics }),
-	toml.Key("spare_startup", "", "", flag, func(d *description) *bool { return &d.SpareStartup }),
-	toml.Key("known_failures", "", "", symptomsKind,
-		func(d *description) *[]string { return &d.KnownFailures }).WithAliases("known", "ignore"),
-
-	toml.Key("choices", "", "", choicesKind,
-		func(d *description) *[]claims.Choice { return &d.Choices }).WithAliases("settings"),
-	toml.Section("limits", "", limitKeys, nil),
-	actionsField(),
-	toml.Section("membership", "", membershipKeys, nil),
-}
-
-var limitKeys = []toml.Field[description]{
-	toml.Key("servers", "", "", toml.Integer[int](claims.UsualServers, 9),
-		func(d *description) *int { return &d.Limits.Servers }),
-	toml.Key("value_size", `"128KB"`, "", sizeKind,
-		func(d *description) *uint64 { return &d.Limits.ValueSize }),
-	toml.Key("recovery", "", "", durationKind(vtime.Second, 60*vtime.Minute),
-		func(d *description) *vtime.Duration { return &d.Limits.Recovery }),
 }
 
 // descriptionMax is the maximum size of a description file in bytes.

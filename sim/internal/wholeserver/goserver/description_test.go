@@ -204,28 +204,30 @@ func TestLayoutDoesNotChangeTheDigest(t *testing.T) {
 	}
 }
 
+// TestManual parses the descriptions in the manual. A block that begins with a table extends the previous one.
 func TestManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/testing/servers.md")
-	example, exampleErr := os.ReadFile("../../../guest/etcdserver/etcd.toml")
-	if err != nil || exampleErr != nil {
-		t.Fatal(err, exampleErr)
+	for _, name := range []string{"testing/servers.md", "reference/servers.md"} {
+		page, err := os.ReadFile("../../../docs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := ""
+		for _, block := range strings.Split(string(page), "```toml\n")[1:] {
+			if block[0] != '[' {
+				text = ""
+			}
+			block, _, _ = strings.Cut(block, "```")
+			text += block
+			parse(t, text)
+		}
 	}
-	parse(t, string(example))
-	if !strings.Contains(string(page), "```toml\n"+string(example)+"```") {
-		t.Error("the manual's example differs from etcd.toml")
-	}
-	_, table, _ := strings.Cut(string(page), "| Key | Meaning |\n|---|---|\n")
-	table, _, _ = strings.Cut(table, "\n\n")
-	var documented, want []string
-	for row := range strings.Lines(table) {
-		documented = append(documented, strings.Split(strings.Trim(strings.Split(row, "|")[1], " `"), "`, `")...)
-	}
-	for _, k := range keys {
-		want = append(want, k.Name)
-	}
-	slices.Sort(want)
-	if !slices.Equal(slices.Sorted(slices.Values(documented)), want) {
-		t.Errorf("the manual lists the keys %v, want %v", documented, want)
+}
+
+func TestEveryKeyIsDocumented(t *testing.T) {
+	for _, k := range slices.Concat(keys, limitKeys, membershipKeys) {
+		if k.About == "" {
+			t.Errorf("%s has no documentation", k.Name)
+		}
 	}
 }
 

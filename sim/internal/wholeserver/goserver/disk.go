@@ -2,6 +2,7 @@ package goserver
 
 import (
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel/files"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
@@ -29,10 +30,12 @@ func (p *process) Corrupt(do record.Verb, pattern string) {
 // applyCorruptions damages the files before a process starts.
 func (m *machine) applyCorruptions() {
 	for _, c := range m.corruptions {
+		damage := m.LoseEnd
 		if c.do == record.Rot {
-			m.FlipBit(c.pattern)
-		} else {
-			m.LoseEnd(c.pattern)
+			damage = m.FlipBit
+		}
+		if !damage(c.pattern) && c.pattern != "" {
+			m.host.Note(stored.NoFile.With(c.pattern))
 		}
 	}
 	m.corruptions = nil

@@ -152,11 +152,11 @@ func TestStressWithFailingDisks(t *testing.T) {
 
 func TestDamageOfANamedFile(t *testing.T) {
 	text := func(pattern string) string {
-		return three(`{do = "rot", at = "3s", node = "n2", file = "`+pattern+`"}`,
-			`{do = "crash", at = "3s", node = "n2", for = "1ms"}`)
+		return three(`{do = "rot", at = "3s", node = "n1", file = "`+pattern+`"}`,
+			`{do = "crash", at = "3s", node = "n1", for = "1ms"}`)
 	}
 	description := describe(t, "", allDiskFaults)
-	for pattern, want := range map[string]raft.ServerSet{"*log*": raft.SetOf(2), "*.absent": 0} {
+	for pattern, want := range map[string]raft.ServerSet{"wal/*": raft.SetOf(1), "*.absent": 0} {
 		r, damaged := damagedBy(load(t, description, text(pattern)), 1)
 		isReported := slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "not damaged" })
 		if damaged != want || isReported != (want == 0) {

@@ -1,12 +1,13 @@
 // Package goserver runs an unmodified Go server as a black box. In a program that imports this
 // package, the path of a description file can be used as a protocol name. The file names the
 // server's main package, gives its command line, and says how a client talks to it;
-// sim/docs/testing/servers.md lists the keys.
+// [Reference] lists the keys.
 //
 // Package wasmbuild compiles the server together with a client, and package kernel runs it.
 //
 //	goserver.go     loading a description as a protocol
-//	description.go  the keys of the file; kinds.go and choices.go parse their values
+//	description.go  reading the file
+//	keys.go         its keys; kinds.go and choices.go parse their values
 //	program.go      compiling the programs that it names
 //	provenance.go   what a saved run records of their source
 //	cover.go        builds with counters for statement coverage

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel/files"
 )
 
@@ -116,27 +115,26 @@ func (p *Process) isDiskFull([]uint64) uint64 {
 	return 1
 }
 
-// FlipBit inverts a bit of a random file that matches a pattern. No process may be running.
-func (m *Machine) FlipBit(pattern string) { m.corrupt(m.Files.FlipBit, pattern) }
+// FlipBit inverts a bit of a random file that matches a pattern, and reports whether there is one.
+// No process may be running.
+func (m *Machine) FlipBit(pattern string) bool { return m.corrupt(m.Files.FlipBit, pattern) }
 
-// LoseEnd truncates a random file that matches a pattern. No process may be running.
-func (m *Machine) LoseEnd(pattern string) { m.corrupt(m.Files.LoseEnd, pattern) }
+// LoseEnd is like FlipBit, but truncates the file.
+func (m *Machine) LoseEnd(pattern string) bool { return m.corrupt(m.Files.LoseEnd, pattern) }
 
 // corrupt damages a file that a process has created, if there is one. Small files of metadata are
 // chosen as often as large ones, because recovery depends on them as much.
-func (m *Machine) corrupt(damage func(*files.Node, func(int) int) string, pattern string) {
+func (m *Machine) corrupt(damage func(*files.Node, func(int) int) string, pattern string) bool {
 	var candidates []*files.Node
 	m.Files.Root.Walk(func(n *files.Node) {
 		if matchesEnd(pattern, n.Path) && n.UsedSize() > 0 && !slices.Contains(m.installed, n) {
 			candidates = append(candidates, n)
 		}
 	})
-	switch {
-	case len(candidates) > 0:
+	if len(candidates) > 0 {
 		m.host.Damaged(damage(candidates[m.host.Random(len(candidates))], m.host.Random))
-	case pattern != "":
-		m.host.Note(stored.NoFile.With(pattern))
 	}
+	return len(candidates) > 0
 }
 
 // matchesEnd reports whether a pattern is empty, or matches the last elements of a path.

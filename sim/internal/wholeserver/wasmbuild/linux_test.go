@@ -21,7 +21,7 @@ import (
 const noPageTables = "WebAssembly has no page tables, so no access to memory faults"
 
 // accepted lists the probes whose simulated result differs from that on Linux. The section "Limits"
-// of sim/docs/testing/servers.md must mention each reason.
+// of sim/docs/reference/machine.md must mention each reason.
 var accepted = map[string]struct{ result, reason string }{
 	"store-to-readonly-mapping": {"ok", noPageTables},
 	"load-after-munmap":         {"97", noPageTables},
