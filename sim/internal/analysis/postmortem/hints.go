@@ -172,7 +172,8 @@ func (l *Log) progressHint(v *check.Violation) string {
 		}
 		isRead := func(r *request) bool { return r.server == id && r.Action == record.Get }
 		serves := l.find(func(r *request) bool { return isRead(r) && r.classified.Answered() })
-		if l.claims.EveryServer && serves == nil && l.find(isRead) != nil {
+		mustServe := l.claims.EveryServer && !l.machines[id].isDamaged
+		if mustServe && serves == nil && l.find(isRead) != nil {
 			return fmt.Sprintf("every_server is set, but %v has never served a read.", id)
 		}
 	}

@@ -2,6 +2,7 @@ package postmortem
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -137,10 +138,24 @@ func lastWords(report []record.Record) string {
 	}
 	for _, r := range slices.Backward(report) {
 		if !isIndented(r) || errorLevel.MatchString(r.Text) { // skip usage messages and stacks
-			return r.Text
+			return messageOf(r.Text)
 		}
 	}
 	return ""
+}
+
+// messageOf returns the message and the error in a line of a JSON log, and any other line as it is.
+// The other fields, such as a stack trace, would change a symptom with every edit.
+func messageOf(line string) string {
+	var entry struct{ Msg, Message, Error, Err string }
+	if json.Unmarshal([]byte(line), &entry) != nil || entry.Msg+entry.Message == "" {
+		return line
+	}
+	message := cmp.Or(entry.Msg, entry.Message)
+	if reason := cmp.Or(entry.Error, entry.Err); reason != "" {
+		message += ": " + reason
+	}
+	return text.Line(message)
 }
 
 func isIndented(r record.Record) bool { return r.Text[0] == ' ' || r.Text[0] == '\t' }

@@ -418,3 +418,16 @@ func TestSymptomsIgnoreQuotedWords(t *testing.T) {
 		}
 	}
 }
+
+func TestLastWordsInJSON(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"level":"fatal","msg":"no start","error":"bad hash","stacktrace":"a\n\tb"}`: "no start: bad hash",
+		`{"message":"no start"}`: "no start",
+		`{"reason":"no start"}`:  `{"reason":"no start"}`,
+		`{"msg":"no st`:          `{"msg":"no st`,
+	} {
+		if got := lastWords(printed(line)); got != want {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+}
