@@ -86,8 +86,11 @@ func (f *file) dropCache([]uint64) errno {
 	return 0
 }
 
-// failuresNotedMax is the number of disk errors of a process that the host learns of.
-const failuresNotedMax = 3
+// The host learns of the first disk errors of a process, and then only of different ones.
+const (
+	firstFailuresNoted = 3
+	failuresNotedMax   = 20
+)
 
 // diskError tells the host that a call has failed, and returns err.
 func (p *Process) diskError(call, path string, err errno) errno {
@@ -100,7 +103,9 @@ func (p *Process) diskError(call, path string, err errno) errno {
 }
 
 func (p *Process) noteDamage(how string) {
-	if p.failuresNoted++; p.failuresNoted <= failuresNotedMax {
+	n := len(p.failuresNoted)
+	if n < firstFailuresNoted || n < failuresNotedMax && !slices.Contains(p.failuresNoted, how) {
+		p.failuresNoted = append(p.failuresNoted, how)
 		p.host.Damaged(how)
 	}
 }

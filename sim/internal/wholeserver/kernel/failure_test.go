@@ -131,3 +131,16 @@ func TestMatchesEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedErrorsHideNoOtherFile(t *testing.T) {
+	f := newFixture(t)
+	f.run(func(f *fixture) {
+		for range failuresNotedMax {
+			f.process.diskError("sync", "/log", errIO)
+		}
+		f.process.diskError("sync", "/vote", errIO)
+	})
+	if len(f.notes) != firstFailuresNoted+1 || !strings.Contains(f.notes[firstFailuresNoted], "/vote") {
+		t.Errorf("the host learns of %q, want the first errors and that of /vote", f.notes)
+	}
+}

@@ -68,8 +68,8 @@ type Process struct {
 	cuts      generator // for short reads, and the order of ready descriptors
 	cutsNoted int
 
-	failuresNoted int // see [Process.diskError]
-	recoveries    int // see [Process.onRecovered]
+	failuresNoted []string // see [Process.diskError]
+	recoveries    int      // see [Process.onRecovered]
 
 	resume func() (struct{}, bool)
 	stop   func()
