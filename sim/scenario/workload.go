@@ -78,7 +78,7 @@ var workloadFields = []toml.Field[Scenario]{
 		mix, func(s *Scenario) *client.Mix { return &s.Cluster.Client.Mix }).
 		WithAliases("weights", "ratio"),
 	toml.Key("value_size", "",
-		"the size of written values in bytes; by default, just long enough to be unique",
+		"the size of unscripted values in bytes; by default, just long enough to be unique",
 		valueSize,
 		func(s *Scenario) *random.Distribution { return &s.Cluster.Client.ValueSize }).
 		WithAliases("size", "payload"),
