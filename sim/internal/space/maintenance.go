@@ -78,13 +78,33 @@ func (s *sampler) loseLeader(earliest vtime.Duration) {
 		return
 	}
 	peer := serverName(s.index())
-	s.set("nemesis.stop", duration(calm))
-	s.inject(at(calm), "heal")
-	s.inject(at(calm), "restart", node(quote("random")))
+	s.calmDown(calm)
 	s.inject(at(when), "action", node(leader), line("call", s.word(s.Whole.Actions()...)),
 		line("peer", peer))
 	if s.Below(4) > 0 { // a slow sync stretches the peer's part
 		s.inject(at(when), "stall_disk", node(peer), line("for", s.time(30)))
 	}
 	s.inject(at(when+s.percent(25, 20, 5)), oneOf(s, "isolate", "isolate", "crash"), node(peer))
+}
+
+// insist samples an operator who repeats an action although its peer is unreachable, and returns
+// the time at which the operator gives up. If the leader loses its quorum then, it may have to lead
+// again with whatever the attempts have left behind, because the peer lags.
+func (s *sampler) insist(when vtime.Duration, peer string) vtime.Duration {
+	s.calmDown(when)
+	s.inject(at(when+vtime.Microsecond), oneOf(s, "isolate", "isolate", "power_loss"), node(peer))
+	call := line("call", s.word(s.Whole.Actions()...))
+	when += 3 * s.unit // lets the others elect a leader
+	for range 4 {
+		s.inject(at(when), "action", node(leader), call, line("peer", peer))
+		when += s.percent(125, 50)
+	}
+	return when
+}
+
+// calmDown stops the nemesis at the given time, and ends most of its faults.
+func (s *sampler) calmDown(when vtime.Duration) {
+	s.set("nemesis.stop", duration(when))
+	s.inject(at(when), "heal")
+	s.inject(at(when), "restart", node(quote("random")))
 }

@@ -160,6 +160,9 @@ func (s *sampler) loseMinority(earliest vtime.Duration) {
 	gone := (s.Servers - 1) / 2
 	all := s.consecutive(s.index(), s.Servers)
 	when := max(earliest, s.Duration-s.moment()/4-vtime.Microsecond)
+	if start := s.Duration - 10*s.unit; s.acts && start > earliest && s.Below(3) > 0 {
+		when = s.insist(start, all[gone])
+	}
 	s.add(line("heal", list(all[gone:]...)), table("fault", at(when),
 		line("do", s.word("power_loss", "isolate", "pause")), line("nodes", list(all[:gone]...))))
 }
