@@ -24,10 +24,12 @@ func TestWorkspaceIsAsForGoBuild(t *testing.T) {
 			"far/go.mod": "module x.org/far\ngo 1.23\nrequire x.org/dep v0.9.0",
 			"dep/go.mod": "module x.org/dep\ngo 1.23", "dep/dep.go": "package dep",
 		})
-		const want = "panicnil=1\nv0.9.0"
 		args := []string{"list", "-f={{.DefaultGODEBUG}}{{.Module.Version}}", "app", "x.org/dep"}
-		if got, err := gobuild.Go(t.Context(), root, []string{goFlags}, args...); got != want {
-			t.Fatalf("%s: the go command has %q, %v; want %q", requirement, got, err, want)
+		want, err := gobuild.Go(t.Context(), root, []string{goFlags}, args...)
+		// Later releases of Go add the settings that have changed since 1.26.
+		if !strings.Contains(want, "panicnil=1") || strings.Contains(want, "http2client") ||
+			!strings.HasSuffix(want, "\nv0.9.0") {
+			t.Fatalf("%s: the go command has %q, %v; want the workspace's settings", requirement, want, err)
 		}
 		b := load(t, Server{Dir: root, Package: "./app"})
 		if got, err := b.goCommand(nil, args[0], args[1:]...); got != want {
