@@ -45,6 +45,9 @@ func (h *shrinker) isFair(s *scenario.Scenario) bool {
 		return true
 	}
 	old, c := &h.first.Scenario.Cluster, &s.Cluster
+	if c.Servers != old.Servers && !keepsSize(s) {
+		return false
+	}
 	same := slices.Equal(c.Server.Settings, old.Server.Settings) &&
 		slices.Equal(c.Server.Env, old.Server.Env) && c.Settle == old.Settle &&
 		c.Server.Heartbeat == old.Server.Heartbeat &&
@@ -59,6 +62,15 @@ func (h *shrinker) isFair(s *scenario.Scenario) bool {
 	return c.Servers >= min(old.Servers, leastServers) &&
 		longest(c.Network.Latency) <= longest(old.Network.Latency) &&
 		longest(c.Server.Disk.Fsync) <= longest(old.Server.Disk.Fsync)
+}
+
+// keepsSize reports whether s has the same number of servers when it is read from a file. An
+// implementation may override that number.
+func keepsSize(s *scenario.Scenario) bool {
+	read, err := scenario.Of(world.Filter(s.Changed("num_nodes"), func(d *scenario.Setting) bool {
+		return d.Path() == "protocol" || d.Path() == "num_nodes"
+	}))
+	return err == nil && read.Cluster.Servers == s.Cluster.Servers
 }
 
 func longest(d random.Distribution) int64 {

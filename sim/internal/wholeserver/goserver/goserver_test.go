@@ -226,6 +226,15 @@ func TestShrink(t *testing.T) {
 	}
 }
 
+func TestShrinkKeepsTheDescribedSize(t *testing.T) {
+	t.Parallel()
+	s := load(t, describe(t, "-bug panic", "servers = 2"), small())
+	c, ok := shrink.Shrink(s, 1, shrink.Options{Events: 200_000})
+	if !ok || c.Scenario.Cluster.Servers != 2 {
+		t.Fatalf("shrinks to\n%s\nwant two servers", c.Scenario.TOML())
+	}
+}
+
 // TestOutput checks that a stored trace shows the cause of a failure, and that the verdict does.
 func TestOutput(t *testing.T) {
 	t.Parallel()
