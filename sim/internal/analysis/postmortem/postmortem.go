@@ -47,6 +47,8 @@ type Log struct {
 	powerLoss  uint64        // the event of the last power loss
 	panicked   record.Record // zero unless a server has panicked
 	healed     record.Record // zero before the second phase
+
+	toCorrupt raft.ServerSet // the servers whose next restart corrupts a file
 }
 
 // NewLog returns a Log for a run of the given number of servers.
@@ -155,6 +157,7 @@ func (l *Log) Observe(r *record.Record) {
 		l.observeCrash(r, m)
 	case record.Restarted:
 		m.restart, m.isStopping, m.isPaused = *r, false, false
+		l.toCorrupt = l.toCorrupt.Without(r.Server)
 		if m.exits <= 1 {
 			l.addEvent(r, "restarts")
 		}
@@ -305,7 +308,9 @@ func (l *Log) observeInjection(r *record.Record) {
 	switch r.Verb {
 	case record.PowerLoss:
 		l.powerLoss = r.Event
-	case record.Crash, record.Pause, record.Stall, record.Rot, record.LoseWrite:
+	case record.Rot, record.LoseWrite:
+		l.toCorrupt |= r.Servers
+	case record.Crash, record.Pause, record.Stall:
 		// The server has a record of its own.
 	case record.Heal: // each fault that it ends shows the time
 	default:

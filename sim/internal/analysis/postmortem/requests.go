@@ -129,7 +129,8 @@ func (l *Log) lastResponses(id raft.ServerID, action record.Action, through uint
 		return ""
 	}
 	if len(failures) == 0 {
-		return fmt.Sprintf("the last was answered at %v [%s]", success.InvokedAt, success.response)
+		return fmt.Sprintf("the last was answered at %v [%s]", success.InvokedAt,
+			cmp.Or(success.response.String(), "ok"))
 	}
 	line := "none has ever succeeded"
 	if success != nil {

@@ -149,6 +149,9 @@ func (l *Log) Caveats(ending record.Ending) []Caveat {
 	all := slices.Clone(l.changes)
 	for _, id := range l.servers() {
 		l.machines[id].addIncidents(&all, id)
+		if l.toCorrupt.Has(id) && ending == record.Mended {
+			all.add("not damaged", "%v did not restart after a rot or lose_write", id)
+		}
 		if ending == record.Mended {
 			l.addIfSkipped(&all, id)
 			l.addIfImpaired(&all, id)

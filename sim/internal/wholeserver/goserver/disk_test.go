@@ -170,3 +170,10 @@ func TestDamageOfANamedFile(t *testing.T) {
 		}
 	}
 }
+
+func TestDamageWithoutARestart(t *testing.T) {
+	r, damaged := damagedBy(load(t, describe(t, "", allDiskFaults), three(`{do = "rot", at = "3s", node = "n1"}`)), 1)
+	if damaged != 0 || !slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "not damaged" }) {
+		t.Errorf("damaged %v with caveats %v, want no damage and a caveat", damaged, r.Caveats)
+	}
+}
