@@ -84,10 +84,11 @@ func requireWith(r *toml.Reader, root *toml.Node, main string, dependent ...stri
 	}
 }
 
-// checkClient requires a Go client, the templates of requests, or a workload.
+// checkClient requires a Go client, the templates of requests, or a workload. A client whose
+// functions serve as calls may leave the other requests to templates.
 func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
-	case root.Child("client") != nil:
+	case root.Child("client") != nil && (root.Child("put") == nil || len(d.functions()) == 0):
 		unused := root.ChildrenNamed("put", "get", "delete", "not_found", "failed", "written",
 			"value", "local_get")
 		for _, n := range unused {

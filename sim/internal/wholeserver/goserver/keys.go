@@ -37,6 +37,9 @@ func allKeys() (all []toml.Field[description]) {
 	return all
 }
 
+// Keys returns the top-level keys of a description file.
+func Keys() []toml.Member { return toml.FormOf(keys).Members }
+
 // Reference returns the documentation of the keys of a description file.
 func Reference() string {
 	// The example of each of these kinds suits only one of its keys.
@@ -117,7 +120,8 @@ var requestKeys = []toml.Field[description]{
 	toml.Key("value", "", "a regular expression for the response to a get that finds its key, "+
 		"with one group that must be exactly the value",
 		groupKind, func(d *description) **regexp.Regexp { return &d.value }),
-	toml.Key("client", "", "a Go file whose functions replace these requests",
+	toml.Key("client", "", "a Go file whose functions replace these requests, or those of "+
+		"actions and membership",
 		toml.Text, func(d *description) *string { return &d.client }),
 }
 

@@ -219,3 +219,24 @@ func TestUndescribedMaintenance(t *testing.T) {
 		}
 	}
 }
+
+func TestClientWithOnlyCalls(t *testing.T) {
+	deeptest.Only(t, "compiles the server with a client")
+	withClient := func(more string) string {
+		path := describeMembers(t, "", `"LINE n{i}:6000 snapshot"`, `"Idle"`, "limits =", "client = 'c.go'\nlimits =")
+		code := "package c\nimport \"context\"\nfunc Idle(context.Context, int, int) error { return nil }\n" + more
+		if err := os.WriteFile(filepath.Join(filepath.Dir(path), "c.go"), []byte(code), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	r, steps := runSteps(load(t, withClient(""), changes("do = 'action', call = 'snapshot', node = 'n1'")))
+	if r.Status != lab.Pass || !strings.Contains(steps, "snapshot") {
+		t.Errorf("status %v after %q, want a pass after the action", r.Status, steps)
+	}
+	both := withClient("func Put(context.Context, int, string, string) error { return nil }")
+	_, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q", both))
+	if err == nil || !strings.Contains(err.Error(), "func Put conflicts") {
+		t.Errorf("with both put and Put: error %v, want a conflict", err)
+	}
+}

@@ -39,7 +39,7 @@ func (s *subject) build(dir string) (sum string, err error) {
 	}
 	if s.client != "" {
 		b.Client, b.Calls = absolute(dir, s.client), s.functions()
-		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client); err != nil {
+		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client, s.put.method != ""); err != nil {
 			return "", err
 		}
 	}

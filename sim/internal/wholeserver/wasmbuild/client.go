@@ -99,13 +99,27 @@ var clientFuncs = []clientFunc{
 }
 
 // ClientFuncs returns which of Put, Get, Delete, Join, and LocalGet a Go file declares, in that
-// order. It returns an error if Put or Get is missing, or if a signature is wrong.
-func ClientFuncs(file string) ([]string, error) {
+// order. It returns an error if a signature is wrong. The file must declare Put and Get, unless
+// the description has templates for them, in which case it must not.
+func ClientFuncs(file string, hasTemplates bool) ([]string, error) {
 	c, err := readClient(file)
 	if err != nil {
 		return nil, err
 	}
+	for _, f := range clientFuncs {
+		switch isDeclared := slices.Contains(c.funcs, f.name); {
+		case hasTemplates && isDeclared && f.name != "Join":
+			return nil, fmt.Errorf("%s: func %s conflicts with the keys put and get; use either "+
+				"functions or keys for all reads and writes", file, f.name)
+		case !hasTemplates && !isDeclared && f.required:
+			return nil, f.missingFrom(file)
+		}
+	}
 	return c.funcs, nil
+}
+
+func (f clientFunc) missingFrom(file string) error {
+	return fmt.Errorf("%s must declare func %s%s", file, f.name, f.signature)
 }
 
 // A client is the user's client file.
@@ -165,8 +179,8 @@ func readClient(file string, calls ...string) (*client, error) {
 		want, _ := scan("", []byte(f.signature))
 		got, ok := signatureOf(words, f.name)
 		switch {
-		case !ok && f.required:
-			return nil, fmt.Errorf("%s must declare func %s%s", file, f.name, f.signature)
+		case !ok && f.signature == callSignature:
+			return nil, f.missingFrom(file)
 		case ok && !slices.Equal(typesOf(got), typesOf(want)):
 			return nil, fmt.Errorf("%s: %s has the wrong signature: want func %[2]s%s",
 				file, f.name, f.signature)

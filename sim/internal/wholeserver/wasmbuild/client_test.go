@@ -25,7 +25,7 @@ func TestClientFuncs(t *testing.T) {
 		get: "wrong Put",
 	} {
 		dir := writeTree(t, map[string]string{"client.go": "package p\n" + text})
-		funcs, err := ClientFuncs(filepath.Join(dir, "client.go"))
+		funcs, err := ClientFuncs(filepath.Join(dir, "client.go"), false)
 		if name, isWrong := strings.CutPrefix(want, "wrong "); isWrong {
 			if err == nil || !strings.Contains(err.Error(), "func "+name+"(ctx context.Context, ") {
 				t.Errorf("%s\ngot error %v, want the signature of %s", text, err, name)
