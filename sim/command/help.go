@@ -23,6 +23,7 @@ import (
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -68,7 +69,7 @@ func helpNames() []string {
 }
 
 // definitions returns the help entries for names without a separate help page: scenario keys,
-// checks, coverage points, built-in scenarios, and metrics.
+// checks, coverage points, built-in scenarios, metrics, and the keys of descriptions.
 var definitions = sync.OnceValue(func() []scenario.Definition {
 	all := scenario.Definitions()
 	define := func(name, heading, about, more string) {
@@ -99,6 +100,16 @@ var definitions = sync.OnceValue(func() []scenario.Definition {
 		m, _ := study.MetricNamed(name)
 		define(name, "Study metric "+name, m.Help(),
 			"To compare settings by it, run sim study -by "+name+". See sim help study.")
+	}
+	for _, m := range goserver.Keys() {
+		const more = "See sim help servers."
+		define(m.Name, "Description key "+m.Name, m.About, more)
+		for _, inner := range m.Form.Members {
+			path := m.Name + "." + inner.Name
+			define(path, "Description key "+path, inner.About, more)
+			last := &all[len(all)-1]
+			last.Names = append(last.Names, inner.Name)
+		}
 	}
 	return all
 })

@@ -224,9 +224,17 @@ func TestTopics(t *testing.T) {
 	}
 }
 
+func TestHelpOnDescriptionKeys(t *testing.T) {
+	for _, name := range []string{"stale_reads", "membership.add", "start_first"} {
+		if meanings := helpOn(name); len(meanings) != 1 || !strings.HasPrefix(meanings[0], "Description key ") {
+			t.Errorf("sim help %s prints %q, want a description key", name, meanings)
+		}
+	}
+}
+
 // TestHelpOnDescriptionFiles checks that both names lead to the topic, and that it hides no scenario key.
 func TestHelpOnDescriptionFiles(t *testing.T) {
-	for name, want := range map[string]int{"servers": 1, "description": 2} {
+	for name, want := range map[string]int{"servers": 3, "description": 2} {
 		if meanings := helpOn(name); len(meanings) != want || !strings.HasPrefix(meanings[0], serversPage) {
 			t.Errorf("sim help %s prints %q, want %d meanings, the topic first", name, meanings, want)
 		}
