@@ -50,6 +50,9 @@ func manualFiles() (found []file, err error) {
 	roots := []string{"README.md", "scenarios", "sim/docs", "testdata/pictures", exampleServer}
 	for _, root := range roots {
 		walkErr := fs.WalkDir(top, root, func(name string, _ fs.DirEntry, err error) error {
+			if filepath.Base(name) == "results" { // saved runs
+				return fs.SkipDir
+			}
 			ext := filepath.Ext(name)
 			if slices.Contains(wanted, ext) || root == exampleServer && ext == ".go" {
 				found = append(found, file{"manual/" + name, name})
