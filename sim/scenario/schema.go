@@ -63,8 +63,8 @@ var schema = []toml.Field[Scenario]{
 	toml.Key("heal", `"all"`,
 		`which servers heal once duration has elapsed: "all", a random majority ("core"), all `+
 			`but the leader if they are a majority ("followers"), or a majority that you list. `+
-			`Faults on the other servers remain, unless an intact majority needs them. With `+
-			`"random", each run picks "all" or "core"`,
+			`More servers heal if these include no undamaged majority; the rest keep their `+
+			`faults. With "random", each run picks "all" or "core"`,
 		heal, func(s *Scenario) *world.Heal { return &s.Cluster.Heal }).
 		WithAliases("core"),
 	toml.Key("max_events", "10_000_000",

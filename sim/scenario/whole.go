@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
@@ -264,9 +265,14 @@ func warnOfUnused(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 var filePattern = toml.Optional(toml.ValueKind[string]{
 	Form: toml.Form{Want: filePatternWant, Example: `"*.wal"`, Schema: toml.Label.Schema},
 	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
-		pattern, ok := toml.Label.Read(r, n)
-		_, err := path.Match(pattern, "")
-		return pattern, ok && (err == nil || r.Refuse(n, filePatternWant))
+		pattern, _ := n.Value.(string)
+		if _, err := path.Match(pattern, ""); pattern == "" || err != nil {
+			return "", r.Refuse(n, filePatternWant)
+		}
+		if strings.Contains(pattern, "{i}") {
+			return "", r.Reject(n, "a scenario has no placeholders; write * instead of {i}")
+		}
+		return toml.Label.Read(r, n)
 	},
 	Write: toml.Quote,
 })
