@@ -47,7 +47,9 @@ func TestGeneratedScenariosPass(t *testing.T) {
 		for _, e := range r.Excused {
 			waived++
 			hasReason := s.Cluster.Excuse().Why != "" || leaders&^core != 0 || damaged
-			if e.Check != check.Liveness || !hasReason {
+			// Disks that fill up under load after healing also stop the commits.
+			mayBeWaived := e.Check == check.Liveness || e.Check == check.KeepsCommitting && damaged
+			if !mayBeWaived || !hasReason {
 				t.Fatalf("a check was waived without a reason: %+v", e)
 			}
 		}
