@@ -71,3 +71,25 @@ func generatedScenarios(t *testing.T) func(*rapid.T) string {
 		return text
 	}
 }
+
+// TestCommitAfterALostSnapshot checks a correct follower that restarts with an entry that the checks
+// have pruned, and then accepts a late request that continues from that entry.
+func TestCommitAfterALostSnapshot(t *testing.T) {
+	s, err := scenario.Parse("", []byte(`num_nodes = 3
+num_clients = 1
+raft = {heartbeat = "50ms", waits = {n1 = ["200ms"]}, snapshot_every = 1, trailing_entries = 0}
+network.latency = "5.5ms"
+storage.seed = "275563860"
+workload.script = [{at = "20ms", client = "c1", get = "e"}]
+fault = [{do = "lose_write", at = "100ms", node = "n2"}, {do = "crash", at = "200ms", node = "n2", for = "10ms"}]
+message = [
+	{link = {from = "n1", to = "n2"}, type = "AppendEntries", nth = 2, do = "delay", by = "1s"},
+	{link = {from = "n1", to = "n2"}, type = "AppendEntries", nth = 3, do = "delay", by = "190ms"},
+]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := new(Lab).Run(s, 1, nil); r.Status != Pass {
+		t.Errorf("got %v with the violation %v, want a pass", r.Status, r.Violation)
+	}
+}
