@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -35,6 +36,9 @@ func (h *shrinker) shrinkThreaded() {
 	if h.tryWithoutFaults() {
 		h.best.Pinned = slices.Clone(blackBoxTimeouts)
 		return
+	}
+	if len(h.best.Scenario.Cluster.Faults) <= tidyFaults { // one round may use up the budget
+		removeElements(h, func(c *world.Config) *[]fault.Fault { return &c.Faults })
 	}
 	h.endAtViolation()
 	v := variants{current: h.observe()}
