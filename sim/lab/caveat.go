@@ -2,7 +2,9 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 
+	"raftkv/sim/internal/analysis/postmortem"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 )
@@ -38,7 +40,12 @@ type Caveat struct {
 }
 
 func (r *Result) writeCaveats(b *verdictWriter) {
+	listsCalls := r.explanation != nil && slices.ContainsFunc(r.explanation.entries,
+		func(e text.Labeled) bool { return e.Label == postmortem.MissingCall })
 	for i, c := range r.Caveats {
+		if listsCalls && c.Kind == postmortem.MissingCall {
+			continue
+		}
 		if i > 0 && c.Kind == r.Caveats[i-1].Kind {
 			c.Kind = ""
 		}

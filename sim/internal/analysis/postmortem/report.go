@@ -86,7 +86,7 @@ func (l *Log) addMissingCalls(out *text.Entries, through uint64) {
 		}
 	}
 	if len(first) > 0 {
-		out.Add("missing", "the simulated machine lacks these calls, which Linux has:")
+		out.Add(MissingCall, "the simulated machine lacks these calls, which Linux has:")
 		addEventLines(out, tail(first, eventsMax))
 	}
 }

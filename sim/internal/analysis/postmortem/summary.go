@@ -137,6 +137,9 @@ func (l *Log) Assertions() (reached, unreached []string) {
 // A Caveat is an incident that violates no check, or a part of the checks that was skipped.
 type Caveat struct{ Kind, Text string }
 
+// MissingCall is the kind of a caveat that the explanation of a violation may give in more detail.
+const MissingCall = "missing call"
+
 type caveats []Caveat
 
 func (c *caveats) add(kind, format string, args ...any) {
@@ -188,7 +191,7 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 		all.add("waived", "assertion: %s failed one %v", name, t)
 	}
 	if t, ok := m.notes[stored.NotImplemented]; ok {
-		all.add("missing call", "%v got ENOSYS from a call that Linux has %v", id, t)
+		all.add(MissingCall, "%v got ENOSYS from a call that Linux has %v", id, t)
 	}
 	if t, ok := m.notes[stored.NoFile]; ok {
 		all.add("not damaged", "%v had written no file that matches %s", id, t.last)
