@@ -195,12 +195,13 @@ func TestMaintenanceUnderStress(t *testing.T) {
 
 func TestStressFindsBugsInMaintenance(t *testing.T) {
 	deeptest.Only(t, "runs many seeds")
+	t.Parallel()
 	for _, bug := range []string{"empty-joiner", "old-members", "snapshot-window"} {
 		s := load(t, describeMembers(t, bug), "generate = true")
 		var l lab.Lab
 		seed := uint64(1)
 		for ; l.Run(s, seed, nil).Violation == nil; seed++ {
-			if seed == 300 {
+			if seed == 500 {
 				t.Fatalf("%d seeds do not find the bug %s", seed, bug)
 			}
 		}

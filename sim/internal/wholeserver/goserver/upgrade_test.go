@@ -43,7 +43,8 @@ func TestStressFindsAnIncompatibility(t *testing.T) {
 	deeptest.Only(t, "compiles a second server")
 	second := secondVersion(t)
 	r := firstFailure(load(t, describe(t, "-bug new-format", second), "generate = true"), 10)
-	if r.Status != lab.Violated || r.Symptom != "lost write" {
+	// If the key is overwritten next, the symptom is "stale read or lost write".
+	if r.Status != lab.Violated || !strings.HasSuffix(r.Symptom, "lost write") {
 		t.Fatalf("status %v with the symptom %q, want a lost write", r.Status, r.Symptom)
 	}
 	for _, c := range []struct{ flags, keys string }{{"", second}, {"-bug new-format", ""}} {
