@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/world"
-	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -37,10 +36,8 @@ func (h *shrinker) shrinkThreaded() {
 		h.best.Pinned = slices.Clone(blackBoxTimeouts)
 		return
 	}
-	if len(h.best.Scenario.Cluster.Faults) <= tidyFaults { // one round may use up the budget
-		removeElements(h, func(c *world.Config) *[]fault.Fault { return &c.Faults })
-	}
 	h.endAtViolation()
+	h.removeEachFault()
 	v := variants{current: h.observe()}
 	v.original = v.current
 	var tidied *scenario.Scenario
@@ -88,6 +85,22 @@ func (h *shrinker) tryWithoutFaults() bool {
 		c.Server.Disk.Fsync = old.Server.Disk.Fsync
 	}
 	return h.try(s)
+}
+
+// removeEachFault tries to remove the faults of a small case one at a time. If runs are long, a
+// round of variants could use up the budget before [shrinker.tidy] does so.
+func (h *shrinker) removeEachFault() {
+	count := len(h.best.Scenario.Cluster.Faults)
+	if count < 2 || count > tidyFaults {
+		return
+	}
+	for i := count - 1; i >= 0; i-- {
+		if s := h.best.Scenario.Copy(); i < len(s.Cluster.Faults) {
+			s.Cluster.Faults = slices.Delete(s.Cluster.Faults, i, i+1)
+			h.try(s)
+		}
+	}
+	h.updateSmallest()
 }
 
 // A round ends with [shrinker.tidy] if the case has at most tidyFaults faults. With more faults,
