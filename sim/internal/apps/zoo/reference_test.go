@@ -209,13 +209,13 @@ func TestStressRate(t *testing.T) {
 	}
 }
 
-// TestHeadline checks that the README gives the detection rates of the manual.
+// TestHeadline checks that the README gives the manual's rates for the zoo and for real bugs.
 func TestHeadline(t *testing.T) {
 	readme := strings.Join(strings.Fields(readPage(t, "README.md")), " ")
-	rows := regexp.MustCompile(`(?m)\| (\d+ of \d+) \| [\d.]+s \|$`).FindAllStringSubmatch(
+	rows := regexp.MustCompile(`(?:the zoo's Raft bugs|drawn at random) \|.*\| (\d+ of \d+) \|`).FindAllStringSubmatch(
 		readPage(t, "sim/docs/validation.md"), -1)
-	if len(rows) == 0 {
-		t.Error("validation.md has no table of detection rates")
+	if len(rows) != 2 {
+		t.Errorf("validation.md has %d of the 2 detection rates", len(rows))
 	}
 	for _, row := range rows {
 		if !strings.Contains(readme, " "+row[1]+" ") {
