@@ -48,6 +48,9 @@ const (
 	IsErased Note = "gets an empty disk"
 )
 
+// PanicSite precedes the function that panicked, at the end of a [Recovers] note.
+const PanicSite = ", in "
+
 // NoteOf splits the text of a note into its kind and the rest. The kind is "" if it is unknown.
 func NoteOf(text string) (kind Note, rest string) {
 	for _, kind := range []Note{

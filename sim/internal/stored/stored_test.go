@@ -91,6 +91,7 @@ var pinned = map[string]string{
 	"SegmentReset":         "RST",
 	"TimedOut":             "timed out: ",
 	"Recovers":             "recovers from a panic: ",
+	"PanicSite":            ", in ",
 	"Misses":               "has yet to reach the assertion ",
 	"Fails":                "fails the assertion ",
 	"Panics":               "ends with a panic: ",

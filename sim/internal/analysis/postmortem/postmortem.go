@@ -17,6 +17,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
@@ -222,7 +223,7 @@ func (l *Log) observeNote(r *record.Record, m *machine) {
 	kind, rest := stored.NoteOf(r.Text)
 	m.count(kind, rest)
 	if kind == stored.Recovers {
-		m.runtimeError = rest
+		m.runtimeError, _, _ = strings.Cut(rest, stored.PanicSite)
 	}
 	switch {
 	case kind == stored.Reaches, kind == stored.Misses:

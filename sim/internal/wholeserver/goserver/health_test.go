@@ -3,6 +3,9 @@ package goserver_test
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -136,6 +139,33 @@ func TestARequestThatNeverSucceeds(t *testing.T) {
 		if deletes := got.Requests[2]; got.Status != want || (deletes.Succeeded > 0) != (want == lab.Pass) {
 			t.Errorf("flags %q: got %+v, want the status %v", flags, got, want)
 		}
+	}
+}
+
+func TestRecoveredPanicNamesItsSite(t *testing.T) {
+	t.Parallel()
+	r := new(lab.Lab).Run(load(t, describe(t, "-bug recover", ""), small()), 1, nil)
+	pattern := regexp.MustCompile(`nil map, in main\.[\w.(*)]+ \(health\.go:(\d+)\)`)
+	site := pattern.FindStringSubmatch(fmt.Sprint(r.Caveats))
+	if site == nil {
+		t.Fatalf("the caveats %v name no function and line", r.Caveats)
+	}
+	source, err := os.ReadFile("testdata/server/health.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, _, _ := strings.Cut(string(source), `counts["requests"]++`)
+	if want := fmt.Sprint(strings.Count(before, "\n") + 1); site[1] != want {
+		t.Errorf("got line %s, want %s", site[1], want)
+	}
+}
+
+// TestLoggedRuntimeErrorCountsOnce checks a panic that both the machine and net/http report.
+func TestLoggedRuntimeErrorCountsOnce(t *testing.T) {
+	t.Parallel()
+	r := new(lab.Lab).Run(load(t, describe(t, "-bug handler-error", ""), small()), 1, nil)
+	if got := fmt.Sprint(r.Caveats); !strings.Contains(got, "once: runtime error: makeslice") {
+		t.Errorf("got the caveats %s, want one runtime error", got)
 	}
 }
 

@@ -53,6 +53,8 @@ func misbehave(w http.ResponseWriter, r *http.Request) bool {
 		defer func() { recover() }()
 		var counts map[string]int
 		counts["requests"]++
+	case *bug == "handler-error" && requests == 3:
+		_ = make([]int, -requests)
 	case *bug == "handler-panic" && requests == 3:
 		panic("unknown state")
 	case *bug == "leak":
