@@ -28,6 +28,8 @@ func TestServerFindings(t *testing.T) {
 			`server=n2 .*repaired WAL`},
 		{etcd + "meta-page", `cause .* unsynced writes to \S+/snap/db`,
 			`loses \d of 2 unsynced writes to \S+/snap/db`},
+		{etcd + "old-header", `n2 exited.*crc mismatch.* at position: 56`,
+			`(?s)server=n2 bytes=8[08] file="\S+/0\.tmp".*server=n2 bytes=56 file="\S+/0\.tmp"`},
 		{etcd + "false-corruption", `n3 does not stay up`,
 			`server=n3 .*found data inconsistency with peers`},
 		{etcd + "no-voters", noWrite,
