@@ -6,6 +6,7 @@ package client
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -62,7 +63,7 @@ type group struct {
 }
 
 type replica struct {
-	Name             string
+	Name, Peer       string
 	Current, Pending bool
 }
 
@@ -161,13 +162,26 @@ func Add(ctx context.Context, server, peer int) error {
 // Remove removes a server from the metadata group, and waits until it has no replica.
 func Remove(ctx context.Context, server, peer int) error {
 	name := fmt.Sprint("n", server)
+	id := peerID(name)
 	return reconcile(ctx, peer, func(meta group) error {
-		if !slices.Contains(meta.names(), name) {
+		isServer := func(r replica) bool { return r.Peer == id }
+		if meta.Leader != name && !slices.ContainsFunc(meta.Replicas, isServer) {
 			return nil
 		}
-		_, err := call(ctx, peer, "sys", "$JS.API.SERVER.REMOVE", object{"peer": name})
+		_, err := call(ctx, peer, "sys", "$JS.API.SERVER.REMOVE", object{"peer_id": id})
 		return errors.Join(errors.New("the server is still listed"), err)
 	})
+}
+
+// peerID returns the ID that NATS derives from a server's name. A leader knows only this ID if it
+// has not heard from the server since its own restart.
+func peerID(name string) (id string) {
+	const base62 = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	hash := sha256.Sum256([]byte(name))
+	for _, b := range hash[:8] {
+		id += string(base62[b%62])
+	}
+	return id
 }
 
 // reconcile waits until check accepts the metadata group, and each of its servers has a current
