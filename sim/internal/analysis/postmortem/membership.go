@@ -47,7 +47,7 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 	case stored.Skipped:
 		l.changes.add("not changed", "%s", rest)
 	case stored.Unfinished:
-		l.changes.add("unfinished", "even after healing, %s", rest)
+		l.addUnfinished(rest)
 	case stored.IsErased:
 		m.isDamaged = false
 		l.addEvent(r, r.Text)
@@ -83,4 +83,20 @@ func (l *Log) addMembership(out *text.Entries) {
 	if hasChanged {
 		out.Add("membership", "at the end, "+strings.Join(parts, "; "))
 	}
+}
+
+// addUnfinished adds the caveat of an abandoned change. It names the servers that have not healed,
+// because the change may need one of them.
+func (l *Log) addUnfinished(reason string) {
+	var faulty []string
+	for _, id := range l.servers() {
+		if !l.machines[id].isRetired && !l.healed.Servers.Has(id) {
+			faulty = append(faulty, id.String())
+		}
+	}
+	if len(faulty) == 0 {
+		l.changes.add("unfinished", "even after healing, %s", reason)
+		return
+	}
+	l.changes.add("unfinished", "with %s not healed, %s", strings.Join(faulty, " "), reason)
 }

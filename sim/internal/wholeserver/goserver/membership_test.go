@@ -123,6 +123,22 @@ func TestChangeInDoubt(t *testing.T) {
 	}
 }
 
+func TestUnfinishedChangeNamesFaultyServers(t *testing.T) {
+	for heal, want := range map[string]string{
+		"":                                "even after healing, the call add n6",
+		"heal = ['n1', 'n2', 'n3', 'n4']": "with n5 not healed, the call add n6",
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			text := strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 5", 1)
+			r, _ := runSteps(load(t, describeMembers(t, "lost-response"), text+heal))
+			if !strings.Contains(fmt.Sprint(r.Caveats), want) {
+				t.Errorf("got the caveats %v, want %q", r.Caveats, want)
+			}
+		})
+	}
+}
+
 func hasCaveat(r *lab.Result, kind string) bool {
 	return slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == kind })
 }
