@@ -190,18 +190,27 @@ func TestNewFailureAfterKnownOne(t *testing.T) {
 	}
 }
 
-func TestKnownFailureIsUnlikeNewOne(t *testing.T) {
+// TestFailuresAreAlikeBySymptom checks the comparison that shrink and cause use.
+func TestFailuresAreAlikeBySymptom(t *testing.T) {
 	describe := inServerProject(t)
-	convict := func(keys string) lab.Conviction {
-		expectExit(t, exitViolation, "case.toml@1 -q -out run"+describe("-local", keys))
+	convict := func(flags, keys string) lab.Conviction {
+		expectExit(t, exitViolation, "case.toml@1 -q -out run"+describe(flags, keys))
 		s, err := load("run/scenario.toml", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return new(lab.Lab).Convict(s.Scenario, 1, s.Cluster.MaxEvents)
 	}
-	if convict(knownStaleReads).IsLike(convict("").Violation) {
-		t.Error("shrinking may turn a new failure into a known one")
+	// The clients must read after the power loss, so that both bugs violate the same check.
+	mustWrite(t, "case.toml", strings.Replace(contents(t, "case.toml"), "2.9s", "2.3s", 1))
+	lost := convict("-bug no-sync", knownStaleReads)
+	if !lost.IsLike(convict("-bug no-sync", "").Violation) {
+		t.Error("a lost write is unlike itself")
+	}
+	for _, keys := range []string{"", knownStaleReads} {
+		if stale := convict("-local", keys); stale.Check != lost.Check || stale.IsLike(lost.Violation) {
+			t.Errorf("with %q, got %v and %v, want unlike violations of one check", keys, stale, lost)
+		}
 	}
 }
 

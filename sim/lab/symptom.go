@@ -29,15 +29,16 @@ func (e *wholeExplainer) symptomOf(v *check.Violation) string {
 	return text.Line(cmp.Or(e.log.Symptom(v), checkname.Failure(v.Check.String(), v.Assertion)))
 }
 
-// mainViolation returns the first violation that is not known, or else the first, or nil. It marks
-// the known ones that it skips.
+// mainViolation returns the first violation that is not known, or else the first, or nil. The
+// result has its symptom set.
 func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
 	known, all := claims.KnownFailuresOf(e.scenario.Cluster.Server.Protocol), c.Violations()
 	for i := range all {
-		if !slices.Contains(known, e.symptomOf(&all[i])) {
+		symptom := e.symptomOf(&all[i])
+		check.SetSymptom(&all[i], symptom)
+		if !slices.Contains(known, symptom) {
 			return &all[i]
 		}
-		check.MarkKnown(&all[i])
 	}
 	return c.First()
 }

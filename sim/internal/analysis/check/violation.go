@@ -29,7 +29,7 @@ type Violation struct {
 	anomaly  Anomaly  // see [AnomalyOf]
 	gist     string   // see [Gist]
 	form     string   // if set, only violations of the same form are alike
-	isKnown  bool     // see [MarkKnown]
+	symptom  string   // see [SetSymptom]
 }
 
 // Gist returns the message of v without the circumstances in which whole servers lack progress,
@@ -40,16 +40,18 @@ func Gist(v *Violation) string { return cmp.Or(v.gist, v.Message) }
 // For panics, the messages must also be equal apart from numbers. For assertions, the names must be
 // equal. A workload has one name for all its checks, so its messages must also have the same form.
 func (v *Violation) IsLike(other *Violation) bool {
-	if v.form != other.form || v.isKnown != other.isKnown {
+	haveSymptoms := v.symptom != "" && other.symptom != ""
+	if v.form != other.form || haveSymptoms && v.symptom != other.symptom {
 		return false
 	}
 	return v.Check == other.Check && v.Record == other.Record && v.Assertion == other.Assertion &&
 		(v.Check != NoPanic || withoutNumbers(v.Message) == withoutNumbers(other.Message))
 }
 
-// MarkKnown marks v as a known failure, which is never like a new one. Shrinking could otherwise
-// turn a new wrong read into a case that no test rejects.
-func MarkKnown(v *Violation) { v.isKnown = true }
+// SetSymptom sets the symptom by which a sweep groups the failures of a whole server. Violations
+// with different symptoms are not alike, so that shrinking cannot turn a rare failure into a common
+// or known one.
+func SetSymptom(v *Violation, symptom string) { v.symptom = symptom }
 
 func withoutNumbers(text string) string {
 	return strings.Map(func(letter rune) rune {
