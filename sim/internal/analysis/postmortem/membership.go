@@ -81,7 +81,8 @@ func (l *Log) addMembership(out *text.Entries) {
 		parts = append(parts, fmt.Sprint(id, " ", cmp.Or(m.status, stored.IsVoter)))
 	}
 	if hasChanged {
-		out.Add("membership", "at the end, "+strings.Join(parts, "; "))
+		out.Add("membership", "according to the responses to the operator, "+
+			strings.Join(parts, "; "))
 	}
 }
 

@@ -50,6 +50,10 @@ func (l *Log) Entries(v *check.Violation, tested Reruns) (out text.Entries) {
 	switch {
 	case read != nil:
 		l.addHistory(&out, &a)
+		if l.claims.StaleReads && v.Check == check.Acknowledged {
+			out.Add("note", "stale_reads does not cover the final reads, which the operator sends "+
+				"to a server only after it has returned a write made after healing")
+		}
 	case l.isWorkloadFailure(v):
 		l.addWorkloadOutput(&out, v)
 	case l.isPanic(v) && l.panicked.Key != "":
@@ -126,7 +130,8 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
 	} else if tested.Lossless != FailsAlike {
 		l.addLosses(out, v, losses, tested)
 	} else if len(losses) > 0 {
-		out.Add("note", "keeping all unsynced changes at power losses does not make the run pass")
+		out.Add("note", "keeping all unsynced changes at power losses does not make the run pass; "+
+			"that does not cover writes that are still buffered in the process")
 	}
 	heading := "the last events before the violation:"
 	if id := l.firstExiting(v); id != raft.None {

@@ -30,7 +30,7 @@ func TestExplanations(t *testing.T) {
 		shown, hidden                []string
 	}{
 		{"no-sync", "stale_reads = true", powerLoss, "lost write",
-			[]string{"unsynced writes to /srv/data/", "302 http://localhost:8001/"}, nil},
+			[]string{"unsynced writes to /srv/data/", "302 http://localhost:8001/", "stale_reads does not"}, nil},
 		// The loss does not cause this failure.
 		{"no-sync", "written = 'done'", powerLoss, "acknowledged",
 			[]string{"n1 loses power", "does not make the run pass", "without faults", "the keys written"},
