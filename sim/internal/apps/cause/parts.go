@@ -92,7 +92,8 @@ func (f *finder) fault(s *scenario.Scenario, i int) Part {
 func (f *finder) length(s *scenario.Scenario, i int) Part {
 	lasts := s.Cluster.Faults[i].For
 	set := func(s *scenario.Scenario, lasts vtime.Duration) { s.Cluster.Faults[i].For = lasts }
-	p := f.part("  its end, after " + lasts.String())
+	p := f.part("the end of that fault")
+	p.Description = "  its end, after " + lasts.String()
 	p.Without = f.try(change(s, func(s *scenario.Scenario) { set(s, 0) }))
 	f.move(&p, s, lasts, func(s *scenario.Scenario, lasts vtime.Duration) { set(s, max(1, lasts)) })
 	return p
