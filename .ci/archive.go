@@ -127,7 +127,7 @@ func archive(dir, platform string) (path string, err error) {
 		data, readErr := os.ReadFile(f.from)
 		err = errors.Join(err, readErr, add(t, name+"/"+f.name, 0o644, data))
 	}
-	err = errors.Join(err, add(t, name+"/LICENCES.txt", 0o644, licenseText), t.Close(),
+	err = errors.Join(err, add(t, name+"/LICENSES.txt", 0o644, licenseText), t.Close(),
 		zip.Close(), os.MkdirAll(dir, 0o777))
 	if err != nil {
 		return "", err
