@@ -39,6 +39,7 @@ func Gist(v *Violation) string { return cmp.Or(v.gist, v.Message) }
 // IsLike reports whether v and other are violations of the same check at the same kind of record.
 // For panics, the messages must also be equal apart from numbers. For assertions, the names must be
 // equal. A workload has one name for all its checks, so its messages must also have the same form.
+// If both violations have a symptom, those must be equal too.
 func (v *Violation) IsLike(other *Violation) bool {
 	haveSymptoms := v.symptom != "" && other.symptom != ""
 	if v.form != other.form || haveSymptoms && v.symptom != other.symptom {
