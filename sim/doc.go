@@ -37,10 +37,10 @@
 // # Records and checks
 //
 // Package sim/record defines the records. The checker, in sim/internal/analysis/check, reads them
-// to verify Raft's invariants, liveness, and linearizability. It shares no code with what it
-// checks. Coverage, metrics, the timeline, and charts read the same stream, and its hash identifies
-// the run. Another consensus implementation (a guest) or the log of a real server is one more
-// producer of records; a new question about runs is one more consumer.
+// to verify Raft's invariants, liveness, and linearizability. It has its own version of every rule
+// of Raft and of the store. Coverage, metrics, the timeline, and charts read the same stream, and
+// its hash identifies the run. Another consensus implementation (a guest) or the log of a real
+// server is one more producer of records; a new question about runs is one more consumer.
 //
 // # Layers
 //

@@ -83,7 +83,7 @@ func membership(m raft.Membership, voter string) string {
 		return role + "s " + Servers(set)
 	}
 	text := clause(voter, m.Voters)
-	if m.IsJoint() {
+	if m.Outgoing != 0 {
 		text = "joint, old " + clause(voter, m.Outgoing) + ", new " + text
 	}
 	if m.Learners != 0 {

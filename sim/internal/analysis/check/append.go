@@ -77,7 +77,7 @@ func (c *logChecker) extend(r *record.Record, s *serverView) (added bool) {
 func (c *logChecker) wasLostUnseen(first, log prefix) bool {
 	n := &c.tree.nodes[first]
 	return c.isOtherRaft() && n.disks == 0 && n.firstHolder == c.tree.nodes[log].firstHolder &&
-		c.tree.membership(first).Members() == raft.SetOf(n.firstHolder)
+		allMembers(c.tree.membership(first)) == raft.SetOf(n.firstHolder)
 }
 
 // noteOrigin records whether an appended entry is a bootstrap entry: one that a server writes to an

@@ -116,7 +116,7 @@ func (c *commitChecker) checkLeaderCommit(r *record.Record, s *serverView) {
 // isOnEveryVoter reports whether all voters of another Raft implementation have persisted log. No
 // leader can then be elected without it, so it is safe to commit in any term (§5.4.2).
 func (c *commitChecker) isOnEveryVoter(s *serverView, log prefix) bool {
-	return c.isOtherRaft() && c.tree.membership(s.tip()).Electors()&^c.tree.nodes[log].disks == 0
+	return c.isOtherRaft() && electors(c.tree.membership(s.tip()))&^c.tree.nodes[log].disks == 0
 }
 
 // commitsAsLeader reports whether s is committing an entry on its own authority: the entry is from

@@ -1,8 +1,10 @@
 // Package check is the simulator's checker. It checks a run against Raft's safety properties and
 // invariants, for liveness, and for linearizability.
 //
-// The checker sees a run only as a stream of records. It shares no code with what it checks: it
-// keeps its own copy of every log and its own model of the store.
+// The checker sees a run only as a stream of records. It shares no rule with what it checks: it
+// keeps its own copy of every log, its own model of the store, and its own definitions of voters
+// and majorities (configuration.go). From raft/api it takes only types, constants, their names, and
+// the operations of a set of servers. A test in sim/internal/rules enforces this.
 //
 // Start with [Checker] in checker.go and [Checker.Observe] in dispatch.go, which passes each record
 // to the families of checks that it concerns. A family is a type with its own state. All families

@@ -37,7 +37,7 @@ func (c *livenessChecker) damagedMajority() string {
 	for _, log := range []prefix{c.commitment(c.lastCommitted()).log, best} {
 		config := c.tree.configuration(log)
 		if unable, why := c.cannotVote(config, best); why != "" {
-			if _, ok := majority(config.Electors()&^unable&^c.unreachable(),
+			if _, ok := majority(electors(config.Membership)&^unable&^c.unreachable(),
 				config.Membership); !ok {
 				return "disk faults leave no majority: " + why
 			}
@@ -63,7 +63,7 @@ func (c *livenessChecker) bestLog() (best prefix) {
 		s := &c.servers[id]
 		log := s.tip()
 		able := !s.logUnknown && s.damage.lostLog == (raft.LogState{}) &&
-			c.tree.membership(log).Electors().Has(id)
+			electors(c.tree.membership(log)).Has(id)
 		if !able && c.usesSlots {
 			log, able = s.disk.durable.snapshot, !s.disk.durable.snapshotUnknown
 		}
@@ -100,7 +100,7 @@ func (c *livenessChecker) cannotVote(
 	}
 	var parts []string
 	add := func(set raft.ServerSet, what string) {
-		if set &= config.Electors() &^ ids; set != 0 {
+		if set &= electors(config.Membership) &^ ids; set != 0 {
 			ids |= set
 			parts = append(parts, set.String()+" "+what)
 		}

@@ -74,7 +74,7 @@ func (c *idleChecker) onHeartbeat(r *record.Record, leader *serverView) {
 	if leader.logUnknown || len(leader.disk.pending) > 0 {
 		return
 	}
-	others := c.tree.membership(leader.tip()).Members().Without(leader.id) & c.alive
+	others := allMembers(c.tree.membership(leader.tip())).Without(leader.id) & c.alive
 	c.exercised[IdleRepair] += uint64(others.Len())
 	for id := others.Next(raft.None); id != raft.None; id = others.Next(id) {
 		s := c.server(id)

@@ -161,7 +161,7 @@ func (c *livenessChecker) unmetConditions(disagreement string) string {
 // returns "".
 func (c *livenessChecker) unfinishedChange() string {
 	m := c.tree.membership(c.commitment(c.lastCommitted()).log)
-	if !m.IsJoint() {
+	if !isJoint(m) {
 		return ""
 	}
 	return fmt.Sprintf("the membership change from %v to %v is stuck in joint consensus",

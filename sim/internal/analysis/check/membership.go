@@ -58,7 +58,7 @@ func flawOf(m raft.Membership) string {
 		return "has no voters"
 	case m.Voters&m.Learners != 0:
 		return "has a voter that is also a learner"
-	case m.IsJoint():
+	case isJoint(m):
 		return "is joint"
 	}
 	return ""
@@ -99,32 +99,6 @@ func (c *membershipChecker) onElectionTimer(s *serverView) {
 	m.learnerTried = true
 }
 
-// A configuration is a membership together with the index of its log entry. The initial
-// configuration has index 0.
-type configuration struct {
-	raft.Membership
-	index raft.Index
-}
-
-// target returns the membership that a joint configuration leads to. For any other configuration it
-// returns that configuration's membership.
-func (c *configuration) target() raft.Membership {
-	return raft.Membership{Voters: c.Voters, Learners: c.Learners}
-}
-
-// majority reports whether ids contains a majority of the voters of a configuration and, for a
-// joint configuration, of its outgoing voters (thesis §4.3). If not, it also returns the voter set
-// in which ids lacks a majority.
-func majority(ids raft.ServerSet, in raft.Membership) (voters raft.ServerSet, ok bool) {
-	if 2*(ids&in.Voters).Len() <= in.Voters.Len() {
-		return in.Voters, false
-	}
-	if in.IsJoint() && 2*(ids&in.Outgoing).Len() <= in.Outgoing.Len() {
-		return in.Outgoing, false
-	}
-	return 0, true
-}
-
 // checkChange checks a configuration that a leader has appended:
 //
 //   - The leader must have committed both an entry of its own term and the previous change (thesis
@@ -143,7 +117,7 @@ func (c *membershipChecker) checkChange(s *serverView) {
 	}
 	c.exercised[ChangeInTurn]++
 	to, from := c.tree.configuration(log), c.tree.configuration(c.tree.nodes[log].parent)
-	direct := !from.IsJoint() && !to.IsJoint() && from.Voters != to.Voters
+	direct := !isJoint(from.Membership) && !isJoint(to.Membership) && from.Voters != to.Voters
 	switch {
 	case s.committedTerm != s.leadsTerm && (direct || !c.isOtherRaft()):
 		c.fail(ChangeInTurn, "%v appends a membership change as %v before it has %s an entry in %v",
@@ -152,7 +126,7 @@ func (c *membershipChecker) checkChange(s *serverView) {
 		c.fail(ChangeInTurn,
 			"%v appends a membership change as %v, but the previous change, %v, is not %s", s.id,
 			c.tree.last(log), from.index, c.vocab.Committed)
-	case from.IsJoint() && to.Membership != from.target():
+	case isJoint(from.Membership) && to.Membership != from.target():
 		c.fail(ChangeInTurn,
 			"%v leaves joint consensus with configuration (%v) instead of the target (%v)",
 			s.id, to.Membership, from.target())
@@ -161,7 +135,7 @@ func (c *membershipChecker) checkChange(s *serverView) {
 			"majorities need not overlap", s.id, from.Membership, to.Membership)
 	default:
 		c.checkRequestedChange(s, log, from.Membership, to)
-		added := to.Voters &^ from.Electors()
+		added := to.Voters &^ electors(from.Membership)
 		if c.directVoters {
 			added &= from.Learners
 		}
@@ -175,7 +149,7 @@ func (c *membershipChecker) checkRequestedChange(
 	s *serverView, log prefix, from raft.Membership, to *configuration,
 ) {
 	requested := c.members[s.id].requested
-	if from.IsJoint() || requested == (raft.Membership{}) || to.target() == requested ||
+	if isJoint(from) || requested == (raft.Membership{}) || to.target() == requested ||
 		c.isOtherRaft() && isBetween(from, to.Membership, requested) {
 		return
 	}
@@ -223,7 +197,7 @@ func (c *membershipChecker) checkCaughtUp(s *serverView, log prefix, added raft.
 // then remain leader until it commits its first entry, which commits all earlier entries.
 func (c *membershipChecker) checkIsVoter(s *serverView, verb string) {
 	config := c.tree.configuration(s.tip())
-	if s.logUnknown || config.Electors().Has(s.id) {
+	if s.logUnknown || electors(config.Membership).Has(s.id) {
 		return
 	}
 	if c.usesSlots && s.commit < s.priorCommit {
@@ -233,7 +207,7 @@ func (c *membershipChecker) checkIsVoter(s *serverView, verb string) {
 	if c.members[s.id].learnerNeeded && config.Learners.Has(s.id) && mayLead {
 		return
 	}
-	if c.mayUseConfig(s, func(m raft.Membership) bool { return m.Electors().Has(s.id) }) {
+	if c.mayUseConfig(s, func(m raft.Membership) bool { return electors(m).Has(s.id) }) {
 		return
 	}
 	if c.isOutgoingVoter(s) {
@@ -248,22 +222,5 @@ func (c *membershipChecker) checkIsVoter(s *serverView, verb string) {
 func (v *view) isOutgoingVoter(s *serverView) bool {
 	index := v.tree.configuration(s.tip()).index
 	return index > s.commit &&
-		v.tree.membership(v.tree.ancestor(s.tip(), index-1)).Electors().Has(s.id)
+		electors(v.tree.membership(v.tree.ancestor(s.tip(), index-1))).Has(s.id)
 }
-
-// overlap reports whether every majority of a intersects every majority of b. This is the case if
-// they share a voter set, as in joint consensus (thesis §4.3), or have voter sets that differ by
-// one server (§4.1).
-func overlap(a, b raft.Membership) bool {
-	for _, voters := range [...]raft.ServerSet{a.Voters, a.Outgoing} {
-		if voters == 0 {
-			continue
-		}
-		if differByOne(voters, b.Voters) || b.IsJoint() && differByOne(voters, b.Outgoing) {
-			return true
-		}
-	}
-	return false
-}
-
-func differByOne(a, b raft.ServerSet) bool { return (a ^ b).Len() <= 1 }

@@ -107,7 +107,7 @@ func (c *stickinessChecker) mustReject(
 	if c.mayHaveTimedOut(s) {
 		return false
 	}
-	if c.usesSlots && !c.tree.membership(s.tip()).Electors().Has(l.leader) {
+	if c.usesSlots && !electors(c.tree.membership(s.tip())).Has(l.leader) {
 		return false // that leader has left the cluster and only reports values already chosen
 	}
 	return !c.anyRaft || c.leases || l.askedIn == l.leaderTerm

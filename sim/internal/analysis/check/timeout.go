@@ -104,7 +104,7 @@ func (c *timeoutChecker) onRoleChange(r *record.Record, s *serverView) {
 
 // mayCampaign reports whether s may start an election like any voter.
 func (c *timeoutChecker) mayCampaign(s *serverView) bool {
-	return c.tree.membership(s.tip()).Electors().Has(s.id) || c.isOutgoingVoter(s)
+	return electors(c.tree.membership(s.tip())).Has(s.id) || c.isOutgoingVoter(s)
 }
 
 // checkCampaigned is called when s receives a request. If s had to campaign when its timer fired,

@@ -90,7 +90,7 @@ func (c *transferChecker) checkSuccessor(r *record.Record, s *serverView) {
 	}
 	c.exercised[TransferCanWin]++
 	successor := &c.servers[r.Peer]
-	isVoter := func(m raft.Membership) bool { return m.Electors().Has(r.Peer) }
+	isVoter := func(m raft.Membership) bool { return electors(m).Has(r.Peer) }
 	switch config := c.tree.membership(s.tip()); {
 	case !isVoter(config) && !c.mayUseConfig(s, isVoter):
 		c.fail(TransferCanWin,
@@ -112,7 +112,7 @@ func (c *transferChecker) onTimeoutNow(r *record.Record, s *serverView) {
 	}
 	c.pending, c.eligible = c.pending.With(s.id), c.eligible.Without(s.id)
 	if !s.logUnknown && s.damage.lostLog == (raft.LogState{}) && !s.leads(r.Term) &&
-		c.tree.membership(s.tip()).Electors().Has(s.id) {
+		electors(c.tree.membership(s.tip())).Has(s.id) {
 		c.eligible = c.eligible.With(s.id)
 	}
 }

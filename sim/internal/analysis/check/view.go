@@ -99,7 +99,7 @@ func (v *view) isOtherRaft() bool { return v.anyRaft && !v.usesSlots }
 // isSoleVoter reports whether s runs another Raft implementation and is the only voter of its
 // configuration. It then has no rival, and may become leader without an election or a new term.
 func (v *view) isSoleVoter(s *serverView) bool {
-	return v.isOtherRaft() && v.tree.membership(s.tip()).Electors() == raft.SetOf(s.id)
+	return v.isOtherRaft() && electors(v.tree.membership(s.tip())) == raft.SetOf(s.id)
 }
 
 // isIdleLeader reports whether s is a leader that has appended no entry since its election and need
@@ -280,7 +280,7 @@ func (v *view) certainLog(d *diskView) prefix {
 // joined it are omitted, because they need not receive its entries.
 func (v *view) running() raft.ServerSet {
 	cluster := v.tree.membership(v.commitment(v.lastCommitted()).log)
-	running := v.alive & cluster.Members() &^ v.paused
+	running := v.alive & allMembers(cluster) &^ v.paused
 	if v.healed {
 		running &= v.core
 	}

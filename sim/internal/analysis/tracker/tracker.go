@@ -1,6 +1,6 @@
 // Package tracker reconstructs the state of a run from its records. [Servers] tracks the role and
 // connectivity of each server, and [Faults] tracks the active faults. Timelines and charts use this
-// package. Package check does not, so that it shares no code with the programs that it checks.
+// package. Package check does not, because this package relies on the rules in raft/api.
 package tracker
 
 import (

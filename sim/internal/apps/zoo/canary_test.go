@@ -81,3 +81,15 @@ func TestBlindJudges(t *testing.T) {
 		t.Errorf("exit code %d, report %+v", code, r)
 	}
 }
+
+// TestABugInTheSharedTypesIsDetected checks that a bug in raft/api, which the checker imports too,
+// does not hide itself.
+func TestABugInTheSharedTypesIsDetected(t *testing.T) {
+	file, err := filepath.Abs("testdata/isolated-learner.toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fails, why := built(t, &learnersAreElectors).failsAsExpected(t, file, "-seed", "1"); !fails {
+		t.Error(why)
+	}
+}

@@ -350,6 +350,9 @@ var (
 	disabledChecks = Bug{Name: "blind", Changes: []Change{
 		{"sim/internal/analysis/check/violation.go", "if p.off.Has(check) || p.violated.Has(check) {", "if true {"},
 	}}
+	learnersAreElectors = Bug{Name: "learners-are-electors", Changes: []Change{
+		{"raft/api/membership.go", "return m.Voters | m.Outgoing }", "return m.Voters | m.Outgoing | m.Learners }"},
+	}}
 )
 
 // combinedDir is the directory of the binary that allBugs builds, or "" if it has not been built.
@@ -368,7 +371,7 @@ var allBugs = sync.OnceValues(func() (c combinedProgram, err error) {
 		return c, err
 	}
 	bugs = append(bugs, neverLeads, disabledChecks, deposedAcceptsCommands, deposedSendsHeartbeats,
-		merged(bugs, "changed-at-a-stroke", "change-before-own-commit"))
+		learnersAreElectors, merged(bugs, "changed-at-a-stroke", "change-before-own-commit"))
 	c, err = buildCombined(context.Background(), root, bugs, combinedDir)
 	if err != nil {
 		err = fmt.Errorf("%w\nRAFTKV_DEEP=1 go test ./sim/internal/apps/zoo -run EveryBugCompiles says which bug it is",
