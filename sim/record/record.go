@@ -32,7 +32,8 @@ type Record struct {
 	// entries were accepted. In a fault, it reports that the fault took effect. In Healed, it
 	// reports that the unhealed servers are isolated.
 	Success bool
-	Verb    Verb // type of a fault
+	Verb    Verb  // type of a fault
+	Reply   Reply // whether a whole server has responded to a request
 	// Count is the number of entries or snapshot bytes in a message. For a client request, it
 	// identifies which network duplicate was delivered.
 	Count uint32
@@ -256,7 +257,8 @@ const (
 	// and a probe is a request of the operator:
 	//
 	//	Submitted  Action, Key, and Value of the request
-	//	Answered   Text (the response with its redirects, or the reason why there is none)
+	//	Answered   Reply, Count (the HTTP status), Key (the host of the last redirect),
+	//	           Text (the response with its redirects, or the reason why there is none)
 	//	Written    Text (the system call)
 	//	Crashed    Text (the exit status, if the process has ended by itself)
 	//	Printed    Success (the line describes the machine, and is not the process's output),

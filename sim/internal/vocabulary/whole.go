@@ -43,8 +43,10 @@ func Form(line string) string {
 
 // ResponseForm is like [Form] for the text of a response. It keeps the status, and omits redirects.
 func ResponseForm(response string) string {
-	r := stored.ResponseOf(response)
-	return strconv.Itoa(r.Status) + " " + Form(r.Body)
+	body, _, _ := strings.Cut(response, stored.Redirected)
+	first, _, _ := strings.Cut(body, " ")
+	status, _ := strconv.Atoi(first)
+	return strconv.Itoa(status) + " " + Form(body)
 }
 
 // quotedWord matches a quoted word, such as a key, that is not a part of a JSON object.

@@ -297,7 +297,7 @@ func (a *audit) finish() {
 }
 
 // isResponse reports whether a server has responded to a probe, if only with a rejection.
-func isResponse(a *server.Answer) bool { return !a.Unsent && !a.TimedOut }
+func isResponse(a *server.Answer) bool { return a.Reply == record.Responded }
 
 // excludeProbeTime adds the time that the last probe has taken to the limit for convergence.
 func (a *audit) excludeProbeTime() {
@@ -348,9 +348,13 @@ func (a *audit) isPollDue() bool {
 func (a *audit) onProbe(e *clientEvent) {
 	switch s := &a.cluster.servers[e.server]; {
 	case e.kind == probeTimesOut:
-		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Unknown, TimedOut: true})
+		a.onAnswer(&server.Answer{
+			Request: e.request, Outcome: record.Unknown, Reply: record.Silent,
+		})
 	case s.State() == server.Down:
-		a.onAnswer(&server.Answer{Request: e.request, Outcome: record.Rejected, Unsent: true})
+		a.onAnswer(&server.Answer{
+			Request: e.request, Outcome: record.Rejected, Reply: record.Unreached,
+		})
 	case a.stage == auditComparing:
 		s.ReadLocally(e.request)
 		a.world.execute(s)

@@ -22,18 +22,18 @@ type call struct {
 	isRetry         bool
 	began           vtime.Time
 	isSent          bool
-	// finish receives OK, Unknown, or Rejected if the call is certain to have no effect. It is nil
-	// once it has been called.
-	finish func(outcome record.Outcome, response string)
+	// finish receives the outcome OK, Unknown, or Rejected if the call is certain to have no
+	// effect. It is nil once it has been called.
+	finish func(*server.Answer)
 }
 
 // callTimeouts is the number of election timeouts for which the operator waits for a response.
 const callTimeouts = 5
 
-// send schedules the arrival of a call.
+// send schedules the arrival of a call. It may raise the timeout.
 func (a *administrator) send(c call) {
 	c.Number, c.began = uint32(len(a.calls)+1), a.recorder.Now()
-	c.Timeout = max(callTimeouts*a.claims.ElectionTimeout, a.config.Client.Timeout)
+	c.Timeout = max(c.Timeout, callTimeouts*a.claims.ElectionTimeout, a.config.Client.Timeout)
 	a.calls = append(a.calls, &c)
 	a.scheduleCall(callArrives, &c, 0)
 	a.scheduleCall(callPolled, &c, a.claims.ElectionTimeout)
@@ -50,7 +50,7 @@ func (a *administrator) callOf(r *server.Request) *call { return a.calls[r.Opera
 func (a *administrator) deliver(c *call) {
 	s := &a.world.cluster.servers[c.receiver]
 	if s.State() == server.Down {
-		a.end(c, record.Rejected, "it is down")
+		a.end(c, unreached("it is down"))
 		return
 	}
 	c.isSent = true
@@ -70,26 +70,33 @@ func (a *administrator) poll(c *call) {
 	case !hasEnded && a.recorder.Now() <= c.began.Add(c.Timeout):
 		a.scheduleCall(callPolled, c, a.claims.ElectionTimeout)
 	case c.isSent:
-		a.end(c, record.Unknown, "no response")
+		a.end(c, &server.Answer{
+			Reply: record.Silent, Outcome: record.Unknown, Value: "no response",
+		})
 	default:
-		a.end(c, record.Rejected, "it is paused")
+		a.end(c, unreached("it is paused"))
 	}
 }
 
+// unreached returns the answer to a call that was not sent.
+func unreached(reason string) *server.Answer {
+	return &server.Answer{Reply: record.Unreached, Outcome: record.Rejected, Value: reason}
+}
+
 // end ends a call, unless it has ended before.
-func (a *administrator) end(c *call, outcome record.Outcome, response string) {
+func (a *administrator) end(c *call, answer *server.Answer) {
 	finish := c.finish
 	if finish == nil {
 		return
 	}
 	c.finish = nil
-	if outcome == record.OK {
+	if answer.Outcome == record.OK {
 		a.noteCall(c, stored.Completes, "")
 		a.world.faults.nemesis.OnCallDone(a.recorder.Now(), c.receiver, c.other)
 	} else {
-		a.noteCall(c, stored.Declines, " ["+response+"]")
+		a.noteCall(c, stored.Declines, " ["+answer.Value+"]")
 	}
-	finish(outcome, response)
+	finish(answer)
 }
 
 func (a *administrator) noteCall(c *call, kind stored.Note, suffix string) {
@@ -106,18 +113,18 @@ func (a *administrator) act(i int, receiver raft.ServerID) {
 	next := cmp.Or(others.Next(receiver), others.Next(raft.None), receiver)
 	peer := cmp.Or(f.Peer, next)
 	c := call{
-		Call:     server.Call{Name: name, Server: receiver, Peer: peer},
+		Call:     server.Call{Name: name, Server: receiver, Peer: peer, Timeout: probeTimeout},
 		receiver: receiver, other: peer, label: fmt.Sprintf("%s (peer %v)", f.Call, peer),
 	}
 	began := a.recorder.Now()
-	c.finish = func(outcome record.Outcome, _ string) {
+	c.finish = func(answer *server.Answer) {
 		a.finished = append(a.finished, i)
 		a.wake(0)
 		now, retry := a.recorder.Now(), receiver
 		if now.Sub(began) < a.claims.ElectionTimeout/4 { // it may not be the leader
 			retry = next
 		}
-		if outcome != record.OK {
+		if answer.Outcome != record.OK {
 			a.world.faults.nemesis.OnActionFailed(now, f, retry)
 		}
 	}

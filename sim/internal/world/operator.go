@@ -190,7 +190,7 @@ func (o *operator) onAnswer(a *server.Answer) {
 	case a.Joiner != raft.None:
 		o.onJoinAnswer(a)
 	case a.IsCall:
-		o.admin.end(o.admin.callOf(&a.Request), a.Outcome, a.Value)
+		o.admin.end(o.admin.callOf(&a.Request), a)
 	default:
 		o.audit.onAnswer(a)
 	}

@@ -186,8 +186,8 @@ func (a *administrator) attempt(p *procedure) {
 		Call:     server.Call{Name: s.call, Server: s.server, Peer: member},
 		receiver: member, other: s.server, label: s.String(), isRetry: p.attempts > 0,
 	}
-	c.finish = func(outcome record.Outcome, response string) {
-		switch outcome {
+	c.finish = func(answer *server.Answer) {
+		switch answer.Outcome {
 		case record.OK:
 			a.setRoster(before.after(s.call, s.server))
 			p.next()
@@ -198,7 +198,7 @@ func (a *administrator) attempt(p *procedure) {
 		default:
 			p.hasBegun = true
 		}
-		a.retry(p, fmt.Sprintf("the call %v did not succeed; %v: %s", s, member, response))
+		a.retry(p, fmt.Sprintf("the call %v did not succeed; %v: %s", s, member, answer.Value))
 	}
 	p.receiver, p.attempts, p.dueAt = member, p.attempts+1, vtime.Never
 	a.setRoster(before.inDoubt(s.call, s.server))

@@ -349,6 +349,11 @@ func (w *wrongRead) firstRead() *wholeRequest {
 func (c *wholeChecker) originOf(read *wholeRequest) string {
 	for i := range c.history {
 		r := &c.history[i]
+		if r.Key == read.Key && r.Value == read.Read && r.response.Reply == record.Responded &&
+			r.Outcome.NotDone() {
+			return fmt.Sprintf(", although %v had rejected that put with [%s]", r.responder(),
+				r.response)
+		}
 		isLonger := len(r.Value) > len(read.Read) && strings.HasPrefix(r.Value, read.Read)
 		if r.Key == read.Key && r.Invoked < read.Returned && isLonger {
 			return fmt.Sprintf(", which is only the first %d of the %d bytes of %s",

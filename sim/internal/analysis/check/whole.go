@@ -53,10 +53,10 @@ type writeView struct {
 
 type wholeRequest struct {
 	record.Operation
-	server   raft.ServerID   // the last server to which it was sent
-	isFenced bool            // it is a probe to a server that has returned the fence
-	exits    int             // the number of processes of that server that had ended by its return
-	response stored.Response // the last one
+	server   raft.ServerID // the last server to which it was sent
+	isFenced bool          // it is a probe to a server that has returned the fence
+	exits    int           // the number of processes of that server that had ended by its return
+	response Response      // the last one
 	// isWitness reports that the request is the first to show that a write has taken effect. It is
 	// set only for reads that may be stale.
 	isWitness bool
@@ -64,7 +64,7 @@ type wholeRequest struct {
 
 // directServer returns the server that has answered r, or raft.None if r was redirected.
 func (r *wholeRequest) directServer() raft.ServerID {
-	if r.response.IsRedirected {
+	if r.response.IsRedirected() {
 		return raft.None
 	}
 	return r.server
@@ -172,7 +172,9 @@ func (c *wholeChecker) onCrashed(r *record.Record) {
 func (c *wholeChecker) onInvoked(r *record.Record) {
 	m := &c.machines[r.Server]
 	if r.Client == 0 {
-		m.failure = "no response"
+		if m.failure == "" || m.ignored > 0 { // the end of the run may cut this probe short
+			m.failure = "no response"
+		}
 		m.ignored++
 	}
 	// A stale read from a fenced server returns a state from any time since the fence.
@@ -195,7 +197,7 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 
 func (c *wholeChecker) onAnswered(r *record.Record) {
 	if i, known := c.indexes[idOf(r)]; known && c.history[i].Returned == 0 {
-		c.history[i].response = stored.ResponseOf(r.Text)
+		c.history[i].response = ResponseOf(r)
 	}
 }
 
@@ -215,7 +217,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	if !r.Outcome.Answered() {
 		m.failure = r.Text
 	}
-	if !req.response.HasTimedOut {
+	if req.response.Reply != record.Silent {
 		m.ignored = 0
 	}
 	c.isSetUp = c.isSetUp || r.Outcome.Answered()

@@ -69,7 +69,7 @@ func (l *Log) finalChanges() (changes []*request) {
 		case r.Client != 0:
 		case r.Action == record.Get:
 			changes = nil
-		case r.classified != 0 && !r.response.HasTimedOut:
+		case r.classified != 0 && r.response.Reply == record.Responded:
 			changes = append(changes, r)
 		}
 	}

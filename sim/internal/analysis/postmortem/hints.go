@@ -7,6 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -18,7 +19,7 @@ func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
 	hint := ""
 	a := check.AnomalyOf(v)
 	switch read := l.byID[a.Read]; {
-	case read != nil && read.response.IsRedirected && l.failsPutAlike(read):
+	case read != nil && read.response.IsRedirected() && l.failsPutAlike(read):
 		return []string{fmt.Sprintf("A put got the same response as this get, [%s], so it does "+
 			"not mean that the key is missing. Check that the server redirects to the right URL; "+
 			"args may give it a wrong address. If the URL is right, not_found must not match "+
@@ -96,7 +97,7 @@ func (l *Log) hasKeyDisappeared() bool {
 // failsPutAlike reports whether a put has failed with the response by which a get finds no key.
 func (l *Log) failsPutAlike(get *request) bool {
 	return get.is(record.Get, record.KeyMissing) && l.find(func(r *request) bool {
-		return r.is(record.Write, record.Unknown) && r.form() == get.form()
+		return r.Action == record.Write && !r.hasSucceeded() && r.form() == get.form()
 	}) != nil
 }
 
@@ -184,7 +185,7 @@ func (l *Log) progressHint(v *check.Violation) string {
 func (l *Log) hasNeverJoined(id raft.ServerID) bool {
 	for _, r := range slices.Backward(l.requests) {
 		if r.server == id && r.classified != 0 {
-			return r.response.IsUnjoined
+			return r.response.Text == stored.NotServing+stored.NotJoined
 		}
 	}
 	return false
@@ -234,7 +235,7 @@ const (
 
 func (r *request) rank() int {
 	switch {
-	case r.response.IsUnsent:
+	case r.response.Reply == record.Unreached:
 		return unsent
 	case r.response.Status/100 == 2:
 		return successful

@@ -68,7 +68,7 @@ type request struct {
 	received bool          // the server's machine has received it
 	// response is the text of the server's response, and classified is what the description makes
 	// of it. The client may have given up before it arrived.
-	response   stored.Response
+	response   check.Response
 	classified record.Outcome
 }
 
@@ -201,7 +201,7 @@ func (l *Log) observeRequest(r *record.Record) {
 	req.server = cmp.Or(r.Server, req.server)
 	req.received = req.received || r.Kind == record.Submitted
 	if r.Kind == record.Answered {
-		req.response, req.classified = stored.ResponseOf(r.Text), r.Outcome
+		req.response, req.classified = check.ResponseOf(r), r.Outcome
 	}
 	if r.Kind == record.Returned || r.Kind == record.Answered && r.Client == 0 {
 		req.End(r, r.Event)

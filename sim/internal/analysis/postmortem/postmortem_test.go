@@ -56,7 +56,11 @@ func (r *run) request(
 	}
 	as := func(kind record.Kind) record.Record { rec.Kind = kind; return rec }
 	r.step(as(record.Invoked), as(record.Submitted))
-	rec.Value, rec.Outcome, rec.Text = value, outcome, response
+	rec.Value, rec.Outcome, rec.Text, rec.Reply, rec.Key = value, outcome, response, record.Responded, ""
+	fmt.Sscan(response, &rec.Count)
+	if at := strings.LastIndex(response, "http://"); at >= 0 {
+		rec.Key = strings.Split(response[at:], "/")[2]
+	}
 	r.step(as(record.Answered), as(record.Returned))
 }
 

@@ -86,10 +86,10 @@ func (r *reader) visit(n ast.Node) bool {
 			r.add(column, column, field{})
 		}
 	case *ast.FuncDecl:
-		if n.Name.Name == "list" && n.Recv != nil {
+		if (n.Name.Name == "list" || n.Name.Name == "listMembership") && n.Recv != nil {
 			_, r.current = r.jsonType(n.Recv.List[0].Type)
 			for _, line := range n.Body.List {
-				if call, ok := line.(*ast.ExprStmt); ok {
+				if call, ok := line.(*ast.ExprStmt); ok && len(call.X.(*ast.CallExpr).Args) > 1 {
 					r.addCallField(call.X.(*ast.CallExpr))
 				}
 			}

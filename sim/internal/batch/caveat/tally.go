@@ -115,12 +115,13 @@ const manyRequests = 20
 func (t *Tally) Inconclusive() string {
 	for _, c := range t.Requests {
 		if c.Sent >= manyRequests && c.Succeeded == 0 {
-			sent := text.Count(c.Sent, c.Kind)
+			sent, slow := text.Count(c.Sent, c.Kind), ""
 			if stored.IsCall(c.Kind) {
 				sent = text.Count(c.Sent, "call")
+				slow = "; if the calls time out, raise workload.timeout above their duration"
 			}
 			return fmt.Sprintf("none of %s succeeded; check %s in the description against the "+
-				"responses in the timeline of a run", sent, c.Kind)
+				"responses in the timeline of a run%s", sent, c.Kind, slow)
 		}
 	}
 	return ""

@@ -113,7 +113,8 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the number of entries in a message or write, or of bytes in a snapshot chunk. When a server
 	// accepts or rejects a request, the number of the network duplicate (0 for the original). For
 	// "returned", the number of copies of the request still in flight. For "finished", the number
-	// of unfinished requests. For a black box, a size in bytes, or the writes that a crash loses
+	// of unfinished requests. For a black box, a size in bytes, or the writes that a crash loses.
+	// For a response of a whole server, its HTTP status
 	l.field("count", r.Count != 0, (*count)(&r.Count))
 	l.field("commit", r.Commit != 0, (*number)(&r.Commit)) // the leaderCommit of a message
 	// depends on the kind: the vote was granted, the entries were accepted, the snapshot is
@@ -127,11 +128,14 @@ func (r *recordLine) list(l *lineBuilder) {
 	// "ok", "key exists", "key missing", "refused" (rejected), or "unknown". A session can also
 	// reject a request with "no such session" or "superseded"
 	l.name("outcome", r.Outcome != 0, (*uint8)(&r.Outcome), outcomes)
+	// for "answered", whether a whole server has "responded", was "unreached", or stayed "silent"
+	l.name("reply", r.Reply != 0, (*uint8)(&r.Reply), replies)
 	l.name("ending", r.Ending != 0, (*uint8)(&r.Ending), endings) // why the run ended
 	// the requested operation: "put", "get", "delete", "write", or "open session"
 	l.name("action", r.Action != 0, (*uint8)(&r.Action), actions)
 	l.name("verb", r.Verb != 0, (*uint8)(&r.Verb), verbs) // a fault's type, such as "crash"
-	l.field("key", r.Key != "", (*jsonString)(&r.Key))    // a key, assertion, message, or file
+	// a key, assertion, message, or file, or the host to which a request was last redirected
+	l.field("key", r.Key != "", (*jsonString)(&r.Key))
 	// the value written or read. A value of more than 65536 bytes is abbreviated to a prefix, its
 	// length, and its hash, as in "c1-1... (4194304 bytes, 0123456789abcdef)"
 	l.field("value", r.Value != "", (*jsonString)(&r.Value))
@@ -150,6 +154,10 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the time allowed for a healed cluster to converge, the maximum duration of a fault (omitted
 	// if it has none), or the delay until a lost message is retransmitted
 	l.field("bound_ns", r.Bound != 0, (*integer)(&r.Bound))
+	r.listMembership(l)
+}
+
+func (r *recordLine) listMembership(l *lineBuilder) {
 	// the voters, such as "n1 n2 n3", in the configuration of an entry, a snapshot, or a requested
 	// membership change
 	l.field("voters", r.Membership.Voters != 0, (*servers)(&r.Membership.Voters))

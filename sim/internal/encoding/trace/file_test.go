@@ -107,7 +107,8 @@ func TestALineOfEveryField(t *testing.T) {
 {"event":1,"at_ns":0,"kind":"started","server":"n1"}
 {"event":1,"at_ns":2,"kind":"started","server":"n1","peer":"n1","term":1,` +
 		`"message":"RequestVote","index":1,"entry_term":1,"entry":"noop","count":1,"commit":1,` +
-		`"success":true,"client":1,"operation":1,"outcome":"ok","ending":"nothing is left to do",` +
+		`"success":true,"client":1,"operation":1,"outcome":"ok","reply":"responded",` +
+		`"ending":"nothing is left to do",` +
 		`"action":"put","verb":"crash","key":"<k>","value":"<k>","number":1,` +
 		`"digest":"0000000000000001","state":"0000000000000001","text":"<k>","servers":"n1 n3","bound_ns":2,` +
 		`"voters":"n1 n3"}

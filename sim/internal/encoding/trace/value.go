@@ -116,6 +116,7 @@ var (
 	messages = enumerated("message type", raft.MessageTypeCount-1)
 	entries  = enumerated("entry kind", raft.Configuration)
 	outcomes = enumerated("outcome", record.OutcomeCount-1)
+	replies  = enumerated("reply", record.ReplyCount-1)
 	endings  = enumerated("ending", record.Stormed)
 	actions  = enumerated("action", record.ActionCount-1)
 	verbs    = enumerated("fault verb", record.VerbCount-1)

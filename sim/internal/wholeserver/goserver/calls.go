@@ -21,18 +21,16 @@ import (
 func (p *process) Call(c server.Call) {
 	b, id := p.names, fmt.Sprint("call ", c.Number)
 	b.i, b.j, b.servers = int(c.Server), int(c.Peer), p.cluster.table.Present()
-	p.open[id] = func(r response) { p.host.Called(c.Number, p.classifyCall(r), r.String()) }
-	p.call(id, c.Timeout, "", &p.calls[slices.Index(p.Calls, c.Name)], b)
+	handle := func(r response) { p.host.Called(r.typed(uint64(c.Number), p.classifyCall(r))) }
+	p.call(id, c.Timeout, "", &p.calls[slices.Index(p.Calls, c.Name)], b, handle)
 	p.run()
 }
 
 // classifyCall returns the outcome of a call. One that has failed may still take effect, unless the
 // description says otherwise.
 func (d *description) classifyCall(r response) record.Outcome {
-	isRejection := r.matches(d.rejected) ||
-		r.status == "error" && d.rejected != nil && d.rejected.MatchString(r.text)
 	switch {
-	case r.status == "unsent", isRejection:
+	case r.provesNoEffect(d.callRejected):
 		return record.Rejected
 	case d.isSuccess(r):
 		return record.OK

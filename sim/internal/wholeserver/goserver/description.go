@@ -33,7 +33,7 @@ type description struct {
 	notFound                         *regexp.Regexp
 	failed, written, value           *regexp.Regexp // may be nil
 	calls                            []request      // in the order of Calls
-	rejected                         *regexp.Regexp // may be nil
+	rejected, callRejected           *regexp.Regexp // may be nil
 }
 
 // descriptionMax is the maximum size of a description file in bytes.
@@ -97,7 +97,7 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	case root.HasUnknownKeys:
 	case root.Child("workload") != nil && len(root.ChildrenNamed("put", "get", "delete")) == 0:
 		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server", "value",
-			"local_get")
+			"local_get", "rejected")
 		if limits := root.Child("limits"); limits != nil {
 			unused = append(unused, limits.ChildrenNamed("value_size", "recovery")...)
 		}
@@ -124,8 +124,9 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 func (d description) digest() string {
 	patterns := fmt.Sprintf("%q", []*regexp.Regexp{
 		d.notFound, d.failed, d.written, d.value, d.workloadReady, d.forbiddenOutput, d.rejected,
+		d.callRejected,
 	})
-	d.value, d.forbiddenOutput, d.rejected = nil, nil, nil
+	d.value, d.forbiddenOutput, d.rejected, d.callRejected = nil, nil, nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil
 	return fmt.Sprintf("%#v %s", d, patterns)

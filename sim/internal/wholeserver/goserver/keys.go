@@ -117,6 +117,9 @@ var requestKeys = []toml.Field[description]{
 		"must match",
 		patternKind, func(d *description) **regexp.Regexp { return &d.written }).
 		WithAliases("ok", "success"),
+	toml.Key("rejected", "", "a regular expression for the responses, or errors of a Go client, "+
+		"that prove that a put or delete has had no effect",
+		lineKind, func(d *description) **regexp.Regexp { return &d.rejected }),
 	toml.Key("value", "", "a regular expression for the response to a get that finds its key, "+
 		"with one group that must be exactly the value",
 		groupKind, func(d *description) **regexp.Regexp { return &d.value }),
@@ -234,5 +237,5 @@ var membershipKeys = []toml.Field[description]{
 		func(d *description) *string { return &d.Membership.Replace }),
 	toml.Key("rejected", "", "a regular expression for the responses, or errors of a Go client, "+
 		"that prove that a request has had no effect",
-		lineKind, func(d *description) **regexp.Regexp { return &d.rejected }),
+		lineKind, func(d *description) **regexp.Regexp { return &d.callRejected }),
 }

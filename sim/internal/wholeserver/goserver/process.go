@@ -59,7 +59,7 @@ type process struct {
 
 	isTerminated bool // it has received SIGTERM
 
-	open map[string]func(response) // by ID, the handlers of the requests without a response
+	open map[string]openRequest // by ID
 }
 
 // runTimer is the only timer of a process.
@@ -85,7 +85,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	m := at.machines[start.ID]
 	m.start = *start
 	m.applyCorruptions()
-	p := &process{machine: m, program: m.row.Program, open: map[string]func(response){}}
+	p := &process{machine: m, program: m.row.Program, open: map[string]openRequest{}}
 	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
 	p.kernel = m.startCommand(kernel.Command{
 		Program: s.programs[m.row.Program], Args: m.arguments(), Env: m.environment(),

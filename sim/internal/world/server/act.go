@@ -43,8 +43,7 @@ type Answer struct {
 	Position raft.LogState // the applied entry; zero for a rejection
 	Leader   raft.ServerID // leader hint of a rejection, or None
 	Reason   raft.Refusal  // reason for a rejection
-	Unsent   bool          // the rejected request has not reached the server; see [Response]
-	TimedOut bool          // the server has not responded in time
+	Reply    record.Reply  // set only by whole servers
 	Joiner   raft.ServerID // the server that [Server.Join] has tried to add, or None
 	IsCall   bool          // it answers [Server.Call], and Value describes the response
 

@@ -61,14 +61,15 @@ type Call struct {
 	Timeout      vtime.Duration
 }
 
-// A Response is the result of a request to a [Process].
+// A Response is the result of a request or a call to a [Process].
 type Response struct {
-	Request  uint64 // the number that was passed to [Process.Request]
-	Outcome  record.Outcome
-	Value    string
-	Detail   string // the reason for a failure
-	Unsent   bool   // the request has not reached the server, as when it refuses the connection
-	TimedOut bool   // the server has not responded before the timeout
+	Request uint64 // the number that was passed to [Process.Request], or that of a [Call]
+	Reply   record.Reply
+	Outcome record.Outcome
+	Value   string
+	Status  int    // as in HTTP, or 0
+	Host    string // the host and port to which the last redirect has led, or ""
+	Detail  string // the response as text, or the reason why there is none
 }
 
 // A MachineHost is the [guest.Host] of a whole server. It stays the same throughout a run.
@@ -91,7 +92,7 @@ type MachineHost interface {
 	// Joined reports the outcome of [Process.Join].
 	Joined(outcome record.Outcome)
 	// Called reports the outcome of [Process.Call].
-	Called(number uint32, outcome record.Outcome, response string)
+	Called(r Response)
 	// Note records a line about the server that is not the output of its process.
 	Note(text string)
 	// NoteCoverage records that the program reaches or misses a coverage point that it defines.
@@ -186,10 +187,11 @@ func (b *wholeDriver) Joined(outcome record.Outcome) {
 }
 
 // Called implements [MachineHost].
-func (b *wholeDriver) Called(number uint32, outcome record.Outcome, response string) {
+func (b *wholeDriver) Called(r Response) {
 	b.later(func() EffectKind {
 		b.effect.Answer = Answer{
-			IsCall: true, Request: Request{Operation: number}, Outcome: outcome, Value: response,
+			IsCall: true, Request: Request{Operation: uint32(r.Request)}, Reply: r.Reply,
+			Outcome: r.Outcome, Value: r.Detail,
 		}
 		return Answered
 	})
@@ -220,18 +222,17 @@ func (b *wholeDriver) Exit(status int) {
 
 func (b *wholeDriver) respond(r *Response) EffectKind {
 	request, detail := b.submissions.at(r.Request).request, r.Detail
-	b.effect.Answer = Answer{
-		Request: request, Outcome: r.Outcome, Value: r.Value, Unsent: r.Unsent,
-		TimedOut: r.TimedOut,
-	}
-	if r.Unsent {
+	b.effect.Answer = Answer{Request: request, Reply: r.Reply, Outcome: r.Outcome, Value: r.Value}
+	switch r.Reply {
+	case record.Unreached:
 		detail = stored.NotServing + detail
-	} else if r.TimedOut {
+	case record.Silent:
 		detail = stored.TimedOut + detail
 	}
 	b.emit(record.Record{
 		Kind: record.Answered, Client: request.Client, Operation: request.Operation,
 		Number: r.Request, Outcome: r.Outcome, Value: record.ValueOf(r.Value), Text: detail,
+		Reply: r.Reply, Count: uint32(r.Status), Key: r.Host,
 	})
 	return Answered
 }

@@ -39,6 +39,7 @@ type Conn struct {
 	peer       *Conn  // the other end if it is on the same machine, and otherwise nil
 	id, peerID uint32 // unique in the network; peerID is 0 until it is known
 
+	isCounted   bool // in [Stack].local
 	established bool
 	closed      bool  // by this end
 	finished    bool  // this end has sent its last data

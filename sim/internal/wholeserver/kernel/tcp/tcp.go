@@ -84,6 +84,11 @@ type Stack struct {
 	stalled   []*Conn          // the connections that wait to retransmit
 	buffered  int              // see [Stack.Buffered]
 
+	// These fields serve [Stack.IsUnreachableSince].
+	refused      Address // the last address at which the machine itself has refused a connection
+	local        int     // the number of open connections that the process has dialed to itself
+	localEndedAt int64   // when one of them was last closed
+
 	// latest holds the segments of streams that were sent at the time latestAt; see [Stack.Close].
 	latest   []segment
 	latestAt int64
@@ -111,6 +116,9 @@ func (s *Stack) Buffered() int { return s.buffered }
 func (s *Stack) Connect(from, to Address) (*Conn, Error) {
 	to = to.orLocalhost()
 	machine, err := s.route(to)
+	if s.refuses(to) {
+		s.refused = to
+	}
 	if err == 0 {
 		from, err = s.bind(from, to)
 	}
@@ -129,8 +137,21 @@ func (s *Stack) Connect(from, to Address) (*Conn, Error) {
 		c.peer = s.newConn(machine, to, from)
 		c.peer.peer, c.established, c.peer.established = c, true, true
 		l.queue = append(l.queue, c.peer)
+		c.isCounted, s.local = true, s.local+1
 	}
 	return c, 0
+}
+
+// refuses reports whether an address belongs to no other machine, and nothing listens on it.
+func (s *Stack) refuses(a Address) bool {
+	machine, err := s.route(a)
+	return err == ErrRefused || machine == s.machine && s.listenerFor(a) == nil
+}
+
+// IsUnreachableSince reports whether the process has tried to connect to a port of its own machine
+// that is still closed, and has had no connection to itself since the given time.
+func (s *Stack) IsUnreachableSince(since int64) bool {
+	return s.refused != Address{} && s.refuses(s.refused) && s.local == 0 && s.localEndedAt < since
 }
 
 func (s *Stack) newConn(machine int, local, remote Address) *Conn {
@@ -147,6 +168,9 @@ func (s *Stack) newConn(machine int, local, remote Address) *Conn {
 func (s *Stack) retire(c *Conn) {
 	if s.ports[c.Local.Port] == c {
 		delete(s.ports, c.Local.Port)
+	}
+	if c.isCounted {
+		c.isCounted, s.local, s.localEndedAt = false, s.local-1, s.link.Now()
 	}
 	if c.machine == s.machine {
 		return

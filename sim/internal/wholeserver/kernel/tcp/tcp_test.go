@@ -305,3 +305,25 @@ func TestAddresses(t *testing.T) {
 		t.Errorf("listening twice: error %d, want %d", err, ErrInUse)
 	}
 }
+
+func TestIsUnreachableSince(t *testing.T) {
+	w := &wire{network: NewNetwork(2), time: 1}
+	s, other := w.start(1), Address{Localhost, 81}
+	expect := func(when string, since int64, want bool) {
+		t.Helper()
+		if got := s.IsUnreachableSince(since); got != want {
+			t.Errorf("%s: got %v, want %v", when, got, want)
+		}
+	}
+	expect("before any connection", 1, false)
+	s.Connect(Address{}, address)
+	expect("after a refusal", 1, true)
+	s.Listen(other)
+	c, _ := s.Connect(Address{}, other)
+	expect("with a connection to itself", 1, false)
+	c.Close()
+	expect("since the end of that", 1, false)
+	expect("since a later time", 2, true)
+	w.start(2).Listen(address)
+	expect("once a peer has the port", 2, false)
+}

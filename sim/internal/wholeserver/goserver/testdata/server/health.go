@@ -25,7 +25,10 @@ func exitIfRestarted() {
 	}
 }
 
-var requests int
+var (
+	requests int
+	poisoned = map[string]bool{}
+)
 
 // misbehave plants the bugs of a request, and reports whether it has handled the request.
 func misbehave(w http.ResponseWriter, r *http.Request) bool {
@@ -36,6 +39,21 @@ func misbehave(w http.ResponseWriter, r *http.Request) bool {
 		select {}
 	case *bug == "reject" && *id == 2, *bug == "no-delete" && r.Method == "DELETE":
 		http.Error(w, "unavailable", http.StatusServiceUnavailable)
+		return true
+	case *bug == "false-rejection" && *id == 1 && r.Method == "PUT" && r.PathValue("key")[0] == 'k':
+		w.WriteHeader(http.StatusConflict) // but the write continues
+	case *bug == "rejection-poisons" && *id == 1 && r.Method == "DELETE":
+		poisoned[r.PathValue("key")] = true
+		http.Error(w, "nothing was deleted", http.StatusConflict)
+		return true
+	case poisoned[r.PathValue("key")] && r.Method == "PUT": // it is acknowledged, and the key is lost
+		poisoned[r.PathValue("key")], r.Body = false, http.NoBody
+	case *bug == "behind" && *id == 2 && r.Method == "GET":
+		time.Sleep(2 * time.Second)
+		http.Error(w, "behind", http.StatusServiceUnavailable)
+		return true
+	case r.PathValue("key") == "compact":
+		time.Sleep(2 * time.Second)
 		return true
 	case *bug == "delete-deadlock" && r.Method == "DELETE":
 		select {}
