@@ -1,12 +1,24 @@
 package claims
 
-import "sync"
+import (
+	"io/fs"
+	"sync"
+)
+
+// BuildFormat is the name of the format of [Provenance].Build. It is part of the file format.
+const BuildFormat = "raftkv-build"
 
 // A Provenance holds the files with which someone else can build the same server.
 type Provenance struct {
-	Description []byte
-	Client      []byte // the Go client, or nil
+	Description File
+	Client      File   // the Go client, or zero
 	Build       []byte // the revisions and the release of Go, in JSON
+}
+
+// A File holds the contents and the permissions of a user's file, which may contain a password.
+type File struct {
+	Data []byte
+	Mode fs.FileMode
 }
 
 // provenances maps a *Server to its function for ProvenanceOf, for the same reason as builders.

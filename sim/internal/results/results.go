@@ -8,6 +8,7 @@
 //	index.html     an HTML report
 //	latency.svg    one SVG file for each chart in [chart.Names]
 //	latency.csv    the data of each chart
+//	checksums.txt  the SHA-256 of each other file, so that an edited one is not overwritten
 //
 // Start with [Write] and [Read]. The package also writes single output files atomically, without
 // overwriting a user's files; see [Create].
@@ -52,6 +53,8 @@ const (
 	HistoryFile  = "history.jsonl"
 	PageFile     = "index.html"
 
+	ChecksumsFile = "checksums.txt"
+
 	// Only runs of whole servers have these.
 	DescriptionFile = "description.toml"
 	ClientFile      = "client.go.txt" // a Go file would add a package to the user's module
@@ -62,7 +65,7 @@ const (
 // isResultFile reports whether a results directory may contain a file with the given name.
 func isResultFile(name string) bool {
 	switch name {
-	case ResultFile, ScenarioFile, TraceFile, HistoryFile, PageFile,
+	case ResultFile, ScenarioFile, TraceFile, HistoryFile, PageFile, ChecksumsFile,
 		DescriptionFile, ClientFile, BuildFile, GoroutinesFile:
 		return true
 	}
@@ -135,7 +138,7 @@ func write(dir string, s *scenario.Scenario, first *lab.Result, wall int64, play
 // writeFiles writes all files of a run to dir, which will be renamed to target.
 func writeFiles(
 	dir, target string, s *scenario.Scenario, first *lab.Result, wall int64, play player,
-) (err error) {
+) error {
 	history := record.NewTail(HistoryRequests)
 	header := HeaderOf(s, first.Seed)
 	// Compute the digest from the scenario as it is saved. Saving spells out the defaults of older
@@ -146,16 +149,9 @@ func writeFiles(
 	explained := *first
 	explained.Explain(s)
 	view := page.New(s, &explained, 0)
-	add := func(name string, write func(io.Writer) error) {
-		if err == nil {
-			err = create(filepath.Join(dir, name), write)
-		}
-	}
-	put := func(name string, data []byte) {
-		add(name, func(w io.Writer) error { _, err := w.Write(data); return err })
-	}
-	put(ScenarioFile, Located(first.Record(s), s, target))
-	add(TraceFile, func(w io.Writer) error {
+	out := runWriter{dir: dir, target: target}
+	out.put(ScenarioFile, Located(first.Record(s), s, target))
+	out.add(TraceFile, 0o666, func(w io.Writer) error {
 		records := trace.NewWriter(w, header)
 		if first.Records > TraceRecords {
 			records.OmitRange(TraceRecords/2+1, first.Records-TraceRecords/2)
@@ -167,37 +163,59 @@ func writeFiles(
 		})
 		return records.Close()
 	})
-	add(HistoryFile, func(w io.Writer) error {
+	out.add(HistoryFile, 0o666, func(w io.Writer) error {
 		return trace.WriteHistory(w, header, history.Operations(), history.Omitted())
 	})
 	result := *first
 	result.Saved, result.OtherFailures = nil, nil                 // this run becomes the saved run
 	result.Sources, _ = fingerprint.Of(s.Cluster.Server.Protocol) // the fingerprint is optional
-	put(ResultFile, append(result.JSON(wall), '\n'))
+	out.put(ResultFile, append(result.JSON(wall), '\n'))
 	from := claims.ProvenanceOf(s.Cluster.Server.Protocol)
-	for name, data := range map[string][]byte{
-		DescriptionFile: from.Description, ClientFile: from.Client, BuildFile: from.Build,
-		GoroutinesFile: []byte(explained.Goroutines()),
-	} {
-		if len(data) > 0 {
-			put(name, data)
-		}
-	}
-	add(PageFile, view.Write)
+	out.putCopy(DescriptionFile, from.Description)
+	out.putCopy(ClientFile, from.Client)
+	out.put(BuildFile, from.Build)
+	out.put(GoroutinesFile, []byte(explained.Goroutines()))
+	out.add(PageFile, 0o666, view.Write)
 	for _, p := range view.Charts() {
-		put(p.Name+".svg", p.SVG)
-		put(p.Name+".csv", p.CSV)
+		out.put(p.Name+".svg", p.SVG)
+		out.put(p.Name+".csv", p.CSV)
 	}
-	return err
+	out.add(ChecksumsFile, 0o666, func(w io.Writer) error { return writeChecksums(w, dir) })
+	return out.err
 }
 
-func create(path string, write func(io.Writer) error) error {
-	file, err := os.Create(path)
+// A runWriter creates files in dir, which will replace target. It stops at the first error.
+type runWriter struct {
+	dir, target string
+	err         error
+}
+
+// add creates a file. Others get no more access than mode and the replaced file allow.
+func (r *runWriter) add(name string, mode fs.FileMode, write func(io.Writer) error) {
+	if r.err != nil {
+		return
+	}
+	if replaced, err := os.Stat(filepath.Join(r.target, name)); err == nil {
+		mode &= replaced.Mode()
+	}
+	file, err := os.OpenFile(filepath.Join(r.dir, name), os.O_WRONLY|os.O_CREATE, mode|0o600)
 	if err != nil {
-		return err
+		r.err = err
+		return
 	}
 	buffer := bufio.NewWriter(file)
-	return cmp.Or(write(buffer), buffer.Flush(), file.Sync(), file.Close())
+	r.err = cmp.Or(write(buffer), buffer.Flush(), file.Sync(), file.Close())
+}
+
+func (r *runWriter) put(name string, data []byte) {
+	r.putCopy(name, claims.File{Data: data, Mode: 0o666})
+}
+
+// putCopy creates a copy of f, unless f is empty.
+func (r *runWriter) putCopy(name string, f claims.File) {
+	if len(f.Data) > 0 {
+		r.add(name, f.Mode, func(w io.Writer) error { _, err := w.Write(f.Data); return err })
+	}
 }
 
 // Check returns an [OverwriteError] if a run of the named scenario cannot be saved to dir. The
@@ -241,9 +259,16 @@ func check(dir, scenario string) error {
 			"choose another directory",
 			dir, earlier.name)}
 	}
-	if _, err = Read(dir); errors.Is(err, errChanged) || isAnnotated(dir) {
+	saved, err := Read(dir)
+	if errors.Is(err, errChanged) || isAnnotated(dir) {
 		return &OverwriteError{fmt.Sprintf("%s/%s %v; move the directory or choose another one",
 			dir, ScenarioFile, errChanged)}
+	}
+	for _, e := range entries {
+		if !saved.isOriginal(dir, e.Name()) {
+			return &OverwriteError{fmt.Sprintf("%s/%s was added or modified after the run was "+
+				"saved; move it or choose another directory", dir, e.Name())}
+		}
 	}
 	return nil
 }

@@ -208,6 +208,9 @@ func TestAFolderIsWholeOrNot(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, ResultFile), []byte(renamed), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.Remove(filepath.Join(dir, ChecksumsFile)); err != nil { // it would show the edit
+		t.Fatal(err)
+	}
 	result := new(lab.Lab).Run(&broken, 2, nil)
 	if _, err := Write(dir, &broken, &result, 1); err == nil || !strings.Contains(err.Error(), "1048576") {
 		t.Fatalf("got %.200v, want an error for the length of a line", err)

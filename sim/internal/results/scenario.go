@@ -2,6 +2,7 @@ package results
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -45,25 +46,42 @@ func Drawn(s *scenario.Scenario, r *lab.Result) *scenario.Scenario {
 }
 
 // FreeDir returns the directory in which to save the run r of s: base, or else the first of base-2,
-// base-3, and so on that does not hold a different run. Runs are the same if they have the same
-// scenario, seed, and failure, and the same module if they use one.
+// base-3, and so on that holds neither a different run nor an edited one. Runs are the same if they
+// have the same scenario, seed, and failure, and the same module if they use one.
 func FreeDir(base string, s *scenario.Scenario, r *lab.Result) string {
-	return freeName(base, string(filepath.Separator)+ScenarioFile, r.Record(s))
+	file := r.Record(s)
+	return freeName(base, func(dir string) bool {
+		return isFreeFor(filepath.Join(dir, ScenarioFile), file) && !isProtected(dir, s.Name)
+	})
 }
 
 // FreeFile is like [FreeDir] for a run that has only a scenario file. It adds the extension.
-func FreeFile(base string, file []byte) string { return freeName(base, ".toml", file) + ".toml" }
+func FreeFile(base string, file []byte) string {
+	return freeName(base, func(name string) bool { return isFreeFor(name+".toml", file) }) + ".toml"
+}
 
-// freeName numbers base until the path with the suffix is missing or holds the same run as file.
-func freeName(base, suffix string, file []byte) string {
+// freeName numbers base until it is free.
+func freeName(base string, isFree func(name string) bool) string {
 	name := base
-	for n := 2; ; n++ {
-		saved, err := os.ReadFile(name + suffix)
-		if err != nil || bytes.Equal(identity(saved), identity(file)) {
-			return name
-		}
+	for n := 2; !isFree(name); n++ {
 		name = fmt.Sprintf("%s-%d", base, n)
 	}
+	return name
+}
+
+// isFreeFor reports whether path is missing or holds the same run as file.
+func isFreeFor(path string, file []byte) bool {
+	saved, err := os.ReadFile(path)
+	return err != nil || bytes.Equal(identity(saved), identity(file))
+}
+
+// isProtected reports whether dir holds a saved run that [Check] does not let another replace.
+func isProtected(dir, scenario string) bool {
+	if _, err := readResult(dir); err != nil {
+		return false
+	}
+	_, isRefused := errors.AsType[*OverwriteError](Check(dir, scenario))
+	return isRefused
 }
 
 // identity returns a saved scenario without the lines that may differ for the same run.

@@ -34,9 +34,9 @@ type source struct {
 // files and revisions now, because the user may change them during a sweep.
 func (s *subject) prepareProvenance(path, dir string) {
 	var p claims.Provenance
-	p.Description, _ = os.ReadFile(path) // it has just been parsed
+	p.Description = readFile(path) // it has just been parsed
 	if s.client != "" {
-		p.Client, _ = os.ReadFile(absolute(dir, s.client)) // the build reports an error
+		p.Client = readFile(absolute(dir, s.client)) // the build reports an error
 	}
 	sources := []source{newSource("package", dir, s.pkg)}
 	if s.Upgrade != "" {
@@ -49,9 +49,18 @@ func (s *subject) prepareProvenance(path, dir string) {
 		for i := range sources {
 			sources[i].addVersions(s.buildTags())
 		}
-		p.Build = append(text.JSON(buildFile{"raftkv-build", 1, sources}), '\n')
+		p.Build = append(text.JSON(buildFile{claims.BuildFormat, 1, sources}), '\n')
 		return p
 	}))
+}
+
+// readFile returns the file at path, or zero if it cannot be read.
+func readFile(path string) (f claims.File) {
+	if info, err := os.Stat(path); err == nil {
+		f.Data, _ = os.ReadFile(path)
+		f.Mode = info.Mode().Perm() &^ 0o111
+	}
+	return f
 }
 
 func newSource(key, dir, pkg string) source {

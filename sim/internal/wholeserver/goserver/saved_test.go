@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"raftkv/sim/internal/apps/cause"
 	"raftkv/sim/internal/apps/shrink"
@@ -67,6 +68,47 @@ func TestSavedRun(t *testing.T) {
 			t.Errorf("no error after %s in the saved scenario became %s", old, new)
 		}
 	}
+}
+
+// TestSavedDescription checks the mode of the copy, and which copies may be replaced.
+func TestSavedDescription(t *testing.T) {
+	t.Parallel()
+	description, dir := describe(t, "", ""), t.TempDir()
+	if err := os.Chmod(description, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := load(t, description, small())
+	r := new(lab.Lab).Run(s, 1, nil)
+	if _, err := results.Write(dir, s, &r, 0); err != nil {
+		t.Fatal(err)
+	}
+	copied := filepath.Join(dir, results.DescriptionFile)
+	if info, err := os.Stat(copied); err != nil || info.Mode() != 0o600 {
+		t.Errorf("the copy has the mode %v; error %v", info.Mode(), err)
+	}
+	expect := func(state string, isReplaceable bool) {
+		if err := results.Check(dir, s.Name); (err == nil) != isReplaceable {
+			t.Errorf("%s: error %v", state, err)
+		}
+	}
+	setTime := func(year int) {
+		if err := os.Chtimes(copied, time.Time{}, time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect("as saved", true)
+	edit(t, copied, "300ms", "400ms")
+	expect("edited", false)
+	if err := os.Remove(filepath.Join(dir, results.ChecksumsFile)); err != nil {
+		t.Fatal(err)
+	}
+	setTime(2200)
+	expect("edited, without checksums", false)
+	setTime(2000)
+	expect("the copy of an earlier description, without checksums", true)
+	edit(t, copied, "400ms", "300ms")
+	setTime(2200)
+	expect("touched, without checksums", true)
 }
 
 // TestTheSourceIsFingerprinted checks that shards of different servers cannot be merged or resumed.
