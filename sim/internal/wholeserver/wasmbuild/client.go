@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"raftkv/sim/internal/gobuild"
 )
 
 // clientDir is the directory and the name of the package that performs the clients' requests. The
@@ -98,10 +100,24 @@ var clientFuncs = []clientFunc{
 	{"LocalGet", "(ctx context.Context, server int, key string) (string, error)", false},
 }
 
+// reservedFuncs lists the names that have always had a meaning in a client. It must not grow: an
+// existing client may use any other name for a function of its own.
+var reservedFuncs = []string{"Put", "Get", "Delete", "Join"}
+
+// reject returns the error for a declaration of f that cannot be used. If the name is not reserved,
+// it only warns.
+func (f clientFunc) reject(file, problem string) error {
+	if f.required || slices.Contains(reservedFuncs, f.name) {
+		return fmt.Errorf("%s: func %s %s", file, f.name, problem)
+	}
+	gobuild.Warn(fmt.Sprintf("%s: func %s is ignored, because it %s", file, f.name, problem))
+	return nil
+}
+
 // ClientFuncs returns which of Put, Get, Delete, Join, and LocalGet a Go file declares, in that
-// order. It returns an error if a signature is wrong. The file must declare Put and Get, unless
-// the description has templates for them, in which case it must not.
-func ClientFuncs(file string, hasTemplates bool) ([]string, error) {
+// order. The file must declare Put and Get, unless the description has templates for them, in which
+// case it must not. A function that cannot be used is an error only if its name is reserved.
+func ClientFuncs(file string, hasTemplates bool) (usable []string, err error) {
 	c, err := readClient(file)
 	if err != nil {
 		return nil, err
@@ -109,13 +125,18 @@ func ClientFuncs(file string, hasTemplates bool) ([]string, error) {
 	for _, f := range clientFuncs {
 		switch isDeclared := slices.Contains(c.funcs, f.name); {
 		case hasTemplates && isDeclared && f.name != "Join":
-			return nil, fmt.Errorf("%s: func %s conflicts with the keys put and get; use either "+
-				"functions or keys for all reads and writes", file, f.name)
-		case !hasTemplates && !isDeclared && f.required:
-			return nil, f.missingFrom(file)
+			err = f.reject(file, "conflicts with the keys put and get; use either functions or "+
+				"keys for all reads and writes")
+		case isDeclared:
+			usable = append(usable, f.name)
+		case !hasTemplates && f.required:
+			err = f.missingFrom(file)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
-	return c.funcs, nil
+	return usable, nil
 }
 
 func (f clientFunc) missingFrom(file string) error {
@@ -180,12 +201,14 @@ func readClient(file string, calls ...string) (*client, error) {
 		got, ok := signatureOf(words, f.name)
 		switch {
 		case !ok && f.signature == callSignature:
-			return nil, f.missingFrom(file)
+			err = f.missingFrom(file)
 		case ok && !slices.Equal(typesOf(got), typesOf(want)):
-			return nil, fmt.Errorf("%s: %s has the wrong signature: want func %[2]s%s",
-				file, f.name, f.signature)
+			err = f.reject(file, "has the wrong signature: want func "+f.name+f.signature)
 		case ok && f.signature != callSignature:
 			c.funcs = append(c.funcs, f.name)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 	return c, nil
