@@ -36,7 +36,7 @@ func (o *exportOptions) exportDisks(sh *shell, name string) (int, error) {
 	}
 	saved.warnIfChanged(sh, &taken.Result)
 	if err := taken.Write(o.file); err != nil {
-		return exitOutput, fmt.Errorf("-o: the export is incomplete: %w", err)
+		return exitOutput, fmt.Errorf("-o: nothing was exported: %w", err)
 	}
 	_, err = fmt.Fprint(sh.stdout, taken.Summary(o.file))
 	return exitPass, err

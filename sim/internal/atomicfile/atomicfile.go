@@ -79,12 +79,15 @@ func NewDir(parent string) (*Draft, error) {
 	return d, nil
 }
 
+// IsDraft reports whether an entry of a directory is a draft.
+func IsDraft(e fs.DirEntry) bool { return e.IsDir() && strings.HasPrefix(e.Name(), prefix) }
+
 // clean removes the drafts in parent whose processes have exited. On systems without file locks,
 // such drafts cannot be identified and remain.
 func clean(parent string) {
 	entries, _ := os.ReadDir(parent)
 	for _, e := range entries {
-		if !e.IsDir() || !strings.HasPrefix(e.Name(), prefix) {
+		if !IsDraft(e) {
 			continue
 		}
 		dir, err := os.Open(filepath.Join(parent, e.Name()))
@@ -117,6 +120,19 @@ func (d *Draft) Commit(path string, mayReplace func(dir string) error) error {
 	}
 	if err == nil {
 		err = os.Rename(d.Path, path)
+	}
+	return err
+}
+
+// CommitEntries moves the entries of the draft's content, which is a directory, into dir. [Abandon]
+// takes effect before or after all of them.
+func (d *Draft) CommitEntries(dir string) error {
+	open.Lock()
+	defer open.Unlock()
+	entries, err := os.ReadDir(d.Path)
+	for i := 0; i < len(entries) && err == nil; i++ {
+		name := entries[i].Name()
+		err = os.Rename(filepath.Join(d.Path, name), filepath.Join(dir, name))
 	}
 	return err
 }

@@ -283,7 +283,7 @@ var importRules = []importRule{
 	{"atomicfile", append(ours("filelock"), system),
 		"atomic replacement is independent of the contents of a file or directory"},
 	{"apps/disks", ours("raft/api", "inspect", "text", "vtime", "world/server", "sim/lab", "sim/record",
-		"sim/scenario"),
+		"sim/scenario", "atomicfile"),
 		"it copies what package inspect shows of a run"},
 	{"apps/replay", ours("claims", "encoding/toml",
 		"analysis/check", "batch/campaign", "batch/timelimit", "random", "vtime", "sim/lab",

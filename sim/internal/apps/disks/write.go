@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/world/server"
@@ -23,7 +24,7 @@ const rootName, outputName, scriptName = "root", "output.log", "run.sh"
 func CheckDir(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
-	case len(entries) > 0:
+	case len(slices.DeleteFunc(entries, atomicfile.IsDraft)) > 0:
 		return fmt.Errorf("%s is not empty; choose a new directory", text.ShellQuote(dir))
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -31,11 +32,27 @@ func CheckDir(dir string) error {
 	return err
 }
 
-// Write writes the machines to dir. It overwrites nothing, and writes nothing outside dir.
+// Write writes the machines to dir. It overwrites nothing, and writes nothing outside dir. The
+// machines appear only when all are complete.
 func (e *Export) Write(dir string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
 	}
+	draft, err := atomicfile.NewDir(dir)
+	if err != nil {
+		return err
+	}
+	defer draft.Remove()
+	if err = e.writeMachines(draft.Path); err == nil {
+		err = draft.CommitEntries(dir)
+	}
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
+		failed.Path = strings.Replace(failed.Path, draft.Path, dir, 1)
+	}
+	return err
+}
+
+func (e *Export) writeMachines(dir string) error {
 	out, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
@@ -59,7 +76,7 @@ func writeOutput(out *os.Root, dir string, output []byte) error {
 	if err := out.Mkdir(dir, 0o777); err != nil {
 		return err
 	}
-	return create(out, path.Join(dir, outputName), 0o666, output, 0)
+	return out.WriteFile(path.Join(dir, outputName), output, 0o666)
 }
 
 func writeMachine(out *os.Root, m *inspect.Machine, output []byte) error {
@@ -69,49 +86,76 @@ func writeMachine(out *os.Root, m *inspect.Machine, output []byte) error {
 	}
 	root := path.Join(dir, rootName)
 	err := cmp.Or(out.Mkdir(root, 0o777),
-		create(out, path.Join(dir, scriptName), 0o777, script(&m.Image), 0))
+		out.WriteFile(path.Join(dir, scriptName), script(&m.Image), 0o777))
+	links := map[string]string{}
+	for _, f := range m.Files {
+		if f.Mode.Type() == fs.ModeSymlink {
+			links[f.Path] = f.Target
+		}
+	}
 	for i := 0; i < len(m.Files) && err == nil; i++ {
-		err = writeFile(out, root, &m.Files[i])
+		err = writeFile(out, root, &m.Files[i], links)
 	}
 	return err
 }
 
 // writeFile creates f below root. The owner gets access, because the simulated machine enforces no
 // permissions. A socket becomes an empty file, which likewise keeps its name taken.
-func writeFile(out *os.Root, root string, f *server.File) error {
+func writeFile(out *os.Root, root string, f *server.File, links map[string]string) error {
 	switch name := root + f.Path; {
 	case f.Mode.IsDir():
 		return out.Mkdir(name, f.Mode.Perm()|0o700)
 	case f.Mode.Type() == fs.ModeSymlink:
-		return out.Symlink(confinedTarget(f), name)
+		return out.Symlink(confinedTarget(f, links), name)
 	case f.Mode.Type() == fs.ModeSocket:
-		return create(out, name, 0o600, nil, 0)
+		return out.WriteFile(name, nil, 0o600)
 	case f.Target != "":
 		return out.Link(root+f.Target, name)
 	default:
-		return create(out, name, f.Mode.Perm()|0o600, f.Data(), f.Size)
+		return createSparse(out, name, f)
 	}
 }
 
 // confinedTarget returns the target of a symbolic link as a relative path that cannot leave the
-// machine's root, so that the native binary does not follow it to the files of the host.
-func confinedTarget(link *server.File) string {
-	dir, target := path.Dir(link.Path), path.Clean(link.Target)
-	if !path.IsAbs(target) {
-		target = path.Join(dir, target)
+// machine's root, so that the native binary does not follow it to the files of the host. The
+// argument links maps the path of each link on the machine to its target.
+func confinedTarget(link *server.File, links map[string]string) string {
+	const hopsMax = 40 // as on Linux
+	at, names := link.Path, []string(nil)
+	follow := func(target string) {
+		at, names = path.Dir(at), append(strings.Split(target, "/"), names...)
+		if path.IsAbs(target) {
+			at = "/"
+		}
 	}
-	relative, _ := filepath.Rel(dir, target) // both are absolute
+	follow(link.Target)
+	// After a link, ".." leads to the parent of its target.
+	for hops := 0; slices.Contains(names, ".."); {
+		at, names = path.Join(at, names[0]), names[1:]
+		if target, ok := links[at]; ok && hops < hopsMax {
+			hops++
+			follow(target)
+		}
+	}
+	target := path.Join(at, path.Join(names...))
+	relative, _ := filepath.Rel(path.Dir(link.Path), target) // both are absolute
 	return relative
 }
 
-// create writes a new file, and extends it with a hole if size exceeds the data.
-func create(out *os.Root, name string, mode fs.FileMode, data []byte, size int64) error {
-	f, err := out.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+// createSparse writes a new regular file with the holes of f.
+func createSparse(out *os.Root, name string, f *server.File) error {
+	file, err := out.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.Mode.Perm()|0o600)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
-	return cmp.Or(err, f.Truncate(max(size, int64(len(data)))), f.Close())
+	err = file.Truncate(f.Size)
+	for offset, data := range f.Data {
+		if err != nil {
+			break
+		}
+		_, err = file.WriteAt(data, offset)
+	}
+	return cmp.Or(err, file.Close())
 }
 
 // script returns a shell script that runs the native binary as the process of m.

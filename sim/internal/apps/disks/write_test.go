@@ -19,7 +19,7 @@ func exportOf(m server.Image) *Export {
 	return &Export{machines: []inspect.Machine{{ID: 1, Image: m}}}
 }
 
-func data() []byte { return []byte("a") }
+func data(yield func(int64, []byte) bool) { yield(0, []byte("a")) }
 
 func TestLinksStayInside(t *testing.T) {
 	dir := t.TempDir()
@@ -30,11 +30,17 @@ func TestLinksStayInside(t *testing.T) {
 		{Path: "/srv/above", Mode: fs.ModeSymlink, Target: "../../../../data"},
 		{Path: "/srv/top", Mode: fs.ModeSymlink, Target: "/.."},
 		{Path: "/srv/chain", Mode: fs.ModeSymlink, Target: "top/../../data"},
+		{Path: "/srv/releases", Mode: fs.ModeDir},
+		{Path: "/srv/releases/v1", Mode: fs.ModeDir},
+		{Path: "/srv/releases/shared", Target: "/data"},
+		{Path: "/srv/current", Mode: fs.ModeSymlink, Target: "releases/v1"},
+		{Path: "/srv/beside", Mode: fs.ModeSymlink, Target: "current/../shared"},
+		{Path: "/srv/loop", Mode: fs.ModeSymlink, Target: "loop/../loop"},
 	}})
 	if err := e.Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"hard", "absolute", "above", "top/data", "chain"} {
+	for _, name := range []string{"hard", "absolute", "above", "top/data", "chain", "beside"} {
 		if got, err := os.ReadFile(filepath.Join(dir, "n1/root/srv", name)); string(got) != "a\x00\x00" {
 			t.Errorf("%s holds %q; error %v", name, got, err)
 		}
@@ -46,9 +52,36 @@ func TestLinksStayInside(t *testing.T) {
 
 func TestNamesStayInside(t *testing.T) {
 	dir := t.TempDir()
-	err := exportOf(server.Image{Files: []server.File{{Path: "/../../../x", Data: data}}}).Write(dir + "/out")
+	err := exportOf(server.Image{Files: []server.File{{Path: "/../../../../../x", Data: data}}}).Write(dir + "/out")
 	if entries, _ := os.ReadDir(dir); err == nil || len(entries) != 1 {
 		t.Errorf("the parent holds %v; error %v", entries, err)
+	}
+}
+
+// TestUnfinishedExport looks at the directory in the middle of an export, which then fails.
+func TestUnfinishedExport(t *testing.T) {
+	dir := t.TempDir()
+	inspectDir := func(func(int64, []byte) bool) {
+		if _, err := os.Stat(dir + "/n1"); err == nil || CheckDir(dir) != nil {
+			t.Error("an interrupt now leaves a part of n1, or a directory that cannot be used again")
+		}
+	}
+	err := exportOf(server.Image{Files: []server.File{
+		{Path: "/a", Data: inspectDir}, {Path: "/missing/b", Data: data},
+	}}).Write(dir)
+	if entries, _ := os.ReadDir(dir); err == nil || len(entries) != 0 {
+		t.Errorf("the directory holds %v; error %v", entries, err)
+	}
+}
+
+func TestDataAfterHole(t *testing.T) {
+	dir := t.TempDir()
+	footer := func(yield func(int64, []byte) bool) { yield(3, []byte("a")) }
+	if err := exportOf(server.Image{Files: []server.File{{Path: "/f", Data: footer, Size: 5}}}).Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(dir + "/n1/root/f"); string(got) != "\x00\x00\x00a\x00" {
+		t.Errorf("the file holds %q; error %v", got, err)
 	}
 }
 

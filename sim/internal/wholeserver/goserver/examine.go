@@ -66,15 +66,9 @@ func filesBelow(dir *files.Node, path string, seen map[*files.Node]string) (all 
 		case seen[n] != "":
 			f.Target = seen[n]
 		default:
-			seen[n], f.Size, f.Data = f.Path, n.Size(), func() []byte { return dataOf(n) }
+			seen[n], f.Size, f.Data = f.Path, n.Size(), n.Pages
 		}
 		all = append(append(all, f), filesBelow(n, f.Path, seen)...)
 	}
 	return all
-}
-
-func dataOf(n *files.Node) []byte {
-	data := make([]byte, n.DataEnd())
-	n.Read(data, 0)
-	return data
 }

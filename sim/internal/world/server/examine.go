@@ -2,6 +2,7 @@ package server
 
 import (
 	"io/fs"
+	"iter"
 
 	"raftkv/sim/internal/analysis/stacks"
 )
@@ -28,7 +29,7 @@ type File struct {
 	// Target is that of a symbolic link, or the path of an earlier name of a regular file, or "".
 	Target string
 	Size   int64
-	Data   func() []byte // may omit zeros at the end
+	Data   iter.Seq2[int64, []byte] // the parts that are not holes, with their offsets
 }
 
 // LastProcess returns the server's current or last process, or nil if it runs none.

@@ -104,6 +104,17 @@ func (n *Node) Size() int64 { return n.current.size }
 // DataEnd returns an offset from which the file holds only zeros.
 func (n *Node) DataEnd() int64 { return min(n.current.size, int64(len(n.current.pages))*PageSize) }
 
+// Pages yields the offset and the data of each page that is not a hole, in order. The data is valid
+// until the file changes.
+func (n *Node) Pages(yield func(offset int64, data []byte) bool) {
+	for i, p := range n.current.pages {
+		offset := int64(i) * PageSize
+		if p != nil && offset < n.Size() && !yield(offset, p[:min(PageSize, n.Size()-offset)]) {
+			return
+		}
+	}
+}
+
 // Read copies the data at an offset to b, and returns the number of bytes copied.
 func (n *Node) Read(b []byte, offset int64) int {
 	c := &n.current

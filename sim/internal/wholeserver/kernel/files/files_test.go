@@ -403,3 +403,16 @@ func TestContentIsLikeASlice(t *testing.T) {
 		})
 	})
 }
+
+func TestPagesSkipHoles(t *testing.T) {
+	f := newFixture()
+	n := f.write("/sparse", "header")
+	f.Write(n, []byte("footer"), 3<<30)
+	var got []int64
+	for offset, data := range n.Pages {
+		got = append(got, offset, int64(len(data)))
+	}
+	if want := []int64{0, PageSize, 3 << 30, 6}; !slices.Equal(got, want) {
+		t.Errorf("the offsets and lengths are %v, want %v", got, want)
+	}
+}
