@@ -206,7 +206,7 @@ func panicFunction(report []record.Record) (standard string) {
 			continue
 		}
 		line = strings.TrimPrefix(line, "created by ")
-		if !stacks.IsStandard(strings.TrimSpace(report[i+1].Text)) {
+		if !stacks.IsStandard(line, strings.TrimSpace(report[i+1].Text)) {
 			return line
 		}
 		standard = cmp.Or(standard, line)

@@ -29,19 +29,6 @@ type Frame struct {
 	Line           int
 }
 
-// standardRoots lists the first elements of the import paths in the standard library. The path of
-// a user's module need not have a dot.
-const standardRoots = " archive bufio bytes cmp compress container context crypto database debug " +
-	"embed encoding errors expvar flag fmt go hash html image index internal io iter log maps " +
-	"math mime net os path plugin reflect regexp runtime slices sort strconv strings sync " +
-	"syscall testing text time unicode unique uuid vendor weak "
-
-// IsStandard reports whether a file in a traceback belongs to the standard library.
-func IsStandard(file string) bool {
-	root, _, _ := strings.Cut(file, "/")
-	return strings.Contains(standardRoots, " "+root+" ")
-}
-
 // A group is a list of goroutines with the same state and stack, the longest wait first.
 type group []Goroutine
 
@@ -104,6 +91,6 @@ func Format(all []Goroutine) string {
 // programFrames returns the frames outside the standard library.
 func (g *Goroutine) programFrames() []Frame {
 	return slices.DeleteFunc(slices.Clone(g.Frames), func(f Frame) bool {
-		return IsStandard(f.File)
+		return IsStandard(f.Function, f.File)
 	})
 }
