@@ -86,6 +86,8 @@ func (b *builder) matches(pattern string, p *goPackage) bool {
 		return true
 	case pattern == cover.OwnModule:
 		return b.isOwn(p)
+	case pattern == "work":
+		return p.Module != nil && slices.Contains(b.modFiles, filepath.Join(p.Module.Dir, "go.mod"))
 	case first == "." || first == "..":
 		if isBelow(filepath.Join(b.Dir, mountDir), p.Dir) ||
 			isBelow(filepath.Dir(b.vendorList()), p.Dir) {
@@ -130,12 +132,10 @@ func (c *instrumenter) addPackage(p *goPackage, dir string) error {
 			}
 			name = base + ".go"
 		}
-		out, err := RunTool(c.ctx, c.tool, c.Dir, nil,
-			"-mode=set", "-var", variable, c.actual(path))
+		code, blocks, err := c.instrument(c.actual(path), p.ImportPath+"/"+name, variable)
 		if err != nil {
 			return err
 		}
-		code, blocks := parseInstrumented(string(out), p.ImportPath+"/"+name, variable)
 		if len(blocks) == 0 {
 			continue
 		}
@@ -146,6 +146,31 @@ func (c *instrumenter) addPackage(p *goPackage, dir string) error {
 		}
 	}
 	return c.put(filepath.Join(dir, countersName), counters)
+}
+
+// lineDirective matches the start of a comment that changes the positions of the code after it.
+var lineDirective = regexp.MustCompile(`(/[/*])line `)
+
+// instrument returns the code at path with counters, and its blocks, which a profile lists under
+// the given name.
+func (c *instrumenter) instrument(path, name, variable string) (string, []cover.Block, error) {
+	out, err := RunTool(c.ctx, c.tool, c.Dir, nil, "-mode=set", "-var", variable, path)
+	if err != nil {
+		return "", nil, err
+	}
+	code, blocks := parseInstrumented(string(out), name, variable)
+	text, err := os.ReadFile(path)
+	if err != nil || !lineDirective.Match(text) {
+		return code, blocks, err
+	}
+	// The program keeps its directives, but the blocks need their positions in this file.
+	plain := filepath.Join(c.work, "without-directives.go")
+	text = lineDirective.ReplaceAll(text, []byte("${1}LINE "))
+	if err := os.WriteFile(plain, text, 0o666); err != nil {
+		return "", nil, err
+	}
+	_, blocks, err = c.instrument(plain, name, variable)
+	return code, blocks, err
 }
 
 // parseInstrumented divides the output of go tool cover into the code with counters, and the blocks

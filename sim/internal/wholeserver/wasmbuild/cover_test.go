@@ -3,6 +3,7 @@ package wasmbuild
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/gobuild"
@@ -35,17 +36,39 @@ func (T) m() {}
 	}
 }
 
+func TestCoverIgnoresLineDirectives(t *testing.T) {
+	const text = "package p\n//line parser.y:500\nfunc f() { g() }\n"
+	dir := writeTree(t, map[string]string{"p.go": text})
+	tool, err := gobuild.Go(t.Context(), dir, nil, "tool", "-n", "cover")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := instrumenter{builder: &builder{Server: Server{Dir: dir}, ctx: t.Context(), work: t.TempDir()}, tool: tool}
+	code, blocks, err := c.instrument(filepath.Join(dir, "p.go"), "p.go", "c")
+	if err != nil || len(blocks) != 1 || !strings.HasPrefix(blocks[0].Range, "3.") || blocks[0].FuncLine != 3 {
+		t.Errorf("got the blocks %+v and the error %v, want one in line 3", blocks, err)
+	}
+	if !strings.Contains(code, "\n//line parser.y:500\n") {
+		t.Errorf("the code has lost its directive:\n%s", code)
+	}
+}
+
 func TestCoverPatterns(t *testing.T) {
 	dir := t.TempDir()
 	b := builder{Server: Server{Dir: dir, CoverDir: dir}, modFiles: []string{filepath.Join(dir, "go.mod")}}
 	p := &goPackage{ImportPath: "a.com/kv/log", Dir: filepath.Join(dir, "log")}
+	p.Module = &struct{ Path, Version, Dir, GoMod string }{Dir: dir}
 	for pattern, want := range map[string]bool{
-		"all": true, "a.com/kv/log": true, "a.com/kv/log/...": true, "a.com/.../log": true, "./...": true,
+		"all": true, "work": true, "a.com/kv/log": true, "a.com/kv/log/...": true, "a.com/.../log": true, "./...": true,
 		"./log": true, "": false, ".": false, "a.com/kv": false, "a.com/k/...": false, "log": false,
 	} {
 		if got := b.matches(pattern, p); got != want {
 			t.Errorf("matches(%q) = %v, want %v", pattern, got, want)
 		}
+	}
+	p.Module.Dir = filepath.Join(dir, "other")
+	if b.matches("work", p) {
+		t.Error("work matches a dependency")
 	}
 	for _, parent := range []string{"vendor", mountDir} {
 		if b.matches("./...", &goPackage{Dir: filepath.Join(dir, parent, "lib")}) {
