@@ -109,6 +109,19 @@ func (b *builder) explain(f failure) error {
 			"fix the package, or use a replace directive to select a copy without this code"))
 }
 
+// mayBeOfLinker reports whether an error of go build names no package but the main one.
+func (b *builder) mayBeOfLinker(err error) bool {
+	failed, ok := errors.AsType[*compileError](b.withFailures(err))
+	return !ok || failed.failures[0].goPackage == b.main()
+}
+
+// explainLDFlags returns the error for a build that fails only with b.LDFlags.
+func (b *builder) explainLDFlags(err error) error {
+	first, _, _ := strings.Cut(b.withFailures(err).Error(), "\n") // the linker lists all its flags
+	return fmt.Errorf("the program does not link with ldflags = %q: %s\n\tremedy: write the flags "+
+		"as for go build -ldflags, such as -X main.version=1.2", b.LDFlags, first)
+}
+
 // remedy returns a line that suggests a build tag that excludes p, or else the given remedy.
 func (b *builder) remedy(p *goPackage, otherwise string) string {
 	if tag := b.excludingTag(p); tag != "" {

@@ -100,6 +100,10 @@ func TestLinkerFlagsAndLanguage(t *testing.T) {
 	if !bytes.Contains(build(t, s), []byte("from the linker")) {
 		t.Error("the module lacks the value of -X")
 	}
+	invalid := Server{Dir: root, Package: "./app", LDFlags: "main.v=1"}
+	if _, err := invalid.Build(t.Context()); err == nil || !strings.Contains(err.Error(), `ldflags = "main.v=1"`) {
+		t.Errorf("got error %v, want one that names ldflags", err)
+	}
 	s.Package = "./app/new"
 	if _, err := s.Build(t.Context()); err == nil || !strings.Contains(err.Error(), "go1.21") {
 		t.Errorf("got error %v, want one about the language version", err)

@@ -229,9 +229,7 @@ func (b *builder) load() (err error) {
 }
 
 func (b *builder) compileServer(module string) error {
-	// Older libraries refer to internals of the runtime, which the linker now rejects by default.
-	// The simulator needs the names of functions, which -s removes.
-	args := []string{"-ldflags=-buildid= -checklinkname=0 " + b.LDFlags + " -s=false", "-o", module}
+	args := []string{"-o", module}
 	var own []string
 	for _, p := range b.packages {
 		if b.isOwn(p) {
@@ -255,7 +253,16 @@ func (b *builder) compileServer(module string) error {
 	for _, path := range own {
 		args = append(args, "-gcflags="+path+"="+strings.Join(gcflags, " "))
 	}
-	if err := b.goBuild(append(args, b.Package)...); err != nil {
+	build := func(ldflags string) error {
+		// Older libraries refer to internals of the runtime, which the linker now rejects by
+		// default. The simulator needs the names of functions, which -s removes.
+		flag := "-ldflags=-buildid= -checklinkname=0 " + ldflags + " -s=false"
+		return b.goBuild(slices.Concat([]string{flag}, args, []string{b.Package})...)
+	}
+	if err := build(b.LDFlags); err != nil {
+		if b.LDFlags != "" && b.mayBeOfLinker(err) && build("") == nil {
+			return b.explainLDFlags(err)
+		}
 		return err
 	}
 	warnings := filepath.Join(filepath.Dir(module), warningsName)
