@@ -81,6 +81,9 @@ func actionsField(about string) toml.Field[description] {
 			return
 		}
 		for _, c := range n.Children {
+			if _, isText := c.Value.(string); !isText && rejectMisplaced(r, c) {
+				continue
+			}
 			if !actionName.MatchString(c.Key) {
 				r.Errorf(c.At, "the name of an action must be a word of at most 40 characters")
 			}

@@ -30,7 +30,9 @@ var choicesKind = toml.ValueKind[[]claims.Choice]{
 			case simplePlaceholder.MatchString("{" + c.Key + "}"):
 				r.Errorf(c.At, "{%s} is a built-in placeholder; choose another name", c.Key)
 			case c.Shape != toml.Array || len(c.Children) == 0:
-				r.Refuse(c, "a list of at least one alternative, such as [10000, 50, 5]")
+				if !rejectMisplaced(r, c) {
+					r.Refuse(c, "a list of at least one alternative, such as [10000, 50, 5]")
+				}
 			default:
 				all = append(all, claims.Choice{Name: c.Key, Alternatives: readAlternatives(r, c)})
 			}
@@ -83,8 +85,9 @@ func (d *description) checkChoices(r *toml.Reader, root *toml.Node) {
 	}
 	all := strings.ReplaceAll(strings.Join(templates, " "), "${", "")
 	for _, c := range d.Choices {
-		if !strings.Contains(all, "{"+c.Name+"}") {
-			r.Errorf(root.Child("choices").Child(c.Name).At,
+		n := root.Child("choices").Child(c.Name)
+		if !strings.Contains(all, "{"+c.Name+"}") && !rejectMisplaced(r, n) {
+			r.Errorf(n.At,
 				"no placeholder uses the choice %s; put {%[1]s} into args, env, or files", c.Name)
 		}
 	}

@@ -96,7 +96,8 @@ var sizeKind = toml.ValueKind[uint64]{
 	Read: func(r *toml.Reader, n *toml.Node) (uint64, bool) {
 		const least, most = 16, 4_000_000
 		size, ok := toml.BytesOf(n)
-		return size, ok && least <= size && size <= most || r.Refuse(n, `16 bytes to "4MB"`)
+		return size, ok && least <= size && size <= most ||
+			r.Refuse(n, `16 bytes to "4MB", as a number or with the unit B, KB, or MB`)
 	},
 }
 
@@ -162,6 +163,9 @@ func tableKind(operands ...string) toml.ValueKind[[]guest.Setting] {
 				return nil, r.Refuse(n, `a table of strings, such as {NAME = "n{i}"}`)
 			}
 			for _, c := range n.Children {
+				if _, isText := c.Value.(string); !isText && rejectMisplaced(r, c) {
+					continue
+				}
 				if c.Shape == toml.Table {
 					r.Errorf(c.At, "put a name that contains a dot in quotes")
 				} else if value, ok := kind.Read(r, c); ok {
@@ -171,6 +175,17 @@ func tableKind(operands ...string) toml.ValueKind[[]guest.Setting] {
 			return all, len(all) == len(n.Children)
 		},
 	}
+}
+
+// rejectMisplaced reports whether n, an invalid entry of a table with arbitrary names, has the name
+// of a top-level key, and if so adds an error. In TOML, a key belongs to the last header above it.
+func rejectMisplaced(r *toml.Reader, n *toml.Node) bool {
+	if toml.MemberNamed(r.Top, n.Key) == nil {
+		return false
+	}
+	r.Errorf(n.At, "%s is in the table %s; move the key before the first table",
+		n.Key, n.Parent.Key)
+	return true
 }
 
 // driftKind is the kind of the largest drift of a clock.
