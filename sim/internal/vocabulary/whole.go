@@ -22,10 +22,29 @@ func Described(a record.Action) record.Action { return cmp.Or(DescribedActions()
 var padded = regexp.MustCompile(`^(c\d+-\d+\.{3})\.+$`)
 
 // Value abbreviates the padding of a value that a client has generated, and truncates any other.
+// It adds the size of a large value.
 func Value(value string) string {
 	const lengthMax = 40
-	value = padded.ReplaceAllString(value, "$1")
-	return value[:min(len(value), lengthMax)]
+	short := padded.ReplaceAllString(value[:min(len(value), lengthMax)], "$1")
+	if size := ValueSize(value); size > OrdinarySizeMax {
+		short += " (" + strconv.Itoa(size) + " bytes)"
+	}
+	return short
+}
+
+// OrdinarySizeMax is the size in bytes above which a value counts as large.
+const OrdinarySizeMax = 1000
+
+// longValueEnd matches the end of a value that [record.ValueOf] has abbreviated.
+var longValueEnd = regexp.MustCompile(`^\((\d+) bytes, [0-9a-f]{16}\)$`)
+
+// ValueSize returns the size in bytes of a value in a record.
+func ValueSize(value string) int {
+	size, end := len(value), value[max(0, strings.LastIndex(value, "(")):]
+	if m := longValueEnd.FindStringSubmatch(end); m != nil {
+		size, _ = strconv.Atoi(m[1])
+	}
+	return size
 }
 
 // variable matches a word that contains a digit, such as a key, an index, or a time.

@@ -163,6 +163,7 @@ func (l *Log) Caveats(ending record.Ending) []Caveat {
 	if ending == record.Mended {
 		l.addRejectedChanges(&all)
 	}
+	l.addUnacceptedSizes(&all)
 	if l.healed.Kind == 0 && !ending.CutShort() {
 		all.add("not read", `there were no final reads, because settle is "off"`)
 	}

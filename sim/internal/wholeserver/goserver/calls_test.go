@@ -33,7 +33,7 @@ func TestErrorsInCalls(t *testing.T) {
 
 func TestClassifyCall(t *testing.T) {
 	s := parse(t, minimal+"failed = 'oops'\nmembership = {remove = 'POST x/{i}', rejected = 'not the leader'}")
-	for r, want := range map[response]record.Outcome{
+	for r, want := range map[*response]record.Outcome{
 		{status: "200"}:                           record.OK,
 		{status: "ok"}:                            record.OK,
 		{status: "200", text: "oops"}:             record.Unknown,
@@ -43,7 +43,7 @@ func TestClassifyCall(t *testing.T) {
 		{status: "error", text: "not the leader"}: record.Rejected,
 		{status: "unsent"}:                        record.Rejected,
 	} {
-		if got := s.classifyCall(r); got != want {
+		if got := s.classifyCall(*r); got != want {
 			t.Errorf("%v has the outcome %v, want %v", r, got, want)
 		}
 	}

@@ -119,7 +119,7 @@ func FuzzValues(f *testing.F) {
 	f.Fuzz(func(t *testing.T, a, b string) {
 		var v values
 		for i, wire := range []string{v.encode(a), v.encode(b)} {
-			if want := []string{a, b}[i]; v.decode(findValue(`{"v":"`+wire+`"}`)) != want {
+			if want := []string{a, b}[i]; received(v, `{"v":"`+wire+`"}`) != want {
 				t.Errorf("%q is sent as %q, which does not decode to it", want, wire)
 			}
 		}
@@ -173,6 +173,22 @@ func TestInvalidDescriptions(t *testing.T) {
 		_, err := parseDescription("s.toml", []byte(text))
 		if err == nil || !strings.HasPrefix(err.Error(), "s.toml:"+want+":") {
 			t.Errorf("%s\nerror %v, want one at %s", text, err, want)
+		}
+	}
+}
+
+func TestErrorsNameTheRemedy(t *testing.T) {
+	const move = "move the key before the first table"
+	for text, want := range map[string]string{
+		"args = '{a}'\n[choices]\na = [1]\nknown_failures = ['lost write']": move,
+		"args = '{a}'\n[choices]\na = [1]\nstale_reads = true":              move,
+		"[env]\nA = 'a'\nstale_reads = true":                                move,
+		"[actions]\nstale_reads = true":                                     move,
+		"limits.value_size = '1MiB'":                                        "KB, or MB",
+	} {
+		_, err := parseDescription("s.toml", []byte(minimal+text))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s\nerror %v, want %q", text, err, want)
 		}
 	}
 }

@@ -20,6 +20,7 @@
 //	antithesis.go   the assertions of the Antithesis SDK
 //	health.go       forbidden output and open descriptors
 //	value.go        keys and values in requests and responses
+//	padding.go      the padding of values
 //	calls.go        actions and membership changes
 //	client.go       requests and responses
 package goserver

@@ -99,11 +99,32 @@ func firstSeed(t *testing.T, s *scenario.Scenario, match func(*scenario.Scenario
 
 func TestLargeValues(t *testing.T) {
 	t.Parallel()
-	for flags, want := range map[string]lab.Status{"": lab.Pass, "-bug short-length": lab.Violated} {
+	for flags, want := range map[string]lab.Status{
+		"": lab.Pass, "-bug short-length": lab.Violated, "-bug repeated-block": lab.Violated,
+	} {
 		s := load(t, describe(t, flags, localGet), "generate = true")
 		seed := firstSeed(t, s, func(s *scenario.Scenario) bool { return s.Cluster.Client.ValueSize.Max > 1<<16 })
 		if r := new(lab.Lab).Run(s, seed, nil); r.Status != want {
 			t.Errorf("flags %q, seed %d: status %v, violation %v", flags, seed, r.Status, r.Violation)
+		}
+	}
+}
+
+// TestUnreadBodies checks the responses of servers that redirect or reject a large value without
+// reading it.
+func TestUnreadBodies(t *testing.T) {
+	t.Parallel()
+	const scenario = `num_nodes = 2
+num_clients = 2
+duration = "10s"
+expect = {min_answered_ratio = 0}
+workload = {requests_per_client = 2, value_size = "1MB", timeout = "400ms", mix = {write = 1}}
+`
+	for flags, accepted := range map[string]int{"": 4, "-bug reject-large": 0} {
+		r := new(lab.Lab).Run(load(t, describe(t, flags, ""), scenario), 1, nil)
+		warns := slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "large values" })
+		if r.Status != lab.Pass || r.Requests[0].Succeeded != accepted || warns != (accepted == 0) {
+			t.Errorf("flags %q: status %v, requests %v, caveats %v", flags, r.Status, r.Requests, r.Caveats)
 		}
 	}
 }

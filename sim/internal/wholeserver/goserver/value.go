@@ -17,8 +17,8 @@ import (
 var (
 	plainKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 	token    = regexp.MustCompile(`^c\d+-\d+x*$`)
-	// generated matches the values that clients generate. Their tokens have an x for each period.
-	generated   = regexp.MustCompile(`^c\d+-\d+\.*$`)
+	// generated matches the values that clients generate, without their padding of periods.
+	generated   = regexp.MustCompile(`^c\d+-\d+$`)
 	tokenInText = regexp.MustCompile(`(?:^|[^\w-])(c\d+-\d+x*)(?:$|[^\w-])`)
 	// tokenInBase64 matches the encodings of strings that start with c and a digit.
 	tokenInBase64 = regexp.MustCompile(`Yz[A-Za-z0-9+/]{4,}=*`)
@@ -77,8 +77,9 @@ type values []string
 const aliasPrefix = "c00-"
 
 func (v *values) encode(value string) string {
-	if generated.MatchString(value) && !strings.HasPrefix(value, aliasPrefix) {
-		return strings.ReplaceAll(value, ".", "x")
+	bare := strings.TrimRight(value, ".")
+	if generated.MatchString(bare) && !strings.HasPrefix(value, aliasPrefix) {
+		return pad(bare, len(value)-len(bare))
 	}
 	if !slices.Contains(*v, value) {
 		*v = append(*v, value)
@@ -91,8 +92,8 @@ func (v values) decode(wire string) string {
 	if n, err := strconv.ParseUint(digits, 10, 31); isAlias && err == nil && int(n) < len(v) {
 		return v[n]
 	}
-	if token.MatchString(wire) {
-		return strings.ReplaceAll(wire, "x", ".")
+	if bare := strings.TrimRight(wire, paddingLetters); generated.MatchString(bare) {
+		return unpad(bare, wire[len(bare):])
 	}
 	return wire
 }

@@ -197,6 +197,8 @@ func apply(record string) {
 		value = state.values[key]
 	} else if *bug == "short-length" {
 		value = value[:uint16(len(value))]
+	} else if block := 4096; *bug == "repeated-block" && len(value) > 3*block {
+		value = value[:2*block] + value[block:2*block] + value[3*block:]
 	}
 	state.records, state.values[key] = append(state.records, record), value
 }
@@ -210,6 +212,10 @@ func serve(w http.ResponseWriter, r *http.Request, primary string) {
 		(*local || r.URL.RawQuery == "local" || *bug == "stale-read" || *bug == "stuck-backup")
 	if *follow != "" && !readsLocally {
 		http.Redirect(w, r, "http://"+primary+"/"+key, http.StatusFound)
+		return
+	}
+	if *bug == "reject-large" && r.ContentLength > 1000 {
+		http.Error(w, "too large", http.StatusRequestEntityTooLarge)
 		return
 	}
 	value, err := io.ReadAll(r.Body)

@@ -1,0 +1,51 @@
+package goserver
+
+import (
+	"encoding/base64"
+	"strings"
+	"testing"
+
+	"raftkv/sim/record"
+)
+
+// received returns the value that a client reads from the body of a response.
+func received(v values, body string) string {
+	a := abbreviations{}
+	return v.decode(a.expand(findValue(a.abbreviate(body))))
+}
+
+func TestPaddingShowsDamage(t *testing.T) {
+	var v values
+	const block = 4096
+	value := "c1-2" + strings.Repeat(".", 4*block)
+	wire, other := v.encode(value), v.encode("c1-3"+value[4:])
+	for name, body := range map[string]string{
+		"intact":    wire,
+		"repeated":  wire[:2*block] + wire[block:2*block] + wire[3*block:],
+		"swapped":   wire[:block] + wire[2*block:3*block] + wire[block:2*block] + wire[3*block:],
+		"mixed":     wire[:block] + other[block:],
+		"truncated": wire[:block],
+	} {
+		for _, body := range []string{body, base64.StdEncoding.EncodeToString([]byte(body))} {
+			if got := received(v, `{"v":"`+body+`"}`); got == "" || (got == value) != (name == "intact") {
+				t.Errorf("the %s value %.20s is read as %.40q", name, body, got)
+			}
+		}
+	}
+}
+
+// TestPatternsSeeShortPadding checks that a pattern that expects only x still matches, and that it
+// need not scan a large value.
+func TestPatternsSeeShortPadding(t *testing.T) {
+	s := parse(t, minimal+`value = '^200 (c\d+-\d+x*) '`)
+	for _, size := range []int{0, 1, 15, 16, 17, 900, 4_000_000} {
+		var v values
+		a, want := abbreviations{}, "c1-2"+strings.Repeat(".", size)
+		wire := v.encode(want)
+		text := a.abbreviate(wire + " starts with " + wire[:min(len(wire), 30)])
+		outcome, short := s.classify(record.Get, response{status: "200", text: text})
+		if outcome != record.OK || v.decode(a.expand(short)) != want || len(text) > 60 {
+			t.Errorf("%d bytes of padding: outcome %v from the text %.100q", size, outcome, text)
+		}
+	}
+}
