@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -47,10 +48,10 @@ func (o *Operation) String() string {
 	if o.Key != "" {
 		text, separator = text+" "+o.Key, "="
 	}
-	switch o.Action {
-	case Put, Write:
+	switch operation.Of(o.Action).Operands {
+	case operation.KeyValue:
 		return text + separator + o.Value
-	case CompareAndSet:
+	case operation.KeyExpectedValue:
 		return text + separator + o.Value + ifExpected + o.Expected
 	}
 	return text

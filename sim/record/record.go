@@ -11,6 +11,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -282,43 +283,38 @@ type Action uint8
 // The actions. Clear occurs only with whole servers and in histories imported from other stores,
 // and those after it only in such histories.
 const (
-	Put Action = iota + 1
-	Get
-	Delete
-	OpenSession   // opens a session, whose ID is a base plus its entry's index; has no key
-	Write         // sets the key's value, whether or not the key exists
-	Clear         // removes the key, whether or not it exists
-	CompareAndSet // sets the key's value if it has the expected value
-	Acquire       // acquires a lock: creates the missing key, with the holder as its value
-	Release       // releases a lock: removes the key, whose value must be the holder
+	Put    Action = operation.Put // creates the key, which must be missing
+	Get    Action = operation.Get
+	Delete Action = operation.Delete // removes the key, which must exist
+	// OpenSession opens a session, whose ID is a base plus its entry's index. It has no key.
+	OpenSession Action = operation.OpenSession
+	Write       Action = operation.Write // sets the key's value, whether or not the key exists
+	Clear       Action = operation.Clear // removes the key, whether or not it exists
+	// CompareAndSet sets the key's value if it has the expected value.
+	CompareAndSet Action = operation.CompareAndSet
+	// Acquire acquires a lock: it creates the missing key, with the holder as its value.
+	Acquire Action = operation.Acquire
+	// Release releases a lock: it removes the key, whose value must be the holder.
+	Release Action = operation.Release
 
 	// ActionCount is one more than the highest action.
-	ActionCount
+	ActionCount Action = operation.Count
 )
 
 // Somebody is the placeholder for the holder of a lock when a history does not name one. It matches
 // any client. It is part of the file format and must not change.
 const Somebody = "somebody"
 
-// actionNames are part of the file format and must not change: they identify values in traces and
-// histories.
-var actionNames = [ActionCount]string{
-	Put: "put", Get: "get", Delete: "delete", OpenSession: "open session", Write: "write",
-	Clear: "clear", CompareAndSet: "cas", Acquire: "acquire", Release: "release",
-}
-
 // String returns the name under which files store the action.
 func (a Action) String() string {
 	if a > 0 && a < ActionCount {
-		return actionNames[a]
+		return operation.Of(a).Name
 	}
 	return fmt.Sprintf("Action(%d)", uint8(a))
 }
 
 // SetsValue reports whether the action stores a value when it succeeds.
-func (a Action) SetsValue() bool {
-	return a == Put || a == Write || a == CompareAndSet || a == Acquire
-}
+func (a Action) SetsValue() bool { return operation.Of(a).StoresValue() }
 
 // Outcome is the result of a request, as its client observed it.
 type Outcome uint8

@@ -2,9 +2,12 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
@@ -20,7 +23,7 @@ func script() toml.Field[Scenario] {
 }
 
 // scriptFields are the keys of a [[workload.script]].
-var scriptFields = []toml.Field[client.Scripted]{
+var scriptFields = slices.Concat([]toml.Field[client.Scripted]{
 	toml.Required(toml.Key("at", "",
 		"when to send the request. If the client's previous request is still outstanding, this "+
 			"one is sent when that request finishes",
@@ -28,19 +31,39 @@ var scriptFields = []toml.Field[client.Scripted]{
 		func(s *client.Scripted) *vtime.Time { return &s.At })),
 	toml.Required(toml.Key("client", "", "the client that sends the request", clientName,
 		func(s *client.Scripted) *uint32 { return &s.Client })),
-	scriptKey("put", "the key to create; a put fails if the key exists", record.Put),
-	scriptKey("write", "the key to create or overwrite", record.Write),
-	valueField(),
-	scriptKey("get", "the key to read", record.Get),
-	scriptKey("delete", "the key to delete", record.Delete),
+}, operationFields(), []toml.Field[client.Scripted]{
 	toml.Key("via", "", "the server to try first", toml.Optional(serverName()),
 		func(s *client.Scripted) *raft.ServerID { return &s.Via }),
+})
+
+// operationFields returns the keys of the operations. The key value follows those that need it.
+func operationFields() []toml.Field[client.Scripted] {
+	var withValue, others []toml.Field[client.Scripted]
+	for _, row := range operation.Scripted() {
+		if row.StoresValue() {
+			withValue = append(withValue, scriptKey(row))
+		} else {
+			others = append(others, scriptKey(row))
+		}
+	}
+	return slices.Concat(append(withValue, valueField()), others)
+}
+
+// operationNames returns the names of the rows for which keep returns true.
+func operationNames(keep func(*operation.Row) bool) (names []string) {
+	for _, row := range operation.Scripted() {
+		if keep(row) {
+			names = append(names, row.Name)
+		}
+	}
+	return names
 }
 
 // scriptKey returns a field that is named after an operation and whose value is the key in the
 // store, as in get = "a".
-func scriptKey(name, about string, action record.Action) toml.Field[client.Scripted] {
-	return toml.Parts(name, "", about, toml.Optional(toml.Label),
+func scriptKey(row *operation.Row) toml.Field[client.Scripted] {
+	action := record.Action(row.Number)
+	return toml.Parts(row.Name, "", row.Script, toml.Optional(toml.Label),
 		func(s *client.Scripted) string {
 			if s.Action != action {
 				return ""
@@ -52,7 +75,8 @@ func scriptKey(name, about string, action record.Action) toml.Field[client.Scrip
 
 // valueField returns the field for the value of a put or write, which may be empty.
 func valueField() toml.Field[client.Scripted] {
-	f := toml.Key("value", "", "the value of a put or write", toml.Text,
+	about := "the value of a " + text.JoinOr(operationNames((*operation.Row).StoresValue))
+	f := toml.Key("value", "", about, toml.Text,
 		func(s *client.Scripted) *string { return &s.Value })
 	f.Write = func(w *toml.Writer, n *toml.Node, s *client.Scripted) {
 		if s.Action.SetsValue() {
@@ -65,9 +89,10 @@ func valueField() toml.Field[client.Scripted] {
 // checkRequest checks that a request has exactly one operation, and a value only if the operation
 // needs one.
 func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
-	switch ops := n.ChildrenNamed("put", "get", "delete", "write"); {
+	names := operationNames(func(*operation.Row) bool { return true })
+	switch ops := n.ChildrenNamed(names...); {
 	case len(ops) == 0:
-		r.Errorf(n.ValueAt, "%s has no operation; add put, get, delete, or write", n.Label())
+		r.Errorf(n.ValueAt, "%s has no operation; add %s", n.Label(), text.JoinOr(names))
 	case len(ops) > 1:
 		r.Errorf(ops[1].At, "cannot use %s and %s in the same request", ops[0].Key, ops[1].Key)
 	case s.Action.SetsValue() && n.Child("value") == nil:
@@ -76,6 +101,16 @@ func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 		r.Errorf(n.Child("value").At, "%s does not accept a value; remove it", ops[0].Key)
 	case len(s.Value) > client.MaxValueSize:
 		r.Refuse(n.Child("value"), "at most %d bytes", client.MaxValueSize)
+	default:
+		checkSupported(r, ops[0], s.Action)
+	}
+}
+
+// checkSupported rejects the key n if its operation is only for whole servers, and the scenario's
+// protocol is not one.
+func checkSupported(r *toml.Reader, n *toml.Node, a record.Action) {
+	if !client.IsInStore(a) && stateOf(r).claims == nil {
+		r.Errorf(n.At, "%s requires a whole server; the simulator's store does not have it", n.Key)
 	}
 }
 

@@ -4,9 +4,11 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
+	"raftkv/sim/record"
 )
 
 var workloadFields = []toml.Field[Scenario]{
@@ -153,16 +155,29 @@ func allZero() toml.JSONSchema {
 	return toml.JSONSchema{"additionalProperties": toml.JSONSchema{"const": 0}}
 }
 
-// mix parses the weights {put, get, delete, write}. An omitted weight is 0.
-var mix = toml.WithSchema(toml.JSONSchema{"not": allZero()}, toml.TableOf([]toml.Field[client.Mix]{
-	toml.Key("put", "0", "", weight, func(m *client.Mix) *uint64 { return &m.Put }),
-	toml.Key("get", "0", "", weight, func(m *client.Mix) *uint64 { return &m.Get }),
-	toml.Key("delete", "0", "", weight, func(m *client.Mix) *uint64 { return &m.Delete }),
-	toml.Key("write", "", "", toml.Optional(weight),
-		func(m *client.Mix) *uint64 { return &m.Write }),
-}, func(r *toml.Reader, n *toml.Node, m *client.Mix) bool {
+// mix parses the weights of the operations. An omitted weight is 0.
+var mix = toml.WithSchema(toml.JSONSchema{"not": allZero()}, toml.TableOf(mixFields(), checkMix))
+
+func mixFields() (fields []toml.Field[client.Mix]) {
+	for _, row := range operation.Scripted() {
+		field := func(m *client.Mix) *uint64 { return client.Weight(m, record.Action(row.Number)) }
+		if row.Number <= operation.Delete { // the default mix, which a saved scenario always lists
+			fields = append(fields, toml.Key(row.Name, "0", "", weight, field))
+		} else {
+			fields = append(fields, toml.Key(row.Name, "", "", toml.Optional(weight), field))
+		}
+	}
+	return fields
+}
+
+func checkMix(r *toml.Reader, n *toml.Node, m *client.Mix) bool {
+	for _, row := range operation.Scripted() {
+		if a := record.Action(row.Number); *client.Weight(m, a) > 0 {
+			checkSupported(r, n.Child(row.Name), a)
+		}
+	}
 	return *m != (client.Mix{}) || r.Refuse(n, "at least one positive weight")
-}))
+}
 
 type burstParams struct{ length, pause vtime.Duration }
 

@@ -91,7 +91,7 @@ func deterministic(pkg string) bool {
 		packagePath("apps/course"), packagePath("apps/replay"), packagePath("apps/zoo"), packagePath("apps/disks"),
 		packagePath("testutil/deeptest"), packagePath("testutil/chromium"), packagePath("testutil/golden"),
 		packagePath("apps/play"), packagePath("apps/play/archive"), packagePath("apps/play/program"),
-		packagePath("testutil/realcluster"), packagePath("testutil/conformance"),
+		packagePath("testutil/realcluster"), packagePath("testutil/conformance"), packagePath("testutil/oracle"),
 		packagePath("watchdog"), packagePath("sysinfo"), packagePath("linked"), "sim/guest/quorumkv", onlyEmbed:
 		return false
 	}

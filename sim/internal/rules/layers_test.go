@@ -9,7 +9,8 @@ import (
 // layers lists the top directories of each layer, lowest first. Paths are resolved by [packagePath].
 var layers = [][]string{
 	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock",
-		"checkname", "faultverb", "marker", "cache", "gorelease", "linked", "realpath", "cover", "wholeserver/kernel"},
+		"checkname", "faultverb", "marker", "cache", "gorelease", "linked", "realpath", "cover", "wholeserver/kernel",
+		"names"},
 	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile", "gobuild"},
 	{"encoding", "vocabulary", "claims", "wholeserver/wasmbuild"},
 	{"analysis"},

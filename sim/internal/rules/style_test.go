@@ -258,7 +258,7 @@ var snippets = []snippet{
 	{"imports", "sim/internal/analysis/check/a.go", `import _ "raftkv/kv"`, "shares its bugs"},
 	{"imports", "sim/internal/analysis/check/a.go", `import _ "raftkv/sim/recorder"`,
 		"may not import raftkv/sim/recorder"},
-	{"imports", "sim/internal/analysis/check/a.go", `import _ "` + porcupine + `"`, ""},
+	{"imports", "sim/internal/analysis/linearizability/a.go", `import _ "` + porcupine + `"`, ""},
 	{"imports", "sim/internal/world/disk/a.go", `import _ "` + porcupine + `"`, "may not import " + porcupine},
 	{"imports", "sim/internal/encoding/toml/a.go", `import _ "` + toml + `/unstable"`, ""},
 	{"imports", "sim/attic/a.go", ``, "add it to the table"},

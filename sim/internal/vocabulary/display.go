@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
@@ -289,10 +290,10 @@ func Operation(o *record.Operation) string {
 	if o.Key != "" {
 		request, separator = request+" "+o.Key, "="
 	}
-	switch o.Action {
-	case record.Put, record.Write:
+	switch operation.Of(o.Action).Operands {
+	case operation.KeyValue:
 		return request + separator + o.Value
-	case record.CompareAndSet:
+	case operation.KeyExpectedValue:
 		return request + separator + o.Value + " if it equals " + o.Expected
 	}
 	return request

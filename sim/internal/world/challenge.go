@@ -33,7 +33,7 @@ const divergedKeys = 3
 func (cs *clients) challenge(leader raft.ServerID) {
 	ch := &cs.challengers
 	if c := cs.challenger(client.Writer); c != nil {
-		if l := &c.Lanes[0]; l.Open() != 0 && l.Request().Operation.Action != record.Get {
+		if l := &c.Lanes[0]; l.Open() != 0 && !isRead(&l.Request().Operation) {
 			ch.inDoubt = cmp.Or(ch.inDoubt, l.Request().Operation.Key)
 		}
 		c.WriteTo(leader)
@@ -100,7 +100,7 @@ func (cs *clients) onLeaderHeard() {
 // noteOutcome notes the outcome of any client's request, for the benefit of the challengers.
 func (cs *clients) noteOutcome(o *record.Operation, outcome record.Outcome) {
 	ch := &cs.challengers
-	if o.Action != record.Get && outcome == record.OK {
+	if !isRead(o) && outcome == record.OK {
 		ch.acknowledged = append(ch.acknowledged, o.Key)
 	}
 	c, took := cs.challenger(o.Client), cs.recorder.Now().Sub(o.InvokedAt)
@@ -116,7 +116,7 @@ func (cs *clients) noteOutcome(o *record.Operation, outcome record.Outcome) {
 		if took >= min(timeout, cmp.Or(c.Patience(), timeout)) {
 			c.OnHeard()
 		}
-		if o.Client == client.Writer && o.Action != record.Get {
+		if o.Client == client.Writer && !isRead(o) {
 			ch.inDoubt = cmp.Or(ch.inDoubt, o.Key)
 		}
 		c.OnFailure()

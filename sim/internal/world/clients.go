@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/network"
@@ -207,13 +208,16 @@ func (cs *clients) beginRequest(number, lane uint32) {
 	r.Digest, r.Index, r.Number = record.Digest(request.Command), request.Session, request.Sequence
 	cs.recorder.Close()
 	o.InvokedAt = cs.recorder.Now()
-	if cs.changed != nil && o.Action != record.Get {
+	if cs.changed != nil && !isRead(o) {
 		cs.changed[o.Key]++
 	}
 	if patience := c.Patience(); patience > 0 && !request.OpensSession() {
 		cs.scheduleGiveUp(number, lane, patience)
 	}
 }
+
+// isRead reports whether a request only reads its key.
+func isRead(o *record.Operation) bool { return operation.Of(o.Action).IsRead() }
 
 // onResponse handles the response to an open request, or its timeout. If the outcome is final, the
 // request ends. Otherwise the client retries after a delay.
@@ -264,8 +268,7 @@ func (cs *clients) endRequest(e *clientEvent) {
 		return
 	}
 	cs.requestsLeft--
-	if o := &l.Request().Operation; cs.changed != nil && o.Action != record.Get &&
-		e.outcome != record.Unknown {
+	if o := &l.Request().Operation; cs.changed != nil && !isRead(o) && e.outcome != record.Unknown {
 		cs.changed[o.Key]--
 	}
 	if cs.challengers.areActive {

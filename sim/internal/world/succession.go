@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -66,7 +67,7 @@ func (s *succession) observe(r *record.Record) {
 			s.news.from, s.news.to = r.Server, r.Peer
 		}
 	case record.Invoked:
-		s.isWriting[r.Client] = r.Action != record.Get && r.Action != record.OpenSession
+		s.isWriting[r.Client] = operation.Of(r.Action).IsChange()
 	case record.Returned:
 		s.news.acknowledged = s.news.acknowledged || s.isWriting[r.Client] && r.Outcome.Answered()
 	case record.SnapshotTaken, record.SnapshotInstalled:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
@@ -53,11 +54,11 @@ func (r *wholeRequest) id() RequestID {
 }
 
 // state returns the state of the key that r has read or written.
-func (r *wholeRequest) state() cell {
+func (r *wholeRequest) state() keymodel.State {
 	if r.Action == record.Get {
-		return cell{r.Outcome == record.OK, r.Read}
+		return keymodel.State{Present: r.Outcome == record.OK, Value: r.Read}
 	}
-	return leftBy(&r.Operation)
+	return keymodel.Standard.Written(&r.Operation)
 }
 
 func (r *wholeRequest) isRead() bool { return r.Action == record.Get && returned(&r.Operation) }
@@ -76,7 +77,7 @@ type wrongRead struct {
 func (c *wholeChecker) classify(read *wholeRequest) (Anomaly, string) {
 	byKey := map[string][]*wholeRequest{}
 	for i := range c.history {
-		if r := &c.history[i]; affectsHistory(&r.Operation) && !c.mayBeStale(r) {
+		if r := &c.history[i]; keymodel.Standard.Matters(&r.Operation) && !c.mayBeStale(r) {
 			byKey[r.Key] = append(byKey[r.Key], r)
 		}
 	}
@@ -155,7 +156,7 @@ func (c *wholeChecker) extent(byKey map[string][]*wholeRequest) (_ string, hasSt
 
 // mayFollowPendingClear reports whether an unacknowledged clear may explain the read.
 func (w *wrongRead) mayFollowPendingClear() bool {
-	return !w.state().present && slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
+	return !w.state().Present && slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
 		return o.Action == record.Clear && !returned(&o.Operation) && o.Invoked < w.Returned
 	})
 }
@@ -253,7 +254,7 @@ func (w *wrongRead) finalReads() (final, other *wholeRequest) {
 // isLateWrite reports whether two final reads may differ only because an unacknowledged put has
 // taken effect between them, so that they say nothing about the wrong read.
 func (w *wrongRead) isLateWrite(earlier, later *wholeRequest) bool {
-	if w.isFenced || earlier.state() == w.state() || !later.state().present {
+	if w.isFenced || earlier.state() == w.state() || !later.state().Present {
 		return false
 	}
 	return !slices.ContainsFunc(w.all, func(r *wholeRequest) bool {
@@ -263,7 +264,7 @@ func (w *wrongRead) isLateWrite(earlier, later *wholeRequest) bool {
 
 // isRewritten reports whether a clear since the wrong read can explain that r finds no key.
 func (w *wrongRead) isRewritten(r *wholeRequest) bool {
-	return !r.state().present && slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
+	return !r.state().Present && slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
 		isOpen := !returned(&o.Operation) || o.Returned > w.Invoked
 		return o.Action == record.Clear && isOpen && o.Invoked < r.Returned && r != w.wholeRequest
 	})
@@ -379,9 +380,9 @@ func (r *wholeRequest) effectText() string {
 	return "acknowledged the put of " + formatState(r.state())
 }
 
-func formatState(c cell) string {
-	if !c.present {
+func formatState(c keymodel.State) string {
+	if !c.Present {
 		return "no value"
 	}
-	return fmt.Sprintf("%q", vocabulary.Value(c.value))
+	return fmt.Sprintf("%q", vocabulary.Value(c.Value))
 }

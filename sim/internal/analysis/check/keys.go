@@ -2,6 +2,8 @@ package check
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -31,7 +33,7 @@ type keyHistory struct {
 	// for the key was outstanding, and value is that state. uncertain is set once a change has an
 	// unknown outcome and may still take effect; quietAt and value are not updated after that.
 	quietAt   uint64
-	value     cell
+	value     keymodel.State
 	uncertain bool
 
 	forgotten   uint64 // invocation time of the last forgotten request, or 0
@@ -107,7 +109,7 @@ func (c *linearizabilityChecker) noteKeyReturned(req *request, r *record.Record)
 	s.open--
 	switch {
 	case req.Outcome == record.Unknown, c.predatesSurvivor(req):
-		s.uncertain = s.uncertain || req.Action != record.Get
+		s.uncertain = s.uncertain || operation.Of(req.Action).IsChange()
 	case req.stale && req.Outcome.Answered(): // stale reads are checked by checkStale
 	case req.Outcome.Answered():
 		c.checkKeyAnswer(req, r, s)
@@ -128,8 +130,10 @@ func (c *linearizabilityChecker) checkKeyAnswer(req *request, r *record.Record, 
 	}
 	s.highestAnswered = max(s.highestAnswered, at)
 	alone := req.alone && s.lastInvoked == req.Invoked
-	if held, revealed := valueLeft(&req.Operation); revealed && alone &&
-		!s.unexplained && !s.uncertain {
+	if !alone || s.unexplained || s.uncertain {
+		return
+	}
+	if held, revealed := keymodel.Standard.Revealed(&req.Operation); revealed {
 		s.quietAt, s.value = req.Returned, held
 	}
 }
@@ -142,7 +146,7 @@ func (c *linearizabilityChecker) explains(
 	if isRead(&req.Operation) {
 		at = req.Position.Index
 		held, known := c.valueAt(req, at)
-		_, ok := held.step(&req.Operation)
+		_, ok := keymodel.Standard.Step(held, &req.Operation)
 		return at, known && ok && at >= req.answeredBefore
 	}
 	expected := c.expected(r)
@@ -159,26 +163,10 @@ func isRead(o *record.Operation) bool { return o.Position.Index != 0 && o.Positi
 // the key if the change comes from a request that is unknown, was already executed, or was reported
 // as rejected.
 func (c *linearizabilityChecker) checkEffect(cmd *command, expected reply, req *request) {
-	changes := expected.outcome == record.OK &&
-		(cmd.action.SetsValue() || cmd.action == record.Delete)
+	changes := expected.outcome == record.OK && operation.Of(cmd.action).IsChange()
 	if changes && (req.Invoked == 0 || req.executedAt != 0 || req.rejectedWith != 0) {
 		c.keys.markUnexplained(c.keys.indexOf(cmd.key))
 	}
-}
-
-// valueLeft returns the state of the key after o, and reports whether o's response determines that
-// state.
-func valueLeft(o *record.Operation) (c cell, revealed bool) {
-	switch {
-	case o.Outcome == record.KeyExists || o.Outcome == record.Differs:
-		return cell{}, false
-	case o.Outcome == record.KeyMissing || o.Action == record.Delete || o.Action == record.Clear,
-		o.Action == record.Release:
-		return cell{}, true
-	case o.Action == record.Get:
-		return cell{present: true, value: o.Read}, true
-	}
-	return cell{present: true, value: o.Value}, true
 }
 
 // forgetKeyRequest updates the history of a key when one of its requests is discarded. If the log
@@ -193,8 +181,8 @@ func (c *linearizabilityChecker) forgetKeyRequest(req *request) {
 	}
 	s.known--
 	s.forgotten = req.Invoked
-	missing := s.quietAt > s.forgotten && !s.value.present && !s.uncertain && !s.unexplained
-	if s.known > 0 || !missing || c.model.cells[s.key].present {
+	missing := s.quietAt > s.forgotten && !s.value.Present && !s.uncertain && !s.unexplained
+	if s.known > 0 || !missing || c.model.cells[s.key].Present {
 		return
 	}
 	delete(c.model.cells, s.key)

@@ -3,13 +3,14 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/record"
 )
 
@@ -74,7 +75,7 @@ func checkLogged(requests []loggedOp, least uint64) *Checker {
 // effect at time 10*(i+1), either through an entry or as a read that bypasses the log. Some
 // requests get no response, and some never take effect.
 func genLogged(t *rapid.T, count int) (requests []loggedOp) {
-	var c cell
+	var c keymodel.State
 	index := raft.Index(1)
 	for i := range count {
 		o := genRequest(t, i)
@@ -91,7 +92,10 @@ func genLogged(t *rapid.T, count int) (requests []loggedOp) {
 			index++
 			o.Position = raft.LogState{Index: index, Term: 1}
 		}
-		c, o.Outcome, o.Read = c.do(o.Action, o.Value)
+		c, o.Outcome = keymodel.Execute(c, o.Action, o.Value, "")
+		if o.Action == record.Get {
+			o.Read = c.Value
+		}
 		if lost == 1 && o.commits != 0 {
 			o.Outcome, o.Read, o.Position = record.Unknown, "", raft.LogState{}
 		}
@@ -158,7 +162,7 @@ func TestTheWitnessIsAProof(t *testing.T) {
 		}
 		explained++
 		w, _ := checker.linearizability.window(0, checker.linearizability.requestsByKey()[0])
-		if w.linearize(w.requests, math.MaxUint64) != found {
+		if w.Search() != linearizability.Found {
 			t.Fatalf("explained, but there is no order: %v", describe(requests))
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -34,16 +35,7 @@ func remove(o record.Outcome) record.Operation {
 	return record.Operation{Action: record.Delete, Outcome: o}
 }
 
-// from assigns a client and invocation and return times to a request. A return time of 0 means that
-// the request is still outstanding.
-func from(client uint32, invoked, returned uint64, o record.Operation) record.Operation {
-	o.Client, o.Number, o.Key = client, uint32(invoked), "a"
-	o.Invoked, o.Returned = invoked, returned
-	o.Event = returned
-	o.InvokedAt = vtime.Time(invoked) * vtime.Time(vtime.Millisecond)
-	o.ReturnedAt = vtime.Time(returned) * vtime.Time(vtime.Millisecond)
-	return o
-}
+var from = oracle.Timed
 
 const (
 	ok      = record.OK
@@ -283,174 +275,6 @@ func TestALongSearchIsUndecided(t *testing.T) {
 	}
 }
 
-// bruteForce reports whether operations are linearizable by applying the definition directly. It
-// tries every order, with and without each pending request, on a store that is a plain map.
-func bruteForce(operations []record.Operation) bool {
-	return tryNext(operations, 0, map[string]string{})
-}
-
-func tryNext(operations []record.Operation, done uint, store map[string]string) bool {
-	finished := true
-	for i := range operations {
-		o := &operations[i]
-		if done>>i&1 == 1 {
-			continue
-		}
-		finished = finished && !o.Outcome.Answered()
-		if o.Outcome == record.Rejected || !mayBeNext(operations, done, o) {
-			continue
-		}
-		after := make(map[string]string, 1)
-		for k, v := range store {
-			after[k] = v
-		}
-		if outcome, read := applyToMap(after, o); o.Outcome.Answered() &&
-			(outcome != o.Outcome || read != o.Read) {
-			continue
-		}
-		if tryNext(operations, done|1<<i, after) {
-			return true
-		}
-	}
-	return finished // the remaining requests never took effect
-}
-
-// mayBeNext reports whether every request that returned before o was invoked is already done.
-func mayBeNext(operations []record.Operation, done uint, o *record.Operation) bool {
-	for i := range operations {
-		other := &operations[i]
-		if done>>i&1 == 0 && other.Outcome.Answered() && other.Returned < o.Invoked {
-			return false
-		}
-	}
-	return true
-}
-
-func applyToMap(store map[string]string, o *record.Operation) (record.Outcome, string) {
-	value, present := store[o.Key]
-	switch o.Action {
-	case record.Put:
-		if present {
-			return exists, ""
-		}
-		store[o.Key] = o.Value
-		return ok, ""
-	case record.Get:
-		if present {
-			return ok, value
-		}
-		return missing, ""
-	case record.Delete:
-		if present {
-			delete(store, o.Key)
-			return ok, ""
-		}
-	case record.Write:
-		store[o.Key] = o.Value
-		return ok, ""
-	case record.Clear:
-		delete(store, o.Key)
-		return ok, ""
-	case record.CompareAndSet:
-		if !present || value != o.Expected {
-			return record.Differs, ""
-		}
-		store[o.Key] = o.Value
-		return ok, ""
-	case record.Acquire:
-		if present {
-			return record.Rejected, ""
-		}
-		store[o.Key] = o.Value
-		return ok, ""
-	case record.Release:
-		if !present || value != o.Value {
-			return record.Rejected, ""
-		}
-		delete(store, o.Key)
-		return ok, ""
-	}
-	return missing, ""
-}
-
-// runActions are the actions of the simulated store. allActions adds those of other stores.
-var (
-	runActions = []record.Action{record.Put, record.Get, record.Delete}
-	allActions = append(runActions, record.Get, record.Write, record.Clear, record.CompareAndSet,
-		record.Acquire, record.Release)
-)
-
-// genHistory returns a history that is linearizable by construction. The requests execute
-// sequentially on a store, and each is given a time interval around its execution. The argument
-// overlap is roughly the number of concurrent requests. Some requests get no response, and some of
-// those never take effect.
-func genHistory(random *rand.Rand, count, overlap int, actions []record.Action) []record.Operation {
-	operations := make([]record.Operation, count)
-	store := map[string]string{}
-	for i := range operations {
-		point := uint64(10 * (i + overlap))
-		reach := func() uint64 { return uint64(random.IntN(5 * overlap)) }
-		o := record.Operation{
-			Action: actions[random.IntN(len(actions))],
-			Value:  fmt.Sprintf("v%d", random.IntN(3)),
-		}
-		if o.Action == record.CompareAndSet {
-			o.Expected = fmt.Sprintf("v%d", random.IntN(3))
-		}
-		operations[i] = from(uint32(i+1), point-reach(), point+reach(), o)
-		resolve(random, store, &operations[i])
-	}
-	random.Shuffle(count, func(i, k int) {
-		operations[i], operations[k] = operations[k], operations[i]
-	})
-	return operations
-}
-
-func resolve(random *rand.Rand, store map[string]string, o *record.Operation) {
-	if !o.Action.SetsValue() && o.Action != record.Release {
-		o.Value = ""
-	}
-	switch random.IntN(8) {
-	case 0: // not executed, outcome unknown
-		o.Outcome = unknown
-	case 1: // executed, outcome unknown
-		applyToMap(store, o)
-		o.Outcome = unknown
-	case 2: // executed, still outstanding at the end
-		applyToMap(store, o)
-		o.Outcome = record.Unknown
-		o.Returned, o.ReturnedAt = 0, 0
-	case 3:
-		o.Outcome = record.Rejected
-	default:
-		o.Outcome, o.Read = applyToMap(store, o)
-	}
-}
-
-// mutate replaces one response with a random response that is valid for its action.
-func mutate(random *rand.Rand, operations []record.Operation) {
-	o := &operations[random.IntN(len(operations))]
-	if o.Outcome == record.Rejected && (o.Action == record.Acquire || o.Action == record.Release) {
-		o.Outcome = ok
-	}
-	if !o.Outcome.Answered() {
-		return
-	}
-	o.Read = ""
-	switch o.Action {
-	case record.Put:
-		o.Outcome = []record.Outcome{ok, exists}[random.IntN(2)]
-	case record.Get:
-		if o.Outcome = []record.Outcome{ok, missing}[random.IntN(2)]; o.Outcome == ok {
-			o.Read = fmt.Sprintf("v%d", random.IntN(3))
-		}
-	case record.Delete:
-		o.Outcome = []record.Outcome{ok, missing}[random.IntN(2)]
-	case record.CompareAndSet:
-		o.Outcome = []record.Outcome{ok, record.Differs}[random.IntN(2)]
-	}
-}
-
 func genRand(t *rapid.T) *rand.Rand {
 	return rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 }
@@ -460,7 +284,7 @@ func genRand(t *rapid.T) *rand.Rand {
 func TestWhatIsLinearizableIsAccepted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		random := genRand(t)
-		operations := genHistory(random, rapid.IntRange(1, 100).Draw(t, "count"), 4, runActions)
+		operations := oracle.Generate(random, rapid.IntRange(1, 100).Draw(t, "count"), 4, oracle.StoreActions)
 		if checker := checkHistory(operations); checker.Status(Linearizability) != OK {
 			t.Fatalf("%v: %+v\n%+v", checker.Status(Linearizability), checker.First(), operations)
 		}
@@ -473,11 +297,11 @@ func TestTheJudgeAgreesWithTheDefinition(t *testing.T) {
 	accepted, rejected := 0, 0
 	for seed := range uint64(4000) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		operations := genHistory(random, 1+random.IntN(6), 4, runActions)
+		operations := oracle.Generate(random, 1+random.IntN(6), 4, oracle.StoreActions)
 		for range random.IntN(4) {
-			mutate(random, operations)
+			oracle.Mutate(random, operations)
 		}
-		want := bruteForce(operations)
+		want := oracle.IsLinearizable(operations)
 		checker := checkHistory(operations)
 		if got := checker.Status(Linearizability) == OK; got != want {
 			t.Fatalf("seed %d: the judge says %v, the definition %v:\n%+v", seed, got, want, operations)
@@ -488,27 +312,11 @@ func TestTheJudgeAgreesWithTheDefinition(t *testing.T) {
 		}
 		rejected++
 		last := uint64(checker.First().At / vtime.Time(vtime.Millisecond))
-		if !bruteForce(historyUntil(operations, last-1)) || bruteForce(historyUntil(operations, last)) {
+		if !oracle.FailsFirstAt(operations, last) {
 			t.Fatalf("seed %d: %s: not the first:\n%+v", seed, checker.First().Message, operations)
 		}
 	}
 	if accepted < 500 || rejected < 500 {
 		t.Errorf("%d accepted, %d refused: the test tests little", accepted, rejected)
 	}
-}
-
-// historyUntil returns the history as clients knew it at cutoff. Rejected requests keep their
-// outcome even if they returned later.
-func historyUntil(operations []record.Operation, cutoff uint64) []record.Operation {
-	var known []record.Operation
-	for _, o := range operations {
-		if o.Invoked > cutoff {
-			continue
-		}
-		if o.Returned > cutoff && o.Outcome != record.Rejected {
-			o.Outcome, o.Returned, o.Read = 0, 0, ""
-		}
-		known = append(known, o)
-	}
-	return known
 }

@@ -2,6 +2,8 @@ package check
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -27,7 +29,7 @@ type model struct {
 
 // A versionedCell is the state of a key and the index of the entry that last changed it, or 0.
 type versionedCell struct {
-	cell
+	keymodel.State
 	index raft.Index
 }
 
@@ -111,11 +113,15 @@ func (m *model) apply(index raft.Index, c *command) (expected reply, previous ve
 // explain why it is missing; see [linearizabilityChecker.forgetKeyRequest].
 func (m *model) do(index raft.Index, c *command) (expected reply, previous versionedCell) {
 	previous = m.cells[c.key]
-	after, outcome, read := previous.do(c.action, c.value)
-	if after != previous.cell {
-		m.cells[c.key] = versionedCell{cell: after, index: index}
+	after, outcome := keymodel.Execute(previous.State, c.action, c.value, "")
+	if after != previous.State {
+		m.cells[c.key] = versionedCell{State: after, index: index}
 	}
-	return reply{outcome: outcome, value: read, effect: true}, previous
+	expected = reply{outcome: outcome, effect: true}
+	if operation.Of(c.action).IsRead() {
+		expected.value = previous.Value
+	}
+	return expected, previous
 }
 
 // doOnce executes a command in a session, unless the session has already executed it.

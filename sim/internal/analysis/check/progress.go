@@ -2,6 +2,7 @@ package check
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -94,7 +95,7 @@ func (c *progressChecker) onDemand(r *record.Record, excuseAt func(vtime.Time) s
 
 // isDemand reports whether r shows a request that the healed servers should commit.
 func (c *progressChecker) isDemand(r *record.Record) bool {
-	if !c.core.Has(r.Server) || c.commitsUnknown || c.request(r).Action == record.Get {
+	if !c.core.Has(r.Server) || c.commitsUnknown || operation.Of(c.request(r).Action).IsRead() {
 		return false
 	}
 	if outsider, _ := c.liveness.outsideLeader(); outsider != raft.None {

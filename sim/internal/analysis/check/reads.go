@@ -2,6 +2,7 @@ package check
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -138,12 +139,12 @@ func (c *readChecker) checkStale(r *record.Record, req *request) {
 		return // later changes to the key may have been forgotten
 	}
 	held, known := c.valueAt(req, r.Index)
-	_, outcome, value := held.do(record.Get, "")
-	if known && (outcome != r.Outcome || value != r.Value) {
+	_, outcome := keymodel.Execute(held, record.Get, "", "")
+	if known && (outcome != r.Outcome || held.Value != r.Value) {
 		c.fail(StateMachineSafety,
 			"%v serves %s from its state machine at %v and returns %v, but the log implies %v",
 			r.Server, c.name(idOf(r)), r.Index, readResultOf(r).reply,
-			reply{outcome: outcome, value: value})
+			reply{outcome: outcome, value: held.Value})
 	}
 }
 

@@ -2,6 +2,7 @@ package check
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -169,8 +170,7 @@ func (req *request) isSettled() bool { return !req.open && req.inFlight == 0 }
 func (v *view) acknowledgedWrites(match func(*request) bool) (all []*request) {
 	for n := v.requests.first; n < v.requests.next; n++ {
 		req := v.requests.at(n)
-		writes := req.Action.SetsValue() || req.Action == record.Delete
-		if writes && req.Outcome == record.OK && match(req) {
+		if operation.Of(req.Action).IsChange() && req.Outcome == record.OK && match(req) {
 			all = append(all, req)
 		}
 	}

@@ -199,11 +199,11 @@ func (c *sessionChecker) explainExpected(r *record.Record, expected reply) strin
 		return text + ": the key was missing" // the record of its deletion may be pruned
 	case previous.index == 0:
 		return text + c.format(": no earlier entry had changed the key")
-	case previous.present:
-		by = command{action: record.Put, key: cmd.key, value: previous.value}
+	case previous.Present:
+		by = command{action: record.Put, key: cmd.key, value: previous.Value}
 		entry := &c.tree.nodes[c.commitment(previous.index).log].entry
-		if c.model.commands[entry.digest].action == record.Write {
-			by.action = record.Write
+		if last := c.model.commands[entry.digest]; last.action.SetsValue() {
+			by = last
 		}
 	}
 	return text + c.format(": the key was last changed by %v (%s)", previous.index, by.describe())

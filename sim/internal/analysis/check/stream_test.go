@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -149,8 +150,8 @@ func TestReusedJudgesJudgeAlike(t *testing.T) {
 		if seed%2 == 0 {
 			records = randomRecords(random, 300)
 		}
-		operations := genHistory(random, 5, 4, runActions)
-		mutate(random, operations)
+		operations := oracle.Generate(random, 5, 4, oracle.StoreActions)
+		oracle.Mutate(random, operations)
 		records = append(records, clientRecords(operations)...)
 		used.Reset(0)
 		used.ExpectQuorum(everyTimeout())
@@ -244,7 +245,7 @@ func BenchmarkObserve(b *testing.B) {
 }
 
 func BenchmarkFinish(b *testing.B) {
-	records := clientRecords(genHistory(rand.New(rand.NewPCG(1, 0)), 15, 3, runActions))
+	records := clientRecords(oracle.Generate(rand.New(rand.NewPCG(1, 0)), 15, 3, oracle.StoreActions))
 	var checker Checker
 	for b.Loop() {
 		checker.Reset(clientsOnly)

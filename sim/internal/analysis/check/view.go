@@ -4,6 +4,7 @@ import (
 	"sort"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -325,14 +326,14 @@ func (v *view) expected(r *record.Record) reply {
 
 // valueAt returns the value of req's key after the entry at index, and whether that value is known.
 // Changes from before req was invoked may have been forgotten.
-func (v *view) valueAt(req *request, index raft.Index) (_ cell, known bool) {
+func (v *view) valueAt(req *request, index raft.Index) (_ keymodel.State, known bool) {
 	w := v.model.cells[req.Key]
 	forgotten := w.index > index && index < req.since && !req.stale
 	if index > v.lastCommitted() || v.model.unknown || forgotten {
-		return cell{}, false
+		return keymodel.State{}, false
 	}
 	for w.index > index {
 		w = v.commitment(w.index).previous
 	}
-	return w.cell, true
+	return w.State, true
 }

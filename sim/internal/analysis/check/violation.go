@@ -12,6 +12,14 @@ import (
 	"raftkv/sim/record"
 )
 
+// These limits keep messages short regardless of what clients write. maxNamed is the number of
+// items that a message lists, and maxValueLen is the number of characters that it shows of a key or
+// value.
+const (
+	maxNamed    = 4
+	maxValueLen = 40
+)
+
 // A Violation describes a failed check and the event at which it failed.
 type Violation struct {
 	Check Check

@@ -238,7 +238,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 // noteEffect notes the write whose effect the response to r shows. Even a stale read returns only
 // a write that has taken effect, at some time between the start of that write and the response.
 func (c *wholeChecker) noteEffect(r *wholeRequest) {
-	kv := keyValue{r.Key, r.state().value}
+	kv := keyValue{r.Key, r.state().Value}
 	w, isWritten := c.writes[kv]
 	if r.Outcome != record.OK || !isWritten || w.isKnown {
 		return

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -25,7 +26,7 @@ func (c *wholeChecker) finish() {
 				c.exercised[check]++
 			}
 		}
-		first, isDecided := h.firstFailure()
+		first, isDecided := h.FirstFailure()
 		if !isDecided {
 			c.undecided = c.undecided.With(check)
 		}
@@ -45,7 +46,7 @@ func violatedBy(read *record.Operation, check Check) Check {
 
 func (c *wholeChecker) hasWrongRead(name string) bool {
 	return slices.ContainsFunc(c.historyChecks(), func(check Check) bool {
-		first, _ := c.historyFor(check).firstFailure()
+		first, _ := c.historyFor(check).FirstFailure()
 		return first != nil && (name == "" || name == violatedBy(first.Answer, check).String())
 	})
 }
@@ -58,8 +59,8 @@ func (c *wholeChecker) historyChecks() []Check {
 }
 
 // historyFor returns the requests that a check covers.
-func (c *wholeChecker) historyFor(check Check) *History {
-	h := &History{Label: c.label, aliases: vocabulary.DescribedActions()}
+func (c *wholeChecker) historyFor(check Check) *linearizability.History {
+	h := &linearizability.History{Model: keymodel.Standard, Label: c.label, IsDescribed: true}
 	for i := range c.history {
 		r := &c.history[i]
 		isCovered := r.Client != 0 || r.Key == stored.ProbeKey || !c.off.Has(Acknowledged)
@@ -74,37 +75,8 @@ func (c *wholeChecker) historyFor(check Check) *History {
 	slices.SortStableFunc(h.Requests, func(a, b record.Operation) int {
 		return cmp.Compare(a.Invoked, b.Invoked)
 	})
-	h.dropUnobservedWrites()
-	h.extractPendingClears()
+	h.Simplify()
 	return h
-}
-
-// firstFailure returns the verdict on the key whose history first becomes impossible, or nil. It
-// also reports whether all searches have finished.
-func (h *History) firstFailure() (first *KeyVerdict, isDecided bool) {
-	isDecided = true
-	for _, v := range h.CheckKeys() {
-		if v.Answer == nil {
-			isDecided = false
-		} else if first == nil || v.Answer.Returned < first.Answer.Returned {
-			first = &v
-		}
-	}
-	return first, isDecided
-}
-
-// dropUnobservedWrites removes the writes whose outcome is unknown and whose value no read has
-// returned. They can be taken never to have happened, and would only clutter a message.
-func (h *History) dropUnobservedWrites() {
-	observed := map[string]bool{}
-	for i := range h.Requests {
-		if o := &h.Requests[i]; o.Action == record.Get && o.Outcome == record.OK {
-			observed[o.Read] = true
-		}
-	}
-	h.Requests = slices.DeleteFunc(h.Requests, func(o record.Operation) bool {
-		return o.Action == record.Write && !returned(&o) && !observed[o.Value]
-	})
 }
 
 // checkStaleReads checks that each read returns a value that was written to its key.
@@ -141,7 +113,7 @@ func (c *wholeChecker) failAt(o *record.Operation, check Check, message string) 
 	c.annotate(check, func(v *Violation) { v.anomaly = anomaly })
 }
 
-// label is the [LabelFunc] of the run. It names the server, because nothing else tells them apart.
+// label labels a request of the run. It names the server, because nothing else tells them apart.
 func (c *wholeChecker) label(o *record.Operation) (client, location string) {
 	server := c.history[c.indexes[requestID{o.Client, o.Number}]].server
 	if o.Client == 0 {

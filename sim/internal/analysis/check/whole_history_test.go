@@ -9,6 +9,7 @@ import (
 
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/record"
 )
 
@@ -77,7 +78,7 @@ func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
 	}
 	for range deeptest.Of(3000, 20_000) {
 		ops := randomWholeHistory(r)
-		want := bruteForce(ops)
+		want := oracle.IsLinearizable(ops)
 		counts[want]++
 		if got := accepts(stored.WholeServer, ops); got != want {
 			t.Fatalf("accepted %v, brute force %v: %+v", got, want, ops)
@@ -87,7 +88,7 @@ func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
 				o.Invoked = 0
 			}
 		}
-		want = bruteForce(ops)
+		want = oracle.IsLinearizable(ops)
 		for i := range ops {
 			ops[i].Invoked = cmp.Or(ops[i].Invoked, 10*uint64(i+1))
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
@@ -37,7 +38,7 @@ func (c *wholeChecker) differenceOf(r *record.Record, key string) string {
 		return fmt.Sprintf("%v does not return its own copy; the response is [%s]", r.Server,
 			text.Line(r.Text))
 	}
-	own := cell{r.Outcome == record.OK, r.Value}
+	own := keymodel.State{Present: r.Outcome == record.OK, Value: r.Value}
 	for _, final := range slices.Backward(c.history) {
 		if final.Key != key || !final.isRead() || !final.isFenced && final.Read != c.fence {
 			continue

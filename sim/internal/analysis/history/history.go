@@ -15,8 +15,10 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/encoding/edn"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -27,7 +29,7 @@ const MaxBytes = 256 << 20
 
 // A History is a parsed history file. Requests are numbered in file order, starting at 1.
 type History struct {
-	check.History
+	linearizability.History
 	Omitted uint64 // number of earlier requests that the file omits
 
 	clients   []string // client names, indexed by client number minus 1
@@ -47,7 +49,7 @@ type position struct {
 // Read parses the contents of a history file. An error includes the line number, if one applies.
 func Read(data []byte) (*History, error) {
 	h := &History{numbers: make(map[string]uint32)}
-	h.Label = h.label
+	h.Model, h.Label = keymodel.Standard, h.label
 	content := text.Decode(data)
 	var err error
 	switch notation := notationOf(content); {
@@ -95,7 +97,8 @@ func (h *History) SetInitialValue(value string) {
 // IgnoreNil treats every read of nil as having an unknown outcome.
 func (h *History) IgnoreNil() {
 	for i := range h.Requests {
-		if o := &h.Requests[i]; o.Action == record.Get && o.Outcome == record.KeyMissing {
+		o := &h.Requests[i]
+		if operation.Of(o.Action).IsRead() && o.Outcome == record.KeyMissing {
 			o.Outcome = record.Unknown
 		}
 	}

@@ -11,8 +11,10 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -133,17 +135,23 @@ func nextObject(d *json.Decoder, line int) (v edn.Value, err error) {
 	return v, err
 }
 
-// The valid actions and outcomes of a request.
-var (
-	actions = []record.Action{
-		record.Put, record.Get, record.Delete, record.Write, record.Clear, record.CompareAndSet,
-		record.Acquire, record.Release,
+// actions lists the valid actions of a request.
+var actions = actionsWithKeys()
+
+func actionsWithKeys() (all []record.Action) {
+	for _, row := range operation.All() {
+		if row.Effect != operation.NoEffect {
+			all = append(all, record.Action(row.Number))
+		}
 	}
-	outcomes = []record.Outcome{
-		record.OK, record.KeyExists, record.KeyMissing, record.Differs, record.Rejected,
-		record.Unknown, record.NoSession, record.Superseded,
-	}
-)
+	return all
+}
+
+// outcomes lists the valid outcomes of a request.
+var outcomes = []record.Outcome{
+	record.OK, record.KeyExists, record.KeyMissing, record.Differs, record.Rejected,
+	record.Unknown, record.NoSession, record.Superseded,
+}
 
 // readLines parses JSON requests. The simulator's files have a header, and give record numbers that
 // order the requests. Both are optional in other files.
@@ -215,22 +223,23 @@ func (h *History) readRequest(line *jsonObject) {
 		ReturnedAt: vtime.Time(line.number("returned_ns")),
 	}
 	line.checkNames(o.Action)
+	row := operation.Of(o.Action)
 	switch {
 	case o.Action == 0:
 		line.errorf("the action field is missing; a request looks like %s", example)
 	case !line.has("invoked_ns") && !line.has("invoked_record"):
 		line.errorf("missing invoked_ns, the start time of the request; a request looks like %s",
 			example)
-	case o.Action == record.Acquire || o.Action == record.Release:
+	case row.Operands == operation.KeyHolder:
 		o.Value = cmp.Or(o.Value, record.Somebody)
 	case !o.Action.SetsValue() && line.has("value"):
 		line.errorf("the value field is only for requests that write; put the result of a get in " +
 			"the read field")
 	case o.Action.SetsValue() && line.isNull("value"):
 		line.errorf("value must not be null; to remove a key, use the action delete or clear")
-	case o.Action != record.Get && o.Read != "":
+	case !row.IsRead() && o.Read != "":
 		line.errorf("the read field is only for the result of a get")
-	case o.Action == record.CompareAndSet && line.Get("expected") == nil:
+	case row.Operands == operation.KeyExpectedValue && line.Get("expected") == nil:
 		line.errorf("a cas needs the \"expected\" field, the value to compare with; use null for " +
 			"a missing key")
 	}
@@ -300,28 +309,16 @@ func (o *jsonObject) failureField() string {
 	return ""
 }
 
-// validOutcomes lists the possible outcomes of a completed request, by action.
-var validOutcomes = [record.ActionCount][]record.Outcome{
-	record.Put:           {record.OK, record.KeyExists},
-	record.Get:           {record.OK, record.KeyMissing},
-	record.Delete:        {record.OK, record.KeyMissing},
-	record.Write:         {record.OK},
-	record.Clear:         {record.OK},
-	record.CompareAndSet: {record.OK, record.Differs},
-	record.Acquire:       {record.OK},
-	record.Release:       {record.OK},
-}
-
 // readOutcome parses the request's outcome, which defaults to OK if the request returned.
 func (o *jsonObject) readOutcome(to *record.Operation) {
-	returned := o.has("returned_ns") || o.has("returned_record")
+	returned, row := o.has("returned_ns") || o.has("returned_record"), operation.Of(to.Action)
 	if o.text("outcome") != "pending" {
 		to.Outcome = oneOf(o, "outcome", outcomes)
 	}
 	if to.Outcome == 0 && returned && !o.has("outcome") {
 		to.Outcome = record.OK
 	}
-	if to.Outcome == record.OK && to.Action == record.Get && o.isNull("read") {
+	if to.Outcome == record.OK && row.IsRead() && o.isNull("read") {
 		to.Outcome = record.KeyMissing
 	}
 	switch failure := o.failureField(); {
@@ -334,11 +331,11 @@ func (o *jsonObject) readOutcome(to *record.Operation) {
 	case failure != "" && !o.has("outcome"):
 		o.errorf("%s suggests a failure, but returned_ns implies a response; omit returned_ns if "+
 			"the outcome is unknown, or set outcome", failure)
-	case to.Outcome == record.OK && to.Action == record.Get && o.Get("read") == nil &&
+	case to.Outcome == record.OK && row.IsRead() && o.Get("read") == nil &&
 		!o.has("returned_record"): // the simulator omits empty values
 		o.errorf("a get needs the \"read\" field, the value that it returned; use null for a " +
 			"missing key")
-	case !slices.Contains(validOutcomes[to.Action], to.Outcome):
+	case to.Outcome != record.OK && to.Outcome != keymodel.Refusal(row):
 		o.errorf("outcome = %q is not possible for action %v", to.Outcome, to.Action)
 	}
 	if to.ReturnedAt < to.InvokedAt || to.Returned != 0 && to.Returned <= to.Invoked {

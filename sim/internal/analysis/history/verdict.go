@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/linearizability"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/record"
 )
@@ -32,7 +33,7 @@ const (
 // A Verdict is the result of checking a history for linearizability.
 type Verdict struct {
 	jsonVerdict
-	violations []check.KeyVerdict // parallel to Unexplained
+	violations []linearizability.KeyVerdict // parallel to Unexplained
 	history    *History
 }
 
@@ -150,8 +151,9 @@ func isOrAre(n uint64) string {
 // hint returns a possible error in the history file that would explain the violating response, or
 // "" if it finds none.
 func (v *Verdict) hint(answer *record.Operation) string {
+	isRead := operation.Of(answer.Action).IsRead()
 	switch {
-	case v.history.isJepsen && answer.Action == record.Get && answer.Outcome == record.KeyMissing:
+	case v.history.isJepsen && isRead && answer.Outcome == record.KeyMissing:
 		return "Jepsen's own register model treats a read of nil as unknown; use -nil-unknown to " +
 			"do the same"
 	case answer.Outcome != record.OK:
@@ -162,7 +164,7 @@ func (v *Verdict) hint(answer *record.Operation) string {
 	case answer.Action == record.Delete:
 		return "a delete fails if the key is missing; use the action clear for a delete that " +
 			"always succeeds"
-	case answer.Action == record.Get && !v.everSet(answer.Key, answer.Read):
+	case isRead && !v.everSet(answer.Key, answer.Read):
 		return fmt.Sprintf("no request sets the key to %.40q; if every key starts with that "+
 			"value, pass the value with -initial", answer.Read)
 	}

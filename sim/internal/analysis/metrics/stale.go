@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -88,8 +89,7 @@ func (a *staleMeter) observe(r *record.Record) {
 	case record.SnapshotInstalled, record.SnapshotRecovered:
 		a.stores[r.Server] = r.State
 	case record.Invoked:
-		writes := r.Action.SetsValue() || r.Action == record.Delete
-		a.commands[r.Digest] = command{key: r.Key, writes: writes}
+		a.commands[r.Digest] = command{key: r.Key, writes: operation.Of(r.Action).IsChange()}
 		a.knownAtStart[request{r.Client, r.Operation}] = a.known[clientKey{r.Client, r.Key}]
 	case record.Answered:
 		if isFromStore(r) {

@@ -3,6 +3,7 @@ package trace
 import (
 	"io"
 
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -39,7 +40,8 @@ func (o *operationLine) list(l *lineBuilder) {
 	// the value to write
 	l.field("value", o.Value != "", (*jsonString)(&o.Value))
 	// the value that a cas compares with
-	l.field("expected", o.Action == record.CompareAndSet, (*jsonString)(&o.Expected))
+	hasExpected := operation.Of(o.Action).Operands == operation.KeyExpectedValue
+	l.field("expected", hasExpected, (*jsonString)(&o.Expected))
 	// the virtual time at which the request was sent
 	l.field("invoked_ns", true, (*integer)(&o.InvokedAt))
 	// the position of the invocation in the trace, which breaks ties between equal times

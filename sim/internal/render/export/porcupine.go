@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"io"
 
-	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/record"
 )
@@ -32,6 +33,6 @@ func writePorcupine(w io.Writer, run *Run) error {
 	if requests == 0 {
 		return fmt.Errorf("%s has no history: its clients send no requests", run.Name)
 	}
-	history := check.History{Requests: tail.Operations()}
+	history := linearizability.History{Model: keymodel.Standard, Requests: tail.Operations()}
 	return history.Visualize(w, requests-len(history.Requests))
 }

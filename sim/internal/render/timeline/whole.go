@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
@@ -190,7 +191,7 @@ func (s *Printer) printProbe(r *record.Record) {
 		return
 	}
 	what := s.sprintf("the operator's %s, %s",
-		pick(p.Key == stored.ProbeKey || p.Action != record.Get, "probe", "final read")+
+		pick(p.Key == stored.ProbeKey || operation.Of(p.Action).IsChange(), "probe", "final read")+
 			pick(p.Text == stored.LocalRead, " of its own copy", ""),
 		vocabulary.Request(vocabulary.Described(p.Action), p.Key, p.Value))
 	if quote := s.quoteIfNew(r); r.Outcome.Answered() {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -70,7 +71,7 @@ func (c *Client) WriteTo(leader raft.ServerID) {
 	c.challenge = challenge{
 		steps: c.steps[:0], multiple: multiples[random.Below(draw, uint64(len(multiples)))],
 	}
-	if m := c.config.Mix; m.Put+m.Write+m.Delete == 0 {
+	if !c.config.Mix.hasChanges() {
 		c.steps = append(c.steps, step{action: record.Write, via: leader, tries: firstStepTries})
 		return
 	}
@@ -112,12 +113,13 @@ func (c *Client) Straggle(leader, previous raft.ServerID, changed string) {
 
 // takeStep fills in the operation of the challenger's next step.
 func (c *Client) takeStep(o *record.Operation) {
-	hasRead := c.last.action == record.Get
+	hasRead := operation.Of(c.last.action).IsRead()
 	c.last, c.steps, c.hasHeard = c.steps[0], c.steps[1:], false
 	if c.number == Writer { // it follows the workload's mix, but at least half must be changes
 		c.last.key = c.key(c.stream.Draw(uint64(c.begun), random.Key))
 		action := c.action(c.stream.Draw(uint64(c.begun), random.Operation))
-		if len(c.steps) > 0 && !action.SetsValue() && (action != record.Get || !hasRead) {
+		isSecondRead := hasRead && operation.Of(action).IsRead()
+		if len(c.steps) > 0 && !action.SetsValue() && !isSecondRead {
 			c.last.action = action
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -190,10 +191,8 @@ func (c *Client) nextAction() record.Action {
 }
 
 func (c *Client) action(draw uint64) record.Action {
-	m := c.config.Mix
-	weights := [...]uint64{m.Put, m.Get, m.Delete, m.Write}
-	actions := [...]record.Action{record.Put, record.Get, record.Delete, record.Write}
-	return c.config.fit(actions[random.WeightedIndex(draw, weights[:])])
+	weights := c.config.Mix.weights()
+	return c.config.fit(record.Action(random.WeightedIndex(draw, weights[:])))
 }
 
 func (c *Client) key(draw uint64) string {
@@ -254,19 +253,18 @@ func RebaseCommand(base uint64) string {
 	return kv.Command{Op: kv.RebaseSessions, SessionBase: base}.Encode()
 }
 
+// storeOps holds the operation of package kv for each action, or 0 if there is none.
+var storeOps = [record.ActionCount]kv.Op{
+	operation.Put: kv.Put, operation.Get: kv.Get, operation.Delete: kv.Delete,
+	operation.Write: kv.Write,
+	operation.Clear: kv.Delete, // only for the digest and the size of a whole server's request
+}
+
+// IsInStore reports whether package kv has an action of scripts.
+func IsInStore(a record.Action) bool { return storeOps[a] != 0 }
+
 func commandOf(o *record.Operation) kv.Command {
-	command := kv.Command{Key: o.Key, Value: o.Value}
-	switch o.Action {
-	case record.Put:
-		command.Op = kv.Put
-	case record.Get:
-		command.Op = kv.Get
-	case record.Delete, record.Clear:
-		command.Op = kv.Delete
-	case record.Write:
-		command.Op = kv.Write
-	}
-	return command
+	return kv.Command{Op: storeOps[o.Action], Key: o.Key, Value: o.Value}
 }
 
 // scripted returns the client's next request in the script, or nil.
@@ -293,7 +291,7 @@ func (c *Client) ChooseServer(l *Lane, servers raft.ServerSet) {
 		l.Server = c.steps[0].via
 		return
 	}
-	if c.config.ReadsAnywhere && c.isAboutToBegin(l) && c.nextAction() == record.Get {
+	if c.config.ReadsAnywhere && c.isAboutToBegin(l) && operation.Of(c.nextAction()).IsRead() {
 		l.anyServer, l.writeServer = true, l.Server
 		l.Server, l.lastServer = raft.None, raft.None
 	}

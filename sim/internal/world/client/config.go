@@ -6,6 +6,7 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -85,6 +86,41 @@ func (c *Config) fit(a record.Action) record.Action {
 // Mix holds the relative weight of each kind of request. At least one must be nonzero.
 type Mix struct {
 	Put, Get, Delete, Write uint64
+
+	others [record.ActionCount]uint64 // by action; see [Weight]
+}
+
+// Weight returns the variable in m that holds the weight of an action.
+func Weight(m *Mix, a record.Action) *uint64 {
+	switch a {
+	case record.Put:
+		return &m.Put
+	case record.Get:
+		return &m.Get
+	case record.Delete:
+		return &m.Delete
+	case record.Write:
+		return &m.Write
+	}
+	return &m.others[a]
+}
+
+// weights returns the weight of each action.
+func (m *Mix) weights() [record.ActionCount]uint64 {
+	w := m.others
+	w[record.Put], w[record.Get] = m.Put, m.Get
+	w[record.Delete], w[record.Write] = m.Delete, m.Write
+	return w
+}
+
+// hasChanges reports whether some requests change their key.
+func (m *Mix) hasChanges() bool {
+	for a, weight := range m.weights() {
+		if weight > 0 && operation.Of(record.Action(a)).IsChange() {
+			return true
+		}
+	}
+	return false
 }
 
 // postpone returns delay, extended so that a request that is due at now+delay avoids the pauses.

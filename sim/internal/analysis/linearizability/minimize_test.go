@@ -1,4 +1,4 @@
-package check
+package linearizability
 
 import (
 	"fmt"
@@ -6,48 +6,49 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/record"
 )
 
 // TestCoreHasNoOrderAndOthersHave checks that reducing a history preserves the verdict. A
-// linearizable history must stay linearizable under [window.restrict], and a minimized
+// linearizable history must stay linearizable under [Window.restrict], and a minimized
 // counterexample must not be linearizable.
 func TestCoreHasNoOrderAndOthersHave(t *testing.T) {
 	orders, cores, smaller := 0, 0, 0
 	for seed := range deeptest.Of[uint64](1500, 6000) {
 		random := rand.New(rand.NewPCG(seed, 2))
-		operations := genHistory(random, 4+random.IntN(20), 1+random.IntN(4), allActions)
+		operations := oracle.Generate(random, 4+random.IntN(20), 1+random.IntN(4), oracle.AllActions)
 		for range random.IntN(6) {
-			mutate(random, operations)
+			oracle.Mutate(random, operations)
 		}
-		h := History{Requests: inOrder(operations), Label: labelInRun}
-		w := window{label: labelInRun, budget: stepBudget}
+		h := History{Model: oracle.Model, Requests: inOrder(operations), Label: label}
+		w := Window{Model: oracle.Model, Label: label, Budget: StepBudget}
 		for i := range h.Requests {
-			if o := &h.Requests[i]; affectsHistory(o) {
-				w.requests = append(w.requests, o)
+			if o := &h.Requests[i]; h.Model.Matters(o) {
+				w.Requests = append(w.Requests, o)
 			}
 		}
 		verdicts := h.CheckKeys()
-		if len(verdicts) == 0 && len(w.requests) > 0 {
-			kept := []*record.Operation{w.requests[random.IntN(len(w.requests))]}
-			for _, o := range w.requests {
+		if len(verdicts) == 0 && len(w.Requests) > 0 {
+			kept := []*record.Operation{w.Requests[random.IntN(len(w.Requests))]}
+			for _, o := range w.Requests {
 				if random.IntN(3) == 0 && o != kept[0] {
 					kept = append(kept, o)
 				}
 			}
-			if part := w.restrict(kept[0], kept); part.linearize(part.requests, forever) == impossible {
+			if part := w.restrict(kept[0], kept); part.linearize(part.Requests, forever) == Impossible {
 				t.Fatalf("seed %d: all has an order, but not this part:\n%+v\nof\n%+v", seed,
-					formatOperations(part.requests), formatOperations(w.requests))
+					formatOperations(part.Requests), formatOperations(w.Requests))
 			}
 			orders++
 		} else if len(verdicts) > 0 && verdicts[0].Answer != nil {
-			all := len(w.requests)
-			if !w.minimize(verdicts[0].Answer) || w.linearize(w.requests, verdicts[0].Answer.Returned) != impossible {
+			all := len(w.Requests)
+			if !w.minimize(verdicts[0].Answer) || w.linearize(w.Requests, verdicts[0].Answer.Returned) != Impossible {
 				t.Fatalf("seed %d: what explains %s has an order:\n%+v", seed, verdicts[0].Message,
-					formatOperations(w.requests))
+					formatOperations(w.Requests))
 			}
 			cores++
-			if len(w.requests) < all {
+			if len(w.Requests) < all {
 				smaller++
 			}
 		}

@@ -1,12 +1,14 @@
-package check
+package linearizability
 
 import (
 	"encoding/json"
+	"math/rand/v2"
 	"regexp"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -27,7 +29,7 @@ var pageData = regexp.MustCompile(`(?m)^\s*const data = (.*)$`)
 
 func pictureOf(t *testing.T, requests []record.Operation, omitted int) pageContent {
 	t.Helper()
-	return pageOf(t, &History{Requests: requests}, omitted)
+	return pageOf(t, &History{Model: oracle.Model, Requests: requests}, omitted)
 }
 
 func pageOf(t *testing.T, h *History, omitted int) (page pageContent) {
@@ -62,13 +64,13 @@ func (p *pageContent) longest() (ordered, of int) {
 // TestPictureShowsTheVerdict checks that the page shows a complete linearization if and only if the
 // history is linearizable.
 func TestPictureShowsTheVerdict(t *testing.T) {
-	for _, h := range histories {
-		good, bad := pictureOf(t, h.good, 0), pictureOf(t, h.bad, 0)
-		if ordered, of := good.longest(); ordered != of || of == 0 {
-			t.Errorf("%s: %d of %d requests of the good history have an order", h.name, ordered, of)
-		}
-		if ordered, of := bad.longest(); ordered >= of {
-			t.Errorf("%s: all %d requests of the bad history have an order", h.name, of)
+	for seed := range uint64(100) {
+		random := rand.New(rand.NewPCG(seed, 4))
+		operations := oracle.Generate(random, 6, 3, withExtras)
+		oracle.Mutate(random, operations)
+		page := pictureOf(t, inOrder(operations), 0)
+		if ordered, of := page.longest(); (ordered == of) != oracle.IsLinearizable(operations) {
+			t.Errorf("seed %d: %d of %d requests have an order:\n%+v", seed, ordered, of, operations)
 		}
 	}
 }
@@ -110,7 +112,7 @@ func TestPictureTellsWhatItLeavesOut(t *testing.T) {
 // TestPictureOfAPart checks that the page for a truncated history shows only the requests. A
 // linearization of part of a history could be misleading.
 func TestPictureOfAPart(t *testing.T) {
-	h := History{isTruncated: true, Requests: []record.Operation{
+	h := History{Model: oracle.Model, isTruncated: true, Requests: []record.Operation{
 		from(1, 1, 2, remove(ok)), from(1, 3, 4, put("x", ok)),
 	}}
 	page := pageOf(t, &h, 0)

@@ -1,11 +1,12 @@
-package check
+package linearizability
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
@@ -23,14 +24,9 @@ const (
 // request's location, such as "request 5, at 0.153042s".
 type LabelFunc func(*record.Operation) (client, location string)
 
-// labelInRun labels a request of a simulated run.
-func labelInRun(o *record.Operation) (client, location string) {
-	return record.ClientName(o.Client), fmt.Sprintf("request %d, at %v", o.Number, o.InvokedAt)
-}
-
-// explain returns the violation message for culprit, the first request whose response cannot be
+// Explain returns the violation message for culprit, the first request whose response cannot be
 // linearized.
-func (w *window) explain(culprit *record.Operation) string {
+func (w *Window) Explain(culprit *record.Operation) string {
 	var b strings.Builder
 	b.WriteString("no linearization of the requests")
 	if culprit.Key != "" {
@@ -39,9 +35,9 @@ func (w *window) explain(culprit *record.Operation) string {
 	fmt.Fprintf(&b, " explains that %s", w.describe(culprit))
 	if possible := w.possibleValues(culprit); len(possible) > 0 {
 		fmt.Fprintf(&b, "; while that request was outstanding, %s",
-			describePossible(possible, culprit))
+			describePossible(possible, w.row(culprit)))
 	}
-	before, concurrent := neighbors(culprit, w.requests)
+	before, concurrent := neighbors(culprit, w.Requests)
 	if before == nil {
 		before = w.before
 	}
@@ -71,20 +67,23 @@ const maxProbes = 8
 // outstanding. It considers the other requests, and only the responses that had arrived when
 // culprit returned. A value is possible if the history is linearizable with culprit replaced by a
 // get of that value. The result is nil if there are too many candidates or a search exceeds its
-// budget.
-func (w *window) possibleValues(culprit *record.Operation) []cell {
-	others := make([]*record.Operation, 0, len(w.requests))
-	candidates := []cell{{}}
-	if w.start.present {
-		candidates = append(candidates, w.start)
+// budget, or if the key can have values that no request contains.
+func (w *Window) possibleValues(culprit *record.Operation) []keymodel.State {
+	if w.hasModifier(w.Requests) {
+		return nil
 	}
-	for _, o := range slices.Backward(w.requests) {
+	others := make([]*record.Operation, 0, len(w.Requests))
+	candidates := []keymodel.State{{}}
+	if w.Start.Present {
+		candidates = append(candidates, w.Start)
+	}
+	for _, o := range slices.Backward(w.Requests) {
 		if o == culprit {
 			continue
 		}
 		others = append(others, o)
-		if c := (cell{true, o.Value}); o.Action.SetsValue() && o.Invoked < culprit.Returned &&
-			!slices.Contains(candidates, c) {
+		c := w.Model.Written(o)
+		if c.Present && o.Invoked < culprit.Returned && !slices.Contains(candidates, c) {
 			candidates = append(candidates, c)
 		}
 	}
@@ -92,17 +91,17 @@ func (w *window) possibleValues(culprit *record.Operation) []cell {
 	if len(candidates) > maxProbes {
 		return nil
 	}
-	var possible []cell
+	var possible []keymodel.State
 	for _, c := range candidates {
 		probe := *culprit
 		probe.Action, probe.Outcome, probe.Read = record.Get, record.KeyMissing, ""
-		if c.present {
-			probe.Outcome, probe.Read = record.OK, c.value
+		if c.Present {
+			probe.Outcome, probe.Read = record.OK, c.Value
 		}
 		switch w.linearize(append(others[:len(others):len(others)], &probe), culprit.Returned) {
-		case found:
+		case Found:
 			possible = append(possible, c)
-		case abandoned:
+		case Abandoned:
 			return nil
 		}
 	}
@@ -110,14 +109,14 @@ func (w *window) possibleValues(culprit *record.Operation) []cell {
 }
 
 // describePossible describes the possible values of a key, or the possible holders of a lock.
-func describePossible(possible []cell, o *record.Operation) string {
-	if o.Action != record.Acquire && o.Action != record.Release {
-		return "the key can only have been " + formatCells(possible)
+func describePossible(possible []keymodel.State, row *operation.Row) string {
+	if row.Operands != operation.KeyHolder {
+		return "the key can only have been " + formatStates(possible)
 	}
 	var texts []string
 	for _, c := range possible {
-		if c.present {
-			texts = append(texts, fmt.Sprintf("held by %.*s", maxValueLen, text.Line(c.value)))
+		if c.Present {
+			texts = append(texts, fmt.Sprintf("held by %.*s", maxValueLen, text.Line(c.Value)))
 		} else {
 			texts = append(texts, "free")
 		}
@@ -125,12 +124,12 @@ func describePossible(possible []cell, o *record.Operation) string {
 	return "the lock can only have been " + strings.Join(texts, " or ")
 }
 
-// formatCells formats alternative states of a key, as in `missing or "c2-1"`.
-func formatCells(cells []cell) string {
+// formatStates formats alternative states of a key, as in `missing or "c2-1"`.
+func formatStates(states []keymodel.State) string {
 	var texts []string
-	for _, c := range cells {
-		if c.present {
-			texts = append(texts, fmt.Sprintf("%.*q", maxValueLen, c.value))
+	for _, c := range states {
+		if c.Present {
+			texts = append(texts, fmt.Sprintf("%.*q", maxValueLen, c.Value))
 		} else {
 			texts = append(texts, "missing")
 		}
@@ -156,18 +155,22 @@ func neighbors(o *record.Operation, requests []*record.Operation) (
 }
 
 // describe formats a request with its client, action, location, and result.
-func (w *window) describe(o *record.Operation) string {
-	action := vocabulary.Action(cmp.Or(w.aliases[o.Action], o.Action))
-	if o.Action == record.CompareAndSet {
+func (w *Window) describe(o *record.Operation) string {
+	action := vocabulary.Action(o.Action)
+	if w.isDescribed {
+		action = vocabulary.Described(o.Action).String()
+	}
+	switch w.row(o).Operands {
+	case operation.KeyExpectedValue:
 		action += fmt.Sprintf(" from %.*q to %.*q", maxValueLen, o.Expected, maxValueLen, o.Value)
-	} else if o.Action.SetsValue() && o.Action != record.Acquire {
+	case operation.KeyValue:
 		action += fmt.Sprintf(" of %.*q", maxValueLen, o.Value)
 	}
-	client, location := w.label(o)
-	return fmt.Sprintf("%s's %s (%s) %s", client, action, location, describeOutcome(o))
+	client, location := w.Label(o)
+	return fmt.Sprintf("%s's %s (%s) %s", client, action, location, w.describeOutcome(o))
 }
 
-func describeOutcome(o *record.Operation) string {
+func (w *Window) describeOutcome(o *record.Operation) string {
 	switch {
 	case !returned(o):
 		return "had an unknown outcome"
@@ -177,7 +180,7 @@ func describeOutcome(o *record.Operation) string {
 		return "found the key missing"
 	case o.Outcome == record.Differs:
 		return "found a different value"
-	case o.Action == record.Get:
+	case w.row(o).IsRead():
 		return fmt.Sprintf("read %.*q", maxValueLen, o.Read)
 	}
 	return "succeeded"

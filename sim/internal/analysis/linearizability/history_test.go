@@ -1,4 +1,4 @@
-package check
+package linearizability
 
 import (
 	"cmp"
@@ -9,8 +9,36 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/record"
 )
+
+const ok, unknown = record.OK, record.Unknown
+
+var (
+	from       = oracle.Timed
+	withExtras = append(slices.Clone(oracle.AllActions), oracle.Append, oracle.Append, oracle.Replace)
+)
+
+func put(value string, o record.Outcome) record.Operation {
+	return record.Operation{Action: record.Put, Value: value, Outcome: o}
+}
+
+func get(value string) record.Operation {
+	return record.Operation{Action: record.Get, Outcome: ok, Read: value}
+}
+
+func getNone() record.Operation {
+	return record.Operation{Action: record.Get, Outcome: record.KeyMissing}
+}
+
+func remove(o record.Outcome) record.Operation {
+	return record.Operation{Action: record.Delete, Outcome: o}
+}
+
+func label(o *record.Operation) (client, location string) {
+	return record.ClientName(o.Client), fmt.Sprintf("request %d, at %v", o.Number, o.InvokedAt)
+}
 
 func inOrder(operations []record.Operation) []record.Operation {
 	slices.SortStableFunc(operations, func(a, b record.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
@@ -23,12 +51,12 @@ func TestHistoriesAgreeWithTheDefinition(t *testing.T) {
 	accepted, rejected := 0, 0
 	for seed := range uint64(4000) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		operations := genHistory(random, 1+random.IntN(7), 1+random.IntN(4), allActions)
+		operations := oracle.Generate(random, 1+random.IntN(7), 1+random.IntN(4), oracle.AllActions)
 		for range random.IntN(3) {
-			mutate(random, operations)
+			oracle.Mutate(random, operations)
 		}
-		h := History{Requests: inOrder(operations), Label: labelInRun}
-		want, verdicts := bruteForce(operations), h.CheckKeys()
+		h := History{Model: oracle.Model, Requests: inOrder(operations), Label: label}
+		want, verdicts := oracle.IsLinearizable(operations), h.CheckKeys()
 		if got := len(verdicts) == 0; got != want {
 			t.Fatalf("seed %d: linearizable %t, by the definition %t:\n%+v", seed, got, want, operations)
 		}
@@ -38,7 +66,7 @@ func TestHistoriesAgreeWithTheDefinition(t *testing.T) {
 		}
 		rejected++
 		last := verdicts[0].Answer.Returned
-		if !bruteForce(historyUntil(operations, last-1)) || bruteForce(historyUntil(operations, last)) {
+		if !oracle.FailsFirstAt(operations, last) {
 			t.Fatalf("seed %d: %s: not the first:\n%+v", seed, verdicts[0].Message, operations)
 		}
 	}
@@ -55,7 +83,7 @@ func TestLongHistories(t *testing.T) {
 		write := record.Operation{Action: record.Write, Value: fmt.Sprint(i), Outcome: ok}
 		operations = append(operations, from(1, 4*i+1, 4*i+2, write), from(2, 4*i+3, 4*i+4, get(fmt.Sprint(i))))
 	}
-	h := History{Requests: operations, Label: labelInRun}
+	h := History{Model: oracle.Model, Requests: operations, Label: label}
 	if verdicts := h.CheckKeys(); len(verdicts) != 0 {
 		t.Errorf("%+v", verdicts)
 	}
@@ -72,7 +100,7 @@ func TestLongHistories(t *testing.T) {
 
 // TestKeysThatHoldSomethingFromTheStart checks that a get may read the value in History.Initial.
 func TestKeysThatHoldSomethingFromTheStart(t *testing.T) {
-	h := History{Requests: []record.Operation{from(1, 1, 2, get("x"))}, Label: labelInRun}
+	h := History{Model: oracle.Model, Requests: []record.Operation{from(1, 1, 2, get("x"))}, Label: label}
 	if len(h.CheckKeys()) != 1 {
 		t.Error("a value that nobody wrote can be read")
 	}
@@ -99,7 +127,7 @@ func TestValuesFromNowhere(t *testing.T) {
 			}
 		}
 		operations = append(operations, from(50, 2005, 2007, answer))
-		h := History{Requests: inOrder(operations), Label: labelInRun}
+		h := History{Model: oracle.Model, Requests: inOrder(operations), Label: label}
 		if verdicts := h.CheckKeys(); len(verdicts) != 1 || verdicts[0].Answer == nil ||
 			verdicts[0].Answer.Client != 50 {
 			t.Errorf("%s: %+v", name, verdicts)
@@ -118,7 +146,7 @@ func TestSilenceHidesNothing(t *testing.T) {
 			operations = append(operations, from(2, 10*i+2, 10*i+3, get(fmt.Sprint(i))))
 		}
 	}
-	h := History{Requests: operations, Label: labelInRun}
+	h := History{Model: oracle.Model, Requests: operations, Label: label}
 	if verdicts := h.CheckKeys(); len(verdicts) != 0 {
 		t.Errorf("%+v", verdicts)
 	}
@@ -135,7 +163,7 @@ func TestLocksAgreeWithTheDefinition(t *testing.T) {
 	accepted, rejected := 0, 0
 	for seed := range uint64(6000) {
 		random := rand.New(rand.NewPCG(seed, 3))
-		operations := genHistory(random, 3+random.IntN(6), 1+random.IntN(4),
+		operations := oracle.Generate(random, 3+random.IntN(6), 1+random.IntN(4),
 			[]record.Action{record.Acquire, record.Release})
 		for i := range operations {
 			operations[i].Value = record.Somebody
@@ -143,8 +171,8 @@ func TestLocksAgreeWithTheDefinition(t *testing.T) {
 				operations[i].Outcome = []record.Outcome{unknown, ok, operations[i].Outcome}[random.IntN(3)]
 			}
 		}
-		h := History{Requests: inOrder(operations), Label: labelInRun}
-		want, verdicts := bruteForce(operations), h.CheckKeys()
+		h := History{Model: oracle.Model, Requests: inOrder(operations), Label: label}
+		want, verdicts := oracle.IsLinearizable(operations), h.CheckKeys()
 		if got := len(verdicts) == 0; got != want {
 			t.Fatalf("seed %d: linearizable %t, by the definition %t:\n%+v", seed, got, want, operations)
 		}

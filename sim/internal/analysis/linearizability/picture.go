@@ -1,4 +1,4 @@
-package check
+package linearizability
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vocabulary"
@@ -21,37 +22,37 @@ import (
 // as a bar, and a linearization for each key. If a key is not linearizable, the page shows its
 // longest partial linearizations. omitted is the number of requests that the caller left out of h.
 //
-// Visualize uses the same linearizability search as [Checker.Finish]. The output is deterministic.
+// Visualize uses the same search as [History.CheckKeys]. The output is deterministic.
 func (h *History) Visualize(w io.Writer, omitted int) error {
 	p := visualization{
-		start: h.initial(), label: h.Label, assumed: h.assumed,
+		spec: h.Model, start: h.initial(), label: h.Label, assumed: h.assumed,
 		times: timestampsOf(h.Requests), searches: make(map[string]*search),
 		rows: make(map[uint32]int),
 	}
 	var calls []porcupine.Operation
 	for i := range h.Requests {
 		o := &h.Requests[i]
-		if !affectsHistory(o) || h.isTruncated {
+		if !h.Model.Matters(o) || h.isTruncated {
 			p.annotate(o)
 			continue
 		}
 		if p.searches[o.Key] == nil {
-			p.searches[o.Key] = &search{budget: visualizationBudget}
+			p.searches[o.Key] = &search{model: h.Model, budget: visualizationBudget}
 		}
 		calls = append(calls, p.call(o))
 	}
 	const noTimeout = 0
-	turns := turnsIn(calls)
+	turns := turnsIn(h.Model, calls)
 	for _, key := range p.keys() {
 		p.searches[key].turns = turns
 	}
-	_, found := porcupine.CheckOperationsVerbose(p.model(p.step), calls, noTimeout)
-	for _, orders := range found.PartialLinearizations() {
+	_, info := porcupine.CheckOperationsVerbose(p.model(p.step), calls, noTimeout)
+	for _, orders := range info.PartialLinearizations() {
 		slices.SortFunc(orders, slices.Compare) // Porcupine returns them in map order
 	}
-	found.AddAnnotations(append(p.annotations, p.remarks(omitted)...))
+	info.AddAnnotations(append(p.annotations, p.remarks(omitted)...))
 	var page strings.Builder
-	if err := porcupine.Visualize(p.model(replayStep), found, &page); err != nil {
+	if err := porcupine.Visualize(p.model(p.replayStep), info, &page); err != nil {
 		return err
 	}
 	marked := strings.Replace(page.String(), "<head>", "<head>\n    "+marker.PorcupinePage, 1)
@@ -83,13 +84,14 @@ func (p *visualization) row(o *record.Operation) int {
 	return row
 }
 
-// visualizationBudget replaces [stepBudget] for visualizations. It is lower because Porcupine
+// visualizationBudget replaces [StepBudget] for visualizations. It is lower because Porcupine
 // retains all partial linearizations, which makes each step slower.
 const visualizationBudget = 200_000
 
 // A visualization holds the state needed to render a history.
 type visualization struct {
-	start       cell           // initial state of every key
+	spec        keymodel.Model
+	start       keymodel.State // initial state of every key
 	label       LabelFunc      // nil for a simulated run
 	rows        map[uint32]int // by client
 	clients     []string       // client names, by row
@@ -186,23 +188,23 @@ func (p *visualization) keys() []string { return slices.Sorted(maps.Keys(p.searc
 
 // model returns the checker's model of a key, with descriptions for the visualization. Porcupine
 // treats the description of a request as plain text, but that of a state as HTML.
-func (p *visualization) model(step func(state, input, output any) (bool, any)) porcupine.Model {
+func (p *visualization) model(step func(before, input, output any) (bool, any)) porcupine.Model {
 	return porcupine.Model{
 		Partition: p.byKey,
-		Init:      func() any { return lockState{cell: p.start} },
+		Init:      func() any { return state{State: p.start} },
 		Step:      step,
 		DescribeOperation: func(input, _ any) string {
 			return p.describe(input.(*record.Operation))
 		},
-		DescribeState: func(state any) string {
-			return html.EscapeString(formatCells([]cell{state.(lockState).cell}))
+		DescribeState: func(s any) string {
+			return html.EscapeString(formatStates([]keymodel.State{s.(state).State}))
 		},
 	}
 }
 
 // describe formats a request and its final outcome as seen by the client.
 func (p *visualization) describe(o *record.Operation) string {
-	description := text.Line(vocabulary.Operation(o)) + ": " + outcomeOf(o)
+	description := text.Line(vocabulary.Operation(o)) + ": " + p.outcomeOf(o)
 	if p.label != nil {
 		client, location := p.label(o)
 		description += ", " + text.Line(client) + ", " + location
@@ -223,20 +225,20 @@ func (p *visualization) byKey(calls []porcupine.Operation) [][]porcupine.Operati
 
 // step takes one step in the search for the key of input. Porcupine searches several keys
 // concurrently. Each key has its own budget, so the result does not depend on scheduling.
-func (p *visualization) step(state, input, output any) (bool, any) {
-	return p.searches[input.(*record.Operation).Key].lockStep(state, input, output)
+func (p *visualization) step(before, input, output any) (bool, any) {
+	return p.searches[input.(*record.Operation).Key].step(before, input, output)
 }
 
 // replayStep takes a step without a budget. It is used to replay linearizations that have already
 // been found.
-func replayStep(state, input, output any) (bool, any) {
-	s := search{budget: 1}
-	return s.lockStep(state, input, output)
+func (p *visualization) replayStep(before, input, output any) (bool, any) {
+	s := search{model: p.spec, budget: 1}
+	return s.step(before, input, output)
 }
 
 // outcomeOf formats the final outcome of a request, or the value read by a successful get.
-func outcomeOf(o *record.Operation) string {
-	if o.Action == record.Get && o.Outcome == record.OK {
+func (p *visualization) outcomeOf(o *record.Operation) string {
+	if p.spec.Row(o.Action).IsRead() && o.Outcome == record.OK {
 		return fmt.Sprintf("%.*q", maxValueLen, o.Read)
 	}
 	return vocabulary.Outcome(o.Outcome)

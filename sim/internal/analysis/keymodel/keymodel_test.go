@@ -1,0 +1,52 @@
+package keymodel
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/record"
+)
+
+// TestRowsAgreeWithTheModel checks that each operation does what its row claims. The checker's
+// shortcuts rely on the rows.
+func TestRowsAgreeWithTheModel(t *testing.T) {
+	const value, expected = "1", "2"
+	for _, row := range operation.All() {
+		if row.Effect == operation.NoEffect {
+			continue
+		}
+		left := map[State]bool{}
+		for _, s := range []State{{}, Holding(""), Holding(value), Holding(expected), Holding("3")} {
+			holds := map[operation.Condition]bool{
+				operation.Always: true, operation.IfMissing: !s.Present, operation.IfPresent: s.Present,
+				operation.IfExpected: s == Holding(expected), operation.IfFree: !s.Present,
+				operation.IfHeld: s == Holding(value),
+			}[row.Condition]
+			after, outcome := Execute(s, record.Action(row.Number), value, expected)
+			want, wantOutcome := s, Refusal(row)
+			if holds {
+				left[after], wantOutcome = true, record.OK
+				want = map[operation.Effect]State{
+					operation.Reads: s, operation.Overwrites: Holding(value), operation.Removes: {},
+					operation.Modifies: after,
+				}[row.Effect]
+			}
+			if after != want || outcome != wantOutcome {
+				t.Errorf("%s in state %+v: the model gives %+v and %v, but the row implies %+v and %v",
+					row.Name, s, after, outcome, want, wantOutcome)
+			}
+		}
+		if row.Effect == operation.Modifies && len(left) < 2 {
+			t.Errorf("%s always leaves %v, so its effect is not Modifies", row.Name, left)
+		}
+	}
+}
+
+func TestAnonymousHolders(t *testing.T) {
+	for _, holders := range [][2]string{{record.Somebody, "c1"}, {"c1", record.Somebody}} {
+		after, outcome := Execute(Holding(holders[0]), record.Release, holders[1], "")
+		if after.Present || outcome != record.OK {
+			t.Errorf("%s releases the lock of %s: %+v, %v", holders[1], holders[0], after, outcome)
+		}
+	}
+}

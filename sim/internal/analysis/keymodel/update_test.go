@@ -1,0 +1,3 @@
+package keymodel
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update

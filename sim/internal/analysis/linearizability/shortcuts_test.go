@@ -1,0 +1,97 @@
+package linearizability
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/internal/testutil/oracle"
+	"raftkv/sim/record"
+)
+
+// mixes lists sets of operations under which different shortcuts apply.
+var mixes = map[string][]record.Action{
+	"register":         {record.Get, record.Write, record.Clear},
+	"append":           {record.Get, oracle.Append},
+	"append and clear": {record.Get, oracle.Append, record.Write, record.Clear},
+	"replace":          {record.Get, oracle.Replace, record.Write, record.Clear},
+	"cas":              {record.Get, record.CompareAndSet, record.Write, record.Clear},
+	"put and clear":    {record.Get, record.Put, record.Delete, record.Clear},
+	"locks and clear":  {record.Acquire, record.Acquire, record.Release, record.Clear},
+	"all":              withExtras,
+}
+
+// randomHistory returns a short history that may not be linearizable. Many of its changes are pending.
+func randomHistory(random *rand.Rand, actions []record.Action) []record.Operation {
+	operations := oracle.Generate(random, 2+random.IntN(6), 1+random.IntN(4), actions)
+	isAnonymous := !slices.Contains(actions, record.Get)
+	for i := range operations {
+		o := &operations[i]
+		if isAnonymous && o.Value != "" {
+			o.Value = record.Somebody
+		}
+		if o.Action != record.Get && random.IntN(4) == 0 {
+			o.Outcome = unknown
+		}
+	}
+	for range random.IntN(4) {
+		oracle.Mutate(random, operations)
+	}
+	return inOrder(operations)
+}
+
+// TestShortcutsAgreeWithTheDefinition compares the search, with all its shortcuts, with brute force.
+func TestShortcutsAgreeWithTheDefinition(t *testing.T) {
+	for name, actions := range mixes {
+		t.Run(name, func(t *testing.T) {
+			counts := map[bool]int{}
+			for seed := range deeptest.Of[uint64](1500, 30_000) {
+				operations := randomHistory(rand.New(rand.NewPCG(seed, 5)), actions)
+				want := oracle.IsLinearizable(operations)
+				counts[want]++
+				h := History{Model: oracle.Model, Requests: slices.Clone(operations), Label: label}
+				plain := len(h.CheckKeys()) == 0
+				h.Simplify()
+				first, isDecided := h.FirstFailure()
+				if plain != want || (first == nil) != want || !isDecided {
+					t.Fatalf("seed %d: linearizable %t, simplified %+v, by the definition %t:\n%+v",
+						seed, plain, first, want, operations)
+				}
+				if !want && !oracle.FailsFirstAt(operations, first.Answer.Returned) {
+					t.Fatalf("seed %d: %s: not the first:\n%+v", seed, first.Message, operations)
+				}
+			}
+			if min(counts[true], counts[false]) < 100 {
+				t.Errorf("histories by linearizability: %v; want many of each", counts)
+			}
+		})
+	}
+}
+
+// TestCounterexamplesWithAppends checks that a long history of appends is not reduced to a part that
+// would fail for the lack of the others, and that its message does not list the possible values.
+func TestCounterexamplesWithAppends(t *testing.T) {
+	h, value := History{Model: oracle.Model, Label: label}, ""
+	for i := range uint64(2 * maxUnreduced) {
+		o := record.Operation{Action: oracle.Append, Value: fmt.Sprint(i, ","), Outcome: ok}
+		h.Requests, value = append(h.Requests, from(1, 2*i+1, 2*i+2, o)), value+o.Value
+	}
+	h.Requests = append(h.Requests, from(2, 1000, 1001, get(value)))
+	if verdicts := h.CheckKeys(); len(verdicts) != 0 {
+		t.Fatalf("%+v", verdicts)
+	}
+	h.Requests = append(h.Requests, from(2, 1002, 1003, get(value+"0,")))
+	verdicts := h.CheckKeys()
+	if len(verdicts) != 1 || verdicts[0].Answer != &h.Requests[len(h.Requests)-1] {
+		t.Fatalf("an append that takes effect twice: %+v", verdicts)
+	}
+	if part, _ := h.Counterexample(&verdicts[0]); !part.isTruncated {
+		t.Errorf("the counterexample claims that %d requests suffice", len(part.Requests))
+	}
+	w := Window{Model: h.Model, Budget: StepBudget, Requests: []*record.Operation{&h.Requests[0], verdicts[0].Answer}}
+	if possible := w.possibleValues(verdicts[0].Answer); possible != nil {
+		t.Errorf("the possible values are %+v, want no claim", possible)
+	}
+}

@@ -1,0 +1,3 @@
+package operation
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update
