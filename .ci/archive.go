@@ -159,7 +159,7 @@ func archive(dir, platform string) (path string, err error) {
 }
 
 // embedDir is the directory from which sim play embeds the precompiled WebAssembly simulator.
-const embedDir = "sim/internal/apps/play/archived"
+const embedDir = "sim/internal/learning/play/archived"
 
 // buildBrowserSimulator builds the WebAssembly simulator in the directory work. It returns the path
 // of a file for go build -overlay that embeds the result in sim.
@@ -168,7 +168,7 @@ func buildBrowserSimulator(work string) (overlay string, err error) {
 	if err = os.Mkdir(archived, 0o777); err != nil {
 		return "", err
 	}
-	if _, err = run(nil, "go", "run", "./sim/internal/apps/play/archive", archived); err != nil {
+	if _, err = run(nil, "go", "run", "./sim/internal/learning/play/archive", archived); err != nil {
 		return "", err
 	}
 	files, err := os.ReadDir(archived)

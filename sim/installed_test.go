@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 )
@@ -22,8 +22,8 @@ var cacheVariables = []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"}
 // TestEmbeddedSourceIsComplete checks that the embedded source contains every file that sim zoo,
 // sim play, and sim course compile.
 func TestEmbeddedSourceIsComplete(t *testing.T) {
-	packages := listPackages(t, ".", "./trial", "./internal/apps/play/program", "./internal/apps/play/engine",
-		"./guest/wasm/internal/...", "./guest/wasm/blackbox", "./guest/wasm/points", "./internal/apps/course/labprep")
+	packages := listPackages(t, ".", "./trial", "./internal/learning/play/program", "./internal/learning/play/engine",
+		"./guest/wasm/internal/...", "./guest/wasm/blackbox", "./guest/wasm/points", "./internal/learning/labprep")
 	for _, name := range cacheVariables {
 		t.Setenv(name, t.TempDir())
 	}

@@ -7,7 +7,7 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/internal"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/testdata/zoo"
 )
 
@@ -29,11 +29,11 @@ import (
 //go:embed command/completion
 //go:embed course/runs/*.toml course/mit/*.toml course/solution/raft.go course/solution/c/raft.c
 //go:embed guest/wasm/c/sim.h
-//go:embed internal/apps/formats/reference.txt
-//go:embed internal/apps/play/archived/README.md internal/apps/play/browser
-//go:embed internal/apps/study/page.html
-//go:embed internal/gobuild/go.mod.txt internal/gobuild/go.sum.txt
-//go:embed internal/viewer/page/browser
+//go:embed internal/encoding/formats/reference.txt
+//go:embed internal/learning/play/archived/README.md internal/learning/play/browser
+//go:embed internal/operating/study/page.html
+//go:embed internal/system/gobuild/go.mod.txt internal/system/gobuild/go.sum.txt
+//go:embed internal/render/viewer/page/browser
 //go:embed internal/wholeserver/wasmbuild/overlay
 var source embed.FS
 

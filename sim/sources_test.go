@@ -72,16 +72,16 @@ func TestNoTestFileIsEmbedded(t *testing.T) {
 
 // notFingerprinted lists the dependencies of sweeps and studies that cannot affect their results, with the reason.
 var notFingerprinted = map[string]string{
-	"scenarios":                 "the header of a sweep contains its scenarios",
-	"sim/internal/render/chart": "it only draws results",
-	"sim/internal/filelock":     "it only locks files",
-	"sim/internal/cache":        "it only stores files",
-	"sim/internal/linked":       "it only holds source",
+	"scenarios":                    "the header of a sweep contains its scenarios",
+	"sim/internal/render/chart":    "it only draws results",
+	"sim/internal/system/filelock": "it only locks files",
+	"sim/internal/system/cache":    "it only stores files",
+	"sim/internal/system/linked":   "it only holds source",
 
 	"sim":                                "it only registers the source that it embeds",
 	"sim/guest/multipaxos":               "it gives its source to guest.Register",
-	"sim/internal/gobuild":               buildsModules,
-	"sim/internal/apps/course/labbuild":  buildsModules,
+	"sim/internal/system/gobuild":        buildsModules,
+	"sim/internal/learning/labbuild":     buildsModules,
 	"sim/internal/wholeserver/wasmbuild": buildsModules,
 }
 
@@ -118,7 +118,7 @@ func TestFingerprintCoversSweeps(t *testing.T) {
 		}
 	}
 	unused := slices.Clone(internal.Fingerprinted)
-	roots := append(selfRegistering(t), "./internal/apps/sweep", "./internal/apps/study")
+	roots := append(selfRegistering(t), "./internal/apps/sweep", "./internal/operating/study")
 	for _, p := range listPackages(t, roots...) {
 		if notFingerprinted[p.dir()] != "" {
 			continue

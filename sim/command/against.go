@@ -14,11 +14,11 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/apps/against"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/operating/against"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/apps/against"
+	"raftkv/sim/internal/operating/against"
 )
 
 // TestNameOfThePresentVersion checks the command printed for reproducing a run of the working tree.

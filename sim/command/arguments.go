@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/apps/downtime"
 	"raftkv/sim/internal/apps/explore"
-	"raftkv/sim/internal/apps/study"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/operating/downtime"
+	"raftkv/sim/internal/operating/study"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

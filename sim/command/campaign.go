@@ -13,8 +13,8 @@ import (
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/render/text"
 )
 
 // batchOptions holds the flags of the commands that run many seeds in parallel.

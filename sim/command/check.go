@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // checkOptions holds the flags of sim check.

@@ -10,8 +10,8 @@ import (
 
 	"raftkv/sim/internal/apps/explore"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/render/text"
 )
 
 // checkpointKind identifies the checkpoint files of sim explore -resume.

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // shells lists the shells that sim completion supports. Each script gets its candidates by running

@@ -10,11 +10,11 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/apps/importer"
-	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/apps/zoo"
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/operating/importer"
+	"raftkv/sim/internal/operating/study"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // A suggestion is a completion candidate and its description.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // TestSuggestions checks the candidates for partial command lines. Each case lists the words that

@@ -14,10 +14,10 @@ import (
 	"sync/atomic"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/apps/course"
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/learning/course"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/scenario"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/apps/course"
+	"raftkv/sim/internal/learning/course"
 )
 
 // memoryHog is a submission that allocates about 100 MB and then loops forever.
@@ -70,7 +70,7 @@ func TestCourseOverwritesLabFailure(t *testing.T) {
 
 // TestCourseRunsNoProgramAmongLabs checks that a class of lab solutions never leaves the sandbox.
 func TestCourseRunsNoProgramAmongLabs(t *testing.T) {
-	solution := filepath.Join(repository(t), "sim/internal/apps/course/testdata/mit/raft")
+	solution := filepath.Join(repository(t), "sim/internal/learning/course/testdata/mit/raft")
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("main.go", []byte("package main\nfunc main() {}"), 0o666); err != nil {
 		t.Fatal(err)

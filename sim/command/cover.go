@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/apps/sweep"
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/scenario"
 )
 
@@ -29,7 +29,7 @@ func (w *sweepRunner) coverOverride(s *scenario.Scenario) (a scenario.Assignment
 	flag, has := "-coverpkg", s.Cluster.Server.CoverPkg
 	want := cmp.Or(w.coverPkg, has)
 	if want == "" && w.coverProfile != "" {
-		flag, want = "-coverprofile", cover.OwnModule
+		flag, want = "-coverprofile", gocover.OwnModule
 	}
 	return scenario.Assignment{Key: coverKey, Value: want, Origin: flag, Said: flag}, want != has
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/apps/downtime"
+	"raftkv/sim/internal/operating/downtime"
 	"raftkv/sim/scenario"
 )
 

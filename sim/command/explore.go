@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/sysinfo"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/sysinfo"
 	"raftkv/sim/scenario"
 )
 

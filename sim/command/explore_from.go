@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/apps/explore"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"io"
 
-	"raftkv/sim/internal/apps/course"
+	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/recording"
+	"raftkv/sim/internal/learning/course"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -82,7 +82,7 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	printer := timeline.New(&marked, o)
 	if stop != (lab.Stop{}) {
 		new(lab.Lab).RunUntil(s, result.Seed, stop, printer.Observe)
-	} else if kept := recording.Of(result); kept.IsComplete() {
+	} else if kept := capture.Of(result); kept.IsComplete() {
 		kept.Play(printer.Observe)
 	} else if new(timelimit.Lab).Run(s, result.Seed, printer.Observe).Hash != result.Hash {
 		return // the run is nondeterministic, and the verdict is about the first one

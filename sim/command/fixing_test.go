@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 )

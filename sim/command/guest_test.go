@@ -13,8 +13,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/system/watchdog"
 )
 
 // A stubGuest is a guest that calls the same function in every step.

@@ -3,10 +3,10 @@ package command
 import (
 	"strings"
 
-	"raftkv/sim/internal/apps/against"
-	"raftkv/sim/internal/apps/importer"
-	"raftkv/sim/internal/apps/study"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/operating/against"
+	"raftkv/sim/internal/operating/importer"
+	"raftkv/sim/internal/operating/study"
+	"raftkv/sim/internal/render/text"
 )
 
 // helpPages contains the help for each command. A page starts with indented examples, and {flags}

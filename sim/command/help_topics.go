@@ -6,7 +6,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/apps/formats"
+	"raftkv/sim/internal/encoding/formats"
 	"raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/scenario"
 )

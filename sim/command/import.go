@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/apps/downtime"
-	"raftkv/sim/internal/apps/importer"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/operating/downtime"
+	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/scenario"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

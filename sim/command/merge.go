@@ -7,12 +7,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/operating/study"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 )
 

@@ -47,7 +47,7 @@ func TestOverwriting(t *testing.T) {
 			wantCode, _, _ := run(test.args)
 			current := contents(t, name)
 
-			released, _ := filepath.Glob(filepath.Join(root, "sim/internal/marker/testdata", test.kind, "*"))
+			released, _ := filepath.Glob(filepath.Join(root, "sim/internal/encoding/marker/testdata", test.kind, "*"))
 			for _, before := range []string{current + "\n", contents(t, released[0])} {
 				writeFile(t, name, before)
 				if code, _, stderr := run(test.args); code != wantCode || contents(t, name) != current {

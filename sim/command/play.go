@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftkv/sim/internal/apps/play"
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/learning/play"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/scenario"
 )
 

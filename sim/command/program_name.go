@@ -10,8 +10,8 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/render/text"
 )
 
 // inSourceTree is the command that runs sim from the root of the repository.

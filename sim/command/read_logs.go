@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/apps/logs/lines"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/operating/logs/lines"
+	"raftkv/sim/internal/render/text"
 )
 
 // readLogs reads the logs named in operands, each of which is a file, a directory, or "-" for

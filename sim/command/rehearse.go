@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/apps/importer"
-	"raftkv/sim/internal/apps/rehearse"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/operating/importer"
+	"raftkv/sim/internal/operating/rehearse"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -9,13 +9,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"raftkv/sim/internal/analysis/stacks"
 	"raftkv/sim/internal/apps/replay"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/inspect"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 
 	"raftkv/sim/internal/batch/fingerprint"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/results"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/term"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

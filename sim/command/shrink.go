@@ -12,10 +12,10 @@ import (
 
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/system/atomicfile"
 )
 
 // interrupts lists the signals that request termination. It omits SIGHUP if that signal is ignored,

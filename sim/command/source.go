@@ -11,10 +11,10 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

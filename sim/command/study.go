@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/apps/rehearse"
-	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/operating/rehearse"
+	"raftkv/sim/internal/operating/study"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

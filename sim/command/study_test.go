@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/apps/study"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/operating/study"
 )
 
 // TestFilesOfStudies checks that a study handles a locked, read-only, or full results file as a

@@ -14,9 +14,9 @@ import (
 	"raftkv/scenarios"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

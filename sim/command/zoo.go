@@ -15,10 +15,10 @@ import (
 
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/zoo"
-	"raftkv/sim/internal/atomicfile"
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/atomicfile"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/scenario"
 )
 

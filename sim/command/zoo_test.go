@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/apps/zoo"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 )

@@ -15,11 +15,11 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/results"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
@@ -220,8 +220,8 @@ func TestBlackBoxOutputInventsNothing(t *testing.T) {
 }
 
 func TestBlackBoxTraceRoundTrip(t *testing.T) {
-	for protocol, level := range map[string]stored.Level{
-		"primary": stored.BlackBoxWithRoles, "mute-primary": stored.BlackBox,
+	for protocol, level := range map[string]frozen.Level{
+		"primary": frozen.BlackBoxWithRoles, "mute-primary": frozen.BlackBox,
 	} {
 		run := runBox(t, protocol, deafBug)
 		var file bytes.Buffer

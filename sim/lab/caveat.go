@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/analysis/postmortem"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/postmortem"
 )
 
 // A RequestCount counts the clients' requests of one kind, or the operator's calls of one.
@@ -23,7 +23,7 @@ func (c RequestCount) String() string {
 	if c.Sent == 0 {
 		return "no " + c.Kind + " sent"
 	}
-	if stored.IsCall(c.Kind) {
+	if frozen.IsCall(c.Kind) {
 		return fmt.Sprintf("%d of %d %s", c.Succeeded, c.Sent, c.Kind)
 	}
 	return fmt.Sprintf("%d of %s", c.Succeeded, text.Count(c.Sent, c.Kind))

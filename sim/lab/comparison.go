@@ -3,8 +3,8 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/checkname"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/checkname"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

@@ -3,7 +3,7 @@ package lab
 import (
 	"testing"
 
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 
@@ -94,7 +94,7 @@ retry = "50ms"
 	}
 	full := 0
 	little := l.Run(parse(t, "little", text+"500"+work), 1, func(r *record.Record) {
-		if r.Kind == record.Crashed && r.Text == stored.DiskFull {
+		if r.Kind == record.Crashed && r.Text == frozen.DiskFull {
 			full++
 		}
 	})

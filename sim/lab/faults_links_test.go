@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -50,7 +50,7 @@ var linkVerbs = []linkVerb{
 	{`"slow_link", by = "100ms"`, 100, (*sentMessage).late},
 	{`"slow_link", rate = 0.25, by = "100ms"`, 25, (*sentMessage).late},
 	{`"loss", rate = 0.2`, 20, func(l *sentMessage) bool {
-		return l.lost == l.sent && l.cause == stored.LostAtRandom && l.arrived == nil
+		return l.lost == l.sent && l.cause == frozen.LostAtRandom && l.arrived == nil
 	}},
 	{`"duplicate", rate = 0.4`, 40, func(l *sentMessage) bool {
 		return l.lost == 0 && slices.Equal(l.arrived, []vtime.Time{l.sent.Add(latency), l.sent.Add(latency)})
@@ -156,7 +156,7 @@ func TestCutsAreOfTheirLinks(t *testing.T) {
 					t.Fatalf("%s, seed %d: %+v", fault, seed, l)
 				}
 			case inFlight && l.lost != l.sent.Add(latency), !inFlight && l.lost != l.sent,
-				l.cause != stored.LostLinkCut, len(l.arrived) > 0:
+				l.cause != frozen.LostLinkCut, len(l.arrived) > 0:
 				t.Fatalf("%s, seed %d: %+v", fault, seed, l)
 			default:
 				dropped[[2]raft.ServerID{l.from, l.to}] = true

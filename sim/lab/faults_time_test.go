@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -123,7 +123,7 @@ func TestACrashAtWork(t *testing.T) {
 				// The crash drops both the queued messages and those that arrive while n1 is down.
 				if l.to == 1 && l.lost != 0 {
 					arrival := l.sent.Add(latency)
-					if do == "pause" || l.cause != stored.LostServerDown || l.lost < instant(begins) ||
+					if do == "pause" || l.cause != frozen.LostServerDown || l.lost < instant(begins) ||
 						l.lost >= instant(begins+lasts) || len(l.arrived) > 0 || l.lost < arrival {
 						t.Fatalf("%s, seed %d: %+v", do, seed, l)
 					}

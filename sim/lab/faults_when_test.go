@@ -9,7 +9,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
@@ -288,7 +288,7 @@ func TestFaultsFollowEachOther(t *testing.T) {
 			t.Errorf("fault %d does not begin at %v", i+1, want)
 		}
 	}
-	if nobody := all[all.began(5)]; nobody.Text != "crash candidate"+stored.FaultMissed {
+	if nobody := all[all.began(5)]; nobody.Text != "crash candidate"+frozen.FaultMissed {
 		t.Errorf("%+v", nobody)
 	}
 }

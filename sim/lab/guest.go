@@ -8,10 +8,10 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -81,7 +81,7 @@ func (g *Guest) hiddenTrigger(m coverage.Mark) string {
 }
 
 // IsBlackBox reports whether the guest hides its log, votes, and messages. g may be nil.
-func (g *Guest) IsBlackBox() bool { return g != nil && stored.Level(g.Level).IsBlackBox() }
+func (g *Guest) IsBlackBox() bool { return g != nil && frozen.Level(g.Level).IsBlackBox() }
 
 // IsMITLab reports whether the guest is a solution of the MIT lab. g may be nil.
 //
@@ -96,7 +96,7 @@ func (g *Guest) IsMITLab() bool {
 
 // HasRoles reports whether the roles of the servers, and therefore elections, are known. g may be
 // nil.
-func (g *Guest) HasRoles() bool { return g == nil || stored.Level(g.Level).HasRoles() }
+func (g *Guest) HasRoles() bool { return g == nil || frozen.Level(g.Level).HasRoles() }
 
 // NotApplicable returns a line for each reason why checks cannot apply to the guest, with the
 // names of those checks, and one for the faults that a search leaves out. It returns nil if g is

@@ -15,13 +15,13 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/recording"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -86,7 +86,7 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) Result {
 	s = s.ForSeed(seed)
 	l.begin(s, sink)
 	l.resetWorld(s, seed)
-	if e, isWhole := l.explainer.(*wholeExplainer); isWhole && recording.Of(l) != nil {
+	if e, isWhole := l.explainer.(*wholeExplainer); isWhole && capture.Of(l) != nil {
 		return l.runRecorded(s, seed, e)
 	}
 	ending := l.world.Run()

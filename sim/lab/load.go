@@ -1,7 +1,7 @@
 package lab
 
 import (
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"

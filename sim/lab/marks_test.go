@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/raft"

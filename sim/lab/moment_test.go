@@ -8,7 +8,7 @@ import (
 
 	"raftkv/sim/internal/testutil/golden"
 
-	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/testutil/deeptest"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -179,7 +179,7 @@ func formatShort(d decimal) string { return text.Short(int64(d), 1000) }
 // writeMetrics writes the entries on requests and elections.
 func (r *Result) writeMetrics(b *verdictWriter) {
 	b.entry("requests", "%s", r.Ops.summary())
-	isUnused := func(c RequestCount) bool { return c.Sent == 0 && stored.IsCall(c.Kind) }
+	isUnused := func(c RequestCount) bool { return c.Sent == 0 && frozen.IsCall(c.Kind) }
 	if counts := slices.DeleteFunc(slices.Clone(r.Requests), isUnused); len(counts) > 0 {
 		b.entry("succeeded", "%s", text.List(counts))
 	}

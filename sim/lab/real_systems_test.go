@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -215,7 +215,7 @@ func TestStrictReconfigCheck(t *testing.T) {
 				t.Errorf("accepted in second %d, want %d", got, c.accepted)
 			}
 			hinted := strings.Contains(fmt.Sprint(r.Hints), "strict")
-			if got == never && (requests[0].Text != stored.Unhealthy || !hinted) {
+			if got == never && (requests[0].Text != frozen.Unhealthy || !hinted) {
 				t.Errorf("rejected because %q with hints %v, want the strict check", requests[0].Text, r.Hints)
 			}
 		})

@@ -2,18 +2,18 @@ package lab
 
 import (
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/recording"
+	"raftkv/sim/internal/batch/capture"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
 // recorded gives the embedded field an unexported name.
-type recorded = recording.Holder
+type recorded = capture.Holder
 
 // runRecorded runs the world, which must have been reset for s, and fills the Lab's recording.
 func (l *Lab) runRecorded(s *scenario.Scenario, seed uint64, e *wholeExplainer) Result {
-	kept, hasEnded := recording.Of(l), false
+	kept, hasEnded := capture.Of(l), false
 	l.world.AddReader(func(records []record.Record) {
 		if hasEnded {
 			return // what a process does while it reports its goroutines is not part of the run

@@ -5,8 +5,8 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/scenario"
 )
 

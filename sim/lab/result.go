@@ -7,11 +7,11 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/metrics"
-	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -124,7 +124,7 @@ type Result struct {
 }
 
 // covered gives the embedded field an unexported name.
-type covered = cover.Holder
+type covered = gocover.Holder
 
 // Verdict is the result of one check.
 type Verdict struct {
@@ -237,7 +237,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Survivors, r.LostWrites = l.checker.Survivors()
 	r.Printed = l.finalPrintouts(ending)
 	r.Recovery = world.Recovery(l.world)
-	r.covered = cover.Hold(l.world.Covered())
+	r.covered = gocover.Hold(l.world.Covered())
 	l.explainer.summarize(&r)
 	if r.Violation != nil {
 		l.addCircumstances(&r)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )

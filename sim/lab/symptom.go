@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/analysis/postmortem"
-	"raftkv/sim/internal/checkname"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/checkname"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/wholeserver/postmortem"
 	"raftkv/sim/scenario"
 )
 

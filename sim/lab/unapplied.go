@@ -3,7 +3,7 @@ package lab
 import (
 	"fmt"
 
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/scenario"
 )
 

@@ -3,7 +3,7 @@ package record
 import (
 	"fmt"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 )
 
 // Verb identifies the type of a fault.

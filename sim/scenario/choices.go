@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // choicesField returns the table [choices]. It has a line for each value, so that shrinking and the

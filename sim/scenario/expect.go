@@ -7,11 +7,11 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 )
 

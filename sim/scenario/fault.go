@@ -7,7 +7,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"

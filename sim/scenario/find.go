@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // Find reads the scenario file at the path name or, if there is no such file, the built-in scenario

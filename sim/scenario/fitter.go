@@ -6,7 +6,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )

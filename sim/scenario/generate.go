@@ -6,12 +6,12 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 

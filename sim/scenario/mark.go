@@ -11,7 +11,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"

@@ -11,7 +11,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"

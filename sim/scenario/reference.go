@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/scenario"
 )
 

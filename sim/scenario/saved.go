@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/names/checkname"
 )
 
 // SimulationVersion identifies the behavior of the simulator and of raftkv/raft. Within one

@@ -17,14 +17,14 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/latencyfile"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/marker"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/space"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 )

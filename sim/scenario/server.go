@@ -8,8 +8,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 

@@ -13,10 +13,10 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 )

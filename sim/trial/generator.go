@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	builtin "raftkv/scenarios"
-	"raftkv/sim/internal/generator"
+	"raftkv/sim/internal/space/generator"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

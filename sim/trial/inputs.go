@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/scenario"
 )
 

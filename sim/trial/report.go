@@ -8,8 +8,8 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

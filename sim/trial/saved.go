@@ -13,7 +13,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

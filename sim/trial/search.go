@@ -11,8 +11,8 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -17,8 +17,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 	"raftkv/sim/trial"

@@ -10,7 +10,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/testutil/conformance"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/trial"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/testutil/conformance"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"

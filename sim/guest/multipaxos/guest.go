@@ -5,7 +5,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/names/checkname"
 )
 
 // source holds the package's source files. The patterns exclude names that end in _test.go.

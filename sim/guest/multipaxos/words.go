@@ -3,7 +3,7 @@ package multipaxos
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/names/checkname"
 )
 
 // words returns the terminology of "Paxos Made Simple" and "Paxos Made Moderately Complex". As in

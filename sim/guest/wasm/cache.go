@@ -10,7 +10,7 @@ import (
 
 	"github.com/tetratelabs/wazero"
 
-	"raftkv/sim/internal/cache"
+	"raftkv/sim/internal/system/cache"
 )
 
 // compileCached rewrites and compiles a module, using its entry in the user's cache.

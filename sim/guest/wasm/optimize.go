@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 
 	"raftkv/sim/guest/wasm/internal/optimizer"
-	"raftkv/sim/internal/gorelease"
+	"raftkv/sim/internal/system/gorelease"
 )
 
 // goVersion returns the version of Go that built the module, or "" if Go did not build it.

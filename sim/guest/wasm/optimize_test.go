@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 )
 

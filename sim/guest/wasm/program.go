@@ -14,7 +14,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/gorelease"
+	"raftkv/sim/internal/system/gorelease"
 )
 
 // A program is a compiled and initialized module. It is shared by all servers in all runs.

@@ -3,7 +3,7 @@ package wasm_test
 import (
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

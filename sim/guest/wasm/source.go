@@ -3,7 +3,7 @@ package wasm
 import (
 	"embed"
 
-	"raftkv/sim/internal/linked"
+	"raftkv/sim/internal/system/linked"
 )
 
 // source holds the files of the packages here that run in the simulator. The others are compiled

@@ -23,7 +23,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/names/checkname"
 )
 
 func init() {

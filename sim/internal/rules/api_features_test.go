@@ -2,6 +2,7 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -135,7 +136,12 @@ func newAPIWalker() *apiWalker { return &apiWalker{map[string]bool{}, map[*types
 func (w *apiWalker) add(format string, args ...any) { w.features[fmt.Sprintf(format, args...)] = true }
 
 // qualified names an object by its package's name, not its path, so that internal packages can move.
-func qualified(o types.Object) string { return o.Pkg().Name() + "." + o.Name() }
+func qualified(o types.Object) string {
+	return cmp.Or(listedNames[o.Pkg().Name()], o.Pkg().Name()) + "." + o.Name()
+}
+
+// listedNames maps the name of an internal package to the one under which the lists of releases have it.
+var listedNames = map[string]string{"frozen": "stored"}
 
 func (w *apiWalker) walkPackage(pkg *types.Package) {
 	w.add("%s: package %s", pkg.Name(), pkg.Path())

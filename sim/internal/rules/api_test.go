@@ -22,7 +22,7 @@ import (
 //	except.txt    released features that no longer exist, with the reason
 //
 // To make a release, rename next.txt. Programs cannot name internal packages or types, so these may
-// be renamed, in the lists too. Their fields and methods may not. For that reason, no further
+// be renamed; see [listedNames]. Their fields and methods may not. For that reason, no further
 // such type may become reachable from a public package.
 func TestAPI(t *testing.T) {
 	dir := filepath.Join(root, "testdata", "api")

@@ -71,7 +71,7 @@ func TestEditingARuleRecompilesOnlyImporters(t *testing.T) {
 // It returns the hash of each result, which is the last part of a build ID.
 func contentIDs(t *testing.T, flags ...string) map[string]string {
 	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.BuildID}}"}, flags...)
-	out, err := exec.Command("go", append(args, module+packagePath("inspect"))...).Output()
+	out, err := exec.Command("go", append(args, module+packagePath("render/inspect"))...).Output()
 	if err != nil {
 		t.Fatal(err)
 	}

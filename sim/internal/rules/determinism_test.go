@@ -53,13 +53,13 @@ var bannedImports = []bannedImport{
 var allowedImports = []struct{ pkg, path, reason string }{
 	{"sim/internal/vtime", "time", "durations are formatted and parsed in Go's syntax"},
 	{"sim/scenario", "os", "scenarios are files"},
-	{"sim/internal/realpath", "os", "scenarios name files relative to the working directory"},
-	{"sim/internal/apps/logs/lines", "time", "log lines have timestamps"},
-	{"sim/internal/apps/logs/cluster", "time", "log lines have timestamps"},
-	{"sim/internal/apps/logs/incident", "time", "log lines have timestamps"},
-	{"sim/internal/apps/logs/cases", "time", "log lines have timestamps"},
-	{"sim/internal/apps/logs/records", "time", "log lines have timestamps"},
-	{"sim/internal/apps/logs/report", "time", "log lines have timestamps"},
+	{"sim/internal/system/realpath", "os", "scenarios name files relative to the working directory"},
+	{"sim/internal/operating/logs/lines", "time", "log lines have timestamps"},
+	{"sim/internal/operating/logs/cluster", "time", "log lines have timestamps"},
+	{"sim/internal/operating/logs/incident", "time", "log lines have timestamps"},
+	{"sim/internal/operating/logs/cases", "time", "log lines have timestamps"},
+	{"sim/internal/operating/logs/records", "time", "log lines have timestamps"},
+	{"sim/internal/operating/logs/report", "time", "log lines have timestamps"},
 	{"sim/record", "time", "the records of real servers have timestamps"},
 	{"sim/internal/encoding/trace", "time", "the records of real servers have timestamps"},
 	{"sim/guest", "reflect", "it serializes a guest's state, with maps in key order"},
@@ -81,18 +81,20 @@ func deterministic(pkg string) bool {
 	switch pkg {
 	case "sim", "sim/command", "sim/trial", "sim/guest/wasm", "sim/guest/wasm/points", "sim/guest/wasm/server",
 		"sim/guest/wasm/blackbox", "sim/guest/wasm/internal/threads", "sim/guest/wasm/internal/mitlab",
-		"sim/guest/wasm/internal/mitlab/gob", packagePath("apps/course/labbuild"), packagePath("apps/course/labprep"),
-		packagePath("wholeserver/goserver"), packagePath("wholeserver/kernel/loader"),
-		packagePath("cache"), packagePath("wholeserver/wasmbuild"), packagePath("gorelease"),
-		packagePath("wholeserver/wasmbuild/derive"), packagePath("claims"), packagePath("cover"),
-		packagePath("atomicfile"), packagePath("batch/campaign"), packagePath("filelock"),
-		packagePath("apps/against"), packagePath("gobuild"), packagePath("batch/timelimit"), packagePath("results"),
-		packagePath("batch/fingerprint"), packagePath("apps/study"), packagePath("apps/sweep"),
-		packagePath("apps/course"), packagePath("apps/replay"), packagePath("apps/zoo"), packagePath("apps/disks"),
+		"sim/guest/wasm/internal/mitlab/gob", packagePath("learning/labbuild"), packagePath("learning/labprep"),
+		packagePath("wholeserver/goserver"), packagePath("wholeserver/kernel/loader"), packagePath("system/cache"),
+		packagePath("wholeserver/wasmbuild"), packagePath("system/gorelease"),
+		packagePath("wholeserver/wasmbuild/derive"), packagePath("wholeserver/claims"),
+		packagePath("wholeserver/gocover"), packagePath("system/atomicfile"), packagePath("batch/campaign"),
+		packagePath("system/filelock"), packagePath("operating/against"), packagePath("system/gobuild"),
+		packagePath("batch/timelimit"), packagePath("batch/results"), packagePath("batch/fingerprint"),
+		packagePath("operating/study"), packagePath("apps/sweep"), packagePath("learning/course"),
+		packagePath("apps/replay"), packagePath("apps/zoo"), packagePath("apps/disks"),
 		packagePath("testutil/deeptest"), packagePath("testutil/chromium"), packagePath("testutil/golden"),
-		packagePath("apps/play"), packagePath("apps/play/archive"), packagePath("apps/play/program"),
+		packagePath("learning/play"), packagePath("learning/play/archive"), packagePath("learning/play/program"),
 		packagePath("testutil/realcluster"), packagePath("testutil/conformance"), packagePath("testutil/oracle"),
-		packagePath("watchdog"), packagePath("sysinfo"), packagePath("linked"), "sim/guest/quorumkv", onlyEmbed:
+		packagePath("system/watchdog"), packagePath("system/sysinfo"), packagePath("system/linked"),
+		"sim/guest/quorumkv", onlyEmbed:
 		return false
 	}
 	return true
@@ -349,8 +351,8 @@ func mayBeMap(t types.Type) bool {
 var floatExceptions = []struct{ name, reason string }{
 	{"sim/scenario", "fractions are parsed as floats and then converted to ratios"},
 	{"sim/internal/encoding/toml", "TOML fractions are floats"},
-	{"sim/internal/stats", "it summarizes many runs and affects none of them"},
-	{"sim/internal/apps/logs/cases", "it compares many runs and affects none of them"},
+	{"sim/internal/analysis/stats", "it summarizes many runs and affects none of them"},
+	{"sim/internal/operating/logs/cases", "it compares many runs and affects none of them"},
 	{"sim/internal/random.RatioOf", "it converts a fraction to a ratio, rounding once"},
 }
 

@@ -1,48 +1,49 @@
 package rules
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// layers lists the top directories of each layer, lowest first. Paths are resolved by [packagePath].
+// layers lists the directories of each layer, lowest first. A package belongs to the innermost listed
+// directory that contains it. Paths are resolved by [packagePath].
 var layers = [][]string{
-	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "text", "sysinfo", "filelock",
-		"checkname", "faultverb", "marker", "cache", "gorelease", "linked", "realpath", "cover", "wholeserver/kernel",
-		"names"},
-	{"sim/record", "sim/guest", "stats", "stored", "memdisk", "watchdog", "atomicfile", "gobuild"},
-	{"encoding", "vocabulary", "claims", "wholeserver/wasmbuild"},
-	{"analysis"},
-	{"world", "render", "space"},
-	{"sim/scenario", "inspect", "recording", "wholeserver/goserver"},
-	{"sim/lab", "generator"},
-	{"batch", "viewer"},
-	{"results"},
-	{"apps", "testutil", "rules"},
+	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "names", "render/text",
+		"encoding/marker", "system", "wholeserver/gocover", "wholeserver/kernel"},
+	{"sim/record", "sim/guest", "analysis/stats", "names/frozen", "world/disk/memdisk", "system/watchdog",
+		"system/atomicfile", "system/gobuild"},
+	{"encoding", "names/vocabulary", "wholeserver/claims", "wholeserver/wasmbuild"},
+	{"analysis", "wholeserver/stacks"},
+	{"world", "render", "space", "wholeserver/postmortem"},
+	{"sim/scenario", "render/inspect", "batch/capture", "wholeserver/goserver"},
+	{"sim/lab", "space/generator"},
+	{"batch", "render/viewer"},
+	{"batch/results"},
+	{"apps", "operating", "testutil", "rules"},
+	{"learning"},
 	{"sim/command", "sim/trial"},
 }
 
-// layerOf returns the top directory of a package and its layer, counted from 1. The layer is 0 if
-// the table does not list the directory.
+// layerOf returns the listed directory of a package and its layer, counted from 1. The layer is 0 if
+// the table lists none.
 func layerOf(path string) (top string, layer int) {
-	depth := 1
-	if strings.HasPrefix(path, packagePath("wholeserver/")) { // its parts lie in three layers
-		depth = 4
-	} else if strings.HasPrefix(path, "sim/internal/") {
-		depth = 3
-	} else if strings.HasPrefix(path, "sim/") {
-		depth = 2
+	for i, dirs := range layers {
+		for _, dir := range dirs {
+			dir = packagePath(dir)
+			contains := path == dir || dir != "sim/internal" && strings.HasPrefix(path, dir+"/")
+			if contains && len(dir) > len(top) {
+				top, layer = dir, i+1
+			}
+		}
 	}
-	parts := strings.Split(path, "/")
-	top = strings.Join(parts[:min(depth, len(parts))], "/")
-	return top, 1 + slices.IndexFunc(layers, func(dirs []string) bool {
-		return slices.ContainsFunc(dirs, func(dir string) bool { return packagePath(dir) == top })
-	})
+	return top, layer
 }
 
 // findLayerViolations reports forbidden imports. A package may import only from lower layers and
-// from its own top directory. A main package cannot be imported, so it lies above all layers.
+// from its own listed directory. A main package cannot be imported, so it lies above all layers.
 func findLayerViolations(r *sourcePackage) (violations []string) {
 	top, layer := layerOf(r.path)
 	if slices.ContainsFunc(r.nonTestFiles(), func(f *file) bool { return f.syntax.Name.Name == "main" }) {
@@ -71,5 +72,15 @@ func TestEachLayerEntryHasAPackage(t *testing.T) {
 		if !tops[packagePath(dir)] {
 			t.Errorf("the layer table lists %s, which contains no package", dir)
 		}
+	}
+}
+
+func TestInternalHasFewDirectories(t *testing.T) {
+	const directoriesMax = 18
+	entries, err := os.ReadDir(filepath.Join(root, "sim", "internal"))
+	dirs := slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() })
+	if err != nil || len(dirs) > directoriesMax {
+		t.Errorf("sim/internal has %d directories, want at most %d: put a new package into a group; error %v",
+			len(dirs), directoriesMax, err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 )
 

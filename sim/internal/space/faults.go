@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 )
 

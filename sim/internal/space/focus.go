@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"raftkv/sim/internal/encoding/toml"
 
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A run of whole servers costs a thousand times as much as one of raftkv/raft, and their options

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/claims"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 func TestSparingStartupKeepsCrashesInStalls(t *testing.T) {

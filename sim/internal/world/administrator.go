@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )
@@ -27,7 +27,7 @@ type administrator struct {
 	isUp     func() bool // reports whether the first servers have formed the cluster
 
 	roster    roster
-	noted     [raft.MaxServers + 1]stored.Note // the last recorded status of each server
+	noted     [raft.MaxServers + 1]frozen.Note // the last recorded status of each server
 	calls     []*call
 	queue     []*procedure // the first one is in progress
 	abandoned []*procedure
@@ -99,7 +99,7 @@ func (a *administrator) setRoster(r roster) {
 	a.roster = r
 	running := a.world.cluster.members
 	for id := running.Next(raft.None); id != raft.None; id = running.Next(id) {
-		if note := r.status(id); note != cmp.Or(a.noted[id], stored.IsVoter) {
+		if note := r.status(id); note != cmp.Or(a.noted[id], frozen.IsVoter) {
 			a.noted[id] = note
 			a.note(id, note)
 		}
@@ -114,7 +114,7 @@ func (a *administrator) setRoster(r roster) {
 	}
 }
 
-func (a *administrator) note(id raft.ServerID, note stored.Note) {
+func (a *administrator) note(id raft.ServerID, note frozen.Note) {
 	a.recorder.Emit(record.Record{
 		Kind: record.Printed, Success: true, Server: id, Text: string(note),
 	})

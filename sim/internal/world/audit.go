@@ -6,9 +6,9 @@ import (
 	"strconv"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -17,7 +17,7 @@ import (
 // An audit sends the requests of an [operator], one at a time. These are called probes, and bypass
 // the network.
 //
-// At startup, the audit writes the key [stored.ProbeKey] until a server acknowledges the write.
+// At startup, the audit writes the key [frozen.ProbeKey] until a server acknowledges the write.
 // Only then do the clients start. After the cluster has healed and the clients have stopped, it
 // writes that key again. From each server that returns the new value, it then reads every key that
 // clients have changed. The later stages are in audit_replicas.go and audit_changes.go. A server
@@ -154,7 +154,7 @@ func (a *audit) advance(servers raft.ServerSet) {
 // write sends a new value for the probe key to the next server.
 func (a *audit) write(after vtime.Duration) {
 	a.advance(a.servers())
-	a.send(record.Write, stored.ProbeKey, a.newValue(), after)
+	a.send(record.Write, frozen.ProbeKey, a.newValue(), after)
 	a.abandoned[a.probe.Value] = true
 }
 
@@ -209,7 +209,7 @@ func (a *audit) fence(after vtime.Duration) {
 	}
 	a.advance(a.waiting)
 	a.stage = auditFencing
-	a.send(record.Get, stored.ProbeKey, "", after)
+	a.send(record.Get, frozen.ProbeKey, "", after)
 }
 
 func (a *audit) onFence(answer *server.Answer) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -30,11 +30,11 @@ func (a *audit) beginChanges() {
 	a.stage, a.planned = auditChanging, nil
 	servers, suspects := a.servers(), a.suspectKeys()
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		for _, key := range append(suspects, stored.FreshKey) {
+		for _, key := range append(suspects, frozen.FreshKey) {
 			a.planned = append(a.planned, plannedProbe{id, record.Write, key})
 		}
 		if a.claims.Deletes {
-			a.planned = append(a.planned, plannedProbe{id, record.Clear, stored.FreshKey})
+			a.planned = append(a.planned, plannedProbe{id, record.Clear, frozen.FreshKey})
 		}
 	}
 	a.changeNext(0)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -18,7 +18,7 @@ import (
 const compareRetry = 500 * vtime.Millisecond
 
 func (a *audit) beginComparison() {
-	a.planned, a.values[stored.ProbeKey] = nil, a.value
+	a.planned, a.values[frozen.ProbeKey] = nil, a.value
 	servers, keys := a.servers(), slices.Sorted(maps.Keys(a.values))
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
 		for _, key := range keys {

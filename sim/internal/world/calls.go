@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -54,7 +54,7 @@ func (a *administrator) deliver(c *call) {
 		return
 	}
 	c.isSent = true
-	a.noteCall(c, stored.Called, "")
+	a.noteCall(c, frozen.Called, "")
 	if !c.isRetry {
 		a.world.faults.nemesis.OnCall(a.recorder.Now(), c.receiver, c.other)
 	}
@@ -91,15 +91,15 @@ func (a *administrator) end(c *call, answer *server.Answer) {
 	}
 	c.finish = nil
 	if answer.Outcome == record.OK {
-		a.noteCall(c, stored.Completes, "")
+		a.noteCall(c, frozen.Completes, "")
 		a.world.faults.nemesis.OnCallDone(a.recorder.Now(), c.receiver, c.other)
 	} else {
-		a.noteCall(c, stored.Declines, " ["+answer.Value+"]")
+		a.noteCall(c, frozen.Declines, " ["+answer.Value+"]")
 	}
 	finish(answer)
 }
 
-func (a *administrator) noteCall(c *call, kind stored.Note, suffix string) {
+func (a *administrator) noteCall(c *call, kind frozen.Note, suffix string) {
 	a.recorder.Emit(record.Record{
 		Kind: record.Printed, Success: true, Server: c.receiver, Key: string(c.Name),
 		Text: kind.With(c.label + suffix),

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -23,7 +23,7 @@ func TestRequestsToServersThatAreDown(t *testing.T) {
 	for _, test := range []struct {
 		do  record.Verb
 		why string
-	}{{record.Crash, record.ConnectionRefused}, {record.PowerLoss, stored.LostServerDown}} {
+	}{{record.Crash, record.ConnectionRefused}, {record.PowerLoss, frozen.LostServerDown}} {
 		thinks := func(c *Config) { c.Client.ThinkTime = constantly(20 * ms) }
 		records, ending := run(t, defaultWorld(thinks, with(on(test.do, 1, 100*ms, 0))), 1)
 		wantEnding(t, ending, record.Settled)

@@ -2,7 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"
@@ -60,7 +60,7 @@ func (w *World) dropAtCrashed(event vtime.Event) {
 	if !w.processes.isSilent(to) {
 		w.cluster.servers[from].Machine().NotifyRefused(m)
 	}
-	w.links.drop(event, stored.LostServerDown, 0)
+	w.links.drop(event, frozen.LostServerDown, 0)
 	w.processes.reportUnreachable(from, to, event.Ordinal()/maxCopies)
 }
 
@@ -195,7 +195,7 @@ func (w *World) onRequest(e *clientEvent) {
 		s.Propose(e.request)
 		w.execute(s)
 	case w.processes.isSilent(e.server):
-		w.clients.recordMissed(e, stored.LostServerDown)
+		w.clients.recordMissed(e, frozen.LostServerDown)
 	default:
 		w.clients.recordMissed(e, record.ConnectionRefused)
 		w.clients.failConnection(e, record.Rejected)
@@ -255,7 +255,7 @@ func (w *World) handleInbox(s *server.Server) {
 	case s.State() == server.Down:
 		w.dropAtCrashed(event)
 	case w.hosts.hasExpired(s.ID(), event):
-		w.links.drop(event, stored.LostInInbox, 0)
+		w.links.drop(event, frozen.LostInInbox, 0)
 	default:
 		w.deliver(s, w.links.network.Message(event.Handle), event)
 	}

@@ -6,9 +6,9 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/fault"
@@ -245,12 +245,12 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 	r.Success = !missed
 	switch {
 	case spared != 0:
-		r.Text += fmt.Sprintf(stored.FaultSpared, spared)
+		r.Text += fmt.Sprintf(frozen.FaultSpared, spared)
 		in.spared = append(in.spared, sparedDisks{i, spared})
 	case missed:
-		r.Text += stored.FaultMissed
+		r.Text += frozen.FaultMissed
 	case f.Do == record.ForceCluster:
-		r.Text += stored.FaultOthersOff
+		r.Text += frozen.FaultOthersOff
 		if base, command := in.processes.nextSessionBase(); base != 0 {
 			r.Index, r.Digest = raft.Index(base), record.Digest(command)
 		}

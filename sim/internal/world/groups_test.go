@@ -3,7 +3,7 @@ package world
 import (
 	"testing"
 
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/groups"
@@ -48,7 +48,7 @@ func TestQueuesGiveUp(t *testing.T) {
 		config := defaultWorld(lasting(3*vtime.Second), with(on(record.Pause, 2, vtime.Second, vtime.Second)))
 		config.Network.GiveUp = limit
 		records, _ := run(t, config, 1)
-		late := records.of(record.Lost).where(func(r *record.Record) bool { return r.Text == stored.LostInInbox })
+		late := records.of(record.Lost).where(func(r *record.Record) bool { return r.Text == frozen.LostInInbox })
 		if most := 20; limit == 0 && len(late) > 0 || limit > 0 && (len(late) < 10 || len(late) > most) {
 			t.Errorf("with a limit of %v %d messages are dropped", limit, len(late))
 		}

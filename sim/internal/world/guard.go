@@ -6,8 +6,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -43,7 +43,7 @@ func (w *World) finish() {
 	defer w.recorder.Flush()
 	if id := w.cluster.busy(); id != raft.None {
 		r := record.Record{
-			Kind: record.Panicked, Server: id, Text: fmt.Sprintf(stored.GoroutineEnded, id),
+			Kind: record.Panicked, Server: id, Text: fmt.Sprintf(frozen.GoroutineEnded, id),
 		}
 		recovered := recover()
 		if recovered != nil {

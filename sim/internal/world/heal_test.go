@@ -5,8 +5,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -318,7 +318,7 @@ func TestMessagesThatHadNotLeftAreLost(t *testing.T) {
 		switch {
 		case r.Kind == record.Sent:
 			sent[name] = r.At
-		case r.Kind == record.Lost && r.Text == stored.LostAtHealing:
+		case r.Kind == record.Lost && r.Text == frozen.LostAtHealing:
 			stuck++
 		case r.Kind == record.Delivered && sent[name] <= healed.At && r.At > healed.At.Add(10*ms):
 			t.Fatalf("sent at %v, it arrives at %v: %+v", sent[name], r.At, r)

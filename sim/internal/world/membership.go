@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
@@ -241,7 +241,7 @@ func (m *membership) advance(leader raft.ServerID, i int) {
 	m.recorder.Next()
 	m.changes[at].unhealthy = m.failsStrictCheck(leader, current, next)
 	if m.changes[at].unhealthy {
-		s.RejectChange(next, stored.Unhealthy)
+		s.RejectChange(next, frozen.Unhealthy)
 		m.scheduleAttempt(i, changeRetryDelay)
 		return
 	}

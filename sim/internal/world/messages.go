@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
@@ -83,10 +83,10 @@ func (l *links) intercept(m *raft.Message, event vtime.Event) bool {
 	case l.network.IsLost(event.Handle):
 		l.retransmit(event)
 	case l.phase.wasUnsent(m, l.network.TransmittedAt(event.Handle)):
-		l.drop(event, stored.LostAtHealing, 0)
+		l.drop(event, frozen.LostAtHealing, 0)
 	case link.Cut:
 		retry := l.scheduleRetransmission(m, event.Ordinal(), event.Handle)
-		l.drop(event, stored.LostLinkCut, retry)
+		l.drop(event, frozen.LostLinkCut, retry)
 	case link.Clogged:
 		l.clogged = append(l.clogged, event)
 	default:

@@ -2,10 +2,10 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -137,7 +137,7 @@ func (o *operator) beginShutdown(i int, targets raft.ServerSet) bool {
 	o.recorder.Next()
 	in.cluster.each(running, (*server.Server).Terminate)
 	in.shutdowns = append(in.shutdowns, shutdown{fault: i, targets: targets, running: running})
-	in.limitShutdown(i, stored.KillDelay)
+	in.limitShutdown(i, frozen.KillDelay)
 	return true
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -187,7 +187,7 @@ func TestACrashOfAPausedServerEmptiesItsInbox(t *testing.T) {
 		t.Fatalf("%d messages were lost in the crash, want the %d that waited", len(lost), len(queued))
 	}
 	for _, r := range lost {
-		if r.Text != stored.LostServerDown || r.Peer != 2 {
+		if r.Text != frozen.LostServerDown || r.Peer != 2 {
 			t.Errorf("lost in the crash: %+v", r)
 		}
 	}

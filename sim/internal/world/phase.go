@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -64,9 +64,9 @@ func (p *phase) healedText(members raft.ServerSet) string {
 	rest := members &^ p.core
 	switch {
 	case rest == 0:
-		return stored.HealedAll
+		return frozen.HealedAll
 	case p.isolated:
-		return fmt.Sprintf(stored.HealedCoreIsolated, p.core, rest)
+		return fmt.Sprintf(frozen.HealedCoreIsolated, p.core, rest)
 	}
-	return fmt.Sprintf(stored.HealedCore, p.core, rest)
+	return fmt.Sprintf(frozen.HealedCore, p.core, rest)
 }

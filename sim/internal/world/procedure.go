@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -140,11 +140,11 @@ func (a *administrator) finish(p *procedure) {
 
 // abandon ends p before its last step, and records the reason.
 func (a *administrator) abandon(p *procedure) {
-	kind := stored.Skipped
+	kind := frozen.Skipped
 	if p.attempts > 0 && a.phase.healed {
-		kind = stored.Unfinished
+		kind = frozen.Unfinished
 	}
-	a.note(a.receivers().Next(raft.None), stored.Note(kind.With(p.reason)))
+	a.note(a.receivers().Next(raft.None), frozen.Note(kind.With(p.reason)))
 	a.abandoned = append(a.abandoned, p)
 	a.finish(p)
 }
@@ -235,7 +235,7 @@ func (a *administrator) start(_ *procedure, id raft.ServerID) bool {
 	}
 	m.Installs++
 	if w.cluster.members.Has(id) {
-		a.note(id, stored.IsErased)
+		a.note(id, frozen.IsErased)
 		w.cluster.servers[id].ForgetDamage()
 		if w.faults.Last(record.IOError, id) != nil || w.faults.Last(record.DiskFull, id) != nil {
 			w.cluster.servers[id].Machine().Damage(record.IOError, "") // the new disk fails too

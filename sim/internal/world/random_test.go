@@ -9,7 +9,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"

@@ -2,8 +2,8 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A roster is what an operator knows of the membership from the responses to its calls.
@@ -78,16 +78,16 @@ func (r roster) tolerates(lost raft.ServerSet) bool {
 }
 
 // status returns the note that describes a server.
-func (r roster) status(id raft.ServerID) stored.Note {
+func (r roster) status(id raft.ServerID) frozen.Note {
 	switch isMember := r.certainMembers().Has(id); {
 	case r.certainVoters().Has(id):
-		return stored.IsVoter
+		return frozen.IsVoter
 	case isMember && (r.voters | r.mayVote).Has(id):
-		return stored.MayBeLearner
+		return frozen.MayBeLearner
 	case isMember:
-		return stored.IsLearner
+		return frozen.IsLearner
 	case (r.possibleVoters() | r.learners | r.mayLearn).Has(id):
-		return stored.MayBeMember
+		return frozen.MayBeMember
 	}
-	return stored.IsRemoved
+	return frozen.IsRemoved
 }

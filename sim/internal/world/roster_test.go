@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 type rosterCall struct {

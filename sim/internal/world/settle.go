@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
 )

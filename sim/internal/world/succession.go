@@ -2,8 +2,8 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
@@ -73,7 +73,7 @@ func (s *succession) observe(r *record.Record) {
 	case record.SnapshotTaken, record.SnapshotInstalled:
 		s.news.reorganizing = r.Server
 	case record.Written:
-		if r.Text != "" && r.Text != stored.FileWrite {
+		if r.Text != "" && r.Text != frozen.FileWrite {
 			s.news.reorganizing = r.Server
 		}
 	}

@@ -45,9 +45,9 @@ package world
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/cover"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -156,7 +156,7 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 func (w *World) Close() { w.cluster.each(w.cluster.identities, (*server.Server).CloseProgram) }
 
 // Covered returns the blocks of a whole server's source that the closed processes have entered.
-func (w *World) Covered() cover.Set { return w.cluster.submissions.Covered }
+func (w *World) Covered() gocover.Set { return w.cluster.submissions.Covered }
 
 // AddReader adds reader as a consumer of the run's records. Call it after Reset. Buffered records
 // are flushed to the reader when [World.RunUntil] returns.

@@ -7,8 +7,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/keymodel"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -238,7 +238,7 @@ func (c *wholeChecker) decide(
 func (w *wrongRead) finalReads() (final, other *wholeRequest) {
 	var seen raft.ServerSet
 	for _, r := range slices.Backward(w.all) {
-		if !r.isRead() || !r.isFenced || r.Key == stored.ProbeKey || seen.Has(r.server) {
+		if !r.isRead() || !r.isFenced || r.Key == frozen.ProbeKey || seen.Has(r.server) {
 			continue
 		}
 		seen = seen.With(r.server)

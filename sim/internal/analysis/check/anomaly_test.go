@@ -3,7 +3,7 @@ package check
 import (
 	"testing"
 
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 )
 
 func TestAnomalyKinds(t *testing.T) {
@@ -28,8 +28,8 @@ func TestAnomalyKinds(t *testing.T) {
 		"write a, get -, write b, read 2 -, write c" + healed + ", read 1 c": StaleOrLost,
 	} {
 		var checker Checker
-		resetWhole(&checker, stored.WholeServer)
-		observe(&checker, wholeRun(stored.WholeServer, steps))
+		resetWhole(&checker, frozen.WholeServer)
+		observe(&checker, wholeRun(frozen.WholeServer, steps))
 		checker.Finish()
 		if v := checker.First(); v == nil || AnomalyOf(v).Kind != want {
 			t.Errorf("%s: the violation is %+v, want %q", steps, v, want)
@@ -40,8 +40,8 @@ func TestAnomalyKinds(t *testing.T) {
 func TestHasWrongRead(t *testing.T) {
 	for steps, want := range map[string]bool{"write a, write b, get b": false, "write a, write b, get a": true} {
 		var checker Checker
-		resetWhole(&checker, stored.WholeServer)
-		records := wholeRun(stored.WholeServer, steps)
+		resetWhole(&checker, frozen.WholeServer)
+		records := wholeRun(frozen.WholeServer, steps)
 		observe(&checker, records[:len(records)-1])
 		if checker.HasWrongRead("") != want || checker.HasWrongRead("liveness") || checker.First() != nil {
 			t.Errorf("%s: HasWrongRead is %v with the violation %v, want %v and none", steps,

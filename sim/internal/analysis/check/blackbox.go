@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -125,7 +125,7 @@ func (c *blackBoxChecker) onApplied(r *record.Record, s *serverView) {
 		return
 	}
 	s.applied, s.state = r.Index, r.State
-	if r.Text == stored.Probe && (c.probed == 0 || r.Index < c.probed) {
+	if r.Text == frozen.Probe && (c.probed == 0 || r.Index < c.probed) {
 		c.probed = r.Index
 	}
 	for i := before + 1; i < r.Index && i <= c.lastCommitted(); i++ {
@@ -223,7 +223,7 @@ func (c *blackBoxChecker) commit(a *appliedCommand, kind raft.EntryKind) {
 func (c *blackBoxChecker) onRestored(r *record.Record, s *serverView) {
 	c.exercised[StateMachineSafety]++
 	switch {
-	case r.Text == stored.NotASnapshot:
+	case r.Text == frozen.NotASnapshot:
 		c.fail(StateMachineSafety, "%v restores its state machine from %d bytes that are not a "+
 			"complete, unchanged snapshot", s.id, r.Count)
 	case r.Index != 0 && r.Index <= c.lastCommitted() && c.log[r.Index].state != r.State:

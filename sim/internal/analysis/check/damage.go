@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 

@@ -2,7 +2,7 @@ package check
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 )
 

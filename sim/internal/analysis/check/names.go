@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -194,8 +194,8 @@ var conventionCases = []twinCase{
 	},
 	{
 		name:  "a leader may reject a request, but not deny being the leader",
-		good:  func(s *script) { s.leaderRejects(stored.ChangePending) },
-		bad:   func(s *script) { s.leaderRejects(stored.NotLeader) },
+		good:  func(s *script) { s.leaderRejects(frozen.ChangePending) },
+		bad:   func(s *script) { s.leaderRejects(frozen.NotLeader) },
 		fails: SetOf(Sessions),
 		first: site{Sessions, record.Refused, n1},
 	},
@@ -218,7 +218,7 @@ func TestCategories(t *testing.T) {
 	}{
 		{func(s *script) { s.bootstrap(); s.truncates(n1, 0) }, LeaderAppendOnly, Safety, "§5.3"},
 		{(*script).followsStaleLeader, ElectedByMajority, Rule, "§5.2"},
-		{func(s *script) { s.leaderRejects(stored.NotLeader) }, Sessions, Progress, ""},
+		{func(s *script) { s.leaderRejects(frozen.NotLeader) }, Sessions, Progress, ""},
 		{func(s *script) { s.starts(n1); s.panics(n1, "x") }, NoPanic, Sanity, ""},
 		{func(s *script) {
 			s.starts(n1)

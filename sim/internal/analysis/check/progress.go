@@ -3,7 +3,7 @@ package check
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -2,7 +2,7 @@ package check
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

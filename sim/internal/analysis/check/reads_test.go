@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
@@ -158,7 +158,7 @@ func TestALeaderMayRefuseForAReason(t *testing.T) {
 			test.before(s)
 			s.put(record.Record{
 				Kind: record.Refused, Server: n1, Client: 1, Operation: 9, Term: 1,
-				Text: stored.Refusal(test.why),
+				Text: frozen.Refusal(test.why),
 			})
 		}))
 		if got := checker.Status(Sessions) == Violated; got != test.fails {

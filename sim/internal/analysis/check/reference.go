@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // groups lists the categories of checks and their headings, in the order of the help text.

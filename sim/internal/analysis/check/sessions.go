@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -84,14 +84,14 @@ func (c *sessionChecker) checkRejection(r *record.Record, req *request) {
 	c.exercised[Sessions]++
 	s := &c.servers[r.Server]
 	proposed := max(s.last(), c.paxos.slots.last)
-	excused := r.Text == stored.Transferring && c.transfer.requested ||
-		r.Text == stored.TooManyProposals && (s.logUnknown || proposed > s.commit)
+	excused := r.Text == frozen.Transferring && c.transfer.requested ||
+		r.Text == frozen.TooManyProposals && (s.logUnknown || proposed > s.commit)
 	if c.threads && req.Invoked != 0 && req.InvokedAt <= s.electedAt {
 		return // a thread may be late to report a rejection from before the election
 	}
 	if c.isOtherRaft() {
 		starting := s.committedTerm != s.leadsTerm && !c.isIdleLeader(s)
-		excused = starting || r.Text != "" && r.Text != stored.NotLeader
+		excused = starting || r.Text != "" && r.Text != frozen.NotLeader
 	}
 	if s.leads(r.Term) && !excused {
 		c.failAs(Progress, Sessions, "%v rejects %s (%s), although it is the leader of %v",

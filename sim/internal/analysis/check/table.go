@@ -1,6 +1,6 @@
 package check
 
-import "raftkv/sim/internal/checkname"
+import "raftkv/sim/internal/names/checkname"
 
 // The checks, in the order in which reports list them.
 const (

@@ -5,7 +5,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/keymodel"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

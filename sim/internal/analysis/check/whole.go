@@ -4,15 +4,15 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 
 // A wholeChecker checks a run of whole servers, whose records show only requests and responses.
 // Besides the clients' requests, there are the operator's probes, which write and read the key
-// [stored.ProbeKey] and, after healing, read back every other key.
+// [frozen.ProbeKey] and, after healing, read back every other key.
 //
 // Linearizability covers all requests. Acknowledged covers the writes and the final reads, so it
 // holds even if other reads may be stale. A wrong final read is a violation of Acknowledged.
@@ -122,7 +122,7 @@ func (c *wholeChecker) observe(r *record.Record) {
 		c.view.onStopped(r, s)
 		c.onCrashed(r)
 	case r.Kind == record.Printed && r.Success:
-		c.onNote(r.Server, stored.Note(r.Text))
+		c.onNote(r.Server, frozen.Note(r.Text))
 	case r.Kind == record.Damaged:
 		c.damaged = c.damaged.With(r.Server)
 	case r.Kind == record.Healed:
@@ -141,17 +141,17 @@ func (c *wholeChecker) observe(r *record.Record) {
 	}
 }
 
-func (c *wholeChecker) onNote(id raft.ServerID, note stored.Note) {
+func (c *wholeChecker) onNote(id raft.ServerID, note frozen.Note) {
 	switch note {
-	case stored.Terminated:
+	case frozen.Terminated:
 		c.machines[id].isStopping = true
-	case stored.IsErased:
+	case frozen.IsErased:
 		c.damaged = c.damaged.Without(id)
-	case stored.IsVoter:
+	case frozen.IsVoter:
 		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.Without(id)
-	case stored.IsLearner, stored.MayBeLearner:
+	case frozen.IsLearner, frozen.MayBeLearner:
 		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.With(id)
-	case stored.MayBeMember, stored.IsRemoved:
+	case frozen.MayBeMember, frozen.IsRemoved:
 		c.uncertain, c.nonvoters = c.uncertain.With(id), c.nonvoters.With(id)
 	}
 }
@@ -222,7 +222,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	}
 	c.isSetUp = c.isSetUp || r.Outcome.Answered()
 	switch {
-	case !r.Outcome.Answered() || req.Key != stored.ProbeKey:
+	case !r.Outcome.Answered() || req.Key != frozen.ProbeKey:
 	case req.Action == record.Get:
 		m.isFenced = c.fence != "" && req.Read == c.fence
 		m.isBehind = !m.isFenced

@@ -7,7 +7,7 @@ import (
 
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/analysis/linearizability"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
@@ -38,7 +38,7 @@ func (c *wholeChecker) finish() {
 
 // violatedBy returns the check that a wrong read in the history of the given check violates.
 func violatedBy(read *record.Operation, check Check) Check {
-	if read.Client == 0 && read.Key != stored.ProbeKey {
+	if read.Client == 0 && read.Key != frozen.ProbeKey {
 		return Acknowledged
 	}
 	return check
@@ -63,10 +63,10 @@ func (c *wholeChecker) historyFor(check Check) *linearizability.History {
 	h := &linearizability.History{Model: keymodel.Standard, Label: c.label, IsDescribed: true}
 	for i := range c.history {
 		r := &c.history[i]
-		isCovered := r.Client != 0 || r.Key == stored.ProbeKey || !c.off.Has(Acknowledged)
+		isCovered := r.Client != 0 || r.Key == frozen.ProbeKey || !c.off.Has(Acknowledged)
 		if check == Acknowledged {
 			isEvidence := r.Action != record.Get || r.isFenced || r.isWitness
-			isCovered = isEvidence && r.Key != stored.ProbeKey
+			isCovered = isEvidence && r.Key != frozen.ProbeKey
 		}
 		if isCovered {
 			h.Requests = append(h.Requests, r.Operation)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/record"
@@ -80,7 +80,7 @@ func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
 		ops := randomWholeHistory(r)
 		want := oracle.IsLinearizable(ops)
 		counts[want]++
-		if got := accepts(stored.WholeServer, ops); got != want {
+		if got := accepts(frozen.WholeServer, ops); got != want {
 			t.Fatalf("accepted %v, brute force %v: %+v", got, want, ops)
 		}
 		for i := range ops { // a stale read may return the state of any earlier time
@@ -92,7 +92,7 @@ func TestWholeHistoriesAgreeWithBruteForce(t *testing.T) {
 		for i := range ops {
 			ops[i].Invoked = cmp.Or(ops[i].Invoked, 10*uint64(i+1))
 		}
-		if got := accepts(stored.WholeServerStale, ops); got != want {
+		if got := accepts(frozen.WholeServerStale, ops); got != want {
 			t.Fatalf("with stale reads: accepted %v, brute force %v: %+v", got, want, ops)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/analysis/keymodel"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 
@@ -21,7 +21,7 @@ type replicaView struct {
 func (c *wholeChecker) observeLocalRead(r *record.Record) bool {
 	v := &c.replicas
 	switch {
-	case r.Kind == record.Submitted && r.Text == stored.LocalRead:
+	case r.Kind == record.Submitted && r.Text == frozen.LocalRead:
 		v.read = *r
 		c.machines[r.Server].ignored++
 	case r.Kind == record.Answered && v.read.Kind != 0 && idOf(r) == idOf(&v.read):

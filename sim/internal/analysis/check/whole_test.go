@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 
@@ -57,9 +57,9 @@ func wholeRun(text, steps string) []record.Record {
 			action := map[string]record.Action{"write": record.Write, "clear": record.Clear, "get": record.Get}[f[0]]
 			request(1, n1, action, "k", f[1])
 		case "probe":
-			request(0, n1, record.Write, stored.ProbeKey, f[1])
+			request(0, n1, record.Write, frozen.ProbeKey, f[1])
 		case "fence":
-			request(0, server, record.Get, stored.ProbeKey, f[2])
+			request(0, server, record.Get, frozen.ProbeKey, f[2])
 		case "read":
 			request(0, server, record.Get, "k", f[2])
 		case "heal":
@@ -87,11 +87,11 @@ func wholeRun(text, steps string) []record.Record {
 // resetWhole prepares a checker for the records of [wholeRun].
 func resetWhole(c *Checker, text string) {
 	c.Reset(0)
-	c.ExpectWholeServers(&claims.Server{Puts: true, StaleReads: text == stored.WholeServerStale}, 2)
+	c.ExpectWholeServers(&claims.Server{Puts: true, StaleReads: text == frozen.WholeServerStale}, 2)
 }
 
 func TestWholeServers(t *testing.T) {
-	const fresh, stale, healed = stored.WholeServer, stored.WholeServerStale, "heal, probe p, fence 1 p"
+	const fresh, stale, healed = frozen.WholeServer, frozen.WholeServerStale, "heal, probe p, fence 1 p"
 	for _, c := range []struct {
 		text, steps string
 		want        Check // 0 if the run is correct
@@ -158,9 +158,9 @@ func TestWholeServers(t *testing.T) {
 func TestTornStreamsOfWholeServers(t *testing.T) {
 	for seed := range uint64(300) {
 		records := randomRecords(rand.New(rand.NewPCG(seed, 0)), 200)
-		records[0] = record.Record{Kind: record.Started, Server: n1, Success: true, Text: stored.WholeServer, Event: 1}
+		records[0] = record.Record{Kind: record.Started, Server: n1, Success: true, Text: frozen.WholeServer, Event: 1}
 		var checker Checker
-		resetWhole(&checker, stored.WholeServer)
+		resetWhole(&checker, frozen.WholeServer)
 		observe(&checker, records)
 		checker.Finish()
 		for _, v := range checker.Violations() {

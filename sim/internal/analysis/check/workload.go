@@ -2,9 +2,9 @@ package check
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -28,11 +28,11 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 		return false
 	case r.Kind == record.Started:
 		c.undecided = c.undecided.With(Assertion)
-	case r.Kind == record.Printed && r.Success && stored.Note(r.Text) == stored.Terminated:
+	case r.Kind == record.Printed && r.Success && frozen.Note(r.Text) == frozen.Terminated:
 		v.signaledAt = r.At
 	case r.Kind == record.Crashed:
 		v.hasExited, c.undecided = true, c.undecided.Without(Assertion)
-	case r.Kind == record.Panicked && r.Key == stored.Workload:
+	case r.Kind == record.Panicked && r.Key == frozen.Workload:
 		c.failAssertion(r.Key, text.Line(r.Text))
 		c.distinguishByMessage(r)
 	case r.Kind == record.Panicked:
@@ -44,7 +44,7 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 // distinguishByMessage lets [Violation.IsLike] tell apart the failures of an assertion that has one
 // name for many checks.
 func (c *wholeChecker) distinguishByMessage(r *record.Record) {
-	if r.Key == stored.Workload || r.Key == stored.ForbiddenOutput {
+	if r.Key == frozen.Workload || r.Key == frozen.ForbiddenOutput {
 		c.annotate(Assertion, func(v *Violation) { v.form = vocabulary.SymptomForm(r.Text) })
 	}
 }

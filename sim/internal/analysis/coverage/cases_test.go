@@ -2,7 +2,7 @@ package coverage
 
 import (
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
@@ -77,7 +77,7 @@ var heartbeatAck = record.Record{
 }
 
 func refused(why raft.Refusal) record.Record {
-	return record.Record{Kind: record.Refused, Server: 1, Client: 1, Number: 3, Text: stored.Refusal(why)}
+	return record.Record{Kind: record.Refused, Server: 1, Client: 1, Number: 3, Text: frozen.Refusal(why)}
 }
 
 var readCases = []markCase{

@@ -3,7 +3,7 @@ package coverage
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
@@ -34,9 +34,9 @@ func (w *Watch) onRefused(r *record.Record, s *serverView) {
 		w.mark(ReadDropped)
 	}
 	switch r.Text {
-	case stored.Transferring:
+	case frozen.Transferring:
 		w.mark(RefusedTransferring)
-	case stored.TooManyProposals:
+	case frozen.TooManyProposals:
 		w.mark(RefusedTooMany)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/record"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -40,7 +40,7 @@ func randomRecords(seed uint64, count int) []record.Record {
 			Success: random.IntN(2) == 0, Client: uint32(number()),
 			Outcome: record.Outcome(random.IntN(9)),
 			Verb:    record.Verb(random.IntN(int(record.VerbCount) + 1)),
-			Text:    stored.Refusal(raft.Refusal(random.IntN(5))),
+			Text:    frozen.Refusal(raft.Refusal(random.IntN(5))),
 			Entry:   raft.EntryKind(random.IntN(5)),
 			Membership: raft.Membership{
 				Voters: raft.ServerSet(random.IntN(32)), Outgoing: raft.ServerSet(random.IntN(2) * 6),

@@ -19,7 +19,7 @@ import (
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -12,9 +12,9 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"raftkv/sim/internal/analysis/keymodel"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 

@@ -5,7 +5,7 @@ package tracker
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/record"
 )
 

@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/viewer/view"
+	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

@@ -7,7 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"

@@ -16,8 +16,8 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/lab"

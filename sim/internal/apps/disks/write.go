@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/atomicfile"
-	"raftkv/sim/internal/inspect"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/atomicfile"
 	"raftkv/sim/internal/world/server"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/render/inspect"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/world/server"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/memdisk"
+	"raftkv/sim/internal/world/disk/memdisk"
 )
 
 // A disk holds the durable state of one server.

@@ -23,7 +23,7 @@ package explore
 import (
 	"io"
 
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/system/watchdog"
 )
 
 // Options controls how a search runs. No option changes the result of a search that finishes.

@@ -13,8 +13,8 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/watchdog"
 )
 
 // A lateGuest ignores responses until its second timeout. After that, a response makes it panic.

@@ -1,8 +1,8 @@
 package explore
 
 import (
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 )
 
 // Format and Version identify the JSON format of a report.

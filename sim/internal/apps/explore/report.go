@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 )
 
 // String returns the limits of the scope, as in "3 servers, 2 terms, 1 command, 1 crash".

@@ -6,7 +6,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/checkname"
+	"raftkv/sim/internal/names/checkname"
 )
 
 // A Rule is a property that must hold in every state or for every step. Its value is the name that

@@ -9,8 +9,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/render/text"
 )
 
 // A scenarioWriter writes an execution as the manual steps of a scenario.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

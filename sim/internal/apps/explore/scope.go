@@ -11,7 +11,7 @@ import (
 	"raftkv/kv"
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // A Scope bounds the executions that a search explores. Within these bounds, messages may be

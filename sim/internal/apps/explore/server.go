@@ -8,7 +8,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/system/watchdog"
 )
 
 // A serverState is the state of one server, including its disk and state machine. It is immutable

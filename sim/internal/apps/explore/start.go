@@ -8,10 +8,10 @@ import (
 	"raftkv/kv"
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/memdisk"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/disk/memdisk"
 )
 
 // A startState is the state of the cluster in which all executions begin.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // Position identifies a position in a transcript, either by a number of commands or by a label such

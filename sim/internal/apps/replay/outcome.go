@@ -3,7 +3,7 @@ package replay
 import (
 	"slices"
 
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

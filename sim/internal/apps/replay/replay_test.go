@@ -9,8 +9,8 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/system/watchdog"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
-	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"

@@ -1,7 +1,7 @@
 package shrink
 
 import (
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

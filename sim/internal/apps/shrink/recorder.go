@@ -2,7 +2,7 @@ package shrink
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
@@ -83,7 +83,7 @@ func (w *recorder) observe(r *record.Record) {
 		w.arrive(w.messages[id], r.At)
 	case record.Lost:
 		w.lose(w.messages[id], r)
-		if r.Bound != 0 && r.Text != stored.LostAtRandom {
+		if r.Bound != 0 && r.Text != frozen.LostAtRandom {
 			delete(w.messages, id) // the shrunk run also retransmits it
 		}
 	case record.Finished:
@@ -185,9 +185,9 @@ func (w *recorder) finish(end vtime.Time) {
 // delivered to a server that could not receive it.
 func (w *recorder) lose(s *sentMessage, r *record.Record) {
 	switch {
-	case r.Text == stored.LostAtRandom && r.Bound != 0:
+	case r.Text == frozen.LostAtRandom && r.Bound != 0:
 		s.late = true
-	case r.Text == stored.LostAtRandom:
+	case r.Text == frozen.LostAtRandom:
 		w.except(s, network.Drop, 0)
 	case r.At == s.at:
 		s.lost = true
@@ -236,7 +236,7 @@ func (w *recorder) miss(r *record.Record) {
 		last = w.requests[attempt{req, number}]
 	}
 	switch answer := w.responses[req]; {
-	case r.Text != stored.LostAtRandom:
+	case r.Text != frozen.LostAtRandom:
 		w.arriveRequest(last, r.At)
 	case answer != nil && last.arrived:
 		w.except(answer, network.Drop, 0)

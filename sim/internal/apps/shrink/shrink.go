@@ -29,9 +29,9 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/checkname"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/names/checkname"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"

@@ -6,9 +6,9 @@ import (
 
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

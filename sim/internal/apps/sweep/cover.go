@@ -1,16 +1,16 @@
 package sweep
 
 import (
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/gocover"
 )
 
 // Profile returns the coverage of the server's source by all runs in the report.
-func (r *Report) Profile() *cover.Profile { return &r.profile }
+func (r *Report) Profile() *gocover.Profile { return &r.profile }
 
 // profile writes the share of the server's statements that have run, and the largest functions that
 // have not.
-func (t *textWriter) profile(p *cover.Profile) {
+func (t *textWriter) profile(p *gocover.Profile) {
 	const funcsMax = 10
 	covered, all := p.Statements()
 	if t.Quiet || all == 0 || p.Err() != nil {

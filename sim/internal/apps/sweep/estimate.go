@@ -2,7 +2,7 @@ package sweep
 
 import (
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/stats"
+	"raftkv/sim/internal/analysis/stats"
 )
 
 // newPatterns formats the Good-Turing estimate of the number of new patterns in the next run; see

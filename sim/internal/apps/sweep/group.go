@@ -7,8 +7,8 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )

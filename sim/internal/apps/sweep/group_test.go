@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )

@@ -13,8 +13,8 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
@@ -84,7 +84,7 @@ type Line struct {
 	// one server; 1 in 8 patterns is sampled
 	Patterns []coverage.Pattern `json:"patterns"`
 	// the blocks of a whole server's source that ran; present only with guest.coverpkg
-	Covered cover.Set `json:"covered,omitzero"`
+	Covered gocover.Set `json:"covered,omitzero"`
 
 	counts []markCount // replaces Marks in a line that is neither written nor kept
 }
@@ -145,7 +145,7 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Violated: []string{}, Excused: []string{}, Unapplied: r.Unapplied, Reached: r.Reached,
 		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
 		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
-		Covered: cover.Of(r), Symptoms: r.Symptoms, Known: r.IsKnownFailure(),
+		Covered: gocover.Of(r), Symptoms: r.Symptoms, Known: r.IsKnownFailure(),
 		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {

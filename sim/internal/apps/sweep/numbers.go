@@ -3,9 +3,9 @@ package sweep
 import (
 	"math"
 
-	"raftkv/sim/internal/stats"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/analysis/stats"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/scenario"
 )
 

@@ -6,11 +6,11 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/stats"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/lab"
 )
 
@@ -29,7 +29,7 @@ type Report struct {
 	plan         Plan
 	scenarios    []scenarioReport // one per scenario
 	done         uint64           // number of runs added by Run, in plan order
-	profile      cover.Profile
+	profile      gocover.Profile
 	failures     uint64
 	limitReached bool // plan.MaxFailures was reached
 	foreign      bool // the runs came from a binary built from different source code

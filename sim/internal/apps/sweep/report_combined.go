@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/stats"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 )
 

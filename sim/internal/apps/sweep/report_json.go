@@ -5,9 +5,9 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/stats"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/junit"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 )
 

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/encoding/junit"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 )
 

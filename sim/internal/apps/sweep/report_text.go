@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/internal/stats"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

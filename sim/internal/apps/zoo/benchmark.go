@@ -17,7 +17,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/atomicfile"
+	"raftkv/sim/internal/system/atomicfile"
 )
 
 // A Benchmark runs searches for many bugs. It cannot use package batch/campaign, because that

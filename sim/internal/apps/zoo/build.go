@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // A Program is a sim binary built from a source tree, with or without an injected bug.

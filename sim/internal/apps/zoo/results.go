@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"raftkv/scenarios"
-	"raftkv/sim/internal/stats"
+	"raftkv/sim/internal/analysis/stats"
 )
 
 // Results records how quickly each strategy detects each bug. It is stored as a JSON file, from

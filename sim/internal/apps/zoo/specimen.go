@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/internal/atomicfile"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/system/atomicfile"
 )
 
 // A Specimen is a minimal scenario that detects a bug.

@@ -19,7 +19,7 @@ import (
 	"raftkv/scenarios"
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 	"raftkv/testdata/mutation"

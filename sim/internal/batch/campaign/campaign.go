@@ -23,7 +23,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"os"
 
-	"raftkv/sim/internal/filelock"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/filelock"
 )
 
 // Open loads existing results and opens a file for new ones. The arguments are file names, and

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/system/watchdog"
 )
 
 // MaxWorkers is the maximum number of concurrent runs.

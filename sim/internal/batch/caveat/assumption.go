@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

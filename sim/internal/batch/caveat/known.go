@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // AllKnown is the reason why a batch is inconclusive if known failures have left no run to pass.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 )
@@ -101,7 +101,7 @@ func (t *Tally) Unreached() []string {
 
 // IsIdle reports whether requests of clients were counted, and none of any kind has succeeded.
 func (t *Tally) IsIdle() bool {
-	isOfClients := func(c lab.RequestCount) bool { return !stored.IsCall(c.Kind) }
+	isOfClients := func(c lab.RequestCount) bool { return !frozen.IsCall(c.Kind) }
 	succeeds := func(c lab.RequestCount) bool { return isOfClients(c) && c.Succeeded > 0 }
 	return slices.ContainsFunc(t.Requests, isOfClients) &&
 		!slices.ContainsFunc(t.Requests, succeeds)
@@ -116,7 +116,7 @@ func (t *Tally) Inconclusive() string {
 	for _, c := range t.Requests {
 		if c.Sent >= manyRequests && c.Succeeded == 0 {
 			sent, slow := text.Count(c.Sent, c.Kind), ""
-			if stored.IsCall(c.Kind) {
+			if frozen.IsCall(c.Kind) {
 				sent = text.Count(c.Sent, "call")
 				slow = "; if the calls time out, raise workload.timeout above their duration"
 			}

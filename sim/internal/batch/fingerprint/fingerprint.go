@@ -25,7 +25,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal"
-	"raftkv/sim/internal/linked"
+	"raftkv/sim/internal/system/linked"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"

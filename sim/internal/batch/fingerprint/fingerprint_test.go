@@ -17,8 +17,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/linked"
+	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/system/linked"
 	"raftkv/sim/internal/testutil/deeptest"
 )
 

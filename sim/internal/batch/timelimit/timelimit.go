@@ -4,9 +4,9 @@
 package timelimit
 
 import (
-	"raftkv/sim/internal/recording"
+	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -18,7 +18,7 @@ type Lab struct {
 	Thorough bool
 	Inspect  bool // enables valid_state alone
 	Unread   lab.Unread
-	Record   bool // gives each result of whole servers a [recording.Recording]
+	Record   bool // gives each result of whole servers a [capture.Recording]
 
 	lab *lab.Lab // nil before the first run and after a guest hangs
 }
@@ -34,7 +34,7 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) lab.Resul
 		return l.lab.Run(s, seed, sink)
 	}
 	if l.Record {
-		recording.Attach(l.lab)
+		capture.Attach(l.lab)
 	}
 	where := ""
 	result := recoverStuck(s, seed, func() lab.Result {

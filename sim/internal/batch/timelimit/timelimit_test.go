@@ -10,7 +10,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )

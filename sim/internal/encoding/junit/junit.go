@@ -14,8 +14,8 @@ import (
 	"io"
 	"strings"
 
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/render/text"
 )
 
 // A Suite is a named group of test cases.

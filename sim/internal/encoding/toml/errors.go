@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // MaxErrors is the maximum number of errors that an [Error] lists.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // A Reader decodes a document according to a schema. It continues after an error in order to report

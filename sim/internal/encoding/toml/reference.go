@@ -3,7 +3,7 @@ package toml
 import (
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // A Reference builds the plain-text documentation of a schema.

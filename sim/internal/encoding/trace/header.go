@@ -8,7 +8,7 @@ import (
 	"time"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -34,7 +34,7 @@ type Header struct {
 	Clients  uint32 // number of clients
 	Digest   uint64 // digest of the scenario; 0 if unknown
 	Protocol string // "" for raftkv/raft, or if unknown
-	Level    stored.Level
+	Level    frozen.Level
 	// Origin is set only if the records come from real servers' log files. Such records have no
 	// seed.
 	Origin *record.Origin
@@ -132,10 +132,10 @@ func (h *headerLine) header() (_ Header, problem string) {
 		return Header{}, fmt.Sprintf("seed = %s, want a decimal number below 2^64", quoted(h.seed))
 	case h.nodes < 1 || h.nodes > raft.MaxServers:
 		return Header{}, fmt.Sprintf("nodes = %d, want 1 to %d", h.nodes, raft.MaxServers)
-	case h.Level != stored.Typed && h.Level != stored.BlackBox &&
-		h.Level != stored.BlackBoxWithRoles:
+	case h.Level != frozen.Typed && h.Level != frozen.BlackBox &&
+		h.Level != frozen.BlackBoxWithRoles:
 		return Header{}, fmt.Sprintf("level = %s, want %q or %q", quoted(string(h.Level)),
-			stored.BlackBox, stored.BlackBoxWithRoles)
+			frozen.BlackBox, frozen.BlackBoxWithRoles)
 	}
 	h.Seed, h.Nodes, h.legacyHash = seed, int(h.nodes), h.version < 2
 	return h.Header, h.readOrigin()

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // A jsonString holds any bytes, because an implementation under test chooses some strings. JSON

@@ -10,7 +10,7 @@
 package chart
 
 import (
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -14,11 +14,11 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -362,7 +362,7 @@ func TestTextIsEscaped(t *testing.T) {
 // TestFaultText checks that a chart shows a fault's display text and that its CSV file holds the
 // stored description.
 func TestFaultText(t *testing.T) {
-	const description = "loss n1" + stored.FaultAt + "0.5"
+	const description = "loss n1" + frozen.FaultAt + "0.5"
 	var c chart.Chart
 	c.Observe(&record.Record{Kind: record.FaultBegan, Success: true, Verb: record.Loss, Number: 1, Text: description})
 	c.Observe(&record.Record{Kind: record.FaultEnded, At: vtime.Time(vtime.Second), Number: 1})

@@ -8,8 +8,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -28,7 +28,7 @@ type Diagram struct {
 	// Protocol is the servers' protocol, which selects the terminology.
 	Protocol string
 	Origin   *record.Origin // set for real servers' logs; nil for a simulated run
-	Level    stored.Level   // needed only for black boxes whose protocol is not registered
+	Level    frozen.Level   // needed only for black boxes whose protocol is not registered
 
 	servers  tracker.Servers
 	known    raft.ServerSet

@@ -10,8 +10,8 @@ import (
 
 	"raftkv/raft"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

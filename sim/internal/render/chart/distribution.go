@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // labeledPercentiles lists the percentiles that are labeled with their latency on the curve. They

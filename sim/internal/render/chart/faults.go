@@ -2,8 +2,8 @@ package chart
 
 import (
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/faultverb"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

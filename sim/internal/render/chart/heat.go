@@ -1,6 +1,6 @@
 package chart
 
-import "raftkv/sim/internal/text"
+import "raftkv/sim/internal/render/text"
 
 const (
 	heatRow       coord = 440

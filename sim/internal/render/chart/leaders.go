@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 const (

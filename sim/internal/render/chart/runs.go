@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 )
 
 // drawRuns draws a histogram of the runs of a single setting.

@@ -3,7 +3,7 @@ package chart
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -11,10 +11,10 @@ import (
 	"fmt"
 	"io"
 
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/chart"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -8,9 +8,9 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

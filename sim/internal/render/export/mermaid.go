@@ -9,10 +9,10 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

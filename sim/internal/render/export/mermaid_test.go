@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

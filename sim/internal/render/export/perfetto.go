@@ -9,7 +9,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/marker"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strconv"
 
-	"raftkv/sim/internal/marker"
+	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/vtime"
 )
 

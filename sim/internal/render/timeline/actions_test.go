@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -94,7 +94,7 @@ func (s *Printer) actionText(r *record.Record) (what string, alert bool) {
 		return s.applicationText(r)
 	case record.SnapshotInstalled, record.SnapshotRecovered:
 		s.flushApplies() // the summary describes the state before the snapshot
-		return vocabulary.Restoration(r), r.Text == stored.NotASnapshot
+		return vocabulary.Restoration(r), r.Text == frozen.NotASnapshot
 	case record.Printed:
 		return "> " + text.TruncateASCII(r.Text, math.MaxInt), false
 	}
@@ -192,7 +192,7 @@ func (s *Printer) applicationText(r *record.Record) (what string, alert bool) {
 	if !known {
 		s.box.applied[r.Index] = r.Number
 	}
-	isProbe, isNew := r.Text == stored.Probe, r.Index > s.committed
+	isProbe, isNew := r.Text == frozen.Probe, r.Index > s.committed
 	s.committed = max(s.committed, r.Index)
 	alert = known && first != r.Number || r.Number == 0 || r.Index <= s.servers[r.Server].Applied
 	if !alert && (!isNew || isProbe && s.box.answered) {

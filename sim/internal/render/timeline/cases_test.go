@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -48,7 +48,7 @@ func entries(to raft.ServerID, from, last raft.Index) raft.Message {
 func clientRecord(kind record.Kind, client uint32, index raft.Index) record.Record {
 	return record.Record{
 		Kind: kind, Client: client, Operation: 1, Server: 1, Action: record.Get, Key: "a",
-		Index: index, EntryTerm: 1, Outcome: record.Unknown, Text: stored.LostServerDown,
+		Index: index, EntryTerm: 1, Outcome: record.Unknown, Text: frozen.LostServerDown,
 	}
 }
 
@@ -115,7 +115,7 @@ var timelineCases = []timelineCase{
 	{
 		name: "catching up with what was lost",
 		events: []event{
-			lost(entries(3, 1, 2), stored.LostAtRandom),
+			lost(entries(3, 1, 2), frozen.LostAtRandom),
 			{append1(2, 1, 1), append1(2, 2, 1), at(record.Committed, 2, 1, 2)},
 			{sent(record.Delivered, entries(3, 1, 2)), append1(3, 1, 1), append1(3, 2, 1)},
 		},
@@ -125,8 +125,8 @@ var timelineCases = []timelineCase{
 		name: "one message, two reasons",
 		events: []event{
 			{at(record.BecameLeader, 1, 1, 0)},
-			append(append(event{append1(1, 1, 1)}, lost(entries(2, 1, 1), stored.LostLinkCut)...),
-				lost(entries(3, 1, 1), stored.LostAtRandom)...),
+			append(append(event{append1(1, 1, 1)}, lost(entries(2, 1, 1), frozen.LostLinkCut)...),
+				lost(entries(3, 1, 1), frozen.LostAtRandom)...),
 		},
 		lines: "0:n1 1:n1 1:* 1:*",
 		lists: []string{"n2 n3"},
@@ -135,12 +135,12 @@ var timelineCases = []timelineCase{
 		name: "a vote lost, and given again",
 		events: []event{
 			lost(raft.Message{Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true},
-				stored.LostAtRandom),
+				frozen.LostAtRandom),
 			{sent(record.Sent, raft.Message{
 				Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true,
 			})},
 			lost(raft.Message{Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true},
-				stored.LostAtRandom),
+				frozen.LostAtRandom),
 		},
 		lines: "0:n3 1:n3 2:*",
 	},
@@ -151,7 +151,7 @@ var timelineCases = []timelineCase{
 			Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true,
 		})}, onLink(2, lost(raft.Message{
 			Type: raft.RequestVoteResponse, From: 3, To: 2, VoteGranted: true,
-		}, stored.LostAtRandom))...)},
+		}, frozen.LostAtRandom))...)},
 		lines: "0:n3 0:*",
 	},
 	{
@@ -167,9 +167,9 @@ var timelineCases = []timelineCase{
 		name: "a candidate whom nobody hears",
 		events: []event{
 			{at(record.BecameCandidate, 1, 1, 0)},
-			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 1}, stored.LostLinkCut),
+			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 1}, frozen.LostLinkCut),
 			{at(record.BecameCandidate, 1, 2, 0)},
-			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 2}, stored.LostLinkCut),
+			lost(raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 2}, frozen.LostLinkCut),
 			{at(record.BecameCandidate, 1, 3, 0)},
 			{sent(record.Sent, raft.Message{Type: raft.RequestVote, From: 1, To: 2, Term: 3})},
 		},
@@ -260,7 +260,7 @@ func refusal(of raft.MessageType, replyTerm, asked raft.Term) event {
 func transfer(to raft.ServerID, why raft.Refusal) record.Record {
 	r := record.Record{Kind: record.TransferAsked, Server: 1, Peer: to, Term: 1, Success: why == 0}
 	if why != 0 {
-		r.Number, r.Text = uint64(why), stored.Refusal(why)
+		r.Number, r.Text = uint64(why), frozen.Refusal(why)
 	}
 	return r
 }
@@ -385,7 +385,7 @@ var thesisCases = []timelineCase{
 		events: []event{
 			{at(record.BecameLeader, 1, 1, 0)},
 			{{Kind: record.Refused, Server: 1, Peer: 1, Client: 1, Operation: 1,
-				Number: uint64(raft.TooManyProposals), Text: stored.TooManyProposals}},
+				Number: uint64(raft.TooManyProposals), Text: frozen.TooManyProposals}},
 		},
 		lines: "0:n1 1:n1",
 	},

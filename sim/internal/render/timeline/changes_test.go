@@ -6,10 +6,10 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 
@@ -116,7 +116,7 @@ var snapshotCases = []timelineCase{
 		name: "a snapshot in pieces, of which one is lost",
 		events: []event{
 			{at(record.BecameLeader, 2, 2, 0)},
-			lost(sends(5), stored.LostAtRandom), lost(sends(5), stored.LostAtRandom),
+			lost(sends(5), frozen.LostAtRandom), lost(sends(5), frozen.LostAtRandom),
 			{sent(record.Sent, sends(5))}, {sent(record.Sent, sends(5))},
 			{sent(record.Sent, sends(8))},
 		},
@@ -126,7 +126,7 @@ var snapshotCases = []timelineCase{
 		name: "a snapshot for several",
 		events: []event{
 			{at(record.BecameLeader, 2, 2, 0)},
-			append(event{sent(record.Sent, sendsTo(1, 5))}, lost(sends(5), stored.LostAtRandom)...),
+			append(event{sent(record.Sent, sendsTo(1, 5))}, lost(sends(5), frozen.LostAtRandom)...),
 			{sent(record.Sent, sendsTo(1, 5)), sent(record.Sent, sends(5))},
 		},
 		lines: "0:n2 1:n2 2:n2 2:*",
@@ -300,7 +300,7 @@ func grants(from raft.ServerID, term raft.Term) record.Record {
 func refusesChange() record.Record {
 	return record.Record{
 		Kind: record.ChangeAsked, Server: 1, Term: 1, Number: uint64(raft.ChangePending),
-		Text:       stored.ChangePending,
+		Text:       frozen.ChangePending,
 		Membership: raft.Membership{Voters: raft.SetOf(1), Learners: raft.SetOf(4)},
 	}
 }

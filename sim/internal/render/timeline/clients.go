@@ -4,7 +4,7 @@ import (
 	"math"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )

@@ -9,10 +9,10 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/internal/vocabulary"
 	"raftkv/sim/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -39,7 +39,7 @@ type Difference struct {
 	// fields.
 	Protocol string
 	Origin   *record.Origin
-	Level    stored.Level // needed only for black boxes whose protocol is not registered
+	Level    frozen.Level // needed only for black boxes whose protocol is not registered
 
 	// Fields lists the fields in which the two records differ, if both runs have a record there.
 	Fields []FieldDifference

@@ -8,8 +8,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/tracker"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -206,7 +206,7 @@ func (s *Printer) isLarge() bool { return s.options.Servers >= largeClusterMin }
 // Observe processes the next record of the run. It is a [record.Sink].
 func (s *Printer) Observe(r *record.Record) {
 	if r.Kind == record.Started && r.Success && !s.vocab.Level.IsBlackBox() {
-		s.vocab = s.vocab.WithLevel(stored.BlackBoxWithRoles) // the protocol is not registered
+		s.vocab = s.vocab.WithLevel(frozen.BlackBoxWithRoles) // the protocol is not registered
 	}
 	if s.options.Verbose {
 		s.writeRecord(r)

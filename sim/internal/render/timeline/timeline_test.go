@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -68,7 +68,7 @@ func figure8() []event {
 		{{Kind: record.Invoked, Client: 1, Operation: 1, Server: 2, Action: record.Put,
 			Key: "a\n\x1b[31m", Value: strings.Repeat("long", 30), Digest: 77}},
 		{{Kind: record.Refused, Client: 1, Operation: 1, Server: 2, Peer: 1, Term: 1,
-			Text: stored.NotLeader}},
+			Text: frozen.NotLeader}},
 		{{Kind: record.Returned, Client: 1, Operation: 1, Server: 2, Outcome: record.Rejected,
 			Digest: 77}},
 		{{Kind: record.FaultBegan, Number: 1, Server: 1, Text: "crash leader"},

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
-	"raftkv/sim/internal/vocabulary"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -64,10 +64,10 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 		r.Kind == record.Persisted:
 	case r.Kind == record.Written:
 		w.lastCall[uint8(r.Server)] = *r
-	case r.Kind == record.Started && stored.StoreOf(r.Text).IsWorkload:
+	case r.Kind == record.Started && frozen.StoreOf(r.Text).IsWorkload:
 		w.workload = r.Server
 		s.printWhole(r, "is the machine of the workload", false)
-	case r.Kind == record.Panicked && r.Key != "" && r.Key != stored.Workload:
+	case r.Kind == record.Panicked && r.Key != "" && r.Key != frozen.Workload:
 		s.printWhole(r, "fails the assertion "+outputText(r.Key+" "+r.Text), true)
 	case r.Kind == record.Panicked:
 		how := pick(r.Success || r.Key != "", "ends the run: ", "panics: ")
@@ -104,7 +104,7 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 
 // chooseObserver switches to the timeline of whole servers if r is the Started record of one.
 func (s *Printer) chooseObserver(r *record.Record) {
-	if w := &s.box.whole; stored.StoreOf(r.Text).IsOwn && w.responses == nil {
+	if w := &s.box.whole; frozen.StoreOf(r.Text).IsOwn && w.responses == nil {
 		s.box.observe = (*Printer).observeWhole
 		*w = wholeServers{
 			responses: map[uint32]record.Record{}, shown: map[responseKind]bool{},
@@ -136,8 +136,8 @@ func (s *Printer) printWhole(r *record.Record, what string, alert bool) {
 
 // printNote prints a line of a machine, as opposed to one of its process.
 func (s *Printer) printNote(r *record.Record) {
-	if kind, _ := stored.NoteOf(r.Text); kind != stored.Misses {
-		s.printWhole(r, outputText(r.Text), kind != stored.Reaches)
+	if kind, _ := frozen.NoteOf(r.Text); kind != frozen.Misses {
+		s.printWhole(r, outputText(r.Text), kind != frozen.Reaches)
 	}
 }
 
@@ -191,8 +191,8 @@ func (s *Printer) printProbe(r *record.Record) {
 		return
 	}
 	what := s.sprintf("the operator's %s, %s",
-		pick(p.Key == stored.ProbeKey || operation.Of(p.Action).IsChange(), "probe", "final read")+
-			pick(p.Text == stored.LocalRead, " of its own copy", ""),
+		pick(p.Key == frozen.ProbeKey || operation.Of(p.Action).IsChange(), "probe", "final read")+
+			pick(p.Text == frozen.LocalRead, " of its own copy", ""),
 		vocabulary.Request(vocabulary.Described(p.Action), p.Key, p.Value))
 	if quote := s.quoteIfNew(r); r.Outcome.Answered() {
 		s.printWhole(r, s.sprintf("answers %s: %s%s", what,

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/record"
 )
@@ -16,7 +16,7 @@ func TestSimilarOutputCollapses(t *testing.T) {
 	emit := func(sink record.Sink) {
 		for id := range raft.ServerID(2) {
 			sink(&record.Record{
-				Event: 1, Kind: record.Started, Server: id + 1, Success: true, Text: stored.WholeServer,
+				Event: 1, Kind: record.Started, Server: id + 1, Success: true, Text: frozen.WholeServer,
 			})
 		}
 		for i := range uint64(41) {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"testing"
 
-	"raftkv/sim/internal/apps/importer"
+	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
 
@@ -74,10 +74,10 @@ func (p *process) readAssertions() {
 func (p *process) onAssertion(a *assertion) {
 	switch {
 	case a.isCoverage():
-		p.host.NoteCoverage(stored.Reaches, a.Message)
+		p.host.NoteCoverage(frozen.Reaches, a.Message)
 	case a.isViolated():
 		p.fail(guest.Failure{Name: a.Message, Message: a.String()})
 	case a.Type == "sometimes":
-		p.host.NoteCoverage(stored.Misses, a.Message)
+		p.host.NoteCoverage(frozen.Misses, a.Message)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 const choicesExample = "{snapshot_count = [10000, 50, 5]}"

@@ -8,8 +8,8 @@ import (
 	"regexp"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A description is the contents of a description file; see [keys].

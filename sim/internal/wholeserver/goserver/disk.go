@@ -1,8 +1,8 @@
 package goserver
 
 import (
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/wholeserver/kernel/files"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
@@ -35,7 +35,7 @@ func (m *machine) applyCorruptions() {
 			damage = m.FlipBit
 		}
 		if !damage(c.pattern) && c.pattern != "" {
-			m.host.Note(stored.NoFile.With(c.pattern))
+			m.host.Note(frozen.NoFile.With(c.pattern))
 		}
 	}
 	m.corruptions = nil

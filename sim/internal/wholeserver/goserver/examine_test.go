@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/analysis/stacks"
-	"raftkv/sim/internal/inspect"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/lab"
 )
 

@@ -34,7 +34,7 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm" // sets loader.Load
-	"raftkv/sim/internal/claims"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"

@@ -14,9 +14,9 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/internal/results"
 	"raftkv/sim/internal/testutil/deeptest"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"

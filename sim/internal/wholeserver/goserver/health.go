@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/render/text"
 )
 
 // This file looks for signs of a bug that no response shows.
@@ -23,7 +23,7 @@ func (m *machine) screen(line string) {
 func (p *process) checkOutput() {
 	if line := p.forbiddenLine; line != "" {
 		p.forbiddenLine = ""
-		p.fail(guest.Failure{Name: stored.ForbiddenOutput, Message: shortLine(line)})
+		p.fail(guest.Failure{Name: frozen.ForbiddenOutput, Message: shortLine(line)})
 	}
 }
 
@@ -39,7 +39,7 @@ func (p *process) fail(f guest.Failure) {
 	if !p.isDamaged {
 		panic(f)
 	}
-	p.host.Note(stored.Fails.With(fmt.Sprint(text.Line(f.Name), " ", f.Message)))
+	p.host.Note(frozen.Fails.With(fmt.Sprint(text.Line(f.Name), " ", f.Message)))
 }
 
 // noteDescriptors notes the open descriptors if they may be a leak. Correct servers pile up
@@ -48,7 +48,7 @@ func (p *process) noteDescriptors() {
 	const usualConnections, usualFiles = 500, 50
 	connections, files := p.kernel.OpenDescriptors()
 	if connections > usualConnections || files > usualFiles {
-		p.host.Note(stored.Descriptors.With(
+		p.host.Note(frozen.Descriptors.With(
 			text.Count(files, "file") + " and " + text.Count(connections, "connection")))
 	}
 }

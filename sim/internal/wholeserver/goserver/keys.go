@@ -6,11 +6,11 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // keyGroups lists the keys of a description file by purpose.

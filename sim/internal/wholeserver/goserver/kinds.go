@@ -10,9 +10,9 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 )
 

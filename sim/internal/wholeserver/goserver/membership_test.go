@@ -11,7 +11,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/caveat"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -56,8 +56,8 @@ expect.min_answered_ratio = 0
 func runSteps(s *scenario.Scenario) (lab.Result, string) {
 	var steps []string
 	r := new(lab.Lab).Run(s, 1, func(r *record.Record) {
-		switch kind, rest := stored.NoteOf(r.Text); {
-		case kind == stored.Completes:
+		switch kind, rest := frozen.NoteOf(r.Text); {
+		case kind == frozen.Completes:
 			steps = append(steps, rest)
 		case r.Kind == record.Retired:
 			steps = append(steps, fmt.Sprint("stop ", r.Server))

@@ -9,8 +9,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
@@ -181,7 +181,7 @@ func (m *machine) Print(line string) {
 }
 
 func (m *machine) Note(line string) {
-	if kind, _ := stored.NoteOf(line); kind == stored.Recovers {
+	if kind, _ := frozen.NoteOf(line); kind == frozen.Recovers {
 		m.screen(line)
 	}
 	m.host.Note(line)
@@ -242,7 +242,7 @@ func (p *process) run() {
 
 func (p *process) exit(end *kernel.End) {
 	if end.Panic != "" {
-		p.host.Note(stored.Panics.With(strings.TrimPrefix(end.Panic, "panic: ")))
+		p.host.Note(frozen.Panics.With(strings.TrimPrefix(end.Panic, "panic: ")))
 	}
 	p.exits++
 	p.host.Exit(end.Status)

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"unicode"
 
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/internal/wholeserver/kernel/loader"
 	"raftkv/sim/internal/wholeserver/wasmbuild"
@@ -23,7 +23,7 @@ import (
 type program struct {
 	kernel.Program
 	sum    [sha256.Size]byte // of the module
-	source string            // as in [cover.Set], or "" if the program has no counters
+	source string            // as in [gocover.Set], or "" if the program has no counters
 }
 
 // build compiles the programs of a description in the directory dir. It returns a hash of the
@@ -122,7 +122,7 @@ func compile(b wasmbuild.Server) (*program, error) {
 		if err != nil {
 			return nil, err
 		}
-		p.source = cover.Register(blocks)
+		p.source = gocover.Register(blocks)
 	}
 	defer wasmbuild.WatchLoad(len(code))()
 	once, _ := loaded.LoadOrStore(p.sum,

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // A buildFile is the file build.json of a saved run; see sim/docs/reference/files.md.

@@ -11,7 +11,7 @@ import (
 	"raftkv/sim/internal/apps/cause"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/fingerprint"
-	"raftkv/sim/internal/results"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
 
@@ -28,13 +28,13 @@ func (m *machine) readWorkloadLine(line string) {
 // endWorkload handles the end of the workload's process. A status of 0 counts only if the program
 // can have tested something.
 func (p *process) endWorkload(end *kernel.End) {
-	fail := func(how string) { panic(guest.Failure{Name: stored.Workload, Message: how}) }
+	fail := func(how string) { panic(guest.Failure{Name: frozen.Workload, Message: how}) }
 	switch network := p.kernel.Network; {
 	case end.Limit != "":
 		panic(misuse("the workload exceeds a limit of the simulator: " + end.Limit))
 	case end.Panic != "":
 		fail("the workload panics: " + strings.TrimPrefix(end.Panic, "panic: "))
-	case end.Status == stored.KilledBySIGTERM && p.isTerminated:
+	case end.Status == frozen.KilledBySIGTERM && p.isTerminated:
 		panic(misuse("the workload does not handle SIGTERM; that signal tells it to make its " +
 			"final checks and exit; see signal.NotifyContext"))
 	case end.Status != 0:

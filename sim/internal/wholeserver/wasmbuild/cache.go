@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/internal/cache"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/cache"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // temporaryCache is used by all builds of a process if the user's cache is not writable.

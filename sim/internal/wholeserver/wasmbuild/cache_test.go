@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"raftkv/sim/internal/cache"
+	"raftkv/sim/internal/system/cache"
 )
 
 func TestCacheIsKeyedByContents(t *testing.T) {

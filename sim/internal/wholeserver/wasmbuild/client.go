@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // clientDir is the directory and the name of the package that performs the clients' requests. The

@@ -12,15 +12,15 @@ import (
 	"strconv"
 	"strings"
 
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/wholeserver/gocover"
 )
 
 // blocksName is the file of a cache entry that lists the blocks with counters.
 const blocksName = "blocks.json"
 
 // Blocks returns the blocks of a module that was built with [Server].CoverPkg.
-func Blocks(module string) (blocks []cover.Block, err error) {
+func Blocks(module string) (blocks []gocover.Block, err error) {
 	text, err := os.ReadFile(filepath.Join(filepath.Dir(module), blocksName))
 	if err == nil {
 		err = json.Unmarshal(text, &blocks)
@@ -84,7 +84,7 @@ func (b *builder) matches(pattern string, p *goPackage) bool {
 	switch first, _, _ := strings.Cut(pattern, "/"); {
 	case pattern == "all":
 		return true
-	case pattern == cover.OwnModule:
+	case pattern == gocover.OwnModule:
 		return b.isOwn(p)
 	case pattern == "work":
 		return p.Module != nil && slices.Contains(b.modFiles, filepath.Join(p.Module.Dir, "go.mod"))
@@ -103,8 +103,8 @@ func (b *builder) matches(pattern string, p *goPackage) bool {
 // An instrumenter adds counters to the files of a build.
 type instrumenter struct {
 	*builder
-	tool   string        // the path of go tool cover
-	blocks []cover.Block // of the files so far
+	tool   string          // the path of go tool cover
+	blocks []gocover.Block // of the files so far
 }
 
 // The file that declares the counters of a package, and passes their addresses to the kernel. Its
@@ -153,7 +153,7 @@ var lineDirective = regexp.MustCompile(`(/[/*])line `)
 
 // instrument returns the code at path with counters, and its blocks, which a profile lists under
 // the given name.
-func (c *instrumenter) instrument(path, name, variable string) (string, []cover.Block, error) {
+func (c *instrumenter) instrument(path, name, variable string) (string, []gocover.Block, error) {
 	out, err := RunTool(c.ctx, c.tool, c.Dir, nil, "-mode=set", "-var", variable, path)
 	if err != nil {
 		return "", nil, err
@@ -175,7 +175,7 @@ func (c *instrumenter) instrument(path, name, variable string) (string, []cover.
 
 // parseInstrumented divides the output of go tool cover into the code with counters, and the blocks
 // that the declaration of the variable lists.
-func parseInstrumented(out, file, variable string) (code string, blocks []cover.Block) {
+func parseInstrumented(out, file, variable string) (code string, blocks []gocover.Block) {
 	_, out, _ = strings.Cut(out, "\n") // a line directive with an absolute path
 	code, declaration, _ := strings.Cut(out, "\nvar "+variable+" = ")
 	words, _ := scan(file, []byte(declaration)) // the tool writes valid Go
@@ -187,7 +187,7 @@ func parseInstrumented(out, file, variable string) (code string, blocks []cover.
 	}
 	for i, statements := range elements[len(elements)/4*3:] {
 		start, end, columns := elements[3*i], elements[3*i+1], elements[3*i+2]
-		blocks = append(blocks, cover.Block{
+		blocks = append(blocks, gocover.Block{
 			File: file, Statements: statements,
 			Range: fmt.Sprintf("%d.%d,%d.%d", start, uint16(columns), end, uint16(columns>>16)),
 		})
@@ -200,7 +200,7 @@ func parseInstrumented(out, file, variable string) (code string, blocks []cover.
 var generatedLine = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.\r?$`)
 
 // nameFuncs sets the function of each block, from the place of its counter in code.
-func nameFuncs(blocks []cover.Block, code, variable string) {
+func nameFuncs(blocks []gocover.Block, code, variable string) {
 	words, _ := scan("", []byte(code)) // the tool has parsed the file
 	if generatedLine.MatchString(code[:words[0].offset]) {
 		return

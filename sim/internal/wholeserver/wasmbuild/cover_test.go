@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 func TestCoverNamesFunctions(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // A failure is a package that cannot be loaded or compiled.

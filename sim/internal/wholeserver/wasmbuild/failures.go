@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/cache"
+	"raftkv/sim/internal/system/cache"
 )
 
 // failuresName is the file of a cache entry that maps import paths to the compiler's messages.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 func TestCachingFailures(t *testing.T) {

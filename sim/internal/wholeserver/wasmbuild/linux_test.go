@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // progressInterval is the least time between two lines about the progress of a build.

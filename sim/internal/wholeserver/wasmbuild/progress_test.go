@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 func TestSlowLoadIsAnnounced(t *testing.T) {

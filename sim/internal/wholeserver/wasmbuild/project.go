@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/gobuild"
-	"raftkv/sim/internal/gorelease"
+	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/system/gorelease"
 )
 
 // goEnv holds the settings of the go command in the user's directory.

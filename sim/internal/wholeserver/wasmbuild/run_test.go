@@ -9,7 +9,7 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	_ "raftkv/sim/internal/wholeserver/goserver"
 	"raftkv/sim/lab"

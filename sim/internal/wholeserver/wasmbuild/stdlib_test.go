@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/internal/cache"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/cache"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // PointsDir is the directory of the command that inserts preemption points.

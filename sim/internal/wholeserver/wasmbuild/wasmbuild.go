@@ -36,8 +36,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/cache"
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/cache"
+	"raftkv/sim/internal/system/gobuild"
 )
 
 // A Server describes a Go program to run as a server.

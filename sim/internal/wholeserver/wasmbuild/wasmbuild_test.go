@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/gobuild"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 )
 

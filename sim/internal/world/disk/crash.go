@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/world/disk/journal"
 )
 
@@ -93,7 +93,7 @@ func (d *Disk) tearBoundary() {
 // valid until it is read again.
 func (d *Disk) Recover() (journal.Recovery, error) {
 	if d.isDamageHidden() {
-		hidden := Damage{Write: d.promised, Text: stored.DamageHidden, Lie: true}
+		hidden := Damage{Write: d.promised, Text: frozen.DamageHidden, Lie: true}
 		d.unreported = append(d.unreported, hidden)
 	}
 	r, err := d.read()

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 )
 
 // damagedWrite is a write whose bytes on the disk differ from what was written.
@@ -44,7 +44,7 @@ func (c *chain) writeBytes(i int) []byte { return c.bytes(c.writes[i].number, i+
 // Damage describes silent damage to a disk, which is not reported to the disk's server.
 type Damage struct {
 	Write uint64 // number of the damaged write; 0 for none
-	Text  string // the kind of damage, as a constant of package stored
+	Text  string // the kind of damage, as a constant of package frozen
 	// Lie indicates that the disk reported the writes up to and including Write as durable,
 	// although they are not.
 	Lie bool
@@ -65,7 +65,7 @@ func (d *Disk) TakeDamage() (Damage, bool) {
 }
 
 func (d *Disk) report(write uint64, text string) {
-	damage := Damage{Write: write, Text: text, Lie: text == stored.SyncLied}
+	damage := Damage{Write: write, Text: text, Lie: text == frozen.SyncLied}
 	d.unreported = append(d.unreported, damage)
 }
 
@@ -93,10 +93,10 @@ func (d *Disk) applyWriteFault(before []byte) {
 	}
 	d.chain.overwrite(d.issued, before)
 	if fault == LostWrite {
-		d.report(d.issued, stored.WriteLost)
+		d.report(d.issued, frozen.WriteLost)
 		return
 	}
-	d.report(d.issued, stored.WriteMisdirected)
+	d.report(d.issued, frozen.WriteMisdirected)
 	victim := d.pickWrite(d.issued, random.MisdirectTarget)
 	if victim < 0 || !d.mayDamageWrites() {
 		return // the write landed on unused space
@@ -104,7 +104,7 @@ func (d *Disk) applyWriteFault(before []byte) {
 	target, number := d.chain.writeBytes(victim), d.chain.writes[victim].number
 	copy(target, bytes)
 	d.chain.overwrite(number, target)
-	d.report(number, stored.WriteOverwritten)
+	d.report(number, frozen.WriteOverwritten)
 }
 
 // pickWrite returns the index of a random durable write that recovery needs, or -1 if there is
@@ -132,12 +132,12 @@ func (d *Disk) FlipBit() {
 	case 0:
 		d.boundaries.slots[0].rot(bit)
 		d.boundaries.slots[1].rot(bit)
-		d.report(0, stored.BothBoundariesRotten)
+		d.report(0, frozen.BothBoundariesRotten)
 		return
 	case 1, 2:
 		if d.mayDamageBoundary() {
 			d.boundaries.lastSynced().rot(bit)
-			d.report(0, stored.NewestBoundaryRotten)
+			d.report(0, frozen.NewestBoundaryRotten)
 			return
 		}
 	}
@@ -147,7 +147,7 @@ func (d *Disk) FlipBit() {
 	}
 	number := d.chain.writes[i].number
 	d.chain.overwrite(number, flip(d.chain.writeBytes(i), bit))
-	d.report(number, stored.WriteRotten)
+	d.report(number, frozen.WriteRotten)
 }
 
 // mayDamageWrites reports whether damage may be injected into a write. Together with
@@ -209,5 +209,5 @@ func (d *Disk) Wipe() {
 		d.boundaries.slots[i] = boundarySlot{bytes: []byte{}}
 	}
 	d.latest, d.reported = logSummary{}, raft.Persistence{}
-	d.report(0, stored.DiskLost)
+	d.report(0, frozen.DiskLost)
 }

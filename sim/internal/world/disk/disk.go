@@ -20,8 +20,8 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk/journal"
 )
@@ -308,7 +308,7 @@ func (d *Disk) complete() {
 	d.reported.HardState = state.hardState
 	d.reported.LogState = state.last
 	if lies := d.config.LieSync; lies != 0 && lies.Hit(d.stream.Draw(d.syncs, random.SyncLie)) {
-		d.report(d.stable, stored.SyncLied)
+		d.report(d.stable, frozen.SyncLied)
 		return
 	}
 	d.durable, d.promised = d.stable, d.stable

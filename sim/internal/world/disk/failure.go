@@ -3,8 +3,8 @@ package disk
 import (
 	"fmt"
 
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 )
 
 // Failure is an error that the disk has reported to its server. After a failure it is unknown which
@@ -22,9 +22,9 @@ const (
 func (f Failure) String() string {
 	switch f {
 	case DiskFull:
-		return stored.DiskFull
+		return frozen.DiskFull
 	case SyncFailed:
-		return stored.SyncFailed
+		return frozen.SyncFailed
 	}
 	return fmt.Sprintf("Failure(%d)", uint8(f))
 }

@@ -2,7 +2,7 @@ package fault
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

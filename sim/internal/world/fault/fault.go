@@ -10,9 +10,9 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -150,7 +150,7 @@ func (f Fault) Drawn(stream random.Stream) Fault {
 func (f *Fault) String() string {
 	text := f.Do.String() + f.targetText()
 	if f.PreVote != nil {
-		text += stored.FaultPreVote + strconv.FormatBool(*f.PreVote)
+		text += frozen.FaultPreVote + strconv.FormatBool(*f.PreVote)
 	}
 	verb := faultverb.Of(f.Do)
 	for _, key := range verb.Required {
@@ -160,13 +160,13 @@ func (f *Fault) String() string {
 		text += f.amountText("rate")
 	}
 	if f.Do == record.AddNode && f.Count > 1 {
-		text += " " + strconv.Itoa(f.Count) + stored.FaultTimes
+		text += " " + strconv.Itoa(f.Count) + frozen.FaultTimes
 	}
 	if f.Do == record.AddNode && f.Learns {
-		text += stored.FaultAsLearner
+		text += frozen.FaultAsLearner
 	}
 	if f.Together {
-		text += stored.FaultTogether
+		text += frozen.FaultTogether
 	}
 	return text
 }
@@ -175,17 +175,17 @@ func (f *Fault) String() string {
 func (f *Fault) amountText(key string) string {
 	switch key {
 	case "by":
-		return stored.FaultBy + rangeText(&f.By, stored.FaultRange)
+		return frozen.FaultBy + rangeText(&f.By, frozen.FaultRange)
 	case "rate":
-		return stored.FaultAt + f.Rate.String()
+		return frozen.FaultAt + f.Rate.String()
 	case "drift":
-		return stored.FaultBy + DriftText(f.Drift)
+		return frozen.FaultBy + DriftText(f.Drift)
 	case "jump":
-		return stored.FaultBy + f.Jump.String()
+		return frozen.FaultBy + f.Jump.String()
 	case "at_line":
-		return stored.FaultAt + f.Line
+		return frozen.FaultAt + f.Line
 	case "call":
-		return stored.FaultCall + f.Call
+		return frozen.FaultCall + f.Call
 	}
 	return ""
 }
@@ -198,9 +198,9 @@ func (f *Fault) targetText() string {
 	case verb.Number != 0 && len(verb.Targets) == 0:
 		return ""
 	case f.From != raft.None && f.Both:
-		return " " + f.From.String() + stored.FaultBothWays + f.To.String()
+		return " " + f.From.String() + frozen.FaultBothWays + f.To.String()
 	case f.From != raft.None:
-		return " " + f.From.String() + stored.FaultOneWay + f.To.String()
+		return " " + f.From.String() + frozen.FaultOneWay + f.To.String()
 	}
 	return " " + f.Node.String()
 }
@@ -230,9 +230,9 @@ func groupsText(groups []raft.ServerSet) string {
 		bridges |= all & group
 		all |= group
 	}
-	text := strings.Join(parts, stored.FaultGroups)
+	text := strings.Join(parts, frozen.FaultGroups)
 	if bridges != 0 {
-		text += stored.FaultBridgedBy + bridges.String()
+		text += frozen.FaultBridgedBy + bridges.String()
 	}
 	return text
 }

@@ -3,7 +3,7 @@ package fault
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"

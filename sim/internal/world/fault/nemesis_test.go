@@ -10,7 +10,7 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/coverage"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"

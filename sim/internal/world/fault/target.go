@@ -2,9 +2,9 @@ package fault
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/record"
 )
 
@@ -49,7 +49,7 @@ func (t Target) String() string {
 	case Candidate:
 		return "candidate"
 	}
-	return stored.FaultNoTarget
+	return frozen.FaultNoTarget
 }
 
 // View is the state of the cluster when a fault begins, from which its targets are chosen.

@@ -15,8 +15,8 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/vtime"
 )
 
@@ -45,11 +45,11 @@ const (
 func (r Reason) String() string {
 	switch r {
 	case RandomLoss:
-		return stored.LostAtRandom
+		return frozen.LostAtRandom
 	case LinkCut:
-		return stored.LostLinkCut
+		return frozen.LostLinkCut
 	case LinkBusy:
-		return stored.LostLinkBusy
+		return frozen.LostLinkBusy
 	}
 	return ""
 }

@@ -6,7 +6,7 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -387,7 +387,7 @@ func (s *Server) recordAnswer() EffectKind {
 	if answer.Outcome == record.Rejected {
 		refused := s.openForRequest(&answer.Request, record.Refused)
 		refused.Term, refused.Peer = s.recorded.term, answer.Leader
-		refused.Text = stored.Refusal(answer.Reason)
+		refused.Text = frozen.Refusal(answer.Reason)
 		s.closeRecord()
 		return Answered
 	}

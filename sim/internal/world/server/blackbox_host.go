@@ -9,8 +9,8 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
 )
@@ -121,11 +121,11 @@ func (b *box) Applied(index raft.Index, command string) {
 		r.Entry, r.Digest = raft.Command, record.Digest(command)
 		r.Value = ShortName(command)
 	case sub.isProbe():
-		r.Text = stored.Probe
+		r.Text = frozen.Probe
 	default:
 		r.Client, r.Operation = sub.request.Client, sub.request.Operation
 		if sub.index != 0 && sub.index != index {
-			r.Text = stored.Duplicate
+			r.Text = frozen.Duplicate
 		} else {
 			a.result = b.execute(r, sub.request.Command)
 		}
@@ -191,7 +191,7 @@ func (b *box) Restore(snapshot string) {
 		b.store.Restore(snapshot[wordSize:end]) == nil:
 		b.last = raft.Index(word(0))
 	default:
-		r.Text, r.Count = stored.NotASnapshot, uint32(len(snapshot))
+		r.Text, r.Count = frozen.NotASnapshot, uint32(len(snapshot))
 	}
 	r.Index, r.State = b.last, b.store.Digest()
 	b.enqueue(action{kind: restoreAction, record: r})

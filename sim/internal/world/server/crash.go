@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
 	"raftkv/sim/internal/world/disk/journal"
 	"raftkv/sim/record"
 )
@@ -65,7 +65,7 @@ func (s *Server) stop(kind record.Kind) {
 }
 
 // errLogLost is the restart error of a server that has lost part of its log and cannot repair it.
-var errLogLost = errors.New(stored.LogUnrepairable)
+var errLogLost = errors.New(frozen.LogUnrepairable)
 
 // Restart restarts the server from its disk and reports whether it succeeded. It fails if the disk
 // cannot be trusted. The server must then stay down permanently, because it cannot know what it has

@@ -3,9 +3,9 @@ package server
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/watchdog"
+	"raftkv/sim/internal/system/watchdog"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/disk/journal"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
@@ -42,7 +42,7 @@ func TestAMembershipChangeIsRecordedWithItsEntry(t *testing.T) {
 
 	refused := record.Record{
 		Kind: record.ChangeAsked, Server: 1, Membership: learner, Number: uint64(raft.NotLeader),
-		Text: stored.NotLeader,
+		Text: frozen.NotLeader,
 	}
 	asked := configuration(1, learner)
 	entry := record.Record{Kind: record.Appended, Server: 1, Term: 1}
@@ -52,7 +52,7 @@ func TestAMembershipChangeIsRecordedWithItsEntry(t *testing.T) {
 	}
 	pending := record.Record{
 		Kind: record.ChangeAsked, Server: 1, Term: 1, Membership: threeVoters,
-		Number: uint64(raft.ChangePending), Text: stored.ChangePending,
+		Number: uint64(raft.ChangePending), Text: frozen.ChangePending,
 	}
 	for i, want := range []record.Record{refused, entry, taken, pending} {
 		if len(records) != 4 || records[i] != want {

@@ -6,7 +6,7 @@ import (
 
 	"raftkv/kv"
 	"raftkv/raft"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -214,7 +214,7 @@ func TestARequestToHandOverIsRecorded(t *testing.T) {
 		want record.Record
 	}{
 		{2, record.Record{Success: true}},
-		{1, record.Record{Number: uint64(raft.NoSuccessor), Text: stored.NoSuccessor}},
+		{1, record.Record{Number: uint64(raft.NoSuccessor), Text: frozen.NoSuccessor}},
 	} {
 		r.server.TransferLeadership(test.to)
 		r.actAll()

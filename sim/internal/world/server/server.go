@@ -18,8 +18,8 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/internal/watchdog"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/record"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )
 
@@ -102,7 +102,7 @@ func (s *Server) NotifyUnreachable(id raft.ServerID) {
 func (s *Server) recordAdminRequest(r record.Record) (accepted bool) {
 	r.Term, r.Success = s.recorded.term, s.out.Refusal == 0
 	if !r.Success {
-		r.Number, r.Text = uint64(s.out.Refusal), stored.Refusal(s.out.Refusal)
+		r.Number, r.Text = uint64(s.out.Refusal), frozen.Refusal(s.out.Refusal)
 	}
 	s.emit(r)
 	return r.Success

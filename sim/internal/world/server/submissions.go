@@ -6,9 +6,9 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/cover"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/wholeserver/gocover"
 )
 
 // Submissions lists the commands that were submitted to the black boxes of one run. A black box
@@ -24,7 +24,7 @@ type Submissions struct {
 	Timeout  vtime.Duration
 	Machines claims.Machines // the table of the run
 	shared   any             // see [MachineHost.Shared]
-	Covered  cover.Set       // see [MachineHost.Coverage]
+	Covered  gocover.Set     // see [MachineHost.Coverage]
 
 	Spares func(path string) bool // see [MachineHost.Spares]; may be nil
 }

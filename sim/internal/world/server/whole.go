@@ -4,13 +4,13 @@ import (
 	"raftkv/kv"
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
-	"raftkv/sim/internal/claims"
-	"raftkv/sim/internal/cover"
-	"raftkv/sim/internal/faultverb"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"
-	"raftkv/sim/internal/stored"
-	"raftkv/sim/internal/text"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/disk/journal"
 	"raftkv/sim/record"
@@ -80,7 +80,7 @@ type MachineHost interface {
 	// Choices returns [Config].Choices.
 	Choices() []guest.Setting
 	// Coverage returns [Config].CoverPkg, and the set to which all processes of a run add.
-	Coverage() (patterns string, covered *cover.Set)
+	Coverage() (patterns string, covered *gocover.Set)
 	// Spares reports whether power losses must keep the writes to a file or, for "", all names.
 	Spares(path string) bool
 	// Wrote records a system call that has changed a file or a name.
@@ -96,7 +96,7 @@ type MachineHost interface {
 	// Note records a line about the server that is not the output of its process.
 	Note(text string)
 	// NoteCoverage records that the program reaches or misses a coverage point that it defines.
-	NoteCoverage(kind stored.Note, name string)
+	NoteCoverage(kind frozen.Note, name string)
 	// Exit reports that the process has ended by itself.
 	Exit(status int)
 }
@@ -125,13 +125,13 @@ func (b *wholeDriver) boot(recovered *journal.Recovery) {
 func (b *wholeDriver) startText() string {
 	switch isMember := b.submissions.Machines.Row(b.id).IsMember; {
 	case !isMember && !b.claims.Puts:
-		return stored.OnlyWorkload
+		return frozen.OnlyWorkload
 	case !isMember:
-		return stored.Workload
+		return frozen.Workload
 	case b.claims.StaleReads:
-		return stored.WholeServerStale
+		return frozen.WholeServerStale
 	}
-	return stored.WholeServer
+	return frozen.WholeServer
 }
 
 // later queues an action.
@@ -146,7 +146,7 @@ func (b *wholeDriver) Shared() (*any, claims.Machines) {
 func (b *wholeDriver) Choices() []guest.Setting { return b.config.Choices }
 
 // Coverage implements [MachineHost].
-func (b *wholeDriver) Coverage() (string, *cover.Set) {
+func (b *wholeDriver) Coverage() (string, *gocover.Set) {
 	return b.config.CoverPkg, &b.submissions.Covered
 }
 
@@ -205,7 +205,7 @@ func (b *wholeDriver) Note(text string) {
 }
 
 // NoteCoverage implements [MachineHost].
-func (b *wholeDriver) NoteCoverage(kind stored.Note, name string) {
+func (b *wholeDriver) NoteCoverage(kind frozen.Note, name string) {
 	name = text.Line(text.Truncate(name, nameMax))
 	b.enqueue(action{kind: recordAction, record: record.Record{
 		Kind: record.Printed, Key: name, Text: kind.With(name), Success: true,
@@ -215,7 +215,7 @@ func (b *wholeDriver) NoteCoverage(kind stored.Note, name string) {
 // Exit implements [MachineHost].
 func (b *wholeDriver) Exit(status int) {
 	b.later(func() EffectKind {
-		b.exitStatus = stored.ExitStatus(status)
+		b.exitStatus = frozen.ExitStatus(status)
 		return Failed
 	})
 }
@@ -225,9 +225,9 @@ func (b *wholeDriver) respond(r *Response) EffectKind {
 	b.effect.Answer = Answer{Request: request, Reply: r.Reply, Outcome: r.Outcome, Value: r.Value}
 	switch r.Reply {
 	case record.Unreached:
-		detail = stored.NotServing + detail
+		detail = frozen.NotServing + detail
 	case record.Silent:
-		detail = stored.TimedOut + detail
+		detail = frozen.TimedOut + detail
 	}
 	b.emit(record.Record{
 		Kind: record.Answered, Client: request.Client, Operation: request.Operation,
@@ -242,7 +242,7 @@ func (b *wholeDriver) handleRequest(r Request) { b.submit(r, "", b.latest.Reques
 // ReadLocally is like [Server.Propose] for a get of a whole server's own copy.
 func (s *Server) ReadLocally(r Request) {
 	b := s.driver.(*wholeDriver)
-	b.submit(r, stored.LocalRead, b.latest.ReadLocally)
+	b.submit(r, frozen.LocalRead, b.latest.ReadLocally)
 }
 
 // submit records a request with the given text, and passes it to send.
@@ -286,7 +286,7 @@ func (s *Server) Call(c Call) {
 // Terminate sends SIGTERM to a whole server that is not down.
 func (s *Server) Terminate() {
 	b := s.driver.(*wholeDriver)
-	s.emit(record.Record{Kind: record.Printed, Text: string(stored.Terminated), Success: true})
+	s.emit(record.Record{Kind: record.Printed, Text: string(frozen.Terminated), Success: true})
 	b.latest.Terminate()
 	b.armWake()
 }
@@ -324,7 +324,7 @@ func (b *wholeDriver) ConnectionOf(m *raft.Message) uint32 {
 	return b.latest.Connection(data)
 }
 
-func (*wholeDriver) CarriesData(message string) bool { return message == stored.SegmentData }
+func (*wholeDriver) CarriesData(message string) bool { return message == frozen.SegmentData }
 
 func (b *wholeDriver) LosePower() {
 	if b.isOff {

@@ -25,7 +25,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 )
 
 // Recovery is the state recovered from a journal after a crash.
@@ -38,7 +38,7 @@ type Recovery struct {
 }
 
 // ErrNoBoundary is returned by [Recover] when neither boundary is readable.
-var ErrNoBoundary = errors.New(stored.NoBoundary)
+var ErrNoBoundary = errors.New(frozen.NoBoundary)
 
 // Recover reads a journal from its two boundaries and its records. The chain function must return
 // the bytes of the records numbered first or higher. If the server has a snapshot outside the
@@ -78,15 +78,15 @@ func (p *Replay) read(records []byte, b *Boundary) (damage string) {
 	for len(records) > 0 {
 		r, rest, err := readRecord(records)
 		if err != nil {
-			return fmt.Sprintf(stored.JournalUnreadable, p.Through(), err)
+			return fmt.Sprintf(frozen.JournalUnreadable, p.Through(), err)
 		}
 		if !p.isNext(&r, b) {
-			return fmt.Sprintf(stored.JournalMisplaced, r.Number, p.Through())
+			return fmt.Sprintf(frozen.JournalMisplaced, r.Number, p.Through())
 		}
 		p.Add(&r)
 		records = rest
 	}
-	return fmt.Sprintf(stored.JournalEnds, p.Through())
+	return fmt.Sprintf(frozen.JournalEnds, p.Through())
 }
 
 // isNext reports whether r is the next record in the chain. At the start of the replay, r must be

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/internal/stored"
+	"raftkv/sim/internal/names/frozen"
 )
 
 // Record is one write. It is atomic: recovery reads either all of it or none of it.
@@ -123,9 +123,9 @@ type reader struct {
 }
 
 var (
-	errTruncated = errors.New(stored.WriteTruncated)
-	errChecksum  = errors.New(stored.WriteBadChecksum)
-	errMalformed = errors.New(stored.WriteMalformed)
+	errTruncated = errors.New(frozen.WriteTruncated)
+	errChecksum  = errors.New(frozen.WriteBadChecksum)
+	errMalformed = errors.New(frozen.WriteMalformed)
 )
 
 // readFrame verifies the frame at the start of bytes. It returns a reader for the payload, and the

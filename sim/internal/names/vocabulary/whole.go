@@ -1,0 +1,77 @@
+package vocabulary
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/record"
+)
+
+// DescribedActions maps actions to those under whose names a description file lists them.
+func DescribedActions() map[record.Action]record.Action {
+	return map[record.Action]record.Action{record.Write: record.Put, record.Clear: record.Delete}
+}
+
+// Described returns the action under whose name a description file lists a.
+func Described(a record.Action) record.Action { return cmp.Or(DescribedActions()[a], a) }
+
+// padded matches a generated value with more padding than is worth showing.
+var padded = regexp.MustCompile(`^(c\d+-\d+\.{3})\.+$`)
+
+// Value abbreviates the padding of a value that a client has generated, and truncates any other.
+// It adds the size of a large value.
+func Value(value string) string {
+	const lengthMax = 40
+	short := padded.ReplaceAllString(value[:min(len(value), lengthMax)], "$1")
+	if size := ValueSize(value); size > OrdinarySizeMax {
+		short += " (" + strconv.Itoa(size) + " bytes)"
+	}
+	return short
+}
+
+// OrdinarySizeMax is the size in bytes above which a value counts as large.
+const OrdinarySizeMax = 1000
+
+// longValueEnd matches the end of a value that [record.ValueOf] has abbreviated.
+var longValueEnd = regexp.MustCompile(`^\((\d+) bytes, [0-9a-f]{16}\)$`)
+
+// ValueSize returns the size in bytes of a value in a record.
+func ValueSize(value string) int {
+	size, end := len(value), value[max(0, strings.LastIndex(value, "(")):]
+	if m := longValueEnd.FindStringSubmatch(end); m != nil {
+		size, _ = strconv.Atoi(m[1])
+	}
+	return size
+}
+
+// variable matches a word that contains a digit, such as a key, an index, or a time.
+var variable = regexp.MustCompile(`[\w.:/+-]*\d[\w.:/+-]*|` + frozen.ProbeKey)
+
+// Form returns a line of a server with "N" for each word that may vary, and without such words at
+// its start. Lines from one statement usually have the same form.
+func Form(line string) string {
+	words := strings.Fields(variable.ReplaceAllString(line, "N"))
+	for len(words) > 0 && words[0] == "N" {
+		words = words[1:]
+	}
+	return strings.Join(words, " ")
+}
+
+// ResponseForm is like [Form] for the text of a response. It keeps the status, and omits redirects.
+func ResponseForm(response string) string {
+	body, _, _ := strings.Cut(response, frozen.Redirected)
+	first, _, _ := strings.Cut(body, " ")
+	status, _ := strconv.Atoi(first)
+	return strconv.Itoa(status) + " " + Form(body)
+}
+
+// quotedWord matches a quoted word, such as a key, that is not a part of a JSON object.
+var quotedWord = regexp.MustCompile(`(^|[ =(\[])(?:"[^"\s]*"|'[^'\s]*')`)
+
+// SymptomForm returns a line without its numbers and quoted words.
+func SymptomForm(line string) string {
+	return Form(quotedWord.ReplaceAllString(line, `$1"..."`))
+}

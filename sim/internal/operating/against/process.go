@@ -1,0 +1,164 @@
+package against
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftkv/sim/internal/analysis/cost"
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/system/sysinfo"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// Command is the hidden subcommand by which one sim binary requests counters from another. Its
+// arguments are the seeds and a trace format version; only records that exist in that version are
+// counted. The scenario is on stdin. The response is a [File], or a [rejection] with exit code 2.
+// If the only argument is [describeArgument], the response is a [description]. Future versions must
+// keep supporting this protocol.
+const Command = "__costs"
+
+// exitRejected is the exit code of sim for an invalid scenario.
+const exitRejected = 2
+
+// measure returns the counters of the runs of j in this version.
+func (v *Version) measure(ctx context.Context, j job) (b batch, err error) {
+	switch {
+	case v.File != nil:
+		return v.File.batch(j)
+	case v.canCount:
+		b, err = v.query(ctx, j)
+	default:
+		b, err = v.readTraces(ctx, j)
+	}
+	if j.useSweep {
+		b.cpu = 0
+	}
+	if j.useSweep && j.timed && err == nil {
+		b.cpu, b.events, err = v.timeSweep(ctx, j, b.runs[0].Counts[cost.Events])
+	}
+	return b, err
+}
+
+// query runs [Command] in v's binary and returns the counters that it reports.
+func (v *Version) query(ctx context.Context, j job) (batch, error) {
+	out, _, err := v.execute(ctx, j.text, Command, j.seeds.String(), strconv.Itoa(j.traces))
+	if err != nil {
+		return batch{}, err
+	}
+	file, err := parse(out)
+	if err != nil {
+		return batch{}, err
+	}
+	b, err := file.Scenarios[0].batch(j.seeds)
+	b.cpu = file.Scenarios[0].Processor
+	for i := range b.runs {
+		b.events += b.runs[i].Counts[cost.Events]
+	}
+	return b, err
+}
+
+// Serve implements [Command]. It reads a scenario, runs it with the requested seeds, and writes
+// the counters.
+func Serve(args []string, from io.Reader, to io.Writer) error {
+	if slices.Equal(args, []string{describeArgument}) {
+		return json.NewEncoder(to).Encode(description{Format, trace.Version})
+	}
+	if len(args) < 2 {
+		return errors.New("missing arguments; want seeds and a trace format version")
+	}
+	seeds, err1 := campaign.ParseSeeds(args[0])
+	traces, err2 := strconv.Atoi(args[1])
+	text, err3 := io.ReadAll(io.LimitReader(from, scenario.MaxBytes+1))
+	s, err4 := scenario.Parse("scenario.toml", text)
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+		json.NewEncoder(to).Encode(rejectionOf(err)) // the exit code reports the failure anyway
+		return err
+	}
+	world := timelimit.Lab{Unread: lab.Unread{Hash: true, Marks: true}}
+	kept, meter, began := StoredScenario{}, new(cost.Meter), sysinfo.CPUTime()
+	for i := range seeds.Count() {
+		meter.Reset()
+		result := world.Run(s, seeds.At(i), func(r *record.Record) {
+			if r.Kind != record.Blocked || traces >= blockedSince {
+				meter.Observe(r)
+			}
+		})
+		run := Run{Seed: result.Seed, Failed: failureOf(&result), Counts: unknownCounts()}
+		run.Unapplied = result.Unapplied
+		if result.Stuck == "" { // a hung guest may still be using the meter
+			run.Counts = meter.Counts(int64(result.SentBytes))
+		} else {
+			meter = new(cost.Meter)
+		}
+		kept.add(run)
+	}
+	kept.Processor = sysinfo.CPUTime() - began
+	return newFile(seeds, trace.Version, kept).Write(to)
+}
+
+// blockedSince is the first trace format version that records blocked links. Metrics derived from
+// older traces cannot tell that a leader is isolated, so they count it as a working leader.
+const blockedSince = 3
+
+// failureOf returns the name of the check that a run violates, "undecided" for an inconclusive run,
+// or "" otherwise.
+func failureOf(r *lab.Result) string {
+	switch {
+	case r.Violation != nil:
+		return r.Violation.Check.String()
+	case r.Status == lab.Undecided:
+		return string(lab.Undecided)
+	}
+	return ""
+}
+
+// unknownCounts returns counters that are all [cost.Unknown].
+func unknownCounts() (c cost.Counts) {
+	for i := range c {
+		c[i] = cost.Unknown
+	}
+	return c
+}
+
+// execute runs v's binary and returns its standard output and CPU time. A simulation that does not
+// pass is not an error.
+func (v *Version) execute(
+	ctx context.Context, stdin []byte, args ...string,
+) (out []byte, took time.Duration, err error) {
+	cmd := exec.CommandContext(ctx, v.binary, args...)
+	cmd.Args[0], cmd.Dir, cmd.Stdin = "sim", v.scratch, bytes.NewReader(stdin)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		return strings.HasPrefix(variable, "SIM_") // these variables set flags
+	})
+	cmd.Env = append(cmd.Env, "GOMAXPROCS=1") // idle threads also use CPU time
+	out, err = cmd.Output()
+	if exitErr := (*exec.ExitError)(nil); errors.As(err, &exitErr) {
+		switch code := exitErr.ExitCode(); {
+		case code == exitRejected && !bytes.Contains(exitErr.Stderr, []byte("goroutine ")):
+			err = rejectedError{v.reason(stdin, out, exitErr.Stderr)}
+		case (code == 1 || code == 3) && json.Valid(out):
+			err = nil
+		default:
+			err = fmt.Errorf("%w: %s", err, firstLines(exitErr.Stderr))
+		}
+	}
+	if err != nil {
+		return out, 0, err
+	}
+	return out, cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
+}

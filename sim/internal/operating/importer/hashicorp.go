@@ -1,0 +1,139 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/operating/importer/source"
+	"raftkv/sim/internal/vtime"
+)
+
+// setHashicorpTimers sets the timing model of hashicorp/raft. A follower polls for its leader every
+// one to two heartbeat timeouts, and a leader sends a heartbeat every 0.1 to 0.2 of them.
+func (c *conversion) setHashicorpTimers(heartbeat, election value) {
+	h, e := heartbeat.duration(), election.duration()
+	c.setFixed("timers", "hashicorp")
+	c.set("heartbeat", vtime.Scaled(h, 3, 20), heartbeat.origin)
+	c.set("election_timeout", between(h, 2*h), heartbeat.origin)
+	if e != h {
+		c.set("candidate_timeout", between(e, 2*e), election.origin)
+	}
+	c.set("reads", "lease", "by default, the leader serves reads locally")
+	c.setFixed("batch_max", 64)
+	c.setFixed("inflight_max", 2)
+	c.setRemovalFailover()
+}
+
+// setMultiplier sets both timeouts to a multiple of one second.
+func (c *conversion) setMultiplier(multiplier value) {
+	multiplier.parsed = vtime.Duration(multiplier.number()) * second
+	c.setHashicorpTimers(multiplier, multiplier)
+}
+
+const consulExpect = "bootstrap_expect --bootstrap-expect server.bootstrapExpect " +
+	"$CONSUL_BOOTSTRAP_EXPECT"
+
+func consul(c *conversion) {
+	c.requireServer()
+	multiplier := c.get("performance.raft_multiplier raftMultiplier $CONSUL_RAFT_MULTIPLIER",
+		integer(1, 10), "5")
+	isBitnami := slices.ContainsFunc(c.sources, func(s *source.Source) bool {
+		return s.Image != nil && strings.Contains(s.Image.Value, "bitnami")
+	})
+	if multiplier.setting == nil && isBitnami {
+		multiplier = value{parsed: int64(1), origin: "raft_multiplier: 1 (Bitnami image default)"}
+	}
+	c.setMultiplier(multiplier)
+	if disabled := c.get("raft_prevote_disabled", boolean, "false"); disabled.isTrue() {
+		c.set("pre_vote", false, disabled.origin)
+	} else {
+		c.setPreVote("1.21")
+	}
+	c.setValue("snapshot_every", c.get("raft_snapshot_threshold", integer(1, maxCount), "16384"))
+	c.setValue("trailing_entries", c.get("raft_trailing_logs", integer(0, maxCount), "10240"))
+	c.warnIfSet("dns_config.allow_stale", "any server answers DNS queries, even without a leader. "+
+		`The scenario's clients read from the leader; set raft.reads = "stale" to model DNS.`)
+	c.setLearner("read_replica non_voting_server --read-replica --non-voting-server")
+	c.countAgents(consulExpect)
+	c.assumptions = append(c.assumptions, assumption{reason: "The new leader has no backlog. " +
+		"Consul holds requests for rpc_hold_timeout while it has no leader, and then executes " +
+		"them all. On an overloaded machine, that added about 2s."})
+}
+
+func nomad(c *conversion) {
+	c.requireServer()
+	multiplier := c.get("server.raft_multiplier", integer(0, 10), "1")
+	multiplier.parsed = max(1, multiplier.number())
+	c.setMultiplier(multiplier)
+	c.setPreVote("1.9")
+	c.setValue("snapshot_every",
+		c.get("server.raft_snapshot_threshold", integer(1, maxCount), "8192"))
+	c.setValue("trailing_entries",
+		c.get("server.raft_trailing_logs", integer(0, maxCount), "10240"))
+	c.setLearner("server.non_voting_server")
+	c.countAgents("server.bootstrap_expect --bootstrap-expect")
+}
+
+// countAgents counts the servers of Consul or Nomad.
+func (c *conversion) countAgents(expect string) {
+	c.countExpected(expect)
+	isAlone := c.isSet("--dev bootstrap --bootstrap")
+	if isAlone && c.find(expect) == nil && c.deployment.servers == 0 {
+		c.assumeServers(1, "The server bootstraps a cluster by itself. Others may join later.")
+	}
+}
+
+func vault(c *conversion) {
+	c.requireRaftStorage()
+	setting := func(key string) string {
+		return fmt.Sprintf("storage.raft.%s ha_storage.raft.%[1]s backend.raft.%[1]s", key)
+	}
+	c.setMultiplier(c.get(setting("performance_multiplier"), integer(1, 10_000), "5"))
+	c.setPreVote("1.18")
+	c.setValue("snapshot_every", c.get(setting("snapshot_threshold"), integer(1, maxCount), "8192"))
+	c.setValue("trailing_entries", c.get(setting("trailing_logs"), integer(0, maxCount), "10240"))
+	c.setLearner(setting("retry_join_as_non_voter") + " $VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER")
+	var addresses []string
+	peers := c.all(setting("retry_join.leader_api_addr"))
+	for _, s := range append(c.all("api_addr"), peers...) {
+		if !slices.Contains(addresses, s.Value) {
+			addresses = append(addresses, s.Value)
+		}
+	}
+	n := len(addresses) - c.learners
+	if d := c.deployment; len(peers) == 0 || d.replicas != nil || d.servers >= n {
+		c.countDeployed("Vault has no setting for the number of servers.")
+		return
+	}
+	// An even count suggests that api_addr is another name for a server in retry_join.
+	c.assumeServers(max(defaultServers, n-1+n%2), fmt.Sprintf("retry_join and api_addr contain %d "+
+		"different addresses, but they need not list every server.", n))
+}
+
+func rqlite(c *conversion) {
+	heartbeat := c.get("--raft-heartbeat-timeout --raft-timeout", duration, "1s")
+	election := c.get("--raft-election-timeout", duration, "1s")
+	lease := 500 * ms
+	if s := c.lookup("--raft-leader-lease-timeout"); s != nil && s.Value != "0s" && s.Value != "0" {
+		v := c.parse(s, duration, lease)
+		lease = v.duration()
+	}
+	if lease < 5*ms || heartbeat.duration() < lease || election.duration() < heartbeat.duration() {
+		c.reject(election, "want 5ms <= raft-leader-lease-timeout <= raft-heartbeat-timeout <= "+
+			"raft-election-timeout, or rqlite does not start")
+	}
+	c.setHashicorpTimers(heartbeat, election)
+	if modeled := heartbeat.duration() / 2; lease != modeled {
+		c.warn("A leader steps down after %v without a majority, but after %v in the scenario.",
+			lease, modeled)
+	}
+	every := c.get("--raft-snap", integer(1, maxCount), "8192")
+	c.setValue("snapshot_every", every)
+	c.set("trailing_entries", every.number()*5/4, "1.25 times raft-snap")
+	if stepDown := c.get("--raft-shutdown-stepdown", boolean, "true"); c.since("7.12") {
+		c.setValue("graceful_shutdown", stepDown)
+	}
+	c.setLearner("--raft-non-voter")
+	c.countExpected("--bootstrap-expect")
+}

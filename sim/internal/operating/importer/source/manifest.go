@@ -1,0 +1,267 @@
+package source
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/operating/importer/syntax"
+)
+
+func isKubernetes(root *syntax.Node) bool {
+	return root.Is(syntax.Map) && root.Get("kind").Is(syntax.Scalar) &&
+		root.Get("apiVersion", "spec", "data", "items", "etcd") != nil
+}
+
+func (r *Reader) collectConfigMaps(root *syntax.Node, o origin) {
+	for _, object := range append([]*syntax.Node{root}, root.Get("items").Items()...) {
+		if object.Get("kind").Text() != "ConfigMap" {
+			continue
+		}
+		name := object.Get("metadata.name").Text()
+		for _, entry := range object.Get("data").Items() {
+			r.configMaps[name+"/"+entry.Key] = o.setting(entry)
+		}
+	}
+}
+
+// readObject reads a Kubernetes object. Annotations, probes, and init containers are ignored.
+func (r *Reader) readObject(object *syntax.Node, o origin) {
+	kind := object.Get("kind")
+	switch kind.Text() {
+	case "List", "PodList", "StatefulSetList", "DeploymentList", "ConfigMapList":
+		for _, item := range object.Get("items").Items() {
+			r.readObject(item, o)
+		}
+	case "Pod":
+		r.readPod(object.Get("spec"), nil, o)
+	case "StatefulSet", "Deployment", "ReplicaSet", "ReplicationController", "DaemonSet":
+		r.readPod(object.Get("spec.template.spec"), object.Get("spec.replicas"), o)
+	case "ConfigMap":
+		r.readConfigMap(object, o)
+	case "ClusterConfiguration":
+		r.readEtcdArguments(object, o)
+	case "KubeadmControlPlane", "KubeadmControlPlaneTemplate": // Cluster API
+		spec := object.Get("spec.template.spec", "spec")
+		if r.readEtcdArguments(spec.Get("kubeadmConfigSpec.clusterConfiguration"), o) {
+			r.Sources[len(r.Sources)-1].Replicas = optional(spec.Get("replicas"), o)
+		}
+	default:
+		group := object.Get("apiVersion").Text()
+		if kind != nil && strings.Contains(group, ".") && !strings.Contains(group, "k8s.io/") {
+			r.note(o.at(kind.Line), "the custom resource %s was not read; import the StatefulSet "+
+				"and ConfigMap that its operator creates", kind.Value)
+		}
+	}
+}
+
+var variableName = regexp.MustCompile(`^[A-Z][A-Z0-9_]*$`)
+
+// readConfigMap reads each entry as a variable or as a file.
+func (r *Reader) readConfigMap(object *syntax.Node, o origin) {
+	name := object.Get("metadata.name").Text()
+	environment := &Source{Position: o.at(object.Line), Name: name}
+	for _, entry := range object.Get("data").Items() {
+		if variableName.MatchString(entry.Key) {
+			v := o.setting(entry)
+			v.Place = InEnvironment
+			environment.Settings = append(environment.Settings, v)
+		} else if f := r.parseEmbedded(entry.Key, entry.Value, o.inside(entry)); f != nil {
+			if f.Format != syntax.Shell || strings.Contains(entry.Value, "\n") {
+				r.readFile(f, o.inside(entry), name)
+			}
+		}
+	}
+	if len(environment.Settings) > 0 {
+		r.add(environment)
+	}
+}
+
+// ConfigMapKey is the key of a mount whose value is the name of a ConfigMap.
+const ConfigMapKey = "volumes.configMap.name"
+
+func (r *Reader) readPod(spec, replicas *syntax.Node, o origin) {
+	var mounts []Setting
+	for _, name := range spec.All(ConfigMapKey) {
+		mount := Setting{Position: o.at(name.Line), Key: ConfigMapKey, Value: name.Value}
+		mounts = append(mounts, mount)
+	}
+	for _, n := range spec.Get("containers").Items() {
+		c := container{shell: r.newShell(), mounts: mounts, replicas: optional(replicas, o)}
+		for _, name := range append(n.All("envFrom.configMapRef.name"),
+			n.All("envFrom.secretRef.name")...) {
+			c.includes = append(c.includes, o.setting(name))
+		}
+		c.readEnvironment(n.Get("env"), o)
+		c.readContainer(n, "command", "args", o)
+	}
+}
+
+func optional(n *syntax.Node, o origin) *Setting {
+	if !n.Is(syntax.Scalar) {
+		return nil
+	}
+	s := o.setting(n)
+	return &s
+}
+
+// readContainer reads the image and the command line of a container, and adds its sources.
+func (c *container) readContainer(n *syntax.Node, entrypoint, arguments string, o origin) {
+	c.image.Position = o.at(n.Line)
+	if image := n.Get("image"); image != nil {
+		c.image = o.setting(image)
+		c.image.Value = syntax.Substitute(image.Value, c.lookup)
+	}
+	c.args = append(c.arguments(n.Get(entrypoint), o), c.arguments(n.Get(arguments), o)...)
+	sources := c.sources()
+	c.reader.Sources = append(c.reader.Sources, sources...)
+}
+
+// arguments returns the words of a command, which is a list or a string.
+func (sh *shell) arguments(n *syntax.Node, o origin) (args []argument) {
+	if n.Is(syntax.Scalar) {
+		return sh.split(strings.ReplaceAll(n.Value, "$$", "$"), o.inside(n))
+	}
+	for _, item := range n.Items() {
+		at, text := o.at(item.Line), strings.ReplaceAll(item.Value, "$$", "$")
+		if !strings.Contains(strings.TrimSpace(text), "\n") { // a script expands its own variables
+			text = syntax.Substitute(text, sh.lookup)
+		}
+		args = append(args, argument{at, text, o.inside(item)})
+	}
+	return args
+}
+
+// readEnvironment reads a map, a list of NAME=value, or a list of {name, value}.
+func (sh *shell) readEnvironment(env *syntax.Node, o origin) {
+	for _, item := range env.Items() {
+		v := o.setting(item)
+		switch name := item.Get("name"); {
+		case env.Kind == syntax.Map && item.Kind == syntax.Null:
+			v.Value = "$" + v.Key
+		case env.Kind == syntax.Map:
+		case item.Kind == syntax.Scalar:
+			v = assignmentOf(argument{Position: v.Position, text: item.Value})
+		case name != nil:
+			v = Setting{Position: o.at(name.Line), Key: name.Value, Value: item.Get("value").Text()}
+			if from := item.Get("valueFrom"); from != nil {
+				ref := from.Get("configMapKeyRef")
+				entry, ok := sh.reader.configMaps[ref.Get("name").Text()+"/"+ref.Get("key").Text()]
+				v.Value = entry.Value
+				if !ok {
+					v.Value = "$(" + v.Key + ")"
+				}
+			}
+		}
+		sh.export(v.Key, syntax.Substitute(v.Value, sh.lookup), v.Position)
+	}
+}
+
+// services returns the services of a Compose file. Version 1 has them at the top level.
+func services(root *syntax.Node) []*syntax.Node {
+	if n := root.Get("services"); n.Is(syntax.Map) {
+		return n.Children
+	}
+	isOther := func(n *syntax.Node) bool {
+		return !n.Get("image", "build").Is(syntax.Scalar) || n.Key == "global" ||
+			n.Get("replicas", "replicaCount") != nil
+	}
+	if !root.Is(syntax.Map) || slices.ContainsFunc(root.Children, isOther) {
+		return nil
+	}
+	return root.Children
+}
+
+func isCompose(root *syntax.Node) bool {
+	return slices.ContainsFunc(services(root), func(n *syntax.Node) bool {
+		return n.Get("image", "build", "extends", "command", "environment") != nil
+	})
+}
+
+func (r *Reader) readCompose(root *syntax.Node, o origin) {
+	for _, n := range services(root) {
+		c := container{shell: r.newShell(), isService: true}
+		c.replicas = optional(n.Get("deploy.replicas", "scale"), o)
+		if extends := n.Get("extends"); extends != nil {
+			r.note(o.at(extends.Line), "extends was not followed; import the output of "+
+				"docker compose config")
+		}
+		files := n.Get("env_file")
+		for _, file := range append(slices.Concat(files.Items(), files.All("path")), files) {
+			if file.Is(syntax.Scalar) {
+				c.includes = append(c.includes, o.setting(file))
+			}
+		}
+		for _, volume := range n.Get("volumes").Items() {
+			c.mount(volume.Value+volume.Get("source").Text(), o.at(volume.Line))
+		}
+		c.readEnvironment(n.Get("environment"), o)
+		c.readContainer(n, "entrypoint", "command", o)
+	}
+}
+
+// readEtcdArguments reads the etcd flags in the configuration of kubeadm, Talos, RKE, K3s, or RKE2.
+// It reports whether root is one of these.
+func (r *Reader) readEtcdArguments(root *syntax.Node, o origin) bool {
+	flags := root.Get("etcd.local.extraArgs", "cluster.etcd.extraArgs", "services.etcd.extra_args",
+		"etcd-arg", "etcd-arg+")
+	distribution := distributionOf(root)
+	if flags == nil && root.Get("etcd.local") == nil && distribution == "" {
+		return false
+	}
+	s := &Source{
+		Position: o.at(root.Line), Program: "etcd", IsProcess: true, Distribution: distribution,
+	}
+	if tag := root.Get("etcd.local.imageTag"); tag != nil {
+		s.Image = &Setting{Position: o.at(tag.Line), Key: tag.Key, Value: "etcd:" + tag.Value}
+	}
+	r.addExtraArguments(s, flags, o)
+	r.add(s)
+	return true
+}
+
+// k3sEtcdKey matches the keys with which K3s and RKE2 configure their etcd.
+var k3sEtcdKey = regexp.MustCompile(
+	`^etcd-(arg\+?|snapshot-(schedule-cron|retention|dir)|s3|expose-metrics|disable-snapshots)$`)
+
+// distributionOf returns the distribution whose configuration is root, or "". Most such files pass
+// no flag to etcd.
+func distributionOf(root *syntax.Node) Distribution {
+	isK3sKey := func(n *syntax.Node) bool { return k3sEtcdKey.MatchString(n.Key) }
+	isEtcd := func(role *syntax.Node) bool { return role.Value == "etcd" }
+	isRKENode := func(n *syntax.Node) bool {
+		return n.Get("address") != nil && slices.ContainsFunc(n.Get("role").Items(), isEtcd)
+	}
+	switch {
+	case root.Get("cluster-init").Text() == "true", slices.ContainsFunc(root.Items(), isK3sKey):
+		return K3s
+	case root.Get("services.etcd.extra_args") != nil,
+		slices.ContainsFunc(root.Get("nodes").Items(), isRKENode):
+		return RKE
+	}
+	return ""
+}
+
+// addExtraArguments adds flags that are given as a string, a map, a list of words, or a list of
+// {name, value}.
+func (r *Reader) addExtraArguments(s *Source, flags *syntax.Node, o origin) {
+	var args []argument
+	if flags.Is(syntax.Scalar) && s.Distribution == K3s { // one flag, without dashes
+		args = []argument{{Position: o.at(flags.Line), text: dashed(flags.Value)}}
+	} else if flags.Is(syntax.Scalar) {
+		args = r.newShell().split(flags.Value, o.inside(flags))
+	}
+	for _, item := range flags.Items() {
+		a := argument{Position: o.at(item.Line), text: item.Value}
+		switch name := item.Get("name"); {
+		case flags.Kind == syntax.Map:
+			a.text = dashed(item.Key) + "=" + item.Value
+		case name != nil:
+			a.Position, a.text = o.at(name.Line), dashed(name.Value)+"="+item.Get("value").Text()
+		case s.Distribution == K3s:
+			a.text = dashed(item.Value)
+		}
+		args = append(args, a)
+	}
+	r.addFlags(s, args)
+}

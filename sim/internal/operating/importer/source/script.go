@@ -1,0 +1,256 @@
+package source
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/operating/importer/syntax"
+)
+
+// An argument is a word of a command after expansion.
+type argument struct {
+	Position
+	text  string
+	inner origin // the origin of text, in case it is a script
+}
+
+// A shell interprets a script far enough to find the servers that it starts.
+type shell struct {
+	reader    *Reader
+	variables map[string]Setting
+	exported  map[string]bool
+	names     []string   // of the variables, in order of first assignment
+	blocks    [][]string // the variables assigned in each open block
+	includes  []Setting
+	exportAll bool
+	processes []*Source
+
+	isConditional bool // whether the current command may not run
+}
+
+func (r *Reader) newShell() *shell {
+	return &shell{reader: r, variables: map[string]Setting{}, exported: map[string]bool{}}
+}
+
+// lookup is the [syntax.Lookup] of the shell.
+func (sh *shell) lookup(name, fallback string) (string, bool) {
+	value, ok := sh.reader.globals[name]
+	if v, isLocal := sh.variables[name]; isLocal {
+		value, ok = v.Value, true
+	}
+	if value == "" && fallback != "" {
+		sh.reader.Defaulted[fallback] = true
+		return fallback, true
+	}
+	sh.reader.Expanded[name] = sh.reader.Expanded[name] || ok
+	return value, ok && sh.reader.spend(value)
+}
+
+func (sh *shell) assign(name, value string, at Position) {
+	if base, isAppend := strings.CutSuffix(name, "+"); isAppend {
+		name, value = base, syntax.Substitute("${"+base+"}", sh.lookup)+value
+	}
+	if sh.isConditional {
+		value = "$" + name
+	}
+	if _, ok := sh.variables[name]; !ok {
+		sh.names = append(sh.names, name)
+	}
+	sh.variables[name] = Setting{Position: at, Place: InEnvironment, Key: name, Value: value}
+	if n := len(sh.blocks); n > 0 {
+		sh.blocks[n-1] = append(sh.blocks[n-1], name)
+	}
+}
+
+func (sh *shell) export(name, value string, at Position) {
+	sh.assign(name, value, at)
+	sh.exported[name] = true
+}
+
+// environment returns the exported variables.
+func (sh *shell) environment() (settings []Setting) {
+	for _, name := range sh.names {
+		if sh.reader.budget -= 64; sh.reader.budget < 0 {
+			break
+		}
+		if sh.exportAll || sh.exported[name] {
+			settings = append(settings, sh.variables[name])
+		}
+	}
+	return settings
+}
+
+// collectGlobals records the ConfigMaps of f, or its variables if it is an environment file. A
+// variable that files disagree on stays unresolved.
+func (r *Reader) collectGlobals(f *syntax.File, o origin) {
+	for _, root := range f.Documents {
+		r.collectConfigMaps(root, o)
+	}
+	isCommand := func(c syntax.Command) bool {
+		return c.Words[0].Text != "export" && !syntax.IsAssignment(c.Words[len(c.Words)-1].Text)
+	}
+	if f.Format != syntax.Shell || slices.ContainsFunc(f.Commands, isCommand) {
+		return
+	}
+	sh := r.newShell()
+	sh.run(f.Commands, o)
+	for _, name := range sh.names {
+		value := sh.variables[name].Value
+		if old, ok := r.globals[name]; ok && old != value {
+			value = "$" + name
+		}
+		r.globals[name] = value
+	}
+}
+
+var optionsVariable = regexp.MustCompile(`(^|_)(OPTS|OPTIONS|ARGS|FLAGS)$`)
+
+// readScript adds the servers that a script starts. A script that starts none is an environment
+// file.
+func (r *Reader) readScript(commands []syntax.Command, o origin, name string) {
+	sh := r.newShell()
+	sh.run(commands, o)
+	for _, s := range sh.processes {
+		s.Name = name
+	}
+	r.Sources = append(r.Sources, sh.processes...)
+	if len(sh.processes) > 0 {
+		return
+	}
+	sh.exportAll = true
+	s := &Source{Position: o.start, Name: name, Settings: sh.environment(), Includes: sh.includes}
+	for _, v := range s.Settings {
+		if optionsVariable.MatchString(v.Key) {
+			r.addFlags(s, sh.split(v.Value, origin{v.Position, true, o.depth + 1}))
+		}
+	}
+	if len(s.Settings) > 0 {
+		r.add(s)
+	}
+}
+
+// split returns the words of a command line that no shell interprets.
+func (sh *shell) split(line string, o origin) (args []argument) {
+	commands, err := syntax.SplitCommands(line)
+	if err != nil {
+		sh.reader.note(o.start, "the command was not read: %s", err.Message)
+	}
+	for _, c := range commands {
+		args = append(args, sh.expand(c.Words, o)...)
+	}
+	return args
+}
+
+func (sh *shell) expand(words []syntax.Word, o origin) (args []argument) {
+	for _, w := range words {
+		at := o.at(w.Line)
+		for _, text := range syntax.Expand(w.Text, sh.lookup) {
+			args = append(args, argument{at, text, origin{at, true, o.depth + 1}})
+		}
+	}
+	return args
+}
+
+func (sh *shell) run(commands []syntax.Command, o origin) {
+	for _, c := range commands {
+		args := sh.expand(sh.enter(c.Words), o)
+		sh.isConditional = c.IsConditional
+		if c.Input.Text != "" {
+			sh.readHereDocument(c.Input, args, o)
+		}
+		if len(args) == 0 {
+			continue
+		}
+		switch args[0].text {
+		case "export":
+			sh.runExport(args[1:])
+		case ".", "source":
+			if len(args) > 1 && args[1].text != "<" { // "<(" starts a command, not a file name
+				a := args[1]
+				sh.includes = append(sh.includes, Setting{Position: a.Position, Value: a.text})
+			}
+		case "set":
+			sh.exportAll = sh.exportAll || len(args) > 1 && args[1].text == "-a"
+		case "local", "readonly", "declare":
+			sh.runCommand(args[1:])
+		default:
+			sh.runCommand(args)
+		}
+	}
+}
+
+// enter tracks conditionals, loops, and functions, and returns the words after the keyword. It does
+// not know whether a block runs, so a variable that is assigned in a block is unresolved after it.
+func (sh *shell) enter(words []syntax.Word) []syntax.Word {
+	keyword, n := words[0].Text, len(sh.blocks)
+	if n > 0 && slices.Contains([]string{"fi", "done", "esac", "}", "else", "elif"}, keyword) {
+		for _, name := range sh.blocks[n-1] {
+			v := sh.variables[name]
+			v.Value = "$" + name
+			sh.variables[name] = v
+		}
+		sh.blocks[n-1] = nil
+		if !strings.HasPrefix(keyword, "el") {
+			sh.blocks = sh.blocks[:n-1]
+		}
+	}
+	switch keyword {
+	case "if", "for", "while", "until", "case", "function":
+		sh.blocks = append(sh.blocks, nil)
+		return nil
+	case "{":
+		sh.blocks = append(sh.blocks, nil)
+		fallthrough
+	case "then", "do", "else":
+		if len(words) > 1 {
+			return sh.enter(words[1:])
+		}
+	}
+	return words
+}
+
+func (sh *shell) runExport(args []argument) {
+	for _, a := range args {
+		name, value, ok := strings.Cut(a.text, "=")
+		sh.exported[name] = true
+		if ok {
+			sh.assign(name, value, a.Position)
+		}
+	}
+}
+
+func (sh *shell) runCommand(args []argument) {
+	isWord := func(a argument) bool { return !syntax.IsAssignment(a.text) }
+	if !slices.ContainsFunc(args, isWord) {
+		for _, a := range args {
+			name, value, _ := strings.Cut(a.text, "=")
+			sh.assign(name, value, a.Position)
+		}
+		return
+	}
+	if s := sh.start(args); s != nil {
+		sh.processes = append(sh.processes, s)
+	}
+}
+
+// readHereDocument reads a file that a script writes.
+func (sh *shell) readHereDocument(input syntax.Word, args []argument, o origin) {
+	name := ""
+	for _, a := range args {
+		if strings.ContainsAny(a.text, "./") && !strings.Contains(a.text, "/dev/") {
+			name = path.Base(strings.TrimLeft(a.text, ">"))
+		}
+	}
+	inner := origin{o.at(input.Line), o.folded, o.depth + 1}
+	lookup := func(name, fallback string) (string, bool) {
+		// The text of a command substitution would break the syntax of the file.
+		value, ok := sh.lookup(name, fallback)
+		return value, ok && !strings.Contains(value, "$(") && !strings.Contains(value, "`")
+	}
+	text := syntax.Substitute(strings.ReplaceAll(input.Text, `\\`, `\`), lookup)
+	if f := sh.reader.parseEmbedded(name, text, inner); f != nil {
+		sh.reader.readFile(f, inner, name)
+	}
+}

@@ -1,0 +1,131 @@
+package report
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"raftkv/raft"
+	"raftkv/sim/internal/operating/logs/incident"
+)
+
+// A trueLeader is a line of leaders.txt, which was recorded by polling the running servers.
+type trueLeader struct {
+	name        string
+	term        raft.Term
+	from, until time.Time // until is zero if it led to the end
+	fault       string
+}
+
+func readTruth(t *testing.T, path string, day time.Time) (all []trueLeader) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	clock := func(text string) time.Time {
+		at, err := time.Parse("15:04:05.000", text)
+		if err != nil {
+			return time.Time{}
+		}
+		return at.AddDate(day.Year(), int(day.Month())-1, day.Day()-1)
+	}
+	for line := range strings.Lines(string(data)) {
+		if f := strings.SplitN(strings.TrimSpace(line), " ", 5); f[0] != "#" {
+			term, _ := strconv.ParseUint(f[1], 10, 64)
+			all = append(all, trueLeader{f[0], raft.Term(term), clock(f[2]), clock(f[3]), f[4]})
+		}
+	}
+	return all
+}
+
+// causes lists what the logs may show for each injected fault.
+var causes = map[string][]incident.Cause{
+	"killed":       {incident.Crashed, incident.Replaced},
+	"stands still": {incident.Replaced},
+	"slow disk":    {incident.Replaced},
+	"cut off":      {incident.QuorumLost},
+	"gives up":     {incident.QuorumLost},
+	"deposed":      {incident.HigherTerm},
+	"handed over":  {incident.Transferred},
+	// Some recordings omit the signal, and Vault restarts its Raft node when it is initialized.
+	"told to stop": {incident.Stopped, incident.QuorumLost, incident.Restarted},
+	"the logs end": {incident.NotLost},
+}
+
+func forEachRecording(t *testing.T, test func(t *testing.T, truth string, logs []string)) {
+	paths, _ := filepath.Glob("../../../../../testdata/logs/*/leaders.txt")
+	if len(paths) == 0 {
+		t.Fatal("no recordings found")
+	}
+	for _, path := range paths {
+		logs, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*.log*"))
+		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) { test(t, path, logs) })
+	}
+}
+
+// TestRecordedClusters checks the leaders of real clusters, and when and why each was lost.
+func TestRecordedClusters(t *testing.T) {
+	// Followers notice a loss within two election timeouts, which are at most 5s here, and may need
+	// two more to elect a successor.
+	const maxDelay, polling = 20 * time.Second, 100 * time.Millisecond
+	forEachRecording(t, func(t *testing.T, truth string, logs []string) {
+		in := readFiles(t, logs)
+		c, want := in.Cluster, readTruth(t, truth, in.Cluster.Start)
+		if c.Partial {
+			t.Error("complete logs were taken for excerpts")
+		}
+		if len(in.Leaderships) != len(want) {
+			t.Fatalf("got %d leaderships, want %d", len(in.Leaderships), len(want))
+		}
+		for i, l := range in.Leaderships {
+			w := want[i]
+			if name := c.Server(l.Leader).Name; name != w.name || l.Term != w.term ||
+				l.Start.At.After(w.from.Add(polling)) || !slices.Contains(causes[w.fault], l.Cause) {
+				t.Errorf("got %s in term %d from %v, ended by %q; want %+v", name, l.Term, l.Start.At, l.Cause, w)
+			}
+			if l.End == nil {
+				continue
+			}
+			if delay := l.End.At.Sub(w.until); delay < -c.Resolution-polling || delay > maxDelay {
+				t.Errorf("term %d ended at %v, want %v", l.Term, l.End.At, w.until)
+			}
+		}
+	})
+}
+
+// TestSubsetsOfLogs checks that fewer logs give fewer statements, but no false ones.
+func TestSubsetsOfLogs(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, truth string, logs []string) {
+		for mask := 1; mask < 1<<len(logs)-1; mask++ {
+			var some []string
+			for i := range logs {
+				if mask>>i&1 == 1 {
+					some = append(some, logs[i])
+				}
+			}
+			in := readFiles(t, some)
+			c, want := in.Cluster, readTruth(t, truth, in.Cluster.Start)
+			if len(in.Leaderships) > len(want) {
+				t.Errorf("%s: got %d leaderships, want at most %d", some, len(in.Leaderships), len(want))
+			}
+			for _, l := range in.Leaderships {
+				i := slices.IndexFunc(want, func(w trueLeader) bool { return w.term == l.Term })
+				server := c.Server(l.Leader)
+				switch {
+				case l.Term == 0:
+				case i < 0 || server.HasLog && len(some) > 1 && server.Name != want[i].name:
+					t.Errorf("%s: %s did not lead term %d", some, server.Name, l.Term)
+				case want[i].until.IsZero() && l.Cause != incident.NotLost:
+					t.Errorf("%s: term %d ended by %q, but lasted", some, l.Term, l.Cause)
+				case l == in.State.Leader && in.State.Confirmed && !want[i].until.IsZero() &&
+					c.End.Sub(want[i].until) > time.Second:
+					t.Errorf("%s: term %d is confirmed at the end, but ended at %v", some, l.Term, want[i].until)
+				}
+			}
+		}
+	})
+}

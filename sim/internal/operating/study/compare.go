@@ -1,0 +1,291 @@
+package study
+
+import (
+	"math"
+	"slices"
+
+	"raftkv/sim/internal/analysis/stats"
+	"raftkv/sim/internal/batch/caveat"
+)
+
+// A Report holds the results of a study. The more cells there are, the more likely it is that one
+// looks better than another by accident. The confidence intervals of all pairwise differences are
+// therefore simultaneous: they all hold with 95% confidence, whichever cell has the best mean.
+type Report struct {
+	*Study
+	Rows   []Row
+	best   int // eligible row with the best mean of the primary metric, or -1
+	choice int // recommended row, or -1
+}
+
+// A Row holds the results of one cell.
+type Row struct {
+	*Cell
+	Estimates   []stats.Estimate // indexed like allMetrics
+	ran         int              // number of seeds run
+	failed      int              // number of runs that did not pass
+	firstFailed int              // index in Study.runs of the first such run
+	unmeasured  bool             // some runs have no value for the primary metric
+	unapplied   caveat.Unapplied
+	untested    bool // see markUntested
+}
+
+// eligible reports whether the cell can be recommended. One failed run disqualifies it, because
+// that run shows that the failure can happen.
+func (r *Row) eligible() bool {
+	return r.Scenario != nil && r.failed == 0 && !r.unmeasured && !r.untested
+}
+
+// Report returns the results of the runs so far.
+func (s *Study) Report() *Report {
+	r := &Report{Study: s, best: -1, choice: -1}
+	by := s.By.index()
+	for i := range s.Cells {
+		r.Rows = append(r.Rows, s.row(i))
+	}
+	r.markUntested()
+	for i, row := range r.Rows {
+		if row.eligible() && (r.best < 0 ||
+			s.By.worse(r.Rows[r.best].Estimates[by].Mean, row.Estimates[by].Mean)) {
+			r.best = i
+		}
+	}
+	r.choose()
+	return r
+}
+
+// markUntested marks each cell in which most runs skipped some of their faults, because such a cell
+// looks better than it is. As an exception, it marks none if all cells are variants of one scenario
+// and all skipped faults, because they are then still comparable.
+func (r *Report) markUntested() {
+	isUntested := func(row Row) bool { return 2*row.unapplied.Runs > row.ran }
+	isTested := func(row Row) bool { return row.ran > 0 && !isUntested(row) }
+	if len(r.Arguments()) == 1 && !slices.ContainsFunc(r.Rows, isTested) {
+		return
+	}
+	for i, row := range r.Rows {
+		r.Rows[i].untested = isUntested(row)
+	}
+}
+
+// worse reports whether value is worse than other.
+func (m *Metric) worse(value, other float64) bool {
+	if m.maximize {
+		return value < other
+	}
+	return value > other
+}
+
+func (s *Study) row(cell int) Row {
+	row := Row{Cell: &s.Cells[cell], Estimates: make([]stats.Estimate, len(allMetrics))}
+	if row.Scenario == nil {
+		return row
+	}
+	lacking := 0
+	for i, runs := range s.runs {
+		if runs[cell].Status == "" {
+			break
+		}
+		row.ran++
+		row.unapplied.Add(runs[cell].Unapplied)
+		if runs[cell].Failure != "" {
+			if row.failed++; row.failed == 1 {
+				row.firstFailed = i
+			}
+		}
+		if math.IsNaN(runs[cell].Measures[s.By.index()]) {
+			lacking++
+		}
+	}
+	row.unmeasured = lacking > 0 && (lacking == row.ran || !s.By.optional)
+	for m := range allMetrics {
+		values := s.values(cell, m)
+		row.Estimates[m] = stats.Mean(values, 1)
+		if len(values) == 0 {
+			row.Estimates[m].Mean = math.NaN()
+		}
+	}
+	return row
+}
+
+// values returns the values of a metric in the runs of a cell, omitting runs that have no value.
+func (s *Study) values(cell, measure int) (values []float64) {
+	for _, runs := range s.runs {
+		if runs[cell].Status == "" {
+			break
+		}
+		if v := runs[cell].Measures[measure]; !math.IsNaN(v) {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// Precision returns the precision achieved for the primary metric: the largest half-width of an
+// eligible cell's confidence interval, relative to its mean.
+func (r *Report) Precision() (widest float64) {
+	for i := range r.Rows {
+		if e := r.Rows[i].Estimates[r.By.index()]; r.Rows[i].eligible() && e.HalfWidth > 0 {
+			widest = max(widest, e.HalfWidth/math.Abs(e.Mean))
+		}
+	}
+	return widest
+}
+
+// loss estimates how much worse cell is than other by metric m. It pairs the runs by seed, so that
+// much of the random variation cancels out.
+func (r *Report) loss(cell, other int, m *Metric) stats.Estimate {
+	var differences []float64
+	for _, runs := range r.runs {
+		d := runs[cell].Measures[m.index()] - runs[other].Measures[m.index()]
+		if m.maximize {
+			d = -d
+		}
+		if !math.IsNaN(d) {
+			differences = append(differences, d)
+		}
+	}
+	n := 0
+	for i := range r.Rows {
+		if r.Rows[i].eligible() {
+			n++
+		}
+	}
+	loss := stats.Mean(differences, max(1, n*(n-1)/2))
+	if loss.HalfWidth == 0 && loss.Mean != 0 && len(differences) < minIdentical {
+		loss.HalfWidth = math.Inf(1)
+	}
+	return loss
+}
+
+// minIdentical is the number of seeds needed to call a difference significant when every seed shows
+// the same difference. By comparison, six fair coins all land on the same side with a probability
+// of 3%.
+const minIdentical = 6
+
+// mayBeBest returns the eligible cells that are not significantly worse than the best.
+func (r *Report) mayBeBest() (cells []int) {
+	for i := range r.Rows {
+		if r.Rows[i].eligible() && (i == r.best || r.loss(i, r.best, r.By).Low() <= 0) {
+			cells = append(cells, i)
+		}
+	}
+	return cells
+}
+
+// tolerance is the fraction by which a cell's primary metric may be worse than the best cell's. A
+// cell within the tolerance can still be recommended if it wins on the tie-breaking metric.
+const tolerance = 0.1
+
+// isAsGood reports whether a cell is eligible and, with 95% confidence, within tolerance of the
+// best.
+func (r *Report) isAsGood(cell int) bool {
+	return r.Rows[cell].eligible() && r.loss(cell, r.best, r.By).High() <= r.threshold()
+}
+
+// threshold returns tolerance in the unit of the primary metric.
+func (r *Report) threshold() float64 {
+	return tolerance * math.Abs(r.Rows[r.best].Estimates[r.By.index()].Mean)
+}
+
+// contenders returns the cells that may beat the recommended cell by more than the tolerance. The
+// study is inconclusive until no such cell remains.
+func (r *Report) contenders() (cells []int) {
+	for i := range r.Rows {
+		if r.choice >= 0 && i != r.choice && r.Rows[i].eligible() && r.maxGain(i) > r.threshold() {
+			cells = append(cells, i)
+		}
+	}
+	return cells
+}
+
+// maxGain returns an upper bound on how much better a cell is than the recommended one.
+func (r *Report) maxGain(cell int) float64 {
+	most := r.loss(r.choice, cell, r.By).High()
+	if r.By.maximize {
+		return most
+	}
+	return min(most, r.Rows[r.choice].Estimates[r.By.index()].High()) // metrics are never negative
+}
+
+// elections is the name of the default tie-breaking metric. Each unnecessary election is a risk.
+const elections = "elections"
+
+// tieBreaker returns the metric that decides between cells that are about equally good.
+func (s *Study) tieBreaker() *Metric {
+	if s.Then != nil {
+		return s.Then
+	}
+	won, _ := MetricNamed(elections)
+	return won
+}
+
+// choose sets r.choice to the best cell, or to a cell that is about as good and significantly
+// better by the tie-breaking metric.
+func (r *Report) choose() {
+	r.choice = r.best
+	if r.best < 0 {
+		return
+	}
+	then := r.tieBreaker()
+	mean := func(cell int) float64 { return r.Rows[cell].Estimates[then.index()].Mean }
+	for i := range r.Rows {
+		if r.isAsGood(i) && then.worse(mean(r.choice), mean(i)) &&
+			r.loss(r.best, i, then).Low() > 0 {
+			r.choice = i
+		}
+	}
+}
+
+// A Status is the outcome of a study.
+type Status string
+
+// The statuses of a study.
+const (
+	Answered  Status = "answered"  // a cell is recommended
+	None      Status = "none"      // no cell can be recommended
+	Undecided Status = "undecided" // too few seeds to choose a cell
+)
+
+// Status returns the outcome of the study.
+func (r *Report) Status() Status {
+	if _, missing, _ := r.Missing(); missing > 0 {
+		return Undecided
+	}
+	return r.statusSoFar()
+}
+
+// statusSoFar returns the outcome of the study, ignoring missing seeds.
+func (r *Report) statusSoFar() Status {
+	switch {
+	case len(r.runs) < 2:
+		return Undecided
+	case r.best < 0, r.isConfounded(), r.lacksPauses():
+		return None
+	case len(r.contenders()) > 0:
+		return Undecided
+	}
+	return Answered
+}
+
+// A neighbor is a cell that differs from another cell on exactly one axis.
+type neighbor struct{ cell, axis, value int }
+
+// worseNeighbors searches from cell in both directions along each axis. In each direction, it
+// returns the nearest valid cell that is ineligible or clearly worse.
+func (r *Report) worseNeighbors(cell int) (all []neighbor) {
+	for k, a := range r.Axes {
+		step, index := stride(r.Axes, k), valueIndex(r.Axes, cell, k)
+		for _, dir := range []int{-1, 1} {
+			for v := index + dir; v >= 0 && v < len(a.Values); v += dir {
+				other := cell + (v-index)*step
+				if row := &r.Rows[other]; row.Scenario != nil && (!row.eligible() ||
+					!r.isAsGood(other) && r.loss(other, cell, r.By).Low() > 0) {
+					all = append(all, neighbor{other, k, v})
+					break
+				}
+			}
+		}
+	}
+	return all
+}

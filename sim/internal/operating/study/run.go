@@ -1,0 +1,165 @@
+package study
+
+import (
+	"math"
+	"strings"
+
+	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/lab"
+)
+
+// minSeeds is the number of seeds that a study runs before it may stop on its own. With fewer, the
+// confidence interval of a skewed metric would miss the mean more than 5% of the time.
+const minSeeds = 100
+
+// batchSeeds limits the number of seeds in one batch of runs.
+const batchSeeds = 1000
+
+// Precision is the target precision of a study that stops on its own: the half-width of each
+// confidence interval, relative to its mean.
+const Precision = 0.05
+
+// Run runs the cells seed by seed, using [campaign.Run]. It returns when all seeds are done, the
+// target precision is reached, or o.Stop is closed.
+func (s *Study) Run(o campaign.Options) error {
+	s.runs, s.indexes = nil, nil
+	s.complete = true
+	var cells []int
+	for i := range s.Cells {
+		if s.Cells[i].Scenario != nil {
+			cells = append(cells, i)
+		}
+	}
+	for done, next := 0, pilotSeeds; done < min(next, s.seedCount()) && len(cells) > 0; {
+		from, ran := done, len(s.runs)
+		done = min(next, s.seedCount())
+		if err := campaign.Run(&s.Lines, o, s.work(cells, from, done)); err != nil {
+			return err
+		}
+		if len(s.runs)-ran < done-from {
+			s.complete = false
+			if !s.Merged || s.AutoStop {
+				break
+			}
+		}
+		switch {
+		case done == pilotSeeds:
+			cells, next = s.passing(cells), minSeeds
+		case s.AutoStop:
+			next = s.seedsNeeded()
+		default:
+			next = done + batchSeeds
+		}
+	}
+	return nil
+}
+
+// work returns the runs of cells with the shard's seeds at indexes [from, to).
+func (s *Study) work(cells []int, from, to int) campaign.Work[*run] {
+	var row []run // results so far for the current seed
+	var seed uint64
+	ran := 0
+	each := uint64(len(cells))
+	return campaign.Work[*run]{
+		From: uint64(from) * each, To: uint64(to) * each,
+		At: func(number uint64) campaign.Position {
+			seed := s.Seeds.At(s.globalIndex(int(number / each)))
+			return campaign.Position{Major: seed, Minor: uint64(cells[number%each])}
+		},
+		Run: func(world *timelimit.Lab, at campaign.Position) *run {
+			world.Unread = lab.Unread{Hash: s.Out == nil, Marks: true}
+			result := s.runCell(world, int(at.Minor), at.Major)
+			result.Seed, result.Cell = at.Major, int(at.Minor)
+			return &result
+		},
+		Read:  parseRun,
+		Label: s.Label,
+		Add: func(result *run) bool {
+			if ran == 0 || seed != result.Seed { // merged files may lack runs of the previous seed
+				row, seed, ran = make([]run, len(s.Cells)), result.Seed, 0
+			}
+			row[result.Cell] = *result
+			if ran++; ran == len(cells) {
+				index, _ := s.Seeds.Index(result.Seed)
+				s.runs, s.indexes, ran = append(s.runs, row), append(s.indexes, index), 0
+			}
+			return true
+		},
+	}
+}
+
+// pilotSeeds is the number of seeds with which every cell is run. A cell that fails with any of
+// them is rejected and not run again, because failing cells are often by far the slowest.
+const pilotSeeds = 10
+
+// passing returns the cells that are still eligible. If the study has only one cell, passing
+// returns that cell even if it has failed.
+func (s *Study) passing(cells []int) (passed []int) {
+	if len(s.Cells) == 1 {
+		return cells
+	}
+	for _, i := range cells {
+		if row := s.row(i); row.eligible() {
+			passed = append(passed, i)
+		}
+	}
+	return passed
+}
+
+// seedsNeeded estimates the total number of seeds needed to reach the target precision, or returns
+// 0 if that precision has been reached. It overestimates, so that the study rarely needs another
+// batch. Testing the precision after many small batches would bias the study toward stopping when
+// the intervals happen to be narrow.
+func (s *Study) seedsNeeded() int {
+	const safetyFactor = 1.2
+	r := s.Report()
+	ratio := r.Precision() / Precision
+	for _, i := range r.contenders() {
+		ratio = max(ratio, r.maxGain(i)/r.threshold())
+	}
+	if ratio <= 1 {
+		return 0
+	}
+	seeds, farthest := float64(len(s.runs)), float64(len(s.runs)+batchSeeds)
+	return int(min(safetyFactor*ratio*ratio*seeds, farthest)) + 1
+}
+
+// simulate runs one cell with one seed.
+func (s *Study) simulate(world *timelimit.Lab, cell int, seed uint64) run {
+	result := world.Run(s.Cells[cell].Scenario, seed, nil)
+	out := run{
+		Status: result.Status, Trace: result.Hash.String(), Measures: make(values, len(allMetrics)),
+		Unapplied: result.Unapplied,
+	}
+	for i := range allMetrics {
+		if out.Measures[i] = allMetrics[i].value(&result); math.IsInf(out.Measures[i], 0) {
+			out.Measures[i] = math.NaN()
+		}
+	}
+	out.Failure, out.Event = describeFailure(&result)
+	if out.Failure = strings.ToValidUTF8(out.Failure, "�"); len(out.Failure) > maxFailureBytes {
+		out.Failure = text.TruncateASCII(out.Failure, maxFailureBytes)
+	}
+	return out
+}
+
+// maxFailureBytes limits the length of a failure message, since a panic value can be arbitrarily
+// long.
+const maxFailureBytes = 4096
+
+// describeFailure returns the reason that a run did not pass and the event that shows it, if any.
+func describeFailure(r *lab.Result) (message string, event uint64) {
+	switch {
+	case r.Status == lab.Pass:
+		return "", 0
+	case r.Status == lab.Violated:
+		return r.Violation.Check.String() + ": " + r.Violation.Message, r.Violation.Event
+	case len(r.Unmet) > 0:
+		return "expected " + r.Unmet[0], 0
+	case r.Stuck != "":
+		return r.Stuck, 0
+	}
+	return "the run exceeded its event or time limit", 0
+}

@@ -1,0 +1,49 @@
+package inspect
+
+import (
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/wholeserver/stacks"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/server"
+)
+
+// This file examines processes. That ends them, so their run cannot continue.
+
+// Goroutines returns the goroutines of all processes when a run reaches stop.
+func Goroutines(c *world.Config, seed uint64, stop world.Stop) (all []stacks.Goroutine) {
+	if HasProcesses(c) {
+		world.Examine(c, seed, stop, func(_ raft.ServerID, s *server.Server) {
+			all = append(all, s.LastProcess().Goroutines()...)
+		})
+	}
+	return all
+}
+
+// GoroutinesOf returns the goroutines of all processes of w, which must not have been closed.
+func GoroutinesOf(w *world.World) (all []stacks.Goroutine) {
+	for id := w.Started().Next(raft.None); id != raft.None; id = w.Started().Next(id) {
+		if p := w.Server(id).LastProcess(); p != nil {
+			all = append(all, p.Goroutines()...)
+		}
+	}
+	return all
+}
+
+// A Machine holds the files of a machine, and the command line of its last process.
+type Machine struct {
+	server.Image
+	ID     raft.ServerID
+	IsDown bool
+}
+
+// Machines returns the machines that have started when a run reaches stop.
+func Machines(c *world.Config, seed uint64, stop world.Stop) (all []Machine) {
+	world.Examine(c, seed, stop, func(id raft.ServerID, s *server.Server) {
+		all = append(all, Machine{s.LastProcess().Image(), id, s.State() == server.Down})
+	})
+	return all
+}
+
+// HasProcesses reports whether the runs of c have processes to examine.
+func HasProcesses(c *world.Config) bool { return claims.Named(c.Server.Protocol) != nil }

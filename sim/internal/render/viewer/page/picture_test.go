@@ -1,0 +1,102 @@
+package page_test
+
+import (
+	"bytes"
+	"image"
+	"image/draw"
+	"image/png"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"raftkv/sim/internal/testutil/chromium"
+	"raftkv/sim/internal/testutil/golden"
+)
+
+// pictureMax is the maximum size of a screenshot in the manual, in bytes. Readers may have slow
+// connections.
+const pictureMax = 250_000
+
+// TestPictures checks that each screenshot in the manual is small enough and appears with the
+// command that produces it. With -rebaseline, it regenerates the screenshots.
+func TestPictures(t *testing.T) {
+	const root = "../../../../../"
+	for _, picture := range []struct {
+		name, command, shownIn string
+
+		height int64 // screenshot height in pixels
+	}{
+		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", 900},
+		{"figure-8", "zoo run older-term-counted", "sim/docs/learning/lessons.md", 972},
+	} {
+		path := "testdata/pictures/" + picture.name + ".png"
+		if golden.Rebaseline() {
+			// The subtests are parallel, so a screenshot is complete only after the test returns.
+			t.Run(picture.name, func(t *testing.T) { takeScreenshot(t, root+path, picture.command, picture.height) })
+		}
+		info, err := os.Stat(root + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info.Size() > pictureMax {
+			t.Errorf("%s has %d bytes, want at most %d", path, info.Size(), pictureMax)
+		}
+		shown, err := os.ReadFile(root + picture.shownIn)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []string{path, "sim " + picture.command} {
+			if !strings.Contains(string(shown), want) {
+				t.Errorf("%s has no %q", picture.shownIn, want)
+			}
+		}
+	}
+}
+
+// takeScreenshot runs a sim command and saves a screenshot of its HTML report to path.
+func takeScreenshot(t *testing.T, path, command string, height int64) {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "results")
+	run := exec.Command("go", append([]string{"run", "./sim"}, strings.Fields(command+" -out "+dir)...)...)
+	run.Dir = "../../../../.."
+	if out, err := run.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	tab := chromium.Open(t)
+	tab.Do(chromedp.EmulateViewport(1180, height, chromedp.EmulateScale(1.2)))
+	tab.Visit(dir+"/index.html", "")
+	picture, err := chromedp.Run(tab.Context, chromedp.CaptureScreenshot())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, recompress(t, picture), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// recompress re-encodes a PNG more compactly than the browser does. It also merges
+// indistinguishable shades.
+func recompress(t *testing.T, picture []byte) []byte {
+	t.Helper()
+	decoded, err := png.Decode(bytes.NewReader(picture))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pixels := image.NewNRGBA(decoded.Bounds())
+	draw.Draw(pixels, pixels.Rect, decoded, image.Point{}, draw.Src)
+	for i := range pixels.Pix {
+		pixels.Pix[i] |= 7
+	}
+	var packed bytes.Buffer
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&packed, pixels); err != nil {
+		t.Fatal(err)
+	}
+	return packed.Bytes()
+}

@@ -1,0 +1,130 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/lab"
+)
+
+// A Heading summarizes a run for the top of a page: its scenario, seed, and verdict.
+type Heading struct {
+	Scenario  string     `json:"scenario"`
+	Seed      string     `json:"seed"` // a string, because JSON numbers may lose digits
+	Status    string     `json:"status"`
+	Verdict   string     `json:"verdict"`
+	Numbers   string     `json:"numbers"`
+	Part      string     `json:"part,omitempty"` // describes the events shown, if not all
+	Violation *Violation `json:"violation,omitempty"`
+	Unmet     string     `json:"unmet,omitempty"` // describes the unmet expectations
+	Trace     string     `json:"trace"`           // trace hash
+	Words     string     `json:"words"`           // full verdict, as sim prints it
+}
+
+// Violation describes the first violation in a run.
+type Violation struct {
+	Check    string   `json:"check"`
+	Rule     string   `json:"rule"`
+	Event    uint64   `json:"event"`
+	Message  string   `json:"message"`
+	Faults   []string `json:"faults"`
+	Stores   string   `json:"stores,omitempty"`   // see [lab.Result.StoreDifference]
+	Evidence string   `json:"evidence,omitempty"` // see [lab.Result.Evidence]
+	Failure  string   `json:"failure,omitempty"`  // see [explanationOf]
+	Hints    []string `json:"hints,omitempty"`
+
+	Goroutines string `json:"goroutines,omitempty"` // see [lab.Result.Goroutines]
+}
+
+// Heading returns the heading of the run.
+func (v *View) Heading() Heading {
+	r := v.result
+	var verdict strings.Builder
+	_ = r.WriteVerdict(&verdict, 0) // writes to memory
+	simulated, ending := vocabulary.Duration(r.Simulated), vocabulary.Ending(r.Ending)
+	if r.Violation != nil {
+		ending = cmp.Or(v.vocab.Endings[r.Violation.Assertion], ending)
+	}
+	return Heading{
+		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Seed, 10),
+		Status: string(r.Status), Verdict: verdictOf(r),
+		Numbers: fmt.Sprintf("%s, %s; %s in %s; %v", text.Count(uint64(r.Nodes), "server"),
+			text.Count(uint64(r.Clients), "client"), text.Count(r.Events, "event"),
+			simulated, ending),
+		Part: v.part(), Violation: v.violation(), Unmet: unmet(r),
+		Trace: r.Hash.String(), Words: verdict.String(),
+	}
+}
+
+func verdictOf(r *lab.Result) string {
+	if r.Status == lab.Pass && r.Violation != nil {
+		return "PASS: the expected violation occurred"
+	}
+	return strings.ToUpper(string(r.Status))
+}
+
+// unmet describes the expectations that r does not meet, or returns "" if there are none.
+func unmet(r *lab.Result) string {
+	switch expected := strings.Join(r.ReportedUnmet(), "; "); {
+	case expected == "":
+		return ""
+	case r.Violation == nil:
+		return "Expectation not met: the scenario expects " + expected + ". No check failed."
+	default:
+		return "Expectation not met: the scenario expects " + expected + "."
+	}
+}
+
+// part describes which events v includes and how to see the others. It returns "" if v includes all
+// events.
+func (v *View) part() string {
+	if v.to-v.from+1 >= v.result.Events {
+		return ""
+	}
+	return fmt.Sprintf("Showing events %d to %d of this long run. "+
+		"To see the events around event N, use sim export html -event N.", v.from, v.to)
+}
+
+func (v *View) violation() *Violation {
+	r := v.result
+	if r.Violation == nil {
+		return nil
+	}
+	violation := Violation{
+		Check: r.Failure(),
+		Rule:  cmp.Or(v.vocab.Rules[r.Violation.Check.String()], r.Violation.Check.Rule()),
+		Event: r.Violation.Event, Message: r.Violation.Message,
+		Stores: r.StoreDifference(), Evidence: r.Evidence(0), Goroutines: r.Goroutines(),
+	}
+	if violation.Evidence == "" { // black boxes have only the entries of the verdict
+		violation.Failure = explanationOf(*r)
+	}
+	for _, h := range r.Hints {
+		violation.Hints = append(violation.Hints, strings.TrimSpace(h.Says+" "+h.Add))
+	}
+	for i := range r.Faults {
+		violation.Faults = append(violation.Faults, r.Faults[i].String())
+	}
+	return &violation
+}
+
+// explanationOf returns the text of [lab.Result.WriteFailure] without what a [Violation] has in its
+// other fields.
+func explanationOf(r lab.Result) string {
+	r.Violations = slices.DeleteFunc(slices.Clone(r.Violations), func(v check.Violation) bool {
+		return v.Event == r.Violation.Event
+	})
+	r.Violation, r.Faults, r.Hints = nil, nil, nil
+	if len(r.Violations) > 0 {
+		r.Violation = &r.Violations[0]
+	}
+	var failure strings.Builder
+	_ = r.WriteFailure(&failure, 0) // writes to memory
+	return failure.String()
+}

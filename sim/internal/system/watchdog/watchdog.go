@@ -1,0 +1,177 @@
+// Package watchdog runs guests, which are third-party protocol implementations, and detects calls
+// that never return. A guest may loop forever, block forever, or exit its goroutine, as
+// testing.T.FailNow does. Apart from this detection, a run does not depend on how long it takes.
+// Start with [Do].
+package watchdog
+
+import (
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"raftkv/sim/internal/system/sysinfo"
+)
+
+// Limit is the maximum time that one step of a guest may take. Millions of normal steps fit in this
+// time. To avoid false alarms on a loaded machine, the watchdog does not measure wall-clock time.
+// It counts the guest's share of the process's CPU time, plus any time during which all goroutines
+// are blocked.
+var Limit = 10 * time.Second
+
+// OnOutOfMemory is called with a message if a guest exhausts the memory within one step. It must
+// end the process, which is the only way to stop the guest.
+var OnOutOfMemory = func(reason string) { panic("watchdog: " + reason) }
+
+// Stuck is the panic value for a call that did not return. It holds a description of the problem.
+// The call's goroutine is leaked, along with all memory that it references.
+type Stuck string
+
+// A Call is an invocation of [Do] that is in progress.
+type Call struct {
+	ended    chan struct{}
+	steps    atomic.Uint64 // completed steps; set to abandoned when Do gives up
+	survived bool
+	panicked *Panic
+}
+
+// abandoned is the value of Call.steps that marks a call on which [Do] has given up.
+const abandoned = 1 << 63
+
+// leaked counts the abandoned calls that are still running. They may use CPU time forever.
+var leaked atomic.Int64
+
+// Do calls f in a new goroutine and waits for it to return. The argument name describes f in
+// messages.
+//
+// If f calls runtime.Goexit, so does Do, unless [Call.AllowGoexit] was called. If f panics, Do
+// panics with a [*Panic]. If f neither returns nor calls [Call.Step] within [Limit], Do panics with
+// [Stuck]. If hasTime is not nil and returns false, Do gives up after only a tenth of Limit.
+func Do(name string, hasTime func() bool, f func(*Call)) {
+	c := &Call{ended: make(chan struct{})}
+	go func() {
+		defer close(c.ended)
+		defer func() {
+			if c.steps.Load() >= abandoned {
+				leaked.Add(-1)
+			}
+		}()
+		defer func() {
+			if value := recover(); value != nil {
+				original, stack := UnwrapPanic(value)
+				c.panicked = &Panic{original, stack}
+			}
+		}()
+		f(c)
+		c.survived = true
+	}()
+	c.wait(name, hasTime)
+	switch {
+	case c.panicked != nil:
+		panic(c.panicked)
+	case !c.survived:
+		runtime.Goexit()
+	}
+}
+
+// Step reports that the guest has completed a step. If [Do] has abandoned the call, Step blocks
+// forever.
+func (c *Call) Step() {
+	if c != nil && c.steps.Add(1) > abandoned {
+		select {}
+	}
+}
+
+// AllowGoexit makes [Do] return normally even if the function that it called exits its goroutine.
+func (c *Call) AllowGoexit() {
+	if c != nil {
+		c.survived = true
+	}
+}
+
+func (c *Call) wait(name string, hasTime func() bool) {
+	// Count ticks rather than elapsed time, so that a suspended or starved process is not timed
+	// out.
+	tick := min(Limit/10, 100*time.Millisecond)
+	clock := time.NewTicker(tick)
+	defer clock.Stop()
+	var steps uint64
+	// elapsed is the total length of the ticks since the last step, and charged is the guest's
+	// share of that time.
+	var elapsed, charged time.Duration
+	for used := sysinfo.CPUTime(); ; {
+		select {
+		case <-c.ended:
+			return
+		case <-clock.C:
+		}
+		share, before := tick, used
+		used = sysinfo.CPUTime()
+		// If no goroutine can run, the guest is blocked and is charged the whole tick.
+		if busy := sysinfo.RunnableGoroutines(); busy > 0 {
+			share = (used - before) / time.Duration(max(1, int64(busy)-leaked.Load()))
+		}
+		elapsed, charged = elapsed+tick, charged+share
+		if now := c.steps.Load(); now != steps {
+			steps, elapsed, charged = now, 0, 0
+			continue
+		}
+		if all, _ := sysinfo.MemoryUsage(); all > sysinfo.MemoryLimit() {
+			OnOutOfMemory(fmt.Sprintf("%s uses more than %d MB of memory", name,
+				sysinfo.MemoryLimit()>>20))
+		}
+		reason := ""
+		switch {
+		case elapsed >= Limit/10 && hasTime != nil && !hasTime():
+			reason = name + " had not returned when the time limit expired"
+		case charged >= Limit:
+			reason = fmt.Sprintf("%s did not return within %v", name, Limit)
+		}
+		if reason != "" && c.steps.CompareAndSwap(steps, abandoned) {
+			leaked.Add(1)
+			panic(Stuck(reason))
+		}
+	}
+}
+
+// A Panic carries a panic from another goroutine, whose stack trace would otherwise be lost.
+type Panic struct {
+	Value any
+	Stack []byte
+}
+
+// String returns the panic message.
+func (p *Panic) String() string { return fmt.Sprint(p.Value) }
+
+// UnwrapPanic returns the original value and stack trace of a [*Panic]. For any other panic value,
+// it returns that value and the current stack trace.
+func UnwrapPanic(value any) (original any, stack []byte) {
+	if p, ok := value.(*Panic); ok {
+		return p.Value, p.Stack
+	}
+	return value, debug.Stack()
+}
+
+// A panic message longer than messageMax bytes is truncated and ends with truncatedSuffix. Records
+// store the result, so both constants are part of the file format and must not change.
+const (
+	messageMax      = 4096
+	truncatedSuffix = "..."
+)
+
+// PanicMessage returns the message of a recovered panic, truncated to a length that can be stored.
+// If recovered is nil, the step exited its goroutine, and PanicMessage returns a message that is
+// for display only.
+func PanicMessage(recovered any, server fmt.Stringer) string {
+	if recovered == nil {
+		return fmt.Sprintf("a step of %v did not return: its goroutine exited (runtime.Goexit or "+
+			"t.FailNow)", server)
+	}
+	message := fmt.Sprint(recovered)
+	if len(message) > messageMax {
+		message = strings.ToValidUTF8(message[:messageMax], "") + truncatedSuffix
+	}
+	return message
+}

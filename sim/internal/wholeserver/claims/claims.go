@@ -1,0 +1,140 @@
+// Package claims holds what the description of a whole server says about that server. The file is
+// parsed into one [Server], which the search, the simulation, and the checker read.
+package claims
+
+import (
+	"cmp"
+	"runtime"
+	"sync"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/guest"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/vtime"
+)
+
+// A Server holds the claims of a whole server. It does not change once it is registered.
+type Server struct {
+	// These fields are the keys of the same names; see "sim help servers".
+	Servers         int // 0 if the scenario decides
+	ElectionTimeout vtime.Duration
+	MaxDrift        random.Ratio
+	DiskFaults      faultverb.Set
+	SteadyClock     bool
+	StaleReads      bool
+	EveryServer     bool
+	NoFailover      bool
+	SpareStartup    bool
+	JoinOnce        bool
+	Choices         []Choice
+	Limits          Limits
+	Membership      Membership
+	KnownFailures   []string
+
+	// The templates of command lines. UpgradeArgs is nil if it is the same as Args.
+	Args, FirstArgs, JoinArgs, UpgradeArgs, WorkloadArgs []string
+	// The packages of a second version and of a workload program, or "".
+	Upgrade, Workload string
+
+	// These fields follow from the requests, or from the functions of a Go client.
+	Puts, Deletes, Joins, LocalGets bool
+	Calls                           []Call
+	// Hosts holds the address to which each server's gets are sent, or "" for a Go client.
+	Hosts [raft.MaxServers + 1]string
+}
+
+// A Choice is a placeholder whose value a scenario chooses. The first alternative is the default.
+type Choice struct {
+	Name         string
+	Alternatives []string
+}
+
+// Limits holds the table of that name.
+type Limits struct {
+	Servers   int            // the size of a larger cluster, or 0
+	ValueSize uint64         // in bytes
+	Recovery  vtime.Duration // 0 if the default applies
+}
+
+// ChoiceNames returns the names of the choices. s may be nil.
+func (s *Server) ChoiceNames() (names []string) {
+	if s != nil {
+		for _, c := range s.Choices {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// KnownFailuresOf returns the known failures of the named protocol.
+func KnownFailuresOf(protocol string) []string {
+	return cmp.Or(Named(protocol), new(Server)).KnownFailures
+}
+
+// UsualServers is the size of a cluster unless the user has chosen one.
+const UsualServers = 3
+
+// Startup returns the time by which the given number of servers have started and joined. A smaller
+// cluster than the described one gets no less time.
+func (s *Server) Startup(servers int) vtime.Duration {
+	return s.startupOf(max(servers, cmp.Or(s.Servers, UsualServers)))
+}
+
+func (s *Server) startupOf(servers int) vtime.Duration {
+	last := s.firstStart(raft.ServerID(servers))
+	if s.Joins && servers > 1 {
+		return max(last, 3*s.ElectionTimeout) // an election, and then the requests
+	}
+	return last
+}
+
+// firstStart returns the time at which a server first starts. A server that joins by itself needs a
+// cluster that has had time to elect a leader.
+func (s *Server) firstStart(id raft.ServerID) vtime.Duration {
+	if len(s.JoinArgs) == 0 {
+		return 0
+	}
+	return vtime.Duration(id-1) * 3 * s.ElectionTimeout
+}
+
+// Faults returns the verbs that apply only because the description enables them.
+func (s *Server) Faults() faultverb.Set {
+	verbs := s.DiskFaults | s.maintenance()
+	if s.Upgrade != "" {
+		return verbs.With(faultverb.Upgrade)
+	}
+	return verbs
+}
+
+// CanRun reports whether this binary can run whole servers. A browser cannot compile them, and the
+// constant keeps their code out of its page.
+const CanRun = runtime.GOOS != "js"
+
+// registered maps the field Whole of a protocol, whose exported type gains no fields, to a *Server.
+var registered sync.Map
+
+// Register returns the value for [guest.Protocol].Whole by which [Of] finds s. Only programs that
+// were written for earlier releases read its fields.
+func Register(s *Server) *guest.WholeServer {
+	w := &guest.WholeServer{
+		Servers: s.Servers, ElectionTimeout: int64(s.ElectionTimeout), Startup: int64(s.Startup(0)),
+		Deletes: s.Deletes, StaleReads: s.StaleReads, EveryServer: s.EveryServer,
+		OneJoin: s.JoinOnce, SpareStartup: s.SpareStartup,
+	}
+	registered.Store(w, s)
+	return w
+}
+
+// Of returns the claims of p, or nil if p is not a whole server.
+func Of(p *guest.Protocol) *Server {
+	found, _ := registered.Load(p.Whole)
+	s, _ := found.(*Server)
+	return s
+}
+
+// Named is like [Of] for the name of a protocol.
+func Named(protocol string) *Server {
+	p, _ := guest.Named(protocol)
+	return Of(&p)
+}

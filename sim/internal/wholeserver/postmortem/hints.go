@@ -1,0 +1,291 @@
+package postmortem
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// Hints returns sentences about v, the first violation of the run. They name an error in the
+// description if the responses suggest one, and otherwise the keys that get past the failure. The
+// argument lossless is as in [Reruns].
+func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
+	hint := ""
+	a := check.AnomalyOf(v)
+	switch read := l.byID[a.Read]; {
+	case read != nil && read.response.IsRedirected() && l.failsPutAlike(read):
+		return []string{fmt.Sprintf("A put got the same response as this get, [%s], so it does "+
+			"not mean that the key is missing. Check that the server redirects to the right URL; "+
+			"args may give it a wrong address. If the URL is right, not_found must not match "+
+			"this response, or failed must.", read.response)}
+	case read != nil:
+		hint = l.wrongReadHint(&a)
+	case check.LacksProgress(v):
+		hint = l.progressHint(v)
+	}
+	if hint != "" && l.mayBlameFaults(v) {
+		return []string{"If a run without faults fails in the same way, the description may be " +
+			"at fault. " + hint}
+	}
+	if hint != "" {
+		return []string{"The description may be at fault. " + hint}
+	}
+	hints := l.workarounds(v)
+	// If the run passes without losses, the write is lost, and stale_reads would not help.
+	mayBeStale := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && lossless != Passes
+	if v.Check == check.Linearizability && mayBeStale {
+		hints = append(hints, workaroundPrefix+"set stale_reads = true, which permits stale reads.")
+	}
+	return hints
+}
+
+// mayBlameFaults reports whether faults can explain why some kind of request has never succeeded.
+func (l *Log) mayBlameFaults(v *check.Violation) bool {
+	return !l.KeepsExiting(v) && !l.precedesFaults(v.Event)
+}
+
+// find returns the first request that matches, or nil.
+func (l *Log) find(match func(*request) bool) *request {
+	if i := slices.IndexFunc(l.requests, match); i >= 0 {
+		return l.requests[i]
+	}
+	return nil
+}
+
+// is reports whether the description has classified the response to an action as the outcome.
+func (r *request) is(action record.Action, outcome record.Outcome) bool {
+	return r.Action == action && r.classified == outcome
+}
+
+// wrongReadHint compares the responses in an anomaly with the other responses of the run.
+func (l *Log) wrongReadHint(a *check.Anomaly) string {
+	read := l.byID[a.Read]
+	if read.is(record.Get, record.KeyMissing) {
+		if hint := l.missingKeyHint(read); hint != "" {
+			return hint
+		}
+	}
+	switch newer := l.byID[a.Newer]; {
+	case newer == nil:
+	case newer.Action == record.Write:
+		return l.acknowledgmentHint(newer)
+	case newer.Action == record.Clear && !l.hasKeyDisappeared():
+		return fmt.Sprintf("No delete of this run had a visible effect. Check delete, and that "+
+			"its response [%s] is not an error.", newer.response)
+	}
+	return ""
+}
+
+// hasKeyDisappeared reports whether a get has found a key missing after a put of that key.
+func (l *Log) hasKeyDisappeared() bool {
+	written := map[string]bool{}
+	for _, r := range l.requests {
+		if r.is(record.Get, record.KeyMissing) && written[r.Key] {
+			return true
+		}
+		written[r.Key] = written[r.Key] || r.is(record.Write, record.OK)
+	}
+	return false
+}
+
+// failsPutAlike reports whether a put has failed with the response by which a get finds no key.
+func (l *Log) failsPutAlike(get *request) bool {
+	return get.is(record.Get, record.KeyMissing) && l.find(func(r *request) bool {
+		return r.Action == record.Write && !r.hasSucceeded() && r.form() == get.form()
+	}) != nil
+}
+
+// missingKeyHint looks for signs that the response to a read does not mean that the key is missing.
+func (l *Log) missingKeyHint(read *request) string {
+	if l.failsPutAlike(read) {
+		return fmt.Sprintf("A put got the same response as the get that counts as \"key missing\""+
+			": [%s]. So that response is probably an error, which not_found must not match, or "+
+			"failed must.", read.response)
+	}
+	if l.find(func(r *request) bool { return r.is(record.Get, record.OK) }) == nil {
+		return "No get of this run returned a value. Check that put and get address the same " +
+			"key, that put sends the value as the server expects it, and that not_found matches " +
+			"only a missing key."
+	}
+	if other := l.find(func(r *request) bool {
+		return r.is(record.Get, record.KeyMissing) && r.form() != read.form()
+	}); other != nil {
+		return fmt.Sprintf("not_found matches two kinds of responses: [%s] and [%s]. If one of "+
+			"them is an error, not_found must not match it, or failed must.",
+			read.response, other.response)
+	}
+	return ""
+}
+
+// acknowledgmentHint looks for signs that the response to a put does not mean success: no value
+// that was acknowledged in the same way has been read, although others have.
+func (l *Log) acknowledgmentHint(put *request) string {
+	wasRead := map[string]bool{}
+	for _, r := range l.requests {
+		wasRead[r.Read] = true
+	}
+	var confirmed *request
+	for _, r := range l.requests {
+		if !r.is(record.Write, record.OK) || !wasRead[r.Value] {
+			continue
+		}
+		confirmed = r
+		if r.form() == put.form() {
+			return ""
+		}
+	}
+	if confirmed == nil {
+		return ""
+	}
+	return fmt.Sprintf("The response [%s] counts as an acknowledgment, but no value that got it "+
+		"was ever read, unlike those that got [%s]. If it is an error, written must not match "+
+		"it, or failed must.", put.response, confirmed.response)
+}
+
+// progressHint looks for signs that the cluster has never worked as the description says.
+func (l *Log) progressHint(v *check.Violation) string {
+	exiting := l.firstExiting(v)
+	lacksCall := slices.ContainsFunc(l.events, func(e event) bool {
+		return e.isMissing && e.server == exiting // the verdict lists the call
+	})
+	if exiting != raft.None && !lacksCall && l.precedesFaults(l.machines[exiting].everExited) {
+		return fmt.Sprintf("%v exited before any fault. Check args, first_args, join_args, env, "+
+			"and files against its output.", exiting)
+	}
+	if exiting != raft.None {
+		return ""
+	}
+	for _, action := range []record.Action{record.Write, record.Get} {
+		if hint := l.neverSucceedsHint(action); hint != "" {
+			return hint
+		}
+	}
+	for _, id := range l.servers() {
+		if l.hasNeverJoined(id) {
+			return fmt.Sprintf("No join request for %v succeeded. Check join, and that it also "+
+				"succeeds for a server that is already a member.", id)
+		}
+		isRead := func(r *request) bool { return r.server == id && r.Action == record.Get }
+		serves := l.find(func(r *request) bool { return isRead(r) && r.classified.Answered() })
+		mustServe := l.claims.EveryServer && !l.machines[id].isDamaged
+		if mustServe && serves == nil && l.find(isRead) != nil {
+			return fmt.Sprintf("every_server is set, but %v has never served a read.", id)
+		}
+	}
+	return ""
+}
+
+// hasNeverJoined reports whether the last request for a server was withheld for lack of a join.
+func (l *Log) hasNeverJoined(id raft.ServerID) bool {
+	for _, r := range slices.Backward(l.requests) {
+		if r.server == id && r.classified != 0 {
+			return r.response.Text == frozen.NotServing+frozen.NotJoined
+		}
+	}
+	return false
+}
+
+// neverSucceedsHint returns a hint if requests with an action were sent, and none has succeeded.
+func (l *Log) neverSucceedsHint(action record.Action) string {
+	var best *request // the most frequent response of the highest rank
+	counts := map[string]int{}
+	for _, r := range l.requests {
+		if r.Action != action || r.classified == 0 {
+			continue
+		}
+		if r.classified.Answered() {
+			return ""
+		}
+		form := r.form()
+		counts[form]++
+		if best == nil || r.rank() > best.rank() ||
+			r.rank() == best.rank() && counts[form] > counts[best.form()] {
+			best = r
+		}
+	}
+	name, patterns := "put", "the keys written and failed"
+	if action == record.Get {
+		name, patterns = "get", "the key failed"
+	}
+	switch {
+	case best == nil:
+		return ""
+	case best.rank() == unsent:
+		return fmt.Sprintf("No %s reached a server. Compare the address in %[1]s with args.", name)
+	case best.rank() == successful:
+		return fmt.Sprintf("No %s counts as successful, not even with the response [%s]. Check %s.",
+			name, best.response, patterns)
+	}
+	return fmt.Sprintf("No %s of this run succeeded. Check %[1]s, headers, and the "+
+		"arguments that form the cluster.", name)
+}
+
+// The ranks of a response that counts as a failure.
+const (
+	unsent = iota
+	unsuccessful
+	successful // it has a 2xx status
+)
+
+func (r *request) rank() int {
+	switch {
+	case r.response.Reply == record.Unreached:
+		return unsent
+	case r.response.Status/100 == 2:
+		return successful
+	}
+	return unsuccessful
+}
+
+// startupTimeouts is the number of election timeouts that spare_startup keeps free of faults.
+const startupTimeouts = 5
+
+var mentionsJoining = regexp.MustCompile(`(?i)join|bootstrap`)
+
+const workaroundPrefix = "To search for other bugs, "
+
+// workarounds names the keys with which a search may get past v and find other bugs.
+func (l *Log) workarounds(v *check.Violation) (hints []string) {
+	failed, reason := l.firstExiting(v), []record.Record(nil)
+	if l.isPanic(v) && !l.panicked.Success && l.panicked.Key == "" {
+		failed, reason = l.panicked.Server, panicReport(l.machines[l.panicked.Server].output)
+		hints = append(hints,
+			workaroundPrefix+"set restart_panics = true, which treats a panic as an exit.")
+	} else if failed != raft.None {
+		m := &l.machines[failed]
+		reason = m.exitReport(m.lastExit)
+	}
+	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
+		return mentionsJoining.MatchString(r.Text)
+	})
+	joinsAgain := len(l.claims.FirstArgs)+len(l.claims.JoinArgs) > 0 && !l.claims.JoinOnce
+	if isAboutJoining && joinsAgain && l.machines[failed].restart.Kind != 0 {
+		hints = append(hints, fmt.Sprintf("%v fails after a restart, and gets first_args or "+
+			"join_args at every start. If they are meant only for its first start, set join_once "+
+			"= true.", failed))
+	}
+	startup := startupTimeouts * l.claims.ElectionTimeout
+	if !l.claims.SpareStartup && l.followsEarlyFault(failed, startup) {
+		hints = append(hints, fmt.Sprintf("%v was stopped during startup. %sset spare_startup = "+
+			"true.", failed, workaroundPrefix))
+	}
+	return hints
+}
+
+// followsEarlyFault reports whether the first fault has stopped the server, before the cluster had
+// acknowledged a write or within the given time.
+func (l *Log) followsEarlyFault(id raft.ServerID, startup vtime.Duration) bool {
+	fault := &l.firstFault
+	if !fault.Servers.Has(id) || !fault.Verb.TakesDown() {
+		return false
+	}
+	return fault.At.Sub(0) < startup || l.find(func(r *request) bool {
+		return r.is(record.Write, record.OK) && r.Invoked < fault.Event
+	}) == nil
+}

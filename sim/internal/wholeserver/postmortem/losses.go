@@ -1,0 +1,117 @@
+package postmortem
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/render/text"
+)
+
+const (
+	lossesMax     = 10 // in a report
+	narrowRunsMax = 8
+)
+
+var digits = regexp.MustCompile(`\d+`)
+
+// familyOf returns a path without its numbers. The segments of a log, and its copies on all
+// servers, are tested together.
+func familyOf(path string) string { return digits.ReplaceAllString(path, "N") }
+
+// family returns the family of the file of a loss, or "" for a change of a name.
+func (e *event) family() string { return familyOf(frozen.LostFile(e.text)) }
+
+// HarmlessFiles returns families of files whose losses v does not need. The function failsAlike
+// repeats the run with power losses that spare some files.
+func (l *Log) HarmlessFiles(
+	v *check.Violation, failsAlike func(spares func(path string) bool) bool,
+) (harmless []string) {
+	var all []string
+	for _, e := range l.events {
+		if e.isLoss && e.number <= v.Event {
+			all = append(all, e.family())
+		}
+	}
+	all = slices.Compact(slices.Sorted(slices.Values(all)))
+	// Only a run that still fails is evidence. Any change may make a run pass by chance.
+	for queue, runs := [][]string{all}, 0; len(queue) > 0 && runs < narrowRunsMax; {
+		part := queue[0]
+		queue = queue[1:]
+		if spared := slices.Concat(harmless, part); len(spared) < len(all) {
+			runs++
+			if failsAlike(func(p string) bool { return slices.Contains(spared, familyOf(p)) }) {
+				harmless = spared
+				continue
+			}
+		}
+		if half := len(part) / 2; half > 0 {
+			queue = append(queue, part[:half], part[half:])
+		}
+	}
+	return harmless
+}
+
+// addLosses adds the losses on which v may depend.
+func (l *Log) addLosses(out *text.Entries, v *check.Violation, all []event, tested Reruns) {
+	suspects := slices.DeleteFunc(slices.Clone(all), func(e event) bool {
+		return slices.Contains(tested.Harmless, e.family())
+	})
+	heading := lossesHeading(len(all), len(suspects), tested.Lossless)
+	pivot, name := v.Event, "the violation"
+	if newer := l.byID[check.AnomalyOf(v).Newer]; newer != nil {
+		pivot, name = cmp.Or(newer.Event, newer.Invoked), "the missed write"
+	}
+	if len(suspects) > lossesMax {
+		heading += fmt.Sprintf("; %d of them, nearest to %s for each file, are", lossesMax, name)
+	}
+	out.Add("cause", heading+":")
+	addEventLines(out, nearestLosses(suspects, pivot))
+	if tested.Lossless == Untested || tested.IsCutShort {
+		out.Add("note", "the run is too long to repeat for each test of its losses; sim cause "+
+			"shrinks it and reports which faults the failure needs")
+	}
+}
+
+// lossesHeading introduces the losses on which a failure may depend. It blames no single one of
+// several, because they were not tested separately.
+func lossesHeading(count, suspects int, lossless Lossless) string {
+	if lossless == Untested {
+		return "not tested; the changes that power losses discarded may be harmless"
+	}
+	heading, these := "the run passes without ", "this loss"
+	if lossless == FailsOtherwise {
+		heading = "uncertain; the run fails in another way without "
+	}
+	if suspects < count {
+		heading += fmt.Sprintf("its %d losses, and still fails with only ", count)
+	}
+	if suspects > 1 {
+		these = fmt.Sprintf("these %d losses; they were not tested separately, so some may be "+
+			"harmless", suspects)
+	}
+	return heading + these
+}
+
+// nearestLosses returns at most lossesMax losses, in their order. The files take turns, and each
+// contributes its losses by their distance from the event pivot.
+func nearestLosses(losses []event, pivot uint64) []event {
+	distance := func(e event) uint64 { return max(e.number, pivot) - min(e.number, pivot) }
+	slices.SortStableFunc(losses, func(a, b event) int {
+		return cmp.Compare(distance(a), distance(b))
+	})
+	turns, taken := make([][]event, len(losses)), map[string]int{}
+	for _, e := range losses {
+		family := e.family()
+		turns[taken[family]] = append(turns[taken[family]], e)
+		taken[family]++
+	}
+	kept := slices.Concat(turns...)[:min(len(losses), lossesMax)]
+	slices.SortStableFunc(kept, func(a, b event) int {
+		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.server, b.server))
+	})
+	return kept
+}

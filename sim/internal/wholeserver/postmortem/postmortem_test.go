@@ -1,0 +1,437 @@
+package postmortem
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/testutil/golden"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/record"
+)
+
+// A run builds the records of two whole servers, which real ones would vary with the Go release.
+type run struct {
+	log      *Log
+	checker  check.Checker
+	event    uint64
+	requests uint32
+}
+
+func newRun() *run {
+	r := &run{log: NewLog(&claims.Server{Puts: true}, 2)}
+	r.checker.Reset(0)
+	r.checker.ExpectWholeServers(r.log.claims, 2)
+	r.step(record.Record{Kind: record.Started, Server: 1, Success: true, Text: frozen.WholeServer},
+		record.Record{Kind: record.Started, Server: 2, Success: true, Text: frozen.WholeServer})
+	return r
+}
+
+// step adds an event with the given records.
+func (r *run) step(records ...record.Record) {
+	r.event++
+	for _, rec := range records {
+		rec.Event, rec.At = r.event, r.now()
+		r.checker.Observe(&rec)
+		r.log.Observe(&rec)
+	}
+}
+
+func (r *run) now() vtime.Time { return vtime.Time(r.event) * vtime.Time(100*vtime.Millisecond) }
+
+// request adds a request for the key k, and its response.
+func (r *run) request(
+	to raft.ServerID, action record.Action, value string, outcome record.Outcome, response string,
+) {
+	r.requests++
+	rec := record.Record{Client: 1, Operation: r.requests, Server: to, Action: action, Key: "k"}
+	if action == record.Write {
+		rec.Value, value = value, ""
+	}
+	as := func(kind record.Kind) record.Record { rec.Kind = kind; return rec }
+	r.step(as(record.Invoked), as(record.Submitted))
+	rec.Value, rec.Outcome, rec.Text, rec.Reply, rec.Key = value, outcome, response, record.Responded, ""
+	fmt.Sscan(response, &rec.Count)
+	if at := strings.LastIndex(response, "http://"); at >= 0 {
+		rec.Key = strings.Split(response[at:], "/")[2]
+	}
+	r.step(as(record.Answered), as(record.Returned))
+}
+
+func (r *run) put(to raft.ServerID, value string) {
+	r.request(to, record.Write, value, record.OK, "204")
+}
+
+func (r *run) get(to raft.ServerID, value string) {
+	r.request(to, record.Get, value, record.OK, "200 "+value)
+}
+
+// losePower adds a power loss of n1 that discards writes to some files, and a restart.
+func (r *run) losePower(files int) {
+	records := []record.Record{
+		{Kind: record.FaultBegan, Verb: record.PowerLoss, Servers: raft.SetOf(1), Success: true},
+		{Kind: record.Crashed, Server: 1},
+	}
+	for i := range files {
+		records = append(records, record.Record{
+			Kind: record.Printed, Server: 1, Success: true,
+			Text: fmt.Sprintf("loses 1 of 1 unsynced writes to /srv/%d.wal", i),
+		})
+	}
+	r.step(records...)
+	r.step(record.Record{Kind: record.Restarted, Server: 1})
+}
+
+func (r *run) panic(message string) {
+	for _, line := range []string{"panic: " + message, "main.start()", "\tmain.go:7 +0x1"} {
+		r.step(record.Record{Kind: record.Printed, Server: 1, Text: line})
+	}
+	r.step(record.Record{Kind: record.Panicked, Server: 1, Text: message})
+}
+
+func (r *run) violation(t *testing.T) *check.Violation {
+	r.checker.Finish()
+	if r.checker.First() == nil {
+		t.Fatal("the run has no violation")
+	}
+	return r.checker.First()
+}
+
+func TestVerdicts(t *testing.T) {
+	loseWrite := func(files int) func(*run) {
+		return func(r *run) {
+			r.put(1, "a")
+			r.put(1, "b")
+			r.losePower(files)
+			r.get(1, "a")
+			r.get(2, "a")
+		}
+	}
+	for _, c := range []struct {
+		name     string
+		build    func(*run)
+		lossless Lossless
+		symptom  string
+	}{
+		{"one loss", loseWrite(1), Passes, "lost write"},
+		{"many losses", loseWrite(lossesMax + 1), Passes, "lost write"},
+		{"harmless losses", loseWrite(2), FailsAlike, "lost write"},
+		{"another failure without the losses", loseWrite(2), FailsOtherwise, "lost write"},
+		{"stale read", func(r *run) {
+			r.put(1, "a")
+			r.put(1, "b")
+			r.get(2, "a")
+			r.get(2, "b")
+		}, FailsAlike, "stale read"},
+		{"stale cache", func(r *run) { // every server returns a, but c shows that reads lag
+			r.put(1, "a")
+			r.put(1, "b")
+			r.get(1, "a")
+			r.get(2, "a")
+			r.put(1, "c")
+			r.get(1, "a")
+			r.get(1, "c")
+		}, FailsAlike, "stale read or lost write"},
+		{"panic", func(r *run) {
+			r.losePower(0)
+			r.panic("cannot bootstrap twice")
+		}, FailsAlike, "panic: cannot bootstrap twice, in main.start"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRun()
+			c.build(r)
+			v := r.violation(t)
+			if got := r.log.Symptom(v); got != c.symptom {
+				t.Errorf("the symptom is %q, want %q", got, c.symptom)
+			}
+			entries := r.log.Entries(v, Reruns{Lossless: c.lossless})
+			r.log.claims.JoinArgs = []string{"-join"}
+			entries.Add("hint", r.log.Hints(v, c.lossless)...)
+			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
+		})
+	}
+}
+
+func TestJoinOnceHint(t *testing.T) {
+	for _, c := range []struct {
+		message                           string
+		restarts, hasArgs, joinOnce, want bool
+	}{
+		{"cannot bootstrap twice", true, true, false, true},
+		{"Join failed", true, true, false, true},
+		{"Join failed", true, false, false, false},
+		{"Join failed", true, true, true, false},
+		{"Join failed", false, true, false, false},
+		{"index out of range", true, true, false, false},
+	} {
+		r := newRun()
+		if c.restarts {
+			r.losePower(0)
+		}
+		r.panic(c.message)
+		r.log.claims.JoinOnce = c.joinOnce
+		if c.hasArgs {
+			r.log.claims.JoinArgs = []string{"-join"}
+		}
+		hints := r.log.Hints(r.violation(t), FailsAlike)
+		namesKey := func(hint string) bool { return strings.Contains(hint, "join_once") }
+		if slices.ContainsFunc(hints, namesKey) != c.want {
+			t.Errorf("%+v: the hints are %q", c, hints)
+		}
+	}
+}
+
+// TestHintQuotesUsualResponse checks that an occasional error does not hide the acknowledgment that
+// the description fails to match.
+func TestHintQuotesUsualResponse(t *testing.T) {
+	r := newRun()
+	for _, response := range []string{"200 busy", "200 OK", "503", "503", "200 OK", "503", "200 busy"} {
+		r.request(1, record.Write, "a", record.Unknown, response)
+	}
+	if hint := r.log.neverSucceedsHint(record.Write); !strings.Contains(hint, "[200 OK]") {
+		t.Errorf("the hint is %q, want it to quote 200 OK", hint)
+	}
+}
+
+// TestSymptomOmitsCircumstances checks that one lack of progress forms one group, whichever servers
+// have healed.
+func TestSymptomOmitsCircumstances(t *testing.T) {
+	symptom := func(healed raft.ServerSet) string {
+		r := newRun()
+		r.step(record.Record{Kind: record.Started, Server: 3, Success: true, Text: frozen.WholeServer})
+		r.step(record.Record{Kind: record.Healed, Servers: healed})
+		r.step(record.Record{Kind: record.Finished, Ending: record.Stuck})
+		return r.log.Symptom(r.violation(t))
+	}
+	all, some := symptom(raft.Servers(3)), symptom(raft.Servers(2))
+	if all != some {
+		t.Errorf("the symptoms are %q and %q, want them equal", all, some)
+	}
+	golden.Printf(t, "%s", some)
+}
+
+func TestWriteTakesEffectTwice(t *testing.T) {
+	r := newRun()
+	put := record.Record{
+		Kind: record.Invoked, Client: 2, Operation: 1, Server: 2, Action: record.Write, Key: "k", Value: "a",
+	}
+	r.step(put)
+	r.get(1, "a")
+	r.put(1, "b")
+	r.get(1, "a")
+	put.Kind, put.Value, put.Outcome = record.Returned, "", record.OK
+	r.step(put)
+	v := r.violation(t)
+	if a := check.AnomalyOf(v); a.Kind != check.AppliedTwice || a.First != (check.RequestID{Client: 1, Number: 1}) {
+		t.Errorf("the anomaly is %+v, want a duplicated write that c1 reads in its first request", a)
+	}
+	r.printVerdict(t, v)
+}
+
+func (r *run) printVerdict(t *testing.T, v *check.Violation) {
+	entries := r.log.Entries(v, Reruns{})
+	golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
+}
+
+// TestRedirectedReads checks that a read is attributed to the server that has answered it.
+func TestRedirectedReads(t *testing.T) {
+	for host, want := range map[string]raft.ServerID{"localhost:8002": 2, "127.0.0.1:8002": 2, "localhost:9002": 1} {
+		r := newRun()
+		r.log.claims.Hosts[1], r.log.claims.Hosts[2] = "localhost:8001", "localhost:8002"
+		r.print(1, "following 2")
+		r.print(2, "became leader")
+		r.put(2, "a")
+		r.put(2, "b")
+		r.request(1, record.Get, "a", record.OK, "200 a"+frozen.Redirected+"307 http://localhost:8001/k"+
+			frozen.Redirected+"307 http://"+host+"/k")
+		r.get(2, "a")
+		v := r.violation(t)
+		a := check.AnomalyOf(v)
+		if got := r.log.responder(r.log.byID[a.Read]); got != want {
+			t.Errorf("%s: the responder is %v, want %v", host, got, want)
+		}
+		if a.Kind != check.StaleOrLost { // n1 has not shown its own state
+			t.Errorf("%s: the kind is %q, want %q", host, a.Kind, check.StaleOrLost)
+		}
+		if host == "localhost:8002" {
+			r.printVerdict(t, v)
+		}
+	}
+}
+
+func (r *run) print(id raft.ServerID, line string) {
+	r.step(record.Record{Kind: record.Printed, Server: id, Text: line})
+}
+
+func TestOnlyNeighboringLinesMerge(t *testing.T) {
+	r := newRun()
+	for _, line := range []string{"term 1", "leader 2", "term 2", "term 3", "term 4", "leader 1"} {
+		r.print(1, line)
+	}
+	var counts []int
+	for _, line := range lastDistinct(r.log.machines[1].output) {
+		counts = append(counts, int(line.Count))
+	}
+	if want := []int{1, 1, 3, 1}; !slices.Equal(counts, want) {
+		t.Errorf("the counts are %v, want %v", counts, want)
+	}
+}
+
+func TestShortReadsPrecedeFailures(t *testing.T) {
+	r := newRun()
+	shortRead := func(id raft.ServerID) {
+		r.step(record.Record{Kind: record.Printed, Server: id, Success: true, Text: frozen.ShortRead.With("1 of 9")})
+	}
+	shortRead(1)
+	r.step(record.Record{Kind: record.FaultBegan, Verb: record.Heal, Success: true, Text: "heal"})
+	r.event += 20
+	shortRead(2)
+	shortRead(1)
+	r.panic("short header")
+	v := r.violation(t)
+	var harmless []bool
+	for i := range r.log.events {
+		harmless = append(harmless, r.log.isHarmlessRead(&r.log.events[i], v))
+	}
+	if want := []bool{true, true, false}; !slices.Equal(harmless, want) {
+		t.Errorf("the events %+v are harmless: %v, want %v", r.log.events, harmless, want)
+	}
+	r.printVerdict(t, v)
+}
+
+func TestVerdictWithoutProgress(t *testing.T) {
+	r := newRun()
+	r.step(record.Record{Kind: record.Healed, Servers: raft.Servers(2), Text: "all faults are healed"})
+	for _, name := range []string{"window", "data", "data"} {
+		r.step(record.Record{Kind: record.Sent, Server: 1, Peer: 2, Key: name})
+	}
+	r.request(1, record.Write, "a", record.Unknown, "503 no leader")
+	r.request(1, record.Write, "b", record.Unknown, "504 timeout")
+	r.step(record.Record{Kind: record.Finished, Ending: record.Stuck})
+	r.printVerdict(t, r.violation(t))
+}
+
+func TestHintsOnWrongReads(t *testing.T) {
+	const misdirected = "404 page not found" + frozen.Redirected + "307 http://localhost:9001/k"
+	for key, read := range map[string]func(*run){
+		"stale_reads": func(r *run) { r.get(2, "a") }, // no later read shows the kind
+		"args": func(r *run) {
+			r.request(2, record.Write, "c", record.Unknown, misdirected)
+			r.request(2, record.Get, "", record.KeyMissing, misdirected)
+		},
+	} {
+		r := newRun()
+		r.put(1, "a")
+		r.put(1, "b")
+		read(r)
+		hints := r.log.Hints(r.violation(t), FailsAlike)
+		if len(hints) != 1 || !strings.Contains(hints[0], key) {
+			t.Errorf("the hints are %q, want one about %s", hints, key)
+		}
+	}
+}
+
+func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.put(1, "b")
+	r.get(2, "a")
+	if hints := r.log.Hints(r.violation(t), Passes); len(hints) > 0 {
+		t.Errorf("the hints are %q, want none", hints)
+	}
+}
+
+func TestHintOnWrongReadAllowsForFaults(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.losePower(1)
+	r.request(1, record.Get, "", record.KeyMissing, "404")
+	if hints := r.log.Hints(r.violation(t), Passes); len(hints) != 1 || !strings.Contains(hints[0], "without faults") {
+		t.Errorf("the hints are %q, want one that suggests a run without faults", hints)
+	}
+}
+
+func TestLatestDamageIsShown(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.put(1, "b")
+	for i := range 20 {
+		r.step(record.Record{Kind: record.Damaged, Server: 1, Text: fmt.Sprint("failure ", i+1)})
+	}
+	r.get(2, "a")
+	got := r.log.Entries(r.violation(t), Reruns{}).Format(100)
+	if !strings.Contains(got, "of 20 failures") || !strings.Contains(got, "failure 20") {
+		t.Errorf("the verdict omits the number of failures, or the last one:\n%s", got)
+	}
+}
+
+func printed(lines ...string) (report []record.Record) {
+	for _, line := range lines {
+		report = append(report, record.Record{Text: line})
+	}
+	return report
+}
+
+func TestIndentedLines(t *testing.T) {
+	const reason = "    [ERROR] invalid node ID"
+	if got := lastWords(printed("==> Starting", reason, "    [INFO] exiting")); got != reason {
+		t.Errorf("the last words are %q, want %q", got, reason)
+	}
+	report := printed("panic: zeroed chunk", "\t(1) attached", "\tstack trace",
+		"app/log.(*logger).Panicf(...)", "\tlog.go:3", "main.open()", "\tmain.go:7")
+	if got := panicFunction(report); got != "main.open" {
+		t.Errorf("the function is %q, want main.open", got)
+	}
+}
+
+func TestCrashDuringExits(t *testing.T) {
+	for reason, keepsFirst := range map[string]bool{"bad key 2": true, "bad log": false} {
+		r := newRun()
+		exit := func(reason string) {
+			r.step(record.Record{Kind: record.Printed, Server: 1, Text: reason})
+			r.step(record.Record{Kind: record.Crashed, Server: 1, Text: "status 1"})
+		}
+		exit("bad key 1")
+		first := r.event
+		r.losePower(0)
+		exit(reason)
+		if got := r.log.machines[1].firstExit.ended == first; got != keepsFirst {
+			t.Errorf("after %q, the series begins with the first exit = %v", reason, got)
+		}
+	}
+}
+
+func TestSymptomsIgnoreQuotedWords(t *testing.T) {
+	for _, c := range []struct {
+		a, b    string
+		isAlike bool
+	}{
+		{`lost the key "ab"`, `lost the key "xy"`, true},
+		{`msg="lost a key" key='ab'`, `msg="lost a key" key='xy'`, true},
+		{`msg="lost a key"`, `msg="wrong order"`, false},
+		{`{"msg":"corrupt"}`, `{"msg":"timeout"}`, false},
+	} {
+		if a, b := vocabulary.SymptomForm(c.a), vocabulary.SymptomForm(c.b); (a == b) != c.isAlike {
+			t.Errorf("%s and %s have the forms %s and %s", c.a, c.b, a, b)
+		}
+	}
+}
+
+func TestLastWordsInJSON(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"level":"fatal","msg":"no start","error":"bad hash","stacktrace":"a\n\tb"}`: "no start: bad hash",
+		`{"message":"no start"}`: "no start",
+		`{"reason":"no start"}`:  `{"reason":"no start"}`,
+		`{"msg":"no st`:          `{"msg":"no st`,
+	} {
+		if got := lastWords(printed(line)); got != want {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+}

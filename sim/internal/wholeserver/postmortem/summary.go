@@ -1,0 +1,207 @@
+package postmortem
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// incidents holds what a server has done that violates no check, but that its author should know.
+type incidents struct {
+	notes        map[frozen.Note]tally
+	ownExits     tally  // other than clean ones after SIGTERM
+	runtimeError string // the last one from which it has recovered
+	signaledAt   vtime.Time
+	kills        int // the number of processes that have outlived their shutdown
+
+	// isAsked and hasResponded report that, since healing, the workload has sent the server data,
+	// and the reverse.
+	isAsked, hasResponded bool
+}
+
+// A tally counts the incidents of one kind, and describes the last of them.
+type tally struct {
+	times int
+	last  string
+}
+
+func (t tally) with(incident string) tally { return tally{t.times + 1, incident} }
+
+func (t tally) String() string {
+	if t.times == 1 {
+		return "once: " + t.last
+	}
+	return fmt.Sprintf("%d times, last: %s", t.times, t.last)
+}
+
+func (m *machine) count(kind frozen.Note, incident string) {
+	if m.notes == nil {
+		m.notes = map[frozen.Note]tally{}
+	}
+	m.notes[kind] = m.notes[kind].with(incident)
+}
+
+// countRecovery counts a panic that net/http logs in a line of output, unless it is a runtime
+// error, which the machine has noted.
+func (m *machine) countRecovery(line string) {
+	value := servingPanic(line)
+	if value != "" && (m.runtimeError == "" || !strings.HasPrefix(value, m.runtimeError)) {
+		m.count(frozen.Recovers, value)
+	}
+}
+
+// servingPanic returns the value of the panic if a line is the report of net/http, and else "".
+func servingPanic(line string) string {
+	_, rest, _ := strings.Cut(line, ": panic serving ")
+	_, value, _ := strings.Cut(rest, ": ") // after the client's address
+	return value
+}
+
+func (m *machine) countExit(r *record.Record) {
+	isClean := r.Text == frozen.ExitStatus(0) || r.Text == frozen.ExitStatus(frozen.KilledBySIGTERM)
+	if m.isStopping && isClean {
+		return
+	}
+	how := r.Text
+	if words := lastWords(m.exitReport(exit{began: m.restart.Event, ended: r.Event})); words != "" {
+		how += ", after > " + words
+	}
+	m.ownExits = m.ownExits.with(how)
+}
+
+// observeExchange processes a segment that may pass between the workload and a healed server.
+func (l *Log) observeExchange(r *record.Record) {
+	switch {
+	case l.healed.Kind == 0:
+	case r.Server == l.workload && r.Key == frozen.SegmentData:
+		l.machines[r.Peer].isAsked = true
+	case r.Peer == l.workload && r.Key == frozen.SegmentData:
+		l.machines[r.Server].hasResponded = true
+	case r.Peer == l.workload && r.Key == frozen.SegmentReset: // the data was for an old process
+		l.machines[r.Server].isAsked = false
+	}
+}
+
+// A RequestCount counts the clients' requests of one kind.
+type RequestCount struct {
+	Kind            string
+	Sent, Succeeded int
+}
+
+// Requests counts the requests and calls of each kind that the description defines.
+func (l *Log) Requests() (counts []RequestCount) {
+	for _, action := range []record.Action{record.Write, record.Get, record.Clear} {
+		if !l.claims.Puts || action == record.Clear && !l.claims.Deletes {
+			continue
+		}
+		c := RequestCount{Kind: vocabulary.Described(action).String()}
+		for _, r := range l.requests {
+			if r.Client == 0 || r.Action != action {
+				continue
+			}
+			c.Sent++
+			if r.Outcome.Answered() {
+				c.Succeeded++
+			}
+		}
+		counts = append(counts, c)
+	}
+	for _, name := range l.claims.Calls {
+		counts = append(counts, *l.callCount(string(name)))
+	}
+	return counts
+}
+
+// Assertions returns the sorted names of the programs' own coverage points that the run has
+// reached, and of those that were evaluated but never true.
+func (l *Log) Assertions() (reached, unreached []string) {
+	for _, name := range slices.Sorted(maps.Keys(l.isReached)) {
+		if l.isReached[name] {
+			reached = append(reached, name)
+		} else {
+			unreached = append(unreached, name)
+		}
+	}
+	return reached, unreached
+}
+
+// A Caveat is an incident that violates no check, or a part of the checks that was skipped.
+type Caveat struct{ Kind, Text string }
+
+// MissingCall is the kind of a caveat that the explanation of a violation may give in more detail.
+const MissingCall = "missing call"
+
+type caveats []Caveat
+
+func (c *caveats) add(kind, format string, args ...any) {
+	line := text.Truncate(text.Line(fmt.Sprintf(format, args...)), lineBytesMax)
+	*c = append(*c, Caveat{kind, line})
+}
+
+// Caveats returns the caveats of a run with the given ending, sorted by kind.
+func (l *Log) Caveats(ending record.Ending) []Caveat {
+	all := slices.Clone(l.changes)
+	for _, id := range l.servers() {
+		l.machines[id].addIncidents(&all, id)
+		if l.toCorrupt.Has(id) && ending == record.Mended {
+			all.add("not damaged", "%v did not restart after a rot or lose_write", id)
+		}
+		if ending == record.Mended {
+			l.addIfSkipped(&all, id)
+			l.addIfImpaired(&all, id)
+		}
+	}
+	if ending == record.Mended {
+		l.addRejectedChanges(&all)
+	}
+	l.addUnacceptedSizes(&all)
+	if l.healed.Kind == 0 && !ending.CutShort() {
+		all.add("not read", `there were no final reads, because settle is "off"`)
+	}
+	slices.SortStableFunc(all, func(a, b Caveat) int { return cmp.Compare(a.Kind, b.Kind) })
+	return all
+}
+
+func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
+	name := id.String()
+	if m.isDamaged {
+		name += ", whose disk is damaged,"
+	}
+	if m.ownExits.times > 0 {
+		all.add("exits", "%s exited %v", name, m.ownExits)
+	}
+	if m.kills > 0 {
+		all.add("killed", "%s was still running %v after SIGTERM", name, frozen.KillDelay)
+	}
+	if t, ok := m.notes[frozen.Recovers]; ok {
+		all.add("recovered", "%s recovered from a panic %v", name, t)
+	}
+	if t, ok := m.notes[frozen.Panics]; ok {
+		all.add("waived", "no_panic: %s panicked %v", name, t)
+	}
+	if t, ok := m.notes[frozen.Fails]; ok {
+		all.add("waived", "assertion: %s failed one %v", name, t)
+	}
+	if t, ok := m.notes[frozen.NotImplemented]; ok {
+		all.add(MissingCall, "%v got ENOSYS from a call that Linux has %v", id, t)
+	}
+	if t, ok := m.notes[frozen.NoFile]; ok {
+		all.add("not damaged", "%v had written no file that matches %s", id, t.last)
+	}
+	if t, ok := m.notes[frozen.Descriptors]; ok {
+		all.add("descriptors", "%v had %s open at the end", id, t.last)
+	}
+	if t, ok := m.notes[frozen.OddValue]; ok {
+		all.add("odd values", "set the key value to check the whole response: %v returned a "+
+			"second value or binary data %v", id, t)
+	}
+}
