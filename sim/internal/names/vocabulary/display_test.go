@@ -36,8 +36,8 @@ func TestEveryStoredConstantIsTranslated(t *testing.T) {
 	}
 	ast.Inspect(file, func(n ast.Node) bool {
 		if spec, ok := n.(*ast.ValueSpec); ok {
-			if name := spec.Names[0]; name.IsExported() && !verbatim[name.Name] && !words["stored."+name.Name] {
-				t.Errorf("stored.%s has no display text", name.Name)
+			if name := spec.Names[0]; name.IsExported() && !verbatim[name.Name] && !words["frozen."+name.Name] {
+				t.Errorf("frozen.%s has no display text", name.Name)
 			}
 		}
 		return true
