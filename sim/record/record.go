@@ -261,6 +261,7 @@ const (
 	//	Answered   Reply, Count (the HTTP status), Key (the host of the last redirect),
 	//	           Text (the response with its redirects, or the reason why there is none)
 	//	Written    Text (the system call)
+	//	Damaged    Verb (IOError if only a call has failed, and the next process has intact files)
 	//	Crashed    Text (the exit status, if the process has ended by itself)
 	//	Printed    Success (the line describes the machine, and is not the process's output),
 	//	           Key (a coverage point of the program's own that it has reached, if any)

@@ -120,10 +120,10 @@ func (a *administrator) note(id raft.ServerID, note frozen.Note) {
 	})
 }
 
-// isOptional reports whether a server need not work, because its files are damaged or it may not be
+// isOptional reports whether a server need not work, because its disk has failed or it may not be
 // a member. Whatever it does return is checked.
 func (a *administrator) isOptional(id raft.ServerID) bool {
-	return a.world.cluster.servers[id].HasDamagedFiles() || !a.roster.certainMembers().Has(id)
+	return a.world.cluster.servers[id].IsExcusedByDisk() || !a.roster.certainMembers().Has(id)
 }
 
 // lost returns the servers that may never work again.

@@ -201,7 +201,8 @@ func (o *operator) onStopped(id raft.ServerID) {
 		o.workload = raft.None
 		return
 	}
-	if !o.world.faults.isTerminating(id) && !o.admin.isOptional(id) {
+	hasReason := o.world.faults.isTerminating(id) || o.world.cluster.servers[id].HasFailedCall()
+	if !hasReason && !o.admin.isOptional(id) {
 		o.uptime.onExit(id)
 	}
 	if o.audit != nil {

@@ -22,6 +22,7 @@ type wholeChecker struct {
 	claims  *claims.Server
 
 	damaged raft.ServerSet // the servers whose disks have failed, which need not recover
+	corrupt raft.ServerSet // those of them that are damaged beyond the current process
 	// The operator's notes say which servers may not be members, and which may not be voters.
 	uncertain, nonvoters raft.ServerSet
 
@@ -125,6 +126,9 @@ func (c *wholeChecker) observe(r *record.Record) {
 		c.onNote(r.Server, frozen.Note(r.Text))
 	case r.Kind == record.Damaged:
 		c.damaged = c.damaged.With(r.Server)
+		if r.Verb != record.IOError {
+			c.corrupt = c.corrupt.With(r.Server)
+		}
 	case r.Kind == record.Healed:
 		c.view.onHealed(r)
 		c.healedAt, c.halfTime = r.At, r.At.Add(r.Bound/2)
@@ -146,7 +150,7 @@ func (c *wholeChecker) onNote(id raft.ServerID, note frozen.Note) {
 	case frozen.Terminated:
 		c.machines[id].isStopping = true
 	case frozen.IsErased:
-		c.damaged = c.damaged.Without(id)
+		c.damaged, c.corrupt = c.damaged.Without(id), c.corrupt.Without(id)
 	case frozen.IsVoter:
 		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.Without(id)
 	case frozen.IsLearner, frozen.MayBeLearner:
@@ -163,6 +167,10 @@ func (c *wholeChecker) onCrashed(r *record.Record) {
 	m := &c.machines[r.Server]
 	m.isFenced = false
 	m.ended++
+	if (c.damaged &^ c.corrupt).Has(r.Server) { // the next process starts without an excuse
+		c.damaged, *m = c.damaged.Without(r.Server), machineView{ended: m.ended}
+		return
+	}
 	if c.healed && !m.isStopping && !c.uncertain.Has(r.Server) {
 		m.exits, m.lastExit = m.exits+1, *r
 	}

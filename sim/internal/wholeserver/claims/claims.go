@@ -21,6 +21,7 @@ type Server struct {
 	ElectionTimeout vtime.Duration
 	MaxDrift        random.Ratio
 	DiskFaults      faultverb.Set
+	NeedsRepair     bool
 	SteadyClock     bool
 	StaleReads      bool
 	EveryServer     bool

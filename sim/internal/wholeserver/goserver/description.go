@@ -68,6 +68,7 @@ func parseDescription(name string, data []byte) (d description, err error) {
 		if n := root.Child("limits").Child("servers"); n != nil && d.Servers != 0 {
 			r.Errorf(n.At, "limits.servers has no effect with the key servers; remove one of them")
 		}
+		requireWith(&r, root, "disk_faults", "needs_repair")
 		requireWith(&r, root, "upgrade", "upgrade_module", "upgrade_args")
 		requireWith(&r, root, "workload", "workload_args", "workload_ready")
 	}

@@ -46,6 +46,18 @@ func (m *machine) Damaged(how string) {
 	m.host.Damaged(how)
 }
 
+func (m *machine) CallFailed(how string) {
+	if m.NeedsRepair {
+		m.Damaged(how)
+		return
+	}
+	m.hasFailedCall = true
+	m.host.CallFailed(how)
+}
+
+// isExcused reports whether a panic may be the process's way of refusing to continue with its disk.
+func (m *machine) isExcused() bool { return m.isDamaged || m.hasFailedCall }
+
 func (p *process) LosePower(c *disk.Config, choose func(n int) int) (lost []string) {
 	fate := func() files.Fate {
 		switch x := random.Ratio(choose(int(random.One))); {

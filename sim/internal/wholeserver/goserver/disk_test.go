@@ -177,3 +177,22 @@ func TestDamageWithoutARestart(t *testing.T) {
 		t.Errorf("damaged %v with caveats %v, want no damage and a caveat", damaged, r.Caveats)
 	}
 }
+
+// TestAnErrorExcusesOneProcess checks a server that exits at a failed call, and may never start again.
+func TestAnErrorExcusesOneProcess(t *testing.T) {
+	for _, c := range []struct{ name, flags, keys, want string }{
+		{"a correct server", "", "", ""},
+		{"a panic", "-bug panic-at-restart", "", "no_panic"},
+		{"a crash loop", "-bug crash-loop", "", "liveness"},
+		{"needs_repair", "-bug panic-at-restart", "needs_repair = true", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			text := three(`{do = "disk_full", at = "1s", node = "n1", for = "1s"}`)
+			r, damaged := damagedBy(load(t, describe(t, c.flags, allDiskFaults+c.keys), text), 1)
+			if violated(&r) != c.want || damaged != raft.SetOf(1) || len(r.Excused) > 0 != (c.keys != "") {
+				t.Errorf("violation %v, damaged %v, excused %v", r.Violation, damaged, r.Excused)
+			}
+		})
+	}
+}

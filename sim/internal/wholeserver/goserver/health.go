@@ -36,7 +36,7 @@ func shortLine(line string) string {
 // fail ends the run with a failed assertion. For a damaged server, it only makes a note: like a
 // panic, the failure may be how the server detects the damage.
 func (p *process) fail(f guest.Failure) {
-	if !p.isDamaged {
+	if !p.isExcused() {
 		panic(f)
 	}
 	p.host.Note(frozen.Fails.With(fmt.Sprint(text.Line(f.Name), " ", f.Message)))

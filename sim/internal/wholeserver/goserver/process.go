@@ -45,8 +45,9 @@ type machine struct {
 	lastLine      string // the last line of a workload's output that is not empty
 	forbiddenLine string // a line that matches forbidden_output and has yet to be reported
 
-	corruptions []corruption // the damage that the next process will find
-	isDamaged   bool         // its disk has failed, so a panic is a way of refusing to continue
+	corruptions   []corruption // the damage that the next process will find
+	isDamaged     bool         // its files may be corrupt
+	hasFailedCall bool         // the disk has failed a call of the current process
 }
 
 // A process is the black box of a whole server. It implements [server.Process].
@@ -83,7 +84,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 		at.machines[start.ID] = s.install(at, start, host)
 	}
 	m := at.machines[start.ID]
-	m.start = *start
+	m.start, m.hasFailedCall = *start, false
 	m.applyCorruptions()
 	p := &process{machine: m, program: m.row.Program, open: map[string]openRequest{}}
 	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
@@ -233,7 +234,7 @@ func (p *process) run() {
 		p.endWorkload(end)
 	case end.Limit != "":
 		panic(misuse("the server exceeds a limit of the simulator: " + end.Limit))
-	case end.Panic != "" && !p.restartPanics && !p.isDamaged:
+	case end.Panic != "" && !p.restartPanics && !p.isExcused():
 		panic(errors.New(strings.TrimPrefix(end.Panic, "panic: ")))
 	default:
 		p.exit(end)

@@ -69,6 +69,14 @@ func (p *Process) evictDue() {
 	})
 }
 
+// noteInheritedFailures reports the files in which a new process can read what an earlier one has
+// failed to sync. No call tells it that this data will vanish.
+func (p *Process) noteInheritedFailures() {
+	for _, e := range p.evictions {
+		p.host.Damaged("the cache still has the pages of " + e.node.Path + " whose sync has failed")
+	}
+}
+
 func (p *Process) evict(n *files.Node) {
 	if !n.HasFailedData() {
 		return
@@ -98,15 +106,15 @@ func (p *Process) diskError(call, path string, err errno) errno {
 	if err == errIO {
 		name = "EIO"
 	}
-	p.noteDamage("a " + call + " of " + path + " fails with " + name)
+	p.noteFailure("a " + call + " of " + path + " fails with " + name)
 	return err
 }
 
-func (p *Process) noteDamage(how string) {
+func (p *Process) noteFailure(how string) {
 	n := len(p.failuresNoted)
 	if n < firstFailuresNoted || n < failuresNotedMax && !slices.Contains(p.failuresNoted, how) {
 		p.failuresNoted = append(p.failuresNoted, how)
-		p.host.Damaged(how)
+		p.host.CallFailed(how)
 	}
 }
 
@@ -116,7 +124,7 @@ func (p *Process) isDiskFull([]uint64) uint64 {
 	if !p.Files.Full {
 		return 0
 	}
-	p.noteDamage("statfs reports a full disk")
+	p.noteFailure("statfs reports a full disk")
 	return 1
 }
 

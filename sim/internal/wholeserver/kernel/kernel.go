@@ -50,8 +50,10 @@ type Host interface {
 	Note(line string)
 	// Wrote reports a change to a file or a name. The argument call is the name of the system call.
 	Wrote(call, path string, size int)
-	// Damaged reports that a file is corrupt, or that a call has failed because of the disk.
+	// Damaged reports that a file is corrupt, or may change without a call that fails.
 	Damaged(how string)
+	// CallFailed reports that a call of the process has failed because of the disk.
+	CallFailed(how string)
 	// BeginSync starts a sync of the disk. The host calls [Process.Synced] once it has completed.
 	BeginSync()
 	// Hold returns how long a goroutine must stall at a source line, and Statements returns the

@@ -36,6 +36,7 @@ func (f *fixture) Random(n int) int          { return n / 3 }
 func (f *fixture) Print(line string)         { f.lines = append(f.lines, line[:min(len(line), 20)]) }
 func (f *fixture) Note(line string)          { f.notes = append(f.notes, line) }
 func (f *fixture) Wrote(string, string, int) {}
+func (f *fixture) CallFailed(how string)     { f.notes = append(f.notes, how) }
 func (f *fixture) Damaged(how string)        { f.notes = append(f.notes, how) }
 func (f *fixture) BeginSync()                { f.syncs++ }
 func (f *fixture) Hold(string, bool) int64   { return 7 }

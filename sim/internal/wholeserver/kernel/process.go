@@ -116,6 +116,7 @@ func (m *Machine) Start(c Command) *Process {
 	m.Files.OpenNodes = p.openNodes
 	p.resume, p.stop = iter.Pull(func(yield func(struct{}) bool) {
 		p.yield = yield
+		p.noteInheritedFailures()
 		err := c.Program.Run(p)
 		p.mappings = nil
 		if p.end == nil {

@@ -261,6 +261,10 @@ func (l *Log) workarounds(v *check.Violation) (hints []string) {
 		m := &l.machines[failed]
 		reason = m.exitReport(m.lastExit)
 	}
+	if m := &l.machines[failed]; m.hasHadFailedCall && !m.isDamaged {
+		hints = append(hints, fmt.Sprintf("The disk of %v has failed a call of an earlier process. "+
+			"If the server is documented to need repair after that, set needs_repair = true.", failed))
+	}
 	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
 		return mentionsJoining.MatchString(r.Text)
 	})

@@ -49,7 +49,7 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 	case frozen.Unfinished:
 		l.addUnfinished(rest)
 	case frozen.IsErased:
-		m.isDamaged = false
+		m.isDamaged, m.isCorrupt = false, false
 		l.addEvent(r, r.Text)
 	case frozen.IsVoter, frozen.IsLearner, frozen.MayBeLearner, frozen.MayBeMember,
 		frozen.IsRemoved:

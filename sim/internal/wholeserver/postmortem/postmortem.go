@@ -94,13 +94,15 @@ type machine struct {
 	// lastSent holds, by receiver, the last segment and the last one of another kind.
 	lastSent [raft.MaxServers + 1][2]segment
 
-	restart    record.Record // the last Restarted record
-	isStopping bool          // the process has received SIGTERM
-	isDamaged  bool          // its disk has failed, so it may refuse to start
-	hasEnded   bool          // a process has ended
-	isPaused   bool
-	isRetired  bool        // it has been removed and shut down
-	status     frozen.Note // the operator's last note on its membership, or ""
+	restart          record.Record // the last Restarted record
+	isStopping       bool          // the process has received SIGTERM
+	isDamaged        bool          // its disk has failed, so it may refuse to start
+	isCorrupt        bool          // that also concerns later processes
+	hasHadFailedCall bool          // the disk has failed a call of any process
+	hasEnded         bool          // a process has ended
+	isPaused         bool
+	isRetired        bool        // it has been removed and shut down
+	status           frozen.Note // the operator's last note on its membership, or ""
 
 	// exits counts the last processes that have all ended by themselves.
 	exits               int
@@ -157,13 +159,14 @@ func (l *Log) Observe(r *record.Record) {
 	case record.Crashed:
 		l.observeCrash(r, m)
 	case record.Restarted:
-		m.restart, m.isStopping, m.isPaused = *r, false, false
+		m.restart, m.isStopping, m.isPaused, m.isDamaged = *r, false, false, m.isCorrupt
 		l.toCorrupt = l.toCorrupt.Without(r.Server)
 		if m.exits <= 1 {
 			l.addEvent(r, "restarts")
 		}
 	case record.Damaged:
-		m.isDamaged = true
+		m.isDamaged, m.isCorrupt = true, m.isCorrupt || r.Verb != record.IOError
+		m.hasHadFailedCall = m.hasHadFailedCall || r.Verb == record.IOError
 		l.addEvent(r, "has a disk failure: "+r.Text).isDamage = true
 	case record.Paused:
 		m.isPaused = true

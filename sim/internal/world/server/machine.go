@@ -72,20 +72,27 @@ func (m modelMachine) Damage(do record.Verb, _ string) {
 	}
 }
 
-// A fileDamage says how far the faults of a disk have affected a [Process]. It decreases only
+// A fileDamage says how far the faults of a disk have affected a [Process]. Damage ends only
 // with a new disk, because the simulator cannot see whether a server has repaired its files.
 type fileDamage uint8
 
 const (
 	filesAtRisk  fileDamage = iota + 1 // a fault was injected, but has had no effect yet
-	filesDamaged                       // a file is corrupt, or a call has failed
+	callFailed                         // a call of the last process has failed
+	filesDamaged                       // a file may be corrupt
 )
 
 // HasFilesAtRisk reports whether a fault was injected into the disk of a [Process].
 func (s *Server) HasFilesAtRisk() bool { return s.fileDamage >= filesAtRisk }
 
-// HasDamagedFiles reports whether such a fault has also had an effect.
-func (s *Server) HasDamagedFiles() bool { return s.fileDamage == filesDamaged }
+// IsExcusedByDisk reports whether such a fault has damaged a file, or has failed a call of a process
+// that is still running.
+func (s *Server) IsExcusedByDisk() bool {
+	return s.fileDamage == filesDamaged || s.HasFailedCall() && s.state != Down
+}
+
+// HasFailedCall reports whether the files are intact, but a call of the last process has failed.
+func (s *Server) HasFailedCall() bool { return s.fileDamage == callFailed }
 
 // ForgetDamage reports to a server that its disk has been replaced.
 func (s *Server) ForgetDamage() { s.fileDamage = 0 }

@@ -85,8 +85,10 @@ type MachineHost interface {
 	Spares(path string) bool
 	// Wrote records a system call that has changed a file or a name.
 	Wrote(call, path string, size int)
-	// Damaged records that a file is corrupt, or that a call has failed because of the disk.
+	// Damaged records that the files may be corrupt from now on.
 	Damaged(how string)
+	// CallFailed records that the disk has failed a call, which concerns only the current process.
+	CallFailed(how string)
 	// Respond responds to a request.
 	Respond(r Response)
 	// Joined reports the outcome of [Process.Join].
@@ -118,6 +120,9 @@ func newWholeDriver(b *box, c *claims.Server) *wholeDriver {
 }
 
 func (b *wholeDriver) boot(recovered *journal.Recovery) {
+	if b.fileDamage == callFailed {
+		b.fileDamage = filesAtRisk
+	}
 	b.box.boot(recovered)
 	b.latest, b.isOff, b.exitStatus = b.impl.(Process), false, ""
 }
@@ -173,6 +178,12 @@ func (b *wholeDriver) Wrote(call, path string, size int) {
 func (b *wholeDriver) Damaged(how string) {
 	b.fileDamage = filesDamaged
 	b.emit(record.Record{Kind: record.Damaged, Text: how})
+}
+
+// CallFailed implements [MachineHost].
+func (b *wholeDriver) CallFailed(how string) {
+	b.fileDamage = max(b.fileDamage, callFailed)
+	b.emit(record.Record{Kind: record.Damaged, Verb: record.IOError, Text: how})
 }
 
 // Respond implements [MachineHost].
