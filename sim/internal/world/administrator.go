@@ -34,7 +34,10 @@ type administrator struct {
 	finished  []int // the faults to end at the next administratorWakes event
 
 	lingering raft.ServerSet // removed servers that have yet to be shut down
-	stopAt    [raft.MaxServers + 1]vtime.Time
+	// staying holds those of them with a long linger. If they run at healing, the cluster must pass
+	// its audit despite them.
+	staying raft.ServerSet
+	stopAt  [raft.MaxServers + 1]vtime.Time
 }
 
 // request implements [reconfigurer].
@@ -69,7 +72,7 @@ func (a *administrator) onWake() {
 	a.world.applyFaults()
 }
 
-// onHealed shuts the removed servers down, because no cluster must tolerate them forever.
+// onHealed shuts down the removed servers that do not stay.
 func (a *administrator) onHealed() {
 	if a.isBusy() {
 		a.stopAt = [raft.MaxServers + 1]vtime.Time{}
@@ -77,17 +80,28 @@ func (a *administrator) onHealed() {
 	}
 }
 
-// isBusy reports whether a change is outstanding or a removed server is still running.
-func (a *administrator) isBusy() bool { return len(a.queue) > 0 || a.lingering != 0 }
+// onAudited shuts down the other removed servers.
+func (a *administrator) onAudited() {
+	if a.staying != 0 {
+		a.staying = 0
+		a.onHealed()
+	}
+}
+
+// isBusy reports whether a change is outstanding, or a removed server is about to be shut down.
+func (a *administrator) isBusy() bool {
+	return len(a.queue) > 0 || a.lingering&^a.staying != 0 || a.staying != 0 && !a.phase.healed
+}
 
 func (a *administrator) hasLingered(id raft.ServerID) bool {
-	return a.recorder.Now() >= a.stopAt[id]
+	return a.recorder.Now() >= a.stopAt[id] && !(a.phase.healed && a.staying.Has(id))
 }
 
 // retire shuts down a removed server permanently.
 func (a *administrator) retire(id raft.ServerID) {
 	w := a.world
 	a.lingering, a.phase.core = a.lingering.Without(id), a.phase.core.Without(id)
+	a.staying = a.staying.Without(id)
 	w.processes.crash(id)
 	w.faults.onExit(id)
 	w.processes.retire(id)

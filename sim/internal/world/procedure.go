@@ -13,17 +13,19 @@ import (
 )
 
 // A procedure is one membership change of an [administrator]. It repeats each call until that
-// succeeds, also for a while after healing.
+// succeeds, also for a while after healing; see [administrator.deadline].
 type procedure struct {
 	fault  int             // the index of the fault that requests it
 	member raft.ServerID   // the server that must still be a member when it begins, or None
 	steps  []procedureStep // those that remain
 
-	hasBegun bool          // a step may have had an effect
-	receiver raft.ServerID // of the last attempt
-	attempts int           // at the first step
-	dueAt    vtime.Time    // of the next attempt; Never during one
-	reason   string        // the reason why it has not finished
+	hasBegun  bool           // a step may have had an effect
+	receiver  raft.ServerID  // of the last attempt
+	attempts  int            // at the first step
+	rejecting raft.ServerSet // the servers that have explicitly rejected their last attempt
+	since     vtime.Time     // when the first step became due, or 0
+	dueAt     vtime.Time     // of the next attempt; Never during one
+	reason    string         // the reason why it has not finished
 }
 
 // A procedureStep is a call for a server, or else a function that acts on its machine and reports
@@ -144,7 +146,13 @@ func (a *administrator) abandon(p *procedure) {
 	if p.attempts > 0 && a.phase.healed {
 		kind = frozen.Unfinished
 	}
-	a.note(a.receivers().Next(raft.None), frozen.Note(kind.With(p.reason)))
+	if a.mustSucceed(p) && a.recorder.Now() > a.deadline(p) {
+		kind = frozen.Unexcused
+	}
+	a.recorder.Emit(record.Record{
+		Kind: record.Printed, Success: true, Server: a.receivers().Next(raft.None),
+		Key: string(p.steps[0].call), Text: kind.With(p.reason),
+	})
 	a.abandoned = append(a.abandoned, p)
 	a.finish(p)
 }
@@ -152,9 +160,8 @@ func (a *administrator) abandon(p *procedure) {
 // mustAbandon reports whether p must not take its next step. If so, p.reason has the reason.
 func (a *administrator) mustAbandon(p *procedure) bool {
 	s := p.steps[0]
-	// Some servers accept a change only once all members have been connected for a while.
-	limit := 10*vtime.Second + 20*a.claims.ElectionTimeout
-	isLate := a.phase.healed && a.recorder.Now().Sub(a.phase.healedAt) > limit
+	p.since = cmp.Or(p.since, a.recorder.Now())
+	isLate := a.phase.healed && a.recorder.Now() > a.deadline(p)
 	hasExpired := !p.hasBegun && !a.phase.healed && !a.world.faults.IsActive(p.fault)
 	switch risk := a.riskOf(s.call, s.server); {
 	case s.server == raft.None:
@@ -169,6 +176,38 @@ func (a *administrator) mustAbandon(p *procedure) bool {
 		return false
 	}
 	return true
+}
+
+// deadline returns the time at which the operator of a healed cluster gives up on the next step of
+// p. A step whose failure would be a violation gets the whole time limit for convergence.
+func (a *administrator) deadline(p *procedure) vtime.Time {
+	// Some servers accept a change only once all members have been connected for a while.
+	limit := 10*vtime.Second + 20*a.claims.ElectionTimeout
+	if a.mustSucceed(p) {
+		return max(a.phase.healedAt, p.since).Add(max(limit, a.config.settleLimit()))
+	}
+	return a.phase.healedAt.Add(limit)
+}
+
+// mustSucceed reports whether p has begun, and nothing excuses the failure of its next step. A
+// follower may reject any call, so only a rejection by every server counts.
+func (a *administrator) mustSucceed(p *procedure) bool {
+	isRejected := a.receivers()&^p.rejecting == 0
+	hasBegun := p.hasBegun || p.attempts > 0
+	return a.phase.healed && hasBegun && !isRejected && a.missingFor(p.steps[0].server) == 0
+}
+
+// missingFor returns the servers that a change of the given one may need, and that need not work.
+func (a *administrator) missingFor(changed raft.ServerID) raft.ServerSet {
+	r, c := a.roster, &a.world.cluster
+	members := r.possibleVoters() | r.learners | r.mayLearn
+	missing := members&^a.phase.core&c.members | (members&^c.members | r.unready).Without(changed)
+	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
+		if c.servers[id].IsExcusedByDisk() || id != changed && r.mayLeave.Has(id) {
+			missing = missing.With(id)
+		}
+	}
+	return missing
 }
 
 func (s procedureStep) String() string { return fmt.Sprintf("%s %v", s.call.Name(), s.server) }
@@ -198,11 +237,25 @@ func (a *administrator) attempt(p *procedure) {
 		default:
 			p.hasBegun = true
 		}
-		a.retry(p, fmt.Sprintf("the call %v did not succeed; %v: %s", s, member, answer.Value))
+		a.onFailure(p, answer)
 	}
 	p.receiver, p.attempts, p.dueAt = member, p.attempts+1, vtime.Never
 	a.setRoster(before.inDoubt(s.call, s.server))
 	a.send(c)
+}
+
+// onFailure handles a failed attempt. A rejection replaces another reason only if every server has
+// rejected the call.
+func (a *administrator) onFailure(p *procedure, answer *server.Answer) {
+	reason := fmt.Sprintf("the call %v did not succeed; %v: %s", p.steps[0], p.receiver, answer.Value)
+	p.rejecting = p.rejecting.Without(p.receiver)
+	if answer.Outcome == record.Rejected && answer.Reply == record.Responded {
+		p.rejecting = p.rejecting.With(p.receiver)
+	}
+	if p.rejecting.Has(p.receiver) && a.receivers()&^p.rejecting != 0 {
+		reason = cmp.Or(p.reason, reason)
+	}
+	a.retry(p, reason)
 }
 
 // receivers returns the servers that may be able to complete a call. The result is not empty.
@@ -265,8 +318,11 @@ func (a *administrator) linger(p *procedure, id raft.ServerID) bool {
 }
 
 // retireLater lets the next change begin while a removed server lingers.
-func (a *administrator) retireLater(_ *procedure, id raft.ServerID) bool {
+func (a *administrator) retireLater(p *procedure, id raft.ServerID) bool {
 	a.lingering = a.lingering.With(id)
+	if a.claims.Puts && a.world.faults.Fault(p.fault).Linger > shutdownDelay {
+		a.staying = a.staying.With(id)
+	}
 	return true
 }
 

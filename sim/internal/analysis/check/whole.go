@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 
 	raft "raftkv/raft/api"
@@ -25,8 +26,12 @@ type wholeChecker struct {
 	corrupt raft.ServerSet // those of them that are damaged beyond the current process
 	// The operator's notes say which servers may not be members, and which may not be voters.
 	uncertain, nonvoters raft.ServerSet
+	removed              raft.ServerSet // the servers that were removed at some time
 
 	isSetUp bool // a probe has succeeded; until then, the cluster may need every server
+
+	// failedChange is the operator's first note of a change that had to succeed, or zero.
+	failedChange record.Record
 
 	workload workloadView
 	replicas replicaView
@@ -123,7 +128,7 @@ func (c *wholeChecker) observe(r *record.Record) {
 		c.view.onStopped(r, s)
 		c.onCrashed(r)
 	case r.Kind == record.Printed && r.Success:
-		c.onNote(r.Server, frozen.Note(r.Text))
+		c.onNote(r)
 	case r.Kind == record.Damaged:
 		c.damaged = c.damaged.With(r.Server)
 		if r.Verb != record.IOError {
@@ -145,8 +150,11 @@ func (c *wholeChecker) observe(r *record.Record) {
 	}
 }
 
-func (c *wholeChecker) onNote(id raft.ServerID, note frozen.Note) {
-	switch note {
+func (c *wholeChecker) onNote(r *record.Record) {
+	id := r.Server
+	switch note, _ := frozen.NoteOf(r.Text); note {
+	case frozen.Unexcused:
+		c.failedChange = cmp.Or(c.failedChange, *r)
 	case frozen.Terminated:
 		c.machines[id].isStopping = true
 	case frozen.IsErased:
@@ -155,7 +163,10 @@ func (c *wholeChecker) onNote(id raft.ServerID, note frozen.Note) {
 		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.Without(id)
 	case frozen.IsLearner, frozen.MayBeLearner:
 		c.uncertain, c.nonvoters = c.uncertain.Without(id), c.nonvoters.With(id)
-	case frozen.MayBeMember, frozen.IsRemoved:
+	case frozen.IsRemoved:
+		c.removed = c.removed.With(id)
+		fallthrough
+	case frozen.MayBeMember:
 		c.uncertain, c.nonvoters = c.uncertain.With(id), c.nonvoters.With(id)
 	}
 }

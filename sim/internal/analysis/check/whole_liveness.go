@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
@@ -23,7 +24,7 @@ func (c *wholeChecker) checkLiveness(r *record.Record, waiver string) {
 		return
 	}
 	c.exercised[Liveness]++
-	unmet := c.missingProgress(r)
+	unmet := cmp.Or(c.missingProgress(r), c.missingChange())
 	if unmet == "" {
 		return
 	}
@@ -32,6 +33,9 @@ func (c *wholeChecker) checkLiveness(r *record.Record, waiver string) {
 	if gone := c.started &^ c.core; gone != 0 {
 		message = fmt.Sprintf("with %v silently gone, and %v connected for %v, %s", gone, c.core,
 			vocabulary.Duration(r.At.Sub(c.healedAt)), unmet)
+	}
+	if staying := c.removed & c.uncertain & c.alive; staying != 0 {
+		message += fmt.Sprintf("; removed, but still running: %v", staying)
 	}
 	if limit := c.claims.Limits.Recovery; limit != 0 {
 		message += fmt.Sprintf(" (limits.recovery is %v)", limit)
@@ -89,6 +93,16 @@ func (c *wholeChecker) missingProgress(end *record.Record) string {
 		return "some servers do not serve reads" + c.failures()
 	}
 	return ""
+}
+
+// missingChange describes the membership change that the healed cluster has failed to make, or
+// returns "".
+func (c *wholeChecker) missingChange() string {
+	if c.failedChange.Kind == 0 {
+		return ""
+	}
+	_, reason := frozen.NoteOf(c.failedChange.Text)
+	return fmt.Sprintf("%s never succeeds; %s", c.failedChange.Key, text.Line(reason))
 }
 
 // unstable returns the healed servers that are down at the end of the run, or keep exiting.

@@ -106,6 +106,7 @@ var pinned = map[string]string{
 	"MayBeLearner":         "may be a voter or a learner",
 	"MayBeMember":          "may or may not be a member",
 	"Skipped":              "sees a membership change skipped: ",
+	"Unexcused":            "sees a membership change fail in a healed cluster: ",
 	"Unfinished":           "sees a membership change abandoned: ",
 	"NoFile":               "has no file to damage that matches ",
 	"OddValue":             "returns more than a written value: ",

@@ -35,8 +35,11 @@ const (
 	Completes Note = "completes the call "
 	Declines  Note = "fails the call "
 	// These precede the reason why a membership change ends early. Any member has the record.
+	// The key of the record is the name of the call.
 	Skipped    Note = "sees a membership change skipped: "
 	Unfinished Note = "sees a membership change abandoned: "
+	// Unexcused replaces Unfinished if no server has rejected the change, and all of them work.
+	Unexcused Note = "sees a membership change fail in a healed cluster: "
 
 	// These say what the operator knows of a server. Each server begins as a voter.
 	IsVoter      Note = "is a voter"
@@ -56,7 +59,7 @@ func NoteOf(text string) (kind Note, rest string) {
 	for _, kind := range []Note{
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
-		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, NoFile,
+		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

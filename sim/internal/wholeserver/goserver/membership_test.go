@@ -1,6 +1,7 @@
 package goserver_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -115,7 +116,7 @@ func TestChangeInDoubt(t *testing.T) {
 			r, steps := runSteps(load(t, describeMembers(t, "lost-response"), changes(fault)+"heal = ['n1', 'n2']"))
 			var tally caveat.Tally
 			tally.Add(caveat.Run{Requests: r.Requests})
-			if r.Status != lab.Pass || steps != "" || !hasCaveat(&r, "unfinished") || tally.Inconclusive() == "" {
+			if violated(&r) != "liveness" || steps != "" || !hasCaveat(&r, "unfinished") || tally.Inconclusive() == "" {
 				t.Errorf("steps %q, violation %v, unapplied %q, requests %v",
 					steps, r.Violation, r.Unapplied, r.Requests)
 			}
@@ -134,6 +135,44 @@ func TestUnfinishedChangeNamesFaultyServers(t *testing.T) {
 			r, _ := runSteps(load(t, describeMembers(t, "lost-response"), text+heal))
 			if !strings.Contains(fmt.Sprint(r.Caveats), want) {
 				t.Errorf("got the caveats %v, want %q", r.Caveats, want)
+			}
+		})
+	}
+}
+
+// TestAChangeMustSucceed checks which failures of a change are excused.
+func TestAChangeMustSucceed(t *testing.T) {
+	const symptom = "membership.add never succeeds"
+	for _, c := range []struct{ name, bug, rejected, heal, want string }{
+		{"it fails", "refuse-changes", "^200 never", "", symptom},
+		{"it is rejected", "refuse-changes", "^200 rejected", "", ""},
+		{"only followers reject it", "lost-response", "^200 rejected", "", symptom},
+		{"it times out", "ignore-changes", "", "", symptom},
+		{"a server stays down", "ignore-changes", "", "heal = ['n1', 'n2', 'n3', 'n4']", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			description := describeMembers(t, c.bug, `"^200 rejected"`, fmt.Sprintf("%q", cmp.Or(c.rejected, ".")),
+				"servers = 5", "recovery = '15s'")
+			text := strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 5", 1)
+			r, _ := runSteps(load(t, description, text+c.heal))
+			if r.Symptom != c.want || c.want == "" && r.Status != lab.Pass || !hasCaveat(&r, "unfinished") {
+				t.Errorf("status %v, symptom %q, caveats %v; want the symptom %q", r.Status, r.Symptom, r.Caveats, c.want)
+			}
+		})
+	}
+}
+
+func TestARemovedServerMustNotBlockTheCluster(t *testing.T) {
+	for _, c := range []struct{ bug, linger, want string }{
+		{"", "1m", ""}, {"block-for-removed", "1m", "liveness"}, {"block-for-removed", "2s", ""},
+	} {
+		t.Run(c.bug+" "+c.linger, func(t *testing.T) {
+			t.Parallel()
+			text := changes(fmt.Sprintf("do = 'remove_node', node = 'n2', linger = %q", c.linger))
+			r, steps := runSteps(load(t, describeMembers(t, c.bug, "servers = 5", "recovery = '5s'"), text))
+			if violated(&r) != c.want || strings.HasSuffix(steps, "stop n2") != (c.want == "") {
+				t.Errorf("steps %q, violation %v; want %q", steps, r.Violation, c.want)
 			}
 		})
 	}

@@ -265,6 +265,11 @@ func (l *Log) workarounds(v *check.Violation) (hints []string) {
 		hints = append(hints, fmt.Sprintf("The disk of %v has failed a call of an earlier process. "+
 			"If the server is documented to need repair after that, set needs_repair = true.", failed))
 	}
+	if l.hasFailedChange && v.Record == record.Finished && failed == raft.None {
+		hints = append(hints, "Each request of the table membership must be idempotent. If the "+
+			"cluster refuses a change by design, membership.rejected must match the response of "+
+			"every server.")
+	}
 	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
 		return mentionsJoining.MatchString(r.Text)
 	})

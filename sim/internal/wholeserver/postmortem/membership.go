@@ -46,7 +46,8 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 		l.addEvent(r, r.Text).isNote = true
 	case frozen.Skipped:
 		l.changes.add("not changed", "%s", rest)
-	case frozen.Unfinished:
+	case frozen.Unfinished, frozen.Unexcused:
+		l.hasFailedChange = l.hasFailedChange || kind == frozen.Unexcused
 		l.addUnfinished(rest)
 	case frozen.IsErased:
 		m.isDamaged, m.isCorrupt = false, false

@@ -39,8 +39,9 @@ type Log struct {
 	started  raft.ServerSet // the servers
 	workload raft.ServerID  // the machine of a workload program, or None
 
-	calls   map[string]*RequestCount // the operator's, by name
-	changes caveats                  // the membership changes that have ended early
+	calls           map[string]*RequestCount // the operator's, by name
+	changes         caveats                  // the membership changes that have ended early
+	hasFailedChange bool                     // one of them had to succeed
 
 	isReached map[string]bool // for each of the programs' own coverage points that has been seen
 

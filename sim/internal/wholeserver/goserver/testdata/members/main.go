@@ -66,6 +66,9 @@ func (r *replica) serve(c net.Conn) {
 		var result string
 		switch verb, operand, _ := strings.Cut(lines.Text(), " "); verb {
 		case "put", "get":
+			for bug == "block-for-removed" && r.hasRunningNonmember() {
+				time.Sleep(electionTimeout)
+			}
 			result = r.request(raft.Input{Type: raft.Propose, Command: lines.Text()})
 		case "local":
 			r.do(func() { result = "ok " + r.values[operand] })
@@ -79,6 +82,17 @@ func (r *replica) serve(c net.Conn) {
 		}
 		fmt.Fprintln(c, strings.TrimSpace(result))
 	}
+}
+
+// hasRunningNonmember reports whether server 2 has been removed, and still accepts connections.
+func (r *replica) hasRunningNonmember() bool {
+	isMember := true
+	r.do(func() { isMember = r.node.Membership().Members().Has(2) })
+	if isMember {
+		return false
+	}
+	c, err := net.DialTimeout("tcp", "n2:6000", electionTimeout)
+	return err == nil && c.Close() == nil
 }
 
 // request steps the node, and waits for the entry that it appends, if any.
@@ -99,6 +113,12 @@ func await(result chan string) string {
 
 // change changes the role of a server, and succeeds once that is known to be committed.
 func (r *replica) change(verb string, server raft.ServerID) string {
+	switch bug {
+	case "refuse-changes":
+		return "rejected"
+	case "ignore-changes":
+		select {}
+	}
 	var wanted raft.Membership
 	result := make(chan string, 1)
 	r.do(func() {
