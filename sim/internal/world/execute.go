@@ -87,7 +87,7 @@ func (w *World) applyEffect(s *server.Server, done server.EffectKind) bool {
 	case server.Wrote:
 		w.damage.afterWrite(s.ID())
 	case server.Failed:
-		w.processes.stop(s.ID())
+		w.processes.stop(s.ID(), w.faults.downtimeAfterExit(s.ID()))
 		w.evidence.onStopped(s.ID())
 		w.faults.onExit(s.ID())
 		return false

@@ -356,6 +356,9 @@ func (in *faultInjector) apply() {
 		in.updateDisk(id)
 		in.updateStore(id)
 		in.updateProcessor(id)
+		if !down.Has(id) && in.cluster.servers[id].State() == server.Down {
+			in.leaveShutdowns(id)
+		}
 		in.processes.setState(id, down.Has(id), paused.Has(id))
 		if down.Has(id) {
 			in.onExit(id)

@@ -123,8 +123,9 @@ func (o *operator) restartLimit(from vtime.Time) {
 	o.phase.end = max(o.phase.end, o.uptime.deadline)
 }
 
+// signalOnce ends the workload, whose final checks may need every server.
 func (o *operator) signalOnce() {
-	if !o.isSignaled {
+	if !o.isSignaled && !o.uptime.awaitsRestart() {
 		o.isSignaled = true
 		o.schedule(signalDue, o.workload, o.startup.Add(signalGrace))
 	}
@@ -139,7 +140,9 @@ func (o *operator) beginShutdown(i int, targets raft.ServerSet) bool {
 	}
 	o.recorder.Next()
 	in.cluster.each(running, (*server.Server).Terminate)
-	in.shutdowns = append(in.shutdowns, shutdown{fault: i, targets: targets, running: running})
+	in.shutdowns = append(in.shutdowns, shutdown{
+		fault: i, targets: targets, isSignaled: true, running: running,
+	})
 	in.limitShutdown(i, frozen.KillDelay)
 	return true
 }

@@ -160,13 +160,13 @@ func (p *processes) setState(id raft.ServerID, down, paused bool) {
 const restartDelay = vtime.Second
 
 // stop stops a server that has exited or whose disk has failed, and schedules its restart.
-func (p *processes) stop(id raft.ServerID) {
+func (p *processes) stop(id raft.ServerID, downtime vtime.Duration) {
 	p.crash(id)
 	p.stopped = p.stopped.With(id)
 	if p.cluster.servers[id].HasExited() {
-		p.restartAt[id] = p.recorder.Now().Add(restartDelay)
+		p.restartAt[id] = p.recorder.Now().Add(downtime)
 	}
-	p.events.schedule(&clientEvent{kind: ServerRestarts, server: id}, restartDelay)
+	p.events.schedule(&clientEvent{kind: ServerRestarts, server: id}, downtime)
 }
 
 // hasExitedAgain reports whether a restart that is due now is obsolete, because healing has

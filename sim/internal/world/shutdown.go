@@ -1,9 +1,12 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/record"
@@ -12,6 +15,7 @@ import (
 // This file implements graceful shutdown, as in etcd's EtcdServer.Stop. A planned crash of the
 // leader is postponed while the leader transfers its leadership. The fault's duration is measured
 // from the time the process exits. A whole server receives SIGTERM instead, and shuts itself down.
+// The fault begins when the last of its targets has exited, so each of the others has its own time.
 
 // shutdown is a planned crash that waits for a leadership transfer.
 type shutdown struct {
@@ -19,7 +23,9 @@ type shutdown struct {
 	targets raft.ServerSet // the servers that will exit
 	leader  raft.ServerID  // the target that was the leader
 	isDue   bool           // the transfer has ended, or the whole servers have exited
-	running raft.ServerSet // the whole servers that have yet to exit
+
+	isSignaled bool           // the targets are whole servers
+	running    raft.ServerSet // those that have yet to exit
 }
 
 // shutdownSource is the event queue source number for shutdown deadlines. The events that begin and
@@ -63,6 +69,33 @@ func (in *faultInjector) onExit(id raft.ServerID) {
 	}
 }
 
+// downtimeAfterExit returns the time after which a server that has just stopped by itself restarts.
+func (in *faultInjector) downtimeAfterExit(id raft.ServerID) vtime.Duration {
+	for _, s := range in.shutdowns {
+		switch lasts := in.Fault(s.fault).For; {
+		case !s.running.Has(id):
+		case in.phase.healed:
+			return min(cmp.Or(lasts, restartDelay), restartDelay)
+		default:
+			return cmp.Or(lasts, frozen.KillDelay+restartDelay) // by then, the fault has begun
+		}
+	}
+	return restartDelay
+}
+
+// leaveShutdowns takes a whole server that is about to restart out of the pending shutdowns, which
+// would otherwise kill its new process.
+func (in *faultInjector) leaveShutdowns(id raft.ServerID) {
+	for i := range in.shutdowns {
+		if s := &in.shutdowns[i]; s.isSignaled && s.targets.Has(id) {
+			s.targets = s.targets.Without(id)
+			if in.Fault(s.fault).Do == faultverb.Upgrade {
+				in.cluster.servers[id].Upgrade()
+			}
+		}
+	}
+}
+
 // isTerminating reports whether a server has received SIGTERM and has yet to exit.
 func (in *faultInjector) isTerminating(id raft.ServerID) bool {
 	return slices.ContainsFunc(in.shutdowns, func(s shutdown) bool { return s.running.Has(id) })
@@ -103,6 +136,9 @@ func (in *faultInjector) finishShutdown(i int) bool {
 	}
 	f, view := *in.Fault(i), in.view()
 	f.Node = fault.Target{Kind: fault.Named, Servers: in.shutdowns[at].targets}
+	if in.shutdowns[at].isSignaled && !in.phase.healed {
+		in.processes.allowRestart(f.Node.Servers) // from now on, the fault keeps them down
+	}
 	in.shutdowns = slices.Delete(in.shutdowns, at, at+1)
 	in.due = slices.DeleteFunc(in.due, func(due int) bool { return due == i })
 	in.begin(i, f.Resolve(&view, faultStream(in.seed, i))) // SpareMajority is evaluated again

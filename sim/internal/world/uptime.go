@@ -43,6 +43,17 @@ func (u *uptimeWatch) isOver() bool {
 	return now >= end
 }
 
+// awaitsRestart reports whether a healed server that must work is down.
+func (u *uptimeWatch) awaitsRestart() bool {
+	w := u.world
+	for id := w.phase.core.Next(raft.None); id != raft.None; id = w.phase.core.Next(id) {
+		if w.cluster.servers[id].State() == server.Down && !u.admin.isOptional(id) {
+			return true
+		}
+	}
+	return false
+}
+
 // endFor returns the time until which the current process of a server must run.
 func (u *uptimeWatch) endFor(id raft.ServerID) vtime.Time {
 	w := u.world

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/testutil/deeptest"
@@ -115,5 +116,33 @@ func TestUpgradeNeedsASecondVersion(t *testing.T) {
 	_, err := scenario.Parse("", fmt.Appendf(nil, "protocol = %q", describe(t, "", "upgrade = './missing'")))
 	if err == nil || !strings.Contains(err.Error(), "upgrade: ") {
 		t.Errorf("error %v, want one that names the key", err)
+	}
+}
+
+// TestPlannedCrashOfSeveralServers checks servers that exit a second apart, before and after healing.
+func TestPlannedCrashOfSeveralServers(t *testing.T) {
+	const crash = `{do = "crash", planned = true, nodes = ["n1", "n2", "n3"], `
+	for faults, want := range map[string]string{
+		crash + `at = "1.9s", for = "100ms"}`: "n1 for 100ms, n2 for 100ms, n3 for 100ms",
+		crash + `at = "3.5s", for = "100ms"}`: "n1 for 100ms, n2 for 100ms, n3 for 100ms",
+		crash + `at = "1.85s"}, {do = "restart", at = "3.95s", nodes = ["n1", "n2", "n3"]}`: "" +
+			"n1 for 2.1s, n2 for 1.1s, n3 for 100ms",
+	} {
+		t.Run(faults, func(t *testing.T) {
+			t.Parallel()
+			text := strings.Replace(three(faults), `"4s"`, `"4.2s"`, 1)
+			var stopped [4]time.Duration
+			var got []string
+			r := new(lab.Lab).Run(load(t, describe(t, "-stagger 1s", ""), text), 1, func(r *record.Record) {
+				if at := time.Duration(r.At); r.Kind == record.Crashed {
+					stopped[r.Server] = at
+				} else if r.Kind == record.Restarted {
+					got = append(got, fmt.Sprint(r.Server, " for ", (at-stopped[r.Server]).Round(20*time.Millisecond)))
+				}
+			})
+			if r.Status != lab.Pass || strings.Join(got, ", ") != want {
+				t.Errorf("status %v, violation %v, downtimes %q; want %q", r.Status, r.Violation, got, want)
+			}
+		})
 	}
 }

@@ -29,6 +29,7 @@ var (
 	seeOther = flag.Bool("see-other", false, "acknowledge a write with status 303")
 	compute  = flag.Int("compute", 0, "the number of megabytes to checksum at startup")
 	drain    = flag.Duration("drain", 0, "the time that a shutdown takes")
+	stagger  = flag.Duration("stagger", 0, "the time by which it takes longer than on the previous server")
 	bug      = flag.String("bug", "", "the name of a bug to plant")
 )
 
@@ -72,7 +73,7 @@ func main() {
 		state.Unlock()
 	}
 	log.Print("stopping after ", <-signals)
-	time.Sleep(*drain)
+	time.Sleep(*drain + time.Duration(*id-1)**stagger)
 }
 
 func must(err error) {
