@@ -7,7 +7,8 @@ import (
 )
 
 // An uptimeWatch keeps a healed cluster running until its servers have shown that they stay up. A
-// server in a crash loop may serve every request of an audit between two exits.
+// server in a crash loop may serve every request of an audit between two exits, and so may one
+// whose stack is about to overflow.
 type uptimeWatch struct {
 	world *World
 	admin *administrator
@@ -21,6 +22,9 @@ type uptimeWatch struct {
 
 // uptimeMin is the time for which a server must run after a restart.
 const uptimeMin = 3 * vtime.Second
+
+// failurePoll is the interval at which the watch looks again at a process that may fail soon.
+const failurePoll = vtime.Time(100 * vtime.Millisecond)
 
 // onExit notes that a server has ended by itself.
 func (u *uptimeWatch) onExit(id raft.ServerID) {
@@ -62,10 +66,18 @@ func (u *uptimeWatch) endFor(id raft.ServerID) vtime.Time {
 		return 0
 	case s.State() == server.Down, started > u.deadline:
 		return vtime.Never
+	case u.mayFailSoon(s):
+		return (w.recorder.Now()/failurePoll + 1) * failurePoll
 	case u.lifetimes[id] > 0: // the cause may be periodic, with jitter, or need a working cluster
 		return max(started, w.phase.healedAt).Add(u.lifetimes[id]*3/2 + uptimeMin)
 	case started > 0:
 		return started.Add(uptimeMin)
 	}
 	return 0
+}
+
+// mayFailSoon reports whether the run must wait to see how the process of a server ends.
+func (u *uptimeWatch) mayFailSoon(s *server.Server) bool {
+	isPanicking, isRecursing := s.MayFailSoon()
+	return isPanicking || isRecursing && u.world.recorder.Now() < u.deadline
 }

@@ -107,6 +107,7 @@ var pinned = map[string]string{
 	"MayBeMember":          "may or may not be a member",
 	"Skipped":              "sees a membership change skipped: ",
 	"Unexcused":            "sees a membership change fail in a healed cluster: ",
+	"Endless":              "may be in an endless ",
 	"Unfinished":           "sees a membership change abandoned: ",
 	"NoFile":               "has no file to damage that matches ",
 	"OddValue":             "returns more than a written value: ",

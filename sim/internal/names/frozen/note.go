@@ -26,6 +26,9 @@ const (
 	Fails  Note = "fails the assertion "
 	Panics Note = "ends with a panic: "
 
+	// Endless precedes the kind of a computation that may never end, and the reason to think so.
+	Endless Note = "may be in an endless "
+
 	Descriptors Note = "has many open descriptors: "         // precedes their number
 	OddValue    Note = "returns more than a written value: " // precedes the response
 	NoFile      Note = "has no file to damage that matches " // precedes a pattern
@@ -59,7 +62,7 @@ func NoteOf(text string) (kind Note, rest string) {
 	for _, kind := range []Note{
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
-		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile,
+		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile, Endless,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

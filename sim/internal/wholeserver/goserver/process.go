@@ -290,6 +290,9 @@ func (p *process) Terminate() {
 	p.runSoon()
 }
 
+func (p *process) IsRecursing() bool { return p.kernel.IsRecursing() }
+func (p *process) IsPanicking() bool { return p.kernel.IsPanicking() }
+
 func (*process) Submit(uint64, string) {}
 func (*process) Describe()             {}
 

@@ -220,7 +220,7 @@ func (p *Process) spend(d int64) { p.suspend(p.host.Now()+d, nil) }
 // wait is like suspend, for a process that has nothing to do.
 func (p *Process) wait(until int64, isReady func() bool) {
 	p.suspend(until, isReady)
-	p.meter.slices, p.meter.silent, p.meter.copied = 0, 0, 0
+	p.meter.slices, p.meter.silent, p.meter.copied, p.meter.stack = 0, 0, 0, 0
 	p.beginSlice()
 }
 
@@ -275,6 +275,10 @@ func (p *Process) onPanic([]uint64) errno {
 	p.isPanicking = true
 	return 0
 }
+
+// IsPanicking reports whether the runtime has begun to end the process, which takes seconds after a
+// stack overflow.
+func (p *Process) IsPanicking() bool { return p.isPanicking }
 
 // recoveriesNotedMax is the number of recovered panics of a process that the host learns of.
 const recoveriesNotedMax = 1000

@@ -1,6 +1,9 @@
 package kernel
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"fmt"
+)
 
 // A process that computes for long is suspended after each slice of work, so that time passes and
 // its other goroutines run. Work is normally counted by the instructions that the program executes.
@@ -26,6 +29,11 @@ const (
 	// [Command.LimitsComputation] time speeds up again, so that the run reaches its verdict.
 	computingSlices = 2000
 
+	// A goroutine that computes with a stack of deepStack bytes may be in an endless recursion. The
+	// timeline shows the first that has notedStack bytes.
+	deepStack  = 256 << 10
+	notedStack = 16 << 20
+
 	// sliceBytes is the number of bytes that system calls copy in the time of a slice.
 	sliceBytes = 1 << 20
 
@@ -39,12 +47,15 @@ const (
 // A meter counts the work of a process since it last waited.
 type meter struct {
 	slices    int
-	quiet     int   // slices since the last read or write
-	silent    int   // slices since the last write to a file or to another machine
-	copied    int   // bytes that system calls have copied, and that have taken no time yet
-	uncounted int   // slices of instructions in the current slice of statements
-	used      int64 // statements in the current slice, as of the last update of the counter
-	granted   int64 // the value to which the counter was then set
+	quiet     int    // slices since the last read or write
+	silent    int    // slices since the last write to a file or to another machine
+	copied    int    // bytes that system calls have copied, and that have taken no time yet
+	stack     uint64 // the size of the largest stack that was in use at the end of a slice
+	uncounted int    // slices of instructions in the current slice of statements
+	used      int64  // statements in the current slice, as of the last update of the counter
+	granted   int64  // the value to which the counter was then set
+
+	isStackNoted bool
 
 	// The addresses of variables in the program, or 0 if it has not announced them.
 	currentGoroutine, overdue, counter uint64
@@ -104,6 +115,7 @@ func (p *Process) chargeCopy(size int) {
 func (p *Process) endSlice() {
 	m := &p.meter
 	m.slices, m.quiet, m.silent = m.slices+1, m.quiet+1, m.silent+1
+	p.measureStack()
 	excess := m.silent - silentSlices - computingSlices
 	if excess == 0 {
 		p.host.Note("may be in an endless loop: it computes without waiting or writing")
@@ -123,6 +135,27 @@ func (p *Process) endSlice() {
 	}
 	p.preempt()
 }
+
+// measureStack updates the size of the largest stack. A goroutine begins with its bounds.
+func (p *Process) measureStack() {
+	m := &p.meter
+	if m.currentGoroutine == 0 {
+		return
+	}
+	g := binary.LittleEndian.Uint64(p.bytes(m.currentGoroutine, 8))
+	if g == 0 {
+		return
+	}
+	bounds := p.bytes(g, 16)
+	size := binary.LittleEndian.Uint64(bounds[8:]) - binary.LittleEndian.Uint64(bounds)
+	if m.stack = max(m.stack, size); size >= notedStack && !m.isStackNoted {
+		m.isStackNoted = true
+		p.host.Note(fmt.Sprintf("may be in an endless recursion: a stack has %d MB", size>>20))
+	}
+}
+
+// IsRecursing reports whether the process has computed with a deep stack since it last waited.
+func (p *Process) IsRecursing() bool { return p.meter.stack >= deepStack }
 
 // preempt asks the current goroutine to yield, and the scheduler to poll the network. WebAssembly
 // has no threads, so the kernel does this job of the runtime's monitor thread.

@@ -197,6 +197,9 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 	if t, ok := m.notes[frozen.NoFile]; ok {
 		all.add("not damaged", "%v had written no file that matches %s", id, t.last)
 	}
+	if t, ok := m.notes[frozen.Endless]; ok {
+		all.add("computing", "%v may have been in an endless %s", id, t.last)
+	}
 	if t, ok := m.notes[frozen.Descriptors]; ok {
 		all.add("descriptors", "%v had %s open at the end", id, t.last)
 	}

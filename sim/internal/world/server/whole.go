@@ -32,6 +32,10 @@ type Process interface {
 	Call(c Call)
 	// Terminate asks the black box to shut down.
 	Terminate()
+	// IsRecursing reports whether the process may be on its way to a stack overflow, and
+	// IsPanicking whether it is about to end with a panic.
+	IsRecursing() bool
+	IsPanicking() bool
 	// Refused reports that a message has reached a machine whose process is not running.
 	Refused(data string)
 	// Connection returns a number for the connection to which a message belongs.
@@ -300,6 +304,13 @@ func (s *Server) Terminate() {
 	s.emit(record.Record{Kind: record.Printed, Text: string(frozen.Terminated), Success: true})
 	b.latest.Terminate()
 	b.armWake()
+}
+
+// MayFailSoon reports whether the process of a whole server is panicking, and whether it is in a
+// deep recursion. The server must not be down.
+func (s *Server) MayFailSoon() (isPanicking, isRecursing bool) {
+	p := s.driver.(*wholeDriver).latest
+	return p.IsPanicking(), p.IsRecursing()
 }
 
 // Upgrade makes a whole server run its second version from its next start.

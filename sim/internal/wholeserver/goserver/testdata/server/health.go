@@ -1,9 +1,11 @@
 package main
 
 import (
+	"hash/crc32"
 	"log"
 	"net/http"
 	"os"
+	"runtime/debug"
 	"syscall"
 	"time"
 )
@@ -16,6 +18,11 @@ func exitIfRestarted() {
 	switch _, err := os.Stat("data"); {
 	case *bug == "crash-loop" && err == nil, *bug == "exit-once" && err != nil && *id == 2:
 		time.AfterFunc(1500*time.Millisecond, fatal)
+	case *bug == "recursion" && *id == 1:
+		debug.SetMaxStack(20 << 20)
+		time.AfterFunc(time.Second, func() { descend(-1) })
+	case *bug == "finite-recursion" && *id == 1:
+		time.AfterFunc(time.Second, func() { descend(10_000) })
 	case *bug == "slow-crash-loop":
 		time.AfterFunc(40*time.Second, fatal)
 	case *bug == "slow-restart" && err == nil:
@@ -25,7 +32,21 @@ func exitIfRestarted() {
 	}
 }
 
+// descend recurses to the given depth, or forever if that is negative.
+func descend(depth int) uint32 {
+	if depth == 0 {
+		return 0
+	}
+	for range 20 { // the clients finish before the stack overflows
+		crc32.ChecksumIEEE(scratch[:])
+	}
+	var frame [128]uint32
+	frame[depth&127] = descend(depth - 1)
+	return frame[0]
+}
+
 var (
+	scratch  [512]byte
 	requests int
 	poisoned = map[string]bool{}
 )
