@@ -45,7 +45,7 @@ func (l *Lab) runToViolation(at, maxEvents uint64) Conviction {
 		at = min(at+pollInterval, maxEvents)
 		ending := l.world.RunUntil(AfterEvent(at))
 		if ending != 0 {
-			l.checker.Finish()
+			l.finishChecks(ending)
 			l.endRun(ending)
 		}
 		if ending != 0 || l.checker.First() != nil || at == maxEvents {

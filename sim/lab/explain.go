@@ -56,6 +56,7 @@ func (r *Result) Explain(s *scenario.Scenario) {
 type explainer interface {
 	begin(c *check.Checker, s *scenario.Scenario)
 	observe(records []record.Record)
+	finish(l *Lab, ending record.Ending)             // may add a violation
 	mainViolation(c *check.Checker) *check.Violation // see [Result.Violation]
 	summarize(r *Result)
 	hints(l *Lab, s *scenario.Scenario, r *Result) []Hint
@@ -72,6 +73,7 @@ type repeater struct{}
 
 func (repeater) begin(*check.Checker, *scenario.Scenario) {}
 func (repeater) observe([]record.Record)                  {}
+func (repeater) finish(*Lab, record.Ending)               {}
 func (repeater) summarize(*Result)                        {}
 
 func (repeater) mainViolation(c *check.Checker) *check.Violation { return c.First() }

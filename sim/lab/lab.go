@@ -204,8 +204,13 @@ func (l *Lab) hasFailed(name string) bool {
 }
 
 func (l *Lab) finish(s *scenario.Scenario, seed uint64, ending record.Ending) Result {
-	l.checker.Finish()
+	l.finishChecks(ending)
 	return l.result(s, seed, ending)
+}
+
+func (l *Lab) finishChecks(ending record.Ending) {
+	l.checker.Finish()
+	l.explainer.finish(l, ending)
 }
 
 // endRun marks the world as unusable for the next run if a server panicked.

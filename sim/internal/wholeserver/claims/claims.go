@@ -31,6 +31,7 @@ type Server struct {
 	Choices         []Choice
 	Limits          Limits
 	Membership      Membership
+	FailOn          []Warning
 	KnownFailures   []string
 
 	// The templates of command lines. UpgradeArgs is nil if it is the same as Args.

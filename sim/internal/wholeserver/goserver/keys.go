@@ -162,6 +162,9 @@ var claimKeys = []toml.Field[description]{
 var failureKeys = []toml.Field[description]{
 	toml.Key("forbidden_output", "", "a regular expression for lines of output that fail the run",
 		lineKind, func(d *description) **regexp.Regexp { return &d.forbiddenOutput }),
+	toml.Key("fail_on", "", "the warnings of a passing run that fail it instead, such as "+
+		`["exits", "recovered", "unfinished"]`,
+		warningsKind, func(d *description) *[]claims.Warning { return &d.FailOn }),
 	toml.Key("antithesis", "", "check the assertions of the Antithesis SDK",
 		flag, func(d *description) *bool { return &d.antithesis }),
 	toml.Key("restart_panics", "", "treat a panic as an exit, for a server that panics on "+

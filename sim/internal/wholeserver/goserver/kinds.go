@@ -14,6 +14,7 @@ import (
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 )
 
 // This file parses the values in a description file.
@@ -127,6 +128,26 @@ var diskFaultsKind = toml.ValueKind[faultverb.Set]{
 			verbs, ok = verbs.With(verb.Number), ok && isValid
 		}
 		return verbs, ok
+	},
+}
+
+// warningsKind is the kind of a list of warnings.
+var warningsKind = toml.ValueKind[[]claims.Warning]{
+	Form: toml.Form{Want: "a list of warnings", Example: `["exits"]`},
+	Read: func(r *toml.Reader, n *toml.Node) (warnings []claims.Warning, ok bool) {
+		if n.Shape != toml.Array {
+			return nil, r.Refuse(n, `a list of warnings, such as ["exits", "unfinished"]`)
+		}
+		var names []string
+		for _, w := range claims.Warnings() {
+			names = append(names, string(w))
+		}
+		ok = true
+		for _, c := range n.Children {
+			name, isValid := toml.Enum(names...).Read(r, c)
+			warnings, ok = append(warnings, claims.Warning(name)), ok && isValid
+		}
+		return warnings, ok
 	},
 }
 

@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 
@@ -18,22 +19,22 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 	switch {
 	case m.isRetired:
 	case m.mayHaveLeft():
-		all.add("not read", "%v %s, because a change did not finish", id, m.status)
+		all.add(claims.NotRead, "%v %s, because a change did not finish", id, m.status)
 	case !l.healed.Servers.Has(id):
-		all.add("not healed", "%v was left out, to test the majority without it", id)
+		all.add(claims.NotHealed, "%v was left out, to test the majority without it", id)
 	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:
-		all.add("not read", "%v, whose disk is damaged, does not stay up", id)
+		all.add(claims.NotRead, "%v, whose disk is damaged, does not stay up", id)
 	case !l.claims.Puts:
 		if m.isAsked && !m.hasResponded {
-			all.add("not read", "%v has not responded to the workload since healing", id)
+			all.add(claims.NotRead, "%v has not responded to the workload since healing", id)
 		}
 	case l.claims.LocalGets && m.isDamaged:
-		all.add("not read", "the replica of %v, whose disk is damaged, was not compared", id)
+		all.add(claims.NotRead, "the replica of %v, whose disk is damaged, was not compared", id)
 	case l.claims.LocalGets, last != nil && l.isCurrent(last):
 	case m.isDamaged || last == nil:
-		all.add("not read", "%v, whose disk is damaged, has not caught up", id)
+		all.add(claims.NotRead, "%v, whose disk is damaged, has not caught up", id)
 	default:
-		all.add("not read", "%v rejects the final reads [%s]; every_server = true requires them",
+		all.add(claims.NotRead, "%v rejects the final reads [%s]; every_server = true requires them",
 			id, last.response)
 	}
 }
@@ -85,11 +86,11 @@ func (l *Log) addIfImpaired(all *caveats, id raft.ServerID) {
 	last, read := changes[len(changes)-1], l.lastFinalRead(id)
 	isPrompt := func(r *request) bool { return r.latency() < 2*l.claims.ElectionTimeout }
 	if !slices.ContainsFunc(changes, isPrompt) {
-		all.add("slow", "%v still took %v to respond at the end", id,
+		all.add(claims.Slow, "%v still took %v to respond at the end", id,
 			vocabulary.Duration(last.latency()))
 	}
 	if read != nil && l.isCurrent(read) && !slices.ContainsFunc(changes, (*request).hasSucceeded) {
-		all.add("rejected", "%v served the final reads, but no final write [%s]", id, last.response)
+		all.add(claims.Rejected, "%v served the final reads, but no final write [%s]", id, last.response)
 	}
 }
 
@@ -103,7 +104,7 @@ func (l *Log) addRejectedChanges(all *caveats) {
 		if !slices.ContainsFunc(changes, func(other *request) bool {
 			return other.Key == r.Key && other.Action == r.Action && other.hasSucceeded()
 		}) {
-			all.add("rejected", "no intact server accepted the final %v of key %s [%s]",
+			all.add(claims.Rejected, "no intact server accepted the final %v of key %s [%s]",
 				vocabulary.Described(r.Action), r.Key, r.response)
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 
@@ -45,7 +46,7 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 	case frozen.Declines:
 		l.addEvent(r, r.Text).isNote = true
 	case frozen.Skipped:
-		l.changes.add("not changed", "%s", rest)
+		l.changes.add(claims.NotChanged, "%s", rest)
 	case frozen.Unfinished, frozen.Unexcused:
 		l.hasFailedChange = l.hasFailedChange || kind == frozen.Unexcused
 		l.addUnfinished(rest)
@@ -97,8 +98,8 @@ func (l *Log) addUnfinished(reason string) {
 		}
 	}
 	if len(faulty) == 0 {
-		l.changes.add("unfinished", "even after healing, %s", reason)
+		l.changes.add(claims.Unfinished, "even after healing, %s", reason)
 		return
 	}
-	l.changes.add("unfinished", "with %s not healed, %s", strings.Join(faulty, " "), reason)
+	l.changes.add(claims.Unfinished, "with %s not healed, %s", strings.Join(faulty, " "), reason)
 }

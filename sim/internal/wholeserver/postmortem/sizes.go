@@ -2,6 +2,7 @@ package postmortem
 
 import (
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 
@@ -23,7 +24,7 @@ func (l *Log) addUnacceptedSizes(all *caveats) {
 		}
 	}
 	if attempts >= attemptsMin {
-		all.add("large values", "no value above %d bytes was accepted, although %d writes had up "+
+		all.add(claims.LargeValues, "no value above %d bytes was accepted, although %d writes had up "+
 			"to %d; check limits.value_size",
 			max(vocabulary.OrdinarySizeMax, accepted), attempts, largest)
 	}

@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
 )
 
@@ -138,13 +139,13 @@ func (l *Log) Assertions() (reached, unreached []string) {
 type Caveat struct{ Kind, Text string }
 
 // MissingCall is the kind of a caveat that the explanation of a violation may give in more detail.
-const MissingCall = "missing call"
+const MissingCall = string(claims.MissingCall)
 
 type caveats []Caveat
 
-func (c *caveats) add(kind, format string, args ...any) {
+func (c *caveats) add(kind claims.Warning, format string, args ...any) {
 	line := text.Truncate(text.Line(fmt.Sprintf(format, args...)), lineBytesMax)
-	*c = append(*c, Caveat{kind, line})
+	*c = append(*c, Caveat{string(kind), line})
 }
 
 // Caveats returns the caveats of a run with the given ending, sorted by kind.
@@ -153,7 +154,7 @@ func (l *Log) Caveats(ending record.Ending) []Caveat {
 	for _, id := range l.servers() {
 		l.machines[id].addIncidents(&all, id)
 		if l.toCorrupt.Has(id) && ending == record.Mended {
-			all.add("not damaged", "%v did not restart after a rot or lose_write", id)
+			all.add(claims.NotDamaged, "%v did not restart after a rot or lose_write", id)
 		}
 		if ending == record.Mended {
 			l.addIfSkipped(&all, id)
@@ -165,7 +166,7 @@ func (l *Log) Caveats(ending record.Ending) []Caveat {
 	}
 	l.addUnacceptedSizes(&all)
 	if l.healed.Kind == 0 && !ending.CutShort() {
-		all.add("not read", `there were no final reads, because settle is "off"`)
+		all.add(claims.NotRead, `there were no final reads, because settle is "off"`)
 	}
 	slices.SortStableFunc(all, func(a, b Caveat) int { return cmp.Compare(a.Kind, b.Kind) })
 	return all
@@ -177,34 +178,34 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 		name += ", whose disk is damaged,"
 	}
 	if m.ownExits.times > 0 {
-		all.add("exits", "%s exited %v", name, m.ownExits)
+		all.add(claims.Exits, "%s exited %v", name, m.ownExits)
 	}
 	if m.kills > 0 {
-		all.add("killed", "%s was still running %v after SIGTERM", name, frozen.KillDelay)
+		all.add(claims.Killed, "%s was still running %v after SIGTERM", name, frozen.KillDelay)
 	}
 	if t, ok := m.notes[frozen.Recovers]; ok {
-		all.add("recovered", "%s recovered from a panic %v", name, t)
+		all.add(claims.Recovered, "%s recovered from a panic %v", name, t)
 	}
 	if t, ok := m.notes[frozen.Panics]; ok {
-		all.add("waived", "no_panic: %s panicked %v", name, t)
+		all.add(claims.Waived, "no_panic: %s panicked %v", name, t)
 	}
 	if t, ok := m.notes[frozen.Fails]; ok {
-		all.add("waived", "assertion: %s failed one %v", name, t)
+		all.add(claims.Waived, "assertion: %s failed one %v", name, t)
 	}
 	if t, ok := m.notes[frozen.NotImplemented]; ok {
-		all.add(MissingCall, "%v got ENOSYS from a call that Linux has %v", id, t)
+		all.add(claims.MissingCall, "%v got ENOSYS from a call that Linux has %v", id, t)
 	}
 	if t, ok := m.notes[frozen.NoFile]; ok {
-		all.add("not damaged", "%v had written no file that matches %s", id, t.last)
+		all.add(claims.NotDamaged, "%v had written no file that matches %s", id, t.last)
 	}
 	if t, ok := m.notes[frozen.Endless]; ok {
-		all.add("computing", "%v may have been in an endless %s", id, t.last)
+		all.add(claims.Computing, "%v may have been in an endless %s", id, t.last)
 	}
 	if t, ok := m.notes[frozen.Descriptors]; ok {
-		all.add("descriptors", "%v had %s open at the end", id, t.last)
+		all.add(claims.Descriptors, "%v had %s open at the end", id, t.last)
 	}
 	if t, ok := m.notes[frozen.OddValue]; ok {
-		all.add("odd values", "set the key value to check the whole response: %v returned a "+
+		all.add(claims.OddValues, "set the key value to check the whole response: %v returned a "+
 			"second value or binary data %v", id, t)
 	}
 }

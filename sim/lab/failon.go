@@ -1,0 +1,54 @@
+package lab
+
+import (
+	"slices"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// finish fails a run that has no violation, but a warning that the key fail_on lists. In a run that
+// has failed anyway, such a warning is usually a consequence.
+func (e *wholeExplainer) finish(l *Lab, ending record.Ending) {
+	if len(e.claims.FailOn) == 0 || l.checker.First() != nil {
+		return
+	}
+	var known *Caveat // it must not hide another
+	for _, c := range e.warnings(l, e.scenario, ending) {
+		switch w := claims.Warning(c.Kind); {
+		case !slices.Contains(e.claims.FailOn, w):
+		case slices.Contains(e.claims.KnownFailures, check.WarningSymptom(w)):
+			known = &c
+		default:
+			l.checker.FailOn(w, c.Text)
+			return
+		}
+	}
+	if known != nil {
+		l.checker.FailOn(claims.Warning(known.Kind), known.Text)
+	}
+}
+
+// warnings returns the caveats of the run that has just ended, and the other warnings that its
+// verdict would have.
+func (e *wholeExplainer) warnings(
+	l *Lab, s *scenario.Scenario, ending record.Ending,
+) (all []Caveat) {
+	for _, c := range e.log.Caveats(ending) {
+		all = append(all, Caveat(c))
+	}
+	for _, v := range l.checker.Excuses() {
+		all = append(all, Caveat{string(claims.NotRequired), v.Message})
+	}
+	if s.Cluster.Requests() > 0 && l.marks.Counts()[coverage.RequestOK] == 0 {
+		all = append(all, Caveat{string(claims.Idle), "no request of a client succeeded"})
+	}
+	partial := Result{Guest: guestOf(s), Spared: l.world.SkippedTargets(l.faults)}
+	for _, fault := range l.unapplied(s, &partial) {
+		all = append(all, Caveat{string(claims.Skipped), fault})
+	}
+	return all
+}
