@@ -116,8 +116,8 @@ func (a *audit) begin() {
 	a.write(0)
 }
 
-// servers returns the servers that receive probes. Those that have not healed, or have been removed,
-// need not respond.
+// servers returns the servers that receive probes. Those that have not healed, or have been
+// removed, need not respond.
 func (a *audit) servers() raft.ServerSet {
 	if a.phase.healed {
 		return a.phase.core &^ a.admin.lingering

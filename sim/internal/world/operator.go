@@ -104,7 +104,8 @@ func (o *operator) goal() record.Ending {
 		}
 		o.recovered = max(o.recovered, o.audit.completedAt.Sub(o.limitFrom)-o.audit.excluded, 1)
 	}
-	if o.admin.onAudited(); o.admin.isBusy() {
+	o.admin.onAudited()
+	if o.admin.isBusy() {
 		return 0
 	}
 	if o.workload != raft.None {

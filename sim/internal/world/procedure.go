@@ -247,7 +247,8 @@ func (a *administrator) attempt(p *procedure) {
 // onFailure handles a failed attempt. A rejection replaces another reason only if every server has
 // rejected the call.
 func (a *administrator) onFailure(p *procedure, answer *server.Answer) {
-	reason := fmt.Sprintf("the call %v did not succeed; %v: %s", p.steps[0], p.receiver, answer.Value)
+	reason := fmt.Sprintf("the call %v did not succeed; %v: %s", p.steps[0], p.receiver,
+		answer.Value)
 	p.rejecting = p.rejecting.Without(p.receiver)
 	if answer.Outcome == record.Rejected && answer.Reply == record.Responded {
 		p.rejecting = p.rejecting.With(p.receiver)

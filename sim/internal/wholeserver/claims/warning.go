@@ -31,7 +31,7 @@ const (
 func Warnings() []Warning {
 	return []Warning{
 		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NotChanged, NotDamaged,
-		NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected, Skipped, Slow, Unfinished,
-		Waived,
+		NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected, Skipped,
+		Slow, Unfinished, Waived,
 	}
 }

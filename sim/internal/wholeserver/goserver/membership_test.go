@@ -157,7 +157,7 @@ func TestAChangeMustSucceed(t *testing.T) {
 			text := strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 5", 1)
 			r, _ := runSteps(load(t, description, text+c.heal))
 			if r.Symptom != c.want || c.want == "" && r.Status != lab.Pass || !hasCaveat(&r, "unfinished") {
-				t.Errorf("status %v, symptom %q, caveats %v; want the symptom %q", r.Status, r.Symptom, r.Caveats, c.want)
+				t.Errorf("status %v, symptom %q, caveats %v; want %q", r.Status, r.Symptom, r.Caveats, c.want)
 			}
 		})
 	}

@@ -148,7 +148,8 @@ func (p *Process) measureStack() {
 	}
 	bounds := p.bytes(g, 16)
 	size := binary.LittleEndian.Uint64(bounds[8:]) - binary.LittleEndian.Uint64(bounds)
-	if m.stack = max(m.stack, size); size >= notedStack && !m.isStackNoted {
+	m.stack = max(m.stack, size)
+	if size >= notedStack && !m.isStackNoted {
 		m.isStackNoted = true
 		p.host.Note(fmt.Sprintf("may be in an endless recursion: a stack has %d MB", size>>20))
 	}

@@ -34,8 +34,8 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 	case m.isDamaged || last == nil:
 		all.add(claims.NotRead, "%v, whose disk is damaged, has not caught up", id)
 	default:
-		all.add(claims.NotRead, "%v rejects the final reads [%s]; every_server = true requires them",
-			id, last.response)
+		all.add(claims.NotRead, "%v rejects the final reads [%s]; every_server = true requires "+
+			"them", id, last.response)
 	}
 }
 
@@ -90,7 +90,8 @@ func (l *Log) addIfImpaired(all *caveats, id raft.ServerID) {
 			vocabulary.Duration(last.latency()))
 	}
 	if read != nil && l.isCurrent(read) && !slices.ContainsFunc(changes, (*request).hasSucceeded) {
-		all.add(claims.Rejected, "%v served the final reads, but no final write [%s]", id, last.response)
+		all.add(claims.Rejected, "%v served the final reads, but no final write [%s]", id,
+			last.response)
 	}
 }
 

@@ -262,8 +262,9 @@ func (l *Log) workarounds(v *check.Violation) (hints []string) {
 		reason = m.exitReport(m.lastExit)
 	}
 	if m := &l.machines[failed]; m.hasHadFailedCall && !m.isDamaged {
-		hints = append(hints, fmt.Sprintf("The disk of %v has failed a call of an earlier process. "+
-			"If the server is documented to need repair after that, set needs_repair = true.", failed))
+		hints = append(hints, fmt.Sprintf("The disk of %v has failed a call of an earlier "+
+			"process. If the server is documented to need repair after that, set needs_repair = "+
+			"true.", failed))
 	}
 	if l.hasFailedChange && v.Record == record.Finished && failed == raft.None {
 		hints = append(hints, "Each request of the table membership must be idempotent. If the "+

@@ -24,8 +24,8 @@ func (l *Log) addUnacceptedSizes(all *caveats) {
 		}
 	}
 	if attempts >= attemptsMin {
-		all.add(claims.LargeValues, "no value above %d bytes was accepted, although %d writes had up "+
-			"to %d; check limits.value_size",
+		all.add(claims.LargeValues, "no value above %d bytes was accepted, although %d writes "+
+			"had up to %d; check limits.value_size",
 			max(vocabulary.OrdinarySizeMax, accepted), attempts, largest)
 	}
 }

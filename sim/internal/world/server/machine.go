@@ -85,8 +85,8 @@ const (
 // HasFilesAtRisk reports whether a fault was injected into the disk of a [Process].
 func (s *Server) HasFilesAtRisk() bool { return s.fileDamage >= filesAtRisk }
 
-// IsExcusedByDisk reports whether such a fault has damaged a file, or has failed a call of a process
-// that is still running.
+// IsExcusedByDisk reports whether such a fault has damaged a file, or has failed a call of a
+// process that is still running.
 func (s *Server) IsExcusedByDisk() bool {
 	return s.fileDamage == filesDamaged || s.HasFailedCall() && s.state != Down
 }
