@@ -3,6 +3,8 @@ package guest
 import (
 	"errors"
 	"strings"
+
+	"raftkv/sim/internal/wholeserver/attachment"
 )
 
 // A WholeServer describes a black box that is a complete server program. It has its own store,
@@ -25,7 +27,12 @@ type WholeServer struct {
 	OneJoin bool
 	// SpareStartup makes a search inject no fault until the cluster has started.
 	SpareStartup bool
+
+	attached
 }
+
+// attached gives the embedded field an unexported name.
+type attached = attachment.Holder
 
 // IsDescription reports whether a protocol name is the path of a file that describes a
 // [WholeServer].

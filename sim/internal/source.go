@@ -57,6 +57,7 @@ var Fingerprinted = []string{
 	"system/sysinfo",
 	"system/watchdog",
 	"vtime",
+	"wholeserver/attachment",
 	"wholeserver/claims",
 	"wholeserver/gocover",
 	"wholeserver/goserver",

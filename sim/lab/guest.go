@@ -40,13 +40,18 @@ func guestOf(s *scenario.Scenario) *Guest {
 	}
 	g := &Guest{Protocol: p.Name, SHA256: p.Sum, Without: s.Without(), Unchecked: []string{}}
 	g.Level = string(vocabulary.LevelOf(p.Name))
-	e := newExplainer(p.Name)
+	e := newExplainer(&p)
 	for _, c := range check.Checks() {
 		if reason := e.uncheckedReason(&p, c); reason != "" {
 			g.Unchecked = append(g.Unchecked, c.String()+": "+reason)
 		}
 	}
 	return g
+}
+
+func (g *Guest) explainer() explainer {
+	p, _ := guest.Named(g.Protocol)
+	return newExplainer(&p)
 }
 
 // uncheckedReason returns the reason why check c does not apply to the guest, or "" if it applies.
@@ -105,7 +110,7 @@ func (g *Guest) NotApplicable() (lines []string) {
 	if g == nil || g.IsMITLab() {
 		return nil
 	}
-	return newExplainer(g.Protocol).notApplicable(g)
+	return g.explainer().notApplicable(g)
 }
 
 func (repeater) notApplicable(g *Guest) (lines []string) {
@@ -150,7 +155,7 @@ func (g *Guest) String() string {
 		summary += fmt.Sprintf(" (SHA-256 %.12s)", g.SHA256)
 	}
 	if g.IsBlackBox() {
-		return summary + ", " + newExplainer(g.Protocol).kindOf(g)
+		return summary + ", " + g.explainer().kindOf(g)
 	}
 	if len(g.Without) > 0 {
 		summary += "; unsupported: " + strings.Join(g.Without, " ")

@@ -57,6 +57,8 @@ type Lab struct {
 	retired     []string        // permanently failed servers, each with the reason
 	faults      []record.Record // records that start or end faults
 	printed     []record.Record // the Printed records of the last event that had any
+	protocol    guest.Protocol  // of the current run, if isGuest is set
+	isGuest     bool
 	explainer   explainer
 	last        record.Record // the most recent record
 	sink        record.Sink   // the caller's sink, or nil
@@ -96,7 +98,9 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) Result {
 }
 
 func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
-	off := checksOff(s)
+	l.protocol, l.isGuest = guest.Named(s.Cluster.Server.Protocol)
+	l.explainer = newExplainer(&l.protocol)
+	off := l.checksOff(s)
 	if l.Blind {
 		off = off.With(check.ValidState)
 	}
@@ -124,7 +128,7 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.meter.Reset()
 	l.meter.Patience, l.meter.Since = s.Cluster.Patience(), l.Unread.Until
 	l.meter.NoRoles = !vocabulary.LevelOf(s.Cluster.Server.Protocol).HasRoles()
-	l.sink, l.costs, l.explainer = sink, nil, newExplainer(s.Cluster.Server.Protocol)
+	l.sink, l.costs = sink, nil
 	l.explainer.begin(&l.checker, s)
 	if len(s.Expect.MaxCost) > 0 {
 		l.costs = new(cost.Meter)
@@ -156,7 +160,7 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
 	l.world.AddReader(l.observe)
 	// Only the final reads show whether a wrong read is known. If it is, it must not hide a hang.
-	if len(claims.KnownFailuresOf(s.Cluster.Server.Protocol)) == 0 {
+	if c := claims.Of(&l.protocol); c == nil || len(c.KnownFailures) == 0 {
 		l.world.AbandonIf(func() bool { return l.hasFailed(s.Expect.Check) })
 	}
 	if l.OnElectionTimer != nil {
@@ -174,9 +178,9 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	if s.Cluster.Server.JoinAsVoter {
 		l.checker.AllowDirectVoters()
 	}
-	if p, isGuest := guest.Named(s.Cluster.Server.Protocol); isGuest {
-		l.checker.AllowAnyRaft(p.CanFollow("lease"))
-		if p.Threads {
+	if l.isGuest {
+		l.checker.AllowAnyRaft(l.protocol.CanFollow("lease"))
+		if l.protocol.Threads {
 			l.checker.AllowThreads()
 		}
 	} else {
@@ -332,7 +336,7 @@ func (l *Lab) faultsAt(event uint64, stallsSince vtime.Time) ([]inspect.Fault, i
 	return inspect.FaultsOf(active)
 }
 
-func checksOff(s *scenario.Scenario) check.Set {
+func (l *Lab) checksOff(s *scenario.Scenario) check.Set {
 	var off check.Set
 	for _, name := range s.ChecksOff {
 		c, known := check.Lookup(name)
@@ -341,10 +345,8 @@ func checksOff(s *scenario.Scenario) check.Set {
 		}
 		off = off.With(c)
 	}
-	p, isGuest := guest.Named(s.Cluster.Server.Protocol)
-	e := newExplainer(p.Name)
 	for _, c := range check.Checks() {
-		if isGuest && e.uncheckedReason(&p, c) != "" {
+		if l.isGuest && l.explainer.uncheckedReason(&l.protocol, c) != "" {
 			off = off.With(c)
 		}
 	}

@@ -116,6 +116,7 @@ type Result struct {
 
 	workload     string       // how a workload program has passed, or ""
 	ending       string       // if set, it replaces the text of Ending
+	known        []string     // the symptoms that the description lists
 	consequences check.Set    // further checks whose later violations a verdict lists
 	explainer    explainer    // nil unless it has kept what explains the violation
 	explanation  *explanation // nil until [Result.Explain] succeeds

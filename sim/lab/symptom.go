@@ -9,7 +9,6 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/postmortem"
 	"raftkv/sim/scenario"
 )
@@ -32,7 +31,7 @@ func (e *wholeExplainer) symptomOf(v *check.Violation) string {
 // mainViolation returns the first violation that is not known, or else the first, or nil. The
 // result has its symptom set.
 func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
-	known, all := claims.KnownFailuresOf(e.scenario.Cluster.Server.Protocol), c.Violations()
+	known, all := e.claims.KnownFailures, c.Violations()
 	for i := range all {
 		symptom := e.symptomOf(&all[i])
 		check.SetSymptom(&all[i], symptom)
@@ -71,7 +70,7 @@ func (r *Result) IsKnownFailure() bool {
 
 func (r *Result) newSymptoms() []string {
 	return slices.DeleteFunc(slices.Clone(r.Symptoms), func(symptom string) bool {
-		return slices.Contains(claims.KnownFailuresOf(r.Guest.Protocol), symptom)
+		return slices.Contains(r.known, symptom)
 	})
 }
 
@@ -89,7 +88,7 @@ func (r *Result) writeKnown(b *verdictWriter) {
 		quoted = append(quoted, toml.Quote(symptom))
 	}
 	line, where := strings.Join(quoted, ", "), "to known_failures in the description"
-	if len(claims.KnownFailuresOf(r.Guest.Protocol)) == 0 {
+	if len(r.known) == 0 {
 		line, where = "known_failures = ["+line+"]", "at the top of the description"
 	}
 	b.entry("symptom", "to let sweeps pass despite this failure, add %s:", where)

@@ -17,9 +17,9 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// newExplainer returns an explainer for one run of the named protocol.
-func newExplainer(protocol string) explainer {
-	if c := claims.Named(protocol); claims.CanRun && c != nil {
+// newExplainer returns an explainer for one run of a protocol, which is zero for raftkv/raft.
+func newExplainer(p *guest.Protocol) explainer {
+	if c := claims.Of(p); claims.CanRun && c != nil {
 		return &wholeExplainer{claims: c}
 	}
 	return repeater{}
@@ -71,7 +71,7 @@ func (e *wholeExplainer) summarize(r *Result) {
 		return
 	}
 	r.explainer, r.Symptom, r.consequences = e, e.log.Symptom(r.Violation), ^check.Set(0)
-	r.Symptoms = e.symptomsOf(r)
+	r.Symptoms, r.known = e.symptomsOf(r), e.claims.KnownFailures
 	if e.log.HasWorkloadFailed() {
 		r.ending = vocabulary.WorkloadFailed
 	}

@@ -18,7 +18,7 @@ func registerStubs(t *testing.T) {
 		p := guest.Protocol{Name: path}
 		p.Boot = func(*guest.Start, guest.Host) guest.BlackBox { return nil }
 		if path == wholeServer {
-			p.Whole = claims.Register(&claims.Server{Servers: 3, ElectionTimeout: 300e6, Puts: true})
+			p.Whole = claims.Attach(&claims.Server{Servers: 3, ElectionTimeout: 300e6, Puts: true})
 		}
 		return p, nil
 	}

@@ -68,7 +68,7 @@ var importRules = []importRule{
 	{"sim/record", ours("names/operation", "raft/api", "vtime", "names/faultverb"),
 		"records use Raft's IDs, terms, and indexes, and are independent of their producer"},
 
-	{"sim/guest", ours("raft", "raft/api"),
+	{"sim/guest", ours("raft", "raft/api", "wholeserver/attachment"),
 		"the interface for implementations needs only Raft's types, so it also works outside the simulator"},
 
 	{"sim/guest/multipaxos", ours("raft/api", "names/checkname", "sim/guest"),
@@ -144,6 +144,8 @@ var importRules = []importRule{
 	{"batch/fingerprint", ours("raft", "kv", "sim/guest", "sim/internal", "sim/lab", "sim/record", "sim/scenario",
 		"system/linked"),
 		"it hashes the source of these packages but does not call them"},
+	{"wholeserver/attachment", nil,
+		"package guest imports it, and is compiled into the programs of users"},
 	{"wholeserver/gocover", nil,
 		"builds, simulations, and reports share its types"},
 	{"system/realpath", nil,
@@ -163,7 +165,8 @@ var importRules = []importRule{
 
 	{"batch/capture", ours("world", "sim/record"),
 		"it keeps a run without interpreting it"},
-	{"wholeserver/claims", ours("raft/api", "random", "vtime", "names/faultverb", "sim/guest"),
+	{"wholeserver/claims", ours("raft/api", "random", "vtime", "names/faultverb", "sim/guest",
+		"wholeserver/attachment"),
 		"it only describes protocols"},
 	{"names/frozen", ours("raft/api", "vtime"),
 		"it defines file format constants that the simulator and all readers of records share"},

@@ -12,7 +12,7 @@ import (
 // directory that contains it. Paths are resolved by [packagePath].
 var layers = [][]string{
 	{"raft", "kv", "scenarios", "sim/course", "sim/internal", "vtime", "random", "names", "render/text",
-		"encoding/marker", "system", "wholeserver/gocover", "wholeserver/kernel"},
+		"encoding/marker", "system", "wholeserver/attachment", "wholeserver/gocover", "wholeserver/kernel"},
 	{"sim/record", "sim/guest", "analysis/stats", "names/frozen", "world/disk/memdisk", "system/watchdog",
 		"system/atomicfile", "system/gobuild"},
 	{"encoding", "names/vocabulary", "wholeserver/claims", "wholeserver/wasmbuild"},

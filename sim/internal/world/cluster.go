@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -24,9 +25,8 @@ type cluster struct {
 	submissions server.Submissions
 }
 
-func (c *cluster) reset(config *Config) {
+func (c *cluster) reset(config *Config, machines claims.Machines) {
 	count := config.Identities()
-	machines := config.machines()
 	*c = cluster{
 		config: config, servers: c.servers, identities: raft.Servers(count),
 		members: raft.Servers(config.Servers), outsiders: machines.Outsiders(),

@@ -423,7 +423,7 @@ func (c *Config) Founders() raft.Membership {
 // raft.MaxServers. Counting them all ensures that a run is the same whether the nemesis generates
 // its faults or the scenario lists them.
 func (c *Config) Identities() int {
-	count := c.Servers + c.machines().Outsiders().Len()
+	count := c.Servers + claims.Named(c.Server.Protocol).Machines(c.Servers).Outsiders().Len()
 	for i := range c.Faults {
 		count += c.Faults[i].Joiners()
 	}
@@ -431,9 +431,4 @@ func (c *Config) Identities() int {
 		count += nemesisJoinsMax
 	}
 	return min(count, raft.MaxServers)
-}
-
-// machines returns the table of machines with which a run begins.
-func (c *Config) machines() claims.Machines {
-	return claims.Named(c.Server.Protocol).Machines(c.Servers)
 }

@@ -61,9 +61,10 @@ type reconfigurer interface {
 	unmet(voter string) iter.Seq2[int, string]
 }
 
-// newEvidence returns the strongest evidence that the servers provide.
-func (w *World) newEvidence() evidence {
-	switch c := claims.Named(w.config.Server.Protocol); {
+// newEvidence returns the strongest evidence that the servers provide. c is nil unless they are
+// whole servers.
+func (w *World) newEvidence(c *claims.Server) evidence {
+	switch {
 	case claims.CanRun && c != nil:
 		return newOperator(w, c)
 	case w.cluster.blackBoxes:

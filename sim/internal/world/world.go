@@ -47,6 +47,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/gocover"
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"
@@ -122,8 +123,9 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.queue.Reset()
 
 	env, timeline := &w.environment, &w.faults.Timeline
-	w.cluster.reset(&w.config)
-	w.evidence = w.newEvidence()
+	described := claims.Named(w.config.Server.Protocol)
+	w.cluster.reset(&w.config, described.Machines(w.config.Servers))
+	w.evidence = w.newEvidence(described)
 	w.clientEvents.reset(env)
 	w.preferences.reset(env, &w.cluster, &w.clientEvents)
 	w.hosts.reset(env, &w.cluster, &w.groups, &w.links.network, w.preferences.witnesses)

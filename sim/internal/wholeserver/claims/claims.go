@@ -5,16 +5,16 @@ package claims
 import (
 	"cmp"
 	"runtime"
-	"sync"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/attachment"
 )
 
-// A Server holds the claims of a whole server. It does not change once it is registered.
+// A Server holds the claims of a whole server. It does not change once its protocol exists.
 type Server struct {
 	// These fields are the keys of the same names; see "sim help servers".
 	Servers         int // 0 if the scenario decides
@@ -44,6 +44,11 @@ type Server struct {
 	Calls                           []Call
 	// Hosts holds the address to which each server's gets are sent, or "" for a Go client.
 	Hosts [raft.MaxServers + 1]string
+
+	// BuildCovered compiles the server for a value of the scenario key guest.coverpkg.
+	BuildCovered func(patterns string) error
+	// Provenance returns what a saved run records of the server's source.
+	Provenance func() Provenance
 }
 
 // A Choice is a placeholder whose value a scenario chooses. The first alternative is the default.
@@ -113,29 +118,29 @@ func (s *Server) Faults() faultverb.Set {
 // constant keeps their code out of its page.
 const CanRun = runtime.GOOS != "js"
 
-// registered maps the field Whole of a protocol, whose exported type gains no fields, to a *Server.
-var registered sync.Map
-
-// Register returns the value for [guest.Protocol].Whole by which [Of] finds s. Only programs that
-// were written for earlier releases read its fields.
-func Register(s *Server) *guest.WholeServer {
+// Attach returns a value for [guest.Protocol].Whole that carries s. Only programs that were written
+// for earlier releases read its exported fields.
+func Attach(s *Server) *guest.WholeServer {
 	w := &guest.WholeServer{
 		Servers: s.Servers, ElectionTimeout: int64(s.ElectionTimeout), Startup: int64(s.Startup(0)),
 		Deletes: s.Deletes, StaleReads: s.StaleReads, EveryServer: s.EveryServer,
 		OneJoin: s.JoinOnce, SpareStartup: s.SpareStartup,
 	}
-	registered.Store(w, s)
+	*attachment.Slot(w) = s
 	return w
 }
 
 // Of returns the claims of p, or nil if p is not a whole server.
 func Of(p *guest.Protocol) *Server {
-	found, _ := registered.Load(p.Whole)
-	s, _ := found.(*Server)
+	if p.Whole == nil {
+		return nil
+	}
+	s, _ := (*attachment.Slot(p.Whole)).(*Server)
 	return s
 }
 
-// Named is like [Of] for the name of a protocol.
+// Named is like [Of] for the name of a protocol. It may have to open a file, so the owner of a run
+// or a search calls it once, and passes the result on.
 func Named(protocol string) *Server {
 	p, _ := guest.Named(protocol)
 	return Of(&p)

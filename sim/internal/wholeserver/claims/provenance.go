@@ -1,9 +1,6 @@
 package claims
 
-import (
-	"io/fs"
-	"sync"
-)
+import "io/fs"
 
 // BuildFormat is the name of the format of [Provenance].Build. It is part of the file format.
 const BuildFormat = "raftkv-build"
@@ -21,16 +18,10 @@ type File struct {
 	Mode fs.FileMode
 }
 
-// provenances maps a *Server to its function for ProvenanceOf, for the same reason as builders.
-var provenances sync.Map
-
-// OfferProvenance sets the function that implements [ProvenanceOf].
-func (s *Server) OfferProvenance(find func() Provenance) { provenances.Store(s, find) }
-
 // ProvenanceOf returns the provenance of the named protocol. It is zero without a description.
 func ProvenanceOf(protocol string) Provenance {
-	if find, ok := provenances.Load(Named(protocol)); ok {
-		return find.(func() Provenance)()
+	if s := Named(protocol); s != nil && s.Provenance != nil {
+		return s.Provenance()
 	}
 	return Provenance{}
 }

@@ -30,8 +30,8 @@ const (
 // Warnings returns all warnings, sorted.
 func Warnings() []Warning {
 	return []Warning{
-		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NotChanged, NotDamaged,
-		NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected, Skipped,
-		Slow, Unfinished, Waived,
+		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NotChanged,
+		NotDamaged, NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected, Skipped, Slow,
+		Unfinished, Waived,
 	}
 }

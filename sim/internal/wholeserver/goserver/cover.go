@@ -18,10 +18,10 @@ func (s *subject) prepareCoverage(b wasmbuild.Server) {
 			sync.OnceValues(func() (*program, error) { return compile(b) }))
 		return once.(func() (*program, error))()
 	}
-	s.OfferCoverage(func(patterns string) error {
+	s.BuildCovered = func(patterns string) error {
 		_, err := s.covered(patterns)
 		return err
-	})
+	}
 }
 
 // startCommand starts a process, with counters if the scenario requests them. A second version gets

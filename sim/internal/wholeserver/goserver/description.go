@@ -130,5 +130,6 @@ func (d description) digest() string {
 	d.value, d.forbiddenOutput, d.rejected, d.callRejected = nil, nil, nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil
+	d.BuildCovered, d.Provenance = nil, nil
 	return fmt.Sprintf("%#v %s", d, patterns)
 }

@@ -45,13 +45,13 @@ func (s *subject) prepareProvenance(path, dir string) {
 	if s.Workload != "" {
 		sources = append(sources, newSource("workload", dir, s.Workload))
 	}
-	s.OfferProvenance(sync.OnceValue(func() claims.Provenance {
+	s.Provenance = sync.OnceValue(func() claims.Provenance {
 		for i := range sources {
 			sources[i].addVersions(s.buildTags())
 		}
 		p.Build = append(text.JSON(buildFile{claims.BuildFormat, 1, sources}), '\n')
 		return p
-	}))
+	})
 }
 
 // readFile returns the file at path, or zero if it cannot be read.
