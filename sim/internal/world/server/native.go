@@ -10,7 +10,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// nativeDriver runs raftkv/raft. No other code in this package uses a [raft.Node].
+// nativeDriver runs raftkv/raft. No other code in this package uses a [raft.Node]. Its handleInput
+// is in step.go.
 type nativeDriver struct {
 	outputDriver
 	node      raft.Node
@@ -110,21 +111,6 @@ func (d *nativeDriver) finishBoot(recovered *journal.Recovery) {
 }
 
 func (*nativeDriver) close() {}
-
-func (d *nativeDriver) handleInput() {
-	s := d.Server
-	switch {
-	case s.config.caller.ReuseBuffers && s.in.Type == raft.Receive:
-		d.stepFromBuffer()
-	case s.reportInvariants != nil:
-		d.stepInspected()
-	default:
-		d.node.Step(&s.in, &s.out)
-	}
-	if s.out.SaveFrom != 0 || !s.recorded.matches(&d.node) {
-		s.recordChanges(d.currentState())
-	}
-}
 
 // stepFromBuffer steps the node with a copy of the message, and then erases the copy.
 func (d *nativeDriver) stepFromBuffer() {

@@ -183,7 +183,7 @@ func (s *Server) FinishStart() {
 
 // startTimers arms the timers that the protocol has requested while it started.
 func (s *Server) startTimers() {
-	s.timers.applyOutput(&s.out, s.recorded.role, s.recorder.Now())
+	s.timers.applyOutput(&s.out, newRole{Role: s.recorded.role, isFresh: true}, s.recorder.Now())
 	s.startHashicorpTimers()
 }
 

@@ -8,10 +8,51 @@ import (
 	"raftkv/sim/record"
 )
 
-// Receive delivers a message from another server.
+// Receive delivers a message from another server. Like every event, it becomes the input of a step.
 func (s *Server) Receive(m *raft.Message) {
 	s.in.Type, s.in.Message = raft.Receive, m
 	s.step()
+}
+
+// step runs one step of the protocol on s.in, sets the timers, and queues the writes and messages
+// of the output for [Server.Act].
+func (s *Server) step() {
+	s.busy = true
+	if s.stepPending() {
+		panic("server: a step before all was carried out that the last one owed")
+	}
+	out, wasLeader := &s.out, s.recorded.role == raft.Leader
+	s.driver.handleInput()
+	if out.Arm|out.Draw|out.Begin != 0 {
+		s.timers.applyOutput(out, newRole{s.recorded.role, wasLeader}, s.recorder.Now())
+	}
+	if s.traits.timerModel != StandardTimers {
+		s.imitateTimers()
+	}
+	if out.ApplyThrough > s.applyThrough {
+		s.applyThrough = out.ApplyThrough
+	}
+	if len(s.reads) > 0 {
+		s.confirmReads()
+	}
+	s.pending.begin(out)
+	s.busy = false
+}
+
+// handleInput steps raftkv/raft, and records what has changed. For other drivers, see driver.go.
+func (d *nativeDriver) handleInput() {
+	s := d.Server
+	switch {
+	case s.config.caller.ReuseBuffers && s.in.Type == raft.Receive:
+		d.stepFromBuffer()
+	case s.reportInvariants != nil:
+		d.stepInspected()
+	default:
+		d.node.Step(&s.in, &s.out)
+	}
+	if s.out.SaveFrom != 0 || !s.recorded.matches(&d.node) {
+		s.recordChanges(d.currentState())
+	}
 }
 
 // TimerEvent handles a timer event from the queue and reports whether the timer has expired. If it
@@ -184,36 +225,6 @@ func (s *Server) stepPersisted() {
 	s.step()
 	s.recordRegained(lost)
 	s.pending.stable = stable
-}
-
-// step runs one step of the protocol on s.in, records the resulting state changes, and queues the
-// actions that the output requires.
-func (s *Server) step() {
-	s.busy = true
-	if s.stepPending() {
-		panic("server: a step before all was carried out that the last one owed")
-	}
-	out, wasLeader := &s.out, s.recorded.role == raft.Leader
-	s.driver.handleInput()
-	if out.Arm|out.Draw|out.Begin != 0 {
-		if out.Draw != 0 && !wasLeader && s.recorded.role == raft.Follower {
-			s.timers.drawAsFollower(out)
-		}
-		s.timers.applyOutput(out, s.recorded.role, s.recorder.Now())
-	}
-	if s.hasHashicorpTimers() {
-		s.adjustHashicorpTimers()
-	} else if s.hasEtcdTimers() {
-		s.adjustEtcdTimers()
-	}
-	if out.ApplyThrough > s.applyThrough {
-		s.applyThrough = out.ApplyThrough
-	}
-	if len(s.reads) > 0 {
-		s.confirmReads()
-	}
-	s.pending.begin(out)
-	s.busy = false
 }
 
 func (s *Server) clearOutput() { s.out = raft.Output{Messages: s.out.Messages[:0]} }

@@ -86,6 +86,15 @@ func (s *Server) DrawnTimeouts() []vtime.Duration {
 	return s.timers.listed[:min(s.timers.listedCount, maxListed)]
 }
 
+// imitateTimers moves the deadlines that the last step has set to those of another library.
+func (s *Server) imitateTimers() {
+	if s.hasHashicorpTimers() {
+		s.adjustHashicorpTimers()
+	} else if s.hasEtcdTimers() {
+		s.adjustEtcdTimers()
+	}
+}
+
 // drawAsFollower handles a follower's request for a new election timeout. Normally the new timeout
 // replaces the last one in t.listed. If the scenario lists the timeouts ([Config].SameWaits), the
 // request is ignored and the follower keeps its listed timeout. Together, these rules make a
@@ -98,10 +107,19 @@ func (t *timers) drawAsFollower(out *raft.Output) {
 	}
 }
 
-// applyOutput draws timeouts and arms timers as requested by out. The parameter role is the
-// server's role after the step. If a lease has already expired when it is granted, its timer is
-// marked overdue and fires before the server handles anything else.
-func (t *timers) applyOutput(out *raft.Output, role raft.Role, now vtime.Time) {
+// A newRole is the role of a server after a step or a boot.
+type newRole struct {
+	raft.Role
+	isFresh bool // the server has just booted, or was the leader; see [Server.DrawnTimeouts]
+}
+
+// applyOutput draws timeouts and arms timers as requested by out. If a lease has already expired
+// when it is granted, its timer is marked overdue and fires before the server handles anything
+// else.
+func (t *timers) applyOutput(out *raft.Output, role newRole, now vtime.Time) {
+	if out.Draw != 0 && !role.isFresh && role.Role == raft.Follower {
+		t.drawAsFollower(out)
+	}
 	if out.Draw.Has(raft.ElectionTimer) || t.electionDraws == 0 && out.Arm.Has(raft.ElectionTimer) {
 		t.electionDraws++
 		t.lastDrawn = t.draw()
@@ -112,7 +130,7 @@ func (t *timers) applyOutput(out *raft.Output, role raft.Role, now vtime.Time) {
 		t.updateDurations()
 	}
 	if out.Arm.Has(raft.ElectionTimer) {
-		t.armElection(role, now)
+		t.armElection(role.Role, now)
 	}
 	for set := out.Arm &^ (1 << raft.ElectionTimer); set != 0; set &= set - 1 {
 		timer, from := raft.Timer(bits.TrailingZeros8(uint8(set))), now
