@@ -16,7 +16,7 @@
 //	sim/internal/world/scheduler.go    the scheduler: the event loop and dispatch
 //	sim/internal/vtime/queue.go        the event queue; key.go defines the total order of events
 //	sim/internal/random/random.go      the PRNG, keyed by seed, identity, ordinal, and purpose
-//	sim/internal/world/server/step.go  steps a driver; act.go executes its output action by action
+//	sim/internal/world/server/step.go  calls Step; act.go executes its output action by action
 //	raft/raft.go                       the body of Node.Step: input in, output out, no I/O
 //
 // # The path of a request
@@ -42,25 +42,9 @@
 // its hash identifies the run. Another consensus implementation (a guest) or the log of a real
 // server is one more producer of records; a new question about runs is one more consumer.
 //
-// # Layers
+// # Directories
 //
-// A package imports only from lower layers and from its own top directory; the tests in
-// sim/internal/rules enforce this. Names without a sim/ prefix are in sim/internal, except raft and
-// kv. Most packages import only raft/api, which defines Raft's types, and not the protocol.
-//
-//	 1  raft, kv, vtime, random, text    the protocol, the store, the clock, and the PRNG
-//	 2  sim/record, sim/guest            records; the interface for other implementations
-//	 3  encoding, vocabulary             file formats; display names
-//	 4  analysis                         the checker, coverage, and metrics
-//	 5  world, render                    the simulated cluster; timelines and charts
-//	 6  sim/scenario, inspect            scenario files; the state of a stopped run
-//	 7  sim/lab                          one scenario and one seed in, one result out
-//	 8  batch, viewer                    many runs in parallel; the HTML report
-//	 9  results                          the directory of a saved run
-//	10  apps                             one directory per command
-//	11  sim/command, sim/trial           the command line; the API for Go tests
-//
-// The table omits small packages; sim/internal/rules/layers_test.go lists all of them. The optional
-// support for unmodified Go servers is in sim/internal/wholeserver: a builder, a kernel, and
-// description files.
+// The core is in the directories world, vtime, and random of sim/internal. A package imports only
+// from lower layers, and most import only raft/api, which defines Raft's types, and not the
+// protocol. The page sim/docs/internals.md lists the other directories and the layers.
 package main
