@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
-
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -216,8 +216,18 @@ func (s *sampler) wholeWorkload(length vtime.Duration) {
 	s.set("workload.think_time", `{dist = "exponential", mean = `+duration(think)+"}")
 	s.set("workload.timeout", timeout)
 	s.set("workload.keys", fmt.Sprintf("{count = %d}", keys))
-	s.set("workload.mix", fmt.Sprintf("{write = 4, get = %d, delete = %s}", gets,
-		s.integer(0, 0, 1)))
+	s.wholeMix(gets)
+}
+
+// wholeMix samples the kinds of requests. Any further operation is as frequent as writes.
+func (s *sampler) wholeMix(gets int) {
+	mix := fmt.Sprintf("write = 4, get = %d, delete = %s", gets, s.integer(0, 0, 1))
+	for _, row := range operation.Described() {
+		if row.Number > operation.Clear && s.Whole.Operations[row.Number] {
+			mix += ", " + row.Request.Key + " = 4"
+		}
+	}
+	s.set("workload.mix", "{"+mix+"}")
 }
 
 // wholeStalls samples stalls of goroutines. A stall lets the others persist a state that should

@@ -137,7 +137,7 @@ func (a *audit) onStopped(id raft.ServerID) {
 func (a *audit) send(action record.Action, key, value string, after vtime.Duration) {
 	a.probe = record.Operation{Number: a.probe.Number + 1, Action: action, Key: key, Value: value}
 	e := clientEvent{kind: probeArrives, server: a.to, request: server.Request{
-		Operation: a.probe.Number, Command: client.CommandOf(&a.probe),
+		Operation: a.probe.Number, Command: client.CommandOf(&a.probe), Content: new(a.probe),
 	}}
 	a.events.schedule(&e, after)
 	a.sentAt = a.recorder.Now().Add(after)

@@ -33,7 +33,7 @@ func (a *audit) beginChanges() {
 		for _, key := range append(suspects, frozen.FreshKey) {
 			a.planned = append(a.planned, plannedProbe{id, record.Write, key})
 		}
-		if a.claims.Deletes {
+		if a.claims.Operations[record.Clear] {
 			a.planned = append(a.planned, plannedProbe{id, record.Clear, frozen.FreshKey})
 		}
 	}
@@ -57,7 +57,7 @@ func (a *audit) changeNext(after vtime.Duration) {
 		return
 	}
 	p, value := a.planned[0], ""
-	if p.action == record.Write {
+	if p.action.SetsValue() {
 		value = a.newValue()
 	}
 	a.send(p.action, p.key, value, after)

@@ -29,7 +29,7 @@ func (cs *clients) attempt(number, lane uint32) clientEvent {
 	l := &cs.byNumber[number].Lanes[lane]
 	return clientEvent{server: l.Server, request: server.Request{
 		Client: number, Operation: l.Open(), Command: l.Request().Command,
-		Attempt: l.Attempt(), Lane: lane,
+		Content: l.Request().Content, Attempt: l.Attempt(), Lane: lane,
 	}}
 }
 

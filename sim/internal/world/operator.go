@@ -39,7 +39,7 @@ type operator struct {
 const signalGrace = vtime.Second
 
 func newOperator(w *World, c *claims.Server) *operator {
-	client.FitOwnStore(&w.config.Client, c.Deletes)
+	client.FitOwnStore(&w.config.Client, c.Operations)
 	machines := w.cluster.submissions.Machines
 	o := &operator{
 		environment: &w.environment, world: w,

@@ -304,6 +304,7 @@ func (ms *manualStepper) sendRequest(s *server.Server, do StepKind) {
 	}
 	r := server.Request{
 		Client: ms.config.Clients + 1, Operation: ms.requests, Command: client.CommandOf(&o),
+		Content: &o,
 	}
 	ms.recorder.Emit(record.Record{
 		Kind: record.Invoked, Client: r.Client, Operation: r.Operation, Server: s.ID(),

@@ -8,6 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
@@ -55,13 +56,13 @@ func (r *wholeRequest) id() RequestID {
 
 // state returns the state of the key that r has read or written.
 func (r *wholeRequest) state() keymodel.State {
-	if r.Action == record.Get {
+	if r.reads() {
 		return keymodel.State{Present: r.Outcome == record.OK, Value: r.Read}
 	}
 	return keymodel.Standard.Written(&r.Operation)
 }
 
-func (r *wholeRequest) isRead() bool { return r.Action == record.Get && returned(&r.Operation) }
+func (r *wholeRequest) isRead() bool { return r.reads() && returned(&r.Operation) }
 
 // A wrongRead holds a read that cannot be linearized, and the requests that show why.
 type wrongRead struct {
@@ -75,9 +76,13 @@ type wrongRead struct {
 
 // classify returns the anomaly of a wrong read and a sentence about it, which may be empty.
 func (c *wholeChecker) classify(read *wholeRequest) (Anomaly, string) {
+	if c.isComposite[read.Key] {
+		return Anomaly{Read: read.id()}, ""
+	}
 	byKey := map[string][]*wholeRequest{}
 	for i := range c.history {
-		if r := &c.history[i]; keymodel.Standard.Matters(&r.Operation) && !c.mayBeStale(r) {
+		r := &c.history[i]
+		if keymodel.Standard.Matters(&r.Operation) && !c.mayBeStale(r) && !c.isComposite[r.Key] {
 			byKey[r.Key] = append(byKey[r.Key], r)
 		}
 	}
@@ -107,7 +112,7 @@ func (c *wholeChecker) classify(read *wholeRequest) (Anomaly, string) {
 
 // mayBeStale reports whether r is a read that the description permits to return an old value.
 func (c *wholeChecker) mayBeStale(r *wholeRequest) bool {
-	return c.claims.StaleReads && r.Action == record.Get && !r.isFenced && !r.isWitness
+	return c.claims.StaleReads && r.reads() && !r.isFenced && !r.isWitness
 }
 
 // extent returns the value of [Anomaly].Extent, or "" if the history is too long to count. It
@@ -169,13 +174,13 @@ func (w *wrongRead) findConflicts() {
 		switch {
 		case r.state() != w.state() || r.Invoked > w.Returned:
 		case w.Outcome == record.OK:
-			if r.Action != record.Get {
+			if !r.reads() {
 				w.source = r
 			}
 			if isDone && (settled == 0 || r.Returned < settled) {
 				settled = r.Returned
 			}
-		case r.Action != record.Get && isDone && r.Returned > settled:
+		case !r.reads() && isDone && r.Returned > settled:
 			w.source, settled = r, r.Returned
 		}
 	}
@@ -190,7 +195,7 @@ func (w *wrongRead) findConflicts() {
 // lastNewer returns the last acknowledged change in w.newer or, if there is none, the last read.
 func (w *wrongRead) lastNewer() *wholeRequest {
 	for _, r := range slices.Backward(w.newer) {
-		if r.Action != record.Get {
+		if !r.reads() {
 			return r
 		}
 	}
@@ -371,10 +376,10 @@ func (c *wholeChecker) originOf(read *wholeRequest) string {
 
 // effectText describes what the server of a completed request has shown, in the past participle.
 func (r *wholeRequest) effectText() string {
-	switch r.Action {
-	case record.Get:
+	switch operation.Of(r.Action).Effect {
+	case operation.Reads:
 		return "returned " + formatState(r.state())
-	case record.Clear:
+	case operation.Removes:
 		return "acknowledged a delete"
 	}
 	return "acknowledged the put of " + formatState(r.state())

@@ -6,6 +6,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
@@ -39,6 +40,9 @@ type wholeChecker struct {
 	history []wholeRequest // in the order of the records
 	indexes map[requestID]int
 	writes  map[keyValue]writeView
+	// isComposite holds the keys that have had an operation which is not plain. Their values need
+	// not be those of single writes, so only the search for a linearization checks their reads.
+	isComposite map[string]bool
 
 	healedAt vtime.Time
 	halfTime vtime.Time // when half of the time limit for convergence has passed
@@ -67,6 +71,9 @@ type wholeRequest struct {
 	// set only for reads that may be stale.
 	isWitness bool
 }
+
+// reads reports whether r is a read, with or without a result.
+func (r *wholeRequest) reads() bool { return operation.Of(r.Action).IsRead() }
 
 // directServer returns the server that has answered r, or raft.None if r was redirected.
 func (r *wholeRequest) directServer() raft.ServerID {
@@ -105,6 +112,7 @@ func (c *Checker) ExpectWholeServers(claimed *claims.Server, servers int) {
 		family: family{&c.view, &c.report}, checker: c, claims: claimed,
 		workload: workloadView{id: claimed.Machines(servers).Workload()},
 		indexes:  map[requestID]int{}, writes: map[keyValue]writeView{},
+		isComposite: map[string]bool{},
 	}
 }
 
@@ -196,12 +204,17 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 		}
 		m.ignored++
 	}
+	row := operation.Of(r.Action)
+	if !row.IsPlain() {
+		c.isComposite[r.Key] = true
+	}
 	// A stale read from a fenced server returns a state from any time since the fence.
-	invoked, isFenced := c.records, r.Client == 0 && r.Action == record.Get && m.isFenced
+	invoked, isFenced := c.records, r.Client == 0 && row.IsRead() && m.isFenced
 	if isFenced && c.claims.StaleReads {
 		invoked = c.fenceInvoked
 	}
-	if kv := (keyValue{r.Key, r.Value}); r.Action == record.Write && c.writes[kv].invoked == 0 {
+	kv := keyValue{r.Key, r.Value}
+	if row.Effect == operation.Overwrites && c.writes[kv].invoked == 0 {
 		c.writes[kv] = writeView{invoked: invoked}
 	}
 	c.indexes[idOf(r)] = len(c.history)
@@ -242,7 +255,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 	c.isSetUp = c.isSetUp || r.Outcome.Answered()
 	switch {
 	case !r.Outcome.Answered() || req.Key != frozen.ProbeKey:
-	case req.Action == record.Get:
+	case req.reads():
 		m.isFenced = c.fence != "" && req.Read == c.fence
 		m.isBehind = !m.isFenced
 	case req.Invoked < c.fenceInvoked: // a late response to a probe that the operator has abandoned
@@ -259,7 +272,7 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 func (c *wholeChecker) noteEffect(r *wholeRequest) {
 	kv := keyValue{r.Key, r.state().Value}
 	w, isWritten := c.writes[kv]
-	if r.Outcome != record.OK || !isWritten || w.isKnown {
+	if r.Outcome != record.OK || !isWritten || w.isKnown || c.isComposite[r.Key] {
 		return
 	}
 	c.writes[kv] = writeView{invoked: w.invoked, isKnown: true}

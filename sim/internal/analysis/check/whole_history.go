@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -22,7 +23,7 @@ func (c *wholeChecker) finish() {
 	for _, check := range c.historyChecks() {
 		h := c.historyFor(check)
 		for i := range h.Requests {
-			if o := &h.Requests[i]; o.Action == record.Get && o.Outcome.Answered() {
+			if o := &h.Requests[i]; operation.Of(o.Action).IsRead() && o.Outcome.Answered() {
 				c.exercised[check]++
 			}
 		}
@@ -65,7 +66,7 @@ func (c *wholeChecker) historyFor(check Check) *linearizability.History {
 		r := &c.history[i]
 		isCovered := r.Client != 0 || r.Key == frozen.ProbeKey || !c.off.Has(Acknowledged)
 		if check == Acknowledged {
-			isEvidence := r.Action != record.Get || r.isFenced || r.isWitness
+			isEvidence := !r.reads() || r.isFenced || r.isWitness
 			isCovered = isEvidence && r.Key != frozen.ProbeKey
 		}
 		if isCovered {
@@ -89,7 +90,7 @@ func (c *wholeChecker) checkStaleReads() {
 	}
 	for i := range c.history {
 		o := &c.history[i].Operation
-		if o.Action != record.Get || o.Outcome != record.OK {
+		if !c.history[i].reads() || o.Outcome != record.OK || c.isComposite[o.Key] {
 			continue
 		}
 		c.exercised[Acknowledged]++

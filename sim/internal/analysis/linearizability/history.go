@@ -76,7 +76,7 @@ func (h *History) Simplify() {
 // dropUnobservedWrites removes the writes whose outcome is unknown and whose value no read has
 // returned. They can be taken never to have happened, if only reads can notice them.
 func (h *History) dropUnobservedWrites() {
-	isNoticed := h.keysWith(func(r *operation.Row) bool { return !r.IsRead() && !r.IsBlind() })
+	isNoticed := h.keysWith(func(r *operation.Row) bool { return !r.IsPlain() })
 	observed := map[string]bool{}
 	for i := range h.Requests {
 		if o := &h.Requests[i]; h.Model.Row(o.Action).IsRead() && o.Outcome == record.OK {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/record"
@@ -93,5 +94,25 @@ func TestCounterexamplesWithAppends(t *testing.T) {
 	w := Window{Model: h.Model, Budget: StepBudget, Requests: []*record.Operation{&h.Requests[0], verdicts[0].Answer}}
 	if possible := w.possibleValues(verdicts[0].Answer); possible != nil {
 		t.Errorf("the possible values are %+v, want no claim", possible)
+	}
+}
+
+// TestPendingRequestsUsePendingClears checks that a pending request can follow a pending clear.
+func TestPendingRequestsUsePendingClears(t *testing.T) {
+	lock := func(action record.Action, outcome record.Outcome) record.Operation {
+		return record.Operation{Action: action, Value: record.Somebody, Outcome: outcome}
+	}
+	clear := from(2, 3, 4, record.Operation{Action: record.Clear, Outcome: unknown})
+	for name, requests := range map[string][]record.Operation{
+		"put": {from(1, 1, 2, put("x", ok)), clear, from(3, 5, 6, put("y", unknown)),
+			from(4, 7, 8, put("y", unknown)), from(1, 9, 10, get("y"))},
+		"lock": {from(1, 1, 2, put("x", ok)), clear, from(3, 5, 6, lock(record.Acquire, unknown)),
+			from(4, 7, 8, lock(record.Acquire, unknown)), from(1, 9, 10, get(record.Somebody))},
+	} {
+		h := History{Model: keymodel.Standard, Requests: requests, Label: label}
+		h.Simplify()
+		if first, isDecided := h.FirstFailure(); first != nil || !isDecided || len(h.clears["a"]) != 1 {
+			t.Errorf("%s: verdict %+v, decided %t, pending clears %v", name, first, isDecided, h.clears)
+		}
 	}
 }

@@ -22,6 +22,9 @@ const (
 	Count
 )
 
+// A Set is a set of operations, by their numbers.
+type Set [Count]bool
+
 // A Row describes an operation. No field has a default. The checker's shortcuts rely on Effect and
 // Condition, so a test in package keymodel compares them with the model.
 type Row struct {
@@ -115,6 +118,11 @@ func Of[N ~uint8](number N) *Row {
 	return rows[number]
 }
 
+// Named returns the row of the operation with the given name, or a zero row if there is none.
+func Named(name string) *Row {
+	return rows[max(0, slices.IndexFunc(rows[:], func(r *Row) bool { return r.Name == name }))]
+}
+
 // All returns the rows in the order of their numbers.
 func All() []*Row { return slices.Clone(rows[1:]) }
 
@@ -154,3 +162,7 @@ func (r *Row) StoresValue() bool {
 func (r *Row) IsBlind() bool {
 	return r.Condition == Always && (r.Effect == Overwrites || r.Effect == Removes)
 }
+
+// IsPlain reports whether the operation is one of a register: a read, or a blind change. If a key
+// has only such operations, each read shows one change, and nothing else shows any.
+func (r *Row) IsPlain() bool { return r.IsRead() || r.IsBlind() }

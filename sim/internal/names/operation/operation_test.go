@@ -21,6 +21,9 @@ func TestRowsAreComplete(t *testing.T) {
 		if (r.Operands == KeyExpectedValue) != (r.Condition == IfExpected) {
 			t.Errorf("%s must have both an expected value and the condition IfExpected, or neither", r.Name)
 		}
+		if (r.Script != "" || r.Request != nil) && r.Operands != Key && r.Operands != KeyValue {
+			t.Errorf("%s has operands that scripts, records, and templates cannot hold", r.Name)
+		}
 		if q := r.Request; q != nil && (q.Function == "" || q.About == "" || !slices.Contains(Described(), r)) {
 			t.Errorf("the request of %s is incomplete, or its key is not one of scripts: %+v", r.Name, q)
 		}

@@ -1,22 +1,22 @@
 package vocabulary
 
 import (
-	"cmp"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
-// DescribedActions maps actions to those under whose names a description file lists them.
-func DescribedActions() map[record.Action]record.Action {
-	return map[record.Action]record.Action{record.Write: record.Put, record.Clear: record.Delete}
-}
-
 // Described returns the action under whose name a description file lists a.
-func Described(a record.Action) record.Action { return cmp.Or(DescribedActions()[a], a) }
+func Described(a record.Action) record.Action {
+	if request := operation.Of(a).Request; request != nil {
+		return record.Action(operation.Named(request.Key).Number)
+	}
+	return a
+}
 
 // padded matches a generated value with more padding than is worth showing.
 var padded = regexp.MustCompile(`^(c\d+-\d+\.{3})\.+$`)

@@ -9,6 +9,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/attachment"
@@ -40,8 +41,9 @@ type Server struct {
 	Upgrade, Workload string
 
 	// These fields follow from the requests, or from the functions of a Go client.
-	Puts, Deletes, Joins, LocalGets bool
-	Calls                           []Call
+	Operations             operation.Set
+	Puts, Joins, LocalGets bool // Puts implies gets
+	Calls                  []Call
 	// Hosts holds the address to which each server's gets are sent, or "" for a Go client.
 	Hosts [raft.MaxServers + 1]string
 
@@ -123,7 +125,8 @@ const CanRun = runtime.GOOS != "js"
 func Attach(s *Server) *guest.WholeServer {
 	w := &guest.WholeServer{
 		Servers: s.Servers, ElectionTimeout: int64(s.ElectionTimeout), Startup: int64(s.Startup(0)),
-		Deletes: s.Deletes, StaleReads: s.StaleReads, EveryServer: s.EveryServer,
+		Deletes:    s.Operations[operation.Clear],
+		StaleReads: s.StaleReads, EveryServer: s.EveryServer,
 		OneJoin: s.JoinOnce, SpareStartup: s.SpareStartup,
 	}
 	*attachment.Slot(w) = s

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -140,7 +141,7 @@ var numberedPort = regexp.MustCompile(`:\d*\{[ij]([+-]\d+)?\}\d*`)
 
 // invalidPort returns a template of a port that the last new server could not use, or "".
 func (d *description) invalidPort() string {
-	templates := fmt.Sprint(d.Membership.Args, d.env, d.files, d.get.target)
+	templates := fmt.Sprint(d.Membership.Args, d.env, d.files, d.requests[operation.Get].target)
 	number := func(port string, id int) int {
 		n, _ := strconv.Atoi(bindings{i: id, j: id}.expand(port[1:]))
 		return n

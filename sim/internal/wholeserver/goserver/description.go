@@ -6,9 +6,11 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"
 )
 
@@ -27,13 +29,14 @@ type description struct {
 	forbiddenOutput, workloadReady   *regexp.Regexp // may be nil
 
 	// The requests.
-	client                           string
-	put, get, localGet, delete, join request
-	headers                          []guest.Setting
-	notFound                         *regexp.Regexp
-	failed, written, value           *regexp.Regexp // may be nil
-	calls                            []request      // in the order of Calls
-	rejected, callRejected           *regexp.Regexp // may be nil
+	client                 string
+	requests               [operation.Count]request // by operation
+	localGet, join         request
+	headers                []guest.Setting
+	notFound               *regexp.Regexp
+	failed, written, value *regexp.Regexp // may be nil
+	calls                  []request      // in the order of Calls
+	rejected, callRejected *regexp.Regexp // may be nil
 }
 
 // descriptionMax is the maximum size of a description file in bytes.
@@ -90,13 +93,13 @@ func requireWith(r *toml.Reader, root *toml.Node, main string, dependent ...stri
 func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
 	case root.Child("client") != nil && (root.Child("put") == nil || len(d.functions()) == 0):
-		unused := root.ChildrenNamed("put", "get", "delete", "not_found", "failed", "written",
-			"value", "local_get")
+		unused := root.ChildrenNamed(append(templateNames(), "not_found", "failed", "written",
+			"value", "local_get")...)
 		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect with a Go client; remove one of them", n.Key)
 		}
 	case root.HasUnknownKeys:
-	case root.Child("workload") != nil && len(root.ChildrenNamed("put", "get", "delete")) == 0:
+	case root.Child("workload") != nil && len(root.ChildrenNamed(templateNames()...)) == 0:
 		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server", "value",
 			"local_get", "rejected")
 		if limits := root.Child("limits"); limits != nil {
@@ -110,14 +113,20 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	case root.Child("get") == nil:
 		r.Missing(root, "get", `"GET localhost:800{i}/{key}"`)
 	// A line has no status, so only patterns can distinguish its outcomes.
-	case (d.put.method == methodLine || d.delete.method == methodLine) &&
-		root.Child("written") == nil:
+	case d.sendsLines((*operation.Row).IsChange) && root.Child("written") == nil:
 		r.Missing(root, "written", `"^200 OK"`)
-	case d.get.method == methodLine && root.Child("not_found") == nil:
+	case d.sendsLines((*operation.Row).IsRead) && root.Child("not_found") == nil:
 		r.Missing(root, "not_found", `"no such key"`)
 	case d.join.method == methodLine && root.Child("failed") == nil:
 		r.Missing(root, "failed", `"^200 ERR"`)
 	}
+}
+
+// sendsLines reports whether the template of some matching operation has the method LINE.
+func (d *description) sendsLines(matches func(*operation.Row) bool) bool {
+	return slices.ContainsFunc(operation.Described(), func(row *operation.Row) bool {
+		return matches(row) && d.requests[row.Number].method == methodLine
+	})
 }
 
 // digest returns a text that depends on the values of d, but not on the layout of its file. The

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/kernel"
 	"raftkv/sim/record"
 )
@@ -47,7 +48,7 @@ headers = {Id = "{request_id}"}`)
 	shared := new(cluster)
 	for _, want := range [][]string{{"?id=1", "Id: 1\n", "MQ=="}, {"?id=2", "Id: 2\n", "Mg=="}} {
 		p := process{machine: &machine{subject: s, cluster: shared}, kernel: new(kernel.Process)}
-		p.writeRequest("1", 0, "delete", &s.delete, bindings{key: "k"})
+		p.writeRequest("1", 0, "delete", &s.requests[operation.Clear], bindings{key: "k"})
 		for _, part := range want {
 			if !strings.Contains(string(p.kernel.Requests), part) {
 				t.Errorf("the request %q lacks %q", p.kernel.Requests, part)

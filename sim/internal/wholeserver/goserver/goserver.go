@@ -34,6 +34,7 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm" // sets loader.Load
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
@@ -104,9 +105,12 @@ func (s *subject) noteRequests() {
 	has := func(r request, function string) bool {
 		return r.method != "" || slices.Contains(s.clientFuncs, function)
 	}
-	s.Puts, s.Deletes, s.Joins = has(s.put, "Put"), has(s.delete, "Delete"), has(s.join, "Join")
+	for _, row := range operation.Described() {
+		s.Operations[row.Number] = has(s.requests[row.Number], row.Request.Function)
+	}
+	s.Puts, s.Joins = s.Operations[operation.Write], has(s.join, "Join")
 	s.LocalGets = has(s.localGet, "LocalGet")
-	host, _, _ := strings.Cut(s.get.target, "/")
+	host, _, _ := strings.Cut(s.requests[operation.Get].target, "/")
 	for i := 1; i < len(s.Hosts); i++ {
 		s.Hosts[i] = bindings{i: i}.expand(host)
 	}

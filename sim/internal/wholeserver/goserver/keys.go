@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -91,14 +92,28 @@ var startKeys = []toml.Field[description]{
 		dateKind, func(d *description) *int64 { return &d.date }),
 }
 
-var requestKeys = []toml.Field[description]{
-	toml.Key("put", "", "the request that writes a key",
-		requestKind("key", "value"), func(d *description) *request { return &d.put }).
-		WithAliases("set", "write"),
-	toml.Key("get", "", "the request that reads a key",
-		requestKind("key"), func(d *description) *request { return &d.get }),
-	toml.Key("delete", "", "the request that deletes a key",
-		requestKind("key"), func(d *description) *request { return &d.delete }),
+// templateKeys returns the keys that hold the templates of operations.
+func templateKeys() (fields []toml.Field[description]) {
+	for _, row := range operation.Described() {
+		kind := requestKind("key")
+		if row.StoresValue() {
+			kind = requestKind("key", "value")
+		}
+		fields = append(fields, toml.Key(row.Request.Key, "", row.Request.About, kind,
+			func(d *description) *request { return &d.requests[row.Number] }).
+			WithAliases(row.Request.Synonyms...))
+	}
+	return fields
+}
+
+func templateNames() (names []string) {
+	for _, row := range operation.Described() {
+		names = append(names, row.Request.Key)
+	}
+	return names
+}
+
+var requestKeys = append(templateKeys(), []toml.Field[description]{
 	toml.Key("local_get", "", "a request that reads a server's own copy of a key, which may be "+
 		"stale until the faults have healed",
 		requestKind("key"), func(d *description) *request { return &d.localGet }),
@@ -126,7 +141,7 @@ var requestKeys = []toml.Field[description]{
 	toml.Key("client", "", "a Go file whose functions replace these requests, or those of "+
 		"actions and membership",
 		toml.Text, func(d *description) *string { return &d.client }),
-}
+}...)
 
 var claimKeys = []toml.Field[description]{
 	toml.Key("election_timeout", `"1s"`, "the server's shortest election timeout, which also sets "+

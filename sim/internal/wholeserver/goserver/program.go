@@ -11,6 +11,7 @@ import (
 	"sync"
 	"unicode"
 
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/gocover"
@@ -39,7 +40,8 @@ func (s *subject) build(dir string) (sum string, err error) {
 	}
 	if s.client != "" {
 		b.Client, b.Calls = absolute(dir, s.client), s.functions()
-		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client, s.put.method != ""); err != nil {
+		hasTemplates := s.requests[operation.Write].method != ""
+		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client, hasTemplates); err != nil {
 			return "", err
 		}
 	}

@@ -103,6 +103,6 @@ func (d *description) header(b bindings, body string) (lines string) {
 
 // uses reports whether any request has the given method.
 func (d *description) uses(method string) bool {
-	all := append([]request{d.put, d.get, d.localGet, d.delete, d.join}, d.calls...)
+	all := slices.Concat(d.requests[:], []request{d.localGet, d.join}, d.calls)
 	return slices.ContainsFunc(all, func(r request) bool { return r.method == method })
 }

@@ -42,7 +42,7 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 // lastFinalRead returns the operator's last read from a server, or nil.
 func (l *Log) lastFinalRead(id raft.ServerID) *request {
 	for _, r := range slices.Backward(l.requests) {
-		if r.Client == 0 && r.server == id && r.Action == record.Get {
+		if r.Client == 0 && r.server == id && r.reads() {
 			return r
 		}
 	}
@@ -68,7 +68,7 @@ func (l *Log) finalChanges() (changes []*request) {
 	for _, r := range l.requests {
 		switch {
 		case r.Client != 0:
-		case r.Action == record.Get:
+		case r.reads():
 			changes = nil
 		case r.classified != 0 && r.response.Reply == record.Responded:
 			changes = append(changes, r)

@@ -8,6 +8,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -57,6 +58,8 @@ func (l *Log) find(match func(*request) bool) *request {
 	}
 	return nil
 }
+
+func (r *request) reads() bool { return operation.Of(r.Action).IsRead() }
 
 // is reports whether the description has classified the response to an action as the outcome.
 func (r *request) is(action record.Action, outcome record.Outcome) bool {
@@ -171,7 +174,7 @@ func (l *Log) progressHint(v *check.Violation) string {
 			return fmt.Sprintf("No join request for %v succeeded. Check join, and that it also "+
 				"succeeds for a server that is already a member.", id)
 		}
-		isRead := func(r *request) bool { return r.server == id && r.Action == record.Get }
+		isRead := func(r *request) bool { return r.server == id && r.reads() }
 		serves := l.find(func(r *request) bool { return isRead(r) && r.classified.Answered() })
 		mustServe := l.claims.EveryServer && !l.machines[id].isDamaged
 		if mustServe && serves == nil && l.find(isRead) != nil {
@@ -209,9 +212,9 @@ func (l *Log) neverSucceedsHint(action record.Action) string {
 			best = r
 		}
 	}
-	name, patterns := "put", "the keys written and failed"
-	if action == record.Get {
-		name, patterns = "get", "the key failed"
+	name, patterns := operation.Of(action).Request.Key, "the keys written and failed"
+	if operation.Of(action).IsRead() {
+		patterns = "the key failed"
 	}
 	switch {
 	case best == nil:

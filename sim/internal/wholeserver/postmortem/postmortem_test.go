@@ -9,6 +9,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
@@ -25,7 +26,9 @@ type run struct {
 }
 
 func newRun() *run {
-	r := &run{log: NewLog(&claims.Server{Puts: true}, 2)}
+	r := &run{log: NewLog(&claims.Server{
+		Puts: true, Operations: operation.Set{operation.Write: true, operation.Get: true},
+	}, 2)}
 	r.checker.Reset(0)
 	r.checker.ExpectWholeServers(r.log.claims, 2)
 	r.step(record.Record{Kind: record.Started, Server: 1, Success: true, Text: frozen.WholeServer},

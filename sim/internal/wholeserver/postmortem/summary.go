@@ -9,7 +9,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -100,13 +100,13 @@ type RequestCount struct {
 
 // Requests counts the requests and calls of each kind that the description defines.
 func (l *Log) Requests() (counts []RequestCount) {
-	for _, action := range []record.Action{record.Write, record.Get, record.Clear} {
-		if !l.claims.Puts || action == record.Clear && !l.claims.Deletes {
+	for _, row := range operation.Described() {
+		if !l.claims.Operations[row.Number] {
 			continue
 		}
-		c := RequestCount{Kind: vocabulary.Described(action).String()}
+		c := RequestCount{Kind: row.Request.Key}
 		for _, r := range l.requests {
-			if r.Client == 0 || r.Action != action {
+			if r.Client == 0 || r.Action != record.Action(row.Number) {
 				continue
 			}
 			c.Sent++

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/gobuild"
 )
 
@@ -49,7 +50,7 @@ func (b *builder) addClient(main *goPackage) error {
 	}
 	path += "/" + clientDir
 	files := map[string][]byte{
-		"requests.go": overlayFile("requests"), "http.go": overlayFile("http"),
+		"requests.go": requestsFile(), "http.go": overlayFile("http"),
 		"text.go": overlayFile("text"),
 	}
 	if b.GRPC {
@@ -86,18 +87,62 @@ func (b *builder) addClient(main *goPackage) error {
 	return b.put(filepath.Join(mainDir, clientDir+".go"), text)
 }
 
+// requestsFile returns the main file of the client package, with the code for each of clientFuncs.
+func requestsFile() []byte {
+	// Each case that a request passes takes virtual time, so the order affects trace hashes.
+	order := []string{"put", "get", "local_get", "delete", "join"}
+	var fields string
+	cases := make([]string, len(order))
+	for _, f := range clientFuncs {
+		fields += fmt.Sprintf("\t%s func%s\n", f.name, f.signature)
+		code := fmt.Sprintf("\tcase kind == %q && user.%s != nil:\n", f.kind, f.name)
+		code += "\t\t" + f.call + "\n"
+		if i := slices.Index(order, f.kind); i >= 0 {
+			cases[i] = code
+		} else {
+			cases = append(cases, code)
+		}
+	}
+	return []byte(strings.NewReplacer(
+		"\t// The build inserts a field for each function here.\n", fields,
+		"\t// The build inserts a case for each function here.\n", strings.Join(cases, ""),
+	).Replace(string(overlayFile("requests"))))
+}
+
 // A clientFunc is a function that the user's client can declare.
 type clientFunc struct {
 	name, signature string
 	required        bool
+	kind            string // the kind of the requests that call it
+	call            string // the statement that calls it, in the function perform of requestsFile
 }
 
-var clientFuncs = []clientFunc{
-	{"Put", "(ctx context.Context, server int, key, value string) error", true},
-	{"Get", "(ctx context.Context, server int, key string) (string, error)", true},
-	{"Delete", "(ctx context.Context, server int, key string) error", false},
-	{"Join", "(ctx context.Context, server int) error", false},
-	{"LocalGet", "(ctx context.Context, server int, key string) (string, error)", false},
+var clientFuncs = append(operationFuncs(),
+	clientFunc{"Join", "(ctx context.Context, server int) error", false,
+		"join", "err = user.Join(ctx, server)"},
+	funcFor(operation.Of[uint8](operation.Get), "LocalGet", "local_get"))
+
+func operationFuncs() (funcs []clientFunc) {
+	for _, row := range operation.Described() {
+		f := funcFor(row, row.Request.Function, row.Request.Key)
+		f.required = row.Number == operation.Write || row.Number == operation.Get
+		funcs = append(funcs, f)
+	}
+	return funcs
+}
+
+// funcFor returns an optional function whose signature suits an operation.
+func funcFor(row *operation.Row, name, kind string) clientFunc {
+	operands, arguments := "key", "b"
+	if row.StoresValue() {
+		operands, arguments = "key, value", "b, c"
+	}
+	params := "(ctx context.Context, server int, " + operands + " string)"
+	call := "err = user." + name + "(ctx, server, " + arguments + ")"
+	if row.IsRead() {
+		return clientFunc{name, params + " (string, error)", false, kind, "text, " + call}
+	}
+	return clientFunc{name, params + " error", false, kind, call}
 }
 
 // reservedFuncs lists the names that have always had a meaning in a client. It must not grow: an
@@ -114,9 +159,10 @@ func (f clientFunc) reject(file, problem string) error {
 	return nil
 }
 
-// ClientFuncs returns which of Put, Get, Delete, Join, and LocalGet a Go file declares, in that
-// order. The file must declare Put and Get, unless the description has templates for them, in which
-// case it must not. A function that cannot be used is an error only if its name is reserved.
+// ClientFuncs returns which of the functions for operations, Join, and LocalGet a Go file declares,
+// in that order. The file must declare Put and Get, unless the description has templates for them,
+// in which case it must not. A function that cannot be used is an error only if its name is
+// reserved.
 func ClientFuncs(file string, hasTemplates bool) (usable []string, err error) {
 	c, err := readClient(file)
 	if err != nil {
@@ -194,7 +240,7 @@ func readClient(file string, calls ...string) (*client, error) {
 	c := &client{file: file, text: text, name: words[1]}
 	funcs := slices.Clone(clientFuncs)
 	for _, name := range calls {
-		funcs = append(funcs, clientFunc{name, callSignature, true})
+		funcs = append(funcs, clientFunc{name: name, signature: callSignature, required: true})
 	}
 	for _, f := range funcs {
 		want, _ := scan("", []byte(f.signature))

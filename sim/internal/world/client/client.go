@@ -74,6 +74,10 @@ type Request struct {
 	Command   string     // the operation, encoded for the store
 	Session   raft.Index // the ID of the session; 0 for none
 	Sequence  uint64     // the sequence number within the session; see Config.SequenceBase
+
+	// Content is a copy of Operation for a server with its own store, and otherwise nil. Unlike
+	// Operation, it stays valid when the lane begins its next request.
+	Content *record.Operation
 }
 
 // OpensSession reports whether the request opens a session.
@@ -170,6 +174,10 @@ func (c *Client) buildRequest(l *Lane) {
 		l.sequence++
 		l.request.Session, l.request.Sequence = l.session, l.sequence
 	}
+	if c.config.substitutes != nil {
+		l.request.Content, l.request.Command = new(*o), CommandOf(o)
+		return
+	}
 	l.request.Command = c.encode(&l.request)
 }
 
@@ -245,8 +253,14 @@ func (c *Client) encode(r *Request) string {
 	return c.text.String()[from:]
 }
 
-// CommandOf returns the command for an operation outside any session.
-func CommandOf(o *record.Operation) string { return commandOf(o).Encode() }
+// CommandOf returns the command for an operation outside any session. For a whole server, it only
+// provides the digest and the size of the request.
+func CommandOf(o *record.Operation) string {
+	if !IsInStore(o.Action) {
+		return o.String()
+	}
+	return commandOf(o).Encode()
+}
 
 // RebaseCommand returns the command with which an operator raises the base of session IDs.
 func RebaseCommand(base uint64) string {
@@ -257,10 +271,10 @@ func RebaseCommand(base uint64) string {
 var storeOps = [record.ActionCount]kv.Op{
 	operation.Put: kv.Put, operation.Get: kv.Get, operation.Delete: kv.Delete,
 	operation.Write: kv.Write,
-	operation.Clear: kv.Delete, // only for the digest and the size of a whole server's request
+	operation.Clear: kv.Delete, // only for whole servers; see CommandOf
 }
 
-// IsInStore reports whether package kv has an action of scripts.
+// IsInStore reports whether package kv has a command for an action.
 func IsInStore(a record.Action) bool { return storeOps[a] != 0 }
 
 func commandOf(o *record.Operation) kv.Command {

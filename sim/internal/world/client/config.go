@@ -54,8 +54,9 @@ type Config struct {
 	Route Route
 	// ReadsAnywhere makes clients send each get to a random server.
 	ReadsAnywhere bool
-	// putAs and deleteAs, if not 0, replace the actions Put and Delete.
-	putAs, deleteAs record.Action
+	// substitutes holds the action that a server with its own store performs for each one of the
+	// workload. It is nil for the simulator's store.
+	substitutes *[record.ActionCount]record.Action
 
 	// Script, if not empty, lists the requests explicitly. Each client sends its own requests in
 	// order. If Others is set, clients that do not appear in the script send random requests.
@@ -63,24 +64,27 @@ type Config struct {
 	Others bool
 }
 
-// FitOwnStore adapts the workload to servers that have their own store. A put overwrites, and a
-// delete succeeds even if the key is missing. If the servers cannot delete, clients write instead.
-func FitOwnStore(c *Config, deletes bool) {
-	c.ReadsAnywhere, c.putAs, c.deleteAs = true, record.Write, record.Write
-	if deletes {
-		c.deleteAs = record.Clear
+// FitOwnStore adapts the workload to servers that have their own store with the given operations. A
+// put overwrites, and a delete succeeds even if the key is missing. Clients write instead of
+// requesting an operation that the servers lack.
+func FitOwnStore(c *Config, operations operation.Set) {
+	c.ReadsAnywhere, c.substitutes = true, new([record.ActionCount]record.Action)
+	for _, row := range operation.Scripted() {
+		c.substitutes[row.Number] = record.Write
+	}
+	for _, row := range operation.Described() {
+		if operations[row.Number] {
+			c.substitutes[operation.Named(row.Request.Key).Number] = record.Action(row.Number)
+		}
 	}
 }
 
 // fit returns the action that clients perform instead of a.
 func (c *Config) fit(a record.Action) record.Action {
-	switch a {
-	case record.Put:
-		return cmp.Or(c.putAs, a)
-	case record.Delete:
-		return cmp.Or(c.deleteAs, a)
+	if c.substitutes == nil {
+		return a
 	}
-	return a
+	return cmp.Or(c.substitutes[a], a)
 }
 
 // Mix holds the relative weight of each kind of request. At least one must be nonzero.

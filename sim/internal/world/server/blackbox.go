@@ -156,7 +156,7 @@ func (b *box) armWake() {
 
 // handleRequest passes a client's request to the black box. The zero Request is a probe.
 func (b *box) handleRequest(r Request) {
-	number, text := b.submissions.add(r, b.id, b.boots)
+	number, text := b.submissions.addText(r, b.id, b.boots)
 	b.emit(record.Record{
 		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
 		Digest: record.Digest(r.Command),

@@ -106,6 +106,7 @@ type Request struct {
 	Client    uint32
 	Operation uint32
 	Command   string
+	Content   *record.Operation // what a whole server performs, instead of Command
 
 	// Attempt and Lane are returned unchanged in the response. Attempt numbers the client's
 	// attempts at this operation, starting at 1. Lane identifies which of the client's concurrent

@@ -42,10 +42,18 @@ type submission struct {
 	index raft.Index
 }
 
-// add adds a submission and returns its number and text. The text is readable, because
-// implementations print it in their debug output.
-func (l *Submissions) add(r Request, id raft.ServerID, boot uint64) (number uint64, text string) {
-	number = uint64(len(l.all) + 1)
+// add adds a submission and returns its number.
+func (l *Submissions) add(r Request, id raft.ServerID, boot uint64) uint64 {
+	l.all = append(l.all, submission{request: r, server: id, boot: boot})
+	return uint64(len(l.all))
+}
+
+// addText is like add for a black box, and also returns the text of the submission. The text is
+// readable, because implementations print it in their debug output.
+func (l *Submissions) addText(
+	r Request, id raft.ServerID, boot uint64,
+) (number uint64, text string) {
+	number = l.add(r, id, boot)
 	text = "#" + strconv.FormatUint(number, 10) + " "
 	switch c, err := kv.Decode(r.Command); {
 	case err != nil:
@@ -55,7 +63,7 @@ func (l *Submissions) add(r Request, id raft.ServerID, boot uint64) (number uint
 	default:
 		text = strings.TrimSuffix(text+c.Op.String()+" "+c.Key, " ")
 	}
-	l.all = append(l.all, submission{request: r, text: text, server: id, boot: boot})
+	l.at(number).text = text
 	return number, text
 }
 

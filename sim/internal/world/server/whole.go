@@ -1,7 +1,6 @@
 package server
 
 import (
-	"raftkv/kv"
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/names/faultverb"
@@ -264,20 +263,13 @@ func (s *Server) ReadLocally(r Request) {
 func (b *wholeDriver) submit(
 	r Request, text string, send func(uint64, *record.Operation, vtime.Duration),
 ) {
-	number, _ := b.submissions.add(r, b.id, b.boots)
-	c, _ := kv.Decode(r.Command)
-	o := record.Operation{Action: record.Write, Key: c.Key, Value: c.Value}
-	if c.Op == kv.Get {
-		o.Action = record.Get
-	} else if c.Op == kv.Delete {
-		o.Action = record.Clear
-	}
+	o, number := r.Content, b.submissions.add(r, b.id, b.boots)
 	b.emit(record.Record{
 		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
 		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value), Text: text,
 	})
 	b.busy = true
-	b.call(func() { send(number, &o, b.submissions.Timeout) })
+	b.call(func() { send(number, o, b.submissions.Timeout) })
 	b.busy = false
 }
 
