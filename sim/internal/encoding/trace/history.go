@@ -39,8 +39,8 @@ func (o *operationLine) list(l *lineBuilder) {
 	l.field("key", true, (*jsonString)(&o.Key))
 	// the value to write
 	l.field("value", o.Value != "", (*jsonString)(&o.Value))
-	// the value that a cas compares with
 	hasExpected := operation.Of(o.Action).Operands == operation.KeyExpectedValue
+	// the value that a cas compares with
 	l.field("expected", hasExpected, (*jsonString)(&o.Expected))
 	// the virtual time at which the request was sent
 	l.field("invoked_ns", true, (*integer)(&o.InvokedAt))
