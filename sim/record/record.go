@@ -176,8 +176,9 @@ const (
 	// Pre-votes, leadership transfers, and healing.
 	BecamePreCandidate // Term (the election would be in Term+1)
 	// In TransferAsked, Success reports that the server starts a leadership transfer to Peer.
-	// Otherwise Number (the raft.Refusal) and Text give the reason for the rejection.
-	TransferAsked // Peer, Term, Success, Number, Text
+	// Otherwise Number (the raft.Refusal) and Text give the reason for the rejection. Count is 1
+	// if a leader of raftkv/raft starts the transfer without being asked.
+	TransferAsked // Peer, Term, Success, Number, Text, Count
 	Healed        // Servers (healed servers), Success (the others are isolated), Bound, Text
 
 	// Snapshots (§7). Index and EntryTerm identify the last included entry. State is the digest of

@@ -77,7 +77,7 @@ func (c *sessionChecker) noteExecuted(
 }
 
 // checkRejection checks that a leader does not reject a request without cause. It may reject
-// requests after it was asked to transfer leadership (thesis §3.10), or while too many entries are
+// requests after it has started a leadership transfer (thesis §3.10), or while too many entries are
 // uncommitted. The leader of another Raft implementation may give any reason except that it is not
 // the leader, and even that one until its first entry is committed.
 func (c *sessionChecker) checkRejection(r *record.Record, req *request) {

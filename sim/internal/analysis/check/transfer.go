@@ -11,7 +11,7 @@ import (
 // A leader of raftkv/raft must also do its part; see [handover].
 type transferChecker struct {
 	family
-	requested bool           // some leader has been asked to transfer its leadership
+	requested bool           // some leader has started a transfer, asked or not
 	pending   raft.ServerSet // servers that have just received TimeoutNow
 	eligible  raft.ServerSet // servers that could start an election when they received it
 

@@ -87,6 +87,9 @@ func actionText(
 	case record.Unreachable:
 		return fmt.Sprintf("learns that %v is down", r.Peer)
 	case record.TransferAsked:
+		if r.Count != 0 {
+			return fmt.Sprintf("decides to transfer leadership to %v", r.Peer)
+		}
 		return fmt.Sprintf("is asked to transfer leadership to %v%s", r.Peer, rejection(v, r))
 	case record.ChangeAsked:
 		return v.Sprintf("is asked for the configuration (%v)%s", r.Membership, rejection(v, r))

@@ -18,6 +18,8 @@ type nativeDriver struct {
 	inspector raft.Inspector // used only if the server has an invariant reporter
 	buffer    raft.Message   // see [Caller].ReuseBuffers
 	lastView  guest.View     // the result of view
+
+	transferee raft.ServerID // the target of the last recorded transfer, while that lasts
 }
 
 func newNativeDriver(s *Server, previous driver) *nativeDriver {
@@ -111,6 +113,21 @@ func (d *nativeDriver) finishBoot(recovered *journal.Recovery) {
 }
 
 func (*nativeDriver) close() {}
+
+// noteTransfer records a leadership transfer that the node has started without being asked.
+func (d *nativeDriver) noteTransfer() {
+	if d.out.Proposed != (raft.LogState{}) {
+		return // the proposal precedes the transfer, which is therefore recorded in the next step
+	}
+	d.transferee = d.node.Transferee()
+	wasAsked := d.in.Type == raft.TransferLeadership && d.out.Refusal == 0
+	if d.transferee != raft.None && !wasAsked {
+		d.emit(record.Record{
+			Kind: record.TransferAsked, Peer: d.transferee, Term: d.recorded.term, Success: true,
+			Count: 1,
+		})
+	}
+}
 
 // stepFromBuffer steps the node with a copy of the message, and then erases the copy.
 func (d *nativeDriver) stepFromBuffer() {

@@ -269,3 +269,14 @@ func TestLeaseFor(t *testing.T) {
 		}
 	}
 }
+
+// TestAnUnaskedTransferIsRecorded checks that a transfer that the node starts by itself is recorded
+// once, and before the rejection that it causes.
+func TestAnUnaskedTransferIsRecorded(t *testing.T) {
+	r := newLeaseholder(t)
+	r.server.Node().Step(&raft.Input{Type: raft.TransferLeadership, Target: 2}, new(raft.Output))
+	r.propose(1)
+	r.want("transfer_asked", "refused 1", "tell 1 refused")
+	r.propose(2)
+	r.want("refused 2", "tell 2 refused")
+}

@@ -53,6 +53,9 @@ func (d *nativeDriver) handleInput() {
 	if s.out.SaveFrom != 0 || !s.recorded.matches(&d.node) {
 		s.recordChanges(d.currentState())
 	}
+	if d.node.Transferee() != d.transferee {
+		d.noteTransfer()
+	}
 }
 
 // TimerEvent handles a timer event from the queue and reports whether the timer has expired. If it
