@@ -44,6 +44,14 @@ func (v *Vocabulary) MessageFields(r *record.Record) string {
 		}
 	case raft.InstallSnapshotResponse:
 		fields = ifSuccess(", done, match ", ", incomplete, through ") + at
+	default: // a type that someone has added may set any of these
+		if r.Index != 0 {
+			fields = ", index " + at
+		}
+		if r.Count != 0 {
+			fields += fmt.Sprintf(", count %d", r.Count)
+		}
+		fields += ifSuccess(", success", "")
 	}
 	return v.Sprintf("%s(%v%s)", v.DisplayName(r.Message.String()), r.Term, fields)
 }

@@ -267,6 +267,11 @@ func transfer(to raft.ServerID, why raft.Refusal) record.Record {
 
 var timeoutNow = sent(record.Sent, raft.Message{Type: raft.TimeoutNow, From: 1, To: 2, Term: 1})
 
+// addedMessage returns a message from n1 of a type that raft/ does not have.
+func addedMessage(to raft.ServerID) raft.Message {
+	return raft.Message{Type: 200, From: 1, To: to, Term: 1}
+}
+
 // readRecord returns a record of a read that n1 handles without appending a log entry.
 func readRecord(kind record.Kind) record.Record {
 	r := clientRecord(kind, 1, 7)
@@ -359,6 +364,15 @@ var thesisCases = []timelineCase{
 				at(record.BecameCandidate, 2, 2, 0)},
 		},
 		lines: "0:n1 1:n1 2:n1 3:n1 4:n1 6:n1 8:n2",
+	},
+	{
+		name: "a type of message that someone has added",
+		events: []event{
+			{sent(record.Sent, addedMessage(2)), sent(record.Sent, addedMessage(3))},
+			{sent(record.Delivered, addedMessage(2))},
+			lost(addedMessage(3), frozen.LostAtRandom),
+		},
+		lines: "0:n1 1:n2 2:n1 2:*",
 	},
 	{
 		name: "reads that any server answers",

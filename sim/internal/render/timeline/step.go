@@ -56,6 +56,7 @@ type step struct {
 	last record.Record // the last message sent
 
 	snapshots snapshots
+	others    []otherMessage // the first few messages of types that no other field covers
 
 	missed []record.Record // the first few lost responses or lost queued requests
 }
@@ -131,6 +132,7 @@ func (s *Printer) openStep(id raft.ServerID) {
 	view := &s.servers[id]
 	s.step = step{
 		server: id,
+		others: s.step.others[:0],
 		missed: s.step.missed[:0],
 		before: priorState{*view.ServerState, view.installed},
 	}
@@ -153,6 +155,7 @@ func (s *Printer) printStep(c *step, server *serverView) {
 		return
 	}
 	s.printLifecycle(c)
+	s.printOtherReceived(c)
 	s.printRole(c, server)
 	// If the commit caused the append, as when leaving joint consensus, print the commit first.
 	if c.committed.to < c.appended.from {
@@ -167,6 +170,7 @@ func (s *Printer) printStep(c *step, server *serverView) {
 	s.printReplication(c, server)
 	s.printTransfer(c, server)
 	s.printChange(c, server)
+	s.printOthersSent(c)
 	s.printReads(c, server)
 	s.printRequests(c)
 	s.countHeartbeat(c, server)
@@ -332,6 +336,8 @@ func (s *Printer) gatherSent(r *record.Record) {
 		if c.ack.Kind == 0 || r.Index > c.ack.Index || r.Index == c.ack.Index && c.ack.lost != "" {
 			c.ack = reply{Record: *r}
 		}
+	default:
+		s.gatherOther(r)
 	}
 }
 
@@ -370,6 +376,9 @@ func (s *Printer) onLost(r *record.Record) {
 	if c.server != r.Server || c.last.Kind == 0 || c.last.Peer != r.Peer ||
 		c.last.Message != r.Message || c.last.Number != r.Number {
 		return
+	}
+	if isOther(r.Message) {
+		return // the summary of losses covers it
 	}
 	broadcasts := [raft.MessageTypeCount]*broadcast{
 		raft.RequestVote: &c.voteRequests, raft.PreVote: &c.preVoteRequests,
