@@ -105,6 +105,10 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 		if ok && outsiders(r).Has(id) {
 			return raft.None, r.Reject(n, "only a network fault can name the workload's machine")
 		}
+		if _, namesClient := parseClient(name); namesClient && isInLinkFault(n) {
+			return raft.None, r.Reject(n, "a network fault cannot name a client, because clients "+
+				"can reach every server. To send a request to one side, script it with via")
+		}
 		return raft.None, r.Refuse(n, "%s%s", text.JoinOr(serverWords(r, words)),
 			text.DidYouMean(name, words))
 	}
@@ -115,6 +119,17 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 		return toml.Quote(id.String())
 	}
 	return k
+}
+
+// isInLinkFault reports whether n is part of a fault that affects links or their messages.
+func isInLinkFault(n *toml.Node) bool {
+	for ; n.Parent != nil && n.Parent.Parent != nil; n = n.Parent {
+		if n.Parent.Key == "fault" {
+			verb, _ := faultverb.Named(n.StringAt("do"))
+			return verb.Effect == faultverb.Links || verb.Effect == faultverb.Messages
+		}
+	}
+	return false
 }
 
 // serverWords describes the valid server names for an error message, followed by the given words.
