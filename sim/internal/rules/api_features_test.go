@@ -84,7 +84,7 @@ func publicPackages(t *testing.T) (public []*types.Package) {
 	fset := token.NewFileSet()
 	compiled := compiledImporter(fset)
 	for _, p := range packages {
-		if p.Name == "main" || strings.Contains(p.ImportPath+"/", "/internal/") {
+		if p.Name == "main" || len(p.GoFiles) == 0 || strings.Contains(p.ImportPath+"/", "/internal/") {
 			continue
 		}
 		pkg, err := compiled.Import(p.ImportPath)

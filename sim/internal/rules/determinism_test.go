@@ -538,6 +538,11 @@ var readRepository = sync.OnceValues(func() (*sourceTree, error) {
 		}
 	}
 	for _, r := range h.sorted() {
+		if len(r.nonTestFiles()) == 0 {
+			delete(h.packages, r.path) // a user's own tests
+		}
+	}
+	for _, r := range h.sorted() {
 		if deterministic(r.path) { // only the determinism lints need types
 			h.check(r)
 		}

@@ -7,6 +7,7 @@ import (
 	"go/types"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -36,10 +37,17 @@ var topLevel = []string{
 // entries.
 func TestTopLevel(t *testing.T) {
 	for _, name := range tracked(t) {
-		if !slices.Contains(topLevel, name) {
+		if !slices.Contains(topLevel, name) && !hasOnlyTests(filepath.Join(root, name)) {
 			t.Errorf("%s at the top level: move it into a subdirectory, or add it to the table here", name)
 		}
 	}
+}
+
+// hasOnlyTests reports whether dir has Go files, all of which are tests, as a user's own properties do.
+func hasOnlyTests(dir string) bool {
+	files, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+	tests, _ := filepath.Glob(filepath.Join(dir, "*_test.go"))
+	return len(tests) > 0 && len(tests) == len(files)
 }
 
 // tracked returns the entries of the repository root that Git tracks.
