@@ -32,7 +32,7 @@ func TestNames(t *testing.T) {
 		"rolling-restart", "shrink-5-to-3", "slow-disk-unblocked", "slow-disk",
 		"slow-follower-snapshot", "slow-follower", "slow-snapshot", "snapshot-crash",
 		"split-brain", "split-vote", "squall", "stale-leader",
-		"stale-read", "swizzle", "torn-writes",
+		"stale-read", "store-rules", "swizzle", "torn-writes",
 		"transfer-in-a-change", "transfer-under-load", "upgrade-pre-vote", "wan", "witness",
 	}
 	if got := scenarios.Names(); !slices.Equal(got, want) {

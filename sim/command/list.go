@@ -38,7 +38,7 @@ var scenarioGroups = []struct {
 		`power-loss torn-writes bit-rot misdirect repair fsync-error disk-full lost-disk
 		reinstalled old-backup lost-majority`},
 	{"Clients and reads",
-		`retries overwrites stale-read reads-anywhere lease-drift`},
+		`store-rules retries overwrites stale-read reads-anywhere lease-drift`},
 	{"Snapshots",
 		`compaction slow-follower-snapshot slow-snapshot snapshot-crash`},
 	{"Membership changes",

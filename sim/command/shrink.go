@@ -199,7 +199,8 @@ func (o *caseOptions) search(
 		return small, from + strconv.FormatUint(*s.Seed, 10), nil
 	}
 	noFailureErr := fmt.Errorf("nothing to shrink: %s with seed %d violates no check "+
-		`(a run that fails only the "finished" check cannot be shrunk)`, o.scenario, *s.Seed)
+		`(a run that only misses an expectation or fails the "finished" check cannot be shrunk)`,
+		o.scenario, *s.Seed)
 	if s.Expect.Result != "fail" && (!saved.MayHaveFailed() || saved.Overridden) {
 		return small, from, noFailureErr
 	}

@@ -54,6 +54,7 @@ type Lab struct {
 	meter       metrics.Meter
 	unmetered   uint64          // bit set of the record kinds that the meter does not need
 	costs       *cost.Meter     // nil unless the scenario sets expect.max_cost
+	scripts     scriptHistories // nil unless a scripted request has an expectation
 	retired     []string        // permanently failed servers, each with the reason
 	faults      []record.Record // records that start or end faults
 	printed     []record.Record // the Printed records of the last event that had any
@@ -139,6 +140,9 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 				sink(r)
 			}
 		}
+	}
+	if l.scripts = newScriptHistories(s); l.scripts != nil {
+		l.sink = l.scripts.observeBefore(l.sink)
 	}
 	l.singleMarks = l.Unread.Marks && len(s.Expect.AtLeast)+len(s.Expect.AtMost) == 0
 }

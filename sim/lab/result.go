@@ -248,11 +248,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		r.Status = status(&s.Expect, &r)
 		return r
 	}
-	r.checkExpectations(&s.Expect)
-	r.checkChangeTime(s.Expect.MaxChangeTime, l.world.LongestChange())
-	if l.costs != nil {
-		r.checkCosts(s.Expect.MaxCost, l.costs.Counts(int64(r.SentBytes)))
-	}
+	l.checkCompleteRun(s, &r)
 	r.Status = status(&s.Expect, &r)
 	if !l.Unread.Marks {
 		r.Hints = l.explainer.hints(l, s, &r)

@@ -17,8 +17,8 @@ import (
 // An Expectation identifies something that a scenario expects of a run. It is the same for all
 // runs of the scenario.
 type Expectation struct {
-	// Key is the scenario key, such as "expect.min_leaders", "expect.at_least.split_vote", or
-	// "step". Programs may rely on it.
+	// Key is the scenario key, such as "expect.min_leaders", "expect.at_least.split_vote",
+	// "workload.script[0].expect", or "step". Programs may rely on it.
 	Key string
 	// Summary is a human-readable description of the expectation. Its wording may change.
 	Summary string
@@ -28,6 +28,18 @@ type Expectation struct {
 func (r *Result) addUnmet(key, summary, actual string) {
 	r.UnmetExpectations = append(r.UnmetExpectations, Expectation{key, summary})
 	r.Unmet = append(r.Unmet, summary+", but "+actual)
+}
+
+// checkCompleteRun records the expectations that a run without manual steps does not meet.
+func (l *Lab) checkCompleteRun(s *scenario.Scenario, r *Result) {
+	if l.scripts != nil {
+		r.checkScript(s, l.scripts)
+	}
+	r.checkExpectations(&s.Expect)
+	r.checkChangeTime(s.Expect.MaxChangeTime, l.world.LongestChange())
+	if l.costs != nil {
+		r.checkCosts(s.Expect.MaxCost, l.costs.Counts(int64(r.SentBytes)))
+	}
 }
 
 // checkExpectations records the expectations that the run does not meet, except for the limits on

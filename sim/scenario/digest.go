@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
 )
 
@@ -16,6 +17,7 @@ import (
 // value.
 func (s *Scenario) Digest() uint64 {
 	world := Scenario{Cluster: s.Cluster}
+	client.DropExpectations(&world.Cluster.Client)
 	if s.impliedSilence {
 		// The release that saved the run had no silent_crashes key.
 		world.Cluster.Network.SilentCrashes = false

@@ -100,3 +100,21 @@ func TestWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestAWholeServerHasNoConditionalPut(t *testing.T) {
+	registerStubs(t)
+	for request, isValid := range map[string]bool{
+		`put = "x", value = "1", expect = "ok"`:         true,
+		`get = "x", expect = "key missing"`:             true,
+		`put = "x", value = "1", expect = "key exists"`: false,
+		`delete = "x", expect = "key missing"`:          false,
+	} {
+		file := `workload.script = [{at = "1s", client = "c1", ` + request + "}]"
+		if _, err := readWith(wholeServer, file); (err == nil) != isValid {
+			t.Errorf("%s with a whole server: error %v", request, err)
+		}
+		if _, err := readWith(blackBox, file); err != nil {
+			t.Errorf("%s with a black box: %v", request, err)
+		}
+	}
+}

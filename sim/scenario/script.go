@@ -34,7 +34,7 @@ var scriptFields = slices.Concat([]toml.Field[client.Scripted]{
 }, operationFields(), []toml.Field[client.Scripted]{
 	toml.Key("via", "", "the server to try first", toml.Optional(serverName()),
 		func(s *client.Scripted) *raft.ServerID { return &s.Via }),
-})
+}, expectationFields())
 
 // operationFields returns the keys of the operations. The key value follows those that need it.
 func operationFields() []toml.Field[client.Scripted] {
@@ -103,6 +103,7 @@ func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 		r.Refuse(n.Child("value"), "at most %d bytes", client.MaxValueSize)
 	default:
 		checkSupported(r, ops[0], s.Action)
+		checkRequestExpectation(r, n, s)
 	}
 }
 

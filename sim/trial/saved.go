@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -117,6 +118,7 @@ func failingScenario(s *scenario.Scenario, failed *lab.Result) *scenario.Scenari
 		// Drop the expectations, so that only the checks apply. A run that panicked never injected
 		// its later faults, so the expectations may be out of reach even after the bug is fixed.
 		failing.Expect = scenario.Expect{Result: s.Expect.Result}
+		client.DropExpectations(&failing.Cluster.Client)
 	}
 	return failing
 }

@@ -33,6 +33,7 @@ import (
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -277,6 +278,7 @@ func plain(s *scenario.Scenario) *scenario.Scenario {
 	copied := *s
 	copied.Name, copied.Description, copied.Seed = "scenario", "", nil
 	copied.Expect = scenario.Expect{Result: "pass", MinAnsweredRatio: scenario.SomeAnswered}
+	client.DropExpectations(&copied.Cluster.Client) // a result depends on requests that may go
 	return &copied
 }
 

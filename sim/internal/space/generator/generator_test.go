@@ -54,6 +54,9 @@ var excluded = map[string]string{
 	"fault.do=upgrade":      "it needs a whole server with two versions",
 	"fault.at_line":         "only stall has it",
 	"guest.stalls.per_line": "only whole servers get it, and they are not among the protocols of this test",
+
+	"workload.script.expect":       "a random expectation need not hold",
+	"workload.script.expect_value": "a random expectation need not hold",
 }
 
 func init() {

@@ -174,6 +174,19 @@ type Scripted struct {
 	Key    string
 	Value  string
 	Via    raft.ServerID // the server for the first attempt; if None, the route decides
+
+	// ExpectOutcome, if not 0, is the outcome that the request must have. ExpectValue, if not nil,
+	// is the value that a read must return. Neither affects the run.
+	ExpectOutcome record.Outcome
+	ExpectValue   *string
+}
+
+// DropExpectations replaces the script of c with a copy that expects nothing.
+func DropExpectations(c *Config) {
+	c.Script = slices.Clone(c.Script)
+	for i := range c.Script {
+		c.Script[i].ExpectOutcome, c.Script[i].ExpectValue = 0, nil
+	}
 }
 
 // MaxValueSize is the maximum size of a value that clients write, in bytes.

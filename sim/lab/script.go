@@ -1,0 +1,106 @@
+package lab
+
+import (
+	"fmt"
+	"math"
+
+	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// unmetRequestsMax limits the scripted requests that a result lists, because one wrong result tends
+// to cause many more.
+const unmetRequestsMax = 10
+
+// scriptHistories holds the history of each client that has a scripted request with an expectation.
+type scriptHistories map[uint32]*record.Tail
+
+// newScriptHistories returns empty histories, or nil if the script of s expects nothing.
+func newScriptHistories(s *scenario.Scenario) (h scriptHistories) {
+	for _, request := range s.Cluster.Client.Script {
+		if request.ExpectOutcome == 0 && request.ExpectValue == nil || h[request.Client] != nil {
+			continue
+		}
+		if h == nil {
+			h = scriptHistories{}
+		}
+		h[request.Client] = record.NewTail(math.MaxInt)
+	}
+	return h
+}
+
+// observeBefore returns a sink that adds each record to h, and then passes it to next, unless that
+// is nil.
+func (h scriptHistories) observeBefore(next record.Sink) record.Sink {
+	return func(r *record.Record) {
+		if history := h[r.Client]; history != nil {
+			history.Observe(r)
+		}
+		if next != nil {
+			next(r)
+		}
+	}
+}
+
+// checkScript records an unmet expectation for each scripted request that did not return what the
+// script says. A client sends its requests in the order of the script, one at a time.
+func (r *Result) checkScript(s *scenario.Scenario, h scriptHistories) {
+	unmatched, limit := map[uint32][]record.Operation{}, len(r.Unmet)+unmetRequestsMax
+	for i, request := range s.Cluster.Client.Script {
+		client := request.Client
+		if h[client] == nil || len(r.Unmet) == limit {
+			continue
+		}
+		if _, exists := unmatched[client]; !exists {
+			unmatched[client] = h[client].Operations()
+		}
+		got := record.Operation{Client: client}
+		if len(unmatched[client]) > 0 {
+			got, unmatched[client] = unmatched[client][0], unmatched[client][1:]
+		}
+		got.Action, got.Key, got.Value = request.Action, request.Key, request.Value
+		r.checkRequest(i, &got, request.ExpectOutcome, request.ExpectValue)
+	}
+}
+
+// checkRequest compares got, the request at index i of the script, with the outcome and the value
+// that the script expects of it, if any.
+func (r *Result) checkRequest(i int, got *record.Operation, want record.Outcome, value *string) {
+	key, wanted := "expect", fmt.Sprintf("to have the outcome %q", vocabulary.Outcome(want))
+	if value != nil {
+		key, want, wanted = "expect_value", record.OK, "to return "+quoteValue(*value)
+	}
+	isMet := got.Outcome == want && (value == nil || got.Read == record.ValueOf(*value))
+	hadNoChance := got.Outcome == 0 && r.Violation != nil && r.Ending.CutShort()
+	if want == 0 || isMet || hadNoChance {
+		return
+	}
+	label := fmt.Sprintf("workload.script[%d]", i)
+	summary := fmt.Sprintf("%s's %s (%s) %s", record.ClientName(got.Client),
+		vocabulary.Request(got.Action, got.Key, got.Value), label, wanted)
+	r.addUnmet(label+"."+key, summary, outcomeClause(got))
+}
+
+// outcomeClause says what became of a request.
+func outcomeClause(o *record.Operation) string {
+	switch {
+	case o.Invoked == 0:
+		return "the run ended before it was sent"
+	case o.Outcome == 0:
+		return "it was still outstanding when the run ended"
+	case o.Outcome == record.OK && operation.Of(o.Action).IsRead():
+		return fmt.Sprintf("it returned %s at %v", quoteValue(o.Read), o.ReturnedAt)
+	}
+	return fmt.Sprintf("its outcome was %q at %v", vocabulary.Outcome(o.Outcome), o.ReturnedAt)
+}
+
+// quoteValue formats a value of the store, and shortens it if it is long.
+func quoteValue(value string) string {
+	const lengthMax = 80
+	if len(value) > lengthMax {
+		return fmt.Sprintf("a value that starts with %+.*q", lengthMax, value)
+	}
+	return fmt.Sprintf("the value %+q", value)
+}

@@ -1,0 +1,82 @@
+package scenario
+
+import (
+	"slices"
+
+	"raftkv/sim/internal/analysis/keymodel"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/record"
+)
+
+// expectationFields returns the keys that say what a scripted request must return.
+func expectationFields() []toml.Field[client.Scripted] {
+	value := toml.Text
+	value.Write = toml.Quote // a read can return the empty string
+	return []toml.Field[client.Scripted]{
+		toml.Key("expect", "", "the outcome that the request must have, after any retries",
+			outcomeKind(), func(s *client.Scripted) *record.Outcome { return &s.ExpectOutcome }).
+			WithAliases("outcome", "result", "want"),
+		toml.Parts("expect_value", "", `the value that a read must return; implies expect = "ok"`,
+			value,
+			func(s *client.Scripted) string { return *s.ExpectValue },
+			func(s *client.Scripted, v string) { s.ExpectValue = &v }).
+			WriteIf(func(s *client.Scripted) bool { return s.ExpectValue != nil }).
+			WithAliases("returns"),
+	}
+}
+
+// outcomeKind returns the parser of an outcome, which is spelled as in a timeline.
+func outcomeKind() toml.ValueKind[record.Outcome] {
+	var options []option[record.Outcome]
+	for o := record.OK; o < record.OutcomeCount; o++ {
+		options = append(options, option[record.Outcome]{vocabulary.Outcome(o), o})
+	}
+	k := enum(options...)
+	k.Read = func(r *toml.Reader, n *toml.Node) (record.Outcome, bool) {
+		name, _ := n.Value.(string)
+		for _, o := range options {
+			if o.literal == name {
+				return o.value, true
+			}
+		}
+		return 0, r.Refuse(n, "%s; for the value of a read, use expect_value", k.Want)
+	}
+	return k
+}
+
+// checkRequestExpectation rejects an expectation that the scripted request n can never meet.
+func checkRequestExpectation(r *toml.Reader, n *toml.Node, s *client.Scripted) {
+	row, outcome := operation.Of(s.Action), n.Child("expect")
+	switch {
+	case s.ExpectValue != nil && !row.IsRead():
+		r.Errorf(n.Child("expect_value").At, "%s returns no value; remove expect_value", row.Name)
+	case s.ExpectOutcome == 0 || s.ExpectOutcome == record.OK:
+	case s.ExpectValue != nil:
+		r.Reject(outcome, `expect_value requires the outcome "ok"; remove one of the two keys`)
+	case !canHaveOutcome(row, s.ExpectOutcome):
+		r.Reject(outcome, "%s never has this outcome", row.Name)
+	case stateOf(r).claims != nil && !canHaveOutcome(wholeServerRow(row), s.ExpectOutcome):
+		r.Reject(outcome, "%s is unconditional on a whole server, so it never has this outcome",
+			row.Name)
+	}
+}
+
+// canHaveOutcome reports whether an operation can have an outcome. It cannot if the outcome reports
+// the failure of a condition that only other operations have.
+func canHaveOutcome(row *operation.Row, o record.Outcome) bool {
+	isRefusal := func(r *operation.Row) bool { return keymodel.Refusal(r) == o }
+	return isRefusal(row) || !slices.ContainsFunc(operation.All(), isRefusal)
+}
+
+// wholeServerRow returns the operation that a whole server executes for a scripted one.
+func wholeServerRow(scripted *operation.Row) *operation.Row {
+	for _, row := range operation.Described() {
+		if row.Request.Key == scripted.Name {
+			return row
+		}
+	}
+	return scripted
+}
