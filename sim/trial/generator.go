@@ -2,26 +2,39 @@ package trial
 
 import (
 	"fmt"
+	"math"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	builtin "raftkv/scenarios"
+	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/space/generator"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
 // A Generator draws and runs random scenarios in a property test that uses [rapid]:
 //
 //	func TestMyProperty(t *testing.T) {
-//		g := trial.NewGenerator(t)
+//		g := trial.Set("workload.mix={put=1,get=1}").NewGenerator(t)
 //		rapid.Check(t, func(t *rapid.T) {
 //			s := g.Draw(t)
-//			r := g.Run(t, s) // fails if the run violates a check
-//			if len(r.LostWrites) > 0 && len(r.Survivors) == 0 {
-//				t.Fatal("writes were lost without force_new_cluster")
+//			history := g.History(t, s)
+//			stored := map[[2]string]bool{} // the keys and values that a put may have stored
+//			for _, o := range history {
+//				if o.Action.SetsValue() && o.Outcome != record.KeyExists {
+//					stored[[2]string{o.Key, o.Value}] = true
+//				}
 //			}
+//			for _, o := range history {
+//				isRead := o.Action == record.Get && o.Outcome == record.OK
+//				if isRead && !stored[[2]string{o.Key, o.Read}] {
+//					t.Fatalf("get %s returns %q, which no successful put stored", o.Key, o.Read)
+//				}
+//			}
+//			g.Run(t, s) // fails if the run violates one of the simulator's checks
 //		})
 //	}
 //
@@ -104,9 +117,7 @@ func (g *Generator) Draw(t *rapid.T) *scenario.Scenario {
 // fails the test case unless the run passes and a second run is identical.
 func (g *Generator) Run(t *rapid.T, s *scenario.Scenario) lab.Result {
 	t.Helper()
-	if s.Seed == nil {
-		t.Fatalf("scenario %s has no seed; set one with its Seeded method", s.Name)
-	}
+	requireSeed(t, s)
 	g.watch(t, s)
 	r := g.runCached(s)
 	if !r.passed() {
@@ -114,6 +125,30 @@ func (g *Generator) Run(t *rapid.T, s *scenario.Scenario) lab.Result {
 		t.Fatal(summary(r))
 	}
 	return r.Result
+}
+
+// History runs a scenario with its seed and returns the clients' requests in the order in which
+// they were sent. A request that was retried appears once, with its final outcome. A request that
+// was still outstanding when the run ended has the outcome 0. Long values are abbreviated; see
+// [record.ValueOf].
+//
+// Unlike [Generator.Run], History does not fail the test case if the run violates a check.
+func (g *Generator) History(t *rapid.T, s *scenario.Scenario) []record.Operation {
+	t.Helper()
+	requireSeed(t, s)
+	g.watch(t, s)
+	history := record.NewTail(math.MaxInt)
+	if r := new(timelimit.Lab).Run(s, *s.Seed, history.Observe); r.Stuck != "" {
+		t.Fatal("the run hangs: " + r.Stuck)
+	}
+	return history.Operations()
+}
+
+func requireSeed(t *rapid.T, s *scenario.Scenario) {
+	t.Helper()
+	if s.Seed == nil {
+		t.Fatalf("scenario %s has no seed; set one with its Seeded method", s.Name)
+	}
 }
 
 // summary describes a failed run in one line.

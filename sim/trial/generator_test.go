@@ -1,6 +1,8 @@
 package trial_test
 
 import (
+	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +15,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 	"raftkv/sim/trial"
@@ -138,5 +141,47 @@ func TestGeneratorExampleIsDocumented(t *testing.T) {
 		if !strings.Contains(strings.ReplaceAll(read(t, file), "\n//\t", "\n"), example) {
 			t.Errorf("%s does not contain\n%s", file, example)
 		}
+	}
+}
+
+func TestGeneratorHistory(t *testing.T) {
+	s, err := scenario.Parse("script.toml", []byte(`workload.retry = "50ms"
+workload.script = [{at = "1s", client = "c1", put = "x", value = "1"}, {at = "2s", client = "c2", get = "x"}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := trial.NewGenerator(t)
+	rapid.Check(t, func(t *rapid.T) {
+		h := g.History(t, s.Seeded(1))
+		if len(h) != 2 || h[0].String() != "put x=1" || h[1].Read != "1" || h[0].Returned >= h[1].Invoked {
+			t.Fatalf("the history is %+v", h)
+		}
+	})
+}
+
+// TestGeneratorExampleDetectsItsBug runs the manual's property with the bug that the manual describes.
+func TestGeneratorExampleDetectsItsBug(t *testing.T) {
+	if !deeptest.Deep {
+		t.Skip("it compiles the simulator again")
+	}
+	const refusal = "\t\treturn Result{Status: KeyExists}\n"
+	dir, source := t.TempDir(), read(t, "../../kv/store.go")
+	store, _ := filepath.Abs("../../kv/store.go")
+	planted, overlay := filepath.Join(dir, "store.go"), filepath.Join(dir, "overlay.json")
+	binary := filepath.Join(dir, "trial.exe")
+	replace, _ := json.Marshal(map[string]any{"Replace": map[string]string{store: planted}})
+	err := errors.Join(os.WriteFile(overlay, replace, 0o666),
+		os.WriteFile(planted, []byte(strings.Replace(source, refusal, "s.values[key] = value\n"+refusal, 1)), 0o666))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("go", "test", "-c", "-overlay", overlay, "-o", binary).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	cmd := exec.Command(binary, "-test.run=^TestMyProperty$", "-rapid.seed=1", "-rapid.checks=100",
+		"-rapid.shrinktime=1s")
+	cmd.Dir = dir
+	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "which no successful put stored") {
+		t.Errorf("the property's own assertion does not fail:\n%s", out)
 	}
 }
