@@ -180,6 +180,7 @@ var programs = map[string][]step{
 	},
 	"sync": {
 		open("file", openWriteOnly), write(fd4, "x"), call("start_sync", fd4, result),
+		call("start_data_sync", fd4, result),
 		fails(errAgain, "fd_read", fd5, input(1), result), write(fd4, "y"), read(fd5, ""),
 		fails(errInvalid, "start_sync", 1, result), call("drop_cache", fd4),
 		call("start_sync_all", root, result),

@@ -41,6 +41,7 @@ func fileCalls() map[string]Function {
 		"drop_cache":           onFile((*file).dropCache, 0),
 		"fd_readdir":           onDir((*file).readDir),
 		"start_sync":           onFile((*file).startSync, errInvalid),
+		"start_data_sync":      onFile((*file).startDataSync, errInvalid),
 		"start_sync_all":       onFile((*file).startSyncAll, errInvalid),
 		"lock":                 onFile((*file).lock, 0),
 		"await_lock":           onFile((*file).awaitLock, errInvalid),
@@ -248,7 +249,9 @@ func (f *file) writeAt(b []byte, offset int64) (int, errno) {
 	p.updateMappings(f.node, offset, end)
 	p.changed("write", f.node, len(b), 0)
 	if f.flags&openSync != 0 {
-		err = f.syncAndWait(offset, end)
+		err = f.syncAndWait(offset, end, files.Everything)
+	} else if f.flags&openDataSync != 0 {
+		err = f.syncAndWait(offset, end, files.OnlyData)
 	}
 	if err != 0 {
 		return 0, err

@@ -302,6 +302,32 @@ func TestDurability(t *testing.T) {
 	}
 }
 
+// TestWhichSyncsCoverARename checks an overwrite of a file that has just been renamed.
+func TestWhichSyncsCoverARename(t *testing.T) {
+	for name, c := range map[string]struct {
+		flags      int
+		call, want string
+	}{
+		"fsync": {0, "start_sync", "new"}, "fdatasync": {0, "start_data_sync", "old"},
+		"O_SYNC": {openSync, "", "new"}, "O_DSYNC": {openDataSync, "", "old"},
+	} {
+		f := newFixture(t)
+		f.Install("/old", "a")
+		f.run(func(f *fixture) {
+			fd := f.open("old", openReadWrite|c.flags)
+			f.do("path_rename", root, "old", root, "new")
+			f.number("fd_write", fd, vector("b"))
+			if c.call != "" {
+				f.await(f.number(c.call, fd))
+			}
+		})
+		f.Files.LosePower(func() files.Fate { return files.Lost }, func(n int) int { return n - 1 })
+		if got := f.contents(c.want); got != "b" {
+			t.Errorf("%s: the file %s holds %q, want the new data", name, c.want, got)
+		}
+	}
+}
+
 func TestEpoch(t *testing.T) {
 	f := newFixture(t)
 	f.Epoch = 1e18

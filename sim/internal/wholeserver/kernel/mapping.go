@@ -188,5 +188,6 @@ func (p *Process) startMsync(a []uint64) errno {
 	}
 	m := p.mappings[i]
 	from := m.offset + int64(at-m.at)
-	return p.open(p.beginSync(nil, m.node, from, from+int64(min(size, m.size))), result)
+	to := from + int64(min(size, m.size))
+	return p.open(p.beginSync(nil, m.node, from, to, files.OnlyData), result)
 }

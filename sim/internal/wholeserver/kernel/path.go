@@ -14,6 +14,7 @@ const (
 	openSync      = 0o10000
 	openDirectory = 0o20000
 	openDirect    = 0o40000
+	openDataSync  = 0o40000000
 )
 
 // linkPolicy converts the lookup flags of WASI.

@@ -41,10 +41,12 @@ func eofIf(hasHappened bool) errno {
 
 // beginSync begins a sync of a directory, or of the range [from, to) of a file. The argument f is
 // the open file through which the program asks for it, or nil.
-func (p *Process) beginSync(f *file, n *files.Node, from, to int64) *pendingSync {
+func (p *Process) beginSync(
+	f *file, n *files.Node, from, to int64, scope files.Scope,
+) *pendingSync {
 	p.writeBackFile(n)
 	s := new(pendingSync)
-	if sync, needed := p.Files.BeginSync(n, from, to); needed {
+	if sync, needed := p.Files.BeginSync(n, from, to, scope); needed {
 		s.parts = []files.Sync{sync}
 	}
 	if f != nil {
@@ -82,7 +84,13 @@ func (p *Process) Synced() {
 // startSync begins a sync for which only the calling goroutine waits.
 func (f *file) startSync(a []uint64) errno {
 	result := a[0]
-	return f.process.open(f.process.beginSync(f, f.node, 0, files.End), result)
+	return f.process.open(f.process.beginSync(f, f.node, 0, files.End, files.Everything), result)
+}
+
+// startDataSync is like startSync, for fdatasync.
+func (f *file) startDataSync(a []uint64) errno {
+	result := a[0]
+	return f.process.open(f.process.beginSync(f, f.node, 0, files.End, files.OnlyData), result)
 }
 
 // startSyncAll is like startSync, for the whole file system.
@@ -97,8 +105,8 @@ func (f *file) startSyncAll(a []uint64) errno {
 }
 
 // syncAndWait syncs a range of a file, and blocks the whole process meanwhile.
-func (f *file) syncAndWait(from, to int64) errno {
-	s := f.process.beginSync(f, f.node, from, to)
+func (f *file) syncAndWait(from, to int64, scope files.Scope) errno {
+	s := f.process.beginSync(f, f.node, from, to, scope)
 	if !s.done {
 		f.process.suspend(never, s.readable)
 	}

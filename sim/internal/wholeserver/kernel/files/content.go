@@ -7,8 +7,9 @@ const PageSize = 4096
 
 type page = [PageSize]byte
 
-// A content is the data of a file. A page that is nil or missing holds zeros, as does the part of
-// the last page beyond size.
+// A content is the data of a file. A page that is nil or missing holds zeros. So does the part of
+// the last page beyond size, except in a durable content, where a truncation may not have cleared
+// it.
 //
 // The current and the durable content of a file are twins: they may share the page at an index,
 // and copy it before they change it.
@@ -18,38 +19,49 @@ type content struct {
 	allocated int // the number of pages that are not nil
 }
 
-// A write changes the data of a file. If data is nil, it sets the file's size to offset.
+// A write changes the data of a file, and extends the file to its end, even if its data is empty.
+// If data is nil, it is a truncation, which sets the file's size to offset.
 type write struct {
 	number uint64 // increases with each write to the file system
 	at     int64  // the time of the call
 	offset int64
 	data   []byte
 
-	// follows is the number of the last change in the journal that must be durable before the
-	// write is, or 0.
-	follows uint64
+	// follows is the number of the last change in the journal that must be durable before all of
+	// the write is, or 0. For a truncation, it is its own change.
+	follows   uint64
+	keepsSize bool // the write does not extend the file
+	isPartial bool // a power loss has discarded a part of it
 }
 
 func (w *write) end() int64 { return w.offset + int64(len(w.data)) }
 
 // within returns the part of w in the range [from, to), whose data may be empty.
 func (w *write) within(from, to int64) write {
-	from = min(max(from, w.offset), w.end())
-	to = min(max(to, from), w.end())
-	return write{w.number, w.at, from, w.data[from-w.offset : to-w.offset], w.follows}
+	part := *w
+	part.offset = min(max(from, w.offset), w.end())
+	to = min(max(to, part.offset), w.end())
+	part.data = w.data[part.offset-w.offset : to-w.offset]
+	return part
 }
 
 func (c *content) apply(w *write, twin *content) {
 	if w.data == nil {
-		c.resize(w.offset, twin)
+		c.resize(w.offset)
+		c.clearTail(twin)
 		return
 	}
 	for offset, data := w.offset, w.data; len(data) > 0; {
 		n := copy(c.ownPage(offset/PageSize, twin)[offset%PageSize:], data)
 		offset, data = offset+int64(n), data[n:]
-		c.size = max(c.size, offset)
+	}
+	if !w.keepsSize {
+		c.size = max(c.size, w.end())
 	}
 }
+
+// pageEnd rounds an offset up to the boundary of a page.
+func pageEnd(offset int64) int64 { return (offset + PageSize - 1) &^ (PageSize - 1) }
 
 // page returns the page with the given index, or nil.
 func (c *content) page(i int64) *page {
@@ -83,8 +95,9 @@ func (c *content) share(w *write, twin *content) {
 	}
 }
 
-func (c *content) resize(size int64, twin *content) {
-	if kept := int((size + PageSize - 1) / PageSize); kept < len(c.pages) {
+// resize sets the size, and releases the pages beyond it.
+func (c *content) resize(size int64) {
+	if kept := int(pageEnd(size) / PageSize); kept < len(c.pages) {
 		for _, p := range c.pages[kept:] {
 			if p != nil {
 				c.allocated--
@@ -92,10 +105,24 @@ func (c *content) resize(size int64, twin *content) {
 		}
 		c.pages = append([]*page(nil), c.pages[:kept]...)
 	}
-	if last := size / PageSize; size < c.size && c.page(last) != nil {
-		clear(c.ownPage(last, twin)[size%PageSize:])
-	}
 	c.size = size
+}
+
+// clearTail clears the part of the last page beyond the size.
+func (c *content) clearTail(twin *content) {
+	if last := c.size / PageSize; c.page(last) != nil {
+		clear(c.ownPage(last, twin)[c.size%PageSize:])
+	}
+}
+
+// hasHole reports whether a page in the range [from, to) is not allocated.
+func (c *content) hasHole(from, to int64) bool {
+	for i := from / PageSize; i*PageSize < to; i++ {
+		if c.page(i) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // Size returns the size of a file in bytes.
@@ -161,31 +188,53 @@ func (s *System) Truncate(file *Node, size int64) Error {
 			file.reserved[i].to = min(e.to, size)
 		}
 	}
+	if err := checkRange(file, size, 0); err != 0 || size == file.Size() {
+		return err
+	}
+	// The size is in the journal, but the zeros in the rest of the last page are ordinary data.
+	if end := min(pageEnd(size), file.Size()); size < end && !file.current.hasHole(size, end) {
+		s.issue(file, write{offset: size, data: make([]byte, end-size), keepsSize: true})
+	}
 	return s.issue(file, write{offset: size})
 }
 
-func (s *System) issue(file *Node, w write) Error {
+func checkRange(file *Node, offset int64, size int) Error {
 	switch {
 	case file.IsDir():
 		return ErrIsDir
-	case w.offset < 0:
+	case offset < 0:
 		return ErrInvalid
-	case w.offset > fileSizeMax-int64(len(w.data)):
+	case offset > fileSizeMax-int64(size):
 		return ErrTooLarge
+	}
+	return 0
+}
+
+func (s *System) issue(file *Node, w write) Error {
+	if err := checkRange(file, w.offset, len(w.data)); err != 0 {
+		return err
 	}
 	s.writes++
 	w.number, w.at = s.writes, s.clock.Now()
-	before, size := file.footprint(), file.Size()
+	switch {
+	case w.data == nil:
+		w.follows = s.log(change{replaced: []entry{{dir: file}}, isTruncation: true})
+		file.truncated = w.follows
+	case w.end() <= file.Size() && !file.current.hasHole(w.offset, w.end()): // it stays in place
+	case s.StrictDirectories:
+		w.follows = file.truncated
+	default: // the new size or block is in the journal too
+		w.follows = s.changes
+	}
+	before := file.footprint()
 	file.current.apply(&w, &file.durable)
 	if file.hasFailedData && w.data != nil {
 		file.widen(&w)
 	}
-	if file.Size() != size && !s.StrictDirectories { // the size is in the journal too
-		w.follows = s.changes
-	}
 	s.pages += file.footprint() - before
 	file.Modified = s.clock.WallClock()
 	s.setUnsynced(file, append(file.unsynced, w), w.cost())
+	s.commitExpired()
 	s.writeBack(file, w.at-WriteBackDelay)
 	s.limitDirtyData()
 	return 0

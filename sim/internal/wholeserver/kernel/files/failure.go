@@ -15,14 +15,10 @@ import (
 func (s *System) FailSync(sync Sync) {
 	file := sync.node
 	file.SyncFailures++
-	size, writes := file.durable.size, slices.Clone(file.unsynced)
+	writes := slices.Clone(file.unsynced)
 	for i := range writes {
-		switch w := &writes[i]; {
-		case w.data == nil:
-			size = w.offset
-		case w.number <= sync.writes:
-			size = max(size, w.end())
-			w.offset, w.data, file.hasFailedData = size, nil, true
+		if w := &writes[i]; w.data != nil && w.number <= sync.writes {
+			w.offset, w.data, file.hasFailedData = w.end(), []byte{}, true
 		}
 	}
 	s.setUnsynced(file, writes, costOf(writes)-costOf(file.unsynced))
@@ -42,13 +38,14 @@ func (s *System) Evict(file *Node) {
 	for i := range file.unsynced {
 		file.current.apply(&file.unsynced[i], &file.durable)
 	}
+	file.current.clearTail(&file.durable)
 	s.pages += max(0, file.footprint()-before)
 }
 
 // widen extends a write that has been applied to the whole pages that it has made dirty. The data
 // of a failed sync in those pages can then reach the disk after all.
 func (n *Node) widen(w *write) {
-	from, to := w.offset&^(PageSize-1), (w.end()+PageSize-1)&^(PageSize-1)
+	from, to := w.offset&^(PageSize-1), pageEnd(w.end())
 	data := make([]byte, to-from)
 	w.offset, w.data = from, data[:n.Read(data, from)]
 }

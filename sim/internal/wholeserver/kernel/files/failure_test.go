@@ -17,7 +17,7 @@ func TestFailSync(t *testing.T) {
 		f.SyncAll()
 		f.Write(n, []byte("N"), 0)
 		f.write("a", "lost")
-		sync, _ := f.BeginSync(n, 0, End)
+		sync, _ := f.BeginSync(n, 0, End, Everything)
 		f.write("a", "later")
 		f.FailSync(sync)
 		f.Evict(n)

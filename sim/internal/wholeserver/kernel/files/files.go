@@ -2,13 +2,15 @@
 // durable when they are synced or have waited for [WriteBackDelay]. A power loss can discard the
 // others.
 //
-//	files.go    nodes, and changes of names
-//	path.go     resolving paths
-//	content.go  the data of a file
-//	durable.go  syncs and write-back
-//	power.go    power losses
-//	failure.go  failed syncs and corruption
-//	space.go    limits, and a full disk
+//	files.go         nodes, and changes of names
+//	path.go          resolving paths
+//	content.go       the data of a file
+//	journal.go       the changes of names and sizes that are not yet durable
+//	durable.go       syncs and write-back
+//	power.go         what a power loss does to the journal
+//	power_writes.go  what it does to the data of a file
+//	failure.go       failed syncs and corruption
+//	space.go         limits, and a full disk
 package files
 
 import (
@@ -48,8 +50,9 @@ type Clock interface {
 type System struct {
 	Root *Node
 	// StrictDirectories makes a change of a name durable only when its directory is synced, which
-	// is all that fsync(2) promises. Otherwise a sync of the file suffices, and also saves all
-	// earlier changes of names, as in ext4 and XFS. So does a durable change of any file's size.
+	// is all that fsync(2) promises. Otherwise an fsync of the file suffices, and also saves all
+	// earlier changes of names, as in ext4 and XFS. So does a durable new size or block of any
+	// file.
 	StrictDirectories bool
 	// Full makes the creation of a name fail, and limits writes; see [System.Fitting].
 	Full bool
@@ -63,9 +66,9 @@ type System struct {
 	nodes, writes, changes uint64 // the numbers so far
 	pages                  int    // at least the total footprint of the nodes
 
-	journal    []nameChange // the changes of names that are not durable, oldest first
-	dirty      []*Node      // the files with unsynced writes, in the order in which they got one
-	dirtyBytes int          // the total cost of those writes
+	journal    []change // the changes that are not durable, oldest first
+	dirty      []*Node  // the files with unsynced writes, in the order in which they got one
+	dirtyBytes int      // the total cost of those writes
 }
 
 // A Mode holds the type and the permissions of a node, as st_mode does in Linux. Permissions are
@@ -106,17 +109,11 @@ type Node struct {
 	reserved         []extent // see [System.Reserve]
 	hasFailedData    bool     // current may hold data that is neither durable nor unsynced
 
-	named  uint64 // the last change in the journal that gave the node a name
-	edited uint64 // the last change in the journal to the entries of a directory
-}
-
-// A nameChange is an atomic change of one or two directory entries.
-type nameChange struct {
-	number     uint64
-	at         int64
-	what       string  // such as "the creation of /srv/log"
-	replaced   []entry // the entries before the change
-	followsAll bool    // it cannot be durable before any earlier change, in whatever directory
+	// These are numbers of changes in the journal, or 0.
+	created, named uint64 // the first and the last that gave the node a name
+	relinked       uint64 // the last that added or removed one of its names
+	edited         uint64 // the last to the entries of a directory
+	truncated      uint64 // the last truncation of a file
 }
 
 // An entry is a name in a directory. Its node is nil if the name does not exist.
@@ -187,25 +184,6 @@ func (n *Node) setPath(path string) {
 	}
 }
 
-// change applies entries as one change in the journal.
-func (s *System) change(what string, entries ...entry) {
-	s.changes++
-	c := nameChange{number: s.changes, at: s.clock.Now(), what: what}
-	// Reordering the moves of directories could make one its own ancestor.
-	last := entries[len(entries)-1]
-	c.followsAll = !s.StrictDirectories || last.dir != entries[0].dir && last.node.IsDir()
-	for _, e := range entries {
-		c.replaced = append(c.replaced, entry{e.dir, e.name, e.dir.entries[e.name]})
-		e.apply()
-		e.dir.edited, e.dir.Modified = c.number, s.clock.WallClock()
-		if e.node != nil {
-			e.node.named = c.number
-		}
-	}
-	s.journal = append(s.journal, c)
-	s.commitExpired()
-}
-
 // Create creates an empty node, whose type is part of the mode. The caller sets the target of a
 // symbolic link.
 func (s *System) Create(dir *Node, path string, mode Mode, last LinkPolicy) (*Node, Error) {
@@ -243,7 +221,7 @@ func (s *System) add(e entry, path string) Error {
 		return ErrNoSpace
 	}
 	s.pages++
-	s.change("the creation of "+e.path(), e)
+	s.changeNames(change{what: "the creation of " + e.path()}, e)
 	return 0
 }
 
@@ -276,7 +254,7 @@ func (s *System) Rmdir(dir *Node, path string) (*Node, Error) {
 }
 
 func (s *System) remove(e entry) *Node {
-	s.change("the removal of "+e.path(), entry{e.dir, e.name, nil})
+	s.changeNames(change{what: "the removal of " + e.path()}, entry{e.dir, e.name, nil})
 	return e.node
 }
 
@@ -296,9 +274,22 @@ func (s *System) Rename(fromDir *Node, fromPath string, toDir *Node, toPath stri
 	if err := checkRename(from, to); err != 0 {
 		return nil, err
 	}
-	s.change("the renaming of "+from.path()+" to "+to.path(),
-		entry{from.dir, from.name, nil}, entry{to.dir, to.name, from.node})
+	s.move(from, to)
 	return from.node, 0
+}
+
+func (s *System) move(from, to entry) {
+	what := "the renaming of " + from.path() + " to " + to.path()
+	removal, addition := entry{from.dir, from.name, nil}, entry{to.dir, to.name, from.node}
+	if !s.StrictDirectories || from.node.IsDir() {
+		s.changeNames(change{what: what}, removal, addition)
+		return
+	}
+	s.changeNames(change{what: what, moved: from.node}, addition)
+	s.changeNames(change{
+		what: "the removal of the old name in " + what, endsMove: true,
+		isSameDirectory: from.dir == to.dir,
+	}, removal)
 }
 
 func checkRename(from, to entry) Error {

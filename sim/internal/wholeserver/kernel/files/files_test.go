@@ -43,7 +43,7 @@ func (f *fixture) write(path, data string) *Node {
 
 func (f *fixture) sync(path string) {
 	n, _ := f.Root.Lookup(path, Follow)
-	s, _ := f.BeginSync(n, 0, End)
+	s, _ := f.BeginSync(n, 0, End, Everything)
 	f.EndSync(s)
 }
 
@@ -113,14 +113,14 @@ func TestPowerLoss(t *testing.T) {
 		{"names are ordered", twoDirectories, []string{"", "/a/x=", "/a/x= /b/y="}},
 		{"strict directories are not ordered", func(f *fixture) { f.StrictDirectories = true; twoDirectories(f) },
 			[]string{"", "/a/x=", "/a/x= /b/y=", "/b/y="}},
-		{"a move between strict directories is atomic", func(f *fixture) {
+		{"a move between strict directories may leave both names", func(f *fixture) {
 			f.StrictDirectories = true
 			twoDirectories(f)
 			f.Rename(f.Root, "a/x", f.Root, "b/x")
 			f.sync("b")
-		}, []string{"/b/x= /b/y="}},
+		}, []string{"/b/x= /b/x= /b/y=", "/b/x= /b/y="}},
 		{"a sync covers only earlier writes", func(f *fixture) {
-			s, _ := f.BeginSync(f.write("a", "x"), 0, End)
+			s, _ := f.BeginSync(f.write("a", "x"), 0, End, Everything)
 			f.write("a", "y")
 			f.EndSync(s)
 		}, []string{"/a=x"}},
@@ -156,13 +156,13 @@ func TestSizesFollowNames(t *testing.T) {
 	}{
 		{"synced truncation", truncate, true, false, []string{"/log= /new="}},
 		{"synced append", appendTo, true, false, []string{"/log=xy /new="}},
-		{"truncation", truncate, false, false, []string{"/log= /new=", "/log=x /old="}},
+		{"truncation", truncate, false, false, []string{"/log= /new=", "/log=x /new=", "/log=x /old="}},
 		{"append", appendTo, false, false, []string{"/log=x /old=", "/log=xy /new="}},
 		{"synced overwrite", overwrite, true, false, []string{"/log=y /new=", "/log=y /old="}},
 		{"strict directories", truncate, true, true, []string{"/log= /new=", "/log= /old="}},
 	} {
 		var got []string
-		for survivors := range 2 {
+		for lost := range 3 {
 			f := newFixture()
 			f.StrictDirectories = c.strict
 			log := f.write("log", "x")
@@ -173,13 +173,9 @@ func TestSizesFollowNames(t *testing.T) {
 			if c.sync {
 				f.sync("log")
 			}
-			// The journal is cut after the given number of changes, and the file keeps its writes.
-			fates := []Fate{Lost, Kept}
-			next := func() (fate Fate) {
-				fate, fates = fates[0], fates[1:]
-				return fate
-			}
-			f.LosePower(next, func(int) int { return survivors })
+			// The journal loses the given number of changes, and the file keeps its writes.
+			next := func() Fate { return map[bool]Fate{true: Lost, false: Kept}[len(f.journal) > 0] }
+			f.LosePower(next, func(n int) int { return min(lost, n-1) })
 			got = append(got, f.String())
 		}
 		slices.Sort(got)
@@ -251,7 +247,7 @@ func TestNamesSurviveAnyPowerLoss(t *testing.T) {
 			return all
 		}
 		sync := func(n *Node) {
-			s, _ := f.BeginSync(n, 0, End)
+			s, _ := f.BeginSync(n, 0, End, Everything)
 			f.EndSync(s)
 		}
 		losePower := func(t *rapid.T) {
@@ -356,7 +352,7 @@ func TestSyncOfARange(t *testing.T) {
 		file := f.write("f", "")
 		f.Truncate(file, 3*PageSize)
 		f.Write(file, []byte(data+data+data), 0)
-		s, _ := f.BeginSync(file, PageSize+1, PageSize+2)
+		s, _ := f.BeginSync(file, PageSize+1, PageSize+2, Everything)
 		f.EndSync(s)
 	}
 	for fate, want := range map[Fate]string{Lost: zeros + data + zeros, Kept: data + data + data} {
@@ -392,7 +388,7 @@ func TestContentIsLikeASlice(t *testing.T) {
 				durable = bytes.Clone(current)
 			},
 			"lose power": func(*rapid.T) {
-				f.LosePower(func() Fate { return Lost }, nil)
+				f.LosePower(func() Fate { return Lost }, func(n int) int { return n - 1 })
 				current = bytes.Clone(durable)
 			},
 			"": func(t *rapid.T) {

@@ -1,0 +1,155 @@
+package files
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/testutil/deeptest"
+)
+
+// observedFile has a line for each sequence: its calls, and then the state that a power loss has left
+// on each of the fileSystems, separated by " | ".
+const observedFile = "testdata/observed.txt"
+
+var fileSystems = []struct {
+	name     string
+	isStrict bool // the model for it has StrictDirectories
+}{{"ext4", false}, {"xfs", false}, {"btrfs", true}}
+
+// TestObservedStatesArePossible checks that the model can lose whatever Linux has been seen to lose.
+func TestObservedStatesArePossible(t *testing.T) {
+	text, err := os.ReadFile(observedFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		fields := strings.Split(strings.TrimSpace(line), " | ")
+		for i, fs := range fileSystems {
+			if !isExplained(t, fields[0], fs.isStrict, parseState(fields[1+i])) {
+				t.Errorf("%s: %s: the model cannot leave %s", fs.name, fields[0], fields[1+i])
+			}
+		}
+	}
+}
+
+// TestImpossibleStates checks the guarantees that both ext4 and XFS give, and thereby that the search
+// of isPossible can fail.
+func TestImpossibleStates(t *testing.T) {
+	for sequence, impossible := range map[string]string{
+		"write a 0, fdatasync a":                          "same",
+		"create e f, write f 0, fdatasync f":              "same",
+		"rename a b, write a 0, fsync a":                  "a=B400+a4600",
+		"rename a b, write a 0 O_SYNC":                    "a=B400+a4600",
+		"rename a b, write a 5000, fdatasync a":           "a=a5000+B400",
+		"rename a b, write w 4096, fdatasync w":           "w=w100+_3996+B400+_7792",
+		"rename a e, rename b a":                          "-b a=b4096",
+		"truncate a 0, rename b e":                        "-b e=b4096",
+		"truncate a 0, write b 4096, fdatasync b":         "b=b4096+B400",
+		"unlink a, fsync a":                               "same",
+		"write a 0":                                       "a=A200+a4800",
+		"truncate b 0, write b 0":                         "b=B400+b3696",
+		"write a 0, write a 4096, store a 4096 msync":     "a=A400+a4600",
+		"write a 0 O_DSYNC, truncate a 4096, write a 0":   "a=a4096",
+		"fallocate b 8192, fdatasync b":                   "same",
+		"rename a e, write b 4096, fdatasync b, unlink e": "b=b4096+B400",
+	} {
+		if isPossible(parseSequence(sequence), false, parseState(impossible), deeptest.Of[uint64](200, 2000)) {
+			t.Errorf("%s: the model can leave %s", sequence, impossible)
+		}
+	}
+}
+
+// trialsMax is the number of power losses after which the search gives up on one fate of the journal.
+const trialsMax = 20_000
+
+// isExplained is like isPossible, but also accepts a state that breaks the promise of fsync, and so is
+// not in the model: if a removed file is synced and then returns, btrfs may forget its earlier syncs.
+func isExplained(t *testing.T, sequence string, isStrict bool, s state) bool {
+	calls := parseSequence(sequence)
+	if isPossible(calls, isStrict, s, trialsMax) {
+		return true
+	}
+	m, forgotten := newModelRun(true), map[string]bool{}
+	for _, c := range calls {
+		m.do(&c)
+		forgotten[c.first] = forgotten[c.first] || c.isSync() && m.open[c.first].Links == 0
+	}
+	for i, c := range calls {
+		if c.isSync() && forgotten[c.first] {
+			calls[i].option = ""
+			calls[i].verb = strings.NewReplacer("fsync", "writeback", "fdatasync", "writeback").Replace(c.verb)
+		}
+	}
+	if !isStrict || !isPossible(calls, true, s, trialsMax) {
+		return false
+	}
+	t.Logf("%s: btrfs has lost synced data, and leaves %v", sequence, s)
+	return true
+}
+
+// isPossible searches for a power loss that leaves a state after a sequence. Once the fate of the
+// journal is chosen, the files are independent, so it looks for the content of each separately.
+func isPossible(calls []call, isStrict bool, want state, trials uint64) bool {
+	const journals = 300
+	tried := map[string]bool{}
+	var candidates []uint64
+	for seed := range uint64(journals) {
+		got, choices := losePower(calls, isStrict, seed, 0)
+		if maps.Equal(got, want) {
+			return true
+		}
+		hasSamePaths := maps.EqualFunc(got, want, func(string, string) bool { return true })
+		if hasSamePaths && !tried[choices] {
+			tried[choices], candidates = true, append(candidates, seed)
+		}
+	}
+	missing := map[uint64]state{}
+	for _, seed := range candidates {
+		missing[seed] = maps.Clone(want)
+	}
+	for trial := range trials {
+		for _, seed := range candidates {
+			got, _ := losePower(calls, isStrict, seed, trial)
+			maps.DeleteFunc(missing[seed], func(path, content string) bool { return got[path] == content })
+			if len(missing[seed]) == 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// losePower returns the state after the calls and a power loss, and the choices for the journal.
+// Those depend only on the first seed. The seeds 0 lose everything, which is the most common state.
+func losePower(calls []call, isStrict bool, journalSeed, fileSeed uint64) (_ state, choices string) {
+	m := newModelRun(isStrict)
+	for i := range calls {
+		m.do(&calls[i])
+	}
+	forJournal, forFiles := rand.New(rand.NewPCG(journalSeed, 0)), rand.New(rand.NewPCG(fileSeed, journalSeed))
+	random := func(n int) int {
+		if len(m.journal) == 0 {
+			return forFiles.IntN(n) * min(1, forFiles.IntN(4)) // a 0 is often the rare case
+		}
+		choice := forJournal.IntN(n)
+		if journalSeed == 0 {
+			choice = n - 1
+		}
+		choices += fmt.Sprint(choice, " ")
+		return choice
+	}
+	m.LosePower(func() Fate {
+		if len(m.journal) > 0 || journalSeed+fileSeed == 0 {
+			return Lost // for the journal, the random choices may still keep every change
+		}
+		return []Fate{Lost, Kept, Torn, Torn, Reordered, Reordered, Reordered}[forFiles.IntN(7)]
+	}, random)
+	return m.state(), choices
+}
