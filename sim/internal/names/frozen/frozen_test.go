@@ -125,7 +125,7 @@ var pinned = map[string]string{
 func TestConstantsArePinned(t *testing.T) {
 	fset := token.NewFileSet()
 	var files []*ast.File
-	for _, name := range []string{"stored.go", "whole.go", "note.go", "response.go"} {
+	for _, name := range []string{"frozen.go", "whole.go", "note.go", "response.go"} {
 		file, err := parser.ParseFile(fset, name, nil, 0)
 		if err != nil {
 			t.Fatal(err)
