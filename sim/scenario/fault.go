@@ -26,6 +26,9 @@ var faultFields = []toml.Field[fault.Fault]{
 		func(f *fault.Fault) *coverage.Condition { return &f.When }),
 	toml.Key("since", "", `the time from which "when" counts occurrences`, toml.Optional(instant),
 		func(f *fault.Fault) *vtime.Time { return &f.When.Since }),
+	toml.Key("matching", "", `a regular expression that selects the lines of output for when = `+
+		`"printed", or the file calls for when = "written", such as "^rename .*db$"`,
+		textPattern, func(f *fault.Fault) *string { return &f.When.Matching }),
 	toml.Key("after", "",
 		`start when the fault with this name (its "as" key) ends`, toml.Optional(toml.Label),
 		func(f *fault.Fault) *string { return &f.After }),
@@ -156,6 +159,11 @@ func checkTriggers(r *toml.Reader, n *toml.Node) {
 	}
 	if since := n.Child("since"); since != nil && n.Child("when") == nil {
 		r.Errorf(since.At, "since has no effect without the key when")
+	}
+	if matching := n.Child("matching"); matching != nil {
+		if c, _ := coverage.ParseCondition(n.StringAt("when")); !c.CanMatch() {
+			r.Errorf(matching.At, `matching needs when = "printed" or when = "written"`)
+		}
 	}
 	for i := 1; i < len(present); i++ {
 		r.Errorf(present[0].At, "cannot use %s and %s together: both set the start of %s",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -155,3 +156,20 @@ func readMark(r *toml.Reader, n *toml.Node) (coverage.Mark, bool) {
 	return 0, r.Reject(n, "unknown coverage point%s; see sim help marks",
 		text.DidYouMean(name, coverage.Names(coverage.All())))
 }
+
+// textPattern parses the regular expression that restricts a condition.
+var textPattern = toml.Optional(toml.ValueKind[string]{
+	Form: toml.Form{Want: "a regular expression", Example: `"snapshot"`, Schema: toml.Text.Schema},
+	Read: func(r *toml.Reader, n *toml.Node) (string, bool) {
+		const lengthMax = 1000
+		pattern, _ := n.Value.(string)
+		if pattern == "" || len(pattern) > lengthMax {
+			return "", r.Refuse(n, "a regular expression of at most %d bytes", lengthMax)
+		}
+		if _, err := regexp.Compile(pattern); err != nil {
+			return "", r.Reject(n, "%v", err)
+		}
+		return pattern, true
+	},
+	Write: toml.Quote,
+})

@@ -18,6 +18,8 @@ const (
 	manyServers
 	longUptime // minutes without a request precede the faults
 	longLag    // a server misses thousands of writes
+	// In a quietCatchUp, which is small, a server catches up after the clients have stopped.
+	quietCatchUp
 )
 
 // loadKeys lists the keys that bound the cost of a large run, which the user must not have fixed.
@@ -39,6 +41,8 @@ func (s *sampler) chooseScale() {
 		s.scale = longUptime
 	case n == 10 && isFree && hasPeers:
 		s.scale = longLag
+	case 11 <= n && n < 21 && isFree && hasPeers:
+		s.scale = quietCatchUp
 	}
 }
 

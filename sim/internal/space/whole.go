@@ -40,6 +40,10 @@ func (s *sampler) wholeServers() {
 		s.lagBehind(running)
 		return
 	}
+	if s.scale == quietCatchUp {
+		s.catchUpQuietly(running)
+		return
+	}
 	length := s.percent(600, 1000, 1600)
 	if s.focus == churn || len(s.changes) > 0 { // most of their time passes in waiting
 		length *= 2
@@ -85,7 +89,8 @@ func (s *sampler) wholeSize() {
 	switch {
 	case s.scale == longLag:
 		clients = laggingClients
-	case s.scale == longUptime, s.scale == largeValues, s.Below(3) == 0, s.Servers == 1:
+	case s.scale == longUptime, s.scale == largeValues, s.scale == quietCatchUp:
+	case s.Below(3) == 0, s.Servers == 1:
 	case s.oneIn(4):
 		s.focus, s.pausesLeaders, clients = churn, true, challengers+3
 	default:
@@ -128,6 +133,9 @@ func (s *sampler) wholeFaults(running vtime.Duration) {
 		s.wholeNemesis(running)
 	}
 	s.Repeat(3, s.aimedStop)
+	if s.oneIn(3) {
+		s.losePowerAfterName(s.index(), 6)
+	}
 }
 
 // wholeCompanions is like [companions], for whole servers.

@@ -317,7 +317,7 @@ func (a *audit) exclude(d vtime.Duration) {
 func (a *audit) goal() record.Ending {
 	switch {
 	case a.config.Settle == 0:
-		if a.clients.requestsLeft == 0 && a.world.settled() {
+		if a.isFirstPhaseDone() {
 			return record.Settled
 		}
 	case a.stage == auditComplete:
@@ -327,10 +327,16 @@ func (a *audit) goal() record.Ending {
 			return record.Abandoned
 		}
 		a.beginIfDue()
-	case a.stage == auditIdle && a.clients.requestsLeft == 0 && a.world.settled():
+	case a.stage == auditIdle && a.isFirstPhaseDone():
 		a.phase.end = a.recorder.Now()
 	}
 	return 0
+}
+
+// isFirstPhaseDone reports whether the first phase may end before its duration. A whole server
+// keeps working without requests, so the condition of a fault may still be met.
+func (a *audit) isFirstPhaseDone() bool {
+	return a.clients.requestsLeft == 0 && a.world.settled() && !a.world.faults.awaitsTrigger()
 }
 
 // pollInterval is the interval at which the audit of a healed cluster looks for a failure. It is a

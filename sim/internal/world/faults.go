@@ -32,8 +32,9 @@ type faultInjector struct {
 	changed   vtime.Time // when a fault other than a stall last began or ended
 	revision  uint64     // increases whenever the set of active faults may have changed
 
-	triggers coverage.Triggers // the conditions for which faults wait
-	nemesis  nemesis
+	triggers    coverage.Triggers // the conditions for which faults wait
+	isObserving bool              // triggers belongs to this run
+	nemesis     nemesis
 	// lastDraw is the time at which the nemesis last tried to generate faults, once it has
 	// finished. Until then it is just after the end of the first phase.
 	lastDraw vtime.Time
@@ -76,7 +77,8 @@ func (in *faultInjector) reset(env *environment, sink record.Sink, targets fault
 	in.stalls.reset(env, in.cluster.servers, in)
 	// Observing costs time for every record, so it is enabled only if a fault may need it.
 	hasCondition := func(f fault.Fault) bool { return f.When != coverage.Condition{} }
-	if in.config.Nemesis != nil || slices.ContainsFunc(in.config.Faults, hasCondition) {
+	in.isObserving = in.config.Nemesis != nil || slices.ContainsFunc(in.config.Faults, hasCondition)
+	if in.isObserving {
 		in.triggers.Reset()
 		sink = in.observer(sink)
 	}
@@ -144,6 +146,9 @@ func endKey(i int, at vtime.Time) vtime.Key {
 func (in *faultInjector) allOver() bool {
 	return in.scheduled == 0 && len(in.shutdowns) == 0 && !in.HasExpiring()
 }
+
+// awaitsTrigger reports whether the condition of a fault has yet to be met.
+func (in *faultInjector) awaitsTrigger() bool { return in.isObserving && in.triggers.IsWaiting() }
 
 // allBegun reports whether every fault has begun and the nemesis will add no more.
 func (in *faultInjector) allBegun() bool {

@@ -18,6 +18,9 @@ type Condition struct {
 	Client uint32        // 0 matches any client; must be 0 if Server is set
 	Nth    uint32        // occurrence number, starting at 1
 	Since  vtime.Time    // earlier occurrences do not count; it is not part of the text
+	// Matching is a regular expression for the lines or file calls that count, or "". It must be
+	// valid, and is not part of the text either.
+	Matching string
 }
 
 // NthMax is the largest occurrence number of a condition.
@@ -152,6 +155,19 @@ func ServerOf(r *record.Record) raft.ServerID {
 		return r.Peer
 	}
 	return r.Server
+}
+
+// CanMatch reports whether the occurrences of c have a text for c.Matching.
+func (c *Condition) CanMatch() bool {
+	return c.What == OfKind(record.Printed) || c.What == OfKind(record.Written)
+}
+
+// matchedText returns the line of a Printed record, or the call and the file of a Written record.
+func matchedText(r *record.Record) string {
+	if r.Kind == record.Written {
+		return strings.TrimSpace(r.Text + " " + r.Key)
+	}
+	return r.Text
 }
 
 // matches reports whether r is late enough, and concerns any server or client that c names.

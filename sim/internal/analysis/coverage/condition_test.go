@@ -20,20 +20,20 @@ var pattern = regexp.MustCompile(ConditionPattern)
 func TestConditionsAreRead(t *testing.T) {
 	of := func(k record.Kind) Mark { return OfKind(k) }
 	for text, want := range map[string]Condition{
-		"leader_elected":          {LeaderElected, 0, 0, 1, 0},
-		"leader_elected#2":        {LeaderElected, 0, 0, 2, 0},
-		"leader_elected #2":       {LeaderElected, 0, 0, 2, 0},
-		"committed#10":            {of(record.Committed), 0, 0, 10, 0},
-		"persisted n3 #7":         {of(record.Persisted), 3, 0, 7, 0},
-		"persisted n3#7":          {of(record.Persisted), 3, 0, 7, 0},
-		"  persisted   n63  #7":   {of(record.Persisted), 63, 0, 7, 0},
-		"returned c2":             {of(record.Returned), 0, 2, 1, 0},
-		"returned c4294967295 #1": {of(record.Returned), 0, 1<<32 - 1, 1, 0},
-		"returned n1":             {of(record.Returned), 1, 0, 1, 0},
-		"request_unknown c1":      {RequestUnknown, 0, 1, 1, 0},
-		"crash_leader n2":         {OfFaultOn(record.Crash, raft.Leader), 2, 0, 1, 0},
-		"finished":                {of(record.Finished), 0, 0, 1, 0},
-		"split_vote #1000000000":  {SplitVote, 0, 0, NthMax, 0},
+		"leader_elected":          {LeaderElected, 0, 0, 1, 0, ""},
+		"leader_elected#2":        {LeaderElected, 0, 0, 2, 0, ""},
+		"leader_elected #2":       {LeaderElected, 0, 0, 2, 0, ""},
+		"committed#10":            {of(record.Committed), 0, 0, 10, 0, ""},
+		"persisted n3 #7":         {of(record.Persisted), 3, 0, 7, 0, ""},
+		"persisted n3#7":          {of(record.Persisted), 3, 0, 7, 0, ""},
+		"  persisted   n63  #7":   {of(record.Persisted), 63, 0, 7, 0, ""},
+		"returned c2":             {of(record.Returned), 0, 2, 1, 0, ""},
+		"returned c4294967295 #1": {of(record.Returned), 0, 1<<32 - 1, 1, 0, ""},
+		"returned n1":             {of(record.Returned), 1, 0, 1, 0, ""},
+		"request_unknown c1":      {RequestUnknown, 0, 1, 1, 0, ""},
+		"crash_leader n2":         {OfFaultOn(record.Crash, raft.Leader), 2, 0, 1, 0, ""},
+		"finished":                {of(record.Finished), 0, 0, 1, 0, ""},
+		"split_vote #1000000000":  {SplitVote, 0, 0, NthMax, 0, ""},
 	} {
 		got, err := ParseCondition(text)
 		if err != nil || got != want {
@@ -204,8 +204,8 @@ func count(list []int, n int) (times int) {
 func TestOneRecordCanMeetSeveralConditions(t *testing.T) {
 	var triggers Triggers
 	for number, c := range []Condition{
-		{TwoLeaders, 0, 0, 1, 0}, {OfKind(record.BecameLeader), 2, 0, 1, 0}, {LeaderElected, 0, 0, 2, 0},
-		{LeaderElected, 2, 0, 2, 0}, {LeaderElected, 0, 0, 2, 0},
+		{TwoLeaders, 0, 0, 1, 0, ""}, {OfKind(record.BecameLeader), 2, 0, 1, 0, ""}, {LeaderElected, 0, 0, 2, 0, ""},
+		{LeaderElected, 2, 0, 2, 0, ""}, {LeaderElected, 0, 0, 2, 0, ""},
 	} {
 		triggers.Add(number, c)
 	}
@@ -223,7 +223,7 @@ func TestOneRecordCanMeetSeveralConditions(t *testing.T) {
 func BenchmarkTriggers(b *testing.B) {
 	var triggers Triggers
 	for i := range 1000 {
-		triggers.Add(i, Condition{OfKind(record.Crashed), raft.ServerID(i%63 + 1), 0, NthMax, 0})
+		triggers.Add(i, Condition{OfKind(record.Crashed), raft.ServerID(i%63 + 1), 0, NthMax, 0, ""})
 	}
 	r := record.Record{Kind: record.Sent, Server: 1, Peer: 2}
 	for range b.N {

@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"regexp"
 	"slices"
 
 	raft "raftkv/raft/api"
@@ -26,6 +27,7 @@ type Triggers struct {
 type trigger struct {
 	number    int // the caller's number for the condition
 	remaining uint32
+	pattern   *regexp.Regexp // for Matching, or nil
 	Condition
 }
 
@@ -50,8 +52,15 @@ func (t *Triggers) Add(number int, c Condition) {
 	}
 	t.needsWatch = t.needsWatch || !c.What.IsKind()
 	t.awaited = t.awaited.With(c.What)
-	t.waiting[c.What] = append(t.waiting[c.What], trigger{number, left, c})
+	added := trigger{number: number, remaining: left, Condition: c}
+	if c.Matching != "" {
+		added.pattern = regexp.MustCompile(c.Matching)
+	}
+	t.waiting[c.What] = append(t.waiting[c.What], added)
 }
+
+// IsWaiting reports whether some condition has yet to be met.
+func (t *Triggers) IsWaiting() bool { return t.awaited != Set{} }
 
 // Seen returns the number of records of the given kind that have occurred at a server.
 func (t *Triggers) Seen(kind record.Kind, id raft.ServerID) uint32 { return t.seen[kind][id] }
@@ -88,7 +97,7 @@ func (t *Triggers) count(r *record.Record, m Mark) {
 	before := len(t.met)
 	for i := range t.waiting[m] {
 		w := &t.waiting[m][i]
-		if !w.matches(r) {
+		if !w.matches(r) || w.pattern != nil && !w.pattern.MatchString(matchedText(r)) {
 			continue
 		}
 		if w.remaining--; w.remaining == 0 {

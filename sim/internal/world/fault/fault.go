@@ -82,6 +82,9 @@ func (f *Fault) Begins() string {
 	if trigger == "" && !f.AtMoment() {
 		trigger = f.When.String()
 	}
+	if f.When.Matching != "" {
+		trigger += " matching " + strconv.Quote(f.When.Matching)
+	}
 	if f.When.Since != 0 {
 		trigger += " since " + f.When.Since.Sub(0).String()
 	}
