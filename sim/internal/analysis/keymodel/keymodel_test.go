@@ -1,6 +1,7 @@
 package keymodel
 
 import (
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/names/operation"
@@ -28,16 +29,20 @@ func TestRowsAgreeWithTheModel(t *testing.T) {
 				left[after], wantOutcome = true, record.OK
 				want = map[operation.Effect]State{
 					operation.Reads: s, operation.Overwrites: Holding(value), operation.Removes: {},
-					operation.Modifies: after,
+					operation.Extends: after, operation.Modifies: after,
 				}[row.Effect]
+			}
+			hasBoth := after.Present && strings.Contains(after.Value, s.Value) && strings.Contains(after.Value, value)
+			if holds && row.Effect == operation.Extends && !hasBoth {
+				t.Errorf("%s in state %+v leaves %+v, so its effect is not Extends", row.Name, s, after)
 			}
 			if after != want || outcome != wantOutcome {
 				t.Errorf("%s in state %+v: the model gives %+v and %v, but the row implies %+v and %v",
 					row.Name, s, after, outcome, want, wantOutcome)
 			}
 		}
-		if row.Effect == operation.Modifies && len(left) < 2 {
-			t.Errorf("%s always leaves %v, so its effect is not Modifies", row.Name, left)
+		if row.IsModifier() && len(left) < 2 {
+			t.Errorf("%s always leaves %v, so it is not a modifier", row.Name, left)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (m Model) Step(s State, o *record.Operation) (after State, ok bool) {
 	return after, s.Value == o.Read || !m.Row(o.Action).IsRead()
 }
 
-// Written returns the state after the change o has succeeded. Its effect must not be Modifies.
+// Written returns the state after the change o has succeeded. It must not be a modifier.
 func (m Model) Written(o *record.Operation) State {
 	if m.Row(o.Action).Effect == operation.Overwrites {
 		return Holding(o.Value)

@@ -17,7 +17,7 @@ import (
 // extractPendingClears moves the clears whose outcome is unknown from h.Requests to h.clears. It
 // skips a key that some request modifies, because a clear would also change the result of that.
 func (h *History) extractPendingClears() {
-	isModified := h.keysWith(func(r *operation.Row) bool { return r.Effect == operation.Modifies })
+	isModified := h.keysWith((*operation.Row).IsModifier)
 	h.clears = map[string][]uint64{}
 	h.Requests = slices.DeleteFunc(h.Requests, func(o record.Operation) bool {
 		row := h.Model.Row(o.Action)

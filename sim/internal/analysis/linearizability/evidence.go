@@ -1,6 +1,9 @@
 package linearizability
 
 import (
+	"slices"
+	"strings"
+
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
@@ -15,7 +18,8 @@ import (
 //   - A pending write can be ignored if no response since its invocation is consistent with its
 //     value. Even if the write took effect, the value was overwritten before anyone observed it.
 //
-// Neither holds if an operation builds on the old value, as an append does.
+// If an operation extends the value, as an append does, only the second rule holds, and a response
+// is consistent with every value that it contains. With any other modifier, neither holds.
 
 // certainty describes what is known about whether a request took effect.
 type certainty uint8
@@ -29,8 +33,10 @@ const (
 
 // evidence summarizes what the responses up to some time reveal about the values of a key.
 type evidence struct {
-	model  keymodel.Model
-	isVoid bool // the rules above do not hold for the key
+	model      keymodel.Model
+	isExtended bool     // some request has the effect Extends
+	isModified bool     // some request has the effect Modifies
+	values     []string // the keys of last and expected
 
 	writers      map[string]int    // number of requests that write each value
 	expected     map[string]bool   // values that a pending compare-and-set expects
@@ -41,7 +47,7 @@ type evidence struct {
 
 func (w *Window) gatherEvidence(requests []*record.Operation, cutoff uint64) *evidence {
 	e := &evidence{
-		model: w.Model, isVoid: w.hasModifier(requests),
+		model:   w.Model,
 		writers: make(map[string]int), expected: make(map[string]bool),
 		first: make(map[string]uint64), last: make(map[string]uint64),
 	}
@@ -49,7 +55,10 @@ func (w *Window) gatherEvidence(requests []*record.Operation, cutoff uint64) *ev
 		e.writers[w.Start.Value]++
 	}
 	for _, o := range requests {
-		if w.row(o).StoresValue() {
+		row := w.row(o)
+		e.isExtended = e.isExtended || row.Effect == operation.Extends
+		e.isModified = e.isModified || row.Effect == operation.Modifies
+		if row.StoresValue() {
 			e.writers[o.Value]++
 		}
 		if returned(o) && o.Returned <= cutoff {
@@ -77,7 +86,7 @@ func (e *evidence) noteResponse(o *record.Operation) {
 func (e *evidence) notePending(o *record.Operation) {
 	switch row := e.model.Row(o.Action); {
 	case row.Condition == operation.IfExpected:
-		e.expected[o.Expected] = true
+		e.expected[o.Expected], e.values = true, append(e.values, o.Expected)
 	case row.Condition == operation.IfPresent && row.Effect == operation.Overwrites:
 		e.lastWildcard = forever
 	}
@@ -96,28 +105,40 @@ func (e *evidence) noteObserved(value string, at uint64) {
 	if first, observed := e.first[value]; !observed || at < first {
 		e.first[value] = at
 	}
-	e.last[value] = max(e.last[value], at)
+	e.last[value], e.values = max(e.last[value], at), append(e.values, value)
 }
 
 // isUnwrittenValue reports whether o observed an impossible value: one that is neither the initial
 // value nor written by any request.
 func (e *evidence) isUnwrittenValue(o *record.Operation) bool {
 	value, isShown := e.valueShown(o)
-	return isShown && e.writers[value] == 0 && !e.isVoid
+	return isShown && e.writers[value] == 0 && !e.isExtended && !e.isModified
 }
 
 // resolve returns whether the pending request o is known to have taken effect, and the latest time
 // at which it can have done so. The time is 0 if the request can be ignored.
 func (e *evidence) resolve(o *record.Operation) (c certainty, until uint64) {
-	if e.isVoid || e.model.Row(o.Action).Effect != operation.Overwrites {
+	effect := e.model.Row(o.Action).Effect
+	if e.isModified || effect != operation.Overwrites && effect != operation.Extends {
 		return effectUnknown, forever
 	}
 	first, observed := e.first[o.Value]
 	switch {
-	case observed && e.writers[o.Value] == 1 && first > o.Invoked:
+	case observed && e.writers[o.Value] == 1 && first > o.Invoked && !e.isExtended:
 		return effectObserved, first
-	case max(e.last[o.Value], e.lastWildcard) < o.Invoked && !e.expected[o.Value]:
+	case !e.mayBeNoticed(o):
 		return effectUnknown, 0
 	}
 	return effectUnknown, forever
+}
+
+// mayBeNoticed reports whether another request may depend on the value that o stores.
+func (e *evidence) mayBeNoticed(o *record.Operation) bool {
+	isNeeded := func(value string) bool { return e.last[value] >= o.Invoked || e.expected[value] }
+	if e.lastWildcard >= o.Invoked || isNeeded(o.Value) {
+		return true
+	}
+	return e.isExtended && slices.ContainsFunc(e.values, func(value string) bool {
+		return strings.Contains(value, o.Value) && isNeeded(value)
+	})
 }

@@ -7,9 +7,9 @@
 // Several shortcuts keep the search tractable. Each applies to a key only if the rows of the key's
 // operations allow it:
 //
-//	evidence.go  responses resolve pending requests     no operation modifies the value
-//	clears.go    pending clears are only counted        no operation modifies the value
-//	minimize.go  a counterexample omits requests        no operation modifies the value
+//	evidence.go  responses resolve pending requests     modifiers, if any, extend the value
+//	clears.go    pending clears are only counted        no operation is a modifier
+//	minimize.go  a counterexample omits requests        no operation is a modifier
 //	history.go   unobserved writes are dropped          all operations are reads or blind
 //	history.go   a history is split after a request     its response reveals the state
 //	lock.go      pending lock requests take turns       they are anonymous
@@ -60,7 +60,7 @@ func (w *Window) row(o *record.Operation) *operation.Row { return w.Model.Row(o.
 // then no longer identifies the last change of the key.
 func (w *Window) hasModifier(requests []*record.Operation) bool {
 	return slices.ContainsFunc(requests, func(o *record.Operation) bool {
-		return w.row(o).Effect == operation.Modifies
+		return w.row(o).IsModifier()
 	})
 }
 
@@ -126,6 +126,7 @@ func (w *Window) linearize(requests []*record.Operation, cutoff uint64) Result {
 		})
 	}
 	s := search{model: w.Model, budget: w.Budget, clears: w.clears}
+	s.hasModifier = w.hasModifier(requests)
 	return s.run(w.Start, calls)
 }
 
@@ -139,6 +140,7 @@ type search struct {
 	steps, budget uint64
 	turns         turns
 	clears        []uint64 // see [Window]
+	hasModifier   bool
 }
 
 // A state is the state of the key, and the number of interchangeable pending requests of each kind
@@ -152,6 +154,9 @@ type state struct {
 func (s *search) run(start keymodel.State, calls []porcupine.Operation) Result {
 	s.turns = turnsIn(s.model, calls)
 	model := porcupine.Model{Init: func() any { return state{State: start} }, Step: s.step}
+	if s.hasModifier { // many states then share one set of linearized requests
+		model.Hash = hashState
+	}
 	const noTimeout = 0
 	if porcupine.CheckOperationsTimeout(model, calls, noTimeout) == porcupine.Ok {
 		return Found
@@ -164,6 +169,8 @@ func (s *search) run(start keymodel.State, calls []porcupine.Operation) Result {
 	}
 	return Impossible
 }
+
+func hashState(s any) uint64 { return record.Digest(s.(state).Value) }
 
 // step is the step function for Porcupine. Its input is a request, and its output a certainty.
 func (s *search) step(before, input, output any) (bool, any) {

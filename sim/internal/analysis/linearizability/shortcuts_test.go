@@ -17,6 +17,8 @@ var mixes = map[string][]record.Action{
 	"register":         {record.Get, record.Write, record.Clear},
 	"append":           {record.Get, oracle.Append},
 	"append and clear": {record.Get, oracle.Append, record.Write, record.Clear},
+	"append and cas":   {record.Get, oracle.Append, record.CompareAndSet, record.Put, record.Delete},
+	"trim":             {record.Get, oracle.Trim, oracle.Append, record.Write},
 	"replace":          {record.Get, oracle.Replace, record.Write, record.Clear},
 	"cas":              {record.Get, record.CompareAndSet, record.Write, record.Clear},
 	"put and clear":    {record.Get, record.Put, record.Delete, record.Clear},
@@ -114,5 +116,25 @@ func TestPendingRequestsUsePendingClears(t *testing.T) {
 		if first, isDecided := h.FirstFailure(); first != nil || !isDecided || len(h.clears["a"]) != 1 {
 			t.Errorf("%s: verdict %+v, decided %t, pending clears %v", name, first, isDecided, h.clears)
 		}
+	}
+}
+
+// TestPendingAppendsStayTractable checks that appends which no read has shown do not exhaust the budget.
+func TestPendingAppendsStayTractable(t *testing.T) {
+	h, value := History{Model: oracle.Model, Label: label}, ""
+	for i := range uint64(100) {
+		o := record.Operation{Action: oracle.Append, Value: fmt.Sprintf("<%d>", i), Outcome: unknown}
+		if i%3 == 0 {
+			value += o.Value
+		}
+		h.Requests = append(h.Requests, from(1, 4*i+1, 4*i+2, o), from(2, 4*i+3, 4*i+4, get(value)))
+	}
+	if first, isDecided := h.FirstFailure(); first != nil || !isDecided {
+		t.Errorf("verdict %+v, decided %t", first, isDecided)
+	}
+	last := &h.Requests[len(h.Requests)-1]
+	last.Read += "<0>"
+	if first, _ := h.FirstFailure(); first == nil || first.Answer != last {
+		t.Errorf("the verdict on an append that takes effect twice is %+v", first)
 	}
 }

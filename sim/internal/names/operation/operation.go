@@ -63,7 +63,8 @@ const (
 	Reads                        // it returns the value, and changes nothing
 	Overwrites                   // it leaves exactly the request's value
 	Removes                      // it leaves the key missing
-	Modifies                     // what it leaves depends on the old value
+	Extends                      // it leaves a value that contains the old one and the request's
+	Modifies                     // what it leaves depends on the old value in any other way
 )
 
 // A Condition says when an operation succeeds, and how it is refused otherwise. A refused operation
@@ -149,8 +150,11 @@ func (r *Row) IsRead() bool { return r.Effect == Reads }
 
 // IsChange reports whether the operation can change its key.
 func (r *Row) IsChange() bool {
-	return r.Effect == Overwrites || r.Effect == Removes || r.Effect == Modifies
+	return r.Effect == Overwrites || r.Effect == Removes || r.IsModifier()
 }
+
+// IsModifier reports whether the state that the operation leaves depends on the old value.
+func (r *Row) IsModifier() bool { return r.Effect == Extends || r.Effect == Modifies }
 
 // StoresValue reports whether a request has a value that the operation stores if it succeeds.
 func (r *Row) StoresValue() bool {

@@ -17,9 +17,10 @@ import (
 const (
 	Append  record.Action = 200 + iota // appends to the value, and creates a missing key
 	Replace                            // overwrites the value, if the key exists
+	Trim                               // drops the first byte of the value, and appends
 )
 
-// Model is the standard model with Append and Replace.
+// Model is the standard model with these operations.
 var Model = keymodel.Model{Execute: execute, Row: rowOf}
 
 func execute(
@@ -28,6 +29,8 @@ func execute(
 	switch {
 	case action == Append:
 		return keymodel.Holding(s.Value + value), record.OK
+	case action == Trim:
+		return keymodel.Holding(s.Value[min(1, len(s.Value)):] + value), record.OK
 	case action == Replace && s.Present:
 		return keymodel.Holding(value), record.OK
 	case action == Replace:
@@ -37,8 +40,9 @@ func execute(
 }
 
 var extraRows = []*operation.Row{
-	{Operands: operation.KeyValue, Effect: operation.Modifies, Condition: operation.Always},
+	{Operands: operation.KeyValue, Effect: operation.Extends, Condition: operation.Always},
 	{Operands: operation.KeyValue, Effect: operation.Overwrites, Condition: operation.IfPresent},
+	{Operands: operation.KeyValue, Effect: operation.Modifies, Condition: operation.Always},
 }
 
 func rowOf(action record.Action) *operation.Row {
@@ -123,6 +127,9 @@ func applyToMap(store map[string]string, o *record.Operation) (record.Outcome, s
 		return record.OK, ""
 	case Append:
 		store[o.Key] += o.Value
+		return record.OK, ""
+	case Trim:
+		store[o.Key] = value[min(1, len(value)):] + o.Value
 		return record.OK, ""
 	case Replace:
 		if present {

@@ -103,7 +103,7 @@ func (v values) decode(wire string) string {
 // value may then consist of several tokens.
 func (d *description) hasModifier() bool {
 	for number, has := range d.Operations {
-		if has && operation.Of(uint8(number)).Effect == operation.Modifies {
+		if has && operation.Of(uint8(number)).IsModifier() {
 			return true
 		}
 	}
