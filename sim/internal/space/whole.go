@@ -231,7 +231,8 @@ func (s *sampler) wholeWorkload(length vtime.Duration) {
 func (s *sampler) wholeMix(gets int) {
 	mix := fmt.Sprintf("write = 4, get = %d, delete = %s", gets, s.integer(0, 0, 1))
 	for _, row := range operation.Described() {
-		if row.Number > operation.Clear && s.Whole.Operations[row.Number] {
+		isCheckable := s.scale != largeValues || !row.IsModifier() // records abbreviate the values
+		if row.Number > operation.Clear && s.Whole.Operations[row.Number] && isCheckable {
 			mix += ", " + row.Request.Key + " = 4"
 		}
 	}

@@ -18,6 +18,7 @@ package linearizability
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"slices"
 	"sort"
 
@@ -64,6 +65,19 @@ func (w *Window) hasModifier(requests []*record.Operation) bool {
 	})
 }
 
+// abbreviation matches the end of a value that [record.ValueOf] has abbreviated.
+var abbreviation = regexp.MustCompile(`\.{3} \(\d+ bytes, [0-9a-f]{16}\)$`)
+
+// hasAbbreviation reports whether some value is abbreviated. Such a value can be compared with
+// others, but the model cannot compute with it.
+func (w *Window) hasAbbreviation(requests []*record.Operation) bool {
+	return abbreviation.MatchString(w.Start.Value) ||
+		slices.ContainsFunc(requests, func(o *record.Operation) bool {
+			values := []string{o.Value, o.Expected, o.Read}
+			return slices.ContainsFunc(values, abbreviation.MatchString)
+		})
+}
+
 // returned reports whether o's client received a result from the store.
 func returned(o *record.Operation) bool { return o.Returned != 0 && o.Outcome.Answered() }
 
@@ -94,7 +108,7 @@ type Result uint8
 const (
 	Found Result = iota + 1
 	Impossible
-	Abandoned // the search exceeded its budget
+	Abandoned // the search exceeded its budget, or a value that it needs is abbreviated
 )
 
 // linearize searches for a linearization of requests, considering only the responses that arrived
@@ -105,6 +119,10 @@ const (
 // after all other requests, where it has no observable effect. A request invoked after cutoff can
 // be placed only there. The responses to other requests narrow the search; see [evidence].
 func (w *Window) linearize(requests []*record.Operation, cutoff uint64) Result {
+	hasModifier := w.hasModifier(requests)
+	if hasModifier && w.hasAbbreviation(requests) {
+		return Abandoned
+	}
 	calls := make([]porcupine.Operation, 0, len(requests))
 	observed := w.gatherEvidence(requests, cutoff)
 	for _, o := range requests {
@@ -126,7 +144,7 @@ func (w *Window) linearize(requests []*record.Operation, cutoff uint64) Result {
 		})
 	}
 	s := search{model: w.Model, budget: w.Budget, clears: w.clears}
-	s.hasModifier = w.hasModifier(requests)
+	s.hasModifier = hasModifier
 	return s.run(w.Start, calls)
 }
 

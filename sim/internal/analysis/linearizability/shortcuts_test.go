@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/keymodel"
@@ -136,5 +137,19 @@ func TestPendingAppendsStayTractable(t *testing.T) {
 	last.Read += "<0>"
 	if first, _ := h.FirstFailure(); first == nil || first.Answer != last {
 		t.Errorf("the verdict on an append that takes effect twice is %+v", first)
+	}
+}
+
+// TestAbbreviatedValuesAreInconclusive checks that appends cause no violation if a record holds only a part of a value.
+func TestAbbreviatedValuesAreInconclusive(t *testing.T) {
+	for size, wantDecided := range map[int]bool{record.WholeMax / 2: true, record.WholeMax: false, 1 << 20: false} {
+		part := strings.Repeat("x", size)
+		o := record.Operation{Action: oracle.Append, Value: record.ValueOf(part), Outcome: ok}
+		h := History{Model: oracle.Model, Label: label, Requests: []record.Operation{
+			from(1, 1, 2, o), from(1, 3, 4, o), from(1, 5, 6, get(record.ValueOf(part+part))),
+		}}
+		if first, isDecided := h.FirstFailure(); first != nil || isDecided != wantDecided {
+			t.Errorf("%d bytes: verdict %+v, decided %t", size, first, isDecided)
+		}
 	}
 }
