@@ -290,8 +290,8 @@ func TestExamples(t *testing.T) {
 		for _, block := range strings.Split(text, "```toml\n")[1:] {
 			block, _, _ = strings.Cut(block, "```")
 			block = measurements.ReplaceAllString(block, `values = ["1ms"]}`) // the example's files do not exist
-			if regexp.MustCompile(`^(package = |\[(actions|membership|choices)\])`).MatchString(block) {
-				continue // a description file; package goserver checks it
+			if regexp.MustCompile(`^(package = |fail_on = |protocol = "etcd.toml"|\[(actions|membership|choices)\])`).MatchString(block) {
+				continue // it is or needs a description file; package goserver checks those
 			}
 			if strings.Contains(block, "[guest]") {
 				block = "protocol = \"pointed\"\n" + block

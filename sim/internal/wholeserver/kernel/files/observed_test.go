@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,25 +74,32 @@ const trialsMax = 20_000
 // not in the model: if a removed file is synced and then returns, btrfs may forget its earlier syncs.
 func isExplained(t *testing.T, sequence string, isStrict bool, s state) bool {
 	calls := parseSequence(sequence)
-	if isPossible(calls, isStrict, s, trialsMax) {
-		return true
+	for _, trials := range []uint64{trialsMax / 40, trialsMax} { // a search that fails is slow
+		if isPossible(calls, isStrict, s, trials) {
+			return true
+		}
+		if isStrict && isPossible(withoutSyncsOfRemovedFiles(calls), true, s, trials) {
+			t.Logf("%s: btrfs may have lost synced data, and leaves %v", sequence, s)
+			return true
+		}
 	}
+	return false
+}
+
+// withoutSyncsOfRemovedFiles omits all syncs of each file that the calls sync after its removal.
+func withoutSyncsOfRemovedFiles(calls []call) []call {
 	m, forgotten := newModelRun(true), map[string]bool{}
 	for _, c := range calls {
 		m.do(&c)
 		forgotten[c.first] = forgotten[c.first] || c.isSync() && m.open[c.first].Links == 0
 	}
-	for i, c := range calls {
-		if c.isSync() && forgotten[c.first] {
-			calls[i].option = ""
-			calls[i].verb = strings.NewReplacer("fsync", "writeback", "fdatasync", "writeback").Replace(c.verb)
+	calls = slices.Clone(calls)
+	for i := range calls {
+		if c := &calls[i]; c.isSync() && forgotten[c.first] {
+			c.verb, c.option = strings.NewReplacer("fsync", "writeback", "fdatasync", "writeback").Replace(c.verb), ""
 		}
 	}
-	if !isStrict || !isPossible(calls, true, s, trialsMax) {
-		return false
-	}
-	t.Logf("%s: btrfs has lost synced data, and leaves %v", sequence, s)
-	return true
+	return calls
 }
 
 // isPossible searches for a power loss that leaves a state after a sequence. Once the fate of the
