@@ -85,12 +85,15 @@ func observeAll(t *testing.T, system string, sequences []string) ([]state, error
 }
 
 // A bench has the paths of an empty image, of two that it overwrites, and of a mount point.
-type bench struct{ empty, live, crashed, root string }
+type bench struct{ empty, live, crashed, root, options string }
 
 // newBench makes an image with the default options. It gives the goroutine its own thread and mount
 // namespace, so that no mount outlives it, even if the test is killed.
 func newBench(system, dir string) (*bench, error) {
-	b := &bench{dir + "/empty", dir + "/live", dir + "/crashed", dir + "/root"}
+	b := &bench{dir + "/empty", dir + "/live", dir + "/crashed", dir + "/root", "loop"}
+	if system == "xfs" { // a copy may be mounted before its original has been released
+		b.options += ",nouuid"
+	}
 	runtime.LockOSThread()
 	err := unix.Unshare(unix.CLONE_NEWNS)
 	if err == nil {
@@ -118,7 +121,7 @@ func run(command ...string) error {
 
 // mounted calls use while an image is mounted.
 func (b *bench) mounted(image string, use func() error) (err error) {
-	if err := run("mount", "-o", "loop", image, b.root); err != nil {
+	if err := run("mount", "-o", b.options, image, b.root); err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, unix.Unmount(b.root, unix.MNT_DETACH)) }()

@@ -83,8 +83,8 @@ func (s *System) chooseLost(random func(n int) int) changeSet {
 	return lost
 }
 
-// completeMoves commits the lost changes without which a renamed file would have no name, or two in
-// one directory, and takes them out of lost.
+// completeMoves commits the lost changes without which a renamed file would vanish, or have two names
+// in one directory, and takes them out of lost.
 func (s *System) completeMoves(lost changeSet) {
 	for number := s.brokenMove(lost); number != 0; number = s.brokenMove(lost) {
 		before := slices.Clone(s.journal)
@@ -103,7 +103,8 @@ func (s *System) brokenMove(lost changeSet) uint64 {
 		if !lost[c.number] {
 			continue
 		}
-		hasNoName := c.moved != nil && !lost[c.number+1] && !s.isNamedLater(i, lost)
+		hasNoName := c.moved != nil && c.moved.Links > 0 && !lost[c.number+1] &&
+			!s.isNamedLater(i, lost)
 		hasBothNames := c.endsMove && !lost[c.number-1] && !stopped.hasEntryOf(&c)
 		if hasNoName || hasBothNames && c.isSameDirectory {
 			return c.number
