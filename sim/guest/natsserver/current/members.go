@@ -201,18 +201,25 @@ func reconcile(ctx context.Context, peer int, check func(meta group) error) erro
 	}
 }
 
-// scale asks for a replica on each server, and returns an error until they are all current.
+// replicasMax is the number of replicas above which NATS rejects a stream.
+const replicasMax = 5
+
+// scale asks for a replica on each server, up to replicasMax, and returns an error until they are
+// all current.
 func scale(ctx context.Context, peer int, meta group) error {
 	r, err := stream(ctx, peer, "INFO", object{})
-	switch servers := meta.names(); {
+	servers := meta.names()
+	isGone := func(name string) bool { return !slices.Contains(servers, name) }
+	switch replicas := min(len(servers), replicasMax); {
 	case err != nil:
 		return err
 	case !meta.isCurrent():
 		return fmt.Errorf("the metadata group is %v", meta)
-	case r.Config.Replicas != len(servers):
-		r.Config.Replicas = len(servers)
+	case r.Config.Replicas != replicas:
+		r.Config.Replicas = replicas
 		_, err = stream(ctx, peer, "UPDATE", r.Config)
-	case r.Cluster.isCurrent() && slices.Equal(r.Cluster.names(), servers):
+	case r.Cluster.isCurrent() && len(r.Cluster.names()) == replicas &&
+		!slices.ContainsFunc(r.Cluster.names(), isGone):
 		return nil
 	}
 	return errors.Join(err, fmt.Errorf("the stream's group is %v", r.Cluster))
