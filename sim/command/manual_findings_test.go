@@ -26,6 +26,8 @@ func TestServerFindings(t *testing.T) {
 	}{
 		{etcd + "damaged-log", lost,
 			`server=n2 .*repaired WAL`},
+		{etcd + "snapshot-rename", `n3 returned .* cause .* the renaming of \S+\.snap\.db to \S+/snap/db`,
+			`server=n3 .*loses the renaming of \S+\.snap\.db`},
 		{etcd + "meta-page", `cause .* unsynced writes to \S+/snap/db`,
 			`loses \d of 2 unsynced writes to \S+/snap/db`},
 		{etcd + "old-header", `n2 exited.*crc mismatch.* at position: 56`,
