@@ -30,6 +30,13 @@ const (
 	// the lost entries are used again, and two clients can get the same session. The base must be
 	// at least every ID that was ever issued. The Unix time in nanoseconds is such a number.
 	RebaseSessions Op = 7
+
+	// Append adds Value to the end of the value of Key, and creates a missing key. It fails if the
+	// result would be longer than MaxValue. It takes time proportional to the length of the result.
+	Append Op = 8
+
+	// CompareAndSet sets Key to Value. It fails unless the key exists and has the value Expected.
+	CompareAndSet Op = 9
 )
 
 // MaxSessionBase limits the base of session IDs, so that adding an index does not overflow.
@@ -41,24 +48,48 @@ const MaxKey = 1 << 10
 // MaxValue limits the length of a value in bytes.
 const MaxValue = 4 << 20
 
-// String returns the operation in lower case, or Op(n) for an unknown number.
-func (op Op) String() string {
-	if !op.known() {
-		return fmt.Sprintf("Op(%d)", uint8(op))
-	}
-	return [...]string{
-		Put: "put", Get: "get", Delete: "delete", Noop: "noop", OpenSession: "open session",
-		Write: "write", RebaseSessions: "rebase sessions",
-	}[op]
+// A syntax holds the name of an operation, and the fields that its commands have.
+type syntax struct {
+	name                 string
+	key, value, expected bool
 }
 
-func (op Op) known() bool    { return op >= Put && op <= RebaseSessions }
-func (op Op) hasKey() bool   { return op.hasValue() || op == Get || op == Delete }
-func (op Op) hasValue() bool { return op == Put || op == Write }
+// syntax returns the syntax of op, which has no name if op is not an operation.
+func (op Op) syntax() syntax {
+	switch op {
+	case Put:
+		return syntax{name: "put", key: true, value: true}
+	case Get:
+		return syntax{name: "get", key: true}
+	case Delete:
+		return syntax{name: "delete", key: true}
+	case Noop:
+		return syntax{name: "noop"}
+	case OpenSession:
+		return syntax{name: "open session"}
+	case Write:
+		return syntax{name: "write", key: true, value: true}
+	case RebaseSessions:
+		return syntax{name: "rebase sessions"}
+	case Append:
+		return syntax{name: "append", key: true, value: true}
+	case CompareAndSet:
+		return syntax{name: "cas", key: true, value: true, expected: true}
+	}
+	return syntax{}
+}
+
+// String returns the operation in lower case, or Op(n) for an unknown number.
+func (op Op) String() string {
+	if name := op.syntax().name; name != "" {
+		return name
+	}
+	return fmt.Sprintf("Op(%d)", uint8(op))
+}
 
 // Command is one request to the store. It is valid if Op is one of the operations, Key is at most
-// MaxKey bytes and empty for Noop, OpenSession and RebaseSessions, and Value is at most MaxValue
-// bytes and empty for all but Put and Write. Key and Value may be any bytes, not only UTF-8.
+// MaxKey bytes, Value and Expected are at most MaxValue bytes each, and those of the three that the
+// operation does not use are empty. They may be any bytes, not only UTF-8.
 //
 // Session and Sequence are both 0 or both set. If they are set, the command must have a key, and is
 // request number Sequence of the session whose ID is Session. SessionBase is at most
@@ -71,6 +102,7 @@ type Command struct {
 	Sequence uint64
 
 	SessionBase uint64
+	Expected    string // the value that a CompareAndSet compares with
 }
 
 // An encoded command is
@@ -79,8 +111,9 @@ type Command struct {
 //	op        1 byte
 //	session   uvarint                 (formatSession)
 //	sequence  uvarint                 (formatSession)
-//	key       uvarint length, bytes   (put, get, delete, write)
-//	value     uvarint length, bytes   (put, write)
+//	key       uvarint length, bytes   (if the operation's syntax has it)
+//	value     uvarint length, bytes   (likewise)
+//	expected  uvarint length, bytes   (likewise)
 //	base      uvarint                 (rebase sessions)
 //
 // and nothing else. A field that an operation does not use is left out, so every command has only
@@ -102,8 +135,8 @@ func (c Command) Encode() string {
 
 // MaxLen returns an upper bound on the length of the encoding.
 func (c Command) MaxLen() int {
-	return headerBytes + 2*binary.MaxVarintLen64 + 2*binary.MaxVarintLen32 +
-		len(c.Key) + len(c.Value)
+	return headerBytes + 2*binary.MaxVarintLen64 + 3*binary.MaxVarintLen32 +
+		len(c.Key) + len(c.Value) + len(c.Expected)
 }
 
 // EncodeTo appends the encoding of c to b. It saves allocations when many commands share a buffer.
@@ -120,11 +153,15 @@ func (c Command) EncodeTo(b *strings.Builder) {
 		writeNumber(b, c.Session)
 		writeNumber(b, c.Sequence)
 	}
-	if c.Op.hasKey() {
+	has := c.Op.syntax()
+	if has.key {
 		writeField(b, c.Key)
 	}
-	if c.Op.hasValue() {
+	if has.value {
 		writeField(b, c.Value)
+	}
+	if has.expected {
+		writeField(b, c.Expected)
 	}
 	if c.Op == RebaseSessions {
 		writeNumber(b, c.SessionBase)
@@ -133,14 +170,16 @@ func (c Command) EncodeTo(b *strings.Builder) {
 
 // invalid returns the rule of Command that c breaks, or "" if c is valid.
 func (c Command) invalid() string {
-	switch {
-	case !c.Op.known():
+	switch has := c.Op.syntax(); {
+	case has.name == "":
 		return c.Op.String() + " is no operation"
-	case c.Key != "" && !c.Op.hasKey():
+	case c.Key != "" && !has.key:
 		return c.Op.String() + " with a key"
-	case c.Value != "" && !c.Op.hasValue():
+	case c.Value != "" && !has.value:
 		return c.Op.String() + " with a value"
-	case c.Session != 0 && !c.Op.hasKey():
+	case c.Expected != "" && !has.expected:
+		return c.Op.String() + " with an expected value"
+	case c.Session != 0 && !has.key:
 		return c.Op.String() + " in a session"
 	case c.Session != 0 && c.Sequence == 0:
 		return c.Op.String() + " in a session, without a sequence number"
@@ -154,6 +193,8 @@ func (c Command) invalid() string {
 		return fmt.Sprintf("key of %d bytes, want at most %d", len(c.Key), MaxKey)
 	case len(c.Value) > MaxValue:
 		return fmt.Sprintf("value of %d bytes, want at most %d", len(c.Value), MaxValue)
+	case len(c.Expected) > MaxValue:
+		return fmt.Sprintf("expected value of %d bytes, want at most %d", len(c.Expected), MaxValue)
 	}
 	return ""
 }
@@ -172,8 +213,8 @@ func writeNumber(b *strings.Builder, number uint64) {
 // it returns an error that wraps ErrMalformed, with the reason. Each command has exactly one
 // encoding: if Decode(s) succeeds, the command encodes to s again.
 //
-// Key and Value are substrings of encoded, and keep all of it in memory. Decode allocates only for
-// an error.
+// Key, Value, and Expected are substrings of encoded, and keep all of it in memory. Decode
+// allocates only for an error.
 func Decode(encoded string) (Command, error) {
 	var c Command
 	if err := c.decode(encoded); err != nil {
@@ -192,7 +233,8 @@ func (c *Command) decode(encoded string) error {
 		return malformed("format %d, want %d or %d", format, formatPlain, formatSession)
 	}
 	c.Op = Op(encoded[1])
-	if !c.Op.known() {
+	has := c.Op.syntax()
+	if has.name == "" {
 		return malformed("%v is no operation", c.Op)
 	}
 	rest, reason := encoded[headerBytes:], ""
@@ -210,14 +252,19 @@ func (c *Command) decode(encoded string) error {
 			return malformed("%s", reason)
 		}
 	}
-	if c.Op.hasKey() {
+	if has.key {
 		if c.Key, rest, reason = cutField(rest, MaxKey); reason != "" {
 			return malformed("key of %v: %s", c.Op, reason)
 		}
 	}
-	if c.Op.hasValue() {
+	if has.value {
 		if c.Value, rest, reason = cutField(rest, MaxValue); reason != "" {
 			return malformed("value of %v: %s", c.Op, reason)
+		}
+	}
+	if has.expected {
+		if c.Expected, rest, reason = cutField(rest, MaxValue); reason != "" {
+			return malformed("expected value of %v: %s", c.Op, reason)
 		}
 	}
 	if c.Op == RebaseSessions {

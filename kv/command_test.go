@@ -22,6 +22,9 @@ var goldenEncodings = []struct {
 	{kv.Command{Op: kv.Get, Key: "a"}, "\x01\x02\x01a"},
 	{kv.Command{Op: kv.Get}, "\x01\x02\x00"},
 	{kv.Command{Op: kv.Delete, Key: "a\x00\xff"}, "\x01\x03\x03a\x00\xff"},
+	{kv.Command{Op: kv.Append, Key: "a", Value: "1"}, "\x01\x08\x01a\x011"},
+	{kv.Command{Op: kv.CompareAndSet, Key: "a", Value: "2", Expected: "1"}, "\x01\x09\x01a\x012\x011"},
+	{kv.Command{Op: kv.CompareAndSet, Session: 7, Sequence: 1}, "\x02\x09\x07\x01\x00\x00\x00"},
 	{kv.Command{Op: kv.Noop}, "\x01\x04"},
 	{kv.Command{Op: kv.OpenSession}, "\x01\x05"},
 	{kv.Command{Op: kv.RebaseSessions, SessionBase: 300}, "\x01\x07\xac\x02"},
@@ -58,8 +61,9 @@ var malformed = []string{
 	"\x00\x04",             // format 0, want 1 or 2
 	"\x03\x04",             // format 3, want 1 or 2
 	"\x01\x00",             // Op(0) is no operation
-	"\x01\x08",             // Op(8) is no operation
-	"\x02\x08",             // Op(8) is no operation
+	"\x01\x7e",             // Op(126) is no operation
+	"\x02\x7e",             // Op(126) is no operation
+	"\x01\x09\x01a\x012",   // expected value of cas: length is cut off
 	"\x01\x07",             // no base
 	"\x02\x07\x01\x01\x05", // a rebase in a session
 
@@ -129,7 +133,9 @@ func TestEncodePanicsOnInvalidCommands(t *testing.T) {
 	var messages strings.Builder
 	for _, c := range []kv.Command{
 		{},
-		{Op: kv.RebaseSessions + 1},
+		{Op: 126},
+		{Op: kv.Append, Expected: "1"},
+		{Op: kv.CompareAndSet, Expected: strings.Repeat("v", kv.MaxValue+1)},
 		{Op: kv.Noop, SessionBase: 1},
 		{Op: kv.RebaseSessions, SessionBase: kv.MaxSessionBase + 1},
 		{Op: kv.Noop, Session: 1, Sequence: 1},
@@ -163,7 +169,7 @@ func panicOf(f func()) (recovered any) {
 // validCommands prefers short fields, with lengths on both sides of the one-byte uvarint.
 func validCommands() *rapid.Generator[kv.Command] {
 	return rapid.Custom(func(t *rapid.T) kv.Command {
-		ops := []kv.Op{kv.Put, kv.Get, kv.Delete, kv.Noop, kv.OpenSession}
+		ops := []kv.Op{kv.Put, kv.Get, kv.Delete, kv.Noop, kv.OpenSession, kv.Write, kv.Append, kv.CompareAndSet}
 		c := kv.Command{Op: rapid.SampledFrom(ops).Draw(t, "op")}
 		if c.Op == kv.Noop || c.Op == kv.OpenSession {
 			return c
@@ -173,8 +179,11 @@ func validCommands() *rapid.Generator[kv.Command] {
 			c.Session = rapid.Uint64Min(1).Draw(t, "session")
 			c.Sequence = rapid.Uint64Min(1).Draw(t, "sequence")
 		}
-		if c.Op == kv.Put {
+		if c.Op != kv.Get && c.Op != kv.Delete {
 			c.Value = field(20_000).Draw(t, "value")
+		}
+		if c.Op == kv.CompareAndSet {
+			c.Expected = field(20_000).Draw(t, "expected")
 		}
 		return c
 	})
@@ -268,7 +277,8 @@ func FuzzDecode(f *testing.F) {
 func TestOpNames(t *testing.T) {
 	names := map[kv.Op]string{
 		0: "Op(0)", kv.Put: "put", kv.Get: "get", kv.Delete: "delete", kv.Noop: "noop",
-		kv.OpenSession: "open session", kv.Write: "write", kv.RebaseSessions: "rebase sessions", 8: "Op(8)",
+		kv.OpenSession: "open session", kv.Write: "write", kv.RebaseSessions: "rebase sessions",
+		kv.Append: "append", kv.CompareAndSet: "cas", 126: "Op(126)",
 	}
 	for op, want := range names {
 		if op.String() != want {

@@ -24,6 +24,8 @@ func TestStoreFollowsAPlainMap(t *testing.T) {
 			"get":       m.get,
 			"delete":    m.delete,
 			"write":     m.write,
+			"append":    m.append,
+			"cas":       m.compareAndSet,
 			"noop":      m.noop,
 			"malformed": m.malformed,
 			"reset":     m.reset,
@@ -46,7 +48,7 @@ func (m *model) apply(t *rapid.T, c kv.Command, want kv.Result) {
 }
 
 func (m *model) put(t *rapid.T) {
-	key, value := anyKey(t), rapid.SampledFrom([]string{"", "1", "2", "b1"}).Draw(t, "value")
+	key, value := anyKey(t), anyValue(t)
 	want := kv.Result{Status: kv.KeyExists}
 	if _, exists := m.content[key]; !exists {
 		m.content[key] = value
@@ -56,9 +58,32 @@ func (m *model) put(t *rapid.T) {
 }
 
 func (m *model) write(t *rapid.T) {
-	key, value := anyKey(t), rapid.SampledFrom([]string{"", "1", "2", "b1"}).Draw(t, "value")
+	key, value := anyKey(t), anyValue(t)
 	m.content[key] = value
 	m.apply(t, kv.Command{Op: kv.Write, Key: key, Value: value}, kv.Result{Status: kv.OK})
+}
+
+func anyValue(t *rapid.T) string {
+	return rapid.SampledFrom([]string{"", "1", "2", "b1"}).Draw(t, "value")
+}
+
+func (m *model) append(t *rapid.T) {
+	key, value := anyKey(t), anyValue(t)
+	m.content[key] += value
+	m.apply(t, kv.Command{Op: kv.Append, Key: key, Value: value}, kv.Result{Status: kv.OK})
+}
+
+func (m *model) compareAndSet(t *rapid.T) {
+	c := kv.Command{Op: kv.CompareAndSet, Key: anyKey(t), Value: anyValue(t), Expected: anyValue(t)}
+	if rapid.Bool().Draw(t, "matches") {
+		c.Expected = m.content[c.Key]
+	}
+	want := kv.Result{Status: kv.Differs}
+	if value, exists := m.content[c.Key]; exists && value == c.Expected {
+		m.content[c.Key] = c.Value
+		want.Status = kv.OK
+	}
+	m.apply(t, c, want)
 }
 
 func (m *model) get(t *rapid.T) {

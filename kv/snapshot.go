@@ -19,7 +19,7 @@ import (
 //	  id        number
 //	  sequence  number   0 if there was no request in it; else also
 //	  used      number
-//	  status    number   of the last request: OK, KeyExists or KeyMissing; for OK also
+//	  status    number   of the last request, which was executed; for OK also
 //	  value     field
 //
 // and nothing else. A number is a uvarint in its shortest form, and a field is its length in bytes
@@ -228,10 +228,10 @@ func (r *snapshotReader) field(what string, limit uint64) string {
 // valid.
 func (r *snapshotReader) result() Result {
 	status := r.number("status")
-	switch status {
-	case uint64(OK):
+	switch {
+	case status == uint64(OK):
 		return Result{Status: OK, Value: r.field("answer", MaxValue)}
-	case uint64(KeyExists), uint64(KeyMissing):
+	case status <= math.MaxUint8 && Status(status).isExecuted():
 		return Result{Status: Status(status)}
 	}
 	r.fail("status %d of a request that was carried out", status)

@@ -25,6 +25,8 @@ const (
 	Malformed  Status = 4 // not an encoded command
 	NoSession  Status = 5 // the session was never opened, or has expired
 	Superseded Status = 6 // the session has a later request, or the store a higher session base
+	Differs    Status = 7 // compare-and-set of a key that is missing or has another value
+	TooLong    Status = 8 // append that would make the value longer than MaxValue
 )
 
 // The errors that Result.Err returns. Every error of Decode wraps ErrMalformed.
@@ -34,17 +36,45 @@ var (
 	ErrMalformed  = errors.New("kv: malformed command")
 	ErrNoSession  = errors.New("kv: no such session")
 	ErrSuperseded = errors.New("kv: superseded by a later request")
+	ErrDiffers    = errors.New("kv: value differs")
+	ErrTooLong    = errors.New("kv: value too long")
 )
+
+// describe returns the name of s and its error. The name is "" if s is not a status.
+func (s Status) describe() (string, error) {
+	switch s {
+	case OK:
+		return "ok", nil
+	case KeyExists:
+		return "key exists", ErrKeyExists
+	case KeyMissing:
+		return "key missing", ErrKeyMissing
+	case Malformed:
+		return "malformed command", ErrMalformed
+	case NoSession:
+		return "no such session", ErrNoSession
+	case Superseded:
+		return "superseded", ErrSuperseded
+	case Differs:
+		return "value differs", ErrDiffers
+	case TooLong:
+		return "value too long", ErrTooLong
+	}
+	return "", nil
+}
+
+// isExecuted reports whether s can be the status of a command that the store has executed.
+func (s Status) isExecuted() bool {
+	name, _ := s.describe()
+	return name != "" && s != Malformed && s != NoSession && s != Superseded
+}
 
 // String returns a description of the status, or Status(n) for an unknown number.
 func (s Status) String() string {
-	if s < OK || s > Superseded {
-		return fmt.Sprintf("Status(%d)", uint8(s))
+	if name, _ := s.describe(); name != "" {
+		return name
 	}
-	return [...]string{
-		OK: "ok", KeyExists: "key exists", KeyMissing: "key missing",
-		Malformed: "malformed command", NoSession: "no such session", Superseded: "superseded",
-	}[s]
+	return fmt.Sprintf("Status(%d)", uint8(s))
 }
 
 // Result is the response to a command. Value is the value that a successful get has read, or "".
@@ -67,21 +97,11 @@ func (r Result) Refused() bool { return r.Status == NoSession || r.Status == Sup
 
 // Err returns nil for OK, or the error for the status. It panics if Apply cannot have returned r.
 func (r Result) Err() error {
-	switch r.Status {
-	case OK:
-		return nil
-	case KeyExists:
-		return ErrKeyExists
-	case KeyMissing:
-		return ErrKeyMissing
-	case Malformed:
-		return ErrMalformed
-	case NoSession:
-		return ErrNoSession
-	case Superseded:
-		return ErrSuperseded
+	name, err := r.Status.describe()
+	if name == "" {
+		panic("kv: error of a result with " + r.Status.String())
 	}
-	panic("kv: error of a result with " + r.Status.String())
+	return err
 }
 
 // Store holds one server's keys and values and its client sessions. The zero value is an empty
@@ -109,7 +129,7 @@ const DefaultSessionsMax = 1000
 
 // Apply applies the encoded command of the log entry at index. It accepts any bytes: a command that
 // cannot be decoded changes nothing and returns Malformed on every server. Apply allocates only for
-// a successful put, a new session or a malformed command.
+// a new key or value, a new session, or a malformed command.
 func (s *Store) Apply(index uint64, encoded string) Result {
 	var c Command
 	switch {
@@ -149,8 +169,11 @@ func (s *Store) execute(c *Command) Result {
 	case Noop:
 		return Result{Status: OK}
 	case Write:
-		s.delete(c.Key) // so that the old key does not keep its command in memory
-		return s.put(c.Key, c.Value)
+		return s.write(c.Key, c.Value)
+	case Append:
+		return s.append(c.Key, c.Value)
+	case CompareAndSet:
+		return s.compareAndSet(c.Key, c.Expected, c.Value)
 	}
 	panic("kv: Decode let through " + c.Op.String())
 }
@@ -183,6 +206,27 @@ func (s *Store) delete(key string) Result {
 	delete(s.values, key)
 	s.digest -= digestPair(key, value)
 	return Result{Status: OK}
+}
+
+// write sets the value of a key, and updates the digest.
+func (s *Store) write(key, value string) Result {
+	s.delete(key) // so that the old key does not keep its command in memory
+	return s.put(key, value)
+}
+
+func (s *Store) append(key, suffix string) Result {
+	value := s.values[key]
+	if len(value)+len(suffix) > MaxValue {
+		return Result{Status: TooLong}
+	}
+	return s.write(key, value+suffix)
+}
+
+func (s *Store) compareAndSet(key, expected, value string) Result {
+	if actual, exists := s.values[key]; !exists || actual != expected {
+		return Result{Status: Differs}
+	}
+	return s.write(key, value)
 }
 
 // Reset makes s an empty store without sessions. It reuses the memory.

@@ -128,6 +128,8 @@ func TestStatusNamesAndErrors(t *testing.T) {
 		{kv.Malformed, "malformed command", kv.ErrMalformed},
 		{kv.NoSession, "no such session", kv.ErrNoSession},
 		{kv.Superseded, "superseded", kv.ErrSuperseded},
+		{kv.Differs, "value differs", kv.ErrDiffers},
+		{kv.TooLong, "value too long", kv.ErrTooLong},
 	} {
 		if test.status.String() != test.name {
 			t.Errorf("%d is named %q, want %q", uint8(test.status), test.status, test.name)
@@ -136,7 +138,7 @@ func TestStatusNamesAndErrors(t *testing.T) {
 			t.Errorf("%v: error %v, want %v", test.status, err, test.err)
 		}
 	}
-	if got := kv.Status(7).String(); got != "Status(7)" {
+	if got := kv.Status(200).String(); got != "Status(200)" {
 		t.Errorf("an unknown status is named %q", got)
 	}
 	if panicOf(func() { _ = kv.Result{}.Err() }) == nil {
