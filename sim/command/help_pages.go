@@ -385,8 +385,9 @@ checks that apply to simulated runs, see sim help checks.
 HISTORY is a file in one of these formats, a directory that contains one, or - for stdin:
 
     JSON lines       one request per line; see sim help formats for an example. The operations are
-                     get, write, clear, cas (compare-and-set), put (fails if the key exists), delete
-                     (fails if the key is missing), and acquire and release for locks
+                     get, write, append, clear, cas (compare-and-set), put (fails if the key
+                     exists), delete (fails if the key is missing), and acquire and release for
+                     locks
     history.edn      a Jepsen history, in EDN or JSON, of registers (:read, :write, :cas) or locks
                      (:acquire, :release), with one key or many ([key value] in :value). A :read of
                      nil means that the key does not exist. Value versions, as in the etcd tests,

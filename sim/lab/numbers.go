@@ -178,7 +178,7 @@ func formatShort(d decimal) string { return text.Short(int64(d), 1000) }
 
 // writeMetrics writes the entries on requests and elections.
 func (r *Result) writeMetrics(b *verdictWriter) {
-	b.entry("requests", "%s", r.Ops.summary())
+	b.entry("requests", "%s", r.Ops.summary(r.errorsName()))
 	isUnused := func(c RequestCount) bool { return c.Sent == 0 && frozen.IsCall(c.Kind) }
 	if counts := slices.DeleteFunc(slices.Clone(r.Requests), isUnused); len(counts) > 0 {
 		b.entry("succeeded", "%s", text.List(counts))

@@ -79,7 +79,7 @@ func TestRequestsInWords(t *testing.T) {
 		{Ops{Total: 15, OK: 8, Error: 7}, "15 7"},
 		{Ops{Total: 10, OK: 2, Error: 1, Refused: 1, Unknown: 2, Pending: 4}, "10 3 1 2 4"},
 	} {
-		got := test.ops.summary()
+		got := test.ops.summary(new(Result).errorsName())
 		if !mentions(got, test.values) {
 			t.Errorf("%+v: %q does not name %s", test.ops, got, test.values)
 		}

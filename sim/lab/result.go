@@ -153,18 +153,26 @@ func HasFaults(s *scenario.Scenario) bool {
 type Ops struct {
 	Total   int `json:"total"`   // requests that the scenario specifies
 	OK      int `json:"ok"`      // succeeded
-	Error   int `json:"error"`   // completed with "key exists" or "key missing"
+	Error   int `json:"error"`   // completed with an error, such as "key exists"
 	Refused int `json:"refused"` // rejected; definitely had no effect
 	Unknown int `json:"unknown"` // may or may not have taken effect
 	Pending int `json:"pending"` // outstanding or never sent when the run ended
 }
 
-// Answered returns the number of completed requests, including those that returned "key exists" or
-// "key missing".
+// Answered returns the number of completed requests, including those that returned an error such as
+// "key exists".
 func (o *Ops) Answered() int { return o.OK + o.Error }
 
-// summary formats the number of requests with each outcome.
-func (o *Ops) summary() string {
+// errorsName returns the words for the requests that Ops.Error counts.
+func (r *Result) errorsName() string {
+	if r.Ops.Error > opsOf(&r.Marks).Error {
+		return "with a failed condition"
+	}
+	return `"key exists" or "key missing"`
+}
+
+// summary formats the number of requests with each outcome. errorsName follows the count of errors.
+func (o *Ops) summary(errorsName string) string {
 	if o.Total == 0 {
 		return "none"
 	}
@@ -173,7 +181,7 @@ func (o *Ops) summary() string {
 		msg = fmt.Sprintf("%d of %d completed", o.Answered(), o.Total)
 	}
 	if o.Error > 0 {
-		msg += fmt.Sprintf(` (%d ok, %d "key exists" or "key missing")`, o.OK, o.Error)
+		msg += fmt.Sprintf(" (%d ok, %d %s)", o.OK, o.Error, errorsName)
 	}
 	for _, other := range []struct {
 		times int
@@ -214,6 +222,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
 	r.stoppage = l.meter.Stoppage()
+	r.Ops.Error += l.marks.UnmarkedErrors()
 	r.Ops.Total = world.Requests(l.world)
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown
 	checks := check.Checks()

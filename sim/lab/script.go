@@ -61,6 +61,7 @@ func (r *Result) checkScript(s *scenario.Scenario, h scriptHistories) {
 			got, unmatched[client] = unmatched[client][0], unmatched[client][1:]
 		}
 		got.Action, got.Key, got.Value = request.Action, request.Key, request.Value
+		got.Expected = request.OldValue
 		r.checkRequest(i, &got, request.ExpectOutcome, request.ExpectValue)
 	}
 }
@@ -72,14 +73,15 @@ func (r *Result) checkRequest(i int, got *record.Operation, want record.Outcome,
 	if value != nil {
 		key, want, wanted = "expect_value", record.OK, "to return "+quoteValue(*value)
 	}
-	isMet := got.Outcome == want && (value == nil || got.Read == record.ValueOf(*value))
+	read := record.ValueOf(got.Read) // a run with appends has not abbreviated it
+	isMet := got.Outcome == want && (value == nil || read == record.ValueOf(*value))
 	hadNoChance := got.Outcome == 0 && r.Violation != nil && r.Ending.CutShort()
 	if want == 0 || isMet || hadNoChance {
 		return
 	}
 	label := fmt.Sprintf("workload.script[%d]", i)
 	summary := fmt.Sprintf("%s's %s (%s) %s", record.ClientName(got.Client),
-		vocabulary.Request(got.Action, got.Key, got.Value), label, wanted)
+		vocabulary.Request(got.Action, got.Key, got.Value, got.Expected), label, wanted)
 	r.addUnmet(label+"."+key, summary, outcomeClause(got))
 }
 

@@ -15,7 +15,7 @@ type Operation struct {
 	Number uint32 // position among the client's requests, starting at 1
 	Action Action
 	Key    string
-	Value  string // value to put or write
+	Value  string // value to put, write, or append
 
 	Expected string // value that a CompareAndSet expects
 

@@ -58,7 +58,8 @@ type Record struct {
 	Key   string
 	Value string // value to put, or value that a get returned; see ValueOf
 	// Text describes a fault or gives a reason. It is part of the trace hash, so the strings that
-	// the simulator stores here never change, even if the program prints different wording.
+	// the simulator stores here never change, even if the program prints different wording. In
+	// Invoked, it holds the value that a CompareAndSet expects.
 	Text string
 
 	Servers raft.ServerSet // targets of a fault, receivers of blocked links, or healed servers
@@ -133,7 +134,7 @@ const (
 	// For a request that is in a session or opens one, Proposed and Refused set Number (the
 	// attempt, starting at 2 for the first retry) and Count (the network duplicate, starting at 1).
 	// Together with Server, these fields identify one delivery of the request.
-	Invoked  // Server (recipient), Digest, Action, Key, Value
+	Invoked  // Server (recipient), Digest, Action, Key, Value, Text (the expected value of a cas)
 	Proposed // Server, Index, EntryTerm, Digest
 	// Refused sets Server, Peer (the leader, if known), Term, and Text (the raft.Refusal).
 	Refused
@@ -283,7 +284,7 @@ const (
 type Action uint8
 
 // The actions. Clear occurs only with whole servers and in histories imported from other stores,
-// and those after it only in such histories.
+// and Acquire and Release only in such histories.
 const (
 	Put    Action = operation.Put // creates the key, which must be missing
 	Get    Action = operation.Get
@@ -298,6 +299,8 @@ const (
 	Acquire Action = operation.Acquire
 	// Release releases a lock: it removes the key, whose value must be the holder.
 	Release Action = operation.Release
+	// Append adds to the end of the key's value, and creates a missing key.
+	Append Action = operation.Append
 
 	// ActionCount is one more than the highest action.
 	ActionCount Action = operation.Count
@@ -321,7 +324,8 @@ func (a Action) SetsValue() bool { return operation.Of(a).StoresValue() }
 // Outcome is the result of a request, as its client observed it.
 type Outcome uint8
 
-// The outcomes. The zero value means that the request is pending.
+// The outcomes. The zero value means that the request is pending. Differs and all later ones are
+// results of an executed request.
 const (
 	OK         Outcome = iota + 1 // executed successfully
 	KeyExists                     // executed: the key of a put already exists
@@ -331,17 +335,18 @@ const (
 	NoSession                     // not executed: the session is unknown or has expired
 	Superseded                    // not executed: the session has a later request
 	Differs                       // executed: a CompareAndSet found a different value
+	TooLong                       // executed: an Append would have made the value too long
 
 	// OutcomeCount is one more than the highest outcome.
 	OutcomeCount
 )
 
 // outcomeNames are part of the file format and must not change: they identify values in traces and
-// histories.
+// histories. The outcome for a kv.Status is the one with the same name.
 var outcomeNames = [OutcomeCount]string{
 	0: "pending", OK: "ok", KeyExists: "key exists", KeyMissing: "key missing", Rejected: "refused",
 	Unknown: "unknown", NoSession: "no such session", Superseded: "superseded",
-	Differs: "value differs",
+	Differs: "value differs", TooLong: "value too long",
 }
 
 // String returns the name under which files store the outcome.
@@ -355,7 +360,7 @@ func (o Outcome) String() string {
 // Answered reports whether the store executed the request and returned a result, which may be an
 // error such as KeyExists.
 func (o Outcome) Answered() bool {
-	return o == OK || o == KeyExists || o == KeyMissing || o == Differs
+	return o >= OK && o <= KeyMissing || o >= Differs && o < OutcomeCount
 }
 
 // NotDone reports whether the request has not taken effect and never will: either it entered no

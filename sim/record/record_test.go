@@ -75,14 +75,12 @@ func TestOutcomesEndingsAndActionsInWords(t *testing.T) {
 // rejections and timeouts do not.
 func TestWhatCountsAsAnswered(t *testing.T) {
 	for outcome := record.Outcome(0); outcome < record.OutcomeCount; outcome++ {
-		want := outcome == record.OK || outcome == record.KeyExists || outcome == record.KeyMissing ||
-			outcome == record.Differs
-		if outcome.Answered() != want {
-			t.Errorf("%v counts as answered: %v", outcome, !want)
+		isNotDone := outcome == record.Rejected || outcome == record.NoSession || outcome == record.Superseded
+		if outcome.NotDone() != isNotDone {
+			t.Errorf("%v counts as not done: %v", outcome, !isNotDone)
 		}
-		want = outcome == record.Rejected || outcome == record.NoSession || outcome == record.Superseded
-		if outcome.NotDone() != want {
-			t.Errorf("%v counts as not done: %v", outcome, !want)
+		if want := !isNotDone && outcome != 0 && outcome != record.Unknown; outcome.Answered() != want {
+			t.Errorf("%v counts as answered: %v", outcome, !want)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (t *Tail) Observe(r *Record) {
 func (t *Tail) begin(r *Record) {
 	o := Operation{
 		Client: r.Client, Number: r.Operation, Action: r.Action, Key: r.Key, Value: r.Value,
-		Invoked: t.records, InvokedAt: r.At,
+		Expected: r.Text, Invoked: t.records, InvokedAt: r.At,
 	}
 	if uint64(len(t.last)) < t.limit {
 		t.last = append(t.last, o)

@@ -15,7 +15,8 @@ const longValueFormat = "%s... (%d bytes, %016x)"
 
 // ValueOf returns the form in which records store a value. A value longer than [WholeMax] is
 // abbreviated to a prefix, its length, and its digest, which keeps trace files small and still lets
-// values be compared.
+// values be compared. A run with appends stores all values in full instead, because the result of
+// an append cannot be computed from an abbreviation.
 func ValueOf(value string) string {
 	if len(value) <= WholeMax {
 		return value

@@ -118,3 +118,19 @@ func TestAWholeServerHasNoConditionalPut(t *testing.T) {
 		}
 	}
 }
+
+func TestAWholeServerHasNoAppendOrCompareAndSet(t *testing.T) {
+	registerStubs(t)
+	const script = `workload.script = [{at = "1s", client = "c1", value = "1", `
+	for _, file := range []string{
+		"workload.mix = {append = 1}", "workload.mix = {cas = 1, get = 1}",
+		script + `append = "x"}]`, script + `cas = "x", old_value = ""}]`,
+	} {
+		if _, err := readWith(wholeServer, file); err == nil {
+			t.Errorf("%s is accepted for a whole server", file)
+		}
+		if _, err := readWith(blackBox, file); err != nil {
+			t.Errorf("%s with a black box: %v", file, err)
+		}
+	}
+}

@@ -46,7 +46,7 @@ func operationFields() []toml.Field[client.Scripted] {
 			others = append(others, scriptKey(row))
 		}
 	}
-	return slices.Concat(append(withValue, valueField()), others)
+	return slices.Concat(append(withValue, valueField(), oldValueField()), others)
 }
 
 // operationNames returns the names of the rows for which keep returns true.
@@ -73,7 +73,7 @@ func scriptKey(row *operation.Row) toml.Field[client.Scripted] {
 		func(s *client.Scripted, key string) { s.Action, s.Key = action, key })
 }
 
-// valueField returns the field for the value of a put or write, which may be empty.
+// valueField returns the field for the value that a request stores, which may be empty.
 func valueField() toml.Field[client.Scripted] {
 	about := "the value of a " + text.JoinOr(operationNames((*operation.Row).StoresValue))
 	f := toml.Key("value", "", about, toml.Text,
@@ -86,8 +86,19 @@ func valueField() toml.Field[client.Scripted] {
 	return f
 }
 
-// checkRequest checks that a request has exactly one operation, and a value only if the operation
-// needs one.
+// oldValueField returns the field for the value that a compare-and-set expects, which may be empty.
+func oldValueField() toml.Field[client.Scripted] {
+	about := "the value that the key must have for a " +
+		text.JoinOr(operationNames((*operation.Row).HasExpected)) + " to succeed"
+	value := toml.Text
+	value.Write = toml.Quote
+	return toml.Key("old_value", "", about, value,
+		func(s *client.Scripted) *string { return &s.OldValue }).
+		WriteIf(func(s *client.Scripted) bool { return operation.Of(s.Action).HasExpected() }).
+		WithAliases("expected", "from", "old")
+}
+
+// checkRequest checks that a request has exactly one operation, and the values that it needs.
 func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 	names := operationNames(func(*operation.Row) bool { return true })
 	switch ops := n.ChildrenNamed(names...); {
@@ -103,15 +114,32 @@ func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 		r.Refuse(n.Child("value"), "at most %d bytes", client.MaxValueSize)
 	default:
 		checkSupported(r, ops[0], s.Action)
+		checkOldValue(r, n, s)
 		checkRequestExpectation(r, n, s)
 	}
 }
 
-// checkSupported rejects the key n if its operation is only for whole servers, and the scenario's
-// protocol is not one.
+// checkOldValue checks that the request n has an old value if and only if its operation needs one.
+func checkOldValue(r *toml.Reader, n *toml.Node, s *client.Scripted) {
+	switch row, old := operation.Of(s.Action), n.Child("old_value"); {
+	case row.HasExpected() && old == nil:
+		r.Errorf(n.Child(row.Name).At, "%s requires the value that the key must have; add it, "+
+			`for example old_value = "x"`, row.Name)
+	case !row.HasExpected() && old != nil:
+		r.Errorf(old.At, "%s does not compare values; remove old_value", row.Name)
+	case len(s.OldValue) > client.MaxValueSize:
+		r.Refuse(old, "at most %d bytes", client.MaxValueSize)
+	}
+}
+
+// checkSupported rejects the key n if the store of the scenario's protocol lacks its operation.
 func checkSupported(r *toml.Reader, n *toml.Node, a record.Action) {
-	if !client.IsInStore(a) && stateOf(r).claims == nil {
+	switch isWhole := stateOf(r).claims != nil; {
+	case !isWhole && !client.IsInStore(a):
 		r.Errorf(n.At, "%s requires a whole server; the simulator's store does not have it", n.Key)
+	case isWhole && wholeServerRow(operation.Of(a)).Request == nil:
+		r.Errorf(n.At, "%s requires the simulator's store; the description of a whole server "+
+			"cannot define it. Use write instead", n.Key)
 	}
 }
 

@@ -76,7 +76,7 @@ var workloadFields = []toml.Field[Scenario]{
 		WithAliases("routing"),
 	toml.Key("mix", `{put = 1, get = 1, delete = 1}`,
 		"the relative weights of the operations. A put fails if the key exists; a write "+
-			"overwrites it",
+			"overwrites it. A cas expects the value that its client last read or wrote",
 		mix, func(s *Scenario) *client.Mix { return &s.Cluster.Client.Mix }).
 		WithAliases("weights", "ratio"),
 	toml.Key("value_size", "",

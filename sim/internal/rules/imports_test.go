@@ -240,7 +240,7 @@ var importRules = []importRule{
 		"timelines and diffs use only records, so they also work on trace files"},
 	{"render/inspect", ours("wholeserver/stacks", "wholeserver/claims", "raft/api", "kv", "analysis/tracker",
 		"render/text", "names/vocabulary", "vtime", "world", "world/client", "world/server", "sim/guest",
-		"sim/record"),
+		"sim/record", "names/operation"),
 		"it reads the entire state of a simulation but never changes it"},
 	{"render/chart", ours("raft/api", "analysis/tracker", "names/frozen", "render/text", "names/vocabulary", "vtime",
 		"sim/record", "names/faultverb"),

@@ -204,7 +204,8 @@ func (cs *clients) beginRequest(number, lane uint32) {
 	o := &request.Operation
 	r := cs.recorder.Open(record.Invoked)
 	r.Client, r.Operation, r.Server = o.Client, o.Number, l.Server
-	r.Action, r.Key, r.Value = o.Action, o.Key, record.ValueOf(o.Value)
+	r.Action, r.Key = o.Action, o.Key
+	r.Value, r.Text = cs.recorded(o.Value), cs.recorded(o.Expected)
 	r.Digest, r.Index, r.Number = record.Digest(request.Command), request.Session, request.Sequence
 	cs.recorder.Close()
 	o.InvokedAt = cs.recorder.Now()
@@ -214,6 +215,11 @@ func (cs *clients) beginRequest(number, lane uint32) {
 	if patience := c.Patience(); patience > 0 && !request.OpensSession() {
 		cs.scheduleGiveUp(number, lane, patience)
 	}
+}
+
+// recorded returns the form in which records hold a value.
+func (cs *clients) recorded(value string) string {
+	return server.RecordedValue(&cs.config.Server, value)
 }
 
 // isRead reports whether a request only reads its key.
@@ -249,11 +255,14 @@ func (cs *clients) endRequest(e *clientEvent) {
 		cs.waits.end(cs.recorder.Now())
 		cs.answersLeft -= min(cs.answersLeft, 1)
 	}
+	if e.outcome == record.OK {
+		cs.byNumber[number].NoteSuccess(&l.Request().Operation, e.value)
+	}
 	l.End(e.outcome, e.sessionBase+e.position.Index)
 	cs.open--
 	r := cs.recorder.Open(record.Returned)
 	r.Client, r.Operation, r.Server = number, operation, e.server
-	r.Outcome, r.Value = e.outcome, record.ValueOf(e.value)
+	r.Outcome, r.Value = e.outcome, cs.recorded(e.value)
 	r.Index, r.EntryTerm = e.position.Index, e.position.Term
 	r.Digest, r.Count = record.Digest(e.request.Command), l.InFlight
 	if e.connFailed {

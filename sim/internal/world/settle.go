@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -165,15 +166,30 @@ func (c *Config) snapshotChunks() uint64 {
 // with their last responses.
 func (c *Config) snapshotBytes() uint64 {
 	const framing = 64 // the typical overhead of a key or a session, in bytes
-	keys := uint64(max(len(c.Client.Keys), int(c.Client.KeyCount)))
+	keys, sessions := uint64(max(len(c.Client.Keys), int(c.Client.KeyCount))), uint64(0)
 	if c.Client.Retry > 0 {
-		keys += uint64(max(c.Server.Store.SessionsMax, 1))
+		sessions = uint64(max(c.Server.Store.SessionsMax, 1))
 	}
-	size := keys * (uint64(c.Client.ValueSize.Usual()) + framing)
+	size := (keys + sessions) * (uint64(c.Client.ValueSize.Usual()) + framing)
+	if client.Uses(&c.Client, (*operation.Row).IsModifier) {
+		// The keys can hold all that clients send, and a session can have read the longest value.
+		sent := c.valueBytes()
+		size += sent + min(sessions, uint64(c.Requests()))*min(sent, client.MaxValueSize)
+	}
 	for _, key := range c.Client.Keys {
 		if len(key) > framing/2 { // the framing covers a short key
 			size += uint64(len(key))
 		}
+	}
+	return size
+}
+
+// valueBytes estimates the total size of the values in all requests.
+func (c *Config) valueBytes() uint64 {
+	const unique = int64(len("c10-1000")) // the typical size of a value without padding
+	size := uint64(c.Requests()) * uint64(max(c.Client.ValueSize.Usual(), unique))
+	for i := range c.Client.Script {
+		size += uint64(len(c.Client.Script[i].Value))
 	}
 	return size
 }

@@ -45,10 +45,12 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/gocover"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/groups"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
@@ -117,6 +119,9 @@ type driver interface {
 func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.config, w.seed = config.Of(seed), seed
 	w.config.Client.ReadsAnywhere = w.StaleReads()
+	if client.Uses(&w.config.Client, (*operation.Row).IsModifier) {
+		server.RecordFullValues(&w.config.Server)
+	}
 	w.phase = phase{end: vtime.Time(w.config.Duration)}
 	w.ending, w.pendingMax, w.hasFailed = 0, vtime.MaxPending, nil
 	w.bursts, w.storm = nil, burst{}

@@ -74,12 +74,12 @@ func (c *clientChecker) onInvoked(r *record.Record) {
 	if req.Invoked != 0 {
 		return // duplicate Invoked record
 	}
-	req.Action, req.Key, req.Value = r.Action, r.Key, r.Value
+	req.Action, req.Key, req.Value, req.Expected = r.Action, r.Key, r.Value, r.Text
 	req.Invoked, req.InvokedAt = c.records, r.At
 	req.digest, req.open = r.Digest, true
 	req.repeatable = req.repeatable || r.Index != 0 || r.Action == record.OpenSession
 	c.model.addCommand(r.Digest, command{
-		request: idOf(r), action: r.Action, key: r.Key, value: r.Value,
+		request: idOf(r), action: r.Action, key: r.Key, value: r.Value, expected: r.Text,
 		session: r.Index, sequence: r.Number,
 	})
 	if req.isForKey() {

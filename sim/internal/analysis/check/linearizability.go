@@ -30,6 +30,10 @@ func (c *linearizabilityChecker) reset(f family) {
 // requests than this is not searched if its log order is already a valid linearization.
 const maxSearchRequests = 5_000
 
+// modifiedKeyBudget limits those extra searches for a key that appends or other modifiers change.
+// Every order of such requests leaves another value, so a few pending ones exhaust any budget.
+const modifiedKeyBudget = 20_000
+
 // finish runs a full search for each key whose log order is not a valid linearization. If searchAll
 // is set, it searches the other keys too.
 //
@@ -112,6 +116,10 @@ func returned(o *record.Operation) bool { return o.Returned != 0 && o.Outcome.An
 func (c *linearizabilityChecker) checkKey(key uint32, requests []*request) bool {
 	w, known := c.window(key, requests)
 	unexplained := c.keys.all[key].unexplained
+	isModifier := func(o *record.Operation) bool { return w.Model.Row(o.Action).IsModifier() }
+	if !unexplained && slices.ContainsFunc(w.Requests, isModifier) {
+		w.Budget = min(w.Budget, modifiedKeyBudget)
+	}
 	result := linearizability.Abandoned
 	if known && (unexplained || len(w.Requests) <= maxSearchRequests) {
 		result = w.Search()

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/testutil/oracle"
 	"raftkv/sim/internal/vtime"
@@ -138,6 +139,7 @@ func clientRecords(operations []record.Operation) []record.Record {
 		r := record.Record{Kind: record.Invoked, Client: o.Client, Operation: o.Number}
 		invoked, returned := r, r
 		invoked.Action, invoked.Key, invoked.Value = o.Action, o.Key, o.Value
+		invoked.Text = o.Expected
 		invoked.Event, invoked.At = o.Invoked, o.InvokedAt
 		invoked.Digest = record.Digest(o.String())
 		all = append(all, timedEvent{2 * o.Invoked, invoked})
@@ -294,17 +296,29 @@ func TestWhatIsLinearizableIsAccepted(t *testing.T) {
 // TestTheJudgeAgreesWithTheDefinition checks that the checker agrees with a brute-force search,
 // both in its verdict and in the first response that it blames.
 func TestTheJudgeAgreesWithTheDefinition(t *testing.T) {
+	compareWithTheDefinition(t, 4000, oracle.StoreActions)
+}
+
+// TestAppendsAgreeWithTheDefinition does the same for histories with appends and compare-and-set.
+func TestAppendsAgreeWithTheDefinition(t *testing.T) {
+	compareWithTheDefinition(t, deeptest.Of[uint64](5000, 100_000), []record.Action{
+		record.Append, record.Append, record.Append, record.CompareAndSet, record.CompareAndSet,
+		record.Get, record.Get, record.Get, record.Write, record.Put, record.Delete,
+	})
+}
+
+func compareWithTheDefinition(t *testing.T, histories uint64, actions []record.Action) {
 	accepted, rejected := 0, 0
-	for seed := range uint64(4000) {
+	for seed := range histories {
 		random := rand.New(rand.NewPCG(seed, 0))
-		operations := oracle.Generate(random, 1+random.IntN(6), 4, oracle.StoreActions)
+		operations := oracle.Generate(random, 1+random.IntN(7), 4, actions)
 		for range random.IntN(4) {
 			oracle.Mutate(random, operations)
 		}
 		want := oracle.IsLinearizable(operations)
 		checker := checkHistory(operations)
 		if got := checker.Status(Linearizability) == OK; got != want {
-			t.Fatalf("seed %d: the judge says %v, the definition %v:\n%+v", seed, got, want, operations)
+			t.Fatalf("seed %d: the checker says %v, the definition %v:\n%+v", seed, got, want, operations)
 		}
 		if want {
 			accepted++
@@ -316,6 +330,7 @@ func TestTheJudgeAgreesWithTheDefinition(t *testing.T) {
 			t.Fatalf("seed %d: %s: not the first:\n%+v", seed, checker.First().Message, operations)
 		}
 	}
+	t.Logf("%d histories are linearizable, and %d are not", accepted, rejected)
 	if accepted < 500 || rejected < 500 {
 		t.Errorf("%d accepted, %d refused: the test tests little", accepted, rejected)
 	}

@@ -38,6 +38,7 @@ type command struct {
 	request    requestID // last request with this command; the only one if in a session
 	action     record.Action
 	key, value string
+	expected   string     // the value that a compare-and-set expects
 	session    raft.Index // 0 if not in a session
 	sequence   uint64
 	base       raft.Index // the new base of session IDs; 0 for a client's command
@@ -113,7 +114,7 @@ func (m *model) apply(index raft.Index, c *command) (expected reply, previous ve
 // explain why it is missing; see [linearizabilityChecker.forgetKeyRequest].
 func (m *model) do(index raft.Index, c *command) (expected reply, previous versionedCell) {
 	previous = m.cells[c.key]
-	after, outcome := keymodel.Execute(previous.State, c.action, c.value, "")
+	after, outcome := keymodel.Execute(previous.State, c.action, c.value, c.expected)
 	if after != previous.State {
 		m.cells[c.key] = versionedCell{State: after, index: index}
 	}

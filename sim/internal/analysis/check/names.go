@@ -37,7 +37,7 @@ func (v *view) describe(id requestID) string {
 
 // describe formats the command as the timeline does, for example "put a=c1-5".
 func (c *command) describe() string {
-	return vocabulary.Request(c.action, c.key, c.value)
+	return vocabulary.Request(c.action, c.key, c.value, c.expected)
 }
 
 // listWrites formats the number of acknowledged writes, and lists up to maxNamed of the writes.

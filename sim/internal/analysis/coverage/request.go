@@ -16,8 +16,14 @@ func (w *Watch) onProposed(s *serverView) {
 func (w *Watch) onReturned(r *record.Record) {
 	if m := ofOutcome(r.Outcome); m != 0 && r.Action != record.OpenSession {
 		w.mark(m)
+	} else if m == 0 && r.Outcome.Answered() {
+		w.unmarkedErrors++
 	}
 }
+
+// UnmarkedErrors returns the number of requests that the store has executed with an outcome that
+// has no mark, such as "value differs".
+func (w *Watch) UnmarkedErrors() int { return w.unmarkedErrors }
 
 func (w *Watch) onAppliedInSession(r *record.Record) {
 	if m := ofSession(r); m != 0 {

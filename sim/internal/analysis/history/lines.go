@@ -148,9 +148,19 @@ func actionsWithKeys() (all []record.Action) {
 }
 
 // outcomes lists the valid outcomes of a request.
-var outcomes = []record.Outcome{
-	record.OK, record.KeyExists, record.KeyMissing, record.Differs, record.Rejected,
-	record.Unknown, record.NoSession, record.Superseded,
+var outcomes = allOutcomes()
+
+// allOutcomes returns the outcomes of executed requests, followed by the others.
+func allOutcomes() []record.Outcome {
+	var executed, others []record.Outcome
+	for o := record.OK; o < record.OutcomeCount; o++ {
+		if o.Answered() {
+			executed = append(executed, o)
+		} else {
+			others = append(others, o)
+		}
+	}
+	return append(executed, others...)
 }
 
 // readLines parses JSON requests. The simulator's files have a header, and give record numbers that

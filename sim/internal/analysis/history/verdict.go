@@ -184,9 +184,12 @@ func (v *Verdict) alreadyHeld(request *record.Operation) (had bool) {
 	return had
 }
 
+// everSet reports whether some request may have left the key with the given value.
 func (v *Verdict) everSet(key, value string) bool {
 	return slices.ContainsFunc(v.history.Requests, func(o record.Operation) bool {
-		return o.Action.SetsValue() && o.Key == key && o.Value == value
+		row := operation.Of(o.Action)
+		mayLeave := row.IsModifier() || row.StoresValue() && o.Value == value
+		return o.Key == key && mayLeave
 	})
 }
 

@@ -16,6 +16,9 @@ type State struct {
 // Holding returns the state of a key that has the given value.
 func Holding(value string) State { return State{Present: true, Value: value} }
 
+// MaxValue is the length in bytes beyond which an append cannot extend a value.
+const MaxValue = 4 << 20
+
 // Execute returns the state after a request, and its outcome. The outcome is 0 if the request
 // cannot complete in state s. A successful read returns s.Value.
 func Execute(s State, action record.Action, value, expected string) (State, record.Outcome) {
@@ -44,6 +47,11 @@ func Execute(s State, action record.Action, value, expected string) (State, reco
 			return s, record.Differs
 		}
 		return Holding(value), record.OK
+	case operation.Append:
+		if len(s.Value)+len(value) > MaxValue {
+			return s, record.TooLong
+		}
+		return Holding(s.Value + value), record.OK
 	case operation.Acquire:
 		if !s.Present {
 			return Holding(value), record.OK
@@ -72,6 +80,8 @@ func Refusal(row *operation.Row) record.Outcome {
 		return record.KeyMissing
 	case operation.IfExpected:
 		return record.Differs
+	case operation.IfFits:
+		return record.TooLong
 	}
 	return 0
 }

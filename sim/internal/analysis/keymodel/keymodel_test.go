@@ -18,12 +18,15 @@ func TestRowsAgreeWithTheModel(t *testing.T) {
 		}
 		left := map[State]bool{}
 		for _, s := range []State{{}, Holding(""), Holding(value), Holding(expected), Holding("3")} {
-			holds := map[operation.Condition]bool{
+			holds, isListed := map[operation.Condition]bool{
 				operation.Always: true, operation.IfMissing: !s.Present, operation.IfPresent: s.Present,
 				operation.IfExpected: s == Holding(expected), operation.IfFree: !s.Present,
 				operation.IfHeld: s == Holding(value),
 			}[row.Condition]
 			after, outcome := Execute(s, record.Action(row.Number), value, expected)
+			if !isListed { // no shortcut relies on the condition of a modifier
+				holds = outcome == record.OK && row.IsModifier()
+			}
 			want, wantOutcome := s, Refusal(row)
 			if holds {
 				left[after], wantOutcome = true, record.OK
@@ -53,5 +56,15 @@ func TestAnonymousHolders(t *testing.T) {
 		if after.Present || outcome != record.OK {
 			t.Errorf("%s releases the lock of %s: %+v, %v", holders[1], holders[0], after, outcome)
 		}
+	}
+}
+
+func TestAppendStopsAtTheLimit(t *testing.T) {
+	full, outcome := Execute(Holding(strings.Repeat("a", 4<<20-1)), record.Append, "b", "")
+	if len(full.Value) != 4<<20 || outcome != record.OK {
+		t.Errorf("the last byte: %d bytes, %v", len(full.Value), outcome)
+	}
+	if after, outcome := Execute(full, record.Append, "c", ""); after != full || outcome != record.TooLong {
+		t.Errorf("one more byte: %d bytes, %v", len(after.Value), outcome)
 	}
 }

@@ -37,6 +37,7 @@ type evidence struct {
 	isExtended bool     // some request has the effect Extends
 	isModified bool     // some request has the effect Modifies
 	values     []string // the keys of last and expected
+	mayFill    bool     // the values of all requests together exceed the limit of a value
 
 	writers      map[string]int    // number of requests that write each value
 	expected     map[string]bool   // values that a pending compare-and-set expects
@@ -54,6 +55,11 @@ func (w *Window) gatherEvidence(requests []*record.Operation, cutoff uint64) *ev
 	if w.Start.Present {
 		e.writers[w.Start.Value]++
 	}
+	total := uint64(len(w.Start.Value))
+	for _, o := range requests {
+		total += uint64(len(o.Value))
+	}
+	e.mayFill = total > keymodel.MaxValue
 	for _, o := range requests {
 		row := w.row(o)
 		e.isExtended = e.isExtended || row.Effect == operation.Extends
@@ -77,7 +83,8 @@ func (e *evidence) noteResponse(o *record.Operation) {
 	case isShown:
 		e.noteObserved(value, o.Returned)
 	case o.Outcome == record.KeyMissing:
-	case o.Outcome != record.OK, condition == operation.IfPresent, condition == operation.IfHeld:
+	case o.Outcome != record.OK, condition == operation.IfPresent, condition == operation.IfHeld,
+		condition == operation.IfFits && e.mayFill:
 		e.lastWildcard = max(e.lastWildcard, o.Returned)
 	}
 }

@@ -180,6 +180,8 @@ func (w *Window) describeOutcome(o *record.Operation) string {
 		return "found the key missing"
 	case o.Outcome == record.Differs:
 		return "found a different value"
+	case o.Outcome != record.OK:
+		return fmt.Sprintf("had the outcome %q", vocabulary.Outcome(o.Outcome))
 	case w.row(o).IsRead():
 		return fmt.Sprintf("read %.*q", maxValueLen, o.Read)
 	}

@@ -170,7 +170,7 @@ func nextSegment(requests []*record.Operation, observed *evidence) (end int, hel
 const maxSearchBytes = 1 << 30
 
 // budgetFor returns the step limit for a search over the given number of requests. Each step may
-// store one bit per request, plus about 200 bytes (see [StepBudget]).
+// store one bit per request, plus about stepBytes.
 func budgetFor(requests int) uint64 {
-	return min(StepBudget, maxSearchBytes/(200+uint64(requests)/8))
+	return min(StepBudget, maxSearchBytes/(stepBytes+uint64(requests)/8))
 }

@@ -17,7 +17,7 @@ const ok, unknown = record.OK, record.Unknown
 
 var (
 	from       = oracle.Timed
-	withExtras = append(slices.Clone(oracle.AllActions), oracle.Append, oracle.Append, oracle.Replace)
+	withExtras = append(slices.Clone(oracle.AllActions), record.Append, record.Append, oracle.Replace)
 )
 
 func put(value string, o record.Outcome) record.Operation {

@@ -29,9 +29,11 @@ import (
 	"raftkv/sim/record"
 )
 
-// StepBudget is the usual maximum number of model steps in one search. Each step may add about 200
-// bytes to Porcupine's cache of visited states.
+// StepBudget is the usual maximum number of model steps in one search. Each step may add about
+// stepBytes to Porcupine's cache of visited states, and one that adds more counts as several.
 const StepBudget = 2_000_000
+
+const stepBytes = 200
 
 // forever is the return time of a pending request.
 const forever = math.MaxInt64
@@ -202,6 +204,9 @@ func (s *search) step(before, input, output any) (bool, any) {
 	after, ok := s.apply(current.State, o, known)
 	if !ok {
 		return false, before
+	}
+	if s.model.Row(o.Action).IsModifier() { // the cache keeps the new value, which no request has
+		s.steps += uint64(len(after.Value)) / stepBytes
 	}
 	current.State = after
 	return true, current

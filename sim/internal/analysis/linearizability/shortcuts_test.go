@@ -16,10 +16,10 @@ import (
 // mixes lists sets of operations under which different shortcuts apply.
 var mixes = map[string][]record.Action{
 	"register":         {record.Get, record.Write, record.Clear},
-	"append":           {record.Get, oracle.Append},
-	"append and clear": {record.Get, oracle.Append, record.Write, record.Clear},
-	"append and cas":   {record.Get, oracle.Append, record.CompareAndSet, record.Put, record.Delete},
-	"trim":             {record.Get, oracle.Trim, oracle.Append, record.Write},
+	"append":           {record.Get, record.Append},
+	"append and clear": {record.Get, record.Append, record.Write, record.Clear},
+	"append and cas":   {record.Get, record.Append, record.CompareAndSet, record.Put, record.Delete},
+	"trim":             {record.Get, oracle.Trim, record.Append, record.Write},
 	"replace":          {record.Get, oracle.Replace, record.Write, record.Clear},
 	"cas":              {record.Get, record.CompareAndSet, record.Write, record.Clear},
 	"put and clear":    {record.Get, record.Put, record.Delete, record.Clear},
@@ -79,7 +79,7 @@ func TestShortcutsAgreeWithTheDefinition(t *testing.T) {
 func TestCounterexamplesWithAppends(t *testing.T) {
 	h, value := History{Model: oracle.Model, Label: label}, ""
 	for i := range uint64(2 * maxUnreduced) {
-		o := record.Operation{Action: oracle.Append, Value: fmt.Sprint(i, ","), Outcome: ok}
+		o := record.Operation{Action: record.Append, Value: fmt.Sprint(i, ","), Outcome: ok}
 		h.Requests, value = append(h.Requests, from(1, 2*i+1, 2*i+2, o)), value+o.Value
 	}
 	h.Requests = append(h.Requests, from(2, 1000, 1001, get(value)))
@@ -124,7 +124,7 @@ func TestPendingRequestsUsePendingClears(t *testing.T) {
 func TestPendingAppendsStayTractable(t *testing.T) {
 	h, value := History{Model: oracle.Model, Label: label}, ""
 	for i := range uint64(100) {
-		o := record.Operation{Action: oracle.Append, Value: fmt.Sprintf("<%d>", i), Outcome: unknown}
+		o := record.Operation{Action: record.Append, Value: fmt.Sprintf("<%d>", i), Outcome: unknown}
 		if i%3 == 0 {
 			value += o.Value
 		}
@@ -144,12 +144,31 @@ func TestPendingAppendsStayTractable(t *testing.T) {
 func TestAbbreviatedValuesAreInconclusive(t *testing.T) {
 	for size, wantDecided := range map[int]bool{record.WholeMax / 2: true, record.WholeMax: false, 1 << 20: false} {
 		part := strings.Repeat("x", size)
-		o := record.Operation{Action: oracle.Append, Value: record.ValueOf(part), Outcome: ok}
+		o := record.Operation{Action: record.Append, Value: record.ValueOf(part), Outcome: ok}
 		h := History{Model: oracle.Model, Label: label, Requests: []record.Operation{
 			from(1, 1, 2, o), from(1, 3, 4, o), from(1, 5, 6, get(record.ValueOf(part+part))),
 		}}
 		if first, isDecided := h.FirstFailure(); first != nil || isDecided != wantDecided {
 			t.Errorf("%d bytes: verdict %+v, decided %t", size, first, isDecided)
+		}
+	}
+}
+
+// TestAppendShowsThatAValueHasShrunk checks that the search keeps a pending write that no read has
+// seen, if an append needs the room that it makes.
+func TestAppendShowsThatAValueHasShrunk(t *testing.T) {
+	change := func(action record.Action, value string, outcome record.Outcome) record.Operation {
+		return record.Operation{Action: action, Value: value, Outcome: outcome}
+	}
+	for write, want := range map[record.Outcome]int{unknown: 0, record.Rejected: 1} {
+		h := History{Model: keymodel.Standard, Label: label, Requests: []record.Operation{
+			from(1, 1, 2, change(record.Write, strings.Repeat("v", keymodel.MaxValue), ok)),
+			from(1, 3, 4, change(record.Append, "a", record.TooLong)),
+			from(2, 5, 6, change(record.Write, "x", write)),
+			from(1, 7, 8, change(record.Append, "b", ok)),
+		}}
+		if verdicts := h.CheckKeys(); len(verdicts) != want {
+			t.Errorf("the write is %v: %d verdicts, want %d", write, len(verdicts), want)
 		}
 	}
 }

@@ -142,7 +142,7 @@ func requestText(r *client.Scripted) string {
 		to = " to " + r.Via.String()
 	}
 	return fmt.Sprintf("c%d sends %s%s at %v", r.Client,
-		vocabulary.Request(r.Action, r.Key, r.Value), to, vtime.Duration(r.At))
+		vocabulary.Request(r.Action, r.Key, r.Value, r.OldValue), to, vtime.Duration(r.At))
 }
 
 // wait reruns the scenario several times with random election timeouts for one server.

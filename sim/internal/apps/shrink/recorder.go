@@ -139,7 +139,8 @@ func (w *recorder) invoke(r *record.Record, s *sentMessage) {
 		return
 	}
 	scripted := client.Scripted{
-		At: r.At, Client: r.Client, Action: r.Action, Key: r.Key, Value: r.Value, Via: r.Server,
+		At: r.At, Client: r.Client, Action: r.Action, Key: r.Key, Value: r.Value, OldValue: r.Text,
+		Via: r.Server,
 	}
 	if at, opened := w.opened[r.Client]; opened {
 		scripted.At = at // the request began when its session was opened

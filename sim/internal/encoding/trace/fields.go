@@ -125,19 +125,20 @@ func (r *recordLine) list(l *lineBuilder) {
 	l.field("client", r.Client != 0, (*count)(&r.Client)) // the client's number, from 1
 	// the client's request number, starting at 1; opening a session counts as a request
 	l.field("operation", r.Operation != 0, (*count)(&r.Operation))
-	// "ok", "key exists", "key missing", "refused" (rejected), or "unknown". A session can also
-	// reject a request with "no such session" or "superseded"
+	// "ok", "key exists", "key missing", "value differs", "value too long", "refused" (rejected),
+	// or "unknown". A session can also reject a request with "no such session" or "superseded"
 	l.name("outcome", r.Outcome != 0, (*uint8)(&r.Outcome), outcomes)
 	// for "answered", whether a whole server has "responded", was "unreached", or stayed "silent"
 	l.name("reply", r.Reply != 0, (*uint8)(&r.Reply), replies)
 	l.name("ending", r.Ending != 0, (*uint8)(&r.Ending), endings) // why the run ended
-	// the requested operation: "put", "get", "delete", "write", or "open session"
+	// the requested operation: "put", "get", "delete", "write", "append", "cas", or "open session"
 	l.name("action", r.Action != 0, (*uint8)(&r.Action), actions)
 	l.name("verb", r.Verb != 0, (*uint8)(&r.Verb), verbs) // a fault's type, such as "crash"
 	// a key, assertion, message, or file, or the host to which a request was last redirected
 	l.field("key", r.Key != "", (*jsonString)(&r.Key))
 	// the value written or read. A value of more than 65536 bytes is abbreviated to a prefix, its
-	// length, and its hash, as in "c1-1... (4194304 bytes, 0123456789abcdef)"
+	// length, and its hash, as in "c1-1... (4194304 bytes, 0123456789abcdef)", unless the
+	// workload has appends
 	l.field("value", r.Value != "", (*jsonString)(&r.Value))
 	// depends on the kind: the number of a disk write, fault, timer, attempt, or black-box command;
 	// the sequence number of a message on its link, of a request in its session, or of a read since

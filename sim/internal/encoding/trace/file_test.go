@@ -282,7 +282,7 @@ func TestReaderSaysWhatIsWrong(t *testing.T) {
 		{"a record missing", first + "\n" + end, 2, "1 0"},
 		{"more", first + "\n" + started + "\n" + end + "\n" + started, 4, ""},
 		{"a gap too wide", first + "\n" + `{"skipped":18446744073709551615}`, 2, "18446744073709551615"},
-		{"a long line", first + "\n" + `{"text":"` + strings.Repeat("x", 1<<20) + `"}`, 2, "1048576"},
+		{"a long line", first + "\n" + `{"text":"` + strings.Repeat("x", 16<<20) + `"}`, 2, "16777216"},
 	} {
 		_, err := read(test.text)
 		if test.line == 0 {
@@ -359,8 +359,8 @@ func TestTheWriterRefusesWhatCannotBeRead(t *testing.T) {
 		{record.Record{Kind: record.KindCount}, fmt.Sprintf(`"kind":%d`, record.KindCount)},
 		{record.Record{Kind: record.Sent, Server: 64}, `"server":64`},
 		{record.Record{Kind: record.Sent, Servers: 1}, `"servers":""`},
-		{record.Record{Kind: record.Sent, Outcome: 9}, `"outcome":9`},
-		{record.Record{Kind: record.Sent, Text: strings.Repeat("x", 1<<20)}, "1048576"},
+		{record.Record{Kind: record.Sent, Outcome: 99}, `"outcome":99`},
+		{record.Record{Kind: record.Sent, Text: strings.Repeat("x", 16<<20)}, "16777216"},
 	} {
 		w := trace.NewWriter(new(bytes.Buffer), header)
 		w.Observe(&test.record)

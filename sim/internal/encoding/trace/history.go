@@ -31,23 +31,24 @@ func (o *operationLine) list(l *lineBuilder) {
 	l.field("client", true, (*count)(&o.Client))
 	// the client's request number, starting at 1
 	l.field("number", true, (*count)(&o.Number))
-	// "put" (fails if the key exists), "get", "delete" (fails if the key is missing), or "write"
-	// (unconditional put). Histories of other stores may also use "clear" (unconditional delete),
-	// "cas" (compare-and-set), and the lock operations "acquire" and "release"
+	// "put" (fails if the key exists), "get", "delete" (fails if the key is missing), "write"
+	// (unconditional put), "append", or "cas" (compare-and-set). Histories of other stores may also
+	// use "clear" (unconditional delete), and the lock operations "acquire" and "release"
 	l.name("action", true, (*uint8)(&o.Action), actions)
 	// the key of the request
 	l.field("key", true, (*jsonString)(&o.Key))
-	// the value to write
+	// the value to write or append
 	l.field("value", o.Value != "", (*jsonString)(&o.Value))
-	hasExpected := operation.Of(o.Action).Operands == operation.KeyExpectedValue
+	hasExpected := operation.Of(o.Action).HasExpected()
 	// the value that a cas compares with
 	l.field("expected", hasExpected, (*jsonString)(&o.Expected))
 	// the virtual time at which the request was sent
 	l.field("invoked_ns", true, (*integer)(&o.InvokedAt))
 	// the position of the invocation in the trace, which breaks ties between equal times
 	l.field("invoked_record", true, (*number)(&o.Invoked))
-	// "ok", "key exists", "key missing", "value differs" (cas only), "refused" (rejected),
-	// "unknown", "no such session", "superseded", or "pending" if the request has not returned
+	// "ok", "key exists", "key missing", "value differs" (cas only), "value too long" (append
+	// only), "refused" (rejected), "unknown", "no such session", "superseded", or "pending" if the
+	// request has not returned
 	l.field("outcome", true, (*jsonString)(&outcome))
 	// the virtual time at which the request returned. This and the following fields are omitted if
 	// they are zero or empty

@@ -86,8 +86,9 @@ type lineWriter struct {
 	err   error
 }
 
-// lineMax is the maximum length of a line in bytes, excluding the line terminator.
-const lineMax = 1 << 20
+// lineMax is the maximum length of a line in bytes, excluding the line terminator. It leaves
+// room for the two values of a compare-and-set, which a run with appends does not abbreviate.
+const lineMax = 16 << 20
 
 // flushAt is the buffer size in bytes at which a lineWriter flushes.
 const flushAt = 1 << 16

@@ -197,10 +197,10 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 		}},
 		{names(0, record.OutcomeCount-1), []string{
 			"pending", "ok", "key exists", "key missing", "refused", "unknown", "no such session", "superseded",
-			"value differs",
+			"value differs", "value too long",
 		}},
 		{names(1, record.ActionCount-1), []string{
-			"put", "get", "delete", "open session", "write", "clear", "cas", "acquire", "release",
+			"put", "get", "delete", "open session", "write", "clear", "cas", "acquire", "release", "append",
 		}},
 		{names(1, record.RevertDisk), strings.Fields(`
 			crash pause partition isolate cut restart resume heal slow_link clog loss duplicate slow_disk

@@ -17,6 +17,7 @@ const (
 	CompareAndSet
 	Acquire
 	Release
+	Append
 
 	// Count is one more than the highest number.
 	Count
@@ -29,7 +30,9 @@ type Set [Count]bool
 // Condition, so a test in package keymodel compares them with the model.
 type Row struct {
 	Number uint8
-	Name   string // part of the file format of scenarios, traces, and histories
+	// Name is part of the file format of scenarios, traces, and histories. The simulator's store
+	// has the operation if a kv.Op has the same name.
+	Name string
 
 	Operands  Operands
 	Effect    Effect
@@ -79,6 +82,7 @@ const (
 	IfExpected           // otherwise the outcome is "value differs"
 	IfFree               // otherwise the request for the lock does not complete
 	IfHeld               // likewise, unless the request names the lock's holder
+	IfFits               // otherwise the outcome is "value too long"
 )
 
 // A Request says how a description of a whole server defines an operation.
@@ -105,9 +109,12 @@ var rows = [Count]*Row{
 		&Request{"put", "Put", "the request that writes a key", []string{"set", "write"}}},
 	{Clear, "clear", Key, Removes, Always, "",
 		&Request{"delete", "Delete", "the request that deletes a key", nil}},
-	{CompareAndSet, "cas", KeyExpectedValue, Overwrites, IfExpected, "", nil},
+	{CompareAndSet, "cas", KeyExpectedValue, Overwrites, IfExpected,
+		"the key to overwrite, if it exists and has old_value (compare-and-set)", nil},
 	{Acquire, "acquire", KeyHolder, Overwrites, IfFree, "", nil},
 	{Release, "release", KeyHolder, Removes, IfHeld, "", nil},
+	{Append, "append", KeyValue, Extends, IfFits,
+		"the key whose value to extend; an append creates a missing key", nil},
 }
 
 // Of returns the row of an operation, or a zero row if there is none with that number. The caller
@@ -161,6 +168,9 @@ func (r *Row) StoresValue() bool {
 	return r.Operands == KeyValue || r.Operands == KeyExpectedValue ||
 		r.Operands == KeyHolder && r.Effect == Overwrites
 }
+
+// HasExpected reports whether a request has a value that the key must have.
+func (r *Row) HasExpected() bool { return r.Operands == KeyExpectedValue }
 
 // IsBlind reports whether neither the outcome nor the effect depends on the state of the key.
 func (r *Row) IsBlind() bool {

@@ -21,8 +21,9 @@ func TestRowsAreComplete(t *testing.T) {
 		if (r.Operands == KeyExpectedValue) != (r.Condition == IfExpected) {
 			t.Errorf("%s must have both an expected value and the condition IfExpected, or neither", r.Name)
 		}
-		if (r.Script != "" || r.Request != nil) && r.Operands != Key && r.Operands != KeyValue {
-			t.Errorf("%s has operands that scripts, records, and templates cannot hold", r.Name)
+		isSimple := r.Operands == Key || r.Operands == KeyValue
+		if r.Request != nil && !isSimple || r.Script != "" && !isSimple && !r.HasExpected() {
+			t.Errorf("%s has operands that scripts or templates cannot hold", r.Name)
 		}
 		if q := r.Request; q != nil && (q.Function == "" || q.About == "" || !slices.Contains(Described(), r)) {
 			t.Errorf("the request of %s is incomplete, or its key is not one of scripts: %+v", r.Name, q)
@@ -34,6 +35,7 @@ func TestRowsAreComplete(t *testing.T) {
 func TestReleasedNumbersAndNames(t *testing.T) {
 	for i, want := range []string{
 		"", "put", "get", "delete", "open session", "write", "clear", "cas", "acquire", "release",
+		"append",
 	} {
 		if got := Of(uint8(i)).Name; got != want {
 			t.Errorf("operation %d is %q, want %q", i, got, want)

@@ -4,6 +4,7 @@ package vocabulary
 // stored strings must not change. Every literal here can be reworded.
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -254,25 +255,10 @@ func Ending(e record.Ending) string {
 
 // Outcome returns the display text for the outcome of a request.
 func Outcome(o record.Outcome) string {
-	switch o {
-	case record.OK:
-		return "ok"
-	case record.KeyExists:
-		return "key exists"
-	case record.KeyMissing:
-		return "key missing"
-	case record.Rejected:
+	if o == record.Rejected {
 		return "rejected"
-	case record.Unknown:
-		return "unknown"
-	case record.NoSession:
-		return "no such session"
-	case record.Superseded:
-		return "superseded"
-	case record.Differs:
-		return "value differs"
 	}
-	return "pending"
+	return o.String()
 }
 
 // Action returns the display text for a client's action. Most actions are displayed by the command
@@ -294,7 +280,7 @@ func Operation(o *record.Operation) string {
 	case operation.KeyValue:
 		return request + separator + o.Value
 	case operation.KeyExpectedValue:
-		return request + separator + o.Value + " if it equals " + o.Expected
+		return request + separator + o.Value + " if it equals " + cmp.Or(o.Expected, `""`)
 	}
 	return request
 }

@@ -16,11 +16,13 @@ const wordMax = 40
 func Clip(word string) string { return text.TruncateASCII(word, wordMax) }
 
 // Request formats a client request, such as "put a=c2-1", "get a", or "new session".
-func Request(action record.Action, key, value string) string {
+func Request(action record.Action, key, value, expected string) string {
 	if action == record.OpenSession {
 		return "new session"
 	}
-	o := record.Operation{Action: action, Key: Clip(key), Value: Clip(value)}
+	o := record.Operation{
+		Action: action, Key: Clip(key), Value: Clip(value), Expected: Clip(expected),
+	}
 	return Operation(&o)
 }
 

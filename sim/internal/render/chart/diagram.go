@@ -175,7 +175,7 @@ func (d *Diagram) startRequest(r *record.Record) {
 	if r.Action == record.OpenSession {
 		return
 	}
-	o := record.Operation{Action: r.Action, Key: r.Key, Value: r.Value}
+	o := record.Operation{Action: r.Action, Key: r.Key, Value: r.Value, Expected: r.Text}
 	req := &requestBar{
 		from: r.At, to: vtime.Never, outcome: unknown,
 		text: record.ClientName(r.Client) + " " + vocabulary.Operation(&o),

@@ -30,7 +30,9 @@ func titleOf(h *trace.Header) string {
 // [vocabulary.Entries].
 func (f action) Ends() (first, last raft.Index) { return f.Index, f.last }
 
-func requestText(r *record.Record) string { return vocabulary.Request(r.Action, r.Key, r.Value) }
+func requestText(r *record.Record) string {
+	return vocabulary.Request(r.Action, r.Key, r.Value, r.Text)
+}
 
 func responseText(r *record.Record) string { return vocabulary.Response(r.Outcome, r.Value) }
 

@@ -5,6 +5,7 @@ import (
 
 	"raftkv/kv"
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/server"
@@ -313,15 +314,18 @@ func (p Position) String() string { return fmt.Sprintf("%d/%d", p.Index, p.Term)
 // truncated, because programs read it from the JSON output.
 func commandText(encoded string) string {
 	c, err := kv.Decode(encoded)
+	row := operation.Named(c.Op.String())
 	switch {
 	case encoded == "":
 		return ""
 	case err != nil:
 		return fmt.Sprintf("%q", encoded)
-	case c.Op == kv.Put || c.Op == kv.Write:
+	case row.HasExpected():
+		return fmt.Sprintf("%v %s=%s if it equals %s", c.Op, c.Key, c.Value, c.Expected)
+	case row.StoresValue():
 		return c.Op.String() + " " + c.Key + "=" + c.Value
 	case c.Op == kv.OpenSession:
-		return vocabulary.Request(record.OpenSession, "", "")
+		return vocabulary.Request(record.OpenSession, "", "", "")
 	case c.Op == kv.RebaseSessions:
 		return fmt.Sprintf("%v to %d", c.Op, c.SessionBase)
 	case c.Op == kv.Noop:

@@ -93,7 +93,7 @@ func (s *Printer) onClient(r *record.Record) {
 }
 
 func (s *Printer) onInvoked(r *record.Record) {
-	what := vocabulary.Request(r.Action, r.Key, r.Value)
+	what := vocabulary.Request(r.Action, r.Key, r.Value, r.Text)
 	remember(s.commands, r.Digest, what)
 	if int64(r.Client) < int64(len(s.clients)) {
 		s.clients[r.Client] = addRequest(s.clients[r.Client],

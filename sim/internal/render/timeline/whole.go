@@ -193,7 +193,7 @@ func (s *Printer) printProbe(r *record.Record) {
 	what := s.sprintf("the operator's %s, %s",
 		pick(p.Key == frozen.ProbeKey || operation.Of(p.Action).IsChange(), "probe", "final read")+
 			pick(p.Text == frozen.LocalRead, " of its own copy", ""),
-		vocabulary.Request(vocabulary.Described(p.Action), p.Key, p.Value))
+		vocabulary.Request(vocabulary.Described(p.Action), p.Key, p.Value, ""))
 	if quote := s.quoteIfNew(r); r.Outcome.Answered() {
 		s.printWhole(r, s.sprintf("answers %s: %s%s", what,
 			vocabulary.Response(r.Outcome, vocabulary.Value(r.Value)), quote), false)

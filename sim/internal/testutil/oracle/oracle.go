@@ -15,8 +15,7 @@ import (
 
 // These operations exist only in tests. They stand for rows that may be added later.
 const (
-	Append  record.Action = 200 + iota // appends to the value, and creates a missing key
-	Replace                            // overwrites the value, if the key exists
+	Replace record.Action = 200 + iota // overwrites the value, if the key exists
 	Trim                               // drops the first byte of the value, and appends
 )
 
@@ -27,8 +26,6 @@ func execute(
 	s keymodel.State, action record.Action, value, expected string,
 ) (keymodel.State, record.Outcome) {
 	switch {
-	case action == Append:
-		return keymodel.Holding(s.Value + value), record.OK
 	case action == Trim:
 		return keymodel.Holding(s.Value[min(1, len(s.Value)):] + value), record.OK
 	case action == Replace && s.Present:
@@ -40,14 +37,13 @@ func execute(
 }
 
 var extraRows = []*operation.Row{
-	{Operands: operation.KeyValue, Effect: operation.Extends, Condition: operation.Always},
 	{Operands: operation.KeyValue, Effect: operation.Overwrites, Condition: operation.IfPresent},
 	{Operands: operation.KeyValue, Effect: operation.Modifies, Condition: operation.Always},
 }
 
 func rowOf(action record.Action) *operation.Row {
-	if action >= Append {
-		return extraRows[action-Append]
+	if action >= Replace {
+		return extraRows[action-Replace]
 	}
 	return operation.Of(action)
 }
@@ -125,7 +121,7 @@ func applyToMap(store map[string]string, o *record.Operation) (record.Outcome, s
 	case record.Write:
 		store[o.Key] = o.Value
 		return record.OK, ""
-	case Append:
+	case record.Append: // the values of these histories never become too long
 		store[o.Key] += o.Value
 		return record.OK, ""
 	case Trim:
@@ -186,6 +182,9 @@ func Generate(random *rand.Rand, count, overlap int, actions []record.Action) []
 		}
 		if o.Action == record.CompareAndSet {
 			o.Expected = fmt.Sprintf("v%d", random.IntN(3))
+			if held := store["a"]; len(held) > len(o.Expected) && random.IntN(2) == 0 {
+				o.Expected = held // the result of appends
+			}
 		}
 		operations[i] = Timed(uint32(i+1), point-reach(), point+reach(), o)
 		resolve(random, store, &operations[i])
@@ -226,6 +225,7 @@ func Mutate(random *rand.Rand, operations []record.Operation) {
 	if !o.Outcome.Answered() {
 		return
 	}
+	read := o.Read
 	o.Read = ""
 	switch o.Action {
 	case record.Put:
@@ -233,13 +233,25 @@ func Mutate(random *rand.Rand, operations []record.Operation) {
 	case record.Get:
 		o.Outcome = []record.Outcome{record.OK, record.KeyMissing}[random.IntN(2)]
 		if o.Outcome == record.OK {
-			o.Read = fmt.Sprintf("v%d", random.IntN(3))
+			o.Read = mutatedValue(random, read)
 		}
 	case record.Delete, Replace:
 		o.Outcome = []record.Outcome{record.OK, record.KeyMissing}[random.IntN(2)]
 	case record.CompareAndSet:
 		o.Outcome = []record.Outcome{record.OK, record.Differs}[random.IntN(2)]
 	}
+}
+
+// mutatedValue returns a value that a single request may have written. If read is the result of
+// appends, it may instead lose, repeat, or move one of them.
+func mutatedValue(random *rand.Rand, read string) string {
+	const size = len("v0")
+	other := fmt.Sprintf("v%d", random.IntN(3))
+	if len(read) <= size {
+		return other
+	}
+	first, rest := read[:size], read[size:]
+	return []string{other, rest, first + read, rest + first}[random.IntN(4)]
 }
 
 // FailsFirstAt reports whether the history is linearizable until just before the given time, but

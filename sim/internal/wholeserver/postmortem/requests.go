@@ -76,7 +76,8 @@ func (r *request) call() string {
 	if r.Client != 0 {
 		client = record.ClientName(r.Client)
 	}
-	what := vocabulary.Request(vocabulary.Described(r.Action), r.Key, vocabulary.Value(r.Value))
+	what := vocabulary.Request(vocabulary.Described(r.Action), r.Key,
+		vocabulary.Value(r.Value), "")
 	return fmt.Sprintf("%s %s to %v", client, what, r.server)
 }
 

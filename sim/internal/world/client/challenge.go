@@ -71,7 +71,7 @@ func (c *Client) WriteTo(leader raft.ServerID) {
 	c.challenge = challenge{
 		steps: c.steps[:0], multiple: multiples[random.Below(draw, uint64(len(multiples)))],
 	}
-	if !c.config.Mix.hasChanges() {
+	if !c.config.Mix.has((*operation.Row).IsChange) {
 		c.steps = append(c.steps, step{action: record.Write, via: leader, tries: firstStepTries})
 		return
 	}

@@ -7,6 +7,7 @@
 package client
 
 import (
+	"math"
 	"strconv"
 	"strings"
 
@@ -40,6 +41,10 @@ type Client struct {
 	next       int    // the index in the script of the client's next request
 	challenge
 
+	// seen holds the value that the client has last read or written for each key, which a random
+	// compare-and-set expects. It is nil if the mix has no such operation.
+	seen map[string]string
+
 	text strings.Builder // an arena for commands and values, which saves allocations
 }
 
@@ -64,6 +69,9 @@ func (c *Client) Reset(number uint32, config *Config, seed uint64) {
 	c.openLoop = config.Arrivals.Rate > 0 && !config.isScripted(number) && !c.IsChallenger()
 	if !c.IsOpenLoop() {
 		c.Lanes = append(c.Lanes, Lane{config: config})
+	}
+	if config.Mix.has((*operation.Row).HasExpected) {
+		c.seen = map[string]string{}
 	}
 	c.seekScript()
 }
@@ -165,6 +173,7 @@ func (c *Client) buildRequest(l *Lane) {
 		c.takeStep(o)
 	} else if s := c.scripted(); s != nil {
 		o.Action, o.Key, o.Value = c.config.fit(s.Action), s.Key, s.Value
+		o.Expected = s.OldValue
 		c.next++
 		c.seekScript()
 	} else {
@@ -187,6 +196,22 @@ func (c *Client) sampleOperation(o *record.Operation) {
 	o.Key = c.key(c.stream.Draw(n, random.Key))
 	if o.Action.SetsValue() {
 		o.Value = c.value(o.Number)
+	}
+	if c.seen != nil && operation.Of(o.Action).HasExpected() {
+		o.Expected = c.seen[o.Key]
+	}
+}
+
+// NoteSuccess notes that the request o has succeeded. If it is a read, it has returned read.
+func (c *Client) NoteSuccess(o *record.Operation, read string) {
+	if c.seen == nil {
+		return
+	}
+	switch operation.Of(o.Action).Effect {
+	case operation.Reads:
+		c.seen[o.Key] = read
+	case operation.Overwrites:
+		c.seen[o.Key] = o.Value
 	}
 }
 
@@ -267,18 +292,24 @@ func RebaseCommand(base uint64) string {
 	return kv.Command{Op: kv.RebaseSessions, SessionBase: base}.Encode()
 }
 
-// storeOps holds the operation of package kv for each action, or 0 if there is none.
-var storeOps = [record.ActionCount]kv.Op{
-	operation.Put: kv.Put, operation.Get: kv.Get, operation.Delete: kv.Delete,
-	operation.Write: kv.Write,
-	operation.Clear: kv.Delete, // only for whole servers; see CommandOf
+// storeOps holds the operation of package kv with the same name as each action, or 0.
+var storeOps = opsByAction()
+
+func opsByAction() (ops [record.ActionCount]kv.Op) {
+	for op := range kv.Op(math.MaxUint8) {
+		if row := operation.Named(op.String()); row.Script != "" {
+			ops[row.Number] = op
+		}
+	}
+	ops[operation.Clear] = kv.Delete // only for whole servers; see CommandOf
+	return ops
 }
 
 // IsInStore reports whether package kv has a command for an action.
 func IsInStore(a record.Action) bool { return storeOps[a] != 0 }
 
 func commandOf(o *record.Operation) kv.Command {
-	return kv.Command{Op: storeOps[o.Action], Key: o.Key, Value: o.Value}
+	return kv.Command{Op: storeOps[o.Action], Key: o.Key, Value: o.Value, Expected: o.Expected}
 }
 
 // scripted returns the client's next request in the script, or nil.

@@ -117,14 +117,21 @@ func (m *Mix) weights() [record.ActionCount]uint64 {
 	return w
 }
 
-// hasChanges reports whether some requests change their key.
-func (m *Mix) hasChanges() bool {
+// has reports whether the row of some operation with a positive weight matches.
+func (m *Mix) has(matches func(*operation.Row) bool) bool {
 	for a, weight := range m.weights() {
-		if weight > 0 && operation.Of(record.Action(a)).IsChange() {
+		if weight > 0 && matches(operation.Of(record.Action(a))) {
 			return true
 		}
 	}
 	return false
+}
+
+// Uses reports whether the mix or the script of c has an operation whose row matches.
+func Uses(c *Config, matches func(*operation.Row) bool) bool {
+	return c.Mix.has(matches) || slices.ContainsFunc(c.Script, func(s Scripted) bool {
+		return matches(operation.Of(s.Action))
+	})
 }
 
 // postpone returns delay, extended so that a request that is due at now+delay avoids the pauses.
@@ -174,6 +181,8 @@ type Scripted struct {
 	Key    string
 	Value  string
 	Via    raft.ServerID // the server for the first attempt; if None, the route decides
+
+	OldValue string // the value that a compare-and-set expects
 
 	// ExpectOutcome, if not 0, is the outcome that the request must have. ExpectValue, if not nil,
 	// is the value that a read must return. Neither affects the run.

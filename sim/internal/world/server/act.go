@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"raftkv/kv"
@@ -311,7 +312,7 @@ func (s *Server) apply() EffectKind {
 	r.SetEntry(s.applied, &e)
 	r.State, r.Term = s.store.Digest(), s.recorded.term
 	if e.Kind == raft.Command && kv.InSession(e.Command) {
-		r.Outcome, r.Value = outcomeOf(result.Status), record.ValueOf(result.Value)
+		r.Outcome, r.Value = outcomeOf(result.Status), RecordedValue(s.config, result.Value)
 		r.Success = !result.Repeated && !result.Refused()
 	}
 	s.closeRecord()
@@ -358,21 +359,27 @@ func answerTo(r Request, applied raft.LogState, result kv.Result) Answer {
 	}
 }
 
+// outcomes holds the outcome with the same name as each status of the store, or 0 if there is none.
+var outcomes = outcomesByStatus()
+
+func outcomesByStatus() (all [math.MaxUint8 + 1]record.Outcome) {
+	for status := range all {
+		name := kv.Status(status).String()
+		for o := record.OK; o < record.OutcomeCount; o++ {
+			if o.String() == name {
+				all[status] = o
+			}
+		}
+	}
+	return all
+}
+
 // outcomeOf converts a store status to the corresponding record outcome.
 func outcomeOf(status kv.Status) record.Outcome {
-	switch status {
-	case kv.OK:
-		return record.OK
-	case kv.KeyExists:
-		return record.KeyExists
-	case kv.KeyMissing:
-		return record.KeyMissing
-	case kv.NoSession:
-		return record.NoSession
-	case kv.Superseded:
-		return record.Superseded
+	if outcomes[status] == 0 {
+		panic(fmt.Sprintf("server: a client sent a %v", status))
 	}
-	panic(fmt.Sprintf("server: a client sent a %v", status))
+	return outcomes[status]
 }
 
 // answer sends the queued response to its client.
@@ -393,7 +400,7 @@ func (s *Server) recordAnswer() EffectKind {
 	}
 	r := s.openRecord(record.Answered)
 	r.Client, r.Operation = answer.Request.Client, answer.Request.Operation
-	r.Outcome, r.Value = answer.Outcome, record.ValueOf(answer.Value)
+	r.Outcome, r.Value = answer.Outcome, RecordedValue(s.config, answer.Value)
 	r.Index, r.EntryTerm = answer.Position.Index, answer.Position.Term
 	r.Digest = record.Digest(answer.Request.Command)
 	s.closeRecord()

@@ -144,7 +144,7 @@ func (b *box) execute(r *record.Record, command string) kv.Result {
 	b.submissions.at(r.Number).index = r.Index
 	result := b.store.Apply(uint64(r.Index), command)
 	if kv.InSession(command) {
-		r.Outcome, r.Value = outcomeOf(result.Status), record.ValueOf(result.Value)
+		r.Outcome, r.Value = outcomeOf(result.Status), RecordedValue(b.config, result.Value)
 		r.Success = !result.Repeated && !result.Refused()
 	}
 	return result

@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
+	"raftkv/sim/record"
 )
 
 // Config is the configuration of a server.
@@ -56,6 +57,9 @@ type Config struct {
 
 	// Retransmit is the delay before the network retransmits a lost message, or 0 if it never does.
 	Retransmit vtime.Duration
+
+	// hasFullValues makes records hold long values in full; see [RecordFullValues].
+	hasFullValues bool
 
 	// Reads selects how get requests are served.
 	Reads Reads
@@ -122,4 +126,16 @@ func LeaseFor(minElection vtime.Duration, rho int64) vtime.Duration {
 		lease-- // Scaled rounds up
 	}
 	return lease
+}
+
+// RecordFullValues stops records from abbreviating long values. A checker needs all of a value to
+// compute the result of an operation that modifies it.
+func RecordFullValues(c *Config) { c.hasFullValues = true }
+
+// RecordedValue returns the form in which the records of a run hold a value of the store.
+func RecordedValue(c *Config, value string) string {
+	if c.hasFullValues {
+		return value
+	}
+	return record.ValueOf(value)
 }

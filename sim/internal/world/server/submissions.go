@@ -58,6 +58,8 @@ func (l *Submissions) addText(
 	switch c, err := kv.Decode(r.Command); {
 	case err != nil:
 		text += "probe"
+	case c.Expected != "":
+		text += c.Op.String() + " " + c.Key + "=" + c.Value + " if it equals " + c.Expected
 	case c.Value != "":
 		text += c.Op.String() + " " + c.Key + "=" + c.Value
 	default:

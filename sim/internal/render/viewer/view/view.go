@@ -212,6 +212,8 @@ func (v *View) compactRecord(r *record.Record) record.Record {
 			Kind: r.Kind, Event: r.Event, At: r.At,
 			Server: r.Server, Peer: r.Peer, Number: r.Number, Text: brief.Text,
 		}
+	case record.Invoked:
+		brief.Text = clipValue(r.Text)
 	case record.Applied:
 		brief.Digest, brief.State = 0, 0
 	case record.Refused:

@@ -308,7 +308,8 @@ class Requests {
 
   ask(r) {
     this.run.invokedBy.set(r.client + "/" + r.operation, r);
-    const words = [this.run.actions[r.action], r.key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "");
+    const words = [this.run.actions[r.action], r.key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "") +
+      (r.action === "cas" ? ` if it equals ${r.text ?? '""'}` : "");
     if (r.digest) {
       this.run.commands.set(r.digest, words);
       this.run.invoked.set(r.digest, r);

@@ -550,12 +550,13 @@ function lookOf(request) {
   if (request.wrong) return "wrong";
   switch (request.outcome) {
     case "ok": return "done";
-    case "key exists":
-    case "key missing": return "answered";
+    case "refused":
+    case "no such session":
+    case "superseded": return "refused";
     case "unknown":
     case "pending": return "unknown";
   }
-  return "refused";
+  return "answered";
 }
 
 const outlines = { done: "commit", answered: "commit", refused: "soft", unknown: "soft", wrong: "wrong" };
