@@ -85,6 +85,8 @@ type sampler struct {
 	chunked          bool // a snapshot may need several chunks
 	unequal          bool // a server may wait much longer than the others before it campaigns
 
+	mayAppend bool // the workload changes keys, and its values are short
+
 	sparedUntil   vtime.Duration // no fault may hit a whole server before this time
 	scale         scale          // 0 for a run of the usual size
 	pausesLeaders bool           // the pattern churn deposes leaders by pausing them
@@ -115,6 +117,7 @@ func Sample(source Source, limits Limits) []Fragment {
 	s.procedures()
 	s.otherGroups()
 	s.faults()
+	s.appends()
 	return s.fragments
 }
 

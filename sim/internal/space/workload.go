@@ -3,6 +3,7 @@ package space
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -50,9 +51,10 @@ func (s *sampler) workload() (snapshotBytes int) {
 	} else {
 		s.sometimes(2, "workload.route", quote("discover"))
 	}
-	s.mix()
+	s.mayAppend = s.mix() && valueBytes <= 100
 	if s.oneIn(16) && s.Clients > 0 {
-		s.script()
+		s.script(`get = "k1"`, "put = \"k1\"\nvalue = \"x\"", "write = \"k1\"\nvalue = \"y\"",
+			`delete = "k1"`)
 	}
 	const sessionBytes = 10
 	return min(keys, requests/4+1)*(keyBytes+valueBytes) + s.Clients*sessionBytes
@@ -84,13 +86,34 @@ func (s *sampler) fitChunks(size int) int {
 }
 
 // mix samples the kinds of requests. Without writes, a server that was away can still be elected.
-func (s *sampler) mix() {
+// It reports whether there are writes.
+func (s *sampler) mix() (hasWrites bool) {
 	if s.oneIn(s.oftenIn(rivalry, 32)) || s.focus == churn && s.Leases && s.oneIn(2) {
 		s.set("workload.mix", "{get = 1}")
-		return
+		return false
 	}
 	s.usually(4, "workload.mix", fmt.Sprintf("{put = %s, get = %s, delete = %s, write = %s}",
 		s.integer(1, 0, 1, 3), s.integer(1, 2, 8), s.integer(1, 0, 1), s.integer(1, 0, 3)))
+	return true
+}
+
+// appends occasionally replaces the mix with one of appends and compare-and-set, which show a
+// client that its request has taken effect twice. Writes keep the values short, because the size of
+// a snapshot's chunks does not allow for their growth.
+func (s *sampler) appends() {
+	if !s.mayAppend || !s.Allows("workload.mix") || !s.oneIn(16) {
+		return
+	}
+	s.fragments = slices.DeleteFunc(s.fragments, func(f Fragment) bool {
+		key, _ := KeyOf(f[0])
+		return key == "workload.mix"
+	})
+	s.set("workload.mix", fmt.Sprintf("{append = %s, cas = %s, get = %s, write = 1, delete = %s}",
+		s.integer(4, 4, 2, 0), s.integer(2, 0, 4), s.integer(4, 2, 8), s.integer(0, 0, 1)))
+	if s.oneIn(8) && s.Clients > 0 {
+		s.script("append = \"k1\"\nvalue = \"x\"",
+			"cas = \"k1\"\nold_value = \"\"\nvalue = \"y\"")
+	}
 }
 
 // values samples the sizes of values, and returns their mean.
@@ -178,12 +201,11 @@ func (s *sampler) retries(open int) {
 	s.set("store.sessions_max", s.integer(open+1, 2*open+1, 2*open+1, max(1, open-1), 1))
 }
 
-// script samples one scripted request. The other clients still send random requests.
-func (s *sampler) script() {
+// script samples one scripted request with one of the given operations. The other clients still
+// send random requests.
+func (s *sampler) script(operations ...string) {
 	lines := []string{
-		line("at", duration(s.moment())), line("client", s.client()),
-		oneOf(s, `get = "k1"`, "put = \"k1\"\nvalue = \"x\"", "write = \"k1\"\nvalue = \"y\"",
-			`delete = "k1"`),
+		line("at", duration(s.moment())), line("client", s.client()), oneOf(s, operations...),
 	}
 	lines = append(lines, s.someOf(2, "workload.script", line("via", s.server()))...)
 	s.add("workload.random_others = true", table("workload.script", lines...))
