@@ -32,9 +32,9 @@ func (c RequestCount) String() string {
 // A Caveat is an incident that violates no check, such as the exit of a server, or a part of the
 // checks that a run has skipped.
 type Caveat struct {
-	// "computing", "descriptors", "exits", "killed", "large values", "missing call", "not changed",
-	// "not damaged", "not healed", "not read", "odd values", "recovered", "rejected", "slow",
-	// "unfinished", or "waived"; later releases may add kinds
+	// "computing", "descriptors", "exits", "killed", "large values", "missing call", "no handler",
+	// "not changed", "not damaged", "not healed", "not read", "odd values", "recovered",
+	// "rejected", "slow", "unfinished", or "waived"; later releases may add kinds
 	Kind string `json:"kind"`
 	Text string `json:"text"` // a description, whose wording may change
 }

@@ -13,6 +13,7 @@ const (
 	Killed      Warning = "killed"
 	LargeValues Warning = "large values"
 	MissingCall Warning = "missing call"
+	NoHandler   Warning = "no handler"
 	NotChanged  Warning = "not changed"
 	NotDamaged  Warning = "not damaged"
 	NotHealed   Warning = "not healed"
@@ -30,8 +31,8 @@ const (
 // Warnings returns all warnings, sorted.
 func Warnings() []Warning {
 	return []Warning{
-		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NotChanged,
-		NotDamaged, NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected, Skipped, Slow,
-		Unfinished, Waived,
+		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NoHandler,
+		NotChanged, NotDamaged, NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected,
+		Skipped, Slow, Unfinished, Waived,
 	}
 }

@@ -152,7 +152,7 @@ func (l *Log) Observe(r *record.Record) {
 		last[0] = segment{r.Key, r.At}
 		l.observeExchange(r)
 	case record.Written:
-		m.lastCall = *r
+		m.lastCall, m.hasReacted = *r, true
 	case record.Invoked, record.Submitted, record.Answered, record.Returned:
 		l.observeRequest(r)
 	case record.Printed:
@@ -161,6 +161,7 @@ func (l *Log) Observe(r *record.Record) {
 		l.observeCrash(r, m)
 	case record.Restarted:
 		m.restart, m.isStopping, m.isPaused, m.isDamaged = *r, false, false, m.isCorrupt
+		m.servingSince = 0
 		l.toCorrupt = l.toCorrupt.Without(r.Server)
 		if m.exits <= 1 {
 			l.addEvent(r, "restarts")
@@ -206,6 +207,9 @@ func (l *Log) observeRequest(r *record.Record) {
 	req.received = req.received || r.Kind == record.Submitted
 	if r.Kind == record.Answered {
 		req.response, req.classified = check.ResponseOf(r), r.Outcome
+		if r.Outcome.Answered() {
+			l.machines[req.server].noteService(r.At)
+		}
 	}
 	if r.Kind == record.Returned || r.Kind == record.Answered && r.Client == 0 {
 		req.End(r, r.Event)
@@ -217,6 +221,7 @@ func (l *Log) observePrinted(r *record.Record, m *machine) {
 		l.observeNote(r, m)
 		return
 	}
+	m.hasReacted = true
 	m.countRecovery(r.Text)
 	if m.output = append(m.output, *r); len(m.output) == 2*outputMax {
 		m.output = slices.Delete(m.output, 0, outputMax)
@@ -234,7 +239,7 @@ func (l *Log) observeNote(r *record.Record, m *machine) {
 		l.isReached[r.Key] = l.isReached[r.Key] || kind == frozen.Reaches
 	case kind == frozen.Terminated:
 		l.addEvent(r, r.Text)
-		m.isStopping, m.signaledAt = true, r.At
+		m.isStopping, m.signaledAt, m.hasReacted = true, r.At, false
 	case r.Event == l.powerLoss:
 		l.addEvent(r, r.Text).isLoss = true
 	case kind == frozen.NotImplemented:

@@ -24,6 +24,10 @@ type incidents struct {
 	signaledAt   vtime.Time
 	kills        int // the number of processes that have outlived their shutdown
 
+	servingSince vtime.Time // when the process first served a client, or 0
+	hasReacted   bool       // it has printed a line or changed a file since SIGTERM
+	lacksHandler bool       // SIGTERM has killed a process that had finished starting
+
 	// isAsked and hasResponded report that, since healing, the workload has sent the server data,
 	// and the reverse.
 	isAsked, hasResponded bool
@@ -68,6 +72,7 @@ func servingPanic(line string) string {
 }
 
 func (m *machine) countExit(r *record.Record) {
+	m.lacksHandler = m.lacksHandler || m.isKilledUnprepared(r)
 	isClean := r.Text == frozen.ExitStatus(0) || r.Text == frozen.ExitStatus(frozen.KilledBySIGTERM)
 	if m.isStopping && isClean {
 		return
@@ -79,8 +84,32 @@ func (m *machine) countExit(r *record.Record) {
 	m.ownExits = m.ownExits.with(how)
 }
 
-// observeExchange processes a segment that may pass between the workload and a healed server.
+const (
+	// handlerDelay is the time that a process has to install its signal handlers once it serves
+	// clients. Its age would not do: etcd installs them only after it has found a quorum.
+	handlerDelay = 500 * vtime.Millisecond
+	// deliveryMax is the time that the runtime needs to find that SIGTERM has no handler.
+	deliveryMax = vtime.Millisecond
+)
+
+// isKilledUnprepared reports whether r is the exit of a process that had finished starting, and
+// that SIGTERM has killed before it could react. The status alone does not show that, because a
+// handler may end by raising the signal again.
+func (m *machine) isKilledUnprepared(r *record.Record) bool {
+	if !m.isStopping || r.Text != frozen.ExitStatus(frozen.KilledBySIGTERM) {
+		return false
+	}
+	hasStarted := m.servingSince != 0 && m.signaledAt.Sub(m.servingSince) >= handlerDelay
+	return hasStarted && !m.hasReacted && r.At.Sub(m.signaledAt) <= deliveryMax
+}
+
+func (m *machine) noteService(at vtime.Time) { m.servingSince = cmp.Or(m.servingSince, at) }
+
+// observeExchange processes a segment that may pass between the workload and a server.
 func (l *Log) observeExchange(r *record.Record) {
+	if r.Peer == l.workload && r.Key == frozen.SegmentData {
+		l.machines[r.Server].noteService(r.At)
+	}
 	switch {
 	case l.healed.Kind == 0:
 	case r.Server == l.workload && r.Key == frozen.SegmentData:
@@ -182,6 +211,10 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 	}
 	if m.kills > 0 {
 		all.add(claims.Killed, "%s was still running %v after SIGTERM", name, frozen.KillDelay)
+	}
+	if m.lacksHandler {
+		all.add(claims.NoHandler, "%v has no handler for SIGTERM, so a planned stop killed it "+
+			"like a crash", id)
 	}
 	if t, ok := m.notes[frozen.Recovers]; ok {
 		all.add(claims.Recovered, "%s recovered from a panic %v", name, t)

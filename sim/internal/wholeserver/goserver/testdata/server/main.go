@@ -30,6 +30,7 @@ var (
 	compute  = flag.Int("compute", 0, "the number of megabytes to checksum at startup")
 	drain    = flag.Duration("drain", 0, "the time that a shutdown takes")
 	stagger  = flag.Duration("stagger", 0, "the time by which it takes longer than on the previous server")
+	reraise  = flag.Bool("reraise", false, "end a shutdown by raising SIGTERM again")
 	bug      = flag.String("bug", "", "the name of a bug to plant")
 )
 
@@ -66,7 +67,14 @@ func main() {
 	log.Printf("server %d is ready", *id)
 
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGTERM)
+	switch *bug {
+	case "no-handler":
+		select {}
+	case "other-handler":
+		signal.Notify(signals, syscall.SIGHUP)
+	default:
+		signal.Notify(signals, syscall.SIGTERM)
+	}
 	for *busy && len(signals) == 0 {
 		state.Lock()
 		state.stopped = false
@@ -74,6 +82,10 @@ func main() {
 	}
 	log.Print("stopping after ", <-signals)
 	time.Sleep(*drain + time.Duration(*id-1)**stagger)
+	if *reraise {
+		signal.Stop(signals)
+		syscall.Kill(os.Getpid(), syscall.SIGTERM)
+	}
 }
 
 func must(err error) {
