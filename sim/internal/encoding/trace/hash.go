@@ -36,7 +36,8 @@ func Extend(h Hash, records []record.Record) Hash {
 func (h Hash) addCommonFields(r *record.Record) (_ Hash, hasMore bool) {
 	kinds := uint64(r.Kind) | uint64(r.Message)<<8 | uint64(r.Entry)<<16 | uint64(r.Outcome)<<24 |
 		uint64(r.Server)<<32 | uint64(r.Peer)<<40 | uint64(r.Ending)<<48 | uint64(r.Action)<<56
-	counts := flag(r.Success) | uint64(r.Verb)<<8 | uint64(r.Reply)<<16 | uint64(r.Count)<<32
+	verbAndReply := uint16(r.Verb) | uint16(r.Reply)<<8 // one load
+	counts := flag(r.Success) | uint64(verbAndReply)<<8 | uint64(r.Count)<<32
 	request := uint64(r.Client) | uint64(r.Operation)<<32
 	h = h.addWord(pair(kinds, 0xe220a8397b1dcdaf, counts, 0x6e789e6aa1b965f4) ^
 		pair(request, 0x06c45d188009454f, r.Event, 0xf88bb8a8724c81ec) ^
