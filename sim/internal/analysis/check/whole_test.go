@@ -44,7 +44,7 @@ func wholeRun(text, steps string) []record.Record {
 			begin.Value = value
 		}
 		if client == 0 {
-			begin.Kind, end.Kind = record.Submitted, record.Answered
+			begin.Kind, end.Kind, end.Key = record.Submitted, record.Answered, ""
 		}
 		all = append(all, begin, end)
 	}

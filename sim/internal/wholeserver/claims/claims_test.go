@@ -25,7 +25,7 @@ func TestMachines(t *testing.T) {
 
 func TestOf(t *testing.T) {
 	s := &Server{StaleReads: true}
-	if p := (guest.Protocol{Whole: Register(s)}); Of(&p) != s || !p.Whole.StaleReads {
+	if p := (guest.Protocol{Whole: Attach(s)}); Of(&p) != s || !p.Whole.StaleReads {
 		t.Errorf("the protocol has the claims %+v and %+v", Of(&p), p.Whole)
 	}
 	if got := Named(guest.Own); got != nil || got.Machines(3) != nil {
