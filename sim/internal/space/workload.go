@@ -108,8 +108,12 @@ func (s *sampler) appends() {
 		key, _ := KeyOf(f[0])
 		return key == "workload.mix"
 	})
+	appends, swaps := s.integer(4, 4, 2, 0), s.integer(2, 0, 4)
+	if appends == "0" && swaps == "0" {
+		swaps = "1"
+	}
 	s.set("workload.mix", fmt.Sprintf("{append = %s, cas = %s, get = %s, write = 1, delete = %s}",
-		s.integer(4, 4, 2, 0), s.integer(2, 0, 4), s.integer(4, 2, 8), s.integer(0, 0, 1)))
+		appends, swaps, s.integer(4, 2, 8), s.integer(0, 0, 1)))
 	if s.oneIn(8) && s.Clients > 0 {
 		s.script("append = \"k1\"\nvalue = \"x\"",
 			"cas = \"k1\"\nold_value = \"\"\nvalue = \"y\"")
