@@ -32,6 +32,12 @@ func (b *builder) completeSyscall() error {
 	for _, name := range p.GoFiles {
 		b.syscallFiles = append(b.syscallFiles, b.actual(filepath.Join(p.Dir, name)))
 	}
+	b.implemented = map[string]bool{}
+	for _, name := range b.syscallFiles {
+		if err := b.noteImplemented(name); err != nil {
+			return err
+		}
+	}
 	return b.derive(p, p.Dir)
 }
 

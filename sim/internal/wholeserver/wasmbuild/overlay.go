@@ -14,7 +14,8 @@ import (
 // source holds the files that are added to programs, and the code that determines a module.
 //
 //go:embed overlay adapter.go client.go cover.go failures.go linux.go overlay.go ports.go project.go
-//go:embed shims.go stdlib.go tools.go wasmbuild.go derive/main.go derive/syscall.go derive/unix.go
+//go:embed selection.go shims.go stdlib.go tools.go wasmbuild.go
+//go:embed derive/main.go derive/syscall.go derive/unix.go
 var source embed.FS
 
 // overlayFile returns the text of overlay/NAME.go.txt.

@@ -35,6 +35,11 @@ type port struct {
 	mayRevert bool
 	isBlocked bool // nothing is left to try
 
+	// isOptional reports that the files for Linux are selected only because they may work. The
+	// native files are tried before those of any other system.
+	isOptional bool
+	obstacle   string // what the files for Linux use that the machine may lack, or ""
+
 	hasLinuxFiles bool // the files for linux/amd64 differ from the native ones
 }
 
@@ -50,34 +55,6 @@ func ownFiles(p *goPackage) []string {
 	return slices.DeleteFunc(slices.Clone(p.GoFiles), func(name string) bool {
 		return strings.HasPrefix(name, "sim__")
 	})
-}
-
-// The calls for which a package's files for Linux are preferred.
-var (
-	syncCall = regexp.MustCompile(`\.(Sync|Syncfs|SyncFileRange|(F|Fdata|M)sync|` +
-		`O_[DF]?SYNC|SYS_((F|FDATA|M)SYNC|SYNCFS|SYNC_FILE_RANGE))\b`)
-	storageCall = regexp.MustCompile(syncCall.String() + `|\.(Flock|FcntlFlock|Mmap|Fallocate|` +
-		`SYS_(FLOCK|MMAP|FALLOCATE)|F_(OFD_)?SETLKW?|MAP_[A-Z]+)\b`)
-)
-
-// portStorage ports a package whose files for Linux sync, lock, map, or allocate files, and reports
-// whether it has. The files for wasip1 may well compile, but then usually fail or do nothing.
-func (b *builder) portStorage(p *goPackage) (ok bool, err error) {
-	if b.ports[p.ImportPath] != nil || !b.contains(p, p.IgnoredGoFiles, storageCall) {
-		return false, nil
-	}
-	found, err := b.list(targets[0].env(), "-find", p.ImportPath)
-	if err != nil {
-		return false, err
-	}
-	linuxOnly := slices.DeleteFunc(found[0].GoFiles, func(name string) bool {
-		return slices.Contains(p.GoFiles, name)
-	})
-	if !b.contains(p, linuxOnly, storageCall) {
-		return false, nil
-	}
-	b.portOf(p).mayRevert = !b.contains(p, linuxOnly, syncCall)
-	return b.portNext(p)
 }
 
 // contains reports whether one of the named files of a package, other than a test, has a match.
@@ -103,6 +80,10 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 	}
 	state.original = map[string]string{}
 	for state.next < len(targets) {
+		if state.isOptional && targets[state.next].os != "linux" {
+			state.isOptional, state.platform = false, ""
+			return true, nil
+		}
 		found, err := b.list(targets[state.next].env(), "-find", p.ImportPath)
 		if err != nil {
 			return false, err
@@ -167,7 +148,7 @@ func (b *builder) portFailed(failed *compileError) (err error) {
 		state := b.portOf(f.goPackage)
 		state.failure = cmp.Or(state.failure, f.messages)
 		ok := false
-		for _, p := range b.suspects(f) {
+		for _, p := range append(b.suspects(f), b.optionalImporters(f.goPackage)...) {
 			if !ported[p] {
 				if ported[p], err = b.portNext(p); err != nil {
 					return err
@@ -193,6 +174,13 @@ func (b *builder) suspects(f failure) []*goPackage {
 	})
 }
 
+// optionalImporters returns the packages whose optional ports may have added p to the program.
+func (b *builder) optionalImporters(p *goPackage) []*goPackage {
+	return slices.DeleteFunc(b.importers(p), func(q *goPackage) bool {
+		return b.ports[q.ImportPath] == nil || !b.ports[q.ImportPath].isOptional
+	})
+}
+
 // portWarnings returns a line for each package whose files for linux/amd64 do not compile.
 func (b *builder) portWarnings() (lines string) {
 	for _, p := range b.packages {
@@ -201,6 +189,16 @@ func (b *builder) portWarnings() (lines string) {
 			lines += fmt.Sprintf("the linux/amd64 files of %s do not compile for "+
 				"WebAssembly; its files for %s are tested instead\n",
 				p.ImportPath, cmp.Or(state.platform, "wasip1"))
+		}
+	}
+	return lines
+}
+
+// unported returns a line for each package that keeps its native files because of an obstacle.
+func (b *builder) unported() (lines string) {
+	for _, p := range b.packages {
+		if state := b.ports[p.ImportPath]; state != nil && state.obstacle != "" && state.next == 0 {
+			lines += fmt.Sprintf("%s: its Linux files use %s\n", p.ImportPath, state.obstacle)
 		}
 	}
 	return lines

@@ -9,10 +9,12 @@ import (
 // A shim changes a package that no port can fix.
 type shim func(*builder, *goPackage) error
 
+const unixPackage = "golang.org/x/sys/unix"
+
 // shims maps import paths, without the suffix of a major version, to their shims.
 var shims = map[string]shim{
 	"golang.org/x/sys/cpu":            setCacheLine,
-	"golang.org/x/sys/unix":           replaceUnix,
+	unixPackage:                       replaceUnix,
 	"go.etcd.io/etcd/etcdmain":        addFile("etcd"),
 	"go.etcd.io/etcd/server/etcdmain": addFile("etcd"),
 }
@@ -24,23 +26,23 @@ func shimOf(p *goPackage) shim { return shims[majorVersion.ReplaceAllString(p.Im
 // adapt applies shims and ports to the packages that are new to the program. It reports whether it
 // has changed any.
 func (b *builder) adapt() (changed bool, err error) {
+	var unported []*goPackage
 	for _, p := range b.packages {
 		if p.Standard || p.Dir == "" || b.seen[p.ImportPath] {
 			continue
 		}
 		b.seen[p.ImportPath] = true
-		ok := true
 		if apply := shimOf(p); apply != nil {
-			err = apply(b, p)
-		} else {
-			ok, err = b.portStorage(p)
+			if err := apply(b, p); err != nil {
+				return false, err
+			}
+			changed = true
+		} else if b.ports[p.ImportPath] == nil && !isClient(p) {
+			unported = append(unported, p)
 		}
-		if err != nil {
-			return false, err
-		}
-		changed = changed || ok
 	}
-	return changed, nil
+	ported, err := b.portToLinux(unported)
+	return changed || ported, err
 }
 
 // addFile returns a shim that adds a file from the directory overlay.

@@ -13,6 +13,7 @@
 //	overlay.go    listing packages and replacing their files
 //	stdlib.go     the changes to the standard library
 //	linux.go      giving packages syscall and unix the API that they have on Linux
+//	selection.go  deciding which packages get their files for Linux
 //	ports.go      compiling a package from its files for Linux or another Unix
 //	shims.go      the changes to particular packages
 //	client.go     the package that performs the clients' requests
@@ -59,7 +60,7 @@ type Server struct {
 }
 
 // The names of the files in a cache entry.
-const moduleName, warningsName = "server.wasm", "warnings.txt"
+const moduleName, warningsName, unportedName = "server.wasm", "warnings.txt", "unported.txt"
 
 // Build returns the path of the server's module, which is in the cache. The same source and version
 // of Go produce the same module in any directory. If the module is not in the cache, Build reports
@@ -79,6 +80,12 @@ func (s Server) Build(ctx context.Context) (module string, err error) {
 	warnings, _ := os.ReadFile(filepath.Join(filepath.Dir(module), warningsName)) // usually empty
 	for line := range strings.Lines(string(warnings)) {
 		gobuild.Warn(strings.TrimSpace(line))
+	}
+	// Most large servers have such packages, and a user cannot change that, so one line must do.
+	list := filepath.Join(filepath.Dir(module), unportedName)
+	if text, _ := os.ReadFile(list); len(text) > 0 {
+		gobuild.Warn("some packages are built from their wasip1 files, because their Linux files " +
+			"may not work in the simulator; they are listed in " + list)
 	}
 	return module, nil
 }
@@ -101,7 +108,8 @@ type builder struct {
 	ports    map[string]*port  // by import path
 	packages []*goPackage      // the program, with each package after its dependencies
 
-	syscallFiles []string // the files of package syscall, without the derived one
+	syscallFiles []string        // the files of package syscall, without the derived one
+	implemented  map[string]bool // the functions and types of package syscall that work
 
 	checkLoops bool // make the loops of the server's module preemptible
 	announced  bool
@@ -265,8 +273,9 @@ func (b *builder) compileServer(module string) error {
 		}
 		return err
 	}
-	warnings := filepath.Join(filepath.Dir(module), warningsName)
-	return os.WriteFile(warnings, []byte(b.warnings()), 0o666)
+	return gobuild.WriteFiles(filepath.Dir(module), map[string][]byte{
+		warningsName: []byte(b.warnings()), unportedName: []byte(b.unported()),
+	})
 }
 
 // isOwn reports whether a package belongs to the server's module.
