@@ -21,6 +21,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"time"
 )
 
 func Put(ctx context.Context, server int, key, value string) error {
@@ -34,6 +35,7 @@ func Get(ctx context.Context, server int, key string) (string, error) {
 }
 
 var client = http.Client{
+	Timeout:       2 * time.Second,
 	Transport:     &http.Transport{DisableKeepAlives: true},
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }

@@ -152,6 +152,7 @@ func (c *Conn) Write(b []byte) (int, Error) {
 	case c.peer != nil:
 		c.peer.in = append(c.peer.in, b...)
 		c.stack.buffered += len(b)
+		c.noteLocalActivity()
 	default:
 		if len(c.out) == 0 {
 			c.stack.written = append(c.stack.written, c)
@@ -184,6 +185,9 @@ func (c *Conn) CloseWrite() {
 // Close closes the connection. The data that has been written is still delivered. If data is
 // unread, a reset follows it instead of the end of the stream (RFC 2525, section 2.17).
 func (c *Conn) Close() {
+	if c.peer != nil && !c.isCounted && !c.peer.closed {
+		c.noteLocalActivity()
+	}
 	if len(c.in) > 0 || c.ResetOnClose {
 		c.end(abort)
 	} else {
@@ -333,5 +337,14 @@ func (c *Conn) process(g *segment) {
 		c.abort()
 	case window:
 		c.ahead -= windowStep
+	}
+}
+
+// noteLocalActivity notes that an end of a connection within one process has sent something.
+func (c *Conn) noteLocalActivity() {
+	if c.isCounted {
+		c.stack.askedAt = c.stack.link.Now()
+	} else {
+		c.stack.answeredAt = c.stack.link.Now()
 	}
 }

@@ -84,10 +84,12 @@ type Stack struct {
 	stalled   []*Conn          // the connections that wait to retransmit
 	buffered  int              // see [Stack.Buffered]
 
-	// These fields serve [Stack.IsUnreachableSince].
+	// These fields serve [Stack.IsUnreachableSince] and [Stack.IsSilentSince].
 	refused      Address // the last address at which the machine itself has refused a connection
 	local        int     // the number of open connections that the process has dialed to itself
 	localEndedAt int64   // when one of them was last closed
+	askedAt      int64   // when one of them last carried data from the end that has dialed
+	answeredAt   int64   // when the other end of one last sent data or closed it
 
 	// latest holds the segments of streams that were sent at the time latestAt; see [Stack.Close].
 	latest   []segment
@@ -152,6 +154,12 @@ func (s *Stack) refuses(a Address) bool {
 // that is still closed, and has had no connection to itself since the given time.
 func (s *Stack) IsUnreachableSince(since int64) bool {
 	return s.refused != Address{} && s.refuses(s.refused) && s.local == 0 && s.localEndedAt < since
+}
+
+// IsSilentSince reports whether, since the given time, the process has sent data to one of its own
+// listeners, and has neither sent anything back nor closed such a connection.
+func (s *Stack) IsSilentSince(since int64) bool {
+	return s.askedAt >= since && s.answeredAt < since
 }
 
 func (s *Stack) newConn(machine int, local, remote Address) *Conn {
