@@ -39,10 +39,11 @@ type faultInjector struct {
 	// finished. Until then it is just after the end of the first phase.
 	lastDraw vtime.Time
 	stalls   stalls
-	backups  []*disk.Disk // disk copies for revert_disk faults, by server
-	spared   []sparedDisks
+	backups  []*disk.Disk   // disk copies for revert_disk faults, by server
+	spared   []faultServers // the disks left intact because too many others were damaged
 
-	shutdowns []shutdown // planned crashes that wait for a leadership transfer
+	shutdowns    []shutdown     // planned crashes that wait for a leadership transfer
+	stoppedEarly []faultServers // the targets that had restarted when their planned crash began
 }
 
 // faultTargets lists the components that faults act on.
@@ -68,6 +69,7 @@ func (in *faultInjector) reset(env *environment, sink record.Sink, targets fault
 	in.Outsiders = in.cluster.outsiders
 	in.scheduled, in.changed, in.revision = 0, 0, 0
 	in.due, in.spared, in.shutdowns = in.due[:0], in.spared[:0], in.shutdowns[:0]
+	in.stoppedEarly = in.stoppedEarly[:0]
 	in.backups = zeroed(in.backups, len(in.cluster.servers))
 	in.nemesis.reset(&in.config, in.seed)
 	in.lastDraw = 0
@@ -251,7 +253,7 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 	switch {
 	case spared != 0:
 		r.Text += fmt.Sprintf(frozen.FaultSpared, spared)
-		in.spared = append(in.spared, sparedDisks{i, spared})
+		in.spared = append(in.spared, faultServers{i, spared})
 	case missed:
 		r.Text += frozen.FaultMissed
 	case f.Do == record.ForceCluster:

@@ -89,6 +89,7 @@ func (in *faultInjector) leaveShutdowns(id raft.ServerID) {
 	for i := range in.shutdowns {
 		if s := &in.shutdowns[i]; s.isSignaled && s.targets.Has(id) {
 			s.targets = s.targets.Without(id)
+			in.stoppedEarly = append(in.stoppedEarly, faultServers{s.fault, raft.SetOf(id)})
 			if in.Fault(s.fault).Do == faultverb.Upgrade {
 				in.cluster.servers[id].Upgrade()
 			}

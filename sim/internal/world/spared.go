@@ -26,7 +26,8 @@ func (w *World) SkippedTargets(records []record.Record) (all []string) {
 		}
 		index := int(r.Number) - 1
 		f := w.faults.Fault(index)
-		why := sparedReason(f, r.Servers, w.faults.disksSparedBy(index), gone)
+		affected := r.Servers | serversOf(w.faults.stoppedEarly, index)
+		why := sparedReason(f, affected, serversOf(w.faults.spared, index), gone)
 		if w.succession.guess != nil && f.Node.Kind == fault.Candidate {
 			why = fmt.Sprintf("affected no server (the implementation reports no roles, so no "+
 				"server is known to be a %v)", f.Node)
@@ -50,21 +51,20 @@ func (w *World) SkippedTargets(records []record.Record) (all []string) {
 	return all
 }
 
-// sparedDisks lists the servers that a disk fault skipped because too many other disks were already
-// damaged.
-type sparedDisks struct {
+// A faultServers names some targets of a fault.
+type faultServers struct {
 	fault   int // index in the timeline
 	servers raft.ServerSet
 }
 
-// disksSparedBy returns the servers whose disks the i-th fault left alone.
-func (in *faultInjector) disksSparedBy(i int) raft.ServerSet {
-	for _, s := range in.spared {
+// serversOf returns the servers that a list names for the i-th fault.
+func serversOf(list []faultServers, i int) (servers raft.ServerSet) {
+	for _, s := range list {
 		if s.fault == i {
-			return s.servers
+			servers |= s.servers
 		}
 	}
-	return 0
+	return servers
 }
 
 // unrestored returns the servers whose disks were backed up but never restored.

@@ -140,8 +140,9 @@ func TestPlannedCrashOfSeveralServers(t *testing.T) {
 					got = append(got, fmt.Sprint(r.Server, " for ", (at-stopped[r.Server]).Round(20*time.Millisecond)))
 				}
 			})
-			if r.Status != lab.Pass || strings.Join(got, ", ") != want {
-				t.Errorf("status %v, violation %v, downtimes %q; want %q", r.Status, r.Violation, got, want)
+			if r.Status != lab.Pass || strings.Join(got, ", ") != want || len(r.Spared) > 0 {
+				t.Errorf("status %v, violation %v, skipped %q, downtimes %q; want %q",
+					r.Status, r.Violation, r.Spared, got, want)
 			}
 		})
 	}
