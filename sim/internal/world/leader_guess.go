@@ -7,7 +7,7 @@ import (
 )
 
 // A leaderGuess infers the leader of servers that report no roles, from the times of their
-// messages. Only faults and clients use the guess, and no check does.
+// messages. Faults, clients, and the operator use the guess, but it never fails a run.
 //
 // A leader starts most exchanges with a follower, and is the only server that talks to all others.
 // A message therefore earns its sender the time for which the two servers had been silent, and its

@@ -189,12 +189,17 @@ func (a *administrator) deadline(p *procedure) vtime.Time {
 	return a.phase.healedAt.Add(limit)
 }
 
-// mustSucceed reports whether p has begun, and nothing excuses the failure of its next step. A
-// follower may reject any call, so only a rejection by every server counts.
+// mustSucceed reports whether p has begun, and nothing excuses the failure of its next step.
 func (a *administrator) mustSucceed(p *procedure) bool {
-	isRejected := a.receivers()&^p.rejecting == 0
 	hasBegun := p.hasBegun || p.attempts > 0
-	return a.phase.healed && hasBegun && !isRejected && a.missingFor(p.steps[0].server) == 0
+	return a.phase.healed && hasBegun && !a.isRejected(p) && a.missingFor(p.steps[0].server) == 0
+}
+
+// isRejected reports whether the cluster has rejected the next step of p. A follower may reject any
+// call, so a rejection must come from the inferred leader, or from every server.
+func (a *administrator) isRejected(p *procedure) bool {
+	leader := raft.SetOf(a.world.succession.leader()) & a.roster.certainVoters()
+	return p.rejecting&leader != 0 || a.receivers()&^p.rejecting == 0
 }
 
 // missingFor returns the servers that a change of the given one may need, and that need not work.
@@ -244,8 +249,8 @@ func (a *administrator) attempt(p *procedure) {
 	a.send(c)
 }
 
-// onFailure handles a failed attempt. A rejection replaces another reason only if every server has
-// rejected the call.
+// onFailure handles a failed attempt. The reason stays a rejection if the cluster has rejected the
+// call, and otherwise stays another failure.
 func (a *administrator) onFailure(p *procedure, answer *server.Answer) {
 	reason := fmt.Sprintf("the call %v did not succeed; %v: %s", p.steps[0], p.receiver,
 		answer.Value)
@@ -253,7 +258,7 @@ func (a *administrator) onFailure(p *procedure, answer *server.Answer) {
 	if answer.Outcome == record.Rejected && answer.Reply == record.Responded {
 		p.rejecting = p.rejecting.With(p.receiver)
 	}
-	if p.rejecting.Has(p.receiver) && a.receivers()&^p.rejecting != 0 {
+	if p.rejecting.Has(p.receiver) != a.isRejected(p) {
 		reason = cmp.Or(p.reason, reason)
 	}
 	a.retry(p, reason)

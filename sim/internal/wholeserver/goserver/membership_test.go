@@ -146,6 +146,7 @@ func TestAChangeMustSucceed(t *testing.T) {
 	for _, c := range []struct{ name, bug, rejected, heal, want string }{
 		{"it fails", "refuse-changes", "^200 never", "", symptom},
 		{"it is rejected", "refuse-changes", "^200 rejected", "", ""},
+		{"only the leader rejects it", "leader-refuses-changes", "by design", "", ""},
 		{"only followers reject it", "lost-response", "^200 rejected", "", symptom},
 		{"it times out", "ignore-changes", "", "", symptom},
 		{"a server stays down", "ignore-changes", "", "heal = ['n1', 'n2', 'n3', 'n4']", ""},

@@ -272,7 +272,7 @@ func (l *Log) workarounds(v *check.Violation) (hints []string) {
 	if l.hasFailedChange && v.Record == record.Finished && failed == raft.None {
 		hints = append(hints, "Each request of the table membership must be idempotent. If the "+
 			"cluster refuses a change by design, membership.rejected must match the response of "+
-			"every server.")
+			"the leader.")
 	}
 	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
 		return mentionsJoining.MatchString(r.Text)

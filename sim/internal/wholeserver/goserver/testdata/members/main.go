@@ -116,6 +116,9 @@ func (r *replica) change(verb string, server raft.ServerID) string {
 	switch bug {
 	case "refuse-changes":
 		return "rejected"
+	case "leader-refuses-changes":
+		result := r.request(raft.Input{Type: raft.Propose, Command: "members"})
+		return strings.Replace(result, "ok", "rejected by design", 1)
 	case "ignore-changes":
 		select {}
 	}
