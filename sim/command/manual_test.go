@@ -290,7 +290,8 @@ func TestExamples(t *testing.T) {
 		for _, block := range strings.Split(text, "```toml\n")[1:] {
 			block, _, _ = strings.Cut(block, "```")
 			block = measurements.ReplaceAllString(block, `values = ["1ms"]}`) // the example's files do not exist
-			if regexp.MustCompile(`^(package = |fail_on = |protocol = "etcd.toml"|\[(actions|membership|choices)\])`).MatchString(block) {
+			const starts = `^(package = |fail_on = |protocol = "etcd.toml"|\[(actions|membership|choices)\])`
+			if regexp.MustCompile(starts).MatchString(block) {
 				continue // it is or needs a description file; package goserver checks those
 			}
 			if strings.Contains(block, "[guest]") {

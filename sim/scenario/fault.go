@@ -161,7 +161,7 @@ func checkTriggers(r *toml.Reader, n *toml.Node) {
 		r.Errorf(since.At, "since has no effect without the key when")
 	}
 	if matching := n.Child("matching"); matching != nil {
-		if c, _ := coverage.ParseCondition(n.StringAt("when")); !c.CanMatch() {
+		if c, _ := coverage.ParseCondition(n.StringAt("when")); !coverage.CanMatch(c) {
 			r.Errorf(matching.At, `matching needs when = "printed" or when = "written"`)
 		}
 	}

@@ -31,8 +31,9 @@ type operator struct {
 	workload   raft.ServerID // the machine of a workload that has not exited, or None
 	isSignaled bool          // its SIGTERM has been scheduled
 
-	limitFrom vtime.Time     // see restartLimit
-	recovered vtime.Duration // see [Recovery]
+	restartsAt vtime.Time     // see planRestarts; 0 if none is planned
+	limitFrom  vtime.Time     // see restartLimit
+	recovered  vtime.Duration // see [Recovery]
 }
 
 // signalGrace is the time after the cluster's startup that a workload has to handle signals.
@@ -98,6 +99,9 @@ func (o *operator) goal() record.Ending {
 		o.restartLimit(next.At)
 		return 0
 	}
+	if o.phase.healed && o.mayNeedEveryServer() {
+		o.planRestarts(o.config.settleLimit() / 2)
+	}
 	if o.audit != nil {
 		if ending := o.audit.goal(); ending != record.Mended {
 			return ending
@@ -112,7 +116,7 @@ func (o *operator) goal() record.Ending {
 		o.signalOnce()
 		return 0
 	}
-	if !o.uptime.isOver() {
+	if o.planRestarts(evictionMax) || !o.uptime.isOver() {
 		return 0
 	}
 	return record.Mended
@@ -181,6 +185,7 @@ func (o *operator) onEvent(e *clientEvent) {
 		}
 		s.Terminate()
 	case watchEnds: // goal is called after every event
+		o.restartIfDue()
 	}
 }
 

@@ -158,7 +158,7 @@ func ServerOf(r *record.Record) raft.ServerID {
 }
 
 // CanMatch reports whether the occurrences of c have a text for c.Matching.
-func (c *Condition) CanMatch() bool {
+func CanMatch(c Condition) bool {
 	return c.What == OfKind(record.Printed) || c.What == OfKind(record.Written)
 }
 

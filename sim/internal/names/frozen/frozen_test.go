@@ -108,6 +108,7 @@ var pinned = map[string]string{
 	"Skipped":              "sees a membership change skipped: ",
 	"Unexcused":            "sees a membership change fail in a healed cluster: ",
 	"Endless":              "may be in an endless ",
+	"IsRestarted":          "is restarted, because its disk has failed a call",
 	"Unfinished":           "sees a membership change abandoned: ",
 	"NoFile":               "has no file to damage that matches ",
 	"OddValue":             "returns more than a written value: ",

@@ -50,6 +50,8 @@ const (
 	MayBeLearner Note = "may be a voter or a learner"
 	MayBeMember  Note = "may or may not be a member"
 	IsRemoved    Note = "is not a member"
+	// IsRestarted precedes the crash with which the operator ends a process after healing.
+	IsRestarted Note = "is restarted, because its disk has failed a call"
 	// IsErased precedes the restart of a machine as a new server.
 	IsErased Note = "gets an empty disk"
 )
@@ -63,6 +65,7 @@ func NoteOf(text string) (kind Note, rest string) {
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
 		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile, Endless,
+		IsRestarted,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

@@ -48,6 +48,7 @@ var excluded = map[string]string{
 	"choices":               "only the description of a whole server defines them",
 	"fault.do=action":       "it needs a whole server with actions",
 	"fault.call":            "it belongs to an action",
+	"fault.matching":        "only a whole server has file calls and output",
 	"fault.file":            "only the user knows the names of a server's files",
 	"fault.linger":          "it is generated only for whole servers",
 	"fault.peer":            "it belongs to an action",

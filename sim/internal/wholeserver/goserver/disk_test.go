@@ -178,11 +178,13 @@ func TestDamageWithoutARestart(t *testing.T) {
 	}
 }
 
-// TestAnErrorExcusesOneProcess checks a server that exits at a failed call, and may never start again.
+// TestAnErrorExcusesOneProcess checks a server that exits or hangs at a failed call, and may never start again.
 func TestAnErrorExcusesOneProcess(t *testing.T) {
 	for _, c := range []struct{ name, flags, keys, want string }{
 		{"a correct server", "", "", ""},
 		{"a panic", "-bug panic-at-restart", "", "no_panic"},
+		{"a hang until the restart", "-bug wedge", "", ""},
+		{"a hang, and then a panic", "-bug wedge-and-panic-at-restart", "", "no_panic"},
 		{"a crash loop", "-bug crash-loop", "", "liveness"},
 		{"needs_repair", "-bug panic-at-restart", "needs_repair = true", ""},
 	} {

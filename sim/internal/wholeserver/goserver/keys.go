@@ -169,8 +169,8 @@ var claimKeys = []toml.Field[description]{
 		"the server tolerates",
 		diskFaultsKind, func(d *description) *faultverb.Set { return &d.DiskFaults }).
 		WithAliases("tolerates"),
-	toml.Key("needs_repair", "", "after io_error or disk_full has failed a call, the server need "+
-		"not work again, even after a restart",
+	toml.Key("needs_repair", "", "once a call has returned EIO or ENOSPC, the server need not "+
+		"work again, even after a restart",
 		flag, func(d *description) *bool { return &d.NeedsRepair }),
 }
 

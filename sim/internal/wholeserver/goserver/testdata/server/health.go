@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"runtime/debug"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -27,7 +28,7 @@ func exitIfRestarted() {
 		time.AfterFunc(40*time.Second, fatal)
 	case *bug == "slow-restart" && err == nil:
 		time.Sleep(5 * time.Second)
-	case *bug == "panic-at-restart" && err == nil:
+	case strings.HasSuffix(*bug, "panic-at-restart") && err == nil:
 		panic("cannot start")
 	}
 }

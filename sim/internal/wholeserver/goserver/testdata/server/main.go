@@ -189,6 +189,9 @@ func recoverLog() {
 
 func commit(record string) {
 	_, err := state.log.WriteString(line(record))
+	for err != nil && strings.HasPrefix(*bug, "wedge") {
+		time.Sleep(time.Hour)
+	}
 	if *bug != "ignore-write-error" {
 		must(err)
 	}
