@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"slices"
 
 	"raftkv/sim/internal/analysis/keymodel"
@@ -57,7 +58,11 @@ func checkRequestExpectation(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 	case s.ExpectValue != nil:
 		r.Reject(outcome, `expect_value requires the outcome "ok"; remove one of the two keys`)
 	case !canHaveOutcome(row, s.ExpectOutcome):
-		r.Reject(outcome, "%s never has this outcome", row.Name)
+		advice := `expect "ok"`
+		if row.Condition != operation.Always {
+			advice += fmt.Sprintf(" or %q", vocabulary.Outcome(keymodel.Refusal(row)))
+		}
+		r.Reject(outcome, "%s never has this outcome; %s", row.Name, advice)
 	case stateOf(r).claims != nil && !canHaveOutcome(wholeServerRow(row), s.ExpectOutcome):
 		r.Reject(outcome, "%s is unconditional on a whole server, so it never has this outcome",
 			row.Name)
