@@ -131,6 +131,21 @@ func tempFilesIn(dir string) []string {
 
 var wallTime = regexp.MustCompile(`"wall_ns":\d+`)
 
+// withoutCorrectSums returns the list of checksums of the files in dir, without the sums that are
+// correct. Those of files that contain the wall time differ from one run to the next.
+func withoutCorrectSums(dir string, list []byte) []byte {
+	var rest []byte
+	for line := range strings.Lines(string(list)) {
+		sum, name, _ := strings.Cut(line, "  ")
+		data, _ := os.ReadFile(filepath.Join(dir, strings.TrimSpace(name)))
+		if sum == fmt.Sprintf("%x", sha256.Sum256(data)) {
+			line = name
+		}
+		rest = append(rest, line...)
+	}
+	return rest
+}
+
 // hashEntries returns a hash of each entry in dir and dir/results, except temporary files. The hash
 // of a directory covers its contents.
 func hashEntries(t *testing.T, dir string) map[string]string {
@@ -149,6 +164,9 @@ func hashEntries(t *testing.T, dir string) map[string]string {
 			}
 			data, err := os.ReadFile(path)
 			data = wallTime.ReplaceAll(data, nil)
+			if entry.Name() == "checksums.txt" {
+				data = withoutCorrectSums(filepath.Dir(path), data)
+			}
 			fmt.Fprintf(hash, "%s %d %s\n", entry.Name(), len(data), data)
 			return err
 		})

@@ -203,7 +203,7 @@ func TestAFolderIsWholeOrNot(t *testing.T) {
 	s := parse(t, "")
 	want := runAndSave(t, dir, s, 1)
 	broken := *s
-	broken.Name = strings.Repeat("k", 1<<20) // too long for a line of a trace
+	broken.Name = strings.Repeat("k", 16<<20) // too long for a line of a trace
 	renamed := strings.Replace(read(t, dir, ResultFile), `"kept"`, `"`+broken.Name+`"`, 1)
 	if err := os.WriteFile(filepath.Join(dir, ResultFile), []byte(renamed), 0o600); err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestAFolderIsWholeOrNot(t *testing.T) {
 		t.Fatal(err)
 	}
 	result := new(lab.Lab).Run(&broken, 2, nil)
-	if _, err := Write(dir, &broken, &result, 1); err == nil || !strings.Contains(err.Error(), "1048576") {
+	if _, err := Write(dir, &broken, &result, 1); err == nil || !strings.Contains(err.Error(), "16777216") {
 		t.Fatalf("got %.200v, want an error for the length of a line", err)
 	}
 	if folder, err := Read(dir); err != nil || folder.Hash != want.Hash.String() {

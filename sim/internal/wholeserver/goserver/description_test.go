@@ -221,7 +221,8 @@ func TestLayoutDoesNotChangeTheDigest(t *testing.T) {
 	}
 }
 
-// TestManual parses the descriptions in the manual. A block that begins with a table extends the previous one.
+// TestManual parses the descriptions in the manual. A block without a package extends the
+// previous one.
 func TestManual(t *testing.T) {
 	for _, name := range []string{"testing/servers.md", "reference/servers.md"} {
 		page, err := os.ReadFile("../../../docs/" + name)
@@ -230,11 +231,15 @@ func TestManual(t *testing.T) {
 		}
 		text := ""
 		for _, block := range strings.Split(string(page), "```toml\n")[1:] {
-			if block[0] != '[' {
-				text = ""
-			}
 			block, _, _ = strings.Cut(block, "```")
-			text += block
+			switch {
+			case strings.HasPrefix(block, "package"):
+				text = block
+			case block[0] == '[':
+				text += block
+			default: // keys precede all tables
+				text = block + text
+			}
 			parse(t, text)
 		}
 	}

@@ -70,7 +70,8 @@ disk_faults = ["disk_full"]`, dir), 0o666)
 		{"keepalive", fault("pause", "n2", "8s"), "9s i/o timeout"},
 		{"keepalive", fault("pause", "n1", "8s"), "9s i/o timeout"},
 		{"sync", fault("power_loss", "n1", "1s"), `""; "data"`},
-		{"full", fault("disk_full", "n1", "1s"), "0 no space left on device"},
+		// The operator restarts the process whose call failed, and the next one has space.
+		{"full", fault("disk_full", "n1", "1s"), "0 no space left on device; 16777216 <nil>"},
 		{"rare", "", "0 7; 7 7; 2 false; 2 true; function not implemented"},
 		{"flood", "", "is a limit: true"},
 	} {
