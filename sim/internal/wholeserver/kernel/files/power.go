@@ -83,8 +83,8 @@ func (s *System) chooseLost(random func(n int) int) changeSet {
 	return lost
 }
 
-// completeMoves commits the lost changes without which a renamed file would vanish, or have two names
-// in one directory, and takes them out of lost.
+// completeMoves commits the lost changes without which a renamed file would vanish, or have two
+// names in one directory, and takes them out of lost.
 func (s *System) completeMoves(lost changeSet) {
 	for number := s.brokenMove(lost); number != 0; number = s.brokenMove(lost) {
 		before := slices.Clone(s.journal)
