@@ -7,8 +7,8 @@ import (
 	"raftkv/sim/record"
 )
 
-// isOther reports whether the timeline has no wording of its own for a type of message, because
-// someone has added the type to raft/. Any such message may be a cause, so none is left out.
+// isOther reports whether a type of message has no specific wording, because a user has added it
+// to raft/. Any such message may be a cause, so none is left out.
 func isOther(t raft.MessageType) bool { return t > raft.InstallSnapshotResponse }
 
 // An otherMessage is a message of such a type that a server has sent to one or more servers.

@@ -31,7 +31,7 @@ type Process interface {
 	Call(c Call)
 	// Terminate asks the black box to shut down.
 	Terminate()
-	// IsRecursing reports whether the process may be on its way to a stack overflow, and
+	// IsRecursing reports whether the process may be about to overflow its stack, and
 	// IsPanicking whether it is about to end with a panic.
 	IsRecursing() bool
 	IsPanicking() bool
