@@ -37,6 +37,7 @@ type evidence struct {
 	isExtended bool     // some request has the effect Extends
 	isModified bool     // some request has the effect Modifies
 	values     []string // the keys of last and expected
+	mayRelease bool     // some pending request removes the key only if it has a certain value
 	mayFill    bool     // the values of all requests together exceed the limit of a value
 
 	writers      map[string]int    // number of requests that write each value
@@ -96,6 +97,8 @@ func (e *evidence) notePending(o *record.Operation) {
 		e.expected[o.Expected], e.values = true, append(e.values, o.Expected)
 	case row.Condition == operation.IfPresent && row.Effect == operation.Overwrites:
 		e.lastWildcard = forever
+	case row.Condition == operation.IfHeld:
+		e.mayRelease = true
 	}
 }
 
@@ -143,6 +146,10 @@ func (e *evidence) resolve(o *record.Operation) (c certainty, until uint64) {
 func (e *evidence) mayBeNoticed(o *record.Operation) bool {
 	isNeeded := func(value string) bool { return e.last[value] >= o.Invoked || e.expected[value] }
 	if e.lastWildcard >= o.Invoked || isNeeded(o.Value) {
+		return true
+	}
+	// A release of o's value leaves the key missing. That is a change if the key existed before o.
+	if e.mayRelease && (e.model.Row(o.Action).Condition != operation.IfMissing || e.isExtended) {
 		return true
 	}
 	return e.isExtended && slices.ContainsFunc(e.values, func(value string) bool {

@@ -120,6 +120,20 @@ func TestPendingRequestsUsePendingClears(t *testing.T) {
 	}
 }
 
+// TestPendingReleaseNeedsPendingWrite checks that the search keeps a pending write that no read has
+// seen, if only a release of its value can explain a missing key.
+func TestPendingReleaseNeedsPendingWrite(t *testing.T) {
+	h := History{Model: keymodel.Standard, Label: label, Requests: []record.Operation{
+		from(1, 1, 2, put("x", ok)),
+		from(2, 3, 4, record.Operation{Action: record.Write, Value: "y", Outcome: unknown}),
+		from(3, 5, 6, record.Operation{Action: record.Release, Value: "y", Outcome: unknown}),
+		from(1, 7, 8, record.Operation{Action: record.Get, Outcome: record.KeyMissing}),
+	}}
+	if verdicts := h.CheckKeys(); len(verdicts) != 0 {
+		t.Errorf("%+v", verdicts)
+	}
+}
+
 // TestPendingAppendsStayTractable checks that appends which no read has shown do not exhaust the budget.
 func TestPendingAppendsStayTractable(t *testing.T) {
 	h, value := History{Model: oracle.Model, Label: label}, ""
