@@ -43,7 +43,7 @@ func TestServerFindings(t *testing.T) {
 		{nats + "failed-vote", `workload has not exited.*final read: [^>]*err_code=10008`,
 			`Critical write error: .*_meta_/tav\.idx`},
 		{nats + "damaged-log", lost + `.*/S-\S+\.blk is truncated`,
-			`server=n2 .*Filestore \[S-.*will rebuild`},
+			`server=n2 file="\S+/S-\S+\.blk" \S+ text="truncate"(?s:.*)server=n2 file="\S+/S-\S+/tav\.idx"`},
 		{nats + "empty-log", noWrite,
 			`server=n3 .*Restored 0 messages(?s:.*)new metadata leader(?s:.*)server=n3 .*/S-.*/tav\.idx`},
 		{nats + "catch-up", noWrite,
