@@ -28,6 +28,7 @@ type WholeServer struct {
 	// SpareStartup makes a search inject no fault until the cluster has started.
 	SpareStartup bool
 
+	//lint:ignore U1000 attachment.Slot reaches the field through its promoted method
 	attached
 }
 
