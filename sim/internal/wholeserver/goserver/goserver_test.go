@@ -336,14 +336,19 @@ func TestScenariosThatDoNotFit(t *testing.T) {
 
 const etcdDir = "../../../guest/etcdserver/"
 
+// TestEtcd checks that etcd passes, unless a power loss undoes the installation of a snapshot.
 func TestEtcd(t *testing.T) {
 	deeptest.Only(t, "downloads and compiles etcd")
 	for _, name := range []string{"grpc.toml", "client.toml"} {
 		s := load(t, etcdDir+name, "generate = true")
 		var l lab.Lab
 		for seed := range uint64(10) {
-			r := l.Run(s, seed+1, nil)
-			if r.Status != lab.Pass || seed == 0 && r.Hash != l.Run(s, seed+1, nil).Hash {
+			hasFinding := false // snapshot-rename in findings.md
+			r := l.Run(s, seed+1, func(r *record.Record) {
+				hasFinding = hasFinding || r.Kind == record.Printed &&
+					strings.HasPrefix(r.Text, "loses the renaming") && strings.HasSuffix(r.Text, "/snap/db")
+			})
+			if r.Status != lab.Pass && !hasFinding || seed == 0 && r.Hash != l.Run(s, seed+1, nil).Hash {
 				t.Errorf("%s, seed %d: status %v, violation %v, or another trace in a rerun", name, seed+1,
 					r.Status, r.Violation)
 			}

@@ -105,10 +105,10 @@ func withoutSyncsOfRemovedFiles(calls []call) []call {
 // isPossible searches for a power loss that leaves a state after a sequence. Once the fate of the
 // journal is chosen, the files are independent, so it looks for the content of each separately.
 func isPossible(calls []call, isStrict bool, want state, trials uint64) bool {
-	const journals = 300
+	journals := max(300, trials) // with strict directories, the loss of many changes is rare
 	tried := map[string]bool{}
 	var candidates []uint64
-	for seed := range uint64(journals) {
+	for seed := range journals {
 		got, choices := losePower(calls, isStrict, seed, 0)
 		if maps.Equal(got, want) {
 			return true
@@ -160,4 +160,13 @@ func losePower(calls []call, isStrict bool, journalSeed, fileSeed uint64) (_ sta
 		return []Fate{Lost, Kept, Torn, Torn, Reordered, Reordered, Reordered}[forFiles.IntN(7)]
 	}, random)
 	return m.state(), choices
+}
+
+// TestRareStateIsFound checks that the search finds the loss of a long chain of renames.
+func TestRareStateIsFound(t *testing.T) {
+	const sequence = "rename w d/e, truncate w 0, rename d/e a, fallocate w 4096, rename a d/c, " +
+		"rename d/c e, rename e d/c, unlink b"
+	if !isExplained(t, sequence, true, firstState) {
+		t.Errorf("%s: the model cannot leave %v", sequence, firstState)
+	}
 }
