@@ -200,7 +200,9 @@ func (w *campaignRunner) runCampaign(sh *shell, c runnable, lines *campaign.Line
 	if lines.WriteErr != nil { // results cannot be saved, so start no runs
 		o.Workers = 0
 	}
+	end := sh.during("simulating")
 	err = c.Run(o)
+	end()
 	p.end(p.ran, "runs")
 	if bug := (*campaign.Bug)(nil); errors.As(err, &bug) {
 		return sh.reportBug(sh.args, bug, bug.Stack), nil

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"time"
 
 	"raftkv/sim/internal/apps/cause"
 	"raftkv/sim/internal/apps/shrink"
@@ -33,7 +34,8 @@ func (o *causeOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, caseKind); err != nil {
 		return code, err
 	}
-	stop := newStopContext(o.budget / 2) // the other half is for the cause analysis
+	begin := time.Now()
+	stop := newStopContext(o.budget / 2) // the rest is for the cause analysis
 	defer stop.release()
 	_, small, from, err := o.shrink(sh, operands[0], stop)
 	if err != nil {
@@ -41,7 +43,7 @@ func (o *causeOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	writeErr := o.writeCase(sh, &small, from)
 	if stop.caught() == 0 {
-		stop = newStopContext(o.budget / 2)
+		stop = newStopContext(max(o.budget/2, o.budget-time.Since(begin)))
 		defer stop.release()
 	}
 	code, err := o.printCauses(sh, &small, stop)
@@ -61,7 +63,9 @@ func (o *causeOptions) printCauses(
 	if !o.quiet {
 		options.Progress = func(part string) { sh.tell("testing without %s", part) }
 	}
+	end := sh.during("testing variants of the case")
 	causes, _ := cause.Find(small.Scenario, small.Seed, options)
+	end()
 	out := bufio.NewWriter(sh.stdout)
 	if o.file == "" {
 		fmt.Fprintln(out) // separates the report from the scenario

@@ -61,6 +61,9 @@ func (o *exportOptions) run(sh *shell, operands []string) (int, error) {
 	if code, err := try("-o", o.file, kindOf(format)); err != nil {
 		return code, err
 	}
+	if o.file != "" && o.file != "-" { // a pager may block the output
+		defer sh.during("exporting")()
+	}
 	from, err := openRecords(operands[1], o.set)
 	if err != nil {
 		return exitInvalid, err
@@ -201,7 +204,7 @@ func writePage(w io.Writer, s *scenario.Scenario, hash string, focus export.Focu
 		focus.Event = l.RunUntil(s, *s.Seed, lab.AfterInstant(focus.At), nil).World.Event
 	}
 	view := page.New(s, &result, focus.Event)
-	l.OnElectionTimer = view.ObserveTimer
+	l.OnElectionTimer, l.Unread.Identity = view.ObserveTimer, true
 	l.Run(s, *s.Seed, view.Observe)
 	return view.Write(w)
 }

@@ -30,6 +30,7 @@ func (o *exportOptions) exportDisks(sh *shell, name string) (int, error) {
 	if o.event != 0 {
 		stop = lab.AfterEvent(uint64(o.event))
 	}
+	defer sh.during("exporting")()
 	taken, err := disks.Take(s, stop)
 	if err != nil {
 		return exitInvalid, err

@@ -67,6 +67,7 @@ func (k *sinks) markFailure(s *scenario.Scenario, result *lab.Result, stop lab.S
 	if k.held == nil || result.Violation == nil {
 		return
 	}
+	defer k.shell.during("explaining the failure")()
 	_ = k.timeline.Close() // sinks.close reports the error
 	result.Explain(s)
 	o := k.flags.timelineFor(k.shell, s, result)

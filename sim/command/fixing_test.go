@@ -60,6 +60,7 @@ func outputOf[T any](t *testing.T, want int, line string) (result T) {
 }
 
 type replayResult struct {
+	Seed   string
 	Saved  lab.Comparison
 	Others []lab.OtherFailure `json:"other_failures"`
 }
@@ -102,31 +103,91 @@ func TestReplayTriesTheOriginalSeed(t *testing.T) {
 	}
 }
 
-func TestShrunkCaseRecordsItsSymptom(t *testing.T) {
+const (
+	lossIdentity  = "wrong read, only if unsynced data is lost"
+	otherIdentity = "lost write, even if no unsynced data is lost"
+)
+
+func TestShrunkCaseRecordsItsFailure(t *testing.T) {
 	describe := inServerProject(t)
 	expectExit(t, exitPass, "shrink case.toml@1 -q -events 1 -o small.toml"+describe("-bug no-sync", ""))
 	s, err := load("small.toml", nil)
-	if err != nil || s.Saved.Symptom != "lost write" || s.Saved.Losses != "needed" {
+	if err != nil || s.Saved.Symptom != "lost write" || s.Saved.Identity != lossIdentity {
 		t.Fatalf("the case records %+v; error %v", s.Saved, err)
 	}
 	r := new(lab.Lab).Run(s.Scenario, *s.Seed, nil)
-	if c := r.Compare(s.Saved); c != nil {
-		t.Errorf("the run differs from its file: %+v", c)
-	}
-	s.Saved.Losses = "irrelevant"
-	if c := r.Compare(s.Saved); c == nil || c.SameFailure {
-		t.Errorf("got %+v, want another failure than a lost write that needs no loss", c)
+	for _, c := range []struct {
+		identity, losses string
+		isSame           bool
+	}{
+		{lossIdentity, "", true}, {otherIdentity, "", false},
+		{"", "needed", true}, {"", "irrelevant", false}, // as simulation version 9 has saved it
+	} {
+		s.Saved.Identity, s.Saved.Losses = c.identity, c.losses
+		if got := r.Compare(s.Saved); (got == nil || got.SameFailure) != c.isSame {
+			t.Errorf("%+v: got %+v", c, got)
+		}
 	}
 }
 
-func TestSavedDirectoryRecordsItsLosses(t *testing.T) {
+func TestReplayTriesTheRunThatWasShrunk(t *testing.T) {
+	describe := inServerProject(t)
+	mustWrite(t, "generated.toml", "generate = true\n"+contents(t, "case.toml"))
+	for _, run := range []string{"case.toml@7", "generated.toml@7"} {
+		expectExit(t, exitPass, "shrink "+run+" -q -events 1 -o small.toml"+describe("-bug panic-at-restart", ""))
+		settings, _, _ := strings.Cut(contents(t, "small.toml"), "\n[[fault]]")
+		mustWrite(t, "missed.toml", strings.Replace(settings, "\nseed = \"7\"", "\nseed = 8", 1))
+		r := outputOf[replayResult](t, exitViolation, "replay missed.toml -j 1")
+		if c := r.Saved; !c.SameFailure || !c.Original || c.SimilarRuns != 1 || r.Seed != "7" {
+			t.Errorf("%s: got %+v, want the same failure in the original run", run, r)
+		}
+	}
+}
+
+func TestShrinkReportsAnotherFailure(t *testing.T) {
+	describe := inServerProject(t)
+	expectExit(t, exitViolation, "case.toml@1 -q -out run"+describe("-bug panic-at-restart", ""))
+	_, _, stderr := typed("shrink run/scenario.toml -q -events 1" + describe("-bug no-sync", ""))
+	if !strings.Contains(stderr, restartPanic) || !strings.Contains(stderr, lossIdentity) {
+		t.Errorf("the warning does not name both failures: %s", stderr)
+	}
+}
+
+func TestSavedDirectoryRecordsItsIdentity(t *testing.T) {
 	expectExit(t, exitViolation, "case.toml@1 -q -out run"+inServerProject(t)("-bug no-sync", ""))
 	dir, err := results.Read("run")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := dir.Saved(); got.Losses != "needed" || got != dir.Scenario.Saved {
+	if got := dir.Saved(); got.Identity != lossIdentity || got != dir.Scenario.Saved {
 		t.Errorf("the directory records %+v, and its scenario %+v", got, dir.Scenario.Saved)
+	}
+}
+
+func TestEntriesOfKnownFailures(t *testing.T) {
+	describe := inServerProject(t)
+	for entry, want := range map[string]bool{
+		lossIdentity: true, "lost write": true, "wrong read, *": true, "lost*": true,
+		otherIdentity: false, "wrong read": false, "stale*": false,
+	} {
+		protocol := describe("-bug no-sync", fmt.Sprintf("known_failures = [%q]", entry))
+		if r := outputOf[struct{ Known bool }](t, exitViolation, "case.toml@1 -out run"+protocol); r.Known != want {
+			t.Errorf("%q matches: %v, want %v", entry, r.Known, want)
+		}
+	}
+}
+
+func TestGroupNamesItsChoices(t *testing.T) {
+	protocol := inServerProject(t)("-bug {bug} {pidfile}",
+		`choices = {bug = ["none", "panic-at-restart"], pidfile = ["", "-pidfile"]}`)
+	mustWrite(t, "some.toml", "generate = true\n"+contents(t, "case.toml"))
+	groups := outputOf[struct {
+		Scenarios []struct {
+			Groups []struct{ Choices map[string]string }
+		}
+	}](t, exitViolation, "sweep some.toml -seeds 1-12 -keep 0"+protocol).Scenarios[0].Groups
+	if len(groups) != 1 || len(groups[0].Choices) != 1 || groups[0].Choices["bug"] != "panic-at-restart" {
+		t.Errorf("got %+v, want one group, whose runs share only the bug", groups)
 	}
 }
 
@@ -190,8 +251,8 @@ func TestNewFailureAfterKnownOne(t *testing.T) {
 	}
 }
 
-// TestFailuresAreAlikeBySymptom checks the comparison that shrink and cause use.
-func TestFailuresAreAlikeBySymptom(t *testing.T) {
+// TestFailuresAreAlikeByIdentity checks the comparison that shrink and cause use.
+func TestFailuresAreAlikeByIdentity(t *testing.T) {
 	describe := inServerProject(t)
 	convict := func(flags, keys string) lab.Conviction {
 		expectExit(t, exitViolation, "case.toml@1 -q -out run"+describe(flags, keys))
@@ -217,7 +278,14 @@ func TestFailuresAreAlikeBySymptom(t *testing.T) {
 func TestSavedHang(t *testing.T) {
 	protocol := inServerProject(t)("-bug deadlock", "")
 	output := expectExit(t, exitViolation, "case.toml@1 -full -out run"+protocol)
-	expectMatches(t, output, `:\n +\[select \(no cases\)\] \d+ on n2 .*\n +> main.misbehave \(health.go:`)
+	expectMatches(t, output, `goroutines +\[select \(no cases\)\] \d+ on n2 .*\n +> main.misbehave \(health.go:`)
+	details := expectExit(t, exitViolation, "case.toml@1 -v -out run"+protocol)
+	for _, label := range []string{"latency", "throughput", "links"} {
+		has := func(text string) bool { return strings.Contains(text, "  "+label+"  ") }
+		if has(output) || !has(details) || !has(contents(t, "run/index.html")) {
+			t.Errorf("want %s only with -v and in the HTML report", label)
+		}
+	}
 	if strings.Contains(output, "shows what follows") {
 		t.Error("-full cuts the timeline")
 	}

@@ -153,8 +153,9 @@ If the replay differs from the saved run, the verdict says so and names the simu
 saved the run. If a previously failing run passes, replay searches up to 2,000 similar runs for the
 same failure, and saves the first that fails in results/NAME-SEED-similar.
 
-For a whole server, the verdict says whether the saved symptom recurs, and lists other failures
-separately. The exit code is 1 if any run fails.
+For a whole server, the verdict says whether the saved failure recurs, and lists other failures
+separately. The first similar run is the one from which the scenario was generated or shrunk. The
+exit code is 1 if any run fails.
 
 {flags}
 
@@ -190,7 +191,8 @@ fail now passes, shrink tries similar runs to find out whether the bug is fixed 
 Cause finds the faults and settings that a failure depends on. RUN is the directory of a saved run,
 or SCENARIO@SEED. Cause shrinks the run, prints the minimal scenario, and then reruns it with each
 part removed, moved earlier or later, or applied to another server. If the scenario is still
-randomized, each variant runs with 20 seeds, and the report says how many failed.
+randomized, as that of a whole server is, a variant runs with up to 20 seeds, until one fails. If
+none does, the report says "not known" unless the case itself fails significantly more often.
 
 Cause then finds the event after which the failure was inevitable, regardless of later latencies and
 election timeouts. For the checks that sim explore supports, it uses model checking to find an event

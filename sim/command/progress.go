@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -46,6 +47,52 @@ func (l *progressLine) end(count uint64, things string) {
 	if after := time.Since(l.begin); count > 0 {
 		l.sh.tell("took %v (%s %s/s)", after.Round(time.Millisecond), rate(count, after), things)
 	}
+}
+
+// A silence is the time since a process has last written to stderr.
+type silence struct {
+	sync.Mutex // held during a write
+	since      time.Time
+}
+
+// interrupt must be called before a write, and its result afterward. s may be nil.
+func (s *silence) interrupt() (end func()) {
+	if s == nil {
+		return func() {}
+	}
+	s.Lock()
+	s.since = time.Now()
+	return s.Unlock
+}
+
+// during reports a step of a command until end is called, whenever nothing else has been reported
+// for a while. One run of a whole server can take minutes.
+func (sh *shell) during(step string) (end func()) {
+	s := sh.silence
+	if s == nil || sh.quiet {
+		return func() {}
+	}
+	begin, ticker, done := time.Now(), time.NewTicker(time.Second), make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-done:
+				return
+			case now := <-ticker.C:
+				s.Lock()
+				if min(now.Sub(s.since), now.Sub(begin)) >= lineInterval {
+					if sh.isPainted {
+						fmt.Fprintln(sh.stderr)
+					}
+					fmt.Fprintf(sh.stderr, "sim: still %s after %v\n", step,
+						now.Sub(begin).Round(time.Second))
+					s.since = now
+				}
+				s.Unlock()
+			}
+		}
+	}()
+	return sync.OnceFunc(func() { ticker.Stop(); done <- struct{}{} })
 }
 
 // A progress tracks and displays the progress of a sweep, study, or rehearsal.

@@ -62,14 +62,17 @@ func TestRunsPerFailure(t *testing.T) {
 	random := strings.Replace(contents(t, "case.toml"), `"50ms"`, `"40ms..60ms"`, 1)
 	mustWrite(t, "case.toml", random)
 
-	// Besides the run and its confirmation, a hang needs the goroutines at the first write, and a
-	// lost write needs a run without losses.
-	for _, protocol := range []string{hang, lostWrite} {
-		for _, line := range []string{"case.toml@1 -out run", "sweep case.toml -seeds 1 -j 1"} {
+	// The identity of a lost write needs a run without losses. That of a hang needs a run without
+	// faults and, because that hangs too, its goroutines at the first write. A sweep confirms the
+	// identity, and a single run only the trace.
+	for protocol, repetitions := range map[string]int{hang: 2, lostWrite: 1} {
+		for line, want := range map[string]int{
+			"case.toml@1 -out run": 2 + repetitions, "sweep case.toml -seeds 1 -j 1": 2 + 2*repetitions,
+		} {
 			*runs = 0
 			expectExit(t, exitViolation, line+protocol)
-			if *runs != 3 {
-				t.Errorf("sim %s%s: %d runs, want 3", line, protocol, *runs)
+			if *runs != want {
+				t.Errorf("sim %s%s: %d runs, want %d", line, protocol, *runs, want)
 			}
 		}
 		for _, file := range []string{"trace.jsonl", "history.jsonl"} {
@@ -83,7 +86,7 @@ func TestRunsPerFailure(t *testing.T) {
 		file   string
 		events uint64
 		want   int
-	}{{"server3.toml", 30_000, 1}, {"server3.toml", 40_000, 0}, {"server2.toml", 40_000, 1}} {
+	}{{"server3.toml", 30_000, 1}, {"server3.toml", 40_000, 0}, {"server2.toml", 40_000, 0}} {
 		mustWrite(t, "long.toml", "protocol = '"+c.file+"'\n"+random)
 		s, err := load("long.toml", nil)
 		if err != nil {
@@ -92,7 +95,8 @@ func TestRunsPerFailure(t *testing.T) {
 		r := new(lab.Lab).Run(s.Scenario, 1, nil)
 		r.Events, *runs = c.events, 0
 		r.Diagnose(s.Scenario, 0)
-		if *runs != c.want || strings.Contains(r.Diagnosis, "sim cause") != (c.want == 0) {
+		isUntested := c.file == "server3.toml" && c.want == 0 // a wrong read has been tested already
+		if *runs != c.want || strings.Contains(r.Diagnosis, "sim cause") != isUntested {
 			t.Errorf("%+v: the explanation takes %d runs:\n%s", c, *runs, r.Diagnosis)
 		}
 	}

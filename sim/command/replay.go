@@ -168,7 +168,9 @@ func (r *replayer) execute(
 	if r.breaks {
 		breakBefore(lastEvent(s, stop), walk, &sinks, out)
 	}
+	end := r.duringRun(sh, s)
 	moment := walk.To(stop)
+	end()
 	sinks.markFailure(s, resultSoFar(&moment, *s.Seed), stop)
 	if stop != (lab.Stop{}) {
 		sinks.evidence = "" // the state at the stop follows instead
@@ -264,6 +266,7 @@ func (r *replayer) conclude(
 // saveSimilar saves a variant of the replayed run that has failed. None of the user's scenario
 // files would reproduce that variant.
 func (r *replayer) saveSimilar(sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer) {
+	defer sh.during("saving the similar run")()
 	path := filepath.Join("results", fmt.Sprintf("%s-%d-similar", s.Name, result.Seed))
 	var err error
 	if result.Stuck == "" {

@@ -17,6 +17,7 @@ func (r *replayer) search(sh *shell, s *scenario.Scenario) interruption {
 	if !r.saved.MayHaveFailed() {
 		return 0
 	}
+	defer sh.during("looking for the saved failure")()
 	result := (&timelimit.Lab{Thorough: true}).Run(s, *s.Seed, nil)
 	if !replay.NeedsSearch(s, r.saved.Saved, &result) {
 		return 0

@@ -142,6 +142,7 @@ func (o *runOptions) execute(sh *shell, file scenario.Resolved, out *bufio.Write
 func (o *runOptions) runOnceOrTwice(
 	sh *shell, s *scenario.Scenario, seed uint64, sinks *sinks,
 ) lab.Result {
+	defer o.duringRun(sh, s)()
 	sink := sinks.observe()
 	if !o.verify {
 		thorough := timelimit.Lab{Thorough: true, Record: true}
@@ -166,6 +167,7 @@ func (o *runOptions) saveResults(
 	if dir == "" && !failed && !o.view {
 		return nil
 	}
+	defer sh.during("saving the run")()
 	result.Explain(s) // once for the report and the verdict
 	drawn := results.Drawn(s, result)
 	if dir == "" {

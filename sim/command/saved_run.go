@@ -45,6 +45,7 @@ func (saved *savedRun) isNondeterministic(sh *shell, s *scenario.Scenario, r *la
 			"To find the first difference: %s", saved.Hash, saved.diffCommand(sh))
 		return true
 	}
+	defer sh.during("checking that the run is deterministic")()
 	_, difference := timelimit.Verify(s, *s.Seed, nil)
 	if difference != nil {
 		sh.tell("sim: %s", lab.Describe(difference))

@@ -32,6 +32,9 @@ type shell struct {
 	isPainted   bool // the status line is not empty
 	quiet       bool // -q is set
 
+	// silence is nil unless long steps report themselves; see [shell.during].
+	silence *silence
+
 	warned []string // the warnings that load has printed
 
 	// sleeper, if not nil, replaces the real-time wait in sleep.
@@ -48,7 +51,7 @@ func processShell() *shell {
 	signal.Ignore(syscall.SIGPIPE)
 	sh := &shell{
 		stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr, environment: os.Environ(),
-		program: programName(os.Args),
+		program: programName(os.Args), silence: &silence{since: time.Now()},
 	}
 	sh.interactive = term.IsTerminal(int(os.Stdin.Fd()))
 	sh.canPaint = term.IsTerminal(int(os.Stderr.Fd())) && sh.getenv("TERM") != "dumb"
@@ -117,6 +120,7 @@ func (sh *shell) wantsJSON() bool {
 
 // tell prints one formatted line to stderr. It escapes line breaks and control characters in args.
 func (sh *shell) tell(format string, args ...any) {
+	defer sh.silence.interrupt()()
 	fmt.Fprintln(sh.stderr, text.Line(fmt.Sprintf(format, args...)))
 }
 
@@ -133,6 +137,7 @@ func (sh *shell) tellProgress(line string) {
 func (sh *shell) paint(text string) {
 	const clearLine, cutOff, wrap = "\r\x1b[K", "\x1b[?7l", "\x1b[?7h"
 	if sh.canPaint && (text != "" || sh.isPainted) {
+		defer sh.silence.interrupt()()
 		fmt.Fprint(sh.stderr, clearLine+cutOff+text+wrap)
 		sh.isPainted = text != ""
 	}

@@ -10,12 +10,15 @@ import (
 	"strconv"
 	"time"
 
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
@@ -122,8 +125,8 @@ func (o *caseOptions) harmfulRun(s *scenario.Scenario, harm shrink.Harm) string 
 	if isSavedRun(name) {
 		name = filepath.Join(name, results.ScenarioFile)
 	}
-	for _, check := range harm.Off {
-		set = append(set, "checks."+check+"=false")
+	for _, name := range harm.Off {
+		set = append(set, "checks."+name+"=false")
 	}
 	if slices.Contains(harm.Off, s.Expect.Check) {
 		set = append(set, "expect={}")
@@ -150,12 +153,33 @@ func (o *caseOptions) shrink(
 		return nil, small, "", fmt.Errorf("cannot shrink %s: its manual steps refer to events "+
 			"and messages that a smaller scenario would not have", o.scenario)
 	}
+	defer sh.during("shrinking")()
 	small, from, err = o.search(sh, s, saved.Saved, stop)
-	if err == nil && s.RunsModule() { // native implementations have no symptoms
+	if err == nil && inspect.HasProcesses(&s.Cluster) {
 		r := new(timelimit.Lab).Run(small.Scenario, small.Seed, nil)
-		small.SetSymptom(&r)
+		small.Record(&r, s, saved.Saved)
+		o.tellIdentity(sh, &small, &r, saved.Saved)
 	}
 	return s, small, from, err
+}
+
+// tellIdentity says which failure a case of whole servers has kept. r is a complete run of the
+// case.
+func (o *caseOptions) tellIdentity(
+	sh *shell, small *shrink.Case, r *lab.Result, saved scenario.Saved,
+) {
+	before := check.Identity(&small.Violation)
+	saved.Hash, saved.Overridden = "", false
+	if c := r.Compare(saved); saved.Symptom != "" && c != nil && !c.SameFailure {
+		before = cmp.Or(saved.Identity, saved.Symptom)
+	}
+	if before != r.Identity() {
+		sh.tell("sim: warning: the case has another failure: %q instead of %q",
+			r.Identity(), before)
+	} else if !o.quiet {
+		sh.tell("the case keeps the failure %q; another bug that fails alike may have replaced "+
+			"the first, so sim replay also tries the original run", before)
+	}
 }
 
 // writeCase writes the case to the -o file. If -o is not set or the write fails, it prints the case

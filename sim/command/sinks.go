@@ -28,7 +28,8 @@ type timelineOptions struct {
 
 func (o *timelineOptions) verboseFlag() flagDefinition {
 	return flagDefinition{"v", "", &o.verbose, "",
-		`print every trace record, one per line, and the coverage points that were not reached`}
+		`print every trace record, one per line, the details of a whole server's failure, and the
+		coverage points that were not reached`}
 }
 
 func (o *timelineOptions) quietFlag() flagDefinition {
@@ -63,17 +64,28 @@ func (o *timelineOptions) checkTimeline() error {
 	return nil
 }
 
-// writeVerdict writes the verdict on a run of s and, with -v, the coverage points that the run did
-// not reach.
+// writeVerdict writes the verdict on a run of s and, with -v, its details and the coverage points
+// that the run did not reach.
 func (o *timelineOptions) writeVerdict(
 	sh *shell, s *scenario.Scenario, result *lab.Result, out io.Writer,
 ) error {
+	end := sh.during("explaining the failure")
 	explainResult(s, result, sh.width)
+	end()
 	err := result.WriteVerdict(out, sh.width)
 	if o.verbose {
-		err = errors.Join(err, result.WriteMissing(out, sh.width))
+		err = errors.Join(err, result.WriteDetails(out, sh.width),
+			result.WriteMissing(out, sh.width))
 	}
 	return err
+}
+
+// duringRun is like [shell.during] for a run of s, unless its timeline shows the progress.
+func (o *timelineOptions) duringRun(sh *shell, s *scenario.Scenario) (end func()) {
+	if o.verbose || o.speed != 0 || !s.RunsModule() {
+		return func() {}
+	}
+	return sh.during("simulating")
 }
 
 // sinks holds the destinations of a run's records: a timeline, a trace file, both, or neither.

@@ -262,7 +262,9 @@ func load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
 
 // load is like the function [load], but also prints the warnings that it has not printed before.
 func (sh *shell) load(name string, set []scenario.Assignment) (scenario.Resolved, error) {
+	end := sh.during("building the server")
 	s, err := load(name, set)
+	end()
 	for _, w := range toml.WarningsOf(s) {
 		if sh.stderr != nil && !slices.Contains(sh.warned, w.String()) {
 			sh.warned = append(sh.warned, w.String())

@@ -241,7 +241,7 @@ func (o *sweepReportOptions) reportFlags() []flagDefinition {
 
 // conclude reruns and saves the failures, prints the report, and returns the exit code.
 func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
-	line := newProgressLine(sh)
+	line, end := newProgressLine(sh), sh.during("examining the failures")
 	report.OnRerun = func(s *sweep.Subject, seed uint64) { announce(&line, "confirming", s, seed) }
 	report.Rerun()
 	report.EachFailure(func(s *sweep.Subject, g *sweep.Group) bool {
@@ -252,6 +252,7 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 		return true
 	})
 	o.saveFailures(sh, report, &line)
+	end()
 	sh.paint("")
 	as := sweep.TextOptions{
 		Width: sh.width, Marks: o.marks, Quiet: o.quiet, Verbose: o.verbose, Advice: sh.adviceOn,

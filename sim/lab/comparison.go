@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 
 	"raftkv/sim/internal/names/checkname"
@@ -27,9 +28,11 @@ type Comparison struct {
 	Overridden bool `json:"overridden,omitempty"`
 	// whether this result describes a similar run that fails, instead of the saved run
 	Similar bool `json:"similar"`
-	// the symptom of the saved failure of a whole server; if present, it decides same_failure
+	// the symptom of the saved failure of a whole server
 	Symptom string `json:"symptom,omitempty"`
-	// whether that similar run is the original seed, from which the saved scenario was generated
+	// the identity of that failure; it decides same_failure or, if it is absent, the symptom does
+	Identity string `json:"identity,omitempty"`
+	// whether that similar run is the one from which the saved scenario was generated or shrunk
 	Original bool `json:"original,omitempty"`
 	// the number of similar runs that passed; present only with a symptom
 	SimilarPassed int `json:"similar_passed,omitempty"`
@@ -40,6 +43,8 @@ type OtherFailure struct {
 	Symptom string `json:"symptom"` // the first symptom of the runs that is not known, if any
 	Runs    int    `json:"runs"`    // the number of runs, among the saved one and the similar ones
 	Known   bool   `json:"known"`   // whether the description lists it in known_failures
+
+	Identity string `json:"identity"` // the identity of the failure with that symptom
 }
 
 // These values of [Comparison.Failure] are stored in result files and must not change.
@@ -69,15 +74,13 @@ func (r *Result) Record(s *scenario.Scenario) []byte {
 		outcome.Hash = r.Hash.String()
 	}
 	if len(r.Symptoms) > 0 {
-		outcome.Symptom = r.Symptoms[0]
-		outcome.Losses = r.lossesFor(outcome.Symptom)
+		outcome.Symptom, outcome.Identity = r.Symptoms[0], r.Identity()
 	}
 	return s.Seeded(r.Seed).Record(outcome)
 }
 
 // Compare compares r with the saved run that r replays. It returns nil if there is no saved run, or
-// if the simulation version, the trace, and the outcome are all unchanged. To compare two wrong
-// reads of whole servers, it may repeat r.
+// if the simulation version, the trace, and the outcome are all unchanged.
 func (r *Result) Compare(saved scenario.Saved) *Comparison {
 	if !saved.MayHaveFailed() && saved.Hash == "" ||
 		saved.Overridden && (r.Status != Pass || !saved.MayHaveFailed()) {
@@ -86,9 +89,10 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 	c := &Comparison{
 		Version: saved.Version, Failure: saved.Failure, Overridden: saved.Overridden,
 		SameTrace:   saved.Hash == r.Hash.String(),
-		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(), Symptom: saved.Symptom,
+		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(),
+		Symptom:     saved.Symptom, Identity: saved.Identity,
 	}
-	// With the same trace and check, only the wording of the symptom can differ.
+	// With the same trace and check, only the wording of the identity can differ.
 	if saved.Symptom != "" && !(c.SameTrace && c.SameFailure) {
 		c.SameFailure = r.repeats(saved)
 	}
@@ -121,10 +125,7 @@ func (b *verdictWriter) comparison(r *Result) {
 		b.entry("saved run", "%s", r.Saved.Describe(r))
 	}
 	for i, f := range r.OtherFailures {
-		line := fmt.Sprintf("%q in %s", f.Symptom, text.Count(f.Runs, "run"))
-		if r.Saved != nil && f.Symptom == r.Saved.Symptom {
-			line += " (only one of this and the saved failure needs the loss of unsynced changes)"
-		}
+		line := fmt.Sprintf("%q in %s", cmp.Or(f.Identity, f.Symptom), text.Count(f.Runs, "run"))
 		if f.Known {
 			line += ", a known failure"
 		}
@@ -136,17 +137,17 @@ func (b *verdictWriter) comparison(r *Result) {
 // failure recurs in r.
 func (c *Comparison) Describe(r *Result) string {
 	if c.Symptom != "" {
-		return fmt.Sprintf("%s. The run failed with %q then. %s", c.origin(), c.Symptom,
-			c.recurrence(r))
+		return fmt.Sprintf("%s. The run failed with %q then. %s", c.origin(),
+			cmp.Or(c.Identity, c.Symptom), c.recurrence(r))
 	}
 	return c.origin() + ". " + c.savedOutcome() + " " + c.currentOutcome(r)
 }
 
-// recurrence says whether the saved symptom has recurred.
+// recurrence says whether the saved failure has recurred.
 func (c *Comparison) recurrence(r *Result) string {
 	shown := "the saved run"
 	if c.Original {
-		shown = "the original seed"
+		shown = "the original run"
 	} else if c.Similar {
 		shown = "a similar run"
 	}

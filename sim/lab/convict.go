@@ -3,6 +3,7 @@ package lab
 import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 
@@ -30,10 +31,16 @@ func (l *Lab) ConvictAnew(s *scenario.Scenario, seed, event, newSeed, maxEvents 
 	s = s.ForSeed(seed)
 	l.begin(s, nil)
 	l.resetWorld(s, seed)
-	if event > 0 {
-		l.world.RunUntil(AfterEvent(event))
+	reseed := func(w *world.World) {
+		if event > 0 {
+			w.RunUntil(AfterEvent(event))
+		}
+		w.Reseed(newSeed)
 	}
-	l.world.Reseed(newSeed)
+	if e, isWhole := l.explainer.(*wholeExplainer); isWhole {
+		e.reseed = reseed
+	}
+	reseed(l.world)
 	return l.runToViolation(event, maxEvents)
 }
 

@@ -22,6 +22,7 @@ import (
 // An explanation holds the facts about a failure that the checker cannot see or does not keep.
 type explanation struct {
 	entries      text.Entries // of the verdict
+	details      text.Entries // see [Result.WriteDetails]
 	lastProgress uint64       // see [Result.LastProgress]
 	goroutines   string       // see [Result.Goroutines]
 

@@ -20,7 +20,7 @@ func (e *wholeExplainer) finish(l *Lab, ending record.Ending) {
 	for _, c := range e.warnings(l, e.scenario, ending) {
 		switch w := claims.Warning(c.Kind); {
 		case !slices.Contains(e.claims.FailOn, w):
-		case slices.Contains(e.claims.KnownFailures, check.WarningSymptom(w)):
+		case len(e.claims.KnownAs(check.WarningSymptom(w))) > 0:
 			known = &c
 		default:
 			l.checker.FailOn(w, c.Text)

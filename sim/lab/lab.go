@@ -65,9 +65,13 @@ type Lab struct {
 	sink        record.Sink   // the caller's sink, or nil
 	manualAfter uint64        // event after which manual steps begin, or 0
 
-	spares func(path string) bool // see [world.World.SpareFiles]
+	spares          func(path string) bool // see [world.World.SpareFiles]
+	keepsGoroutines bool                   // see [Lab.takeGoroutines]
 	recorded
 }
+
+// recorded gives the embedded field an unexported name.
+type recorded = capture.Holder
 
 // Unread selects parts of a [Result] to skip. Skipping them does not change any verdict.
 type Unread struct {
@@ -79,6 +83,9 @@ type Unread struct {
 	Marks bool
 	// Patterns skips [Result.Patterns], but not the marks.
 	Patterns bool
+	// Identity skips the repetitions that tell the failures of whole servers apart, so that
+	// [Result.Identity] is only the symptom. An entry of known_failures may then not match.
+	Identity bool
 	// Until excludes unavailability before this time from [Result.Numbers].
 	Until vtime.Time
 }
@@ -89,11 +96,12 @@ func (l *Lab) Run(s *scenario.Scenario, seed uint64, sink record.Sink) Result {
 	s = s.ForSeed(seed)
 	l.begin(s, sink)
 	l.resetWorld(s, seed)
-	if e, isWhole := l.explainer.(*wholeExplainer); isWhole && capture.Of(l) != nil {
-		return l.runRecorded(s, seed, e)
-	}
 	ending := l.world.Run()
 	result := l.finish(s, seed, ending)
+	if _, isWhole := l.explainer.(*wholeExplainer); isWhole && capture.Of(l) != nil {
+		capture.Of(l).Drawn = l.world.ResolvedConfig()
+		result.recorded, l.recorded = l.recorded, recorded{}
+	}
 	l.endRun(ending)
 	return result
 }
@@ -162,7 +170,12 @@ func (l *Lab) resetUnobserved(s *scenario.Scenario, seed uint64) {
 // the observers with begin.
 func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 	l.resetUnobserved(s, seed)
-	l.world.AddReader(l.observe)
+	if e, isWhole := l.explainer.(*wholeExplainer); isWhole {
+		e.seed, e.skipsIdentity = seed, l.Unread.Identity
+		l.world.AddReader(l.wholeReader(e))
+	} else {
+		l.world.AddReader(l.observe)
+	}
 	// Only the final reads show whether a wrong read is known. If it is, it must not hide a hang.
 	if c := claims.Of(&l.protocol); c == nil || len(c.KnownFailures) == 0 {
 		l.world.AbandonIf(func() bool { return l.hasFailed(s.Expect.Check) })
@@ -363,7 +376,9 @@ func (l *Lab) checksOff(s *scenario.Scenario) check.Set {
 // it receives every record of the first run.
 func Verify(s *scenario.Scenario, seed uint64, sink record.Sink) (Result, *timeline.Difference) {
 	var result *Result
-	second := func(compare record.Sink) { new(Lab).Run(s, seed, compare) }
+	second := func(compare record.Sink) {
+		(&Lab{Unread: Unread{Identity: true}}).Run(s, seed, compare)
+	}
 	first := func(compare record.Sink) {
 		if result != nil {
 			second(compare) // Diff replays both runs to describe a difference

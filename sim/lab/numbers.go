@@ -176,13 +176,17 @@ func formatDuration(d vtime.Duration) string { return vocabulary.Duration(d) }
 
 func formatShort(d decimal) string { return text.Short(int64(d), 1000) }
 
-// writeMetrics writes the entries on requests and elections.
-func (r *Result) writeMetrics(b *verdictWriter) {
+// writeRequests writes the entries that count requests.
+func (r *Result) writeRequests(b *verdictWriter) {
 	b.entry("requests", "%s", r.Ops.summary(r.errorsName()))
 	isUnused := func(c RequestCount) bool { return c.Sent == 0 && frozen.IsCall(c.Kind) }
 	if counts := slices.DeleteFunc(slices.Clone(r.Requests), isUnused); len(counts) > 0 {
 		b.entry("succeeded", "%s", text.List(counts))
 	}
+}
+
+// writeMetrics writes the entries on speed and elections.
+func (r *Result) writeMetrics(b *verdictWriter) {
 	if msg := r.latencyText(); msg != "" {
 		b.entry("latency", "%s", msg)
 		b.entry("throughput", "%s", r.throughputText())

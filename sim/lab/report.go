@@ -70,7 +70,10 @@ func (r *Result) json(wall int64, err error) []byte {
 		Violations: encodeViolations(r.Violations), Excused: encodeViolations(r.Excused),
 		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached,
 		RecoveryNS: int64(r.Recovery),
-		Symptoms:   r.Symptoms, Known: r.IsKnownFailure(), OtherFailures: r.OtherFailures,
+		Symptoms:   r.Symptoms,
+		Findings:   r.Findings,
+		Choices:    r.Choices,
+		Known:      r.IsKnownFailure(), OtherFailures: r.OtherFailures,
 	}
 	if err != nil {
 		line.Error = err.Error()
@@ -174,7 +177,11 @@ type jsonResult struct {
 	RecoveryNS int64 `json:"recovery_ns,omitempty"`
 	// the symptoms of all violations, in the form of known_failures; only for whole servers
 	Symptoms []string `json:"symptoms,omitempty"`
-	// true if the description lists all of them; else omitted
+	// the different failures of whole servers, beginning with that of the first violation
+	Findings []Finding `json:"findings,omitempty"`
+	// the value of each choice in the description of a whole server
+	Choices map[string]string `json:"choices,omitempty"`
+	// true if the description lists all failures; else omitted
 	Known bool `json:"known,omitempty"`
 }
 
@@ -190,9 +197,10 @@ type jsonViolation struct {
 	inspect.Conviction
 	// faults active at the time, and stalls that had just ended
 	Faults []inspect.Fault `json:"faults"`
-	// a description that is the same for runs that fail in the same way, such as "stale read"; only
-	// for whole servers. Its wording may change
+	// the kind of failure, such as "stale read"; only for whole servers. Its wording may change
 	Symptom string `json:"symptom,omitempty"`
+	// a description that is the same for runs that fail in the same way. Its wording may change
+	Identity string `json:"identity"`
 }
 
 func (r *Result) jsonViolation() *jsonViolation {
@@ -201,6 +209,7 @@ func (r *Result) jsonViolation() *jsonViolation {
 	}
 	return &jsonViolation{
 		*encodeViolation(r.Violation), append([]inspect.Fault{}, r.Faults...), r.Symptom,
+		r.Identity(),
 	}
 }
 

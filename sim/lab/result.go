@@ -90,12 +90,16 @@ type Result struct {
 	// never started. A run with such a fault did not test what its scenario describes.
 	Unapplied []string
 
-	// Symptom describes the violation of a whole server, such as "stale read", without what varies
-	// among the runs in which one bug appears. It is empty for other implementations.
+	// Symptom describes the kind of a whole server's violation, such as "stale read". Different
+	// bugs may share it; see [Result.Identity]. It is empty for other implementations.
 	Symptom string
 	// Symptoms holds the different symptoms of the first violation and of later ones, in the form
 	// of known_failures. That of a failed assertion may be its name.
 	Symptoms []string
+	// Findings lists the different failures of whole servers, beginning with that of Violation.
+	Findings []Finding
+	// Choices holds the value of each choice in the description of a whole server.
+	Choices map[string]string
 
 	// Reached holds the sorted messages of the Sometimes and Reachable assertions of the Antithesis
 	// SDK that have held in a run of whole servers.
@@ -116,7 +120,6 @@ type Result struct {
 
 	workload     string       // how a workload program has passed, or ""
 	ending       string       // if set, it replaces the text of Ending
-	known        []string     // the symptoms that the description lists
 	consequences check.Set    // further checks whose later violations a verdict lists
 	explainer    explainer    // nil unless it has kept what explains the violation
 	explanation  *explanation // nil until [Result.Explain] succeeds

@@ -109,7 +109,10 @@ func (w *Walk) To(stop Stop) Moment {
 // later reads, so it comes from a complete run.
 func (w *Walk) firstViolation() *check.Violation {
 	l := w.lab
-	if v := l.checker.First(); v != nil || w.end != nil {
+	if w.end != nil {
+		return w.end.Result.Violation
+	}
+	if v := l.checker.First(); v != nil {
 		return v
 	}
 	if l.Thorough && w.wrongRead == nil && l.checker.HasWrongRead("") {

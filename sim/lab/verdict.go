@@ -47,6 +47,29 @@ func (r *Result) WriteFailure(w io.Writer, width int) error {
 	return err
 }
 
+// WriteDetails writes the entries that the verdict on a violation of whole servers omits, such as
+// the latency and the last packet on each link. The width is as for [Result.WriteVerdict].
+func (r *Result) WriteDetails(w io.Writer, width int) error {
+	b := verdictWriter{width: text.FitWidth(width)}
+	if r.isBrief() {
+		if r.explanation != nil {
+			b.WriteString(r.explanation.details.Format(b.width))
+		}
+		r.writeMetrics(&b)
+		r.writeCoverage(&b)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// isBrief reports whether the verdict leaves some entries to [Result.WriteDetails].
+func (r *Result) isBrief() bool { return r.wholeExplainer() != nil }
+
+func (r *Result) writeCoverage(b *verdictWriter) {
+	points := r.Guest.countable()
+	b.entry("coverage", "%d of %d coverage points", r.Marks.Seen(points), len(points))
+}
+
 func (r *Result) writeFailure(b *verdictWriter) {
 	for _, v := range r.reportedViolations() {
 		b.entry("violation", "%v (%v) at %v, event %d: %s",
@@ -87,7 +110,10 @@ func (r *Result) writeFailure(b *verdictWriter) {
 // writeSummary writes the entries that describe any run that has ended.
 func (r *Result) writeSummary(b *verdictWriter) {
 	r.writeCaveats(b)
-	r.writeMetrics(b)
+	r.writeRequests(b)
+	if !r.isBrief() {
+		r.writeMetrics(b)
+	}
 	if r.workload != "" {
 		b.entry("workload", "%s", r.workload)
 	}
@@ -106,8 +132,9 @@ func (r *Result) writeSummary(b *verdictWriter) {
 	if msg := r.disksText(); msg != "" {
 		b.entry("disks", "%s", msg)
 	}
-	points := r.Guest.countable()
-	b.entry("coverage", "%d of %d coverage points", r.Marks.Seen(points), len(points))
+	if !r.isBrief() {
+		r.writeCoverage(b)
+	}
 	b.entries("reached", r.Reached)
 	b.entries("never true", r.Unreached)
 	if r.NemesisSpent > 0 {
@@ -144,7 +171,7 @@ func (r *Result) reportedViolations() (reported []check.Violation) {
 
 // repeatsAnomaly reports whether two checks have failed at the same wrong read.
 func repeatsAnomaly(v, first *check.Violation) bool {
-	return v.Event == first.Event && check.AnomalyOf(v) != check.Anomaly{}
+	return v.Event == first.Event && check.IsWrongRead(v)
 }
 
 // listMax is the maximum number of items that a verdict prints in one list.

@@ -7,12 +7,14 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/postmortem"
 	"raftkv/sim/internal/wholeserver/stacks"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
@@ -35,15 +37,17 @@ func (g *Guest) IsWholeServer() bool {
 // A wholeExplainer is the explainer of whole servers. Repeating their runs is slow, so it keeps a
 // log of every run.
 type wholeExplainer struct {
-	claims *claims.Server
-	log    *postmortem.Log
+	claims        *claims.Server
+	scenario      *scenario.Scenario
+	seed          uint64
+	reseed        func(*world.World) // takes a reset world through its change of seed; usually nil
+	skipsIdentity bool               // see [Unread]
+	wholeRun
 
-	scenario *scenario.Scenario
-	lossless *postmortem.Lossless // nil until it is needed
-	spent    uint64               // the events of the repetitions that have tested losses
-
-	stuck   []stacks.Goroutine // the goroutines after the event stuckAt
-	stuckAt uint64             // 0 unless the run was recorded
+	// These fields are nil until they are needed; see repetition.go.
+	lossless, faultless *wholeRun
+	healthy             []stacks.Goroutine
+	spent               uint64 // the events of the repetitions that have tested losses
 }
 
 func (e *wholeExplainer) begin(c *check.Checker, s *scenario.Scenario) {
@@ -56,11 +60,43 @@ func (e *wholeExplainer) observe(records []record.Record) {
 	for i := range records {
 		e.log.Observe(&records[i])
 	}
+	e.events = records[len(records)-1].Event
+}
+
+// wholeReader returns the reader of a run of whole servers. It fills the Lab's recording, if there
+// is one.
+func (l *Lab) wholeReader(e *wholeExplainer) record.Reader {
+	kept, hasEnded := capture.Of(l), false
+	return func(records []record.Record) {
+		if hasEnded {
+			return // what a process does while it reports its goroutines is not part of the run
+		}
+		l.observe(records)
+		if kept != nil {
+			kept.Add(records)
+		}
+		if hasEnded = l.last.Kind == record.Finished; hasEnded {
+			l.takeGoroutines(e)
+		}
+	}
+}
+
+// takeGoroutines examines the processes of a run that has just ended with a lack of progress,
+// before the world closes them.
+func (l *Lab) takeGoroutines(e *wholeExplainer) {
+	lacksProgress := func(v check.Violation) bool { return check.LacksProgress(&v) }
+	if l.last.Ending != record.Broken &&
+		(l.keepsGoroutines || slices.ContainsFunc(l.checker.Violations(), lacksProgress)) {
+		e.goroutines = inspect.GoroutinesOf(l.world)
+	}
 }
 
 func (e *wholeExplainer) summarize(r *Result) {
 	r.workload = e.log.WorkloadSummary()
 	r.Reached, r.Unreached = e.log.Assertions()
+	if len(e.claims.Choices) > 0 {
+		r.Choices = e.claims.Chosen(e.scenario.Cluster.Server.Choices)
+	}
 	for _, c := range e.log.Requests() {
 		r.Requests = append(r.Requests, RequestCount(c))
 	}
@@ -70,18 +106,21 @@ func (e *wholeExplainer) summarize(r *Result) {
 	if r.Violation == nil {
 		return
 	}
-	r.explainer, r.Symptom, r.consequences = e, e.log.Symptom(r.Violation), ^check.Set(0)
-	r.Symptoms, r.known = e.symptomsOf(r), e.claims.KnownFailures
+	r.explainer, r.consequences = e, ^check.Set(0)
+	e.nameFailures(r)
 	if e.log.HasWorkloadFailed() {
 		r.ending = vocabulary.WorkloadFailed
 	}
 }
 
-// hints returns the hints on a violation, or warns of a pass without a successful request.
+// hints returns the hint on a violation, or warns of a pass without a successful request.
 func (e *wholeExplainer) hints(_ *Lab, s *scenario.Scenario, r *Result) []Hint {
 	switch {
 	case r.Violation != nil:
-		return e.violationHints(r, postmortem.FailsAlike) // until explain tests that
+		if h := e.log.Hint(r.Violation); h.Text != "" && !h.IsUnconfirmed { // explain tests others
+			return []Hint{{Says: h.Text}}
+		}
+		return nil
 	case s.Cluster.Requests() == 0 || r.Marks[coverage.RequestOK] > 0:
 		return nil
 	case r.Marks[coverage.OfKind(record.Invoked)] > 0:
@@ -92,102 +131,32 @@ func (e *wholeExplainer) hints(_ *Lab, s *scenario.Scenario, r *Result) []Hint {
 		"election_timeout in the description, or the scenario's duration."}}
 }
 
-func (e *wholeExplainer) violationHints(r *Result, lossless postmortem.Lossless) (hints []Hint) {
-	for _, hint := range e.log.Hints(r.Violation, lossless) {
-		hints = append(hints, Hint{Says: hint})
+func (e *wholeExplainer) explain(_ *scenario.Scenario, r *Result) {
+	v := r.Violation
+	var tested postmortem.Reruns
+	hang := e.hangOf(&e.wholeRun, v)
+	if !hang.Cause().IsCertain { // any change may prevent a deadlock, so losses would be blamed
+		tested = e.testLosses(v, r.Events)
 	}
-	return hints
-}
-
-func (e *wholeExplainer) explain(s *scenario.Scenario, r *Result) {
-	tested := e.testLosses(s, r)
-	found := &explanation{lastProgress: e.log.LastProgress()}
+	tested.Hang = hang
+	report := e.log.Report(v, tested)
+	if len(r.Choices) > 0 {
+		report.Evidence.Add("choices", vocabulary.Choices(r.Choices))
+	}
+	r.explanation = &explanation{
+		entries: append(report.Evidence, report.Context...), details: report.Details,
+		lastProgress: e.log.LastProgress(),
+	}
 	if r.LacksProgress() {
-		e.addGoroutines(found, s, r)
+		r.explanation.goroutines = stacks.Format(e.goroutines)
 	}
-	found.entries = append(found.entries, e.log.Entries(r.Violation, tested)...)
-	r.explanation, r.Hints = found, e.violationHints(r, tested.Lossless)
-}
-
-// addGoroutines adds the goroutines at the violation of r.
-func (e *wholeExplainer) addGoroutines(to *explanation, s *scenario.Scenario, r *Result) {
-	stuck := e.stuck
-	if e.stuckAt != r.Violation.Event {
-		stuck = inspect.Goroutines(&s.Cluster, r.Seed, AfterEvent(r.Violation.Event))
-	}
-	to.goroutines = stacks.Format(stuck)
-	if e.log.KeepsExiting(r.Violation) {
-		return // the output explains that, and the other servers only wait
-	}
-	var healthy []stacks.Goroutine
-	if event := e.log.FirstAcknowledgment(); event != 0 {
-		healthy = inspect.Goroutines(&s.Cluster, r.Seed, AfterEvent(event))
-	}
-	to.entries = stacks.Likely(stuck, healthy)
-}
-
-// failsLike reports whether r has the same first violation as failed.
-func (r *Result) failsLike(failed *Result) bool {
-	return r.Failure() == failed.Failure() && r.Symptom == failed.Symptom
-}
-
-// failureEvents is the budget for all runs of one failure. It counts events, so that the verdict is
-// the same on every machine.
-const failureEvents = 100_000
-
-// canRepeat reports whether the budget has room for another run that is as long as r.
-func (e *wholeExplainer) canRepeat(r *Result) bool {
-	const required = 2 // r and its confirmation
-	return (required+1)*r.Events+e.spent <= failureEvents
-}
-
-// testLosses finds the losses on which the violation of r depends, as far as the budget allows.
-func (e *wholeExplainer) testLosses(s *scenario.Scenario, r *Result) postmortem.Reruns {
-	tested := postmortem.Reruns{Lossless: e.withoutLosses(r)}
-	if tested.Lossless == postmortem.FailsAlike || tested.Lossless == postmortem.Untested {
-		return tested
-	}
-	tested.Harmless = e.log.HarmlessFiles(r.Violation, func(spares func(string) bool) bool {
-		if !e.canRepeat(r) {
-			tested.IsCutShort = true
-			return false
+	if h := e.log.Hint(v); h.IsUnconfirmed {
+		calm := e.withoutFaults()
+		hasHint := func(w *check.Violation) bool { return calm.log.Hint(w).Text != "" }
+		if slices.ContainsFunc(calm.violations, hasHint) {
+			r.Hints = []Hint{{Says: h.Text}}
 		}
-		other := (&Lab{spares: spares}).Run(s, r.Seed, nil)
-		e.spent += other.Events
-		return other.failsLike(r)
-	})
-	return tested
-}
-
-// withoutLosses calls repeatWithoutLosses at most once.
-func (e *wholeExplainer) withoutLosses(r *Result) postmortem.Lossless {
-	if e.lossless == nil {
-		e.lossless = new(e.repeatWithoutLosses(e.scenario, r))
 	}
-	return *e.lossless
-}
-
-// repeatWithoutLosses tests whether the violation of r depends on the changes that power losses
-// have discarded before it.
-func (e *wholeExplainer) repeatWithoutLosses(s *scenario.Scenario, r *Result) postmortem.Lossless {
-	if !e.log.HasLosses(r.Violation.Event) {
-		return postmortem.FailsAlike
-	}
-	// A wrong read is always tested, because the result identifies it; see [Result.lossesFor].
-	if check.AnomalyOf(r.Violation) == (check.Anomaly{}) && !e.canRepeat(r) {
-		return postmortem.Untested
-	}
-	lossless := *s
-	lossless.Cluster.Server.Disk.LoseUnsynced = false
-	other := new(Lab).Run(&lossless, r.Seed, nil)
-	e.spent += other.Events
-	switch {
-	case other.Violation == nil && !other.undecided():
-		return postmortem.Passes
-	case other.failsLike(r):
-		return postmortem.FailsAlike
-	}
-	return postmortem.FailsOtherwise
 }
 
 const onlyWorkload = "the description has a workload, but no put and get"

@@ -147,7 +147,8 @@ func fixedLines(root *toml.Node) (lines []string) {
 	inherited := func(key string) bool {
 		return !slices.Contains([]string{
 			generateKey, "name", "protocol", "seed", "study", versionKey, failureKey, hashKey,
-			marker.DirectoryKey, marker.SymptomKey, marker.LossesKey, originKey,
+			marker.DirectoryKey, marker.SymptomKey, marker.IdentityKey, marker.LossesKey,
+			marker.OriginKey,
 		}, key)
 	}
 	for _, n := range root.Children {

@@ -41,15 +41,17 @@ type Saved struct {
 	// Failure is the name of the check that the saved run violated, [FailureUnmet], [FailureStuck],
 	// or "". For a failed assertion, a space and the assertion's name follow.
 	Failure string
-	// Symptom tells the failure of a whole server from its other failures, or is "".
-	Symptom string
+	// Symptom is the kind of the failure of a whole server, and Identity tells that failure from
+	// others. Both are "" for other implementations, and Identity also before simulation version
+	// 10.
+	Symptom, Identity string
 	// Losses is "needed" if that failure is a wrong read that disappears when power losses discard
-	// nothing, "irrelevant" if it stays, and otherwise "".
+	// nothing, and "irrelevant" if it stays. Only simulation version 9 has written it.
 	//
 	// Deprecated: Losses is internal to the simulator.
 	Losses string
-	// Origin is the file from which the seed has generated the scenario, without its protocol, or
-	// "". Only a run with a symptom has one.
+	// Origin is the file from which the scenario was generated or shrunk, without its protocol, or
+	// "". Unless it sets a seed, that of the scenario applies.
 	//
 	// Deprecated: Origin is internal to the simulator.
 	Origin string
@@ -67,7 +69,6 @@ const (
 	versionKey = "simulation_version"
 	failureKey = "recorded_failure"
 	hashKey    = "recorded_hash"
-	originKey  = "recorded_origin"
 )
 
 // VersionLine returns the line that every generated scenario must have before its first table.
@@ -99,11 +100,14 @@ func (s *Scenario) Record(outcome Saved) []byte {
 	if outcome.Symptom != "" {
 		head += marker.SymptomKey + " = " + toml.Quote(outcome.Symptom) + "\n"
 	}
+	if outcome.Identity != "" {
+		head += marker.IdentityKey + " = " + toml.Quote(outcome.Identity) + "\n"
+	}
 	if outcome.Losses != "" {
 		head += marker.LossesKey + " = " + toml.Quote(outcome.Losses) + "\n"
 	}
 	if outcome.Symptom != "" && s.origin != "" {
-		head += originKey + " = " + toml.Quote(s.origin) + "\n"
+		head += marker.OriginKey + " = " + toml.Quote(s.origin) + "\n"
 	}
 	p, _ := guest.Named(s.Cluster.Server.Protocol)
 	body := toml.File(fitterOf(&p).savedSettings(s))
@@ -123,13 +127,16 @@ var (
 	hashField = savedField(hashKey, "the trace hash of the saved run",
 		traceHash, func(s *Saved) *string { return &s.Hash })
 	symptomField = savedField(marker.SymptomKey,
-		"the symptom of a whole server's failure, by which sim replay tells it from others",
+		"the symptom of a whole server's failure",
 		toml.Text, func(s *Saved) *string { return &s.Symptom })
+	identityField = savedField(marker.IdentityKey,
+		"the identity of that failure, by which sim replay tells it from others",
+		toml.Text, func(s *Saved) *string { return &s.Identity })
 	lossesField = savedField(marker.LossesKey,
-		"whether a wrong read needed the loss of unsynced changes; sim replay compares that too",
+		"in a file without an identity, whether a wrong read needed the loss of unsynced changes",
 		toml.Enum("needed", "irrelevant"), func(s *Saved) *string { return &s.Losses })
-	originField = savedField(originKey,
-		"the scenario from which the seed generated this one; it is the first similar run",
+	originField = savedField(marker.OriginKey,
+		"the scenario from which this one was generated or shrunk; it is the first similar run",
 		toml.Text, func(s *Saved) *string { return &s.Origin })
 
 	// Only loadModule uses the directory, and it reads the document.

@@ -90,6 +90,7 @@ var schema = []toml.Field[Scenario]{
 	failureField,
 	hashField,
 	symptomField,
+	identityField,
 	lossesField,
 	originField,
 	directoryField,

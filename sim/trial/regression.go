@@ -50,7 +50,7 @@ func (f failureDir) recheck(t *testing.T, s scenario.Resolved, path string, budg
 	case isHidden && searched.Runs > 0 && searched.Passed == 0 && !r.Saved.SameFailure:
 		t.Error(caveat.AllKnown)
 	case r.IsKnownFailure():
-		t.Logf("known failure: %q", r.Symptoms)
+		t.Logf("known failure: %q", r.Identity())
 	case r.Saved != nil:
 		t.Log(r.Saved.Describe(&r.Result))
 	}

@@ -85,7 +85,7 @@ func (t *totals) add(r *lab.Result) {
 	if len(r.Excused) > 0 {
 		t.excused++
 	}
-	t.known.Add(r.Seed, r.Symptoms)
+	t.known.Add(r.Seed, r.Findings)
 	if r.IsKnownFailure() {
 		t.knownRuns++
 	} else if r.Ops.Total == 0 || r.Ops.OK > 0 {

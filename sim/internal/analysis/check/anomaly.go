@@ -17,6 +17,9 @@ import (
 // comes from the search for a linearization.
 type Anomaly struct {
 	Kind AnomalyKind
+	// FormerKind is the kind that simulation version 9 gave the read, which users may have listed
+	// as a known failure.
+	FormerKind AnomalyKind
 	// Read is the wrong read. Source has written the state that it returned, Newer shows a later
 	// state before the read, and Later is the read that decides the kind. For a duplicated write,
 	// First has returned the old state before Newer began. All but Read may be zero.
@@ -43,9 +46,15 @@ const (
 	Unwritten   AnomalyKind = "unwritten value"
 )
 
+// IsDefinite reports whether the history shows what has happened to a read of this kind.
+func (k AnomalyKind) IsDefinite() bool { return k != "" && k != StaleOrLost }
+
 // AnomalyOf returns the anomaly of v. It is zero unless v is a wrong read from a whole server. Its
 // Kind is empty if it takes more than two other requests to show that the read is wrong.
 func AnomalyOf(v *Violation) Anomaly { return v.anomaly }
+
+// IsWrongRead reports whether v is a wrong read from a whole server.
+func IsWrongRead(v *Violation) bool { return v.anomaly != Anomaly{} }
 
 func (r *wholeRequest) id() RequestID {
 	if r == nil {
@@ -72,24 +81,37 @@ type wrongRead struct {
 	// newer holds the requests that began after the source had taken effect, returned before the
 	// read began, and show another state.
 	newer []*wholeRequest
+	// provesLoss makes the wrong read itself count as evidence; see [Anomaly].FormerKind.
+	provesLoss bool
 }
 
-// classify returns the anomaly of a wrong read and a sentence about it, which may be empty.
-func (c *wholeChecker) classify(read *wholeRequest) (Anomaly, string) {
-	if c.isComposite[read.Key] {
-		return Anomaly{Read: read.id()}, ""
-	}
-	byKey := map[string][]*wholeRequest{}
+// A survey holds what the classification of any wrong read needs to know of the whole history.
+type survey struct {
+	byKey         map[string][]*wholeRequest // the requests that affect linearizability
+	extent        string
+	hasStaleReads bool // see [wholeChecker.extent]
+}
+
+func (c *wholeChecker) survey() survey {
+	s := survey{byKey: map[string][]*wholeRequest{}}
 	for i := range c.history {
 		r := &c.history[i]
 		if keymodel.Standard.Matters(&r.Operation) && !c.mayBeStale(r) && !c.isComposite[r.Key] {
-			byKey[r.Key] = append(byKey[r.Key], r)
+			s.byKey[r.Key] = append(s.byKey[r.Key], r)
 		}
 	}
-	w := wrongRead{wholeRequest: read, all: byKey[read.Key]}
+	s.extent, s.hasStaleReads = c.extent(s.byKey)
+	return s
+}
+
+// classify returns the anomaly of a wrong read and a sentence about it, which may be empty.
+func (c *wholeChecker) classify(read *wholeRequest, s *survey) (Anomaly, string) {
+	if c.isComposite[read.Key] {
+		return Anomaly{Read: read.id()}, ""
+	}
+	w := wrongRead{wholeRequest: read, all: s.byKey[read.Key]}
 	w.findConflicts()
-	extent, hasStaleReads := c.extent(byKey)
-	a := Anomaly{Read: read.id(), Source: w.source.id(), Extent: extent}
+	a := Anomaly{Read: read.id(), Source: w.source.id(), Extent: s.extent}
 	sentence := func(rest string) string {
 		return fmt.Sprintf("%s: %v returned %s for key %.*q%s", a.Kind, read.responder(),
 			formatState(read.state()), maxValueLen, read.Key, rest)
@@ -102,7 +124,9 @@ func (c *wholeChecker) classify(read *wholeRequest) (Anomaly, string) {
 		return a, ""
 	}
 	newer := w.lastNewer()
-	kind, later, proof := c.decide(&w, hasStaleReads)
+	kind, later, proof := c.decide(&w, s.hasStaleReads)
+	w.provesLoss = true
+	a.FormerKind, _, _ = c.decide(&w, s.hasStaleReads)
 	a.Kind, a.Newer, a.Later = kind, newer.id(), later.id()
 	if kind == AppliedTwice {
 		a.First = w.firstRead().id()
@@ -292,7 +316,8 @@ func (w *wrongRead) newerAgain() *wholeRequest {
 func (c *wholeChecker) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
 	var servers raft.ServerSet
 	for _, r := range w.all {
-		if r.isRead() && r.Invoked >= w.Invoked && r.state() == w.state() && !w.isRewritten(r) &&
+		isLater := r.Invoked > w.Returned || w.provesLoss && r.Invoked >= w.Invoked
+		if r.isRead() && isLater && r.state() == w.state() && !w.isRewritten(r) &&
 			r.directServer() != raft.None && !w.isOverwritten(r) {
 			if servers = servers.With(r.server); servers == c.started {
 				return r, "every server then returned that"

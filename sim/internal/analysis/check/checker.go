@@ -226,6 +226,10 @@ func (c *Checker) HasWrongRead(name string) bool { return c.evidence.hasWrongRea
 // detection. The caller may keep the slice.
 func (c *Checker) Violations() []Violation { return c.report.violations }
 
+// OtherWrongReads returns a wrong read from whole servers for each kind of anomaly that the run has
+// and that [Checker.Violations] lacks. The caller may keep the slice.
+func (c *Checker) OtherWrongReads() []Violation { return c.report.otherReads }
+
 // First returns the earliest violation, or nil if there is none.
 func (c *Checker) First() *Violation {
 	if len(c.report.violations) == 0 {

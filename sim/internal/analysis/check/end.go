@@ -22,7 +22,8 @@ func (c *endChecker) onStarted() { c.exercised[NoPanic]++ }
 func (c *endChecker) onPanicked(r *record.Record) {
 	if r.Key != "" {
 		c.failAssertion(r.Key,
-			fmt.Sprintf("%v fails the assertion %s: %s", r.Server, r.Key, text.Line(r.Text)))
+			fmt.Sprintf("%v fails the assertion %s: %s", r.Server, r.Key,
+				text.Line(vocabulary.RecordText(r))))
 		return
 	}
 	if r.Success {

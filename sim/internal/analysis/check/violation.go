@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
-	"unicode"
 
+	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -36,40 +35,35 @@ type Violation struct {
 	category Category // overrides the category of Check if not empty
 	anomaly  Anomaly  // see [AnomalyOf]
 	gist     string   // see [Gist]
-	form     string   // if set, only violations of the same form are alike
-	symptom  string   // see [SetSymptom]
+	identity string   // see [SetIdentity]
 }
 
 // Gist returns the message of v without the circumstances in which whole servers lack progress,
 // which vary among the runs in which one bug appears.
 func Gist(v *Violation) string { return cmp.Or(v.gist, v.Message) }
 
-// IsLike reports whether v and other are violations of the same check at the same kind of record.
-// For panics, the messages must also be equal apart from numbers. For assertions, the names must be
-// equal. A workload has one name for all its checks, so its messages must also have the same form.
-// If both violations have a symptom, those must be equal too.
-func (v *Violation) IsLike(other *Violation) bool {
-	haveSymptoms := v.symptom != "" && other.symptom != ""
-	if v.form != other.form || haveSymptoms && v.symptom != other.symptom {
-		return false
+// IsLike reports whether v and other are the same failure. For whole servers, that is what their
+// identities say. Other violations must be of the same check at the same kind of record. Assertions
+// must have the same name, and panics the same message apart from its data.
+func (v *Violation) IsLike(other *Violation) bool { return Identity(v) == Identity(other) }
+
+// Identity returns the value that says which failure v is. Sweeps group runs by it, and shrinking
+// keeps it. It does not depend on the seed, or on an unrelated edit.
+func Identity(v *Violation) string {
+	switch {
+	case v.identity != "":
+		return v.identity
+	case v.Check == Assertion:
+		return checkname.Failure(v.Check.String(), v.Assertion)
+	case v.Check == NoPanic:
+		return v.Check.String() + ": " + vocabulary.IdentityForm(v.Message)
 	}
-	return v.Check == other.Check && v.Record == other.Record && v.Assertion == other.Assertion &&
-		(v.Check != NoPanic || withoutNumbers(v.Message) == withoutNumbers(other.Message))
+	return v.Check.String() + " at " + v.Record.String()
 }
 
-// SetSymptom sets the symptom by which a sweep groups the failures of a whole server. Violations
-// with different symptoms are not alike, so that shrinking cannot turn a rare failure into a common
-// or known one.
-func SetSymptom(v *Violation, symptom string) { v.symptom = symptom }
-
-func withoutNumbers(text string) string {
-	return strings.Map(func(letter rune) rune {
-		if unicode.IsDigit(letter) {
-			return -1
-		}
-		return letter
-	}, text)
-}
+// SetIdentity sets the identity of a violation of whole servers, whose checks are too few to tell
+// their bugs apart.
+func SetIdentity(v *Violation, identity string) { v.identity = identity }
 
 // Status is the result of a check.
 type Status uint8
@@ -112,6 +106,7 @@ type reporter struct {
 	excused    Set
 	violations []Violation
 	excuses    []Violation
+	otherReads []Violation // see [Checker.OtherWrongReads]
 
 	// silentDamage describes the first data loss that no server could detect, if the scenario
 	// allows such losses. Violations that may follow from that loss do not fail the run.

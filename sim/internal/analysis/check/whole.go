@@ -151,7 +151,6 @@ func (c *wholeChecker) observe(r *record.Record) {
 		c.onReturned(r)
 	case r.Kind == record.Panicked:
 		c.checker.end.onPanicked(r)
-		c.distinguishByMessage(r)
 	case r.Kind == record.Finished:
 		c.checker.end.checkFinished(r)
 		c.checkLiveness(r, c.waiver(r))

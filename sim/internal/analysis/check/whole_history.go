@@ -35,6 +35,48 @@ func (c *wholeChecker) finish() {
 			c.failAt(first.Answer, violatedBy(first.Answer, check), first.Message)
 		}
 	}
+	c.findOtherWrongReads()
+}
+
+// findOtherWrongReads looks for further kinds of anomalies in a run that has a wrong read. A search
+// stops at the first wrong read of a key, which may be a known failure.
+func (c *wholeChecker) findOtherWrongReads() {
+	isSeen := map[AnomalyKind]bool{}
+	for i := range c.violations {
+		if v := &c.violations[i]; IsWrongRead(v) {
+			isSeen[v.anomaly.Kind] = true
+		}
+	}
+	if len(isSeen) == 0 {
+		return
+	}
+	survey := c.survey()
+	for i := range c.history {
+		read, check := &c.history[i], Acknowledged
+		if !c.claims.StaleReads {
+			check = violatedBy(&read.Operation, Linearizability)
+		}
+		if !read.isRead() || c.off.Has(check) {
+			continue
+		}
+		a, sentence := c.classify(read, &survey)
+		isNew := a.Kind.IsDefinite() && !isSeen[a.Kind]
+		if isNew && (a.Kind == Unwritten || !c.mayBeStale(read)) && c.isWrongAlone(read) {
+			isSeen[a.Kind] = true
+			c.otherReads = append(c.otherReads, Violation{
+				Check: check, Event: read.Event, At: read.ReturnedAt, Record: record.Finished,
+				Message: sentence, anomaly: a,
+			})
+		}
+	}
+}
+
+// isWrongAlone reports whether a read cannot be linearized even if all other reads are ignored.
+func (c *wholeChecker) isWrongAlone(read *wholeRequest) bool {
+	first, _ := c.historyOf(func(r *wholeRequest) bool {
+		return r == read || r.Key == read.Key && !r.reads()
+	}).FirstFailure()
+	return first != nil
 }
 
 // violatedBy returns the check that a wrong read in the history of the given check violates.
@@ -61,15 +103,19 @@ func (c *wholeChecker) historyChecks() []Check {
 
 // historyFor returns the requests that a check covers.
 func (c *wholeChecker) historyFor(check Check) *linearizability.History {
-	h := &linearizability.History{Model: keymodel.Standard, Label: c.label, IsDescribed: true}
-	for i := range c.history {
-		r := &c.history[i]
-		isCovered := r.Client != 0 || r.Key == frozen.ProbeKey || !c.off.Has(Acknowledged)
+	return c.historyOf(func(r *wholeRequest) bool {
 		if check == Acknowledged {
 			isEvidence := !r.reads() || r.isFenced || r.isWitness
-			isCovered = isEvidence && r.Key != frozen.ProbeKey
+			return isEvidence && r.Key != frozen.ProbeKey
 		}
-		if isCovered {
+		return r.Client != 0 || r.Key == frozen.ProbeKey || !c.off.Has(Acknowledged)
+	})
+}
+
+func (c *wholeChecker) historyOf(isCovered func(*wholeRequest) bool) *linearizability.History {
+	h := &linearizability.History{Model: keymodel.Standard, Label: c.label, IsDescribed: true}
+	for i := range c.history {
+		if r := &c.history[i]; isCovered(r) {
 			h.Requests = append(h.Requests, r.Operation)
 		}
 	}
@@ -106,7 +152,8 @@ func (c *wholeChecker) failAt(o *record.Operation, check Check, message string) 
 	if c.violated.Has(check) {
 		return
 	}
-	anomaly, sentence := c.classify(&c.history[c.indexes[requestID{o.Client, o.Number}]])
+	read := &c.history[c.indexes[requestID{o.Client, o.Number}]]
+	anomaly, sentence := c.classify(read, new(c.survey()))
 	current := c.recordPosition
 	c.recordPosition = recordPosition{o.Event, o.ReturnedAt, record.Finished}
 	c.fail(check, "%s", cmp.Or(sentence, message))

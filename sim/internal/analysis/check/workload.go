@@ -3,7 +3,6 @@ package check
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -33,18 +32,9 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 	case r.Kind == record.Crashed:
 		v.hasExited, c.undecided = true, c.undecided.Without(Assertion)
 	case r.Kind == record.Panicked && r.Key == frozen.Workload:
-		c.failAssertion(r.Key, text.Line(r.Text))
-		c.distinguishByMessage(r)
+		c.failAssertion(r.Key, text.Line(text.Uncolored(r.Text)))
 	case r.Kind == record.Panicked:
 		return false
 	}
 	return true
-}
-
-// distinguishByMessage lets [Violation.IsLike] tell apart the failures of an assertion that has one
-// name for many checks.
-func (c *wholeChecker) distinguishByMessage(r *record.Record) {
-	if r.Key == frozen.Workload || r.Key == frozen.ForbiddenOutput {
-		c.annotate(Assertion, func(v *Violation) { v.form = vocabulary.SymptomForm(r.Text) })
-	}
 }

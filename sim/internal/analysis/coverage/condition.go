@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -167,7 +168,7 @@ func matchedText(r *record.Record) string {
 	if r.Kind == record.Written {
 		return strings.TrimSpace(r.Text + " " + r.Key)
 	}
-	return r.Text
+	return text.Uncolored(r.Text)
 }
 
 // matches reports whether r is late enough, and concerns any server or client that c names.

@@ -29,6 +29,7 @@ type Causes struct {
 	Event    uint64 // number of the event at which the check failed
 	At       vtime.Time
 	Parts    []Part
+	Base     Outcome  // of the case itself with other seeds; zero if it has no randomness
 	Branches []Branch // sorted by event
 	Timeline string   // timeline of the event that made the failure inevitable; "" if it is routine
 	Proof    Proof
@@ -89,22 +90,24 @@ type Options struct {
 
 // A finder runs variants of a failing scenario.
 type finder struct {
-	options Options
-	lab     lab.Lab
-	seed    uint64
-	frozen  bool // the original scenario has no randomness
-	first   check.Violation
-	events  uint64
-	spent   uint64       // total number of events in the variants so far
-	began   []vtime.Time // start time of each fault; 0 if it never began
-	times   []vtime.Time // time of each event up to the violation
-	stopped bool         // the analysis was stopped early
+	options  Options
+	lab      lab.Lab
+	original *scenario.Scenario
+	base     Outcome // see [Causes].Base
+	seed     uint64
+	frozen   bool // the original scenario has no randomness
+	first    check.Violation
+	events   uint64
+	spent    uint64       // total number of events in the variants so far
+	began    []vtime.Time // start time of each fault; 0 if it never began
+	times    []vtime.Time // time of each event up to the violation
+	stopped  bool         // the analysis was stopped early
 }
 
 // Find analyzes the failure in the run of s with the given seed. It reports false if the run does
 // not fail.
 func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
-	f := finder{options: o, seed: seed}
+	f := finder{options: o, original: s, seed: seed}
 	first := f.lab.Convict(s, seed, s.Cluster.MaxEvents)
 	if first.Violation == nil {
 		return Causes{}, false
@@ -114,8 +117,9 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 	f.began = f.faultStarts(s)
 	c := Causes{Message: first.Message, Event: first.Event, At: first.At}
 	c.Parts = f.parts(s)
+	c.Base = f.base
 	if f.stopped {
-		c.Missing = "test the remaining parts or find when the failure became inevitable"
+		c.Missing = "finish the table or find when the failure became inevitable"
 		return c, true
 	}
 	c.IsUnprovoked = len(c.Parts) == 0 && s.Cluster.Clients == 0 && s.Cluster.Server.IsBlackBox()

@@ -126,18 +126,45 @@ func TestNoTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runs, reported := 0, 0
-	causes, fails := Find(s, 1, Options{
-		Continue: func() bool { runs++; return runs < 60 }, Progress: func(string) { reported++ },
-	})
-	if !fails || causes.Missing == "" || len(causes.Parts) == 0 || len(causes.Parts) >= reported {
-		t.Errorf("%v, %d parts told, %+v", fails, reported, causes)
+	runs := 0
+	causes, fails := Find(s, 1, Options{Continue: func() bool { runs++; return runs < 6 }})
+	if parts := causes.Parts; !fails || causes.Missing == "" || !parts[1].Without.IsKnown() ||
+		parts[0].Moves || parts[len(parts)-1].Without.IsKnown() {
+		t.Errorf("got %v and %+v, want only the first removals", fails, causes)
 	}
 	text := report(t, &causes)
 	if !strings.Contains(strings.Join(strings.Fields(text), " "), causes.Missing) {
 		t.Errorf("the report lacks %q:\n%s", causes.Missing, text)
 	}
 	golden.Printf(t, "%s", text)
+}
+
+// TestRandomizedCase checks that a part is blamed only after many seeds.
+func TestRandomizedCase(t *testing.T) {
+	randomized := strings.Replace(staleRead, `latency = "5ms"`, `latency = {min = "4ms", max = "5ms"}`, 1)
+	causes, _ := find(t, randomized)
+	isolation, secondRead := causes.Parts[0].Without, causes.Parts[2].Without
+	if isolation.Runs != Tries || isolation.Fails() || !isolation.IsKnown() || causes.Base.Same == 0 {
+		t.Errorf("without the fault, got %#v, and with it %#v", isolation, causes.Base)
+	}
+	if secondRead.Runs != 1 || !secondRead.Fails() {
+		t.Errorf("without the second read, got %#v, want one run that fails", secondRead)
+	}
+	golden.Printf(t, "%s", report(t, &causes))
+}
+
+func TestSignificance(t *testing.T) {
+	for _, c := range []struct {
+		fails, seeds, runs int
+		want               bool
+	}{
+		{19, 19, 20, true}, {4, 19, 20, true}, {3, 19, 20, false}, {0, 19, 20, false},
+		{9, 9, 10, true}, {8, 8, 9, false},
+	} {
+		if got := isSignificant(Outcome{Runs: c.seeds, Same: c.fails}, c.runs); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
 }
 
 // TestInevitable checks that all reruns from the reported event or later fail, and that some reruns

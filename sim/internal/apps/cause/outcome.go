@@ -9,25 +9,37 @@ import (
 )
 
 // An Outcome is the result of running a variant of the failing scenario. It covers one run, or
-// several if the variant is randomized.
+// several if the variant is randomized. It is zero if there was no time for a run.
 type Outcome struct {
 	Runs      int
 	Same      int         // number of runs that fail in the same way as the original
 	Otherwise int         // number of runs that fail differently
 	By        check.Check // check that failed in the last run that failed differently
+
+	// IsSampled reports that the original depends on its seed too. One failing run then shows that
+	// the variant can fail, and no more are tried. That it cannot is known only if IsSignificant.
+	IsSampled, IsSignificant bool
 }
 
-// Fails reports whether all runs fail in the same way as the original run.
-func (o Outcome) Fails() bool { return o.Same == o.Runs }
+// Fails reports whether the variant fails in the same way as the original run.
+func (o Outcome) Fails() bool { return o.Same > 0 && (o.IsSampled || o.Same == o.Runs) }
+
+// IsKnown reports whether there have been enough runs to tell whether the variant fails.
+func (o Outcome) IsKnown() bool {
+	return o.Runs > 0 && (!o.IsSampled || o.Same > 0 || o.IsSignificant)
+}
 
 // String returns a short description of the outcome.
 func (o Outcome) String() string {
-	text := ""
+	text := fmt.Sprintf("%d of %d fail", o.Same, o.Runs)
 	switch {
-	case o.Runs > 1:
-		text = fmt.Sprintf("%d of %d fail", o.Same, o.Runs)
-	case o.Same == 1:
+	case o.Runs == 0:
+		return "not tested"
+	case !o.IsKnown():
+		text = "not known: " + text
+	case o.Fails() && (o.IsSampled || o.Runs == 1):
 		return "fails"
+	case o.Runs > 1:
 	case o.Otherwise == 0:
 		return "passes"
 	default:
@@ -53,19 +65,76 @@ func (o *Outcome) add(result lab.Conviction, first *check.Violation) {
 	}
 }
 
-// try runs a variant of the failing scenario and returns its outcome. It normally runs the variant
-// once. If the original has no randomness but the variant does, try runs the variant with [Tries]
-// fixed seeds.
+// A trial is a variant, and the place for its outcome.
+type trial struct {
+	scenario *scenario.Scenario
+	outcome  *Outcome
+	name     string // for [Options].Progress
+}
+
+// tryAll finds the outcomes of the trials, as far as the budget allows. If the original depends on
+// its seed, the trials take turns, so that each gets the same number of seeds.
+func (f *finder) tryAll(trials []trial) {
+	for _, t := range trials {
+		f.announce(t.name)
+		*t.outcome = f.try(t.scenario)
+	}
+	for seed := uint64(1); seed < Tries && !f.frozen; seed++ {
+		for _, t := range trials {
+			if t.outcome.Fails() {
+				continue
+			}
+			if f.base.Runs < int(seed) {
+				f.count(&f.base, f.original, ^seed)
+			}
+			f.count(t.outcome, t.scenario, ^seed)
+			t.outcome.IsSignificant = isSignificant(f.base, t.outcome.Runs)
+		}
+	}
+}
+
+// isSignificant reports whether the given number of runs without the failure shows that a variant
+// lacks it, if the original has the outcome base with other seeds. It is Fisher's exact test at the
+// 5% level. A few runs would show only that the failure has become rarer.
+func isSignificant(base Outcome, runs int) bool {
+	// Of all ways in which the failures can fall on the runs, those that spare the variant.
+	spare, all := uint64(1), uint64(1)
+	for i := range uint64(base.Same) {
+		spare = spare * (uint64(base.Runs) - i) / (i + 1)
+		all = all * (uint64(base.Runs+runs) - i) / (i + 1)
+	}
+	return runs >= Tries/2 && 20*spare < all
+}
+
+// try runs a variant of the failing scenario with the original seed. If the original has no
+// randomness but the variant does, it uses [Tries] other seeds instead.
 func (f *finder) try(s *scenario.Scenario) (o Outcome) {
 	result := f.run(s, f.seed)
 	if !f.frozen || f.run(s, ^f.seed).Hash == result.Hash {
 		o.add(result, &f.first)
-		return o
+	} else {
+		for seed := range uint64(Tries) {
+			f.count(&o, s, ^seed)
+		}
 	}
-	for seed := range uint64(Tries) {
-		o.add(f.run(s, ^seed), &f.first)
+	if f.stopped {
+		return Outcome{}
 	}
+	o.IsSampled = !f.frozen
 	return o
+}
+
+// count adds a run to o, unless the analysis has stopped.
+func (f *finder) count(o *Outcome, s *scenario.Scenario, seed uint64) {
+	if result := f.run(s, seed); !f.stopped {
+		o.add(result, &f.first)
+	}
+}
+
+func (f *finder) announce(name string) {
+	if f.options.Progress != nil && name != "" && !f.stopped {
+		f.options.Progress(name)
+	}
 }
 
 func (f *finder) run(s *scenario.Scenario, seed uint64) lab.Conviction {

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,73 +15,107 @@ import (
 	"raftkv/sim/scenario"
 )
 
-// parts tests each part of the failing scenario by removing it and by changing it. If time runs
-// out, it returns the parts that were tested completely.
+// A plan holds the variants that test a part.
+type plan struct {
+	Part
+	name    string             // for [Options].Progress, if the description would not do
+	without *scenario.Scenario // nil if redrawn is set
+	// redrawn returns the scenario with new random values in place of the part.
+	redrawn func(seed uint64) *scenario.Scenario
+	// time is the time or duration of the part, and set changes it. set is nil if there is none.
+	time   vtime.Duration
+	set    func(*scenario.Scenario, vtime.Duration)
+	others []*scenario.Scenario // for each element of Part.Others
+}
+
+// parts tests the parts of the failing scenario. The budget may end at any time, so it removes each
+// part before it changes any.
 func (f *finder) parts(s *scenario.Scenario) (parts []Part) {
-	add := func(p Part) {
-		if !f.stopped {
-			parts = append(parts, p)
+	plans := f.plans(s)
+	var removals, retargets []trial
+	for _, p := range plans {
+		if p.without != nil {
+			removals = append(removals, trial{p.without, &p.Without, cmp.Or(p.name, p.Description)})
+		}
+		for i, other := range p.others {
+			retargets = append(retargets, trial{scenario: other, outcome: &p.Others[i].Outcome})
 		}
 	}
-	for i := range s.Cluster.Faults {
-		add(f.fault(s, i))
-		if s.Cluster.Faults[i].For != 0 {
-			add(f.length(s, i))
+	f.tryAll(removals)
+	for _, p := range plans {
+		if p.redrawn != nil {
+			f.announce(p.Description)
+			for seed := range uint64(Tries) {
+				f.count(&p.Without, p.redrawn(^seed), f.seed)
+			}
 		}
 	}
-	for i := range s.Cluster.Network.Exceptions {
-		add(f.message(s, i))
+	for _, p := range plans {
+		f.move(p, s)
 	}
-	for i := range s.Cluster.Client.Script {
-		add(f.request(s, i))
+	f.tryAll(retargets)
+	for _, p := range plans {
+		parts = append(parts, p.Part)
 	}
-	for i := range s.Cluster.Waits {
-		add(f.wait(s, i))
-	}
-	for i := range s.Cluster.Own {
-		add(f.serverSettings(s, i))
-	}
-	f.settings(s, add)
 	return parts
 }
 
-// part reports progress and returns a Part with the given description and no results.
-func (f *finder) part(description string) Part {
-	if f.options.Progress != nil && !f.stopped {
-		f.options.Progress(description)
+func (f *finder) plans(s *scenario.Scenario) (all []*plan) {
+	for i := range s.Cluster.Faults {
+		all = append(all, faultPlan(s, i, f.began[i]))
+		if s.Cluster.Faults[i].For != 0 {
+			all = append(all, lengthPlan(s, i))
+		}
 	}
-	return Part{Description: description}
+	for i := range s.Cluster.Network.Exceptions {
+		all = append(all, messagePlan(s, i))
+	}
+	for i := range s.Cluster.Client.Script {
+		all = append(all, requestPlan(s, i))
+	}
+	for i := range s.Cluster.Waits {
+		all = append(all, waitPlan(s, i))
+	}
+	for i := range s.Cluster.Own {
+		all = append(all, serverPlan(s, i))
+	}
+	return append(all, settingPlans(s)...)
 }
 
-// serverSettings reruns the scenario without the settings specific to one server.
-func (f *finder) serverSettings(s *scenario.Scenario, i int) Part {
+// newPlan returns the plan for a part of s that remove removes.
+func newPlan(s *scenario.Scenario, description string, remove func(*scenario.Scenario)) *plan {
+	return &plan{Part: Part{Description: description}, without: change(s, remove)}
+}
+
+// serverPlan tests the settings specific to one server.
+func serverPlan(s *scenario.Scenario, i int) *plan {
 	var differs []string
 	for _, d := range s.Settings() {
 		if d.Table == "[[server]]" && d.Element == i && d.Key != "name" {
 			differs = append(differs, d.Key+" = "+d.Value)
 		}
 	}
-	p := f.part(s.Cluster.Own[i].Server.String() + " with " + strings.Join(differs, ", "))
-	p.Without = f.try(change(s, func(s *scenario.Scenario) {
+	description := s.Cluster.Own[i].Server.String() + " with " + strings.Join(differs, ", ")
+	return newPlan(s, description, func(s *scenario.Scenario) {
 		s.Cluster.Own = slices.Delete(s.Cluster.Own, i, i+1)
-	}))
-	return p
+	})
 }
 
-func (f *finder) fault(s *scenario.Scenario, i int) Part {
+// faultPlan tests fault i, which has begun at the given time, or never if that is 0.
+func faultPlan(s *scenario.Scenario, i int, began vtime.Time) *plan {
 	original := &s.Cluster.Faults[i]
-	p := f.part(vocabulary.FaultText(original.String()) + ", " + original.Begins())
-	p.Without = f.try(change(s, func(s *scenario.Scenario) {
+	description := vocabulary.FaultText(original.String()) + ", " + original.Begins()
+	p := newPlan(s, description, func(s *scenario.Scenario) {
 		s.Cluster.Faults = slices.Delete(s.Cluster.Faults, i, i+1)
-	}))
-	if original.AtMoment() || f.began[i] > 0 {
-		f.move(&p, s, f.began[i].Sub(0), func(s *scenario.Scenario, at vtime.Duration) {
+	})
+	if original.AtMoment() || began > 0 {
+		p.time, p.set = began.Sub(0), func(s *scenario.Scenario, at vtime.Duration) {
 			moved := &s.Cluster.Faults[i]
 			moved.At, moved.When, moved.After = vtime.Time(at), coverage.Condition{}, ""
-		})
+		}
 	}
 	if original.Node.Kind == fault.Named && original.Node.Servers.Len() == 1 {
-		f.retarget(&p, s, original.Node.Servers.Next(raft.None),
+		p.retarget(s, original.Node.Servers.Next(raft.None),
 			func(s *scenario.Scenario, id raft.ServerID) {
 				s.Cluster.Faults[i].Node = fault.On(id)
 			})
@@ -88,48 +123,48 @@ func (f *finder) fault(s *scenario.Scenario, i int) Part {
 	return p
 }
 
-// length reruns the scenario with fault i never ending, ending earlier, and ending later.
-func (f *finder) length(s *scenario.Scenario, i int) Part {
+// lengthPlan tests fault i never ending, ending earlier, and ending later.
+func lengthPlan(s *scenario.Scenario, i int) *plan {
 	lasts := s.Cluster.Faults[i].For
-	set := func(s *scenario.Scenario, lasts vtime.Duration) { s.Cluster.Faults[i].For = lasts }
-	p := f.part("the end of that fault")
-	p.Description = "  its end, after " + lasts.String()
-	p.Without = f.try(change(s, func(s *scenario.Scenario) { set(s, 0) }))
-	f.move(&p, s, lasts, func(s *scenario.Scenario, lasts vtime.Duration) { set(s, max(1, lasts)) })
+	p := newPlan(s, "  its end, after "+lasts.String(), func(s *scenario.Scenario) {
+		s.Cluster.Faults[i].For = 0
+	})
+	p.name = "the end of that fault"
+	p.time, p.set = lasts, func(s *scenario.Scenario, lasts vtime.Duration) {
+		s.Cluster.Faults[i].For = max(1, lasts)
+	}
 	return p
 }
 
-func (f *finder) message(s *scenario.Scenario, i int) Part {
+func messagePlan(s *scenario.Scenario, i int) *plan {
 	e := &s.Cluster.Network.Exceptions[i]
-	p := f.part(e.String())
-	p.Without = f.try(change(s, func(s *scenario.Scenario) {
+	p := newPlan(s, e.String(), func(s *scenario.Scenario) {
 		s.Cluster.Network.Exceptions = slices.Delete(s.Cluster.Network.Exceptions, i, i+1)
-	}))
+	})
 	if e.By != 0 {
-		f.move(&p, s, e.By, func(s *scenario.Scenario, by vtime.Duration) {
+		p.time, p.set = e.By, func(s *scenario.Scenario, by vtime.Duration) {
 			s.Cluster.Network.Exceptions[i].By = by
-		})
+		}
 	}
 	if e.To.Server != raft.None {
-		f.retarget(&p, s, e.To.Server, func(s *scenario.Scenario, id raft.ServerID) {
+		p.retarget(s, e.To.Server, func(s *scenario.Scenario, id raft.ServerID) {
 			s.Cluster.Network.Exceptions[i].To.Server = id
 		})
 	}
 	return p
 }
 
-func (f *finder) request(s *scenario.Scenario, i int) Part {
+func requestPlan(s *scenario.Scenario, i int) *plan {
 	r := &s.Cluster.Client.Script[i]
-	p := f.part(requestText(r))
-	p.Without = f.try(change(s, func(s *scenario.Scenario) {
+	p := newPlan(s, requestText(r), func(s *scenario.Scenario) {
 		s.Cluster.Client.Script = slices.Delete(s.Cluster.Client.Script, i, i+1)
 		s.Cluster.Client.Requests = 0
-	}))
-	f.move(&p, s, vtime.Duration(r.At), func(s *scenario.Scenario, at vtime.Duration) {
-		s.Cluster.Client.Script[i].At = vtime.Time(at)
 	})
+	p.time, p.set = vtime.Duration(r.At), func(s *scenario.Scenario, at vtime.Duration) {
+		s.Cluster.Client.Script[i].At = vtime.Time(at)
+	}
 	if r.Via != raft.None {
-		f.retarget(&p, s, r.Via, func(s *scenario.Scenario, id raft.ServerID) {
+		p.retarget(s, r.Via, func(s *scenario.Scenario, id raft.ServerID) {
 			s.Cluster.Client.Script[i].Via = id
 		})
 	}
@@ -145,18 +180,17 @@ func requestText(r *client.Scripted) string {
 		vocabulary.Request(r.Action, r.Key, r.Value, r.OldValue), to, vtime.Duration(r.At))
 }
 
-// wait reruns the scenario several times with random election timeouts for one server.
-func (f *finder) wait(s *scenario.Scenario, i int) Part {
-	w := &s.Cluster.Waits[i]
-	p := f.part(fmt.Sprintf("%v's election timeout of %v", w.Server, w.Spans[0]))
+// waitPlan tests random election timeouts for one server.
+func waitPlan(s *scenario.Scenario, i int) *plan {
+	w, p := &s.Cluster.Waits[i], new(plan)
+	p.Description = fmt.Sprintf("%v's election timeout of %v", w.Server, w.Spans[0])
 	if len(w.Spans) > 1 {
 		p.Description = fmt.Sprintf("%v's election timeouts %v", w.Server, w.Spans)
 	}
-	for seed := range uint64(Tries) {
-		drawn := change(s, func(s *scenario.Scenario) {
-			s.Cluster.Waits[i] = s.Cluster.DrawWaits(w.Server, ^seed)
+	p.redrawn = func(seed uint64) *scenario.Scenario {
+		return change(s, func(s *scenario.Scenario) {
+			s.Cluster.Waits[i] = s.Cluster.DrawWaits(w.Server, seed)
 		})
-		p.Without.add(f.run(drawn, f.seed), &f.first)
 	}
 	return p
 }
@@ -171,21 +205,20 @@ var structural = []string{
 // partTables lists the arrays of tables whose elements are tested as separate parts.
 var partTables = []string{"[[fault]]", "[[message]]", "[[workload.script]]", "[[server]]"}
 
-// settings resets each non-default setting to its default in turn, and reruns the scenario.
-func (f *finder) settings(s *scenario.Scenario, add func(Part)) {
+// settingPlans tests each setting that differs from its default.
+func settingPlans(s *scenario.Scenario) (plans []*plan) {
 	all := s.Changed()
 	for i, d := range all {
 		if d.Table == "[expect]" || slices.Contains(structural, d.Key) ||
 			slices.Contains(partTables, d.Table) {
 			continue
 		}
-		without, err := scenario.Of(slices.Delete(slices.Clone(all), i, i+1))
-		if err == nil {
-			p := f.part(d.Path() + " = " + d.Value)
-			p.Without = f.try(without)
-			add(p)
+		if without, err := scenario.Of(slices.Delete(slices.Clone(all), i, i+1)); err == nil {
+			part := Part{Description: d.Path() + " = " + d.Value}
+			plans = append(plans, &plan{Part: part, without: without})
 		}
 	}
+	return plans
 }
 
 // change returns a copy of s that has been modified by edit.
@@ -205,37 +238,36 @@ var shifts = []vtime.Duration{
 }
 
 // move finds how far a part's time can be decreased and increased while the scenario still fails.
-func (f *finder) move(
-	p *Part, s *scenario.Scenario, current vtime.Duration,
-	set func(*scenario.Scenario, vtime.Duration),
-) {
-	try := func(to vtime.Duration) bool {
-		return to >= 0 && f.try(change(s, func(s *scenario.Scenario) { set(s, to) })).Fails()
+func (f *finder) move(p *plan, s *scenario.Scenario) {
+	if p.set == nil {
+		return
 	}
-	p.Moves = true
+	try := func(to vtime.Duration) bool {
+		return to >= 0 && f.try(change(s, func(s *scenario.Scenario) { p.set(s, to) })).Fails()
+	}
 	for _, step := range shifts {
-		if !try(current - step) {
+		if !try(p.time - step) {
 			break
 		}
 		p.Less = step
 	}
 	for _, step := range shifts {
-		if !try(current + step) {
+		if !try(p.time + step) {
 			break
 		}
 		p.More = step
 	}
+	p.Moves = !f.stopped
 }
 
-// retarget tests a part with each of the other servers as its target.
-func (f *finder) retarget(
-	p *Part, s *scenario.Scenario, current raft.ServerID,
-	set func(*scenario.Scenario, raft.ServerID),
+// retarget adds a variant for each of the other servers as the target of the part.
+func (p *plan) retarget(
+	s *scenario.Scenario, current raft.ServerID, set func(*scenario.Scenario, raft.ServerID),
 ) {
 	for id := raft.ServerID(1); int(id) <= s.Cluster.Servers; id++ {
 		if id != current {
-			other := change(s, func(s *scenario.Scenario) { set(s, id) })
-			p.Others = append(p.Others, Retarget{id.String(), f.try(other)})
+			p.Others = append(p.Others, Retarget{Server: id.String()})
+			p.others = append(p.others, change(s, func(s *scenario.Scenario) { set(s, id) }))
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (p *Part) row() []string {
 	for i, o := range p.Others {
 		row[3] += o.Server
 		switch {
-		case i+1 < len(p.Others) && p.Others[i+1].Outcome == o.Outcome:
+		case i+1 < len(p.Others) && p.Others[i+1].String() == o.String():
 			row[3] += " "
 		case i+1 < len(p.Others):
 			row[3] += ": " + o.String() + ", "
@@ -63,21 +63,14 @@ func formatShift(sign string, d vtime.Duration) string {
 
 // sentence summarizes the causes.
 func (c *Causes) sentence() string {
-	if c.Missing != "" {
-		return "Stopped before there was time to " + c.Missing + "."
-	}
 	if c.IsUnprovoked {
 		return "The failure occurs without any fault."
 	}
-	needed := 0
-	for i := range c.Parts {
-		if !c.Parts[i].Without.Fails() {
-			needed++
-		}
-	}
-	summary := fmt.Sprintf("The failure requires %d of these %d parts.", needed, len(c.Parts))
+	summary := c.requirements()
 	event, at, ok := c.Inevitable()
 	switch {
+	case c.Missing != "":
+		return summary + " Stopped before there was time to " + c.Missing + "."
 	case !ok:
 		return summary + " The failure was never inevitable: until the last event, different " +
 			"latencies and election timeouts could have prevented it."
@@ -94,6 +87,27 @@ func (c *Causes) sentence() string {
 	return summary + fmt.Sprintf(" Given the remaining faults and requests, the failure was "+
 		"inevitable from event %d, at %v: all %d reruns from that event with resampled latencies "+
 		"and election timeouts fail. That event:", event, at, Tries)
+}
+
+// requirements counts the parts that the failure needs.
+func (c *Causes) requirements() string {
+	needed, unknown := 0, 0
+	for i := range c.Parts {
+		if o := c.Parts[i].Without; !o.IsKnown() {
+			unknown++
+		} else if !o.Fails() {
+			needed++
+		}
+	}
+	summary := fmt.Sprintf("The failure requires %d of these %d parts", needed, len(c.Parts))
+	if unknown > 0 {
+		summary += fmt.Sprintf("; for %d more, that is not known", unknown)
+	}
+	if c.Base.Runs > 0 {
+		summary += fmt.Sprintf(". With all parts, it occurs with %d of %s", c.Base.Same,
+			text.Count(c.Base.Runs, "other seed"))
+	}
+	return summary + "."
 }
 
 func (p *Proof) sentence() string {

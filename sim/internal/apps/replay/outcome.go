@@ -3,7 +3,6 @@ package replay
 import (
 	"slices"
 
-	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -20,9 +19,8 @@ type Outcome struct {
 	Others  []lab.OtherFailure
 
 	saved      scenario.Saved
-	known      []string  // the symptoms of known failures
 	best       relevance // of Failing, or else of the saved run
-	isOriginal bool      // Failing is the original seed
+	isOriginal bool      // Failing is the run of [scenario.Saved].Origin
 }
 
 // A relevance orders the failures that a search can meet. Zero means no failure.
@@ -34,20 +32,24 @@ const (
 	savedFailure
 )
 
-// isOther reports whether r has a failure that is known to differ from the saved one.
-func isOther(saved scenario.Saved, r *lab.Result) bool {
+// otherOf returns the failure of r if it is known to differ from the saved one, or else nil.
+func otherOf(saved scenario.Saved, r *lab.Result) *lab.OtherFailure {
 	if saved.Symptom == "" || len(r.Symptoms) == 0 {
-		return false
+		return nil
 	}
-	c := r.Compare(saved)
-	return c != nil && !c.SameFailure
+	if c := r.Compare(saved); c == nil || c.SameFailure {
+		return nil
+	}
+	return &lab.OtherFailure{
+		Symptom: r.Symptoms[0], Identity: r.Identity(), Known: r.IsKnownFailure(),
+	}
 }
 
 // newOutcome returns the outcome before the first similar run. r is the result of the saved run.
-func newOutcome(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) Outcome {
-	o := Outcome{saved: saved, known: claims.KnownFailuresOf(s.Cluster.Server.Protocol)}
-	if isOther(saved, r) {
-		o.best = o.addOther(r.Symptoms)
+func newOutcome(saved scenario.Saved, r *lab.Result) Outcome {
+	o := Outcome{saved: saved}
+	if other := otherOf(saved, r); other != nil {
+		o.best = o.addOther(*other)
 	}
 	return o
 }
@@ -65,8 +67,8 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 		return false
 	}
 	found := savedFailure
-	if a.isOther {
-		found = o.addOther(a.symptoms)
+	if a.other != nil {
+		found = o.addOther(*a.other)
 	}
 	if found > o.best {
 		o.best, o.Failing, o.Stuck, o.isOriginal = found, a.failing, a.stuck, a.isOriginal
@@ -75,9 +77,10 @@ func (o *Outcome) add(a attempt) (isFound bool) {
 }
 
 // addOther counts a run that has failed in another way than the saved one.
-func (o *Outcome) addOther(symptoms []string) relevance {
-	f := lab.OtherFailure{Symptom: symptoms[0], Known: slices.Contains(o.known, symptoms[0])}
-	i := slices.IndexFunc(o.Others, func(g lab.OtherFailure) bool { return g.Symptom == f.Symptom })
+func (o *Outcome) addOther(f lab.OtherFailure) relevance {
+	i := slices.IndexFunc(o.Others, func(g lab.OtherFailure) bool {
+		return g.Identity == f.Identity
+	})
 	if i < 0 {
 		i, o.Others = len(o.Others), append(o.Others, f)
 	}
@@ -102,7 +105,8 @@ func (o Outcome) Compare(saved scenario.Saved, r *lab.Result) *lab.Comparison {
 	}
 	c.SimilarRuns, c.SimilarUnmet, c.Similar = o.Runs, o.Unmet, o.Failing != nil
 	if saved.Symptom != "" {
-		c.Symptom, c.Original, c.SimilarPassed = saved.Symptom, o.isOriginal, o.Passed
+		c.Symptom, c.Identity = saved.Symptom, saved.Identity
+		c.Original, c.SimilarPassed = o.isOriginal, o.Passed
 	}
 	return c
 }

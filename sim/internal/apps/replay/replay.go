@@ -44,7 +44,7 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 		return false
 	case r.Status == lab.Undecided, s.Expect.Result == "fail":
 		return false
-	case r.Violation != nil && !isOther(saved, r):
+	case r.Violation != nil && otherOf(saved, r) == nil:
 		return false
 	case s.Cluster.ByHand.After != 0:
 		return false // manual steps refer to the events and messages of one run
@@ -53,7 +53,7 @@ func NeedsSearch(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool
 }
 
 // Search runs variants of a saved run until one fails or the budget is spent. r is the current
-// result of the saved run. If the saved failure has a symptom, the search continues past runs with
+// result of the saved run. For whole servers, the search continues past runs with
 // other failures. Otherwise a violation of any check ends it, because one bug can violate several
 // checks. A step that never returns always does. A missed expectation is only tallied in
 // Outcome.Unmet, because a correct implementation need not meet it with every seed.
@@ -64,7 +64,7 @@ func Search(s *scenario.Scenario, saved scenario.Saved, r *lab.Result, budget Bu
 	variants := newVariants(s, saved, r.Seed)
 	// One run may use the whole budget: a liveness failure takes far longer than a passing run.
 	runEvents := min(s.Cluster.MaxEvents, max(budget.Events, 4*r.Events))
-	outcome := newOutcome(s, saved, r)
+	outcome := newOutcome(saved, r)
 	var events uint64
 	workers := campaign.Options{
 		Workers: cmp.Or(budget.Workers, runtime.GOMAXPROCS(0)), Stop: budget.Stop,
@@ -100,8 +100,9 @@ type attempt struct {
 	stuck   string             // as in [lab.Result]
 	failing *scenario.Scenario // nil if the run does not count as a failure
 
-	passed, isOriginal, isOther bool
-	symptoms                    []string // as in [lab.Result]
+	other *lab.OtherFailure // see otherOf
+
+	passed, isOriginal bool
 }
 
 // try runs a variant for at most the given number of events.
@@ -111,7 +112,7 @@ func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attem
 	l.Thorough = failure == check.ValidState.String()
 	r := l.Run(&limited, *limited.Seed, nil)
 	a := attempt{events: r.Events, unmet: r.Status == lab.Unmet && v.onlySeed, stuck: r.Stuck}
-	a.passed, a.isOriginal, a.symptoms = r.Status == lab.Pass, v.isOriginal, r.Symptoms
+	a.passed, a.isOriginal = r.Status == lab.Pass, v.isOriginal
 	if a.stuck != "" {
 		a.failing = v.scenario
 		return a
@@ -119,15 +120,15 @@ func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attem
 	if !v.reproduces(failure, &r) {
 		return a
 	}
-	if v.onlySeed && len(a.symptoms) > 0 { // the scenario is valid, and a second run is slow
-		a.failing, a.isOther = v.scenario, isOther(saved, &r)
+	if v.onlySeed && len(r.Symptoms) > 0 { // the scenario is valid, and a second run is slow
+		a.failing, a.other = v.scenario, otherOf(saved, &r)
 		return a
 	}
 	// The run will be saved to a file, so check that the file is valid and reproduces the failure.
 	if s, err := scenario.Parse("", v.scenario.TOML()); err == nil {
 		thorough := timelimit.Lab{Thorough: true}
 		if again := thorough.Run(s, *s.Seed, nil); v.reproduces(failure, &again) {
-			a.failing, a.symptoms, a.isOther = s, again.Symptoms, isOther(saved, &again)
+			a.failing, a.other = s, otherOf(saved, &again)
 		}
 	}
 	return a

@@ -1,6 +1,8 @@
 package replay
 
 import (
+	"cmp"
+
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
@@ -20,8 +22,8 @@ type variants struct {
 	closest []edit             // smallest changes, which are tried first
 	fixed   bool               // latency or election timeouts are not random, as in a shrunk case
 
-	// original is the generated scenario that was saved, or nil. It times its faults by what the
-	// servers do, whereas the saved one has fixed times, which miss after the smallest edit.
+	// original is the scenario that was saved or shrunk, or nil. If it is generated, it times its
+	// faults by what the servers do, whereas fixed times miss after the smallest edit.
 	original *scenario.Scenario
 }
 
@@ -58,8 +60,8 @@ func newVariants(s *scenario.Scenario, saved scenario.Saved, seed uint64) *varia
 	return v
 }
 
-// originalOf returns the scenario that the seed generates from saved.Origin for the protocol of s.
-// It returns nil if there is no origin, or if the protocol no longer supports it.
+// originalOf returns the scenario of saved.Origin for the protocol of s, with its seed. It returns
+// nil if there is no origin, or if the protocol no longer supports it.
 func originalOf(s *scenario.Scenario, saved scenario.Saved, seed uint64) *scenario.Scenario {
 	if saved.Origin == "" {
 		return nil
@@ -69,7 +71,7 @@ func originalOf(s *scenario.Scenario, saved scenario.Saved, seed uint64) *scenar
 	if err != nil {
 		return nil
 	}
-	return origin.Seeded(seed)
+	return origin.Seeded(*cmp.Or(origin.Seed, &seed))
 }
 
 const (

@@ -19,6 +19,7 @@
 //	history.go   finding the faults near the violation
 //	steps.go     identifying a stall by the context in which it begins
 //	defaults.go  finding the defaults that a case depends on
+//	origin.go    what the case of a whole server records of its failure
 //	cost.go      the default limit of a search
 package shrink
 
@@ -56,7 +57,7 @@ type Case struct {
 	Frozen    bool   // the scenario has no randomness, so it fails with every seed
 	Violation check.Violation
 	Events    uint64 // number of events up to the violation
-	symptom   []byte // the lines of the file that tell the failure from others
+	recorded  []byte // the lines of the file that sim replay needs; see [Case.Record]
 
 	// Pinned lists the defaults that the failure depends on, such as raft.heartbeat. The case's
 	// file sets them explicitly.
@@ -69,16 +70,6 @@ type Case struct {
 // Lines returns the number of lines of settings in the case's scenario file.
 func (c *Case) Lines() int {
 	return bytes.Count(c.Scenario.Short(c.Pinned...), []byte("\n")) - 1 // minus the version line
-}
-
-// SetSymptom makes the case's file record the symptom of r, a complete run of the case.
-func (c *Case) SetSymptom(r *lab.Result) {
-	for line := range bytes.Lines(r.Record(c.Scenario)) {
-		key, _, _ := bytes.Cut(line, []byte(" = "))
-		if string(key) == marker.SymptomKey || string(key) == marker.LossesKey {
-			c.symptom = append(c.symptom, line...)
-		}
-	}
 }
 
 // ExpectFailure makes the scenario expect its violation, so that it passes as long as the violation
@@ -315,7 +306,7 @@ func (c *Case) TOML(from string, width int) []byte {
 	}
 	failure := checkname.Failure(c.Violation.Check.String(), c.Violation.Assertion)
 	version := []byte(scenario.VersionLine())
-	body := bytes.Replace(s.Short(c.Pinned...), version, slices.Concat(version, c.symptom), 1)
+	body := bytes.Replace(s.Short(c.Pinned...), version, slices.Concat(version, c.recorded), 1)
 	body = scenario.Recorded(body, failure, "")
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,6 +22,8 @@ type Group struct {
 	Count     uint64
 	Seeds     []uint64 // the first maxSeeds seeds
 	Shortest  Line     // the earliest of the runs with the fewest events
+
+	Choices map[string]string // the choices of a description that all runs share
 
 	// violated counts the runs that violate each check, including checks that are not in the
 	// signature.
@@ -61,19 +64,21 @@ func (g *groups) add(l *Line) {
 	}
 	group := &Group{
 		Status: l.Status, Signature: signatureOf(l), Reasons: l.Reasons, Shortest: *l,
-		violated: checkCounts{},
+		Choices: maps.Clone(l.Choices), violated: checkCounts{},
 	}
 	group.add(l)
 	g.all = append(g.all, group)
 }
 
-// includes reports whether l belongs to g. Violations are grouped by signature and symptom, and
+// includes reports whether l belongs to g. Violations are grouped by their identities, and
 // other runs by their reasons. Lines written by older versions have no reasons and are grouped by
 // their wording.
 func (g *Group) includes(l *Line) bool {
 	switch {
-	case g.Status != l.Status || g.Shortest.symptom() != l.symptom():
+	case g.Status != l.Status:
 		return false
+	case l.Status == lab.Violated:
+		return g.Shortest.identity() == l.identity()
 	case len(g.Reasons) > 0 && len(l.Reasons) > 0:
 		return slices.Equal(g.Reasons, l.Reasons)
 	}
@@ -90,7 +95,11 @@ func (g *Group) add(l *Line) {
 	}
 	if l.Events < g.Shortest.Events {
 		g.Shortest = *l
+		if l.Status == lab.Violated { // one wrong read may violate either of two checks
+			g.Signature = signatureOf(l)
+		}
 	}
+	maps.DeleteFunc(g.Choices, func(name, value string) bool { return l.Choices[name] != value })
 	g.violated.add(l.Violated)
 }
 
@@ -160,7 +169,8 @@ func legacySignature(unmet []string) string {
 // title returns the display name of g.
 func (g *Group) title() string {
 	if v := g.Shortest.Violation; g.Status == lab.Violated && v != nil && v.Assertion != "" {
-		return strings.TrimSuffix("the assertion "+text.Line(v.Assertion)+": "+v.Symptom, ": ")
+		return strings.TrimSuffix("the assertion "+text.Line(v.Assertion)+": "+
+			g.Shortest.wholeName(), ": ")
 	}
 	if g.Status == lab.Undecided {
 		return displayUndecided(g.Signature)
@@ -170,8 +180,8 @@ func (g *Group) title() string {
 		if v.Category != "" { // lines from older versions have none
 			name += " (" + vocabulary.Category(v.Category, v.Section) + ")"
 		}
-		if v.Symptom != "" {
-			name += ": " + v.Symptom
+		if own := g.Shortest.wholeName(); own != "" {
+			name += ": " + own
 		}
 		return name
 	}

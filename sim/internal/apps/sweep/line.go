@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -41,7 +42,11 @@ type Line struct {
 	Idle      []string   `json:"idle"`     // enabled checks that were not exercised
 	// the symptoms of all violations, in the form of known_failures; only for whole servers
 	Symptoms []string `json:"symptoms,omitempty"`
-	// true if the description lists all of them, so that the run does not fail the sweep
+	// the different failures of whole servers, beginning with that of the first violation
+	Findings []lab.Finding `json:"findings,omitempty"`
+	// the value of each choice in the description of a whole server
+	Choices map[string]string `json:"choices,omitempty"`
+	// true if the description lists all failures, so that the run does not fail the sweep
 	Known bool `json:"known,omitempty"`
 	// violated checks that do not fail the run because Raft is not required to tolerate the cause
 	Excused []string `json:"excused"`
@@ -108,9 +113,11 @@ type Violation struct {
 	Category string `json:"category,omitempty"`
 	// section of the Raft paper or thesis that states the rule; omitted if there is none
 	Section string `json:"section,omitempty"`
-	// a description that is the same for runs that fail in the same way, such as "stale read"; only
-	// for whole servers. Its wording may change
+	// the kind of failure, such as "stale read"; only for whole servers. Its wording may change
 	Symptom string `json:"symptom,omitempty"`
+	// a description that is the same for runs that fail in the same way, by which they are grouped.
+	// Its wording may change
+	Identity string `json:"identity,omitempty"`
 }
 
 // maxMessage is the maximum length of a violation message in bytes. A panic in the code under test
@@ -146,6 +153,7 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
 		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
 		Covered: gocover.Of(r), Symptoms: r.Symptoms, Known: r.IsKnownFailure(),
+		Findings: r.Findings, Choices: r.Choices,
 		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
@@ -171,6 +179,7 @@ func unnamedLineOf(r *lab.Result) *Line {
 			Check: v.Check.String(), Kind: v.Record.String(), Event: v.Event, TimeNS: int64(v.At),
 			Message: v.Message, Assertion: v.Assertion,
 			Category: string(v.Category()), Section: v.Section(), Symptom: r.Symptom,
+			Identity: text.Truncate(r.Identity(), maxMessage),
 		}
 		if len(v.Message) > maxMessage {
 			l.Violation.Message = text.TruncateASCII(v.Message, maxMessage)
@@ -245,9 +254,10 @@ func (l *Line) withoutMessages() *Line {
 	c := *l
 	c.Unmet, c.Spared = make([]string, len(l.Unmet)), make([]string, len(l.Spared))
 	c.Undecided, c.Expected, c.Unapplied, c.Caveats, c.Symptoms = "", "", nil, nil, nil
+	c.Findings = nil
 	if l.Violation != nil {
 		v := *l.Violation
-		v.Message, v.Symptom, c.Violation = "", "", &v
+		v.Message, v.Symptom, v.Identity, c.Violation = "", "", "", &v
 	}
 	return &c
 }
@@ -263,12 +273,30 @@ func (l *Line) event() uint64 {
 	return l.Violation.Event
 }
 
-// symptom returns the symptom of the violation, or "" if there is none.
-func (l *Line) symptom() string {
-	if l.Violation == nil {
+// wholeName returns the most precise name of a violation of whole servers, or "" if l has none or
+// its assertion names it.
+func (l *Line) wholeName() string {
+	if l.Violation == nil || l.Violation.Symptom == "" {
 		return ""
 	}
-	return l.Violation.Symptom
+	return cmp.Or(l.Violation.Identity, l.Violation.Symptom)
+}
+
+// identity returns the identity of the violation. Lines from older versions have none, and are told
+// apart by their signatures and symptoms.
+func (l *Line) identity() string {
+	return cmp.Or(l.Violation.Identity, signatureOf(l)+": "+l.Violation.Symptom)
+}
+
+// findings returns l.Findings. In lines from older versions, each symptom is its own identity.
+func (l *Line) findings() (all []lab.Finding) {
+	if len(l.Findings) > 0 {
+		return l.Findings
+	}
+	for _, symptom := range l.Symptoms {
+		all = append(all, lab.Finding{Identity: symptom, KnownAs: []string{symptom}})
+	}
+	return all
 }
 
 // failed reports whether the run counts as a failure.

@@ -196,7 +196,7 @@ func (p *scenarioReport) add(l *Line) {
 }
 
 func (p *scenarioReport) addVerdict(l *Line) {
-	p.known.Add(l.Seed, l.Symptoms)
+	p.known.Add(l.Seed, l.findings())
 	if l.Known {
 		p.knownRuns++
 		return

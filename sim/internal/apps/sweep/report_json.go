@@ -139,13 +139,15 @@ type jsonGroup struct {
 	Status lab.Status `json:"status"` // status of the runs in the group
 	// name of the group. For a violation it is "CHECK at RECORD_KIND". Otherwise it is a
 	// description whose wording may change, so programs should use the reasons field instead.
-	// Groups of whole servers may share it, and differ in the symptom of their shortest run
+	// Groups may share it, and differ in the identity of their shortest run
 	Signature string `json:"signature"`
 	// stable codes shared by the group's runs, as in a line; omitted for violations
 	Reasons []string `json:"reasons,omitempty"`
 
 	Count uint64   `json:"count"` // number of runs in the group
 	Seeds []string `json:"seeds"` // the first 10 seeds, as decimal strings
+	// the choices of a description that have the same value in all runs; omitted if there are none
+	Choices map[string]string `json:"choices,omitempty"`
 	// the checks that the group's runs violated, each with its number of runs
 	Violated []jsonCount `json:"violated"`
 	Shortest *Line       `json:"shortest"` // line of the run with the fewest events
@@ -224,6 +226,7 @@ func (p *scenarioReport) jsonGroup(
 ) jsonGroup {
 	j := jsonGroup{
 		Status: g.Status, Signature: g.Signature, Reasons: g.Reasons, Count: g.Count,
+		Choices:  g.Choices,
 		Shortest: &g.Shortest, Repeats: g.Rerun != nil && !g.Differs(), Violated: g.violated.list(),
 	}
 	for _, seed := range g.Seeds {

@@ -39,8 +39,8 @@ func (r *Report) junitSuite(p *scenarioReport, o TextOptions) junit.Suite {
 		t := textWriter{TextOptions: o}
 		t.group(p, g)
 		name := g.Signature
-		if symptom := g.Shortest.symptom(); symptom != "" {
-			name += ": " + symptom
+		if own := g.Shortest.wholeName(); own != "" {
+			name += ": " + own
 		}
 		addCase(&s, name, status, message, t.String())
 	}

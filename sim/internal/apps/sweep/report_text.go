@@ -257,6 +257,9 @@ func (t *textWriter) group(p *scenarioReport, g *Group) {
 	}[g.Status] + g.title()
 	t.WriteString(text.Paragraph(t.Width, p.subject.Scenario.Name+": "+title))
 	t.entry("seeds", "%s (%d of %s)", seedsOfGroup(g), g.Count, text.Count(p.runs, "run"))
+	if len(g.Choices) > 0 && g.Count > 1 {
+		t.entry("all have", "%s", vocabulary.Choices(g.Choices))
+	}
 	if len(g.violated) > 1 {
 		t.entry("violated", "%s", g.violated.format())
 	}
@@ -265,7 +268,7 @@ func (t *textWriter) group(p *scenarioReport, g *Group) {
 	if r := g.Rerun; r != nil && r.Guest.IsMITLab() && r.Diagnosis != "" {
 		t.WriteString("\n" + r.Diagnosis + "\n")
 	} else {
-		t.failure(g)
+		t.failure(p, g)
 	}
 	if t.Advice != nil {
 		t.commands(t.Advice(p.subject, l.Seed, l.event()))
@@ -274,9 +277,16 @@ func (t *textWriter) group(p *scenarioReport, g *Group) {
 
 // failure writes what went wrong in the shortest run of g. Without a rerun that reproduces it, only
 // its line is known.
-func (t *textWriter) failure(g *Group) {
+func (t *textWriter) failure(p *scenarioReport, g *Group) {
 	if g.Rerun != nil && !g.Differs() {
-		_ = g.Rerun.WriteFailure(t, t.Width) // writes to memory
+		r := *g.Rerun
+		if r.Symptom != "" && r.Ops.OK == 0 && p.marks[coverage.RequestOK.String()].runs > 0 {
+			r.Hints = nil // they would blame the description, which works in other runs
+		}
+		_ = r.WriteFailure(t, t.Width) // writes to memory
+		if t.Verbose {
+			_ = r.WriteDetails(t, t.Width)
+		}
 		return
 	}
 	l := &g.Shortest

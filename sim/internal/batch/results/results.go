@@ -92,7 +92,8 @@ func Write(
 	dir string, s *scenario.Scenario, first *lab.Result, wall int64,
 ) (again lab.Result, err error) {
 	err = write(dir, s, first, wall, func(onTimer func(lab.TimerChange), sink record.Sink) {
-		again = (&lab.Lab{OnElectionTimer: onTimer}).Run(s, first.Seed, sink)
+		l := lab.Lab{OnElectionTimer: onTimer, Unread: lab.Unread{Identity: true}}
+		again = l.Run(s, first.Seed, sink)
 	})
 	return again, err
 }
@@ -357,7 +358,7 @@ func Read(dir string) (SavedRun, error) {
 func (f *SavedRun) Saved() scenario.Saved {
 	saved := scenario.Saved{Version: f.Scenario.Saved.Version, Hash: f.Hash}
 	saved.Symptom, saved.Origin = f.Scenario.Saved.Symptom, f.Scenario.Saved.Origin
-	saved.Losses = f.Scenario.Saved.Losses
+	saved.Identity, saved.Losses = f.Scenario.Saved.Identity, f.Scenario.Saved.Losses
 	if f.violation != nil {
 		saved.Failure = checkname.Failure(f.violation.Check, f.violation.Assertion)
 	} else if f.status == lab.Unmet {

@@ -81,7 +81,12 @@ const DirectoryKey = "recorded_directory"
 
 // These keys of a generated scenario tell its failure from others. They are part of the file
 // format.
-const SymptomKey, LossesKey = "recorded_symptom", "recorded_losses"
+const (
+	SymptomKey  = "recorded_symptom"
+	IdentityKey = "recorded_identity"
+	LossesKey   = "recorded_losses"
+	OriginKey   = "recorded_origin"
+)
 
 // IsModuleComment reports whether a comment is the one that identifies a WebAssembly module in a
 // saved scenario. It is the only comment that such a scenario gets from sim.

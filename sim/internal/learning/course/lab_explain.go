@@ -55,9 +55,6 @@ func isLateVote(r *record.Record) bool {
 	return strings.HasPrefix(r.Text, latePrefix) && strings.Contains(r.Text, "Vote")
 }
 
-// terminalCode matches an escape sequence, such as one that sets a color.
-var terminalCode = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
-
 // A labHistory collects the records that a student can relate to the solution.
 type labHistory struct {
 	events []record.Record
@@ -143,7 +140,7 @@ func (h *labHistory) cause() record.Record {
 func describeEvent(r *record.Record) string {
 	switch r.Kind {
 	case record.Printed:
-		return terminalCode.ReplaceAllString(r.Text, "")
+		return text.Uncolored(r.Text)
 	case record.Stalled:
 		return "a goroutine stalls for " + vocabulary.Duration(r.Bound) + " before " + r.Text
 	case record.Crashed:

@@ -11,11 +11,12 @@ import (
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 
 // RecordText returns the display text for r.Text. The record may come from a saved trace. Text that
-// the simulator did not write, such as a panic message or a printed line, is returned unchanged.
+// the simulator did not write, such as a panic message or a printed line, only loses its colors.
 // The result is not escaped or clipped.
 func RecordText(r *record.Record) string {
 	switch r.Kind {
@@ -30,7 +31,12 @@ func RecordText(r *record.Record) string {
 	case record.Healed:
 		return translate(r.Text, healings)
 	case record.Panicked:
-		return PanicText(r.Text)
+		if r.Key != "" { // the message of an assertion
+			return text.Uncolored(r.Text)
+		}
+		return PanicText(text.Uncolored(r.Text))
+	case record.Printed:
+		return text.Uncolored(r.Text)
 	case record.Finished:
 		if r.Text == r.Ending.String() {
 			return Ending(r.Ending)

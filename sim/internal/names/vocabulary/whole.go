@@ -1,12 +1,15 @@
 package vocabulary
 
 import (
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
 )
 
@@ -16,6 +19,15 @@ func Described(a record.Action) record.Action {
 		return record.Action(operation.Named(request.Key).Number)
 	}
 	return a
+}
+
+// Choices formats the values of a description's choices, in the order of their names.
+func Choices(values map[string]string) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		parts = append(parts, name+" = "+strconv.Quote(values[name]))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // padded matches a generated value with more padding than is worth showing.
@@ -71,7 +83,25 @@ func ResponseForm(response string) string {
 // quotedWord matches a quoted word, such as a key, that is not a part of a JSON object.
 var quotedWord = regexp.MustCompile(`(^|[ =(\[])(?:"[^"\s]*"|'[^'\s]*')`)
 
-// SymptomForm returns a line without its numbers and quoted words.
+// SymptomForm returns a line without its numbers and quoted words. Its results are in users' lists
+// of known failures, and must not change.
 func SymptomForm(line string) string {
 	return Form(quotedWord.ReplaceAllString(line, `$1"..."`))
+}
+
+var (
+	// dataList matches a list or a map as package fmt prints it, unless it is a tag like [ERROR].
+	dataList = regexp.MustCompile(`\[(?:N|[^\[\]]*[^\[\]A-Z][^\[\]]*)?\]`)
+	repeated = regexp.MustCompile(`(\bN\b|"\.\.\.")(?:,? (?:N\b|"\.\.\."))+`)
+)
+
+// IdentityForm is like [SymptomForm], but also omits colors, the contents of lists, and the number
+// of values in a row.
+func IdentityForm(line string) string {
+	const hidden = "\x00" // so that the lists around a list match in turn
+	line = SymptomForm(text.Uncolored(line))
+	for dataList.MatchString(line) {
+		line = dataList.ReplaceAllString(line, hidden)
+	}
+	return repeated.ReplaceAllString(strings.ReplaceAll(line, hidden, "[...]"), "$1")
 }

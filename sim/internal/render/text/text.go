@@ -8,6 +8,7 @@
 package text
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -31,6 +32,16 @@ func Line(s string) string {
 		b.WriteString(quoted[1 : len(quoted)-1])
 	}
 	return b.String()
+}
+
+var terminalCode = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
+
+// Uncolored returns a program's output without escape sequences, such as those that set a color.
+func Uncolored(s string) string {
+	if !strings.Contains(s, "\x1b") {
+		return s
+	}
+	return terminalCode.ReplaceAllString(s, "")
 }
 
 // isPrintable reports whether s is valid UTF-8 and contains only printable characters.

@@ -96,7 +96,7 @@ func (s *Printer) actionText(r *record.Record) (what string, alert bool) {
 		s.flushApplies() // the summary describes the state before the snapshot
 		return vocabulary.Restoration(r), r.Text == frozen.NotASnapshot
 	case record.Printed:
-		return "> " + text.TruncateASCII(r.Text, math.MaxInt), false
+		return "> " + text.TruncateASCII(vocabulary.RecordText(r), math.MaxInt), false
 	}
 	return s.roleText(r), false
 }

@@ -237,5 +237,5 @@ func (s *Printer) responseText(r *record.Record, took string) string {
 // many logs and responses are in JSON.
 func outputText(line string) string {
 	return strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\t`, " ").
-		Replace(text.TruncateASCII(line, math.MaxInt))
+		Replace(text.TruncateASCII(text.Uncolored(line), math.MaxInt))
 }

@@ -5,6 +5,8 @@ package claims
 import (
 	"cmp"
 	"runtime"
+	"slices"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
@@ -79,6 +81,34 @@ func (s *Server) ChoiceNames() (names []string) {
 // KnownFailuresOf returns the known failures of the named protocol.
 func KnownFailuresOf(protocol string) []string {
 	return cmp.Or(Named(protocol), new(Server)).KnownFailures
+}
+
+// KnownAs returns the entries of known_failures that match one of the names of a failure. An entry
+// that ends with * also matches the names that begin with the rest of it.
+func (s *Server) KnownAs(names ...string) (entries []string) {
+	for _, entry := range s.KnownFailures {
+		prefix, isPattern := strings.CutSuffix(entry, "*")
+		if slices.ContainsFunc(names, func(name string) bool {
+			return name == entry || isPattern && strings.HasPrefix(name, prefix)
+		}) {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// Chosen returns the value of each choice, given those that a scenario sets.
+func (s *Server) Chosen(values []guest.Setting) map[string]string {
+	chosen := map[string]string{}
+	for _, c := range s.Choices {
+		chosen[c.Name] = c.Alternatives[0]
+	}
+	for _, v := range values {
+		if _, exists := chosen[v.Name]; exists {
+			chosen[v.Name] = v.Value
+		}
+	}
+	return chosen
 }
 
 // UsualServers is the size of a cluster unless the user has chosen one.

@@ -96,15 +96,10 @@ func (d *description) checkChoices(r *toml.Reader, root *toml.Node) {
 // chosen returns what replaces each choice with a scenario's value, or else with its default.
 func (d *description) chosen(values []guest.Setting) *strings.Replacer {
 	var pairs []string
+	chosen := d.Chosen(values)
 	for _, c := range d.Choices {
-		value := c.Alternatives[0]
-		for _, v := range values {
-			if v.Name == c.Name {
-				value = v.Value
-			}
-		}
 		variable := "${" + c.Name + "}" // the server's own, which stays
-		pairs = append(pairs, variable, variable, variable[1:], value)
+		pairs = append(pairs, variable, variable, variable[1:], chosen[c.Name])
 	}
 	return strings.NewReplacer(pairs...)
 }

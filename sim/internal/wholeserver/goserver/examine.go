@@ -23,8 +23,12 @@ func (p *process) Goroutines() (all []stacks.Goroutine) {
 			continue
 		}
 		g := stacks.Goroutine{
-			Machine: p.start.ID, State: found.State,
+			Machine: p.start.ID, ID: found.ID, State: found.State,
+			Holder: found.Holder, LockedAt: stacks.Frame(found.LockedAt),
 			Waited: vtime.Duration(found.Waited), Uptime: vtime.Duration(p.Now() - p.startedAt),
+		}
+		if found.IsSpinning {
+			g.State = stacks.Spinning
 		}
 		for _, f := range found.Frames {
 			g.Frames = append(g.Frames, stacks.Frame(f))

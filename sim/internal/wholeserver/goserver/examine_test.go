@@ -46,6 +46,22 @@ func TestGoroutinesAtAnyEvent(t *testing.T) {
 	}
 }
 
+// TestHangIdentities also checks that the runtime reports who has locked a mutex.
+func TestHangIdentities(t *testing.T) {
+	t.Parallel()
+	for bug, want := range map[string]string{
+		"lock-leak":   "hang in main.keepLock",
+		"rwlock-leak": "hang in main.keepWriteLock",
+		"double-lock": "hang in main.passGate",
+		"busy-loop":   "hang in main.spin",
+	} {
+		s := load(t, describe(t, "-bug "+bug, `limits.recovery = "2s"`), small())
+		if r := new(lab.Lab).Run(s, 1, nil); r.Identity() != want {
+			t.Errorf("%s: the identity is %q, want %q", bug, r.Identity(), want)
+		}
+	}
+}
+
 func TestLossesAreNarrowed(t *testing.T) {
 	t.Parallel()
 	_, failure := explain(t, "-bug no-sync -pidfile", "", powerLoss)

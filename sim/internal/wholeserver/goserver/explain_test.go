@@ -33,12 +33,12 @@ func TestExplanations(t *testing.T) {
 			[]string{"unsynced writes to /srv/data/", "302 http://localhost:8001/", "stale_reads does not"}, nil},
 		// The loss does not cause this failure.
 		{"no-sync", "written = 'done'", powerLoss, "acknowledged",
-			[]string{"n1 loses power", "does not make the run pass", "without faults", "the keys written"},
-			[]string{"/srv/"}},
+			[]string{"n1 loses power", "does not make the run pass", "the keys written"},
+			[]string{"/srv/", "perhaps"}},
 		{"stale-read", "", small(), "stale read", []string{"[404 page not found]"}, []string{"404 404", "write k"}},
 		{"identity", "", small(stop("crash", "written n1 #2")), "the data directory belongs to server",
-			[]string{`"data/id"`, "spare_startup"}, []string{"description may be"}},
-		{"panic", "", small(), "main.serve", []string{"main.go:", "restart_panics"}, []string{"join_once"}},
+			[]string{`"data/id"`}, []string{"description may be", "spare_startup"}},
+		{"panic", "", small(), "main.serve", []string{"main.go:"}, []string{"join_once", "restart_panics"}},
 		{"corrupt", "", small(), "a get succeeds", []string{`[200 \x00`}, []string{`\\x00`, "restart_panics"}},
 	} {
 		t.Run(c.bug, func(t *testing.T) {

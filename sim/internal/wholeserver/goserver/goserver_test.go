@@ -348,7 +348,9 @@ func TestEtcd(t *testing.T) {
 				hasFinding = hasFinding || r.Kind == record.Printed &&
 					strings.HasPrefix(r.Text, "loses the renaming") && strings.HasSuffix(r.Text, "/snap/db")
 			})
-			if r.Status != lab.Pass && !hasFinding || seed == 0 && r.Hash != l.Run(s, seed+1, nil).Hash {
+			isFinding := hasFinding && (r.Identity() == "wrong read, only if unsynced data is lost" ||
+				strings.Contains(r.Identity(), "unknown"))
+			if r.Status != lab.Pass && !isFinding || seed == 0 && r.Hash != l.Run(s, seed+1, nil).Hash {
 				t.Errorf("%s, seed %d: status %v, violation %v, or another trace in a rerun", name, seed+1,
 					r.Status, r.Violation)
 			}

@@ -2,6 +2,7 @@ package goserver
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"raftkv/sim/guest"
@@ -14,9 +15,16 @@ import (
 // screen remembers a line of output if the description forbids it. The process is in a
 // system call, so the run cannot end yet.
 func (m *machine) screen(line string) {
-	if m.forbiddenLine == "" && m.forbiddenOutput != nil && m.forbiddenOutput.MatchString(line) {
+	if m.forbiddenLine == "" && matchesOutput(m.forbiddenOutput, line) {
 		m.forbiddenLine = line
 	}
+}
+
+// matchesOutput reports whether a line matches a pattern, with or without its colors. The pattern
+// may be nil.
+func matchesOutput(pattern *regexp.Regexp, line string) bool {
+	return pattern != nil &&
+		(pattern.MatchString(line) || pattern.MatchString(text.Uncolored(line)))
 }
 
 // checkOutput fails if the process has printed a forbidden line.

@@ -185,8 +185,8 @@ var failureKeys = []toml.Field[description]{
 	toml.Key("restart_panics", "", "treat a panic as an exit, for a server that panics on "+
 		"purpose, as when a peer is down",
 		flag, func(d *description) *bool { return &d.restartPanics }),
-	toml.Key("known_failures", "", "the symptoms that do not fail a sweep, as a verdict prints "+
-		"them",
+	toml.Key("known_failures", "", "the failures that do not fail a sweep, by the identity that a "+
+		"verdict prints or by their symptom. An entry that ends with * matches by its beginning",
 		symptomsKind, func(d *description) *[]string { return &d.KnownFailures }).
 		WithAliases("known", "ignore"),
 	toml.Key("spare_startup", "", "stress aims no fault at the first five election timeouts, so "+

@@ -153,15 +153,15 @@ var warningsKind = toml.ValueKind[[]claims.Warning]{
 
 // symptomsKind is the kind of a list of symptoms. It drops duplicates.
 var symptomsKind = toml.ValueKind[[]string]{
-	Form: toml.Form{Want: "a list of symptoms", Example: `["lost write"]`},
+	Form: toml.Form{Want: "a list of failures", Example: `["lost write"]`},
 	Read: func(r *toml.Reader, n *toml.Node) (symptoms []string, ok bool) {
 		if n.Shape != toml.Array {
-			return nil, r.Refuse(n, `a list of symptoms, such as ["lost write"]`)
+			return nil, r.Refuse(n, `a list of failures, such as ["lost write"]`)
 		}
 		for _, c := range n.Children {
 			symptom, _ := c.Value.(string)
 			if symptom == "" {
-				return nil, r.Refuse(c, `a symptom from a verdict, such as "lost write"`)
+				return nil, r.Refuse(c, `a failure from a verdict, such as "lost write"`)
 			}
 			if !slices.Contains(symptoms, symptom) {
 				symptoms = append(symptoms, symptom)

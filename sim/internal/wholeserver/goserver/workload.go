@@ -19,7 +19,7 @@ func (m *machine) isWorkload() bool { return m.row.Program == claims.Workload }
 // readWorkloadLine receives a line of the workload's output.
 func (m *machine) readWorkloadLine(line string) {
 	m.lastLine = cmp.Or(shortLine(line), m.lastLine)
-	if m.workloadReady != nil && !m.cluster.isSetUp && m.workloadReady.MatchString(line) {
+	if !m.cluster.isSetUp && matchesOutput(m.workloadReady, line) {
 		m.cluster.isSetUp = true
 		m.host.Note("has finished the setup")
 	}

@@ -58,6 +58,7 @@ func processCalls() map[string]Function {
 		"preemptible":       (*Process).preemptible,
 		"offer_stacks":      (*Process).offerStacks,
 		"goroutine":         (*Process).onGoroutine,
+		"holder":            (*Process).onHolder,
 		"frame":             (*Process).onFrame,
 		"panicking":         (*Process).onPanic,
 		"recovered":         (*Process).onRecovered,

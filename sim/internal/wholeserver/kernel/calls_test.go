@@ -235,6 +235,7 @@ func TestCalls(t *testing.T) {
 	// These are tested separately.
 	for _, name := range []string{
 		"panicking", "recovered", "counters", "poll_oneoff", "not_implemented", "offer_stacks", "goroutine", "frame",
+		"holder",
 	} {
 		delete(untested, name)
 	}

@@ -9,41 +9,34 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
-	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
-// Hints returns sentences about v, the first violation of the run. They name an error in the
-// description if the responses suggest one, and otherwise the keys that get past the failure. The
-// argument lossless is as in [Reruns].
-func (l *Log) Hints(v *check.Violation, lossless Lossless) []string {
-	hint := ""
+// A Hint names a likely error in the description. No hint suggests a key that would only hide a
+// failure; that is the job of known_failures.
+type Hint struct {
+	Text string
+	// IsUnconfirmed reports that the hint rests on requests that have never succeeded, which the
+	// faults of the run may explain. It applies only if a run without faults has it too.
+	IsUnconfirmed bool
+}
+
+// Hint returns the hint on v, the first violation of the run. It is zero if there is none.
+func (l *Log) Hint(v *check.Violation) Hint {
 	a := check.AnomalyOf(v)
-	switch read := l.byID[a.Read]; {
-	case read != nil && read.response.IsRedirected() && l.failsPutAlike(read):
-		return []string{fmt.Sprintf("A put got the same response as this get, [%s], so it does "+
-			"not mean that the key is missing. Check that the server redirects to the right URL; "+
-			"args may give it a wrong address. If the URL is right, not_found must not match "+
-			"this response, or failed must.", read.response)}
-	case read != nil:
-		hint = l.wrongReadHint(&a)
-	case check.LacksProgress(v):
-		hint = l.progressHint(v)
+	read, missing := l.byID[a.Read], ""
+	if read != nil {
+		missing = l.noEffectHint(&a)
+	} else if check.LacksProgress(v) {
+		missing = l.progressHint(v)
 	}
-	if hint != "" && l.mayBlameFaults(v) {
-		return []string{"If a run without faults fails in the same way, the description may be " +
-			"at fault. " + hint}
+	switch hint := l.responseHint(&a); {
+	case hint != "":
+		return Hint{Text: hint}
+	case missing != "":
+		return Hint{"The description may be at fault. " + missing, l.mayBlameFaults(v)}
 	}
-	if hint != "" {
-		return []string{"The description may be at fault. " + hint}
-	}
-	hints := l.workarounds(v)
-	// If the run passes without losses, the write is lost, and stale_reads would not help.
-	mayBeStale := a.Kind == check.StaleRead || a.Kind == check.StaleOrLost && lossless != Passes
-	if v.Check == check.Linearizability && mayBeStale {
-		hints = append(hints, workaroundPrefix+"set stale_reads = true, which permits stale reads.")
-	}
-	return hints
+	return Hint{Text: l.membershipHint(v)}
 }
 
 // mayBlameFaults reports whether faults can explain why some kind of request has never succeeded.
@@ -66,21 +59,31 @@ func (r *request) is(action record.Action, outcome record.Outcome) bool {
 	return r.Action == action && r.classified == outcome
 }
 
-// wrongReadHint compares the responses in an anomaly with the other responses of the run.
-func (l *Log) wrongReadHint(a *check.Anomaly) string {
-	read := l.byID[a.Read]
-	if read.is(record.Get, record.KeyMissing) {
+// responseHint looks for signs that the description misreads a response in an anomaly.
+func (l *Log) responseHint(a *check.Anomaly) string {
+	read, newer := l.byID[a.Read], l.byID[a.Newer]
+	if read != nil && read.is(record.Get, record.KeyMissing) {
 		if hint := l.missingKeyHint(read); hint != "" {
 			return hint
 		}
 	}
-	switch newer := l.byID[a.Newer]; {
-	case newer == nil:
-	case newer.Action == record.Write:
+	if newer != nil && newer.Action == record.Write {
 		return l.acknowledgmentHint(newer)
-	case newer.Action == record.Clear && !l.hasKeyDisappeared():
+	}
+	return ""
+}
+
+// noEffectHint looks for a kind of request in an anomaly whose effect the run has never shown.
+func (l *Log) noEffectHint(a *check.Anomaly) string {
+	hasValue := l.find(func(r *request) bool { return r.is(record.Get, record.OK) }) != nil
+	if l.byID[a.Read].is(record.Get, record.KeyMissing) && !hasValue {
+		return "No get of this run returned a value. Check that put and get address the same " +
+			"key, that put sends the value as the server expects it, and that not_found matches " +
+			"only a missing key."
+	}
+	if r := l.byID[a.Newer]; r != nil && r.Action == record.Clear && !l.hasKeyDisappeared() {
 		return fmt.Sprintf("No delete of this run had a visible effect. Check delete, and that "+
-			"its response [%s] is not an error.", newer.response)
+			"its response [%s] is not an error.", r.response)
 	}
 	return ""
 }
@@ -106,15 +109,16 @@ func (l *Log) failsPutAlike(get *request) bool {
 
 // missingKeyHint looks for signs that the response to a read does not mean that the key is missing.
 func (l *Log) missingKeyHint(read *request) string {
+	if l.failsPutAlike(read) && read.response.IsRedirected() {
+		return fmt.Sprintf("A put got the same response as this get, [%s], so it does "+
+			"not mean that the key is missing. Check that the server redirects to the right URL; "+
+			"args may give it a wrong address. If the URL is right, not_found must not match "+
+			"this response, or failed must.", read.response)
+	}
 	if l.failsPutAlike(read) {
 		return fmt.Sprintf("A put got the same response as the get that counts as \"key missing\""+
 			": [%s]. So that response is probably an error, which not_found must not match, or "+
 			"failed must.", read.response)
-	}
-	if l.find(func(r *request) bool { return r.is(record.Get, record.OK) }) == nil {
-		return "No get of this run returned a value. Check that put and get address the same " +
-			"key, that put sends the value as the server expects it, and that not_found matches " +
-			"only a missing key."
 	}
 	if other := l.find(func(r *request) bool {
 		return r.is(record.Get, record.KeyMissing) && r.form() != read.form()
@@ -157,7 +161,8 @@ func (l *Log) progressHint(v *check.Violation) string {
 	lacksCall := slices.ContainsFunc(l.events, func(e event) bool {
 		return e.isMissing && e.server == exiting // the verdict lists the call
 	})
-	if exiting != raft.None && !lacksCall && l.precedesFaults(l.machines[exiting].everExited) {
+	isEarly := l.FirstAcknowledgment() == 0 && l.precedesFaults(l.machines[exiting].everExited)
+	if exiting != raft.None && !lacksCall && isEarly {
 		return fmt.Sprintf("%v exited before any fault. Check args, first_args, join_args, env, "+
 			"and files against its output.", exiting)
 	}
@@ -246,59 +251,30 @@ func (r *request) rank() int {
 	return unsuccessful
 }
 
-// startupTimeouts is the number of election timeouts that spare_startup keeps free of faults.
-const startupTimeouts = 5
-
 var mentionsJoining = regexp.MustCompile(`(?i)join|bootstrap`)
 
-const workaroundPrefix = "To search for other bugs, "
-
-// workarounds names the keys with which a search may get past v and find other bugs.
-func (l *Log) workarounds(v *check.Violation) (hints []string) {
+// membershipHint looks for signs that the description joins or changes the cluster in a way that
+// the server does not support.
+func (l *Log) membershipHint(v *check.Violation) string {
 	failed, reason := l.firstExiting(v), []record.Record(nil)
 	if l.isPanic(v) && !l.panicked.Success && l.panicked.Key == "" {
 		failed, reason = l.panicked.Server, panicReport(l.machines[l.panicked.Server].output)
-		hints = append(hints,
-			workaroundPrefix+"set restart_panics = true, which treats a panic as an exit.")
 	} else if failed != raft.None {
 		m := &l.machines[failed]
 		reason = m.exitReport(m.lastExit)
 	}
-	if m := &l.machines[failed]; m.hasHadFailedCall && !m.isDamaged {
-		hints = append(hints, fmt.Sprintf("The disk of %v has failed a call of an earlier "+
-			"process. If the server is documented to need repair after that, set needs_repair = "+
-			"true.", failed))
-	}
-	if l.hasFailedChange && v.Record == record.Finished && failed == raft.None {
-		hints = append(hints, "Each request of the table membership must be idempotent. If the "+
-			"cluster refuses a change by design, membership.rejected must match the response of "+
-			"the leader.")
+	if c := l.calls[l.failedCall]; c != nil && c.Succeeded == 0 && v.Record == record.Finished &&
+		failed == raft.None {
+		return fmt.Sprintf("No %s of this run succeeded. It must be idempotent. If the cluster "+
+			"refuses it by design, membership.rejected must match the leader's response.", c.Kind)
 	}
 	isAboutJoining := slices.ContainsFunc(reason, func(r record.Record) bool {
 		return mentionsJoining.MatchString(r.Text)
 	})
 	joinsAgain := len(l.claims.FirstArgs)+len(l.claims.JoinArgs) > 0 && !l.claims.JoinOnce
 	if isAboutJoining && joinsAgain && l.machines[failed].restart.Kind != 0 {
-		hints = append(hints, fmt.Sprintf("%v fails after a restart, and gets first_args or "+
-			"join_args at every start. If they are meant only for its first start, set join_once "+
-			"= true.", failed))
+		return fmt.Sprintf("%v fails after a restart, and gets first_args or join_args at every "+
+			"start. If they are meant only for its first start, set join_once = true.", failed)
 	}
-	startup := startupTimeouts * l.claims.ElectionTimeout
-	if !l.claims.SpareStartup && l.followsEarlyFault(failed, startup) {
-		hints = append(hints, fmt.Sprintf("%v was stopped during startup. %sset spare_startup = "+
-			"true.", failed, workaroundPrefix))
-	}
-	return hints
-}
-
-// followsEarlyFault reports whether the first fault has stopped the server, before the cluster had
-// acknowledged a write or within the given time.
-func (l *Log) followsEarlyFault(id raft.ServerID, startup vtime.Duration) bool {
-	fault := &l.firstFault
-	if !fault.Servers.Has(id) || !fault.Verb.TakesDown() {
-		return false
-	}
-	return fault.At.Sub(0) < startup || l.find(func(r *request) bool {
-		return r.is(record.Write, record.OK) && r.Invoked < fault.Event
-	}) == nil
+	return ""
 }

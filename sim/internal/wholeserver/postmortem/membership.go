@@ -48,7 +48,9 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 	case frozen.Skipped:
 		l.changes.add(claims.NotChanged, "%s", rest)
 	case frozen.Unfinished, frozen.Unexcused:
-		l.hasFailedChange = l.hasFailedChange || kind == frozen.Unexcused
+		if kind == frozen.Unexcused {
+			l.failedCall = r.Key
+		}
 		l.addUnfinished(rest)
 	case frozen.IsErased:
 		m.isDamaged, m.isCorrupt = false, false

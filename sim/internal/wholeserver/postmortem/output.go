@@ -36,12 +36,17 @@ func addLines(out *text.Entries, heading string, lines []record.Record) {
 	}
 	for i := range lines {
 		r := &lines[i]
-		line := "> " + text.Truncate(strings.TrimSpace(r.Text), lineBytesMax)
+		line := quoted(r.Text)
 		if r.Count > 1 {
 			line += fmt.Sprintf(" (and %d like it)", r.Count-1)
 		}
 		out.Add(timeLabel(r.At), line)
 	}
+}
+
+// quoted returns a line of output as a verdict shows it.
+func quoted(line string) string {
+	return "> " + text.Truncate(strings.TrimSpace(text.Uncolored(line)), lineBytesMax)
 }
 
 // stackFile matches the second of the two lines of a frame in a stack trace.

@@ -4,13 +4,15 @@
 // A [Log] observes every run, because that costs far less than repeating a run that has failed.
 //
 //	postmortem.go  collecting the records
-//	report.go      the entries of a verdict, and the symptom by which failures are grouped
+//	report.go      the entries of a verdict
+//	identity.go    the names that tell failures apart
+//	hang.go        a lack of progress
 //	requests.go    the history of a key, and the last responses of each server
 //	losses.go      the losses of unsynced changes that a failure needs
 //	output.go      the servers' output
 //	workload.go    the output of a workload program
 //	summary.go     what a verdict reports even if the run passes
-//	hints.go       errors in the description, and the keys that get past a failure
+//	hints.go       errors in the description
 package postmortem
 
 import (
@@ -39,9 +41,9 @@ type Log struct {
 	started  raft.ServerSet // the servers
 	workload raft.ServerID  // the machine of a workload program, or None
 
-	calls           map[string]*RequestCount // the operator's, by name
-	changes         caveats                  // the membership changes that have ended early
-	hasFailedChange bool                     // one of them had to succeed
+	calls      map[string]*RequestCount // the operator's, by name
+	changes    caveats                  // the membership changes that have ended early
+	failedCall string                   // the last call of one that had to succeed, or ""
 
 	isReached map[string]bool // for each of the programs' own coverage points that has been seen
 
@@ -95,15 +97,14 @@ type machine struct {
 	// lastSent holds, by receiver, the last segment and the last one of another kind.
 	lastSent [raft.MaxServers + 1][2]segment
 
-	restart          record.Record // the last Restarted record
-	isStopping       bool          // the process has received SIGTERM
-	isDamaged        bool          // its disk has failed, so it may refuse to start
-	isCorrupt        bool          // that also concerns later processes
-	hasHadFailedCall bool          // the disk has failed a call of any process
-	hasEnded         bool          // a process has ended
-	isPaused         bool
-	isRetired        bool        // it has been removed and shut down
-	status           frozen.Note // the operator's last note on its membership, or ""
+	restart    record.Record // the last Restarted record
+	isStopping bool          // the process has received SIGTERM
+	isDamaged  bool          // its disk has failed, so it may refuse to start
+	isCorrupt  bool          // that also concerns later processes
+	hasEnded   bool          // a process has ended
+	isPaused   bool
+	isRetired  bool        // it has been removed and shut down
+	status     frozen.Note // the operator's last note on its membership, or ""
 
 	// exits counts the last processes that have all ended by themselves.
 	exits               int
@@ -168,7 +169,6 @@ func (l *Log) Observe(r *record.Record) {
 		}
 	case record.Damaged:
 		m.isDamaged, m.isCorrupt = true, m.isCorrupt || r.Verb != record.IOError
-		m.hasHadFailedCall = m.hasHadFailedCall || r.Verb == record.IOError
 		l.addEvent(r, "has a disk failure: "+r.Text).isDamage = true
 	case record.Paused:
 		m.isPaused = true
@@ -327,6 +327,13 @@ func (l *Log) observeInjection(r *record.Record) {
 		e := l.addEvent(r, "fault: "+vocabulary.RecordText(r))
 		e.server, e.fault = raft.None, r.Number
 	}
+}
+
+// HasFaults reports whether a fault or a failure of a disk has affected the run.
+func (l *Log) HasFaults() bool {
+	return l.firstFault.Kind != 0 || slices.ContainsFunc(l.events, func(e event) bool {
+		return e.isDamage
+	})
 }
 
 // HasLosses reports whether a power loss has discarded a change to a file by the given event.

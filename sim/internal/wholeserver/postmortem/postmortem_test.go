@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -106,6 +107,11 @@ func (r *run) violation(t *testing.T) *check.Violation {
 	return r.checker.First()
 }
 
+func (r *run) entries(v *check.Violation, tested Reruns) text.Entries {
+	report := r.log.Report(v, tested)
+	return slices.Concat(report.Evidence, report.Context, report.Details)
+}
+
 func TestVerdicts(t *testing.T) {
 	loseWrite := func(files int) func(*run) {
 		return func(r *run) {
@@ -114,6 +120,7 @@ func TestVerdicts(t *testing.T) {
 			r.losePower(files)
 			r.get(1, "a")
 			r.get(2, "a")
+			r.get(1, "a")
 		}
 	}
 	for _, c := range []struct {
@@ -153,9 +160,11 @@ func TestVerdicts(t *testing.T) {
 			if got := r.log.Symptom(v); got != c.symptom {
 				t.Errorf("the symptom is %q, want %q", got, c.symptom)
 			}
-			entries := r.log.Entries(v, Reruns{Lossless: c.lossless})
+			entries := r.entries(v, Reruns{Lossless: c.lossless})
 			r.log.claims.JoinArgs = []string{"-join"}
-			entries.Add("hint", r.log.Hints(v, c.lossless)...)
+			if hint := r.log.Hint(v); hint.Text != "" {
+				entries.Add("hint", hint.Text)
+			}
 			golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 		})
 	}
@@ -182,10 +191,8 @@ func TestJoinOnceHint(t *testing.T) {
 		if c.hasArgs {
 			r.log.claims.JoinArgs = []string{"-join"}
 		}
-		hints := r.log.Hints(r.violation(t), FailsAlike)
-		namesKey := func(hint string) bool { return strings.Contains(hint, "join_once") }
-		if slices.ContainsFunc(hints, namesKey) != c.want {
-			t.Errorf("%+v: the hints are %q", c, hints)
+		if hint := r.log.Hint(r.violation(t)).Text; strings.Contains(hint, "join_once") != c.want {
+			t.Errorf("%+v: the hint is %q", c, hint)
 		}
 	}
 }
@@ -238,7 +245,7 @@ func TestWriteTakesEffectTwice(t *testing.T) {
 }
 
 func (r *run) printVerdict(t *testing.T, v *check.Violation) {
-	entries := r.log.Entries(v, Reruns{})
+	entries := r.entries(v, Reruns{})
 	golden.Printf(t, "%s\n%s", v.Message, strings.TrimSuffix(entries.Format(100), "\n"))
 }
 
@@ -320,33 +327,27 @@ func TestVerdictWithoutProgress(t *testing.T) {
 	r.printVerdict(t, r.violation(t))
 }
 
-func TestHintsOnWrongReads(t *testing.T) {
+func TestHintOnMisdirectedRead(t *testing.T) {
 	const misdirected = "404 page not found" + frozen.Redirected + "307 http://localhost:9001/k"
-	for key, read := range map[string]func(*run){
-		"stale_reads": func(r *run) { r.get(2, "a") }, // no later read shows the kind
-		"args": func(r *run) {
-			r.request(2, record.Write, "c", record.Unknown, misdirected)
-			r.request(2, record.Get, "", record.KeyMissing, misdirected)
-		},
-	} {
-		r := newRun()
-		r.put(1, "a")
-		r.put(1, "b")
-		read(r)
-		hints := r.log.Hints(r.violation(t), FailsAlike)
-		if len(hints) != 1 || !strings.Contains(hints[0], key) {
-			t.Errorf("the hints are %q, want one about %s", hints, key)
-		}
+	r := newRun()
+	r.put(1, "a")
+	r.request(2, record.Write, "c", record.Unknown, misdirected)
+	r.request(2, record.Get, "", record.KeyMissing, misdirected)
+	if hint := r.log.Hint(r.violation(t)); !strings.Contains(hint.Text, "args") || hint.IsUnconfirmed {
+		t.Errorf("the hint is %+v, want a certain one about args", hint)
 	}
 }
 
-func TestNoHintOnStaleReadsAfterLoss(t *testing.T) {
-	r := newRun()
-	r.put(1, "a")
-	r.put(1, "b")
-	r.get(2, "a")
-	if hints := r.log.Hints(r.violation(t), Passes); len(hints) > 0 {
-		t.Errorf("the hints are %q, want none", hints)
+func TestNoHintHidesABug(t *testing.T) {
+	for name, fail := range map[string]func(*run){
+		"stale read":           func(r *run) { r.put(1, "a"); r.put(1, "b"); r.get(2, "a"); r.get(2, "b") },
+		"panic during startup": func(r *run) { r.losePower(0); r.panic("not a follower") },
+	} {
+		r := newRun()
+		fail(r)
+		if hint := r.log.Hint(r.violation(t)); hint.Text != "" {
+			t.Errorf("%s: the hint is %q, want none", name, hint.Text)
+		}
 	}
 }
 
@@ -355,8 +356,8 @@ func TestHintOnWrongReadAllowsForFaults(t *testing.T) {
 	r.put(1, "a")
 	r.losePower(1)
 	r.request(1, record.Get, "", record.KeyMissing, "404")
-	if hints := r.log.Hints(r.violation(t), Passes); len(hints) != 1 || !strings.Contains(hints[0], "without faults") {
-		t.Errorf("the hints are %q, want one that suggests a run without faults", hints)
+	if hint := r.log.Hint(r.violation(t)); hint.Text == "" || !hint.IsUnconfirmed {
+		t.Errorf("the hint is %+v, want one that a run without faults must confirm", hint)
 	}
 }
 
@@ -368,7 +369,7 @@ func TestLatestDamageIsShown(t *testing.T) {
 		r.step(record.Record{Kind: record.Damaged, Server: 1, Text: fmt.Sprint("failure ", i+1)})
 	}
 	r.get(2, "a")
-	got := r.log.Entries(r.violation(t), Reruns{}).Format(100)
+	got := r.entries(r.violation(t), Reruns{}).Format(100)
 	if !strings.Contains(got, "of 20 failures") || !strings.Contains(got, "failure 20") {
 		t.Errorf("the verdict omits the number of failures, or the last one:\n%s", got)
 	}

@@ -1,18 +1,15 @@
 package postmortem
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/stacks"
 )
 
 // Limits on the parts of a report.
@@ -21,7 +18,6 @@ const (
 	notesMax     = 3
 	linksMax     = 20
 	lineBytesMax = 400
-	symptomMax   = 160 // bytes
 )
 
 // A Lossless is the result of repeating a failed run with power losses that discard nothing.
@@ -29,54 +25,82 @@ type Lossless int
 
 // The results of such a repetition.
 const (
-	FailsAlike     Lossless = iota // with the same symptom, or there are no losses
-	FailsOtherwise                 // with another symptom, or inconclusively
+	FailsAlike     Lossless = iota // with the same identity, or there are no losses
+	FailsOtherwise                 // with another identity, or inconclusively
 	Passes
 	Untested // the run is too long to repeat
 )
 
-// Reruns holds what repetitions of a failed run have shown about its losses.
+// Reruns holds what repetitions of a failed run have shown.
 type Reruns struct {
 	Lossless   Lossless
 	Harmless   []string // see [Log.HarmlessFiles]
 	IsCutShort bool     // the budget has ended the search for harmless files
+
+	Hang stacks.Hang // as in [Facts]
 }
 
-// Entries returns the entries of a verdict that explain v, the first violation of the run. If
-// the run fails alike without losses, they omit those, which would be mistaken for the cause.
-func (l *Log) Entries(v *check.Violation, tested Reruns) (out text.Entries) {
+// A Report holds the entries of a verdict that explain a violation.
+type Report struct {
+	Evidence text.Entries // what most likely explains it
+	Context  text.Entries // what has happened before it
+	Details  text.Entries // what is rarely needed
+}
+
+// Report explains v, the first violation of the run. If the run fails alike without losses, it
+// omits those, which would be mistaken for the cause.
+func (l *Log) Report(v *check.Violation, tested Reruns) (r Report) {
 	a := check.AnomalyOf(v)
 	read := l.byID[a.Read]
-	switch {
+	switch out := &r.Evidence; {
 	case read != nil:
-		l.addHistory(&out, &a)
+		l.addHistory(out, &a)
 		if l.claims.StaleReads && v.Check == check.Acknowledged {
 			out.Add("note", "stale_reads does not cover the final reads, which the operator sends "+
 				"to a server only after it has returned a write made after healing")
 		}
 	case l.isWorkloadFailure(v):
-		l.addWorkloadOutput(&out, v)
+		l.addWorkloadOutput(out, v)
 	case l.isPanic(v) && l.panicked.Key != "":
-		addLines(&out, fmt.Sprintf("the last lines of %v:", l.panicked.Server),
+		addLines(out, fmt.Sprintf("the last lines of %v:", l.panicked.Server),
 			lastDistinct(l.machines[l.panicked.Server].between(0, v.Event)))
 	case l.isPanic(v):
-		l.addPanic(&out)
-		l.addOpenRequests(&out, l.panicked.Server)
+		l.addPanic(out)
+		l.addOpenRequests(out, l.panicked.Server)
 	case check.LacksProgress(v):
-		l.addResponses(&out, v.Event)
-		l.addLinks(&out)
-		l.addWorkloadOutput(&out, v)
+		l.reportLackOfProgress(&r, v, &tested.Hang)
 	}
-	l.addMembership(&out)
-	l.addEvents(&out, v, tested)
+	l.addMembership(&r.Context)
+	l.addEvents(&r.Context, v, tested)
 	if read != nil {
-		l.addOutputBefore(&out, &a)
-	} else if check.LacksProgress(v) || l.isWorkloadFailure(v) && !l.panicked.Success {
-		l.addLastOutput(&out, v)
+		l.addOutputBefore(&r.Context, &a)
+	} else if l.isWorkloadFailure(v) && !l.panicked.Success {
+		l.addLastOutput(&r.Context, v)
 	}
-	l.addRecoveredPanic(&out, v.Event)
-	l.addMissingCalls(&out, v.Event)
-	return out
+	l.addRecoveredPanic(&r.Context, v.Event)
+	l.addMissingCalls(&r.Context, v.Event)
+	return r
+}
+
+// reportLackOfProgress adds the responses and the output to the details if something better
+// explains v, and otherwise to the evidence.
+func (l *Log) reportLackOfProgress(r *Report, v *check.Violation, h *stacks.Hang) {
+	responses, output := &r.Details, &r.Evidence
+	if !l.KeepsExiting(v) { // the output explains that, and the other servers only wait
+		l.addHang(&r.Evidence, v, h)
+		if h.Cause().IsCertain {
+			output = &r.Details
+		} else if len(l.recurringErrors(v)) == 0 {
+			responses = &r.Evidence
+		}
+	}
+	l.addResponses(responses, v.Event)
+	l.addLastOutput(output, v)
+	l.addWorkloadOutput(output, v)
+	if !l.KeepsExiting(v) && h.Cause().Function == "" {
+		r.Context = append(r.Context, h.Entries()...)
+	}
+	l.addLinks(&r.Details)
 }
 
 // addMissingCalls adds the first call of each system call that the simulated machine lacks. A
@@ -129,7 +153,7 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
 		out.Add("note", "no fault was injected before the violation")
 	} else if tested.Lossless != FailsAlike {
 		l.addLosses(out, v, losses, tested)
-	} else if len(losses) > 0 {
+	} else if len(losses) > 0 && !tested.Hang.Cause().IsCertain {
 		out.Add("note", "keeping all unsynced changes at power losses does not make the run pass; "+
 			"that does not cover writes that are still buffered in the process")
 	}
@@ -192,59 +216,6 @@ func addEventLines(out *text.Entries, events []event) {
 		}
 		out.Add(timeLabel(e.at), line)
 	}
-}
-
-// addLinks adds the last segments on each link, which show a server that has stopped trying.
-func (l *Log) addLinks(out *text.Entries) {
-	var lines []string
-	for _, from := range l.servers() {
-		for _, to := range l.servers() {
-			last := l.machines[from].lastSent[to]
-			if last[0].name == "" || to == from {
-				continue
-			}
-			line := fmt.Sprintf("%v to %v: %v", from, to, last[0])
-			if last[1].name != "" {
-				line += fmt.Sprintf("; the last of another kind was %v", last[1])
-			}
-			lines = append(lines, line)
-		}
-	}
-	if len(lines) > 0 && len(lines) <= linksMax {
-		out.Add("links", slices.Insert(lines, 0, "the last packet on each link:")...)
-	}
-}
-
-var serverName = regexp.MustCompile(`\bn\d+\b`)
-
-// Symptom returns a short description of v, the first violation of the run, that omits what varies
-// among the runs in which one bug appears.
-func (l *Log) Symptom(v *check.Violation) string {
-	symptom, _, _ := strings.Cut(check.Gist(v), ";")
-	switch a, exiting := check.AnomalyOf(v), l.firstExiting(v); {
-	case l.byID[a.Read] != nil:
-		return cmp.Or(string(a.Kind), "inconsistent reads")
-	case l.isPanic(v) && l.panicked.Success:
-		symptom, _, _ = strings.Cut(l.panicked.Text, ";")
-	case l.isWorkloadFailure(v) && l.panicked.Key == frozen.Workload:
-		symptom = cmp.Or(lastWords(l.machines[l.workload].between(0, v.Event)), l.panicked.Text)
-	case l.isPanic(v) && l.panicked.Key == frozen.ForbiddenOutput:
-		symptom = l.panicked.Text
-	case l.isPanic(v) && l.panicked.Key != "":
-		return "" // the assertion has a name
-	case l.isPanic(v):
-		symptom = "panic: " + text.Truncate(vocabulary.SymptomForm(l.panicked.Text), symptomMax)
-		report := fromLastPanic(l.machines[l.panicked.Server].output)
-		if function := panicFunction(report); function != "" {
-			symptom += ", in " + function
-		}
-		return symptom
-	case exiting != raft.None:
-		m := &l.machines[exiting]
-		symptom = "a server keeps exiting: " + m.reasonFor(m.lastExit)
-	}
-	symptom = vocabulary.SymptomForm(serverName.ReplaceAllString(symptom, "a server"))
-	return text.Truncate(strings.TrimSuffix(symptom, ":"), symptomMax)
 }
 
 // KeepsExiting reports whether v is a lack of progress during which an intact server keeps exiting.

@@ -173,7 +173,7 @@ const MissingCall = string(claims.MissingCall)
 type caveats []Caveat
 
 func (c *caveats) add(kind claims.Warning, format string, args ...any) {
-	line := text.Truncate(text.Line(fmt.Sprintf(format, args...)), lineBytesMax)
+	line := text.Truncate(text.Line(text.Uncolored(fmt.Sprintf(format, args...))), lineBytesMax)
 	*c = append(*c, Caveat{string(kind), line})
 }
 

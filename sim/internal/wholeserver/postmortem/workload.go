@@ -43,7 +43,7 @@ func (l *Log) WorkloadSummary() string {
 	}
 	summary := "exited with status 0"
 	for _, last := range tail(m.between(0, math.MaxUint64), 1) {
-		summary += ": " + text.Truncate(text.Line(last.Text), lineBytesMax)
+		summary += ": " + text.Truncate(text.Line(text.Uncolored(last.Text)), lineBytesMax)
 	}
 	return summary
 }

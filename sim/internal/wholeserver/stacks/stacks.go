@@ -1,10 +1,12 @@
-// Package stacks groups and prints the goroutines of whole servers. [Likely] selects those that may
+// Package stacks groups and prints the goroutines of whole servers. A [Hang] finds those that
 // explain a lack of progress.
 package stacks
 
 import (
 	"cmp"
 	"fmt"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,11 +19,20 @@ import (
 // A Goroutine is a goroutine of a process.
 type Goroutine struct {
 	Machine raft.ServerID
-	State   string // as in a traceback, such as "chan send"
+	ID      uint64
+	State   string // as in a traceback, such as "chan send", or [Spinning]
 	// Waited is the time since it blocked, and Uptime the time since its process started.
 	Waited, Uptime vtime.Duration
 	Frames         []Frame // innermost first
+
+	// If it waits for a mutex, the goroutine Holder has locked that at LockedAt. Both are zero if
+	// they are not known.
+	Holder   uint64
+	LockedAt Frame
 }
+
+// Spinning is the state of a goroutine that has kept its process busy for a long time.
+const Spinning = "spinning"
 
 // A Frame is a call on a stack.
 type Frame struct {
@@ -29,15 +40,39 @@ type Frame struct {
 	Line           int
 }
 
+// String returns the function without the directory of its package, and the line.
+func (f Frame) String() string {
+	return fmt.Sprintf("%s (%s:%d)", shortName(f.Function), path.Base(f.File), f.Line)
+}
+
+// shortName returns the name of a function without the directory of its package.
+func shortName(function string) string {
+	name, _, _ := strings.Cut(function, "[") // type arguments may have slashes
+	return unescape(function[strings.LastIndexByte(name, '/')+1:])
+}
+
+// unescape undoes the linker's escaping of a dot in the last element of an import path.
+func unescape(function string) string { return strings.ReplaceAll(function, "%2e", ".") }
+
+var literalSuffix = regexp.MustCompile(`(\.(func|gowrap|deferwrap)\d+(\.\d+)*|-range\d+)+$`)
+
+// StableName returns a short name of a function that an edit elsewhere does not change. A function
+// literal gets the name of the function that contains it.
+func StableName(function string) string {
+	return literalSuffix.ReplaceAllString(shortName(function), "")
+}
+
 // A group is a list of goroutines with the same state and stack, the longest wait first.
 type group []Goroutine
+
+func (g *Goroutine) key() string { return fmt.Sprintf("%s %#v %#v", g.State, g.Frames, g.LockedAt) }
 
 // groupsOf groups the goroutines, the longest wait first.
 func groupsOf(all []Goroutine) (groups []group) {
 	byWait := func(a, b Goroutine) int { return cmp.Compare(b.Waited, a.Waited) }
 	indexes := map[string]int{}
 	for _, g := range slices.SortedStableFunc(slices.Values(all), byWait) {
-		key := fmt.Sprint(g.State, g.Frames)
+		key := g.key()
 		if _, ok := indexes[key]; !ok {
 			indexes[key], groups = len(groups), append(groups, nil)
 		}
@@ -78,9 +113,12 @@ func Format(all []Goroutine) string {
 			b = &last
 		}
 		fmt.Fprintf(b, "\n%s\n", g.heading())
+		if g[0].Holder != 0 {
+			fmt.Fprintf(b, "  for a mutex locked in %s\n", text.Line(g[0].LockedAt.String()))
+		}
 		for _, f := range g[0].Frames {
 			if !strings.HasPrefix(f.File, "runtime/") {
-				fmt.Fprintf(b, "  %s\n", text.Line(f.Function))
+				fmt.Fprintf(b, "  %s\n", text.Line(unescape(f.Function)))
 				fmt.Fprintf(b, "      %s:%d\n", text.Line(f.File), f.Line)
 			}
 		}

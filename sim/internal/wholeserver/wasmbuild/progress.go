@@ -9,7 +9,7 @@ import (
 )
 
 // progressInterval is the least time between two lines about the progress of a build.
-const progressInterval = 30 * time.Second
+const progressInterval = 10 * time.Second
 
 // goBuild runs go build with the overlay, and reports the progress of a long build.
 func (b *builder) goBuild(args ...string) error {

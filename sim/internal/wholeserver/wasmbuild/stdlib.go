@@ -16,6 +16,7 @@ var additions = map[string]string{
 	"os/signal/sim.go":       "signal",
 	"runtime/sim.go":         "runtime",
 	"runtime/sim_stacks.go":  "runtime_stacks",
+	"sync/sim.go":            "sync",
 	"syscall/sim_files.go":   "syscall_files",
 	"syscall/sim_names.go":   "syscall_names",
 	"syscall/sim_numbers.go": "syscall_numbers",
@@ -53,6 +54,12 @@ var edits = []edit{
 
 	// Stacks; see overlay/runtime_stacks.go.txt.
 	after("runtime/proc.go", "mp.waitunlockf = unlockf", "; gp.waitsince = simStacks.now"),
+	after("sync/mutex.go", `isync "internal/sync"`, `; "internal/runtime/sys"`),
+	after("sync/mutex.go", "m.mu.Lock()", "; simLocked(m, sys.GetCallerPC())"),
+	replace("sync/mutex.go", "m.mu.Unlock()", "simUnlocked(m); m.mu.Unlock()"),
+	after("sync/rwmutex.go", `"internal/race"`, `; "internal/runtime/sys"`),
+	after("sync/rwmutex.go", "runtime_SemacquireRWMutex(&rw.writerSem, false, 0)\n\t}",
+		"; simLocked(&rw.w, sys.GetCallerPC())"),
 
 	// Files.
 	replace("runtime/runtime.go", "int { return int(physPageSize) }", "int { return 4096 }"),

@@ -47,6 +47,7 @@ func (v *View) Heading() Heading {
 	r := v.result
 	var verdict strings.Builder
 	_ = r.WriteVerdict(&verdict, 0) // writes to memory
+	_ = r.WriteDetails(&verdict, 0)
 	simulated, ending := vocabulary.Duration(r.Simulated), vocabulary.Ending(r.Ending)
 	if r.Violation != nil {
 		ending = cmp.Or(v.vocab.Endings[r.Violation.Assertion], ending)

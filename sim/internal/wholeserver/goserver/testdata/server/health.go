@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -52,10 +53,55 @@ var (
 	poisoned = map[string]bool{}
 )
 
+var (
+	gate   sync.Mutex
+	rwGate sync.RWMutex
+)
+
+// hang plants the bugs whose cause is in another function than the one in which requests wait.
+func hang() {
+	switch *bug {
+	case "lock-leak":
+		passGate()
+		keepLock()
+	case "rwlock-leak":
+		rwGate.RLock()
+		defer rwGate.RLocker().Unlock()
+		go keepWriteLock()
+	case "double-lock":
+		gate.Lock()
+		passGate()
+	case "busy-loop":
+		gate.Lock()
+		spin()
+	}
+}
+
+func passGate() {
+	gate.Lock()
+	defer gate.Unlock()
+}
+
+//go:noinline
+func keepLock() { gate.Lock() }
+
+//go:noinline
+func keepWriteLock() { rwGate.Lock() }
+
+func spin() {
+	for {
+		crc32.ChecksumIEEE(scratch[:16])
+		log.Flags()
+	}
+}
+
 // misbehave plants the bugs of a request, and reports whether it has handled the request.
 func misbehave(w http.ResponseWriter, r *http.Request) bool {
 	requests++
 	isLateBackup := *id == 2 && requests > 1
+	if *id == 1 && requests > 1 {
+		hang()
+	}
 	switch {
 	case *bug == "deadlock" && isLateBackup, *bug == "write-deadlock" && isLateBackup && r.Method == "PUT":
 		select {}

@@ -1,0 +1,149 @@
+package lab
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/wholeserver/postmortem"
+	"raftkv/sim/scenario"
+)
+
+// A Finding is one of the failures of a run of whole servers.
+type Finding struct {
+	// the identity of the failure, as for the first violation
+	Identity string `json:"identity"`
+	// the entries of known_failures that match it; omitted if there are none
+	KnownAs []string `json:"known_as,omitempty"`
+}
+
+// Identity returns a description of the first violation that is the same for every run in which its
+// bug fails in that way, or "" if there is no violation. Sweeps group runs by it, and sim shrink
+// keeps it. Its wording may change.
+func (r *Result) Identity() string {
+	if r.Violation == nil {
+		return ""
+	}
+	return check.Identity(r.Violation)
+}
+
+// mainViolation returns the first violation that is not known, or else the first, or nil. All
+// violations have their identities afterward.
+func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
+	e.takeViolations(c)
+	for _, v := range e.violations {
+		check.SetIdentity(v, e.identify(&e.wholeRun, v))
+	}
+	if i := slices.IndexFunc(e.violations, e.isNew); i >= 0 {
+		return e.violations[i]
+	}
+	return c.First()
+}
+
+// identify returns the identity of a violation of the run or of one of its repetitions.
+func (e *wholeExplainer) identify(run *wholeRun, v *check.Violation) string {
+	if e.skipsIdentity {
+		return run.log.BroadNames(v)[0]
+	}
+	var facts postmortem.Facts
+	if check.IsWrongRead(v) {
+		facts.WrongReads = run.wrongReads()
+		facts.NeedsLoss = run.log.HasLosses(v.Event) && len(e.withoutLosses().wrongReads()) == 0
+	}
+	facts.Hang = e.hangOf(run, v)
+	return run.log.Identity(v, &facts)
+}
+
+// namesOf returns the identity of v, and then the broader names that it has too.
+func (e *wholeExplainer) namesOf(v *check.Violation) []string {
+	return append([]string{check.Identity(v)}, e.log.BroadNames(v)...)
+}
+
+func (e *wholeExplainer) knownAs(v *check.Violation) []string {
+	return e.claims.KnownAs(e.namesOf(v)...)
+}
+
+func (e *wholeExplainer) isNew(v *check.Violation) bool { return len(e.knownAs(v)) == 0 }
+
+// nameFailures sets the fields of r that name its violations.
+func (e *wholeExplainer) nameFailures(r *Result) {
+	r.Symptom = e.log.Symptom(r.Violation)
+	for _, v := range r.reportedViolations() {
+		r.Symptoms = appendNew(r.Symptoms, e.log.BroadNames(&v)[0])
+	}
+	for _, v := range append([]*check.Violation{r.Violation}, e.violations...) {
+		identity := check.Identity(v)
+		i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Identity == identity })
+		if i < 0 {
+			i, r.Findings = len(r.Findings), append(r.Findings, Finding{Identity: identity})
+		}
+		r.Findings[i].KnownAs = appendNew(r.Findings[i].KnownAs, e.knownAs(v)...)
+	}
+}
+
+// appendNew appends those elements that the list lacks.
+func appendNew(list []string, elements ...string) []string {
+	for _, e := range elements {
+		if !slices.Contains(list, e) {
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// wholeExplainer returns the explainer of r if r is a violation of whole servers, or else nil.
+func (r *Result) wholeExplainer() *wholeExplainer {
+	e, _ := r.explainer.(*wholeExplainer)
+	return e
+}
+
+// repeats reports whether r has the failure of a saved run of whole servers. Simulation version 9
+// saved no identity, but the symptom and whether a wrong read needs losses.
+func (r *Result) repeats(saved scenario.Saved) bool {
+	e := r.wholeExplainer()
+	return e != nil && slices.ContainsFunc(e.violations, func(v *check.Violation) bool {
+		if !slices.Contains(e.namesOf(v), cmp.Or(saved.Identity, saved.Symptom)) {
+			return false
+		}
+		other := map[string]postmortem.Lossless{
+			"needed": postmortem.FailsAlike, "irrelevant": postmortem.Passes,
+		}
+		return saved.Losses == "" || e.testLossless(v, r.Events) != other[saved.Losses]
+	})
+}
+
+// IsKnownFailure reports whether the run has only failures that the description of a whole server
+// lists in known_failures.
+func (r *Result) IsKnownFailure() bool {
+	e := r.wholeExplainer()
+	return r.Status == Violated && e != nil && !slices.ContainsFunc(e.violations, e.isNew)
+}
+
+// writeKnown says that the failure is known, or writes the line that makes it so.
+func (r *Result) writeKnown(b *verdictWriter) {
+	e := r.wholeExplainer()
+	if r.Status != Violated || e == nil {
+		return
+	}
+	if r.IsKnownFailure() {
+		b.entry("known", "the description lists this failure, so it does not fail a sweep")
+		return
+	}
+	var quoted []string
+	for _, v := range r.reportedViolations() {
+		if e.isNew(&v) {
+			quoted = appendNew(quoted, toml.Quote(check.Identity(&v)))
+		}
+	}
+	if len(quoted) == 0 {
+		return
+	}
+	line, where := strings.Join(quoted, ", "), "to known_failures in the description"
+	if len(e.claims.KnownFailures) == 0 {
+		line, where = "known_failures = ["+line+"]", "at the top of the description"
+	}
+	b.entry("identity", "to let sweeps pass despite this failure, add %s:", where)
+	b.WriteString(strings.Repeat(" ", linesIndent) + line + "\n")
+}
