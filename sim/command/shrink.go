@@ -177,8 +177,7 @@ func (o *caseOptions) tellIdentity(
 		sh.tell("sim: warning: the case has another failure: %q instead of %q",
 			r.Identity(), before)
 	} else if !o.quiet {
-		sh.tell("the case keeps the failure %q; another bug that fails alike may have replaced "+
-			"the first, so sim replay also tries the original run", before)
+		sh.tell("the case has the same identity as the original run: %q", before)
 	}
 }
 

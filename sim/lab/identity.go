@@ -50,7 +50,10 @@ func (e *wholeExplainer) identify(run *wholeRun, v *check.Violation) string {
 	var facts postmortem.Facts
 	if check.IsWrongRead(v) {
 		facts.WrongReads = run.wrongReads()
-		facts.NeedsLoss = run.log.HasLosses(v.Event) && len(e.withoutLosses().wrongReads()) == 0
+		hasLosses := func(w check.Violation) bool { return run.log.HasLosses(w.Event) }
+		if slices.ContainsFunc(facts.WrongReads, hasLosses) {
+			facts.Lossless = e.withoutLosses().wrongReads()
+		}
 	}
 	facts.Hang = e.hangOf(run, v)
 	return run.log.Identity(v, &facts)

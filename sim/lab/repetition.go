@@ -135,7 +135,7 @@ func (e *wholeExplainer) testLossless(v *check.Violation, events uint64) postmor
 	switch other := e.withoutLosses(); {
 	case other.hasPassed:
 		return postmortem.Passes
-	case check.IsWrongRead(v) && len(other.wrongReads()) > 0, e.recurs(other, v):
+	case check.IsWrongRead(v) && !e.log.NeedsLoss(v, other.wrongReads()), e.recurs(other, v):
 		return postmortem.FailsAlike
 	}
 	return postmortem.FailsOtherwise

@@ -90,12 +90,12 @@ func SymptomForm(line string) string {
 }
 
 var (
-	// dataList matches a list or a map as package fmt prints it, unless it is a tag like [ERROR].
-	dataList = regexp.MustCompile(`\[(?:N|[^\[\]]*[^\[\]A-Z][^\[\]]*)?\]`)
+	// dataList matches a list or a map of values as package fmt prints it, but no other brackets.
+	dataList = regexp.MustCompile(`\[(?:[ ,:{}\x00]|\b[a-zN]\b|"\.\.\.")*\]`)
 	repeated = regexp.MustCompile(`(\bN\b|"\.\.\.")(?:,? (?:N\b|"\.\.\."))+`)
 )
 
-// IdentityForm is like [SymptomForm], but also omits colors, the contents of lists, and the number
+// IdentityForm is like [SymptomForm], but also omits colors, the values in lists, and the number
 // of values in a row.
 func IdentityForm(line string) string {
 	const hidden = "\x00" // so that the lists around a list match in turn

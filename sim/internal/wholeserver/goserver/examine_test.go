@@ -53,6 +53,7 @@ func TestHangIdentities(t *testing.T) {
 		"lock-leak":   "hang in main.keepLock",
 		"rwlock-leak": "hang in main.keepWriteLock",
 		"double-lock": "hang in main.passGate",
+		"cond-leak":   "hang in main.awaitSignal",
 		"busy-loop":   "hang in main.spin",
 	} {
 		s := load(t, describe(t, "-bug "+bug, `limits.recovery = "2s"`), small())

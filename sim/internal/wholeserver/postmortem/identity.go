@@ -72,10 +72,9 @@ func (l *Log) BroadNames(v *check.Violation) []string {
 
 // Facts holds what the records of a run do not show about one of its violations.
 type Facts struct {
-	// For a wrong read, WrongReads holds all violations of that sort, and NeedsLoss reports that
-	// the run has none if power losses discard nothing.
-	WrongReads []check.Violation
-	NeedsLoss  bool
+	// For a wrong read, WrongReads holds all violations of that sort. If the run has losses,
+	// Lossless holds those of its repetition in which power losses discard nothing.
+	WrongReads, Lossless []check.Violation
 
 	Hang stacks.Hang // for a lack of progress; see [Log.Hang]
 }
@@ -84,7 +83,7 @@ type Facts struct {
 func (l *Log) Identity(v *check.Violation, f *Facts) (identity string) {
 	switch exiting := l.firstExiting(v); {
 	case check.IsWrongRead(v):
-		identity = wrongReadIdentity(check.AnomalyOf(v).Kind, f)
+		identity = l.wrongReadIdentity(v, f)
 	case l.isWorkloadFailure(v) && l.panicked.Key == frozen.Workload:
 		identity = exitIdentity(l.machines[l.workload].between(0, v.Event), l.panicked.Text)
 	case l.isPanic(v) && l.panicked.Key == frozen.ForbiddenOutput:
@@ -104,23 +103,47 @@ func (l *Log) Identity(v *check.Violation, f *Facts) (identity string) {
 	return text.Line(cmp.Or(identity, l.BroadNames(v)[0]))
 }
 
-// wrongReadIdentity names a wrong read of the given kind. The loss of data shows as almost any
-// kind, depending on which servers have lost it and on what is read later.
-func wrongReadIdentity(kind check.AnomalyKind, f *Facts) string {
+// wrongReadIdentity names a wrong read. The loss of data shows as almost any kind, depending on
+// which servers have lost it and on what is read later.
+func (l *Log) wrongReadIdentity(v *check.Violation, f *Facts) string {
 	const withLoss = ", only if unsynced data is lost"
-	switch {
-	case f.NeedsLoss && kind == check.Unwritten:
-		return string(kind) + withLoss
-	case f.NeedsLoss:
+	switch needsLoss := l.NeedsLoss(v, f.Lossless); {
+	case needsLoss && check.AnomalyOf(v).Kind == check.Unwritten:
+		return string(check.Unwritten) + withLoss
+	case needsLoss:
 		return "wrong read" + withLoss
 	}
-	for i := range f.WrongReads { // another read may show what this one does not
-		other := check.AnomalyOf(&f.WrongReads[i]).Kind
+	others := slices.DeleteFunc(slices.Clone(f.WrongReads), func(other check.Violation) bool {
+		return l.NeedsLoss(&other, f.Lossless)
+	})
+	return kindName(likelyKind(v, others)) + ", even if no unsynced data is lost"
+}
+
+// NeedsLoss reports whether the wrong read v follows a loss, and none like it is among those of the
+// repetition without losses. The other requests decide whether a write that is gone is called lost,
+// duplicated, or a divergence, so those kinds are alike.
+func (l *Log) NeedsLoss(v *check.Violation, lossless []check.Violation) bool {
+	kind := check.AnomalyOf(v).Kind
+	return l.HasLosses(v.Event) && !slices.ContainsFunc(lossless, func(w check.Violation) bool {
+		other := likelyKind(&w, lossless)
+		if kind == check.Unwritten || other == check.Unwritten {
+			return kind == other
+		}
+		return !kind.IsDefinite() || !other.IsDefinite() ||
+			(kind == check.StaleRead) == (other == check.StaleRead)
+	})
+}
+
+// likelyKind returns the kind of a wrong read or, if that is not definite, of another one.
+func likelyKind(v *check.Violation, others []check.Violation) check.AnomalyKind {
+	kind := check.AnomalyOf(v).Kind
+	for i := range others {
+		other := check.AnomalyOf(&others[i]).Kind
 		if !kind.IsDefinite() && other.IsDefinite() && other != check.Unwritten {
 			kind = other
 		}
 	}
-	return kindName(kind) + ", even if no unsynced data is lost"
+	return kind
 }
 
 // hangIdentity names a lack of progress by what is stuck. The symptom of one deadlock depends on

@@ -18,6 +18,7 @@ func TestIdentityForm(t *testing.T) {
 		"lost elements [3 1 2]":                      "lost elements [...]",
 		"got map[a:[x y] b:[z]]":                     "got map[...]",
 		`lost the keys "a", "b", "c"`:                `lost the keys "..."`,
+		`[wal.go:33] ["cannot open segment"]`:        `[...] ["cannot open segment"]`,
 		"12:00 [ERROR] lost 4, 5, 6":                 "[ERROR] lost N",
 		"\x1b[31mERROR\x1b[0m cannot open segment 7": "ERROR cannot open segment N",
 	} {
@@ -98,28 +99,29 @@ func TestWrongReadsOfSeveralKinds(t *testing.T) {
 	r.put(1, "b")
 	r.get(2, "a") // overwritten before any read shows its kind
 	r.put(1, "c")
+	r.losePower(1)
 	r.get(2, "x")
 	r.put(1, "d")
 	r.put(1, "e")
 	r.get(2, "d")
 	r.get(2, "e")
-	v := r.violation(t)
-	facts := Facts{WrongReads: append([]check.Violation{*v}, r.checker.OtherWrongReads()...)}
-	identities := func() (all []string) {
-		for _, v := range facts.WrongReads {
-			all = append(all, r.log.Identity(&v, &facts))
-		}
-		return all
-	}
+	all := append([]check.Violation{*r.violation(t)}, r.checker.OtherWrongReads()...)
 	const without, with = ", even if no unsynced data is lost", ", only if unsynced data is lost"
-	want := []string{"stale read" + without, "unwritten value" + without, "stale read" + without}
-	if got := identities(); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	facts.NeedsLoss = true
-	want = []string{"wrong read" + with, "unwritten value" + with, "wrong read" + with}
-	if got := identities(); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	for _, c := range []struct {
+		lossless []check.Violation
+		want     []string
+	}{
+		{all, []string{"stale read" + without, "unwritten value" + without, "stale read" + without}},
+		{all[2:], []string{"stale read" + without, "unwritten value" + with, "stale read" + without}},
+		{nil, []string{"stale read or lost write" + without, "unwritten value" + with, "wrong read" + with}},
+	} {
+		var got []string
+		for _, v := range all {
+			got = append(got, r.log.Identity(&v, &Facts{WrongReads: all, Lossless: c.lossless}))
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
 	}
 }
 

@@ -33,21 +33,32 @@ type Cause struct {
 	involved []*Goroutine // the goroutines that show it, the most important first
 }
 
-// Cause returns the best explanation of h. Goroutines that spin or wait for a lock come first, then
-// those that normally run all the time, and last those that are started for a task.
+// Cause returns the best explanation of h. A goroutine that spins, holds up a mutex, or normally
+// runs all the time and is blocked is a certain cause, unless it only waits for input.
 func (h *Hang) Cause() Cause {
 	stuck := h.stuck()
-	for _, isCause := range []func(*Goroutine) bool{isSpinning, waitsForLock, h.isPermanent} {
-		if i := slices.IndexFunc(stuck, isCause); i >= 0 {
-			c := h.follow(stuck[i])
-			c.IsCertain = true
-			return c
+	isBlocked := func(g *Goroutine) bool {
+		return !waitsForInput(g) && !waitsForLock(g) && h.isPermanent(g)
+	}
+	for _, isCause := range []func(*Goroutine) bool{isSpinning, waitsForLock, isBlocked} {
+		for _, g := range stuck {
+			if !isCause(g) {
+				continue
+			}
+			if c := h.follow(g); c.IsCertain {
+				return c
+			}
 		}
+	}
+	if i := slices.IndexFunc(stuck, waitsForLock); i >= 0 {
+		return h.follow(stuck[i])
 	}
 	if c := h.ended(); c.Function != "" || len(stuck) == 0 || len(h.Healthy) == 0 {
 		return c // without a healthy cluster, an idle goroutine looks blocked too
 	}
-	return h.follow(stuck[0])
+	c := h.follow(stuck[max(0, slices.IndexFunc(stuck, h.isPermanent))])
+	c.IsCertain = false
+	return c
 }
 
 // stuck returns the goroutines that are stuck in the program's code, the longest wait first. It
@@ -66,7 +77,8 @@ func (h *Hang) stuck() (all []*Goroutine) {
 	for i := range h.Goroutines {
 		g := &h.Goroutines[i]
 		frames := g.programFrames()
-		if !h.isStuck(g) || len(frames) == 0 || slices.ContainsFunc(g.Frames, isAccept) {
+		isIdle := g.State == "sleep" || slices.ContainsFunc(g.Frames, isAccept)
+		if !h.isStuck(g) || len(frames) == 0 || isIdle {
 			continue
 		}
 		if !isUsual[place{g.entry(), frames[0]}] || isSpinning(g) || waitsForLock(g) {
@@ -79,6 +91,10 @@ func (h *Hang) stuck() (all []*Goroutine) {
 
 func isAccept(f Frame) bool        { return f.Function == "net.(*netFD).accept" }
 func isSpinning(g *Goroutine) bool { return g.State == Spinning }
+
+func waitsForInput(g *Goroutine) bool {
+	return slices.Contains([]string{"select", "chan receive", "IO wait", "sync.Cond.Wait"}, g.State)
+}
 
 func waitsForLock(g *Goroutine) bool {
 	return strings.HasPrefix(g.State, "sync.") && strings.HasSuffix(g.State, "Lock")
@@ -153,11 +169,19 @@ func (h *Hang) ended() Cause {
 // follow explains why g is stuck. If it waits for a mutex, it follows the holders.
 func (h *Hang) follow(g *Goroutine) Cause {
 	chain := []*Goroutine{g} // each holds a mutex that the next one waits for
-	for g.Holder != 0 && !IsStandard(g.LockedAt.Function, g.LockedAt.File) {
+	for waitsForLock(g) {
 		holder := h.stuckHolder(g)
-		if holder == nil {
+		switch {
+		case holder != nil:
+		case g.Holder == 0 || IsStandard(g.LockedAt.Function, g.LockedAt.File):
 			return Cause{
-				Function: StableName(g.LockedAt.Function), involved: chain,
+				Function: "a mutex whose holder is not known", involved: chain,
+				Sentence: fmt.Sprintf("%v waits in %v for a mutex whose holder is not known, "+
+					"such as a reader", g.Machine, h.ownFrame(g)),
+			}
+		default:
+			return Cause{
+				Function: StableName(g.LockedAt.Function), IsCertain: true, involved: chain,
 				Sentence: fmt.Sprintf("%v has not unlocked the mutex that it locked in %v",
 					g.Machine, g.LockedAt),
 			}
@@ -176,7 +200,7 @@ func (h *Hang) follow(g *Goroutine) Cause {
 	if len(chain) > 1 {
 		sentence += ", and holds a mutex that others wait for"
 	}
-	return Cause{Function: StableName(at.Function), Sentence: sentence, involved: chain}
+	return Cause{StableName(at.Function), sentence, true, chain}
 }
 
 // stuckHolder returns the holder of the mutex that g waits for, if that is stuck in a call of the
@@ -186,7 +210,7 @@ func (h *Hang) stuckHolder(g *Goroutine) *Goroutine {
 	for i := range h.Goroutines {
 		holder := &h.Goroutines[i]
 		if holder.Machine == g.Machine && holder.ID == g.Holder && h.isStuck(holder) &&
-			slices.ContainsFunc(holder.Frames, isInside) {
+			holder.entry() != "" && slices.ContainsFunc(holder.Frames, isInside) {
 			return holder
 		}
 	}
@@ -205,8 +229,9 @@ func (h *Hang) deadlock(cycle []*Goroutine) Cause {
 		sentence = "%v is deadlocked: %s waits for a mutex that its own goroutine holds"
 	}
 	return Cause{
-		Function: text.JoinAnd(slices.Compact(slices.Sorted(slices.Values(names)))),
-		Sentence: fmt.Sprintf(sentence, cycle[0].Machine, text.JoinAnd(places)), involved: cycle,
+		Function:  text.JoinAnd(slices.Compact(slices.Sorted(slices.Values(names)))),
+		Sentence:  fmt.Sprintf(sentence, cycle[0].Machine, text.JoinAnd(places)),
+		IsCertain: true, involved: cycle,
 	}
 }
 

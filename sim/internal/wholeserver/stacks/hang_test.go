@@ -58,12 +58,16 @@ func TestCause(t *testing.T) {
 		{"lock order", "raft.flush and raft.term", true, []Goroutine{
 			victim, locking(5, 61, 6, "sync", "flush", "commit"), locking(6, 60, 5, "commit", "term", "sync"),
 		}},
-		{"unknown holder", "raft.get", true, []Goroutine{
+		{"unknown holder", "a mutex whose holder is not known", false, []Goroutine{
 			waiting(5, "sync.RWMutex.Lock", 5, "put"), waiting(6, "sync.RWMutex.Lock", 60, "get"),
 		}},
 		{"busy loop", "raft.drain", true, []Goroutine{victim, waiting(7, Spinning, 0, "drain.func1")}},
 		{"permanent goroutine", "raft.send", true, []Goroutine{
 			waiting(5, "chan send", 70, "vote"), waiting(6, "chan send", 60, "send", "serve"),
+		}},
+		{"long sleep", "", false, []Goroutine{waiting(6, "sleep", 60, "sweep", "serve")}},
+		{"permanent goroutine without input", "raft.await", false, []Goroutine{
+			waiting(5, "chan send", 70, "vote"), waiting(6, "select", 60, "await", "serve"),
 		}},
 		{"requests pile up", "raft.await", false, []Goroutine{
 			waiting(5, "select", 60, "await", "serve"), waiting(6, "select", 50, "await", "serve"),

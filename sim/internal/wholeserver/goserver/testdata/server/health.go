@@ -66,11 +66,14 @@ func hang() {
 		keepLock()
 	case "rwlock-leak":
 		rwGate.RLock()
-		defer rwGate.RLocker().Unlock()
+		defer rwGate.RUnlock()
 		go keepWriteLock()
 	case "double-lock":
 		gate.Lock()
 		passGate()
+	case "cond-leak":
+		passGate()
+		awaitSignal()
 	case "busy-loop":
 		gate.Lock()
 		spin()
@@ -87,6 +90,14 @@ func keepLock() { gate.Lock() }
 
 //go:noinline
 func keepWriteLock() { rwGate.Lock() }
+
+// awaitSignal returns with the mutex that Wait has locked.
+func awaitSignal() {
+	changed := sync.NewCond(&gate)
+	keepLock()
+	go changed.Signal()
+	changed.Wait()
+}
 
 func spin() {
 	for {
