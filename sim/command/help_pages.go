@@ -390,11 +390,12 @@ HISTORY is a file in one of these formats, a directory that contains one, or - f
                      get, write, append, clear, cas (compare-and-set), put (fails if the key
                      exists), delete (fails if the key is missing), and acquire and release for
                      locks
-    history.edn      a Jepsen history, in EDN or JSON, of registers (:read, :write, :cas) or locks
-                     (:acquire, :release), with one key or many ([key value] in :value). A :read of
-                     nil means that the key does not exist. Value versions, as in the etcd tests,
-                     and fencing tokens are ignored. Transactions, sets, queues, semaphores, and
-                     reentrant locks are not supported
+    history.edn      a Jepsen history, in EDN or JSON, of registers (:read, :write, :cas), lists
+                     (:read, :append), or locks (:acquire, :release), with one key or many ([key
+                     value] in :value). A :read of nil means that the key does not exist. Value
+                     versions, as in the etcd tests, and fencing tokens are ignored. Any other
+                     operation is reported as unchecked, as are the requests for every key that its
+                     :value names. Semaphores and reentrant locks are not supported
     history.jsonl    the history of a saved run
 
 {flags}

@@ -19,4 +19,6 @@ type Statement struct {
 	// Again reports that the statement has already been reached since the server's clock last
 	// advanced.
 	Again bool
+	// TakesLock reports that the line calls a method named Lock or RLock.
+	TakesLock bool
 }

@@ -3,6 +3,7 @@ package lab
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
@@ -11,10 +12,11 @@ import (
 
 // A RequestCount counts the clients' requests of one kind, or the operator's calls of one.
 type RequestCount struct {
-	// "put", "get", "delete", or a key such as "actions.snapshot" or "membership.add"
+	// "put", "get", "delete", "append", "cas", "state", "preload", a key such as
+	// "actions.snapshot" or "membership.add", or an operation of a workload such as "workload read"
 	Kind string `json:"kind"`
 	Sent int    `json:"sent"` // number of requests that have begun
-	// number of those that were acknowledged, or returned a value or "key missing"
+	// number of those that were acknowledged, or returned a value, "key missing", or a mismatch
 	Succeeded int `json:"succeeded"`
 }
 
@@ -23,7 +25,7 @@ func (c RequestCount) String() string {
 	if c.Sent == 0 {
 		return "no " + c.Kind + " sent"
 	}
-	if frozen.IsCall(c.Kind) {
+	if frozen.IsCall(c.Kind) || strings.HasSuffix(c.Kind, "s") {
 		return fmt.Sprintf("%d of %d %s", c.Succeeded, c.Sent, c.Kind)
 	}
 	return fmt.Sprintf("%d of %s", c.Succeeded, text.Count(c.Sent, c.Kind))
@@ -34,7 +36,7 @@ func (c RequestCount) String() string {
 type Caveat struct {
 	// "computing", "descriptors", "exits", "killed", "large values", "missing call", "no handler",
 	// "not changed", "not damaged", "not healed", "not read", "odd values", "recovered",
-	// "rejected", "slow", "unfinished", or "waived"; later releases may add kinds
+	// "rejected", "slow", "unchecked", "unfinished", or "waived"; later releases may add kinds
 	Kind string `json:"kind"`
 	Text string `json:"text"` // a description, whose wording may change
 }

@@ -165,6 +165,7 @@ func (e *wholeExplainer) uncheckedReason(_ *guest.Protocol, c check.Check) strin
 	switch {
 	case check.Needs(c) > check.Responses:
 		return "a whole server shows only its responses"
+	case c == check.Linearizability && e.claims.WorkloadHistory != "":
 	case !e.claims.Puts && (c == check.Linearizability || c == check.Acknowledged):
 		return onlyWorkload
 	case e.claims.StaleReads && c == check.Linearizability:
@@ -176,9 +177,14 @@ func (e *wholeExplainer) uncheckedReason(_ *guest.Protocol, c check.Check) strin
 // notApplicable omits the names of Raft's invariants, which would not help the server's author.
 func (e *wholeExplainer) notApplicable(*Guest) []string {
 	lines := []string{"Raft's invariants, because a whole server shows only its responses"}
-	if !e.claims.Puts {
+	switch hasHistory := e.claims.WorkloadHistory != ""; {
+	case !e.claims.Puts && hasHistory:
+		lines = append(lines, "acknowledged, because "+onlyWorkload)
+	case !e.claims.Puts:
 		lines = append(lines, "acknowledged and linearizability, because "+onlyWorkload)
-	} else if e.claims.StaleReads {
+	case e.claims.StaleReads && hasHistory:
+		lines = append(lines, "linearizability of put and get, because of stale_reads")
+	case e.claims.StaleReads:
 		lines = append(lines, "linearizability, because the description sets stale_reads")
 	}
 	if names := e.omittedFaults(); len(names) > 0 {

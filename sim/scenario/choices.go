@@ -13,7 +13,8 @@ import (
 // analysis of a cause can remove them one by one.
 func choicesField() toml.Field[Scenario] {
 	f := toml.Key("choices", "", "the values of the placeholders that the table choices of a "+
-		"whole server's description lists; each defaults to its first alternative", settings,
+		"whole server's description lists; each defaults to its first alternative. A key such as "+
+		"timeout-n2 sets a choice with per_server for one server", settings,
 		func(s *Scenario) *[]guest.Setting { return &s.Cluster.Server.Choices })
 	f.Write = func(w *toml.Writer, n *toml.Node, s *Scenario) {
 		w.Header("[choices]")
@@ -32,14 +33,24 @@ func checkChoices(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
 		return
 	}
 	const format = "the protocol has no choice named %q%s"
-	names := claims.Of(p).ChoiceNames()
+	own := claims.Of(p)
+	names := own.ChoiceNames()
 	for _, n := range table.Children {
 		switch suggestion := text.DidYouMean(n.Key, names); {
-		case slices.Contains(names, n.Key):
+		case slices.Contains(names, n.Key), own != nil && own.IsServerChoice(n.Key):
 		case n.At.InFile():
 			r.Warnf(n.At, format, n.Key, suggestion)
 		default:
 			r.Errorf(n.At, format, n.Key, suggestion)
 		}
+	}
+}
+
+// checkPreload warns of workload.preload if the protocol has nothing to preload.
+func checkPreload(r *toml.Reader, root *toml.Node, p *guest.Protocol) {
+	n, own := nodeAt(root, "workload.preload"), claims.Of(p)
+	if n != nil && n.Value == true && (own == nil || own.Preload.Keys == 0) {
+		r.Warnf(n.At, "workload.preload has no effect without a whole server whose description "+
+			"has the key preload")
 	}
 }

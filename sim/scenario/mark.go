@@ -54,8 +54,9 @@ var condition = toml.ValueKind[coverage.Condition]{
 // records an error.
 func checkSubject(r *toml.Reader, n *toml.Node, c coverage.Condition) bool {
 	clients := stateOf(r).scenario.Cluster.Clients
+	isOfWorkload := c.What == coverage.OfKind(record.Printed) && outsiders(r).Has(c.Server)
 	switch {
-	case c.Server != raft.None && !isServer(r, c.Server):
+	case c.Server != raft.None && !isServer(r, c.Server) && !isOfWorkload:
 		r.Errorf(n.ValueAt, "%s: unknown server %q; want %s",
 			toml.Describe(n), c.Server, text.JoinOr(serverWords(r, nil)))
 		return false

@@ -264,6 +264,7 @@ func fitProtocol(r *toml.Reader, root *toml.Node) {
 		fitStalls(r, root, &p)
 		fitDescribedFaults(r, root, &p)
 		checkChoices(r, root, &p)
+		checkPreload(r, root, &p)
 		fitCoverage(r, root, &p)
 	}
 	if !isGuest {

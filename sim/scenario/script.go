@@ -134,12 +134,16 @@ func checkOldValue(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 
 // checkSupported rejects the key n if the store of the scenario's protocol lacks its operation.
 func checkSupported(r *toml.Reader, n *toml.Node, a record.Action) {
-	switch isWhole := stateOf(r).claims != nil; {
-	case !isWhole && !client.IsInStore(a):
+	switch own, row := stateOf(r).claims, wholeServerRow(operation.Of(a)); {
+	case own == nil && !client.IsInStore(a):
 		r.Errorf(n.At, "%s requires a whole server; the simulator's store does not have it", n.Key)
-	case isWhole && wholeServerRow(operation.Of(a)).Request == nil:
+	case own == nil:
+	case row.Request == nil:
 		r.Errorf(n.At, "%s requires the simulator's store; the description of a whole server "+
 			"cannot define it. Use write instead", n.Key)
+	case row.Request.Function == "" && !own.Operations[row.Number]:
+		r.Errorf(n.At, "%s requires the key %s in the description of the server", n.Key,
+			row.Request.Key)
 	}
 }
 

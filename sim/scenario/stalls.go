@@ -42,6 +42,9 @@ var stallsFields = []toml.Field[world.Stalls]{
 		"that rare lines stall about as often as common ones. The key every then applies only to "+
 		"the first executions of a line, and should be about 100 to 1000",
 		toml.Optional(toml.Boolean), func(s *world.Stalls) *bool { return &s.PerLine }),
+	toml.Key("locks", "", "stall only before a call of Lock or RLock. The key every then counts "+
+		"only those statements, and should be about 3 to 100",
+		toml.Optional(toml.Boolean), func(s *world.Stalls) *bool { return &s.Locks }),
 }
 
 // stalls parses {every, lasts} or "off".

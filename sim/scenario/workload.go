@@ -87,6 +87,10 @@ var workloadFields = []toml.Field[Scenario]{
 	toml.Key("empty_values", "0.0", "the probability that a written value is empty", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Client.EmptyValues }).
 		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.EmptyValues != 0 }),
+	toml.Key("preload", "false", "write the keys that the description of a whole server lists "+
+		"under preload, before the clients start", toml.Boolean,
+		func(s *Scenario) *bool { return &s.Cluster.Client.Preload }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.Preload }),
 	toml.Key("after_heal", "0",
 		"keep sending the remaining requests after the cluster heals, until this many more have "+
 			"been answered. The healed servers must keep committing meanwhile",

@@ -2,8 +2,10 @@ package wasm
 
 import (
 	"math"
+	"strings"
 
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/wholeserver/kernel"
 )
 
 // A module built with preemption points (see the points command) decrements a counter in its memory
@@ -14,7 +16,8 @@ import (
 // statement. The simulator learns the counter's address from the first call.
 func stall(s *moduleServer, stack []uint64) {
 	s.counterAddr = uint32(stack[0])
-	asked := guest.Statement{At: string(s.slice(stack[1], stack[2])), Again: stack[3] != 0}
+	at, takesLock := strings.CutSuffix(string(s.slice(stack[1], stack[2])), kernel.LockMark)
+	asked := guest.Statement{At: at, Again: stack[3] != 0, TakesLock: takesLock}
 	stack[0] = 0
 	if s.stalls != nil {
 		stack[0] = uint64(max(0, s.stalls.Hold(asked)))

@@ -138,6 +138,7 @@ const (
 	SkipCompaction Purpose = 104 // whether a disk keeps compacted entries
 	LimitFactor    Purpose = 105 // the factor by which a server's limit differs
 	EmptyValue     Purpose = 106 // whether a value is empty
+	ReadsList      Purpose = 107 // whether a get reads a list
 
 	ResumeOrder Purpose = 110 // the input that a resumed black box reads next
 )

@@ -20,6 +20,7 @@ const (
 	longLag    // a server misses thousands of writes
 	// In a quietCatchUp, which is small, a server catches up after the clients have stopped.
 	quietCatchUp
+	preloaded // the operator writes the description's preload before the faults
 )
 
 // loadKeys lists the keys that bound the cost of a large run, which the user must not have fixed.
@@ -43,6 +44,8 @@ func (s *sampler) chooseScale() {
 		s.scale = longLag
 	case 11 <= n && n < 21 && isFree && hasPeers:
 		s.scale = quietCatchUp
+	case 21 <= n && n < 31 && isFree && s.Whole.Preload.Keys > 0 && s.Allows("workload.preload"):
+		s.scale = preloaded
 	}
 }
 
@@ -67,6 +70,14 @@ func (s *sampler) stayQuiet(from vtime.Duration) vtime.Duration {
 	pause := min(oneOf[vtime.Duration](s, 130, 310)*vtime.Second, timeoutsMax*s.unit)
 	s.set("workload.bursts", "{length = "+duration(from)+", pause = "+duration(pause)+"}")
 	s.sparedUntil = from + pause
+	return s.sparedUntil
+}
+
+// preload enables the preload in a cluster that is probably up at the time running, and returns the
+// time by which it is probably done.
+func (s *sampler) preload(running vtime.Duration) vtime.Duration {
+	s.set("workload.preload", "true")
+	s.sparedUntil = running + s.Whole.PreloadTime()
 	return s.sparedUntil
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"
@@ -22,9 +23,7 @@ func (s *sampler) wholeServers() {
 	s.chooseScale()
 	s.wholeSize()
 	s.chooseMaintenance()
-	for _, c := range s.Whole.Choices {
-		s.set("choices."+c.Name, toml.Quote(oneOf(s, c.Alternatives...)))
-	}
+	s.wholeChoices()
 	s.odd = s.Below(s.Servers)
 	startup := s.Whole.Startup(s.Servers)
 	running := startup + 3*s.unit // when the cluster is probably up
@@ -35,6 +34,9 @@ func (s *sampler) wholeServers() {
 	if s.Whole.JoinOnce || s.Whole.SpareStartup || needsJoins {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
+	}
+	if s.scale == preloaded {
+		running = s.preload(running)
 	}
 	if s.scale == longLag {
 		s.lagBehind(running)
@@ -73,6 +75,20 @@ func (s *sampler) wholeServers() {
 		s.loseMinority(running)
 	} else if s.maintains() && !needsAll && s.oneIn(2) {
 		s.loseLeader(running)
+	}
+}
+
+// wholeChoices samples the description's choices. In half of the samples, a choice that may differ
+// between servers does.
+func (s *sampler) wholeChoices() {
+	for _, c := range s.Whole.Choices {
+		s.set("choices."+c.Name, toml.Quote(oneOf(s, c.Alternatives...)))
+		if !c.IsPerServer || !s.Allows("choices."+c.Name) || !s.oneIn(2) {
+			continue
+		}
+		for id := raft.ServerID(1); int(id) <= s.Servers; id++ {
+			s.set("choices."+c.KeyFor(id), toml.Quote(oneOf(s, c.Alternatives...)))
+		}
 	}
 }
 
@@ -178,6 +194,9 @@ func (s *sampler) loseMinority(earliest vtime.Duration) {
 // wholeMachines samples the network and the disks.
 func (s *sampler) wholeMachines() {
 	latency := s.unit / oneOf[vtime.Duration](s, 500, 100, 50)
+	if s.scale == preloaded {
+		latency = s.unit / 500
+	}
 	if s.pausesLeaders { // a pause should find messages in flight
 		s.set("network.latency", span(s.time(1), s.time(3)))
 	} else {
@@ -185,7 +204,7 @@ func (s *sampler) wholeMachines() {
 	}
 	s.sometimes(6, "network.duplicate", "0.05") // TCP hides them, but UDP does not
 	fsync := s.unit / oneOf[vtime.Duration](s, 200, 50, 16)
-	if s.pausesLeaders {
+	if s.pausesLeaders || s.scale == preloaded {
 		fsync = s.unit / 500
 	}
 	s.set("storage.fsync", s.distribution(fsync))
@@ -227,13 +246,13 @@ func (s *sampler) wholeWorkload(length vtime.Duration) {
 	s.wholeMix(gets)
 }
 
-// wholeMix samples the kinds of requests. Any further operation is as frequent as writes.
+// wholeMix samples the kinds of requests. Any further operation is usually as frequent as writes.
 func (s *sampler) wholeMix(gets int) {
 	mix := fmt.Sprintf("write = 4, get = %d, delete = %s", gets, s.integer(0, 0, 1))
 	for _, row := range operation.Described() {
 		isCheckable := s.scale != largeValues || !row.IsModifier() // records abbreviate the values
 		if row.Number > operation.Clear && s.Whole.Operations[row.Number] && isCheckable {
-			mix += ", " + row.Request.Key + " = 4"
+			mix += ", " + row.Request.Key + " = " + s.integer(4, 0, 4, 12)
 		}
 	}
 	s.set("workload.mix", "{"+mix+"}")
@@ -246,8 +265,10 @@ func (s *sampler) wholeStalls() {
 	if s.Below(3) > 0 { // the odds cannot depend on the size of the program, which is unknown
 		every = "per_line = true, every = " + s.integer(300, 100, 1000, 3000)
 	}
-	switch s.Below(4) {
+	switch s.Below(6) {
 	case 0:
+	case 4, 5:
+		s.denseStalls()
 	case 1:
 		s.set("guest.stalls", fmt.Sprintf("{%s, lasts = %s}", every,
 			span(s.time(1), s.time(10, 100, 300))))
@@ -257,6 +278,20 @@ func (s *sampler) wholeStalls() {
 			s.crashInStall()
 		}
 	}
+}
+
+// denseStalls samples many short stalls. They vary the order in which goroutines get a lock, and so
+// expose races that need no fault.
+func (s *sampler) denseStalls() {
+	which := "locks = true, every = " + s.integer(30, 100, 10)
+	switch s.Below(4) {
+	case 0:
+		which = "per_line = true, every = " + s.integer(30, 10)
+	case 1:
+		which = "locks = true, per_line = true, every = 2"
+	}
+	s.set("guest.stalls", fmt.Sprintf("{%s, lasts = %s}", which,
+		span(duration(s.unit/10_000), s.time(1, 3, 10))))
 }
 
 // crashInStall samples a crash in the middle of a stall.
@@ -301,9 +336,9 @@ func (s *sampler) wholeNemesis(start vtime.Duration) {
 }
 
 // stopAt adds a crash or a power loss of the given servers that a record triggers.
-func (s *sampler) stopAt(trigger, target string) {
-	s.triggered(trigger, line("do", s.word("crash", "power_loss")), target,
-		line("for", s.time(10, 50, 150)))
+func (s *sampler) stopAt(trigger, target string, more ...string) {
+	s.triggered(trigger, append(more, line("do", s.word("crash", "power_loss")), target,
+		line("for", s.time(10, 50, 150)))...)
 }
 
 // crashInFirstStart samples a crash after one of the first file calls of a server.
@@ -313,6 +348,9 @@ func (s *sampler) crashInFirstStart() {
 	s.stopAt(fmt.Sprintf("written n%d #%d", i+1, nth), line("node", serverName(i)))
 }
 
+// completion is the pattern for the line of a workload's history that reports a success.
+const completion = `'^records .*"type" *: *"ok"'`
+
 // aimedStop samples a crash of one server, or of all, when data may not be durable yet: just after
 // a response has left, or just after a file call.
 func (s *sampler) aimedStop() {
@@ -320,6 +358,11 @@ func (s *sampler) aimedStop() {
 	all := list(s.consecutive(0, s.Servers)...)
 	target := oneOf(s, line("node", serverName(i)), line("nodes", all))
 	kind, nth := oneOf(s, "answered", "written"), s.between(1, oneOf(s, 30, 100))
+	if id := s.Whole.Machines(s.Servers).Workload(); s.Whole.WorkloadHistory != "" && s.oneIn(2) {
+		target = oneOf(s, target, node(leader))
+		s.stopAt(fmt.Sprintf("printed %v #%d", id, nth), target, line("matching", completion))
+		return
+	}
 	if kind == "written" || s.Clients == 0 { // the responses to a workload leave no record
 		kind, nth = "written", 3*nth
 	}

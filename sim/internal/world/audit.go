@@ -18,10 +18,10 @@ import (
 // the network.
 //
 // At startup, the audit writes the key [frozen.ProbeKey] until a server acknowledges the write.
-// Only then do the clients start. After the cluster has healed and the clients have stopped, it
-// writes that key again. From each server that returns the new value, it then reads every key that
-// clients have changed. The later stages are in audit_replicas.go and audit_changes.go. A server
-// may reject a probe, but must respond.
+// Only then do the clients start; see also audit_preload.go. After the cluster has healed and the
+// clients have stopped, it writes that key again. From each server that returns the new value, it
+// then reads every key that clients have changed. The later stages are in audit_replicas.go and
+// audit_changes.go. A server may reject a probe, but must respond.
 type audit struct {
 	*environment
 	claims  *claims.Server
@@ -37,6 +37,8 @@ type audit struct {
 	value string           // the last value that a server has acknowledged
 	// abandoned holds the values that the audit has written without an acknowledgment.
 	abandoned map[string]bool
+	preloaded int        // the number of such keys that servers have acknowledged
+	clientsAt vtime.Time // the latest start of the clients during the preload; 0 once they run
 
 	waiting    raft.ServerSet                // the servers that have yet to be read
 	read       raft.ServerSet                // the servers from which every key has been read
@@ -61,14 +63,15 @@ type audit struct {
 type auditStage uint8
 
 const (
-	auditStartup   auditStage = iota + 1 // the first write
-	auditIdle                            // the clients are running
-	auditWriting                         // the write after healing
-	auditFencing                         // reading that write from a server
-	auditReading                         // reading the other keys from that server
-	auditComparing                       // reading a server's own copy
-	auditRereading                       // reading a key again whose copy has differed
-	auditChanging                        // changing keys through every server
+	auditStartup    auditStage = iota + 1 // the first write
+	auditPreloading                       // writing the keys of the preload
+	auditIdle                             // the clients are running
+	auditWriting                          // the write after healing
+	auditFencing                          // reading that write from a server
+	auditReading                          // reading the other keys from that server
+	auditComparing                        // reading a server's own copy
+	auditRereading                        // reading a key again whose copy has differed
+	auditChanging                         // changing keys through every server
 	auditComplete
 )
 
@@ -93,7 +96,7 @@ func newAudit(w *World, admin *administrator) *audit {
 // start schedules the first write for when all servers have started.
 func (a *audit) start() {
 	a.stage, a.abandoned = auditStartup, map[string]bool{}
-	a.clients.changed = map[string]int{}
+	a.clients.changed, a.clients.isList = map[string]int{}, map[string]bool{}
 	a.write(a.claims.Startup(a.config.Servers) + probeRetry)
 }
 
@@ -171,6 +174,8 @@ func (a *audit) awaits(r *server.Request) bool {
 func (a *audit) onAnswer(answer *server.Answer) {
 	switch {
 	case !a.awaits(&answer.Request):
+	case a.stage == auditPreloading:
+		a.onPreloaded(answer.Outcome)
 	case a.stage == auditFencing:
 		a.onFence(answer)
 	case a.stage == auditReading:
@@ -196,7 +201,11 @@ func (a *audit) onWritten() {
 		return
 	}
 	a.stage = auditIdle
-	if !a.phase.healed {
+	switch {
+	case a.phase.healed:
+	case a.config.Client.Preload && a.claims.Preload.Keys > 0:
+		a.beginPreload()
+	default:
 		a.clients.start()
 	}
 }

@@ -40,11 +40,12 @@ func (a *audit) beginChanges() {
 	a.changeNext(0)
 }
 
-// suspectKeys returns the keys with the most changes of unknown outcome.
+// suspectKeys returns the keys with the most changes of unknown outcome. A store may reject a put
+// of a list.
 func (a *audit) suspectKeys() []string {
 	unknown := a.clients.changed
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(unknown)), func(key string) bool {
-		return unknown[key] == 0
+		return unknown[key] == 0 || a.clients.isList[key]
 	})
 	slices.SortStableFunc(keys, func(x, y string) int { return unknown[y] - unknown[x] })
 	return keys[:min(len(keys), suspectsMax)]

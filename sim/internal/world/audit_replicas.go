@@ -12,7 +12,8 @@ import (
 )
 
 // If the description has a local get, an [audit] compares each server's own copy with its final
-// reads. A copy may lag, so a difference counts only if it lasts until the time limit.
+// reads. A copy may lag, so a difference counts only if it lasts until the time limit. Lists are
+// not compared, because a local get may be unable to read them.
 
 // compareRetry is the delay after a copy has differed.
 const compareRetry = 500 * vtime.Millisecond
@@ -20,6 +21,7 @@ const compareRetry = 500 * vtime.Millisecond
 func (a *audit) beginComparison() {
 	a.planned, a.values[frozen.ProbeKey] = nil, a.value
 	servers, keys := a.servers(), slices.Sorted(maps.Keys(a.values))
+	keys = slices.DeleteFunc(keys, func(key string) bool { return a.clients.isList[key] })
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
 		for _, key := range keys {
 			a.planned = append(a.planned, plannedProbe{id, record.Get, key})

@@ -20,6 +20,7 @@ type call struct {
 	receiver, other raft.ServerID
 	label           string // for the timeline
 	isRetry         bool
+	delay           vtime.Duration // before it arrives
 	began           vtime.Time
 	isSent          bool
 	// finish receives the outcome OK, Unknown, or Rejected if the call is certain to have no
@@ -32,11 +33,11 @@ const callTimeouts = 5
 
 // send schedules the arrival of a call. It may raise the timeout.
 func (a *administrator) send(c call) {
-	c.Number, c.began = uint32(len(a.calls)+1), a.recorder.Now()
+	c.Number, c.began = uint32(len(a.calls)+1), a.recorder.Now().Add(c.delay)
 	c.Timeout = max(c.Timeout, callTimeouts*a.claims.ElectionTimeout, a.config.Client.Timeout)
 	a.calls = append(a.calls, &c)
-	a.scheduleCall(callArrives, &c, 0)
-	a.scheduleCall(callPolled, &c, a.claims.ElectionTimeout)
+	a.scheduleCall(callArrives, &c, c.delay)
+	a.scheduleCall(callPolled, &c, c.delay+a.claims.ElectionTimeout)
 }
 
 func (a *administrator) scheduleCall(kind UpcomingKind, c *call, after vtime.Duration) {

@@ -28,6 +28,7 @@ type clients struct {
 	// changed is nil without an [audit]. For each key that a client has tried to change, it counts
 	// the changes whose outcome is unknown.
 	changed map[string]int
+	isList  map[string]bool // for the same keys, whether a client has tried to append
 
 	// After healing, clients begin requests until they have had answersLeft more answers, but not
 	// after loadEnd.
@@ -211,6 +212,7 @@ func (cs *clients) beginRequest(number, lane uint32) {
 	o.InvokedAt = cs.recorder.Now()
 	if cs.changed != nil && !isRead(o) {
 		cs.changed[o.Key]++
+		cs.isList[o.Key] = cs.isList[o.Key] || o.Action == record.Append
 	}
 	if patience := c.Patience(); patience > 0 && !request.OpensSession() {
 		cs.scheduleGiveUp(number, lane, patience)

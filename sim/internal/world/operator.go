@@ -25,6 +25,7 @@ type operator struct {
 
 	audit  *audit // nil if only a workload sends requests
 	admin  administrator
+	states stateComparison
 	uptime uptimeWatch
 	joins  [raft.MaxServers + 1]join
 
@@ -51,7 +52,7 @@ func newOperator(w *World, c *claims.Server) *operator {
 		environment: &w.environment, world: w, claims: c, machines: machines, isUp: o.isUp,
 		roster: roster{voters: machines.Present()},
 	}
-	o.uptime = uptimeWatch{world: w, admin: &o.admin}
+	o.states.admin, o.uptime = &o.admin, uptimeWatch{world: w, admin: &o.admin}
 	if c.Puts {
 		o.audit = newAudit(w, &o.admin)
 	}
@@ -88,8 +89,8 @@ func (o *operator) schedule(kind UpcomingKind, id raft.ServerID, at vtime.Time) 
 	o.world.clientEvents.schedule(&clientEvent{kind: kind, server: id}, after)
 }
 
-// goal lets shutdowns and membership changes finish, audits the data, ends the workload, and
-// watches the servers stay up.
+// goal lets shutdowns and membership changes finish, audits the data, ends the workload, compares
+// the states of the servers, and watches them stay up.
 func (o *operator) goal() record.Ending {
 	if !o.phase.healed && (o.workload != raft.None || o.admin.isBusy()) {
 		return 0 // a workload runs for the whole first phase
@@ -116,6 +117,10 @@ func (o *operator) goal() record.Ending {
 		o.signalOnce()
 		return 0
 	}
+	if o.claims.HasState && !o.states.isEqual {
+		o.compareOnce()
+		return 0
+	}
 	if o.planRestarts(evictionMax) || !o.uptime.isOver() {
 		return 0
 	}
@@ -133,6 +138,14 @@ func (o *operator) signalOnce() {
 	if !o.isSignaled && !o.uptime.awaitsRestart() {
 		o.isSignaled = true
 		o.schedule(signalDue, o.workload, o.startup.Add(signalGrace))
+	}
+}
+
+// compareOnce begins the comparison of the states, which gets a time limit of its own.
+func (o *operator) compareOnce() {
+	if !o.states.hasBegun {
+		o.restartLimit(o.recorder.Now())
+		o.states.ask()
 	}
 }
 

@@ -20,14 +20,19 @@ type Stalls struct {
 	// PerLine makes a line less likely to stall the more often it has run, so that lines which run
 	// seldom get their share. Every then applies only to the first executions of a line.
 	PerLine bool
+	// Locks restricts the stalls to the statements that take a lock. Every then counts only those.
+	Locks bool
 }
 
-// With [Stalls].PerLine, one of this many statements is counted and considered for a stall.
+// isSelective reports whether the odds of a stall depend on the statement.
+func (s *Stalls) isSelective() bool { return s.PerLine || s.Locks }
+
+// If the odds depend on the statement, one of this many is counted and considered for a stall.
 const perLineSample = 2
 
 // gap returns the mean number of statements between two that are considered for a stall.
 func (s *Stalls) gap() uint64 {
-	if s.PerLine {
+	if s.isSelective() {
 		return min(s.Every, perLineSample)
 	}
 	return s.Every
@@ -131,8 +136,8 @@ func (t *threadStalls) Hold(s server.Statement) int64 {
 	if t.left > 0 && !t.due {
 		t.due = t.counting || random.Below(t.sample(random.StallGap), t.config.Stalls.gap()) == 0
 	}
-	if t.due && t.config.Stalls.PerLine {
-		t.due = t.favors(s.At) && !s.Again
+	if t.due && t.config.Stalls.isSelective() {
+		t.due = t.favors(s) && !s.Again
 	}
 	if !t.due || s.Again || t.faults.changed == t.recorder.Now() {
 		return 0
@@ -140,15 +145,21 @@ func (t *threadStalls) Hold(s server.Statement) int64 {
 	return t.holdAtRandom(s.At)
 }
 
-// favors counts a line that is considered for a stall, and reports whether it gets one. The odds
-// are inversely proportional to the count.
-func (t *threadStalls) favors(line string) bool {
-	if t.considered == nil {
-		t.considered = map[string]uint64{}
+// favors reports whether a statement that is considered for a stall gets one. With
+// [Stalls].PerLine, the odds are inversely proportional to how often its line was considered.
+func (t *threadStalls) favors(s server.Statement) bool {
+	c, count := &t.config.Stalls, uint64(1)
+	if c.Locks && !s.TakesLock {
+		return false
 	}
-	t.considered[line]++
-	c := &t.config.Stalls
-	return random.Below(t.sample(random.StallGap), c.Every*t.considered[line]) < c.gap()
+	if c.PerLine {
+		if t.considered == nil {
+			t.considered = map[string]uint64{}
+		}
+		t.considered[s.At]++
+		count = t.considered[s.At]
+	}
+	return random.Below(t.sample(random.StallGap), c.Every*count) < c.gap()
 }
 
 // holdAtRandom begins a random stall and adds it to the timeline, so that a scenario can list it as

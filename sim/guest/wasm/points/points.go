@@ -42,11 +42,15 @@ func (p *instrumenter) add(path string, text []byte) ([]byte, error) {
 		return ok && f.Body != nil &&
 			bytes.HasPrefix(text[files.PositionFor(f.Body.Lbrace, false).Offset:], []byte(bodyOff))
 	})
+	locks := lockLines(files, file)
 	for _, s := range statementsOf(file) {
 		at := files.PositionFor(s, false)
 		out.Write(text[written:at.Offset])
 		written = at.Offset
 		line := fmt.Sprintf("%s%s:%d", p.prefix, filepath.Base(path), at.Line)
+		if locks[at.Line] {
+			line += lockMark
+		}
 		if n := len(p.lines); n == 0 || p.lines[n-1] != line {
 			p.lines = append(p.lines, line)
 		}
@@ -54,6 +58,24 @@ func (p *instrumenter) add(path string, text []byte) ([]byte, error) {
 	}
 	out.Write(text[written:])
 	return out.Bytes(), nil
+}
+
+// lockMark follows the position of a line that takes a lock. It must match kernel.LockMark.
+const lockMark = " lock"
+
+// lockLines returns the numbers of the lines that call a method named Lock or RLock.
+func lockLines(files *token.FileSet, file *ast.File) map[int]bool {
+	lines := map[int]bool{}
+	ast.Inspect(file, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok {
+			method, _ := call.Fun.(*ast.SelectorExpr)
+			if method != nil && (method.Sel.Name == "Lock" || method.Sel.Name == "RLock") {
+				lines[files.PositionFor(call.Pos(), false).Line] = true
+			}
+		}
+		return true
+	})
+	return lines
 }
 
 // statementsOf returns the positions of a file's statements in source order.

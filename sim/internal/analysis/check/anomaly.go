@@ -27,6 +27,9 @@ type Anomaly struct {
 	// Extent counts, by responder, the reads of the run that miss an acknowledged write. It is
 	// empty if there are fewer than two.
 	Extent string
+	// Line is the line of a workload's history that has the wrong response, or 0. The requests are
+	// then zero.
+	Line int `json:",omitempty"`
 }
 
 // A RequestID identifies a request. Client is 0 for the operator.
@@ -44,10 +47,16 @@ const (
 	// StaleOrLost is the kind if no later read tells a stale read from a lost write.
 	StaleOrLost AnomalyKind = "stale read or lost write"
 	Unwritten   AnomalyKind = "unwritten value"
+	Reordered   AnomalyKind = "reordered writes" // in a list
+	// WrongComparison is the kind of a compare-and-set. It is not definite, because a stale value
+	// and a lost write look alike.
+	WrongComparison AnomalyKind = "wrong comparison"
 )
 
 // IsDefinite reports whether the history shows what has happened to a read of this kind.
-func (k AnomalyKind) IsDefinite() bool { return k != "" && k != StaleOrLost }
+func (k AnomalyKind) IsDefinite() bool {
+	return k != "" && k != StaleOrLost && k != WrongComparison
+}
 
 // AnomalyOf returns the anomaly of v. It is zero unless v is a wrong read from a whole server. Its
 // Kind is empty if it takes more than two other requests to show that the read is wrong.
@@ -69,6 +78,10 @@ func (r *wholeRequest) state() keymodel.State {
 		return keymodel.State{Present: r.Outcome == record.OK, Value: r.Read}
 	}
 	return keymodel.Standard.Written(&r.Operation)
+}
+
+func (r *wholeRequest) overwrites() bool {
+	return operation.Of(r.Action).Effect == operation.Overwrites
 }
 
 func (r *wholeRequest) isRead() bool { return r.reads() && returned(&r.Operation) }
@@ -96,7 +109,8 @@ func (c *wholeChecker) survey() survey {
 	s := survey{byKey: map[string][]*wholeRequest{}}
 	for i := range c.history {
 		r := &c.history[i]
-		if keymodel.Standard.Matters(&r.Operation) && !c.mayBeStale(r) && !c.isComposite[r.Key] {
+		showsState := keymodel.Standard.Matters(&r.Operation) && r.Outcome != record.Differs
+		if showsState && !c.mayBeStale(r) && !c.isComposite[r.Key] {
 			s.byKey[r.Key] = append(s.byKey[r.Key], r)
 		}
 	}
@@ -108,6 +122,9 @@ func (c *wholeChecker) survey() survey {
 func (c *wholeChecker) classify(read *wholeRequest, s *survey) (Anomaly, string) {
 	if c.isComposite[read.Key] {
 		return Anomaly{Read: read.id()}, ""
+	}
+	if !read.reads() {
+		return classifyComparison(read, s)
 	}
 	w := wrongRead{wholeRequest: read, all: s.byKey[read.Key]}
 	w.findConflicts()
@@ -328,7 +345,7 @@ func (c *wholeChecker) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
 	for i := range c.history {
 		r := &c.history[i]
 		switch {
-		case r.Action == record.Write && r.Invoked > w.lastNewer().Returned:
+		case r.overwrites() && r.Invoked > w.lastNewer().Returned:
 			successors[r.Value] = true
 		case r.isRead() && successors[r.Read] && r.Returned < w.Invoked && r.exits == w.exits &&
 			r.server == w.directServer() && w.server == r.directServer():
@@ -344,7 +361,7 @@ func (c *wholeChecker) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
 func (w *wrongRead) isOverwritten(r *wholeRequest) bool {
 	return slices.ContainsFunc(w.all, func(o *wholeRequest) bool {
 		isBetween := o.Returned > w.Returned && o.Returned < r.Invoked
-		return o.Action == record.Write && returned(&o.Operation) && isBetween
+		return o.overwrites() && returned(&o.Operation) && isBetween
 	})
 }
 
@@ -385,6 +402,9 @@ func (c *wholeChecker) originOf(read *wholeRequest) string {
 			return fmt.Sprintf(", although %v had rejected that put with [%s]", r.responder(),
 				r.response)
 		}
+		if r.Key == read.Key && r.Value == read.Read && r.Outcome == record.Differs {
+			return fmt.Sprintf(", although %v had answered that cas with a mismatch", r.responder())
+		}
 		isLonger := len(r.Value) > len(read.Read) && strings.HasPrefix(r.Value, read.Read)
 		if r.Key == read.Key && r.Invoked < read.Returned && isLonger {
 			return fmt.Sprintf(", which is only the first %d of the %d bytes of %s",
@@ -407,7 +427,8 @@ func (r *wholeRequest) effectText() string {
 	case operation.Removes:
 		return "acknowledged a delete"
 	}
-	return "acknowledged the put of " + formatState(r.state())
+	return fmt.Sprintf("acknowledged the %v of %s", vocabulary.Described(r.Action),
+		formatState(r.state()))
 }
 
 func formatState(c keymodel.State) string {

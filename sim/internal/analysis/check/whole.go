@@ -33,6 +33,8 @@ type wholeChecker struct {
 
 	// failedChange is the operator's first note of a change that had to succeed, or zero.
 	failedChange record.Record
+	// stateDifference is what the operator has last found wrong with the servers' states, or "".
+	stateDifference string
 
 	workload workloadView
 	replicas replicaView
@@ -40,8 +42,8 @@ type wholeChecker struct {
 	history []wholeRequest // in the order of the records
 	indexes map[requestID]int
 	writes  map[keyValue]writeView
-	// isComposite holds the keys that have had an operation which is not plain. Their values need
-	// not be those of single writes, so only the search for a linearization checks their reads.
+	// isComposite holds the keys that have had a modifier. Their values need not be those of single
+	// writes, so only package linearizability checks their reads.
 	isComposite map[string]bool
 
 	healedAt vtime.Time
@@ -159,7 +161,13 @@ func (c *wholeChecker) observe(r *record.Record) {
 
 func (c *wholeChecker) onNote(r *record.Record) {
 	id := r.Server
-	switch note, _ := frozen.NoteOf(r.Text); note {
+	switch note, rest := frozen.NoteOf(r.Text); note {
+	case frozen.StatesAgree:
+		c.stateDifference = ""
+	case frozen.StatesDiffer:
+		c.stateDifference = "the servers have different states; " + rest
+	case frozen.NoState:
+		c.stateDifference = "a server does not return its state; " + rest
 	case frozen.Unexcused:
 		c.failedChange = cmp.Or(c.failedChange, *r)
 	case frozen.Terminated:
@@ -204,7 +212,7 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 		m.ignored++
 	}
 	row := operation.Of(r.Action)
-	if !row.IsPlain() {
+	if row.IsModifier() {
 		c.isComposite[r.Key] = true
 	}
 	// A stale read from a fenced server returns a state from any time since the fence.
@@ -224,6 +232,9 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 		},
 		server: r.Server, isFenced: isFenced,
 	})
+	if row.HasExpected() {
+		c.history[len(c.history)-1].Expected = r.Text
+	}
 }
 
 func (c *wholeChecker) onAnswered(r *record.Record) {
@@ -269,9 +280,15 @@ func (c *wholeChecker) onReturned(r *record.Record) {
 // noteEffect notes the write whose effect the response to r shows. Even a stale read returns only
 // a write that has taken effect, at some time between the start of that write and the response.
 func (c *wholeChecker) noteEffect(r *wholeRequest) {
+	if c.isComposite[r.Key] {
+		if r.Outcome == record.OK && c.mayBeStale(r) { // it returns a state from any earlier time
+			r.isWitness, r.Invoked = true, 1
+		}
+		return
+	}
 	kv := keyValue{r.Key, r.state().Value}
 	w, isWritten := c.writes[kv]
-	if r.Outcome != record.OK || !isWritten || w.isKnown || c.isComposite[r.Key] {
+	if r.Outcome != record.OK || !isWritten || w.isKnown {
 		return
 	}
 	c.writes[kv] = writeView{invoked: w.invoked, isKnown: true}

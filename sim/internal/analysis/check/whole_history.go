@@ -9,6 +9,8 @@ import (
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
 
@@ -32,10 +34,11 @@ func (c *wholeChecker) finish() {
 			c.undecided = c.undecided.With(check)
 		}
 		if first != nil {
-			c.failAt(first.Answer, violatedBy(first.Answer, check), first.Message)
+			c.failAt(first, violatedBy(first.Answer, check))
 		}
 	}
 	c.findOtherWrongReads()
+	c.checkWorkloadHistory()
 }
 
 // findOtherWrongReads looks for further kinds of anomalies in a run that has a wrong read. A search
@@ -50,6 +53,13 @@ func (c *wholeChecker) findOtherWrongReads() {
 	if len(isSeen) == 0 {
 		return
 	}
+	add := func(check Check, read *record.Operation, a Anomaly, message string) {
+		isSeen[a.Kind] = true
+		c.otherReads = append(c.otherReads, Violation{
+			Check: check, Event: read.Event, At: read.ReturnedAt, Record: record.Finished,
+			Message: message, anomaly: a,
+		})
+	}
 	survey := c.survey()
 	for i := range c.history {
 		read, check := &c.history[i], Acknowledged
@@ -62,11 +72,17 @@ func (c *wholeChecker) findOtherWrongReads() {
 		a, sentence := c.classify(read, &survey)
 		isNew := a.Kind.IsDefinite() && !isSeen[a.Kind]
 		if isNew && (a.Kind == Unwritten || !c.mayBeStale(read)) && c.isWrongAlone(read) {
-			isSeen[a.Kind] = true
-			c.otherReads = append(c.otherReads, Violation{
-				Check: check, Event: read.Event, At: read.ReturnedAt, Record: record.Finished,
-				Message: sentence, anomaly: a,
-			})
+			add(check, &read.Operation, a, sentence)
+		}
+	}
+	if len(c.isComposite) == 0 {
+		return
+	}
+	for _, check := range c.historyChecks() {
+		for _, v := range c.historyFor(check).CheckKeys() {
+			if a, sentence := c.classifyList(&v); a.Kind.IsDefinite() && !isSeen[a.Kind] {
+				add(violatedBy(v.Answer, check), v.Answer, a, sentence)
+			}
 		}
 	}
 }
@@ -113,9 +129,16 @@ func (c *wholeChecker) historyFor(check Check) *linearizability.History {
 }
 
 func (c *wholeChecker) historyOf(isCovered func(*wholeRequest) bool) *linearizability.History {
-	h := &linearizability.History{Model: keymodel.Standard, Label: c.label, IsDescribed: true}
+	h := &linearizability.History{
+		Model: keymodel.Standard, Label: c.label, IsDescribed: true, Tokens: vocabulary.Tokens,
+	}
+	inDoubt := c.firstUnobserved()
 	for i := range c.history {
-		if r := &c.history[i]; isCovered(r) {
+		r := &c.history[i]
+		if at := inDoubt[r.Key]; r.Outcome == record.Differs && at != 0 && at < r.Returned {
+			continue
+		}
+		if isCovered(r) {
 			h.Requests = append(h.Requests, r.Operation)
 		}
 	}
@@ -126,11 +149,28 @@ func (c *wholeChecker) historyOf(isCovered func(*wholeRequest) bool) *linearizab
 	return h
 }
 
+// firstUnobserved returns, for each key, when the first write began whose outcome is unknown and
+// whose value no read has returned. Any such write may explain a later mismatch of a
+// compare-and-set, which would make the search exponential, so those mismatches are not checked.
+func (c *wholeChecker) firstUnobserved() map[string]uint64 {
+	if !c.claims.Operations[operation.CompareAndSet] {
+		return nil
+	}
+	first := map[string]uint64{}
+	for _, r := range slices.Backward(c.history) {
+		w, isWrite := c.writes[keyValue{r.Key, r.Value}]
+		if isWrite && !w.isKnown && !r.Outcome.NotDone() && !returned(&r.Operation) {
+			first[r.Key] = r.Invoked
+		}
+	}
+	return first
+}
+
 // checkStaleReads checks that each read returns a value that was written to its key.
 func (c *wholeChecker) checkStaleReads() {
 	written := map[keyValue]uint64{}
 	for _, r := range slices.Backward(c.history) {
-		if r.Action.SetsValue() && !r.Outcome.NotDone() {
+		if r.Action.SetsValue() && !r.Outcome.NotDone() && r.Outcome != record.Differs {
 			written[keyValue{r.Key, r.Value}] = r.Invoked
 		}
 	}
@@ -141,29 +181,48 @@ func (c *wholeChecker) checkStaleReads() {
 		}
 		c.exercised[Acknowledged]++
 		if at := written[keyValue{o.Key, o.Read}]; at == 0 || at > o.Returned {
-			c.failAt(o, Acknowledged, "a read returns a value that was not written")
+			c.failAt(&linearizability.KeyVerdict{
+				Answer: o, Message: "a read returns a value that was not written",
+			}, Acknowledged)
 		}
 	}
 }
 
-// failAt reports a violation at the response to a read. The message is used if no simple anomaly
+// failAt reports a violation at the response of a verdict. Its message is used if no simple anomaly
 // explains the response.
-func (c *wholeChecker) failAt(o *record.Operation, check Check, message string) {
+func (c *wholeChecker) failAt(v *linearizability.KeyVerdict, check Check) {
 	if c.violated.Has(check) {
 		return
 	}
-	read := &c.history[c.indexes[requestID{o.Client, o.Number}]]
-	anomaly, sentence := c.classify(read, new(c.survey()))
+	anomaly, sentence := c.classifyList(v)
+	if anomaly.Kind == "" {
+		anomaly, sentence = c.classify(c.requestOf(v.Answer), new(c.survey()))
+	}
+	c.failWith(check, v.Answer.Event, v.Answer.ReturnedAt, anomaly, cmp.Or(sentence, v.Message))
+}
+
+// failWith reports a wrong read that has ended in an earlier event.
+func (c *wholeChecker) failWith(
+	check Check, event uint64, at vtime.Time, a Anomaly, message string,
+) {
 	current := c.recordPosition
-	c.recordPosition = recordPosition{o.Event, o.ReturnedAt, record.Finished}
-	c.fail(check, "%s", cmp.Or(sentence, message))
+	c.recordPosition = recordPosition{event, at, record.Finished}
+	c.fail(check, "%s", message)
 	c.recordPosition = current
-	c.annotate(check, func(v *Violation) { v.anomaly = anomaly })
+	c.annotate(check, func(v *Violation) { v.anomaly = a })
+}
+
+// requestOf returns the request of which o is a copy, or nil if o is nil.
+func (c *wholeChecker) requestOf(o *record.Operation) *wholeRequest {
+	if o == nil {
+		return nil
+	}
+	return &c.history[c.indexes[requestID{o.Client, o.Number}]]
 }
 
 // label labels a request of the run. It names the server, because nothing else tells them apart.
 func (c *wholeChecker) label(o *record.Operation) (client, location string) {
-	server := c.history[c.indexes[requestID{o.Client, o.Number}]].server
+	server := c.requestOf(o).server
 	if o.Client == 0 {
 		return "the operator", fmt.Sprintf("to %v, at %v", server, o.InvokedAt)
 	}

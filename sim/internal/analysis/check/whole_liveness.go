@@ -76,6 +76,8 @@ func (c *wholeChecker) missingProgress(end *record.Record) string {
 	case c.workload.isHung():
 		return fmt.Sprintf("the workload has not exited; it received SIGTERM %v earlier",
 			vocabulary.Duration(end.At.Sub(c.workload.signaledAt)))
+	case c.stateDifference != "":
+		return text.Line(c.stateDifference)
 	case !c.claims.Puts:
 		return ""
 	case c.fence == "":

@@ -1,7 +1,11 @@
 package check
 
 import (
+	"fmt"
+	"strings"
+
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
@@ -15,6 +19,7 @@ type workloadView struct {
 	id         raft.ServerID // of its machine, or None if there is no workload
 	signaledAt vtime.Time    // when it received SIGTERM, or 0
 	hasExited  bool
+	history    []record.Record // the notes with the lines of its history
 }
 
 func (v *workloadView) isHung() bool { return v.signaledAt != 0 && !v.hasExited }
@@ -29,6 +34,8 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 		c.undecided = c.undecided.With(Assertion)
 	case r.Kind == record.Printed && r.Success && frozen.Note(r.Text) == frozen.Terminated:
 		v.signaledAt = r.At
+	case r.Kind == record.Printed && r.Success && strings.HasPrefix(r.Text, string(frozen.Records)):
+		v.history = append(v.history, *r)
 	case r.Kind == record.Crashed:
 		v.hasExited, c.undecided = true, c.undecided.Without(Assertion)
 	case r.Kind == record.Panicked && r.Key == frozen.Workload:
@@ -37,4 +44,46 @@ func (c *wholeChecker) observeWorkload(r *record.Record) bool {
 		return false
 	}
 	return true
+}
+
+// WorkloadHistory parses the lines that a workload has recorded in the given notes. It returns nil
+// if they are invalid. That is a breach of contract only if the workload has exited, because it may
+// otherwise have been about to complete a line.
+func WorkloadHistory(notes []record.Record) *history.History {
+	var file strings.Builder
+	for i := range notes {
+		file.WriteString(strings.TrimPrefix(notes[i].Text, string(frozen.Records)) + "\n")
+	}
+	h, err := history.ReadJepsenJSON(file.String())
+	if err != nil {
+		return nil
+	}
+	h.Label = func(o *record.Operation) (client, location string) {
+		line, _ := h.Lines(o)
+		return h.ClientOf(o), fmt.Sprintf("line %d, at %v", line, notes[line-1].At)
+	}
+	return h
+}
+
+// checkWorkloadHistory checks that the requests which the workload has recorded are linearizable.
+func (c *wholeChecker) checkWorkloadHistory() {
+	notes := c.workload.history
+	if len(notes) == 0 || c.off.Has(Linearizability) || c.violated.Has(Linearizability) {
+		return
+	}
+	h := WorkloadHistory(notes)
+	if h == nil {
+		return
+	}
+	c.exercised[Linearizability] += uint64(len(h.Requests))
+	first, isDecided := h.FirstFailure()
+	if !isDecided {
+		c.undecided = c.undecided.With(Linearizability)
+	}
+	if first != nil {
+		_, line := h.Lines(first.Answer)
+		a := Anomaly{Kind: listKinds[first.List.Error], Line: line}
+		c.failWith(Linearizability, notes[line-1].Event, notes[line-1].At, a,
+			"in the workload's history, "+first.Message)
+	}
 }

@@ -1,8 +1,8 @@
 // Package history parses a client history, from the simulator or any other key-value store, and
 // checks it for linearizability.
 //
-// Start reading at [Read]. lines.go parses JSON requests, jepsen.go parses Jepsen histories, and
-// verdict.go runs the check and formats the result.
+// Start reading at [Read]. lines.go parses JSON requests, jepsen.go and functions.go parse Jepsen
+// histories, and verdict.go runs the check and formats the result.
 package history
 
 import (
@@ -31,12 +31,25 @@ const MaxBytes = 256 << 20
 type History struct {
 	linearizability.History
 	Omitted uint64 // number of earlier requests that the file omits
+	// Counts lists the operations of a Jepsen history by name, in order of first appearance.
+	// Requests lacks those that are not checked.
+	Counts []Count
 
 	clients   []string // client names, indexed by client number minus 1
 	positions []position
 	numbers   map[string]uint32 // client numbers by name
 
 	isJepsen bool
+	// unsupported is the error for the first operation that has no model, if there is one.
+	unsupported error
+}
+
+// A Count counts the operations of a Jepsen history that have one value of :f.
+type Count struct {
+	Function        string
+	Sent, Succeeded int
+	// Unchecked is the number of those that have no model, or whose key such an operation names.
+	Unchecked int
 }
 
 // A position locates a request in its file.
@@ -48,9 +61,7 @@ type position struct {
 
 // Read parses the contents of a history file. An error includes the line number, if one applies.
 func Read(data []byte) (*History, error) {
-	h := &History{numbers: make(map[string]uint32)}
-	h.Model, h.Label = keymodel.Standard, h.label
-	content := text.Decode(data)
+	h, content := newHistory(), text.Decode(data)
 	var err error
 	switch notation := notationOf(content); {
 	case text.IsBinary(data):
@@ -74,6 +85,44 @@ func Read(data []byte) (*History, error) {
 		err = h.validate()
 	}
 	return h, err
+}
+
+func newHistory() *History {
+	h := &History{numbers: make(map[string]uint32)}
+	h.Model, h.Label = keymodel.Standard, h.label
+	return h
+}
+
+// ReadJepsenJSON is like [Read] for a Jepsen history in JSON, which may have nothing to check.
+func ReadJepsenJSON(content string) (*History, error) {
+	h := newHistory()
+	return h, h.readJepsen(objectsIn(content))
+}
+
+// Lines returns the lines on which a request begins and ends. The second is 0 if there is none.
+func (h *History) Lines(o *record.Operation) (invoked, returned int) {
+	return h.positions[o.Number-1].invokeLine, h.positions[o.Number-1].returnLine
+}
+
+// ClientOf returns the name of the client that has sent a request.
+func (h *History) ClientOf(o *record.Operation) string {
+	const nameMax = 40
+	return fmt.Sprintf("%.*s", nameMax, h.clients[o.Client-1])
+}
+
+// Unchecked describes the operations that are not checked, or returns "" if there are none.
+func (h *History) Unchecked() string {
+	var parts []string
+	for _, c := range h.Counts {
+		if c.Unchecked > 0 {
+			parts = append(parts, fmt.Sprintf("%d %.*q", c.Unchecked, quoteMax, c.Function))
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return strings.Join(parts, ", ") + "; these operations have no model, or share a key with " +
+		"one that has none"
 }
 
 // isJepsenJSON reports whether the first object is a Jepsen operation. Some tools write Jepsen
@@ -149,6 +198,9 @@ func plainText(v *edn.Value) string {
 }
 
 func (h *History) validate() error {
+	if len(h.Requests) == 0 && h.unsupported != nil {
+		return h.unsupported
+	}
 	if len(h.Requests) == 0 {
 		return errors.New("the history has no requests")
 	}
@@ -175,9 +227,7 @@ func (h *History) add(client string, at position, o record.Operation) {
 
 // label returns the client name and file position of o for use in messages.
 func (h *History) label(o *record.Operation) (client, where string) {
-	const nameMax = 40
-	client = fmt.Sprintf("%.*s", nameMax, h.clients[o.Client-1])
-	at := h.positions[o.Number-1]
+	client, at := h.ClientOf(o), h.positions[o.Number-1]
 	where = fmt.Sprintf("line %d", at.invokeLine)
 	if at.returnLine > at.invokeLine {
 		where = fmt.Sprintf("lines %d and %d", at.invokeLine, at.returnLine)

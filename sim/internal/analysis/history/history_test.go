@@ -55,6 +55,19 @@ var twins = []struct {
 		line: 5,
 	},
 	{
+		name: "Jepsen list beside an operation without a model",
+		history: `{"process":0,"type":"invoke","f":"append","value":["a",1]}
+{"process":0,"type":"ok","f":"append","value":["a",1]}
+{"process":0,"type":"invoke","f":"append","value":["a","x y"]}
+{"process":1,"type":"invoke","f":"txn","value":[["w","b",5]]}
+{"process":2,"type":"invoke","f":"read","value":["b",null]}
+{"process":2,"type":"ok","f":"read","value":["b",5]}
+{"process":2,"type":"invoke","f":"read","value":["a",null]}
+{"process":2,"type":"ok","f":"read","value":["a",[1,"x y"]]}`,
+		good: `[1,"x y"]`, bad: `["x y",1]`,
+		line: 8,
+	},
+	{
 		name: "array, in any order",
 		history: `[{"action": "get", "read": null, "invoked_ns": 50, "returned_ns": 60},
   {"action": "clear", "invoked_ns": 30, "returned_ns": 40},
@@ -291,6 +304,10 @@ func TestMistakes(t *testing.T) {
 		{"{:process 0, :type :invoke, :f :txn}", 1, []string{"txn"}},
 		{"{:process 0, :type :invoke, :f :enqueue, :value 1}", 1, nil},
 		{"{:process 0, :type :invoke, :f :cas, :value 1}", 1, nil},
+		{"{:process 0, :type :invoke}", 1, []string{":f"}},
+		{"{:process 1, :type :invoke, :f :append, :value 1}\n" + op, 2, []string{":append"}},
+		{"{:process 1, :type :invoke, :f :append, :value 1}\n{:process 0, :type :invoke, :f :read}\n" +
+			"{:process 0, :type :ok, :f :read, :value 1}", 3, []string{"want a list"}},
 		{"{:process 0, :type :invoke, :f :acquire}\n{:process 0, :type :ok, :f :acquire, :value {:client 1 :fence 0}}",
 			2, nil},
 		{"{:process 0, :type :invoke, :f :read, :f :write}", 1, []string{`"f"`}},

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 	"strconv"
-	"strings"
 
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/vtime"
@@ -33,9 +31,16 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 		return err
 	}
 	s := shapeOf(calls)
+	keys := h.classifyKeys(calls, s)
 	for i := range calls {
 		c := &calls[i]
-		if err := s.read(c); err != nil {
+		kind := keys[s.keyOf(c)]
+		isChecked := c.hasModel() && kind != uncheckedKey
+		h.count(c, isChecked)
+		if !isChecked {
+			continue
+		}
+		if err := s.read(c, kind); err != nil {
 			return fmt.Errorf("line %d: %w", max(c.pos.invokeLine, c.pos.returnLine), err)
 		}
 		h.add("process "+c.process, c.pos, c.op)
@@ -101,37 +106,14 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 	return calls, nil
 }
 
-// functions lists the supported values of :f, which are register and lock operations.
-var functions = []string{"read", "write", "cas", "acquire", "release"}
-
-// unsupportedFunctions describes other common values of :f, for error messages.
-var unsupportedFunctions = []struct {
-	what  string
-	names []string
-}{
-	{"a transaction (use Elle to check those)", []string{"txn"}},
-	{"a set or counter operation", []string{"add", "remove"}},
-	{"a list operation", []string{"append"}},
-	{"a queue operation", []string{"enqueue", "dequeue", "drain", "send", "poll"}},
-	{"a bank operation", []string{"transfer"}},
-}
-
 // parseInvocation parses an :invoke map.
 func parseInvocation(op *edn.Value, seq uint64) (jepsenCall, error) {
 	c := jepsenCall{pos: position{invokeLine: op.Line}}
 	if f := op.Get("f"); f != nil {
 		c.function = f.Text
 	}
-	if !slices.Contains(functions, c.function) {
-		category := "unknown"
-		for _, other := range unsupportedFunctions {
-			if slices.Contains(other.names, c.function) {
-				category = other.what
-			}
-		}
-		return c, fmt.Errorf("line %d: :f :%.*s is %s; only register and lock operations are "+
-			"supported (:%s)", op.Line, quoteMax, c.function, category,
-			strings.Join(functions, ", :"))
+	if c.function == "" {
+		return c, fmt.Errorf("line %d: the operation has no name in :f", op.Line)
 	}
 	if v := op.Get("value"); v != nil {
 		c.invokeValue = *v
@@ -177,6 +159,9 @@ func shapeOf(calls []jepsenCall) valueShape {
 func (s valueShape) fits(calls []jepsenCall, begins func(*edn.Value) bool) bool {
 	for i := range calls {
 		c := &calls[i]
+		if !c.hasModel() {
+			continue
+		}
 		outer := &c.invokeValue
 		if s.keyed && s.versioned {
 			outer = second(outer)
@@ -213,6 +198,12 @@ func (s valueShape) split(v *edn.Value) (key string, value *edn.Value, ok bool) 
 	return key, v, v != nil
 }
 
+// keyOf returns the key of a call that has a model.
+func (s valueShape) keyOf(c *jepsenCall) string {
+	key, _, _ := s.split(&c.invokeValue)
+	return key
+}
+
 // readLock fills in c.op for a lock call. Hazelcast's Jepsen tests report which client holds the
 // lock. If a history does not, any client may release the lock.
 func (s valueShape) readLock(c *jepsenCall) error {
@@ -236,7 +227,7 @@ func (s valueShape) readLock(c *jepsenCall) error {
 }
 
 // read fills in c.op from the values of c. The value nil denotes an empty register.
-func (s valueShape) read(c *jepsenCall) error {
+func (s valueShape) read(c *jepsenCall, kind keyKind) error {
 	key, invoked, _ := s.split(&c.invokeValue)
 	if c.function == "acquire" || c.function == "release" {
 		c.op.Key = key
@@ -260,6 +251,8 @@ func (s valueShape) read(c *jepsenCall) error {
 		case c.op.Outcome != record.OK:
 		case isNil(returned):
 			c.op.Outcome = record.KeyMissing
+		case kind == listKey:
+			return readList(&c.op, returned)
 		default:
 			c.op.Read = plainText(returned)
 		}
@@ -269,6 +262,10 @@ func (s valueShape) read(c *jepsenCall) error {
 		return fmt.Errorf(":value %.*s differs from the invocation on line %d, whose "+
 			":value is %.*s",
 			quoteMax, c.returnValue.String(), c.pos.invokeLine, quoteMax, c.invokeValue.String())
+	}
+	if c.function == "append" {
+		c.op.Action, c.op.Value = record.Append, strconv.Quote(plainText(invoked))
+		return nil
 	}
 	if c.function == "write" {
 		c.op.Action = record.Clear

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 
@@ -12,9 +11,7 @@ import (
 
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
-	"raftkv/sim/scenario"
 )
 
 // simulatorFile encodes ops as the history.jsonl of a saved run.
@@ -123,27 +120,8 @@ func sameVerdicts(t rapid.TB, ops []record.Operation) Status {
 	return status
 }
 
-// TestRunsInEveryForm checks that a simulated history gets the same verdict in every encoding. The
-// lease-drift scenario violates linearizability with every seed.
-func TestRunsInEveryForm(t *testing.T) {
-	l := lab.Lab{Blind: true, Unread: lab.Unread{Hash: true, Marks: true}}
-	seed := rapid.Uint64Range(1, 1000)
-	for name, want := range map[string]Status{
-		"default": Linearizable, "leader-crash": Linearizable, "lease-drift": Violated,
-	} {
-		s, err := scenario.Find(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		rapid.Check(t, func(t *rapid.T) {
-			tail := record.NewTail(math.MaxInt32)
-			l.Run(s.Scenario, seed.Draw(t, "seed"), tail.Observe)
-			if got := sameVerdicts(t, tail.Operations()); got != want {
-				t.Fatalf("%s is %s, want %s", name, got, want)
-			}
-		})
-	}
-}
+// SameVerdicts is for the tests that import the simulator, whose checker imports this package.
+var SameVerdicts = sameVerdicts
 
 // TestRegistersInEveryForm checks that random register histories, some with wrong responses, get
 // the same verdict in every encoding.

@@ -54,6 +54,9 @@ type Requests struct {
 func (h *History) Verdict() *Verdict {
 	v := &Verdict{jsonVerdict: verdictOf(Linearizable), history: h}
 	v.Clients, v.Omitted = len(h.clients), h.Omitted
+	for _, c := range h.Counts {
+		v.Unchecked += c.Unchecked
+	}
 	keys := make(map[string]bool)
 	for i := range h.Requests {
 		o := &h.Requests[i]
@@ -132,6 +135,9 @@ func (v *Verdict) Write(w io.Writer, file string, width int) error {
 	if more := len(v.Undecided) - maxKeysShown; more > 0 {
 		entry("", "and %s", text.Count(more, "more key"))
 	}
+	if v.Unchecked > 0 {
+		entry("unchecked", "%s", v.history.Unchecked())
+	}
 	r := &v.Requests
 	entry("requests",
 		"%d from %s on %s: %d completed, %d failed without effect, %d with unknown outcome",
@@ -153,6 +159,7 @@ func isOrAre(n uint64) string {
 func (v *Verdict) hint(answer *record.Operation) string {
 	isRead := operation.Of(answer.Action).IsRead()
 	switch {
+	case v.history.Tokens != nil:
 	case v.history.isJepsen && isRead && answer.Outcome == record.KeyMissing:
 		return "Jepsen's own register model treats a read of nil as unknown; use -nil-unknown to " +
 			"do the same"
@@ -239,6 +246,9 @@ type jsonVerdict struct {
 	Keys     int      `json:"keys"`     // number of keys
 	// number of earlier requests that the file omits; if any, the result is inconclusive
 	Omitted uint64 `json:"omitted"`
+	// number of further requests, which have no model or share a key with one that has none;
+	// omitted if 0
+	Unchecked int `json:"unchecked,omitempty"`
 	// for each key, the first response that no linearization explains
 	Unexplained []jsonAnswer `json:"unexplained"`
 	// keys for which the search exceeded its budget

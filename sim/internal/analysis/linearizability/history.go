@@ -19,6 +19,9 @@ type History struct {
 	Label    LabelFunc          // labels the requests in messages
 	// IsDescribed makes messages name the operations as the description of a whole server does.
 	IsDescribed bool
+	// Tokens, if not nil, splits a value into the values of single appends. It returns nil for a
+	// value that has no such parts, and must not split any value in two ways. See list.go.
+	Tokens func(value string) []string
 
 	assumed     map[*record.Operation]bool // see [Window]
 	clears      map[string][]uint64        // by key; see [Window]
@@ -32,6 +35,7 @@ type KeyVerdict struct {
 	// Both are zero if the search exceeded its budget.
 	Answer  *record.Operation
 	Message string
+	List    ListVerdict // zero unless the key is a list
 }
 
 // CheckKeys searches for a linearization of the requests for each key. It returns a verdict for
@@ -43,8 +47,13 @@ func (h *History) CheckKeys() (verdicts []KeyVerdict) {
 			requests[o.Key] = append(requests[o.Key], o)
 		}
 	}
+	isExtended := h.keysWith((*operation.Row).IsModifier)
 	for _, key := range slices.Sorted(maps.Keys(requests)) {
-		if v := h.checkKey(requests[key]); v != nil {
+		check := h.checkKey
+		if isExtended[key] {
+			check = h.checkList
+		}
+		if v := check(requests[key]); v != nil {
 			v.Key = key
 			verdicts = append(verdicts, *v)
 		}
@@ -98,6 +107,14 @@ func (h *History) keysWith(matches func(*operation.Row) bool) map[string]bool {
 		}
 	}
 	return keys
+}
+
+// checkList is like checkKey, but needs no search if the key is a list.
+func (h *History) checkList(requests []*record.Operation) *KeyVerdict {
+	if l := h.listOf(requests); l != nil {
+		return l.check()
+	}
+	return h.checkKey(requests)
 }
 
 // checkKey checks the requests for one key, segment by segment. It returns nil if every segment is

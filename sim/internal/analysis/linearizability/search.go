@@ -12,6 +12,7 @@
 //	minimize.go  a counterexample omits requests        no operation is a modifier
 //	history.go   unobserved writes are dropped          all operations are reads or blind
 //	history.go   a history is split after a request     its response reveals the state
+//	list.go      a list needs no search                 all changes append unique tokens
 //	lock.go      pending lock requests take turns       they are anonymous
 package linearizability
 

@@ -116,6 +116,9 @@ func (t *Tally) Inconclusive() string {
 	for _, c := range t.Requests {
 		if c.Sent >= manyRequests && c.Succeeded == 0 {
 			sent, slow := text.Count(c.Sent, c.Kind), ""
+			if strings.HasSuffix(c.Kind, "s") {
+				sent = text.Count(c.Sent, c.Kind+" request")
+			}
 			if frozen.IsCall(c.Kind) {
 				sent = text.Count(c.Sent, "call")
 				slow = "; if the calls time out, raise workload.timeout above their duration"

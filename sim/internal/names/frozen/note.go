@@ -37,6 +37,15 @@ const (
 	Called    Note = "receives the call "
 	Completes Note = "completes the call "
 	Declines  Note = "fails the call "
+	// These follow each round of the operator's requests for the state. Any member has the record.
+	// StatesDiffer precedes the states, and NoState the server and its response.
+	StatesAgree  Note = "sees the same state on all members"
+	StatesDiffer Note = "sees different states: "
+	NoState      Note = "sees that a member does not return its state: "
+
+	// Records precedes a line of the history of a workload program.
+	Records Note = "records "
+
 	// These precede the reason why a membership change ends early. Any member has the record.
 	// The key of the record is the name of the call.
 	Skipped    Note = "sees a membership change skipped: "
@@ -65,7 +74,7 @@ func NoteOf(text string) (kind Note, rest string) {
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
 		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile, Endless,
-		IsRestarted,
+		IsRestarted, StatesAgree, StatesDiffer, NoState, Records,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

@@ -27,6 +27,8 @@ const (
 	ProbeKey = "simprobe"
 	// FreshKey is a key that the operator first writes after its final reads.
 	FreshKey = "simfresh"
+	// PreloadPrefix precedes the number of each key that the operator writes before the faults.
+	PreloadPrefix = "simload"
 )
 
 // A Store describes the store of a server, as its Started record does.
@@ -42,6 +44,17 @@ func StoreOf(text string) Store {
 	return Store{IsOwn: text != "", IsWorkload: text == Workload || text == OnlyWorkload}
 }
 
-// IsCall reports whether a kind of request in a result is a call of the operator, such as
-// "actions.snapshot", and not a request of the clients.
-func IsCall(kind string) bool { return strings.Contains(kind, ".") }
+// These are kinds of requests in a result. WorkloadKind precedes the name of an operation in a
+// workload's history.
+const (
+	StateKind    = "state"
+	PreloadKind  = "preload"
+	WorkloadKind = "workload "
+)
+
+// IsCall reports whether a kind of request in a result is one of the operator, such as
+// "actions.snapshot", and not one of the clients or the workload.
+func IsCall(kind string) bool {
+	isInTable := strings.Contains(kind, ".") && !strings.HasPrefix(kind, WorkloadKind)
+	return isInTable || kind == StateKind || kind == PreloadKind
+}

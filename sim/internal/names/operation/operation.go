@@ -89,8 +89,10 @@ const (
 type Request struct {
 	// Key is the key of the template, and the operation's name in reports on whole servers. It is
 	// also the name of the row that scenarios use for this operation.
-	Key      string
-	Function string // the function of a Go client
+	Key string
+	// Function is the function of a Go client. If it is "", the key may name one instead of holding
+	// a template. A fixed name for a new operation could select a function of an existing client.
+	Function string
 	About    string // the description in the reference
 	Synonyms []string
 }
@@ -110,11 +112,14 @@ var rows = [Count]*Row{
 	{Clear, "clear", Key, Removes, Always, "",
 		&Request{"delete", "Delete", "the request that deletes a key", nil}},
 	{CompareAndSet, "cas", KeyExpectedValue, Overwrites, IfExpected,
-		"the key to overwrite, if it exists and has old_value (compare-and-set)", nil},
+		"the key to overwrite, if it exists and has old_value (compare-and-set)",
+		&Request{"cas", "", "the request that replaces the value {expected} with {value}",
+			[]string{"compare_and_set"}}},
 	{Acquire, "acquire", KeyHolder, Overwrites, IfFree, "", nil},
 	{Release, "release", KeyHolder, Removes, IfHeld, "", nil},
 	{Append, "append", KeyValue, Extends, IfFits,
-		"the key whose value to extend; an append creates a missing key", nil},
+		"the key whose value to extend; an append creates a missing key",
+		&Request{"append", "", "the request that adds {value} to the end of a list", nil}},
 }
 
 // Of returns the row of an operation, or a zero row if there is none with that number. The caller

@@ -22,10 +22,10 @@ func TestRowsAreComplete(t *testing.T) {
 			t.Errorf("%s must have both an expected value and the condition IfExpected, or neither", r.Name)
 		}
 		isSimple := r.Operands == Key || r.Operands == KeyValue
-		if r.Request != nil && !isSimple || r.Script != "" && !isSimple && !r.HasExpected() {
+		if (r.Request != nil || r.Script != "") && !isSimple && !r.HasExpected() {
 			t.Errorf("%s has operands that scripts or templates cannot hold", r.Name)
 		}
-		if q := r.Request; q != nil && (q.Function == "" || q.About == "" || !slices.Contains(Described(), r)) {
+		if q := r.Request; q != nil && (q.About == "" || !slices.Contains(Described(), r)) {
 			t.Errorf("the request of %s is incomplete, or its key is not one of scripts: %+v", r.Name, q)
 		}
 	}

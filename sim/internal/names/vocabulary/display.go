@@ -36,6 +36,9 @@ func RecordText(r *record.Record) string {
 		}
 		return PanicText(text.Uncolored(r.Text))
 	case record.Printed:
+		if line, ok := strings.CutPrefix(r.Text, string(frozen.Records)); ok && r.Success {
+			return string(frozen.Records) + historyLine(line)
+		}
 		return text.Uncolored(r.Text)
 	case record.Finished:
 		if r.Text == r.Ending.String() {

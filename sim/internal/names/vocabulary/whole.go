@@ -1,6 +1,8 @@
 package vocabulary
 
 import (
+	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -33,10 +35,35 @@ func Choices(values map[string]string) string {
 // padded matches a generated value with more padding than is worth showing.
 var padded = regexp.MustCompile(`^(c\d+-\d+\.{3})\.+$`)
 
+// Tokens splits a value that consists of generated values without padding, as a list does. It
+// returns nil for any other value.
+func Tokens(value string) (tokens []string) {
+	for value != "" {
+		end := 1 + strings.IndexByte(value[1:], 'c')
+		if end == 0 {
+			end = len(value)
+		}
+		client, number, _ := strings.Cut(value[1:end], "-")
+		if value[0] != 'c' || !isNumber(client) || !isNumber(number) {
+			return nil
+		}
+		tokens, value = append(tokens, value[:end]), value[end:]
+	}
+	return tokens
+}
+
+func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
+
 // Value abbreviates the padding of a value that a client has generated, and truncates any other.
-// It adds the size of a large value.
+// It adds the size of a large value. Of a list, it shows the end.
 func Value(value string) string {
-	const lengthMax = 40
+	const lengthMax, tokensMax = 40, 5
+	if tokens := Tokens(value); len(tokens) > tokensMax {
+		omitted := len(tokens) - tokensMax + 1
+		return "(" + strconv.Itoa(omitted) + " more) " + strings.Join(tokens[omitted:], " ")
+	} else if len(tokens) > 1 {
+		return strings.Join(tokens, " ")
+	}
 	short := padded.ReplaceAllString(value[:min(len(value), lengthMax)], "$1")
 	if size := ValueSize(value); size > OrdinarySizeMax {
 		short += " (" + strconv.Itoa(size) + " bytes)"
@@ -104,4 +131,25 @@ func IdentityForm(line string) string {
 		line = dataList.ReplaceAllString(line, hidden)
 	}
 	return repeated.ReplaceAllString(strings.ReplaceAll(line, hidden, "[...]"), "$1")
+}
+
+// historyLine formats a line of a Jepsen history in JSON, as in `that process 2 begins read
+// [1,null]`. It only shortens a line that it cannot parse.
+func historyLine(line string) string {
+	const lengthMax = 160
+	verbs := map[string]string{
+		"invoke": "begins", "ok": "completes", "fail": "fails", "info": "has no result for",
+	}
+	var op struct {
+		Type, F               string
+		Process, Value, Error json.RawMessage
+	}
+	if json.Unmarshal([]byte(line), &op) == nil && verbs[op.Type] != "" {
+		line = fmt.Sprintf("that process %s %s %s %s", op.Process, verbs[op.Type], op.F,
+			text.Truncate(string(op.Value), lengthMax/2))
+		if len(op.Error) > 0 {
+			line += ": " + string(op.Error)
+		}
+	}
+	return strings.TrimSpace(text.Uncolored(text.Truncate(line, lengthMax)))
 }

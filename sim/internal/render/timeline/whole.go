@@ -94,7 +94,7 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 		delete(w.responses, r.Client)
 		described := *r
 		described.Action = vocabulary.Described(r.Action)
-		described.Value = vocabulary.Value(r.Value)
+		described.Value, described.Text = vocabulary.Value(r.Value), vocabulary.Value(r.Text)
 		s.onClient(&described)
 	default:
 		return s.observeBlackBox(r)
@@ -136,7 +136,12 @@ func (s *Printer) printWhole(r *record.Record, what string, alert bool) {
 
 // printNote prints a line of a machine, as opposed to one of its process.
 func (s *Printer) printNote(r *record.Record) {
-	if kind, _ := frozen.NoteOf(r.Text); kind != frozen.Misses {
+	switch kind, _ := frozen.NoteOf(r.Text); {
+	case kind == frozen.Misses:
+	case r.Key == frozen.StateKind && (kind == frozen.Called || kind == frozen.Completes):
+	case kind == frozen.Records, kind == frozen.StatesAgree:
+		s.printWhole(r, outputText(vocabulary.RecordText(r)), false)
+	default:
 		s.printWhole(r, outputText(r.Text), kind != frozen.Reaches)
 	}
 }
@@ -184,16 +189,24 @@ func (s *Printer) wholeCrashText(r *record.Record) string {
 	return "crashes"
 }
 
-// printProbe prints the response to a probe. Of the failures, it prints the first of each kind.
+// printProbe prints the response to a probe. Of the failures, it prints the first of each kind, and
+// of a preload only a few writes.
 func (s *Printer) printProbe(r *record.Record) {
 	p := &s.box.whole.probe
 	if p.Operation != r.Operation {
 		return
 	}
-	what := s.sprintf("the operator's %s, %s",
-		pick(p.Key == frozen.ProbeKey || operation.Of(p.Action).IsChange(), "probe", "final read")+
-			pick(p.Text == frozen.LocalRead, " of its own copy", ""),
-		vocabulary.Request(vocabulary.Described(p.Action), p.Key, p.Value, ""))
+	isChange := operation.Of(p.Action).IsChange()
+	purpose := pick(p.Key == frozen.ProbeKey || isChange, "probe", "final read")
+	if number, isPreload := strings.CutPrefix(p.Key, frozen.PreloadPrefix); isPreload && isChange {
+		purpose = "preload"
+		if r.Outcome.Answered() && !isRound(number) && !s.options.Full {
+			return
+		}
+	}
+	what := s.sprintf("the operator's %s%s, %s", purpose,
+		pick(p.Text == frozen.LocalRead, " of its own copy", ""),
+		vocabulary.Request(vocabulary.Described(p.Action), p.Key, vocabulary.Value(p.Value), ""))
 	if quote := s.quoteIfNew(r); r.Outcome.Answered() {
 		s.printWhole(r, s.sprintf("answers %s: %s%s", what,
 			vocabulary.Response(r.Outcome, vocabulary.Value(r.Value)), quote), false)
@@ -201,6 +214,9 @@ func (s *Printer) printProbe(r *record.Record) {
 		s.printWhole(r, "fails "+what+quote, false)
 	}
 }
+
+// isRound reports whether a number is a power of ten.
+func isRound(number string) bool { return strings.TrimRight(number, "0") == "1" }
 
 // quoteIfNew quotes the response in an Answered record, unless one like it has been quoted.
 func (s *Printer) quoteIfNew(r *record.Record) string {

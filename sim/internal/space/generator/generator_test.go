@@ -32,6 +32,7 @@ var excluded = map[string]string{
 	"recorded_failure":      "it describes a saved file",
 	"recorded_hash":         "it describes a saved file",
 	"recorded_symptom":      "it describes a saved file",
+	"recorded_identity":     "it describes a saved file",
 	"recorded_origin":       "it describes a saved file",
 	"recorded_losses":       "it describes a saved file",
 	"recorded_directory":    "it describes a saved file",
@@ -54,6 +55,8 @@ var excluded = map[string]string{
 	"fault.peer":            "it belongs to an action",
 	"fault.do=upgrade":      "it needs a whole server with two versions",
 	"fault.at_line":         "only stall has it",
+	"workload.preload":      "it needs a whole server with a preload",
+	"guest.stalls.locks":    "only whole servers get it",
 	"guest.stalls.per_line": "only whole servers get it, and they are not among the protocols of this test",
 
 	"workload.script.expect":       "a random expectation need not hold",

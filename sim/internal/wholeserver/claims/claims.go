@@ -33,6 +33,7 @@ type Server struct {
 	JoinOnce        bool
 	Choices         []Choice
 	Limits          Limits
+	Preload         Preload
 	Membership      Membership
 	FailOn          []Warning
 	KnownFailures   []string
@@ -41,11 +42,14 @@ type Server struct {
 	Args, FirstArgs, JoinArgs, UpgradeArgs, WorkloadArgs []string
 	// The packages of a second version and of a workload program, or "".
 	Upgrade, Workload string
+	// WorkloadHistory is the environment variable that names the workload's history, or "".
+	WorkloadHistory string
 
 	// These fields follow from the requests, or from the functions of a Go client.
 	Operations             operation.Set
 	Puts, Joins, LocalGets bool // Puts implies gets
-	Calls                  []Call
+	HasState               bool
+	Calls                  []Call // without [State]
 	// Hosts holds the address to which each server's gets are sent, or "" for a Go client.
 	Hosts [raft.MaxServers + 1]string
 
@@ -59,6 +63,36 @@ type Server struct {
 type Choice struct {
 	Name         string
 	Alternatives []string
+	IsPerServer  bool // the servers may have different values
+}
+
+// KeyFor returns the key with which a scenario sets the choice for one server.
+func (c *Choice) KeyFor(id raft.ServerID) string { return c.Name + "-" + id.String() }
+
+// IsServerChoice reports whether a key sets a choice for one server.
+func (s *Server) IsServerChoice(key string) bool {
+	return slices.ContainsFunc(s.Choices, func(c Choice) bool {
+		for id := raft.ServerID(1); id <= raft.MaxServers && c.IsPerServer; id++ {
+			if key == c.KeyFor(id) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// Preload holds the table of that name.
+type Preload struct {
+	Keys int    // 0 if there is no such table
+	Size uint64 // of each value, in bytes
+}
+
+// PreloadTime returns the time in which a cluster with a fast network and disks probably writes
+// the preload.
+func (s *Server) PreloadTime() vtime.Duration {
+	const keysPerTimeout, timePerMB = 40, 500 * vtime.Millisecond
+	each := s.ElectionTimeout/keysPerTimeout + vtime.Duration(s.Preload.Size)*timePerMB/1e6
+	return vtime.Duration(s.Preload.Keys) * each
 }
 
 // Limits holds the table of that name.
@@ -97,14 +131,15 @@ func (s *Server) KnownAs(names ...string) (entries []string) {
 	return entries
 }
 
-// Chosen returns the value of each choice, given those that a scenario sets.
+// Chosen returns the value of each choice, given those that a scenario sets. It includes the values
+// that the scenario sets for single servers.
 func (s *Server) Chosen(values []guest.Setting) map[string]string {
 	chosen := map[string]string{}
 	for _, c := range s.Choices {
 		chosen[c.Name] = c.Alternatives[0]
 	}
 	for _, v := range values {
-		if _, exists := chosen[v.Name]; exists {
+		if _, exists := chosen[v.Name]; exists || s.IsServerChoice(v.Name) {
 			chosen[v.Name] = v.Value
 		}
 	}

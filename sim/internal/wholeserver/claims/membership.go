@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/names/frozen"
 )
 
 // A Call names a request of the operator by its key in the description, such as "actions.snapshot".
@@ -19,6 +20,9 @@ const (
 	Demote     Call = "membership.demote"
 	Remove     Call = "membership.remove"
 )
+
+// State is the call that returns the state of a server.
+const State Call = frozen.StateKind
 
 const actionPrefix = "actions."
 

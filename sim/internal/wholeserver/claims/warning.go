@@ -24,6 +24,7 @@ const (
 	Rejected    Warning = "rejected"
 	Skipped     Warning = "skipped"
 	Slow        Warning = "slow"
+	Unchecked   Warning = "unchecked"
 	Unfinished  Warning = "unfinished"
 	Waived      Warning = "waived"
 )
@@ -33,6 +34,6 @@ func Warnings() []Warning {
 	return []Warning{
 		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NoHandler,
 		NotChanged, NotDamaged, NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected,
-		Skipped, Slow, Unfinished, Waived,
+		Skipped, Slow, Unchecked, Unfinished, Waived,
 	}
 }

@@ -12,19 +12,48 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/wholeserver/wasmbuild"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
-// This file reads the tables actions and membership, and sends their requests.
+// This file reads the tables actions and membership, and sends the requests of the operator's
+// calls.
 
 // Call implements [server.Process].
 func (p *process) Call(c server.Call) {
 	b, id := p.names, fmt.Sprint("call ", c.Number)
 	b.i, b.j, b.servers = int(c.Server), int(c.Peer), p.cluster.table.Present()
-	handle := func(r response) { p.host.Called(r.typed(uint64(c.Number), p.classifyCall(r))) }
-	p.call(id, c.Timeout, "", &p.calls[slices.Index(p.Calls, c.Name)], b, handle)
+	if c.Name == claims.State {
+		handle := func(r response) { p.host.Called(p.stateIn(r, uint64(c.Number))) }
+		p.call(id, c.Timeout, wasmbuild.State, &p.state, b, handle)
+	} else {
+		handle := func(r response) { p.host.Called(r.typed(uint64(c.Number), p.classifyCall(r))) }
+		p.call(id, c.Timeout, "", &p.calls[slices.Index(p.Calls, c.Name)], b, handle)
+	}
 	p.run()
+}
+
+// stateIn returns the response to a request for the state. It fails unless state_pattern matches.
+func (d *description) stateIn(r response, number uint64) server.Response {
+	if !d.isSuccess(r) {
+		return r.typed(number, record.Rejected)
+	}
+	typed := r.typed(number, record.OK)
+	if d.statePattern == nil {
+		typed.Detail = strings.TrimSpace(r.text)
+		return typed
+	}
+	var parts []string
+	for _, match := range d.statePattern.FindAllStringSubmatch(r.text, -1) {
+		parts = append(parts, match[min(1, len(match)-1):]...)
+	}
+	if parts == nil {
+		typed.Outcome, typed.Detail = record.Rejected, "state_pattern does not match "+typed.Detail
+	} else {
+		typed.Detail = strings.Join(parts, " ")
+	}
+	return typed
 }
 
 // classifyCall returns the outcome of a call. One that has failed may still take effect, unless the

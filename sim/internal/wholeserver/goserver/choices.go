@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -29,17 +30,27 @@ var choicesKind = toml.ValueKind[[]claims.Choice]{
 					"consist of letters, digits, and _")
 			case simplePlaceholder.MatchString("{" + c.Key + "}"):
 				r.Errorf(c.At, "{%s} is a built-in placeholder; choose another name", c.Key)
-			case c.Shape != toml.Array || len(c.Children) == 0:
-				if !rejectMisplaced(r, c) {
-					r.Refuse(c, "a list of at least one alternative, such as [10000, 50, 5]")
-				}
 			default:
-				all = append(all, claims.Choice{Name: c.Key, Alternatives: readAlternatives(r, c)})
+				all = append(all, readChoice(r, c))
 			}
 		}
 		slices.SortFunc(all, func(a, b claims.Choice) int { return cmp.Compare(a.Name, b.Name) })
 		return all, true
 	},
+}
+
+func readChoice(r *toml.Reader, n *toml.Node) claims.Choice {
+	c, list := claims.Choice{Name: n.Key}, n
+	if n.Shape == toml.Table && len(n.Children) == 1 && n.Child("per_server") != nil {
+		c.IsPerServer, list = true, n.Children[0]
+	}
+	if list.Shape == toml.Array && len(list.Children) > 0 {
+		c.Alternatives = readAlternatives(r, list)
+	} else if !rejectMisplaced(r, n) {
+		r.Refuse(n, "a list of at least one alternative, such as [10000, 50, 5], or "+
+			"{per_server = [...]}")
+	}
+	return c
 }
 
 var alternativeKind = textKind(`"10s", a number, or a boolean`, func(value string) (string, error) {
@@ -93,13 +104,18 @@ func (d *description) checkChoices(r *toml.Reader, root *toml.Node) {
 	}
 }
 
-// chosen returns what replaces each choice with a scenario's value, or else with its default.
-func (d *description) chosen(values []guest.Setting) *strings.Replacer {
+// chosen returns what replaces each choice on a machine with a scenario's value, or else with its
+// default.
+func (d *description) chosen(values []guest.Setting, id raft.ServerID) *strings.Replacer {
 	var pairs []string
 	chosen := d.Chosen(values)
 	for _, c := range d.Choices {
 		variable := "${" + c.Name + "}" // the server's own, which stays
-		pairs = append(pairs, variable, variable, variable[1:], chosen[c.Name])
+		value, isOwn := chosen[c.KeyFor(id)]
+		if !isOwn {
+			value = chosen[c.Name]
+		}
+		pairs = append(pairs, variable, variable, variable[1:], value)
 	}
 	return strings.NewReplacer(pairs...)
 }

@@ -31,10 +31,12 @@ type description struct {
 	// The requests.
 	client                 string
 	requests               [operation.Count]request // by operation
-	localGet, join         request
+	getList, localGet      request
+	state, join            request
 	headers                []guest.Setting
 	notFound               *regexp.Regexp
 	failed, written, value *regexp.Regexp // may be nil
+	mismatch, statePattern *regexp.Regexp // may be nil
 	calls                  []request      // in the order of Calls
 	rejected, callRejected *regexp.Regexp // may be nil
 }
@@ -66,6 +68,7 @@ func parseDescription(name string, data []byte) (d description, err error) {
 	if root := r.Open(name, data); root != nil {
 		toml.ReadTable(&r, keys, root, &d)
 		d.checkClient(&r, root)
+		d.checkOperations(&r, root)
 		d.checkChoices(&r, root)
 		d.checkMembership(&r, root.Child("membership"))
 		if n := root.Child("limits").Child("servers"); n != nil && d.Servers != 0 {
@@ -73,7 +76,10 @@ func parseDescription(name string, data []byte) (d description, err error) {
 		}
 		requireWith(&r, root, "disk_faults", "needs_repair")
 		requireWith(&r, root, "upgrade", "upgrade_module", "upgrade_args")
-		requireWith(&r, root, "workload", "workload_args", "workload_ready")
+		requireWith(&r, root, "workload", "workload_args", "workload_ready", "workload_history")
+		requireWith(&r, root, "append", "get_list")
+		requireWith(&r, root, "cas", "mismatch")
+		requireWith(&r, root, "state", "state_pattern")
 	}
 	return d, r.Err()
 }
@@ -92,16 +98,18 @@ func requireWith(r *toml.Reader, root *toml.Node, main string, dependent ...stri
 // functions serve as calls may leave the other requests to templates.
 func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	switch {
-	case root.Child("client") != nil && (root.Child("put") == nil || len(d.functions()) == 0):
-		unused := root.ChildrenNamed(append(templateNames(), "not_found", "failed", "written",
-			"value", "local_get")...)
+	case root.Child("client") != nil && (root.Child("put") == nil || !d.namesFunctions()):
+		unused := root.ChildrenNamed(append(templateNames(), "value", "local_get")...)
+		if !slices.ContainsFunc(d.optionalRequests(), (*request).isTemplate) {
+			unused = append(unused, root.ChildrenNamed("not_found", "failed", "written")...)
+		}
 		for _, n := range unused {
 			r.Errorf(n.At, "%s has no effect with a Go client; remove one of them", n.Key)
 		}
 	case root.HasUnknownKeys:
 	case root.Child("workload") != nil && len(root.ChildrenNamed(templateNames()...)) == 0:
 		unused := root.ChildrenNamed("workload_ready", "stale_reads", "every_server", "value",
-			"local_get", "rejected")
+			"local_get", "rejected", "append", "cas", "preload")
 		if limits := root.Child("limits"); limits != nil {
 			unused = append(unused, limits.ChildrenNamed("value_size", "recovery")...)
 		}
@@ -122,6 +130,50 @@ func (d *description) checkClient(r *toml.Reader, root *toml.Node) {
 	}
 }
 
+func (d *description) namesFunctions() bool {
+	return len(d.functions()) > 0 || len(d.namedFunctions()) > 0
+}
+
+// optionalRequests returns the requests that may be templates even beside a Go client.
+func (d *description) optionalRequests() []*request {
+	all := []*request{&d.getList, &d.state}
+	for _, row := range operation.Described() {
+		if row.Request.Function == "" {
+			all = append(all, &d.requests[row.Number])
+		}
+	}
+	return all
+}
+
+// preloadMax is the limit of the total size of a preload, in bytes.
+const preloadMax = 64_000_000
+
+// checkOperations rejects optional requests whose responses could not be interpreted, and a preload
+// that is incomplete or too large.
+func (d *description) checkOperations(r *toml.Reader, root *toml.Node) {
+	if len(r.Errors) > 0 {
+		return
+	}
+	switch cas := &d.requests[operation.CompareAndSet]; {
+	case cas.isTemplate() && d.mismatch == nil:
+		r.Missing(root, "mismatch", `"^412"`)
+	case cas.method == methodNamed && d.mismatch != nil:
+		r.Errorf(root.Child("mismatch").At, "mismatch has no effect, because %s returns false "+
+			"for a mismatch", cas.target)
+	case d.sendsLines((*operation.Row).IsChange) && d.written == nil:
+		r.Missing(root, "written", `"^200 OK"`)
+	case d.getList.method == methodLine && root.Child("not_found") == nil:
+		r.Missing(root, "not_found", `"no such key"`)
+	}
+	switch n := root.Child("preload"); {
+	case n == nil:
+	case d.Preload.Keys == 0:
+		r.Missing(n, "keys", "200")
+	case uint64(d.Preload.Keys)*d.Preload.Size > preloadMax:
+		r.Errorf(n.At, "the preload has more than %d MB; lower keys or size", preloadMax/1_000_000)
+	}
+}
+
 // sendsLines reports whether the template of some matching operation has the method LINE.
 func (d *description) sendsLines(matches func(*operation.Row) bool) bool {
 	return slices.ContainsFunc(operation.Described(), func(row *operation.Row) bool {
@@ -134,8 +186,9 @@ func (d *description) sendsLines(matches func(*operation.Row) bool) bool {
 func (d description) digest() string {
 	patterns := fmt.Sprintf("%q", []*regexp.Regexp{
 		d.notFound, d.failed, d.written, d.value, d.workloadReady, d.forbiddenOutput, d.rejected,
-		d.callRejected,
+		d.callRejected, d.mismatch, d.statePattern,
 	})
+	d.mismatch, d.statePattern = nil, nil
 	d.value, d.forbiddenOutput, d.rejected, d.callRejected = nil, nil, nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil

@@ -185,6 +185,17 @@ func TestErrorsNameTheRemedy(t *testing.T) {
 		"args = '{a}'\n[choices]\na = [1]\nstale_reads = true":              move,
 		"[env]\nA = 'a'\nstale_reads = true":                                move,
 		"[actions]\nstale_reads = true":                                     move,
+		"cas = 'PUT x/{key} {value}'":                                       "lacks {expected}",
+		"cas = 'PUT x/{key}?if={expected64} {value}'":                       "mismatch",
+		"append = 'PUT x/{key} {expected}{value}'":                          "unknown placeholder {expected}",
+		"append = 'Append'":                                                 "the key client",
+		"get_list = 'GET x/{key}'":                                          "without the key append",
+		"append = 'LINE x:1 push {key} {value}'":                            "written",
+		"state_pattern = 'a'":                                               "without the key state",
+		"preload = {size = 100}":                                            "keys",
+		"preload = {keys = 10_000, size = '1MB'}":                           "lower keys or size",
+		"workload = '.'\nworkload_history = '/tmp/file'":                    "name of an environment variable",
+		"args = '{a}'\nchoices.a = {per_node = [1]}":                        "per_server",
 		"limits.value_size = '1MiB'":                                        "KB, or MB",
 	} {
 		_, err := parseDescription("s.toml", []byte(minimal+text))
@@ -277,7 +288,7 @@ func TestExactValues(t *testing.T) {
 
 func TestChoicesLeaveVariablesAlone(t *testing.T) {
 	s := parse(t, minimal+"files = {'{mode}.conf' = '${mode}'}\nchoices.mode = ['n{i}']")
-	if got := (bindings{i: 2, choices: s.chosen(nil)}).expand("{mode} ${mode}"); got != "n2 ${mode}" {
+	if got := (bindings{i: 2, choices: s.chosen(nil, 1)}).expand("{mode} ${mode}"); got != "n2 ${mode}" {
 		t.Errorf("the template expands to %q", got)
 	}
 }

@@ -17,11 +17,13 @@
 //	disk.go         faults of a machine's disk
 //	examine.go      the goroutines and files of a stopped run
 //	workload.go     the verdict of a workload program
+//	history.go      the requests that it records
 //	antithesis.go   the assertions of the Antithesis SDK
 //	health.go       forbidden output and open descriptors
 //	value.go        keys and values in requests and responses
+//	list.go         the values of lists
 //	padding.go      the padding of values
-//	calls.go        actions and membership changes
+//	calls.go        actions, membership changes, and requests for the state
 //	client.go       requests and responses
 package goserver
 
@@ -109,7 +111,7 @@ func (s *subject) noteRequests() {
 		s.Operations[row.Number] = has(s.requests[row.Number], row.Request.Function)
 	}
 	s.Puts, s.Joins = s.Operations[operation.Write], has(s.join, "Join")
-	s.LocalGets = has(s.localGet, "LocalGet")
+	s.LocalGets, s.HasState = has(s.localGet, "LocalGet"), s.state.method != ""
 	host, _, _ := strings.Cut(s.requests[operation.Get].target, "/")
 	for i := 1; i < len(s.Hosts); i++ {
 		s.Hosts[i] = bindings{i: i}.expand(host)

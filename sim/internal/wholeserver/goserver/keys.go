@@ -95,9 +95,16 @@ var startKeys = []toml.Field[description]{
 // templateKeys returns the keys that hold the templates of operations.
 func templateKeys() (fields []toml.Field[description]) {
 	for _, row := range operation.Described() {
-		kind := requestKind("key")
+		operands := []string{"key"}
+		if row.HasExpected() {
+			operands = append(operands, "expected")
+		}
 		if row.StoresValue() {
-			kind = requestKind("key", "value")
+			operands = append(operands, "value")
+		}
+		kind := requestKind(operands...)
+		if row.Request.Function == "" {
+			kind = requestOrFunctionKind(operands...)
 		}
 		fields = append(fields, toml.Key(row.Request.Key, "", row.Request.About, kind,
 			func(d *description) *request { return &d.requests[row.Number] }).
@@ -106,14 +113,29 @@ func templateKeys() (fields []toml.Field[description]) {
 	return fields
 }
 
+// templateNames returns the keys of the operations for which a Go client has functions with fixed
+// names.
 func templateNames() (names []string) {
 	for _, row := range operation.Described() {
-		names = append(names, row.Request.Key)
+		if row.Request.Function != "" {
+			names = append(names, row.Request.Key)
+		}
 	}
 	return names
 }
 
 var requestKeys = append(templateKeys(), []toml.Field[description]{
+	toml.Key("get_list", "", "the request that reads all values of a list in order, if get cannot",
+		requestOrFunctionKind("key"), func(d *description) *request { return &d.getList }),
+	toml.Key("mismatch", "", "a regular expression for the response to a cas that has found "+
+		"another value",
+		lineKind, func(d *description) **regexp.Regexp { return &d.mismatch }),
+	toml.Key("state", "", "a request whose response must become equal on all members, such as one "+
+		"for a revision or a hash",
+		requestOrFunctionKind(), func(d *description) *request { return &d.state }),
+	toml.Key("state_pattern", "", "a regular expression for the parts of that response to "+
+		"compare; if it has groups, only they count",
+		lineKind, func(d *description) **regexp.Regexp { return &d.statePattern }),
 	toml.Key("local_get", "", "a request that reads a server's own copy of a key, which may be "+
 		"stale until the faults have healed",
 		requestKind("key"), func(d *description) *request { return &d.localGet }),
@@ -128,12 +150,12 @@ var requestKeys = append(templateKeys(), []toml.Field[description]{
 		"status",
 		patternKind, func(d *description) **regexp.Regexp { return &d.failed }).
 		WithAliases("retry", "refused"),
-	toml.Key("written", "", "a regular expression that the response to a successful put or delete "+
-		"must match",
+	toml.Key("written", "", "a regular expression that the response to any successful write or "+
+		"delete must match",
 		patternKind, func(d *description) **regexp.Regexp { return &d.written }).
 		WithAliases("ok", "success"),
 	toml.Key("rejected", "", "a regular expression for the responses, or errors of a Go client, "+
-		"that prove that a put or delete has had no effect",
+		"that prove that a write or delete has had no effect",
 		lineKind, func(d *description) **regexp.Regexp { return &d.rejected }),
 	toml.Key("value", "", "a regular expression for the response to a get that finds its key, "+
 		"with one group that must be exactly the value",
@@ -203,11 +225,15 @@ var workloadKeys = []toml.Field[description]{
 	toml.Key("workload_ready", "", "a regular expression for the line of its output after which "+
 		"the operator and the clients may start",
 		patternKind, func(d *description) **regexp.Regexp { return &d.workloadReady }),
+	toml.Key("workload_history", "", "the environment variable that names the file to which it "+
+		"writes its requests, in Jepsen's JSON format",
+		variableKind, func(d *description) *string { return &d.WorkloadHistory }),
 }
 
 var reachKeys = []toml.Field[description]{
 	toml.Key("choices", "", "the alternatives for your own placeholders, such as {snapshots = "+
-		"[10000, 5]}, among which each seed of stress chooses",
+		"[10000, 5]}, among which each seed of stress chooses. Write {per_server = [...]} "+
+		"instead of a list if the servers may differ",
 		choicesKind, func(d *description) *[]claims.Choice { return &d.Choices }).
 		WithAliases("settings"),
 	toml.Key("preempt", "", "let stress stall a goroutine between any two statements in the "+
@@ -222,6 +248,8 @@ var reachKeys = []toml.Field[description]{
 		wordsKind, func(d *description) *[]string { return &d.UpgradeArgs }),
 	actionsField("maintenance that must not affect the data; {i} receives the request, and {j} " +
 		"is another server"),
+	toml.Section("preload", "keys that some seeds of stress write before the faults, so that "+
+		"snapshots are large", preloadKeys, nil),
 	toml.Section("limits", "the limits that the server claims", limitKeys, nil),
 	toml.Section("membership", "how to change server {i} with requests to the member {j}",
 		membershipKeys, nil),
@@ -237,6 +265,13 @@ var limitKeys = []toml.Field[description]{
 	toml.Key("recovery", "", "the time limit of the check liveness",
 		durationKind(vtime.Second, 60*vtime.Minute),
 		func(d *description) *vtime.Duration { return &d.Limits.Recovery }),
+}
+
+var preloadKeys = []toml.Field[description]{
+	toml.Key("keys", "", "their number", toml.Integer[int](1, 10_000),
+		func(d *description) *int { return &d.Preload.Keys }),
+	toml.Key("size", `"1KB"`, "the size of each value",
+		sizeKind, func(d *description) *uint64 { return &d.Preload.Size }),
 }
 
 var membershipKeys = []toml.Field[description]{

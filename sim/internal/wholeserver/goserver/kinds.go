@@ -56,6 +56,15 @@ var packageKind = textKind(`"./cmd/server"`, func(value string) (string, error) 
 	return value, nil
 })
 
+var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+
+var variableKind = textKind(`"HISTORY"`, func(value string) (string, error) {
+	if !variableName.MatchString(value) {
+		return "", errors.New(`want the name of an environment variable, such as "HISTORY"`)
+	}
+	return value, nil
+})
+
 var patternKind = textKind(`"^404|no such key"`, regexp.Compile)
 
 var groupKind = textKind(`"^200 (.*)$"`, func(value string) (*regexp.Regexp, error) {

@@ -22,8 +22,9 @@ type cluster struct {
 	network  *tcp.Network
 	machines []*machine // indexed by ID; nil until a server starts
 	values   values
-	requests int  // the last {request_id}
-	isSetUp  bool // the workload has printed a line that matches workload_ready
+	isList   map[string]bool // the keys to which a client has tried to append
+	requests int             // the last {request_id}
+	isSetUp  bool            // the workload has printed a line that matches workload_ready
 }
 
 // A machine is the state of a server, or of a workload, that survives its process. It
@@ -44,6 +45,8 @@ type machine struct {
 
 	lastLine      string // the last line of a workload's output that is not empty
 	forbiddenLine string // a line that matches forbidden_output and has yet to be reported
+
+	recorded []byte // the lines of a workload's history that have been passed on
 
 	corruptions   []corruption // the damage that the next process will find
 	isDamaged     bool         // its files may be corrupt
@@ -76,7 +79,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	if *shared == nil {
 		*shared = &cluster{
 			table: table, network: tcp.NewNetwork(len(table)),
-			machines: make([]*machine, len(table)+1),
+			machines: make([]*machine, len(table)+1), isList: map[string]bool{},
 		}
 	}
 	at := (*shared).(*cluster)
@@ -103,7 +106,7 @@ func (s *subject) install(at *cluster, start *guest.Start, host server.MachineHo
 		names:      bindings{i: id, servers: at.table.Present()},
 		clockError: int64(start.Random(jitterMax)),
 	}
-	m.names.choices, m.installs = s.chosen(host.Choices()), m.row.Installs
+	m.names.choices, m.installs = s.chosen(host.Choices(), start.ID), m.row.Installs
 	m.Machine = kernel.NewMachine(id, count, at.network, m)
 	m.Machine.Files.StrictDirectories = s.strictDirectories
 	m.Epoch = s.date
@@ -158,6 +161,9 @@ func (m *machine) environment() (env []string) {
 	if m.antithesis {
 		env = append(env, antithesisOutput)
 	}
+	if m.isWorkload() && m.WorkloadHistory != "" {
+		env = append(env, m.WorkloadHistory+"="+kernel.HistoryPath)
+	}
 	for _, v := range slices.Concat(m.start.Env, m.env, defaults) {
 		env = append(env, v.Name+"="+m.withPeer(m.exits).expand(v.Value))
 	}
@@ -204,7 +210,8 @@ func (m *machine) Hold(line string, again bool) int64 {
 	if m.start.Stalls == nil {
 		return 0
 	}
-	return m.start.Stalls.Hold(guest.Statement{At: line, Again: again})
+	at, takesLock := strings.CutSuffix(line, kernel.LockMark)
+	return m.start.Stalls.Hold(guest.Statement{At: at, Again: again, TakesLock: takesLock})
 }
 
 func (m *machine) Statements() int {
@@ -226,6 +233,7 @@ func (p *process) run() {
 	p.checkOutput()
 	p.readResponses()
 	p.readAssertions()
+	p.readHistory(end != nil)
 	p.hasExited = end != nil
 	switch {
 	case end == nil:

@@ -39,7 +39,7 @@ func (s *subject) build(dir string) (sum string, err error) {
 		GRPC: s.uses(methodGRPC), LDFlags: s.ldflags, Antithesis: s.antithesis,
 	}
 	if s.client != "" {
-		b.Client, b.Calls = absolute(dir, s.client), s.functions()
+		b.Client, b.Calls, b.Named = absolute(dir, s.client), s.functions(), s.namedFunctions()
 		hasTemplates := s.requests[operation.Write].method != ""
 		if s.clientFuncs, err = wasmbuild.ClientFuncs(b.Client, hasTemplates); err != nil {
 			return "", err

@@ -3,12 +3,15 @@ package goserver
 import (
 	"errors"
 	"fmt"
+	gotoken "go/token"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/wholeserver/wasmbuild"
 )
 
 // A request is the template of a request. Its target is a URL without the scheme.
@@ -21,6 +24,8 @@ const (
 	methodLine = "LINE"
 	// methodFunction is not written in a file. Its target is a function of the Go client.
 	methodFunction = "function"
+	// methodNamed is like methodFunction, for a key other than that of a call.
+	methodNamed = "named"
 )
 
 var requestSyntax = regexp.MustCompile(`(?s)^\s*([A-Z]+|gRPC)\s+(?:http://)?(\S+)\s*(.*)$`)
@@ -43,8 +48,48 @@ func requestKind(needs ...string) toml.ValueKind[request] {
 				return request{}, fmt.Errorf("the request lacks {%s}", name)
 			}
 		}
+		if slices.Contains(needs, "expected") {
+			value = withExpected(value, "")
+		}
 		return r, checkPlaceholders(value, append(slices.Clip(needs), "request_id")...)
 	})
+}
+
+// requestOrFunctionKind is like requestKind, but also accepts the name of a function.
+func requestOrFunctionKind(needs ...string) toml.ValueKind[request] {
+	k := requestKind(needs...)
+	k.Want = "a request, or a function of the Go client"
+	k.Read = func(r *toml.Reader, n *toml.Node) (request, bool) {
+		name, _ := n.Value.(string)
+		if !gotoken.IsIdentifier(name) {
+			return requestKind(needs...).Read(r, n)
+		}
+		isValid := n.Parent.Child("client") != nil && gotoken.IsExported(name)
+		return request{method: methodNamed, target: name}, isValid ||
+			r.Refuse(n, "a request with a method and a URL, or an exported function of the Go "+
+				"file that the key client names")
+	}
+	return k
+}
+
+// isTemplate reports whether a built-in client sends r.
+func (r *request) isTemplate() bool {
+	return r.method != "" && r.method != methodFunction && r.method != methodNamed
+}
+
+// namedFunctions returns the keys, other than those of calls, that name a function.
+func (d *description) namedFunctions() (named []wasmbuild.Named) {
+	add := func(key string, r request) {
+		if r.method == methodNamed {
+			named = append(named, wasmbuild.Named{Key: key, Function: r.target})
+		}
+	}
+	for _, row := range operation.Described() {
+		add(row.Request.Key, d.requests[row.Number])
+	}
+	add(wasmbuild.GetList, d.getList)
+	add(wasmbuild.State, d.state)
+	return named
 }
 
 var (
@@ -71,12 +116,16 @@ func (r *request) checkTarget() error {
 
 // fields returns the kind and the arguments of a request, as the client expects them.
 func (d *description) fields(r *request, b bindings) []string {
-	target, body := b.expand(r.target), b.expand(r.body)
+	target, body := r.target, r.body
+	if b.expected != "" {
+		target, body = withExpected(target, b.expected), withExpected(body, b.expected)
+	}
+	target, body = b.expand(target), b.expand(body)
 	switch r.method {
 	case methodFunction:
 		return []string{r.method, target, strconv.Itoa(b.i), strconv.Itoa(b.j)}
 	case methodGRPC:
-		return []string{"grpc", b.key + " " + b.value, target, d.header(b, "") + body}
+		return []string{"grpc", b.key + " " + b.operands(), target, d.header(b, "") + body}
 	case methodRESP, methodLine:
 		return []string{strings.ToLower(r.method), "", target, body}
 	}
@@ -103,6 +152,6 @@ func (d *description) header(b bindings, body string) (lines string) {
 
 // uses reports whether any request has the given method.
 func (d *description) uses(method string) bool {
-	all := slices.Concat(d.requests[:], []request{d.localGet, d.join}, d.calls)
+	all := slices.Concat(d.requests[:], []request{d.getList, d.localGet, d.state, d.join}, d.calls)
 	return slices.ContainsFunc(all, func(r request) bool { return r.method == method })
 }

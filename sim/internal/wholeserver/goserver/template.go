@@ -21,6 +21,7 @@ import (
 //	{key} {value}       the operands of a request
 //	{request_id}        a number that is unique to the request within its run
 //	{key64} {value64}   the same in base64, like {request_id64}
+//	{expected}          in a compare-and-set, the old value; also {expected64}
 //	{NAME}              the value of the choice NAME
 var (
 	simplePlaceholder = regexp.MustCompile(
@@ -35,8 +36,19 @@ type bindings struct {
 	i, j       int
 	servers    raft.ServerSet
 	key, value string
+	expected   string // "" unless the request is a compare-and-set
 	requestID  int
 	choices    *strings.Replacer // may be nil
+}
+
+// operands returns the values of a request, separated by a space.
+func (b bindings) operands() string { return strings.TrimPrefix(b.expected+" "+b.value, " ") }
+
+// withExpected replaces {expected} in the template of a compare-and-set. Elsewhere, a choice may
+// have that name.
+func withExpected(template, expected string) string {
+	encoded := base64.StdEncoding.EncodeToString([]byte(expected))
+	return strings.NewReplacer("{expected}", expected, "{expected64}", encoded).Replace(template)
 }
 
 // expand replaces the placeholders in a template.

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -97,26 +96,4 @@ func (v values) decode(wire string) string {
 		return unpad(bare, wire[len(bare):])
 	}
 	return wire
-}
-
-// hasModifier reports whether the server has an operation that builds on the old value of a key. A
-// value may then consist of several tokens.
-func (d *description) hasModifier() bool {
-	for number, has := range d.Operations {
-		if has && operation.Of(uint8(number)).IsModifier() {
-			return true
-		}
-	}
-	return false
-}
-
-var adjacentToken = regexp.MustCompile(`c\d+-\d+x*`)
-
-// decodeAll returns the concatenated values of all tokens in a response, and their number.
-func (v values) decodeAll(r response) (value string, count int) {
-	parts := adjacentToken.FindAllString(r.text, -1)
-	for i, wire := range parts {
-		parts[i] = v.decode(r.values.expand(wire))
-	}
-	return strings.Join(parts, ""), len(parts)
 }

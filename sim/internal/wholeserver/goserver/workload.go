@@ -47,5 +47,6 @@ func (p *process) endWorkload(end *kernel.End) {
 		panic(misuse("the workload exits with status 0 without having exchanged data with any " +
 			"server; compare its addresses with args, and let its final checks send a request"))
 	}
+	p.checkHistory()
 	p.host.Exit(0)
 }

@@ -7,7 +7,9 @@ func (p *Process) device(path string) descriptor {
 	case "dev/stdin", "dev/stdout", "dev/stderr":
 		return terminal{process: p}
 	case ReportsPath[1:]:
-		return reports{process: p}
+		return reports{data: &p.Reports}
+	case HistoryPath[1:]:
+		return reports{data: &p.History}
 	case "dev/null":
 		return nullDevice{}
 	case "dev/random", "dev/urandom":
@@ -29,19 +31,22 @@ func (t terminal) write(b []byte) (int, errno) {
 	return len(b), 0
 }
 
-// ReportsPath is the path of a device that appends to [Process.Reports].
-const ReportsPath = "/dev/reports"
+// The paths of the devices that append to [Process.Reports] and [Process.History].
+const (
+	ReportsPath = "/dev/reports"
+	HistoryPath = "/dev/history"
+)
 
 type reports struct {
 	nullDevice
-	process *Process
+	data *[]byte
 }
 
 func (r reports) write(b []byte) (int, errno) {
-	if len(r.process.Reports) > bufferedMax {
+	if len(*r.data) > bufferedMax {
 		return 0, errPipe
 	}
-	r.process.Reports = append(r.process.Reports, b...)
+	*r.data = append(*r.data, b...)
 	return len(b), 0
 }
 
@@ -52,6 +57,15 @@ func (p *Process) resize(a []uint64) errno {
 		return 0
 	}
 	return onFile((*file).resize, errInvalid)(p, a)
+}
+
+// startFsync implements fsync, which likewise succeeds for such a device.
+func (p *Process) startFsync(a []uint64) errno {
+	fd, result := a[0], a[1]
+	if _, ok := p.descriptor(fd).(reports); ok {
+		return p.open(&pendingSync{done: true}, result)
+	}
+	return onFile((*file).startSync, errInvalid)(p, a)
 }
 
 type nullDevice struct{ inert }

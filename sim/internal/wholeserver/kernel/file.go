@@ -40,7 +40,7 @@ func fileCalls() map[string]Function {
 		"is_disk_full":         (*Process).isDiskFull,
 		"drop_cache":           onFile((*file).dropCache, 0),
 		"fd_readdir":           onDir((*file).readDir),
-		"start_sync":           onFile((*file).startSync, errInvalid),
+		"start_sync":           (*Process).startFsync,
 		"start_data_sync":      onFile((*file).startDataSync, errInvalid),
 		"start_sync_all":       onFile((*file).startSyncAll, errInvalid),
 		"lock":                 onFile((*file).lock, 0),

@@ -149,3 +149,6 @@ func (m *Machine) Install(name, text string) {
 	}
 	m.Files.SyncAll()
 }
+
+// LockMark follows the position of a preemption point in a module if its line takes a lock.
+const LockMark = " lock"

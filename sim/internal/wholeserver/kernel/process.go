@@ -56,8 +56,9 @@ type Process struct {
 	// Requests and Responses are the streams to and from the client that package wasmbuild adds to
 	// the program. The caller appends to the first and consumes the second.
 	Requests, Responses []byte
-	// Reports holds what the program has written to [ReportsPath]. The caller consumes it.
-	Reports []byte
+	// Reports and History hold what the program has written to [ReportsPath] and [HistoryPath]. The
+	// caller consumes them.
+	Reports, History []byte
 	// OnCovered must be set if the program has counters; see [Process.ReadCounters].
 	OnCovered func(block int)
 

@@ -24,6 +24,8 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 		all.add(claims.NotHealed, "%v was left out, to test the majority without it", id)
 	case m.isDamaged && m.exits > 1 && m.lastExit.at >= l.healed.At:
 		all.add(claims.NotRead, "%v, whose disk is damaged, does not stay up", id)
+	case l.claims.HasState && m.isDamaged:
+		all.add(claims.NotRead, "the state of %v, whose disk is damaged, was not compared", id)
 	case !l.claims.Puts:
 		if m.isAsked && !m.hasResponded {
 			all.add(claims.NotRead, "%v has not responded to the workload since healing", id)

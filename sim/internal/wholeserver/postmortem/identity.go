@@ -32,7 +32,7 @@ var serverName = regexp.MustCompile(`\bn\d+\b`)
 func (l *Log) Symptom(v *check.Violation) string {
 	symptom, _, _ := strings.Cut(check.Gist(v), ";")
 	switch a, exiting := check.AnomalyOf(v), l.firstExiting(v); {
-	case l.byID[a.Read] != nil:
+	case l.byID[a.Read] != nil, a.Line != 0:
 		return kindName(a.Kind)
 	case l.isPanic(v) && l.panicked.Success:
 		symptom, _, _ = strings.Cut(l.panicked.Text, ";")
@@ -153,6 +153,8 @@ func (l *Log) hangIdentity(v *check.Violation, h *stacks.Hang) string {
 	switch {
 	case cause.IsCertain:
 		return "hang in " + cause.Function
+	case l.statesDiffer:
+		return l.Symptom(v)
 	case len(errors) > 0:
 		return l.Symptom(v) + ", with the recurring error: " + errors[0].form
 	case cause.Function != "":

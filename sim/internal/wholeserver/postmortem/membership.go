@@ -42,7 +42,11 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 		l.callCount(r.Key).Sent++
 	case frozen.Completes:
 		l.callCount(r.Key).Succeeded++
-		l.addEvent(r, r.Text)
+		if r.Key != frozen.StateKind {
+			l.addEvent(r, r.Text)
+		}
+	case frozen.StatesAgree, frozen.StatesDiffer, frozen.NoState:
+		l.statesDiffer = kind == frozen.StatesDiffer
 	case frozen.Declines:
 		l.addEvent(r, r.Text).isNote = true
 	case frozen.Skipped:

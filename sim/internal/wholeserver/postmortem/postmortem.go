@@ -10,7 +10,7 @@
 //	requests.go    the history of a key, and the last responses of each server
 //	losses.go      the losses of unsynced changes that a failure needs
 //	output.go      the servers' output
-//	workload.go    the output of a workload program
+//	workload.go    the output and the history of a workload program
 //	summary.go     what a verdict reports even if the run passes
 //	hints.go       errors in the description
 package postmortem
@@ -23,7 +23,9 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
@@ -38,12 +40,16 @@ type Log struct {
 	byID     map[check.RequestID]*request
 	events   []event
 	machines [raft.MaxServers + 1]machine
-	started  raft.ServerSet // the servers
-	workload raft.ServerID  // the machine of a workload program, or None
+	started  raft.ServerSet   // the servers
+	workload raft.ServerID    // the machine of a workload program, or None
+	recorded []record.Record  // the notes with the lines of its history
+	parsed   *history.History // see [Log.history]
 
 	calls      map[string]*RequestCount // the operator's, by name
 	changes    caveats                  // the membership changes that have ended early
 	failedCall string                   // the last call of one that had to succeed, or ""
+
+	statesDiffer bool // in the operator's last comparison
 
 	isReached map[string]bool // for each of the programs' own coverage points that has been seen
 
@@ -198,6 +204,9 @@ func (l *Log) observeRequest(r *record.Record) {
 			Client: r.Client, Number: r.Operation, Action: r.Action, Key: r.Key, Value: r.Value,
 			Invoked: r.Event, InvokedAt: r.At,
 		}}
+		if operation.Of(r.Action).HasExpected() {
+			req.Expected = r.Text
+		}
 		l.byID[id] = req
 		if r.Text != frozen.LocalRead { // such a read may be stale, and explains no other
 			l.requests = append(l.requests, req)
@@ -230,6 +239,10 @@ func (l *Log) observePrinted(r *record.Record, m *machine) {
 
 func (l *Log) observeNote(r *record.Record, m *machine) {
 	kind, rest := frozen.NoteOf(r.Text)
+	if kind == frozen.Records {
+		l.recorded = append(l.recorded, *r)
+		return
+	}
 	m.count(kind, rest)
 	if kind == frozen.Recovers {
 		m.runtimeError, _, _ = strings.Cut(rest, frozen.PanicSite)

@@ -59,8 +59,11 @@ func (l *Log) Report(v *check.Violation, tested Reruns) (r Report) {
 			out.Add("note", "stale_reads does not cover the final reads, which the operator sends "+
 				"to a server only after it has returned a write made after healing")
 		}
+	case a.Line != 0:
+		l.addRecordedKey(out, a.Line)
 	case l.isWorkloadFailure(v):
 		l.addWorkloadOutput(out, v)
+		l.addLastRecorded(&r.Context)
 	case l.isPanic(v) && l.panicked.Key != "":
 		addLines(out, fmt.Sprintf("the last lines of %v:", l.panicked.Server),
 			lastDistinct(l.machines[l.panicked.Server].between(0, v.Event)))
@@ -90,7 +93,7 @@ func (l *Log) reportLackOfProgress(r *Report, v *check.Violation, h *stacks.Hang
 		l.addHang(&r.Evidence, v, h)
 		if h.Cause().IsCertain {
 			output = &r.Details
-		} else if len(l.recurringErrors(v)) == 0 {
+		} else if len(l.recurringErrors(v)) == 0 && !l.statesDiffer {
 			responses = &r.Evidence
 		}
 	}

@@ -77,7 +77,7 @@ func (r *request) call() string {
 		client = record.ClientName(r.Client)
 	}
 	what := vocabulary.Request(vocabulary.Described(r.Action), r.Key,
-		vocabulary.Value(r.Value), "")
+		vocabulary.Value(r.Value), vocabulary.Value(r.Expected))
 	return fmt.Sprintf("%s %s to %v", client, what, r.server)
 }
 

@@ -148,7 +148,26 @@ func (l *Log) Requests() (counts []RequestCount) {
 	for _, name := range l.claims.Calls {
 		counts = append(counts, *l.callCount(string(name)))
 	}
-	return counts
+	if l.claims.HasState {
+		counts = append(counts, *l.callCount(frozen.StateKind))
+	}
+	if l.claims.Preload.Keys > 0 {
+		counts = append(counts, l.preloadCount())
+	}
+	return append(counts, l.recordedCounts()...)
+}
+
+func (l *Log) preloadCount() RequestCount {
+	c := RequestCount{Kind: frozen.PreloadKind}
+	for _, r := range l.requests {
+		if r.Client == 0 && !r.reads() && strings.HasPrefix(r.Key, frozen.PreloadPrefix) {
+			c.Sent++
+			if r.Outcome == record.OK {
+				c.Succeeded++
+			}
+		}
+	}
+	return c
 }
 
 // Assertions returns the sorted names of the programs' own coverage points that the run has
@@ -194,6 +213,9 @@ func (l *Log) Caveats(ending record.Ending) []Caveat {
 		l.addRejectedChanges(&all)
 	}
 	l.addUnacceptedSizes(&all)
+	if h := l.history(); h != nil && h.Unchecked() != "" {
+		all.add(claims.Unchecked, "in the workload's history, %s", h.Unchecked())
+	}
 	if l.healed.Kind == 0 && !ending.CutShort() {
 		all.add(claims.NotRead, `there were no final reads, because settle is "off"`)
 	}

@@ -1,11 +1,17 @@
 package postmortem
 
 import (
+	"fmt"
 	"math"
+	"slices"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/record"
 )
 
 // workloadLinesMax is the number of a workload's last lines that a report shows.
@@ -46,4 +52,61 @@ func (l *Log) WorkloadSummary() string {
 		summary += ": " + text.Truncate(text.Line(text.Uncolored(last.Text)), lineBytesMax)
 	}
 	return summary
+}
+
+// history returns the history that the workload has recorded by the end of the run, or nil.
+func (l *Log) history() *history.History {
+	if l.parsed == nil && len(l.recorded) > 0 {
+		l.parsed = check.WorkloadHistory(l.recorded)
+	}
+	return l.parsed
+}
+
+// recordedCounts counts the requests in the workload's history.
+func (l *Log) recordedCounts() (counts []RequestCount) {
+	if h := l.history(); h != nil {
+		for _, c := range h.Counts {
+			kind := frozen.WorkloadKind + text.Line(text.Truncate(c.Function, kindMax))
+			counts = append(counts, RequestCount{kind, c.Sent, c.Succeeded})
+		}
+	}
+	return counts
+}
+
+// kindMax is the number of bytes that a summary shows of the name of an operation.
+const kindMax = 40
+
+// addRecordedKey adds the lines of the workload's history that lead to the wrong response on the
+// given line, and concern the same key.
+func (l *Log) addRecordedKey(out *text.Entries, wrong int) {
+	h, lines := l.history(), map[string][]int{}
+	var key string
+	for i := range h.Requests {
+		o := &h.Requests[i]
+		invoked, returned := h.Lines(o)
+		lines[o.Key] = append(lines[o.Key], invoked, returned)
+		if returned == wrong {
+			key = o.Key
+		}
+	}
+	shown := slices.DeleteFunc(lines[key], func(line int) bool { return line == 0 || line > wrong })
+	slices.Sort(shown)
+	out.Add("history", "of the workload for that key, which ends with the wrong response:")
+	for _, line := range tail(shown, 2*requestsBefore+2) {
+		addRecorded(out, &l.recorded[line-1], fmt.Sprintf("line %d: ", line))
+	}
+}
+
+// addLastRecorded adds the end of the workload's history.
+func (l *Log) addLastRecorded(out *text.Entries) {
+	if len(l.recorded) > 0 {
+		out.Add("history", "the last requests and responses of the workload:")
+	}
+	for _, r := range tail(l.recorded, 2*requestsBefore) {
+		addRecorded(out, &r, "")
+	}
+}
+
+func addRecorded(out *text.Entries, r *record.Record, prefix string) {
+	out.Add(timeLabel(r.At), prefix+text.Line(vocabulary.RecordText(r)))
 }

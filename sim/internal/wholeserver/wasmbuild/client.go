@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/system/gobuild"
 )
 
@@ -50,7 +49,7 @@ func (b *builder) addClient(main *goPackage) error {
 	}
 	path += "/" + clientDir
 	files := map[string][]byte{
-		"requests.go": requestsFile(), "http.go": overlayFile("http"),
+		"requests.go": requestsFile(b.Named), "http.go": overlayFile("http"),
 		"text.go": overlayFile("text"),
 	}
 	if b.GRPC {
@@ -61,14 +60,14 @@ func (b *builder) addClient(main *goPackage) error {
 	}
 	var imports, assignments string
 	if b.Client != "" {
-		c, err := readClient(b.Client, b.Calls...)
+		c, err := readClient(b.Client, b.namedFuncs()...)
 		if err != nil {
 			return err
 		}
 		files["user/client.go"] = c.importable()
 		imports = fmt.Sprintf("import own %q\n", path+"/user")
-		for _, name := range c.funcs {
-			assignments += fmt.Sprintf("user.%s = own.%[1]s; ", name)
+		for _, f := range c.funcs {
+			assignments += fmt.Sprintf("user.%s = own.%s; ", f.field(), f.name)
 		}
 		for _, name := range b.Calls {
 			files["calls.go"] = overlayFile("calls")
@@ -87,16 +86,17 @@ func (b *builder) addClient(main *goPackage) error {
 	return b.put(filepath.Join(mainDir, clientDir+".go"), text)
 }
 
-// requestsFile returns the main file of the client package, with the code for each of clientFuncs.
-func requestsFile() []byte {
+// requestsFile returns the main file of the client package, with the code for each of clientFuncs
+// and of the named functions.
+func requestsFile(named []Named) []byte {
 	// Each case that a request passes takes virtual time, so the order affects trace hashes.
 	order := []string{"put", "get", "local_get", "delete", "join"}
 	var fields string
 	cases := make([]string, len(order))
-	for _, f := range clientFuncs {
-		fields += fmt.Sprintf("\t%s func%s\n", f.name, f.signature)
-		code := fmt.Sprintf("\tcase kind == %q && user.%s != nil:\n", f.kind, f.name)
-		code += "\t\t" + f.call + "\n"
+	for _, f := range slices.Concat(clientFuncs, (&Server{Named: named}).namedFuncs()) {
+		fields += fmt.Sprintf("\t%s func%s\n", f.field(), f.signature)
+		code := fmt.Sprintf("\tcase kind == %q && user.%s != nil:\n", f.kind, f.field())
+		code += "\t\t" + fmt.Sprintf(f.call, "user."+f.field()) + "\n"
 		if i := slices.Index(order, f.kind); i >= 0 {
 			cases[i] = code
 		} else {
@@ -107,42 +107,6 @@ func requestsFile() []byte {
 		"\t// The build inserts a field for each function here.\n", fields,
 		"\t// The build inserts a case for each function here.\n", strings.Join(cases, ""),
 	).Replace(string(overlayFile("requests"))))
-}
-
-// A clientFunc is a function that the user's client can declare.
-type clientFunc struct {
-	name, signature string
-	required        bool
-	kind            string // the kind of the requests that call it
-	call            string // the statement that calls it, in the function perform of requestsFile
-}
-
-var clientFuncs = append(operationFuncs(),
-	clientFunc{"Join", "(ctx context.Context, server int) error", false,
-		"join", "err = user.Join(ctx, server)"},
-	funcFor(operation.Of[uint8](operation.Get), "LocalGet", "local_get"))
-
-func operationFuncs() (funcs []clientFunc) {
-	for _, row := range operation.Described() {
-		f := funcFor(row, row.Request.Function, row.Request.Key)
-		f.required = row.Number == operation.Write || row.Number == operation.Get
-		funcs = append(funcs, f)
-	}
-	return funcs
-}
-
-// funcFor returns an optional function whose signature suits an operation.
-func funcFor(row *operation.Row, name, kind string) clientFunc {
-	operands, arguments := "key", "b"
-	if row.StoresValue() {
-		operands, arguments = "key, value", "b, c"
-	}
-	params := "(ctx context.Context, server int, " + operands + " string)"
-	call := "err = user." + name + "(ctx, server, " + arguments + ")"
-	if row.IsRead() {
-		return clientFunc{name, params + " (string, error)", false, kind, "text, " + call}
-	}
-	return clientFunc{name, params + " error", false, kind, call}
 }
 
 // reservedFuncs lists the names that have always had a meaning in a client. It must not grow: an
@@ -169,7 +133,7 @@ func ClientFuncs(file string, hasTemplates bool) (usable []string, err error) {
 		return nil, err
 	}
 	for _, f := range clientFuncs {
-		switch isDeclared := slices.Contains(c.funcs, f.name); {
+		switch isDeclared := slices.Contains(c.funcs, f); {
 		case hasTemplates && isDeclared && f.name != "Join":
 			err = f.reject(file, "conflicts with the keys put and get; use either functions or "+
 				"keys for all reads and writes")
@@ -193,8 +157,8 @@ func (f clientFunc) missingFrom(file string) error {
 type client struct {
 	file  string
 	text  []byte
-	name  word // of the package
-	funcs []string
+	name  word         // of the package
+	funcs []clientFunc // the usable ones, except those of calls
 }
 
 // A word is a token and its offset in the file.
@@ -221,11 +185,8 @@ func scan(name string, text []byte) (words []word, err error) {
 	}
 }
 
-// callSignature is the signature of the functions in [Server].Calls.
-const callSignature = "(ctx context.Context, server, peer int) error"
-
-// readClient reads a client, which must also declare the functions of the given calls.
-func readClient(file string, calls ...string) (*client, error) {
+// readClient reads a client, which must declare the named functions.
+func readClient(file string, named ...clientFunc) (*client, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
@@ -238,20 +199,16 @@ func readClient(file string, calls ...string) (*client, error) {
 		return nil, fmt.Errorf("%s is not a Go file: it has no package clause", file)
 	}
 	c := &client{file: file, text: text, name: words[1]}
-	funcs := slices.Clone(clientFuncs)
-	for _, name := range calls {
-		funcs = append(funcs, clientFunc{name: name, signature: callSignature, required: true})
-	}
-	for _, f := range funcs {
+	for _, f := range slices.Concat(clientFuncs, named) {
 		want, _ := scan("", []byte(f.signature))
 		got, ok := signatureOf(words, f.name)
 		switch {
-		case !ok && f.signature == callSignature:
+		case !ok && slices.Contains(named, f):
 			err = f.missingFrom(file)
 		case ok && !slices.Equal(typesOf(got), typesOf(want)):
 			err = f.reject(file, "has the wrong signature: want func "+f.name+f.signature)
-		case ok && f.signature != callSignature:
-			c.funcs = append(c.funcs, f.name)
+		case ok && f.kind != "":
+			c.funcs = append(c.funcs, f)
 		}
 		if err != nil {
 			return nil, err

@@ -52,6 +52,8 @@ type Server struct {
 	Tags    string   // comma-separated build tags
 	LDFlags string   // further flags for the linker, as for go build -ldflags
 
+	Named []Named // the functions of the client that keys of the description name
+
 	Antithesis bool // the simulator checks the assertions of the Antithesis SDK
 
 	// CoverPkg lists patterns of the packages that get counters, as for go test -coverpkg; see

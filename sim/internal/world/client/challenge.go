@@ -119,14 +119,18 @@ func (c *Client) takeStep(o *record.Operation) {
 		c.last.key = c.key(c.stream.Draw(uint64(c.begun), random.Key))
 		action := c.action(c.stream.Draw(uint64(c.begun), random.Operation))
 		isSecondRead := hasRead && operation.Of(action).IsRead()
-		if len(c.steps) > 0 && !action.SetsValue() && !isSecondRead {
+		isAppend := action == record.Append && c.config.hasLists
+		if len(c.steps) > 0 && !action.SetsValue() && !isSecondRead || isAppend {
 			c.last.action = action
 		}
 	}
 	o.Action, o.Key = c.last.action, c.last.key
-	if o.Action.SetsValue() {
-		o.Value = c.value(o.Number)
+	if c.number == Writer && c.config.hasLists {
+		c.fitOwnStore(o)
+	} else if o.Action == record.Write && c.config.isList(o.Key) {
+		o.Action = record.Append
 	}
+	c.setValue(o)
 }
 
 // OnFailure notes that a challenger's last request has ended without a result.

@@ -194,11 +194,21 @@ func (c *Client) sampleOperation(o *record.Operation) {
 	n := uint64(c.begun)
 	o.Action = c.action(c.stream.Draw(n, random.Operation))
 	o.Key = c.key(c.stream.Draw(n, random.Key))
-	if o.Action.SetsValue() {
-		o.Value = c.value(o.Number)
-	}
 	if c.seen != nil && operation.Of(o.Action).HasExpected() {
 		o.Expected = c.seen[o.Key]
+	}
+	if c.config.substitutes != nil {
+		c.fitOwnStore(o)
+	}
+	c.setValue(o)
+}
+
+// setValue gives a random request its value, if it needs one.
+func (c *Client) setValue(o *record.Operation) {
+	if o.Action == record.Append && c.config.hasLists {
+		o.Value = record.ClientName(c.number) + "-" + strconv.Itoa(int(o.Number))
+	} else if o.Action.SetsValue() {
+		o.Value = c.value(o.Number)
 	}
 }
 

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"slices"
 
 	"raftkv/kv"
@@ -57,34 +56,15 @@ type Config struct {
 	// substitutes holds the action that a server with its own store performs for each one of the
 	// workload. It is nil for the simulator's store.
 	substitutes *[record.ActionCount]record.Action
+	hasLists    bool // such a server gets random appends
+	// Preload makes the operator write the keys that the description of a whole server lists under
+	// that name, before the clients start.
+	Preload bool
 
 	// Script, if not empty, lists the requests explicitly. Each client sends its own requests in
 	// order. If Others is set, clients that do not appear in the script send random requests.
 	Script []Scripted
 	Others bool
-}
-
-// FitOwnStore adapts the workload to servers that have their own store with the given operations. A
-// put overwrites, and a delete succeeds even if the key is missing. Clients write instead of
-// requesting an operation that the servers lack.
-func FitOwnStore(c *Config, operations operation.Set) {
-	c.ReadsAnywhere, c.substitutes = true, new([record.ActionCount]record.Action)
-	for _, row := range operation.Scripted() {
-		c.substitutes[row.Number] = record.Write
-	}
-	for _, row := range operation.Described() {
-		if operations[row.Number] {
-			c.substitutes[operation.Named(row.Request.Key).Number] = record.Action(row.Number)
-		}
-	}
-}
-
-// fit returns the action that clients perform instead of a.
-func (c *Config) fit(a record.Action) record.Action {
-	if c.substitutes == nil {
-		return a
-	}
-	return cmp.Or(c.substitutes[a], a)
 }
 
 // Mix holds the relative weight of each kind of request. At least one must be nonzero.

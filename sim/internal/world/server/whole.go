@@ -56,7 +56,7 @@ type Process interface {
 	Files() []disk.FileInfo
 }
 
-// A Call is an action, or a step of a membership change.
+// A Call is an action, a step of a membership change, or a request for the state.
 type Call struct {
 	Number       uint32
 	Name         claims.Call
@@ -72,7 +72,9 @@ type Response struct {
 	Value   string
 	Status  int    // as in HTTP, or 0
 	Host    string // the host and port to which the last redirect has led, or ""
-	Detail  string // the response as text, or the reason why there is none
+	// Detail is the response as text, or the reason why there is none. For a successful request for
+	// the state, it is the state.
+	Detail string
 }
 
 // A MachineHost is the [guest.Host] of a whole server. It stays the same throughout a run.
@@ -245,11 +247,13 @@ func (b *wholeDriver) respond(r *Response) EffectKind {
 	}
 	b.emit(record.Record{
 		Kind: record.Answered, Client: request.Client, Operation: request.Operation,
-		Number: r.Request, Outcome: r.Outcome, Value: record.ValueOf(r.Value), Text: detail,
+		Number: r.Request, Outcome: r.Outcome, Value: b.recorded(r.Value), Text: detail,
 		Reply: r.Reply, Count: uint32(r.Status), Key: r.Host,
 	})
 	return Answered
 }
+
+func (b *wholeDriver) recorded(value string) string { return RecordedValue(b.config, value) }
 
 func (b *wholeDriver) handleRequest(r Request) { b.submit(r, "", b.latest.Request) }
 
@@ -266,7 +270,7 @@ func (b *wholeDriver) submit(
 	o, number := r.Content, b.submissions.add(r, b.id, b.boots)
 	b.emit(record.Record{
 		Kind: record.Submitted, Client: r.Client, Operation: r.Operation, Number: number,
-		Action: o.Action, Key: o.Key, Value: record.ValueOf(o.Value), Text: text,
+		Action: o.Action, Key: o.Key, Value: b.recorded(o.Value), Text: text,
 	})
 	b.busy = true
 	b.call(func() { send(number, o, b.submissions.Timeout) })

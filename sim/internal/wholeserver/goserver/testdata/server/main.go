@@ -59,6 +59,9 @@ func main() {
 		go followPrimary()
 	}
 	http.HandleFunc("/{key}", func(w http.ResponseWriter, r *http.Request) { serve(w, r, addresses[0]) })
+	http.HandleFunc("/{operation}/{operands...}", func(w http.ResponseWriter, r *http.Request) {
+		serveOperation(w, r, addresses[0])
+	})
 	for *follow != "" && *bug == "deaf-backup" {
 		time.Sleep(time.Hour)
 	}

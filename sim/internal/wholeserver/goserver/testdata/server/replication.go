@@ -49,6 +49,7 @@ func serveBackup(c net.Conn) {
 	}
 	for err = writeNumber(c, 0); err == nil; time.Sleep(200 * time.Millisecond) {
 		for _, record := range recordsFrom(next) {
+			record = frame(record)
 			writeNumber(c, len(record))
 			_, err = io.WriteString(c, record)
 			next++
@@ -101,7 +102,7 @@ func receiveSnapshot(c net.Conn, size int) int {
 	}
 	state.Lock()
 	defer state.Unlock()
-	for _, record := range records {
+	for _, record := range restore(records) {
 		apply(record)
 	}
 	return size
@@ -125,7 +126,7 @@ func receiveRecords(c net.Conn) (count int) {
 			return count
 		}
 		state.Lock()
-		apply(string(record))
+		apply(unframe(string(record)))
 		state.Unlock()
 	}
 }

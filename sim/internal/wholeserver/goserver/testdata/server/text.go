@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// serveText serves the commands SET, GET, and DEL, in RESP or as plain lines.
+// serveText serves the commands SET, GET, DEL, RPUSH, and LRANGE, in RESP or as plain lines.
 func serveText(address string) {
 	l, err := net.Listen("tcp", address)
 	must(err)
@@ -60,6 +60,14 @@ func execute(words []string) (resp, plain string) {
 	case words[0] == "DEL":
 		commit(words[1] + "=")
 		return ":1", "done"
+	case words[0] == "RPUSH":
+		return fmt.Sprint(":", extend(words[1], words[2])), "done"
+	case words[0] == "LRANGE":
+		resp = fmt.Sprint("*", len(listOf(words[1])))
+		for _, value := range listOf(words[1]) {
+			resp += fmt.Sprintf("\r\n$%d\r\n%s", len(value), value)
+		}
+		return resp, "values " + state.values[words[1]]
 	}
 	if value := state.values[words[1]]; value != "" {
 		return fmt.Sprintf("$%d\r\n%s", len(value), value), "value " + value

@@ -1,18 +1,17 @@
 // Workload tests the server in ../server. It writes new keys until it receives SIGTERM, and then
-// checks that every acknowledged write can be read. The flag -bug plants a bug.
+// checks that every acknowledged write can be read. If the variable HISTORY names a file, it
+// records random requests there instead. The flag -bug plants a bug.
 package main
 
 import (
 	"context"
 	"flag"
 	"fmt"
-	"io"
 	"log"
 	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -44,12 +43,18 @@ func main() {
 	if *bug == "early-exit" {
 		return
 	}
+	if name := os.Getenv("HISTORY"); name != "" {
+		recordRequests(faults, name)
+	}
 	var written []string
 	for ; faults.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		key := fmt.Sprint("w", rand.Uint32())
 		if *bug != "idle" && send("PUT", key) == http.StatusOK {
 			written = append(written, key)
 		}
+	}
+	for os.Getenv("HISTORY") != "" && send("GET", "any") == 0 {
+		time.Sleep(100 * time.Millisecond)
 	}
 	switch *bug {
 	case "hang":
@@ -85,20 +90,8 @@ func check(key string) {
 	}
 }
 
-// send sends a request to a random server, and returns the status, or 0 if there is no response.
+// send is like exchange, but returns only the status.
 func send(method, key string) int {
-	all := strings.Split(*servers, ",")
-	url := "http://" + all[rand.IntN(len(all))] + "/" + key
-	for {
-		request, _ := http.NewRequest(method, url, strings.NewReader("value"))
-		response, err := client.Do(request)
-		if err != nil {
-			return 0
-		}
-		io.Copy(io.Discard, response.Body)
-		response.Body.Close()
-		if url = response.Header.Get("Location"); url == "" {
-			return response.StatusCode
-		}
-	}
+	status, _ := exchange(method, key, "value")
+	return status
 }

@@ -22,3 +22,19 @@ func TestValuesOfSeveralTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestFindTokens(t *testing.T) {
+	for body, want := range map[string]string{
+		`["c1-2","c2-10"]`:                   "c1-2 c2-10",
+		"c1-2c2-10c1-2":                      "c1-2 c2-10 c1-2",
+		`{"value": "c1-2\nc2-10\n"}`:         "c1-2 c2-10",
+		`{"values":["YzEtMg==","YzItMTA="]}`: "c1-2 c2-10",
+		`{"value":"YzEtMixjMi0xMCw="}`:       "c1-2 c2-10",
+		"id 12c1-3fe2-4abc c1-2":             "c1-2",
+		"[]":                                 "",
+	} {
+		if got := strings.Join(findTokens(body), " "); got != want {
+			t.Errorf("%s has the tokens %q, want %q", body, got, want)
+		}
+	}
+}

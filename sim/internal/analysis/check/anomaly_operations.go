@@ -1,0 +1,80 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"raftkv/sim/internal/analysis/linearizability"
+	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/record"
+)
+
+// This file classifies the wrong responses of lists and of compare-and-set.
+
+// classifyList is like [wholeChecker.classify] for a verdict on a list. The anomaly of any other
+// verdict is zero.
+func (c *wholeChecker) classifyList(v *linearizability.KeyVerdict) (Anomaly, string) {
+	if v.List.Error == 0 {
+		return Anomaly{}, ""
+	}
+	read := c.requestOf(v.Answer)
+	a := Anomaly{Kind: listKinds[v.List.Error], Read: read.id()}
+	a.Newer = c.requestOf(v.List.Evidence).id()
+	if v.List.Error != linearizability.Missing {
+		return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
+	}
+	for i := range c.history {
+		later := &c.history[i]
+		if later.Key != read.Key || !later.isRead() || later.Invoked < read.Invoked {
+			continue
+		}
+		tokens := vocabulary.Tokens(later.Read)
+		if slices.Contains(tokens, v.List.Token) {
+			a.Kind, a.Later = StaleRead, later.id()
+			break
+		}
+		if later.isFenced {
+			a.Kind, a.Later = WriteLost, later.id()
+		}
+	}
+	if a.Kind == StaleRead && read.isFenced && c.requestOf(v.List.Evidence).isFenced {
+		a.Kind = Diverged
+	}
+	return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
+}
+
+// listKinds holds the kind of anomaly for each error of a list, as far as that error shows it.
+var listKinds = [...]AnomalyKind{
+	linearizability.Repeated: AppliedTwice, linearizability.Unsent: Unwritten,
+	linearizability.Reordered: Reordered, linearizability.Replaced: WriteLost,
+	linearizability.Missing: StaleOrLost,
+}
+
+// classifyComparison is like [wholeChecker.classify] for a compare-and-set. One that has succeeded
+// has read the value that it expected.
+func classifyComparison(r *wholeRequest, s *survey) (Anomaly, string) {
+	read := *r
+	read.Action, read.Read = record.Get, r.Expected
+	w := wrongRead{wholeRequest: &read, all: s.byKey[r.Key]}
+	w.findConflicts()
+	a := Anomaly{Kind: WrongComparison, Read: r.id(), Source: w.source.id()}
+	if r.Outcome != record.OK {
+		return a, ""
+	}
+	for _, other := range w.all {
+		if other != r && other.Action == r.Action && other.Expected == r.Expected &&
+			other.Outcome == record.OK {
+			a.Newer = other.id()
+			return a, fmt.Sprintf("%s: two cas of key %.*q succeeded that both expected %s", a.Kind,
+				maxValueLen, r.Key, formatState(read.state()))
+		}
+	}
+	if len(w.newer) == 0 {
+		return a, ""
+	}
+	newer := w.lastNewer()
+	a.Newer = newer.id()
+	return a, fmt.Sprintf("%s: %v accepted a cas of key %.*q that expected %s, after %v had %s",
+		a.Kind, r.responder(), maxValueLen, r.Key, formatState(read.state()),
+		newer.responder(), newer.effectText())
+}

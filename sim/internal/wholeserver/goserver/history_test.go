@@ -1,0 +1,86 @@
+package goserver_test
+
+import (
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/lab"
+	"raftkv/sim/record"
+)
+
+// describeRecording is like describeAlone for a workload that records its requests.
+func describeRecording(t *testing.T, serverFlags, workloadFlags string) string {
+	path := describeAlone(t, serverFlags, workloadFlags)
+	edit(t, path, "workload_args", "workload_history = 'HISTORY'\nworkload_args")
+	return path
+}
+
+func TestWorkloadHistory(t *testing.T) {
+	for _, c := range []struct{ server, workload, check, want string }{
+		{"", "", "", "workload reads"},
+		{"-bug stale-read", "", "linearizability", "which ends with the wrong response"},
+		{"", "-bug two-holders", "linearizability", "the lock can only have been held"},
+		{"", "-bug unknown-operation", "", `unchecked in the workload's history, 1 "expire"`},
+		{"", "-bug no-history", "no_panic", "has written no request"},
+		{"", "-bug bad-line", "no_panic", "line 1: invalid JSON"},
+		{"", "-bug no-invocation", "no_panic", "line 1: process 7 completes an operation that it did not invoke"},
+		{"", "-bug long-line", "no_panic", "a line of the workload's history has more than"},
+		{"", "-bug huge-history", "no_panic", "record fewer requests"},
+	} {
+		t.Run(c.server+c.workload, func(t *testing.T) {
+			t.Parallel()
+			r, verdict := verdictOf(load(t, describeRecording(t, c.server, c.workload), alone(latePowerLoss)))
+			if violated(&r) != c.check || c.check == "" && r.Status != lab.Pass || !strings.Contains(verdict, c.want) {
+				t.Errorf("want the violation %q and %q, got\n%s", c.check, c.want, verdict)
+			}
+		})
+	}
+}
+
+// TestWorkloadHistoryOutsideTheSimulator checks that sim check gives the same file the same verdict.
+func TestWorkloadHistoryOutsideTheSimulator(t *testing.T) {
+	t.Parallel()
+	for flags, want := range map[string]history.Status{"": history.Linearizable, "-bug stale-read": history.Violated} {
+		var file []byte
+		new(lab.Lab).Run(load(t, describeRecording(t, flags, "-bug unknown-operation"), alone()), 1,
+			func(r *record.Record) {
+				if kind, line := frozen.NoteOf(r.Text); kind == frozen.Records {
+					file = append(file, line+"\n"...)
+				}
+			})
+		h, err := history.Read(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := h.Verdict(); v.Status != want || v.Unchecked < 2 {
+			t.Errorf("flags %q: got %s, want %s with unchecked requests", flags, v.JSON(), want)
+		}
+	}
+}
+
+// TestStressAimsAtTheWorkloadHistory checks that a fault follows a response that the workload records.
+func TestStressAimsAtTheWorkloadHistory(t *testing.T) {
+	t.Parallel()
+	s := load(t, describeRecording(t, "", ""), "generate = true")
+	for seed := range uint64(100) {
+		for i, f := range s.ForSeed(seed).Cluster.Faults {
+			if !strings.HasPrefix(f.When.Matching, "^records") {
+				continue
+			}
+			var last, trigger string
+			new(lab.Lab).Run(s, seed, func(r *record.Record) {
+				if r.Kind == record.Printed && r.Server == f.When.Server {
+					last = r.Text
+				} else if r.Kind == record.FaultBegan && r.Number == uint64(i+1) {
+					trigger = last
+				}
+			})
+			if strings.Contains(trigger, `"type":"ok"`) {
+				return
+			}
+		}
+	}
+	t.Error("no fault has followed a successful request")
+}

@@ -1,0 +1,50 @@
+package world
+
+import (
+	"strconv"
+	"strings"
+
+	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// An [audit] may preload keys after its first write, so that the servers have a large state. No
+// client uses these keys, and the final reads include a sample of them. The clients wait for the
+// preload, but only for the time that a search allows for it.
+
+// preloadSample is the approximate number of preloaded keys that the audit reads.
+const preloadSample = 10
+
+func (a *audit) beginPreload() {
+	a.stage, a.clientsAt = auditPreloading, a.recorder.Now().Add(a.claims.PreloadTime())
+	a.preloadNext(0)
+}
+
+func (a *audit) preloadNext(after vtime.Duration) {
+	value := a.newValue()
+	value += strings.Repeat(".", max(0, int(a.claims.Preload.Size)-len(value)))
+	a.send(record.Write, frozen.PreloadPrefix+strconv.Itoa(a.preloaded+1), value, after)
+}
+
+func (a *audit) onPreloaded(outcome record.Outcome) {
+	total, delay := a.claims.Preload.Keys, vtime.Duration(0)
+	if outcome == record.OK {
+		if a.preloaded%max(1, total/preloadSample) == 0 || a.preloaded == total-1 {
+			a.clients.changed[a.probe.Key] = 0
+		}
+		a.preloaded++
+	} else {
+		a.advance(a.servers())
+		delay = probeRetry
+	}
+	if a.preloaded < total {
+		a.preloadNext(delay)
+	} else {
+		a.stage = auditIdle
+	}
+	if a.clientsAt != 0 && (a.stage == auditIdle || a.recorder.Now() >= a.clientsAt) {
+		a.clientsAt = 0
+		a.clients.start()
+	}
+}
