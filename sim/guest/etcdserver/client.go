@@ -1,6 +1,6 @@
 //go:build ignore
 
-// Package client talks to etcd through its own client library; see client.toml.
+// Package client talks to etcd through its own client library; see client.toml and all.toml.
 package client
 
 import (
@@ -73,6 +73,43 @@ func valueOf(r *etcd.GetResponse, err error) (string, error) {
 func Delete(ctx context.Context, server int, key string) error {
 	_, err := connect(server).Delete(ctx, key)
 	return err
+}
+
+// Append adds to the value of a key. It tries again only if it has certainly had no effect.
+func Append(ctx context.Context, server int, key, value string) error {
+	for {
+		old, err := Get(ctx, server, key)
+		if err != nil {
+			return fmt.Errorf("not sent: %w", err)
+		}
+		if ok, err := CompareAndSet(ctx, server, key, old, old+value); ok || err != nil {
+			return err
+		}
+	}
+}
+
+// CompareAndSet replaces the expected value of a key, which is "" if the key must be missing.
+func CompareAndSet(ctx context.Context, server int, key, expected, value string) (bool, error) {
+	condition := etcd.Compare(etcd.Value(key), "=", expected)
+	if expected == "" {
+		condition = etcd.Compare(etcd.CreateRevision(key), "=", 0)
+	}
+	r, err := connect(server).Txn(ctx).If(condition).Then(etcd.OpPut(key, value)).Commit()
+	return err == nil && r.Succeeded, err
+}
+
+// State returns the revision of a server, and those of its keys.
+func State(ctx context.Context, server int) (string, error) {
+	r, err := connect(server).Get(ctx, "", etcd.WithPrefix(), etcd.WithKeysOnly(),
+		etcd.WithSerializable())
+	if err != nil {
+		return "", err
+	}
+	state := fmt.Appendf(nil, "revision %d", r.Header.Revision)
+	for _, kv := range r.Kvs {
+		state = fmt.Appendf(state, ", %s at %d", kv.Key, kv.ModRevision)
+	}
+	return string(state), nil
 }
 
 // Transfer asks the leader to make its peer the leader.
