@@ -130,6 +130,18 @@ func Compact(ctx context.Context, server, _ int) error {
 	return err
 }
 
+// CompactDelete is like Compact, but first makes the current revision that of a delete.
+func CompactDelete(ctx context.Context, server, _ int) error {
+	if err := Put(ctx, server, "temporary", "value"); err != nil {
+		return err
+	}
+	r, err := connect(server).Delete(ctx, "temporary")
+	if err == nil {
+		_, err = connect(server).Compact(ctx, r.Header.Revision, etcd.WithCompactPhysical())
+	}
+	return err
+}
+
 // Defragment rewrites the database of a server.
 func Defragment(ctx context.Context, server, _ int) error {
 	_, err := connect(server).Defragment(ctx, address(server))

@@ -104,6 +104,7 @@ func activities() (all []activity) {
 	add(true, activity{watch, 100 * ms, time.Second, clients})
 	add(true, activity{watch, 100 * ms, time.Second, clients})
 	add(true, activity{watch, 100 * ms, 6 * time.Second, clients})
+	add(true, activity{watchDelete, 100 * ms, 200 * ms, clients})
 	add(*bulkWatches, activity{watchInBulk, 2 * time.Second, time.Second, clients})
 	for i := range clients {
 		add(*longWatches, activity{watch, 100 * ms, 10 * time.Second, clients[i : i+1]})
@@ -156,7 +157,7 @@ func write(ctx context.Context, c *etcd.Client) {
 	known.Lock()
 	known.revision = max(known.revision, revision)
 	known.Unlock()
-	if deletion != nil && *compaction == "deletes" { // the only writer waits until it has ended
+	if deletion != nil && *compaction == "deletes" && rand.IntN(4) == 0 { // the only writer waits
 		compactAt(ctx, c, revision, etcd.WithCompactPhysical())
 	}
 }
@@ -198,10 +199,16 @@ func compact(ctx context.Context, c *etcd.Client) {
 }
 
 func compactAt(ctx context.Context, c *etcd.Client, revision int64, o ...etcd.CompactOption) {
-	known.Lock()
-	known.compacted = revision
-	known.Unlock()
+	noteCompaction(revision)
 	c.Compact(ctx, revision, o...) // it may fail
+}
+
+// noteCompaction notes a revision at which a compaction was requested, and returns the highest.
+func noteCompaction(revision int64) int64 {
+	known.Lock()
+	defer known.Unlock()
+	known.compacted = max(known.compacted, revision)
+	return known.compacted
 }
 
 func defragment(ctx context.Context, c *etcd.Client) {

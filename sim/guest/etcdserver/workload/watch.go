@@ -23,7 +23,23 @@ func watch(ctx context.Context, c *etcd.Client) {
 	if *futureWatches {
 		starts = append(starts, latest+2+rand.Int64N(20), latest+2+rand.Int64N(400))
 	}
-	start := max(firstWrite, starts[rand.IntN(len(starts))])
+	watchFrom(ctx, c, max(firstWrite, starts[rand.IntN(len(starts))]))
+}
+
+// watchDelete watches from the last compaction if that was recent, and at the revision of a delete.
+// The server must keep that event, although it no longer has the key.
+func watchDelete(ctx context.Context, c *etcd.Client) {
+	const recent = 150
+	latest, compacted := revisions()
+	known.Lock()
+	isDelete := strings.HasPrefix(known.events[compacted], "delete")
+	known.Unlock()
+	if isDelete && latest < compacted+recent {
+		watchFrom(ctx, c, compacted)
+	}
+}
+
+func watchFrom(ctx context.Context, c *etcd.Client, start int64) {
 	watcher := etcd.NewWatcher(c)
 	defer watcher.Close()
 	responses := watcher.Watch(ctx, "", etcd.WithPrefix(), etcd.WithRev(start))
@@ -36,6 +52,7 @@ func watch(ctx context.Context, c *etcd.Client) {
 	}
 	next := start
 	for response := range responses {
+		compacted := noteCompaction(response.CompactRevision) // it may be another client's
 		if problem := checkWatch(&response, &next); problem != "" {
 			log.Printf("the watch from revision %d on %v expects revision %d; the last "+
 				"compaction is at %d", start, c.Endpoints(), next, compacted)
