@@ -14,12 +14,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io/fs"
 	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -44,46 +42,14 @@ const (
 	exampleModule = "module quorumkv\n\ngo 1.26.0\n"
 )
 
-// exampleModules lists the directories of the servers that the archive contains with their source.
-var exampleModules = []string{exampleServer, "sim/guest/etcdserver", "sim/guest/natsserver"}
-
-// manualFiles returns the pages of the manual, with their scenarios, images, and example servers.
-// The files keep their relative paths under manual/, so that the links work.
+// manualFiles returns the files of the repository, to which the manual links. They keep their
+// relative paths under manual/.
 func manualFiles() (found []file, err error) {
-	var names []string
-	roots := []string{"README.md", "scenarios", "sim/docs", "testdata/pictures"}
-	for _, root := range slices.Concat(roots, exampleModules) {
-		wanted := []string{".md", ".toml", ".png", ".svg"}
-		if slices.Contains(exampleModules, root) {
-			wanted = append(wanted, ".go", ".mod", ".sum")
-		}
-		visit := func(name string, _ fs.DirEntry, err error) error {
-			if filepath.Base(name) == "results" { // saved runs
-				return fs.SkipDir
-			}
-			if slices.Contains(wanted, filepath.Ext(name)) {
-				names = append(append(names, name), linkedTOML(name)...)
-			}
-			return err
-		}
-		err = errors.Join(err, fs.WalkDir(os.DirFS("."), root, visit))
-	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
+	names, err := run(nil, "git", "ls-files", "-z")
+	for name := range strings.SplitSeq(strings.TrimSuffix(names, "\x00"), "\x00") {
 		found = append(found, file{"manual/" + name, name})
 	}
 	return found, err
-}
-
-var tomlLink = regexp.MustCompile(`\]\(([\w./-]+\.toml)\)`)
-
-// linkedTOML returns the paths of the scenarios and descriptions to which a file links.
-func linkedTOML(name string) (linked []string) {
-	text, _ := os.ReadFile(name) // packing the file reports the error
-	for _, m := range tomlLink.FindAllSubmatch(text, -1) {
-		linked = append(linked, filepath.ToSlash(filepath.Join(filepath.Dir(name), string(m[1]))))
-	}
-	return linked
 }
 
 // modTime is the modification time of every file in an archive. It is fixed for reproducibility.

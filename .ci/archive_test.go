@@ -19,7 +19,7 @@ func TestManualFiles(t *testing.T) {
 	}
 	for _, name := range []string{
 		"sim/guest/etcdserver/etcd.toml", "sim/guest/etcdserver/go.sum", "sim/guest/natsserver/current/client.go",
-		"sim/guest/wasm/races.toml",
+		"sim/guest/wasm/races.toml", "README.md", "raft/raft.go", "go.mod",
 	} {
 		if !slices.Contains(found, file{"manual/" + name, name}) {
 			t.Errorf("the archive lacks %s", name)

@@ -20,10 +20,10 @@ var (
 	testDuration = regexp.MustCompile(`(?m)(\t[0-9.]+s|\([0-9.m]+[µm]?s\))$`)
 )
 
-// checkGoTestSession is like checkSession, for a session that runs go test. It compares the whole
-// output except for durations. Because it compiles other test binaries, it runs only with
+// checkGoTestSession is like checkSession, for a session that runs go test. It ignores the
+// durations in a whole output. Because it compiles other test binaries, it runs only with
 // RAFTKV_DEEP or -update.
-func checkGoTestSession(t *testing.T, block string) string {
+func checkGoTestSession(t *testing.T, top, block string) string {
 	t.Helper()
 	if !deeptest.Deep && !golden.Update() {
 		return block
@@ -33,6 +33,7 @@ func checkGoTestSession(t *testing.T, block string) string {
 	cmd := exec.CommandContext(t.Context(), "go", strings.Fields(match[2])...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_") })
 	cmd.Env = append(cmd.Env, strings.Fields(match[1])...)
+	cmd.Dir = top
 	out, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		t.Fatal(err)
@@ -40,6 +41,10 @@ func checkGoTestSession(t *testing.T, block string) string {
 	got := string(out)
 	switch {
 	case testDuration.ReplaceAllString(got, "") == testDuration.ReplaceAllString(want, ""):
+	case strings.Contains(want, "\n"+excerptGap+"\n"):
+		if !matchesExcerpt(strings.Split(got, "\n"), strings.Split(want, "\n")) {
+			t.Errorf("%sprints\n%s\nthe manual says\n%s\nEdit the session by hand.", command, got, want)
+		}
 	case !golden.Update():
 		t.Errorf("%sprints\n%s\nthe manual says\n%s\nIf the change is intended, run this test with -update.",
 			command, got, want)

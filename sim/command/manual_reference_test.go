@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -76,4 +77,24 @@ func scenarioSections(page string) string {
 		text += paragraph + "\n\n"
 	}
 	return sections.String() + referenceSection(heading, text)
+}
+
+// TestWorkflows checks the GitHub Actions workflows of the manual with actionlint.
+func TestWorkflows(t *testing.T) {
+	if _, err := exec.LookPath("actionlint"); err != nil {
+		t.Skip("actionlint is missing")
+	}
+	t.Chdir("../..")
+	for name, text := range pages(t) {
+		for _, block := range fenced(text) {
+			if !strings.Contains(block, "\n    runs-on: ") {
+				continue
+			}
+			lint := exec.CommandContext(t.Context(), "actionlint", "-")
+			lint.Stdin = strings.NewReader(block)
+			if out, err := lint.CombinedOutput(); err != nil {
+				t.Errorf("%s: %v\n%s", name, err, out)
+			}
+		}
+	}
 }

@@ -13,6 +13,9 @@ import (
 // exampleServer is the directory of the server that the README tests.
 const exampleServer = "sim/guest/quorumkv"
 
+// formOf returns a text without its numbers and the padding of its values.
+func formOf(text string) string { return regexp.MustCompile(`\d+|x*\.\.\.`).ReplaceAllString(text, "") }
+
 // TestExampleServer checks the example of a whole server in the README and in debugging.md. Its runs
 // depend on the release of Go, so the test compares no seeds or times.
 func TestExampleServer(t *testing.T) {
@@ -51,6 +54,13 @@ func TestExampleServer(t *testing.T) {
 		cause := regexp.MustCompile(`(?s)\n  history .*\n  cause .* unsynced writes? to /srv/n\d\.log`)
 		if code != exitViolation || !cause.MatchString(stdout) {
 			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
+		}
+		_, excerpt, _ := strings.Cut(manual["README.md"], search+"\n")
+		excerpt, _, _ = strings.Cut(excerpt, "```")
+		for line := range strings.Lines(excerpt) {
+			if line != "...\n" && !strings.Contains(formOf(stdout), formOf(line)) {
+				t.Errorf("the README shows a line like none in the output: %s%s", line, stdout)
+			}
 		}
 		if strings.Contains(stdout, "stale_reads") {
 			t.Errorf("the verdict suggests stale_reads for a lost write:\n%s", stdout)

@@ -51,18 +51,23 @@ func pages(t *testing.T) map[string]string {
 // Without RAFTKV_DEEP or -update, the test checks only the pages that a new user reads first.
 func TestSessions(t *testing.T) {
 	t.Chdir("../..")
+	top, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
 	for name, text := range pages(t) {
 		t.Run(name, func(t *testing.T) {
 			if name != "README.md" && name != "sim/docs/getting-started.md" && !golden.Update() {
 				deeptest.Only(t, "many sessions run studies or build sim")
 			}
-			now := text
+			now, leave := text, saveExamples(t, text)
 			for _, block := range fenced(text) {
 				if !strings.HasPrefix(block, "$ ") {
 					continue
 				}
-				now = strings.Replace(now, block+"```", checkSession(t, block)+"```", 1)
+				now = strings.Replace(now, block+"```", checkSession(t, top, block)+"```", 1)
 			}
+			leave()
 			if now != text {
 				golden.File(t, name, now)
 			}
@@ -70,14 +75,34 @@ func TestSessions(t *testing.T) {
 	}
 }
 
+// savedExample matches a scenario that a page tells the reader to save, and its name.
+var savedExample = regexp.MustCompile("Save this as\\s`(\\S+\\.toml)`[^`]*```toml\n([^`]*)```")
+
+// saveExamples writes the scenarios that a page tells the reader to save to a scratch directory, in
+// which all sessions of that page then run. It returns a function that changes back.
+func saveExamples(t *testing.T, page string) (leave func()) {
+	t.Helper()
+	examples := savedExample.FindAllStringSubmatch(page, -1)
+	if examples == nil {
+		return func() {}
+	}
+	leave = enterScratchDir(t)
+	for _, example := range examples {
+		if err := os.WriteFile(example[1], []byte(example[2]), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return leave
+}
+
 // sessionError matches a session that shows an error: it starts with "sim:" or a position in a file.
 var sessionError = regexp.MustCompile(`^(sim|\S+\.\w+(:[0-9]+)*): `)
 
 // checkSession runs a session of the manual and returns it, rewritten if -update is set.
-func checkSession(t *testing.T, block string) string {
+func checkSession(t *testing.T, top, block string) string {
 	t.Helper()
 	if goTestSession.MatchString(block) {
-		return checkGoTestSession(t, block)
+		return checkGoTestSession(t, top, block)
 	}
 	command, want, _ := strings.Cut(strings.TrimPrefix(block, "$ "), "\n")
 	printed, code := session(t, command)
@@ -136,6 +161,9 @@ func TestSetUp(t *testing.T) {
 		if !strings.Contains(blocks, command) {
 			t.Errorf("the README has no %q", command)
 		}
+	}
+	if !strings.Contains(blocks, contents(t, "scenarios/default.toml")) {
+		t.Error("the README does not show scenarios/default.toml")
 	}
 }
 

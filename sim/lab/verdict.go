@@ -67,7 +67,8 @@ func (r *Result) isBrief() bool { return r.wholeExplainer() != nil }
 
 func (r *Result) writeCoverage(b *verdictWriter) {
 	points := r.Guest.countable()
-	b.entry("coverage", "%d of %d coverage points", r.Marks.Seen(points), len(points))
+	b.entry("coverage", "%d of %d coverage points (notable events; see sim help marks)",
+		r.Marks.Seen(points), len(points))
 }
 
 func (r *Result) writeFailure(b *verdictWriter) {
@@ -278,7 +279,7 @@ func (r *Result) checksText() string {
 	if passed := len(r.names(check.OK)); passed > 0 {
 		msg := fmt.Sprintf("%d passed", passed)
 		if idle := r.unexercised(); idle > 0 {
-			msg += fmt.Sprintf(" (%d not exercised)", idle)
+			msg += fmt.Sprintf(" (%d had nothing to check)", idle)
 		}
 		parts = append(parts, msg)
 	}

@@ -103,7 +103,7 @@ func (t *totals) summary(s *scenario.Scenario) string {
 	entries := append(t.known.Entries(), t.caveats.Entries(t.runs)...)
 	if t.excused > 0 {
 		entries.Add("not required", text.Count(t.excused, "run")+
-			" violated a check that did not apply")
+			" passed without meeting a check that was not required")
 	}
 	if t.unapplied.Runs > 0 {
 		entries.Add("skipped", t.unapplied.Describe(int(t.runs)))

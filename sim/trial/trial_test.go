@@ -326,6 +326,47 @@ func TestTheLinesWorkInAnotherModule(t *testing.T) {
 	}
 }
 
+// TestNestedModule follows the manual's steps for a server's repository. The server's bug needs the
+// loop variables of Go 1.21, so it would vanish if the test changed the server's module.
+func TestNestedModule(t *testing.T) {
+	deeptest.Only(t, "it compiles a server")
+	if testing.Short() {
+		t.Skip("it compiles a server")
+	}
+	root, err := filepath.Abs("../..")
+	top := t.TempDir()
+	dir := filepath.Join(top, "server")
+	if err := errors.Join(err, os.Symlink(root, filepath.Join(top, "raftkv")), os.Mkdir(dir, 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	const module = "module example.com/server\n\ngo 1.21\n"
+	write(t, filepath.Join(dir, "go.mod"), module)
+	write(t, filepath.Join(dir, "server.toml"),
+		"package = '.'\nput = 'PUT n1:80/{key} {value}'\nget = 'GET n1:80/{key}'")
+	write(t, filepath.Join(dir, "main.go"), `package main
+
+func main() {
+	var shards []*int
+	for i := 0; i < 2; i++ {
+		shards = append(shards, &i)
+	}
+	if shards[0] == shards[1] {
+		panic("the shards share their state")
+	}
+}
+`)
+	_, section, _ := strings.Cut(read(t, "../docs/testing/go-tests.md"), "\n## A server's repository\n")
+	blocks := strings.Split(section, "```")
+	run(t, dir, "sh", "-c", strings.TrimPrefix(blocks[1], "sh\n"))
+	nested := filepath.Join(dir, "simtest")
+	write(t, filepath.Join(nested, "server_test.go"), strings.TrimPrefix(blocks[3], "go\n"))
+	write(t, filepath.Join(nested, "go.sum"), read(t, "../../go.sum")) // so that it works offline
+	expect(t, run(t, nested, "go", "test", "-mod=mod"), "the shards share their state")
+	if got := read(t, filepath.Join(dir, "go.mod")); got != module {
+		t.Errorf("the server's go.mod is now\n%s", got)
+	}
+}
+
 // run runs a program in dir and returns its output, even if the program fails.
 func run(t *testing.T, dir, program string, arguments ...string) string {
 	t.Helper()

@@ -170,8 +170,8 @@ var table = [checkCount]row{
 			"such entries (§5.3)"},
 	Sessions: {checkname.Sessions, Safety, "thesis §6.3",
 		Outcomes, duringRun, excusedIfDiverged, wrongResult,
-		"a retried request takes effect at most once, and no request is rejected without cause " +
-			"(thesis §6.3)"},
+		"a retried request takes effect at most once (thesis §6.3); as a liveness property, no " +
+			"request is rejected without cause"},
 	Validity: {checkname.Validity, Safety, noSection,
 		Outcomes, duringRun, neverExcused, wrongResult,
 		"every committed command was sent by a client"},

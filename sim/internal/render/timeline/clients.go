@@ -175,7 +175,7 @@ func (s *Printer) unknownOutcomeText(client string, a *trackedRequest) string {
 	case committed == term:
 		return s.sprintf("%s cannot tell that it took effect %s %v", client, s.vocab.As, index)
 	}
-	return s.sprintf("%s cannot tell that it had no effect: a different command is %s %s %v",
+	return s.sprintf("%s cannot tell that it had no effect (another command is %s %s %v)",
 		client, s.vocab.Committed, s.vocab.As, index)
 }
 

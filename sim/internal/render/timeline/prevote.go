@@ -17,7 +17,7 @@ func (s *Printer) preVoteText(c *step, server *serverView) string {
 
 // firstLeaderPrefix explains why a server starts an election at time 0 instead of after a random
 // timeout.
-const firstLeaderPrefix = "skips its election timeout (first_leader): "
+const firstLeaderPrefix = "goes first, without waiting for a timeout: "
 
 func (s *Printer) printPreCandidate(c *step, server *serverView) {
 	why := ""
