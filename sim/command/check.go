@@ -84,6 +84,10 @@ func readHistory(sh *shell, name string) (*history.History, error) {
 			return nil, err
 		}
 		defer file.Close()
+		if _, err := os.Stat(filepath.Join(name, results.WorkloadFile)); err == nil {
+			fmt.Fprintf(sh.stderr, "sim: warning: this checks only the simulator's clients; the "+
+				"workload's history is in %s\n", filepath.Join(name, results.WorkloadFile))
+		}
 		from = file
 	}
 	data, err := io.ReadAll(io.LimitReader(from, history.MaxBytes+1))

@@ -25,7 +25,8 @@ func (c RequestCount) String() string {
 	if c.Sent == 0 {
 		return "no " + c.Kind + " sent"
 	}
-	if frozen.IsCall(c.Kind) || strings.HasSuffix(c.Kind, "s") {
+	isOfWorkload := strings.HasPrefix(c.Kind, frozen.WorkloadKind)
+	if frozen.IsCall(c.Kind) || isOfWorkload || strings.HasSuffix(c.Kind, "s") {
 		return fmt.Sprintf("%d of %d %s", c.Succeeded, c.Sent, c.Kind)
 	}
 	return fmt.Sprintf("%d of %s", c.Succeeded, text.Count(c.Sent, c.Kind))

@@ -103,7 +103,7 @@ func (t *totals) summary(s *scenario.Scenario) string {
 	entries := append(t.known.Entries(), t.caveats.Entries(t.runs)...)
 	if t.excused > 0 {
 		entries.Add("not required", text.Count(t.excused, "run")+
-			" passed without meeting a check that was not required")
+			" could not be expected to meet a check")
 	}
 	if t.unapplied.Runs > 0 {
 		entries.Add("skipped", t.unapplied.Describe(int(t.runs)))

@@ -37,7 +37,7 @@ type audit struct {
 	value string           // the last value that a server has acknowledged
 	// abandoned holds the values that the audit has written without an acknowledgment.
 	abandoned map[string]bool
-	preloaded int        // the number of such keys that servers have acknowledged
+	preloaded int        // the number of keys of the preload that were acknowledged
 	clientsAt vtime.Time // the latest start of the clients during the preload; 0 once they run
 
 	waiting    raft.ServerSet                // the servers that have yet to be read

@@ -48,6 +48,7 @@ const (
 	StaleOrLost AnomalyKind = "stale read or lost write"
 	Unwritten   AnomalyKind = "unwritten value"
 	Reordered   AnomalyKind = "reordered writes" // in a list
+	WrongHolder AnomalyKind = "wrong holder of a lock"
 	// WrongComparison is the kind of a compare-and-set. It is not definite, because a stale value
 	// and a lost write look alike.
 	WrongComparison AnomalyKind = "wrong comparison"

@@ -7,6 +7,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -54,7 +55,7 @@ func WorkloadHistory(notes []record.Record) *history.History {
 	for i := range notes {
 		file.WriteString(strings.TrimPrefix(notes[i].Text, string(frozen.Records)) + "\n")
 	}
-	h, err := history.ReadJepsenJSON(file.String())
+	h, err := history.ReadWorkload(file.String())
 	if err != nil {
 		return nil
 	}
@@ -83,6 +84,9 @@ func (c *wholeChecker) checkWorkloadHistory() {
 	if first != nil {
 		_, line := h.Lines(first.Answer)
 		a := Anomaly{Kind: listKinds[first.List.Error], Line: line}
+		if operation.Of(first.Answer.Action).Operands == operation.KeyHolder {
+			a.Kind = WrongHolder
+		}
 		c.failWith(Linearizability, notes[line-1].Event, notes[line-1].At, a,
 			"in the workload's history, "+first.Message)
 	}

@@ -69,23 +69,43 @@ func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]keyK
 			exclude(&c.invokeValue)
 			exclude(&c.returnValue)
 		case c.function == "append":
-			keys[s.keyOf(c)], h.Tokens = max(keys[s.keyOf(c)], listKey), splitList
+			keys[s.keyOf(c)] = max(keys[s.keyOf(c)], listKey)
 		}
 	}
-	for i := range calls {
-		c := &calls[i]
-		if key := s.keyOf(c); keys[key] == listKey && c.hasModel() && !c.suitsList() {
-			keys[key] = uncheckedKey
-			if h.unsupported == nil {
-				h.unsupported = fmt.Errorf("line %d: a key with :append can only have :read "+
-					"besides", c.pos.invokeLine)
-			}
-		}
-	}
+	h.Tokens = splitList
+	h.classifyLists(calls, s, keys)
 	return keys
 }
 
-func (c *jepsenCall) suitsList() bool { return c.function == "read" || c.function == "append" }
+// classifyLists excludes the lists that have other changes. If the history may have lists, it adds
+// the keys that are only read, and found to be an empty list.
+func (h *History) classifyLists(calls []jepsenCall, s valueShape, keys map[string]keyKind) {
+	isAppend := func(c jepsenCall) bool { return c.function == "append" }
+	mayHaveLists := h.isOfWorkload || slices.ContainsFunc(calls, isAppend)
+	isRegister := map[string]bool{}
+	for i := range calls {
+		c, key := &calls[i], s.keyOf(&calls[i])
+		if !c.hasModel() || c.function == "read" || isAppend(*c) {
+			continue
+		}
+		isRegister[key] = true
+		if keys[key] != listKey {
+			continue
+		}
+		keys[key] = uncheckedKey
+		if h.unsupported == nil {
+			h.unsupported = fmt.Errorf("line %d: a key with :append can only have :read besides",
+				c.pos.invokeLine)
+		}
+	}
+	for i := range calls {
+		key, value, _ := s.split(&calls[i].returnValue)
+		isEmpty := value != nil && value.Kind == edn.Sequence && len(value.Items) == 0
+		if mayHaveLists && isEmpty && calls[i].function == "read" && !isRegister[key] {
+			keys[key] = max(keys[key], listKey)
+		}
+	}
+}
 
 // count adds a call to h.Counts.
 func (h *History) count(c *jepsenCall, isChecked bool) {

@@ -19,6 +19,7 @@ import (
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -39,7 +40,11 @@ type History struct {
 	positions []position
 	numbers   map[string]uint32 // client numbers by name
 
-	isJepsen bool
+	isJepsen, isOfWorkload bool
+	uncheckedKey           *string // the first key that is not checked, or nil
+	// unkeyedLine is the first line without a key in a history whose other values look like they
+	// have one, or 0.
+	unkeyedLine int
 	// unsupported is the error for the first operation that has no model, if there is one.
 	unsupported error
 }
@@ -89,13 +94,15 @@ func Read(data []byte) (*History, error) {
 
 func newHistory() *History {
 	h := &History{numbers: make(map[string]uint32)}
-	h.Model, h.Label = keymodel.Standard, h.label
+	h.Model, h.Label, h.Tokens = keymodel.Standard, h.label, vocabulary.Tokens
 	return h
 }
 
-// ReadJepsenJSON is like [Read] for a Jepsen history in JSON, which may have nothing to check.
-func ReadJepsenJSON(content string) (*History, error) {
+// ReadWorkload is like [Read] for the history of a workload program, which is a Jepsen history in
+// JSON. It may have nothing to check, but it must follow the stricter rules of [checkStrictly].
+func ReadWorkload(content string) (*History, error) {
 	h := newHistory()
+	h.isOfWorkload = true
 	return h, h.readJepsen(objectsIn(content))
 }
 
@@ -121,8 +128,12 @@ func (h *History) Unchecked() string {
 	if parts == nil {
 		return ""
 	}
-	return strings.Join(parts, ", ") + "; these operations have no model, or share a key with " +
-		"one that has none"
+	if h.uncheckedKey == nil {
+		return strings.Join(parts, ", ") + "; these operations have no model"
+	}
+	return fmt.Sprintf("%s; these operations have no model, or use a key such as %.*q. One "+
+		"without a model names that key, or it is a list that is also overwritten",
+		strings.Join(parts, ", "), quoteMax, *h.uncheckedKey)
 }
 
 // isJepsenJSON reports whether the first object is a Jepsen operation. Some tools write Jepsen

@@ -68,6 +68,14 @@ var twins = []struct {
 		line: 8,
 	},
 	{
+		name: "Jepsen list without an append",
+		history: `{"process":0,"type":"invoke","f":"append","value":["a",1]}
+{"process":1,"type":"invoke","f":"read","value":["b",null]}
+{"process":1,"type":"ok","f":"read","value":["b",[]]}`,
+		good: `["b",[]]`, bad: `["b",[1]]`,
+		line: 3,
+	},
+	{
 		name: "array, in any order",
 		history: `[{"action": "get", "read": null, "invoked_ns": 50, "returned_ns": 60},
   {"action": "clear", "invoked_ns": 30, "returned_ns": 40},

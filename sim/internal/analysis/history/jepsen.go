@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 
 	"raftkv/sim/internal/encoding/edn"
@@ -17,7 +18,7 @@ import (
 // new one.
 type jepsenCall struct {
 	process                  string
-	function                 string
+	function, returnFunction string    // :f of the invocation and of the completion
 	invokeValue, returnValue edn.Value // :value of the invocation and of the completion
 	pos                      position
 	op                       record.Operation // completed by valueShape.read
@@ -27,16 +28,25 @@ type jepsenCall struct {
 func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	h.isJepsen = true
 	calls, err := callsIn(maps)
+	if err == nil && h.isOfWorkload {
+		err = checkStrictly(calls)
+	}
 	if err != nil {
 		return err
 	}
 	s := shapeOf(calls)
+	if slices.ContainsFunc(calls, hasKey) && !s.keyed {
+		h.unkeyedLine = calls[slices.IndexFunc(calls, lacksKey)].pos.invokeLine
+	}
 	keys := h.classifyKeys(calls, s)
 	for i := range calls {
 		c := &calls[i]
 		kind := keys[s.keyOf(c)]
 		isChecked := c.hasModel() && kind != uncheckedKey
 		h.count(c, isChecked)
+		if !isChecked && c.hasModel() {
+			h.uncheckedKey = cmp.Or(h.uncheckedKey, new(s.keyOf(c)))
+		}
 		if !isChecked {
 			continue
 		}
@@ -44,6 +54,33 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 			return fmt.Errorf("line %d: %w", max(c.pos.invokeLine, c.pos.returnLine), err)
 		}
 		h.add("process "+c.process, c.pos, c.op)
+	}
+	return nil
+}
+
+// lacksKey reports whether c has a model, and a value other than [key value].
+func lacksKey(c jepsenCall) bool {
+	inner := second(&c.invokeValue)
+	return c.hasModel() && (inner == nil || isNil(&c.invokeValue.Items[0]) ||
+		c.function == "cas" && second(inner) == nil)
+}
+
+func hasKey(c jepsenCall) bool { return c.hasModel() && !lacksKey(c) }
+
+// checkStrictly rejects what other Jepsen histories may have, but is probably an error in a new
+// one. A single value without a key would turn the whole history into one register.
+func checkStrictly(calls []jepsenCall) error {
+	for _, c := range calls {
+		if lacksKey(c) {
+			return fmt.Errorf("line %d: the value %.*s has no key; want [key, value], "+
+				"[key, null] for a read or a lock, or [key, [old, new]] for a cas",
+				c.pos.invokeLine, quoteMax, c.invokeValue.String())
+		}
+		if c.returnFunction != "" && c.returnFunction != c.function {
+			return fmt.Errorf("line %d: completes %.*q, but line %d has invoked %.*q",
+				c.pos.returnLine, quoteMax, c.returnFunction,
+				c.pos.invokeLine, quoteMax, c.function)
+		}
 	}
 	return nil
 }
@@ -125,7 +162,7 @@ func parseInvocation(op *edn.Value, seq uint64) (jepsenCall, error) {
 
 // finish updates c from its completion map.
 func (c *jepsenCall) finish(op *edn.Value, outcome record.Outcome, seq uint64) {
-	c.op.Outcome = outcome
+	c.op.Outcome, c.returnFunction = outcome, cmp.Or(op.Get("f"), new(edn.Value)).Text
 	if v := op.Get("value"); v != nil {
 		c.returnValue = *v
 	}

@@ -118,7 +118,7 @@ func (v *Verdict) Write(w io.Writer, file string, width int) error {
 	fmt.Fprintf(&b, "%s: %s\n", headings[v.Status], text.Line(file))
 	for i := range v.Unexplained[:min(len(v.Unexplained), maxKeysShown)] {
 		entry("violation", "%s", v.Unexplained[i].Message)
-		if hint := v.hint(v.violations[i].Answer); hint != "" {
+		if hint := v.hint(v.violations[i].Answer); hint != "" && v.violations[i].List.Error == 0 {
 			entry("hint", "%s", hint)
 		}
 	}
@@ -159,7 +159,9 @@ func isOrAre(n uint64) string {
 func (v *Verdict) hint(answer *record.Operation) string {
 	isRead := operation.Of(answer.Action).IsRead()
 	switch {
-	case v.history.Tokens != nil:
+	case v.history.unkeyedLine != 0:
+		return fmt.Sprintf("line %d has no [key value], so the history is read as one register",
+			v.history.unkeyedLine)
 	case v.history.isJepsen && isRead && answer.Outcome == record.KeyMissing:
 		return "Jepsen's own register model treats a read of nil as unknown; use -nil-unknown to " +
 			"do the same"

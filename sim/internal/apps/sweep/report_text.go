@@ -381,8 +381,8 @@ func (t *textWriter) runs(r *Report, p *scenarioReport) {
 	}
 	t.entry("runs", "%s", line)
 	if p.excused > 0 {
-		t.entry("not required", "%s (%s%%) passed without meeting a check that was not "+
-			"required: %s; seed %d shows why",
+		t.entry("not required", "%s (%s%%) could not be expected to meet a check: %s; seed %d "+
+			"shows why",
 			text.Count(p.excused, "run"), percent(p.excused, p.runs), p.excusedBy.format(),
 			p.firstExcused)
 	}

@@ -72,6 +72,8 @@ func (f *SavedRun) seemsOriginal(dir, name string) bool {
 	switch name {
 	case BuildFile, GoroutinesFile:
 		return isWhole
+	case WorkloadFile: // every run that has one also has checksums
+		return false
 	case DescriptionFile:
 		return isWhole && isUntouchedCopy(dir, name, current.Description.Data)
 	case ClientFile:

@@ -33,6 +33,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/names/checkname"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/render/text"
@@ -60,13 +61,14 @@ const (
 	ClientFile      = "client.go.txt" // a Go file would add a package to the user's module
 	BuildFile       = "build.json"
 	GoroutinesFile  = "goroutines.txt"
+	WorkloadFile    = "workload.jsonl" // the history that a workload program has recorded
 )
 
 // isResultFile reports whether a results directory may contain a file with the given name.
 func isResultFile(name string) bool {
 	switch name {
 	case ResultFile, ScenarioFile, TraceFile, HistoryFile, PageFile, ChecksumsFile,
-		DescriptionFile, ClientFile, BuildFile, GoroutinesFile:
+		DescriptionFile, ClientFile, BuildFile, GoroutinesFile, WorkloadFile:
 		return true
 	}
 	chartName, isSVG := strings.CutSuffix(name, ".svg")
@@ -151,6 +153,7 @@ func writeFiles(
 	explained.Explain(s)
 	view := page.New(s, &explained, 0)
 	out := runWriter{dir: dir, target: target}
+	var recorded []byte
 	out.put(ScenarioFile, Located(first.Record(s), s, target))
 	out.add(TraceFile, 0o666, func(w io.Writer) error {
 		records := trace.NewWriter(w, header)
@@ -161,6 +164,9 @@ func writeFiles(
 			records.Observe(r)
 			history.Observe(r)
 			view.Observe(r)
+			if line, ok := strings.CutPrefix(r.Text, string(frozen.Records)); ok && r.Success {
+				recorded = append(append(recorded, line...), '\n')
+			}
 		})
 		return records.Close()
 	})
@@ -176,6 +182,7 @@ func writeFiles(
 	out.putCopy(ClientFile, from.Client)
 	out.put(BuildFile, from.Build)
 	out.put(GoroutinesFile, []byte(explained.Goroutines()))
+	out.put(WorkloadFile, recorded)
 	out.add(PageFile, 0o666, view.Write)
 	for _, p := range view.Charts() {
 		out.put(p.Name+".svg", p.SVG)

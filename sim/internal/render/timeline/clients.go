@@ -175,8 +175,8 @@ func (s *Printer) unknownOutcomeText(client string, a *trackedRequest) string {
 	case committed == term:
 		return s.sprintf("%s cannot tell that it took effect %s %v", client, s.vocab.As, index)
 	}
-	return s.sprintf("%s cannot tell that it had no effect (another command is %s %s %v)",
-		client, s.vocab.Committed, s.vocab.As, index)
+	return s.sprintf("it had no effect, because another command is %s %s %v; %s cannot know that",
+		s.vocab.Committed, s.vocab.As, index, client)
 }
 
 // committedTerm returns the term of the committed entry at index, or 0 if no server knows the entry

@@ -34,24 +34,25 @@ func (p *process) Call(c server.Call) {
 	p.run()
 }
 
-// stateIn returns the response to a request for the state. It fails unless state_pattern matches.
+// stateIn returns the response to a request for the state. An empty state is a failure.
 func (d *description) stateIn(r response, number uint64) server.Response {
 	if !d.isSuccess(r) {
 		return r.typed(number, record.Rejected)
 	}
+	parts := []string{r.text}
+	if d.statePattern != nil {
+		parts = nil
+		for _, match := range d.statePattern.FindAllStringSubmatch(r.text, -1) {
+			parts = append(parts, match[min(1, len(match)-1):]...)
+		}
+	}
 	typed := r.typed(number, record.OK)
-	if d.statePattern == nil {
-		typed.Detail = strings.TrimSpace(r.text)
-		return typed
-	}
-	var parts []string
-	for _, match := range d.statePattern.FindAllStringSubmatch(r.text, -1) {
-		parts = append(parts, match[min(1, len(match)-1):]...)
-	}
-	if parts == nil {
-		typed.Outcome, typed.Detail = record.Rejected, "state_pattern does not match "+typed.Detail
-	} else {
-		typed.Detail = strings.Join(parts, " ")
+	typed.Detail = strings.TrimSpace(strings.Join(parts, " "))
+	if typed.Detail == "" { // it would be equal whatever the servers have
+		typed.Outcome, typed.Detail = record.Rejected, "the state is empty"
+		if d.statePattern != nil {
+			typed.Detail = fmt.Sprintf("state_pattern selects nothing in the body %.100q", r.text)
+		}
 	}
 	return typed
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/encoding/toml"
@@ -162,6 +163,8 @@ func (d *description) checkOperations(r *toml.Reader, root *toml.Node) {
 			"for a mismatch", cas.target)
 	case d.sendsLines((*operation.Row).IsChange) && d.written == nil:
 		r.Missing(root, "written", `"^200 OK"`)
+	case d.state.isTemplate() && !strings.Contains(d.state.target+d.state.body, "{i"):
+		r.Reject(root.Child("state"), "the request lacks {i}, the server whose state it returns")
 	case d.getList.method == methodLine && root.Child("not_found") == nil:
 		r.Missing(root, "not_found", `"no such key"`)
 	}

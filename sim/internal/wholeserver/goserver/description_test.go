@@ -191,6 +191,7 @@ func TestErrorsNameTheRemedy(t *testing.T) {
 		"append = 'Append'":                                                 "the key client",
 		"get_list = 'GET x/{key}'":                                          "without the key append",
 		"append = 'LINE x:1 push {key} {value}'":                            "written",
+		"state = 'GET localhost:8001/status'":                               "lacks {i}",
 		"state_pattern = 'a'":                                               "without the key state",
 		"preload = {size = 100}":                                            "keys",
 		"preload = {keys = 10_000, size = '1MB'}":                           "lower keys or size",

@@ -49,9 +49,12 @@ func (p *process) checkHistory() {
 	if p.WorkloadHistory == "" {
 		return
 	}
-	h, err := history.ReadJepsenJSON(string(p.recorded))
+	h, err := history.ReadWorkload(string(p.recorded))
 	if err != nil {
 		panic(misuse("the workload's history is invalid: " + err.Error()))
+	}
+	if len(h.Counts) == 0 && len(bytes.TrimSpace(p.recorded)) > 0 {
+		panic(misuse(`the workload's history has no request whose "process" is a number`))
 	}
 	if len(h.Counts) == 0 {
 		panic(misuse("the workload has written no request to the file that $" + p.WorkloadHistory +

@@ -1,11 +1,14 @@
 package goserver_test
 
 import (
+	"cmp"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"raftkv/sim/internal/analysis/history"
-	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
@@ -19,9 +22,11 @@ func describeRecording(t *testing.T, serverFlags, workloadFlags string) string {
 
 func TestWorkloadHistory(t *testing.T) {
 	for _, c := range []struct{ server, workload, check, want string }{
-		{"", "", "", "workload reads"},
+		{"", "", "", "workload read"},
 		{"-bug stale-read", "", "linearizability", "which ends with the wrong response"},
-		{"", "-bug two-holders", "linearizability", "the lock can only have been held"},
+		{"", "-bug two-holders", "linearizability", "wrong holder of a lock"},
+		{"", "-bug empty-list", "", "workload read"},
+		{"", "-bug no-key", "no_panic", "line 1: the value [] has no key"},
 		{"", "-bug unknown-operation", "", `unchecked in the workload's history, 1 "expire"`},
 		{"", "-bug no-history", "no_panic", "has written no request"},
 		{"", "-bug bad-line", "no_panic", "line 1: invalid JSON"},
@@ -39,19 +44,15 @@ func TestWorkloadHistory(t *testing.T) {
 	}
 }
 
-// TestWorkloadHistoryOutsideTheSimulator checks that sim check gives the same file the same verdict.
+// TestWorkloadHistoryOutsideTheSimulator checks that sim check gives the saved history the same verdict.
 func TestWorkloadHistoryOutsideTheSimulator(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]history.Status{"": history.Linearizable, "-bug stale-read": history.Violated} {
-		var file []byte
-		new(lab.Lab).Run(load(t, describeRecording(t, flags, "-bug unknown-operation"), alone()), 1,
-			func(r *record.Record) {
-				if kind, line := frozen.NoteOf(r.Text); kind == frozen.Records {
-					file = append(file, line+"\n"...)
-				}
-			})
+		s, dir := load(t, describeRecording(t, flags, "-bug unknown-operation"), alone()), t.TempDir()
+		_, writeErr := results.Write(dir, s, new(new(lab.Lab).Run(s, 1, nil)), 0)
+		file, readErr := os.ReadFile(filepath.Join(dir, results.WorkloadFile))
 		h, err := history.Read(file)
-		if err != nil {
+		if err := cmp.Or(writeErr, readErr, err); err != nil {
 			t.Fatal(err)
 		}
 		if v := h.Verdict(); v.Status != want || v.Unchecked < 2 {

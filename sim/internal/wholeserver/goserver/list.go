@@ -2,7 +2,9 @@ package goserver
 
 import (
 	"encoding/base64"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"raftkv/sim/record"
@@ -48,6 +50,12 @@ func (v values) decodeAll(r response) (value string, count int) {
 
 // respondWithList is like [process.respond] for a read of a key to which clients append.
 func (p *process) respondWithList(number uint64, r response) {
+	isOdd := func(element string) bool { return !token.MatchString(element) }
+	isExact := r.status == "ok" && r.text != "" && p.getList.method == methodNamed
+	if isExact && slices.ContainsFunc(strings.Split(r.text, " "), isOdd) {
+		panic(misuse(fmt.Sprintf("%s returns an element that no client wrote; the list is [%.200s]",
+			p.getList.target, r.text)))
+	}
 	value, count := p.cluster.values.decodeAll(r)
 	if count == 0 || !p.isSuccess(r) {
 		p.respond(number, record.Get, r)

@@ -199,6 +199,7 @@ func TestOperationsOfAGoClient(t *testing.T) {
 	for bug, want := range map[string]string{
 		"none": "", "retried-append": "duplicated write", "racy-cas": "wrong comparison",
 		"snapshot-revision": "the servers have different states",
+		"junk-element":      "Range returns an element that no client wrote",
 	} {
 		path := describeOperations(t, "-bug "+bug, "append", "get_list", "cas", "mismatch", "state =")
 		edit(t, path, "put = ", keys+"put = ")
@@ -234,7 +235,9 @@ workload.script = [
 // TestStateNeedsAResponse checks that a state which is never returned does not count as equal.
 func TestStateNeedsAResponse(t *testing.T) {
 	t.Parallel()
-	for old, new := range map[string]string{`"revision": (`: `"index": (`, "800{i}/state": "900{i}/state"} {
+	for old, new := range map[string]string{
+		`"revision": (`: `"index": (`, `(\d+)`: `( *)`, "800{i}/state": "900{i}/state",
+	} {
 		path := describeOperations(t, "")
 		edit(t, path, old, new)
 		if r, verdict := verdictOf(load(t, path, small())); r.Symptom != "a server does not return its state" {

@@ -54,6 +54,8 @@ func extend(key, value string) int {
 	switch *bug {
 	case "racy-append":
 		yield()
+	case "junk-element":
+		old += "junk,"
 	case "prepend":
 		old, value = value+",", strings.TrimSuffix(old, ",")
 	}

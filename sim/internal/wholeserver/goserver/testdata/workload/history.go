@@ -51,6 +51,11 @@ func recordRequests(ctx context.Context, name string) {
 	case "unknown-operation":
 		record(7, "invoke", "expire", "b")
 		record(7, "ok", "expire", "b")
+	case "empty-list":
+		record(7, "invoke", "read", "list", nil)
+		record(7, "ok", "read", "list", []int{})
+	case "no-key":
+		record(7, "invoke", "read", []any{}...)
 	case "two-holders":
 		for process := 7; process < 9; process++ {
 			record(process, "invoke", "acquire", "lock", nil)
