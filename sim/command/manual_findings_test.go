@@ -48,6 +48,8 @@ func TestServerFindings(t *testing.T) {
 			`server=n3 .*Restored 0 messages(?s:.*)new metadata leader(?s:.*)server=n3 .*/S-.*/tav\.idx`},
 		{nats + "catch-up", noWrite,
 			`server=n3 .*catchup aborted, no leader`},
+		{nats + "scale-up", noWrite,
+			`(?s)server=n1 [^\n]*catchup aborted, no leader.*server=n3 [^\n]*catchup aborted, no leader`},
 	}
 	page := pages(t)["sim/docs/findings.md"]
 	if n := strings.Count(page, search); n != len(findings) {

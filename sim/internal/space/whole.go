@@ -265,9 +265,9 @@ func (s *sampler) wholeStalls() {
 	if s.Below(3) > 0 { // the odds cannot depend on the size of the program, which is unknown
 		every = "per_line = true, every = " + s.integer(300, 100, 1000, 3000)
 	}
-	switch s.Below(6) {
+	switch s.Below(8) {
 	case 0:
-	case 4, 5:
+	case 6, 7:
 		s.denseStalls()
 	case 1:
 		s.set("guest.stalls", fmt.Sprintf("{%s, lasts = %s}", every,

@@ -1,6 +1,10 @@
 package world
 
-import "testing"
+import (
+	"testing"
+
+	"raftkv/sim/internal/world/server"
+)
 
 // TestPerLineFavorsRareLines compares a line that is considered 1,000 times in a run with one that
 // is considered once. Their expected numbers of stalls differ by the harmonic number, about 7.5.
@@ -10,11 +14,11 @@ func TestPerLineFavorsRareLines(t *testing.T) {
 	for run := range uint64(1000) {
 		s := threadStalls{stalls: &stalls{environment: &environment{config: config, seed: run}}, id: 1}
 		for range 1000 {
-			if s.favors("common.go:1") {
+			if s.favors(server.Statement{At: "common.go:1"}) {
 				common++
 			}
 		}
-		if s.favors("rare.go:1") {
+		if s.favors(server.Statement{At: "rare.go:1"}) {
 			rare++
 		}
 	}

@@ -1,7 +1,7 @@
 //go:build ignore
 
 // Package client uses and administers a JetStream stream that has a replica on every server; see
-// members.toml.
+// members.toml and rescale.toml.
 package client
 
 import (
@@ -43,9 +43,22 @@ type response struct {
 	Message struct{ Data []byte }
 	Config  config
 	Cluster group
+	Seq     int // of a published message
+	State   contents
 	Data    struct {
-		Meta group `json:"meta_cluster"`
+		Meta     group `json:"meta_cluster"`
+		Accounts []struct {
+			Streams []struct {
+				Name  string
+				State contents
+			} `json:"stream_detail"`
+		} `json:"account_details"`
 	}
+}
+
+type contents struct {
+	Messages int
+	Last     int `json:"last_seq"`
 }
 
 type config struct {
@@ -100,7 +113,10 @@ type object = map[string]any
 func call(ctx context.Context, server int, user, subject string, body any) (response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	data, _ := json.Marshal(body)
+	var data []byte
+	if body != nil {
+		data, _ = json.Marshal(body)
+	}
 	return send(ctx, server, user, &nats.Msg{Subject: subject, Data: data})
 }
 
@@ -147,6 +163,70 @@ func MetaStepDown(ctx context.Context, server, _ int) error {
 func Trim(ctx context.Context, server, peer int) error {
 	_, err := stream(ctx, server, "PURGE", object{"filter": fmt.Sprint("kv.k", peer), "keep": 1})
 	return err
+}
+
+// DeleteNewest publishes a message that no client reads, and deletes it.
+func DeleteNewest(ctx context.Context, server, _ int) error {
+	r, err := send(ctx, server, "app", &nats.Msg{Subject: "kv.scratch"})
+	if err == nil {
+		_, err = stream(ctx, server, "MSG.DELETE", object{"seq": r.Seq})
+	}
+	return err
+}
+
+// Recreate deletes a second stream, creates it again, and publishes to it.
+func Recreate(ctx context.Context, server, _ int) error {
+	call(ctx, server, "app", "$JS.API.STREAM.DELETE.OTHER", nil) // it may not exist
+	c := config{Name: "OTHER", Subjects: []string{"other"}, Replicas: 3, History: -1}
+	_, err := call(ctx, server, "app", "$JS.API.STREAM.CREATE.OTHER", c)
+	if err == nil {
+		_, err = send(ctx, server, "app", &nats.Msg{Subject: "other"})
+	}
+	return err
+}
+
+// ToggleConsumer deletes one of a few consumers of the stream, or creates it if it is missing.
+func ToggleConsumer(ctx context.Context, server, peer int) error {
+	name := fmt.Sprint("c", peer)
+	r, err := call(ctx, server, "app", "$JS.API.CONSUMER.DELETE.KV."+name, nil)
+	if r.Error != nil && r.Error.ErrorCode == nats.JSErrCodeConsumerNotFound {
+		_, err = call(ctx, server, "app", "$JS.API.CONSUMER.CREATE.KV."+name, object{
+			"stream_name": "KV", "config": object{"durable_name": name, "ack_policy": "explicit"},
+		})
+	}
+	return err
+}
+
+// Rescale shrinks the stream to one replica, and grows it to three again.
+func Rescale(ctx context.Context, server, _ int) error {
+	r, err := stream(ctx, server, "INFO", object{})
+	for _, replicas := range []int{1, 3} {
+		if err == nil && r.Config.Replicas != replicas {
+			r.Config.Replicas = replicas
+			_, err = stream(ctx, server, "UPDATE", r.Config)
+			time.Sleep(time.Second)
+		}
+	}
+	return err
+}
+
+// State describes a server's replica of the stream or, if it has none, that of the leader.
+func State(ctx context.Context, server int) (string, error) {
+	name := fmt.Sprint("n", server)
+	leader, err := stream(ctx, server, "INFO", object{})
+	if err != nil || !slices.Contains(leader.Cluster.names(), name) {
+		return fmt.Sprintf("%+v", leader.State), err
+	}
+	r, err := call(ctx, server, "sys", "$SYS.REQ.SERVER.PING.JSZ",
+		object{"server_name": name, "accounts": true, "streams": true})
+	for _, account := range r.Data.Accounts {
+		for _, s := range account.Streams {
+			if s.Name == "KV" {
+				return fmt.Sprintf("%+v", s.State), err
+			}
+		}
+	}
+	return "no replica", err
 }
 
 // Add waits until a new server has joined by itself, and has a replica.
