@@ -245,6 +245,8 @@ func TestManual(t *testing.T) {
 		for _, block := range strings.Split(string(page), "```toml\n")[1:] {
 			block, _, _ = strings.Cut(block, "```")
 			switch {
+			case strings.HasPrefix(block, "protocol"):
+				continue // a scenario
 			case strings.HasPrefix(block, "package"):
 				text = block
 			case block[0] == '[':
