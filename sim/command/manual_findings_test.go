@@ -50,6 +50,8 @@ func TestServerFindings(t *testing.T) {
 			`server=n3 .*catchup aborted, no leader`},
 		{nats + "scale-up", noWrite,
 			`(?s)server=n1 [^\n]*catchup aborted, no leader.*server=n3 [^\n]*catchup aborted, no leader`},
+		{nats + "skipped-purge", `the servers have different states; n1 has "\{Messages:`,
+			`server=n3 .*Restored \d+ messages for stream 'app > KV'`},
 	}
 	page := pages(t)["sim/docs/findings.md"]
 	if n := strings.Count(page, search); n != len(findings) {
