@@ -78,14 +78,19 @@ func Write(w io.Writer, s Scenario, p Program) error {
 }
 
 // encode7Bit encodes data with seven bits per character, which is more compact than base64. It adds
-// 128 to characters that an HTML parser would alter or that could end a script element.
+// 128 to characters that an HTML parser would alter, and to the second character of "</" and "<!",
+// which are the only markup within a script element.
 func encode7Bit(data []byte) string {
 	var text strings.Builder
-	write := func(char int) {
-		if char &= 127; strings.IndexByte("\x00\n\r<", byte(char)) >= 0 {
+	var previous rune
+	write := func(bits int) {
+		char := rune(bits & 127)
+		isMarkup := previous == '<' && (char == '/' || char == '!')
+		if isMarkup || strings.ContainsRune("\x00\n\r", char) {
 			char += 128
 		}
-		text.WriteRune(rune(char))
+		text.WriteRune(char)
+		previous = char
 	}
 	bits, nbits := 0, 0 // bits not yet written, and their count
 	for _, b := range data {

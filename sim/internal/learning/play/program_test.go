@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
 	"raftkv/sim/internal/apps/zoo"
@@ -20,6 +21,23 @@ func TestSavedProgramIsDecoded(t *testing.T) {
 	data, _ := os.ReadFile(filepath.Join(dir, archivedFile))
 	if got, err := decodeProgram(data); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
+	}
+}
+
+// TestEncode7Bit encodes every sequence of two bytes, which includes every pair of characters.
+func TestEncode7Bit(t *testing.T) {
+	for n := range 1 << 16 {
+		text := encode7Bit([]byte{byte(n >> 8), byte(n)})
+		if strings.ContainsAny(text, "\x00\n\r") || strings.Contains(text, "</") || strings.Contains(text, "<!") {
+			t.Fatalf("%#04x is encoded as %q, which a script element cannot hold", n, text)
+		}
+		bits := 0
+		for _, char := range text {
+			bits = bits<<7 | int(char&127)
+		}
+		if got := bits >> 5; got != n { // three characters have five bits of padding
+			t.Fatalf("%#04x is encoded as %q, which means %#04x", n, text, got)
+		}
 	}
 }
 
