@@ -14,9 +14,9 @@ import (
 // An evidence decides how a run starts and how it shows that the cluster has converged. There is an
 // implementation for each kind of evidence that servers provide:
 //
-//	logEvidence    this file    the logs and commit indexes
-//	probeEvidence  probes.go    the commands that black boxes apply
-//	operator       operator.go  the responses of whole servers, and the verdict of a workload
+//	logEvidence    this file          the logs and commit indexes
+//	probeEvidence  guest_probes.go    the commands that black boxes apply
+//	operator       whole_operator.go  the responses of whole servers, and a workload's verdict
 type evidence interface {
 	// start is called in the first event, once the servers have started. It starts the clients, at
 	// once or later.

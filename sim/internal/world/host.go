@@ -39,7 +39,7 @@ type host struct {
 	lastStepEnd vtime.Time          // the end of the last step that took time
 	steps       uint64              // the number of steps that took time; orders their events
 
-	// These fields apply after a pause; see resume.go.
+	// These fields apply after a pause; see guest_resume.go.
 	unordered  int           // the number of inputs that have yet to be read in any order
 	isGrouped  bool          // see [hosts.candidates]
 	early      raft.ServerID // the peer whose first messages it reads before any others, or None

@@ -13,32 +13,34 @@
 //	dispatch.go   the handler for each class of event
 //	execute.go    executing a server's output, one action at a time
 //	ending.go     the conditions that end a run
-//	evidence.go   how a run starts and shows that it has converged, with probes.go
-//	operator.go   the same for whole servers, with join.go, audit.go, and uptime.go
+//	evidence.go   how a run starts and shows that it has converged
 //	guard.go      panics and hangs in a server's code
 //	heal.go       the second phase, in which servers heal (settle.go and load.go bound it)
-//	halt.go       stopping time, for manual stepping and model checking
 //	inspect.go    read access to a stopped world (upcoming.go lists its pending events)
 //
 // The state is divided among components. Each has a reset method, whose parameters are the
 // components that it depends on:
 //
 //	cluster        cluster.go        the servers, and queries such as the current leader
-//	hosts          host.go           configuration, inboxes, and processing time, with resume.go
+//	hosts          host.go           configuration, inboxes, and processing time
 //	links          links.go          link conditions; messages.go sends and drops messages
 //	clientEvents   client_events.go  scheduled events of the clients and the operator
 //	clients        clients.go        the workload, with client_messages.go and challenge.go
 //	diskDamage     disk_damage.go    silent disk corruption
 //	processes      processes.go      starting, crashing, and restarting servers
 //	membership     membership.go     membership changes, with strict_reconfig.go
-//	administrator  administrator.go  the same by calls.go, with procedure.go and roster.go
 //	transfers      transfers.go      leadership transfers that faults request
 //	preferences    preference.go     leadership transfers to servers of higher priority
-//	faultInjector  faults.go         fault injection, with nemesis.go, stalls.go, and shutdown.go
+//	faultInjector  faults.go         fault injection, with nemesis.go and shutdown.go
 //	spuriousInputs spurious.go       legal inputs that have no cause
 //	succession     succession.go     the leaders at which faults and clients aim; leader_guess.go
 //	leaderWatch    leadership.go     detection of a stable leader
-//	manualStepper  steps.go          the steps that a scenario lists for a halted world
+//
+// The files of each optional part share a prefix:
+//
+//	guest_*.go   guests: probes of black boxes, stalls of threads, and input after a pause
+//	whole_*.go   whole servers, which an operator manages and audits; start at whole_operator.go
+//	manual_*.go  stopping time, for model checking and for the steps that a scenario lists
 //
 // The subpackages model one server, disk, network, or client, and do not import this package.
 package world

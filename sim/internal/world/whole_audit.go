@@ -18,10 +18,11 @@ import (
 // the network.
 //
 // At startup, the audit writes the key [frozen.ProbeKey] until a server acknowledges the write.
-// Only then do the clients start; see also audit_preload.go. After the cluster has healed and the
-// clients have stopped, it writes that key again. From each server that returns the new value, it
-// then reads every key that clients have changed. The later stages are in audit_replicas.go and
-// audit_changes.go. A server may reject a probe, but must respond.
+// Only then do the clients start; see also whole_audit_preload.go. After the cluster has healed and
+// the clients have stopped, it writes that key again. From each server that returns the new value,
+// it then reads every key that clients have changed. The later stages are in
+// whole_audit_replicas.go and whole_audit_changes.go. A server may reject a probe, but must
+// respond.
 type audit struct {
 	*environment
 	claims  *claims.Server

@@ -15,7 +15,7 @@ import (
 )
 
 // An administrator is the part of an [operator] that runs actions and changes the membership. It
-// implements [reconfigurer]. Its procedures are in procedure.go.
+// implements [reconfigurer]. Its procedures are in whole_procedure.go.
 //
 // No failure may be the operator's own fault. It therefore maintains the invariant
 // tolerates(lost()), and skips a change that would break it.
