@@ -22,11 +22,11 @@ type clientEvent struct {
 	value       string
 	position    raft.LogState
 	sessionBase raft.Index
+	connFailed  bool // the event reports a failed connection, not a server's response
 
 	peer  raft.ServerID // the leader hint of a rejection, a transfer target, or a crashed peer
 	fault int           // for ChangeRequested, the index of the requesting fault in the timeline
-
-	connFailed bool // the event reports a failed connection, not a server's response
+	task  *delayedTask  // for taskDue
 }
 
 // clientEvents schedules client events and stores them while they are pending. The event queue

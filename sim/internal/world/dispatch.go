@@ -115,7 +115,7 @@ func (w *World) onClientEvent(event vtime.Event) {
 	case ChangeRequested: // addressed to the current leader
 		e.server = w.cluster.leader()
 		id = e.server
-	case RequestArrives, TransferRequested, peerUnreachable, probeArrives, joinDue, callArrives:
+	case RequestArrives, TransferRequested, peerUnreachable, taskDue:
 		id = e.server
 	}
 	s := &w.cluster.servers[id]
@@ -132,8 +132,8 @@ func (w *World) runClientEvent(event vtime.Event) {
 	switch {
 	case e.kind == ChangeRequested:
 		w.membership.advance(e.server, e.fault)
-	case e.kind >= falseUnreachable:
-		w.onSpuriousInput(e.kind)
+	case e.kind == taskDue:
+		w.runDelayedTask(e.task)
 	case !w.isStale(e):
 		w.recorder.Next()
 		w.dispatchClientEvent(e)
@@ -163,8 +163,6 @@ func (w *World) dispatchClientEvent(e *clientEvent) {
 		w.faults.onSupervisorRestart(e.server)
 	case peerUnreachable:
 		w.onUnreachable(e.server, e.peer)
-	default:
-		w.evidence.onEvent(e)
 	}
 }
 
@@ -179,9 +177,6 @@ func (w *World) isStale(e *clientEvent) bool {
 		return !w.processes.isStillUnreachable(e.server, e.peer)
 	case serverJoins:
 		return !w.cluster.reserved.Has(e.server)
-	}
-	if e.kind.isOfEvidence() {
-		return !w.evidence.awaits(e)
 	}
 	return w.clients.isStale(e)
 }

@@ -37,10 +37,6 @@ type evidence interface {
 	beginShutdown(i int, targets raft.ServerSet) bool
 	// onStopped is called when a server has stopped by itself.
 	onStopped(id raft.ServerID)
-
-	// awaits reports whether an event of the evidence is current, and onEvent then handles it.
-	awaits(e *clientEvent) bool
-	onEvent(e *clientEvent)
 	// onAnswer handles a server's response to a probe.
 	onAnswer(a *server.Answer)
 }
@@ -87,8 +83,6 @@ func (logEvidence) recovery() vtime.Duration { return 0 }
 func (logEvidence) onHealed()                {}
 func (logEvidence) onStuck()                 {}
 func (logEvidence) onStopped(raft.ServerID)  {}
-func (logEvidence) awaits(*clientEvent) bool { return true }
-func (logEvidence) onEvent(*clientEvent)     {}
 func (logEvidence) onAnswer(*server.Answer)  {}
 
 func (l logEvidence) beginShutdown(i int, targets raft.ServerSet) bool {

@@ -20,14 +20,18 @@ func (p probeEvidence) goal() record.Ending {
 func (p probeEvidence) onHealed() {
 	core := p.w.phase.core
 	for id := core.Next(raft.None); id != raft.None; id = core.Next(id) {
-		p.w.clientEvents.schedule(&clientEvent{kind: probeArrives, server: id}, 0)
+		p.schedule(id, 0)
 	}
 }
 
-// onEvent passes a probe to a server and schedules the next one.
-func (p probeEvidence) onEvent(e *clientEvent) {
-	w, id := p.w, e.server
-	w.clientEvents.schedule(&clientEvent{kind: probeArrives, server: id}, p.interval())
+func (p probeEvidence) schedule(id raft.ServerID, after vtime.Duration) {
+	p.w.clientEvents.scheduleTask(&delayedTask{receiver: id, run: func() { p.onProbe(id) }}, after)
+}
+
+// onProbe passes a probe to a server and schedules the next one.
+func (p probeEvidence) onProbe(id raft.ServerID) {
+	w := p.w
+	p.schedule(id, p.interval())
 	if s := &w.cluster.servers[id]; s.State() != server.Down {
 		s.Probe()
 		w.execute(s)

@@ -104,7 +104,7 @@ func (w *World) start() {
 		c.servers[first].ExpireElectionTimer()
 	}
 	w.evidence.start()
-	w.spurious.start()
+	w.startSpuriousInputs()
 }
 
 // betweenEvents does all work that precedes the next event in the queue: it runs urgent tasks, lets

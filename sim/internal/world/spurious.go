@@ -10,16 +10,25 @@ import (
 // This file generates spurious inputs: inputs that have no cause, but that the contract of
 // raftkv/raft allows; see [server.Caller]. Like faults, they end when the cluster heals.
 
-// spuriousInputs schedules the spurious inputs. One event of each enabled kind is pending.
+// spuriousInputs schedules the spurious inputs. One task of each enabled kind is pending.
 type spuriousInputs struct {
 	*environment
 	events *clientEvents
 	stream random.Stream
-	count  [spuriousKinds]uint64 // the number of events of each kind so far
+	tasks  [spuriousKinds]delayedTask
+	count  [spuriousKinds]uint64 // the number of inputs of each kind so far
 }
 
-// spuriousKinds is the number of event kinds from falseUnreachable on.
-const spuriousKinds = invalidChange - falseUnreachable + 1
+// spuriousKind is a kind of spurious input. Trace hashes depend on the numbers.
+type spuriousKind uint8
+
+const (
+	falseUnreachable spuriousKind = iota
+	repeatedPersisted
+	earlyTimeout
+	invalidChange
+	spuriousKinds
+)
 
 func (sp *spuriousInputs) reset(env *environment, events *clientEvents) {
 	*sp = spuriousInputs{
@@ -27,33 +36,39 @@ func (sp *spuriousInputs) reset(env *environment, events *clientEvents) {
 	}
 }
 
-// start schedules the first input of each kind.
-func (sp *spuriousInputs) start() {
-	for kind := falseUnreachable; kind <= invalidChange; kind++ {
-		sp.scheduleNext(kind)
+// startSpuriousInputs schedules the first input of each enabled kind.
+func (w *World) startSpuriousInputs() {
+	sp := &w.spurious
+	for kind := range spuriousKinds {
+		if sp.meanInterval(kind) != 0 {
+			run := func() { w.onSpuriousInput(kind) }
+			sp.tasks[kind] = delayedTask{run: run, numbersEvent: true}
+			sp.scheduleNext(kind)
+		}
 	}
 }
 
-// scheduleNext schedules the next input of a kind, if that kind is enabled.
-func (sp *spuriousInputs) scheduleNext(kind UpcomingKind) {
+// meanInterval returns the mean time between the inputs of a kind, or 0 if that kind is disabled.
+func (sp *spuriousInputs) meanInterval(kind spuriousKind) vtime.Duration {
 	caller := server.CallerOf(&sp.config.Server)
-	mean := [spuriousKinds]vtime.Duration{
+	return [spuriousKinds]vtime.Duration{
 		caller.FalseUnreachable, caller.RepeatPersisted, caller.EarlyTimeouts,
 		caller.InvalidChanges,
-	}[kind-falseUnreachable]
-	if mean == 0 {
-		return
-	}
-	sp.count[kind-falseUnreachable]++
-	wait := random.Between(sp.draw(kind, random.SpuriousWait), 1, 2*int64(mean))
-	sp.events.schedule(&clientEvent{kind: kind}, vtime.Duration(wait))
+	}[kind]
+}
+
+// scheduleNext schedules the next input of an enabled kind.
+func (sp *spuriousInputs) scheduleNext(kind spuriousKind) {
+	sp.count[kind]++
+	wait := random.Between(sp.draw(kind, random.SpuriousWait), 1, 2*int64(sp.meanInterval(kind)))
+	sp.events.scheduleTask(&sp.tasks[kind], vtime.Duration(wait))
 }
 
 // draw returns random bits for the pending input of a kind. Trace hashes depend on the ordinals:
 // the kinds alternate in groups of three, and each group has its own range.
-func (sp *spuriousInputs) draw(kind UpcomingKind, purpose random.Purpose) uint64 {
+func (sp *spuriousInputs) draw(kind spuriousKind, purpose random.Purpose) uint64 {
 	const group = 3
-	i := uint64(kind - falseUnreachable)
+	i := uint64(kind)
 	return sp.stream.Draw((i/group)<<32+sp.count[i]*group+i%group, purpose)
 }
 
@@ -64,7 +79,7 @@ func pickServer(bits uint64, set raft.ServerSet) raft.ServerID {
 
 // onSpuriousInput passes a spurious input to a random server. The input is omitted if that server
 // is down or busy.
-func (w *World) onSpuriousInput(kind UpcomingKind) {
+func (w *World) onSpuriousInput(kind spuriousKind) {
 	if w.phase.healed || w.cluster.members == 0 {
 		return
 	}

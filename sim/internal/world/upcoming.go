@@ -53,27 +53,8 @@ const (
 	peerUnreachable // a leader learns of a crashed peer; omitted by Upcoming
 	deadlineExpires // a client abandons a request; reported as RequestTimesOut
 	serverJoins     // a new server starts after Config.JoinDelay; omitted by Upcoming
-
-	// The events of an [evidence], which Upcoming omits.
-	probeArrives       // a black box receives a probe
-	probeTimesOut      // a whole server has not answered a probe
-	joinDue            // the operator asks a member to add a server
-	workloadStarts     // the machine of a workload starts
-	signalDue          // the workload receives SIGTERM
-	callArrives        // a whole server receives a call
-	callPolled         // the operator looks whether a call can still get a response
-	administratorWakes // an action or a membership change may proceed
-	watchEnds          // the servers may have stayed up for long enough
-
-	// The spurious inputs, which Upcoming omits.
-	falseUnreachable
-	repeatedPersisted
-	earlyTimeout
-	invalidChange
+	taskDue         // a [delayedTask] runs; omitted by Upcoming
 )
-
-// isOfEvidence reports whether the run's [evidence] handles the events of kind k.
-func (k UpcomingKind) isOfEvidence() bool { return probeArrives <= k && k <= watchEnds }
 
 // Upcoming returns the pending events. Events queued at servers and links come first, followed by
 // the scheduled events. Each group is sorted by time, and stale events are omitted.
@@ -156,9 +137,8 @@ func (w *World) upcomingOfClient(u Upcoming, e *clientEvent) (_ Upcoming, ok boo
 		return u, w.faults.IsActive(e.fault)
 	case ServerRestarts:
 		return u, w.processes.willRestart(e.server, u.At)
-	case peerUnreachable, serverJoins,
-		falseUnreachable, repeatedPersisted, earlyTimeout, invalidChange:
+	case peerUnreachable, serverJoins, taskDue:
 		return u, false
 	}
-	return u, !e.kind.isOfEvidence() && !w.isStale(e)
+	return u, !w.isStale(e)
 }

@@ -31,7 +31,7 @@ type administrator struct {
 	calls     []*call
 	queue     []*procedure // the first one is in progress
 	abandoned []*procedure
-	finished  []int // the faults to end at the next administratorWakes event
+	finished  []int // the faults to end at the next call of onWake
 
 	lingering raft.ServerSet // removed servers that have yet to be shut down
 	// staying holds those of them with a long linger. If they run at healing, the cluster must pass
@@ -55,7 +55,7 @@ func (a *administrator) request(i int, targets raft.ServerSet) {
 // wake makes the administrator look at its work after a delay. It changes the servers only then,
 // because a response arrives in the middle of a server's output.
 func (a *administrator) wake(after vtime.Duration) {
-	a.world.clientEvents.schedule(&clientEvent{kind: administratorWakes}, after)
+	a.world.clientEvents.scheduleTask(&delayedTask{run: a.onWake}, after)
 }
 
 func (a *administrator) onWake() {

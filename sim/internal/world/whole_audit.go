@@ -140,13 +140,15 @@ func (a *audit) onStopped(id raft.ServerID) {
 // send schedules a probe for the server a.to. Any earlier probe is abandoned.
 func (a *audit) send(action record.Action, key, value string, after vtime.Duration) {
 	a.probe = record.Operation{Number: a.probe.Number + 1, Action: action, Key: key, Value: value}
-	e := clientEvent{kind: probeArrives, server: a.to, request: server.Request{
+	to, request := a.to, server.Request{
 		Operation: a.probe.Number, Command: client.CommandOf(&a.probe), Content: new(a.probe),
-	}}
-	a.events.schedule(&e, after)
+	}
+	isStale := func() bool { return !a.awaits(&request) }
+	arrival := &delayedTask{receiver: to, isStale: isStale, run: func() { a.deliver(to, request) }}
+	timeout := &delayedTask{isStale: isStale, run: func() { a.onTimeout(request) }}
 	a.sentAt = a.recorder.Now().Add(after)
-	e.kind = probeTimesOut
-	a.events.schedule(&e, after+a.cluster.submissions.Timeout)
+	a.events.scheduleTask(arrival, after)
+	a.events.scheduleTask(timeout, after+a.cluster.submissions.Timeout)
 }
 
 // advance makes a.to the next of the servers, in a circle.
@@ -361,22 +363,22 @@ func (a *audit) isPollDue() bool {
 	return a.polls > last
 }
 
-// onProbe passes a probe to its server, or handles its timeout.
-func (a *audit) onProbe(e *clientEvent) {
-	switch s := &a.cluster.servers[e.server]; {
-	case e.kind == probeTimesOut:
-		a.onAnswer(&server.Answer{
-			Request: e.request, Outcome: record.Unknown, Reply: record.Silent,
-		})
+// deliver passes a probe to its server, which is free or down.
+func (a *audit) deliver(to raft.ServerID, request server.Request) {
+	switch s := &a.cluster.servers[to]; {
 	case s.State() == server.Down:
 		a.onAnswer(&server.Answer{
-			Request: e.request, Outcome: record.Rejected, Reply: record.Unreached,
+			Request: request, Outcome: record.Rejected, Reply: record.Unreached,
 		})
 	case a.stage == auditComparing:
-		s.ReadLocally(e.request)
+		s.ReadLocally(request)
 		a.world.execute(s)
 	default:
-		s.Propose(e.request)
+		s.Propose(request)
 		a.world.execute(s)
 	}
+}
+
+func (a *audit) onTimeout(request server.Request) {
+	a.onAnswer(&server.Answer{Request: request, Outcome: record.Unknown, Reply: record.Silent})
 }

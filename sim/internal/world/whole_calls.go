@@ -28,6 +28,8 @@ type call struct {
 	finish func(*server.Answer)
 }
 
+func (c *call) isOver() bool { return c.finish == nil }
+
 // callTimeouts is the number of election timeouts for which the operator waits for a response.
 const callTimeouts = 5
 
@@ -36,13 +38,14 @@ func (a *administrator) send(c call) {
 	c.Number, c.began = uint32(len(a.calls)+1), a.recorder.Now().Add(c.delay)
 	c.Timeout = max(c.Timeout, callTimeouts*a.claims.ElectionTimeout, a.config.Client.Timeout)
 	a.calls = append(a.calls, &c)
-	a.scheduleCall(callArrives, &c, c.delay)
-	a.scheduleCall(callPolled, &c, c.delay+a.claims.ElectionTimeout)
+	arrival := &delayedTask{receiver: c.receiver, isStale: c.isOver, run: func() { a.deliver(&c) }}
+	a.world.clientEvents.scheduleTask(arrival, c.delay)
+	a.schedulePoll(&c, c.delay+a.claims.ElectionTimeout)
 }
 
-func (a *administrator) scheduleCall(kind UpcomingKind, c *call, after vtime.Duration) {
-	e := clientEvent{kind: kind, server: c.receiver, request: server.Request{Operation: c.Number}}
-	a.world.clientEvents.schedule(&e, after)
+func (a *administrator) schedulePoll(c *call, after vtime.Duration) {
+	poll := &delayedTask{isStale: c.isOver, run: func() { a.poll(c) }}
+	a.world.clientEvents.scheduleTask(poll, after)
 }
 
 func (a *administrator) callOf(r *server.Request) *call { return a.calls[r.Operation-1] }
@@ -69,7 +72,7 @@ func (a *administrator) poll(c *call) {
 	hasEnded := isDown || !a.world.processes.hasRunSince(c.receiver, c.began)
 	switch {
 	case !hasEnded && a.recorder.Now() <= c.began.Add(c.Timeout):
-		a.scheduleCall(callPolled, c, a.claims.ElectionTimeout)
+		a.schedulePoll(c, a.claims.ElectionTimeout)
 	case c.isSent:
 		a.end(c, &server.Answer{
 			Reply: record.Silent, Outcome: record.Unknown, Value: "no response",

@@ -39,7 +39,7 @@ func (o *operator) planRestarts(after vtime.Duration) bool {
 	at := max(o.phase.healedAt.Add(after), o.recorder.Now())
 	if o.restartsAt == 0 || at < o.restartsAt {
 		o.restartsAt, o.phase.end = at, max(o.phase.end, at)
-		o.schedule(watchEnds, raft.None, at)
+		o.scheduleAt(&delayedTask{run: o.restartIfDue}, at)
 	}
 	return true
 }

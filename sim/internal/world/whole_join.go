@@ -13,7 +13,7 @@ import (
 
 // A join is the state of that procedure for one server.
 type join struct {
-	dueAt    vtime.Time // of the current joinDue event; any other one is stale
+	dueAt    vtime.Time // of the next attempt; a task that runs earlier is stale
 	attempts int
 }
 
@@ -28,7 +28,11 @@ func (o *operator) startJoins() {
 // scheduleJoin schedules the next attempt for an election timeout after the given time.
 func (o *operator) scheduleJoin(id raft.ServerID, from vtime.Time) {
 	o.joins[id].dueAt = from.Add(o.claims.ElectionTimeout)
-	o.schedule(joinDue, id, o.joins[id].dueAt)
+	o.scheduleAt(&delayedTask{
+		receiver: id,
+		isStale:  func() bool { return !o.isJoinDue(id) },
+		run:      func() { o.requestJoin(&o.world.cluster.servers[id]) },
+	}, o.joins[id].dueAt)
 }
 
 func (o *operator) isJoinDue(id raft.ServerID) bool {

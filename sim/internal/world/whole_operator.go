@@ -52,7 +52,8 @@ func newOperator(w *World, c *claims.Server) *operator {
 		environment: &w.environment, world: w, claims: c, machines: machines, isUp: o.isUp,
 		roster: roster{voters: machines.Present()},
 	}
-	o.states.admin, o.uptime = &o.admin, uptimeWatch{world: w, admin: &o.admin}
+	o.states.admin = &o.admin
+	o.uptime = uptimeWatch{world: w, admin: &o.admin, wake: delayedTask{run: o.restartIfDue}}
 	if c.Puts {
 		o.audit = newAudit(w, &o.admin)
 	}
@@ -63,7 +64,7 @@ func newOperator(w *World, c *claims.Server) *operator {
 func (o *operator) start() {
 	// A machine that started in the first event would count as a founding member of the cluster.
 	if o.workload != raft.None {
-		o.schedule(workloadStarts, o.workload, 0)
+		o.scheduleAt(&delayedTask{run: o.startWorkload}, 0)
 	}
 	if o.audit != nil {
 		o.audit.start()
@@ -83,10 +84,9 @@ func (o *operator) isUp() bool {
 
 func (o *operator) reconfigurer() reconfigurer { return &o.admin }
 
-// schedule schedules an event for a machine at the given time, or now if that has passed.
-func (o *operator) schedule(kind UpcomingKind, id raft.ServerID, at vtime.Time) {
-	after := max(0, at.Sub(o.recorder.Now()))
-	o.world.clientEvents.schedule(&clientEvent{kind: kind, server: id}, after)
+// scheduleAt schedules a task at the given time, or now if that has passed.
+func (o *operator) scheduleAt(t *delayedTask, at vtime.Time) {
+	o.world.clientEvents.scheduleTask(t, max(0, at.Sub(o.recorder.Now())))
 }
 
 // goal lets shutdowns and membership changes finish, audits the data, ends the workload, compares
@@ -137,8 +137,18 @@ func (o *operator) restartLimit(from vtime.Time) {
 func (o *operator) signalOnce() {
 	if !o.isSignaled && !o.uptime.awaitsRestart() {
 		o.isSignaled = true
-		o.schedule(signalDue, o.workload, o.startup.Add(signalGrace))
+		s := &o.world.cluster.servers[o.workload]
+		o.scheduleAt(&delayedTask{run: func() { o.signal(s) }}, o.startup.Add(signalGrace))
 	}
+}
+
+// signal sends SIGTERM to the workload, and gives its final checks a time limit of their own.
+func (o *operator) signal(workload *server.Server) {
+	o.restartLimit(o.recorder.Now())
+	if o.claims.Limits.Recovery != 0 { // that limit is not meant for the final checks
+		o.phase.end = max(o.phase.end, o.recorder.Now().Add(o.config.transportBound()))
+	}
+	workload.Terminate()
 }
 
 // compareOnce begins the comparison of the states, which gets a time limit of its own.
@@ -165,46 +175,9 @@ func (o *operator) beginShutdown(i int, targets raft.ServerSet) bool {
 	return true
 }
 
-func (o *operator) awaits(e *clientEvent) bool {
-	switch e.kind {
-	case probeArrives, probeTimesOut:
-		return o.audit.awaits(&e.request)
-	case joinDue:
-		return o.isJoinDue(e.server)
-	case callArrives, callPolled:
-		return o.admin.callOf(&e.request).finish != nil
-	}
-	return true
-}
-
-func (o *operator) onEvent(e *clientEvent) {
-	switch s := &o.world.cluster.servers[e.server]; e.kind {
-	case probeArrives, probeTimesOut:
-		o.audit.onProbe(e)
-	case joinDue:
-		o.requestJoin(s)
-	case callArrives:
-		o.admin.deliver(o.admin.callOf(&e.request))
-	case callPolled:
-		o.admin.poll(o.admin.callOf(&e.request))
-	case administratorWakes:
-		o.admin.onWake()
-	case workloadStarts:
-		o.startWorkload(s)
-	case signalDue:
-		o.restartLimit(o.recorder.Now())
-		if o.claims.Limits.Recovery != 0 { // that limit is not meant for the final checks
-			o.phase.end = max(o.phase.end, o.recorder.Now().Add(o.config.transportBound()))
-		}
-		s.Terminate()
-	case watchEnds: // goal is called after every event
-		o.restartIfDue()
-	}
-}
-
-func (o *operator) startWorkload(s *server.Server) {
+func (o *operator) startWorkload() {
 	o.world.processes.start(o.workload, raft.Membership{})
-	o.world.processes.finishStart(s)
+	o.world.processes.finishStart(&o.world.cluster.servers[o.workload])
 	if o.audit == nil {
 		o.world.clients.start() // there are none, but [World.followLeaders] waits for them
 	}

@@ -12,12 +12,13 @@ import (
 type uptimeWatch struct {
 	world *World
 	admin *administrator
+	wake  delayedTask // an event at the end of the watch, after which the scheduler checks its goal
 
 	// lifetimes holds, for each server, the longest life of a process that has ended by itself.
 	lifetimes [raft.MaxServers + 1]vtime.Duration
 	earliest  vtime.Time // the watch does not end before this time
 	deadline  vtime.Time // a server that starts after this time has not stayed up
-	wakeAt    vtime.Time // the time of the last watchEnds event
+	wakeAt    vtime.Time // the time for which wake was last scheduled
 }
 
 // uptimeMin is the time for which a server must run after a restart.
@@ -42,7 +43,7 @@ func (u *uptimeWatch) isOver() bool {
 	now := w.recorder.Now()
 	if end != vtime.Never && end > max(now, u.wakeAt) {
 		u.wakeAt, w.phase.end = end, max(w.phase.end, end)
-		w.clientEvents.schedule(&clientEvent{kind: watchEnds}, end.Sub(now))
+		w.clientEvents.scheduleTask(&u.wake, end.Sub(now))
 	}
 	return now >= end
 }

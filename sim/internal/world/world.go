@@ -9,14 +9,15 @@
 //
 // Start reading at scheduler.go. The methods of [World] drive the simulation:
 //
-//	scheduler.go  the event loop: pop an event, advance the clock, dispatch
-//	dispatch.go   the handler for each class of event
-//	execute.go    executing a server's output, one action at a time
-//	ending.go     the conditions that end a run
-//	evidence.go   how a run starts and shows that it has converged
-//	guard.go      panics and hangs in a server's code
-//	heal.go       the second phase, in which servers heal (settle.go and load.go bound it)
-//	inspect.go    read access to a stopped world (upcoming.go lists its pending events)
+//	scheduler.go     the event loop: pop an event, advance the clock, dispatch
+//	dispatch.go      the handler for each class of event
+//	execute.go       executing a server's output, one action at a time
+//	ending.go        the conditions that end a run
+//	evidence.go      how a run starts and shows that it has converged
+//	delayed_task.go  the work that optional parts schedule for themselves
+//	guard.go         panics and hangs in a server's code
+//	heal.go          the second phase, in which servers heal (settle.go and load.go bound it)
+//	inspect.go       read access to a stopped world (upcoming.go lists its pending events)
 //
 // The state is divided among components. Each has a reset method, whose parameters are the
 // components that it depends on:
