@@ -207,13 +207,13 @@ func TestTimeUnderAnOutsiderDoesNotCount(t *testing.T) {
 		c.phase.isolated, c.phase.accounted = test.cut, instant(500*ms)
 		c.phase.end = instant(500*ms + config.settleLimit())
 		began, bound := instant(500*ms), config.SettleBound()
-		c.phase.extend(began.Add(100*ms), &c.cluster)
-		c.phase.extend(began.Add(100*ms), &c.cluster) // the same interval must not count twice
+		c.phase.awaitCoreLeader(began.Add(100*ms), &c.cluster)
+		c.phase.awaitCoreLeader(began.Add(100*ms), &c.cluster) // the same interval must not count twice
 		want := began.Add(bound + 100*ms*test.want)
 		if c.phase.end != want {
 			t.Errorf("cut off: %v, it lasts until %v, want %v", test.cut, c.phase.end, want)
 		}
-		c.phase.extend(began.Add(10*bound), &c.cluster)
+		c.phase.awaitCoreLeader(began.Add(10*bound), &c.cluster)
 		if want = began.Add(bound + bound*test.want); c.phase.end != want {
 			t.Errorf("cut off: %v, it lasts until %v at most, want %v", test.cut, c.phase.end, want)
 		}

@@ -11,6 +11,8 @@ import (
 // phase describes how far a run has progressed. In the first phase, any fault may occur. In the
 // second, all servers or a majority of them are healthy. These servers, called the core, have a
 // limited time to converge. A run can also halt in either phase; see [Halted].
+//
+// World begins each phase. After that, only the methods in this file move its end.
 type phase struct {
 	healed bool       // the second phase has begun
 	halted bool       // time has stopped: events are still queued, but never dispatched
@@ -20,7 +22,7 @@ type phase struct {
 	healedAt  vtime.Time
 	core      raft.ServerSet // the servers that have healed
 	isolated  bool           // no message passes between the core and the other servers
-	accounted vtime.Time     // time up to which [phase.extend] has accounted
+	accounted vtime.Time     // time up to which [phase.awaitCoreLeader] has accounted
 	nextPoll  uint64         // the event after which [World.isAbandoned] next looks for a failure
 	slack     vtime.Duration // how much further the phase can be extended
 }
@@ -44,17 +46,26 @@ func (p *phase) wasUnsent(m *raft.Message, left vtime.Time) bool {
 	return p.healed && left > p.healedAt && p.core.Has(m.From) && p.core.Has(m.To)
 }
 
-// extend accounts for the time until the next event of the second phase. If a server outside the
-// core is leader and can reach the core, the phase is extended by that time. Extensions at most
-// double the length of the phase.
-func (p *phase) extend(until vtime.Time, c *cluster) {
+// extendTo makes the phase last at least until t.
+func (p *phase) extendTo(t vtime.Time) { p.end = max(p.end, t) }
+
+// extendBy adds d to the phase, for time that must not count toward its limit.
+func (p *phase) extendBy(d vtime.Duration) { p.end = p.end.Add(d) }
+
+// endEarly ends the phase after the remaining events at the current time.
+func (p *phase) endEarly(now vtime.Time) { p.end = now }
+
+// awaitCoreLeader accounts for the time until the next event of the second phase. If a server
+// outside the core is leader and can reach the core, the phase is extended by that time. These
+// extensions at most double the length of the phase.
+func (p *phase) awaitCoreLeader(until vtime.Time, c *cluster) {
 	if until <= p.accounted {
 		return
 	}
 	if !p.isolated && c.leaderAmong(c.members&^p.core) != raft.None {
 		more := min(p.slack, until.Sub(p.accounted))
 		p.slack -= more
-		p.end = p.end.Add(more)
+		p.extendBy(more)
 	}
 	p.accounted = until
 }

@@ -134,7 +134,7 @@ func (w *World) betweenEvents(
 		}
 		next, ok := w.queue.Peek()
 		if ok && w.phase.healed {
-			w.phase.extend(next.At, &w.cluster)
+			w.phase.awaitCoreLeader(next.At, &w.cluster)
 		}
 		until, inBudget := min(w.phase.end, lastInstant), w.recorder.Event() < eventsMax
 		if n := &w.faults.nemesis; n.Next() <= until && inBudget && n.drawsBefore(next, ok) {

@@ -321,7 +321,8 @@ func (a *audit) excludeProbeTime() {
 }
 
 func (a *audit) exclude(d vtime.Duration) {
-	a.phase.end, a.excluded = a.phase.end.Add(d), a.excluded+d
+	a.excluded += d
+	a.phase.extendBy(d)
 }
 
 // goal requires the second phase even of a run without faults, because the state of the servers is
@@ -340,7 +341,7 @@ func (a *audit) goal() record.Ending {
 		}
 		a.beginIfDue()
 	case a.stage == auditIdle && a.isFirstPhaseDone():
-		a.phase.end = a.recorder.Now()
+		a.phase.endEarly(a.recorder.Now())
 	}
 	return 0
 }

@@ -38,7 +38,8 @@ func (o *operator) planRestarts(after vtime.Duration) bool {
 	}
 	at := max(o.phase.healedAt.Add(after), o.recorder.Now())
 	if o.restartsAt == 0 || at < o.restartsAt {
-		o.restartsAt, o.phase.end = at, max(o.phase.end, at)
+		o.restartsAt = at
+		o.phase.extendTo(at)
 		o.scheduleAt(&delayedTask{run: o.restartIfDue}, at)
 	}
 	return true

@@ -130,7 +130,7 @@ func (o *operator) goal() record.Ending {
 // restartLimit makes the time limit for convergence count from the given time.
 func (o *operator) restartLimit(from vtime.Time) {
 	o.limitFrom, o.uptime.deadline = from, from.Add(o.config.settleLimit())
-	o.phase.end = max(o.phase.end, o.uptime.deadline)
+	o.phase.extendTo(o.uptime.deadline)
 }
 
 // signalOnce ends the workload, whose final checks may need every server.
@@ -146,7 +146,7 @@ func (o *operator) signalOnce() {
 func (o *operator) signal(workload *server.Server) {
 	o.restartLimit(o.recorder.Now())
 	if o.claims.Limits.Recovery != 0 { // that limit is not meant for the final checks
-		o.phase.end = max(o.phase.end, o.recorder.Now().Add(o.config.transportBound()))
+		o.phase.extendTo(o.recorder.Now().Add(o.config.transportBound()))
 	}
 	workload.Terminate()
 }

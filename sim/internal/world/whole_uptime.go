@@ -42,7 +42,8 @@ func (u *uptimeWatch) isOver() bool {
 	}
 	now := w.recorder.Now()
 	if end != vtime.Never && end > max(now, u.wakeAt) {
-		u.wakeAt, w.phase.end = end, max(w.phase.end, end)
+		u.wakeAt = end
+		w.phase.extendTo(end)
 		w.clientEvents.scheduleTask(&u.wake, end.Sub(now))
 	}
 	return now >= end

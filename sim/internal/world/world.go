@@ -94,7 +94,8 @@ type World struct {
 	manual       manualStepper
 }
 
-// environment is the state that all components share. Only World changes config, seed, and phase.
+// environment is the state that all components share. Only World changes config and seed,
+// and begins a [phase].
 type environment struct {
 	config   Config // with the values sampled for this run
 	seed     uint64
