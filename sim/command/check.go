@@ -24,7 +24,7 @@ func (o *checkOptions) flags() []flagDefinition {
 	return []flagDefinition{
 		{"initial", "VALUE", &o.initial, "",
 			`the initial value of every key (default: keys do not exist). Quote a string that looks
-			like a number: '"1.0"'`},
+			like a number: '"1.0"'. Jepsen's lists start empty, unless VALUE is an array`},
 		{"nil-unknown", "", &o.nilUnknown, "",
 			`treat a read of nil as an unknown value, as Jepsen's register model does. By default,
 			nil means that the key does not exist, so lost writes can be detected`},

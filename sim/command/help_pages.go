@@ -392,17 +392,22 @@ HISTORY is a file in one of these formats, a directory that contains one, or - f
                      locks
     history.edn      a Jepsen history, in EDN or JSON, of registers (:read, :write, :cas), lists
                      (:read, :append), or locks (:acquire, :release), with one key or many ([key
-                     value] in :value). A :read of nil means that the key does not exist. Value
-                     versions, as in the etcd tests, and fencing tokens are ignored. Any other
-                     operation is reported as unchecked, as are the requests for every key that its
-                     :value names. Semaphores and reentrant locks are not supported
+                     value] in :value, or a field :key). A :read of nil means that the key does not
+                     exist. As in Porcupine's files, :get and :put are :read and :write, and :get
+                     may return appended strings joined together. Value versions, as in the etcd
+                     tests, and fencing tokens are ignored. Semaphores and reentrant locks are not
+                     supported
     history.jsonl    the history of a saved run
 
 {flags}
 
+Any other operation in a Jepsen history has no model, and is reported as unchecked. Unless it fails,
+it may change every key that appears in its :value, at any later time. Those keys are checked up to
+its invocation, and their later requests are left out.
+
 The exit code is 0 if the history is linearizable, 1 if it is not, and 2 if the input is not a valid
-history. It is 3 (inconclusive) if there are too many orders to try, or if the history lacks earlier
-requests.
+history. It is 3 (inconclusive) if there are too many orders to try, if the history lacks earlier
+requests, or if requests are left out.
 
 Each key is checked separately, so 1,000 keys with 100 requests each are fast, while the same
 requests on one key may be inconclusive. Unique values in writes help to detect more violations.

@@ -3,19 +3,33 @@ package history
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftkv/sim/internal/encoding/edn"
-	"raftkv/sim/record"
 )
 
-// This file decides which operations of a Jepsen history can be checked.
+// This file decides what each operation of a Jepsen history means, and where its key is.
 
 // functions lists the values of :f that have a model.
 var functions = []string{"read", "write", "cas", "append", "acquire", "release"}
 
-func (c *jepsenCall) hasModel() bool { return slices.Contains(functions, c.function) }
+// functionNamed returns the element of functions that a value of :f denotes, or "". Porcupine's
+// histories have get and put.
+func functionNamed(name string) string {
+	switch {
+	case name == "get":
+		return "read"
+	case name == "put":
+		return "write"
+	case slices.Contains(functions, name):
+		return name
+	}
+	return ""
+}
+
+func (c *jepsenCall) hasModel() bool { return c.function != "" }
+
+func (c *jepsenCall) isLock() bool { return c.function == "acquire" || c.function == "release" }
 
 // unsupportedFunctions describes other common values of :f, for error messages.
 var unsupportedFunctions = []struct {
@@ -28,130 +42,98 @@ var unsupportedFunctions = []struct {
 	{"a bank operation", []string{"transfer"}},
 }
 
+// unsupportedError explains why c cannot be checked. It has no model, or none for its kind of key.
 func (c *jepsenCall) unsupportedError() error {
+	if c.hasModel() {
+		return fmt.Errorf("line %d: a key with :append can only have :read besides",
+			c.pos.invokeLine)
+	}
 	category := "unknown"
 	for _, other := range unsupportedFunctions {
-		if slices.Contains(other.names, c.function) {
+		if slices.Contains(other.names, c.name) {
 			category = other.what
 		}
 	}
 	return fmt.Errorf("line %d: :f :%.*s is %s; only register, list, and lock operations are "+
-		"supported (:%s)", c.pos.invokeLine, quoteMax, c.function, category,
+		"supported (:%s)", c.pos.invokeLine, quoteMax, c.name, category,
 		strings.Join(functions, ", :"))
 }
 
-// A keyKind says how a key is checked. It is 0 for a register or a lock.
-type keyKind uint8
-
-const (
-	listKey      keyKind = iota + 1
-	uncheckedKey         // an operation without a model may have changed it
-)
-
-// classifyKeys returns the kind of each key. An operation without a model may change every key that
-// appears anywhere in its values, and the only key of a history without keys.
-func (h *History) classifyKeys(calls []jepsenCall, s valueShape) map[string]keyKind {
-	keys := map[string]keyKind{}
-	var exclude func(v *edn.Value)
-	exclude = func(v *edn.Value) {
-		keys[plainText(v)] = uncheckedKey
-		for i := range v.Items {
-			exclude(&v.Items[i])
-		}
-	}
-	for i := range calls {
-		switch c := &calls[i]; {
-		case !c.hasModel():
-			if h.unsupported == nil {
-				h.unsupported = c.unsupportedError()
-			}
-			keys[""] = uncheckedKey
-			exclude(&c.invokeValue)
-			exclude(&c.returnValue)
-		case c.function == "append":
-			keys[s.keyOf(c)] = max(keys[s.keyOf(c)], listKey)
-		}
-	}
-	h.Tokens = splitList
-	h.classifyLists(calls, s, keys)
-	return keys
+// lacksKey reports whether c has a model, and a value other than [key value].
+func lacksKey(c jepsenCall) bool {
+	inner := second(&c.invokeValue)
+	return c.hasModel() && (inner == nil || isNil(&c.invokeValue.Items[0]) ||
+		c.function == "cas" && second(inner) == nil)
 }
 
-// classifyLists excludes the lists that have other changes. If the history may have lists, it adds
-// the keys that are only read, and found to be an empty list.
-func (h *History) classifyLists(calls []jepsenCall, s valueShape, keys map[string]keyKind) {
-	isAppend := func(c jepsenCall) bool { return c.function == "append" }
-	mayHaveLists := h.isOfWorkload || slices.ContainsFunc(calls, isAppend)
-	isRegister := map[string]bool{}
+func hasKey(c jepsenCall) bool { return c.hasModel() && !lacksKey(c) }
+
+// moveKeysToValues rewrites the values as [key value], if the keys are in the field :key instead.
+func moveKeysToValues(calls []jepsenCall) error {
+	hasKeyField := func(c jepsenCall) bool { return c.hasModel() && c.key != nil }
+	first := slices.IndexFunc(calls, hasKeyField)
+	if first < 0 || !slices.ContainsFunc(calls, lacksKey) {
+		return nil
+	}
 	for i := range calls {
-		c, key := &calls[i], s.keyOf(&calls[i])
-		if !c.hasModel() || c.function == "read" || isAppend(*c) {
+		c := &calls[i]
+		if !c.hasModel() {
 			continue
 		}
-		isRegister[key] = true
-		if keys[key] != listKey {
-			continue
+		if c.key == nil {
+			return fmt.Errorf("line %d: the operation has no :key, unlike the one on line %d",
+				c.pos.invokeLine, calls[first].pos.invokeLine)
 		}
-		keys[key] = uncheckedKey
-		if h.unsupported == nil {
-			h.unsupported = fmt.Errorf("line %d: a key with :append can only have :read besides",
-				c.pos.invokeLine)
+		if c.returnKey != nil && plainText(c.returnKey) != plainText(c.key) {
+			return fmt.Errorf("line %d: :key differs from the invocation on line %d",
+				c.pos.returnLine, c.pos.invokeLine)
 		}
-	}
-	for i := range calls {
-		key, value, _ := s.split(&calls[i].returnValue)
-		isEmpty := value != nil && value.Kind == edn.Sequence && len(value.Items) == 0
-		if mayHaveLists && isEmpty && calls[i].function == "read" && !isRegister[key] {
-			keys[key] = max(keys[key], listKey)
+		c.invokeValue = pair(*c.key, c.invokeValue)
+		if c.function == "read" || !isNil(&c.returnValue) {
+			c.returnValue = pair(*c.key, c.returnValue)
 		}
-	}
-}
-
-// count adds a call to h.Counts.
-func (h *History) count(c *jepsenCall, isChecked bool) {
-	const namesMax = 100 // the others share the last entry
-	i := slices.IndexFunc(h.Counts, func(n Count) bool { return n.Function == c.function })
-	if i < 0 && len(h.Counts) == namesMax {
-		i, h.Counts[namesMax-1].Function = namesMax-1, "others"
-	} else if i < 0 {
-		i, h.Counts = len(h.Counts), append(h.Counts, Count{Function: c.function})
-	}
-	n := &h.Counts[i]
-	n.Sent++
-	if c.op.Outcome == record.OK {
-		n.Succeeded++
-	}
-	if !isChecked {
-		n.Unchecked++
-	}
-}
-
-// The value of a list is the concatenation of its quoted elements.
-
-// readList sets the result of a read that has returned a list.
-func readList(o *record.Operation, list *edn.Value) error {
-	if list.Kind != edn.Sequence {
-		return fmt.Errorf("invalid :value %.*s; want a list, because the key has an :append",
-			quoteMax, list.String())
-	}
-	var value []byte
-	for i := range list.Items {
-		value = strconv.AppendQuote(value, plainText(&list.Items[i]))
-	}
-	if o.Read = string(value); o.Read == "" {
-		o.Outcome = record.KeyMissing
 	}
 	return nil
 }
 
-func splitList(value string) (elements []string) {
-	for value != "" {
-		quoted, err := strconv.QuotedPrefix(value)
-		if err != nil {
-			return nil
-		}
-		element, _ := strconv.Unquote(quoted)
-		elements, value = append(elements, element), value[len(quoted):]
+func pair(key, value edn.Value) edn.Value {
+	if isNil(&value) {
+		value.Kind = edn.Nil
 	}
-	return elements
+	return edn.Value{Kind: edn.Sequence, Items: []edn.Value{key, value}}
+}
+
+// dropKeylessSynonyms takes the model from each get and put without a key, if the other operations
+// have keys. It means something else there, such as a put to a queue.
+func (h *History) dropKeylessSynonyms(calls []jepsenCall) {
+	isKeyless := func(c jepsenCall) bool { return c.key == nil && lacksKey(c) }
+	isKeyed := h.isOfWorkload
+	for _, c := range calls {
+		if c.name == c.function && isKeyless(c) {
+			return
+		}
+		isKeyed = isKeyed || c.name == c.function
+	}
+	for i := range calls {
+		if isKeyed && isKeyless(calls[i]) {
+			calls[i].function = ""
+		}
+	}
+}
+
+// checkStrictly rejects what other Jepsen histories may have, but is probably an error in a new
+// one. A single value without a key would turn the whole history into one register.
+func checkStrictly(calls []jepsenCall) error {
+	for _, c := range calls {
+		if lacksKey(c) {
+			return fmt.Errorf("line %d: the value %.*s has no key; want [key, value], "+
+				"[key, null] for a read or a lock, or [key, [old, new]] for a cas",
+				c.pos.invokeLine, quoteMax, c.invokeValue.String())
+		}
+		if c.returnName != "" && c.returnName != c.name {
+			return fmt.Errorf("line %d: completes %.*q, but line %d has invoked %.*q",
+				c.pos.returnLine, quoteMax, c.returnName, c.pos.invokeLine, quoteMax, c.name)
+		}
+	}
+	return nil
 }

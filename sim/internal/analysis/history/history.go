@@ -1,8 +1,9 @@
 // Package history parses a client history, from the simulator or any other key-value store, and
 // checks it for linearizability.
 //
-// Start reading at [Read]. lines.go parses JSON requests, jepsen.go and functions.go parse Jepsen
-// histories, and verdict.go runs the check and formats the result.
+// Start reading at [Read]. lines.go parses JSON requests, and jepsen.go Jepsen histories, with
+// functions.go and keys.go. unchecked.go counts the requests that cannot be checked, and verdict.go
+// runs the check and formats the result.
 package history
 
 import (
@@ -11,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -18,7 +20,6 @@ import (
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/encoding/edn"
-	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
@@ -33,7 +34,7 @@ type History struct {
 	linearizability.History
 	Omitted uint64 // number of earlier requests that the file omits
 	// Counts lists the operations of a Jepsen history by name, in order of first appearance.
-	// Requests lacks those that are not checked.
+	// Requests lacks those that are not checked, or has them with an unknown outcome.
 	Counts []Count
 
 	clients   []string // client names, indexed by client number minus 1
@@ -41,7 +42,7 @@ type History struct {
 	numbers   map[string]uint32 // client numbers by name
 
 	isJepsen, isOfWorkload bool
-	uncheckedKey           *string // the first key that is not checked, or nil
+	firstLimit             string // says why the first request was left out
 	// unkeyedLine is the first line without a key in a history whose other values look like they
 	// have one, or 0.
 	unkeyedLine int
@@ -49,19 +50,13 @@ type History struct {
 	unsupported error
 }
 
-// A Count counts the operations of a Jepsen history that have one value of :f.
-type Count struct {
-	Function        string
-	Sent, Succeeded int
-	// Unchecked is the number of those that have no model, or whose key such an operation names.
-	Unchecked int
-}
-
-// A position locates a request in its file.
+// A position locates a request in its file, and holds what a [record.Operation] cannot.
 type position struct {
 	invokeLine, returnLine int // returnLine is 0 if there is no separate completion
 	timed                  bool
 	at                     vtime.Time // invocation time as written in the file; valid if timed
+	readsNil               bool       // it is a read that has returned nil, and not an empty list
+	isLeftOut              bool       // it has succeeded, but its response is not checked
 }
 
 // Read parses the contents of a history file. An error includes the line number, if one applies.
@@ -117,25 +112,6 @@ func (h *History) ClientOf(o *record.Operation) string {
 	return fmt.Sprintf("%.*s", nameMax, h.clients[o.Client-1])
 }
 
-// Unchecked describes the operations that are not checked, or returns "" if there are none.
-func (h *History) Unchecked() string {
-	var parts []string
-	for _, c := range h.Counts {
-		if c.Unchecked > 0 {
-			parts = append(parts, fmt.Sprintf("%d %.*q", c.Unchecked, quoteMax, c.Function))
-		}
-	}
-	if parts == nil {
-		return ""
-	}
-	if h.uncheckedKey == nil {
-		return strings.Join(parts, ", ") + "; these operations have no model"
-	}
-	return fmt.Sprintf("%s; these operations have no model, or use a key such as %.*q. One "+
-		"without a model names that key, or it is a list that is also overwritten",
-		strings.Join(parts, ", "), quoteMax, *h.uncheckedKey)
-}
-
 // isJepsenJSON reports whether the first object is a Jepsen operation. Some tools write Jepsen
 // histories in JSON.
 func isJepsenJSON(objects iter.Seq2[edn.Value, error]) bool {
@@ -146,19 +122,27 @@ func isJepsenJSON(objects iter.Seq2[edn.Value, error]) bool {
 }
 
 // SetInitialValue sets the initial value of every key. The value is parsed as JSON if possible.
-// Otherwise it is used verbatim, because shells strip quotes.
+// Otherwise it is used verbatim, because shells strip quotes. It applies to lists only if it is an
+// array.
 func (h *History) SetInitialValue(value string) {
-	if v, err := edn.JSON(value, 1); err == nil && json.Valid([]byte(value)) {
-		value = plainText(&v)
+	v, err := edn.JSON(value, 1)
+	if err != nil || !json.Valid([]byte(value)) {
+		v = edn.Value{Kind: edn.String, Text: value}
 	}
-	h.Initial = &value
+	h.Initial = new(plainText(&v))
+	for _, key := range slices.Sorted(maps.Keys(h.Initials)) {
+		if isString := h.Initials[key].Present; isString {
+			delete(h.Initials, key)
+		} else if len(v.Items) > 0 && v.Kind == edn.Sequence {
+			h.Initials[key] = keymodel.Holding(listValue(&v))
+		}
+	}
 }
 
 // IgnoreNil treats every read of nil as having an unknown outcome.
 func (h *History) IgnoreNil() {
 	for i := range h.Requests {
-		o := &h.Requests[i]
-		if operation.Of(o.Action).IsRead() && o.Outcome == record.KeyMissing {
+		if o := &h.Requests[i]; h.positions[o.Number-1].readsNil {
 			o.Outcome = record.Unknown
 		}
 	}
@@ -209,17 +193,16 @@ func plainText(v *edn.Value) string {
 }
 
 func (h *History) validate() error {
-	if len(h.Requests) == 0 && h.unsupported != nil {
+	answered := func(o record.Operation) bool { return o.Outcome.Answered() }
+	switch {
+	case slices.ContainsFunc(h.Requests, answered):
+		return nil
+	case h.unsupported != nil:
 		return h.unsupported
-	}
-	if len(h.Requests) == 0 {
+	case len(h.Requests) == 0:
 		return errors.New("the history has no requests")
 	}
-	answered := func(o record.Operation) bool { return o.Outcome.Answered() }
-	if !slices.ContainsFunc(h.Requests, answered) {
-		return errors.New("no request in the history completed, so there is nothing to check")
-	}
-	return nil
+	return errors.New("no request in the history completed, so there is nothing to check")
 }
 
 // add appends a request by the named client.

@@ -59,9 +59,9 @@ var twins = []struct {
 		history: `{"process":0,"type":"invoke","f":"append","value":["a",1]}
 {"process":0,"type":"ok","f":"append","value":["a",1]}
 {"process":0,"type":"invoke","f":"append","value":["a","x y"]}
-{"process":1,"type":"invoke","f":"txn","value":[["w","b",5]]}
 {"process":2,"type":"invoke","f":"read","value":["b",null]}
-{"process":2,"type":"ok","f":"read","value":["b",5]}
+{"process":2,"type":"ok","f":"read","value":["b",null]}
+{"process":1,"type":"invoke","f":"txn","value":[["w","b",5]]}
 {"process":2,"type":"invoke","f":"read","value":["a",null]}
 {"process":2,"type":"ok","f":"read","value":["a",[1,"x y"]]}`,
 		good: `[1,"x y"]`, bad: `["x y",1]`,
@@ -104,6 +104,18 @@ var twins = []struct {
 {:process 6, :type :ok, :f :read, :value 4}`,
 		good: ":value 4}", bad: ":value 5}",
 		line: 11,
+	},
+	{
+		name: "faults under other names",
+		history: `{:process 0, :type :invoke, :f :write, :value [1 3]}
+{:process :faults, :type :info, :f :start, :value [1]}
+{:process -1, :type :invoke, :f :kill}
+{:process -1, :type :invoke, :f :kill}
+{:process 0, :type :ok, :f :write, :value [1 3]}
+{:process :final, :type :invoke, :f :read, :value [1 nil]}
+{:process :final, :type :ok, :f :read, :value [1 3.0]}`,
+		good: "3.0", bad: "4",
+		line: 7,
 	},
 	{
 		name: "keys, in a vector, with tags",
@@ -279,6 +291,8 @@ func TestMistakes(t *testing.T) {
 		{write + `{"action":"write"`, 2, nil},
 		{write + `{"action":"write",}`, 2, nil},
 		{"[" + write, 1, nil},
+		{write + "}\n" + write, 2, []string{`"}"`}},
+		{"[" + write + "]\n" + write, 3, []string{`"{"`}},
 		{`{"action":"red"` + ended, 1, []string{`"red"`}},
 		{`{"acton":"get"` + ended, 1, []string{`"acton"`, `"action"`}},
 		{`{"keys":1,"action":"get"` + ended, 1, []string{`"keys"`, `"key"`}},

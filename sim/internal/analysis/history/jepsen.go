@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+	"strings"
 
 	"raftkv/sim/internal/encoding/edn"
 	"raftkv/sim/internal/vtime"
@@ -18,8 +19,11 @@ import (
 // new one.
 type jepsenCall struct {
 	process                  string
-	function, returnFunction string    // :f of the invocation and of the completion
-	invokeValue, returnValue edn.Value // :value of the invocation and of the completion
+	name, returnName         string     // :f of the invocation and of the completion
+	function                 string     // the element of [functions] that name denotes, or ""
+	key, returnKey           *edn.Value // :key of the invocation and of the completion, or nil
+	invokeValue, returnValue edn.Value  // :value of the invocation and of the completion
+	succeeded                bool       // the type of the completion is :ok
 	pos                      position
 	op                       record.Operation // completed by valueShape.read
 }
@@ -28,7 +32,11 @@ type jepsenCall struct {
 func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	h.isJepsen = true
 	calls, err := callsIn(maps)
-	if err == nil && h.isOfWorkload {
+	if err != nil {
+		return err
+	}
+	h.dropKeylessSynonyms(calls)
+	if err = moveKeysToValues(calls); err == nil && h.isOfWorkload {
 		err = checkStrictly(calls)
 	}
 	if err != nil {
@@ -39,48 +47,19 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 		h.unkeyedLine = calls[slices.IndexFunc(calls, lacksKey)].pos.invokeLine
 	}
 	keys := h.classifyKeys(calls, s)
+	h.limitKeys(calls, s, keys)
 	for i := range calls {
 		c := &calls[i]
-		kind := keys[s.keyOf(c)]
-		isChecked := c.hasModel() && kind != uncheckedKey
-		h.count(c, isChecked)
-		if !isChecked && c.hasModel() {
-			h.uncheckedKey = cmp.Or(h.uncheckedKey, new(s.keyOf(c)))
-		}
-		if !isChecked {
+		if !c.hasModel() {
 			continue
 		}
-		if err := s.read(c, kind); err != nil {
+		if err := keys[s.keyOf(c)].read(c, s); err != nil {
 			return fmt.Errorf("line %d: %w", max(c.pos.invokeLine, c.pos.returnLine), err)
 		}
-		h.add("process "+c.process, c.pos, c.op)
 	}
-	return nil
-}
-
-// lacksKey reports whether c has a model, and a value other than [key value].
-func lacksKey(c jepsenCall) bool {
-	inner := second(&c.invokeValue)
-	return c.hasModel() && (inner == nil || isNil(&c.invokeValue.Items[0]) ||
-		c.function == "cas" && second(inner) == nil)
-}
-
-func hasKey(c jepsenCall) bool { return c.hasModel() && !lacksKey(c) }
-
-// checkStrictly rejects what other Jepsen histories may have, but is probably an error in a new
-// one. A single value without a key would turn the whole history into one register.
-func checkStrictly(calls []jepsenCall) error {
-	for _, c := range calls {
-		if lacksKey(c) {
-			return fmt.Errorf("line %d: the value %.*s has no key; want [key, value], "+
-				"[key, null] for a read or a lock, or [key, [old, new]] for a cas",
-				c.pos.invokeLine, quoteMax, c.invokeValue.String())
-		}
-		if c.returnFunction != "" && c.returnFunction != c.function {
-			return fmt.Errorf("line %d: completes %.*q, but line %d has invoked %.*q",
-				c.pos.returnLine, quoteMax, c.returnFunction,
-				c.pos.invokeLine, quoteMax, c.function)
-		}
+	for i := range calls {
+		key := s.keyOf(&calls[i])
+		h.admit(&calls[i], key, keys[key])
 	}
 	return nil
 }
@@ -112,16 +91,16 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 			return nil, fmt.Errorf("line %d: invalid operation; want a map with :process, :type, "+
 				":f, and :value", op.Line)
 		}
-		if _, err := strconv.ParseUint(process, 10, 64); err != nil {
+		at, isOpen := open[process]
+		if isNemesis(&op, isOpen) {
 			continue
 		}
-		at, isOpen := open[process]
 		outcome := outcomeOfType(event.Text)
 		switch {
 		case event.Text != "invoke" && outcome == 0:
 			return nil, fmt.Errorf("line %d: invalid :type :%.*s; want :invoke, :ok, :fail, or "+
 				":info", op.Line, quoteMax, event.Text)
-		case event.Text == "invoke" && isOpen:
+		case event.Text == "invoke" && isOpen && (isNumber(process) || calls[at].hasModel()):
 			return nil, fmt.Errorf("line %d: process %s invokes an operation before completing "+
 				"the one on line %d", op.Line, process, calls[at].pos.invokeLine)
 		case event.Text == "invoke":
@@ -143,13 +122,39 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 	return calls, nil
 }
 
+// isNemesis reports whether op reports a fault instead of a request. Jepsen numbers its clients,
+// and the process of its faults is :nemesis. Any other named process counts as a client once it
+// invokes something, or if it names a function with a model.
+func isNemesis(op *edn.Value, hasOpenCall bool) bool {
+	process := plainText(op.Get("process"))
+	if isNumber(process) {
+		return false
+	}
+	isRequest := hasOpenCall || op.Get("type").Text == "invoke" || functionNamed(nameOf(op)) != ""
+	return !isRequest || strings.Contains(strings.ToLower(process), "nemesis")
+}
+
+func isNumber(process string) bool {
+	_, err := strconv.ParseUint(process, 10, 64)
+	return err == nil
+}
+
+// nameOf returns the :f of op, or "".
+func nameOf(op *edn.Value) string { return cmp.Or(op.Get("f"), new(edn.Value)).Text }
+
+// keyField returns the :key of op, or nil if it is missing or nil.
+func keyField(op *edn.Value) *edn.Value {
+	if key := op.Get("key"); !isNil(key) {
+		return new(*key)
+	}
+	return nil
+}
+
 // parseInvocation parses an :invoke map.
 func parseInvocation(op *edn.Value, seq uint64) (jepsenCall, error) {
-	c := jepsenCall{pos: position{invokeLine: op.Line}}
-	if f := op.Get("f"); f != nil {
-		c.function = f.Text
-	}
-	if c.function == "" {
+	c := jepsenCall{name: nameOf(op), key: keyField(op), pos: position{invokeLine: op.Line}}
+	c.function = functionNamed(c.name)
+	if c.name == "" {
 		return c, fmt.Errorf("line %d: the operation has no name in :f", op.Line)
 	}
 	if v := op.Get("value"); v != nil {
@@ -162,7 +167,8 @@ func parseInvocation(op *edn.Value, seq uint64) (jepsenCall, error) {
 
 // finish updates c from its completion map.
 func (c *jepsenCall) finish(op *edn.Value, outcome record.Outcome, seq uint64) {
-	c.op.Outcome, c.returnFunction = outcome, cmp.Or(op.Get("f"), new(edn.Value)).Text
+	c.op.Outcome, c.succeeded = outcome, outcome == record.OK
+	c.returnName, c.returnKey = nameOf(op), keyField(op)
 	if v := op.Get("value"); v != nil {
 		c.returnValue = *v
 	}
@@ -235,7 +241,7 @@ func (s valueShape) split(v *edn.Value) (key string, value *edn.Value, ok bool) 
 	return key, v, v != nil
 }
 
-// keyOf returns the key of a call that has a model.
+// keyOf returns the key of a call that has a model, or "" in a history without keys.
 func (s valueShape) keyOf(c *jepsenCall) string {
 	key, _, _ := s.split(&c.invokeValue)
 	return key
@@ -266,7 +272,7 @@ func (s valueShape) readLock(c *jepsenCall) error {
 // read fills in c.op from the values of c. The value nil denotes an empty register.
 func (s valueShape) read(c *jepsenCall, kind keyKind) error {
 	key, invoked, _ := s.split(&c.invokeValue)
-	if c.function == "acquire" || c.function == "release" {
+	if c.isLock() {
 		c.op.Key = key
 		return s.readLock(c)
 	}
@@ -283,25 +289,41 @@ func (s valueShape) read(c *jepsenCall, kind keyKind) error {
 	}
 	c.op.Key = key
 	if c.function == "read" {
-		c.op.Action = record.Get
-		switch {
-		case c.op.Outcome != record.OK:
-		case isNil(returned):
-			c.op.Outcome = record.KeyMissing
-		case kind == listKey:
-			return readList(&c.op, returned)
-		default:
-			c.op.Read = plainText(returned)
-		}
-		return nil
+		return c.readResult(returned, kind)
 	}
-	if !isNil(invoked) && returned.String() != invoked.String() {
+	if !(isNil(invoked) && isNil(returned)) && returned.String() != invoked.String() {
 		return fmt.Errorf(":value %.*s differs from the invocation on line %d, whose "+
 			":value is %.*s",
 			quoteMax, c.returnValue.String(), c.pos.invokeLine, quoteMax, c.invokeValue.String())
 	}
+	return c.readChange(invoked, kind)
+}
+
+// readResult fills in c.op for a read that has returned the given value.
+func (c *jepsenCall) readResult(value *edn.Value, kind keyKind) error {
+	c.op.Action, c.pos.readsNil = record.Get, c.succeeded && isNil(value)
+	switch {
+	case !c.succeeded, isNil(value) && kind == stringKey:
+	case isNil(value):
+		c.op.Outcome = record.KeyMissing
+	case kind == listKey:
+		return readList(&c.op, value)
+	default:
+		c.op.Read = plainText(value)
+	}
+	return nil
+}
+
+// readChange fills in c.op for an append, write, or cas that was invoked with the given value.
+func (c *jepsenCall) readChange(invoked *edn.Value, kind keyKind) error {
+	if isNil(invoked) && kind == stringKey {
+		invoked = &edn.Value{Kind: edn.String}
+	}
 	if c.function == "append" {
-		c.op.Action, c.op.Value = record.Append, strconv.Quote(plainText(invoked))
+		c.op.Action, c.op.Value = record.Append, plainText(invoked)
+		if kind == listKey {
+			c.op.Value = strconv.Quote(c.op.Value)
+		}
 		return nil
 	}
 	if c.function == "write" {
@@ -318,7 +340,9 @@ func (s valueShape) read(c *jepsenCall, kind keyKind) error {
 	}
 	from := &invoked.Items[0]
 	c.op.Action, c.op.Expected, c.op.Value = record.CompareAndSet, plainText(from), plainText(to)
-	if isNil(from) {
+	if isNil(from) && kind == stringKey {
+		c.op.Expected = ""
+	} else if isNil(from) {
 		casToPut(&c.op)
 	}
 	return nil

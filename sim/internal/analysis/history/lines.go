@@ -114,9 +114,18 @@ func objectsIn(content string) iter.Seq2[edn.Value, error] {
 				return
 			}
 		}
-		if end, err := d.Token(); isArray && (err != nil || end != json.Delim(']')) {
+		rest := strings.TrimLeft(content[d.InputOffset():], " \t\r\n")
+		if isArray && !strings.HasPrefix(rest, "]") {
 			yield(edn.Value{}, fmt.Errorf("line %d: the array is not closed after this object",
 				line))
+			return
+		} else if isArray {
+			rest = rest[1:]
+		}
+		if rest = strings.TrimLeft(rest, " \t\r\n,"); rest != "" {
+			line += strings.Count(content[counted:len(content)-len(rest)], "\n")
+			yield(edn.Value{}, fmt.Errorf("line %d: unexpected %.1q after the last value", line,
+				rest))
 		}
 	}
 }
@@ -257,7 +266,9 @@ func (h *History) readRequest(line *jsonObject) {
 	if o.Action == record.CompareAndSet && line.isNull("expected") {
 		casToPut(&o)
 	}
-	h.add(line.client(), position{invokeLine: line.Line, timed: line.has("invoked_ns")}, o)
+	at := position{invokeLine: line.Line, timed: line.has("invoked_ns")}
+	at.readsNil = row.IsRead() && o.Outcome == record.KeyMissing
+	h.add(line.client(), at, o)
 }
 
 // example is a typical request, for error messages.

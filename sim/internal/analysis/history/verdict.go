@@ -26,7 +26,7 @@ type Status string
 const (
 	Linearizable Status = "pass"
 	Violated     Status = "violation" // no linearization explains some response
-	Undecided    Status = "undecided" // search budget exceeded, or requests omitted
+	Undecided    Status = "undecided" // search budget exceeded, or requests omitted or left out
 	Invalid      Status = "invalid"   // the input is not a valid history
 )
 
@@ -50,18 +50,20 @@ type Requests struct {
 }
 
 // Verdict checks h for linearizability. If the file omits earlier requests, the initial values of
-// the keys are unknown and the verdict is inconclusive.
+// the keys are unknown and the verdict is inconclusive. So is a verdict without a violation, if
+// requests with a model are left out.
 func (h *History) Verdict() *Verdict {
 	v := &Verdict{jsonVerdict: verdictOf(Linearizable), history: h}
 	v.Clients, v.Omitted = len(h.clients), h.Omitted
-	for _, c := range h.Counts {
-		v.Unchecked += c.Unchecked
-	}
+	total := h.Total()
+	v.Unchecked, v.LeftOut = total.Unchecked, total.LeftOut
 	keys := make(map[string]bool)
 	for i := range h.Requests {
 		o := &h.Requests[i]
 		keys[o.Key] = true
-		v.Requests.count(o.Outcome)
+		if !h.positions[o.Number-1].isLeftOut {
+			v.Requests.count(o.Outcome)
+		}
 	}
 	v.Keys = len(keys)
 	if h.Omitted > 0 {
@@ -83,7 +85,7 @@ func (h *History) Verdict() *Verdict {
 	switch {
 	case len(v.Unexplained) > 0:
 		v.Status = Violated
-	case len(v.Undecided) > 0:
+	case len(v.Undecided) > 0 || v.LeftOut > 0:
 		v.Status = Undecided
 	}
 	return v
@@ -162,7 +164,7 @@ func (v *Verdict) hint(answer *record.Operation) string {
 	case v.history.unkeyedLine != 0:
 		return fmt.Sprintf("line %d has no [key value], so the history is read as one register",
 			v.history.unkeyedLine)
-	case v.history.isJepsen && isRead && answer.Outcome == record.KeyMissing:
+	case v.history.isJepsen && v.history.positions[answer.Number-1].readsNil:
 		return "Jepsen's own register model treats a read of nil as unknown; use -nil-unknown to " +
 			"do the same"
 	case answer.Outcome != record.OK:
@@ -248,9 +250,11 @@ type jsonVerdict struct {
 	Keys     int      `json:"keys"`     // number of keys
 	// number of earlier requests that the file omits; if any, the result is inconclusive
 	Omitted uint64 `json:"omitted"`
-	// number of further requests, which have no model or share a key with one that has none;
-	// omitted if 0
+	// number of further requests, which have no model or are left out; omitted if 0
 	Unchecked int `json:"unchecked,omitempty"`
+	// number of those that have a model, but follow an operation without one that may have changed
+	// their key; if any, the result is a violation or inconclusive; omitted if 0
+	LeftOut int `json:"left_out,omitempty"`
 	// for each key, the first response that no linearization explains
 	Unexplained []jsonAnswer `json:"unexplained"`
 	// keys for which the search exceeded its budget

@@ -17,6 +17,8 @@ type History struct {
 	Requests []record.Operation // in order of invocation
 	Initial  *string            // initial value of every key; nil means missing
 	Label    LabelFunc          // labels the requests in messages
+	// Initials overrides Initial for some keys.
+	Initials map[string]keymodel.State
 	// IsDescribed makes messages name the operations as the description of a whole server does.
 	IsDescribed bool
 	// Tokens, if not nil, splits a value into the values of single appends. It returns nil for a
@@ -121,8 +123,9 @@ func (h *History) checkList(requests []*record.Operation) *KeyVerdict {
 // linearizable.
 func (h *History) checkKey(requests []*record.Operation) *KeyVerdict {
 	abandonedOne := false
-	segment := Window{Model: h.Model, Start: h.initial(), Label: h.Label, assumed: h.assumed}
-	segment.clears, segment.isDescribed = h.clears[requests[0].Key], h.IsDescribed
+	key := requests[0].Key
+	segment := Window{Model: h.Model, Start: h.initial(key), Label: h.Label, assumed: h.assumed}
+	segment.clears, segment.isDescribed = h.clears[key], h.IsDescribed
 	observed := segment.gatherEvidence(requests, math.MaxUint64)
 	var unobserved []*record.Operation // unobserved pending requests of earlier segments
 	for len(requests) > 0 {
@@ -152,9 +155,9 @@ func (h *History) checkKey(requests []*record.Operation) *KeyVerdict {
 	return nil
 }
 
-func (h *History) initial() keymodel.State {
-	if h.Initial == nil {
-		return keymodel.State{}
+func (h *History) initial(key string) keymodel.State {
+	if state, isOverridden := h.Initials[key]; isOverridden || h.Initial == nil {
+		return state
 	}
 	return keymodel.Holding(*h.Initial)
 }

@@ -56,7 +56,7 @@ type listRequest struct {
 
 // listOf returns the list with the given requests, or nil if they are not those of a list.
 func (h *History) listOf(requests []*record.Operation) *list {
-	if h.Tokens == nil || h.Initial != nil {
+	if h.Tokens == nil || h.initial(requests[0].Key).Present {
 		return nil
 	}
 	l := &list{History: h, appends: map[string]*record.Operation{}}

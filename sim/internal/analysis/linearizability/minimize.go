@@ -19,7 +19,7 @@ const maxUnreduced = 50
 // mentions. If h cannot be reduced, the result holds only the last maxUnreduced requests invoked
 // before v.Answer returned.
 func (h *History) Counterexample(v *KeyVerdict) (part *History, others int) {
-	w := Window{Model: h.Model, Start: h.initial(), Label: h.Label, Budget: StepBudget}
+	w := Window{Model: h.Model, Start: h.initial(v.Key), Label: h.Label, Budget: StepBudget}
 	total := 0
 	for i := range h.Requests {
 		if o := &h.Requests[i]; o.Key == v.Key && h.Model.Matters(o) {
@@ -36,7 +36,7 @@ func (h *History) Counterexample(v *KeyVerdict) (part *History, others int) {
 	part = &History{
 		Model: h.Model, Requests: make([]record.Operation, len(w.Requests)),
 		Initial: h.Initial, Label: h.Label, assumed: make(map[*record.Operation]bool),
-		isTruncated: !isComplete,
+		Initials: h.Initials, isTruncated: !isComplete,
 	}
 	for i, o := range w.Requests {
 		part.Requests[i] = *o

@@ -25,7 +25,7 @@ import (
 // Visualize uses the same search as [History.CheckKeys]. The output is deterministic.
 func (h *History) Visualize(w io.Writer, omitted int) error {
 	p := visualization{
-		spec: h.Model, start: h.initial(), label: h.Label, assumed: h.assumed,
+		spec: h.Model, initial: h.initial, label: h.Label, assumed: h.assumed,
 		times: timestampsOf(h.Requests), searches: make(map[string]*search),
 		rows: make(map[uint32]int),
 	}
@@ -91,7 +91,7 @@ const visualizationBudget = 200_000
 // A visualization holds the state needed to render a history.
 type visualization struct {
 	spec        keymodel.Model
-	start       keymodel.State // initial state of every key
+	initial     func(key string) keymodel.State
 	label       LabelFunc      // nil for a simulated run
 	rows        map[uint32]int // by client
 	clients     []string       // client names, by row
@@ -191,8 +191,13 @@ func (p *visualization) keys() []string { return slices.Sorted(maps.Keys(p.searc
 func (p *visualization) model(step func(before, input, output any) (bool, any)) porcupine.Model {
 	return porcupine.Model{
 		Partition: p.byKey,
-		Init:      func() any { return state{State: p.start} },
-		Step:      step,
+		Init:      func() any { return nil }, // the initial state depends on the key
+		Step: func(before, input, output any) (bool, any) {
+			if before == nil {
+				before = state{State: p.initial(input.(*record.Operation).Key)}
+			}
+			return step(before, input, output)
+		},
 		DescribeOperation: func(input, _ any) string {
 			return p.describe(input.(*record.Operation))
 		},

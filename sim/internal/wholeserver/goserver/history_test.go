@@ -47,7 +47,7 @@ func TestWorkloadHistory(t *testing.T) {
 // TestWorkloadHistoryOutsideTheSimulator checks that sim check gives the saved history the same verdict.
 func TestWorkloadHistoryOutsideTheSimulator(t *testing.T) {
 	t.Parallel()
-	for flags, want := range map[string]history.Status{"": history.Linearizable, "-bug stale-read": history.Violated} {
+	for flags, want := range map[string]history.Status{"": history.Undecided, "-bug stale-read": history.Violated} {
 		s, dir := load(t, describeRecording(t, flags, "-bug unknown-operation"), alone()), t.TempDir()
 		_, writeErr := results.Write(dir, s, new(new(lab.Lab).Run(s, 1, nil)), 0)
 		file, readErr := os.ReadFile(filepath.Join(dir, results.WorkloadFile))
