@@ -4,7 +4,7 @@ import "fmt"
 
 // onAppendEntries implements the receiver of AppendEntries (§5.3). The message has the current
 // term, so its sender is the leader of that term.
-func (n *node) onAppendEntries(m *Message, out *output) {
+func (n *Node) onAppendEntries(m *Message, out *output) {
 	if n.role == Leader {
 		// Own rule: the term has two leaders, so a disk has lost a vote. Do not lose entries too.
 		return
@@ -32,7 +32,7 @@ func (n *node) onAppendEntries(m *Message, out *output) {
 
 // accept appends the entries of a request that fits the log, and returns the index through which
 // the log then matches the leader's.
-func (n *node) accept(m *Message, out *output) Index {
+func (n *Node) accept(m *Message, out *output) Index {
 	verified := max(m.PrevLogIndex+Index(len(m.Entries)), n.log.base)
 	match := verified
 	if len(m.Entries) > 0 {
@@ -47,7 +47,7 @@ func (n *node) accept(m *Message, out *output) Index {
 // appendAsFollower makes the log match the entries of a message. It truncates the log only at a
 // conflict, where an entry has another term (§5.3). A message that is old or arrives twice has no
 // conflict, and must not delete what newer ones have appended.
-func (n *node) appendAsFollower(m *Message, out *output) {
+func (n *Node) appendAsFollower(m *Message, out *output) {
 	for i := range m.Entries {
 		index, term := m.PrevLogIndex+1+Index(i), m.Entries[i].Term
 		if n.log.agrees(index, term) {
@@ -65,7 +65,7 @@ func (n *node) appendAsFollower(m *Message, out *output) {
 }
 
 // truncateAfter deletes the entries after index, which conflict with the leader's.
-func (n *node) truncateAfter(index Index) {
+func (n *Node) truncateAfter(index Index) {
 	if index < n.commitIndex {
 		panic(fmt.Sprintf("raft: truncating committed entry %d", index+1))
 	}
@@ -80,7 +80,7 @@ func (n *node) truncateAfter(index Index) {
 
 // conflict returns the term of the entry at index i, which did not match, and the first index of
 // that term. They help the leader to find where the logs agree (§5.3; see retryIndex).
-func (n *node) conflict(i Index) (Term, Index) {
+func (n *Node) conflict(i Index) (Term, Index) {
 	if i > n.log.lastIndex() {
 		return 0, n.log.lastIndex() + 1
 	}

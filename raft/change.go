@@ -3,7 +3,7 @@ package raft
 // onChangeMembership starts to change the cluster's configuration (thesis §4.3). If the voters stay
 // the same, one entry does it. Otherwise the leader first appends a joint configuration of the old
 // and the new voters, and completeChange appends the new one later.
-func (n *node) onChangeMembership(in *Input, out *output) {
+func (n *Node) onChangeMembership(in *Input, out *output) {
 	wanted := in.Membership
 	out.Refusal = n.refusalOf(in)
 	if out.Refusal != 0 || wanted == n.membership {
@@ -17,7 +17,7 @@ func (n *node) onChangeMembership(in *Input, out *output) {
 }
 
 // refusalOf returns why a change cannot start now, or 0.
-func (n *node) refusalOf(in *Input) Refusal {
+func (n *Node) refusalOf(in *Input) Refusal {
 	wanted := in.Membership
 	switch {
 	case n.role != Leader:
@@ -36,8 +36,9 @@ func (n *node) refusalOf(in *Input) Refusal {
 	return 0
 }
 
-// IsChanging implements [Node.IsChanging].
-func (n *node) IsChanging() bool {
+// IsChanging reports whether a configuration change is under way: the newest configuration is not
+// committed yet, or is a joint one (thesis §4.3).
+func (n *Node) IsChanging() bool {
 	return n.membership.IsJoint() || n.membershipIndex > n.commitIndex
 }
 
@@ -61,7 +62,7 @@ func (p *progress) hasCaughtUp() bool { return p.keptUp || p.matchIndex >= p.tar
 
 // beginCatchUp begins the first round of new learners. It starts the election timer unless that is
 // already running, for other learners or for checkQuorum.
-func (n *node) beginCatchUp(learners ServerSet, out *output) {
+func (n *Node) beginCatchUp(learners ServerSet, out *output) {
 	for id := learners.Next(None); id != None; id = learners.Next(id) {
 		n.followers[id].catchUp = catchUp{target: n.log.lastIndex()}
 	}
@@ -71,7 +72,7 @@ func (n *node) beginCatchUp(learners ServerSet, out *output) {
 }
 
 // nextCatchUpRound ends the current round of every learner and begins the next.
-func (n *node) nextCatchUpRound(out *output) {
+func (n *Node) nextCatchUpRound(out *output) {
 	learners := n.membership.Learners
 	for id := learners.Next(None); id != None; id = learners.Next(id) {
 		p := &n.followers[id]
@@ -84,7 +85,7 @@ func (n *node) nextCatchUpRound(out *output) {
 
 // haveCaughtUp reports whether the servers are learners that could vote without delaying commits
 // for longer than an election timeout (thesis §4.2.1).
-func (n *node) haveCaughtUp(s ServerSet) bool {
+func (n *Node) haveCaughtUp(s ServerSet) bool {
 	for id := s.Next(None); id != None; id = s.Next(id) {
 		if !n.membership.Learners.Has(id) || !n.followers[id].hasCaughtUp() {
 			return false
@@ -97,7 +98,7 @@ func (n *node) haveCaughtUp(s ServerSet) bool {
 //
 // Own rule: new servers count as having responded until the next checkQuorum, which may come before
 // any response can.
-func (n *node) appendMembership(m Membership, out *output) {
+func (n *Node) appendMembership(m Membership, out *output) {
 	next := n.log.lastIndex() + 1
 	added := m.Members() &^ n.membership.Members()
 	for id := added.Next(None); id != None; id = added.Next(id) {
@@ -116,7 +117,7 @@ func (n *node) appendMembership(m Membership, out *output) {
 //
 // Own rule: during a leadership transfer it leaves this to the successor, which could not be
 // elected if other servers had an entry that it lacks.
-func (n *node) completeChange(out *output) {
+func (n *Node) completeChange(out *output) {
 	isDue := n.membership.IsJoint() && n.membershipIndex <= n.commitIndex
 	if isDue && n.role == Leader && n.transferee == None && n.hasCommitted() {
 		n.appendMembership(Membership{
@@ -129,7 +130,7 @@ func (n *node) completeChange(out *output) {
 // removed (thesis §4.2.2), or it is a learner that had to lead (see allowLearner). Until then it
 // leads on, since no other server may be able to. Its successor starts an election at once instead
 // of waiting for a timeout (thesis §3.10).
-func (n *node) leaveCluster(out *output) {
+func (n *Node) leaveCluster(out *output) {
 	if n.membershipIndex <= n.commitIndex && !n.membership.Electors().Has(n.id) {
 		n.send(TimeoutNow, n.successor(), out)
 		n.stepDown(None, out)
@@ -138,7 +139,7 @@ func (n *node) leaveCluster(out *output) {
 
 // successor returns the target of a leadership transfer, if there is one, else the voter that has
 // most of the log.
-func (n *node) successor() ServerID {
+func (n *Node) successor() ServerID {
 	if n.transferee != None {
 		return n.transferee
 	}
@@ -155,7 +156,7 @@ func (n *node) successor() ServerID {
 // that was a voter before the newest configuration, until that is committed: no other server may
 // have it, and so none may be electable (thesis §4.2.2, Figure 4.6). A server whose disk has lost
 // part of its log may not.
-func (n *node) mayStartElection() bool {
+func (n *Node) mayStartElection() bool {
 	if n.isDamaged() {
 		return false
 	}
@@ -168,7 +169,7 @@ func (n *node) mayStartElection() bool {
 // Own rule: a learner may start one election if a candidate with an older log asks for its vote.
 // That candidate has a configuration in which the learner is a voter. It may need the learner's
 // vote for a majority, but the learner has to refuse. The thesis lets only voters start elections.
-func (n *node) allowLearner(m *Message, out *output) {
+func (n *Node) allowLearner(m *Message, out *output) {
 	isLearner := n.membership.Learners.Has(n.id) && n.role != Leader && !n.isDamaged()
 	if isLearner && !n.learnerAllowed && !n.isUpToDate(m) {
 		n.learnerAllowed = true
@@ -183,14 +184,14 @@ func (n *node) allowLearner(m *Message, out *output) {
 // know it as a voter send it no requests, so at its next chance they would be in a later term
 // again. If the voter is in the very term that the learner asked about, another server may be about
 // to win, and the learner waits.
-func (n *node) mustAskAgain(m *Message) bool {
+func (n *Node) mustAskAgain(m *Message) bool {
 	return n.role == PreCandidate && !n.mayStartElection() &&
 		m.Type == PreVoteResponse && m.Term > n.CurrentTerm+1
 }
 
 // adoptMembership puts the last configuration among the entries from first on into effect, if there
 // is one. A server uses the newest configuration in its log, committed or not (thesis §4.1).
-func (n *node) adoptMembership(first Index) {
+func (n *Node) adoptMembership(first Index) {
 	for i := first; i <= n.log.lastIndex(); i++ {
 		if e := n.log.at(i); e.Kind == Configuration {
 			n.membership, n.membershipIndex = e.Membership(), i
@@ -199,19 +200,21 @@ func (n *node) adoptMembership(first Index) {
 }
 
 // restoreMembership finds the newest configuration again, after the log has lost entries.
-func (n *node) restoreMembership() {
+func (n *Node) restoreMembership() {
 	n.membership, n.membershipIndex = n.membershipAt(n.log.lastIndex())
 }
 
-// MembershipAt implements [Node.MembershipAt].
-func (n *node) MembershipAt(index Index) Membership {
+// MembershipAt returns the configuration after the entry at index, which a snapshot through that
+// entry must contain. The index must be between the last entry of the current snapshot and
+// LastIndex.
+func (n *Node) MembershipAt(index Index) Membership {
 	membership, _ := n.membershipAt(index)
 	return membership
 }
 
 // membershipAt returns the configuration after the entry at index, and the entry that it comes
 // from. The index must not be before the last entry of the snapshot.
-func (n *node) membershipAt(index Index) (Membership, Index) {
+func (n *Node) membershipAt(index Index) (Membership, Index) {
 	for i := index; i > n.snapshot.Index; i-- {
 		if e := n.log.at(i); e.Kind == Configuration {
 			return e.Membership(), i

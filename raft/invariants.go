@@ -13,7 +13,7 @@ func Check(n *Node) error {
 		err = checkMembership(n)
 	}
 	if err == nil {
-		err = checkRest(n, (*node)(n).others())
+		err = checkRest(n, n.others())
 	}
 	if err != nil {
 		return fmt.Errorf("raft: %v in term %d: %w", n.id, n.CurrentTerm, err)
@@ -70,7 +70,7 @@ func checkLog(n *Node, from Index) error {
 // checkMembership: the node uses the newest configuration in its log (thesis §4.1), each of them
 // may follow the one before, and a leader makes one change at a time.
 func checkMembership(n *Node) error {
-	newest, since := (*node)(n).membershipAt(n.log.lastIndex())
+	newest, since := n.membershipAt(n.log.lastIndex())
 	if newest != n.membership || since != max(n.membershipIndex, n.snapshot.Index) {
 		return fmt.Errorf("the node uses configuration %+v (entry %d), but the log has %+v (%d)",
 			n.membership, n.membershipIndex, newest, since)
@@ -89,7 +89,7 @@ func checkMembership(n *Node) error {
 			pending++
 		}
 	}
-	if n.role == Leader && (*node)(n).hasCommitted() && pending > 1 {
+	if n.role == Leader && n.hasCommitted() && pending > 1 {
 		return fmt.Errorf("the leader has %d uncommitted configuration changes", pending)
 	}
 	return nil
@@ -148,8 +148,8 @@ func checkRole(n *Node) error {
 		if n.log.lastTerm() != n.CurrentTerm {
 			return fmt.Errorf("a leader's last entry has the earlier term %d", n.log.lastTerm())
 		}
-		isOver := (*node)(n).hasCommitted() && n.membershipIndex <= n.commitIndex
-		if !(*node)(n).mayStartElection() && (isOver || !n.membership.Learners.Has(n.id)) {
+		isOver := n.hasCommitted() && n.membershipIndex <= n.commitIndex
+		if !n.mayStartElection() && (isOver || !n.membership.Learners.Has(n.id)) {
 			return fmt.Errorf(
 				"the server is leader, but its configuration does not allow it to lead")
 		}
@@ -205,7 +205,7 @@ func checkReads(n *Node) error {
 	if !n.HasLease() {
 		return nil
 	}
-	if r.noMoreLeases || !n.options.LeaseReads || !(*node)(n).hasCommitted() {
+	if r.noMoreLeases || !n.options.LeaseReads || !n.hasCommitted() {
 		return fmt.Errorf("the leader holds a lease while leases are not allowed")
 	}
 	return nil

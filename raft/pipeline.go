@@ -91,7 +91,7 @@ func (p *pipeline) stopReplicating() {
 }
 
 // sendAhead sends a follower new entries, and treats them as if they had arrived.
-func (n *node) sendAhead(follower *progress, out *output) {
+func (n *Node) sendAhead(follower *progress, out *output) {
 	previous := follower.nextIndex - 1
 	entries := n.log.after(previous, n.options.BatchMax)
 	entries = entries[:max(1, fitting(entries, requestBytes))]
@@ -126,7 +126,7 @@ func fitting(entries []Entry, bytes int) int {
 // heartbeat interval, it also asks for the last entry that was sent. A follower that lacks the
 // entry responds at once, and one that has it responds when it is durable. The question may
 // overtake a large request, so for those the first such response proves nothing.
-func (n *node) checkInflight(follower *progress, out *output) {
+func (n *Node) checkInflight(follower *progress, out *output) {
 	if follower.overdue {
 		last := follower.nextIndex - 1
 		if last < n.log.base {
@@ -149,7 +149,7 @@ func (n *node) checkInflight(follower *progress, out *output) {
 
 // onGap handles a response that acknowledges nothing new. The follower may have received a later
 // request while it lacks an earlier one.
-func (n *node) onGap(follower *progress, m *Message, out *output) {
+func (n *Node) onGap(follower *progress, m *Message, out *output) {
 	if !follower.replicating {
 		if m.PrevLogIndex == follower.nextIndex-1 && m.MatchIndex < m.PrevLogIndex {
 			follower.probe(m.MatchIndex + 1) // it keeps the request until it has the entries before
@@ -171,7 +171,7 @@ func (n *node) onGap(follower *progress, m *Message, out *output) {
 
 // retransmit sends a follower the first entries that it lacks: the entries of the oldest request in
 // flight, and more if they fit into a packet.
-func (n *node) retransmit(follower *progress, out *output) {
+func (n *Node) retransmit(follower *progress, out *output) {
 	previous := follower.matchIndex
 	if previous < n.log.base {
 		follower.probe(previous + 1) // it needs a snapshot, which replicate sends
@@ -195,7 +195,7 @@ func (n *node) retransmit(follower *progress, out *output) {
 
 // continueRecovery is called when a follower has acknowledged entries. If it still lacks something
 // that was already in flight when a loss was found, that is lost too.
-func (n *node) continueRecovery(follower *progress, out *output) {
+func (n *Node) continueRecovery(follower *progress, out *output) {
 	if follower.matchIndex < follower.recoverThrough {
 		n.retransmit(follower, out)
 	}
@@ -205,7 +205,7 @@ func (n *node) continueRecovery(follower *progress, out *output) {
 //
 // Own rule: whatever is in flight to that server is lost. Until it responds, the leader sends it
 // one empty request with each heartbeat, and retains no entries for it.
-func (n *node) onUnreachable(id ServerID) {
+func (n *Node) onUnreachable(id ServerID) {
 	if !n.leads(id) {
 		return
 	}
@@ -234,7 +234,7 @@ func (p *pipeline) startRepeating() {
 // repeatFrom returns the prevLogIndex of a request through last that repeats unacknowledged
 // entries, as many as keep it small. Such a request can be appended even if the one before it is
 // lost.
-func (n *node) repeatFrom(follower *progress, last Index) Index {
+func (n *Node) repeatFrom(follower *progress, last Index) Index {
 	previous := follower.nextIndex - 1
 	first := max(follower.matchIndex, n.log.base, last-min(last, Index(n.options.BatchMax)))
 	bytes := packetBytes

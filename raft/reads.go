@@ -25,7 +25,7 @@ type reads struct {
 func (r *reads) reset() { *r = reads{accepted: r.accepted, answered: r.answered} }
 
 // onRead accepts a read, and answers it at once if the leader has a lease.
-func (n *node) onRead(out *output) {
+func (n *Node) onRead(out *output) {
 	if n.role != Leader {
 		out.Refusal = NotLeader
 		return
@@ -39,11 +39,11 @@ func (n *node) onRead(out *output) {
 	n.sendRound(out)
 }
 
-// HasLease implements [Node.HasLease].
-func (n *node) HasLease() bool { return n.role == Leader && n.reads.lease }
+// HasLease reports whether n is a leader that may answer reads without a round (thesis §6.4.1).
+func (n *Node) HasLease() bool { return n.role == Leader && n.reads.lease }
 
 // sendRound begins a round and sends its heartbeats at once.
-func (n *node) sendRound(out *output) {
+func (n *Node) sendRound(out *output) {
 	if !n.beginRound(out) {
 		return
 	}
@@ -58,7 +58,7 @@ func (n *node) sendRound(out *output) {
 // know yet what earlier leaders have committed (thesis §6.4, step 1).
 //
 // A lease that comes from the round starts now, not when the responses arrive: those may be late.
-func (n *node) beginRound(out *output) bool {
+func (n *Node) beginRound(out *output) bool {
 	r := &n.reads
 	if r.open || !n.hasCommitted() {
 		return false
@@ -76,7 +76,7 @@ func (n *node) beginRound(out *output) bool {
 
 // confirm counts a server's response to a round, and ends the round when a majority has responded.
 // A response to an earlier round does not count: the reads may have arrived after that began.
-func (n *node) confirm(id ServerID, round uint64, out *output) {
+func (n *Node) confirm(id ServerID, round uint64, out *output) {
 	r := &n.reads
 	if !r.open || round != r.round {
 		return
@@ -98,14 +98,14 @@ func (n *node) confirm(id ServerID, round uint64, out *output) {
 func (r *reads) giveUpLease() { r.lease, r.startsLease, r.noMoreLeases = false, false, true }
 
 // sendNextRound sends a round if reads are waiting.
-func (n *node) sendNextRound(out *output) {
+func (n *Node) sendNextRound(out *output) {
 	if n.reads.accepted > n.reads.answered {
 		n.sendRound(out)
 	}
 }
 
 // answerReads lets the caller answer the reads up to a number, from the entries through index.
-func (n *node) answerReads(through uint64, index Index, out *output) {
+func (n *Node) answerReads(through uint64, index Index, out *output) {
 	if through > n.reads.answered {
 		n.reads.answered = through
 		out.ReadThrough, out.ReadIndex = through, index
@@ -113,7 +113,7 @@ func (n *node) answerReads(through uint64, index Index, out *output) {
 }
 
 // dropReads drops the waiting reads of a leader that steps down. Clients may safely try again.
-func (n *node) dropReads(out *output) {
+func (n *Node) dropReads(out *output) {
 	if n.reads.accepted > n.reads.answered {
 		n.reads.answered = n.reads.accepted
 		out.DropReads = true

@@ -20,7 +20,7 @@ type owedWrites struct {
 }
 
 // catchUpWithSnapshot makes the log and the term that were read from the disk fit the snapshot.
-func (n *node) catchUpWithSnapshot() {
+func (n *Node) catchUpWithSnapshot() {
 	if !n.log.has(n.snapshot.LogState) {
 		n.log.restore(n.snapshot.LogState, nil)
 		n.owed.discardLog = true
@@ -33,7 +33,7 @@ func (n *node) catchUpWithSnapshot() {
 
 // saveOwed adds the owed writes to the output of the first step. Nothing has been applied yet, so
 // installing the snapshot again leaves the state machine as it is.
-func (n *node) saveOwed(out *output) {
+func (n *Node) saveOwed(out *output) {
 	if n.owed.hardState {
 		out.saveHardState(n.HardState)
 	}
@@ -46,7 +46,7 @@ func (n *node) saveOwed(out *output) {
 // ignoresEntries reports whether an AppendEntries must be treated as lost. That is so if its
 // entries conflict with the snapshot, or if they would be written by the output that discards the
 // log.
-func (n *node) ignoresEntries(m *Message) bool {
+func (n *Node) ignoresEntries(m *Message) bool {
 	if len(m.Entries) == 0 {
 		return false
 	}

@@ -17,7 +17,7 @@ type reorderBuffer struct {
 // never arrive, so that the follower has to refuse the request: if the logs are not known to agree
 // anywhere, or if the disk has lost entries that the leader thinks the follower has. It drops the
 // request if the buffer is full.
-func (n *node) buffer(m *Message) bool {
+func (n *Node) buffer(m *Message) bool {
 	if n.reorder.term != m.Term || n.isDamaged() {
 		return false
 	}
@@ -40,7 +40,7 @@ func (n *node) buffer(m *Message) bool {
 
 // appendBuffered appends the buffered requests that fit the log, now that it matches the leader's
 // through match. It returns the index through which the log matches then.
-func (n *node) appendBuffered(match Index, out *output) Index {
+func (n *Node) appendBuffered(match Index, out *output) Index {
 	b := &n.reorder
 	if b.term != n.CurrentTerm {
 		*b = reorderBuffer{term: n.CurrentTerm, requests: b.requests[:0]}

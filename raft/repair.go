@@ -23,11 +23,11 @@ package raft
 // why a server with a damaged log must not help to lose committed entries.
 
 // isDamaged reports whether the log still lacks entries that the disk has lost.
-func (n *node) isDamaged() bool { return n.Lacks.Highest != 0 }
+func (n *Node) isDamaged() bool { return n.Lacks.Highest != 0 }
 
 // finishRepair ends the repair when the log on disk is as good as before the loss. It restarts the
 // election timer, which may have expired without effect.
-func (n *node) finishRepair(out *output) {
+func (n *Node) finishRepair(out *output) {
 	if n.isDamaged() && n.isRepairedBy(n.durable.LogState) {
 		n.Lacks = Loss{}
 		out.arm(ElectionTimer)
@@ -35,7 +35,7 @@ func (n *node) finishRepair(out *output) {
 }
 
 // isRepairedBy reports whether the log through entry last is as good as it was before the loss.
-func (n *node) isRepairedBy(last LogState) bool {
+func (n *Node) isRepairedBy(last LogState) bool {
 	hasLast := last.Index >= n.Lacks.Index && n.log.agrees(n.Lacks.Index, n.Lacks.Term)
 	return hasLast || n.Lacks.IsBehind(last)
 }
@@ -44,7 +44,7 @@ func (n *node) isRepairedBy(last LogState) bool {
 // before the loss, until the present one is as good. It does not wait for the disk, since the
 // leader may count the new entries as soon as they are durable, and the vote is not granted before
 // that.
-func (n *node) votingLog() LogState {
+func (n *Node) votingLog() LogState {
 	if last := n.log.last(); !n.isDamaged() || n.isRepairedBy(last) {
 		return last
 	}
@@ -52,7 +52,7 @@ func (n *node) votingLog() LogState {
 }
 
 // resetMatch starts again with a follower whose disk has lost entries.
-func (n *node) resetMatch(m *Message, out *output) {
+func (n *Node) resetMatch(m *Message, out *output) {
 	follower := &n.followers[m.From]
 	follower.reset(m.From, m.ConflictIndex)
 	follower.target = n.log.lastIndex() // a learner must catch up again

@@ -8,7 +8,7 @@ package raft
 // leadership transfer, so that the successor can catch up (thesis §3.10).
 //
 // Own rule: it also refuses if too many entries wait to be committed.
-func (n *node) onPropose(command string, out *output) {
+func (n *Node) onPropose(command string, out *output) {
 	switch {
 	case n.role != Leader:
 		out.Refusal = NotLeader
@@ -24,7 +24,7 @@ func (n *node) onPropose(command string, out *output) {
 
 // appendAsLeader appends an entry of the current term and starts to replicate it. Followers may get
 // it before the leader's own disk has it (thesis §10.2.1): see countOwnLog.
-func (n *node) appendAsLeader(e Entry, out *output) {
+func (n *Node) appendAsLeader(e Entry, out *output) {
 	e.Term = n.CurrentTerm
 	index := n.log.append(e)
 	out.saveEntries(index, n.log.after(index-1, 1))
@@ -35,7 +35,7 @@ func (n *node) appendAsLeader(e Entry, out *output) {
 }
 
 // replicate sends a follower the entries from nextIndex on, as long as its window has room.
-func (n *node) replicate(follower *progress, out *output) {
+func (n *Node) replicate(follower *progress, out *output) {
 	for follower.nextIndex <= n.log.lastIndex() && follower.hasWindow(&n.options) {
 		n.sendEntries(follower, out)
 	}
@@ -43,7 +43,7 @@ func (n *node) replicate(follower *progress, out *output) {
 
 // sendEntries sends a follower one request with entries from nextIndex on. Until the leader knows
 // where the logs agree, that is a small one, which may be empty, and the next waits for a response.
-func (n *node) sendEntries(follower *progress, out *output) {
+func (n *Node) sendEntries(follower *progress, out *output) {
 	switch {
 	case n.needsSnapshot(follower):
 		n.sendSnapshot(follower, out)
@@ -62,7 +62,7 @@ func (n *node) sendEntries(follower *progress, out *output) {
 // Own rule: its prevLogIndex is the follower's matchIndex, so that the follower accepts it whatever
 // else is in flight, and need not wait for its disk. If a snapshot has replaced that entry, it is
 // 0, where all logs agree.
-func (n *node) sendHeartbeat(follower *progress, out *output) {
+func (n *Node) sendHeartbeat(follower *progress, out *output) {
 	match := follower.matchIndex
 	if match < n.log.base {
 		match = 0
@@ -70,7 +70,7 @@ func (n *node) sendHeartbeat(follower *progress, out *output) {
 	n.sendAppendEntries(follower, match, nil, out)
 }
 
-func (n *node) sendAppendEntries(
+func (n *Node) sendAppendEntries(
 	follower *progress, previous Index, entries []Entry, out *output,
 ) {
 	follower.commitSent = max(follower.commitSent, min(n.commitIndex, previous+Index(len(entries))))
@@ -85,13 +85,13 @@ func (n *node) sendAppendEntries(
 }
 
 // numberRequest fills in the numbers that the response to a request repeats.
-func (n *node) numberRequest(follower *progress, m *Message) {
+func (n *Node) numberRequest(follower *progress, m *Message) {
 	follower.requests++
 	m.Number, m.Round = follower.requests, n.reads.round
 }
 
 // onHeartbeatTimeout sends heartbeats, so that no follower starts an election (§5.2).
-func (n *node) onHeartbeatTimeout(out *output) {
+func (n *Node) onHeartbeatTimeout(out *output) {
 	if n.role != Leader {
 		return // it was armed before the leader stepped down
 	}
@@ -109,7 +109,7 @@ func (n *node) onHeartbeatTimeout(out *output) {
 //
 // Own rule: it repeats a probe without its entries. The follower may be down for a long time, and
 // an empty request finds out just as well whether the logs agree.
-func (n *node) heartbeat(follower *progress, out *output) {
+func (n *Node) heartbeat(follower *progress, out *output) {
 	switch {
 	case follower.replicating:
 		n.checkInflight(follower, out)
@@ -124,16 +124,16 @@ func (n *node) heartbeat(follower *progress, out *output) {
 
 // leads reports whether n is the leader and the other server is in its cluster. Responses from any
 // other server mean nothing.
-func (n *node) leads(id ServerID) bool { return n.role == Leader && n.others().Has(id) }
+func (n *Node) leads(id ServerID) bool { return n.role == Leader && n.others().Has(id) }
 
 // noteResponse records that a follower is running and accepts the leader's term.
-func (n *node) noteResponse(m *Message, out *output) {
+func (n *Node) noteResponse(m *Message, out *output) {
 	n.followers[m.From].down = false
 	n.responded = n.responded.With(m.From)
 	n.confirm(m.From, m.Round, out)
 }
 
-func (n *node) onAppendEntriesResponse(m *Message, out *output) {
+func (n *Node) onAppendEntriesResponse(m *Message, out *output) {
 	if !n.leads(m.From) {
 		return
 	}
@@ -150,7 +150,7 @@ func (n *node) onAppendEntriesResponse(m *Message, out *output) {
 
 // onAccepted handles a response with the last entry through which a follower's disk matches the
 // leader's log, and sends the next entries.
-func (n *node) onAccepted(m *Message, out *output) {
+func (n *Node) onAccepted(m *Message, out *output) {
 	follower := &n.followers[m.From]
 	if m.MatchIndex > follower.matchIndex {
 		n.acknowledge(follower, m.MatchIndex, out)
@@ -174,7 +174,7 @@ func (n *node) onAccepted(m *Message, out *output) {
 
 // backOff handles a refusal: it decrements the follower's nextIndex and tries again (Figure 2,
 // "Leaders"; §5.3).
-func (n *node) backOff(m *Message, out *output) {
+func (n *Node) backOff(m *Message, out *output) {
 	follower := &n.followers[m.From]
 	if m.ConflictIndex == 0 {
 		return // it refused the term of an older request, not this log
@@ -203,7 +203,7 @@ func (n *node) backOff(m *Message, out *output) {
 //	follower A    1  2 |3  3  3  3      term 3, which the leader lacks: back to its first entry
 //	follower B    1  2  2 |2  2  2      term 2: after the leader's own last entry of that term
 //	follower C    1  2 |                no entry 6: after the follower's last entry
-func (n *node) retryIndex(m *Message) Index {
+func (n *Node) retryIndex(m *Message) Index {
 	hint := min(m.ConflictIndex, m.PrevLogIndex)
 	if m.ConflictTerm == 0 {
 		return hint

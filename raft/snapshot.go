@@ -24,7 +24,7 @@ type outgoing struct {
 //
 // Own rule: the log keeps the last [Options].TrailingEntries of them, so that a follower that is
 // only a little behind needs no snapshot.
-func (n *node) onSnapshotTaken(s *Snapshot, out *output) {
+func (n *Node) onSnapshotTaken(s *Snapshot, out *output) {
 	if s.Index <= n.snapshot.Index || s.Index > n.commitIndex || !n.log.has(s.LogState) {
 		return // there is a newer one, from this server or from a leader
 	}
@@ -49,7 +49,7 @@ func (n *node) onSnapshotTaken(s *Snapshot, out *output) {
 // takes longer to arrive than the next one takes to become due would never get an entry. The leader
 // gives up on a follower that needs more than [Options].RetainedMax entries through the limit.
 // It keeps nothing for one that is down, which gets the newest snapshot when it returns.
-func (n *node) retain(limit Index) Index {
+func (n *Node) retain(limit Index) Index {
 	if n.role != Leader {
 		return limit
 	}
@@ -68,7 +68,7 @@ func (n *node) retain(limit Index) Index {
 }
 
 // needsSnapshot reports whether a follower lacks entries that the log no longer has.
-func (n *node) needsSnapshot(follower *progress) bool { return follower.nextIndex <= n.log.base }
+func (n *Node) needsSnapshot(follower *progress) bool { return follower.nextIndex <= n.log.base }
 
 // unansweredMax is the number of offset requests a follower may leave unanswered before the
 // leader starts again with its newest snapshot.
@@ -80,7 +80,7 @@ const unansweredMax = 20
 // Own rule: the leader finishes a snapshot that has partly arrived even if it has a newer one.
 // Otherwise a large snapshot would never arrive. Only a follower that was away starts again, with
 // the newest.
-func (n *node) sendSnapshot(follower *progress, out *output) {
+func (n *Node) sendSnapshot(follower *progress, out *output) {
 	if follower.offset == 0 || follower.unanswered > unansweredMax ||
 		follower.snapshot.Index <= follower.matchIndex {
 		follower.snapshot, follower.offset = n.snapshot, 0
@@ -95,7 +95,7 @@ func (n *node) sendSnapshot(follower *progress, out *output) {
 }
 
 // awaitsChunk reports whether a chunk of a snapshot is in flight to a follower.
-func (n *node) awaitsChunk(follower *progress) bool {
+func (n *Node) awaitsChunk(follower *progress) bool {
 	return follower.probed && n.needsSnapshot(follower) &&
 		follower.snapshot.Index > follower.matchIndex
 }
@@ -104,12 +104,12 @@ func (n *node) awaitsChunk(follower *progress) bool {
 //
 // Own rule: the leader does not repeat a chunk before it knows that the chunk was lost. Sending one
 // may take longer than a heartbeat interval, and the copies would delay the next one forever.
-func (n *node) askOffset(follower *progress, out *output) {
+func (n *Node) askOffset(follower *progress, out *output) {
 	n.sendChunk(follower, "", false, out)
 	follower.unanswered++
 }
 
-func (n *node) sendChunk(follower *progress, chunk string, isLast bool, out *output) {
+func (n *Node) sendChunk(follower *progress, chunk string, isLast bool, out *output) {
 	m := n.send(InstallSnapshot, follower.id, out)
 	m.LastIncluded, m.Membership = follower.snapshot.LogState, follower.snapshot.Membership
 	m.Offset, m.Data, m.Done = follower.offset, chunk, isLast
@@ -118,7 +118,7 @@ func (n *node) sendChunk(follower *progress, chunk string, isLast bool, out *out
 
 // onInstallSnapshot implements the receiver of InstallSnapshot (Figure 13). The response has the
 // number of bytes that have arrived, so that the leader can continue after a lost chunk.
-func (n *node) onInstallSnapshot(m *Message, out *output) {
+func (n *Node) onInstallSnapshot(m *Message, out *output) {
 	if n.role == Leader {
 		return // see onAppendEntries
 	}
@@ -138,7 +138,7 @@ func (n *node) onInstallSnapshot(m *Message, out *output) {
 // receiveSnapshot adds a chunk, and installs the snapshot if it is complete. It reports whether the
 // server now has everything that the snapshot replaces. That is also true if it had committed all
 // of that before; then the snapshot is old and changes nothing.
-func (n *node) receiveSnapshot(m *Message, out *output) bool {
+func (n *Node) receiveSnapshot(m *Message, out *output) bool {
 	if m.LastIncluded.Index <= n.commitIndex {
 		return true
 	}
@@ -154,7 +154,7 @@ func (n *node) receiveSnapshot(m *Message, out *output) bool {
 // receiveChunk appends a chunk to the incoming snapshot if it is the next one. A chunk of another
 // snapshot starts a new one. So does a chunk from another leader, which may have encoded the same
 // state differently.
-func (n *node) receiveChunk(m *Message) {
+func (n *Node) receiveChunk(m *Message) {
 	in := &n.incoming
 	if in.LogState != m.LastIncluded || in.from != m.From || in.term != m.Term {
 		*in = incoming{m.LastIncluded, m.From, m.Term, in.data[:0]}
@@ -166,7 +166,7 @@ func (n *node) receiveChunk(m *Message) {
 
 // install replaces the log through the snapshot's last entry. If the log has that entry, it keeps
 // the entries after it. Otherwise it discards the whole log (Figure 13, steps 6 and 7).
-func (n *node) install(s Snapshot, out *output) {
+func (n *Node) install(s Snapshot, out *output) {
 	out.DiscardLog = !n.log.has(s.LogState)
 	if out.DiscardLog {
 		n.log.restore(s.LogState, nil)
@@ -186,7 +186,7 @@ func (n *node) install(s Snapshot, out *output) {
 // onInstallSnapshotResponse sends the next chunk, or entries once the follower's disk holds the
 // whole snapshot. It sends a chunk again only if the follower lacks it in the response to a
 // question that was sent after the chunk. So there is never a second sequence of chunks in flight.
-func (n *node) onInstallSnapshotResponse(m *Message, out *output) {
+func (n *Node) onInstallSnapshotResponse(m *Message, out *output) {
 	if !n.leads(m.From) {
 		return
 	}

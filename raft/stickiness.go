@@ -6,7 +6,7 @@ package raft
 
 // noteLeader remembers that the server has heard from its leader, until the minimum election
 // timeout has passed.
-func (n *node) noteLeader(out *output) {
+func (n *Node) noteLeader(out *output) {
 	if n.tracksLeader() {
 		n.heardLeader = true
 		out.arm(MinElectionTimer)
@@ -14,23 +14,23 @@ func (n *node) noteLeader(out *output) {
 }
 
 // tracksLeader reports whether a server must remember when it last heard from a leader.
-func (n *node) tracksLeader() bool { return n.options.PreVote || n.options.CheckQuorum }
+func (n *Node) tracksLeader() bool { return n.options.PreVote || n.options.CheckQuorum }
 
 // HasLiveLeader reports whether the server is the leader or has heard from it within the minimum
 // election timeout. If so, it grants no pre-vote (thesis §9.6), and with CheckQuorum no vote
 // (thesis §4.2.3).
-func (n *node) HasLiveLeader() bool { return n.heardLeader || n.role == Leader }
+func (n *Node) HasLiveLeader() bool { return n.heardLeader || n.role == Leader }
 
 // ignoresCandidate reports whether the server refuses a RequestVote because its leader works. It
 // does not if that leader itself has asked for the election (thesis §3.10).
-func (n *node) ignoresCandidate(m *Message) bool {
+func (n *Node) ignoresCandidate(m *Message) bool {
 	return n.options.CheckQuorum && n.HasLiveLeader() && !m.Transfer
 }
 
 // checkQuorum makes a leader step down if no majority has responded within an election timeout
 // (thesis §6.2), so that its clients try another server. Its followers could not elect another
 // leader as long as they hear from this one.
-func (n *node) checkQuorum(out *output) {
+func (n *Node) checkQuorum(out *output) {
 	if !n.options.CheckQuorum {
 		return
 	}

@@ -2,7 +2,7 @@ package raft
 
 // adoptTerm applies the first rule for all servers in Figure 2 (§5.1): a server that sees a higher
 // term, in a request or a response, adopts it and becomes a follower before it does anything else.
-func (n *node) adoptTerm(m *Message, out *output) {
+func (n *Node) adoptTerm(m *Message, out *output) {
 	asksAgain := n.mustAskAgain(m) // a learner: see change.go
 	n.CurrentTerm, n.VotedFor = m.Term, None
 	n.stepDown(None, out)
@@ -13,7 +13,7 @@ func (n *node) adoptTerm(m *Message, out *output) {
 
 // ignoresTerm reports whether a message of a higher term leaves the receiver's term alone. Three
 // kinds of message do.
-func (n *node) ignoresTerm(m *Message) bool {
+func (n *Node) ignoresTerm(m *Message) bool {
 	switch m.Type {
 	case PreVote: // asks about a term that no server has started yet (thesis §9.6)
 		return true
@@ -27,7 +27,7 @@ func (n *node) ignoresTerm(m *Message) bool {
 
 // refuseStale answers a request of an earlier term with the current term, so that its sender steps
 // down (§5.1). Responses of an earlier term are dropped.
-func (n *node) refuseStale(m *Message, out *output) {
+func (n *Node) refuseStale(m *Message, out *output) {
 	switch m.Type {
 	case RequestVote:
 		n.send(RequestVoteResponse, m.From, out)
@@ -45,7 +45,7 @@ func (n *node) refuseStale(m *Message, out *output) {
 //
 // Own rule: the timer gets a new random length with each new leader. Otherwise a server with a
 // short one would keep it and win every election.
-func (n *node) follow(leader ServerID, out *output) {
+func (n *Node) follow(leader ServerID, out *output) {
 	if n.leader == leader {
 		out.arm(ElectionTimer)
 	} else {
@@ -61,7 +61,7 @@ func (n *node) follow(leader ServerID, out *output) {
 // Only a leader restarts its election timer here. The other servers keep theirs running: a higher
 // term does not mean that there is a leader, and a candidate that cannot win must not delay their
 // own elections (§5.2).
-func (n *node) stepDown(leader ServerID, out *output) {
+func (n *Node) stepDown(leader ServerID, out *output) {
 	if n.role == Leader {
 		out.armRandomized(ElectionTimer)
 		n.dropReads(out)

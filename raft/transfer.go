@@ -7,7 +7,7 @@ package raft
 //
 // Own rule: naming another successor does not extend that time. Otherwise proposals could be
 // refused forever.
-func (n *node) onTransferLeadership(target ServerID, out *output) {
+func (n *Node) onTransferLeadership(target ServerID, out *output) {
 	switch {
 	case n.role != Leader:
 		out.Refusal = NotLeader
@@ -30,7 +30,7 @@ func (n *node) onTransferLeadership(target ServerID, out *output) {
 //
 // Own rule: it gets no other lease in this term. If the message is late, the successor may be
 // elected even after the transfer was aborted.
-func (n *node) sendTimeoutNow(out *output) {
+func (n *Node) sendTimeoutNow(out *output) {
 	target := n.transferee
 	if target == None || n.followers[target].matchIndex < n.log.lastIndex() {
 		return
@@ -40,13 +40,13 @@ func (n *node) sendTimeoutNow(out *output) {
 }
 
 // abortTransfer ends a transfer that has taken too long, and resumes what was waiting for it.
-func (n *node) abortTransfer(out *output) {
+func (n *Node) abortTransfer(out *output) {
 	n.transferee = None
 	n.completeChange(out)
 }
 
 // onTimeoutNow starts an election at the leader's request, without waiting and without a PreVote.
-func (n *node) onTimeoutNow(out *output) {
+func (n *Node) onTimeoutNow(out *output) {
 	if n.role != Leader && n.mayStartElection() {
 		n.startElection(out)
 		for i := range out.Messages {
