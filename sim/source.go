@@ -18,6 +18,8 @@ import (
 //
 //go:embed *[^_]????.go *[^t]???.go *[^e]??.go *[^s]?.go *[^t].go
 //go:embed */*[^_]????.go */*[^t]???.go */*[^e]??.go */*[^s]?.go */*[^t].go
+//go:embed guest/api/*[^_]????.go guest/api/*[^t]???.go guest/api/*[^e]??.go guest/api/*[^s]?.go
+//go:embed guest/api/*[^t].go
 //go:embed guest/multipaxos/*[^_]????.go guest/multipaxos/*[^t].go
 //go:embed guest/wasm/*[^_]????.go guest/wasm/*[^t].go guest/wasm/layout/*[^_]????.go
 //go:embed guest/wasm/blackbox/*[^_]????.go

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"raftkv/scenarios"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/operating/study"

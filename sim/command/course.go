@@ -13,11 +13,12 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/learning/course"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/world/builtin"
 	"raftkv/sim/scenario"
 )
 
@@ -159,7 +160,7 @@ func startStep(sh *shell, path string, step int) (int, error) {
 				text.ShellQuote(path))
 	}
 	if err == nil && filepath.Ext(path) == ".c" {
-		err = writeNew(filepath.Join(filepath.Dir(path), "sim.h"), guest.Header())
+		err = writeNew(filepath.Join(filepath.Dir(path), "sim.h"), builtin.Header())
 	}
 	if err != nil && !errors.Is(err, os.ErrExist) {
 		return exitOutput, fmt.Errorf("-start: %w", err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/traffic"
 	"raftkv/sim/internal/names/vocabulary"

@@ -2,7 +2,7 @@ package scenario
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"

@@ -3,7 +3,7 @@ package scenario
 import (
 	"slices"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/claims"

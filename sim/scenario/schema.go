@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
 )
 

@@ -2,7 +2,7 @@ package multipaxos
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // acceptor holds the state that must survive a crash: the promise and the accepted values. A

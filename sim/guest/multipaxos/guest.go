@@ -4,7 +4,7 @@ import (
 	"embed"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/checkname"
 )
 

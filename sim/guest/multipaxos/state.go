@@ -2,7 +2,7 @@ package multipaxos
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // AppendState implements [guest.Stateful] for sim explore, which treats two servers as equal if

@@ -2,7 +2,7 @@ package multipaxos
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/checkname"
 )
 

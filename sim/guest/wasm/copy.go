@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // detachedServer is a server that borrows an instance only for the duration of a step, so that many

@@ -3,7 +3,7 @@ package wasm
 import (
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // A describer implements [guest.Describer] with an instance that never boots, so descriptions

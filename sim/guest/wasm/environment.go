@@ -4,7 +4,7 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // withEnv returns the program that runs p's code with the given environment variables. It has an

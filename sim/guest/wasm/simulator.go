@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/guest/wasm/layout"
 )
 

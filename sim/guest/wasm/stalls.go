@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/wholeserver/kernel"
 )
 

@@ -22,7 +22,7 @@ import (
 	"sync"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/checkname"
 )
 

@@ -62,7 +62,7 @@ var allowedImports = []struct{ pkg, path, reason string }{
 	{"sim/internal/operating/logs/report", "time", "log lines have timestamps"},
 	{"sim/record", "time", "the records of real servers have timestamps"},
 	{"sim/internal/encoding/trace", "time", "the records of real servers have timestamps"},
-	{"sim/guest", "reflect", "it serializes a guest's state, with maps in key order"},
+	{"sim/guest/api", "reflect", "it serializes a guest's state, with maps in key order"},
 }
 
 // onlyEmbed is the path of a package whose only allowed import is "embed".
@@ -403,7 +403,7 @@ func isFloat(t types.Type) bool {
 
 // registry is the only package-level variable that may be written. It holds the protocols, which
 // are registered before the first run.
-const registry = "sim/guest.registered"
+const registry = "sim/guest/api.registered"
 
 // findVariables reports mutable package-level variables and writes to any package-level variable.
 // It allows sentinel errors, regular expressions, and embedded files. Outside raft and kv, it also

@@ -10,7 +10,8 @@ import (
 )
 
 // subjects lists the packages that the checker checks, or that its subjects are built from.
-var subjects = ours("raft", "raft/api", "kv", "sim/guest")
+var subjects = ours("raft", "raft/api", "kv", "kv/api", "sim/guest", "sim/guest/api", "world/builtin",
+	"world/builtin/adapter")
 
 const (
 	isSetOperation = "it is an operation of a bit set, which TestServerSet compares with a sorted slice"
@@ -32,7 +33,7 @@ var sharedFunctions = map[string]string{
 	"raft/api.ServerID.String":    isName,
 	"raft/api.ServerSet.String":   isName,
 
-	"sim/guest.Named": "it looks up what an implementation declares about itself",
+	"sim/guest/api.Named": "it looks up what an implementation declares about itself",
 }
 
 // TestCheckerSharesNoRules checks that the checker, and every package that it imports directly or

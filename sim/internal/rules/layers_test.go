@@ -15,7 +15,7 @@ var layers = [][]string{
 		"encoding/marker", "system", "wholeserver/attachment", "wholeserver/gocover", "wholeserver/kernel"},
 	{"sim/record", "sim/guest", "analysis/stats", "names/frozen", "world/disk/memdisk", "system/watchdog",
 		"system/atomicfile", "system/gobuild"},
-	{"encoding", "names/vocabulary", "wholeserver/claims", "wholeserver/wasmbuild"},
+	{"encoding", "names/vocabulary", "world/builtin", "wholeserver/claims", "wholeserver/wasmbuild"},
 	{"analysis", "wholeserver/stacks"},
 	{"world", "render", "space", "wholeserver/postmortem"},
 	{"sim/scenario", "render/inspect", "batch/capture", "wholeserver/goserver"},

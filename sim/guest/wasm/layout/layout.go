@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // A Struct is a Go value that corresponds to a struct in sim.h.

@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/builtin"
 	simulated "raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
@@ -282,9 +283,9 @@ func (f *runTracker) compare(at int, run *simulated.Server) {
 		f.take(move{snapshot, uint8(at), uint8(point)})
 	}
 	explored := f.serverAt(at)
-	var native *raft.Node
+	var native builtin.Node
 	if n, isNative := explored.state.core.(*node); isNative {
-		native = &n.raft
+		native = n.raft
 	}
 	got, want := describe(explored.state.protocolView.View, explored.state.Entry, native),
 		describe(run.View(), run.Entry, run.Node())
@@ -294,7 +295,7 @@ func (f *runTracker) compare(at int, run *simulated.Server) {
 }
 
 // describe formats a server's state, omitting the contents of commands. n is nil for a guest.
-func describe(v guest.View, entry func(raft.Index) raft.Entry, n *raft.Node) string {
+func describe(v guest.View, entry func(raft.Index) raft.Entry, n builtin.Node) string {
 	parts := []any{v}
 	for i := v.First; i <= v.Last.Index; i++ {
 		parts = append(parts, entry(i).Term, entry(i).Kind)

@@ -28,7 +28,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/names/checkname"

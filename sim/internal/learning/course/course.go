@@ -32,7 +32,7 @@ package course
 import (
 	"fmt"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // A Step is one part of the course.

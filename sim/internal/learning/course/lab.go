@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	files "raftkv/sim/course"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/learning/labbuild"
 	"raftkv/sim/internal/render/text"

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	files "raftkv/sim/course"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/render/text"

@@ -11,8 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/world/builtin"
 )
 
 // buildTimeout is the time limit for a compiler.
@@ -130,7 +131,7 @@ func (v *Verdict) runC(
 	ctx context.Context, sources []string, dir string, out io.Writer, run moduleRunner,
 ) {
 	module := filepath.Join(dir, "raft.wasm")
-	os.WriteFile(filepath.Join(dir, "sim.h"), guest.Header(), 0o666) // clang will fail if this does
+	os.WriteFile(filepath.Join(dir, "sim.h"), builtin.Header(), 0o666) // clang will fail if this does
 	line := append(slices.Clone(clang), "-I", dir, "-o", module)
 	if !v.build(ctx, line, sources, dir, out) {
 		return

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/system/gobuild"
 )
 

@@ -27,7 +27,7 @@ import (
 	"sync"
 	"time"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/system/cache"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/system/gorelease"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"

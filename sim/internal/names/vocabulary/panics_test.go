@@ -94,7 +94,7 @@ func TestPanicTextTranslatesEveryMessage(t *testing.T) {
 
 func TestPanicTextMatchesTheSources(t *testing.T) {
 	var sources []string
-	dirs := []string{"guest", "guest/wasm", "guest/wasm/layout", "internal/world/server", "internal/world/disk"}
+	dirs := []string{"guest/api", "guest/wasm", "guest/wasm/layout", "internal/world/server", "internal/world/disk"}
 	for _, dir := range dirs {
 		sources = append(sources, sentencesIn(t, dir+"/*.go", false)...)
 	}

@@ -3,7 +3,7 @@ package vocabulary
 import (
 	"cmp"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // withRaftDefaults fills the empty fields of own with Raft's terminology.

@@ -15,7 +15,7 @@ import (
 	"maps"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/record"
 )

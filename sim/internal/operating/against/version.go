@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/trace"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/system/gobuild"

@@ -6,17 +6,18 @@ import (
 
 	"raftkv/kv"
 	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/world/builtin"
 )
 
 func TestFirstDifference(t *testing.T) {
 	put := func(key, value string) kv.Command { return kv.Command{Op: kv.Put, Key: key, Value: value} }
 	contents := func(commands ...kv.Command) inspect.Contents {
-		var store kv.Store
+		store := builtin.NewStore()
 		store.Reset(kv.Options{})
 		for i, c := range commands {
 			store.Apply(uint64(i+1), c.Encode())
 		}
-		return inspect.ContentsOf(&store)
+		return inspect.ContentsOf(store)
 	}
 	for _, test := range []struct {
 		a, b inspect.Contents

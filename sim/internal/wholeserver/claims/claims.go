@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/random"

@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/kernel"

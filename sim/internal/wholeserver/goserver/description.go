@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"

@@ -34,7 +34,7 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	_ "raftkv/sim/guest/wasm" // sets loader.Load
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"

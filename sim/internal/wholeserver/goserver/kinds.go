@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/random"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 )
 
 // adapters maps directories to their results, so that a process ignores later changes to them.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/world/disk/journal"
 	"raftkv/sim/record"
 )

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/world/disk"
 )
 

@@ -2,7 +2,7 @@ package server
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/system/watchdog"
 	"raftkv/sim/internal/wholeserver/claims"

@@ -2,7 +2,7 @@ package server
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/disk"
 	"raftkv/sim/internal/world/disk/journal"

@@ -2,7 +2,7 @@ package server
 
 import (
 	raft "raftkv/raft/api"
-	"raftkv/sim/guest"
+	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/random"

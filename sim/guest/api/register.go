@@ -1,7 +1,6 @@
 package guest
 
 import (
-	"embed"
 	"errors"
 	"fmt"
 	"slices"
@@ -88,15 +87,6 @@ func File(path string) (Protocol, error) {
 	p, err := registered.open(module)
 	p.Name, p.MITLab = path, isLab
 	return p, err
-}
-
-//go:embed wasm/c/sim.h
-var header embed.FS
-
-// Header returns the contents of sim.h, the header file for modules written in C.
-func Header() []byte {
-	text, _ := header.ReadFile("wasm/c/sim.h")
-	return text
 }
 
 // Named returns the protocol with the given name, and reports whether it exists.

@@ -1,23 +1,18 @@
-// Package guest runs other consensus implementations in the simulator, with the same clients,
-// network, disks, faults, and checks as raftkv/raft. Such an implementation is called a guest.
+// Package guest, in the directory api, defines the interfaces through which the simulator runs
+// other consensus implementations, and holds the registered protocols.
 //
-// Like raftkv/raft, a guest is a deterministic state machine. It never accesses a real clock, disk,
-// network, or source of randomness. It receives each event as a [raft.Input] and describes the
-// resulting actions in a [raft.Output].
+// Package [raftkv/sim/guest] explains how to add an implementation, and repeats every name here.
+// Most programs need only that package. Import this one in code that should not be recompiled when
+// raftkv/raft changes:
 //
-// To add an implementation, implement [Guest] and pass a [Protocol] to [Register]. A scenario with
-// protocol = "NAME" then runs it on all servers. [Holder], [Acceptor], [Program], [Snapshotter],
-// [Copier], and [Stateful] are optional interfaces.
-//
-// An implementation can instead run as a [BlackBox], with its own messages and disk format. That
-// needs much less adapter code, but fewer checks apply.
+//	import guest "raftkv/sim/guest/api"
 package guest
 
 import (
 	"io/fs"
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 )
 
 // A Guest is one server's instance of a protocol. It exists from the server's start until its next
@@ -128,18 +123,6 @@ type View struct {
 	// change is in progress.
 	Membership raft.Membership
 	Changing   bool
-}
-
-// ViewOf returns the view of a raftkv/raft node.
-func ViewOf(n *raft.Node) View {
-	return View{
-		Role: n.Role(), Leader: n.Leader(), HardState: n.Hard(),
-		First:      n.FirstIndex(),
-		Last:       raft.LogState{Index: n.LastIndex(), Term: n.LastTerm()},
-		Commit:     raft.LogState{Index: n.CommitIndex(), Term: n.CommitTerm()},
-		Snapshot:   n.Snapshot().LogState,
-		Membership: n.Membership(), Changing: n.IsChanging(),
-	}
 }
 
 // Start holds the parameters with which a server starts, either for the first time or after a

@@ -1,0 +1,12 @@
+package kv
+
+import api "raftkv/kv/api"
+
+// Options holds the settings of a store. [raftkv/kv/api] defines and documents it.
+type Options = api.Options
+
+// The limits of a command, in bytes.
+const (
+	MaxKey   = api.MaxKey   // the length of a key, which may be empty
+	MaxValue = api.MaxValue // the length of a value
+)
