@@ -57,6 +57,9 @@ func (s *Servers) MembershipAt(id raft.ServerID, last raft.Index) raft.Membershi
 	return raft.Membership{}
 }
 
+// Reaches reports whether a server can reach a majority of its current configuration.
+func (s *Servers) Reaches(id raft.ServerID) bool { return s.hasMajority(id, s.reached(id)) }
+
 func (s *Servers) hasMajority(id raft.ServerID, reached raft.ServerSet) bool {
 	return s.all[id].State == Running && HasMajority(reached, s.Membership(id))
 }

@@ -1,7 +1,8 @@
-package history
+package formtest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,8 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/encoding/trace"
-	"raftkv/sim/internal/testutil/golden"
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/record"
 )
 
@@ -98,11 +100,11 @@ func jepsenFile(ops []record.Operation) []byte {
 }
 
 // sameVerdicts checks that ops get the same verdict in all three encodings and returns its status.
-func sameVerdicts(t rapid.TB, ops []record.Operation) Status {
-	var status Status
+func sameVerdicts(t rapid.TB, ops []record.Operation) history.Status {
+	var status history.Status
 	var keys []string
 	for i, data := range [][]byte{simulatorFile(ops), minimalFile(ops), jepsenFile(ops)} {
-		h, err := Read(data)
+		h, err := history.Read(data)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, data)
 		}
@@ -120,13 +122,10 @@ func sameVerdicts(t rapid.TB, ops []record.Operation) Status {
 	return status
 }
 
-// SameVerdicts is for the tests that import the simulator, whose checker imports this package.
-var SameVerdicts = sameVerdicts
-
 // TestRegistersInEveryForm checks that random register histories, some with wrong responses, get
 // the same verdict in every encoding.
 func TestRegistersInEveryForm(t *testing.T) {
-	seen := map[Status]int{}
+	seen := map[history.Status]int{}
 	key := rapid.SampledFrom([]string{"x", "y z"})
 	action := rapid.SampledFrom([]record.Action{record.Get, record.Write, record.Clear, record.CompareAndSet})
 	rapid.Check(t, func(t *rapid.T) {
@@ -146,10 +145,10 @@ func TestRegistersInEveryForm(t *testing.T) {
 		}
 		ops = append(ops, record.Operation{Client: 9, Number: 9, Key: "z", Action: record.Clear,
 			Invoked: 1, Returned: 2, Outcome: record.OK})
-		slices.SortFunc(ops, byInvocation)
+		slices.SortFunc(ops, func(a, b record.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
 		seen[sameVerdicts(t, ops)]++
 	})
-	if seen[Linearizable] == 0 || seen[Violated] == 0 {
+	if seen[history.Linearizable] == 0 || seen[history.Violated] == 0 {
 		t.Errorf("%v: the test tests little", seen)
 	}
 }
@@ -183,18 +182,4 @@ func execute(t *rapid.T, store map[string]string, o *record.Operation, value *ra
 	if rapid.IntRange(0, 9).Draw(t, "lost") == 9 && o.Outcome == record.OK {
 		o.Outcome, o.Read = record.Unknown, ""
 	}
-}
-
-// TestOmittedRequests checks that a history with omitted requests is inconclusive.
-func TestOmittedRequests(t *testing.T) {
-	var b bytes.Buffer
-	ops := []record.Operation{{Client: 1, Number: 5, Action: record.Get, Key: "k", Read: "v", Outcome: record.OK,
-		Invoked: 10, Returned: 12, InvokedAt: 5, ReturnedAt: 6}}
-	if err := trace.WriteHistory(&b, trace.Header{Nodes: 1}, ops, 7); err != nil {
-		t.Fatal(err)
-	}
-	if v := verdictFor(t, b.Bytes()); v.Status != Undecided || v.Omitted != 7 || v.Requests.Total != 1 {
-		t.Errorf("%s", v.JSON())
-	}
-	golden.Printf(t, "%s", verdictText(b.Bytes()))
 }

@@ -1,4 +1,4 @@
-package vocabulary_test
+package wordtest
 
 import (
 	"reflect"

@@ -1,4 +1,4 @@
-package tracker_test
+package worldtest
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/testutil/deeptest"
+	_ "raftkv/sim/internal/testutil/golden" // defines -update
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/server"

@@ -1,4 +1,4 @@
-package trace_test
+package filetest
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package history_test
+package formtest
 
 import (
 	"math"
@@ -27,7 +27,7 @@ func TestRunsInEveryForm(t *testing.T) {
 		rapid.Check(t, func(t *rapid.T) {
 			tail := record.NewTail(math.MaxInt32)
 			l.Run(s.Scenario, seed.Draw(t, "seed"), tail.Observe)
-			if got := history.SameVerdicts(t, tail.Operations()); got != want {
+			if got := sameVerdicts(t, tail.Operations()); got != want {
 				t.Fatalf("%s is %s, want %s", name, got, want)
 			}
 		})

@@ -1,0 +1,3 @@
+package trace
+
+import _ "raftkv/sim/internal/testutil/golden" // defines -update
