@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -34,51 +33,78 @@ func TestSlowPackagesAreNotLinked(t *testing.T) {
 	}
 }
 
-// TestEditingARuleRecompilesOnlyImporters checks that an edit of the protocol leaves the compiled
-// form of its importers unchanged. The go command then takes all other packages from its cache.
-func TestEditingARuleRecompilesOnlyImporters(t *testing.T) {
-	original, err := filepath.Abs(filepath.Join(root, "raft", "election.go"))
+// recompiledMax limits the packages of sim that an edit of the protocol or the store recompiles.
+const recompiledMax = 8
+
+// TestEditsRecompileFewPackages tries edits that change how a package is described to its
+// importers: each adds to its main type, or moves the declarations below that type.
+func TestEditsRecompileFewPackages(t *testing.T) {
+	before := actionIDs(t)
+	for _, subject := range []struct{ pkg, file, typ string }{
+		{"kv", "store.go", "Store"},
+	} {
+		declaration := "type " + subject.typ + " struct {\n"
+		for _, edit := range []struct{ name, replacement string }{
+			{"function", "func (x *" + subject.typ + ") Added() { println(x) }\n\n" + declaration},
+			{"field", declaration + "\tadded []string\n"},
+			{"comment", "// Added.\n" + declaration},
+		} {
+			t.Run(subject.pkg+"/"+edit.name, func(t *testing.T) {
+				file := filepath.Join(root, subject.pkg, subject.file)
+				var recompiled []string
+				for pkg, id := range actionIDs(t, "-overlay", overlayWith(t, file, declaration, edit.replacement)) {
+					if id != before[pkg] {
+						recompiled = append(recompiled, pkg)
+					}
+				}
+				slices.Sort(recompiled)
+				t.Logf("recompiled %d packages: %v", len(recompiled), recompiled)
+				if !slices.Contains(recompiled, module+subject.pkg) || len(recompiled) > recompiledMax {
+					t.Errorf("want %s and at most %d in all; see package builtin", subject.pkg, recompiledMax)
+				}
+			})
+		}
+	}
+}
+
+// overlayWith returns the path of an overlay for the go command that replaces text in a file.
+func overlayWith(t *testing.T, file, text, replacement string) string {
+	file, err := filepath.Abs(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(original)
+	source, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	edited, overlay := filepath.Join(dir, "election.go"), filepath.Join(dir, "overlay.json")
-	replace, _ := json.Marshal(map[string]any{"Replace": map[string]string{original: edited}})
+	edited, overlay := filepath.Join(dir, "edited.go"), filepath.Join(dir, "overlay.json")
+	replace, _ := json.Marshal(map[string]any{"Replace": map[string]string{file: edited}})
 	for name, data := range map[string][]byte{
-		edited:  []byte(strings.Replace(string(text), "return m.LastLogIndex >= own.Index", "\nreturn true", 1)),
+		edited:  []byte(strings.Replace(string(source), text, replacement, 1)),
 		overlay: replace,
 	} {
 		if err := os.WriteFile(name, data, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	before, after := contentIDs(t), contentIDs(t, "-overlay", overlay)
-	if before[module+"raft"] == after[module+"raft"] {
-		t.Fatal("the edit does not change raft")
-	}
-	for pkg := range before {
-		if pkg != module+"raft" && before[pkg] != after[pkg] {
-			t.Errorf("the edit changes %s, so its importers are recompiled; see raft/node.go", pkg)
-		}
-	}
+	return overlay
 }
 
-// contentIDs compiles package inspect and its dependencies, which include most importers of raft.
-// It returns the hash of each result, which is the last part of a build ID.
-func contentIDs(t *testing.T, flags ...string) map[string]string {
+// actionIDs compiles sim, and returns for each package the hash of the compiler's inputs, which is
+// the first part of a build ID. The go command recompiles a package if that hash changes.
+func actionIDs(t *testing.T, flags ...string) map[string]string {
 	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.BuildID}}"}, flags...)
-	out, err := exec.Command("go", append(args, module+packagePath("render/inspect"))...).Output()
+	cmd := exec.Command("go", append(args, module+"sim")...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	ids := map[string]string{}
 	for line := range strings.Lines(string(out)) {
 		pkg, id, _ := strings.Cut(strings.TrimSpace(line), " ")
-		ids[pkg] = path.Base(id)
+		ids[pkg], _, _ = strings.Cut(id, "/")
 	}
 	return ids
 }

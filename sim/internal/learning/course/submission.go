@@ -131,7 +131,7 @@ func (v *Verdict) runC(
 	ctx context.Context, sources []string, dir string, out io.Writer, run moduleRunner,
 ) {
 	module := filepath.Join(dir, "raft.wasm")
-	os.WriteFile(filepath.Join(dir, "sim.h"), builtin.Header(), 0o666) // clang will fail if this does
+	os.WriteFile(filepath.Join(dir, "sim.h"), builtin.Header(), 0o666) // clang fails if this does
 	line := append(slices.Clone(clang), "-I", dir, "-o", module)
 	if !v.build(ctx, line, sources, dir, out) {
 		return
