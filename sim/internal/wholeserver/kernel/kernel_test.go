@@ -406,3 +406,20 @@ func TestSyncAll(t *testing.T) {
 		t.Errorf("the files hold %q, want jelloAB", got)
 	}
 }
+
+func TestMsyncDoesNotCommitRenames(t *testing.T) {
+	const page = files.PageSize
+	f := newFixture(t)
+	f.run(func(f *fixture) {
+		fd := f.open("file", openReadWrite)
+		f.do("fd_filestat_set_size", fd, 2*page)
+		at := f.mmap(fd, 2)
+		f.do("path_rename", root, "dir", root, "moved")
+		f.memory[at+page] = 'x'
+		f.await(f.number("start_msync", at+page, 1))
+	})
+	f.Files.LosePower(func() files.Fate { return files.Lost }, func(n int) int { return n - 1 })
+	if got := strings.IndexByte(f.contents("file"), 'x'); got != page || f.Files.Root.Child("dir") == nil {
+		t.Errorf("got the store at %d and the names %q, want %d and dir", got, f.Files.Root.Names(), page)
+	}
+}

@@ -123,7 +123,7 @@ func (p *Process) writeBack(m *mapping) {
 	for offset := m.offset; offset < end; offset += files.PageSize {
 		stored := buffer[:m.node.Read(buffer[:], offset)]
 		if page := p.view(m, offset, len(stored)); !bytes.Equal(page, stored[:len(page)]) {
-			p.Files.Write(m.node, p.mergeStores(m.node, offset, stored), offset)
+			p.Files.Store(m.node, p.mergeStores(m.node, offset, stored), offset)
 			p.updateMappings(m.node, offset, offset+int64(len(stored)))
 		}
 	}

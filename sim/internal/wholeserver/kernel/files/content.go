@@ -31,6 +31,7 @@ type write struct {
 	// the write is, or 0. For a truncation, it is its own change.
 	follows   uint64
 	keepsSize bool // the write does not extend the file
+	isStore   bool // the write comes from a mapping
 	isPartial bool // a power loss has discarded a part of it
 }
 
@@ -160,13 +161,24 @@ func (n *Node) Read(b []byte, offset int64) int {
 
 // Write writes a copy of data to a file at an offset.
 func (s *System) Write(file *Node, data []byte, offset int64) Error {
-	if len(data) == 0 {
+	return s.writeData(file, write{offset: offset, data: bytes.Clone(data)})
+}
+
+// Store is like [System.Write] for the stores to a mapping, which must lie within the file. Unlike
+// a write, a store to a hole may need no change in the journal. Linux dirties a whole folio of up
+// to 2 MB, so an earlier store to a nearby page may have allocated the block.
+func (s *System) Store(file *Node, data []byte, offset int64) Error {
+	return s.writeData(file, write{offset: offset, data: bytes.Clone(data), isStore: true})
+}
+
+func (s *System) writeData(file *Node, w write) Error {
+	if len(w.data) == 0 {
 		return 0
 	}
-	if !s.hasRoom(len(data) / PageSize) {
+	if !s.hasRoom(len(w.data) / PageSize) {
 		return ErrNoSpace
 	}
-	return s.issue(file, write{offset: offset, data: bytes.Clone(data)})
+	return s.issue(file, w)
 }
 
 // Zero clears the range [from, to) of a file. It neither allocates nor releases pages.
@@ -223,8 +235,13 @@ func (s *System) issue(file *Node, w write) Error {
 	case w.end() <= file.Size() && !file.current.hasHole(w.offset, w.end()): // it stays in place
 	case s.StrictDirectories:
 		w.follows = file.truncated
+	case w.isStore:
+		w.follows = file.resized
 	default: // the new size or block is in the journal too
 		w.follows = s.changes
+	}
+	if w.data == nil || w.end() > file.Size() {
+		file.resized = w.follows
 	}
 	before := file.footprint()
 	file.current.apply(&w, &file.durable)

@@ -114,6 +114,7 @@ type Node struct {
 	relinked       uint64 // the last that added or removed one of its names
 	edited         uint64 // the last to the entries of a directory
 	truncated      uint64 // the last truncation of a file
+	resized        uint64 // the last that must be durable before the size of a file is
 }
 
 // An entry is a name in a directory. Its node is nil if the name does not exist.

@@ -44,25 +44,44 @@ func TestObservedStatesArePossible(t *testing.T) {
 // of isPossible can fail.
 func TestImpossibleStates(t *testing.T) {
 	for sequence, impossible := range map[string]string{
-		"write a 0, fdatasync a":                          "same",
-		"create e f, write f 0, fdatasync f":              "same",
-		"rename a b, write a 0, fsync a":                  "a=B400+a4600",
-		"rename a b, write a 0 O_SYNC":                    "a=B400+a4600",
-		"rename a b, write a 5000, fdatasync a":           "a=a5000+B400",
-		"rename a b, write w 4096, fdatasync w":           "w=w100+_3996+B400+_7792",
-		"rename a e, rename b a":                          "-b a=b4096",
-		"truncate a 0, rename b e":                        "-b e=b4096",
-		"truncate a 0, write b 4096, fdatasync b":         "b=b4096+B400",
-		"unlink a, fsync a":                               "same",
-		"write a 0":                                       "a=A200+a4800",
-		"truncate b 0, write b 0":                         "b=B400+b3696",
-		"write a 0, write a 4096, store a 4096 msync":     "a=A400+a4600",
-		"write a 0 O_DSYNC, truncate a 4096, write a 0":   "a=a4096",
-		"fallocate b 8192, fdatasync b":                   "same",
-		"rename a e, write b 4096, fdatasync b, unlink e": "b=b4096+B400",
+		"write a 0, fdatasync a":                            "same",
+		"create e f, write f 0, fdatasync f":                "same",
+		"rename a b, write a 0, fsync a":                    "a=B400+a4600",
+		"rename a b, write a 0 O_SYNC":                      "a=B400+a4600",
+		"rename a b, write a 5000, fdatasync a":             "a=a5000+B400",
+		"rename a b, write w 4096, fdatasync w":             "w=w100+_3996+B400+_7792",
+		"rename a b, write w 4096, store w 4096 msync":      "w=w100+_3996+C400+_7792",
+		"rename a b, write w 20000, store w 16384 msync":    "w=w100+_16284+C400",
+		"rename a b, truncate w 20000, store w 16384 msync": "w=w100+_16284+C400+_3216",
+		"rename a b, store w 4096 msync":                    "same",
+		"rename a e, rename b a":                            "-b a=b4096",
+		"truncate a 0, rename b e":                          "-b e=b4096",
+		"truncate a 0, write b 4096, fdatasync b":           "b=b4096+B400",
+		"unlink a, fsync a":                                 "same",
+		"write a 0":                                         "a=A200+a4800",
+		"truncate b 0, write b 0":                           "b=B400+b3696",
+		"write a 0, write a 4096, store a 4096 msync":       "a=A400+a4600",
+		"write a 0 O_DSYNC, truncate a 4096, write a 0":     "a=a4096",
+		"fallocate b 8192, fdatasync b":                     "same",
+		"rename a e, write b 4096, fdatasync b, unlink e":   "b=b4096+B400",
 	} {
 		if isPossible(parseSequence(sequence), false, parseState(impossible), deeptest.Of[uint64](200, 2000)) {
 			t.Errorf("%s: the model can leave %s", sequence, impossible)
+		}
+	}
+}
+
+// TestStoreSurvivesEarlierRename checks that a store to a hole need not commit the journal. On ext4,
+// the first state has been observed when the file was read before it was mapped.
+func TestStoreSurvivesEarlierRename(t *testing.T) {
+	const mapped = "create e f, truncate f 262144, fsync f, store f 131072 msync, rename a b, store f 135168"
+	for sequence, possible := range map[string]string{
+		mapped + " msync": "e=_131072+D400+_3696+F400+_126576",
+		mapped:            "e=_131072+D400+_3696+F400+_126576",
+		"truncate w 20000, rename a b, store w 16384 msync": "w=w100+_16284+C400+_3216",
+	} {
+		if !isPossible(parseSequence(sequence), false, parseState(possible), trialsMax/40) {
+			t.Errorf("%s: the model cannot leave %s", sequence, possible)
 		}
 	}
 }

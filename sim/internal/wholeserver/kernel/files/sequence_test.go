@@ -92,7 +92,11 @@ func (m *modelRun) do(c *call) (err Error) {
 	case "unlink":
 		_, err = m.Unlink(m.Root, c.first)
 	case "write", "store":
-		err = m.Write(n, c.data, c.number)
+		write := m.Write
+		if c.verb == "store" {
+			write = m.Store
+		}
+		err = write(n, c.data, c.number)
 		if c.option != "" {
 			sync(c.number, c.number+writeSize, map[bool]Scope{true: Everything, false: OnlyData}[c.option == "O_SYNC"])
 		}
