@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,7 +24,8 @@ import (
 //
 // To make a release, rename next.txt. Programs cannot name internal packages or types, so these may
 // be renamed; see [listedNames]. Their fields and methods may not. For that reason, no further
-// such type may become reachable from a public package.
+// such type may become reachable from a public package, unless an alias gives it a public name. A new
+// feature of a type or package that programs can name must also use only such types.
 func TestAPI(t *testing.T) {
 	dir := filepath.Join(root, "testdata", "api")
 	lists, err := filepath.Glob(filepath.Join(dir, "*.txt"))
@@ -44,39 +46,83 @@ func TestAPI(t *testing.T) {
 		}
 	}
 	var added strings.Builder
+	names := publicNamesOf(current)
 	for _, feature := range current {
 		if slices.Contains(excepted, feature) {
 			t.Errorf("except.txt lists a feature that exists: %s", feature)
 		}
 		if !released[feature] {
 			added.WriteString(feature + "\n")
-			if isHiddenType(feature, current) {
-				t.Errorf("a public package exposes another internal or unexported type: %s", feature)
+			if hidden := names.leakedBy(feature); hidden != "" {
+				t.Errorf("programs cannot name %s; use another type, or add an alias: %s", hidden, feature)
 			}
 		}
 	}
 	golden.File(t, filepath.Join(dir, "next.txt"), added.String())
 }
 
-// isHiddenType reports whether a feature declares a type that programs cannot name. The argument api
-// lists all features.
-func isHiddenType(feature string, api []string) bool {
-	name, _, isType := strings.Cut(feature, ": type ")
-	pkg, name, _ := strings.Cut(name, ".")
-	isPublic := slices.ContainsFunc(api, func(f string) bool { return strings.HasPrefix(f, pkg+": package ") })
-	return isType && !(isPublic && token.IsExported(name))
+// publicNames maps each type of this module that an API refers to, and each other declaration of its public
+// packages, to whether programs can name it.
+type publicNames map[string]bool
+
+func publicNamesOf(api []string) publicNames {
+	names, packages := publicNames{}, map[string]bool{}
+	for _, feature := range api {
+		if pkg, _, ok := strings.Cut(feature, ": package "); ok {
+			packages[pkg] = true
+		}
+	}
+	for _, feature := range api {
+		subject, rest, _ := strings.Cut(feature, ": ")
+		if pkg, name, ok := strings.Cut(subject, "."); ok && !strings.Contains(name, ".") {
+			names[subject] = names[subject] || packages[pkg] && token.IsExported(name)
+		}
+		if aliased, ok := strings.CutPrefix(rest, "type = "); ok {
+			names[aliased] = true
+		}
+	}
+	return names
+}
+
+var qualifiedName = regexp.MustCompile(`\w+\.\w+`)
+
+// leakedBy returns a type that a new feature exposes although programs cannot name it, or "". The fields and
+// methods of such a type may use others like it.
+func (names publicNames) leakedBy(feature string) string {
+	subject, rest, _ := strings.Cut(feature, ": ")
+	if owner := qualifiedName.FindString(subject); !names[owner] {
+		if strings.HasPrefix(rest, "type ") {
+			return owner
+		}
+		return ""
+	}
+	for _, name := range qualifiedName.FindAllString(rest, -1) {
+		if isPublic, isOurs := names[name]; isOurs && !isPublic {
+			return name
+		}
+	}
+	return ""
 }
 
 func TestHiddenTypesAreDetected(t *testing.T) {
-	api := []string{"lab: package raftkv/sim/lab"}
-	for feature, want := range map[string]bool{
-		"lab.Result: type struct":       false,
-		"lab.result: type struct":       true,
-		"world.Config: type struct":     true,
-		"world.Config.Seed: field uint": false,
-	} {
-		if got := isHiddenType(feature, api); got != want {
-			t.Errorf("isHiddenType(%q) = %v, want %v", feature, got, want)
+	leaks := map[string]string{
+		"lab: package raftkv/sim/lab":                     "",
+		"lab.Result: type struct":                         "",
+		"lab.result: type struct":                         "lab.result",
+		"world.Config: type struct":                       "world.Config",
+		"world.Config.Seed: field uint":                   "",
+		"world.Config.Next: field *world.Config":          "",
+		"lab.Stop: type = world.Stop":                     "",
+		"world.Stop: type struct":                         "",
+		"world.Stop.Config: field world.Config":           "world.Config",
+		"lab.Until: func(time.Duration) (world.Stop)":     "",
+		"lab.Of: func(lab.Result, []world.Config)":        "world.Config",
+		"lab.Result.Configs: field map[int]*world.Config": "world.Config",
+	}
+	names := publicNamesOf(slices.Sorted(maps.Keys(leaks)))
+	for feature, want := range leaks {
+		if got := names.leakedBy(feature); got != want {
+			t.Errorf("leakedBy(%q) = %q, want %q", feature, got, want)
 		}
 	}
 }
