@@ -3,6 +3,7 @@ package lab_test
 import (
 	"fmt"
 	"log"
+	"slices"
 	"time"
 
 	"raftkv/sim/lab"
@@ -41,4 +42,18 @@ func ExampleStruck() {
 	// true
 	// false
 	// true
+}
+
+// In the built-in scenario canary, the disks lose durable data, so checks fail.
+func ExampleViolation() {
+	s, err := scenario.Find("canary")
+	if err != nil {
+		log.Fatal(err)
+	}
+	isAmong := func(violations []lab.Violation, name string) bool {
+		return slices.ContainsFunc(violations, func(v lab.Violation) bool { return v.Check.String() == name })
+	}
+	r := new(lab.Lab).Run(s.Scenario, 1, nil)
+	fmt.Println(isAmong(r.Violations, "election_safety"))
+	// Output: true
 }
