@@ -63,6 +63,9 @@ const (
 	State   = "state"
 )
 
+// BodyMax is the number of bytes that the client reads of a response in HTTP.
+const BodyMax = 8 << 20
+
 func (n Named) clientFunc() clientFunc {
 	f := clientFunc{name: n.Function, kind: n.Key}
 	switch n.Key {

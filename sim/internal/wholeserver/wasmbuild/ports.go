@@ -40,12 +40,14 @@ type port struct {
 	isOptional bool
 	obstacle   string // what the files for Linux use that the machine may lack, or ""
 
+	stubs []string // an optional port keeps these files; see [builder.stubsOf]
+
 	hasLinuxFiles bool // the files for linux/amd64 differ from the native ones
 }
 
 func (b *builder) portOf(p *goPackage) *port {
 	if b.ports[p.ImportPath] == nil {
-		b.ports[p.ImportPath] = &port{native: ownFiles(p)}
+		b.ports[p.ImportPath] = &port{native: ownFiles(p), stubs: b.stubsOf(p)}
 	}
 	return b.ports[p.ImportPath]
 }
@@ -84,7 +86,11 @@ func (b *builder) portNext(p *goPackage) (ok bool, err error) {
 			state.isOptional, state.platform = false, ""
 			return true, nil
 		}
-		found, err := b.list(targets[state.next].env(), "-find", p.ImportPath)
+		args := []string{"-find", p.ImportPath}
+		if state.isOptional && len(state.stubs) > 0 {
+			args = slices.Insert(args, 0, "-tags="+b.Tags+",wasip1")
+		}
+		found, err := b.list(targets[state.next].env(), args...)
 		if err != nil {
 			return false, err
 		}
@@ -189,6 +195,18 @@ func (b *builder) portWarnings() (lines string) {
 			lines += fmt.Sprintf("the linux/amd64 files of %s do not compile for "+
 				"WebAssembly; its files for %s are tested instead\n",
 				p.ImportPath, cmp.Or(state.platform, "wasip1"))
+		}
+	}
+	return lines
+}
+
+// stubWarnings returns a line for each file only for wasip1 that the port of p has replaced.
+func (b *builder) stubWarnings(p *goPackage) (lines string) {
+	for _, name := range cmp.Or(b.ports[p.ImportPath], new(port)).stubs {
+		if !slices.Contains(p.GoFiles, name) {
+			lines += fmt.Sprintf("%s/%s is not used, because the package needs its files for %s; "+
+				"move it to a package without storage code\n",
+				p.ImportPath, name, b.ports[p.ImportPath].platform)
 		}
 	}
 	return lines

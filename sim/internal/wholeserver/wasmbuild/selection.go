@@ -88,6 +88,22 @@ func (b *builder) prefersLinux(p, amd64, generic *goPackage) bool {
 	return state.isOptional
 }
 
+var (
+	stubName       = regexp.MustCompile(`_wasip1(_wasm)?\.go$`)
+	stubConstraint = regexp.MustCompile(`(?m)^//go:build\s+wasip1\s*$`)
+)
+
+// stubsOf returns the files that the server's authors have written only for wasip1, and so probably
+// for the simulator. A file for all of WebAssembly, like the signal handler of NATS, is not one.
+func (b *builder) stubsOf(p *goPackage) []string {
+	if !b.isOwn(p) {
+		return nil
+	}
+	return slices.DeleteFunc(ownFiles(p), func(name string) bool {
+		return !stubName.MatchString(name) && !b.contains(p, []string{name}, stubConstraint)
+	})
+}
+
 // obstacleIn returns the name of something that the named files in dir use and that the simulated
 // machine may lack, or "". It includes the packages that the files would add to the program.
 func (b *builder) obstacleIn(dir string, names []string) string {

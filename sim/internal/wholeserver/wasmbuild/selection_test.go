@@ -2,6 +2,7 @@ package wasmbuild
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -54,6 +55,37 @@ func TestSelection(t *testing.T) {
 		if isListed := strings.Contains(b.unported(), path+":"); isListed != (c.obstacle != "") {
 			t.Errorf("%s: listed = %v in %q", path, isListed, b.unported())
 		}
+	}
+}
+
+// TestStubsAreKept checks that a file only for wasip1 is used, and that the rest of its package still
+// gets the files for Linux.
+func TestStubsAreKept(t *testing.T) {
+	offline(t)
+	const unless = "//go:build !wasip1\n\npackage p\n"
+	b := load(t, Server{Package: ".", Dir: writeTree(t, map[string]string{
+		"go.mod":  "module app\ngo 1.26\n",
+		"main.go": mainWith("app/named", "app/tagged", "app/storage"),
+
+		"named/host.go": unless, "named/host_wasip1.go": "package p",
+		"named/signal.go": "//go:build !wasm\n\npackage p", "named/signal_wasm.go": "package p",
+		"tagged/host.go": unless, "tagged/stub.go": "//go:build wasip1\n\npackage p",
+		"storage/sync.go":        unless + `import "syscall"; var _ = syscall.Fdatasync(0)`,
+		"storage/sync_wasip1.go": "package p",
+	})})
+	for path, want := range map[string][]string{
+		"app/named": {"host_wasip1.go", "signal_.go"}, "app/tagged": {"stub.go"}, "app/storage": {"sync_.go"},
+	} {
+		p := b.packages[slices.IndexFunc(b.packages, func(p *goPackage) bool { return p.ImportPath == path })]
+		if warning := b.stubWarnings(p); !slices.Equal(p.GoFiles, want) || (warning != "") != (path == "app/storage") {
+			t.Errorf("%s: got %q and the warning %q, want %q", path, p.GoFiles, warning, want)
+		}
+	}
+}
+
+func TestBodyMax(t *testing.T) {
+	if want := fmt.Sprintf("= %d << 20", BodyMax>>20); !regexp.MustCompile(`bodyMax +` + want).Match(overlayFile("http")) {
+		t.Errorf("the client lacks bodyMax %s", want)
 	}
 }
 

@@ -296,7 +296,7 @@ func (b *builder) warnings() string {
 	}
 	for _, p := range b.packages {
 		if b.isOwn(p) {
-			lines += b.syncWarnings(p)
+			lines += b.stubWarnings(p) + b.syncWarnings(p)
 		}
 		if p.ImportPath == assertPackage && !b.Antithesis {
 			lines += b.main().ImportPath + " has Antithesis assertions, which are not checked; " +
