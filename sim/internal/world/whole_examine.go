@@ -13,11 +13,11 @@ func Examine(c *Config, seed uint64, stop Stop, visit func(raft.ServerID, *serve
 	w.staysOpen = true
 	w.RunUntil(stop)
 	defer w.Close()
-	for id := w.Started().Next(raft.None); id != raft.None; id = w.Started().Next(id) {
-		if s := w.Server(id); s.LastProcess() != nil {
-			visit(id, s)
+	w.cluster.each(w.cluster.identities, func(s *server.Server) {
+		if s.LastProcess() != nil {
+			visit(s.ID(), s)
 		}
-	}
+	})
 }
 
 // SpareFiles sets the function for [server.MachineHost.Spares]. Call it after Reset.

@@ -10,13 +10,17 @@ import (
 
 // This file examines processes. That ends them, so their run cannot continue.
 
-// Goroutines returns the goroutines of all processes when a run reaches stop.
+// Goroutines returns the goroutines of all servers when a run reaches stop.
 func Goroutines(c *world.Config, seed uint64, stop world.Stop) (all []stacks.Goroutine) {
-	if HasProcesses(c) {
-		world.Examine(c, seed, stop, func(_ raft.ServerID, s *server.Server) {
-			all = append(all, s.LastProcess().Goroutines()...)
-		})
+	if !HasProcesses(c) {
+		return nil
 	}
+	workload := claims.Named(c.Server.Protocol).Machines(c.Servers).Workload()
+	world.Examine(c, seed, stop, func(id raft.ServerID, s *server.Server) {
+		if id != workload {
+			all = append(all, s.LastProcess().Goroutines()...)
+		}
+	})
 	return all
 }
 

@@ -71,3 +71,15 @@ func TestLossesAreNarrowed(t *testing.T) {
 		t.Errorf("want only the loss of the log, out of 2:\n%s", failure)
 	}
 }
+
+func TestMachinesIncludeTheWorkload(t *testing.T) {
+	t.Parallel()
+	s := load(t, describeAlone(t, "", ""), alone())
+	var programs []string
+	for _, m := range inspect.Machines(&s.Cluster, 1, lab.AfterInstant(vtime.Time(2*vtime.Second))) {
+		programs = append(programs, m.Program)
+	}
+	if want := []string{"SERVER", "SERVER", "WORKLOAD"}; !slices.Equal(programs, want) {
+		t.Errorf("got the programs %q, want %q", programs, want)
+	}
+}
