@@ -17,8 +17,8 @@ import (
 // comes from the search for a linearization.
 type Anomaly struct {
 	Kind AnomalyKind
-	// FormerKind is the kind that simulation version 9 gave the read, which users may have listed
-	// as a known failure.
+	// FormerKind is the kind that an earlier release gave the read, which users may have listed as
+	// a known failure. That is simulation version 9 for clients, and 10 for a workload.
 	FormerKind AnomalyKind
 	// Read is the wrong read. Source has written the state that it returned, Newer shows a later
 	// state before the read, and Later is the read that decides the kind. For a duplicated write,
@@ -52,6 +52,8 @@ const (
 	// WrongComparison is the kind of a compare-and-set. It is not definite, because a stale value
 	// and a lost write look alike.
 	WrongComparison AnomalyKind = "wrong comparison"
+	// Unclassified is the name under which an anomaly without a kind is reported.
+	Unclassified AnomalyKind = "inconsistent reads"
 )
 
 // IsDefinite reports whether the history shows what has happened to a read of this kind.
@@ -103,25 +105,25 @@ type wrongRead struct {
 type survey struct {
 	byKey         map[string][]*wholeRequest // the requests that affect linearizability
 	extent        string
-	hasStaleReads bool // see [wholeChecker.extent]
+	hasStaleReads bool // see [requestLog.extent]
 }
 
-func (c *wholeChecker) survey() survey {
+func (l *requestLog) survey() survey {
 	s := survey{byKey: map[string][]*wholeRequest{}}
-	for i := range c.history {
-		r := &c.history[i]
+	for i := range l.history {
+		r := &l.history[i]
 		showsState := keymodel.Standard.Matters(&r.Operation) && r.Outcome != record.Differs
-		if showsState && !c.mayBeStale(r) && !c.isComposite[r.Key] {
+		if showsState && !l.mayBeStale(r) && !l.isComposite[r.Key] {
 			s.byKey[r.Key] = append(s.byKey[r.Key], r)
 		}
 	}
-	s.extent, s.hasStaleReads = c.extent(s.byKey)
+	s.extent, s.hasStaleReads = l.extent(s.byKey)
 	return s
 }
 
 // classify returns the anomaly of a wrong read and a sentence about it, which may be empty.
-func (c *wholeChecker) classify(read *wholeRequest, s *survey) (Anomaly, string) {
-	if c.isComposite[read.Key] {
+func (l *requestLog) classify(read *wholeRequest, s *survey) (Anomaly, string) {
+	if l.isComposite[read.Key] {
 		return Anomaly{Read: read.id()}, ""
 	}
 	if !read.reads() {
@@ -136,15 +138,15 @@ func (c *wholeChecker) classify(read *wholeRequest, s *survey) (Anomaly, string)
 	}
 	if w.source == nil && read.Outcome == record.OK {
 		a.Kind = Unwritten
-		return a, sentence(c.originOf(read))
+		return a, sentence(l.originOf(read))
 	}
 	if len(w.newer) == 0 {
 		return a, ""
 	}
 	newer := w.lastNewer()
-	kind, later, proof := c.decide(&w, s.hasStaleReads)
+	kind, later, proof := l.decide(&w, s.hasStaleReads)
 	w.provesLoss = true
-	a.FormerKind, _, _ = c.decide(&w, s.hasStaleReads)
+	a.FormerKind, _, _ = l.decide(&w, s.hasStaleReads)
 	a.Kind, a.Newer, a.Later = kind, newer.id(), later.id()
 	if kind == AppliedTwice {
 		a.First = w.firstRead().id()
@@ -153,22 +155,22 @@ func (c *wholeChecker) classify(read *wholeRequest, s *survey) (Anomaly, string)
 }
 
 // mayBeStale reports whether r is a read that the description permits to return an old value.
-func (c *wholeChecker) mayBeStale(r *wholeRequest) bool {
-	return c.claims.StaleReads && r.reads() && !r.isFenced && !r.isWitness
+func (l *requestLog) mayBeStale(r *wholeRequest) bool {
+	return l.allowsStaleReads && r.reads() && !r.isFenced && !r.isWitness
 }
 
 // extent returns the value of [Anomaly].Extent, or "" if the history is too long to count. It
 // also reports whether a write that one of those reads misses is returned later.
-func (c *wholeChecker) extent(byKey map[string][]*wholeRequest) (_ string, hasStaleReads bool) {
+func (l *requestLog) extent(byKey map[string][]*wholeRequest) (_ string, hasStaleReads bool) {
 	const historyMax = 5000 // the time is quadratic
-	if len(c.history) > historyMax {
+	if len(l.history) > historyMax {
 		return "", false
 	}
 	var reads, wrong [raft.MaxServers + 1]int // redirected reads count for raft.None
 	total, stale := 0, 0
-	for i := range c.history {
-		r := &c.history[i]
-		if !r.isRead() || c.mayBeStale(r) {
+	for i := range l.history {
+		r := &l.history[i]
+		if !r.isRead() || l.mayBeStale(r) {
 			continue
 		}
 		w := wrongRead{wholeRequest: r, all: byKey[r.Key]}
@@ -188,7 +190,7 @@ func (c *wholeChecker) extent(byKey map[string][]*wholeRequest) (_ string, hasSt
 		return "", stale > 0
 	}
 	var parts []string
-	for id := c.started.Next(raft.None); id != raft.None; id = c.started.Next(id) {
+	for id := l.responders.Next(raft.None); id != raft.None; id = l.responders.Next(id) {
 		if reads[id] > 0 {
 			parts = append(parts, fmt.Sprintf("%d of %d from %v", wrong[id], reads[id], id))
 		}
@@ -246,7 +248,7 @@ func (w *wrongRead) lastNewer() *wholeRequest {
 
 // decide returns the kind of a read that has missed a newer state, the read that shows the kind,
 // and a clause about that evidence.
-func (c *wholeChecker) decide(
+func (l *requestLog) decide(
 	w *wrongRead, hasStaleReads bool,
 ) (_ AnomalyKind, later *wholeRequest, proof string) {
 	final, other := w.finalReads()
@@ -265,7 +267,7 @@ func (c *wholeChecker) decide(
 			formatState(again.state()), vocabulary.Duration(again.ReturnedAt.Sub(w.ReturnedAt)))
 	default:
 		// Servers that serve stale reads may all do so at once, such as from the leader's cache.
-		later, proof = c.proofOfLoss(w)
+		later, proof = l.proofOfLoss(w)
 		if later == nil && !hasStaleReads && w.spansNewer() {
 			return AppliedTwice, nil, "the old value had been read before, and its put was still " +
 				"in progress, so it has probably taken effect twice"
@@ -331,20 +333,23 @@ func (w *wrongRead) newerAgain() *wholeRequest {
 
 // proofOfLoss returns a read which shows that the server of the wrong read is not merely behind,
 // and a clause about it. It returns nil if there is none.
-func (c *wholeChecker) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
+func (l *requestLog) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
+	if w.server == raft.None {
+		return nil, ""
+	}
 	var servers raft.ServerSet
 	for _, r := range w.all {
 		isLater := r.Invoked > w.Returned || w.provesLoss && r.Invoked >= w.Invoked
 		if r.isRead() && isLater && r.state() == w.state() && !w.isRewritten(r) &&
 			r.directServer() != raft.None && !w.isOverwritten(r) {
-			if servers = servers.With(r.server); servers == c.started {
+			if servers = servers.With(r.server); servers == l.responders {
 				return r, "every server then returned that"
 			}
 		}
 	}
 	successors := map[string]bool{} // the values of writes that follow the missing one
-	for i := range c.history {
-		r := &c.history[i]
+	for i := range l.history {
+		r := &l.history[i]
 		switch {
 		case r.overwrites() && r.Invoked > w.lastNewer().Returned:
 			successors[r.Value] = true
@@ -395,9 +400,9 @@ func (w *wrongRead) firstRead() *wholeRequest {
 }
 
 // originOf returns a clause about a value that no earlier put has written to the key of a read.
-func (c *wholeChecker) originOf(read *wholeRequest) string {
-	for i := range c.history {
-		r := &c.history[i]
+func (l *requestLog) originOf(read *wholeRequest) string {
+	for i := range l.history {
+		r := &l.history[i]
 		if r.Key == read.Key && r.Value == read.Read && r.response.Reply == record.Responded &&
 			r.Outcome.NotDone() {
 			return fmt.Sprintf(", although %v had rejected that put with [%s]", r.responder(),
@@ -412,8 +417,8 @@ func (c *wholeChecker) originOf(read *wholeRequest) string {
 				len(read.Read), len(r.Value), formatState(r.state()))
 		}
 	}
-	for i := range c.history {
-		if r := &c.history[i]; r.Value == read.Read && r.Key != read.Key {
+	for i := range l.history {
+		if r := &l.history[i]; r.Value == read.Read && r.Key != read.Key {
 			return fmt.Sprintf(", but that value was written to key %.*q", maxValueLen, r.Key)
 		}
 	}

@@ -4,31 +4,31 @@ import (
 	"fmt"
 	"slices"
 
+	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/linearizability"
-	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
 
 // This file classifies the wrong responses of lists and of compare-and-set.
 
-// classifyList is like [wholeChecker.classify] for a verdict on a list. The anomaly of any other
+// classifyList is like [requestLog.classify] for a verdict on a list. The anomaly of any other
 // verdict is zero.
-func (c *wholeChecker) classifyList(v *linearizability.KeyVerdict) (Anomaly, string) {
+func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, string) {
 	if v.List.Error == 0 {
 		return Anomaly{}, ""
 	}
-	read := c.requestOf(v.Answer)
+	read := l.requestOf(v.Answer)
 	a := Anomaly{Kind: listKinds[v.List.Error], Read: read.id()}
-	a.Newer = c.requestOf(v.List.Evidence).id()
+	a.Newer = l.requestOf(v.List.Evidence).id()
 	if v.List.Error != linearizability.Missing {
 		return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
 	}
-	for i := range c.history {
-		later := &c.history[i]
+	for i := range l.history {
+		later := &l.history[i]
 		if later.Key != read.Key || !later.isRead() || later.Invoked < read.Invoked {
 			continue
 		}
-		tokens := vocabulary.Tokens(later.Read)
+		tokens := l.tokens(later.Read)
 		if slices.Contains(tokens, v.List.Token) {
 			a.Kind, a.Later = StaleRead, later.id()
 			break
@@ -37,7 +37,8 @@ func (c *wholeChecker) classifyList(v *linearizability.KeyVerdict) (Anomaly, str
 			a.Kind, a.Later = WriteLost, later.id()
 		}
 	}
-	if a.Kind == StaleRead && read.isFenced && c.requestOf(v.List.Evidence).isFenced {
+	isFinal := func(r *wholeRequest) bool { return r.isFenced && r.server != raft.None }
+	if a.Kind == StaleRead && isFinal(read) && isFinal(l.requestOf(v.List.Evidence)) {
 		a.Kind = Diverged
 	}
 	return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
@@ -50,7 +51,7 @@ var listKinds = [...]AnomalyKind{
 	linearizability.Missing: StaleOrLost,
 }
 
-// classifyComparison is like [wholeChecker.classify] for a compare-and-set. One that has succeeded
+// classifyComparison is like [requestLog.classify] for a compare-and-set. One that has succeeded
 // has read the value that it expected.
 func classifyComparison(r *wholeRequest, s *survey) (Anomaly, string) {
 	read := *r

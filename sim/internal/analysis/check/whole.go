@@ -2,11 +2,11 @@ package check
 
 import (
 	"cmp"
-	"fmt"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/record"
@@ -39,12 +39,8 @@ type wholeChecker struct {
 	workload workloadView
 	replicas replicaView
 
-	history []wholeRequest // in the order of the records
-	indexes map[requestID]int
-	writes  map[keyValue]writeView
-	// isComposite holds the keys that have had a modifier. Their values need not be those of single
-	// writes, so only package linearizability checks their reads.
-	isComposite map[string]bool
+	requestLog // of the clients and the operator
+	writes     map[keyValue]writeView
 
 	healedAt vtime.Time
 	halfTime vtime.Time // when half of the time limit for convergence has passed
@@ -61,36 +57,6 @@ type keyValue struct{ key, value string }
 type writeView struct {
 	invoked uint64 // when the first of them began
 	isKnown bool   // one was acknowledged, or the value was read
-}
-
-type wholeRequest struct {
-	record.Operation
-	server   raft.ServerID // the last server to which it was sent
-	isFenced bool          // it is a probe to a server that has returned the fence
-	exits    int           // the number of processes of that server that had ended by its return
-	response Response      // the last one
-	// isWitness reports that the request is the first to show that a write has taken effect. It is
-	// set only for reads that may be stale.
-	isWitness bool
-}
-
-// reads reports whether r is a read, with or without a result.
-func (r *wholeRequest) reads() bool { return operation.Of(r.Action).IsRead() }
-
-// directServer returns the server that has answered r, or raft.None if r was redirected.
-func (r *wholeRequest) directServer() raft.ServerID {
-	if r.response.IsRedirected() {
-		return raft.None
-	}
-	return r.server
-}
-
-// responder names the server that has answered r. After a redirect, only its address is known.
-func (r *wholeRequest) responder() string {
-	if host := r.response.Host; host != "" {
-		return fmt.Sprintf("%s (via %v)", host, r.server)
-	}
-	return r.server.String()
 }
 
 // A machineView is what the checker knows of a whole server since the cluster has healed.
@@ -110,12 +76,13 @@ type machineView struct {
 // ExpectWholeServers checks the given number of servers by their responses, against their claims.
 // Call it after Reset.
 func (c *Checker) ExpectWholeServers(claimed *claims.Server, servers int) {
-	c.evidence = &wholeChecker{
+	w := &wholeChecker{
 		family: family{&c.view, &c.report}, checker: c, claims: claimed,
-		workload: workloadView{id: claimed.Machines(servers).Workload()},
-		indexes:  map[requestID]int{}, writes: map[keyValue]writeView{},
-		isComposite: map[string]bool{},
+		workload:   workloadView{id: claimed.Machines(servers).Workload()},
+		requestLog: newRequestLog(vocabulary.Tokens), writes: map[keyValue]writeView{},
 	}
+	w.allowsStaleReads = claimed.StaleReads
+	c.evidence = w
 }
 
 func (c *wholeChecker) observe(r *record.Record) {
@@ -212,9 +179,6 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 		m.ignored++
 	}
 	row := operation.Of(r.Action)
-	if row.IsModifier() {
-		c.isComposite[r.Key] = true
-	}
 	// A stale read from a fenced server returns a state from any time since the fence.
 	invoked, isFenced := c.records, r.Client == 0 && row.IsRead() && m.isFenced
 	if isFenced && c.claims.StaleReads {
@@ -224,8 +188,7 @@ func (c *wholeChecker) onInvoked(r *record.Record) {
 	if row.Effect == operation.Overwrites && c.writes[kv].invoked == 0 {
 		c.writes[kv] = writeView{invoked: invoked}
 	}
-	c.indexes[idOf(r)] = len(c.history)
-	c.history = append(c.history, wholeRequest{
+	c.addRequest(wholeRequest{
 		Operation: record.Operation{
 			Client: r.Client, Number: r.Operation, Action: r.Action, Key: r.Key, Value: r.Value,
 			Invoked: invoked, InvokedAt: r.At,

@@ -18,7 +18,7 @@ import (
 
 // finish checks the history of the run.
 func (c *wholeChecker) finish() {
-	c.undecided = c.undecided.Without(Linearizability)
+	c.undecided, c.responders = c.undecided.Without(Linearizability), c.started
 	if c.claims.StaleReads {
 		c.checkStaleReads()
 	}
@@ -194,10 +194,7 @@ func (c *wholeChecker) failAt(v *linearizability.KeyVerdict, check Check) {
 	if c.violated.Has(check) {
 		return
 	}
-	anomaly, sentence := c.classifyList(v)
-	if anomaly.Kind == "" {
-		anomaly, sentence = c.classify(c.requestOf(v.Answer), new(c.survey()))
-	}
+	anomaly, sentence := c.classifyVerdict(v, new(c.survey()))
 	c.failWith(check, v.Answer.Event, v.Answer.ReturnedAt, anomaly, cmp.Or(sentence, v.Message))
 }
 
@@ -210,14 +207,6 @@ func (c *wholeChecker) failWith(
 	c.fail(check, "%s", message)
 	c.recordPosition = current
 	c.annotate(check, func(v *Violation) { v.anomaly = a })
-}
-
-// requestOf returns the request of which o is a copy, or nil if o is nil.
-func (c *wholeChecker) requestOf(o *record.Operation) *wholeRequest {
-	if o == nil {
-		return nil
-	}
-	return &c.history[c.indexes[requestID{o.Client, o.Number}]]
 }
 
 // label labels a request of the run. It names the server, because nothing else tells them apart.

@@ -1,13 +1,15 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/analysis/linearizability"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -67,9 +69,10 @@ func WorkloadHistory(notes []record.Record) *history.History {
 }
 
 // checkWorkloadHistory checks that the requests which the workload has recorded are linearizable.
+// It reports one response of each kind of anomaly, so that a known failure hides no other.
 func (c *wholeChecker) checkWorkloadHistory() {
 	notes := c.workload.history
-	if len(notes) == 0 || c.off.Has(Linearizability) || c.violated.Has(Linearizability) {
+	if len(notes) == 0 || c.off.Has(Linearizability) {
 		return
 	}
 	h := WorkloadHistory(notes)
@@ -77,17 +80,25 @@ func (c *wholeChecker) checkWorkloadHistory() {
 		return
 	}
 	c.exercised[Linearizability] += uint64(len(h.Requests))
-	first, isDecided := h.FirstFailure()
-	if !isDecided {
-		c.undecided = c.undecided.With(Linearizability)
-	}
-	if first != nil {
-		_, line := h.Lines(first.Answer)
-		a := Anomaly{Kind: listKinds[first.List.Error], Line: line}
-		if operation.Of(first.Answer.Action).Operands == operation.KeyHolder {
-			a.Kind = WrongHolder
+	var failures []linearizability.KeyVerdict
+	for _, v := range h.CheckKeys() {
+		if v.Answer == nil {
+			c.undecided = c.undecided.With(Linearizability)
+		} else {
+			failures = append(failures, v)
 		}
-		c.failWith(Linearizability, notes[line-1].Event, notes[line-1].At, a,
-			"in the workload's history, "+first.Message)
+	}
+	if len(failures) == 0 {
+		return
+	}
+	slices.SortFunc(failures, func(a, b linearizability.KeyVerdict) int {
+		return cmp.Compare(a.Answer.Returned, b.Answer.Returned)
+	})
+	for _, v := range newWorkloadLog(h, &c.workload).wrongReads(failures) {
+		if c.violated.Has(Linearizability) {
+			c.otherReads = append(c.otherReads, v)
+		} else {
+			c.failWith(Linearizability, v.Event, v.At, v.anomaly, v.Message)
+		}
 	}
 }

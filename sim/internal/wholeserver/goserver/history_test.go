@@ -2,8 +2,10 @@ package goserver_test
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,4 +86,33 @@ func TestStressAimsAtTheWorkloadHistory(t *testing.T) {
 		}
 	}
 	t.Error("no fault has followed a successful request")
+}
+
+// TestKnownFailureOfAWorkloadHidesNoOther lists a stale read by its identity, and by the one that
+// simulation version 10 gave it.
+func TestKnownFailureOfAWorkloadHidesNoOther(t *testing.T) {
+	t.Parallel()
+	const even = ", even if no unsynced data is lost"
+	const stale, unwritten, holder = "stale read" + even, "unwritten value" + even, "wrong holder of a lock" + even
+	for _, c := range []struct {
+		bugs, known string
+		want        []string // the first is the main one
+	}{
+		{"old-value", stale, []string{stale}},
+		{"old-value", "inconsistent reads" + even, []string{stale}},
+		{"old-value,two-holders", stale, []string{holder, stale}},
+		{"old-value,unwritten-value", "inconsistent reads" + even, []string{unwritten, stale}},
+		{"two-holders,old-value", holder, []string{stale, holder}},
+	} {
+		path := describeRecording(t, "", "-bug "+c.bugs)
+		edit(t, path, "workload_args", fmt.Sprintf("known_failures = [%q]\nworkload_args", c.known))
+		r := new(lab.Lab).Run(load(t, path, alone()), 1, nil)
+		var got []string
+		for _, f := range r.Findings {
+			got = append(got, f.Identity)
+		}
+		if !slices.Equal(got, c.want) || r.IsKnownFailure() != (len(c.want) == 1) {
+			t.Errorf("%+v: got the findings %+v", c, r.Findings)
+		}
+	}
 }

@@ -32,8 +32,10 @@ var serverName = regexp.MustCompile(`\bn\d+\b`)
 func (l *Log) Symptom(v *check.Violation) string {
 	symptom, _, _ := strings.Cut(check.Gist(v), ";")
 	switch a, exiting := check.AnomalyOf(v), l.firstExiting(v); {
-	case l.byID[a.Read] != nil, a.Line != 0:
+	case l.byID[a.Read] != nil:
 		return kindName(a.Kind)
+	case a.Line != 0:
+		return kindName(cmp.Or(a.FormerKind, a.Kind))
 	case l.isPanic(v) && l.panicked.Success:
 		symptom, _, _ = strings.Cut(l.panicked.Text, ";")
 	case l.isWorkloadFailure(v) && l.panicked.Key == frozen.Workload:
@@ -57,15 +59,19 @@ func (l *Log) Symptom(v *check.Violation) string {
 	return text.Truncate(strings.TrimSuffix(symptom, ":"), symptomMax)
 }
 
-func kindName(k check.AnomalyKind) string { return cmp.Or(string(k), "inconsistent reads") }
+func kindName(k check.AnomalyKind) string { return string(cmp.Or(k, check.Unclassified)) }
 
 // BroadNames returns the names besides its identity by which known_failures may list v. The first
 // is its symptom or, if it has none, its check.
 func (l *Log) BroadNames(v *check.Violation) []string {
 	name := cmp.Or(l.Symptom(v), checkname.Failure(v.Check.String(), v.Assertion))
 	names := []string{text.Line(name)}
-	if former := check.AnomalyOf(v).FormerKind; former != "" {
-		names = append(names, string(former))
+	a := check.AnomalyOf(v)
+	if a.FormerKind != "" {
+		names = append(names, string(a.FormerKind))
+	}
+	if a.FormerKind != "" && a.Line != 0 && strings.HasSuffix(check.Identity(v), withoutLoss) {
+		names = append(names, string(a.FormerKind)+withoutLoss)
 	}
 	return names
 }
@@ -103,10 +109,15 @@ func (l *Log) Identity(v *check.Violation, f *Facts) (identity string) {
 	return text.Line(cmp.Or(identity, l.BroadNames(v)[0]))
 }
 
+// The identity of a wrong read ends with one of these.
+const (
+	withLoss    = ", only if unsynced data is lost"
+	withoutLoss = ", even if no unsynced data is lost"
+)
+
 // wrongReadIdentity names a wrong read. The loss of data shows as almost any kind, depending on
 // which servers have lost it and on what is read later.
 func (l *Log) wrongReadIdentity(v *check.Violation, f *Facts) string {
-	const withLoss = ", only if unsynced data is lost"
 	switch needsLoss := l.NeedsLoss(v, f.Lossless); {
 	case needsLoss && check.AnomalyOf(v).Kind == check.Unwritten:
 		return string(check.Unwritten) + withLoss
@@ -116,7 +127,7 @@ func (l *Log) wrongReadIdentity(v *check.Violation, f *Facts) string {
 	others := slices.DeleteFunc(slices.Clone(f.WrongReads), func(other check.Violation) bool {
 		return l.NeedsLoss(&other, f.Lossless)
 	})
-	return kindName(likelyKind(v, others)) + ", even if no unsynced data is lost"
+	return kindName(likelyKind(v, others)) + withoutLoss
 }
 
 // NeedsLoss reports whether the wrong read v follows a loss, and none like it is among those of the
@@ -134,16 +145,19 @@ func (l *Log) NeedsLoss(v *check.Violation, lossless []check.Violation) bool {
 	})
 }
 
-// likelyKind returns the kind of a wrong read or, if that is not definite, of another one.
+// likelyKind returns the kind of a wrong read or, if that is not definite, of another one in the
+// same history that may have the same cause.
 func likelyKind(v *check.Violation, others []check.Violation) check.AnomalyKind {
-	kind := check.AnomalyOf(v).Kind
+	a := check.AnomalyOf(v)
 	for i := range others {
-		other := check.AnomalyOf(&others[i]).Kind
-		if !kind.IsDefinite() && other.IsDefinite() && other != check.Unwritten {
-			kind = other
+		other := check.AnomalyOf(&others[i])
+		isRelated := other.Kind != check.Unwritten && other.Kind != check.WrongHolder &&
+			(other.Line == 0) == (a.Line == 0)
+		if !a.Kind.IsDefinite() && other.Kind.IsDefinite() && isRelated {
+			return other.Kind
 		}
 	}
-	return kind
+	return a.Kind
 }
 
 // hangIdentity names a lack of progress by what is stuck. The symptom of one deadlock depends on

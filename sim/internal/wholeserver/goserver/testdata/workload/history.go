@@ -56,11 +56,8 @@ func recordRequests(ctx context.Context, name string) {
 		record(7, "ok", "read", "list", []int{})
 	case "no-key":
 		record(7, "invoke", "read", []any{}...)
-	case "two-holders":
-		for process := 7; process < 9; process++ {
-			record(process, "invoke", "acquire", "lock", nil)
-			record(process, "ok", "acquire", "lock", nil)
-		}
+	default:
+		recordAnomalies(strings.Split(*bug, ","))
 	}
 	var wg sync.WaitGroup
 	for process := range 2 {
@@ -73,6 +70,28 @@ func recordRequests(ctx context.Context, name string) {
 	wg.Wait()
 	if err := history.file.Sync(); err != nil {
 		log.Fatal(err)
+	}
+}
+
+// recordAnomalies records a wrong response for each name.
+func recordAnomalies(names []string) {
+	complete := func(process int, f, key string, sent, returned any) {
+		record(process, "invoke", f, key, sent)
+		record(process, "ok", f, key, returned)
+	}
+	for _, name := range names {
+		switch name {
+		case "two-holders":
+			complete(7, "acquire", "lock", nil, nil)
+			complete(8, "acquire", "lock", nil, nil)
+		case "old-value":
+			complete(7, "write", "x", 1, 1)
+			complete(7, "write", "x", 2, 2)
+			complete(8, "read", "x", nil, 1)
+			complete(8, "read", "x", nil, 2)
+		case "unwritten-value":
+			complete(8, "read", "x", nil, 999)
+		}
 	}
 }
 
