@@ -33,6 +33,9 @@ const (
 	OddValue    Note = "returns more than a written value: " // precedes the response
 	NoFile      Note = "has no file to damage that matches " // precedes a pattern
 
+	EmptyElement Note = "returns a list with an empty element: " // precedes the response
+	LargeState   Note = "returns a state that is too large to compare in full"
+
 	// These precede a call of the operator, whose name is the key of the record.
 	Called    Note = "receives the call "
 	Completes Note = "completes the call "
@@ -74,7 +77,7 @@ func NoteOf(text string) (kind Note, rest string) {
 		Terminated, ShortRead, NotImplemented, Recovers, Reaches, Misses, Fails, Panics,
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
 		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile, Endless,
-		IsRestarted, StatesAgree, StatesDiffer, NoState, Records,
+		IsRestarted, StatesAgree, StatesDiffer, NoState, Records, EmptyElement, LargeState,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

@@ -27,6 +27,8 @@ const (
 	ProbeKey = "simprobe"
 	// FreshKey is a key that the operator first writes after its final reads.
 	FreshKey = "simfresh"
+	// FreshList is a list to which the operator first appends after its final reads.
+	FreshList = "simlist"
 	// PreloadPrefix precedes the number of each key that the operator writes before the faults.
 	PreloadPrefix = "simload"
 )

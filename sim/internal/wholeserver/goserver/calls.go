@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/wasmbuild"
@@ -25,7 +26,12 @@ func (p *process) Call(c server.Call) {
 	b, id := p.names, fmt.Sprint("call ", c.Number)
 	b.i, b.j, b.servers = int(c.Server), int(c.Peer), p.cluster.table.Present()
 	if c.Name == claims.State {
-		handle := func(r response) { p.host.Called(p.stateIn(r, uint64(c.Number))) }
+		handle := func(r response) {
+			if r.hasCode() && len(r.body) == wasmbuild.BodyMax {
+				p.host.Note(string(frozen.LargeState))
+			}
+			p.host.Called(p.stateIn(r, uint64(c.Number)))
+		}
 		p.call(id, c.Timeout, wasmbuild.State, &p.state, b, handle)
 	} else {
 		handle := func(r response) { p.host.Called(r.typed(uint64(c.Number), p.classifyCall(r))) }
@@ -39,15 +45,8 @@ func (d *description) stateIn(r response, number uint64) server.Response {
 	if !d.isSuccess(r) {
 		return r.typed(number, record.Rejected)
 	}
-	parts := []string{r.text}
-	if d.statePattern != nil {
-		parts = nil
-		for _, match := range d.statePattern.FindAllStringSubmatch(r.text, -1) {
-			parts = append(parts, match[min(1, len(match)-1):]...)
-		}
-	}
 	typed := r.typed(number, record.OK)
-	typed.Detail = strings.TrimSpace(strings.Join(parts, " "))
+	typed.Detail = strings.TrimSpace(strings.Join(r.selected(d.statePattern), " "))
 	if typed.Detail == "" { // it would be equal whatever the servers have
 		typed.Outcome, typed.Detail = record.Rejected, "the state is empty"
 		if d.statePattern != nil {

@@ -38,6 +38,7 @@ type description struct {
 	notFound               *regexp.Regexp
 	failed, written, value *regexp.Regexp // may be nil
 	mismatch, statePattern *regexp.Regexp // may be nil
+	listPattern            *regexp.Regexp // may be nil
 	calls                  []request      // in the order of Calls
 	rejected, callRejected *regexp.Regexp // may be nil
 }
@@ -78,7 +79,7 @@ func parseDescription(name string, data []byte) (d description, err error) {
 		requireWith(&r, root, "disk_faults", "needs_repair")
 		requireWith(&r, root, "upgrade", "upgrade_module", "upgrade_args")
 		requireWith(&r, root, "workload", "workload_args", "workload_ready", "workload_history")
-		requireWith(&r, root, "append", "get_list")
+		requireWith(&r, root, "append", "get_list", "list_pattern")
 		requireWith(&r, root, "cas", "mismatch")
 		requireWith(&r, root, "state", "state_pattern")
 	}
@@ -189,9 +190,9 @@ func (d *description) sendsLines(matches func(*operation.Row) bool) bool {
 func (d description) digest() string {
 	patterns := fmt.Sprintf("%q", []*regexp.Regexp{
 		d.notFound, d.failed, d.written, d.value, d.workloadReady, d.forbiddenOutput, d.rejected,
-		d.callRejected, d.mismatch, d.statePattern,
+		d.callRejected, d.mismatch, d.statePattern, d.listPattern,
 	})
-	d.mismatch, d.statePattern = nil, nil
+	d.mismatch, d.statePattern, d.listPattern = nil, nil, nil
 	d.value, d.forbiddenOutput, d.rejected, d.callRejected = nil, nil, nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil

@@ -127,6 +127,9 @@ func templateNames() (names []string) {
 var requestKeys = append(templateKeys(), []toml.Field[description]{
 	toml.Key("get_list", "", "the request that reads all values of a list in order, if get cannot",
 		requestOrFunctionKind("key"), func(d *description) *request { return &d.getList }),
+	toml.Key("list_pattern", "", "a regular expression for the parts of that response that hold "+
+		"the list; if it has groups, only they count",
+		lineKind, func(d *description) **regexp.Regexp { return &d.listPattern }),
 	toml.Key("mismatch", "", "a regular expression for the response to a cas that has found "+
 		"another value",
 		lineKind, func(d *description) **regexp.Regexp { return &d.mismatch }),

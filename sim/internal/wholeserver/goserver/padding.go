@@ -46,45 +46,56 @@ func unpad(token, padding string) string {
 
 // abbreviations maps the short forms in the text of a response to the values that they replace.
 //
-// A short form is a token with a few x. The patterns of a description see only that, so they need
+// A short form is a token with a few x. The patterns of a description see that first, so they need
 // not know the letters of the padding, and their cost does not depend on the size of values.
 type abbreviations map[string]string
 
 // abbreviate returns body with a short form for each padded token, also in base64.
-func (a abbreviations) abbreviate(body string) string {
-	var short strings.Builder
-	for rest := a.abbreviatePlain(body); ; {
+func (a abbreviations) abbreviate(body string) string { return replacePadding(body, a.add) }
+
+// withPlainPadding returns body with only x in the padding of its tokens. No offset changes.
+func withPlainPadding(body string) string {
+	return replacePadding(body, func(_, padding string) string {
+		return strings.Repeat("x", len(padding))
+	})
+}
+
+// replacePadding returns body with the padding of each token replaced, also in base64.
+func replacePadding(body string, replace func(token, padding string) string) string {
+	var out strings.Builder
+	for rest := replacePaddingInText(body, replace); ; {
 		start := strings.Index(rest, "Yz") // see tokenInBase64
 		if start < 0 {
-			return short.String() + rest
+			return out.String() + rest
 		}
 		end := len(rest) - len(strings.TrimLeft(strings.TrimLeft(rest[start:], base64Digits), "="))
 		encoded := rest[start:end]
 		value, err := base64.StdEncoding.DecodeString(encoded)
 		if err == nil && strings.Contains(string(value), plainPadding) {
-			encoded = base64.StdEncoding.EncodeToString([]byte(a.abbreviatePlain(string(value))))
+			replaced := replacePaddingInText(string(value), replace)
+			encoded = base64.StdEncoding.EncodeToString([]byte(replaced))
 		}
-		short.WriteString(rest[:start] + encoded)
+		out.WriteString(rest[:start] + encoded)
 		rest = rest[end:]
 	}
 }
 
 var tokenAtEnd = regexp.MustCompile(`c\d+-\d+$`)
 
-func (a abbreviations) abbreviatePlain(body string) string {
+func replacePaddingInText(body string, replace func(token, padding string) string) string {
 	const tokenMax = len("c4294967295-4294967295")
-	var short strings.Builder
+	var out strings.Builder
 	for {
 		start := strings.Index(body, plainPadding)
 		if start < 0 {
-			return short.String() + body
+			return out.String() + body
 		}
 		end := len(body) - len(strings.TrimLeft(body[start:], paddingLetters))
 		token, padding := tokenAtEnd.FindString(body[max(0, start-tokenMax):start]), body[start:end]
 		if token != "" {
-			padding = a.add(token, padding)
+			padding = replace(token, padding)
 		}
-		short.WriteString(body[:start] + padding)
+		out.WriteString(body[:start] + padding)
 		body = body[end:]
 	}
 }

@@ -37,15 +37,24 @@ func (d *description) exactValue(r response, first string) (record.Outcome, stri
 	if d.value == nil {
 		return record.OK, first
 	}
-	m := d.value.FindStringSubmatch(r.status + " " + strings.TrimRight(r.text, "\r\n"))
-	if m == nil {
-		return 0, ""
+	short := r.status + " " + strings.TrimRight(r.text, "\r\n")
+	if m := d.value.FindStringSubmatch(short); m != nil && isToken(m[1]) {
+		return record.OK, findValue(m[1])
 	}
-	value := findValue(m[1])
-	if value == "" || m[1] != value && m[1] != base64.StdEncoding.EncodeToString([]byte(value)) {
-		return 0, ""
+	// The pattern may depend on the length of the value.
+	full := r.status + " " + strings.TrimRight(r.body, "\r\n")
+	if m := d.value.FindStringSubmatchIndex(withPlainPadding(full)); m != nil && m[2] >= 0 {
+		if group := r.values.abbreviate(full[m[2]:m[3]]); isToken(group) {
+			return record.OK, findValue(group)
+		}
 	}
-	return record.OK, value
+	return 0, ""
+}
+
+// isToken reports whether s is exactly one token, as it is or in base64.
+func isToken(s string) bool {
+	value := findValue(s)
+	return value != "" && (s == value || s == base64.StdEncoding.EncodeToString([]byte(value)))
 }
 
 // isOdd reports whether the body of a response contains binary data or a second token beside the

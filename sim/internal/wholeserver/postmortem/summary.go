@@ -263,4 +263,11 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 		all.add(claims.OddValues, "set the key value to check the whole response: %v returned a "+
 			"second value or binary data %v", id, t)
 	}
+	if t, ok := m.notes[frozen.EmptyElement]; ok {
+		all.add(claims.OddValues, "%v returned a list with an empty element %v", id, t)
+	}
+	if _, ok := m.notes[frozen.LargeState]; ok {
+		all.add(claims.NotRead, "only the beginning of the state of %v was compared, because it "+
+			"is too large; return a hash instead", id)
+	}
 }
