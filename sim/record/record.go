@@ -259,7 +259,7 @@ const (
 	// A run of whole servers also has Text set in its Started records. It has no Applied records,
 	// and a probe is a request of the operator:
 	//
-	//	Submitted  Action, Key, and Value of the request
+	//	Submitted  Action, Key, and Value of the request, Text (the value that a probe expects)
 	//	Answered   Reply, Count (the HTTP status), Key (the host of the last redirect),
 	//	           Text (the response with its redirects, or the reason why there is none)
 	//	Written    Text (the system call)

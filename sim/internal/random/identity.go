@@ -139,6 +139,7 @@ const (
 	LimitFactor    Purpose = 105 // the factor by which a server's limit differs
 	EmptyValue     Purpose = 106 // whether a value is empty
 	ReadsList      Purpose = 107 // whether a get reads a list
+	PreloadSample  Purpose = 108 // the preloaded keys that the final reads include
 
 	ResumeOrder Purpose = 110 // the input that a resumed black box reads next
 )

@@ -7,6 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world/client"
@@ -52,13 +53,16 @@ type audit struct {
 	// never serves them.
 	optionalAt  vtime.Time
 	sentAt      vtime.Time // of the last probe
-	completedAt vtime.Time
+	completedAt vtime.Time // or paused
 	// uncounted is the number of further probes whose time is added to the limit for convergence.
-	uncounted int
-	excluded  vtime.Duration // the time that has been added
-	waited    vtime.Duration // the part of it from excludeWait
-	rereads   int
-	polls     int // the number of times that pollInterval has passed since healing
+	uncounted  int
+	excluded   vtime.Duration // the time that has been added
+	waited     vtime.Duration // the part of it from excludeWait
+	rereads    int
+	freshValue string // the last value that was sent in a write of [frozen.FreshKey]
+	// pauses reports that the audit will wait before its changes, until [audit.resume] is called.
+	pauses bool
+	polls  int // the number of times that pollInterval has passed since healing
 }
 
 type auditStage uint8
@@ -72,6 +76,7 @@ const (
 	auditReading                          // reading the other keys from that server
 	auditComparing                        // reading a server's own copy
 	auditRereading                        // reading a key again whose copy has differed
+	auditPaused                           // the operator compares the states
 	auditChanging                         // changing keys through every server
 	auditComplete
 )
@@ -91,6 +96,7 @@ func newAudit(w *World, admin *administrator) *audit {
 	return &audit{
 		environment: &w.environment, cluster: &w.cluster, clients: &w.clients,
 		events: &w.clientEvents, world: w, claims: admin.claims, admin: admin,
+		pauses: admin.claims.HasState,
 	}
 }
 
@@ -140,6 +146,9 @@ func (a *audit) onStopped(id raft.ServerID) {
 // send schedules a probe for the server a.to. Any earlier probe is abandoned.
 func (a *audit) send(action record.Action, key, value string, after vtime.Duration) {
 	a.probe = record.Operation{Number: a.probe.Number + 1, Action: action, Key: key, Value: value}
+	if operation.Of(action).HasExpected() {
+		a.probe.Expected = a.freshValue
+	}
 	to, request := a.to, server.Request{
 		Operation: a.probe.Number, Command: client.CommandOf(&a.probe), Content: new(a.probe),
 	}
@@ -170,7 +179,8 @@ func (a *audit) newValue() string { return "c0-" + strconv.Itoa(int(a.probe.Numb
 
 // awaits reports whether the audit waits for the result of a request.
 func (a *audit) awaits(r *server.Request) bool {
-	return r.Operation == a.probe.Number && a.stage != auditIdle && a.stage != auditComplete
+	return r.Operation == a.probe.Number && a.stage != auditIdle && a.stage != auditPaused &&
+		a.stage != auditComplete
 }
 
 // onAnswer handles the response to a probe. The lack of one is an answer too.

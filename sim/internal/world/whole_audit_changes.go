@@ -6,13 +6,14 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
-// After its reads, an [audit] changes some keys through every server. A deadlock may block only
-// writes, deletes, new keys, or the key of a write that has failed.
+// After its reads, an [audit] changes some keys through every server. A deadlock may block only one
+// kind of request, new keys, or the key of a write that has failed.
 
 // A plannedProbe is a probe that has yet to get a response.
 type plannedProbe struct {
@@ -22,22 +23,54 @@ type plannedProbe struct {
 }
 
 const (
-	suspectsMax = 3               // the number of the clients' keys that the audit changes
-	changesMax  = suspectsMax + 2 // the number of changes for each server
+	suspectsMax = 3 // the number of the clients' keys that the audit changes
+	// changesMax bounds the number of probes for each server.
+	changesMax = suspectsMax + operation.Count
 )
 
+// beginChanges begins the last stage, or pauses before it, because it may repair a divergence.
 func (a *audit) beginChanges() {
+	if a.pauses {
+		a.stage, a.completedAt = auditPaused, a.recorder.Now()
+		return
+	}
 	a.stage, a.planned = auditChanging, nil
 	servers, suspects := a.servers(), a.suspectKeys()
 	for id := servers.Next(raft.None); id != raft.None; id = servers.Next(id) {
-		for _, key := range append(suspects, frozen.FreshKey) {
+		for _, key := range suspects {
 			a.planned = append(a.planned, plannedProbe{id, record.Write, key})
 		}
-		if a.claims.Operations[record.Clear] {
-			a.planned = append(a.planned, plannedProbe{id, record.Clear, frozen.FreshKey})
-		}
+		a.planEveryOperation(id)
 	}
 	a.changeNext(0)
+}
+
+// resume continues an audit that has paused.
+func (a *audit) resume() {
+	a.pauses = false
+	a.beginChanges()
+}
+
+// planEveryOperation plans one probe for each operation of the description. The write comes first
+// and a delete last, so that the key exists for the others.
+func (a *audit) planEveryOperation(id raft.ServerID) {
+	plan := func(action record.Action, key string) {
+		if a.claims.Operations[action] {
+			a.planned = append(a.planned, plannedProbe{id, action, key})
+		}
+	}
+	plan(record.Write, frozen.FreshKey)
+	for _, row := range operation.Described() {
+		switch action := record.Action(row.Number); {
+		case row.IsPlain(), !a.claims.Operations[action]:
+		case row.IsModifier():
+			plan(action, frozen.FreshList)
+			plan(record.Get, frozen.FreshList)
+		default:
+			plan(action, frozen.FreshKey)
+		}
+	}
+	plan(record.Clear, frozen.FreshKey)
 }
 
 // suspectKeys returns the keys with the most changes of unknown outcome. A store may reject a put
@@ -60,6 +93,9 @@ func (a *audit) changeNext(after vtime.Duration) {
 	p, value := a.planned[0], ""
 	if p.action.SetsValue() {
 		value = a.newValue()
+	}
+	if p.action == record.Write && p.key == frozen.FreshKey {
+		a.freshValue = value
 	}
 	a.send(p.action, p.key, value, after)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -14,7 +15,7 @@ import (
 // preload, but only for the time that a search allows for it.
 
 // preloadSample is the approximate number of preloaded keys that the audit reads.
-const preloadSample = 10
+const preloadSample = 100
 
 func (a *audit) beginPreload() {
 	a.stage, a.clientsAt = auditPreloading, a.recorder.Now().Add(a.claims.PreloadTime())
@@ -30,7 +31,7 @@ func (a *audit) preloadNext(after vtime.Duration) {
 func (a *audit) onPreloaded(outcome record.Outcome) {
 	total, delay := a.claims.Preload.Keys, vtime.Duration(0)
 	if outcome == record.OK {
-		if a.preloaded%max(1, total/preloadSample) == 0 || a.preloaded == total-1 {
+		if a.isSampled(a.preloaded) {
 			a.clients.changed[a.probe.Key] = 0
 		}
 		a.preloaded++
@@ -47,4 +48,12 @@ func (a *audit) onPreloaded(outcome record.Outcome) {
 		a.clientsAt = 0
 		a.clients.start()
 	}
+}
+
+// isSampled reports whether the final reads include the preloaded key with the given index. The
+// sample depends on the seed, so that a sweep reads every key.
+func (a *audit) isSampled(index int) bool {
+	total := a.claims.Preload.Keys
+	draw := random.NewStream(a.seed, random.Client(0)).Draw(uint64(index), random.PreloadSample)
+	return index == 0 || index == total-1 || random.Below(draw, uint64(total)) < preloadSample
 }

@@ -90,7 +90,8 @@ func (o *operator) scheduleAt(t *delayedTask, at vtime.Time) {
 }
 
 // goal lets shutdowns and membership changes finish, audits the data, ends the workload, compares
-// the states of the servers, and watches them stay up.
+// the states of the servers, and watches them stay up. The states are also compared before the last
+// stage of the audit.
 func (o *operator) goal() record.Ending {
 	if !o.phase.healed && (o.workload != raft.None || o.admin.isBusy()) {
 		return 0 // a workload runs for the whole first phase
@@ -104,27 +105,47 @@ func (o *operator) goal() record.Ending {
 		o.planRestarts(o.config.settleLimit() / 2)
 	}
 	if o.audit != nil {
-		if ending := o.audit.goal(); ending != record.Mended {
+		if ending := o.auditGoal(); ending != record.Mended {
 			return ending
 		}
-		o.recovered = max(o.recovered, o.audit.completedAt.Sub(o.limitFrom)-o.audit.excluded, 1)
 	}
 	o.admin.onAudited()
-	if o.admin.isBusy() {
-		return 0
-	}
-	if o.workload != raft.None {
-		o.signalOnce()
-		return 0
-	}
-	if o.claims.HasState && !o.states.isEqual {
-		o.compareOnce()
-		return 0
-	}
-	if o.planRestarts(evictionMax) || !o.uptime.isOver() {
+	if !o.quiesce() || o.planRestarts(evictionMax) || !o.uptime.isOver() {
 		return 0
 	}
 	return record.Mended
+}
+
+// auditGoal returns the goal of the audit, and compares the states while the audit is paused.
+func (o *operator) auditGoal() record.Ending {
+	a := o.audit
+	ending := a.goal()
+	isPaused := ending == 0 && a.stage == auditPaused
+	if isPaused || ending == record.Mended {
+		o.recovered = max(o.recovered, a.completedAt.Sub(o.limitFrom)-a.excluded, 1)
+	}
+	if isPaused && o.workload != raft.None {
+		o.admin.onAudited() // the final checks of a workload must not reach a removed server
+	}
+	if isPaused && o.quiesce() {
+		o.states = stateComparison{admin: &o.admin}
+		a.resume()
+	}
+	return ending
+}
+
+// quiesce ends the workload, and then compares the states. It reports whether both are done.
+func (o *operator) quiesce() bool {
+	switch {
+	case o.admin.isBusy():
+	case o.workload != raft.None:
+		o.signalOnce()
+	case o.claims.HasState && !o.states.isEqual:
+		o.compareOnce()
+	default:
+		return true
+	}
+	return false
 }
 
 // restartLimit makes the time limit for convergence count from the given time.

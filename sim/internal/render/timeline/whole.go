@@ -197,7 +197,8 @@ func (s *Printer) printProbe(r *record.Record) {
 		return
 	}
 	isChange := operation.Of(p.Action).IsChange()
-	purpose := pick(p.Key == frozen.ProbeKey || isChange, "probe", "final read")
+	purpose := pick(p.Key == frozen.ProbeKey || p.Key == frozen.FreshList || isChange, "probe",
+		"final read")
 	if number, isPreload := strings.CutPrefix(p.Key, frozen.PreloadPrefix); isPreload && isChange {
 		purpose = "preload"
 		if r.Outcome.Answered() && !isRound(number) && !s.options.Full {
@@ -206,7 +207,8 @@ func (s *Printer) printProbe(r *record.Record) {
 	}
 	what := s.sprintf("the operator's %s%s, %s", purpose,
 		pick(p.Text == frozen.LocalRead, " of its own copy", ""),
-		vocabulary.Request(vocabulary.Described(p.Action), p.Key, vocabulary.Value(p.Value), ""))
+		vocabulary.Request(vocabulary.Described(p.Action), p.Key, vocabulary.Value(p.Value),
+			pick(operation.Of(p.Action).HasExpected(), p.Text, "")))
 	if quote := s.quoteIfNew(r); r.Outcome.Answered() {
 		s.printWhole(r, s.sprintf("answers %s: %s%s", what,
 			vocabulary.Response(r.Outcome, vocabulary.Value(r.Value)), quote), false)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -164,7 +165,7 @@ func Push(ctx context.Context, server int, key, value string) error {
 
 func Range(ctx context.Context, server int, key string) ([]string, error) {
 	_, body, err := post(ctx, server, "list", key)
-	return strings.FieldsFunc(body, func(c rune) bool { return strings.ContainsRune("[\" ]", c) }), err
+	return strings.FieldsFunc(body, func(c rune) bool { return strings.ContainsRune("[\", ]", c) }), err
 }
 
 func Swap(ctx context.Context, server int, key, expected, value string) (bool, error) {
@@ -246,6 +247,58 @@ func TestStateNeedsAResponse(t *testing.T) {
 	}
 }
 
+// TestFinalProbesUseEveryOperation runs clients that send only puts, gets, and deletes.
+func TestFinalProbesUseEveryOperation(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"append", "cas", "list"} {
+		path := describeOperations(t, "-bug "+kind+"-hangs")
+		edit(t, path, "put = ", "limits.recovery = '12s'\nput = ")
+		if r := new(lab.Lab).Run(load(t, path, small()), 1, nil); violated(&r) != "liveness" {
+			t.Errorf("%s: status %v with the violation %v", kind, r.Status, r.Violation)
+		}
+	}
+}
+
+// TestStatesAreComparedBeforeTheFinalWrites has a divergence that those writes would repair.
+func TestStatesAreComparedBeforeTheFinalWrites(t *testing.T) {
+	t.Parallel()
+	const text = `num_nodes = 2
+num_clients = 1
+expect.min_answered_ratio = 0
+fault = [{at = "2s", do = "crash", node = "n1", for = "1s"}]
+workload.script = [
+  {at = "2100ms", client = "c1", write = "k", value = "1"},
+  {at = "2100ms", client = "c1", write = "k", value = "2"},
+  {at = "2100ms", client = "c1", write = "k", value = "3"},
+]`
+	for flags, want := range map[string]string{"": "", "-bug dirty-backup": "the servers have different states"} {
+		path := describeOperations(t, flags, "local_get")
+		edit(t, path, `"revision": (`, `"hash": (`)
+		hasChanged := false
+		r := new(lab.Lab).Run(load(t, path, text), 1, func(r *record.Record) {
+			hasChanged = hasChanged || r.Kind == record.Submitted && r.Key == frozen.FreshKey
+		})
+		if r.Symptom != want || hasChanged != (r.Status == lab.Pass) {
+			t.Errorf("flags %q: status %v, symptom %q, final writes %v", flags, r.Status, r.Symptom, hasChanged)
+		}
+	}
+}
+
+func TestOddLists(t *testing.T) {
+	t.Parallel()
+	r, verdict := verdictOf(load(t, describeOperations(t, "-bug empty-element"), small()))
+	if r.Status != lab.Pass || !slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "odd values" }) {
+		t.Errorf("want a pass with a warning, got\n%s", verdict)
+	}
+	for pattern, want := range map[string]string{`\[(.*)\]`: "", `items=(.*)`: "no_panic"} {
+		path := describeOperations(t, "")
+		edit(t, path, "put = ", "list_pattern = '"+pattern+"'\nput = ")
+		if r, verdict := verdictOf(load(t, path, small())); violated(&r) != want {
+			t.Errorf("with the pattern %s, want the violation %q, got\n%s", pattern, want, verdict)
+		}
+	}
+}
+
 func TestPreload(t *testing.T) {
 	t.Parallel()
 	reads, firstRequest, lastPreload := 0, uint64(0), uint64(0)
@@ -260,7 +313,8 @@ func TestPreload(t *testing.T) {
 			firstRequest = cmp.Or(firstRequest, r.Event)
 		}
 	})
-	if r.Status != lab.Pass || succeeded(&r, "preload") != 600 || reads != 2*11 || firstRequest < lastPreload {
+	isSample := reads > 2*70 && reads < 2*130 // about 100 keys from each server
+	if r.Status != lab.Pass || succeeded(&r, "preload") != 600 || !isSample || firstRequest < lastPreload {
 		t.Errorf("status %v, counts %v, %d final reads, first request %d, last preload %d", r.Status, r.Requests,
 			reads, firstRequest, lastPreload)
 	}

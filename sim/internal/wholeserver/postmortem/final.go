@@ -44,11 +44,16 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 // lastFinalRead returns the operator's last read from a server, or nil.
 func (l *Log) lastFinalRead(id raft.ServerID) *request {
 	for _, r := range slices.Backward(l.requests) {
-		if r.Client == 0 && r.server == id && r.reads() {
+		if r.isFinalRead() && r.server == id {
 			return r
 		}
 	}
 	return nil
+}
+
+// isFinalRead reports whether r is one of the operator's reads that precede its changes.
+func (r *request) isFinalRead() bool {
+	return r.Client == 0 && r.reads() && r.Key != frozen.FreshList
 }
 
 // isCurrent reports whether a server that had caught up has answered a read of the operator, which
@@ -69,9 +74,9 @@ func (l *Log) isCurrent(read *request) bool {
 func (l *Log) finalChanges() (changes []*request) {
 	for _, r := range l.requests {
 		switch {
-		case r.Client != 0:
-		case r.reads():
+		case r.isFinalRead():
 			changes = nil
+		case r.Client != 0, r.reads():
 		case r.classified != 0 && r.response.Reply == record.Responded:
 			changes = append(changes, r)
 		}

@@ -7,6 +7,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/record"
@@ -95,12 +96,15 @@ func (l *Log) addOpenRequests(out *text.Entries, id raft.ServerID) {
 	}
 }
 
-// addResponses adds the last response of each server to a put and to a get.
+// addResponses adds the last response of each server to a put and to a get, and to any other kind
+// of request that has failed.
 func (l *Log) addResponses(out *text.Entries, through uint64) {
 	var lines []string
 	for _, id := range l.servers() {
-		for _, action := range []record.Action{record.Write, record.Get} {
-			if line := l.lastResponses(id, action, through); line != "" {
+		for _, row := range operation.Described() {
+			action := record.Action(row.Number)
+			line, hasFailed := l.lastResponses(id, action, through)
+			if hasFailed || line != "" && (action == record.Write || action == record.Get) {
 				lines = append(lines,
 					fmt.Sprintf("%v to %v: %s", vocabulary.Described(action), id, line))
 			}
@@ -111,7 +115,9 @@ func (l *Log) addResponses(out *text.Entries, through uint64) {
 
 // lastResponses describes a server's last response to an action, and since when such requests have
 // failed. It returns "" if the server has received none.
-func (l *Log) lastResponses(id raft.ServerID, action record.Action, through uint64) string {
+func (l *Log) lastResponses(
+	id raft.ServerID, action record.Action, through uint64,
+) (line string, hasFailed bool) {
 	var success *request
 	var failures []*request
 	for _, r := range l.requests {
@@ -127,13 +133,13 @@ func (l *Log) lastResponses(id raft.ServerID, action record.Action, through uint
 		failures = failures[:len(failures)-1] // the end of the run has cut it short
 	}
 	if len(failures) == 0 && success == nil {
-		return ""
+		return "", false
 	}
 	if len(failures) == 0 {
 		return fmt.Sprintf("the last was answered at %v [%s]", success.InvokedAt,
-			cmp.Or(success.response.String(), "ok"))
+			cmp.Or(success.response.String(), "ok")), false
 	}
-	line := "none has ever succeeded"
+	line = "none has ever succeeded"
 	if success != nil {
 		line = fmt.Sprintf("none has succeeded since %v", success.InvokedAt)
 	}
@@ -142,7 +148,7 @@ func (l *Log) lastResponses(id raft.ServerID, action record.Action, through uint
 	if first.form() != last.form() {
 		line += fmt.Sprintf(", the first at %v with [%s]", first.InvokedAt, first.responseText())
 	}
-	return line + fmt.Sprintf(", the last with [%s]", last.responseText())
+	return line + fmt.Sprintf(", the last with [%s]", last.responseText()), true
 }
 
 func (r *request) responseText() string { return cmp.Or(r.response.Text, "no response") }

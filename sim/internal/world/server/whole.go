@@ -255,7 +255,13 @@ func (b *wholeDriver) respond(r *Response) EffectKind {
 
 func (b *wholeDriver) recorded(value string) string { return RecordedValue(b.config, value) }
 
-func (b *wholeDriver) handleRequest(r Request) { b.submit(r, "", b.latest.Request) }
+func (b *wholeDriver) handleRequest(r Request) {
+	expected := ""
+	if r.Client == 0 { // a probe has no Invoked record
+		expected = r.Content.Expected
+	}
+	b.submit(r, expected, b.latest.Request)
+}
 
 // ReadLocally is like [Server.Propose] for a get of a whole server's own copy.
 func (s *Server) ReadLocally(r Request) {

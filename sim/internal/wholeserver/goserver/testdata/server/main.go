@@ -230,6 +230,9 @@ func serve(w http.ResponseWriter, r *http.Request, primary string) {
 	readsLocally := r.Method == "GET" &&
 		(*local || r.URL.RawQuery == "local" || *bug == "stale-read" || *bug == "stuck-backup")
 	if *follow != "" && !readsLocally {
+		if *bug == "dirty-backup" {
+			keepRedirected(r)
+		}
 		http.Redirect(w, r, "http://"+primary+"/"+key, http.StatusFound)
 		return
 	}

@@ -3,6 +3,8 @@ package main
 import (
 	"flag"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -27,6 +29,9 @@ func serveOperation(w http.ResponseWriter, r *http.Request, primary string) {
 		http.Redirect(w, r, "http://"+primary+r.URL.Path, http.StatusTemporaryRedirect)
 		return
 	}
+	for *bug == name+"-hangs" {
+		time.Sleep(time.Hour)
+	}
 	takeTicket()
 	state.Lock()
 	defer state.Unlock()
@@ -34,13 +39,34 @@ func serveOperation(w http.ResponseWriter, r *http.Request, primary string) {
 	case "append":
 		extend(key, operands[1])
 	case "list":
-		fmt.Fprintf(w, "%q", listOf(key))
+		list := listOf(key)
+		if *bug == "empty-element" && len(list) > 0 {
+			list = append(make([]string, len(list)), list...)
+		}
+		fmt.Fprintf(w, "%s", strings.ReplaceAll(fmt.Sprintf("%q", list), " ", ", "))
 	case "cas":
 		if !compareAndSet(key, operands[1], operands[2]) {
 			w.WriteHeader(http.StatusPreconditionFailed)
 		}
 	case "state":
-		fmt.Fprintf(w, `{"id": %d, "revision": %d}`, *id, len(state.records)-uncounted)
+		fmt.Fprintf(w, `{"id": %d, "revision": %d, "hash": %d}`, *id, len(state.records)-uncounted,
+			hashOfValues())
+	}
+}
+
+func hashOfValues() (sum uint32) {
+	for key, value := range state.values {
+		sum += crc32.ChecksumIEEE([]byte(key + separator() + value))
+	}
+	return sum
+}
+
+// keepRedirected stores the value of a write that a backup redirects, although it may then fail.
+func keepRedirected(r *http.Request) {
+	if value, err := io.ReadAll(r.Body); err == nil && r.Method == "PUT" {
+		state.Lock()
+		defer state.Unlock()
+		state.values[r.PathValue("key")] = string(value)
 	}
 }
 
