@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftkv/sim/record"
+	"raftkv/sim/scenario"
 )
 
 // TestAppendAndCompareAndSet checks the rules of both operations with raft/, a guest, and a black box.
@@ -76,5 +77,31 @@ workload = {keys = ["k"], requests_per_client = 50, mix = {cas = 2, write = 1}}`
 	}
 	if swaps == 0 {
 		t.Error("no compare-and-set followed a write")
+	}
+}
+
+// TestStressKeepsAMixWithoutAppends checks the advice of upgrading.md for a property that predates
+// append and cas. It also checks that these seeds would otherwise send them.
+func TestStressKeepsAMixWithoutAppends(t *testing.T) {
+	mix, err := scenario.ParseAssignment("workload.mix={put=2,get=2,delete=1,write=2}", "-set")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, set := range [][]scenario.Assignment{nil, {mix}} {
+		s, err := scenario.Find("stress", set...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		l, sent := new(Lab), 0
+		for seed := uint64(60); seed < 80; seed++ {
+			l.Run(s.Scenario, seed, func(r *record.Record) {
+				if r.Kind == record.Invoked && (r.Action == record.Append || r.Action == record.CompareAndSet) {
+					sent++
+				}
+			})
+		}
+		if (sent == 0) != (set != nil) {
+			t.Errorf("with the settings %v, clients sent %d appends and cas", set, sent)
+		}
 	}
 }
