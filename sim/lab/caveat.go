@@ -18,6 +18,9 @@ type RequestCount struct {
 	Sent int    `json:"sent"` // number of requests that have begun
 	// number of those that were acknowledged, or returned a value, "key missing", or a mismatch
 	Succeeded int `json:"succeeded"`
+	// number of a workload's requests that have no model, or follow one that may have changed their
+	// key; omitted if 0
+	Unchecked int `json:"unchecked,omitempty"`
 }
 
 // String returns a text such as "7 of 9 puts".

@@ -1,6 +1,7 @@
 package caveat
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,12 +56,11 @@ func (t *Tally) Add(r Run) {
 	if r.Recovery > t.Slowest.Time {
 		t.Slowest = Recovery{r.Recovery, r.Seed}
 	}
-	for i, c := range r.Requests { // all runs of a description list the same kinds
-		if i == len(t.Requests) {
-			t.Requests = append(t.Requests, lab.RequestCount{Kind: c.Kind})
-		}
-		t.Requests[i].Sent += c.Sent
-		t.Requests[i].Succeeded += c.Succeeded
+	for _, c := range r.Requests {
+		total := t.total(c.Kind)
+		total.Sent += c.Sent
+		total.Succeeded += c.Succeeded
+		total.Unchecked += c.Unchecked
 	}
 	for i, c := range r.Caveats {
 		g := t.group(c.Kind)
@@ -79,6 +79,16 @@ func (t *Tally) Add(r Run) {
 	for i, name := range slices.Concat(r.Reached, r.Unreached) {
 		t.isReached[name] = t.isReached[name] || i < len(r.Reached)
 	}
+}
+
+// total returns the count of a kind of request, which it adds if necessary. The kinds of a workload
+// differ between runs.
+func (t *Tally) total(kind string) *lab.RequestCount {
+	i := slices.IndexFunc(t.Requests, func(c lab.RequestCount) bool { return c.Kind == kind })
+	if i < 0 {
+		i, t.Requests = len(t.Requests), append(t.Requests, lab.RequestCount{Kind: kind})
+	}
+	return &t.Requests[i]
 }
 
 // group returns the group of a kind, which it adds if necessary.
@@ -110,9 +120,28 @@ func (t *Tally) IsIdle() bool {
 // manyRequests is the number of requests of one kind of which at least one must succeed.
 const manyRequests = 20
 
-// Inconclusive describes a kind of request that was sent often and never succeeded, or returns "".
-// Such requests are not tested, and a failed delete even excuses the loss of its key.
-func (t *Tally) Inconclusive() string {
+// Inconclusive returns the reason why the runs have not tested some requests, or "".
+func (t *Tally) Inconclusive() string { return cmp.Or(t.neverSucceeded(), t.neverChecked()) }
+
+// neverChecked describes the histories of a workload if none of their requests was checked, or
+// returns "".
+func (t *Tally) neverChecked() string {
+	sent, unchecked := 0, 0
+	for _, c := range t.Requests {
+		if strings.HasPrefix(c.Kind, frozen.WorkloadKind) {
+			sent, unchecked = sent+c.Sent, unchecked+c.Unchecked
+		}
+	}
+	if sent == 0 || unchecked < sent {
+		return ""
+	}
+	return fmt.Sprintf("none of %s in the workload's history was checked; record operations that "+
+		"have a model, on keys of their own", text.Count(sent, "request"))
+}
+
+// neverSucceeded describes a kind of request that was sent often and never succeeded, or returns
+// "". Such requests are not tested, and a failed delete even excuses the loss of its key.
+func (t *Tally) neverSucceeded() string {
 	for _, c := range t.Requests {
 		if c.Sent >= manyRequests && c.Succeeded == 0 {
 			sent, slow := text.Count(c.Sent, c.Kind), ""

@@ -125,6 +125,7 @@ func (l *Log) observeExchange(r *record.Record) {
 type RequestCount struct {
 	Kind            string
 	Sent, Succeeded int
+	Unchecked       int // only of a workload
 }
 
 // Requests counts the requests and calls of each kind that the description defines.
