@@ -287,7 +287,8 @@ workload.script = [
 func TestOddLists(t *testing.T) {
 	t.Parallel()
 	r, verdict := verdictOf(load(t, describeOperations(t, "-bug empty-element"), small()))
-	if r.Status != lab.Pass || !slices.ContainsFunc(r.Caveats, func(c lab.Caveat) bool { return c.Kind == "odd values" }) {
+	isOdd := func(c lab.Caveat) bool { return c.Kind == "odd values" }
+	if r.Status != lab.Pass || !slices.ContainsFunc(r.Caveats, isOdd) {
 		t.Errorf("want a pass with a warning, got\n%s", verdict)
 	}
 	for pattern, want := range map[string]string{`\[(.*)\]`: "", `items=(.*)`: "no_panic"} {

@@ -60,7 +60,8 @@ func TestPatternsMayDependOnTheLength(t *testing.T) {
 	} {
 		s := parse(t, minimal+fmt.Sprintf("value = '^200 (%s)$'\nwritten = '^200 %[1]s$'", pattern))
 		r := newResponse("200", body)
-		if outcome, short := s.classify(record.Get, r); outcome != record.OK || v.decode(r.values.expand(short)) != want {
+		outcome, short := s.classify(record.Get, r)
+		if outcome != record.OK || v.decode(r.values.expand(short)) != want {
 			t.Errorf("%s: a get has the outcome %v and the value %q", pattern, outcome, short)
 		}
 		if outcome, _ := s.classify(record.Write, r); outcome != record.OK {

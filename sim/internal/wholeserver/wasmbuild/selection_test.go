@@ -84,7 +84,8 @@ func TestStubsAreKept(t *testing.T) {
 }
 
 func TestBodyMax(t *testing.T) {
-	if want := fmt.Sprintf("= %d << 20", BodyMax>>20); !regexp.MustCompile(`bodyMax +` + want).Match(overlayFile("http")) {
+	want := fmt.Sprintf("= %d << 20", BodyMax>>20)
+	if !regexp.MustCompile(`bodyMax +` + want).Match(overlayFile("http")) {
 		t.Errorf("the client lacks bodyMax %s", want)
 	}
 }
