@@ -319,6 +319,8 @@ func TestMistakes(t *testing.T) {
 		{`{"format":"raftkv-history","version":9}`, 1, []string{"9"}},
 		{`{"format":"raftkv-history","version":1,"operations":2}` + write, 1, nil},
 		{op + op, 2, nil},
+		{strings.Replace(op, "}", "", 1) + op + op + "}", 1, []string{"}"}},
+		{strings.Repeat(strings.Replace(op, "1", `"a`, 1), 2), 1, nil},
 		{`[{"process":0,"type":"Invoke","f":"read"}]`, 1, []string{"Invoke"}},
 		{"{:process 0, :type :ok, :f :read}", 1, nil},
 		{op + "{:process 0, :type :done, :f :write}", 2, []string{"done"}},

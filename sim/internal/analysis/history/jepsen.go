@@ -91,6 +91,9 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 			return nil, fmt.Errorf("line %d: invalid operation; want a map with :process, :type, "+
 				":f, and :value", op.Line)
 		}
+		if hidesOperations(&op) {
+			return nil, fmt.Errorf("line %d: missing } before the next operation", op.Line)
+		}
 		at, isOpen := open[process]
 		if isNemesis(&op, isOpen) {
 			continue
@@ -120,6 +123,16 @@ func callsIn(maps iter.Seq2[edn.Value, error]) (calls []jepsenCall, err error) {
 		}
 	}
 	return calls, nil
+}
+
+// hidesOperations reports whether op has another operation instead of the name of a field.
+func hidesOperations(op *edn.Value) bool {
+	for field := range slices.Chunk(op.Items, 2) {
+		if field[0].Get("process") != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // isNemesis reports whether op reports a fault instead of a request. Jepsen numbers its clients,

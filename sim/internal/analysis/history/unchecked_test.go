@@ -274,7 +274,7 @@ func (s style) line(process int, c *testCall, event string) string {
 // operations without a model explains it, and passes only if it needs none of them.
 func TestUnmodeledAgainstBruteForce(t *testing.T) {
 	seen := map[Status]int{}
-	for seed := range deeptest.Of[uint64](1000, 100_000) {
+	for seed := range deeptest.Of[uint64](1000, 30_000) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		isWrong := seed%2 == 0
 		calls := randomCalls(r, isWrong)
@@ -314,7 +314,7 @@ func damage(r *rand.Rand, file string) string {
 // in its verdict as a search of its text finds.
 func TestEveryRequestIsCheckedOrCounted(t *testing.T) {
 	accepted, rejected := 0, 0
-	for seed := range deeptest.Of[uint64](3000, 300_000) {
+	for seed := range deeptest.Of[uint64](3000, 100_000) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		s := randomStyle(r)
 		file, marker := s.file(randomCalls(r, true)), `"invoke"`

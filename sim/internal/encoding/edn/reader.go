@@ -2,6 +2,7 @@ package edn
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -238,6 +239,10 @@ func unescape(c string) string {
 	return c
 }
 
+// mapOnNewLine matches a line that begins a map or a record. Printers escape line breaks, so a
+// string with such a line lacks its closing quote, and would hide the values up to the next quote.
+var mapOnNewLine = regexp.MustCompile(`\n\s*(#[\w.]+)?\{:`)
+
 func (r *reader) readString() (Value, error) {
 	v := Value{Kind: String}
 	r.skip(1)
@@ -245,6 +250,9 @@ func (r *reader) readString() (Value, error) {
 	for {
 		end := strings.IndexAny(r.text, `"\`)
 		if end < 0 || end+1 == len(r.text) && r.text[end] == '\\' {
+			return v, r.errorf(Unterminated, "unterminated string")
+		}
+		if mapOnNewLine.MatchString(r.text[:end]) {
 			return v, r.errorf(Unterminated, "unterminated string")
 		}
 		part := r.skip(end)
