@@ -54,7 +54,7 @@ func (p *process) checkHistory() {
 		panic(misuse("the workload's history is invalid: " + err.Error()))
 	}
 	if len(h.Counts) == 0 && len(bytes.TrimSpace(p.recorded)) > 0 {
-		panic(misuse(`the workload's history has no request whose "process" is a number`))
+		panic(misuse("the workload's history has only the operations of a nemesis"))
 	}
 	if len(h.Counts) == 0 {
 		panic(misuse("the workload has written no request to the file that $" + p.WorkloadHistory +
