@@ -2,6 +2,7 @@ package raft_test
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -153,6 +155,27 @@ func TestParseSchedule_RejectsInvalidFiles(t *testing.T) {
 	} {
 		if s, err := parseSchedule(text); err == nil {
 			t.Errorf("parseSchedule(%q) = %v, want an error", text, s)
+		}
+	}
+}
+
+func TestAnyShrinkTimeEnablesTheShrinker(t *testing.T) {
+	t.Setenv("RAPID_SHRINKTIME", "")
+	for argument, want := range map[string]time.Duration{
+		"--": 0, "-rapid.shrinktime=2s": 2 * time.Second, "-rapid.shrinktime=30s": 30 * time.Second,
+	} {
+		var flags flag.FlagSet
+		limit := flags.Duration("rapid.shrinktime", 30*time.Second, "")
+		if err := flags.Parse([]string{argument}); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 { // the first property must not affect the second
+			before := *limit
+			restore := disableShrinker(&flags)
+			during := *limit
+			if restore(); during != want || *limit != before {
+				t.Errorf("with %s, the limit is %v and then %v; want %v and then %v", argument, during, *limit, want, before)
+			}
 		}
 	}
 }

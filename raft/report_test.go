@@ -427,12 +427,20 @@ func checkProperty(t *testing.T, property func(*rapid.T)) {
 // That shrinker spends its whole time limit on a schedule and still leaves unnecessary steps.
 func checkSchedules(t *testing.T, property func(*rapid.T)) {
 	t.Helper()
-	const name, byDefault = "rapid.shrinktime", "30s"
-	if flagValue(name) == byDefault {
-		flag.Set(name, "0s")
-		defer flag.Set(name, byDefault)
-	}
+	defer disableShrinker(flag.CommandLine)()
 	checkProperty(t, property)
+}
+
+// disableShrinker sets rapid's time limit for shrinking to 0, unless the user has chosen one. It
+// returns a function that restores the limit.
+func disableShrinker(flags *flag.FlagSet) (restore func()) {
+	f := flags.Lookup("rapid.shrinktime")
+	before, isChosen := f.Value.String(), os.Getenv("RAPID_SHRINKTIME") != ""
+	flags.Visit(func(set *flag.Flag) { isChosen = isChosen || set == f })
+	if !isChosen {
+		f.Value.Set("0s") // unlike flags.Set, this does not count as a choice
+	}
+	return func() { f.Value.Set(before) }
 }
 
 // rapid has no API for the outcome of a check, so these patterns take it from its message.
