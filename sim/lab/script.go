@@ -92,7 +92,7 @@ func outcomeClause(o *record.Operation) string {
 		return "the run ended before it was sent"
 	case o.Outcome == 0:
 		return "it was still outstanding when the run ended"
-	case o.Outcome == record.OK && operation.Of(o.Action).IsRead():
+	case o.Outcome == record.OK && operation.Of(o.Action).MayReturn():
 		return fmt.Sprintf("it returned %s at %v", quoteValue(o.Read), o.ReturnedAt)
 	}
 	return fmt.Sprintf("its outcome was %q at %v", vocabulary.Outcome(o.Outcome), o.ReturnedAt)

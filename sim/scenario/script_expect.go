@@ -52,7 +52,7 @@ func outcomeKind() toml.ValueKind[record.Outcome] {
 func checkRequestExpectation(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 	row, outcome := operation.Of(s.Action), n.Child("expect")
 	switch {
-	case s.ExpectValue != nil && !row.IsRead():
+	case s.ExpectValue != nil && !row.MayReturn():
 		r.Errorf(n.Child("expect_value").At, "%s returns no value; remove expect_value", row.Name)
 	case s.ExpectOutcome == 0 || s.ExpectOutcome == record.OK:
 	case s.ExpectValue != nil:

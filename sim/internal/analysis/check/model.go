@@ -3,7 +3,6 @@ package check
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/keymodel"
-	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -61,7 +60,7 @@ type sessionUse struct {
 // result is unknown.
 type reply struct {
 	outcome record.Outcome
-	value   string // value read by a get
+	value   string // value that the command returns
 	effect  bool   // the command was executed, not deduplicated or rejected
 }
 
@@ -119,8 +118,8 @@ func (m *model) do(index raft.Index, c *command) (expected reply, previous versi
 		m.cells[c.key] = versionedCell{State: after, index: index}
 	}
 	expected = reply{outcome: outcome, effect: true}
-	if operation.Of(c.action).IsRead() {
-		expected.value = previous.Value
+	if outcome == record.OK {
+		expected.value = keymodel.Result(previous.State, after, c.action)
 	}
 	return expected, previous
 }

@@ -256,7 +256,7 @@ func (h *History) readRequest(line *jsonObject) {
 			"the read field")
 	case o.Action.SetsValue() && line.isNull("value"):
 		line.errorf("value must not be null; to remove a key, use the action delete or clear")
-	case !row.IsRead() && o.Read != "":
+	case !row.MayReturn() && o.Read != "":
 		line.errorf("the read field is only for the result of a get")
 	case row.Operands == operation.KeyExpectedValue && line.Get("expected") == nil:
 		line.errorf("a cas needs the \"expected\" field, the value to compare with; use null for " +

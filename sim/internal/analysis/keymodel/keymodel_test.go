@@ -16,7 +16,11 @@ func TestRowsAgreeWithTheModel(t *testing.T) {
 		if row.Effect == operation.NoEffect {
 			continue
 		}
-		left := map[State]bool{}
+		type effect struct {
+			after  State
+			result string
+		}
+		effects := map[effect]bool{}
 		for _, s := range []State{{}, Holding(""), Holding(value), Holding(expected), Holding("3")} {
 			holds, isListed := map[operation.Condition]bool{
 				operation.Always: true, operation.IfMissing: !s.Present, operation.IfPresent: s.Present,
@@ -29,7 +33,11 @@ func TestRowsAgreeWithTheModel(t *testing.T) {
 			}
 			want, wantOutcome := s, Refusal(row)
 			if holds {
-				left[after], wantOutcome = true, record.OK
+				result := Result(s, after, record.Action(row.Number))
+				if result != "" && !row.MayReturn() || row.IsRead() && result != s.Value {
+					t.Errorf("%s in state %+v returns %q, which its effect does not allow", row.Name, s, result)
+				}
+				effects[effect{after, result}], wantOutcome = true, record.OK
 				want = map[operation.Effect]State{
 					operation.Reads: s, operation.Overwrites: Holding(value), operation.Removes: {},
 					operation.Extends: after, operation.Modifies: after,
@@ -44,8 +52,8 @@ func TestRowsAgreeWithTheModel(t *testing.T) {
 					row.Name, s, after, outcome, want, wantOutcome)
 			}
 		}
-		if row.IsModifier() && len(left) < 2 {
-			t.Errorf("%s always leaves %v, so it is not a modifier", row.Name, left)
+		if row.IsModifier() && len(effects) < 2 {
+			t.Errorf("%s always has the effect %+v, so it is not a modifier", row.Name, effects)
 		}
 	}
 }

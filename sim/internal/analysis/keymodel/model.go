@@ -8,11 +8,12 @@ import (
 // A Model specifies a key: what each operation does, and which shortcuts it allows.
 type Model struct {
 	Execute func(s State, action record.Action, value, expected string) (State, record.Outcome)
+	Result  func(before, after State, action record.Action) string
 	Row     func(record.Action) *operation.Row
 }
 
 // Standard is the model of the operations in package operation.
-var Standard = Model{Execute, operation.Of[record.Action]}
+var Standard = Model{Execute, Result, operation.Of[record.Action]}
 
 // Step executes o in state s. It returns the new state, and reports whether the result is the one
 // that o's client observed.
@@ -21,7 +22,11 @@ func (m Model) Step(s State, o *record.Operation) (after State, ok bool) {
 	if outcome == 0 || outcome != o.Outcome {
 		return after, false
 	}
-	return after, s.Value == o.Read || !m.Row(o.Action).IsRead()
+	result := ""
+	if outcome == record.OK {
+		result = m.Result(s, after, o.Action)
+	}
+	return after, result == o.Read || !m.Row(o.Action).MayReturn()
 }
 
 // Written returns the state after the change o has succeeded. It must not be a modifier.

@@ -184,6 +184,8 @@ func (w *Window) describeOutcome(o *record.Operation) string {
 		return fmt.Sprintf("had the outcome %q", vocabulary.Outcome(o.Outcome))
 	case w.row(o).IsRead():
 		return fmt.Sprintf("read %.*q", maxValueLen, o.Read)
+	case w.row(o).MayReturn():
+		return fmt.Sprintf("returned %.*q", maxValueLen, o.Read)
 	}
 	return "succeeded"
 }

@@ -241,9 +241,9 @@ func (p *visualization) replayStep(before, input, output any) (bool, any) {
 	return s.step(before, input, output)
 }
 
-// outcomeOf formats the final outcome of a request, or the value read by a successful get.
+// outcomeOf formats the final outcome of a request, or the value that it has returned.
 func (p *visualization) outcomeOf(o *record.Operation) string {
-	if p.spec.Row(o.Action).IsRead() && o.Outcome == record.OK {
+	if p.spec.Row(o.Action).MayReturn() && o.Outcome == record.OK {
 		return fmt.Sprintf("%.*q", maxValueLen, o.Read)
 	}
 	return vocabulary.Outcome(o.Outcome)

@@ -21,6 +21,7 @@ var mixes = map[string][]record.Action{
 	"append and cas":   {record.Get, record.Append, record.CompareAndSet, record.Put, record.Delete},
 	"trim":             {record.Get, oracle.Trim, record.Append, record.Write},
 	"replace":          {record.Get, oracle.Replace, record.Write, record.Clear},
+	"swap":             {record.Get, oracle.Swap, record.Write, record.Clear},
 	"cas":              {record.Get, record.CompareAndSet, record.Write, record.Clear},
 	"put and clear":    {record.Get, record.Put, record.Delete, record.Clear},
 	"locks and clear":  {record.Acquire, record.Acquire, record.Release, record.Clear},

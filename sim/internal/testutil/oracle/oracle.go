@@ -17,10 +17,18 @@ import (
 const (
 	Replace record.Action = 200 + iota // overwrites the value, if the key exists
 	Trim                               // drops the first byte of the value, and appends
+	Swap                               // overwrites the value, and returns the old one
 )
 
 // Model is the standard model with these operations.
-var Model = keymodel.Model{Execute: execute, Row: rowOf}
+var Model = keymodel.Model{Execute: execute, Result: result, Row: rowOf}
+
+func result(before, after keymodel.State, action record.Action) string {
+	if action == Swap {
+		return before.Value
+	}
+	return keymodel.Result(before, after, action)
+}
 
 func execute(
 	s keymodel.State, action record.Action, value, expected string,
@@ -28,7 +36,7 @@ func execute(
 	switch {
 	case action == Trim:
 		return keymodel.Holding(s.Value[min(1, len(s.Value)):] + value), record.OK
-	case action == Replace && s.Present:
+	case action == Swap, action == Replace && s.Present:
 		return keymodel.Holding(value), record.OK
 	case action == Replace:
 		return s, record.KeyMissing
@@ -38,6 +46,7 @@ func execute(
 
 var extraRows = []*operation.Row{
 	{Operands: operation.KeyValue, Effect: operation.Overwrites, Condition: operation.IfPresent},
+	{Operands: operation.KeyValue, Effect: operation.Modifies, Condition: operation.Always},
 	{Operands: operation.KeyValue, Effect: operation.Modifies, Condition: operation.Always},
 }
 
@@ -127,6 +136,9 @@ func applyToMap(store map[string]string, o *record.Operation) (record.Outcome, s
 	case Trim:
 		store[o.Key] = value[min(1, len(value)):] + o.Value
 		return record.OK, ""
+	case Swap:
+		store[o.Key] = o.Value
+		return record.OK, value
 	case Replace:
 		if present {
 			store[o.Key] = o.Value
@@ -235,6 +247,8 @@ func Mutate(random *rand.Rand, operations []record.Operation) {
 		if o.Outcome == record.OK {
 			o.Read = mutatedValue(random, read)
 		}
+	case Swap:
+		o.Read = mutatedValue(random, read)
 	case record.Delete, Replace:
 		o.Outcome = []record.Outcome{record.OK, record.KeyMissing}[random.IntN(2)]
 	case record.CompareAndSet:
