@@ -137,6 +137,10 @@ func (c *commitChecker) leaderInfoIn(term raft.Term, s *serverView) (info leader
 	if c.anyRaft {
 		info = info.cumulative()
 	}
+	n := &s.notice
+	if n.term == term && min(n.commit, n.verified) >= min(info.commit, info.verified) {
+		info.commit, info.verified = n.commit, n.verified
+	}
 	return info
 }
 

@@ -61,6 +61,11 @@ func (c *Checker) ObserveDelivered(r *record.Record) {
 		c.onVoteRequest(r, s)
 	case raft.RequestVoteResponse:
 		c.election.onVoteDelivered(r)
+	case raft.PreVoteResponse:
+	default:
+		if r.Commit != 0 {
+			c.onCommitNotice(r, s)
+		}
 	}
 }
 

@@ -28,6 +28,7 @@ type serverView struct {
 	state           uint64      // digest of the store at the applied index
 	lastVoteRequest voteRequest // last RequestVote received
 	fromLeader      leaderInfo
+	notice          commitNotice // the last one
 	owed            owedResponse // response that it must send or hold next
 
 	// These fields survive a crash.
@@ -63,7 +64,7 @@ func (s *serverView) stop() {
 	s.snapshotTerm = 0
 	s.priorCommit = max(s.priorCommit, s.commit)
 	s.commit, s.applied, s.state = 0, 0, 0
-	s.lastVoteRequest, s.fromLeader = voteRequest{}, leaderInfo{}
+	s.lastVoteRequest, s.fromLeader, s.notice = voteRequest{}, leaderInfo{}, commitNotice{}
 }
 
 func (s *serverView) last() raft.Index { return s.log.last() }

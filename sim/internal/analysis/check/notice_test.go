@@ -1,0 +1,58 @@
+package check
+
+import (
+	"testing"
+
+	"raftkv/raft"
+	"raftkv/sim/record"
+)
+
+// TestCommitNotices checks how far a commit index in a new type of message lets n2 commit. n1 has committed entries 1
+// and 2 in term 1, which n2 has too, but no request has shown n2 that they match.
+func TestCommitNotices(t *testing.T) {
+	notify := func(s *script, term raft.Term, commit raft.Index) {
+		s.message(record.Delivered, raft.MessageTypeCount, n1, n2, record.Record{Term: term, Commit: commit})
+	}
+	nextTerm := func(s *script) {
+		s.winsElection(n1, 2, 2, 1, n3)
+		s.entersTerm(n2, 2, raft.None)
+	}
+	for _, test := range []struct {
+		name  string
+		steps func(*script)
+		want  Status
+	}{
+		{"no notice", func(*script) {}, Violated},
+		{"the last entry has the leader's term", func(s *script) { notify(s, 1, 2) }, OK},
+		{"a lower commit index", func(s *script) { notify(s, 1, 1) }, Violated},
+		{"a notice from an earlier term", func(s *script) { nextTerm(s); notify(s, 1, 2) }, Violated},
+		{"nothing is known to match", func(s *script) { nextTerm(s); notify(s, 2, 2) }, Violated},
+		{"a request has verified less", func(s *script) {
+			nextTerm(s)
+			s.receivesAppend(n2, n1, 1, 1, 0)
+			notify(s, 2, 2)
+		}, Violated},
+		{"a request has verified the entry", func(s *script) {
+			nextTerm(s)
+			s.receivesAppend(n2, n1, 2, 2, 0)
+			notify(s, 2, 2)
+		}, OK},
+		{"the leader has an acknowledgment", func(s *script) {
+			nextTerm(s)
+			s.message(record.Delivered, raft.AppendEntriesResponse, n2, n1, record.Record{Index: 2, EntryTerm: 1})
+			notify(s, 2, 2)
+		}, OK},
+	} {
+		var c Checker
+		c.Reset(0)
+		observe(&c, build(func(s *script) {
+			s.bootstrapTwo()
+			s.persistsEntry(2, 1, "x", n2)
+			test.steps(s)
+			s.commits(2, n2)
+		}))
+		if got := c.Status(CommitVerified); got != test.want {
+			t.Errorf("%s: commit_verified is %v, want %v: %v", test.name, got, test.want, c.Violations())
+		}
+	}
+}
