@@ -307,6 +307,8 @@ type parseState struct {
 
 	measurements map[measurementSource]*measurement // cache, so that errors are reported once
 	claims       *claims.Server                     // see outsiders
+
+	isClientCountInvalid bool // see clientCount
 }
 
 // readDocument parses a document into a new in.scenario.

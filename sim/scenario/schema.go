@@ -27,8 +27,8 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) *int { return &s.Cluster.Servers }).
 		WithAliases("nodes", "servers", "num_servers", "replicas", "cluster_size"),
 	toml.Key("num_clients", "3",
-		"the number of clients, named c1, c2, and so on", toml.Integer[uint32](0,
-			1000), func(s *Scenario) *uint32 { return &s.Cluster.Clients }).
+		"the number of clients, named c1, c2, and so on", clientCount(),
+		func(s *Scenario) *uint32 { return &s.Cluster.Clients }).
 		WithAliases("clients"),
 	toml.Key("protocol", toml.Quote(guest.Own),
 		"the implementation that the servers run: raft, multipaxos, another registered "+

@@ -77,7 +77,7 @@ func scriptKey(row *operation.Row) toml.Field[client.Scripted] {
 func valueField() toml.Field[client.Scripted] {
 	about := "the value of a " + text.JoinOr(operationNames((*operation.Row).StoresValue))
 	f := toml.Key("value", "", about, toml.Text,
-		func(s *client.Scripted) *string { return &s.Value })
+		func(s *client.Scripted) *string { return &s.Value }).WithAliases("new", "new_value", "to")
 	f.Write = func(w *toml.Writer, n *toml.Node, s *client.Scripted) {
 		if s.Action.SetsValue() {
 			w.Line("value", toml.Quote(s.Value), n)
@@ -95,7 +95,10 @@ func oldValueField() toml.Field[client.Scripted] {
 	return toml.Key("old_value", "", about, value,
 		func(s *client.Scripted) *string { return &s.OldValue }).
 		WriteIf(func(s *client.Scripted) bool { return operation.Of(s.Action).HasExpected() }).
-		WithAliases("expected", "from", "old")
+		WithAliases("expected", "expected_value", "from", "old").
+		SuggestIf(func(request *toml.Node) bool {
+			return len(request.ChildrenNamed(operationNames((*operation.Row).HasExpected)...)) > 0
+		})
 }
 
 // checkRequest checks that a request has exactly one operation, and the values that it needs.
@@ -156,7 +159,14 @@ var clientName = toml.ValueKind[uint32]{
 		if number, ok := parseClient(name); ok && isClient(r, number) {
 			return number, true
 		}
-		return 0, r.Refuse(n, "c1 to c%d", stateOf(r).scenario.Cluster.Clients)
+		switch clients := stateOf(r).scenario.Cluster.Clients; {
+		case r.SkipCrossChecks || stateOf(r).isClientCountInvalid:
+			return 0, r.Refuse(n, `a client such as "c1"`)
+		case clients == 0:
+			return 0, r.Reject(n, "there are no clients, because num_clients is 0")
+		default:
+			return 0, r.Refuse(n, "%s", clientWords(clients))
+		}
 	},
 	Write: func(number uint32) string { return fmt.Sprintf("\"c%d\"", number) },
 }

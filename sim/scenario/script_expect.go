@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/record"
 )
@@ -25,25 +26,29 @@ func expectationFields() []toml.Field[client.Scripted] {
 			func(s *client.Scripted) string { return *s.ExpectValue },
 			func(s *client.Scripted, v string) { s.ExpectValue = &v }).
 			WriteIf(func(s *client.Scripted) bool { return s.ExpectValue != nil }).
-			WithAliases("returns"),
+			WithAliases("returns", "expected", "expected_value"),
 	}
 }
 
 // outcomeKind returns the parser of an outcome, which is spelled as in a timeline.
 func outcomeKind() toml.ValueKind[record.Outcome] {
 	var options []option[record.Outcome]
+	var names []string
 	for o := record.OK; o < record.OutcomeCount; o++ {
 		options = append(options, option[record.Outcome]{vocabulary.Outcome(o), o})
+		names = append(names, vocabulary.Outcome(o))
 	}
 	k := enum(options...)
 	k.Read = func(r *toml.Reader, n *toml.Node) (record.Outcome, bool) {
 		name, _ := n.Value.(string)
-		for _, o := range options {
-			if o.literal == name {
-				return o.value, true
-			}
+		if i := slices.Index(names, name); i >= 0 {
+			return options[i].value, true
 		}
-		return 0, r.Refuse(n, "%s; for the value of a read, use expect_value", k.Want)
+		if name == record.Rejected.String() { // the spelling in histories
+			name = vocabulary.Outcome(record.Rejected)
+		}
+		return 0, r.Refuse(n, "%s%s; for the value of a read, use expect_value", k.Want,
+			text.DidYouMean(name, names))
 	}
 	return k
 }

@@ -41,7 +41,21 @@ func isServer(r *toml.Reader, id raft.ServerID) bool {
 
 // isClient is like isServer, but for a client.
 func isClient(r *toml.Reader, number uint32) bool {
-	return r.SkipCrossChecks || number <= stateOf(r).scenario.Cluster.Clients
+	state := stateOf(r)
+	return r.SkipCrossChecks || state.isClientCountInvalid || number <= state.scenario.Cluster.Clients
+}
+
+// clientCount returns the parser of num_clients. If that is invalid, [isClient] accepts all names
+// to avoid follow-on errors.
+func clientCount() toml.ValueKind[uint32] {
+	k := toml.Integer[uint32](0, 1000)
+	read := k.Read
+	k.Read = func(r *toml.Reader, n *toml.Node) (uint32, bool) {
+		count, ok := read(r, n)
+		stateOf(r).isClientCountInvalid = !ok
+		return count, ok
+	}
+	return k
 }
 
 // fitDuration extends the default duration of the run if a fault would start after the run ends.

@@ -83,8 +83,9 @@ func FuzzDocument(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var want map[string]any
-		libErr := toml.Unmarshal(data, &want)
 		root, err := parseDocument(&source{}, data)
+		data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) // see TestCRLFIsReadAsLF
+		libErr := toml.Unmarshal(data, &want)
 		if (err == nil) != (libErr == nil) && !invalidDate.MatchString(fmt.Sprint(libErr)) {
 			t.Fatalf("%v; the library says %v", err, libErr)
 		}
@@ -143,5 +144,19 @@ func TestManyKeys(t *testing.T) {
 	put := &Node{Shape: Scalar, Value: "new"}
 	if !root.put(Position{}, pathStep{Key: "k50"}, put) || root.Child("k50") != put || len(root.Children) != 100 {
 		t.Error("k50 is not put in the place of what was there")
+	}
+}
+
+func TestCRLFIsReadAsLF(t *testing.T) {
+	for literal, want := range map[string]string{
+		"\"\"\"\r\na\r\nb\"\"\"": "a\nb",
+		"'''a\r\nb'''":           "a\nb",
+		"\"\"\"a\\r\r\nb\"\"\"":  "a\r\nb",
+		`"a\r\nb"`:               "a\r\nb",
+	} {
+		root, err := parseDocument(&source{}, []byte("x = "+literal+"\r\n"))
+		if err != nil || root.Child("x").Value != want {
+			t.Errorf("%q: got %+v and %v, want %q", literal, root.Child("x"), err, want)
+		}
 	}
 }

@@ -14,6 +14,9 @@ type Member struct {
 
 	defaultNode *Node // parsed Default, shared by all files; may be nil
 
+	// suits, if not nil, reports whether the key can be used in the given table.
+	suits func(table *Node) bool
+
 	required bool // the key must be present in its table
 	Form     Form
 }
@@ -133,6 +136,16 @@ func Required[T any](f Field[T]) Field[T] {
 func (f Field[T]) WithAliases(aliases ...string) Field[T] {
 	f.Member = cloneMember(f.Member)
 	f.aliases = aliases
+	return f
+}
+
+// SuggestIf returns a copy of f that an alias suggests only in tables that satisfy the predicate,
+// so that several keys can share an alias.
+//
+//go:noinline
+func (f Field[T]) SuggestIf(suits func(table *Node) bool) Field[T] {
+	f.Member = cloneMember(f.Member)
+	f.suits = suits
 	return f
 }
 

@@ -197,7 +197,7 @@ func (r *Reader) RejectUnknownKeys(n *Node, members []Member) {
 			r.Errorf(c.At, "unknown key %q", Truncate(c.Key)) // not shown, so skip the suggestion
 			continue
 		}
-		hint := r.suggestKey(c.Key, members)
+		hint := r.suggestKey(n, c.Key, members)
 		isAlias := slices.ContainsFunc(members, func(m Member) bool { return hasAlias(&m, c.Key) })
 		if isAlias && slices.Contains(hints, hint) {
 			continue
@@ -218,9 +218,9 @@ func namesOf(members []Member) []string {
 
 // suggestKey returns a suggestion for an unknown key. It prefers keys of the same table, and then
 // tries other tables in case a header is missing or wrong.
-func (r *Reader) suggestKey(key string, members []Member) string {
+func (r *Reader) suggestKey(table *Node, key string, members []Member) string {
 	for _, m := range members {
-		if hasAlias(&m, key) {
+		if hasAlias(&m, key) && (m.suits == nil || m.suits(table)) {
 			return fmt.Sprintf(" (did you mean %q?)", m.Name)
 		}
 	}

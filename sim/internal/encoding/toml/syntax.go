@@ -31,6 +31,8 @@ func parseFile(from *source, data []byte) (root *Node, errs []syntaxError, parse
 		return nil, []syntaxError{{at: at, message: text}}, false
 	}
 	data = bytes.TrimPrefix(data, []byte(byteOrderMark))
+	// A multi-line string would keep its CRLF, so that a checkout on Windows would change a value.
+	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	d := document{source: from, text: bytes.Clone(data), original: string(data)}
 	for i, c := range data {
 		if c == '\n' {
