@@ -30,7 +30,8 @@ type Comparison struct {
 	Similar bool `json:"similar"`
 	// the symptom of the saved failure of a whole server
 	Symptom string `json:"symptom,omitempty"`
-	// the identity of that failure; it decides same_failure or, if it is absent, the symptom does
+	// the identity of that failure, or of a saved panic; it decides same_failure or, if it is
+	// absent, the symptom does
 	Identity string `json:"identity,omitempty"`
 	// whether that similar run is the one from which the saved scenario was generated or shrunk
 	Original bool `json:"original,omitempty"`
@@ -75,6 +76,8 @@ func (r *Result) Record(s *scenario.Scenario) []byte {
 	}
 	if len(r.Symptoms) > 0 {
 		outcome.Symptom, outcome.Identity = r.Symptoms[0], r.Identity()
+	} else if r.hasPanicked() {
+		outcome.Identity = r.Identity()
 	}
 	return s.Seeded(r.Seed).Record(outcome)
 }
@@ -92,8 +95,10 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 		SameFailure: saved.Failure != "" && saved.Failure == r.Failure(),
 		Symptom:     saved.Symptom, Identity: saved.Identity,
 	}
-	// With the same trace and check, only the wording of the identity can differ.
-	if saved.Symptom != "" && !(c.SameTrace && c.SameFailure) {
+	// With the same trace and check, only the wording of a whole server's identity can differ.
+	if saved.Symptom == "" {
+		c.SameFailure = c.SameFailure && !r.isOtherPanic(saved)
+	} else if !(c.SameTrace && c.SameFailure) {
 		c.SameFailure = r.repeats(saved)
 	}
 	switch {
@@ -103,7 +108,7 @@ func (r *Result) Compare(saved scenario.Saved) *Comparison {
 		c.Failure = failureNone
 	}
 	sameOutcome := !saved.Unrecorded && saved.Failure == r.Failure() &&
-		(c.SameFailure || saved.Symptom == "")
+		(c.SameFailure || saved.Failure == "")
 	if sameOutcome && c.Version == scenario.SimulationVersion && (c.SameTrace || saved.Hash == "") {
 		return nil
 	}
@@ -182,6 +187,7 @@ func (c *Comparison) origin() string {
 			c.Version, scenario.SimulationVersion)
 	case c.Failure == failureUnknown:
 		return "saved by an earlier release"
+	case c.SameTrace && c.Identity != "" && c.Symptom == "": // a trace omits where a panic was
 	case c.SameTrace:
 		return "the checks or expectations have changed since the run was saved"
 	}
@@ -199,6 +205,9 @@ func (c *Comparison) savedOutcome() string {
 	case scenario.FailureStuck:
 		return "The run hung then."
 	}
+	if c.Identity != "" {
+		return fmt.Sprintf("The run failed with %q then.", c.Identity)
+	}
 	return "The run violated " + c.Failure + " then."
 }
 
@@ -209,6 +218,10 @@ func (c *Comparison) currentOutcome(r *Result) string {
 		failure = "does not meet its expectations"
 	case scenario.FailureStuck:
 		failure = "hangs"
+	case checkname.NoPanic:
+		if c.Identity != "" {
+			failure = fmt.Sprintf("fails with %q", r.Identity())
+		}
 	}
 	switch {
 	case c.Similar && c.Failure == failureUnknown:

@@ -258,7 +258,9 @@ func (l *Lab) observe(records []record.Record) {
 	if !l.singleMarks && !l.Unread.Patterns {
 		l.patterns.Observe(records)
 	}
-	l.last = records[len(records)-1]
+	if l.last = records[len(records)-1]; l.last.Kind == record.Panicked {
+		l.identifyPanic()
+	}
 }
 
 // analyze passes records to the checker, the coverage counters, and the meter. It dispatches on the

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/world"
@@ -21,6 +22,14 @@ func (c *Case) Record(r *lab.Result, from *scenario.Scenario, saved scenario.Sav
 	c.recorded = fmt.Appendf(nil, "%s = %s\n%s = %s\n%s = %s\n",
 		marker.SymptomKey, toml.Quote(r.Symptoms[0]), marker.IdentityKey, toml.Quote(r.Identity()),
 		marker.OriginKey, toml.Quote(originOf(from, saved, r.Symptoms[0])))
+}
+
+// identityLines returns the lines of the case's file that tell its failure from others.
+func (c *Case) identityLines() []byte {
+	if c.recorded != nil || c.Violation.Check != check.NoPanic {
+		return c.recorded
+	}
+	return fmt.Appendf(nil, "%s = %s\n", marker.IdentityKey, toml.Quote(check.Identity(&c.Violation)))
 }
 
 // originOf returns the value of [scenario.Saved].Origin for a case that is shrunk from s. It begins

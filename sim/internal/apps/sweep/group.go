@@ -182,6 +182,8 @@ func (g *Group) title() string {
 		}
 		if own := g.Shortest.wholeName(); own != "" {
 			name += ": " + own
+		} else if own, isPanic := strings.CutPrefix(v.Identity, check.NoPanic.String()+": "); isPanic {
+			name += ": " + text.Line(own)
 		}
 		return name
 	}

@@ -16,25 +16,35 @@ const framesMax = 4
 // caller names the package that called the guest. Call PanicLocation from a deferred function while
 // the panic is in progress.
 func PanicLocation(caller string) string {
-	var calls [64]uintptr
-	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls[:])])
 	var locations []string
-	inPanic := false
-	for more := true; more && len(locations) < framesMax; {
-		var f runtime.Frame
-		f, more = frames.Next()
-		if inPanic && strings.HasPrefix(f.Function, caller) {
+	for _, f := range PanicFrames() {
+		if strings.HasPrefix(f.Function, caller) || len(locations) == framesMax {
 			break
 		}
-		if inPanic && strings.HasPrefix(f.Function, "raftkv/sim/guest/wasm.") {
+		if strings.HasPrefix(f.Function, "raftkv/sim/guest/wasm.") {
 			return "" // a WebAssembly module's panic message includes its location
 		}
-		if inPanic && !strings.HasPrefix(f.Function, "runtime.") {
+		if !strings.HasPrefix(f.Function, "runtime.") {
 			file := filepath.ToSlash(f.File)
 			location := path.Join(path.Base(path.Dir(file)), path.Base(file))
 			locations = append(locations, fmt.Sprintf("%s:%d", location, f.Line))
 		}
-		inPanic = inPanic || f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit"
 	}
 	return strings.Join(locations, ", called from ")
+}
+
+// PanicFrames returns the calls that have led to the current panic or runtime.Goexit, innermost
+// first, or nil if neither is in progress.
+func PanicFrames() (callers []runtime.Frame) {
+	var calls [64]uintptr
+	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls[:])])
+	inPanic := false
+	for more := true; more; {
+		var f runtime.Frame
+		if f, more = frames.Next(); inPanic {
+			callers = append(callers, f)
+		}
+		inPanic = inPanic || f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit"
+	}
+	return callers
 }

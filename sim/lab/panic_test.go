@@ -1,0 +1,65 @@
+package lab
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/guest"
+	"raftkv/sim/scenario"
+)
+
+// A panicker is a guest that calls panickerBug in its first step.
+type panicker struct{ guest.Guest }
+
+var panickerBug func()
+
+func (panicker) Step(*raft.Input, *raft.Output) { panickerBug() }
+func (panicker) View() guest.View {
+	return guest.View{Role: raft.Follower, First: 1, Membership: raft.Membership{Voters: raft.Servers(3)}}
+}
+
+func init() {
+	guest.Register(guest.Protocol{
+		Name: "panicker", Start: func(*guest.Start, *raft.Output) guest.Guest { return panicker{} },
+	})
+}
+
+var noEntries []int
+
+func indexesInElection() { noEntries[0]++ }
+func indexesInCommit()   { noEntries[0]++ }
+func panicsInLibrary()   { slices.Max(noEntries) }
+
+func TestDifferentPanicsAreDifferentFailures(t *testing.T) {
+	s := parse(t, "panics", "protocol = \"panicker\"\nnum_nodes = 3")
+	var l Lab
+	panickerBug = indexesInElection
+	first := l.Run(s, 1, nil)
+	saved, err := scenario.Read(scenario.Input{Data: first.Record(s)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	released := scenario.Saved{Version: 10, Failure: saved.Saved.Failure, Hash: saved.Saved.Hash}
+	for function, bug := range map[string]func(){
+		"indexesInElection": indexesInElection, "indexesInCommit": indexesInCommit, "panicsInLibrary": panicsInLibrary,
+	} {
+		panickerBug = bug
+		for seed := uint64(1); seed <= 3; seed++ {
+			r, isSame := l.Run(s, seed, nil), function == "indexesInElection"
+			if id := r.Identity(); !strings.HasSuffix(id, "lab."+function) || (id == first.Identity()) != isSame {
+				t.Errorf("%s, seed %d: identity %q; the saved one is %q", function, seed, id, first.Identity())
+			}
+			if c := r.Compare(saved.Saved); (c == nil || c.SameFailure) != isSame {
+				t.Errorf("%s, seed %d: comparison %+v", function, seed, c)
+			}
+			if c := r.Compare(released); c != nil && !c.SameFailure {
+				t.Errorf("%s, seed %d: a run that was saved without an identity has another failure", function, seed)
+			}
+			if c := l.Convict(s, seed, 1000); !c.IsLike(r.Violation) {
+				t.Errorf("%s, seed %d: Convict finds another failure", function, seed)
+			}
+		}
+	}
+}
