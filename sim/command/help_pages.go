@@ -180,6 +180,9 @@ The result either fails with every seed or includes the seed that it needs. It s
 that describes the failure, and spells out the defaults that it depends on. If the run violates only
 an internal invariant, shrink also prints a command that searches for the consequences of the bug.
 
+If the run violates no check, but a scripted request gets a wrong result, shrink keeps the script
+and that result, and reduces the rest.
+
 {flags}
 
 If interrupted, shrink prints the smallest scenario found so far. If a scenario that is expected to

@@ -31,6 +31,8 @@ type caseOptions struct {
 	file   string // -o
 	events uint64
 	quiet  bool
+
+	acceptsUnmet bool // the command can use a case that violates no check
 }
 
 func (o *caseOptions) quietFlag() flagDefinition {
@@ -90,6 +92,7 @@ func (o *shrinkOptions) run(sh *shell, operands []string) (int, error) {
 	}
 	stop := newStopContext(o.budget)
 	defer stop.release()
+	o.acceptsUnmet = !o.known
 	s, small, from, err := o.shrink(sh, operands[0], stop)
 	if err != nil {
 		return exitInvalid, err
@@ -155,7 +158,7 @@ func (o *caseOptions) shrink(
 	}
 	defer sh.during("shrinking")()
 	small, from, err = o.search(sh, s, saved.Saved, stop)
-	if err == nil && inspect.HasProcesses(&s.Cluster) {
+	if err == nil && !small.Unmet && inspect.HasProcesses(&s.Cluster) {
 		r := new(timelimit.Lab).Run(small.Scenario, small.Seed, nil)
 		small.Record(&r, s, saved.Saved)
 		o.tellIdentity(sh, &small, &r, saved.Saved)
@@ -221,31 +224,89 @@ func (o *caseOptions) search(
 	if fails {
 		return small, from + strconv.FormatUint(*s.Seed, 10), nil
 	}
-	noFailureErr := fmt.Errorf("nothing to shrink: %s with seed %d violates no check "+
-		`(a run that only misses an expectation or fails the "finished" check cannot be shrunk)`,
-		o.scenario, *s.Seed)
-	if s.Expect.Result != "fail" && (!saved.MayHaveFailed() || saved.Overridden) {
-		return small, from, noFailureErr
-	}
-	saved.Failure = cmp.Or(s.Expect.Check, saved.Failure)
 	result := new(timelimit.Lab).Run(s, *s.Seed, nil)
+	if mayHideFailure(s, saved, &result) {
+		near, err := o.similarFailure(s, saved, &result)
+		if err != nil {
+			return small, from, err
+		}
+		if near != nil {
+			sh.paint("")
+			sh.tell("sim: the run no longer has its failure, but a similar run fails; " +
+				"shrinking that one")
+			if small, fails = shrink.Shrink(near, *near.Seed, options); fails {
+				return small, from + strconv.FormatUint(*near.Seed, 10), nil
+			}
+		}
+	}
+	if result.Status == lab.Unmet && o.acceptsUnmet {
+		if small, fails = shrink.Script(s, *s.Seed, options); fails {
+			return small, from + strconv.FormatUint(*s.Seed, 10), nil
+		}
+	}
+	return small, from, o.cannotShrink(&result)
+}
+
+// mayHideFailure reports whether the run of s should have a failure that its result r lacks.
+func mayHideFailure(s *scenario.Scenario, saved scenario.Saved, r *lab.Result) bool {
+	wasSaved := saved.MayHaveFailed() && !saved.Overridden
+	isStillUnmet := saved.Failure == scenario.FailureUnmet && r.Status == lab.Unmet
+	return r.Violation == nil && (s.Expect.Result == "fail" || wasSaved && !isStillUnmet)
+}
+
+// similarFailure returns a failing run that is similar to the run of s, whose result is r. If there
+// is none, it returns an error that says so, unless r itself still fails in some way.
+func (o *caseOptions) similarFailure(
+	s *scenario.Scenario, saved scenario.Saved, r *lab.Result,
+) (*scenario.Scenario, error) {
+	saved.Failure = cmp.Or(s.Expect.Check, saved.Failure)
 	budget := replay.Full
 	budget.Workers = o.workers
-	searched := replay.Search(s, saved, &result, budget)
-	if searched.Stuck != "" {
-		return small, from, fmt.Errorf("the run no longer fails, but a similar run hangs (%s); "+
+	switch searched := replay.Search(s, saved, r, budget); {
+	case searched.Stuck != "":
+		return nil, fmt.Errorf("the run no longer has its failure, but a similar run hangs (%s); "+
 			"use sim replay to save that run", searched.Stuck)
+	case searched.Failing != nil || shortfall(r) != "":
+		return searched.Failing, nil
+	case searched.Unmet > 0 && s.Expect.Result != "fail":
+		return nil, fmt.Errorf("%s now meets its expectations with seed %d, but %d of %d similar "+
+			"runs do not; use sim sweep to find such a seed",
+			o.scenario, *s.Seed, searched.Unmet, searched.Runs)
+	default:
+		return nil, fmt.Errorf("%s no longer fails with seed %d or in %d similar runs; %s",
+			o.scenario, *s.Seed, searched.Runs, whyItPasses(s))
 	}
-	if near := searched.Failing; near != nil {
-		sh.paint("")
-		sh.tell("sim: the run no longer fails, but a similar run does; shrinking that one")
-		if small, fails = shrink.Shrink(near, *near.Seed, options); fails {
-			return small, from + strconv.FormatUint(*near.Seed, 10), nil
+}
+
+// shortfall says why r is no pass, or returns "". It ignores the expectation that a check fails,
+// which no run meets once the bug is fixed.
+func shortfall(r *lab.Result) string {
+	switch {
+	case r.Violation != nil:
+		return "violates " + r.Failure()
+	case r.Status == lab.Undecided:
+		return "is inconclusive"
+	}
+	for i, e := range r.UnmetExpectations {
+		if !slices.Contains([]string{"expect.result", "expect.check", "expect.assertion"}, e.Key) {
+			return "misses an expectation: expected " + r.Unmet[i]
 		}
-		return small, from, noFailureErr
 	}
-	return small, from, fmt.Errorf("%s no longer fails with seed %d or in %d similar runs; %s",
-		o.scenario, *s.Seed, searched.Runs, whyItPasses(s))
+	return ""
+}
+
+// cannotShrink returns the error for a run that has no failure that the command can use.
+func (o *caseOptions) cannotShrink(r *lab.Result) error {
+	run, reason := fmt.Sprintf("%s with seed %d", o.scenario, r.Seed), shortfall(r)
+	switch {
+	case reason == "":
+		return fmt.Errorf("nothing to shrink: %s violates no check", run)
+	case r.Status == lab.Unmet && !o.acceptsUnmet:
+		return fmt.Errorf("%s %s. Both sim cause and -known need a violation, but sim shrink "+
+			"alone can reduce a run in which a scripted request gets a wrong result", run, reason)
+	}
+	return fmt.Errorf("%s %s. Only a wrong result of a scripted request, or a violation of a "+
+		`check other than "finished", can be shrunk`, run, reason)
 }
 
 // A shrinkProgress prints a line for each smaller case. On a terminal, it also shows a status line

@@ -27,7 +27,7 @@ const (
 func (c *Case) HarmOf(s *scenario.Scenario, seed uint64) (Harm, bool) {
 	var l lab.Lab
 	_, harmful, _ := harmIn(&l, c.Scenario, c.Seed)
-	if harmful || c.Violation.Check.Kind() != check.Invariant {
+	if harmful || c.Unmet || c.Violation.Check.Kind() != check.Invariant {
 		return Harm{}, false
 	}
 	spent, budget := uint64(0), uint64(harmEvents)

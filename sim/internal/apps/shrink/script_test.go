@@ -1,10 +1,12 @@
 package shrink
 
 import (
+	"slices"
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )
 
@@ -38,5 +40,45 @@ workload.script = [
 	}
 	if s.Cluster.Client.Script[2].ExpectValue == nil {
 		t.Error("Shrink has changed its argument")
+	}
+}
+
+// TestScriptKeepsTheWrongResult shrinks a run in which only the crash of the only server keeps a write from succeeding.
+func TestScriptKeepsTheWrongResult(t *testing.T) {
+	s, err := scenario.Parse("unmet.toml", []byte(`num_nodes = 1
+num_clients = 4
+raft.pre_vote = false
+fault = [
+  {at = "600ms", do = "pause", node = "n1", for = "10ms"},
+  {at = "900ms", do = "crash", node = "n1", for = "20s"},
+]
+workload.script = [
+  {at = "500ms", client = "c2", put = "x", value = "1", expect = "ok"},
+  {at = "700ms", client = "c1", get = "y"},
+  {at = "899ms", client = "c2", write = "x", value = "2", expect = "ok"},
+]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, fails := Script(s, 1, Options{Events: 1_000_000})
+	if !fails {
+		t.Fatal("no request has a wrong result")
+	}
+	file := c.TOML("a test", 100)
+	read, err := scenario.Read(scenario.Input{Data: file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	small, r := &read.Cluster, new(lab.Lab).Run(read.Scenario, c.Seed, nil)
+	if !slices.EqualFunc(small.Client.Script, s.Cluster.Client.Script, isSameRequest) || small.Clients != 2 ||
+		len(small.Faults) != 1 || small.Faults[0].Do != record.Crash || read.Saved.Failure != scenario.FailureUnmet {
+		t.Errorf("got the case\n%s", file)
+	}
+	if r.Status != lab.Unmet || r.UnmetExpectations[0].Key != "workload.script[2].expect" {
+		t.Errorf("the case has status %s, and misses %q", r.Status, r.Unmet)
+	}
+	s.Cluster.Faults = nil
+	if _, fails := Script(s, 1, Options{Events: 1000}); fails {
+		t.Error("a run that passes has a wrong result")
 	}
 }

@@ -6,6 +6,7 @@
 // many of them as possible are removed again.
 //
 //	shrink.go    the order of the passes
+//	script.go    the passes for a wrong result of a scripted request
 //	try.go       testing whether a candidate fails in the same way
 //	parts.go     removing parts and reducing numbers
 //	smaller.go   removing servers, clients, and requests
@@ -59,6 +60,10 @@ type Case struct {
 	Events    uint64 // number of events up to the violation
 	recorded  []byte // the lines of the file that sim replay needs; see [Case.Record]
 
+	// Unmet reports that the case violates no check; see [Script]. Violation then describes the
+	// wrong result.
+	Unmet bool
+
 	// Pinned lists the defaults that the failure depends on, such as raft.heartbeat. The case's
 	// file sets them explicitly.
 	Pinned []string
@@ -85,10 +90,7 @@ func (c *Case) ExpectFailure() {
 // false if the run has no violation. It also reports false if the run merely did not finish in
 // time, because that failure would shrink to a run of zero duration.
 func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
-	h := shrinker{options: o}
-	if h.module = s.RunsModule(); h.module {
-		h.options.Events /= moduleCost
-	}
+	h := newShrinker(s, o)
 	first := h.lab.Convict(s, seed, s.Cluster.MaxEvents)
 	if first.Violation == nil || first.Check == check.Finished {
 		return Case{}, false
@@ -294,9 +296,13 @@ func (h *shrinker) truncate() {
 // on them. The header comment, wrapped to width, describes the violation. The argument from names
 // the run that the case was shrunk from.
 func (c *Case) TOML(from string, width int) []byte {
+	failure := checkname.Failure(c.Violation.Check.String(), c.Violation.Assertion)
+	summary := fmt.Sprintf("Violates %v%s.", c.Violation.Check, kindOf(&c.Violation))
+	if c.Unmet {
+		failure, summary = scenario.FailureUnmet, "Violates no check."
+	}
 	head := text.Comment(width, c.Violation.Message+".")
-	head += text.Comment(width, fmt.Sprintf("Violates %v%s. Shrunk from %s.",
-		c.Violation.Check, kindOf(&c.Violation), from))
+	head += text.Comment(width, summary+" Shrunk from "+from+".")
 	s := *c.Scenario
 	s.Expect.MinAnsweredRatio = 0 // the case tests the violated check, not availability
 	if !c.Frozen {
@@ -304,9 +310,8 @@ func (c *Case) TOML(from string, width int) []byte {
 			"The scenario is still randomized, so it includes a seed that reproduces the failure.")
 		s.Seed = &c.Seed
 	}
-	failure := checkname.Failure(c.Violation.Check.String(), c.Violation.Assertion)
 	version := []byte(scenario.VersionLine())
-	body := bytes.Replace(s.Short(c.Pinned...), version, slices.Concat(version, c.recorded), 1)
+	body := bytes.Replace(s.Short(c.Pinned...), version, slices.Concat(version, c.identityLines()), 1)
 	body = scenario.Recorded(body, failure, "")
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }

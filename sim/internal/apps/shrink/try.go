@@ -6,6 +6,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -25,6 +26,16 @@ type shrinker struct {
 	module     bool   // the servers are WebAssembly modules
 	threads    bool   // the servers have their own threads and timers; see threads.go
 	stopped    bool
+
+	script []client.Scripted // the script that every candidate must keep, or nil; see [Script]
+}
+
+func newShrinker(s *scenario.Scenario, o Options) *shrinker {
+	h := &shrinker{options: o, module: s.RunsModule()}
+	if h.module {
+		h.options.Events /= moduleCost
+	}
+	return h
 }
 
 // These constants limit the number of disk seeds that tryFrozen tries, and the events that it
@@ -97,7 +108,7 @@ func (h *shrinker) tryOnce(s *scenario.Scenario) bool {
 func (h *shrinker) accept(s *scenario.Scenario, seed uint64, result *lab.Conviction) bool {
 	_, err := scenario.Parse("", s.Short())
 	if err != nil || isDriftBounded(&h.first.Scenario.Cluster) && !isDriftBounded(&s.Cluster) ||
-		new(lab.Lab).Convict(s, seed, h.eventLimit()).Hash != result.Hash {
+		h.convict(new(lab.Lab), s, seed, h.eventLimit()).Hash != result.Hash {
 		return false
 	}
 	h.best.Scenario, h.best.Seed = s, seed
@@ -123,7 +134,7 @@ func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
 	if !h.isFair(s) {
 		return lab.Conviction{}
 	}
-	result := h.lab.Convict(s, seed, h.eventLimit())
+	result := h.convict(&h.lab, s, seed, h.eventLimit())
 	h.spend(result.Events)
 	if v := result.Violation; v != nil && !v.IsLike(&h.best.Violation) {
 		result.Violation = nil
