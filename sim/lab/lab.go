@@ -17,6 +17,7 @@ import (
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/timeline"
@@ -121,6 +122,9 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.checker.LimitSessions(s.Cluster.Server.Store.SessionsMax)
 	if l.Thorough {
 		l.checker.SearchAll()
+	}
+	if s.CheckStaleReads || s.Expect.Check == checkname.Linearizability {
+		l.checker.CheckStaleReads()
 	}
 	if s.Cluster.Server.Disk.Unrestricted {
 		l.checker.ExcuseDamage()

@@ -68,7 +68,7 @@ func (r *Result) json(wall int64, err error) []byte {
 		Ruined: append([]string{}, r.Ruined...), Survivors: r.Survivors, LostWrites: r.LostWrites,
 		Checks: r.statuses(), Searched: r.Searched, Violation: r.jsonViolation(),
 		Violations: encodeViolations(r.Violations), Excused: encodeViolations(r.Excused),
-		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached,
+		Requests: r.Requests, Caveats: r.Caveats, Unreached: r.Unreached, Exempt: r.Exempt,
 		RecoveryNS: int64(r.Recovery),
 		Symptoms:   r.Symptoms,
 		Findings:   r.Findings,
@@ -158,6 +158,8 @@ type jsonResult struct {
 	// the status of each check: "ok", "violated", "undecided" (inconclusive), "excused" (not
 	// required), or "off"
 	Checks map[string]string `json:"checks"`
+	// the completed requests that the linearizability check has left out; omitted if there are none
+	Exempt Exemptions `json:"exempt,omitzero"`
 	// number of requests checked by a full linearizability search in addition to the log order
 	Searched  uint64         `json:"searched"`
 	Violation *jsonViolation `json:"violation"` // the first violation; null if there is none

@@ -145,6 +145,7 @@ func (r *Result) writeSummary(b *verdictWriter) {
 		b.entries("not injected", r.NeverBegun)
 	}
 	b.entry("checks", "%s", r.checksText())
+	r.writeExempt(b)
 	if r.Guest.IsBlackBox() { // for other guests, the next entry lists them
 		b.entries("not checked", r.Guest.NotApplicable())
 	}

@@ -137,6 +137,7 @@ func checkExpect(r *toml.Reader, n *toml.Node, s *Scenario) {
 	if stateOf(r).builtIn && s.Cluster.Server.Protocol != "" {
 		e.dropRaftSpecific(n)
 	}
+	warnIfExempt(r, n, s)
 	fitExpectToBlackBox(r, n, s)
 }
 

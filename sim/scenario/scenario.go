@@ -52,6 +52,10 @@ type Scenario struct {
 	ChecksOff   []string // names of the disabled checks
 	Expect      Expect
 
+	// CheckStaleReads makes the linearizability check cover reads with raft.reads = "stale". It
+	// also covers them if Expect.Check names that check.
+	CheckStaleReads bool
+
 	tables         []string // see Has
 	impliedSilence bool     // SilentCrashes is implied by the file's simulation version
 	generate       bool

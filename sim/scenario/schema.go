@@ -123,7 +123,7 @@ var schema = []toml.Field[Scenario]{
 		}),
 	choicesField(),
 	toml.Section("checks", "the checks applied to every run; set one to false to disable it",
-		checkFields(), nil).
+		append(checkFields(), exemptStaleReadsField()), checkExemption).
 		WithAliases("check", "judges"),
 	toml.Section("expect", "expectations that a run must meet to pass", expectFields, checkExpect),
 	toml.List("message", "drop, delay, or duplicate one message",

@@ -73,6 +73,7 @@ type totals struct {
 	runs, events uint64
 	excused      uint64 // runs that violated a check that was not required
 	unapplied    caveat.Unapplied
+	exempt       caveat.Exempt
 	caveats      caveat.Tally
 	known        caveat.Known
 	knownRuns    uint64 // runs with only known failures
@@ -92,6 +93,7 @@ func (t *totals) add(r *lab.Result) {
 		t.hasPass = true
 	}
 	t.unapplied.Add(r.Unapplied)
+	t.exempt.Add(r.Exempt)
 	t.caveats.Add(caveat.Run{
 		Seed: r.Seed, Requests: r.Requests, Caveats: r.Caveats, Reached: r.Reached,
 		Unreached: r.Unreached, Recovery: r.Recovery,
@@ -111,6 +113,7 @@ func (t *totals) summary(s *scenario.Scenario) string {
 	if len(s.ChecksOff) > 0 {
 		entries.Add("checks", "disabled: "+strings.Join(s.ChecksOff, " "))
 	}
+	entries = append(entries, t.exempt.Entries(t.runs)...)
 	entries.Add("not checked", lab.GuestOf(s).NotApplicable()...)
 	return entries.Format(text.Width)
 }

@@ -363,7 +363,7 @@ var importRules = []importRule{
 	{"apps/shrink", ours("names/faultverb", "encoding/marker", "raft/api", "analysis/check", "analysis/coverage",
 		"random", "render/text", "vtime", "world", "world/client", "world/fault", "world/network", "sim/lab",
 		"sim/record", "names/checkname", "names/frozen", "names/vocabulary", "sim/guest/api", "sim/scenario",
-		"encoding/toml"),
+		"encoding/toml", "world/server"),
 		"it simplifies scenarios and observes their runs only through package lab"},
 	{"apps/cause", ours("render/viewer/view", "raft/api", "apps/explore", "analysis/check", "analysis/coverage",
 		"render/timeline", "render/text", "names/vocabulary", "vtime", "world/client", "world/fault", "world/network",

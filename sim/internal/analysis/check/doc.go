@@ -31,7 +31,8 @@
 //	sessionChecker          sessions.go             each request executes at most once
 //	readChecker             reads.go, confirm.go    ReadIndex and lease reads
 //	linearizabilityChecker  keys.go,                each key's history is linearizable
-//	                        linearizability.go
+//	                        linearizability.go,
+//	                        exempt.go
 //	livenessChecker         liveness.go, excuse.go  the cluster converges after it heals
 //	progressChecker         progress.go             the healed servers keep committing
 //	endChecker              end.go                  panics, and the state at the end of the run

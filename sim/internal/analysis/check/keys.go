@@ -110,7 +110,9 @@ func (c *linearizabilityChecker) noteKeyReturned(req *request, r *record.Record)
 	switch {
 	case req.Outcome == record.Unknown, c.predatesSurvivor(req):
 		s.uncertain = s.uncertain || operation.Of(req.Action).IsChange()
-	case req.stale && req.Outcome.Answered(): // stale reads are checked by checkStale
+		c.countExempt(&c.exempt.OldCluster, req)
+	case c.isExempt(req):
+		c.countExempt(&c.exempt.StaleReads, req)
 	case req.Outcome.Answered():
 		c.checkKeyAnswer(req, r, s)
 	case req.executedAt != 0:
@@ -145,7 +147,10 @@ func (c *linearizabilityChecker) explains(
 ) (at raft.Index, explained bool) {
 	if isRead(&req.Operation) {
 		at = req.Position.Index
-		held, known := c.valueAt(req, at)
+		if req.stale { // a lagging server is right if the key has not changed in the meantime
+			at = max(at, req.answeredBefore)
+		}
+		held, known := c.valueAt(req.Key, at, req.since)
 		_, ok := keymodel.Standard.Step(held, &req.Operation)
 		return at, known && ok && at >= req.answeredBefore
 	}

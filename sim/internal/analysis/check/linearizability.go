@@ -19,10 +19,13 @@ type linearizabilityChecker struct {
 	budget    uint64 // the maximum number of model steps per key
 	searchAll bool   // see [Checker.SearchAll]
 	searched  uint64 // see [Checker.Searched]
+
+	coversStale bool // see [Checker.CheckStaleReads]
 }
 
 func (c *linearizabilityChecker) reset(f family) {
 	c.family, c.budget, c.searchAll, c.searched = f, linearizability.StepBudget, false, 0
+	c.coversStale = false
 	c.keys.reset()
 }
 
@@ -101,7 +104,7 @@ func (c *linearizabilityChecker) window(
 		w.Start, since = s.value, s.quietAt
 	}
 	for _, req := range requests {
-		if req.Invoked > since && w.Model.Matters(&req.Operation) && !req.stale {
+		if req.Invoked > since && w.Model.Matters(&req.Operation) && !c.isExempt(req) {
 			w.Requests = append(w.Requests, &req.Operation)
 		}
 	}

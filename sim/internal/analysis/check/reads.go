@@ -138,7 +138,7 @@ func (c *readChecker) checkStale(r *record.Record, req *request) {
 	if len(c.requests.forgotten) > 0 || r.Index+1 < c.committed.base {
 		return // later changes to the key may have been forgotten
 	}
-	held, known := c.valueAt(req, r.Index)
+	held, known := c.valueAt(req.Key, r.Index, 0)
 	_, outcome := keymodel.Execute(held, record.Get, "", "")
 	if known && (outcome != r.Outcome || held.Value != r.Value) {
 		c.fail(StateMachineSafety,

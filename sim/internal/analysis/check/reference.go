@@ -26,6 +26,14 @@ A "contract" violation is a breach of the adapter contract: an implementation mi
 simulator's interface. It is reported under no_panic, and its message says what to change. A leader
 that rejects a request without cause is reported under sessions, in the category "liveness".
 
+Some completed requests are exempt from linearizability. The verdict counts them under "exempt":
+  - reads with raft.reads = "stale", unless the scenario sets checks.exempt_stale_reads = false or
+    expects linearizability to fail. Each must still return what its server had applied
+  - the clients' reads from a whole server whose description sets stale_reads
+  - requests that a cluster answered before an operator replaced it, if the response arrives later
+  - mismatches of a compare-and-set on a whole server, after a write to the key whose outcome is
+    unknown and whose value no read returns
+
 Other Raft implementations are held only to what Raft requires. Unlike raft/, they may:
   - append no entry when they become leader, and so commit nothing until a request arrives
   - write bootstrap entries to an empty disk, and treat them as committed

@@ -324,11 +324,11 @@ func (v *view) expected(r *record.Record) reply {
 	return committed.reply
 }
 
-// valueAt returns the value of req's key after the entry at index, and whether that value is known.
-// Changes from before req was invoked may have been forgotten.
-func (v *view) valueAt(req *request, index raft.Index) (_ keymodel.State, known bool) {
-	w := v.model.cells[req.Key]
-	forgotten := w.index > index && index < req.since && !req.stale
+// valueAt returns the value of a key after the entry at index, and whether that value is known.
+// Changes through the index since may have been forgotten.
+func (v *view) valueAt(key string, index, since raft.Index) (_ keymodel.State, known bool) {
+	w := v.model.cells[key]
+	forgotten := w.index > index && index < since
 	if index > v.lastCommitted() || v.model.unknown || forgotten {
 		return keymodel.State{}, false
 	}

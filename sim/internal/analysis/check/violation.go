@@ -107,6 +107,7 @@ type reporter struct {
 	violations []Violation
 	excuses    []Violation
 	otherReads []Violation // see [Checker.OtherWrongReads]
+	exempt     Exemptions
 
 	// silentDamage describes the first data loss that no server could detect, if the scenario
 	// allows such losses. Violations that may follow from that loss do not fail the run.

@@ -19,6 +19,7 @@ import (
 // finish checks the history of the run.
 func (c *wholeChecker) finish() {
 	c.undecided, c.responders = c.undecided.Without(Linearizability), c.started
+	c.countExempt()
 	if c.claims.StaleReads {
 		c.checkStaleReads()
 	}
@@ -135,7 +136,7 @@ func (c *wholeChecker) historyOf(isCovered func(*wholeRequest) bool) *linearizab
 	inDoubt := c.firstUnobserved()
 	for i := range c.history {
 		r := &c.history[i]
-		if at := inDoubt[r.Key]; r.Outcome == record.Differs && at != 0 && at < r.Returned {
+		if r.isDoubtfulMismatch(inDoubt) {
 			continue
 		}
 		if isCovered(r) {

@@ -36,6 +36,7 @@ import (
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
@@ -270,6 +271,9 @@ func (h *shrinker) updateSmallest() {
 func plain(s *scenario.Scenario) *scenario.Scenario {
 	copied := *s
 	copied.Name, copied.Description, copied.Seed = "scenario", "", nil
+	if s.Expect.Check == checkname.Linearizability && s.Cluster.Server.Reads == server.ReadStale {
+		copied.CheckStaleReads = true // the expectation has implied it
+	}
 	copied.Expect = scenario.Expect{Result: "pass", MinAnsweredRatio: scenario.SomeAnswered}
 	client.DropExpectations(&copied.Cluster.Client) // a result depends on requests that may go
 	return &copied

@@ -54,6 +54,8 @@ type Line struct {
 	// does not explain a response, and for every 64th seed
 	Searched uint64   `json:"searched"`
 	Unmet    []string `json:"unmet"` // descriptions of the expectations that were not met
+	// the completed requests that the linearizability check has left out; omitted if there are none
+	Exempt lab.Exemptions `json:"exempt,omitzero"`
 	// descriptions of targets that the scenario's faults skipped; omitted if there are none
 	Spared []string `json:"spared,omitempty"`
 	// the scenario's faults that skipped a target, did not complete, or never started; omitted if
@@ -153,7 +155,7 @@ func unnamedLineOf(r *lab.Result) *Line {
 		Unreached: r.Unreached, Requests: r.Requests, Caveats: r.Caveats,
 		NemesisSpent: r.NemesisSpent, RecoveryNS: int64(r.Recovery),
 		Covered: gocover.Of(r), Symptoms: r.Symptoms, Known: r.IsKnownFailure(),
-		Findings: r.Findings, Choices: r.Choices,
+		Findings: r.Findings, Choices: r.Choices, Exempt: r.Exempt,
 		Idle: make([]string, 0, usualIdle), counts: make([]markCount, 0, usualMarks),
 	}
 	for m, times := range &r.Marks {
@@ -238,6 +240,9 @@ func (l *Line) differences(fresh *Line) []string {
 	a, b := l.withoutMessages(), fresh.withoutMessages()
 	if len(a.Reasons) == 0 { // l may come from an older version
 		b.Reasons = nil
+	}
+	if a.Exempt == (lab.Exemptions{}) { // likewise
+		b.Exempt = a.Exempt
 	}
 	var before, after map[string]json.RawMessage
 	_ = json.Unmarshal(campaign.Line(a), &before) // both are valid JSON

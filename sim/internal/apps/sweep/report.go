@@ -56,6 +56,7 @@ type scenarioReport struct {
 	searched  uint64 // runs with a full linearizability search
 	spared    uint64 // runs in which a fault skipped a target
 	unapplied caveat.Unapplied
+	exempt    caveat.Exempt
 	caveats   caveat.Tally
 	spent     occurrence  // runs in which the nemesis reached its limit
 	unserved  occurrence  // see isUnserved
@@ -165,6 +166,7 @@ func (p *scenarioReport) add(l *Line) {
 		Seed: l.Seed, Requests: l.Requests, Caveats: l.Caveats, Reached: l.Reached,
 		Unreached: l.Unreached, Recovery: vtime.Duration(l.RecoveryNS),
 	})
+	p.exempt.Add(l.Exempt)
 	if l.NemesisSpent > 0 {
 		p.spent.add(occurrence{1, 1, l.Seed})
 	}

@@ -76,6 +76,8 @@ type jsonPart struct {
 	Unchecked []string `json:"unchecked,omitempty"`
 	// number of runs with a full linearizability search
 	Searched uint64 `json:"searched"`
+	// the completed requests that the linearizability check has left out; omitted if there are none
+	Exempt caveat.Exempt `json:"exempt,omitzero"`
 	// number of runs in which a fault skipped a target
 	Spared uint64 `json:"spared"`
 	// the runs in which a fault was not fully applied; omitted if there are none
@@ -199,6 +201,7 @@ func (r *Report) jsonPart(
 		Unapplied: p.unapplied.OrNil(), Unchecked: p.unchecked(),
 		Requests: p.caveats.Requests, Caveats: p.caveats.Groups, Unreached: p.caveats.Unreached(),
 		Uninjected: p.uninjected(), Inconclusive: p.inconclusive(), Slowest: p.caveats.Slowest,
+		Exempt:    p.exempt,
 		KnownRuns: p.knownRuns, Known: p.known,
 	}
 	switch {

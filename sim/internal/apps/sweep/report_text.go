@@ -393,6 +393,7 @@ func (t *textWriter) checks(p *scenarioReport) {
 	if off := p.subject.Off; len(off) > 0 {
 		t.entry("checks", "disabled: %s", strings.Join(off, " "))
 	}
+	t.WriteString(p.exempt.Entries(p.runs).Format(t.Width))
 }
 
 // estimate writes the estimated failure rate. It excludes inconclusive runs, which may or may not

@@ -39,7 +39,7 @@ var excluded = map[string]string{
 	"guest.settings":        "only the implementation interprets it",
 	"guest.coverpkg":        "it needs a whole server",
 	"guest.env":             "only the implementation interprets it",
-	"checks":                "it can only disable checks",
+	"checks":                "it only selects what is checked",
 	"expect":                "a random expectation need not hold; the property makes the assertions",
 	"storage.lie_sync":      "no Raft implementation survives disks that lose synced writes",
 	"storage.unrestricted":  "it lets damage destroy a quorum of the disks",

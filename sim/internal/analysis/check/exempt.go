@@ -1,0 +1,50 @@
+package check
+
+import "raftkv/sim/record"
+
+// Exemptions counts the completed requests that the linearizability check has left out.
+type Exemptions struct {
+	StaleReads uint64 // reads that may return old values
+	OldCluster uint64 // requests that a cluster answered before an operator replaced it
+	Mismatches uint64 // see [wholeChecker.firstUnobserved]
+}
+
+// CheckStaleReads makes the linearizability check cover stale reads, which it exempts by default.
+// It has no effect on whole servers. Call it after Reset.
+func (c *Checker) CheckStaleReads() { c.linearizability.coversStale = true }
+
+// Exemptions returns the counts for the run. Call it after Finish.
+func (c *Checker) Exemptions() Exemptions { return c.report.exempt }
+
+// isExempt reports whether req is a stale read that only [readChecker.checkStale] checks.
+func (c *linearizabilityChecker) isExempt(req *request) bool { return req.stale && !c.coversStale }
+
+// countExempt adds req to a count of the [Exemptions], if its client has received a result.
+func (c *linearizabilityChecker) countExempt(count *uint64, req *request) {
+	if req.Outcome.Answered() && !c.off.Has(Linearizability) {
+		*count++
+	}
+}
+
+// countExempt counts the clients' requests that no search for a linearization covers as they were
+// observed.
+func (c *wholeChecker) countExempt() {
+	c.exempt = Exemptions{}
+	inDoubt := c.firstUnobserved()
+	for i := range c.history {
+		switch r := &c.history[i]; {
+		case r.Client == 0 || !returned(&r.Operation):
+		case r.reads() && c.claims.StaleReads:
+			c.exempt.StaleReads++
+		case r.isDoubtfulMismatch(inDoubt):
+			c.exempt.Mismatches++
+		}
+	}
+}
+
+// isDoubtfulMismatch reports whether r is a mismatch that an unobserved write may explain. inDoubt
+// is the result of [wholeChecker.firstUnobserved].
+func (r *wholeRequest) isDoubtfulMismatch(inDoubt map[string]uint64) bool {
+	at := inDoubt[r.Key]
+	return r.Outcome == record.Differs && at != 0 && at < r.Returned
+}
