@@ -156,8 +156,8 @@ func keyDefinitions(prefix string, members []toml.Member) (all []Definition) {
 		}
 		keys := strings.Trim(toml.Braces(m.Form.Members), "{}")
 		inner := keyDefinitions(path+".", m.Form.Members)
-		if path == "checks" {
-			keys, inner = "the names of the checks", nil
+		if path == "checks" { // the checks have their own definitions, and precede the other key
+			keys, inner = "the names of the checks, "+exemptKey, inner[len(inner)-1:]
 		}
 		title := "Scenario table " + toml.TableHeader(&m, path)
 		all = append(all, define(names, title, m.About, "Keys: "+keys))
