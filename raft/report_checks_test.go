@@ -173,8 +173,9 @@ func TestAnyShrinkTimeEnablesTheShrinker(t *testing.T) {
 			before := *limit
 			restore := disableShrinker(&flags)
 			during := *limit
-			if restore(); during != want || *limit != before {
-				t.Errorf("with %s, the limit is %v and then %v; want %v and then %v", argument, during, *limit, want, before)
+			restore()
+			if during != want || *limit != before {
+				t.Errorf("%s: the limit is %v, then %v; want %v, then %v", argument, during, *limit, want, before)
 			}
 		}
 	}

@@ -51,12 +51,15 @@ func isSimulator(pkg string) bool {
 		strings.HasPrefix(pkg, "raftkv/sim/internal/")
 }
 
-func (r *Result) hasPanicked() bool { return r.Violation != nil && r.Violation.Check == check.NoPanic }
+func (r *Result) hasPanicked() bool {
+	return r.Violation != nil && r.Violation.Check == check.NoPanic
+}
 
 // isOtherPanic reports whether r and the saved run have panicked in different ways. It does not
 // apply to whole servers. Runs that were saved before simulation version 11 have no identity, and
 // match any panic.
 func (r *Result) isOtherPanic(saved scenario.Saved) bool {
 	mayBeReworded := saved.Version != scenario.SimulationVersion && saved.Hash == r.Hash.String()
-	return r.hasPanicked() && saved.Identity != "" && saved.Identity != r.Identity() && !mayBeReworded
+	differs := saved.Identity != "" && saved.Identity != r.Identity()
+	return r.hasPanicked() && differs && !mayBeReworded
 }

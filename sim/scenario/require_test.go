@@ -11,14 +11,16 @@ import (
 )
 
 // Protocols with paths stay out of the lists of names in other tests.
-const wholeServer, blackBox = "whole.TOML", "box.toml"
+const wholeServer, staleServer, blackBox = "whole.TOML", "stale.toml", "box.toml"
 
 func registerStubs(t *testing.T) {
 	open := func(path string) (guest.Protocol, error) {
 		p := guest.Protocol{Name: path}
 		p.Boot = func(*guest.Start, guest.Host) guest.BlackBox { return nil }
-		if path == wholeServer {
-			p.Whole = claims.Attach(&claims.Server{Servers: 3, ElectionTimeout: 300e6, Puts: true})
+		if path == wholeServer || path == staleServer {
+			p.Whole = claims.Attach(&claims.Server{
+				Servers: 3, ElectionTimeout: 300e6, Puts: true, StaleReads: path == staleServer,
+			})
 		}
 		return p, nil
 	}
@@ -131,6 +133,20 @@ func TestAWholeServerHasNoAppendOrCompareAndSet(t *testing.T) {
 		}
 		if _, err := readWith(blackBox, file); err != nil {
 			t.Errorf("%s with a black box: %v", file, err)
+		}
+	}
+}
+
+// TestStaleReadsOfADescriptionStayExempt checks that a scenario cannot ask in vain for a check of such reads.
+func TestStaleReadsOfADescriptionStayExempt(t *testing.T) {
+	registerStubs(t)
+	for protocol, isExempt := range map[string]bool{wholeServer: false, staleServer: true} {
+		if _, err := readWith(protocol, "checks.exempt_stale_reads = false"); (err != nil) != isExempt {
+			t.Errorf("%s, with the key: got the error %v", protocol, err)
+		}
+		s, err := readWith(protocol, `expect = {result = "fail", check = "linearizability"}`)
+		if warnings := toml.WarningsOf(s); err != nil || (len(warnings) == 1) != isExempt {
+			t.Errorf("%s, with the expectation: got the error %v and the warnings %v", protocol, err, warnings)
 		}
 	}
 }

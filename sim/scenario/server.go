@@ -41,8 +41,8 @@ func isServer(r *toml.Reader, id raft.ServerID) bool {
 
 // isClient is like isServer, but for a client.
 func isClient(r *toml.Reader, number uint32) bool {
-	state := stateOf(r)
-	return r.SkipCrossChecks || state.isClientCountInvalid || number <= state.scenario.Cluster.Clients
+	return r.SkipCrossChecks || stateOf(r).isClientCountInvalid ||
+		number <= stateOf(r).scenario.Cluster.Clients
 }
 
 // clientCount returns the parser of num_clients. If that is invalid, [isClient] accepts all names

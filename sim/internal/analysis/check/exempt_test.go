@@ -30,7 +30,8 @@ func TestExemptionsOfWholeServers(t *testing.T) {
 		resetWhole(&c, text)
 		c.evidence.(*wholeChecker).claims.Operations[operation.CompareAndSet] = true
 		observe(&c, runWith(text, ops))
-		if c.Finish(); c.Exemptions() != want || c.First() != nil {
+		c.Finish()
+		if c.Exemptions() != want || c.First() != nil {
 			t.Errorf("%s: got %+v and %v, want %+v", text, c.Exemptions(), c.First(), want)
 		}
 	}

@@ -29,7 +29,8 @@ func (c *Case) identityLines() []byte {
 	if c.recorded != nil || c.Violation.Check != check.NoPanic {
 		return c.recorded
 	}
-	return fmt.Appendf(nil, "%s = %s\n", marker.IdentityKey, toml.Quote(check.Identity(&c.Violation)))
+	identity := toml.Quote(check.Identity(&c.Violation))
+	return fmt.Appendf(nil, "%s = %s\n", marker.IdentityKey, identity)
 }
 
 // originOf returns the value of [scenario.Saved].Origin for a case that is shrunk from s. It begins

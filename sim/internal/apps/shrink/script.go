@@ -3,7 +3,6 @@ package shrink
 import (
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 
 	"raftkv/sim/internal/analysis/check"
@@ -61,8 +60,11 @@ func (h *shrinker) convict(l *lab.Lab, s *scenario.Scenario, seed, events uint64
 
 // isSameRequest ignores the server to try first, which changes if another server is removed.
 func isSameRequest(a, b client.Scripted) bool {
+	if a.ExpectValue != nil && b.ExpectValue != nil && *a.ExpectValue == *b.ExpectValue {
+		a.ExpectValue = b.ExpectValue
+	}
 	a.Via = b.Via
-	return reflect.DeepEqual(a, b)
+	return a == b
 }
 
 // wrongResult returns the first wrong result of r, whose identity is the request and its result.

@@ -315,7 +315,8 @@ func (c *Case) TOML(from string, width int) []byte {
 		s.Seed = &c.Seed
 	}
 	version := []byte(scenario.VersionLine())
-	body := bytes.Replace(s.Short(c.Pinned...), version, slices.Concat(version, c.identityLines()), 1)
+	recorded := slices.Concat(version, c.identityLines())
+	body := bytes.Replace(s.Short(c.Pinned...), version, recorded, 1)
 	body = scenario.Recorded(body, failure, "")
 	return append([]byte(marker.Header(marker.Shrink, head)), body...)
 }

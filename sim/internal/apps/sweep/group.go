@@ -182,7 +182,7 @@ func (g *Group) title() string {
 		}
 		if own := g.Shortest.wholeName(); own != "" {
 			name += ": " + own
-		} else if own, isPanic := strings.CutPrefix(v.Identity, check.NoPanic.String()+": "); isPanic {
+		} else if own, ok := strings.CutPrefix(v.Identity, check.NoPanic.String()+": "); ok {
 			name += ": " + text.Line(own)
 		}
 		return name

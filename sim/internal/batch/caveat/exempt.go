@@ -26,7 +26,8 @@ func (e *Exempt) Add(run lab.Exemptions) {
 // Entries returns the entry of a summary of the given number of runs, if any request was exempt.
 func (e *Exempt) Entries(runs uint64) (out text.Entries) {
 	if e.Runs > 0 {
-		out.Add("exempt", fmt.Sprintf("in %d of %s, %v", e.Runs, text.Count(runs, "run"), e.Requests))
+		total := text.Count(runs, "run")
+		out.Add("exempt", fmt.Sprintf("in %d of %s, %v", e.Runs, total, e.Requests))
 	}
 	return out
 }

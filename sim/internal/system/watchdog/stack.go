@@ -41,7 +41,8 @@ func PanicFrames() (callers []runtime.Frame) {
 	inPanic := false
 	for more := true; more; {
 		var f runtime.Frame
-		if f, more = frames.Next(); inPanic {
+		f, more = frames.Next()
+		if inPanic {
 			callers = append(callers, f)
 		}
 		inPanic = inPanic || f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit"
