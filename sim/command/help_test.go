@@ -129,7 +129,7 @@ func TestHelpExplainsEveryName(t *testing.T) {
 	for _, path := range paths {
 		dot := strings.LastIndex(path, ".")
 		table, key := path[:max(dot, 0)], path[dot+1:]
-		if table == "checks" {
+		if _, isCheck := check.Lookup(key); table == "checks" && isCheck {
 			expect(path, key)
 			continue
 		}
