@@ -162,8 +162,8 @@ func TestColdPackagesDependOnRaft(t *testing.T) {
 	}
 }
 
-// TestABrokenBugDoesNotAffectOthers checks that BuildShared builds a bug even if another one does
-// not compile, and that the error for the broken bug names its file.
+// TestABrokenBugDoesNotAffectOthers checks that a bug is built even if the combined binary does not
+// compile, and that the error for the broken bug names its file.
 func TestABrokenBugDoesNotAffectOthers(t *testing.T) {
 	needGo(t)
 	root := newTree(t, validBug)
@@ -181,14 +181,15 @@ func TestABrokenBugDoesNotAffectOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := BuildShared(t.Context(), root, &bugs[0], t.TempDir())
+	c := buildZoo(t.Context(), root, t.TempDir())
+	p, err := c.build(t.Context(), root, &bugs[0], t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if output, err := p.command(t.Context()).CombinedOutput(); err != nil || string(output) != "41" {
 		t.Errorf("the program with the bug prints %q, %v; want 41", output, err)
 	}
-	_, err = BuildShared(t.Context(), root, &bugs[1], t.TempDir())
+	_, err = c.build(t.Context(), root, &bugs[1], t.TempDir())
 	if err == nil || !strings.Contains(err.Error(), "typo.toml") {
 		t.Errorf("the error is %v, want one that names typo.toml", err)
 	}

@@ -181,9 +181,9 @@ func TestNameOfAProgram(t *testing.T) {
 	}
 	noRevision := []string{"build", "-buildvcs=false"} // a commit hash looks like a fingerprint
 	// The settings match those of other tests, so that the builds share the build cache.
-	name := func(pkg, env string, flags ...string) string {
+	name := func(env string, flags ...string) string {
 		program := filepath.Join(dir, "sim")
-		build := exec.Command("go", slices.Concat(noRevision, []string{"-o", program}, flags, []string{pkg})...)
+		build := exec.Command("go", slices.Concat(noRevision, []string{"-o", program}, flags, []string{"./sim"})...)
 		build.Dir, build.Env = root, append(os.Environ(), strings.Fields(env)...)
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -195,12 +195,12 @@ func TestNameOfAProgram(t *testing.T) {
 		}
 		return regexp.MustCompile(`\b[0-9a-f]{12}\b`).FindString(string(out))
 	}
-	want := name("./sim", "")
+	want := name("")
 	if want == "" {
 		t.Fatal("it prints none")
 	}
 	other := append(strings.Fields(gobuild.Flags), "-gcflags=-N -l", "-ldflags=-s -w")
-	if got := name("./sim", "CGO_ENABLED=0", other...); got != want {
+	if got := name("CGO_ENABLED=0", other...); got != want {
 		t.Errorf("with other flags it is %s, not %s", got, want)
 	}
 	file := filepath.Join(root, "raft", "raft.go")
@@ -220,14 +220,10 @@ func TestNameOfAProgram(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const unoptimized = "-gcflags=raftkv/...=-N -l -dwarf=false" // halves the compile time
-	// Most of sim depends on package raft, so recompile a smaller program.
-	const small = "./sim/internal/batch/fingerprint/testdata/print"
-	before, after := name(small, ""), name(small, "", "-overlay", filepath.Join(dir, "overlay"), unoptimized)
-	if before == "" || after == "" || before == after {
-		t.Errorf("the fingerprint is %q, and %q after an operator in raft/raft.go changed", before, after)
+	if after := name("", "-overlay", filepath.Join(dir, "overlay")); after == "" || after == want {
+		t.Errorf("the fingerprint is %q, and %q after an operator in raft/raft.go changed", want, after)
 	}
-	if got := name("./sim", "CGO_ENABLED=0 GOARCH=386"); got != want && got != "" {
+	if got := name("CGO_ENABLED=0 GOARCH=386"); got != want && got != "" {
 		t.Errorf("for another machine it is %s, not %s", got, want)
 	}
 }
