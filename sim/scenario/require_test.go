@@ -137,7 +137,7 @@ func TestAWholeServerHasNoAppendOrCompareAndSet(t *testing.T) {
 	}
 }
 
-// TestStaleReadsOfADescriptionStayExempt checks that a scenario cannot ask in vain for a check of such reads.
+// TestStaleReadsOfADescriptionStayExempt checks that asking for a check of such reads is not ignored.
 func TestStaleReadsOfADescriptionStayExempt(t *testing.T) {
 	registerStubs(t)
 	for protocol, isExempt := range map[string]bool{wholeServer: false, staleServer: true} {

@@ -55,6 +55,6 @@ func (h *shrinker) with(d scenario.Setting, value string) *scenario.Scenario {
 // stillFails reports whether s fails like the current case, and returns the length of its run.
 func (h *shrinker) stillFails(s *scenario.Scenario) (fails bool, events uint64) {
 	limit := 10*h.best.Events + 10_000 // other values can delay the failure considerably
-	run := h.convict(&h.lab, s, h.best.Seed, limit)
+	run := h.runToFailure(&h.lab, s, h.best.Seed, limit)
 	return run.Violation != nil && run.IsLike(&h.best.Violation), run.Events
 }

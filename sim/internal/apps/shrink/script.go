@@ -28,7 +28,7 @@ func Script(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 	start := plain(drawn)
 	start.Cluster.Client.Script = h.script
 	start.Expect.MinAnsweredRatio = 0
-	first := h.convict(&h.lab, start, seed, s.Cluster.MaxEvents)
+	first := h.runToFailure(&h.lab, start, seed, s.Cluster.MaxEvents)
 	if first.Violation == nil {
 		return Case{}, false
 	}
@@ -43,9 +43,11 @@ func Script(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 	return h.best, true
 }
 
-// convict runs s for at most the given number of events. If the shrinker keeps a script, the
+// runToFailure runs s for at most the given number of events. If the shrinker keeps a script, the
 // violation describes the first wrong result, and has no check.
-func (h *shrinker) convict(l *lab.Lab, s *scenario.Scenario, seed, events uint64) lab.Conviction {
+func (h *shrinker) runToFailure(
+	l *lab.Lab, s *scenario.Scenario, seed, events uint64,
+) lab.Conviction {
 	if h.script == nil {
 		return l.Convict(s, seed, events)
 	}

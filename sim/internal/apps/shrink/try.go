@@ -108,7 +108,7 @@ func (h *shrinker) tryOnce(s *scenario.Scenario) bool {
 func (h *shrinker) accept(s *scenario.Scenario, seed uint64, result *lab.Conviction) bool {
 	_, err := scenario.Parse("", s.Short())
 	if err != nil || isDriftBounded(&h.first.Scenario.Cluster) && !isDriftBounded(&s.Cluster) ||
-		h.convict(new(lab.Lab), s, seed, h.eventLimit()).Hash != result.Hash {
+		h.runToFailure(new(lab.Lab), s, seed, h.eventLimit()).Hash != result.Hash {
 		return false
 	}
 	h.best.Scenario, h.best.Seed = s, seed
@@ -134,7 +134,7 @@ func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
 	if !h.isFair(s) {
 		return lab.Conviction{}
 	}
-	result := h.convict(&h.lab, s, seed, h.eventLimit())
+	result := h.runToFailure(&h.lab, s, seed, h.eventLimit())
 	h.spend(result.Events)
 	if v := result.Violation; v != nil && !v.IsLike(&h.best.Violation) {
 		result.Violation = nil
