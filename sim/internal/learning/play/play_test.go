@@ -105,6 +105,7 @@ func typeInto(tab *chromium.Tab, field, value string) (hash string) {
 // TestPageRunsWhatSimRuns checks that the browser produces the same trace as a native run,
 // including after edits.
 func TestPageRunsWhatSimRuns(t *testing.T) {
+	deeptest.Only(t, "it compiles the simulator for a browser")
 	path := wholePageOf(t, "leader-crash", 42)
 	tab := chromium.Open(t)
 	tab.Visit(path, "")

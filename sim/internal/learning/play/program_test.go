@@ -10,6 +10,8 @@ import (
 	"raftkv/sim/internal/apps/zoo"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
 )
 
 func TestSavedProgramIsDecoded(t *testing.T) {
@@ -21,6 +23,42 @@ func TestSavedProgramIsDecoded(t *testing.T) {
 	data, _ := os.ReadFile(filepath.Join(dir, archivedFile))
 	if got, err := decodeProgram(data); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
+	}
+}
+
+// TestClassicBugsFit checks that all of classicBugs apply to the source together, and that the scenario of each
+// passes without the bug.
+func TestClassicBugsFit(t *testing.T) {
+	root, err := filepath.Abs("../../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bugs := bugsIn(root, "")
+	if _, numbers, err := zoo.Combine(root, bugs); err != nil || len(numbers) != len(classicBugs) {
+		t.Errorf("%d of %d bugs fit the source; error %v", len(numbers), len(classicBugs), err)
+	}
+	for i := range bugs {
+		b := BugOf(root, &bugs[i])
+		s, err := scenario.Parse(b.Name+".toml", []byte(b.Case))
+		if err != nil || b.Label == b.Name {
+			t.Fatalf("%s has the label %q, and its scenario the error %v", b.Name, b.Label, err)
+		}
+		if r := new(lab.Lab).Run(s, 1, nil); r.Violation != nil {
+			t.Errorf("the scenario of %s fails without the bug: %s", b.Name, r.Violation.Message)
+		}
+	}
+}
+
+func TestPageEmbedsItsParts(t *testing.T) {
+	p := Program{Packed: []byte("packed program"), Support: "const support = 1;", Bugs: []Bug{{Name: "some-bug"}}}
+	var page strings.Builder
+	if err := Write(&page, Scenario{Name: "mine", Text: "num_nodes = 7", Seed: 1}, p); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{encode7Bit(p.Packed), p.Support, `"some-bug"`, "num_nodes = 7"} {
+		if !strings.Contains(page.String(), want) {
+			t.Errorf("the page lacks %q", want)
+		}
 	}
 }
 
