@@ -110,6 +110,7 @@ func repository(t *testing.T) string {
 // imports this module. A script that keeps GOFLAGS reuses the packages that go test has compiled.
 func buildVariables(t *testing.T) []string {
 	variables := []string{"ROOT=" + repository(t), "PLATFORM=" + runtime.GOOS + "-" + runtime.GOARCH}
+	variables = append(variables, "GOGC="+os.Getenv("GOGC")) // see package deeptest
 	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "CGO_ENABLED"} {
 		value, _ := exec.Command("go", "env", name).Output() // unused if Go is not installed
 		variables = append(variables, name+"="+strings.TrimSpace(string(value)))

@@ -10,10 +10,12 @@ import (
 )
 
 // Simulations allocate large, short-lived objects, so tests run faster with less frequent garbage
-// collection. An explicit GOGC is respected, because some tests rerun themselves with other values.
+// collection. So do the compilers and linkers that tests start. An explicit GOGC is respected,
+// because some tests rerun themselves with other values.
 func init() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
+		os.Setenv("GOGC", "400")
 	}
 }
 
