@@ -7,10 +7,12 @@ import (
 
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 )
 
 func TestAntithesisAssertions(t *testing.T) {
+	deeptest.Only(t, "compiles the server with assertions")
 	t.Parallel()
 	const keys = "antithesis = true"
 	text := small(stop("crash", "answered n1 #9"))

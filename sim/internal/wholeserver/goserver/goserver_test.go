@@ -26,6 +26,15 @@ import (
 	"raftkv/sim/scenario"
 )
 
+// TestMain hides the repository from the servers in testdata. Otherwise each of hundreds of descriptions would
+// run git status on all of it.
+func TestMain(m *testing.M) {
+	if dir, err := os.Getwd(); err == nil {
+		os.Setenv("GIT_CEILING_DIRECTORIES", dir)
+	}
+	m.Run()
+}
+
 // describe returns the path of a description of the server in testdata, with further flags and keys.
 // If the keys start with put, they replace all requests.
 func describe(t *testing.T, flags, keys string) string {
@@ -128,11 +137,15 @@ delete = "X localhost:600{i} DEL {key}"
 
 // TestTolerated checks behavior that looks like a bug and is none.
 func TestTolerated(t *testing.T) {
+	busyScenario := small()
+	if !deeptest.Deep { // a server spins for the whole run
+		busyScenario = "num_nodes = 1\nnum_clients = 1\nduration = '3s'\nworkload.requests_per_client = 3"
+	}
 	for _, c := range []struct{ name, flags, keys, scenario, printed string }{
 		{"a crash keeps unsynced writes", "-bug no-sync", "", small(stop("crash", "answered n1 #9")), ""},
 		{"documented stale reads", "-bug stale-read", "stale_reads = true", small(), ""},
 		{"a stale PID file", "-pidfile", "", small(stop("crash", "answered n1 #9")), ""},
-		{"a busy loop", "-busy", "", small(), ""},
+		{"a busy loop", "-busy", "", busyScenario, ""},
 		{"a planned stop", "", "", small(`{do = "restart", at = "1.2s", node = "n1", for = "100ms"}`),
 			"stopping after terminated"},
 		{"a long partition", "", "", small(`{do = "isolate", at = "1.1s", node = "n2"}`), ""},
@@ -157,6 +170,7 @@ func TestTolerated(t *testing.T) {
 // TestLongComputation checks that work that needs over a second is not charged as a busy loop, at
 // which rate it would outlast the limit for convergence.
 func TestLongComputation(t *testing.T) {
+	deeptest.Only(t, "computes for seconds")
 	t.Parallel()
 	s := load(t, describe(t, "-compute 1700", ""), "num_nodes = 1\nnum_clients = 0\nduration = '1s'")
 	if r := new(lab.Lab).Run(s, 1, nil); r.Status != lab.Pass {
@@ -167,7 +181,7 @@ func TestLongComputation(t *testing.T) {
 // TestStress checks that the correct server passes, with the same trace in any order and in parallel.
 func TestStress(t *testing.T) {
 	t.Parallel()
-	s, seeds := load(t, describe(t, "", "every_server = true"), "generate = true"), deeptest.Of[uint64](4, 60)
+	s, seeds := load(t, describe(t, "", "every_server = true"), "generate = true"), deeptest.Of[uint64](2, 60)
 	first, second := make([]lab.Result, seeds), make([]lab.Result, seeds)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -218,6 +232,7 @@ func TestStressFindsEveryPlantedBug(t *testing.T) {
 }
 
 func TestShrink(t *testing.T) {
+	deeptest.Only(t, "shrinks a whole server once more")
 	t.Parallel()
 	s := load(t, describe(t, "-bug panic", ""), small(stop("crash", "written n1 #2")))
 	c, ok := shrink.Shrink(s, 1, shrink.Options{Events: 2_000_000})

@@ -11,6 +11,7 @@ import (
 
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
@@ -37,6 +38,9 @@ func TestWorkloadHistory(t *testing.T) {
 		{"", "-bug huge-history", "no_panic", "record fewer requests"},
 	} {
 		t.Run(c.server+c.workload, func(t *testing.T) {
+			if c.workload == "-bug huge-history" {
+				deeptest.Only(t, "writes a history of the maximum size")
+			}
 			t.Parallel()
 			r, verdict := verdictOf(load(t, describeRecording(t, c.server, c.workload), alone(latePowerLoss)))
 			if violated(&r) != c.check || c.check == "" && r.Status != lab.Pass || !strings.Contains(verdict, c.want) {

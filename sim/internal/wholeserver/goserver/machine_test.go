@@ -47,6 +47,7 @@ func TestSeeOther(t *testing.T) {
 
 // TestMachine checks the output of the program in testdata/machine, which serves no requests.
 func TestMachine(t *testing.T) {
+	deeptest.Only(t, "compiles another program")
 	t.Parallel()
 	dir, err := filepath.Abs("testdata/machine")
 	if err != nil {

@@ -113,7 +113,8 @@ func TestChangeInDoubt(t *testing.T) {
 	for _, fault := range []string{"do = 'replace_node', node = 'n2'", "do = 'add_node'"} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
-			r, steps := runSteps(load(t, describeMembers(t, "lost-response"), changes(fault)+"heal = ['n1', 'n2']"))
+			description := describeMembers(t, "lost-response", "servers = 5", "recovery = '5s'")
+			r, steps := runSteps(load(t, description, changes(fault)+"heal = ['n1', 'n2']"))
 			var tally caveat.Tally
 			tally.Add(caveat.Run{Requests: r.Requests})
 			if violated(&r) != "liveness" || steps != "" || !hasCaveat(&r, "unfinished") || tally.Inconclusive() == "" {
@@ -132,7 +133,8 @@ func TestUnfinishedChangeNamesFaultyServers(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			text := strings.Replace(changes("do = 'add_node'"), "num_nodes = 3", "num_nodes = 5", 1)
-			r, _ := runSteps(load(t, describeMembers(t, "lost-response"), text+heal))
+			description := describeMembers(t, "lost-response", "servers = 5", "recovery = '5s'")
+			r, _ := runSteps(load(t, description, text+heal))
 			if !strings.Contains(fmt.Sprint(r.Caveats), want) {
 				t.Errorf("got the caveats %v, want %q", r.Caveats, want)
 			}
@@ -143,7 +145,7 @@ func TestUnfinishedChangeNamesFaultyServers(t *testing.T) {
 // TestAChangeMustSucceed checks which failures of a change are excused.
 func TestAChangeMustSucceed(t *testing.T) {
 	const symptom = "membership.add never succeeds"
-	for _, c := range []struct{ name, bug, rejected, heal, want string }{
+	for i, c := range []struct{ name, bug, rejected, heal, want string }{
 		{"it fails", "refuse-changes", "^200 never", "", symptom},
 		{"it is rejected", "refuse-changes", "^200 rejected", "", ""},
 		{"only the leader rejects it", "leader-refuses-changes", "by design", "", ""},
@@ -152,6 +154,9 @@ func TestAChangeMustSucceed(t *testing.T) {
 		{"a server stays down", "ignore-changes", "", "heal = ['n1', 'n2', 'n3', 'n4']", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if i >= 2 {
+				deeptest.Only(t, "five servers run until the time limit")
+			}
 			t.Parallel()
 			description := describeMembers(t, c.bug, `"^200 rejected"`, fmt.Sprintf("%q", cmp.Or(c.rejected, ".")),
 				"servers = 5", "recovery = '15s'")
@@ -237,7 +242,7 @@ func TestMaintenanceUnderStress(t *testing.T) {
 	t.Parallel()
 	s := load(t, describeMembers(t, ""), "generate = true")
 	var l lab.Lab
-	for seed := range deeptest.Of[uint64](3, 30) {
+	for seed := range deeptest.Of[uint64](1, 30) {
 		saved, err := scenario.Parse("saved.toml", l.Drawn(s, seed).TOML())
 		if err != nil {
 			t.Fatal(err)

@@ -113,7 +113,7 @@ func TestStressFindsTheBugsOfOptionalKeys(t *testing.T) {
 
 func TestStressWithOptionalKeys(t *testing.T) {
 	t.Parallel()
-	trial.Set("protocol="+describeOperations(t, "")).Run(t, trial.Seeds(1, deeptest.Of[uint64](3, 60)), "stress")
+	trial.Set("protocol="+describeOperations(t, "")).Run(t, trial.Seeds(1, deeptest.Of[uint64](1, 60)), "stress")
 }
 
 // TestStaleLists checks that stale_reads excuses a short list, but no other error.
@@ -323,6 +323,7 @@ func TestPreload(t *testing.T) {
 
 // TestShrinkAList also checks that the shrunk case replays.
 func TestShrinkAList(t *testing.T) {
+	deeptest.Only(t, "shrinks a whole server once more")
 	t.Parallel()
 	s := load(t, describeOperations(t, "-bug retried-append"), mixed(slowDisk, backupCrash))
 	c, ok := shrink.Shrink(s, 1, shrink.Options{Events: 400_000})

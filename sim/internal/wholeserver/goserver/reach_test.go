@@ -7,6 +7,7 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/record"
@@ -98,6 +99,7 @@ func firstSeed(t *testing.T, s *scenario.Scenario, match func(*scenario.Scenario
 }
 
 func TestLargeValues(t *testing.T) {
+	deeptest.Only(t, "runs stress with values of more than 64 KB")
 	t.Parallel()
 	for flags, want := range map[string]lab.Status{
 		"": lab.Pass, "-bug short-length": lab.Violated, "-bug repeated-block": lab.Violated,
@@ -130,6 +132,7 @@ workload = {requests_per_client = 2, value_size = "1MB", timeout = "400ms", mix 
 }
 
 func TestLargeRuns(t *testing.T) {
+	deeptest.Only(t, "simulates minutes, and thousands of requests")
 	t.Parallel()
 	s := load(t, describe(t, "", localGet+"limits.servers = 5"), "generate = true")
 	var missed int

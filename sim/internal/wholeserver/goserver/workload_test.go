@@ -10,6 +10,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/lab"
@@ -238,7 +239,7 @@ func TestStressWithAWorkload(t *testing.T) {
 	t.Parallel()
 	s := load(t, describeAlone(t, "", ""), "generate = true")
 	var l lab.Lab
-	for seed := range uint64(3) {
+	for seed := range deeptest.Of[uint64](1, 3) {
 		first := l.Run(s, seed, nil)
 		saved, err := scenario.Parse("saved.toml", l.Drawn(s, seed).TOML())
 		if err != nil {
@@ -283,6 +284,7 @@ func TestChurnWithOnlyAWorkload(t *testing.T) {
 }
 
 func TestShrinkWithAWorkload(t *testing.T) {
+	deeptest.Only(t, "shrinks a whole server once more")
 	t.Parallel()
 	text := alone(`{do = "cut", at = "1s", link = {between = ["n2", "n3"]}, for = "1s"}`, latePowerLoss)
 	c, ok := shrink.Shrink(load(t, describeAlone(t, "-bug no-sync", ""), text), 1, shrink.Options{Events: 300_000})
