@@ -244,10 +244,13 @@ func TestReleasedPrograms(t *testing.T) {
 // TestReleasedBaselines compares with the files that sim study -seeds 1-10 -o wrote in each release.
 // All scenarios must run, although chaos has changed, unless their recorded text is invalid.
 func TestReleasedBaselines(t *testing.T) {
-	for _, c := range []struct {
+	for i, c := range []struct {
 		release, old, new string
 		ran               int
 	}{{"03e1398", "", "", 9}, {"b7dc625", "", "", 10}, {"03e1398", `name = \"lan\"`, "no_such_key = 1", 8}} {
+		if i < 2 && !deeptest.Deep {
+			continue // the last case also runs a released baseline
+		}
 		stored := contents(t, filepath.Join(repository(t), "testdata/released/costs", c.release+".json"))
 		file := filepath.Join(t.TempDir(), "costs.json")
 		if err := os.WriteFile(file, []byte(strings.Replace(stored, c.old, c.new, 1)), 0o666); err != nil {

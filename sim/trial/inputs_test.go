@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftkv/sim/internal/system/gobuild"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/trial"
 )
 
@@ -30,6 +31,7 @@ func TestWithOutsideFiles(t *testing.T) {
 
 // TestCacheSeesOutsideFiles runs the go command, because it relies on undocumented behavior.
 func TestCacheSeesOutsideFiles(t *testing.T) {
+	deeptest.Only(t, "links the tests three times")
 	dir := t.TempDir()
 	for _, c := range []struct{ changed, text string }{
 		{"three.toml", "num_nodes = 3"}, {},

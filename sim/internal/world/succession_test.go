@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
@@ -87,7 +88,7 @@ func TestIdleChallengersDoNotDelayTheEnd(t *testing.T) {
 // TestChurn checks that the pattern keeps replacing the leader, and that its faults are ordinary: a
 // world that lists them has the same run.
 func TestChurn(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range deeptest.Of[uint64](8, 30) {
 		plan := &fault.Plan{Every: between(30*ms, 200*ms), Lasts: between(300*ms, 750*ms), Majority: true}
 		plan.Kinds[fault.Churn], plan.Kinds[record.Crash], plan.Kinds[record.TransferLeader] = 8, 1, 1
 		config := challenged(func(c *Config) { c.Duration, c.Faults, c.Nemesis = 6*vtime.Second, nil, plan })

@@ -10,6 +10,7 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
@@ -76,6 +77,9 @@ guest = {settings = {enabled = true, bug = "BUG"}, env = {GOGC = 50}}
 
 func TestShrinkKeepsWhatABlackBoxNeeds(t *testing.T) {
 	for bug, failure := range map[string]string{"hang": "liveness", "assert": "assertion restarted"} {
+		if bug == "hang" && !deeptest.Deep {
+			continue // each of its runs lasts until the time limit
+		}
 		s, err := scenario.Parse("lone.toml", []byte(strings.Replace(loneScenario, "BUG", bug, 1)))
 		if err != nil {
 			t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
+	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/scenario"
 )
 
@@ -105,7 +106,7 @@ func TestPastedExcerpts(t *testing.T) {
 		}
 		whole, random := readFiles(t, paths).Cluster, rand.New(rand.NewPCG(1, 2))
 		leaders := readTruth(t, truth, whole.Start)
-		for range 40 {
+		for range deeptest.Of(10, 40) {
 			paste := pasteOf(random, logs)
 			var reader lines.Reader
 			_ = reader.Read("paste.log", strings.NewReader(paste)) // reads from memory
@@ -133,7 +134,7 @@ func TestPastedExcerpts(t *testing.T) {
 			}
 		}
 	})
-	if checked < 100 {
+	if checked < deeptest.Of(25, 100) {
 		t.Errorf("only %d leaderships were checked", checked)
 	}
 }

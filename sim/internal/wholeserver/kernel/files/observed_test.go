@@ -27,8 +27,9 @@ func TestObservedStatesArePossible(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, "#") {
+	stride := deeptest.Of(10, 1)
+	for n, line := range slices.Collect(strings.Lines(string(text))) {
+		if strings.HasPrefix(line, "#") || n%stride != 0 {
 			continue
 		}
 		fields := strings.Split(strings.TrimSpace(line), " | ")

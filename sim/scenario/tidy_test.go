@@ -1,4 +1,4 @@
-package world_test
+package scenario_test
 
 import (
 	"testing"
