@@ -17,7 +17,7 @@
 //	sim/internal/vtime/queue.go        the event queue; key.go defines the total order of events
 //	sim/internal/random/random.go      the PRNG, keyed by seed, identity, ordinal, and purpose
 //	sim/internal/world/server/step.go  calls Step; act.go executes its output action by action
-//	raft/raft.go                       the body of Node.Step: input in, output out, no I/O
+//	raft/raft.go                       Node.Step: input in, output out, no I/O
 //
 // # The path of a request
 //
@@ -45,6 +45,7 @@
 // # Directories
 //
 // The core is in the directories world, vtime, and random of sim/internal. A package imports only
-// from lower layers, and most import only raft/api, which defines Raft's types, and not the
-// protocol. The page sim/docs/internals.md lists the other directories and the layers.
+// from lower layers. The simulator reaches raft and kv only through the interfaces of
+// sim/internal/world/builtin, so an edit of either recompiles just a few packages. The page
+// sim/docs/internals.md lists the other directories and the layers.
 package main

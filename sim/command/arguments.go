@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/downtime"
 	"raftkv/sim/internal/operating/study"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

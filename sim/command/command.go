@@ -17,6 +17,7 @@ import (
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/against"
 	"raftkv/sim/internal/operating/downtime"
 	"raftkv/sim/internal/operating/importer"
@@ -26,7 +27,6 @@ import (
 	"raftkv/sim/internal/system/atomicfile"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/system/watchdog"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"strings"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // breakBefore advances the run to just before event, flushes the timeline, and triggers a debugger

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/apps/explore"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/apps/disks"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
-	"raftkv/sim/lab"
 )
 
 // disksFormat is the only format that is a directory, and that needs more than a run's records.

@@ -6,9 +6,9 @@ import (
 
 	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/learning/course"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

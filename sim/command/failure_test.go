@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // A panicOnceWriter panics on its first write, to imitate a bug in the simulator.

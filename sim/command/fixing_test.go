@@ -17,8 +17,8 @@ import (
 
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 )
 
 // inServerProject changes to a new directory with the scenario case.toml, in which the primary loses

@@ -18,13 +18,13 @@ import (
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/against"
 	"raftkv/sim/internal/operating/logs/report"
 	"raftkv/sim/internal/operating/study"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/goserver"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -11,9 +11,9 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/study"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // mergeOptions holds the flags of sim merge.

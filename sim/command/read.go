@@ -13,6 +13,7 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/logs/cases"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
@@ -21,7 +22,6 @@ import (
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/page"
-	"raftkv/sim/lab"
 )
 
 // The extension of the -o file selects what sim read writes.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/operating/rehearse"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

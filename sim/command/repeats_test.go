@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftkv/sim/guest"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // inOwnProcess reports whether t has a process of its own. If not, it runs t in one.

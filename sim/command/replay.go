@@ -12,11 +12,11 @@ import (
 	"raftkv/sim/internal/apps/replay"
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/stacks"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

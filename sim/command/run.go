@@ -12,9 +12,9 @@ import (
 
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -6,7 +6,7 @@ import (
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

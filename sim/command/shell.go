@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/term"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

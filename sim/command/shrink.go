@@ -16,9 +16,9 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/view"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

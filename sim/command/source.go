@@ -14,8 +14,8 @@ import (
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

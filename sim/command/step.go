@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -1,4 +1,4 @@
-package lab
+package lab_test
 
 import (
 	"slices"
@@ -7,10 +7,12 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/guest"
+	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 
-// A panicker is a guest that calls panickerBug in its first step.
+// A panicker is a guest that calls panickerBug in its first step. It is outside sim/internal, where a panic
+// would count as the simulator's.
 type panicker struct{ guest.Guest }
 
 var panickerBug func()
@@ -30,11 +32,14 @@ var noEntries []int
 
 func indexesInElection() { noEntries[0]++ }
 func indexesInCommit()   { noEntries[0]++ }
-func panicsInLibrary()   { slices.Max(noEntries) }
+func panicsInLibrary()   { _ = slices.Max(noEntries) }
 
 func TestDifferentPanicsAreDifferentFailures(t *testing.T) {
-	s := parse(t, "panics", "protocol = \"panicker\"\nnum_nodes = 3")
-	var l Lab
+	s, err := scenario.Parse("panics.toml", []byte("protocol = \"panicker\"\nnum_nodes = 3"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var l lab.Lab
 	panickerBug = indexesInElection
 	first := l.Run(s, 1, nil)
 	saved, err := scenario.Read(scenario.Input{Data: first.Record(s)})
@@ -48,7 +53,7 @@ func TestDifferentPanicsAreDifferentFailures(t *testing.T) {
 		panickerBug = bug
 		for seed := uint64(1); seed <= 3; seed++ {
 			r, isSame := l.Run(s, seed, nil), function == "indexesInElection"
-			if id := r.Identity(); !strings.HasSuffix(id, "lab."+function) || (id == first.Identity()) != isSame {
+			if id := r.Identity(); !strings.HasSuffix(id, "lab_test."+function) || (id == first.Identity()) != isSame {
 				t.Errorf("%s, seed %d: identity %q; the saved one is %q", function, seed, id, first.Identity())
 			}
 			if c := r.Compare(saved.Saved); (c == nil || c.SameFailure) != isSame {

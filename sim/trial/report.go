@@ -8,9 +8,9 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world/client"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

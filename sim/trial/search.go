@@ -11,9 +11,9 @@ import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

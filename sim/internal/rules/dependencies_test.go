@@ -41,6 +41,7 @@ const recompiledMax = 8
 func TestEditsRecompileFewPackages(t *testing.T) {
 	before := actionIDs(t)
 	for _, subject := range []struct{ pkg, file, typ string }{
+		{"raft", "raft.go", "Node"},
 		{"kv", "store.go", "Store"},
 	} {
 		declaration := "type " + subject.typ + " struct {\n"

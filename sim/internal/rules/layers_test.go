@@ -19,12 +19,12 @@ var layers = [][]string{
 	{"analysis", "wholeserver/stacks"},
 	{"world", "render", "space", "wholeserver/postmortem"},
 	{"sim/scenario", "render/inspect", "batch/capture", "wholeserver/goserver"},
-	{"sim/lab", "space/generator"},
+	{"lab", "space/generator"},
 	{"batch", "render/viewer"},
 	{"batch/results"},
 	{"apps", "operating", "testutil", "rules"},
 	{"learning"},
-	{"sim/command", "sim/trial"},
+	{"sim/command", "sim/lab", "sim/trial"},
 }
 
 // layerOf returns the listed directory of a package and its layer, counted from 1. The layer is 0 if

@@ -3,9 +3,10 @@ package world
 import (
 	"slices"
 
-	"raftkv/raft"
+	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/builtin"
 	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
@@ -41,7 +42,7 @@ type HaltedServer struct {
 	ID   raft.ServerID
 	Down bool // the server has crashed and can restart
 
-	Node *raft.Node // a copy, or nil for a guest; if Down, it may only be restarted
+	Node builtin.Node // a copy, or nil for a guest; if Down, it may only be restarted
 	// The next four fields describe a guest (a third-party implementation). Start holds the
 	// arguments of its last start. Copy is set if the guest is running and implements
 	// [guest.Copier]. Otherwise, the guest's state can be rebuilt by replaying Inputs with the
@@ -138,8 +139,8 @@ func (w *World) copyHalted(memory *server.History) *Halted {
 			return
 		}
 		if node := s.Node(); node != nil {
-			c.Node = new(raft.Node)
-			c.Node.CopyFrom(node.Unwrap().(*raft.Node))
+			c.Node = builtin.NewNode()
+			c.Node.CopyFrom(node)
 		}
 		for _, held := range s.Held() {
 			c.Held = append(c.Held, server.CloneMessage(&held.Message))

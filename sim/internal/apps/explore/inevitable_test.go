@@ -3,7 +3,7 @@ package explore
 import (
 	"testing"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

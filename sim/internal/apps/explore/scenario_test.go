@@ -7,8 +7,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

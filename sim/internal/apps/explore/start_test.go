@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -3,7 +3,7 @@ package replay
 import (
 	"slices"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -15,7 +15,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

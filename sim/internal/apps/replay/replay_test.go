@@ -9,9 +9,9 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/system/watchdog"
 	_ "raftkv/sim/internal/testutil/golden" // defines -update
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -2,7 +2,7 @@ package shrink
 
 import (
 	guest "raftkv/sim/guest/api"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -3,10 +3,10 @@ package shrink
 import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

@@ -1,8 +1,8 @@
 package shrink
 
 import (
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

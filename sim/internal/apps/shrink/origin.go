@@ -7,8 +7,8 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

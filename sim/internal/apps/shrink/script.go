@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world/client"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -32,12 +32,12 @@ import (
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/marker"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/checkname"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/server"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -3,8 +3,8 @@ package shrink
 import (
 	"slices"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

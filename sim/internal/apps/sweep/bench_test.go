@@ -7,7 +7,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // BenchmarkSweep measures the overhead of a sweep, including encoding its results, against a plain

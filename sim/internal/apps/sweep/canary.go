@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -12,7 +12,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // withoutChecksum returns the JSON object of line without its checksum field.

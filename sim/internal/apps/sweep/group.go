@@ -8,9 +8,9 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

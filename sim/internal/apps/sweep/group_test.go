@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

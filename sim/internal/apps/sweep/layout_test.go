@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 )
 
 func TestPassingReportIsShort(t *testing.T) {

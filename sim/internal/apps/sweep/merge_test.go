@@ -14,8 +14,8 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 )
 
 // shards splits p into count shards and returns the file of each.

@@ -4,9 +4,9 @@ import (
 	"math"
 
 	"raftkv/sim/internal/analysis/stats"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // Numbers holds the metrics of one run. Lines written by older versions do not include them.

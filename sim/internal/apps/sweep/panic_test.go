@@ -3,7 +3,7 @@ package sweep
 import (
 	"testing"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 func TestPanicsAreGroupedAndNamedByIdentity(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // separateMax is the maximum number of scenarios that a passing sweep summarizes one by one.

@@ -7,8 +7,8 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/analysis/stats"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

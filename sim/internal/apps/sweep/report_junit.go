@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/junit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // WriteJUnit writes the report as JUnit XML for CI systems. If the sweep did not pass, at least one

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/encoding/junit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // junitFormat describes the subset of the JUnit schema that reports use. It maps each element to

@@ -17,7 +17,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // render returns the text report.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	_ "raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

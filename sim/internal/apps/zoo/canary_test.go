@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 )
 
 // A sweepReport holds the fields that these tests need from a sweep's JSON report.

@@ -19,8 +19,8 @@ import (
 	"raftkv/scenarios"
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/system/gobuild"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 	"raftkv/testdata/mutation"
 )

@@ -23,8 +23,8 @@ import (
 	"fmt"
 	"strings"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -3,8 +3,8 @@ package caveat
 import (
 	"fmt"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // Exempt adds up the requests that the linearizability check has left out of many runs.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // AllKnown is the reason why a batch is inconclusive if known failures have left no run to pass.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 )
 
 func TestKnownListsTheFailuresOfAnEntry(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 )
 
 // A Tally adds up what the runs of whole servers report besides their verdicts. The zero value is

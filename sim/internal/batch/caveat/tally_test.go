@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 func TestTallyOfAWorkload(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/system/realpath"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -5,9 +5,9 @@ package timelimit
 
 import (
 	"raftkv/sim/internal/batch/capture"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/system/watchdog"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

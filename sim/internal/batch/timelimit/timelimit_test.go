@@ -10,8 +10,8 @@ import (
 
 	"raftkv/raft"
 	"raftkv/sim/guest"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/system/watchdog"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -14,9 +14,9 @@ import (
 	files "raftkv/sim/course"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/learning/labbuild"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

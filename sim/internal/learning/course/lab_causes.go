@@ -9,8 +9,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/traffic"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

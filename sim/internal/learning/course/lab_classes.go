@@ -7,8 +7,8 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

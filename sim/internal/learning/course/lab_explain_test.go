@@ -8,9 +8,9 @@ import (
 	"raftkv/raft"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/traffic"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

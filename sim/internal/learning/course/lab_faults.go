@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/traffic"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

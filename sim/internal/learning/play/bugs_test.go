@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/apps/zoo"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -16,9 +16,9 @@ import (
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

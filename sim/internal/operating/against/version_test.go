@@ -14,8 +14,8 @@ import (
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/cost"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

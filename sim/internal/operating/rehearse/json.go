@@ -3,8 +3,8 @@ package rehearse
 import (
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // The format name and version of the JSON report.

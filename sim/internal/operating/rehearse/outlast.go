@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -14,8 +14,8 @@ import (
 
 	"raftkv/sim/internal/batch/campaign"
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 )
 
 // faulty returns a study in which cell 1 fails with seed 7, cell 2 fails from seed 12 on, and the

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 )
 
 // A Metric is a quantity measured in each run. Its value is NaN if it is undefined for the run.

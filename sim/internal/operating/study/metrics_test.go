@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/metrics"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 )
 
 // TestOfLeaders checks the metrics of two runs. The first has three leaders in five terms, as well

@@ -8,7 +8,7 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 )
 
 // TestOwnTimeHidesTheBest checks that no setting is recommended if client delay (see clientDelay)

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/batch/timelimit"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 )
 
 // pageOf returns the HTML report of a synthetic study, after applying change to the study.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/batch/campaign"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

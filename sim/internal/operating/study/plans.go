@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"raftkv/sim/internal/batch/timelimit"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 

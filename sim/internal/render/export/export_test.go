@@ -8,9 +8,9 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

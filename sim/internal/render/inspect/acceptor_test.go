@@ -9,8 +9,8 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	_ "raftkv/sim/guest/multipaxos"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -8,9 +8,9 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/internal/analysis/tracker"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 )
 
 // TestChallengersBetweenLeaders checks the text for clients that have begun and have no next request.

@@ -10,10 +10,10 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/scenarios"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

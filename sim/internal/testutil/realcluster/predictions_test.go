@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/importer"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"raftkv/sim/internal/apps/sweep"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 )
 
 func TestAntithesisAssertions(t *testing.T) {

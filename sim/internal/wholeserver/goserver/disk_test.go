@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

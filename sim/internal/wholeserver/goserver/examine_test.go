@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/stacks"
-	"raftkv/sim/lab"
 )
 
 func TestGoroutines(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/wholeserver/claims"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

@@ -12,9 +12,9 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/caveat"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 	"raftkv/sim/trial"

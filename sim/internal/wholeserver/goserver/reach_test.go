@@ -7,9 +7,9 @@ import (
 
 	"raftkv/sim/guest"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -12,9 +12,9 @@ import (
 	"raftkv/sim/internal/apps/shrink"
 	"raftkv/sim/internal/batch/fingerprint"
 	"raftkv/sim/internal/batch/results"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 )
 
 // edit replaces the first occurrence of old in a file.

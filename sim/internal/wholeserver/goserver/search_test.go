@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/world/fault"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -10,10 +10,10 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/apps/shrink"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/fault"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 	"raftkv/sim/trial"

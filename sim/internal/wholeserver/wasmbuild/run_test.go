@@ -9,10 +9,10 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/wasm"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/testutil/deeptest"
 	_ "raftkv/sim/internal/wholeserver/goserver"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

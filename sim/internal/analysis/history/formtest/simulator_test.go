@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftkv/sim/internal/analysis/history"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

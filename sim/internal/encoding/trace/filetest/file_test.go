@@ -15,9 +15,9 @@ import (
 	"raftkv/raft"
 	"raftkv/scenarios"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -10,10 +10,10 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/render/viewer/view"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

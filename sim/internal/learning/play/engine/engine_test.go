@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"raftkv/sim/internal/analysis/stats"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

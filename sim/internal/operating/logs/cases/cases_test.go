@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/operating/logs/cluster"
 	"raftkv/sim/internal/operating/logs/incident"
 	"raftkv/sim/internal/operating/logs/lines"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

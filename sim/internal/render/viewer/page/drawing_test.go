@@ -9,9 +9,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"raftkv/raft"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

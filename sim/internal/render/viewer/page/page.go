@@ -11,9 +11,9 @@ import (
 	"html/template"
 	"io"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/chart"
 	"raftkv/sim/internal/render/viewer/view"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -11,10 +11,10 @@ import (
 
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

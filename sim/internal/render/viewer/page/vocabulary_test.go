@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/viewer/page"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 

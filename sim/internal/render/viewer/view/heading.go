@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/lab"
 )
 
 // A Heading summarizes a run for the top of a page: its scenario, seed, and verdict.

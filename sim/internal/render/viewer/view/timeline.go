@@ -1,8 +1,8 @@
 package view
 
 import (
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/lab"
 	"raftkv/sim/scenario"
 )
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/render/viewer/view"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

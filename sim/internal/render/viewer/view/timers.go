@@ -1,6 +1,6 @@
 package view
 
-import "raftkv/sim/lab"
+import "raftkv/sim/internal/lab"
 
 // A timerRow is one change of an election timer. Its elements are the event number, the time of the
 // event, the time until the timer fires (-1 if it is stopped), and the full timeout. Times are in

@@ -12,12 +12,12 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/render/timeline"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -9,8 +9,8 @@ import (
 	_ "raftkv/sim/guest/multipaxos"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/traffic"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/golden"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

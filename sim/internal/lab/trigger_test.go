@@ -3,8 +3,8 @@ package lab_test
 import (
 	"testing"
 
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

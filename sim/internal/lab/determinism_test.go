@@ -18,7 +18,7 @@ import (
 	"raftkv/sim/scenario"
 )
 
-const goldenFile = "../../testdata/golden/hashes.txt"
+const goldenFile = "../../../testdata/golden/hashes.txt"
 
 // goldenSeeds are the seeds whose trace hashes are pinned for every built-in scenario.
 var goldenSeeds = []uint64{1, 2, 3, 42, 1<<64 - 1}

@@ -17,12 +17,12 @@ import (
 	"raftkv/sim/internal/analysis/coverage"
 	"raftkv/sim/internal/batch/results"
 	"raftkv/sim/internal/encoding/trace"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/export"
 	"raftkv/sim/internal/render/timeline"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/internal/vtime"
-	"raftkv/sim/lab"
 	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 )

@@ -47,7 +47,8 @@ func packageOf(function string) string {
 }
 
 func isSimulator(pkg string) bool {
-	return pkg == "raftkv/sim/guest" || strings.HasPrefix(pkg, "raftkv/sim/guest/wasm") ||
+	return pkg == "raftkv/sim/guest" || pkg == "raftkv/sim/guest/api" ||
+		strings.HasPrefix(pkg, "raftkv/sim/guest/wasm") ||
 		strings.HasPrefix(pkg, "raftkv/sim/internal/")
 }
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/record"
 )
 

@@ -9,7 +9,7 @@ import (
 	"raftkv/sim/internal/testutil/golden"
 )
 
-const benchGoldenFile = "../../testdata/golden/bench.txt"
+const benchGoldenFile = "../../../testdata/golden/bench.txt"
 
 // TestTheYardstickNeverChanges pins the number of delivered messages and completed requests in
 // bench.toml. Benchmark results are comparable over time only if these stay the same.

@@ -4,6 +4,10 @@
 // Start with [Lab.Run]. [Lab.RunUntil] and [Lab.Walk] stop a run early to inspect its state, and
 // [Verify] checks that a run is deterministic. [Result.Explain] finds out what led to a failure,
 // and [Result.WriteVerdict] and [Result.JSON] format the result.
+//
+// Package [raftkv/sim/lab] is the public form of this package. It differs only in the result of
+// Halt, which holds a Raft node. Importing it would make a package depend on the implementation;
+// see package builtin.
 package lab
 
 import (
