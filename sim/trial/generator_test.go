@@ -164,6 +164,7 @@ func TestGeneratorExampleDetectsItsBug(t *testing.T) {
 	if !deeptest.Deep {
 		t.Skip("it compiles the simulator again")
 	}
+	const bug = "s.values[key] = stored{value: value}\n"
 	const refusal = "\t\treturn Result{Status: KeyExists}\n"
 	dir, source := t.TempDir(), read(t, "../../kv/store.go")
 	store, _ := filepath.Abs("../../kv/store.go")
@@ -171,7 +172,7 @@ func TestGeneratorExampleDetectsItsBug(t *testing.T) {
 	binary := filepath.Join(dir, "trial.exe")
 	replace, _ := json.Marshal(map[string]any{"Replace": map[string]string{store: planted}})
 	err := errors.Join(os.WriteFile(overlay, replace, 0o666),
-		os.WriteFile(planted, []byte(strings.Replace(source, refusal, "s.values[key] = value\n"+refusal, 1)), 0o666))
+		os.WriteFile(planted, []byte(strings.Replace(source, refusal, bug+refusal, 1)), 0o666))
 	if err != nil {
 		t.Fatal(err)
 	}
