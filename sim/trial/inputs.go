@@ -20,6 +20,12 @@ func find(t *testing.T, name string, set ...scenario.Assignment) scenario.Resolv
 	}
 	track(name)
 	in.Set = set
+	return readInput(t, in)
+}
+
+// readInput is like find for a scenario that need not be in a file.
+func readInput(t *testing.T, in scenario.Input) scenario.Resolved {
+	t.Helper()
 	in.Open = func(path string) ([]byte, error) {
 		track(path)
 		return scenario.OpenFile(path)

@@ -35,8 +35,8 @@ func (v *verifiedResult) passed() bool {
 }
 
 // report returns the verdict, the commands that reproduce the run from the file at path, and the
-// servers' last steps and state.
-func (v *verifiedResult) report(path, protocol string) string {
+// servers' last steps and state. The lines in more follow the commands.
+func (v *verifiedResult) report(path, protocol string, more ...string) string {
 	report, event := verdict(&v.Result), uint64(0)
 	if v.difference != nil {
 		report = lab.Describe(v.difference) + "\n" + report
@@ -44,7 +44,7 @@ func (v *verifiedResult) report(path, protocol string) string {
 	if v.Violation != nil {
 		event = v.Violation.Event
 	}
-	report += debugCommands(path, event, protocol)
+	report += debugCommands(path, event, protocol) + strings.Join(more, "")
 	if evidence := v.Evidence(0); evidence != "" {
 		report = strings.TrimSuffix(report, "\n") + "\n\n" + strings.TrimSuffix(evidence, "\n")
 	}
@@ -58,30 +58,33 @@ func verdict(r *lab.Result) string {
 }
 
 // debugCommands returns the commands that reproduce and inspect the run saved at path. The argument
-// event is the event of the violation, or 0 if there is none. The commands use -mod=mod because the
-// user's go.mod may lack modules that sim needs.
+// event is the event of the violation, or 0 if there is none.
 func debugCommands(path string, event uint64, protocol string) string {
 	if path == "" {
 		return ""
 	}
-	name := path
-	if full, err := filepath.Abs(path); err == nil {
-		name = full // works in any directory of the module
+	line := func(label, verb string, flags ...string) string {
+		return commandLine(label, verb, path, protocol, flags...)
 	}
-	name = text.ShellQuote(name)
-	command := "go run -mod=mod raftkv/sim"
-	if module, err := filepath.Abs(protocol); err == nil && guest.IsPath(protocol) {
-		name += " -set " + text.ShellQuote("protocol="+module)
-	} else if p, isGuest := guest.Named(protocol); isGuest {
-		command = cmp.Or(p.Command, "SIM")
-	}
-	line := func(label string, arguments ...string) string {
-		return fmt.Sprintf("\n  %-12s %s %s", label, command, strings.Join(arguments, " "))
-	}
-	lines := fmt.Sprintf("  %-12s %s", "saved", path) + line("reproduce", "-scenario", name)
+	lines := fmt.Sprintf("  %-12s %s", "saved", path) + line("reproduce", "-scenario")
 	if event == 0 {
-		return lines + line("inspect", "replay", name)
+		return lines + line("inspect", "replay")
 	}
-	return lines + line("shrink", "shrink", name) +
-		line("inspect", "replay", name, "-event", fmt.Sprint(event))
+	return lines + line("shrink", "shrink") + line("inspect", "replay", "-event", fmt.Sprint(event))
+}
+
+// commandLine returns a line break, the label, and a command that passes the run saved at path to
+// the given verb of sim. The command uses -mod=mod because the user's go.mod may lack modules that
+// sim needs.
+func commandLine(label, verb, path, protocol string, flags ...string) string {
+	if full, err := filepath.Abs(path); err == nil {
+		path = full // works in any directory of the module
+	}
+	words := []string{"go run -mod=mod raftkv/sim", verb, text.ShellQuote(path)}
+	if module, err := filepath.Abs(protocol); err == nil && guest.IsPath(protocol) {
+		words = append(words, "-set", text.ShellQuote("protocol="+module))
+	} else if p, isGuest := guest.Named(protocol); isGuest {
+		words[0] = cmp.Or(p.Command, "SIM")
+	}
+	return fmt.Sprintf("\n  %-12s %s", label, strings.Join(append(words, flags...), " "))
 }

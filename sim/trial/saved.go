@@ -73,6 +73,14 @@ func (f failureDir) run(t *testing.T) (passed bool) {
 // for another bug.
 func (f failureDir) save(t testing.TB, s *scenario.Scenario, r *lab.Result) (path string) {
 	t.Helper()
+	return f.saveWith(t, "", s, r)
+}
+
+// saveWith is like save, but begins the file with the given comment lines.
+func (f failureDir) saveWith(
+	t testing.TB, comment string, s *scenario.Scenario, r *lab.Result,
+) (path string) {
+	t.Helper()
 	name := fmt.Sprintf("%s-%d", s.Name, r.Seed)
 	path = filepath.Join(string(f), name+extension)
 	for n := 2; holdsOther(path, s.Seeded(r.Seed)); n++ {
@@ -81,7 +89,7 @@ func (f failureDir) save(t testing.TB, s *scenario.Scenario, r *lab.Result) (pat
 	err := os.MkdirAll(string(f), 0o777)
 	if err == nil {
 		err = results.Create(path, results.Kind{}, func(w io.Writer) error {
-			_, err := w.Write(r.Record(s))
+			_, err := w.Write(append([]byte(comment), r.Record(s)...))
 			return err
 		})
 	}
@@ -93,7 +101,7 @@ func (f failureDir) save(t testing.TB, s *scenario.Scenario, r *lab.Result) (pat
 }
 
 // holdsOther reports whether the file at path holds something other than a saved run of s. It
-// compares only the scenario, not the recorded outcome.
+// compares only the scenario, not the recorded outcome or the comment before it.
 func holdsOther(path string, s *scenario.Scenario) bool {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -103,7 +111,7 @@ func holdsOther(path string, s *scenario.Scenario) bool {
 	if err != nil {
 		return true
 	}
-	return !bytes.Equal(data, s.Record(existing.Saved))
+	return !bytes.HasSuffix(data, s.Record(existing.Saved))
 }
 
 // failingScenario returns a scenario that reproduces a failed run. It includes the seed, and the

@@ -23,7 +23,8 @@
 // A run of a whole server does not fail a test if its description lists the failure in
 // known_failures, unless no run passes.
 //
-// A [Generator] draws random scenarios for a property test.
+// A [Cluster] lets a test send requests and inject faults step by step. A [Generator] draws random
+// scenarios for a property test.
 package trial
 
 import (

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/batch/capture"
 	"raftkv/sim/internal/render/inspect"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world"
@@ -62,7 +63,11 @@ type Walk struct {
 	end      *Moment // nil until the run has ended
 
 	wrongRead *check.Violation // nil until [Walk.firstViolation] has found one
+	handle
 }
+
+// handle gives the embedded field an unexported name.
+type handle = capture.Handle
 
 // Walk starts a run of the scenario with the given seed, paused before the first event. If sink is
 // not nil, it receives every record.
@@ -70,7 +75,8 @@ func (l *Lab) Walk(s *scenario.Scenario, seed uint64, sink record.Sink) *Walk {
 	s = s.ForSeed(seed)
 	l.begin(s, sink)
 	l.resetWorld(s, seed)
-	return &Walk{lab: l, scenario: s, seed: seed}
+	run := capture.Run{World: l.world, Hash: &l.hash}
+	return &Walk{lab: l, scenario: s, seed: seed, handle: capture.NewHandle(run)}
 }
 
 // Before advances the run until the given event is the next to be processed.

@@ -18,6 +18,7 @@
 //	guard.go         panics and hangs in a server's code
 //	heal.go          the second phase, in which servers heal (settle.go and load.go bound it)
 //	inspect.go       read access to a stopped world (upcoming.go lists its pending events)
+//	extend.go        adding faults and requests to a stopped world
 //
 // The state is divided among components. Each has a reset method, whose parameters are the
 // components that it depends on:

@@ -1,0 +1,299 @@
+// Package live runs a scenario while a caller is still writing it. It is the engine behind the
+// Cluster of package trial.
+//
+// Each call appends a request or a fault to the scenario, and adds it to the paused run. If the run
+// had to know of a fault from its start, the scenario runs again from time 0. It also does so at
+// the end, when its duration is known. Each repetition must produce the same records as before, so
+// the scenario of a [Cluster] reproduces what the caller has seen.
+//
+// Start with [New]. The file factory.go parses settings and calls, and calls.go lists the calls.
+package live
+
+import (
+	"errors"
+	"fmt"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/batch/capture"
+	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/system/watchdog"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// tick is the time that a request or a fault takes. Faults precede the other events of their
+// instant, so a call cannot join an instant that has begun. Timelines show microseconds.
+const tick = vtime.Microsecond
+
+// durationMax is the duration of the scenario until the last call.
+const durationMax = 24 * 60 * vtime.Minute
+
+// ErrFailed reports that the run has violated a check, has ended, or hangs. [Cluster.Finish] has
+// the details. Any other error of a method means that the call was not made.
+var ErrFailed = errors.New("the run has failed")
+
+// A Cluster is a paused run. It is valid until its [Factory] starts another.
+type Cluster struct {
+	factory  *Factory
+	scenario *scenario.Scenario // the settings and the calls so far
+	joins    string             // the faults that add servers, which later faults may name
+	calls    []call
+	open     map[uint32][]*Request // for each client, the requests that have not ended, in order
+
+	walk        *lab.Walk
+	run         capture.Run // of walk
+	now         vtime.Time
+	isRepeating bool // the records of the run have been observed before
+
+	failed     bool
+	isFinished bool
+	stuck      string // why the run hangs, or ""
+	diverged   bool   // a repetition had other records
+}
+
+// A Request is a request that a [Cluster] has accepted.
+type Request struct {
+	Value   string         // what a read has returned
+	Outcome record.Outcome // 0 until the request ends
+
+	action record.Action
+	call   int // the number of the call that sent it, from 1
+}
+
+// Start returns a cluster at time 0. A seed in the settings takes precedence over the argument.
+// The cluster may already have failed; see [Cluster.Err].
+func (f *Factory) Start(seed uint64) *Cluster {
+	c := &Cluster{factory: f, scenario: f.base.Copy(), open: map[uint32][]*Request{}}
+	if c.scenario.Seed == nil {
+		c.scenario.Seed = &seed
+	}
+	c.start(c.scenario)
+	return c
+}
+
+// start begins a run of s, and runs it until now.
+func (c *Cluster) start(s *scenario.Scenario) {
+	f := c.factory
+	f.Close()
+	c.walk = f.lab.Walk(s, *s.Seed, c.observe)
+	c.run = capture.RunOf(c.walk)
+	f.current = c
+	c.runUntil(c.now)
+}
+
+func (c *Cluster) observe(r *record.Record) {
+	if c.isRepeating {
+		return
+	}
+	if sink := c.factory.Sink; sink != nil {
+		sink(r)
+	}
+	if r.Kind == record.Returned && r.Action != record.OpenSession {
+		first := c.open[r.Client][0]
+		first.Value, first.Outcome = r.Value, r.Outcome
+		c.open[r.Client] = c.open[r.Client][1:]
+	}
+}
+
+// runUntil handles all events through the given time.
+func (c *Cluster) runUntil(at vtime.Time) {
+	c.now = at
+	c.runTo(lab.AfterInstant(at))
+}
+
+func (c *Cluster) runTo(stop lab.Stop) {
+	defer c.recoverStuck()
+	hasEnded := c.run.World.RunUntil(stop) != 0
+	if hasEnded {
+		c.walk.To(lab.Stop{}) // tells the lab whether it can reuse the world
+	}
+	c.failed = c.failed || hasEnded || c.factory.lab.HasViolation()
+}
+
+// recoverStuck abandons the lab if a guest hangs, because the guest may still access it. It must be
+// deferred directly.
+func (c *Cluster) recoverStuck() {
+	switch value := recover().(type) {
+	case nil:
+	case watchdog.Stuck:
+		c.failed, c.stuck = true, string(value)
+		c.factory.lab, c.factory.current = newLab(), nil
+	default:
+		panic(value)
+	}
+}
+
+// repeat replaces the run with one of s, which must have the same records until now.
+func (c *Cluster) repeat(s *scenario.Scenario) {
+	want := *c.run.Hash
+	c.isRepeating = true
+	c.start(s)
+	c.isRepeating = false
+	if c.stuck == "" && *c.run.Hash != want {
+		c.failed, c.diverged = true, true
+	}
+}
+
+// Err returns nil if the cluster accepts calls.
+func (c *Cluster) Err() error {
+	switch {
+	case c.isFinished || c.factory.current != c && c.stuck == "":
+		return errors.New("the cluster is used after the end of its test")
+	case c.failed:
+		return ErrFailed
+	}
+	return nil
+}
+
+// canAdvance returns nil if the cluster can run for d more.
+func (c *Cluster) canAdvance(d vtime.Duration) error {
+	if left := durationMax - c.now.Sub(0); d < 0 || d >= left {
+		return fmt.Errorf("cannot advance by %v; want at least 0s and less than %v", d, left)
+	}
+	return c.Err()
+}
+
+// Send makes a client send a request. The request has the keys of [[workload.script]] that
+// [Factory.request] allows. One of the values replaces its key value, and two replace old_value and
+// value.
+func (c *Cluster) Send(call Call, clientName, request string, values ...string) (*Request, error) {
+	added, err := c.factory.request(clientName, request, values)
+	if err = errors.Join(err, c.canAdvance(tick)); err != nil {
+		return nil, err
+	}
+	return c.send(call, added), c.Err()
+}
+
+func (c *Cluster) send(call Call, added client.Scripted) *Request {
+	r := &Request{action: added.Action, call: len(c.calls) + 1}
+	c.note(call, r)
+	added.At = c.now.Add(tick)
+	c.scenario.Cluster.Client.Script = append(c.scenario.Cluster.Client.Script, added)
+	c.open[added.Client] = append(c.open[added.Client], r)
+	c.run.World.AddRequest(added)
+	c.runUntil(added.At)
+	return r
+}
+
+// Wait advances the time in whole milliseconds until r ends, and returns its result. A client may
+// wait for a leader or retry forever, so Wait gives up after twice the client's timeout plus the
+// time for which it retries. The outcome is then [record.Unknown], and r stays open.
+//
+// Unless call is zero, Wait lists it.
+func (c *Cluster) Wait(call Call, r *Request) (Request, error) {
+	workload := &c.scenario.Cluster.Client
+	limit := 2*workload.Timeout + workload.GiveUp
+	if err := c.canAdvance(limit + vtime.Millisecond); err != nil {
+		return Request{}, err
+	}
+	result := &Request{action: r.action, Outcome: record.Unknown}
+	if call.Method != "" {
+		c.note(call, result)
+		c.calls[len(c.calls)-1].awaits = r.call
+	} else {
+		c.calls[r.call-1].result = result
+	}
+	for end := c.now.Add(limit); r.Outcome == 0 && c.now < end && !c.failed; {
+		idle := min(c.run.World.NextEventAt(), end).Sub(c.now)
+		steps := max(1, (idle+vtime.Millisecond-1)/vtime.Millisecond)
+		c.runUntil(c.now.Add(steps * vtime.Millisecond))
+	}
+	if r.Outcome != 0 || c.failed {
+		*result = *r
+	}
+	return *result, c.Err()
+}
+
+// Inject injects a fault, which has the keys of [[fault]] that [Factory.fault] allows.
+func (c *Cluster) Inject(call Call, fault string) error {
+	added, table, err := c.factory.fault(c.joins, fault)
+	if err = errors.Join(err, c.canAdvance(tick)); err != nil {
+		return err
+	}
+	c.note(call, nil)
+	at := c.now.Add(tick)
+	if added.AtMoment() {
+		added.At = at
+	} else {
+		added.When.Since = at
+	}
+	if added.Joiners() > 0 {
+		c.joins += table + ", "
+	}
+	c.scenario.Cluster.Faults = append(c.scenario.Cluster.Faults, added)
+	if !c.run.World.AddFault(added) {
+		c.repeat(c.scenario)
+	}
+	if !c.failed {
+		c.runUntil(at)
+	}
+	return c.Err()
+}
+
+// Advance runs the cluster for the given time.
+func (c *Cluster) Advance(call Call, d vtime.Duration) error {
+	if err := c.canAdvance(d); err != nil {
+		return err
+	}
+	c.note(call, nil)
+	c.runUntil(c.now.Add(d))
+	return c.Err()
+}
+
+// Leader returns the name of the running leader with the highest term, or "".
+func (c *Cluster) Leader() (string, error) {
+	if err := c.Err(); err != nil || c.run.World.Leader() == raft.None {
+		return "", err
+	}
+	return c.run.World.Leader().String(), nil
+}
+
+// Server returns the state of the named server.
+func (c *Cluster) Server(name string) (inspect.Copy, error) {
+	if err := c.Err(); err != nil {
+		return inspect.Copy{}, err
+	}
+	started := c.run.World.Started()
+	for id := started.Next(raft.None); id != raft.None; id = started.Next(id) {
+		if id.String() == name {
+			return inspect.CopyOf(c.run.World, id, c.scenario.Cluster.Server.Protocol), nil
+		}
+	}
+	return inspect.Copy{}, fmt.Errorf("there is no server %q; want one of %v", name, started)
+}
+
+// Scenario returns the calls so far as a scenario with a seed, which heals right after them.
+func (c *Cluster) Scenario() *scenario.Scenario {
+	s := c.scenario.Copy()
+	healAfter(s, c.now.Sub(0)+tick)
+	return s
+}
+
+// healAfter makes the first phase of s last exactly d, even if it has nothing left to do.
+func healAfter(s *scenario.Scenario, d vtime.Duration) {
+	s.Cluster.Duration, s.Cluster.UntilLeader, s.Cluster.MinDuration = d, true, d+tick
+}
+
+// Finish runs [Cluster.Scenario] to its end, and returns a result without hints. The cluster then
+// accepts no more calls.
+func (c *Cluster) Finish() lab.Result {
+	s := c.Scenario()
+	if c.stuck == "" {
+		c.repeat(s)
+	}
+	c.isFinished, c.isRepeating = true, true
+	if c.stuck == "" {
+		c.runTo(lab.Stop{})
+	}
+	if c.stuck != "" {
+		return lab.Stuck(s, *s.Seed, c.stuck)
+	}
+	return *c.walk.To(lab.Stop{}).Result
+}
+
+// Diverged reports whether a run of the scenario has had other records than the caller has seen.
+// The implementation under test is then nondeterministic.
+func (c *Cluster) Diverged() bool { return c.diverged }

@@ -1,0 +1,206 @@
+package live
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/wholeserver/claims"
+	"raftkv/sim/internal/world"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// A Factory starts clusters with the same settings, one at a time. They share its memory and its
+// parsed calls.
+type Factory struct {
+	// Sink, if not nil, receives the records of each cluster as its calls produce them.
+	Sink record.Sink
+
+	input   scenario.Input
+	base    *scenario.Scenario
+	parsed  map[string]*world.Config // by the text of a call
+	lab     *lab.Lab
+	current *Cluster // the cluster whose run is in lab, or nil
+}
+
+// parsedMax limits the cache of parsed calls.
+const parsedMax = 1024
+
+// A whole server's operator sends requests of its own, and decides when the clients start.
+var errWholeServer = errors.New("a Cluster cannot run a whole server; pass a scenario with " +
+	"[[workload.script]] and [[fault]] tables to Run instead")
+
+// Input returns the scenario that has only the given settings.
+func Input(set []scenario.Assignment) scenario.Input {
+	return scenario.Input{
+		Name: "live.toml", Data: []byte(`name = "live"`), Set: set, Open: scenario.OpenFile,
+	}
+}
+
+// New returns a factory of clusters with the given settings.
+func New(set []scenario.Assignment) (*Factory, error) {
+	f := &Factory{input: Input(set), parsed: map[string]*world.Config{}, lab: newLab()}
+	s, err := scenario.Read(f.input)
+	if err != nil {
+		return nil, err
+	}
+	if claims.Named(s.Cluster.Server.Protocol) != nil {
+		return nil, errWholeServer
+	}
+	if key := conflictingKey(s, set); key != "" {
+		return nil, fmt.Errorf("a Cluster does not accept the setting %s, because the calls of "+
+			"the test determine the requests, the faults, and the length of the run", key)
+	}
+	if s.Expect.Result == "fail" {
+		return nil, errors.New("a Cluster cannot expect a violation; it ends the test at the first")
+	}
+	if !s.Says("expect", "min_answered_ratio") {
+		s.Expect.MinAnsweredRatio = 0
+	}
+	workload := &s.Cluster.Client
+	workload.Requests = 0
+	// Records hold long values in full only in a run with appends. A later append must not change
+	// earlier records.
+	*client.Weight(&workload.Mix, record.Append) = 1
+	healAfter(s.Scenario, durationMax)
+	f.base = s.Scenario
+	return f, nil
+}
+
+func newLab() *lab.Lab { return &lab.Lab{Unread: lab.Unread{Marks: true}} }
+
+// Close releases the servers of the current cluster, which accepts no more calls.
+func (f *Factory) Close() {
+	if f.current != nil {
+		f.current.run.World.Close()
+		f.current = nil
+	}
+}
+
+// The keys that the calls replace.
+var (
+	replacedKeys = strings.Fields("generate duration until_leader min_duration fault nemesis " +
+		"step by_hand_after")
+	replacedWorkloadKeys = strings.Fields("script requests_per_client think_time arrivals " +
+		"bursts keys mix value_size empty_values")
+)
+
+// conflictingKey returns a setting of s that the calls replace, or "".
+func conflictingKey(s scenario.Resolved, set []scenario.Assignment) string {
+	for _, a := range set {
+		end := strings.IndexAny(a.Key+".", ".[")
+		if slices.Contains(replacedKeys, a.Key[:end]) {
+			return a.Key
+		}
+	}
+	for _, key := range replacedWorkloadKeys {
+		if s.Says("workload", key) {
+			return "workload." + key
+		}
+	}
+	switch {
+	case s.Cluster.Client.Route == client.Challenge:
+		return `workload.route = "challenge"`
+	case s.Cluster.Stalls != world.Stalls{}:
+		return "guest.stalls"
+	}
+	return ""
+}
+
+// request parses a request, which has the keys of [[workload.script]] other than at, client,
+// expect, and expect_value. The values replace those in the text, so that a test with many
+// different values need not parse each request.
+func (f *Factory) request(clientName, keys string, values []string) (client.Scripted, error) {
+	table := fmt.Sprintf(`{at = "0s", client = %s, %s}`, toml.Quote(clientName), keys)
+	config, err := f.parse("workload.script = ["+table+"]", keys,
+		"at", "client", "expect", "expect_value")
+	if err != nil {
+		return client.Scripted{}, err
+	}
+	r := config.Client.Script[0]
+	for i, place := range []*string{&r.OldValue, &r.Value}[2-len(values):] {
+		if *place = values[i]; len(*place) > client.MaxValueSize {
+			return r, fmt.Errorf("the value has %d bytes; want at most %d", len(*place),
+				client.MaxValueSize)
+		}
+	}
+	return r, nil
+}
+
+// fault parses a fault, which has the keys of [[fault]] other than at, since, after, and as. It
+// also returns the fault as an inline table. The argument earlier holds such tables, each followed
+// by a comma.
+func (f *Factory) fault(earlier, keys string) (_ fault.Fault, table string, _ error) {
+	table = `{at = "0s", ` + keys + "}"
+	if f.parsed["fault = ["+earlier+table+"]"] == nil && hasCondition(keys) {
+		table = "{" + keys + "}"
+	}
+	config, err := f.parse("fault = ["+earlier+table+"]", keys, "at", "since", "after", "as")
+	if err != nil {
+		return fault.Fault{}, "", err
+	}
+	return config.Faults[len(config.Faults)-1], table, nil
+}
+
+func hasCondition(keys string) bool {
+	n, err := inlineTable(keys)
+	return err == nil && n.Child("when") != nil
+}
+
+// parse returns the configuration that the settings and the document describe. The document
+// contains keys, the text that the caller has written, which must not set a reserved key.
+func (f *Factory) parse(document, keys string, reserved ...string) (*world.Config, error) {
+	if config := f.parsed[document]; config != nil {
+		return config, nil
+	}
+	n, err := inlineTable(keys)
+	if err != nil {
+		return nil, withoutPositions(err)
+	}
+	if found := n.ChildrenNamed(reserved...); len(found) > 0 {
+		return nil, fmt.Errorf("a call cannot set the key %s", found[0].Key)
+	}
+	in := f.input
+	in.Data = []byte(document)
+	s, err := scenario.Read(in)
+	if err != nil {
+		return nil, withoutPositions(err)
+	}
+	if len(f.parsed) == parsedMax {
+		clear(f.parsed)
+	}
+	f.parsed[document] = &s.Cluster
+	return &s.Cluster, nil
+}
+
+// inlineTable parses the contents of an inline table.
+func inlineTable(keys string) (*toml.Node, error) {
+	var r toml.Reader
+	root := r.Open("call", []byte("call = {"+keys+"}"))
+	if err := r.Err(); err != nil {
+		return nil, err
+	}
+	if len(root.Children) != 1 || len(root.Child("call").Children) == 0 {
+		return nil, errors.New(`want keys and values, separated by commas`)
+	}
+	return root.Child("call"), nil
+}
+
+// withoutPositions removes the positions from an error, because they refer to no file of the user.
+func withoutPositions(err error) error {
+	var mistakes *toml.Error
+	if !errors.As(err, &mistakes) {
+		return err
+	}
+	var texts []string
+	for _, m := range mistakes.Mistakes {
+		texts = append(texts, m.Text)
+	}
+	return errors.New(strings.Join(texts, "\n"))
+}

@@ -1,0 +1,61 @@
+package world
+
+import (
+	"slices"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/record"
+)
+
+// The methods in this file extend the configuration of a stopped world, which then runs as if Reset
+// had received the extended one. What they add must be due after the current instant. The
+// configuration must have no nemesis, no random stalls, and no random requests.
+
+// AddFault appends f to the faults. If only Reset can add f, it does nothing and returns false.
+func (w *World) AddFault(f fault.Fault) bool {
+	if affectsReset(f) {
+		return false
+	}
+	i := len(w.config.Faults)
+	f = f.Drawn(faultStream(w.seed, i))
+	w.config.Faults = append(slices.Clip(w.config.Faults), f) // the caller of Reset owns the array
+	w.faults.Add(f)
+	w.faults.schedule(i)
+	return true
+}
+
+// affectsReset reports whether a world or a checker prepares for f before the first event.
+func affectsReset(f fault.Fault) bool {
+	alone := Config{Faults: []fault.Fault{f}}
+	changesServers := f.Joiners() > 0 || f.PreVote != nil || f.Do == record.Stall
+	return !f.AtMoment() || changesServers || alone.LosesHistory()
+}
+
+// AddRequest appends r to the script. A busy client sends it when its earlier requests have ended.
+func (w *World) AddRequest(r client.Scripted) {
+	cs := &w.clients
+	c := &cs.byNumber[r.Client]
+	isIdle := c.Remaining() == 0 && c.Lanes[0].Open() == 0
+	w.config.Client.Script = append(slices.Clip(w.config.Client.Script), r)
+	for number := range cs.byNumber {
+		cs.byNumber[number].OnScripted(&r)
+	}
+	cs.requestsLeft++
+	if isIdle {
+		cs.scheduleNext(r.Client, 0)
+	}
+}
+
+// Leader returns the server that a fault with the target "leader" would affect now, or None.
+func (w *World) Leader() raft.ServerID { return w.succession.leader() }
+
+// NextEventAt returns the time of the next event in the queue, or [vtime.Never].
+func (w *World) NextEventAt() vtime.Time {
+	if next, ok := w.queue.Peek(); ok {
+		return next.At
+	}
+	return vtime.Never
+}

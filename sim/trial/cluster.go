@@ -1,0 +1,234 @@
+package trial
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"pgregory.net/rapid"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/apps/live"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
+)
+
+// A Cluster is a simulated cluster that a test drives step by step:
+//
+//	c := trial.Set("num_nodes=3").NewCluster(t)
+//	c.Put("c1", "x", "1")
+//	c.Partition(c.Leader())
+//	c.Advance(time.Second)
+//	value, outcome := c.Get("c2", "x")
+//
+// Servers are named n1, n2, and so on, and clients c1, c2, and so on. Virtual time passes only
+// during calls. Sending a request or injecting a fault takes a microsecond.
+//
+// All checks apply, and the first violation ends the test. So does an invalid call. After the last
+// call, the faults heal, and the cluster must converge.
+//
+// The calls are a scenario. If the test fails, it lists them, and saves the scenario as
+// testdata/trial/<test>/live-<seed>.toml.
+//
+// A Cluster must be used only by the goroutine that runs its test.
+type Cluster struct {
+	t       rapid.TB
+	run     *live.Cluster
+	stop    func() // ends the test or the test case after a violation
+	misused bool   // a call was invalid
+}
+
+func call(method string, arguments ...any) live.Call {
+	return live.Call{Method: method, Arguments: arguments}
+}
+
+// check ends the test if a call has returned an error.
+func (c *Cluster) check(made live.Call, err error) {
+	if errors.Is(err, live.ErrFailed) {
+		c.stop()
+	}
+	if err != nil {
+		c.t.Helper()
+		c.misused = true
+		c.t.Fatalf("%v: %v", made, err)
+	}
+}
+
+// Get makes a client read a key, and waits for the result as [Request.Wait] does.
+func (c *Cluster) Get(client, key string) (string, record.Outcome) {
+	c.t.Helper()
+	r := c.do(call("Get", client, key), client, "get = "+toml.Quote(key))
+	return r.Value, r.Outcome
+}
+
+// Put is like [Cluster.Get], but creates a key. If the key exists, the outcome is
+// [record.KeyExists].
+func (c *Cluster) Put(client, key, value string) record.Outcome {
+	c.t.Helper()
+	return c.do(call("Put", client, key, value), client, storing("put", key), value).Outcome
+}
+
+// Write is like [Cluster.Get], but creates or overwrites a key.
+func (c *Cluster) Write(client, key, value string) record.Outcome {
+	c.t.Helper()
+	return c.do(call("Write", client, key, value), client, storing("write", key), value).Outcome
+}
+
+// Append is like [Cluster.Get], but appends to the value of a key, which it creates if necessary.
+func (c *Cluster) Append(client, key, value string) record.Outcome {
+	c.t.Helper()
+	return c.do(call("Append", client, key, value), client, storing("append", key), value).Outcome
+}
+
+// CompareAndSet is like [Cluster.Get], but replaces the value of a key if it equals old. If the key
+// has another value, the outcome is [record.Differs].
+func (c *Cluster) CompareAndSet(client, key, old, value string) record.Outcome {
+	c.t.Helper()
+	request := storing("cas", key) + `, old_value = ""`
+	return c.do(call("CompareAndSet", client, key, old, value), client, request, old, value).Outcome
+}
+
+// Delete is like [Cluster.Get], but deletes a key.
+func (c *Cluster) Delete(client, key string) record.Outcome {
+	c.t.Helper()
+	return c.do(call("Delete", client, key), client, "delete = "+toml.Quote(key)).Outcome
+}
+
+// storing returns a request whose value is passed separately; see [live.Cluster.Send].
+func storing(operation, key string) string {
+	return operation + " = " + toml.Quote(key) + `, value = ""`
+}
+
+// do sends a request and waits for its result.
+func (c *Cluster) do(made live.Call, client, request string, values ...string) live.Request {
+	c.t.Helper()
+	sent, err := c.run.Send(made, client, request, values...)
+	c.check(made, err)
+	result, err := c.run.Wait(live.Call{}, sent)
+	c.check(made, err)
+	return result
+}
+
+// Send makes a client send any request, and does not wait for the result. The request has the keys
+// of [[workload.script]] other than at, client, expect, and expect_value:
+//
+//	r := c.Send("c1", `append = "x", value = "1", via = "n2"`)
+//
+// A client has one request outstanding at a time, and queues the others.
+func (c *Cluster) Send(client, request string) *Request {
+	c.t.Helper()
+	made := call("Send", client, request)
+	sent, err := c.run.Send(made, client, request)
+	c.check(made, err)
+	return &Request{c, sent}
+}
+
+// A Request is a request that was passed to [Cluster.Send].
+type Request struct {
+	cluster *Cluster
+	sent    *live.Request
+}
+
+// Result returns the value that the request has read, if any, and its outcome. The outcome is 0
+// until the request ends.
+func (r *Request) Result() (string, record.Outcome) { return r.sent.Value, r.sent.Outcome }
+
+// Wait advances the time in whole milliseconds until the request ends, and returns its result.
+//
+// A client may wait for a leader or retry forever. Wait therefore returns [record.Unknown] after
+// twice workload.timeout, plus workload.give_up if that is set. The request then stays outstanding
+// and may still take effect.
+func (r *Request) Wait() (string, record.Outcome) {
+	c, made := r.cluster, call("Wait")
+	c.t.Helper()
+	result, err := c.run.Wait(made, r.sent)
+	c.check(made, err)
+	return result.Value, result.Outcome
+}
+
+// Crash crashes a server or a client, until [Cluster.Restart]. The name may also be "leader",
+// "follower", "candidate", or "random". If there is no such server now, Crash has no effect.
+func (c *Cluster) Crash(name string) {
+	c.t.Helper()
+	c.inject(call("Crash", name), `do = "crash", node = `+toml.Quote(name))
+}
+
+// Restart restarts a server or a client. It has no effect on one that is running.
+func (c *Cluster) Restart(name string) {
+	c.t.Helper()
+	c.inject(call("Restart", name), `do = "restart", node = `+toml.Quote(name))
+}
+
+// Partition separates the named servers and clients from all other servers, until [Cluster.Heal].
+// A client that is not named still reaches every server. Earlier partitions stay in effect.
+func (c *Cluster) Partition(names ...string) {
+	c.t.Helper()
+	made, group := call("Partition"), make([]string, len(names))
+	for i, name := range names {
+		made.Arguments, group[i] = append(made.Arguments, name), toml.Quote(name)
+	}
+	c.inject(made, `do = "partition", groups = [[`+strings.Join(group, ", ")+"]]")
+}
+
+// Heal ends all network faults.
+func (c *Cluster) Heal() {
+	c.t.Helper()
+	c.inject(call("Heal"), `do = "heal"`)
+}
+
+// Fault injects any fault. It has the keys of [[fault]] other than at, since, after, and as:
+//
+//	c.Fault(`do = "slow_disk", node = "leader", by = "50ms", for = "1s"`)
+//
+// The fault begins now, unless it has the key when, which counts occurrences from now on.
+func (c *Cluster) Fault(fault string) {
+	c.t.Helper()
+	c.inject(call("Fault", fault), fault)
+}
+
+func (c *Cluster) inject(made live.Call, fault string) {
+	c.t.Helper()
+	c.check(made, c.run.Inject(made, fault))
+}
+
+// Advance runs the cluster for the given virtual time.
+func (c *Cluster) Advance(d time.Duration) {
+	c.t.Helper()
+	made := call("Advance", d)
+	c.check(made, c.run.Advance(made, vtime.Duration(d)))
+}
+
+// Leader returns the name of the running leader with the highest term, or "" if there is none. For
+// a black box that reports no roles, it is a guess.
+func (c *Cluster) Leader() string {
+	c.t.Helper()
+	name, err := c.run.Leader()
+	c.check(call("Leader"), err)
+	return name
+}
+
+// A Server is a copy of the state of a server. If the server is down, only State and what its disk
+// holds are set: Term, LastIndex, and Log. A black box does not show Commit, LastIndex, or Log.
+type Server struct {
+	// State is "running", "paused", "down", "ruined" (its disk is unusable), or "gone" (it has been
+	// removed and shut down).
+	State string
+	Role  string // "follower", "pre-candidate", "candidate", "leader", or "" if it is unknown
+
+	Term      uint64
+	Commit    uint64 // the commit index
+	Applied   uint64 // the index of the last entry that Store reflects
+	LastIndex uint64 // the index of the last entry of the log
+
+	Log   []raft.Entry      // the entries through LastIndex that have not been compacted
+	Store map[string]string // the keys and values of its state machine
+}
+
+// Server returns the state of a server such as "n2".
+func (c *Cluster) Server(name string) Server {
+	c.t.Helper()
+	contents, err := c.run.Server(name)
+	c.check(call("Server", name), err)
+	return Server(contents)
+}
