@@ -41,7 +41,7 @@ type AnomalyKind string
 // The kinds of anomalies.
 const (
 	StaleRead    AnomalyKind = "stale read"       // the newer value is returned again
-	WriteLost    AnomalyKind = "lost write"       // a server that has caught up has the old value
+	WriteLost    AnomalyKind = "lost write"       // a read after healing has the old value
 	AppliedTwice AnomalyKind = "duplicated write" // an unacknowledged write replaces its successor
 	Diverged     AnomalyKind = "diverged servers" // the final reads differ
 	// StaleOrLost is the kind if no later read tells a stale read from a lost write.
@@ -97,8 +97,9 @@ type wrongRead struct {
 	// newer holds the requests that began after the source had taken effect, returned before the
 	// read began, and show another state.
 	newer []*wholeRequest
-	// provesLoss makes the wrong read itself count as evidence; see [Anomaly].FormerKind.
-	provesLoss bool
+	// isFormer lets reads before healing show a lost write, including the wrong read itself; see
+	// [Anomaly].FormerKind.
+	isFormer bool
 }
 
 // A survey holds what the classification of any wrong read needs to know of the whole history.
@@ -145,7 +146,7 @@ func (l *requestLog) classify(read *wholeRequest, s *survey) (Anomaly, string) {
 	}
 	newer := w.lastNewer()
 	kind, later, proof := l.decide(&w, s.hasStaleReads)
-	w.provesLoss = true
+	w.isFormer = true
 	a.FormerKind, _, _ = l.decide(&w, s.hasStaleReads)
 	a.Kind, a.Newer, a.Later = kind, newer.id(), later.id()
 	if kind == AppliedTwice {
@@ -272,8 +273,9 @@ func (l *requestLog) decide(
 			return AppliedTwice, nil, "the old value had been read before, and its put was still " +
 				"in progress, so it has probably taken effect twice"
 		}
-		if later == nil || hasStaleReads {
-			return StaleOrLost, nil, "no later read shows whether the newer write survived"
+		mayCount := w.isFormer || w.isDuplicate() || w.spansNewer()
+		if later == nil || hasStaleReads || !mayCount {
+			return StaleOrLost, nil, "no read after healing shows whether the newer write survived"
 		}
 	}
 	if w.isDuplicate() || w.spansNewer() {
@@ -339,7 +341,7 @@ func (l *requestLog) proofOfLoss(w *wrongRead) (*wholeRequest, string) {
 	}
 	var servers raft.ServerSet
 	for _, r := range w.all {
-		isLater := r.Invoked > w.Returned || w.provesLoss && r.Invoked >= w.Invoked
+		isLater := r.Invoked > w.Returned || w.isFormer && r.Invoked >= w.Invoked
 		if r.isRead() && isLater && r.state() == w.state() && !w.isRewritten(r) &&
 			r.directServer() != raft.None && !w.isOverwritten(r) {
 			if servers = servers.With(r.server); servers == l.responders {

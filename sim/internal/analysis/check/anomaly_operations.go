@@ -20,7 +20,11 @@ func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, strin
 	read := l.requestOf(v.Answer)
 	a := Anomaly{Kind: listKinds[v.List.Error], Read: read.id()}
 	a.Newer = l.requestOf(v.List.Evidence).id()
-	if v.List.Error != linearizability.Missing {
+	switch v.List.Error {
+	case linearizability.Missing:
+	case linearizability.Replaced:
+		a.Kind, a.FormerKind = StaleOrLost, WriteLost
+	default:
 		return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
 	}
 	for i := range l.history {
@@ -44,7 +48,8 @@ func (l *requestLog) classifyList(v *linearizability.KeyVerdict) (Anomaly, strin
 	return a, fmt.Sprintf("%s: %s", a.Kind, v.Message)
 }
 
-// listKinds holds the kind of anomaly for each error of a list, as far as that error shows it.
+// listKinds holds the kind of anomaly that each error of a list suggests. Later reads decide
+// whether a token is lost.
 var listKinds = [...]AnomalyKind{
 	linearizability.Repeated: AppliedTwice, linearizability.Unsent: Unwritten,
 	linearizability.Reordered: Reordered, linearizability.Replaced: WriteLost,

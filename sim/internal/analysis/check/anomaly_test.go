@@ -25,7 +25,7 @@ func TestAnomalyKinds(t *testing.T) {
 
 		"write a, get -, write b?" + healed + ", read 1 a, read 2 b":         StaleRead,
 		"write a, get -, read 2 -, write b" + healed + ", read 1 b":          StaleOrLost,
-		"write a, get -, read 2 -, get -, write b" + healed + ", read 1 b":   WriteLost,
+		"write a, get -, read 2 -, get -, write b" + healed + ", read 1 b":   StaleOrLost,
 		"write a, get -, write b, read 2 -, write c" + healed + ", read 1 c": StaleOrLost,
 	} {
 		var checker Checker
