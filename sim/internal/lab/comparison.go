@@ -46,6 +46,8 @@ type OtherFailure struct {
 	Known   bool   `json:"known"`   // whether the description lists it in known_failures
 
 	Identity string `json:"identity"` // the identity of the failure with that symptom
+	// the seed of one of the runs, as a decimal string; omitted if all have an edited scenario
+	Seed uint64 `json:"seed,string,omitempty"`
 }
 
 // These values of [Comparison.Failure] are stored in result files and must not change.
@@ -131,6 +133,9 @@ func (b *verdictWriter) comparison(r *Result) {
 	}
 	for i, f := range r.OtherFailures {
 		line := fmt.Sprintf("%q in %s", cmp.Or(f.Identity, f.Symptom), text.Count(f.Runs, "run"))
+		if f.Seed != 0 {
+			line += fmt.Sprintf(" (such as seed %d)", f.Seed)
+		}
 		if f.Known {
 			line += ", a known failure"
 		}

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"slices"
 
 	"raftkv/sim/internal/lab"
@@ -49,6 +50,7 @@ func otherOf(saved scenario.Saved, r *lab.Result) *lab.OtherFailure {
 func newOutcome(saved scenario.Saved, r *lab.Result) Outcome {
 	o := Outcome{saved: saved}
 	if other := otherOf(saved, r); other != nil {
+		other.Seed = r.Seed
 		o.best = o.addOther(*other)
 	}
 	return o
@@ -85,6 +87,7 @@ func (o *Outcome) addOther(f lab.OtherFailure) relevance {
 		i, o.Others = len(o.Others), append(o.Others, f)
 	}
 	o.Others[i].Runs++
+	o.Others[i].Seed = cmp.Or(o.Others[i].Seed, f.Seed)
 	if f.Known {
 		return knownFailure
 	}

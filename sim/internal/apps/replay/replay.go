@@ -121,7 +121,9 @@ func try(l *timelimit.Lab, v variant, saved scenario.Saved, events uint64) attem
 		return a
 	}
 	if v.onlySeed && len(r.Symptoms) > 0 { // the scenario is valid, and a second run is slow
-		a.failing, a.other = v.scenario, otherOf(saved, &r)
+		if a.failing, a.other = v.scenario, otherOf(saved, &r); a.other != nil {
+			a.other.Seed = r.Seed
+		}
 		return a
 	}
 	// The run will be saved to a file, so check that the file is valid and reproduces the failure.
