@@ -1,6 +1,8 @@
 package timeline
 
 import (
+	"slices"
+
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 )
@@ -13,6 +15,7 @@ type part struct {
 	isStalled bool       // the timeline has reached Options.StallStart
 	printed   int        // number of lines printed at the start of the part
 	omitted   int        // number of lines between those and tail
+	kept      uint64     // see [Printer.keepEvent]
 	tail      []timedRow // the latest lines, which are printed if the part ends
 }
 
@@ -31,6 +34,9 @@ func (s *Printer) holdsBack(at vtime.Time, r row) bool {
 		p.isStalled = true
 		s.beginPart()
 	}
+	if s.event == p.kept {
+		return false
+	}
 	if p.printed < partLines {
 		p.printed++
 		return false
@@ -39,6 +45,17 @@ func (s *Printer) holdsBack(at vtime.Time, r row) bool {
 		p.tail, p.omitted = p.tail[1:], p.omitted+1
 	}
 	return true
+}
+
+// keepEvent exempts the rows of the current event from abridging.
+func (s *Printer) keepEvent() {
+	p := &s.part
+	earlier := slices.IndexFunc(p.tail, func(r timedRow) bool { return r.at == s.now })
+	if earlier > 0 {
+		p.tail, p.omitted = p.tail[earlier:], p.omitted+earlier
+	}
+	p.kept = s.event
+	s.releaseTail()
 }
 
 func (s *Printer) beginPart() {

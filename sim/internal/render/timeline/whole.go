@@ -24,7 +24,8 @@ type wholeServers struct {
 	lastCall  map[uint8]record.Record  // by server, its last Written record
 	runs      [raft.MaxServers + 1]outputRun
 
-	workload raft.ServerID // the machine of a workload program, or None
+	powerLoss uint64        // the event of the last one
+	workload  raft.ServerID // the machine of a workload program, or None
 
 	quietFrom vtime.Time // when the servers' lines end, or 0 before healing
 	isQuiet   bool       // that time has passed
@@ -79,7 +80,13 @@ func (s *Printer) observeWhole(r *record.Record) bool {
 		s.printWhole(r, "has a disk failure: "+outputText(r.Text), true)
 	case r.Kind == record.Restarted:
 		s.printWhole(r, "restarts with "+vocabulary.Bytes(r.Count)+" on disk", false)
+	case r.Kind == record.FaultBegan && r.Verb == record.PowerLoss:
+		w.powerLoss = r.Event
+		return s.observeBlackBox(r)
 	case r.Kind == record.Printed && r.Success:
+		if r.Event == w.powerLoss { // a verdict may name this loss as the cause
+			s.keepEvent()
+		}
 		s.printNote(r)
 	case r.Kind == record.Printed:
 		s.printOutput(r)
@@ -242,7 +249,8 @@ func (s *Printer) responseText(r *record.Record, took string) string {
 	case !ok || answer.Operation != r.Operation:
 	case r.Outcome.Answered():
 		result := vocabulary.Response(r.Outcome, vocabulary.Value(r.Value))
-		return s.sprintf(": %s from %v%s%s", result, r.Server,
+		return s.sprintf(": %s%s %v%s%s", result,
+			pick(r.Outcome == record.Differs, ", according to", " from"), r.Server,
 			pick(took == "", "", ", after "+took), s.quoteIfNew(&answer))
 	case !answer.Outcome.Answered():
 		return s.sprintf(": fails on %v [%s]%s", r.Server, outputText(answer.Text),
