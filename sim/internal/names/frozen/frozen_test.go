@@ -126,6 +126,7 @@ var pinned = map[string]string{
 	"FreshList":            "simlist",
 	"EmptyElement":         "returns a list with an empty element: ",
 	"LargeState":           "returns a state that is too large to compare in full",
+	"NeverWaits":           "has not waited since its first response",
 	"LocalRead":            "local",
 	"HealedAll":            "all that was wrong is over",
 	"HealedCore":           "healthy from now on: %v; as it is: %v",

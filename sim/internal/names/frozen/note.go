@@ -35,6 +35,7 @@ const (
 
 	EmptyElement Note = "returns a list with an empty element: " // precedes the response
 	LargeState   Note = "returns a state that is too large to compare in full"
+	NeverWaits   Note = "has not waited since its first response"
 
 	// These precede a call of the operator, whose name is the key of the record.
 	Called    Note = "receives the call "
@@ -78,6 +79,7 @@ func NoteOf(text string) (kind Note, rest string) {
 		Descriptors, OddValue, Called, Completes, Declines, IsVoter, IsLearner, MayBeLearner,
 		MayBeMember, IsRemoved, IsErased, Skipped, Unfinished, Unexcused, NoFile, Endless,
 		IsRestarted, StatesAgree, StatesDiffer, NoState, Records, EmptyElement, LargeState,
+		NeverWaits,
 	} {
 		if rest, ok := strings.CutPrefix(text, string(kind)); ok {
 			return kind, rest

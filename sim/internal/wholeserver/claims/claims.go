@@ -117,6 +117,9 @@ func KnownFailuresOf(protocol string) []string {
 	return cmp.Or(Named(protocol), new(Server)).KnownFailures
 }
 
+// UnknownReason ends the identity of a failure whose cause the simulator cannot name.
+const UnknownReason = ", for an unknown reason"
+
 // KnownAs returns the entries of known_failures that match one of the names of a failure. An entry
 // that ends with * also matches the names that begin with the rest of it.
 func (s *Server) KnownAs(names ...string) (entries []string) {

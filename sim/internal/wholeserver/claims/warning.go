@@ -24,6 +24,7 @@ const (
 	Rejected    Warning = "rejected"
 	Skipped     Warning = "skipped"
 	Slow        Warning = "slow"
+	Spinning    Warning = "spinning"
 	Unchecked   Warning = "unchecked"
 	Unfinished  Warning = "unfinished"
 	Waived      Warning = "waived"
@@ -34,6 +35,6 @@ func Warnings() []Warning {
 	return []Warning{
 		Computing, Descriptors, Exits, Idle, Killed, LargeValues, MissingCall, NoHandler,
 		NotChanged, NotDamaged, NotHealed, NotRead, NotRequired, OddValues, Recovered, Rejected,
-		Skipped, Slow, Unchecked, Unfinished, Waived,
+		Skipped, Slow, Spinning, Unchecked, Unfinished, Waived,
 	}
 }

@@ -18,6 +18,7 @@ import (
 // A description is the contents of a description file; see [keys].
 type description struct {
 	claims.Server
+	warnings []string
 
 	// The build.
 	pkg, upgradeModule, tags, ldflags string
@@ -82,6 +83,9 @@ func parseDescription(name string, data []byte) (d description, err error) {
 		requireWith(&r, root, "append", "get_list", "list_pattern")
 		requireWith(&r, root, "cas", "mismatch")
 		requireWith(&r, root, "state", "state_pattern")
+	}
+	for _, w := range r.Warnings {
+		d.warnings = append(d.warnings, w.String())
 	}
 	return d, r.Err()
 }
@@ -196,6 +200,6 @@ func (d description) digest() string {
 	d.value, d.forbiddenOutput, d.rejected, d.callRejected = nil, nil, nil, nil
 	d.pkg, d.client, d.notFound, d.failed, d.written = "", "", nil, nil, nil
 	d.Upgrade, d.upgradeModule, d.Workload, d.workloadReady = "", "", "", nil
-	d.BuildCovered, d.Provenance = nil, nil
+	d.BuildCovered, d.Provenance, d.warnings = nil, nil, nil
 	return fmt.Sprintf("%#v %s", d, patterns)
 }

@@ -12,6 +12,7 @@
 //	provenance.go   what a saved run records of their source
 //	cover.go        builds with counters for statement coverage
 //	request.go      the templates of requests
+//	resp.go         the arguments of commands in RESP
 //	template.go     placeholders
 //	process.go      the black box
 //	disk.go         faults of a machine's disk
@@ -19,12 +20,13 @@
 //	workload.go     the verdict of a workload program
 //	history.go      the requests that it records
 //	antithesis.go   the assertions of the Antithesis SDK
-//	health.go       forbidden output and open descriptors
+//	health.go       forbidden output, open descriptors, and busy loops
 //	value.go        keys and values in requests and responses
 //	list.go         the values of lists
 //	padding.go      the padding of values
 //	calls.go        actions, membership changes, and requests for the state
-//	client.go       requests and responses
+//	client.go       sending requests
+//	response.go     classifying responses
 package goserver
 
 import (
@@ -37,6 +39,7 @@ import (
 	guest "raftkv/sim/guest/api"
 	_ "raftkv/sim/guest/wasm" // sets loader.Load
 	"raftkv/sim/internal/names/operation"
+	"raftkv/sim/internal/system/gobuild"
 	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/kernel/tcp"
 	"raftkv/sim/internal/world/server"
@@ -78,6 +81,9 @@ func open(path, dir string) (guest.Protocol, error) {
 	d, err := readDescription(path)
 	if err != nil {
 		return guest.Protocol{}, err
+	}
+	for _, w := range d.warnings {
+		gobuild.Warn(w)
 	}
 	s := &subject{description: d}
 	s.prepareProvenance(path, dir)

@@ -8,6 +8,7 @@ import (
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/vtime"
 )
 
 // This file looks for signs of a bug that no response shows.
@@ -58,5 +59,29 @@ func (p *process) noteDescriptors() {
 	if connections > usualConnections || files > usualFiles {
 		p.host.Note(frozen.Descriptors.With(
 			text.Count(files, "file") + " and " + text.Count(connections, "connection")))
+	}
+}
+
+// isSpinning reports whether the process has never waited since its first response, which is long
+// ago. A goroutine is then in a busy loop that does not keep the others from working.
+func (p *process) isSpinning() bool {
+	const least = 100 * vtime.Millisecond
+	return p.servingSince != 0 && p.kernel.Waits() == p.earlyWaits &&
+		p.Now()-p.servingSince >= int64(least)
+}
+
+func (p *process) noteSpinning() {
+	if p.isSpinning() {
+		p.host.Note(string(frozen.NeverWaits))
+	}
+}
+
+// limitIfSpinning stops the kernel from taking the busy loop of a machine for a long computation,
+// which it would simulate at full cost until the end of the run.
+func (p *process) limitIfSpinning() {
+	const certain = 500 * vtime.Millisecond
+	if p.isSpinning() && p.Now()-p.servingSince >= int64(certain) {
+		p.spins = true
+		p.kernel.LimitComputation()
 	}
 }

@@ -172,12 +172,22 @@ var symptomsKind = toml.ValueKind[[]string]{
 			if symptom == "" {
 				return nil, r.Refuse(c, `a failure from a verdict, such as "lost write"`)
 			}
+			if isBroad(symptom) {
+				r.Warnf(c.At, "%q names no cause, so it may hide several bugs", symptom)
+			}
 			if !slices.Contains(symptoms, symptom) {
 				symptoms = append(symptoms, symptom)
 			}
 		}
 		return symptoms, true
 	},
+}
+
+// isBroad reports whether an entry of known_failures matches only failures whose reason is unknown.
+func isBroad(entry string) bool {
+	return strings.HasSuffix(entry, claims.UnknownReason) ||
+		strings.Contains(entry, ", perhaps because of ") ||
+		entry == "the servers have different states"
 }
 
 // tableKind returns the kind of a table of strings, which may contain placeholders. Of the

@@ -41,6 +41,7 @@ type machine struct {
 
 	clockError int64 // keeps servers that seed a generator with the time from acting in lockstep
 	exits      int   // the number of times that a process has ended by itself
+	spins      bool  // see [process.limitIfSpinning]
 	hasSettled bool  // a process has run for long enough to have joined the cluster
 
 	lastLine      string // the last line of a workload's output that is not empty
@@ -62,6 +63,10 @@ type process struct {
 	hasExited bool
 
 	isTerminated bool // it has received SIGTERM
+
+	// The time of its first response, or 0, and the number of its waits by then.
+	servingSince int64
+	earlyWaits   int
 
 	open map[string]openRequest // by ID
 }
@@ -93,7 +98,7 @@ func (s *subject) boot(start *guest.Start, host server.MachineHost) *process {
 	p.startedAt = max(start.Now, int64(m.row.FirstStart)) + int64(start.Random(jitterMax))
 	p.kernel = m.startCommand(kernel.Command{
 		Program: s.programs[m.row.Program], Args: m.arguments(), Env: m.environment(),
-		StartAt: p.startedAt, LimitsComputation: m.isWorkload(),
+		StartAt: p.startedAt, LimitsComputation: m.isWorkload() || m.spins,
 	})
 	p.runSoon()
 	return p
@@ -232,6 +237,7 @@ func (p *process) run() {
 	next, end := p.kernel.Run()
 	p.checkOutput()
 	p.readResponses()
+	p.limitIfSpinning()
 	p.readAssertions()
 	p.readHistory(end != nil)
 	p.hasExited = end != nil

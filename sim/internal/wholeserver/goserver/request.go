@@ -15,7 +15,10 @@ import (
 )
 
 // A request is the template of a request. Its target is a URL without the scheme.
-type request struct{ method, target, body string }
+type request struct {
+	method, target, body string
+	arguments            []string // of a command in RESP, if they were given as a list
+}
 
 // These methods select a protocol. All others are methods of HTTP.
 const (
@@ -33,13 +36,13 @@ var requestSyntax = regexp.MustCompile(`(?s)^\s*([A-Z]+|gRPC)\s+(?:http://)?(\S+
 // requestKind returns the kind of a request that must contain the given placeholders.
 func requestKind(needs ...string) toml.ValueKind[request] {
 	const example = `"PUT localhost:800{i}/{key} {value}"`
-	return textKind(example, func(value string) (request, error) {
+	k := textKind(example, func(value string) (request, error) {
 		parts := requestSyntax.FindStringSubmatch(value)
 		if parts == nil || strings.HasPrefix(parts[2], "/") {
 			return request{}, errors.New("want a method, a URL with its host, and an optional " +
 				"body, such as " + example)
 		}
-		r := request{strings.ToUpper(parts[1]), parts[2], parts[3]}
+		r := request{method: strings.ToUpper(parts[1]), target: parts[2], body: parts[3]}
 		if err := r.checkTarget(); err != nil {
 			return request{}, err
 		}
@@ -53,6 +56,7 @@ func requestKind(needs ...string) toml.ValueKind[request] {
 		}
 		return r, checkPlaceholders(value, append(slices.Clip(needs), "request_id")...)
 	})
+	return withArgumentLists(k)
 }
 
 // requestOrFunctionKind is like requestKind, but also accepts the name of a function.
@@ -126,8 +130,10 @@ func (d *description) fields(r *request, b bindings) []string {
 		return []string{r.method, target, strconv.Itoa(b.i), strconv.Itoa(b.j)}
 	case methodGRPC:
 		return []string{"grpc", b.key + " " + b.operands(), target, d.header(b, "") + body}
-	case methodRESP, methodLine:
-		return []string{strings.ToLower(r.method), "", target, body}
+	case methodRESP:
+		return []string{"resp", "", target, encodeRESP(r.expandArguments(b, body))}
+	case methodLine:
+		return []string{"line", "", target, body}
 	}
 	return []string{"http", r.method, "http://" + target, d.header(b, body) + body}
 }

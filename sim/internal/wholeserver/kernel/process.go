@@ -221,6 +221,7 @@ func (p *Process) spend(d int64) { p.suspend(p.host.Now()+d, nil) }
 // wait is like suspend, for a process that has nothing to do.
 func (p *Process) wait(until int64, isReady func() bool) {
 	p.suspend(until, isReady)
+	p.meter.waits++
 	p.meter.slices, p.meter.silent, p.meter.copied, p.meter.stack = 0, 0, 0, 0
 	p.beginSlice()
 }

@@ -56,6 +56,7 @@ type meter struct {
 	granted   int64  // the value to which the counter was then set
 
 	isStackNoted bool
+	waits        int // the number of times that the process has had nothing to do
 
 	// The addresses of variables in the program, or 0 if it has not announced them.
 	currentGoroutine, overdue, counter uint64
@@ -154,6 +155,12 @@ func (p *Process) measureStack() {
 		p.host.Note(fmt.Sprintf("may be in an endless recursion: a stack has %d MB", size>>20))
 	}
 }
+
+// Waits returns the number of times that the process has had nothing to do.
+func (p *Process) Waits() int { return p.meter.waits }
+
+// LimitComputation sets [Command.LimitsComputation].
+func (p *Process) LimitComputation() { p.command.LimitsComputation = true }
 
 // IsRecursing reports whether the process has computed with a deep stack since it last waited.
 func (p *Process) IsRecursing() bool { return p.meter.stack >= deepStack }
