@@ -21,6 +21,8 @@ type RequestCount struct {
 	// number of a workload's requests that have no model, or follow one that may have changed their
 	// key; omitted if 0
 	Unchecked int `json:"unchecked,omitempty"`
+	// a response to one of the requests if none has succeeded; otherwise omitted
+	Failure string `json:"failure,omitempty"`
 }
 
 // String returns a text such as "7 of 9 puts".
@@ -40,7 +42,8 @@ func (c RequestCount) String() string {
 type Caveat struct {
 	// "computing", "descriptors", "exits", "killed", "large values", "missing call", "no handler",
 	// "not changed", "not damaged", "not healed", "not read", "odd values", "recovered",
-	// "rejected", "slow", "unchecked", "unfinished", or "waived"; later releases may add kinds
+	// "rejected", "slow", "spinning", "unchecked", "unfinished", or "waived"; later releases may
+	// add kinds
 	Kind string `json:"kind"`
 	Text string `json:"text"` // a description, whose wording may change
 }

@@ -7,6 +7,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/postmortem"
 	"raftkv/sim/scenario"
 )
@@ -33,8 +34,11 @@ func (r *Result) Identity() string {
 // violations have their identities afterward.
 func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
 	e.takeViolations(c)
+	e.formerNames = map[string][]string{}
 	for _, v := range e.violations {
-		check.SetIdentity(v, e.identify(&e.wholeRun, v))
+		identity, former := e.identify(&e.wholeRun, v)
+		check.SetIdentity(v, identity)
+		e.formerNames[identity] = append(e.formerNames[identity], former...)
 	}
 	if i := slices.IndexFunc(e.violations, e.isNew); i >= 0 {
 		return e.violations[i]
@@ -42,26 +46,23 @@ func (e *wholeExplainer) mainViolation(c *check.Checker) *check.Violation {
 	return c.First()
 }
 
-// identify returns the identity of a violation of the run or of one of its repetitions.
-func (e *wholeExplainer) identify(run *wholeRun, v *check.Violation) string {
+// identify is like [postmortem.Log.Identity] for a violation of the run. Unless that is a wrong
+// read, it may also be one of a repetition.
+func (e *wholeExplainer) identify(run *wholeRun, v *check.Violation) (string, []string) {
 	if e.skipsIdentity {
-		return run.log.BroadNames(v)[0]
+		return run.log.BroadNames(v)[0], nil
 	}
-	var facts postmortem.Facts
-	if check.IsWrongRead(v) {
-		facts.WrongReads = run.wrongReads()
-		hasLosses := func(w check.Violation) bool { return run.log.HasLosses(w.Event) }
-		if slices.ContainsFunc(facts.WrongReads, hasLosses) {
-			facts.Lossless = e.withoutLosses().wrongReads()
-		}
+	facts := postmortem.Facts{
+		WrongReads: run.wrongReads(), TestLosses: e.testLossless, Hang: e.hangOf(run, v),
 	}
-	facts.Hang = e.hangOf(run, v)
+	facts.Healthy = e.healthyLog()
 	return run.log.Identity(v, &facts)
 }
 
-// namesOf returns the identity of v, and then the broader names that it has too.
+// namesOf returns the identity of v, and then the former and the broader names that it has too.
 func (e *wholeExplainer) namesOf(v *check.Violation) []string {
-	return append([]string{check.Identity(v)}, e.log.BroadNames(v)...)
+	identity := check.Identity(v)
+	return slices.Concat([]string{identity}, e.formerNames[identity], e.log.BroadNames(v))
 }
 
 func (e *wholeExplainer) knownAs(v *check.Violation) []string {
@@ -113,7 +114,7 @@ func (r *Result) repeats(saved scenario.Saved) bool {
 		other := map[string]postmortem.Lossless{
 			"needed": postmortem.FailsAlike, "irrelevant": postmortem.Passes,
 		}
-		return saved.Losses == "" || e.testLossless(v, r.Events) != other[saved.Losses]
+		return saved.Losses == "" || e.testLossless(v) != other[saved.Losses]
 	})
 }
 
@@ -149,4 +150,7 @@ func (r *Result) writeKnown(b *verdictWriter) {
 	}
 	b.entry("identity", "to let sweeps pass despite this failure, add %s:", where)
 	b.WriteString(strings.Repeat(" ", linesIndent) + line + "\n")
+	if strings.Contains(line, claims.UnknownReason) {
+		b.entry("", "that may hide other bugs too, because the reason is unknown")
+	}
 }

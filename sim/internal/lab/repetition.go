@@ -42,10 +42,20 @@ func (run *wholeRun) wrongReads() (all []check.Violation) {
 
 // repeat runs a variant of the scenario in l, with the same seed.
 func (e *wholeExplainer) repeat(l *Lab, s *scenario.Scenario) *wholeRun {
+	return e.repeatWithTiming(l, s, 0)
+}
+
+// repeatWithTiming is like repeat. Unless timing is 0, it selects other latencies and other random
+// numbers for the servers from the run's first loss on.
+func (e *wholeExplainer) repeatWithTiming(l *Lab, s *scenario.Scenario, timing uint64) *wholeRun {
 	l.begin(s, nil)
 	l.resetWorld(s, e.seed)
 	if e.reseed != nil {
 		e.reseed(l.world)
+	}
+	if timing != 0 {
+		l.world.RunUntil(AfterInstant(e.log.FirstLoss()))
+		l.world.Reseed(e.seed + timing)
 	}
 	ending := l.world.Run()
 	l.finishChecks(ending)
@@ -55,17 +65,6 @@ func (e *wholeExplainer) repeat(l *Lab, s *scenario.Scenario) *wholeRun {
 	run.hasPassed = len(run.violations) == 0 && !ending.CutShort() &&
 		!slices.ContainsFunc(check.Checks(), isUndecided)
 	return run
-}
-
-// withoutLosses returns the repetition in which power losses discard nothing.
-func (e *wholeExplainer) withoutLosses() *wholeRun {
-	if e.lossless == nil {
-		s := *e.scenario
-		s.Cluster.Server.Disk.LoseUnsynced = false
-		e.lossless = e.repeat(new(Lab), &s)
-		e.spent += e.lossless.events
-	}
-	return e.lossless
 }
 
 // withoutFaults returns the repetition without faults, which may be the run itself.
@@ -107,55 +106,24 @@ func (e *wholeExplainer) hangOf(run *wholeRun, v *check.Violation) stacks.Hang {
 	return run.log.Hang(v, run.goroutines, e.healthyGoroutines())
 }
 
+// healthyLog returns the log of the repetition without faults if that has passed, or else nil.
+func (e *wholeExplainer) healthyLog() *postmortem.Log {
+	if e.faultless == nil || !e.faultless.hasPassed {
+		return nil
+	}
+	return e.faultless.log
+}
+
 // recurs reports whether a repetition has the failure v of the run.
 func (e *wholeExplainer) recurs(other *wholeRun, v *check.Violation) bool {
+	if check.IsWrongRead(v) {
+		return postmortem.HasAlike(v, other.wrongReads())
+	}
 	return slices.ContainsFunc(other.violations, func(w *check.Violation) bool {
-		return e.identify(other, w) == check.Identity(v)
-	})
-}
-
-// failureEvents is the budget for the runs of one failure that its identity does not need. It
-// counts events, so that the verdict is the same on every machine.
-const failureEvents = 100_000
-
-// canRepeat reports whether the budget has room for another run of the given length.
-func (e *wholeExplainer) canRepeat(events uint64) bool {
-	const required = 2 // the run and its confirmation
-	return (required+1)*events+e.spent <= failureEvents
-}
-
-// testLossless tests whether v depends on the changes that power losses have discarded before it.
-func (e *wholeExplainer) testLossless(v *check.Violation, events uint64) postmortem.Lossless {
-	if !e.log.HasLosses(v.Event) {
-		return postmortem.FailsAlike
-	}
-	if e.lossless == nil && !e.canRepeat(events) {
-		return postmortem.Untested
-	}
-	switch other := e.withoutLosses(); {
-	case other.hasPassed:
-		return postmortem.Passes
-	case check.IsWrongRead(v) && !e.log.NeedsLoss(v, other.wrongReads()), e.recurs(other, v):
-		return postmortem.FailsAlike
-	}
-	return postmortem.FailsOtherwise
-}
-
-// testLosses finds the losses on which v depends, as far as the budget allows for a run of the
-// given length.
-func (e *wholeExplainer) testLosses(v *check.Violation, events uint64) postmortem.Reruns {
-	tested := postmortem.Reruns{Lossless: e.testLossless(v, events)}
-	if tested.Lossless == postmortem.FailsAlike || tested.Lossless == postmortem.Untested {
-		return tested
-	}
-	tested.Harmless = e.log.HarmlessFiles(v, func(spares func(string) bool) bool {
-		if !e.canRepeat(events) {
-			tested.IsCutShort = true
+		if check.IsWrongRead(w) {
 			return false
 		}
-		other := e.repeat(&Lab{spares: spares}, e.scenario)
-		e.spent += other.events
-		return e.recurs(other, v)
+		identity, _ := e.identify(other, w)
+		return identity == check.Identity(v)
 	})
-	return tested
 }

@@ -253,10 +253,10 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Printed = l.finalPrintouts(ending)
 	r.Recovery = world.Recovery(l.world)
 	r.covered = gocover.Hold(l.world.Covered())
-	l.explainer.summarize(&r)
 	if r.Violation != nil {
 		l.addCircumstances(&r)
 	}
+	l.explainer.summarize(&r)
 	if l.manualAfter != 0 {
 		l.checkSteps(&s.Expect, &r)
 		r.Status = status(&s.Expect, &r)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	raft "raftkv/raft/api"
 	guest "raftkv/sim/guest/api"
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
@@ -44,10 +45,12 @@ type wholeExplainer struct {
 	skipsIdentity bool               // see [Unread]
 	wholeRun
 
-	// These fields are nil until they are needed; see repetition.go.
-	lossless, faultless *wholeRun
-	healthy             []stacks.Goroutine
-	spent               uint64 // the events of the repetitions that have tested losses
+	formerNames map[string][]string // by identity; see [postmortem.Log.Identity]
+
+	// These fields are nil until they are needed; see repetition.go and losses.go.
+	faultless  *wholeRun
+	healthy    []stacks.Goroutine
+	variations map[variation]*wholeRun
 }
 
 func (e *wholeExplainer) begin(c *check.Checker, s *scenario.Scenario) {
@@ -108,6 +111,9 @@ func (e *wholeExplainer) summarize(r *Result) {
 	}
 	r.explainer, r.consequences = e, ^check.Set(0)
 	e.nameFailures(r)
+	r.Faults = slices.DeleteFunc(r.Faults, func(f inspect.Fault) bool {
+		return f.Struck != 0 && raft.ServerSet(f.Struck)&^e.log.HealedBy(r.Violation.Event) == 0
+	})
 	if e.log.HasWorkloadFailed() {
 		r.ending = vocabulary.WorkloadFailed
 	}
@@ -117,7 +123,8 @@ func (e *wholeExplainer) summarize(r *Result) {
 func (e *wholeExplainer) hints(_ *Lab, s *scenario.Scenario, r *Result) []Hint {
 	switch {
 	case r.Violation != nil:
-		if h := e.log.Hint(r.Violation); h.Text != "" && !h.IsUnconfirmed { // explain tests others
+		h := e.log.Hint(r.Violation)
+		if h.Text != "" && !h.IsUnconfirmed && !e.log.HasLosses(r.Violation.Event) { // see explain
 			return []Hint{{Says: h.Text}}
 		}
 		return nil
@@ -136,9 +143,9 @@ func (e *wholeExplainer) explain(_ *scenario.Scenario, r *Result) {
 	var tested postmortem.Reruns
 	hang := e.hangOf(&e.wholeRun, v)
 	if !hang.Cause().IsCertain { // any change may prevent a deadlock, so losses would be blamed
-		tested = e.testLosses(v, r.Events)
+		tested = e.testLosses(v)
 	}
-	tested.Hang = hang
+	tested.Hang, tested.Healthy = hang, e.healthyLog()
 	report := e.log.Report(v, tested)
 	if len(r.Choices) > 0 {
 		report.Evidence.Add("choices", vocabulary.Choices(r.Choices))
@@ -150,13 +157,21 @@ func (e *wholeExplainer) explain(_ *scenario.Scenario, r *Result) {
 	if r.LacksProgress() {
 		r.explanation.goroutines = stacks.Format(e.goroutines)
 	}
-	if h := e.log.Hint(v); h.IsUnconfirmed {
-		calm := e.withoutFaults()
-		hasHint := func(w *check.Violation) bool { return calm.log.Hint(w).Text != "" }
-		if slices.ContainsFunc(calm.violations, hasHint) {
-			r.Hints = []Hint{{Says: h.Text}}
-		}
+	// An error in the description does not depend on losses.
+	if h := e.log.Hint(v); tested.Lossless == postmortem.FailsAlike && e.confirms(h) {
+		r.Hints = []Hint{{Says: h.Text}}
 	}
+}
+
+// confirms reports whether there is a hint that needs no control run, or that one confirms.
+func (e *wholeExplainer) confirms(h postmortem.Hint) bool {
+	if !h.IsUnconfirmed {
+		return h.Text != ""
+	}
+	calm := e.withoutFaults()
+	return slices.ContainsFunc(calm.violations, func(w *check.Violation) bool {
+		return calm.log.Hint(w).Text != ""
+	})
 }
 
 const onlyWorkload = "the description has a workload, but no put and get"

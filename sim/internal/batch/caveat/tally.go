@@ -61,6 +61,11 @@ func (t *Tally) Add(r Run) {
 		total.Sent += c.Sent
 		total.Succeeded += c.Succeeded
 		total.Unchecked += c.Unchecked
+		if total.Succeeded > 0 {
+			total.Failure = ""
+		} else if total.Failure == "" && c.Failure != "" {
+			total.Failure = fmt.Sprintf("seed %d: %s", r.Seed, c.Failure)
+		}
 	}
 	for i, c := range r.Caveats {
 		g := t.group(c.Kind)
@@ -152,8 +157,12 @@ func (t *Tally) neverSucceeded() string {
 				sent = text.Count(c.Sent, "call")
 				slow = "; if the calls time out, raise workload.timeout above their duration"
 			}
-			return fmt.Sprintf("none of %s succeeded; check %s in the description against the "+
-				"responses in the timeline of a run%s", sent, c.Kind, slow)
+			responses := "the responses in the timeline of a run"
+			if c.Failure != "" {
+				responses = "the response [" + text.Line(c.Failure) + "]"
+			}
+			return fmt.Sprintf("none of %s succeeded; check %s in the description against %s%s",
+				sent, c.Kind, responses, slow)
 		}
 	}
 	return ""

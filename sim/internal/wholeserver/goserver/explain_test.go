@@ -33,7 +33,7 @@ func TestExplanations(t *testing.T) {
 			[]string{"unsynced writes to /srv/data/", "302 http://localhost:8001/", "stale_reads does not"}, nil},
 		// The loss does not cause this failure.
 		{"no-sync", "written = 'done'", powerLoss, "acknowledged",
-			[]string{"n1 loses power", "does not make the run pass", "the keys written"},
+			[]string{"n1 loses power", "also occurs if power losses keep", "the keys written"},
 			[]string{"/srv/", "perhaps"}},
 		{"stale-read", "", small(), "stale read", []string{"[404 page not found]"}, []string{"404 404", "write k"}},
 		{"identity", "", small(stop("crash", "written n1 #2")), "the data directory belongs to server",

@@ -36,8 +36,8 @@ func (l *Log) addIfSkipped(all *caveats, id raft.ServerID) {
 	case m.isDamaged || last == nil:
 		all.add(claims.NotRead, "%v, whose disk is damaged, has not caught up", id)
 	default:
-		all.add(claims.NotRead, "%v rejects the final reads [%s]; every_server = true requires "+
-			"them", id, last.response)
+		all.add(claims.NotRead, "%v rejects the final reads [%s]; to require them, set "+
+			"every_server = true", id, last.response)
 	}
 }
 
@@ -105,16 +105,16 @@ func (l *Log) addIfImpaired(all *caveats, id raft.ServerID) {
 func (r *request) latency() vtime.Duration { return r.ReturnedAt.Sub(r.InvokedAt) }
 func (r *request) hasSucceeded() bool      { return r.classified.Answered() }
 
-// addRejectedChanges adds a caveat if no server has accepted one of the final changes.
+// addRejectedChanges adds a caveat for each kind of final change that no server has accepted.
 func (l *Log) addRejectedChanges(all *caveats) {
-	changes := l.finalChanges()
+	changes, isListed := l.finalChanges(), map[record.Action]bool{}
 	for _, r := range changes {
-		if !slices.ContainsFunc(changes, func(other *request) bool {
+		if !isListed[r.Action] && !slices.ContainsFunc(changes, func(other *request) bool {
 			return other.Key == r.Key && other.Action == r.Action && other.hasSucceeded()
 		}) {
 			all.add(claims.Rejected, "no intact server accepted the final %v of key %s [%s]",
 				vocabulary.Described(r.Action), r.Key, r.response)
-			return
+			isListed[r.Action] = true
 		}
 	}
 }

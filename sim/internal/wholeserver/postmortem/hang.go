@@ -3,6 +3,7 @@ package postmortem
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 
@@ -54,8 +55,8 @@ var (
 )
 
 // recurringErrors returns the errors that working servers have printed repeatedly from healing
-// until v, the most frequent first.
-func (l *Log) recurringErrors(v *check.Violation) (all []recurringError) {
+// until v, the most frequent first. It omits those in the log healthy, which may be nil.
+func (l *Log) recurringErrors(v *check.Violation, healthy *Log) (all []recurringError) {
 	const timesMin = 3
 	indexes := map[string]int{}
 	for _, id := range slices.DeleteFunc(l.servers(), func(id raft.ServerID) bool {
@@ -79,7 +80,7 @@ func (l *Log) recurringErrors(v *check.Violation) (all []recurringError) {
 	}
 	halfTime := l.healed.At.Add(v.At.Sub(l.healed.At) / 2)
 	all = slices.DeleteFunc(all, func(e recurringError) bool {
-		return e.times < timesMin || e.last.At < halfTime
+		return e.times < timesMin || e.last.At < halfTime || healthy.keepsPrinting(e.form)
 	})
 	slices.SortFunc(all, func(a, b recurringError) int {
 		return cmp.Or(cmp.Compare(b.times, a.times), cmp.Compare(a.form, b.form))
@@ -87,22 +88,39 @@ func (l *Log) recurringErrors(v *check.Violation) (all []recurringError) {
 	return all
 }
 
+// keepsPrinting reports whether a server has printed a line of the given form since the cluster
+// began to work. l may be nil.
+func (l *Log) keepsPrinting(form string) bool {
+	return l != nil && slices.ContainsFunc(l.servers(), func(id raft.ServerID) bool {
+		lines := l.machines[id].between(l.FirstAcknowledgment(), math.MaxUint64)
+		return slices.ContainsFunc(lines, func(r record.Record) bool {
+			return lineIdentity(r.Text) == form
+		})
+	})
+}
+
 // addHang adds what is stuck at v, in the order in which [Log.Identity] considers it.
-func (l *Log) addHang(out *text.Entries, v *check.Violation, h *stacks.Hang) {
+func (l *Log) addHang(out *text.Entries, v *check.Violation, tested *Reruns) {
 	const errorsMax = 2
+	h := &tested.Hang
 	cause := h.Cause()
 	if cause.IsCertain {
 		out.Add("stuck", cause.Sentence)
 		*out = append(*out, h.Entries()...)
 	}
-	errors := l.recurringErrors(v)
+	errors := l.recurringErrors(v, tested.Healthy)
 	for _, e := range errors[:min(len(errors), errorsMax)] {
 		out.Add("recurring", fmt.Sprintf("at least %d times since healing, the last on %v:",
 			e.times, e.last.Server))
 		out.Add(timeLabel(e.last.At), quoted(e.last.Text))
 	}
-	if !cause.IsCertain && cause.Function != "" {
+	if cause.IsCertain || l.statesDiffer { // a divergence blocks nothing
+		return
+	}
+	if cause.Function != "" {
 		out.Add("perhaps", cause.Sentence)
+	}
+	if cause.Function != "" || len(h.Healthy) > 0 { // otherwise idle goroutines look blocked too
 		*out = append(*out, h.Entries()...)
 	}
 }

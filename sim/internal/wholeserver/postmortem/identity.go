@@ -12,6 +12,7 @@ import (
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/record"
 )
@@ -66,30 +67,31 @@ func kindName(k check.AnomalyKind) string { return string(cmp.Or(k, check.Unclas
 func (l *Log) BroadNames(v *check.Violation) []string {
 	name := cmp.Or(l.Symptom(v), checkname.Failure(v.Check.String(), v.Assertion))
 	names := []string{text.Line(name)}
-	a := check.AnomalyOf(v)
-	if a.FormerKind != "" {
-		names = append(names, string(a.FormerKind))
-	}
-	if a.FormerKind != "" && a.Line != 0 && strings.HasSuffix(check.Identity(v), withoutLoss) {
-		names = append(names, string(a.FormerKind)+withoutLoss)
+	if former := check.AnomalyOf(v).FormerKind; former != "" {
+		names = append(names, string(former))
 	}
 	return names
 }
 
 // Facts holds what the records of a run do not show about one of its violations.
 type Facts struct {
-	// For a wrong read, WrongReads holds all violations of that sort. If the run has losses,
-	// Lossless holds those of its repetition in which power losses discard nothing.
-	WrongReads, Lossless []check.Violation
+	// For a wrong read, WrongReads holds all violations of that sort, and TestLosses tests whether
+	// one of them depends on what power losses have discarded.
+	WrongReads []check.Violation
+	TestLosses func(*check.Violation) Lossless
 
-	Hang stacks.Hang // for a lack of progress; see [Log.Hang]
+	// For a lack of progress, these are the goroutines, and the log of a run without faults that
+	// has passed, or nil.
+	Hang    stacks.Hang
+	Healthy *Log
 }
 
-// Identity returns the value of [check.Identity] for v.
-func (l *Log) Identity(v *check.Violation, f *Facts) (identity string) {
+// Identity returns the value of [check.Identity] for v, and the identities that earlier releases
+// may have given it. Those are in users' lists of known failures.
+func (l *Log) Identity(v *check.Violation, f *Facts) (identity string, former []string) {
 	switch exiting := l.firstExiting(v); {
 	case check.IsWrongRead(v):
-		identity = l.wrongReadIdentity(v, f)
+		identity, former = wrongReadIdentity(v, f)
 	case l.isWorkloadFailure(v) && l.panicked.Key == frozen.Workload:
 		identity = exitIdentity(l.machines[l.workload].between(0, v.Event), l.panicked.Text)
 	case l.isPanic(v) && l.panicked.Key == frozen.ForbiddenOutput:
@@ -102,14 +104,19 @@ func (l *Log) Identity(v *check.Violation, f *Facts) (identity string) {
 		lines := m.between(m.lastExit.began, m.lastExit.ended)
 		identity = "a server keeps exiting: " + exitIdentity(lines, "without output")
 	case check.LacksProgress(v):
-		identity = l.hangIdentity(v, &f.Hang)
+		identity, former = l.hangIdentity(v, f)
 	default:
-		return l.BroadNames(v)[0]
+		return l.BroadNames(v)[0], nil
 	}
-	return text.Line(cmp.Or(identity, l.BroadNames(v)[0]))
+	identity = text.Line(cmp.Or(identity, l.BroadNames(v)[0]))
+	return date.ReplaceAllString(identity, ""), append(former, identity)
 }
 
-// The identity of a wrong read ends with one of these.
+// date matches what [vocabulary.IdentityForm] leaves of a date with the name of a month.
+var date = regexp.MustCompile(`\b((Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(N )?` +
+	`(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) N\b,?( UTC( N\b)?)? ?`)
+
+// The identity of a wrong read ends with one of these, or with [claims.UnknownReason].
 const (
 	withLoss    = ", only if unsynced data is lost"
 	withoutLoss = ", even if no unsynced data is lost"
@@ -117,26 +124,33 @@ const (
 
 // wrongReadIdentity names a wrong read. The loss of data shows as almost any kind, depending on
 // which servers have lost it and on what is read later.
-func (l *Log) wrongReadIdentity(v *check.Violation, f *Facts) string {
-	switch needsLoss := l.NeedsLoss(v, f.Lossless); {
-	case needsLoss && check.AnomalyOf(v).Kind == check.Unwritten:
-		return string(check.Unwritten) + withLoss
-	case needsLoss:
-		return "wrong read" + withLoss
+func wrongReadIdentity(v *check.Violation, f *Facts) (identity string, former []string) {
+	a, ofLoss := check.AnomalyOf(v), "wrong read"+withLoss
+	if a.Kind == check.Unwritten {
+		ofLoss = string(check.Unwritten) + withLoss
+	}
+	switch f.TestLosses(v) {
+	case Passes, FailsOtherwise:
+		return ofLoss, nil
+	case Uncertain:
+		return kindName(a.Kind) + claims.UnknownReason, []string{ofLoss}
 	}
 	others := slices.DeleteFunc(slices.Clone(f.WrongReads), func(other check.Violation) bool {
-		return l.NeedsLoss(&other, f.Lossless)
+		return f.TestLosses(&other) != FailsAlike
 	})
-	return kindName(likelyKind(v, others)) + withoutLoss
+	if a.FormerKind != "" {
+		former = []string{string(a.FormerKind) + withoutLoss}
+	}
+	return kindName(likelyKind(v, others)) + withoutLoss, former
 }
 
-// NeedsLoss reports whether the wrong read v follows a loss, and none like it is among those of the
-// repetition without losses. The other requests decide whether a write that is gone is called lost,
-// duplicated, or a divergence, so those kinds are alike.
-func (l *Log) NeedsLoss(v *check.Violation, lossless []check.Violation) bool {
+// HasAlike reports whether a wrong read like v is among those of another run. The other requests
+// decide whether a write that is gone is called lost, duplicated, or a divergence, so those kinds
+// are alike.
+func HasAlike(v *check.Violation, others []check.Violation) bool {
 	kind := check.AnomalyOf(v).Kind
-	return l.HasLosses(v.Event) && !slices.ContainsFunc(lossless, func(w check.Violation) bool {
-		other := likelyKind(&w, lossless)
+	return slices.ContainsFunc(others, func(w check.Violation) bool {
+		other := likelyKind(&w, others)
 		if kind == check.Unwritten || other == check.Unwritten {
 			return kind == other
 		}
@@ -162,19 +176,23 @@ func likelyKind(v *check.Violation, others []check.Violation) check.AnomalyKind 
 
 // hangIdentity names a lack of progress by what is stuck. The symptom of one deadlock depends on
 // which server has it, so it appears only if the cause is uncertain.
-func (l *Log) hangIdentity(v *check.Violation, h *stacks.Hang) string {
-	cause, errors := h.Cause(), l.recurringErrors(v)
-	switch {
-	case cause.IsCertain:
-		return "hang in " + cause.Function
-	case l.statesDiffer:
-		return l.Symptom(v)
-	case len(errors) > 0:
-		return l.Symptom(v) + ", with the recurring error: " + errors[0].form
-	case cause.Function != "":
-		return l.Symptom(v) + ", perhaps because of " + cause.Function
+func (l *Log) hangIdentity(v *check.Violation, f *Facts) (identity string, former []string) {
+	const recurring = ", with the recurring error: "
+	cause, symptom := f.Hang.Cause(), l.Symptom(v)
+	if cause.IsCertain {
+		return "hang in " + cause.Function, nil
 	}
-	return l.Symptom(v) + ", for an unknown reason"
+	if all := l.recurringErrors(v, nil); len(all) > 0 {
+		former = append(former, text.Line(symptom+recurring+all[0].form))
+	} else {
+		for _, function := range f.Hang.Suspects() {
+			former = append(former, symptom+", perhaps because of "+function)
+		}
+	}
+	if errors := l.recurringErrors(v, f.Healthy); len(errors) > 0 && !l.statesDiffer {
+		return symptom + recurring + errors[0].form, former
+	}
+	return symptom + claims.UnknownReason, former
 }
 
 // lineIdentity returns a line of output without what varies among runs.

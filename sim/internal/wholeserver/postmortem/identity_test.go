@@ -62,8 +62,26 @@ func TestForbiddenLineIsNamedByItsMessage(t *testing.T) {
 	r := newRun()
 	r.print(1, line)
 	r.step(record.Record{Kind: record.Panicked, Server: 1, Key: "forbidden_output", Text: line[:400] + "..."})
-	if got, want := r.log.Identity(r.violation(t), new(Facts)), "the log is corrupt"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	if got, _ := r.log.Identity(r.violation(t), new(Facts)); got != "the log is corrupt" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// TestIdentityHasNoDate also checks that the identity from simulation version 10 still matches.
+func TestIdentityHasNoDate(t *testing.T) {
+	for line, former := range map[string]string{
+		"02 Jan 15:04:05.000 no log":           "Jan N no log",
+		"1:M 02 Feb 2030 15:04:05.000 no log":  "Feb N no log",
+		"Mon Jan  2 15:04:05 UTC 2030 no log":  "Mon Jan N UTC N no log",
+		"Mon, 02 Dec 2030 15:04:05 UTC no log": "Mon, N Dec N UTC no log",
+	} {
+		r := newRun()
+		r.print(1, line)
+		r.step(record.Record{Kind: record.Panicked, Server: 1, Key: "forbidden_output", Text: line})
+		got, names := r.log.Identity(r.violation(t), new(Facts))
+		if got != "no log" || !slices.Contains(names, former) {
+			t.Errorf("%q: got %q and the former names %q", line, got, names)
+		}
 	}
 }
 
@@ -87,8 +105,13 @@ func TestHangIsNamedByItsRecurringError(t *testing.T) {
 			r.print(c.server, c.line)
 		}
 		r.step(record.Record{Kind: record.Finished, Ending: record.Stuck})
-		if got := r.log.Identity(r.violation(t), new(Facts)); got != symptom+c.want {
+		v := r.violation(t)
+		if got, _ := r.log.Identity(v, new(Facts)); got != symptom+c.want {
 			t.Errorf("%+v: got %q", c, got)
+		}
+		got, former := r.log.Identity(v, &Facts{Healthy: r.log})
+		if got != symptom+", for an unknown reason" || !slices.Contains(former, symptom+c.want) {
+			t.Errorf("%+v: got %q and the former names %q if healthy servers print that too", c, got, former)
 		}
 	}
 }
@@ -115,9 +138,16 @@ func TestWrongReadsOfSeveralKinds(t *testing.T) {
 		{all[2:], []string{"stale read" + without, "unwritten value" + with, "stale read" + without}},
 		{nil, []string{"stale read or lost write" + without, "unwritten value" + with, "wrong read" + with}},
 	} {
+		testLosses := func(v *check.Violation) Lossless {
+			if !r.log.HasLosses(v.Event) || HasAlike(v, c.lossless) {
+				return FailsAlike
+			}
+			return Passes
+		}
 		var got []string
 		for _, v := range all {
-			got = append(got, r.log.Identity(&v, &Facts{WrongReads: all, Lossless: c.lossless}))
+			identity, _ := r.log.Identity(&v, &Facts{WrongReads: all, TestLosses: testLosses})
+			got = append(got, identity)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
@@ -135,5 +165,46 @@ func TestOneStaleReadProvesNoLoss(t *testing.T) {
 	want := []string{"stale read or lost write", "lost write"}
 	if got := r.log.BroadNames(r.violation(t)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestUncertainLossIsNotBlamed also checks that the identity from simulation version 10 still matches.
+func TestUncertainLossIsNotBlamed(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.put(1, "b")
+	r.losePower(1)
+	r.get(2, "a")
+	r.get(2, "b")
+	isUncertain := func(*check.Violation) Lossless { return Uncertain }
+	got, former := r.log.Identity(r.violation(t), &Facts{TestLosses: isUncertain})
+	if got != "stale read, for an unknown reason" || former[0] != "wrong read, only if unsynced data is lost" {
+		t.Errorf("got %q and the former names %q", got, former)
+	}
+}
+
+// TestOnlyAReadAfterHealingProvesALoss has reads that miss a write on every server.
+func TestOnlyAReadAfterHealingProvesALoss(t *testing.T) {
+	r := newRun()
+	r.put(1, "a")
+	r.put(1, "b")
+	for range 2 {
+		r.get(1, "a")
+		r.get(2, "a")
+	}
+	v := r.violation(t)
+	got, former := r.log.Identity(v, &Facts{TestLosses: func(*check.Violation) Lossless { return FailsAlike }})
+	if got != "stale read or lost write"+withoutLoss || !slices.Contains(former, "lost write"+withoutLoss) {
+		t.Errorf("got %q and the former names %q", got, former)
+	}
+}
+
+func TestRedirectsAreAbbreviated(t *testing.T) {
+	const one = "307 | after redirect 307 http://n1/"
+	if got := withOneRedirect(one); got != one {
+		t.Errorf("got %q for one redirect", got)
+	}
+	if got := withOneRedirect("307 | after redirect 307 http://n2/" + one[3:]); got != one+", the last of 2" {
+		t.Errorf("got %q for two redirects", got)
 	}
 }

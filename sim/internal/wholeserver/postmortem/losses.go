@@ -3,12 +3,14 @@ package postmortem
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/vtime"
 )
 
 const (
@@ -25,16 +27,23 @@ func familyOf(path string) string { return digits.ReplaceAllString(path, "N") }
 // family returns the family of the file of a loss, or "" for a change of a name.
 func (e *event) family() string { return familyOf(frozen.LostFile(e.text)) }
 
+func (l *Log) lossesThrough(last uint64) []event {
+	return slices.DeleteFunc(slices.Clone(l.events), func(e event) bool {
+		return !e.isLoss || e.number > last
+	})
+}
+
+// FirstLoss returns the time at which a power loss first discarded a change. There must be one.
+func (l *Log) FirstLoss() vtime.Time { return l.lossesThrough(math.MaxUint64)[0].at }
+
 // HarmlessFiles returns families of files whose losses v does not need. The function failsAlike
 // repeats the run with power losses that spare some files.
 func (l *Log) HarmlessFiles(
 	v *check.Violation, failsAlike func(spares func(path string) bool) bool,
 ) (harmless []string) {
 	var all []string
-	for _, e := range l.events {
-		if e.isLoss && e.number <= v.Event {
-			all = append(all, e.family())
-		}
+	for _, e := range l.lossesThrough(v.Event) {
+		all = append(all, e.family())
 	}
 	all = slices.Compact(slices.Sorted(slices.Values(all)))
 	// Only a run that still fails is evidence. Any change may make a run pass by chance.
@@ -56,7 +65,16 @@ func (l *Log) HarmlessFiles(
 }
 
 // addLosses adds the losses on which v may depend.
-func (l *Log) addLosses(out *text.Entries, v *check.Violation, all []event, tested Reruns) {
+func (l *Log) addLosses(out *text.Entries, v *check.Violation, tested Reruns) {
+	switch tested.Lossless {
+	case FailsAlike:
+		return
+	case Uncertain:
+		out.Add("cause", "unknown; the run passes if power losses discard nothing, but so do "+
+			"runs that differ only in timing")
+		return
+	}
+	all := l.lossesThrough(v.Event)
 	suspects := slices.DeleteFunc(slices.Clone(all), func(e event) bool {
 		return slices.Contains(tested.Harmless, e.family())
 	})

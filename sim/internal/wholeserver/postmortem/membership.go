@@ -48,6 +48,8 @@ func (l *Log) observeOperatorNote(r *record.Record, m *machine) bool {
 	case frozen.StatesAgree, frozen.StatesDiffer, frozen.NoState:
 		l.statesDiffer = kind == frozen.StatesDiffer
 	case frozen.Declines:
+		_, response, _ := strings.Cut(strings.TrimSuffix(rest, "]"), " [")
+		l.callCount(r.Key).Failure = withOneRedirect(response)
 		l.addEvent(r, r.Text).isNote = true
 	case frozen.Skipped:
 		l.changes.add(claims.NotChanged, "%s", rest)

@@ -103,17 +103,26 @@ func (l *Log) responder(r *request) raft.ServerID {
 	return r.server
 }
 
-// addLastOutput adds what each server has printed before a lack of progress.
+// addExits adds the errors of the servers that keep exiting at v.
+func (l *Log) addExits(out *text.Entries, v *check.Violation) {
+	for _, id := range l.servers() {
+		m := &l.machines[id]
+		if !m.keepsExiting(v.At) {
+			continue
+		}
+		first, last := m.exitReport(m.firstExit), m.exitReport(m.lastExit)
+		addLines(out, fmt.Sprintf("%v has exited %d times in a row, the last time after:", id,
+			m.exits), last)
+		if vocabulary.Form(lastWords(first)) != vocabulary.Form(lastWords(last)) {
+			addLines(out, "and the first time after:", first)
+		}
+	}
+}
+
+// addLastOutput adds what the other servers have last printed before v.
 func (l *Log) addLastOutput(out *text.Entries, v *check.Violation) {
 	for _, id := range l.servers() {
-		if m := &l.machines[id]; m.keepsExiting(v.At) {
-			first, last := m.exitReport(m.firstExit), m.exitReport(m.lastExit)
-			addLines(out, fmt.Sprintf("%v has exited %d times in a row, the last time after:", id,
-				m.exits), last)
-			if vocabulary.Form(lastWords(first)) != vocabulary.Form(lastWords(last)) {
-				addLines(out, "and the first time after:", first)
-			}
-		} else {
+		if m := &l.machines[id]; !m.keepsExiting(v.At) {
 			addLines(out, fmt.Sprintf("the last lines of %v:", id),
 				lastDistinct(m.between(0, v.Event)))
 		}

@@ -216,6 +216,7 @@ func (l *Log) observeRequest(r *record.Record) {
 	req.received = req.received || r.Kind == record.Submitted
 	if r.Kind == record.Answered {
 		req.response, req.classified = check.ResponseOf(r), r.Outcome
+		req.response.Text = withOneRedirect(r.Text)
 		if r.Outcome.Answered() {
 			l.machines[req.server].noteService(r.At)
 		}
@@ -390,3 +391,11 @@ func (m *machine) keepsExiting(at vtime.Time) bool {
 }
 
 func tail[E any](all []E, count int) []E { return all[max(0, len(all)-count):] }
+
+// HealedBy returns the servers whose faults had healed by the given event.
+func (l *Log) HealedBy(event uint64) raft.ServerSet {
+	if l.healed.Event > event {
+		return 0
+	}
+	return l.healed.Servers
+}

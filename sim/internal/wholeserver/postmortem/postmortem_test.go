@@ -129,10 +129,11 @@ func TestVerdicts(t *testing.T) {
 		lossless Lossless
 		symptom  string
 	}{
-		{"one loss", loseWrite(1), Passes, "lost write"},
-		{"many losses", loseWrite(lossesMax + 1), Passes, "lost write"},
-		{"harmless losses", loseWrite(2), FailsAlike, "lost write"},
-		{"another failure without the losses", loseWrite(2), FailsOtherwise, "lost write"},
+		{"one loss", loseWrite(1), Passes, "stale read or lost write"},
+		{"many losses", loseWrite(lossesMax + 1), Passes, "stale read or lost write"},
+		{"harmless losses", loseWrite(2), FailsAlike, "stale read or lost write"},
+		{"another failure without the losses", loseWrite(2), FailsOtherwise, "stale read or lost write"},
+		{"uncertain losses", loseWrite(2), Uncertain, "stale read or lost write"},
 		{"stale read", func(r *run) {
 			r.put(1, "a")
 			r.put(1, "b")

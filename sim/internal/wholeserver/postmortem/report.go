@@ -23,12 +23,14 @@ const (
 // A Lossless is the result of repeating a failed run with power losses that discard nothing.
 type Lossless int
 
-// The results of such a repetition.
+// The results. Any change may make a run pass by chance, so Passes and FailsOtherwise also require
+// that the failure recurs in control runs, which keep the losses and differ only in timing.
 const (
 	FailsAlike     Lossless = iota // with the same identity, or there are no losses
 	FailsOtherwise                 // with another identity, or inconclusively
 	Passes
-	Untested // the run is too long to repeat
+	Uncertain // the failure recurs neither without the losses nor reliably with them
+	Untested  // the run is too long to repeat
 )
 
 // Reruns holds what repetitions of a failed run have shown.
@@ -37,7 +39,9 @@ type Reruns struct {
 	Harmless   []string // see [Log.HarmlessFiles]
 	IsCutShort bool     // the budget has ended the search for harmless files
 
-	Hang stacks.Hang // as in [Facts]
+	// These fields are as in [Facts].
+	Hang    stacks.Hang
+	Healthy *Log
 }
 
 // A Report holds the entries of a verdict that explain a violation.
@@ -71,13 +75,15 @@ func (l *Log) Report(v *check.Violation, tested Reruns) (r Report) {
 		l.addPanic(out)
 		l.addOpenRequests(out, l.panicked.Server)
 	case check.LacksProgress(v):
-		l.reportLackOfProgress(&r, v, &tested.Hang)
+		l.reportLackOfProgress(&r, v, &tested)
 	}
+	l.addLosses(&r.Evidence, v, tested)
 	l.addMembership(&r.Context)
 	l.addEvents(&r.Context, v, tested)
 	if read != nil {
 		l.addOutputBefore(&r.Context, &a)
 	} else if l.isWorkloadFailure(v) && !l.panicked.Success {
+		l.addExits(&r.Context, v)
 		l.addLastOutput(&r.Context, v)
 	}
 	l.addRecoveredPanic(&r.Context, v.Event)
@@ -86,21 +92,23 @@ func (l *Log) Report(v *check.Violation, tested Reruns) (r Report) {
 }
 
 // reportLackOfProgress adds the responses and the output to the details if something better
-// explains v, and otherwise to the evidence.
-func (l *Log) reportLackOfProgress(r *Report, v *check.Violation, h *stacks.Hang) {
-	responses, output := &r.Details, &r.Evidence
-	if !l.KeepsExiting(v) { // the output explains that, and the other servers only wait
-		l.addHang(&r.Evidence, v, h)
-		if h.Cause().IsCertain {
-			output = &r.Details
-		} else if len(l.recurringErrors(v)) == 0 && !l.statesDiffer {
-			responses = &r.Evidence
+// explains v, and otherwise to the context.
+func (l *Log) reportLackOfProgress(r *Report, v *check.Violation, tested *Reruns) {
+	h, responses, output := &tested.Hang, &r.Details, &r.Details
+	l.addExits(&r.Evidence, v)
+	if !l.KeepsExiting(v) { // its output explains that, and the other servers only wait
+		l.addHang(&r.Evidence, v, tested)
+	}
+	if !l.KeepsExiting(v) && !h.Cause().IsCertain {
+		output = &r.Context
+		if len(l.recurringErrors(v, tested.Healthy)) == 0 && !l.statesDiffer {
+			responses = &r.Context
 		}
 	}
 	l.addResponses(responses, v.Event)
 	l.addLastOutput(output, v)
 	l.addWorkloadOutput(output, v)
-	if !l.KeepsExiting(v) && h.Cause().Function == "" {
+	if !l.KeepsExiting(v) && h.Cause().Function == "" && len(h.Healthy) == 0 {
 		r.Context = append(r.Context, h.Entries()...)
 	}
 	l.addLinks(&r.Details)
@@ -129,7 +137,7 @@ func (l *Log) isPanic(v *check.Violation) bool {
 
 func timeLabel(at vtime.Time) string { return fmt.Sprintf("%11v", at) }
 
-// addEvents adds the last events before v, and the losses if they may be the cause.
+// addEvents adds the last events before v, except the losses.
 func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
 	var events, losses, damage, reads []event
 	for _, e := range l.events {
@@ -154,10 +162,8 @@ func (l *Log) addEvents(out *text.Entries, v *check.Violation, tested Reruns) {
 	}
 	if l.precedesFaults(v.Event) && len(damage) == 0 {
 		out.Add("note", "no fault was injected before the violation")
-	} else if tested.Lossless != FailsAlike {
-		l.addLosses(out, v, losses, tested)
-	} else if len(losses) > 0 && !tested.Hang.Cause().IsCertain {
-		out.Add("note", "keeping all unsynced changes at power losses does not make the run pass; "+
+	} else if len(losses) > 0 && tested.Lossless == FailsAlike && !tested.Hang.Cause().IsCertain {
+		out.Add("note", "the failure also occurs if power losses keep all unsynced changes; "+
 			"that does not cover writes that are still buffered in the process")
 	}
 	heading := "the last events before the violation:"

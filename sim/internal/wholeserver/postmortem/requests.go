@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
@@ -154,3 +156,13 @@ func (l *Log) lastResponses(
 func (r *request) responseText() string { return cmp.Or(r.response.Text, "no response") }
 
 func (r *request) form() string { return vocabulary.ResponseForm(r.response.Text) }
+
+// withOneRedirect abbreviates the redirects in the text of a response to the last one.
+func withOneRedirect(response string) string {
+	parts := strings.Split(response, frozen.Redirected)
+	if len(parts) <= 2 {
+		return response
+	}
+	return fmt.Sprintf("%s%s%s, the last of %d", parts[0], frozen.Redirected, parts[len(parts)-1],
+		len(parts)-1)
+}

@@ -125,7 +125,8 @@ func (l *Log) observeExchange(r *record.Record) {
 type RequestCount struct {
 	Kind            string
 	Sent, Succeeded int
-	Unchecked       int // only of a workload
+	Unchecked       int    // only of a workload
+	Failure         string // the last response, if none has succeeded
 }
 
 // Requests counts the requests and calls of each kind that the description defines.
@@ -142,6 +143,8 @@ func (l *Log) Requests() (counts []RequestCount) {
 			c.Sent++
 			if r.Outcome.Answered() {
 				c.Succeeded++
+			} else if r.response.Reply == record.Responded || c.Failure == "" {
+				c.Failure = r.responseText()
 			}
 		}
 		counts = append(counts, c)
@@ -154,6 +157,11 @@ func (l *Log) Requests() (counts []RequestCount) {
 	}
 	if l.claims.Preload.Keys > 0 {
 		counts = append(counts, l.preloadCount())
+	}
+	for i := range counts {
+		if counts[i].Succeeded > 0 {
+			counts[i].Failure = ""
+		}
 	}
 	return append(counts, l.recordedCounts()...)
 }
@@ -256,6 +264,10 @@ func (m *machine) addIncidents(all *caveats, id raft.ServerID) {
 	}
 	if t, ok := m.notes[frozen.Endless]; ok {
 		all.add(claims.Computing, "%v may have been in an endless %s", id, t.last)
+	}
+	if _, ok := m.notes[frozen.NeverWaits]; ok {
+		all.add(claims.Spinning, "%v never waited once it served requests, so a goroutine is "+
+			"probably in a busy loop; that also makes runs slow", id)
 	}
 	if t, ok := m.notes[frozen.Descriptors]; ok {
 		all.add(claims.Descriptors, "%v had %s open at the end", id, t.last)

@@ -67,7 +67,7 @@ func (l *Log) recordedCounts() (counts []RequestCount) {
 	if h := l.history(); h != nil {
 		for _, c := range h.Counts {
 			kind := frozen.WorkloadKind + text.Line(text.Truncate(c.Function, kindMax))
-			counts = append(counts, RequestCount{kind, c.Sent, c.Succeeded, c.Unchecked})
+			counts = append(counts, RequestCount{kind, c.Sent, c.Succeeded, c.Unchecked, ""})
 		}
 	}
 	return counts

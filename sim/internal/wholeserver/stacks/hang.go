@@ -34,7 +34,8 @@ type Cause struct {
 }
 
 // Cause returns the best explanation of h. A goroutine that spins, holds up a mutex, or normally
-// runs all the time and is blocked is a certain cause, unless it only waits for input.
+// runs all the time and is blocked is a certain cause, unless it only waits for input. One that
+// does the same in the healthy cluster is no cause.
 func (h *Hang) Cause() Cause {
 	stuck := h.stuck()
 	isBlocked := func(g *Goroutine) bool {
@@ -53,16 +54,21 @@ func (h *Hang) Cause() Cause {
 	if i := slices.IndexFunc(stuck, waitsForLock); i >= 0 {
 		return h.follow(stuck[i])
 	}
-	if c := h.ended(); c.Function != "" || len(stuck) == 0 || len(h.Healthy) == 0 {
-		return c // without a healthy cluster, an idle goroutine looks blocked too
+	return h.ended()
+}
+
+// Suspects returns the functions of which simulation version 10 may have said that they perhaps
+// cause h.
+func (h *Hang) Suspects() []string {
+	functions := []string{h.Cause().Function}
+	for _, g := range h.stuck() {
+		functions = append(functions, h.follow(g).Function)
 	}
-	c := h.follow(stuck[max(0, slices.IndexFunc(stuck, h.isPermanent))])
-	c.IsCertain = false
-	return c
+	return functions
 }
 
 // stuck returns the goroutines that are stuck in the program's code, the longest wait first. It
-// omits those that wait for work where the healthy cluster has waited too.
+// omits those that do what the healthy cluster has done too.
 func (h *Hang) stuck() (all []*Goroutine) {
 	type place struct {
 		entry string
@@ -81,12 +87,27 @@ func (h *Hang) stuck() (all []*Goroutine) {
 		if !h.isStuck(g) || len(frames) == 0 || isIdle {
 			continue
 		}
-		if !isUsual[place{g.entry(), frames[0]}] || isSpinning(g) || waitsForLock(g) {
+		isUnusual := !isUsual[place{g.entry(), frames[0]}]
+		if isSpinning(g) || waitsForLock(g) {
+			isUnusual = !h.isAlwaysStuck(g)
+		}
+		if isUnusual {
 			all = append(all, g)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *Goroutine) int { return cmp.Compare(b.Waited, a.Waited) })
 	return all
+}
+
+// isAlwaysStuck reports whether the healthy cluster has a goroutine like g, which spins or waits
+// for a mutex, and stays in that state. Any goroutine may wait for a mutex briefly.
+func (h *Hang) isAlwaysStuck(g *Goroutine) bool {
+	return slices.ContainsFunc(h.Healthy, func(other Goroutine) bool {
+		if other.State != g.State || other.entry() != g.entry() {
+			return false
+		}
+		return isSpinning(g) || h.ownFrame(&other) == h.ownFrame(g) && 2*other.Waited > other.Uptime
+	})
 }
 
 func isAccept(f Frame) bool        { return f.Function == "net.(*netFD).accept" }

@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,10 +67,10 @@ func TestCause(t *testing.T) {
 			waiting(5, "chan send", 70, "vote"), waiting(6, "chan send", 60, "send", "serve"),
 		}},
 		{"long sleep", "", false, []Goroutine{waiting(6, "sleep", 60, "sweep", "serve")}},
-		{"permanent goroutine without input", "raft.await", false, []Goroutine{
+		{"permanent goroutine without input", "", false, []Goroutine{
 			waiting(5, "chan send", 70, "vote"), waiting(6, "select", 60, "await", "serve"),
 		}},
-		{"requests pile up", "raft.await", false, []Goroutine{
+		{"requests pile up", "", false, []Goroutine{
 			waiting(5, "select", 60, "await", "serve"), waiting(6, "select", 50, "await", "serve"),
 		}},
 		{"ended", "raft.apply", false, []Goroutine{on(2, ticker), waiting(5, "select", 60, "await")}},
@@ -86,6 +87,21 @@ func TestCause(t *testing.T) {
 		golden.Printf(t, "%s: %s\n%s", c.name, got.Sentence, entries)
 	}
 	golden.Printf(t, "%s", Format([]Goroutine{idle, victim}))
+}
+
+func TestWhatAHealthyServerDoesIsNoCause(t *testing.T) {
+	poller, parked := waiting(1, Spinning, 0, "poll"), locking(2, 89, 2, "park", "park")
+	h := Hang{
+		Goroutines: []Goroutine{poller, parked, locking(9, 62, 5, "commit", "get")},
+		Healthy:    []Goroutine{poller, parked, locking(3, 0, 4, "commit", "get")}, LongWait: 10 * vtime.Second,
+	}
+	if got := h.Cause(); got.Function != "raft.commit" || !got.IsCertain {
+		t.Errorf("got %+v, want the mutex that raft.commit has locked", got)
+	}
+	h.Goroutines = []Goroutine{poller, parked, waiting(5, "select", 60, "await")}
+	if got := h.Cause(); got.Function != "" || !slices.Contains(h.Suspects(), "raft.await") {
+		t.Errorf("got %+v and the suspects %q, want no cause", got, h.Suspects())
+	}
 }
 
 func TestStableName(t *testing.T) {

@@ -52,6 +52,7 @@ func main() {
 	exitIfRestarted()
 	checkIdentity()
 	checkPID()
+	loadUnsyncedFiles()
 	if *follow == "" {
 		recoverLog()
 		go serveBackups()
@@ -207,7 +208,9 @@ func commit(record string) {
 		must(state.log.Sync())
 	}
 	saveCount(len(state.records) + 1)
-	apply(record)
+	if !applyLate(record) {
+		apply(record)
+	}
 }
 
 func apply(record string) {

@@ -1,0 +1,88 @@
+package lab
+
+import (
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/wholeserver/postmortem"
+)
+
+// This file tests whether a failure of whole servers depends on the unsynced changes that power
+// losses have discarded.
+//
+// Keeping those changes also alters the timing of the rest of the run, so a race may disappear by
+// chance. The losses are therefore blamed only if the failure recurs in none of 1+timings runs
+// without them, and in timings of timings+1 control runs with them. A failure that does not depend
+// on them meets both conditions less than once in 100 times, whatever its probability.
+const timings = 4
+
+// A variation identifies a repetition of a run.
+type variation struct {
+	isLossless bool   // power losses discard nothing
+	timing     uint64 // see [wholeExplainer.repeatWithTiming]
+}
+
+func (e *wholeExplainer) vary(v variation) *wholeRun {
+	if e.variations[v] == nil {
+		s := *e.scenario
+		if v.isLossless {
+			s.Cluster.Server.Disk.LoseUnsynced = false
+		}
+		if e.variations == nil {
+			e.variations = map[variation]*wholeRun{}
+		}
+		e.variations[v] = e.repeatWithTiming(new(Lab), &s, v.timing)
+	}
+	return e.variations[v]
+}
+
+// testLossless tests whether v depends on the changes that power losses have discarded before it.
+func (e *wholeExplainer) testLossless(v *check.Violation) postmortem.Lossless {
+	if !e.log.HasLosses(v.Event) {
+		return postmortem.FailsAlike
+	}
+	// The identity of a wrong read needs the result, so it has no budget.
+	if !check.IsWrongRead(v) && (2*timings+2)*e.events > controlEvents {
+		return postmortem.Untested
+	}
+	for timing := range uint64(1 + timings) {
+		if e.recurs(e.vary(variation{true, timing}), v) {
+			return postmortem.FailsAlike
+		}
+	}
+	for timing, failed := uint64(1), uint64(0); failed < timings; timing++ {
+		if e.recurs(e.vary(variation{false, timing}), v) {
+			failed++
+		} else if timing-failed > 1 {
+			return postmortem.Uncertain
+		}
+	}
+	if e.vary(variation{isLossless: true}).hasPassed {
+		return postmortem.Passes
+	}
+	return postmortem.FailsOtherwise
+}
+
+// The budgets for the repetitions of one failure that its identity does not need. They count
+// events, so that the verdict is the same on every machine.
+const (
+	controlEvents   = 300_000
+	narrowingEvents = 70_000
+)
+
+// testLosses finds the losses on which v depends, as far as the budgets allow.
+func (e *wholeExplainer) testLosses(v *check.Violation) postmortem.Reruns {
+	tested := postmortem.Reruns{Lossless: e.testLossless(v)}
+	if tested.Lossless != postmortem.Passes && tested.Lossless != postmortem.FailsOtherwise {
+		return tested
+	}
+	spent := uint64(0)
+	tested.Harmless = e.log.HarmlessFiles(v, func(spares func(string) bool) bool {
+		if spent+e.events > narrowingEvents {
+			tested.IsCutShort = true
+			return false
+		}
+		other := e.repeat(&Lab{spares: spares}, e.scenario)
+		spent += other.events
+		return e.recurs(other, v)
+	})
+	return tested
+}
