@@ -139,12 +139,15 @@ const (
 	// Refused sets Server, Peer (the leader, if known), Term, and Text (the raft.Refusal).
 	Refused
 	Answered // Server, Index, EntryTerm, Digest, Outcome, Value; the server sends the response
-	Missed   // Server, Text (reason)
+	// Missed records the loss of a request or a response. A response is lost in the event in which
+	// it is sent, unless Success is set: then its link was cut while it was in flight.
+	Missed // Server, Text (reason), Success
 	// Returned records that the client has learned the outcome. It sets Server, Index, EntryTerm,
 	// Digest, Outcome, Value, and, for OpenSession, Action. Count is the number of deliveries of
 	// the request that may still reach a server; each of them will produce a Proposed, Refused,
 	// TakenToRead, or Missed record. Text is ConnectionClosed if the server cannot respond because
-	// it crashed or lost the entry. For OpenSession, Number is the session's ID minus Index.
+	// it crashed or lost the entry, and has another value if the client has crashed. For
+	// OpenSession, Number is the session's ID minus Index.
 	Returned
 
 	// Panics, faults, and the end of the run.
@@ -153,8 +156,9 @@ const (
 	// In FaultBegan, Success reports that the fault found a target. Servers holds the targets, and
 	// Server is set if there is only one. If Bound is 0, the fault lasts until something else ends
 	// it. If clients use sessions, ForceCluster appends a command that raises the base of session
-	// IDs; Index is that base, and Digest identifies the command.
-	FaultBegan // Number (fault number, from 1), Verb, Server, Servers, Bound, Success, Text
+	// IDs; Index is that base, and Digest identifies the command. Value holds the names of the
+	// affected clients, separated by spaces.
+	FaultBegan // Number (fault number, from 1), Verb, Server, Servers, Value, Bound, Success, Text
 	// FaultEnded records that a fault has no remaining effect. This happens when its duration
 	// elapses, another fault or the healing phase undoes it, or its last target is gone. Every
 	// lasting fault that found a target has one such record, unless it is still active when the run

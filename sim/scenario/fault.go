@@ -35,21 +35,19 @@ var faultFields = []toml.Field[fault.Fault]{
 	toml.Key("wait", "", `the delay between the trigger in "when" or "after" and the start`,
 		toml.Optional(positive), func(f *fault.Fault) *vtime.Duration { return &f.Wait }).
 		WriteIf(func(f *fault.Fault) bool { return !f.AtMoment() }),
-	toml.Key("node", "", "the target server", target,
-		func(f *fault.Fault) *fault.Target { return &f.Node }).
+	toml.Parts("node", "", "the target server, or a client for a crash, a pause, or a network "+
+		"fault", target, targetsOf, setTargets).
 		WithAliases("server", "target"),
-	toml.Key("nodes", "",
-		"several target servers, affected at the same time; membership changes are made one at a "+
-			"time, unless together is set", multiTarget,
-		func(f *fault.Fault) *fault.Target { return &f.Node }).
+	toml.Parts("nodes", "",
+		"several targets, affected at the same time; membership changes are made one at a "+
+			"time, unless together is set", multiTarget, targetsOf, setTargets).
 		WithAliases("servers", "targets"),
-	toml.Key("groups", "", "the sides of a partition. Servers can communicate only if they share "+
-		"a group; unlisted servers form one more group",
-		groups, func(f *fault.Fault) *[]raft.ServerSet { return &f.Groups }).
+	toml.Parts("groups", "", "the sides of a partition. Servers and clients can communicate only "+
+		"if they share a group. Unlisted servers form one more group, and unlisted clients reach "+
+		"every server", groups, groupsOf, setGroups).
 		WithAliases("partitions", "sides"),
 	toml.Parts("link", "", "the target link, in one direction or both", linkKind,
-		func(f *fault.Fault) link { return link{f.From, f.To, f.Both} },
-		func(f *fault.Fault, l link) { f.From, f.To, f.Both = l.from, l.to, l.both }).
+		linkOf, setLink).
 		WithAliases("from", "to", "between"),
 	toml.Key("spare_majority", "", "skip the fault if it would leave less than a majority running",
 		toml.Optional(toml.Boolean), func(f *fault.Fault) *bool { return &f.SpareMajority }),
@@ -132,6 +130,7 @@ func checkFault(r *toml.Reader, n *toml.Node, f *fault.Fault) {
 		checkAfter(r, n, after)
 	}
 	checkUniqueName(r, n)
+	warnOfDuplicates(r, n, f)
 	if f.Do == record.Restart && n.Child("for") != nil {
 		// Set Planned only with graceful_shutdown. Otherwise it would have no effect on the run,
 		// but would still change the scenario's digest.
@@ -254,42 +253,68 @@ var dynamicTargets = []fault.Target{
 	{Kind: fault.Leader}, {Kind: fault.Follower}, {Kind: fault.Candidate}, {Kind: fault.Random},
 }
 
-// target parses the target of a fault that affects one server.
-var target = toml.ValueKind[fault.Target]{
+// targets holds the servers and the clients that the key node or nodes selects.
+type targets struct {
+	node    fault.Target
+	clients []uint32
+}
+
+func targetsOf(f *fault.Fault) targets { return targets{f.Node, f.Clients} }
+
+func setTargets(f *fault.Fault, t targets) { f.Node, f.Clients = t.node, t.clients }
+
+func (t targets) side() side { return side{t.node.Servers, t.clients} }
+
+func (s side) targets() targets {
+	if s.servers == 0 {
+		return targets{clients: s.clients}
+	}
+	return targets{fault.Target{Kind: fault.Named, Servers: s.servers}, s.clients}
+}
+
+// target parses the target of a fault that affects one server or client.
+var target = toml.ValueKind[targets]{
 	Form: toml.Form{
-		Want:    `a server such as "n1", "leader", "follower", "candidate", or "random"`,
+		Want: `a server such as "n1", a client such as "c1", "leader", "follower", "candidate", ` +
+			`or "random"`,
 		Example: exampleNode,
-		Schema:  serverSchema(names(dynamicTargets)),
+		Schema:  toml.AnyOf(toml.JSONSchema{"enum": names(dynamicTargets)}, party.Schema),
 	},
-	Read: func(r *toml.Reader, n *toml.Node) (fault.Target, bool) {
+	Read: func(r *toml.Reader, n *toml.Node) (targets, bool) {
 		for _, t := range dynamicTargets {
 			if n.Value == t.String() {
-				return t, true
+				return targets{node: t}, true
 			}
 		}
-		id, ok := serverName(names(dynamicTargets)...).Read(r, n)
-		return fault.On(id), ok
-	},
-	Write: func(t fault.Target) string {
-		if t.Kind == 0 || t.Kind == fault.Named && t.Servers.Len() != 1 {
-			return ""
+		p, ok := readFaultParty(r, n, names(dynamicTargets)...)
+		if p.Client != 0 {
+			return targets{clients: []uint32{p.Client}}, ok
 		}
-		return toml.Quote(t.String())
+		return targets{node: fault.On(p.Server)}, ok
+	},
+	Write: func(t targets) string {
+		switch {
+		case t.node.Kind > fault.Named:
+			return toml.Quote(t.node.String())
+		case t.side().size() == 1:
+			return toml.Quote(fault.Names(t.node.Servers, t.clients...))
+		}
+		return ""
 	},
 }
 
-// multiTarget parses the target of a fault that affects several servers.
-var multiTarget = toml.ValueKind[fault.Target]{
-	Form: serverGroup.Form,
-	Read: func(r *toml.Reader, n *toml.Node) (fault.Target, bool) {
-		group, ok := readGroup(r, n)
-		return fault.Target{Kind: fault.Named, Servers: group}, ok
+// multiTarget parses the target of a fault that affects several servers or clients.
+var multiTarget = toml.ValueKind[targets]{
+	Form: sideForm,
+	Read: func(r *toml.Reader, n *toml.Node) (targets, bool) {
+		s, ok := readSide(r, n)
+		return s.targets(), ok
 	},
-	Write: func(t fault.Target) string {
-		if t.Kind != fault.Named || t.Servers.Len() == 1 {
+	Write: func(t targets) string {
+		if t.node.Kind != fault.Named && len(t.clients) == 0 || t.side().size() == 1 {
 			return ""
 		}
-		return groupText(t.Servers)
+		return t.side().text()
 	},
 }
 
@@ -307,37 +332,61 @@ var delay = toml.ValueKind[random.Distribution]{
 }
 
 // groups parses the sides of a partition.
-var groups = toml.ValueKind[[]raft.ServerSet]{
+var groups = toml.ValueKind[[]side]{
 	Form: toml.Form{
-		Want: "groups of servers, such as " + exampleGroups, Example: exampleGroups,
-		Schema: toml.JSONSchema{"type": "array", "minItems": 1, "items": serverGroup.Schema},
+		Want: "groups of servers and clients, such as " + exampleGroups, Example: exampleGroups,
+		Schema: toml.JSONSchema{"type": "array", "minItems": 1, "items": sideForm.Schema},
 	},
-	Read: func(r *toml.Reader, n *toml.Node) ([]raft.ServerSet, bool) {
+	Read: func(r *toml.Reader, n *toml.Node) ([]side, bool) {
 		if n.Shape != toml.Array || len(n.Children) == 0 {
 			return nil, r.Refuse(n, "groups of servers, such as %s", exampleGroups)
 		}
 		return readGroups(r, n)
 	},
-	Write: func(list []raft.ServerSet) string {
+	Write: func(list []side) string {
 		if list == nil {
 			return ""
 		}
-		return "[" + joined(list, groupText) + "]"
+		return "[" + joined(list, side.text) + "]"
 	},
 }
 
-func readGroups(r *toml.Reader, n *toml.Node) (list []raft.ServerSet, valid bool) {
-	everyone := raft.Servers(serverCount(r))
+func groupsOf(f *fault.Fault) (list []side) {
+	for i, servers := range f.Groups {
+		list = append(list, side{servers, fault.ClientsIn(f, i)})
+	}
+	return list
+}
+
+func setGroups(f *fault.Fault, list []side) {
+	f.Groups, f.ClientGroups = nil, nil
+	for _, s := range list {
+		f.Groups, f.ClientGroups = append(f.Groups, s.servers), append(f.ClientGroups, s.clients)
+	}
+	if len(slices.Concat(f.ClientGroups...)) == 0 {
+		f.ClientGroups = nil
+	}
+}
+
+func readGroups(r *toml.Reader, n *toml.Node) (list []side, valid bool) {
 	valid = true
+	var clients []uint32
 	for _, c := range n.Children {
-		group, ok := readGroup(r, c)
-		// Another group may separate a machine outside the cluster from some of the servers.
-		mayOverlap := outsiders(r) != 0 && len(n.Children) > 1
-		if ok && !r.SkipCrossChecks && group == everyone && !mayOverlap {
-			ok = r.Reject(c, "this group contains every server, so nothing is partitioned")
+		group, ok := readSide(r, c)
+		if !ok {
+			group, valid = side{}, false
 		}
-		valid = valid && ok
-		list = append(list, group)
+		list, clients = append(list, group), append(clients, group.clients...)
+	}
+	everyone := raft.Servers(serverCount(r))
+	for i, group := range list {
+		// Another group may separate a client, or a machine outside the cluster, from the servers.
+		isElsewhere := func(client uint32) bool { return !slices.Contains(group.clients, client) }
+		mayOverlap := outsiders(r) != 0 && len(list) > 1 || slices.ContainsFunc(clients, isElsewhere)
+		if !r.SkipCrossChecks && group.servers == everyone && !mayOverlap {
+			valid = r.Reject(n.Children[i],
+				"this group contains every server, so nothing is partitioned")
+		}
 	}
 	return list, valid
 }

@@ -5,9 +5,11 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/network"
+	"raftkv/sim/record"
 )
 
 // messageFields are the keys of a [[message]], which selects one message to drop, delay, or
@@ -18,6 +20,9 @@ var messageFields = []toml.Field[network.Exception]{
 		func(e *network.Exception, w endpoints) { e.From, e.To = w.from, w.to })),
 	toml.Key("type", "", "the message type; by default, any type matches", enum(messageTypes()...),
 		func(e *network.Exception) *raft.MessageType { return &e.Type }),
+	toml.Key("request", "", "for a client's link, count only the requests with this operation, or "+
+		"the responses to them. By default, those that open a session count too",
+		enum(requestTypes()...), func(e *network.Exception) *record.Action { return &e.Request }),
 	toml.Required(toml.Key("nth", "",
 		"which matching message to affect, counting from 1", toml.Integer[uint64](1, maxCount),
 		func(e *network.Exception) *uint64 { return &e.Nth })),
@@ -35,6 +40,13 @@ var messageFields = []toml.Field[network.Exception]{
 func messageTypes() (types []option[raft.MessageType]) {
 	for t := raft.RequestVote; t < raft.MessageTypeCount; t++ {
 		types = append(types, option[raft.MessageType]{t.String(), t})
+	}
+	return types
+}
+
+func requestTypes() (types []option[record.Action]) {
+	for _, row := range operation.Scripted() {
+		types = append(types, option[record.Action]{row.Name, record.Action(row.Number)})
 	}
 	return types
 }
@@ -98,7 +110,7 @@ var party = toml.ValueKind[network.Party]{
 }
 
 // checkMessage validates a [[message]] table. A delay requires a duration, and a drop must not have
-// one. A message to or from a client must not have a type.
+// one. A message to or from a client must not have a type, and any other no request.
 func checkMessage(r *toml.Reader, n *toml.Node, e *network.Exception) {
 	switch by := n.Child("by"); {
 	case e.Do == network.Delay && by == nil:
@@ -107,6 +119,14 @@ func checkMessage(r *toml.Reader, n *toml.Node, e *network.Exception) {
 		r.Errorf(by.At, `drop does not accept the key "by"; remove it`)
 	}
 	if t := n.Child("type"); t != nil && e.From.Client+e.To.Client != 0 {
-		r.Errorf(t.At, "client messages have no type; remove this key")
+		r.Errorf(t.At, "client messages have no type; to name an operation, use the key request")
+	}
+	request := n.Child("request")
+	if request != nil && e.From.Server != raft.None && e.To.Server != raft.None {
+		r.Errorf(request.At, "request applies only to the messages of a client; remove this key")
+	}
+	if request != nil && stateOf(r).claims != nil {
+		r.Errorf(request.At, "a rule cannot name a request to a whole server, whose clients may "+
+			"substitute another operation; remove this key")
 	}
 }

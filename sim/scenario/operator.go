@@ -114,7 +114,8 @@ func restartsAtRandom(c *world.Config) bool {
 
 // mayRestartAfter reports whether f can restart a server other than survivor at or after time at.
 func mayRestartAfter(f *fault.Fault, survivor raft.ServerSet, at vtime.Time) bool {
-	if f.Node.Kind == fault.Named && f.Node.Servers == survivor {
+	namesOnlyClients := f.Node.Kind == 0 && len(f.Clients) > 0
+	if namesOnlyClients || f.Node.Kind == fault.Named && f.Node.Servers == survivor {
 		return false
 	}
 	mayEndLater := !f.AtMoment() || f.Draws() || f.At.Add(f.For) >= at

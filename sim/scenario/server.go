@@ -11,6 +11,8 @@ import (
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/network"
 )
 
 const serverPattern = `n([1-9]|[1-5][0-9]|6[0-3])`
@@ -119,10 +121,6 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 		if ok && outsiders(r).Has(id) {
 			return raft.None, r.Reject(n, "only a network fault can name the workload's machine")
 		}
-		if _, namesClient := parseClient(name); namesClient && isInLinkFault(n) {
-			return raft.None, r.Reject(n, "a network fault cannot name a client, because clients "+
-				"can reach every server. To send a request to one side, script it with via")
-		}
 		return raft.None, r.Refuse(n, "%s%s", text.JoinOr(serverWords(r, words)),
 			text.DidYouMean(name, words))
 	}
@@ -133,17 +131,6 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 		return toml.Quote(id.String())
 	}
 	return k
-}
-
-// isInLinkFault reports whether n is part of a fault that affects links or their messages.
-func isInLinkFault(n *toml.Node) bool {
-	for ; n.Parent != nil && n.Parent.Parent != nil; n = n.Parent {
-		if n.Parent.Key == "fault" {
-			verb, _ := faultverb.Named(n.StringAt("do"))
-			return verb.Effect == faultverb.Links || verb.Effect == faultverb.Messages
-		}
-	}
-	return false
 }
 
 // serverWords describes the valid server names for an error message, followed by the given words.
@@ -201,10 +188,20 @@ func groupText(group raft.ServerSet) string {
 	return "[" + strings.Join(names, ", ") + "]"
 }
 
-// A link is the connection between two servers, in one direction or both.
+// A link is the connection between a server and a server or client, in one direction or both.
 type link struct {
-	from, to raft.ServerID
+	from, to network.Party
 	both     bool
+}
+
+func linkOf(f *fault.Fault) link {
+	return link{network.Party{Server: f.From, Client: f.FromClient},
+		network.Party{Server: f.To, Client: f.ToClient}, f.Both}
+}
+
+func setLink(f *fault.Fault, l link) {
+	f.From, f.FromClient = l.from.Server, l.from.Client
+	f.To, f.ToClient, f.Both = l.to.Server, l.to.Client, l.both
 }
 
 // linkKind parses {from, to} or {between = [a, b]}.
@@ -213,10 +210,10 @@ var linkKind = toml.ValueKind[link]{
 		Want: `{from, to} or {between = ["n1", "n2"]}`, Example: `{between = ["n1", "n2"]}`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
 			toml.ObjectSchema(
-				toml.JSONSchema{"from": serverSchema(nil), "to": serverSchema(nil)}, "from", "to"),
+				toml.JSONSchema{"from": party.Schema, "to": party.Schema}, "from", "to"),
 			toml.ObjectSchema(toml.JSONSchema{"between": toml.JSONSchema{
 				"type": "array", "minItems": 2, "maxItems": 2, "uniqueItems": true,
-				"items": serverSchema(nil)}}, "between"),
+				"items": party.Schema}}, "between"),
 		}},
 	},
 	Read: func(r *toml.Reader, n *toml.Node) (link, bool) {
@@ -235,10 +232,13 @@ func readLink(r *toml.Reader, n *toml.Node) (l link, ok bool) {
 	if !ok {
 		return l, false
 	}
-	from, fromOK := serverName().Read(r, ends[0])
-	to, toOK := serverName().Read(r, ends[1])
+	from, fromOK := readFaultParty(r, ends[0])
+	to, toOK := readFaultParty(r, ends[1])
 	if !fromOK || !toOK {
 		return l, false
+	}
+	if from.Client != 0 && to.Client != 0 {
+		return l, r.Refuse(ends[1], "a server, because clients send each other nothing")
 	}
 	if from == to && r.ShouldCrossCheck(n) {
 		return l, r.Refuse(ends[1], "a server other than %s", from)
@@ -281,7 +281,7 @@ func pair(r *toml.Reader, n *toml.Node) (ends []*toml.Node, ok bool) {
 
 func linkText(l link) string {
 	switch {
-	case l.from == raft.None:
+	case l == link{}:
 		return ""
 	case l.both:
 		return `{between = ["` + l.from.String() + `", "` + l.to.String() + `"]}`

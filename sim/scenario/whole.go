@@ -104,6 +104,9 @@ func (f wholeFitter) fit(r *toml.Reader, root *toml.Node) {
 	const noSessions = "the clients of a whole server have no sessions"
 	replace(r, root, "workload.retry", `"off"`, noSessions)
 	replace(r, root, "workload.give_up", `"off"`, noSessions)
+	if n := nodeAt(root, "workload.sessions"); n != nil && n.Value == false {
+		r.Reject(n, "the clients of a whole server never retry; remove the key")
+	}
 	heal := root.Child("heal")
 	listsMajority := heal != nil && (heal.Shape == toml.Array && !stateOf(r).builtIn ||
 		heal.Value == "followers")
@@ -187,10 +190,7 @@ func outsiders(r *toml.Reader) raft.ServerSet {
 // isOutsiderOnLink reports whether n names a machine outside the cluster in a network fault. No
 // other fault or setting applies to that machine.
 func isOutsiderOnLink(r *toml.Reader, n *toml.Node, id raft.ServerID) bool {
-	for n != nil && n.Child("do") == nil {
-		n = n.Parent
-	}
-	verb, _ := faultverb.Named(n.StringAt("do"))
+	verb, _ := verbAround(n)
 	return outsiders(r).Has(id) && record.Verb(verb.Number).StrikesLinks()
 }
 

@@ -55,10 +55,16 @@ var workloadFields = []toml.Field[Scenario]{
 		WithAliases("request_timeout"),
 	toml.Key("retry", `"off"`,
 		"the delay before a client retries a request that timed out or was rejected. Retries use "+
-			"client sessions",
+			"client sessions, unless sessions is false",
 		toml.OrOff(positive, 0, isOff),
 		func(s *Scenario) *vtime.Duration { return &s.Cluster.Client.Retry }).
 		WithAliases("retries", "retry_after", "backoff"),
+	toml.Parts("sessions", "true", "with retry, use client sessions. If false, a retried request "+
+		"can be executed twice, which violates the check sessions", toml.Boolean,
+		func(s *Scenario) bool { return !s.Cluster.Client.NoSessions },
+		func(s *Scenario, uses bool) { s.Cluster.Client.NoSessions = !uses }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.NoSessions }).
+		WithAliases("deduplicate", "deduplication", "dedup"),
 	toml.Key("give_up", `"off"`,
 		"how long a client keeps retrying, measured from the first attempt",
 		toml.OrOff(positive, 0, isOff),

@@ -82,13 +82,14 @@ type Result struct {
 	Ruined       []string          // servers whose disk is unusable, with the reason
 	Survivors    []string          // outcome of each force_new_cluster fault
 	LostWrites   []check.LostWrite // acknowledged writes that force_new_cluster lost
-	NeverBegun   []string          // faults whose trigger never occurred
+	NeverBegun   []string          // faults that were never triggered, and unmatched message rules
 	Hints        []Hint
 	Printed      []Printout      // why black boxes did not converge, in their own words
 	Faults       []inspect.Fault // faults active at Violation, and stalls that had just ended
 
 	// Unapplied describes each fault of the scenario that skipped a target, did not complete, or
-	// never started. A run with such a fault did not test what its scenario describes.
+	// never started, and each message rule that matched nothing. A run with such a fault did not
+	// test what its scenario describes.
 	Unapplied []string
 
 	// Symptom describes the kind of a whole server's violation, such as "stale read". Different
@@ -295,7 +296,7 @@ func countEffectiveFaults(marks *coverage.Counts) (faults int) {
 	return faults
 }
 
-// neverBegun returns descriptions of the faults that were never injected.
+// neverBegun returns descriptions of the faults and message rules that were never injected.
 func (l *Lab) neverBegun(g *Guest) (faults []string) {
 	timeline := l.world.Faults()
 	for i := range timeline.Len() {
@@ -306,7 +307,7 @@ func (l *Lab) neverBegun(g *Guest) (faults []string) {
 				g.hiddenTrigger(f.When.What)))
 		}
 	}
-	return faults
+	return append(faults, world.UnmatchedRules(l.world)...)
 }
 
 // opsOf derives the request counts from the coverage counts.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/scenario"
 )
 
@@ -11,8 +12,12 @@ import (
 // r.Violation.
 func (l *Lab) unapplied(s *scenario.Scenario, r *Result) (all []string) {
 	all = append(all, r.Spared...)
-	if r.Violation != nil || len(s.Cluster.Faults) == 0 {
+	if r.Violation != nil {
 		// A violation ends the run early, so it is normal for faults to be incomplete.
+		return all
+	}
+	all = append(all, world.UnmatchedRules(l.world)...)
+	if len(s.Cluster.Faults) == 0 {
 		return all
 	}
 	timeline := l.world.Faults()

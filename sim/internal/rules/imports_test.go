@@ -208,7 +208,7 @@ var importRules = []importRule{
 		"the disk only stores data and is independent of the server"},
 	{"world/disk/journal", ours("raft/api", "names/frozen"),
 		"the on-disk format of a server's state must be testable without a disk"},
-	{"world/network", ours("raft/api", "names/frozen", "random", "vtime"),
+	{"world/network", ours("raft/api", "names/frozen", "random", "vtime", "sim/record"),
 		"the network delivers messages without interpreting them or tracking which servers are up"},
 	{"world/groups", ours("raft/api", "random", "vtime", "world/server"),
 		"other Raft groups depend only on the resources that they share with the simulated servers"},

@@ -23,6 +23,7 @@ type clientEvent struct {
 	position    raft.LogState
 	sessionBase raft.Index
 	connFailed  bool // the event reports a failed connection, not a server's response
+	hasArrived  bool // the response has crossed its link, and waits for a paused client
 
 	peer  raft.ServerID // the leader hint of a rejection, a transfer target, or a crashed peer
 	fault int           // for ChangeRequested, the index of the requesting fault in the timeline

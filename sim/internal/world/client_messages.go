@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/random"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/internal/world/server"
@@ -30,6 +31,7 @@ func (cs *clients) attempt(number, lane uint32) clientEvent {
 	return clientEvent{server: l.Server, request: server.Request{
 		Client: number, Operation: l.Open(), Command: l.Request().Command,
 		Content: l.Request().Content, Attempt: l.Attempt(), Lane: lane,
+		Action: l.Request().Operation.Action,
 	}}
 }
 
@@ -79,7 +81,8 @@ func (cs *clients) fate(e *clientEvent) network.Fate {
 		from, to = to, from
 	}
 	if len(cs.config.Network.Exceptions) > 0 {
-		fate = cs.network.ApplyExceptions(from, to, 0, now, fate)
+		fate = cs.network.ApplyExceptions(from, to, network.Subject{Request: e.request.Action}, now,
+			fate)
 	}
 	return fate
 }
@@ -131,8 +134,13 @@ func (cs *clients) closeConnections(id raft.ServerID) {
 }
 
 // failConnection notifies a client that its connection failed. The outcome is Rejected if the
-// connection was refused, or Unknown if it was closed before the response.
+// connection was refused, or Unknown if it was closed before the response. The client learns
+// nothing over a link that drops all messages.
 func (cs *clients) failConnection(request *clientEvent, outcome record.Outcome) {
+	back := cs.network.ResponseCondition(request.server, request.request.Client)
+	if back.Cut || back.Loss == random.One {
+		return
+	}
 	e := clientEvent{
 		kind: ResponseArrives, server: request.server, request: request.request,
 		outcome: outcome, connFailed: true,
@@ -149,7 +157,7 @@ func (cs *clients) reconnect(number, lane uint32) {
 	l, c := &cs.byNumber[number].Lanes[lane], &cs.config.Client
 	if first := l.Attempt() == 1; first && c.Retry == 0 {
 		deadline := l.Request().Operation.InvokedAt.Add(c.Timeout)
-		cs.scheduleGiveUp(number, lane, deadline.Sub(cs.recorder.Now()))
+		cs.scheduleGiveUp(number, lane, max(0, deadline.Sub(cs.recorder.Now()))) // after a pause
 	}
 	l.Reconnect()
 	cs.wake(number, lane, max(c.Retry, reconnectDelay))

@@ -2,6 +2,7 @@ package world
 
 import (
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -25,6 +26,7 @@ type clients struct {
 	attempts     uint64          // requests sent so far, including retries
 	waits        waits
 	challengers  challengers
+	faults       clientFaults
 	// changed is nil without an [audit]. For each key that a client has tried to change, it counts
 	// the changes whose outcome is unknown.
 	changed map[string]int
@@ -150,12 +152,16 @@ func (cs *clients) issueRequest(number, lane uint32) {
 	if l.Open() == 0 && cs.haveStopped() {
 		return
 	}
+	if cs.isStopped(number) { // a crash has freed the lane for a queued request
+		cs.wake(number, lane, 0)
+		return
+	}
 	if l.Open() == 0 && !client.Discovers(cs.config.Client.Route) {
-		cs.redirect(l)
+		cs.redirect(number, l)
 	}
 	c.ChooseServer(l, cs.cluster.members)
 	if l.Server == raft.None {
-		l.Server = cs.cluster.leader()
+		l.Server = cs.leaderFor(number)
 	}
 	if l.Server == raft.None {
 		cs.updateOutage()
@@ -164,7 +170,7 @@ func (cs *clients) issueRequest(number, lane uint32) {
 		return
 	}
 	if l.Open() == 0 {
-		cs.beginRequest(number, lane)
+		cs.recordBegin(number, lane, c.Begin(l))
 	} else {
 		l.Retry()
 		cs.recorder.Emit(record.Record{
@@ -176,27 +182,27 @@ func (cs *clients) issueRequest(number, lane uint32) {
 }
 
 // redirect points a lane to the current leader if the lane's server no longer considers itself
-// leader. A deposed leader that has not noticed yet keeps its clients, so that a run can expose
-// stale reads.
-func (cs *clients) redirect(l *client.Lane) {
+// leader, or is cut off from the client. A deposed leader that has not noticed yet keeps its
+// clients, so that a run can expose stale reads.
+func (cs *clients) redirect(number uint32, l *client.Lane) {
 	if l.Server == raft.None {
 		return
 	}
 	s := &cs.cluster.servers[l.Server]
-	if s.State() != server.Down && s.Role() == raft.Leader {
+	if s.State() != server.Down && s.Role() == raft.Leader &&
+		!cs.network.BlockedFor(number).Has(l.Server) {
 		return
 	}
-	if leader := cs.cluster.leader(); leader != raft.None {
+	if leader := cs.leaderFor(number); leader != raft.None {
 		l.Server = leader
 	}
 }
 
-// beginRequest begins a lane's next request. A request that opens a session is not part of the
-// workload, so the client never gives up on it.
-func (cs *clients) beginRequest(number, lane uint32) {
+// recordBegin accounts for the request that a lane has begun. A request that opens a session is not
+// part of the workload, so the client never gives up on it.
+func (cs *clients) recordBegin(number, lane uint32, request *client.Request) {
 	c := &cs.byNumber[number]
 	l := &c.Lanes[lane]
-	request := c.Begin(l)
 	cs.updateOutage()
 	cs.open++
 	if c.IsChallenger() && !request.OpensSession() {
@@ -270,12 +276,18 @@ func (cs *clients) endRequest(e *clientEvent) {
 	if e.connFailed {
 		r.Text = record.ConnectionClosed
 	}
+	hasCrashed := cs.isStopped(number) // a paused client ends no request
+	if hasCrashed {
+		r.Text = frozen.ClientCrashed
+	}
 	if opens {
 		r.Action, r.Number = record.OpenSession, uint64(e.sessionBase)
 	}
 	cs.recorder.Close()
 	if opens {
-		cs.issueRequest(number, lane)
+		if !hasCrashed {
+			cs.issueRequest(number, lane)
+		}
 		return
 	}
 	cs.requestsLeft--

@@ -111,6 +111,10 @@ func (w *World) learnPersisted(s *server.Server) {
 // running server waits until that server is free.
 func (w *World) onClientEvent(event vtime.Event) {
 	id, e := raft.None, w.clientEvents.at(event.Handle)
+	if w.clients.faults.states != nil && w.clients.intercept(e) {
+		w.clientEvents.release(event.Handle)
+		return
+	}
 	switch e.kind {
 	case ChangeRequested: // addressed to the current leader
 		e.server = w.cluster.leader()

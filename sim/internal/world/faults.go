@@ -248,7 +248,10 @@ func (in *faultInjector) begin(i int, targets raft.ServerSet) {
 	if targets.Len() == 1 {
 		r.Server = targets.Next(raft.None)
 	}
-	missed := targets == 0 && (f.Node.Kind != 0 || f.Do == record.AddNode)
+	missed := targets == 0 && (f.Node.Kind != 0 || len(f.Clients) > 0 || f.Do == record.AddNode)
+	if clients := in.ResolveClients(i); len(clients) > 0 {
+		r.Value, missed = fault.Names(0, clients...), false
+	}
 	r.Success = !missed
 	switch {
 	case spared != 0:
@@ -356,6 +359,9 @@ func (in *faultInjector) apply() {
 	}
 	members := in.cluster.members
 	in.links.update(&in.Timeline, members)
+	if in.NamesClients() {
+		in.clients.updateFaults(&in.Timeline)
+	}
 	down, paused := in.processes.keptDown(), in.Affected(record.Pause)
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
 		in.updateClock(id)

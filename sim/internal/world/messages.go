@@ -28,7 +28,7 @@ func (l *links) send(m *raft.Message) {
 	fate, number := l.network.Send(m.From, m.To, now, bytes)
 	if len(env.config.Network.Exceptions) > 0 {
 		from, to := network.Party{Server: m.From}, network.Party{Server: m.To}
-		fate = l.network.ApplyExceptions(from, to, m.Type, now, fate)
+		fate = l.network.ApplyExceptions(from, to, network.Subject{Type: m.Type}, now, fate)
 	}
 	if l.watch != nil || number%stormInterval == 0 {
 		l.inspect(m, number)

@@ -151,7 +151,7 @@ func (in *faultInjector) finishShutdown(i int) bool {
 // Otherwise the restart would have no effect, and the server would then stay down.
 func (in *faultInjector) awaitedShutdown(f *fault.Fault) int {
 	for _, s := range in.shutdowns {
-		mayTarget := f.Node.Kind != fault.Named || f.Node.Servers&s.targets != 0
+		mayTarget := f.Node.Kind > fault.Named || f.Node.Servers&s.targets != 0
 		if f.Do == record.Restart && mayTarget ||
 			f.Do == record.Reinstall || f.Do == record.ForceCluster {
 			return s.fault

@@ -32,6 +32,9 @@ func (w *World) SkippedTargets(records []record.Record) (all []string) {
 			why = fmt.Sprintf("affected no server (the implementation reports no roles, so no "+
 				"server is known to be a %v)", f.Node)
 		}
+		if !r.Success && f.Node.Kind == 0 && len(f.Clients) > 0 {
+			why = fmt.Sprintf("skipped %s (already running)", fault.Names(0, f.Clients...))
+		}
 		if why != "" {
 			all = append(all, describeSpared(index, f, why))
 		}
@@ -136,4 +139,15 @@ func ineligibleReason(do record.Verb) string {
 		return "not a voter, or the last voter"
 	}
 	return "not a member, or the last voter"
+}
+
+// UnmatchedRules describes each message rule of w's run that has selected no message so far.
+func UnmatchedRules(w *World) (all []string) {
+	for i, sent := range w.links.network.MatchCounts() {
+		if e := &w.config.Network.Exceptions[i]; sent < e.Nth {
+			all = append(all, fmt.Sprintf("message rule %d (%v): matched nothing, because the "+
+				"number of such messages was %d", i+1, e, sent))
+		}
+	}
+	return all
 }

@@ -46,7 +46,8 @@ func (c *Config) keepOnly(servers raft.ServerSet) {
 		return exist(d.From.Server, d.To.Server)
 	})
 	c.Faults = Filter(c.Faults, func(f *fault.Fault) bool {
-		return exist(f.When.Server) && fault.NamedBy(f)&^servers == 0
+		return exist(f.When.Server) && fault.NamedBy(f)&^servers == 0 &&
+			fault.KeepClients(f, c.Clients)
 	})
 }
 

@@ -27,7 +27,7 @@
 //	hosts          host.go           configuration, inboxes, and processing time
 //	links          links.go          link conditions; messages.go sends and drops messages
 //	clientEvents   client_events.go  scheduled events of the clients and the operator
-//	clients        clients.go        the workload, with client_messages.go and challenge.go
+//	clients        clients.go        the workload, with client_*.go and challenge.go
 //	diskDamage     disk_damage.go    silent disk corruption
 //	processes      processes.go      starting, crashing, and restarting servers
 //	membership     membership.go     membership changes, with strict_reconfig.go

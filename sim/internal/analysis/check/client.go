@@ -33,9 +33,10 @@ func (c *clientChecker) reset(f family, session *sessionChecker, l *linearizabil
 // server's rejection of one [delivery] applies only to that delivery: other servers may receive the
 // request too, and a request in a session may be retried.
 //
-// A request outside a session is sent once, so it has at most one log entry.
+// A request outside a session has at most one log entry, unless its client retries it.
 type execution struct {
 	repeatable   bool // it is in a session or opens one, so it may be retried
+	retried      bool // a server has received a later attempt than the first
 	proposed     raft.ServerSet
 	rejectedWith record.Outcome // final rejection returned to the client, if any
 	lastEntry    raft.LogState  // last entry appended for the request
@@ -53,6 +54,8 @@ type execution struct {
 	appliedReply reply
 	sentReply    reply
 }
+
+func (e *execution) isSentOnce() bool { return !e.repeatable && !e.retried }
 
 // A delivery is one arrival of a request at a server. Retries and network duplicates are separate
 // deliveries: a server may accept the first of two duplicates and reject the second because it is
@@ -102,7 +105,8 @@ func (c *clientChecker) onProposed(r *record.Record) {
 			r.Server, r.Index, c.nameAttempt(r))
 	}
 	// A request that is sent once has only one entry.
-	if !req.repeatable && req.lastEntry != (raft.LogState{}) && req.lastEntry != position {
+	req.retried = req.retried || r.Number > 1
+	if req.isSentOnce() && req.lastEntry != (raft.LogState{}) && req.lastEntry != position {
 		c.fail(Acknowledged, "%v appends %v for %s, which was already appended as %v",
 			r.Server, r.Index, c.name(id), req.lastEntry.Index)
 	}
@@ -127,7 +131,7 @@ func (c *clientChecker) onRefused(r *record.Record) {
 // onMissed handles a lost message. If a server responded in the same event, the lost message was
 // the response, not the request.
 func (c *clientChecker) onMissed(r *record.Record) {
-	if req := c.request(r); req.answeredIn != r.Event {
+	if req := c.request(r); req.answeredIn != r.Event && !r.Success {
 		req.noteArrival()
 	}
 }
@@ -235,7 +239,7 @@ func (c *clientChecker) checkAnswer(r *record.Record, req *request) {
 	committed.answered = true
 	c.session.compareWithReply(r)
 	appended, by := req.lastEntry, raft.LogState{Index: r.Index, Term: r.EntryTerm}
-	if !req.repeatable && appended != (raft.LogState{}) && appended != by {
+	if req.isSentOnce() && appended != (raft.LogState{}) && appended != by {
 		c.fail(Acknowledged,
 			"c%d receives %q for its %s as the result of %v, but the request was appended at "+
 				"index %d",

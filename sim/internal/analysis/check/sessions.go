@@ -5,6 +5,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/names/frozen"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/record"
 )
@@ -68,6 +69,11 @@ func (c *sessionChecker) noteExecuted(
 	}
 	req := c.requests.find(by)
 	c.linearizability.checkEffect(cmd, expected, req)
+	if cmd.session == 0 && req.Invoked != 0 && req.executedAt != 0 &&
+		operation.Of(cmd.action).IsChange() {
+		c.fail(Sessions, "%s is executed twice, as %v and as %v: its client retried without a "+
+			"session", c.name(by), req.executedAt, index)
+	}
 	req.executedAt = index
 	if cmd.session != 0 && req.rejectedWith != 0 {
 		c.fail(Sessions,

@@ -28,6 +28,7 @@ type recorder struct {
 	requests  map[attempt]*sentMessage
 	responses map[request]*sentMessage // the latest response to each request
 	opened    map[uint32]vtime.Time    // when each client opened its session
+	actions   map[request]record.Action
 }
 
 // A link is the sender and receiver of a message.
@@ -51,6 +52,7 @@ type attempt struct {
 type sentMessage struct {
 	link
 	kind    raft.MessageType // 0 for client messages
+	action  record.Action    // 0 for messages between servers
 	nth     uint64
 	at      vtime.Time
 	lost    bool
@@ -67,6 +69,7 @@ func newRecorder(usual, long vtime.Duration, level detailLevel) *recorder {
 		targets: map[uint64]raft.ServerID{}, counts: map[link]*[raft.MessageTypeCount]uint64{},
 		messages: map[messageID]*sentMessage{}, requests: map[attempt]*sentMessage{},
 		responses: map[request]*sentMessage{}, opened: map[uint32]vtime.Time{},
+		actions: map[request]record.Action{},
 	}
 }
 
@@ -96,9 +99,10 @@ func (w *recorder) observe(r *record.Record) {
 
 func (w *recorder) observeClient(r *record.Record) {
 	server, client := network.Party{Server: r.Server}, network.Party{Client: r.Client}
-	req := request{r.Client, r.Operation}
+	req, before := request{r.Client, r.Operation}, len(w.all)
 	switch r.Kind {
 	case record.Invoked:
+		w.actions[req] = r.Action
 		w.requests[attempt{req, 1}] = w.send(link{client, server}, 0, r.At)
 		w.invoke(r, w.requests[attempt{req, 1}])
 	case record.Retried:
@@ -121,6 +125,9 @@ func (w *recorder) observeClient(r *record.Record) {
 		if r.Outcome != record.Unknown {
 			w.arrive(w.responses[req], r.At)
 		}
+	}
+	for _, sent := range w.all[before:] {
+		sent.action = w.actions[req]
 	}
 }
 
@@ -166,7 +173,8 @@ func (w *recorder) send(l link, kind raft.MessageType, at vtime.Time) *sentMessa
 // sent returns the number of sent messages that match the link, type, and start time of e.
 func (w *recorder) sent(e *network.Exception) (count uint64) {
 	for _, s := range w.all {
-		if s.link == (link{e.From, e.To}) && e.Concerns(s.kind, s.at) {
+		if s.link == (link{e.From, e.To}) && e.Concerns(s.kind, s.at) &&
+			(e.Request == 0 || e.Request == s.action) {
 			count++
 		}
 	}
@@ -237,6 +245,11 @@ func (w *recorder) miss(r *record.Record) {
 		last = w.requests[attempt{req, number}]
 	}
 	switch answer := w.responses[req]; {
+	case r.Text == frozen.LostLinkCut || r.Text == frozen.ClientCrashed: // a fault loses it again
+		if answer != nil && (last.arrived || r.Success) {
+			last = answer
+		}
+		last.lost = true
 	case r.Text != frozen.LostAtRandom:
 		w.arriveRequest(last, r.At)
 	case answer != nil && last.arrived:

@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"math"
 	"slices"
 
 	raft "raftkv/raft/api"
@@ -55,16 +56,19 @@ func renumberFault(f *fault.Fault, gone raft.ServerID) bool {
 	f.Peer = renumbered(f.Peer, gone)
 	if f.Node.Kind == fault.Named {
 		f.Node.Servers = renumberedSet(f.Node.Servers, gone)
-		return f.Node.Servers != 0
+		if f.Node.Servers == 0 {
+			f.Node = fault.Target{}
+		}
+		return f.Node.Kind != 0 || len(f.Clients) > 0
 	}
 	if len(f.Groups) == 0 {
 		return true
 	}
 	f.Groups = world.Filter(f.Groups, func(group *raft.ServerSet) bool {
 		*group = renumberedSet(*group, gone)
-		return *group != 0
+		return true
 	})
-	return len(f.Groups) > 0
+	return fault.KeepClients(f, math.MaxInt32) // it removes the empty groups
 }
 
 // renumber updates *id after the removal of a server. It returns false if *id was the removed

@@ -260,7 +260,7 @@ func (v *variants) moved(f fault.Fault, c *world.Config) fault.Fault {
 		f.For = vtime.Duration(random.LogBetween(v.draw(), int64(unit/3), int64(3*unit)))
 	}
 	swapServers(&f, cmp.Or(f.Node.Servers.Next(raft.None), f.From, v.server(c)), v.server(c))
-	if f.Node.Servers.Len() == 1 && f.For != 0 && v.oneIn(2) {
+	if f.Node.Servers.Len() == 1 && len(f.Clients) == 0 && f.For != 0 && v.oneIn(2) {
 		f.Node = fault.Target{Kind: fault.Leader}
 	}
 	return f

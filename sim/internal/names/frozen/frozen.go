@@ -27,6 +27,7 @@ const (
 	LostServerDown = "the server is down"
 	LostInInbox    = "it has waited too long for the server"
 	LostAtHealing  = "it had not left when the link healed"
+	ClientCrashed  = "the client crashed" // also in Returned records
 )
 
 // Reasons for a rejection, in Refused, TransferAsked, and ChangeAsked records. Each is named after

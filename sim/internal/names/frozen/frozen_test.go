@@ -28,6 +28,7 @@ var pinned = map[string]string{
 	"LostServerDown":       "the server is down",
 	"LostInInbox":          "it has waited too long for the server",
 	"LostAtHealing":        "it had not left when the link healed",
+	"ClientCrashed":        "the client crashed",
 	"NotLeader":            "not the leader",
 	"Transferring":         "the leader is handing over",
 	"TooManyProposals":     "too many proposals wait to be committed",

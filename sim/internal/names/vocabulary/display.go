@@ -79,6 +79,7 @@ var reasons = []translation{
 	{frozen.LostServerDown, "server down"},
 	{frozen.LostInInbox, "expired in the server's receive queue"},
 	{frozen.LostAtHealing, "still queued when the link healed"},
+	{frozen.ClientCrashed, "client crashed"},
 	{record.ConnectionRefused, "connection refused"},
 	{record.ConnectionClosed, "connection closed"},
 
@@ -187,7 +188,7 @@ func isVerbAndTarget(text string) bool {
 	verb, target, _ := strings.Cut(text, " ")
 	for v := record.Verb(1); v < record.VerbCount; v++ {
 		if v.String() == verb {
-			const serversAndLinks = "n0123456789 |<->"
+			const serversAndLinks = "nc0123456789 |<->"
 			return !strings.Contains(target, " ") || strings.Trim(target, serversAndLinks) == ""
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
@@ -88,7 +89,11 @@ func (s *Printer) onClient(r *record.Record) {
 	case record.Returned:
 		s.onReturned(r)
 	case record.Missed:
-		s.printMissed(r)
+		if r.Success {
+			s.printMissedResponse(r)
+		} else {
+			s.printMissed(r)
+		}
 	}
 }
 
@@ -140,6 +145,9 @@ func (s *Printer) returnText(r *record.Record) string {
 		text := s.sprintf(": no response from %v%s", r.Server, pick(took == "", "", " after "+took))
 		if r.Text != "" {
 			text = s.sprintf(": %v closed the connection", r.Server)
+		}
+		if r.Text == frozen.ClientCrashed {
+			text = ": the client crashes"
 		}
 		if r.Index != 0 {
 			text = s.sprintf(": rejected by %v because the session has expired%s", r.Server,

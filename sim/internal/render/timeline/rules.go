@@ -13,6 +13,7 @@ import (
 type MessageRule struct {
 	From, To Party
 	Type     raft.MessageType // 0 matches any type
+	Request  record.Action    // 0 matches any request and response
 	Nth      uint64           // selects the Nth matching message, starting at 1
 	Since    vtime.Time       // time at which counting starts
 	Effect   string           // such as "is dropped"
@@ -31,6 +32,8 @@ type rules struct {
 	matched []uint64        // for each rule, the number of matching messages so far
 	delayed []record.Record // the Sent records of the delayed messages in flight
 	pending []ruleMatch     // of the current event
+	// named holds the operation of each request that a rule names, by client and request number.
+	named map[[2]uint32]record.Action
 }
 
 // A ruleMatch is a message that a rule has selected.
@@ -63,6 +66,9 @@ func (s *Printer) observeRules(r *record.Record) {
 func (s *Printer) matchRules(r *record.Record, from, to Party) {
 	for i := range s.options.Rules {
 		rule := &s.options.Rules[i]
+		if rule.Request != 0 && !s.rules.concern(rule, r) {
+			continue
+		}
 		if rule.From != from || rule.To != to || r.At < rule.Since ||
 			rule.Type != 0 && rule.Type != r.Message {
 			continue
@@ -71,6 +77,19 @@ func (s *Printer) matchRules(r *record.Record, from, to Party) {
 			s.rules.pending = append(s.rules.pending, ruleMatch{rule: i, sent: *r})
 		}
 	}
+}
+
+// concern reports whether r is about a request with the operation that the rule names. Only the
+// first record of a request has the operation.
+func (all *rules) concern(rule *MessageRule, r *record.Record) bool {
+	request := [2]uint32{r.Client, r.Operation}
+	if r.Kind == record.Invoked && r.Action == rule.Request {
+		if all.named == nil {
+			all.named = map[[2]uint32]record.Action{}
+		}
+		all.named[request] = r.Action
+	}
+	return all.named[request] == rule.Request
 }
 
 // isLossOf reports whether loss records the loss of the message that is sent in r.

@@ -43,6 +43,12 @@ type Fault struct {
 	To     raft.ServerID
 	Both   bool // the link is affected in both directions
 
+	// The clients in the target, by number and in ascending order. If only clients are the target,
+	// Node is zero. If a client is at one end of the link, From or To is None.
+	Clients              []uint32
+	ClientGroups         [][]uint32 // for Partition: nil, or the clients in each of Groups
+	FromClient, ToClient uint32
+
 	Learns bool // for AddNode: the new server stays a learner until it is promoted
 	Count  int  // for AddNode: the number of servers that join; 0 is treated as 1
 	// Together makes an AddNode or ReplaceNode change all its servers in the same configurations.
@@ -126,10 +132,7 @@ func NamedBy(f *Fault) raft.ServerSet {
 	for _, group := range f.Groups {
 		named |= group
 	}
-	if f.From != raft.None {
-		named |= raft.SetOf(f.From, f.To)
-	}
-	return named.With(f.Peer).Without(raft.None)
+	return named.With(f.From).With(f.To).With(f.Peer).Without(raft.None)
 }
 
 // Draws reports whether the start time or the duration of f is randomized.
@@ -197,13 +200,17 @@ func (f *Fault) amountText(key string) string {
 func (f *Fault) targetText() string {
 	switch verb := faultverb.Of(f.Do); {
 	case f.Do == record.Partition:
-		return " " + groupsText(f.Groups)
+		return " " + f.groupsText()
 	case verb.Number != 0 && len(verb.Targets) == 0:
 		return ""
-	case f.From != raft.None && f.Both:
-		return " " + f.From.String() + frozen.FaultBothWays + f.To.String()
-	case f.From != raft.None:
-		return " " + f.From.String() + frozen.FaultOneWay + f.To.String()
+	case f.hasLink():
+		arrow := frozen.FaultOneWay
+		if f.Both {
+			arrow = frozen.FaultBothWays
+		}
+		return " " + endName(f.From, f.FromClient) + arrow + endName(f.To, f.ToClient)
+	case len(f.Clients) > 0:
+		return " " + Names(f.Node.Servers, f.Clients...)
 	}
 	return " " + f.Node.String()
 }
@@ -225,11 +232,11 @@ func DriftText(drift int64) string {
 	return random.Ratio(drift).String()
 }
 
-func groupsText(groups []raft.ServerSet) string {
-	parts := make([]string, len(groups))
+func (f *Fault) groupsText() string {
+	parts := make([]string, len(f.Groups))
 	var all, bridges raft.ServerSet
-	for i, group := range groups {
-		parts[i] = group.String()
+	for i, group := range f.Groups {
+		parts[i] = Names(group, ClientsIn(f, i)...)
 		bridges |= all & group
 		all |= group
 	}

@@ -36,6 +36,7 @@ func (f *Fault) links(targets, members raft.ServerSet) Links {
 	switch {
 	case f.Do == record.Partition:
 		f.partition(&links, members)
+	case f.FromClient != 0 || f.ToClient != 0: // see clientLinks
 	case f.From != raft.None:
 		links.add(f.From, f.To)
 		if f.Both {

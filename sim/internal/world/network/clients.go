@@ -13,10 +13,12 @@ type clients struct {
 	endpoints []endpoint // region of each client
 	channels  []channel  // one for each client, server, and direction
 	servers   int        // highest server ID plus one
+
+	conditions []ClientCondition
 }
 
 func (c *clients) reset(seed uint64, members raft.ServerSet, count uint32) {
-	c.servers = 1
+	c.servers, c.conditions = 1, nil
 	for id := members.Next(raft.None); id != raft.None; id = members.Next(id) {
 		c.servers = int(id) + 1
 	}
@@ -43,7 +45,8 @@ func (c *clients) channelFrom(id raft.ServerID, client uint32) *channel {
 func (n *Network) SendRequest(
 	client uint32, to raft.ServerID, now vtime.Time, bytes uint64,
 ) Fate {
-	return n.sendClient(client, n.clients.channelTo(to, client), now, bytes)
+	fault := n.RequestCondition(client, to)
+	return n.sendClient(client, n.clients.channelTo(to, client), &fault, now, bytes)
 }
 
 // SendResponse decides whether and when a server's response reaches a client. Responses are
@@ -51,7 +54,8 @@ func (n *Network) SendRequest(
 func (n *Network) SendResponse(
 	from raft.ServerID, client uint32, now vtime.Time, bytes uint64,
 ) Fate {
-	return n.sendClient(client, n.clients.channelFrom(from, client), now, bytes)
+	fault := n.ResponseCondition(from, client)
+	return n.sendClient(client, n.clients.channelFrom(from, client), &fault, now, bytes)
 }
 
 // ClientRefusalDelay returns the delay until a client learns that the given server is down.
@@ -61,12 +65,14 @@ func (n *Network) ClientRefusalDelay(client uint32, by raft.ServerID) vtime.Dura
 	return vtime.Duration(profile.Latency.Draw(draw))
 }
 
-func (n *Network) sendClient(client uint32, c *channel, now vtime.Time, bytes uint64) Fate {
+func (n *Network) sendClient(
+	client uint32, c *channel, fault *Condition, now vtime.Time, bytes uint64,
+) Fate {
 	draw, profile := n.clients.senders[client].next(), &n.profiles[c.profile]
-	if !n.config.Sessions && profile.Duplicate != 0 {
+	if !n.config.Sessions && profile.Duplicate|fault.Duplicate != 0 {
 		once := *profile
-		once.Duplicate = 0
+		once.Duplicate, fault.Duplicate = 0, 0
 		profile = &once
 	}
-	return c.send(profile, &Condition{}, draw, now, bytes)
+	return c.send(profile, fault, draw, now, bytes)
 }

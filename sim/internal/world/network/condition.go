@@ -70,3 +70,44 @@ func (n *Network) Condition(from, to raft.ServerID) *Condition {
 	}
 	return &n.conditions[n.link(from, to).condition].Condition
 }
+
+// ClientCondition is the condition that one fault imposes on links of one client.
+type ClientCondition struct {
+	Client   uint32
+	To, From raft.ServerSet // the receivers of its requests, and the senders of responses
+	Condition
+}
+
+// SetClientConditions replaces the conditions of the clients' links, and keeps list. They combine
+// as in [Network.SetConditions].
+func (n *Network) SetClientConditions(list []ClientCondition) { n.clients.conditions = list }
+
+// RequestCondition returns the current condition of the link from a client to a server.
+func (n *Network) RequestCondition(client uint32, to raft.ServerID) (sum Condition) {
+	for i := range n.clients.conditions {
+		if c := &n.clients.conditions[i]; c.Client == client && c.To.Has(to) {
+			sum.add(&c.Condition)
+		}
+	}
+	return sum
+}
+
+// ResponseCondition returns the current condition of the link from a server to a client.
+func (n *Network) ResponseCondition(from raft.ServerID, client uint32) (sum Condition) {
+	for i := range n.clients.conditions {
+		if c := &n.clients.conditions[i]; c.Client == client && c.From.Has(from) {
+			sum.add(&c.Condition)
+		}
+	}
+	return sum
+}
+
+// BlockedFor returns the servers whose link to or from a client is blocked.
+func (n *Network) BlockedFor(client uint32) (servers raft.ServerSet) {
+	for i := range n.clients.conditions {
+		if c := &n.clients.conditions[i]; c.Client == client && c.Blocks() {
+			servers |= c.To | c.From
+		}
+	}
+	return servers
+}

@@ -5,6 +5,7 @@ import (
 
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/record"
 )
 
 // Exception drops, delays, or duplicates one specific message, regardless of the parameters of its
@@ -16,6 +17,15 @@ type Exception struct {
 	Since    vtime.Time       // time at which counting starts
 	Do       ExceptionKind
 	By       vtime.Duration // extra delay of the message (Delay) or its duplicate (Copy)
+
+	// Request, if not 0, matches only the requests with this operation, and the responses to them.
+	Request record.Action
+}
+
+// Subject is what a message is about.
+type Subject struct {
+	Type    raft.MessageType // of a message between servers
+	Request record.Action    // of a request or a response
 }
 
 // Party is the sender or receiver of a message. Exactly one of Server and Client is set.
@@ -37,6 +47,12 @@ func (e *Exception) String() string {
 	kind := "message"
 	if e.Type != 0 {
 		kind = e.Type.String()
+	}
+	if e.Request != 0 {
+		kind = e.Request.String() + " request"
+		if e.To.Client != 0 {
+			kind = e.Request.String() + " response"
+		}
 	}
 	text := fmt.Sprintf("%s #%d from %v to %v ", kind, e.Nth, e.From, e.To)
 	if e.Since != 0 {
@@ -73,7 +89,7 @@ const (
 )
 
 // Concerns reports whether a message from e.From to e.To with the given type and send time counts
-// toward e.Nth.
+// toward e.Nth. It disregards e.Request.
 func (e *Exception) Concerns(t raft.MessageType, at vtime.Time) bool {
 	return at >= e.Since && (e.Type == 0 || e.Type == t)
 }
@@ -87,18 +103,19 @@ type pairExceptions struct {
 // countedException is an exception and the number of matching messages sent so far.
 type countedException struct {
 	Exception
-	sent uint64
+	index int // in Config.Exceptions
+	sent  uint64
 }
 
 func (n *Network) resetExceptions() {
 	n.exceptions = n.exceptions[:0]
-	for _, e := range n.config.Exceptions {
+	for i, e := range n.config.Exceptions {
 		pair := n.exceptionsFor(e.From, e.To)
 		if pair == nil {
 			n.exceptions = append(n.exceptions, pairExceptions{from: e.From, to: e.To})
 			pair = &n.exceptions[len(n.exceptions)-1]
 		}
-		pair.exceptions = append(pair.exceptions, countedException{Exception: e})
+		pair.exceptions = append(pair.exceptions, countedException{Exception: e, index: i})
 	}
 }
 
@@ -117,7 +134,7 @@ func (n *Network) exceptionsFor(from, to Party) *pairExceptions {
 // any matching exceptions. If the configuration has exceptions, ApplyExceptions must be called
 // exactly once for each message.
 func (n *Network) ApplyExceptions(
-	from, to Party, t raft.MessageType, now vtime.Time, fate Fate,
+	from, to Party, about Subject, now vtime.Time, fate Fate,
 ) Fate {
 	pair := n.exceptionsFor(from, to)
 	if pair == nil {
@@ -125,7 +142,7 @@ func (n *Network) ApplyExceptions(
 	}
 	for i := range pair.exceptions {
 		e := &pair.exceptions[i]
-		if !e.Concerns(t, now) {
+		if !e.Concerns(about.Type, now) || e.Request != 0 && e.Request != about.Request {
 			continue
 		}
 		if e.sent++; e.sent == e.Nth {
@@ -136,6 +153,21 @@ func (n *Network) ApplyExceptions(
 		fate.Copies = 1
 	}
 	return fate
+}
+
+// MatchCounts returns the number of messages that have counted toward each exception, in the order
+// of the configuration. It is empty after [Network.Reseed].
+func (n *Network) MatchCounts() []uint64 {
+	if len(n.exceptions) == 0 {
+		return nil
+	}
+	counts := make([]uint64, len(n.config.Exceptions))
+	for _, pair := range n.exceptions {
+		for _, e := range pair.exceptions {
+			counts[e.index] = e.sent
+		}
+	}
+	return counts
 }
 
 // apply returns fate with the exception applied. It does not affect a message that is already

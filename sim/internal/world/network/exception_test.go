@@ -47,7 +47,7 @@ func TestExceptions(t *testing.T) {
 			{n2, n1, raft.RequestVote, usual},
 			{n2, n1, raft.PreVote, network.Fate{Lost: network.RandomLoss}},
 		} {
-			if got := n.ApplyExceptions(send.from, send.to, send.kind, vtime.Time(i),
+			if got := n.ApplyExceptions(send.from, send.to, network.Subject{Type: send.kind}, vtime.Time(i),
 				usual); got.Copies != send.want.Copies ||
 				got.Lost != send.want.Lost || got.Delay != send.want.Delay ||
 				got.Copies > 1 && got.CopyDelay != send.want.CopyDelay {

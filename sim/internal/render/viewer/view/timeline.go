@@ -16,12 +16,13 @@ func TimelineOptions(s *scenario.Scenario, r *lab.Result) timeline.Options {
 	for _, e := range s.Cluster.Network.Exceptions {
 		effect := e.Effect()
 		copies, isClient := !e.Delays() && !e.Drops(), e.From.Client+e.To.Client != 0
-		if copies && isClient && s.Cluster.Client.Retry == 0 {
-			effect = "is not duplicated, because clients that do not retry have no sessions"
+		if copies && isClient && !s.Cluster.Client.UsesSessions() {
+			effect = "is not duplicated, because the clients have no sessions"
 		}
 		o.Rules = append(o.Rules, timeline.MessageRule{
 			From: timeline.Party(e.From), To: timeline.Party(e.To), Type: e.Type, Nth: e.Nth,
 			Since: e.Since, Effect: effect, Delays: e.Delays(), Drops: e.Drops(),
+			Request: e.Request,
 		})
 	}
 	if r == nil {

@@ -1,0 +1,96 @@
+package scenario
+
+import (
+	"slices"
+	"strings"
+
+	raft "raftkv/raft/api"
+	"raftkv/sim/internal/encoding/toml"
+	"raftkv/sim/internal/names/faultverb"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/world/fault"
+	"raftkv/sim/internal/world/network"
+	"raftkv/sim/record"
+)
+
+// A side is a set of servers and clients that a fault names together.
+type side struct {
+	servers raft.ServerSet
+	clients []uint32 // ascending
+}
+
+func (s side) size() int { return s.servers.Len() + len(s.clients) }
+
+func (s side) text() string {
+	return "[" + joined(strings.Fields(fault.Names(s.servers, s.clients...)), toml.Quote) + "]"
+}
+
+// sideForm is the form of a list of servers and clients.
+var sideForm = toml.Form{
+	Want: `a group of servers or clients, such as ["n1", "c1"]`, Example: serverGroup.Example,
+	Schema: toml.JSONSchema{
+		"type": "array", "minItems": 1, "uniqueItems": true, "items": party.Schema},
+}
+
+// readSide parses a non-empty list of distinct servers and clients.
+func readSide(r *toml.Reader, n *toml.Node) (s side, valid bool) {
+	if n.Shape != toml.Array || len(n.Children) == 0 {
+		return s, r.Refuse(n, "%s", serverGroup.Want)
+	}
+	valid = true
+	for _, c := range n.Children {
+		switch p, ok := readFaultParty(r, c); {
+		case !ok:
+			valid = false
+		case slices.Contains(s.clients, p.Client):
+			valid = r.Reject(c, "duplicate client")
+		case p.Client != 0:
+			s.clients = append(s.clients, p.Client)
+		case s.servers.Has(p.Server):
+			valid = r.Reject(c, "duplicate server")
+		default:
+			s.servers = s.servers.With(p.Server)
+		}
+	}
+	slices.Sort(s.clients)
+	return s, valid
+}
+
+// readFaultParty parses the name of a server or a client in a fault. An error lists the given words
+// among the alternatives.
+func readFaultParty(r *toml.Reader, n *toml.Node, words ...string) (network.Party, bool) {
+	name, _ := n.Value.(string)
+	number, namesClient := parseClient(name)
+	if !namesClient {
+		id, ok := serverName(words...).Read(r, n)
+		return network.Party{Server: id}, ok
+	}
+	ok := true
+	switch verb, known := verbAround(n); {
+	case known && !faultverb.OfClients.Has(verb.Number):
+		ok = r.Reject(n, "%v does not apply to a client; a client can be the target of %s", verb,
+			text.JoinOr(faultverb.OfClients.Names()))
+	case stateOf(r).claims != nil:
+		ok = r.Reject(n, "a fault cannot name a client of a whole server. To partition one, run "+
+			"a workload program and name its machine")
+	case !isClient(r, number):
+		ok = r.Refuse(n, "%s", text.JoinOr(partyWords(r)))
+	}
+	return network.Party{Client: number}, ok
+}
+
+// verbAround returns the verb of the fault that contains n, and reports whether it is valid.
+func verbAround(n *toml.Node) (faultverb.Row, bool) {
+	for n != nil && n.Child("do") == nil {
+		n = n.Parent
+	}
+	return faultverb.Named(n.StringAt("do"))
+}
+
+// warnOfDuplicates warns of a duplicate fault that names a client without sessions.
+func warnOfDuplicates(r *toml.Reader, n *toml.Node, f *fault.Fault) {
+	if f.Do == record.Duplicate && len(fault.ClientsOf(f)) > 0 && !stateOf(r).generated &&
+		!stateOf(r).scenario.Cluster.Client.UsesSessions() {
+		r.Warnf(n.Child("do").At, "duplicate has no effect on a client without sessions")
+	}
+}
