@@ -38,7 +38,9 @@ var scenarioGroups = []struct {
 		`power-loss torn-writes bit-rot misdirect repair fsync-error disk-full lost-disk
 		reinstalled old-backup lost-majority`},
 	{"Clients and reads",
-		`store-rules retries overwrites stale-read reads-anywhere lease-drift`},
+		`store-rules retries overwrites stale-read reads-anywhere lease-drift lost-reply
+		lost-reply-no-session minority-read-log minority-read-index minority-read-lease
+		minority-read-stale`},
 	{"Snapshots",
 		`compaction slow-follower-snapshot slow-snapshot snapshot-crash`},
 	{"Membership changes",

@@ -8,6 +8,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/record"
@@ -93,4 +94,12 @@ func warnOfDuplicates(r *toml.Reader, n *toml.Node, f *fault.Fault) {
 		!stateOf(r).scenario.Cluster.Client.UsesSessions() {
 		r.Warnf(n.Child("do").At, "duplicate has no effect on a client without sessions")
 	}
+}
+
+// aimsAtClients reports whether a fault of c names a client, or a message rule names a request.
+func aimsAtClients(c *world.Config) bool {
+	namesClient := func(f fault.Fault) bool { return len(fault.ClientsOf(&f)) > 0 }
+	namesRequest := func(e network.Exception) bool { return e.Request != 0 }
+	return slices.ContainsFunc(c.Faults, namesClient) ||
+		slices.ContainsFunc(c.Network.Exceptions, namesRequest)
 }

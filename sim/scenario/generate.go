@@ -22,6 +22,13 @@ var generateField = toml.Key(generateKey, "",
 		"keys that the file sets keep their values, and all others are chosen at random",
 	toml.Optional(toml.Boolean), func(s *Scenario) *bool { return &s.generate })
 
+var clientFaultsField = toml.Parts("client_faults", "true",
+	"with generate, let some scenarios partition, crash, and pause clients. Those of a black box "+
+		"or a whole server never do", toml.Boolean,
+	func(s *Scenario) bool { return !s.sparesClients },
+	func(s *Scenario, allowed bool) { s.sparesClients = !allowed }).
+	WriteIf(func(s *Scenario) bool { return s.sparesClients })
+
 // A template is what all scenarios that are generated from one file have in common.
 type template struct {
 	in       Input    // without Data and Set
@@ -75,6 +82,7 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock || c.Server.IsBlackBox(),
 		MinServers: minServers(c.Server.Protocol), Whole: claims.Named(c.Server.Protocol),
 		Opaque: s.isOpaque(), Fixed: s.template.fixed(c),
+		ClientFaults: !s.sparesClients && !c.Server.IsBlackBox(),
 	}))
 	if d.resolved.Scenario == nil { // every fragment was dropped
 		plain := *s

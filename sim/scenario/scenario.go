@@ -59,6 +59,7 @@ type Scenario struct {
 	tables         []string // see Has
 	impliedSilence bool     // SilentCrashes is implied by the file's simulation version
 	generate       bool
+	sparesClients  bool      // generated faults name no client
 	template       *template // nil unless generate is set
 	origin         string    // see [Saved].Origin
 }
@@ -243,6 +244,7 @@ func Read(in Input) (Resolved, error) {
 	if in.generated {
 		return Resolved{Scenario: s, root: root, generated: true}, nil
 	}
+	warnOfUnusedExpectations(&r, root, s)
 	if problem := s.exceededLimit(); problem != "" {
 		return fail("%s", problem)
 	}

@@ -44,6 +44,7 @@ var schema = []toml.Field[Scenario]{
 		func(s *Scenario) **uint64 { return &s.Seed }).
 		WithAliases("random_seed"),
 	generateField,
+	clientFaultsField,
 	toml.Key("duration", `"60s"`,
 		"the simulated time at which faults heal if the run has not finished yet; the cluster "+
 			"must then converge",

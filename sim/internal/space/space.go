@@ -48,6 +48,8 @@ type Limits struct {
 	MinServers int
 	Whole      *claims.Server // not nil if the implementation is a whole server
 
+	ClientFaults bool // faults may name clients
+
 	Fixed Fixed
 
 	// The remaining fields hold the values that apply if their keys are not allowed.
@@ -118,6 +120,7 @@ func Sample(source Source, limits Limits) []Fragment {
 	s.otherGroups()
 	s.faults()
 	s.appends()
+	s.clientFaults() // last, so that a sample is otherwise the same without them
 	return s.fragments
 }
 

@@ -23,6 +23,8 @@ var excluded = map[string]string{
 	"protocol":              "the caller chooses the implementation",
 	"seed":                  "the caller draws it",
 	"generate":              "it selects the generator",
+	"client_faults":         "it restricts the generator",
+	"workload.sessions":     "a retry without a session can be executed twice",
 	"max_events":            "it only makes a run inconclusive",
 	"settle":                "the automatic bound is the strictest that is allowed",
 	"name":                  "it does not affect a run",

@@ -1,0 +1,62 @@
+package shrink
+
+import (
+	"testing"
+
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/lab"
+	"raftkv/sim/scenario"
+)
+
+func TestFaultsOfClientsShrink(t *testing.T) {
+	// Only the cut matters: it loses the replies to c1, which has no session.
+	s, err := scenario.Parse("s.toml", []byte(`num_clients = 4
+fault = [
+  {at = "100ms", do = "partition", groups = [["n5", "c4"], ["c3"]], for = "1s"},
+  {at = "200ms", do = "pause", nodes = ["n4", "c2"], for = "1s"},
+  {at = "300ms", do = "cut", link = {from = "n1", to = "c1"}, for = "2s"},
+]
+workload = {retry = "50ms", sessions = false, requests_per_client = 20, mix = {append = 1}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	small, fails := Shrink(s, 1, Options{Events: 300_000})
+	if !fails {
+		t.Fatal("the run passes")
+	}
+	read, err := scenario.Parse("case.toml", small.TOML("a test", 80))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, r := &read.Cluster, new(lab.Lab).Run(read, 7, nil)
+	if r.Violation == nil || r.Violation.Check != check.Sessions || len(c.Faults) > 1 || c.Clients > 2 {
+		t.Errorf("violation %+v of the case\n%s", r.Violation, read.Short())
+	}
+}
+
+func TestSmallerClustersKeepTheOtherTargets(t *testing.T) {
+	for target, want := range map[string]string{
+		`do = "partition", groups = [["n1"], ["n2", "c1", "c3"], ["c3"], ["c2"]]`: "partition n1 c1 | c2",
+		`do = "crash", nodes = ["n1", "c1"]`:                                      "crash c1",
+		`do = "crash", nodes = ["n2", "c3"]`:                                      "crash n1",
+		`do = "crash", nodes = ["n1", "c3"]`:                                      "",
+		`do = "cut", link = {from = "c1", to = "n2"}`:                             "cut c1 -> n1",
+		`do = "cut", link = {from = "c3", to = "n2"}`:                             "",
+		`do = "cut", link = {from = "c1", to = "n1"}`:                             "",
+	} {
+		s, err := scenario.Parse("s.toml", []byte(`fault = [{at = "1s", `+target+"}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		removeServer(&s.Cluster, 1)
+		s.Cluster.Clients = 2
+		s.Cluster.Tidy()
+		got := ""
+		if left := s.Cluster.Faults; len(left) > 0 {
+			got = left[0].String()
+		}
+		if got != want {
+			t.Errorf("%s without n1 and c3: got %q, want %q", target, got, want)
+		}
+	}
+}
