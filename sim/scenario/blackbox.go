@@ -81,10 +81,6 @@ func fitExpectToBlackBox(r *toml.Reader, n *toml.Node, s *Scenario) {
 	if p.Boot == nil {
 		return
 	}
-	if stateOf(r).builtIn && aimsAtClients(&s.Cluster) {
-		r.Errorf(n.At, "this scenario needs n1 as the first leader, but %s is a black box, which "+
-			"runs its own election timer", p.Name)
-	}
 	e := &s.Expect
 	relaxes := func(key string) bool {
 		at := n.Child(key)

@@ -8,7 +8,6 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/faultverb"
 	"raftkv/sim/internal/render/text"
-	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/fault"
 	"raftkv/sim/internal/world/network"
 	"raftkv/sim/record"
@@ -90,16 +89,26 @@ func verbAround(n *toml.Node) (faultverb.Row, bool) {
 
 // warnOfDuplicates warns of a duplicate fault that names a client without sessions.
 func warnOfDuplicates(r *toml.Reader, n *toml.Node, f *fault.Fault) {
-	if f.Do == record.Duplicate && len(fault.ClientsOf(f)) > 0 && !stateOf(r).generated &&
+	root := n.Parent.Parent
+	if f.Do == record.Duplicate && len(fault.ClientsOf(f)) > 0 && isChosen(r, root, n) &&
 		!stateOf(r).scenario.Cluster.Client.UsesSessions() {
 		r.Warnf(n.Child("do").At, "duplicate has no effect on a client without sessions")
 	}
 }
 
-// aimsAtClients reports whether a fault of c names a client, or a message rule names a request.
-func aimsAtClients(c *world.Config) bool {
+// checkBuiltInClients rejects a black box in a built-in scenario whose faults name a client, or
+// whose message rules name a request. Its script expects the results of n1 being the first leader.
+func checkBuiltInClients(r *toml.Reader, root *toml.Node) {
+	c := &stateOf(r).scenario.Cluster
 	namesClient := func(f fault.Fault) bool { return len(fault.ClientsOf(&f)) > 0 }
 	namesRequest := func(e network.Exception) bool { return e.Request != 0 }
-	return slices.ContainsFunc(c.Faults, namesClient) ||
-		slices.ContainsFunc(c.Network.Exceptions, namesRequest)
+	script := nodeAt(root, "workload.script")
+	if script == nil || !stateOf(r).builtIn || !script.At.InFile() || !c.Server.IsBlackBox() {
+		return
+	}
+	if slices.ContainsFunc(c.Faults, namesClient) ||
+		slices.ContainsFunc(c.Network.Exceptions, namesRequest) {
+		r.Errorf(script.At, "this script needs n1 as the first leader, but %s is a black box, "+
+			"which runs its own election timer", c.Server.Protocol)
+	}
 }

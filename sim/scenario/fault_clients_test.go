@@ -43,6 +43,18 @@ func TestWhichProtocolsHaveFaultsOfClients(t *testing.T) {
 	}
 }
 
+func TestGroupsWithClients(t *testing.T) {
+	for groups, isValid := range map[string]bool{
+		`["n1", "c3"]`: true, `["n1", "c4"]`: false,
+		`["n1", "n2", "c1"], ["c2"]`: true, `["n1", "n2", "c1"]`: false,
+	} {
+		file := "num_nodes = 2\nfault = [{at = '1s', do = 'partition', groups = [" + groups + "]}]"
+		if _, err := scenario.Parse("s.toml", []byte(file)); (err == nil) != isValid {
+			t.Errorf("%s: error %v", groups, err)
+		}
+	}
+}
+
 func TestWarningsOfWhatCannotApply(t *testing.T) {
 	const (
 		steps     = "step = [{do = 'timeout', node = 'n1'}]\n"

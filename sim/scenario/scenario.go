@@ -234,6 +234,7 @@ func Read(in Input) (Resolved, error) {
 		fitDuration(&r, root)
 		read.readDocument(&r, root)
 		checkSettle(&r, root)
+		checkBuiltInClients(&r, root)
 		checkRetransmit(&r, root.Child("network"))
 		checkWaits(&r, root.Child("raft").Child("waits"))
 	}

@@ -9,8 +9,9 @@ import (
 )
 
 func TestFaultsOfClientsShrink(t *testing.T) {
-	// Only the cut matters: it loses the replies to c1, which has no session.
+	// One fault is enough to lose a reply, and the clients have no sessions.
 	s, err := scenario.Parse("s.toml", []byte(`num_clients = 4
+network.latency = "5ms"
 fault = [
   {at = "100ms", do = "partition", groups = [["n5", "c4"], ["c3"]], for = "1s"},
   {at = "200ms", do = "pause", nodes = ["n4", "c2"], for = "1s"},
@@ -20,7 +21,7 @@ workload = {retry = "50ms", sessions = false, requests_per_client = 20, mix = {a
 	if err != nil {
 		t.Fatal(err)
 	}
-	small, fails := Shrink(s, 1, Options{Events: 300_000})
+	small, fails := Shrink(s, 1, Options{Events: 2_000_000})
 	if !fails {
 		t.Fatal("the run passes")
 	}
@@ -29,7 +30,7 @@ workload = {retry = "50ms", sessions = false, requests_per_client = 20, mix = {a
 		t.Fatal(err)
 	}
 	c, r := &read.Cluster, new(lab.Lab).Run(read, 7, nil)
-	if r.Violation == nil || r.Violation.Check != check.Sessions || len(c.Faults) > 1 || c.Clients > 2 {
+	if r.Violation == nil || r.Violation.Check != check.Sessions || len(c.Faults) > 1 || c.Requests() > 2 {
 		t.Errorf("violation %+v of the case\n%s", r.Violation, read.Short())
 	}
 }
