@@ -120,7 +120,8 @@ func (r *recordLine) list(l *lineBuilder) {
 	// depends on the kind: the vote was granted, the entries were accepted, the snapshot is
 	// complete, the log keeps the entries after a snapshot, a request in a session was executed,
 	// the fault found a target, a leadership transfer or membership change was accepted, the
-	// unhealed servers are isolated, the server is a black box, or a write replaces a file
+	// unhealed servers are isolated, the server is a black box, a write replaces a file, or a cut
+	// has lost a response in flight
 	l.field("success", r.Success, (*boolean)(&r.Success))
 	l.field("client", r.Client != 0, (*count)(&r.Client)) // the client's number, from 1
 	// the client's request number, starting at 1; opening a session counts as a request
@@ -138,7 +139,7 @@ func (r *recordLine) list(l *lineBuilder) {
 	l.field("key", r.Key != "", (*jsonString)(&r.Key))
 	// the value written or read. A value of more than 65536 bytes is abbreviated to a prefix, its
 	// length, and its hash, as in "c1-1... (4194304 bytes, 0123456789abcdef)", unless the
-	// workload has appends
+	// workload has appends. In fault_began, the names of the affected clients
 	l.field("value", r.Value != "", (*jsonString)(&r.Value))
 	// depends on the kind: the number of a disk write, fault, timer, attempt, or black-box command;
 	// the sequence number of a message on its link, of a request in its session, or of a read since
