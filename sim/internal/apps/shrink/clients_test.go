@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"raftkv/sim/internal/analysis/check"
-	"raftkv/sim/lab"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/scenario"
 )
 
