@@ -33,6 +33,21 @@ func shareZooBuild(t *testing.T) {
 	}
 }
 
+// checkZooRun checks that sim zoo run describes a bug, and shows that the check detects it.
+func checkZooRun(t *testing.T, bug, check string) {
+	t.Helper()
+	code, stdout, stderr := zooWith("run", bug)
+	bugs, _, err := bugsNamed([]string{bug})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{bugs[0].About, "\nPASS: " + bug, check} {
+		if code != exitPass || !strings.Contains(stdout, want) {
+			t.Errorf("run: %d, want %q in\n%s%s", code, want, stdout, stderr)
+		}
+	}
+}
+
 // TestZooCommand checks that sim zoo lists a bug, searches for it with each strategy, and shows a
 // run that detects it.
 func TestZooCommand(t *testing.T) {
@@ -44,20 +59,12 @@ func TestZooCommand(t *testing.T) {
 	if code, stdout, stderr := zooWith("list"); code != exitPass || !strings.Contains(stdout, bug+"  ") {
 		t.Errorf("list: %d, %s%s", code, stdout, stderr)
 	}
-	code, stdout, stderr := zooWith("run", bug)
-	bugs, _, err := bugsNamed([]string{bug})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{bugs[0].About, "\nPASS: " + bug, "durability"} {
-		if code != exitPass || !strings.Contains(stdout, want) {
-			t.Errorf("run: %d, want %q in\n%s%s", code, want, stdout, stderr)
-		}
-	}
+	checkZooRun(t, "late-append-truncates", "append_agrees")
 	if !deeptest.Deep {
-		return // each further command links the simulator again
+		return // a bug outside raft and kv recompiles most of the simulator
 	}
-	code, stdout, stderr = zooWith("run", bug, "-seed", "1")
+	checkZooRun(t, bug, "durability")
+	code, stdout, stderr := zooWith("run", bug, "-seed", "1")
 	if code != exitPass || !strings.Contains(stdout, "\nVIOLATION: default") {
 		t.Errorf("run -seed: %d, %s%s", code, stdout, stderr)
 	}
