@@ -64,7 +64,7 @@ var importCases = []importCase{
 			pre_vote = false, snapshot_every = "off"`},
 	{"TiKV", "[raftstore]\nraft-base-tick-interval = \"1s\"\nraft-election-timeout-ticks = 10", "", "3",
 		`heartbeat = "2s", election_timeout = "9s..19s", reads = "lease", inflight_max = 256,
-			snapshot_every = 196_608, trailing_entries = 98_304`},
+			snapshot_every = 196_608, trailing_entries = 98_304, deposed_leader = "holds"`},
 	{"PD", "initial-cluster = \"pd1=http://a:1,pd2=http://b:1,pd3=http://c:1\"\ntick-interval = \"500ms\"", "", "3",
 		pdKeys + `heartbeat = "500ms", election_timeout = "2500ms..5500ms", snapshot_every = 100_000`},
 	{"CockroachDB", "COCKROACH_RAFT_ELECTION_TIMEOUT_TICKS=4 cockroach start --join=a,b,c", "", "3",

@@ -89,7 +89,8 @@ const (
 	Paused    // no fields; inputs are queued until Resumed
 	Resumed
 
-	// Terms and roles.
+	// Terms and roles. If a leader steps down, Count in BecameFollower is the number of requests
+	// that it releases: it closes their connections, so that the clients retry elsewhere.
 	TimerFired      // Number (the raft.Timer), Term
 	BecameFollower  // Term, Peer (leader, if known); the term or the role has changed
 	BecameCandidate // Term
@@ -146,8 +147,8 @@ const (
 	// Digest, Outcome, Value, and, for OpenSession, Action. Count is the number of deliveries of
 	// the request that may still reach a server; each of them will produce a Proposed, Refused,
 	// TakenToRead, or Missed record. Text is ConnectionClosed if the server cannot respond because
-	// it crashed or lost the entry, and has another value if the client has crashed. For
-	// OpenSession, Number is the session's ID minus Index.
+	// it crashed, stepped down, or lost the entry, and has another value if the client has crashed.
+	// For OpenSession, Number is the session's ID minus Index.
 	Returned
 
 	// Panics, faults, and the end of the run.

@@ -26,6 +26,9 @@ func fitBlackBox(r *toml.Reader, root *toml.Node, p *guest.Protocol, storageKeys
 			r.Reject(n, "%s is a black box, whose timers cannot be disabled", p.Name)
 		}
 	}
+	if n := root.Child("raft").Child("deposed_leader"); n != nil && n.Value == "releases" {
+		r.Reject(n, "%s is a black box, which decides by itself when to respond", p.Name)
+	}
 	for _, n := range root.ChildrenNamed("step", "by_hand_after") {
 		r.Errorf(n.At, "%s is a black box, which cannot be stepped manually", p.Name)
 	}

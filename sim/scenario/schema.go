@@ -293,6 +293,13 @@ var raftFields = []toml.Field[Scenario]{
 		enum([]option[bool]{{"transfers", false}, {"steps_down", true}}...),
 		func(s *Scenario) *bool { return &s.Cluster.SkipRemovalTransfer }).
 		WriteIf(func(s *Scenario) bool { return s.Cluster.SkipRemovalTransfer }),
+	toml.Key("deposed_leader", "",
+		"whether a leader that steps down releases the clients that wait for uncommitted entries, "+
+			"so that they retry elsewhere, or holds them. A client without workload.retry always "+
+			`waits. By default, only etcd's library and timers = "etcd" hold them`,
+		toml.Optional(enum([]option[server.Deposed]{
+			{"releases", server.ReleasesClients}, {"holds", server.HoldsClients},
+		}...)), func(s *Scenario) *server.Deposed { return server.DeposedOf(&s.Cluster.Server) }),
 }
 
 // defaultText formats a default value of raftkv/raft as a TOML integer. Scenarios thereby follow

@@ -219,6 +219,9 @@ type Protocol struct {
 	// An [Acceptor] must not set EarlySnapshots. A restart discards a log that lacks the snapshot's
 	// last entry, so the values accepted in later slots would be lost.
 	EarlySnapshots bool
+	// HoldsClients reports that a leader that steps down keeps its clients waiting, as etcd does.
+	// It sets the default of the scenario key raft.deposed_leader. A black box ignores it.
+	HoldsClients bool
 	// Uniform reports that PreVote and CheckQuorum must be the same on all servers of a cluster.
 	Uniform bool
 	// Source holds the embedded source code of the protocol and of any dependencies that are not in

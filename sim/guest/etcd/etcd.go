@@ -49,9 +49,9 @@ func register(name string, s storageMode, heartbeats int, more ...string) {
 	}
 	guest.Register(guest.Protocol{
 		Name: name, Source: source, Blocks: !s.async, Uniform: true, Heartbeats: heartbeats,
-		Reachability: true,
-		Command:      "go -C sim/guest/etcd run ./sim",
-		Follows:      append(follows, more...),
+		Reachability: true, HoldsClients: true,
+		Command: "go -C sim/guest/etcd run ./sim",
+		Follows: append(follows, more...),
 		Start: func(start *guest.Start, out *raft.Output) guest.Guest {
 			return newAdapter(s, start, out)
 		},

@@ -31,7 +31,7 @@ func (cs *clients) attempt(number, lane uint32) clientEvent {
 	return clientEvent{server: l.Server, request: server.Request{
 		Client: number, Operation: l.Open(), Command: l.Request().Command,
 		Content: l.Request().Content, Attempt: l.Attempt(), Lane: lane,
-		Action: l.Request().Operation.Action,
+		Action: l.Request().Operation.Action, Retries: cs.config.Client.Retry > 0,
 	}}
 }
 

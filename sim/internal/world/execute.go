@@ -59,7 +59,7 @@ func (w *World) deferSync(s *server.Server) {
 }
 
 // abortRequests closes the connections of the clients whose requests s has abandoned. That happens
-// when another leader replaces a request's log entry.
+// when s steps down, or when another leader replaces a request's log entry.
 func (w *World) abortRequests(s *server.Server) {
 	for _, request := range s.TakeAbandoned() {
 		if w.phase.halted {

@@ -67,6 +67,7 @@ func tikv(c *conversion) {
 		origins(election, minTicks, maxTicks, tick))
 	c.setValue("pre_vote", c.get("raftstore.prevote", boolean, "true"))
 	c.set("reads", "lease", "the leader serves reads locally")
+	c.setFixed("deposed_leader", "holds")
 	c.setMessages("inflight_max",
 		c.get("raftstore.raft-max-inflight-msgs", integer(1, 16_384), "256"))
 	limit := c.get("raftstore.raft-log-gc-count-limit", integer(2, maxCount), "196608")

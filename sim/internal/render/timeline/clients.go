@@ -283,11 +283,10 @@ func (s *Printer) printRequests(c *step) {
 // maxIndex is the upper bound of an open-ended indexRange.
 const maxIndex = math.MaxUint64
 
-// dropWaiting marks requests that server id will never respond to as no longer waiting, and returns
-// text that names their clients. It selects the requests whose log entry is in the range at. A
-// request without a log entry counts as index 0.
-func (s *Printer) dropWaiting(id raft.ServerID, at indexRange) string {
-	var waiting clientList
+// takeWaiting marks requests that server id will never respond to as no longer waiting, and returns
+// their clients. It selects the requests whose log entry is in the range at. A request without a
+// log entry counts as index 0.
+func (s *Printer) takeWaiting(id raft.ServerID, at indexRange) (waiting clientList) {
 	for number, all := range s.clients {
 		for i := range all {
 			if a := &all[i]; a.server == id && at.has(a.entry.Index) {
@@ -296,6 +295,24 @@ func (s *Printer) dropWaiting(id raft.ServerID, at indexRange) string {
 			}
 		}
 	}
+	return waiting
+}
+
+// releasedText names the clients that a leader releases when it steps down.
+func (s *Printer) releasedText(c *step, server *serverView) string {
+	if !c.released {
+		return ""
+	}
+	released := s.takeWaiting(c.server, indexRange{server.Commit + 1, maxIndex})
+	if released.count == 0 { // they have timed out already
+		return ""
+	}
+	return "; tells " + released.names() + " to retry"
+}
+
+// dropWaiting is like takeWaiting, but returns text that names the clients.
+func (s *Printer) dropWaiting(id raft.ServerID, at indexRange) string {
+	waiting := s.takeWaiting(id, at)
 	if waiting.count == 0 {
 		return ""
 	}

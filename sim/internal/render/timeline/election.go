@@ -92,8 +92,8 @@ func (s *Printer) printFollower(c *step, server *serverView) {
 	reason := s.whyFollower(c, server)
 	switch {
 	case c.before.Role == raft.Leader:
-		s.printServer(c.server, s.sprintf("steps down as leader of %v: %s%s", c.before.Term, reason,
-			s.uncommittedText(server, c.before.Log.Last)))
+		s.printServer(c.server, s.sprintf("steps down as leader of %v: %s%s%s", c.before.Term,
+			reason, s.uncommittedText(server, c.before.Log.Last), s.releasedText(c, server)))
 	case c.before.Role == raft.Candidate:
 		s.printServer(c.server, s.sprintf("is no longer a %v in %v: %s",
 			c.before.Role, c.before.Term, reason))

@@ -21,6 +21,7 @@ type step struct {
 
 	// The effects on the server.
 	became    record.Kind
+	released  bool // a leader that steps down releases its clients
 	repeated  bool // a repeated election that goes into the summary of attempts
 	truncated indexRange
 	lastTerm  raft.Term // term of the last truncated entry
@@ -235,7 +236,7 @@ func (s *Printer) gatherLifecycle(r *record.Record, server *serverView) {
 }
 
 func (s *Printer) gatherRole(r *record.Record, server *serverView) {
-	s.step.became = r.Kind
+	s.step.became, s.step.released = r.Kind, r.Count > 0
 	s.step.repeated = r.Kind == record.BecameCandidate && server.isUnheardCandidate(r.Server)
 	if !s.step.repeated {
 		s.flushBefore(r, server)

@@ -43,6 +43,7 @@ var excluded = map[string]string{
 	"guest.env":             "only the implementation interprets it",
 	"checks":                "it only selects what is checked",
 	"expect":                "a random expectation need not hold; the property makes the assertions",
+	"raft.deposed_leader":   "its default follows raft.timers, so both behaviors are generated",
 	"storage.lie_sync":      "no Raft implementation survives disks that lose synced writes",
 	"storage.unrestricted":  "it lets damage destroy a quorum of the disks",
 	"fault.do=revert_disk":  "restoring an old copy of a disk is an operator error",

@@ -66,6 +66,7 @@ type traits struct {
 	keepsPositions   bool // a proposal keeps its position until the log is truncated
 	mayOmitNoOp      bool // see [Server.IsIdleLeader]
 	decidesSnapshots bool // see [guest.Snapshotter]
+	holdsClients     bool // the default is [HoldsClients], and not [ReleasesClients]
 
 	// These fields are described at [guest.Protocol].
 	repairs, reachability, earlySnapshots, blocks bool
@@ -83,7 +84,7 @@ func (s *Server) newDriver(previous driver) driver {
 	}
 	s.traits = traits{
 		repairs: p.Repairs, reachability: p.Reachability, earlySnapshots: p.EarlySnapshots,
-		blocks: p.Blocks,
+		blocks: p.Blocks, holdsClients: p.HoldsClients,
 	}
 	if p.Boot == nil {
 		return newGuestDriver(s, &p)
