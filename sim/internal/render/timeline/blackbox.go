@@ -204,6 +204,9 @@ func (s *Printer) applicationText(r *record.Record) (what string, alert bool) {
 	if known && first != r.Number && first != 0 {
 		what += s.sprintf(", where #%d was applied earlier", first)
 	}
+	if reason := skipReason(r); reason != "" {
+		what += "; does not execute it: " + reason
+	}
 	return what, alert
 }
 

@@ -129,8 +129,8 @@ func (s *Printer) onReturned(r *record.Record) {
 	s.print(line)
 }
 
-// returnText describes the outcome of a request as seen by its client. It includes the latency,
-// unless the trace omits the start of the request.
+// returnText describes the outcome of a request as seen by its client, with the word that a script
+// expects. It includes the latency, unless the trace omits the start of the request.
 func (s *Printer) returnText(r *record.Record) string {
 	took, neverAccepted := "", false
 	if a := s.findRequest(r); a != nil {
@@ -140,29 +140,30 @@ func (s *Printer) returnText(r *record.Record) string {
 	if response := s.responseText(r, took); response != "" {
 		return response
 	}
-	switch r.Outcome {
-	case record.Unknown:
-		text := s.sprintf(": no response from %v%s", r.Server, pick(took == "", "", " after "+took))
-		if r.Text != "" {
-			text = s.sprintf(": %v closed the connection", r.Server)
-		}
-		if r.Text == frozen.ClientCrashed {
-			text = ": the client crashes"
-		}
-		if r.Index != 0 {
-			text = s.sprintf(": rejected by %v because the session has expired%s", r.Server,
-				pick(took == "", "", ", after "+took))
-		}
-		return text + "; " + s.unknownOutcomeText(record.ClientName(r.Client), s.findRequest(r))
-	case record.Rejected:
-		if neverAccepted {
-			return s.sprintf(": gives up after %s; no server accepted the request", took)
-		}
-		return s.sprintf(": rejected by %v", r.Server)
-	case record.NoSession, record.Superseded:
-		return s.sprintf(": rejected by %v (%v)", r.Server, vocabulary.Outcome(r.Outcome))
+	outcome, after := vocabulary.Outcome(r.Outcome), pick(took == "", "", ", after "+took)
+	switch {
+	case r.Outcome == record.Unknown:
+		return s.sprintf(": %s%s (%s); %s", outcome, after, s.whyUnknown(r),
+			s.unknownOutcomeText(record.ClientName(r.Client), s.findRequest(r)))
+	case r.Outcome == record.Rejected && neverAccepted:
+		return s.sprintf(": %s%s (no server accepted the request)", outcome, after)
+	case r.Outcome == record.Rejected:
+		return s.sprintf(": %s by %v", outcome, r.Server)
 	}
-	return ": " + s.resultText(r) + pick(took == "", "", ", after "+took)
+	return ": " + s.resultText(r) + after
+}
+
+// whyUnknown explains why a request has returned with an unknown outcome.
+func (s *Printer) whyUnknown(r *record.Record) string {
+	switch {
+	case r.Index != 0:
+		return s.sprintf("%v replies that the session has expired", r.Server)
+	case r.Text == frozen.ClientCrashed:
+		return "the client crashes"
+	case r.Text != "":
+		return s.sprintf("%v closed the connection", r.Server)
+	}
+	return s.sprintf("no response from %v", r.Server)
 }
 
 // unknownOutcomeText describes what happened to a request whose client received no response and

@@ -60,6 +60,9 @@ type step struct {
 	others    []otherMessage // the first few messages of types that no other field covers
 
 	missed []record.Record // the first few lost responses or lost queued requests
+
+	skipped      []record.Record // the first few entries whose commands were not executed
+	skippedCount int
 }
 
 // priorState is the state of a server at the start of a step. The last index is the only valid part
@@ -167,6 +170,7 @@ func (s *Printer) printStep(c *step, server *serverView) {
 	s.printSnapshots(c, server)
 	s.printDurable(c, server)
 	s.printCommit(c, server)
+	s.printSkipped(c)
 	s.printVotes(c, server)
 	s.printReplication(c, server)
 	s.printTransfer(c, server)
@@ -285,6 +289,7 @@ func (s *Printer) gatherLog(r *record.Record, server *serverView) {
 		s.noteCommitted(r.Index)
 	case record.Applied:
 		s.noteApplied(r, server)
+		s.gatherSkipped(r)
 	}
 }
 

@@ -103,6 +103,8 @@ type Printer struct {
 	commands map[uint64]string  // descriptions, by digest
 	entries  map[raft.LogState]string
 
+	lastSkipped raft.LogState // the last entry that was reported as not executed
+
 	started raft.ServerSet  // servers started in the current event
 	ended   []record.Record // faults ended in the current event, not yet printed
 	stalls  []record.Record // stalls in the current event, not yet printed

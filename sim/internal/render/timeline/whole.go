@@ -253,7 +253,8 @@ func (s *Printer) responseText(r *record.Record, took string) string {
 			pick(r.Outcome == record.Differs, ", according to", " from"), r.Server,
 			pick(took == "", "", ", after "+took), s.quoteIfNew(&answer))
 	case !answer.Outcome.Answered():
-		return s.sprintf(": fails on %v [%s]%s", r.Server, outputText(answer.Text),
+		return s.sprintf(": %s; fails on %v [%s]%s", vocabulary.Outcome(r.Outcome), r.Server,
+			outputText(answer.Text),
 			pick(r.Outcome == record.Unknown, "; it may still take effect", ""))
 	}
 	return ""
