@@ -143,6 +143,7 @@ func (l *Lab) begin(s *scenario.Scenario, sink record.Sink) {
 	l.hash, l.retired, l.faults, l.printed = 0, nil, l.faults[:0], l.printed[:0]
 	l.load.reset(&s.Cluster)
 	l.meter.Reset()
+	l.meter.SetRegions(clientRegions(&s.Cluster))
 	l.meter.Patience, l.meter.Since = s.Cluster.Patience(), l.Unread.Until
 	l.meter.NoRoles = !vocabulary.LevelOf(s.Cluster.Server.Protocol).HasRoles()
 	l.sink, l.costs = sink, nil

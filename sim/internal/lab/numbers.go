@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftkv/sim/internal/analysis/metrics"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
@@ -20,6 +21,8 @@ type jsonNumbers struct {
 	P50     vtime.Duration `json:"p50_ns"`     // median latency of completed requests
 	P99     vtime.Duration `json:"p99_ns"`     // 99th percentile latency
 	Longest vtime.Duration `json:"longest_ns"` // maximum latency
+	// latency by the region of the client; present only if the clients are in several regions
+	Regions []jsonRegion `json:"regions,omitempty"`
 
 	// throughput in ops/s, from the first request to the last response
 	Answers decimal `json:"answers_per_second"`
@@ -90,7 +93,7 @@ func (r *Result) jsonNumbers() jsonNumbers {
 		P50: n.Latency.P50, P99: n.Latency.P99, Longest: n.Latency.Longest,
 		Answers:  r.opsPerSecond(),
 		Messages: r.perOp(r.Messages), Bytes: r.perOp(r.SentBytes),
-		Downtime: n.Downtime, Stale: stale,
+		Downtime: n.Downtime, Stale: stale, Regions: r.jsonRegions(),
 	}
 }
 
@@ -100,8 +103,12 @@ func (r *Result) latencyText() string {
 	if n.Answered == 0 {
 		return ""
 	}
-	return fmt.Sprintf("p50 %s, p99 %s, max %s", formatDuration(n.Latency.P50),
-		formatDuration(n.Latency.P99), formatDuration(n.Latency.Longest))
+	return formatLatency(n.Latency)
+}
+
+func formatLatency(l metrics.Latency) string {
+	return fmt.Sprintf("p50 %s, p99 %s, max %s", formatDuration(l.P50), formatDuration(l.P99),
+		formatDuration(l.Longest))
 }
 
 // throughputText formats the throughput and the network traffic per request.
@@ -189,6 +196,7 @@ func (r *Result) writeRequests(b *verdictWriter) {
 func (r *Result) writeMetrics(b *verdictWriter) {
 	if msg := r.latencyText(); msg != "" {
 		b.entry("latency", "%s", msg)
+		r.writeRegions(b)
 		b.entry("throughput", "%s", r.throughputText())
 	}
 	if msg := r.staleText(); msg != "" {

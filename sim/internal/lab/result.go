@@ -119,6 +119,7 @@ type Result struct {
 	Diagnosis string
 
 	stoppage metrics.Stoppage // why the cluster could not make progress, if it ever stopped
+	regions  []metrics.Region // nil unless the clients are in several regions
 
 	workload     string       // how a workload program has passed, or ""
 	ending       string       // if set, it replaces the text of Ending
@@ -227,7 +228,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	outages := l.world.Outages(l.meter.LackedLeader)
 	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
-	r.stoppage = l.meter.Stoppage()
+	r.stoppage, r.regions = l.meter.Stoppage(), l.meter.Regions()
 	r.Ops.Error += l.marks.UnmarkedErrors()
 	r.Ops.Total = world.Requests(l.world)
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown

@@ -34,6 +34,7 @@ type Meter struct {
 	first, last vtime.Time // times of the first request and the last response
 	idle        idleMeter
 	stale       staleMeter
+	regions     regionMeter
 }
 
 // Reset prepares the meter for a new run.
@@ -42,7 +43,7 @@ func (m *Meter) Reset() {
 	m.idle.reset()
 	m.stale.reset()
 	m.leaders.Reset()
-	m.stoppage = Stoppage{}
+	m.stoppage, m.regions = Stoppage{}, regionMeter{}
 	m.leaderless, m.sawRequest, m.first, m.last = 0, false, 0, 0
 	m.gaps, m.latencies, m.margins = m.gaps[:0], m.latencies[:0], m.margins[:0]
 	if m.terms == nil {
@@ -89,6 +90,7 @@ func (m *Meter) recordLatency(r *record.Record, began vtime.Time) {
 		m.sawRequest, m.first = true, r.At
 	case r.Kind == record.Returned && r.Outcome.Answered():
 		m.latencies = append(m.latencies, r.At.Sub(began))
+		m.regions.add(r.Client, r.At.Sub(began))
 		m.last = r.At
 	}
 }

@@ -1,0 +1,51 @@
+package lab
+
+import (
+	"cmp"
+
+	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/world"
+)
+
+// clientRegions returns the region of each client, starting with c1, or nil if there are no
+// regions. A client without a region has "".
+func clientRegions(c *world.Config) []string {
+	if len(c.Network.Places) == 0 {
+		return nil
+	}
+	regions := make([]string, c.Clients)
+	for _, p := range c.Network.Places {
+		if p.Client != 0 && p.Client <= c.Clients {
+			regions[p.Client-1] = p.Region
+		}
+	}
+	return regions
+}
+
+// jsonRegion is the JSON form of the latency of the clients in one region.
+type jsonRegion struct {
+	Region  string         `json:"region"`     // empty for the clients that have no region
+	Answers int            `json:"answers"`    // number of completed requests
+	P50     vtime.Duration `json:"p50_ns"`     // median latency
+	P99     vtime.Duration `json:"p99_ns"`     // 99th percentile latency
+	Longest vtime.Duration `json:"longest_ns"` // maximum latency
+}
+
+func (r *Result) jsonRegions() (all []jsonRegion) {
+	for _, region := range r.regions {
+		l := region.Latency
+		all = append(all, jsonRegion{region.Name, region.Answered, l.P50, l.P99, l.Longest})
+	}
+	return all
+}
+
+// writeRegions continues the entry on latency with a line for each region.
+func (r *Result) writeRegions(b *verdictWriter) {
+	for _, region := range r.regions {
+		latency := "no request completed"
+		if region.Answered > 0 {
+			latency = formatLatency(region.Latency)
+		}
+		b.entry("", "clients in %s: %s", cmp.Or(region.Name, "no region"), latency)
+	}
+}
