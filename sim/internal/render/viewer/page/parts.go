@@ -24,8 +24,8 @@ type Parts struct {
 var shared = Parts{
 	Files: browserDir{}, Page: "views.html", Styles: []string{"page.css"},
 	Scripts: []string{
-		"servers.js", "run.js", "timers.js", "timeline.js", "links.js", "cluster.js", "events.js",
-		"blackbox.js", "whole.js", "controls.js", "cursor.js",
+		"servers.js", "run.js", "timers.js", "timeline.js", "attempts.js", "links.js", "cluster.js",
+		"events.js", "blackbox.js", "whole.js", "controls.js", "cursor.js",
 	},
 }
 

@@ -17,6 +17,7 @@ type faultInterval struct {
 	Text    string     `json:"text"`             // the display text
 	Groups  [][]string `json:"groups,omitempty"` // partition groups, or the ends of a cut link
 	Servers []string   `json:"servers"`          // target servers; empty for a link fault
+	Clients []string   `json:"clients,omitempty"`
 	FromNS  int64      `json:"from_ns"`
 	ToNS    int64      `json:"to_ns"` // equal to FromNS if instantaneous; -1 if it never ends
 }
@@ -34,6 +35,7 @@ func (s *faultIntervals) observe(r *record.Record) {
 			Verb: r.Verb.String(), Text: vocabulary.RecordText(r), Groups: groupsOf(r),
 			Servers: strings.Fields(r.Servers.String()), FromNS: int64(r.At), ToNS: int64(r.At),
 		}
+		fault.Clients = strings.Fields(r.Value)
 		if r.Success && r.Lasts() {
 			fault.ToNS = untilTheEnd
 		}

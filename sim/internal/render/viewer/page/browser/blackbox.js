@@ -74,10 +74,11 @@ class AppliedCommands {
 
   cell(r) {
     const request = this.run.requestOf(r), clashes = this.first.get(r.index).number !== r.number;
-    const short = request ? shortly(this.run, { digest: request.digest, entry: "" }) : r.number && !r.client ? "probe" : "";
-    const title = escaped(`index ${r.index}: ${commandOf(this.run, r)}`);
-    return `<td class="entry applied term0 ${clashes ? "clash" : ""}" title="${title}">` +
-      `<b>${r.number ? "#" + r.number : "?"}</b><small>${escaped(short)}</small></td>`;
+    const lines = commandLines(this.run, { digest: request?.digest, entry: r.number && !r.client ? "probe" : "" });
+    const skipped = skipReason(r);
+    const title = escaped(`index ${r.index}: ${commandOf(this.run, r)}${skipped && "; " + skipped}`);
+    return `<td class="entry applied term0 ${clashes ? "clash" : ""} ${skipped && "skipped"}" title="${title}">` +
+      `<b>${r.number ? "#" + r.number : "?"}</b>${lines}</td>`;
   }
 }
 

@@ -119,12 +119,14 @@ class Logs {
     const what = this.run.commands.get(entry.digest) || entry.entry;
     const { Entry, Term, Committed } = this.run.words;
     const status = { applied: "applied", committed: Committed, open: `not known to be ${Committed}` }[state];
-    const words = `${Entry} ${index}, ${Term} ${entry.entry_term}, ${status}: ${what}`;
+    const skipped = state === "applied" && this.run.skipped.get(index);
+    const words = `${Entry} ${index}, ${Term} ${entry.entry_term}, ${status}: ${what}` +
+      (skipped ? `; ${skipReason(skipped)}` : "");
     const decided = state !== "open" && this.run.decided[index]; // unset if committed before the first record
     const clashes = decided && decided.term !== entry.entry_term;
-    const looks = `entry ${state} term${entry.entry_term % 8} ${clashes ? "clash" : ""}`;
+    const looks = `entry ${state} term${entry.entry_term % 8} ${clashes ? "clash" : ""} ${skipped ? "skipped" : ""}`;
     return `<td class="${looks}" title="${escaped(words)}">` +
-      `<b>${entry.entry_term}</b><small>${escaped(shortly(this.run, entry))}</small></td>`;
+      `<b>${entry.entry_term}</b>${commandLines(this.run, entry)}</td>`;
   }
 
   // acceptance returns the cell for a Paxos value that is accepted but not known to be chosen.
@@ -133,7 +135,7 @@ class Logs {
     const what = this.run.commands.get(value.digest) || value.entry;
     const words = `slot ${value.index}, accepted in ballot ${value.term}: ${what}`;
     return `<td class="entry open term${value.term % 8}" title="${escaped(words)}">` +
-      `<b>${value.term}</b><small>${escaped(shortly(this.run, value))}</small></td>`;
+      `<b>${value.term}</b>${commandLines(this.run, value)}</td>`;
   }
 }
 
@@ -157,9 +159,10 @@ function row({ names: [first, ...others], look, cells }) {
 
 const escaped = text => text.replace(/[&<>"]/g, c => `&#${c.charCodeAt(0)};`);
 
-// shortly abbreviates a log entry: +a for a put, ?a for a get, -a for a delete.
-function shortly(run, { digest, entry }) {
-  const { action, key = "" } = run.invoked.get(digest) || {};
-  const sign = { put: "+", get: "?", delete: "−" }[action];
-  return sign ? sign + key.slice(0, 4) : (run.actions[action] || entry).slice(0, 4);
+// commandLines returns the two lines of a log cell, as HTML: the operation and the key. An entry from before the first
+// record has only a description, such as "append x=a".
+function commandLines(run, { digest, entry }) {
+  const { action, key } = run.invoked.get(digest) || {};
+  const described = (run.actions[action] || entry.replace(/^configuration$/, "config")).split(/[ =]/);
+  return [described[0], key ?? described[1] ?? ""].map(line => `<small>${escaped(line)}</small>`).join("");
 }

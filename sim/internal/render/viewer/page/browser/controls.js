@@ -154,7 +154,8 @@ function hover(page, event) {
 }
 
 // describe returns the tooltip for a shape in the diagram.
-function describe(run, { message, request, fault, timer }) {
+function describe(run, { message, request, fault, timer, tooltip }) {
+  if (tooltip) return tooltip;
   if (timer) return describeTimer(timer);
   if (fault) return nameOf(fault) + lengthOf(fault);
   if (message) {
@@ -165,8 +166,9 @@ function describe(run, { message, request, fault, timer }) {
   }
   const answer = request.answer ? ` (${request.answer})` : "";
   const effect = request.wrong ? "not linearizable" : run.presenter.effectOf(request);
+  const { length } = request.attempts.all;
   return `${request.who} ${request.words}: ${run.outcomes[request.outcome]}${answer} ` +
-    `after ${roundedDuration(request.to - request.from)}; ${effect}`;
+    `after ${roundedDuration(request.to - request.from)}${length > 1 ? ` and ${length} attempts` : ""}; ${effect}`;
 }
 
 function listenToOverview(page) {

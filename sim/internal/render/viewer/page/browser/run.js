@@ -113,6 +113,7 @@ class Run {
     this.elections = []; // became_candidate and became_leader records
     this.commits = []; // records that raise the highest commit index
     this.decided = []; // first commit of each index
+    this.skipped = new Map(); // first "applied" record of each entry whose command was not executed, by index
     this.clash = null; // first commit that contradicts decided
     this.commands = new Map(); // display text by digest
     this.invoked = new Map(); // "invoked" record by command digest
@@ -146,6 +147,7 @@ class Run {
       this.faults.add({ ...fault, from: Math.max(from / 1e6, this.begin), to: Math.min(end, this.end) });
     }
     this.faults.close();
+    this.clientFaults = clientFaultsOf(this.faults.all);
   }
 
   readMargins(all) {
@@ -280,6 +282,12 @@ class Looks {
   end() { for (const spans of this.run.looks.values()) spans.close(); }
 }
 
+// skipReason returns why the command of an "applied" record was not executed, or "" if it was.
+function skipReason({ outcome, success }) {
+  if (!outcome || success) return "";
+  return "not executed: " + (outcome === "superseded" || outcome === "no such session" ? outcome : "duplicate");
+}
+
 // Requests collects client requests, their responses, and their linearization points. A request takes effect when its
 // entry is first applied. A ReadIndex or lease read takes effect when the last entry that it saw is applied, but not
 // before it was sent.
@@ -294,7 +302,8 @@ class Requests {
 
   take(r) {
     const request = r.client && this.byName.get(r.client + "/" + r.operation);
-    if (r.kind === "invoked") this.ask(r);
+    if (request) request.attempts.take(r);
+    if (r.kind === "invoked") this.ask(r).attempts.take(r);
     else if (r.kind === "answered" && request) request.response = r.text;
     else if (r.kind === "applied") this.apply(r, request);
     else if (r.kind === "proposed" && request) request.entries.push(r);
@@ -303,6 +312,7 @@ class Requests {
 
   apply(r, request) {
     this.applied[r.index] ||= r;
+    if (skipReason(r)) this.run.skipped.set(r.index, this.applied[r.index]);
     if (request && this.run.words.Level) request.entries.push(r); // a black box shows no proposals
   }
 
@@ -316,7 +326,7 @@ class Requests {
     }
     const request = this.run.requests.add({
       from: time(r), to: this.run.end, client: r.client, who: r.client ? "c" + r.client : "operator", words, record: r,
-      outcome: "pending", entries: [],
+      outcome: "pending", entries: [], attempts: new Attempts(),
     });
     this.byName.set(r.client + "/" + r.operation, request);
     return request;
@@ -342,7 +352,7 @@ class Requests {
     }
     const points = request.entries
       .map(entry => [entry, this.applied[entry.index]])
-      .filter(([entry, applied]) => applied && applied.entry_term === entry.entry_term)
+      .filter(([entry, applied]) => applied && applied.entry_term === entry.entry_term && !skipReason(applied))
       .map(([, applied]) => time(applied));
     return points.length ? Math.min(...points) : undefined;
   }

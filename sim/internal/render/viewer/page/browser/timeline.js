@@ -16,7 +16,7 @@ let gutter = 64; // width of the name column
 const arrowsApart = 0.8; // minimum mean spacing in pixels; denser arrows are sampled
 const lanesMax = 42; // for requests and for faults
 const marginHeight = 14, commitHeight = 16, violationHeight = 14;
-const roomForFaults = 85, roomForRequests = 170; // pixels; lanes shrink to fit
+const roomForFaults = 85, roomForClientFaults = 51, roomForRequests = 170; // pixels; lanes shrink to fit
 
 // tallestRow returns the maximum height of a server's row. A low window gets lower rows, to leave room for the ring.
 const tallestRow = () => Math.min(46, Math.max(36, Math.floor(innerHeight / 21)));
@@ -148,8 +148,9 @@ class Timeline {
     this.bottom = this.top + run.names.length * this.rowHeight;
     // Commit indexes and violations have rows below the servers, where no message is drawn.
     this.violationsTop = this.bottom + (run.commits.length ? commitHeight : 0);
-    const requestsTop = this.violationsTop + (run.result.violations.length ? violationHeight : 0) + 4;
-    this.requests = new Lanes(run.requests.all, requestsTop, roomForRequests);
+    const clientsTop = this.violationsTop + (run.result.violations.length ? violationHeight : 0) + 4;
+    this.clientFaults = new Lanes(run.clientFaults.all, clientsTop, roomForClientFaults);
+    this.requests = new Lanes(run.requests.all, this.clientFaults.bottom, roomForRequests);
     this.height = this.requests.bottom + 4;
     this.rows = new Map(run.names.map((name, i) => [name, this.top + (i + 0.5) * this.rowHeight]));
   }
@@ -187,6 +188,7 @@ class Timeline {
     if (this.timers) this.drawExpiries();
     for (const words of this.looks) this.text(...words);
     this.drawCommits();
+    this.drawClientFaults();
     this.drawRequests();
     this.drawViolations();
     this.pen.restore();
@@ -239,7 +241,7 @@ class Timeline {
     this.pen.font = "600 12px system-ui, sans-serif";
     for (const [name, y] of this.rows) this.text([name, name.slice(0, 12) + "…"], 4, y, gutter - 4, "ink");
     this.pen.font = "11px system-ui, sans-serif";
-    if (!this.requests.isEmpty) this.text("clients", 4, this.requests.top + 7, gutter, "soft");
+    if (!this.requests.isEmpty) this.text("clients", 4, this.clientFaults.top + 7, gutter, "soft");
     if (this.run.commits.length) this.text(this.run.words.Commit, 4, this.bottom + commitHeight / 2, gutter, "soft");
     if (!this.faults.isEmpty) this.text("faults", 4, 29, gutter, "soft");
     if (this.run.margins.all.length) this.text("tolerance", 4, this.margin + marginHeight / 2, gutter, "soft");
@@ -254,16 +256,29 @@ class Timeline {
       for (const name of fault.servers) {
         this.pen.fillRect(x, this.rows.get(name) - this.rowHeight / 2, width, this.rowHeight);
       }
-      if (!fault.servers.length) this.pen.fillRect(x, this.top, width, this.bottom - this.top);
+      if (!fault.servers.length && !isOnlyOfClients(fault)) this.pen.fillRect(x, this.top, width, this.bottom - this.top);
       this.pen.fillStyle = colour("fault");
       this.pen.fillRect(x, y, width, thick);
       const room = fault.to > fault.from ? width : (ends[fault.lane] ?? Infinity) - x;
       const verb = fault.verb === "stand" ? "timeout" : fault.verb;
-      const labels = [nameOf(fault), [verb, ...fault.servers].join(" "), verb];
+      const labels = [nameOf(fault), [verb, ...targetsOf(fault)].join(" "), verb];
       if (thick > 11) this.text(labels, x + 4, y + thick / 2 + 0.5, room - 6, "on-fault");
       ends[fault.lane] = x;
       this.drawn.push({ x, y, x2: x + width, y2: y + thick, fault });
     }
+  }
+
+  // drawClientFaults draws a bar above the requests for each client that is down, is paused, or has a faulty link.
+  drawClientFaults() {
+    const { thick } = this.clientFaults;
+    this.run.clientFaults.during(this.scale.from, this.scale.to, span => {
+      const { who, look, fault } = span, [x, width] = this.box(span), y = this.clientFaults.y(span);
+      this.pen.fillStyle = look ? hatch(this.pen, look) : colour("fault");
+      this.pen.fillRect(x, y, width, thick);
+      const labels = look ? [`${who} ${look}`, who] : [`${who}: ${fault.text}`, `${who}: ${fault.verb}`, who];
+      if (thick > 11) this.text(labels, x + 4, y + thick / 2 + 0.5, width - 8, "on-fault", look && "halted");
+      this.drawn.push({ x, y, x2: x + width, y2: y + thick, fault, client: who });
+    });
   }
 
   // drawMargins draws the fault tolerance strip, highlighting zero or less.
@@ -444,7 +459,7 @@ class Timeline {
   }
 
   drawRequests() {
-    const rights = [], { thick } = this.requests;
+    const rights = [], eventful = [], { thick } = this.requests;
     this.hidden = 0;
     this.run.requests.during(this.scale.from, this.scale.to, request => {
       const [x, width] = this.box(request), y = this.requests.y(request);
@@ -465,7 +480,9 @@ class Timeline {
       if (thick > 11) this.text(words, x + 4, y + thick / 2 + 0.5, width - 8, "on-" + look, ground);
       if (request.point !== undefined && width > 4) this.drawEffect(request, x + width, y + thick);
       this.drawn.push({ x, y, x2: x + width, y2: y + thick, request });
+      if (request.attempts.isEventful) eventful.push(request);
     });
+    new AttemptArrows(this).draw(eventful);
   }
 
   // drawEffect draws a linearization point, which may follow the client's timeout.
@@ -516,7 +533,8 @@ class Timeline {
     let nearest = null, least = 6;
     for (const shape of this.drawn) {
       // A message takes precedence over a timer behind it.
-      const distance = shape.message ? toLine(shape, x, y) : toBox(shape, x, y) + (shape.timer ? 5 : 0);
+      const isArrow = shape.message || shape.tooltip;
+      const distance = isArrow ? toLine(shape, x, y) : toBox(shape, x, y) + (shape.timer ? 5 : 0);
       if (distance < least) [nearest, least] = [shape, distance];
     }
     return nearest;
@@ -524,10 +542,15 @@ class Timeline {
 }
 
 // nameOf returns a fault's text, adding its targets if they are missing.
-function nameOf({ text, servers }) {
-  const said = text.split(" ");
-  return servers.every(name => said.includes(name)) ? text : `${text} (${servers.join(" ")})`;
+function nameOf(fault) {
+  const { text } = fault, said = text.split(/[ ,]/), targets = targetsOf(fault);
+  return targets.every(name => said.includes(name)) ? text : `${text} (${targets.join(" ")})`;
 }
+
+const targetsOf = ({ servers, clients = [] }) => [...servers, ...clients];
+
+// isOnlyOfClients reports whether a fault that targets no server also leaves the links between servers alone.
+const isOnlyOfClients = ({ clients, verb }) => clients && verb !== "partition";
 
 // lengthOf formats a fault's full duration, even if only part is shown.
 function lengthOf({ from_ns: from, to_ns: to }) {
