@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	_ "raftkv/sim/guest/multipaxos"
-	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/chromium"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
