@@ -12,6 +12,10 @@ package kv
 type Options struct {
 	// SessionsMax limits the number of open sessions; 0 means DefaultSessionsMax. Opening another
 	// one removes the least recently used.
+	//
+	// A session stores the result of its last request. After a get, that includes the value, even
+	// if the key is later deleted. Sessions therefore add up to SessionsMax * (MaxValue + 35) bytes
+	// to a snapshot. To avoid that cost, send gets outside a session, since they are safe to retry.
 	SessionsMax int
 }
 
