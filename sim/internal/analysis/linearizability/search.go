@@ -8,6 +8,7 @@
 // operations allow it:
 //
 //	evidence.go  responses resolve pending requests     modifiers, if any, extend the value
+//	unseen.go    values that nobody sees are merged     all modifiers extend the value
 //	clears.go    pending clears are only counted        no operation is a modifier
 //	minimize.go  a counterexample omits requests        no operation is a modifier
 //	history.go   unobserved writes are dropped          all operations are reads or blind
@@ -71,13 +72,18 @@ func (w *Window) hasModifier(requests []*record.Operation) bool {
 // abbreviation matches the end of a value that [record.ValueOf] has abbreviated.
 var abbreviation = regexp.MustCompile(`\.{3} \(\d+ bytes, [0-9a-f]{16}\)$`)
 
+// isAbbreviated reports whether [record.ValueOf] has abbreviated value.
+func isAbbreviated(value string) bool {
+	const endMax = 64 // more than the length of a match; scanning a long value would be slow
+	return abbreviation.MatchString(value[max(0, len(value)-endMax):])
+}
+
 // hasAbbreviation reports whether some value is abbreviated. Such a value can be compared with
 // others, but the model cannot compute with it.
 func (w *Window) hasAbbreviation(requests []*record.Operation) bool {
-	return abbreviation.MatchString(w.Start.Value) ||
+	return isAbbreviated(w.Start.Value) ||
 		slices.ContainsFunc(requests, func(o *record.Operation) bool {
-			values := []string{o.Value, o.Expected, o.Read}
-			return slices.ContainsFunc(values, abbreviation.MatchString)
+			return isAbbreviated(o.Value) || isAbbreviated(o.Expected) || isAbbreviated(o.Read)
 		})
 }
 
@@ -147,7 +153,7 @@ func (w *Window) linearize(requests []*record.Operation, cutoff uint64) Result {
 		})
 	}
 	s := search{model: w.Model, budget: w.Budget, clears: w.clears}
-	s.hasModifier = hasModifier
+	s.hasModifier, s.seen = hasModifier, w.seenValues(requests, observed)
 	return s.run(w.Start, calls)
 }
 
@@ -162,6 +168,7 @@ type search struct {
 	turns         turns
 	clears        []uint64 // see [Window]
 	hasModifier   bool
+	seen          *seenValues // nil if no values are merged
 }
 
 // A state is the state of the key, and the number of interchangeable pending requests of each kind
@@ -205,6 +212,9 @@ func (s *search) step(before, input, output any) (bool, any) {
 	after, ok := s.apply(current.State, o, known)
 	if !ok {
 		return false, before
+	}
+	if s.seen != nil && !s.model.Row(o.Action).IsRead() {
+		after.Value = s.seen.merge(after.Value)
 	}
 	if s.model.Row(o.Action).IsModifier() { // the cache keeps the new value, which no request has
 		s.steps += uint64(len(after.Value)) / stepBytes
