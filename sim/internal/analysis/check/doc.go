@@ -41,8 +41,8 @@
 //	wholeChecker            whole.go, workload.go   what the clients of whole servers can see
 //
 // The view consists of the servers (server.go), the tree of all logs (tree.go), the requests
-// (requests.go), and the model of the store (model.go). Package keymodel says what each operation
-// does, and package linearizability has the search.
+// (requests.go), and the model of the store (model.go, values.go). Package keymodel says what each
+// operation does, and package linearizability has the search.
 //
 // The comments use a few special terms. An incarnation is the lifetime of a server from a start to
 // the next crash. A held message is waiting for a disk sync. A pruned entry or forgotten request is

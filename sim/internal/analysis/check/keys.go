@@ -105,6 +105,7 @@ func (c *linearizabilityChecker) noteKeyReturned(req *request, r *record.Record)
 		return
 	}
 	req.End(r, c.records)
+	req.Read = c.model.shared(req.Key, req.Read)
 	s := &c.keys.all[req.key]
 	s.open--
 	switch {

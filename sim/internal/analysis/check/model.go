@@ -1,6 +1,8 @@
 package check
 
 import (
+	"strings"
+
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/analysis/keymodel"
 	"raftkv/sim/record"
@@ -29,7 +31,8 @@ type model struct {
 // A versionedCell is the state of a key and the index of the entry that last changed it, or 0.
 type versionedCell struct {
 	keymodel.State
-	index raft.Index
+	index  raft.Index
+	buffer *strings.Builder // if not nil, its content starts with the value; see values.go
 }
 
 // A command is an operation that a client requested, or one that raises the base of session IDs.
@@ -115,7 +118,7 @@ func (m *model) do(index raft.Index, c *command) (expected reply, previous versi
 	previous = m.cells[c.key]
 	after, outcome := keymodel.Execute(previous.State, c.action, c.value, c.expected)
 	if after != previous.State {
-		m.cells[c.key] = versionedCell{State: after, index: index}
+		m.cells[c.key] = previous.next(after, index)
 	}
 	expected = reply{outcome: outcome, effect: true}
 	if outcome == record.OK {

@@ -130,6 +130,7 @@ func (c *readChecker) checkRead(r *record.Record, req *request) {
 	}
 	req.answers++
 	req.lastAnswer = readResultOf(r)
+	req.lastAnswer.value = c.model.shared(req.Key, r.Value)
 }
 
 // checkStale checks that a stale read returns the value that the key had at the server's applied

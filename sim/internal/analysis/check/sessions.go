@@ -122,7 +122,8 @@ func (c *sessionChecker) checkAppliedOnce(r *record.Record) {
 			c.name(cmd.request), req.appliedAt, r.Server, r.Index)
 		return
 	}
-	req.appliedAt, req.appliedReply = r.Index, reply{outcome: r.Outcome, value: r.Value}
+	req.appliedAt = r.Index
+	req.appliedReply = reply{outcome: r.Outcome, value: c.model.shared(cmd.key, r.Value)}
 }
 
 // checkApplied compares the result of applying an entry with the model's result. A wrong decision
@@ -158,7 +159,7 @@ func (c *sessionChecker) onAnswered(r *record.Record, req *request) {
 		return
 	}
 	c.exercised[Sessions]++
-	answer := reply{outcome: r.Outcome, value: r.Value}
+	answer := reply{outcome: r.Outcome, value: c.model.shared(req.Key, r.Value)}
 	if req.sentReply.outcome != 0 && req.sentReply != answer {
 		c.fail(Sessions, "%v returns %v for %s, but an earlier response was %v",
 			r.Server, answer, c.name(idOf(r)), req.sentReply)
