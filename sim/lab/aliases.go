@@ -16,7 +16,7 @@ type (
 	Expectation  = lab.Expectation  // an expectation of a scenario
 	Finding      = lab.Finding      // one of the failures of a run
 	Caveat       = lab.Caveat       // a limit of the verdict
-	Exemptions   = lab.Exemptions   // the requests that are exempt from linearizability
+	Exemptions   = lab.Exemptions   // what the checks have left out
 	Hint         = lab.Hint         // a likely cause of a failure
 	Ops          = lab.Ops          // the number of requests with each outcome
 	RequestCount = lab.RequestCount // the requests of one kind

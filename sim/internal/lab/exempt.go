@@ -1,8 +1,14 @@
 package lab
 
-import "raftkv/sim/internal/render/text"
+import (
+	"strings"
 
-// Exemptions counts the completed requests that the linearizability check has left out.
+	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/render/text"
+	"raftkv/sim/internal/world"
+)
+
+// Exemptions counts what the checks of linearizability and liveness have left out.
 type Exemptions struct {
 	// number of reads that may be stale, because of raft.reads or a description's stale_reads
 	StaleReads uint64 `json:"stale_reads,omitempty"`
@@ -11,23 +17,45 @@ type Exemptions struct {
 	// number of mismatches of a compare-and-set that a write with an unknown outcome may explain;
 	// only for whole servers
 	Mismatches uint64 `json:"mismatches,omitempty"`
+	// number of requests that still wait at healed servers that are not members of the cluster
+	Waiting uint64 `json:"waiting,omitempty"`
+	// number of clients whose last three or more results after healing were for lost sessions
+	Starved uint64 `json:"starved,omitempty"`
+}
+
+func (l *Lab) exemptions() Exemptions {
+	e := l.checker.Exemptions()
+	all := Exemptions{
+		StaleReads: e.StaleReads, OldCluster: e.OldCluster, Mismatches: e.Mismatches,
+		Starved: e.Starved,
+	}
+	if l.checker.Status(check.Liveness) != check.Off {
+		all.Waiting = uint64(world.WaitingOutside(l.world))
+	}
+	return all
 }
 
 // String returns a sentence that lists the counts, or "" if all are 0.
 func (e Exemptions) String() string {
-	var parts []string
+	var clauses, parts []string
 	add := func(n uint64, noun, clause string) {
 		if n > 0 {
 			parts = append(parts, text.Count(n, noun)+" "+clause)
 		}
 	}
+	finish := func(name string) {
+		if len(parts) > 0 {
+			clauses, parts = append(clauses, name+" was not checked for "+text.JoinAnd(parts)), nil
+		}
+	}
+	add(e.Waiting, "request", "waiting at a non-member")
+	add(e.Starved, "client", "whose sessions kept being evicted")
+	finish("liveness")
 	add(e.StaleReads, "read", "that may be stale")
 	add(e.OldCluster, "response", "from a cluster that was replaced")
 	add(e.Mismatches, "failed compare-and-set", "after a write with an unknown outcome")
-	if len(parts) == 0 {
-		return ""
-	}
-	return "linearizability was not checked for " + text.JoinAnd(parts)
+	finish("linearizability")
+	return strings.Join(clauses, "; ")
 }
 
 func (r *Result) writeExempt(b *verdictWriter) {

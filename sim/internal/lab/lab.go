@@ -213,6 +213,7 @@ func (l *Lab) resetWorld(s *scenario.Scenario, seed uint64) {
 		var limits check.LogLimits
 		limits.Uncommitted, limits.Trailing, limits.Retained = l.world.LogLimits()
 		l.checker.ExpectLogLimits(limits)
+		l.checker.ExpectSessionRenewal()
 		l.checker.ExpectElectionTimeout(l.world.ShortestElectionTimeout())
 	}
 	l.checker.ExpectProgress(l.world.ProgressBound())

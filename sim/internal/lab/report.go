@@ -158,7 +158,7 @@ type jsonResult struct {
 	// the status of each check: "ok", "violated", "undecided" (inconclusive), "excused" (not
 	// required), or "off"
 	Checks map[string]string `json:"checks"`
-	// the completed requests that the linearizability check has left out; omitted if there are none
+	// what the checks of linearizability and liveness have left out; omitted if there is nothing
 	Exempt Exemptions `json:"exempt,omitzero"`
 	// number of requests checked by a full linearizability search in addition to the log order
 	Searched  uint64         `json:"searched"`

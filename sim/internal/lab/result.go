@@ -70,7 +70,7 @@ type Result struct {
 
 	Checks    []Verdict         // one per check, in a fixed order
 	Searched  uint64            // requests in the full linearizability search; see [Lab.Thorough]
-	Exempt    Exemptions        // requests that the linearizability check has left out
+	Exempt    Exemptions        // what the checks have left out
 	Violation *check.Violation  // the first violation, or nil; known failures come last
 	Excused   []check.Violation // violations that do not count; the message gives the reason
 
@@ -223,7 +223,7 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 		Patterns:  append([]coverage.Pattern(nil), l.patterns.List()...),
 		Violation: l.explainer.mainViolation(&l.checker), Violations: l.checker.Violations(),
 		Excused: l.checker.Excuses(), Searched: l.checker.Searched(),
-		Exempt: Exemptions(l.checker.Exemptions()),
+		Exempt: l.exemptions(),
 	}
 	outages := l.world.Outages(l.meter.LackedLeader)
 	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)

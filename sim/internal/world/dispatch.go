@@ -191,6 +191,7 @@ func (w *World) onRequest(e *clientEvent) {
 	w.clients.noteDelivery(&e.request)
 	switch s := &w.cluster.servers[e.server]; {
 	case s.State() != server.Down:
+		w.connections.accept(e.server, &e.request)
 		s.Propose(e.request)
 		w.execute(s)
 	case w.processes.isSilent(e.server):

@@ -81,7 +81,6 @@ func (l logEvidence) goal() record.Ending        { return l.w.goal(l.haveConverg
 
 func (logEvidence) recovery() vtime.Duration { return 0 }
 func (logEvidence) onHealed()                {}
-func (logEvidence) onStuck()                 {}
 func (logEvidence) onStopped(raft.ServerID)  {}
 func (logEvidence) onAnswer(*server.Answer)  {}
 
@@ -89,7 +88,19 @@ func (l logEvidence) beginShutdown(i int, targets raft.ServerSet) bool {
 	return l.w.faults.beginTransfer(i, targets)
 }
 
-// haveConverged reports whether the healed servers have converged:
+func (l logEvidence) onStuck() {
+	if l.haveCaughtUp() { // otherwise requests may have a reason to wait
+		l.w.connections.recordWaiting(l.w.phase.core & l.w.cluster.configured())
+	}
+}
+
+// haveConverged reports whether the healed servers have caught up, and keep no request waiting.
+func (l logEvidence) haveConverged() bool {
+	w := l.w
+	return l.haveCaughtUp() && w.connections.waitingAt(w.phase.core&w.cluster.configured()) == 0
+}
+
+// haveCaughtUp reports whether all of the following hold:
 //
 //   - A healed leader has committed an entry of its term and answered all its reads.
 //   - No membership change is in progress.
@@ -97,7 +108,7 @@ func (l logEvidence) beginShutdown(i int, targets raft.ServerSet) bool {
 //
 // A leader that appends no entry of its own cannot commit earlier ones (§5.4.2). If nothing waits
 // for those entries, the servers need to apply only what that leader knows to be committed.
-func (l logEvidence) haveConverged() bool {
+func (l logEvidence) haveCaughtUp() bool {
 	c := &l.w.cluster
 	core := l.w.phase.core & c.configured()
 	leader := c.leaderAmong(core)

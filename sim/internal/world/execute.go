@@ -27,6 +27,9 @@ func (w *World) execute(s *server.Server) {
 			break
 		}
 	}
+	if open := w.connections.open[s.ID()]; open > 0 && open > s.HeldRequestCount() {
+		w.connections.recordIgnored(s)
+	}
 	if len(w.faults.due) > 0 || s.IsBlocked() {
 		w.hosts.interrupt(s)
 	}
@@ -62,6 +65,7 @@ func (w *World) deferSync(s *server.Server) {
 // when s steps down, or when another leader replaces a request's log entry.
 func (w *World) abortRequests(s *server.Server) {
 	for _, request := range s.TakeAbandoned() {
+		w.connections.close(s.ID(), &request)
 		if w.phase.halted {
 			w.manual.onResponse(s.ID(), &server.Answer{Request: request, Outcome: record.Unknown})
 		} else {
@@ -97,6 +101,7 @@ func (w *World) applyEffect(s *server.Server, done server.EffectKind) bool {
 
 // routeAnswer passes a server's response to the sender of the request.
 func (w *World) routeAnswer(from raft.ServerID, a *server.Answer) {
+	w.connections.close(from, &a.Request)
 	switch {
 	case w.phase.halted:
 		w.manual.onResponse(from, a)

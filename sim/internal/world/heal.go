@@ -67,7 +67,7 @@ func (w *World) heal() {
 	w.faults.nemesis.stop(w.seed)
 	w.recorder.Emit(record.Record{
 		Kind: record.Healed, Servers: core, Success: w.phase.isolated, Bound: limit,
-		Text: w.phase.healedText(members),
+		Text: w.phase.healedText(members), Client: w.clients.firstIdle(),
 	})
 	w.faults.heal(core)
 	w.evidence.onHealed()

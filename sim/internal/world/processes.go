@@ -50,6 +50,8 @@ type processDeps struct {
 	faults  *fault.Timeline // read only
 	blocked *fault.Links    // read only
 	links   *links
+
+	connections *connections
 }
 
 func (p *processes) reset(env *environment, deps processDeps) {
@@ -95,6 +97,7 @@ func (p *processes) retire(id raft.ServerID) {
 	s := &p.cluster.servers[id]
 	p.hosts.waiting -= s.HeldCount()
 	s.Retire()
+	p.connections.closeAll(id)
 	p.hosts.abandonWork(id)
 	p.cluster.members = p.cluster.members.Without(id)
 }
@@ -107,6 +110,7 @@ func (p *processes) crash(id raft.ServerID) {
 	}
 	p.hosts.waiting -= s.HeldCount() // its held messages are lost
 	s.Crash()
+	p.connections.closeAll(id)
 	if !p.isSilent(id) {
 		p.clients.closeConnections(id)
 	}

@@ -28,6 +28,7 @@
 //	links          links.go          link conditions; messages.go sends and drops messages
 //	clientEvents   client_events.go  scheduled events of the clients and the operator
 //	clients        clients.go        the workload, with client_*.go and challenge.go
+//	connections    connections.go    the requests that servers have yet to answer
 //	diskDamage     disk_damage.go    silent disk corruption
 //	processes      processes.go      starting, crashing, and restarting servers
 //	membership     membership.go     membership changes, with strict_reconfig.go
@@ -82,6 +83,7 @@ type World struct {
 	groups       groups.Groups // other Raft groups on the same machines
 	clientEvents clientEvents
 	clients      clients
+	connections  connections
 	evidence     evidence
 	damage       diskDamage
 	processes    processes
@@ -143,11 +145,12 @@ func (w *World) Reset(config *Config, seed uint64, sink record.Sink) {
 	w.groups.Reset(&w.config.Groups, &w.config.Server, w.config.Founders(), seed,
 		groupEnv{w}, &w.queue)
 	w.clients.reset(env, &w.cluster, &w.links.network, &w.clientEvents)
+	w.connections.reset(env, &w.cluster)
 	w.damage.reset(env, &w.cluster, w.evidence.reconfigurer())
 	w.processes.reset(env, processDeps{
 		cluster: &w.cluster, hosts: &w.hosts, network: &w.links.network, groups: &w.groups,
 		events: &w.clientEvents, clients: &w.clients, damage: &w.damage, faults: timeline,
-		blocked: &w.links.blocked, links: &w.links,
+		blocked: &w.links.blocked, links: &w.links, connections: &w.connections,
 	})
 	w.membership.reset(env, &w.cluster, &w.processes, &w.clientEvents, timeline, w)
 	w.transfers.reset(env, &w.cluster, &w.clientEvents, timeline, w)

@@ -35,6 +35,7 @@ type Checker struct {
 	session         sessionChecker
 	read            readChecker
 	linearizability linearizabilityChecker
+	service         serviceChecker
 	liveness        livenessChecker
 	progress        progressChecker
 	idle            idleChecker
@@ -93,7 +94,8 @@ func (c *Checker) Reset(off Set) {
 	c.promise.reset(f)
 	c.snapshot.reset(f, &c.commit, &c.disk)
 	c.survivor.reset(f, &c.commit, &c.linearizability)
-	c.liveness.reset(f, &c.quorum, &c.read)
+	c.service.reset(f)
+	c.liveness.reset(f, &c.quorum, &c.read, &c.service)
 	c.progress.reset(f, &c.liveness)
 	c.idle.reset(f, &c.catchUp)
 	c.logSize.reset(f)
@@ -197,6 +199,9 @@ func (c *Checker) divert(r *record.Record) bool {
 		c.evidence.observe(r)
 	case c.view.requests.isForgotten(r):
 		c.read.countWaiting(r)
+		if r.Kind == record.Missed {
+			c.service.onMissed(r)
+		}
 	default:
 		c.liveness.keepTime()
 		return false

@@ -146,7 +146,9 @@ func (c *Checker) observeOthers(r *record.Record) {
 		c.onAnswered(r)
 	case record.Missed:
 		c.client.onMissed(r)
+		c.service.onMissed(r)
 	case record.Returned:
+		c.service.onReturned(r)
 		c.client.onReturned(r)
 	case record.Panicked:
 		c.end.onPanicked(r)
@@ -163,6 +165,7 @@ func (c *Checker) observeOthers(r *record.Record) {
 	case record.Healed:
 		c.view.onHealed(r)
 		c.liveness.onHealed(r)
+		c.service.onHealed(r)
 	case record.Finished:
 		c.onFinished(r)
 	}
@@ -337,4 +340,5 @@ func (c *Checker) onFinished(r *record.Record) {
 	disagreement := c.end.disagreement()
 	c.end.checkAgreement(r, disagreement)
 	c.liveness.checkSettled(r, disagreement)
+	c.service.countStarved()
 }

@@ -29,6 +29,7 @@
 //	paxosChecker            paxos.go                the rules that differ for Paxos
 //	clientChecker           client.go               responses agree with the log
 //	sessionChecker          sessions.go             each request executes at most once
+//	serviceChecker          service.go              no request is ignored, and clients can write
 //	readChecker             reads.go, confirm.go    ReadIndex and lease reads
 //	linearizabilityChecker  keys.go,                each key's history is linearizable
 //	                        linearizability.go,

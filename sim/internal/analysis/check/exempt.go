@@ -2,11 +2,12 @@ package check
 
 import "raftkv/sim/record"
 
-// Exemptions counts the completed requests that the linearizability check has left out.
+// Exemptions counts what the checks of linearizability and liveness have left out.
 type Exemptions struct {
 	StaleReads uint64 // reads that may return old values
 	OldCluster uint64 // requests that a cluster answered before an operator replaced it
 	Mismatches uint64 // see [wholeChecker.firstUnobserved]
+	Starved    uint64 // see [serviceChecker.countStarved]
 }
 
 // CheckStaleReads makes the linearizability check cover stale reads, which it exempts by default.

@@ -17,8 +17,9 @@ import (
 // majority.
 type livenessChecker struct {
 	family
-	quorum *quorumChecker
-	read   *readChecker
+	quorum  *quorumChecker
+	read    *readChecker
+	service *serviceChecker
 
 	reason        string // see [Checker.ExcuseLiveness]
 	onlyElections bool   // reason applies only to repeated failed elections
@@ -49,8 +50,10 @@ type activity struct {
 	lastCommit   vtime.Time
 }
 
-func (c *livenessChecker) reset(f family, quorum *quorumChecker, read *readChecker) {
-	*c = livenessChecker{family: f, quorum: quorum, read: read}
+func (c *livenessChecker) reset(
+	f family, quorum *quorumChecker, read *readChecker, service *serviceChecker,
+) {
+	*c = livenessChecker{family: f, quorum: quorum, read: read, service: service}
 }
 
 func (c *livenessChecker) onHealed(r *record.Record) {
@@ -110,8 +113,9 @@ func (c *livenessChecker) noteActivity(r *record.Record) {
 }
 
 // checkSettled checks that the healed servers converged within the bound. Their leader must have
-// committed its whole log and have no pending reads. Every request must be answered or abandoned,
-// and all servers must be up to date. A run without a healing phase passes unless it was cut short.
+// committed its whole log. Every request must be answered or abandoned, and all servers must be up
+// to date and keep no request waiting. A run without a healing phase passes unless it was cut
+// short.
 func (c *livenessChecker) checkSettled(r *record.Record, disagreement string) {
 	if !c.healed {
 		if !r.Ending.CutShort() {
@@ -147,8 +151,8 @@ func (c *livenessChecker) checkSettled(r *record.Record, disagreement string) {
 func (c *livenessChecker) unmetConditions(disagreement string) string {
 	var parts []string
 	for _, part := range []string{
-		c.missingLeader(), c.missingAnswers(), c.waitingReads(), disagreement,
-		c.unfinishedChange(), c.uncommitted(),
+		c.missingLeader(), c.missingAnswers(), c.waitingReads(), c.service.waiting, disagreement,
+		c.unfinishedChange(), c.uncommitted(), c.service.idle,
 	} {
 		if part != "" {
 			parts = append(parts, part)

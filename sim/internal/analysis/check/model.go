@@ -18,6 +18,9 @@ type model struct {
 	sessions map[raft.Index]session
 	base     raft.Index // a session's ID minus the index of the entry that opens it
 
+	// issued holds every session that has been opened, until its client learns of its end.
+	issued map[raft.Index]bool
+
 	// max is the maximum number of open sessions. If it is 0, sessions never expire.
 	max      int
 	uses     []sessionUse // uses of sessions in log order, for LRU eviction
@@ -72,10 +75,12 @@ func (m *model) reset() {
 		m.commands = make(map[uint64]command)
 		m.cells = make(map[string]versionedCell)
 		m.sessions = make(map[raft.Index]session)
+		m.issued = make(map[raft.Index]bool)
 	}
 	clear(m.commands)
 	clear(m.cells)
 	clear(m.sessions)
+	clear(m.issued)
 	m.base, m.max, m.uses, m.usesDone, m.unknown = 0, 0, m.uses[:0], 0, false
 }
 
@@ -158,6 +163,7 @@ func (m *model) open(index raft.Index) {
 		}
 	}
 	m.use(m.base+index, session{}, index)
+	m.issued[m.base+index] = true
 }
 
 func (m *model) use(id raft.Index, s session, at raft.Index) {

@@ -26,6 +26,11 @@ A "contract" violation is a breach of the adapter contract: an implementation mi
 simulator's interface. It is reported under no_panic, and its message says what to change. A leader
 that rejects a request without cause is reported under sessions, in the category "liveness".
 
+With raft/, sessions also fails if a running server drops a request without a response, or if a
+client keeps using a session that has failed. And liveness fails if a healed member keeps a request
+waiting forever, or if a client has stopped with requests left. The verdict counts under "exempt"
+the requests that still wait at non-members, and the clients that keep being evicted after healing.
+
 Some completed requests are exempt from linearizability. The verdict counts them under "exempt":
   - reads with raft.reads = "stale", unless the scenario sets checks.exempt_stale_reads = false or
     expects linearizability to fail. Each must still return what its server had applied

@@ -54,7 +54,7 @@ type Line struct {
 	// does not explain a response, and for every 64th seed
 	Searched uint64   `json:"searched"`
 	Unmet    []string `json:"unmet"` // descriptions of the expectations that were not met
-	// the completed requests that the linearizability check has left out; omitted if there are none
+	// what the checks of linearizability and liveness have left out; omitted if there is nothing
 	Exempt lab.Exemptions `json:"exempt,omitzero"`
 	// descriptions of targets that the scenario's faults skipped; omitted if there are none
 	Spared []string `json:"spared,omitempty"`

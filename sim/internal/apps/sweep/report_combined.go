@@ -44,7 +44,7 @@ func (t *textWriter) combined(r *Report) {
 		func(p *scenarioReport) bool { return p.unapplied.Runs > 0 })
 	t.caveat(r, "checks", "some checks are disabled",
 		func(p *scenarioReport) bool { return len(p.subject.Off) > 0 })
-	t.caveat(r, "exempt", "linearizability was not checked for some requests",
+	t.caveat(r, "exempt", "some requests or clients were exempt from a check",
 		func(p *scenarioReport) bool { return p.exempt.Runs > 0 })
 	t.caveat(r, "not covered", "no run reached some expected coverage points",
 		func(p *scenarioReport) bool { _, notYet := r.unreachedMarks(p); return len(notYet) > 0 })

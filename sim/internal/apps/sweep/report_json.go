@@ -76,7 +76,7 @@ type jsonPart struct {
 	Unchecked []string `json:"unchecked,omitempty"`
 	// number of runs with a full linearizability search
 	Searched uint64 `json:"searched"`
-	// the completed requests that the linearizability check has left out; omitted if there are none
+	// what the checks of linearizability and liveness have left out; omitted if there is nothing
 	Exempt caveat.Exempt `json:"exempt,omitzero"`
 	// number of runs in which a fault skipped a target
 	Spared uint64 `json:"spared"`

@@ -7,9 +7,9 @@ import (
 	"raftkv/sim/internal/render/text"
 )
 
-// Exempt adds up the requests that the linearizability check has left out of many runs.
+// Exempt adds up what the checks have left out of many runs.
 type Exempt struct {
-	Runs     uint64         `json:"runs"`     // number of runs with such requests
+	Runs     uint64         `json:"runs"`     // number of runs with exemptions
 	Requests lab.Exemptions `json:"requests"` // the totals of those runs
 }
 
@@ -20,10 +20,12 @@ func (e *Exempt) Add(run lab.Exemptions) {
 		e.Requests.StaleReads += run.StaleReads
 		e.Requests.OldCluster += run.OldCluster
 		e.Requests.Mismatches += run.Mismatches
+		e.Requests.Waiting += run.Waiting
+		e.Requests.Starved += run.Starved
 	}
 }
 
-// Entries returns the entry of a summary of the given number of runs, if any request was exempt.
+// Entries returns the entry of a summary of the given number of runs, if anything was exempt.
 func (e *Exempt) Entries(runs uint64) (out text.Entries) {
 	if e.Runs > 0 {
 		total := text.Count(runs, "run")

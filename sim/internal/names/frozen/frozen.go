@@ -28,6 +28,8 @@ const (
 	LostInInbox    = "it has waited too long for the server"
 	LostAtHealing  = "it had not left when the link healed"
 	ClientCrashed  = "the client crashed" // also in Returned records
+	LostIgnored    = "the server has dropped it"
+	LostWaiting    = "the server keeps it waiting"
 )
 
 // Reasons for a rejection, in Refused, TransferAsked, and ChangeAsked records. Each is named after

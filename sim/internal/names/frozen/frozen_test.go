@@ -29,6 +29,8 @@ var pinned = map[string]string{
 	"LostInInbox":          "it has waited too long for the server",
 	"LostAtHealing":        "it had not left when the link healed",
 	"ClientCrashed":        "the client crashed",
+	"LostIgnored":          "the server has dropped it",
+	"LostWaiting":          "the server keeps it waiting",
 	"NotLeader":            "not the leader",
 	"Transferring":         "the leader is handing over",
 	"TooManyProposals":     "too many proposals wait to be committed",
