@@ -1,0 +1,46 @@
+package view_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/render/viewer/view"
+	"raftkv/sim/record"
+	"raftkv/sim/scenario"
+)
+
+// The timeline counts the messages of a rule itself, and must select the one that the network drops.
+// The crash ends an append that is never sent.
+func TestTimelineFindsTheRequestOfARule(t *testing.T) {
+	for _, rule := range []string{
+		`link = {from = "n1", to = "c1"}, nth = 1`, `link = {from = "c1", to = "n1"}, nth = 2`,
+	} {
+		s, err := scenario.Parse("s.toml", []byte(`message = [{request = "append", do = "drop", `+rule+`}]
+fault = [{at = "1001ms", do = "crash", node = "c1", for = "1s"}]
+workload.retry = "50ms"
+workload.script = [
+  {at = "1s", client = "c1", append = "x", value = "a"},
+  {at = "1s", client = "c1", get = "x"},
+  {at = "1s", client = "c1", append = "x", value = "b"},
+]`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var dropped, printed []uint64
+		new(lab.Lab).Run(s, 1, func(r *record.Record) {
+			if r.Kind == record.Missed && r.Operation > 2 {
+				dropped = append(dropped, r.Event)
+			}
+		})
+		for _, l := range timelineLines(s, view.TimelineOptions(s, nil)) {
+			if strings.Contains(l.What, "message rule 1") {
+				printed = append(printed, l.Event)
+			}
+		}
+		if len(dropped) != 1 || !slices.Equal(printed, dropped) {
+			t.Errorf("%s: the rule applies in events %v, but is printed in %v", rule, dropped, printed)
+		}
+	}
+}
