@@ -47,7 +47,7 @@ type port struct {
 
 func (b *builder) portOf(p *goPackage) *port {
 	if b.ports[p.ImportPath] == nil {
-		b.ports[p.ImportPath] = &port{native: ownFiles(p), stubs: b.stubsOf(p)}
+		b.ports[p.ImportPath] = &port{native: ownFiles(p)}
 	}
 	return b.ports[p.ImportPath]
 }

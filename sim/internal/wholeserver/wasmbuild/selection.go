@@ -36,6 +36,7 @@ func (b *builder) portToLinux(packages []*goPackage) (changed bool, err error) {
 	}
 	for _, p := range packages {
 		if b.prefersLinux(p, amd64[p.ImportPath], generic[p.ImportPath]) {
+			b.portOf(p).stubs = b.stubsOf(p)
 			if _, err := b.portNext(p); err != nil {
 				return false, err
 			}
