@@ -159,10 +159,10 @@ function row({ names: [first, ...others], look, cells }) {
 
 const escaped = text => text.replace(/[&<>"]/g, c => `&#${c.charCodeAt(0)};`);
 
-// commandLines returns the two lines of a log cell, as HTML: the operation and the key. An entry from before the first
+// commandLines returns the lines of a log cell, as HTML: the operation and the key. An entry from before the first
 // record has only a description, such as "append x=a".
 function commandLines(run, { digest, entry }) {
   const { action, key } = run.invoked.get(digest) || {};
   const described = (run.actions[action] || entry.replace(/^configuration$/, "config")).split(/[ =]/);
-  return [described[0], key ?? described[1] ?? ""].map(line => `<small>${escaped(line)}</small>`).join("");
+  return [described[0], key ?? described[1]].filter(Boolean).map(line => `<small>${escaped(line)}</small>`).join("");
 }
