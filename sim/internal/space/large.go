@@ -21,6 +21,10 @@ const (
 	// In a quietCatchUp, which is small, a server catches up after the clients have stopped.
 	quietCatchUp
 	preloaded // the operator writes the description's preload before the faults
+	// The remaining scales are small, but dense; see whole_dense.go.
+	actionThenRestart
+	lostResponses
+	contendedLocks
 )
 
 // loadKeys lists the keys that bound the cost of a large run, which the user must not have fixed.
@@ -46,6 +50,8 @@ func (s *sampler) chooseScale() {
 		s.scale = quietCatchUp
 	case 21 <= n && n < 31 && isFree && s.Whole.Preload.Keys > 0 && s.Allows("workload.preload"):
 		s.scale = preloaded
+	case 31 <= n && n < 55 && isFree:
+		s.scale = s.denseScale((n - 31) / 8)
 	}
 }
 

@@ -28,23 +28,36 @@ func (s *sampler) wholeServers() {
 	startup := s.Whole.Startup(s.Servers)
 	running := startup + 3*s.unit // when the cluster is probably up
 	// A majority is certain to be one only if every server has joined.
-	needsAll := s.Whole.NoFailover || s.Whole.Workload != ""
-	losesMinority := s.oneIn(5) && s.Servers > 2 && !needsAll
+	losesMinority := s.oneIn(5) && s.Servers > 2 && !s.needsAll()
 	needsJoins := startup > 0 && (losesMinority || len(s.Whole.Calls) > 0)
 	if s.Whole.JoinOnce || s.Whole.SpareStartup || needsJoins {
 		running += 2 * s.unit // with JoinOnce, every server must have run for three timeouts
 		s.sparedUntil = running
 	}
+	switch s.scale {
+	case longLag:
+		s.lagBehind(running)
+	case quietCatchUp:
+		s.catchUpQuietly(running)
+	case actionThenRestart:
+		s.restartAfterAction(running)
+	case lostResponses:
+		s.loseResponses(running)
+	case contendedLocks:
+		s.contendForLocks(running)
+	default:
+		s.mixFaults(running, losesMinority)
+	}
+}
+
+// needsAll reports whether the servers may depend on every one of them.
+func (s *sampler) needsAll() bool { return s.Whole.NoFailover || s.Whole.Workload != "" }
+
+// mixFaults samples a run with many kinds of faults, for a cluster that is probably up at the time
+// running.
+func (s *sampler) mixFaults(running vtime.Duration, losesMinority bool) {
 	if s.scale == preloaded {
 		running = s.preload(running)
-	}
-	if s.scale == longLag {
-		s.lagBehind(running)
-		return
-	}
-	if s.scale == quietCatchUp {
-		s.catchUpQuietly(running)
-		return
 	}
 	length := s.percent(600, 1000, 1600)
 	if s.focus == churn || len(s.changes) > 0 { // most of their time passes in waiting
@@ -73,7 +86,7 @@ func (s *sampler) wholeServers() {
 	s.claimedFaults(running)
 	if losesMinority {
 		s.loseMinority(running)
-	} else if s.maintains() && !needsAll && s.oneIn(2) {
+	} else if s.maintains() && !s.needsAll() && s.oneIn(2) {
 		s.loseLeader(running)
 	}
 }
@@ -105,7 +118,10 @@ func (s *sampler) wholeSize() {
 	switch {
 	case s.scale == longLag:
 		clients = laggingClients
+	case s.scale == actionThenRestart, s.scale == contendedLocks:
+		clients += 4
 	case s.scale == longUptime, s.scale == largeValues, s.scale == quietCatchUp:
+	case s.scale == lostResponses:
 	case s.Below(3) == 0, s.Servers == 1:
 	case s.oneIn(4):
 		s.focus, s.pausesLeaders, clients = churn, true, challengers+3
@@ -246,16 +262,22 @@ func (s *sampler) wholeWorkload(length vtime.Duration) {
 	s.wholeMix(gets)
 }
 
-// wholeMix samples the kinds of requests. Any further operation is usually as frequent as writes.
+// wholeMix samples the kinds of requests.
 func (s *sampler) wholeMix(gets int) {
 	mix := fmt.Sprintf("write = 4, get = %d, delete = %s", gets, s.integer(0, 0, 1))
+	s.set("workload.mix", "{"+mix+s.furtherOperations()+"}")
+}
+
+// furtherOperations samples the weights of the description's other operations, each after a comma.
+// They are usually as frequent as writes.
+func (s *sampler) furtherOperations() (mix string) {
 	for _, row := range operation.Described() {
 		isCheckable := s.scale != largeValues || !row.IsModifier() // records abbreviate the values
 		if row.Number > operation.Clear && s.Whole.Operations[row.Number] && isCheckable {
 			mix += ", " + row.Request.Key + " = " + s.integer(4, 0, 4, 12)
 		}
 	}
-	s.set("workload.mix", "{"+mix+"}")
+	return mix
 }
 
 // wholeStalls samples stalls of goroutines. A stall lets the others persist a state that should

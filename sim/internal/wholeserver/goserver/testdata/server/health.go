@@ -25,6 +25,8 @@ func exitIfRestarted() {
 		time.AfterFunc(time.Second, func() { descend(-1) })
 	case *bug == "finite-recursion" && *id == 1:
 		time.AfterFunc(time.Second, func() { descend(10_000) })
+	case *bug == "lease":
+		takeLease()
 	case *bug == "slow-crash-loop":
 		time.AfterFunc(40*time.Second, fatal)
 	case *bug == "slow-restart" && err == nil:

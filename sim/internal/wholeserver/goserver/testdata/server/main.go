@@ -63,6 +63,7 @@ func main() {
 	http.HandleFunc("/{operation}/{operands...}", func(w http.ResponseWriter, r *http.Request) {
 		serveOperation(w, r, addresses[0])
 	})
+	http.HandleFunc("/log/rewrite", rewriteLog)
 	for *follow != "" && *bug == "deaf-backup" {
 		time.Sleep(time.Hour)
 	}
@@ -246,6 +247,9 @@ func serve(w http.ResponseWriter, r *http.Request, primary string) {
 	value, err := io.ReadAll(r.Body)
 	if err != nil {
 		return
+	}
+	if *bug == "lock-order" && r.Method != "GET" {
+		lockInAnyOrder(r.Method, key)
 	}
 	state.Lock()
 	defer state.Unlock()

@@ -25,6 +25,10 @@ func serveOperation(w http.ResponseWriter, r *http.Request, primary string) {
 		return
 	}
 	readsLocally := name == "state" || name == "list" && *local
+	if *follow != "" && name == "cas" && *bug == "retried-cas" {
+		forwardWithRetries(w, "http://"+primary+r.URL.Path)
+		return
+	}
 	if *follow != "" && !readsLocally {
 		http.Redirect(w, r, "http://"+primary+r.URL.Path, http.StatusTemporaryRedirect)
 		return
