@@ -181,6 +181,7 @@ func (w *campaignRunner) runCampaign(sh *shell, c runnable, lines *campaign.Line
 	report func() int) (code int, err error) {
 	stop := newStopContext(w.budget)
 	defer stop.release()
+	defer sh.watchBudget(w.budget)()
 	plan := lines.Plan() // the plan lists the protocols, whose modules are fingerprinted
 	if plan.Shared().Sources, err = fingerprint.Of(plan.Protocols()...); err != nil {
 		return exitInvalid, err
@@ -197,6 +198,7 @@ func (w *campaignRunner) runCampaign(sh *shell, c runnable, lines *campaign.Line
 	}
 	p.start(sh, lines.Len(), w.budget)
 	o := campaign.Options{Workers: w.workers, Stop: stop.Done(), OnRun: p.runDone}
+	o.OnStart = sh.overrun.followRuns
 	if lines.WriteErr != nil { // results cannot be saved, so start no runs
 		o.Workers = 0
 	}

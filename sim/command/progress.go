@@ -81,11 +81,8 @@ func (sh *shell) during(step string) (end func()) {
 			case now := <-ticker.C:
 				s.Lock()
 				if min(now.Sub(s.since), now.Sub(begin)) >= lineInterval {
-					if sh.isPainted {
-						fmt.Fprintln(sh.stderr)
-					}
-					fmt.Fprintf(sh.stderr, "sim: still %s after %v\n", step,
-						now.Sub(begin).Round(time.Second))
+					after := now.Sub(begin).Round(time.Second)
+					sh.interject(fmt.Sprintf("sim: still %s after %v", step, after))
 					s.since = now
 				}
 				s.Unlock()
@@ -93,6 +90,14 @@ func (sh *shell) during(step string) (end func()) {
 		}
 	}()
 	return sync.OnceFunc(func() { ticker.Stop(); done <- struct{}{} })
+}
+
+// interject prints a line below the status line. The caller must hold the lock of sh.silence.
+func (sh *shell) interject(line string) {
+	if sh.isPainted {
+		fmt.Fprintln(sh.stderr)
+	}
+	fmt.Fprintln(sh.stderr, line)
 }
 
 // A progress tracks and displays the progress of a sweep, study, or rehearsal.

@@ -34,6 +34,7 @@ type shell struct {
 
 	// silence is nil unless long steps report themselves; see [shell.during].
 	silence *silence
+	overrun *overrun // nil unless a sweep or a study has a budget
 
 	warned []string // the warnings that load has printed
 

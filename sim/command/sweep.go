@@ -253,6 +253,7 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 	})
 	o.saveFailures(sh, report, &line)
 	end()
+	sh.overrun.follow(func() string { return "" })
 	sh.paint("")
 	as := sweep.TextOptions{
 		Width: sh.width, Marks: o.marks, Quiet: o.quiet, Verbose: o.verbose, Advice: sh.adviceOn,
@@ -276,6 +277,7 @@ func (o *sweepReportOptions) conclude(sh *shell, report *sweep.Report) int {
 func announce(line *progressLine, step string, s *sweep.Subject, seed uint64) {
 	words := text.Line(fmt.Sprintf("%s %s@%d", step, s.Scenario.Name, seed))
 	line.sh.paint(words)
+	line.sh.overrun.follow(func() string { return words })
 	line.show(func(time.Duration) string { return words })
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"raftkv/scenarios"
 	"raftkv/sim/internal/batch/campaign"
+	"raftkv/sim/internal/batch/timelimit"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/scenario"
@@ -46,6 +47,22 @@ func TestTheSameForAnyNumberOfWorkers(t *testing.T) {
 				t.Errorf("limit %d, %d workers: it is not complete", limit, workers)
 			}
 		}
+	}
+}
+
+func TestRunsInProgress(t *testing.T) {
+	p := planOf(t, "1-2", 0)
+	var running func() []string
+	var got []string
+	o := campaign.Options{Workers: 1, OnStart: func(f func() []string) { running = f }}
+	r := New(p)
+	err := campaign.Run(&r.Lines, o, campaign.Work[int]{
+		To: 2, At: p.at, Label: p.Label, Add: func(int) bool { return true },
+		Run: func(*timelimit.Lab, campaign.Position) int { got = append(got, running()...); return 0 },
+	})
+	want := []string{p.Label(p.at(0)), p.Label(p.at(1))}
+	if err != nil || !slices.Equal(got, want) || running() != nil {
+		t.Errorf("got %q and then %q, want %q and then none (error %v)", got, running(), want, err)
 	}
 }
 

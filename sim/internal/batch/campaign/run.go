@@ -17,6 +17,9 @@ type Options struct {
 	Workers int             // at most MaxWorkers; if 0, only existing lines are used
 	Stop    <-chan struct{} // closed to stop starting new runs; may be nil
 	OnRun   func()          // called after each run; may be nil
+	// OnStart, if not nil, receives a function that returns the labels of the runs in progress. Any
+	// goroutine may call that function.
+	OnStart func(running func() []string)
 }
 
 // Work describes the runs numbered [From, To) in campaign order. L is the result of one run.
@@ -57,6 +60,9 @@ func Run[L any](lines *Lines, o Options, w Work[L]) error {
 		Options: o, Work: w, lines: lines, next: w.From, finished: map[uint64]outcome[L]{},
 	}
 	r.progress.L = &r.mutex
+	if o.OnStart != nil {
+		o.OnStart(r.running)
+	}
 	var workers sync.WaitGroup
 	for range o.Workers {
 		workers.Go(r.work)
@@ -149,6 +155,18 @@ func (r *runner[L]) claim() (number uint64, ok bool) {
 	return 0, false
 }
 
+// running returns the labels of the runs that have been claimed and are not finished.
+func (r *runner[L]) running() (labels []string) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	for number := r.From; number < r.next; number++ {
+		if _, isFinished := r.finished[number]; !isFinished {
+			labels = append(labels, r.Label(r.At(number)))
+		}
+	}
+	return labels
+}
+
 // shouldStop reports whether the campaign was stopped, has failed, or needs no more results.
 func (r *runner[L]) shouldStop() bool {
 	select {
@@ -169,6 +187,7 @@ func (r *runner[L]) finish(number uint64, result outcome[L]) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	if r.err != nil || r.done {
+		r.finished[number] = outcome[L]{missing: true}
 		return
 	}
 	if text != nil {
