@@ -44,6 +44,15 @@ func (l *Lab) ConvictAnew(s *scenario.Scenario, seed, event, newSeed, maxEvents 
 	return l.runToViolation(event, maxEvents)
 }
 
+// RepeatedEvents returns the events of the further runs that the identities of the last run's
+// failures have needed. Only whole servers have any.
+func (l *Lab) RepeatedEvents() uint64 {
+	if e, isWhole := l.explainer.(*wholeExplainer); isWhole {
+		return e.repeated
+	}
+	return 0
+}
+
 // HasViolation reports whether the current run has violated a check so far. A sink may call it.
 func (l *Lab) HasViolation() bool { return l.checker.First() != nil }
 

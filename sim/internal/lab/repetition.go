@@ -61,6 +61,7 @@ func (e *wholeExplainer) repeatWithTiming(l *Lab, s *scenario.Scenario, timing u
 	l.finishChecks(ending)
 	run := &l.explainer.(*wholeExplainer).wholeRun
 	run.takeViolations(&l.checker)
+	e.repeated += run.events
 	isUndecided := func(c check.Check) bool { return l.checker.Status(c) == check.Undecided }
 	run.hasPassed = len(run.violations) == 0 && !ending.CutShort() &&
 		!slices.ContainsFunc(check.Checks(), isUndecided)

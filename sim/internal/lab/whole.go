@@ -43,6 +43,7 @@ type wholeExplainer struct {
 	seed          uint64
 	reseed        func(*world.World) // takes a reset world through its change of seed; usually nil
 	skipsIdentity bool               // see [Unread]
+	repeated      uint64             // see [Lab.RepeatedEvents]
 	wholeRun
 
 	formerNames map[string][]string // by identity; see [postmortem.Log.Identity]

@@ -24,7 +24,7 @@ func (f *finder) branches(s *scenario.Scenario, last uint64) []Branch {
 		return nil
 	}
 	f.times = make([]vtime.Time, last+1)
-	f.lab.Run(s, f.seed, func(r *record.Record) {
+	f.observer.Run(s, f.seed, func(r *record.Record) {
 		if r.Event <= last {
 			f.times[r.Event] = r.At
 		}
@@ -37,7 +37,7 @@ func (f *finder) branches(s *scenario.Scenario, last uint64) []Branch {
 				return false
 			}
 			run := f.lab.ConvictAnew(s, f.seed, event, ^fresh, f.eventLimit())
-			f.spent += run.Events
+			f.spent += run.Events + f.lab.RepeatedEvents()
 			if run.Violation != nil && run.IsLike(&f.first) {
 				t.Fails++
 			}
@@ -70,7 +70,7 @@ const (
 func (f *finder) proof(s *scenario.Scenario, earliest uint64) (p Proof) {
 	last, rule := f.first.Event, explore.Rule(f.first.Check.String())
 	for event := last - 1; event >= max(1, earliest) && last-event <= provedMax; event-- {
-		halted, _, err := f.lab.Halt(s, f.seed, event)
+		halted, _, err := f.observer.Halt(s, f.seed, event)
 		if err != nil || f.shouldStop() {
 			break
 		}

@@ -92,6 +92,7 @@ type Options struct {
 type finder struct {
 	options  Options
 	lab      lab.Lab
+	observer lab.Lab // skips the further runs that the identity of a failure may need
 	original *scenario.Scenario
 	base     Outcome // see [Causes].Base
 	seed     uint64
@@ -108,12 +109,13 @@ type finder struct {
 // not fail.
 func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 	f := finder{options: o, original: s, seed: seed}
+	f.observer.Unread.Identity = true
 	first := f.lab.Convict(s, seed, s.Cluster.MaxEvents)
 	if first.Violation == nil {
 		return Causes{}, false
 	}
 	f.first, f.events = *first.Violation, first.Events
-	f.frozen = f.lab.Convict(s, ^seed, s.Cluster.MaxEvents).Hash == first.Hash
+	f.frozen = f.observer.Convict(s, ^seed, s.Cluster.MaxEvents).Hash == first.Hash
 	f.began = f.faultStarts(s)
 	c := Causes{Message: first.Message, Event: first.Event, At: first.At}
 	c.Parts = f.parts(s)
@@ -144,7 +146,7 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 // faultStarts returns the start time of each fault.
 func (f *finder) faultStarts(s *scenario.Scenario) []vtime.Time {
 	began := make([]vtime.Time, len(s.Cluster.Faults))
-	f.lab.Run(s, f.seed, func(r *record.Record) {
+	f.observer.Run(s, f.seed, func(r *record.Record) {
 		if r.Kind == record.FaultBegan && r.Number <= uint64(len(began)) {
 			began[r.Number-1] = r.At
 		}
@@ -159,7 +161,7 @@ func (f *finder) timelineOf(s *scenario.Scenario, event uint64) string {
 	o := view.TimelineOptions(s, nil)
 	o.Servers, o.Width = s.Cluster.Identities(), text.Width
 	printer, isRoutine := timeline.New(&b, o), true
-	walk := f.lab.Walk(s, f.seed, func(r *record.Record) {
+	walk := f.observer.Walk(s, f.seed, func(r *record.Record) {
 		printer.Observe(r)
 		isRoutine = isRoutine && (r.Event != event || !isDecisive(r.Kind))
 	})

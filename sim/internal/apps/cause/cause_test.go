@@ -220,3 +220,12 @@ func TestUnprovoked(t *testing.T) {
 		t.Errorf("got %+v, want a complete analysis without reruns", c)
 	}
 }
+
+func TestNoRequiredPart(t *testing.T) {
+	fails, unknown := Part{Without: Outcome{Runs: 1, Same: 1}}, Part{}
+	var b strings.Builder
+	for _, parts := range [][]Part{nil, {fails, fails}, {fails, unknown}} {
+		b.WriteString((&Causes{Parts: parts}).requirements() + "\n")
+	}
+	golden.Printf(t, "%s", b.String())
+}

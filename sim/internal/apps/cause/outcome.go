@@ -19,6 +19,10 @@ type Outcome struct {
 	// IsSampled reports that the original depends on its seed too. One failing run then shows that
 	// the variant can fail, and no more are tried. That it cannot is known only if IsSignificant.
 	IsSampled, IsSignificant bool
+
+	// Lacks names an operation that the failure consists of and the variant never sends, or is "".
+	// Such a variant is not run.
+	Lacks string
 }
 
 // Fails reports whether the variant fails in the same way as the original run.
@@ -26,13 +30,15 @@ func (o Outcome) Fails() bool { return o.Same > 0 && (o.IsSampled || o.Same == o
 
 // IsKnown reports whether there have been enough runs to tell whether the variant fails.
 func (o Outcome) IsKnown() bool {
-	return o.Runs > 0 && (!o.IsSampled || o.Same > 0 || o.IsSignificant)
+	return o.Lacks != "" || o.Runs > 0 && (!o.IsSampled || o.Same > 0 || o.IsSignificant)
 }
 
 // String returns a short description of the outcome.
 func (o Outcome) String() string {
 	text := fmt.Sprintf("%d of %d fail", o.Same, o.Runs)
 	switch {
+	case o.Lacks != "":
+		return "no " + o.Lacks + " is sent"
 	case o.Runs == 0:
 		return "not tested"
 	case !o.IsKnown():
@@ -142,7 +148,7 @@ func (f *finder) run(s *scenario.Scenario, seed uint64) lab.Conviction {
 		return lab.Conviction{}
 	}
 	result := f.lab.Convict(s, seed, f.eventLimit())
-	f.spent += result.Events
+	f.spent += result.Events + f.lab.RepeatedEvents()
 	return result
 }
 

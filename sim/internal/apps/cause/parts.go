@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/analysis/coverage"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/world/client"
@@ -35,6 +37,9 @@ func (f *finder) parts(s *scenario.Scenario) (parts []Part) {
 	var removals, retargets []trial
 	for _, p := range plans {
 		if p.without != nil {
+			p.Without.Lacks = f.lackingOperation(p.without)
+		}
+		if p.without != nil && p.Without.Lacks == "" {
 			removals = append(removals, trial{p.without, &p.Without, cmp.Or(p.name, p.Description)})
 		}
 		for i, other := range p.others {
@@ -58,6 +63,25 @@ func (f *finder) parts(s *scenario.Scenario) (parts []Part) {
 		parts = append(parts, p.Part)
 	}
 	return parts
+}
+
+// lackingOperation returns the value of [Outcome].Lacks for a variant.
+func (f *finder) lackingOperation(s *scenario.Scenario) string {
+	var needed uint8
+	switch a := check.AnomalyOf(&f.first); {
+	case a.Kind == check.WrongComparison:
+		needed = operation.CompareAndSet
+	case a.Kind == check.Reordered, a.Kind == check.AppliedTwice && a.Source == check.RequestID{}:
+		needed = operation.Append // a duplicated put has a source
+	default:
+		return ""
+	}
+	isNeeded := func(r *operation.Row) bool { return r.Number == needed }
+	isOfWorkload := check.AnomalyOf(&f.first).Line != 0
+	if isOfWorkload || client.Uses(&s.Cluster.Client, isNeeded) {
+		return ""
+	}
+	return operation.Of(needed).Name
 }
 
 func (f *finder) plans(s *scenario.Scenario) (all []*plan) {

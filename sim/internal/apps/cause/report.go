@@ -100,7 +100,15 @@ func (c *Causes) requirements() string {
 		}
 	}
 	summary := fmt.Sprintf("The failure requires %d of these %d parts", needed, len(c.Parts))
-	if unknown > 0 {
+	switch {
+	case len(c.Parts) == 0:
+		summary = "The case has no fault, request, or setting to remove"
+	case needed == 0 && unknown == 0:
+		summary = "The failure still occurs if any one of these parts is removed"
+	case needed == 0:
+		summary = fmt.Sprintf("For %d of these %d parts, it is not known whether the failure "+
+			"requires them", unknown, len(c.Parts))
+	case unknown > 0:
 		summary += fmt.Sprintf("; for %d more, that is not known", unknown)
 	}
 	if c.Base.Runs > 0 {

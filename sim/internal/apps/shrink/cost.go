@@ -26,7 +26,7 @@ func EventCost(s *scenario.Scenario, seed uint64) uint64 {
 	if p, _ := guest.Named(s.Cluster.Server.Protocol); !p.Threads {
 		return moduleCost
 	}
-	var l lab.Lab
+	l := newObserver()
 	events := max(1, l.Convict(s, seed, s.Cluster.MaxEvents).Events)
 	starts := uint64(s.Cluster.Servers)
 	l.RunUntil(s, seed, lab.AfterEvent(events), func(r *record.Record) {

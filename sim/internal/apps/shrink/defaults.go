@@ -52,9 +52,10 @@ func (h *shrinker) with(d scenario.Setting, value string) *scenario.Scenario {
 	return s
 }
 
-// stillFails reports whether s fails like the current case, and returns the length of its run.
+// stillFails reports whether s fails like the current case, and returns the events that it has
+// simulated.
 func (h *shrinker) stillFails(s *scenario.Scenario) (fails bool, events uint64) {
 	limit := 10*h.best.Events + 10_000 // other values can delay the failure considerably
 	run := h.runToFailure(&h.lab, s, h.best.Seed, limit)
-	return run.Violation != nil && run.IsLike(&h.best.Violation), run.Events
+	return run.Violation != nil && run.IsLike(&h.best.Violation), run.Events + h.lab.RepeatedEvents()
 }

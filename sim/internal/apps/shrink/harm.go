@@ -25,9 +25,11 @@ const (
 // which c was shrunk. HarmOf reports false if it finds none, or if c itself already violates a
 // safety or liveness property.
 func (c *Case) HarmOf(s *scenario.Scenario, seed uint64) (Harm, bool) {
+	if c.Unmet || c.Violation.Check.Kind() != check.Invariant {
+		return Harm{}, false
+	}
 	var l lab.Lab
-	_, harmful, _ := harmIn(&l, c.Scenario, c.Seed)
-	if harmful || c.Unmet || c.Violation.Check.Kind() != check.Invariant {
+	if _, harmful, _ := harmIn(&l, c.Scenario, c.Seed); harmful {
 		return Harm{}, false
 	}
 	spent, budget := uint64(0), uint64(harmEvents)

@@ -53,7 +53,8 @@ func (h *shrinker) observe() *history {
 	all := make([]injection, len(c.Faults))
 	leader := raft.None
 	var steps stepLog
-	h.lab.RunUntil(h.best.Scenario, h.best.Seed, lab.AfterEvent(v.Event), func(r *record.Record) {
+	stop := lab.AfterEvent(v.Event)
+	h.observer.RunUntil(h.best.Scenario, h.best.Seed, stop, func(r *record.Record) {
 		if r.Event == v.Event && r.Kind == v.Record {
 			run.violator = r.Server
 		}

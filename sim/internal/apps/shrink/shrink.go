@@ -16,6 +16,7 @@
 //	blackbox.go  the settings that the case of a black box keeps
 //	chain.go     replacing fault times with event triggers
 //	threads.go   the search for implementations with threads, whose runs cannot be frozen
+//	whole.go     the shortcuts of that search for whole servers
 //	variant.go   the candidates of that search
 //	history.go   finding the faults near the violation
 //	steps.go     identifying a stall by the context in which it begins
@@ -106,7 +107,11 @@ func Shrink(s *scenario.Scenario, seed uint64, o Options) (Case, bool) {
 	}
 	h.first, h.smallest = h.best, h.best
 	if h.threads = p.Threads && !AnySeed(h.best.Scenario); h.threads {
-		h.shrinkThreaded()
+		if h.whole {
+			h.shrinkWhole()
+		} else {
+			h.shrinkThreaded()
+		}
 		h.best.Stopped = h.stopped
 		return h.best, true
 	}

@@ -37,6 +37,9 @@ func (h *shrinker) shrinkThreaded() {
 		return
 	}
 	h.endAtViolation()
+	if h.whole {
+		h.dropLateFaults()
+	}
 	h.removeEachFault()
 	v := variants{current: h.observe()}
 	v.original = v.current
@@ -186,9 +189,9 @@ func (h *shrinker) runVariant(c *Case) (steps *stepLog, failed bool) {
 		return nil, false
 	}
 	steps = new(stepLog)
-	end := h.lab.RunUntil(c.Scenario, c.Seed, lab.AfterEvent(h.eventLimit()), steps.observe)
+	end := h.observer.RunUntil(c.Scenario, c.Seed, lab.AfterEvent(h.eventLimit()), steps.observe)
 	h.spend(end.World.Event)
-	if end.Violation == nil || !end.Violation.IsLike(&h.best.Violation) {
+	if end.Violation == nil || !h.whole && !end.Violation.IsLike(&h.best.Violation) {
 		return steps, false
 	}
 	result := h.run(c.Scenario, c.Seed)

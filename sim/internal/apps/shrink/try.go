@@ -6,6 +6,7 @@ import (
 	raft "raftkv/raft/api"
 	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 	"raftkv/sim/internal/world/client"
 	"raftkv/sim/internal/world/fault"
@@ -16,27 +17,34 @@ import (
 type shrinker struct {
 	options  Options
 	lab      lab.Lab
-	first    Case // the case before anything was removed
-	smallest Case // the smallest case of any strategy
-	best     Case // the current case of the current strategy
+	observer *lab.Lab // see newObserver
+	first    Case     // the case before anything was removed
+	smallest Case     // the smallest case of any strategy
+	best     Case     // the current case of the current strategy
 
 	seeds      uint64 // number of seeds to try per randomized candidate
 	seedEvents uint64 // event limit for all seeds of one candidate
 	spent      uint64 // total number of events simulated
 	module     bool   // the servers are WebAssembly modules
 	threads    bool   // the servers have their own threads and timers; see threads.go
+	whole      bool   // they are whole servers; see whole.go
 	stopped    bool
 
 	script []client.Scripted // the script that every candidate must keep, or nil; see [Script]
 }
 
 func newShrinker(s *scenario.Scenario, o Options) *shrinker {
-	h := &shrinker{options: o, module: s.RunsModule()}
+	h := &shrinker{options: o, module: s.RunsModule(), observer: newObserver()}
+	h.whole = claims.Named(s.Cluster.Server.Protocol) != nil
 	if h.module {
 		h.options.Events /= moduleCost
 	}
 	return h
 }
+
+// newObserver returns a Lab for runs whose identity is not needed. That of a failure of whole
+// servers may take ten further runs.
+func newObserver() *lab.Lab { return &lab.Lab{Unread: lab.Unread{Identity: true}} }
 
 // These constants limit the number of disk seeds that tryFrozen tries, and the events that it
 // spends on them.
@@ -108,7 +116,7 @@ func (h *shrinker) tryOnce(s *scenario.Scenario) bool {
 func (h *shrinker) accept(s *scenario.Scenario, seed uint64, result *lab.Conviction) bool {
 	_, err := scenario.Parse("", s.Short())
 	if err != nil || isDriftBounded(&h.first.Scenario.Cluster) && !isDriftBounded(&s.Cluster) ||
-		h.runToFailure(new(lab.Lab), s, seed, h.eventLimit()).Hash != result.Hash {
+		h.runToFailure(newObserver(), s, seed, h.eventLimit()).Hash != result.Hash {
 		return false
 	}
 	h.best.Scenario, h.best.Seed = s, seed
@@ -135,7 +143,7 @@ func (h *shrinker) run(s *scenario.Scenario, seed uint64) lab.Conviction {
 		return lab.Conviction{}
 	}
 	result := h.runToFailure(&h.lab, s, seed, h.eventLimit())
-	h.spend(result.Events)
+	h.spend(result.Events + h.lab.RepeatedEvents())
 	if v := result.Violation; v != nil && !v.IsLike(&h.best.Violation) {
 		result.Violation = nil
 	}
