@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/encoding/edn"
+	"raftkv/sim/internal/names/operation"
 	"raftkv/sim/record"
 )
 
@@ -150,6 +151,18 @@ func (h *History) Total() (sum Count) {
 		sum.LeftOut += n.LeftOut
 	}
 	return sum
+}
+
+// lacksReads reports whether an operation without a model has succeeded, and no response that is
+// checked depends on the state of its key. That operation is then probably the history's read.
+func (h *History) lacksReads() bool {
+	isUnmodeled := func(n Count) bool { return n.Unchecked > n.LeftOut && n.Succeeded > 0 }
+	showsState := func(o record.Operation) bool {
+		row := operation.Of(o.Action)
+		return o.Outcome.Answered() && !row.IsBlind() && row.Effect != operation.Extends
+	}
+	return slices.ContainsFunc(h.Counts, isUnmodeled) &&
+		!slices.ContainsFunc(h.Requests, showsState)
 }
 
 // Unchecked describes the operations that are not checked, or returns "" if there are none.

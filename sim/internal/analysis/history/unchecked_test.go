@@ -59,6 +59,11 @@ func TestUnusualHistories(t *testing.T) {
 		{list + `; read ["l",null] ok ["l",[]]; length ["l",null] ok ["l",0]`, "", Violated, 1, 0},
 		{`write 1; read null ok 2; incr null`, "", Violated, 1, 0},
 		{`write 1; incr null; read null ok 2`, "", Undecided, 2, 1},
+		// Writes alone are always linearizable.
+		{writes + `fetch [1,null] ok [1,7]`, "", Undecided, 1, 0},
+		{`append ["l",1]; range ["l",null] ok ["l",[]]`, "", Undecided, 1, 0},
+		{writes + `fetch [1,null] fail`, "", Linearizable, 1, 0},
+		{writes + `cas [1,[8,9]]; fetch [1,null] ok [1,7]`, "", Linearizable, 1, 0},
 		// Counters and sets are not registers.
 		{writes + `read [2,null] ok [2,0]; incr [2,null]`, "", Undecided, 2, 1},
 		{writes + `write [2,null]; read [2,null] ok [2,[]]; add [2,5]`, "", Undecided, 2, 1},

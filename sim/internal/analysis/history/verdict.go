@@ -26,7 +26,7 @@ type Status string
 const (
 	Linearizable Status = "pass"
 	Violated     Status = "violation" // no linearization explains some response
-	Undecided    Status = "undecided" // search budget exceeded, or requests omitted or left out
+	Undecided    Status = "undecided" // search budget exceeded, or too few requests are checked
 	Invalid      Status = "invalid"   // the input is not a valid history
 )
 
@@ -51,7 +51,7 @@ type Requests struct {
 
 // Verdict checks h for linearizability. If the file omits earlier requests, the initial values of
 // the keys are unknown and the verdict is inconclusive. So is a verdict without a violation, if
-// requests with a model are left out.
+// requests with a model are left out, or if only operations without a model can have read anything.
 func (h *History) Verdict() *Verdict {
 	v := &Verdict{jsonVerdict: verdictOf(Linearizable), history: h}
 	v.Clients, v.Omitted = len(h.clients), h.Omitted
@@ -85,7 +85,7 @@ func (h *History) Verdict() *Verdict {
 	switch {
 	case len(v.Unexplained) > 0:
 		v.Status = Violated
-	case len(v.Undecided) > 0 || v.LeftOut > 0:
+	case len(v.Undecided) > 0 || v.LeftOut > 0 || h.lacksReads():
 		v.Status = Undecided
 	}
 	return v
@@ -136,6 +136,9 @@ func (v *Verdict) Write(w io.Writer, file string, width int) error {
 	}
 	if more := len(v.Undecided) - maxKeysShown; more > 0 {
 		entry("", "and %s", text.Count(more, "more key"))
+	}
+	if v.Status == Undecided && v.LeftOut == 0 && v.history.lacksReads() {
+		entry("inconclusive", "only writes were checked; the :f of a read must be read or get")
 	}
 	if v.Unchecked > 0 {
 		entry("unchecked", "%s", v.history.Unchecked())
