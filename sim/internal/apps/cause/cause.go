@@ -97,6 +97,7 @@ type finder struct {
 	base     Outcome // see [Causes].Base
 	seed     uint64
 	frozen   bool // the original scenario has no randomness
+	isCostly bool // the identity of its failure takes several further runs
 	first    check.Violation
 	events   uint64
 	spent    uint64       // total number of events in the variants so far
@@ -115,6 +116,7 @@ func Find(s *scenario.Scenario, seed uint64, o Options) (Causes, bool) {
 		return Causes{}, false
 	}
 	f.first, f.events = *first.Violation, first.Events
+	f.isCostly = f.lab.RepeatedEvents() > 3*first.Events
 	f.frozen = f.observer.Convict(s, ^seed, s.Cluster.MaxEvents).Hash == first.Hash
 	f.began = f.faultStarts(s)
 	c := Causes{Message: first.Message, Event: first.Event, At: first.At}

@@ -78,6 +78,10 @@ type trial struct {
 	name     string // for [Options].Progress
 }
 
+// costlyFailures is the number of failures after which no more seeds of the original are tried, if
+// each failure takes control runs. More would hardly change which outcomes are significant.
+const costlyFailures = 4
+
 // tryAll finds the outcomes of the trials, as far as the budget allows. If the original depends on
 // its seed, the trials take turns, so that each gets the same number of seeds.
 func (f *finder) tryAll(trials []trial) {
@@ -90,7 +94,7 @@ func (f *finder) tryAll(trials []trial) {
 			if t.outcome.Fails() {
 				continue
 			}
-			if f.base.Runs < int(seed) {
+			if f.base.Runs < int(seed) && !(f.isCostly && f.base.Same >= costlyFailures) {
 				f.count(&f.base, f.original, ^seed)
 			}
 			f.count(t.outcome, t.scenario, ^seed)

@@ -105,6 +105,10 @@ func TestBudgetsCountControlRuns(t *testing.T) {
 	if c.Missing == "" || runs > 4 {
 		t.Errorf("the analysis has run %d variants with a budget of 8, and lacks %q", runs, c.Missing)
 	}
+	c, _ = cause.Find(s, 1, cause.Options{Events: 200 * events})
+	if o := c.Parts[0].Without; c.Base.Same != 4 || !o.IsKnown() || o.Fails() {
+		t.Errorf("got %+v with the power loss, and %+v without", c.Base, o)
+	}
 }
 
 func TestCauseDoesNotRunADuplicatedAppendWithoutAppends(t *testing.T) {
