@@ -3,6 +3,7 @@ package kv_test
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -14,11 +15,12 @@ import (
 type model struct {
 	store   kv.Store
 	content map[string]string
+	keys    []string // few, so that commands often use the same one
 }
 
 func TestStoreFollowsAPlainMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &model{content: map[string]string{}}
+		m := &model{content: map[string]string{}, keys: similarKeys(t)}
 		t.Repeat(map[string]func(*rapid.T){
 			"put":       m.put,
 			"get":       m.get,
@@ -29,15 +31,21 @@ func TestStoreFollowsAPlainMap(t *testing.T) {
 			"noop":      m.noop,
 			"malformed": m.malformed,
 			"reset":     m.reset,
+			"restore":   m.restore,
 			"":          m.check,
 		})
 	})
 }
 
-// anyKey chooses from few keys, so that commands often use the same one. One key is a prefix of
-// another.
-func anyKey(t *rapid.T) string {
-	return rapid.SampledFrom([]string{"", "a", "ab", "b", "\x00"}).Draw(t, "key")
+// similarKeys returns the empty key, and keys that differ only in their length or their last byte.
+func similarKeys(t *rapid.T) []string {
+	key := anyBytes(kv.MaxKey).Draw(t, "first key")
+	prefix := key[:max(0, len(key)-1)]
+	return []string{"", key, prefix, prefix + "\x00", prefix + "\xff", prefix + "a", prefix + "A"}
+}
+
+func (m *model) anyKey(t *rapid.T) string {
+	return m.keys[rapid.IntRange(0, len(m.keys)-1).Draw(t, "key")]
 }
 
 func (m *model) apply(t *rapid.T, c kv.Command, want kv.Result) {
@@ -48,7 +56,7 @@ func (m *model) apply(t *rapid.T, c kv.Command, want kv.Result) {
 }
 
 func (m *model) put(t *rapid.T) {
-	key, value := anyKey(t), anyValue(t)
+	key, value := m.anyKey(t), anyValue(t)
 	want := kv.Result{Status: kv.KeyExists}
 	if _, exists := m.content[key]; !exists {
 		m.content[key] = value
@@ -58,25 +66,33 @@ func (m *model) put(t *rapid.T) {
 }
 
 func (m *model) write(t *rapid.T) {
-	key, value := anyKey(t), anyValue(t)
+	key, value := m.anyKey(t), anyValue(t)
 	m.content[key] = value
 	m.apply(t, kv.Command{Op: kv.Write, Key: key, Value: value}, kv.Result{Status: kv.OK})
 }
 
 func anyValue(t *rapid.T) string {
-	return rapid.SampledFrom([]string{"", "1", "2", "b1"}).Draw(t, "value")
+	return rapid.OneOf(rapid.SampledFrom([]string{"", "1", "2", "b1"}), anyBytes(1<<14+1)).Draw(t, "value")
 }
 
 func (m *model) append(t *rapid.T) {
-	key, value := anyKey(t), anyValue(t)
+	key, value := m.anyKey(t), anyValue(t)
 	m.content[key] += value
 	m.apply(t, kv.Command{Op: kv.Append, Key: key, Value: value}, kv.Result{Status: kv.OK})
 }
 
 func (m *model) compareAndSet(t *rapid.T) {
-	c := kv.Command{Op: kv.CompareAndSet, Key: anyKey(t), Value: anyValue(t), Expected: anyValue(t)}
+	c := kv.Command{Op: kv.CompareAndSet, Key: m.anyKey(t), Value: anyValue(t), Expected: anyValue(t)}
 	if rapid.Bool().Draw(t, "matches") {
 		c.Expected = m.content[c.Key]
+		switch rapid.SampledFrom([]string{"", "", "longer", "shorter", "case"}).Draw(t, "but") {
+		case "longer":
+			c.Expected += "\x00"
+		case "shorter":
+			c.Expected = c.Expected[:max(0, len(c.Expected)-1)]
+		case "case":
+			c.Expected = strings.ToUpper(c.Expected)
+		}
 	}
 	want := kv.Result{Status: kv.Differs}
 	if value, exists := m.content[c.Key]; exists && value == c.Expected {
@@ -87,7 +103,7 @@ func (m *model) compareAndSet(t *rapid.T) {
 }
 
 func (m *model) get(t *rapid.T) {
-	key := anyKey(t)
+	key := m.anyKey(t)
 	want := kv.Result{Status: kv.KeyMissing}
 	if value, exists := m.content[key]; exists {
 		want = kv.Result{Status: kv.OK, Value: value}
@@ -96,7 +112,7 @@ func (m *model) get(t *rapid.T) {
 }
 
 func (m *model) delete(t *rapid.T) {
-	key := anyKey(t)
+	key := m.anyKey(t)
 	want := kv.Result{Status: kv.KeyMissing}
 	if _, exists := m.content[key]; exists {
 		delete(m.content, key)
@@ -110,7 +126,7 @@ func (m *model) noop(t *rapid.T) {
 }
 
 func (m *model) malformed(t *rapid.T) {
-	encoded := kv.Command{Op: kv.Put, Key: anyKey(t), Value: "1"}.Encode()
+	encoded := kv.Command{Op: kv.Put, Key: m.anyKey(t), Value: "1"}.Encode()
 	cut := rapid.IntRange(0, len(encoded)-1).Draw(t, "cut")
 	if got := m.store.Apply(1, encoded[:cut]); got != (kv.Result{Status: kv.Malformed}) {
 		t.Fatalf("%q: result %+v", encoded[:cut], got)
@@ -120,6 +136,12 @@ func (m *model) malformed(t *rapid.T) {
 func (m *model) reset(*rapid.T) {
 	m.store.Reset(kv.Options{})
 	clear(m.content)
+}
+
+func (m *model) restore(t *rapid.T) {
+	if err := m.store.Restore(snapshot(&m.store)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func (m *model) check(t *rapid.T) {

@@ -258,7 +258,7 @@ func anyCommand(t *rapid.T, index uint64, last kv.Command) kv.Command {
 	ops := []kv.Op{kv.Put, kv.Get, kv.Delete}
 	c := kv.Command{
 		Op:  rapid.SampledFrom(ops).Draw(t, "op"),
-		Key: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key"),
+		Key: rapid.SampledFrom([]string{"a", "", "\xff\u00e9"}).Draw(t, "key"),
 	}
 	if c.Op == kv.Put {
 		c.Value = fmt.Sprint(index)
