@@ -135,6 +135,8 @@ const (
 	// For a request that is in a session or opens one, Proposed and Refused set Number (the
 	// attempt, starting at 2 for the first retry) and Count (the network duplicate, starting at 1).
 	// Together with Server, these fields identify one delivery of the request.
+	//
+	// In Invoked, Success reports that a key or value exceeds the store's limit.
 	Invoked  // Server (recipient), Digest, Action, Key, Value, Text (the expected value of a cas)
 	Proposed // Server, Index, EntryTerm, Digest
 	// Refused sets Server, Peer (the leader, if known), Term, and Text (the raft.Refusal).
@@ -330,8 +332,8 @@ func (a Action) SetsValue() bool { return operation.Of(a).StoresValue() }
 // Outcome is the result of a request, as its client observed it.
 type Outcome uint8
 
-// The outcomes. The zero value means that the request is pending. Differs and all later ones are
-// results of an executed request.
+// The outcomes. The zero value means that the request is pending. Differs and all later ones,
+// except Malformed, are results of an executed request.
 const (
 	OK         Outcome = iota + 1 // executed successfully
 	KeyExists                     // executed: the key of a put already exists
@@ -342,6 +344,7 @@ const (
 	Superseded                    // not executed: the session has a later request
 	Differs                       // executed: a CompareAndSet found a different value
 	TooLong                       // executed: an Append would have made the value too long
+	Malformed                     // not executed: a key or value exceeds the store's limit
 
 	// OutcomeCount is one more than the highest outcome.
 	OutcomeCount
@@ -352,7 +355,7 @@ const (
 var outcomeNames = [OutcomeCount]string{
 	0: "pending", OK: "ok", KeyExists: "key exists", KeyMissing: "key missing", Rejected: "refused",
 	Unknown: "unknown", NoSession: "no such session", Superseded: "superseded",
-	Differs: "value differs", TooLong: "value too long",
+	Differs: "value differs", TooLong: "value too long", Malformed: "malformed command",
 }
 
 // String returns the name under which files store the outcome.
@@ -366,12 +369,14 @@ func (o Outcome) String() string {
 // Answered reports whether the store executed the request and returned a result, which may be an
 // error such as KeyExists.
 func (o Outcome) Answered() bool {
-	return o >= OK && o <= KeyMissing || o >= Differs && o < OutcomeCount
+	return o >= OK && o <= KeyMissing || o >= Differs && o < OutcomeCount && o != Malformed
 }
 
 // NotDone reports whether the request has not taken effect and never will: either it entered no
-// log, or the store rejected it because of its session.
-func (o Outcome) NotDone() bool { return o == Rejected || o == NoSession || o == Superseded }
+// log, or the store rejected it because of its session or its size.
+func (o Outcome) NotDone() bool {
+	return o == Rejected || o == NoSession || o == Superseded || o == Malformed
+}
 
 // Ending is the reason why a run ended.
 type Ending uint8

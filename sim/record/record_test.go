@@ -75,7 +75,8 @@ func TestOutcomesEndingsAndActionsInWords(t *testing.T) {
 // rejections and timeouts do not.
 func TestWhatCountsAsAnswered(t *testing.T) {
 	for outcome := record.Outcome(0); outcome < record.OutcomeCount; outcome++ {
-		isNotDone := outcome == record.Rejected || outcome == record.NoSession || outcome == record.Superseded
+		isNotDone := outcome == record.Rejected || outcome == record.NoSession || outcome == record.Superseded ||
+			outcome == record.Malformed
 		if outcome.NotDone() != isNotDone {
 			t.Errorf("%v counts as not done: %v", outcome, !isNotDone)
 		}

@@ -3,6 +3,7 @@ package scenario
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/world/client"
@@ -24,9 +25,29 @@ func (s *Scenario) Digest() uint64 {
 	}
 	settings := world.Settings()
 	left := laterDefaults(settings)
-	return record.Digest(string(toml.File(slices.DeleteFunc(settings, func(d Setting) bool {
-		return left[idOf(d)]
-	}))))
+	settings = slices.DeleteFunc(settings, func(d Setting) bool { return left[idOf(d)] })
+	for i := range settings {
+		spellOut(&settings[i], &world.Cluster.Client)
+	}
+	return record.Digest(string(toml.File(settings)))
+}
+
+// spellOut undoes the abbreviation of long keys and values in d, which earlier releases lack.
+func spellOut(d *Setting, c *client.Config) {
+	quote := func(data string) string {
+		if utf8.ValidString(data) {
+			return toml.Quote(data)
+		}
+		return scriptedValue.Write(data)
+	}
+	switch path := d.Path(); {
+	case path == "workload.keys" && len(c.Keys) > 0:
+		d.Value = "[" + joined(c.Keys, quote) + "]"
+	case path == "workload.script.value":
+		d.Value = quote(c.Script[d.Element].Value)
+	case path == "workload.script.old_value":
+		d.Value = quote(c.Script[d.Element].OldValue)
+	}
 }
 
 // laterDefaults returns the settings that the digest omits. A setting is omitted if its key was

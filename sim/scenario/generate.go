@@ -212,7 +212,7 @@ func (t *template) allows(name string) bool {
 var notForBlackBoxes = []string{
 	"raft.candidate_timeout", "raft.waits", "raft.first_leader", "stale", "by_hand_after",
 	"storage.rot", "storage.lost_write", "storage.misdirect", "storage.capacity",
-	"caller.distinct_snapshots", "caller.staggered_snapshots",
+	"caller.distinct_snapshots", "caller.staggered_snapshots", "workload.binary_values",
 }
 
 // supports reports whether a guest supports a feature that is named as in [space.Limits].
@@ -239,7 +239,7 @@ func supports(p *guest.Protocol, name string) bool {
 		return p.CanFollow(record.TransferLeader.String())
 	case "raft.timers", "caller.repeat_persisted", "caller.early_timeouts",
 		"caller.skip_compaction", "caller.reuse_buffers", "caller.mixed_limits",
-		"caller.invalid_changes", "caller.initial_snapshot", "fault.together":
+		"caller.invalid_changes", "caller.initial_snapshot", "fault.together", space.OwnStoreTests:
 		return false
 	case "caller.false_unreachable":
 		return p.Reachability

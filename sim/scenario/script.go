@@ -22,6 +22,12 @@ func script() toml.Field[Scenario] {
 	return f
 }
 
+// A scripted key or value may exceed the store's limit, so that a script can test the rejection.
+var (
+	scriptedKey   = toml.Data(2 * client.MaxKeySize)
+	scriptedValue = toml.Data(client.MaxValueSize + client.MaxValueSize/4)
+)
+
 // scriptFields are the keys of a [[workload.script]].
 var scriptFields = slices.Concat([]toml.Field[client.Scripted]{
 	toml.Required(toml.Key("at", "",
@@ -63,24 +69,20 @@ func operationNames(keep func(*operation.Row) bool) (names []string) {
 // store, as in get = "a".
 func scriptKey(row *operation.Row) toml.Field[client.Scripted] {
 	action := record.Action(row.Number)
-	return toml.Parts(row.Name, "", row.Script, toml.Optional(toml.Label),
-		func(s *client.Scripted) string {
-			if s.Action != action {
-				return ""
-			}
-			return s.Key
-		},
-		func(s *client.Scripted, key string) { s.Action, s.Key = action, key })
+	return toml.Parts(row.Name, "", row.Script, scriptedKey,
+		func(s *client.Scripted) string { return s.Key },
+		func(s *client.Scripted, key string) { s.Action, s.Key = action, key }).
+		WriteIf(func(s *client.Scripted) bool { return s.Action == action })
 }
 
 // valueField returns the field for the value that a request stores, which may be empty.
 func valueField() toml.Field[client.Scripted] {
 	about := "the value of a " + text.JoinOr(operationNames((*operation.Row).StoresValue))
-	f := toml.Key("value", "", about, toml.Text,
+	f := toml.Key("value", "", about, scriptedValue,
 		func(s *client.Scripted) *string { return &s.Value }).WithAliases("new", "new_value", "to")
 	f.Write = func(w *toml.Writer, n *toml.Node, s *client.Scripted) {
 		if s.Action.SetsValue() {
-			w.Line("value", toml.Quote(s.Value), n)
+			w.Line("value", scriptedValue.Write(s.Value), n)
 		}
 	}
 	return f
@@ -90,9 +92,7 @@ func valueField() toml.Field[client.Scripted] {
 func oldValueField() toml.Field[client.Scripted] {
 	about := "the value that the key must have for a " +
 		text.JoinOr(operationNames((*operation.Row).HasExpected)) + " to succeed"
-	value := toml.Text
-	value.Write = toml.Quote
-	return toml.Key("old_value", "", about, value,
+	return toml.Key("old_value", "", about, scriptedValue,
 		func(s *client.Scripted) *string { return &s.OldValue }).
 		WriteIf(func(s *client.Scripted) bool { return operation.Of(s.Action).HasExpected() }).
 		WithAliases("expected", "expected_value", "from", "old").
@@ -113,8 +113,10 @@ func checkRequest(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 		r.Errorf(ops[0].At, `%s requires a value; add one, for example value = "x"`, ops[0].Key)
 	case !s.Action.SetsValue() && n.Child("value") != nil:
 		r.Errorf(n.Child("value").At, "%s does not accept a value; remove it", ops[0].Key)
-	case len(s.Value) > client.MaxValueSize:
-		r.Refuse(n.Child("value"), "at most %d bytes", client.MaxValueSize)
+	case client.IsOversized(s.Key, s.Value, s.OldValue) &&
+		stateOf(r).scenario.Cluster.Server.IsBlackBox():
+		r.Errorf(ops[0].At, "a black box or whole server gets keys of at most %d bytes, and "+
+			"values of at most %d", client.MaxKeySize, client.MaxValueSize)
 	default:
 		checkSupported(r, ops[0], s.Action)
 		checkOldValue(r, n, s)
@@ -130,8 +132,6 @@ func checkOldValue(r *toml.Reader, n *toml.Node, s *client.Scripted) {
 			`for example old_value = "x"`, row.Name)
 	case !row.HasExpected() && old != nil:
 		r.Errorf(old.At, "%s does not compare values; remove old_value", row.Name)
-	case len(s.OldValue) > client.MaxValueSize:
-		r.Refuse(old, "at most %d bytes", client.MaxValueSize)
 	}
 }
 

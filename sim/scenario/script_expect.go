@@ -15,14 +15,12 @@ import (
 
 // expectationFields returns the keys that say what a scripted request must return.
 func expectationFields() []toml.Field[client.Scripted] {
-	value := toml.Text
-	value.Write = toml.Quote // a read can return the empty string
 	return []toml.Field[client.Scripted]{
 		toml.Key("expect", "", "the outcome that the request must have, after any retries",
 			outcomeKind(), func(s *client.Scripted) *record.Outcome { return &s.ExpectOutcome }).
 			WithAliases("outcome", "result", "want"),
 		toml.Parts("expect_value", "", `the value that a read must return; implies expect = "ok"`,
-			value,
+			scriptedValue,
 			func(s *client.Scripted) string { return *s.ExpectValue },
 			func(s *client.Scripted, v string) { s.ExpectValue = &v }).
 			WriteIf(func(s *client.Scripted) bool { return s.ExpectValue != nil }).

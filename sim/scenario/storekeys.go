@@ -3,9 +3,11 @@ package scenario
 import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/random"
+	"raftkv/sim/internal/world/client"
 )
 
-const longestKey = 1024
+// storeKey parses a key that the store accepts.
+var storeKey = toml.Data(client.MaxKeySize)
 
 // A keySpace is the set of keys that clients access: either a list of names, or k1 to k<count>.
 type keySpace struct {
@@ -21,8 +23,7 @@ var keys = toml.ValueKind[keySpace]{
 	Form: toml.Form{
 		Want: keysWant, Example: `["a", "b"]`,
 		Schema: toml.JSONSchema{"anyOf": []toml.JSONSchema{
-			{"type": "array", "minItems": 1, "uniqueItems": true,
-				"items": toml.JSONSchema{"type": "string", "maxLength": longestKey}},
+			{"type": "array", "minItems": 1, "uniqueItems": true, "items": storeKey.Schema},
 			toml.SchemaOf(numberedKeys.Form),
 		}},
 	},
@@ -38,7 +39,7 @@ var keys = toml.ValueKind[keySpace]{
 	},
 	Write: func(v keySpace) string {
 		if len(v.names) > 0 {
-			return "[" + joined(v.names, toml.Quote) + "]"
+			return "[" + joined(v.names, storeKey.Write) + "]"
 		}
 		p := zipfParams{count: v.count, dist: "uniform"}
 		if v.skew != nil {
@@ -91,9 +92,9 @@ func readKeys(r *toml.Reader, n *toml.Node) (list []string, valid bool) {
 	seen := map[string]bool{}
 	valid = true
 	for _, c := range n.Children {
-		v, isString := c.Value.(string)
-		if !isString || len(v) > longestKey {
-			valid = r.Refuse(c, "a string of at most %d bytes", longestKey)
+		v, ok := storeKey.Read(r, c)
+		if !ok {
+			valid = false
 		} else if seen[v] {
 			valid = r.Reject(c, "duplicate key")
 		}

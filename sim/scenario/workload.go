@@ -93,6 +93,10 @@ var workloadFields = []toml.Field[Scenario]{
 	toml.Key("empty_values", "0.0", "the probability that a written value is empty", ratio,
 		func(s *Scenario) *random.Ratio { return &s.Cluster.Client.EmptyValues }).
 		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.EmptyValues != 0 }),
+	toml.Key("binary_values", "0.0", "the probability that a written value may begin and end with "+
+		"bytes that are not plain text, such as a zero byte or invalid UTF-8", ratio,
+		func(s *Scenario) *random.Ratio { return &s.Cluster.Client.BinaryValues }).
+		WriteIf(func(s *Scenario) bool { return s.Cluster.Client.BinaryValues != 0 }),
 	toml.Key("preload", "false", "write the keys that the description of a whole server lists "+
 		"under preload, before the clients start", toml.Boolean,
 		func(s *Scenario) *bool { return &s.Cluster.Client.Preload }).
@@ -145,6 +149,9 @@ func checkWorkload(r *toml.Reader, n *toml.Node, s *Scenario) {
 	if s.Cluster.Client.Route == client.Challenge && s.Cluster.Clients <= client.Challengers {
 		r.Errorf(n.Child("route").At, `route = "challenge" sets %d clients aside, and needs `+
 			"one more; set num_clients = %d", client.Challengers, client.Challengers+1)
+	}
+	if s.Cluster.Client.BinaryValues != 0 && s.Cluster.Server.IsBlackBox() {
+		r.Reject(n.Child("binary_values"), "black boxes and whole servers get only text")
 	}
 	retry, giveUp := n.Child("retry"), n.Child("give_up")
 	if s.Cluster.Client.GiveUp > 0 && (retry == nil || retry.Value == "off") {

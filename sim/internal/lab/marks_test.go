@@ -181,8 +181,15 @@ func TestEveryMarkOccursInSomeRun(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"cut short": "duration = '10ms'\nheal = 'core'",
-		"tcp":       "network = {retransmit = '1ms', loss = 0.1}",
-		"backup":    "fault = [{at = '1ms', do = 'revert_disk', node = 'n2', for = '10ms'}]",
+		"store": `fault = [{at = '1ms', do = 'fail_restore', node = 'n2', for = '10ms'}]
+num_nodes = 2
+workload.script = [
+  {at = '0s', client = 'c1', cas = 'k', old_value = 'a', value = 'b'},
+  {at = '0s', client = 'c1', put = 'k', value = 'a'},
+  {at = '0s', client = 'c1', append = 'k', value = {bytes = 'x', size = 4194304}},
+]`,
+		"tcp":    "network = {retransmit = '1ms', loss = 0.1}",
+		"backup": "fault = [{at = '1ms', do = 'revert_disk', node = 'n2', for = '10ms'}]",
 	} {
 		r := l.Run(parse(t, name, text), 1, nil)
 		all.Add(&r.Marks)

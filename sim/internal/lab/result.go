@@ -229,7 +229,6 @@ func (l *Lab) result(s *scenario.Scenario, seed uint64, ending record.Ending) Re
 	r.Unavailable, r.UnavailableFrom = world.LongestOutage(outages)
 	r.Numbers, r.SentBytes = l.meter.Numbers(l.last.At, outages), l.world.SentBytes()
 	r.stoppage, r.regions = l.meter.Stoppage(), l.meter.Regions()
-	r.Ops.Error += l.marks.UnmarkedErrors()
 	r.Ops.Total = world.Requests(l.world)
 	r.Ops.Pending = r.Ops.Total - r.Ops.OK - r.Ops.Error - r.Ops.Refused - r.Ops.Unknown
 	checks := check.Checks()
@@ -315,7 +314,7 @@ func (l *Lab) neverBegun(g *Guest) (faults []string) {
 func opsOf(marks *coverage.Counts) Ops {
 	return Ops{
 		OK:      int(marks[coverage.RequestOK]),
-		Error:   int(marks[coverage.RequestKeyExists] + marks[coverage.RequestKeyMissing]),
+		Error:   int(coverage.Errors(marks)),
 		Refused: int(marks[coverage.RequestRefused]),
 		Unknown: int(marks[coverage.RequestUnknown]),
 	}

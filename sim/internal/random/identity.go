@@ -142,4 +142,8 @@ const (
 	PreloadSample  Purpose = 108 // the preloaded keys that the final reads include
 
 	ResumeOrder Purpose = 110 // the input that a resumed black box reads next
+
+	BinaryValue   Purpose = 150 // whether a value is binary
+	ValueAffixes  Purpose = 151 // the first and last bytes of a binary value
+	RestoredBytes Purpose = 152 // the part of a snapshot that a failing restore reads
 )

@@ -209,11 +209,12 @@ func (s *sampler) sequence() {
 }
 
 // verb returns any verb that Raft tolerates and that can be injected without knowing the source
-// code.
+// code. Failing restores are left to [sampler.data].
 func (s *sampler) verb() string {
 	var names []string
 	for _, v := range faultverb.Rows() {
-		if v.Safety == faultverb.Safe && v.Support != faultverb.Threads && s.canInject(v.Name) {
+		if v.Safety == faultverb.Safe && v.Support != faultverb.Threads &&
+			v.Number != faultverb.FailRestore && s.canInject(v.Name) {
 			names = append(names, v.Name)
 		}
 	}

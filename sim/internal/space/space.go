@@ -88,6 +88,7 @@ type sampler struct {
 	unequal          bool // a server may wait much longer than the others before it campaigns
 
 	mayAppend bool // the workload changes keys, and its values are short
+	keyCount  int  // the number of keys that the workload uses
 
 	sparedUntil   vtime.Duration // no fault may hit a whole server before this time
 	scale         scale          // 0 for a run of the usual size
@@ -120,7 +121,10 @@ func Sample(source Source, limits Limits) []Fragment {
 	s.otherGroups()
 	s.faults()
 	s.appends()
-	s.clientFaults() // last, so that a sample is otherwise the same without them
+	s.data()
+	if !s.limits() {
+		s.clientFaults() // last, so that a sample is otherwise the same without them
+	}
 	return s.fragments
 }
 

@@ -430,9 +430,10 @@ func (in *faultInjector) updateDisk(id raft.ServerID) {
 }
 
 // updateStore stalls or resumes a server's state machine. After a stall, the server applies the
-// entries that were committed in the meantime.
+// entries that were committed in the meantime. It also decides whether restores fail.
 func (in *faultInjector) updateStore(id raft.ServerID) {
 	s := &in.cluster.servers[id]
+	s.FailRestores(in.Last(faultverb.FailRestore, id) != nil)
 	if s.StallStore(in.Last(record.StallStore, id) != nil) && s.State() != server.Down {
 		in.hosts.interrupt(s)
 	}

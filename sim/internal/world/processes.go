@@ -129,7 +129,11 @@ func (p *processes) restart(id raft.ServerID) {
 	p.damage.beforeRestart(id)
 	s := &p.cluster.servers[id]
 	if !s.Restart() {
-		p.cluster.ruined = p.cluster.ruined.With(id)
+		if s.HasFailedRestore() {
+			p.stop(id, restartDelay)
+		} else {
+			p.cluster.ruined = p.cluster.ruined.With(id)
+		}
 		return
 	}
 	p.startedAt[id] = p.recorder.Now()

@@ -35,6 +35,7 @@ func (c *clientChecker) reset(f family, session *sessionChecker, l *linearizabil
 //
 // A request outside a session has at most one log entry, unless its client retries it.
 type execution struct {
+	oversized    bool // it exceeds a limit of the store
 	repeatable   bool // it is in a session or opens one, so it may be retried
 	retried      bool // a server has received a later attempt than the first
 	proposed     raft.ServerSet
@@ -79,11 +80,11 @@ func (c *clientChecker) onInvoked(r *record.Record) {
 	}
 	req.Action, req.Key, req.Value, req.Expected = r.Action, r.Key, r.Value, r.Text
 	req.Invoked, req.InvokedAt = c.records, r.At
-	req.digest, req.open = r.Digest, true
+	req.digest, req.open, req.oversized = r.Digest, true, r.Success
 	req.repeatable = req.repeatable || r.Index != 0 || r.Action == record.OpenSession
 	c.model.addCommand(r.Digest, command{
 		request: idOf(r), action: r.Action, key: r.Key, value: r.Value, expected: r.Text,
-		session: r.Index, sequence: r.Number,
+		session: r.Index, sequence: r.Number, oversized: r.Success,
 	})
 	if req.isForKey() {
 		c.linearizability.noteKeyInvoked(req)
@@ -181,7 +182,7 @@ func (c *clientChecker) checkReturned(r *record.Record, req *request) {
 	switch {
 	case r.Outcome == record.Rejected:
 		c.checkRejected(r, req)
-	case c.predatesSurvivor(req):
+	case c.checkLimits(r, req), c.predatesSurvivor(req):
 	case r.Outcome.Answered():
 		c.checkAnswer(r, req)
 	case r.Outcome.NotDone():

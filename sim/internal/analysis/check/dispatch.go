@@ -327,7 +327,9 @@ func (c *Checker) endIncarnation(s *serverView) {
 func (c *Checker) onAnswered(r *record.Record) {
 	req := c.view.request(r)
 	req.answeredIn = r.Event
-	if r.EntryTerm == 0 && r.Outcome.Answered() {
+	if c.client.checkLimits(r, req) {
+		c.read.countWaiting(r)
+	} else if r.EntryTerm == 0 && r.Outcome.Answered() {
 		c.read.checkRead(r, req)
 	} else {
 		c.session.onAnswered(r, req)

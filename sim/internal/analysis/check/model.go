@@ -48,6 +48,7 @@ type command struct {
 	sequence   uint64
 	base       raft.Index // the new base of session IDs; 0 for a client's command
 	requests   uint32     // number of retained requests with this command
+	oversized  bool       // it exceeds a limit, so it does not even use its session
 }
 
 // A session holds the sequence number and the result of the last request in an open session.
@@ -108,6 +109,8 @@ func (m *model) apply(index raft.Index, c *command) (expected reply, previous ve
 	case c.base != 0:
 		m.base = max(m.base, c.base)
 		return reply{}, versionedCell{}
+	case c.oversized:
+		return reply{outcome: record.Malformed}, versionedCell{}
 	case c.action == record.OpenSession:
 		m.open(index)
 		return reply{outcome: record.OK, effect: true}, versionedCell{}

@@ -95,7 +95,8 @@ func (c *readChecker) countWaiting(r *record.Record) {
 	switch {
 	case r.Kind == record.TakenToRead:
 		c.waiting[r.Server]++
-	case r.Kind == record.Answered && r.EntryTerm == 0 && r.Outcome.Answered():
+	case r.Kind == record.Answered && r.EntryTerm == 0 &&
+		(r.Outcome.Answered() || r.Outcome == record.Malformed):
 		c.waiting[r.Server] = max(0, c.waiting[r.Server]-1)
 	}
 }

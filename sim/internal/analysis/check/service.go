@@ -64,7 +64,7 @@ func (c *serviceChecker) onHealed(r *record.Record) {
 
 // onReturned handles the outcome of a request.
 func (c *serviceChecker) onReturned(r *record.Record) {
-	if !c.checksClients || r.Action == record.OpenSession {
+	if !c.checksClients || r.Action == record.OpenSession || r.Outcome == record.Malformed {
 		return
 	}
 	if r.Outcome.Answered() {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	raft "raftkv/raft/api"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -163,6 +164,16 @@ type LostWrite struct {
 	Key      string `json:"key"`      // the key written
 	// the value, as the timeline shows it; "" for a delete
 	Value string `json:"value"`
+}
+
+// MarshalJSON keeps the bytes that are not valid UTF-8, with the escape of traces.
+func (w LostWrite) MarshalJSON() ([]byte, error) {
+	type fields LostWrite // without this method
+	return text.JSON(struct {
+		fields
+		Key   text.Bytes `json:"key"`
+		Value text.Bytes `json:"value"`
+	}{fields(w), text.Bytes(w.Key), text.Bytes(w.Value)}), nil
 }
 
 // losses implements [Checker.Survivors].

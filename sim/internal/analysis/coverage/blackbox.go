@@ -17,7 +17,7 @@ var visibleInBlackBox = setOf(
 		CrashUnsynced, MajorityDown, AllDown, CoreHealed, MessageLost, LostToDown, DeliveredTwice,
 		Overtaken, MessageFast, MessageSlow, MessageLate, FromEarlierLife, ToLaterLife, RequestOK,
 		RequestKeyExists, RequestKeyMissing, RequestRefused, RequestUnknown, RetryRepeated,
-		RetrySuperseded, SessionGone,
+		RetrySuperseded, SessionGone, RequestValueDiffers, RequestValueTooLong,
 	},
 	firstFaultMark, firstRoleMark,
 )
@@ -43,7 +43,7 @@ var visibleWithStore = setOf(
 		record.Applied, record.Refused, record.SnapshotTaken, record.SnapshotInstalled,
 		record.SnapshotRecovered,
 	},
-	[]Mark{RequestKeyExists, RetryRepeated, RetrySuperseded, SessionGone},
+	[]Mark{RequestKeyExists, RequestValueTooLong, RetryRepeated, RetrySuperseded, SessionGone},
 	0, 0,
 )
 

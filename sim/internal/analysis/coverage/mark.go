@@ -75,6 +75,8 @@ const (
 	RequestOK
 	RequestKeyExists
 	RequestKeyMissing
+	RequestValueDiffers
+	RequestValueTooLong
 	RequestRefused
 	RequestUnknown
 	RefusedByDeposed

@@ -322,6 +322,8 @@ func delayedMessage(delay vtime.Duration, others int) []record.Record {
 var requestCases = []markCase{
 	{RequestOK, three(returned(record.OK)), three(returned(record.KeyExists))},
 	{RequestKeyExists, three(returned(record.KeyExists)), three(returned(record.KeyMissing))},
+	{RequestValueDiffers, three(returned(record.Differs)), three(returned(record.TooLong))},
+	{RequestValueTooLong, three(returned(record.TooLong)), three(returned(record.Differs))},
 	{RequestKeyMissing, three(returned(record.KeyMissing)), three(returned(record.OK))},
 	{RequestRefused, three(returned(record.Rejected)), three(returned(record.Unknown))},
 	{RequestUnknown, three(returned(record.Unknown)), three(returned(record.Rejected))},

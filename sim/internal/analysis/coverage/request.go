@@ -16,14 +16,8 @@ func (w *Watch) onProposed(s *serverView) {
 func (w *Watch) onReturned(r *record.Record) {
 	if m := ofOutcome(r.Outcome); m != 0 && r.Action != record.OpenSession {
 		w.mark(m)
-	} else if m == 0 && r.Outcome.Answered() {
-		w.unmarkedErrors++
 	}
 }
-
-// UnmarkedErrors returns the number of requests that the store has executed with an outcome that
-// has no mark, such as "value differs".
-func (w *Watch) UnmarkedErrors() int { return w.unmarkedErrors }
 
 func (w *Watch) onAppliedInSession(r *record.Record) {
 	if m := ofSession(r); m != 0 {
@@ -99,6 +93,17 @@ func ofSession(r *record.Record) Mark {
 	return 0
 }
 
+// Errors returns the number of requests that the store has executed with an error, such as "key
+// exists".
+func Errors(c *Counts) (count uint64) {
+	for o := record.OK + 1; o < record.OutcomeCount; o++ {
+		if o.Answered() {
+			count += c[ofOutcome(o)]
+		}
+	}
+	return count
+}
+
 func ofOutcome(o record.Outcome) Mark {
 	switch o {
 	case record.OK:
@@ -107,7 +112,11 @@ func ofOutcome(o record.Outcome) Mark {
 		return RequestKeyExists
 	case record.KeyMissing:
 		return RequestKeyMissing
-	case record.Rejected, record.NoSession, record.Superseded:
+	case record.Differs:
+		return RequestValueDiffers
+	case record.TooLong:
+		return RequestValueTooLong
+	case record.Rejected, record.NoSession, record.Superseded, record.Malformed:
 		return RequestRefused
 	case record.Unknown:
 		return RequestUnknown

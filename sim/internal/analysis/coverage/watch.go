@@ -15,8 +15,6 @@ import (
 type Watch struct {
 	current Set // marks that occur with the current record
 	counts  Counts
-	// unmarkedErrors counts the executed requests whose outcome has no mark.
-	unmarkedErrors int
 
 	known   raft.ServerSet // servers named by any record
 	members raft.ServerSet // servers that have started and are not retired
@@ -78,7 +76,7 @@ func (w *Watch) Reset() {
 			}
 		}
 	}
-	w.current, w.counts, w.unmarkedErrors = Set{}, Counts{}, 0
+	w.current, w.counts = Set{}, Counts{}
 	w.known, w.members, w.up, w.leaders = 0, 0, 0, 0
 	w.initialMembership, w.lastElected, w.leaderTerm, w.committed = raft.Membership{}, 0, 0, 0
 	w.lastDelivered, w.unreached = delivery{}, unreached{}

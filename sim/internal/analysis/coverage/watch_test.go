@@ -38,7 +38,7 @@ func randomRecords(seed uint64, count int) []record.Record {
 			Message: raft.MessageType(random.IntN(int(raft.MessageTypeCount) + 1)), Number: number(),
 			Index: raft.Index(number()), EntryTerm: raft.Term(number()), Count: uint32(number()),
 			Success: random.IntN(2) == 0, Client: uint32(number()),
-			Outcome: record.Outcome(random.IntN(9)),
+			Outcome: record.Outcome(random.IntN(int(record.OutcomeCount) + 1)),
 			Verb:    record.Verb(random.IntN(int(record.VerbCount) + 1)),
 			Text:    frozen.Refusal(raft.Refusal(random.IntN(5))),
 			Entry:   raft.EntryKind(random.IntN(5)),

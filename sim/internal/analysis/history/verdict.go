@@ -72,13 +72,13 @@ func (h *History) Verdict() *Verdict {
 	}
 	for _, key := range h.History.CheckKeys() {
 		if key.Answer == nil {
-			v.Undecided = append(v.Undecided, key.Key)
+			v.Undecided = append(v.Undecided, text.Bytes(key.Key))
 			continue
 		}
 		at := h.positions[key.Answer.Number-1]
 		v.violations = append(v.violations, key)
 		v.Unexplained = append(v.Unexplained, jsonAnswer{
-			Key: key.Key, Client: h.clients[key.Answer.Client-1],
+			Key: text.Bytes(key.Key), Client: h.clients[key.Answer.Client-1],
 			Line: max(at.invokeLine, at.returnLine), Message: key.Message,
 		})
 	}
@@ -235,7 +235,7 @@ func InvalidJSON(err error) []byte {
 func verdictOf(status Status) jsonVerdict {
 	return jsonVerdict{
 		Format: VerdictFormat, Version: VerdictVersion, Status: status,
-		Unexplained: []jsonAnswer{}, Undecided: []string{},
+		Unexplained: []jsonAnswer{}, Undecided: []text.Bytes{},
 	}
 }
 
@@ -261,12 +261,12 @@ type jsonVerdict struct {
 	// for each key, the first response that no linearization explains
 	Unexplained []jsonAnswer `json:"unexplained"`
 	// keys for which the search exceeded its budget
-	Undecided []string `json:"undecided"`
+	Undecided []text.Bytes `json:"undecided"`
 }
 
 type jsonAnswer struct {
 	// the key on which the violation occurred
-	Key string `json:"key"`
+	Key text.Bytes `json:"key"`
 	// the client that received the response
 	Client  string `json:"client"`
 	Line    int    `json:"line"`    // line number in the file

@@ -209,7 +209,7 @@ func (p *visualization) model(step func(before, input, output any) (bool, any)) 
 
 // describe formats a request and its final outcome as seen by the client.
 func (p *visualization) describe(o *record.Operation) string {
-	description := text.Line(vocabulary.Operation(o)) + ": " + p.outcomeOf(o)
+	description := text.Data(vocabulary.Operation(o)) + ": " + p.outcomeOf(o)
 	if p.label != nil {
 		client, location := p.label(o)
 		description += ", " + text.Line(client) + ", " + location

@@ -264,7 +264,7 @@ func (r *reader) readString() (Value, error) {
 			return v, nil
 		}
 		b.WriteString(part)
-		if c, size := parseUnicodeEscape(r.text); size > 0 {
+		if c, size := r.parseUnicodeEscape(r.text); size > 0 {
 			r.skip(size)
 			b.Write(c)
 			continue
@@ -277,8 +277,8 @@ func (r *reader) readString() (Value, error) {
 // parseUnicodeEscape decodes an escape such as u0041, without its backslash, at the start of text.
 // It returns the UTF-8 encoding and the number of bytes consumed, which is 0 if there is no escape.
 // A surrogate pair yields one character. A lone surrogate is encoded as in WTF-8, so it differs
-// from every valid character.
-func parseUnicodeEscape(text string) (c []byte, size int) {
+// from every valid character. In JSON, udc80 to udcff stand for single bytes, as in traces.
+func (r *reader) parseUnicodeEscape(text string) (c []byte, size int) {
 	first, isUnit := parseCodeUnit(text)
 	if !isUnit {
 		return nil, 0
@@ -289,6 +289,9 @@ func parseUnicodeEscape(text string) (c []byte, size int) {
 		if whole := utf16.DecodeRune(first, second); whole != utf8.RuneError {
 			return utf8.AppendRune(nil, whole), two
 		}
+	}
+	if r.inJSON && first >= 0xdc80 && first <= 0xdcff {
+		return []byte{byte(first)}, one
 	}
 	if utf16.IsSurrogate(first) {
 		const next, low = 0x80, 0x3f

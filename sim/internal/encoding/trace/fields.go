@@ -127,7 +127,7 @@ func (r *recordLine) list(l *lineBuilder) {
 	// the client's request number, starting at 1; opening a session counts as a request
 	l.field("operation", r.Operation != 0, (*count)(&r.Operation))
 	// "ok", "key exists", "key missing", "value differs", "value too long", "refused" (rejected),
-	// or "unknown". A session can also reject a request with "no such session" or "superseded"
+	// "unknown", "malformed command" (oversized), or a session's "no such session" or "superseded"
 	l.name("outcome", r.Outcome != 0, (*uint8)(&r.Outcome), outcomes)
 	// for "answered", whether a whole server has "responded", was "unreached", or stayed "silent"
 	l.name("reply", r.Reply != 0, (*uint8)(&r.Reply), replies)

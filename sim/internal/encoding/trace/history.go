@@ -47,8 +47,8 @@ func (o *operationLine) list(l *lineBuilder) {
 	// the position of the invocation in the trace, which breaks ties between equal times
 	l.field("invoked_record", true, (*number)(&o.Invoked))
 	// "ok", "key exists", "key missing", "value differs" (cas only), "value too long" (append
-	// only), "refused" (rejected), "unknown", "no such session", "superseded", or "pending" if the
-	// request has not returned
+	// only), "refused" (rejected), "unknown", "no such session", "superseded", "malformed command"
+	// (oversized), or "pending" if the request has not returned
 	l.field("outcome", true, (*jsonString)(&outcome))
 	// the virtual time at which the request returned. This and the following fields are omitted if
 	// they are zero or empty

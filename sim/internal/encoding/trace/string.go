@@ -1,9 +1,7 @@
 package trace
 
 import (
-	"bytes"
 	"encoding/json"
-	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -12,15 +10,14 @@ import (
 	"raftkv/sim/internal/render/text"
 )
 
-// A jsonString holds any bytes, because an implementation under test chooses some strings. JSON
-// has only Unicode, so a byte that is not valid UTF-8 is written as the unpaired surrogate
-// U+DC00 plus the byte. No valid text contains such a code point.
+// A jsonString holds any bytes, because an implementation under test chooses some strings. See
+// [text.AppendJSON] for the escape of invalid UTF-8.
 type jsonString string
 
 func (v *jsonString) appendJSON(to []byte) ([]byte, bool) {
 	for _, c := range []byte(*v) {
 		if c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return append(appendEscaped(append(to, '"'), string(*v)), '"'), true
+			return append(text.AppendJSON(append(to, '"'), string(*v)), '"'), true
 		}
 	}
 	return appendQuoted(to, string(*v)), true
@@ -28,26 +25,6 @@ func (v *jsonString) appendJSON(to []byte) ([]byte, bool) {
 
 // appendQuoted appends s in quotes. The string must not need escaping.
 func appendQuoted(to []byte, s string) []byte { return append(append(append(to, '"'), s...), '"') }
-
-// appendEscaped appends the contents of the JSON string for s.
-func appendEscaped(to []byte, s string) []byte {
-	start := 0
-	for i, c := range s {
-		if c == utf8.RuneError && !strings.HasPrefix(s[i:], string(utf8.RuneError)) {
-			to, start = fmt.Appendf(appendText(to, s[start:i]), `\udc%02x`, s[i]), i+1
-		}
-	}
-	return appendText(to, s[start:])
-}
-
-// appendText is like appendEscaped for valid UTF-8.
-func appendText(to []byte, s string) []byte {
-	var data bytes.Buffer
-	enc := json.NewEncoder(&data)
-	enc.SetEscapeHTML(false) // traces are not embedded in HTML
-	enc.Encode(s)            // cannot fail for a string and a bytes.Buffer
-	return append(to, text.EscapeJSON(data.Bytes()[1:data.Len()-len("\"\n")])...)
-}
 
 // escape matches an escape sequence of JSON, or a surrogate pair. Its group is an invalid byte.
 var escape = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|\\udc([89a-f].)|\\.`)

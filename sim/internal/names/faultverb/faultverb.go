@@ -48,6 +48,7 @@ const (
 	RevertDisk
 	Upgrade
 	Action
+	FailRestore
 
 	// Count is one more than the highest number.
 	Count
@@ -120,7 +121,7 @@ const (
 	Links                         // servers cannot reach each other
 	Messages                      // single messages are delayed, lost, or duplicated
 	Data                          // data that is or should be durable, on a minority of the disks
-	DiskError                     // writes or syncs fail, so the server stops and is restarted
+	DiskError                     // writes, syncs, or restores fail; the server stops and restarts
 	Addition                      // a membership change (thesis §4) that adds a server
 	Removal                       // one that removes a server
 	Replacement                   // one that does both
@@ -290,6 +291,10 @@ var rows = []Row{
 		onNode, none, none,
 		"fsyncs fail, so the server stops; it restarts after 1s. A whole server gets EIO",
 		list("eio fsync_error")},
+	{FailRestore, "fail_restore", Lasting, DiskError, TrueClock, Safe, Never, NoBlackBox, Unmarked,
+		onNode, none, none,
+		"the store gets a truncated copy of each snapshot that the server installs or restarts " +
+			"from, so the server stops; it restarts after 1s", list("bad_snapshot restore_error")},
 	{Rot, "rot", Instant, Data, TrueClock, Safe, Always, NoBlackBox, Unmarked,
 		onNode, none, list("file"),
 		"a bit flips on the server's disk; the server reads the corrupt data at its next " +

@@ -75,6 +75,8 @@ func Refusal(r raft.Refusal) string {
 const (
 	DiskFull   = "its disk is full"
 	SyncFailed = "its disk failed to sync"
+
+	RestoreFailed = "its store rejects the snapshot"
 )
 
 // Kinds of silent disk damage, in Damaged records. They are file format and must not change.

@@ -65,6 +65,7 @@ var pinned = map[string]string{
 	"Unhealthy":            "too few voters are healthy",
 	"DiskFull":             "its disk is full",
 	"SyncFailed":           "its disk failed to sync",
+	"RestoreFailed":        "its store rejects the snapshot",
 	"SyncLied":             "a sync has made nothing durable, and said that it had",
 	"WriteLost":            "a write went nowhere",
 	"WriteMisdirected":     "a write went to the place of another",
@@ -213,7 +214,7 @@ func TestNamesInRecordsArePinned(t *testing.T) {
 		}},
 		{names(0, record.OutcomeCount-1), []string{
 			"pending", "ok", "key exists", "key missing", "refused", "unknown", "no such session", "superseded",
-			"value differs", "value too long",
+			"value differs", "value too long", "malformed command",
 		}},
 		{names(1, record.ActionCount-1), []string{
 			"put", "get", "delete", "open session", "write", "clear", "cas", "acquire", "release", "append",

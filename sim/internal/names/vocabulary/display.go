@@ -97,6 +97,7 @@ var reasons = []translation{
 
 	{frozen.DiskFull, "disk full"},
 	{frozen.SyncFailed, "fsync failed"},
+	{frozen.RestoreFailed, "cannot restore its snapshot"},
 	{frozen.SyncLied, "fsync reported success but persisted nothing"},
 	{frozen.WriteLost, "lost write"},
 	{frozen.WriteMisdirected, "misdirected write"},

@@ -10,6 +10,7 @@ import (
 	"raftkv/sim/internal/analysis/tracker"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
+	"raftkv/sim/internal/render/text"
 	"raftkv/sim/internal/vtime"
 	"raftkv/sim/record"
 )
@@ -178,7 +179,7 @@ func (d *Diagram) startRequest(r *record.Record) {
 	o := record.Operation{Action: r.Action, Key: r.Key, Value: r.Value, Expected: r.Text}
 	req := &requestBar{
 		from: r.At, to: vtime.Never, outcome: unknown,
-		text: record.ClientName(r.Client) + " " + vocabulary.Operation(&o),
+		text: record.ClientName(r.Client) + " " + text.Data(vocabulary.Operation(&o)),
 	}
 	d.open[uint64(r.Client)<<32|uint64(r.Operation)] = req
 	d.requests = append(d.requests, req)

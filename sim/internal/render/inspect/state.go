@@ -286,6 +286,12 @@ type Pair struct {
 	Value string `json:"value"`
 }
 
+// MarshalJSON keeps the bytes that are not valid UTF-8, with the escape of traces.
+func (p Pair) MarshalJSON() ([]byte, error) {
+	key, value := text.Bytes(p.Key), text.Bytes(p.Value)
+	return text.JSON(map[string]text.Bytes{"key": key, "value": value}), nil
+}
+
 // Message is a message in flight.
 type Message struct {
 	// when the message arrives, or when it arrived if it is queued

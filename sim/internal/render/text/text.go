@@ -58,6 +58,26 @@ func Truncate(s string, limit int) string {
 	return strings.ToValidUTF8(s[:limit], "") + "..."
 }
 
+// Data is like [Line], but also doubles backslashes, so that different keys or values never look
+// the same.
+func Data(s string) string { return Line(strings.ReplaceAll(s, `\`, `\\`)) }
+
+// Prefix returns the longest prefix of s that has at most limit bytes and splits no character. It
+// keeps invalid UTF-8.
+func Prefix(s string, limit int) string {
+	end := 0
+	for i := range s {
+		if i > limit {
+			return s[:end]
+		}
+		end = i
+	}
+	if len(s) > limit {
+		return s[:end]
+	}
+	return s
+}
+
 // TruncateASCII is like [Line], but also escapes non-ASCII characters and truncates the result to
 // limit bytes.
 func TruncateASCII(s string, limit int) string {

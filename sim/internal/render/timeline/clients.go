@@ -106,6 +106,9 @@ func (s *Printer) onInvoked(r *record.Record) {
 				opens: r.Action == record.OpenSession})
 	}
 	line := s.sprintf("sends %s to %v", what, r.Server)
+	if r.Success {
+		line += "; it exceeds the store's size limits"
+	}
 	if r.Action == record.OpenSession {
 		line = s.sprintf("asks %v for a new session", r.Server)
 	}

@@ -117,7 +117,7 @@ func (s *Server) decodeStore(data string) error {
 		xor(plain, data[0])
 		data = string(plain)
 	}
-	return s.store.Restore(data)
+	return s.loadStore(data)
 }
 
 func xor(data []byte, mask byte) {

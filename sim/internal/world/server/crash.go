@@ -54,6 +54,8 @@ func (s *Server) stop(kind record.Kind) {
 	r := record.Record{Kind: kind, Text: s.exitStatus}
 	if failure := s.disk.Failure(); failure != 0 {
 		r.Text = failure.String()
+	} else if s.restoreFailed && s.state != Down {
+		r.Text = frozen.RestoreFailed
 	}
 	s.state = Down
 	s.timers.stop()
@@ -69,9 +71,9 @@ var errLogLost = errors.New(frozen.LogUnrepairable)
 
 // Restart restarts the server from its disk and reports whether it succeeded. It fails if the disk
 // cannot be trusted. The server must then stay down permanently, because it cannot know what it has
-// promised.
+// promised. It also fails, but may be tried again, if [Server.HasFailedRestore] is then true.
 func (s *Server) Restart() (ok bool) {
-	s.busy = true
+	s.busy, s.restoreFailed = true, false
 	recovered, err := s.disk.Recover()
 	s.recordDamage()
 	if err == nil && recovered.Lacks != (raft.Loss{}) && !s.traits.repairs {
@@ -82,7 +84,11 @@ func (s *Server) Restart() (ok bool) {
 		s.busy = false
 		return false
 	}
-	s.state = Running
+	if !s.survivesStart(&recovered.Snapshot) {
+		s.emit(record.Record{Kind: record.Crashed, Text: frozen.RestoreFailed})
+		return false
+	}
+	s.state, s.busy = Running, true
 	s.boots++
 	s.driver.boot(&recovered)
 	s.driver.finishBoot(&recovered)

@@ -81,6 +81,7 @@ func CloneMessage(m *raft.Message) raft.Message {
 // Halt modifies the server's Config.
 func (s *Server) Halt() {
 	s.halted, s.deferSync, s.storeStalled = true, true, false
+	s.failsRestores = false
 	s.config.Disk, s.config.Raft = disk.Config{LoseUnsynced: true}, s.options
 	s.config.SyncsBlock = false
 	s.disk.Halt()

@@ -180,7 +180,9 @@ func (s *Server) install(from raft.ServerID) {
 	s.abandon(func(p *Proposal) bool {
 		return s.out.DiscardLog || p.Position.Index <= installed.Index
 	})
-	s.restore(installed)
+	if !s.survivesRestore(installed) {
+		return // the next action stops the server
+	}
 	event := s.snapshotRecord(record.SnapshotInstalled, installed)
 	event.Term, event.Peer = s.recorded.term, from
 	event.Success = !s.out.DiscardLog && !s.disk.KeepsSlots()

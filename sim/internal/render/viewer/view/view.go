@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"strings"
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/encoding/trace"
@@ -227,9 +226,9 @@ func (v *View) compactRecord(r *record.Record) record.Record {
 // clipValue truncates a key or value to valueMax bytes and escapes it for display on one line.
 func clipValue(word string) string {
 	if len(word) > valueMax {
-		word = strings.ToValidUTF8(word[:valueMax], "") + "…"
+		word = text.Prefix(word, valueMax) + "…"
 	}
-	return text.Line(word)
+	return text.Data(word)
 }
 
 // Close flushes the records and the timeline.

@@ -575,6 +575,7 @@ function lookOf(request) {
     case "ok": return "done";
     case "refused":
     case "no such session":
+    case "malformed command":
     case "superseded": return "refused";
     case "unknown":
     case "pending": return "unknown";

@@ -1,0 +1,80 @@
+package toml
+
+import (
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Data returns the ValueKind of up to longest arbitrary bytes. A TOML string holds only UTF-8, and
+// any escape within it would change the meaning of existing files. Other data is therefore a table
+// such as {bytes = 'a\xff'}, whose string has the escapes of Go, as in timelines.
+func Data(longest int) ValueKind[string] {
+	table := TableOf([]Field[escapedData]{
+		Required(Key("bytes", "", `ASCII text with the escapes of a Go string, as in 'a\xff'`, Text,
+			func(d *escapedData) *string { return &d.bytes })),
+		Key("size", "", "the size in bytes, up to which the last byte is repeated",
+			Integer[int](1, int64(longest)), func(d *escapedData) *int { return &d.size }),
+	}, nil)
+	k := ValueKind[string]{Write: quoteData}
+	k.Want, k.Example = "a string or {bytes, size}", Text.Example
+	k.Schema = JSONSchema{"anyOf": []JSONSchema{
+		{"type": "string", "maxLength": longest}, SchemaOf(table.Form),
+	}}
+	k.Read = func(r *Reader, n *Node) (string, bool) {
+		data, ok := n.Value.(string)
+		if n.Shape == Table {
+			if d, isValid := table.Read(r, n); isValid {
+				data, ok = d.decode(r, n)
+			}
+		} else if !ok {
+			r.Refuse(n, "%s", k.Want)
+		}
+		return data, ok && (len(data) <= longest || r.Refuse(n, "at most %d bytes", longest))
+	}
+	return k
+}
+
+// escapedData is data as it appears in a table.
+type escapedData struct {
+	bytes string
+	size  int // 0 if the table has none
+}
+
+// decode returns the data of d, which was read from n. It accepts only ASCII, because between
+// double quotes TOML itself would turn \xff into a character of two bytes.
+func (d escapedData) decode(r *Reader, n *Node) (data string, ok bool) {
+	data, err := strconv.Unquote(`"` + d.bytes + `"`)
+	isASCII := !strings.ContainsFunc(d.bytes, func(c rune) bool { return c >= utf8.RuneSelf })
+	switch {
+	case err != nil || !isASCII:
+		return "", r.Refuse(n.Child("bytes"),
+			`ASCII text in single quotes with the escapes of a Go string, such as 'a\xff'`)
+	case d.size == 0:
+		return data, true
+	case data == "":
+		return "", r.Refuse(n.Child("bytes"), "at least one byte to repeat")
+	case d.size < len(data):
+		return "", r.Refuse(n.Child("size"), "at least the length of bytes (%d)", len(data))
+	}
+	return data + strings.Repeat(data[len(data)-1:], d.size-len(data)), true
+}
+
+// repeatsMax is the number of repetitions of its last byte beyond which data is abbreviated.
+const repeatsMax = 200
+
+// quoteData formats data as a string if it can, and as a table otherwise.
+func quoteData(data string) string {
+	end := len(data)
+	for end > 1 && data[end-2] == data[end-1] {
+		end--
+	}
+	size := ""
+	if len(data)-end > repeatsMax {
+		data, size = data[:end], ", size = "+strconv.Itoa(len(data))
+	} else if utf8.ValidString(data) {
+		return Quote(data)
+	}
+	quoted := strings.ReplaceAll(strconv.QuoteToASCII(data), "'", `\x27`)
+	return "{bytes = '" + quoted[1:len(quoted)-1] + "'" + size + "}"
+}
