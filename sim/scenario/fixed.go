@@ -7,6 +7,7 @@ import (
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/space"
 	"raftkv/sim/internal/vtime"
+	"raftkv/sim/internal/wholeserver/claims"
 	"raftkv/sim/internal/world"
 )
 
@@ -29,6 +30,7 @@ func (t *template) fixed(c *world.Config) space.Fixed {
 		StepsDown:   ifFixed(t, "raft.removed_leader", c.SkipRemovalTransfer),
 		JoinAsVoter: ifFixed(t, "raft.join_as", c.Server.JoinAsVoter),
 
+		NarrowMix:  ifFixed(t, "workload.mix", isNarrowMix(c)),
 		ValueBytes: ifFixed(t, "workload.value_size", int(shortest+longest)/2),
 		Keys:       ifFixed(t, "workload.keys", max(len(c.Client.Keys), int(c.Client.KeyCount))),
 		Requests:   ifFixed(t, "workload.requests_per_client", int(c.Client.Requests)),
@@ -36,6 +38,14 @@ func (t *template) fixed(c *world.Config) space.Fixed {
 	}
 	addOverrides(&f, c)
 	return f
+}
+
+// isNarrowMix reports whether the mix lacks gets or writes. A whole server executes a put as a
+// write.
+func isNarrowMix(c *world.Config) bool {
+	mix := &c.Client.Mix
+	writes := mix.Write > 0 || mix.Put > 0 && claims.Named(c.Server.Protocol) != nil
+	return mix.Get == 0 || !writes
 }
 
 // ifFixed returns value if the template sets the key, and otherwise the zero value.

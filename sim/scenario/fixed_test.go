@@ -23,6 +23,8 @@ func TestFixedValuesReachTheSampler(t *testing.T) {
 		"raft.check_quorum=random":     {CheckQuorum: `"random"`},
 		"workload.value_size=5000":     {ValueBytes: 5000},
 		"workload.keys={count = 7}":    {Keys: 7},
+		"workload.mix={put=1,get=1}":   {NarrowMix: true},
+		"workload.mix={write=1,get=1}": {},
 		"workload.arrivals.rate=10":    {Lanes: 100},
 
 		`network.link=[{between = ["n1", "n2"], latency = "1s"}]`: {Latency: vtime.Second},

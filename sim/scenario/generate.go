@@ -81,7 +81,7 @@ func (s *Scenario) Generate(source Chooser) (r Resolved, text string) {
 		ElectionTimeout: vtime.Duration(timeout), Duration: c.Duration, Leases: s.mayLease(),
 		OwnTimers: c.Server.IsBlackBox(), Blocks: c.Server.SyncsBlock || c.Server.IsBlackBox(),
 		MinServers: minServers(c.Server.Protocol), Whole: claims.Named(c.Server.Protocol),
-		Opaque: s.isOpaque(), Fixed: s.template.fixed(c),
+		Opaque: s.isOpaque(), Fixed: s.template.fixed(c), FixedKeys: s.template.keys,
 		ClientFaults: !s.sparesClients && !c.Server.IsBlackBox(),
 	}))
 	if d.resolved.Scenario == nil { // every fragment was dropped

@@ -62,9 +62,10 @@ func NewGenerator(t *testing.T) *Generator {
 	return Set().NewGenerator(t)
 }
 
-// NewGenerator returns a generator that applies the settings to every scenario. With protocol=NAME,
-// the scenarios use only the features that the implementation supports. Invalid settings fail the
-// test.
+// NewGenerator returns a generator that applies the settings to every scenario. Nothing that it
+// generates overrides them: with workload.mix, for example, no request has another operation. With
+// protocol=NAME, the scenarios use only the features that the implementation supports. Invalid
+// settings fail the test.
 //
 // Like [Run], NewGenerator first replays the scenarios that the test has saved, and ends the test
 // if one of them fails. These replays apply the simulator's checks, but not the assertions of the
@@ -75,6 +76,7 @@ func (settings Settings) NewGenerator(t *testing.T) *Generator {
 	if err != nil {
 		t.Fatal(err)
 	}
+	scenarios.Linearizable = true
 	find(t, builtin.Stress, settings.parse(t)...) // for its warnings and inputs
 	if !failureDirOf(t).run(t) {
 		t.FailNow()
@@ -99,7 +101,8 @@ func (settings Settings) parse(t *testing.T) []scenario.Assignment {
 
 // Draw draws a random scenario, including its seed. The scenario has up to 7 initial servers, and
 // comes from the same space as the runs of [Stress]. It contains no operator errors, so every
-// correct implementation passes it.
+// correct implementation passes it. Its history is linearizable, because it has no stale reads and
+// forces no new cluster, unless the settings ask for that.
 func (g *Generator) Draw(t *rapid.T) *scenario.Scenario {
 	t.Helper()
 	if t.Name() != g.t.Name() {

@@ -17,6 +17,7 @@ import (
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/lab"
+	"raftkv/sim/record"
 	"raftkv/sim/scenario"
 	"raftkv/sim/trial"
 )
@@ -46,12 +47,17 @@ func TestUserProperty(t *testing.T) {
 		settings = trial.Set("protocol=amnesiac")
 	case "invalid":
 		settings = trial.Set("num_nodes=0")
+	case "history":
+		settings = trial.Set("workload.mix={append=1}")
 	}
 	g := settings.NewGenerator(t)
 	rapid.Check(t, func(t *rapid.T) {
 		s := g.Draw(t)
 		if mode == "before run" && len(s.Cluster.Faults) > 0 {
 			t.Error("the scenario has a fault")
+		}
+		if mode == "history" && len(g.History(t, s)) > 1 {
+			t.Error("the history has two requests")
 		}
 		if t.Failed() {
 			return
@@ -126,6 +132,13 @@ func TestGeneratorSavesTheScenarioOfAFailedAssertion(t *testing.T) {
 	}
 }
 
+func TestGeneratorShrinksTheRequests(t *testing.T) {
+	output, files := runUserProperty(t, t.TempDir(), "history", "-rapid.checks=100", "-rapid.shrinktime=5m")
+	if s, _ := savedRun(t, output, files); s.Cluster.Requests() != 2 {
+		t.Errorf("the saved scenario has %d requests, want 2:\n%s", s.Cluster.Requests(), output)
+	}
+}
+
 func TestGeneratorSavesNothingUnlessThePropertyFails(t *testing.T) {
 	for _, mode := range []string{"unrelated", "invalid"} {
 		if output, files := runUserProperty(t, t.TempDir(), mode, "-rapid.checks=3"); len(files) > 0 {
@@ -185,4 +198,24 @@ func TestGeneratorExampleDetectsItsBug(t *testing.T) {
 	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "which no successful put stored") {
 		t.Errorf("the property's own assertion does not fail:\n%s", out)
 	}
+}
+
+// TestGeneratorFollowsTheMix checks a property that holds only without deletes and stale reads.
+func TestGeneratorFollowsTheMix(t *testing.T) {
+	g := trial.Set("workload.mix={put=1,get=1}").NewGenerator(t)
+	rapid.Check(t, func(t *rapid.T) {
+		history, created := g.History(t, g.Draw(t)), map[string]uint64{}
+		for _, o := range history {
+			if o.Action == record.Put && o.Outcome == record.OK {
+				created[o.Key] = o.Returned
+			}
+		}
+		for _, o := range history {
+			at, exists := created[o.Key]
+			if o.Action != record.Put && o.Action != record.Get ||
+				o.Outcome == record.KeyMissing && exists && at < o.Invoked {
+				t.Fatalf("%v has the outcome %v", &o, o.Outcome)
+			}
+		}
+	})
 }

@@ -11,8 +11,11 @@ import (
 const challengers = 3
 
 // challenges reports whether the sample has the route "challenge". The user may have set too few
-// clients for it.
-func (s *sampler) challenges() bool { return s.focus == churn && s.Clients > challengers }
+// clients for it, or a workload that the challengers would not follow.
+func (s *sampler) challenges() bool {
+	return s.focus == churn && s.Clients > challengers && !s.Fixed.NarrowMix &&
+		!s.fixesAny(paceKeys...)
+}
 
 // companions groups the kinds of faults that may accompany the moves of the pattern churn. A group
 // is enabled in the given percentage of samples.

@@ -20,6 +20,9 @@ type Fixed struct {
 	StepsDown   bool // a removed leader does not transfer its leadership
 	JoinAsVoter bool
 
+	// NarrowMix reports that the mix lacks gets or writes, which the route "challenge" sends.
+	NarrowMix bool
+
 	ValueBytes int // the mean size of a value
 	Keys       int
 	Requests   int // per client

@@ -34,6 +34,9 @@ func (s *sampler) chooseFocus() {
 	if s.Opaque { // the other focuses depend on hidden events, and on knowing the election timeout
 		f = oneOf(s, 0, churn, churn, churn)
 	}
+	if f != churn && s.fixesAny(faultKeys...) { // only that focus leaves its faults to the nemesis
+		f = 0
+	}
 	if s.Allows("num_nodes") || s.Servers > 1 {
 		s.focus = f
 	}

@@ -31,6 +31,9 @@ func (s *sampler) limits() bool {
 	if !s.Allows(OwnStoreTests) || !s.oneIn(64) || slices.ContainsFunc(limitKeys, isFixed) {
 		return false
 	}
+	if s.overrides("workload.script") || s.overrides("fault") {
+		return false
+	}
 	s.fragments = nil
 	s.set("expect.min_answered_ratio", "0")
 	s.set("workload.retry", `"50ms"`)

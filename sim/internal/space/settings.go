@@ -22,8 +22,8 @@ func (s *sampler) size() {
 		if s.focus == churn {
 			n = challengers + 1
 		}
-		s.Clients = n
-		s.set("num_clients", strconv.Itoa(n))
+		s.Clients = s.atMost(n)
+		s.set("num_clients", strconv.Itoa(s.Clients))
 	}
 	s.odd = s.Below(s.Servers)
 	if s.focus == backlog || s.focus == change || s.focus == comeback {

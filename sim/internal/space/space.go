@@ -50,7 +50,8 @@ type Limits struct {
 
 	ClientFaults bool // faults may name clients
 
-	Fixed Fixed
+	Fixed     Fixed
+	FixedKeys map[string]bool // the keys that the user has set
 
 	// The remaining fields hold the values that apply if their keys are not allowed.
 	Servers, Clients int
@@ -102,10 +103,13 @@ type sampler struct {
 // Sample returns the fragments of one scenario. Earlier fragments take precedence.
 func Sample(source Source, limits Limits) []Fragment {
 	s := &sampler{Source: source, Limits: limits, unequal: limits.Fixed.Unequal}
+	if e, ok := source.(Excluder); ok {
+		s.Allows = func(name string) bool { return limits.Allows(name) && !e.Excludes(name) }
+	}
 	s.set("expect.min_answered_ratio", "0") // the faults may prevent every response
 	if claims.CanRun && s.Whole != nil {
 		s.wholeServers()
-		return s.fragments
+		return s.withoutOverrides()
 	}
 	s.chooseFocus()
 	s.size()
@@ -125,7 +129,7 @@ func Sample(source Source, limits Limits) []Fragment {
 	if !s.limits() {
 		s.clientFaults() // last, so that a sample is otherwise the same without them
 	}
-	return s.fragments
+	return s.withoutOverrides()
 }
 
 // removedDisrupt reports whether a removed server may keep deposing leaders (thesis §4.2.3). No

@@ -129,8 +129,8 @@ func (s *sampler) wholeSize() {
 		s.focus, clients = churn, challengers+1
 	}
 	if s.Allows("num_clients") {
-		s.Clients = clients
-		s.set("num_clients", strconv.Itoa(clients))
+		s.Clients = s.atMost(clients)
+		s.set("num_clients", strconv.Itoa(s.Clients))
 	}
 }
 
@@ -255,7 +255,7 @@ func (s *sampler) wholeWorkload(length vtime.Duration) {
 	} else {
 		s.sometimes(4, "workload.value_size", sizesUpTo(min(900, s.Whole.Limits.ValueSize)))
 	}
-	s.set("workload.requests_per_client", strconv.Itoa(requests))
+	s.set("workload.requests_per_client", strconv.Itoa(s.atMost(requests)))
 	s.set("workload.think_time", `{dist = "exponential", mean = `+duration(think)+"}")
 	s.set("workload.timeout", timeout)
 	s.set("workload.keys", fmt.Sprintf("{count = %d}", keys))

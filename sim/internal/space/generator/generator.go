@@ -11,11 +11,16 @@ import (
 
 	"pgregory.net/rapid"
 
+	"raftkv/sim/internal/space"
 	"raftkv/sim/scenario"
 )
 
 // A Generator generates scenarios.
 type Generator struct {
+	// Linearizable omits the features under which a correct implementation has histories that are
+	// not linearizable, unless the settings ask for them.
+	Linearizable bool
+
 	template *scenario.Scenario
 	seed     *uint64 // from the settings
 }
@@ -35,7 +40,7 @@ func New(settings ...scenario.Assignment) (*Generator, error) {
 		return a.Key == "seed" || a.Key == "generate" // either would leave a single scenario
 	})
 	template, err := scenario.Read(in)
-	return &Generator{template.Scenario, seeded.Seed}, err
+	return &Generator{template: template.Scenario, seed: seeded.Seed}, err
 }
 
 // Draw draws a scenario, which has a seed only if the settings give one. It also returns the text
@@ -47,7 +52,7 @@ func (g *Generator) Draw(t *rapid.T) (s *scenario.Scenario, text string) {
 }
 
 func (g *Generator) draw(t *rapid.T) drawn {
-	r, text := g.template.Generate(&source{t})
+	r, text := g.template.Generate(&source{t, g.Linearizable})
 	r.Seed = g.seed
 	return drawn{r.Scenario, text}
 }
@@ -61,9 +66,34 @@ type drawn struct {
 func (d drawn) GoString() string { return "\n" + d.text }
 
 // A source is a [scenario.Chooser] whose choices rapid makes.
-type source struct{ t *rapid.T }
+type source struct {
+	t              *rapid.T
+	isLinearizable bool
+}
+
+var (
+	_ space.Shrinker = (*source)(nil)
+	_ space.Excluder = (*source)(nil)
+)
+
+// Excludes implements [space.Excluder]. A stale read may miss an acknowledged write, and a forced
+// cluster may lose it.
+func (s *source) Excludes(name string) bool {
+	return s.isLinearizable && (name == "stale" || name == "force_new_cluster")
+}
 
 func (s *source) Below(n int) int { return int(rapid.UintMax(uint(n-1)).Draw(s.t, "")) }
+
+// AtMost implements [space.Shrinker]. Rapid favors small numbers, so the limit is the largest of
+// several. Rapid lowers them one by one.
+func (s *source) AtMost(n int) int {
+	const draws = 4
+	limit := uint64(1)
+	for range draws {
+		limit = max(limit, rapid.Uint64().Draw(s.t, ""))
+	}
+	return int(min(uint64(n), limit))
+}
 
 func (s *source) Repeat(limit int, f func()) {
 	outer := s.t
