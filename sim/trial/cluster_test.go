@@ -93,6 +93,39 @@ func TestClusterOperations(t *testing.T) {
 	}
 }
 
+func TestClusterFaultsOfClients(t *testing.T) {
+	c := trial.Set("num_nodes=3", "raft.reads=read_index", "workload.retry=20ms").NewCluster(t)
+	c.Put("c1", "x", "old")
+	c.Partition(c.Leader(), "c1")
+	c.Advance(time.Second)
+	if outcome := c.Write("c2", "x", "new"); outcome != record.OK {
+		t.Fatalf("the write in the majority: %v", outcome)
+	}
+	read := c.Send("c1", `get = "x"`)
+	if value, outcome := read.Wait(); outcome != record.Unknown {
+		t.Fatalf("the get in the minority returns %q, %v", value, outcome)
+	}
+	c.Heal()
+	if value, _ := read.Wait(); value != "new" {
+		t.Fatalf("after healing, the get returns %q", value)
+	}
+
+	lost := c.Send("c2", `append = "x", value = "+"`)
+	c.Crash("c2")
+	if _, outcome := lost.Result(); outcome != record.Unknown {
+		t.Fatalf("the request of a crashed client: %v", outcome)
+	}
+	c.Advance(time.Second)
+	c.Restart("c2")
+	if value, _ := c.Get("c2", "x"); value != "new+" {
+		t.Errorf("after the restart, get returns %q", value)
+	}
+	c.Partition("c3")
+	if _, outcome := c.Get("c3", "x"); outcome != record.Unknown {
+		t.Errorf("the get of an isolated client: %v", outcome)
+	}
+}
+
 func TestClusterDoesNotWaitForever(t *testing.T) {
 	c := trial.Set("num_nodes=1", "workload.retry=10ms").NewCluster(t)
 	c.Crash("n1")

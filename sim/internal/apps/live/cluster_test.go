@@ -80,6 +80,21 @@ func (r caller) pick(from ...string) string { return from[r.IntN(len(from))] }
 
 func (r caller) server() string { return r.pick(`"n1"`, `"n2"`, `"n3"`) }
 
+func (r caller) client() string { return r.pick(`"c1"`, `"c2"`, `"c3"`) }
+
+// clientValue returns a value for a key that selects the target of a fault, which names a client.
+func (r caller) clientValue(key string) string {
+	switch key {
+	case "nodes":
+		return "[" + r.server() + ", " + r.client() + "]"
+	case "groups":
+		return r.pick("[["+r.server()+", "+r.client()+"]]", "[["+r.client()+"]]")
+	case "link":
+		return fmt.Sprintf(r.pick("{from = %s, to = %s}", "{to = %s, from = %s}"), r.server(), r.client())
+	}
+	return r.client()
+}
+
 // value returns a value for a key of a fault.
 func (r caller) value(key string) string {
 	switch key {
@@ -117,7 +132,11 @@ func (r caller) fault() string {
 	rows := faultverb.Rows()
 	row := rows[r.IntN(len(rows))]
 	keys := slices.Clone(row.Required)
-	if len(row.Targets) > 0 {
+	text := fmt.Sprintf("do = %q", row.Name)
+	if len(row.Targets) > 0 && faultverb.OfClients.Has(row.Number) && r.IntN(2) == 0 {
+		key := r.pick(row.Targets...)
+		text += ", " + key + " = " + r.clientValue(key)
+	} else if len(row.Targets) > 0 {
 		keys = append(keys, r.pick(row.Targets...))
 	}
 	if row.Span == faultverb.Lasting && !slices.Contains(keys, "for") && r.IntN(4) > 0 {
@@ -128,7 +147,6 @@ func (r caller) fault() string {
 			keys = append(keys, key)
 		}
 	}
-	text := fmt.Sprintf("do = %q", row.Name)
 	for _, key := range keys {
 		text += ", " + key + " = " + r.value(key)
 	}
@@ -167,7 +185,8 @@ func (r caller) call(c *Cluster) error {
 	case 4, 5:
 		return c.Inject(Call{}, r.fault())
 	case 6:
-		return c.Inject(Call{}, r.pick(`do = "heal"`, `do = "restart", nodes = ["n1", "n2", "n3"]`))
+		return c.Inject(Call{}, r.pick(`do = "heal"`, `do = "restart", nodes = ["n1", "n2", "n3", "c1"]`,
+			`do = "crash", for = "50ms", node = `+r.client()))
 	}
 	delays := []vtime.Duration{0, 1, 999, 1000, 5000, 50_000, 300_000}
 	return c.Advance(Call{}, delays[r.IntN(len(delays))]*vtime.Microsecond)
