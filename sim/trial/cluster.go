@@ -58,7 +58,7 @@ func (c *Cluster) check(made live.Call, err error) {
 // Get makes a client read a key, and waits for the result as [Request.Wait] does.
 func (c *Cluster) Get(client, key string) (string, record.Outcome) {
 	c.t.Helper()
-	r := c.do(call("Get", client, key), client, "get = "+toml.Quote(key))
+	r := c.do(call("Get", client, key), client, "get = "+live.QuoteKey(key))
 	return r.Value, r.Outcome
 }
 
@@ -92,12 +92,12 @@ func (c *Cluster) CompareAndSet(client, key, old, value string) record.Outcome {
 // Delete is like [Cluster.Get], but deletes a key.
 func (c *Cluster) Delete(client, key string) record.Outcome {
 	c.t.Helper()
-	return c.do(call("Delete", client, key), client, "delete = "+toml.Quote(key)).Outcome
+	return c.do(call("Delete", client, key), client, "delete = "+live.QuoteKey(key)).Outcome
 }
 
 // storing returns a request whose value is passed separately; see [live.Cluster.Send].
 func storing(operation, key string) string {
-	return operation + " = " + toml.Quote(key) + `, value = ""`
+	return operation + " = " + live.QuoteKey(key) + `, value = ""`
 }
 
 // do sends a request and waits for its result.

@@ -73,6 +73,11 @@ func TestClusterOperations(t *testing.T) {
 	if value, _ := c.Get("c3", "y"); value != long {
 		t.Errorf("get returns %d bytes, want %d", len(value), len(long))
 	}
+	c.Put("c1", "\xff", "\xfe")
+	if value, _ := c.Get("c1", "\xff"); value != "\xfe" || c.Delete("c1", "\ufffd") != record.KeyMissing {
+		t.Errorf("a key that is not UTF-8 has the value %q, or is confused with another", value)
+	}
+	c.Delete("c1", "\xff")
 	name := c.Leader()
 	leader := c.Server(name)
 	if leader.State != "running" || leader.Role != "leader" || leader.Applied != leader.LastIndex ||

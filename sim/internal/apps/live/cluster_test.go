@@ -157,12 +157,12 @@ func (r caller) fault() string {
 func (r caller) request(c *Cluster) error {
 	rows := operation.Scripted()
 	row := rows[r.IntN(len(rows))]
-	text, values := fmt.Sprintf("%s = %q", row.Name, r.pick("a", "b")), []string(nil)
+	text, values := row.Name+" = "+QuoteKey(r.pick("a", "a", "", "\xff")), []string(nil)
 	if row.HasExpected() {
 		text, values = text+`, old_value = ""`, append(values, "v")
 	}
 	if row.StoresValue() {
-		value := r.pick("v", "v", "w", "")
+		value := r.pick("v", "v", "\x00\xc3", "")
 		if r.IntN(200) == 0 {
 			value = strings.Repeat("v", record.WholeMax+1)
 		}

@@ -88,7 +88,7 @@ var (
 	replacedKeys = strings.Fields("generate duration until_leader min_duration fault nemesis " +
 		"step by_hand_after")
 	replacedWorkloadKeys = strings.Fields("script requests_per_client think_time arrivals " +
-		"bursts keys mix value_size empty_values")
+		"bursts keys mix value_size empty_values binary_values")
 )
 
 // conflictingKey returns a setting of s that the calls replace, or "".
@@ -112,6 +112,11 @@ func conflictingKey(s scenario.Resolved, set []scenario.Assignment) string {
 	}
 	return ""
 }
+
+// QuoteKey formats a key of the store, which may have any bytes, for the text of a request.
+func QuoteKey(key string) string { return keyKind.Write(key) }
+
+var keyKind = toml.Data(client.MaxKeySize)
 
 // request parses a request, which has the keys of [[workload.script]] other than at, client,
 // expect, and expect_value. The values replace those in the text, so that a test with many
