@@ -216,7 +216,7 @@ var userClusters = map[string]func(t *testing.T){
 			func(c *trial.Cluster) { c.Send("c1", "") },
 			func(c *trial.Cluster) { c.Send("c1", `get = "x", expect = "ok"`) },
 			func(c *trial.Cluster) { c.Fault("crash n1") },
-			func(c *trial.Cluster) { c.Fault(`do = "crsh", node = "n1"`) },
+			func(c *trial.Cluster) { c.Fault(`do = "crash"`) },
 			func(c *trial.Cluster) { c.Fault(`do = "heal", at = "1s"`) },
 			func(c *trial.Cluster) { c.Advance(-time.Second) },
 		} {
