@@ -346,7 +346,7 @@ var importRules = []importRule{
 		"sim/record", "sim/scenario"),
 		"it stores one line per run, independent of the line's contents"},
 	{"batch/caveat", ours("render/text", "names/vocabulary", "world/fault", "world/server", "sim/record",
-		"sim/scenario", "names/faultverb", "lab", "vtime", "names/frozen"),
+		"sim/scenario", "names/faultverb", "lab", "vtime", "names/frozen", "analysis/history"),
 		"it only describes scenarios and results"},
 	{"apps/sweep", ours("encoding/junit", "analysis/check", "analysis/coverage", "batch/campaign", "batch/timelimit",
 		"batch/caveat", "analysis/stats", "render/text", "names/vocabulary", "vtime", "lab", "sim/record",

@@ -84,3 +84,12 @@ func classifyComparison(r *wholeRequest, s *survey) (Anomaly, string) {
 		a.Kind, r.responder(), maxValueLen, r.Key, formatState(read.state()),
 		newer.responder(), newer.effectText())
 }
+
+// withLaterReads returns the verdicts on some keys, followed by those on their later reads.
+func withLaterReads(verdicts []linearizability.KeyVerdict) []linearizability.KeyVerdict {
+	all := slices.Clone(verdicts)
+	for _, v := range verdicts {
+		all = append(all, v.Later...)
+	}
+	return all
+}

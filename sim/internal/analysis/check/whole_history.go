@@ -80,7 +80,7 @@ func (c *wholeChecker) findOtherWrongReads() {
 		return
 	}
 	for _, check := range c.historyChecks() {
-		for _, v := range c.historyFor(check).CheckKeys() {
+		for _, v := range withLaterReads(c.historyFor(check).CheckKeys()) {
 			if a, sentence := c.classifyList(&v); a.Kind.IsDefinite() && !isSeen[a.Kind] {
 				add(violatedBy(v.Answer, check), v.Answer, a, sentence)
 			}

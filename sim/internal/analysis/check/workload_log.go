@@ -44,8 +44,8 @@ func (l *workloadLog) wrongReads(failures []linearizability.KeyVerdict) (all []V
 			})
 		}
 	}
-	for i := range failures {
-		add(&failures[i])
+	for _, v := range withLaterReads(failures) {
+		add(&v)
 	}
 	for _, first := range failures {
 		for _, r := range survey.byKey[first.Key] {

@@ -27,6 +27,9 @@ func functionNamed(name string) string {
 	return ""
 }
 
+// IsBlind reports whether a value of :f denotes a change whose response shows nothing of its key.
+func IsBlind(name string) bool { return functionNamed(name) == "write" || name == "append" }
+
 func (c *jepsenCall) hasModel() bool { return c.function != "" }
 
 func (c *jepsenCall) isLock() bool { return c.function == "acquire" || c.function == "release" }
@@ -117,6 +120,24 @@ func (h *History) dropKeylessSynonyms(calls []jepsenCall) {
 	for i := range calls {
 		if isKeyed && isKeyless(calls[i]) {
 			calls[i].function = ""
+		}
+	}
+}
+
+// dropAcknowledgments removes the result of each write of nil, such as "done". If a read returns
+// that result too, it is instead the value of the write, which the invocation lacks.
+func (s valueShape) dropAcknowledgments(calls []jepsenCall) {
+	isRead := map[string]bool{}
+	for _, c := range calls {
+		if c.function == "read" {
+			isRead[c.returnValue.String()] = true
+		}
+	}
+	for i := range calls {
+		c := &calls[i]
+		_, value, _ := s.split(&c.invokeValue)
+		if c.function == "write" && isNil(value) && !isRead[c.returnValue.String()] {
+			c.returnValue = edn.Value{}
 		}
 	}
 }

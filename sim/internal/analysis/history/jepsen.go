@@ -46,6 +46,7 @@ func (h *History) readJepsen(maps iter.Seq2[edn.Value, error]) error {
 	if slices.ContainsFunc(calls, hasKey) && !s.keyed {
 		h.unkeyedLine = calls[slices.IndexFunc(calls, lacksKey)].pos.invokeLine
 	}
+	s.dropAcknowledgments(calls)
 	keys := h.classifyKeys(calls, s)
 	h.limitKeys(calls, s, keys)
 	for i := range calls {

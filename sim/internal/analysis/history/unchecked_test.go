@@ -95,6 +95,7 @@ func TestUnusualHistories(t *testing.T) {
 		{`"key":"a" append "x"; "key":"a" get null ok "0x"`, "0", Linearizable, 0, 0},
 		// Only the completion has the value.
 		{`write [1,null] ok [1,5]; read [1,null] ok [1,5]`, "", Invalid, 0, 0},
+		{`write [1,5]; write [1,null] ok [1,"done"]; read [1,null]`, "", Linearizable, 0, 0},
 		// Flags and lists.
 		{list + `; read ["l",null] ok ["l",[]]`, "-nil-unknown", Violated, 0, 0},
 		{list + `; read ["l",null]`, "-nil-unknown", Linearizable, 0, 0},

@@ -38,6 +38,8 @@ type KeyVerdict struct {
 	Answer  *record.Operation
 	Message string
 	List    ListVerdict // zero unless the key is a list
+	// Later holds, for a list, the last further read with each [ListError].
+	Later []KeyVerdict
 }
 
 // CheckKeys searches for a linearization of the requests for each key. It returns a verdict for

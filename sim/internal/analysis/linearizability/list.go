@@ -97,21 +97,26 @@ func (h *History) splitReads(reads []listRequest) bool {
 	return true
 }
 
-// check returns the verdict on the first read that cannot be linearized, or nil.
-func (l *list) check() *KeyVerdict {
+// check returns the verdict on the first read that cannot be linearized, or nil. It goes on as if
+// each wrong read had not happened, so that one kind of error hides no other.
+func (l *list) check() (first *KeyVerdict) {
 	var longest listRequest
 	for _, r := range l.reads {
-		if v := l.checkTokens(r); v != nil {
-			return v
+		v := l.checkTokens(r)
+		if v == nil {
+			v = cmp.Or(l.checkReads(r, longest), l.checkAppends(r))
 		}
-		if v := cmp.Or(l.checkReads(r, longest), l.checkAppends(r)); v != nil {
-			return v
-		}
-		if len(r.tokens) > len(longest.tokens) {
+		switch {
+		case v != nil && first == nil:
+			first = v
+		case v != nil:
+			isAlike := func(w KeyVerdict) bool { return w.List.Error == v.List.Error }
+			first.Later = append(slices.DeleteFunc(first.Later, isAlike), *v)
+		case len(r.tokens) > len(longest.tokens):
 			l.longest, longest = append(l.longest, r), r
 		}
 	}
-	return nil
+	return first
 }
 
 // checkTokens checks that each token of r comes from an append of its own.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/analysis/history"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
@@ -128,20 +129,23 @@ const manyRequests = 20
 // Inconclusive returns the reason why the runs have not tested some requests, or "".
 func (t *Tally) Inconclusive() string { return cmp.Or(t.neverSucceeded(), t.neverChecked()) }
 
-// neverChecked describes the histories of a workload if none of their requests was checked, or
-// returns "".
+// neverChecked describes the histories of a workload if requests were left unchecked and the others
+// were all writes, which are linearizable in any case. Otherwise it returns "".
 func (t *Tally) neverChecked() string {
-	sent, unchecked := 0, 0
+	unchecked := 0
 	for _, c := range t.Requests {
-		if strings.HasPrefix(c.Kind, frozen.WorkloadKind) {
-			sent, unchecked = sent+c.Sent, unchecked+c.Unchecked
+		function, isOfWorkload := strings.CutPrefix(c.Kind, frozen.WorkloadKind)
+		if isOfWorkload && c.Unchecked < c.Sent && !history.IsBlind(function) {
+			return ""
 		}
+		unchecked += c.Unchecked
 	}
-	if sent == 0 || unchecked < sent {
+	if unchecked == 0 {
 		return ""
 	}
-	return fmt.Sprintf("none of %s in the workload's history was checked; record operations that "+
-		"have a model, on keys of their own", text.Count(sent, "request"))
+	return fmt.Sprintf("the workload's history has %s, and no read that was checked; record "+
+		"operations that have a model, on keys of their own",
+		text.Count(unchecked, "unchecked request"))
 }
 
 // neverSucceeded describes a kind of request that was sent often and never succeeded, or returns

@@ -13,11 +13,12 @@ func TestTallyOfAWorkload(t *testing.T) {
 	}
 	var tally Tally
 	tally.Add(Run{Requests: []lab.RequestCount{count("incr", 2, 2), count("read", 3, 3)}})
+	tally.Add(Run{Requests: []lab.RequestCount{count("write", 1, 0)}})
 	if tally.Inconclusive() == "" {
-		t.Error("a history of which nothing was checked is conclusive")
+		t.Error("a history of which only a write was checked is conclusive")
 	}
 	tally.Add(Run{Requests: []lab.RequestCount{count("read", 5, 4), count("incr", 1, 1)}})
-	want := []lab.RequestCount{count("incr", 3, 3), count("read", 8, 7)}
+	want := []lab.RequestCount{count("incr", 3, 3), count("read", 8, 7), count("write", 1, 0)}
 	if reason := tally.Inconclusive(); reason != "" || !slices.Equal(tally.Requests, want) {
 		t.Errorf("got %+v and the reason %q, want %+v and none", tally.Requests, reason, want)
 	}

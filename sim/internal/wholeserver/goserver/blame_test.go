@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/lab"
+	"raftkv/sim/internal/testutil/deeptest"
 )
 
 // TestARaceIsNotBlamedOnALoss has a harmless file whose loss changes the server's random numbers.

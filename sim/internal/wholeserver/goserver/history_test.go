@@ -106,6 +106,7 @@ func TestKnownFailureOfAWorkloadHidesNoOther(t *testing.T) {
 		{"old-value", "inconsistent reads" + even, []string{stale}},
 		{"old-value,two-holders", stale, []string{holder, stale}},
 		{"old-value,unwritten-value", "inconsistent reads" + even, []string{unwritten, stale}},
+		{"list-errors", stale, []string{"duplicated write" + even, stale}},
 		{"two-holders,old-value", holder, []string{stale, holder}},
 	} {
 		path := describeRecording(t, "", "-bug "+c.bugs)

@@ -20,8 +20,8 @@ var (
 	word          = regexp.MustCompile(`[\w-]+`)
 	tokens        = regexp.MustCompile(`^(c\d+-\d+x*)+$`)
 	adjacentToken = regexp.MustCompile(`c\d+-\d+x*`)
-	// escape matches an escape sequence of JSON, also in a string within a string.
-	escape = regexp.MustCompile(`\\+(u[[:xdigit:]]{4}|[bfnrt/])`)
+	// escape matches an escape sequence of a URL, or of JSON, also in a string within a string.
+	escape = regexp.MustCompile(`%[0-7][[:xdigit:]]|\\+(u[[:xdigit:]]{4}|[bfnrt/])`)
 	// base64Word matches a word in either alphabet of base64, without its padding.
 	base64Word = regexp.MustCompile(`[\w+/-]{6,}`)
 	// emptyInJSON matches an element of an array that is null or an empty string.

@@ -37,6 +37,7 @@ func TestFindTokens(t *testing.T) {
 		`Pj8\/YzEtMj8\/`:                     "c1-2",            // with slashes, as PHP writes them
 		"Pj8_YzEtMj8_":                       "c1-2",            // in the alphabet for URLs
 		"lists/YzEtMg==":                     "c1-2",
+		"c1-2%2Cc2-10%c1-3":                  "c1-2 c2-10 c1-3",
 		"[]":                                 "",
 	} {
 		if got := strings.Join(findTokens(body), " "); got != want {

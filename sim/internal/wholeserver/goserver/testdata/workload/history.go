@@ -89,6 +89,12 @@ func recordAnomalies(names []string) {
 			complete(7, "write", "x", 2, 2)
 			complete(8, "read", "x", nil, 1)
 			complete(8, "read", "x", nil, 2)
+		case "list-errors":
+			complete(7, "append", "l", 1, 1)
+			complete(7, "append", "l", 2, 2)
+			for _, list := range [][]int{{1}, {1, 2, 2}, {1, 2}} {
+				complete(8, "read", "l", nil, list)
+			}
 		case "unwritten-value":
 			complete(8, "read", "x", nil, 999)
 		}
