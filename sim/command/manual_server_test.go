@@ -10,13 +10,13 @@ import (
 	"raftkv/sim/internal/testutil/deeptest"
 )
 
-// exampleServer is the directory of the server that the README tests.
+// exampleServer is the directory of the server that debugging.md tests.
 const exampleServer = "sim/guest/quorumkv"
 
 // formOf returns a text without its numbers and the padding of its values.
 func formOf(text string) string { return regexp.MustCompile(`\d+|x*\.\.\.`).ReplaceAllString(text, "") }
 
-// TestExampleServer checks the example of a whole server in the README and in debugging.md. Its runs
+// TestExampleServer checks the example of a whole server in debugging.md. Its runs
 // depend on the release of Go, so the test compares no seeds or times.
 func TestExampleServer(t *testing.T) {
 	t.Chdir("../..")
@@ -37,7 +37,6 @@ func TestExampleServer(t *testing.T) {
 	manual := pages(t)
 	manual["store.go"] = files["store.go"]
 	for name, parts := range map[string][]string{
-		"README.md":                     {"```toml\n" + files["server.toml"] + "```", search + "\n"},
 		"sim/docs/testing/debugging.md": {search + "\n", bug, fix, confirm + "\n"},
 		"store.go":                      {bug},
 	} {
@@ -55,11 +54,11 @@ func TestExampleServer(t *testing.T) {
 		if code != exitViolation || !cause.MatchString(stdout) {
 			t.Errorf("exit code %d, want a wrong read that unsynced writes explain:\n%s%s", code, stdout, stderr)
 		}
-		_, excerpt, _ := strings.Cut(manual["README.md"], search+"\n")
+		_, excerpt, _ := strings.Cut(manual["sim/docs/testing/debugging.md"], search+"\n```\n\n```\n")
 		excerpt, _, _ = strings.Cut(excerpt, "```")
 		for line := range strings.Lines(excerpt) {
 			if line != "...\n" && !strings.Contains(formOf(stdout), formOf(line)) {
-				t.Errorf("the README shows a line like none in the output: %s%s", line, stdout)
+				t.Errorf("the manual shows a line like none in the output: %s%s", line, stdout)
 			}
 		}
 		if strings.Contains(stdout, "stale_reads") {

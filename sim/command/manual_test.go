@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"encoding/json"
 	"io/fs"
 	"os"
 	"path"
@@ -15,7 +14,6 @@ import (
 
 	"raftkv/sim/guest"
 	_ "raftkv/sim/guest/multipaxos"
-	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/testutil/deeptest"
 	"raftkv/sim/internal/testutil/golden"
 	"raftkv/sim/scenario"
@@ -61,13 +59,15 @@ func TestSessions(t *testing.T) {
 				deeptest.Only(t, "many sessions run studies or build sim")
 			}
 			now, leave := text, saveExamples(t, text)
-			for _, block := range fenced(text) {
+			before, _, _ := strings.Cut(text, "```diff\n")
+			for _, block := range fenced(before) {
 				if !strings.HasPrefix(block, "$ ") {
 					continue
 				}
 				now = strings.Replace(now, block+"```", checkSession(t, top, block)+"```", 1)
 			}
 			leave()
+			now = checkEditedSessions(t, top, name, now)
 			if now != text {
 				golden.File(t, name, now)
 			}
@@ -156,37 +156,30 @@ func TestSetUp(t *testing.T) {
 	blocks := strings.Join(fenced(pages(t)["README.md"]), "\n")
 	for _, command := range []string{
 		"go run ./sim -scenario scenarios/default.toml -seed 42 ", "go run ./sim sweep ", "go run ./sim replay ",
-		"go test ./...\n",
+		"go test ./raft ./kv\n", "go test ./...\n",
 	} {
 		if !strings.Contains(blocks, command) {
 			t.Errorf("the README has no %q", command)
 		}
+	}
+	if n := strings.Count(pages(t)["README.md"], "\n"); n > 160 {
+		t.Errorf("the README has %d lines, want at most 160", n)
 	}
 	if !strings.Contains(blocks, contents(t, "scenarios/default.toml")) {
 		t.Error("the README does not show scenarios/default.toml")
 	}
 }
 
-// TestReplayedSeed checks that the run that the README replays is worth seeing: the cluster replaces
-// its leader during faults, and completes most requests.
+// TestReplayedSeed checks that the seed which the README calls failing fails.
 func TestReplayedSeed(t *testing.T) {
 	t.Chdir("../..")
-	run := regexp.MustCompile(`replay (stress@\d+) `).FindStringSubmatch(pages(t)["README.md"])
-	if run == nil {
-		t.Fatal("the README replays no seed of stress")
+	command := regexp.MustCompile(`(replay .*?) +# replay a failing seed`).FindStringSubmatch(pages(t)["README.md"])
+	if command == nil {
+		t.Fatal("the README replays no failing seed")
 	}
-	code, stdout, _ := typed("replay -json " + run[1])
-	var r struct {
-		Elections int
-		Ops       lab.Ops
-		Faults    lab.Struck
-	}
-	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
-		t.Fatal(err)
-	}
-	mostComplete := r.Ops.OK >= 10 && r.Ops.Answered() >= r.Ops.Total*3/4
-	if code != exitPass || r.Elections < 2 || r.Faults.Began < 2 || !mostComplete {
-		t.Errorf("%s: exit code %d, %+v; choose another seed", run[1], code, r)
+	t.Chdir(t.TempDir())
+	if code, stdout, stderr := typed(strings.ReplaceAll(command[1], "'", "")); code != exitViolation {
+		t.Errorf("%s: exit code %d\n%s%s", command[1], code, stdout, stderr)
 	}
 }
 

@@ -21,22 +21,27 @@ import (
 // connections.
 const pictureMax = 250_000
 
+// A screenshot is a picture of an HTML report in the manual.
+type screenshot struct {
+	name, command, shownIn string
+
+	fragment, keys string // of the URL, and to press
+	height         int64  // in pixels
+}
+
 // TestPictures checks that each screenshot in the manual is small enough and appears with the
 // command that produces it. With -rebaseline, it regenerates the screenshots.
 func TestPictures(t *testing.T) {
 	const root = "../../../../../"
-	for _, picture := range []struct {
-		name, command, shownIn string
-
-		height int64 // screenshot height in pixels
-	}{
-		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", 900},
-		{"figure-8", "zoo run older-term-counted", "sim/docs/learning/lessons.md", 972},
+	for _, picture := range []screenshot{
+		{"default", "-scenario scenarios/default.toml -seed 42", "README.md", "", "", 900},
+		{"lost-reply", "lost-reply@1", "sim/docs/getting-started.md", "#event=194", "--", 860},
+		{"figure-8", "zoo run older-term-counted", "sim/docs/learning/lessons.md", "", "", 972},
 	} {
 		path := "testdata/pictures/" + picture.name + ".png"
 		if golden.Rebaseline() {
 			// The subtests are parallel, so a screenshot is complete only after the test returns.
-			t.Run(picture.name, func(t *testing.T) { takeScreenshot(t, root+path, picture.command, picture.height) })
+			t.Run(picture.name, func(t *testing.T) { takeScreenshot(t, root+path, picture) })
 		}
 		info, err := os.Stat(root + path)
 		if err != nil {
@@ -58,17 +63,20 @@ func TestPictures(t *testing.T) {
 }
 
 // takeScreenshot runs a sim command and saves a screenshot of its HTML report to path.
-func takeScreenshot(t *testing.T, path, command string, height int64) {
+func takeScreenshot(t *testing.T, path string, s screenshot) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "results")
-	run := exec.Command("go", append([]string{"run", "./sim"}, strings.Fields(command+" -out "+dir)...)...)
+	run := exec.Command("go", append([]string{"run", "./sim"}, strings.Fields(s.command+" -out "+dir)...)...)
 	run.Dir = "../../../../.."
 	if out, err := run.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	tab := chromium.Open(t)
-	tab.Do(chromedp.EmulateViewport(1180, height, chromedp.EmulateScale(1.2)))
-	tab.Visit(dir+"/index.html", "")
+	tab.Do(chromedp.EmulateViewport(1180, s.height, chromedp.EmulateScale(1.2)))
+	tab.Visit(dir+"/index.html", s.fragment)
+	if s.keys != "" {
+		tab.Press(s.keys)
+	}
 	picture, err := chromedp.Run(tab.Context, chromedp.CaptureScreenshot())
 	if err != nil {
 		t.Fatal(err)
