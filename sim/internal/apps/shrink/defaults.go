@@ -57,5 +57,6 @@ func (h *shrinker) with(d scenario.Setting, value string) *scenario.Scenario {
 func (h *shrinker) stillFails(s *scenario.Scenario) (fails bool, events uint64) {
 	limit := 10*h.best.Events + 10_000 // other values can delay the failure considerably
 	run := h.runToFailure(&h.lab, s, h.best.Seed, limit)
-	return run.Violation != nil && run.IsLike(&h.best.Violation), run.Events + h.lab.RepeatedEvents()
+	fails = run.Violation != nil && run.IsLike(&h.best.Violation)
+	return fails, run.Events + h.lab.RepeatedEvents()
 }
