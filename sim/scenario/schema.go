@@ -171,7 +171,7 @@ var raftFields = []toml.Field[Scenario]{
 	toml.Key("first_leader", `"n1"`,
 		"the server that starts an election at time 0; by default, the first server that is "+
 			"neither a witness nor a learner",
-		serverName("none"), func(s *Scenario) *raft.ServerID { return &s.Cluster.FirstLeader }).
+		firstLeader(), func(s *Scenario) *raft.ServerID { return &s.Cluster.FirstLeader }).
 		WithAliases("leader"),
 	toml.Parts("roles", `"fixed"`,
 		`with "random", each run assigns witnesses, learners, and priorities at random. The `+

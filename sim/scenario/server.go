@@ -133,6 +133,20 @@ func serverName(words ...string) toml.ValueKind[raft.ServerID] {
 	return k
 }
 
+// firstLeader returns a parser for "none" or the name of a server that runs from the start.
+func firstLeader() toml.ValueKind[raft.ServerID] {
+	k := serverName("none")
+	read := k.Read
+	k.Read = func(r *toml.Reader, n *toml.Node) (raft.ServerID, bool) {
+		id, ok := read(r, n)
+		if founders := stateOf(r).scenario.Cluster.Servers; founders > 0 && int(id) > founders {
+			return raft.None, r.Reject(n, "this server joins later; name an initial server")
+		}
+		return id, ok
+	}
+	return k
+}
+
 // serverWords describes the valid server names for an error message, followed by the given words.
 func serverWords(r *toml.Reader, words []string) []string {
 	all := append([]string{"n1"}, words...)
