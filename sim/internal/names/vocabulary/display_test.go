@@ -146,6 +146,19 @@ func TestDisplayTextsAreDistinct(t *testing.T) {
 	}
 }
 
+func TestRequestShowsAnEmptyKey(t *testing.T) {
+	for want, got := range map[string]string{
+		`get ""`:                   Request(record.Get, "", "", ""),
+		`get \"\"`:                 Request(record.Get, `""`, "", ""),
+		`write ""=v`:               Request(record.Write, "", "v", ""),
+		`cas ""=v if it equals ""`: Request(record.CompareAndSet, "", "v", ""),
+	} {
+		if got != want {
+			t.Errorf("Request = %s, want %s", got, want)
+		}
+	}
+}
+
 func TestRefusalPrefersTheProtocolsWording(t *testing.T) {
 	markTranslations(t)
 	var v Vocabulary

@@ -15,13 +15,17 @@ const wordMax = 40
 // Clip escapes and truncates a key or value for display.
 func Clip(word string) string { return text.TruncateASCII(word, wordMax) }
 
-// Request formats a client request, such as "put a=c2-1", "get a", or "new session".
+// Request formats a client request, such as "put a=c2-1", "get a", or "new session". It
+// shows an empty key as "", so that the value is not mistaken for the key.
 func Request(action record.Action, key, value, expected string) string {
 	if action == record.OpenSession {
 		return "new session"
 	}
 	o := record.Operation{
 		Action: action, Key: Clip(key), Value: Clip(value), Expected: Clip(expected),
+	}
+	if key == "" && action != 0 {
+		o.Key = `""`
 	}
 	return Operation(&o)
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // markup is a scenario whose name, key, and value would inject an image or close a script element
-// if they were not escaped.
+// if they were not escaped. Its second request has an empty key and invalid UTF-8.
 const markup = `name = "<img src=x onerror=console.log(1)>"
 num_nodes = 3
 num_clients = 1
@@ -30,6 +30,12 @@ at = "1s"
 client = "c1"
 put = "</script><b>"
 value = "<img src=x onerror=console.log(2)>\u0000\u001b[31m]]>\n'\u202e\ufffe"
+
+[[workload.script]]
+at = "1s"
+client = "c1"
+write = ""
+value = {bytes = '\xff'}
 `
 
 // tooltips is a script that hovers over each request on Porcupine's page and returns the tooltip
@@ -59,6 +65,7 @@ func TestTextStaysText(t *testing.T) {
 	tab := chromium.Open(t)
 	tab.Visit(report, "")
 	expectText(tab, "document.body.textContent", "onerror=console.log(1)>", "</script><b>", "onerror=console.log(2)>")
+	expectText(tab, "[...page.run.commands.values()].join()", `write ""=\xff`)
 	tab.Do(chromedp.Navigate("file://" + porcupine))
 	expectText(tab, "document.body.textContent", "</script><b>")
 	expectText(tab, tooltips, `"<img src=x onerror=console.log(2)>`)

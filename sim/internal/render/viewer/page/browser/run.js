@@ -318,7 +318,8 @@ class Requests {
 
   ask(r) {
     this.run.invokedBy.set(r.client + "/" + r.operation, r);
-    const words = [this.run.actions[r.action], r.key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "") +
+    const key = r.key || (r.action === "open session" ? "" : '""');
+    const words = [this.run.actions[r.action], key].filter(Boolean).join(" ") + (r.value ? "=" + r.value : "") +
       (r.action === "cas" ? ` if it equals ${r.text ?? '""'}` : "");
     if (r.digest) {
       this.run.commands.set(r.digest, words);
