@@ -2,6 +2,7 @@ package trial
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 //
 //	c := trial.Set("num_nodes=3").NewCluster(t)
 //	c.Put("c1", "x", "1")
-//	c.Partition(c.Leader())
+//	c.Partition("leader")
 //	c.Advance(time.Second)
 //	value, outcome := c.Get("c2", "x")
 //
@@ -29,7 +30,8 @@ import (
 // call, the faults heal, and the cluster must converge.
 //
 // The calls are a scenario. If the test fails, it lists them, and saves the scenario as
-// testdata/trial/<test>/live-<seed>.toml.
+// testdata/trial/<test>/live-<seed>.toml. If it passes, it logs what was not checked, such as stale
+// reads and faults that had no effect.
 //
 // A Cluster must be used only by the goroutine that runs its test.
 type Cluster struct {
@@ -41,6 +43,17 @@ type Cluster struct {
 
 func call(method string, arguments ...any) live.Call {
 	return live.Call{Method: method, Arguments: arguments}
+}
+
+var errEmptyName = errors.New(`the name is empty, as is the result of Leader while there is no ` +
+	`leader; wait for one, or pass "leader" to Crash or Partition`)
+
+// checkNames ends the test if a call whose arguments are names has an empty one.
+func (c *Cluster) checkNames(made live.Call) {
+	if slices.Contains(made.Arguments, "") {
+		c.t.Helper()
+		c.check(made, errEmptyName)
+	}
 }
 
 // check ends the test if a call has returned an error.
@@ -151,7 +164,9 @@ func (r *Request) Wait() (string, record.Outcome) {
 // "follower", "candidate", or "random". If there is no such server now, Crash has no effect.
 func (c *Cluster) Crash(name string) {
 	c.t.Helper()
-	c.inject(call("Crash", name), `do = "crash", node = `+toml.Quote(name))
+	made := call("Crash", name)
+	c.checkNames(made)
+	c.inject(made, `do = "crash", node = `+toml.Quote(name))
 }
 
 // Restart restarts a server or a client. It has no effect on one that is running.
@@ -162,14 +177,24 @@ func (c *Cluster) Restart(name string) {
 
 // Partition separates the named servers and clients from all other servers, until [Cluster.Heal].
 // A client that is not named still reaches every server. Earlier partitions stay in effect.
+//
+// A single name may also select a server as in [Cluster.Crash].
 func (c *Cluster) Partition(names ...string) {
 	c.t.Helper()
 	made, group := call("Partition"), make([]string, len(names))
 	for i, name := range names {
 		made.Arguments, group[i] = append(made.Arguments, name), toml.Quote(name)
 	}
+	c.checkNames(made)
+	if len(names) == 1 && slices.Contains(selectors, names[0]) {
+		c.inject(made, `do = "isolate", node = `+group[0])
+		return
+	}
 	c.inject(made, `do = "partition", groups = [[`+strings.Join(group, ", ")+"]]")
 }
+
+// selectors are the words that choose a server when a fault begins.
+var selectors = []string{"leader", "follower", "candidate", "random"}
 
 // Heal ends all network faults.
 func (c *Cluster) Heal() {
@@ -228,7 +253,9 @@ type Server struct {
 // Server returns the state of a server such as "n2".
 func (c *Cluster) Server(name string) Server {
 	c.t.Helper()
+	made := call("Server", name)
+	c.checkNames(made)
 	contents, err := c.run.Server(name)
-	c.check(call("Server", name), err)
+	c.check(made, err)
 	return Server(contents)
 }

@@ -25,8 +25,14 @@ func (settings Settings) NewCluster(t *testing.T) *Cluster {
 	c := &Cluster{t: t, run: settings.newFactory(t).Start(1), stop: t.FailNow}
 	t.Cleanup(func() {
 		t.Helper()
-		if !c.misused && (c.finish() != "" || t.Failed()) {
+		if c.misused {
+			return
+		}
+		var passed totals
+		if c.finish(&passed) != "" || t.Failed() {
 			c.report(t, "")
+		} else {
+			passed.log(t, c.run.Scenario())
 		}
 	})
 	c.check(call("NewCluster"), c.run.Err())
@@ -39,7 +45,8 @@ func (settings Settings) NewCluster(t *testing.T) *Cluster {
 func (settings Settings) CheckCluster(t *testing.T, property func(*rapid.T, *Cluster)) {
 	t.Helper()
 	factory, rapidT := settings.newFactory(t), &flagRecorder{T: t}
-	var smallest *Cluster
+	var smallest, last *Cluster
+	var passed totals
 	t.Cleanup(func() {
 		t.Helper()
 		if smallest != nil && !smallest.misused {
@@ -50,14 +57,18 @@ func (settings Settings) CheckCluster(t *testing.T, property func(*rapid.T, *Clu
 		rt.Helper()
 		seed := rapid.Uint64Range(1, seedMax).Draw(rt, "seed")
 		c := &Cluster{t: rt, run: factory.Start(seed), stop: func() { panic(live.ErrFailed) }}
+		last = c
 		if t.Failed() { // see [Generator.watch]
 			smallest = c
 		}
 		c.runUntilFailure(func() { property(rt, c) })
-		if failure := c.finish(); failure != "" {
+		if failure := c.finish(&passed); failure != "" {
 			rt.Fatal(failure)
 		}
 	})
+	if last != nil && !t.Failed() {
+		passed.log(t, last.run.Scenario())
+	}
 }
 
 // runUntilFailure calls f, which the first violation ends. All violations then fail a test case in
@@ -111,8 +122,9 @@ func (settings Settings) newFactory(t *testing.T) *live.Factory {
 const divergence = "the scenario does not repeat what the test has seen, so the implementation " +
 	"is nondeterministic"
 
-// finish heals the cluster. It describes the failure of the run in one line, or returns "".
-func (c *Cluster) finish() string {
+// finish heals the cluster. It describes the failure of the run in one line, or adds the run
+// to passed and returns "".
+func (c *Cluster) finish(passed *totals) string {
 	hasFailed := c.run.Err() != nil
 	r := verifiedResult{Result: c.run.Finish()}
 	switch {
@@ -123,6 +135,7 @@ func (c *Cluster) finish() string {
 	case hasFailed:
 		return "the run has failed, but its scenario passes"
 	}
+	passed.add(&r.Result)
 	return ""
 }
 

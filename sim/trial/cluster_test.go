@@ -147,6 +147,25 @@ func TestClusterDoesNotWaitForever(t *testing.T) {
 	}
 }
 
+func TestClusterPartitionsItsLeader(t *testing.T) {
+	c := trial.Set("num_nodes=3").NewCluster(t)
+	c.Partition("leader") // there is none yet
+	if outcome := c.Put("c1", "x", "1"); outcome != record.OK {
+		t.Fatalf("put: %v", outcome)
+	}
+	old := c.Leader()
+	c.Partition("leader")
+	c.Advance(time.Second)
+	if outcome := c.Put("c1", "y", "2"); outcome != record.OK || c.Leader() == old || len(c.Server(old).Store) != 1 {
+		t.Fatalf("put at %s: %v; the old leader has %+v", c.Leader(), outcome, c.Server(old))
+	}
+	c.Heal()
+	c.Advance(time.Second)
+	if store := c.Server(old).Store; len(store) != 2 {
+		t.Errorf("after healing, the old leader has %v", store)
+	}
+}
+
 // starts counts the starts of the guest "restless", whose first election depends on earlier runs.
 var starts int
 
@@ -166,8 +185,22 @@ func bounce(c *trial.Cluster, name string) {
 	c.Restart(name)
 }
 
-// userClusters holds the bodies of failing tests.
+// hideFromChecks makes calls whose effect no check sees.
+func hideFromChecks(c *trial.Cluster) {
+	c.Crash("leader") // there is none yet
+	c.Write("c1", "x", "old")
+	c.Advance(time.Second)
+	c.Partition("n3")
+	c.Write("c1", "x", "new")
+	c.Send("c2", `get = "x", via = "n3"`).Wait()
+}
+
+// userClusters holds the bodies of tests. All but the first two fail.
 var userClusters = map[string]func(t *testing.T){
+	"unchecked": func(t *testing.T) { hideFromChecks(trial.Set("raft.reads=stale").NewCluster(t)) },
+	"unchecked property": func(t *testing.T) {
+		trial.Set("raft.reads=stale").CheckCluster(t, func(_ *rapid.T, c *trial.Cluster) { hideFromChecks(c) })
+	},
 	"violation": func(t *testing.T) {
 		c := trial.Set("num_nodes=3", "protocol=amnesiac").NewCluster(t)
 		c.Put("c1", "x", "1")
@@ -294,6 +327,19 @@ func TestClusterReportsAndSavesAFailure(t *testing.T) {
 				t.Errorf("after a second run the files are %q, want %q", again, files)
 			}
 		})
+	}
+}
+
+func TestClusterLogsWhatWasNotChecked(t *testing.T) {
+	for name, runs := range map[string]string{"unchecked": "1 of 1 run", "unchecked property": "3 of 3 runs"} {
+		cmd := exec.Command(os.Args[0], "-test.run=^TestUserCluster$", "-test.v", "-rapid.checks=3")
+		cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), clusterVariable+"="+name)
+		output, err := cmd.CombinedOutput()
+		for _, entry := range []string{"skipped", "exempt"} {
+			if err != nil || !regexp.MustCompile(`(?m)^ +`+entry+` .*`+runs).Match(output) {
+				t.Errorf("%s: want a pass with the entry %s for %s; got %v:\n%s", name, entry, runs, err, output)
+			}
+		}
 	}
 }
 

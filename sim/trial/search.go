@@ -29,8 +29,8 @@ func search(
 	}
 	failed, passed := firstFailure(s, seeds, end)
 	ran, events := passed.runs, passed.events
-	if summary := passed.summary(s); summary != "" && failed == nil {
-		t.Logf("summary:\n%s", summary)
+	if failed == nil {
+		passed.log(t, s)
 	}
 	switch {
 	case failed != nil:
@@ -98,6 +98,14 @@ func (t *totals) add(r *lab.Result) {
 		Seed: r.Seed, Requests: r.Requests, Caveats: r.Caveats, Reached: r.Reached,
 		Unreached: r.Unreached, Recovery: r.Recovery,
 	})
+}
+
+// log logs the summary of the runs of s, if there is one.
+func (t *totals) log(test *testing.T, s *scenario.Scenario) {
+	test.Helper()
+	if summary := t.summary(s); summary != "" {
+		test.Logf("summary:\n%s", summary)
+	}
 }
 
 // summary describes what the runs have done besides passing, or returns "".
