@@ -97,7 +97,8 @@ func (r *flagRecorder) Errorf(format string, args ...any) {
 	r.Helper()
 	for _, arg := range args {
 		if flags, ok := arg.(string); ok && strings.HasPrefix(flags, "-rapid.") {
-			r.flags = flags
+			// After a new fail file, rapid appends "(or -rapid.seed=N)", which is no flag.
+			r.flags, _, _ = strings.Cut(flags, " (or ")
 		}
 	}
 	r.T.Errorf(format, args...)

@@ -330,6 +330,20 @@ func TestClusterReportsAndSavesAFailure(t *testing.T) {
 	}
 }
 
+func TestClusterNamesItsFailFile(t *testing.T) {
+	cmd := exec.Command(os.Args[0], "-test.run=^TestUserCluster$", "-rapid.seed=1", "-rapid.nofailfile=false")
+	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), clusterVariable+"=shrunk assertion")
+	output, _ := cmd.CombinedOutput()
+	command := regexp.MustCompile(`(?m)^ +go test -run \S+ -rapid\.failfile=("[^"]+")$`).FindSubmatch(output)
+	if command == nil {
+		t.Fatalf("no command ends with the fail file:\n%s", output)
+	}
+	path, _ := strconv.Unquote(string(command[1]))
+	if _, err := os.Stat(filepath.Join(cmd.Dir, path)); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestClusterLogsWhatWasNotChecked(t *testing.T) {
 	for name, runs := range map[string]string{"unchecked": "1 of 1 run", "unchecked property": "3 of 3 runs"} {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestUserCluster$", "-test.v", "-rapid.checks=3")
