@@ -207,7 +207,9 @@ func (s *ServerState) onResponse(r *record.Record) {
 			s.Votes = s.Votes.With(r.Server)
 		}
 	case raft.AppendEntriesResponse, raft.InstallSnapshotResponse:
-		if s.Role == raft.Leader && r.Term == s.Term && s.Log.Term(r.Index) == r.EntryTerm {
+		// A server that has installed a snapshot does not know the terms of the entries in it.
+		isInLog := r.Index <= s.Log.Base || s.Log.Term(r.Index) == r.EntryTerm
+		if s.Role == raft.Leader && r.Term == s.Term && isInLog {
 			s.Matched[r.Server] = max(s.Matched[r.Server], r.Index)
 		}
 	}
