@@ -201,6 +201,9 @@ func inlineKeys(prefix string, s toml.JSONSchema) (names, lines []string) {
 	if len(names) > 0 {
 		return names, lines
 	}
+	if element, isList := s["items"].(toml.JSONSchema); isList {
+		return inlineKeys(prefix, element)
+	}
 	alternatives, _ := s["anyOf"].([]toml.JSONSchema)
 	for _, alternative := range alternatives {
 		moreNames, moreLines := inlineKeys(prefix, alternative)
