@@ -62,10 +62,10 @@ func TestRunsPerFailure(t *testing.T) {
 	random := strings.Replace(contents(t, "case.toml"), `"50ms"`, `"40ms..60ms"`, 1)
 	mustWrite(t, "case.toml", random)
 
-	// The identity of a lost write needs a run without losses. That of a hang needs a run without
-	// faults and, because that hangs too, its goroutines at the first write. A sweep confirms the
-	// identity, and a single run only the trace.
-	for protocol, repetitions := range map[string]int{hang: 2, lostWrite: 1} {
+	// The identity of a lost write needs five runs without losses and four controls. That of a hang
+	// needs a run without faults and, because that hangs too, its goroutines at the first write. A
+	// sweep confirms the identity, and a single run only the trace.
+	for protocol, repetitions := range map[string]int{hang: 2, lostWrite: 9} {
 		for line, want := range map[string]int{
 			"case.toml@1 -out run": 2 + repetitions, "sweep case.toml -seeds 1 -j 1": 2 + 2*repetitions,
 		} {

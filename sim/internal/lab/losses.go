@@ -39,10 +39,6 @@ func (e *wholeExplainer) testLossless(v *check.Violation) postmortem.Lossless {
 	if !e.log.HasLosses(v.Event) {
 		return postmortem.FailsAlike
 	}
-	// The identity of a wrong read needs the result, so it has no budget.
-	if !check.IsWrongRead(v) && (2*timings+2)*e.events > controlEvents {
-		return postmortem.Untested
-	}
 	for timing := range uint64(1 + timings) {
 		if e.recurs(e.vary(variation{true, timing}), v) {
 			return postmortem.FailsAlike
@@ -68,15 +64,19 @@ const (
 	narrowingEvents = 70_000
 )
 
-// testLosses finds the losses on which v depends, as far as the budgets allow.
-func (e *wholeExplainer) testLosses(v *check.Violation) postmortem.Reruns {
+// testLosses finds the losses on which v depends, as far as the budgets allow for a run of the
+// given length. The identity of a wrong read has needed the control runs already.
+func (e *wholeExplainer) testLosses(v *check.Violation, events uint64) postmortem.Reruns {
+	if e.log.HasLosses(v.Event) && !check.IsWrongRead(v) && (2*timings+2)*events > controlEvents {
+		return postmortem.Reruns{Lossless: postmortem.Untested}
+	}
 	tested := postmortem.Reruns{Lossless: e.testLossless(v)}
 	if tested.Lossless != postmortem.Passes && tested.Lossless != postmortem.FailsOtherwise {
 		return tested
 	}
 	spent := uint64(0)
 	tested.Harmless = e.log.HarmlessFiles(v, func(spares func(string) bool) bool {
-		if spent+e.events > narrowingEvents {
+		if spent+events > narrowingEvents {
 			tested.IsCutShort = true
 			return false
 		}

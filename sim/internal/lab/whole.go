@@ -144,7 +144,7 @@ func (e *wholeExplainer) explain(_ *scenario.Scenario, r *Result) {
 	var tested postmortem.Reruns
 	hang := e.hangOf(&e.wholeRun, v)
 	if !hang.Cause().IsCertain { // any change may prevent a deadlock, so losses would be blamed
-		tested = e.testLosses(v)
+		tested = e.testLosses(v, r.Events)
 	}
 	tested.Hang, tested.Healthy = hang, e.healthyLog()
 	report := e.log.Report(v, tested)
