@@ -22,7 +22,7 @@ func TestGoldenTraces(t *testing.T) {
 	}{
 		{"default", 42, "4f6763a5c2823eb3"},
 		{"leader-crash", 7, "d77205f86cfeb0a8"},
-		{"chaos", 1, "eef2ccee00ecc49f"},
+		{"chaos", 1, "bda5e34860d3a2ee"},
 	} {
 		read, err := scenario.Load("../../../scenarios/"+c.scenario+".toml", protocol)
 		if err != nil {

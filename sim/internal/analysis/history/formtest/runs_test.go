@@ -111,7 +111,7 @@ func sameVerdicts(t rapid.TB, ops []record.Operation) history.Status {
 		v := h.Verdict()
 		var violated []string
 		for _, u := range v.Unexplained {
-			violated = append(violated, u.Key)
+			violated = append(violated, string(u.Key))
 		}
 		if i == 0 {
 			status, keys = v.Status, violated
