@@ -69,6 +69,8 @@ func (f *finder) parts(s *scenario.Scenario) (parts []Part) {
 func (f *finder) lackingOperation(s *scenario.Scenario) string {
 	var needed uint8
 	switch a := check.AnomalyOf(&f.first); {
+	case a.Read.Client == 0: // the operator or a workload sends its requests in every variant
+		return ""
 	case a.Kind == check.WrongComparison:
 		needed = operation.CompareAndSet
 	case a.Kind == check.Reordered, a.Kind == check.AppliedTwice && a.Source == check.RequestID{}:
@@ -77,8 +79,7 @@ func (f *finder) lackingOperation(s *scenario.Scenario) string {
 		return ""
 	}
 	isNeeded := func(r *operation.Row) bool { return r.Number == needed }
-	isOfWorkload := check.AnomalyOf(&f.first).Line != 0
-	if isOfWorkload || client.Uses(&s.Cluster.Client, isNeeded) {
+	if client.Uses(&s.Cluster.Client, isNeeded) {
 		return ""
 	}
 	return operation.Of(needed).Name

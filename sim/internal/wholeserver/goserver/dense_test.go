@@ -121,3 +121,19 @@ func TestCauseDoesNotRunADuplicatedAppendWithoutAppends(t *testing.T) {
 		t.Errorf("got the parts %+v", c.Parts)
 	}
 }
+
+// TestCauseRunsTheVariantsOfAFailureOfTheOperator has no append but that of the final changes.
+func TestCauseRunsTheVariantsOfAFailureOfTheOperator(t *testing.T) {
+	t.Parallel()
+	s := load(t, describeOperations(t, "-bug retried-append"), `num_nodes = 2
+num_clients = 0
+duration = "1s"
+storage = {fsync = "150ms"}
+fault = [{do = "pause", at = "500ms", node = "n2", for = "10ms"}]
+`)
+	runs := 0
+	c, _ := cause.Find(s, 1, cause.Options{Continue: func() bool { runs++; return runs < 3 }})
+	if len(c.Parts) == 0 || !c.Parts[0].Without.Fails() {
+		t.Errorf("the pause is irrelevant to %q, but got the parts %+v", c.Message, c.Parts)
+	}
+}
