@@ -70,8 +70,8 @@ func (l *Log) addLosses(out *text.Entries, v *check.Violation, tested Reruns) {
 	case FailsAlike:
 		return
 	case Uncertain:
-		out.Add("cause", "unknown; the run passes if power losses discard nothing, but so do "+
-			"runs that differ only in timing")
+		out.Add("cause", "unknown; the failure disappears if power losses discard nothing, but "+
+			"also in runs that differ only in timing")
 		return
 	}
 	all := l.lossesThrough(v.Event)
