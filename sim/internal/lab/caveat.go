@@ -27,8 +27,11 @@ type RequestCount struct {
 
 // String returns a text such as "7 of 9 puts".
 func (c RequestCount) String() string {
-	if c.Sent == 0 {
+	if c.Sent == 0 && frozen.IsCall(c.Kind) {
 		return "no " + c.Kind + " sent"
+	}
+	if c.Sent == 0 { // the operator's final probes are not counted
+		return "no " + c.Kind + " from clients"
 	}
 	isOfWorkload := strings.HasPrefix(c.Kind, frozen.WorkloadKind)
 	if frozen.IsCall(c.Kind) || isOfWorkload || strings.HasSuffix(c.Kind, "s") {

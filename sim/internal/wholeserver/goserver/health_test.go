@@ -57,7 +57,7 @@ func TestAPassHidesNothing(t *testing.T) {
 		{"a recovery of package fmt", "-bug nil-stringer", "forbidden_output = 'panic'", "", "", ""},
 		{"a crash loop on a slow network", "-bug crash-loop", "", small(crash) + "network.latency = '90ms'",
 			"liveness", "exits"},
-		{"an endless recursion", "-bug recursion", "", "", "no_panic", "computing"},
+		{"an endless recursion", "-bug recursion", "", "", "no_panic", "computing, spinning"},
 		{"a deep recursion", "-bug finite-recursion", "", "", "", ""},
 		{"a leak", "-bug leak", "", "", "", "descriptors"},
 		{"garbage", "-bug garbage", "", "", "", "odd values"},

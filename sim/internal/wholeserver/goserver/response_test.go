@@ -92,7 +92,8 @@ func TestWordingDecidesNothing(t *testing.T) {
 
 func TestARejectedWriteHasNoEffect(t *testing.T) {
 	for bug, symptom := range map[string]string{
-		"none": "", "no-delete": "", "false-rejection": "unwritten value", "rejection-poisons": "lost write",
+		"none": "", "no-delete": "", "false-rejection": "unwritten value",
+		"rejection-poisons": "stale read or lost write",
 	} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
