@@ -150,7 +150,7 @@ func (cs *clients) reachable(number uint32) raft.ServerSet {
 
 // leaderFor returns the leader to which the simulator directs a client, or None if there is none.
 // That is the latest leader that the client can reach, even if it has been deposed. A client that
-// can reach none tries the current one in vain.
+// can reach none tries the current one, and fails.
 func (cs *clients) leaderFor(number uint32) raft.ServerID {
 	if cs.faults.states == nil {
 		return cs.cluster.leader()

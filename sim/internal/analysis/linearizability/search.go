@@ -8,7 +8,7 @@
 // operations allow it:
 //
 //	evidence.go  responses resolve pending requests     modifiers, if any, extend the value
-//	unseen.go    values that nobody sees are merged     all modifiers extend the value
+//	unseen.go    values that are not read are merged    all modifiers extend the value
 //	clears.go    pending clears are only counted        no operation is a modifier
 //	minimize.go  a counterexample omits requests        no operation is a modifier
 //	history.go   unobserved writes are dropped          all operations are reads or blind

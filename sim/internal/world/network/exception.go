@@ -22,7 +22,7 @@ type Exception struct {
 	Request record.Action
 }
 
-// Subject is what a message is about.
+// A Subject identifies the type of a message, or the operation of a request.
 type Subject struct {
 	Type    raft.MessageType // of a message between servers
 	Request record.Action    // of a request or a response
