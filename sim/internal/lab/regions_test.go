@@ -36,3 +36,17 @@ network.link = [{between = ["us", "ap"], latency = "80ms"}, {between = ["us", "m
 		t.Errorf("clients in one region have the regions %v, want none", got)
 	}
 }
+
+func TestRegionsOmitManualRequests(t *testing.T) {
+	r := new(Lab).Run(parse(t, "manual", `num_nodes = 1
+num_clients = 2
+regions = {n1 = "us", c1 = "us", c2 = "ap"}
+step = [
+  {do = "timeout", node = "n1"}, {do = "sync", node = "n1"}, {do = "sync", node = "n1"},
+  {do = "put", node = "n1"}, {do = "sync", node = "n1"},
+]`), 1, nil)
+	got, want := r.jsonNumbers().Regions, []jsonRegion{{Region: "us"}, {Region: "ap"}}
+	if r.Ops.Answered() != 1 || !slices.Equal(got, want) {
+		t.Errorf("%d requests completed, in the regions %v; want 1, in %v", r.Ops.Answered(), got, want)
+	}
+}

@@ -34,8 +34,10 @@ func (m *Meter) SetRegions(ofClient []string) {
 	}
 }
 
+// add records the latency of a request. It ignores the requests of manual steps, whose clients are
+// numbered after those of the scenario.
 func (r *regionMeter) add(client uint32, latency vtime.Duration) {
-	if r.latencies != nil {
+	if r.latencies != nil && int(client) <= len(r.ofClient) {
 		i := r.ofClient[client-1]
 		r.latencies[i] = append(r.latencies[i], latency)
 	}
