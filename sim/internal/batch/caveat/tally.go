@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/analysis/history"
+	"raftkv/sim/internal/lab"
 	"raftkv/sim/internal/names/frozen"
 	"raftkv/sim/internal/names/vocabulary"
 	"raftkv/sim/internal/render/text"
