@@ -2,6 +2,7 @@ package lab
 
 import (
 	"raftkv/sim/internal/analysis/check"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/postmortem"
 )
 
@@ -10,26 +11,31 @@ import (
 //
 // Keeping those changes also alters the timing of the rest of the run, so a race may disappear by
 // chance. The losses are therefore blamed only if the failure recurs in none of 1+timings runs
-// without them, and in timings of timings+1 control runs with them. A failure that does not depend
-// on them meets both conditions less than once in 100 times, whatever its probability.
+// without them, and in timings of timings+1 control runs with them. Other timing from the first
+// loss on can make a later power loss miss its moment, so that test may be repeated once, from the
+// most suspect loss on. A failure that does not depend on the losses passes either test less than
+// once in 70 times, whatever its probability.
 const timings = 4
 
 // A variation identifies a repetition of a run.
 type variation struct {
-	isLossless bool   // power losses discard nothing
-	timing     uint64 // see [wholeExplainer.repeatWithTiming]
+	from       vtime.Time // the time of a loss, before which the repetition equals the run
+	isLossless bool       // power losses discard nothing
+	timing     uint64     // see [wholeExplainer.repeatWithTiming]
 }
 
 func (e *wholeExplainer) vary(v variation) *wholeRun {
 	if e.variations[v] == nil {
-		s := *e.scenario
-		if v.isLossless {
+		s, l := *e.scenario, new(Lab)
+		if v.isLossless && v.from == e.log.FirstLoss() {
 			s.Cluster.Server.Disk.LoseUnsynced = false
+		} else if v.isLossless {
+			l.spares = func(string) bool { return l.world.Now() >= v.from }
 		}
 		if e.variations == nil {
 			e.variations = map[variation]*wholeRun{}
 		}
-		e.variations[v] = e.repeatWithTiming(new(Lab), &s, v.timing)
+		e.variations[v] = e.repeatWithTiming(l, &s, v.from, v.timing)
 	}
 	return e.variations[v]
 }
@@ -39,22 +45,42 @@ func (e *wholeExplainer) testLossless(v *check.Violation) postmortem.Lossless {
 	if !e.log.HasLosses(v.Event) {
 		return postmortem.FailsAlike
 	}
-	for timing := range uint64(1 + timings) {
-		if e.recurs(e.vary(variation{true, timing}), v) {
-			return postmortem.FailsAlike
-		}
+	first, suspect := e.log.FirstLoss(), e.log.SuspectLoss(v)
+	if e.recursWithoutLosses(v, first) {
+		return postmortem.FailsAlike
 	}
-	for timing, failed := uint64(1), uint64(0); failed < timings; timing++ {
-		if e.recurs(e.vary(variation{false, timing}), v) {
-			failed++
-		} else if timing-failed > 1 {
-			return postmortem.Uncertain
-		}
-	}
-	if e.vary(variation{isLossless: true}).hasPassed {
+	isNeeded := e.recursInControls(v, first) ||
+		suspect != first && e.recursInControls(v, suspect) && !e.recursWithoutLosses(v, suspect)
+	switch {
+	case !isNeeded:
+		return postmortem.Uncertain
+	case e.vary(variation{from: first, isLossless: true}).hasPassed:
 		return postmortem.Passes
 	}
 	return postmortem.FailsOtherwise
+}
+
+// recursWithoutLosses reports whether v recurs with any timing if nothing is lost from a time on.
+func (e *wholeExplainer) recursWithoutLosses(v *check.Violation, from vtime.Time) bool {
+	for timing := range uint64(1 + timings) {
+		if e.recurs(e.vary(variation{from, true, timing}), v) {
+			return true
+		}
+	}
+	return false
+}
+
+// recursInControls reports whether v recurs in all but one of the runs that have other timing from
+// a time on.
+func (e *wholeExplainer) recursInControls(v *check.Violation, from vtime.Time) bool {
+	for timing, failed := uint64(1), uint64(0); failed < timings; timing++ {
+		if e.recurs(e.vary(variation{from, false, timing}), v) {
+			failed++
+		} else if timing-failed > 1 {
+			return false
+		}
+	}
+	return true
 }
 
 // The budgets for the repetitions of one failure that its identity does not need. They count

@@ -5,6 +5,7 @@ import (
 
 	"raftkv/sim/internal/analysis/check"
 	"raftkv/sim/internal/render/inspect"
+	"raftkv/sim/internal/vtime"
 	"raftkv/sim/internal/wholeserver/postmortem"
 	"raftkv/sim/internal/wholeserver/stacks"
 	"raftkv/sim/internal/world"
@@ -42,19 +43,21 @@ func (run *wholeRun) wrongReads() (all []check.Violation) {
 
 // repeat runs a variant of the scenario in l, with the same seed.
 func (e *wholeExplainer) repeat(l *Lab, s *scenario.Scenario) *wholeRun {
-	return e.repeatWithTiming(l, s, 0)
+	return e.repeatWithTiming(l, s, 0, 0)
 }
 
 // repeatWithTiming is like repeat. Unless timing is 0, it selects other latencies and other random
-// numbers for the servers from the run's first loss on.
-func (e *wholeExplainer) repeatWithTiming(l *Lab, s *scenario.Scenario, timing uint64) *wholeRun {
+// numbers for the servers after the given time.
+func (e *wholeExplainer) repeatWithTiming(
+	l *Lab, s *scenario.Scenario, after vtime.Time, timing uint64,
+) *wholeRun {
 	l.begin(s, nil)
 	l.resetWorld(s, e.seed)
 	if e.reseed != nil {
 		e.reseed(l.world)
 	}
 	if timing != 0 {
-		l.world.RunUntil(AfterInstant(e.log.FirstLoss()))
+		l.world.RunUntil(AfterInstant(after))
 		l.world.Reseed(e.seed + timing)
 	}
 	ending := l.world.Run()

@@ -36,6 +36,25 @@ func (l *Log) lossesThrough(last uint64) []event {
 // FirstLoss returns the time at which a power loss first discarded a change. There must be one.
 func (l *Log) FirstLoss() vtime.Time { return l.lossesThrough(math.MaxUint64)[0].at }
 
+// SuspectLoss returns the time of the first loss after the write that v has missed or, failing
+// that, of the last loss before v. There must be a loss before v.
+func (l *Log) SuspectLoss(v *check.Violation) vtime.Time {
+	losses := l.lossesThrough(v.Event)
+	pivot, _ := l.pivotOf(v)
+	if i := slices.IndexFunc(losses, func(e event) bool { return e.number >= pivot }); i >= 0 {
+		return losses[i].at
+	}
+	return losses[len(losses)-1].at
+}
+
+// pivotOf returns the event near which a loss most likely explains v, and its description.
+func (l *Log) pivotOf(v *check.Violation) (number uint64, name string) {
+	if newer := l.byID[check.AnomalyOf(v).Newer]; newer != nil {
+		return cmp.Or(newer.Event, newer.Invoked), "the missed write"
+	}
+	return v.Event, "the violation"
+}
+
 // HarmlessFiles returns families of files whose losses v does not need. The function failsAlike
 // repeats the run with power losses that spare some files.
 func (l *Log) HarmlessFiles(
@@ -79,10 +98,7 @@ func (l *Log) addLosses(out *text.Entries, v *check.Violation, tested Reruns) {
 		return slices.Contains(tested.Harmless, e.family())
 	})
 	heading := lossesHeading(len(all), len(suspects), tested.Lossless)
-	pivot, name := v.Event, "the violation"
-	if newer := l.byID[check.AnomalyOf(v).Newer]; newer != nil {
-		pivot, name = cmp.Or(newer.Event, newer.Invoked), "the missed write"
-	}
+	pivot, name := l.pivotOf(v)
 	if len(suspects) > lossesMax {
 		heading += fmt.Sprintf("; %d of them, nearest to %s for each file, are", lossesMax, name)
 	}
