@@ -7,6 +7,7 @@ import (
 
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/world/client"
+	"raftkv/sim/internal/world/server"
 	"raftkv/sim/record"
 )
 
@@ -22,6 +23,9 @@ func (s *Scenario) Digest() uint64 {
 	if s.impliedSilence {
 		// The release that saved the run had no silent_crashes key.
 		world.Cluster.Network.SilentCrashes = false
+	}
+	if s.impliedHolding {
+		*server.DeposedOf(&world.Cluster.Server) = 0 // nor did it have deposed_leader
 	}
 	settings := world.Settings()
 	left := laterDefaults(settings)

@@ -11,6 +11,7 @@ import (
 	"raftkv/sim/internal/encoding/marker"
 	"raftkv/sim/internal/encoding/toml"
 	"raftkv/sim/internal/names/checkname"
+	"raftkv/sim/internal/world/server"
 )
 
 // SimulationVersion identifies the behavior of the simulator and of raftkv/raft. Within one
@@ -24,6 +25,9 @@ const (
 	version168b93c = 2 // the last version in which every crash is silent
 	version03e1398 = 3
 )
+
+// versionC600206e is the last simulation version in which every deposed leader holds its clients.
+const versionC600206e = 10
 
 // These are the values of [Saved.Failure] that are not checks. They are part of the file format.
 const (
@@ -117,7 +121,8 @@ func (s *Scenario) Record(outcome Saved) []byte {
 var (
 	versionField = savedField(versionKey,
 		"the simulation version that wrote the file. For versions 1 and 2, "+
-			"network.silent_crashes defaults to true",
+			"network.silent_crashes defaults to true. Up to version 10, "+
+			`raft.deposed_leader defaults to "holds"`,
 		toml.Integer[int](1, math.MaxInt32), func(s *Saved) *int { return &s.Version })
 	failureField = savedField(failureKey,
 		`how the saved run failed: the name of a check, "assertion NAME", "unmet", or "stuck". `+
@@ -240,6 +245,11 @@ func applyVersionDefaults(s *Scenario, saved Saved, root *toml.Node) {
 	isSet := root.Child("network").Child("silent_crashes") != nil
 	if saved.Version != 0 && saved.Version <= version168b93c && !isSet {
 		s.Cluster.Network.SilentCrashes, s.impliedSilence = true, true
+	}
+	deposed := server.DeposedOf(&s.Cluster.Server)
+	matters := *deposed == 0 && s.Cluster.Client.Retry > 0
+	if saved.Version != 0 && saved.Version <= versionC600206e && matters {
+		*deposed, s.impliedHolding = server.HoldsClients, true
 	}
 }
 

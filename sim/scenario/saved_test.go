@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftkv/sim/internal/world/server"
 )
 
 func readSaved(t *testing.T, file string, assignments ...string) Resolved {
@@ -75,6 +77,28 @@ func TestSavedScenariosKeepTheirMeaning(t *testing.T) {
 				t.Errorf("%s: saving it again gives %+v and\n%s", c.name, again.Saved, file)
 			}
 		}
+	}
+}
+
+// TestEarlierVersionsHoldClients checks that a saved run keeps its course and its digest.
+func TestEarlierVersionsHoldClients(t *testing.T) {
+	const earlier, retry = "simulation_version = 10\n", "workload.retry = \"50ms\"\n"
+	for file, want := range map[string]server.Deposed{
+		retry:                 0,
+		VersionLine() + retry: 0,
+		earlier:               0,
+		earlier + retry:       server.HoldsClients,
+		earlier + retry + `raft.deposed_leader = "releases"`: server.ReleasesClients,
+	} {
+		r := readSaved(t, file)
+		again := readSaved(t, string(r.TOML()))
+		got, saved := *server.DeposedOf(&r.Cluster.Server), *server.DeposedOf(&again.Cluster.Server)
+		if got != want || saved != want {
+			t.Errorf("%q: got the behavior %d, and %d after saving, want %d", file, got, saved, want)
+		}
+	}
+	if readSaved(t, earlier+retry).Digest() != readSaved(t, retry).Digest() {
+		t.Error("the implied behavior changes the digest")
 	}
 }
 
