@@ -43,7 +43,7 @@ func newShrinker(s *scenario.Scenario, o Options) *shrinker {
 }
 
 // newObserver returns a Lab for runs whose identity is not needed. That of a failure of whole
-// servers may take ten further runs.
+// servers may take twenty further runs.
 func newObserver() *lab.Lab { return &lab.Lab{Unread: lab.Unread{Identity: true}} }
 
 // These constants limit the number of disk seeds that tryFrozen tries, and the events that it
