@@ -248,7 +248,10 @@ func applyVersionDefaults(s *Scenario, saved Saved, root *toml.Node) {
 	}
 	deposed := server.DeposedOf(&s.Cluster.Server)
 	matters := *deposed == 0 && s.Cluster.Client.Retry > 0
-	if saved.Version != 0 && saved.Version <= versionC600206e && matters {
+	// A shrunk case of 168b93c or 03e1398 has no known version, and its failure is in a comment.
+	isEarlyCase := saved.Version == 0 && saved.Failure != "" && root.Child(failureKey) == nil
+	isEarlier := saved.Version != 0 && saved.Version <= versionC600206e || isEarlyCase
+	if isEarlier && matters {
 		*deposed, s.impliedHolding = server.HoldsClients, true
 	}
 }

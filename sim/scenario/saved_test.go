@@ -83,7 +83,11 @@ func TestSavedScenariosKeepTheirMeaning(t *testing.T) {
 // TestEarlierVersionsHoldClients checks that a saved run keeps its course and its digest.
 func TestEarlierVersionsHoldClients(t *testing.T) {
 	const earlier, retry = "simulation_version = 10\n", "workload.retry = \"50ms\"\n"
+	const earlyCase = "# This is what durability convicts, a lemma. Shrunk from x with seed 1.\n" +
+		"expect.min_answered_ratio = 0\n"
 	for file, want := range map[string]server.Deposed{
+		earlyCase + retry:                         server.HoldsClients,
+		retry + `recorded_failure = "durability"`: 0,
 		retry:                 0,
 		VersionLine() + retry: 0,
 		earlier:               0,
